@@ -198,8 +198,11 @@ func (c *Claim) refused(now time.Duration, a *Answer) {
 			return
 		}
 	}
+	// Asking for a new ballot ends the renewals with the old one, so it has to succeed: voters that have
+	// just restarted promise none.
+	free, known := c.tally.free(majority(c.asker.set.Members))
 	switch {
-	case c.taken && now >= c.again && a.Verdict == Outbid:
+	case c.taken && now >= c.again && a.Verdict == Outbid && a.Wait == 0 && known && free <= now:
 		c.again = now + c.every() // whatever a voter says, others do not write without end
 		c.prepare(now)
 	case c.taken:

@@ -397,3 +397,19 @@ func TestFilesDiffer(t *testing.T) {
 		t.Error("the files agree, and nothing is founded")
 	}
 }
+
+// TestOutbidAfterRestart: a holder goes on renewing while the voter that outbids it cannot be won back,
+// and wins it back later.
+func TestOutbidAfterRestart(t *testing.T) {
+	b := newTable(t)
+	b.want("n1", true)
+	b.pass(2 * time.Second)
+	b.voters["pi"].services["db"].Promised = Ballot{Counter: 50, Node: "n2"}
+	b.back("n2", "pi")
+	b.pass(7 * time.Second)
+	b.expect("n1", "held 1")
+	b.pass(10 * time.Second)
+	b.cut["n2"] = true
+	b.pass(time.Minute)
+	b.expect("n1", "held 1")
+}

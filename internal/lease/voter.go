@@ -204,7 +204,6 @@ func (v *Voter) prepare(now time.Duration, from string, q *Question, a *Answer) 
 // write takes all of the records or none, and promises their holder time from now on.
 func (v *Voter) write(now time.Duration, from string, entries []Entry, a *Answer) Save {
 	v.read(now, from, entries, a)
-	a.Wait = 0
 	for i := range entries {
 		r, known := &entries[i].Record, &a.Entries[i]
 		switch {
@@ -221,7 +220,7 @@ func (v *Voter) write(now time.Duration, from string, entries []Entry, a *Answer
 	if a.Verdict != Yes {
 		return Save{}
 	}
-	a.Entries = nil
+	a.Entries, a.Wait = nil, max(v.quiet-now, 0) // what it has promised to a former holder ends here
 	var changed []Entry
 	longest := v.head.Longest
 	for _, e := range entries {

@@ -111,7 +111,7 @@ func TestVoter(t *testing.T) {
 			{5 * s, "", Question{}, 0, 0},
 			{5 * s, "n2", prepare(3, "n2", "other"), Wait, 10500 * time.Millisecond},
 			{6 * s, "n1", prepare(3, "n1", "web"), Wait, 9500 * time.Millisecond},
-			{6 * s, "n1", write(2, "n1", "n1", "web"), Yes, 0}, // but who holds it renews
+			{6 * s, "n1", write(2, "n1", "n1", "web"), Yes, 9500 * time.Millisecond}, // but who holds it renews
 			{15500 * time.Millisecond, "n2", prepare(3, "n2", "web"), Wait, s},
 			{15500 * time.Millisecond, "n2", prepare(3, "n2", "other"), Yes, 0},
 		},

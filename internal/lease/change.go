@@ -85,6 +85,9 @@ func (c *change) tick(now time.Duration) {
 	case now < c.next:
 	case c.step <= choosing: // with a new ballot, since somebody may have a higher one
 		c.meet(now)
+	case c.founds() && c.tally.lost(majority(c.asked)): // outbid by another founder, which may be gone since
+		c.to = Set{}
+		c.meet(now)
 	case c.step == sealing:
 		c.seal(now)
 	default:

@@ -35,3 +35,31 @@ func TestFewerVoters(t *testing.T) {
 		t.Errorf("%s vote", now)
 	}
 }
+
+// TestFounderIsOutbid: another founder outbids the first one just before that one begins, and dies. The
+// first one tries again at once, and does not repeat what all voters refuse.
+func TestFounderIsOutbid(t *testing.T) {
+	b := newTable(t)
+	file := b.nodes["n1"].Voters().Members
+	founder := NewAsker("x", 1, Set{Members: file})
+	if err := founder.Change(b.now, file); err != nil {
+		t.Fatal(err)
+	}
+	outbid := false
+	for end := b.now + 5*time.Second; b.now < end; b.now += 5 * time.Millisecond {
+		founder.Tick(b.now)
+		for _, l := range founder.Letters() {
+			if l.Question.Kind == Begin && !outbid {
+				outbid = true
+				for _, v := range b.voters {
+					v.head.Promised = Ballot{Counter: 50, Node: "y"}
+				}
+			}
+			a, _ := b.voters[l.To.Node].Ask(b.now, "x", &l.Question)
+			founder.Hear(b.now, l.To.Node, &a)
+		}
+	}
+	if _, changing := founder.Changing(); !outbid || changing || founder.Set().Version != 1 {
+		t.Errorf("outbid: %v, still changing: %v, the set: %+v", outbid, changing, founder.Set())
+	}
+}

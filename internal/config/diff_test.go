@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"srr/internal/discreet"
 )
 
 const base = head + `groups: {shop: {preference: 100}, store: {}}
@@ -52,7 +54,7 @@ func TestDiff(t *testing.T) {
 		},
 		"who is told": {
 			replace: []string{"groups:", "notify: [{command: [/bin/tell], on: [failure, return]}, {webhook: \"https://h/secret\"}]\ngroups:"},
-			live:    `node: notify "" → "command /bin/tell failure return; webhook https://h (ce6a4806)"`,
+			live:    `node: notify "" → "command /bin/tell failure return; webhook https://h (` + discreet.Sum("https://h/secret") + `)"`,
 		},
 		"address": {
 			replace: []string{"10.1.0.53", "10.1.0.53, 10.1.0.54"},

@@ -2,9 +2,11 @@
 package discreet
 
 import (
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"strings"
 	"unicode/utf8"
 
@@ -70,5 +72,12 @@ func beginning(key, text string) string {
 	return scheme + host[strings.LastIndex(host, "@")+1:] + "/ and more " + Sum(text)
 }
 
-// Sum tells secrets apart that are not to be shown.
-func Sum(text string) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(text))) }
+// sumKey is known to this process alone, so that nobody can try passwords against a sum.
+var sumKey = []byte(rand.Text())
+
+// Sum tells secrets apart that are not to be shown. Only sums of one process can be compared.
+func Sum(text string) string {
+	mac := hmac.New(sha256.New, sumKey)
+	mac.Write([]byte(text))
+	return fmt.Sprintf("%.4x", mac.Sum(nil))
+}

@@ -63,3 +63,15 @@ func TestFileWithMistakes(t *testing.T) {
 		t.Errorf("a file in UTF-16 becomes %q", out)
 	}
 }
+
+// TestSum: it tells texts apart, and whoever has another key cannot compute it.
+func TestSum(t *testing.T) {
+	sum := Sum("hidden")
+	if len(sum) != 8 || sum != Sum("hid"+"den") || sum == Sum("other") {
+		t.Errorf("%s, then %s, and %s for another text", sum, Sum("hidden"), Sum("other"))
+	}
+	defer func(key []byte) { sumKey = key }(sumKey)
+	if sumKey = []byte("of another process"); sum == Sum("hidden") {
+		t.Error("the sum does not depend on the key")
+	}
+}

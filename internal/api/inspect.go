@@ -42,6 +42,9 @@ type Explain struct {
 	Candidates []Candidate `json:"candidates"`
 	Blocking   []string    `json:"blocking,omitempty"` // facts that keep it from running now
 	Changes    []string    `json:"changes,omitempty"`  // what would change it, each with the command
+	// Objections are all rules that speak against running it on Node now, one sentence each. Of the
+	// group, and of each service, the one that decides comes first.
+	Objections []string `json:"objections,omitempty"`
 }
 
 // Candidate is one node in the order of the ranking, best first.

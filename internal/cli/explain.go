@@ -13,8 +13,9 @@ func (a *app) explain() *cobra.Command {
 	return &cobra.Command{
 		Use: "explain SERVICE|GROUP", Short: "Why it is where it is, and what would change that",
 		Long: `Ranks the nodes for a service or group, best first, and names the rule that
-decided between each one and the next; why a node may not run it at all; what
-it waits for; and what would change it.`,
+decided between each one and the next; why a node may not run it at all; every
+rule that keeps this node from claiming or starting it, or that stops it here,
+the deciding one first; what it waits for; and what would change it.`,
 		Example: `  srrctl explain web
   srrctl explain group/shop        where a service has the same name`,
 		Args:              args("SERVICE|GROUP"),
@@ -44,6 +45,7 @@ func (p *printer) printExplain(e *api.Explain) {
 	for i := range e.Candidates {
 		p.printCandidate(i+1, &e.Candidates[i])
 	}
+	p.list("Rules that object on "+e.Node+", the deciding one first", e.Objections)
 	p.list("What keeps it from running on "+e.Node, e.Blocking)
 	p.list("What would change it", e.Changes)
 }

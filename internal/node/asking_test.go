@@ -1,16 +1,30 @@
 package node_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
 
 // TestAskingChangesNothing: a cluster goes the same way whether or not people ask its nodes for
-// everything before and after each step.
+// everything before and after each step. That includes the rules behind the one that decides,
+// which only Explain asks.
 func TestAskingChangesNothing(t *testing.T) {
+	const spared = " would be stopped without the maintenance" // then none of them decides
+	unasked := []string{" is not claimed", " waits to be started", " is being stopped", spared}
+	objected := func(lines []string) {
+		before := ""
+		for _, line := range lines {
+			outcome, _, _ := strings.Cut(line, ":")
+			if outcome == before || strings.HasSuffix(outcome, spared) {
+				unasked = slices.DeleteFunc(unasked, func(s string) bool { return strings.HasSuffix(outcome, s) })
+			}
+			before = outcome
+		}
+	}
 	for seed := range int64(60) {
 		_, alone := schedule(seed, false)
-		why, asked := scheduleOf(seed, func(c *chaos) { c.asked = true })
+		why, asked := scheduleOf(seed, func(c *chaos) { c.asked, c.objected = true, objected })
 		if why != "" {
 			t.Fatalf("seed %d: %s", seed, why)
 		}
@@ -24,5 +38,8 @@ func TestAskingChangesNothing(t *testing.T) {
 			}
 		}
 		t.Fatalf("seed %d: more happens when somebody asks: %s", seed, b[len(a)])
+	}
+	if len(unasked) > 0 {
+		t.Errorf("no schedule had an objection that does not decide for %q", unasked)
 	}
 }

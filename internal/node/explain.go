@@ -20,8 +20,11 @@ type Explanation struct {
 	// Blocked: what must be released before anybody else may start; "" if nothing.
 	Blocked string
 	// Here: why this node does not start the unit now; "" if it runs it or may.
-	Here    string
-	Members []MemberView
+	Here string
+	// Objections: all that the rules say against running it on this node now. Of the unit, and of
+	// each member, the one that decides comes first.
+	Objections []string
+	Members    []MemberView
 }
 
 // Standing is the place of one node.
@@ -56,11 +59,48 @@ func (n *Node) Explain(now Now, key service.Unit) (Explanation, bool) {
 	}
 	if !holdsAny(u) {
 		e.Here = objects(n, claimRules, u).detail
+		e.object(key.String()+" is not claimed", allObjections(n, claimRules, u))
 	}
 	for _, i := range u.members {
 		e.Members = append(e.Members, MemberView{i.spec.Name, i.state, n.waits(i)})
+		n.explainMember(&e, i)
 	}
 	return e, true
+}
+
+// object adds what follows from each of some objections, and why; no line twice.
+func (e *Explanation) object(outcome string, all []objection) {
+	for _, o := range all {
+		if line := outcome + ": " + o.String(); !slices.Contains(e.Objections, line) {
+			e.Objections = append(e.Objections, line)
+		}
+	}
+}
+
+// explainMember adds the objections of the lists that matter in the state of an instance. The
+// start rules say nothing of use before a claim: there is no echo and no lease without one.
+func (n *Node) explainMember(e *Explanation, i *instance) {
+	name := i.spec.Name
+	switch i.state {
+	case service.Injected, service.Stopped, service.FailedReleased, service.FailedHeld:
+		if holdsAny(i.unit) {
+			e.object(name+" is not claimed", allObjections(n, claimRules, i.unit))
+		}
+		e.object(name+" is not claimed", allObjections(n, []rule[*instance]{dependencyDown}, i))
+	case service.Starting, service.Started:
+		if n.spared(i) {
+			e.object(name+" would be stopped without the maintenance", allObjections(n, stopRules, i))
+		} else if i.state == service.Starting && !i.starting.called {
+			e.object(name+" waits to be started", allObjections(n, startRules, i))
+		}
+	case service.Stopping:
+		// What began the stop has decided, also if it is a failure, or a rule that objects no more.
+		all, began := allObjections(n, stopRules, i), objection{reason: i.reason}
+		if k := slices.IndexFunc(all, func(o objection) bool { return o.reason == i.reason }); k >= 0 {
+			began = all[k]
+		}
+		e.object(name+" is being stopped", slices.Insert(all, 0, began))
+	}
 }
 
 // waits says what an instance is waiting for now.

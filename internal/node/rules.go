@@ -10,7 +10,8 @@ import (
 )
 
 // Why this node does not claim a unit, does not start a service that it has claimed yet, or
-// stops one: three lists of rules. The first one that objects counts.
+// stops one: three lists of rules. The first one that objects counts. Explain asks those behind it,
+// too: each must be true by itself, whatever the ones before it say.
 
 // objection is what speaks against running something here; nothing does if it has neither
 // reason nor detail.
@@ -21,6 +22,13 @@ type objection struct {
 }
 
 func (o *objection) stands() bool { return o.reason != "" || o.detail != "" }
+
+func (o *objection) String() string {
+	if o.reason != "" && o.detail != "" {
+		return string(o.reason) + ": " + o.detail
+	}
+	return string(o.reason) + o.detail
+}
 
 // rule reads and never writes: explain asks the same ones as the core.
 type rule[T any] func(*Node, T) objection
@@ -35,7 +43,17 @@ func objects[T any](n *Node, rules []rule[T], to T) objection {
 	return objection{}
 }
 
-// decide does the same, and has the unit looked at again when the answer may be another one.
+// allObjections returns every objection of a list, in its order.
+func allObjections[T any](n *Node, rules []rule[T], to T) (all []objection) {
+	for _, r := range rules {
+		if o := r(n, to); o.stands() {
+			all = append(all, o)
+		}
+	}
+	return all
+}
+
+// decide returns the first objection, and has the unit looked at again when the answer may be another one.
 func decide[T any](n *Node, rules []rule[T], to T, u *unit) objection {
 	for _, r := range rules {
 		o := r(n, to)
@@ -50,7 +68,7 @@ func decide[T any](n *Node, rules []rule[T], to T, u *unit) objection {
 // claimRules say why this node does not claim a unit.
 var claimRules = []rule[*unit]{
 	nodeLeaves, stoppedByOperator, routerIDShared, joinGateClosed, notAnnounced, isCutOff, memberFailed, memberMissing,
-	copyOutOfDate, ineligible, notFirst, ifNew(exclusionDiffers),
+	copyOutOfDate, ineligible, alsoDrained, alsoWithoutMajority, notFirst, ifNew(exclusionDiffers),
 	ifNew(inMaintenance), ifNew(rankJustChanged), ifNew(holderUnclear), ifNew(networkChanges), ifNew(holderInMaintenance),
 	ifNew(couldNotTakeOver), ifNew(justReturned),
 }
@@ -134,8 +152,21 @@ func memberMissing(n *Node, u *unit) objection {
 
 func ineligible(n *Node, u *unit) objection { return objection{detail: n.barred(u)} }
 
+// alsoDrained and alsoWithoutMajority never decide. The ranking keeps only the first reason why a
+// node is ineligible, and no other rule would tell of these two behind it.
+func alsoDrained(n *Node, u *unit) objection {
+	return because(n.orders.flags.Has(discovery.DrainHard) && n.barred(u) != "", isDrained)
+}
+
+func alsoWithoutMajority(n *Node, u *unit) objection {
+	return because(n.condition.noQuorum && u.Strict && n.barred(u) != "", selection.BarNoQuorum.String())
+}
+
+const isDrained = "this node is drained"
+
+// notFirst leaves it to ineligible and ineligibleToStart if this node is the best and may not run it.
 func notFirst(_ *Node, u *unit) objection {
-	return because(!u.view.first(), "another node ranks better")
+	return because(u.view.self != 0, "another node ranks better")
 }
 
 func inMaintenance(n *Node, u *unit) objection {
@@ -323,13 +354,21 @@ func dependencyLost(n *Node, i *instance) objection {
 
 // mustEnd says why an instance may not go on starting or running here.
 func (n *Node) mustEnd(i *instance) objection {
-	if n.maintenance() && !i.want.inactive && !n.orders.leaving && (i.state == service.Started || i.starting.called) && !n.givesWay(i.unit) {
+	if n.spared(i) {
 		return leaseEnds(n, i) // others may have it, whatever an operator does here
 	}
 	if !n.medium.up && !n.firstMedium(i) && i.mayOutliveMedium() && i.serving.lostAt == 0 {
 		i.serving.lostAt = n.now.Boot
 	}
 	return decide(n, stopRules, i, i.unit)
+}
+
+// spared reports whether maintenance keeps the stop rules from an instance, but for leaseEnds.
+func (n *Node) spared(i *instance) bool {
+	if n.maintenance() && !i.want.inactive && !n.orders.leaving && (i.state == service.Started || i.starting.called) {
+		return !n.givesWay(i.unit)
+	}
+	return false
 }
 
 // mayOutliveMedium reports whether it may run on for a while without the medium.
@@ -364,7 +403,7 @@ func (n *Node) barred(u *unit) string {
 	case selection.BarFailed:
 		return "it failed here"
 	case selection.BarLeaving:
-		return "this node is drained"
+		return isDrained
 	case selection.BarInactive, selection.BarNoRecord:
 		return n.missing(u) + " is not active here"
 	default:

@@ -196,6 +196,11 @@ func (w *world) command(line string) {
 		w.do(f[1], f[2:])
 	case "explain": // explain HOST UNIT
 		w.explain(f[1], f[2])
+	case "objections": // objections HOST UNIT
+		e, _ := w.explanation(f[1], f[2])
+		for _, o := range e.Objections {
+			fmt.Fprintf(w.out, "on %s, %s\n", f[1], o)
+		}
 	case "partners": // partners HOST SERVICE: who has it, too
 		fmt.Fprintf(w.out, "partners: %v\n", w.hosts[f[1]].core.Partners(f[2]))
 	case "registry": // what is written outside
@@ -424,12 +429,17 @@ func (w *world) do(on string, f []string) {
 	h.apply()
 }
 
-func (w *world) explain(on, name string) {
+// explanation is that of the service of a name, or else of the group.
+func (w *world) explanation(on, name string) (node.Explanation, bool) {
 	h := w.hosts[on]
-	e, ok := h.core.Explain(w.time(), service.Unit{Name: name})
-	if !ok {
-		e, ok = h.core.Explain(w.time(), service.Unit{Name: name, Group: true})
+	if e, ok := h.core.Explain(w.time(), service.Unit{Name: name}); ok {
+		return e, true
 	}
+	return h.core.Explain(w.time(), service.Unit{Name: name, Group: true})
+}
+
+func (w *world) explain(on, name string) {
+	e, ok := w.explanation(on, name)
 	if !ok {
 		fmt.Fprintf(w.out, "%s: not configured on %s\n", name, on)
 		return

@@ -47,6 +47,8 @@ type world struct {
 	upgrades bool
 	// asked: people ask for everything before and after each step.
 	asked bool
+	// objected, if asked, is given the objections of each explanation.
+	objected func([]string)
 	// registry is outside of all hosts: `publish` writes the host into it, `stop` clears it.
 	registry map[string]string
 	// routed is told which addresses of a service a host announces from now on, and what it wants.
@@ -509,7 +511,8 @@ func (h *host) ask() {
 	due := h.core.Deadline()
 	h.core.Snapshot()
 	for _, s := range h.w.specs[h.name] {
-		h.core.Explain(h.w.time(), s.Unit())
+		e, _ := h.core.Explain(h.w.time(), s.Unit())
+		h.w.objected(e.Objections)
 	}
 	h.core.Output()
 	if now := h.core.Deadline(); now != due {

@@ -196,7 +196,7 @@ func TestHostileTextsStayText(t *testing.T) {
 	cert := &s.fake.MadeOf.Certificates[0]
 	cert.Subject, cert.Issuer, cert.Names, cert.Warning, cert.File = evil, evil, []string{evil}, evil, evil
 	s.fake.MadeOf.Timers[0].Value, s.fake.MadeOf.Unread = evil, []string{evil}
-	s.fake.Answer.Verdict, s.fake.Answer.Changes = evil, []string{evil}
+	s.fake.Answer.Verdict, s.fake.Answer.Changes, s.fake.Answer.Objections = evil, []string{evil}, []string{evil}
 	for _, path := range []string{"/", "/services", "/services/dns/10.0.0.1", "/services/dns/10.0.0.1?status=now", "/nodes", "/nodes/10.0.0.1", "/nodes/10.0.0.1/about", "/map", "/lsdb", "/events", "/past", "/availability", "/configuration", "/information", "/act?verb=move&unit=group/shop"} {
 		s.Goto(path)
 		title, text := do(s, chromedp.Title()), do(s, chromedp.Text("body"))

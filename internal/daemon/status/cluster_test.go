@@ -278,7 +278,7 @@ func said(s *api.Snapshot, h *host.Host) (texts []string) {
 			continue
 		}
 		v := status.Explain(*s, e)
-		texts = append(append(append(texts, v.Verdict), v.Blocking...), v.Changes...)
+		texts = slices.Concat(texts, []string{v.Verdict}, v.Objections, v.Blocking, v.Changes)
 		for _, c := range v.Candidates {
 			texts = append(append(texts, c.WhyNot...), c.Facts...) // a comparison of router IDs shows them
 		}
@@ -303,5 +303,25 @@ func TestExclusionDiffers(t *testing.T) {
 	e, _ := h.Core().Explain(h.Now(), s.Units[0].Key())
 	if v := status.Explain(s, e); !strings.HasSuffix(v.Verdict, want) || strings.Contains(strings.Join(v.Changes, " "), "move") {
 		t.Errorf("explain: %+v", v)
+	}
+}
+
+// TestExplainTellsAllObjections: what is behind the first one has a field of its own, and the
+// others say what they said without it.
+func TestExplainTellsAllObjections(t *testing.T) {
+	c := newCluster(t, 30*time.Second, "service web")
+	c.do("do n1 stop web")
+	c.after(5 * time.Second)
+	c.do("do n1 maintenance on")
+	c.after(5 * time.Second)
+	s, h := c.see("n1"), c.world.Host("n1")
+	e, _ := h.Core().Explain(h.Now(), s.Units[0].Key())
+	v := status.Explain(s, e)
+	want := []string{"web is not claimed: " + e.Here, "web is not claimed: another node ranks better", "web is not claimed: this node is in maintenance"}
+	if !strings.HasPrefix(e.Here, "an operator stopped it") || !slices.Equal(v.Objections, want) {
+		t.Errorf("objections %q, want %q", v.Objections, want)
+	}
+	if here := v.Candidates[2]; len(v.Blocking) > 0 || !slices.Equal(here.WhyNot, []string{e.Here}) {
+		t.Errorf("blocking %q, why not %q", v.Blocking, here.WhyNot)
 	}
 }

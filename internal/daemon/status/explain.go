@@ -26,6 +26,9 @@ func Explain(s api.Snapshot, e node.Explanation) api.Explain {
 			v.Blocking = append(v.Blocking, fmt.Sprintf("%s here is %s and waits: %s", m.Service, m.State, Named(&s, m.Waits)))
 		}
 	}
+	for _, o := range e.Objections {
+		v.Objections = append(v.Objections, Named(&s, o))
+	}
 	v.Changes = changes(&s, &e)
 	return v
 }

@@ -10,7 +10,7 @@ const (
 	Medium         Code = "medium"
 	Notices        Code = "notices"
 	CutOff         Code = "cut off"
-	Peers          Code = "peers"
+	PeerLink       Code = "peer-link"
 	Routing        Code = "routing"
 	Redistribution Code = "redistribution"
 	Announcement   Code = "announcement" // also about another node

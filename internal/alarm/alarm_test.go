@@ -49,20 +49,20 @@ func TestDocumented(t *testing.T) {
 	}
 }
 
-// TestEachHasItsKind: no code is without its row, and no row says nothing.
+// TestEachHasItsKind: each code has a row of its own, and no row says nothing.
 func TestEachHasItsKind(t *testing.T) {
 	f, err := parser.ParseFile(token.NewFileSet(), "alarm.go", nil, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	codes := 0
+	codes := map[string]bool{}
 	ast.Inspect(f, func(n ast.Node) bool {
 		v, ok := n.(*ast.ValueSpec)
 		if !ok {
 			return true
 		}
-		codes++
 		code, err := strconv.Unquote(v.Values[0].(*ast.BasicLit).Value)
+		codes[code] = true
 		k := alarm.Of(alarm.Code(code))
 		own := k.Code == alarm.Certificate || k.Code == alarm.NotInForce // each has its own advice
 		if err != nil || k.Means == "" || k.Do == "" || own != (k.Advice == "") {
@@ -70,8 +70,8 @@ func TestEachHasItsKind(t *testing.T) {
 		}
 		return true
 	})
-	if codes != len(alarm.Kinds) {
-		t.Errorf("%d codes and %d rows", codes, len(alarm.Kinds))
+	if len(codes) != len(alarm.Kinds) {
+		t.Errorf("%d different codes and %d rows", len(codes), len(alarm.Kinds))
 	}
 }
 

@@ -59,7 +59,7 @@ var Kinds = []Kind{
 		Do:     "`vtysh -c 'show ip ospf neighbor'`, then the links and routers next to this node: [runbook](runbook.md#a-node-is-cut-off-or-has-lost-its-medium). It ends by itself some seconds after a neighbor is Full.",
 	},
 	{
-		Code: Peers, Severity: Warning,
+		Code: PeerLink, Severity: Warning,
 		Advice: "srrctl doctor, here and there",
 		Means:  "Another node has other `peers` in its file, or the two do not accept each other's certificates. A node that is not heard counts as silent, and what it runs may be started a second time.",
 		Do:     "Make `peers` equal, and `systemctl restart srrd` where you have changed them: nothing moves. For a certificate, see [peers](lan.md#adding-and-removing-a-node).",

@@ -55,7 +55,7 @@ func (d *Daemon) papers(authority string) http.Handler {
 }
 
 func (d *Daemon) peerFault(node, text string) {
-	d.inLoopSoon(func() { d.alarm(string(alarm.Peers)+" "+node, api.NewAlarm(alarm.Peers, api.Alarm{Text: text})) })
+	d.inLoopSoon(func() { d.alarm(string(alarm.PeerLink)+" "+node, api.NewAlarm(alarm.PeerLink, api.Alarm{Text: text})) })
 }
 
 // peerFindings say whom this node hears.

@@ -121,9 +121,9 @@ func (a *app) caRevoke() *cobra.Command {
 	return &cobra.Command{
 		Use: "revoke SERIAL|node/NAME|user/NAME", Short: "Take certificates back",
 		Long: `Takes one certificate back by its serial number, or all of a node or user, and
-writes the list of what was revoked (crl.pem). srrd asks the consoles of other
-nodes for a newer one every minute; where there is none, copy the file. Requests of
-somebody who was revoked are refused from then on, also over an open connection.
+writes the list of what was revoked (crl.pem). srrd tells the other nodes at once,
+and each asks for a newer list every minute; to a node that none reaches, copy the file.
+Requests of somebody who was revoked are refused from then on, also over an open connection.
 
 A node whose key for records was revoked is as good as absent for the others: they start
 what it runs. It stops that itself, but not before it has the list: shut srrd down

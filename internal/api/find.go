@@ -38,7 +38,7 @@ func (s *Snapshot) FindUnit(word string) (service.Unit, error) {
 		kind, name = "", word
 	}
 	if qualified && kind != "group" && kind != "service" {
-		return service.Unit{}, fmt.Errorf("find unit %q: want NAME, service/NAME or group/NAME: %w", word, ErrNotFound)
+		return service.Unit{}, fmt.Errorf("find service or group %q: want NAME, service/NAME or group/NAME: %w", word, ErrNotFound)
 	}
 	group := service.Unit{Name: name, Group: true}
 	isGroup := kind != "service" && slices.ContainsFunc(s.Units, func(u Unit) bool { return u.Group && u.Name == name })
@@ -46,7 +46,7 @@ func (s *Snapshot) FindUnit(word string) (service.Unit, error) {
 	isService := kind != "group" && err == nil
 	switch {
 	case isService && isGroup && svc.Unit() != group:
-		return service.Unit{}, fmt.Errorf("find unit %q: both a service and a group have this name; write service/%s or group/%s: %w", word, name, name, ErrNotFound)
+		return service.Unit{}, fmt.Errorf("find service or group %q: both a service and a group have this name; write service/%s or group/%s: %w", word, name, name, ErrNotFound)
 	case isGroup:
 		return group, nil
 	case isService:

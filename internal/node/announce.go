@@ -104,11 +104,11 @@ func (n *Node) doesWithout(i *instance) bool {
 	return i.serving.lostAt != 0 && n.now.Boot < i.serving.lostAt+i.spec.OnMediumLoss
 }
 
-// ranOut: the address of what was adopted lives on by itself, shorter than the dead_after
+// addressExpired: the address of what was adopted lives on by itself, shorter than the dead_after
 // that the others count since the last daemon fell silent, until the medium has what this
 // one says. Daemons that die before could renew it for ever (docs/decisions/holds.md). What this
 // node has withdrawn itself, cut off or for another service, has not run out.
-func (n *Node) ranOut(i *instance) bool {
+func (n *Node) addressExpired(i *instance) bool {
 	return i.serving.inherited && i.address.told && !i.address.Announced && n.mayAnnounce(i)
 }
 

@@ -20,16 +20,16 @@ type checking struct {
 	overruled bool          // that says down, but no other node could run it
 	// every is not 0 while the first check after the start or a restart is awaited: since then,
 	// and it may say down until then.
-	every, since time.Duration
-	patience     time.Duration // 0: one has not said down, since the last start or restart
+	every, since    time.Duration
+	startupDeadline time.Duration // 0: one has not said down, since the last start or restart
 }
 
 // checked is what is left of checks when the service has stopped.
 type checked struct {
-	now    uint64 // asks for a check whenever it changes
-	text   string
-	at     time.Time
-	upTook time.Duration // from the start or restart to the first check that did not say down; 0: not known
+	now         uint64 // asks for a check whenever it changes
+	text        string
+	at          time.Time
+	startupTook time.Duration // from the start or restart to the first check that did not say down; 0: not known
 }
 
 // awaitCheck asks for the first check after a start or a restart in place. For a while
@@ -40,7 +40,7 @@ func (n *Node) awaitCheck(i *instance, after service.Primitive) {
 		return
 	}
 	i.check.every, i.check.since = firstCheck, n.now.Boot
-	i.check.patience = n.now.Boot + i.mayTake(after)
+	i.check.startupDeadline = n.now.Boot + i.mayTake(after)
 }
 
 // unknownUp is how long what was adopted may take to come up after a restart in place.
@@ -53,10 +53,10 @@ func (i *instance) mayTake(after service.Primitive) time.Duration {
 	switch {
 	case after == service.Start:
 		return most
-	case i.checked.upTook == 0:
+	case i.checked.startupTook == 0:
 		return min(most, unknownUp)
 	}
-	return min(most, max(2*i.checked.upTook, time.Second))
+	return min(most, max(2*i.checked.startupTook, time.Second))
 }
 
 // firstCheckMax is the longest pause between first checks. Many services that come
@@ -75,6 +75,6 @@ func (n *Node) firstCheckMax() time.Duration {
 // one said is of no account.
 func (n *Node) uncheck(i *instance) {
 	i.serving.ready = i.serving.ready || i.state == service.Started
-	i.check.every, i.check.patience, i.check.health, i.check.unknownAt, i.checked.text = 0, 0, service.Unknown, 0, ""
+	i.check.every, i.check.startupDeadline, i.check.health, i.check.unknownAt, i.checked.text = 0, 0, service.Unknown, 0, ""
 	i.check.fault, i.check.overruled = "", false
 }

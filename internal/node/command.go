@@ -216,8 +216,8 @@ func (n *Node) nodeVerb(c Command) (string, error) {
 		n.orders.flags &^= discovery.Maintenance
 		is = "out of maintenance"
 	case Shutdown:
-		if stuck := n.cannotMove(); len(stuck) > 0 && !c.Stop {
-			return "", refuse("no other node could take %s; --stop stops them instead", strings.Join(stuck, ", "))
+		if unmovable := n.cannotMove(); len(unmovable) > 0 && !c.Stop {
+			return "", refuse("no other node could take %s; --stop stops them instead", strings.Join(unmovable, ", "))
 		}
 		n.leave()
 		return "the services of this node are handed over, then srrd ends", nil
@@ -244,8 +244,8 @@ func (n *Node) drain(c Command) (string, error) {
 	if n.maintenance() && n.heldAny() {
 		return "", refuse("this node is in maintenance, so nothing here is stopped; `srrctl maintenance off` first")
 	}
-	if stuck := n.cannotMove(); len(stuck) > 0 && !c.Stop {
-		return "", refuse("no other node could take %s; --stop stops them instead", strings.Join(stuck, ", "))
+	if unmovable := n.cannotMove(); len(unmovable) > 0 && !c.Stop {
+		return "", refuse("no other node could take %s; --stop stops them instead", strings.Join(unmovable, ", "))
 	}
 	n.orders.flags |= discovery.Drained
 	if c.Stop {

@@ -51,7 +51,7 @@ type phase struct {
 		called bool // primitive `start`
 	}
 	serving struct { // started
-		inherited bool          // its address is still the last srrd's, see ranOut
+		inherited bool          // its address is still the last srrd's, see addressExpired
 		ready     bool          // the first check after the start did not say down
 		lostAt    time.Duration // when the medium was lost; 0: it was not
 		publish   publishing

@@ -45,7 +45,7 @@ func (n *Node) judge(u *unit) {
 		n.noteUnknown(i)
 	}
 	selection.Rank(v.order)
-	n.standing(u)
+	n.findRank(u)
 }
 
 // judgeOther collects what is known of another node for a unit, and what it blocks.
@@ -113,7 +113,7 @@ func (n *Node) noteUnknown(i *instance) {
 // noteLacking keeps whether the unit waits here for a critical member. All records of the
 // unit say so.
 func (u *unit) noteLacking() {
-	lacking := !holdsStarted(u) && u.lacks() != ""
+	lacking := !holdsStarted(u) && u.missingCritical() != ""
 	if lacking == u.lacking {
 		return
 	}

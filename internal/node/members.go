@@ -7,9 +7,9 @@ import (
 	"srr/internal/service"
 )
 
-// lacks names a critical member that is configured here and not active: this node does not
+// missingCritical names a critical member that is configured here and not active: this node does not
 // start the unit without it, and nobody else knows of it.
-func (u *unit) lacks() string {
+func (u *unit) missingCritical() string {
 	for _, i := range u.members {
 		if u.Key.Group && i.spec.Critical && !i.state.Active() {
 			return i.spec.Name
@@ -122,7 +122,7 @@ func (n *Node) allGone() bool {
 		switch i.state {
 		case service.Disabled, service.Inactive, service.Refused, service.FailedHeld:
 		case service.Stopping:
-			if !usedByStuck(i) {
+			if !usedByUnstopped(i) {
 				return false
 			}
 		default:
@@ -132,10 +132,10 @@ func (n *Node) allGone() bool {
 	return true
 }
 
-// usedByStuck: what could not be stopped may still use it.
-func usedByStuck(i *instance) bool {
+// usedByUnstopped: what could not be stopped may still use it.
+func usedByUnstopped(i *instance) bool {
 	return slices.ContainsFunc(i.unit.members, func(d *instance) bool {
-		return dependsOn(d, i.spec.Name) && (d.state == service.FailedHeld || d.state == service.Stopping && usedByStuck(d))
+		return dependsOn(d, i.spec.Name) && (d.state == service.FailedHeld || d.state == service.Stopping && usedByUnstopped(d))
 	})
 }
 

@@ -50,7 +50,7 @@ func (n *Node) startUp(i *instance) {
 		n.set(i, service.EvAdopt, service.Adopted, found.Text)
 		i.serving.ready, i.serving.inherited = true, !i.spec.Resource()
 		i.address.withheld = without(i.spec.Addresses, found.Announced)
-		i.check.every, i.check.patience = 0, 0
+		i.check.every, i.check.startupDeadline = 0, 0
 		i.unit.rankMoved = n.now.Boot
 		i.unit.adopted = i.unit.Strict
 		if hasProcesses(&i.spec) && !found.Running {

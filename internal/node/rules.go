@@ -150,16 +150,16 @@ func memberMissing(n *Node, u *unit) objection {
 	return objection{}
 }
 
-func ineligible(n *Node, u *unit) objection { return objection{detail: n.barred(u)} }
+func ineligible(n *Node, u *unit) objection { return objection{detail: n.whyIneligible(u)} }
 
 // alsoDrained and alsoWithoutMajority never decide. The ranking keeps only the first reason why a
 // node is ineligible, and no other rule would tell of these two behind it.
 func alsoDrained(n *Node, u *unit) objection {
-	return because(n.orders.flags.Has(discovery.DrainHard) && n.barred(u) != "", isDrained)
+	return because(n.orders.flags.Has(discovery.DrainHard) && n.whyIneligible(u) != "", isDrained)
 }
 
 func alsoWithoutMajority(n *Node, u *unit) objection {
-	return because(n.condition.noQuorum && u.Strict && n.barred(u) != "", selection.BarNoQuorum.String())
+	return because(n.condition.noQuorum && u.Strict && n.whyIneligible(u) != "", selection.BarNoQuorum.String())
 }
 
 const isDrained = "this node is drained"
@@ -275,7 +275,7 @@ func mediumGone(n *Node, i *instance) objection {
 }
 
 func addressRanOut(n *Node, i *instance) objection {
-	if n.ranOut(i) {
+	if n.addressExpired(i) {
 		return objection{reason: service.AddressRanOut}
 	}
 	return objection{}
@@ -391,8 +391,8 @@ func (n *Node) whyOutranked(u *unit) string {
 	return v.outranks.String() + ", which has it in another group" // no candidate of this unit
 }
 
-// barred says why this node may not run the unit, however it ranks; "" if it may.
-func (n *Node) barred(u *unit) string {
+// whyIneligible says why this node may not run the unit, however it ranks; "" if it may.
+func (n *Node) whyIneligible(u *unit) string {
 	v := &u.view
 	if v.self < 0 {
 		return ""
@@ -414,7 +414,7 @@ func (n *Node) barred(u *unit) string {
 // missing names a critical member that is not active here, or what another one depends on; if
 // there is none, the unit.
 func (n *Node) missing(u *unit) string {
-	if own := u.lacks(); own != "" {
+	if own := u.missingCritical(); own != "" {
 		return "critical member " + own
 	}
 	for _, name := range u.view.unit.Critical {

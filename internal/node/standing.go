@@ -9,8 +9,8 @@ import (
 	"srr/internal/service"
 )
 
-// standing finds this node's place, and who of the better and the holders is active.
-func (n *Node) standing(u *unit) {
+// findRank finds this node's place, and who of the better and the holders is active.
+func (n *Node) findRank(u *unit) {
 	v := &u.view
 	v.self = slices.IndexFunc(v.order, func(c selection.Candidate) bool { return c.Node == n.opt.RouterID })
 	for i := range v.order {

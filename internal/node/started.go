@@ -82,7 +82,7 @@ func (n *Node) stepChecked(in Checked) {
 		n.handleFailure(i, service.FailCheck, service.CheckDown, in.Text)
 		n.mark(i.unit)
 	case in.Last != service.Down:
-		i.check.patience = 0
+		i.check.startupDeadline = 0
 	}
 }
 
@@ -92,11 +92,11 @@ func (n *Node) stepChecked(in Checked) {
 func (n *Node) firstChecked(i *instance, in Checked) {
 	n.mark(i.unit)
 	if in.Health != service.Down && in.Last != service.Down {
-		i.serving.ready, i.check.every, i.check.patience = true, 0, 0
-		i.checked.upTook = max(n.now.Boot-i.check.since, time.Millisecond)
+		i.serving.ready, i.check.every, i.check.startupDeadline = true, 0, 0
+		i.checked.startupTook = max(n.now.Boot-i.check.since, time.Millisecond)
 		return
 	}
-	if n.now.Boot < i.check.patience {
+	if n.now.Boot < i.check.startupDeadline {
 		i.check.every = min(2*i.check.every, n.firstCheckMax())
 		return
 	}
@@ -170,7 +170,7 @@ var restartBackoff = []time.Duration{0, time.Second, 2 * time.Second, 4 * time.S
 // forgetRestarts forgets those of long ago, unless they did not help: these count, however
 // long each has taken.
 func (n *Node) forgetRestarts(i *instance) {
-	if i.check.patience == 0 {
+	if i.check.startupDeadline == 0 {
 		i.restarts = slices.DeleteFunc(i.restarts, func(t time.Duration) bool { return t+i.spec.RestartWindow < n.now.Boot })
 	}
 }

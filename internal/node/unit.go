@@ -16,7 +16,7 @@ type unit struct {
 	place   int         // among all units, see rankUnits
 	due     bool        // waits to be evaluated
 	claim   uint64      // of this node
-	lacking bool        // a critical member is not active here, and nothing is started: see lacks
+	lacking bool        // a critical member is not active here, and nothing is started: see missingCritical
 	intent  discovery.Intent
 	spent   discovery.IntentVersion // the move that its target has ended
 	uneven  discovery.IntentVersion // the move during which preferences were seen to differ

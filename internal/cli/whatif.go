@@ -112,7 +112,7 @@ func (p *printer) printWhatIf(w *api.WhatIf) {
 		p.list("What differed before anything was done", w.Differences)
 	}
 	if len(w.Units) == 0 {
-		p.line(textf("Nothing changes for %s.", plural(w.Unchanged, "unit")))
+		p.line(textf("Groups and services for which nothing changes: %d.", w.Unchanged))
 	} else {
 		p.printOutcomes(w)
 	}
@@ -148,9 +148,9 @@ func (p *printer) printOutcomes(w *api.WhatIf) {
 
 func others(n int) string {
 	if n == 1 {
-		return "1 other unit"
+		return "1 other group or service"
 	}
-	return fmt.Sprintf("%d other units", n)
+	return fmt.Sprintf("%d other groups or services", n)
 }
 
 func unitTitle(name string, group bool) string {

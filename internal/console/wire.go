@@ -16,7 +16,7 @@ import (
 // who does not read.
 
 const (
-	// maxStreams is more than the console lets in (package web, door.go).
+	// maxStreams is more than the console lets in (package web, limits_conn.go).
 	maxStreams = 2048
 	// streamBuffer is how much of an answer waits in the console for who reads it slowly.
 	streamBuffer = 64 << 10

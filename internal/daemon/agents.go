@@ -124,7 +124,7 @@ func (Prober) CheckAuthority(path string) error { return trust.File(path) }
 // agentEvent hands what a runner reports to the loop.
 func (d *Daemon) agentEvent(e agent.Event) {
 	if e.Done {
-		d.outcomes.keep(e)
+		d.results.keep(e)
 		d.send(node.Done{Service: e.Service, ID: e.ID, Result: e.Result})
 	}
 	if e.Died {

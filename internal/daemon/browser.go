@@ -29,12 +29,12 @@ import (
 // has a connection of its own, whose loss harms nothing.
 type browser struct {
 	*frr.LSDB
-	cfg    *config.Config
-	vty    database.Shower
-	log    *slog.Logger
-	proofs *proofs // nil: signatures are not looked at
-	ospfd  *ospfmedium.Browser
-	again  func() // reads everything again soon
+	cfg     *config.Config
+	vty     database.Shower
+	log     *slog.Logger
+	signers *signers // nil: signatures are not looked at
+	ospfd   *ospfmedium.Browser
+	again   func() // reads everything again soon
 	// untold: ospfd does not tell of changes any more, as the medium has found out.
 	untold atomic.Bool
 
@@ -42,8 +42,8 @@ type browser struct {
 	read time.Duration // when that was asked for last
 }
 
-func newBrowser(cfg *config.Config, v database.Shower, p *proofs, log *slog.Logger) *browser {
-	b := &browser{LSDB: frr.NewLSDB(cfg.RouterID), cfg: cfg, vty: v, log: log, proofs: p}
+func newBrowser(cfg *config.Config, v database.Shower, p *signers, log *slog.Logger) *browser {
+	b := &browser{LSDB: frr.NewLSDB(cfg.RouterID), cfg: cfg, vty: v, log: log, signers: p}
 	b.ospfd = ospfmedium.NewBrowser(ospfmedium.BrowserOptions{Address: cfg.Medium.OSPFAPI, Large: b.large, Log: log}, viewer{b.LSDB})
 	b.again = b.ospfd.Sync
 	return b
@@ -107,8 +107,8 @@ func (b *browser) query(_ context.Context, q api.LSDBQuery) ([]api.LSA, error) {
 	b.readAgain(now)
 	db := b.Clone()
 	out := []api.LSA{}
-	if b.proofs != nil {
-		b.proofs.learn(b.records(db, now))
+	if b.signers != nil {
+		b.signers.learn(b.records(db, now))
 	}
 	for e := range db.All() {
 		v := b.view(e, now, q.Raw)
@@ -166,8 +166,8 @@ func (b *browser) record(author routerid.ID, data []byte) (lines []string, failu
 		return nil, err.Error()
 	}
 	lines = append(lines, fmt.Sprintf("srr record, incarnation %d, counter %d", r.Version.Incarnation, r.Version.Counter))
-	if b.proofs != nil {
-		if said := b.proofs.of(author, data); said != "" {
+	if b.signers != nil {
+		if said := b.signers.of(author, data); said != "" {
 			lines = append(lines, said)
 		}
 	}

@@ -63,8 +63,8 @@ func TestRecordIsShownInFull(t *testing.T) {
 // TestSignaturesAreShown: whose word a record is, and why it is not.
 func TestSignaturesAreShown(t *testing.T) {
 	const author = 0x0a000002
-	p := newProofs(signedtest.New(0x0a000001, 1))
-	b := &browser{cfg: &config.Config{Cluster: "shop"}, proofs: p}
+	p := newSigners(signedtest.New(0x0a000001, 1))
+	b := &browser{cfg: &config.Config{Cluster: "shop"}, signers: p}
 	head := discovery.Record{Author: author, Version: discovery.Version{Incarnation: 1, Counter: 1}}
 	node, certificate := head, head
 	node.Node, certificate.Certificate = &discovery.Node{Name: "n2"}, signedtest.Certificate(author, signedtest.Key(2))

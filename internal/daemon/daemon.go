@@ -64,40 +64,40 @@ type Daemon struct {
 	// to it, until that is in force.
 	changing sync.Mutex
 
-	core      *node.Node
-	store     *journal.Store
-	events    *journal.Log
-	auditor   auditor
-	legs      legs
-	medium    discovery.Medium
-	peers     []config.Peer // with whom it talks directly; nil: the medium is ospfd
-	identity  *identity.Store
-	leases    *leases        // nil: nothing is strict here
-	voter     *witness.Voter // nil: this node does not vote
-	mirrors   *server.Client // disks that follow their services
-	mirroring mirroring
-	apiOpen   error // why ospfd's API could not be closed again; nil: it is
-	lsdb      *browser
-	routes    routing.Announcer
-	lan       *lan.Announcer               // the same
-	ospf      *frr.Announcer               // behind it; nil: there is no ospfd
-	present   func() ([]netip.Addr, error) // what the last srrd has left announced
-	taken     takenAway
-	vty       *vty.Client
-	agents    *agents
-	runner    *agent.Runner
-	checks    *checking.Scheduler
-	checkers  checkerSet
-	outcomes  outcomes
-	checkRuns checkRuns
-	pings     pings
-	alarms    alarms
-	server    *api.Server
-	console   *console.Server // nil: there is none
-	news      chan string     // nodes that have a new list of what was revoked
-	notices   *notify.Notifier
-	meter     *availability.Meter
-	listen    net.Listener
+	core        *node.Node
+	store       *journal.Store
+	events      *journal.Log
+	auditor     auditor
+	startTiming startTiming
+	medium      discovery.Medium
+	peers       []config.Peer // with whom it talks directly; nil: the medium is ospfd
+	identity    *identity.Store
+	leases      *leases        // nil: nothing is strict here
+	voter       *witness.Voter // nil: this node does not vote
+	mirrors     *server.Client // disks that follow their services
+	mirroring   mirroring
+	apiOpen     error // why ospfd's API could not be closed again; nil: it is
+	lsdb        *browser
+	routes      routing.Announcer
+	lan         *lan.Announcer               // the same
+	ospf        *frr.Announcer               // behind it; nil: there is no ospfd
+	present     func() ([]netip.Addr, error) // what the last srrd has left announced
+	taken       takenAway
+	vty         *vty.Client
+	agents      *agents
+	runner      *agent.Runner
+	checks      *checking.Scheduler
+	checkers    checkerSet
+	results     results
+	checkRuns   checkRuns
+	pings       pings
+	alarms      alarms
+	server      *api.Server
+	console     *console.Server // nil: there is none
+	news        chan string     // nodes that have a new list of what was revoked
+	notices     *notify.Notifier
+	meter       *availability.Meter
+	listen      net.Listener
 
 	inbox    chan node.Input
 	requests chan func()
@@ -186,7 +186,7 @@ func (d *Daemon) openDrivers() (err error) {
 	d.runner = agent.NewRunner(d.agents.toCall, d.agentEvent)
 	d.checks = checking.NewScheduler(d.seed, d.checked)
 	d.vty = vty.New(vty.Options{RunDir: d.cfg.Routing.VTY})
-	d.lsdb = newBrowser(d.cfg, d.vty, newProofs(d.identity), d.log)
+	d.lsdb = newBrowser(d.cfg, d.vty, newSigners(d.identity), d.log)
 	if d.cfg.Direct {
 		d.medium, d.lan = d.openPeers(), lan.New(addresses)
 	} else {

@@ -14,9 +14,9 @@ func (d *Daemon) report() {
 	es := d.core.TakeEvents()
 	for _, e := range es {
 		d.logEvent(e)
-		d.legs.note(e)
+		d.startTiming.note(e)
 	}
-	d.lookAtLegs()
+	d.finishTimings()
 	d.publishSoon(len(es) > 0)
 }
 

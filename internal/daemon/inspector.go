@@ -104,7 +104,7 @@ func (i *inspector) Outputs(ctx context.Context, name, primitive string) ([]api.
 			continue
 		}
 		v := api.Output{Service: name, Primitive: o.Primitive.String(), At: o.At, Output: string(o.Stdout) + string(o.Stderr)}
-		i.d.outcomes.complete(&v)
+		i.d.results.complete(&v)
 		out = append(out, v)
 	}
 	return out, nil

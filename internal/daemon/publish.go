@@ -57,7 +57,7 @@ func (d *Daemon) publish() {
 	v.sequence++
 	s := d.build()
 	d.snapshot.Store(&s)
-	d.legs.see(&s)
+	d.startTiming.see(&s)
 	d.server.Changed()
 	d.notices.Changed()
 	d.meter.Changed()

@@ -71,7 +71,7 @@ func (s *simulator) picture(ctx context.Context) (*whatif.Picture, error) {
 	if d.peers != nil {
 		return nil, &api.Refusal{Rule: "medium", Text: "only networks with OSPF can be played, and these nodes talk to each other directly", Advice: "srrctl explain SERVICE names who is next"}
 	}
-	p := &whatif.Picture{At: time.Now(), Took: d.outcomes.took()}
+	p := &whatif.Picture{At: time.Now(), Took: d.results.took()}
 	if err := d.inLoop(ctx, func() {
 		p.Cluster, p.RouterID, p.Name = d.cfg.Cluster, d.cfg.RouterID, d.cfg.Name
 		p.AloneAfter, p.StartCutOff = d.cfg.Join.AloneAfter, d.cfg.Join.StartWhenCutOff

@@ -10,8 +10,8 @@ import (
 	"net/http"
 	"time"
 
-	"srr/internal/hearing"
 	"srr/internal/routerid"
+	"srr/internal/tlsalert"
 )
 
 // fetchTimeout bounds one look at another node's lists.
@@ -40,7 +40,7 @@ func (s *Store) ask(ctx context.Context, config *tls.Config, address, method, pa
 	if len(body) > 0 {
 		r.Header.Set("Content-Type", "application/json")
 	}
-	transport := hearing.On(&http.Transport{TLSClientConfig: config, DisableKeepAlives: true})
+	transport := tlsalert.On(&http.Transport{TLSClientConfig: config, DisableKeepAlives: true})
 	return transport.RoundTrip(r) // and no redirect anywhere
 }
 

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/hearing"
 	"srr/internal/identity"
 	"srr/internal/identity/identitytest"
+	"srr/internal/tlsalert"
 )
 
 // TestFetchHearsARefusal: a node that others no longer take is told that, whenever their
@@ -30,7 +30,7 @@ func TestFetchHearsARefusal(t *testing.T) {
 	server.StartTLS()
 	t.Cleanup(server.Close)
 	for range 20 {
-		if _, err := n2.Fetch(t.Context(), 1, server.Listener.Addr().String()); !errors.As(err, new(*hearing.Refused)) {
+		if _, err := n2.Fetch(t.Context(), 1, server.Listener.Addr().String()); !errors.As(err, new(*tlsalert.Refused)) {
 			t.Fatalf("%v", err)
 		}
 	}

@@ -145,26 +145,26 @@ func (s *Saved) member() membership.Member {
 	return membership.Member{Service: s.Service, Node: s.Node, DeadAfter: s.DeadAfter, Held: s.Held, Version: s.Version, Boot: s.Boot, Strict: s.Strict}
 }
 
-// Past is what a node would have saved of which only its records are known: the
+// SavedState is what a node would have saved of which only its records are known: the
 // simulator continues a real cluster from it.
-type Past map[string]Saved
+type SavedState map[string]Saved
 
 // Node adds the node's own entry.
-func (p Past) Node(incarnation uint64, f discovery.NodeFlags) {
+func (p SavedState) Node(incarnation uint64, f discovery.NodeFlags) {
 	p[nodeKey] = savedNode(incarnation, f)
 }
 
 // Instance adds the entry of an instance.
-func (p Past) Instance(name string, s Saved) { p[instanceKey(name)] = s }
+func (p SavedState) Instance(name string, s Saved) { p[instanceKey(name)] = s }
 
 // Unit adds the entry of a unit.
-func (p Past) Unit(u service.Unit, s Saved) {
+func (p SavedState) Unit(u service.Unit, s Saved) {
 	s.Unit = u
 	p[unitKey(u)] = s
 }
 
 // Member adds the entry of another node's instance.
-func (p Past) Member(name string, id routerid.ID, s Saved) {
+func (p SavedState) Member(name string, id routerid.ID, s Saved) {
 	s.Service, s.Node = name, id
 	p[memberKey(name, id)] = s
 }

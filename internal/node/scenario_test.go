@@ -332,7 +332,7 @@ func (w *world) service(name string, opts []string) {
 
 // draw gives a host that was never on its lot for a unit.
 func (h *host) draw(u service.Unit) {
-	past := node.Past{}
+	past := node.SavedState{}
 	past.Unit(u, node.Saved{Claim: selection.FirstClaim - 100 + uint64(h.id&0xff)})
 	maps.Copy(h.saved, node.Encode(past))
 }

@@ -20,7 +20,7 @@ func TestLotAfterUpgrade(t *testing.T) {
 		w.command("hosts n1 n2 n3")
 		w.command("service disk resource")
 		for name, claim := range map[string]uint64{"n1": 5, "n2": 3, "n3": 4} {
-			past := node.Past{}
+			past := node.SavedState{}
 			past.Unit(service.Unit{Name: "disk"}, node.Saved{Claim: claim})
 			maps.Copy(w.hosts[name].saved, node.Encode(past))
 		}

@@ -95,10 +95,10 @@ func Compare(a, b *Candidate) (int, Rule) {
 		return first(a.Eligible()), RuleEligible
 	case a.Pinned != b.Pinned:
 		return first(a.Pinned), RulePinned
-	case a.waits() != b.waits():
-		return first(b.waits()), RuleNotDrained
-	case a.asks() != b.asks():
-		return first(a.asks()), RuleHolderOrNotHeldOff
+	case a.standbyOnly() != b.standbyOnly():
+		return first(b.standbyOnly()), RuleNotDrained
+	case a.notHeldOff() != b.notHeldOff():
+		return first(a.notHeldOff()), RuleHolderOrNotHeldOff
 	case a.stays() != b.stays():
 		return first(a.stays()), RuleNotDrained
 	case a.MoveTarget != b.MoveTarget:
@@ -125,12 +125,12 @@ func first(a bool) int {
 	return 1
 }
 
-// waits: a node in maintenance begins to start nothing while anybody else can be asked, not
+// standbyOnly: a node in maintenance begins to start nothing while anybody else can be asked, not
 // even one that is held off (docs/decisions/placement.md).
-func (c *Candidate) waits() bool { return c.Maintained && c.Hold != HoldsUnit }
+func (c *Candidate) standbyOnly() bool { return c.Maintained && c.Hold != HoldsUnit }
 
-// asks: it holds the unit, or no failure that timed out keeps it from asking for it.
-func (c *Candidate) asks() bool { return c.Hold == HoldsUnit || !c.HeldOff }
+// notHeldOff: it holds the unit, or no failure that timed out keeps it from asking for it.
+func (c *Candidate) notHeldOff() bool { return c.Hold == HoldsUnit || !c.HeldOff }
 
 // stays: neither drain nor maintenance asks the node to leave units to others.
 func (c *Candidate) stays() bool { return !c.Drained && !c.Maintained }

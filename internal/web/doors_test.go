@@ -17,10 +17,10 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/console"
-	"srr/internal/hearing"
 	"srr/internal/identity"
 	"srr/internal/identity/identitytest"
 	"srr/internal/routerid"
+	"srr/internal/tlsalert"
 )
 
 // shown is a certificate and what it opens. The zero values: nothing.
@@ -200,7 +200,7 @@ func (d *doors) client(cert tls.Certificate) *http.Client {
 	config := d.pki.Client()
 	config.ServerName = "n1"
 	config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &cert, nil }
-	tr := hearing.On(&http.Transport{TLSClientConfig: config})
+	tr := tlsalert.On(&http.Transport{TLSClientConfig: config})
 	d.Cleanup(tr.CloseIdleConnections)
 	return &http.Client{Transport: tr, Timeout: 10 * time.Second, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 }
@@ -221,7 +221,7 @@ func (d *doors) ask(c *http.Client, method, path string, change func(*http.Reque
 		change(r)
 	}
 	resp, err := c.Do(r)
-	if errors.As(err, new(*hearing.Refused)) {
+	if errors.As(err, new(*tlsalert.Refused)) {
 		return http.StatusUnauthorized
 	}
 	if err != nil {

@@ -114,7 +114,7 @@ func (s *Server) fillInstance(v *visit, d *instanceData) (err error) {
 		return nil
 	}
 	ofService := func(e *api.Event) bool { return e.Service == d.Service.Name }
-	if d.Events, err = s.chronicle.newest(v.ctx, recentEvents, ofService); err != nil {
+	if d.Events, err = s.latestEvents.newest(v.ctx, recentEvents, ofService); err != nil {
 		return err
 	}
 	d.Outputs, err = ask(s, v, func(ctx context.Context) ([]api.Output, error) {

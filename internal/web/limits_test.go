@@ -38,7 +38,7 @@ func TestOneHostLocksOutNobodyElse(t *testing.T) {
 
 // TestDoorCounts: who goes leaves a place, and all of a /64 are one.
 func TestDoorCounts(t *testing.T) {
-	d := newDoor(nil)
+	d := newConnLimit(nil)
 	for range maxOfOne {
 		if !d.enter(console.Origin("[2001:db8::1]:9").String()) {
 			t.Fatal("refused too early")
@@ -191,7 +191,7 @@ func TestSlowStrangersTakeNoPlace(t *testing.T) {
 // TestFullSharesLeaveRoom: a few clients that take all that they get lock out nobody else.
 func TestFullSharesLeaveRoom(t *testing.T) {
 	s := New(Options{})
-	for what, places := range map[string]*tally{"connection": newDoor(nil).tally, "request": s.requests, "request without a certificate": s.strangers} {
+	for what, places := range map[string]*tally{"connection": newConnLimit(nil).tally, "request": s.requests, "request without a certificate": s.strangers} {
 		for client := range 12 {
 			for range places.maxOfOne {
 				places.enter(fmt.Sprint(client))

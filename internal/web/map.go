@@ -183,7 +183,7 @@ func (d *mapData) draw(s *Server, v *visit, survey api.Survey) {
 			keys[i] = strings.Join(p.Areas, " ") + " " + p.Network // its ID changes with the designated router
 		}
 	}
-	at := s.atlas.places(keys, survey.Lines)
+	at := s.mapLayout.places(keys, survey.Lines)
 	at, d.Width, d.Height = onCanvas(at)
 	d.Regions = regions(survey.Points, at)
 	var path []int // that is drawn

@@ -100,10 +100,10 @@ func TestMapShowsWhatRunsWhere(t *testing.T) {
 	}
 }
 
-// TestAtlasRemembers: what is cut off stands below the others, no farther to the side than they
+// TestMapLayoutRemembers: what is cut off stands below the others, no farther to the side than they
 // are, and is back in its place when it is joined again. Nothing else moves.
-func TestAtlasRemembers(t *testing.T) {
-	var a atlas
+func TestMapLayoutRemembers(t *testing.T) {
+	var a mapLayout
 	keys := []string{"r1", "r2", "lan1", "lan2", "n1", "n2", "n3"}
 	lines := []api.Line{{From: 0, To: 2}, {From: 1, To: 2}, {From: 0, To: 3}, {From: 1, To: 3}, {From: 2, To: 4}, {From: 2, To: 5}, {From: 3, To: 6}}
 	first := slices.Clone(a.places(keys, lines))
@@ -124,7 +124,7 @@ func TestAtlasRemembers(t *testing.T) {
 	if back := a.places(keys, lines); !slices.Equal(back, first) {
 		t.Errorf("joined again, they are at %v; before at %v", back, first)
 	}
-	if alone := new(atlas).places(keys, nil); alone[0].X == alone[1].X || alone[0].Y == alone[6].Y {
+	if alone := new(mapLayout).places(keys, nil); alone[0].X == alone[1].X || alone[0].Y == alone[6].Y {
 		t.Errorf("without any line: %v", alone)
 	}
 }

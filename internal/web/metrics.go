@@ -30,7 +30,7 @@ func (s *Server) metrics(w http.ResponseWriter, r *http.Request) {
 	problemMetrics(&e, &snap)
 	serviceMetrics(&e, &snap)
 	instanceMetrics(&e, &snap)
-	s.chronicle.write(&e)
+	s.latestEvents.write(&e)
 	e.one("srr_console_watchers", "gauge", "Streams of the console and the API that are open.", float64(s.watchers.Taken()))
 	s.processMetrics(r.Context(), &e)
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
@@ -154,7 +154,7 @@ func serviceMetrics(e *exposition, s *api.Snapshot) {
 		svc := &s.Services[i]
 		e.sample("srr_service_running", running(&w), "service", svc.Name, "group", svc.Group)
 	}
-	e.family("srr_service_stopped", "gauge", "Whether an operator stopped the unit of a service.")
+	e.family("srr_service_stopped", "gauge", "Whether an operator stopped a service, or its group.")
 	for i := range s.Units {
 		for _, name := range s.Units[i].Members {
 			e.sample("srr_service_stopped", truth(s.Units[i].Stopped()), "service", name)
@@ -234,7 +234,7 @@ func unknownHealth(h string) float64 {
 	return math.NaN()
 }
 
-func (c *chronicle) write(e *exposition) {
+func (c *latestEvents) write(e *exposition) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	e.one("srr_events_total", "counter", "Events of this node's time line.", float64(c.events))

@@ -57,7 +57,7 @@ func TestMetrics(t *testing.T) {
 	snap := apitest.Shop()
 	snap.Services[0].Group = "evil\"\\\n}"
 	s.fake.SetSnapshot(snap)
-	s.server.chronicle.add(api.Event{Service: "dns", From: "active/stopped", To: "active/starting"})
+	s.server.latestEvents.add(api.Event{Service: "dns", From: "active/stopped", To: "active/starting"})
 	got := readMetrics(t, s.get(s.as("viewer"), "/metrics").body)
 	for key, want := range map[string]float64{
 		`srr_service_running{service="dns",group=""}`:                  1,
@@ -93,11 +93,11 @@ func TestMetrics(t *testing.T) {
 	}
 }
 
-// TestChronicleFollowsTheTimeLine: it counts what happens from now on, and not what
+// TestLatestEventsFollowsTheTimeLine: it counts what happens from now on, and not what
 // happened before, and keeps both.
-func TestChronicleFollowsTheTimeLine(t *testing.T) {
+func TestLatestEventsFollowsTheTimeLine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, c := apitest.NewFake(), newChronicle()
+		f, c := apitest.NewFake(), newLatestEvents()
 		go c.follow(t.Context(), f)
 		synctest.Wait()
 		for _, e := range []api.Event{
@@ -117,9 +117,9 @@ func TestChronicleFollowsTheTimeLine(t *testing.T) {
 	})
 }
 
-// TestChronicleForgets: its memory is bounded, and the newest is kept.
-func TestChronicleForgets(t *testing.T) {
-	c := newChronicle()
+// TestLatestEventsForgets: its memory is bounded, and the newest is kept.
+func TestLatestEventsForgets(t *testing.T) {
+	c := newLatestEvents()
 	close(c.ready)
 	for i := range 5 * maxKept {
 		c.keep(api.Event{Sequence: uint64(i)})

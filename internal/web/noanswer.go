@@ -6,7 +6,7 @@ import (
 	"net/http/httptrace"
 
 	"srr/internal/api"
-	"srr/internal/hearing"
+	"srr/internal/tlsalert"
 )
 
 // noAnswer is the error of a request to another node that came back with nothing.
@@ -19,12 +19,12 @@ type noAnswer struct {
 }
 
 func unanswered(n *api.Node, sent bool, cause error) *noAnswer {
-	return &noAnswer{n.Title(), sent && !errors.As(cause, new(*hearing.Refused)), cause}
+	return &noAnswer{n.Title(), sent && !errors.As(cause, new(*tlsalert.Refused)), cause}
 }
 
 func (e *noAnswer) Error() string {
 	switch {
-	case errors.As(e.cause, new(*hearing.Refused)):
+	case errors.As(e.cause, new(*tlsalert.Refused)):
 		return e.node + " does not let this node in: " + e.cause.Error()
 	case e.sent:
 		return e.node + " has not answered, and may have done it all the same: " + e.cause.Error()

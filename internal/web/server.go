@@ -49,25 +49,25 @@ type Options struct {
 
 // Server is the console of one node.
 type Server struct {
-	opt       Options
-	atlas     atlas
-	log       *slog.Logger
-	srrd      *client.Client
-	judge     console.Judge
-	api       *api.Server // of snapshots alone
-	pages     *http.ServeMux
-	live      *live
-	chronicle *chronicle
-	names     names
-	statuses  statuses
-	refusals  ticks.Quota   // lines in the log about requests that were refused
-	slots     chan struct{} // for what may be made at the same time
-	watchers  *api.Places
-	passing   *api.Places // questions of the API, to srrd
-	requests  *tally
-	strangers *tally
-	rates     rates
-	questions map[api.Rank]chan struct{} // of the slow ones
+	opt          Options
+	mapLayout    mapLayout
+	log          *slog.Logger
+	srrd         *client.Client
+	judge        console.Judge
+	api          *api.Server // of snapshots alone
+	pages        *http.ServeMux
+	live         *live
+	latestEvents *latestEvents
+	names        names
+	statuses     statuses
+	refusals     ticks.Quota   // lines in the log about requests that were refused
+	slots        chan struct{} // for what may be made at the same time
+	watchers     *api.Places
+	passing      *api.Places // questions of the API, to srrd
+	requests     *tally
+	strangers    *tally
+	rates        rates
+	questions    map[api.Rank]chan struct{} // of the slow ones
 }
 
 // New makes a console. Serve must run for live pages to go on.
@@ -80,7 +80,7 @@ func New(o Options) *Server {
 	}}
 	s.api = api.New(newest{snapshot: o.Snapshot}, nil, o.Log)
 	s.live = newLive(s.mainPart)
-	s.chronicle = newChronicle()
+	s.latestEvents = newLatestEvents()
 	s.names = names{config: func(node routerid.ID) *tls.Config { return o.Identity.ClientTLS(node) }}
 	s.pages = s.pageMux()
 	return s
@@ -111,10 +111,10 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	defer cancel()
 	go s.live.run(ctx)
 	go s.api.Run(ctx)
-	go s.chronicle.follow(ctx, s.srrd)
+	go s.latestEvents.follow(ctx, s.srrd)
 	go s.names.follow(ctx, s.opt.Snapshot)
 	srv := s.httpServer()
-	return api.ServeUntil(ctx, srv, "the console", func() error { return srv.ServeTLS(newDoor(l), "", "") })
+	return api.ServeUntil(ctx, srv, "the console", func() error { return srv.ServeTLS(newConnLimit(l), "", "") })
 }
 
 func (s *Server) httpServer() *http.Server {

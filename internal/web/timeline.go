@@ -31,7 +31,7 @@ type eventView struct {
 	api.Event
 	ID, Class string
 	// After is how long after the previous event of the service it happened, if that
-	// belongs to it: the legs of a failover.
+	// belongs to it: the parts of a failover.
 	After time.Duration
 }
 
@@ -139,7 +139,7 @@ func (s *Server) eventsOn(v *visit, d *timeLineData, n *api.Node, since time.Tim
 	case !n.Self:
 		events, err = s.eventsThere(v, n, q)
 	case since.IsZero():
-		return s.chronicle.newest(v.ctx, maxEvents+1, wanted)
+		return s.latestEvents.newest(v.ctx, maxEvents+1, wanted)
 	default:
 		events, err = s.collect(v, q)
 	}

@@ -172,8 +172,8 @@ func (m *machine) specs(only map[service.Unit]bool) (all []service.Spec) {
 }
 
 // saved is what srrd on the node would have saved in its present boot.
-func (m *machine) saved(only map[service.Unit]bool, at time.Time, boot discovery.BootID) node.Past {
-	past := node.Past{}
+func (m *machine) saved(only map[service.Unit]bool, at time.Time, boot discovery.BootID) node.SavedState {
+	past := node.SavedState{}
 	past.Node(m.incarnation, m.flags)
 	units := map[service.Unit]node.Saved{}
 	for i := range m.instances {

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/hearing"
+	"srr/internal/tlsalert"
 )
 
 // commandHeader must be in what changes something, so that no page of another site
@@ -28,7 +28,7 @@ func Remote(address, on string, config *tls.Config) *Client {
 	}
 	dialer := net.Dialer{Timeout: 10 * time.Second}
 	return &Client{base: base, http: &http.Client{
-		Transport: hearing.On(&http.Transport{
+		Transport: tlsalert.On(&http.Transport{
 			DialContext:           dialer.DialContext,
 			TLSClientConfig:       config,
 			TLSHandshakeTimeout:   10 * time.Second,
@@ -84,7 +84,7 @@ func (e *NoConsole) words() words {
 // noConsole is why nobody answered at an address. A certificate that a node does not
 // take is an *api.Error of KindForbidden, like one that it takes and that may not.
 func noConsole(address string, cause error) error {
-	if e, ok := errors.AsType[*hearing.Refused](cause); ok {
+	if e, ok := errors.AsType[*tlsalert.Refused](cause); ok {
 		return &api.Error{Kind: api.KindForbidden, Text: "the node at " + address + " does not take the certificate (" + e.Alert.Error() + "): it has ended, was revoked, or is of a CA that the cluster does not know"}
 	}
 	return &NoConsole{address, cause}

@@ -44,12 +44,12 @@ func (c *Core) step(now time.Time) error {
 func (c *Core) refill(now time.Time) {
 	c.outbox.look(now, c.place)
 	for len(c.asked) < window {
-		r, ok := c.outbox.next(now, !now.Before(c.rush.over()), c.place)
+		r, ok := c.outbox.next(now, !now.Before(c.burst.over()), c.place)
 		if !ok {
 			break
 		}
 		if c.outbox.urgency(r) == idle {
-			c.rush.goes(now, len(c.outbox.todo))
+			c.burst.goes(now, len(c.outbox.todo))
 		}
 		c.originate(r, now)
 	}
@@ -69,7 +69,7 @@ func (c *Core) originate(r *discovery.Record, now time.Time) {
 	c.ring.appeared(k)
 	c.outbox.ask(r, k)
 	if urgency(r) < idle {
-		c.rush.add(now)
+		c.burst.add(now)
 	}
 }
 

@@ -72,7 +72,7 @@ type outbox struct {
 	asked   map[Name]discovery.Key // what ospfd has not answered yet, wanted or not
 	flushes map[Name]flush
 
-	stirred []discovery.Key                          // records about which something has changed
+	changed []discovery.Key                          // records about which something has changed
 	again   *agenda.Agenda[discovery.Key, time.Time] // when records may be due by the time alone
 	todo    []todo                                   // records that are due, the most urgent first
 	leaving *agenda.Agenda[Name, time.Time]          // when LSAs may be flushed
@@ -97,7 +97,7 @@ func (o *outbox) set(records []discovery.Record, now time.Time) {
 		o.wanted[k] = &records[i]
 		// Where the node record belongs depends on all the others.
 		if b := before[k]; b == nil || b.Version != records[i].Version || records[i].Instance == nil {
-			o.stir(k)
+			o.recheck(k)
 		}
 	}
 	for k, s := range o.sent {
@@ -170,7 +170,7 @@ func (o *outbox) accepted(k Name, now time.Time) {
 	s.lsa, s.carries, s.created, s.given, s.seq, s.asked = k, s.version, now, now, 0, Name{}
 	s.echoed, s.refused = false, ""
 	s.retry = now.Add(min(retryEcho<<min(s.tries, 8), retryEchoMax))
-	o.stir(key)
+	o.recheck(key)
 	s.tries++
 	o.current[k] = key
 }
@@ -185,7 +185,7 @@ func (o *outbox) refused(r *discovery.Record, k Name, why string, now time.Time)
 	s := o.entry(r)
 	news := s.refused != why
 	s.asked, s.refused, s.retry = Name{}, why, now.Add(retryRefused)
-	o.stir(r.Key())
+	o.recheck(r.Key())
 	return news
 }
 
@@ -202,7 +202,7 @@ func (o *outbox) heard(k Name, r *discovery.Record, now time.Time) bool {
 	s := o.sent[key]
 	if r != nil && r.Key() == key && r.Version == s.carries {
 		s.echoed = true
-		o.stir(key) // the areas may have changed while it was on its way
+		o.recheck(key) // the areas may have changed while it was on its way
 		o.release(s, now)
 		return true
 	}
@@ -249,7 +249,7 @@ func (o *outbox) givenOut(k Name, seq int32, now time.Time) (answered bool) {
 // a second).
 func (o *outbox) answer(key discovery.Key, now time.Time) bool {
 	s := o.sent[key]
-	o.stir(key)
+	o.recheck(key)
 	if now.Before(s.purged) {
 		return false
 	}
@@ -269,8 +269,8 @@ func (o *outbox) wrote(r *discovery.Record) bool {
 	return false
 }
 
-// boomerang plans the flush of an LSA of ours that nothing stands for any more.
-func (o *outbox) boomerang(k Name, now time.Time) {
+// staleEcho plans the flush of an LSA of ours that nothing stands for any more.
+func (o *outbox) staleEcho(k Name, now time.Time) {
 	if _, ok := o.flushes[k]; !ok {
 		o.planFlush(k, flush{due: now.Add(minArrival)})
 	}

@@ -23,13 +23,13 @@ func (t todo) compare(other todo) int {
 	return strings.Compare(t.record.Key().Service, other.record.Key().Service)
 }
 
-// stir notes that something about a record has changed.
-func (o *outbox) stir(k discovery.Key) { o.stirred = append(o.stirred, k) }
+// recheck notes that something about a record has changed.
+func (o *outbox) recheck(k discovery.Key) { o.changed = append(o.changed, k) }
 
-// stirAll notes that anything may have.
-func (o *outbox) stirAll() {
+// recheckAll notes that anything may have.
+func (o *outbox) recheckAll() {
 	for k := range o.wanted {
-		o.stir(k)
+		o.recheck(k)
 	}
 }
 
@@ -40,9 +40,9 @@ func (o *outbox) look(now time.Time, target func(*discovery.Record) Name) {
 		if !ok {
 			break
 		}
-		o.stir(k)
+		o.recheck(k)
 	}
-	for _, k := range o.stirred {
+	for _, k := range o.changed {
 		r := o.wanted[k]
 		switch {
 		case r == nil:
@@ -52,7 +52,7 @@ func (o *outbox) look(now time.Time, target func(*discovery.Record) Name) {
 			o.again.Set(k, o.sent[k].retry)
 		}
 	}
-	o.stirred = o.stirred[:0]
+	o.changed = o.changed[:0]
 }
 
 func (o *outbox) insert(t todo) {

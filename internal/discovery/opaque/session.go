@@ -26,7 +26,7 @@ type session struct {
 
 	ring    *ring
 	outbox  *outbox
-	rush    rush
+	burst   burst
 	reach   *reach
 	links   *links
 	told    told
@@ -144,7 +144,7 @@ func (c *Core) accept(now time.Time) {
 		return
 	}
 	for _, k := range c.db.former(c.o.RouterID, incarnation) {
-		c.outbox.boomerang(k, now)
+		c.outbox.staleEcho(k, now)
 	}
 }
 
@@ -167,7 +167,7 @@ func (c *Core) Deadline(now time.Time) time.Time {
 		return d // the next answers come first
 	}
 	d = earlier(d, earlier(c.nextAudit, c.notices.due()))
-	if over := c.rush.over(); len(c.outbox.todo) > 0 && now.Before(over) {
+	if over := c.burst.over(); len(c.outbox.todo) > 0 && now.Before(over) {
 		d = earlier(d, over)
 	}
 	return earlier(d, c.outbox.deadline())

@@ -197,23 +197,23 @@ func TestAreasChangeBeforeTheEcho(t *testing.T) {
 	}
 }
 
-// What is overdue and waits for the end of a rush does not ask to be looked at all
+// What is overdue and waits for the end of a burst does not ask to be looked at all
 // the time. TestRandomOspfd found it (seed 102).
-func TestOverdueInARush(t *testing.T) {
+func TestOverdueInABurst(t *testing.T) {
 	c := up(t)
 	c.Set(start, []discovery.Record{record(self, 1, 1)})
 	requests(t, c, start)
 	c.Answered(start, Answer{Verdict: Refused, Err: errors.New("not ready")})
 	now := start.Add(retryRefused)
-	c.nextPing, c.rush = now.Add(time.Minute), rush{since: now, count: 500}
+	c.nextPing, c.burst = now.Add(time.Minute), burst{since: now, count: 500}
 	if asked := requests(t, c, now); len(asked) != 0 {
-		t.Fatalf("in a rush: %v", asked)
+		t.Fatalf("in a burst: %v", asked)
 	}
-	if d := c.Deadline(now); !d.Equal(c.rush.over()) {
-		t.Errorf("deadline after %s, want %s", d.Sub(now), c.rush.over().Sub(now))
+	if d := c.Deadline(now); !d.Equal(c.burst.over()) {
+		t.Errorf("deadline after %s, want %s", d.Sub(now), c.burst.over().Sub(now))
 	}
-	if asked := requests(t, c, c.rush.over()); len(asked) != 1 || asked[0].Kind != Originate {
-		t.Errorf("after the rush: %v", asked)
+	if asked := requests(t, c, c.burst.over()); len(asked) != 1 || asked[0].Kind != Originate {
+		t.Errorf("after the burst: %v", asked)
 	}
 }
 

@@ -118,6 +118,6 @@ func ofCertificate(e discovery.Event) bool {
 func (o *outbox) repeat() {
 	for k, s := range o.sent {
 		s.version = discovery.Version{}
-		o.stir(k)
+		o.recheck(k)
 	}
 }

@@ -19,11 +19,11 @@ func (c *Core) Take(now time.Time, n Notification) {
 		c.reach.change(n)
 	case Interface:
 		if c.links.part(n) {
-			c.outbox.stirAll() // the area of a record may have changed
+			c.outbox.recheckAll() // the area of a record may have changed
 		}
 	case NoInterface:
 		if c.links.noPart(n) {
-			c.outbox.stirAll()
+			c.outbox.recheckAll()
 		}
 	case Neighbor:
 		c.links.neighbor(n, now)
@@ -71,7 +71,7 @@ func (c *Core) update(u *Update, now time.Time) {
 	}
 }
 
-// ownUpdate takes an LSA of this router: an echo, a boomerang (of a former
+// ownUpdate takes an LSA of this router: an echo, a stale echo (of a former
 // incarnation, or of this one: ospfd gives an LSA out again that somebody purged),
 // or the word of another node with our router ID. Two nodes that know of each
 // other do not flush what the other one floods again and again.
@@ -81,12 +81,12 @@ func (c *Core) ownUpdate(k Name, r *discovery.Record, now time.Time) {
 	}
 	if r == nil {
 		if c.db.trust.blames(k) { // somebody speaks in our name
-			c.outbox.boomerang(k, now)
+			c.outbox.staleEcho(k, now)
 		}
 		return
 	}
 	if c.outbox.wrote(r) || r.Version.Incarnation < c.flooded && !c.outbox.shared() {
-		c.outbox.boomerang(k, now)
+		c.outbox.staleEcho(k, now)
 	}
 }
 

@@ -14,10 +14,10 @@ import (
 	"sync"
 	"time"
 
-	"srr/internal/hearing"
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
 	"srr/internal/routerid"
+	"srr/internal/tlsalert"
 )
 
 // Renewer answers POST identity.RenewPath where the CA is in the directory: a node
@@ -127,7 +127,7 @@ func askRenewal(ctx context.Context, config *tls.Config, address string) (ca.Nod
 	if err != nil {
 		return none, err
 	}
-	transport := hearing.On(&http.Transport{TLSClientConfig: config, DisableKeepAlives: true})
+	transport := tlsalert.On(&http.Transport{TLSClientConfig: config, DisableKeepAlives: true})
 	response, err := transport.RoundTrip(r) // and no redirect anywhere
 	if err != nil {
 		return none, err

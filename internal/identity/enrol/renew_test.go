@@ -13,11 +13,11 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/hearing"
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
 	"srr/internal/identity/identitytest"
 	"srr/internal/routerid"
+	"srr/internal/tlsalert"
 )
 
 // bureau is the node n1 where the CA is, which renews.
@@ -201,7 +201,7 @@ func TestWhoComesTooLateIsToldSo(t *testing.T) {
 	b := newBureau(t)
 	late := b.node("n3", 3, -time.Minute)
 	for range 20 {
-		if err := Renew(t.Context(), late, 1, b.address()); !errors.As(err, new(*hearing.Refused)) {
+		if err := Renew(t.Context(), late, 1, b.address()); !errors.As(err, new(*tlsalert.Refused)) {
 			t.Fatalf("%v", err)
 		}
 	}

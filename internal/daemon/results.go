@@ -10,9 +10,9 @@ import (
 	"srr/sim/whatif"
 )
 
-// outcomes keeps how the last call of each primitive ended, for operators. The
+// results keeps how the last call of each primitive ended, for operators. The
 // runner's goroutines write, the API's read.
-type outcomes struct {
+type results struct {
 	mu   sync.Mutex
 	last map[outcomeKey]agent.Event
 }
@@ -22,7 +22,7 @@ type outcomeKey struct {
 	primitive string
 }
 
-func (o *outcomes) keep(e agent.Event) {
+func (o *results) keep(e agent.Event) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.last == nil {
@@ -32,7 +32,7 @@ func (o *outcomes) keep(e agent.Event) {
 }
 
 // complete adds to an output how the call ended.
-func (o *outcomes) complete(v *api.Output) {
+func (o *results) complete(v *api.Output) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	e, ok := o.last[outcomeKey{v.Service, v.Primitive}]
@@ -44,7 +44,7 @@ func (o *outcomes) complete(v *api.Output) {
 }
 
 // took is how long the last call of each primitive took that succeeded.
-func (o *outcomes) took() map[whatif.Call]time.Duration {
+func (o *results) took() map[whatif.Call]time.Duration {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	out := make(map[whatif.Call]time.Duration, len(o.last))

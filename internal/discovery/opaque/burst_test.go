@@ -6,14 +6,14 @@ import (
 )
 
 // What nobody waits for never waits for longer than half of the time.
-func TestRush(t *testing.T) {
+func TestBurst(t *testing.T) {
 	start := time.Unix(1000, 0)
-	var r rush
+	var r burst
 	if !r.over().Before(start) {
-		t.Error("a rush without records")
+		t.Error("a burst without records")
 	}
 	r.add(start)
-	if got := r.over().Sub(start); got != rushEach {
+	if got := r.over().Sub(start); got != burstEach {
 		t.Errorf("one record keeps others waiting for %s", got)
 	}
 	now := start
@@ -35,7 +35,7 @@ func TestRush(t *testing.T) {
 // A bulk goes slowly, so that others can come in between; a few go at once.
 func TestBulkIsPaced(t *testing.T) {
 	start := time.Unix(1000, 0)
-	var r rush
+	var r burst
 	r.goes(start, bulk)
 	if r.over().After(start) {
 		t.Error("the last ones are paced")

@@ -11,7 +11,7 @@ import (
 
 // TestMeasuredTimes: only what has succeeded tells how long it takes.
 func TestMeasuredTimes(t *testing.T) {
-	var o outcomes
+	var o results
 	o.keep(agent.Event{Service: "web", Primitive: service.Start, Took: time.Second})
 	o.keep(agent.Event{Service: "web", Primitive: service.Stop, Took: time.Hour, Result: service.Result{Outcome: service.TimedOut}})
 	took := o.took()

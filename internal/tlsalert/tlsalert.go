@@ -1,4 +1,4 @@
-// Package hearing lets clients of HTTP over TLS hear that their certificate is refused.
+// Package tlsalert lets clients of HTTP over TLS hear that their certificate is refused.
 //
 // With TLS 1.3 a server judges it after the client's handshake has ended: its alert
 // comes in place of an answer. The transport, which reads it, closes the connection,
@@ -6,7 +6,7 @@
 // network connection". Asking again would hear it, sooner or later, but a request must
 // not be sent twice that might have been heard, and one whose body has been read cannot
 // be. So the connection itself remembers what it was told.
-package hearing
+package tlsalert
 
 import (
 	"context"

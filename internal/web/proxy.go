@@ -18,8 +18,8 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/console"
-	"srr/internal/hearing"
 	"srr/internal/identity"
+	"srr/internal/tlsalert"
 )
 
 // A request that another node has to answer is carried there in the name of the user, as
@@ -37,7 +37,7 @@ const (
 
 // client talks to another node, and to nobody else at its address.
 func (s *Server) client(n *api.Node) http.RoundTripper {
-	return hearing.On(&http.Transport{
+	return tlsalert.On(&http.Transport{
 		TLSClientConfig: s.opt.Identity.ClientTLS(n.RouterID), DisableKeepAlives: true, DisableCompression: true,
 		TLSHandshakeTimeout: readHeaderTimeout, ResponseHeaderTimeout: answerTimeout, MaxResponseHeaderBytes: maxHeaderBytes,
 	})

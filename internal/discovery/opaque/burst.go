@@ -7,31 +7,31 @@ import "time"
 // the routers to them and to the routes of the services: so long for each of them,
 // from the first on, and at most for half of the time.
 const (
-	rushEach = time.Millisecond
-	rushMax  = time.Second
-	rushSpan = 2 * rushMax
+	burstEach = time.Millisecond
+	burstMax  = time.Second
+	burstSpan = 2 * burstMax
 	// Afterwards they go one in so long, while there are so many: routes may be late.
 	bulk     = 64
 	bulkPace = 2 * time.Millisecond
 )
 
-// rush counts the records that somebody waits for.
-type rush struct {
+// burst counts the records that somebody waits for.
+type burst struct {
 	since time.Time
 	count int
 	paced time.Time // of the others, none before
 }
 
-func (r *rush) add(now time.Time) {
-	if now.Sub(r.since) >= rushSpan {
-		*r = rush{since: now}
+func (r *burst) add(now time.Time) {
+	if now.Sub(r.since) >= burstSpan {
+		*r = burst{since: now}
 	}
 	r.count++
 }
 
 // over is when the next record may go that nobody waits for.
-func (r *rush) over() time.Time {
-	over := r.since.Add(min(time.Duration(r.count)*rushEach, rushMax))
+func (r *burst) over() time.Time {
+	over := r.since.Add(min(time.Duration(r.count)*burstEach, burstMax))
 	if r.paced.After(over) {
 		return r.paced
 	}
@@ -39,7 +39,7 @@ func (r *rush) over() time.Time {
 }
 
 // goes notes that such a record goes, and how many of all are left.
-func (r *rush) goes(now time.Time, left int) {
+func (r *burst) goes(now time.Time, left int) {
 	if left > bulk {
 		r.paced = now.Add(bulkPace)
 	}

@@ -9,20 +9,20 @@ import (
 	"srr/internal/api"
 )
 
-// atlas remembers where things are on the map, so that what stays does not move
+// mapLayout remembers where things are on the map, so that what stays does not move
 // when something else comes or goes.
-type atlas struct {
+type mapLayout struct {
 	mu    sync.Mutex
 	drawn string // what the places were made for
 	at    map[string]spot
 }
 
-// maxPlaces bounds the memory of an atlas.
+// maxPlaces bounds the memory of a layout.
 const maxPlaces = 4096
 
 // places finds a place for every point. What is joined to nothing, as a node that is cut off,
 // stands in rows below, and finds its old place again.
-func (a *atlas) places(keys []string, lines []api.Line) []spot {
+func (a *mapLayout) places(keys []string, lines []api.Line) []spot {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	joined, between := joinedPoints(len(keys), lines)

@@ -11,10 +11,10 @@ import (
 	"srr/internal/service"
 )
 
-// legs measures how long each part of a start takes here: from the loss of the node that
+// startTiming measures how long each part of a start takes here: from the loss of the node that
 // ran the service, if that is why, until the service answers and routers are told of it. How
 // long a node was dead before that was noticed nobody here can know.
-type legs struct {
+type startTiming struct {
 	holders map[string]string        // who ran each service last, and did not stop it
 	lost    map[string]time.Duration // nodes that cannot be reached, and since when
 	open    map[string]*takeover     // by service
@@ -27,7 +27,7 @@ type takeover struct {
 }
 
 // see notes who runs each service. A node that cannot be reached may have run it until then.
-func (l *legs) see(s *api.Snapshot) {
+func (l *startTiming) see(s *api.Snapshot) {
 	if l.holders == nil {
 		l.holders = map[string]string{}
 	}
@@ -42,7 +42,7 @@ func (l *legs) see(s *api.Snapshot) {
 }
 
 // note takes an event of the core.
-func (l *legs) note(e node.Event) {
+func (l *startTiming) note(e node.Event) {
 	switch {
 	case e.Kind == node.EventPeer && e.Detail == membership.NodeLost:
 		if l.lost == nil {
@@ -112,19 +112,19 @@ func (t *takeover) String() string {
 
 func span(d time.Duration) string { return d.Round(time.Millisecond).String() }
 
-// lookAtLegs writes down what has just come to its end.
-func (d *Daemon) lookAtLegs() {
+// finishTimings writes down what has just come to its end.
+func (d *Daemon) finishTimings() {
 	now := bootTime()
-	for name, t := range d.legs.open {
+	for name, t := range d.startTiming.open {
 		s := d.byName[name]
 		if s == nil {
-			delete(d.legs.open, name)
+			delete(d.startTiming.open, name)
 			continue
 		}
 		call, calls := d.applied.calls[name]
 		p := progress{calls && call.Primitive == service.Start, d.core.Health(name) == service.Up, d.applied.facts[name].Announced}
 		if t.look(now, s, p) {
-			delete(d.legs.open, name)
+			delete(d.startTiming.open, name)
 			d.tookOver(name, t)
 		}
 	}

@@ -12,9 +12,9 @@ import (
 	"srr/internal/routerid"
 )
 
-// proofs says of the records that people look at who signed them. It has keys of
+// signers says of the records that people look at who signed them. It has keys of
 // its own: what decides is the medium's, and does not wait for people.
-type proofs struct {
+type signers struct {
 	authority signed.Authority
 
 	mu    sync.Mutex
@@ -22,15 +22,15 @@ type proofs struct {
 	known map[[sha256.Size]byte]string // by author and content
 }
 
-// maxProofs bounds what is remembered; beyond it, all is judged again.
-const maxProofs = 10_000
+// maxVerdicts bounds what is remembered; beyond it, all is judged again.
+const maxVerdicts = 10_000
 
-func newProofs(a signed.Authority) *proofs {
-	return &proofs{authority: a, book: signed.NewBook(a), known: map[[sha256.Size]byte]string{}}
+func newSigners(a signed.Authority) *signers {
+	return &signers{authority: a, book: signed.NewBook(a), known: map[[sha256.Size]byte]string{}}
 }
 
 // learn takes the certificates among the records, before any is judged.
-func (p *proofs) learn(records func(yield func(routerid.ID, discovery.Record) bool)) {
+func (p *signers) learn(records func(yield func(routerid.ID, discovery.Record) bool)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.book.Stale() {
@@ -46,7 +46,7 @@ func (p *proofs) learn(records func(yield func(routerid.ID, discovery.Record) bo
 
 // of is one line about who signed a record; empty where nobody signs: this node
 // has no key.
-func (p *proofs) of(author routerid.ID, record []byte) string {
+func (p *signers) of(author routerid.ID, record []byte) string {
 	if p.authority.Signer() == nil {
 		return ""
 	}
@@ -66,7 +66,7 @@ func (p *proofs) of(author routerid.ID, record []byte) string {
 	if err != nil {
 		said = "signature: " + err.Error()
 	}
-	if len(p.known) >= maxProofs {
+	if len(p.known) >= maxVerdicts {
 		clear(p.known)
 	}
 	p.known[key] = said

@@ -13,8 +13,8 @@ import (
 	"srr/internal/service"
 )
 
-// TestLegs: what each part of a start took, for every kind of service.
-func TestLegs(t *testing.T) {
+// TestStartTiming: what each part of a start took, for every kind of service.
+func TestStartTiming(t *testing.T) {
 	const ms = time.Millisecond
 	state := func(at time.Duration, to service.State) node.Event {
 		return node.Event{Kind: node.EventState, Subject: "web", To: to, At: node.Now{Boot: at}}
@@ -69,7 +69,7 @@ func TestLegs(t *testing.T) {
 			"500ms until it was free and the address here, 500ms to start; 1s in all",
 		},
 	} {
-		var l legs
+		var l startTiming
 		l.see(whose(0x0a000001))
 		l.see(whose(c.holder))
 		over := ""

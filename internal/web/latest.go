@@ -9,10 +9,10 @@ import (
 	"srr/internal/api"
 )
 
-// chronicle is the newest part of the time line, in memory, since pages that are
+// latestEvents is the newest part of the time line, in memory, since pages that are
 // watched look at it often, and reading the journal from its beginning takes
 // seconds when it is long. It also counts.
-type chronicle struct {
+type latestEvents struct {
 	ready chan struct{} // closed when the past is there
 
 	mu          sync.Mutex
@@ -32,8 +32,8 @@ const (
 	maxTransitions = 50_000
 )
 
-func newChronicle() *chronicle {
-	return &chronicle{ready: make(chan struct{}), transitions: map[transition]uint64{}}
+func newLatestEvents() *latestEvents {
+	return &latestEvents{ready: make(chan struct{}), transitions: map[transition]uint64{}}
 }
 
 // journal is where events come from.
@@ -42,7 +42,7 @@ type journal interface {
 }
 
 // follow reads what was, then what happens until ctx ends.
-func (c *chronicle) follow(ctx context.Context, b journal) {
+func (c *latestEvents) follow(ctx context.Context, b journal) {
 	for e, err := range b.Events(ctx, api.EventQuery{Limit: maxKept}) {
 		if err != nil {
 			break // a damaged past is told by the journal
@@ -64,7 +64,7 @@ func (c *chronicle) follow(ctx context.Context, b journal) {
 	}
 }
 
-func (c *chronicle) keep(e api.Event) {
+func (c *latestEvents) keep(e api.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.last = e.Sequence
@@ -75,7 +75,7 @@ func (c *chronicle) keep(e api.Event) {
 }
 
 // add keeps and counts what happens now.
-func (c *chronicle) add(e api.Event) {
+func (c *latestEvents) add(e api.Event) {
 	c.keep(e)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -91,7 +91,7 @@ func (c *chronicle) add(e api.Event) {
 }
 
 // newest returns the newest events that are wanted, newest first, at most so many.
-func (c *chronicle) newest(ctx context.Context, limit int, wanted func(*api.Event) bool) ([]api.Event, error) {
+func (c *latestEvents) newest(ctx context.Context, limit int, wanted func(*api.Event) bool) ([]api.Event, error) {
 	select {
 	case <-c.ready:
 	case <-ctx.Done():

@@ -56,15 +56,17 @@ func (t *tally) leave(who string) {
 	}
 }
 
-// door counts connections.
-type door struct {
+// connLimit counts connections.
+type connLimit struct {
 	net.Listener
 	*tally
 }
 
-func newDoor(l net.Listener) *door { return &door{l, newTally(maxConnections, maxOfOne)} }
+func newConnLimit(l net.Listener) *connLimit {
+	return &connLimit{l, newTally(maxConnections, maxOfOne)}
+}
 
-func (d *door) Accept() (net.Conn, error) {
+func (d *connLimit) Accept() (net.Conn, error) {
 	for {
 		c, err := d.Listener.Accept()
 		if err != nil {

@@ -39,6 +39,7 @@ type Front struct {
 	last     uint64
 	told     string // what was asked of the voters when changed was called last
 	over     bool
+	opened   bool      // programs can use the disk
 	good     []string  // nodes with good copies, as they were logged last
 	acted    sync.Cond // the holder has done something
 	timer    *time.Timer
@@ -179,7 +180,16 @@ func (f *Front) logGood() {
 	}
 }
 
-// reach opens a way to each other copy, as soon as the voters know who has the disk.
+// open says that programs can use the disk.
+func (f *Front) open() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.opened = true
+	f.reach()
+}
+
+// reach opens a way to each other copy, as soon as the voters know who has the disk. Those that have to
+// catch up wait until it is mounted: each write of the journal's replay would wait behind what they get.
 func (f *Front) reach() {
 	if !f.holder.Ready() {
 		return
@@ -192,7 +202,7 @@ func (f *Front) reach() {
 		}
 	}
 	for _, c := range r.Copies {
-		if _, known := f.peers[c.Node]; known && c.Node != f.node && f.links[c.Node] == nil {
+		if _, known := f.peers[c.Node]; known && (c.Good || f.opened) && c.Node != f.node && f.links[c.Node] == nil {
 			l := newLink(f, c.Node)
 			f.links[c.Node] = l
 			var ctx context.Context

@@ -98,3 +98,18 @@ func TestOtherAddress(t *testing.T) {
 	f.meet(map[string]netip.AddrPort{"n2": c.nodes["n2"].address, "n3": moved})
 	c.eventually("n3 is good", func() bool { return c.good() == 3 })
 }
+
+// TestCatchUpAfterMount: after a takeover the others are made equal when the disk is mounted, not before.
+func TestCatchUpAfterMount(t *testing.T) {
+	c := newCluster(t)
+	c.record.Clean = false
+	f := c.nodes["n1"].take(1)
+	defer f.Close()
+	f.with(func(*mirror.Holder, time.Duration) {
+		if len(f.links) > 0 {
+			t.Errorf("%d copies catch up already", len(f.links))
+		}
+	})
+	f.open()
+	c.eventually("all copies are good", func() bool { return c.good() == 3 })
+}

@@ -117,8 +117,16 @@ func (n *node) log() *slog.Logger {
 	return slog.New(slog.NewTextHandler(n.c.t.Output(), nil)).With("at", n.name)
 }
 
-// hold takes the disk, and has the voters write down what the holder wants.
+// hold takes the disk, and lets programs use it.
 func (n *node) hold(epoch uint64) *Front {
+	n.c.t.Helper()
+	f := n.take(epoch)
+	f.open()
+	return f
+}
+
+// take takes the disk, and has the voters write down what the holder wants.
+func (n *node) take(epoch uint64) *Front {
 	n.c.t.Helper()
 	peers, news := map[string]netip.AddrPort{}, make(chan struct{}, 1)
 	for name, o := range n.c.nodes {

@@ -347,6 +347,7 @@ func (u *unit) begin(w *Want) error {
 		u.leave(f)
 		return err
 	}
+	f.open()
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.serving, u.left = w.Lease.Epoch, 0

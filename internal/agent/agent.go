@@ -22,6 +22,8 @@ type Request struct {
 	// OwnTimeout: the operator gave no Timeout. An agent that knows what the service needs
 	// goes by that.
 	OwnTimeout bool
+	// Interval is that at which a check is repeated.
+	Interval time.Duration
 	// Lease is called right before a strict service is started, and returns when it may run here, or
 	// why not: its lease may have ended while this process stood still. nil: it needs none.
 	Lease func(ctx context.Context) error

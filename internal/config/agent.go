@@ -44,8 +44,10 @@ func (v *validator) checkAgentKeys(s *ServiceSection) {
 		v.program(&s.Publish, s.Publish)
 	}
 	kind := append(given, &kinds.Kind{})[0]
-	if v.has(&s.PIDFile) && !kind.Scripts {
-		v.failAt(v.where(&s.PIDFile), "remove the key", "only %s have a pid-file", kinds.List("and", func(k *kinds.Kind) bool { return k.Scripts }))
+	v.ocf(s, kind)
+	hasPIDFile := func(k *kinds.Kind) bool { return k.Scripts || k.PIDFile }
+	if v.has(&s.PIDFile) && !hasPIDFile(kind) {
+		v.failAt(v.where(&s.PIDFile), "remove the key", "only %s have a pid-file", kinds.List("and", hasPIDFile))
 	}
 	if v.has(&s.Primitives) {
 		v.checkPrimitives(s, kind)
@@ -62,7 +64,12 @@ func (v *validator) agentValue(field any, k *kinds.Kind, s *ServiceSection) {
 	}
 	if what, hint := k.Refuse(&s.Keys); what != "" {
 		if text, ok := field.(*string); ok {
-			what = fmt.Sprintf("%q is %s", clip(*text), what)
+			shown := *text
+			if name, _, more := strings.Cut(shown, " "); more && k.Parameters { // as crm has them
+				shown, hint = name+" …", "write parameters: {name: value} in a line of their own"
+				v.concealed[Position{File: v.where(field).File, Line: v.where(field).Line}] = true
+			}
+			what = fmt.Sprintf("%q is %s", clip(shown), what)
 		}
 		v.failAt(v.where(field), hint, "%s", what)
 	}
@@ -178,8 +185,9 @@ func (l *loading) agentQuestions(c *Config, f *File, prober Prober) (out []quest
 					}
 					return err
 				},
-				missing: missingHint(s.Agent.Run),
-				doubt:   section.mirrored(), // A node with a dead disk still votes, and one without nbd keeps its copy.
+				missing:    missingHint(s.Agent.Run),
+				parameters: &section.Parameters,
+				doubt:      section.mirrored(), // A node with a dead disk still votes, and one without nbd keeps its copy.
 			})
 		}
 		program := func(at Position, command []string) {

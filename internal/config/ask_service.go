@@ -107,6 +107,12 @@ func (d *draft) valueProblem(k *kinds.Kind, s string) error {
 		if k.Refuse == nil {
 			return refusal(pathRefusal(s))
 		}
+		if k.Parameters {
+			var err error
+			if s, _, err = sketch.Parameters(s); err != nil {
+				return err
+			}
+		}
 		*value = s
 		if what, hint := k.Refuse(&keys); what != "" {
 			return refusal(fmt.Sprintf("%q is %s", clip(s), what), hint)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
+	"srr/internal/agent/ocf"
 	"srr/internal/config/sketch"
 )
 
@@ -55,6 +56,10 @@ func (d *decoder) into(n ast.Node, target any, tag reflect.StructTag) {
 			return
 		}
 		v.decodeYAML(d, n)
+		return
+	}
+	if ps, ok := target.(*ocf.Parameters); ok {
+		d.parameters(n, ps)
 		return
 	}
 	v := reflect.ValueOf(target).Elem()
@@ -150,6 +155,9 @@ func (d *decoder) mapping(n ast.Node, target any, hint string) bool {
 	for _, p := range pairs {
 		i := slices.IndexFunc(fields, func(f reflect.StructField) bool { return keyOf(f) == p.key })
 		if i < 0 {
+			if strings.HasPrefix(p.key, "param") {
+				d.conceal(p.value)
+			}
 			d.fail(p.at, unknownKeyHint(v.Type(), p.key), "unknown key %q", clip(p.key))
 			continue
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"srr/internal/agent"
+	"srr/internal/agent/ocf"
 )
 
 // examineAtOnce is how many things are looked at at a time: each can be a process.
@@ -50,6 +51,8 @@ type question struct {
 	missing string
 	// doubt: srrd starts all the same, as it always did.
 	doubt bool
+	// parameters are those of the agent, if it is about one.
+	parameters *ocf.Parameters
 }
 
 // examine asks the prober about everything that is sound by itself.
@@ -57,6 +60,9 @@ func (l *loading) examine(ctx context.Context, c *Config, f *File, prober Prober
 	questions := append(l.agentQuestions(c, f, prober), l.notifyQuestions(f, prober)...)
 	for i, err := range askAll(ctx, questions) {
 		l.report(&questions[i], err)
+	}
+	for i := range c.Services {
+		l.advise(&c.Services[i], f.Services[c.Services[i].Name])
 	}
 }
 
@@ -107,6 +113,10 @@ func (l *loading) report(q *question, err error) {
 	}
 	if h, ok := errors.AsType[*Hurried](err); ok {
 		l.doubtAt(h.at, h.Hint(), "%s", h)
+		return
+	}
+	if m, ok := errors.AsType[*ocf.Mistake](err); ok {
+		l.mistake(q, m)
 		return
 	}
 	if q.doubt {

@@ -163,7 +163,7 @@ type ServiceSection struct {
 	kinds.Keys
 	// Program, with its arguments, that writes into a registry, DNS or a cloud that the service runs here. Called when it serves, and again whenever another node may have called stop since.
 	Publish []string `yaml:"publish"`
-	// Whether it really works. Default of make and exec: their primitive check.
+	// Whether it really works. Default of make and exec: their primitive check; of ocf: its monitor.
 	Check CheckSection `yaml:"check"`
 	// How long a primitive may take before it is killed.
 	Timeouts TimeoutsSection `yaml:"timeouts"`
@@ -236,7 +236,7 @@ type CheckSection struct {
 	ICMP string `yaml:"icmp"`
 	// Run a program: exit code 0 is up, 75 unknown, any other down.
 	Command []string `yaml:"command"`
-	// Call the primitive check of make or exec.
+	// Call the primitive check of make or exec, or the monitor of ocf.
 	Primitive bool `yaml:"primitive"`
 	// From the end of one check to the beginning of the next.
 	Interval time.Duration `yaml:"interval" min:"100ms" max:"24h"`

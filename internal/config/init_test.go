@@ -105,7 +105,7 @@ func TestInit(t *testing.T) {
 		"asks what a command is": {
 			options: InitOptions{Service: FirstService{Command: "/bin/web"}}, router: fakeRouter{},
 			answers: "\n\n\n\nweb\n-\n\nnone\nexec\n",
-			agent:   kinds.Spec{Kind: "exec", Keys: kinds.Keys{Exec: "/bin/web"}}, want: []string{"unit or none: ", "none runs nothing, and not /bin/web"},
+			agent:   kinds.Spec{Kind: "exec", Keys: kinds.Keys{Exec: "/bin/web"}}, want: []string{" or none: ", "none runs nothing, and not /bin/web"},
 		},
 		"asks for the unit": {
 			options: InitOptions{

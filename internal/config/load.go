@@ -67,16 +67,17 @@ func loadUntil(ctx context.Context, path string, prober Prober, over overlay) (*
 
 // loading is what is known while files are read.
 type loading struct {
-	texts    map[string]string // by file
-	at       map[any]Position  // by the address of the value
-	partial  map[any]bool      // lists of which something was left out, by their address
-	broken   map[any]bool      // services and sinks with a problem of their own, by their address
-	problems Problems
-	doubts   Problems // what is accepted, because it always was, and is probably not meant so
+	texts     map[string]string // by file
+	at        map[any]Position  // by the address of the value
+	partial   map[any]bool      // lists of which something was left out, by their address
+	broken    map[any]bool      // services and sinks with a problem of their own, by their address
+	concealed map[Position]bool // lines that may hold a password, without a column
+	problems  Problems
+	doubts    Problems // what is accepted, because it always was, and is probably not meant so
 }
 
 func newLoading() *loading {
-	return &loading{texts: map[string]string{}, at: map[any]Position{}, partial: map[any]bool{}, broken: map[any]bool{}}
+	return &loading{texts: map[string]string{}, at: map[any]Position{}, partial: map[any]bool{}, broken: map[any]bool{}, concealed: map[Position]bool{}}
 }
 
 // judge notes whether f finds anything wrong with a section.
@@ -192,8 +193,9 @@ func (l *loading) result(files []string) error {
 func (l *loading) sorted(ps Problems, files []string) Problems {
 	ps.sort(files)
 	for i := range ps[:min(len(ps), maxShown)] {
-		p := &ps[i]
-		p.Excerpt = excerpt(l.texts[p.File], p.Position)
+		if p := &ps[i]; !l.concealed[Position{File: p.File, Line: p.Line}] {
+			p.Excerpt = excerpt(l.texts[p.File], p.Position)
+		}
 	}
 	return ps
 }

@@ -154,9 +154,9 @@ func (c command) Call(ctx context.Context, req agent.Request) service.Result {
 // the scheduler's goroutines and uses only what never changes.
 func (d *Daemon) checkRequest(s *config.Service) func() agent.Request {
 	env := agent.Env{Addresses: s.Addresses, Node: d.cfg.Name, RouterID: d.cfg.RouterID.String(), Group: s.Group, Reason: "check"}
-	name := s.Name
+	name, interval := s.Name, s.Check.Interval
 	return func() agent.Request {
-		return agent.Request{Service: name, Primitive: service.Check, Env: env}
+		return agent.Request{Service: name, Primitive: service.Check, Interval: interval, Env: env}
 	}
 }
 

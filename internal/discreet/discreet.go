@@ -14,7 +14,7 @@ import (
 )
 
 // File returns a file of the configuration without what could be a secret, to be shown to others:
-// arguments of command lines, and all of a URL but its host. Comments go, too. The file need not be
+// arguments of command lines, values of parameters, and all of a URL but its host. Comments go, too. The file need not be
 // one that srrd takes.
 func File(text []byte) ([]byte, error) {
 	if !utf8.Valid(text) {
@@ -31,6 +31,9 @@ func File(text []byte) ([]byte, error) {
 func discreetly(key string, value any) any {
 	if key == "password" || key == "token" { // srrd takes them from files only, but people try
 		return "left out"
+	}
+	if strings.HasPrefix(key, "param") { // parameters, or params as crm has it
+		return withoutValues(value)
 	}
 	switch v := value.(type) {
 	case yaml.MapSlice:
@@ -49,6 +52,22 @@ func discreetly(key string, value any) any {
 		return beginning(key, v)
 	}
 	return value
+}
+
+// withoutValues keeps the names of the parameters of an agent.
+func withoutValues(parameters any) any {
+	pairs, ok := parameters.(yaml.MapSlice)
+	if !ok {
+		return "left out"
+	}
+	for i, p := range pairs {
+		if p.Value == nil { // {password=x} is a key
+			pairs[i].Key = "left out " + Sum(fmt.Sprint(p.Key))
+			continue
+		}
+		pairs[i].Value = "left out " + Sum(fmt.Sprint(p.Value))
+	}
+	return pairs
 }
 
 // beginning is the first word of a text, which may be a command line, and the host of a URL.

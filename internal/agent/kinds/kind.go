@@ -31,6 +31,10 @@ type Kind struct {
 	// Scripts: somebody has written the primitives for this service. They may leave a pid-file;
 	// and that no process is left does not prove that the service has stopped.
 	Scripts bool
+	// PIDFile: it may have one although it has no Scripts.
+	PIDFile bool
+	// Parameters: it takes that key. In a form they follow its value, as NAME=VALUE.
+	Parameters bool
 	// Groups: srrd starts its processes, in control groups of the service.
 	Groups bool
 
@@ -38,6 +42,8 @@ type Kind struct {
 	Look func(context.Context, *Spec) error
 	// Timeouts are what the service says itself. nil: nothing.
 	Timeouts func(context.Context, *Spec) (Timeouts, error)
+	// Advice is what Look has found out about keys that were left out. It does not wait. nil: nothing.
+	Advice func(*Spec) agent.Advice
 	// Open makes the agent. It must not wait for a disk, nor for the service.
 	Open func(*Host, *Spec) (agent.Agent, error)
 

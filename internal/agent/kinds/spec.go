@@ -81,6 +81,9 @@ func (s *Spec) String() string {
 	switch v := k.Value(&s.Keys).(type) {
 	case *string:
 		text += *v
+		if len(s.Parameters) > 0 { // as the arguments of a command, which differences do not show
+			text = k.Key + " " + strings.Trim(fmt.Sprintf("%q", append([]string{*v}, s.Parameters.Pairs()...)), "[]")
+		}
 	case *[]string:
 		text += strings.Trim(fmt.Sprintf("%q", *v), "[]") // each in quotes
 	default:

@@ -10,6 +10,7 @@ import (
 	"srr/internal/agent/foreground"
 	"srr/internal/agent/makefile"
 	"srr/internal/agent/mirrored"
+	"srr/internal/agent/ocf"
 	"srr/internal/agent/systemd"
 	"srr/internal/service"
 )
@@ -25,9 +26,13 @@ type Keys struct {
 	Run []string `yaml:"run"`
 	// Unit of systemd that is the service. It must not be enabled at boot.
 	Unit string `yaml:"unit"`
+	// OCF resource agent, such as `ocf:heartbeat:nginx`. Its metadata has the defaults of `timeouts` and of the check, which is its monitor.
+	OCF string `yaml:"ocf"`
+	// Of ocf: the parameters of the agent, such as `{configfile: /etc/nginx/nginx.conf, port: 80}`. Equal on all nodes.
+	Parameters ocf.Parameters `yaml:"parameters"`
 	// Disk that follows the service: each node that names it has a copy. It makes the service strict.
 	Mirror mirrored.Spec `yaml:"mirror"`
-	// Of make and exec: file with the process ID of the service's main process. When that process ends, srrd knows at once and not at the next check.
+	// Of make, exec and ocf: file with the process ID of the service's main process. When that process ends, srrd knows at once and not at the next check.
 	PIDFile string `yaml:"pid-file" is:"path"`
 	// Of exec: the primitives that it answers; the others count as done. Default: all eleven.
 	Primitives []string `yaml:"primitives" oneof:"activate|deactivate|start|stop|reload|restart|join|leave|failed|status|check"`
@@ -90,6 +95,20 @@ var All = []*Kind{
 				return nil, err
 			}
 			return systemd.New(bus, s.Service, s.Unit)
+		},
+	},
+	{
+		Key: "ocf", Value: func(k *Keys) any { return &k.OCF }, Refuse: func(k *Keys) (what, hint string) { return ocf.Name(k.OCF).Refuse() },
+		Answers: []service.Primitive{service.Activate, service.Start, service.Stop, service.Reload, service.Restart, service.Status, service.Check},
+		Groups:  true, PIDFile: true, Parameters: true,
+		Form: Form{
+			Place: 6, Title: "OCF resource agent", Note: "as Pacemaker runs them", Field: "Agent, and its parameters as name=value", Example: "ocf:heartbeat:NAME",
+			Question: "Agent, such as ocf:heartbeat:nginx, and its parameters as name=value",
+		},
+		Look:   func(ctx context.Context, s *Spec) error { return ocf.Validate(ctx, ocf.Name(s.OCF), s.Parameters) },
+		Advice: func(s *Spec) agent.Advice { return ocf.Advice(ocf.Name(s.OCF)) },
+		Open: func(h *Host, s *Spec) (agent.Agent, error) {
+			return ocf.New(h.Processes, s.Service, ocf.Options{Name: ocf.Name(s.OCF), Parameters: s.Parameters, PidFile: s.PIDFile})
 		},
 	},
 	{

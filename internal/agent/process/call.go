@@ -21,6 +21,9 @@ type Command struct {
 	Recall75 bool                // exit status 75 means: call again
 	Noise    func(string) bool   // lines of stderr that do not tell the cause; may be nil
 	User     *syscall.Credential // whose the process is; nil: root's
+	Env      []string            // is added to the environment
+	// Digest rewrites stderr before its last line is taken for the cause; may be nil.
+	Digest func(stderr string) string
 }
 
 // Call runs one primitive and judges what it did and what it left behind.
@@ -129,6 +132,7 @@ func (s *Service) run(ctx context.Context, command Command, req agent.Request) s
 		return cannotRun(err.Error())
 	}
 	defer files.Close()
+	files.digest = command.Digest
 	id := fmt.Sprintf("%s.%d", req.Primitive, s.host.calls.Add(1))
 	result := filepath.Join(s.dir, id+".result")
 	_ = os.Remove(result)
@@ -136,7 +140,7 @@ func (s *Service) run(ctx context.Context, command Command, req agent.Request) s
 
 	cmd := &exec.Cmd{
 		Path: command.Argv[0], Args: command.Argv, Dir: command.Dir,
-		Env: s.environment(req, result), Stdout: files.out, Stderr: files.err,
+		Env: append(s.environment(req, result), command.Env...), Stdout: files.out, Stderr: files.err,
 	}
 	part := "service"
 	if !leaves(req.Primitive) {

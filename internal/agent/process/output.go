@@ -43,7 +43,10 @@ func (s *Service) outPath(p service.Primitive, stream string) string {
 }
 
 // streams are the two output files of a call.
-type streams struct{ out, err *os.File }
+type streams struct {
+	out, err *os.File
+	digest   func(string) string // see Command
+}
 
 func (s *Service) openStreams(p service.Primitive) (streams, error) {
 	out, err := openStream(s.outPath(p, "out"))
@@ -100,7 +103,11 @@ func (f streams) lastLine(noise func(string) bool) string {
 	if err != nil {
 		return ""
 	}
-	lines := strings.Split(string(readTail(f.err, info.Size())), "\n")
+	text := string(readTail(f.err, info.Size()))
+	if f.digest != nil {
+		text = f.digest(text)
+	}
+	lines := strings.Split(text, "\n")
 	for i := len(lines) - 1; i >= 0; i-- {
 		line := oneLine(lines[i])
 		if line != "" && (noise == nil || !noise(line)) {

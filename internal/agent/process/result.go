@@ -124,6 +124,9 @@ func fromExit(state *os.ProcessState, recall75 bool, text string) service.Result
 	return failure(min(max(code, 1), 255), text)
 }
 
+// OneLine makes a text fit for Result.Text.
+func OneLine(s string) string { return oneLine(s) }
+
 // oneLine makes hostile bytes fit for a terminal, a log and Result.Text.
 func oneLine(s string) string {
 	s = strings.Map(func(r rune) rune {

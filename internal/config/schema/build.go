@@ -11,6 +11,7 @@ import (
 
 	"github.com/invopop/jsonschema"
 
+	"srr/internal/agent/ocf"
 	"srr/internal/config"
 )
 
@@ -44,6 +45,11 @@ func leaf(t reflect.Type) *jsonschema.Schema {
 	case reflect.TypeFor[netip.Addr](), reflect.TypeFor[netip.AddrPort](), reflect.TypeFor[config.TCPTarget](), reflect.TypeFor[config.VoterAddress](),
 		reflect.TypeFor[config.PeerAddress](), reflect.TypeFor[config.ServiceAddress]():
 		return &jsonschema.Schema{Type: "string"}
+	case reflect.TypeFor[ocf.Parameters]():
+		return &jsonschema.Schema{
+			Type: "object", PropertyNames: &jsonschema.Schema{Pattern: ocf.ParameterName.String()},
+			AdditionalProperties: &jsonschema.Schema{AnyOf: []*jsonschema.Schema{{Type: "string"}, {Type: "number"}, {Type: "boolean"}}},
+		}
 	}
 	return nil
 }
@@ -67,7 +73,7 @@ func annotate(s *jsonschema.Schema, t reflect.Type, value reflect.Value) {
 	case t.Kind() == reflect.Pointer:
 		annotate(s, t.Elem(), fresh(t.Elem(), value))
 		return
-	case t.Kind() == reflect.Map:
+	case t.Kind() == reflect.Map && s.PropertyNames == nil:
 		s.PropertyNames = &jsonschema.Schema{Pattern: namePattern}
 		annotate(s.AdditionalProperties, t.Elem(), reflect.Zero(t.Elem()))
 	case t.Kind() == reflect.Slice:

@@ -4,6 +4,7 @@
 package sketch
 
 import (
+	"errors"
 	"regexp"
 	"slices"
 	"strconv"
@@ -42,7 +43,9 @@ func (s *Service) Text() string {
 	}
 	line("preference", number(s.Preference))
 	if s.Agent != "" {
-		line(s.Agent, agentValue(s.Agent, s.Command))
+		value, parameters := s.agent()
+		line(s.Agent, value)
+		line("parameters", parameters)
 	}
 	switch {
 	case s.Check != "":
@@ -52,6 +55,36 @@ func (s *Service) Text() string {
 			"    # check: {http: \"http://{address}/\"}      or tcp, dns, icmp, command\n")
 	}
 	return b.String()
+}
+
+// agent writes the value of the agent, and its parameters if it has any.
+func (s *Service) agent() (value, parameters string) {
+	if k := kinds.Of(s.Agent); k != nil && k.Parameters {
+		if name, parameters, err := Parameters(s.Command); err == nil {
+			return text(name), parameters
+		}
+	}
+	return agentValue(s.Agent, s.Command), ""
+}
+
+// Parameters splits "AGENT name=value …", as crm and pcs take it, into the agent and a mapping.
+func Parameters(answer string) (agent, mapping string, err error) {
+	words, err := Words(answer)
+	if err != nil || len(words) == 0 {
+		return "", "", err
+	}
+	var pairs []string
+	for _, w := range words[1:] {
+		name, value, ok := strings.Cut(w, "=")
+		if !ok {
+			return "", "", errors.New("parameters are written as name=value, with quotes around a value that has spaces")
+		}
+		pairs = append(pairs, Name(name)+": "+text(value))
+	}
+	if len(pairs) > 0 {
+		mapping = "{" + strings.Join(pairs, ", ") + "}"
+	}
+	return words[0], mapping, nil
 }
 
 func (s *Service) checksItself() bool {

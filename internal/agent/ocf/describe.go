@@ -1,0 +1,163 @@
+package ocf
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"sync"
+	"syscall"
+	"time"
+
+	"srr/internal/agent"
+	"srr/internal/agent/cgroup"
+	"srr/internal/agent/process"
+	"srr/internal/agent/trust"
+)
+
+const (
+	nobody      = 65534
+	maxMetadata = 1 << 20
+)
+
+// describeTime bounds the action meta-data; tests shorten it.
+var describeTime = 10 * time.Second
+
+// description is one call of meta-data. It serves all services of the agent until its file changes.
+type description struct {
+	file     fs.FileInfo
+	done     chan struct{} // then the rest is set
+	metadata *Metadata
+	err      error
+}
+
+var described = struct {
+	sync.Mutex
+	last  map[string]*description // by path
+	known map[string]*Metadata    // what was read last
+}{last: map[string]*description{}, known: map[string]*Metadata{}}
+
+// Describe returns the metadata of an agent that nobody but root can change. When ctx ends the
+// agent goes on, for whoever asks next.
+func Describe(ctx context.Context, n Name) (*Metadata, error) {
+	err := trust.Program(n.path())
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, notInstalled(n)
+	}
+	if err != nil {
+		return nil, err
+	}
+	file, err := os.Stat(n.path())
+	if err != nil {
+		return nil, err
+	}
+	d := describing(n, file)
+	select {
+	case <-d.done:
+		return d.metadata, d.err
+	case <-ctx.Done():
+		return nil, &agent.Unexamined{Why: "no metadata from " + string(n) + " in time"}
+	}
+}
+
+// Known is what Describe has found last, without a look at any disk; nil: nothing yet.
+func Known(n Name) *Metadata {
+	described.Lock()
+	defer described.Unlock()
+	return described.known[n.path()]
+}
+
+func describing(n Name, file fs.FileInfo) *description {
+	described.Lock()
+	defer described.Unlock()
+	path := n.path()
+	if d := described.last[path]; d != nil && os.SameFile(d.file, file) && d.file.ModTime().Equal(file.ModTime()) && d.file.Size() == file.Size() {
+		return d
+	}
+	d := &description{file: file, done: make(chan struct{})}
+	described.last[path] = d
+	go func() {
+		defer close(d.done)
+		d.metadata, d.err = readMetadata(n, path)
+		described.Lock()
+		defer described.Unlock()
+		if d.err == nil {
+			described.known[path] = d.metadata
+		} else if described.last[path] == d {
+			delete(described.last, path) // what it lacked may be there next time
+		}
+	}()
+	return d
+}
+
+// readMetadata calls the agent as user nobody: check-config must be harmless.
+func readMetadata(n Name, path string) (*Metadata, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), describeTime)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, path, "meta-data")
+	cmd.Dir, cmd.WaitDelay = "/", time.Second
+	cmd.Env = append(n.environment(filepath.Base(path)), "PATH="+process.DefaultPath, "LANG=C.UTF-8", "HOME=/")
+	out := &bounded{full: cancel}
+	cmd.Stdout = out
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	if os.Geteuid() == 0 {
+		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: nobody, Gid: nobody}
+	}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	err := cgroup.Start(cmd)
+	if err == nil {
+		err = cmd.Wait()
+	}
+	m, unreadable := parseMetadata(out.text)
+	exit, _ := errors.AsType[*exec.ExitError](err)
+	switch {
+	case len(out.text) > maxMetadata:
+		err = fmt.Errorf("it is longer than %d bytes", maxMetadata)
+	case unreadable == nil: // some agents print it, and go on to fail
+		return m, nil
+	case ctx.Err() != nil:
+		return nil, &agent.Unexamined{Why: "no metadata from " + string(n) + " in time"}
+	case err == nil:
+		err = unreadable
+	case errors.Is(err, fs.ErrNotExist):
+		err = errors.New("the interpreter in its first line is not installed")
+	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.ENOEXEC), exit != nil && exit.Exited():
+	default: // killed, or not even begun: no memory, too many processes
+		return nil, &agent.Unexamined{Why: err.Error()}
+	}
+	return nil, &Mistake{
+		What: fmt.Sprintf("read metadata of %s: %v", n, err),
+		Hint: fmt.Sprintf("this must print it: runuser -u nobody -- env OCF_ROOT=%s %s meta-data", Root, path),
+	}
+}
+
+// bounded keeps what is written, and gives up when that is too much.
+type bounded struct {
+	text []byte
+	full func()
+}
+
+func (b *bounded) Write(p []byte) (int, error) {
+	if b.text = append(b.text, p...); len(b.text) > maxMetadata {
+		b.full()
+		return 0, io.ErrShortWrite
+	}
+	return len(p), nil
+}
+
+func notInstalled(n Name) error {
+	provider, kind := n.parts()
+	m := &Mistake{What: fmt.Sprintf("%s is not installed: there is no %s", n, n.path()), Hint: "install the package that has it", Written: kind}
+	if p := packages[provider]; p != "" {
+		m.Hint = "install the package " + p
+	}
+	others, _ := os.ReadDir(filepath.Dir(n.path()))
+	for _, e := range others {
+		m.Known = append(m.Known, e.Name())
+	}
+	return m
+}

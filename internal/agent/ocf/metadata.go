@@ -1,0 +1,110 @@
+package ocf
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/xml"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Metadata is what an agent says of itself (OCF 1.1, "Resource Agent Meta-Data").
+type Metadata struct {
+	XMLName    xml.Name    `xml:"resource-agent"`
+	Parameters []Parameter `xml:"parameters>parameter"`
+	Actions    []Action    `xml:"actions>action"`
+}
+
+// Parameter is one that the agent knows.
+type Parameter struct {
+	Name       string    `xml:"name,attr"`
+	Required   string    `xml:"required,attr"`
+	Deprecated *struct{} `xml:"deprecated"`
+	Short      string    `xml:"shortdesc"`
+	Long       string    `xml:"longdesc"`
+	Content    struct {
+		Type    string `xml:"type,attr"`
+		Default string `xml:"default,attr"`
+		Options []struct {
+			Value string `xml:"value,attr"`
+		} `xml:"option"`
+	} `xml:"content"`
+}
+
+// Action is one that the agent advertises.
+type Action struct {
+	Name     string `xml:"name,attr"`
+	Role     string `xml:"role,attr"`
+	Depth    string `xml:"depth,attr"`
+	Timeout  Span   `xml:"timeout,attr"`
+	Interval Span   `xml:"interval,attr"`
+}
+
+// parseMetadata is as lenient as XML allows: agents write it with a shell's here-document.
+func parseMetadata(text []byte) (*Metadata, error) {
+	d := xml.NewDecoder(bytes.NewReader(bytes.ToValidUTF8(text, []byte("?"))))
+	d.Strict = false
+	d.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil } // all that counts is ASCII
+	m := new(Metadata)
+	if err := d.Decode(m); err != nil {
+		return nil, fmt.Errorf("it is not the XML of a resource agent: %w", err)
+	}
+	return m, nil
+}
+
+// Action finds one by its name. Of several monitors it is the plainest: not that of a
+// promoted instance, nor a deep one. m may be nil.
+func (m *Metadata) Action(name string) (a Action, advertised bool) {
+	if m == nil {
+		return a, false
+	}
+	named := slices.DeleteFunc(slices.Clone(m.Actions), func(a Action) bool { return a.Name != name })
+	if len(named) == 0 {
+		return a, false
+	}
+	return named[max(0, slices.IndexFunc(named, Action.plain))], true
+}
+
+func (a Action) plain() bool {
+	return cmp.Or(a.Depth, "0") == "0" && !strings.EqualFold(a.Role, "promoted") && !strings.EqualFold(a.Role, "master")
+}
+
+const (
+	// usualTimeout is Pacemaker's, for an action that advises none.
+	usualTimeout = 20 * time.Second
+	// blindTimeout is for an agent whose metadata is not known yet. Few advise more.
+	blindTimeout = 2 * time.Minute
+)
+
+// Timeout is how long an action may take. m may be nil.
+func (m *Metadata) Timeout(action string) time.Duration {
+	if m == nil {
+		return blindTimeout
+	}
+	a, _ := m.Action(action)
+	return cmp.Or(a.Timeout.Duration(), usualTimeout)
+}
+
+// Span is a time as metadata has it: 20, 20s, 2min.
+type Span string
+
+var units = map[string]time.Duration{
+	"": time.Second, "s": time.Second, "sec": time.Second, "ms": time.Millisecond, "msec": time.Millisecond,
+	"m": time.Minute, "min": time.Minute, "h": time.Hour, "hr": time.Hour, "d": 24 * time.Hour,
+}
+
+// Duration is 0 if it cannot be read, else from 100 ms to a day, as in the configuration.
+func (s Span) Duration() time.Duration {
+	text := strings.ToLower(strings.TrimSpace(string(s)))
+	unit := strings.TrimLeft(text, "0123456789")
+	n, err := strconv.ParseUint(strings.TrimSuffix(text, unit), 10, 32)
+	one := units[strings.TrimSpace(unit)]
+	if err != nil || n == 0 || one == 0 {
+		return 0
+	}
+	return max(min(time.Duration(n), 24*time.Hour/one)*one, 100*time.Millisecond)
+}

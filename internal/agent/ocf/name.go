@@ -1,0 +1,67 @@
+package ocf
+
+import (
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Places on the host; tests have their own.
+var (
+	// Root is OCF_ROOT.
+	Root = "/usr/lib/ocf"
+	// StateDir is HA_RSCTMP, where agents note what they have started. It must not outlive a boot.
+	StateDir = "/run/resource-agents"
+)
+
+// Name is that of an agent, as Pacemaker writes it: ocf:PROVIDER:TYPE.
+type Name string
+
+var validName = regexp.MustCompile(`^ocf:\w[\w.+-]{0,63}:\w[\w.+-]{0,63}$`)
+
+// Refuse says what is wrong with a name, and how to mend it; "" if nothing is.
+func (n Name) Refuse() (what, hint string) {
+	if validName.MatchString(string(n)) {
+		return "", ""
+	}
+	what = "no name of an OCF agent"
+	if class, unit, _ := strings.Cut(string(n), ":"); class == "systemd" || class == "service" || class == "lsb" {
+		return what, "write unit: " + strings.TrimSuffix(unit, ".service") + ".service"
+	}
+	// pcs takes the short forms, and prints the one with two colons.
+	for _, meant := range []Name{"ocf:heartbeat:" + n, "ocf:" + n, Name(strings.Replace(string(n), "::", ":", 1))} {
+		if validName.MatchString(string(meant)) {
+			return what, "write " + string(meant)
+		}
+	}
+	return what, "such as ocf:heartbeat:nginx"
+}
+
+func (n Name) parts() (provider, kind string) {
+	provider, kind, _ = strings.Cut(strings.TrimPrefix(string(n), "ocf:"), ":")
+	return provider, kind
+}
+
+func (n Name) path() string {
+	provider, kind := n.parts()
+	return filepath.Join(Root, "resource.d", provider, kind)
+}
+
+// storage are the agents that mount or activate it, in lower case. Metadata does not tell.
+var storage = []string{
+	"filesystem", "lvm", "lvm-activate", "raid1", "mdraid", "manageraid", "serveraid", "zfs", "crypt", "drbd", "rbd",
+	"iscsi", "iscsitarget", "iscsilogicalunit", "aoetarget", "nvmet-namespace", "nvmet-subsystem", "evmsscc",
+	"sg_persist", "mpathpersist", "scsi2reservation", "gcp-pd-move", "openstack-cinder-volume", "vdo-vol", "smb-share", "linuxscsi",
+}
+
+// Storage reports whether the agent mounts or activates storage, which two nodes at once may destroy.
+func (n Name) Storage() bool {
+	_, kind := n.parts()
+	return slices.Contains(storage, strings.ToLower(kind))
+}
+
+// packages are those of Debian that bring the agents of a provider.
+var packages = map[string]string{
+	"heartbeat": "resource-agents", "pacemaker": "pacemaker-resource-agents", "linbit": "drbd-utils", "rabbitmq": "rabbitmq-server",
+}

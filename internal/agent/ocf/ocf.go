@@ -1,0 +1,214 @@
+// Package ocf runs a resource agent of the Open Cluster Framework (OCF 1.1) as Pacemaker does.
+//
+// The agent, not its processes, says whether the service runs: a mount has none, and some
+// starts leave one that soon ends. Processes only tell when to ask it.
+package ocf
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"srr/internal/agent"
+	"srr/internal/agent/process"
+	"srr/internal/agent/trust"
+	"srr/internal/service"
+)
+
+// Agent implements agent.Agent.
+type Agent struct {
+	*process.Service
+	name       Name
+	path       string
+	parameters Parameters
+	hide       *strings.Replacer
+	look       *trust.Look
+
+	// turn is held while an action runs. Pacemaker never calls two of a resource at once, and
+	// agents rely on it. It guards last, too.
+	turn chan struct{}
+	last Answer // of the latest start or check
+}
+
+// Options of New.
+type Options struct {
+	Name       Name
+	Parameters Parameters
+	PidFile    string // may be empty, see process.New
+}
+
+// New makes the agent of a service. It does not look at the program, see Validate.
+func New(host *process.Host, name string, o Options) (*Agent, error) {
+	s, err := process.New(host, name, o.PidFile)
+	if err != nil {
+		return nil, err
+	}
+	return &Agent{
+		Service: s, name: o.Name, path: o.Name.path(), parameters: o.Parameters, hide: o.Parameters.hider(),
+		look: trust.NewLook(trust.Program, o.Name.path()), turn: make(chan struct{}, 1),
+	}, nil
+}
+
+// Call carries out a primitive by the actions that stand for it.
+func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
+	if req.Primitive == service.Status { // what viewers ask for must not hold up a stop
+		a.Print(service.Status, a.Table())
+		return service.Result{}
+	}
+	if err := a.await(ctx, req); err != nil {
+		return process.CannotRun(err)
+	}
+	defer a.pass()
+	switch req.Primitive {
+	case service.Activate:
+		return a.activate(ctx, req)
+	case service.Start:
+		return a.start(ctx, req)
+	case service.Stop:
+		return a.stop(ctx, req)
+	case service.Restart:
+		return a.restart(ctx, req)
+	case service.Reload:
+		return a.reload(ctx, req)
+	case service.Check:
+		a.last = a.act(ctx, "monitor", req)
+		return a.last.result(a.last.Code.running())
+	}
+	return a.Nothing(ctx, req)
+}
+
+// await takes the turn. Only a check gives up: every action before it has a time-out.
+func (a *Agent) await(ctx context.Context, req agent.Request) error {
+	var late <-chan time.Time
+	if req.Primitive == service.Check {
+		late = time.After(req.Timeout)
+	}
+	select {
+	case a.turn <- struct{}{}:
+		return nil
+	case <-late:
+		return errors.New("another action of the agent runs")
+	case <-ctx.Done():
+		return errors.New("cancelled")
+	}
+}
+
+func (a *Agent) pass() { <-a.turn }
+
+// activate keeps a node from offering what it cannot run, as Pacemaker does after its probe. Were it
+// started there, no monitor could verify the stop, and no other node would take over.
+func (a *Agent) activate(ctx context.Context, req agent.Request) service.Result {
+	if found := a.probe(ctx, req); found.Code.hard() {
+		return found.result(false)
+	}
+	return service.Result{}
+}
+
+func (a *Agent) start(ctx context.Context, req agent.Request) service.Result {
+	a.last = a.act(ctx, "start", req)
+	return a.last.result(a.last.Code == Success)
+}
+
+// stop is verified by monitor. Of a resource a stop that has failed is not, whatever monitor says:
+// half of a volume group may still be active.
+func (a *Agent) stop(ctx context.Context, req agent.Request) service.Result {
+	said := a.act(ctx, "stop", req)
+	res := said.result(said.Code == Success || said.Code == NotRunning)
+	left, _ := a.Running()
+	res.Verified = said.Raw.Verified || said.Code == NotRunning && !left
+	if !res.Verified {
+		return res
+	}
+	req.Timeout = max(req.Timeout, a.monitorTimeout())
+	if found := a.probe(ctx, req); found.Code != NotRunning {
+		res.Verified = false
+		if res.Outcome == service.OK {
+			res.Text = process.OneLine("after stop, " + found.text())
+		}
+	}
+	return res
+}
+
+// restart gives half of its time to the stop at most.
+func (a *Agent) restart(ctx context.Context, req agent.Request) service.Result {
+	if a.last.Code.hard() {
+		return process.Failure(int(a.last.Code), "no restart can mend it: "+a.last.text())
+	}
+	begin, stop := time.Now(), req
+	stop.Primitive, stop.Timeout, stop.Lease = service.Stop, req.Timeout/2, nil
+	if res := a.stop(ctx, stop); !res.Verified {
+		return process.Failure(max(res.Code, 1), res.Text)
+	}
+	req.Timeout = max(req.Timeout-time.Since(begin), req.Timeout/2)
+	return a.start(ctx, req)
+}
+
+func (a *Agent) reload(ctx context.Context, req agent.Request) service.Result {
+	if _, advertised := Known(a.name).Action("reload"); !advertised {
+		return service.Result{Text: "nothing was done: the agent advertises no reload"}
+	}
+	said := a.act(ctx, "reload", req)
+	return said.result(said.Code == Success)
+}
+
+// probe is a monitor that does not expect the service to run: agents then forgive that their files
+// are on a disk which is not mounted.
+func (a *Agent) probe(ctx context.Context, req agent.Request) Answer {
+	req.Primitive, req.Interval, req.Lease = service.Check, 0, nil
+	return a.act(ctx, "monitor", req)
+}
+
+func (a *Agent) monitorTimeout() time.Duration { return Known(a.name).Timeout("monitor") }
+
+// ask is a probe outside of any call.
+func (a *Agent) ask(ctx context.Context) Answer {
+	req := agent.Request{Service: a.Name(), Timeout: a.monitorTimeout()}
+	if err := a.await(ctx, req); err != nil {
+		return Answer{Action: "monitor", Code: NoCode, Raw: process.CannotRun(err)}
+	}
+	defer a.pass()
+	return a.probe(ctx, req)
+}
+
+// Probe tells what runs. What has failed needs a stop, so it counts as running; what is not
+// installed or configured cannot have been started.
+func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
+	if running, text := a.Running(); running {
+		return agent.Found{Running: true, Text: text}, nil
+	}
+	found := a.ask(ctx)
+	if found.Code == NoCode {
+		return agent.Found{}, errors.New(found.text())
+	}
+	return agent.Found{Running: found.Code != NotRunning && !found.Code.hard(), Text: found.text()}, nil
+}
+
+// Kill ends the processes, and asks whether that was all.
+func (a *Agent) Kill(ctx context.Context) bool {
+	return a.Service.Kill(ctx) && a.ask(ctx).Code == NotRunning
+}
+
+// Watch returns when the processes have ended and monitor agrees that this is the end. If it does
+// not, they were not the service, and only checks can tell from now on.
+func (a *Agent) Watch(ctx context.Context) string {
+	how := a.Service.Watch(ctx)
+	if how == "" {
+		return ""
+	}
+	if found := a.ask(ctx); found.Code != NoCode && !found.Code.running() {
+		return process.OneLine(how + ", and " + found.text())
+	}
+	<-ctx.Done()
+	return ""
+}
+
+// Outputs are without the values of parameters: viewers read them.
+func (a *Agent) Outputs() []agent.Output {
+	all := a.Service.Outputs()
+	for i := range all {
+		o := &all[i]
+		o.Stdout, o.Stderr = []byte(a.hide.Replace(string(o.Stdout))), []byte(a.hide.Replace(string(o.Stderr)))
+	}
+	return all
+}

@@ -1,0 +1,114 @@
+package config
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"github.com/goccy/go-yaml/ast"
+
+	"srr/internal/agent/kinds"
+	"srr/internal/agent/ocf"
+	"srr/internal/service"
+)
+
+// parameter stands for one of them in loading.at: entries of a map have no address.
+type parameter struct {
+	of   *ocf.Parameters
+	name string
+}
+
+// parameters decodes them. No message and no excerpt shows a value: they reach the journal.
+func (d *decoder) parameters(n ast.Node, into *ocf.Parameters) {
+	d.conceal(n)
+	switch n.(type) {
+	case *ast.MappingNode, *ast.MappingValueNode, *ast.NullNode:
+	default:
+		d.fail(n, "write {name: value, other: value}", "want a mapping (key: value)")
+		return
+	}
+	pairs, _ := d.pairs(n, "")
+	*into = ocf.Parameters{}
+	for _, p := range pairs {
+		if !ocf.ParameterName.MatchString(p.key) {
+			d.fail(p.at, "write name: value, with a space after the colon", "this is no name of a parameter")
+		} else if value, ok := d.parameterValue(p); ok {
+			(*into)[p.key], d.l.at[parameter{into, p.key}] = value, d.position(p.at)
+		}
+	}
+}
+
+// parameterValue takes numbers and truth values as they are written: a mode of 0640 stays one.
+func (d *decoder) parameterValue(p pair) (string, bool) {
+	switch p.value.(type) {
+	case *ast.IntegerNode, *ast.FloatNode, *ast.BoolNode, *ast.InfinityNode, *ast.NanNode:
+		return p.value.GetToken().Value, true
+	case *ast.NullNode:
+		d.fail(p.at, `give it a value, or "", or remove the key`, "the value is empty")
+		return "", false
+	}
+	text, ok := stringOf(p.value)
+	if !ok || strings.ContainsRune(text, 0) {
+		d.fail(p.at, "put quotes around it", "want a text without NUL, a number, true or false")
+		return "", false
+	}
+	return text, true
+}
+
+// conceal keeps the lines of a node out of excerpts.
+func (d *decoder) conceal(n ast.Node) { ast.Walk(concealer{d}, n) }
+
+type concealer struct{ *decoder }
+
+func (c concealer) Visit(n ast.Node) ast.Visitor {
+	if n != nil {
+		c.l.concealed[Position{File: c.file, Line: c.position(n).Line}] = true
+	}
+	return c
+}
+
+// ocf checks what needs no look at the agent.
+func (v *validator) ocf(s *ServiceSection, kind *kinds.Kind) {
+	if v.has(&s.Parameters) && !kind.Parameters {
+		v.failAt(v.where(&s.Parameters), "remove the key", "only %s has parameters", kinds.List("and", func(k *kinds.Kind) bool { return k.Parameters }))
+	}
+	if ocf.Name(s.OCF).Storage() && !v.has(&s.Exclusion) {
+		v.failAt(v.where(&s.OCF), "add exclusion: strict, or exclusion: convergent for what many may mount",
+			"%s mounts or activates storage, which two nodes at once may destroy", s.OCF)
+	}
+}
+
+// mistake reports one that the look at an agent has found.
+func (l *loading) mistake(q *question, m *ocf.Mistake) {
+	at := q.at
+	if p, ok := l.at[parameter{q.parameters, m.Parameter}]; ok {
+		at = p
+	}
+	l.failAt(at, cmp.Or(didYouMean(m.Written, m.Known), m.Hint), "%s", m.What)
+}
+
+// advise fills in what the operator has left to the agent, once that was looked at. None of it is
+// in the digest: nodes may have other versions of an agent.
+func (l *loading) advise(s *Service, section *ServiceSection) {
+	advice := s.Agent.Traits().Advice
+	if advice == nil {
+		return
+	}
+	a, t := advice(&s.Agent), &section.Timeouts
+	take := func(into, key *time.Duration, advised time.Duration) {
+		if !l.has(key) && advised != 0 {
+			*into = advised
+		}
+	}
+	take(&s.Timeout[service.Start], &t.Start, a.Timeout[service.Start])
+	take(&s.Timeout[service.Stop], &t.Stop, a.Timeout[service.Stop])
+	take(&s.Timeout[service.Reload], &t.Reload, a.Timeout[service.Reload])
+	// A restart is a stop and a start, each of which is sure of half of the time.
+	take(&s.Timeout[service.Restart], &t.Restart, 2*max(s.Timeout[service.Start], s.Timeout[service.Stop]))
+	s.Primitives[service.Reload] = s.Primitives[service.Reload] && !a.NoReload
+	if s.Check.Kind == CheckPrimitive {
+		take(&s.Check.Timeout, &section.Check.Timeout, a.Timeout[service.Check])
+		take(&s.Check.Interval, &section.Check.Interval, a.CheckInterval)
+		s.Timeout[service.Check], s.CheckInterval = s.Check.Timeout, s.Check.Interval
+	}
+}

@@ -118,6 +118,8 @@ func (i *Instance) Word() string {
 		return "runs"
 	case i.State == "active/started":
 		return "gone"
+	case config == "active" && run == "stopped" && i.Has(FlagStandby):
+		return "standby"
 	case config == "active" && run == "stopped" && i.Has(FlagHeldOff):
 		return "held off"
 	case config == "active" && run == "stopped" && i.Has(FlagOutOfDate):

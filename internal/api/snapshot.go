@@ -146,6 +146,7 @@ const (
 	FlagLacking     = "lacking"     // a critical member of its group is not active there
 	FlagStrict      = "strict"      // it runs only with a lease of the voters
 	FlagOutOfDate   = "out of date" // of a mirrored disk: the copy there lacks something
+	FlagStandby     = "standby"     // somebody else elects who runs it, and it is not the turn of this node
 	FlagNoQuorum    = "no quorum"
 )
 
@@ -157,7 +158,7 @@ type Unit struct {
 	Intent  *Intent  `json:"intent,omitempty"`
 	// Ranking are the candidates, best first, as the answering node ranks them.
 	Ranking []routerid.ID `json:"ranking,omitempty"`
-	// Eligible is how many of them may run it now.
+	// Eligible is how many of them may run it now, or stand by for the one that is elected.
 	Eligible int `json:"eligible"`
 	// Missing are nodes that had it, cannot be reached, and have been gone for so
 	// long that they are no instances any more.

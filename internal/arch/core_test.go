@@ -31,7 +31,7 @@ var floors = map[string]string{
 		rules handover judge standing differs view
 		duplicate medium others inform
 		records orphan intent gate lease copy announce
-		instance unit alarms calls check
+		instance standby unit alarms calls check
 		saved flood members complaint schedule journal words`,
 }
 

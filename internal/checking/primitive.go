@@ -41,6 +41,8 @@ func (c *Primitive) Check(ctx context.Context) Result {
 	switch res.Outcome {
 	case service.OK:
 		return Upf("%s", res.Text)
+	case service.Declined:
+		return Result{Health: service.Standby, Text: oneLine(res.Text)}
 	case service.NotFinished:
 		return Unknownf("the check has no result yet")
 	case service.CannotRun:

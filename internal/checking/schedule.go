@@ -18,6 +18,9 @@ type Config struct {
 	// Fall and Rise are how many results in a row make the service Down and
 	// Up; 0 is 1. An Unknown in between neither counts nor resets.
 	Fall, Rise int
+	// Leader: the check asks whether this node has been elected, so down is standby. An answer counts
+	// at once, and silence after Fall times.
+	Leader bool
 }
 
 // Report is what is known after one check.
@@ -186,9 +189,13 @@ func (s *Scheduler) run(j *job) {
 
 	at := time.Now()
 	last := check.Check(ctx)
+	answered := ctx.Err() == nil
 	cancel()
 
 	s.mu.Lock()
+	if j.cfg.Leader && answered && last.Health == service.Down {
+		last.Health = service.Standby
+	}
 	dropped := j.dropped
 	report := Report{Service: j.name, Last: last, At: at, Took: time.Since(at)}
 	if !dropped {
@@ -232,11 +239,17 @@ func (j *job) count(last Result) (service.Health, string) {
 	}
 	j.streak++
 	need := max(1, j.cfg.Rise)
-	if last.Health == service.Down {
+	switch last.Health {
+	case service.Down:
 		need = max(1, j.cfg.Fall)
+	case service.Standby:
+		need = 1
 	}
 	if j.streak >= need {
 		j.verdict, j.streak = last.Health, 0
+		if j.cfg.Leader && j.verdict == service.Down {
+			j.verdict = service.Standby
+		}
 		return j.verdict, last.Text
 	}
 	return j.verdict, fmt.Sprintf("%s %d of %d: %s", last.Health, j.streak, need, last.Text)

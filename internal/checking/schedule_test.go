@@ -244,3 +244,28 @@ func TestScheduleTakesAnotherCheckAtOnce(t *testing.T) {
 		}
 	})
 }
+
+// TestLeader: a "no" is standby at once, silence only when it lasts, and neither is ever down.
+func TestLeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out sink
+		s := NewScheduler(1, out.take)
+		defer s.Close()
+		p := newProbe(service.Up)
+		s.Set(map[string]Config{"db": {Check: p, Interval: 24 * time.Hour, Timeout: time.Second, Fall: 2, Leader: true}})
+		out.expect(t, "up|up")
+		again := func(h service.Health, takes time.Duration, want string) {
+			t.Helper()
+			p.mu.Lock()
+			p.health, p.takes = h, takes
+			p.mu.Unlock()
+			s.Now("db")
+			time.Sleep(2 * time.Second)
+			out.expect(t, want)
+		}
+		again(service.Down, 0, "standby|down")
+		again(service.Up, 0, "up|up")
+		again(service.Up, time.Minute, "up|down 1 of 2: no answer in time")
+		again(service.Up, time.Minute, "standby|no answer in time")
+	})
+}

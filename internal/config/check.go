@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/netip"
 	"regexp"
+	"slices"
 	"time"
 
 	"srr/internal/agent/kinds"
@@ -35,8 +36,9 @@ type CheckSpec struct {
 	Command  []string
 	Interval time.Duration // from the end of one to the beginning of the next
 	Timeout  time.Duration
-	Fall     int // so many downs in a row are down, ≥ 1
-	Rise     int // so many ups in a row are up, ≥ 1
+	Fall     int  // so many downs in a row are down, ≥ 1
+	Rise     int  // so many ups in a row are up, ≥ 1
+	Leader   bool // it asks whether this node has been elected
 }
 
 // HTTPSpec is what an HTTP check asks and wants to hear.
@@ -62,7 +64,7 @@ func (v *validator) check(s *ServiceSection, a kinds.Spec) CheckSpec {
 	c := CheckSpec{
 		Kind:     v.checkKind(s, a),
 		Interval: s.Check.Interval, Timeout: s.Check.Timeout,
-		Fall: s.Check.Fall, Rise: s.Check.Rise,
+		Fall: s.Check.Fall, Rise: s.Check.Rise, Leader: s.Check.Leader,
 	}
 	k := &s.Check
 	switch c.Kind {
@@ -82,7 +84,24 @@ func (v *validator) check(s *ServiceSection, a kinds.Spec) CheckSpec {
 		v.program(&k.Command, k.Command)
 		c.Command = k.Command
 	}
+	if c.Leader {
+		v.leader(s, &c)
+	}
 	return c
+}
+
+// leader refuses a check that could not tell a node that it is elected.
+func (v *validator) leader(s *ServiceSection, c *CheckSpec) {
+	at := v.where(&s.Check.Leader)
+	if c.Kind == CheckNone {
+		v.failAt(at, "one of tcp, http, dns, icmp and command", "no check asks who the leader is")
+	}
+	for _, a := range s.Addresses {
+		if slices.ContainsFunc(c.Targets, func(t netip.AddrPort) bool { return t.Addr() == a.Addr }) {
+			v.failAt(at, "ask this node, such as at http://127.0.0.1:8008/primary", "at %s, the address of the service, only the leader answers", a.Addr)
+			return
+		}
+	}
 }
 
 var domainName = regexp.MustCompile(`^([A-Za-z0-9_]([A-Za-z0-9_-]{0,62})?\.?)+$|^\.$`)

@@ -72,6 +72,7 @@ func live(s *Service) []property {
 		{"check.timeout", c.Timeout.String()},
 		{"check.fall", fmt.Sprint(c.Fall)},
 		{"check.rise", fmt.Sprint(c.Rise)},
+		{"check.leader", fmt.Sprint(c.Leader)},
 		{"check.unknown-timeout", s.UnknownTimeout.String()},
 		{"restarts.max", fmt.Sprint(s.Restarts)},
 		{"restarts.within", s.RestartWindow.String()},

@@ -238,6 +238,8 @@ type CheckSection struct {
 	Command []string `yaml:"command"`
 	// Call the primitive check of make or exec, or the monitor of ocf.
 	Primitive bool `yaml:"primitive"`
+	// The check asks whether others, such as Patroni, have elected this node. It runs on every node, and the service where it says up; down is no failure. It cannot ask at {address}.
+	Leader bool `yaml:"leader"`
 	// From the end of one check to the beginning of the next.
 	Interval time.Duration `yaml:"interval" min:"100ms" max:"24h"`
 	// A check that takes longer is down.

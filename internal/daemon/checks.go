@@ -28,7 +28,9 @@ func (d *Daemon) applyChecks(o *node.Output) {
 	for name, w := range o.Checks {
 		if c := d.checkers.byName[name]; c != nil {
 			s := d.byName[name]
-			wanted[name] = checking.Config{Check: c, Interval: checkEvery(s, w.Every), Timeout: s.Check.Timeout, Fall: s.Check.Fall, Rise: s.Check.Rise}
+			wanted[name] = checking.Config{
+				Check: c, Interval: checkEvery(s, w.Every), Timeout: s.Check.Timeout, Fall: s.Check.Fall, Rise: s.Check.Rise, Leader: s.Check.Leader,
+			}
 		}
 	}
 	d.checks.Set(wanted)

@@ -16,6 +16,13 @@ const (
 	MaxUnknown   = 4 // is what an author lists at most
 )
 
+// An instance with attributes has less room for the rest.
+const (
+	MaxAttributes          = 480 // bytes
+	MaxDependsPromotable   = 2
+	MaxAddressesPromotable = 4
+)
+
 // Most that a reader accepts in an instance record.
 const (
 	maxDepends   = 16
@@ -50,6 +57,7 @@ func (w *writer) instance(i *Instance) {
 	if i.Epoch != 0 {
 		w.put(tagEpoch, binary.BigEndian.AppendUint64(nil, i.Epoch))
 	}
+	w.text(tagAttributes, i.Attributes)
 	if len(i.Unknown) > 0 {
 		w.put(tagUnknown, appendIDs(nil, i.Unknown))
 	}
@@ -106,6 +114,8 @@ func (d *decoder) instanceField(t tag, v []byte) (known bool, err error) {
 		if err = size(v, 8); err == nil {
 			i.Epoch = binary.BigEndian.Uint64(v)
 		}
+	case tagAttributes:
+		i.Attributes, err = nonEmpty(v)
 	case tagConfirmation:
 		var c Confirmation
 		c, err = parseConfirmation(v)
@@ -171,6 +181,9 @@ func (i *Instance) check() error {
 		if !a.IsValid() || a.Zone() != "" || a.Is4In6() || a.IsUnspecified() || a.IsMulticast() {
 			return fmt.Errorf("address %s: not a host's", a)
 		}
+	}
+	if len(i.Attributes) > MaxAttributes {
+		return fmt.Errorf("attributes of %d bytes, at most %d", len(i.Attributes), MaxAttributes)
 	}
 	if len(i.Unknown) > maxSuspects {
 		return fmt.Errorf("unknown on %d nodes, at most %d", len(i.Unknown), maxSuspects)

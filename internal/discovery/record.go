@@ -216,6 +216,9 @@ type Instance struct {
 	// release it by themselves: for who comes later and did not hear them. At
 	// most MaxUnknown.
 	Unknown []routerid.ID
+	// Attributes are what the agents of a promotable service share, in their own format. At most
+	// MaxAttributes bytes.
+	Attributes string
 }
 
 // Holds reports whether the instance blocks every other starter: its
@@ -244,6 +247,7 @@ const (
 	Strict                                // runs only with a lease of the voters
 	OutOfDate                             // of a mirrored disk: the author's copy lacks something
 	OnLAN                                 // one of its addresses at least is on a LAN: no router announces that
+	Standby                               // somebody else elects who runs it, and it is not the author's turn
 )
 
 // Has reports whether all flags of g are set.

@@ -51,7 +51,10 @@ func TestRoom(t *testing.T) {
 	for range MaxIntents {
 		node.Node.Intents = append(node.Node.Intents, UnitIntent{service.Unit{Name: name, Group: true}, intent})
 	}
-	for what, r := range map[string]Record{"instance": inst, "node": node} {
+	promotable, body := inst, *inst.Instance
+	body.DependsOn, body.Addresses = body.DependsOn[:MaxDependsPromotable], body.Addresses[:MaxAddressesPromotable]
+	body.Attributes, promotable.Instance = strings.Repeat("\xff", MaxAttributes), &body
+	for what, r := range map[string]Record{"instance": inst, "promotable": promotable, "node": node} {
 		b, err := Encode(cluster, r)
 		if err != nil {
 			t.Errorf("%s: %v", what, err)

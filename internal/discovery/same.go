@@ -13,7 +13,7 @@ func (n *Node) Same(o *Node) bool {
 func (i *Instance) Same(o *Instance) bool {
 	return i.State == o.State && i.Flags == o.Flags && i.Claim == o.Claim && i.Epoch == o.Epoch && i.Health == o.Health &&
 		i.Service == o.Service && i.Group == o.Group && i.Critical == o.Critical && i.Preference == o.Preference &&
-		i.Scope == o.Scope && i.Digest == o.Digest && i.Failure == o.Failure && i.Intent == o.Intent &&
+		i.Scope == o.Scope && i.Digest == o.Digest && i.Failure == o.Failure && i.Intent == o.Intent && i.Attributes == o.Attributes &&
 		i.DeadAfter == o.DeadAfter && i.CheckInterval == o.CheckInterval && i.CheckedAt == o.CheckedAt &&
 		slices.Equal(i.DependsOn, o.DependsOn) && slices.Equal(i.Addresses, o.Addresses) &&
 		slices.Equal(i.Confirmed, o.Confirmed) && slices.Equal(i.Unknown, o.Unknown)

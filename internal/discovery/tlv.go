@@ -26,16 +26,17 @@ const (
 	tagUnitIntent   tag = 22 // repeated
 	tagInstanceSet  tag = 23
 
-	tagInstance  tag = 32 // everything of fixed size
-	tagService   tag = 33
-	tagGroup     tag = 34
-	tagDependsOn tag = 35 // repeated
-	tagAddress   tag = 36 // repeated
-	tagScopeLink tag = 37
-	tagFailure   tag = 38
-	tagIntent    tag = 39
-	tagUnknown   tag = 40
-	tagEpoch     tag = 41
+	tagInstance   tag = 32 // everything of fixed size
+	tagService    tag = 33
+	tagGroup      tag = 34
+	tagDependsOn  tag = 35 // repeated
+	tagAddress    tag = 36 // repeated
+	tagScopeLink  tag = 37
+	tagFailure    tag = 38
+	tagIntent     tag = 39
+	tagUnknown    tag = 40
+	tagEpoch      tag = 41
+	tagAttributes tag = 42
 
 	tagCertificate tag = 48
 
@@ -50,6 +51,7 @@ var tagNames = map[tag]string{
 	tagInstanceSet: "set of instances",
 	tagInstance:    "instance", tagService: "service name", tagGroup: "group name", tagDependsOn: "dependencies",
 	tagAddress: "addresses", tagScopeLink: "scope's interface", tagFailure: "failure", tagIntent: "intent", tagUnknown: "unknown on", tagEpoch: "epoch",
+	tagAttributes:  "attributes",
 	tagCertificate: "certificate",
 	tagSignature:   "signature",
 }

@@ -127,7 +127,8 @@ func (n *Node) recallUntil(i *instance, p service.Primitive) (r service.Result, 
 
 // noteResult tells of a primitive that failed.
 func (n *Node) noteResult(i *instance, p service.Primitive, r service.Result) {
-	if r.Outcome != service.OK {
+	declined := r.Outcome == service.Declined && (p == service.Start || p == service.Restart)
+	if r.Outcome != service.OK && !declined {
 		n.event(Event{Kind: EventCall, Subject: i.spec.Name, From: i.state, To: i.state, Reason: service.PrimitiveFailed, Detail: p.String() + " " + r.Outcome.String() + ": " + r.Text})
 	}
 }

@@ -121,6 +121,9 @@ func (n *Node) changeLive(i *instance, s service.Spec) {
 	i.spec.Primitives[service.Publish] = s.Primitives[service.Publish]
 	n.republish(i) // with other addresses, or by another program
 	i.changed = true
+	if i.state == service.Stopped && s.Leader && !keep.Leader {
+		n.forgetTurn(i)
+	}
 	if keep.HasCheck && !s.HasCheck {
 		n.uncheck(i)
 	}

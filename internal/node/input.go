@@ -101,6 +101,8 @@ func (n *Node) take(in Input) {
 		n.stepLeased(in)
 	case Quorum:
 		n.stepQuorum(in)
+	case Attributes:
+		n.stepAttributes(in)
 	case Copy:
 		n.stepCopy(in)
 	case Tick:

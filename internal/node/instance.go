@@ -26,7 +26,7 @@ type instance struct {
 	info      []infoCall           // join, leave, failed: in line with the other calls
 	partners  map[routerid.ID]bool // that it was told of
 	lease     epochs
-	lacks     string // of a mirrored disk: what this node's copy waits for; empty: nothing
+	readiness
 
 	record  instanceRecord
 	changed bool // the record must be looked at again
@@ -125,6 +125,9 @@ func (n *Node) set(i *instance, on service.Event, reason service.Reason, detail 
 		panic(fmt.Sprintf("node: %s cannot %q in %s", i.spec.Name, on, i.state))
 	}
 	n.event(Event{Kind: EventState, Subject: i.spec.Name, From: i.state, To: to, Reason: reason, Detail: detail})
+	if to == service.Injected || to == service.Stopped && i.state != service.Starting {
+		n.forgetTurn(i)
+	}
 	i.state, i.entry, i.phase = to, entry{n.now.Boot, n.now.Wall, reason, detail, n.flood.counter}, phase{}
 	i.call.deadline, i.call.again = 0, 0
 	i.changed, i.wasActive = true, i.wasActive || to.Active()

@@ -279,7 +279,7 @@ func (n *Node) Reconfigure(now Now, opt Options) {
 			n.remove(i)
 			fresh := n.add(s)
 			fresh.state, fresh.want.active = i.state, i.want.active
-			fresh.failure, fresh.lacks = i.failure, i.lacks
+			fresh.failure, fresh.lacks, fresh.attributes = i.failure, i.lacks, i.attributes
 			fresh.faults.told, fresh.faults.refusal = i.faults.told, i.faults.refusal
 		default:
 			n.changeLive(i, s)

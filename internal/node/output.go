@@ -108,7 +108,7 @@ func (n *Node) show(o *Output) {
 	changed := o.Routes == nil
 	for _, i := range n.order {
 		runs := i.state == service.Started && !i.restart.due // what is restarted is checked anew
-		s := shown{watch: runs, check: i.spec.HasCheck && runs}
+		s := shown{watch: runs, check: i.spec.HasCheck && runs || i.state == service.Stopped && i.checksTurn()}
 		s.own, s.announce = n.wantRoute(i)
 		s.inherited = s.announce && i.serving.inherited
 		if s.check {

@@ -108,7 +108,7 @@ func (n *Node) instanceBody(i *instance) *discovery.Instance {
 		Service: s.Name, Group: s.Group, DependsOn: s.DependsOn, Addresses: i.offered(),
 		Critical: s.Critical, Preference: s.Preference, Scope: s.Scope, Digest: s.Digest,
 		State: i.state, Flags: n.instanceFlags(i), Failure: i.failure.Failure,
-		Claim: i.unit.claim, Epoch: i.lease.epoch, Intent: i.unit.intent,
+		Claim: i.unit.claim, Epoch: i.lease.epoch, Intent: i.unit.intent, Attributes: i.attributes,
 		DeadAfter: n.deadAfter(i), CheckInterval: s.CheckInterval, Health: i.floodedHealth(),
 		CheckedAt: i.checked.at.Truncate(time.Second),
 		Unknown:   i.record.unknown,
@@ -153,6 +153,7 @@ func (n *Node) instanceFlags(i *instance) (f discovery.InstanceFlags) {
 	set(i.unit.lacking, discovery.Lacking)
 	set(i.unit.Strict, discovery.Strict)
 	set(i.lacks != "", discovery.OutOfDate)
+	set(i.standby.why != "", discovery.Standby)
 	set(i.spec.OnLAN, discovery.OnLAN)
 	set(i.state == service.Started && i.address.Announced, discovery.Announced)
 	set(i.unit.moveOver() && i.unit.intent.Target == n.opt.RouterID, discovery.IntentSpent)

@@ -68,7 +68,7 @@ func decide[T any](n *Node, rules []rule[T], to T, u *unit) objection {
 // claimRules say why this node does not claim a unit.
 var claimRules = []rule[*unit]{
 	nodeLeaves, stoppedByOperator, routerIDShared, joinGateClosed, notAnnounced, isCutOff, memberFailed, memberMissing,
-	copyOutOfDate, ineligible, alsoDrained, alsoWithoutMajority, notFirst, ifNew(exclusionDiffers),
+	copyOutOfDate, notItsTurn, ineligible, alsoDrained, alsoWithoutMajority, notFirst, ifNew(exclusionDiffers),
 	ifNew(inMaintenance), ifNew(rankJustChanged), ifNew(holderUnclear), ifNew(networkChanges), ifNew(holderInMaintenance),
 	ifNew(couldNotTakeOver), ifNew(justReturned),
 }
@@ -81,8 +81,8 @@ var startRules = []rule[*instance]{
 
 // stopRules say why a service does not go on starting or running here.
 var stopRules = []rule[*instance]{
-	leaseEnds, deactivated, mediumGone, addressRanOut, handedOver, mustStop, outranked, otherMemberFailed, ineligibleToStart, mustDrain,
-	outrankedBeforeStart, memberGone, dependencyLost,
+	leaseEnds, deactivated, mediumGone, addressRanOut, handedOver, mustStop, ofUnit(notItsTurn), outranked, otherMemberFailed,
+	ineligibleToStart, mustDrain, outrankedBeforeStart, memberGone, dependencyLost,
 }
 
 // ofUnit asks a rule about the unit of a service.
@@ -398,7 +398,7 @@ func (n *Node) whyIneligible(u *unit) string {
 		return ""
 	}
 	switch bar := v.order[v.self].Bar; bar {
-	case selection.NoBar:
+	case selection.NoBar, selection.BarStandby: // notItsTurn says more
 		return ""
 	case selection.BarFailed:
 		return "it failed here"

@@ -177,8 +177,8 @@ func (w *world) command(line string) {
 		w.hosts[f[1]].behave[f[2]+" "+f[3]] = f[4]
 	case "die": // die HOST SERVICE
 		w.hosts[f[1]].step(node.Died{Service: f[2], Text: "killed by signal 9"})
-	case "check": // check HOST SERVICE up|down|unknown
-		h := map[string]service.Health{"up": service.Up, "down": service.Down, "unknown": service.Unknown}[f[3]]
+	case "check": // check HOST SERVICE up|down|unknown|standby
+		h := map[string]service.Health{"up": service.Up, "down": service.Down, "unknown": service.Unknown, "standby": service.Standby}[f[3]]
 		if w.checked {
 			w.hosts[f[1]].health[f[2]] = h
 			break
@@ -284,6 +284,8 @@ func (w *world) service(name string, opts []string) {
 			s.Strict, s.Release, s.DeadAfter = true, service.ReleaseVerified, 0
 		case "check":
 			s.HasCheck, s.CheckInterval = true, 10*time.Second
+		case "leader", "promotable":
+			s.HasCheck, s.CheckInterval, s.Leader, s.Promotable = true, 2*time.Second, true, k == "promotable"
 		case "address-only":
 			s.Primitives = [service.NumPrimitives]bool{}
 		case "joins":

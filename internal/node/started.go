@@ -61,7 +61,7 @@ func (n *Node) stepDied(in Died) {
 // stepChecked takes the result of a check.
 func (n *Node) stepChecked(in Checked) {
 	i := n.instances[in.Service]
-	if i == nil || i.state != service.Started || i.restart.due {
+	if i == nil || n.turnChecked(i, in) || i.state != service.Started || i.restart.due {
 		return
 	}
 	i.checked.at, i.checked.text = n.now.Wall, in.Text
@@ -153,8 +153,12 @@ func (n *Node) handleFailure(i *instance, code service.FailureCode, reason servi
 
 // lastHolder: no other node could run the service now. One that could run the unit, but
 // without this member, is none that could, nor one that would have to wait, or is in
-// maintenance: the next check asks again.
+// maintenance: the next check asks again. But no other node is offered for promotion before this
+// one has given up.
 func (n *Node) lastHolder(i *instance) bool {
+	if i.spec.Promotable {
+		return false
+	}
 	v := &i.unit.view
 	for k := range v.order {
 		if c := &v.order[k]; c.Node != n.opt.RouterID && c.Eligible() && !c.Maintained && c.Node != v.awaited && v.usable(c.Node, i.spec.Name) && n.hinders(i.unit, c.Node) == nil {
@@ -209,6 +213,10 @@ func (n *Node) advanceRestart(i *instance) {
 func (n *Node) restarted(i *instance, r service.Result) {
 	wasRecovering := i.restart.due
 	i.restart.due, i.changed = false, true
+	if r.Outcome == service.Declined {
+		n.declined(i, r)
+		return
+	}
 	if r.Outcome != service.OK {
 		n.handleFailure(i, service.FailRestart, service.PrimitiveFailed, r.Text)
 		return

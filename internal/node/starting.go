@@ -81,6 +81,7 @@ func (n *Node) cancelStart(i *instance, reason service.Reason, detail string) {
 }
 
 func (n *Node) advanceStopped(i *instance) {
+	n.retryTurn(i)
 	switch {
 	case !n.medium.up:
 		n.set(i, service.EvMediumLost, n.opt.words().lostReason(), "")
@@ -105,6 +106,8 @@ func (n *Node) startDone(i *instance, r service.Result) {
 		if i.unit.runs() {
 			i.unit.tries = 0
 		}
+	case service.Declined:
+		n.declined(i, r)
 	case service.TimedOut:
 		n.fail(i, service.FailStartTimeout, r, service.DeadlinePassed)
 	default:

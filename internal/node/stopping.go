@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"time"
 
 	"srr/internal/discovery"
@@ -23,6 +24,16 @@ func (n *Node) stop(i *instance, reason service.Reason, detail string) {
 	if reason == service.Outranked && i.spec.Release == service.ReleaseAddress && !i.spec.Resource() {
 		i.stopping.at = n.now.Boot + lingerFor
 	}
+}
+
+// standbyRetry is how often `start` is asked where the service has no check.
+const standbyRetry = 10 * time.Second
+
+// declined takes the answer "standby" of `start` or `restart`.
+func (n *Node) declined(i *instance, r service.Result) {
+	n.standBy(i, cmp.Or(r.Text, "`start` says so"))
+	i.standby.retryAt = n.now.Boot + cmp.Or(i.spec.CheckInterval, standbyRetry)
+	n.stop(i, service.NotItsTurn, i.standby.why)
 }
 
 // fail notes a failure and stops, or fails at once if nothing was started.

@@ -658,6 +658,8 @@ func (h *host) call(c node.Call) {
 	case "recall":
 		r = service.Result{Outcome: service.NotFinished, Recall: time.Second}
 		delete(h.behave, key)
+	case "standby":
+		r = service.Result{Outcome: service.Declined, Text: "a replica"}
 	case "recalls": // for ever
 		r = service.Result{Outcome: service.NotFinished, Recall: time.Second}
 	case "slow":
@@ -803,7 +805,7 @@ func (h *host) checkAfter(name string, round int, d time.Duration) {
 		if !said {
 			found = service.Up
 		}
-		if found == service.Up && !h.procs[name] && h.w.specs[h.name][name].Primitives[service.Start] {
+		if spec := h.w.specs[h.name][name]; found == service.Up && !h.procs[name] && spec.Primitives[service.Start] && !spec.Leader {
 			found = service.Down
 		}
 		h.checkAfter(name, round, pause(h.wants[name]))

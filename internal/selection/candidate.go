@@ -161,6 +161,9 @@ func (f *Facts) memberBar(u *Unit) Bar {
 		if m.Flags.Has(discovery.OutOfDate) && !runs {
 			return BarOutOfDate
 		}
+		if m.Flags.Has(discovery.Standby) && m.Usable() {
+			return BarStandby
+		}
 		failed = failed || m.State == service.FailedReleased || m.State == service.FailedHeld
 	}
 	for _, name := range u.Critical {

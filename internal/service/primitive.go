@@ -67,9 +67,10 @@ const (
 	Failure                    // failed with Result.Code and Result.Text
 	TimedOut                   // killed after its time-out
 	CannotRun                  // could not be executed at all: says nothing about the service
+	Declined                   // "standby": it is not this node's turn, which is no failure
 )
 
-var outcomeNames = [...]string{"ok", "not finished", "failed", "timed out", "cannot run"}
+var outcomeNames = [...]string{"ok", "not finished", "failed", "timed out", "cannot run", "standby"}
 
 func (o Outcome) String() string {
 	if int(o) >= len(outcomeNames) {
@@ -92,12 +93,13 @@ type Result struct {
 // Health is what a check found.
 type Health uint8
 
-// The three values: a check that could not run is Unknown, never Up and never
-// silently Down.
+// A check that could not run is Unknown, never Up and never silently Down.
 const (
 	Unknown Health = iota
 	Up
 	Down
+	// Standby: it is not this node's turn. Records say that by a flag, and know the first three only.
+	Standby
 )
 
-func (h Health) String() string { return [...]string{"unknown", "up", "down"}[h%3] }
+func (h Health) String() string { return [...]string{"unknown", "up", "down", "standby"}[h%4] }

@@ -72,6 +72,7 @@ const (
 	Adopted          Reason = "taken over from the last srrd"
 	LeaseEnds        Reason = "its lease ends"
 	NotEligible      Reason = "this node may not run it any more"
+	NotItsTurn       Reason = "it is not this node's turn"
 	DaemonStops      Reason = "the daemon stops"
 	Restarting       Reason = "restart in place"
 	Restarted        Reason = "restarted in place"

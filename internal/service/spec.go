@@ -35,6 +35,10 @@ type Spec struct {
 	// HasCheck tells that check results will come while the service runs.
 	HasCheck      bool
 	CheckInterval time.Duration
+	// Leader: the check runs on every node, and the service only where it says up.
+	Leader bool
+	// Promotable: the same, and `activate` starts something that the check looks at meanwhile.
+	Promotable bool
 	// UnknownTimeout is how long checks may be Unknown before that counts as Down. 0: for ever.
 	UnknownTimeout time.Duration
 	Release        Release

@@ -42,10 +42,11 @@ func (p *Picture) self() *machine {
 	for k := range p.Own {
 		v := &p.Own[k]
 		i := instance{
-			spec: *v.Spec, state: v.State, failure: v.Failure, heldOff: v.HeldOff, claim: v.Claim,
+			spec: *v.Spec, state: v.State, failure: v.Failure, heldOff: yields(v.Flags), claim: v.Claim,
 			intent: p.Intents[v.Spec.Unit()], spent: v.Flags.Has(discovery.IntentSpent),
 		}
 		i.spec.Activation = activation(v.State)
+		i.spec.Leader, i.spec.Promotable = false, false
 		i.spec.Strict = v.Flags.Has(discovery.Strict) && p.Quorum != nil
 		m.instances = append(m.instances, i)
 	}
@@ -88,7 +89,7 @@ func (p *Picture) peer(v *membership.NodeView, own func(string) *service.Spec) *
 		spec := specOf(b, own(b.Service))
 		spec.Strict = b.Flags.Has(discovery.Strict) && p.Quorum != nil
 		m.instances = append(m.instances, instance{
-			spec: spec, state: b.State, failure: b.Failure, heldOff: b.Flags.Has(discovery.HeldOff),
+			spec: spec, state: b.State, failure: b.Failure, heldOff: yields(b.Flags),
 			claim: b.Claim, intent: b.Intent, spent: b.Flags.Has(discovery.IntentSpent),
 		})
 	}
@@ -203,4 +204,10 @@ func (m *machine) saved(only map[service.Unit]bool, at time.Time, boot discovery
 		past.Unit(u, s)
 	}
 	return past
+}
+
+// yields reports whether an instance takes its service from nobody. Whom others would elect cannot be
+// foreseen: a node that stands by is taken to be elected when no other one is left to run it.
+func yields(f discovery.InstanceFlags) bool {
+	return f.Has(discovery.HeldOff) || f.Has(discovery.Standby)
 }

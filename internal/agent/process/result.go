@@ -57,7 +57,7 @@ func readForeign(path string, most int64) ([]byte, os.FileInfo, error) {
 	return b, info, err
 }
 
-// parseResult understands the first line: "ok", "failed CODE TEXT" (1–255) and
+// parseResult understands the first line: "ok", "failed CODE TEXT" (1–255), "standby TEXT" and
 // "recall SECONDS" (a decimal number, at most an hour).
 func parseResult(s string) service.Result {
 	line, _, _ := strings.Cut(strings.TrimSpace(s), "\n")
@@ -66,6 +66,8 @@ func parseResult(s string) service.Result {
 	switch word {
 	case "ok":
 		return service.Result{Outcome: service.OK, Text: oneLine(rest)}
+	case "standby":
+		return service.Result{Outcome: service.Declined, Text: oneLine(rest)}
 	case "failed":
 		code, text, _ := strings.Cut(rest, " ")
 		n, err := strconv.Atoi(code)

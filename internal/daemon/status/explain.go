@@ -97,7 +97,7 @@ func candidateView(s *api.Snapshot, e *node.Explanation, k int) api.Candidate {
 	}
 	here := c.Node == s.RouterID && e.Here != ""
 	switch _, old := s.OldCopy(e.Unit, v.Node); {
-	case c.Eligible(), here && c.Bar == selection.BarOutOfDate: // which says more
+	case c.Eligible(), here && (c.Bar == selection.BarOutOfDate || c.Bar == selection.BarStandby): // which says more
 	case old != nil && c.Bar == selection.BarOutOfDate:
 		v.WhyNot = append(v.WhyNot, "its copy of the disk is "+old.Words())
 	default:

@@ -238,10 +238,11 @@ func (c *catalog) spent(u service.Unit, in discovery.Intent) bool {
 	return selection.Spent(in, members)
 }
 
+// ranking counts those that stand by, too, while some node is elected: any of them may be next.
 func (c *catalog) ranking(u service.Unit) (ids []routerid.ID, eligible int) {
 	for _, r := range c.src.Core.Rankings[u] {
 		ids = append(ids, r.Node)
-		if r.Eligible() {
+		if r.Eligible() || r.Bar == selection.BarStandby && eligible > 0 {
 			eligible++
 		}
 	}

@@ -51,6 +51,7 @@ var instanceFlagNames = []struct {
 	{discovery.Lacking, api.FlagLacking},
 	{discovery.Strict, api.FlagStrict},
 	{discovery.OutOfDate, api.FlagOutOfDate},
+	{discovery.Standby, api.FlagStandby},
 }
 
 // InstanceFlags are the flags of an instance in words.

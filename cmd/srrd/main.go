@@ -16,6 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"srr/internal/agent/ocf/crm"
 	"srr/internal/cli/manual"
 	"srr/internal/config"
 	"srr/internal/daemon"
@@ -40,6 +41,9 @@ const exitConfig = 78
 // execute returns the exit code: 0 ok, 1 failed, 10 shut down by an operator
 // or with the host (the unit file does not start it again, nor after exitConfig).
 func execute() int {
+	if code, is := crm.Main(os.Args, os.Stdout, os.Stderr); is {
+		return code
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
 	err := command().ExecuteContext(ctx)

@@ -66,6 +66,8 @@ type Instance struct {
 	Digest     string     `json:"digest,omitempty"` // of the configuration that must be equal
 	// Lacks is what a mirrored disk waits for on the answering node, its own, as in "disk waits for n1".
 	Lacks string `json:"lacks,omitempty"`
+	// Attributes are for the agents of a promotable service.
+	Attributes string `json:"-"`
 	// Differs: its configuration is not that of the reference instance.
 	Differs          bool    `json:"differs,omitempty"`
 	DeadAfterSeconds float64 `json:"dead_after_seconds,omitempty"`

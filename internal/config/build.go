@@ -181,7 +181,8 @@ func (v *validator) service(name string) Service {
 	out.Primitives = out.Agent.Has
 	out.Primitives[service.Publish] = len(s.Publish) > 0
 	out.Check = v.check(s, out.Agent)
-	out.HasCheck, out.Leader = out.Check.Kind != CheckNone, out.Check.Leader
+	out.HasCheck = out.Check.Kind != CheckNone
+	out.Leader, out.Promotable = out.Check.Leader || s.Promotable, s.Promotable
 	if out.HasCheck {
 		out.CheckInterval = out.Check.Interval
 	}

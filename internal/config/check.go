@@ -84,7 +84,9 @@ func (v *validator) check(s *ServiceSection, a kinds.Spec) CheckSpec {
 		v.program(&k.Command, k.Command)
 		c.Command = k.Command
 	}
-	if c.Leader {
+	if a.Promotable && a.OCF != "" && (c.Kind != CheckPrimitive || c.Leader) {
+		v.failAt(v.where(k, s), "keep only its times, such as interval", "the check of a promotable agent is its monitor")
+	} else if c.Leader {
 		v.leader(s, &c)
 	}
 	return c

@@ -9,6 +9,7 @@ import (
 
 	"srr/internal/agent/kinds"
 	"srr/internal/agent/ocf"
+	"srr/internal/discovery"
 	"srr/internal/service"
 )
 
@@ -72,9 +73,25 @@ func (v *validator) ocf(s *ServiceSection, kind *kinds.Kind) {
 	if v.has(&s.Parameters) && !kind.Parameters {
 		v.failAt(v.where(&s.Parameters), "remove the key", "only %s has parameters", kinds.List("and", func(k *kinds.Kind) bool { return k.Parameters }))
 	}
+	if s.Promotable {
+		v.promotable(s)
+	}
 	if ocf.Name(s.OCF).Storage() && !v.has(&s.Exclusion) {
 		v.failAt(v.where(&s.OCF), "add exclusion: strict, or exclusion: convergent for what many may mount",
 			"%s mounts or activates storage, which two nodes at once may destroy", s.OCF)
+	}
+}
+
+// promotable checks what goes with that key.
+func (v *validator) promotable(s *ServiceSection) {
+	switch at := v.where(&s.Promotable); {
+	case s.OCF == "":
+		v.failAt(at, "remove the key; where others elect a leader, write check: {leader: true, …}", "only ocf has roles")
+	case !v.has(&s.Exclusion):
+		v.failAt(at, "add exclusion: strict, or exclusion: convergent if that does no harm", "a split network would promote one on each side")
+	case len(s.Addresses) > discovery.MaxAddressesPromotable || len(s.DependsOn) > discovery.MaxDependsPromotable:
+		v.failAt(at, "give the rest to another service of its group", "a promotable service has at most %d addresses, and depends on at most %d others",
+			discovery.MaxAddressesPromotable, discovery.MaxDependsPromotable)
 	}
 }
 
@@ -100,6 +117,8 @@ func (l *loading) advise(s *Service, section *ServiceSection) {
 			*into = advised
 		}
 	}
+	take(&s.Timeout[service.Activate], &t.Activate, a.Timeout[service.Activate])
+	take(&s.Timeout[service.Deactivate], &t.Deactivate, a.Timeout[service.Deactivate])
 	take(&s.Timeout[service.Start], &t.Start, a.Timeout[service.Start])
 	take(&s.Timeout[service.Stop], &t.Stop, a.Timeout[service.Stop])
 	take(&s.Timeout[service.Reload], &t.Reload, a.Timeout[service.Reload])

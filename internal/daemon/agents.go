@@ -25,7 +25,9 @@ type agents struct {
 	log  *slog.Logger
 	unit units
 	// mirrors serves the disks that follow their services.
-	mirrors *server.Client
+	mirrors  *server.Client
+	cluster  agent.Cluster
+	stateDir string
 
 	mu sync.Mutex
 	agentSet
@@ -68,7 +70,7 @@ func (a *agents) prepare(services []config.Service) (agentSet, error) {
 			next.byName[s.Name], next.specs[s.Name] = old, spec
 			continue
 		}
-		made, err := s.Agent.Open(&kinds.Host{Processes: a.host, Systemd: a.unit.connect, Mirrors: a.mirrors})
+		made, err := s.Agent.Open(&kinds.Host{Processes: a.host, Systemd: a.unit.connect, Mirrors: a.mirrors, Cluster: a.cluster, StateDir: a.stateDir})
 		if err != nil {
 			errs = append(errs, fmt.Errorf("make the agent of %s: %w", s.Name, err))
 			continue

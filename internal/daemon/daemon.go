@@ -4,6 +4,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -161,6 +162,7 @@ func (d *Daemon) takeOver(ctx context.Context) (err error) {
 	host := &process.Host{RunDir: filepath.Join(d.cfg.Paths.Run, "services")}
 	host.Trim() // nobody did while no srrd ran, and what follows needs room
 	d.agents = newAgents(host, d.log)
+	d.agents.cluster, d.agents.stateDir = cluster{d, cmp.Or(d.cfg.Name, d.cfg.RouterID.String())}, d.cfg.Paths.State
 	socket := filepath.Join(d.cfg.Paths.Run, "srrd.sock")
 	d.listen, err = listen(ctx, socket, filepath.Join(d.cfg.Paths.Run, "srrd.pid"), d.log)
 	if err != nil {

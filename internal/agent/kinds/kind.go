@@ -76,6 +76,8 @@ type Host struct {
 	Processes *process.Host
 	Systemd   func() (*systemd.Bus, error) // connects with the first call
 	Mirrors   *server.Client
+	Cluster   agent.Cluster
+	StateDir  string // for what must outlive a boot
 }
 
 // Of finds a kind by its key; nil if there is none, which is also what a service without an agent has.

@@ -30,6 +30,9 @@ func NewSpec(name string, kind *Kind, keys Keys) Spec {
 	for _, p := range kind.Answers {
 		s.Has[p] = len(keys.Primitives) == 0 || slices.Contains(keys.Primitives, p.String())
 	}
+	if keys.Promotable { // what fails in its role is not mended in place: another node is promoted
+		s.Has[service.Deactivate], s.Has[service.Restart], s.Has[service.Reload] = true, false, false
+	}
 	return s
 }
 
@@ -89,7 +92,9 @@ func (s *Spec) String() string {
 	default:
 		text += fmt.Sprint(v)
 	}
-	if answers := s.answered(); len(answers) < len(k.Answers) {
+	if s.Promotable {
+		text += " promotable"
+	} else if answers := s.answered(); len(answers) < len(k.Answers) {
 		text += " answers " + strings.Trim(strings.ReplaceAll(fmt.Sprint(answers), " ", ", "), "[]")
 	}
 	if s.PIDFile != "" {

@@ -30,6 +30,8 @@ type Keys struct {
 	OCF string `yaml:"ocf"`
 	// Of ocf: the parameters of the agent, such as `{configfile: /etc/nginx/nginx.conf, port: 80}`. Equal on all nodes.
 	Parameters ocf.Parameters `yaml:"parameters"`
+	// Of ocf: the agent runs on every node, and the service is where it is promoted. See [roles](leader.md#promotable-agents).
+	Promotable bool `yaml:"promotable"`
 	// Disk that follows the service: each node that names it has a copy. It makes the service strict.
 	Mirror mirrored.Spec `yaml:"mirror"`
 	// Of make, exec and ocf: file with the process ID of the service's main process. When that process ends, srrd knows at once and not at the next check.
@@ -105,10 +107,19 @@ var All = []*Kind{
 			Place: 6, Title: "OCF resource agent", Note: "as Pacemaker runs them", Field: "Agent, and its parameters as name=value", Example: "ocf:heartbeat:NAME",
 			Question: "Agent, such as ocf:heartbeat:nginx, and its parameters as name=value",
 		},
-		Look:   func(ctx context.Context, s *Spec) error { return ocf.Validate(ctx, ocf.Name(s.OCF), s.Parameters) },
-		Advice: func(s *Spec) agent.Advice { return ocf.Advice(ocf.Name(s.OCF)) },
+		Look: func(ctx context.Context, s *Spec) error {
+			if err := ocf.Validate(ctx, ocf.Name(s.OCF), s.Parameters); err != nil || !s.Promotable {
+				return err
+			}
+			return ocf.HasRoles(ocf.Name(s.OCF))
+		},
+		Advice: func(s *Spec) agent.Advice { return ocf.Advice(ocf.Name(s.OCF), s.Promotable) },
 		Open: func(h *Host, s *Spec) (agent.Agent, error) {
-			return ocf.New(h.Processes, s.Service, ocf.Options{Name: ocf.Name(s.OCF), Parameters: s.Parameters, PidFile: s.PIDFile})
+			a, err := ocf.New(h.Processes, s.Service, ocf.Options{Name: ocf.Name(s.OCF), Parameters: s.Parameters, PidFile: s.PIDFile})
+			if err != nil || !s.Promotable {
+				return a, err
+			}
+			return ocf.NewPromotable(a, h.Cluster, h.StateDir), nil
 		},
 	},
 	{

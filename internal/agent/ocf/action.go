@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"srr/internal/agent"
@@ -102,7 +103,7 @@ func (a *Agent) act(ctx context.Context, action string, req agent.Request, more 
 		return answer
 	}
 	answer.Raw = a.Service.Call(ctx, process.Command{
-		Argv: []string{a.path, action}, Dir: "/", Env: append(a.environment(action, req), more...), Digest: a.reason,
+		Argv: []string{a.path, action}, Dir: "/", Env: slices.Concat(a.environment(action, req), a.roles, more), Digest: a.reason,
 	}, req)
 	if o := answer.Raw.Outcome; o == service.OK || o == service.Failure {
 		answer.Code = Code(answer.Raw.Code)

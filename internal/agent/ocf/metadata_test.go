@@ -62,7 +62,7 @@ func TestValidate(t *testing.T) {
 
 func TestAdvice(t *testing.T) {
 	install(t, printMetadata)
-	if a := Advice(testName); a.Timeout[service.Check] != blindTimeout || a.NoReload {
+	if a := Advice(testName, false); a.Timeout[service.Check] != blindTimeout || a.NoReload {
 		t.Errorf("before the metadata is known: %+v", a)
 	}
 	_, err := Describe(t.Context(), testName)
@@ -70,7 +70,7 @@ func TestAdvice(t *testing.T) {
 	want := agent.Advice{CheckInterval: 15 * time.Second, NoReload: true, Timeout: [service.NumPrimitives]time.Duration{
 		service.Start: 2 * time.Minute, service.Stop: usualTimeout, service.Reload: usualTimeout, service.Check: 30 * time.Second,
 	}}
-	if got := Advice(testName); got != want {
+	if got := Advice(testName, false); got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
 }

@@ -26,9 +26,10 @@ type Agent struct {
 	look       *trust.Look
 
 	// turn is held while an action runs. Pacemaker never calls two of a resource at once, and
-	// agents rely on it. It guards last, too.
-	turn chan struct{}
-	last Answer // of the latest start or check
+	// agents rely on it. It guards the rest, too.
+	turn  chan struct{}
+	last  Answer   // of the latest start or check
+	roles []string // more variables, of a promotable one
 }
 
 // Options of New.

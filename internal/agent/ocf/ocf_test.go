@@ -160,8 +160,8 @@ func TestReloadOnlyIfAdvertised(t *testing.T) {
 	for action, want := range map[string]service.Outcome{"reload": service.Failure, "reload-agent": service.OK} {
 		a := newAgent(t, `echo '<resource-agent><actions><action name="`+action+`"/></actions></resource-agent>'; [ $1 != reload ]`, nil)
 		must(t, Validate(t.Context(), testName, nil))
-		if res := call(t, a, service.Reload); res.Outcome != want || Advice(testName).NoReload != (want == service.OK) {
-			t.Errorf("%s: %+v, %+v", action, res, Advice(testName))
+		if res := call(t, a, service.Reload); res.Outcome != want || Advice(testName, false).NoReload != (want == service.OK) {
+			t.Errorf("%s: %+v, %+v", action, res, Advice(testName, false))
 		}
 	}
 }

@@ -123,7 +123,7 @@ func (h *heard) instance(r *discovery.Record) api.Instance {
 	v := api.Instance{
 		RouterID: h.ID, Node: h.name(), State: b.State.String(), Claim: b.Claim, Epoch: b.Epoch, Failure: failureView(b.Failure),
 		Flags: InstanceFlags(b.Flags), Preference: b.Preference, Hold: api.Released,
-		Digest: hexDigest(b.Digest), DeadAfterSeconds: b.DeadAfter.Seconds(),
+		Digest: hexDigest(b.Digest), DeadAfterSeconds: b.DeadAfter.Seconds(), Attributes: b.Attributes,
 	}
 	switch {
 	case h.state.state == api.NodeDown, h.Node == nil:

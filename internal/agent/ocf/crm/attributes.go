@@ -1,0 +1,126 @@
+// Package crm stands in for what promotable resource agents need of Pacemaker: node attributes, which
+// all nodes read and write, and the command line tools for them.
+//
+// Each node floods all attributes that it knows with its record, and the later write wins. An action
+// of an agent gets them in a file, which the tools change; the others hear of it when the action ends.
+package crm
+
+import (
+	"bytes"
+	"cmp"
+	"compress/flate"
+	"encoding/json"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Attribute is one value of one node.
+type Attribute struct {
+	Node  string `json:"n"` // empty: of the cluster
+	Name  string `json:"k"`
+	Value string `json:"v"` // empty: it was deleted
+	// Life is that of the node, if the attribute is to end with it ("reboot"); 0: "forever".
+	Life int64 `json:"l"`
+	// Version is the time of the write in milliseconds, and higher than all that its author knew.
+	Version int64 `json:"t"`
+}
+
+// Attributes are those that one node knows.
+type Attributes struct {
+	// Life changes whenever the agent is started on this node. So what others have written about the
+	// instance before, such as that it may be promoted, does not count for the new one.
+	Life int64       `json:"l"`
+	All  []Attribute `json:"a"` // in the order of compare
+}
+
+// What comes from the network ends up in the shell scripts of root.
+var (
+	validName  = regexp.MustCompile(`^\w[\w.:#-]{0,79}$`)
+	validValue = regexp.MustCompile(`^[\w.,:/|+=@ -]{0,128}$`)
+)
+
+// maxVersion leaves room for a higher one.
+const maxVersion = 1 << 53
+
+func (a *Attribute) check() error {
+	switch {
+	case !validName.MatchString(a.Name) || a.Node != "" && !validName.MatchString(a.Node):
+		return fmt.Errorf("%.40q of %.40q is no name of an attribute", a.Name, a.Node)
+	case !validValue.MatchString(a.Value):
+		return fmt.Errorf("the value of %s is longer than 128 characters, or has others than letters, digits and .,:/|+=@_-", a.Name)
+	case a.Version > maxVersion:
+		return fmt.Errorf("the version of %s is out of range", a.Name)
+	}
+	return nil
+}
+
+// compare orders attributes; those of different lifetimes are different ones.
+func compare(a, b Attribute) int {
+	return cmp.Or(strings.Compare(a.Node, b.Node), strings.Compare(a.Name, b.Name), cmp.Compare(a.Life, b.Life))
+}
+
+// get returns the value of the attribute that is named like key.
+func (as *Attributes) get(key Attribute) string {
+	if i, found := slices.BinarySearchFunc(as.All, key, compare); found {
+		return as.All[i].Value
+	}
+	return ""
+}
+
+// set writes a value. One that is there already keeps its version, so that nothing is flooded.
+func (as *Attributes) set(a Attribute, now time.Time) error {
+	if err := a.check(); err != nil || as.get(a) == a.Value {
+		return err
+	}
+	a.Version = now.UnixMilli()
+	for _, known := range as.All {
+		a.Version = max(a.Version, known.Version+1)
+	}
+	as.merge(a)
+	return nil
+}
+
+func (as *Attributes) merge(a Attribute) {
+	i, found := slices.BinarySearchFunc(as.All, a, compare)
+	switch {
+	case !found:
+		as.All = slices.Insert(as.All, i, a)
+	case cmp.Or(cmp.Compare(a.Version, as.All[i].Version), strings.Compare(a.Value, as.All[i].Value)) > 0:
+		as.All[i] = a
+	}
+}
+
+// Encode returns them as they are flooded and kept: JSON, deflated.
+func (as *Attributes) Encode() string {
+	var b bytes.Buffer
+	w, _ := flate.NewWriter(&b, flate.BestCompression) // the level is a valid one
+	_ = json.NewEncoder(w).Encode(as)                  // neither texts and numbers nor a buffer can fail
+	_ = w.Close()
+	return b.String()
+}
+
+// maxDecoded is far more than fits into a record, in bytes.
+const maxDecoded = 32 << 10
+
+// Decode reads what Encode wrote; an empty text stands for no attributes.
+func Decode(text string) (Attributes, error) {
+	var read Attributes
+	if text == "" {
+		return read, nil
+	}
+	if err := json.NewDecoder(io.LimitReader(flate.NewReader(strings.NewReader(text)), maxDecoded)).Decode(&read); err != nil {
+		return Attributes{}, fmt.Errorf("read attributes: %w", err)
+	}
+	as := Attributes{Life: read.Life}
+	for _, a := range read.All {
+		if err := a.check(); err != nil {
+			return Attributes{}, fmt.Errorf("read attributes: %w", err)
+		}
+		as.merge(a)
+	}
+	return as, nil
+}

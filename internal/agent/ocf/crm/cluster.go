@@ -1,0 +1,139 @@
+package crm
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"srr/internal/agent"
+)
+
+// Cluster is what an action is told about one resource.
+type Cluster struct {
+	Resource   string
+	Self       string
+	Nodes      []Node // by name
+	Attributes Attributes
+}
+
+// Node is one that has the resource, or had it.
+type Node struct {
+	Name     string
+	Online   bool
+	Promoted bool
+	Ready    bool  // it runs unpromoted, and has not failed
+	Life     int64 // 0: it is not online
+}
+
+// Join puts together what this node knows and what the others say. What is garbled is left out, as if that node
+// were not online.
+func Join(resource string, own Attributes, self Node, peers []agent.Peer) *Cluster {
+	own.Life = max(own.Life, 1) // an instance that ran before srrd has one, too
+	self.Life, own.All = own.Life, slices.Clone(own.All)
+	c := &Cluster{Resource: resource, Self: self.Name, Nodes: []Node{self}, Attributes: own}
+	for _, p := range peers {
+		theirs, err := Decode(p.Attributes)
+		for _, a := range theirs.All {
+			c.Attributes.merge(a)
+		}
+		if p.Online && err == nil {
+			c.add(Node{Name: p.Node, Online: true, Promoted: p.Holds, Ready: p.Ready, Life: theirs.Life})
+		} else {
+			c.add(Node{Name: p.Node})
+		}
+	}
+	for _, a := range c.Attributes.All { // an agent must be able to note that an absent node falls behind
+		c.add(Node{Name: a.Node})
+	}
+	c.Attributes.All = slices.DeleteFunc(c.Attributes.All, func(a Attribute) bool { return a.Life != 0 && a.Life != c.node(a.Node).Life })
+	slices.SortFunc(c.Nodes, func(a, b Node) int { return strings.Compare(a.Name, b.Name) })
+	return c
+}
+
+// NewLife ends the attributes of this node that are not for ever.
+func (c *Cluster) NewLife(now time.Time) {
+	c.Attributes.Life = max(now.UnixMilli(), c.Attributes.Life+1)
+	c.Attributes.All = slices.DeleteFunc(c.Attributes.All, func(a Attribute) bool { return a.Node == c.Self && a.Life != 0 })
+	for i := range c.Nodes {
+		if c.Nodes[i].Name == c.Self {
+			c.Nodes[i].Life = c.Attributes.Life
+		}
+	}
+}
+
+func (c *Cluster) add(n Node) {
+	if validName.MatchString(n.Name) && c.node(n.Name).Name == "" {
+		c.Nodes = append(c.Nodes, n)
+	}
+}
+
+// node is the zero value if there is none of that name.
+func (c *Cluster) node(name string) Node {
+	if i := slices.IndexFunc(c.Nodes, func(n Node) bool { return strings.EqualFold(n.Name, name) }); i >= 0 {
+		return c.Nodes[i]
+	}
+	return Node{}
+}
+
+// Names are those of the nodes that fit.
+func (c *Cluster) Names(fits func(Node) bool) (names []string) {
+	for _, n := range c.Nodes {
+		if fits(n) {
+			names = append(names, n.Name)
+		}
+	}
+	return names
+}
+
+func scoreName(resource string) string { return "master-" + resource }
+
+// score is how well the agent likes to promote a node; it does not, below 0.
+func (c *Cluster) score(n Node) (score int, text string) {
+	text = c.Attributes.get(Attribute{Node: n.Name, Name: scoreName(c.Resource), Life: n.Life})
+	if text == "" {
+		text = c.Attributes.get(Attribute{Node: n.Name, Name: scoreName(c.Resource)})
+	}
+	if strings.TrimPrefix(text, "+") == "INFINITY" {
+		return math.MaxInt, text
+	}
+	score, err := strconv.Atoi(text)
+	if err != nil {
+		return -1, text
+	}
+	return score, text
+}
+
+// WhyNot says why this node is not the one to be promoted next; empty: it is, or one of equals.
+func (c *Cluster) WhyNot() string {
+	own, text := c.score(c.node(c.Self))
+	switch {
+	case text == "":
+		return "its agent has set no promotion score"
+	case own < 0:
+		return "its promotion score is " + text
+	}
+	for _, n := range c.Nodes {
+		if theirs, better := c.score(n); n.Ready && theirs > own {
+			return fmt.Sprintf("its promotion score is %s, that of %s is %s", text, n.Name, better)
+		}
+	}
+	return ""
+}
+
+// Table lists the attributes for people.
+func (c *Cluster) Table() string {
+	var b strings.Builder
+	w := tabwriter.NewWriter(&b, 0, 8, 2, ' ', 0)
+	fmt.Fprintln(w, "NODE\tATTRIBUTE\tVALUE")
+	for _, a := range c.Attributes.All {
+		if a.Value != "" {
+			fmt.Fprintf(w, "%s\t%s\t%s\n", a.Node, a.Name, a.Value)
+		}
+	}
+	_ = w.Flush() // a builder takes all
+	return b.String()
+}

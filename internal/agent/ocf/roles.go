@@ -1,0 +1,170 @@
+package ocf
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+
+	"srr/internal/agent"
+	"srr/internal/agent/process"
+	"srr/internal/service"
+)
+
+// Promotable is an agent with roles. It runs unpromoted on every node that offers the service, and the
+// service runs where it is promoted:
+//
+//	primitive   action
+//	activate    start
+//	start       promote
+//	stop        demote
+//	deactivate  stop
+//
+// The check is monitor. Where the instance is not promoted it says up if the node is the one to be
+// promoted next, and else standby.
+type Promotable struct {
+	*Agent
+	crm *session
+}
+
+// NewPromotable gives an agent its roles.
+func NewPromotable(a *Agent, cluster agent.Cluster, stateDir string) *Promotable {
+	return &Promotable{a, &session{agent: a, cluster: cluster, stateDir: stateDir}}
+}
+
+// HasRoles refuses an agent that cannot be promoted, once Validate has passed.
+func HasRoles(n Name) error {
+	if _, advertised := Known(n).Action("promote"); !advertised {
+		return &Mistake{What: string(n) + " has no action promote", Hint: "remove the key promotable"}
+	}
+	return nil
+}
+
+// Call carries out a primitive by the actions that stand for it.
+func (p *Promotable) Call(ctx context.Context, req agent.Request) service.Result {
+	if req.Primitive == service.Status {
+		p.Print(service.Status, p.Table()+p.crm.table())
+		return service.Result{}
+	}
+	if err := p.await(ctx, req); err != nil {
+		return process.CannotRun(err)
+	}
+	defer p.pass()
+	if err := p.crm.begin(p.promoted()); err != nil {
+		return process.CannotRun(err)
+	}
+	res := p.call(ctx, req)
+	if err := p.crm.end(); err != nil && res.Outcome == service.OK && !res.Verified {
+		return process.CannotRun(err)
+	}
+	return res
+}
+
+func (p *Promotable) call(ctx context.Context, req agent.Request) service.Result {
+	switch req.Primitive {
+	case service.Activate:
+		return p.startUnpromoted(ctx, req)
+	case service.Deactivate:
+		return p.stopAll(ctx, req)
+	case service.Start:
+		if err := os.WriteFile(p.mark(), nil, 0o600); err != nil {
+			return process.CannotRun(err)
+		}
+		said := p.act(ctx, "promote", req)
+		return said.result(said.Code == Success)
+	case service.Stop:
+		return p.demote(ctx, req)
+	case service.Check:
+		return p.check(ctx, req)
+	}
+	return service.Result{}
+}
+
+// mark is a file that is there from before promote until the instance is known not to be promoted.
+func (p *Promotable) mark() string { return filepath.Join(p.Dir(), "promoted") }
+
+func (p *Promotable) promoted() bool {
+	_, err := os.Lstat(p.mark())
+	return !errors.Is(err, os.ErrNotExist)
+}
+
+// startUnpromoted leaves alone what runs so already, as after a restart of srrd.
+func (p *Promotable) startUnpromoted(ctx context.Context, req agent.Request) service.Result {
+	found := p.probe(ctx, req)
+	if found.Code.unpromoted() || found.Code == NoCode || found.Code.hard() {
+		return found.result(found.Code.unpromoted())
+	}
+	if found.Code != NotRunning {
+		if res := p.stopAll(ctx, req); !res.Verified {
+			return process.Failure(max(res.Code, 1), res.Text)
+		}
+	}
+	if err := p.crm.newLife(); err != nil {
+		return process.CannotRun(err)
+	}
+	req.Primitive = service.Start // so that its processes are those of the service, which the fence ends
+	res := p.start(ctx, req)
+	if res.Outcome != service.OK && ctx.Err() == nil {
+		p.stopAll(ctx, req) // the failure of start is the one to tell
+	}
+	return res
+}
+
+func (p *Promotable) stopAll(ctx context.Context, req agent.Request) service.Result {
+	req.Primitive = service.Stop
+	res := p.stop(ctx, req)
+	if res.Verified {
+		_ = os.Remove(p.mark()) // if it stays, the next srrd demotes once more
+	}
+	return res
+}
+
+// demote is verified by monitor. What does not run unpromoted then is stopped, and started again when the
+// next check has found that.
+func (p *Promotable) demote(ctx context.Context, req agent.Request) service.Result {
+	req.Timeout /= 2
+	req.Primitive = service.Restart // its processes go on
+	if p.act(ctx, "demote", req).Code != Success || !p.probe(ctx, req).Code.unpromoted() {
+		return p.stopAll(ctx, req)
+	}
+	_ = os.Remove(p.mark()) // as above
+	return service.Result{Verified: true}
+}
+
+func (p *Promotable) check(ctx context.Context, req agent.Request) service.Result {
+	promoted := p.promoted()
+	if !promoted && !p.crm.heard { // the agent would take this node for the only one, and offer it
+		return service.Result{Outcome: service.Declined, Text: "the other nodes have not been heard yet"}
+	}
+	p.crm.notify(ctx, req)
+	found := p.act(ctx, "monitor", req)
+	if promoted {
+		return found.result(found.Code == RunningPromoted || found.Code == DegradedPromoted)
+	}
+	if !found.Code.unpromoted() {
+		return found.result(false)
+	}
+	if why := p.crm.whyNot(); why != "" {
+		return service.Result{Outcome: service.Declined, Text: why}
+	}
+	return found.result(true)
+}
+
+// Probe tells whether it is promoted, or may be.
+func (p *Promotable) Probe(ctx context.Context) (agent.Found, error) {
+	if p.promoted() {
+		return agent.Found{Running: true, Text: "it was promoted"}, nil
+	}
+	if err := p.crm.begin(false); err != nil { // no call has the turn yet
+		return agent.Found{}, err
+	}
+	found := p.ask(ctx)
+	if found.Code == NoCode {
+		return agent.Found{}, errors.New(found.text())
+	}
+	promoted := found.Code == RunningPromoted || found.Code == DegradedPromoted || found.Code == FailedPromoted
+	return agent.Found{Running: promoted, Text: found.text()}, nil
+}
+
+// unpromoted reports whether monitor says that it runs so.
+func (c Code) unpromoted() bool { return c == Success || c == Degraded }

@@ -1,0 +1,149 @@
+package ocf
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"srr/internal/agent"
+	"srr/internal/agent/agenttest"
+	"srr/internal/agent/ocf/crm"
+	"srr/internal/agent/process"
+	"srr/internal/service"
+)
+
+// TestMain lets this program be the tools, as srrd is.
+func TestMain(m *testing.M) {
+	if code, is := crm.Main(os.Args, os.Stdout, os.Stderr); is {
+		os.Exit(code)
+	}
+	os.Exit(m.Run())
+}
+
+// replicated is an agent whose promoted instance gives the other one its score.
+const replicated = `
+if [ $1 = meta-data ]; then
+	echo '<resource-agent><actions><action name="promote"/><action name="notify"/></actions></resource-agent>'; exit
+fi
+me=$(crm_node -n); state=$HA_RSCTMP/$me; role=$(cat $state 2>/dev/null)
+case $1 in
+start) echo 0 >$state; crm_master -v -INFINITY; [ $me = n2 ] || crm_master -v 10;;
+stop) rm -f $state;;
+promote) echo 8 >$state;;
+demote) [ -e $state.stubborn ] || echo 0 >$state;;
+notify) echo "$OCF_RESKEY_CRM_meta_notify_operation$OCF_RESKEY_CRM_meta_notify_promote_uname" >>$state.told;;
+monitor) [ "$role" != 8 ] || crm_attribute -l reboot -N n2 -n master-db -v 5; exit ${role:-7};;
+esac`
+
+// member is a node of a cluster in which all hear each other at once.
+type member struct {
+	*Promotable
+	t     *testing.T
+	all   map[string]*member
+	is    agent.Peer
+	deaf  bool
+	state string
+}
+
+func (m *member) Peers(string) (self string, peers []agent.Peer, heard bool) {
+	for _, other := range m.all {
+		if other != m {
+			peers = append(peers, other.is)
+		}
+	}
+	return m.is.Node, peers, !m.deaf
+}
+
+func (m *member) Share(_, attributes string) error {
+	m.is.Attributes = attributes
+	return nil
+}
+
+// newPair has both instances running unpromoted.
+func newPair(t *testing.T) (n1, n2 *member) {
+	install(t, replicated)
+	_, err := Describe(t.Context(), testName)
+	must(t, err)
+	all := map[string]*member{}
+	for _, name := range []string{"n1", "n2"} {
+		m := &member{t: t, all: all, is: agent.Peer{Node: name, Online: true, Ready: true}, state: filepath.Join(StateDir, name)}
+		a, err := New(&process.Host{RunDir: t.TempDir()}, "db", Options{Name: testName})
+		must(t, err)
+		m.Promotable, all[name] = NewPromotable(a, m, t.TempDir()), m
+		m.says(service.Activate, service.OK, "")
+	}
+	return all["n1"], all["n2"]
+}
+
+func (m *member) says(p service.Primitive, outcome service.Outcome, text string) service.Result {
+	m.t.Helper()
+	res := m.Call(m.t.Context(), agenttest.Request(p))
+	if res.Outcome != outcome || !strings.Contains(res.Text, text) {
+		m.t.Fatalf("%s of %s: %+v, want %s with %q", p, m.is.Node, res, outcome, text)
+	}
+	return res
+}
+
+func (m *member) promote() {
+	m.t.Helper()
+	m.says(service.Start, service.OK, "")
+	m.is.Holds, m.is.Ready = true, false
+	m.says(service.Check, service.OK, "")
+}
+
+// TestScores: a node is eligible by its score, which another node may have written, and loses that with
+// a restart of its instance.
+func TestScores(t *testing.T) {
+	n1, n2 := newPair(t)
+	n1.deaf = true
+	n1.says(service.Check, service.Declined, "not been heard yet")
+	n1.deaf = false
+	n1.says(service.Check, service.OK, "")
+	n2.says(service.Check, service.Declined, "score is -INFINITY")
+	n1.promote()
+	n2.says(service.Check, service.OK, "")
+	if told, _ := os.ReadFile(n2.state + ".told"); string(told) != "start\npromoten1\n" {
+		t.Errorf("n2 was told %q", told)
+	}
+
+	must(t, os.Remove(n2.state))
+	n2.says(service.Check, service.Failure, "OCF_NOT_RUNNING")
+	n2.says(service.Activate, service.OK, "")
+	n2.says(service.Check, service.Declined, "score is -INFINITY")
+
+	n1.says(service.Check, service.OK, "")
+	n1.says(service.Stop, service.OK, "")
+	n1.is.Holds, n1.is.Ready = false, true
+	n2.says(service.Check, service.Declined, "is 5, that of n1 is 10")
+}
+
+// TestDemote: a stop is verified when monitor agrees, and what stays promoted is stopped.
+func TestDemote(t *testing.T) {
+	n1, _ := newPair(t)
+	for _, stubborn := range []bool{false, true} {
+		n1.promote()
+		if found, err := n1.Probe(t.Context()); err != nil || !found.Running {
+			t.Errorf("while promoted: %+v %v", found, err)
+		}
+		if stubborn {
+			must(t, os.WriteFile(n1.state+".stubborn", nil, 0o600))
+		}
+		res := n1.says(service.Stop, service.OK, "")
+		found, err := n1.Probe(t.Context())
+		if _, gone := os.Stat(n1.state); !res.Verified || err != nil || found.Running || (gone != nil) != stubborn {
+			t.Errorf("stubborn %v: %+v, then %+v %v, and its instance: %v", stubborn, res, found, err, gone)
+		}
+	}
+}
+
+// TestWrongRole: a check wants the role that was asked for.
+func TestWrongRole(t *testing.T) {
+	n1, _ := newPair(t)
+	must(t, os.WriteFile(n1.state, []byte("8"), 0o600))
+	n1.says(service.Check, service.Failure, "OCF_RUNNING_PROMOTED")
+	n1.says(service.Activate, service.OK, "")
+	n1.promote()
+	must(t, os.WriteFile(n1.state, []byte("0"), 0o600))
+	n1.says(service.Check, service.Failure, "OCF_SUCCESS")
+}

@@ -1,0 +1,58 @@
+package daemon
+
+import (
+	"fmt"
+
+	"srr/internal/agent"
+	"srr/internal/api"
+	"srr/internal/discovery"
+	"srr/internal/node"
+	"srr/internal/service"
+)
+
+// cluster is agent.Cluster: the last snapshot, and the way into the records.
+type cluster struct {
+	d    *Daemon
+	self string
+}
+
+// Peers implements agent.Cluster.
+func (c cluster) Peers(name string) (self string, peers []agent.Peer, heard bool) {
+	s := c.d.snapshot.Load()
+	if s == nil {
+		return c.self, nil, false
+	}
+	for i := range s.Services {
+		if s.Services[i].Name == name {
+			peers = peersOf(s, &s.Services[i])
+		}
+	}
+	return c.self, peers, s.Gate.State == api.GateOpen
+}
+
+func peersOf(s *api.Snapshot, svc *api.Service) (peers []agent.Peer) {
+	for k := range svc.Instances {
+		i := &svc.Instances[k]
+		if i.RouterID == s.RouterID {
+			continue
+		}
+		online := i.LastKnown.IsZero() && i.Hold != api.Unknown && !i.Has(api.FlagLeaving)
+		peers = append(peers, agent.Peer{
+			Node: i.Title(), Online: online, Attributes: i.Attributes,
+			Holds: i.Occupies() && i.State != service.Starting.String(), Ready: i.State == service.Stopped.String(),
+		})
+	}
+	return peers
+}
+
+// Share implements agent.Cluster.
+func (c cluster) Share(name, attributes string) error {
+	if len(attributes) > discovery.MaxAttributes {
+		return fmt.Errorf("the attributes of all nodes take %d bytes, and %d fit into a record: offer it on fewer nodes", len(attributes), discovery.MaxAttributes)
+	}
+	select {
+	case c.d.inbox <- node.Attributes{Service: name, Data: attributes}:
+	case <-c.d.ended:
+	}
+	return nil
+}

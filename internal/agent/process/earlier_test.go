@@ -50,8 +50,7 @@ func TestCallThatCannotBeEnded(t *testing.T) {
 
 // Without cgroups, what is known of a call is its process.
 func TestCallOfADeadDaemonWithoutGroups(t *testing.T) {
-	dir, run := t.TempDir(), t.TempDir()
-	began := filepath.Join(dir, "began")
+	run := t.TempDir()
 	script := func(host *Host, p service.Primitive, text string) service.Result {
 		s, err := New(host, "web", "")
 		if err != nil {
@@ -61,9 +60,9 @@ func TestCallOfADeadDaemonWithoutGroups(t *testing.T) {
 		return s.Call(t.Context(), Command{Argv: []string{"/bin/sh", "-c", text}, Dir: "/"}, agent.Request{Primitive: p, Timeout: 30 * time.Second})
 	}
 	ended := make(chan service.Result, 1)
-	go func() { ended <- script(&Host{RunDir: run}, service.Stop, `touch `+began+`; sleep 1000`) }()
+	go func() { ended <- script(&Host{RunDir: run}, service.Stop, `sleep 1000`) }()
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(time.Millisecond) {
-		if _, err := os.Stat(began); err == nil {
+		if process, _ := os.ReadFile(filepath.Join(run, "web", "stop.1"+noteEnd)); len(process) > 0 {
 			break
 		}
 		if time.Now().After(deadline) {

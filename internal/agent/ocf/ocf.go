@@ -190,6 +190,10 @@ func (a *Agent) Kill(ctx context.Context) bool {
 	return a.Service.Kill(ctx) && a.ask(ctx).Code == NotRunning
 }
 
+// askAfter are the pauses before each question whether a service has ended with its processes. One
+// is not enough: to `kill -0`, by which most agents look, a daemon lives until it is reaped.
+var askAfter = []time.Duration{0, 250 * time.Millisecond, time.Second, 4 * time.Second}
+
 // Watch returns when the processes have ended and monitor agrees that this is the end. If it does
 // not, they were not the service, and only checks can tell from now on.
 func (a *Agent) Watch(ctx context.Context) string {
@@ -197,8 +201,15 @@ func (a *Agent) Watch(ctx context.Context) string {
 	if how == "" {
 		return ""
 	}
-	if found := a.ask(ctx); found.Code != NoCode && !found.Code.running() {
-		return process.OneLine(how + ", and " + found.text())
+	for _, pause := range askAfter {
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return ""
+		}
+		if found := a.ask(ctx); found.Code != NoCode && !found.Code.running() {
+			return process.OneLine(how + ", and " + found.text())
+		}
 	}
 	<-ctx.Done()
 	return ""

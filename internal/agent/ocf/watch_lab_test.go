@@ -16,19 +16,21 @@ import (
 
 // TestLabWatch: the end of what a start has left is that of the service only if monitor agrees.
 func TestLabWatch(t *testing.T) {
-	for code, want := range map[string]string{"0": "", "7": "no process of it is left, and monitor says OCF_NOT_RUNNING"} {
-		install(t, `case $1 in start) sleep 600 & ;; monitor) : >"$HA_RSCTMP/asked"; exit `+code+`;; esac`)
+	const dead = "no process of it is left, and monitor says OCF_NOT_RUNNING"
+	for code, want := range map[string]string{"0": "", "7": dead} {
+		// Its first answer is that of a daemon which is not reaped yet.
+		install(t, `cd "$HA_RSCTMP"; case $1 in start) sleep 600 & ;; monitor) mkdir asked 2>&- || exit `+code+`;; esac`)
 		a, err := New(&process.Host{RunDir: t.TempDir(), Groups: cgrouptest.Root(t)}, "web", Options{Name: testName})
 		must(t, err)
 		if res := call(t, a, service.Start); res.Outcome != service.OK {
 			t.Fatal(res)
 		}
-		if gone := a.Kill(t.Context()); gone != (want != "") {
-			t.Errorf("monitor says %s, and the kill %t", code, gone)
+		if a.Kill(t.Context()) {
+			t.Error("it counts as killed while monitor says that it runs")
 		}
 		asked := filepath.Join(StateDir, "asked")
 		must(t, os.Remove(asked))
-		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), map[string]time.Duration{"": 2 * time.Second, dead: time.Minute}[want])
 		how := a.Watch(ctx)
 		cancel()
 		if _, err := os.Stat(asked); how != want || err != nil {

@@ -4,7 +4,7 @@
 GO ?= go
 LAB_SUDO := $(if $(filter 0,$(shell id -u)),,sudo)
 
-.PHONY: lab-build demo demo-lan demo-strict lab-strict bench numbers lab-test lab-faults lab-frr lab-soak lab-down guests demo-disk bench-disk bench-takeover test-guests
+.PHONY: lab-build demo demo-lan demo-strict lab-strict bench numbers lab-test lab-faults lab-agents lab-frr lab-soak lab-down guests demo-disk bench-disk bench-takeover test-guests
 
 lab-build:
 	@mkdir -p build
@@ -47,6 +47,13 @@ lab-test:
 # INSIDER=10m: routers that take records away do so for ten minutes.
 lab-faults: lab-build
 	cd lab/faults && $(GO) test -tags lab -count 1 -timeout 90m -exec "$(LAB_SUDO)" -run 'TestFaults/$(FAULT)' -insider $(or $(INSIDER),0)
+
+# Debian's OCF resource agents with their real programs, through srrd and by ocf-tester: three minutes.
+AGENT_PACKAGES := resource-agents libxml2-utils nginx-light apache2 postgresql mariadb-server redis-server bind9 bind9-host \
+	slapd ldap-utils rsync proftpd-core curl bridge-utils net-tools iproute2 kmod procps psmisc e2fsprogs
+lab-agents: lab-build
+	@$(LAB_SUDO) lab/agents/install.sh $(MAKE) --no-print-directory deps PACKAGES="$(AGENT_PACKAGES)"
+	$(GO) test -tags lab -count 1 -timeout 15m -exec "$(LAB_SUDO)" -run '$(LAB_RUN)' ./lab/agents
 
 # The releases of Debian whose FRR the README names: 8.4, 10.3, and one from 10.4 on. They are
 # fetched into build/ and not installed. SUITE=trixie takes one.

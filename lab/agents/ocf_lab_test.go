@@ -1,0 +1,333 @@
+//go:build lab
+
+package agents
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"srr/internal/agent/ocf"
+	"srr/internal/api"
+	"srr/internal/service"
+	"srr/lab"
+	"srr/lab/cluster"
+)
+
+func TestMain(m *testing.M) {
+	lab.RunHelper()
+	os.Exit(m.Run())
+}
+
+// password is a parameter that nothing may show.
+const password = "hidden-from-all"
+
+// TestMetadata: every agent of the package can be asked, as user nobody.
+func TestMetadata(t *testing.T) {
+	files, _ := filepath.Glob(ocf.Root + "/resource.d/heartbeat/[A-Za-z]*")
+	if len(files) < 100 {
+		t.Fatalf("%d agents: run `make lab-agents`", len(files))
+	}
+	for _, file := range files {
+		m, err := ocf.Describe(t.Context(), ocf.Name("ocf:heartbeat:"+filepath.Base(file)))
+		if _, ok := m.Action("start"); !ok {
+			t.Errorf("%s advertises no start: %v", file, err)
+		}
+	}
+}
+
+// TestAgents leads each of them through a life, all in one cluster.
+func TestAgents(t *testing.T) {
+	all := upAgents(t)
+	all = each(t, "started", all, (*instance).started)
+	if all = each(t, "broken", all, (*instance).broken); len(all) == 0 {
+		return
+	}
+	p, _ := all[0].lab.DaemonProcess("n1")
+	all[0].must(p.Signal(syscall.SIGKILL))
+	all = each(t, "adopted", all, (*instance).adopted)
+	all = each(t, "moved", all, (*instance).moved)
+	all = each(t, "stopped", all, (*instance).stopped)
+	each(t, "ocf-tester", all, (*instance).tested)
+}
+
+// instance is a resource in the cluster.
+type instance struct {
+	*testing.T
+	resource
+	*cluster.Cluster
+	lab    *lab.Lab
+	name   string
+	expand func(string) string // $D and $IP
+}
+
+// each runs a step for all at once, which t.Parallel would not: most of it is waiting. It returns
+// those that have passed.
+func each(t *testing.T, step string, all []instance, f func(*instance)) (passed []instance) {
+	var wg sync.WaitGroup
+	var mu sync.Mutex
+	for _, i := range all {
+		wg.Go(func() {
+			if t.Run(step+"/"+i.agent, func(t *testing.T) { own := i; own.T = t; f(&own) }) {
+				mu.Lock()
+				defer mu.Unlock()
+				passed = append(passed, i)
+			}
+		})
+	}
+	wg.Wait()
+	return passed
+}
+
+// upAgents starts a cluster in which n1 runs everything and n2 could. n3 is the third voter.
+func upAgents(t *testing.T) (all []instance) {
+	bin, err := filepath.Abs("../../build")
+	if err != nil || os.Geteuid() != 0 {
+		t.Fatal("this test makes network namespaces: run it by `make lab-agents`", err)
+	}
+	l, err := lab.Up(t.Context(), lab.Options{Topology: "lan", Timers: "hello"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if t.Failed() {
+			_ = l.SaveLogs(filepath.Join(bin, "failed-agents-test"))
+		}
+		_ = l.Close()
+	})
+	c := cluster.Config{
+		Binary: filepath.Join(bin, "srrd"), Restart: 100 * time.Millisecond,
+		Heartbeat: 2 * time.Second, Quorum: "{voters: [n1, n2, n3], lease: 30s}", // twenty agents keep the processors busy
+		Services: []cluster.Service{{Name: "spare", On: cluster.Equal("n3"), Settings: []string{"addresses: [10.71.1.99/24]"}}},
+	}
+	for _, host := range []string{"n1", "n2"} { // agents look for interfaces in /sys, which is still the machine's
+		if _, err := l.Exec(t.Context(), host, "sh", "-ec", "mount -t sysfs none /sys; mount -t cgroup2 none /sys/fs/cgroup"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for k, r := range resources {
+		ip, _ := lab.OnPlain(byte(100 + k))
+		i := instance{T: t, resource: r, lab: l, name: strings.ToLower(r.agent)}
+		i.expand = strings.NewReplacer("$D", "/run/"+l.Prefix()+"-"+i.name, "$IP", ip.Addr().String()).Replace
+		i.install("n1")
+		i.install("n2")
+		all, c.Services = append(all, i), append(c.Services, i.service())
+	}
+	c.PKI, err = cluster.Certify(l, "n1", "n2", "n3")
+	all[0].must(err)
+	k, err := cluster.Start(l, c)
+	all[0].must(err)
+	for i := range all {
+		all[i].Cluster = k
+	}
+	return all
+}
+
+func (i *instance) install(host string) {
+	i.run(host, "mkdir -m 755 $D")
+	for name, text := range i.files {
+		i.must(os.WriteFile(i.lab.Path(host, i.expand("$D"), name), []byte(i.expand(text)+"\n"), 0o644))
+	}
+	i.run(host, "cd $D; "+i.prepare)
+}
+
+func (i *instance) service() cluster.Service {
+	// Checks are asked for. A daemon that was killed must be missed without one.
+	keys := append([]string{"ocf: ocf:heartbeat:" + i.agent, "check: {interval: 1h, fall: 1}", "parameters:"}, i.keys...)
+	for name, value := range i.parameters {
+		keys = slices.Insert(keys, 3, fmt.Sprintf("  %s: %q", name, i.expand(value)))
+	}
+	if i.ask != "" {
+		keys = append(keys, i.expand("addresses: [$IP/24]"), "release: verified")
+	}
+	return cluster.Service{Name: i.name, On: cluster.Preferences{"n1": 200, "n2": 100}, Settings: keys}
+}
+
+func (i *instance) started() {
+	i.serves("n1")
+	i.isGone("n2")
+	i.answered("n1", service.Start)
+}
+
+func (i *instance) broken() {
+	i.serves("n1")
+	want := "monitor says OCF_NOT_RUNNING"
+	if i.ask != "" {
+		want = "no process of it is left, and monitor says" // 7, or 1 because of its pid file
+		signal := syscall.SIGKILL
+		if i.gently {
+			signal = syscall.SIGTERM
+		}
+		for _, p := range i.processes("n1") {
+			i.must(p.Signal(signal))
+		}
+	} else {
+		i.run("n1", i.breaks)
+		i.do("n1", api.Request{Verb: api.CheckNow, Service: i.name})
+	}
+	i.journal("n1", service.Restarting, want)
+	i.journal("n1", service.Restarted, "")
+	i.serves("n1")
+}
+
+// adopted: the next srrd finds it, with processes or without.
+func (i *instance) adopted() {
+	i.journal("n1", service.Adopted, "")
+	i.serves("n1")
+}
+
+func (i *instance) moved() {
+	i.must(i.Move(i.Context(), i.name, "n2"))
+	i.serves("n2")
+	i.isGone("n1")
+	i.answered("n1", service.Stop)
+}
+
+func (i *instance) stopped() {
+	i.do("n2", api.Request{Verb: api.Stop, Unit: i.name})
+	i.isGone("n2")
+	i.answered("n2", service.Stop)
+}
+
+// tested: ocf-tester demands what srrd has seen in the steps before, 0 of start and stop, and of
+// monitor 0 while it runs and 7 afterwards. It calls the agent with the same parameters.
+func (i *instance) tested() {
+	// Without -v it reads what start prints to the end, and MariaDB keeps that open.
+	argv := []string{"env", "-i", "PATH=/usr/sbin:/usr/bin", "ocf-tester", "-v", "-n", i.name}
+	for _, pair := range ocf.Parameters(i.parameters).Pairs() {
+		argv = append(argv, "-o", i.expand(pair))
+	}
+	ctx, cancel := context.WithTimeout(i.Context(), 2*time.Minute)
+	defer cancel()
+	cmd, err := i.lab.Command(ctx, "n2", append(argv, i.withoutRoles())...)
+	i.must(err)
+	cmd.Dir, cmd.WaitDelay = "/", time.Second
+	out, _ := cmd.CombinedOutput()
+	if !strings.Contains(string(out), "passed all tests") {
+		i.Errorf("%s", out)
+	}
+}
+
+// withoutRoles is the agent without the actions of a promoted resource. ocf-tester tries them on
+// whatever does not answer 3, srrd calls none of them here.
+func (i *instance) withoutRoles() string {
+	dir := i.TempDir()
+	i.must(os.Chmod(filepath.Dir(dir), 0o755)) // for user nobody
+	path := filepath.Join(dir, i.agent)
+	script := "#!/bin/sh\ncase $1 in promote|demote|notify) exit 3;; esac\nexec " + ocf.Root + "/resource.d/heartbeat/" + i.agent + " \"$1\"\n"
+	i.must(os.WriteFile(path, []byte(script), 0o755))
+	return path
+}
+
+// serves waits until srrd says that it is up, and until that can be seen without srrd.
+func (i *instance) serves(host string) {
+	i.Helper()
+	i.until(func() error {
+		if is := i.Instance(i.Context(), host, i.name); is == nil || is.State != "active/started" || is.Health != "up" {
+			return fmt.Errorf("on %s: %+v", host, is)
+		}
+		if i.ask != "" {
+			return i.shell("cl", i.ask)
+		}
+		return i.shell(host, i.works)
+	})
+}
+
+// isGone waits until a host lets others start it: by then nothing of it may be there.
+func (i *instance) isGone(host string) {
+	i.Helper()
+	i.until(func() error {
+		if is := i.Instance(i.Context(), host, i.name); is == nil || is.State != "active/stopped" || is.Hold != api.Released {
+			return fmt.Errorf("on %s: %+v", host, is)
+		}
+		return nil
+	})
+	if left := i.processes(host); len(left) > 0 || i.ask == "" && i.shell(host, i.works) == nil {
+		i.Errorf("%s has it, with the processes %v", host, left)
+	}
+}
+
+// processes are those in the control group of the service.
+func (i *instance) processes(host string) []lab.Process {
+	return slices.DeleteFunc(i.lab.PIDs(host), func(p lab.Process) bool {
+		groups, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", p.PID))
+		return !strings.Contains(string(groups), "/srr/"+i.name+"/service\n")
+	})
+}
+
+// answered: the last call of the primitive was ok, and no output has the password.
+func (i *instance) answered(host string, p service.Primitive) {
+	i.Helper()
+	c := i.Client(host)
+	defer c.Close()
+	var outputs []api.Output
+	i.until(func() (err error) { // srrd answers only so many at once
+		outputs, err = c.Outputs(i.Context(), i.name, "")
+		return err
+	})
+	ok := func(o api.Output) bool { return o.Primitive == p.String() && o.Outcome == service.OK.String() }
+	if !slices.ContainsFunc(outputs, ok) || strings.Contains(fmt.Sprint(outputs), password) {
+		i.Errorf("%s on %s: %+v", p, host, outputs)
+	}
+}
+
+// journal waits for an event of a host.
+func (i *instance) journal(host string, reason service.Reason, detail string) {
+	i.Helper()
+	c := i.Client(host)
+	defer c.Close()
+	i.until(func() error {
+		var seen []string
+		for e, err := range c.Events(i.Context(), api.EventQuery{Service: i.name}) {
+			if err != nil || e.Node == host && e.Reason == string(reason) && strings.Contains(e.Detail, detail) {
+				return err
+			}
+			seen = append(seen, e.Node+": "+e.Reason+": "+e.Detail)
+		}
+		return fmt.Errorf("no %q with %q among %q", reason, detail, seen)
+	})
+}
+
+func (i *instance) do(host string, r api.Request) {
+	i.Helper()
+	c := i.Client(host)
+	defer c.Close()
+	_, err := c.Do(i.Context(), r)
+	i.must(err)
+}
+
+func (i *instance) until(good func() error) {
+	i.Helper()
+	for end := time.Now().Add(time.Minute); ; <-time.After(time.Second) {
+		if err := good(); err == nil || time.Now().After(end) {
+			i.must(err)
+			return
+		}
+	}
+}
+
+func (i *instance) shell(host, script string) error {
+	ctx, cancel := context.WithTimeout(i.Context(), time.Minute)
+	defer cancel()
+	_, err := i.lab.Exec(ctx, host, "sh", "-ec", i.expand(script))
+	return err
+}
+
+func (i *instance) run(host, script string) {
+	i.Helper()
+	i.must(i.shell(host, script))
+}
+
+func (i *instance) must(err error) {
+	i.Helper()
+	if err != nil {
+		i.Fatalf("%s: %v", i.agent, err)
+	}
+}

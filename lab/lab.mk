@@ -4,7 +4,7 @@
 GO ?= go
 LAB_SUDO := $(if $(filter 0,$(shell id -u)),,sudo)
 
-.PHONY: lab-build demo demo-lan demo-strict lab-strict bench numbers lab-test lab-faults lab-agents lab-frr lab-soak lab-down guests demo-disk bench-disk bench-takeover test-guests
+.PHONY: lab-build demo demo-lan demo-strict lab-strict lab-containers bench numbers lab-test lab-faults lab-agents lab-frr lab-soak lab-down guests demo-disk bench-disk bench-takeover test-guests
 
 lab-build:
 	@mkdir -p build
@@ -27,6 +27,12 @@ demo-strict: lab-build
 TIMES ?= 20
 lab-strict: lab-build
 	$(GO) test -tags lab -count 1 -timeout 90m -v -exec "$(LAB_SUDO) env PATH=$$PATH" -run 'TestPowerOff|TestMove|TestStorm|TestPlantedBug' ./lab/strict -times $(TIMES)
+
+# Containers with the real Podman, and with Docker where dockerd is installed: under three minutes.
+# SYSTEMD_OFFLINE keeps the package from starting its units; each node has an engine of its own.
+lab-containers: lab-build
+	@SYSTEMD_OFFLINE=1 $(MAKE) --no-print-directory deps PACKAGES="iproute2 iptables podman runc containernetworking-plugins busybox-static"
+	$(GO) test -tags lab -count 1 -timeout 15m -v -exec "$(LAB_SUDO)" -run '$(LAB_RUN)' ./lab/containers
 
 # The gaps in figures, into build/bench.json: about six hours. What the file
 # holds is not measured again; see build/srr-lab bench --help for a part of it.

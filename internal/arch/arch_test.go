@@ -65,6 +65,7 @@ var allowed = map[string][]string{
 	"agent/agenttest":             {"agent…"},
 	"agent/cgroup":                {},
 	"agent/cgroup/cgrouptest":     {"agent/cgroup"},
+	"agent/container":             {"agent", "agent/cgroup", "agent/process", "agent/trust"},
 	"agent/executable":            {"agent", "agent/process", "agent/trust"},
 	"agent/foreground":            {"agent", "agent/process", "agent/trust"},
 	"agent/kinds":                 {"mirror/server", "agent…"},

@@ -147,7 +147,17 @@ func (v *validator) checkPrimitives(s *ServiceSection, kind *kinds.Kind) {
 
 func (v *validator) agent(name string, s *ServiceSection) kinds.Spec {
 	given, _ := v.agents(s)
-	return kinds.NewSpec(name, append(given, nil)[0], s.Keys)
+	spec := kinds.NewSpec(name, append(given, nil)[0], s.Keys)
+	if spec.Traits().Engine {
+		spec.Cluster, spec.Fenced, spec.Resource = v.file.Cluster, v.leased(s), len(s.Addresses) == 0
+	}
+	return spec
+}
+
+// byEngine reports whether somebody else runs the service, who may not answer.
+func (v *validator) byEngine(s *ServiceSection) bool {
+	given, _ := v.agents(s)
+	return len(given) > 0 && given[0].Engine
 }
 
 func (s *ServiceSection) timeouts() (t [service.NumPrimitives]time.Duration) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"unicode"
@@ -52,7 +53,7 @@ const noKind = "none"
 // likelyKind follows from the command, if anything does; empty: one must be named.
 func (d *draft) likelyKind() string {
 	for _, k := range kinds.All {
-		if !kinds.Asked(k) {
+		if !kinds.Asked(k) || k.Form.Within != "" { // almost any word could be an image
 			continue
 		}
 		if d.Command == "" && k.Form.Skeleton != nil || d.Command != "" && k.Refuse != nil && d.valueProblem(k, d.Command) == nil {
@@ -117,6 +118,9 @@ func (d *draft) valueProblem(k *kinds.Kind, s string) error {
 		if what, hint := k.Refuse(&keys); what != "" {
 			return refusal(fmt.Sprintf("%q is %s", clip(s), what), hint)
 		}
+	default:
+		reflect.ValueOf(value).Elem().Field(0).SetString(s)
+		return refusal(k.Refuse(&keys))
 	}
 	return nil
 }

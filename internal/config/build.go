@@ -177,6 +177,9 @@ func (v *validator) service(name string) Service {
 		out.OwnTimeout[service.Stop] = !v.has(&t.Stop)
 		out.OwnTimeout[service.Restart] = !v.has(&t.Restart)
 	}
+	if v.byEngine(s) && !v.has(&s.Check.UnknownTimeout) {
+		out.UnknownTimeout = 0
+	}
 	out.Release, out.DeadAfter = v.release(name, s)
 	out.Primitives = out.Agent.Has
 	out.Primitives[service.Publish] = len(s.Publish) > 0

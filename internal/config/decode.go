@@ -225,6 +225,14 @@ func (d *decoder) sequence(n ast.Node, v reflect.Value, tag reflect.StructTag) {
 		return
 	}
 	seq, ok := n.(*ast.SequenceNode)
+	if tag.Get("secret") != "" { // neither a message nor an excerpt may show it: they reach the journal
+		d.conceal(n)
+		if !ok {
+			d.fail(n, "each word is an element of its own: [one, two]", "want a list")
+			d.l.partial[v.Addr().Interface()] = true
+			return
+		}
+	}
 	if !ok {
 		hint := "write a list"
 		if text, ok := stringOf(n); ok && strings.HasPrefix(text, "-") {

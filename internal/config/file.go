@@ -163,7 +163,7 @@ type ServiceSection struct {
 	kinds.Keys
 	// Program, with its arguments, that writes into a registry, DNS or a cloud that the service runs here. Called when it serves, and again whenever another node may have called stop since.
 	Publish []string `yaml:"publish"`
-	// Whether it really works. Default of make and exec: their primitive check; of ocf: its monitor.
+	// Whether it really works. Default of make and exec: their primitive check; of ocf: its monitor; of a container: its health check, or that it runs.
 	Check CheckSection `yaml:"check"`
 	// How long a primitive may take before it is killed.
 	Timeouts TimeoutsSection `yaml:"timeouts"`
@@ -175,7 +175,7 @@ type ServiceSection struct {
 	FailureTimeoutMax time.Duration `yaml:"failure-timeout-max" min:"1s" max:"168h"`
 	// When the medium is lost: stop at once, or keep running for a while (`keep: 10s`) and risk that it runs twice.
 	OnMediumLoss MediumLoss `yaml:"on-medium-loss"`
-	// When another node may start it: once the address is gone, or once the stop is verified. Default: verified for a resource and for what depends on one, else address.
+	// When another node may start it: once the address is gone, or once the stop is verified. Default: verified for a container, for a resource and for what depends on one, else address.
 	Release string `yaml:"release" oneof:"address|verified"`
 	// How long the others wait when srrd here falls silent and the host can still be reached. 0: until somebody confirms that the service does not run. Default: 7s, and 0 where release is verified.
 	DeadAfter time.Duration `yaml:"dead-after" min:"0s" max:"24h"`
@@ -236,7 +236,7 @@ type CheckSection struct {
 	ICMP string `yaml:"icmp"`
 	// Run a program: exit code 0 is up, 75 unknown, any other down.
 	Command []string `yaml:"command"`
-	// Call the primitive check of make or exec, or the monitor of ocf.
+	// Call the primitive check of make, exec or a container, or the monitor of ocf.
 	Primitive bool `yaml:"primitive"`
 	// The check asks whether others, such as Patroni, have elected this node. It runs on every node, and the service where it says up; down is no failure. It cannot ask at {address}.
 	Leader bool `yaml:"leader"`
@@ -248,6 +248,6 @@ type CheckSection struct {
 	Fall int `yaml:"fall" min:"1" max:"100"`
 	// How many in a row must say up before it counts as up again.
 	Rise int `yaml:"rise" min:"1" max:"100"`
-	// How long a check may be impossible to carry out before it counts as down; 0: for ever.
+	// How long a check may be impossible to carry out before it counts as down; 0: for ever, which is the default for a container.
 	UnknownTimeout time.Duration `yaml:"unknown-timeout" min:"0s" max:"24h"`
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"srr/internal/agent/container"
 	"srr/internal/agent/kinds"
 	"srr/internal/discovery/signed"
 	"srr/internal/identity"
@@ -87,6 +88,11 @@ func TestInit(t *testing.T) {
 		"asks for the unit again": {
 			router: fakeRouter{}, answers: "\n\n\n\nweb\n10.71.100.1\nunit\nnginx\nnginx.service\n",
 			agent: kinds.Spec{Kind: "unit", Keys: kinds.Keys{Unit: "nginx.service"}}, want: []string{`"nginx" is no name of a unit; write nginx.service`},
+		},
+		"asks for the image again": {
+			router: fakeRouter{}, answers: "\n\n\n\nweb\n-\ncontainer\ndocker://nginx\nnginx:1.27\n",
+			agent: kinds.Spec{Kind: "container", Keys: kinds.Keys{Container: container.Spec{Image: "nginx:1.27"}}, Cluster: "srr", Resource: true},
+			want:  []string{"the image has no valid name", "podman pull nginx:1.27"},
 		},
 		"asks for the executable again": {
 			router: fakeRouter{}, answers: "\n\n\n\nweb\n-\nexec\nbin/web\n/bin//web\n\n/bin/web\n",

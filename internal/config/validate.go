@@ -99,7 +99,7 @@ func (v *validator) failureMax(s *ServiceSection) time.Duration {
 // release resolves release and dead-after: what is strict, a resource, or depends on
 // one, is free only when its stop was verified.
 func (v *validator) release(name string, s *ServiceSection) (service.Release, time.Duration) {
-	verified := s.Release == "verified" || s.Exclusion == "strict" || s.Promotable
+	verified := s.Release == "verified" || s.Exclusion == "strict" || s.Promotable || s.Release == "" && v.byEngine(s)
 	if why := v.needsResource(name); why != "" {
 		verified = true
 		if s.Release == "address" {

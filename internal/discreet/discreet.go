@@ -14,8 +14,8 @@ import (
 )
 
 // File returns a file of the configuration without what could be a secret, to be shown to others:
-// arguments of command lines, values of parameters, and all of a URL but its host. Comments go, too. The file need not be
-// one that srrd takes.
+// arguments of command lines, values of parameters, options of containers, and all of a URL but its
+// host. Comments go, too. The file need not be one that srrd takes.
 func File(text []byte) ([]byte, error) {
 	if !utf8.Valid(text) {
 		return nil, errors.New("it is not UTF-8, so it is left out")
@@ -34,6 +34,9 @@ func discreetly(key string, value any) any {
 	}
 	if strings.HasPrefix(key, "param") { // parameters, or params as crm has it
 		return withoutValues(value)
+	}
+	if key == "options" { // of a container: the first is as secret as the others
+		return "left out " + Sum(fmt.Sprint(value))
 	}
 	switch v := value.(type) {
 	case yaml.MapSlice:

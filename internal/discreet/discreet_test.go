@@ -45,6 +45,7 @@ func TestFileWithMistakes(t *testing.T) {
 		`webhook: hooks.example/hidden`:                    "hooks.example",
 		`run: /usr/bin/web --password hidden`:              "/usr/bin/web",
 		`run: [/usr/bin/web --password hidden]`:            "/usr/bin/web",
+		`container: {image: web, options: [-eP=hidden]}`:   "image: web",
 		`run: [web, --password, hidden]`:                   "web",
 		`publish: [curl, -u, "anna:hidden"]`:               "curl",
 		`command: curl -u anna:hidden http://x/`:           "curl",

@@ -45,7 +45,7 @@ func agentKinds() (out []sketchKind) {
 }
 
 var checkKinds = []sketchKind{
-	{Key: "", Title: "Nothing more", Note: "a Makefile and an executable check by themselves; of others, that it runs"},
+	{Key: "", Title: "Nothing more", Note: "a Makefile, an executable and a container check by themselves; of others, that it runs"},
 	{Key: "http", Title: "HTTP", Note: "a page is there", Field: "URL", Example: "http://{address}/"},
 	{Key: "tcp", Title: "TCP", Note: "a port is open", Field: "Port", Example: "80"},
 	{Key: "dns", Title: "DNS", Note: "a name is known", Field: "Name to ask for", Example: "example.org"},

@@ -18,7 +18,8 @@ type Kind struct {
 	// Key is that of the configuration, and the name of the kind.
 	Key string
 	// Value is where its value is among the keys: a text, a list (a program and its arguments), or
-	// a struct, which is written as a mapping and has a String that is the same on every node.
+	// a struct, which is written as a mapping and has a String that is the same on every node,
+	// and a Short if that may hold a password.
 	Value func(*Keys) any
 	// Refuse says what is wrong with a value whose form is right, and how to mend it. Of a text,
 	// "no name of a unit" stands for "… is no name of a unit". nil: nothing ever is.
@@ -37,6 +38,9 @@ type Kind struct {
 	Parameters bool
 	// Groups: srrd starts its processes, in control groups of the service.
 	Groups bool
+	// Engine: somebody else runs it, and may not answer. Unless the operator says otherwise, other
+	// nodes wait for the verified stop, and a check that cannot be carried out never counts as down.
+	Engine bool
 
 	// Look reports what would keep the agent from working, without changing anything.
 	Look func(context.Context, *Spec) error
@@ -65,6 +69,8 @@ type Form struct {
 	Question    string // the same in srrd init
 	Example     string // of a value
 	Propose     bool   // the example is likely to be right
+	// Within is, of a mapping, the key that is asked for. It is the first field of the struct.
+	Within string
 	// Skeleton is the file to begin with, which srrd init writes; nil: there is none.
 	Skeleton func(service string) string
 	// Next is what is left to do on the host; VALUE is what was answered. Empty: nothing.

@@ -18,6 +18,11 @@ type Spec struct {
 	Keys
 	// Has are the primitives that the agent answers.
 	Has [service.NumPrimitives]bool
+
+	// The rest is set for kinds with an Engine.
+	Cluster  string
+	Fenced   bool // the service, or another one of its group, is strict
+	Resource bool // it has no address
 }
 
 // NewSpec takes the keys of a service over. They are sound: one kind at most is given.
@@ -114,6 +119,8 @@ func (s *Spec) Short() string {
 		return k.Key + " " + *v
 	case *[]string:
 		return k.Key + " " + (*v)[0]
+	case interface{ Short() string }:
+		return k.Key + " " + v.Short()
 	default:
 		return k.Key + " " + fmt.Sprint(v)
 	}

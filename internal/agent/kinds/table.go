@@ -6,6 +6,7 @@ import (
 	"context"
 
 	"srr/internal/agent"
+	"srr/internal/agent/container"
 	"srr/internal/agent/executable"
 	"srr/internal/agent/foreground"
 	"srr/internal/agent/makefile"
@@ -26,6 +27,8 @@ type Keys struct {
 	Run []string `yaml:"run"`
 	// Unit of systemd that is the service. It must not be enabled at boot.
 	Unit string `yaml:"unit"`
+	// Container of Podman or Docker that is the service.
+	Container container.Spec `yaml:"container"`
 	// OCF resource agent, such as `ocf:heartbeat:nginx`. Its metadata has the defaults of `timeouts` and of the check, which is its monitor.
 	OCF string `yaml:"ocf"`
 	// Of ocf: the parameters of the agent, such as `{configfile: /etc/nginx/nginx.conf, port: 80}`. Equal on all nodes.
@@ -100,6 +103,18 @@ var All = []*Kind{
 		},
 	},
 	{
+		Key: "container", Value: func(k *Keys) any { return &k.Container }, Refuse: func(k *Keys) (what, hint string) { return k.Container.Refuse() },
+		Answers: []service.Primitive{service.Start, service.Stop, service.Restart, service.Status, service.Check}, Groups: true, Engine: true,
+		Form: Form{
+			Place: 5, Title: "Container", Note: "of Podman or Docker; its image must be on each node", Field: "Image", Example: "docker.io/library/NAME:latest",
+			Question: "Image of the container", Within: "image", Next: "podman pull VALUE    # or docker; srrd never pulls",
+		},
+		Look: func(ctx context.Context, s *Spec) error { return container.Look(ctx, s.container(), "") },
+		Open: func(h *Host, s *Spec) (agent.Agent, error) {
+			return container.New(h.Processes, s.Service, s.container())
+		},
+	},
+	{
 		Key: "ocf", Value: func(k *Keys) any { return &k.OCF }, Refuse: func(k *Keys) (what, hint string) { return ocf.Name(k.OCF).Refuse() },
 		Answers: []service.Primitive{service.Activate, service.Start, service.Stop, service.Reload, service.Restart, service.Status, service.Check},
 		Groups:  true, PIDFile: true, Parameters: true,
@@ -128,4 +143,8 @@ var All = []*Kind{
 		Look:    func(ctx context.Context, s *Spec) error { return s.Mirror.Look(ctx) },
 		Open:    func(h *Host, s *Spec) (agent.Agent, error) { return mirrored.New(s.Service, h.Mirrors), nil },
 	},
+}
+
+func (s *Spec) container() container.Options {
+	return container.Options{Spec: s.Container, Cluster: s.Cluster, Strict: s.Fenced, Resource: s.Resource}
 }

@@ -10,25 +10,31 @@ import (
 
 // environment is all that a primitive is told; nothing of the daemon's own.
 func (s *Service) environment(req agent.Request, result string) []string {
-	addresses := make([]string, len(req.Env.Addresses))
-	for i, a := range req.Env.Addresses {
-		addresses[i] = a.WithZone("").String()
-	}
-	return []string{
+	return append([]string{
 		"PATH=" + cmp.Or(s.host.Path, DefaultPath),
 		"LANG=C.UTF-8",
 		"HOME=/",
-		"SRR_SERVICE=" + s.name,
 		"SRR_PRIMITIVE=" + req.Primitive.String(),
-		"SRR_ADDRESSES=" + strings.Join(addresses, " "),
-		"SRR_NODE=" + harmless(req.Env.Node),
 		"SRR_ROUTER_ID=" + harmless(req.Env.RouterID),
 		"SRR_PEERS=" + harmless(strings.Join(req.Env.Peers, " ")),
 		"SRR_GROUP=" + harmless(req.Env.Group),
 		"SRR_REASON=" + harmless(req.Env.Reason),
 		"SRR_PEER=" + harmless(req.Env.Peer),
-		"SRR_EPOCH=" + epoch(req.Env.Epoch),
 		"SRR_RESULT=" + result,
+	}, s.Identity(req.Env)...)
+}
+
+// Identity is the part of the environment that says what runs, and where.
+func (s *Service) Identity(env agent.Env) []string {
+	addresses := make([]string, len(env.Addresses))
+	for i, a := range env.Addresses {
+		addresses[i] = a.WithZone("").String()
+	}
+	return []string{
+		"SRR_SERVICE=" + s.name,
+		"SRR_ADDRESSES=" + strings.Join(addresses, " "),
+		"SRR_NODE=" + harmless(env.Node),
+		"SRR_EPOCH=" + epoch(env.Epoch),
 	}
 }
 

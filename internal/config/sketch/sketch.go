@@ -92,7 +92,8 @@ func (s *Service) checksItself() bool {
 	return k != nil && slices.Contains(k.Answers, service.Check)
 }
 
-// agentValue writes a value as the kind of the agent wants it. A mapping was written by hand.
+// agentValue writes a value as the kind of the agent wants it. A mapping that is not asked for
+// was written by hand.
 func agentValue(key, value string) string {
 	if k := kinds.Of(key); k != nil {
 		switch k.Value(new(kinds.Keys)).(type) {
@@ -100,6 +101,9 @@ func agentValue(key, value string) string {
 			return command(value)
 		case *string:
 		default:
+			if k.Form.Within != "" {
+				return "{" + k.Form.Within + ": " + text(value) + "}"
+			}
 			return value
 		}
 	}

@@ -1,0 +1,219 @@
+// Package container is the agent of a service that is one container of Podman or Docker. Each start
+// makes a new container, each stop removes it. It counts as stopped only when the engine has said
+// that it is gone; while the engine does not answer nothing is known, and nobody is dead.
+//
+// Podman keeps the container in the control group of the service, where the fence finds it. That of
+// Docker is a child of Docker's daemon, and out of reach.
+package container
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"srr/internal/agent"
+	"srr/internal/agent/process"
+	"srr/internal/service"
+)
+
+// The labels by which a container is known to be that of a service.
+const (
+	clusterLabel = "srr.cluster"
+	serviceLabel = "srr.service"
+)
+
+// Options of New and Look.
+type Options struct {
+	Spec
+	Cluster  string
+	Strict   bool // it must end with a lease
+	Resource bool // the service has no address
+}
+
+// Agent implements agent.Agent.
+type Agent struct {
+	*process.Service
+	opts Options
+	path string // where the engine is searched
+	name string // of the container
+
+	// gone: the engine has said so, and nothing was started since. A node whose engine dies while
+	// it has no container would else keep the service from all others, by one start that fails.
+	gone atomic.Bool
+}
+
+// New makes the agent. It asks the engine nothing yet.
+func New(host *process.Host, name string, o Options) (*Agent, error) {
+	s, err := process.New(host, name, "")
+	if err != nil {
+		return nil, err
+	}
+	return &Agent{Service: s, opts: o, path: host.Path, name: "srr-" + o.Cluster + "-" + name}, nil
+}
+
+// engineNote names the engine that was told to start the container: another one that has been
+// installed or configured since would say that there is none.
+func (a *Agent) engineNote() string { return filepath.Join(a.Dir(), "engine") }
+
+// found is the engine, and what it has under the name of the container.
+type found struct {
+	engine
+	own     *inspected // nil: none, or a foreign one
+	foreign bool
+}
+
+// find asks the engine. An error: nothing is known.
+func (a *Agent) find(ctx context.Context) (f found, err error) {
+	noted, _ := os.ReadFile(a.engineNote())
+	if f.engine, err = findEngine(cmp.Or(string(noted), a.opts.Engine), a.path); err != nil {
+		return f, err
+	}
+	c, err := f.inspect(ctx, a.name)
+	if c != nil && c.Config.Labels[clusterLabel] == a.opts.Cluster && c.Config.Labels[serviceLabel] == a.Name() {
+		f.own = c
+	}
+	f.foreign = c != f.own
+	return f, err
+}
+
+// Call carries out a primitive.
+func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
+	if err := a.EndEarlier(ctx, req.Primitive); err != nil {
+		return process.CannotRun(err)
+	}
+	if req.Primitive == service.Stop {
+		return a.stop(ctx, req)
+	}
+	ctx, cancel := context.WithTimeout(ctx, req.Timeout)
+	defer cancel()
+	switch req.Primitive {
+	case service.Start:
+		return a.start(ctx, req, 0)
+	case service.Restart:
+		return a.start(ctx, req, req.Timeout/2) // one that does not end by itself must leave time for the next
+	case service.Check:
+		return a.check(ctx, req.Timeout)
+	case service.Status:
+		return a.status(ctx)
+	}
+	return service.Result{}
+}
+
+// start makes a new container, after an old one had so long to end. A start keeps one that runs.
+func (a *Agent) start(ctx context.Context, req agent.Request, grace time.Duration) service.Result {
+	f, err := a.find(ctx)
+	switch {
+	case err != nil:
+		return process.CannotRun(err)
+	case f.foreign:
+		return process.Failure(1, fmt.Sprintf("the container %s is somebody else's; rename or remove it", a.name))
+	case f.own.lives() && req.Primitive == service.Start:
+		a.gone.Store(false)
+		return a.started(ctx)
+	case f.own != nil:
+		err = a.remove(ctx, req.Primitive, time.Now().Add(grace))
+	}
+	if err != nil {
+		return process.CannotRun(err)
+	}
+	if !a.sweep(ctx) {
+		return process.Failure(1, "processes of an earlier container cannot be ended")
+	}
+	res := a.launch(ctx, f.engine, req)
+	if res.Outcome != service.OK {
+		return res
+	}
+	return a.started(ctx)
+}
+
+// launch is the engine's run in two steps. A daemon that hangs may carry out a command long after
+// it was given up: then the first step makes a container that nobody starts, and the second one
+// finds none with its ID.
+func (a *Agent) launch(ctx context.Context, e engine, req agent.Request) service.Result {
+	id, err := e.run(ctx, a.creation(e, req.Env)...)
+	if err != nil {
+		return a.refused(err.Error(), req.Env)
+	}
+	if err := os.WriteFile(a.engineNote(), []byte(e.name), 0o600); err != nil {
+		return process.CannotRun(err)
+	}
+	a.gone.Store(false)
+	req.Primitive = service.Start // its output must not replace that of the last container
+	res := a.Service.Call(ctx, process.Command{Argv: []string{e.program, "start", id}, Dir: "/", Noise: noise}, req)
+	if res.Outcome == service.Failure {
+		res = a.refused(cmp.Or(a.complaint(), res.Text), req.Env)
+	}
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return process.TimedOut(e.name + " start: no answer in time")
+	}
+	return res
+}
+
+// refused is the failure for a complaint of the engine. Of a long one the end is kept, which has the cause.
+func (a *Agent) refused(complaint string, env agent.Env) service.Result {
+	const most = 190
+	text := a.opts.discreetly(complaint, env.Addresses)
+	if len(text) > most {
+		text = "…" + text[len(text)-most:]
+	}
+	return process.Failure(1, text)
+}
+
+// complaint is that of the last start in full: in one that is cut, half a password is not found.
+func (a *Agent) complaint() string {
+	for _, o := range a.Outputs() {
+		if o.Primitive == service.Start {
+			return tail(o.Stderr).cause()
+		}
+	}
+	return ""
+}
+
+// creation are the arguments that make the container. Ours come last, and so prevail.
+func (a *Agent) creation(e engine, env agent.Env) []string {
+	own := []string{
+		"--name=" + a.name, "--pull=never", "--restart=no",
+		"--label=" + clusterLabel + "=" + a.opts.Cluster, "--label=" + serviceLabel + "=" + a.Name(),
+	}
+	if e.name == podman {
+		own = append(own, "--cgroups=split") // below the group of who starts it
+	}
+	for _, v := range a.Identity(env) {
+		own = append(own, "--env="+v)
+	}
+	return slices.Concat([]string{"create"}, a.opts.options(env.Addresses), own, []string{a.opts.Image}, at(a.opts.Command, env.Addresses))
+}
+
+// started demands that the container runs, and a strict one where the fence can end it.
+func (a *Agent) started(ctx context.Context) service.Result {
+	f, err := a.find(ctx)
+	switch {
+	case err != nil:
+		return process.CannotRun(err)
+	case !f.own.lives():
+		a.keepOutput(ctx, f, service.Start)
+		return process.Failure(1, f.own.how())
+	case a.opts.Strict && (a.Group() == nil || !a.Group().Contains(f.own.State.Pid)):
+		return process.Failure(1, "the container is outside the control group of the service: it would not end with its lease")
+	}
+	return service.Result{}
+}
+
+// Probe tells whether the container runs. It fails if the engine does not answer.
+func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
+	f, err := a.find(ctx)
+	if err != nil {
+		return agent.Found{}, err
+	}
+	a.gone.Store(f.own == nil)
+	if running, text := a.Running(); running && !f.own.lives() {
+		return agent.Found{Running: true, Text: text}, nil
+	}
+	return agent.Found{Running: f.own.lives(), Text: f.own.how()}, nil
+}

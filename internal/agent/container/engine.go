@@ -1,0 +1,181 @@
+package container
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+
+	"srr/internal/agent/cgroup"
+	"srr/internal/agent/process"
+	"srr/internal/agent/trust"
+)
+
+const (
+	podman = "podman"
+	docker = "docker"
+)
+
+// engine is the program podman or docker. Both take the same few commands; the socket of Podman
+// is not there as a rule.
+type engine struct {
+	name    string
+	program string
+	path    string // its PATH
+}
+
+// findEngine returns the engine of that name or, without one, the first that is installed.
+func findEngine(name, path string) (engine, error) {
+	path = cmp.Or(path, process.DefaultPath)
+	for _, each := range []string{podman, docker} {
+		for _, dir := range filepath.SplitList(path) {
+			program := filepath.Join(dir, each)
+			if _, err := os.Stat(program); err == nil && (name == "" || name == each) {
+				return engine{name: each, program: program, path: path}, trust.Program(program)
+			}
+		}
+	}
+	switch name {
+	case podman:
+		return engine{}, errors.New("podman is not installed; install the package podman")
+	case docker:
+		return engine{}, errors.New("docker is not installed; install the package docker.io")
+	}
+	return engine{}, errors.New("no engine for containers is installed; install the package podman, or docker.io")
+}
+
+// run returns what a command prints, and as the error what it complains of.
+func (e engine) run(ctx context.Context, args ...string) (string, error) {
+	var out, complaint tail
+	err := e.runTo(ctx, &out, &complaint, args...)
+	switch {
+	case err == nil:
+		return strings.TrimSpace(string(out)), nil
+	case ctx.Err() != nil:
+		return "", fmt.Errorf("%s %s: no answer in time", e.name, args[0])
+	}
+	return "", fmt.Errorf("%s %s: %s", e.name, args[0], cmp.Or(complaint.cause(), err.Error()))
+}
+
+// runTo runs a command. Once ctx has ended, out and complaint may still be written to.
+func (e engine) runTo(ctx context.Context, out, complaint *tail, args ...string) error {
+	cmd := exec.CommandContext(ctx, e.program, args...)
+	cmd.Dir, cmd.Env = "/", []string{"PATH=" + e.path, "LANG=C.UTF-8", "HOME=/"} // as that of primitives
+	cmd.Stdout, cmd.Stderr = out, complaint
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	cmd.WaitDelay = time.Second // what it leaves behind may have its output open
+	if err := cgroup.Start(cmd); err != nil {
+		return err
+	}
+	ended := make(chan error, 1)
+	go func() { ended <- cmd.Wait() }()
+	select {
+	case err := <-ended:
+		if errors.Is(err, exec.ErrWaitDelay) {
+			return nil
+		}
+		return err
+	case <-ctx.Done(): // one that waits for a disk cannot be killed
+		return ctx.Err()
+	}
+}
+
+// tail keeps the end of what is written: a container decides how much that is.
+type tail []byte
+
+const keep = 1 << 20
+
+func (t *tail) Write(b []byte) (int, error) {
+	*t = append(*t, b...)
+	*t = (*t)[max(0, len(*t)-keep):]
+	return len(b), nil
+}
+
+// cause is the last line but for those that tell where help is.
+func (t tail) cause() (last string) {
+	for line := range bytes.Lines(t) {
+		if text := strings.TrimSpace(string(line)); !noise(text) {
+			last = text
+		}
+	}
+	return last
+}
+
+func noise(line string) bool {
+	return line == "" || strings.Contains(line, " --help'") || strings.HasPrefix(line, "Usage:") ||
+		strings.HasPrefix(line, "Error: failed to start containers")
+}
+
+// inspected is what both engines tell of a container.
+type inspected struct {
+	ID    string
+	State struct {
+		Status    string // created, running, paused, exited, …
+		Running   bool
+		OOMKilled bool
+		Pid       int
+		ExitCode  int
+		Health    struct{ Status string } // starting, healthy, unhealthy
+	}
+	Config struct {
+		Labels      map[string]string
+		Healthcheck struct{ Test []string }
+	}
+}
+
+// inspect returns the container of a name; nil if the engine says that there is none.
+func (e engine) inspect(ctx context.Context, name string) (*inspected, error) {
+	out, err := e.run(ctx, "container", "inspect", name)
+	if err != nil {
+		// That fails alike where there is no container and where there is no engine. Only a
+		// list that was made, and is empty, says that it is gone.
+		ids, listErr := e.run(ctx, "ps", "--all", "--quiet", "--filter", "name=^"+name+"$")
+		if listErr == nil && ids == "" {
+			return nil, nil
+		}
+		return nil, cmp.Or(listErr, err)
+	}
+	var all []*inspected
+	if err := json.Unmarshal([]byte(out), &all); err != nil || len(all) != 1 || all[0] == nil || all[0].ID == "" {
+		return nil, fmt.Errorf("%s container inspect: the answer cannot be read", e.name)
+	}
+	return all[0], nil
+}
+
+// lives: of Podman a container that is paused, or being stopped, is not Running.
+func (c *inspected) lives() bool { return c != nil && (c.State.Running || c.State.Pid != 0) }
+
+// how says what has become of the container.
+func (c *inspected) how() string {
+	switch {
+	case c == nil:
+		return "the container is gone"
+	case c.lives() || c.State.Status == "created":
+		return "the container is " + c.State.Status
+	case c.State.OOMKilled:
+		return "the container was killed for lack of memory"
+	}
+	return fmt.Sprintf("the container ended with exit code %d", c.State.ExitCode)
+}
+
+// healthCommand is the health check of the container; nil: it has none.
+func (c *inspected) healthCommand() []string {
+	switch test := c.Config.Healthcheck.Test; {
+	case len(test) < 2:
+		return nil
+	case test[0] == "CMD-SHELL":
+		return []string{"/bin/sh", "-c", strings.Join(test[1:], " ")}
+	case test[0] == "CMD":
+		return test[1:]
+	}
+	return nil
+}

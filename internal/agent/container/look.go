@@ -1,0 +1,37 @@
+package container
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+
+	"srr/internal/agent"
+)
+
+// noImage is how Docker and Podman say so.
+var noImage = regexp.MustCompile(`(?i)no such image|image not known`)
+
+// Look says what this host lacks for the container; an *agent.Unexamined if the engine does not
+// answer. Path is where the engine is searched; empty: the PATH of primitives.
+func Look(ctx context.Context, o Options, path string) error {
+	if o.Resource && (needsAddress(o.Options) || needsAddress(o.Command)) {
+		return errors.New("the container uses " + placeholder + ", and the service has no address; give it addresses")
+	}
+	e, err := findEngine(o.Engine, path)
+	if err != nil {
+		return err
+	}
+	if o.Strict && e.name == docker {
+		return errors.New("a container of Docker cannot be strict, nor in a group with what is: " +
+			"nobody would end it with its lease while srrd is dead; use the package podman")
+	}
+	_, err = e.run(ctx, "image", "inspect", "--format", "{{.Id}}", o.Image)
+	switch {
+	case err == nil:
+		return nil
+	case noImage.MatchString(err.Error()):
+		return fmt.Errorf("the image %s is not on this node, and srrd never pulls; as root: %s pull %[1]s", o.Image, e.name)
+	}
+	return &agent.Unexamined{Why: err.Error()}
+}

@@ -1,0 +1,170 @@
+package container
+
+import (
+	"fmt"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Spec is the container of a service.
+type Spec struct {
+	// Image that is on this node already: srrd never pulls.
+	Image string `yaml:"image" need:"required"`
+	// What runs it. Default: the one that is installed, and Podman if both are.
+	Engine string `yaml:"engine" oneof:"podman|docker"`
+	// Options of the engine's run, such as `[--network, host, -v, "/srv/www:/www"]`. `{address}` is the address of the service.
+	Options []string `yaml:"options" secret:"yes"`
+	// Command, with its arguments, instead of that of the image. `{address}` is the address of the service.
+	Command []string `yaml:"command" secret:"yes"`
+}
+
+// String is the same on each node. All that follows the image is in quotes, as the arguments of a
+// command are: so differences leave it out.
+func (s Spec) String() string {
+	words := slices.Concat([]string{s.Image}, s.Options)
+	if len(s.Command) > 0 {
+		words = slices.Concat(words, []string{"--"}, s.Command)
+	}
+	text := fmt.Sprintf("%q", words)
+	if text = text[1 : len(text)-1]; s.Engine != "" {
+		text += " by " + s.Engine
+	}
+	return text
+}
+
+// Short is for people: options and arguments may hold a password.
+func (s Spec) Short() string { return s.Image }
+
+// imageName is wider than what engines take. It keeps out what they would read as an option, or as
+// a place to fetch from (docker://…, oci-archive:/…).
+var imageName = regexp.MustCompile(`^[A-Za-z0-9][\w.-]*(:\d+)?(/[\w.-]+)*(:[\w.-]+)?(@\w+:[0-9a-f]+)?$`)
+
+// Refuse says what is wrong with a container whose form is right. It repeats no value of an option.
+func (s Spec) Refuse() (what, hint string) {
+	if s.Image != "" && !imageName.MatchString(s.Image) { // that it is missing has been said
+		return "the image has no valid name", "such as docker.io/library/nginx:1.27"
+	}
+	for i, o := range split(s.Options) {
+		if !optionName.MatchString(o[0]) {
+			return fmt.Sprintf("option %d of the container is none", i+1), `each word is an element of its own: [-v, "/srv/www:/www"]`
+		}
+		if why := taken[o.name()]; why != "" {
+			return fmt.Sprintf("the container cannot have the option %s: %s", o.name(), why), "remove it"
+		}
+	}
+	return "", ""
+}
+
+// taken are the options that would take the container out of srrd's hands.
+var taken = map[string]string{
+	"--restart": "srrd restarts it, and the engine would start it while another node runs it",
+	"--name":    "srrd finds it by its name",
+	"--replace": "srrd removes no container of somebody else",
+	"--rm":      "srrd removes it, after it has kept its last output",
+	"--rmi":     "the next start needs the image",
+	"--pull":    "a failover must not wait for a registry",
+	"--detach":  "srrd starts it in the background",
+	"-d":        "srrd starts it in the background",
+	"--pod":     "srrd starts and stops one container",
+
+	"--cgroups":           "srrd chooses its control group",
+	"--cgroup-parent":     "srrd chooses its control group",
+	"--health-on-failure": "srrd acts when the check fails",
+}
+
+// option is a word that begins with a dash, and its value if that is a word of its own.
+type option []string
+
+var (
+	optionName = regexp.MustCompile(`^(-[A-Za-z]|--[a-z][a-z0-9-]*(=|$))`)
+	detaches   = regexp.MustCompile(`^-[itPq]*d`) // letters without a value may share a dash
+)
+
+func split(words []string) (all []option) {
+	for _, w := range words {
+		last := len(all) - 1
+		if last >= 0 && !strings.HasPrefix(w, "-") && len(all[last]) == 1 && !strings.Contains(all[last][0], "=") {
+			all[last] = append(all[last], w)
+		} else {
+			all = append(all, option{w})
+		}
+	}
+	return all
+}
+
+func (o option) name() string {
+	switch {
+	case detaches.MatchString(o[0]):
+		return "-d"
+	case !strings.HasPrefix(o[0], "--"):
+		return o[0][:min(2, len(o[0]))]
+	}
+	name, _, _ := strings.Cut(o[0], "=")
+	return name
+}
+
+func (o option) value() string {
+	return strings.TrimPrefix(strings.Join(o, "")[len(o.name()):], "=")
+}
+
+// placeholder stands for the address of the service.
+const placeholder = "{address}"
+
+func needsAddress(words []string) bool {
+	return slices.ContainsFunc(words, func(w string) bool { return strings.Contains(w, placeholder) })
+}
+
+// options are those of the operator with the addresses put in: a port is published at each of
+// them, all else gets the first.
+func (s Spec) options(addresses []netip.Addr) (words []string) {
+	for _, o := range split(s.Options) {
+		words = append(words, at(o, addresses)...)
+		if name := o.name(); needsAddress(o) && (name == "-p" || name == "--publish") {
+			for i := 1; i < len(addresses); i++ {
+				words = append(words, at(o, addresses[i:])...)
+			}
+		}
+	}
+	return words
+}
+
+// at puts the first address in; one of IPv6 in brackets if a port follows.
+func at(words []string, addresses []netip.Addr) []string {
+	if len(addresses) == 0 {
+		return words
+	}
+	alone := addresses[0].WithZone("").String()
+	host := alone
+	if addresses[0].Is6() {
+		host = "[" + alone + "]"
+	}
+	r := strings.NewReplacer(placeholder+":", host+":", placeholder, alone)
+	out := make([]string, len(words))
+	for i, w := range words {
+		out[i] = r.Replace(w)
+	}
+	return out
+}
+
+// shortestSecret: to leave out every "1" or "80" would leave nothing to read.
+const shortestSecret = 4
+
+// discreetly is a complaint of the engine without the values of options and the arguments of the
+// command. Engines repeat what they do not like, and the complaint goes into the journal.
+func (s Spec) discreetly(text string, addresses []netip.Addr) string {
+	values := slices.Clone(at(s.Command[min(1, len(s.Command)):], addresses))
+	for _, o := range split(s.options(addresses)) {
+		_, ofVariable, _ := strings.Cut(o.value(), "=")
+		values = append(values, o.value(), ofVariable)
+	}
+	slices.SortFunc(values, func(a, b string) int { return len(b) - len(a) }) // one may be part of another
+	for _, v := range values {
+		if len(v) >= shortestSecret {
+			quoted := fmt.Sprintf("%q", v)
+			text = strings.NewReplacer(v, "…", quoted[1:len(quoted)-1], "…").Replace(text)
+		}
+	}
+	return text
+}

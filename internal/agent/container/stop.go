@@ -1,0 +1,127 @@
+package container
+
+import (
+	"context"
+	"errors"
+	"os"
+	"strconv"
+	"time"
+
+	"srr/internal/agent"
+	"srr/internal/agent/process"
+	"srr/internal/service"
+)
+
+const (
+	removeTime = 10 * time.Second       // for the engine to kill and remove, after the time-out of a stop
+	logTime    = 2 * time.Second        // of that, for the last output
+	askAgain   = 500 * time.Millisecond // an engine that has not answered
+)
+
+// stop is verified when the engine has said that the container is gone, and no process is left:
+// Podman believes that a container has ended when its conmon was killed.
+func (a *Agent) stop(ctx context.Context, req agent.Request) service.Result {
+	deadline := time.Now().Add(req.Timeout)
+	var res service.Result
+	err := a.insist(ctx, deadline)
+	if err != nil {
+		res = process.CannotRun(errors.New("it is not known whether the container runs: " + err.Error()))
+	}
+	res = a.Settle(ctx, req, res, deadline)
+	res.Verified = res.Verified && err == nil
+	return res
+}
+
+// insist tries to remove the container until the deadline: the engine may be restarting.
+func (a *Agent) insist(ctx context.Context, deadline time.Time) error {
+	ctx, cancel := context.WithDeadline(ctx, deadline.Add(removeTime))
+	defer cancel()
+	for {
+		err := a.remove(ctx, service.Stop, deadline)
+		if a.gone.Load() {
+			return nil
+		}
+		if time.Until(deadline) < askAgain || !pause(ctx, askAgain) {
+			return err
+		}
+	}
+}
+
+// remove gives the container until the deadline to end, keeps its output as that of the primitive,
+// and returns nil when the engine says that it is gone. Commands name its ID, which no foreign
+// container can get meanwhile.
+func (a *Agent) remove(ctx context.Context, p service.Primitive, deadline time.Time) error {
+	f, err := a.find(ctx)
+	if f.own.lives() {
+		a.gone.Store(false)
+	}
+	if f.own != nil {
+		if seconds := int(time.Until(deadline).Round(time.Second).Seconds()); f.own.lives() && seconds > 0 {
+			_, _ = f.run(ctx, "stop", "-t", strconv.Itoa(seconds), f.own.ID) // what counts is what is left
+		}
+		a.keepOutput(ctx, f, p)
+		_, why := f.run(ctx, f.removal(f.own.ID)...)
+		if f, err = a.find(ctx); f.own != nil {
+			err = errors.Join(why, errors.New(f.own.how()+", and is not removed"))
+		}
+	}
+	if err == nil {
+		a.gone.Store(true)
+		_ = os.Remove(a.engineNote())
+	}
+	return err
+}
+
+// removal kills and removes a container with its volumes that have no name, as run --rm does:
+// else each start would leave some.
+func (e engine) removal(id string) []string {
+	if e.name == podman {
+		return []string{"rm", "--force", "--volumes", "--time=0", id} // or it would wait once more
+	}
+	return []string{"rm", "--force", "--volumes", id}
+}
+
+// keepOutput keeps the last lines of the container as the output of a primitive.
+func (a *Agent) keepOutput(ctx context.Context, f found, p service.Primitive) {
+	if f.own == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, logTime)
+	defer cancel()
+	var out tail
+	if f.runTo(ctx, &out, &out, "logs", "--tail=200", f.own.ID) == nil {
+		a.Print(p, string(out))
+	}
+}
+
+// Kill removes the container by force, and reports whether it is known to be gone.
+func (a *Agent) Kill(ctx context.Context) bool {
+	if a.EndEarlier(ctx, service.Stop) != nil {
+		return false
+	}
+	_ = a.remove(ctx, service.Stop, time.Now())
+	return a.sweep(context.WithoutCancel(ctx)) && a.gone.Load() // also if the engine has used all the time
+}
+
+// sweep kills what is left in the control group of the service, and removes the group: Podman
+// has made others below it, after which it takes no process.
+func (a *Agent) sweep(ctx context.Context) bool {
+	if a.Group() == nil {
+		return true
+	}
+	if !a.Service.Kill(ctx) {
+		return false
+	}
+	_ = a.Group().Remove()
+	return true
+}
+
+// pause reports whether the time has passed before ctx has ended.
+func pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

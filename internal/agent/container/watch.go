@@ -1,0 +1,104 @@
+package container
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"srr/internal/agent/process"
+	"srr/internal/service"
+)
+
+const (
+	askTime = 10 * time.Second       // for one question of Watch
+	howTime = 500 * time.Millisecond // for the engine to tell how a container has ended
+)
+
+// Watch blocks until the container has ended. The kernel tells that of its first process, at once
+// and whether the engine lives or not; the engine is only asked which process that is.
+func (a *Agent) Watch(ctx context.Context) string {
+	for {
+		asked, cancel := context.WithTimeout(ctx, askTime)
+		f, err := a.find(asked)
+		cancel()
+		switch {
+		case err != nil:
+		case !f.own.lives():
+			return f.own.how()
+		case f.own.State.Pid > 0 && process.WaitExit(ctx, f.own.State.Pid, 0) == nil:
+			return a.howEnded(ctx)
+		}
+		if !pause(ctx, 4*askAgain) {
+			return ""
+		}
+	}
+}
+
+func (a *Agent) howEnded(ctx context.Context) string {
+	ctx, cancel := context.WithTimeout(ctx, howTime)
+	defer cancel()
+	for {
+		f, err := a.find(ctx)
+		if err == nil && !f.own.lives() {
+			return f.own.how()
+		}
+		if err != nil || !pause(ctx, howTime/10) {
+			return "the first process of the container ended"
+		}
+	}
+}
+
+// check goes by the state of the container, and by its health check if it has one.
+func (a *Agent) check(ctx context.Context, limit time.Duration) service.Result {
+	f, err := a.find(ctx)
+	switch {
+	case err != nil:
+		return process.CannotRun(err)
+	case !f.own.lives() || f.own.State.Status != "running":
+		return process.Failure(1, f.own.how())
+	case f.own.healthCommand() == nil:
+		return service.Result{Text: f.own.how()}
+	case f.own.State.Health.Status == "unhealthy":
+		return process.Failure(1, "the container is unhealthy")
+	case f.own.State.Health.Status != "healthy":
+		return a.checkHealth(ctx, f, limit*2/3)
+	}
+	return service.Result{Text: "the container is healthy"}
+}
+
+// checkHealth runs the health check while the engine has no verdict. Docker has its first one after
+// 30 s as a rule, for which no failover should wait; Podman without systemd never has one.
+func (a *Agent) checkHealth(ctx context.Context, f found, limit time.Duration) service.Result {
+	asked, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	var out tail
+	err := f.runTo(asked, &out, &out, append([]string{"exec", f.own.ID}, f.own.healthCommand()...)...)
+	late := asked.Err() != nil
+	if !late {
+		a.Print(service.Check, string(out))
+	}
+	if err == nil {
+		return service.Result{Text: "the container is healthy"}
+	}
+	if _, silent := a.find(ctx); silent != nil { // exec fails alike when the engine does
+		return process.CannotRun(silent)
+	}
+	if late {
+		return process.TimedOut("the health check of the container does not end")
+	}
+	return process.Failure(1, "the health check of the container fails: "+err.Error())
+}
+
+// status is read by viewers: it has neither arguments nor what the container prints.
+func (a *Agent) status(ctx context.Context) service.Result {
+	f, err := a.find(ctx)
+	if err != nil {
+		return process.CannotRun(err)
+	}
+	text := fmt.Sprintf("%s of %s, image %s: %s\n", a.name, f.name, a.opts.Image, f.own.how())
+	if running, _ := a.Running(); running {
+		text += a.Table()
+	}
+	a.Print(service.Status, text)
+	return service.Result{Text: f.own.how()}
+}

@@ -112,7 +112,8 @@ func (a *Agent) start(ctx context.Context, req agent.Request) service.Result {
 }
 
 // stop is verified by monitor. Of a resource a stop that has failed is not, whatever monitor says:
-// half of a volume group may still be active.
+// half of a volume group may still be active. A daemon that was killed may leave a file of which monitor
+// complains for ever; as in Pacemaker, that keeps no other node from starting it once its stop was ok.
 func (a *Agent) stop(ctx context.Context, req agent.Request) service.Result {
 	said := a.act(ctx, "stop", req)
 	res := said.result(said.Code == Success || said.Code == NotRunning)
@@ -122,7 +123,8 @@ func (a *Agent) stop(ctx context.Context, req agent.Request) service.Result {
 		return res
 	}
 	req.Timeout = max(req.Timeout, a.monitorTimeout())
-	if found := a.probe(ctx, req); found.Code != NotRunning {
+	found := a.probe(ctx, req)
+	if stale := found.Code == ErrGeneric && said.Code == Success && len(req.Env.Addresses) > 0; found.Code != NotRunning && !stale {
 		res.Verified = false
 		if res.Outcome == service.OK {
 			res.Text = process.OneLine("after stop, " + found.text())

@@ -118,7 +118,8 @@ func TestPrimitives(t *testing.T) {
 		{service.Stop, "monitor=7", service.Result{Verified: true}, "stop/0 monitor/0"},
 		{service.Stop, "stop=7 monitor=7", service.Result{Text: "stop says OCF_NOT_RUNNING", Verified: true}, "stop/0 monitor/0"},
 		{service.Stop, "monitor=0", service.Result{Text: "after stop, monitor says OCF_SUCCESS"}, "stop/0 monitor/0"},
-		{service.Stop, "monitor=1", service.Result{Text: "after stop, monitor says OCF_ERR_GENERIC"}, "stop/0 monitor/0"},
+		{service.Stop, "monitor=1", service.Result{Verified: true}, "stop/0 monitor/0"},
+		{service.Stop, "monitor=4", service.Result{Text: "after stop, monitor says OCF_ERR_PERM"}, "stop/0 monitor/0"},
 		{service.Stop, "stop=1 monitor=7", service.Result{Outcome: failed, Code: 1, Text: "stop says OCF_ERR_GENERIC"}, "stop/0"},
 		{service.Restart, "monitor=7", service.Result{}, "stop/0 monitor/0 start/0"},
 		{service.Restart, "monitor=0", service.Result{Outcome: failed, Code: 1, Text: "after stop, monitor says OCF_SUCCESS"}, "stop/0 monitor/0"},
@@ -186,5 +187,15 @@ func TestOneActionAtATime(t *testing.T) {
 	req.Timeout = 200 * time.Millisecond
 	if res := a.Call(t.Context(), req); res.Outcome != service.CannotRun || called() != "" {
 		t.Errorf("a check beside another action: %+v", res)
+	}
+}
+
+// TestResourceThatFailsAfterStop: only "not running" verifies the stop of what has no address, such as a mount.
+func TestResourceThatFailsAfterStop(t *testing.T) {
+	a, _ := answering(t, "monitor=1")
+	req := agenttest.Request(service.Stop)
+	req.Env.Addresses = nil
+	if res := a.Call(t.Context(), req); res.Verified {
+		t.Errorf("%+v", res)
 	}
 }

@@ -54,12 +54,13 @@ lab-test:
 lab-faults: lab-build
 	cd lab/faults && $(GO) test -tags lab -count 1 -timeout 90m -exec "$(LAB_SUDO)" -run 'TestFaults/$(FAULT)' -insider $(or $(INSIDER),0)
 
-# Debian's OCF resource agents with their real programs, through srrd and by ocf-tester: three minutes.
+# Debian's OCF resource agents with their real programs, through srrd and by ocf-tester; PostgreSQL
+# with replication, by its agent and by Patroni: seven minutes.
 AGENT_PACKAGES := resource-agents libxml2-utils nginx-light apache2 postgresql mariadb-server redis-server bind9 bind9-host \
-	slapd ldap-utils rsync proftpd-core curl bridge-utils net-tools iproute2 kmod procps psmisc e2fsprogs
+	slapd ldap-utils rsync proftpd-core curl bridge-utils net-tools iproute2 kmod procps psmisc e2fsprogs patroni etcd-server python3-etcd
 lab-agents: lab-build
 	@$(LAB_SUDO) lab/agents/install.sh $(MAKE) --no-print-directory deps PACKAGES="$(AGENT_PACKAGES)"
-	$(GO) test -tags lab -count 1 -timeout 15m -exec "$(LAB_SUDO)" -run '$(LAB_RUN)' ./lab/agents
+	$(GO) test -tags lab -count 1 -timeout 30m -exec "$(LAB_SUDO)" -run '$(LAB_RUN)' ./lab/agents
 
 # The releases of Debian whose FRR the README names: 8.4, 10.3, and one from 10.4 on. They are
 # fetched into build/ and not installed. SUITE=trixie takes one.

@@ -1,0 +1,223 @@
+//go:build lab
+
+package agents
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"srr/internal/api"
+	"srr/lab"
+	"srr/lab/cluster"
+)
+
+// Where a node of the lab has what the examples name. Only /run is its own.
+const (
+	pgBin     = "/usr/lib/postgresql/15/bin"
+	pgData    = "/run/pg/data"
+	pgAddress = "10.71.1.80"
+)
+
+// example is a service as docs/leader.md has it, at the places of the lab.
+func example(t *testing.T, name string) cluster.Service {
+	page, err := os.ReadFile("../../docs/leader.md")
+	_, rest, found := strings.Cut(string(page), "services:\n  "+name+":\n")
+	if err != nil || !found {
+		t.Fatalf("no example %s: %v", name, err)
+	}
+	rest, _, _ = strings.Cut(rest, "\n```")
+	rest = strings.NewReplacer("192.0.2.", "10.71.1.", "/var/lib/postgresql/15/main", pgData, "/etc/postgresql/15/main", pgData,
+		"/var/lib/postgresql", "/run/pg", "\n    ", "\n").Replace("\n" + rest)
+	return cluster.Service{Name: name, On: cluster.Equal("n1", "n2"), Settings: strings.Split(rest[1:], "\n")}
+}
+
+// upDatabase is a LAN on which n1 and n2 can keep a database.
+func upDatabase(t *testing.T, name string) *instance {
+	l, err := lab.Up(t.Context(), lab.Options{Topology: "lan", Timers: "hello"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if t.Failed() {
+			_ = l.SaveLogs("../../build/failed-" + name + "-test")
+		}
+		_ = l.Close()
+	})
+	i := &instance{T: t, resource: resource{agent: name}, lab: l, name: name, expand: func(s string) string { return s }}
+	for _, host := range []string{"n1", "n2"} {
+		i.run(host, "install -d -o postgres -g postgres /run/pg /run/postgresql")
+	}
+	return i
+}
+
+// runExample starts srrd with it on n1 and n2. n3 is the third voter.
+func (i *instance) runExample() {
+	srrd, err := filepath.Abs("../../build/srrd")
+	i.must(err)
+	pki, err := cluster.Certify(i.lab, "n1", "n2", "n3")
+	i.must(err)
+	spare := cluster.Service{Name: "spare", On: cluster.Equal("n3"), Settings: []string{"addresses: [10.71.1.99/24]"}}
+	i.Cluster, err = cluster.Start(i.lab, cluster.Config{
+		Binary: srrd, PKI: pki, Restart: 100 * time.Millisecond, Quorum: "{voters: [n1, n2, n3]}",
+		Services: []cluster.Service{example(i.T, i.name), spare},
+	})
+	i.must(err)
+}
+
+// sql is asked by the client, at the address of the service.
+func (i *instance) sql(query string) (string, error) {
+	ctx, cancel := context.WithTimeout(i.Context(), 10*time.Second)
+	defer cancel()
+	out, err := i.lab.Exec(ctx, "cl", pgBin+"/psql", "host="+pgAddress+" user=postgres connect_timeout=2", "-qAtc", query)
+	return strings.TrimSpace(out), err
+}
+
+// answers waits until a query has a result.
+func (i *instance) answers(query, want string) {
+	i.Helper()
+	i.until(func() error {
+		if got, err := i.sql(query); err != nil || got != want {
+			return fmt.Errorf("%s: %q, want %q: %w", query, got, want, err)
+		}
+		return nil
+	})
+}
+
+// survives cuts the power of the primary when the replica is synchronous, and finds what was committed.
+func (i *instance) survives() {
+	i.answers("select sync_state from pg_stat_replication", "sync")
+	i.answers("create table t (n int primary key); insert into t values (1)", "")
+	i.until(func() error { // the agent, or Patroni, looks a moment later
+		return i.shell(i.other(), i.works)
+	})
+	i.quiet()
+	old, cut := i.Holder(i.Context(), i.name), time.Now()
+	i.must(i.lab.PowerOff(old))
+	i.answers("insert into t values (2) on conflict do nothing; select sum(n) from t", "3")
+	i.Logf("%s lost its power; the client wrote again after %.1f s", old, time.Since(cut).Seconds())
+}
+
+// other is the server that does not have the address.
+func (i *instance) other() string {
+	return map[string]string{"n1": "n2", "n2": "n1"}[i.Holder(i.Context(), i.name)]
+}
+
+// quiet: no node has anything to complain of, and none has raised an alarm about the service.
+func (i *instance) quiet() {
+	for _, host := range []string{"n1", "n2"} {
+		i.until(func() error { // a new srrd has to check first
+			s, err := i.Snapshot(i.Context(), host)
+			if bad := slices.DeleteFunc(s.Problems(), func(p api.Problem) bool { return p.Severity == api.Notice }); len(bad) > 0 {
+				return fmt.Errorf("%s says: %+v", host, bad)
+			}
+			return err
+		})
+		log, err := os.ReadFile(i.lab.Path(host, "log", "supervisor.out"))
+		i.must(err)
+		for line := range strings.Lines(string(log)) {
+			if strings.Contains(line, "msg=alarm") && strings.Contains(line, i.name) {
+				i.Errorf("%s: %s", host, line)
+			}
+		}
+	}
+}
+
+// TestPgsql: SRR promotes a replica through Debian's agent.
+func TestPgsql(t *testing.T) {
+	i := upDatabase(t, "pgsql")
+	i.run("n1", "runuser -u postgres -- "+pgBin+"/initdb --no-sync -A trust "+pgData+"; cd "+pgData+`
+		printf 'host all all 10.71.0.0/16 trust\nhost replication all 10.71.0.0/16 trust\n' >>pg_hba.conf
+		echo "listen_addresses = '*'" >>postgresql.conf`)
+	i.run("n2", "cp -a "+i.lab.Path("n1", pgData)+" "+pgData) // of a stopped server that is a base backup
+	i.works = `grep -q '"master-pgsql","v":"100"' /run/srr/services/pgsql/crm.json`
+	i.runExample()
+	i.answers("select pg_is_in_recovery()", "f")
+
+	// A new srrd takes both over as they are.
+	for _, host := range []string{"n1", "n2"} {
+		const started = "head -n 3 " + pgData + "/postmaster.pid"
+		i.until(func() error { return i.shell(host, started+" >/run/before") })
+		p, _ := i.lab.DaemonProcess(host)
+		i.must(p.Signal(syscall.SIGKILL))
+		i.until(func() error {
+			if next, _ := i.lab.DaemonProcess(host); next.PID == p.PID {
+				return errors.New("no new srrd")
+			}
+			return i.Settled(i.Context())
+		})
+		i.run(host, started+" | cmp - /run/before")
+	}
+	i.survives()
+}
+
+const patroni = `scope: lab
+name: %[1]s
+restapi: {listen: "0.0.0.0:8008", connect_address: "%[2]s:8008"}
+etcd3: {host: "10.71.1.3:2379"}
+bootstrap:
+  dcs: {ttl: 10, loop_wait: 1, retry_timeout: 4, synchronous_mode: true, postgresql: {parameters: {fsync: "off"}}}
+  initdb: [no-sync]
+  pg_hba: [host all all all trust, host replication all all trust]
+postgresql:
+  listen: 0.0.0.0:5432
+  connect_address: %[2]s:5432
+  data_dir: ` + pgData + `
+  bin_dir: ` + pgBin + `
+  pgpass: /run/pg/pgpass
+  authentication: {superuser: {username: postgres}, replication: {username: replicator}}
+`
+
+// TestPatroni: the address follows whom Patroni elects, ten times, and after a loss of power.
+func TestPatroni(t *testing.T) {
+	i := upDatabase(t, "patroni")
+	_, err := i.lab.Start("n3", "etcd", "etcd", "--data-dir", "/run/etcd",
+		"--listen-client-urls", "http://10.71.1.3:2379", "--advertise-client-urls", "http://10.71.1.3:2379")
+	i.must(err)
+	addresses := map[string]string{"n1": "10.71.1.1", "n2": "10.71.1.2"}
+	for host, address := range addresses {
+		i.must(os.WriteFile(i.lab.Path(host, "run/pg/patroni.yaml"), fmt.Appendf(nil, patroni, host, address), 0o644))
+		_, err := i.lab.Start(host, "patroni", "runuser", "-u", "postgres", "--", "env", "-C", "/", "patroni", "/run/pg/patroni.yaml")
+		i.must(err)
+	}
+	i.works = `python3 -c 'import urllib.request as u; u.urlopen("http://127.0.0.1:8008/synchronous")'`
+	i.runExample()
+	i.answers("select pg_is_in_recovery()", "f")
+	for range 10 {
+		next := i.other()
+		i.until(func() error { return i.shell(next, i.works) })
+		i.Logf("%s has the address %v after it was elected", next, i.switchOver(next, addresses[next]).Round(time.Millisecond))
+		i.answers("select pg_is_in_recovery()", "f")
+	}
+	i.survives()
+}
+
+// switchOver has Patroni elect a node, and returns how long after that the node has the address.
+func (i *instance) switchOver(next, address string) time.Duration {
+	client := http.Client{Transport: &http.Transport{DialContext: i.lab.Dial("cl"), DisableKeepAlives: true}, Timeout: time.Minute}
+	order := fmt.Sprintf(`{"leader": %q, "candidate": %q}`, i.Holder(i.Context(), i.name), next)
+	go func() { // it is answered when all is over
+		if resp, err := client.Post("http://"+address+":8008/switchover", "application/json", strings.NewReader(order)); err == nil {
+			resp.Body.Close()
+		}
+	}()
+	for end := time.Now().Add(time.Minute); time.Now().Before(end); <-time.After(50 * time.Millisecond) {
+		resp, err := client.Get("http://" + address + ":8008/primary")
+		i.must(err)
+		if resp.Body.Close(); resp.StatusCode == http.StatusOK {
+			elected := time.Now()
+			i.must(i.WaitOn(i.Context(), i.name, next))
+			return time.Since(elected)
+		}
+	}
+	i.Fatalf("Patroni has not elected %s", next)
+	return 0
+}

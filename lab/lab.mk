@@ -29,9 +29,8 @@ lab-strict: lab-build
 	$(GO) test -tags lab -count 1 -timeout 90m -v -exec "$(LAB_SUDO) env PATH=$$PATH" -run 'TestPowerOff|TestMove|TestStorm|TestPlantedBug' ./lab/strict -times $(TIMES)
 
 # Containers with the real Podman, and with Docker where dockerd is installed: under three minutes.
-# SYSTEMD_OFFLINE keeps the package from starting its units; each node has an engine of its own.
 lab-containers: lab-build
-	@SYSTEMD_OFFLINE=1 $(MAKE) --no-print-directory deps PACKAGES="iproute2 iptables podman runc containernetworking-plugins busybox-static"
+	@$(LAB_SUDO) lab/agents/install.sh $(MAKE) --no-print-directory deps PACKAGES="iproute2 iptables podman runc containernetworking-plugins busybox-static"
 	$(GO) test -tags lab -count 1 -timeout 15m -v -exec "$(LAB_SUDO)" -run '$(LAB_RUN)' ./lab/containers
 
 # The gaps in figures, into build/bench.json: about six hours. What the file

@@ -215,7 +215,7 @@ var Kinds = []Kind{
 	{
 		Code: Unexamined, Severity: Warning,
 		Advice: "srrctl reload-config looks again",
-		Means:  "When srrd started, it could not look at a program, Makefile or unit within a second. It is used all the same; if it cannot run, only its own service fails.",
+		Means:  "When srrd started, it could not look at a program, Makefile or unit within a second, or the image of a container was not there. It is used all the same; if it cannot run, only its own service fails.",
 		Do:     "`srrctl reload-config` looks again, and says what is wrong.",
 	},
 	{

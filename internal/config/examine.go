@@ -128,6 +128,8 @@ func (l *loading) report(q *question, err error) {
 		p.Hint = "try again, and find what hangs if that does not help"
 	} else if errors.Is(err, fs.ErrNotExist) {
 		p.Hint = q.missing
+	} else {
+		_, p.Unexamined = errors.AsType[*agent.Absent](err)
 	}
 	l.problems = append(l.problems, p)
 }

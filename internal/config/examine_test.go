@@ -33,6 +33,8 @@ func sleepy(ctx context.Context, a kinds.Spec) error {
 	case "/slow":
 		<-ctx.Done()
 		return fmt.Errorf("run make: %w", &agent.Unexamined{Why: "too slow"})
+	case "/pruned":
+		return &agent.Absent{Why: "no image"}
 	case "/wrong":
 		return errors.New("no target start")
 	}
@@ -57,6 +59,7 @@ func TestLoadAtStart(t *testing.T) {
 			paths: []string{"/hangs", "/a"}, takes: examineAtStart + examineGrace,
 			unexamined: "srr.yaml:5:37: could not be examined: no answer in time",
 		},
+		"pruned":         {paths: []string{"/pruned"}, unexamined: "srr.yaml:5:37: no image"},
 		"wrong":          {paths: []string{"/a", "/wrong"}, mistake: "srr.yaml:6:37: no target start"},
 		"wrong and slow": {paths: []string{"/slow", "/wrong"}, mistake: "srr.yaml:6:37: no target start", takes: examineAtStart},
 	} {

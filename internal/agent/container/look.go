@@ -31,7 +31,7 @@ func Look(ctx context.Context, o Options, path string) error {
 	case err == nil:
 		return nil
 	case noImage.MatchString(err.Error()):
-		return fmt.Errorf("the image %s is not on this node, and srrd never pulls; as root: %s pull %[1]s", o.Image, e.name)
+		return &agent.Absent{Why: fmt.Sprintf("the image %s is not on this node, and srrd never pulls; as root: %s pull %[1]s", o.Image, e.name)}
 	}
 	return &agent.Unexamined{Why: err.Error()}
 }

@@ -81,7 +81,7 @@ var startRules = []rule[*instance]{
 
 // stopRules say why a service does not go on starting or running here.
 var stopRules = []rule[*instance]{
-	leaseEnds, deactivated, mediumGone, addressRanOut, handedOver, mustStop, ofUnit(notItsTurn), outranked, otherMemberFailed,
+	leaseEnds, deactivated, mediumGone, addressRanOut, handedOver, mustStop, ofUnit(turnIsOver), outranked, otherMemberFailed,
 	ineligibleToStart, mustDrain, outrankedBeforeStart, memberGone, dependencyLost,
 }
 

@@ -2,8 +2,11 @@ package node
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
+	"srr/internal/discovery"
+	"srr/internal/selection"
 	"srr/internal/service"
 )
 
@@ -49,10 +52,12 @@ func (n *Node) standBy(i *instance, why string) {
 	n.mark(i.unit)
 }
 
+const unanswered = "its check has not answered yet"
+
 // forgetTurn has an instance wait for its check: what that said last is out of date.
 func (n *Node) forgetTurn(i *instance) {
 	if i.checksTurn() && i.standby.why == "" {
-		n.standBy(i, "its check has not answered yet")
+		n.standBy(i, unanswered)
 	}
 }
 
@@ -68,7 +73,7 @@ func (n *Node) turnChecked(i *instance, in Checked) bool {
 		n.standBy(i, cmp.Or(in.Text, "its check says so"))
 		return true
 	case in.Health == service.Up || stopped && !i.spec.Leader && in.Last == service.Down: // down until it is started
-		if i.standby.why != "" {
+		if i.standby.why != "" && n.now.Boot >= i.standby.retryAt {
 			n.standBy(i, "")
 		}
 	case stopped:
@@ -81,10 +86,11 @@ func (n *Node) turnChecked(i *instance, in Checked) bool {
 }
 
 // retryTurn lets a stopped instance find out by another start what no check tells. It waits while another
-// node runs the unit, which would have to stop for that.
+// node runs the unit, which would have to stop for that; but not for one whose check says down, which
+// keeps it until another node is eligible.
 func (n *Node) retryTurn(i *instance) {
 	switch {
-	case i.standby.why == "" || i.checksTurn() || i.unit.view.holder != 0:
+	case i.standby.why == "" || i.checksTurn() || i.unit.view.worksElsewhere():
 	case n.now.Boot < i.standby.retryAt:
 		n.wakeAt(i.unit, i.standby.retryAt)
 	default:
@@ -92,10 +98,25 @@ func (n *Node) retryTurn(i *instance) {
 	}
 }
 
+// worksElsewhere reports whether another node holds the unit, and no check of what is vital says down there.
+// What is not announced yet may still be coming up, and would never get there if it were stopped for each try.
+func (v *view) worksElsewhere() bool {
+	k := slices.IndexFunc(v.facts, func(f selection.Facts) bool { return f.Node == v.holder })
+	return v.holder != 0 && !slices.ContainsFunc(v.facts[k].Members, func(m *discovery.Instance) bool {
+		return m.Flags.Has(discovery.Announced) && m.Health == service.Down &&
+			(len(v.unit.Critical) == 0 || slices.Contains(v.unit.Critical, m.Service))
+	})
+}
+
 // notItsTurn is about the whole unit, which runs in one place.
-func notItsTurn(_ *Node, u *unit) objection {
+func notItsTurn(_ *Node, u *unit) objection { return u.standsBy(true) }
+
+// turnIsOver: a member that comes back to a group waits for its check, and the others run on meanwhile.
+func turnIsOver(_ *Node, u *unit) objection { return u.standsBy(!holdsStarted(u)) }
+
+func (u *unit) standsBy(alsoUnanswered bool) objection {
 	for _, i := range u.members {
-		if i.standby.why != "" && i.state.Active() {
+		if why := i.standby.why; why != "" && i.state.Active() && (alsoUnanswered || why != unanswered) {
 			return objection{reason: service.NotItsTurn, detail: i.spec.Name + ": " + i.standby.why}
 		}
 	}

@@ -153,7 +153,7 @@ func (f *Facts) strict() bool {
 // that is not active where the unit is started has been added since: what runs goes on
 // (docs/decisions/placement.md).
 func (f *Facts) memberBar(u *Unit) Bar {
-	failed, runs := false, holdsStarted(f.Members)
+	failed, standby, runs := false, false, holdsStarted(f.Members)
 	for _, m := range f.Members {
 		if m.Flags.Has(discovery.Lacking) && !runs {
 			return BarInactive
@@ -161,9 +161,8 @@ func (f *Facts) memberBar(u *Unit) Bar {
 		if m.Flags.Has(discovery.OutOfDate) && !runs {
 			return BarOutOfDate
 		}
-		if m.Flags.Has(discovery.Standby) && m.Usable() {
-			return BarStandby
-		}
+		// Where the unit runs, a member that does not may only be waiting for its check: its node decides.
+		standby = standby || m.Flags.Has(discovery.Standby) && !m.Flags.Has(discovery.Leaving) && (!runs || m.State.Held())
 		failed = failed || m.State == service.FailedReleased || m.State == service.FailedHeld
 	}
 	for _, name := range u.Critical {
@@ -175,6 +174,8 @@ func (f *Facts) memberBar(u *Unit) Bar {
 		}
 	}
 	switch {
+	case standby && f.usable(): // also if that member has failed since: its node claims none of the others
+		return BarStandby
 	case f.usable():
 		return NoBar
 	case failed:

@@ -140,6 +140,13 @@ func (a *Agent) launch(ctx context.Context, e engine, req agent.Request) service
 	if err != nil {
 		return a.refused(err.Error(), req.Env)
 	}
+	// An option that lacks its value takes the next one for it, which is the name. No stop would find that container.
+	if f, err := a.find(ctx); err != nil {
+		return process.CannotRun(err)
+	} else if f.own == nil {
+		_, _ = e.run(ctx, e.removal(id)...) // if it stays, nobody starts it
+		return process.Failure(1, "the container has not got its name or labels; does the last of its options lack a value?")
+	}
 	if err := os.WriteFile(a.engineNote(), []byte(e.name), 0o600); err != nil {
 		return process.CannotRun(err)
 	}
@@ -167,12 +174,21 @@ func (a *Agent) refused(complaint string, env agent.Env) service.Result {
 
 // complaint is that of the last start in full: in one that is cut, half a password is not found.
 func (a *Agent) complaint() string {
-	for _, o := range a.Outputs() {
+	for _, o := range a.Service.Outputs() {
 		if o.Primitive == service.Start {
 			return tail(o.Stderr).cause()
 		}
 	}
 	return ""
+}
+
+// Outputs are read by viewers, so what the engine has complained of is without the values of options.
+func (a *Agent) Outputs() []agent.Output {
+	all := a.Service.Outputs()
+	for i := range all {
+		all[i].Stderr = []byte(a.opts.discreetly(string(all[i].Stderr), nil))
+	}
+	return all
 }
 
 // creation are the arguments that make the container. Ours come last, and so prevail.

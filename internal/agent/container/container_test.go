@@ -27,7 +27,7 @@ echo "${0##*/} $*" >>calls
 case $1 in
 container) cat is ;;
 ps) [ ! -e is ] || echo c1 ;;
-create) echo c1 ;;
+create) cp created is; echo c1 ;;
 start) cp started is ;;
 logs) echo last words ;;
 rm) rm is ;;
@@ -50,6 +50,7 @@ func newBench(t *testing.T, o Options) *bench {
 	t.Parallel()
 	b := &bench{T: t, dir: t.TempDir()}
 	b.install(docker)
+	b.write("created", own(`"Status": "created"`))
 	b.write("started", own(running))
 	o.Image, o.Cluster = "nginx", "shop"
 	var err error
@@ -181,6 +182,16 @@ func TestForeignContainer(t *testing.T) {
 	}
 }
 
+// TestOptionWithoutValue: what would run under another name is not started.
+func TestOptionWithoutValue(t *testing.T) {
+	b := newBench(t, Options{Spec: Spec{Options: []string{"--hostname"}}})
+	b.write("create", "echo c2; exit 0")
+	b.want(service.Start, service.Failure, "lack a value")
+	if strings.Contains(b.calls(), "start c2") || !strings.Contains(b.calls(), "rm --force --volumes c2") {
+		t.Errorf("it was started, or stays:\n%s", b.calls())
+	}
+}
+
 func TestSecondEngine(t *testing.T) {
 	b := newBench(t, Options{})
 	b.want(service.Start, service.OK, "")
@@ -196,6 +207,9 @@ func TestStartFails(t *testing.T) {
 	for _, step := range []string{"create", "start"} {
 		b.write(step, `printf "%0300d bad A=hidden\nSee 'docker create --help'.\n" 0 >&2; exit 125`)
 		b.want(service.Start, service.Failure, "bad …")
+		if all := fmt.Sprintf("%q", b.Outputs()); strings.Contains(all, "hidden") {
+			t.Errorf("viewers read %s", all)
+		}
 		b.write(step, "")
 	}
 	b.want(service.Start, service.Failure, "would not end with its lease")

@@ -13,6 +13,6 @@ type Peer struct {
 	Node       string
 	Online     bool   // else the rest is what was heard last
 	Holds      bool   // the service runs there, or has not been stopped yet
-	Ready      bool   // it is stopped there, and has not failed
+	Ready      bool   // it is stopped there, has not failed, and its node would take it
 	Attributes string // what its agent shares; it comes from the network
 }

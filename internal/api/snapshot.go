@@ -131,6 +131,7 @@ const (
 // Flags of nodes and instances that this package looks at.
 const (
 	FlagDrained     = "drained"
+	FlagDrainedHard = "stops what cannot leave"
 	FlagMaintenance = "maintenance"
 	FlagCutOff      = "cut off"
 	FlagJoinGate    = "join gate"

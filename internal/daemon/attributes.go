@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"fmt"
+	"slices"
 
 	"srr/internal/agent"
 	"srr/internal/api"
@@ -39,10 +40,15 @@ func peersOf(s *api.Snapshot, svc *api.Service) (peers []agent.Peer) {
 		online := i.LastKnown.IsZero() && i.Hold != api.Unknown && !i.Has(api.FlagLeaving)
 		peers = append(peers, agent.Peer{
 			Node: i.Title(), Online: online, Attributes: i.Attributes,
-			Holds: i.Occupies() && i.State != service.Starting.String(), Ready: i.State == service.Stopped.String(),
+			Holds: i.Occupies() && i.State != service.Starting.String(), Ready: i.State == service.Stopped.String() && !neverStarts(s, i),
 		})
 	}
 	return peers
+}
+
+// neverStarts: its node is drained with --stop. Were its score to count, no other one would be promoted either.
+func neverStarts(s *api.Snapshot, i *api.Instance) bool {
+	return slices.ContainsFunc(s.Nodes, func(n api.Node) bool { return n.RouterID == i.RouterID && n.Has(api.FlagDrainedHard) })
 }
 
 // Share implements agent.Cluster.

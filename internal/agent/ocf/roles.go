@@ -67,11 +67,7 @@ func (p *Promotable) call(ctx context.Context, req agent.Request) service.Result
 	case service.Deactivate:
 		return p.stopAll(ctx, req)
 	case service.Start:
-		if err := os.WriteFile(p.mark(), nil, 0o600); err != nil {
-			return process.CannotRun(err)
-		}
-		said := p.act(ctx, "promote", req)
-		return said.result(said.Code == Success)
+		return p.promote(ctx, req)
 	case service.Stop:
 		return p.demote(ctx, req)
 	case service.Check:
@@ -119,10 +115,26 @@ func (p *Promotable) stopAll(ctx context.Context, req agent.Request) service.Res
 	return res
 }
 
+// promote looks at the score once more: the last check may be older than the last words of a primary that
+// went on alone. A higher score of another node does not count now, for the former holder may have it.
+func (p *Promotable) promote(ctx context.Context, req agent.Request) service.Result {
+	if why := p.crm.now.Load().Barred(); why != "" {
+		return service.Result{Outcome: service.Declined, Text: why}
+	}
+	if err := os.WriteFile(p.mark(), nil, 0o600); err != nil {
+		return process.CannotRun(err)
+	}
+	said := p.act(ctx, "promote", req)
+	return said.result(said.Code == Success)
+}
+
 // demote is verified by monitor. What does not run unpromoted then is stopped, and started again when the
 // next check has found that.
 func (p *Promotable) demote(ctx context.Context, req agent.Request) service.Result {
 	req.Timeout /= 2
+	if !p.promoted() && p.probe(ctx, req).Code.unpromoted() { // promote was not called
+		return service.Result{Verified: true}
+	}
 	req.Primitive = service.Restart // its processes go on
 	if p.act(ctx, "demote", req).Code != Success || !p.probe(ctx, req).Code.unpromoted() {
 		return p.stopAll(ctx, req)

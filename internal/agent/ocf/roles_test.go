@@ -31,9 +31,9 @@ case $1 in
 start) echo 0 >$state; crm_master -v -INFINITY; [ $me = n2 ] || crm_master -v 10;;
 stop) rm -f $state;;
 promote) echo 8 >$state;;
-demote) [ -e $state.stubborn ] || echo 0 >$state;;
+demote) touch $state.demoted; [ -e $state.stubborn ] || echo 0 >$state;;
 notify) echo "$OCF_RESKEY_CRM_meta_notify_operation$OCF_RESKEY_CRM_meta_notify_promote_uname" >>$state.told;;
-monitor) [ "$role" != 8 ] || crm_attribute -l reboot -N n2 -n master-db -v 5; exit ${role:-7};;
+monitor) [ "$role" != 8 ] || crm_attribute -l reboot -N n2 -n master-db -v $(cat $state.gives 2>/dev/null || echo 5); exit ${role:-7};;
 esac`
 
 // member is a node of a cluster in which all hear each other at once.
@@ -116,6 +116,22 @@ func TestScores(t *testing.T) {
 	n1.says(service.Stop, service.OK, "")
 	n1.is.Holds, n1.is.Ready = false, true
 	n2.says(service.Check, service.Declined, "is 5, that of n1 is 10")
+}
+
+// TestFallenBehind: the primary goes on alone after the last check of the replica, and dies. That one is not
+// promoted, and the stop that follows leaves it alone.
+func TestFallenBehind(t *testing.T) {
+	n1, n2 := newPair(t)
+	n1.promote()
+	n2.says(service.Check, service.OK, "")
+	must(t, os.WriteFile(n1.state+".gives", []byte("-INFINITY"), 0o600))
+	n1.says(service.Check, service.OK, "")
+	n1.is.Online = false
+	n2.says(service.Start, service.Declined, "score is -INFINITY")
+	res := n2.says(service.Stop, service.OK, "")
+	if _, err := os.Stat(n2.state + ".demoted"); !res.Verified || err == nil {
+		t.Errorf("%+v, or it was demoted", res)
+	}
 }
 
 // TestDemote: a stop is verified when monitor agrees, and what stays promoted is stopped.

@@ -24,7 +24,7 @@ var nodeFlagNames = []struct {
 	{discovery.NotDurable, api.FlagNotDurable},
 	{discovery.NodeLeaving, api.FlagLeaving},
 	{discovery.Detached, api.FlagDetached},
-	{discovery.DrainHard, "stops what cannot leave"},
+	{discovery.DrainHard, api.FlagDrainedHard},
 	{discovery.Duplicate, api.FlagDuplicate},
 	{discovery.NoQuorum, api.FlagNoQuorum},
 }

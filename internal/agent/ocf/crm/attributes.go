@@ -25,7 +25,7 @@ type Attribute struct {
 	Value string `json:"v"` // empty: it was deleted
 	// Life is that of the node, if the attribute is to end with it ("reboot"); 0: "forever".
 	Life int64 `json:"l"`
-	// Version is the time of the write in milliseconds, and higher than all that its author knew.
+	// Version is the time of the write in milliseconds, and higher than that of the value it replaces.
 	Version int64 `json:"t"`
 }
 
@@ -43,7 +43,7 @@ var (
 	validValue = regexp.MustCompile(`^[\w.,:/|+=@ -]{0,128}$`)
 )
 
-// maxVersion leaves room for a higher one.
+// maxVersion is the highest that is read, and so the highest that is written.
 const maxVersion = 1 << 53
 
 func (a *Attribute) check() error {
@@ -77,8 +77,8 @@ func (as *Attributes) set(a Attribute, now time.Time) error {
 		return err
 	}
 	a.Version = now.UnixMilli()
-	for _, known := range as.All {
-		a.Version = max(a.Version, known.Version+1)
+	if i, found := slices.BinarySearchFunc(as.All, a, compare); found {
+		a.Version = min(max(a.Version, as.All[i].Version+1), maxVersion)
 	}
 	as.merge(a)
 	return nil

@@ -107,15 +107,23 @@ func (c *Cluster) score(n Node) (score int, text string) {
 	return score, text
 }
 
-// WhyNot says why this node is not the one to be promoted next; empty: it is, or one of equals.
-func (c *Cluster) WhyNot() string {
-	own, text := c.score(c.node(c.Self))
-	switch {
+// Barred says why this node must not be promoted, whatever the others are; empty: it may be.
+func (c *Cluster) Barred() string {
+	switch own, text := c.score(c.node(c.Self)); {
 	case text == "":
 		return "its agent has set no promotion score"
 	case own < 0:
 		return "its promotion score is " + text
 	}
+	return ""
+}
+
+// WhyNot says why this node is not the one to be promoted next; empty: it is, or one of equals.
+func (c *Cluster) WhyNot() string {
+	if why := c.Barred(); why != "" {
+		return why
+	}
+	own, text := c.score(c.node(c.Self))
 	for _, n := range c.Nodes {
 		if theirs, better := c.score(n); n.Ready && theirs > own {
 			return fmt.Sprintf("its promotion score is %s, that of %s is %s", text, n.Name, better)

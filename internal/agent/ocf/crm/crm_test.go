@@ -73,6 +73,20 @@ func TestLaterWriteWins(t *testing.T) {
 	}
 }
 
+// TestHighestVersion: a record must not make a node write attributes that it cannot read again.
+func TestHighestVersion(t *testing.T) {
+	odd := Attributes{All: []Attribute{{Name: "a", Value: "1", Version: maxVersion}}}
+	as := Join("db", Attributes{}, Node{Name: "n1"}, []agent.Peer{{Node: "n2", Attributes: odd.Encode()}}).Attributes
+	for _, name := range []string{"a", "b"} {
+		if err := as.set(Attribute{Name: name, Value: "2"}, time.Now()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := Decode(as.Encode()); err != nil {
+		t.Error(err)
+	}
+}
+
 // TestRoom: what pgsql writes about five nodes fits into a record.
 func TestRoom(t *testing.T) {
 	now := time.Now()

@@ -125,7 +125,7 @@ func (v *sight) unitProblems(u *Unit) []problem {
 	explain := "srrctl explain " + u.Word()
 	switch {
 	case u.Eligible == 0 && v.ineligible(u):
-		why := cmp.Or(v.Lacks(u.Key()), "no node may run it")
+		why := cmp.Or(v.Lacks(u.Key()), v.noLeader(u), "no node may run it")
 		return plainly(Problem{Critical, name, "runs nowhere: " + why, time.Time{}, explain})
 	case u.Eligible == 1 && v.upgraded(u):
 		return plainly(Problem{Notice, name, "no other node could take it over until srrd is back there", time.Time{}, ""})
@@ -135,6 +135,16 @@ func (v *sight) unitProblems(u *Unit) []problem {
 		return plainly(Problem{Notice, name, "configured on one node only", time.Time{}, ""})
 	}
 	return nil
+}
+
+// noLeader says so if a member of a unit that no node may run is on standby somewhere.
+func (v *sight) noLeader(u *Unit) string {
+	for i := range v.Services {
+		if svc := &v.Services[i]; svc.Unit() == u.Key() && len(svc.which(func(i *Instance) bool { return i.Has(FlagStandby) && v.reached(i) })) > 0 {
+			return "no node leads, by the checks of " + svc.Name
+		}
+	}
+	return ""
 }
 
 func plainly(p Problem) []problem { return []problem{{Problem: p}} }

@@ -67,6 +67,12 @@ func (n *Node) turnChecked(i *instance, in Checked) bool {
 	if !stopped && i.state != service.Started {
 		return false
 	}
+	if stopped && i.spec.Promotable { // in maintenance this is all that happens
+		if i.check.fault = ""; in.Health == service.Down && n.maintenance() {
+			i.check.fault = "check says down: " + in.Text
+		}
+		n.mark(i.unit)
+	}
 	switch {
 	case in.Health == service.Standby:
 		i.standby.byCheck = true

@@ -116,6 +116,9 @@ func (s *Spec) Short() string {
 	}
 	switch v := k.Value(&s.Keys).(type) {
 	case *string:
+		if s.Promotable {
+			return k.Key + " " + *v + ", promotable"
+		}
 		return k.Key + " " + *v
 	case *[]string:
 		return k.Key + " " + (*v)[0]

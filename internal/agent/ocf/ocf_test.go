@@ -199,3 +199,10 @@ func TestResourceThatFailsAfterStop(t *testing.T) {
 		t.Errorf("%+v", res)
 	}
 }
+
+func TestPathsStayReadable(t *testing.T) {
+	hide := Parameters{"configfile": "/etc/ngnix.conf", "options": "/x --password=hidden", "secret": "/hidden"}.hider()
+	if got := hide.Replace("/etc/ngnix.conf, /x --password=hidden, /hidden"); got != "/etc/ngnix.conf, <options>, <secret>" {
+		t.Error(got)
+	}
+}

@@ -119,12 +119,15 @@ const shortestHidden = 4
 
 var secretName = regexp.MustCompile(`(?i)pass|pwd|secret|token|key`)
 
+// path is a value that is left readable: a typing error in it is the usual reason why a start fails.
+var path = regexp.MustCompile(`^/[\w./-]*$`)
+
 // hider replaces values by <NAME> in what an agent prints: many log their command lines.
 func (ps Parameters) hider() *strings.Replacer {
 	longestFirst := func(a, b string) int { return cmp.Or(len(ps[b])-len(ps[a]), cmp.Compare(a, b)) }
 	var pairs []string
 	for _, name := range slices.SortedFunc(maps.Keys(ps), longestFirst) {
-		if v := ps[name]; v != "" && (secretName.MatchString(name) || len(v) >= shortestHidden && !boolean.MatchString(v)) {
+		if v := ps[name]; v != "" && (secretName.MatchString(name) || len(v) >= shortestHidden && !boolean.MatchString(v) && !path.MatchString(v)) {
 			pairs = append(pairs, v, "<"+name+">")
 		}
 	}

@@ -100,6 +100,10 @@ func (p *Promotable) startUnpromoted(ctx context.Context, req agent.Request) ser
 	}
 	req.Primitive = service.Start // so that its processes are those of the service, which the fence ends
 	res := p.start(ctx, req)
+	if res.Outcome == service.OK { // else each check would have it started again, and nobody would be told
+		found = p.probe(ctx, req)
+		res = found.result(found.Code.unpromoted())
+	}
 	if res.Outcome != service.OK && ctx.Err() == nil {
 		p.stopAll(ctx, req) // the failure of start is the one to tell
 	}
@@ -162,20 +166,13 @@ func (p *Promotable) check(ctx context.Context, req agent.Request) service.Resul
 	return found.result(true)
 }
 
-// Probe tells whether it is promoted, or may be.
-func (p *Promotable) Probe(ctx context.Context) (agent.Found, error) {
+// Probe tells whether it was promoted. It does not ask the agent, which would keep a new srrd from adopting
+// anything for that long: activate stops an instance that somebody else has promoted.
+func (p *Promotable) Probe(context.Context) (agent.Found, error) {
 	if p.promoted() {
 		return agent.Found{Running: true, Text: "it was promoted"}, nil
 	}
-	if err := p.crm.begin(false); err != nil { // no call has the turn yet
-		return agent.Found{}, err
-	}
-	found := p.ask(ctx)
-	if found.Code == NoCode {
-		return agent.Found{}, errors.New(found.text())
-	}
-	promoted := found.Code == RunningPromoted || found.Code == DegradedPromoted || found.Code == FailedPromoted
-	return agent.Found{Running: promoted, Text: found.text()}, nil
+	return agent.Found{Text: "it was not promoted"}, nil
 }
 
 // unpromoted reports whether monitor says that it runs so.

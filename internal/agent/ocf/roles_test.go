@@ -163,3 +163,11 @@ func TestWrongRole(t *testing.T) {
 	must(t, os.WriteFile(n1.state, []byte("0"), 0o600))
 	n1.says(service.Check, service.Failure, "OCF_SUCCESS")
 }
+
+// TestStartThatDoesNotWork: activate fails, which is an alarm, if monitor does not find what start has started.
+func TestStartThatDoesNotWork(t *testing.T) {
+	_, n2 := newPair(t)
+	must(t, os.Remove(n2.state))
+	must(t, os.Symlink("/nowhere/state", n2.state))
+	n2.says(service.Activate, service.Failure, "monitor says OCF_NOT_RUNNING")
+}

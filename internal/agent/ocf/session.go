@@ -147,7 +147,8 @@ func (s *session) environment(c *crm.Cluster) []string {
 // Nothing waits for notifications, so there are none before an action. As there, their failures do not count.
 func (s *session) notify(ctx context.Context, req agent.Request) {
 	now, was := s.now.Load(), s.told
-	if _, advertised := Known(s.agent.name).Action("notify"); !advertised {
+	m := Known(s.agent.name) // nil: it could not be read in time, and the agent may depend on them
+	if _, advertised := m.Action("notify"); !advertised && m != nil {
 		return
 	}
 	if was == nil {

@@ -17,7 +17,7 @@ type network struct {
 	// fullSince is when the first neighbor became Full.
 	fullSince time.Duration
 	// lost is when routers could not be reached any more, as far as that is not longer ago than
-	// reconverge.
+	// reconvergeHere.
 	lost map[routerid.ID]time.Duration
 	// parted is when neighbors ceased to be Full, likewise. A neighbor is often lost a little earlier
 	// than its router.
@@ -31,6 +31,10 @@ type network struct {
 // of a designated router differ in noticing its death and elect and announce the next one (measured:
 // 50–70 ms; FRR computes paths again at most 50 ms later).
 const reconverge = 500 * time.Millisecond
+
+// reconvergeHere is the same if one of them was a neighbor of this node. An LSA that is flooded while a LAN
+// changes its designated router is often lost, and comes with the first retransmission, a second later.
+const reconvergeHere = 1500 * time.Millisecond
 
 // Reachable returns all routers that can be reached; nobody changes the map.
 func (v *View) Reachable() map[routerid.ID]discovery.Reach { return v.net.reach }
@@ -79,7 +83,7 @@ func (v *View) noteLosses(before map[routerid.ID]discovery.Reach) {
 // forgetLosses forgets those that are back, and those of a while ago.
 func (v *View) forgetLosses(lost map[routerid.ID]time.Duration, back func(routerid.ID) bool) {
 	for id, at := range lost {
-		if back(id) || v.now >= at+reconverge {
+		if back(id) || v.now >= at+reconvergeHere {
 			delete(lost, id)
 		}
 	}
@@ -103,9 +107,14 @@ func (v *View) Converging() (why string, until time.Duration) {
 		return "an OSPF neighbor is Full, but there is no route to any router yet", at + v.AloneAfter
 	}
 	var last time.Duration
-	recent := 0
+	recent, wait := 0, reconverge
+	for _, at := range w.parted {
+		if v.now < at+reconvergeHere {
+			wait = reconvergeHere
+		}
+	}
 	count := func(at time.Duration) {
-		if v.now < at+reconverge {
+		if v.now < at+wait {
 			recent++
 			last = max(last, at)
 		}
@@ -121,5 +130,5 @@ func (v *View) Converging() (why string, until time.Duration) {
 	if recent < 2 {
 		return "", 0
 	}
-	return "several routers were lost at once; they may be back in a moment", last + reconverge
+	return "several routers were lost at once; they may be back in a moment", last + wait
 }

@@ -96,8 +96,8 @@ func Compare(a, b *Candidate) (int, Rule) {
 		return first(a.Eligible()), RuleEligible
 	case a.Pinned != b.Pinned:
 		return first(a.Pinned), RulePinned
-	case a.standbyOnly() != b.standbyOnly():
-		return first(b.standbyOnly()), RuleNotDrained
+	case a.idleInMaintenance() != b.idleInMaintenance():
+		return first(b.idleInMaintenance()), RuleNotDrained
 	case a.notHeldOff() != b.notHeldOff():
 		return first(a.notHeldOff()), RuleHolderOrNotHeldOff
 	case a.stays() != b.stays():
@@ -126,9 +126,9 @@ func first(a bool) int {
 	return 1
 }
 
-// standbyOnly: a node in maintenance begins to start nothing while anybody else can be asked, not
+// idleInMaintenance: a node in maintenance begins to start nothing while anybody else can be asked, not
 // even one that is held off (docs/decisions/placement.md).
-func (c *Candidate) standbyOnly() bool { return c.Maintained && c.Hold != HoldsUnit }
+func (c *Candidate) idleInMaintenance() bool { return c.Maintained && c.Hold != HoldsUnit }
 
 // notHeldOff: it holds the unit, or no failure that timed out keeps it from asking for it.
 func (c *Candidate) notHeldOff() bool { return c.Hold == HoldsUnit || !c.HeldOff }

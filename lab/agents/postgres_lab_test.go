@@ -100,16 +100,26 @@ func (i *instance) survives() {
 		return i.shell(i.other(), i.works)
 	})
 	i.quiet()
-	old, cut := i.Holder(i.Context(), i.name), time.Now()
+	old, cut := i.holder(), time.Now()
 	i.must(i.lab.PowerOff(old))
 	i.answers("insert into t values (2) on conflict do nothing; select sum(n) from t", "3")
 	i.Logf("%s lost its power; the client wrote again after %.1f s", old, time.Since(cut).Seconds())
 }
 
-// other is the server that does not have the address.
-func (i *instance) other() string {
-	return map[string]string{"n1": "n2", "n2": "n1"}[i.Holder(i.Context(), i.name)]
+// holder waits until a server says that it has the address: clients may be answered a moment earlier.
+func (i *instance) holder() (host string) {
+	i.Helper()
+	i.until(func() error {
+		if host = i.Holder(i.Context(), i.name); host == "" {
+			return errors.New("no node has it")
+		}
+		return nil
+	})
+	return host
 }
+
+// other is the server that does not have the address.
+func (i *instance) other() string { return map[string]string{"n1": "n2", "n2": "n1"}[i.holder()] }
 
 // quiet: no node has anything to complain of, and none has raised an alarm about the service.
 func (i *instance) quiet() {
@@ -203,7 +213,7 @@ func TestPatroni(t *testing.T) {
 // switchOver has Patroni elect a node, and returns how long after that the node has the address.
 func (i *instance) switchOver(next, address string) time.Duration {
 	client := http.Client{Transport: &http.Transport{DialContext: i.lab.Dial("cl"), DisableKeepAlives: true}, Timeout: time.Minute}
-	order := fmt.Sprintf(`{"leader": %q, "candidate": %q}`, i.Holder(i.Context(), i.name), next)
+	order := fmt.Sprintf(`{"leader": %q, "candidate": %q}`, i.holder(), next)
 	go func() { // it is answered when all is over
 		if resp, err := client.Post("http://"+address+":8008/switchover", "application/json", strings.NewReader(order)); err == nil {
 			resp.Body.Close()

@@ -90,3 +90,10 @@ type Agent interface {
 	// by itself; it returns how. It returns "" when ctx ends.
 	Watch(ctx context.Context) string
 }
+
+// Advice is what an agent proposes for the keys that the operator has left out; 0: nothing.
+type Advice struct {
+	Timeout       [service.NumPrimitives]time.Duration
+	CheckInterval time.Duration
+	NoReload      bool // it has no primitive reload
+}

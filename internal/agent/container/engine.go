@@ -11,8 +11,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
-	"time"
 
 	"srr/internal/agent/cgroup"
 	"srr/internal/agent/process"
@@ -67,12 +65,8 @@ func (e engine) run(ctx context.Context, args ...string) (string, error) {
 
 // runTo runs a command. Once ctx has ended, out and complaint may still be written to.
 func (e engine) runTo(ctx context.Context, out, complaint *tail, args ...string) error {
-	cmd := exec.CommandContext(ctx, e.program, args...)
-	cmd.Dir, cmd.Env = "/", []string{"PATH=" + e.path, "LANG=C.UTF-8", "HOME=/"} // as that of primitives
-	cmd.Stdout, cmd.Stderr = out, complaint
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	cmd.WaitDelay = time.Second // what it leaves behind may have its output open
+	cmd := process.Query(ctx, e.program, args...)
+	cmd.Env, cmd.Stdout, cmd.Stderr = process.BaseEnv(e.path), out, complaint
 	if err := cgroup.Start(cmd); err != nil {
 		return err
 	}

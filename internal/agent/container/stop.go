@@ -10,6 +10,7 @@ import (
 	"srr/internal/agent"
 	"srr/internal/agent/process"
 	"srr/internal/service"
+	"srr/internal/ticks"
 )
 
 const (
@@ -41,7 +42,7 @@ func (a *Agent) insist(ctx context.Context, deadline time.Time) error {
 		if a.gone.Load() {
 			return nil
 		}
-		if time.Until(deadline) < askAgain || !pause(ctx, askAgain) {
+		if time.Until(deadline) < askAgain || !ticks.Pause(ctx, askAgain) {
 			return err
 		}
 	}
@@ -114,14 +115,4 @@ func (a *Agent) sweep(ctx context.Context) bool {
 	}
 	_ = a.Group().Remove()
 	return true
-}
-
-// pause reports whether the time has passed before ctx has ended.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"srr/internal/agent/process"
 	"srr/internal/service"
+	"srr/internal/ticks"
 )
 
 const (
@@ -28,7 +29,7 @@ func (a *Agent) Watch(ctx context.Context) string {
 		case f.own.State.Pid > 0 && process.WaitExit(ctx, f.own.State.Pid, 0) == nil:
 			return a.howEnded(ctx)
 		}
-		if !pause(ctx, 4*askAgain) {
+		if !ticks.Pause(ctx, 4*askAgain) {
 			return ""
 		}
 	}
@@ -42,7 +43,7 @@ func (a *Agent) howEnded(ctx context.Context) string {
 		if err == nil && !f.own.lives() {
 			return f.own.how()
 		}
-		if err != nil || !pause(ctx, howTime/10) {
+		if err != nil || !ticks.Pause(ctx, howTime/10) {
 			return "the first process of the container ended"
 		}
 	}

@@ -12,17 +12,16 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"syscall"
 	"time"
 
 	"srr/internal/agent"
 	"srr/internal/agent/cgroup"
+	"srr/internal/agent/process"
 	"srr/internal/agent/trust"
 	"srr/internal/service"
 )
 
 const (
-	nobody       = 65534
 	validateTime = 5 * time.Second
 	maxMakefile  = 1 << 20
 	maxDatabase  = 8 << 20
@@ -135,18 +134,12 @@ func database(ctx context.Context, path string) ([]byte, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, validateTime)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, makeProgram, "-r", "-pnq", "--eval", goal+":", "-f", "-", "--", goal)
+	cmd := process.QueryAsNobody(ctx, makeProgram, "-r", "-pnq", "--eval", goal+":", "-f", "-", "--", goal)
 	cmd.Dir = enterable(filepath.Dir(path))
 	cmd.Env = []string{"PATH=/usr/bin:/bin", "LC_ALL=C"}
 	cmd.Stdin = bytes.NewReader(text)
 	out, errs := &limited{max: maxDatabase}, &limited{max: 4096}
 	cmd.Stdout, cmd.Stderr = out, errs
-	cmd.WaitDelay = time.Second
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	if os.Geteuid() == 0 {
-		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: nobody, Gid: nobody}
-	}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	if err = cgroup.Start(cmd); err == nil { // $(shell …) runs here, too
 		err = cmd.Wait()
 	}

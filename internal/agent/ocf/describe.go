@@ -19,10 +19,7 @@ import (
 	"srr/internal/agent/trust"
 )
 
-const (
-	nobody      = 65534
-	maxMetadata = 1 << 20
-)
+const maxMetadata = 1 << 20
 
 // describeTime bounds the action meta-data; tests shorten it.
 var describeTime = 10 * time.Second
@@ -98,16 +95,10 @@ func describing(n Name, file fs.FileInfo) *description {
 func readMetadata(n Name, path string) (*Metadata, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), describeTime)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, path, "meta-data")
-	cmd.Dir, cmd.WaitDelay = "/", time.Second
-	cmd.Env = append(n.environment(filepath.Base(path)), "PATH="+process.DefaultPath, "LANG=C.UTF-8", "HOME=/")
+	cmd := process.QueryAsNobody(ctx, path, "meta-data")
+	cmd.Env = append(n.environment(filepath.Base(path)), process.BaseEnv("")...)
 	out := &bounded{full: cancel}
 	cmd.Stdout = out
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	if os.Geteuid() == 0 {
-		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: nobody, Gid: nobody}
-	}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	err := cgroup.Start(cmd)
 	if err == nil {
 		err = cmd.Wait()

@@ -14,6 +14,7 @@ import (
 	"srr/internal/agent/process"
 	"srr/internal/agent/trust"
 	"srr/internal/service"
+	"srr/internal/ticks"
 )
 
 // Agent implements agent.Agent.
@@ -204,9 +205,7 @@ func (a *Agent) Watch(ctx context.Context) string {
 		return ""
 	}
 	for _, pause := range askAfter {
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !ticks.Pause(ctx, pause) {
 			return ""
 		}
 		if found := a.ask(ctx); found.Code != NoCode && !found.Code.running() {

@@ -104,7 +104,7 @@ func (s *Service) verify(ctx context.Context, req agent.Request, res service.Res
 	res.Verified = empty && (ok || !resource)
 	switch {
 	case !empty:
-		res.Text = oneLine(fmt.Sprintf("processes %v cannot be ended; %s", first(g.Processes(), 8), res.Text))
+		res.Text = OneLine(fmt.Sprintf("processes %v cannot be ended; %s", first(g.Processes(), 8), res.Text))
 	case left > 0 && res.Text == "":
 		res.Text = fmt.Sprintf("ended %d processes that were left", left)
 	}
@@ -244,7 +244,7 @@ func (c *call) wait(ctx context.Context, timeout time.Duration) (res service.Res
 		return res, true
 	case <-timer.C:
 		c.kill()
-		return service.Result{Outcome: service.TimedOut, Text: oneLine(fmt.Sprintf("no answer within %v; %s", timeout, c.files.lastLine(nil)))}, false
+		return service.Result{Outcome: service.TimedOut, Text: OneLine(fmt.Sprintf("no answer within %v; %s", timeout, c.files.lastLine(nil)))}, false
 	case <-ctx.Done():
 		c.kill()
 		return cannotRun("cancelled"), false

@@ -2,18 +2,21 @@ package process
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 
 	"srr/internal/agent"
 )
 
+// BaseEnv is what every program is told, with DefaultPath if path is empty.
+func BaseEnv(path string) []string {
+	return []string{"PATH=" + cmp.Or(path, DefaultPath), "LANG=C.UTF-8", "HOME=/"}
+}
+
 // environment is all that a primitive is told; nothing of the daemon's own.
 func (s *Service) environment(req agent.Request, result string) []string {
-	return append([]string{
-		"PATH=" + cmp.Or(s.host.Path, DefaultPath),
-		"LANG=C.UTF-8",
-		"HOME=/",
+	return slices.Concat(BaseEnv(s.host.Path), []string{
 		"SRR_PRIMITIVE=" + req.Primitive.String(),
 		"SRR_ROUTER_ID=" + harmless(req.Env.RouterID),
 		"SRR_PEERS=" + harmless(strings.Join(req.Env.Peers, " ")),
@@ -21,7 +24,7 @@ func (s *Service) environment(req agent.Request, result string) []string {
 		"SRR_REASON=" + harmless(req.Env.Reason),
 		"SRR_PEER=" + harmless(req.Env.Peer),
 		"SRR_RESULT=" + result,
-	}, s.Identity(req.Env)...)
+	}, s.Identity(req.Env))
 }
 
 // Identity is the part of the environment that says what runs, and where.

@@ -123,7 +123,7 @@ func (m *Main) How() string {
 	if line := m.errs.lastError(); line != "" {
 		text += ": " + line
 	}
-	return oneLine(text)
+	return OneLine(text)
 }
 
 func (s *Service) lastError() string {

@@ -109,7 +109,7 @@ func (f streams) lastLine(noise func(string) bool) string {
 	}
 	lines := strings.Split(text, "\n")
 	for i := len(lines) - 1; i >= 0; i-- {
-		line := oneLine(lines[i])
+		line := OneLine(lines[i])
 		if line != "" && (noise == nil || !noise(line)) {
 			return line
 		}

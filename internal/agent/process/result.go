@@ -65,9 +65,9 @@ func parseResult(s string) service.Result {
 	rest = strings.TrimSpace(rest)
 	switch word {
 	case "ok":
-		return service.Result{Outcome: service.OK, Text: oneLine(rest)}
+		return service.Result{Outcome: service.OK, Text: OneLine(rest)}
 	case "standby":
-		return service.Result{Outcome: service.Declined, Text: oneLine(rest)}
+		return service.Result{Outcome: service.Declined, Text: OneLine(rest)}
 	case "failed":
 		code, text, _ := strings.Cut(rest, " ")
 		n, err := strconv.Atoi(code)
@@ -90,11 +90,11 @@ func recall(after time.Duration) service.Result {
 }
 
 func failure(code int, text string) service.Result {
-	return service.Result{Outcome: service.Failure, Code: code, Text: oneLine(text)}
+	return service.Result{Outcome: service.Failure, Code: code, Text: OneLine(text)}
 }
 
 func cannotRun(text string) service.Result {
-	return service.Result{Outcome: service.CannotRun, Text: oneLine(text)}
+	return service.Result{Outcome: service.CannotRun, Text: OneLine(text)}
 }
 
 // CannotRun is the result of a call that was not even tried.
@@ -105,7 +105,7 @@ func Failure(code int, text string) service.Result { return failure(code, text) 
 
 // TimedOut is the result of a call that was killed.
 func TimedOut(text string) service.Result {
-	return service.Result{Outcome: service.TimedOut, Text: oneLine(text)}
+	return service.Result{Outcome: service.TimedOut, Text: OneLine(text)}
 }
 
 // fromExit judges a primitive that wrote no result. Text is the last line of
@@ -126,11 +126,8 @@ func fromExit(state *os.ProcessState, recall75 bool, text string) service.Result
 	return failure(min(max(code, 1), 255), text)
 }
 
-// OneLine makes a text fit for Result.Text.
-func OneLine(s string) string { return oneLine(s) }
-
-// oneLine makes hostile bytes fit for a terminal, a log and Result.Text.
-func oneLine(s string) string {
+// OneLine makes hostile bytes fit for a terminal, a log and Result.Text.
+func OneLine(s string) string {
 	s = strings.Map(func(r rune) rune {
 		if r == utf8.RuneError || !unicode.IsPrint(r) {
 			return ' '

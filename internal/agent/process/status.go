@@ -26,7 +26,7 @@ func (s *Service) Table() string {
 		if err != nil {
 			continue // it has ended
 		}
-		fmt.Fprintf(w, "%d\t%s\t%s\t%s\n", pid, field(status, "State"), field(status, "VmRSS"), oneLine(field(status, "Name")))
+		fmt.Fprintf(w, "%d\t%s\t%s\t%s\n", pid, field(status, "State"), field(status, "VmRSS"), OneLine(field(status, "Name")))
 	}
 	_ = w.Flush()
 	if len(pids) > maxListed {

@@ -121,13 +121,21 @@ func (c *cluster) ownAddresses(n *node) {
 // dropEmpty removes the instances that would do nothing, and reports whether none is left.
 func (c *cluster) dropEmpty(s *service) bool {
 	maps.DeleteFunc(s.on, func(_ *node, i *instance) bool {
-		if len(i.addresses) > 0 || len(i.notify) > 0 || i.group != nil && len(i.group.notify) > 0 {
+		if i.hasWork() || i.group.needs(i) {
 			return false
 		}
 		c.add(LeftOut, i.Place, "%s has neither an address nor a notify script: it becomes no service, and what it tracks is not checked", label("vrrp_instance", i.name))
 		return true
 	})
 	return len(s.on) == 0
+}
+
+func (i *instance) hasWork() bool { return len(i.addresses) > 0 || len(i.notify) > 0 }
+
+// needs reports whether the group's scripts would not run without this member: one member runs them,
+// and that is the first if no other one stays for work of its own.
+func (g *syncGroup) needs(i *instance) bool {
+	return g != nil && len(g.notify) > 0 && i == g.members[0] && !slices.ContainsFunc(g.members, (*instance).hasWork)
 }
 
 // join makes one unit of the members of a sync group.

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -199,6 +200,25 @@ func TestPreferences(t *testing.T) {
 				t.Errorf("%q and %q: want %s:\n%s", c.a, c.b, c.want, text)
 			}
 		}
+	}
+}
+
+// TestMembersWithoutWork: one member runs the scripts of a sync group. The others are no services
+// for that alone: srrd would refuse a file in which they have neither an address nor an agent.
+func TestMembersWithoutWork(t *testing.T) {
+	const group = "vrrp_sync_group g {\ngroup {\nidle\nweb\n}\nnotify /bin/true\n}\nvrrp_instance idle { }\n"
+	for file, want := range map[string]string{group + vip(): "[web]", group + "vrrp_instance web { }\n": "[idle]"} {
+		r, err := Import(memory{"a": file}, options("a"+twoPeers))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprint(r.Nodes[0].Services); got != want {
+			t.Errorf("services %s, want %s, of:\n%s", got, want, file)
+		}
+		if !slices.ContainsFunc(r.Nodes[0].Files, func(f File) bool { return strings.Contains(f.Text, "/bin/true GROUP g MASTER") }) {
+			t.Errorf("nobody runs the script of the group:\n%s", file)
+		}
+		load(t, r)
 	}
 }
 

@@ -101,6 +101,9 @@ func (r *run) crashSweep(ctx context.Context, args []string, _ string) error {
 	for i, after := range sweep {
 		for k := range 2 {
 			from := r.b.k.Holder(ctx, service)
+			if from == "" {
+				return fmt.Errorf("nobody runs %s before crash %d of the sweep", service, 2*i+k+1)
+			}
 			to := hosts[0]
 			if from == to {
 				to = hosts[1]

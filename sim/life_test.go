@@ -37,8 +37,9 @@ func TestLife(t *testing.T) {
 	c := host.Config{AloneAfter: time.Minute, EveryCheck: true}
 	for i := range *services {
 		s := service.Spec{
-			Name: fmt.Sprintf("web%04d", i), Preference: 100, DeadAfter: 7 * time.Second, UnknownTimeout: time.Hour,
-			HasCheck: true, CheckInterval: 15 * time.Minute, // so often its result is flooded
+			Name: fmt.Sprintf("web%04d", i), Preference: 100, DeadAfter: 7 * time.Second,
+			// The result of a check is flooded once in each interval.
+			Checking: service.Checking{HasCheck: true, CheckInterval: 15 * time.Minute, UnknownTimeout: time.Hour},
 		}
 		for _, p := range []service.Primitive{service.Start, service.Stop, service.Check} {
 			s.Primitives[p], s.Timeout[p] = true, time.Minute

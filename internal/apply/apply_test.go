@@ -87,8 +87,9 @@ func (j *journal) Check(o *node.Output) {
 func alone() (*journal, *Applier) {
 	j := &journal{now: time.Hour}
 	web := service.Spec{
-		Name: "web", Addresses: []netip.Addr{netip.MustParseAddr("10.1.0.1")}, Critical: true, HasCheck: true,
-		CheckInterval: time.Minute, FailureTimeout: time.Minute, FailureMax: time.Hour, DeadAfter: 7 * time.Second,
+		Name: "web", Addresses: []netip.Addr{netip.MustParseAddr("10.1.0.1")}, Critical: true, DeadAfter: 7 * time.Second,
+		Checking: service.Checking{HasCheck: true, CheckInterval: time.Minute},
+		Recovery: service.Recovery{FailureTimeout: time.Minute, FailureMax: time.Hour},
 	}
 	for p := range service.NumOfAgent {
 		web.Primitives[p], web.Timeout[p] = true, time.Minute

@@ -35,6 +35,9 @@ var floors = map[string]string{
 		saved flood members complaint schedule journal words`,
 }
 
+// foundation are the packages that the core decides with. Their files have no order.
+var foundation = []string{"service", "selection", "lease"}
+
 const (
 	maxFields      = 20 // of a struct of the core
 	maxRecordFiles = 8  // that one record of another node runs through
@@ -69,7 +72,7 @@ func core(t *testing.T) (map[string]*function, map[string]int) {
 		}
 		exports[p.ImportPath] = p.Export
 		name := strings.TrimPrefix(p.ImportPath, module)
-		if _, ours := floors[name]; !ours {
+		if _, layered := floors[name]; !layered && !slices.Contains(foundation, name) {
 			continue
 		}
 		var files []*ast.File
@@ -126,6 +129,9 @@ func TestFloors(t *testing.T) {
 		}
 	}
 	for name, f := range functions {
+		if slices.Contains(foundation, filepath.Dir(f.file)) {
+			continue
+		}
 		if floor[f.file] == 0 {
 			t.Errorf("%s.go is on no floor: add it where it belongs", f.file)
 		}
@@ -157,7 +163,7 @@ func TestRecordPath(t *testing.T) {
 	for len(next) > 0 {
 		name := next[0]
 		f := functions[name]
-		if next = next[1:]; f == nil || reached[name] {
+		if next = next[1:]; f == nil || reached[name] || slices.Contains(foundation, filepath.Dir(f.file)) {
 			continue
 		}
 		reached[name], files[f.file] = true, true

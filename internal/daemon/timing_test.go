@@ -43,7 +43,7 @@ func TestStartTiming(t *testing.T) {
 		"after a loss": {
 			0x0a000001,
 			[]node.Event{lost, state(1050*ms, service.Starting), state(1400*ms, service.Started)},
-			config.Service{Spec: service.Spec{Addresses: address, HasCheck: true}},
+			config.Service{Spec: service.Spec{Addresses: address, Checking: service.Checking{HasCheck: true}}},
 			[]at{{1100 * ms, progress{called: true}}, {1300 * ms, progress{called: true}}, {1500 * ms, progress{answers: true}}, {1503 * ms, progress{answers: true, announced: true}}},
 			"50ms to decide after the loss of 10.0.0.1, 50ms until it was free and the address here, 300ms to start, 100ms until the first answer, 3ms to announce; 503ms in all",
 		},

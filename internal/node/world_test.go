@@ -743,8 +743,8 @@ func (h *host) print() {
 // spec is a service with the defaults of the configuration.
 func testSpec(name string) service.Spec {
 	s := service.Spec{
-		Name: name, Preference: 100, Restarts: 3, RestartWindow: 10 * time.Minute,
-		FailureTimeout: 10 * time.Minute, FailureMax: 2 * time.Hour, DeadAfter: 7 * time.Second,
+		Name: name, Preference: 100, DeadAfter: 7 * time.Second,
+		Recovery:  service.Recovery{Restarts: 3, RestartWindow: 10 * time.Minute, FailureTimeout: 10 * time.Minute, FailureMax: 2 * time.Hour},
 		Addresses: []netip.Addr{netip.AddrFrom4([4]byte{10, 71, byte(len(name)), name[0]})},
 	}
 	for p := range s.Primitives {

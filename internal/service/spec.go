@@ -32,6 +32,20 @@ type Spec struct {
 	// OwnTimeout: the agent knows better than Timeout how long the primitive may take, as
 	// systemd does of a unit, and ends it in time.
 	OwnTimeout [NumPrimitives]bool
+	Checking
+	Recovery
+	Release      Release
+	DeadAfter    time.Duration // of silence, for the others; 0: never by itself
+	OnMediumLoss time.Duration // 0: stop at once; else keep running for so long
+	// Strict: it runs only while its node holds the lease of its unit, which all members of a
+	// group need if one of them is strict.
+	Strict bool
+	// Digest of everything that must be equal on all nodes and is not live by reload.
+	Digest [8]byte
+}
+
+// Checking is how the health of a service becomes known.
+type Checking struct {
 	// HasCheck tells that check results will come while the service runs.
 	HasCheck      bool
 	CheckInterval time.Duration
@@ -41,18 +55,14 @@ type Spec struct {
 	Promotable bool
 	// UnknownTimeout is how long checks may be Unknown before that counts as Down. 0: for ever.
 	UnknownTimeout time.Duration
-	Release        Release
-	DeadAfter      time.Duration // of silence, for the others; 0: never by itself
-	Restarts       int           // recoveries in place within RestartWindow before the instance fails
+}
+
+// Recovery is what follows when a service goes down.
+type Recovery struct {
+	Restarts       int // recoveries in place within RestartWindow before the instance fails
 	RestartWindow  time.Duration
 	FailureTimeout time.Duration // first time-out of a failure; doubles up to FailureMax
 	FailureMax     time.Duration
-	OnMediumLoss   time.Duration // 0: stop at once; else keep running for so long
-	// Strict: it runs only while its node holds the lease of its unit, which all members of a
-	// group need if one of them is strict.
-	Strict bool
-	// Digest of everything that must be equal on all nodes and is not live by reload.
-	Digest [8]byte
 }
 
 // Resource reports whether the service has no address.

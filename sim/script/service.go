@@ -74,8 +74,8 @@ func (d *definition) settle(w *World) {
 
 func defaults(name string, n int) service.Spec {
 	s := service.Spec{
-		Name: name, Preference: 100, Restarts: 3, RestartWindow: 10 * time.Minute,
-		FailureTimeout: 10 * time.Minute, FailureMax: 2 * time.Hour, DeadAfter: 7 * time.Second,
+		Name: name, Preference: 100, DeadAfter: 7 * time.Second,
+		Recovery:  service.Recovery{Restarts: 3, RestartWindow: 10 * time.Minute, FailureTimeout: 10 * time.Minute, FailureMax: 2 * time.Hour},
 		Addresses: []netip.Addr{netip.AddrFrom4([4]byte{10, 71, byte(n >> 8), byte(n)})},
 	}
 	for p := range s.Primitives {

@@ -126,8 +126,8 @@ func specOf(b *discovery.Instance, own *service.Spec) service.Spec {
 // not known.
 func defaults() service.Spec {
 	s := service.Spec{
-		Restarts: 3, RestartWindow: 10 * time.Minute,
-		FailureTimeout: 10 * time.Minute, FailureMax: 2 * time.Hour, UnknownTimeout: 5 * time.Minute,
+		Recovery: service.Recovery{Restarts: 3, RestartWindow: 10 * time.Minute, FailureTimeout: 10 * time.Minute, FailureMax: 2 * time.Hour},
+		Checking: service.Checking{UnknownTimeout: 5 * time.Minute},
 	}
 	for _, p := range []service.Primitive{service.Activate, service.Deactivate, service.Start, service.Stop, service.Restart} {
 		s.Primitives[p] = true

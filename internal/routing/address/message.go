@@ -27,8 +27,11 @@ const addressFlags = unix.IFA_F_NODAD
 
 var errTruncated = errors.New("netlink message is truncated")
 
-// appendOp appends op as one message with the sequence number seq.
+// appendOp appends op as a message with the sequence number seq.
 func appendOp(b []byte, op Op, seq uint32, ack bool) []byte {
+	if op.Action == Disown && op.Addr.Is6() {
+		b = appendPrefixRouteRemoval(b, op.Addr)
+	}
 	start := len(b)
 	b = append(b, make([]byte, unix.SizeofNlMsghdr)...)
 	var kind, flags uint16 = 0, unix.NLM_F_REQUEST
@@ -55,11 +58,29 @@ func appendOp(b []byte, op Op, seq uint32, ack bool) []byte {
 	default:
 		b = appendRoute(b, op)
 	}
-	h := b[start:]
-	native.PutUint32(h[0:], uint32(len(h)))
-	native.PutUint16(h[4:], kind)
-	native.PutUint16(h[6:], flags)
-	native.PutUint32(h[8:], seq)
+	putHeader(b[start:], kind, flags, seq)
+	return b
+}
+
+// putHeader fills in the struct nlmsghdr with which a whole message begins.
+func putHeader(message []byte, kind, flags uint16, seq uint32) {
+	native.PutUint32(message[0:], uint32(len(message)))
+	native.PutUint16(message[4:], kind)
+	native.PutUint16(message[6:], flags)
+	native.PutUint32(message[8:], seq)
+}
+
+// appendPrefixRouteRemoval removes the route to lo that the kernel adds with an IPv6 address, and keeps
+// for ever if that had a lifetime (6.18, measured): this host would never reach the next holder.
+// IFA_F_NOPREFIXROUTE would hide the address from newer releases of zebra. The message has no
+// number, so nobody hears that there was no such route.
+func appendPrefixRouteRemoval(b []byte, a netip.Addr) []byte {
+	start := len(b)
+	b = append(b, make([]byte, unix.SizeofNlMsghdr)...)
+	b = append(b, unix.AF_INET6, 128, 0, 0, unix.RT_TABLE_MAIN, unix.RTPROT_KERNEL, unix.RT_SCOPE_UNIVERSE, unix.RTN_UNICAST, 0, 0, 0, 0)
+	b = appendAttr(b, unix.RTA_DST, a.AsSlice())
+	b = appendAttr(b, unix.RTA_OIF, native.AppendUint32(nil, loopbackIndex))
+	putHeader(b[start:], unix.RTM_DELROUTE, unix.NLM_F_REQUEST, 0)
 	return b
 }
 

@@ -248,6 +248,7 @@ const (
 	OutOfDate                             // of a mirrored disk: the author's copy lacks something
 	OnLAN                                 // one of its addresses at least is on a LAN: no router announces that
 	Standby                               // somebody else elects who runs it, and it is not the author's turn
+	Unreached                             // the network would not hear of one of its addresses from the author
 )
 
 // Has reports whether all flags of g are set.

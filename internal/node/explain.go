@@ -197,6 +197,21 @@ func (n *Node) NewestClaim(name string) bool {
 	return i != nil && i.unit.claim >= i.unit.view.rival
 }
 
+// Claim is that of a service on this node.
+func (n *Node) Claim(name string) uint64 {
+	if i := n.instances[name]; i != nil {
+		return i.unit.claim
+	}
+	return 0
+}
+
+// Succeeded reports whether a service stops here only because another node takes it over, and may be
+// reached on both for a moment.
+func (n *Node) Succeeded(name string) bool {
+	i := n.instances[name]
+	return i != nil && i.state == service.Stopping && i.reason == service.Outranked && i.spec.Release == service.ReleaseAddress && !i.unit.Strict
+}
+
 // Ranking is the order of candidates as of the last evaluation, best first;
 // nil for a unit that is not configured here.
 func (n *Node) Ranking(key service.Unit) []selection.Candidate {

@@ -74,7 +74,7 @@ func (n *Node) checkGate() {
 
 // shutOut: what this node has started is announced only when its gate opens, and its router
 // has refused to announce addresses for a while. Then it is better off elsewhere, as if the
-// node were drained. So is everything at once where the LAN of an address is lost.
+// node were drained. So is everything at once where zebra hides an address.
 func (n *Node) shutOut() bool {
 	g := &n.gate
 	return n.announcer.lost || n.medium.up && !g.open && !g.first && n.announcer.fault != "" && n.now.Boot >= max(g.since, n.announcer.since)+shutOutAfter

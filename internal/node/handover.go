@@ -64,6 +64,8 @@ func (n *Node) cannotTake(u *unit, c *selection.Candidate) string {
 	switch {
 	case !c.Eligible():
 		return c.Bar.String()
+	case c.Unreached && !u.view.unreached():
+		return unreachedThere
 	case c.Drained:
 		return "drained"
 	case c.Maintained:
@@ -78,6 +80,11 @@ func (n *Node) cannotTake(u *unit, c *selection.Candidate) string {
 	}
 	return ""
 }
+
+const unreachedThere = "its addresses cannot be announced there"
+
+// unreached: this node cannot announce all addresses of the unit.
+func (v *view) unreached() bool { return v.self >= 0 && v.order[v.self].Unreached }
 
 // givesWay: in maintenance nothing is touched that works. What has died there gives
 // way to who runs it elsewhere, since the network was split (docs/decisions/placement.md).

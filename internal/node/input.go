@@ -48,6 +48,9 @@ type Routed struct {
 type Route struct {
 	Owned     bool // every address
 	Announced bool // any address
+	// Unreached: the network would not hear of one of them. The service is better off on another node, and
+	// runs here if there is none: its other addresses may work.
+	Unreached bool
 	Err       string
 }
 
@@ -156,6 +159,9 @@ func (n *Node) stepRouted(in Routed) {
 	i := n.instances[in.Service]
 	if i == nil || i.address.Route == in.Route {
 		return
+	}
+	if in.Route.Unreached != i.address.Unreached {
+		i.unit.rankMoved = n.now.Boot
 	}
 	i.address.Route, i.address.told = in.Route, true
 	i.changed = true // the record says whether it is announced

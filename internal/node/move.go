@@ -136,6 +136,8 @@ func (n *Node) movable(u *unit, id routerid.ID) (when string, err error) {
 			return "", refuse("%s cannot run on %s: %s", u.Key, id, c.Bar)
 		case c.HeldOff:
 			return "", refuse("%s is held off on %s after a failure; `srrctl clear %s` there first", u.Key, id, u.failedOn(id))
+		case c.Unreached && slices.ContainsFunc(u.view.order, func(o selection.Candidate) bool { return o.Eligible() && !o.Unreached }):
+			return "", refuse("%s would be dark on %s: %s; `srrctl doctor` there", u.Key, id, unreachedThere)
 		case c.Drained:
 			return "", refuse("%s is drained; `srrctl undrain` there first", id)
 		case c.Maintained:

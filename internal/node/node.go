@@ -280,6 +280,7 @@ func (n *Node) Reconfigure(now Now, opt Options) {
 			fresh := n.add(s)
 			fresh.state, fresh.want.active = i.state, i.want.active
 			fresh.failure, fresh.lacks, fresh.attributes = i.failure, i.lacks, i.attributes
+			fresh.address.Unreached = i.address.Unreached
 			fresh.faults.told, fresh.faults.refusal = i.faults.told, i.faults.refusal
 		default:
 			n.changeLive(i, s)

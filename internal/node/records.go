@@ -154,6 +154,7 @@ func (n *Node) instanceFlags(i *instance) (f discovery.InstanceFlags) {
 	set(i.unit.Strict, discovery.Strict)
 	set(i.lacks != "", discovery.OutOfDate)
 	set(i.standby.why != "", discovery.Standby)
+	set(i.address.Unreached, discovery.Unreached)
 	set(i.spec.OnLAN, discovery.OnLAN)
 	set(i.state == service.Started && i.address.Announced, discovery.Announced)
 	set(i.unit.moveOver() && i.unit.intent.Target == n.opt.RouterID, discovery.IntentSpent)

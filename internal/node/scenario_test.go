@@ -134,6 +134,13 @@ func (w *world) command(line string) {
 	case "ready": // ready HOST [asking|no]: whether its router announces what it is told
 		r := map[string]node.Ready{"asking": {Pending: true}, "no": {Err: errors.New("the operator's route-map does not permit them")}}
 		w.hosts[f[1]].step(r[strings.Join(f[2:], "")])
+	case "unreached": // unreached HOST [SERVICE…]: those of which it cannot announce an address
+		h := w.hosts[f[1]]
+		h.unreached = map[string]bool{}
+		for _, name := range f[2:] {
+			h.unreached[name] = true
+		}
+		h.step(node.Tick{})
 	case "partition": // partition n1,n2 n3: 9 is without any router
 		for k, part := range f[1:] {
 			for _, n := range strings.Split(part, ",") {

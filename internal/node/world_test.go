@@ -80,22 +80,23 @@ func (e *events) Pop() any     { o := *e; x := o[len(o)-1]; *e = o[:len(o)-1]; r
 
 // host is one machine: its daemon's core, and what is real on it.
 type host struct {
-	w        *world
-	name     string
-	id       routerid.ID
-	on       bool
-	core     *node.Node
-	life     int  // of the daemon
-	released bool // it is of a version that draws no lots
-	boots    int
-	clone    byte                            // not 0: another machine has its router ID
-	ospf     bool                            // ospfd runs
-	told     map[routerid.ID]discovery.Reach // what its daemon was told last
-	full     bool                            // its router has exchanged databases with it
-	medium   bool
-	saved    map[string]json.RawMessage         // the state file
-	lsdb     map[discovery.Key]discovery.Record // flooded by others and itself
-	flood    map[discovery.Key]discovery.Record // what this host floods
+	w         *world
+	name      string
+	id        routerid.ID
+	on        bool
+	core      *node.Node
+	life      int  // of the daemon
+	released  bool // it is of a version that draws no lots
+	boots     int
+	clone     byte                            // not 0: another machine has its router ID
+	ospf      bool                            // ospfd runs
+	told      map[routerid.ID]discovery.Reach // what its daemon was told last
+	full      bool                            // its router has exchanged databases with it
+	unreached map[string]bool                 // services one of whose addresses the network would not hear of from here
+	medium    bool
+	saved     map[string]json.RawMessage         // the state file
+	lsdb      map[discovery.Key]discovery.Record // flooded by others and itself
+	flood     map[discovery.Key]discovery.Record // what this host floods
 	// refused are the versions that its medium did not take.
 	refused map[discovery.Key]discovery.Version
 	routes  map[string]node.Route
@@ -567,6 +568,7 @@ func (h *host) applyRoutes(o node.Output) bool {
 				delete(h.expires, name)
 			}
 		}
+		want.Unreached = h.unreached[name]
 		now := announced(o.Routes[name])
 		if o.Routes[name].Inherited {
 			now = slices.DeleteFunc(now, func(a netip.Addr) bool { return !slices.Contains(h.announced[name], a) })

@@ -39,6 +39,7 @@ func Judge(u *Unit, f *Facts) Candidate {
 		c.Claim = max(c.Claim, m.Claim)
 		c.Preference = m.Preference
 		c.HeldOff = c.HeldOff || m.Flags.Has(discovery.HeldOff)
+		c.Unreached = c.Unreached || m.Flags.Has(discovery.Unreached)
 		for _, ref := range u.Reference {
 			if ref.Service == m.Service && ref.Digest != m.Digest {
 				c.SameConfig = false

@@ -12,6 +12,7 @@ type Candidate struct {
 	Bar        Bar  // why it may not run the unit; NoBar if it may
 	Pinned     bool // started there, and in maintenance: nobody touches it
 	HeldOff    bool
+	Unreached  bool // clients would not reach one of its addresses there
 	Drained    bool
 	Maintained bool // in maintenance, and does not hold it, or holds what has died there
 	MoveTarget bool // of a move that is in force
@@ -71,6 +72,7 @@ const (
 	RuleEligible Rule = iota
 	RulePinned
 	RuleHolderOrNotHeldOff
+	RuleReached
 	RuleNotDrained
 	RuleMove
 	RuleConfig
@@ -82,8 +84,8 @@ const (
 )
 
 var ruleNames = [...]string{
-	"eligible", "runs it in maintenance", "holds it, or is not held off", "not drained, nor in maintenance", "target of a move", "same configuration",
-	"preference", "holds it", "newest claim", "lot", "router ID",
+	"eligible", "runs it in maintenance", "holds it, or is not held off", "can announce its addresses",
+	"not drained, nor in maintenance", "target of a move", "same configuration", "preference", "holds it", "newest claim", "lot", "router ID",
 }
 
 func (r Rule) String() string { return ruleNames[r] }
@@ -100,6 +102,8 @@ func Compare(a, b *Candidate) (int, Rule) {
 		return first(b.idleInMaintenance()), RuleNotDrained
 	case a.notHeldOff() != b.notHeldOff():
 		return first(a.notHeldOff()), RuleHolderOrNotHeldOff
+	case a.Unreached != b.Unreached:
+		return first(b.Unreached), RuleReached
 	case a.stays() != b.stays():
 		return first(a.stays()), RuleNotDrained
 	case a.MoveTarget != b.MoveTarget:

@@ -18,6 +18,7 @@ func TestRules(t *testing.T) {
 		RuleEligible:           func(c *Candidate) { c.Bar = NoBar },
 		RulePinned:             func(c *Candidate) { c.Pinned = true },
 		RuleHolderOrNotHeldOff: func(c *Candidate) { c.HeldOff = false },
+		RuleReached:            func(c *Candidate) { c.Unreached = false },
 		RuleNotDrained:         func(c *Candidate) { c.Drained = false },
 		RuleMove:               func(c *Candidate) { c.MoveTarget = true },
 		RuleConfig:             func(c *Candidate) { c.SameConfig = true },
@@ -27,7 +28,7 @@ func TestRules(t *testing.T) {
 		RuleLot:                func(c *Candidate) { c.Claim = FirstClaim - 1 },
 		RuleRouterID:           func(c *Candidate) { c.Node = 9 },
 	}
-	worst := Candidate{Bar: BarCutOff, HeldOff: true, Drained: true, Preference: 1, Claim: 1}
+	worst := Candidate{Bar: BarCutOff, HeldOff: true, Unreached: true, Drained: true, Preference: 1, Claim: 1}
 	for rule := range better {
 		a, b := worst, worst
 		a.Node, b.Node = 1, 2

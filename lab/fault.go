@@ -193,7 +193,7 @@ func (l *Lab) Restart(node, name string) error {
 		}
 		return l.StartDaemon(node, d)
 	}
-	for _, d := range daemons(l.timers) {
+	for _, d := range l.daemons() {
 		if d == name {
 			return l.startDaemon(n, name)
 		}
@@ -209,13 +209,12 @@ func (l *Lab) forget(n *Node) error {
 		if err != nil {
 			return err
 		}
-		addrs, err := h.AddrList(lo, unix.AF_INET)
+		addrs, err := h.AddrList(lo, netlink.FAMILY_ALL)
 		if err != nil {
 			return err
 		}
 		for i := range addrs {
-			ip := addrs[i].IP.String()
-			if ip != "127.0.0.1" && ip != n.RouterID.String() {
+			if ip := addrs[i].IP; !ip.IsLoopback() && ip.String() != n.RouterID.String() {
 				_ = h.AddrDel(lo, &addrs[i]) // it may expire meanwhile
 			}
 		}
@@ -229,7 +228,7 @@ func (l *Lab) forget(n *Node) error {
 
 // forgetRoutes removes every route that neither the kernel nor the topology made.
 func forgetRoutes(h *netlink.Handle) error {
-	routes, err := h.RouteListFiltered(unix.AF_INET, &netlink.Route{Table: unix.RT_TABLE_UNSPEC}, netlink.RT_FILTER_TABLE)
+	routes, err := h.RouteListFiltered(netlink.FAMILY_ALL, &netlink.Route{Table: unix.RT_TABLE_UNSPEC}, netlink.RT_FILTER_TABLE)
 	if err != nil {
 		return err
 	}

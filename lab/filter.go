@@ -55,9 +55,25 @@ func (l *Lab) Between(from, to string, drop bool) error {
 	return nil
 }
 
+// DropMulticast has the switch of a LAN drop all multicast but broadcast, or ends that.
+func (l *Lab) DropMulticast(lan string, drop bool) error {
+	rules := "delete table netdev lab-multicast"
+	if drop {
+		rules = "table netdev lab-multicast {"
+		for _, end := range l.ends(lan) {
+			rules += fmt.Sprintf(` chain %s { type filter hook ingress device %q priority 0; ether daddr != ff:ff:ff:ff:ff:ff ether daddr & 1:0:0:0:0:0 == 1:0:0:0:0:0 drop; };`,
+				end.node.Name+end.link.Name, portName(end.node, end.link))
+		}
+		rules += " }"
+	}
+	return nftIn(namespacePath(l.switchName(lan)), rules)
+}
+
 // nft changes the packet filter of a node.
-func (l *Lab) nft(node, rules string) error {
-	return InNamespace(l.NodeNamespace(node), func() error {
+func (l *Lab) nft(node, rules string) error { return nftIn(l.NodeNamespace(node), rules) }
+
+func nftIn(namespace, rules string) error {
+	return InNamespace(namespace, func() error {
 		out, err := exec.Command("nft", rules).CombinedOutput()
 		if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
 			return fmt.Errorf("%w: %s", err, bytes.TrimSpace(out))

@@ -11,7 +11,7 @@ import (
 
 func (l *Lab) writeFRRConfig(n *Node) error {
 	files := map[string]string{"vtysh.conf": ""}
-	for _, d := range daemons(l.timers) {
+	for _, d := range l.daemons() {
 		files[d+".conf"] = l.frrConfig(n, d)
 	}
 	for name, text := range files {
@@ -34,6 +34,11 @@ func (l *Lab) startRouting(n *Node) error {
 	if n.Kind == Voter {
 		return l.routeAll(n)
 	}
+	if l.topo.IPv6 {
+		if err := l.enableIPv6(n); err != nil {
+			return err
+		}
+	}
 	return l.startFRR(n)
 }
 
@@ -44,7 +49,7 @@ func (l *Lab) startFRR(n *Node) error {
 			return err
 		}
 	}
-	for _, d := range daemons(l.timers) {
+	for _, d := range l.daemons() {
 		if err := l.startDaemon(n, d); err != nil {
 			return err
 		}

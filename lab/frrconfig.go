@@ -7,11 +7,18 @@ import (
 )
 
 // daemons of FRR on every node, in the order of their start.
-func daemons(t Timers) []string {
-	if t.BFD == 0 {
-		return []string{"zebra", "ospfd"}
+func (l *Lab) daemons() []string {
+	all := []string{"zebra"}
+	if l.timers.BFD > 0 {
+		all = append(all, "bfdd")
 	}
-	return []string{"zebra", "bfdd", "ospfd"}
+	switch {
+	case l.topo.BGP:
+		return append(all, "bgpd")
+	case l.topo.IPv6:
+		return append(all, "ospfd", "ospf6d")
+	}
+	return append(all, "ospfd")
 }
 
 // frrConfig writes the configuration of one FRR daemon of a node.
@@ -38,6 +45,10 @@ func (l *Lab) frrConfig(n *Node, daemon string) string {
 			l.ospfInterface(&b, &n.Links[i])
 		}
 		l.ospfRouter(&b, n)
+	case "ospf6d":
+		l.ospf6Config(&b, n)
+	case "bgpd":
+		l.bgpConfig(&b, n)
 	}
 	return b.String()
 }

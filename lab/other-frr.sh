@@ -29,7 +29,7 @@ fetch() {
 	done
 	loader=$(cd "$new/frr/lib" && ls ld-linux*.so.*)
 	at=/usr/lib/frr/lib
-	for program in zebra ospfd bfdd staticd mgmtd watchfrr vtysh; do
+	for program in zebra ospfd ospf6d bgpd bfdd staticd mgmtd watchfrr vtysh; do
 		[ ! -e "$new/frr/$program" ] ||
 			patchelf --set-interpreter "$at/$loader" --force-rpath --set-rpath $at "$new/frr/$program"
 	done
@@ -40,7 +40,8 @@ fetch() {
 	chown -R --reference="$dir/.." "$dir"
 }
 
-[ -d "$dir/yang" ] || fetch >&2 # what was fetched without that is of no use
+# What was fetched with fewer programs, or without the models, is of no use.
+[ -d "$dir/yang" ] && grep -qa /usr/lib/frr/lib/ld-linux "$dir/bgpd" || fetch >&2
 exec unshare --mount --propagation private sh -euc '
 	mount --bind "$0" /usr/lib/frr
 	mount --bind "$0/vtysh" /usr/bin/vtysh

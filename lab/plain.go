@@ -10,12 +10,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The subnets of the plain LAN.
-var (
-	PlainIPv4 = netip.MustParsePrefix("10.71.1.0/24")
-	PlainIPv6 = netip.MustParsePrefix("fd71:1::/64")
-)
-
 // Plain is one switch with three hosts, their gateway r1, and the client. Nobody has FRR, all have IPv6
 // too, and their kernels are set as distributions set them.
 func Plain() Topology {
@@ -34,9 +28,8 @@ func Plain() Topology {
 
 // OnPlain is address number i of the plain LAN, in both families.
 func OnPlain(i byte) (v4, v6 netip.Prefix) {
-	a, b := PlainIPv4.Addr().As4(), PlainIPv6.Addr().As16()
-	a[3], b[15] = i, i
-	return netip.PrefixFrom(netip.AddrFrom4(a), PlainIPv4.Bits()), netip.PrefixFrom(netip.AddrFrom16(b), PlainIPv6.Bits())
+	a := netip.AddrFrom4([4]byte{10, 71, 1, i})
+	return netip.PrefixFrom(a, 24), netip.PrefixFrom(IPv6(a), 64)
 }
 
 // bootPlain gives a node of the plain LAN what it has after a boot, and nothing else.

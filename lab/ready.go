@@ -35,7 +35,11 @@ func (l *Lab) routing() string {
 			continue
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
-		out, err := l.Vtysh(ctx, n.Name, "show ip ospf neighbor", "show ip route ospf")
+		commands := []string{"show ip ospf neighbor", "show ip route ospf"}
+		if l.topo.BGP {
+			commands = []string{"show bgp summary", "show ip route bgp"}
+		}
+		out, err := l.Vtysh(ctx, n.Name, commands...)
 		cancel()
 		fmt.Fprintf(&b, "%s: %v\n%s\n", n.Name, err, strings.TrimSpace(out))
 	}
@@ -64,6 +68,11 @@ func (l *Lab) waitReady(ctx context.Context) error {
 		if err := l.WaitRoute(ctx, n.Name, client.RouterID); err != nil {
 			return err
 		}
+		if l.topo.IPv6 {
+			if err := l.WaitRoute(ctx, n.Name, IPv6(client.Links[0].Addr.Addr())); err != nil {
+				return err
+			}
+		}
 	}
 	for i := range l.topo.Nodes {
 		if err := l.waitAdjacent(ctx, l.topo.Nodes[i].Name); err != nil {
@@ -76,21 +85,32 @@ func (l *Lab) waitReady(ctx context.Context) error {
 // waitAdjacent waits until no neighbor of a node is about to become Full, and
 // BFD watches all of them.
 func (l *Lab) waitAdjacent(ctx context.Context, node string) error {
-	commands := []string{"show ip ospf neighbor"}
-	if l.timers.BFD > 0 {
-		commands = append(commands, "show bfd peers brief")
-	}
-	var last string
 	n, err := l.topo.Node(node)
 	if err != nil || n.Kind == Voter || n.Kind == Guest {
 		return err
 	}
+	if l.topo.BGP {
+		return l.waitSessions(ctx, n)
+	}
+	commands := []string{"show ip ospf neighbor"}
+	if l.topo.IPv6 {
+		commands = append(commands, "show ipv6 ospf6 neighbor")
+	}
+	if l.timers.BFD > 0 {
+		commands = append(commands, "show bfd peers brief")
+	}
+	return l.waitUntilGone(ctx, node, pending, commands)
+}
+
+// waitUntilGone waits until what commands of FRR print on a node has no match any more.
+func (l *Lab) waitUntilGone(ctx context.Context, node string, unwanted *regexp.Regexp, commands []string) error {
+	var last string
 	for !l.Off(node) {
 		// A vtysh that hangs is tried again.
 		once, cancel := context.WithTimeout(ctx, 2*time.Second)
 		out, err := l.Vtysh(once, node, commands...)
 		cancel()
-		if err == nil && !pending.MatchString(out) {
+		if err == nil && !unwanted.MatchString(out) {
 			return nil
 		}
 		if err != nil {
@@ -172,7 +192,7 @@ func (l *Lab) SetAddresses(node string, addrs []netip.Addr, add bool) error {
 			set = h.AddrReplace
 		}
 		for _, a := range addrs {
-			if err := set(lo, address(a.String()+"/32")); err != nil {
+			if err := set(lo, address(netip.PrefixFrom(a, a.BitLen()).String())); err != nil {
 				return fmt.Errorf("set address %s of %s: %w", a, node, err)
 			}
 		}

@@ -31,6 +31,10 @@ type Topology struct {
 	NSSA []int
 	// Plain: nobody speaks OSPF, and a node's router ID is the address of its link.
 	Plain bool
+	// IPv6: every address has its counterpart, see the function of that name, and is routed.
+	IPv6 bool
+	// BGP: everybody speaks that, and not OSPF.
+	BGP bool
 }
 
 // LAN is one link of the network. Without a delay it is a bridge in a namespace
@@ -77,7 +81,10 @@ func ServiceAddr(i int) netip.Addr {
 }
 
 // Topologies by name.
-var Topologies = map[string]func() Topology{"two": Two, "areas": Areas, "rough": Rough, "witness": Witness, "guests": Guests, "guest": OneGuest, "pair": TwoGuests, "lan": Plain}
+var Topologies = map[string]func() Topology{
+	"two": Two, "areas": Areas, "rough": Rough, "witness": Witness, "guests": Guests, "guest": OneGuest, "pair": TwoGuests,
+	"lan": Plain, "dual": DualStack, "bgp": Fabric,
+}
 
 // Two is two routers, each on LAN A, LAN B and the client network; n1 on LAN A
 // by two links, n2 on LAN A, n3 on LAN B. All paths prefer r1, so that turning

@@ -35,6 +35,8 @@ not measured again unless asked.`,
 	f.IntSliceVar(&o.Sizes, "services", []int{1, 100, 1000}, "services per node")
 	f.StringSliceVar(&o.Checks, "checks", []string{"icmp", "make"}, "check of each service every 10 s: none, icmp, make")
 	f.BoolVar(&o.Strict, "strict", false, "the services must never run twice; two nodes and a witness vote, whose memory is measured, too")
+	f.BoolVar(&o.LAN, "lan", false, "the nodes are peers on a plain LAN; what they send is counted")
+	cmd.MarkFlagsMutuallyExclusive("lan", "strict")
 	f.DurationVar(&o.Time, "time", time.Minute, "of each measurement")
 	f.DurationVar(&o.Flooding, "flooding", 31*time.Minute, "how long LSAs are counted, with 100 services and icmp checks; 0: not")
 	f.BoolVar(&o.Again, "again", false, "measure also what the file holds already")

@@ -19,9 +19,11 @@ const (
 	hundred
 	thousand
 	thousandSigned
-	floor      // without any daemon
-	keepalived // without srrd
-	pacemaker  // without srrd
+	floor        // without any daemon
+	keepalived   // without srrd
+	pacemaker    // without srrd
+	otherNetwork // see networks
+	floorLAN     // without any daemon
 )
 
 // testCase is one way to lose a service.
@@ -49,7 +51,15 @@ var cases = []testCase{
 	{"power-off-1000", "its node loses power, with 1,000 addresses", thousand, powerOffMany(1000), powerOn},
 	{"srrd-kill-1000", "kill -9 of srrd, started again, on a node with 1,000 addresses", thousand, srrdKillMany, nil},
 	{"power-off-1000-signed", "the same with signatures: require", thousandSigned, powerOffMany(1000), powerOn},
-	{"floor-power-off", "the same without any daemon: detection and routing alone", floor, nil, nil},
+	{"lan-planned-move", "on a plain LAN: operator moves the service", otherNetwork, nil, nil},
+	{"lan-power-off", "on a plain LAN: its node loses power", otherNetwork, nil, nil},
+	{"lan-power-off-100", "the same with 100 services", otherNetwork, nil, nil},
+	{"ospf6-power-off", "an IPv6 host route through ospf6d: its node loses power", otherNetwork, nil, nil},
+	{"bgp-planned-move", "host routes through bgpd: operator moves the service", otherNetwork, nil, nil},
+	{"bgp-power-off", "host routes through bgpd: its node loses power", otherNetwork, nil, nil},
+	{"bgp-power-off-ipv6", "the same, asked by IPv6", otherNetwork, nil, nil},
+	{"floor-lan-power-off", "on a plain LAN without any daemon: three heartbeats and one ARP", floorLAN, nil, nil},
+	{"floor-power-off", "power off without any daemon: detection and routing alone", floor, nil, nil},
 	{"floor-power-off-100", "the same with 100 addresses", floor, nil, nil},
 	{"floor-power-off-1000", "the same with 1,000 addresses", floor, nil, nil},
 	{"keepalived-power-off", "the same with keepalived, on one LAN", keepalived, nil, nil},

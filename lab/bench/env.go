@@ -21,6 +21,8 @@ type env struct {
 	cluster *cluster.Cluster
 	srrd    string
 	limit   time.Duration // for one trial
+	// What the results are filed under.
+	timers, medium string
 
 	declared *declaration // of the trial that runs; nil: it has none
 	gathered bool         // see gather

@@ -3,7 +3,6 @@ package bench
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/netip"
 	"time"
 
@@ -22,21 +21,10 @@ func (r *runner) runFloor(ctx context.Context, t lab.Timers, c testCase) error {
 	if err != nil {
 		return err
 	}
-	r.printf("%-22s %-8s", c.name, t.Name)
-	addrs := manyAddresses(floors[c.name])
-	var samples []trial.Sample
-	err = l.WaitReady(ctx)
-	for err == nil && len(samples) < r.n(c.name, t.Name) {
-		var s trial.Sample
-		s, err = floorTrial(ctx, l, addrs)
-		samples = append(samples, s)
-		r.printf(" %d", s.Gap.Milliseconds())
+	if err = l.WaitReady(ctx); err == nil {
+		err = r.repeat(c.name, t.Name, "none", func() (trial.Sample, error) { return floorTrial(ctx, l, manyAddresses(floors[c.name])) })
 	}
-	r.printf("\n")
-	if err = errors.Join(err, l.Close()); err != nil {
-		return fmt.Errorf("measure %s with %s: %w", c.name, t.Name, err)
-	}
-	return r.put(c.name, t.Name, "none", map[string][]trial.Sample{"icmp": samples})
+	return errors.Join(err, l.Close())
 }
 
 func manyAddresses(n int) (addrs []netip.Addr) {

@@ -78,19 +78,10 @@ func (r *runner) keepalivedAt(ctx context.Context, name, timers string, advert f
 			err = startKeepalived(l, node, advert)
 		}
 	}
-	r.printf("%-22s %-8s", name, timers)
-	var samples []trial.Sample
-	for err == nil && len(samples) < r.n(name, timers) {
-		var s trial.Sample
-		s, err = keepalivedTrial(ctx, l, advert)
-		samples = append(samples, s)
-		r.printf(" %d", s.Gap.Milliseconds())
+	if err == nil {
+		err = r.repeat(name, timers, "vrrp", func() (trial.Sample, error) { return keepalivedTrial(ctx, l, advert) })
 	}
-	r.printf("\n")
-	if err = errors.Join(err, l.Close()); err != nil {
-		return fmt.Errorf("measure %s with %s: %w", name, timers, err)
-	}
-	return r.put(name, timers, "vrrp", map[string][]trial.Sample{"icmp": samples})
+	return errors.Join(err, l.Close())
 }
 
 func startKeepalived(l *lab.Lab, node string, advert float64) error {

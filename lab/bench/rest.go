@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/vishvananda/netlink"
+
 	"srr/internal/fence"
 	"srr/lab"
 	"srr/lab/cluster"
@@ -24,6 +26,9 @@ type Rest struct {
 	Seconds  int    `json:"seconds"`  // of the measurement
 	// Strict services hold leases from two of the nodes and a witness.
 	Strict bool `json:"strict,omitempty"`
+	// LAN: the nodes are peers on a plain LAN. SentPerSecond is then the most bytes that one of them sent.
+	LAN           bool    `json:"lan,omitempty"`
+	SentPerSecond float64 `json:"sent_per_second,omitempty"`
 	// VotesSaved is how often a node has written meanwhile what it has promised.
 	VotesSaved int `json:"votes_saved,omitempty"`
 	// CPU of the busiest srrd, in percent of one core, with what it started.
@@ -48,6 +53,7 @@ type RestOptions struct {
 	Sizes  []int    // services per node
 	Checks []string // none, icmp, make
 	Strict bool
+	LAN    bool
 	Time   time.Duration // of each measurement
 	// Flooding is how long what is flooded is counted, with floodedSize services
 	// and icmp checks; 0: not at all.
@@ -77,21 +83,21 @@ const settling = 20 * time.Second
 type restKey struct {
 	services, seconds int
 	check             string
-	strict            bool
+	strict, lan       bool
 }
 
-func (r *Rest) key() restKey { return restKey{r.Services, r.Seconds, r.Check, r.Strict} }
+func (r *Rest) key() restKey { return restKey{r.Services, r.Seconds, r.Check, r.Strict, r.LAN} }
 
 // plan lists what is to be measured.
 func (o *RestOptions) plan() []restKey {
 	var all []restKey
 	for _, check := range o.Checks {
 		for _, size := range o.Sizes {
-			all = append(all, restKey{size, int(o.Time.Seconds()), check, o.Strict})
+			all = append(all, restKey{size, int(o.Time.Seconds()), check, o.Strict, o.LAN})
 		}
 	}
-	if o.Flooding > 0 {
-		all = append(all, restKey{floodedSize, int(o.Flooding.Seconds()), "icmp", o.Strict})
+	if o.Flooding > 0 && !o.LAN {
+		all = append(all, restKey{floodedSize, int(o.Flooding.Seconds()), "icmp", o.Strict, false})
 	}
 	return all
 }
@@ -124,6 +130,9 @@ func MeasureRest(ctx context.Context, o RestOptions, say func(format string, arg
 		if r.WitnessMB > 0 {
 			say(", the witness %.1f MB", r.WitnessMB)
 		}
+		if r.LAN {
+			say(", on a LAN, %.1f kB/s sent", r.SentPerSecond/1000)
+		}
 		if r.LSAsPerHour > 0 {
 			say(", %.0f LSAs and %.0f kB per hour", r.LSAsPerHour, r.BytesPerHour/1000)
 		}
@@ -148,7 +157,11 @@ func openRest(o RestOptions) (out []Rest, err error) {
 }
 
 func measureRest(ctx context.Context, o RestOptions, of restKey) (r Rest, err error) {
-	l, err := lab.Up(ctx, lab.Options{Topology: "two", Timers: "hello"}) // nothing fails, and BFD costs a processor
+	topology := "two"
+	if of.lan {
+		topology = "lan"
+	}
+	l, err := lab.Up(ctx, lab.Options{Topology: topology, Timers: "hello"}) // nothing fails, and BFD costs a processor
 	if err != nil {
 		return r, err
 	}
@@ -168,7 +181,7 @@ func measureRest(ctx context.Context, o RestOptions, of restKey) (r Rest, err er
 	if err := k.Settled(ctx); err != nil {
 		return r, err
 	}
-	r = Rest{Services: of.services, Check: of.check, Seconds: of.seconds, Strict: of.strict, SettleSeconds: time.Since(began).Seconds()}
+	r = Rest{Services: of.services, Check: of.check, Seconds: of.seconds, Strict: of.strict, LAN: of.lan, SettleSeconds: time.Since(began).Seconds()}
 	if err := wait(ctx, settling); err != nil {
 		return r, err
 	}
@@ -197,11 +210,16 @@ func (r *Rest) measure(ctx context.Context, l *lab.Lab, k *cluster.Cluster, d ti
 			return err
 		}
 	}
-	began := time.Now()
+	sentBefore, began := sent(l, k.Live()), time.Now()
 	if err := wait(ctx, d); err != nil {
 		return err
 	}
 	took := time.Since(began).Seconds()
+	if r.LAN {
+		for host, bytes := range sent(l, k.Live()) {
+			r.SentPerSecond = max(r.SentPerSecond, float64(bytes-sentBefore[host])/took)
+		}
+	}
 	for _, host := range k.Live() {
 		after, err := cpuSeconds(l, host)
 		if err != nil {
@@ -229,6 +247,21 @@ func (r *Rest) measure(ctx context.Context, l *lab.Lab, k *cluster.Cluster, d ti
 		r.LSAsPerHour, r.BytesPerHour = float64(lsas)*3600/took, float64(bytes)*3600/took
 	}
 	return err
+}
+
+// sent returns how many bytes each host has sent on its first link, with all headers.
+func sent(l *lab.Lab, hosts []string) map[string]uint64 {
+	all := map[string]uint64{}
+	for _, host := range hosts {
+		_ = lab.InNamespace(l.NodeNamespace(host), func() error { // who has ended is found missing next
+			dev, err := netlink.LinkByName("eth0")
+			if err == nil {
+				all[host] = dev.Attrs().Statistics.TxBytes
+			}
+			return err
+		})
+	}
+	return all
 }
 
 // measureWitness notes its memory, and what it has written since a moment.
@@ -272,11 +305,20 @@ func restConfig(l *lab.Lab, srrd string, of restKey) (cluster.Config, error) {
 		}
 		c.Quorum, c.Witness = restVoters, restWitness
 	}
+	if of.lan {
+		if c.PKI, err = cluster.Certify(l, hosts...); err != nil {
+			return c, err
+		}
+	}
 	for i := range of.services {
+		address := lab.ServiceAddr(i).String()
+		if of.lan {
+			address += "@eth0"
+		}
 		on := cluster.Equal(hosts...)
 		on[hosts[i%len(hosts)]] = 200
 		s := cluster.Service{Name: "vip" + strconv.Itoa(i), On: on, Settings: []string{
-			fmt.Sprintf("addresses: [%s]", lab.ServiceAddr(i)),
+			fmt.Sprintf("addresses: [%s]", address),
 		}}
 		if of.strict {
 			s.Settings = append(s.Settings, "exclusion: strict")

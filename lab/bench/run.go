@@ -15,7 +15,7 @@ import (
 	"srr/lab/trial"
 )
 
-// medium of everything that srrd is measured on.
+// medium of what srrd is measured on, but for peers.
 const medium = "ospf (frr)"
 
 // Options of a run.
@@ -74,6 +74,12 @@ func Run(ctx context.Context, o Options) (*File, error) {
 				r.fail(r.runFloor(ctx, t, c))
 			}
 		}
+	}
+	for _, c := range r.due(otherNetwork, "") {
+		r.runNetworks(ctx, c)
+	}
+	for _, c := range r.due(floorLAN, "") {
+		r.fail(r.runFloorLAN(ctx, c))
 	}
 	for _, c := range r.due(keepalived, "") {
 		r.fail(r.runKeepalived(ctx, c))
@@ -145,7 +151,7 @@ func (r *runner) runSetup(ctx context.Context, t lab.Timers, s setup) error {
 	if err != nil {
 		return err
 	}
-	e := &env{lab: l, srrd: r.o.SRRD, limit: 60*time.Second + 4*t.Detect}
+	e := &env{lab: l, srrd: r.o.SRRD, limit: 60*time.Second + 4*t.Detect, timers: t.Name, medium: medium}
 	err = l.WaitReady(ctx)
 	if err == nil {
 		err = e.start(s)
@@ -179,7 +185,7 @@ func (e *env) start(s setup) error {
 
 // runCase repeats one case. A repetition that fails is tried once more.
 func (r *runner) runCase(ctx context.Context, e *env, c *testCase) error {
-	timers := e.lab.Timers().Name
+	timers := e.timers
 	r.printf("%-22s %-8s", c.name, timers)
 	samples := map[string][]trial.Sample{}
 	failures := 0
@@ -204,7 +210,23 @@ func (r *runner) runCase(ctx context.Context, e *env, c *testCase) error {
 		}
 	}
 	r.printf("\n")
-	return r.put(c.name, timers, medium, samples)
+	return r.put(c.name, timers, e.medium, samples)
+}
+
+// repeat measures a case that runs without srrd.
+func (r *runner) repeat(name, timers, medium string, once func() (trial.Sample, error)) error {
+	r.printf("%-22s %-8s", name, timers)
+	defer r.printf("\n")
+	var samples []trial.Sample
+	for len(samples) < r.n(name, timers) {
+		s, err := once()
+		if err != nil {
+			return fmt.Errorf("measure %s with %s: %w", name, timers, err)
+		}
+		samples = append(samples, s)
+		r.printf(" %d", s.Gap.Milliseconds())
+	}
+	return r.put(name, timers, medium, map[string][]trial.Sample{"icmp": samples})
 }
 
 func (r *runner) put(name, timers, medium string, samples map[string][]trial.Sample) error {

@@ -30,7 +30,9 @@ type Config struct {
 	Quorum string
 	// Witness is a node that votes and does nothing else; empty: none.
 	Witness string
-	// Heartbeat is that of the peers on a plain LAN; 0: the default.
+	// Peers has hosts know each other's addresses where OSPF is the medium, too.
+	Peers bool
+	// Heartbeat is that of peers, where there is no OSPF; 0: the default.
 	Heartbeat time.Duration
 	// Notify are the entries of the section notify, in YAML, one per line.
 	Notify []string
@@ -73,11 +75,12 @@ func (c *Config) render(n *lab.Node, state string, timers lab.Timers, peers []*l
 		fmt.Fprintf(&b, "cluster: lab\nnode: {name: %s}\nquorum: %s\npaths: {state: %s, run: /run/srr%s}\n", n.Name, c.Quorum, state, c.pki(n))
 		return b.String()
 	}
-	if peers == nil {
+	if peers == nil || c.Peers {
 		c.renderOSPF(&b, n, timers)
 	} else {
-		c.renderPeers(&b, n, peers)
+		fmt.Fprintf(&b, "cluster: lab\nnode:\n  name: %s\n", n.Name)
 	}
+	c.renderPeers(&b, peers)
 	fmt.Fprintf(&b, "paths: {state: %s, run: /run/srr%s}\n", state, c.pki(n))
 	if c.ConsolePort != 0 {
 		fmt.Fprintf(&b, "console: {listen: \"0.0.0.0:%d\", edit: true}\n", c.ConsolePort)
@@ -139,8 +142,10 @@ func (c *Config) renderOSPF(b *strings.Builder, n *lab.Node, timers lab.Timers) 
 	fmt.Fprintf(b, "routing: {frr: {vty: /run/frr%s}}\n", arrival)
 }
 
-func (c *Config) renderPeers(b *strings.Builder, n *lab.Node, peers []*lab.Node) {
-	fmt.Fprintf(b, "cluster: lab\nnode:\n  name: %s\n", n.Name)
+func (c *Config) renderPeers(b *strings.Builder, peers []*lab.Node) {
+	if peers == nil {
+		return
+	}
 	if c.Heartbeat != 0 {
 		fmt.Fprintf(b, "  heartbeat: %s\n", c.Heartbeat)
 	}
@@ -190,10 +195,13 @@ func (c *Config) write(l *lab.Lab, host string) (path string, err error) {
 		}
 	}
 	var peers []*lab.Node
-	if l.Topology().Plain {
-		peers = l.Topology().Hosts()
+	if t := l.Topology(); t.Plain || t.BGP || c.Peers {
+		peers = t.Hosts()
 	}
 	text := c.render(n, state, l.Timers(), peers)
+	if l.Topology().BGP {
+		text += "routing: {frr: {protocol: bgp}}\n"
+	}
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		return "", fmt.Errorf("configure %s: %w", host, err)
 	}

@@ -15,8 +15,8 @@ import (
 
 // Config of a pinger.
 type Config struct {
-	Namespace string // path of the client's network namespace; "": the current one
-	Targets   []netip.Addr
+	Namespace string       // path of the client's network namespace; "": the current one
+	Targets   []netip.Addr // of one family
 	// Interval between two probes of one target. 0: 2 ms.
 	Interval time.Duration
 	// Grace is how long an answer may take. 0: 50 ms.
@@ -132,11 +132,14 @@ func (p *Pinger) open() (int, error) {
 	if err := enter(p.c.Namespace); err != nil {
 		return -1, err
 	}
-	kind, proto := unix.SOCK_RAW, unix.IPPROTO_ICMP
+	family, kind, proto := unix.AF_INET, unix.SOCK_RAW, unix.IPPROTO_ICMP
+	if p.c.Targets[0].Is6() {
+		family, proto = unix.AF_INET6, unix.IPPROTO_ICMPV6
+	}
 	if p.c.UDPPort != 0 {
 		kind, proto = unix.SOCK_DGRAM, unix.IPPROTO_UDP
 	}
-	fd, err := unix.Socket(unix.AF_INET, kind|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, proto)
+	fd, err := unix.Socket(family, kind|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, proto)
 	if err != nil {
 		return -1, fmt.Errorf("open probe socket: %w", err)
 	}
@@ -204,13 +207,25 @@ func (p *Pinger) send(fd, target int) {
 	seq := p.records[target].send(time.Now())
 	p.mu.Unlock()
 	msg := make([]byte, 16)
-	msg[0] = 8 // echo request, RFC 792
+	addr := p.c.Targets[target]
+	msg[0], _ = echoTypes(addr)
 	binary.BigEndian.PutUint16(msg[4:], uint16(os.Getpid()))
 	binary.BigEndian.PutUint16(msg[6:], uint16(seq))
 	binary.BigEndian.PutUint32(msg[8:], uint32(seq))
+	if addr.Is6() { // the kernel computes that checksum
+		_ = unix.Sendto(fd, msg, 0, &unix.SockaddrInet6{Addr: addr.As16(), Port: p.c.UDPPort})
+		return
+	}
 	binary.BigEndian.PutUint16(msg[2:], checksum(msg))
-	to := unix.SockaddrInet4{Addr: p.c.Targets[target].As4(), Port: p.c.UDPPort}
-	_ = unix.Sendto(fd, msg, 0, &to)
+	_ = unix.Sendto(fd, msg, 0, &unix.SockaddrInet4{Addr: addr.As4(), Port: p.c.UDPPort})
+}
+
+// echoTypes are those of ICMP (RFC 792) or ICMPv6 (RFC 4443).
+func echoTypes(a netip.Addr) (request, reply byte) {
+	if a.Is6() {
+		return 128, 129
+	}
+	return 8, 0
 }
 
 // receive takes answers until a point in time.
@@ -220,8 +235,11 @@ func (p *Pinger) receive(fd int, until time.Time) error {
 		n, from, err := unix.Recvfrom(fd, buf, 0)
 		switch {
 		case err == nil:
-			if a, ok := from.(*unix.SockaddrInet4); ok {
+			switch a := from.(type) {
+			case *unix.SockaddrInet4:
 				p.take(netip.AddrFrom4(a.Addr), buf[:n])
+			case *unix.SockaddrInet6:
+				p.take(netip.AddrFrom16(a.Addr), buf[:n])
 			}
 			continue
 		case errors.Is(err, unix.EAGAIN):
@@ -242,15 +260,15 @@ func (p *Pinger) receive(fd int, until time.Time) error {
 }
 
 func (p *Pinger) take(from netip.Addr, msg []byte) {
-	want := byte(0) // echo reply
-	if p.c.UDPPort == 0 {
+	request, want := echoTypes(from)
+	if p.c.UDPPort != 0 {
+		want = request // as it was sent
+	} else if from.Is4() {
 		// A raw socket hands over the IP header too.
 		if len(msg) < 20 || len(msg) < int(msg[0]&15)*4 {
 			return
 		}
 		msg = msg[int(msg[0]&15)*4:]
-	} else {
-		want = 8 // as it was sent
 	}
 	target, known := p.index[from]
 	if !known || len(msg) < 16 || msg[0] != want || binary.BigEndian.Uint16(msg[4:]) != uint16(os.Getpid()) {

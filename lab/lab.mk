@@ -4,7 +4,7 @@
 GO ?= go
 LAB_SUDO := $(if $(filter 0,$(shell id -u)),,sudo)
 
-.PHONY: lab-build demo demo-lan demo-strict lab-strict lab-containers bench numbers lab-test lab-faults lab-agents lab-frr lab-soak lab-down guests demo-disk bench-disk bench-takeover test-guests
+.PHONY: lab-build demo demo-lan demo-strict lab-strict lab-containers bench numbers lab-test lab-faults lab-agents lab-frr lab-soak lab-busy lab-down guests demo-disk bench-disk bench-takeover test-guests
 
 lab-build:
 	@mkdir -p build
@@ -78,6 +78,11 @@ lab-frr: lab-build
 VERSIONS ?= 200000
 lab-soak: lab-build
 	$(call on-each-frr,$(GO) test -tags lab -count 1 -timeout 60m -v -exec "$$frr" -run TestManyVersions ./internal/discovery/ospf -versions $(VERSIONS))
+
+# Peers on a plain LAN while programs want all processors: nobody may be taken for dead.
+BUSY ?= 1h
+lab-busy: lab-build
+	$(GO) test -tags lab -count 1 -timeout 0 -v -exec "$(LAB_SUDO)" -run TestBusy ./lab/networks -busy $(BUSY)
 
 # What guests run (package lab/guest): an emulator, packages of Debian with their kernel, which are
 # fetched once into build/ and not installed, and our programs.

@@ -12,6 +12,7 @@ const (
 	CutOff         Code = "cut off"
 	PeerLink       Code = "peer-link"
 	Routing        Code = "routing"
+	Unreached      Code = "cannot-announce"
 	Redistribution Code = "redistribution"
 	Announcement   Code = "announcement" // also about another node
 	Zebra          Code = "zebra"

@@ -67,8 +67,14 @@ var Kinds = []Kind{
 	{
 		Code: Routing, Severity: Critical,
 		Advice: "srrctl doctor",
-		Means:  "This node cannot announce addresses, so it starts nothing: ospfd does not answer, or your own `redistribute connected` does not permit them, or the interface for an address of a LAN is missing or has no carrier. What runs goes on; what cannot be announced, others take over after 12 s, without a carrier after 2 s.",
-		Do:     "Type the route-map lines that the text has, or look at that interface. srrd asks again every 2 s.",
+		Means:  "This node cannot announce addresses, so it starts nothing: ospfd does not answer, or your own `redistribute connected` does not permit them. What runs goes on; what cannot be announced, others take over after 12 s.",
+		Do:     "Type the route-map lines that the text has. srrd asks again every 2 s.",
+	},
+	{
+		Code: Unreached, Severity: Critical,
+		Advice: "srrctl doctor",
+		Means:  "Clients would not reach some addresses on this node: bgpd or ospf6d is away, has no neighbor or filters them, or the interface on their LAN is missing or has no carrier. Their services move to a node that can announce them, and run here only if there is none. Other services are not concerned.",
+		Do:     "`srrctl doctor` has the lines to type. After a filter, srrd tries again when that daemon's configuration changes.",
 	},
 	{
 		Code: Redistribution, Severity: Warning,

@@ -99,10 +99,14 @@ type LastCheck struct {
 
 // Address is a virtual address on one node.
 type Address struct {
-	Address   string `json:"address"`
+	Address string `json:"address"`
+	// By is who announces it: ospfd, ospf6d, bgpd, ARP or NDP. Empty: the answering node does not have it.
+	By        string `json:"by,omitempty"`
 	Owned     bool   `json:"owned,omitempty"`
 	Announced bool   `json:"announced,omitempty"`
 	Error     string `json:"error,omitempty"`
+	// Unable is why the network would not hear of it from the answering node; an alarm says so, too.
+	Unable string `json:"unable,omitempty"`
 }
 
 // Pending is what the machine of an instance waits for.

@@ -144,10 +144,11 @@ const (
 	FlagRecovering  = "recovering"
 	FlagReleased    = "released"
 	FlagAnnounced   = "announced"
-	FlagLacking     = "lacking"     // a critical member of its group is not active there
-	FlagStrict      = "strict"      // it runs only with a lease of the voters
-	FlagOutOfDate   = "out of date" // of a mirrored disk: the copy there lacks something
-	FlagStandby     = "standby"     // somebody else elects who runs it, and it is not the turn of this node
+	FlagLacking     = "lacking"         // a critical member of its group is not active there
+	FlagStrict      = "strict"          // it runs only with a lease of the voters
+	FlagOutOfDate   = "out of date"     // of a mirrored disk: the copy there lacks something
+	FlagStandby     = "standby"         // somebody else elects who runs it, and it is not the turn of this node
+	FlagUnreached   = "cannot announce" // the network would not hear of one of its addresses from there
 	FlagNoQuorum    = "no quorum"
 )
 

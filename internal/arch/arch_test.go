@@ -81,6 +81,7 @@ var allowed = map[string][]string{
 	"routing/address":             {"routing", "ticks"},
 	"routing/announcetest":        {"routing"},
 	"routing/frr":                 {"frr/doctor", "frr/redistribution", "frr/vty", "routing", "routing/address", "routing/subnet", "ticks"},
+	"routing/hostroute":           {"frr/doctor", "frr/vty", "routing"},
 	"routing/lan":                 {"routing", "routing/subnet", "ticks"},
 	"routing/subnet":              {},
 	"frr/vty":                     {},

@@ -134,10 +134,15 @@ func (p *printer) printInstance(s *api.Snapshot, i *api.Instance) {
 		if ad.Owned {
 			have = append(have, "owned")
 		}
-		if ad.Announced {
+		switch {
+		case ad.Announced && ad.By == "":
 			have = append(have, "announced")
+		case ad.Announced:
+			have = append(have, "announced by "+ad.By)
+		case ad.By != "":
+			have = append(have, "not announced by "+ad.By)
 		}
-		p.facts("address", strings.Join(nonEmpty(ad.Address, strings.Join(have, " and "), ad.Error), ", "))
+		p.facts("address", strings.Join(nonEmpty(ad.Address, strings.Join(have, " and "), ad.Error, ad.Unable), ", "))
 	}
 	if w := i.Pending; w != nil {
 		p.facts("waits", strings.Join(nonEmpty(w.Action, "for "+age(w.Since, s.At)), ", "))

@@ -106,7 +106,7 @@ func (v *validator) addresses(name string, s *ServiceSection, owner map[addr]str
 	}
 	for i, a := range s.Addresses {
 		at := v.where(&s.Addresses[i], &s.Addresses)
-		if why, hint := addressRefusal(a, self, v.file.direct()); why != "" {
+		if why, hint := addressRefusal(a, self, v.file.direct(), v.file.Routing.FRR.Protocol); why != "" {
 			v.failAt(at, hint, "%s %s", a, why)
 		}
 		switch other, taken := owner[a.Addr]; {
@@ -126,8 +126,8 @@ func (v *validator) addressAt(name string, a addr) Position {
 	return v.where(&s.Addresses[slices.IndexFunc(s.Addresses, func(x ServiceAddress) bool { return x.Addr == a })], s)
 }
 
-// addressRefusal says what is wrong with an address, if anything is. Direct: there is no ospfd.
-func addressRefusal(a ServiceAddress, self routerid.ID, direct bool) (why, hint string) {
+// addressRefusal says what is wrong with an address, if anything is. Direct: ospfd is not the medium.
+func addressRefusal(a ServiceAddress, self routerid.ID, direct bool, protocol string) (why, hint string) {
 	switch {
 	case a.Zone() != "":
 		return "has a zone: it must be valid in the whole network", ""
@@ -143,14 +143,13 @@ func addressRefusal(a ServiceAddress, self routerid.ID, direct bool) (why, hint 
 		return "is the router ID of this node", ""
 	case a.LAN.Is() && a.edge():
 		return "is the first or the last address of its subnet, which is no host's", "take one in between"
-	case a.LAN.Is():
-		return "", ""
-	case direct:
-		return "would be a host route, and nodes that talk to their peers directly have no ospfd to announce one",
-			fmt.Sprintf("write it with the prefix length of its LAN, as in %s/%d", a.Addr, a.usualBits())
-	case a.Is6():
-		return "is IPv6: routing through FRR's ospfd (OSPFv2) carries IPv4 only in this version",
-			fmt.Sprintf("on a LAN it works: write %s/%d", a.Addr, a.usualBits())
+	case a.LAN.Is() || !direct:
+	case protocol == "":
+		return "would be a host route, and nodes that talk to their peers directly have nobody to announce one",
+			fmt.Sprintf("write it with the prefix length of its LAN, as in %s/%d; or say routing: {frr: {protocol: bgp}}", a.Addr, a.usualBits())
+	case protocol == "ospf" && a.Is4():
+		return "would be announced by ospfd, which nodes that talk to their peers directly do not use",
+			"add medium: {} and node.router-id, so that they hear of each other through it"
 	}
 	return "", ""
 }
@@ -182,7 +181,11 @@ func (l *loading) examineAddresses(f *File) {
 			at := l.where(&s.Addresses[i], &s.Addresses)
 			if a.LAN.Is() {
 				onLAN, places = append(onLAN, routing.Want{Addr: a.Addr, LAN: a.LAN}), append(places, at)
-			} else if err := subnet.Check(a.Addr, host); err != nil && a.Is4() && !f.direct() {
+			} else if a.Is6() && lan.WithoutIPv6("lo") {
+				l.problems = append(l.problems, Problem{
+					Position: at, Message: fmt.Sprintf("IPv6 is switched off, so there is no place for %s", a), Hint: "see sysctl -a -r disable_ipv6", Unexamined: true,
+				})
+			} else if err := subnet.Check(a.Addr, host); err != nil && (!f.direct() || f.Routing.FRR.Protocol != "") {
 				l.doubtAt(at, "", "%s", err)
 			}
 		}

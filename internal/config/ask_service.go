@@ -168,7 +168,7 @@ func (d *draft) addressProblem(s string) error {
 		return refusal(fmt.Sprintf("%q is no IP address", clip(s)), hint)
 	}
 	id, _ := routerid.Parse(d.RouterID) // zero is nobody's
-	if why, hint := addressRefusal(a, id, d.Peers != nil); why != "" {
+	if why, hint := addressRefusal(a, id, d.Peers != nil, ""); why != "" {
 		return refusal(fmt.Sprintf("%s %s", a, why), hint)
 	}
 	if !a.LAN.Is() {

@@ -26,7 +26,7 @@ func (l *loading) build(f *File, files []string, host string) *Config {
 		Cluster:        f.Cluster,
 		Name:           l.nodeName(f, host),
 		RouterID:       l.routerID(f),
-		Routing:        Routing(f.Routing.FRR),
+		Routing:        Routing{BGP: f.Routing.FRR.Protocol == "bgp", VTY: f.Routing.FRR.VTY, MinArrival: f.Routing.FRR.MinArrival},
 		Paths:          Paths(f.Paths),
 		Access:         l.access(&f.Access),
 		Join:           Join{AloneAfter: f.Join.AloneAfter, StartWhenCutOff: f.Join.WhenCutOff == "start"},

@@ -193,6 +193,7 @@ func nodeFixed(c *Config) []property {
 		{"medium.ospf-api", c.Medium.OSPFAPI.String()},
 		{"medium.opaque-type", fmt.Sprint(c.Medium.OpaqueType)},
 		{"medium.api-filter", map[bool]string{true: "nftables", false: "none"}[c.Medium.Filter]},
+		{"routing.frr.protocol", map[bool]string{true: "bgp", false: "ospf"}[c.Routing.BGP]},
 		{"routing.frr.vty", c.Routing.VTY},
 		{"console.listen", consoleWord(c.Console)},
 		{"console.edit", fmt.Sprint(c.Console.Edit)},

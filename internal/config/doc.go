@@ -11,6 +11,7 @@ package config
 import (
 	"context"
 	"net/netip"
+	"slices"
 	"time"
 
 	"srr/internal/agent/kinds"
@@ -32,7 +33,7 @@ type Config struct {
 	Name     string      // of this node
 	RouterID routerid.ID // 0: a witness
 	Peers    []Peer      // sorted by name, this node among them
-	// Direct: nodes talk to their peers, and there is no ospfd. Medium and Routing say nothing then.
+	// Direct: nodes talk to their peers, and there is no ospfd. Medium says nothing then.
 	Direct    bool
 	Heartbeat time.Duration
 	Medium    Medium
@@ -62,6 +63,7 @@ type Medium struct {
 
 // Routing announces addresses through FRR.
 type Routing struct {
+	BGP bool   // bgpd announces host routes, and not ospfd and ospf6d
 	VTY string // directory of the vty sockets
 	// MinArrival of every router of the domain: how old an LSA must be at least
 	// before its successor is accepted (RFC 2328, MinLSArrival).
@@ -127,6 +129,16 @@ type Service struct {
 	Publish []string
 	Where   Position // of its definition
 	Own     bool     // SaveService can replace it: it has conf.d/NAME.yaml for itself
+}
+
+// Address is an address of a service, and how it is announced.
+func (c *Config) Address(s *Service, a netip.Addr) routing.Want {
+	return routing.Want{Addr: a, Service: s.Name, LAN: s.LAN[a], BGP: c.Routing.BGP}
+}
+
+// ByOSPFd are those addresses of a service that ospfd announces.
+func (c *Config) ByOSPFd(s *Service) []netip.Addr {
+	return slices.DeleteFunc(slices.Clone(s.Addresses), func(a netip.Addr) bool { return c.Address(s, a).By() != routing.OSPF })
 }
 
 // Service finds a service by its name; nil if there is none.

@@ -77,13 +77,15 @@ type MediumSection struct {
 
 // RoutingSection is the section routing.
 type RoutingSection struct {
-	// Announce service addresses through FRR's ospfd on this host.
+	// Announce host routes through FRR on this host.
 	FRR FRRSection `yaml:"frr"`
 }
 
 // FRRSection is the section routing.frr.
 type FRRSection struct {
-	// Directory of the vty sockets of zebra and ospfd; with a pathspace (-N NAME): /run/frr/NAME.
+	// Who announces host routes: with `ospf`, ospfd those of IPv4 and ospf6d those of IPv6; with `bgp`, bgpd both. Equal on all nodes. Default: ospf; `peers` that talk directly have no host routes without this key.
+	Protocol string `yaml:"protocol" oneof:"ospf|bgp"`
+	// Directory of the vty sockets of FRR's daemons; with a pathspace (-N NAME): /run/frr/NAME.
 	VTY string `yaml:"vty" is:"path"`
 	// What every router of the OSPF domain has as `timers lsa min-arrival`; the default is FRR's. Say 0s only if it is 0 on all of them: addresses then return to this node at once, and not after this and 0.1 s more. A node whose own router has more does not believe it.
 	MinArrival time.Duration `yaml:"min-arrival" min:"0s" max:"5s"`
@@ -150,7 +152,7 @@ type GroupSection struct {
 type ServiceSection struct {
 	// Group that the service belongs to; it must be in groups.
 	Group string `yaml:"group" is:"name"`
-	// Virtual addresses, at most 16. `10.71.100.1` is a host route. `192.0.2.80/24` and `2001:db8::80/64` are taken over on the LAN that has this subnet; `192.0.2.80/24@bond0` names the interface, and `192.0.2.80@eth0` is on it whatever its subnets. None: the service is a resource.
+	// Virtual addresses, at most 16. `10.71.100.1` and `2001:db8:f::1` are host routes. `192.0.2.80/24` and `2001:db8::80/64` are taken over on the LAN that has this subnet; `192.0.2.80/24@bond0` names the interface, and `192.0.2.80@eth0` is on it whatever its subnets. None: the service is a resource.
 	Addresses []ServiceAddress `yaml:"addresses"`
 	// Services of the same group that must run first, at most 8.
 	DependsOn []string `yaml:"depends-on"`

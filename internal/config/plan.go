@@ -52,6 +52,7 @@ func PlanReload(old, next *Config, now Running) Plan {
 func mix(old, next *Config, held map[string]string) *Config {
 	c := *next
 	c.Routing.VTY, c.Console, c.Paths, c.Quorum = old.Routing.VTY, old.Console, old.Paths, old.Quorum
+	c.Routing.BGP, c.Peers, c.Direct, c.Heartbeat = old.Routing.BGP, old.Peers, old.Direct, old.Heartbeat
 	c.Medium = old.Medium
 	c.Medium.Signatures = next.Medium.Signatures
 	if len(held) == 0 {

@@ -29,7 +29,7 @@ func (h *host) About(ctx context.Context) (api.About, error) {
 		return api.About{}, err
 	}
 	a.Versions = []api.Fact{{Name: "SRR", Value: d.opt.Software}, {Name: "Go", Value: runtime.Version()}}
-	if d.peers == nil {
+	if !d.direct {
 		h.router(ctx, &a)
 	}
 	if v := kernel(); v != "" {

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"srr/internal/alarm"
@@ -21,16 +22,23 @@ import (
 	"srr/internal/routing"
 	"srr/internal/routing/address"
 	"srr/internal/routing/frr"
+	"srr/internal/routing/hostroute"
 	"srr/internal/routing/lan"
 	"srr/internal/service"
 )
 
-// openAnnouncer makes who announces our addresses.
+// openAnnouncer makes who announces our addresses: each hands on what is not its own.
 func (d *Daemon) openAnnouncer(addresses *address.Driver) {
-	d.ospf = frr.New(frr.Options{
-		RouterID: d.cfg.RouterID, VTY: d.vty, Addresses: addresses, LSDB: d.lsdb.LSDB, Log: d.log, Operator: operator{d},
-	}, announcing(d.cfg))
-	d.lan = lan.New(d.ospf)
+	var next routing.Announcer = addresses
+	if !d.cfg.Direct {
+		d.ospf = frr.New(frr.Options{
+			RouterID: d.cfg.RouterID, VTY: d.vty, Addresses: addresses, LSDB: d.lsdb.LSDB, Log: d.log, Operator: operator{d},
+		}, announcing(d.cfg))
+		next = d.ospf
+	}
+	d.hostRoutes = hostroute.New(next, d.vty, d.cfg.Routing.BGP, d.log)
+	d.lan = lan.New(d.hostRoutes)
+	d.routes = d.lan
 }
 
 // announcing is what the configuration says to the announcer, beside the addresses.
@@ -42,7 +50,7 @@ func scoped(c *config.Config) []doctor.Scoped {
 	all := make([]doctor.Scoped, len(c.Services))
 	for i := range c.Services {
 		s := &c.Services[i]
-		all[i] = doctor.Scoped{Name: s.Name, Scope: s.Scope, Address: len(s.Addresses) > len(s.LAN)}
+		all[i] = doctor.Scoped{Name: s.Name, Scope: s.Scope, Address: len(c.ByOSPFd(s)) > 0}
 	}
 	return all
 }
@@ -68,10 +76,14 @@ func CheckRouter(ctx context.Context, path string) error {
 // that may come.
 func (d *Daemon) wants(o *node.Output) (ws []routing.Want) {
 	for name, r := range o.Routes {
-		newest := r.Announce && d.core.NewestClaim(name)
 		for _, a := range r.Addresses {
-			announce := r.Announce && !slices.Contains(r.Withheld, a)
-			ws = append(ws, routing.Want{Addr: a, Service: name, Announce: announce, Inherited: announce && r.Inherited, Newest: announce && newest, LAN: d.lanOf(name, a)})
+			w := d.address(name, a)
+			if w.Announce = r.Announce && !slices.Contains(r.Withheld, a); w.Announce {
+				w.Inherited, w.Newest, w.Claim = r.Inherited, d.core.NewestClaim(name), d.core.Claim(name)
+			} else {
+				w.Succeeded = d.core.Succeeded(name)
+			}
+			ws = append(ws, w)
 		}
 	}
 	for _, s := range d.inOrder {
@@ -79,18 +91,21 @@ func (d *Daemon) wants(o *node.Output) (ws []routing.Want) {
 			continue
 		}
 		for _, a := range s.Addresses {
-			ws = append(ws, routing.Want{Addr: a, Service: s.Name, Prepare: true, LAN: s.LAN[a]})
+			w := d.cfg.Address(s, a)
+			w.Prepare = true
+			ws = append(ws, w)
 		}
 	}
 	return ws
 }
 
-// lanOf says where an address of a service is taken over, if it is no host route.
-func (d *Daemon) lanOf(name string, a netip.Addr) routing.LAN {
+// address says how an address of a service is announced. Of a service that is configured no more, it
+// is taken for a host route.
+func (d *Daemon) address(name string, a netip.Addr) routing.Want {
 	if s := d.byName[name]; s != nil {
-		return s.LAN[a]
+		return d.cfg.Address(s, a)
 	}
-	return routing.LAN{}
+	return routing.Want{Addr: a, Service: name, BGP: d.cfg.Routing.BGP}
 }
 
 // readiness is what the core was last told of whether addresses can be announced.
@@ -100,20 +115,26 @@ type readiness struct {
 	lost   bool
 }
 
-// tellReady sums up what the announcer says of each address: nothing starts where one could not be
-// announced. It reports whether that was news to the core.
+// tellReady sums up what the announcer says of each address, and reports whether that was news to the
+// core. Nothing at all starts where ospfd fails. What the others fail at concerns only the services of
+// those addresses (routeOf), and is one alarm however many they are.
 func (d *Daemon) tellReady(states map[netip.Addr]routing.State) (news bool) {
 	asking, fault := d.ospf.Ready()
-	var all []error
+	var ospfd, others reasons
 	lost := false
 	for _, a := range slices.SortedFunc(maps.Keys(states), netip.Addr.Compare) {
 		s := states[a]
+		if s.By != routing.OSPF {
+			others.add(s.Unable)
+			continue
+		}
 		asking, lost = asking || s.Asking, lost || s.Lost
-		if s.Unable != nil && s.Unable != fault && !slices.ContainsFunc(all, func(e error) bool { return e.Error() == s.Unable.Error() }) {
-			all = append(all, s.Unable)
+		if s.Unable != fault {
+			ospfd.add(s.Unable)
 		}
 	}
-	err := errors.Join(append(all, fault)...)
+	d.alarm(string(alarm.Unreached), api.NewAlarm(alarm.Unreached, api.Alarm{Text: others.String()}))
+	err := errors.Join(append(ospfd, fault)...)
 	now := readiness{asking: asking}
 	if !asking && err != nil {
 		now.fault, now.lost = err.Error(), lost
@@ -127,6 +148,29 @@ func (d *Daemon) tellReady(states map[netip.Addr]routing.State) (news bool) {
 	}
 	d.core.Step(d.now(), node.Ready{Err: err, Pending: asking, Lost: now.lost})
 	return true
+}
+
+// reasons are errors, each text once.
+type reasons []error
+
+func (rs *reasons) add(err error) {
+	if err != nil && !slices.ContainsFunc(*rs, func(e error) bool { return e.Error() == err.Error() }) {
+		*rs = append(*rs, err)
+	}
+}
+
+// reasonsShown bounds an alarm: each of a thousand addresses may have its own.
+const reasonsShown = 4
+
+func (rs reasons) String() string {
+	var texts []string
+	for _, err := range rs[:min(len(rs), reasonsShown)] {
+		texts = append(texts, err.Error())
+	}
+	if more := len(rs) - reasonsShown; more > 0 {
+		texts = append(texts, fmt.Sprintf("and %d more", more))
+	}
+	return strings.Join(texts, "; ")
 }
 
 // lookAround tells the announcer each second what the others do.
@@ -143,7 +187,7 @@ func (d *Daemon) lookAround(there map[netip.Addr][]frr.HostRoute) {
 			continue
 		}
 		for _, a := range r.Instance.Addresses {
-			if d.hostRoute(r.Instance, a) {
+			if d.protocolOf(r.Instance, a) == routing.OSPF {
 				o.Serving = append(o.Serving, frr.Serving{Router: r.Author, Node: known.NameOf(r.Author), Addr: a, Announced: r.Instance.Flags.Has(discovery.Announced)})
 			}
 		}
@@ -151,11 +195,16 @@ func (d *Daemon) lookAround(there map[netip.Addr][]frr.HostRoute) {
 	d.ospf.See(o)
 }
 
-// hostRoute reports whether another node's address is known to be one. Which addresses of a service are on
-// a LAN, only its configuration says.
-func (d *Daemon) hostRoute(i *discovery.Instance, a netip.Addr) bool {
-	s := d.byName[i.Service]
-	return !i.Flags.Has(discovery.OnLAN) || s != nil && s.Digest == i.Digest && !s.LAN[a].Is()
+// protocolOf says who announces another node's address; "": that is not known. Which addresses of a service
+// are on a LAN, only its configuration says.
+func (d *Daemon) protocolOf(i *discovery.Instance, a netip.Addr) routing.Protocol {
+	switch s := d.byName[i.Service]; {
+	case !i.Flags.Has(discovery.OnLAN):
+		return routing.Want{Addr: a, BGP: d.cfg.Routing.BGP}.By()
+	case s != nil && s.Digest == i.Digest:
+		return d.cfg.Address(s, a).By()
+	}
+	return ""
 }
 
 // operator hands what the announcer finds wrong to the loop.

@@ -98,6 +98,11 @@ func (d *Daemon) applyRoutes(o *node.Output, again bool) (changed bool) {
 	}
 	d.applied.routes = next
 	states := d.routes.Set(ws)
+	for _, w := range ws {
+		s := states[w.Addr]
+		s.By = w.By()
+		states[w.Addr] = s
+	}
 	d.applied.states = states
 	changed = d.tellReady(states)
 	facts := make(map[string]node.Route, len(d.byName))
@@ -121,6 +126,8 @@ func routeOf(addrs []netip.Addr, states map[netip.Addr]routing.State) node.Route
 		s := states[a]
 		r.Owned = r.Owned && s.Owned
 		r.Announced = r.Announced || s.Announced
+		// What runs is not moved for a moment's fault, and nothing comes here meanwhile.
+		r.Unreached = r.Unreached || s.By != routing.OSPF && s.Unable != nil && (s.Lost || !s.Announced)
 		if r.Err == "" {
 			r.Err = errorText(s.Err)
 		}

@@ -35,6 +35,7 @@ import (
 	"srr/internal/routing"
 	"srr/internal/routing/address"
 	"srr/internal/routing/frr"
+	"srr/internal/routing/hostroute"
 	"srr/internal/routing/lan"
 	"srr/internal/witness"
 )
@@ -71,7 +72,8 @@ type Daemon struct {
 	auditor     auditor
 	startTiming startTiming
 	medium      discovery.Medium
-	peers       []config.Peer // with whom it talks directly; nil: the medium is ospfd
+	peers       []config.Peer // with whom it talks directly
+	direct      bool          // they are the medium, and ospfd is not
 	identity    *identity.Store
 	leases      *leases        // nil: nothing is strict here
 	voter       *witness.Voter // nil: this node does not vote
@@ -81,7 +83,8 @@ type Daemon struct {
 	lsdb        *browser
 	routes      routing.Announcer
 	lan         *lan.Announcer               // the same
-	ospf        *frr.Announcer               // behind it; nil: there is no ospfd
+	hostRoutes  *hostroute.Announcer         // behind it
+	ospf        *frr.Announcer               // behind that; nil: there is no ospfd
 	present     func() ([]netip.Addr, error) // what the last srrd has left announced
 	taken       takenAway
 	vty         *vty.Client
@@ -189,16 +192,15 @@ func (d *Daemon) openDrivers() (err error) {
 	d.checks = checking.NewScheduler(d.seed, d.checked)
 	d.vty = vty.New(vty.Options{RunDir: d.cfg.Routing.VTY})
 	d.lsdb = newBrowser(d.cfg, d.vty, newSigners(d.identity), d.log)
-	if d.cfg.Direct {
-		d.medium, d.lan = d.openPeers(), lan.New(addresses)
+	if d.peers, d.direct = d.cfg.Peers, d.cfg.Direct; d.direct {
+		d.medium = d.openPeers()
 	} else {
 		d.medium = ospfmedium.New(ospfmedium.Options{
 			Cluster: d.cfg.Cluster, RouterID: d.cfg.RouterID, Address: d.cfg.Medium.OSPFAPI,
 			OpaqueType: d.cfg.Medium.OpaqueType, Signatures: d.signatures(d.cfg), Log: d.log,
 		})
-		d.openAnnouncer(addresses)
 	}
-	d.routes = d.lan
+	d.openAnnouncer(addresses)
 	d.present = addresses.Present
 	return nil
 }
@@ -279,6 +281,9 @@ func (d *Daemon) Run(ctx context.Context) error {
 	leasing, cancelLeases := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancelLeases()
 	d.publish()
+	if d.peers != nil && !d.direct {
+		go d.openPeers().RunPapers(background)
+	}
 	go d.serve(background)
 	answered := make(chan struct{})
 	go func() {

@@ -3,6 +3,7 @@ package daemon
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -26,14 +27,14 @@ func (i *inspector) LSDB(ctx context.Context, q api.LSDBQuery) ([]api.LSA, error
 func (i *inspector) Doctor(ctx context.Context) ([]api.Check, error) {
 	var e doctor.Expect
 	var c *config.Config
-	if err := i.d.inLoop(ctx, func() { e, c = i.d.expected(), i.d.cfg }); err != nil {
+	var onLAN []doctor.Finding
+	if err := i.d.inLoop(ctx, func() { e, c, onLAN = i.d.expected(), i.d.cfg, lanFindings(i.d.applied.states) }); err != nil {
 		return nil, err
 	}
 	var facts doctor.Facts
 	var report doctor.Report
 	if c.Direct {
-		s := i.d.snapshot.Load()
-		report.Findings = append(peerFindings(s, c), lanFindings(s)...)
+		report.Findings = peerFindings(i.d.snapshot.Load(), c)
 	} else {
 		facts = doctor.Read(ctx, i.d.vty, e)
 		second, err := i.reachability(ctx)
@@ -42,8 +43,7 @@ func (i *inspector) Doctor(ctx context.Context) ([]api.Check, error) {
 		}
 		report.Findings = append(doctor.Check(facts, e).Findings, second)
 	}
-	report.Findings = append(report.Findings, hurriedUnits(ctx, c.Services, Prober{})...)
-	report.Findings = append(report.Findings, quorumFindings(c, facts)...)
+	report.Findings = slices.Concat(report.Findings, onLAN, i.d.hostRoutes.Findings(ctx), hurriedUnits(ctx, c.Services, Prober{}), quorumFindings(c, facts))
 	out := make([]api.Check, len(report.Findings))
 	for k, f := range report.Findings {
 		out[k] = findingView(f)
@@ -69,11 +69,7 @@ func (d *Daemon) expected() doctor.Expect {
 	e := doctor.Expect{RouterID: d.cfg.RouterID, Scopes: scoped(d.cfg), MinArrival: arrival, Hold: address.HoldFor(arrival)}
 	for i := range d.cfg.Services {
 		s := &d.cfg.Services[i]
-		for _, a := range s.Addresses {
-			if !s.LAN[a].Is() {
-				e.Services = append(e.Services, a)
-			}
-		}
+		e.Services = append(e.Services, d.cfg.ByOSPFd(s)...)
 		if s.Agent.Unit != "" {
 			e.Units = append(e.Units, s.Agent.Unit)
 		}

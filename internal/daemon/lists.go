@@ -113,7 +113,7 @@ func (d *Daemon) consoles() (all []*api.Node) {
 	}
 	for i := range s.Nodes {
 		n := s.Nodes[i]
-		if k := slices.IndexFunc(d.peers, func(p config.Peer) bool { return p.RouterID() == n.RouterID }); k >= 0 {
+		if k := slices.IndexFunc(d.peers, func(p config.Peer) bool { return p.Name == n.Name }); k >= 0 {
 			n.Console = d.peers[k].Address.String() // where it answers the same, with or without a console
 		}
 		if n.Name != "" && n.Console != "" && (n.Self || n.State == api.NodeUp) {

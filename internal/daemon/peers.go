@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"fmt"
+	"maps"
 	"net/http"
 	"net/netip"
 	"path/filepath"
@@ -16,12 +17,12 @@ import (
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
 	"srr/internal/identity/enrol"
+	"srr/internal/routing"
 	"srr/internal/routing/lan"
 )
 
-// openPeers makes the medium of nodes that talk to each other directly.
+// openPeers makes the links to the other nodes: the medium, or beside OSPF the way for certificates.
 func (d *Daemon) openPeers() *direct.Medium {
-	d.peers = d.cfg.Peers
 	authority := filepath.Join(d.cfg.Paths.PKI, identity.DirCA)
 	o := direct.Options{
 		Cluster: d.cfg.Cluster, Heartbeat: d.cfg.Heartbeat, Identity: d.identity, Fault: d.peerFault, Log: d.log,
@@ -34,8 +35,9 @@ func (d *Daemon) openPeers() *direct.Medium {
 			o.Others = append(o.Others, peer)
 		}
 	}
+	routed := d.cfg.Routing.BGP
 	o.Gateway = func(answered func(netip.Addr)) (direct.Gateway, error) {
-		return lan.OpenGateway(o.Self.Address.Addr(), answered)
+		return lan.OpenGateway(o.Self.Address.Addr(), routed, answered)
 	}
 	return direct.New(o)
 }
@@ -84,17 +86,21 @@ func peerFindings(s *api.Snapshot, c *config.Config) (all []doctor.Finding) {
 	return append(all, f)
 }
 
-// lanFindings say why the addresses of a LAN cannot be taken over here. Without ospfd the alarm is about nothing else.
-func lanFindings(s *api.Snapshot) (all []doctor.Finding) {
-	for _, a := range s.Alarms {
-		if a.Code == string(alarm.Routing) {
-			all = append(all, doctor.Finding{
-				Name: "interface", Level: doctor.Fail, Is: a.Text, Want: "a carrier, and an address of this host in the subnet of each service (ip addr)",
-				Gain: "this node starts services again, and no longer counts as drained",
-			})
+// lanFindings say why addresses of a LAN cannot be taken over here.
+func lanFindings(states map[netip.Addr]routing.State) []doctor.Finding {
+	var why reasons
+	for _, a := range slices.SortedFunc(maps.Keys(states), netip.Addr.Compare) {
+		if s := states[a]; s.By == routing.ARP || s.By == routing.NDP {
+			why.add(s.Unable)
 		}
 	}
-	return all
+	if len(why) == 0 {
+		return nil
+	}
+	return []doctor.Finding{{
+		Name: "interface", Level: doctor.Fail, Is: why.String(), Want: "a carrier, and an address of this host in the subnet of each service (ip addr)",
+		Gain: "clients reach these services on this node, too",
+	}}
 }
 
 func peerFinding(p config.Peer, answers, talks bool) doctor.Finding {

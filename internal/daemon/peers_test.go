@@ -1,13 +1,14 @@
 package daemon
 
 import (
+	"errors"
 	"net/netip"
 	"testing"
 
-	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/config"
 	"srr/internal/frr/doctor"
+	"srr/internal/routing"
 )
 
 // TestDoctorWithoutCarrier: the alarms of such a node send the operator to the doctor, which must not find all well.
@@ -16,8 +17,8 @@ func TestDoctorWithoutCarrier(t *testing.T) {
 	for name, at := range map[string]string{"n1": "192.0.2.1:8446", "n2": "192.0.2.2:8446", "n3": "192.0.2.3:8446"} {
 		c.Peers = append(c.Peers, config.Peer{Name: name, Address: netip.MustParseAddrPort(at)})
 	}
-	s := &api.Snapshot{Alarms: []api.Alarm{api.NewAlarm(alarm.Routing, api.Alarm{Text: "eth0 has no carrier"})}}
-	all := append(peerFindings(s, c), lanFindings(s)...)
+	states := map[netip.Addr]routing.State{netip.MustParseAddr("192.0.2.80"): {By: routing.ARP, Unable: errors.New("eth0 has no carrier")}}
+	all := append(peerFindings(&api.Snapshot{}, c), lanFindings(states)...)
 	for _, f := range all {
 		if f.Level == doctor.OK {
 			t.Errorf("%+v", f)

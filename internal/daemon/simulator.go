@@ -68,7 +68,7 @@ func (s *simulator) configuration(ctx context.Context, q api.WhatIfQuery) (next 
 // picture is the cluster as this node knows it now.
 func (s *simulator) picture(ctx context.Context) (*whatif.Picture, error) {
 	d := s.d
-	if d.peers != nil {
+	if d.direct {
 		return nil, &api.Refusal{Rule: "medium", Text: "only networks with OSPF can be played, and these nodes talk to each other directly", Advice: "srrctl explain SERVICE names who is next"}
 	}
 	p := &whatif.Picture{At: time.Now(), Took: d.results.took()}

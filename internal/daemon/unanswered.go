@@ -14,6 +14,7 @@ import (
 	"srr/internal/checking"
 	"srr/internal/discovery"
 	"srr/internal/routerid"
+	"srr/internal/routing"
 	"srr/internal/routing/frr"
 	"srr/internal/service"
 )
@@ -120,8 +121,10 @@ func (d *Daemon) pingOthers(there map[netip.Addr][]frr.HostRoute) {
 			continue
 		}
 		for _, addr := range i.Addresses {
-			here := d.applied.states[addr]
-			if !here.Owned && !here.Announced && slices.ContainsFunc(there[addr], func(by frr.HostRoute) bool { return by.Router == r.Author }) {
+			here, by := d.applied.states[addr], d.protocolOf(i, addr)
+			routed := slices.ContainsFunc(there[addr], func(h frr.HostRoute) bool { return h.Router == r.Author }) ||
+				(by == routing.BGP || by == routing.OSPF6) && !i.Flags.Has(discovery.Unreached)
+			if routed && !here.Owned && !here.Announced {
 				announced[hostRoute{r.Author, addr}] = true
 			}
 		}

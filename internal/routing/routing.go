@@ -24,7 +24,39 @@ type Want struct {
 	// Newest: with Announce, no other node has claimed the service since. Whoever else announces the
 	// address is about to withdraw it, and packets should come here already.
 	Newest bool
-	LAN    LAN
+	Claim  uint64 // with Announce: that of the service on this node; a newer one is higher
+	// Succeeded: without Announce, another node is taking the service over from this one, which works.
+	// Packets may go on coming here until routers know the new way.
+	Succeeded bool
+	LAN       LAN
+	BGP       bool // a host route is announced by that, and not by OSPF
+}
+
+// Protocol is how the network hears of an address: the name of FRR's daemon, or of what a LAN has.
+type Protocol string
+
+// The protocols.
+const (
+	OSPF  Protocol = "ospfd"
+	OSPF6 Protocol = "ospf6d"
+	BGP   Protocol = "bgpd"
+	ARP   Protocol = "ARP"
+	NDP   Protocol = "NDP"
+)
+
+// By says who announces the address.
+func (w Want) By() Protocol {
+	switch {
+	case w.LAN.Is() && w.Addr.Is4():
+		return ARP
+	case w.LAN.Is():
+		return NDP
+	case w.BGP:
+		return BGP
+	case w.Addr.Is4():
+		return OSPF
+	}
+	return OSPF6
 }
 
 // LAN is where an address is taken over by ARP or neighbor discovery. The zero value: nowhere, it is
@@ -41,6 +73,7 @@ func (l LAN) Is() bool { return l.Bits != 0 }
 
 // State is what an Announcer achieved for one address.
 type State struct {
+	By               Protocol // the daemon fills it in, for people
 	Owned, Announced bool
 	Err              error // why it is not as wanted; nil if it is
 	// Unable is why nobody would send packets here if the address was announced; nil: they would, as

@@ -63,16 +63,21 @@ func TestEnrol(t *testing.T) {
 }
 
 // TestRenew: a node whose certificates end soon has them renewed by the node where the
-// CA is, without anybody and without a restart, and is believed on.
+// CA is, without anybody and without a restart, and is believed on. That goes through the console, or
+// through the links of peers that a cluster has beside OSPF.
 func TestRenew(t *testing.T) {
+	t.Run("console", func(t *testing.T) { renew(t, Config{ConsolePort: 8443}) })
+	t.Run("peers", func(t *testing.T) { renew(t, Config{Peers: true}) })
+}
+
+func renew(t *testing.T, c Config) {
 	f := newLab(t, lab.Options{Topology: "two", Timers: "bfd20"})
 	p := identitytest.New(t, "lab")
 	dirs := map[string]string{"n1": p.Node("n1", 0x0a000001), "n2": p.NodeFor("n2", 0x0a000002, 20*time.Minute), "n3": p.Node("n3", 0x0a000003)}
 	f.must(os.Rename(p.Release(), filepath.Join(dirs["n1"], identity.DirCA)))
-	f.start(Config{
-		PKI: func(host string) string { return dirs[host] }, Signatures: "require", ConsolePort: 8443,
-		Services: []Service{{Name: "vip", On: Preferences{"n1": 100, "n2": 200, "n3": 100}, Settings: []string{fmt.Sprintf("addresses: [%s]", lab.ServiceAddr(0))}}},
-	})
+	c.PKI, c.Signatures = func(host string) string { return dirs[host] }, "require"
+	c.Services = []Service{{Name: "vip", On: Preferences{"n1": 100, "n2": 200, "n3": 100}, Settings: []string{fmt.Sprintf("addresses: [%s]", lab.ServiceAddr(0))}}}
+	f.start(c)
 	f.must(f.k.Settled(f.ctx))
 	before, _ := f.l.DaemonProcess("n2")
 	renewed := func(name string) bool {

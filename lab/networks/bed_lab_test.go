@@ -1,7 +1,7 @@
 //go:build lab
 
-// Package lan tests clusters on a plain LAN: real srrd and kernels, and no routing daemon.
-package lan
+// Package networks tests clusters where IPv4 by OSPF is not all: on a plain LAN, with ospf6d, and with BGP.
+package networks
 
 import (
 	"context"
@@ -36,27 +36,38 @@ type bed struct {
 	lab *lab.Lab
 	ctx context.Context
 	bin string
+	// served waits until a host alone has the addresses of web, and the client reaches them there.
+	served func(host string)
 }
 
-// newBed starts web, with an address of each family, which prefers n1 and then n2. change may be nil.
+// newBed starts web on the plain LAN, with an address of each family. change may be nil.
 func newBed(t *testing.T, change func(*bed, *cluster.Config)) *bed {
+	t.Helper()
+	b := newBedOn(t, "lan", change)
+	b.served = b.onLAN
+	return b
+}
+
+// newBedOn starts web, which prefers n1 and then n2.
+func newBedOn(t *testing.T, topology string, change func(*bed, *cluster.Config)) *bed {
 	t.Helper()
 	if os.Geteuid() != 0 {
 		t.Fatal("this test makes network namespaces: run it as root, or by `make lab`")
 	}
 	bin, err := filepath.Abs("../../build")
-	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Minute+*busyFor)
 	t.Cleanup(cancel)
 	b := &bed{T: t, bin: bin, ctx: ctx}
 	b.must(err)
-	b.lab, err = lab.Up(ctx, lab.Options{Topology: "lan", Timers: "hello"})
+	b.lab, err = lab.Up(ctx, lab.Options{Topology: topology, Timers: "hello"})
 	b.must(err)
 	t.Cleanup(func() {
 		if t.Failed() {
-			_ = b.lab.SaveLogs(filepath.Join(bin, "failed-lan-test", t.Name()))
+			_ = b.lab.SaveLogs(filepath.Join(bin, "failed-networks-test", t.Name()))
 		}
 		_ = b.lab.Close()
 	})
+	b.must(b.lab.WaitReady(ctx))
 	c := cluster.Config{Binary: filepath.Join(bin, "srrd"), Restart: 100 * time.Millisecond, Services: []cluster.Service{
 		{Name: web, On: cluster.Preferences{"n1": 200, "n2": 150, "n3": 100}, Settings: []string{fmt.Sprintf(`addresses: [%s, "%s"]`, v4, v6)}},
 	}}
@@ -126,8 +137,8 @@ func (b *bed) has(node string, a netip.Prefix) bool {
 	return strings.Contains(b.run(node, "ip -o addr"), " "+a.String()+" ")
 }
 
-// served waits until a host alone has both addresses, and the client reaches them there.
-func (b *bed) served(host string) {
+// onLAN is served where the client knows a host by its MAC address.
+func (b *bed) onLAN(host string) {
 	b.Helper()
 	mac := strings.Fields(b.run(host, "ip -br link show eth0"))[2]
 	b.eventually(func() string {
@@ -160,6 +171,28 @@ func (b *bed) whole() {
 	b.served("n1")
 	for _, h := range hosts {
 		b.says(h, "status", "Nothing is wrong")
+	}
+}
+
+// fault begins with web on n1, and leaves the network as it was.
+type fault struct {
+	name string
+	play func(*bed)
+}
+
+// play plays faults until one fails: nothing is known of the cluster then.
+func (b *bed) play(faults []fault) {
+	whole := b.T
+	defer func() { b.T = whole }()
+	for _, f := range faults {
+		passed := whole.Run(f.name, func(t *testing.T) {
+			b.T = t
+			f.play(b)
+			b.whole()
+		})
+		if !passed {
+			whole.FailNow()
+		}
 	}
 }
 

@@ -1,28 +1,23 @@
 //go:build lab
 
-package lan
+package networks
 
 import (
+	"flag"
 	"fmt"
 	"regexp"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"srr/lab"
 	"srr/lab/cluster"
 )
 
-// faults begin with web on n1, and leave the network as it was.
-var faults = []struct {
-	name string
-	play func(*bed)
-}{
-	{"power off", func(b *bed) {
-		b.must(b.lab.PowerOff("n1"))
-		b.served("n2")
-		b.must(b.lab.PowerOn("n1"))
-	}},
+var faults = []fault{
+	powerOff,
 	{"srrd is killed, and nothing moves", func(b *bed) {
 		before := b.starts("n2")
 		b.must(b.lab.Signal("n1", "srrd", syscall.SIGKILL))
@@ -84,6 +79,28 @@ var faults = []struct {
 			}
 		}
 	}},
+	{"the switch filters multicast", func(b *bed) {
+		// ARP is broadcast, and passes. Neighbor discovery does not.
+		before := b.starts("n2")
+		b.must(b.lab.DropMulticast("A", true))
+		<-time.After(3 * time.Second)
+		if now := b.starts("n2"); now != before {
+			b.Errorf("n2 had started web %d times, and now %d", before, now)
+		}
+		b.must(b.lab.PowerOff("n1"), b.WaitOn(b.ctx, web, "n2"))
+		b.run("cl", "ping -c1 -w30 "+v4.Addr().String())
+		b.must(b.lab.DropMulticast("A", false))
+		b.served("n2") // by the announcements that are repeated
+		b.must(b.lab.PowerOn("n1"))
+	}},
+	{"one family is lost", func(b *bed) {
+		b.run("n1", "sysctl net.ipv6.conf.eth0.disable_ipv6=1")
+		b.served("n2")
+		b.says("n1", "status", "IPv6 is switched off")
+		_, own := lab.OnPlain(1)
+		b.run("n1", "sysctl net.ipv6.conf.eth0.disable_ipv6=0")
+		b.run("n1", fmt.Sprintf("ip addr add %s dev eth0 nodad", own))
+	}},
 	{"the last node goes on", func(b *bed) {
 		b.must(b.lab.PowerOff("n1"), b.lab.PowerOff("n2"))
 		b.served("n3")
@@ -103,17 +120,32 @@ func TestFaults(t *testing.T) {
 	b := newBed(t, nil)
 	b.told()
 	b.whole()
-	for _, f := range faults {
-		whole := t.Run(f.name, func(t *testing.T) {
-			b := *b
-			b.T = t
-			f.play(&b)
-			b.whole()
-		})
-		if !whole {
-			return
+	b.play(faults)
+}
+
+var busyFor = flag.Duration("busy", 5*time.Second, "how long TestBusy keeps all processors busy")
+
+// TestBusy: nobody is taken for dead because programs want all processors.
+func TestBusy(t *testing.T) {
+	b := newBed(t, nil)
+	b.whole()
+	lost := func() (n int) {
+		for _, h := range hosts {
+			n += strings.Count(b.srrctl(h, "events"), "cannot be reached")
 		}
+		return n
 	}
+	before, started := lost(), b.starts("n2")
+	for i := range 2 * runtime.NumCPU() {
+		_, err := b.lab.Start("n1", fmt.Sprint("busy", i), "sh", "-c", "while :; do :; done")
+		b.must(err)
+	}
+	<-time.After(*busyFor)
+	if lost() != before || b.starts("n2") != started {
+		t.Errorf("a node was lost:\n%s", b.srrctl("n2", "events"))
+	}
+	b.must(b.lab.PowerOff("n3"))
+	b.says("n2", "events", "cannot be reached") // so the words that were counted are the right ones
 }
 
 // TestStrangerFirst: an address that somebody has is not taken, and the other one of the service is.

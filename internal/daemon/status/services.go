@@ -84,6 +84,9 @@ func (c *catalog) addPeer(h *heard) {
 			continue
 		}
 		v := h.instance(r)
+		for k, a := range b.Addresses {
+			v.Addresses[k].By = string(c.src.Addresses[a].By)
+		}
 		if doubted {
 			v.Hold, v.HoldReason, v.NeedsWord = api.Unknown, unclear.Why, unclear.NeedsWord
 		}
@@ -159,9 +162,11 @@ func (c *catalog) localInstance(i *node.InstanceView) api.Instance {
 	}
 	for _, a := range i.Spec.Addresses {
 		s := c.src.Addresses[a]
-		av := api.Address{Address: a.String(), Owned: s.Owned, Announced: s.Announced}
+		av := api.Address{Address: a.String(), By: string(s.By), Owned: s.Owned, Announced: s.Announced}
 		if s.Err != nil {
 			av.Error = s.Err.Error()
+		} else if s.Unable != nil {
+			av.Unable = s.Unable.Error()
 		}
 		v.Addresses = append(v.Addresses, av)
 	}

@@ -52,6 +52,7 @@ var instanceFlagNames = []struct {
 	{discovery.Strict, api.FlagStrict},
 	{discovery.OutOfDate, api.FlagOutOfDate},
 	{discovery.Standby, api.FlagStandby},
+	{discovery.Unreached, api.FlagUnreached},
 }
 
 // InstanceFlags are the flags of an instance in words.

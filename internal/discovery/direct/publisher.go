@@ -81,32 +81,26 @@ func (ps *publishers) finish() {
 	}
 }
 
-// answer serves one connection. Who has no certificate of a node stays among the strangers, of which
-// there are only so many.
+// answer serves one connection.
 func (s *session) answer(ctx context.Context, raw net.Conn, publishing *publishers) error {
 	defer s.strangers.Leave(raw)
-	conn := tls.Server(raw, s.Identity.ServerTLS(protocolRecords, protocolRelay, "http/1.1"))
-	_ = raw.SetDeadline(time.Now().Add(links.HandshakeTime)) // a connection that is closed says so next
-	if err := conn.HandshakeContext(ctx); err != nil {
+	conn, name, known, err := s.admit(ctx, raw, protocolRecords, protocolRelay, protocolHTTP)
+	if err != nil {
 		return err
 	}
-	state := conn.ConnectionState()
-	name, known := s.Identity.Node(state)
-	if known {
-		s.strangers.Leave(raw)
-	}
-	switch web := state.NegotiatedProtocol != protocolRecords && state.NegotiatedProtocol != protocolRelay; {
-	case web && s.Papers != nil && (known || s.Guests != nil && s.Guests()):
-		return links.AnswerHTTP(ctx, conn, s.Papers)
-	case web || !known:
-		return errors.New("no node of this cluster that wants records")
+	protocol := conn.ConnectionState().NegotiatedProtocol
+	switch {
+	case protocol != protocolRecords && protocol != protocolRelay:
+		return s.answerHTTP(ctx, conn, known)
+	case !known:
+		return errStranger
 	}
 	hello, err := peers.ReadHello(conn)
 	if err != nil {
 		return err
 	}
 	_ = raw.SetDeadline(time.Time{})
-	if state.NegotiatedProtocol == protocolRecords {
+	if protocol == protocolRecords {
 		defer publishing.enter(name, raw)()
 		return s.publish(conn, name, hello)
 	}

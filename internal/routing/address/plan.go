@@ -57,7 +57,7 @@ func difference(want map[netip.Addr]routing.Want, seen Snapshot, fresh map[netip
 		there := seen.Addresses[a]
 		switch moves := there.Ours && there.Place != placeOf(w); {
 		case !w.Announce || w.Inherited || fresh[a] && !moves:
-		case w.LAN.Is(): // the hold is for routers
+		case w.By() != routing.OSPF: // only there a router drops what follows a withdrawal
 			p.announce(a, there.Ours, 0)
 		default:
 			p.announce(a, there.Ours, h.until(a, now))

@@ -124,7 +124,7 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, w := range want {
-		if w.LAN.Is() { // routers need not hear of it
+		if w.By() != routing.OSPF {
 			delete(had, w.Addr)
 			continue
 		}

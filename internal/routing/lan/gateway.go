@@ -18,6 +18,7 @@ import (
 // firewall drops.
 type Gateway struct {
 	own      netip.Addr
+	routed   bool
 	answered func(netip.Addr)
 	wire     *wire
 
@@ -37,8 +38,11 @@ const lookEvery = 5 * time.Second
 
 // OpenGateway opens one for a node at an address. answered is called with the address of the gateway.
 // On a host without one, the carrier of the node's own interface answers, with an invalid address.
-func OpenGateway(own netip.Addr, answered func(netip.Addr)) (_ *Gateway, err error) {
-	g := &Gateway{own: own, answered: answered}
+//
+// A routed host learns its routes from a daemon. Without them it is cut off although its router answers,
+// so there the gateway is that of any route that it has at the moment.
+func OpenGateway(own netip.Addr, routed bool, answered func(netip.Addr)) (_ *Gateway, err error) {
+	g := &Gateway{own: own, routed: routed, answered: answered}
 	g.wire, err = openWire(&g.mu, g.heard)
 	return g, err
 }
@@ -67,8 +71,8 @@ func (g *Gateway) heard(w word) {
 func (g *Gateway) find() way {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if time.Since(g.looked) >= lookEvery || g.way.index == 0 {
-		if w, err := findWay(g.own); err == nil {
+	if g.routed || time.Since(g.looked) >= lookEvery || g.way.index == 0 {
+		if w, err := findWay(g.own, g.routed); err == nil {
 			g.way = w
 		}
 		g.looked = time.Now()
@@ -76,7 +80,7 @@ func (g *Gateway) find() way {
 	return g.way
 }
 
-func findWay(own netip.Addr) (way, error) {
+func findWay(own netip.Addr, routed bool) (way, error) {
 	host, err := subnet.Read()
 	if err != nil {
 		return way{}, err
@@ -89,17 +93,13 @@ func findWay(own netip.Addr) (way, error) {
 	if err != nil {
 		return way{}, fmt.Errorf("read the default route: %w", err)
 	}
-	for _, r := range routes {
-		if len(r.MultiPath) > 0 {
-			r.LinkIndex, r.Gw = r.MultiPath[0].LinkIndex, r.MultiPath[0].Gw
-		}
-		i, err := net.InterfaceByIndex(r.LinkIndex)
-		gateway, ok := netip.AddrFromSlice(r.Gw)
-		if err != nil || !ok {
-			continue
-		}
-		gateway = gateway.Unmap()
-		return way{index: i.Index, gateway: gateway, sender: senderFor(gateway, i.Name, host)}, nil
+	if w, ok := firstGateway(routes, host); ok {
+		return w, nil
+	}
+	if routed {
+		routes, err = netlink.RouteList(nil, family)
+		w, _ := firstGateway(routes, host)
+		return w, err
 	}
 	at := slices.IndexFunc(host, func(c subnet.Connected) bool { return c.Addr == own })
 	if at < 0 {
@@ -110,6 +110,23 @@ func findWay(own netip.Addr) (way, error) {
 		return way{}, err
 	}
 	return way{index: i.Index}, nil
+}
+
+func firstGateway(routes []netlink.Route, host []subnet.Connected) (way, bool) {
+	for _, r := range routes {
+		if len(r.MultiPath) > 0 {
+			r.LinkIndex, r.Gw, r.Via = r.MultiPath[0].LinkIndex, r.MultiPath[0].Gw, r.MultiPath[0].Via
+		}
+		if via, ok := r.Via.(*netlink.Via); ok { // IPv4 through a neighbor of IPv6, as unnumbered BGP has it (RFC 8950)
+			r.Gw = via.Addr
+		}
+		i, err := net.InterfaceByIndex(r.LinkIndex)
+		if gateway, ok := netip.AddrFromSlice(r.Gw); ok && err == nil {
+			gateway = gateway.Unmap()
+			return way{index: i.Index, gateway: gateway, sender: senderFor(gateway, i.Name, host)}, true
+		}
+	}
+	return way{}, false
 }
 
 // senderFor returns the address from which a gateway is asked. It must be no service's: the gateway learns

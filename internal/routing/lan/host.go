@@ -110,8 +110,11 @@ func (h *host) withoutIPv6(name string) bool {
 	if _, there := h.links[name]; !there {
 		name = "all"
 	}
-	return setting("ipv6", name, "disable_ipv6") != "0"
+	return WithoutIPv6(name)
 }
+
+// WithoutIPv6 reports whether an interface, or the kernel, has it switched off.
+func WithoutIPv6(name string) bool { return setting("ipv6", name, "disable_ipv6") != "0" }
 
 // Check says for each address why it could not be taken over on this host; nil if it could. It needs
 // no rights. Of a host that cannot be read it says nothing.

@@ -1,0 +1,205 @@
+// Package hostroute has FRR's bgpd or ospf6d announce the addresses that another announcer puts on lo.
+// Those of ospfd, which is the medium too, are package frr's.
+//
+// Nobody tells when a daemon loses its neighbors or our lines, or is started anew. So each second its
+// running configuration is made as it should be, and it is asked what came of that.
+package hostroute
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"srr/internal/frr/doctor"
+	"srr/internal/routing"
+)
+
+// Announcer implements routing.Announcer in front of another one, which it closes.
+type Announcer struct {
+	routing.Announcer // puts addresses on lo
+
+	log     *slog.Logger
+	speaker *speaker
+	wake    chan struct{} // routes have changed
+
+	want    []routing.Want       // of the last Set
+	leaving map[netip.Addr]leave // of the goroutine of Set
+
+	mu       sync.Mutex // of what Set and Run share
+	routes   map[netip.Addr]route
+	verdicts map[netip.Addr]verdict
+}
+
+// route is what a daemon is to do with an address.
+type route struct {
+	announced bool // it is on lo; otherwise it may be at any time
+	leaving   bool // with announced: routers are to prefer any other way
+	claim     uint64
+}
+
+// leave is an address that stays for a moment after another node has taken it over.
+type leave struct {
+	want  routing.Want
+	until time.Time
+}
+
+const (
+	// lookEvery is how often the daemon is asked.
+	lookEvery = time.Second
+	// leaveFor is how long routers have to learn the new way to an address before they lose the old one.
+	leaveFor = time.Second
+	// shortly is how long a daemon may take for one round.
+	shortly = 5 * time.Second
+)
+
+// New returns an announcer by bgpd, or else by ospf6d. It does not speak to that before one of its
+// addresses is wanted.
+func New(next routing.Announcer, v VTY, bgp bool, log *slog.Logger) *Announcer {
+	s := newSpeaker(v, ospf6d{})
+	if bgp {
+		s = newSpeaker(v, bgpd{})
+		s.used = true // a predecessor may have left a route for a service that is gone
+	}
+	return &Announcer{Announcer: next, log: log, speaker: s, wake: make(chan struct{}, 1), leaving: map[netip.Addr]leave{}}
+}
+
+// Run implements routing.Announcer.
+func (a *Announcer) Run(ctx context.Context, changed func()) {
+	var next sync.WaitGroup
+	defer next.Wait()
+	next.Go(func() { a.Announcer.Run(ctx, changed) })
+	look := time.NewTicker(lookEvery)
+	defer look.Stop()
+	for {
+		select {
+		case <-a.wake:
+		case <-look.C:
+		case <-ctx.Done():
+			return
+		}
+		if a.round(ctx) {
+			changed()
+		}
+	}
+}
+
+// round speaks to the daemon once, and reports whether Set has something else to say.
+func (a *Announcer) round(ctx context.Context) (news bool) {
+	a.mu.Lock()
+	routes, before := a.routes, a.verdicts
+	a.mu.Unlock()
+	if routes == nil {
+		return false // nothing at all would withdraw what the last srrd has left; the first Set says
+	}
+	ctx, cancel := context.WithTimeout(ctx, shortly)
+	defer cancel()
+	verdicts := a.speaker.round(ctx, routes, time.Now())
+	a.mu.Lock()
+	a.verdicts = verdicts
+	a.mu.Unlock()
+	return !maps.Equal(before, verdicts)
+}
+
+// Set implements routing.Announcer.
+func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
+	a.noteLeaving(want, time.Now())
+	a.want = want
+	passed := want
+	if len(a.leaving) > 0 {
+		passed = slices.DeleteFunc(slices.Clone(want), func(w routing.Want) bool { return a.leaves(w.Addr) })
+		for _, l := range a.leaving {
+			passed = append(passed, l.want)
+		}
+	}
+	states := a.Announcer.Set(passed)
+	routes := map[netip.Addr]route{}
+	for _, w := range passed {
+		if w.By() == a.speaker.daemon.protocol() {
+			routes[w.Addr] = route{announced: states[w.Addr].Announced, leaving: a.leaves(w.Addr), claim: w.Claim}
+		}
+	}
+	verdicts := a.publish(routes)
+	for addr := range a.leaving {
+		delete(states, addr) // the service has let go of it, and the next holder need not wait
+	}
+	for _, w := range want {
+		if _, ours := routes[w.Addr]; !ours {
+			continue
+		}
+		s := states[w.Addr]
+		v, known := verdicts[w.Addr]
+		s.Owned = s.Owned || a.leaves(w.Addr) && !w.Prepare
+		s.Asking, s.Lost = !known, v.lost
+		if v.unable != "" {
+			s.Unable = errors.New(v.unable)
+		}
+		states[w.Addr] = s
+	}
+	return states
+}
+
+func (a *Announcer) leaves(addr netip.Addr) bool {
+	_, so := a.leaving[addr]
+	return so
+}
+
+// noteLeaving keeps what another node takes over by BGP for a moment (RFC 8326). A withdrawal that
+// overtakes the new route would leave routers without any.
+func (a *Announcer) noteLeaving(want []routing.Want, now time.Time) {
+	maps.DeleteFunc(a.leaving, func(_ netip.Addr, l leave) bool { return !now.Before(l.until) })
+	for _, w := range want {
+		switch was := a.routes[w.Addr]; { // only Set changes them
+		case w.Announce:
+			delete(a.leaving, w.Addr)
+		case w.Succeeded && w.By() == routing.BGP && was.announced && !was.leaving:
+			w.Announce, w.Claim = true, was.claim
+			a.leaving[w.Addr] = leave{w, now.Add(leaveFor)}
+		}
+	}
+}
+
+// publish hands routes to Run, and returns what that has found out so far.
+func (a *Announcer) publish(routes map[netip.Addr]route) map[netip.Addr]verdict {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.routes == nil || !maps.Equal(routes, a.routes) {
+		a.routes = routes
+		select {
+		case a.wake <- struct{}{}:
+		default:
+		}
+	}
+	return a.verdicts
+}
+
+// Findings say what is missing in the daemon, for the addresses of the last Set. Safe for concurrent use.
+func (a *Announcer) Findings(ctx context.Context) []doctor.Finding {
+	a.mu.Lock()
+	routes := a.routes
+	a.mu.Unlock()
+	return a.speaker.findings(ctx, routes)
+}
+
+// Close implements routing.Announcer. Without a successor it takes our lines out of the daemon.
+func (a *Announcer) Close(leave time.Duration) error {
+	if len(a.leaving) > 0 {
+		for _, l := range a.leaving {
+			time.Sleep(time.Until(l.until))
+		}
+		a.Set(a.want) // or they would stay for the successor
+	}
+	err := a.Announcer.Close(leave)
+	if leave == 0 {
+		ctx, cancel := context.WithTimeout(context.Background(), shortly)
+		defer cancel()
+		if err := a.speaker.undo(ctx); err != nil {
+			a.log.Warn("our lines stay in the routing daemon", "err", err)
+		}
+	}
+	return err
+}

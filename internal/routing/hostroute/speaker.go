@@ -1,0 +1,262 @@
+package hostroute
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"srr/internal/frr/doctor"
+	"srr/internal/frr/vty"
+	"srr/internal/routing"
+)
+
+// VTY is how FRR is spoken to; see vty.Client.
+type VTY interface {
+	Show(ctx context.Context, daemon, command string) ([]byte, error)
+	ShowJSON(ctx context.Context, daemon, command string, v any) error
+	Configure(ctx context.Context, daemon string, lines ...string) error
+	Began(daemon string) time.Time
+}
+
+// daemon is what differs between bgpd and ospf6d.
+type daemon interface {
+	protocol() routing.Protocol
+	// lines lead from a running configuration to one for exactly these routes. Pure.
+	lines(is running, routes map[netip.Addr]route) []string
+	// examine says whether routers would hear of addresses of these families.
+	examine(ctx context.Context, v VTY, is running, families []family) ([]finding, error)
+	// advertised are the host routes that it really tells others of.
+	advertised(ctx context.Context, v VTY) (map[netip.Addr]bool, error)
+	// filtered says what to look at if an address is not among them after so long.
+	filtered(is running) (advice string, after time.Duration)
+}
+
+// family of addresses, as FRR's commands call it.
+type family string
+
+const (
+	ipv4 family = "ipv4"
+	ipv6 family = "ipv6"
+)
+
+func familyOf(a netip.Addr) family {
+	if a.Is4() {
+		return ipv4
+	}
+	return ipv6
+}
+
+func (f family) title() string { return "IP" + string(f[2:]) }
+
+func familiesOf(routes map[netip.Addr]route) []family {
+	all := map[family]bool{}
+	for a := range routes {
+		all[familyOf(a)] = true
+	}
+	return slices.Sorted(maps.Keys(all))
+}
+
+// finding is about one family; without one, about both.
+type finding struct {
+	doctor.Finding
+	family family
+}
+
+// verdict is what is known of an address.
+type verdict struct {
+	unable string // why routers would not hear of it; "": they would
+	lost   bool   // that was so in the last round, too: what passes moves nothing
+}
+
+const (
+	// confirmEvery is how often it is looked whether what was advertised still is.
+	confirmEvery = 10 * time.Second
+	// lostAfter is a little less than two rounds.
+	lostAfter = lookEvery * 9 / 10
+)
+
+// speaker keeps one daemon announcing. It remembers nothing of its configuration, which it reads each time.
+type speaker struct {
+	vty    VTY
+	daemon daemon
+
+	mu        sync.Mutex // held for a round
+	used      bool       // there may be lines of ours
+	undone    bool
+	unable    map[netip.Addr]time.Time // since when
+	unheard   map[netip.Addr]time.Time // since when it is announced here, and was not seen to be advertised
+	confirmed map[netip.Addr]time.Time // when it last was
+	// refused are those that stayed unheard, with the circumstances. A filter shows only while the address
+	// is announced. If that were forgotten with the service, the service would come back, and be dark again.
+	refused map[netip.Addr]string
+}
+
+func newSpeaker(v VTY, d daemon) *speaker {
+	return &speaker{vty: v, daemon: d, unheard: map[netip.Addr]time.Time{}, confirmed: map[netip.Addr]time.Time{}, refused: map[netip.Addr]string{}}
+}
+
+func (s *speaker) name() string { return string(s.daemon.protocol()) }
+
+func (s *speaker) read(ctx context.Context) (running, error) {
+	text, err := s.vty.Show(ctx, s.name(), "show running-config")
+	return parseRunning(string(text)), err
+}
+
+// tell makes the running configuration fit the routes, and returns it as it was.
+func (s *speaker) tell(ctx context.Context, routes map[netip.Addr]route) (running, error) {
+	is, err := s.read(ctx)
+	if err == nil {
+		err = s.vty.Configure(ctx, s.name(), s.daemon.lines(is, routes)...)
+		s.used = len(routes) > 0 || err != nil
+	}
+	return is, err
+}
+
+// round tells the daemon, and judges each address.
+func (s *speaker) round(ctx context.Context, routes map[netip.Addr]route, now time.Time) map[netip.Addr]verdict {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.undone || len(routes) == 0 && !s.used {
+		return nil
+	}
+	is, err := s.tell(ctx, routes)
+	faults := faultsOf(s.examine(ctx, is, err, routes))
+	s.confirm(ctx, is, routes, faults, now)
+	advice, _ := s.daemon.filtered(is)
+	verdicts, unable := make(map[netip.Addr]verdict, len(routes)), map[netip.Addr]time.Time{}
+	for a := range routes {
+		why := faults[familyOf(a)]
+		if _, refused := s.refused[a]; refused && why == "" {
+			why = fmt.Sprintf("%s tells no neighbor of %s: %s", s.name(), a, advice)
+		}
+		if why != "" {
+			unable[a] = since(s.unable, a, now)
+		}
+		verdicts[a] = verdict{why, why != "" && now.Sub(unable[a]) >= lostAfter}
+	}
+	s.unable = unable
+	return verdicts
+}
+
+// since is the time that is noted for an address; without one, now.
+func since(times map[netip.Addr]time.Time, a netip.Addr, now time.Time) time.Time {
+	if t, ok := times[a]; ok {
+		return t
+	}
+	return now
+}
+
+// examine returns the findings about a daemon, which could not be read or told if there is an error.
+func (s *speaker) examine(ctx context.Context, is running, err error, routes map[netip.Addr]route) []finding {
+	var all []finding
+	if err == nil {
+		all, err = s.daemon.examine(ctx, s.vty, is, familiesOf(routes))
+	}
+	if err == nil {
+		return all
+	}
+	return []finding{{Finding: doctor.Finding{
+		Name: s.name(), Level: doctor.Fail, Is: fmt.Sprintf("%s cannot be used: %v", s.name(), err), Want: "a running " + s.name(),
+		Lines: []string{"# shell:", fmt.Sprintf("sed -i 's/^%s=no/%[1]s=yes/' /etc/frr/daemons", s.name()), "systemctl restart frr"},
+	}}}
+}
+
+// faultsOf returns the first reason why each family is not announced.
+func faultsOf(all []finding) map[family]string {
+	faults := map[family]string{}
+	for _, f := range slices.Backward(all) {
+		for _, of := range []family{ipv4, ipv6} {
+			if f.Level == doctor.Fail && (f.family == "" || f.family == of) {
+				faults[of] = f.Is
+			}
+		}
+	}
+	return faults
+}
+
+// confirm looks whether what should be advertised is, and notes what is refused.
+func (s *speaker) confirm(ctx context.Context, is running, routes map[netip.Addr]route, faults map[family]string, now time.Time) {
+	circumstances := fmt.Sprint(is.theirs(), s.vty.Began(s.name()), s.vty.Began(vty.Zebra))
+	maps.DeleteFunc(s.refused, func(a netip.Addr, then string) bool { _, wanted := routes[a]; return !wanted || then != circumstances })
+	expected := func(a netip.Addr) bool { return routes[a].announced && faults[familyOf(a)] == "" }
+	maps.DeleteFunc(s.unheard, func(a netip.Addr, _ time.Time) bool { return !expected(a) })
+	maps.DeleteFunc(s.confirmed, func(a netip.Addr, at time.Time) bool { return !expected(a) || now.Sub(at) >= confirmEvery })
+	due := slices.DeleteFunc(slices.Collect(maps.Keys(routes)), func(a netip.Addr) bool { return !expected(a) || !s.confirmed[a].IsZero() })
+	if len(due) == 0 {
+		return
+	}
+	heard, err := s.daemon.advertised(ctx, s.vty)
+	if err != nil {
+		return // the next round finds out why
+	}
+	_, patience := s.daemon.filtered(is)
+	for _, a := range due {
+		if heard[a] {
+			s.confirmed[a] = now
+			delete(s.unheard, a)
+			delete(s.refused, a)
+		} else if s.unheard[a] = since(s.unheard, a, now); now.Sub(s.unheard[a]) >= patience {
+			s.refused[a] = circumstances
+		}
+	}
+}
+
+// findings are those of the daemon, and one about what it was found to refuse.
+func (s *speaker) findings(ctx context.Context, routes map[netip.Addr]route) (all []doctor.Finding) {
+	if len(routes) == 0 {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	is, err := s.read(ctx)
+	for _, f := range s.examine(ctx, is, err, routes) {
+		if f.Level == doctor.OK {
+			f.Lines, f.Gain = nil, ""
+		}
+		all = append(all, f.Finding)
+	}
+	if refused := slices.SortedFunc(maps.Keys(s.refused), netip.Addr.Compare); len(refused) > 0 {
+		advice, _ := s.daemon.filtered(is)
+		all = append(all, doctor.Finding{
+			Name: s.name() + "-filter", Level: doctor.Fail, Is: "no neighbor was told of " + strings.Trim(fmt.Sprint(refused), "[]"), Want: advice,
+			Gain: "clients reach these addresses on this node",
+		})
+	}
+	return all
+}
+
+// undo takes our lines away, for good.
+func (s *speaker) undo(ctx context.Context) (err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.undone = true; s.used {
+		_, err = s.tell(ctx, nil)
+	}
+	return err
+}
+
+// level is OK if all is good.
+func level(good bool, otherwise doctor.Level) doctor.Level {
+	if good {
+		return doctor.OK
+	}
+	return otherwise
+}
+
+// typed are lines for vtysh, with what enters and leaves the configuration.
+func typed(lines ...string) []string {
+	return slices.Concat([]string{"configure terminal"}, lines, []string{"end"})
+}
+
+// hostOf returns the address of a host route.
+func hostOf(prefix string) (netip.Addr, bool) {
+	p, err := netip.ParsePrefix(prefix)
+	return p.Addr(), err == nil && p.IsSingleIP()
+}
+
+func hostRoute(a netip.Addr) netip.Prefix { return netip.PrefixFrom(a, a.BitLen()) }

@@ -1,0 +1,237 @@
+//go:build lab
+
+package networks
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"srr/lab"
+	"srr/lab/cluster"
+	"srr/lab/trial"
+)
+
+var (
+	routed4 = lab.ServiceAddr(0)
+	routed6 = lab.IPv6(routed4)
+	// only4 is the address of a second service, which IPv6 does not concern.
+	only4 = lab.ServiceAddr(1)
+)
+
+// newRoutedBed starts web with a host route of each family, and old with one of IPv4.
+func newRoutedBed(t *testing.T, topology string) *bed {
+	b := newBedOn(t, topology, func(_ *bed, c *cluster.Config) {
+		c.Services[0].Settings = []string{fmt.Sprintf(`addresses: [%s, "%s"]`, routed4, routed6)}
+		c.Services = append(c.Services, cluster.Service{Name: "old", On: c.Services[0].On, Settings: []string{fmt.Sprintf("addresses: [%s]", only4)}})
+	})
+	b.served = b.routedTo
+	return b
+}
+
+// routedTo waits until a host alone has both addresses of web, and the client reaches them.
+func (b *bed) routedTo(host string) {
+	b.Helper()
+	b.eventually(func() string {
+		for _, a := range []netip.Addr{routed4, routed6} {
+			for _, h := range b.Live() {
+				if b.has(h, netip.PrefixFrom(a, a.BitLen())) != (h == host) {
+					return fmt.Sprintf("%s is to be on %s; %s has:\n%s%s", a, host, h, b.run(h, "ip -br addr"), b.srrctl(h, "status"))
+				}
+			}
+			if _, err := b.lab.Exec(b.ctx, "cl", "ping", "-c1", "-W1", a.String()); err != nil {
+				return fmt.Sprintf("the client does not reach %s: %v\n%s", a, err, b.srrctl(host, "doctor"))
+			}
+		}
+		return ""
+	})
+}
+
+func (b *bed) vtysh(node string, commands ...string) string {
+	b.Helper()
+	out, err := b.lab.Vtysh(b.ctx, node, commands...)
+	b.must(err)
+	return out
+}
+
+func (b *bed) configure(node string, lines ...string) {
+	b.Helper()
+	b.vtysh(node, append([]string{"configure terminal"}, lines...)...)
+}
+
+// obey types the lines that the doctor has for a finding.
+func (b *bed) obey(host, finding string) {
+	b.Helper()
+	c := b.Client(host)
+	defer c.Close()
+	checks, err := c.Doctor(b.ctx)
+	b.must(err)
+	for _, check := range checks {
+		if check.Name == finding && check.Fix != "" {
+			b.vtysh(host, strings.Split(check.Fix, "\n")...)
+			return
+		}
+	}
+	b.Fatalf("the doctor has no lines for %s:\n%s", finding, b.srrctl(host, "doctor"))
+}
+
+// onlyWebLeaves: n1 cannot announce IPv6, and says why.
+func (b *bed) onlyWebLeaves(why string) {
+	b.Helper()
+	b.served("n2")
+	b.says("n1", "status", why)
+	b.says("n3", "explain web", "cannot announce its addresses")
+	if on := b.Holder(b.ctx, "old"); on != "n1" {
+		b.Errorf("old has no address of IPv6, and is on %q", on)
+	}
+}
+
+// staysAway: a service does not come back to a node only because that no longer sees its address fail.
+func (b *bed) staysAway(host string) {
+	b.Helper()
+	before := b.starts(host)
+	<-time.After(8 * time.Second) // a node takes back what it prefers after 5 s
+	if now := b.starts(host); now != before {
+		b.Errorf("%s has started web again", host)
+	}
+}
+
+var powerOff = fault{"power off", func(b *bed) {
+	b.must(b.lab.PowerOff("n1"))
+	b.served("n2")
+	b.must(b.lab.PowerOn("n1"))
+}}
+
+// quietly: a client loses nothing while something happens.
+func (b *bed) quietly(a netip.Addr, happen func()) {
+	b.Helper()
+	watch := trial.Trial{
+		ICMP: []netip.Addr{a}, Grace: time.Second, Window: 2 * time.Second,
+		Fault: func(context.Context) error { happen(); return nil },
+	}
+	seen, err := watch.Run(b.ctx, b.lab, 2*time.Minute)
+	if b.must(err); seen["icmp"].Lost > 0 {
+		b.Errorf("%d probes of %s were lost", seen["icmp"].Lost, a)
+	}
+}
+
+var restart = fault{"srrd is killed, and no probe is lost", func(b *bed) {
+	b.quietly(routed6, func() {
+		b.must(b.lab.Signal("n1", "srrd", syscall.SIGKILL))
+		b.says("n1", "events", "taken over from the last srrd")
+	})
+}}
+
+func TestBGP(t *testing.T) {
+	const router, family6 = "router bgp 65001", "address-family ipv6 unicast"
+	b := newRoutedBed(t, "bgp")
+	b.whole()
+	b.says("n3", "show web", routed6.String()+", announced by bgpd")
+	b.play([]fault{
+		{"a move loses nothing, and the new route has the better metric", func(b *bed) {
+			metric := func() (m int) {
+				_, rest, _ := strings.Cut(b.vtysh("r1", fmt.Sprintf("show bgp ipv4 unicast %s/32 bestpath json", routed4)), `"metric":`)
+				_, err := fmt.Sscanf(rest, "%d", &m)
+				b.must(err)
+				return m
+			}
+			before := metric()
+			b.quietly(routed4, func() { b.must(b.MoveAndWait(b.ctx, web, web, "n3")) })
+			if now := metric(); now >= before {
+				b.Errorf("the metric was %d, and is %d", before, now)
+			}
+			if left := b.vtysh("n1", "show running-config"); strings.Contains(left, routed6.String()) {
+				b.Errorf("n1 keeps a line for web:\n%s", left)
+			}
+			b.run("n1", "ping -c1 -w30 "+routed6.String()) // nothing is left that leads to its own lo
+			b.quietly(routed6, func() { b.srrctl("n3", "unmove web"); b.must(b.WaitOn(b.ctx, web, "n1")) })
+		}},
+		powerOff,
+		restart,
+		{"srrd stays dead, and its routes end with its addresses", func(b *bed) {
+			daemon, err := b.lab.Daemon("n1")
+			b.must(err, b.lab.KillDaemon("n1"))
+			b.served("n2")
+			if paths := b.vtysh("r1", fmt.Sprintf("show bgp ipv4 unicast %s/32", routed4)); strings.Contains(paths, "(10.0.0.1)") {
+				b.Errorf("r1 still has a route to n1:\n%s", paths)
+			}
+			b.must(b.lab.StartDaemon("n1", daemon))
+		}},
+		{"bgpd dies", func(b *bed) {
+			b.must(b.lab.Signal("n1", "bgpd", syscall.SIGKILL))
+			b.served("n2")
+			b.says("n1", "doctor", "bgpd cannot be used")
+			b.says("n1", "status", "neither a peer nor the gateway answers")
+			b.must(b.lab.Restart("n1", "bgpd"))
+		}},
+		{"our line is taken away", func(b *bed) {
+			b.configure("n1", router, family6, fmt.Sprintf("no network %s/128", routed6))
+		}},
+		{"one family is lost", func(b *bed) {
+			for _, neighbor := range []string{"10.71.1.251", "10.71.1.252", "10.71.11.251", "10.71.11.252"} {
+				b.configure("n1", router, family6, "no neighbor "+neighbor+" activate")
+			}
+			b.says("n1", "status", "no BGP session carries IPv6")
+			b.must(b.lab.WaitReady(b.ctx), b.WaitOn(b.ctx, "old", "n1")) // its sessions began anew
+			b.onlyWebLeaves("no BGP session carries IPv6")
+			b.obey("n1", "bgp-session IPv6")
+		}},
+		{"a filter keeps the address from going out", func(b *bed) {
+			b.configure("n1", fmt.Sprintf("ipv6 prefix-list OUT seq 5 deny %s/128", routed6), "ipv6 prefix-list OUT seq 10 permit any")
+			for _, neighbor := range []string{"10.71.1.251", "10.71.1.252", "10.71.11.251", "10.71.11.252"} {
+				b.configure("n1", router, family6, "neighbor "+neighbor+" prefix-list OUT out")
+			}
+			b.onlyWebLeaves("bgpd tells no neighbor of " + routed6.String())
+			b.staysAway("n1")
+			b.configure("n1", "no ipv6 prefix-list OUT seq 5")
+		}},
+		{"routes would outlive srrd", func(b *bed) {
+			b.configure("n1", router, "no bgp network import-check")
+			b.served("n2")
+			b.obey("n1", "bgp-import-check")
+		}},
+		{"a policy is required", func(b *bed) {
+			b.configure("n3", router, "bgp ebgp-requires-policy")
+			b.says("n3", "doctor", "without a policy")
+			b.obey("n3", "bgp-session IPv4")
+			b.says("n3", "doctor", "established with")
+			b.configure("n3", router, "no bgp ebgp-requires-policy")
+		}},
+	})
+	b.must(b.lab.StopDaemon("n1"))
+	if left := b.vtysh("n1", "show running-config"); strings.Contains(left, "SRR") {
+		t.Errorf("srrd has ended, and has left:\n%s", left)
+	}
+}
+
+func TestOSPF6(t *testing.T) {
+	b := newRoutedBed(t, "dual")
+	b.whole()
+	b.says("n1", "show web", routed4.String()+", owned and announced by ospfd")
+	b.says("n1", "show web", routed6.String()+", owned and announced by ospf6d")
+	b.play([]fault{
+		powerOff,
+		restart,
+		{"ospf6d dies", func(b *bed) {
+			b.must(b.lab.Signal("n1", "ospf6d", syscall.SIGKILL))
+			b.onlyWebLeaves("ospf6d cannot be used")
+			b.must(b.lab.Restart("n1", "ospf6d"))
+		}},
+		{"our lines are taken away", func(b *bed) {
+			b.configure("n1", "no route-map SRR6", "no ipv6 prefix-list SRR6")
+		}},
+		{"the operator redistributes other things", func(b *bed) {
+			b.configure("n1", "route-map OPS deny 20", "exit", "router ospf6", "redistribute connected route-map OPS")
+			b.onlyWebLeaves("match ipv6 address prefix-list SRR6")
+			b.configure("n1", "route-map OPS permit 10", "match ipv6 address prefix-list SRR6")
+		}},
+	})
+	b.must(b.lab.StopDaemon("n2"))
+	if left := b.vtysh("n2", "show running-config"); strings.Contains(left, "SRR6") {
+		t.Errorf("srrd has ended, and has left:\n%s", left)
+	}
+}

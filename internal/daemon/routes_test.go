@@ -253,7 +253,24 @@ func TestRouteFaultIsOneLine(t *testing.T) {
 	}
 }
 
-// TestReadiness: what one address cannot be announced for is said once, and nothing starts. While the
+// TestUnreached: a service whose address bgpd cannot announce is better off elsewhere, but what is
+// announced only when that lasts. For ospfd the node as a whole answers.
+func TestUnreached(t *testing.T) {
+	why := errors.New("no BGP session is established")
+	for s, want := range map[routing.State]bool{
+		{By: routing.BGP}:                                           false,
+		{By: routing.BGP, Unable: why}:                              true,
+		{By: routing.BGP, Unable: why, Announced: true}:             false,
+		{By: routing.BGP, Unable: why, Announced: true, Lost: true}: true,
+		{By: routing.OSPF, Unable: why, Lost: true}:                 false,
+	} {
+		if got := routeOf([]netip.Addr{vip}, map[netip.Addr]routing.State{vip: s}).Unreached; got != want {
+			t.Errorf("%+v: %v", s, got)
+		}
+	}
+}
+
+// TestReadiness: what ospfd cannot announce one address for is said once, and nothing starts. While the
 // network is asked nothing does either, and that is no fault.
 func TestReadiness(t *testing.T) {
 	r := newRouted(t)
@@ -272,6 +289,7 @@ func TestReadiness(t *testing.T) {
 		{routing.State{Asking: true}, routing.State{Unable: refused}, true, "not permitted"},
 		{routing.State{}, routing.State{}, true, ""},
 	} {
+		c.web.By, c.other.By = routing.OSPF, routing.OSPF
 		if news := r.tellReady(map[netip.Addr]routing.State{vip: c.web, other: c.other}); news != c.news {
 			t.Errorf("%+v, %+v: news %t", c.web, c.other, news)
 		}

@@ -124,6 +124,8 @@ func (i *Instance) Word() string {
 		return "held off"
 	case config == "active" && run == "stopped" && i.Has(FlagOutOfDate):
 		return "no good copy"
+	case config == "active" && run == "stopped" && i.Has(FlagUnreached):
+		return "cannot announce"
 	case config == "active" && run == "stopped":
 		return "ready"
 	case config == "active":

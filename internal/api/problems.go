@@ -277,7 +277,34 @@ func (v *sight) nodeProblems(n *Node) []problem {
 			last.Text = join(f.text, v.alarmText("not-durable"))
 		}
 	}
-	return p
+	return append(p, v.unreachedOn(n)...)
+}
+
+// unreachedOn is one problem for all services whose addresses a node cannot announce. Only that node
+// knows why.
+func (v *sight) unreachedOn(n *Node) []problem {
+	const code, shown = "cannot-announce", 5
+	found := Problem{Severity: Warning, Subject: "node " + n.Title(), Advice: "there: srrctl doctor"}
+	var names []string
+	for k := range v.Services {
+		if i := v.Services[k].On(n.RouterID); i != nil && i.Has(FlagUnreached) && v.reached(i) {
+			if names = append(names, v.Services[k].Name); i.Runs() {
+				found.Severity = Critical
+			}
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	if len(names) > shown {
+		names = append(names[:shown], fmt.Sprintf("and %d more", len(names)-shown))
+	}
+	found.Text = "cannot announce all addresses of " + strings.Join(names, ", ")
+	if !n.Self {
+		return plainly(found)
+	}
+	found.Text, found.Advice = join(found.Text, v.alarmText(code)), "srrctl doctor"
+	return []problem{{found, alarmKey{code: code}}}
 }
 
 func (v *sight) alarmText(code string) string {

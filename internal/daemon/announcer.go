@@ -133,7 +133,7 @@ func (d *Daemon) tellReady(states map[netip.Addr]routing.State) (news bool) {
 			ospfd.add(s.Unable)
 		}
 	}
-	d.alarm(string(alarm.Unreached), api.NewAlarm(alarm.Unreached, api.Alarm{Text: others.String()}))
+	d.alarm(string(alarm.Unreached), api.NewAlarm(alarm.Unreached, api.Alarm{RouterID: d.cfg.RouterID, Text: others.String()}))
 	err := errors.Join(append(ospfd, fault)...)
 	now := readiness{asking: asking}
 	if !asking && err != nil {

@@ -96,7 +96,8 @@ var faults = []fault{
 	{"one family is lost", func(b *bed) {
 		b.run("n1", "sysctl net.ipv6.conf.eth0.disable_ipv6=1")
 		b.served("n2")
-		b.says("n1", "status", "IPv6 is switched off")
+		b.says("n1", "status", "no interface of this host has an address in fd71:1::/64")
+		b.says("n3", "status", "cannot announce all addresses of web")
 		_, own := lab.OnPlain(1)
 		b.run("n1", "sysctl net.ipv6.conf.eth0.disable_ipv6=0")
 		b.run("n1", fmt.Sprintf("ip addr add %s dev eth0 nodad", own))
@@ -117,6 +118,7 @@ func oneWay(hook string) func(*bed) {
 }
 
 func TestFaults(t *testing.T) {
+	t.Parallel() // it mostly waits
 	b := newBed(t, nil)
 	b.told()
 	b.whole()

@@ -85,9 +85,7 @@ func (b *bed) onlyWebLeaves(why string) {
 	b.served("n2")
 	b.says("n1", "status", why)
 	b.says("n3", "explain web", "cannot announce its addresses")
-	if on := b.Holder(b.ctx, "old"); on != "n1" {
-		b.Errorf("old has no address of IPv6, and is on %q", on)
-	}
+	b.must(b.Settled(b.ctx), b.WaitOn(b.ctx, "old", "n1")) // it has no address of IPv6
 }
 
 // staysAway: a service does not come back to a node only because that no longer sees its address fail.
@@ -127,6 +125,7 @@ var restart = fault{"srrd is killed, and no probe is lost", func(b *bed) {
 }}
 
 func TestBGP(t *testing.T) {
+	t.Parallel() // it mostly waits
 	const router, family6 = "router bgp 65001", "address-family ipv6 unicast"
 	b := newRoutedBed(t, "bgp")
 	b.whole()
@@ -175,8 +174,6 @@ func TestBGP(t *testing.T) {
 			for _, neighbor := range []string{"10.71.1.251", "10.71.1.252", "10.71.11.251", "10.71.11.252"} {
 				b.configure("n1", router, family6, "no neighbor "+neighbor+" activate")
 			}
-			b.says("n1", "status", "no BGP session carries IPv6")
-			b.must(b.lab.WaitReady(b.ctx), b.WaitOn(b.ctx, "old", "n1")) // its sessions began anew
 			b.onlyWebLeaves("no BGP session carries IPv6")
 			b.obey("n1", "bgp-session IPv6")
 		}},
@@ -209,6 +206,7 @@ func TestBGP(t *testing.T) {
 }
 
 func TestOSPF6(t *testing.T) {
+	t.Parallel() // it mostly waits
 	b := newRoutedBed(t, "dual")
 	b.whole()
 	b.says("n1", "show web", routed4.String()+", owned and announced by ospfd")

@@ -20,6 +20,10 @@ func (f *faults) badPrimitive() {
 	b := pick(f.random, how)
 	f.now("behave %s %s %s %s", h, s.name, p, b)
 	f.mostly(f.aWhile(), "behave %s %s %s ok", h, s.name, p)
+	if p == "stop" { // by chance it would be called there once in a thousand runs
+		f.now("do %s move %s %s", h, s.unit, h)
+		f.later(10*time.Second, "do %s move %s %s", h, s.unit, pick(f.random, s.hosts))
+	}
 }
 
 func (f *faults) badCheck() {

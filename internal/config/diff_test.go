@@ -268,3 +268,15 @@ services:
 		}
 	}
 }
+
+// The protocol changes only with a start of srrd. A host route that needs the new one must wait for that, too.
+func TestHostRouteWaitsForItsProtocol(t *testing.T) {
+	const peers = "cluster: shop\nnode: {name: n1}\npeers: {n1: 192.0.2.1, n2: 192.0.2.2}\n"
+	inDir(t, peers+"services:\n  web: {addresses: [192.0.2.80/24]}\n")
+	old := mustLoad(t)
+	write(t, "srr.yaml", peers+"routing: {frr: {protocol: bgp}}\nservices:\n  web: {addresses: [192.0.2.80/24]}\n  dns: {addresses: [10.71.100.1]}\n")
+	now := PlanReload(old, mustLoad(t), Running{Inactive: func(string) bool { return false }}).Now
+	if s := now.Service("dns"); s != nil {
+		t.Errorf("%s is in force and left to ospfd, which this node does not have", s.Addresses[0])
+	}
+}

@@ -33,6 +33,7 @@ func PlanReload(old, next *Config, now Running) Plan {
 	if !slices.EqualFunc(nodeIdentity(old), nodeIdentity(next), func(a, b property) bool { return a == b }) {
 		return p
 	}
+	p.awaitRouting(old, next)
 	held := heldUp(old, next, p.Blocked)
 	var live []Change
 	for _, c := range p.Live {
@@ -45,6 +46,19 @@ func PlanReload(old, next *Config, now Running) Plan {
 	}
 	p.Live, p.Now = live, mix(old, next, held)
 	return p
+}
+
+// awaitRouting blocks the services with a host route that only another medium or protocol could announce.
+func (p *Plan) awaitRouting(old, next *Config) {
+	p.Live = slices.DeleteFunc(p.Live, func(c Change) bool {
+		s := next.Service(c.Service)
+		if s == nil || !old.Direct || len(old.ByOSPFd(s)) == 0 {
+			return false
+		}
+		c.Why = "nobody announces its host routes before srrd is restarted"
+		p.Blocked = append(p.Blocked, c)
+		return true
+	})
 }
 
 // mix is next with the services that are held up, and what only a start of srrd

@@ -72,8 +72,8 @@ const (
 	RuleEligible Rule = iota
 	RulePinned
 	RuleHolderOrNotHeldOff
-	RuleReached
 	RuleNotDrained
+	RuleReached
 	RuleMove
 	RuleConfig
 	RulePreference
@@ -84,8 +84,8 @@ const (
 )
 
 var ruleNames = [...]string{
-	"eligible", "runs it in maintenance", "holds it, or is not held off", "can announce its addresses",
-	"not drained, nor in maintenance", "target of a move", "same configuration", "preference", "holds it", "newest claim", "lot", "router ID",
+	"eligible", "runs it in maintenance", "holds it, or is not held off", "not drained, nor in maintenance",
+	"can announce its addresses", "target of a move", "same configuration", "preference", "holds it", "newest claim", "lot", "router ID",
 }
 
 func (r Rule) String() string { return ruleNames[r] }
@@ -102,10 +102,10 @@ func Compare(a, b *Candidate) (int, Rule) {
 		return first(b.idleInMaintenance()), RuleNotDrained
 	case a.notHeldOff() != b.notHeldOff():
 		return first(a.notHeldOff()), RuleHolderOrNotHeldOff
-	case a.Unreached != b.Unreached:
-		return first(b.Unreached), RuleReached
 	case a.stays() != b.stays():
 		return first(a.stays()), RuleNotDrained
+	case a.Unreached != b.Unreached: // after that: a node that can announce nothing at all counts as drained
+		return first(b.Unreached), RuleReached
 	case a.MoveTarget != b.MoveTarget:
 		return first(a.MoveTarget), RuleMove
 	case a.SameConfig != b.SameConfig:

@@ -188,7 +188,6 @@ func TestBGP(t *testing.T) {
 		}},
 		{"routes would outlive srrd", func(b *bed) {
 			b.configure("n1", router, "no bgp network import-check")
-			b.served("n2")
 			b.obey("n1", "bgp-import-check")
 		}},
 		{"a policy is required", func(b *bed) {

@@ -26,6 +26,7 @@ type Announcer struct {
 	log     *slog.Logger
 	speaker *speaker
 	wake    chan struct{} // routes have changed
+	left    chan struct{} // the time of what leaves is over
 
 	want    []routing.Want       // of the last Set
 	leaving map[netip.Addr]leave // of the goroutine of Set
@@ -60,12 +61,14 @@ const (
 // New returns an announcer by bgpd, or else by ospf6d. It does not speak to that before one of its
 // addresses is wanted.
 func New(next routing.Announcer, v VTY, bgp bool, log *slog.Logger) *Announcer {
-	s := newSpeaker(v, ospf6d{})
+	s := newSpeaker(v, routing.OSPF6, ospf6d{})
 	if bgp {
-		s = newSpeaker(v, bgpd{})
+		s = newSpeaker(v, routing.BGP, bgpd{})
 		s.used = true // a predecessor may have left a route for a service that is gone
 	}
-	return &Announcer{Announcer: next, log: log, speaker: s, wake: make(chan struct{}, 1), leaving: map[netip.Addr]leave{}}
+	return &Announcer{
+		Announcer: next, log: log, speaker: s, wake: make(chan struct{}, 1), left: make(chan struct{}, 1), leaving: map[netip.Addr]leave{},
+	}
 }
 
 // Run implements routing.Announcer.
@@ -79,6 +82,8 @@ func (a *Announcer) Run(ctx context.Context, changed func()) {
 		select {
 		case <-a.wake:
 		case <-look.C:
+		case <-a.left:
+			changed()
 		case <-ctx.Done():
 			return
 		}
@@ -119,7 +124,7 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 	states := a.Announcer.Set(passed)
 	routes := map[netip.Addr]route{}
 	for _, w := range passed {
-		if w.By() == a.speaker.daemon.protocol() {
+		if w.By() == a.speaker.protocol {
 			routes[w.Addr] = route{announced: states[w.Addr].Announced, leaving: a.leaves(w.Addr), claim: w.Claim}
 		}
 	}
@@ -152,14 +157,27 @@ func (a *Announcer) leaves(addr netip.Addr) bool {
 // overtakes the new route would leave routers without any.
 func (a *Announcer) noteLeaving(want []routing.Want, now time.Time) {
 	maps.DeleteFunc(a.leaving, func(_ netip.Addr, l leave) bool { return !now.Before(l.until) })
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	begun := false
 	for _, w := range want {
-		switch was := a.routes[w.Addr]; { // only Set changes them
+		switch was := a.routes[w.Addr]; {
 		case w.Announce:
 			delete(a.leaving, w.Addr)
-		case w.Succeeded && w.By() == routing.BGP && was.announced && !was.leaving:
+		case w.Succeeded && was.announced && !was.leaving && a.verdicts[w.Addr].graceful:
 			w.Announce, w.Claim = true, was.claim
-			a.leaving[w.Addr] = leave{w, now.Add(leaveFor)}
+			a.leaving[w.Addr], begun = leave{w, now.Add(leaveFor)}, true
 		}
+	}
+	if begun {
+		time.AfterFunc(leaveFor, func() { signal(a.left) })
+	}
+}
+
+func signal(c chan struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
 	}
 }
 
@@ -169,10 +187,7 @@ func (a *Announcer) publish(routes map[netip.Addr]route) map[netip.Addr]verdict 
 	defer a.mu.Unlock()
 	if a.routes == nil || !maps.Equal(routes, a.routes) {
 		a.routes = routes
-		select {
-		case a.wake <- struct{}{}:
-		default:
-		}
+		signal(a.wake)
 	}
 	return a.verdicts
 }

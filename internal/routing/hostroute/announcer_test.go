@@ -16,12 +16,13 @@ import (
 	"srr/internal/routing"
 )
 
-// router answers as a bgpd with one neighbor would, and forgets what it is told. The lab has the real one.
+// router answers as a bgpd with one neighbor would, that is told of one route. The lab has the real one.
 type router struct {
 	mu      sync.Mutex
 	dead    bool
 	sends   bool   // a4 to its neighbor
 	theirs  string // in its configuration
+	ours    string // the same, once it was told of a4
 	lastSet string
 }
 
@@ -38,7 +39,7 @@ func (r *router) Show(_ context.Context, _, command string) ([]byte, error) {
 	case r.dead:
 		return nil, errors.New("connection refused")
 	case command == "show running-config":
-		return []byte("router bgp 65001\nexit\n" + r.theirs), nil
+		return []byte("router bgp 65001\n" + r.ours + r.theirs), nil
 	case command == "show bgp neighbors json":
 		return []byte(`{"eth0": {"bgpState": "Established", "neighborCapabilities": {"multiprotocolExtensions": {"ipv4Unicast": {"advertisedAndReceived": true}}}}}`), nil
 	case r.sends:
@@ -54,6 +55,9 @@ func (r *router) ShowJSON(ctx context.Context, daemon, command string, v any) er
 
 func (r *router) Configure(_ context.Context, _ string, lines ...string) error {
 	r.change(func() { r.lastSet = strings.Join(lines, "; ") })
+	if strings.Contains(r.lastSet, "network") && !strings.Contains(r.lastSet, "no network") && r.ours == "" {
+		r.change(func() { r.ours = strings.TrimPrefix(bgpOurs, "router bgp 65001\n") })
+	}
 	return nil
 }
 

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -25,6 +27,10 @@ const mapPrefix = "SRR-BGP-"
 // the new holder without a word from the old one, which may be frozen or cut off from its peers.
 const highestMetric = 1_000_000
 
+// mapsAtOnce is how many route-maps are made in one round: bgpd takes tens of milliseconds for each where it
+// has hundreds. A route whose map has to wait has the best metric meanwhile.
+const mapsAtOnce = 16
+
 // routeMap is the entry that gives a route its attributes.
 func (r route) routeMap() (name string, entry section) {
 	metric := highestMetric - min(r.claim, highestMetric)
@@ -36,8 +42,6 @@ func (r route) routeMap() (name string, entry section) {
 	entry.head = "route-map " + name + " permit 1"
 	return name, entry
 }
-
-func (bgpd) protocol() routing.Protocol { return routing.BGP }
 
 // networks returns the route-map of each host route that has a `network` line for unicast; "": it has none.
 func networks(router section) map[netip.Addr]string {
@@ -66,13 +70,18 @@ func (bgpd) lines(is running, routes map[netip.Addr]route) (lines []string) {
 	if !ok {
 		return nil
 	}
-	there, used, changes := networks(router), map[string]bool{}, map[family][]string{}
+	there, used, changes, made := networks(router), map[string]bool{}, map[family][]string{}, 0
 	for _, a := range slices.SortedFunc(maps.Keys(routes), netip.Addr.Compare) {
 		had, configured := there[a]
-		if !routes[a].announced || configured && !strings.HasPrefix(had, mapPrefix) {
+		if !routes[a].announced || configured && !ours(had) {
 			continue
 		}
 		name, entry := routes[a].routeMap()
+		if !used[entry.head] && !is.has(entry) {
+			if made++; made > mapsAtOnce && !routes[a].leaving {
+				name, entry = route{claim: highestMetric}.routeMap()
+			}
+		}
 		if !used[entry.head] {
 			lines, used[entry.head] = append(lines, is.routeMapLines(entry)...), true
 		}
@@ -81,7 +90,7 @@ func (bgpd) lines(is running, routes map[netip.Addr]route) (lines []string) {
 		}
 	}
 	for _, a := range slices.SortedFunc(maps.Keys(there), netip.Addr.Compare) {
-		if strings.HasPrefix(there[a], mapPrefix) && !routes[a].announced {
+		if ours(there[a]) && !routes[a].announced {
 			changes[familyOf(a)] = append(changes[familyOf(a)], fmt.Sprintf("no network %s", hostRoute(a)))
 		}
 	}
@@ -96,6 +105,8 @@ func (bgpd) lines(is running, routes map[netip.Addr]route) (lines []string) {
 	}
 	return lines
 }
+
+func ours(routeMap string) bool { return strings.HasPrefix(routeMap, mapPrefix) }
 
 func (f family) section() string { return "address-family " + string(f) + " unicast" }
 
@@ -156,7 +167,7 @@ func (bgpd) examine(ctx context.Context, v VTY, is running, families []family) (
 		Lines: typed(router.head, "bgp network import-check"), Gain: "clients do not go on sending to a node whose srrd is dead",
 	}
 	if slices.Contains(router.lines, "no bgp network import-check") {
-		check.Level, check.Is = doctor.Fail, "bgpd has `no bgp network import-check`, so a route would outlive srrd"
+		check.Level, check.Is = doctor.Warn, "bgpd has `no bgp network import-check`, so a route would outlive srrd"
 	}
 	return slices.Concat(out, []finding{{Finding: check}}, all.timers(router)), nil
 }
@@ -234,7 +245,20 @@ func (bgpd) advertised(ctx context.Context, v VTY) (map[netip.Addr]bool, error) 
 	return heard, nil
 }
 
-// filtered waits for longer than the 1.1 s for which bgpd gathers the first routes of a session.
-func (bgpd) filtered(running) (string, time.Duration) {
-	return "permit it in the prefix-lists and route-maps for what goes out to them", 3 * time.Second
+// delay matches what has bgpd hold routes back, and for how many seconds at most.
+var delay = regexp.MustCompile(`(?:update-delay|advertisement-interval) (\d{1,4})`)
+
+// manners wait for longer than the 1.1 s for which bgpd gathers the first routes of a session.
+func (bgpd) manners(is running) manners {
+	router, _ := is.router("bgp")
+	there, longest := networks(router), 0
+	for _, m := range delay.FindAllStringSubmatch(is.theirs(), -1) {
+		seconds, _ := strconv.Atoi(m[1]) // they are few digits
+		longest = max(longest, seconds)
+	}
+	return manners{
+		patience: time.Duration(3+2*longest) * time.Second, // one delay may follow the other
+		advice:   "permit it in the prefix-lists and route-maps for what goes out to them",
+		graceful: func(a netip.Addr) bool { routeMap, configured := there[a]; return !configured || ours(routeMap) },
+	}
 }

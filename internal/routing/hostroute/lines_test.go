@@ -76,12 +76,24 @@ func TestLines(t *testing.T) {
 			"router ospf6; no redistribute connected; exit; no route-map SRR6 permit 1000; " + makeMap,
 		},
 		{"the operator's line stays", ospf6d{}, "router ospf6\n redistribute connected route-map OPS\nexit\n", routes{a6: {}}, list6 + " permit 2001:db8::1/128"},
-		{"all goes", ospf6d{}, ospfOurs, nil, "router ospf6; no redistribute connected; exit; no route-map SRR6; no " + list6 + " seq 5 permit 2001:db8::1/128"},
+		{"all goes", ospf6d{}, ospfOurs, nil, "router ospf6; no redistribute connected; exit; no route-map SRR6; no " + list6},
 	} {
 		got := strings.Join(c.daemon.lines(parseRunning(c.running), c.routes), "; ")
 		if diff := cmp.Diff(c.want, got); diff != "" {
-			t.Errorf("%s: %s:\n%s", c.daemon.protocol(), c.name, diff)
+			t.Errorf("%T: %s:\n%s", c.daemon, c.name, diff)
 		}
+	}
+}
+
+// TestManyClaims: all routes go out at once, though not all route-maps are made at once.
+func TestManyClaims(t *testing.T) {
+	all := routes{}
+	for a := a4; len(all) < 100; a = a.Next() {
+		all[a] = route{announced: true, claim: uint64(2000 + len(all))}
+	}
+	typed := strings.Join(bgpd{}.lines(parseRunning(bgpEmpty), all), "\n")
+	if networks, maps := strings.Count(typed, "network "), strings.Count(typed, "set metric"); networks != 100 || maps != mapsAtOnce+1 {
+		t.Errorf("%d routes, %d route-maps", networks, maps)
 	}
 }
 
@@ -105,7 +117,7 @@ func FuzzRunning(f *testing.F) {
 		is := parseRunning(text)
 		for _, d := range []daemon{bgpd{}, ospf6d{}} {
 			d.lines(is, routes{a4: {announced: true}, a6: {}})
-			d.filtered(is)
+			d.manners(is)
 		}
 	})
 }

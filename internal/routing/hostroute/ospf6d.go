@@ -26,8 +26,6 @@ const (
 
 var routeMap6 = section{"route-map SRR6 permit 1000", []string{match6}}
 
-func (ospf6d) protocol() routing.Protocol { return routing.OSPF6 }
-
 // redistribution is the line about connected routes; "": there is none.
 func redistribution(router section) string {
 	for _, line := range router.lines {
@@ -64,8 +62,11 @@ func (ospf6d) lines(is running, routes map[netip.Addr]route) []string {
 	return slices.Concat(stop, list, is.routeMapLines(routeMap6), []string{router.head, redistribute6, "exit"})
 }
 
-// listLines make our prefix-list permit exactly the routes. Additions come first: FRR drops a list with
-// its last rule.
+// rulesAtOnce is how many rules are added, and removed, in one round: ospf6d takes 18 ms for each where it has hundreds.
+const rulesAtOnce = 64
+
+// listLines make our prefix-list permit exactly the routes, first those that are announced. Additions come
+// before removals: FRR drops a list with its last rule.
 func listLines(is running, routes map[netip.Addr]route) []string {
 	var add, remove []string
 	listed := map[netip.Addr]bool{}
@@ -81,12 +82,18 @@ func listLines(is running, routes map[netip.Addr]route) []string {
 			remove = append(remove, "no "+s.head)
 		}
 	}
-	for _, a := range slices.SortedFunc(maps.Keys(routes), netip.Addr.Compare) {
-		if !listed[a] {
-			add = append(add, fmt.Sprintf("%s permit %s", list6, hostRoute(a)))
+	all := slices.SortedFunc(maps.Keys(routes), netip.Addr.Compare)
+	for _, announced := range []bool{true, false} {
+		for _, a := range all {
+			if !listed[a] && routes[a].announced == announced && len(add) < rulesAtOnce {
+				add = append(add, fmt.Sprintf("%s permit %s", list6, hostRoute(a)))
+			}
 		}
 	}
-	return append(add, remove...)
+	if len(listed) == 0 && len(add) == 0 && len(remove) > 0 {
+		return []string{"no " + list6}
+	}
+	return append(add, remove[:min(len(remove), rulesAtOnce)]...)
 }
 
 func (ospf6d) examine(ctx context.Context, v VTY, is running, _ []family) ([]finding, error) {
@@ -169,11 +176,11 @@ func (ospf6d) advertised(ctx context.Context, v VTY) (map[netip.Addr]bool, error
 	return heard, err
 }
 
-// filtered waits for longer than a change of the list takes.
-func (ospf6d) filtered(is running) (string, time.Duration) {
+// manners wait for longer than a change of the list takes. OSPF has no graceful shutdown of one route.
+func (ospf6d) manners(is running) manners {
 	advice := "zebra does not show it to ospf6d; restart FRR"
 	if router, _ := is.router("ospf6"); redistribution(router) != redistribute6 {
 		advice = fmt.Sprintf("the route-map of your `%s` needs an entry that permits it, with `%s`", redistribution(router), match6)
 	}
-	return advice, 8 * time.Second
+	return manners{patience: 8 * time.Second, advice: advice, graceful: func(netip.Addr) bool { return false }}
 }

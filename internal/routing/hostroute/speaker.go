@@ -1,7 +1,9 @@
 package hostroute
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -25,15 +27,23 @@ type VTY interface {
 
 // daemon is what differs between bgpd and ospf6d.
 type daemon interface {
-	protocol() routing.Protocol
-	// lines lead from a running configuration to one for exactly these routes. Pure.
+	// lines lead from a running configuration towards one for exactly these routes, by so few that a round
+	// ends in time. Pure.
 	lines(is running, routes map[netip.Addr]route) []string
 	// examine says whether routers would hear of addresses of these families.
 	examine(ctx context.Context, v VTY, is running, families []family) ([]finding, error)
 	// advertised are the host routes that it really tells others of.
 	advertised(ctx context.Context, v VTY) (map[netip.Addr]bool, error)
-	// filtered says what to look at if an address is not among them after so long.
-	filtered(is running) (advice string, after time.Duration)
+	// manners follow from its configuration. Pure.
+	manners(is running) manners
+}
+
+// manners are how a daemon treats routes.
+type manners struct {
+	patience time.Duration // an address that is not advertised after so long is filtered
+	advice   string        // what to do then
+	// graceful reports whether routers can be told to prefer another way to an address.
+	graceful func(netip.Addr) bool
 }
 
 // family of addresses, as FRR's commands call it.
@@ -69,8 +79,9 @@ type finding struct {
 
 // verdict is what is known of an address.
 type verdict struct {
-	unable string // why routers would not hear of it; "": they would
-	lost   bool   // that was so in the last round, too: what passes moves nothing
+	unable   string // why routers would not hear of it; "": they would
+	lost     bool   // that was so in the last round, too: what passes moves nothing
+	graceful bool   // see manners
 }
 
 const (
@@ -82,8 +93,9 @@ const (
 
 // speaker keeps one daemon announcing. It remembers nothing of its configuration, which it reads each time.
 type speaker struct {
-	vty    VTY
-	daemon daemon
+	vty      VTY
+	protocol routing.Protocol
+	daemon   daemon
 
 	mu        sync.Mutex // held for a round
 	used      bool       // there may be lines of ours
@@ -91,16 +103,21 @@ type speaker struct {
 	unable    map[netip.Addr]time.Time // since when
 	unheard   map[netip.Addr]time.Time // since when it is announced here, and was not seen to be advertised
 	confirmed map[netip.Addr]time.Time // when it last was
-	// refused are those that stayed unheard, with the circumstances. A filter shows only while the address
-	// is announced. If that were forgotten with the service, the service would come back, and be dark again.
-	refused map[netip.Addr]string
+	// refused are those that stayed unheard, or whose line the daemon did not take, with the reason. That shows
+	// only while the address is announced. If it were forgotten with the service, the service would come back,
+	// and be dark again. So it is forgotten when the circumstances change.
+	refused       map[netip.Addr]string
+	circumstances string
 }
 
-func newSpeaker(v VTY, d daemon) *speaker {
-	return &speaker{vty: v, daemon: d, unheard: map[netip.Addr]time.Time{}, confirmed: map[netip.Addr]time.Time{}, refused: map[netip.Addr]string{}}
+func newSpeaker(v VTY, p routing.Protocol, d daemon) *speaker {
+	return &speaker{
+		vty: v, protocol: p, daemon: d,
+		unheard: map[netip.Addr]time.Time{}, confirmed: map[netip.Addr]time.Time{}, refused: map[netip.Addr]string{},
+	}
 }
 
-func (s *speaker) name() string { return string(s.daemon.protocol()) }
+func (s *speaker) name() string { return string(s.protocol) }
 
 func (s *speaker) read(ctx context.Context) (running, error) {
 	text, err := s.vty.Show(ctx, s.name(), "show running-config")
@@ -110,9 +127,24 @@ func (s *speaker) read(ctx context.Context) (running, error) {
 // tell makes the running configuration fit the routes, and returns it as it was.
 func (s *speaker) tell(ctx context.Context, routes map[netip.Addr]route) (running, error) {
 	is, err := s.read(ctx)
-	if err == nil {
-		err = s.vty.Configure(ctx, s.name(), s.daemon.lines(is, routes)...)
-		s.used = len(routes) > 0 || err != nil
+	if err != nil {
+		return is, err
+	}
+	now := fmt.Sprint(is.theirs(), s.vty.Began(s.name()), s.vty.Began(vty.Zebra))
+	maps.DeleteFunc(s.refused, func(a netip.Addr, _ string) bool { _, wanted := routes[a]; return !wanted || now != s.circumstances })
+	s.circumstances = now
+	lines := s.daemon.lines(is, routes)
+	if s.used = len(routes) > 0 || len(lines) > 0; len(lines) > 0 {
+		clear(s.unheard) // it may not have had all that it needs
+	}
+	err = s.vty.Configure(ctx, s.name(), lines...)
+	if refusal, ok := errors.AsType[*vty.CommandError](err); ok {
+		for a, r := range routes {
+			if r.announced && s.confirmed[a].IsZero() {
+				s.refused[a] = refusal.Error()
+			}
+		}
+		return is, nil // what it has is as good as ever
 	}
 	return is, err
 }
@@ -126,18 +158,15 @@ func (s *speaker) round(ctx context.Context, routes map[netip.Addr]route, now ti
 	}
 	is, err := s.tell(ctx, routes)
 	faults := faultsOf(s.examine(ctx, is, err, routes))
-	s.confirm(ctx, is, routes, faults, now)
-	advice, _ := s.daemon.filtered(is)
+	m := s.daemon.manners(is)
+	s.confirm(ctx, m, routes, faults, now)
 	verdicts, unable := make(map[netip.Addr]verdict, len(routes)), map[netip.Addr]time.Time{}
 	for a := range routes {
-		why := faults[familyOf(a)]
-		if _, refused := s.refused[a]; refused && why == "" {
-			why = fmt.Sprintf("%s tells no neighbor of %s: %s", s.name(), a, advice)
-		}
+		why := cmp.Or(faults[familyOf(a)], s.refused[a])
 		if why != "" {
 			unable[a] = since(s.unable, a, now)
 		}
-		verdicts[a] = verdict{why, why != "" && now.Sub(unable[a]) >= lostAfter}
+		verdicts[a] = verdict{why, why != "" && now.Sub(unable[a]) >= lostAfter, why == "" && m.graceful(a)}
 	}
 	s.unable = unable
 	return verdicts
@@ -180,9 +209,7 @@ func faultsOf(all []finding) map[family]string {
 }
 
 // confirm looks whether what should be advertised is, and notes what is refused.
-func (s *speaker) confirm(ctx context.Context, is running, routes map[netip.Addr]route, faults map[family]string, now time.Time) {
-	circumstances := fmt.Sprint(is.theirs(), s.vty.Began(s.name()), s.vty.Began(vty.Zebra))
-	maps.DeleteFunc(s.refused, func(a netip.Addr, then string) bool { _, wanted := routes[a]; return !wanted || then != circumstances })
+func (s *speaker) confirm(ctx context.Context, m manners, routes map[netip.Addr]route, faults map[family]string, now time.Time) {
 	expected := func(a netip.Addr) bool { return routes[a].announced && faults[familyOf(a)] == "" }
 	maps.DeleteFunc(s.unheard, func(a netip.Addr, _ time.Time) bool { return !expected(a) })
 	maps.DeleteFunc(s.confirmed, func(a netip.Addr, at time.Time) bool { return !expected(a) || now.Sub(at) >= confirmEvery })
@@ -194,14 +221,13 @@ func (s *speaker) confirm(ctx context.Context, is running, routes map[netip.Addr
 	if err != nil {
 		return // the next round finds out why
 	}
-	_, patience := s.daemon.filtered(is)
 	for _, a := range due {
 		if heard[a] {
 			s.confirmed[a] = now
 			delete(s.unheard, a)
 			delete(s.refused, a)
-		} else if s.unheard[a] = since(s.unheard, a, now); now.Sub(s.unheard[a]) >= patience {
-			s.refused[a] = circumstances
+		} else if s.unheard[a] = since(s.unheard, a, now); now.Sub(s.unheard[a]) >= m.patience {
+			s.refused[a] = fmt.Sprintf("%s tells no neighbor of %s: %s", s.name(), a, m.advice)
 		}
 	}
 }
@@ -221,23 +247,23 @@ func (s *speaker) findings(ctx context.Context, routes map[netip.Addr]route) (al
 		all = append(all, f.Finding)
 	}
 	if refused := slices.SortedFunc(maps.Keys(s.refused), netip.Addr.Compare); len(refused) > 0 {
-		advice, _ := s.daemon.filtered(is)
 		all = append(all, doctor.Finding{
-			Name: s.name() + "-filter", Level: doctor.Fail, Is: "no neighbor was told of " + strings.Trim(fmt.Sprint(refused), "[]"), Want: advice,
-			Gain: "clients reach these addresses on this node",
+			Name: s.name() + "-filter", Level: doctor.Fail, Is: s.refused[refused[0]], Want: "routes to " + strings.Trim(fmt.Sprint(refused), "[]"),
+			Gain: "clients reach them on this node; srrd tries again when " + s.name() + "'s configuration changes, or either is restarted",
 		})
 	}
 	return all
 }
 
 // undo takes our lines away, for good.
-func (s *speaker) undo(ctx context.Context) (err error) {
+func (s *speaker) undo(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.undone = true; s.used {
-		_, err = s.tell(ctx, nil)
+		is, err := s.read(ctx)
+		return errors.Join(err, s.vty.Configure(ctx, s.name(), s.daemon.lines(is, nil)...))
 	}
-	return err
+	return nil
 }
 
 // level is OK if all is good.

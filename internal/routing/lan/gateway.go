@@ -70,12 +70,16 @@ func (g *Gateway) heard(w word) {
 // find returns the way. Where none is found it is the last one: a link that is down takes its routes with it.
 func (g *Gateway) find() way {
 	g.mu.Lock()
+	last, fresh := g.way, time.Since(g.looked) < lookEvery
+	g.mu.Unlock()
+	if fresh && !g.routed && last.index != 0 {
+		return last
+	}
+	w, err := findWay(g.own, g.routed) // answers are not kept waiting for that
+	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.routed || time.Since(g.looked) >= lookEvery || g.way.index == 0 {
-		if w, err := findWay(g.own, g.routed); err == nil {
-			g.way = w
-		}
-		g.looked = time.Now()
+	if g.looked = time.Now(); err == nil {
+		g.way = w
 	}
 	return g.way
 }
@@ -120,8 +124,11 @@ func firstGateway(routes []netlink.Route, host []subnet.Connected) (way, bool) {
 		if via, ok := r.Via.(*netlink.Via); ok { // IPv4 through a neighbor of IPv6, as unnumbered BGP has it (RFC 8950)
 			r.Gw = via.Addr
 		}
-		i, err := net.InterfaceByIndex(r.LinkIndex)
-		if gateway, ok := netip.AddrFromSlice(r.Gw); ok && err == nil {
+		gateway, ok := netip.AddrFromSlice(r.Gw)
+		if !ok {
+			continue
+		}
+		if i, err := net.InterfaceByIndex(r.LinkIndex); err == nil {
 			gateway = gateway.Unmap()
 			return way{index: i.Index, gateway: gateway, sender: senderFor(gateway, i.Name, host)}, true
 		}

@@ -33,8 +33,9 @@ type network struct {
 const reconverge = 500 * time.Millisecond
 
 // reconvergeHere is the same if one of them was a neighbor of this node. An LSA that is flooded while a LAN
-// changes its designated router is often lost, and comes with the first retransmission, a second later.
-const reconvergeHere = 1500 * time.Millisecond
+// changes its designated router is often lost, and comes with the first retransmission. With an interval
+// of a second ospfd 8.4 sends that after one to two: its timer passes over what is younger than the interval.
+const reconvergeHere = 2500 * time.Millisecond
 
 // Reachable returns all routers that can be reached; nobody changes the map.
 func (v *View) Reachable() map[routerid.ID]discovery.Reach { return v.net.reach }

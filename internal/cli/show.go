@@ -135,12 +135,14 @@ func (p *printer) printInstance(s *api.Snapshot, i *api.Instance) {
 			have = append(have, "owned")
 		}
 		switch {
+		case ad.Unable != "":
+			have = append(have, "cannot be announced")
 		case ad.Announced && ad.By == "":
 			have = append(have, "announced")
 		case ad.Announced:
 			have = append(have, "announced by "+ad.By)
 		case ad.By != "":
-			have = append(have, "not announced by "+ad.By)
+			have = append(have, "would be announced by "+ad.By)
 		}
 		p.facts("address", strings.Join(nonEmpty(ad.Address, strings.Join(have, " and "), ad.Error, ad.Unable), ", "))
 	}

@@ -133,9 +133,9 @@ type QuorumSection struct {
 
 // JoinSection is the section join.
 type JoinSection struct {
-	// After this time a node that joins starts services even if only one OSPF neighbor is Full.
+	// After this time a node that joins starts services even if only one OSPF neighbor is Full; with `peers`, if only its gateway answers.
 	AloneAfter time.Duration `yaml:"alone-after" min:"1s" max:"1h"`
-	// What to do while no OSPF neighbor is Full: start nothing, or start all the same (a LAN without a router).
+	// What to do while no OSPF neighbor is Full, or neither a peer nor the gateway answers: start nothing, or start all the same (a LAN without a router).
 	WhenCutOff string `yaml:"when-cut-off" oneof:"stop|start"`
 }
 

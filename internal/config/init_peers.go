@@ -24,6 +24,9 @@ func parsePeers(text string) (all []Peer, _ error) {
 			return nil, fmt.Errorf("--peers: %q is not NAME=ADDRESS; write all nodes, as in n1=192.0.2.1,n2=192.0.2.2", clip(item))
 		}
 		a, err := parseNodeAddress(address, PeersPort)
+		if err != nil {
+			err = fmt.Errorf("%w; no name is looked up: write %s=192.0.2.1", err, clip(name))
+		}
 		if err := errors.Join(nameProblem(name), err); err != nil {
 			return nil, fmt.Errorf("--peers: %w", err)
 		}

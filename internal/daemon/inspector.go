@@ -3,6 +3,8 @@ package daemon
 import (
 	"context"
 	"fmt"
+	"net/netip"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -43,12 +45,29 @@ func (i *inspector) Doctor(ctx context.Context) ([]api.Check, error) {
 		}
 		report.Findings = append(doctor.Check(facts, e).Findings, second)
 	}
-	report.Findings = slices.Concat(report.Findings, onLAN, i.d.hostRoutes.Findings(ctx), hurriedUnits(ctx, c.Services, Prober{}), quorumFindings(c, facts))
+	report.Findings = slices.Concat(report.Findings, onLAN, i.d.hostRoutes.Findings(ctx), bindFindings(c.Services),
+		hurriedUnits(ctx, c.Services, Prober{}), quorumFindings(c, facts))
 	out := make([]api.Check, len(report.Findings))
 	for k, f := range report.Findings {
 		out[k] = findingView(f)
 	}
 	return out, nil
+}
+
+// bindFindings: a service starts before its address is announced, and the kernel lets it bind to one of
+// IPv6 only afterwards.
+func bindFindings(services []config.Service) []doctor.Finding {
+	at := slices.IndexFunc(services, func(s config.Service) bool {
+		return s.Primitives[service.Start] && slices.ContainsFunc(s.Addresses, netip.Addr.Is6)
+	})
+	if set, _ := os.ReadFile("/proc/sys/net/ipv6/ip_nonlocal_bind"); at < 0 || string(set) != "0\n" {
+		return nil
+	}
+	const setting = "net.ipv6.ip_nonlocal_bind=1"
+	return []doctor.Finding{{
+		Name: "ipv6-bind", Level: doctor.Warn, Is: "a service such as " + services[at].Name + " can listen on all addresses, but not on its own of IPv6", Want: setting,
+		Lines: []string{"# shell:", "echo " + setting + " >/etc/sysctl.d/srr.conf", "sysctl " + setting}, Gain: `its start does not fail with "Cannot assign requested address"`,
+	}}
 }
 
 // hurriedUnits are those that get less time than they say that they need.

@@ -194,12 +194,46 @@ func TestBGP(t *testing.T) {
 			b.configure("n3", router, "bgp ebgp-requires-policy")
 			b.says("n3", "doctor", "without a policy")
 			b.obey("n3", "bgp-session IPv4")
+			b.obey("n3", "bgp-session IPv6")
+			b.vtysh("n3", "clear bgp *")
 			b.says("n3", "doctor", "established with")
-			b.configure("n3", router, "no bgp ebgp-requires-policy")
+			b.whole()
+			b.must(b.Move(b.ctx, web, "n3"))
+			b.served("n3")
+			b.srrctl("n3", "unmove web")
+		}},
+		{"the operator redistributes the address, too", func(b *bed) {
+			b.configure("n1", router, "address-family ipv4 unicast", "redistribute connected")
+			b.must(b.Move(b.ctx, web, "n2"))
+			seen := "" // by the router, while it has both routes
+			b.eventually(func() string {
+				paths := b.vtysh("r1", fmt.Sprintf("show bgp ipv4 unicast %s/32", routed4))
+				if strings.Contains(paths, "(10.0.0.1)") {
+					seen += paths
+					return "the old route stays:\n" + paths
+				}
+				return ""
+			})
+			if strings.Contains(seen, "Origin incomplete") {
+				b.Errorf("the old route was not ours:\n%s", seen)
+			}
+			b.srrctl("n2", "unmove web")
 		}},
 	})
-	b.must(b.lab.StopDaemon("n1"))
-	if left := b.vtysh("n1", "show running-config"); strings.Contains(left, "SRR") {
+
+	// The last node goes on where its only session is unnumbered.
+	r1, _ := b.lab.Running("r1", "bgpd")
+	b.run("n3", fmt.Sprint("ip link add up0 type veth peer name down3 netns ", r1.PID))
+	b.run("n3", "ip link set up0 up")
+	b.run("r1", "ip link set down3 up")
+	b.configure("r1", "router bgp 65000", "neighbor down3 interface remote-as external", family6, "neighbor down3 activate")
+	b.configure("n3", router, "no bgp ebgp-requires-policy", "neighbor up0 interface remote-as external", family6, "neighbor up0 activate")
+	b.run("n3", "ip link set eth0 down")
+	b.must(b.lab.PowerOff("n1"), b.lab.PowerOff("n2"))
+	b.served("n3")
+
+	b.must(b.lab.StopDaemon("n3"))
+	if left := b.vtysh("n3", "show running-config"); strings.Contains(left, "SRR") {
 		t.Errorf("srrd has ended, and has left:\n%s", left)
 	}
 }

@@ -1,7 +1,6 @@
 package hostroute
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -10,9 +9,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"srr/internal/frr/doctor"
-	"srr/internal/routing"
 )
 
 // bgpd announces each address by a `network` line, which is there only while the address is
@@ -35,9 +31,9 @@ const mapsAtOnce = 16
 func (r route) routeMap() (name string, entry section) {
 	metric := highestMetric - min(r.claim, highestMetric)
 	name, entry.lines = fmt.Sprint(mapPrefix, metric), []string{fmt.Sprint("set metric ", metric)}
-	if r.leaving { // RFC 8326; neighbors in our own AS go by the preference
+	if r.leaving { // RFC 8326. With a local preference of 0 bgpd would prefer an operator's `redistribute connected`.
 		name = mapPrefix + "leaving"
-		entry.lines = []string{"set community graceful-shutdown", "set local-preference 0", fmt.Sprint("set metric ", highestMetric)}
+		entry.lines = []string{"set community graceful-shutdown", fmt.Sprint("set metric ", highestMetric)}
 	}
 	entry.head = "route-map " + name + " permit 1"
 	return name, entry
@@ -109,141 +105,6 @@ func (bgpd) lines(is running, routes map[netip.Addr]route) (lines []string) {
 func ours(routeMap string) bool { return strings.HasPrefix(routeMap, mapPrefix) }
 
 func (f family) section() string { return "address-family " + string(f) + " unicast" }
-
-// neighbor is what matters here of `show bgp neighbors json`.
-type neighbor struct {
-	State        string    `json:"bgpState"`
-	Interval     int       `json:"minBtwnAdvertisementRunsTimerMsecs"`
-	BFD          *struct{} `json:"peerBfdInfo"`
-	Capabilities struct {
-		Families map[string]struct {
-			Agreed bool `json:"advertisedAndReceived"`
-		} `json:"multiprotocolExtensions"`
-	} `json:"neighborCapabilities"`
-	Families map[string]struct {
-		NeedsPolicy string `json:"outboundEbgpRequiresPolicy"`
-	} `json:"addressFamilyInfo"`
-}
-
-func (f family) key() string { return string(f) + "Unicast" }
-
-// carries reports whether there is a session for a family.
-func (n *neighbor) carries(f family) bool {
-	return n.State == "Established" && n.Capabilities.Families[f.key()].Agreed
-}
-
-// neighbors are called by their address or interface.
-type neighbors map[string]*neighbor
-
-func readNeighbors(ctx context.Context, v VTY) (all neighbors, err error) {
-	err = v.ShowJSON(ctx, string(routing.BGP), "show bgp neighbors json", &all)
-	maps.DeleteFunc(all, func(_ string, n *neighbor) bool { return n == nil })
-	return all, err
-}
-
-// that returns the names of some, sorted.
-func (all neighbors) that(are func(*neighbor) bool) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool { return !are(all[name]) })
-}
-
-func (bgpd) examine(ctx context.Context, v VTY, is running, families []family) ([]finding, error) {
-	router, ok := is.router("bgp")
-	if !ok {
-		return []finding{{Finding: doctor.Finding{
-			Name: "bgp-process", Level: doctor.Fail, Is: "bgpd has no `router bgp`", Want: "a session to the router of this host",
-			Lines: typed("router bgp YOUR-AS", "neighbor ROUTER remote-as external"),
-		}}}, nil
-	}
-	all, err := readNeighbors(ctx, v)
-	if err != nil {
-		return nil, err
-	}
-	var out []finding
-	for _, f := range families {
-		out = append(out, finding{all.sessions(router, f), f})
-	}
-	check := doctor.Finding{
-		Name: "bgp-import-check", Level: doctor.OK, Is: "a route ends with its address", Want: "bgp network import-check",
-		Lines: typed(router.head, "bgp network import-check"), Gain: "clients do not go on sending to a node whose srrd is dead",
-	}
-	if slices.Contains(router.lines, "no bgp network import-check") {
-		check.Level, check.Is = doctor.Warn, "bgpd has `no bgp network import-check`, so a route would outlive srrd"
-	}
-	return slices.Concat(out, []finding{{Finding: check}}, all.timers(router)), nil
-}
-
-// sessions says whether any neighbor hears of a family, and else what is the next thing to mend.
-func (all neighbors) sessions(router section, f family) doctor.Finding {
-	x := doctor.Finding{Name: "bgp-session", On: f.title(), Level: doctor.Fail, Gain: "routers hear of the addresses on this node"}
-	each := func(names []string, setting string) (lines []string) {
-		for _, name := range names {
-			lines = append(lines, "neighbor "+name+" "+setting)
-		}
-		return slices.Concat([]string{router.head, f.section()}, lines)
-	}
-	up := all.that(func(n *neighbor) bool { return n.State == "Established" })
-	carry := all.that(func(n *neighbor) bool { return n.carries(f) })
-	hear := all.that(func(n *neighbor) bool { return n.carries(f) && n.Families[f.key()].NeedsPolicy == "" })
-	switch {
-	case len(hear) > 0:
-		x.Level, x.Is = doctor.OK, "established with "+strings.Join(hear, ", ")
-	case len(carry) > 0:
-		x.Is, x.Want = "bgpd sends nothing of "+f.title()+" without a policy (RFC 8212)", "a route-map for what goes out"
-		x.Lines = typed(append([]string{"route-map OWN permit 10", "match peer local", "exit"}, each(carry, "route-map OWN out")...)...)
-	case len(up) > 0:
-		x.Is, x.Want, x.Lines = "no BGP session carries "+f.title(), "that family activated, here and on the router", typed(each(up, "activate")...)
-	default:
-		x.Is, x.Want, x.Lines = "no BGP session is established", "a session to the router of this host", []string{"show bgp summary failed"}
-	}
-	return x
-}
-
-// timers says what delays a failover.
-func (all neighbors) timers(router section) (out []finding) {
-	for _, name := range all.that(func(n *neighbor) bool { return n.carries(ipv4) || n.carries(ipv6) }) {
-		n := all[name]
-		bfd := doctor.Finding{
-			Name: "bgp-bfd", On: name, Level: level(n.BFD != nil, doctor.Warn), Is: "BFD watches the session", Want: "BFD at both ends, with bfdd=yes",
-			Lines: typed(router.head, "neighbor "+name+" bfd"), Gain: "the router forgets a dead node's routes at once, not after the hold time of up to 180 s",
-		}
-		if n.BFD == nil {
-			bfd.Is = "no BFD"
-		}
-		out = append(out, finding{Finding: bfd})
-		if n.Interval > 0 {
-			out = append(out, finding{Finding: doctor.Finding{
-				Name: "bgp-interval", On: name, Level: doctor.Warn, Is: fmt.Sprintf("routes are sent every %d s", n.Interval/1000), Want: "at once",
-				Lines: typed(router.head, "neighbor "+name+" advertisement-interval 0"), Gain: "an address that moves is not dark for that long",
-			}})
-		}
-	}
-	return out
-}
-
-func (bgpd) advertised(ctx context.Context, v VTY) (map[netip.Addr]bool, error) {
-	all, err := readNeighbors(ctx, v)
-	if err != nil {
-		return nil, err
-	}
-	heard := map[netip.Addr]bool{}
-	for _, f := range []family{ipv4, ipv6} {
-		for _, name := range all.that(func(n *neighbor) bool { return n.carries(f) }) {
-			var sent struct {
-				Routes map[string]struct{} `json:"advertisedRoutes"`
-			}
-			command := fmt.Sprintf("show bgp %s unicast neighbors %s advertised-routes json", f, name)
-			if err := v.ShowJSON(ctx, string(routing.BGP), command, &sent); err != nil {
-				return nil, err
-			}
-			for prefix := range sent.Routes {
-				if a, ok := hostOf(prefix); ok {
-					heard[a] = true
-				}
-			}
-		}
-	}
-	return heard, nil
-}
 
 // delay matches what has bgpd hold routes back, and for how many seconds at most.
 var delay = regexp.MustCompile(`(?:update-delay|advertisement-interval) (\d{1,4})`)

@@ -51,7 +51,7 @@ func TestLines(t *testing.T) {
 			bgpd{},
 			bgpOurs,
 			routes{a4: {announced: true, leaving: true}},
-			"route-map SRR-BGP-leaving permit 1; set community graceful-shutdown; set local-preference 0; set metric 1000000; exit; " +
+			"route-map SRR-BGP-leaving permit 1; set community graceful-shutdown; set metric 1000000; exit; " +
 				in4 + "network 10.71.100.1/32 route-map SRR-BGP-leaving" + out + "; no route-map SRR-BGP-998000",
 		},
 		{

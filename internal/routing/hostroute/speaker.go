@@ -266,14 +266,6 @@ func (s *speaker) undo(ctx context.Context) error {
 	return nil
 }
 
-// level is OK if all is good.
-func level(good bool, otherwise doctor.Level) doctor.Level {
-	if good {
-		return doctor.OK
-	}
-	return otherwise
-}
-
 // typed are lines for vtysh, with what enters and leaves the configuration.
 func typed(lines ...string) []string {
 	return slices.Concat([]string{"configure terminal"}, lines, []string{"end"})

@@ -129,11 +129,30 @@ func firstGateway(routes []netlink.Route, host []subnet.Connected) (way, bool) {
 			continue
 		}
 		if i, err := net.InterfaceByIndex(r.LinkIndex); err == nil {
-			gateway = gateway.Unmap()
+			gateway = behind(gateway.Unmap(), i.Index)
 			return way{index: i.Index, gateway: gateway, sender: senderFor(gateway, i.Name, host)}, true
 		}
 	}
 	return way{}, false
+}
+
+// unnumbered is the gateway that FRR makes up for routes of IPv4 through a neighbor of IPv6. It has a
+// permanent entry with that neighbor's MAC address, and nobody answers for it.
+var unnumbered = netip.MustParseAddr("169.254.0.1")
+
+// behind returns the address at which a gateway can be asked.
+func behind(gateway netip.Addr, index int) netip.Addr {
+	if gateway != unnumbered {
+		return gateway
+	}
+	all, _ := netlink.NeighList(index, netlink.FAMILY_ALL) // then it is asked as it is
+	made := slices.IndexFunc(all, func(n netlink.Neigh) bool { return n.IP.Equal(gateway.AsSlice()) && n.State == netlink.NUD_PERMANENT })
+	for _, n := range all {
+		if a, ok := netip.AddrFromSlice(n.IP); ok && made >= 0 && a.Unmap().Is6() && a.IsLinkLocalUnicast() && slices.Equal(n.HardwareAddr, all[made].HardwareAddr) {
+			return a
+		}
+	}
+	return gateway
 }
 
 // senderFor returns the address from which a gateway is asked. It must be no service's: the gateway learns

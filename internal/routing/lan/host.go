@@ -95,12 +95,13 @@ func (h *host) look(p placement) (link, error) {
 	if a.Is6() && h.withoutIPv6(cmp.Or(name, p.named)) {
 		return link{}, fmt.Errorf("IPv6 is switched off, so there is no place for %s: see sysctl -a -r disable_ipv6", a)
 	}
+	name = cmp.Or(name, p.named)
+	l, there := h.links[name]
+	if !there && name != "" {
+		return link{}, fmt.Errorf("this host has no Ethernet interface %s for %s: see ip link", name, a)
+	}
 	if err != nil {
 		return link{}, err
-	}
-	l, there := h.links[name]
-	if !there {
-		return link{}, fmt.Errorf("this host has no Ethernet interface %s for %s: see ip link", name, a)
 	}
 	return l, nil
 }

@@ -30,9 +30,9 @@ func (c Conflict) Taken() bool { return c.Connected.Addr == c.Addr || c.Subnet.I
 // Error says what is wrong and the way out.
 func (c Conflict) Error() string {
 	if c.Taken() {
-		return fmt.Sprintf("%s is this host's own address on %s: a service needs one that nobody has", c.Addr, c.Interface)
+		return fmt.Sprintf("%s is this host's own address on %s: a service needs one that nobody has; if keepalived has put it there, that ends with keepalived", c.Addr, c.Interface)
 	}
-	return fmt.Sprintf("%s is inside of %s, the subnet of %s: its hosts look for it by ARP, and an ospfd that runs there does not announce it; "+
+	return fmt.Sprintf("%s is inside of %s, the subnet of %s: its hosts look for it there, and ask no router; "+
 		"write %s/%d to take it over there, or take one that is in no subnet", c.Addr, c.Subnet, c.Interface, c.Addr, c.Subnet.Bits())
 }
 

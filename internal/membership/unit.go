@@ -66,7 +66,10 @@ func (v *View) Touched() []*Unit {
 // touchNode touches every unit that a node has, or may have, a part in.
 func (v *View) touchNode(p *Node) {
 	for name, s := range p.instances {
-		if s.Record != nil || s.gone != nil || len(s.silenced) > 0 {
+		switch own := v.local[name]; {
+		case s.Record != nil && own != nil && UnitOf(s.Record.Instance) == own.Key:
+			v.touch(own) // as good as always, and a failover waits for it
+		case s.Record != nil || s.gone != nil || len(s.silenced) > 0:
 			v.touchPart(p, name)
 		}
 	}

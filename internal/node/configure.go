@@ -16,7 +16,7 @@ func (n *Node) add(s service.Spec) *instance {
 	i := &instance{spec: s, state: service.Inactive, changed: true, entry: entry{reason: service.AtStartUp, since: n.now.Boot, wall: n.now.Wall}}
 	i.record.hash = discovery.AddToSet(0, s.Name)
 	// An operator's word outlives the daemon, and an absence from the file.
-	saved, was := n.store.values[instanceKey(s.Name)]
+	saved, was := n.store.get(instanceKey(s.Name))
 	if s.Activation == service.ActivateDisabled || was && (saved.State == service.Disabled || saved.Disabled) {
 		i.state = service.Disabled
 	}
@@ -24,7 +24,7 @@ func (n *Node) add(s service.Spec) *instance {
 	key := s.Unit()
 	u := n.units[key]
 	if u == nil {
-		saved := n.store.values[unitKey(key)]
+		saved, _ := n.store.get(unitKey(key))
 		u = &unit{
 			answered: map[routerid.ID]uint64{},
 			claim:    saved.Claim, intent: saved.Intent, spent: saved.Spent,

@@ -134,7 +134,7 @@ func New(now Now, opt Options) *Node {
 		orphans:   map[string]*orphan{},
 		calls:     calls{all: map[string]Call{}, version: 1},
 		schedule:  newSchedule(),
-		store:     store{values: map[string]Saved{}, changed: map[string]struct{}{}},
+		store:     store{entries: map[string]*stored{}},
 		journal:   journal{complaints: complaints{}},
 	}
 	n.load()

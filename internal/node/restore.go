@@ -10,7 +10,7 @@ func (n *Node) load() {
 	n.flood.incarnation = n.firstIncarnation()
 	for key, s := range n.opt.Saved {
 		s = s.bounded()
-		n.store.values[key] = s
+		n.store.entries[key] = &stored{key: key, value: s, there: true}
 		switch {
 		case key == nodeKey:
 			n.flood.incarnation = max(s.Incarnation, n.flood.incarnation)

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"fmt"
 	"time"
 
 	"srr/internal/discovery"
@@ -452,8 +451,8 @@ func (n *Node) whyFirst(u *unit) string {
 		return "the only candidate"
 	}
 	if !v.order[1].Eligible() {
-		return fmt.Sprintf("the only candidate: %s %s", v.order[1].Node, v.order[1].Bar)
+		return "the only candidate: " + v.order[1].Node.String() + " " + v.order[1].Bar.String()
 	}
 	_, rule := selection.Compare(&v.order[0], &v.order[1])
-	return fmt.Sprintf("before %s by %s", v.order[1].Node, rule)
+	return "before " + v.order[1].Node.String() + " by " + rule.String()
 }

@@ -76,22 +76,51 @@ func confirmedKey(name string, id routerid.ID) string { return "confirmed/" + na
 
 // store is what must survive the process, by key.
 type store struct {
-	values  map[string]Saved
-	changed map[string]struct{} // since TakeSaves
+	entries map[string]*stored
+	changed []*stored // since TakeSaves
+}
+
+// stored is one entry. One that is forgotten stays until that is taken.
+type stored struct {
+	key            string
+	value          Saved
+	there, changed bool
+}
+
+func (s *store) entry(key string) *stored {
+	e := s.entries[key]
+	if e == nil {
+		e = &stored{key: key}
+		s.entries[key] = e
+	}
+	return e
+}
+
+func (s *store) get(key string) (Saved, bool) {
+	if e := s.entries[key]; e != nil {
+		return e.value, e.there
+	}
+	return Saved{}, false
 }
 
 func (s *store) save(key string, v Saved) {
-	if old, ok := s.values[key]; ok && old == v {
-		return
+	if e := s.entry(key); !e.there || e.value != v {
+		e.value, e.there = v, true
+		s.note(e)
 	}
-	s.values[key] = v
-	s.changed[key] = struct{}{}
 }
 
 // forget deletes an entry.
 func (s *store) forget(key string) {
-	delete(s.values, key)
-	s.changed[key] = struct{}{}
+	e := s.entry(key)
+	e.value, e.there = Saved{}, false
+	s.note(e)
+}
+
+func (s *store) note(e *stored) {
+	if !e.changed {
+		e.changed, s.changed = true, append(s.changed, e)
+	}
 }
 
 // TakeSaves returns the entries that changed since the last call. They replace
@@ -102,10 +131,12 @@ func (n *Node) TakeSaves() map[string]Saved {
 		return nil
 	}
 	out := make(map[string]Saved, len(s.changed))
-	for k := range s.changed {
-		out[k] = s.values[k]
+	for _, e := range s.changed {
+		if out[e.key], e.changed = e.value, false; !e.there {
+			delete(s.entries, e.key)
+		}
 	}
-	clear(s.changed)
+	s.changed = nil
 	return out
 }
 

@@ -75,7 +75,8 @@ func (l *Lab) ospf6Config(b *strings.Builder, n *Node) {
 		if !l.timers.Default {
 			b.WriteString(" ipv6 ospf6 hello-interval 1\n ipv6 ospf6 dead-interval 3\n ipv6 ospf6 retransmit-interval 1\n")
 		}
-		if l.timers.BFD > 0 {
+		// Sessions on all links, beside those of ospfd, would take most of two processors.
+		if l.timers.BFD > 0 && (link.LAN == "A" || link.LAN == "B") {
 			b.WriteString(" ipv6 ospf6 bfd profile lab\n")
 		}
 		b.WriteString("exit\n")

@@ -48,7 +48,7 @@ lab-test:
 	$(GO) test -tags lab -count 1 -p 1 -timeout 15m -exec "$(LAB_SUDO)" $(filter ./lab%,$(LAB_PACKAGES))
 
 # Breaks a real cluster in every way that lab/faults/testdata describes, and
-# prints a line for each: twelve minutes. FAULT=a0 runs a part. FAULT='c33[jl]'
+# prints a line for each: 15 minutes. FAULT=a0 runs a part. FAULT='c33[jl]'
 # INSIDER=10m: routers that take records away do so for ten minutes.
 lab-faults: lab-build
 	cd lab/faults && $(GO) test -tags lab -count 1 -timeout 90m -exec "$(LAB_SUDO)" -run 'TestFaults/$(FAULT)' -insider $(or $(INSIDER),0)
@@ -69,7 +69,7 @@ on-each-frr = @$(MAKE) --no-print-directory deps PACKAGES="$(PACKAGES) patchelf"
 		$$frr /usr/lib/frr/ospfd --version | head -n 1; $(1) || failed="$$failed $$suite"; \
 	done; [ -z "$$failed" ] || { echo "failed on the FRR of$$failed"; exit 1; }
 
-# The tests in the lab, the demonstration and each script of lab/faults, 25 minutes for each.
+# The tests in the lab, the demonstration and each script of lab/faults, 45 minutes for each.
 lab-frr: lab-build
 	$(call on-each-frr,$(MAKE) --no-print-directory -k lab demo lab-faults SUDO="$$frr" LAB_SUDO="$$frr")
 

@@ -20,7 +20,7 @@ type network struct {
 	timers    string        // of the routers
 	heartbeat time.Duration // of peers; 0: the medium is OSPF
 	services  int
-	ipv6      bool // the client asks by that; each service has an address of both families
+	ipv6      bool // the client asks by that; a single service has an address of each family
 	move      bool // an operator moves the service; otherwise its node loses power
 }
 
@@ -61,6 +61,9 @@ func (n *network) addresses(i int) (written string, asked netip.Addr) {
 	if n.topology == "lan" {
 		p4, p6 := lab.OnPlain(byte(100 + i))
 		written, v4, v6 = fmt.Sprintf(`[%s, "%s"]`, p4, p6), p4.Addr(), p6.Addr()
+	}
+	if n.services > 1 {
+		written = fmt.Sprintf("[%s/24]", v4)
 	}
 	if n.ipv6 {
 		return written, v6
@@ -105,6 +108,7 @@ func (n *network) prepare(asked []netip.Addr) func(context.Context, *env) (trial
 		}
 		if n.services > 1 { // asking srrd for all of them again and again would slow it down
 			t.Done, t.Window = nil, time.Second
+			t.Interval = 10 * time.Millisecond // the last one is found up to this much late
 		}
 		return t, err
 	}

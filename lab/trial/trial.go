@@ -20,6 +20,8 @@ type Trial struct {
 	ICMP []netip.Addr   // every 2 ms; many addresses more slowly, see interval
 	UDP  netip.AddrPort // echo, every 2 ms; zero: none
 	HTTP netip.AddrPort // every 20 ms; zero: none
+	// Interval between two ICMP probes of one address; 0: see interval.
+	Interval time.Duration
 	// Grace of an answer to an ICMP probe; 0: 50 ms, and 200 ms where there are many.
 	Grace time.Duration
 	// Fault breaks something. It returns soon.
@@ -89,7 +91,7 @@ func (t *Trial) start(l *lab.Lab) (*watch, error) {
 	w := &watch{}
 	var err error
 	if len(t.ICMP) > 0 {
-		w.icmp, err = probe.Start(probe.Config{Namespace: ns, Targets: t.ICMP, Interval: interval(len(t.ICMP)), Grace: cmp.Or(t.Grace, grace(len(t.ICMP)))})
+		w.icmp, err = probe.Start(probe.Config{Namespace: ns, Targets: t.ICMP, Interval: cmp.Or(t.Interval, interval(len(t.ICMP))), Grace: cmp.Or(t.Grace, grace(len(t.ICMP)))})
 		if err != nil {
 			return w, err
 		}

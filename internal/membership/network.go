@@ -110,7 +110,7 @@ func (v *View) Converging() (why string, until time.Duration) {
 	var last time.Duration
 	recent, wait := 0, reconverge
 	for _, at := range w.parted {
-		if v.now < at+reconvergeHere {
+		if v.now < at+reconvergeHere && !v.Direct {
 			wait = reconvergeHere
 		}
 	}

@@ -27,6 +27,8 @@ type Options struct {
 	AloneAfter time.Duration
 	// StartCutOff: no neighbor is needed to know who is alive, as on a LAN without a router.
 	StartCutOff bool
+	// Direct: nodes talk to each other, and no LSA has to be sent again before one is found.
+	Direct bool
 }
 
 // View is what one node knows of all others. Not safe for concurrent use.

@@ -118,7 +118,7 @@ func (o *Options) defaults() {
 }
 
 func (o *Options) others() membership.Options {
-	return membership.Options{DetachFor: o.DetachFor, AloneAfter: o.AloneAfter, StartCutOff: o.StartCutOff}
+	return membership.Options{DetachFor: o.DetachFor, AloneAfter: o.AloneAfter, StartCutOff: o.StartCutOff, Direct: o.Direct}
 }
 
 // New creates the core as it is before the medium is up.

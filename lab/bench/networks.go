@@ -27,7 +27,7 @@ type network struct {
 const (
 	usualHeartbeat = 250 * time.Millisecond
 	quickHeartbeat = 50 * time.Millisecond // as keepalived's quickest usual advert
-	bfdHeartbeat   = 20 * time.Millisecond // as bfd20
+	bfdHeartbeat   = 10 * time.Millisecond // sooner than bfd20, so a router gets the new route with the loss of the old one
 )
 
 var networks = []network{

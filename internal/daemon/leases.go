@@ -31,6 +31,7 @@ type leases struct {
 	*toEnd
 
 	holdings *lease.Holdings
+	voter    *witness.Voter // nil: this node does not vote
 	carrier  *votes.Carrier
 	fence    *fence.Fence
 	wants    chan map[string]lease.Want // capacity 1: the last one counts
@@ -78,7 +79,7 @@ func (d *Daemon) openLeases() error {
 		d.voter = v
 	}
 	l := &leases{
-		log: d.log, send: d.send, length: d.cfg.Quorum.Lease, guarded: map[string]lease.Status{},
+		log: d.log, send: d.send, voter: d.voter, length: d.cfg.Quorum.Lease, guarded: map[string]lease.Status{},
 		wants: make(chan map[string]lease.Want, 1), changes: make(chan func(), 1), answers: make(chan heardAnswer, 4096), ended: make(chan struct{}),
 		fast: fastUnits(d.cfg.Services), node: d.cfg.Name, lacks: map[string]string{}, mirrors: d.mirrors, mirrored: mirroredBy(d.cfg.Services), mirrorNews: d.mirroring.news,
 		disk: d.store.Status, council: newCouncil(), file: d.cfg.Quorum.Members(), began: bootTime(),
@@ -247,6 +248,9 @@ func (l *leases) hear(a heardAnswer) {
 func (l *leases) step() {
 	now := bootTime()
 	l.holdings.Tick(now)
+	if l.voter != nil {
+		l.voter.Knows(l.holdings.Voters())
+	}
 	l.tendMirrors(now)
 	l.council.runErrands(now)
 	l.carrier.Send(l.holdings.Letters())

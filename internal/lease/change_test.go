@@ -63,3 +63,27 @@ func TestFounderIsOutbid(t *testing.T) {
 		t.Errorf("outbid: %v, still changing: %v, the set: %+v", outbid, changing, founder.Set())
 	}
 }
+
+// TestNoSecondFounding: all voters of the file have new disks, and one of their nodes has heard that
+// others vote by now.
+func TestNoSecondFounding(t *testing.T) {
+	b := newTable(t)
+	file := b.nodes["n1"].Voters().Members
+	b.voters[file[1].Node].Knows(Set{Version: 4, Members: []Member{{Node: "a"}, {Node: "b"}, {Node: "c"}}})
+	founder := NewAsker("x", 1, Set{Members: file})
+	if err := founder.Change(b.now, file); err != nil {
+		t.Fatal(err)
+	}
+	for end := b.now + time.Minute; b.now < end; b.now += 5 * time.Millisecond {
+		founder.Tick(b.now)
+		for _, l := range founder.Letters() {
+			a, _ := b.voters[l.To.Node].Ask(b.now, "x", &l.Question)
+			founder.Hear(b.now, l.To.Node, &a)
+		}
+	}
+	for name, v := range b.voters {
+		if s := v.Head().Set; s.Version > 0 {
+			t.Errorf("%s votes with %+v", name, s)
+		}
+	}
+}

@@ -20,6 +20,8 @@ func (v *Voter) succeed(now time.Duration, q *Question, a *Answer) Save {
 		a.Verdict, a.Set = Moved, h.Next
 	case q.Set != h.Set.Version:
 		a.Verdict = Moved
+	case q.Kind == Propose && h.Set.Version == 0 && v.known.Version > 0:
+		a.Verdict, a.Set = Moved, v.known
 	case q.Kind == Propose:
 		return v.propose(q.Ballot, a)
 	case q.Kind == Choose && q.Next.Version == h.Set.Version+1 && h.Set.Version > 0:

@@ -37,6 +37,7 @@ type Voter struct {
 	services map[string]*seat
 	listed   []Member
 	outdated bool
+	known    Set // see Knows
 
 	// quiet is until when it promises no ballot: it has forgotten for how long it had
 	// promised time, or others had before it came into the set.
@@ -104,6 +105,10 @@ func (v *Voter) forget(now time.Duration) bool {
 // Outdated reports whether others know that this voter has written more than it has: it was
 // put back to a backup or a snapshot. It answers nobody; a new voter has to take its place.
 func (v *Voter) Outdated() bool { return v.outdated }
+
+// Knows tells it who votes, as far as its node has heard. The voters of a file that was never brought up
+// to date may all have been replaced, and have lost their disks since. They must not found a second set.
+func (v *Voter) Knows(s Set) { v.known = s }
 
 // Head returns what it keeps besides its entries.
 func (v *Voter) Head() Head { return v.head }

@@ -168,6 +168,9 @@ func (h *Host) askVoter(asking *daemon, letter lease.Letter) {
 			return
 		}
 		d.unfrozen(func() {
+			if d.leases != nil {
+				d.voter.Knows(d.leases.holdings.Voters())
+			}
 			a, save := d.voter.Ask(d.now().Boot, h.Name, &letter.Question)
 			answer := func() {
 				to.passes(h, func() {

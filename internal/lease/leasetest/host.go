@@ -110,6 +110,7 @@ func (h *host) answer(from *host, b []byte) {
 		w.fail("codec", "%v", err)
 		return
 	}
+	h.voter.Knows(h.asker.Set())
 	a, save := h.voter.Ask(h.clock(), from.name, &q)
 	asked := w.now
 	h.disk.busy = max(h.disk.busy, w.now)

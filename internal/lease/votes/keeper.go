@@ -130,6 +130,13 @@ func (k *Keeper) Set() lease.Set {
 	return lease.Set{Members: k.file}
 }
 
+// Knows tells the voter who votes, as far as this node has heard.
+func (k *Keeper) Knows(s lease.Set) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.voter.Knows(s)
+}
+
 // Ask answers a question of a node. The answer may leave when the channel is closed: if the
 // disk hangs, this voter is silent, and nobody else waits for it.
 func (k *Keeper) Ask(from string, q *lease.Question) (lease.Answer, <-chan struct{}) {

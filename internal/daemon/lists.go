@@ -10,6 +10,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/config"
+	"srr/internal/ticks"
 )
 
 const (
@@ -24,8 +25,6 @@ const (
 // an operator revokes on one host only, which tells all others.
 func (d *Daemon) fetchLists(ctx context.Context) {
 	failed, next, known := false, time.Now().Add(listInterval), d.identity.Version()
-	look := time.NewTicker(time.Second)
-	defer look.Stop()
 	for {
 		var n *api.Node
 		select {
@@ -33,7 +32,7 @@ func (d *Daemon) fetchLists(ctx context.Context) {
 			return
 		case from := <-d.news:
 			n = d.consoleOf(from)
-		case now := <-look.C:
+		case now := <-ticks.Next(time.Second):
 			if v := d.identity.Version(); v != known {
 				known = v
 				d.tellOfList(ctx)

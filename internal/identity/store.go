@@ -19,6 +19,7 @@ import (
 
 	"srr/internal/discovery"
 	"srr/internal/routerid"
+	"srr/internal/ticks"
 )
 
 // DefaultDir is where a node keeps its certificates.
@@ -159,15 +160,13 @@ func (s *Store) Revoked() bool { return s.current.Load().revokedOwn }
 // until ctx ends. A change counts once it is complete: when nothing moved
 // between two looks.
 func (s *Store) Run(ctx context.Context) {
-	tick := time.NewTicker(interval)
-	defer tick.Stop()
 	last, told := "", map[string]time.Time{}
 	for {
 		s.tellWarnings(time.Now(), told)
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-ticks.Next(interval):
 		}
 		now := s.fingerprint()
 		if now == last && now != *s.print.Load() {

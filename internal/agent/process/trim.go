@@ -10,11 +10,13 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"srr/internal/ticks"
 )
 
 const (
 	trimEvery = time.Minute            // how often outputs are cut, whatever happens
-	trimLook  = 200 * time.Millisecond // how often it is looked whether one grows fast
+	trimLook  = 250 * time.Millisecond // how often it is looked whether one grows fast
 )
 
 // cutting is held while an output is cut: two who cut at once would leave nothing.
@@ -24,8 +26,6 @@ var cutting sync.Mutex
 // service that prints 30 MB a second fills it before a minute is over; a full one keeps
 // services and srrd from starting. How much room is left is one question for all of them.
 func (h *Host) TrimWhile(ctx context.Context) {
-	tick := time.NewTicker(trimLook)
-	defer tick.Stop()
 	var last time.Time
 	var room uint64 // after the last cut, or more
 	for {
@@ -36,7 +36,7 @@ func (h *Host) TrimWhile(ctx context.Context) {
 			room = max(room, now)
 		}
 		select {
-		case <-tick.C:
+		case <-ticks.Next(trimLook):
 		case <-ctx.Done():
 			return
 		}

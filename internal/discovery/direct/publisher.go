@@ -12,6 +12,7 @@ import (
 
 	"srr/internal/discovery/peers"
 	"srr/internal/links"
+	"srr/internal/ticks"
 )
 
 // lastWords is how long subscribers have to take what was said last, when the medium ends.
@@ -133,8 +134,6 @@ func (s *session) publish(conn *tls.Conn, name string, hello peers.Hello) error 
 		}
 		s.running.Go(func() { s.beat(ctx, pulse, net.UDPAddrFromAddrPort(hello.Address)) })
 	}
-	alive := time.NewTicker(peers.KeepAlive)
-	defer alive.Stop()
 	var sent *peers.Said
 	for b, judged := s.hello(p).Bytes(), time.Now(); ; b = nil {
 		over, e := ctx.Err() != nil, s.published.Load()
@@ -144,7 +143,7 @@ func (s *session) publish(conn *tls.Conn, name string, hello peers.Hello) error 
 		sent = e.said
 		select {
 		case <-e.replaced:
-		case <-alive.C:
+		case <-ticks.Next(peers.KeepAlive):
 		case <-ctx.Done():
 		}
 		if time.Since(judged) >= links.JudgeEvery {
@@ -157,11 +156,9 @@ func (s *session) publish(conn *tls.Conn, name string, hello peers.Hello) error 
 }
 
 func (s *session) beat(ctx context.Context, pulse *peers.Pulse, to net.Addr) {
-	tick := time.NewTicker(s.Heartbeat)
-	defer tick.Stop()
 	for {
 		select {
-		case <-tick.C:
+		case <-ticks.Next(s.Heartbeat):
 			_, _ = s.datagrams.WriteTo(pulse.Next(s.Self.ID), to) // what is lost is asked for
 		case <-ctx.Done():
 			return

@@ -17,6 +17,7 @@ import (
 
 	"srr/internal/frr/doctor"
 	"srr/internal/routing"
+	"srr/internal/ticks"
 )
 
 // Announcer implements routing.Announcer in front of another one, which it closes.
@@ -76,12 +77,12 @@ func (a *Announcer) Run(ctx context.Context, changed func()) {
 	var next sync.WaitGroup
 	defer next.Wait()
 	next.Go(func() { a.Announcer.Run(ctx, changed) })
-	look := time.NewTicker(lookEvery)
-	defer look.Stop()
+	look := ticks.Next(lookEvery)
 	for {
 		select {
 		case <-a.wake:
-		case <-look.C:
+		case <-look:
+			look = ticks.Next(lookEvery)
 		case <-a.left:
 			changed()
 		case <-ctx.Done():

@@ -21,7 +21,9 @@ import (
 func TestGracefulReloadIsNoDeath(t *testing.T) {
 	for name, reload := range map[string]string{
 		"haproxy": `haproxy -D -f CONFIG -p PID -sf $(cat PID)`,
-		"nginx":   `old=$(cat PID); kill -USR2 $old; until [ -s PID ] && [ $(cat PID) != $old ]; do sleep 0.01; done; kill -QUIT $old`,
+		// nginx writes its pid file before it looks at signals, which it does once it has a worker.
+		"nginx": `old=$(cat PID); until grep -qs "^PPid:.$old\$" /proc/[0-9]*/status; do sleep 0.01; done; ` +
+			`kill -USR2 $old; until [ -s PID ] && [ $(cat PID) != $old ]; do sleep 0.01; done; kill -QUIT $old`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()

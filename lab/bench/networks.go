@@ -27,7 +27,8 @@ type network struct {
 const (
 	usualHeartbeat = 250 * time.Millisecond
 	quickHeartbeat = 50 * time.Millisecond // as keepalived's quickest usual advert
-	bfdHeartbeat   = 10 * time.Millisecond // sooner than bfd20, so a router gets the new route with the loss of the old one
+	bfdHeartbeat   = 20 * time.Millisecond // as bfd20
+	leastHeartbeat = 10 * time.Millisecond // then a router gets the new route with the loss of the old one
 )
 
 var networks = []network{
@@ -38,6 +39,7 @@ var networks = []network{
 	{name: "ospf6-power-off", topology: "dual", timers: "bfd20", services: 1, ipv6: true},
 	{name: "bgp-planned-move", topology: "bgp", timers: "bfd20", heartbeat: bfdHeartbeat, services: 1, move: true},
 	{name: "bgp-power-off", topology: "bgp", timers: "bfd20", heartbeat: bfdHeartbeat, services: 1},
+	{name: "bgp-power-off", topology: "bgp", timers: "bfd20", heartbeat: leastHeartbeat, services: 1},
 	{name: "bgp-power-off-ipv6", topology: "bgp", timers: "bfd20", heartbeat: bfdHeartbeat, services: 1, ipv6: true},
 }
 

@@ -20,6 +20,19 @@ func (l *Lab) Off(node string) bool {
 // the other ends, and kills everything that ran on it. What the kernel of a
 // real machine would have forgotten is removed afterwards, unseen by others.
 func (l *Lab) PowerOff(node string) error {
+	if err := l.Unplug(node); err != nil {
+		return err
+	}
+	n, err := l.topo.Node(node)
+	if err != nil || n.Kind == Guest {
+		return err
+	}
+	return l.forget(n)
+}
+
+// Unplug is PowerOff for a measurement: what the kernel of the node knew is removed only when the power
+// returns. That takes processor time and the kernel's lock on addresses, which all nodes share.
+func (l *Lab) Unplug(node string) error {
 	n, err := l.topo.Node(node)
 	if err != nil {
 		return err
@@ -30,10 +43,7 @@ func (l *Lab) PowerOff(node string) error {
 	if err := killGroup(l.state.Cgroup + "/" + node); err != nil {
 		return err
 	}
-	if err := l.update(func(st *State) { st.Off[node] = true }); err != nil || n.Kind == Guest {
-		return err
-	}
-	return l.forget(n)
+	return l.update(func(st *State) { st.Off[node] = true })
 }
 
 // PowerOn boots a node again: a new boot ID, an empty /run, FRR, and srrd if it
@@ -46,7 +56,7 @@ func (l *Lab) PowerOn(node string) error {
 	if !l.Off(node) || n.Kind == Guest {
 		return fmt.Errorf("power on %s: it has power, or is a guest, which only its owner can switch on", node)
 	}
-	if err := errors.Join(l.newBootID(n), l.makeRunDir(n), l.cut(n, false)); err != nil {
+	if err := errors.Join(l.forget(n), l.newBootID(n), l.makeRunDir(n), l.cut(n, false)); err != nil {
 		return err
 	}
 	if err := l.update(func(st *State) { delete(st.Off, node) }); err != nil {

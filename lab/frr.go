@@ -74,7 +74,7 @@ func (l *Lab) startDaemon(n *Node, daemon string) error {
 	}
 	if daemon == "bfdd" {
 		if err := l.hurry(p); err != nil {
-			l.log.Warn("bfdd has no real-time priority", "node", n.Name, "err", err)
+			l.log.Warn("bfdd does not go before other processes", "node", n.Name, "err", err)
 		}
 	}
 	if daemon == "zebra" && managed() {

@@ -62,8 +62,17 @@ func (l *Lab) schedule(node string, attr unix.SchedAttr) error {
 	return nil
 }
 
-// hurry gives real-time priority to bfdd: six machines share the processors of
-// one, each had its own.
+// hurry lets bfdd go before all others: six machines share the processors of one, and each had its own.
+//
+// FRR sleeps for whole milliseconds, and spins for the rest of the time until a timer. So it is allowed to
+// sleep a millisecond too long, which a process with real-time priority cannot be: with 3 × 20 ms the six
+// would take a whole processor from what is measured.
 func (l *Lab) hurry(p Process) error {
-	return unix.SchedSetAttr(p.PID, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_FIFO, Priority: 5}, 0)
+	proc := fmt.Sprintf("/proc/%d/", p.PID)
+	// Where the kernel shares the processors among sessions, only this counts. Not every kernel does.
+	_ = os.WriteFile(proc+"autogroup", []byte("-20"), 0)
+	return errors.Join(
+		unix.SchedSetAttr(p.PID, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_NORMAL, Nice: -20}, 0),
+		os.WriteFile(proc+"timerslack_ns", []byte("1000000"), 0),
+	)
 }

@@ -76,7 +76,7 @@ func plannedMove(ctx context.Context, e *env) (trial.Trial, error) {
 	return trial.Trial{
 		ICMP:   []netip.Addr{vip},
 		Fault:  func(ctx context.Context) error { return e.cluster.Move(ctx, "vip", to) },
-		Done:   func(ctx context.Context) error { return e.cluster.WaitOn(ctx, "vip", to) },
+		Done:   func(ctx context.Context) error { return e.arrives(ctx, "vip", to) },
 		Window: 500 * time.Millisecond,
 	}, nil
 }
@@ -108,8 +108,8 @@ func powerOff(service string) func(ctx context.Context, e *env) (trial.Trial, er
 		}
 		return trial.Trial{
 			ICMP: []netip.Addr{vip}, HTTP: netip.AddrPortFrom(web, echo.HTTPPort),
-			Fault: func(context.Context) error { return e.lab.PowerOff(host) },
-			Done:  func(ctx context.Context) error { return e.cluster.WaitOn(ctx, service, other(host)) },
+			Fault: func(context.Context) error { return e.lab.Unplug(host) },
+			Done:  func(ctx context.Context) error { return e.arrives(ctx, service, other(host)) },
 			Known: e.declared.at,
 		}, nil
 	}
@@ -170,7 +170,7 @@ func powerOffMany(n int) func(ctx context.Context, e *env) (trial.Trial, error) 
 		}
 		return trial.Trial{
 			ICMP:  manyAddresses(n),
-			Fault: func(context.Context) error { return e.lab.PowerOff(host) },
+			Fault: func(context.Context) error { return e.lab.Unplug(host) },
 			// Asking srrd for 1,000 services again and again would slow it down.
 			Window: time.Second,
 		}, nil
@@ -238,7 +238,7 @@ func routerOff(ctx context.Context, e *env) (trial.Trial, error) {
 	}
 	return trial.Trial{
 		ICMP:   []netip.Addr{vip},
-		Fault:  func(context.Context) error { return e.lab.PowerOff("r1") },
+		Fault:  func(context.Context) error { return e.lab.Unplug("r1") },
 		Window: 2*time.Second + e.lab.Timers().Detect,
 	}, nil
 }

@@ -94,6 +94,15 @@ func (e *env) settle(ctx context.Context) error {
 	return e.cluster.Settled(ctx)
 }
 
+// arrives waits until a service runs on a host. It leaves srrd alone for as long as that usually takes:
+// the questions would take the processors from it, and nobody asks the floor.
+func (e *env) arrives(ctx context.Context, service, host string) error {
+	if err := wait(ctx, min(e.lab.Timers().Detect, time.Second)+100*time.Millisecond); err != nil {
+		return err
+	}
+	return e.cluster.WaitOn(ctx, service, host)
+}
+
 // other is the host that takes over.
 func other(host string) string {
 	if host == "n2" {

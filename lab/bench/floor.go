@@ -56,7 +56,7 @@ func floorTrial(ctx context.Context, l *lab.Lab, addrs []netip.Addr) (trial.Samp
 	defer watch.Close()
 	t := trial.Trial{
 		ICMP:  addrs,
-		Fault: func(context.Context) error { return l.PowerOff("n2") },
+		Fault: func(context.Context) error { return l.Unplug("n2") },
 		Done: func(ctx context.Context) error {
 			select {
 			case err := <-moved:

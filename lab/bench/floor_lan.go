@@ -62,7 +62,7 @@ func floorTrialLAN(ctx context.Context, l *lab.Lab, from, to string) (trial.Samp
 	}()
 	t := trial.Trial{
 		ICMP:  []netip.Addr{peerAddr},
-		Fault: func(context.Context) error { return l.PowerOff(from) },
+		Fault: func(context.Context) error { return l.Unplug(from) },
 		Done:  func(context.Context) error { return <-taken },
 	}
 	out, err := t.Run(ctx, l, time.Minute)

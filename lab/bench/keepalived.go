@@ -107,7 +107,7 @@ func keepalivedTrial(ctx context.Context, l *lab.Lab, advert float64) (trial.Sam
 	}
 	t := trial.Trial{
 		ICMP:   []netip.Addr{peerAddr},
-		Fault:  func(context.Context) error { return l.PowerOff("n2") },
+		Fault:  func(context.Context) error { return l.Unplug("n2") },
 		Window: 500*time.Millisecond + time.Duration(4*advert*float64(time.Second)),
 	}
 	time.Sleep(time.Second)

@@ -101,8 +101,8 @@ func (n *network) prepare(asked []netip.Addr) func(context.Context, *env) (trial
 		}
 		t := trial.Trial{
 			ICMP: asked, Window: 300 * time.Millisecond,
-			Fault: func(context.Context) error { return e.lab.PowerOff(host) },
-			Done:  func(ctx context.Context) error { return e.cluster.WaitOn(ctx, "vip0", other(host)) },
+			Fault: func(context.Context) error { return e.lab.Unplug(host) },
+			Done:  func(ctx context.Context) error { return e.arrives(ctx, "vip0", other(host)) },
 		}
 		if n.move {
 			t.Fault = func(ctx context.Context) error { return e.cluster.Move(ctx, "vip0", other(host)) }

@@ -171,7 +171,7 @@ func (p *pacemakerCluster) trial(ctx context.Context) (map[string]trial.Sample, 
 	time.Sleep(2 * time.Second)
 	t := trial.Trial{
 		ICMP: []netip.Addr{peerAddr}, HTTP: netip.AddrPortFrom(peerAddr, echo.HTTPPort),
-		Fault:  func(context.Context) error { return p.lab.PowerOff("n2") },
+		Fault:  func(context.Context) error { return p.lab.Unplug("n2") },
 		Window: 4 * time.Second,
 	}
 	out, err := t.Run(ctx, p.lab, 2*time.Minute)

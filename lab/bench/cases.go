@@ -40,7 +40,8 @@ type testCase struct {
 var cases = []testCase{
 	{"planned-move", "operator moves the service", mainCluster, plannedMove, nil},
 	{"service-crash", "kill -9 of the service's process", mainCluster, serviceCrash, nil},
-	{"power-off", "its node loses power; links stay up", mainCluster, powerOff("vip"), powerOnAgain},
+	{"service-crash-busy", "the same while another program keeps a processor busy", mainCluster, busy(serviceCrash), nil},
+	{"power-off", "its node loses power; links stay up", mainCluster, powerOff("vip"), powerOn},
 	{"link-down", "one of two links of its node", mainCluster, linkDown, linkUp},
 	{"router-off", "the router that the client uses loses power", mainCluster, routerOff, routersOn},
 	{"ospfd-crash", "kill -9 of ospfd on its node", mainCluster, ospfdCrash, ospfdStart},
@@ -59,9 +60,13 @@ var cases = []testCase{
 	{"bgp-power-off", "host routes through bgpd: its node loses power", otherNetwork, nil, nil},
 	{"bgp-power-off-ipv6", "the same, asked by IPv6", otherNetwork, nil, nil},
 	{"floor-lan-power-off", "on a plain LAN without any daemon: three heartbeats and one ARP", floorLAN, nil, nil},
-	{"floor-power-off", "power off without any daemon: detection and routing alone", floor, nil, nil},
-	{"floor-power-off-100", "the same with 100 addresses", floor, nil, nil},
-	{"floor-power-off-1000", "the same with 1,000 addresses", floor, nil, nil},
+	{"floor-power-off", "power off without any daemon: detection and routing alone", floor, floorPowerOff(1), powerOn},
+	{"floor-power-off-100", "the same with 100 addresses", floor, floorPowerOff(100), powerOn},
+	{"floor-power-off-1000", "the same with 1,000 addresses", floor, floorPowerOff(1000), powerOn},
+	{"floor-service-crash", "kill -9 of a process that its parent starts again at once", floor, floorCrash, nil},
+	{"floor-service-crash-busy", "the same while another program keeps a processor busy", floor, busy(floorCrash), nil},
+	{"floor-link-down", "one of two links down, and the host's own address is asked", floor, floorLinkDown, linkUp},
+	{"floor-router-off", "the router in use off, and the host's own address is asked", floor, floorRouterOff, routersOn},
 	{"keepalived-power-off", "the same with keepalived, on one LAN", keepalived, nil, nil},
 	{"pacemaker-power-off", "the same with Pacemaker, on one LAN", pacemaker, nil, nil},
 }
@@ -94,6 +99,18 @@ func serviceCrash(ctx context.Context, e *env) (trial.Trial, error) {
 	}, nil
 }
 
+// busy has a program want a whole processor during a trial.
+func busy(prepare func(context.Context, *env) (trial.Trial, error)) func(context.Context, *env) (trial.Trial, error) {
+	return func(ctx context.Context, e *env) (trial.Trial, error) {
+		hog, err := e.lab.Start("n1", "hog", "sh", "-c", "while :; do :; done")
+		if err != nil {
+			return trial.Trial{}, err
+		}
+		e.afterwards(func() error { return hog.Signal(syscall.SIGKILL) })
+		return prepare(ctx, e)
+	}
+}
+
 func powerOff(service string) func(ctx context.Context, e *env) (trial.Trial, error) {
 	return func(ctx context.Context, e *env) (trial.Trial, error) {
 		host, err := e.holder(ctx, service)
@@ -103,22 +120,18 @@ func powerOff(service string) func(ctx context.Context, e *env) (trial.Trial, er
 		if err := e.bring(ctx, "echo", host); err != nil {
 			return trial.Trial{}, err
 		}
-		if e.declared, err = awaitDeclaration(ctx, e.lab, other(host), host); err != nil {
+		declared, err := awaitDeclaration(ctx, e.lab, other(host), host)
+		if err != nil {
 			return trial.Trial{}, err
 		}
+		e.afterwards(func() error { declared.close(); return nil })
 		return trial.Trial{
 			ICMP: []netip.Addr{vip}, HTTP: netip.AddrPortFrom(web, echo.HTTPPort),
 			Fault: func(context.Context) error { return e.lab.Unplug(host) },
 			Done:  func(ctx context.Context) error { return e.arrives(ctx, service, other(host)) },
-			Known: e.declared.at,
+			Known: declared.at,
 		}, nil
 	}
-}
-
-func powerOnAgain(ctx context.Context, e *env) error {
-	e.declared.close()
-	e.declared = nil
-	return powerOn(ctx, e)
 }
 
 // awaitHold lets the hold after a withdrawal pass, which nothing shows from
@@ -157,14 +170,20 @@ func powerOn(_ context.Context, e *env) error {
 // being flushed, for each new one.
 const lingering = 70 * time.Second
 
+// awaitFlushes lets that pass, where so many addresses make a difference.
+func awaitFlushes(ctx context.Context, addresses int) error {
+	if addresses < 1000 {
+		return nil
+	}
+	return wait(ctx, lingering)
+}
+
 func powerOffMany(n int) func(ctx context.Context, e *env) (trial.Trial, error) {
 	return func(ctx context.Context, e *env) (trial.Trial, error) {
-		if n >= 1000 {
-			if err := wait(ctx, lingering); err != nil {
-				return trial.Trial{}, err
-			}
-		}
 		host, err := e.gather(ctx)
+		if err == nil {
+			err = awaitFlushes(ctx, n)
+		}
 		if err != nil {
 			return trial.Trial{}, err
 		}
@@ -177,8 +196,8 @@ func powerOffMany(n int) func(ctx context.Context, e *env) (trial.Trial, error) 
 	}
 }
 
-// usedLink is the link of n1 over which the client reaches dual now.
-func usedLink(e *env) (string, error) {
+// usedLink is the link of n1 over which the client reaches an address there now.
+func usedLink(e *env, to netip.Addr) (string, error) {
 	for _, link := range []string{"eth0", "eth1"} {
 		n, err := e.lab.Topology().Node("n1")
 		if err != nil {
@@ -188,7 +207,7 @@ func usedLink(e *env) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		via, err := e.lab.NextHop("r1", dual, e.lab.Topology().Client().Links[0].Addr.Addr(), "client")
+		via, err := e.lab.NextHop("r1", to, e.lab.Topology().Client().Links[0].Addr.Addr(), "client")
 		if err != nil {
 			return "", err
 		}
@@ -211,15 +230,22 @@ func linkDown(ctx context.Context, e *env) (trial.Trial, error) {
 	if err := e.cluster.WaitOn(ctx, "dual", "n1"); err != nil {
 		return trial.Trial{}, err
 	}
-	link, err := usedLink(e)
-	if err != nil {
-		return trial.Trial{}, err
-	}
+	return e.linkDown(dual), nil
+}
+
+// linkDown takes the link from n1 over which the client reaches an address there.
+func (e *env) linkDown(to netip.Addr) trial.Trial {
 	return trial.Trial{
-		ICMP:   []netip.Addr{dual},
-		Fault:  func(context.Context) error { return e.lab.SetLink("n1", link, false) },
+		ICMP: []netip.Addr{to},
+		Fault: func(context.Context) error {
+			link, err := usedLink(e, to)
+			if err != nil {
+				return err
+			}
+			return e.lab.SetLink("n1", link, false)
+		},
 		Window: 2*time.Second + e.lab.Timers().Detect,
-	}, nil
+	}
 }
 
 // linkUp waits until r1 and r2 are neighbors again on both links, and n2 on one.
@@ -233,14 +259,16 @@ func linkUp(ctx context.Context, e *env) error {
 }
 
 func routerOff(ctx context.Context, e *env) (trial.Trial, error) {
-	if err := wait(ctx, undamped); err != nil {
-		return trial.Trial{}, err
-	}
+	return e.routerOff(vip), wait(ctx, undamped)
+}
+
+// routerOff takes the power from the router by which the client reaches an address.
+func (e *env) routerOff(to netip.Addr) trial.Trial {
 	return trial.Trial{
-		ICMP:   []netip.Addr{vip},
+		ICMP:   []netip.Addr{to},
 		Fault:  func(context.Context) error { return e.lab.Unplug("r1") },
 		Window: 2*time.Second + e.lab.Timers().Detect,
-	}, nil
+	}
 }
 
 // routersOn boots r1, and r2 after it, so that r1 is the designated router

@@ -3,6 +3,7 @@ package bench
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"strconv"
 	"syscall"
 	"time"
@@ -18,14 +19,23 @@ const restart = 100 * time.Millisecond
 // env is a lab with a cluster on it.
 type env struct {
 	lab     *lab.Lab
-	cluster *cluster.Cluster
+	cluster *cluster.Cluster // nil for a floor
 	srrd    string
 	limit   time.Duration // for one trial
 	// What the results are filed under.
 	timers, medium string
 
-	declared *declaration // of the trial that runs; nil: it has none
-	gathered bool         // see gather
+	undo     []func() error // what the trial that runs has set up
+	gathered bool           // see gather
+}
+
+// afterwards has something done at the end of the trial, before the repair.
+func (e *env) afterwards(undo func() error) { e.undo = append(e.undo, undo) }
+
+// routerID is the address of one of the lab's hosts.
+func (e *env) routerID(host string) netip.Addr {
+	n, _ := e.lab.Topology().Node(host)
+	return n.RouterID
 }
 
 // The services of the cluster that most cases use. Two hosts with one link
@@ -88,7 +98,7 @@ func (e *env) gather(ctx context.Context) (string, error) {
 
 // settle waits until the network and the cluster are whole.
 func (e *env) settle(ctx context.Context) error {
-	if err := e.lab.WaitReady(ctx); err != nil {
+	if err := e.lab.WaitReady(ctx); err != nil || e.cluster == nil {
 		return err
 	}
 	return e.cluster.Settled(ctx)

@@ -4,28 +4,15 @@ import (
 	"context"
 	"errors"
 	"net/netip"
+	"os/exec"
 	"time"
 
 	"srr/lab"
+	"srr/lab/echo"
 	"srr/lab/trial"
 )
 
-// floors is how many addresses the floor is measured with, by case.
-var floors = map[string]int{"floor-power-off": 1, "floor-power-off-100": 100, "floor-power-off-1000": 1000}
-
-// runFloor measures the loss of n2 without any daemon: n3 is given n2's addresses
-// in one go when its kernel loses the route to n2. What is left is detection and
-// routing alone, on this machine; nothing that decides can be faster.
-func (r *runner) runFloor(ctx context.Context, t lab.Timers, c testCase) error {
-	l, err := lab.Up(ctx, lab.Options{Topology: "two", Timers: t.Name, Announce: true})
-	if err != nil {
-		return err
-	}
-	if err = l.WaitReady(ctx); err == nil {
-		err = r.repeat(c.name, t.Name, "none", func() (trial.Sample, error) { return floorTrial(ctx, l, manyAddresses(floors[c.name])) })
-	}
-	return errors.Join(err, l.Close())
-}
+// A floor is what a fault costs on this machine without srrd. Nothing that decides can be faster.
 
 func manyAddresses(n int) (addrs []netip.Addr) {
 	for i := range n {
@@ -34,39 +21,83 @@ func manyAddresses(n int) (addrs []netip.Addr) {
 	return addrs
 }
 
-// floorTrial takes the power from n2 once and gives it back.
-func floorTrial(ctx context.Context, l *lab.Lab, addrs []netip.Addr) (trial.Sample, error) {
-	ctx, cancel := context.WithTimeout(ctx, time.Minute+2*l.Timers().Detect)
+// floorPowerOff takes the power from n2, whose addresses n3 is given in one go when its kernel loses the
+// route to n2. What is left is detection and routing.
+func floorPowerOff(n int) func(context.Context, *env) (trial.Trial, error) {
+	return func(ctx context.Context, e *env) (t trial.Trial, err error) {
+		l, addrs := e.lab, manyAddresses(n)
+		if err := e.serve(ctx, "n2", addrs); err != nil {
+			return t, err
+		}
+		if err := awaitFlushes(ctx, n); err != nil {
+			return t, err
+		}
+		moved := make(chan error, 1)
+		watch, err := l.WatchRouteLoss("n3", e.routerID("n2"), func() { moved <- l.SetAddresses("n3", addrs, true) })
+		if err != nil {
+			return t, err
+		}
+		e.afterwards(func() error { watch.Close(); return l.SetAddresses("n3", addrs, false) })
+		return trial.Trial{
+			ICMP:  addrs,
+			Fault: func(context.Context) error { return l.Unplug("n2") },
+			Done: func(ctx context.Context) error {
+				select {
+				case err := <-moved:
+					return err
+				case <-ctx.Done():
+					return ctx.Err()
+				}
+			},
+		}, nil
+	}
+}
+
+// serve gives a host addresses, and waits until the client has a route to them.
+func (e *env) serve(ctx context.Context, host string, addrs []netip.Addr) error {
+	if err := e.lab.SetAddresses(host, addrs, true); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, e.limit)
 	defer cancel()
-	if err := l.SetAddresses("n2", addrs, true); err != nil {
-		return trial.Sample{}, err
+	return e.lab.WaitRoute(ctx, "cl", addrs[len(addrs)-1])
+}
+
+// floorCrash kills the service's process, and starts it again as soon as it has ended. What is left is
+// the end of one process and the start of the next.
+func floorCrash(ctx context.Context, e *env) (t trial.Trial, err error) {
+	var running *exec.Cmd
+	start := func() error {
+		running = exec.Command(e.lab.EchoProgram(), web.String())
+		return lab.InNamespace(e.lab.NodeNamespace("n2"), running.Start)
 	}
-	if err := l.WaitRoute(ctx, "cl", addrs[len(addrs)-1]); err != nil {
-		return trial.Sample{}, err
+	kill := func() error {
+		if running.Process == nil {
+			return nil
+		}
+		err := running.Process.Kill()
+		_ = running.Wait() // it says that the process was killed
+		return err
 	}
-	n2, err := l.Topology().Node("n2")
-	if err != nil {
-		return trial.Sample{}, err
+	if err := e.serve(ctx, "n2", []netip.Addr{web}); err != nil {
+		return t, err
 	}
-	moved := make(chan error, 1)
-	watch, err := l.WatchRouteLoss("n3", n2.RouterID, func() { moved <- l.SetAddresses("n3", addrs, true) })
-	if err != nil {
-		return trial.Sample{}, err
-	}
-	defer watch.Close()
-	t := trial.Trial{
-		ICMP:  addrs,
-		Fault: func(context.Context) error { return l.Unplug("n2") },
-		Done: func(ctx context.Context) error {
-			select {
-			case err := <-moved:
-				return err
-			case <-ctx.Done():
-				return ctx.Err()
-			}
-		},
-	}
-	out, err := t.Run(ctx, l, time.Minute)
-	err = errors.Join(err, l.PowerOn("n2"), l.SetAddresses("n3", addrs, false), l.WaitReady(ctx))
-	return out["icmp"], err
+	e.afterwards(func() error { return e.lab.SetAddresses("n2", []netip.Addr{web}, false) })
+	e.afterwards(kill)
+	return trial.Trial{
+		UDP:    netip.AddrPortFrom(web, echo.UDPPort),
+		Fault:  func(context.Context) error { return errors.Join(kill(), start()) },
+		Window: time.Second,
+	}, start()
+}
+
+// The floors of a lost link and a lost router ask a host's own address. Its route changes with the
+// paths, and waits for no external LSA.
+
+func floorLinkDown(ctx context.Context, e *env) (trial.Trial, error) {
+	return e.linkDown(e.routerID("n1")), wait(ctx, undamped)
+}
+
+func floorRouterOff(ctx context.Context, e *env) (trial.Trial, error) {
+	return e.routerOff(e.routerID("n2")), wait(ctx, undamped)
 }

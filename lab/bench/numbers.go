@@ -37,6 +37,7 @@ type description struct{ name, text string }
 var described = []description{
 	{"planned-move", "an operator moves an address"},
 	{"service-crash", "kill -9 of the process, restarted in place"},
+	{"service-crash-busy", "the same beside a busy processor"},
 	{"power-off", "power off of the node"},
 	{"power-off" + knownSuffix, "of this, since its successor's ospfd knew"},
 	{"power-off-100", "power off, 100 addresses, to the last"},
@@ -61,6 +62,10 @@ var described = []description{
 	{"floor-power-off", "*power off without any daemon: detection and routing alone*"},
 	{"floor-power-off-100", "*the same, 100 addresses, to the last*"},
 	{"floor-power-off-1000", "*the same, 1,000 addresses, to the last*"},
+	{"floor-service-crash", "*kill -9 of a process that its parent starts again at once*"},
+	{"floor-service-crash-busy", "*the same beside a busy processor*"},
+	{"floor-link-down", "*one of two links down: the host's own address*"},
+	{"floor-router-off", "*the router in use off: the host's own address*"},
 	{"keepalived-power-off", "*keepalived, the same fault, one LAN*"},
 	{"pacemaker-power-off", "*Pacemaker, the same fault, one LAN*"},
 }

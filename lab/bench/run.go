@@ -64,14 +64,9 @@ func Run(ctx context.Context, o Options) (*File, error) {
 		if len(o.Timers) > 0 && !slices.Contains(o.Timers, t.Name) {
 			continue
 		}
-		for _, s := range []setup{mainCluster, hundred, thousand, thousandSigned} {
+		for _, s := range []setup{mainCluster, hundred, thousand, thousandSigned, floor} {
 			if ctx.Err() == nil {
 				r.fail(r.runSetup(ctx, t, s))
-			}
-		}
-		for _, c := range r.due(floor, t.Name) {
-			if ctx.Err() == nil {
-				r.fail(r.runFloor(ctx, t, c))
 			}
 		}
 	}
@@ -147,7 +142,7 @@ func (r *runner) runSetup(ctx context.Context, t lab.Timers, s setup) error {
 	if len(due) == 0 {
 		return nil
 	}
-	l, err := lab.Up(ctx, lab.Options{Topology: "two", Timers: t.Name})
+	l, err := lab.Up(ctx, lab.Options{Topology: "two", Timers: t.Name, Announce: s == floor})
 	if err != nil {
 		return err
 	}
@@ -169,6 +164,9 @@ func (r *runner) runSetup(ctx context.Context, t lab.Timers, s setup) error {
 
 func (e *env) start(s setup) error {
 	switch s {
+	case floor:
+		e.medium = "none"
+		return nil
 	case hundred:
 		return e.startMany(cluster.Config{}, 100)
 	case thousand:
@@ -250,6 +248,10 @@ func (e *env) trial(ctx context.Context, c *testCase) (map[string]trial.Sample, 
 	if err == nil {
 		out, err = t.Run(ctx, e.lab, e.limit)
 	}
+	for _, undo := range e.undo {
+		err = errors.Join(err, undo())
+	}
+	e.undo = nil
 	if c.repair != nil {
 		err = errors.Join(err, c.repair(ctx, e))
 	}

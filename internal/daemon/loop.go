@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"srr/internal/node"
+	"srr/internal/ticks"
 )
 
 const (
@@ -28,8 +29,7 @@ func (d *Daemon) loop(ctx context.Context) error {
 		return err
 	}
 	defer guard.disarm()
-	beat := time.NewTicker(heartbeat)
-	defer beat.Stop()
+	beat := ticks.Next(heartbeat)
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	done := ctx.Done()
@@ -52,7 +52,8 @@ func (d *Daemon) loop(ctx context.Context) error {
 			f()
 		case <-timer.C:
 			d.core.Step(d.now(), node.Tick{})
-		case <-beat.C:
+		case <-beat:
+			beat = ticks.Next(heartbeat)
 			last = d.beat(guard, last)
 		case <-d.store.Notify():
 			d.diskState()
@@ -118,9 +119,9 @@ func (d *Daemon) beat(g *guard, last time.Duration) time.Duration {
 	d.applier.RouteAgain()
 	d.diskState()
 	d.lsdb.poll()
-	there := d.lsdb.HostRoutes()
-	d.lookAround(there)
-	d.pingOthers(there)
+	there, served := d.lsdb.HostRoutes(), d.servedElsewhere()
+	d.lookAround(there, served)
+	d.pingOthers(there, served)
 	d.lookAtNewcomers()
 	d.lookAtQuorum()
 	d.lookAtMirrors()

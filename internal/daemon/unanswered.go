@@ -12,7 +12,6 @@ import (
 	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/checking"
-	"srr/internal/discovery"
 	"srr/internal/routerid"
 	"srr/internal/routing"
 	"srr/internal/routing/frr"
@@ -55,12 +54,16 @@ type pinged struct {
 }
 
 // due returns whom to ask now, and forgets what is announced no more.
-func (p *pings) due(now time.Duration, announced map[hostRoute]bool) []hostRoute {
+func (p *pings) due(now time.Duration, announced map[hostRoute]bool) (due []hostRoute) {
 	if p.routes == nil {
 		p.routes, p.answered = map[hostRoute]*pinged{}, map[netip.Addr]bool{}
 	}
 	maps.DeleteFunc(p.routes, func(h hostRoute, _ *pinged) bool { return !announced[h] })
-	var due []hostRoute
+	type turn struct {
+		hostRoute
+		last time.Duration
+	}
+	var turns []turn
 	for h := range announced {
 		x := p.routes[h]
 		if x == nil {
@@ -69,15 +72,18 @@ func (p *pings) due(now time.Duration, announced map[hostRoute]bool) []hostRoute
 		}
 		doubted := x.missed > 0 && x.missed < pingsMissing && p.answered[h.addr]
 		if !x.asking && (x.asked == 0 || doubted || now >= x.asked+pingEvery) {
-			due = append(due, h)
+			turns = append(turns, turn{h, x.asked})
 		}
 	}
-	slices.SortFunc(due, func(a, b hostRoute) int {
-		return cmp.Or(cmp.Compare(p.routes[a].asked, p.routes[b].asked), a.compare(b))
+	slices.SortFunc(turns, func(a, b turn) int {
+		if a.last != b.last {
+			return cmp.Compare(a.last, b.last)
+		}
+		return a.compare(b.hostRoute)
 	})
-	due = due[:min(len(due), pingsAtOnce)]
-	for _, h := range due {
-		p.routes[h].asked, p.routes[h].asking = now, true
+	for _, t := range turns[:min(len(turns), pingsAtOnce)] {
+		due = append(due, t.hostRoute)
+		p.routes[t.hostRoute].asked, p.routes[t.hostRoute].asking = now, true
 	}
 	return due
 }
@@ -113,20 +119,14 @@ func (p *pings) silent() map[routerid.ID][]netip.Addr {
 
 // pingOthers asks what is due, each second. What is dark for a reason that is known is not
 // asked: its node is away, its router announces nothing, or this host has lost its own routes.
-func (d *Daemon) pingOthers(there map[netip.Addr][]frr.HostRoute) {
-	announced := map[hostRoute]bool{}
-	for _, r := range d.core.Others().Counted() {
-		i := r.Instance
-		if i.State != service.Started || !i.Flags.Has(discovery.Announced) || !d.core.Others().Up(r.Author) {
-			continue
-		}
-		for _, addr := range i.Addresses {
-			here, by := d.applied.states[addr], d.protocolOf(i, addr)
-			routed := slices.ContainsFunc(there[addr], func(h frr.HostRoute) bool { return h.Router == r.Author }) ||
-				(by == routing.BGP || by == routing.OSPF6) && !i.Flags.Has(discovery.Unreached)
-			if routed && !here.Owned && !here.Announced {
-				announced[hostRoute{r.Author, addr}] = true
-			}
+func (d *Daemon) pingOthers(there map[netip.Addr][]frr.HostRoute, all []served) {
+	announced := make(map[hostRoute]bool, len(all))
+	for _, s := range all {
+		here := d.applied.states[s.addr]
+		routed := slices.ContainsFunc(there[s.addr], func(h frr.HostRoute) bool { return h.Router == s.router }) ||
+			(s.by == routing.BGP || s.by == routing.OSPF6) && !s.unreached
+		if s.announced && routed && !here.Owned && !here.Announced {
+			announced[s.hostRoute] = true
 		}
 	}
 	if _, lost := d.alarms["zebra"]; lost {

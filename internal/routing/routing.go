@@ -73,7 +73,7 @@ func (l LAN) Is() bool { return l.Bits != 0 }
 
 // State is what an Announcer achieved for one address.
 type State struct {
-	By               Protocol // the daemon fills it in, for people
+	By               Protocol // the daemon fills it in
 	Owned, Announced bool
 	Err              error // why it is not as wanted; nil if it is
 	// Unable is why nobody would send packets here if the address was announced; nil: they would, as

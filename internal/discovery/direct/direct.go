@@ -169,14 +169,9 @@ func (m *Medium) session(ctx context.Context, sink func(discovery.Event)) (liste
 	s.running.Go(func() { end(fmt.Errorf("listen for peers: %w", s.serve(l))) })
 	s.running.Go(func() { end(fmt.Errorf("listen for heartbeats: %w", s.hearHeartbeats())) })
 	s.running.Go(func() {
-		for {
-			select {
-			case <-ticks.Next(time.Second):
-				if err := m.believed(); err != nil {
-					end(err)
-				}
-			case <-ctx.Done():
-				return
+		for range ticks.Every(ctx, time.Second) {
+			if err := m.believed(); err != nil {
+				end(err)
 			}
 		}
 	})

@@ -156,13 +156,8 @@ func (s *session) publish(conn *tls.Conn, name string, hello peers.Hello) error 
 }
 
 func (s *session) beat(ctx context.Context, pulse *peers.Pulse, to net.Addr) {
-	for {
-		select {
-		case <-ticks.Next(s.Heartbeat):
-			_, _ = s.datagrams.WriteTo(pulse.Next(s.Self.ID), to) // what is lost is asked for
-		case <-ctx.Done():
-			return
-		}
+	for range ticks.Every(ctx, s.Heartbeat) {
+		_, _ = s.datagrams.WriteTo(pulse.Next(s.Self.ID), to) // what is lost is asked for
 	}
 }
 

@@ -66,9 +66,10 @@ type Announcer struct {
 	disproved bool // what the operator says of all routers is not true of this one
 	asking    asking
 	metrics   metrics
-	rerouted  rerouted
 	held      held
 	zebra     zebraLooks
+
+	rerouted, reroutedEarly rerouted
 }
 
 var _ routing.Announcer = (*Announcer)(nil)

@@ -24,6 +24,12 @@ const (
 	topologyMost  = 1 << 16
 )
 
+// With few addresses that is done right behind the routers' computations, too.
+const (
+	earlyMost = 16                   // addresses: the change may be the loss of a holder, whose successor is in a hurry
+	earlyLag  = 2 * time.Millisecond // routers have heard of the change a little later, and compute
+)
+
 // topology notices that router or network LSAs say something else. The database
 // owns it.
 type topology struct {
@@ -67,6 +73,7 @@ func (a *Announcer) watchTopology(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
+		a.jobs.add(a.rerouteEarly)
 		untilQuiet(ctx, changed)
 		a.jobs.add(a.reroute)
 	}
@@ -103,20 +110,47 @@ func (r *rerouted) may(now time.Duration) bool {
 	return true
 }
 
-// reroute has them announced anew. ospfd does it at once or, with a time between two LSAs,
-// when it is too late.
+// reroute has them announced anew.
 func (a *Announcer) reroute() {
+	if a.worthRerouting(rerouteMost) && a.rerouted.may(ticks.SinceBoot()) {
+		go a.touch()
+	}
+}
+
+// rerouteEarly has them announced anew while the topology may still change.
+func (a *Announcer) rerouteEarly() {
+	if times := a.earlyTimes(); len(times) > 0 && a.reroutedEarly.may(ticks.SinceBoot()) {
+		for _, after := range times {
+			time.AfterFunc(after, a.touch)
+		}
+	}
+}
+
+// earlyTimes are when routers with this one's timers have computed their paths: for the first change, and
+// after their hold time for those that follow it. There are none where a router may drop an LSA that follows
+// another too soon: that would be the last one, which is sure to help.
+func (a *Announcer) earlyTimes() (times []time.Duration) {
+	if a.holdFor() > 0 || !a.worthRerouting(earlyMost) {
+		return nil
+	}
+	p := &a.ospfd.process
+	for _, ms := range []int{p.SPFDelay, p.SPFDelay + p.SPFHold} {
+		if after := time.Duration(ms)*time.Millisecond + earlyLag; after < topologyQuiet {
+			times = append(times, after)
+		}
+	}
+	return times
+}
+
+// worthRerouting: ospfd announces anew at once or, with a time between two LSAs, when it is too late.
+func (a *Announcer) worthRerouting(most int) bool {
 	announced := 0
 	for _, w := range a.wants {
 		if w.Announce {
 			announced++
 		}
 	}
-	useless := announced == 0 || announced > rerouteMost || !a.ospfd.known() || a.ospfd.process.LSAInterval > 0
-	if useless || !a.rerouted.may(ticks.SinceBoot()) {
-		return
-	}
-	go a.touch()
+	return announced > 0 && announced <= most && a.ospfd.known() && a.ospfd.process.LSAInterval == 0
 }
 
 // touch has ospfd announce all addresses anew.

@@ -2,13 +2,16 @@ package frr
 
 import (
 	"encoding/binary"
+	"net/netip"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"srr/internal/frr/doctor"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
+	"srr/internal/routing"
 )
 
 // routerLSA is a router LSA with one stub link.
@@ -85,6 +88,34 @@ func TestUntilQuiet(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+func TestEarlyTimes(t *testing.T) {
+	const ms = time.Millisecond
+	for _, c := range []struct {
+		name      string
+		addresses int
+		process   doctor.Process
+		hold      time.Duration
+		want      []time.Duration
+	}{
+		{"tuned", earlyMost, doctor.Process{SPFHold: 50}, 0, []time.Duration{2 * ms, 52 * ms}},
+		{"a long hold", 1, doctor.Process{SPFDelay: 10, SPFHold: 200}, 0, []time.Duration{12 * ms}},
+		{"a long delay", 1, doctor.Process{SPFDelay: 200, SPFHold: 50}, 0, nil},
+		{"routers drop what comes too soon", 1, doctor.Process{SPFHold: 50}, time.Second, nil},
+		{"ospfd waits between two LSAs", 1, doctor.Process{SPFHold: 50, LSAInterval: 5000}, 0, nil},
+		{"many addresses", earlyMost + 1, doctor.Process{SPFHold: 50}, 0, nil},
+		{"none", 0, doctor.Process{SPFHold: 50}, 0, nil},
+	} {
+		c.process.RouterID = "10.0.0.1"
+		a := &Announcer{hold: c.hold, ospfd: ospfd{process: c.process}, wants: map[netip.Addr]routing.Want{}}
+		for i := range c.addresses {
+			a.wants[netip.AddrFrom4([4]byte{10, 71, 100, byte(i)})] = routing.Want{Announce: true}
+		}
+		if got := a.earlyTimes(); !slices.Equal(got, c.want) {
+			t.Errorf("%s: announced anew after %v, want %v", c.name, got, c.want)
+		}
 	}
 }
 

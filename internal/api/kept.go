@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"sync"
 	"time"
+
+	"srr/internal/ticks"
 )
 
 // keepEvery is how often it is looked whether the socket is still there.
@@ -25,11 +27,9 @@ type keptListener struct {
 }
 
 func (l *keptListener) keep() {
-	tick := time.NewTicker(keepEvery)
-	defer tick.Stop()
 	for {
 		select {
-		case <-tick.C:
+		case <-ticks.Next(keepEvery):
 			l.look()
 		case <-l.closed:
 			return

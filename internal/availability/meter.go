@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/ticks"
 )
 
 const (
@@ -61,17 +62,15 @@ func (m *Meter) Run(ctx context.Context) {
 	m.look(0)
 	write := time.NewTicker(writeEvery)
 	defer write.Stop()
-	for ctx.Err() == nil {
+	for rested := begin; ctx.Err() == nil; {
 		select {
 		case <-m.changed:
+			ticks.Pause(ctx, time.Until(rested))
+			rested = time.Now().Add(lookEvery)
 			m.look(time.Since(begin))
 		case <-write.C:
 			m.write()
 		case <-ctx.Done():
-		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(lookEvery):
 		}
 	}
 	m.look(time.Since(begin))

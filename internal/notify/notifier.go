@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/ticks"
 )
 
 const (
@@ -82,20 +83,18 @@ func (n *Notifier) Run(ctx context.Context) {
 	begin := time.Now()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	for ctx.Err() == nil {
+	for rested := begin; ctx.Err() == nil; {
 		select {
 		case <-n.changed:
 		case <-timer.C:
 		case <-ctx.Done():
 		}
+		ticks.Pause(ctx, time.Until(rested))
+		rested = time.Now().Add(lookEvery)
 		n.look(time.Since(begin))
 		timer.Reset(time.Hour)
 		if next := n.watcher.Deadline(); next > 0 {
 			timer.Reset(next - time.Since(begin))
-		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(lookEvery):
 		}
 	}
 	n.Set(nil)

@@ -196,7 +196,7 @@ func (m *Medium) believed() error {
 
 func (s *session) loop(sink func(discovery.Event)) {
 	timer := time.NewTimer(0)
-	defer timer.Stop()
+	defer func() { timer.Stop() }()
 	for {
 		select {
 		case f := <-s.inbox:
@@ -211,7 +211,9 @@ func (s *session) loop(sink func(discovery.Event)) {
 			(<-s.inbox)(ticks.SinceBoot())
 		}
 		s.step(s.ctx, s.do, sink)
-		timer.Reset(s.core.Deadline() - ticks.SinceBoot())
+		// Each heartbeat puts the deadline off, and for a timer that was reset Go wakes up at its old time, too.
+		timer.Stop()
+		timer = time.NewTimer(s.core.Deadline() - ticks.SinceBoot())
 	}
 }
 

@@ -9,6 +9,9 @@ import (
 const (
 	// askEvery is how often the gateway is asked while nothing is wrong.
 	askEvery = time.Second
+	// askSlack is how much sooner or later that may be. Waking up for it costs more than asking, and the
+	// question wakes all other nodes of the LAN, too.
+	askSlack = askEvery / 8
 	// gatewayPatience is how long it may leave that unanswered: a router has better things to do.
 	gatewayPatience = 3 * time.Second
 )
@@ -33,11 +36,12 @@ func (c *Core) watchGateway(now time.Duration, alone bool) {
 	if g.id != 0 && g.doubted != 0 && (alone && now >= g.doubted+c.opt.Heartbeat/2 || c.wakeAt(now, g.doubted+gatewayPatience)) {
 		g.id = 0
 	}
-	if !c.wakeAt(now, g.askAt) {
+	along := g.doubted == 0 && now >= g.askAt-2*askSlack // a heartbeat has woken this node anyway
+	if !along && !c.wakeAt(now, g.askAt) {
 		return
 	}
 	c.act(Action{Do: AskGateway})
-	if g.askAt = now + askEvery; g.doubted != 0 {
+	if g.askAt = now + askEvery + askSlack; g.doubted != 0 {
 		g.askAt = now + lookEvery
 	} else {
 		g.doubted = now

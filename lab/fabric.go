@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/vishvananda/netlink"
@@ -85,15 +86,16 @@ func (l *Lab) ospf6Config(b *strings.Builder, n *Node) {
 
 var autonomousSystems = map[Kind]int{Router: 65000, Host: 65001, Client: 65002}
 
-// bgpConfig gives every router a session to each host and to the client, on each link that they share.
+// sessions are with whom a node speaks BGP on a LAN: every router with each host and with the client.
+func (l *Lab) sessions(n *Node, lan string) []end {
+	return slices.DeleteFunc(l.ends(lan), func(e end) bool { return (e.node.Kind == Router) == (n.Kind == Router) })
+}
+
 func (l *Lab) bgpConfig(b *strings.Builder, n *Node) {
 	fmt.Fprintf(b, "router bgp %d\n bgp router-id %s\n no bgp ebgp-requires-policy\n", autonomousSystems[n.Kind], n.RouterID)
 	var v4, v6 strings.Builder
 	for _, link := range n.Links {
-		for _, end := range l.ends(link.LAN) {
-			if (end.node.Kind == Router) == (n.Kind == Router) {
-				continue
-			}
+		for _, end := range l.sessions(n, link.LAN) {
 			neighbor := " neighbor " + end.link.Addr.Addr().String()
 			fmt.Fprintf(b, "%s remote-as %d\n", neighbor, autonomousSystems[end.node.Kind])
 			if !l.timers.Default {
@@ -124,8 +126,8 @@ var opening = regexp.MustCompile(`BGP state = (Idle|Connect|Active|Open)|Status:
 func (l *Lab) waitSessions(ctx context.Context, n *Node) error {
 	var commands []string
 	for _, link := range n.Links {
-		for _, end := range l.ends(link.LAN) {
-			if (end.node.Kind == Router) != (n.Kind == Router) && !l.Off(end.node.Name) {
+		for _, end := range l.sessions(n, link.LAN) {
+			if !l.Off(end.node.Name) {
 				commands = append(commands, "show bgp neighbors "+end.link.Addr.Addr().String())
 			}
 		}

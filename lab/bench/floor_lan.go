@@ -22,7 +22,7 @@ import (
 // says so by one ARP, when it has missed three heartbeats.
 func (r *runner) runFloorLAN(ctx context.Context, c testCase) error {
 	timers := heartbeatLabel(quickHeartbeat)
-	if !r.o.Again && r.file.Has(c.name, timers, r.n(c.name, timers)) {
+	if r.measured(c.name, timers) {
 		return nil
 	}
 	l, err := lab.Up(ctx, lab.Options{Topology: "lan", Timers: "hello"})

@@ -57,7 +57,7 @@ func (r *runner) runKeepalived(ctx context.Context, c testCase) error {
 	}
 	for _, advert := range adverts {
 		timers := "advert " + strconv.FormatFloat(advert, 'f', -1, 64) + " s"
-		if !r.o.Again && r.file.Has(c.name, timers, r.n(c.name, timers)) {
+		if r.measured(c.name, timers) {
 			continue
 		}
 		if err := r.keepalivedAt(ctx, c.name, timers, advert); err != nil {

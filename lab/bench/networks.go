@@ -119,7 +119,7 @@ func (n *network) prepare(asked []netip.Addr) func(context.Context, *env) (trial
 // runNetworks measures a case with each of its timers.
 func (r *runner) runNetworks(ctx context.Context, c testCase) {
 	for _, n := range networks {
-		if n.name == c.name && ctx.Err() == nil && (r.o.Again || !r.file.Has(c.name, n.label(), r.n(c.name, n.label()))) {
+		if n.name == c.name && ctx.Err() == nil && !r.measured(c.name, n.label()) {
 			r.fail(r.runNetwork(ctx, c, n))
 		}
 	}

@@ -114,12 +114,17 @@ func (r *runner) due(s setup, timers string) []testCase {
 	var out []testCase
 	for _, c := range cases {
 		asked := len(r.o.Cases) == 0 || slices.Contains(r.o.Cases, c.name)
-		done := timers != "" && !r.o.Again && r.file.Has(c.name, timers, r.n(c.name, timers))
+		done := timers != "" && r.measured(c.name, timers)
 		if c.setup == s && asked && !done {
 			out = append(out, c)
 		}
 	}
 	return out
+}
+
+// measured reports whether the file holds a case already, and that is to stay.
+func (r *runner) measured(name, timers string) bool {
+	return !r.o.Again && r.file.Has(name, timers, r.n(name, timers))
 }
 
 // few are the cases that take long, and that nothing is promised of.

@@ -6,14 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"os"
 	"os/exec"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
 
 	"srr/internal/routing"
@@ -21,31 +18,7 @@ import (
 	"srr/internal/routing/announcetest"
 )
 
-// inNamespace moves the test into a network namespace of its own, with lo up.
-// It has no name; it goes when the test's thread and sockets are gone.
-func inNamespace(t *testing.T) {
-	t.Helper()
-	if os.Geteuid() != 0 {
-		t.Fatal("needs root: run as `sudo go test -tags lab …`")
-	}
-	runtime.LockOSThread() // never unlocked: the thread ends with the goroutine
-	ns, err := netns.New()
-	if err != nil {
-		t.Fatalf("make network namespace: %v", err)
-	}
-	t.Cleanup(func() { ns.Close() })
-	ip(t, "link", "set", "lo", "up")
-}
-
-// ip runs iproute2 in the namespace of the calling thread.
-func ip(t *testing.T, args ...string) string {
-	t.Helper()
-	out, err := exec.Command("ip", args...).CombinedOutput()
-	if err != nil {
-		t.Fatalf("ip %s: %v: %s", strings.Join(args, " "), err, out)
-	}
-	return string(out)
-}
+var inNamespace, ip = announcetest.Namespace, announcetest.IP
 
 // clock is the driver's, and can be put forward.
 type clock struct{ ahead time.Duration }
@@ -72,20 +45,9 @@ func shows(t *testing.T, a netip.Addr, args ...string) bool {
 
 func TestLabConformance(t *testing.T) {
 	announcetest.Run(t, func(t *testing.T) announcetest.Harness {
-		inNamespace(t)
-		c := &clock{}
-		return announcetest.Harness{
-			Open: func(t *testing.T) routing.Announcer { return open(t, c) },
-			Owned: func(a netip.Addr) bool {
-				family := map[bool]string{true: "-4", false: "-6"}[a.Is4()]
-				return shows(t, a, family, "route", "show", "table", "local", "proto", "222")
-			},
-			Announced: func(a netip.Addr) bool {
-				return strings.Contains(ip(t, "addr", "show", "dev", "lo"), a.String()+"/")
-			},
-			Advance: func(d time.Duration) { c.ahead += d },
-			A:       a1, B: a6,
-		}
+		h := announcetest.OnKernel(t, "lo", func(d routing.Announcer) routing.Announcer { return d })
+		h.A, h.B = a1, a6
+		return h
 	})
 }
 

@@ -5,6 +5,7 @@ package announcetest
 import (
 	"context"
 	"net/netip"
+	"slices"
 	"testing"
 	"time"
 
@@ -25,6 +26,10 @@ type Harness struct {
 	// Refuse has the network not send packets here for the address, whoever announces it, before a
 	// driver is opened. Nil: there is nobody who could.
 	Refuse func(*testing.T, netip.Addr)
+	// Place says in a Want where the address is announced. Nil: by OSPF.
+	Place func(*routing.Want)
+	// Probes: the driver asks the network, in real time, before it announces an address.
+	Probes bool
 	// A and B are addresses that may be announced.
 	A, B netip.Addr
 }
@@ -94,7 +99,7 @@ func (w *world) open() {
 func (w *world) settled(want ...routing.Want) map[netip.Addr]routing.State {
 	w.t.Helper()
 	for {
-		states, asking := w.driver.Set(want), false
+		states, asking := w.once(want...), false
 		for _, s := range states {
 			asking = asking || s.Asking
 		}
@@ -105,9 +110,23 @@ func (w *world) settled(want ...routing.Want) map[netip.Addr]routing.State {
 	}
 }
 
+func (w *world) once(want ...routing.Want) map[netip.Addr]routing.State {
+	for i := range want {
+		if w.Place != nil {
+			w.Place(&want[i])
+		}
+	}
+	return w.driver.Set(want)
+}
+
 func (w *world) set(want ...routing.Want) map[netip.Addr]routing.State {
 	w.t.Helper()
-	states := w.driver.Set(want)
+	states := w.once(want...)
+	probed := func(x routing.Want) bool { return x.Announce && !states[x.Addr].Announced && states[x.Addr].Err == nil }
+	for w.Probes && slices.ContainsFunc(want, probed) {
+		<-w.changed
+		states = w.once(want...)
+	}
 	for a, s := range states {
 		if s.Err != nil {
 			w.t.Errorf("set %s: %v", a, s.Err)
@@ -222,7 +241,7 @@ func testInherited(t *testing.T, w *world) {
 		t.Error(err)
 	}
 	w.open()
-	states := w.driver.Set([]routing.Want{inherited(w.A), inherited(w.B)})
+	states := w.once(inherited(w.A), inherited(w.B))
 	if s := states[w.A]; !s.Announced || s.Err != nil {
 		t.Errorf("left by the predecessor: %+v", s)
 	}

@@ -10,8 +10,29 @@ import (
 	"srr/internal/discovery"
 )
 
+// naming is who names which address.
+type naming struct {
+	by      map[netip.Addr][]discovery.Key // sorted
+	changes uint64
+}
+
+// Namings rises whenever Naming or Shares may answer differently.
+func (v *View) Namings() uint64 { return v.addresses.changes }
+
 // Naming are the instances on other nodes that name an address, sorted; nobody changes them.
-func (v *View) Naming(a netip.Addr) []discovery.Key { return v.addresses[a] }
+func (v *View) Naming(a netip.Addr) []discovery.Key { return v.addresses.by[a] }
+
+// Shares reports whether an instance of another service names one of the addresses of a service.
+func (v *View) Shares(service string, addresses []netip.Addr) bool {
+	for _, a := range addresses {
+		for _, k := range v.addresses.by[a] {
+			if k.Service != service {
+				return true
+			}
+		}
+	}
+	return false
+}
 
 // Announces returns the record of an instance, and whether that says that its addresses are
 // announced, on a node that can be reached.
@@ -23,7 +44,7 @@ func (v *View) Announces(k discovery.Key) (r *discovery.Record, is bool) {
 // AnnouncedBy names another service that announces an address on another node, or may do so
 // though its srrd is silent; "" if none does. A reload gives no such address to a running service.
 func (v *View) AnnouncedBy(service string, a netip.Addr) string {
-	for _, k := range v.addresses[a] {
+	for _, k := range v.addresses.by[a] {
 		if _, announces := v.Announces(k); announces && k.Service != service {
 			return fmt.Sprintf("%s on %s announces %s", k.Service, k.Author, a)
 		}
@@ -35,7 +56,7 @@ func (v *View) AnnouncedBy(service string, a netip.Addr) string {
 // NamedBy names another service that has an address on a node in reach, also where it does not
 // run: it may run there in a moment. What waits for the address waits for that to end.
 func (v *View) NamedBy(service string, a netip.Addr) string {
-	for _, k := range v.addresses[a] {
+	for _, k := range v.addresses.by[a] {
 		if k.Service != service && v.Up(k.Author) {
 			return fmt.Sprintf("%s on %s has %s", k.Service, k.Author, a)
 		}

@@ -104,10 +104,10 @@ func (h Hold) String() string {
 //
 // It is asked for each partner of each service in each look, and makes no text.
 func (v *View) Hold(p *Node, name string) Hold {
-	s := p.Of(name)
 	if !v.Up(p.ID) {
 		return Hold{} // unreachable: released, in convergent mode
 	}
+	s := p.Of(name)
 	if v.votersKnow(name, s) {
 		return Hold{}
 	}
@@ -135,12 +135,15 @@ func (v *View) Hold(p *Node, name string) Hold {
 
 // votersKnow: where nobody starts a service without a lease, silence need not be interpreted.
 func (v *View) votersKnow(name string, s *Instance) bool {
+	if s.Record != nil && !s.Record.Instance.Flags.Has(discovery.Strict) {
+		return false // as a rule, and without looking anything up
+	}
 	u := v.local[name]
 	switch {
 	case u == nil || !u.Strict:
 		return false
 	case s.Record != nil:
-		return s.Record.Instance.Flags.Has(discovery.Strict) && !s.Record.Instance.Holds()
+		return !s.Record.Instance.Holds()
 	case s.early != nil && !s.early.Instance.Flags.Has(discovery.Strict):
 		return false
 	}

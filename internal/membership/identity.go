@@ -148,8 +148,11 @@ func (v *View) endDoubt(p *Node) {
 // (convergent mode).
 func (v *View) outOfSight(p *Node) {
 	if w := &p.who; !w.shared {
-		v.touchNode(p)
 		w.until = 0
+		if p.tally.silenced == 0 {
+			return
+		}
+		v.touchNode(p)
 		for name := range p.instances {
 			p.change(name, func(s *Instance) { s.silenced = nil })
 		}

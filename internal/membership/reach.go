@@ -56,10 +56,15 @@ func (v *View) reachChanged(id routerid.ID, up bool) {
 		v.outOfSight(p)
 	}
 	v.tell(News{What: Noted, Node: id, Text: text})
-	for _, name := range p.names() {
-		if v.local[name] != nil && p.Of(name).Record != nil {
-			v.tell(News{What: what, Node: id, Service: name})
+	var shared []string
+	for name, s := range p.instances {
+		if s.Record != nil && v.local[name] != nil {
+			shared = append(shared, name)
 		}
+	}
+	slices.Sort(shared)
+	for _, name := range shared {
+		v.tell(News{What: what, Node: id, Service: name})
 	}
 	v.touchNode(p)
 	v.expire(p)

@@ -1,9 +1,9 @@
 package membership
 
 import (
-	"cmp"
 	"iter"
 	"slices"
+	"strings"
 
 	"srr/internal/discovery"
 	"srr/internal/routerid"
@@ -29,23 +29,31 @@ type Unclear struct {
 
 // Show returns the other nodes, sorted by router ID.
 func (v *View) Show() []NodeView {
+	type named struct { // cheaper to sort than records are
+		name   string
+		record *discovery.Record
+	}
 	var vs []NodeView
+	var said []named
 	for _, p := range v.all {
 		w := NodeView{ID: p.ID, Reach: v.net.reach[p.ID], Node: p.Record, Duplicate: p.Shared(), Unknown: map[string]Unclear{}}
+		said = said[:0]
 		for name, s := range p.instances {
 			if s.Record != nil {
-				w.Instances = append(w.Instances, *s.Record)
+				said = append(said, named{name, s.Record})
 			}
-			if !p.mayHold(name) {
+			if !p.untold(s) {
 				continue
 			}
 			if h := v.Hold(p, name); h.Blocked() {
 				w.Unknown[name] = Unclear{h.String(), !h.Passes()}
 			}
 		}
-		slices.SortFunc(w.Instances, func(a, b discovery.Record) int {
-			return cmp.Compare(a.Instance.Service, b.Instance.Service)
-		})
+		slices.SortFunc(said, func(a, b named) int { return strings.Compare(a.name, b.name) })
+		w.Instances = slices.Grow(w.Instances, len(said))
+		for _, r := range said {
+			w.Instances = append(w.Instances, *r.record)
+		}
 		vs = append(vs, w)
 	}
 	return vs

@@ -159,11 +159,12 @@ func compareKeys(a, b discovery.Key) int {
 }
 
 func (v *View) indexAddresses(id routerid.ID, b *discovery.Instance) {
+	v.addresses.changes++
 	who := discovery.Key{Author: id, Service: b.Service}
 	for _, a := range b.Addresses {
-		at, here := slices.BinarySearchFunc(v.addresses[a], who, compareKeys)
+		at, here := slices.BinarySearchFunc(v.addresses.by[a], who, compareKeys)
 		if !here {
-			v.addresses[a] = slices.Insert(v.addresses[a], at, who)
+			v.addresses.by[a] = slices.Insert(v.addresses.by[a], at, who)
 		}
 	}
 }
@@ -172,10 +173,11 @@ func (v *View) unindexAddresses(id routerid.ID, b *discovery.Instance) {
 	if b == nil {
 		return
 	}
+	v.addresses.changes++
 	who := discovery.Key{Author: id, Service: b.Service}
 	for _, a := range b.Addresses {
-		if v.addresses[a] = slices.DeleteFunc(v.addresses[a], func(e discovery.Key) bool { return e == who }); len(v.addresses[a]) == 0 {
-			delete(v.addresses, a)
+		if v.addresses.by[a] = slices.DeleteFunc(v.addresses.by[a], func(e discovery.Key) bool { return e == who }); len(v.addresses.by[a]) == 0 {
+			delete(v.addresses.by, a)
 		}
 	}
 }

@@ -48,10 +48,10 @@ type View struct {
 	nodes map[routerid.ID]*Node
 	all   []*Node // the same, sorted
 
-	services  map[string]*known              // that any record names
-	addresses map[netip.Addr][]discovery.Key // which instances name an address, sorted
-	units     map[service.Unit]*Unit         // that are configured here
-	local     map[string]*Unit               // the unit of each service that is configured here
+	services  map[string]*known // that any record names
+	addresses naming
+	units     map[service.Unit]*Unit // that are configured here
+	local     map[string]*Unit       // the unit of each service that is configured here
 
 	members   map[discovery.Key]Member
 	confirmed map[discovery.Key]discovery.Confirmation
@@ -73,7 +73,7 @@ func New(self routerid.ID, now time.Duration, opt Options) *View {
 		},
 		nodes:     map[routerid.ID]*Node{},
 		services:  map[string]*known{},
-		addresses: map[netip.Addr][]discovery.Key{},
+		addresses: naming{by: map[netip.Addr][]discovery.Key{}},
 		units:     map[service.Unit]*Unit{},
 		local:     map[string]*Unit{},
 		members:   map[discovery.Key]Member{},
@@ -316,7 +316,9 @@ func (p *Node) silencedUntil(s *Instance) (until time.Duration) {
 }
 
 // mayHold reports whether the node may hold the service though no record says so.
-func (p *Node) mayHold(name string) bool {
-	s := p.Of(name)
+func (p *Node) mayHold(name string) bool { return p.untold(p.Of(name)) }
+
+// untold is the same of what is known of a service.
+func (p *Node) untold(s *Instance) bool {
 	return s.gone != nil || s.early != nil || p.silencedUntil(s) > 0
 }

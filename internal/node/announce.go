@@ -117,7 +117,7 @@ func (n *Node) checkClashes() {
 	if !n.stale {
 		return
 	}
-	for _, i := range n.order {
+	for _, i := range n.disputed() {
 		if n.withhold(i) {
 			n.output.Routes = nil // it is in them
 		}

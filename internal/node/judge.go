@@ -59,7 +59,7 @@ func (n *Node) judgeOther(u *unit, p *membership.Node) {
 	for _, name := range u.Services {
 		r := p.Of(name).Record
 		told := r != nil
-		if i := n.instances[name]; told && i != nil && f.Reachable && i.unit.Strict != r.Instance.Flags.Has(discovery.Strict) {
+		if told && f.Reachable && n.strictDiffers(u, r.Instance) {
 			v.otherExclusion, v.otherExclusionOf = p.ID, name
 		}
 		h := n.others.Hold(p, name)
@@ -93,6 +93,17 @@ func (n *Node) judgeOther(u *unit, p *membership.Node) {
 	}
 	f.Members = v.members[from:len(v.members):len(v.members)]
 	v.facts = append(v.facts, f)
+}
+
+// strictDiffers reports whether a service of the unit is strict here and not on another node, or the
+// other way round.
+func (n *Node) strictDiffers(u *unit, theirs *discovery.Instance) bool {
+	strict := theirs.Flags.Has(discovery.Strict)
+	if len(u.members) == 1 && u.members[0].spec.Name == theirs.Service {
+		return u.Strict != strict // as a rule, and without looking anything up
+	}
+	i := n.instances[theirs.Service]
+	return i != nil && i.unit.Strict != strict
 }
 
 // noteUnknown lists, for the record of an instance, who fell silent while it

@@ -147,6 +147,8 @@ func New(now Now, opt Options) *Node {
 		n.startUp(i)
 	}
 	n.findOrphans()
+	// These are megabytes that only the start needs.
+	n.opt.Services, n.opt.Saved, n.opt.Found = nil, nil, nil
 	n.others.UnconfirmOthers(func(name string) bool { // but of what has run here all the time, without srrd, too
 		i := n.instances[name]
 		return i == nil || i.state != service.Started
@@ -304,6 +306,7 @@ func (n *Node) Reconfigure(now Now, opt Options) {
 	}
 	n.others.Prune()
 	n.sortInstances()
+	n.schedule.disputed = nil
 	n.markAll()
 	n.others.HearReporters()
 	n.settle()

@@ -18,6 +18,10 @@ type schedule struct {
 	// unsettled names the units that are left alone until a time, as they did not settle.
 	unsettled      string
 	unsettledUntil time.Duration
+	// disputed is what the function of that name has found when the Namings of the others were
+	// disputedAt; nil: it has to look again, as after a reload.
+	disputed   []*instance
+	disputedAt uint64
 }
 
 func newSchedule() schedule {
@@ -53,6 +57,23 @@ func (n *Node) markAll() {
 	for _, u := range n.units {
 		n.mark(u)
 	}
+}
+
+// disputed are the instances of which an address is withheld, or may have to be, in their order. As
+// a rule there are none. It is asked in each step, and to look up every address each time would make
+// the takeover of many services quadratic.
+func (n *Node) disputed() []*instance {
+	s := &n.schedule
+	if s.disputed != nil && s.disputedAt == n.others.Namings() {
+		return s.disputed
+	}
+	s.disputed, s.disputedAt = []*instance{}, n.others.Namings()
+	for _, i := range n.order {
+		if len(i.address.withheld) > 0 || i.faults.clash != "" || n.others.Shares(i.spec.Name, i.spec.Addresses) {
+			s.disputed = append(s.disputed, i)
+		}
+	}
+	return s.disputed
 }
 
 // wakeAt has a unit, or this node itself (nil), looked at again at t, if that is still to come.

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"runtime"
 	"runtime/debug"
 	"strconv"
 	"syscall"
@@ -27,10 +28,13 @@ import (
 	"srr/internal/witness"
 )
 
-// garbage: the collector runs when the heap has grown by so many percent. srrd
-// lives from few megabytes; a failover of many services has better use for the
-// processor than to keep it so.
-const garbage = 400
+// The collector runs when the heap has grown by garbage percent, so that a srrd with 1,000 services,
+// which needs 30 MB, stays below 100. A small one would then collect all the time, in a failover, too:
+// headroom counts as heap, and takes no memory because nobody ever touches it.
+const (
+	garbage  = 75
+	headroom = 8 << 20
+)
 
 func main() { os.Exit(execute()) }
 
@@ -159,6 +163,7 @@ func resident(name string, run func(dir, software string, log *slog.Logger) erro
 
 func run(ctx context.Context, o daemon.Options) error {
 	debug.SetGCPercent(garbage)
+	untouched := make([]byte, headroom)
 	hup, restart := make(chan os.Signal, 1), make(chan os.Signal, 1) // also while it starts, which may take a second
 	signal.Notify(hup, syscall.SIGHUP)
 	signal.Notify(restart, syscall.SIGQUIT)
@@ -192,6 +197,7 @@ func run(ctx context.Context, o daemon.Options) error {
 			end()
 		}
 	}()
+	defer runtime.KeepAlive(untouched) // not for a witness
 	return d.Run(ctx)
 }
 

@@ -79,6 +79,7 @@ func (o *outbox) next(now time.Time, idlers bool, target func(*discovery.Record)
 			return r, true
 		}
 	}
+	o.todo = nil // or what was taken off keeps every list that its records came with
 	return nil, false
 }
 

@@ -24,6 +24,7 @@ type ICMP struct {
 const (
 	echoHeader   = 8
 	echoNonce    = 16
+	echoRoom     = 128 // for a reply, and the longest header of IPv4 that a raw socket puts before it
 	echoRequest  = 8
 	echoReply    = 0
 	echo6Request = 128
@@ -64,7 +65,8 @@ func (c *ICMP) listen() (net.PacketConn, net.Addr, error) {
 		family, protocol, raw = unix.AF_INET6, unix.IPPROTO_ICMPV6, "ip6:ipv6-icmp"
 	}
 	ip, zone := c.Target.AsSlice(), c.Target.Zone()
-	fd, err := unix.Socket(family, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, protocol)
+	// It blocks until package net has taken it, so that package os does not poll it for that moment.
+	fd, err := unix.Socket(family, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, protocol)
 	if err != nil {
 		conn, err := net.ListenPacket(raw, "")
 		return conn, &net.IPAddr{IP: ip, Zone: zone}, err
@@ -119,7 +121,7 @@ func (c *ICMP) await(ctx context.Context, conn net.PacketConn, nonce []byte) err
 	if c.Target.Is6() {
 		reply = echo6Reply
 	}
-	buf := make([]byte, 1500)
+	buf := make([]byte, echoRoom)
 	for {
 		n, _, err := conn.ReadFrom(buf)
 		if err != nil {

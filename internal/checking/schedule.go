@@ -155,14 +155,21 @@ func (j *job) drop() {
 const restTimes = 3
 
 // grid is what places are multiples of: to wake the daemon up costs more than
-// a check, so some share one wake-up.
-const grid = 50 * time.Millisecond
+// a check, so some share one wake-up. A long interval has enough places on a wider grid, which
+// divides a second: other things recur at whole seconds.
+func grid(interval time.Duration) time.Duration {
+	if interval >= 5*time.Second {
+		return 250 * time.Millisecond
+	}
+	return 50 * time.Millisecond
+}
 
 // place computes the job's place in the interval from its name.
 func (j *job) place(seed uint64) {
 	h := fnv.New64a()
 	fmt.Fprintf(h, "%d %s", seed, j.name)
-	j.phase = time.Duration(h.Sum64()%uint64(max(1, j.cfg.Interval/grid))) * grid
+	step := grid(j.cfg.Interval)
+	j.phase = time.Duration(h.Sum64()%uint64(max(1, j.cfg.Interval/step))) * step
 }
 
 // next returns how long to wait for the job's next place. Places do not drift,

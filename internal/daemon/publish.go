@@ -17,11 +17,19 @@ type publisher struct {
 	last     time.Duration
 	took     time.Duration // the last one
 	words    status.View
+	// core is what the last whole one has said of the core, at coreAt and of its output coreOf.
+	core   api.Snapshot
+	coreAt time.Duration
+	coreOf uint64
 }
 
 const (
 	publishEvery = 100 * time.Millisecond
 	publishMax   = 500 * time.Millisecond // however long one takes
+	// At rest the services are put into words anew after restEach for each of them, and after restMost
+	// at the latest: for a thousand that would be a fifth of all that srrd does.
+	restEach = 10 * time.Millisecond
+	restMost = 10 * time.Second
 )
 
 // pause is how long after one picture the next may be made.
@@ -36,6 +44,22 @@ func (p *publisher) soon(now time.Duration) {
 	}
 }
 
+// stillTrue reports whether what was said of the core may be said again, though checks have run
+// since. What is said of a service that does not run, of a mirrored disk and of a closed gate changes
+// without the core's output.
+func (p *publisher) stillTrue(now time.Duration, output uint64) bool {
+	s := &p.core
+	if output != p.coreOf || now-p.coreAt >= min(time.Duration(len(s.Services))*restEach, restMost) || s.Gate.State != api.GateOpen {
+		return false
+	}
+	for i := range s.Services {
+		if svc := &s.Services[i]; svc.Runs != api.Running || svc.Mirror != nil {
+			return false
+		}
+	}
+	return true
+}
+
 // publishSoon publishes now, or when enough time has passed since the last one.
 func (d *Daemon) publishSoon(changed bool) {
 	v := &d.view
@@ -43,19 +67,22 @@ func (d *Daemon) publishSoon(changed bool) {
 	if changed {
 		v.soon(now)
 	}
-	if v.due == 0 && now-v.last > 2*time.Second {
-		v.due = now // check times go on
-	}
-	if v.due != 0 && v.due <= now {
+	switch idle := v.due == 0 && now-v.last > 2*time.Second; { // times go on
+	case idle && v.stillTrue(now, d.core.Output().Version):
+		d.publishBy(d.again)
+	case idle, v.due != 0 && v.due <= now:
+		v.coreOf = d.core.Output().Version
 		d.publish()
 	}
 }
 
-func (d *Daemon) publish() {
+func (d *Daemon) publish() { d.publishBy(d.build) }
+
+func (d *Daemon) publishBy(picture func() api.Snapshot) {
 	v := &d.view
 	v.due, v.last = 0, bootTime()
 	v.sequence++
-	s := d.build()
+	s := picture()
 	d.snapshot.Store(&s)
 	d.startTiming.see(&s)
 	d.server.Changed()
@@ -66,12 +93,26 @@ func (d *Daemon) publish() {
 
 // build turns the core's state into the API's words.
 func (d *Daemon) build() api.Snapshot {
-	now := time.Now()
-	s := d.view.words.Snapshot(&status.Source{
+	v := &d.view
+	v.coreAt = bootTime()
+	v.core = v.words.Snapshot(&status.Source{
 		Core: d.core.Snapshot(), Cluster: d.cfg.Cluster, RouterID: d.cfg.RouterID, Name: d.cfg.Name,
-		Software: d.opt.Software, Console: d.cfg.Console.Told, Now: now, Boot: bootTime(),
+		Software: d.opt.Software, Console: d.cfg.Console.Told, Now: time.Now(), Boot: v.coreAt,
 		Addresses: d.applied.states, Agent: d.agentWord, File: d.fileOf, Disk: d.diskOf,
 	})
+	return d.complete(v.core)
+}
+
+// again says of the core what was said last.
+func (d *Daemon) again() api.Snapshot {
+	s := d.view.core
+	s.At = time.Now()
+	return d.complete(s)
+}
+
+// complete adds what the daemon knows beside the core.
+func (d *Daemon) complete(s api.Snapshot) api.Snapshot {
+	now := s.At
 	s.Sequence, s.Quorum = d.view.sequence, d.quorum(&s)
 	s.Alarms = slices.Concat(s.Alarms, d.configAlarms(), d.apiAlarms(), d.redistributionAlarms(now), d.alarms.sorted(), d.certificateAlarms(now))
 	return s

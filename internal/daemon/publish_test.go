@@ -1,8 +1,11 @@
 package daemon
 
 import (
+	"slices"
 	"testing"
 	"time"
+
+	"srr/internal/api"
 )
 
 // A picture of many services takes a while; the loop has other things to do.
@@ -12,6 +15,32 @@ func TestPicturesTakeATenthOfTheTime(t *testing.T) {
 	} {
 		if p := (publisher{took: took}); p.pause() != want {
 			t.Errorf("a picture takes %v: the next one after %v, want %v", took, p.pause(), want)
+		}
+	}
+}
+
+// TestManyServicesAtRestAreSaidAgain, but for no longer than ten seconds, and only while nothing changes.
+func TestManyServicesAtRestAreSaidAgain(t *testing.T) {
+	const soon = 2100 * time.Millisecond
+	for name, c := range map[string]struct {
+		services int
+		after    time.Duration
+		change   func(*publisher)
+		want     bool
+	}{
+		"at rest":        {1000, soon, func(*publisher) {}, true},
+		"few":            {200, soon, func(*publisher) {}, false},
+		"too long ago":   {10_000, restMost, func(*publisher) {}, false},
+		"another output": {1000, soon, func(p *publisher) { p.coreOf-- }, false},
+		"joining":        {1000, soon, func(p *publisher) { p.core.Gate.State = api.GateJoining }, false},
+		"one is down":    {1000, soon, func(p *publisher) { p.core.Services[7].Runs = api.NotRunning }, false},
+		"a disk":         {1000, soon, func(p *publisher) { p.core.Services[7].Mirror = &api.Mirror{} }, false},
+	} {
+		p := publisher{coreAt: time.Hour, coreOf: 5}
+		p.core.Gate.State, p.core.Services = api.GateOpen, slices.Repeat([]api.Service{{Runs: api.Running}}, c.services)
+		c.change(&p)
+		if got := p.stillTrue(time.Hour+c.after, 5); got != c.want {
+			t.Errorf("%s: said again: %t, want %t", name, got, c.want)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package status
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"srr/internal/api"
@@ -67,11 +68,11 @@ func (h *heard) take(p *membership.NodeView, now time.Time) {
 	}
 	h.gate.is(joining, now)
 	// What it may still hold goes missing before its node record does.
-	instances := p.Instances
+	instances := slices.Clip(p.Instances)
 	for i := range h.instances {
 		name := h.instances[i].Instance.Service
 		if _, unclear := p.Unknown[name]; unclear && !says(p, name) {
-			instances = append(slices.Clip(instances), h.instances[i])
+			instances = append(instances, h.instances[i])
 		}
 	}
 	h.node, h.instances = p.Node, instances
@@ -79,7 +80,10 @@ func (h *heard) take(p *membership.NodeView, now time.Time) {
 
 // says reports whether a node has a record of a service.
 func says(p *membership.NodeView, service string) bool {
-	return slices.ContainsFunc(p.Instances, func(r discovery.Record) bool { return r.Instance.Service == service })
+	_, found := slices.BinarySearchFunc(p.Instances, service, func(r discovery.Record, name string) int {
+		return strings.Compare(r.Instance.Service, name)
+	})
+	return found
 }
 
 // name is what the node called itself last; "" if it never did.

@@ -17,7 +17,11 @@ import (
 // Named puts the names of nodes into a text of the core, and into the command that ends some of
 // them what it is about: it can be typed then.
 func Named(s *api.Snapshot, text string) string {
-	return unclear.ReplaceAllString(routerid.Name(text, s.NodeTitle), "$1 is unknown on $2: $3 (srrctl confirm-stopped $2 $1)")
+	text = routerid.Name(text, s.NodeTitle)
+	if !strings.Contains(text, " is unknown on ") { // as in most texts, for which the expression is too slow
+		return text
+	}
+	return unclear.ReplaceAllString(text, "$1 is unknown on $2: $3 (srrctl confirm-stopped $2 $1)")
 }
 
 // unclear is what the core says of a service on a node that does not tell whether it runs there.
@@ -51,21 +55,29 @@ func Refused(s *api.Snapshot, err error) error {
 
 // name puts the names of nodes into all that the core has said.
 func name(s *api.Snapshot) {
+	done := map[string]string{} // many services are where they are for the same reason
+	named := func(text string) string {
+		if text != "" && done[text] == "" {
+			done[text] = Named(s, text)
+		}
+		return done[text]
+	}
 	for i := range s.Gate.Reasons {
-		s.Gate.Reasons[i] = Named(s, s.Gate.Reasons[i])
+		s.Gate.Reasons[i] = named(s.Gate.Reasons[i])
 	}
 	for i := range s.Services {
 		for k := range s.Services[i].Instances {
 			inst := &s.Services[i].Instances[k]
-			inst.HoldReason, inst.Stays = Named(s, inst.HoldReason), Named(s, inst.Stays)
-			// Where it is and what to type is said beside it.
-			inst.HoldReason = strings.TrimPrefix(inst.HoldReason, "unknown on "+inst.Title()+": ")
-			inst.HoldReason = strings.TrimSuffix(inst.HoldReason, " (srrctl confirm-stopped)")
+			inst.Stays = named(inst.Stays)
+			if inst.HoldReason != "" { // where it is and what to type is said beside it
+				inst.HoldReason = strings.TrimPrefix(named(inst.HoldReason), "unknown on "+inst.Title()+": ")
+				inst.HoldReason = strings.TrimSuffix(inst.HoldReason, " (srrctl confirm-stopped)")
+			}
 			if !outside[inst.Reason] {
-				inst.Detail = Named(s, inst.Detail)
+				inst.Detail = named(inst.Detail)
 			}
 			if inst.Pending != nil {
-				inst.Pending.Action = Named(s, inst.Pending.Action)
+				inst.Pending.Action = named(inst.Pending.Action)
 			}
 		}
 	}
@@ -73,7 +85,7 @@ func name(s *api.Snapshot) {
 		switch a := &s.Alarms[i]; a.Code {
 		case "failed", "refused", "check", "address": // as a program said it
 		default:
-			a.Text = Named(s, a.Text)
+			a.Text = named(a.Text)
 		}
 	}
 }

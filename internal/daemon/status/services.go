@@ -25,7 +25,10 @@ type catalog struct {
 }
 
 func newCatalog(src *Source, peers map[routerid.ID]*heard) *catalog {
-	c := &catalog{src: src, peers: peers, local: map[string]*node.InstanceView{}, byName: map[string]*api.Service{}, intents: map[service.Unit]discovery.Intent{}}
+	c := &catalog{
+		src: src, peers: peers, intents: map[service.Unit]discovery.Intent{},
+		local: make(map[string]*node.InstanceView, len(src.Core.Instances)), byName: make(map[string]*api.Service, len(src.Core.Instances)),
+	}
 	for k := range src.Core.Instances {
 		i := &src.Core.Instances[k]
 		c.local[i.Spec.Name] = i
@@ -53,12 +56,17 @@ func newCatalog(src *Source, peers map[routerid.ID]*heard) *catalog {
 	return c
 }
 
+// usualInstances is for how many nodes a service has room at first. An instance is large, and a
+// list that grows one by one leaves as much garbage as it holds.
+const usualInstances = 3
+
 func (c *catalog) service(name, group string, deps []string, addrs []netip.Addr, critical bool, scope service.Scope) *api.Service {
 	s := c.byName[name]
 	if s != nil {
 		return s
 	}
 	s = &api.Service{Name: name, Kind: "network", Group: group, DependsOn: deps, Critical: critical, Scope: scopeWord(scope)}
+	s.Instances = make([]api.Instance, 0, min(1+len(c.peers), usualInstances))
 	if len(addrs) == 0 {
 		s.Kind = "resource"
 	}
@@ -190,15 +198,20 @@ func (c *catalog) services() []api.Service {
 }
 
 // units lists groups and single services with the ranking as seen here.
-func (c *catalog) units() []api.Unit {
-	members := map[service.Unit][]string{}
-	for _, name := range slices.Sorted(maps.Keys(c.byName)) {
-		u := c.byName[name].Unit()
-		members[u] = append(members[u], name)
+func (c *catalog) units(services []api.Service) []api.Unit {
+	members := make(map[service.Unit][]string, len(services))
+	keys := make([]service.Unit, 0, len(services))
+	for i := range services {
+		u := services[i].Unit()
+		if members[u] == nil {
+			keys = append(keys, u)
+		}
+		members[u] = append(members[u], services[i].Name)
 	}
+	slices.SortFunc(keys, func(a, b service.Unit) int { return cmp.Compare(a.Name, b.Name) })
 	missing := c.src.Core.Missing
 	out := make([]api.Unit, 0, len(members))
-	for _, u := range slices.SortedFunc(maps.Keys(members), func(a, b service.Unit) int { return cmp.Compare(a.Name, b.Name) }) {
+	for _, u := range keys {
 		v := api.Unit{Name: u.Name, Group: u.Group, Members: members[u]}
 		v.Intent = c.intent(u)
 		v.Ranking, v.Eligible = c.ranking(u)

@@ -63,7 +63,8 @@ func (v *View) Snapshot(src *Source) api.Snapshot {
 	v.hear(src)
 	s.Nodes = v.nodeViews(src)
 	c := newCatalog(src, v.peers)
-	s.Services, s.Units = c.services(), c.units()
+	s.Services = c.services()
+	s.Units = c.units(s.Services)
 	name(&s)
 	unreachable(&s)
 	for i, w := range s.Everywhere() {

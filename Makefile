@@ -11,7 +11,7 @@ PACKAGES := frr nginx-light haproxy postgresql iproute2 nftables make gcc libc6-
 # What the browser tests need besides.
 BROWSER_PACKAGES := chromium fonts-dejavu-core
 
-.PHONY: all build deps test lint supply unit race lab crowd flood browser sim sim-long sim-month mutants fuzz fuzz-short generate clean
+.PHONY: all build deps test lint supply unit race lab crowd flood browser sim sim-long sim-month sim-crowd mutants fuzz fuzz-short generate clean
 
 all: build
 
@@ -95,6 +95,10 @@ sim-long: build
 # Two nodes with 1,000 checked services for 30 days: nothing that they keep may grow.
 sim-month:
 	$(GO) test ./sim -run 'TestLife$$' -life 720h -services 1000 -timeout 0 -v
+
+# 201 nodes with 10,000 services lose one. Each of them holds all records, so it needs 13 GB.
+sim-crowd:
+	GOMEMLIMIT=12GiB $(GO) test ./sim -run 'TestCrowd$$' -crowd-nodes 201 -crowd-services 10000 -timeout 0 -v
 
 # Plants bugs in the core; the simulator must find each.
 mutants:

@@ -21,6 +21,8 @@ type Options struct {
 	// Announce lets FRR announce every address of [Service] on a host's
 	// loopback, for labs without srrd.
 	Announce bool
+	// Measure is for a machine that does nothing else: BFD takes less of it, and bears less load.
+	Measure bool
 	// Keep lets the lab outlive this process.
 	Keep bool
 	Log  *slog.Logger
@@ -69,7 +71,7 @@ func newLab(o Options) (*Lab, error) {
 		return nil, err
 	}
 	st := State{
-		Prefix: o.Prefix, Topology: o.Topology, Timers: o.Timers, Announce: o.Announce, Created: time.Now(),
+		Prefix: o.Prefix, Topology: o.Topology, Timers: o.Timers, Announce: o.Announce, Measure: o.Measure, Created: time.Now(),
 		Cgroup:    filepath.Join(root, "srr-lab", o.Prefix),
 		Processes: map[string]Process{}, Daemons: map[string]Daemon{}, Off: map[string]bool{},
 	}

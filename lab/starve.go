@@ -64,10 +64,13 @@ func (l *Lab) schedule(node string, attr unix.SchedAttr) error {
 
 // hurry lets bfdd go before all others: six machines share the processors of one, and each had its own.
 //
-// FRR sleeps for whole milliseconds, and spins for the rest of the time until a timer. So it is allowed to
-// sleep a millisecond too long, which a process with real-time priority cannot be: with 3 × 20 ms the six
-// would take a whole processor from what is measured.
+// FRR sleeps for whole milliseconds, and spins for the rest of the time until a timer: with 3 × 20 ms and
+// real-time priority the six take a whole processor. So for a measurement they may sleep a millisecond too
+// long, which the kernel allows only without that priority.
 func (l *Lab) hurry(p Process) error {
+	if !l.state.Measure {
+		return unix.SchedSetAttr(p.PID, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_FIFO, Priority: 5}, 0)
+	}
 	proc := fmt.Sprintf("/proc/%d/", p.PID)
 	// Where the kernel shares the processors among sessions, only this counts. Not every kernel does.
 	_ = os.WriteFile(proc+"autogroup", []byte("-20"), 0)

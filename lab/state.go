@@ -21,7 +21,8 @@ type State struct {
 	Prefix   string    `json:"prefix"`
 	Topology string    `json:"topology"`
 	Timers   string    `json:"timers"`
-	Announce bool      `json:"announce"` // FRR announces service addresses on the loopback by itself
+	Announce bool      `json:"announce"`          // FRR announces service addresses on the loopback by itself
+	Measure  bool      `json:"measure,omitempty"` // see Options
 	Created  time.Time `json:"created"`
 	// Owner is the process that the lab ends with; its PID is 0 for a lab that
 	// stays until it is taken down.

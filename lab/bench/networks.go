@@ -126,7 +126,7 @@ func (r *runner) runNetworks(ctx context.Context, c testCase) {
 }
 
 func (r *runner) runNetwork(ctx context.Context, c testCase, n network) error {
-	l, err := lab.Up(ctx, lab.Options{Topology: n.topology, Timers: cmp.Or(n.timers, "hello")})
+	l, err := lab.Up(ctx, lab.Options{Topology: n.topology, Timers: cmp.Or(n.timers, "hello"), Measure: true})
 	if err != nil {
 		return err
 	}

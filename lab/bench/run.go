@@ -147,7 +147,7 @@ func (r *runner) runSetup(ctx context.Context, t lab.Timers, s setup) error {
 	if len(due) == 0 {
 		return nil
 	}
-	l, err := lab.Up(ctx, lab.Options{Topology: "two", Timers: t.Name, Announce: s == floor})
+	l, err := lab.Up(ctx, lab.Options{Topology: "two", Timers: t.Name, Announce: s == floor, Measure: true})
 	if err != nil {
 		return err
 	}

@@ -42,7 +42,7 @@ func TestFlood(t *testing.T) {
 		t.Fatal(err)
 	}
 	routes := web.Routes()
-	// Without BFD: with their priority the six bfdd of the lab would make the pauses.
+	// Without BFD: at real-time priority the six bfdd of the lab would make the pauses.
 	f := newFixtureFor(t, 4*time.Minute+time.Duration(2*len(routes))*(length+10*time.Second), "hello")
 	f.addSources(floodOfMany / 64)
 	before := f.k.Instance(f.ctx, "n1", "web")

@@ -181,6 +181,7 @@ func (v *validator) service(name string) Service {
 		out.UnknownTimeout = 0
 	}
 	out.Release, out.DeadAfter = v.release(name, s)
+	out.Overlap, out.DrainFor = v.overlaps(name), s.DrainFor
 	out.Primitives = out.Agent.Has
 	out.Primitives[service.Publish] = len(s.Publish) > 0
 	out.Check = v.check(s, out.Agent)

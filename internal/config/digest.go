@@ -80,6 +80,8 @@ func live(s *Service) []property {
 		{"failure-timeout-max", s.FailureMax.String()},
 		{"dead-after", s.DeadAfter.String()},
 		{"on-medium-loss", s.OnMediumLoss.String()},
+		{"overlap", fmt.Sprint(s.Overlap)},
+		{"drain-for", s.DrainFor.String()},
 		{"publish", quoted(s.Publish)},
 		{"interfaces", list(s.interfaces())},
 	}

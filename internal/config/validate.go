@@ -33,6 +33,7 @@ func (v *validator) all(self routerid.ID) {
 			v.scope(s)
 			v.strict(s)
 			v.mirror(name, s)
+			v.overlap(name, s)
 		})
 	}
 	v.voterAddresses(owner, self)

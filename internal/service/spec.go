@@ -34,7 +34,7 @@ type Spec struct {
 	OwnTimeout [NumPrimitives]bool
 	Checking
 	Recovery
-	Release      Release
+	Handover
 	DeadAfter    time.Duration // of silence, for the others; 0: never by itself
 	OnMediumLoss time.Duration // 0: stop at once; else keep running for so long
 	// Strict: it runs only while its node holds the lease of its unit, which all members of a
@@ -63,6 +63,16 @@ type Recovery struct {
 	RestartWindow  time.Duration
 	FailureTimeout time.Duration // first time-out of a failure; doubles up to FailureMax
 	FailureMax     time.Duration
+}
+
+// Handover is how a service gets from one node that works to another one.
+type Handover struct {
+	Release Release
+	// Overlap: in a planned move the next node starts and announces it before this one stops it,
+	// if that is so for all members of its unit on both nodes.
+	Overlap bool
+	// DrainFor is how long open connections may keep the addresses here in such a move.
+	DrainFor time.Duration
 }
 
 // Resource reports whether the service has no address.

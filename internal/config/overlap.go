@@ -1,0 +1,63 @@
+package config
+
+import "slices"
+
+// overlaps reports whether a planned move starts the service before it is stopped. An address that
+// stands alone does so by itself: nothing of it could run twice.
+func (v *validator) overlaps(name string) bool {
+	s := v.file.Services[name]
+	if v.has(&s.Overlap) {
+		return s.Overlap
+	}
+	agents, _ := v.agents(s)
+	why, _ := v.againstOverlap(name, s)
+	return len(agents) == 0 && s.Group == "" && len(s.Publish) == 0 && why == ""
+}
+
+// overlap refuses an overlap that cannot hold, and a time to drain without one.
+func (v *validator) overlap(name string, s *ServiceSection) {
+	if s.DrainFor != 0 && !v.overlaps(name) {
+		v.failAt(v.where(&s.DrainFor), "write overlap: true, or remove the key",
+			"connections drain only while the service runs on both nodes")
+	}
+	if !s.Overlap {
+		return
+	}
+	if why, wayOut := v.againstOverlap(name, s); why != "" {
+		v.failAt(v.where(&s.Overlap), wayOut, "it cannot overlap: %s", why)
+		return
+	}
+	for _, other := range v.names {
+		if o := v.file.Services[other]; s.Group != "" && o.Group == s.Group && !o.Overlap {
+			wayOut := "write overlap: true for " + other + ", too, or remove the key"
+			if why, _ := v.againstOverlap(other, o); why != "" {
+				wayOut = "take " + other + " out of the group, or remove the key"
+			}
+			v.failAt(v.where(&s.Overlap), wayOut, "it cannot overlap: group %s moves as a whole, and its member %s does not overlap", s.Group, other)
+			return
+		}
+	}
+}
+
+// againstOverlap says why the service must not be on two nodes for a moment, and what to do about
+// it; "" if it may.
+func (v *validator) againstOverlap(name string, s *ServiceSection) (why, wayOut string) {
+	const remove = "remove the key"
+	switch {
+	case s.mirrored():
+		return "two nodes that write to a mirrored disk would destroy it", remove
+	case s.strictly():
+		return "a strict service never runs twice", "remove exclusion: strict, or this key"
+	case v.needsResource(name) != "":
+		return v.needsResource(name) + ", which must not run twice", remove
+	case s.Promotable || s.Check.Leader:
+		return "others elect the one node that runs it", remove
+	case s.Release == "verified":
+		return "with release: verified the next node waits for its stop", "write release: address, or remove this key"
+	case s.Release == "" && v.byEngine(s):
+		return "the next node waits for the stop of a container", "write release: address if two of it do no harm, or remove this key"
+	case slices.ContainsFunc(s.Addresses, func(a ServiceAddress) bool { return a.LAN.Is() }):
+		return "two nodes would answer for one address on the LAN", "use a host route, or remove the key"
+	}
+	return "", ""
+}

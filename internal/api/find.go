@@ -114,6 +114,12 @@ func (i *Instance) Word() string {
 		return "unknown"
 	case !i.LastKnown.IsZero():
 		return "not heard"
+	case i.Runs() && i.Has(FlagDraining):
+		return FlagDraining
+	case i.Runs() && i.Has(FlagHandsOver):
+		return FlagHandsOver
+	case i.Runs() && i.Has(FlagPrepared):
+		return FlagPrepared
 	case i.Runs():
 		return "runs"
 	case i.State == "active/started":

@@ -149,6 +149,9 @@ const (
 	FlagOutOfDate   = "out of date"     // of a mirrored disk: the copy there lacks something
 	FlagStandby     = "standby"         // somebody else elects who runs it, and it is not the turn of this node
 	FlagUnreached   = "cannot announce" // the network would not hear of one of its addresses from there
+	FlagHandsOver   = "hands over"      // it serves only until a better node does, which starts meanwhile
+	FlagDraining    = "draining"        // it hands over when its open connections have ended
+	FlagPrepared    = "prepared"        // it works beside one that hands over, and is not announced yet
 	FlagNoQuorum    = "no quorum"
 )
 

@@ -298,8 +298,19 @@ func (i *Instance) Offered() bool {
 	return true
 }
 
-// Running returns the instances that run.
-func (s *Service) Running() []*Instance { return s.which((*Instance).Runs) }
+// Running returns the instances that run. Of the two in a move that overlaps only one counts: the
+// holder until its successor is announced.
+func (s *Service) Running() []*Instance {
+	on := s.which((*Instance).Runs)
+	gives := func(i *Instance) bool { return i.Has(FlagHandsOver) }
+	switch {
+	case !slices.ContainsFunc(on, gives):
+		return on
+	case slices.ContainsFunc(on, func(i *Instance) bool { return !gives(i) && i.Has(FlagAnnounced) }):
+		return slices.DeleteFunc(on, gives)
+	}
+	return slices.DeleteFunc(on, func(i *Instance) bool { return !gives(i) })
+}
 
 // Between returns the instances that are starting or stopping.
 func (s *Service) Between() []*Instance {

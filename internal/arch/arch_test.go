@@ -80,6 +80,7 @@ var allowed = map[string][]string{
 	"routing":                     {},
 	"routing/address":             {"routing", "ticks"},
 	"routing/announcetest":        {"routing", "routing/address", "ticks"},
+	"routing/connections":         {},
 	"routing/frr":                 {"frr/doctor", "frr/redistribution", "frr/vty", "routing", "routing/address", "routing/subnet", "ticks"},
 	"routing/hostroute":           {"frr/doctor", "frr/vty", "routing", "ticks"},
 	"routing/lan":                 {"routing", "routing/subnet", "ticks"},

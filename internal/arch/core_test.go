@@ -28,7 +28,7 @@ var floors = map[string]string{
 		snapshot explain command output node input confirm
 		last_resort move
 		activate starting started stopping configure restore
-		rules handover judge standing differs view
+		rules overlap handover judge standing differs view
 		duplicate medium others inform
 		records orphan intent gate lease copy announce
 		instance standby unit alarms calls check

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -42,7 +43,7 @@ func (p *printer) printServices(s *api.Snapshot) {
 		for j := range svc.Instances {
 			inst := &svc.Instances[j]
 			switch {
-			case inst.Runs():
+			case inst.Runs() && slices.Contains(w.On, inst):
 				since = append(since, age(inst.Since, s.At))
 				health = append(health, healthWord(inst))
 			case inst.State == starting && inst.Pending != nil:

@@ -24,6 +24,7 @@ type applied struct {
 	calls      map[string]agent.Request
 	watch      map[string]bool
 	checkNow   map[string]uint64
+	drains     drains
 	detachedAt time.Duration
 	disk       string // what the core was told of it last
 }
@@ -79,6 +80,7 @@ func (w world) Check(o *node.Output) {
 		w.d.runner.Watch(o.Watch)
 	}
 	w.d.applyChecks(o)
+	w.d.applyDrains(o.Drains)
 }
 
 // applyRoutes sets the addresses and reports whether the core learned something.

@@ -249,6 +249,10 @@ const (
 	OnLAN                                 // one of its addresses at least is on a LAN: no router announces that
 	Standby                               // somebody else elects who runs it, and it is not the author's turn
 	Unreached                             // the network would not hear of one of its addresses from the author
+	Overlap                               // its unit may run on two nodes during a planned move
+	HandsOver                             // started, and serves only until a better node does, which may start meanwhile
+	Draining                              // with HandsOver: connections may be open, and the better node is not to announce yet
+	Prepared                              // its unit works beside one that hands over, and is not announced yet
 )
 
 // Has reports whether all flags of g are set.

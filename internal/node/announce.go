@@ -77,9 +77,9 @@ type address struct {
 // mayAnnounce: a cut-off node withdraws; so does one all of whose addresses other services
 // announce already. Only what the daemon has adopted at its start does not wait for the
 // join gate, nor what was kept over a loss of the medium. While a service is restarted in
-// place, its address stays as it is.
+// place, its address stays as it is. Who takes over in a move that overlaps waits for its turn.
 func (n *Node) mayAnnounce(i *instance) bool {
-	if i.restart.due && !i.address.Announced {
+	if i.restart.due && !i.address.Announced || i.unit.overlap.waits {
 		return false
 	}
 	if !n.medium.up {

@@ -49,7 +49,7 @@ func (n *Node) Explain(now Now, key service.Unit) (Explanation, bool) {
 		return Explanation{}, false
 	}
 	v := &u.view
-	e := Explanation{Unit: key, Intent: u.intent, MoveSpent: u.moveOver(), Blocked: v.blocked()}
+	e := Explanation{Unit: key, Intent: u.intent, MoveSpent: u.moveOver(), Blocked: u.startBlocked()}
 	for k := range v.order {
 		s := Standing{Candidate: v.order[k]}
 		if k > 0 {
@@ -128,7 +128,7 @@ func (n *Node) waits(i *instance) string {
 		if who := i.unit.view.awaited; who != 0 {
 			return who.String() + ", which ranks better, to finish joining: then it runs it"
 		}
-		return ""
+		return i.unit.overlap.awaited()
 	case service.Stopping:
 		if !i.stopping.stopped {
 			return "what depends on it to stop, then its own stop"

@@ -54,6 +54,9 @@ type Route struct {
 	Err       string
 }
 
+// Idle tells that no connection is open to the addresses that Output.Drains names for a unit.
+type Idle struct{ Unit service.Unit }
+
 // Durable tells whether the state file could be written.
 type Durable struct{ Err error }
 
@@ -77,6 +80,7 @@ func (Done) isInput()    {}
 func (Died) isInput()    {}
 func (Checked) isInput() {}
 func (Routed) isInput()  {}
+func (Idle) isInput()    {}
 func (Durable) isInput() {}
 func (Paused) isInput()  {}
 func (Ready) isInput()   {}
@@ -94,6 +98,8 @@ func (n *Node) take(in Input) {
 		n.stepChecked(in)
 	case Routed:
 		n.stepRouted(in)
+	case Idle:
+		n.stepIdle(in)
 	case Durable:
 		n.stepDurable(in.Err)
 	case Paused:

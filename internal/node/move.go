@@ -33,7 +33,7 @@ func (n *Node) spendMove(u *unit) {
 	switch {
 	case !in.Until.IsZero() && !n.now.Wall.Before(in.Until):
 	case n.collapsing(u) != "" && anyFailing(u), allFailed(u):
-	case holdsStarted(u) && n.gate.open && u.uneven != in.Version:
+	case holdsStarted(u) && u.overlap.from == 0 && n.gate.open && u.uneven != in.Version:
 	default:
 		if !in.Until.IsZero() {
 			n.wakeAt(u, n.now.Boot+in.Until.Sub(n.now.Wall))

@@ -221,6 +221,7 @@ func (n *Node) evaluate(u *unit) {
 	n.schedule.timers.Clear(u)
 	n.stale = true
 	n.judge(u)
+	n.stepOverlap(u)
 	n.spendMove(u)
 	n.answerRival(u)
 	n.drawLot(u)

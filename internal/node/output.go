@@ -16,7 +16,7 @@ import (
 //  2. Routes: withdraw, disown, own, announce. Leases.
 //  3. Records.
 //  4. Calls: what vanished is killed, then the new ones.
-//  5. Checks and Watch.
+//  5. Checks, Watch and Drains.
 //
 // The facts of the routing driver (Routed) come back before anything is
 // flooded, and gate the rest: `start` is asked for after the address is owned,
@@ -30,6 +30,8 @@ type Output struct {
 	Checks map[string]CheckWant
 	// Watch are the services whose processes should live: tell when they die.
 	Watch map[string]bool
+	// Drains are the addresses of units that move as soon as no connection to them is open: tell when that is so.
+	Drains map[service.Unit][]netip.Addr
 	// Leases are the strict units for which the voters are to be asked. What is not named any
 	// more has ended here, verified. Nobody changes the map.
 	Leases map[service.Unit]WantLease
@@ -37,7 +39,7 @@ type Output struct {
 	Exit bool
 	// Version changes whenever anything else may have.
 	Version uint64
-	// Shown changes whenever Routes, Checks or Watch have, Called whenever Calls have:
+	// Shown changes whenever Routes, Checks, Watch or Drains have, Called whenever Calls have:
 	// most outputs differ by a record.
 	Shown, Called uint64
 }
@@ -84,6 +86,7 @@ func (n *Node) Output() Output {
 		Calls:   n.calls.share(),
 		Checks:  n.output.Checks,
 		Watch:   n.output.Watch,
+		Drains:  n.output.Drains,
 		Exit:    n.orders.leaving && n.allGone(),
 		Shown:   n.output.Shown,
 		Called:  n.calls.version,
@@ -97,8 +100,8 @@ func (n *Node) Output() Output {
 
 // shown is what the last output says of an instance, beside its record and call.
 type shown struct {
-	own, announce, inherited, watch, check bool
-	want                                   CheckWant
+	own, announce, inherited, watch, check, drains bool
+	want                                           CheckWant
 }
 
 // show brings routes, checks and watch up to date. An output keeps its maps for
@@ -111,6 +114,7 @@ func (n *Node) show(o *Output) {
 		s := shown{watch: runs, check: i.spec.HasCheck && runs || i.state == service.Stopped && i.checksTurn()}
 		s.own, s.announce = n.wantRoute(i)
 		s.inherited = s.announce && i.serving.inherited
+		s.drains = s.announce && i.unit.overlap.awaitsIdle()
 		if s.check {
 			s.want = CheckWant{Now: i.checked.now, Every: i.check.every}
 		}
@@ -123,10 +127,14 @@ func (n *Node) show(o *Output) {
 	}
 	o.Shown++
 	o.Routes, o.Checks, o.Watch = map[string]WantRoute{}, map[string]CheckWant{}, map[string]bool{}
+	o.Drains = map[service.Unit][]netip.Addr{}
 	for _, i := range n.order {
 		name, s := i.spec.Name, &i.shown
 		if s.own {
 			o.Routes[name] = WantRoute{Addresses: i.spec.Addresses, Announce: s.announce, Withheld: i.address.withheld, Inherited: s.inherited}
+		}
+		if s.drains {
+			o.Drains[i.unit.Key] = append(o.Drains[i.unit.Key], i.spec.Addresses...)
 		}
 		if s.watch {
 			o.Watch[name] = true

@@ -157,6 +157,10 @@ func (n *Node) instanceFlags(i *instance) (f discovery.InstanceFlags) {
 	set(i.address.Unreached, discovery.Unreached)
 	set(i.spec.OnLAN, discovery.OnLAN)
 	set(i.state == service.Started && i.address.Announced, discovery.Announced)
+	set(i.unit.mayOverlap(), discovery.Overlap)
+	set(i.state == service.Started && i.unit.overlap.to != 0, discovery.HandsOver)
+	set(i.state == service.Started && i.unit.overlap.draining, discovery.Draining)
+	set(i.state == service.Started && i.unit.overlap.prepared, discovery.Prepared)
 	set(i.unit.moveOver() && i.unit.intent.Target == n.opt.RouterID, discovery.IntentSpent)
 	return f
 }

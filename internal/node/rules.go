@@ -239,7 +239,7 @@ func notEchoed(n *Node, i *instance) objection {
 	return because(!n.heard(i), n.opt.words().unflooded)
 }
 
-func heldElsewhere(_ *Node, i *instance) objection { return objection{detail: i.unit.view.blocked()} }
+func heldElsewhere(_ *Node, i *instance) objection { return objection{detail: i.unit.startBlocked()} }
 
 func dependencyNotStarted(n *Node, i *instance) objection {
 	for _, d := range i.spec.DependsOn {
@@ -295,10 +295,13 @@ func mustStop(_ *Node, i *instance) objection {
 }
 
 func outranked(n *Node, i *instance) objection {
-	if i.unit.view.outranks != 0 {
-		return objection{reason: service.Outranked, detail: n.whyOutranked(i.unit)}
+	if i.unit.view.outranks == 0 {
+		return objection{}
 	}
-	return objection{}
+	if end := i.unit.servesUntil(); i.state == service.Started && n.now.Boot < end {
+		return objection{until: end}
+	}
+	return objection{reason: service.Outranked, detail: n.whyOutranked(i.unit)}
 }
 
 func otherMemberFailed(n *Node, i *instance) objection {

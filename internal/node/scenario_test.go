@@ -191,6 +191,10 @@ func (w *world) command(line string) {
 			break
 		}
 		w.hosts[f[1]].step(node.Checked{Service: f[2], Health: h, Text: "probe"})
+	case "idle": // idle HOST: no connection is open there
+		for u := range w.hosts[f[1]].core.Output().Drains {
+			w.hosts[f[1]].step(node.Idle{Unit: u})
+		}
 	case "checked": // from now on checks run by themselves, and "check" says what they find
 		w.checked = true
 	case "parallel": // parallel N: how many primitives start at once
@@ -203,6 +207,11 @@ func (w *world) command(line string) {
 		w.do(f[1], f[2:])
 	case "explain": // explain HOST UNIT
 		w.explain(f[1], f[2])
+	case "waits": // waits HOST UNIT
+		e, _ := w.explanation(f[1], f[2])
+		for _, m := range e.Members {
+			fmt.Fprintf(w.out, "%s on %s waits for: %s\n", m.Service, f[1], m.Waits)
+		}
 	case "objections": // objections HOST UNIT
 		e, _ := w.explanation(f[1], f[2])
 		for _, o := range e.Objections {
@@ -281,6 +290,10 @@ func (w *world) service(name string, opts []string) {
 			s.UnknownTimeout = duration(v)
 		case "unit": // its start has 2 s, unless systemd knows better
 			s.Timeout[service.Start], s.OwnTimeout[service.Start] = 2*time.Second, v == "own"
+		case "overlap": // overlap[=DRAIN-FOR]
+			if s.Overlap = true; v != "" {
+				s.DrainFor = duration(v)
+			}
 		case "no-restart":
 			s.Primitives[service.Restart] = false
 		case "verified":

@@ -131,6 +131,10 @@ func (n *Node) handleFailure(i *instance, code service.FailureCode, reason servi
 		}
 		return
 	}
+	if i.unit.overlap.from != 0 { // the holder serves still, and is not to wait for repairs here
+		n.fail(i, code, service.Result{Text: text}, reason)
+		return
+	}
 	if code != service.FailRestart {
 		n.forgetRestarts(i)
 	}

@@ -65,7 +65,7 @@ func (n *Node) awaitStart(i *instance) {
 		return
 	}
 	n.wakeAt(i.unit, i.call.deadline)
-	if len(i.unit.view.blockers) == 0 {
+	if i.unit.startBlocked() == "" {
 		n.recallDue(i)
 	}
 }

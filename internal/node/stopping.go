@@ -23,6 +23,9 @@ func (n *Node) stop(i *instance, reason service.Reason, detail string) {
 	i.stopping.verified = !ran
 	if reason == service.Outranked && i.spec.Release == service.ReleaseAddress && !i.spec.Resource() {
 		i.stopping.at = n.now.Boot + lingerFor
+		if i.unit.overlap.servesAt != 0 {
+			i.stopping.at = n.now.Boot + overlapLinger
+		}
 	}
 }
 

@@ -1,12 +1,14 @@
 package node
 
 import (
+	"slices"
 	"time"
 
 	"srr/internal/discovery"
 	"srr/internal/membership"
 	"srr/internal/routerid"
 	"srr/internal/selection"
+	"srr/internal/service"
 )
 
 // unit is a group, or a service without one, that is configured here.
@@ -26,6 +28,7 @@ type unit struct {
 	adopted   bool // something was, while the unit was strict
 
 	view      view
+	overlap   overlap
 	rankMoved time.Duration          // last change of this node's own rank by its own doing, or of differing
 	differing []routerid.ID          // who is not configured as the reference
 	answered  map[routerid.ID]uint64 // rival → incarnation whose claim was answered
@@ -38,6 +41,14 @@ func (u *unit) priority() int {
 		return 0
 	}
 	return u.members[0].spec.Priority
+}
+
+// mayOverlap reports whether all members may run on two nodes for a moment. The configuration
+// refuses the rest, but a reload changes Overlap at once and the rest only when nothing runs.
+func (u *unit) mayOverlap() bool {
+	return !u.Strict && !slices.ContainsFunc(u.members, func(i *instance) bool {
+		return !i.spec.Overlap || i.spec.Resource() || i.spec.Release != service.ReleaseAddress
+	})
 }
 
 func bit(b bool) int {

@@ -697,6 +697,9 @@ func (h *host) guard(name string) {
 		if spec.Release == service.ReleaseAddress && !o.routes[name].Announced {
 			continue
 		}
+		if spec.Overlap && h.w.specs[other][name].Overlap {
+			continue // the simulator knows when that is right
+		}
 		if h.w.exact && !h.heard[discovery.Key{Author: o.id, Service: name}] {
 			continue
 		}

@@ -49,6 +49,8 @@ const (
 	PeersLost        Reason = "cannot talk to its peers"
 	RanksFirst       Reason = "this node ranks first"
 	Outranked        Reason = "a better node is starting or runs it"
+	HandsOver        Reason = "it serves on until a better node does"
+	DrainEnded       Reason = "its addresses may move"
 	PrimitiveOK      Reason = "the primitive succeeded"
 	PrimitiveFailed  Reason = "the primitive failed"
 	DeadlinePassed   Reason = "the deadline passed"

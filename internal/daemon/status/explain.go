@@ -80,6 +80,8 @@ func before(s *api.Snapshot, e *node.Explanation, on routerid.ID) string {
 	switch {
 	case k < 0:
 		return ""
+	case k > 0 && handsOver(s, e, on):
+		return fmt.Sprintf(", and serves there until %s, which ranks better, does", s.NodeTitle(e.Candidates[0].Node))
 	case k > 0:
 		return fmt.Sprintf(", although %s ranks better, which has not taken it over yet", s.NodeTitle(e.Candidates[0].Node))
 	case len(e.Candidates) == 1:
@@ -87,6 +89,10 @@ func before(s *api.Snapshot, e *node.Explanation, on routerid.ID) string {
 	}
 	other := &e.Candidates[1]
 	return fmt.Sprintf(", before %s by: %s", s.NodeTitle(other.Node), other.Against)
+}
+
+func handsOver(s *api.Snapshot, e *node.Explanation, on routerid.ID) bool {
+	return len(membersOn(s, e, on, func(i *api.Instance) bool { return i.Has(api.FlagHandsOver) })) > 0
 }
 
 func candidateView(s *api.Snapshot, e *node.Explanation, k int) api.Candidate {

@@ -53,6 +53,9 @@ var instanceFlagNames = []struct {
 	{discovery.OutOfDate, api.FlagOutOfDate},
 	{discovery.Standby, api.FlagStandby},
 	{discovery.Unreached, api.FlagUnreached},
+	{discovery.HandsOver, api.FlagHandsOver},
+	{discovery.Draining, api.FlagDraining},
+	{discovery.Prepared, api.FlagPrepared},
 }
 
 // InstanceFlags are the flags of an instance in words.

@@ -1,0 +1,232 @@
+package node
+
+import (
+	"slices"
+	"time"
+
+	"srr/internal/discovery"
+	"srr/internal/membership"
+	"srr/internal/routerid"
+	"srr/internal/selection"
+	"srr/internal/service"
+)
+
+// A planned move of a unit that may overlap is the usual one, a better node claims and the holder
+// gives way, with the stop put off (docs/decisions/placement.md):
+//
+//	the successor                        the holder
+//	claims
+//	                                     says HandsOver, with a time to drain also Draining
+//	starts, is checked, says Prepared
+//	                                     waits until no connection is open, ends Draining
+//	announces, says Announced
+//	                                     withdraws, answers what still arrives, stops
+//
+// Each side goes by what the other one says now, and nothing of it is saved. So when either
+// fails, dies or changes its mind, the other one is where it would be without any overlap.
+
+const (
+	// spreadFor is how long both announce. The successor's record may be faster than its route,
+	// which goes through zebra; 30 ms are enough on a host that has nothing else to do.
+	spreadFor = 200 * time.Millisecond
+	// overlapLinger takes the place of lingerFor: here no packet is to be lost, also on a busy host.
+	overlapLinger = 300 * time.Millisecond
+	// announceWithin is how long a successor may take to announce when nothing holds it back. After
+	// that the holder stops all the same, so that nothing runs twice for ever.
+	announceWithin = 10 * time.Second
+)
+
+// overlap is this node's part in such a move; the zero value: it has none.
+type overlap struct {
+	// Of the holder.
+	to         routerid.ID   // the successor
+	preparedAt time.Duration // since when that is known to be prepared; 0: it is not
+	servesAt   time.Duration // since when it is known to announce; 0: it does not
+	draining   bool          // connections keep the addresses here
+	idle       bool          // none was open when the successor was prepared
+
+	// Of the successor.
+	from     routerid.ID // the holder
+	prepared bool        // all that it starts works
+	waits    bool        // it announces nothing yet
+}
+
+// drainFor is the longest time of any member: their addresses move together.
+func (u *unit) drainFor() (d time.Duration) {
+	for _, i := range u.members {
+		d = max(d, i.spec.DrainFor)
+	}
+	return d
+}
+
+// stepOverlap brings this node's part up to date with what judge has found.
+func (n *Node) stepOverlap(u *unit) {
+	o := &u.overlap
+	was := *o
+	if n.mayHandOver(u) {
+		n.followSuccessor(u)
+	} else {
+		*o = overlap{}
+	}
+	o.from, o.prepared, o.waits = 0, false, false
+	if f := u.predecessor(); f != nil {
+		o.from, o.prepared = f.Node, u.works()
+		o.waits = !o.prepared || anySays(f, discovery.Draining)
+	}
+	if *o == was {
+		return
+	}
+	for _, i := range u.members {
+		i.changed = true
+	}
+	if o.to != 0 && o.to != was.to {
+		n.tellOverlap(u, service.HandsOver, o.to.String()+" takes it over")
+	}
+}
+
+// mayHandOver reports whether the unit may serve on here although a better node is starting it.
+// That node has to say that it may overlap there, too: any other one waits for a release.
+func (n *Node) mayHandOver(u *unit) bool {
+	v := &u.view
+	if v.outranks == 0 || len(v.unit.Elsewhere) > 0 || !u.mayOverlap() || !n.serves(u) || n.maintenance() {
+		return false
+	}
+	if u.overlap.to == 0 && v.betterServes() {
+		return false // nobody has planned that: the network was split
+	}
+	return !slices.ContainsFunc(v.of(v.outranks).Members, func(m *discovery.Instance) bool { return !m.Flags.Has(discovery.Overlap) })
+}
+
+// betterServes reports whether a node that ranks better announces the unit. It need not be the
+// successor: a still better one may have claimed the unit since.
+func (v *view) betterServes() bool {
+	return slices.ContainsFunc(v.order[:max(v.self, 0)], func(c selection.Candidate) bool {
+		return c.Eligible() && anySays(v.of(c.Node), discovery.Announced)
+	})
+}
+
+// followSuccessor notes how far the successor has come.
+func (n *Node) followSuccessor(u *unit) {
+	o, v := &u.overlap, &u.view
+	if o.to != v.outranks {
+		*o = overlap{to: v.outranks}
+	}
+	serves := v.betterServes()
+	n.noteSince(&o.servesAt, serves)
+	n.noteSince(&o.preparedAt, serves || anySays(v.of(o.to), discovery.Prepared))
+	o.idle = o.idle && o.preparedAt != 0
+	// A daemon that stops has no time for connections: see handOverFor.
+	o.draining = u.drainFor() > 0 && !o.idle && !serves && !n.orders.leaving
+	if !o.draining || o.preparedAt == 0 {
+		return
+	}
+	if end := o.preparedAt + u.drainFor(); n.now.Boot < end {
+		n.wakeAt(u, end)
+		return
+	}
+	o.draining, o.idle = false, true
+	n.tellOverlap(u, service.DrainEnded, "connections are still open after "+u.drainFor().String())
+}
+
+// noteSince keeps since when something is so; 0 while it is not.
+func (n *Node) noteSince(since *time.Duration, so bool) {
+	if !so {
+		*since = 0
+	} else if *since == 0 {
+		*since = max(n.now.Boot, 1)
+	}
+}
+
+// stepIdle ends the drain early.
+func (n *Node) stepIdle(in Idle) {
+	if u := n.units[in.Unit]; u != nil && u.overlap.awaitsIdle() {
+		u.overlap.idle = true
+		n.tellOverlap(u, service.DrainEnded, "no connection is open")
+		n.mark(u)
+	}
+}
+
+// awaitsIdle: only open connections keep the addresses here.
+func (o *overlap) awaitsIdle() bool { return o.draining && o.preparedAt != 0 && !o.idle }
+
+// servesUntil is when a holder that is outranked has to stop. Until the successor is prepared, the
+// time-outs of its start and of its first check are the bound.
+func (u *unit) servesUntil() time.Duration {
+	switch o := &u.overlap; {
+	case o.to == 0:
+		return 0
+	case o.servesAt != 0:
+		return o.servesAt + spreadFor
+	case o.preparedAt != 0:
+		return o.preparedAt + u.drainFor() + announceWithin
+	}
+	return never
+}
+
+// predecessor is the node that hands over what this one has claimed and does not announce yet; nil: none.
+func (u *unit) predecessor() *selection.Facts {
+	if !holdsAny(u) || slices.ContainsFunc(u.members, func(i *instance) bool { return i.address.Announced }) || !u.mayOverlap() {
+		return nil
+	}
+	for k := 1; k < len(u.view.facts); k++ {
+		if f := &u.view.facts[k]; f.Reachable && anySays(f, discovery.HandsOver) {
+			return f
+		}
+	}
+	return nil
+}
+
+// works reports whether all members that were claimed have started, and passed their first check.
+func (u *unit) works() bool {
+	return holdsStarted(u) && !slices.ContainsFunc(u.members, func(i *instance) bool {
+		return i.state == service.Starting || i.state == service.Started && !i.serving.ready
+	})
+}
+
+// startBlocked says who keeps this node from starting the unit; "" if nobody does.
+func (u *unit) startBlocked() string {
+	for k := range u.view.blockers {
+		if b := &u.view.blockers[k]; !u.mayStartBeside(b) {
+			return b.String()
+		}
+	}
+	return ""
+}
+
+// mayStartBeside reports whether a node hands over all that it holds of the unit. Its blocker names
+// only one of the members.
+func (u *unit) mayStartBeside(b *blocker) bool {
+	f := u.view.of(b.node)
+	return b.hold == membership.Says(b.node, service.Started) && !f.Unknown && u.mayOverlap() &&
+		!slices.ContainsFunc(f.Members, func(m *discovery.Instance) bool { return m.Holds() && !m.Flags.Has(discovery.HandsOver) }) &&
+		!slices.ContainsFunc(u.view.unit.Elsewhere, func(e selection.Elsewhere) bool { return e.Node == b.node && e.Instance.Holds() })
+}
+
+func anySays(f *selection.Facts, flag discovery.InstanceFlags) bool {
+	return slices.ContainsFunc(f.Members, func(m *discovery.Instance) bool { return m.Flags.Has(flag) })
+}
+
+func (n *Node) tellOverlap(u *unit, reason service.Reason, detail string) {
+	for _, i := range u.members {
+		if i.state == service.Started {
+			n.event(Event{Kind: EventCall, Subject: i.spec.Name, From: i.state, To: i.state, Reason: reason, Detail: detail})
+		}
+	}
+}
+
+// awaited says what a started member waits for in such a move; "" if there is none.
+func (o *overlap) awaited() string {
+	switch {
+	case o.servesAt != 0:
+		return "routers to learn the way to " + o.to.String() + ": then it stops"
+	case o.awaitsIdle():
+		return "its open connections to end, for drain-for at most: then " + o.to.String() + " takes over"
+	case o.to != 0:
+		return o.to.String() + " to start and announce it: it serves until then"
+	case o.waits && o.prepared:
+		return "the connections that are open on " + o.from.String() + " to end: then it is announced"
+	case o.waits:
+		return "the rest of its group to start: " + o.from.String() + " serves until then"
+	}
+	return ""
+}

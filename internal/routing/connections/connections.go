@@ -1,0 +1,81 @@
+// Package connections tells to which addresses of this host TCP connections are open.
+package connections
+
+import (
+	"bufio"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/netip"
+	"os"
+	"strconv"
+	"strings"
+)
+
+// Busy returns the addresses at which a connection with another host is open, in the network
+// namespace of the process. It reads all of the kernel's table, which takes milliseconds or more.
+func Busy() (map[netip.Addr]bool, error) {
+	busy := map[netip.Addr]bool{}
+	for _, table := range []string{"tcp", "tcp6"} {
+		f, err := os.Open("/proc/net/" + table)
+		if table == "tcp6" && errors.Is(err, fs.ErrNotExist) {
+			continue // The kernel has no IPv6.
+		}
+		if err == nil {
+			err = errors.Join(read(f, busy), f.Close())
+		}
+		if err != nil {
+			return nil, fmt.Errorf("list connections: %w", err)
+		}
+	}
+	return busy, nil
+}
+
+// The states of include/net/tcp_states.h in which nothing may be left to lose.
+const (
+	finWait2 = "05"
+	timeWait = "06"
+	closed   = "07"
+	listen   = "0A"
+)
+
+// read adds what one table has (proc(5), /proc/net/tcp).
+func read(table io.Reader, busy map[netip.Addr]bool) error {
+	lines := bufio.NewScanner(table)
+	lines.Scan() // The first one names the columns.
+	for lines.Scan() {
+		f := strings.Fields(lines.Text())
+		if len(f) < 10 {
+			return fmt.Errorf("line %q: too short", lines.Text())
+		}
+		// Without an inode the service has closed the socket, and the client has all that it sent.
+		if state, inode := f[3], f[9]; state == listen || state == closed || state == timeWait || state == finWait2 && inode == "0" {
+			continue
+		}
+		local, remote := address(f[1]), address(f[2])
+		if !local.IsValid() || !remote.IsValid() {
+			return fmt.Errorf("line %q: no addresses", lines.Text())
+		}
+		if remote != local { // Checks, and other clients on this host, come from the address that they ask.
+			busy[local] = true
+		}
+	}
+	return lines.Err()
+}
+
+// address reads ADDRESS:PORT, where the address is printed as 32-bit words of the host's order. A
+// socket for both families has its IPv4 addresses mapped.
+func address(text string) netip.Addr {
+	var b []byte
+	for text, _, _ = strings.Cut(text, ":"); len(text) >= 8; text = text[8:] {
+		word, err := strconv.ParseUint(text[:8], 16, 32)
+		if err != nil {
+			return netip.Addr{}
+		}
+		b = binary.NativeEndian.AppendUint32(b, uint32(word))
+	}
+	a, _ := netip.AddrFromSlice(b)
+	return a.Unmap()
+}

@@ -33,6 +33,7 @@ type definition struct {
 	hosts    []string
 	resource bool
 	check    bool
+	line     int // that defines it
 }
 
 func (d *definition) runsOn(h string) bool { return slices.Contains(d.hosts, h) }
@@ -44,9 +45,32 @@ func newCluster(seed uint64) *cluster {
 	hosts, services := size(r)
 	c.network(r, hosts)
 	c.define(script.Stream(seed, "services"), services)
+	c.overlap(script.Stream(seed, "overlap"))
 	c.strict(script.Stream(seed, "strict"))
 	c.say("boot")
 	return c
+}
+
+// overlap lets most units that could overlap do so, in a quarter of the clusters. Connections outlast
+// the shorter time to drain, and not the longer one. Now and then one host has another file.
+func (c *cluster) overlap(r *rand.Rand) {
+	if r.IntN(4) > 0 {
+		return
+	}
+	for _, u := range c.units() {
+		members := slices.DeleteFunc(slices.Clone(c.services), func(d definition) bool { return d.unit != u })
+		held := func(d definition) bool { return d.resource || strings.Contains(c.lines[d.line], " verified") }
+		if slices.ContainsFunc(members, held) || r.IntN(4) == 0 {
+			continue
+		}
+		options := " overlap=" + pick(r, []string{"0s", "0s", "2s", "30s"})
+		if r.IntN(4) == 0 {
+			options += " no-overlap=" + pick(r, members[0].hosts)
+		}
+		for _, d := range members {
+			c.lines[d.line] += options
+		}
+	}
 }
 
 // strict lets three hosts of a third of the clusters vote, and gives them services that must
@@ -225,6 +249,7 @@ func (c *cluster) placement(r *rand.Rand) (hosts []string, options string) {
 }
 
 func (c *cluster) add(d definition, flags, options string) {
+	d.line = len(c.lines)
 	c.services = append(c.services, d)
 	c.say("service %s%s%s", d.name, flags, options)
 }

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"net/netip"
 	"time"
 
 	"srr/internal/alarm"
@@ -146,12 +147,30 @@ func (w world) Check(o *node.Output) {
 	}
 	d.checked = o.Shown
 	d.runner.watches(o.Watch)
+	d.drain(o.Drains)
 	for i := range d.host.services {
 		s := &d.host.services[i]
 		if want, ok := o.Checks[s.Name]; ok {
 			d.checks.set(s, &want)
 		} else {
 			d.checks.set(s, nil)
+		}
+	}
+}
+
+// connectionsLast is how long connections stay open when a drain has begun.
+const connectionsLast = 3 * time.Second
+
+// drain tells the core when the connections of these units have ended.
+func (d *daemon) drain(units map[service.Unit][]netip.Addr) {
+	was := d.drains
+	d.drains = units
+	if len(units) == 0 {
+		return
+	}
+	for i := range d.host.services { // The map has no order.
+		if u := d.host.services[i].Unit(); units[u] != nil && was[u] == nil {
+			d.after(connectionsLast, func() { d.tell(node.Idle{Unit: u}) })
 		}
 	}
 }

@@ -2,12 +2,14 @@ package host
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 	"time"
 
 	"srr/internal/apply"
 	"srr/internal/lease"
 	"srr/internal/node"
+	"srr/internal/service"
 )
 
 // daemon is one life of srrd, after internal/daemon: its loop, and what it owns.
@@ -19,7 +21,8 @@ type daemon struct {
 	medium *medium
 	runner *runner
 	checks *checks
-	voter  *lease.Voter // nil: it does not vote
+	drains map[service.Unit][]netip.Addr // of the last output
+	voter  *lease.Voter                  // nil: it does not vote
 	// unwritten is what the voter has said and has not yet on its disk.
 	unwritten []lease.Save
 	leases    *leases // nil: nothing here is strict

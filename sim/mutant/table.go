@@ -110,6 +110,14 @@ var mutants = []mutant{
 	bug("do not wait for what becomes of the addresses", "apply/apply.go",
 		"if a.world.Route(&o, again) {\n\t\t\tcontinue\n\t\t}", "a.world.Route(&o, again)"),
 
+	// Moves that overlap.
+	bug("give way before the successor has started", "node/overlap.go",
+		"	}\n	return never\n", "	}\n	return 0\n"),
+	bug("start beside a holder that does not hand over", "node/overlap.go",
+		"return m.Holds() && !m.Flags.Has(discovery.HandsOver)", "return false"),
+	bug("serve on beside the successor", "node/overlap.go",
+		"return o.servesAt + spreadFor", "return never"),
+
 	// Getting on.
 	bug("never free a place for a start", "node/calls.go",
 		"n.calls.starts--", "n.calls.starts += 0"),

@@ -22,7 +22,7 @@ func (w *Watch) Hung() (check func()) {
 		for _, u := range w.world.Units() {
 			target := c.another(h, u)
 			stuck := c.beside(h, u)
-			if target == nil || stuck == nil {
+			if target == nil || stuck == nil || w.world.Members(u)[0].DrainFor > 0 {
 				continue
 			}
 			if _, err := target.Do(node.Command{Verb: node.Move, Unit: u, Node: target.ID, Author: "op"}); err != nil {

@@ -13,7 +13,8 @@ import (
 // and the news of them.
 const MoveWithin = 20 * time.Second
 
-// moves is L12: a planned move ends on its target.
+// moves is L12: a planned move ends on its target. One that overlaps leaves no moment in which
+// nobody announces the addresses.
 type moves struct {
 	*calm
 	to map[service.Unit]*host.Host
@@ -26,7 +27,9 @@ func (w *Watch) Moves() (check func()) {
 	for _, u := range w.world.Units() {
 		m.begin(u)
 	}
+	w.properties = append(w.properties, named{"L12 planned move", m})
 	return func() {
+		w.properties = w.properties[:len(w.properties)-1]
 		for _, u := range w.world.Units() {
 			if target := m.to[u]; target != nil {
 				m.check(w, u, target)
@@ -54,10 +57,28 @@ func (m *moves) begin(u service.Unit) {
 	}
 }
 
+func (m *moves) see(e *host.Effect) string {
+	if e.Kind != host.AddressWithdrawn {
+		return ""
+	}
+	u := e.Host.Spec(e.Service).Unit()
+	if to := m.to[u]; to != nil && overlaps(e.Host, u) && overlaps(to, u) && !to.Announces(e.Service) {
+		return fmt.Sprintf("%s withdraws %s before %s announces it", e.Host.Name, e.Service, to.Name)
+	}
+	return ""
+}
+
 func (m *moves) check(w *Watch, u service.Unit, target *host.Host) {
 	if missing := m.missing(target, u); len(missing) > 0 {
 		w.Fail(m.world.Queue.Now(), "L12 planned move", fmt.Sprintf("%s was moved to %s, where %s does not run (%s)",
 			u, target.Name, missing[0].Name, m.where(missing[0].Name)))
+	}
+	for _, s := range m.world.Members(u) {
+		for _, h := range m.core {
+			if s.Overlap && h != target && startedOn(h, s.Name) {
+				w.Fail(m.world.Queue.Now(), "L12 planned move", fmt.Sprintf("%s was moved to %s, and runs on %s still", s.Name, target.Name, h.Name))
+			}
+		}
 	}
 }
 

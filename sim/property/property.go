@@ -76,6 +76,7 @@ func (w *Watch) Begin(world *script.World) {
 		{"S18 legal transitions", &legal{last: map[*host.Host]map[string]service.State{}}},
 		{"S21 no panic", &noPanic{}},
 		{"S22 maintenance", &maintenance{t, map[*host.Host]bool{}}},
+		{"S23 overlap", &overlap{t, w, map[unitOn]time.Duration{}}},
 	}
 	w.choices()
 }

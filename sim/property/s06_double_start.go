@@ -9,7 +9,7 @@ import (
 )
 
 // noDoubleStart is S6: nothing is started while another node that can be
-// reached holds it.
+// reached holds it, unless that one hands it over in a move that may overlap.
 type noDoubleStart struct{ *truth }
 
 func (p *noDoubleStart) see(e *host.Effect) string {
@@ -19,7 +19,7 @@ func (p *noDoubleStart) see(e *host.Effect) string {
 	}
 	s := e.Host.Spec(name)
 	for _, o := range p.world.Hosts {
-		if o == e.Host || o.Spec(name) == nil {
+		if o == e.Host || o.Spec(name) == nil || p.handsOver(o, e.Host, s) {
 			continue
 		}
 		since, held := p.holds(o, s)

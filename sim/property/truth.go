@@ -19,8 +19,9 @@ type truth struct {
 
 // holding is how a machine holds a service.
 type holding struct {
-	began    time.Duration // of its processes, or of the announcement
-	released bool          // srrd took its address back while it could tell the others
+	began     time.Duration // of its processes, or of the announcement
+	released  bool          // srrd took its address back while it could tell the others
+	handsOver bool          // srrd has said that it serves until a better node does
 }
 
 func newTruth(w *script.World) *truth {
@@ -51,6 +52,9 @@ func (t *truth) see(e *host.Effect) string {
 		}
 	case host.Said:
 		x := t.held[e.Host][e.Event.Subject]
+		if x != nil && e.Event.Reason == service.HandsOver {
+			x.handsOver = true
+		}
 		if x != nil && e.Event.Kind == node.EventState && e.Event.To == service.Stopping && !e.Host.Announces(e.Event.Subject) {
 			x.released = e.Host.Spec(e.Event.Subject).Release == service.ReleaseAddress
 		}

@@ -18,6 +18,7 @@ type definition struct {
 	hosts      []string       // nil: all
 	preference map[string]int // where it is not the default
 	digest     map[string]byte
+	noOverlap  []string // where the file does not say overlap
 }
 
 // on returns the service as configured on a machine.
@@ -30,6 +31,7 @@ func (d *definition) on(name string) (service.Spec, bool) {
 		s.Preference = p
 	}
 	s.Digest[0] ^= d.digest[name]
+	s.Overlap = s.Overlap && !slices.Contains(d.noOverlap, name)
 	return s, true
 }
 
@@ -98,6 +100,8 @@ func (d *definition) flag(flag string) error {
 		s.Release, s.DeadAfter = service.ReleaseVerified, 0
 	case "strict":
 		s.Strict, s.Release, s.DeadAfter = true, service.ReleaseVerified, 0
+	case "overlap":
+		s.Overlap = true
 	case "critical":
 		s.Critical = true
 	case "address-only":
@@ -133,6 +137,11 @@ func (d *definition) option(o Option) (err error) {
 		for i, h := range strings.Split(o.Value, ",") {
 			d.digest[h] = byte(i + 1)
 		}
+	case "overlap":
+		s.Overlap = true
+		s.DrainFor, err = duration(o.Value)
+	case "no-overlap":
+		d.noOverlap = strings.Split(o.Value, ",")
 	case "restarts":
 		s.Restarts, err = number(o.Value)
 	case "priority":

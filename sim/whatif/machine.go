@@ -112,7 +112,7 @@ func specOf(b *discovery.Instance, own *service.Spec) service.Spec {
 	s.Name, s.Group, s.DependsOn, s.Addresses = b.Service, b.Group, b.DependsOn, b.Addresses
 	s.Critical, s.Preference, s.Scope, s.Digest = b.Critical, b.Preference, b.Scope, b.Digest
 	s.DeadAfter, s.Activation = b.DeadAfter, service.ActivateAuto
-	s.Release = service.ReleaseAddress
+	s.Release, s.Overlap = service.ReleaseAddress, b.Flags.Has(discovery.Overlap)
 	if b.DeadAfter == 0 || len(b.Addresses) == 0 {
 		s.Release = service.ReleaseVerified
 	}

@@ -79,7 +79,7 @@ var mutants = []mutant{
 
 	// Who runs it.
 	bug("start without waiting for others", "node/rules.go",
-		"return objection{detail: i.unit.view.blocked()} }", "return objection{} }"),
+		"return objection{detail: i.unit.startBlocked()} }", "return objection{} }"),
 	bug("start before the join gate opens", "node/gate.go",
 		"if why != \"\" {\n\t\tn.wakeAt", "if why == \"?\" {\n\t\tn.wakeAt"),
 	bug("ignore being cut off", "membership/network.go",
@@ -87,7 +87,7 @@ var mutants = []mutant{
 	bug("ignore a critical member that failed", "selection/candidate.go",
 		"for _, name := range u.Critical {", "for _, name := range u.Critical[:0] {"),
 	bug("go on although a better node starts", "node/rules.go",
-		"if i.unit.view.outranks != 0 {", "if i == nil {"),
+		"if i.unit.view.outranks == 0 {", "if i != nil {"),
 	bug("rank oneself before equals", "node/judge.go",
 		"selection.Rank(v.order)", "selection.Rank(v.order[1:])"),
 	bug("let a check take the last holder away", "node/started.go",

@@ -114,6 +114,7 @@ func (d *Daemon) applyRoutes(o *node.Output, again bool) (changed bool) {
 	for _, s := range d.inOrder {
 		if f := facts[s.Name]; d.applied.facts[s.Name] != f {
 			d.core.Step(d.now(), node.Routed{Service: s.Name, Route: f})
+			d.view.soon(bootTime()) // An announcement is no event, but ends a move for who watches.
 			changed = true
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/netip"
 	"os"
+	"syscall"
 	"time"
 )
 
@@ -28,6 +29,7 @@ func Serve(ctx context.Context, addr netip.Addr, udpPort, httpPort uint16) error
 			return fmt.Errorf("listen for echo: %w", err)
 		}
 		defer func() { _ = conn.Close() }()
+		enlarge(conn)
 		go func() { failed <- echo(conn) }()
 	}
 	if httpPort != 0 {
@@ -48,6 +50,14 @@ func Serve(ctx context.Context, addr netip.Addr, udpPort, httpPort uint16) error
 		return nil
 	case err := <-failed:
 		return err
+	}
+}
+
+// enlarge makes room for seconds of probes, where that is allowed. The usual buffer has room for 256,
+// and what a busy machine drops there would count as lost by a move.
+func enlarge(conn *net.UDPConn) {
+	if raw, err := conn.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) { _ = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_RCVBUFFORCE, 4<<20) })
 	}
 }
 

@@ -1,0 +1,163 @@
+//go:build lab
+
+package cluster
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"srr/lab"
+	"srr/lab/echo"
+	"srr/lab/probe"
+)
+
+// drainFor is that of the service whose connections drain.
+const drainFor = 3 * time.Second
+
+// TestOverlap moves real servers that may run twice for a moment, between a LAN and a node behind
+// another router.
+func TestOverlap(t *testing.T) {
+	f := newLab(t, lab.Options{Topology: "two", Timers: "hello"})
+	server := func(name string, addr netip.Addr, more ...string) Service {
+		return Service{Name: name, On: Equal("n1", "n2", "n3"), Settings: append(more,
+			fmt.Sprintf("addresses: [%s]", addr), fmt.Sprintf("run: [%s, %q]", f.l.EchoProgram(), addr), "check: {tcp: 80}", "overlap: true")}
+	}
+	f.start(Config{Services: []Service{
+		server("echo", lab.ServiceAddr(0)), server("web", lab.ServiceAddr(1), "drain-for: "+drainFor.String()),
+	}})
+	f.must(f.k.Settled(f.ctx))
+	t.Run("no packet is lost", f.sub((*fixture).losesNothing))
+	t.Run("a connection drains", f.sub((*fixture).drains))
+	t.Run("a connection stays too long", f.sub((*fixture).drainEnds))
+}
+
+// after is the host that a service is moved to next.
+var after = map[string]string{"n1": "n2", "n2": "n3", "n3": "n1"}
+
+// left waits until a host has withdrawn a service for another one.
+func (f *fixture) left(service, from, to string) {
+	f.Helper()
+	f.eventually(service+" to leave "+from+" for "+to, func() bool {
+		return f.state(from, service) != "active/started" && f.k.Holder(f.ctx, service) == to
+	})
+}
+
+func (f *fixture) losesNothing() {
+	const moves = 50
+	// UDP is answered by the process, and not by the kernel. An answer that is late is not lost.
+	p, err := probe.Start(probe.Config{
+		Namespace: f.l.NodeNamespace("cl"), Targets: []netip.Addr{lab.ServiceAddr(0)},
+		Interval: time.Millisecond, Grace: 2 * time.Second, UDPPort: echo.UDPPort,
+	})
+	f.must(err)
+	f.eventually("answers", func() bool { return p.Answered(0) })
+	before := p.Results()[0]
+	on := f.k.Holder(f.ctx, "echo")
+	for range moves {
+		f.must(f.k.Move(f.ctx, "echo", after[on]))
+		f.left("echo", on, after[on])
+		on = after[on]
+	}
+	f.must(f.k.Settled(f.ctx))
+	results, err := p.Stop()
+	f.must(err)
+	r := results[0]
+	f.Logf("%d moves: %d of %d packets lost", moves, r.Lost-before.Lost, r.Sent-before.Sent)
+	if r.Lost > before.Lost {
+		f.Errorf("packets were lost: %+v", r.Gaps)
+	}
+}
+
+// connection is one of the client, which stays open between requests.
+type connection struct {
+	net.Conn
+	answers *bufio.Reader
+}
+
+func (f *fixture) connect() connection {
+	f.Helper()
+	c, err := f.l.Dial("cl")(f.ctx, "tcp", netip.AddrPortFrom(lab.ServiceAddr(1), echo.HTTPPort).String())
+	f.must(err)
+	f.Cleanup(func() { _ = c.Close() })
+	return connection{c, bufio.NewReader(c)}
+}
+
+// ask returns the host that answers.
+func (c connection) ask() (string, error) {
+	_ = c.SetDeadline(time.Now().Add(30 * time.Second))
+	if _, err := io.WriteString(c, "GET / HTTP/1.1\r\nHost: web\r\n\r\n"); err != nil {
+		return "", err
+	}
+	r, err := http.ReadResponse(c.answers, nil)
+	if err != nil {
+		return "", err
+	}
+	defer r.Body.Close()
+	host, err := io.ReadAll(r.Body)
+	return strings.TrimSpace(string(host)), err
+}
+
+// moveUnder opens a connection, and moves its server away until the next host is prepared.
+func (f *fixture) moveUnder() (c connection, from string, asked time.Time) {
+	f.Helper()
+	from, c = f.k.Holder(f.ctx, "web"), f.connect()
+	_, err := c.ask()
+	f.must(err)
+	asked = time.Now()
+	f.must(f.k.Move(f.ctx, "web", after[from]))
+	f.eventually("the next host to start it", func() bool { return f.state(after[from], "web") == "active/started" })
+	return c, from, asked
+}
+
+// drains: the connection is served while both run, and the address moves as soon as it is closed.
+func (f *fixture) drains() {
+	c, from, asked := f.moveUnder()
+	for time.Since(asked) < drainFor/3 {
+		if host, err := c.ask(); err != nil || host != from {
+			f.Fatalf("%s after the move, %q answers instead of %s: %v", time.Since(asked), host, from, err)
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
+	f.must(c.Close())
+	f.left("web", from, after[from])
+	if !f.said(from, asked, "no connection is open") {
+		f.Errorf("%s has not noticed that the connection was closed", from)
+	}
+	f.eventually(from+" to stop it", func() bool { return f.state(from, "web") == "active/stopped" })
+	if host, err := f.connect().ask(); err != nil || host != after[from] {
+		f.Errorf("a new connection is answered by %q: %v", host, err)
+	}
+}
+
+// drainEnds: a connection has all of the time, and then a reset, so that its client does not hang.
+func (f *fixture) drainEnds() {
+	c, from, asked := f.moveUnder()
+	var err error
+	f.eventually("the end of the connection", func() bool {
+		_, err = c.ask()
+		return err != nil
+	})
+	f.Logf("after %s: %v", time.Since(asked).Round(time.Millisecond), err)
+	if time.Since(asked) < drainFor || !errors.Is(err, syscall.ECONNRESET) {
+		f.Errorf("want a reset, and not within %s", drainFor)
+	}
+	f.left("web", from, after[from])
+}
+
+func (f *fixture) said(host string, since time.Time, detail string) bool {
+	for _, e := range f.events(host, "web", since) {
+		if strings.Contains(e.Detail, detail) {
+			return true
+		}
+	}
+	return false
+}

@@ -191,10 +191,12 @@ func (n *Node) AllHeard() bool {
 	return !n.flood.node.echo.Less(n.flood.node.rec.Version)
 }
 
-// NewestClaim reports whether nobody who runs a service has a newer claim than this node.
+// NewestClaim reports whether nobody who runs a service has a newer claim than this node. Beside a
+// holder that hands over it says no: that withdraws before ospfd could be given a better metric, which
+// would then stay for a minute, and keep the address from being announced anew after the loss of a link.
 func (n *Node) NewestClaim(name string) bool {
 	i := n.instances[name]
-	return i != nil && i.unit.claim >= i.unit.view.rival
+	return i != nil && i.unit.claim >= i.unit.view.rival && i.unit.view.handsOver() == nil
 }
 
 // Claim is that of a service on this node.

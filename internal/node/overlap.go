@@ -168,8 +168,13 @@ func (u *unit) predecessor() *selection.Facts {
 	if !holdsAny(u) || slices.ContainsFunc(u.members, func(i *instance) bool { return i.address.Announced }) || !u.mayOverlap() {
 		return nil
 	}
-	for k := 1; k < len(u.view.facts); k++ {
-		if f := &u.view.facts[k]; f.Reachable && anySays(f, discovery.HandsOver) {
+	return u.view.handsOver()
+}
+
+// handsOver is another node that says so; nil: none.
+func (v *view) handsOver() *selection.Facts {
+	for k := 1; k < len(v.facts); k++ {
+		if f := &v.facts[k]; f.Reachable && anySays(f, discovery.HandsOver) {
 			return f
 		}
 	}

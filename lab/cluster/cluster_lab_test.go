@@ -357,6 +357,7 @@ func testVerbs(f *fixture) {
 // testHostile: records that nobody of the cluster wrote change nothing. r1
 // floods garbage in our opaque type, and many LSAs of another.
 func testHostile(f *fixture) {
+	f.must(f.k.Settled(f.ctx)) // vip overlaps, and may still be started on two hosts
 	f.eventually("the end of what moved before", func() bool {
 		for _, host := range f.k.Live() {
 			for _, service := range []string{"disk", "web", "vip"} {

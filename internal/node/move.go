@@ -33,7 +33,7 @@ func (n *Node) spendMove(u *unit) {
 	switch {
 	case !in.Until.IsZero() && !n.now.Wall.Before(in.Until):
 	case n.collapsing(u) != "" && anyFailing(u), allFailed(u):
-	case holdsStarted(u) && u.overlap.from == 0 && n.gate.open && u.uneven != in.Version:
+	case holdsStarted(u) && !u.onTwo() && n.gate.open && u.uneven != in.Version:
 	default:
 		if !in.Until.IsZero() {
 			n.wakeAt(u, n.now.Boot+in.Until.Sub(n.now.Wall))
@@ -46,6 +46,12 @@ func (n *Node) spendMove(u *unit) {
 		i.changed = true
 	}
 	n.judge(u)
+}
+
+// onTwo reports whether a unit that may overlap is on another node, too. A move is in force until that
+// has given way: either may have the newer claim, and without the move each could stop for the other.
+func (u *unit) onTwo() bool {
+	return u.mayOverlap() && slices.ContainsFunc(u.view.facts[1:], func(f selection.Facts) bool { return u.view.active(f.Node) })
 }
 
 // equalPreferences asks those that may run the unit, and those that may in a moment.

@@ -23,7 +23,7 @@ func (n *Node) stop(i *instance, reason service.Reason, detail string) {
 	i.stopping.verified = !ran
 	if reason == service.Outranked && i.spec.Release == service.ReleaseAddress && !i.spec.Resource() {
 		i.stopping.at = n.now.Boot + lingerFor
-		if i.unit.overlap.servesAt != 0 {
+		if i.unit.mayOverlap() && i.unit.view.betterServes() {
 			i.stopping.at = n.now.Boot + overlapLinger
 		}
 	}

@@ -111,12 +111,16 @@ func (d *Daemon) applyRoutes(o *node.Output, again bool) (changed bool) {
 	for name, s := range d.byName {
 		facts[name] = routeOf(s.Addresses, states)
 	}
+	var news []node.Input
 	for _, s := range d.inOrder {
 		if f := facts[s.Name]; d.applied.facts[s.Name] != f {
-			d.core.Step(d.now(), node.Routed{Service: s.Name, Route: f})
-			d.view.soon(bootTime()) // An announcement is no event, but ends a move for who watches.
-			changed = true
+			news = append(news, node.Routed{Service: s.Name, Route: f})
 		}
+	}
+	if len(news) > 0 {
+		d.core.Step(d.now(), news...)
+		d.view.soon(bootTime()) // An announcement is no event, but ends a move for who watches.
+		changed = true
 	}
 	d.applied.facts = facts
 	return changed

@@ -26,6 +26,7 @@ type publisher struct {
 const (
 	publishEvery = 100 * time.Millisecond
 	publishMax   = 500 * time.Millisecond // however long one takes
+	publishLag   = 10 * time.Millisecond  // behind a claim, whose echo must not wait for the picture
 	// At rest the services are put into words anew after restEach for each of them, and after restMost
 	// at the latest: for a thousand that would be a fifth of all that srrd does.
 	restEach = 10 * time.Millisecond
@@ -64,7 +65,9 @@ func (p *publisher) stillTrue(now time.Duration, output uint64) bool {
 func (d *Daemon) publishSoon(changed bool) {
 	v := &d.view
 	now := bootTime()
-	if changed {
+	if changed && len(d.startTiming.open) > 0 {
+		v.soon(now + publishLag)
+	} else if changed {
 		v.soon(now)
 	}
 	switch idle := v.due == 0 && now-v.last > 2*time.Second; { // times go on

@@ -236,7 +236,14 @@ func withoutMedium(n *Node, _ *instance) objection {
 }
 
 func notEchoed(n *Node, i *instance) objection {
-	return because(!n.heard(i), n.opt.words().unflooded)
+	return because(!n.heard(i) && !replacesLostAddress(n, i), n.opt.words().unflooded)
+}
+
+// replacesLostAddress: nothing of a mere address could run twice, and its clients are waiting. So its route
+// goes before its record: a thousand claims keep routers busy for longer than the routes do.
+func replacesLostAddress(n *Node, i *instance) bool {
+	u := i.unit
+	return !i.spec.Primitives[service.Start] && len(u.members) == 1 && u.mayOverlap() && n.others.LostHolder(u.Unit)
 }
 
 func heldElsewhere(_ *Node, i *instance) objection { return objection{detail: i.unit.startBlocked()} }

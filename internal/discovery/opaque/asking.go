@@ -42,7 +42,9 @@ func (c *Core) step(now time.Time) error {
 
 // refill asks for what is due, the most urgent first.
 func (c *Core) refill(now time.Time) {
-	c.outbox.look(now, c.place)
+	if started := c.outbox.look(now, c.place); started > bulk {
+		c.burst.add(now, started) // their routes are on the way
+	}
 	for len(c.asked) < window {
 		r, ok := c.outbox.next(now, !now.Before(c.burst.over()), c.place)
 		if !ok {
@@ -69,7 +71,7 @@ func (c *Core) originate(r *discovery.Record, now time.Time) {
 	c.ring.appeared(k)
 	c.outbox.ask(r, k)
 	if urgency(r) < idle {
-		c.burst.add(now)
+		c.burst.add(now, 1)
 	}
 }
 

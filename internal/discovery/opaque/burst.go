@@ -15,18 +15,18 @@ const (
 	bulkPace = 2 * time.Millisecond
 )
 
-// burst counts the records that somebody waits for.
+// burst counts the records and routes that somebody waits for.
 type burst struct {
 	since time.Time
 	count int
 	paced time.Time // of the others, none before
 }
 
-func (r *burst) add(now time.Time) {
+func (r *burst) add(now time.Time, n int) {
 	if now.Sub(r.since) >= burstSpan {
 		*r = burst{since: now}
 	}
-	r.count++
+	r.count += n
 }
 
 // over is when the next record may go that nobody waits for.

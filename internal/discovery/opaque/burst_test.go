@@ -12,14 +12,14 @@ func TestBurst(t *testing.T) {
 	if !r.over().Before(start) {
 		t.Error("a burst without records")
 	}
-	r.add(start)
+	r.add(start, 1)
 	if got := r.over().Sub(start); got != burstEach {
 		t.Errorf("one record keeps others waiting for %s", got)
 	}
 	now := start
 	var waits, goes time.Duration
 	for range 100_000 { // one a millisecond, without an end
-		r.add(now)
+		r.add(now, 1)
 		if now.Before(r.over()) {
 			waits += time.Millisecond
 		} else {

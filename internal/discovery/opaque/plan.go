@@ -33,8 +33,9 @@ func (o *outbox) recheckAll() {
 	}
 }
 
-// look takes what may be due for what is. The target says where a record belongs.
-func (o *outbox) look(now time.Time, target func(*discovery.Record) Name) {
+// look takes what may be due for what is. The target says where a record belongs. It returns
+// how many of them nobody waits for.
+func (o *outbox) look(now time.Time, target func(*discovery.Record) Name) (idlers int) {
 	for {
 		k, ok := o.again.Take(now)
 		if !ok {
@@ -47,12 +48,16 @@ func (o *outbox) look(now time.Time, target func(*discovery.Record) Name) {
 		switch {
 		case r == nil:
 		case o.due(k, r, now, target):
-			o.insert(todo{o.urgency(r), r})
+			t := todo{o.urgency(r), r}
+			if o.insert(t); t.urgency == idle {
+				idlers++
+			}
 		case o.waits(k):
 			o.again.Set(k, o.sent[k].retry)
 		}
 	}
 	o.changed = o.changed[:0]
+	return idlers
 }
 
 func (o *outbox) insert(t todo) {

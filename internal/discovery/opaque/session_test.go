@@ -2,6 +2,7 @@ package opaque
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -214,6 +215,39 @@ func TestOverdueInABurst(t *testing.T) {
 	}
 	if asked := requests(t, c, c.burst.over()); len(asked) != 1 || asked[0].Kind != Originate {
 		t.Errorf("after the burst: %v", asked)
+	}
+}
+
+// Many services that have started at once leave the routers to their routes first; a few do not wait.
+func TestManyStartedWait(t *testing.T) {
+	for n, waits := range map[int]bool{bulk: false, bulk + 1: true} {
+		c := up(t)
+		set := func(counter uint64, state service.State, now time.Time) {
+			records := make([]discovery.Record, n)
+			for i := range records {
+				records[i] = record(self, 1, counter+uint64(i))
+				records[i].Instance.Service, records[i].Instance.State = fmt.Sprint("vip", i), state
+			}
+			c.Set(now, records)
+		}
+		set(1, service.Stopped, start)
+		for asked := requests(t, c, start); len(asked) > 0; asked = requests(t, c, start) {
+			for range asked {
+				c.Answered(start, Answer{})
+			}
+		}
+		now := start.Add(time.Second)
+		c.nextPing, c.burst = now.Add(time.Minute), burst{}
+		set(1000, service.Started, now)
+		some := func(at time.Time) bool {
+			return slices.ContainsFunc(requests(t, c, at), func(r Request) bool { return r.Kind == Originate })
+		}
+		if some(now) == waits {
+			t.Errorf("%d records wait: %t", n, !waits)
+		}
+		if waits && !some(now.Add(time.Duration(n)*burstEach)) {
+			t.Errorf("none of %d records goes after their routes", n)
+		}
 	}
 }
 

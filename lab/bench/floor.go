@@ -21,6 +21,10 @@ func manyAddresses(n int) (addrs []netip.Addr) {
 	return addrs
 }
 
+// spfRests is how long after the return of a node the routers compute their paths at once again. A
+// cluster takes longer than that to settle.
+const spfRests = 2500 * time.Millisecond
+
 // floorPowerOff takes the power from n2, whose addresses n3 is given in one go when its kernel loses the
 // route to n2. What is left is detection and routing.
 func floorPowerOff(n int) func(context.Context, *env) (trial.Trial, error) {
@@ -29,7 +33,7 @@ func floorPowerOff(n int) func(context.Context, *env) (trial.Trial, error) {
 		if err := e.serve(ctx, "n2", addrs); err != nil {
 			return t, err
 		}
-		if err := awaitFlushes(ctx, n); err != nil {
+		if err := errors.Join(wait(ctx, spfRests), awaitFlushes(ctx, n)); err != nil {
 			return t, err
 		}
 		moved := make(chan error, 1)

@@ -52,6 +52,9 @@ func (p *overlap) stopsEarly(h *host.Host, u service.Unit) bool {
 			if o == h || o.Spec(s.Name) == nil {
 				continue
 			}
+			if since, reached := h.Router.ReachedSince(o.ID); reached && p.world.Queue.Now() < since+p.slack() {
+				return false // A host that comes back is reached before its old records are gone (seeds 301 and 566).
+			}
 			at, ever := p.started[unitOn{o, u}]
 			if !overlaps(o, u) || ever && p.world.Queue.Now() < at+p.slack() || o.Announces(s.Name) || startedOn(o, s.Name) || p.stoodStill(o) {
 				return false

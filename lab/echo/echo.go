@@ -57,7 +57,9 @@ func Serve(ctx context.Context, addr netip.Addr, udpPort, httpPort uint16) error
 // and what a busy machine drops there would count as lost by a move.
 func enlarge(conn *net.UDPConn) {
 	if raw, err := conn.SyscallConn(); err == nil {
-		_ = raw.Control(func(fd uintptr) { _ = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_RCVBUFFORCE, 4<<20) })
+		_ = raw.Control(func(fd uintptr) {
+			_ = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_RCVBUFFORCE, 4<<20)
+		})
 	}
 }
 

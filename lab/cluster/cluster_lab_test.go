@@ -459,9 +459,9 @@ func testLink(f *fixture) {
 	announced := func() string {
 		out, err := f.l.Vtysh(f.ctx, "r1", "show ip ospf database external "+vip)
 		f.must(err)
-		_, tag, _ := strings.Cut(out, "External Route Tag:")
-		tag, _, _ = strings.Cut(tag, "\n")
-		return strings.TrimSpace(tag)
+		_, number, _ := strings.Cut(out, "LS Seq Number:") // the tag is the same after each second time
+		number, _, _ = strings.Cut(number, "\n")
+		return strings.TrimSpace(number)
 	}
 	holder := f.k.Holder(f.ctx, "vip")
 	before := announced()

@@ -50,9 +50,7 @@ func (e entry) base() bool { return e.seq == BaseMetric || e.seq == shortcut }
 
 // expected reports whether Ensure would leave the entry as it is. The tag is Touch's.
 func (e entry) expected() bool {
-	lines := slices.DeleteFunc(slices.Clone(e.lines), func(l string) bool {
-		return e.base() && strings.HasPrefix(l, tagLine)
-	})
+	lines := slices.DeleteFunc(slices.Clone(e.lines), func(l string) bool { return strings.HasPrefix(l, tagLine) })
 	if e.seq == shortcut && slices.Equal(lines, []string{matchLine(name)}) { // open
 		return e.permit
 	}

@@ -260,6 +260,28 @@ func TestTouch(t *testing.T) {
 	}
 }
 
+// An address keeps a lower metric for a minute after it was contested, and a link may be lost meanwhile.
+func TestTouchLowerMetric(t *testing.T) {
+	f := fake(t)
+	r := New(f)
+	if _, err := r.Ensure(t.Context(), prefixes(p1)); err != nil {
+		t.Fatal(err)
+	}
+	if err := setMetric(t, r, netip.MustParsePrefix(p1), 999); err != nil {
+		t.Fatal(err)
+	}
+	for _, tag := range []string{"1", "2"} {
+		f.take()
+		err := r.Touch(t.Context())
+		if got := f.take(); err != nil || !strings.Contains(got, "permit 999\nset tag "+tag) || strings.Contains(got, "permit 998") {
+			t.Errorf("%v, sent\n%s", err, got)
+		}
+	}
+	if typed, err := r.Ensure(t.Context(), prefixes(p1)); err != nil || len(typed) > 0 {
+		t.Errorf("the tag is taken for a stranger's: %v, %q", err, typed)
+	}
+}
+
 func TestAnew(t *testing.T) {
 	f := fake(t)
 	r := New(f)

@@ -24,7 +24,7 @@ func (r *Redistributor) Anew(ctx context.Context) error {
 	return err
 }
 
-// Touch has ospfd originate everything anew that it announces with BaseMetric, with
+// Touch has ospfd originate everything anew that it announces, with
 // another tag. A router takes the paths of external routes anew a second after the
 // topology has changed (ospfd 8.4.4, not configurable), but that of a changed
 // external LSA at once. ErrForeign if the redistribution is the operator's.
@@ -34,14 +34,23 @@ func (r *Redistributor) Touch(ctx context.Context) error {
 		if n := len(entries); n == 0 || entries[n-1].seq != BaseMetric {
 			return nil, fmt.Errorf("touch the announcements: route-map %s is not what it was made", name)
 		}
-		tag := firstTag
-		if slices.Contains(entries[0].lines, fmt.Sprint(tagLine, firstTag)) {
-			tag = secondTag
+		for _, e := range entries { // alike, so that nothing changes with the shortcut
+			lines = append(lines, entryLines(e.seq, entries[0].otherTag())...)
 		}
-		for _, e := range entries {
-			lines = append(lines, entryLines(e.seq, fmt.Sprint(tagLine, tag))...)
+		for _, e := range is.maps[name] {
+			if !e.base() && e.expected() && len(is.levelPrefixes(e.seq)) > 0 {
+				lines = append(lines, entryLines(e.seq, e.otherTag())...)
+			}
 		}
 		return lines, nil
 	})
 	return err
+}
+
+// otherTag is the line for the tag that the entry does not set.
+func (e entry) otherTag() string {
+	if first := fmt.Sprint(tagLine, firstTag); !slices.Contains(e.lines, first) {
+		return first
+	}
+	return fmt.Sprint(tagLine, secondTag)
 }

@@ -115,8 +115,8 @@ func (n *Node) followSuccessor(u *unit) {
 	n.noteSince(&o.servesAt, serves)
 	n.noteSince(&o.preparedAt, serves || anySays(v.of(o.to), discovery.Prepared))
 	o.idle = o.idle && o.preparedAt != 0
-	// A daemon that stops has no time for connections: see handOverFor.
-	o.draining = u.drainFor() > 0 && !o.idle && !serves && !n.orders.leaving
+	// A daemon that stops has no time for connections: see handOverFor. Where no packet arrives, none ends.
+	o.draining = u.drainFor() > 0 && !o.idle && !serves && !n.orders.leaving && !v.unreached() && !n.announcer.lost
 	if !o.draining || o.preparedAt == 0 {
 		return
 	}

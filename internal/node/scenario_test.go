@@ -131,8 +131,9 @@ func (w *world) command(line string) {
 		w.hosts[f[1]].killOSPF(back)
 	case "refuse": // refuse HOST: its ospfd would not serve it, as with another router ID
 		w.hosts[f[1]].step(node.Medium{Event: discovery.Refused{Err: errors.New("ospfd has router ID 10.0.0.9")}})
-	case "ready": // ready HOST [asking|no]: whether its router announces what it is told
+	case "ready": // ready HOST [asking|no|lost]: whether its router announces what it is told
 		r := map[string]node.Ready{"asking": {Pending: true}, "no": {Err: errors.New("the operator's route-map does not permit them")}}
+		r["lost"] = node.Ready{Err: r["no"].Err, Lost: true}
 		w.hosts[f[1]].step(r[strings.Join(f[2:], "")])
 	case "unreached": // unreached HOST [SERVICE…]: those of which it cannot announce an address
 		h := w.hosts[f[1]]

@@ -131,7 +131,7 @@ func (n *Node) handleFailure(i *instance, code service.FailureCode, reason servi
 		}
 		return
 	}
-	if i.unit.overlap.from != 0 { // the holder serves still, and is not to wait for repairs here
+	if u := i.unit; u.overlap.from != 0 && u.vital(i) { // that ends the move: the holder is not to wait for repairs here
 		n.fail(i, code, service.Result{Text: text}, reason)
 		return
 	}

@@ -23,7 +23,8 @@ import (
 //	                                     withdraws, answers what still arrives, stops
 //
 // Each side goes by what the other one says now, and nothing of it is saved. So when either
-// fails, dies or changes its mind, the other one is where it would be without any overlap.
+// fails, dies or changes its mind, the other one is where it would be without any overlap; but
+// the successor never announces beside a holder that has not let it.
 
 const (
 	// spreadFor is how long both announce. The successor's record may be faster than its route,
@@ -49,6 +50,7 @@ type overlap struct {
 	from     routerid.ID // the holder
 	prepared bool        // all that it starts works
 	waits    bool        // it announces nothing yet
+	paused   bool        // the holder may serve still, and is not heard to hand over any more
 }
 
 // drainFor is the longest time of any member: their addresses move together.
@@ -68,11 +70,7 @@ func (n *Node) stepOverlap(u *unit) {
 	} else {
 		*o = overlap{}
 	}
-	o.from, o.prepared, o.waits = 0, false, false
-	if f := u.predecessor(); f != nil {
-		o.from, o.prepared = f.Node, u.works()
-		o.waits = !o.prepared || anySays(f, discovery.Draining)
-	}
+	n.followHolder(u, was.from)
 	if *o == was {
 		return
 	}
@@ -163,12 +161,21 @@ func (u *unit) servesUntil() time.Duration {
 	return never
 }
 
-// predecessor is the node that hands over what this one has claimed and does not announce yet; nil: none.
-func (u *unit) predecessor() *selection.Facts {
+// followHolder notes who hands over what this node has claimed and does not announce yet. The holder
+// that was before stops saying so while this node cannot announce, and in maintenance; behind a closed
+// gate it is not heard at all. None of that is leave to announce: the holder would stop for it.
+func (n *Node) followHolder(u *unit, was routerid.ID) {
+	o, v := &u.overlap, &u.view
+	o.from, o.prepared, o.waits, o.paused = 0, false, false, false
 	if !holdsAny(u) || slices.ContainsFunc(u.members, func(i *instance) bool { return i.address.Announced }) || !u.mayOverlap() {
-		return nil
+		return
 	}
-	return u.view.handsOver()
+	if f := v.handsOver(); f != nil {
+		o.from, o.prepared = f.Node, u.works()
+		o.waits = !o.prepared || anySays(f, discovery.Draining)
+	} else if was != 0 && (!n.gate.open || v.of(was).Reachable && anySays(v.of(was), discovery.Announced)) {
+		o.from, o.prepared, o.waits, o.paused = was, u.works(), true, true
+	}
 }
 
 // handsOver is another node that says so; nil: none.
@@ -228,6 +235,8 @@ func (o *overlap) awaited() string {
 		return "its open connections to end, for drain-for at most: then " + o.to.String() + " takes over"
 	case o.to != 0:
 		return o.to.String() + " to start and announce it: it serves until then"
+	case o.paused:
+		return o.from.String() + " to go on handing it over, or to end: then it is announced"
 	case o.waits && o.prepared:
 		return "the connections that are open on " + o.from.String() + " to end: then it is announced"
 	case o.waits:

@@ -23,8 +23,9 @@ func TestAskingChangesNothing(t *testing.T) {
 		}
 	}
 	for seed := range int64(60) {
-		_, alone := schedule(seed, false)
-		why, asked := scheduleOf(seed, func(c *chaos) { c.asked, c.objected = true, objected })
+		overlaps := seed%2 == 1
+		_, alone := scheduleOf(seed, func(c *chaos) { c.overlaps = overlaps })
+		why, asked := scheduleOf(seed, func(c *chaos) { c.overlaps, c.asked, c.objected = overlaps, true, objected })
 		if why != "" {
 			t.Fatalf("seed %d: %s", seed, why)
 		}

@@ -31,6 +31,11 @@ func TestRandomUpgrades(t *testing.T) {
 	everySeed(t, func(seed int64) (why, out string) { return schedule(seed, true) })
 }
 
+// TestRandomOverlaps: planned moves overlap, and are hit by the faults while connections drain.
+func TestRandomOverlaps(t *testing.T) {
+	everySeed(t, func(seed int64) (why, out string) { return scheduleOf(seed, func(c *chaos) { c.overlaps = true }) })
+}
+
 // everySeed runs schedules that say what went wrong, and all that happened.
 func everySeed(t *testing.T, schedule func(seed int64) (why, out string)) {
 	t.Helper()
@@ -53,6 +58,8 @@ type chaos struct {
 	*world
 	r     *rand.Rand
 	units map[string][]string // unit → members
+	// overlaps: web and vip may run twice in a planned move.
+	overlaps bool
 }
 
 func schedule(seed int64, upgrades bool) (why, out string) {
@@ -102,7 +109,11 @@ func (c *chaos) build() {
 		}
 		return "pref=" + strings.Join(ps, ",")
 	}
-	c.service("web", []string{pref()})
+	var overlap []string
+	if c.overlaps {
+		overlap = []string{"overlap=5s"}
+	}
+	c.service("web", append([]string{pref()}, overlap...))
 	c.units["web"] = []string{"web"}
 	if c.r.IntN(2) == 0 {
 		c.service("disk", []string{pref(), "resource"})
@@ -116,7 +127,7 @@ func (c *chaos) build() {
 		c.units["shop"] = []string{"data", "db", "stat"}
 	}
 	if c.r.IntN(3) == 0 {
-		c.service("vip", []string{pref(), "address-only"})
+		c.service("vip", append([]string{pref(), "address-only"}, overlap...))
 		c.units["vip"] = []string{"vip"}
 	}
 }

@@ -13,7 +13,7 @@ import (
 type Hold struct {
 	Node  routerid.ID
 	why   reason
-	state service.State // of saysSo and noNodeRecord
+	state service.State // of saysSo, handsOver and noNodeRecord
 	Until time.Duration // when it may change by itself; Never if it does not
 }
 
@@ -24,6 +24,7 @@ type reason uint8
 const (
 	free reason = iota
 	saysSo
+	handsOver
 	noNodeRecord
 	sharedID
 	rebootedNow
@@ -53,13 +54,16 @@ func Says(node routerid.ID, s service.State) Hold { return Hold{node, saysSo, s,
 // Blocked reports whether the service is not free.
 func (h Hold) Blocked() bool { return h.why != free }
 
+// HandsOver reports whether the node runs it only until the next one does, which may start beside it.
+func (h Hold) HandsOver() bool { return h.why == handsOver }
+
 // Passes reports whether it ends by itself: in a known time, with a transition, or
 // when records come that are on their way.
 func (h Hold) Passes() bool {
 	switch h.why {
 	case saysSo:
 		return h.state == service.Starting || h.state == service.Started || h.state == service.Stopping
-	case noNodeRecord, incomplete:
+	case handsOver, noNodeRecord, incomplete:
 		return true
 	}
 	return h.Until != Never
@@ -70,7 +74,7 @@ func (h Hold) String() string {
 	switch h.why {
 	case free:
 		return ""
-	case saysSo:
+	case saysSo, handsOver:
 		return fmt.Sprintf("%s on %s", h.state, h.Node)
 	case noNodeRecord:
 		return fmt.Sprintf("unknown on %s: "+texts[h.why], h.Node, h.state)
@@ -90,6 +94,8 @@ func (h Hold) String() string {
 //	ago, and nobody confirmed that the service stopped    held: its dead-after, 0: that is confirmed
 //	a record says that it holds it, the node record of    that arrives, or it is confirmed as stopped
 //	which is missing
+//	its record says that it runs it and hands it over     the record changes; who may overlap with it
+//	                                                      starts meanwhile
 //	its record says that it holds it                      the record changes; if it could not be
 //	                                                      stopped: that is confirmed
 //	its record says that it does not, or somebody         free
@@ -158,6 +164,8 @@ func (v *View) holdSaid(p *Node, r *discovery.Record) Hold {
 		return Hold{}
 	case b.State == service.FailedHeld && v.IsConfirmed(p.ID, b.Service, r.Boot, r.Version.Incarnation):
 		return Hold{}
+	case b.State == service.Started && b.Flags.Has(discovery.HandsOver):
+		return Hold{p.ID, handsOver, b.State, Never}
 	}
 	return Says(p.ID, b.State)
 }

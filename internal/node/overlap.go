@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"srr/internal/discovery"
-	"srr/internal/membership"
 	"srr/internal/routerid"
 	"srr/internal/selection"
 	"srr/internal/service"
@@ -209,7 +208,7 @@ func (u *unit) startBlocked() string {
 // only one of the members.
 func (u *unit) mayStartBeside(b *blocker) bool {
 	f := u.view.of(b.node)
-	return b.hold == membership.Says(b.node, service.Started) && !f.Unknown && u.mayOverlap() &&
+	return b.hold.HandsOver() && !f.Unknown && u.mayOverlap() &&
 		!slices.ContainsFunc(f.Members, func(m *discovery.Instance) bool { return m.Holds() && !m.Flags.Has(discovery.HandsOver) }) &&
 		!slices.ContainsFunc(u.view.unit.Elsewhere, func(e selection.Elsewhere) bool { return e.Node == b.node && e.Instance.Holds() })
 }

@@ -114,7 +114,7 @@ var mutants = []mutant{
 	bug("give way before the successor has started", "node/overlap.go",
 		"	}\n	return never\n", "	}\n	return 0\n"),
 	bug("start beside a holder that does not hand over", "node/overlap.go",
-		"return m.Holds() && !m.Flags.Has(discovery.HandsOver)", "return false"),
+		"return b.hold.HandsOver() && !f.Unknown && u.mayOverlap() &&", "return !f.Unknown && u.mayOverlap() || b.hold.HandsOver() &&"),
 	bug("serve on beside the successor", "node/overlap.go",
 		"return o.servesAt + spreadFor", "return never"),
 

@@ -89,14 +89,15 @@ func (o *outbox) next(now time.Time, idlers bool, target func(*discovery.Record)
 }
 
 // urgency is less for what somebody waits for. Without the node's own record
-// nothing counts; a start waits for its own echo; others wait for a release.
+// nothing counts; a start waits for its own echo; others wait for a release,
+// or for leave to start beside the holder.
 func urgency(r *discovery.Record) int {
 	switch {
 	case r.Instance == nil:
 		return 0
 	case r.Instance.State == service.Starting:
 		return 1
-	case r.Instance.State != service.Started:
+	case r.Instance.State != service.Started, r.Instance.Flags.Has(discovery.HandsOver):
 		return 2
 	}
 	return idle

@@ -43,8 +43,9 @@ func floorPowerOff(n int) func(context.Context, *env) (trial.Trial, error) {
 		}
 		e.afterwards(func() error { watch.Close(); return l.SetAddresses("n3", addrs, false) })
 		return trial.Trial{
-			ICMP:  addrs,
-			Fault: func(context.Context) error { return l.Unplug("n2") },
+			ICMP:   addrs,
+			Window: time.Second, // the addresses are there before the client knows that a probe was lost
+			Fault:  func(context.Context) error { return l.Unplug("n2") },
 			Done: func(ctx context.Context) error {
 				select {
 				case err := <-moved:

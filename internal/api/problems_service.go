@@ -139,7 +139,7 @@ func (v *sight) instanceProblems(svc *Service, i *Instance, runs bool) []problem
 		add(Warning, "check", on+": "+join("health is "+i.Health, i.Check.Text), "there: srrctl output "+svc.Name+" check")
 	}
 	if started && i.Has(FlagDraining) {
-		add(Notice, "", on+": moves away when its open connections have ended, or drain-for is over", "")
+		add(Notice, "", on+": moves away when the next node is ready, and its open connections have ended or drain-for is over", "")
 	}
 	if i.Has(FlagHeldOff) {
 		add(Notice, "", on+": failed lately, so it takes the service from no other node", "there: srrctl clear "+svc.Name)

@@ -303,7 +303,10 @@ func (i *Instance) Offered() bool {
 func (s *Service) Running() []*Instance {
 	on := s.which((*Instance).Runs)
 	gives := func(i *Instance) bool { return i.Has(FlagHandsOver) }
+	prepared := func(i *Instance) bool { return i.Has(FlagPrepared) }
 	switch {
+	case len(on) == 2 && prepared(on[0]) != prepared(on[1]): // also when the move rests, or was called off
+		return slices.DeleteFunc(on, prepared)
 	case !slices.ContainsFunc(on, gives):
 		return on
 	case slices.ContainsFunc(on, func(i *Instance) bool { return !gives(i) && i.Has(FlagAnnounced) }):

@@ -36,14 +36,15 @@ var unitVerbs = []verb{
 		long: `Makes a node the preferred one until WHEN, until it fails there, or until
 unmove; with equal preferences until it runs there, where it stays. Of a service that
 was stopped it ends the stop. ` + unitWord + `
-A move to a node that is drained, in maintenance, held off or failed is refused.`,
+A move to a node that is drained, in maintenance, held off or failed is refused.
+It does not wait for the move: srrctl status says how that went.`,
 		example: `  srrctl move web n2
   srrctl move web n2 --until 18:30 --reason "new disk in n1"`,
 	},
 	{
 		verb: api.Unmove, use: "unmove SERVICE|GROUP", args: []string{"SERVICE|GROUP"},
 		short:   "Forget a move",
-		long:    "Lets the preferences decide again. With equal preferences it stays where it is.\n" + unitWord,
+		long:    "Lets the preferences decide again. With equal preferences it stays where it is, and a move\nthat has begun goes on. " + unitWord,
 		example: "  srrctl unmove web",
 	},
 	{

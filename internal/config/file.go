@@ -179,9 +179,9 @@ type ServiceSection struct {
 	OnMediumLoss MediumLoss `yaml:"on-medium-loss"`
 	// When another node may start it: once the address is gone, or once the stop is verified. Default: verified for a container, for a resource and for what depends on one, else address.
 	Release string `yaml:"release" oneof:"address|verified"`
-	// Whether it may run on two nodes during a planned move, which then loses no packet: the next node starts and announces it before this one stops it. For host routes, and for all members of a group or none. Default: true for addresses without an agent, a group or publish, where nothing forbids it.
+	// Whether it may run on two nodes during a planned move, which then loses no packet: the next node starts and announces it before this one stops it. For host routes, and for all members of a group or none. Default: true for a service that has addresses, and no agent, group or publish, where nothing forbids it.
 	Overlap bool `yaml:"overlap"`
-	// With overlap: when the next node is ready, the addresses stay here until no TCP connection to them is open, for so long at most. What is open then is reset.
+	// With overlap: when the next node is ready, the addresses stay here until no TCP connection to them is open, for so long at most, up to 1h. What is open then is reset. In a group the longest time counts.
 	DrainFor time.Duration `yaml:"drain-for" min:"0s" max:"1h"`
 	// How long the others wait when srrd here falls silent and the host can still be reached. 0: until somebody confirms that the service does not run. Default: 7s, and 0 where release is verified.
 	DeadAfter time.Duration `yaml:"dead-after" min:"0s" max:"24h"`

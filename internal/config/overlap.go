@@ -17,8 +17,11 @@ func (v *validator) overlaps(name string) bool {
 // overlap refuses an overlap that cannot hold, and a time to drain without one.
 func (v *validator) overlap(name string, s *ServiceSection) {
 	if s.DrainFor != 0 && !v.overlaps(name) {
-		v.failAt(v.where(&s.DrainFor), "write overlap: true, or remove the key",
-			"connections drain only while the service runs on both nodes")
+		wayOut := "write overlap: true, or remove the key"
+		if why, _ := v.againstOverlap(name, s); why != "" {
+			wayOut = "remove the key: " + why
+		}
+		v.failAt(v.where(&s.DrainFor), wayOut, "connections drain only while the service runs on both nodes")
 	}
 	if !s.Overlap {
 		return

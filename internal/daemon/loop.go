@@ -2,8 +2,10 @@ package daemon
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"srr/internal/discovery"
 	"srr/internal/node"
 	"srr/internal/ticks"
 )
@@ -48,6 +50,9 @@ func (d *Daemon) loop(ctx context.Context) error {
 		case in := <-d.inbox:
 			facts := d.drain(in)
 			d.core.Step(d.now(), facts...)
+			if slices.ContainsFunc(facts, isRecord) { // what another node does is no event of this one
+				d.view.soon(bootTime() + publishLag)
+			}
 		case f := <-d.requests:
 			f()
 		case <-timer.C:
@@ -92,6 +97,12 @@ func (d *Daemon) drain(first node.Input) []node.Input {
 		}
 	}
 	return facts
+}
+
+func isRecord(in node.Input) bool {
+	m, _ := in.(node.Medium)
+	_, is := m.Event.(discovery.Seen)
+	return is
 }
 
 // untilDeadline is how long nothing needs to be done without a fact.

@@ -81,7 +81,7 @@ func before(s *api.Snapshot, e *node.Explanation, on routerid.ID) string {
 	case k < 0:
 		return ""
 	case k > 0 && handsOver(s, e, on):
-		return fmt.Sprintf(", and serves there until %s, which ranks better, does", s.NodeTitle(e.Candidates[0].Node))
+		return fmt.Sprintf(", and serves until %s has taken it over", s.NodeTitle(e.Candidates[0].Node))
 	case k > 0:
 		return fmt.Sprintf(", although %s ranks better, which has not taken it over yet", s.NodeTitle(e.Candidates[0].Node))
 	case len(e.Candidates) == 1:
@@ -160,7 +160,9 @@ func changes(s *api.Snapshot, e *node.Explanation) (out []string) {
 	if e.Intent.Kind == discovery.IntentStopped {
 		out = append(out, "to end the stop: srrctl run "+unit)
 	}
-	if e.Intent.Kind == discovery.IntentPrefer && !e.MoveSpent {
+	if k := slices.IndexFunc(e.Candidates, func(c node.Standing) bool { return handsOver(s, e, c.Node) }); k >= 0 {
+		out = append(out, "to call the move off: srrctl move "+unit+" "+s.NodeTitle(e.Candidates[k].Node))
+	} else if e.Intent.Kind == discovery.IntentPrefer && !e.MoveSpent {
 		out = append(out, "to forget the move to "+s.NodeTitle(e.Intent.Target)+": srrctl unmove "+unit)
 	}
 	for i := range s.Services {

@@ -38,3 +38,19 @@ func TestOverlapIsNoFault(t *testing.T) {
 		}
 	}
 }
+
+// TestOverlapCalledOff: nobody takes the next node for a second holder meanwhile.
+func TestOverlapCalledOff(t *testing.T) {
+	c := newCluster(t, 20*time.Second, "service web overlap=2s pref=n1:200")
+	c.do("do n1 move web n2")
+	c.after(time.Second)
+	c.do("do n1 move web n1")
+	for range 500 {
+		c.after(time.Millisecond)
+		for _, at := range []string{"n1", "n2", "n3"} {
+			if got := c.where(at, "web"); got != "running n1" {
+				t.Fatalf("on %s: %s", at, got)
+			}
+		}
+	}
+}

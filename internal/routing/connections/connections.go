@@ -41,6 +41,9 @@ const (
 	listen   = "0A"
 )
 
+// givenUp is after how many retransmissions in a row nobody is taken to be there: three seconds or more.
+const givenUp = 4
+
 // read adds what one table has (proc(5), /proc/net/tcp).
 func read(table io.Reader, busy map[netip.Addr]bool) error {
 	lines := bufio.NewScanner(table)
@@ -50,8 +53,11 @@ func read(table io.Reader, busy map[netip.Addr]bool) error {
 		if len(f) < 10 {
 			return fmt.Errorf("line %q: too short", lines.Text())
 		}
-		// Without an inode the service has closed the socket, and the client has all that it sent.
-		if state, inode := f[3], f[9]; state == listen || state == closed || state == timeWait || state == finWait2 && inode == "0" {
+		// Without an inode the service has closed the socket. The client has all that it sent, or is gone,
+		// as after an earlier move.
+		unanswered, _ := strconv.ParseUint(f[6], 16, 32) // if that is no number, the socket counts
+		over := f[9] == "0" && (f[3] == finWait2 || unanswered >= givenUp)
+		if state := f[3]; over || state == listen || state == closed || state == timeWait {
 			continue
 		}
 		local, remote := address(f[1]), address(f[2])

@@ -27,6 +27,17 @@ func TestBusy(t *testing.T) {
 	}
 }
 
+// What an earlier holder has closed is sent again for minutes, to a client that is elsewhere by now.
+func TestClientIsGone(t *testing.T) {
+	for rest, want := range map[string]bool{"00000001 0 0 0": true, "0000000A 0 0 0": false, "0000000A 0 0 7": true} {
+		busy := map[netip.Addr]bool{}
+		err := read(strings.NewReader("sl\n0: 0164470A:0050 0A09470A:C000 04 1:0 1:5 "+rest+"\n"), busy)
+		if err != nil || (len(busy) > 0) != want {
+			t.Errorf("%s: %v, %v", rest, busy, err)
+		}
+	}
+}
+
 func TestRead(t *testing.T) {
 	const v4, mapped = "0164470A:0050 0A09470A:C000", "0000000000000000FFFF00000164470A:0050 0000000000000000FFFF00000A09470A:C000"
 	for _, c := range []struct {

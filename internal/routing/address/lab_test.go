@@ -39,10 +39,6 @@ func open(t *testing.T, c *clock) *address.Driver {
 	return d
 }
 
-func shows(t *testing.T, a netip.Addr, args ...string) bool {
-	return strings.Contains(ip(t, args...), a.String())
-}
-
 func TestLabConformance(t *testing.T) {
 	announcetest.Run(t, func(t *testing.T) announcetest.Harness {
 		h := announcetest.OnKernel(t, "lo", func(d routing.Announcer) routing.Announcer { return d })

@@ -96,8 +96,10 @@ func announceAndClaim(t *testing.T, n, peer *frrpair.Node, bound time.Duration) 
 	if err := r.Touch(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("touched: %v", frrpair.Eventually(t, bound, "touched", func() bool { return sequence(t, peer, p2) != touched }))
-	if seen(t, peer, p1) != 999 || seen(t, peer, p2) != BaseMetric || sequence(t, peer, p1) != claimed {
+	t.Logf("touched: %v", frrpair.Eventually(t, bound, "touched", func() bool {
+		return sequence(t, peer, p2) != touched && sequence(t, peer, p1) != claimed
+	}))
+	if seen(t, peer, p1) != 999 || seen(t, peer, p2) != BaseMetric {
 		t.Error("a touch changed a metric")
 	}
 	capture(t, n)

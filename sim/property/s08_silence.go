@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"srr/internal/discovery"
 	"srr/sim/host"
 	"srr/sim/script"
 )
@@ -59,9 +60,21 @@ func (p *silence) start(e *host.Effect, name string) string {
 		if !held || o == e.Host || p.world.Confirmed(o, name) >= x.at || x.deadAfter > 0 && e.At >= x.at+script.Shortest(x.deadAfter) || p.stoodStill(e.Host) || p.stoodStill(o) || p.world.LostPast(o) {
 			continue
 		}
-		if p.mutual(e.Host, o, x.at) {
+		if p.mutual(e.Host, o, x.at) && !p.stillHandsOver(e.Host, o, name) {
 			return fmt.Sprintf("%s starts %s, %.3f s after srrd on %s ended while it held it", e.Host.Name, name, (e.At - x.at).Seconds(), o.Name)
 		}
 	}
 	return ""
+}
+
+// stillHandsOver: the last word of the other node was that the service may be started beside it, and
+// its flush has not reached this machine (seed 16883).
+func (p *silence) stillHandsOver(m, other *host.Host, name string) bool {
+	var last *discovery.Record
+	for x, r := range p.world.Records(m, other.ID) {
+		if r.Instance != nil && r.Instance.Service == name && !x.MaxAge(p.world.Queue.Now()) && (last == nil || last.Version.Less(r.Version)) {
+			last = r
+		}
+	}
+	return last != nil && last.Instance.Flags.Has(discovery.HandsOver)
 }

@@ -4,35 +4,20 @@ package daemon
 
 import (
 	"net/netip"
-	"os/exec"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/vishvananda/netns"
-
 	"srr/internal/routing"
 	"srr/internal/routing/address"
+	"srr/internal/routing/announcetest"
 )
 
 // TestLabCleanUp: what a dead daemon withdrew goes at once, what it announced
 // stays for its successor, and goes with its lifetime if there is none.
 func TestLabCleanUp(t *testing.T) {
-	runtime.LockOSThread() // never unlocked: the thread ends with the goroutine
-	ns, err := netns.New()
-	if err != nil {
-		t.Fatalf("make network namespace (needs root): %v", err)
-	}
-	defer ns.Close()
-	ip := func(args ...string) string {
-		out, err := exec.Command("ip", args...).CombinedOutput()
-		if err != nil {
-			t.Fatalf("ip %v: %v: %s", args, err, out)
-		}
-		return string(out)
-	}
-	ip("link", "set", "lo", "up")
+	announcetest.Namespace(t)
+	ip := func(args ...string) string { return announcetest.IP(t, args...) }
 	withdrawn, announced := netip.MustParseAddr("10.71.100.1"), netip.MustParseAddr("10.71.100.2")
 	dead, err := address.Open(address.Options{})
 	if err != nil {

@@ -17,7 +17,6 @@ type latestEvents struct {
 
 	mu          sync.Mutex
 	kept        []api.Event // oldest first, at most 2*maxKept
-	last        uint64      // sequence
 	transitions map[transition]uint64
 	commands    uint64
 	events      uint64
@@ -43,19 +42,22 @@ type journal interface {
 
 // follow reads what was, then what happens until ctx ends.
 func (c *latestEvents) follow(ctx context.Context, b journal) {
+	var last uint64
 	for e, err := range b.Events(ctx, api.EventQuery{Limit: maxKept}) {
 		if err != nil {
 			break // a damaged past is told by the journal
 		}
 		c.keep(e)
+		last = e.Sequence
 	}
 	close(c.ready)
 	for ctx.Err() == nil {
-		for e, err := range b.Events(ctx, api.EventQuery{After: c.last, Follow: true}) {
+		for e, err := range b.Events(ctx, api.EventQuery{After: last, Follow: true}) {
 			if err != nil {
 				break
 			}
 			c.add(e)
+			last = e.Sequence
 		}
 		select {
 		case <-ctx.Done():
@@ -67,7 +69,6 @@ func (c *latestEvents) follow(ctx context.Context, b journal) {
 func (c *latestEvents) keep(e api.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.last = e.Sequence
 	c.kept = append(c.kept, e)
 	if len(c.kept) >= 2*maxKept {
 		c.kept = append([]api.Event(nil), c.kept[maxKept:]...)

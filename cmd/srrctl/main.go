@@ -1,4 +1,4 @@
-// Command srrctl shows and steers a cluster of srrd daemons.
+// Command srrctl shows and controls a cluster of srrd daemons.
 package main
 
 import (

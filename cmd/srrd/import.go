@@ -14,7 +14,7 @@ func importKeepalived() *cobra.Command {
 		Use:   "import [NAME=]FILE...",
 		Short: "Write the configuration of each node from its keepalived.conf",
 		Long: `import reads one keepalived.conf for each node, with what it includes, and writes a
-directory for each node with what belongs into its /etc/srr. It lists all that it
+directory for each node with what belongs in its /etc/srr. It lists all that it
 could not take over, with file, line and why, and says what to do next. It starts
 nothing, and runs none of the scripts.
 
@@ -41,7 +41,7 @@ unicast_peer; with multicast they have to be given by --peers.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.Cluster, "cluster", "lan", "name of the cluster")
-	f.StringSliceVar(&o.Peers, "peers", nil, "NAME=ADDRESS,... of the nodes; they go before what the files say")
+	f.StringSliceVar(&o.Peers, "peers", nil, "NAME=ADDRESS,... of the nodes; they override what the files say")
 	f.StringVarP(&dir, "output", "o", "srr-import", "directory that gets a directory for each node")
 	f.BoolVar(&force, "force", false, "replace existing files")
 	return cmd

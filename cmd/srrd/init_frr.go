@@ -54,7 +54,7 @@ func (s *frrSetup) ifAsked(ctx context.Context, o config.InitOptions, out io.Wri
 	case o.VTY != "" || o.OSPFAPI != "":
 		return errors.New("--ospf-interface sets up the FRR of the distribution, which needs neither --vty nor --ospf-api")
 	case !isArea(cmp.Or(s.area, "0")):
-		return fmt.Errorf("%q is no area, such as 0 or 0.0.0.1", s.area)
+		return fmt.Errorf("%q is not an OSPF area, such as 0 or 0.0.0.1", s.area)
 	}
 	if _, err := os.Lstat(o.File); err == nil && !o.Force {
 		return fmt.Errorf("write %s: it exists already; --force replaces it", o.File)

@@ -80,11 +80,11 @@ func TestFRRRefusals(t *testing.T) {
 		link, area string
 		o          config.InitOptions
 	}{
-		"name it with":    {area: "1"},
-		"is no area":      {link: "lo", area: "0\nend"},
-		"no interface":    {link: "lo\nend"},
-		"exists already":  {link: "lo", o: config.InitOptions{File: dir}},
-		"needs neither -": {link: "lo", o: config.InitOptions{VTY: dir}},
+		"name it with":        {area: "1"},
+		"is not an OSPF area": {link: "lo", area: "0\nend"},
+		"no interface":        {link: "lo\nend"},
+		"exists already":      {link: "lo", o: config.InitOptions{File: dir}},
+		"needs neither -":     {link: "lo", o: config.InitOptions{VTY: dir}},
 	} {
 		s := &frrSetup{link: c.link, area: c.area, daemons: filepath.Join(dir, "none")}
 		if err := s.ifAsked(t.Context(), c.o, io.Discard); err == nil || !strings.Contains(err.Error(), want) {

@@ -95,5 +95,5 @@ type Agent interface {
 type Advice struct {
 	Timeout       [service.NumPrimitives]time.Duration
 	CheckInterval time.Duration
-	NoReload      bool // it has no primitive reload
+	NoReload      bool // it has no reload primitive
 }

@@ -43,7 +43,7 @@ var Kinds = []Kind{
 	{
 		Code: Medium, Severity: Critical,
 		Advice: "srrctl doctor; where there is an ospfd: is it running, with -a?",
-		Means:  "srrd has no connection to ospfd, or ospfd refuses what this node says; or it cannot listen for its `peers`, or has no certificate for them. Services stop here, unless `on-medium-loss: {keep: …}` says otherwise.",
+		Means:  "srrd has no connection to ospfd, or ospfd refuses this node's records; or it cannot listen for its `peers`, or has no certificate for them. Services stop here, unless `on-medium-loss: {keep: …}` says otherwise.",
 		Do:     "`systemctl status frr`: ospfd must run with `-a` and have `router ospf`. If the text names a router ID, make srr.yaml and ospfd agree. If the opaque type is in use, a second srrd or another program uses this ospfd. When ospfd answers again, the node joins by itself.",
 	},
 	{
@@ -79,13 +79,13 @@ var Kinds = []Kind{
 	{
 		Code: Redistribution, Severity: Warning,
 		Advice: "systemctl reload frr does that: srrctl drain first (docs/frr.md)",
-		Means:  "Somebody took srrd's lines out of ospfd. srrd made them again; until then routers had lost the addresses of this node.",
-		Do:     "It was mostly `systemctl reload frr`: [drain first](frr.md#what-srrd-configures). The alarm ends after 10 minutes.",
+		Means:  "Somebody took srrd's lines out of ospfd. srrd restored them; until then routers had lost the addresses of this node.",
+		Do:     "Usually it was `systemctl reload frr`: [drain first](frr.md#what-srrd-configures). The alarm ends after 10 minutes.",
 	},
 	{
 		Code: Announcement, Severity: Critical,
 		Advice: "does zebra answer (vtysh -d zebra -c 'show version')? A distribute-list, a summary-address, an OSPF interface with that subnet? srrctl doctor",
-		Means:  "No router has a way to an address that a node announces, or routers still have one to an address that was withdrawn. The text names the node.",
+		Means:  "No router has a route to an address that a node announces, or routers still have one to an address that was withdrawn. The text names the node.",
 		Do:     "On that node, `srrctl doctor`. Does zebra answer (`vtysh -d zebra -c 'show version'`)? Does a `distribute-list`, a `summary-address` or an OSPF interface with that subnet keep the address back? Until it is mended: `srrctl drain`. If ospfd still announces what is gone, restart FRR.",
 	},
 	{
@@ -134,7 +134,7 @@ var Kinds = []Kind{
 		Code: Stray, Severity: Warning, About: "SERVICE",
 		Advice: "srrctl show SERVICE",
 		Means:  "The service ran when srrd started, and srrd had not started it. srrd stops it first. If it is no longer configured, nobody stops it, and of a resource nobody else starts it.",
-		Do:     "Mostly its unit is enabled at boot: `systemctl disable UNIT`. If it is no longer configured: configure it again and `srrctl reload-config`. Or make sure that it does not run, then `srrctl confirm-stopped ROUTER-ID SERVICE` with the ID of this node.",
+		Do:     "Usually its unit is enabled at boot: `systemctl disable UNIT`. If it is no longer configured: configure it again and `srrctl reload-config`. Or make sure that it does not run, then `srrctl confirm-stopped ROUTER-ID SERVICE` with the ID of this node.",
 	},
 	{
 		Code: Address, Severity: Warning, About: "SERVICE",
@@ -157,13 +157,13 @@ var Kinds = []Kind{
 	{
 		Code: Unsettled, Severity: Warning,
 		Advice: "report it, with what these print: srrctl status; srrctl events",
-		Means:  "srrd came to no decision about a service or group: a mistake in srrd. It leaves that one as it is for a minute.",
+		Means:  "srrd came to no decision about a service or group: a bug in srrd. It leaves that one as it is for a minute.",
 		Do:     "Report it, with what `srrctl explain SERVICE` and `srrctl events` print.",
 	},
 	{
 		Code: Differs, Severity: Warning, About: "SERVICE",
 		Advice: "srrctl show SERVICE",
-		Means:  "Another node has another configuration of the service: agent, group, dependencies, scope or release. Nodes that differ from the one that runs it rank lower; if the group differs, they do not take it.",
+		Means:  "Another node has a different configuration of the service: agent, group, dependencies, scope or release. Nodes that differ from the one that runs it rank lower; if the group differs, they do not take it.",
 		Do:     "`srrctl show SERVICE`; make the files equal, and `srrctl reload-config`.",
 	},
 	{
@@ -186,25 +186,25 @@ var Kinds = []Kind{
 	},
 	{
 		Code: Signature, Severity: Critical, About: "ROUTER-ID",
-		Advice: "has that node its certificate? srrctl lsdb --advertiser ROUTER-ID; docs/security.md, signed records",
-		Means:  "Something was said in the name of that node without proof: unsigned, forged, or repeated. With `signatures: require` it counts for nothing, with `warn` it is used.",
-		Do:     "Has that node its certificate? If so, somebody else speaks in its name: [signed records](security.md#signed-records).",
+		Advice: "does that node have its certificate? srrctl lsdb --advertiser ROUTER-ID; docs/security.md, signed records",
+		Means:  "A record in the name of that node is unsigned, forged, or replayed. With `signatures: require` it is ignored, with `warn` it is used.",
+		Do:     "Does that node have its certificate? If so, somebody else speaks in its name: [signed records](security.md#signed-records).",
 	},
 	{
 		Code: OSPFAPI, Severity: Critical,
 		Advice: "srrctl doctor",
-		Means:  "The firewall rule that closes ospfd's API to other hosts is gone, and srrd could not make it again.",
+		Means:  "The firewall rule that closes ospfd's API to other hosts is gone, and srrd could not restore it.",
 		Do:     "Mend what `nft` says in the text. srrd tries again every 30 s. [Why it matters](security.md).",
 	},
 	{
 		Code: Console, Severity: Warning,
 		Advice: "journalctl -u srrd; this node still answers its own srrctl",
-		Means:  "Nobody has had the console of this node for a minute: it ends again and again, or its address cannot be opened. Services go on.",
-		Do:     "Is the address in `console.listen` on this host, and its port free? Otherwise `journalctl -u srrd` says why it ends. srrd tries again all the time; `srrctl` on the node and the other consoles work.",
+		Means:  "The console of this node has been down for a minute: it keeps exiting, or its address cannot be opened. Services go on.",
+		Do:     "Is the address in `console.listen` on this host, and its port free? Otherwise `journalctl -u srrd` says why it exits. srrd tries again all the time; `srrctl` on the node and the other consoles work.",
 	},
 	{
 		Code: Certificate, Severity: Warning,
-		Means: "A certificate, the CA or the list of revoked ones ends soon, or this node's certificate was revoked. After the end nobody can connect to this node's console; then it is critical.",
+		Means: "A certificate, the CA or the revocation list expires soon, or this node's certificate was revoked. Once it has expired nobody can connect to this node's console; then it is critical.",
 		Do:    "The text has the command. See [certificates](security.md#certificates).",
 	},
 	{
@@ -227,14 +227,14 @@ var Kinds = []Kind{
 	{
 		Code: TooMany, Severity: Warning,
 		Advice: "find out who floods them: srrctl lsdb",
-		Means:  "More nodes (1,024) or services of one node (4,096) speak in this cluster's name than srrd keeps. Later ones count for nothing until srrd is restarted.",
+		Means:  "More nodes (1,024) or services of one node (4,096) speak in this cluster's name than srrd keeps. Later ones are ignored until srrd is restarted.",
 		Do:     "Find out who floods them: `srrctl lsdb`. See [security](security.md).",
 	},
 	{
 		Code: Quorum, Severity: Critical,
 		Advice: "srrctl quorum",
 		Means:  "No majority of the voters answers this node. What is strict stops here within its lease and is not started; if no other node reaches a majority either, it runs nowhere. Other services go on.",
-		Do:     "`srrctl quorum` says who does not answer, and why. Mend the way there. A voter that is lost for ever is replaced while a majority is left: `srrctl quorum replace OLD NEW=ADDRESS`. [None is left](runbook.md#most-voters-are-lost-for-ever): `srrctl quorum recover`.",
+		Do:     "`srrctl quorum` says who does not answer, and why. Repair the connection. A voter that is lost for ever is replaced while a majority is left: `srrctl quorum replace OLD NEW=ADDRESS`. [None is left](runbook.md#most-voters-are-lost-for-ever): `srrctl quorum recover`.",
 	},
 	{
 		Code: Voter, Severity: Warning, About: "NODE",
@@ -245,7 +245,7 @@ var Kinds = []Kind{
 	{
 		Code: Voters, Severity: Notice,
 		Advice: "write the voters that srrctl quorum shows into quorum.voters",
-		Means:  "The file of this node names other voters than those that vote. It founds the first ones, and changes no later ones.",
+		Means:  "The file of this node names other voters than those that vote. The file only names the first voters, and cannot change them later.",
 		Do:     "Write the voters that `srrctl quorum` shows into `quorum.voters`. If the file is right: `srrctl quorum set NODE=ADDRESS …`.",
 	},
 	{
@@ -257,8 +257,8 @@ var Kinds = []Kind{
 	{
 		Code: Fence, Severity: Critical,
 		Advice: "journalctl -u srrd",
-		Means:  "srrd starts nothing strict, since the process is missing that would end it if srrd could not.",
-		Do:     "`journalctl -u srrd` says why it ends. srrd starts it again all the time.",
+		Means:  "srrd starts nothing strict, since the process that would stop it if srrd failed is not running.",
+		Do:     "`journalctl -u srrd` says why it exits. srrd starts it again all the time.",
 	},
 	{
 		Code: Copies, Severity: Warning, About: "SERVICE",
@@ -275,7 +275,7 @@ var Kinds = []Kind{
 	{
 		Code: Mirrors, Severity: Critical,
 		Advice: "journalctl -u srrd",
-		Means:  "The process that serves mirrored disks ends again and again. A disk that is in use on this node stands still, and nobody can write to the copies here.",
-		Do:     "`journalctl -u srrd` says why it ends. srrd starts it again all the time. If that does not help, switch the node off: another one takes the disk over.",
+		Means:  "The process that serves mirrored disks keeps exiting. A disk that is in use on this node stands still, and nobody can write to the copies here.",
+		Do:     "`journalctl -u srrd` says why it exits. srrd starts it again all the time. If that does not help, switch the node off: another one takes the disk over.",
 	},
 }

@@ -129,7 +129,7 @@ func (s *Snapshot) OldCopy(u service.Unit, node string) (*Service, *MirrorCopy) 
 // still takes. The core would refuse it, too, and does not know that.
 func (s *Snapshot) refuseOld(c *Command) error {
 	to := s.NodeTitle(c.Node)
-	switch u := s.unit(c.Unit); {
+	switch u := s.Unit(c.Unit); {
 	case c.Verb == Start && u != nil && !u.Stopped():
 		to = s.Node
 	case c.Verb != Move:
@@ -141,22 +141,15 @@ func (s *Snapshot) refuseOld(c *Command) error {
 	}
 	r := &Refusal{
 		Rule: "out-of-date", Text: fmt.Sprintf("the copy of %s on %s is %s; until it is good, %s cannot run there", svc.Name, to, old.Words(), c.Unit),
-		Advice: "srrctl show " + svc.Name + " tells how far it is",
+		Advice: "srrctl show " + svc.Name + " shows the progress",
 	}
 	switch on := svc.Running(); {
 	case len(on) == 0:
-		r.Advice = "srrctl explain " + svc.Name + " tells what it waits for"
+		r.Advice = "srrctl explain " + svc.Name + " shows what it waits for"
 	case !svc.Mirror.Holder:
-		r.Advice = fmt.Sprintf("%s has the disk, and only there can you see how far it is: srrctl show %s", on[0].Title(), svc.Name)
+		r.Advice = fmt.Sprintf("%s has the disk, and only there can you see the progress: srrctl show %s", on[0].Title(), svc.Name)
 	}
 	return r
-}
-
-func (s *Snapshot) unit(key service.Unit) *Unit {
-	if i := slices.IndexFunc(s.Units, func(u Unit) bool { return u.Key() == key }); i >= 0 {
-		return &s.Units[i]
-	}
-	return nil
 }
 
 // copyProblems are those of the copies of a disk. One node tells the others of them, and that may be
@@ -186,7 +179,7 @@ func (v *sight) copyProblems(svc *Service) (p []problem) {
 	for i := range m.Copies {
 		n := v.named(m.Copies[i].Node)
 		if n != nil && n.State == NodeUp && svc.On(n.RouterID) == nil {
-			add(n.Title()+" has a copy and not the service: nobody keeps that copy up to date", "configure "+svc.Name+" on "+n.Title()+", as on "+v.Node)
+			add(n.Title()+" has a copy, but does not have the service: nobody keeps that copy up to date", "configure "+svc.Name+" on "+n.Title()+", as on "+v.Node)
 		}
 	}
 	if old := v.oldCopies(svc); old != nil {

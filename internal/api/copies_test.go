@@ -61,7 +61,7 @@ func TestMoveWaitsForCopy(t *testing.T) {
 		change       func(*Snapshot)
 		text, advice string
 	}{
-		"to a copy that catches up":   {Command{Verb: Move, Unit: web, Node: 2}, nil, "the copy of disk on n2 is catching up 42 %, 1 min left", "srrctl show disk tells how far"},
+		"to a copy that catches up":   {Command{Verb: Move, Unit: web, Node: 2}, nil, "the copy of disk on n2 is catching up 42 %, 1 min left", "srrctl show disk shows the progress"},
 		"to a good one":               {Command{Verb: Move, Unit: web, Node: 1}, nil, "", ""},
 		"another group":               {Command{Verb: Move, Unit: service.Unit{Name: "x", Group: true}, Node: 2}, nil, "", ""},
 		"no move":                     {Command{Verb: Stop, Unit: web}, nil, "", ""},
@@ -102,7 +102,7 @@ func TestCopyProblems(t *testing.T) {
 		}, []string{"disk: 2 of 3 copies are good; that of n4 is out of date"}},
 		"a node with a copy lacks the service": {func(_ *Snapshot, d *Service) {
 			d.Mirror.Copies = []MirrorCopy{{Node: "n1", State: CopyGood}, {Node: "n2", State: CopyGood}, {Node: "n3", State: CopyGood}}
-		}, []string{"disk: n3 has a copy and not the service: nobody keeps that copy up to date"}},
+		}, []string{"disk: n3 has a copy, but does not have the service: nobody keeps that copy up to date"}},
 		"a node with the service lacks a copy": {func(_ *Snapshot, d *Service) { d.Mirror.Copies = d.Mirror.Copies[:1] }, []string{"disk: no copy on n2, so it cannot run there"}},
 		"this node has no copy":                {func(_ *Snapshot, d *Service) { d.Mirror = nil }, []string{"disk: no good copy of the disk on n2"}},
 		"on one node only": {func(s *Snapshot, d *Service) {

@@ -208,3 +208,13 @@ func nearlyEqual(a, b string) bool {
 	swapped := len(ra) == 2 && len(rb) == 2 && ra[0] == rb[1] && ra[1] == rb[0]
 	return len(ra) <= 1 && len(rb) <= 1 || swapped
 }
+
+// Unit is the group or lone service with that key; nil: there is none.
+func (s *Snapshot) Unit(key service.Unit) *Unit {
+	for i := range s.Units {
+		if s.Units[i].Key() == key {
+			return &s.Units[i]
+		}
+	}
+	return nil
+}

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"slices"
 	"time"
 
 	"srr/internal/routerid"
@@ -26,7 +27,7 @@ type EventQuery struct {
 	Node    string    // router ID or name; "": all
 	Service string    // "": all
 	Limit   int       // the newest so many of the past; 0: all
-	Follow  bool      // go on with what happens from now on
+	Follow  bool      // go on with new events
 	// Commands: only what users asked for, which is kept for a year; By: only what this user did.
 	Commands bool
 	By       string
@@ -45,6 +46,14 @@ type Explain struct {
 	// Objections are all rules that speak against running it on Node now, one sentence each. Of the
 	// group, and of each service, the one that decides comes first.
 	Objections []string `json:"objections,omitempty"`
+}
+
+// BlockingTitle is the heading of Blocking. What runs on a node may still wait for something there.
+func (e *Explain) BlockingTitle() string {
+	if slices.ContainsFunc(e.Candidates, func(c Candidate) bool { return c.Node == e.Node && c.Holds }) {
+		return "What it waits for on " + e.Node
+	}
+	return "What keeps it from running on " + e.Node
 }
 
 // Candidate is one node in the order of the ranking, best first.

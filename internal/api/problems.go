@@ -261,9 +261,9 @@ func (v *sight) nodeProblems(n *Node) []problem {
 	}{
 		{FlagCutOff, "cut off from all routers", "there: " + neighbors, Warning},
 		{FlagNotDurable, "cannot write its state to the disk", "there: df -h /var/lib/srr", Warning},
-		{FlagSelfDoubt, "stood still lately, or had no processor time", "", Warning},
+		{FlagSelfDoubt, "was paused recently, or got no processor time", "", Warning},
 		{FlagDetached, "detached: services run without a daemon", "there: systemctl start srrd", detached},
-		{FlagMaintenance, "in maintenance: nothing is touched there", "there: srrctl maintenance off", Notice},
+		{FlagMaintenance, "in maintenance: srrd starts and stops nothing there", "there: srrctl maintenance off", Notice},
 		{FlagDrained, "drained", "there: srrctl undrain", Notice},
 		{FlagJoinGate, "joining: starts nothing yet", "", Notice},
 	} {

@@ -77,7 +77,7 @@ func (v *sight) exclusionDiffers(svc *Service) string {
 	if len(with(true)) == 0 || len(with(false)) == 0 {
 		return ""
 	}
-	return "strict on " + titles(with(true), " and ") + ", not on " + titles(with(false), " or ") + ": it starts nowhere anew until the files agree"
+	return "strict on " + titles(with(true), " and ") + ", not on " + titles(with(false), " or ") + ": no node starts it until the files agree"
 }
 
 // lastOn says where the service ran when that was known last.
@@ -142,7 +142,7 @@ func (v *sight) instanceProblems(svc *Service, i *Instance, runs bool) []problem
 		add(Notice, "", on+": moves away when the next node is ready, and its open connections have ended or drain-for is over", "")
 	}
 	if i.Has(FlagHeldOff) {
-		add(Notice, "", on+": failed lately, so it takes the service from no other node", "there: srrctl clear "+svc.Name)
+		add(Notice, "", on+": failed recently, so it does not take the service from another node", "there: srrctl clear "+svc.Name)
 	}
 	switch {
 	case !i.Differs:

@@ -137,7 +137,7 @@ func (q *Quorum) Weigh() {
 	case spare < 0:
 		q.Loss = fmt.Sprintf("%d of %d must, so %s cannot run", most, len(q.Voters), what)
 	case q.Set == 0:
-		q.Loss = "the quorum is not founded yet, so " + what + " cannot run"
+		q.Loss = "the voters have not formed a quorum yet, so " + what + " cannot run"
 	case spare == 0:
 		q.Loss = with + "the loss of " + either(there, "or") + " stops " + what
 	case spare == 1:
@@ -218,7 +218,7 @@ func (s *Server) Govern(c Council) { s.council = c }
 
 // errNoQuorum is the answer where no file says who votes.
 var errNoQuorum = &Refusal{
-	Rule: "no-quorum", Text: "nobody votes here, so no service can be strict",
+	Rule: "no-quorum", Text: "no voters are configured, so no service can be strict",
 	Advice: "quorum: {voters: {NODE: ADDRESS, …}} with three of them in srr.yaml of each node, then systemctl restart srrd",
 }
 

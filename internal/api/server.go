@@ -187,7 +187,7 @@ func (s *Server) Within(places *Places, answer func(*http.Request) (any, error))
 func (s *Server) place(w http.ResponseWriter, r *http.Request, of *Places) (leave func()) {
 	if leave = of.Take(callerOf(r.Context())); leave == nil {
 		w.Header().Set("Retry-After", "1")
-		s.answerError(w, http.StatusServiceUnavailable, Error{Kind: KindBusy, Text: "too many questions at once, try again"})
+		s.answerError(w, http.StatusServiceUnavailable, Error{Kind: KindBusy, Text: "too many requests at once, try again"})
 	}
 	return leave
 }

@@ -123,7 +123,7 @@ type Node struct {
 // The states of a node.
 const (
 	NodeUp      = "up"
-	NodeSuspect = "suspect" // somebody believes that it is down
+	NodeSuspect = "suspect" // a neighbor has lost it
 	NodeDown    = "down"    // the network says that it cannot be reached
 	NodeSilent  = "silent"  // can be reached, but srrd there is silent
 )

@@ -14,7 +14,7 @@ func (a *app) availability() *cobra.Command {
 		Use: "availability", Short: "For how long each service was served, in 30 and 365 days",
 		Long: `Prints for how long this node has seen each service served, in percent of the last
 30 and 365 days, today included, with the class: the number of nines. Planned work
-is apart: what an operator stopped, and maintenance or draining of all nodes that
+is counted separately: what an operator stopped, and maintenance or draining of all nodes that
 offer a service. SEEN is how much of these days this node has seen.`,
 		Example: `  srrctl availability
   srrctl availability -o json | jq -r '.[] | select(.month.class < 4) | .service'`,

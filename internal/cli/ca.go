@@ -18,7 +18,7 @@ import (
 
 const caLong = `The certificate authority of the cluster: it vouches for nodes, for the keys
 that sign their records, and for users. It is a directory on one host, for
-root only; srrd does not need it, but to enrol nodes. Keep a copy: without it no
+root only; srrd needs it only to enrol nodes. Keep a copy: without it no
 node can be added, and nothing can be revoked.
 
 These commands work on files and need no daemon.`
@@ -64,7 +64,7 @@ func (a *app) caInit() *cobra.Command {
 	c := &cobra.Command{
 		Use: "init --cluster NAME", Short: "Make the CA of a cluster",
 		Long: `Makes the CA of a cluster in ca below the directory, once. Its key is ECDSA P-256
-and good for 20 years. Everything that it issues is written down there.`,
+and good for 20 years. Everything that it issues is recorded there.`,
 		Example: "  srrctl ca init --cluster shop",
 		Args:    args(),
 		RunE: func(*cobra.Command, []string) error {
@@ -83,7 +83,7 @@ and good for 20 years. Everything that it issues is written down there.`,
 				return err
 			}
 			a.print.line(text("made the CA of cluster " + cluster + " in " + a.caDir()))
-			a.print.line(text("Keep a copy of that directory where nobody else reads it."))
+			a.print.line(text("Back up that directory, and keep the backup secret."))
 			a.print.heading("Next:")
 			a.print.line(text("  srrctl ca issue node NAME --router-id ID --here     for this host"))
 			a.print.line(text("  srrctl token NAME --router-id ID --server HOST:PORT for each other one"))
@@ -119,9 +119,9 @@ func (a *app) publish(c *ca.CA) error {
 
 func (a *app) caRevoke() *cobra.Command {
 	return &cobra.Command{
-		Use: "revoke SERIAL|node/NAME|user/NAME", Short: "Take certificates back",
-		Long: `Takes one certificate back by its serial number, or all of a node or user, and
-writes the list of what was revoked (crl.pem). srrd tells the other nodes at once,
+		Use: "revoke SERIAL|node/NAME|user/NAME", Short: "Revoke certificates",
+		Long: `Revokes one certificate by its serial number, or all of a node or user, and
+writes the revocation list (crl.pem). srrd tells the other nodes at once,
 and each asks for a newer list every minute; to a node that none reaches, copy the file.
 Requests of somebody who was revoked are refused from then on, also over an open connection.
 
@@ -155,8 +155,8 @@ there first, if that node still obeys.`,
 
 func (a *app) caCRL() *cobra.Command {
 	return &cobra.Command{
-		Use: "crl", Short: "Sign the list of what was revoked anew",
-		Long: `Signs the list of what was revoked anew, writes it to crl.pem, and prints it. Each
+		Use: "crl", Short: "Sign the revocation list again",
+		Long: `Signs the revocation list again, writes it to crl.pem, and prints it. Each
 list is good for a year; revoke makes a new one, too.`,
 		Example: "  srrctl ca crl | ssh n2 'cat > /etc/srr/pki/crl.pem.new && mv /etc/srr/pki/crl.pem.new /etc/srr/pki/crl.pem'",
 		Args:    args(),

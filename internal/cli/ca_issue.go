@@ -75,8 +75,8 @@ func (a *app) issueNode() *cobra.Command {
 		Use: "node NAME --router-id ID", Short: "Issue the certificates of a node",
 		Long: `Makes the keys of a node and certifies them: node.crt for TLS and records.crt for
 what it floods, good for two years. They are written with crl.pem and ca.crt into
-a directory of that name, or where srrd of this host looks (--here). Carry the
-directory to the node's /etc/srr/pki as secretly as a password.`,
+a directory of that name, or where srrd of this host looks (--here). Copy the
+directory to the node's /etc/srr/pki, and keep it as secret as a password.`,
 		Example: `  srrctl ca issue node n1 --router-id 10.0.0.1 --dns n1.example.org --ip 192.0.2.1 --here
   srrctl ca issue node n2 --router-id 10.0.0.2 --out /root/n2`,
 		Args: args("NAME"),
@@ -121,8 +121,8 @@ func (a *app) issueWitness() *cobra.Command {
 	c := &cobra.Command{
 		Use: "witness NAME", Short: "Issue the certificate of a node that only votes",
 		Long: `Makes the key of a witness and certifies it for two years: a node that votes on strict
-services and runs none, so that it has no router ID. Nodes believe it nothing else.
-What is written is carried there as that of a node; srrctl token NAME is better where
+services and runs none, so that it has no router ID. It is good for nothing else.
+Copy the files there as for a node; srrctl token NAME is better where
 the witness can reach a console.`,
 		Example: "  srrctl ca issue witness pi --out /root/pi",
 		Args:    args("NAME"),
@@ -149,7 +149,7 @@ func (a *app) nodeDir(out string, here bool, name string) string {
 func vacant(dir string) error {
 	for _, f := range []string{identity.FileNodeKey, identity.FileRecordsKey} {
 		if _, err := os.Lstat(filepath.Join(dir, f)); err == nil {
-			return fmt.Errorf("%s: there are keys already; srrctl ca renew node/NAME certifies them anew, or move them away", dir)
+			return fmt.Errorf("%s: there are keys already; srrctl ca renew node/NAME renews their certificates, or move them away", dir)
 		}
 	}
 	return nil
@@ -166,7 +166,7 @@ func (a *app) deliver(c *ca.CA, dir string, certs ca.NodeCertificates, keys *ca.
 	}
 	a.print.line(text("wrote the certificates of node " + certs.TLS.Subject.CommonName + " to " + dir + ", good until " + a.day(certs.TLS)))
 	if dir != a.pki {
-		a.print.line(text("Carry it to " + identity.DefaultDir + " of that node; srrd there reads it within ten seconds."))
+		a.print.line(text("Copy it to " + identity.DefaultDir + " of that node; srrd there reads it within ten seconds."))
 	}
 	return nil
 }
@@ -176,7 +176,7 @@ func (a *app) day(c *x509.Certificate) string { return c.NotAfter.In(a.Zone).For
 func (a *app) caRenew() *cobra.Command {
 	out, here := "", false
 	c := &cobra.Command{
-		Use: "renew node/NAME", Short: "Certify the keys of a node anew",
+		Use: "renew node/NAME", Short: "Renew the certificates of a node",
 		Long: `Issues new certificates for the keys that a node has, with the same names, and
 writes them without keys: into a directory of the node's name, or where srrd of
 this host looks (--here). srrd takes them over without a restart. A user gets a
@@ -271,7 +271,7 @@ func (a *app) writeUser(c *ca.CA, name string, role identity.Role, p12, pem stri
 	}
 	a.print.line(text("wrote " + p12 + " for " + role.String() + " " + name + ", good until " + a.day(cert)))
 	a.print.line(text("password: " + password))
-	a.print.line(text("It is not kept anywhere. Give it to the user by another way than the file."))
+	a.print.line(text("It is not kept anywhere. Send it to the user separately from the file."))
 	return nil
 }
 

@@ -57,7 +57,7 @@ func TestCA(t *testing.T) {
 	f := newFiles(t)
 	f.do("ca list", "srrctl ca init was run")
 	f.do("ca init", "--cluster")
-	f.do("ca init --cluster SHOP", "no name of a cluster")
+	f.do("ca init --cluster SHOP", "not a cluster name")
 	if out := f.do("ca init --cluster shop", ""); !strings.Contains(out, "srrd init") {
 		t.Errorf("%s", out)
 	}
@@ -68,7 +68,7 @@ func TestCA(t *testing.T) {
 
 	f.do("ca issue node n1", "--router-id")
 	f.do("ca issue node n1 --router-id 10.0.0.1 --ip n1", "want an address")
-	f.do("ca issue node N1 --router-id 10.0.0.1", "no name of a node")
+	f.do("ca issue node N1 --router-id 10.0.0.1", "not the name of a node")
 	f.do("ca issue node n1 --router-id 10.0.0.1 --here --ip 192.0.2.1 --dns n1.example.org", "")
 	f.do("ca issue node n1 --router-id 10.0.0.1 --here", "there are keys already")
 	n1 := f.store(f.dir, "n1", 1)
@@ -80,7 +80,7 @@ func TestCA(t *testing.T) {
 
 	f.do("ca issue host n3", "node or user")
 	f.do("ca issue user anna", "--role")
-	f.do("ca issue user anna --role root", "is no role")
+	f.do("ca issue user anna --role root", "is not a role")
 	f.do("ca issue user anna --role operator --pem anna.pem", "")
 	if _, err := tls.LoadX509KeyPair("anna.pem", "anna.pem"); err != nil {
 		t.Error(err)
@@ -164,7 +164,7 @@ func TestTokenAndJoin(t *testing.T) {
 	token := strings.TrimSpace(out[strings.Index(out, "srr-join-1."):])
 
 	there.do("join", "join needs a token")
-	there.do("join x", "no token")
+	there.do("join x", "not an enrolment token")
 	there.do("join "+token[:len(token)-1]+"!", "damaged")
 	there.stdin = out // where no other user of the host reads it
 	if out := there.do("join", ""); !strings.Contains(out, "node n2 (10.0.0.2) of cluster shop") {

@@ -15,12 +15,12 @@ import (
 )
 
 const configureLong = `Shows what the text of a service would change on each of the nodes, or why not; with
---yes it is saved and in force there at once, if every one of them takes it. The text is
+--yes it is saved and in force there at once, if every one of them accepts it. The text is
 the file conf.d/SERVICE.yaml of a node, and is read from standard input unless --file
 says otherwise. Without NODE it is for the node that is asked.
 
 No node configures another: each is told by your own srrctl, with your certificate.
-It takes an administrator, and edit: true in the section console of each srr.yaml.`
+It needs an administrator, and edit: true in the section console of each srr.yaml.`
 
 // told is what a node says of a text.
 type told struct {
@@ -42,7 +42,7 @@ func (a *app) configure() *cobra.Command {
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, given []string) error {
 			if a.remote.on != "" {
-				return a.usage(errors.New("what is for administrators is not carried to other nodes: name them behind the service"))
+				return a.usage(errors.New("an administrator's command is not forwarded to other nodes: name them after the service"))
 			}
 			text, err := "", error(nil)
 			if !remove {
@@ -161,7 +161,7 @@ func (a *app) configureOn(ctx context.Context, nodes []*told, f api.File, save b
 	return err
 }
 
-var errNotTaken = &api.Refusal{Rule: "configuration", Text: "not every node takes it; where no other word stands, nothing was changed"}
+var errNotTaken = &api.Refusal{Rule: "configuration", Text: "not every node accepts it; nothing was changed, except where it says so"}
 
 func problemsOf(err error) []string {
 	if r, ok := errors.AsType[*api.Refusal](err); ok {

@@ -69,7 +69,7 @@ func TestConfigureNodes(t *testing.T) {
 	if code, out := run("", "n2", "--delete", "--yes"); code != exitOK || f1.text != good || f2.text != "" {
 		t.Errorf("deleted on n2: %d %s", code, out)
 	}
-	for args, want := range map[string]string{"n1 --on n2": "not carried", "n3": "n3 has no console", "n9": "n9"} {
+	for args, want := range map[string]string{"n1 --on n2": "not forwarded", "n3": "n3 has no console", "n9": "n9"} {
 		if code, out := run(good, strings.Fields(args)...); code == exitOK || !strings.Contains(out, want) {
 			t.Errorf("%s: %d %s", args, code, out)
 		}

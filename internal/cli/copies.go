@@ -13,7 +13,7 @@ func (p *printer) printCopies(s *api.Snapshot, svc *api.Service) {
 	if len(m.Copies) == 0 {
 		p.heading("Copies")
 		if m.Unheard {
-			p.line(text("Not known here: no majority of the voters has answered " + s.Node + " yet. srrctl quorum tells why."))
+			p.line(text("Not known here: no majority of the voters has answered " + s.Node + " yet. srrctl quorum shows why."))
 		} else {
 			p.line(text("None: the mirror was never created. srrctl mirror create " + svc.Name + " does that."))
 		}
@@ -34,6 +34,6 @@ func (p *printer) printCopies(s *api.Snapshot, svc *api.Service) {
 	}
 	p.table(rows...)
 	if on := svc.Running(); !m.Holder && m.Good() < len(m.Copies) && len(on) > 0 {
-		p.line(in(faint, "As the voters have it. Only "+on[0].Title()+", which has the disk, knows whether a copy catches up, and how far it is."))
+		p.line(in(faint, "According to the voters. Only "+on[0].Title()+", which has the disk, knows whether a copy catches up, and how far it is."))
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 func (a *app) doctor() *cobra.Command {
 	return &cobra.Command{
-		Use: "doctor", Short: "What around the daemon is wrong or could be better",
+		Use: "doctor", Short: "Check FRR and the host for faults and slow settings",
 		Long: `Checks what the daemon depends on: the routing daemons, their timers and
 interfaces, units that should not start at boot, and so on. Each finding says
 what was found, what should be, what the change gains, and the lines to enter.

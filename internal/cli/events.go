@@ -37,12 +37,12 @@ or RFC 3339.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&since, "since", "", "only what happened at or after `TIME`")
-	f.BoolVarP(&q.Follow, "follow", "f", false, "go on with what happens from now on")
+	f.BoolVarP(&q.Follow, "follow", "f", false, "keep printing new events")
 	f.StringVar(&q.Service, "service", "", "only of this `SERVICE`")
 	f.StringVar(&q.Node, "node", "", "only of this `NODE`")
 	f.BoolVar(&q.Commands, "commands", false, "only what users asked for, of the last year")
 	f.StringVar(&q.By, "by", "", "only what this `USER` asked for")
-	f.IntVarP(&q.Limit, "limit", "n", 0, "only the newest `N` of the past")
+	f.IntVarP(&q.Limit, "limit", "n", 0, "only the newest `N` events")
 	_ = cmd.RegisterFlagCompletionFunc("service", a.completeServices)
 	_ = cmd.RegisterFlagCompletionFunc("node", a.completeNodes)
 	cmd.MarkFlagsMutuallyExclusive("follow", "commands")
@@ -120,9 +120,7 @@ func (p *printer) printEvent(e *api.Event, now time.Time) {
 	}
 	cells := []cell{in(faint, p.clock(e.Time, now)+e.Time.Format(".000")+"  "), in(bold, subject)}
 	if e.To != "" {
-		from := strings.TrimPrefix(e.From, "active/")
-		to := strings.TrimPrefix(e.To, "active/")
-		cells = append(cells, text("  "+from+" -> "), in(stateStyle(e.To), to))
+		cells = append(cells, transition(e.From, e.To)...)
 	}
 	if why := joinFact(e.Reason, e.Detail); why != "" {
 		cells = append(cells, text("  "+why))
@@ -131,4 +129,13 @@ func (p *printer) printEvent(e *api.Event, now time.Time) {
 		cells = append(cells, in(faint, "  ("+took(e.TookSeconds)+")"))
 	}
 	p.line(cells...)
+}
+
+// transition is a change of state, or the state alone if something happened without one.
+func transition(from, to string) []cell {
+	state := in(stateStyle(to), strings.TrimPrefix(to, "active/"))
+	if from == to {
+		return []cell{text("  "), state}
+	}
+	return []cell{text("  " + strings.TrimPrefix(from, "active/") + " -> "), state}
 }

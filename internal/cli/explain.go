@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -45,8 +46,8 @@ func (p *printer) printExplain(e *api.Explain) {
 	for i := range e.Candidates {
 		p.printCandidate(i+1, &e.Candidates[i])
 	}
-	p.list("Rules that object on "+e.Node+", the deciding one first", e.Objections)
-	p.list("What keeps it from running on "+e.Node, e.Blocking)
+	p.list("Rules against running it on "+e.Node+", the deciding one first", e.Objections)
+	p.list(e.BlockingTitle(), e.Blocking)
 	p.list("What would change it", e.Changes)
 }
 
@@ -71,15 +72,15 @@ func (p *printer) printCandidate(rank int, c *api.Candidate) {
 		p.line(in(faint, "      "+strings.Join(c.Facts, ", ")))
 	}
 	if c.Rule != "" {
-		p.line(textf("      before the next by: %s", joinRule(c)))
+		p.line(textf("      ahead of the next by the rule %s", joinRule(c)))
 	}
 }
 
 func joinRule(c *api.Candidate) string {
 	if c.Comparison == "" {
-		return c.Rule
+		return strconv.Quote(c.Rule)
 	}
-	return fmt.Sprintf("%s (%s)", c.Rule, c.Comparison)
+	return fmt.Sprintf("%q (%s)", c.Rule, c.Comparison)
 }
 
 func (p *printer) list(title string, items []string) {

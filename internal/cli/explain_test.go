@@ -13,7 +13,7 @@ func TestExplainObjections(t *testing.T) {
 	want := []string{"group shop is not claimed: an operator stopped it (anna)", "group shop is not claimed: this node is drained"}
 	s.fake.Answer.Objections = want
 	code, out, _ := s.run(t.Context(), "explain", "web")
-	if code != exitOK || !strings.Contains(out, "Rules that object on n1, the deciding one first\n  - "+strings.Join(want, "\n  - ")+"\n") {
+	if code != exitOK || !strings.Contains(out, "Rules against running it on n1, the deciding one first\n  - "+strings.Join(want, "\n  - ")+"\n") {
 		t.Errorf("exit code %d:\n%s", code, out)
 	}
 	_, out, _ = s.run(t.Context(), "explain", "web", "-o", "json")

@@ -11,7 +11,7 @@ import (
 )
 
 const loginLong = `Lets somebody use the console of this node whose browser can show no certificate:
-with a token, once, for a session that ends. It takes root on the node, or the
+with a token, once, for a session that ends. It needs root on the node, or the
 certificate of an administrator. Tokens and sessions are in the memory of srrd: its
 restart ends them.`
 

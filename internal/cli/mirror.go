@@ -12,8 +12,8 @@ func (a *app) mirror() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "mirror COMMAND", Short: "Create and mend a disk that follows its service",
 		Long: `A service with the key mirror is a disk of which each node has a copy. These make it
-once, and help when a copy is lost; everything else happens by itself. Of such a service
-show tells how the copies are.`,
+once, and help when a copy is lost; everything else happens by itself.
+srrctl show prints the state of the copies.`,
 		Example: `  srrctl mirror create disk --ext4
   srrctl mirror add disk n2`,
 		Args: args("COMMAND"),
@@ -67,7 +67,7 @@ What was there before is not taken over: copy it into the disk when that is moun
 func (a *app) mirrorAdd() *cobra.Command {
 	var overwrite bool
 	cmd := &cobra.Command{
-		Use: "add SERVICE NODE", Short: "Make the copy of a node anew, as after its disk was replaced",
+		Use: "add SERVICE NODE", Short: "Rebuild the copy of a node, as after its disk was replaced",
 		Long:    "Has the node make a new copy on its device, which is then filled from the others.",
 		Example: `  srrctl mirror add disk n2`,
 		Args:    args("SERVICE", "NODE"),
@@ -98,7 +98,7 @@ discarded.`,
 
 func (a *app) mirrorDiscard() *cobra.Command {
 	return &cobra.Command{
-		Use: "discard SERVICE NODE", Short: "Give up what only a copy has that was set aside",
+		Use: "discard SERVICE NODE", Short: "Overwrite a copy that was set aside",
 		Long:    "The copy is made equal to the others. Nothing brings back what only it had.",
 		Example: `  srrctl mirror discard disk n1`,
 		Args:    args("SERVICE", "NODE"),
@@ -110,7 +110,7 @@ func (a *app) mirrorDiscard() *cobra.Command {
 
 func (a *app) mirrorRemove() *cobra.Command {
 	return &cobra.Command{
-		Use: "remove SERVICE NODE", Short: "End the copy of a node for good",
+		Use: "remove SERVICE NODE", Short: "Remove the copy of a node for good",
 		Long: `The others go on without it, and nobody misses it any more. Before that, take the service
 out of the configuration of that node, or move it away if it runs there.`,
 		Example: `  srrctl mirror remove disk n3`,

@@ -37,7 +37,7 @@ func onOrOff(r *api.Request, given []string) error {
 var nodeVerbs = []verb{
 	{
 		verb: api.Drain, use: "drain [--stop] [--no-wait] [--timeout DURATION]", yes: true,
-		short: "Give all services of this node away",
+		short: "Move all services away from this node",
 		long: `Lets other nodes take over what runs here, and takes nothing over while another
 node can. Refused with the list of services that have nowhere to go, unless
 --stop. It lasts until undrain, also across restarts.
@@ -59,14 +59,14 @@ be reached any more, which are failures.`,
 	},
 	{
 		verb: api.Maintenance, use: "maintenance on|off", args: []string{"on|off"},
-		short: "Touch no service on this node, whatever happens",
+		short: "Start, stop and restart no service on this node",
 		long: `While it is on, the daemon starts, stops and restarts nothing here, so that you
 can. If the node cannot be reached any more, other nodes take over all the same.`,
 		example: "  srrctl maintenance on --reason \"debugging nginx\"",
 	},
 	{
 		verb: api.ReloadConfig, use: "reload-config [--pending]",
-		short: "Let the daemon read its configuration again",
+		short: "Reload the daemon's configuration",
 		long: `Checks the configuration, and brings into force what can change now. What needs an
 inactive service is refused with a list; with --pending it follows as soon as the
 service is inactive. What can change only when the daemon starts is refused. With a

@@ -11,10 +11,10 @@ import (
 
 func (a *app) nodes() *cobra.Command {
 	return &cobra.Command{
-		Use: "nodes", Short: "The nodes and how they are",
+		Use: "nodes", Short: "The nodes and their states",
 		Long: `Lists the nodes that this node knows.
 
-States: up; suspect: somebody believes that it is down; down: the network says
+States: up; suspect: a neighbor has lost it; down: the network says
 that it cannot be reached; silent: can be reached, but srrd there is silent.`,
 		Example: `  srrctl nodes
   srrctl nodes -o json | jq -r '.[] | select(.state != "up") | .name'`,

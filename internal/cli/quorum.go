@@ -54,11 +54,11 @@ run there, with a certificate of this cluster and the same quorum.voters.
 It may be given on any server, not on a witness. It needs a majority of the present
 voters, and an answer of each new one. It waits until that is done; after 30 s it gives
 up, changes nothing, and says what it has waited for. What runs is not interrupted.
-Write the new voters into the files, too: a file only founds the first ones.`
+Write the new voters into the files, too: a file only names the first ones.`
 
 func (a *app) quorumReplace() *cobra.Command {
 	return &cobra.Command{
-		Use: "replace OLD NEW", Short: "Have another voter in the place of one, also of one that is dead",
+		Use: "replace OLD NEW", Short: "Replace a voter, also a dead one",
 		Long: `Takes the vote from OLD and gives it to NEW. A node that has lost its state is a new
 voter, whatever its name is: "replace pi pi" lets it in again.
 
@@ -75,7 +75,7 @@ voter, whatever its name is: "replace pi pi" lets it in again.
 func (a *app) quorumSet() *cobra.Command {
 	return &cobra.Command{
 		Use: "set NODE[=ADDRESS]...", Short: "Name all voters, so that three become five, or five three",
-		Long:    "Has these vote from now on and nobody else: 3, 5 or 7.\n\n" + howVotersChange,
+		Long:    "Makes these nodes the voters, and nobody else: 3, 5 or 7.\n\n" + howVotersChange,
 		Example: `  srrctl quorum set n1 n2 pi n4=10.0.0.4 n5=10.0.0.5`,
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, given []string) error {
@@ -89,8 +89,8 @@ func (a *app) quorumRecover() *cobra.Command {
 	var longest time.Duration
 	cmd := &cobra.Command{
 		Use: "recover [NODE[=ADDRESS]...]", Short: "Go on after a majority of the voters was lost for ever",
-		Long: `Has these vote from now on: those that are left, and new ones, together 1, 3, 5 or 7.
-Without names this node votes alone, until "srrctl quorum set" gives it company. Nobody
+		Long: `Makes these nodes the voters: those that are left, and new ones, together 1, 3, 5 or 7.
+Without names this node votes alone, until "srrctl quorum set" adds others. Nobody
 needs to agree, so it is for voters that will never come back: while a majority is
 left, or will be switched on again, use "replace".
 
@@ -131,7 +131,7 @@ func (a *app) changeVoters(cmd *cobra.Command, c api.VoterChange) error {
 	c.OnBehalf = a.onBehalf()
 	reply, err := a.client.ChangeVoters(cmd.Context(), c)
 	if err != nil && cmd.Context().Err() != nil {
-		return fmt.Errorf("interrupted; the change goes on, and srrctl quorum tells what became of it")
+		return fmt.Errorf("interrupted; the change goes on, and srrctl quorum shows what became of it")
 	}
 	if err != nil {
 		return err
@@ -139,7 +139,7 @@ func (a *app) changeVoters(cmd *cobra.Command, c api.VoterChange) error {
 	return a.answer(reply)
 }
 
-// idleWitness reports whether the answer is that of a witness which is none of the voters.
+// idleWitness reports whether the answer is that of a witness which is not one of the voters.
 func idleWitness(q *api.Quorum) bool {
 	return q.Witness && !slices.ContainsFunc(q.Voters, func(v api.Voter) bool { return v.Self })
 }
@@ -157,7 +157,7 @@ func (p *printer) printQuorum(q *api.Quorum, now time.Time) {
 	}
 	p.line(head1, text(": "+q.Loss))
 	if q.Set == 0 {
-		p.line(in(yellow, "No voters are in force yet: those of the files found the quorum when all of them answer and have the same list."))
+		p.line(in(yellow, "No voters are in force yet: those in the files form the quorum when all of them answer and have the same list."))
 	}
 	if q.Changing != "" {
 		p.line(in(yellow, "A change of the voters is under way and waits for: "), text(q.Changing))

@@ -22,7 +22,7 @@ func (b *bereft) ChangeVoters(_ context.Context, c api.VoterChange) (api.Reply, 
 		return api.Reply{}, &api.Refusal{Rule: "recovery", Text: "nobody can check it", List: []string{"it may run twice"}, Phrase: loss, Advice: "--confirm"}
 	}
 	b.done = append(b.done, c)
-	return api.Reply{Text: "these vote now: n1"}, nil
+	return api.Reply{Text: "the voters are now: n1"}, nil
 }
 
 // TestRecover: who gives voters up has to type who they are; a script says so at once.
@@ -37,10 +37,10 @@ func TestRecover(t *testing.T) {
 		code  int
 		says  string
 	}{
-		{true, loss + "\n", "", exitOK, "these vote now"},
+		{true, loss + "\n", "", exitOK, "the voters are now"},
 		{true, "yes\n", "", exitFailed, "nothing was done"},
 		{false, loss + "\n", "", exitRefused, "it may run twice"},
-		{false, "", "--confirm=" + loss, exitOK, "these vote now"},
+		{false, "", "--confirm=" + loss, exitOK, "the voters are now"},
 		{true, loss + "\n", "--confirm=pi is lost for ever", exitRefused, "nobody can check it"},
 	} {
 		s.tty, s.stdin = c.tty, c.typed

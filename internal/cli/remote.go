@@ -30,10 +30,10 @@ type remote struct {
 func (r *remote) add(f *pflag.FlagSet) {
 	f.StringVar(&r.server, "server", "", "ask the console at `HOST:PORT` of a node, not the daemon of this host (default $SRR_SERVER)")
 	f.StringVar(&r.ca, "ca", "", "`FILE` of the cluster's CA (default $SRR_CA or ~/.config/srr/ca.crt)")
-	f.StringVar(&r.crl, "crl", "", "`FILE` of what its CA revoked (default $SRR_CRL, or crl.pem beside the file of the CA)")
+	f.StringVar(&r.crl, "crl", "", "`FILE` of the CA's revocation list (default $SRR_CRL, or crl.pem beside the file of the CA)")
 	f.StringVar(&r.cert, "cert", "", "`FILE` of your certificate (default $SRR_CERT or ~/.config/srr/user.crt)")
 	f.StringVar(&r.key, "key", "", "`FILE` of its key (default $SRR_KEY, ~/.config/srr/user.key, or the file of the certificate)")
-	f.StringVar(&r.on, "on", "", "let the console carry the command to this `NODE`")
+	f.StringVar(&r.on, "on", "", "let the console forward the command to this `NODE`")
 }
 
 // asksNobody marks commands that need no daemon: they work on files of this host.
@@ -71,11 +71,11 @@ func (a *app) reach(cmd *cobra.Command) (err error) {
 func (a *app) connect() (*client.Client, error) {
 	r := a.remote
 	if a.socket != "" && r.server != "" {
-		return nil, a.usage(errors.New("--socket and --server: which one is to be asked?"))
+		return nil, a.usage(errors.New("give either --socket or --server, not both"))
 	}
 	if r.server = a.server(); r.server == "" {
 		if r.on != "" {
-			return nil, a.usage(errors.New("--on needs --server: a console carries commands to other nodes, the socket of the daemon does not"))
+			return nil, a.usage(errors.New("--on needs --server: a console forwards commands to other nodes, the socket of the daemon does not"))
 		}
 		return client.New(a.socketPath()), nil
 	}
@@ -119,7 +119,7 @@ func (a *app) connectRemote(r remote) (*client.Client, error) {
 		return nil, err
 	}
 	if c := user.Leaf; identity.EndsSoon(c, a.Now()) {
-		a.complain("your certificate ends at %s; on the host of the CA, srrctl ca issue user makes another one", c.NotAfter.In(a.Zone).Format(time.DateTime))
+		a.complain("your certificate expires at %s; on the host of the CA, srrctl ca issue user makes another one", c.NotAfter.In(a.Zone).Format(time.DateTime))
 	}
 	host, _, _ := net.SplitHostPort(address) // it was checked
 	lists, err := r.lists()
@@ -140,7 +140,7 @@ func (r *remote) lists() ([]*x509.RevocationList, error) {
 	}
 	lists, err := identity.ReadLists(r.crl)
 	if err != nil {
-		return nil, fmt.Errorf("read what was revoked: %w", err)
+		return nil, fmt.Errorf("read the revocation list: %w", err)
 	}
 	return lists, nil
 }

@@ -38,21 +38,21 @@ func TestRemoteTrouble(t *testing.T) {
 	}{
 		{"--server ftp://x:1 status", exitUsage, "want https://HOST:PORT"},
 		{"--server n1 status", exitUsage, "want https://HOST:PORT"},
-		{"--server " + a.n1 + " --socket /x status", exitUsage, "which one"},
+		{"--server " + a.n1 + " --socket /x status", exitUsage, "not both"},
 		{"--server " + a.n1 + " ca list", exitUsage, "without --server"},
 		{"--on n2 join TOKEN", exitUsage, "without --server"},
 		{"--server https://127.0.0.1:1/ status", exitUnreachable, "console.listen"},
-		{"--server " + noTLS(t) + " status", exitUnreachable, "speaks no TLS"},
+		{"--server " + noTLS(t) + " status", exitUnreachable, "does not speak TLS"},
 		{"--server " + elsewhere + " status", exitUnreachable, "node n2 answers at 127.0.0.2, which its certificate does not name\n  try: --server with a name of its certificate (n2, localhost, 127.0.0.1, 10.0.0.2)"},
-		{"--server " + revoked + " --crl " + crl + " status", exitUnreachable, "the certificate of who answers at 127.0.0.3 was revoked\n  try: --server with another node"},
-		{"--crl /nonexistent status", exitFailed, "read what was revoked: "},
-		{"--ca " + foreign + " --crl " + crl + " status", exitFailed, "no accepted CA"},
-		{"--ca " + foreign + " status", exitUnreachable, "not of the cluster whose CA was given"},
+		{"--server " + revoked + " --crl " + crl + " status", exitUnreachable, "the certificate of the server at 127.0.0.3 was revoked\n  try: --server with another node"},
+		{"--crl /nonexistent status", exitFailed, "read the revocation list: "},
+		{"--ca " + foreign + " --crl " + crl + " status", exitFailed, "not an accepted CA"},
+		{"--ca " + foreign + " status", exitUnreachable, "does not belong to the cluster whose CA was given"},
 		{"--ca /nonexistent status", exitFailed, "there is no /nonexistent"},
 		{"--ca " + dave + " status", exitFailed, "PRIVATE KEY"},
 		{"--cert " + open + " status", exitFailed, "can be read by others (chmod 600"},
 		{"--cert " + dave + " --key " + a.env["SRR_CERT"] + " status", exitFailed, "private key does not match"},
-		{"--cert " + a.pem(other.User("eve", identity.Administrator)) + " status", exitRefused, "does not take the certificate"},
+		{"--cert " + a.pem(other.User("eve", identity.Administrator)) + " status", exitRefused, "does not accept the certificate"},
 		{"--cert " + a.node() + " status", exitRefused, "no certificate of a user"},
 	} {
 		code, out, errOut := a.run(t.Context(), strings.Fields(c.args)...)
@@ -61,11 +61,11 @@ func TestRemoteTrouble(t *testing.T) {
 		}
 	}
 	a.now = func() time.Time { return time.Now().Add(350 * 24 * time.Hour) }
-	if code, out, errOut := a.run(t.Context(), "status"); code != exitOK || out == "" || !strings.Contains(errOut, "your certificate ends at 20") {
+	if code, out, errOut := a.run(t.Context(), "status"); code != exitOK || out == "" || !strings.Contains(errOut, "your certificate expires at 20") {
 		t.Errorf("a certificate that ends soon: %d %s %s", code, out, errOut)
 	}
 	a.now = func() time.Time { return time.Now().Add(2 * 365 * 24 * time.Hour) }
-	if code, _, errOut := a.run(t.Context(), "status"); code != exitFailed || !strings.Contains(errOut, "ended at") {
+	if code, _, errOut := a.run(t.Context(), "status"); code != exitFailed || !strings.Contains(errOut, "expired at") {
 		t.Errorf("a certificate that has ended: %d %s", code, errOut)
 	}
 }

@@ -134,7 +134,7 @@ func (a *app) report(cmd *cobra.Command, err error) int {
 	}
 	e, ok := errors.AsType[*api.Error](err)
 	if ok && e.Kind == api.KindForbidden {
-		a.complainMore("--cert with a certificate that may; on the host of the CA, srrctl ca issue user NAME --role " + cmp.Or(e.Needs, "operator") + " --pem FILE makes one")
+		a.complainMore("--cert with a certificate that has this role; on the host of the CA, srrctl ca issue user NAME --role " + cmp.Or(e.Needs, "operator") + " --pem FILE makes one")
 		return exitRefused
 	}
 	if ok && e.Kind == api.KindUnreachable {

@@ -23,7 +23,7 @@ what operators did on purpose (a stop, a drain, maintenance) is not.`,
   srrctl status -o json | jq '.problems[] | select(.severity == "critical")'`,
 		Args: args(),
 	}
-	cmd.Flags().BoolVar(&exitCode, "exit-code", false, "end with 5 if the cluster is degraded")
+	cmd.Flags().BoolVar(&exitCode, "exit-code", false, "exit with 5 if the cluster is degraded")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		snap, err := a.client.Snapshot(cmd.Context())
 		if err != nil {

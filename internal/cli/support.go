@@ -22,8 +22,8 @@ import (
 func (a *app) support() *cobra.Command {
 	var path string
 	cmd := &cobra.Command{
-		Use: "support [FILE]", Short: "Write an archive for a report of a fault",
-		Long: `Collects what somebody needs who is to find a fault of this node: versions, state,
+		Use: "support [FILE]", Short: "Write an archive for a bug report",
+		Long: `Collects what is needed to find a fault on this node: versions, state,
 events, what doctor says, the configuration and the log of srrd, and what FRR and the
 kernel know of neighbors, addresses and routes. Of the configuration, arguments of commands
 and all of URLs but the host are left out, of FRR's keys and passwords. Names and addresses

@@ -31,7 +31,7 @@ key chain k
  key 1
   key-string hidden9`,
 	"journalctl": `2026-01-02T10:00:00+0000 n1 srrd[7]: srrd: load /etc/srr/srr.yaml:
-2026-01-02T10:00:00+0000 n1 srrd[7]: /etc/srr/srr.yaml:5:11: "web --key hidden10" is no absolute path; write [web, --key, hidden10]
+2026-01-02T10:00:00+0000 n1 srrd[7]: /etc/srr/srr.yaml:5:11: "web --key hidden10" is not an absolute path; write [web, --key, hidden10]
 2026-01-02T10:00:00+0000 n1 srrd[7]:      5 |     run: [web --key hidden10]
 2026-01-02T10:00:00+0000 n1 srrd[7]:        |           ^
 2026-01-02T10:00:01+0000 n1 srrd[8]: level=INFO msg=state service=web`,

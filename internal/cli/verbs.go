@@ -49,7 +49,7 @@ func (a *app) command(v verb, complete cobra.CompletionFunc, fill func(r *api.Re
 		}
 	}
 	if v.until {
-		f.StringVar(&o.until, "until", "", "`WHEN` the wish ends: 8h, 3d, 18:30, a date; default: 8h after it began")
+		f.StringVar(&o.until, "until", "", "`WHEN` the move ends: 8h, 3d, 18:30, a date; default: 8h after it began")
 	}
 	switch v.verb {
 	case api.Drain, api.Shutdown:
@@ -85,7 +85,7 @@ func (a *app) do(ctx context.Context, r api.Request) error {
 		reply, err = a.client.Do(ctx, r)
 	}
 	if err != nil && ctx.Err() != nil {
-		return errors.New("interrupted before the answer; srrctl status tells whether it was done")
+		return errors.New("interrupted before the answer; srrctl status shows whether it was done")
 	}
 	if err != nil {
 		return err

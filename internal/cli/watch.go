@@ -17,7 +17,7 @@ const reconnectPause = time.Second
 func (a *app) watch() *cobra.Command {
 	return &cobra.Command{
 		Use: "watch", Short: "status, live",
-		Long: `Shows what status shows and draws it anew with every change, until Ctrl-C. If the
+		Long: `Shows what status shows and redraws it with every change, until Ctrl-C. If the
 daemon goes away, it waits for the next one. When the output is no terminal,
 every change is printed below the last one; with -o json as a line of its own.`,
 		Example: `  srrctl watch

@@ -35,7 +35,7 @@ assumed, is printed with the answer.`
 
 func (a *app) whatIf() *cobra.Command {
 	return &cobra.Command{
-		Use: "what-if WHAT…", Short: "What would happen, and why; nothing does", Long: whatIfLong,
+		Use: "what-if WHAT…", Short: "Simulate a failure or a command", Long: whatIfLong,
 		Example: `  srrctl what-if "power-off n1"
   srrctl what-if power-off n1 n2
   srrctl what-if link-down n1 10.1.1.0/24
@@ -118,7 +118,7 @@ func (p *printer) printWhatIf(w *api.WhatIf) {
 	}
 	p.printTimeline(w.Timeline)
 	if w.Restless {
-		p.line(in(yellow, "It had not come to rest when the simulation ended."))
+		p.line(in(yellow, "It had not settled when the simulation ended."))
 	}
 	p.list("Assumed", w.Assumptions)
 }
@@ -181,7 +181,7 @@ func (p *printer) printTimeline(changes []api.WhatIfChange) {
 		cells := []cell{in(faint, fmt.Sprintf("%+9.3f s  ", c.AfterSeconds)), in(bold, subject)}
 		switch {
 		case c.From != "":
-			cells = append(cells, text("  "+strings.TrimPrefix(c.From, "active/")+" -> "), in(stateStyle(c.To), strings.TrimPrefix(c.To, "active/")))
+			cells = append(cells, transition(c.From, c.To)...)
 		case c.To != "":
 			cells = append(cells, text("  "+c.To))
 			p.line(cells...)

@@ -134,7 +134,7 @@ func addressRefusal(a ServiceAddress, self routerid.ID, direct bool, protocol st
 	case a.Is4In6():
 		return "is an IPv4 address in IPv6 form; write " + a.Unmap().String(), ""
 	case a.IsMulticast(), a.IsLoopback(), a.IsUnspecified():
-		return "is no unicast address of the network", ""
+		return "is not a routable unicast address", ""
 	case a.IsLinkLocalUnicast():
 		return "is link-local: no router passes packets to it", ""
 	case a.Is4() && (a.As4()[0] == 0 || a.As4()[0] >= 240):
@@ -142,7 +142,7 @@ func addressRefusal(a ServiceAddress, self routerid.ID, direct bool, protocol st
 	case a.Is4() && routerid.FromAddr(a.Addr) == self:
 		return "is the router ID of this node", ""
 	case a.LAN.Is() && a.edge():
-		return "is the first or the last address of its subnet, which is no host's", "take one in between"
+		return "is the first or the last address of its subnet, which no host may have", "take one in between"
 	case a.LAN.Is() || !direct:
 	case protocol == "":
 		return "would be a host route, and nodes that talk to their peers directly have nobody to announce one",

@@ -96,7 +96,7 @@ func programRefusal(word string) (what, hint string) {
 	hint = "no shell reads it, and no PATH is searched"
 	list := strings.Fields(word)
 	if len(list) == 0 {
-		return fmt.Sprintf("%q is no absolute path", clip(word)), hint
+		return fmt.Sprintf("%q is not an absolute path", clip(word)), hint
 	}
 	if path, err := exec.LookPath(list[0]); err == nil && filepath.IsAbs(path) {
 		hint, list[0] = "write "+path, path
@@ -104,7 +104,7 @@ func programRefusal(word string) (what, hint string) {
 	if len(list) > 1 {
 		hint = elements(list)
 	}
-	return fmt.Sprintf("%q is no absolute path", clip(word)), hint
+	return fmt.Sprintf("%q is not an absolute path", clip(word)), hint
 }
 
 // elements says how to write a command that was written as one word.

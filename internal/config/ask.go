@@ -74,7 +74,7 @@ func (d *draft) look(env InitEnv) {
 	}
 	id, fixed, err := env.Router.RouterID()
 	if err != nil {
-		say("ospfd does not tell its router ID: %s", err)
+		say("ospfd does not report its router ID: %s", err)
 	} else {
 		d.found = id
 	}
@@ -214,7 +214,7 @@ func (q *questions) line(question, proposal string) (string, error) {
 
 func nameProblem(s string) error {
 	if !validName.MatchString(s) {
-		return fmt.Errorf("%q is no valid name: %s", clip(s), nameHint)
+		return fmt.Errorf("%q is not a valid name: %s", clip(s), nameHint)
 	}
 	return nil
 }
@@ -226,7 +226,7 @@ func routerIDProblem(s string) error {
 
 func apiProblem(s string) error {
 	if a, err := netip.ParseAddrPort(s); err != nil || !a.Addr().IsLoopback() {
-		return fmt.Errorf("%q is no port on a loopback address, such as 127.0.0.1:2607", clip(s))
+		return fmt.Errorf("%q is not a port on a loopback address, such as 127.0.0.1:2607", clip(s))
 	}
 	return nil
 }

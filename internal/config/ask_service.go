@@ -165,7 +165,7 @@ func optional(valid func(string) error) func(string) error {
 func (d *draft) addressProblem(s string) error {
 	a, hint := parseServiceAddress(s)
 	if hint != "" {
-		return refusal(fmt.Sprintf("%q is no IP address", clip(s)), hint)
+		return refusal(fmt.Sprintf("%q is not an IP address", clip(s)), hint)
 	}
 	id, _ := routerid.Parse(d.RouterID) // zero is nobody's
 	if why, hint := addressRefusal(a, id, d.Peers != nil, ""); why != "" {
@@ -181,9 +181,9 @@ func (d *draft) addressProblem(s string) error {
 func (d *draft) kindProblem(s string) error {
 	switch {
 	case s != noKind && (kinds.Of(s) == nil || !kinds.Asked(kinds.Of(s))):
-		return fmt.Errorf("%q is none of %s", clip(s), kinds.List("and", kinds.Asked, noKind))
+		return fmt.Errorf("%q is not one of %s", clip(s), kinds.List("and", kinds.Asked, noKind))
 	case s == noKind && d.Command != "":
-		return fmt.Errorf("none runs nothing, and not %s", clip(d.Command))
+		return fmt.Errorf("kind none runs nothing, so it takes no %s", clip(d.Command))
 	case s == noKind && (d.Address == "" || d.Address == nothing):
 		return errors.New("the service would have neither an address nor anything to run")
 	}

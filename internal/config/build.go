@@ -45,7 +45,7 @@ func (l *loading) build(f *File, files []string, host string) *Config {
 	}
 	if !cgroupName.MatchString(f.Paths.Cgroup) || len(f.Paths.Cgroup) > 200 {
 		l.failAt(l.where(&f.Paths.Cgroup), "such as srr, relative and without ..",
-			"%q is no name of a control group", clip(f.Paths.Cgroup))
+			"%q is not a control group name", clip(f.Paths.Cgroup))
 	}
 	v := validator{loading: l, file: f, names: slices.Sorted(maps.Keys(f.Services)), resources: map[string]string{}}
 	v.all(c.RouterID)
@@ -66,7 +66,7 @@ func (l *loading) nodeName(f *File, host string) string {
 	}
 	name, _, _ := strings.Cut(strings.ToLower(host), ".")
 	if !validName.MatchString(name) {
-		l.failAt(l.where(&f.Node, f), "set node.name", "the host name %q is no valid name of a node", clip(name))
+		l.failAt(l.where(&f.Node, f), "set node.name", "the host name %q is not a valid name of a node", clip(name))
 	}
 	return name
 }
@@ -85,7 +85,7 @@ func (l *loading) routerID(f *File) routerid.ID {
 func (l *loading) medium(m *MediumSection) Medium {
 	if a := m.OSPFAPI; !a.Addr().IsLoopback() || a.Port() == 0 {
 		l.failAt(l.where(&m.OSPFAPI), "such as 127.0.0.1:2607",
-			"%s is no port on a loopback address: the OSPF API has no passwords", a)
+			"%s is not a port on a loopback address: the OSPF API has no passwords", a)
 	}
 	return Medium{
 		OSPFAPI: m.OSPFAPI, OpaqueType: uint8(m.OpaqueType),

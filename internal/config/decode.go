@@ -200,7 +200,7 @@ func (d *decoder) named(n ast.Node, v reflect.Value) {
 	}
 	for _, p := range pairs {
 		if !validName.MatchString(p.key) {
-			d.fail(p.at, nameHint, "%q is no valid name", clip(p.key))
+			d.fail(p.at, nameHint, "%q is not a valid name", clip(p.key))
 			d.l.partial[v.Addr().Interface()] = true
 			continue
 		}

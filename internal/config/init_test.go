@@ -49,8 +49,8 @@ func TestInit(t *testing.T) {
 			answers: "Shop\nshop\n\n10.0.0\n10.0.0.7\n\nweb\n10.71.100.1/32\n10.71.100.1\nbash\nmake\n",
 			agent:   kinds.Spec{Kind: "make", Keys: kinds.Keys{Make: "web/Makefile"}},
 			want: []string{
-				`"Shop" is no valid name`, "Name of this node [node7]:", "Router ID of this node [10.0.0.7]:",
-				"The OSPF API is closed (connection refused)", `"10.71.100.1/32" is no IP address`, "fill in the targets",
+				`"Shop" is not a valid name`, "Name of this node [node7]:", "Router ID of this node [10.0.0.7]:",
+				"The OSPF API is closed (connection refused)", `"10.71.100.1/32" is not an IP address`, "fill in the targets",
 			},
 		},
 		"asks for no service": {router: fakeRouter{}, answers: "\n\n\n\n-\n", want: []string{"Name of a first service"}},
@@ -87,7 +87,7 @@ func TestInit(t *testing.T) {
 		},
 		"asks for the unit again": {
 			router: fakeRouter{}, answers: "\n\n\n\nweb\n10.71.100.1\nunit\nnginx\nnginx.service\n",
-			agent: kinds.Spec{Kind: "unit", Keys: kinds.Keys{Unit: "nginx.service"}}, want: []string{`"nginx" is no name of a unit; write nginx.service`},
+			agent: kinds.Spec{Kind: "unit", Keys: kinds.Keys{Unit: "nginx.service"}}, want: []string{`"nginx" is not a unit name; write nginx.service`},
 		},
 		"asks for the image again": {
 			router: fakeRouter{}, answers: "\n\n\n\nweb\n-\ncontainer\ndocker://nginx\nnginx:1.27\n",
@@ -97,12 +97,12 @@ func TestInit(t *testing.T) {
 		"asks for the executable again": {
 			router: fakeRouter{}, answers: "\n\n\n\nweb\n-\nexec\nbin/web\n/bin//web\n\n/bin/web\n",
 			agent: kinds.Spec{Kind: "exec", Keys: kinds.Keys{Exec: "/bin/web"}},
-			want:  []string{`"bin/web" is no absolute path`, "write /bin/web", "an answer is needed"},
+			want:  []string{`"bin/web" is not an absolute path`, "write /bin/web", "an answer is needed"},
 		},
 		"asks for the command again": {
 			router: fakeRouter{}, answers: "\n\n\n\nweb\n-\nrun\nsleep 1\n/bin/sleep \"1\n/bin/sleep ''\n/bin/a\tb\n/bin/sleep \"10 00\"\n",
 			agent: kinds.Spec{Kind: "run", Keys: kinds.Keys{Run: []string{"/bin/sleep", "10 00"}}},
-			want:  []string{`"sleep" is no absolute path; write /`, `the quote " is not closed`, "an argument is empty", "control character"},
+			want:  []string{`"sleep" is not an absolute path; write /`, `the quote " is not closed`, "an argument is empty", "control character"},
 		},
 		"asks again what runs nothing": {
 			router: fakeRouter{}, answers: "\n\n\n\nweb\n-\nnone\nmake\n",
@@ -111,7 +111,7 @@ func TestInit(t *testing.T) {
 		"asks what a command is": {
 			options: InitOptions{Service: FirstService{Command: "/bin/web"}}, router: fakeRouter{},
 			answers: "\n\n\n\nweb\n-\n\nnone\nexec\n",
-			agent:   kinds.Spec{Kind: "exec", Keys: kinds.Keys{Exec: "/bin/web"}}, want: []string{" or none: ", "none runs nothing, and not /bin/web"},
+			agent:   kinds.Spec{Kind: "exec", Keys: kinds.Keys{Exec: "/bin/web"}}, want: []string{" or none: ", "kind none runs nothing, so it takes no /bin/web"},
 		},
 		"asks for the unit": {
 			options: InitOptions{
@@ -249,17 +249,17 @@ func TestInitRefuses(t *testing.T) {
 		"foreign API":            {options: InitOptions{Yes: true, RouterID: "10.0.0.1", OSPFAPI: "10.0.0.1:2607"}, want: "loopback"},
 		"bad vty":                {options: InitOptions{Yes: true, RouterID: "10.0.0.1", VTY: "run"}, want: "absolute"},
 		"bad address":            {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Address: "::1"}}, want: "unicast"},
-		"bad kind":               {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "sh"}}, want: "none of make"},
+		"bad kind":               {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "sh"}}, want: "not one of make"},
 		"nothing to run":         {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "none"}}, want: "neither an address"},
 		"missing command":        {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "exec"}}, want: "nothing can be proposed"},
 		"service without a name": {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Address: "10.71.100.1", Kind: "make"}}, want: "name it with --service"},
 		"command of no kind":     {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Command: "/bin/true"}}, want: "--command /bin/true needs --kind"},
-		"command of none":        {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Address: "10.71.100.1", Kind: "none", Command: "/bin/true"}}, want: "none runs nothing, and not /bin/true"},
+		"command of none":        {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Address: "10.71.100.1", Kind: "none", Command: "/bin/true"}}, want: "kind none runs nothing, so it takes no /bin/true"},
 		"blank command":          {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "run", Command: " "}}, want: "an answer is needed"},
 		"open quote":             {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "run", Command: `/bin/x "a`}}, want: "is not closed"},
 		"line break":             {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "run", Command: "/bin/x 'a\nb'"}}, want: "line break"},
 		"no UTF-8":               {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "exec", Command: "/bin/\xff"}}, want: "control character"},
-		"relative Makefile":      {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "make", Command: "Makefile"}}, want: "path of the Makefile: \"Makefile\" is no absolute path"},
+		"relative Makefile":      {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "make", Command: "Makefile"}}, want: "path of the Makefile: \"Makefile\" is not an absolute path"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(t.TempDir())

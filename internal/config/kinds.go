@@ -55,7 +55,7 @@ func kindOf(n ast.Node) string {
 	case *ast.NullNode:
 		return "nothing"
 	case *ast.BoolNode:
-		return fmt.Sprintf("the truth value %t", n.Value)
+		return fmt.Sprintf("the boolean %t", n.Value)
 	case *ast.StringNode:
 		return fmt.Sprintf("the text %q", clip(n.Value))
 	case *ast.LiteralNode:
@@ -103,7 +103,7 @@ func (d *decoder) constrain(n ast.Node, v reflect.Value, tag reflect.StructTag) 
 	switch tag.Get("is") {
 	case "name":
 		if !validName.MatchString(v.String()) {
-			d.fail(n, nameHint, "%q is no valid name", clip(v.String()))
+			d.fail(n, nameHint, "%q is not a valid name", clip(v.String()))
 		}
 	case "path":
 		if what, hint := pathRefusal(v.String()); what != "" {
@@ -117,7 +117,7 @@ func (d *decoder) constrain(n ast.Node, v reflect.Value, tag reflect.StructTag) 
 func pathRefusal(path string) (what, hint string) {
 	switch {
 	case !filepath.IsAbs(path):
-		return fmt.Sprintf("%q is no absolute path", clip(path)), "write it from the root, beginning with /"
+		return fmt.Sprintf("%q is not an absolute path", clip(path)), "write an absolute path, beginning with /"
 	case len(path) > 1024:
 		return "the path is longer than 1024 bytes", ""
 	case path != filepath.Clean(path):

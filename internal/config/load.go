@@ -97,7 +97,7 @@ func (l *loading) read(name, text string, f *File, main bool) bool {
 	body, problem := parse(name, text)
 	if problem != nil {
 		if line, _ := lineOf(text, problem.Line); strings.Contains(line, "{{") || strings.Contains(line, "{%") {
-			problem.Hint = "this is a template: write what it makes, not the template"
+			problem.Hint = "this is a template: install its output, not the template"
 		}
 		l.problems = append(l.problems, *problem)
 		return false
@@ -129,7 +129,7 @@ func (d *decoder) fragment(body ast.Node, f *File) {
 		default:
 			hint := didYouMean(p.key, []string{"groups", "services"})
 			if fieldIn(reflect.TypeFor[File](), p.key) {
-				hint = "it belongs into the main file"
+				hint = "it belongs in the main file"
 			}
 			d.fail(p.at, hint, "files in conf.d hold groups and services only, not %q", clip(p.key))
 		}

@@ -32,7 +32,7 @@ func (d *decoder) parameters(n ast.Node, into *ocf.Parameters) {
 	*into = ocf.Parameters{}
 	for _, p := range pairs {
 		if !ocf.ParameterName.MatchString(p.key) {
-			d.fail(p.at, "write name: value, with a space after the colon", "this is no name of a parameter")
+			d.fail(p.at, "write name: value, with a space after the colon", "this is not a parameter name")
 		} else if value, ok := d.parameterValue(p); ok {
 			(*into)[p.key], d.l.at[parameter{into, p.key}] = value, d.position(p.at)
 		}

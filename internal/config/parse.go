@@ -163,4 +163,4 @@ var slips = []struct{ words, hint string }{
 	{"not allowed in this context", "let the keys of one level begin in the same column"},
 }
 
-const bracketHint = `close each bracket, and put quotes around a text with one, as in "http://{address}/"`
+const bracketHint = `close each bracket, and put quotes around a string with one, as in "http://{address}/"`

@@ -93,7 +93,7 @@ func (l *loading) peers(f *File, c *Config) {
 	self, listed := c.Peer(c.Name)
 	switch {
 	case f.Peers[c.Name] == nil && !l.partial[&f.Peers]:
-		l.failAt(at, "add it with its address, or set node.name to the one that it has here", "this node, %s, is none of the peers", c.Name)
+		l.failAt(at, "add it with its address, or set node.name to the one that it has here", "this node, %s, is not one of the peers", c.Name)
 	case !listed || !c.Direct:
 	case c.RouterID != 0 && c.RouterID != self.RouterID():
 		l.failAt(l.where(&f.Node.RouterID), "remove the key; or add medium: {} if nodes are to hear of each other through ospfd",

@@ -86,7 +86,7 @@ func (l *loading) quorum(f *File, c *Config) {
 		l.failAt(at, "that of ospfd, such as 10.0.0.1; a witness, which needs none, has no more than cluster, node, quorum and paths", `"router-id" is missing`)
 	case !votes && !l.partial[&q.Voters]:
 		l.failAt(l.where(&q.Voters, q), "add "+c.Name+" with its address, or give the node the router-id of its ospfd",
-			"%s is none of the voters, and without router-id it can be nothing else", c.Name)
+			"%s is not one of the voters, and without router-id it can be nothing else", c.Name)
 	}
 }
 
@@ -105,7 +105,7 @@ func (l *loading) voters(q *QuorumSection, f *File) (voters []Voter) {
 	for _, name := range slices.Sorted(maps.Keys(q.Voters)) {
 		a := q.Voters[name]
 		if p := f.Peers[name]; a.ofPeer && p == nil {
-			l.failAt(l.where(a), "write all voters with their addresses, as in {n1: 10.0.0.1, n2: 10.0.1.1, pi: 192.0.2.10}", "voter %s is none of the peers, so nobody knows its address", name)
+			l.failAt(l.where(a), "write all voters with their addresses, as in {n1: 10.0.0.1, n2: 10.0.1.1, pi: 192.0.2.10}", "voter %s is not one of the peers, so nobody knows its address", name)
 		} else if a.ofPeer {
 			a.AddrPort = netip.AddrPortFrom(p.Addr(), VotesPort)
 		}

@@ -120,7 +120,7 @@ func ValidName(name string) bool { return validName.MatchString(name) }
 // not ours to replace: one that defines other services as well, or a link.
 func serviceFile(path, name string) (string, error) {
 	if !validName.MatchString(name) {
-		return "", fmt.Errorf("%q is no valid name: %s", clip(name), nameHint)
+		return "", fmt.Errorf("%q is not a valid name: %s", clip(name), nameHint)
 	}
 	file := filepath.Join(confDir(path), name+".yaml")
 	st, err := os.Lstat(file)
@@ -130,7 +130,7 @@ func serviceFile(path, name string) (string, error) {
 		return "", err
 	}
 	if !st.Mode().IsRegular() {
-		return "", fmt.Errorf("%s is no regular file: it is left alone", file)
+		return "", fmt.Errorf("%s is not a regular file: it is left alone", file)
 	}
 	text, problem := readFile(file)
 	if problem != nil {
@@ -174,7 +174,7 @@ func openConfDir(path string) (*os.Root, error) {
 	}
 	switch {
 	case st.Mode&unix.S_IFMT != unix.S_IFDIR:
-		return nil, fmt.Errorf("%s is no directory", dir)
+		return nil, fmt.Errorf("%s is not a directory", dir)
 	case st.Mode&0o022 != 0, st.Uid != 0 && int(st.Uid) != os.Geteuid():
 		return nil, fmt.Errorf("%s can be written by others", dir)
 	}

@@ -85,7 +85,7 @@ func TestSaveRefuses(t *testing.T) {
 		service, text, want string
 		prepare             func(t *testing.T)
 	}{
-		"path as name":     {service: "../dns", text: good, want: "no valid name"},
+		"path as name":     {service: "../dns", text: good, want: "not a valid name"},
 		"not YAML":         {service: "dns", text: "services: [", want: "not YAML"},
 		"invalid":          {service: "dns", text: string(dns("127.0.0.1")), want: "unicast"},
 		"taken address":    {service: "dns", text: string(dns("10.1.0.1")), want: "address of service"},
@@ -94,14 +94,14 @@ func TestSaveRefuses(t *testing.T) {
 		"main file's":      {service: "web", text: "services: {web: {addresses: [10.1.0.1]}}", want: "defined already"},
 		"main section":     {service: "dns", text: "cluster: x\n" + good, want: "main file"},
 		"nothing":          {service: "dns", text: "", want: "does not define it"},
-		"symlink": {service: "dns", text: good, want: "no regular file", prepare: func(t *testing.T) {
+		"symlink": {service: "dns", text: good, want: "not a regular file", prepare: func(t *testing.T) {
 			write(t, "conf.d/empty", "")
 			link(t, "empty", "conf.d/dns.yaml")
 		}},
-		"symlink as conf.d": {service: "dns", text: good, want: "no directory", prepare: func(t *testing.T) {
+		"symlink as conf.d": {service: "dns", text: good, want: "not a directory", prepare: func(t *testing.T) {
 			link(t, t.TempDir(), "conf.d")
 		}},
-		"open conf.d": {service: "dns", text: good, want: "writable by others", prepare: func(t *testing.T) {
+		"open conf.d": {service: "dns", text: good, want: "writable by users other than root", prepare: func(t *testing.T) {
 			write(t, "conf.d/x", "")
 			if err := os.Chmod("conf.d", 0o777); err != nil {
 				t.Fatal(err)
@@ -150,7 +150,7 @@ func TestReadRefusesWhatOthersMayPutThere(t *testing.T) {
 		want []string
 	}{
 		"nothing":              {"conf.d", 0o755, nil},
-		"conf.d":               {"conf.d", open, []string{"conf.d: ", "is writable by others than root (chmod go-w "}},
+		"conf.d":               {"conf.d", open, []string{"conf.d: ", "is writable by users other than root (chmod go-w "}},
 		"conf.d, by the group": {"conf.d", 0o775, []string{"conf.d: ", "chmod go-w "}},
 		"conf.d, sticky":       {"conf.d", sticky, []string{"conf.d: ", "chmod go-w "}},
 		"its directory":        {".", open, []string{"srr.yaml: ", "chmod go-w "}},
@@ -189,7 +189,7 @@ func TestDanglingLinks(t *testing.T) {
 			write(t, "conf.d/a.yaml", "services: {}\n")
 		}
 		link(t, "/nonexistent", name)
-		if _, err := Load("srr.yaml", nil); err == nil || !strings.Contains(err.Error(), "is a link that leads nowhere") {
+		if _, err := Load("srr.yaml", nil); err == nil || !strings.Contains(err.Error(), "is a dangling link") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

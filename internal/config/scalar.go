@@ -21,7 +21,7 @@ func (d *decoder) scalar(n ast.Node, target any) bool {
 	case *ast.MappingNode, *ast.MappingValueNode, *ast.SequenceNode:
 		hint := ""
 		if _, text := target.(*string); text && n.Type() != ast.SequenceType {
-			hint = "put quotes around a text with a colon"
+			hint = "put quotes around a string with a colon"
 		}
 		d.fail(n, hint, "want %s, got %s", wantOf(target), kindOf(n))
 		return false
@@ -85,7 +85,7 @@ var decimal = regexp.MustCompile(`^(0|[1-9][0-9]*)$`)
 func (d *decoder) text(n ast.Node, t *string) bool {
 	s, ok := stringOf(n)
 	if !ok {
-		d.fail(n, fmt.Sprintf("write %q", clip(n.GetToken().Value)), "want a text, got %s", kindOf(n))
+		d.fail(n, fmt.Sprintf("write %q", clip(n.GetToken().Value)), "want a string, got %s", kindOf(n))
 		return false
 	}
 	if strings.ContainsFunc(s, unicode.IsControl) {

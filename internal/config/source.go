@@ -110,7 +110,7 @@ func readFile(name string) ([]byte, *Problem) {
 	switch _, lerr := os.Lstat(name); {
 	case err == nil:
 	case errors.Is(err, fs.ErrNotExist) && lerr == nil:
-		return nil, bad("is a link that leads nowhere", "remove it, or make what it leads to")
+		return nil, bad("is a dangling link", "remove it, or create its target")
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, bad("the file does not exist", "srrd init writes a first one")
 	default:
@@ -123,7 +123,7 @@ func readFile(name string) ([]byte, *Problem) {
 	}
 	switch {
 	case st.Mode&unix.S_IFMT != unix.S_IFREG:
-		return nil, bad("is no regular file", "")
+		return nil, bad("is not a regular file", "")
 	case st.Uid != 0 && int(st.Uid) != os.Geteuid():
 		return nil, bad(fmt.Sprintf("belongs to user %d", st.Uid), "chown root "+name)
 	case st.Mode&0o022 != 0:

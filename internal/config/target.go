@@ -72,7 +72,7 @@ func (v *validator) http(s *ServiceSection, c *CheckSpec) {
 	h := &s.Check.HTTP
 	low, high, ok := statusRange(string(h.Status))
 	if !ok {
-		v.failAt(v.where(&h.Status, h), "such as 200 or 200-299", "%q is no status", clip(string(h.Status)))
+		v.failAt(v.where(&h.Status, h), "such as 200 or 200-299", "%q is not an HTTP status", clip(string(h.Status)))
 	}
 	if _, err := regexp.Compile(h.Body); err != nil {
 		v.failAt(v.where(&h.Body, h), "", "%s", err)

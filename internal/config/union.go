@@ -58,7 +58,7 @@ func (s *ScopeValue) decodeYAML(d *decoder, n ast.Node) {
 		d.fail(n, scopeHint, "want exactly one of area and link")
 	}
 	if s.Link != "" && !interfaceName.MatchString(s.Link) {
-		d.fail(n, "", "%q is no name of an interface", clip(s.Link))
+		d.fail(n, "", "%q is not an interface name", clip(s.Link))
 	}
 }
 
@@ -73,7 +73,7 @@ func (a *AreaID) decodeYAML(d *decoder, n ast.Node) {
 	}
 	addr, err := netip.ParseAddr(text)
 	if err != nil || !addr.Is4() {
-		d.fail(n, "write a number, or four octets such as 0.0.0.1", "%q is no area", clip(text))
+		d.fail(n, "write a number, or four octets such as 0.0.0.1", "%q is not an OSPF area", clip(text))
 		return
 	}
 	b := addr.As4()

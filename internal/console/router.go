@@ -96,7 +96,7 @@ func checkShow(command string, role identity.Role) error {
 	words := strings.Fields(command)
 	switch {
 	case strings.ContainsAny(command, "|>;"):
-		return errors.New("there is no pipe here: ask, and look for it in the answer")
+		return errors.New("pipes are not supported: run the command, and search its output")
 	case len(words) < 2 || words[0] != "show":
 		return errors.New("commands begin with show")
 	}

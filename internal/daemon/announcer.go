@@ -249,13 +249,13 @@ func (o operator) TakenAway(lines int) {
 	o.d.inLoopSoon(func() {
 		t := takenAway{time.Now(), lines}
 		o.d.taken = t
-		o.d.log.Warn("redistribution was taken away from ospfd; made again", "why", t.String())
-		o.d.events.Append(journal.Event{Time: t.at, Node: o.d.cfg.Name, Reason: "redistribution made again", Detail: t.String()})
+		o.d.log.Warn("redistribution was removed from ospfd; restored", "why", t.String())
+		o.d.events.Append(journal.Event{Time: t.at, Node: o.d.cfg.Name, Reason: "redistribution restored", Detail: t.String()})
 	})
 }
 
 func (t takenAway) String() string {
-	return fmt.Sprintf("srrd's lines were removed from ospfd, as systemctl reload frr does; srrd made them again (%d lines). Until then routers may have lost the addresses of this node", t.lines)
+	return fmt.Sprintf("srrd's lines were removed from ospfd, as systemctl reload frr does; srrd restored them (%d lines). Until then routers may have lost the addresses of this node", t.lines)
 }
 
 // takenAwayFor is how long one is told of that: it may happen once more.

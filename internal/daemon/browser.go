@@ -35,7 +35,7 @@ type browser struct {
 	signers *signers // nil: signatures are not looked at
 	ospfd   *ospfmedium.Browser
 	again   func() // reads everything again soon
-	// untold: ospfd does not tell of changes any more, as the medium has found out.
+	// untold: ospfd no longer reports changes, as the medium has found out.
 	untold atomic.Bool
 
 	mu   sync.Mutex

@@ -30,7 +30,7 @@ func TestCommandIsLookedAt(t *testing.T) {
 	if err := os.Chmod(path, 0o777); err != nil {
 		t.Fatal(err)
 	}
-	if r := c.Check(t.Context()); r.Health != service.Unknown || !strings.Contains(r.Text, "writable by others") {
+	if r := c.Check(t.Context()); r.Health != service.Unknown || !strings.Contains(r.Text, "writable by users other than root") {
 		t.Errorf("a program writable by everybody was run: %+v", r)
 	}
 }

@@ -60,7 +60,7 @@ func (d *Daemon) runConsole(ctx context.Context, address string) {
 	ends := func(lasting bool) {
 		text := ""
 		if lasting {
-			text = "the console ends again and again"
+			text = "the console keeps exiting"
 		}
 		d.consoleFault(text)
 	}

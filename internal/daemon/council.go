@@ -69,7 +69,7 @@ func (l *leases) show(now time.Duration) {
 		units: l.holdings.Known(), unfenced: c.unfenced, unfounded: l.holdings.Unfounded(),
 	}
 	if c.fenceless.Load() {
-		s.unfenced = "the process that would end them if srrd could not ends again and again"
+		s.unfenced = "the process that stops them if srrd fails keeps exiting"
 	}
 	s.problem, s.changing = l.holdings.Changing()
 	c.seen.Store(s)

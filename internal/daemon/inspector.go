@@ -152,7 +152,7 @@ func (i *inspector) Status(ctx context.Context, name string) (api.Output, error)
 		return api.Output{}, err
 	}
 	if req.Service == "" || !has {
-		return api.Output{}, fmt.Errorf("service %q has no primitive status here: %w", name, api.ErrNotFound)
+		return api.Output{}, fmt.Errorf("service %q has no status primitive here: %w", name, api.ErrNotFound)
 	}
 	start := time.Now()
 	r := i.d.agents.of(name).Call(ctx, req)

@@ -332,7 +332,7 @@ func (l *leases) armed(err error) {
 	if err != nil {
 		l.council.unfenced = err.Error()
 		if !errors.Is(err, fence.ErrClosed) {
-			l.log.Error("strict services are not started, since nothing would end them if srrd could not", "err", err)
+			l.log.Error("strict services are not started, since nothing would stop them if srrd failed", "err", err)
 		}
 		return
 	}

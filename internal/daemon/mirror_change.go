@@ -39,7 +39,7 @@ func (e electorate) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply
 		return reply, late
 	}
 	if l == nil || spec.Device == "" {
-		return reply, refusedMirror(c.Service, fmt.Errorf("%s is no mirrored disk of %s", c.Service, e.d.cfg.Name))
+		return reply, refusedMirror(c.Service, fmt.Errorf("%s is not a mirrored disk of %s", c.Service, e.d.cfg.Name))
 	}
 	if c.Node == "" {
 		c.Node = e.d.cfg.Name
@@ -52,7 +52,7 @@ func (e electorate) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply
 	inUse := slices.Contains([]string{api.MirrorAdd, api.MirrorDiscard, api.MirrorRemove}, c.Do)
 	when := "as soon as somebody has the disk"
 	if inUse && e.d.mirrors.State(c.Service).Used != 0 {
-		when = "while the disk is in use; srrctl show " + c.Service + " tells how far it is"
+		when = "while the disk is in use; srrctl show " + c.Service + " shows the progress"
 		err = e.changeInUse(ctx, job)
 	} else if err = e.whoHas(&c, inUse); err == nil {
 		err = e.changeUnused(ctx, job)
@@ -63,7 +63,7 @@ func (e electorate) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply
 	reply.Text = map[string]string{
 		api.MirrorCreate: "the mirror is created, with copies on " + strings.Join(nodes, ", ") + "; it can be used as soon as it starts on " + c.Node +
 			", and the others are made equal then. For another node: srrctl mirror add " + c.Service + " NODE",
-		api.MirrorAdd:     "the copy of " + c.Node + " is made anew " + when,
+		api.MirrorAdd:     "the copy of " + c.Node + " is rebuilt " + when,
 		api.MirrorAccept:  "the disk goes on from the copy of " + c.Node,
 		api.MirrorDiscard: "the copy of " + c.Node + " is made equal " + when,
 		api.MirrorRemove:  c.Node + " has no copy any more",
@@ -87,7 +87,7 @@ func (e electorate) askDevices(ctx context.Context, nodes []string, q server.Que
 	var list []string
 	for i, node := range nodes {
 		if failed[i] != nil {
-			warnings = append(warnings, fmt.Sprintf("%s could not be asked whether its device can be used (%v); srrctl show %s tells what becomes of its copy", node, failed[i], q.Service))
+			warnings = append(warnings, fmt.Sprintf("%s could not be asked whether its device can be used (%v); srrctl show %s shows what becomes of its copy", node, failed[i], q.Service))
 		} else if unfit[i] != "" {
 			list = append(list, "on "+node+", "+unfit[i])
 		}
@@ -157,9 +157,9 @@ func (e electorate) whoHas(c *api.MirrorChange, inUse bool) error {
 	case inUse:
 		r.Advice = "give the command on " + on + ": nothing has to stop for it"
 	case c.Do == api.MirrorAccept:
-		r.Text, r.Advice = r.Text+", and a good copy: nothing has to be accepted", "srrctl show "+c.Service+" tells how the copies are"
+		r.Text, r.Advice = r.Text+", and a good copy: nothing has to be accepted", "srrctl show "+c.Service+" shows the state of the copies"
 	case c.Do == api.MirrorCreate && !c.Overwrite:
-		r.Text, r.Advice = "it was created before, and "+r.Text, "srrctl show "+c.Service+" tells how the copies are"
+		r.Text, r.Advice = "it was created before, and "+r.Text, "srrctl show "+c.Service+" shows the state of the copies"
 	}
 	return r
 }
@@ -171,7 +171,7 @@ func refusedMirror(service string, err error) error {
 	if list := strings.Split(err.Error(), "\n"); len(list) > 1 { // Errors were joined, and a text is one line.
 		return &api.Refusal{Rule: "mirror", Text: "several things are in the way", List: list, Advice: "mend them, and give the command again"}
 	}
-	return &api.Refusal{Rule: "mirror", Text: err.Error(), Advice: "srrctl show " + service + " tells how the copies are"}
+	return &api.Refusal{Rule: "mirror", Text: err.Error(), Advice: "srrctl show " + service + " shows the state of the copies"}
 }
 
 // newID is that of a mirror or of a copy.
@@ -250,7 +250,7 @@ func (e electorate) mirrorCreation(c *mirrorJob) (func(lease.Kept) (string, erro
 			for _, x := range old.Copies {
 				has = append(has, x.Node)
 			}
-			return "", fmt.Errorf("it was created before, and has copies on %s; --overwrite begins anew, and what is on them is lost", strings.Join(has, ", "))
+			return "", fmt.Errorf("it was created before, and has copies on %s; --overwrite starts over, and what is on them is lost", strings.Join(has, ", "))
 		}
 		return r.String(), unfit
 	}, nil
@@ -288,6 +288,6 @@ func (l *leases) amend(ctx context.Context, service string, edit func(lease.Kept
 	case err := <-done:
 		return err
 	case <-ctx.Done():
-		return errors.New("interrupted; srrctl show tells what became of it")
+		return errors.New("interrupted; srrctl show shows what became of it")
 	}
 }

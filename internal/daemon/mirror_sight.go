@@ -31,7 +31,7 @@ func (d *Daemon) lookAtMirrors() {
 		found[strings.TrimSpace(string(code)+" "+service)] = a
 	}
 	if d.mirroring.missing.Load() {
-		note(alarm.Mirrors, "", "the process that serves mirrored disks ends again and again")
+		note(alarm.Mirrors, "", "the process that serves mirrored disks keeps exiting")
 	}
 	for _, service := range mirroredBy(d.cfg.Services) {
 		s := d.mirrors.State(service)

@@ -147,10 +147,10 @@ func endFrozen(ctx context.Context, pidFile string, log *slog.Logger) error {
 	if !frozen(proc) {
 		return alive
 	}
-	log.Warn("another srrd has the socket and does not run; if that stays so it is ended", "from", pid, "after", frozenFor)
+	log.Warn("another srrd has the socket and does not run; it is killed if that lasts", "from", pid, "after", frozenFor)
 	switch {
 	case staysFrozen(ctx, func() bool { return frozen(proc) }):
-		log.Warn("a frozen predecessor is ended", "from", pid)
+		log.Warn("killing a frozen earlier srrd", "from", pid)
 		return unix.PidfdSendSignal(fd, unix.SIGKILL, nil, 0)
 	case ctx.Err() != nil:
 		return ctx.Err()

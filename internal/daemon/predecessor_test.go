@@ -41,7 +41,7 @@ func TestOwnDirectories(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, dir := range []string{open, filepath.Join(open, "below"), filepath.Join(top, "link")} {
-		if err := ownDirectories(fresh, dir); err == nil || !strings.Contains(err.Error(), "open is writable by others") && !strings.Contains(err.Error(), "it is writable") {
+		if err := ownDirectories(fresh, dir); err == nil || !strings.Contains(err.Error(), "open is writable by users other than root") && !strings.Contains(err.Error(), "it is writable") {
 			t.Errorf("%s: %v", dir, err)
 		}
 	}

@@ -117,7 +117,7 @@ func letIn(node string, voters []lease.Attendance) string {
 	advice := "srrctl quorum recover " + strings.Join(all, " ")
 	if len(kept) > 0 {
 		advice += "; or, if the cluster is new, end srrd on " + strings.Join(kept, ", ") +
-			", remove the directory votes from paths.state there, and start srrd anew on all nodes"
+			", remove the directory votes from paths.state there, and restart srrd on all nodes"
 	}
 	return advice
 }
@@ -203,7 +203,7 @@ func (d *Daemon) lookAtQuorum() {
 	if !seen.reached && now > d.leases.began+d.leases.length/2 {
 		text := "this node reaches no majority of the voters: nothing strict can run here"
 		if seen.unfounded != "" {
-			text = "the quorum is not founded, so nothing strict can run: " + seen.unfounded
+			text = "the voters have not formed a quorum, so nothing strict can run: " + seen.unfounded
 		}
 		note(alarm.Quorum, "", text)
 	}

@@ -45,7 +45,7 @@ func leaseFinding(lease time.Duration, on string, within time.Duration) doctor.F
 func voterFinding(a netip.Addr, local []netip.Addr) doctor.Finding {
 	f := doctor.Finding{Name: "voter-address", Level: doctor.OK, Is: a.String()}
 	if !slices.Contains(local, a) {
-		f.Level, f.Is = doctor.Warn, a.String()+" is no address of this host"
+		f.Level, f.Is = doctor.Warn, a.String()+" is not an address of this host"
 		f.Want = "in quorum.voters, an address of this host, or one that a router hands on to it"
 		f.Gain = "others reach the vote of this node"
 	}

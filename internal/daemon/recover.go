@@ -60,7 +60,7 @@ func loseThem(phrase string, members []lease.Member, longest time.Duration) erro
 		List: []string{
 			"if they are only cut off, strict services run on both sides from then on, until the network is whole again",
 			"what only they knew is forgotten: a mirrored disk starts nowhere before you say which copy is to be used",
-			"from now on these vote: " + strings.Join(names(members), ", "),
+			"the voters will be: " + strings.Join(names(members), ", "),
 			fmt.Sprintf("strict services start after %s: until then a lease may last that only lost voters know", wait),
 		},
 		Advice: fmt.Sprintf("if it is true: --confirm %q", phrase),

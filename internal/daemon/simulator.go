@@ -69,7 +69,7 @@ func (s *simulator) configuration(ctx context.Context, q api.WhatIfQuery) (next 
 func (s *simulator) picture(ctx context.Context) (*whatif.Picture, error) {
 	d := s.d
 	if d.direct {
-		return nil, &api.Refusal{Rule: "medium", Text: "only networks with OSPF can be played, and these nodes talk to each other directly", Advice: "srrctl explain SERVICE names who is next"}
+		return nil, &api.Refusal{Rule: "medium", Text: "only networks with OSPF can be simulated, and these nodes talk to each other directly", Advice: "srrctl explain SERVICE names who is next"}
 	}
 	p := &whatif.Picture{At: time.Now(), Took: d.results.took()}
 	if err := d.inLoop(ctx, func() {

@@ -96,16 +96,16 @@ func (t *takeover) String() string {
 		words, at = append(words, span(t.decided-t.lostAt)+" to decide after the loss of "+t.lost), t.lostAt
 	}
 	if t.called != 0 {
-		words = append(words, span(t.called-t.decided)+" until it was free and the address here", span(t.started-t.called)+" to start")
+		words = append(words, span(t.called-t.decided)+" to claim it and set the address", span(t.started-t.called)+" to start")
 	} else {
-		words = append(words, span(t.started-t.decided)+" until it was free and the address here")
+		words = append(words, span(t.started-t.decided)+" to claim it and set the address")
 	}
 	last := t.started
 	if t.answered != 0 {
 		words, last = append(words, span(t.answered-t.started)+" until the first answer"), max(last, t.answered)
 	}
 	if t.announced != 0 {
-		words, last = append(words, span(max(t.announced-last, 0))+" to announce"), max(last, t.announced)
+		words, last = append(words, span(max(t.announced-last, 0))+" until it was announced"), max(last, t.announced)
 	}
 	return strings.Join(words, ", ") + "; " + span(last-at) + " in all"
 }

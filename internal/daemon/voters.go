@@ -44,13 +44,13 @@ func (e electorate) ChangeVoters(ctx context.Context, c api.VoterChange) (reply 
 	}
 	select {
 	case v := <-done:
-		reply.Text = "these vote now: " + strings.Join(names(v.Members), ", ")
+		reply.Text = "the voters are now: " + strings.Join(names(v.Members), ", ")
 		if lines := otherVoters(l.file, &v.Set, e.d.opt.Config); lines != nil && v.err == nil {
-			reply.Warnings = []string{"make quorum.voters in the files of all nodes agree, which only founds the first voters: " + lines[0]}
+			reply.Warnings = []string{"make quorum.voters in the files of all nodes agree, which only names the first voters: " + lines[0]}
 		}
 		return reply, v.err
 	case <-ctx.Done():
-		return reply, errors.New("the change goes on; srrctl quorum tells what it waits for")
+		return reply, errors.New("the change goes on; srrctl quorum shows what it waits for")
 	}
 }
 
@@ -149,7 +149,7 @@ func (l *leases) awaitVoters(before lease.Set, want []lease.Member, done chan<- 
 		case set.Version > before.Version && slices.Equal(names(set.Members), names(want)):
 			done <- voted{set, nil}
 		case set.Version > before.Version:
-			done <- voted{set, &api.Refusal{Rule: "voters", Text: "somebody else was faster: " + strings.Join(names(set.Members), ", ") + " vote now", Advice: "srrctl quorum; then try again"}}
+			done <- voted{set, &api.Refusal{Rule: "voters", Text: "somebody else changed them first: " + strings.Join(names(set.Members), ", ") + " vote now", Advice: "srrctl quorum; then try again"}}
 		case !changing:
 			done <- voted{set, l.gaveUp(waits)}
 		default:
@@ -169,7 +169,7 @@ func (l *leases) gaveUp(waits string) error {
 			}
 		}
 		return &api.Refusal{
-			Rule: "voters", Text: "no majority of the present voters has agreed; silent are: " + strings.Join(silent, ", "),
+			Rule: "voters", Text: "no majority of the present voters has agreed; no answer from: " + strings.Join(silent, ", "),
 			Advice: "srrctl quorum says why they do not answer",
 		}
 	}

@@ -38,9 +38,9 @@ func (s *Store) Warnings(now time.Time) []Warning {
 		if end.IsZero() || now.Before(end.Add(-before)) {
 			return
 		}
-		word := "ends on "
+		word := "expires on "
 		if !now.Before(end) {
-			word = "ended on "
+			word = "expired on "
 		}
 		ws = append(ws, Warning{s.path(name), word + end.UTC().Format("2006-01-02"), end, advice})
 	}

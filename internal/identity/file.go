@@ -101,7 +101,7 @@ func readAuthorities(path string) ([]*x509.Certificate, error) {
 	}
 	for _, c := range certs {
 		if !c.BasicConstraintsValid || !c.IsCA {
-			return nil, fmt.Errorf("%s: %.100q is no CA", path, c.Subject)
+			return nil, fmt.Errorf("%s: %.100q is not a CA", path, c.Subject)
 		}
 	}
 	return certs, nil

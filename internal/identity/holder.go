@@ -69,7 +69,7 @@ func (h Holder) URIs(cluster string) ([]*url.URL, error) {
 		return nil, err
 	}
 	if !nodeName.MatchString(cluster) {
-		return nil, fmt.Errorf("%.40q is no name of a cluster: want %s", cluster, nodeName)
+		return nil, fmt.Errorf("%.40q is not a cluster name: want %s", cluster, nodeName)
 	}
 	if h.Kind == KindWitness {
 		return []*url.URL{uri(cluster, string(h.Kind), h.Name)}, nil
@@ -97,7 +97,7 @@ func (h Holder) check() error {
 	}
 	switch {
 	case !name.MatchString(h.Name):
-		return fmt.Errorf("%.80q is no name of a %s: want %s", h.Name, h.Kind, name)
+		return fmt.Errorf("%.80q is not the name of a %s: want %s", h.Name, h.Kind, name)
 	case h.Kind == KindUser && (h.Role == Nobody || h.Role > Administrator):
 		return errors.New("a user needs a role: viewer, operator or administrator")
 	case (h.Kind == KindNode || h.Kind == KindRecords) && h.RouterID == 0:

@@ -238,7 +238,7 @@ func TestExpiredKeys(t *testing.T) {
 	if _, err := shake(t, s.ServerTLS(), s.ClientTLS(1)); err == nil {
 		t.Error("a connection")
 	}
-	if ws := s.Warnings(time.Now()); len(ws) != 2 || !strings.HasPrefix(ws[0].Text, "ended on") {
+	if ws := s.Warnings(time.Now()); len(ws) != 2 || !strings.HasPrefix(ws[0].Text, "expired on") {
 		t.Errorf("%+v", ws)
 	}
 }

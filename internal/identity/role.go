@@ -31,7 +31,7 @@ func ParseRole(s string) (Role, error) {
 			return r, nil
 		}
 	}
-	return Nobody, fmt.Errorf("%q is no role: viewer, operator or administrator", s)
+	return Nobody, fmt.Errorf("%q is not a role: viewer, operator or administrator", s)
 }
 
 // User is somebody whose identity was verified.

@@ -30,7 +30,7 @@ func ParseRule(match string, role Role) (Rule, error) {
 	case field == "uri" && strings.HasPrefix(strings.ToLower(value), scheme+":"):
 		return Rule{}, errors.New("names under srr:// are given by the cluster's CA alone: srrctl ca issue user NAME")
 	case role == Nobody || role > Administrator:
-		return Rule{}, fmt.Errorf("%s is no role that can be given", role)
+		return Rule{}, fmt.Errorf("%s is not a role that can be given", role)
 	}
 	return Rule{field, value, role}, nil
 }

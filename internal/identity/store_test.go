@@ -321,8 +321,8 @@ func TestBadFiles(t *testing.T) {
 		"records for TLS":   {func(d string) { os.Rename(d+"/records.key", d+"/node.key"); os.Rename(d+"/records.crt", d+"/node.crt") }, "usage"},
 		"another CA":        {func(d string) { os.Remove(d + "/crl.pem"); os.Rename(other.Node("n1", 1)+"/ca.crt", d+"/ca.crt") }, "unknown authority"},
 		"another cluster":   {func(d string) { os.Rename(identitytest.New(t, "lab").Node("n1", 1)+"/ca.crt", d+"/ca.crt") }, `of cluster "lab"`},
-		"no CA":             {func(d string) { os.Rename(d+"/node.crt", d+"/ca.crt") }, "is no CA"},
-		"another CA's list": {func(d string) { os.Rename(other.Node("n1", 1)+"/crl.pem", d+"/crl.pem") }, "no accepted CA"},
+		"no CA":             {func(d string) { os.Rename(d+"/node.crt", d+"/ca.crt") }, "is not a CA"},
+		"another CA's list": {func(d string) { os.Rename(other.Node("n1", 1)+"/crl.pem", d+"/crl.pem") }, "not an accepted CA"},
 		"not PEM":           {func(d string) { os.WriteFile(d+"/ca.crt", []byte("hello"), 0o644) }, "no CERTIFICATE"},
 		"huge":              {func(d string) { os.WriteFile(d+"/ca.crt", make([]byte, 2<<20), 0o644) }, "more than"},
 	} {
@@ -350,7 +350,7 @@ func TestWarnings(t *testing.T) {
 	at := func(d time.Duration) string {
 		var all []string
 		for _, w := range s.Warnings(time.Now().Add(d)) {
-			all = append(all, filepath.Base(w.Subject)+" "+w.Text[:4])
+			all = append(all, filepath.Base(w.Subject)+" "+strings.Fields(w.Text)[0])
 		}
 		return strings.Join(all, ", ")
 	}
@@ -360,10 +360,10 @@ func TestWarnings(t *testing.T) {
 		want string
 	}{
 		{0, ""},
-		{340, "crl.pem ends"},
-		{705, "node.crt ends, records.crt ends, crl.pem ende"},
-		{731, "node.crt ende, records.crt ende, crl.pem ende"},
-		{7200, "ca.crt ends, node.crt ende, records.crt ende, crl.pem ende"},
+		{340, "crl.pem expires"},
+		{705, "node.crt expires, records.crt expires, crl.pem expired"},
+		{731, "node.crt expired, records.crt expired, crl.pem expired"},
+		{7200, "ca.crt expires, node.crt expired, records.crt expired, crl.pem expired"},
 	} {
 		if got := at(time.Duration(c.days) * day); got != c.want {
 			t.Errorf("after %d days: %q, want %q", c.days, got, c.want)

@@ -122,7 +122,7 @@ func EnrolTLS(hash [sha256.Size]byte) *tls.Config {
 		VerifyConnection: func(state tls.ConnectionState) error {
 			i := slices.IndexFunc(state.PeerCertificates, func(c *x509.Certificate) bool { return sha256.Sum256(c.Raw) == hash })
 			if i < 0 {
-				return errors.New("the server does not show the CA that the token names: it is another cluster's, or somebody is in between")
+				return errors.New("the server does not show the CA that the token names: it is another cluster's, or somebody intercepts the connection")
 			}
 			ca := state.PeerCertificates[i]
 			name, err := clusterOf(ca)
@@ -132,7 +132,7 @@ func EnrolTLS(hash [sha256.Size]byte) *tls.Config {
 			a := authorities{name: name, cluster: []*x509.Certificate{ca}}
 			v, err := a.verify(state.PeerCertificates, x509.ExtKeyUsageServerAuth, time.Now())
 			if err == nil && v.holder.Kind != KindNode {
-				err = errors.New("it is no node that answers")
+				err = errors.New("the server is not a node")
 			}
 			return err
 		},

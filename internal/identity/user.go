@@ -28,7 +28,7 @@ func ReadUser(certFile, keyFile string, now time.Time) (tls.Certificate, error) 
 		return tls.Certificate{}, fmt.Errorf("read %s and %s: %w", certFile, keyFile, err)
 	}
 	if now.After(c.Leaf.NotAfter) {
-		return tls.Certificate{}, fmt.Errorf("%s: the certificate of %.100q ended at %s; on the host of the CA, srrctl ca issue user makes a new one", certFile, c.Leaf.Subject, c.Leaf.NotAfter.UTC().Format(time.RFC3339))
+		return tls.Certificate{}, fmt.Errorf("%s: the certificate of %.100q expired at %s; on the host of the CA, srrctl ca issue user makes a new one", certFile, c.Leaf.Subject, c.Leaf.NotAfter.UTC().Format(time.RFC3339))
 	}
 	return c, nil
 }
@@ -121,7 +121,7 @@ func (e *OtherNode) Advice() string {
 type RevokedNode struct{ Host string }
 
 func (e *RevokedNode) Error() string {
-	return "the certificate of who answers at " + e.Host + " was revoked"
+	return "the certificate of the server at " + e.Host + " was revoked"
 }
 
 // Advice is the way out.

@@ -68,7 +68,7 @@ func TestUserTLS(t *testing.T) {
 	if _, err := identity.UserTLS([]*x509.Certificate{p.User("anna", identity.Viewer).Leaf}, nil, tls.Certificate{}, "n2"); err == nil || !strings.Contains(err.Error(), "of which cluster") {
 		t.Errorf("a user as a CA: %v", err)
 	}
-	if _, err := identity.UserTLS([]*x509.Certificate{identitytest.New(t, "shop").CA.Certificate}, lists, tls.Certificate{}, "n2"); err == nil || !strings.Contains(err.Error(), "no accepted CA") {
+	if _, err := identity.UserTLS([]*x509.Certificate{identitytest.New(t, "shop").CA.Certificate}, lists, tls.Certificate{}, "n2"); err == nil || !strings.Contains(err.Error(), "not an accepted CA") {
 		t.Errorf("the list of another CA: %v", err)
 	}
 }

@@ -119,7 +119,7 @@ func (a *authorities) issuer(list *x509.RevocationList) *x509.Certificate {
 func (a *authorities) revoke(list *x509.RevocationList) error {
 	ca := a.issuer(list)
 	if ca == nil {
-		return fmt.Errorf("a list by %.100q, which is no accepted CA", list.Issuer)
+		return fmt.Errorf("a list by %.100q, which is not an accepted CA", list.Issuer)
 	}
 	a.lists = append(a.lists, list)
 	for _, e := range list.RevokedCertificateEntries {

@@ -89,7 +89,7 @@ type Query struct {
 	Node    string    // "": all
 	Service string    // "": all
 	Limit   int       // the newest so many of the past, at most MaxLimit; 0: all
-	Follow  bool      // go on with what happens from now on
+	Follow  bool      // go on with new events
 }
 
 // MaxLimit bounds Query.Limit, because so many events may be held in memory.

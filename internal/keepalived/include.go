@@ -32,7 +32,7 @@ func (Disk) Read(name string, limit int) ([]byte, error) {
 	}
 	defer f.Close()
 	if info, err := f.Stat(); err != nil || !info.Mode().IsRegular() {
-		return nil, errors.New("it is no regular file")
+		return nil, errors.New("it is not a regular file")
 	}
 	return io.ReadAll(io.LimitReader(f, int64(limit)))
 }

@@ -106,7 +106,7 @@ func TestDisk(t *testing.T) {
 	if err := errors.Join(syscall.Mkfifo(filepath.Join(dir, "pipe"), 0o600), os.Symlink(".", filepath.Join(dir, "loop"))); err != nil {
 		t.Fatal(err)
 	}
-	for name, want := range map[string]string{"f": "a <nil>", "g": "no regular file", "h": "nested more than 16 deep"} {
+	for name, want := range map[string]string{"f": "a <nil>", "g": "not a regular file", "h": "nested more than 16 deep"} {
 		block, _, err := Read(Disk{}, filepath.Join(dir, name), "")
 		if got := fmt.Sprint(outline(block), " ", err); !strings.Contains(got, want) {
 			t.Errorf("%s: %s, want %s", name, got, want)

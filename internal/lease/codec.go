@@ -43,7 +43,7 @@ func decoder(b []byte) coder {
 	case len(b) == 0:
 		c.err = errors.New("empty")
 	case len(b) > MaxMessage:
-		c.err = fmt.Errorf("%d bytes: %d are the most", len(b), MaxMessage)
+		c.err = fmt.Errorf("%d bytes: the limit is %d", len(b), MaxMessage)
 	case b[0] != format:
 		c.err = fmt.Errorf("format %d: needs another version of srrd", b[0])
 	default:
@@ -138,7 +138,7 @@ func (c *coder) name(field string, v *string) {
 	c.text(field, v, MaxName)
 	for i := 0; c.decode && i < len(*v); i++ {
 		if b := (*v)[i]; (b < 'a' || b > 'z') && (b < '0' || b > '9') && b != '-' && b != '_' && b != '.' {
-			c.fail(field, "%q is no valid name", *v)
+			c.fail(field, "%q is not a valid name", *v)
 			return
 		}
 	}

@@ -112,7 +112,7 @@ func (e *Entry) code(c *coder) {
 	}
 }
 
-// entries are in the order of their names, so that none is there twice.
+// entries are in the order of their names, so that none is listed twice.
 func (c *coder) entries(es *[]Entry) {
 	n := c.count("entries", len(*es), maxServices)
 	if c.decode && n > 0 {
@@ -157,7 +157,7 @@ func (c *coder) members(field string, ms *[]Member, most int) {
 		if err := m.Address.UnmarshalBinary([]byte(text)); err != nil || m.Address == (netip.AddrPort{}) || m.Node == "" {
 			c.fail(field, "a voter without a name or address")
 		} else if slices.Contains((*ms)[:i], *m) {
-			c.fail(field, "%s is there twice", m.Node)
+			c.fail(field, "%s is listed twice", m.Node)
 		}
 	}
 }

@@ -63,8 +63,8 @@ func try[T any](t *testing.T, want T, b []byte, decode func([]byte) (T, error)) 
 // TestHostileMessages: bounds, names, and what would count twice.
 func TestHostileMessages(t *testing.T) {
 	for want, spoil := range map[string]func(q *Question){
-		`service: "a b" is no valid name`:                               func(q *Question) { q.Entries[0].Service = "a b" },
-		`service: "web\n" is no valid name`:                             func(q *Question) { q.Entries[0].Service = "web\n" },
+		`service: "a b" is not a valid name`:                            func(q *Question) { q.Entries[0].Service = "a b" },
+		`service: "web\n" is not a valid name`:                          func(q *Question) { q.Entries[0].Service = "web\n" },
 		`service: no name`:                                              func(q *Question) { q.Entries[0].Service = "" },
 		`service: 65 is more than 64`:                                   func(q *Question) { q.Entries[0].Service = strings.Repeat("a", 65) },
 		`data: 1025 is more than 1024`:                                  func(q *Question) { q.Entries[0].Record.Data = strings.Repeat("a", 1025) },
@@ -73,7 +73,7 @@ func TestHostileMessages(t *testing.T) {
 		`ballot: 18446744073709551615 is more than 4611686018427387903`: func(q *Question) { q.Ballot.Counter = 1<<64 - 1 },
 		`voters: 8 is more than 7`:                                      func(q *Question) { q.Next.Members = make([]Member, 8) },
 		`voters: a voter without a name or address`:                     func(q *Question) { q.Next.Members = make([]Member, 3) },
-		`voters: n1 is there twice`:                                     func(q *Question) { q.Next.Members = []Member{member("n1"), member("n1")} },
+		`voters: n1 is listed twice`:                                    func(q *Question) { q.Next.Members = []Member{member("n1"), member("n1")} },
 	} {
 		q := sampleQuestion()
 		spoil(&q)

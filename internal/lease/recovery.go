@@ -36,7 +36,7 @@ const objection = 2 * time.Second
 func (a *Asker) Recovery(members []Member) (lost []Member, err error) {
 	switch {
 	case a.set.Version == 0:
-		return nil, errors.New("nobody has voted yet, so nothing is lost: the files found the first voters")
+		return nil, errors.New("nobody has voted yet, so nothing is lost: the files name the first voters")
 	case a.greeting <= a.learned+missed:
 		return nil, errors.New("this node has just begun to ask who votes: try again in some seconds")
 	}

@@ -83,7 +83,7 @@ func checkLeft(voters []Member) error {
 	case n == 2:
 		return errors.New("two voters: the loss of either stops every strict service; add a witness, for which any Linux host will do")
 	case n > MaxVoters:
-		return fmt.Errorf("%d voters: %d are the most", n, MaxVoters)
+		return fmt.Errorf("%d voters: the limit is %d", n, MaxVoters)
 	case n%2 == 0:
 		return fmt.Errorf("%d voters survive no more losses than %d: take an odd number from 3 to %d", n, max(n-1, 0), MaxVoters)
 	}
@@ -95,7 +95,7 @@ func checkLeft(voters []Member) error {
 			return fmt.Errorf("voter %s has no address", v.Node)
 		}
 		if index(voters, v.Node) != i {
-			return fmt.Errorf("voter %s is there twice", v.Node)
+			return fmt.Errorf("voter %s is listed twice", v.Node)
 		}
 		if slices.ContainsFunc(voters[:i], func(o Member) bool { return o.Address == v.Address }) {
 			return fmt.Errorf("voter %s has the address of another one, %s", v.Node, v.Address)

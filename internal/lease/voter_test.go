@@ -221,7 +221,7 @@ func TestCheck(t *testing.T) {
 		"one voter alone: its loss stops every strict service; take three":                                           m("n1"),
 		"two voters: the loss of either stops every strict service; add a witness, for which any Linux host will do": m("n1", "n2"),
 		"4 voters survive no more losses than 3: take an odd number from 3 to 7":                                     m("n1", "n2", "n3", "n4"),
-		"voter n2 is there twice":                                m("n1", "n2", "n2"),
+		"voter n2 is listed twice":                               m("n1", "n2", "n2"),
 		"voter n3 has the address of another one, 10.0.0.1:7070": shared,
 		"voter n9 has no address":                                append(m("n1", "n2"), Member{Node: "n9"}),
 	} {

@@ -37,14 +37,14 @@ const (
 )
 
 var texts = [...]string{
-	noNodeRecord:  "it says %s, but not all that it says has arrived",
+	noNodeRecord:  "it says %s, but some of its records are missing",
 	sharedID:      "two machines use its router ID (srrctl confirm-stopped)",
 	rebootedNow:   "its host was rebooted, or another machine uses its router ID (srrctl confirm-stopped)",
-	returnedNow:   "it came back a moment ago, and srrd there may still name it",
-	namesNoMore:   "srrd there stopped naming it a moment ago",
+	returnedNow:   "it came back a moment ago, and srrd there may still report it",
+	namesNoMore:   "srrd there stopped reporting it a moment ago",
 	silentForever: "srrd there is silent, and only a person can say that this has stopped (srrctl confirm-stopped)",
 	wordTooOld:    "srrd there is silent, and was restarted after somebody had confirmed that this has stopped: confirm it on this node, too (srrctl confirm-stopped)",
-	incomplete:    "srrd there runs, but not all that it says has arrived",
+	incomplete:    "srrd there runs, but some of its records are missing",
 	silent:        "srrd there is silent",
 }
 

@@ -13,7 +13,7 @@ import (
 // made equal to it. IDs are the mirror's, and one for each copy in the order of the nodes.
 func Create(nodes []string, from string, size int64, make string, overwrite bool, id func() string) (Record, error) {
 	if len(nodes) > MaxCopies {
-		return Record{}, fmt.Errorf("%d nodes have the disk: %d copies are the most", len(nodes), MaxCopies)
+		return Record{}, fmt.Errorf("%d nodes have the disk: the limit is %d copies", len(nodes), MaxCopies)
 	}
 	r := Record{Mirror: id(), Size: size - size%BlockSize, Make: make}
 	for _, n := range nodes {

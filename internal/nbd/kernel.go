@@ -184,7 +184,7 @@ func List() ([]InUse, error) {
 		dir := filepath.Dir(p)
 		index, err := strconv.Atoi(strings.TrimPrefix(filepath.Base(dir), "nbd"))
 		if err != nil {
-			return nil, fmt.Errorf("%s is no nbd device", dir)
+			return nil, fmt.Errorf("%s is not an nbd device", dir)
 		}
 		sectors, err := attribute(dir, "size")
 		if err != nil {

@@ -101,7 +101,7 @@ func (n *Node) refused(e discovery.Refused) {
 		n.recordRefused(n.instances[e.Key.Service], e.Err)
 		return
 	}
-	n.medium.refusal = "ospfd refuses what this node says: " + e.Err.Error()
+	n.medium.refusal = "ospfd refuses this node's records: " + e.Err.Error()
 	if !n.medium.up {
 		return // nothing starts before it is back, and then all begins anew (docs/decisions/placement.md)
 	}

@@ -54,7 +54,7 @@ func (a *announcer) cannot() string {
 	case a.fault != "":
 		return "addresses cannot be announced: " + a.fault
 	case a.asking:
-		return "addresses cannot be announced yet: ospfd is being told of them"
+		return "addresses cannot be announced yet: srrd is still configuring ospfd"
 	}
 	return ""
 }

@@ -120,7 +120,7 @@ func (n *Node) instanceVerb(i *instance, c Command) (string, error) {
 		return name + " is being checked", nil
 	case Restart:
 		if !i.spec.Primitives[service.Restart] {
-			return "", refuse("%s has no primitive restart; stop and run it instead", name)
+			return "", refuse("%s has no restart primitive; stop and run it instead", name)
 		}
 		n.forgetRestarts(i)
 		i.restart.due, i.changed, i.restart.at, i.restart.asked = true, true, n.now.Boot, service.Restart
@@ -129,7 +129,7 @@ func (n *Node) instanceVerb(i *instance, c Command) (string, error) {
 		return name + " is being restarted in place", nil
 	}
 	if !i.spec.Primitives[service.Reload] {
-		return "", refuse("%s has no primitive reload", name)
+		return "", refuse("%s has no reload primitive", name)
 	}
 	i.restart.asked = service.Reload
 	return name + " is being reloaded", nil

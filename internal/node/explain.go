@@ -137,7 +137,7 @@ func (n *Node) waits(i *instance) string {
 	case service.FailedReleased:
 		return "its failure to time out, or srrctl clear " + i.spec.Name
 	case service.FailedHeld:
-		return "somebody to see what is left of it: it could not be stopped"
+		return "an operator to check what is left of it: it could not be stopped"
 	}
 	return ""
 }

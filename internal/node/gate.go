@@ -114,7 +114,7 @@ func (n *Node) gateClosedBecause() (string, time.Duration) {
 		}
 	}
 	if n.now.Boot < still {
-		return "what the others say still changes", min(still, alone)
+		return "the records of other nodes are still changing", min(still, alone)
 	}
 	return "", never
 }

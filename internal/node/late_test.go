@@ -49,7 +49,7 @@ func TestFlushOvertakesSuccessor(t *testing.T) {
 		n.Step(at, node.Tick{})
 		return blocked()
 	}
-	if b := after(time.Minute); !strings.Contains(b, "not all that it says has arrived") {
+	if b := after(time.Minute); !strings.Contains(b, "some of its records are missing") {
 		t.Errorf("its successor may be lost for a minute, but it counts as released: %q", b)
 	}
 	says := false

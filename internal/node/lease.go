@@ -185,7 +185,7 @@ func leaseEnds(_ *Node, i *instance) objection {
 // exclusionDiffers: a service that is strict on one node only would be strict on none.
 func exclusionDiffers(n *Node, u *unit) objection {
 	if id, name := u.view.otherExclusion, u.view.otherExclusionOf; id != 0 {
-		return objection{detail: fmt.Sprintf("%s has another exclusion on %s: make the files equal", name, n.others.NameOf(id))}
+		return objection{detail: fmt.Sprintf("%s has a different exclusion on %s: make the files equal", name, n.others.NameOf(id))}
 	}
 	return objection{}
 }

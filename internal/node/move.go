@@ -143,7 +143,7 @@ func (n *Node) movable(u *unit, id routerid.ID) (when string, err error) {
 		case c.HeldOff:
 			return "", refuse("%s is held off on %s after a failure; `srrctl clear %s` there first", u.Key, id, u.failedOn(id))
 		case c.Unreached && slices.ContainsFunc(u.view.order, func(o selection.Candidate) bool { return o.Eligible() && !o.Unreached }):
-			return "", refuse("%s would be dark on %s: %s; `srrctl doctor` there", u.Key, id, unreachedThere)
+			return "", refuse("%s would be unreachable on %s: %s; `srrctl doctor` there", u.Key, id, unreachedThere)
 		case c.Drained:
 			return "", refuse("%s is drained; `srrctl undrain` there first", id)
 		case c.Maintained:
@@ -151,7 +151,7 @@ func (n *Node) movable(u *unit, id routerid.ID) (when string, err error) {
 		case n.keeper(u) != 0 && n.keeper(u) != id:
 			return fmt.Sprintf("; it waits: %s has it, which is in maintenance", n.keeper(u)), nil
 		case id != u.view.holder && u.view.otherExclusion != 0:
-			return "", refuse("%s starts nowhere anew: %s", u.Key, exclusionDiffers(n, u).detail)
+			return "", refuse("no node starts %s: %s", u.Key, exclusionDiffers(n, u).detail)
 		case b == nil || id == u.view.holder:
 			return "", nil
 		case !b.passes():

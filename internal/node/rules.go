@@ -1,6 +1,7 @@
 package node
 
 import (
+	"strconv"
 	"time"
 
 	"srr/internal/discovery"
@@ -123,7 +124,7 @@ func joinGateClosed(n *Node, _ *unit) objection {
 	if n.gate.open {
 		return objection{}
 	}
-	return objection{detail: "this node still joins: " + n.gate.why}
+	return objection{detail: "this node is still joining: " + n.gate.why}
 }
 
 func notAnnounced(n *Node, _ *unit) objection { return objection{detail: n.announcer.cannot()} }
@@ -202,7 +203,7 @@ func holderInMaintenance(n *Node, u *unit) objection {
 func couldNotTakeOver(n *Node, u *unit) objection {
 	if v := &u.view; v.holder != 0 {
 		if why := v.inTheWay(n.opt.RouterID); why != "" {
-			return objection{detail: v.holder.String() + " would stop it, and this node could not start it: " + why}
+			return objection{detail: v.holder.String() + " keeps it, since this node could not start it yet: " + why}
 		}
 	}
 	return objection{}
@@ -214,7 +215,7 @@ const displaceQuiet = 5 * time.Second
 func justReturned(n *Node, u *unit) objection {
 	if holder := u.view.holder; holder != 0 && n.byPreference(u) {
 		if q := n.returnedAt(holder) + displaceQuiet; q > n.now.Boot {
-			return objection{detail: "it came back a moment ago, and takes nothing from others yet", until: q}
+			return objection{detail: "this node came back a moment ago, and takes nothing from others yet", until: q}
 		}
 	}
 	return objection{}
@@ -395,7 +396,7 @@ func (n *Node) whyOutranked(u *unit) string {
 			return v.outranks.String()
 		}
 		_, rule := selection.Compare(&v.order[k], &v.order[v.self])
-		return v.outranks.String() + " by " + rule.String()
+		return v.outranks.String() + " is ahead by the rule " + strconv.Quote(rule.String())
 	}
 	return v.outranks.String() + ", which has it in another group" // no candidate of this unit
 }
@@ -464,5 +465,5 @@ func (n *Node) whyFirst(u *unit) string {
 		return "the only candidate: " + v.order[1].Node.String() + " " + v.order[1].Bar.String()
 	}
 	_, rule := selection.Compare(&v.order[0], &v.order[1])
-	return "before " + v.order[1].Node.String() + " by " + rule.String()
+	return "ahead of " + v.order[1].Node.String() + " by the rule " + strconv.Quote(rule.String())
 }

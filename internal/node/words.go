@@ -9,7 +9,7 @@ type mediumWords struct{ connected, lost, alone, exchanging, unflooded, flooding
 var (
 	ospfWords = mediumWords{
 		connected: "connected to ospfd", lost: string(service.MediumLost),
-		alone: "no OSPF neighbor is Full", exchanging: "an OSPF neighbor still exchanges its database",
+		alone: "no OSPF neighbor is Full", exchanging: "an OSPF neighbor is still exchanging its database",
 		unflooded: "ospfd has not flooded its record yet", flooding: "ospfd to flood its record",
 	}
 	peerWords = mediumWords{

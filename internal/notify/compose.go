@@ -50,6 +50,6 @@ func body(m Message) string {
 	if m.Lost > 0 {
 		fmt.Fprintf(&b, "\n%d older notices are missing: they could not be delivered.\n", m.Lost)
 	}
-	fmt.Fprintf(&b, "\nTold by node %s (%s) of cluster %s.\nOn any node: srrctl status\n", m.Node, m.ID, m.Cluster)
+	fmt.Fprintf(&b, "\nReported by node %s (%s) of cluster %s.\nOn any node: srrctl status\n", m.Node, m.ID, m.Cluster)
 	return b.String()
 }

@@ -34,7 +34,7 @@ func readSecret(path string) (string, error) {
 		return "", fmt.Errorf("read the secret: %w", err)
 	}
 	if info.Mode().Perm()&0o077 != 0 {
-		return "", fmt.Errorf("read the secret: %s can be read by others than root (chmod 600 %s)", path, path)
+		return "", fmt.Errorf("read the secret: %s can be read by users other than root (chmod 600 %s)", path, path)
 	}
 	text, err := io.ReadAll(io.LimitReader(f, maxSecret+1))
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 type Refused struct{ Alert error }
 
 func (e *Refused) Error() string {
-	return "the certificate is not taken there (" + e.Alert.Error() + "): it has ended, was revoked, or is of a CA that is not known there"
+	return "the certificate is not taken there (" + e.Alert.Error() + "): it has expired, was revoked, or is from a CA that is not known there"
 }
 
 // Unwrap gives the alert of TLS.

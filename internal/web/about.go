@@ -44,14 +44,14 @@ func (s *Server) about(v *visit) (page, error) {
 }
 
 func certificateRowOf(c api.Certificate, now time.Time) certificateRow {
-	r := certificateRow{c, "ok", "holds"}
+	r := certificateRow{c, "ok", "valid"}
 	switch {
 	case !c.Ends.IsZero() && !now.Before(c.Ends):
-		r.Class, r.Word = "bad", "has ended"
+		r.Class, r.Word = "bad", "has expired"
 	case now.Before(c.Begins):
-		r.Class, r.Word = "warn", "begins later"
+		r.Class, r.Word = "warn", "not valid yet"
 	case c.Warning != "" || !c.Ends.IsZero() && c.Ends.Sub(now) < soon:
-		r.Class, r.Word = "warn", "see to it"
+		r.Class, r.Word = "warn", "renew it"
 	}
 	return r
 }

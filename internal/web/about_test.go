@@ -15,7 +15,7 @@ func TestAboutANode(t *testing.T) {
 	n2.fake.MadeOf.Versions[0].Value = "1.0 of n2"
 	for name, c := range map[string]*http.Client{"certificate": n1.as("viewer"), "session": n1.loggedIn("viewer")} {
 		body := n1.get(c, "/nodes/n1/about").body
-		for _, want := range []string{"srr://shop/node/n1", "has ended", ">holds<", "SPF throttle", "hello 100 ms", "Not read: bfdd", "<dd>1.0</dd>"} {
+		for _, want := range []string{"srr://shop/node/n1", "has expired", ">valid<", "SPF throttle", "hello 100 ms", "Not read: bfdd", "<dd>1.0</dd>"} {
 			if !strings.Contains(body, want) {
 				t.Errorf("%s: no %q in %s", name, want, body)
 			}

@@ -18,7 +18,7 @@ type actData struct {
 	Verb                                                 verbText
 	Request                                              api.Request
 	At                                                   *api.Node // where it is to be done, if that matters
-	AtOther                                              bool      // and it is not the node that answers: the request is carried there
+	AtOther                                              bool      // and it is not the node that answers: the request is forwarded there
 	Subject                                              string
 	Command                                              string // what srrctl would take
 	Token                                                string
@@ -117,7 +117,7 @@ func (s *Server) doAt(v *visit, d *actData, r api.Request) (api.Reply, error) {
 	reply, err := s.carry(v, d.At, r)
 	_, untold := client.Post[struct{}](v.ctx, s.srrd, "console/carried", console.Carried{Node: d.At.Title(), What: r.Words(), Service: r.Service, Result: api.ResultOf(&reply, err)})
 	if untold != nil {
-		s.log.Error("what was asked of another node is not written down", "node", d.At.Title(), "what", r.Words(), "err", untold)
+		s.log.Error("a request to another node could not be recorded", "node", d.At.Title(), "what", r.Words(), "err", untold)
 	}
 	return reply, err
 }

@@ -50,7 +50,7 @@ func (s *Server) configure(v *visit) (page, error) {
 	switch {
 	case text == "" && d.known(v) && len(d.Versions) == 0:
 		return page{}, &api.Refusal{
-			Rule: "elsewhere", Text: "the service " + d.Service + " stands in the main file, or in a file with others",
+			Rule: "elsewhere", Text: "the service " + d.Service + " is in the main file, or in a file with others",
 			Advice: "edit that file on the node, then: srrctl reload-config",
 		}
 	case text == "":

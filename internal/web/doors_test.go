@@ -232,7 +232,7 @@ func (d *doors) ask(c *http.Client, method, path string, change func(*http.Reque
 	if err != nil {
 		d.Fatal(err)
 	}
-	if resp.StatusCode == http.StatusForbidden && strings.Contains(string(text), "Please do that again") {
+	if resp.StatusCode == http.StatusForbidden && strings.Contains(string(text), "Please try again") {
 		return http.StatusBadRequest
 	}
 	return resp.StatusCode

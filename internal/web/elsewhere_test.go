@@ -23,9 +23,9 @@ func TestTimeLineOfAnotherNode(t *testing.T) {
 		"?node=10.0.0.2":                 {[]string{"then on n2"}, []string{"first on n1"}},
 		"?node=n2&service=web":           {[]string{"then on n2"}, []string{"also on n2"}},
 		"?node=n2&hours=1&cause=OPER":    {[]string{"then on n2"}, []string{"also on n2"}},
-		"?node=n2&hours=0.001":           {[]string{"Nothing that is kept"}, []string{"on n2</"}},
+		"?node=n2&hours=0.001":           {[]string{"No event matches"}, []string{"on n2</"}},
 		"?node=*":                        {[]string{"What all nodes have done", "first on n1", "then on n2", "n3: it cannot be reached now"}, nil},
-		"?node=*&hours=1&service=nobody": {[]string{"Nothing that is kept"}, []string{"on n2"}},
+		"?node=*&hours=1&service=nobody": {[]string{"No event matches"}, []string{"on n2"}},
 	} {
 		deadline := time.Now().Add(30 * time.Second)
 		for {

@@ -12,7 +12,7 @@ import (
 // token, or has long to go, is not.
 func TestUserIsWarned(t *testing.T) {
 	s := newSite(t)
-	const warning = "Your certificate ends at"
+	const warning = "Your certificate expires at"
 	if body := s.get(s.as("viewer"), "/").body; strings.Contains(body, warning) {
 		t.Error("half of its life is left")
 	}

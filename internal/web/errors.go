@@ -91,12 +91,12 @@ func describe(status int, err error) failure {
 			f.Advice = "Open the console in a tab of its own and do it there. If you did not mean to do anything here, tell an administrator which site you were on."
 		}
 		if errors.Is(err, errToken) {
-			f.Title, f.Advice = "Please do that again", "Nothing was changed. Go back, load the page anew, and repeat it."
+			f.Title, f.Advice = "Please try again", "Nothing was changed. Go back, reload the page, and repeat it."
 		}
 	case http.StatusNotFound:
 		f.Title, f.Advice = "Not found", "It may be known on another node, or may have had another name. The overview lists what this node knows."
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge:
-		f.Title, f.Advice = "That makes no sense", "Nothing was changed. Go back and try it in another way."
+		f.Title, f.Advice = "Invalid request", "Nothing was changed. Go back and try it in another way."
 	case http.StatusBadGateway:
 		f.Title, f.Advice = "Another node does not answer", "Nothing was done. Its own page says what is known of it; if it is up, look whether srrd runs there and its console can be reached: journalctl -u srrd."
 		if none := (*noAnswer)(nil); errors.As(err, &none) && none.sent {

@@ -88,7 +88,7 @@ func TestMapShowsWhatRunsWhere(t *testing.T) {
 		t.Errorf("%d wires are on a way of 4", n)
 	}
 	each := s.get(c, "/map?from=10.0.0.252").body
-	for _, want := range []string{"Ways to each address", `href="/map?from=10.0.0.252&amp;to=192.0.2.80"`, `href="/map?from=10.0.0.252&amp;to=192.0.2.53"`, "10.0.0.252 → 10.71.9.0/24 → 10.0.0.251 → 10.71.1.0/24 → n1"} {
+	for _, want := range []string{"Paths to each address", `href="/map?from=10.0.0.252&amp;to=192.0.2.80"`, `href="/map?from=10.0.0.252&amp;to=192.0.2.53"`, "10.0.0.252 → 10.71.9.0/24 → 10.0.0.251 → 10.71.1.0/24 → n1"} {
 		if !strings.Contains(each, want) {
 			t.Errorf("the map lacks %q: %s", want, each)
 		}

@@ -45,7 +45,7 @@ func readMetrics(t *testing.T, text string) map[string]float64 {
 		}
 		key := m[1] + "{" + m[2] + "}"
 		if _, twice := out[key]; twice {
-			t.Errorf("%s is there twice", key)
+			t.Errorf("%s is listed twice", key)
 		}
 		out[key] = value
 	}

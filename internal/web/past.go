@@ -52,7 +52,7 @@ func (s *Server) past(v *visit) (page, error) {
 	if text := v.r.URL.Query().Get("at"); text != "" {
 		i := slices.IndexFunc(pastLayouts, func(l string) bool { _, err := time.Parse(l, text); return err == nil })
 		if i < 0 {
-			return page{}, invalid("the moment must be like 2026-11-26T03:15:00, in UTC")
+			return page{}, invalid("the time must look like 2026-11-26T03:15:00, in UTC")
 		}
 		at, _ = time.Parse(pastLayouts[i], text)
 	}
@@ -80,7 +80,7 @@ func (s *Server) pasts(v *visit, d *pastData) []api.Past {
 		case errs[i] != nil:
 			d.Unknown = append(d.Unknown, n.Title()+": "+api.Cut(errs[i].Error(), 200))
 		case begins.IsZero() || d.At.Before(begins):
-			d.Unknown = append(d.Unknown, n.Title()+": its journal begins later, at "+clock(begins))
+			d.Unknown = append(d.Unknown, n.Title()+": its journal not valid yet, at "+clock(begins))
 			answers[i].States = nil
 			fallthrough // its first entry is one to step to
 		default:

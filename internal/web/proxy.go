@@ -74,7 +74,7 @@ func (s *Server) carry(v *visit, n *api.Node, req api.Request) (api.Reply, error
 	sent := false
 	out, err := http.NewRequestWithContext(noting(ctx, &sent), http.MethodPost, to.String(), bytes.NewReader(body))
 	if err != nil {
-		return reply, fmt.Errorf("carry the command to %s: %w", n.Title(), err)
+		return reply, fmt.Errorf("forward the command to %s: %w", n.Title(), err)
 	}
 	out.Header.Set("Content-Type", "application/json")
 	mark(out, v.r)
@@ -141,7 +141,7 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
 	needs := console.Roles[r.Method+" /"+api.Version+"/"+path]
 	switch {
 	case v.user.Node != "":
-		err = errors.New("what was carried here is not carried on")
+		err = errors.New("a forwarded request is not forwarded again")
 	case needs == identity.Nobody:
 		err = fmt.Errorf("no path %q of the API: %w", api.Cut(path, 64), api.ErrNotFound)
 	case v.user.Role < needs:
@@ -150,11 +150,11 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
 	case needs > identity.Operator:
 		writeAPIError(w, http.StatusForbidden, api.Error{
 			Kind: api.KindForbidden, Needs: needs.String(),
-			Text: "what is for administrators is not carried to another node: ask its own console, or type it there",
+			Text: "an administrator's request is not forwarded to another node: ask its own console, or type it there",
 		})
 		return
 	case err == nil && n.Console == "":
-		err = fmt.Errorf("%s has no console to which this could be carried: console.listen in its srr.yaml opens one: %w", n.Title(), api.ErrNotFound)
+		err = fmt.Errorf("%s has no console to forward this to: console.listen in its srr.yaml opens one: %w", n.Title(), api.ErrNotFound)
 	}
 	if err != nil {
 		writeAPIError(w, http.StatusNotFound, api.Error{Kind: api.KindNotFound, Text: err.Error()})
@@ -208,7 +208,7 @@ func (s *Server) relay(w http.ResponseWriter, r *http.Request, on relay) {
 func dataOnly(resp *http.Response) error {
 	kind, _, err := mime.ParseMediaType(resp.Header.Get("Content-Type"))
 	if err != nil || !slices.Contains(api.ContentTypes, kind) {
-		return fmt.Errorf("what came back (%s, %.80q) is no answer of the API", resp.Status, resp.Header.Get("Content-Type"))
+		return fmt.Errorf("what came back (%s, %.80q) is not an answer of the API", resp.Status, resp.Header.Get("Content-Type"))
 	}
 	resp.Header.Set("Content-Type", kind)
 	return bare(resp)

@@ -46,9 +46,9 @@ func agentKinds() (out []sketchKind) {
 
 var checkKinds = []sketchKind{
 	{Key: "", Title: "Nothing more", Note: "a Makefile, an executable and a container check by themselves; of others, that it runs"},
-	{Key: "http", Title: "HTTP", Note: "a page is there", Field: "URL", Example: "http://{address}/"},
+	{Key: "http", Title: "HTTP", Note: "an HTTP request succeeds", Field: "URL", Example: "http://{address}/"},
 	{Key: "tcp", Title: "TCP", Note: "a port is open", Field: "Port", Example: "80"},
-	{Key: "dns", Title: "DNS", Note: "a name is known", Field: "Name to ask for", Example: "example.org"},
+	{Key: "dns", Title: "DNS", Note: "a DNS name resolves", Field: "Name to look up", Example: "example.org"},
 	{Key: "command", Title: "Command", Note: "ends with exit code 0", Field: "Command with its arguments", Example: "/usr/local/bin/check-NAME"},
 }
 

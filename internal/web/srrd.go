@@ -69,7 +69,7 @@ func (s *Server) pass(w http.ResponseWriter, r *http.Request) {
 		leave := s.passing.Take(console.CallerOf(visitOf(r).user, ""))
 		if leave == nil {
 			w.Header().Set("Retry-After", "1")
-			writeAPIError(w, http.StatusServiceUnavailable, api.Error{Kind: api.KindBusy, Text: "too many questions at once, try again"})
+			writeAPIError(w, http.StatusServiceUnavailable, api.Error{Kind: api.KindBusy, Text: "too many requests at once, try again"})
 			return
 		}
 		defer leave()

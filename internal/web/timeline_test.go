@@ -17,11 +17,11 @@ func TestTimeLineIsFiltered(t *testing.T) {
 		"":                   {"an operator stopped the unit", "nothing-of-it"},
 		"?service=dns":       {"active/starting", "an operator stopped"},
 		"?cause=OPERATOR":    {"an operator stopped", "ranks first"},
-		"?node=n1":           {"an operator stopped", "Nothing that is kept"},
+		"?node=n1":           {"an operator stopped", "No event matches"},
 		"?node=n2":           {"n2: it has no console", "active/"},
 		"?node=n9":           {"no node", "active/"},
 		"?hours=1":           {"anna asked", "an operator stopped"},
-		"?hours=1&cause=bfd": {"Nothing that is kept", "anna asked"},
+		"?hours=1&cause=bfd": {"No event matches", "anna asked"},
 	} {
 		deadline := time.Now().Add(5 * time.Second)
 		for {

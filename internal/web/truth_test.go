@@ -178,7 +178,7 @@ func explained(h *host.Host, snap *api.Snapshot) map[string]string {
 			out[svc.Name] = "?"
 		default:
 			place, _, _ := strings.Cut(strings.TrimPrefix(verdict, "is on "), ":")
-			place, _, _ = strings.Cut(place, ", before")
+			place, _, _ = strings.Cut(place, ", ahead of")
 			place, _, _ = strings.Cut(place, ", although")
 			out[svc.Name] = "on " + place
 		}

@@ -47,7 +47,7 @@ func (s *Server) recheck(ctx context.Context, end func(), r *http.Request) {
 	was := visitOf(r).user
 	for range ticks.Every(ctx, recheckEvery) {
 		if now, err := s.judge.User(r); err != nil || now.Role < was.Role {
-			s.log.Warn("ended a stream of the console", "from", r.RemoteAddr, "why", "the user may not do any more what they could", "err", err)
+			s.log.Warn("ended a stream of the console", "from", r.RemoteAddr, "why", "the user's rights have ended", "err", err)
 			end()
 			return
 		}

@@ -65,7 +65,7 @@ func TestDark(t *testing.T) {
 		_, err := f.l.Exec(f.ctx, "n3", "ping", "-c", "1", "-W", "1", vip)
 		return err == nil
 	})
-	const noWay = "no router has a way to 10.71.100.1, which n1 runs"
+	const noWay = "no router has a route to 10.71.100.1, which n1 runs"
 	filter := func(rules string) func(f *fixture) {
 		return func(f *fixture) {
 			for _, router := range []string{"r1", "r2"} {

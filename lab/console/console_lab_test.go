@@ -216,7 +216,7 @@ func (f *fixture) testPages() {
 	for path, wants := range map[string][]string{
 		"/":                           {"Nothing is wrong", "3 of 3 nodes up", "2 of 2 services run"},
 		"/services":                   {"group</small> shop", ">n1 <small>runs", ">n3 <small>ready"},
-		"/services/web/n1":            {"active/started", "Group shop is on n1, before n2 by: preference", "What its checks said", `<td data-l="times">`},
+		"/services/web/n1":            {"active/started", "Group shop is on n1, ahead of n2 by the rule &#34;preference&#34;", "What its checks said", `<td data-l="times">`},
 		"/services/web/n2?status=now": {">n2</a> <span class=\"word ready\">active/stopped", "What its primitives printed"},
 		"/nodes/n1":                   {"ospf (frr) is up", "10.0.0.3:8443", "Join gate"},
 		"/nodes/n1/about":             {"<dt>FRR</dt>", "node.crt", "srr://lab/node/n1", ">holds<", "SPF throttle", "hello ", "silence is noticed after", "dead after 7s"},

@@ -374,7 +374,7 @@ func TestFast(t *testing.T) {
 	b.copies("[UU]")
 }
 
-// TestNewDisk: a copy on a disk that was replaced is made anew while the disk is in use, and nothing that
+// TestNewDisk: a copy on a disk that was replaced is rebuilt while the disk is in use, and nothing that
 // uses it notices.
 func TestNewDisk(t *testing.T) {
 	b := newBed(t, 4*time.Second, "")

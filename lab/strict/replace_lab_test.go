@@ -49,7 +49,7 @@ func TestReplace(t *testing.T) {
 	f.must(f.Lab.PowerOff(witness))
 	f.says(first, "quorum", 5, "with pi gone")
 	asked := time.Now()
-	f.says(first, "quorum replace pi "+spare+"="+spareAddress, 0, "these vote now: cl, n1, n2")
+	f.says(first, "quorum replace pi "+spare+"="+spareAddress, 0, "the voters are now: cl, n1, n2")
 	f.Logf("replaced after %s", time.Since(asked).Round(time.Millisecond))
 	f.says(first, "quorum", 0, "3 of 3 voters answer n1")
 

@@ -40,7 +40,7 @@ func TestWorkedExamples(t *testing.T) {
 		why    string // of the first
 	}{
 		"symmetric failover": {
-			build: "service web check", ask: "power-off n1", want: "web: n1 -> n2", why: "before n3 by lot",
+			build: "service web check", ask: "power-off n1", want: "web: n1 -> n2", why: `ahead of n3 by the rule "lot"`,
 		},
 		"asymmetric failover": {
 			build: "service web pref=n1:300,n2:200,n3:100", ask: "power-off n1", want: "web: n1 -> n2", why: "preference",
@@ -53,7 +53,7 @@ func TestWorkedExamples(t *testing.T) {
 			build: "service web", before: "power-off n1", ask: "power-on n1", want: "",
 		},
 		"a group leaves with its critical member": {
-			build: shop, ask: "fail db on n3", want: "shop: n3 -> n1", why: "before n2 by lot",
+			build: shop, ask: "fail db on n3", want: "shop: n3 -> n1", why: `ahead of n2 by the rule "lot"`,
 		},
 		"a member that is not critical fails alone": {
 			build: shop, ask: "fail stats on n3", want: "shop: n3 -> n3",
@@ -62,7 +62,7 @@ func TestWorkedExamples(t *testing.T) {
 			build: "service pay on=n2\nservice web", ask: "power-off n2", want: "pay: n2 -> ", why: "n2 is the only node that has it",
 		},
 		"a resource is taken over by whom the network shows alone": {
-			build: "service disk resource pref=n1:200", ask: "link-down n1 lan1", want: "disk: n1 -> n2", why: "before n3 by lot",
+			build: "service disk resource pref=n1:200", ask: "link-down n1 lan1", want: "disk: n1 -> n2", why: `ahead of n3 by the rule "lot"`,
 		},
 		"two failures at once": {
 			build: "service web pref=n1:300,n2:200,n3:100", ask: "power-off n1; power-off n2", want: "web: n1 -> n3",
@@ -71,7 +71,7 @@ func TestWorkedExamples(t *testing.T) {
 			build: "service web pref=n1:300", ask: "move web n2", want: "web: n1 -> n2", why: "target of a move",
 		},
 		"a drain of another node": {
-			build: "service web pref=n1:300", ask: "do n1 drain", want: "web: n1 -> n2", why: "before n3 by lot",
+			build: "service web pref=n1:300", ask: "do n1 drain", want: "web: n1 -> n2", why: `ahead of n3 by the rule "lot"`,
 		},
 		"an operator stops it": {
 			build: "service web pref=n1:300", ask: "stop web", want: "web: n1 -> ", why: "an operator stopped it",

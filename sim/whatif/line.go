@@ -48,7 +48,7 @@ func (m *Model) Translate(line string) (commands []string, err error) {
 		commands = append(commands, cs...)
 	}
 	if len(commands) == 0 {
-		return nil, wrong("what if what? for example: power-off %s", m.self())
+		return nil, wrong("what-if needs an event, for example: power-off %s", m.self())
 	}
 	return commands, nil
 }

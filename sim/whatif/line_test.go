@@ -46,8 +46,8 @@ func TestTranslate(t *testing.T) {
 		}
 	}
 	for line, want := range map[string]string{
-		"":                        "what if what",
-		" ; ":                     "what if what",
+		"":                        "what-if needs an event",
+		" ; ":                     "what-if needs an event",
 		"explode n1":              "no word",
 		"power-off":               "needs a node",
 		"power-off n9":            `no node or router "n9": there are 10.0.255.1, 10.0.255.2, n1, n2, n3`,

@@ -189,14 +189,14 @@ func (m *Model) assume() {
 			}
 		}
 		if len(x.unknown) > 0 {
-			m.assumed = append(m.assumed, fmt.Sprintf("%s says nothing, and may run %s for as long as it likes", x.name, strings.Join(x.unknown, ", ")))
+			m.assumed = append(m.assumed, fmt.Sprintf("%s is silent, and may still run %s, with no time limit", x.name, strings.Join(x.unknown, ", ")))
 		}
 	}
 	if list := sorted(guessed); len(list) > 0 {
 		m.assumed = append(m.assumed, "of "+brief(list)+" only the records are known: restarts, time-outs and primitives are the defaults")
 	}
 	if list := sorted(changing); len(list) > 0 {
-		m.assumed = append(m.assumed, "the picture was taken during a change: "+brief(list))
+		m.assumed = append(m.assumed, "the state was read during a change: "+brief(list))
 	}
 }
 

@@ -124,7 +124,7 @@ func (w *world) run(d time.Duration) error {
 const restless = 10 * time.Minute
 
 // errRestless: it still changed after that time.
-var errRestless = fmt.Errorf("it has not come to rest within %s", restless)
+var errRestless = fmt.Errorf("it has not settled within %s", restless)
 
 // rest waits until nothing has happened for so long that nothing will.
 func (w *world) rest() error {

@@ -93,7 +93,7 @@ func (w *world) whyThere(c *Change) string {
 			return fmt.Sprintf("%s is the only node left that may run it", h.Name)
 		}
 		next := &e.Candidates[k+1]
-		return fmt.Sprintf("%s comes before %s by: %s%s", h.Name, w.nameOf(next.Node), next.Against, numbers(next.Against, &e.Candidates[k], next))
+		return fmt.Sprintf("%s is ahead of %s by the rule %q%s", h.Name, w.nameOf(next.Node), next.Against, numbers(next.Against, &e.Candidates[k], next))
 	}
 	return ""
 }

@@ -48,7 +48,7 @@ func (s Spec) Refuse() (what, hint string) {
 	}
 	for i, o := range split(s.Options) {
 		if !optionName.MatchString(o[0]) {
-			return fmt.Sprintf("option %d of the container is none", i+1), `each word is an element of its own: [-v, "/srv/www:/www"]`
+			return fmt.Sprintf("option %d of the container is not an option", i+1), `each word is an element of its own: [-v, "/srv/www:/www"]`
 		}
 		if why := taken[o.name()]; why != "" {
 			return fmt.Sprintf("the container cannot have the option %s: %s", o.name(), why), "remove it"

@@ -22,7 +22,7 @@ type Kind struct {
 	// and a Short if that may hold a password.
 	Value func(*Keys) any
 	// Refuse says what is wrong with a value whose form is right, and how to mend it. Of a text,
-	// "no name of a unit" stands for "… is no name of a unit". nil: nothing ever is.
+	// "not a unit name" stands for "… is not a unit name". nil: nothing ever is.
 	Refuse func(*Keys) (what, hint string)
 
 	// Answers are the primitives that it carries out; the others count as done.

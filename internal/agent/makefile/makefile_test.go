@@ -47,7 +47,7 @@ func TestValidate(t *testing.T) {
 		"error":           {text: all + ":\n$(error boo)\n", want: "Makefile:2: *** boo"},
 		"missing include": {text: "include none.mk\n" + all + ":\n", want: "none.mk"},
 		"include":         {text: "include more.mk\n", file: "more.mk"},
-		"open include":    {text: "include open.mk\n", file: "open.mk", want: "open.mk is writable by others"},
+		"open include":    {text: "include open.mk\n", file: "open.mk", want: "open.mk is writable by users other than root"},
 		"hangs":           {text: "X := $(shell sleep 60)\n", want: "no answer"},
 		"empty":           {text: "", want: "no target activate, deactivate, start"},
 	} {

@@ -107,7 +107,7 @@ func TestBadMetadata(t *testing.T) {
 	}
 	install(t, printMetadata)
 	must(t, os.Chmod(testName.path(), 0o777))
-	if _, err := Describe(t.Context(), testName); !strings.Contains(fmt.Sprint(err), "writable by others") {
+	if _, err := Describe(t.Context(), testName); !strings.Contains(fmt.Sprint(err), "writable by users other than root") {
 		t.Errorf("an agent that everybody may change: %v", err)
 	}
 }

@@ -25,7 +25,7 @@ func (n Name) Refuse() (what, hint string) {
 	if validName.MatchString(string(n)) {
 		return "", ""
 	}
-	what = "no name of an OCF agent"
+	what = "not the name of an OCF agent"
 	if class, unit, _ := strings.Cut(string(n), ":"); class == "systemd" || class == "service" || class == "lsb" {
 		return what, "write unit: " + strings.TrimSuffix(unit, ".service") + ".service"
 	}

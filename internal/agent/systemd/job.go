@@ -114,7 +114,7 @@ func (a *Agent) stop(ctx, limit context.Context, req agent.Request) service.Resu
 		}
 	}
 	if !gone && res.Outcome == service.OK {
-		res = failure("something is left of unit " + a.unit)
+		res = failure("processes are left of unit " + a.unit)
 	}
 	resource := len(req.Env.Addresses) == 0
 	res.Verified = gone && (res.Outcome == service.OK || !resource)

@@ -76,7 +76,7 @@ func Booted() bool {
 // the slice of that name.
 func OpenScopes(bus *Bus, slice string) (*cgroup.Root, error) {
 	if !sliceName.MatchString(slice) {
-		return nil, fmt.Errorf("open scopes: %q is no name of a slice", slice)
+		return nil, fmt.Errorf("open scopes: %q is not a slice name", slice)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), dialTimeout)
 	defer cancel()

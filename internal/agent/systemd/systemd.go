@@ -42,13 +42,13 @@ func Refuse(unit string) (what, hint string) {
 	default:
 		hint = "such as nginx.service"
 	}
-	return "no name of a unit", hint
+	return "not a unit name", hint
 }
 
 // New makes the agent of a service. The unit need not exist yet.
 func New(bus *Bus, name, unit string) (*Agent, error) {
 	if !unitName.MatchString(unit) {
-		return nil, fmt.Errorf("prepare service %s: %q is no name of a unit", name, unit)
+		return nil, fmt.Errorf("prepare service %s: %q is not a unit name", name, unit)
 	}
 	return &Agent{bus: bus, name: name, unit: unit}, nil
 }
@@ -57,7 +57,7 @@ func New(bus *Bus, name, unit string) (*Agent, error) {
 // *agent.Unexamined if it runs, but does not answer.
 func Validate(ctx context.Context, unit string) error {
 	if !unitName.MatchString(unit) {
-		return fmt.Errorf("%q is no name of a unit", unit)
+		return fmt.Errorf("%q is not a unit name", unit)
 	}
 	if _, err := os.Lstat(bootedMark); errors.Is(err, fs.ErrNotExist) {
 		return errors.New("systemd does not run here")
@@ -153,7 +153,7 @@ func (a *Agent) cut(ctx, limit context.Context, req agent.Request, res service.R
 	case limit.Err() != nil && (req.Primitive != service.Check && req.Primitive != service.Status):
 		return service.Result{
 			Outcome: service.TimedOut,
-			Text:    fmt.Sprintf("no end of %s within %v", req.Primitive, req.Timeout),
+			Text:    fmt.Sprintf("%s did not finish within %v", req.Primitive, req.Timeout),
 		}
 	}
 	return res
@@ -248,7 +248,7 @@ func (a *Agent) Watch(ctx context.Context) string {
 				fell = now
 			}
 			if now.Sub(fell) > repairTime {
-				return "unit " + a.unit + " is " + s.why() + ", and systemd restarts it in vain"
+				return "unit " + a.unit + " is " + s.why() + ", and systemd keeps restarting it"
 			}
 			rose, again = time.Time{}, time.After(redialAfter)
 		default:

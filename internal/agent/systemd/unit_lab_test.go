@@ -211,7 +211,7 @@ func TestRepairInVainIsDeath(t *testing.T) {
 	b := newBench(t)
 	a := b.unit("vain.service", "ExecStart=sleep 1", "Restart=always", "RestartSec=1s")
 	b.call(a, service.Start, service.OK, false, "")
-	b.ended(b.watch(a), "in vain")
+	b.ended(b.watch(a), "keeps restarting it")
 }
 
 // A unit knows how long it needs; the operator knows better.

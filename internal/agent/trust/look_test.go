@@ -26,7 +26,7 @@ func TestLookThatHangs(t *testing.T) {
 		t.Errorf("%d look at once", n)
 	}
 	answers <- nil // the disk answers
-	want := errors.New("writable by others")
+	want := errors.New("writable by users other than root")
 	go func() { answers <- want }()
 	if err := l.Within(t.Context(), time.Minute); !errors.Is(err, want) {
 		t.Errorf("got %v", err)

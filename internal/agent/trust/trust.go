@@ -48,7 +48,7 @@ func Directory(path string) error {
 	case !info.IsDir():
 		return fmt.Errorf("trust %s: not a directory", path)
 	case info.Mode().Perm()&0o022 != 0:
-		return fmt.Errorf("trust %s: it is writable by others than root (chmod go-w %s)", path, path)
+		return fmt.Errorf("trust %s: it is writable by users other than root (chmod go-w %s)", path, path)
 	}
 	return nil
 }
@@ -88,7 +88,7 @@ func refusal(path string, err error) error {
 		return fmt.Errorf("trust %s: %w", path, err)
 	}
 	if _, err := os.Lstat(path); err == nil {
-		return missing(path + " is a link that leads nowhere")
+		return missing(path + " is a dangling link")
 	}
 	return missing("there is no " + path)
 }
@@ -146,10 +146,10 @@ func judge(path string, info fs.FileInfo, self int) error {
 	stat, ok := info.Sys().(*syscall.Stat_t)
 	switch {
 	case !ok || stat.Uid != 0 && int(stat.Uid) != self:
-		return fmt.Errorf("%s belongs to another user than root (chown root %s)", path, path)
+		return fmt.Errorf("%s does not belong to root (chown root %s)", path, path)
 	case mode.Type() == fs.ModeSymlink: // its mode means nothing
 	case mode.Perm()&0o022 != 0 && !(mode.IsDir() && mode&fs.ModeSticky != 0):
-		return fmt.Errorf("%s is writable by others than root (chmod go-w %s)", path, path)
+		return fmt.Errorf("%s is writable by users other than root (chmod go-w %s)", path, path)
 	}
 	return nil
 }

@@ -50,14 +50,14 @@ func TestFile(t *testing.T) {
 		dir + "/loop":                        "too many",
 		dir + "/good":                        "not a file",
 		dir + "/none/run":                    "there is no " + dir + "/none/run",
-		dir + "/dangling":                    dir + "/dangling is a link that leads nowhere",
+		dir + "/dangling":                    dir + "/dangling is a dangling link",
 		"relative":                           "not an absolute path",
 	} {
 		err := File(path)
 		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
 			t.Errorf("File(%s) = %v, want %q", path, err, want)
 		}
-		if gone := strings.HasPrefix(want, "there is no") || strings.HasSuffix(want, "nowhere"); errors.Is(err, fs.ErrNotExist) != gone {
+		if gone := strings.HasPrefix(want, "there is no") || strings.HasSuffix(want, "dangling link"); errors.Is(err, fs.ErrNotExist) != gone {
 			t.Errorf("File(%s) = %v: does not exist: %t", path, err, !gone)
 		}
 	}
@@ -66,7 +66,7 @@ func TestFile(t *testing.T) {
 	}
 	if os.Geteuid() == 0 {
 		os.Lchown(good, 65534, 0)
-		if err := File(good); err == nil || !strings.Contains(err.Error(), "another user") {
+		if err := File(good); err == nil || !strings.Contains(err.Error(), "not belong to root") {
 			t.Errorf("foreign owner: %v", err)
 		}
 	}
@@ -136,7 +136,7 @@ func TestMatrix(t *testing.T) {
 	if err := os.Lchown(top+"/srv/current", 65534, 65534); err != nil {
 		t.Fatal(err)
 	}
-	if err := Program(through); err == nil || !strings.Contains(err.Error(), "current belongs to another user") {
+	if err := Program(through); err == nil || !strings.Contains(err.Error(), "current does not belong to root") {
 		t.Errorf("somebody else's link: %v", err)
 	}
 }

@@ -83,7 +83,7 @@ func ShopAbout() api.About {
 		Versions: []api.Fact{{Name: "SRR", Value: "1.0"}, {Name: "FRR", Value: "8.4.4"}},
 		Certificates: []api.Certificate{
 			{File: "node.crt", Subject: "CN=n1", Issuer: "CN=shop CA", Serial: "4f2a", Begins: ago(24 * time.Hour), Ends: Now.Add(10 * 365 * 24 * time.Hour), Names: []string{"srr://shop/node/n1"}},
-			{File: "records.crt", Subject: "CN=n1", Issuer: "CN=shop CA", Serial: "4f2b", Begins: ago(48 * time.Hour), Ends: ago(24 * time.Hour), Warning: "ended on 2026-11-22: " + Hostile},
+			{File: "records.crt", Subject: "CN=n1", Issuer: "CN=shop CA", Serial: "4f2b", Begins: ago(48 * time.Hour), Ends: ago(24 * time.Hour), Warning: "expired on 2026-11-22: " + Hostile},
 		},
 		Timers: []api.Fact{{Name: "SPF throttle", Value: "delay 0 ms, hold 50 to 1000 ms"}, {On: "eth0", Name: "hello and dead", Value: "hello 100 ms, dead 1 s, retransmit 5 s"}},
 		Unread: []string{"bfdd: show bfd peers json: no such daemon"},

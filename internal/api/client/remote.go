@@ -67,13 +67,13 @@ func (e *NoConsole) words() words {
 		return words{"nobody listens at " + e.Address, "console.listen in srr.yaml opens the console of a node; is srrd running there? Or ask another node: --server HOST:PORT"}
 	}
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](e.Cause); ok {
-		return words{"who answers at " + e.Address + " is not of the cluster whose CA was given", "--ca FILE with ca.crt of that cluster, from /etc/srr/pki of one of its nodes; if it is that, somebody is in between"}
+		return words{"the server at " + e.Address + " does not belong to the cluster whose CA was given", "--ca FILE with ca.crt of that cluster, from /etc/srr/pki of one of its nodes; if that is the file you gave, somebody intercepts the connection"}
 	}
 	if c, ok := errors.AsType[x509.CertificateInvalidError](e.Cause); ok && c.Reason == x509.Expired {
-		return words{"the certificate of the node at " + e.Address + " does not hold now: " + c.Error(), "srrctl ca renew node/NAME on the host of the CA; look at the clocks of both hosts, too"}
+		return words{"the certificate of the node at " + e.Address + " is not valid now: " + c.Error(), "srrctl ca renew node/NAME on the host of the CA; look at the clocks of both hosts, too"}
 	}
 	if _, ok := errors.AsType[tls.RecordHeaderError](e.Cause); ok || errors.Is(e.Cause, http.ErrSchemeMismatch) {
-		return words{"who answers at " + e.Address + " speaks no TLS", "--server with the port of console.listen in srr.yaml"}
+		return words{"the server at " + e.Address + " does not speak TLS", "--server with the port of console.listen in srr.yaml"}
 	}
 	if a, ok := errors.AsType[adviser](e.Cause); ok {
 		return words{a.Error(), a.Advice()}
@@ -85,7 +85,7 @@ func (e *NoConsole) words() words {
 // take is an *api.Error of KindForbidden, like one that it takes and that may not.
 func noConsole(address string, cause error) error {
 	if e, ok := errors.AsType[*tlsalert.Refused](cause); ok {
-		return &api.Error{Kind: api.KindForbidden, Text: "the node at " + address + " does not take the certificate (" + e.Alert.Error() + "): it has ended, was revoked, or is of a CA that the cluster does not know"}
+		return &api.Error{Kind: api.KindForbidden, Text: "the node at " + address + " does not accept the certificate (" + e.Alert.Error() + "): it has expired, was revoked, or is from a CA that the cluster does not know"}
 	}
 	return &NoConsole{address, cause}
 }

@@ -40,7 +40,7 @@ func Stream[T any](ctx context.Context, c *Client, path string, q url.Values) it
 			return
 		}
 		defer resp.Body.Close()
-		gone := c.unreachable(fmt.Errorf("no sign of life for %v", silence))
+		gone := c.unreachable(fmt.Errorf("no answer for %v", silence))
 		quiet := time.AfterFunc(silence, func() { cancel(gone) })
 		defer quiet.Stop()
 		for v, err := range api.Lines[T](resp.Body, "the daemon", func() { quiet.Reset(silence) }) {

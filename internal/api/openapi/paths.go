@@ -24,7 +24,7 @@ var (
 		{"node", "Router ID or name.", false},
 		{"service", "Name of a service.", false},
 		{"limit", "The newest so many of the past.", false},
-		{"follow", "true: go on with what happens from now on.", false},
+		{"follow", "true: go on with new events.", false},
 	}
 	lsdbBy = []parameter{
 		{"type", "Name of the type, or its number.", false},

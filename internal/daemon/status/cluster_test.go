@@ -295,7 +295,7 @@ func TestExclusionDiffers(t *testing.T) {
 	other := &must(s.FindService("db")).Instances[1]
 	other.Flags = slices.DeleteFunc(other.Flags, func(f string) bool { return f == api.FlagStrict })
 	s.Units[0].Intent = nil
-	const want = "strict on n1 and n3, not on n2: it starts nowhere anew until the files agree"
+	const want = "strict on n1 and n3, not on n2: no node starts it until the files agree"
 	if !slices.ContainsFunc(s.Problems(), func(p api.Problem) bool { return p.Text == want }) {
 		t.Errorf("status: %+v", s.Problems())
 	}

@@ -35,7 +35,7 @@ func Explain(s api.Snapshot, e node.Explanation) api.Explain {
 
 // verdict says where the unit runs as all screens do, and adds why it is there.
 func verdict(s *api.Snapshot, e *node.Explanation) string {
-	u, w := unitOf(s, e), api.Where{Runs: api.NotRunning, Why: api.WhyNowhere}
+	u, w := s.Unit(e.Unit), api.Where{Runs: api.NotRunning, Why: api.WhyNowhere}
 	if u != nil {
 		w = s.WhereUnit(u)
 	}
@@ -65,15 +65,6 @@ func verdict(s *api.Snapshot, e *node.Explanation) string {
 	return fmt.Sprintf("%s yet; %s ranks first", nowhere, s.NodeTitle(e.Candidates[0].Node))
 }
 
-func unitOf(s *api.Snapshot, e *node.Explanation) *api.Unit {
-	for i := range s.Units {
-		if s.Units[i].Key() == e.Unit {
-			return &s.Units[i]
-		}
-	}
-	return nil
-}
-
 // before says why the unit is on a node and not on another one.
 func before(s *api.Snapshot, e *node.Explanation, on routerid.ID) string {
 	k := slices.IndexFunc(e.Candidates, func(c node.Standing) bool { return c.Node == on })
@@ -83,12 +74,12 @@ func before(s *api.Snapshot, e *node.Explanation, on routerid.ID) string {
 	case k > 0 && handsOver(s, e, on):
 		return fmt.Sprintf(", and serves until %s has taken it over", s.NodeTitle(e.Candidates[0].Node))
 	case k > 0:
-		return fmt.Sprintf(", although %s ranks better, which has not taken it over yet", s.NodeTitle(e.Candidates[0].Node))
+		return fmt.Sprintf(", although %s ranks better: that node has not taken it over yet", s.NodeTitle(e.Candidates[0].Node))
 	case len(e.Candidates) == 1:
 		return ": there is no other candidate"
 	}
 	other := &e.Candidates[1]
-	return fmt.Sprintf(", before %s by: %s", s.NodeTitle(other.Node), other.Against)
+	return fmt.Sprintf(", ahead of %s by the rule %q", s.NodeTitle(other.Node), other.Against)
 }
 
 func handsOver(s *api.Snapshot, e *node.Explanation, on routerid.ID) bool {

@@ -107,7 +107,7 @@ func (s *session) answer(ctx context.Context, raw net.Conn, publishing *publishe
 	}
 	to := s.named(hello.To)
 	if to.ID == 0 {
-		return fmt.Errorf("%s asks for %.32q, which is no peer", name, hello.To)
+		return fmt.Errorf("%s asks for %.32q, which is not a peer", name, hello.To)
 	}
 	defer publishing.enter(name+" "+to.Name, raw)()
 	return s.relay(conn, to)
@@ -117,7 +117,7 @@ func (s *session) answer(ctx context.Context, raw net.Conn, publishing *publishe
 func (s *session) publish(conn *tls.Conn, name string, hello peers.Hello) error {
 	p := s.named(name)
 	if p.ID == 0 && name != s.Self.Name {
-		s.Fault(name, name+" is a node of this cluster, and none of the peers in the file of this one: nothing is heard of it here")
+		s.Fault(name, name+" is a node of this cluster, but not one of the peers in the file of this one: nothing is heard of it here")
 		defer s.Fault(name, "")
 	}
 	s.tell(s.ctx, func(now time.Duration) { s.core.Called(now, p.ID) })
@@ -148,7 +148,7 @@ func (s *session) publish(conn *tls.Conn, name string, hello peers.Hello) error 
 		}
 		if time.Since(judged) >= links.JudgeEvery {
 			if _, still := s.Identity.Node(conn.ConnectionState()); !still {
-				return fmt.Errorf("%s is no node of this cluster any more", name)
+				return fmt.Errorf("%s is no longer a node of this cluster", name)
 			}
 			judged = time.Now()
 		}

@@ -16,7 +16,7 @@ const pollEvery = 500 * time.Millisecond
 // cluster at rest nobody would notice that it was mended.
 const probeEvery = 5 * time.Second
 
-var errQuiet = errors.New("ospfd does not tell of changes any more, as after \"no area N stub\" with FRR 10.4 or later: " +
+var errQuiet = errors.New("ospfd no longer reports changes, as after \"no area N stub\" with FRR 10.4 or later: " +
 	"its database is read twice a second")
 
 // notices knows whether ospfd tells of changes in its database. From FRR 10.4 on it ceases
@@ -57,7 +57,7 @@ func (n *notices) due() time.Time {
 // spoke: ospfd has said something about its database by itself.
 func (c *Core) spoke() {
 	if c.notices.told() {
-		c.say("ospfd tells of changes again", nil)
+		c.say("ospfd reports changes again", nil)
 		c.emit(discovery.Polled{})
 	}
 }

@@ -96,7 +96,7 @@ func (c *Core) disowned() error {
 		return nil
 	}
 	if _, _, err := signing.Authority.Certify(signing.Authority.Signer().Certificate); err != nil {
-		return refusal{fmt.Errorf("no other node believes this one: its certificate for records: %w", err)}
+		return refusal{fmt.Errorf("no other node trusts this one: its certificate for records: %w", err)}
 	}
 	return nil
 }

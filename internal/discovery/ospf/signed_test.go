@@ -76,7 +76,7 @@ func TestDisowned(t *testing.T) {
 			continue
 		}
 		o.Wait("down", quick, func(v *mediumtest.View) bool {
-			return !v.Up && refused(discovery.Key{}, "no other node believes this one")(v)
+			return !v.Up && refused(discovery.Key{}, "no other node trusts this one")(v)
 		})
 		authority.Pardon(self)
 		o.Wait("up with a new certificate", quick, func(v *mediumtest.View) bool { return v.Up && v.Ups == 2 })

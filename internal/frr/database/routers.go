@@ -182,7 +182,7 @@ func (r *reader) number(text string, base, bits int) uint64 {
 func (r *reader) quad(text string) uint32 {
 	a, err := netip.ParseAddr(text)
 	if err != nil || !a.Is4() {
-		r.err = fmt.Errorf("%q is no IPv4 address", text)
+		r.err = fmt.Errorf("%q is not an IPv4 address", text)
 		return 0
 	}
 	return uint32(routerid.FromAddr(a))

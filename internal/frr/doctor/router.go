@@ -34,7 +34,7 @@ func routerID(f Facts, e Expect) Finding {
 	}
 	id.Lines = onRouter("ospf router-id " + id.Want)
 	if id.Is == id.Want && f.OSPFConfig != "" && !FixedRouterID(id.Want, f.OSPFConfig, f.Zebra) {
-		id.Is += ", which no configuration says"
+		id.Is += ", which is not in its configuration"
 		id.Gain = "the address of a service does not become the router ID when FRR is started again, by which this node would be another one"
 		return judge(false, Warn, id)
 	}

@@ -584,7 +584,7 @@ func TestTakenAway(t *testing.T) {
 	}
 }
 
-// A route-map that is made anew under a redistribution would for a moment announce every
+// A route-map that is rebuilt under a redistribution would for a moment announce every
 // connected route.
 func TestNoRouteMapIsMadeInUse(t *testing.T) {
 	f := fake(t)

@@ -24,7 +24,7 @@ func dial(ctx context.Context, path string) (net.Conn, error) {
 		return nil, &fs.PathError{Op: "look at", Path: path, Err: err}
 	}
 	if is.Mode&unix.S_IFMT != unix.S_IFSOCK {
-		return nil, fmt.Errorf("%s is no socket", path)
+		return nil, fmt.Errorf("%s is not a socket", path)
 	}
 	// This is the very one that was looked at, whatever has the name by now.
 	conn, err := (&net.Dialer{}).DialContext(ctx, "unix", fmt.Sprintf("/proc/self/fd/%d", fd))

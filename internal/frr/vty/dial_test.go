@@ -25,7 +25,7 @@ func TestDialFollowsNoLink(t *testing.T) {
 		if err := put(path); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := New(Options{RunDir: dir}).Show(t.Context(), OSPFd, "show version"); err == nil || !strings.Contains(err.Error(), "is no socket") {
+		if _, err := New(Options{RunDir: dir}).Show(t.Context(), OSPFd, "show version"); err == nil || !strings.Contains(err.Error(), "is not a socket") {
 			t.Errorf("%s: %v", name, err)
 		}
 		if err := os.Remove(path); err != nil {

@@ -172,7 +172,7 @@ func (c *CA) take() error {
 			return err
 		}
 		if wait <= 0 {
-			return errors.New("somebody else is at work with it, or a node enrols; try again")
+			return errors.New("another command is using it, or a node is enrolling; try again")
 		}
 		time.Sleep(lockPoll)
 	}

@@ -150,7 +150,7 @@ func (c *CA) List(now time.Time) ([]byte, error) {
 		}
 		serial, ok := new(big.Int).SetString(e.Serial, 16)
 		if !ok {
-			return nil, fmt.Errorf("sign the list of revoked certificates: %.40q is no serial number", e.Serial)
+			return nil, fmt.Errorf("sign the list of revoked certificates: %.40q is not a serial number", e.Serial)
 		}
 		t.RevokedCertificateEntries = append(t.RevokedCertificateEntries, x509.RevocationListEntry{SerialNumber: serial, RevocationTime: e.Revoked})
 	}

@@ -127,7 +127,7 @@ func (c *CA) readToken(name string) (Token, error) {
 }
 
 // ErrToken: there is no such token. Whether there was one is not said.
-var ErrToken = errors.New("this token was used, has expired, or never was: make a new one (srrctl token NAME --router-id ID --server HOST:PORT)")
+var ErrToken = errors.New("this token was used, has expired, or never existed: make a new one (srrctl token NAME --router-id ID --server HOST:PORT)")
 
 // Token returns a token that may be used still.
 func (c *CA) Token(id TokenID, now time.Time) (Token, error) {

@@ -57,7 +57,7 @@ func check(b []byte) []byte {
 func ParseToken(s string) (Token, error) {
 	text, ok := strings.CutPrefix(strings.TrimSpace(s), TokenPrefix)
 	if !ok || len(text) > 1000 {
-		return Token{}, fmt.Errorf("this is no token to enrol with: such a one begins with %q", TokenPrefix)
+		return Token{}, fmt.Errorf("this is not an enrolment token: those begin with %q", TokenPrefix)
 	}
 	b, err := encoding.DecodeString(text)
 	end := len(b) - 4
@@ -69,7 +69,7 @@ func ParseToken(s string) (Token, error) {
 	return t, CheckServer(t.Server)
 }
 
-// CheckServer refuses what is no HOST:PORT.
+// CheckServer refuses what is not HOST:PORT.
 func CheckServer(s string) error {
 	host, port, err := net.SplitHostPort(s)
 	if err == nil && (host == "" || port == "" || strings.ContainsAny(s, "/@? \t\n")) {

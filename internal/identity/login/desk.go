@@ -32,7 +32,7 @@ const (
 
 // Sentinels of Redeem and User.
 var (
-	ErrNoToken   = errors.New("there is no such token: it was used, has ended, or was never made")
+	ErrNoToken   = errors.New("there is no such token: it was used, has expired, or never existed")
 	ErrTooOften  = errors.New("too many wrong tokens came from there: wait a minute")
 	ErrFull      = errors.New("there are too many already: wait, or srrctl login end NAME")
 	ErrNoSession = errors.New("there is no such session: it has ended")

@@ -47,7 +47,7 @@ func read(r *bufio.Reader) ([]byte, error) {
 	n := binary.BigEndian.Uint32(size)
 	_, _ = r.Discard(len(size)) // they are there
 	if n > lease.MaxMessage {
-		return nil, fmt.Errorf("a message of %d bytes: %d are the most", n, lease.MaxMessage)
+		return nil, fmt.Errorf("a message of %d bytes: the limit is %d", n, lease.MaxMessage)
 	}
 	if int(n) <= r.Buffered() {
 		defer r.Discard(int(n))

@@ -64,13 +64,13 @@ func NewKeeper(o KeeperOptions) *Keeper {
 
 var (
 	errDamaged  = errors.New("its file was damaged")
-	errOutdated = errors.New("it was put back to an old backup")
+	errOutdated = errors.New("it was restored from an old backup")
 )
 
 // renew begins as a voter that nobody knows. What there was goes.
 func (k *Keeper) renew(why error, old map[string]json.RawMessage) {
 	if why != nil {
-		k.log.Error("the voter of this node has lost what it promised: it counts only after it was let in again", "err", why)
+		k.log.Error("the voter of this node has lost what it promised: it counts again after srrctl quorum replace", "err", why)
 	}
 	head := lease.Head{}
 	_, _ = rand.Read(head.State[:]) // it never fails

@@ -102,7 +102,7 @@ func (s *Server) serve(ctx context.Context, raw net.Conn) error {
 		}
 		if time.Since(judged) >= links.JudgeEvery {
 			if name, ok := s.identity.Member(conn.ConnectionState()); !ok || name != node {
-				return fmt.Errorf("%s is no node of this cluster any more", node)
+				return fmt.Errorf("%s is no longer a node of this cluster", node)
 			}
 			judged = time.Now()
 			_ = conn.SetReadDeadline(judged.Add(idle))

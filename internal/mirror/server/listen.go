@@ -112,7 +112,7 @@ func (s *Listener) obey(conn *tls.Conn, r *bufio.Reader, c *Copy, h mirror.Hello
 		// A certificate can be revoked while the connection lasts.
 		if op.Kind == mirror.Clear || op.Kind == mirror.Equal {
 			if _, ok := s.identity.Node(conn.ConnectionState()); !ok {
-				return errors.New("it is no node of this cluster any more")
+				return errors.New("it is no longer a node of this cluster")
 			}
 		}
 		if op.Kind == mirror.Clear { // before anything that comes after it

@@ -68,7 +68,7 @@ func (u *unit) examine(q *Question) error {
 	u.mu.Unlock()
 	s := u.state()
 	if s.Device == device && !q.Overwrite {
-		return fmt.Errorf("%s has a copy of this disk on it: one that is out of date catches up by itself, and --overwrite makes it anew", device)
+		return fmt.Errorf("%s has a copy of this disk on it: one that is out of date catches up by itself, and --overwrite rebuilds it", device)
 	}
 	room, err := s.Examine(device, q.Overwrite)
 	if err != nil {

@@ -63,7 +63,7 @@ func readGreeting(r io.Reader, v any) error {
 	}
 	n := binary.BigEndian.Uint32(size[:])
 	if n > maxGreeting {
-		return fmt.Errorf("a greeting of %d bytes: %d are the most", n, maxGreeting)
+		return fmt.Errorf("a greeting of %d bytes: the limit is %d", n, maxGreeting)
 	}
 	text, err := io.ReadAll(io.LimitReader(r, int64(n)))
 	if err == nil && len(text) < int(n) {

@@ -17,7 +17,7 @@ var (
 	// ErrUnowned: the local route was gone, by which this host takes packets for it.
 	ErrUnowned = errors.New("its local route was removed by somebody else, or lo was down")
 	// ErrWithdrawn: it was on lo all the time, but was not announced all the time.
-	ErrWithdrawn = errors.New("ospfd had withdrawn it; it is announced anew when all routers accept that")
+	ErrWithdrawn = errors.New("ospfd had withdrawn it; it is announced again when all routers accept that")
 	// ErrExpired: it was not renewed in time, and the kernel removed it.
 	ErrExpired = errors.New("address was not renewed within its lifetime")
 )

@@ -283,7 +283,7 @@ func (a *Announcer) tellWrong(wrong []wrongRoute, others *Others) {
 	a.held.dark = map[routerid.ID]bool{}
 	for id, ws := range about {
 		a.held.dark[id] = true
-		a.Operator.Alarm(alarm.Announcement, id, fmt.Sprintf("no router has a way to %s, which %s runs", addresses(ws), others.nameOf(id)))
+		a.Operator.Alarm(alarm.Announcement, id, fmt.Sprintf("no router has a route to %s, which %s runs", addresses(ws), others.nameOf(id)))
 	}
 }
 

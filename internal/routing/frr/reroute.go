@@ -158,6 +158,6 @@ func (a *Announcer) touch() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	if err := a.redist.Touch(ctx); err != nil && !errors.Is(err, redistribution.ErrForeign) {
-		a.Log.Warn("the addresses were not announced anew", "err", err)
+		a.Log.Warn("the addresses were not announced again", "err", err)
 	}
 }

@@ -53,7 +53,7 @@ func TestWithdrawnByOspfd(t *testing.T) {
 	}
 }
 
-// TestDarkElsewhere: another node runs a service, and no router has a way to it. That the
+// TestDarkElsewhere: another node runs a service, and no router has a route to it. That the
 // node knows it, and says no more that it announces, does not make it right.
 func TestDarkElsewhere(t *testing.T) {
 	x := newTested(t)
@@ -72,7 +72,7 @@ func TestDarkElsewhere(t *testing.T) {
 			t.Errorf("want %q, got %q", want, got)
 		}
 	}
-	const dark = "no router has a way to 10.71.100.9, which n2 runs"
+	const dark = "no router has a route to 10.71.100.9, which n2 runs"
 	look(true, false, "") // its first check is still to come
 	look(true, true, dark)
 	raw := externalLSA(t, addr)

@@ -17,7 +17,7 @@
   }
   const ids = new Set();
   for (const e of document.querySelectorAll("[id]")) {
-    if (ids.has(e.id)) say("an id is there twice", e);
+    if (ids.has(e.id)) say("an id is listed twice", e);
     ids.add(e.id);
   }
   for (const e of document.querySelectorAll("img:not([alt])")) say("a picture has no text", e);

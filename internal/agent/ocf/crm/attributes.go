@@ -49,7 +49,7 @@ const maxVersion = 1 << 53
 func (a *Attribute) check() error {
 	switch {
 	case !validName.MatchString(a.Name) || a.Node != "" && !validName.MatchString(a.Node):
-		return fmt.Errorf("%.40q of %.40q is no name of an attribute", a.Name, a.Node)
+		return fmt.Errorf("%.40q of %.40q is not an attribute name", a.Name, a.Node)
 	case !validValue.MatchString(a.Value):
 		return fmt.Errorf("the value of %s is longer than 128 characters, or has others than letters, digits and .,:/|+=@_-", a.Name)
 	case a.Version > maxVersion:

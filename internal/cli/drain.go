@@ -19,14 +19,11 @@ import (
 // people type "drain && reboot".
 func (a *app) drainWaits(drain *cobra.Command) {
 	var noWait bool
-	var timeout string
-	f := drain.Flags()
-	f.BoolVar(&noWait, "no-wait", false, "return at once, while services still move away")
-	f.StringVar(&timeout, "timeout", "0s", "wait for so long at most, a `DURATION`; 0s: as long as it takes")
-	_ = drain.RegisterFlagCompletionFunc("timeout", cobra.NoFileCompletions)
+	drain.Flags().BoolVar(&noWait, "no-wait", false, "return at once, while services still move away")
+	timeout := timeoutFlag(drain)
 	give := drain.RunE
 	drain.RunE = func(cmd *cobra.Command, given []string) error {
-		limit, err := parseSpan(timeout)
+		limit, err := parseSpan(*timeout)
 		if err != nil {
 			return a.usage(err)
 		}
@@ -37,13 +34,9 @@ func (a *app) drainWaits(drain *cobra.Command) {
 		if err := give(cmd, given); err != nil {
 			return err
 		}
-		ctx := cmd.Context()
+		ctx, cancel := limited(cmd.Context(), limit)
+		defer cancel()
 		w := leaving{a: a, limit: limit, here: occupied(&before)}
-		if limit > 0 {
-			var cancel context.CancelFunc
-			ctx, cancel = context.WithTimeout(ctx, limit)
-			defer cancel()
-		}
 		return w.wait(ctx, a.client.Watch(ctx))
 	}
 }
@@ -65,31 +58,25 @@ type stay struct {
 
 // wait follows the snapshots until nothing is left. However it ends, the drain goes on.
 func (w *leaving) wait(ctx context.Context, snapshots iter.Seq2[api.Snapshot, error]) error {
-	lost := errors.New("srrd has ended the stream")
-	for s, err := range snapshots {
-		if err != nil {
-			lost = err
-			break
-		}
-		if done, err := w.see(&s); done || err != nil {
-			return err
-		}
+	over, err := follow(snapshots, w.see)
+	if over {
+		return err
 	}
 	switch ctx.Err() {
 	case context.DeadlineExceeded:
 		return w.late()
 	case nil:
-		return fmt.Errorf("the drain goes on, but it is no longer known whether everything has left: %w", lost)
+		return fmt.Errorf("the drain goes on, but it is no longer known whether everything has left: %w", err)
 	}
 	return errors.New("interrupted; the drain goes on, until srrctl undrain") // as a failure, so that no reboot follows
 }
 
 // see tells what has left since the last snapshot. One without the drain is older
 // than that, or of a node where somebody has ended it.
-func (w *leaving) see(s *api.Snapshot) (done bool, err error) {
+func (w *leaving) see(s *api.Snapshot) (over bool, err error) {
 	if n, err := s.FindNode(s.RouterID.String()); err != nil || !n.Has(api.FlagDrained) {
 		if w.begun {
-			return false, errors.New("the drain was undone before all had left")
+			return true, errors.New("the node was undrained before all services had left")
 		}
 		return false, nil
 	}

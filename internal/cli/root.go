@@ -11,12 +11,12 @@ import (
 	"srr/internal/cli/manual"
 )
 
-const rootLong = `srrctl shows and steers a cluster of srrd daemons through the daemon of this
+const rootLong = `srrctl shows and controls a cluster of srrd daemons through the daemon of this
 node. It must run as root or as the daemon's own user.
 
 From elsewhere it asks the console of a node, with --server and a certificate, as
 anybody on any machine; "this node" is the node that is asked then, or the one to
-which it carries the command, with --on.
+which it forwards the command, with --on.
 
 Exit codes:
   0  done
@@ -25,8 +25,8 @@ Exit codes:
   3  the daemon, or the node that --on names, cannot be reached
   4  refused, by a rule or because of who asks; the reason and the way out are
      printed
-  5  something is wrong: "status --exit-code", "doctor", "survives", "quorum"; or not
-     everything has left in time: "drain --timeout"
+  5  something is wrong: "status --exit-code", "doctor", "survives", "quorum"; or
+     "drain --timeout" or "move --timeout" took too long
 
 Environment:
   SRR_SOCKET  the daemon's socket, unless --socket is given
@@ -38,7 +38,7 @@ Environment:
 const rootExample = `  srrctl status                       what is wrong, and what runs where
   srrctl explain web                  why web is where it is
   srrctl move web n2 --until 8h       run web on n2 until this evening
-  srrctl drain && apt upgrade         first give all services away, and wait for that
+  srrctl drain && apt upgrade         first move all services away, and wait for that
   srrctl events --since 1h -o json    what happened in the last hour
   srrctl services -o json | jq -r '.[].name'
   srrctl --server n1.example.org:8443 --on n2 drain
@@ -56,7 +56,7 @@ const (
 func (a *app) root() *cobra.Command {
 	root := &cobra.Command{
 		Use:               "srrctl",
-		Short:             "Show and steer a cluster of SRR",
+		Short:             "Show and control an SRR cluster",
 		Long:              rootLong,
 		Example:           rootExample,
 		PersistentPreRunE: a.begin,

@@ -22,7 +22,11 @@ func (a *app) unitVerbs() []*cobra.Command {
 				return nil
 			}
 		}
-		commands = append(commands, a.command(v, complete, fill))
+		cmd := a.command(v, complete, fill)
+		if v.verb == api.Move {
+			a.moveWaits(cmd)
+		}
+		commands = append(commands, cmd)
 	}
 	return commands
 }
@@ -31,14 +35,18 @@ const unitWord = "A service that belongs to a group means the whole group."
 
 var unitVerbs = []verb{
 	{
-		verb: api.Move, use: "move SERVICE|GROUP NODE [--until WHEN]", args: []string{"SERVICE|GROUP", "NODE"}, until: true,
+		verb: api.Move, use: "move SERVICE|GROUP NODE [--until WHEN] [--wait] [--timeout DURATION]", args: []string{"SERVICE|GROUP", "NODE"}, until: true,
 		short: "Run it on a node",
 		long: `Makes a node the preferred one until WHEN, until it fails there, or until
-unmove; with equal preferences until it runs there, where it stays. Of a service that
-was stopped it ends the stop. ` + unitWord + `
+unmove; with equal preferences until it runs there, where it stays. It also ends a
+stop. ` + unitWord + `
 A move to a node that is drained, in maintenance, held off or failed is refused.
-It does not wait for the move: srrctl status says how that went.`,
+
+It returns at once. With --wait or --timeout it returns when the service is announced
+on that node and has stopped on the others. The exit code is then 1 if the move has
+failed, and 5 if it takes longer than --timeout; the move goes on.`,
 		example: `  srrctl move web n2
+  srrctl move web n2 --timeout 2m && apt upgrade nginx
   srrctl move web n2 --until 18:30 --reason "new disk in n1"`,
 	},
 	{

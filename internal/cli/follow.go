@@ -1,0 +1,41 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"srr/internal/api"
+)
+
+// timeoutFlag gives a command that waits for its outcome the flag --timeout.
+func timeoutFlag(cmd *cobra.Command) *string {
+	timeout := cmd.Flags().String("timeout", "0s", "wait for so long at most, a `DURATION`; 0s: as long as it takes")
+	_ = cmd.RegisterFlagCompletionFunc("timeout", cobra.NoFileCompletions)
+	return timeout
+}
+
+// limited is context.WithTimeout, where 0 means no limit.
+func limited(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
+	if limit == 0 {
+		return context.WithCancel(ctx)
+	}
+	return context.WithTimeout(ctx, limit)
+}
+
+// follow shows each snapshot to see until that says that the wait is over, and returns its error. If the
+// stream ends first, over is false and the error says why it has ended.
+func follow(snapshots iter.Seq2[api.Snapshot, error], see func(*api.Snapshot) (over bool, err error)) (over bool, err error) {
+	for s, err := range snapshots {
+		if err != nil {
+			return false, err
+		}
+		if over, err := see(&s); over {
+			return true, err
+		}
+	}
+	return false, errors.New("srrd has ended the stream")
+}

@@ -1,0 +1,105 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"srr/internal/api"
+	"srr/internal/api/apitest"
+)
+
+// webOn is a cluster with the lone service web, in these states on n1 and n2. A state may have "+" behind
+// it: its address is announced.
+func webOn(intent *api.Intent, n1, n2 string) api.Snapshot {
+	s := apitest.Shop()
+	s.Units = []api.Unit{{Name: "web", Members: []string{"web"}, Intent: intent, Eligible: 2}}
+	web := api.Service{Name: "web", Addresses: []string{"192.0.2.80"}}
+	for k, state := range []string{n1, n2} {
+		state, announced := strings.CutSuffix(state, "+")
+		i := api.Instance{RouterID: s.Nodes[k].RouterID, State: "active/" + state, Hold: api.Held, Addresses: []api.Address{{Address: "192.0.2.80"}}}
+		if announced {
+			i.Flags = []string{api.FlagAnnounced}
+		}
+		if state == "stopped" || state == "failed" {
+			i.Hold = api.Released
+		}
+		if strings.HasPrefix(state, "failed") {
+			i.Failure = &api.Failure{Code: "start failed", Text: "no such file"}
+		}
+		s.Nodes[k].State = api.NodeUp
+		web.Instances = append(web.Instances, i)
+	}
+	s.Services = []api.Service{web}
+	return s
+}
+
+func TestMoveIsAwaited(t *testing.T) {
+	end := time.Date(2026, 11, 26, 11, 0, 0, 0, time.UTC)
+	var (
+		earlier = &api.Intent{Kind: api.IntentPrefer, Node: apitest.N2, Until: end.Add(-time.Hour), Spent: true}
+		moved   = &api.Intent{Kind: api.IntentPrefer, Node: apitest.N2, Until: end}
+		spent   = &api.Intent{Kind: api.IntentPrefer, Node: apitest.N2, Until: end, Spent: true}
+		back    = &api.Intent{Kind: api.IntentPrefer, Node: apitest.N1, Until: end}
+		before  = webOn(earlier, "started+", "stopped")
+	)
+	down := func(s api.Snapshot, node int) api.Snapshot {
+		s.Nodes[node].State = api.NodeDown
+		s.Services[0].Instances[node].Hold = api.Released
+		return s
+	}
+	gone := webOn(moved, "stopped", "stopped")
+	gone.Units, gone.Services = nil, nil
+	const arrived, late = "web runs on n2\n", "web has not moved to n2 in time; the move goes on\n  try: srrctl explain web\n"
+	for name, c := range map[string]struct {
+		frames []api.Snapshot
+		broken bool // the stream fails after them
+		out    string
+		err    string
+		code   int
+	}{
+		"it moves":                     {frames: []api.Snapshot{before, webOn(moved, "stopping", "starting"), webOn(spent, "stopped", "started+")}, out: arrived},
+		"it is there already":          {frames: []api.Snapshot{webOn(earlier, "stopped", "started+")}, out: arrived},
+		"the holder dies meanwhile":    {frames: []api.Snapshot{down(webOn(spent, "started+", "started+"), 0)}, out: arrived},
+		"only old news":                {frames: []api.Snapshot{before}, err: late, code: exitDegraded},
+		"its first check is not good":  {frames: []api.Snapshot{webOn(spent, "stopped", "started")}, err: late, code: exitDegraded},
+		"the holder has not stopped":   {frames: []api.Snapshot{webOn(spent, "stopping", "started+")}, err: late, code: exitDegraded},
+		"its start fails":              {frames: []api.Snapshot{webOn(spent, "started+", "stopping"), webOn(spent, "started+", "failed")}, err: "it failed on n2: start failed: no such file", code: exitFailed},
+		"it fails and cannot be ended": {frames: []api.Snapshot{webOn(spent, "stopped", "failed held")}, err: "it failed on n2", code: exitFailed},
+		"it is called off":             {frames: []api.Snapshot{webOn(moved, "started+", "starting"), webOn(back, "started+", "stopped")}, err: "called off", code: exitFailed},
+		"the target dies":              {frames: []api.Snapshot{down(webOn(moved, "started+", "starting"), 1)}, err: "n2 cannot be reached", code: exitFailed},
+		"it is removed":                {frames: []api.Snapshot{gone}, err: "not configured any more", code: exitFailed},
+		"the stream breaks":            {frames: []api.Snapshot{before}, broken: true, err: "no longer known how it ends: reset", code: exitFailed},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var out, errOut bytes.Buffer
+				a := &app{Env: Env{Out: &out, Err: &errOut}, print: printer{w: &out}, format: formatTable, began: true}
+				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+				defer cancel()
+				m, err := newMoving(&before, "web", "n2")
+				if err != nil {
+					t.Fatal(err)
+				}
+				code := a.report(nil, a.awaitMove(ctx, m, func(yield func(api.Snapshot, error) bool) {
+					for _, s := range c.frames {
+						if !yield(s, nil) {
+							return
+						}
+					}
+					if !c.broken {
+						<-ctx.Done()
+					}
+					yield(api.Snapshot{}, errors.New("reset"))
+				}))
+				if code != c.code || out.String() != c.out || !strings.Contains(errOut.String(), c.err) || c.err == "" && errOut.Len() > 0 {
+					t.Errorf("exit code %d, want %d\n%s%s", code, c.code, out.String(), errOut.String())
+				}
+			})
+		})
+	}
+}

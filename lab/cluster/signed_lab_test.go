@@ -19,7 +19,9 @@ import (
 // TestSigned runs a cluster with a CA, from the beginning to a node whose key is
 // taken back.
 func TestSigned(t *testing.T) {
-	f := newLab(t, lab.Options{Topology: "two", Timers: "bfd20"})
+	// Without BFD, whose sessions a busy machine loses: a silent node that was out of sight for a moment
+	// is waited for a minute longer.
+	f := newLab(t, lab.Options{Topology: "two", Timers: "hello"})
 	p := identitytest.New(t, "lab")
 	dirs := map[string]string{}
 	for i, host := range []string{"n1", "n2", "n3"} {

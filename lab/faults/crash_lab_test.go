@@ -124,10 +124,41 @@ func (r *run) crashSweep(ctx context.Context, args []string, _ string) error {
 			if err := r.crash(ctx, []string{from, to}[k]); err != nil {
 				return err
 			}
-			if err := r.b.k.Settled(ctx); err != nil {
+			if err := r.moveIsOver(ctx, unit, service); err != nil {
 				return fmt.Errorf("%s from %s to %s, crash of %s after %v: %w", unit, from, to, []string{from, to}[k], after, err)
 			}
 		}
 	}
 	return nil
+}
+
+// moveIsOver waits until the cluster has settled, and a move of a unit has been carried out or was lost
+// in a crash. A node that has just joined claims nothing for a moment, and
+// the cluster looks settled meanwhile.
+func (r *run) moveIsOver(ctx context.Context, unit, service string) error {
+	if err := r.b.k.Settled(ctx); err != nil {
+		return err
+	}
+	err := wait(ctx, patience, "the move to be over", func() string {
+		holder := r.b.k.Holder(ctx, service)
+		if holder == "" {
+			return "nobody runs it"
+		}
+		s, err := r.b.k.Snapshot(ctx, holder)
+		if err != nil {
+			return err.Error()
+		}
+		key, err := s.FindUnit(unit)
+		if err != nil {
+			return err.Error()
+		}
+		if move := s.Unit(key).Moved(); move != nil && move.Node != s.RouterID {
+			return "it is still on " + holder
+		}
+		return ""
+	})
+	if err != nil {
+		return err
+	}
+	return r.b.k.Settled(ctx)
 }

@@ -173,7 +173,7 @@ func TestDrainInterrupted(t *testing.T) {
 	s := newShell(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	for _, line := range []string{"drain", "drain --no-wait", "undrain"} {
+	for _, line := range []string{"drain", "drain --no-wait", "undrain", "move web n2 --wait"} {
 		if code, _, errOut := s.run(ctx, strings.Fields(line)...); code != exitFailed || !strings.Contains(errOut, "interrupted") {
 			t.Errorf("%s: %d %s", line, code, errOut)
 		}

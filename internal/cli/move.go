@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,16 +29,16 @@ func (a *app) moveWaits(move *cobra.Command) {
 		if !wait && !cmd.Flags().Changed("timeout") {
 			return give(cmd, given)
 		}
-		before, err := a.client.Snapshot(cmd.Context())
-		if err != nil {
-			return err
-		}
 		if err := give(cmd, given); err != nil {
 			return err
 		}
-		m, err := newMoving(&before, given[0], given[1])
+		var m *moving
+		now, err := a.client.Snapshot(cmd.Context())
+		if err == nil {
+			m, err = newMoving(&now, given[0], given[1])
+		}
 		if err != nil {
-			return fmt.Errorf("the move goes on, but cannot be followed: %w", err)
+			return fmt.Errorf("the move goes on, but cannot be followed: %v", err) // not wrapped: an interrupt must count as a failure
 		}
 		ctx, cancel := limited(cmd.Context(), limit)
 		defer cancel()
@@ -69,92 +70,119 @@ type moving struct {
 	unit   service.Unit
 	word   string // names the unit in a command
 	target routerid.ID
-	title  string      // of the target
-	before *api.Intent // what operators wanted before the command
+	title  string // of the target
+	after  uint64 // snapshots up to this one may be older than the command
 }
 
-// newMoving takes a snapshot from before the command, and the command's arguments.
-func newMoving(before *api.Snapshot, unit, node string) (*moving, error) {
-	key, err := before.FindUnit(unit)
+// newMoving takes the newest snapshot after the command was accepted, and the command's arguments.
+func newMoving(now *api.Snapshot, unit, node string) (*moving, error) {
+	key, err := now.FindUnit(unit)
 	if err != nil {
 		return nil, err
 	}
-	target, err := before.FindNode(node)
+	target, err := now.FindNode(node)
 	if err != nil {
 		return nil, err
 	}
-	m := &moving{unit: key, word: unit, target: target.RouterID, title: target.Title()}
-	if u := before.Unit(key); u != nil {
-		m.before = u.Intent
-	}
-	return m, nil
+	return &moving{unit: key, word: unit, target: target.RouterID, title: target.Title(), after: now.Sequence}, nil
+}
+
+// member is a service of the unit on one node.
+type member struct {
+	name string
+	*api.Instance
 }
 
 // see reports whether the move is over, and with an error that it has failed.
 func (m *moving) see(s *api.Snapshot) (over bool, err error) {
 	u := s.Unit(m.unit)
-	if u == nil {
+	switch {
+	case s.Sequence <= m.after:
+		return false, nil
+	case u == nil:
 		return true, fmt.Errorf("%s is not configured any more", m.unit)
+	case s.Blind() && s.Alone() != "":
+		return true, fmt.Errorf("the move goes on, but %s cannot see how it ends: %s", s.Node, s.Alone())
 	}
-	there, elsewhere := m.instances(s)
-	if w := s.WhereUnit(u); w.Runs == api.Running && !slices.ContainsFunc(elsewhere, (*api.Instance).Occupies) && serves(there) {
+	there, elsewhere := m.members(s)
+	if s.WhereUnit(u).Runs == api.Running && !slices.ContainsFunc(elsewhere, member.Occupies) && !slices.ContainsFunc(there, member.comesUp) {
+		if why := failure(there); why != "" {
+			return true, fmt.Errorf("%s has moved to %s, but %s", m.unit, m.title, why)
+		}
 		return true, nil
 	}
-	if isDown(s, m.target) {
-		return true, fmt.Errorf("%s has not moved: %s cannot be reached; the move goes on when it is back, until srrctl unmove %s", m.unit, m.title, m.word)
+	if why := m.obstacle(s, u, there, elsewhere); why != "" {
+		return true, fmt.Errorf("the move of %s to %s has failed: %s", m.unit, m.title, why)
 	}
-	// A snapshot may be older than the command. And a move counts as over as soon as its target has started.
-	inForce := u.Moved() != nil && u.Moved().Node == m.target
-	if inForce || sameCommand(u.Intent, m.before) || slices.ContainsFunc(there, func(i *api.Instance) bool { return i.Occupies() && !hasFailed(i) }) {
-		return false, nil
-	}
-	for _, i := range there {
-		if hasFailed(i) {
-			return true, fmt.Errorf("%s has not moved: it failed on %s: %s", m.unit, m.title, joinFact(i.Failure.Code, i.Failure.Text))
-		}
-	}
-	return true, fmt.Errorf("%s has not moved to %s: the move was called off, or has expired", m.unit, m.title)
+	return false, nil
 }
 
-// instances are those of the unit's members, on the target and on the other nodes that can be reached.
-func (m *moving) instances(s *api.Snapshot) (there, elsewhere []*api.Instance) {
+// obstacle says why the move does not end without an operator; "" while it still may.
+func (m *moving) obstacle(s *api.Snapshot, u *api.Unit, there, elsewhere []member) string {
+	for _, x := range elsewhere {
+		if x.NeedsWord || x.State == service.FailedHeld.String() {
+			return fmt.Sprintf("%s may still run on %s; see srrctl explain %s", x.name, x.Title(), m.word)
+		}
+	}
+	target, err := s.FindNode(m.target.String())
+	inForce := u.Moved() != nil && u.Moved().Node == m.target
+	switch {
+	case err != nil || target.State == api.NodeDown:
+		return m.title + " cannot be reached"
+	case target.State == api.NodeSilent && !target.Has(api.FlagDetached):
+		return "srrd is silent there"
+	case slices.ContainsFunc(there, func(x member) bool { return x.Occupies() && !x.failed() }):
+		return "" // A move counts as over as soon as its target has started.
+	case !inForce:
+		return cmp.Or(failure(there), "it was called off, or has expired")
+	case target.Has(api.FlagDrained), target.Has(api.FlagMaintenance), target.Has(api.FlagLeaving):
+		return m.title + " is drained, in maintenance or shutting down"
+	case target.State == api.NodeUp && !target.Has(api.FlagJoinGate) && !slices.ContainsFunc(there, member.Offered):
+		return "it is not active there"
+	}
+	return ""
+}
+
+// members are those on the target, and those on the other nodes that can be reached.
+func (m *moving) members(s *api.Snapshot) (there, elsewhere []member) {
 	for k := range s.Services {
 		svc := &s.Services[k]
 		if svc.Unit() != m.unit {
 			continue
 		}
 		for j := range svc.Instances {
-			if i := &svc.Instances[j]; i.RouterID == m.target {
-				there = append(there, i)
-			} else if !isDown(s, i.RouterID) {
-				elsewhere = append(elsewhere, i)
+			x := member{svc.Name, &svc.Instances[j]}
+			if x.RouterID == m.target {
+				there = append(there, x)
+			} else if n, err := s.FindNode(x.RouterID.String()); err == nil && n.State != api.NodeDown {
+				elsewhere = append(elsewhere, x)
 			}
 		}
 	}
 	return there, elsewhere
 }
 
-func isDown(s *api.Snapshot, node routerid.ID) bool {
-	n, err := s.FindNode(node.String())
-	return err == nil && n.State == api.NodeDown
-}
-
-func hasFailed(i *api.Instance) bool {
-	return i.Failure != nil && (i.State == service.FailedReleased.String() || i.State == service.FailedHeld.String())
-}
-
-// serves reports whether nothing is left to do for the members on a node: none is still starting, and
-// those that run have had their first good check, after which their addresses are announced.
-func serves(members []*api.Instance) bool {
-	return !slices.ContainsFunc(members, func(i *api.Instance) bool {
-		return i.State == service.Starting.String() || i.Runs() && len(i.Addresses) > 0 && !i.Has(api.FlagAnnounced)
-	})
-}
-
-// sameCommand reports whether two intents are those of one command. Each move has its own end.
-func sameCommand(a, b *api.Intent) bool {
-	if a == nil || b == nil {
-		return a == b
+// comesUp reports whether a member is still starting, or waits for its first good check. Addresses are
+// announced after that.
+func (x member) comesUp() bool {
+	switch {
+	case !x.Runs():
+		return x.Occupies() && !x.failed()
+	case len(x.Addresses) > 0:
+		return !x.Has(api.FlagAnnounced)
 	}
-	return a.Kind == b.Kind && a.Node == b.Node && a.Until.Equal(b.Until)
+	return x.Health != "" && x.Health != service.Up.String()
+}
+
+func (x member) failed() bool {
+	return x.Failure != nil && (x.State == service.FailedReleased.String() || x.State == service.FailedHeld.String())
+}
+
+// failure says how the first of some members on the target has failed; "" if none has.
+func failure(there []member) string {
+	k := slices.IndexFunc(there, member.failed)
+	if k < 0 {
+		return ""
+	}
+	return there[k].name + " failed there: " + joinFact(there[k].Failure.Code, there[k].Failure.Text)
 }

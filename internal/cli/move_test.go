@@ -17,6 +17,7 @@ import (
 // it: its address is announced.
 func webOn(intent *api.Intent, n1, n2 string) api.Snapshot {
 	s := apitest.Shop()
+	s.Sequence = 2
 	s.Units = []api.Unit{{Name: "web", Members: []string{"web"}, Intent: intent, Eligible: 2}}
 	web := api.Service{Name: "web", Addresses: []string{"192.0.2.80"}}
 	for k, state := range []string{n1, n2} {
@@ -47,6 +48,7 @@ func TestMoveIsAwaited(t *testing.T) {
 		back    = &api.Intent{Kind: api.IntentPrefer, Node: apitest.N1, Until: end}
 		before  = webOn(earlier, "started+", "stopped")
 	)
+	before.Sequence = 1
 	down := func(s api.Snapshot, node int) api.Snapshot {
 		s.Nodes[node].State = api.NodeDown
 		s.Services[0].Instances[node].Hold = api.Released
@@ -54,6 +56,8 @@ func TestMoveIsAwaited(t *testing.T) {
 	}
 	gone := webOn(moved, "stopped", "stopped")
 	gone.Units, gone.Services = nil, nil
+	blind := down(webOn(moved, "stopped", "started+"), 1)
+	blind.Gate.State = api.GateCutOff
 	const arrived, late = "web runs on n2\n", "web has not moved to n2 in time; the move goes on\n  try: srrctl explain web\n"
 	for name, c := range map[string]struct {
 		frames []api.Snapshot
@@ -68,10 +72,11 @@ func TestMoveIsAwaited(t *testing.T) {
 		"only old news":                {frames: []api.Snapshot{before}, err: late, code: exitDegraded},
 		"its first check is not good":  {frames: []api.Snapshot{webOn(spent, "stopped", "started")}, err: late, code: exitDegraded},
 		"the holder has not stopped":   {frames: []api.Snapshot{webOn(spent, "stopping", "started+")}, err: late, code: exitDegraded},
-		"its start fails":              {frames: []api.Snapshot{webOn(spent, "started+", "stopping"), webOn(spent, "started+", "failed")}, err: "it failed on n2: start failed: no such file", code: exitFailed},
-		"it fails and cannot be ended": {frames: []api.Snapshot{webOn(spent, "stopped", "failed held")}, err: "it failed on n2", code: exitFailed},
+		"its start fails":              {frames: []api.Snapshot{webOn(spent, "started+", "stopping"), webOn(spent, "started+", "failed")}, err: "web failed there: start failed: no such file", code: exitFailed},
+		"it fails and cannot be ended": {frames: []api.Snapshot{webOn(spent, "stopped", "failed held")}, err: "web failed there", code: exitFailed},
 		"it is called off":             {frames: []api.Snapshot{webOn(moved, "started+", "starting"), webOn(back, "started+", "stopped")}, err: "called off", code: exitFailed},
 		"the target dies":              {frames: []api.Snapshot{down(webOn(moved, "started+", "starting"), 1)}, err: "n2 cannot be reached", code: exitFailed},
+		"this node is cut off":         {frames: []api.Snapshot{blind}, err: "n1 cannot see how it ends", code: exitFailed},
 		"it is removed":                {frames: []api.Snapshot{gone}, err: "not configured any more", code: exitFailed},
 		"the stream breaks":            {frames: []api.Snapshot{before}, broken: true, err: "no longer known how it ends: reset", code: exitFailed},
 	} {

@@ -48,7 +48,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.service }} failed on {{ $labels.instance }}"
-          description: "There: srrctl output {{ $labels.service }}; when it is mended: srrctl clear {{ $labels.service }}"
+          description: "There: srrctl output {{ $labels.service }}; when it is fixed: srrctl clear {{ $labels.service }}"
       - alert: SRRServiceFlaps
         expr: sum by (service) (increase(srr_transitions_total{state="active/starting"}[30m])) > 4
         labels: {severity: warning}

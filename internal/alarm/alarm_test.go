@@ -77,7 +77,7 @@ func TestEachHasItsKind(t *testing.T) {
 
 func TestAdviceNamesWhatItIsAbout(t *testing.T) {
 	for code, want := range map[alarm.Code]string{
-		alarm.Failed: "srrctl output web; when it is mended: srrctl clear web",
+		alarm.Failed: "srrctl output web; when it is fixed: srrctl clear web",
 		alarm.Record: "srrctl lsdb --raw --advertiser 10.0.0.2",
 	} {
 		k := alarm.Of(code)

@@ -141,7 +141,7 @@ func (s *Snapshot) refuseOld(c *Command) error {
 	}
 	r := &Refusal{
 		Rule: "out-of-date", Text: fmt.Sprintf("the copy of %s on %s is %s; until it is good, %s cannot run there", svc.Name, to, old.Words(), c.Unit),
-		Advice: "srrctl show " + svc.Name + " shows the progress",
+		Advice: "srrctl show " + svc.Name + " has the progress",
 	}
 	switch on := svc.Running(); {
 	case len(on) == 0:

@@ -13,10 +13,10 @@ import (
 func (a *app) explain() *cobra.Command {
 	return &cobra.Command{
 		Use: "explain SERVICE|GROUP", Short: "Why it is where it is, and what would change that",
-		Long: `Ranks the nodes for a service or group, best first, and names the rule that
-decided between each one and the next; why a node may not run it at all; every
-rule that keeps this node from claiming or starting it, or that stops it here,
-the deciding one first; what it waits for; and what would change it.`,
+		Long: `Ranks the nodes for a service or group, best first, with the rule that decided
+between each two. It also shows why a node may not run it, every rule that blocks or
+stops it on this node (the deciding one first), what it waits for, and what would
+change that.`,
 		Example: `  srrctl explain web
   srrctl explain group/shop        where a service has the same name`,
 		Args:              args("SERVICE|GROUP"),

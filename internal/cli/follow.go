@@ -13,7 +13,7 @@ import (
 
 // timeoutFlag gives a command that waits for its outcome the flag --timeout.
 func timeoutFlag(cmd *cobra.Command) *string {
-	timeout := cmd.Flags().String("timeout", "0s", "wait for so long at most, a `DURATION`; 0s: as long as it takes")
+	timeout := cmd.Flags().String("timeout", "0s", "longest `DURATION` to wait; 0s means no limit")
 	_ = cmd.RegisterFlagCompletionFunc("timeout", cobra.NoFileCompletions)
 	return timeout
 }

@@ -10,7 +10,7 @@ import (
 
 func (a *app) mirror() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "mirror COMMAND", Short: "Create and mend a disk that follows its service",
+		Use: "mirror COMMAND", Short: "Create and repair a disk that follows its service",
 		Long: `A service with the key mirror is a disk of which each node has a copy. These make it
 once, and help when a copy is lost; everything else happens by itself.
 srrctl show prints the state of the copies.`,

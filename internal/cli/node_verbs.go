@@ -42,11 +42,10 @@ var nodeVerbs = []verb{
 node can. Refused with the list of services that have nowhere to go, unless
 --stop. It lasts until undrain, also across restarts.
 
-It waits until nothing of the node's services is left there, and says where each
-has gone, and why one cannot (with -o json the answer to the command is all that is
-printed, at once). If that takes longer than --timeout, it says what is still there and why, and the
-exit code is 5. The drain goes on then, and also after Ctrl-C or when srrd cannot
-be reached any more, which are failures.`,
+It waits until all services have left, and reports where each went, or why it cannot
+move; with -o json only the answer to the command is printed. After --timeout it lists
+what is still there, and the exit code is 5. After a timeout, Ctrl-C or a lost
+connection to srrd the command fails, and the drain continues.`,
 		example: `  srrctl drain && apt full-upgrade && reboot
   srrctl drain --timeout 5m || srrctl undrain
   srrctl drain --stop --reason "new mainboard"`,

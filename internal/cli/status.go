@@ -14,10 +14,10 @@ func (a *app) status() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "status [--exit-code]", Short: "What is wrong, and what runs where",
 		Long: `Shows the cluster as this node sees it: first what is wrong, worst first and
-each with the command that leads on, then the nodes and the services.
+each with the command to run next, then the nodes and the services.
 
-With --exit-code the exit code is 5 if something is critical or degraded;
-what operators did on purpose (a stop, a drain, maintenance) is not.`,
+With --exit-code the exit code is 5 if something is critical or degraded.
+A deliberate stop, drain or maintenance does not count as that.`,
 		Example: `  srrctl status
   srrctl status --exit-code >/dev/null || echo "look at the cluster"
   srrctl status -o json | jq '.problems[] | select(.severity == "critical")'`,

@@ -31,15 +31,15 @@ func (a *app) unitVerbs() []*cobra.Command {
 	return commands
 }
 
-const unitWord = "A service that belongs to a group means the whole group."
+const unitWord = "Naming a member of a group means the whole group."
 
 var unitVerbs = []verb{
 	{
 		verb: api.Move, use: "move SERVICE|GROUP NODE [--until WHEN] [--wait] [--timeout DURATION]", args: []string{"SERVICE|GROUP", "NODE"}, until: true,
-		short: "Run it on a node",
-		long: `Makes a node the preferred one until WHEN, until it fails there, or until
-unmove; with equal preferences until it runs there, where it stays. It also ends a
-stop. ` + unitWord + `
+		short: "Move it to a node",
+		long: `Prefers NODE until WHEN, until the service fails there, or until unmove. With equal
+preferences the move ends once it runs there, and it stays. A move also cancels a stop.
+` + unitWord + `
 A move to a node that is drained, in maintenance, held off or failed is refused.
 
 It returns at once. With --wait or --timeout it returns when the service is announced

@@ -64,7 +64,7 @@ func initPeers(ctx context.Context, o InitOptions, env InitEnv) (err error) {
 	var files overlay
 	c, err := load(ctx, o.File, nil, nil)
 	if err != nil && unlessThere(o.File, o.Force) != nil { // whether it has these peers cannot be told
-		return fmt.Errorf("%s has mistakes; mend them, or replace it with --force:\n%w", o.File, err)
+		return fmt.Errorf("%s has mistakes; fix them, or replace it with --force:\n%w", o.File, err)
 	}
 	if err == nil && c.Direct && slices.Equal(c.Peers, d.Peers) && !o.Force && o.Service.Name == "" {
 		fmt.Fprintf(env.Out, "kept %s\n", o.File)

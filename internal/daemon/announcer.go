@@ -250,7 +250,7 @@ func (o operator) TakenAway(lines int) {
 		t := takenAway{time.Now(), lines}
 		o.d.taken = t
 		o.d.log.Warn("redistribution was removed from ospfd; restored", "why", t.String())
-		o.d.events.Append(journal.Event{Time: t.at, Node: o.d.cfg.Name, Reason: "redistribution restored", Detail: t.String()})
+		o.d.events.Append(journal.Event{Time: t.at, Node: o.d.cfg.Name, Reason: "redistribution made again", Detail: t.String()})
 	})
 }
 

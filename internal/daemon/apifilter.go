@@ -35,7 +35,7 @@ func (d *Daemon) closeAPI(ctx context.Context) error {
 		d.log.Warn("cannot close the OSPF API, which only listens on loopback now", "port", port, "err", err)
 		return nil
 	}
-	return fmt.Errorf("%w\nospfd accepts anybody on that port. Close port %d yourself and say medium: {api-filter: none}, or mend what nft says", err, port)
+	return fmt.Errorf("%w\nospfd accepts anybody on that port. Close port %d yourself and say medium: {api-filter: none}, or fix what nft reports", err, port)
 }
 
 // openAPI undoes that. A daemon that detaches leaves it, like its services.

@@ -52,7 +52,7 @@ func (e electorate) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply
 	inUse := slices.Contains([]string{api.MirrorAdd, api.MirrorDiscard, api.MirrorRemove}, c.Do)
 	when := "as soon as somebody has the disk"
 	if inUse && e.d.mirrors.State(c.Service).Used != 0 {
-		when = "while the disk is in use; srrctl show " + c.Service + " shows the progress"
+		when = "while the disk is in use; srrctl show " + c.Service + " has the progress"
 		err = e.changeInUse(ctx, job)
 	} else if err = e.whoHas(&c, inUse); err == nil {
 		err = e.changeUnused(ctx, job)
@@ -87,13 +87,13 @@ func (e electorate) askDevices(ctx context.Context, nodes []string, q server.Que
 	var list []string
 	for i, node := range nodes {
 		if failed[i] != nil {
-			warnings = append(warnings, fmt.Sprintf("%s could not be asked whether its device can be used (%v); srrctl show %s shows what becomes of its copy", node, failed[i], q.Service))
+			warnings = append(warnings, fmt.Sprintf("%s could not be asked whether its device can be used (%v); srrctl show %s says what becomes of its copy", node, failed[i], q.Service))
 		} else if unfit[i] != "" {
 			list = append(list, "on "+node+", "+unfit[i])
 		}
 	}
 	if list != nil {
-		return nil, &api.Refusal{Rule: "mirror", Text: "a device cannot be used; nothing was changed", List: list, Advice: "mend that, and give the command again"}
+		return nil, &api.Refusal{Rule: "mirror", Text: "a device cannot be used; nothing was changed", List: list, Advice: "fix that, and give the command again"}
 	}
 	return warnings, nil
 }
@@ -157,9 +157,9 @@ func (e electorate) whoHas(c *api.MirrorChange, inUse bool) error {
 	case inUse:
 		r.Advice = "give the command on " + on + ": nothing has to stop for it"
 	case c.Do == api.MirrorAccept:
-		r.Text, r.Advice = r.Text+", and a good copy: nothing has to be accepted", "srrctl show "+c.Service+" shows the state of the copies"
+		r.Text, r.Advice = r.Text+", and a good copy: nothing has to be accepted", "srrctl show "+c.Service+" has the state of the copies"
 	case c.Do == api.MirrorCreate && !c.Overwrite:
-		r.Text, r.Advice = "it was created before, and "+r.Text, "srrctl show "+c.Service+" shows the state of the copies"
+		r.Text, r.Advice = "it was created before, and "+r.Text, "srrctl show "+c.Service+" has the state of the copies"
 	}
 	return r
 }
@@ -169,9 +169,9 @@ func refusedMirror(service string, err error) error {
 		return err
 	}
 	if list := strings.Split(err.Error(), "\n"); len(list) > 1 { // Errors were joined, and a text is one line.
-		return &api.Refusal{Rule: "mirror", Text: "several things are in the way", List: list, Advice: "mend them, and give the command again"}
+		return &api.Refusal{Rule: "mirror", Text: "several things are in the way", List: list, Advice: "fix them, and give the command again"}
 	}
-	return &api.Refusal{Rule: "mirror", Text: err.Error(), Advice: "srrctl show " + service + " shows the state of the copies"}
+	return &api.Refusal{Rule: "mirror", Text: err.Error(), Advice: "srrctl show " + service + " has the state of the copies"}
 }
 
 // newID is that of a mirror or of a copy.
@@ -288,6 +288,6 @@ func (l *leases) amend(ctx context.Context, service string, edit func(lease.Kept
 	case err := <-done:
 		return err
 	case <-ctx.Done():
-		return errors.New("interrupted; srrctl show shows what became of it")
+		return errors.New("interrupted; srrctl show says what became of it")
 	}
 }

@@ -96,9 +96,9 @@ func (t *takeover) String() string {
 		words, at = append(words, span(t.decided-t.lostAt)+" to decide after the loss of "+t.lost), t.lostAt
 	}
 	if t.called != 0 {
-		words = append(words, span(t.called-t.decided)+" to claim it and set the address", span(t.started-t.called)+" to start")
+		words = append(words, span(t.called-t.decided)+" until it could start", span(t.started-t.called)+" to start")
 	} else {
-		words = append(words, span(t.started-t.decided)+" to claim it and set the address")
+		words = append(words, span(t.started-t.decided)+" until it could start")
 	}
 	last := t.started
 	if t.answered != 0 {

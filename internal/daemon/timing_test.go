@@ -45,28 +45,28 @@ func TestStartTiming(t *testing.T) {
 			[]node.Event{lost, state(1050*ms, service.Starting), state(1400*ms, service.Started)},
 			config.Service{Spec: service.Spec{Addresses: address, Checking: service.Checking{HasCheck: true}}},
 			[]at{{1100 * ms, progress{called: true}}, {1300 * ms, progress{called: true}}, {1500 * ms, progress{answers: true}}, {1503 * ms, progress{answers: true, announced: true}}},
-			"50ms to decide after the loss of 10.0.0.1, 50ms to claim it and set the address, 300ms to start, 100ms until the first answer, 3ms until it was announced; 503ms in all",
+			"50ms to decide after the loss of 10.0.0.1, 50ms until it could start, 300ms to start, 100ms until the first answer, 3ms until it was announced; 503ms in all",
 		},
 		"an address": {
 			0,
 			[]node.Event{state(2*time.Second, service.Starting), state(2010*ms, service.Started)},
 			config.Service{Spec: service.Spec{Addresses: address}},
 			[]at{{2005 * ms, progress{}}, {2011 * ms, progress{announced: true}}},
-			"10ms to claim it and set the address, 1ms until it was announced; 11ms in all",
+			"10ms until it could start, 1ms until it was announced; 11ms in all",
 		},
 		"moved after the loss of a node that did not run it": {
 			0x0a000003,
 			[]node.Event{lost, state(8*time.Second, service.Starting), state(8010*time.Millisecond, service.Started)},
 			config.Service{Spec: service.Spec{Addresses: address}},
 			[]at{{8005 * ms, progress{}}, {8011 * ms, progress{announced: true}}},
-			"10ms to claim it and set the address, 1ms until it was announced; 11ms in all",
+			"10ms until it could start, 1ms until it was announced; 11ms in all",
 		},
 		"started after the loss of a node that had stopped it": {
 			0,
 			[]node.Event{lost, state(time.Minute, service.Starting), state(61*time.Second, service.Started)},
 			config.Service{},
 			[]at{{60500 * ms, progress{called: true}}, {61 * time.Second, progress{}}},
-			"500ms to claim it and set the address, 500ms to start; 1s in all",
+			"500ms until it could start, 500ms to start; 1s in all",
 		},
 	} {
 		var l startTiming

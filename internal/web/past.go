@@ -80,7 +80,7 @@ func (s *Server) pasts(v *visit, d *pastData) []api.Past {
 		case errs[i] != nil:
 			d.Unknown = append(d.Unknown, n.Title()+": "+api.Cut(errs[i].Error(), 200))
 		case begins.IsZero() || d.At.Before(begins):
-			d.Unknown = append(d.Unknown, n.Title()+": its journal not valid yet, at "+clock(begins))
+			d.Unknown = append(d.Unknown, n.Title()+": its journal begins later, at "+clock(begins))
 			answers[i].States = nil
 			fallthrough // its first entry is one to step to
 		default:

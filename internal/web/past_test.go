@@ -36,7 +36,7 @@ func TestPastOfTheCluster(t *testing.T) {
 		}
 	}
 	c := n1.as("viewer")
-	if body := n1.get(c, "/past?at=2026-01-01T00:00").body; !strings.Contains(body, "its journal not valid yet") || !strings.Contains(body, `rel="next"`) || strings.Contains(body, `class="chip`) {
+	if body := n1.get(c, "/past?at=2026-01-01T00:00").body; !strings.Contains(body, "its journal begins later") || !strings.Contains(body, `rel="next"`) || strings.Contains(body, `class="chip`) {
 		t.Errorf("long ago: %s", body)
 	}
 	if got := n1.get(c, "/past?at=yesterday"); got.status != http.StatusBadRequest {

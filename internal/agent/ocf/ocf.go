@@ -137,7 +137,7 @@ func (a *Agent) stop(ctx context.Context, req agent.Request) service.Result {
 // restart gives half of its time to the stop at most.
 func (a *Agent) restart(ctx context.Context, req agent.Request) service.Result {
 	if a.last.Code.hard() {
-		return process.Failure(int(a.last.Code), "no restart can mend it: "+a.last.text())
+		return process.Failure(int(a.last.Code), "no restart can fix it: "+a.last.text())
 	}
 	begin, stop := time.Now(), req
 	stop.Primitive, stop.Timeout, stop.Lease = service.Stop, req.Timeout/2, nil

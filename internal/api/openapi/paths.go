@@ -56,7 +56,7 @@ var paths = map[string]path{
 	"POST /v1/drafts":      {summary: "What a text would change as conf.d/NAME.yaml of this node, which is checked as srrd checks files; nothing is changed", body: api.File{}, answer: api.Draft{}},
 	"POST /v1/services":    {summary: "Make a text conf.d/NAME.yaml of this node, and take it over", body: api.File{}, answer: api.Reply{}},
 	"GET /v1/quorum":       {summary: "Who votes on strict services, and who holds their leases", answer: api.Quorum{}},
-	"POST /v1/mirrors":     {summary: "Create a mirrored disk, or mend it after copies were lost", body: api.MirrorChange{}, answer: api.Reply{}},
+	"POST /v1/mirrors":     {summary: "Create a mirrored disk, or repair it after copies were lost", body: api.MirrorChange{}, answer: api.Reply{}},
 	"POST /v1/quorum":      {summary: "Have others vote; it answers when that is done or given up, after 40 s at most", body: api.VoterChange{}, answer: api.Reply{}},
 	"GET /v1/checks":       {summary: "What the checks of a service of this node said lately, newest first", query: []parameter{ofService}, answer: []api.CheckRun{}},
 	"GET /v1/status":       {summary: "Call the primitive status of a service of this node", query: []parameter{ofService}, answer: api.Output{}},

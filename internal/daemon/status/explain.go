@@ -172,7 +172,7 @@ func changes(s *api.Snapshot, e *node.Explanation) (out []string) {
 		switch {
 		case c.Bar == selection.BarFailed || c.HeldOff:
 			for _, name := range membersOn(s, e, c.Node, func(i *api.Instance) bool { return i.Failure != nil || i.Has(api.FlagHeldOff) }) {
-				out = append(out, "when the failure is mended, on "+title+": srrctl clear "+name)
+				out = append(out, "when the failure is fixed, on "+title+": srrctl clear "+name)
 			}
 		case c.Bar == selection.BarInactive:
 			for _, name := range membersOn(s, e, c.Node, func(i *api.Instance) bool { return !i.Offered() }) {

@@ -94,7 +94,7 @@ func (c *Client) Change(ctx context.Context, service string, wanted mirror.Chang
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return errors.New("the voters do not have it yet; srrctl show shows what becomes of it")
+			return errors.New("the voters do not have it yet; srrctl show says what becomes of it")
 		}
 	}
 }

@@ -104,7 +104,7 @@ sim-crowd:
 mutants:
 	$(GO) run ./sim/mutant
 
-# Two minutes for each parser and state machine, an hour in all; FUZZTIME=10m for the night.
+# Two minutes for each parser and state machine, eighty minutes in all; FUZZTIME=10m for the night.
 FUZZTIME ?= 2m
 fuzz:
 	@for f in $$(grep -rlE '^func Fuzz' --include='*_test.go' internal sim); do \

@@ -132,7 +132,7 @@ func (w *logWriter) closeFile() {
 
 // report moves on after a success. After a failure the events stay in memory,
 // as long as there is room for them, and are written again; readers skip what
-// is listed twice by its sequence.
+// is there twice by its sequence.
 func (w *logWriter) report(events []Event, err error) {
 	l := w.log
 	l.mu.Lock()

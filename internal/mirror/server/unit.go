@@ -220,15 +220,22 @@ func (u *unit) complain(err error) {
 	changed := u.problem != text
 	u.problem = text
 	u.mu.Unlock()
-	if changed && err != nil {
+	if changed && err != nil && !errors.Is(err, errUnheard) {
 		u.log.Warn("the copy of this node cannot be used; it is tried again", "err", err)
 	}
 }
+
+// errUnheard is no fault. After each boot the process runs before the voters have answered, and it cannot
+// tell that from a mirror that was never created; srrd can, and says so.
+var errUnheard = errors.New("the voters have not told of the mirror yet")
 
 // openCopy opens the copy of this node, or makes it, if the voters say that it is a new one.
 func (u *unit) openCopy(w *Want) error {
 	u.opening.Lock()
 	defer u.opening.Unlock()
+	if w.Data == "" {
+		return errUnheard
+	}
 	r, err := mirror.Parse(w.Data)
 	if err != nil {
 		return err

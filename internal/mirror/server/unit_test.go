@@ -71,6 +71,17 @@ func TestAgain(t *testing.T) {
 	}
 }
 
+// TestBeforeTheVotersAnswer: after a loss of power nobody must read that the mirror was never created,
+// and create it anew.
+func TestBeforeTheVotersAnswer(t *testing.T) {
+	var logged strings.Builder
+	u := &unit{log: slog.New(slog.NewTextHandler(&logged, nil))}
+	u.step()
+	if p := u.state().Problem; !strings.Contains(p, "the voters have not") || logged.Len() > 0 {
+		t.Errorf("the problem is %q, and the log has %q", p, logged.String())
+	}
+}
+
 // TestFileSystemIsMadeOnce: no program gets the disk while the voters would tell the next holder to
 // make a file system on it.
 func TestFileSystemIsMadeOnce(t *testing.T) {

@@ -64,23 +64,22 @@ func (b *bed) takeOver(ctx context.Context) (o takeover, err error) {
 		return o, err
 	}
 	old := b.Holder(ctx, disk)
+	cut := time.Now()
 	if err := b.power(ctx, false, old); err != nil {
 		return o, err
 	}
-	cut := time.Now()
-	var next string
-	err = poll(ctx, "another web server", func() error { // WaitElsewhere asks too often for emulated processors
-		if next = b.Holder(ctx, server); next == "" {
-			return errors.New("nobody runs it")
-		}
-		return nil
-	})
+	// Nobody asks the guests meanwhile: to answer takes much of an emulated processor, and up to a second.
+	if err := b.writer.More(ctx, 20); err != nil {
+		return o, err
+	}
+	next := b.Holder(ctx, server)
+	if next == "" {
+		return o, errors.New("records are written, but no node says that it runs the web server")
+	}
+	ahead, err := b.guests[next].Ahead(ctx)
 	if err != nil {
 		return o, err
 	}
-	all := time.Since(cut)
-
-	// A guest has a clock of its own, so its times are compared only with each other.
 	s, err := b.Snapshot(ctx, next)
 	if err != nil {
 		return o, err
@@ -91,6 +90,6 @@ func (b *bed) takeOver(ctx context.Context) (o takeover, err error) {
 		return o, fmt.Errorf("%s does not say when it lost %s and took over", next, old)
 	}
 	o.server = serving.Since.Sub(mounted.Since)
-	o.sinceCut, o.sinceNoticed = all-o.server, mounted.Since.Sub(s.Nodes[lost].Since)
-	return o, errors.Join(b.writer.More(ctx, 20), b.power(ctx, true, old), b.equal(ctx, len(nodes)))
+	o.sinceCut, o.sinceNoticed = mounted.Since.Sub(cut)-ahead, mounted.Since.Sub(s.Nodes[lost].Since)
+	return o, errors.Join(b.power(ctx, true, old), b.equal(ctx, len(nodes)))
 }

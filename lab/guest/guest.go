@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math"
 	"math/rand/v2"
 	"net"
 	"net/http"
@@ -141,6 +142,29 @@ func (g *Guest) RunWith(ctx context.Context, input io.Reader, argv ...string) (s
 		return "", fmt.Errorf("run %s on %s: %w", strings.Join(argv, " "), g.Name, err)
 	}
 	return string(out), nil
+}
+
+// Ahead is by how much the clock of a guest is ahead of this one at least. It may be more by the
+// time that an answer takes, so the fastest of several counts.
+func (g *Guest) Ahead(ctx context.Context) (time.Duration, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://guest/time", nil)
+	if err != nil {
+		return 0, err
+	}
+	ahead := time.Duration(math.MinInt64)
+	for range 5 {
+		var nanoseconds int64
+		answer, err := g.line.Do(req)
+		if err == nil {
+			_, err = fmt.Fscan(answer.Body, &nanoseconds)
+			answer.Body.Close()
+		}
+		if err != nil {
+			return 0, fmt.Errorf("read the clock of %s: %w", g.Name, err)
+		}
+		ahead = max(ahead, time.Until(time.Unix(0, nanoseconds)))
+	}
+	return ahead, nil
 }
 
 // ReadFile reads a file of a guest.

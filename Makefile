@@ -105,12 +105,16 @@ mutants:
 	$(GO) run ./sim/mutant
 
 # Two minutes for each parser and state machine, eighty minutes in all; FUZZTIME=10m for the night.
+# FUZZ=keepalived takes those with that in their path or name. Go before 1.27 may take the end of the time
+# for a failure, and say nothing but "context deadline exceeded" (golang/go#75804): that is no finding.
 FUZZTIME ?= 2m
 fuzz:
-	@for f in $$(grep -rlE '^func Fuzz' --include='*_test.go' internal sim); do \
-		for t in $$(sed -nE 's/^func (Fuzz[A-Za-z0-9_]*).*/\1/p' $$f); do \
-			echo "$$f $$t"; $(GO) test -run '^$$' -fuzz "^$$t$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 20x $(FUZZFLAGS) ./$$(dirname $$f) || exit 1; \
-		done; done
+	@log=$$(mktemp) && trap "rm -f $$log" EXIT && \
+	grep -roE '^func Fuzz\w*' --include='*_test.go' internal sim | sed 's/:func//' | grep -E '$(FUZZ)' | while read -r f t; do \
+		echo "$$f $$t"; \
+		$(GO) test -run '^$$' -fuzz "^$$t$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 20x $(FUZZFLAGS) ./$$(dirname $$f) 2>&1 </dev/null | tee $$log; \
+		grep -qE '^ok |^    context deadline exceeded$$' $$log || exit 1; \
+	done
 
 # What a broken parser shows at once, from a fixed seed.
 fuzz-short:

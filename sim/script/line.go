@@ -61,6 +61,9 @@ func ParseSteps(text string) ([]Step, error) {
 				return nil, fmt.Errorf("line %d: %w", i+1, err)
 			}
 			s = Step{At: d, Text: strings.TrimSpace(rest)}
+			if strings.HasPrefix(s.Text, "@") || strings.HasPrefix(s.Text, "#") {
+				return nil, fmt.Errorf("line %d: want a command after %s, not %q", i+1, at, s.Text)
+			}
 		}
 		steps = append(steps, s)
 	}

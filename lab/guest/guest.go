@@ -47,8 +47,31 @@ type Guest struct {
 // nothing else.
 const bootWait = 5 * time.Minute
 
-// PowerOn boots a guest and waits until it answers.
+// wrongClock is more than the clock of a guest differs from this one after a boot, unless it has another pace.
+const wrongClock = 5 * time.Second
+
+// PowerOn boots a guest and waits until it answers. A kernel that has to wait for a processor while it
+// measures the pace of its clock may get that wrong by a factor of five, and then no timer is of any use:
+// such a guest is booted again.
 func (g *Guest) PowerOn(ctx context.Context) error {
+	for tries := 1; ; tries++ {
+		if err := g.boot(ctx); err != nil {
+			return err
+		}
+		ahead, err := g.Ahead(ctx)
+		if err != nil || ahead.Abs() < wrongClock {
+			return err
+		}
+		if tries == 3 {
+			return fmt.Errorf("boot %s: its clock is wrong by %v: this machine is too busy", g.Name, ahead.Round(time.Second))
+		}
+		if err := g.PowerOff(); err != nil {
+			return err
+		}
+	}
+}
+
+func (g *Guest) boot(ctx context.Context) error {
 	if err := g.plug(); err != nil {
 		return fmt.Errorf("power on %s: %w", g.Name, err)
 	}

@@ -78,7 +78,8 @@ func cutWhileWriting(ctx context.Context, l *lab.Lab, g *guest.Guest) ([]int, er
 	if err := serve(ctx, l, g); err != nil {
 		return nil, err
 	}
-	if _, err := g.Run(ctx, "rm", "-f", "/srv/web/records"); err != nil { // each writer begins with 1
+	// Each writer begins with 1, and without the sync the cut could bring the records of the last one back.
+	if _, err := g.Run(ctx, "sh", "-c", "rm -f /srv/web/records && sync"); err != nil {
 		return nil, err
 	}
 	w := StartWriter(l, address)

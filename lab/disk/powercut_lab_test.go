@@ -79,7 +79,7 @@ func cutWhileWriting(ctx context.Context, l *lab.Lab, g *guest.Guest) ([]int, er
 		return nil, err
 	}
 	// Each writer begins with 1, and without the sync the cut could bring the records of the last one back.
-	if _, err := g.Run(ctx, "sh", "-c", "rm -f /srv/web/records && sync"); err != nil {
+	if _, err := g.Run(ctx, "sh", "-c", "cd /srv/web && rm -f records && touch records && chown www-data records && sync"); err != nil {
 		return nil, err
 	}
 	w := StartWriter(l, address)

@@ -88,13 +88,16 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	return ServeUntil(ctx, srv, "the API", func() error { return srv.Serve(newGuard(l, s.log)) })
 }
 
-// ServeUntil serves until ctx ends or serve fails. The contexts of all requests end
-// then, and what is being answered has two seconds. It returns nil after ctx ended; an
-// error names what was to be served.
+// ServeUntil serves until ctx ends or serve fails. The contexts of GET requests, which may be
+// streams, end then. The others have two seconds: one of them may be the command that has ended
+// the server. It returns nil after ctx ended; an error names what was to be served.
 func ServeUntil(ctx context.Context, srv *http.Server, what string, serve func() error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	srv.BaseContext = func(net.Listener) context.Context { return ctx }
+	base, endAll := context.WithCancel(context.WithoutCancel(ctx))
+	defer endAll()
+	srv.BaseContext = func(net.Listener) context.Context { return base }
+	srv.Handler = readsEndWith(ctx, srv.Handler)
 	closed := make(chan struct{})
 	go func() {
 		defer close(closed)
@@ -112,6 +115,19 @@ func ServeUntil(ctx context.Context, srv *http.Server, what string, serve func()
 		return nil
 	}
 	return fmt.Errorf("serve %s: %w", what, err)
+}
+
+// readsEndWith ends the context of a GET request when ctx ends.
+func readsEndWith(ctx context.Context, next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodGet {
+			read, end := context.WithCancel(r.Context())
+			defer end()
+			defer context.AfterFunc(ctx, end)()
+			r = r.WithContext(read)
+		}
+		next.ServeHTTP(w, r)
+	})
 }
 
 // Route is one path of the API.

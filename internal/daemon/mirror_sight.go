@@ -38,7 +38,7 @@ func (d *Daemon) lookAtMirrors() {
 		if text := lacking(&s); text != "" {
 			note(alarm.Copies, service, text)
 		}
-		if data, _ := d.mirrors.Known(service); data != "" && s.Problem != "" {
+		if s.Faulty() {
 			note(alarm.Copy, service, "the copy of this node cannot be used: "+s.Problem)
 		}
 	}

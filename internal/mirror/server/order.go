@@ -76,6 +76,9 @@ type State struct {
 	Copies  []mirror.CopyState
 }
 
+// Faulty reports whether the Problem is one for people. The process hears of the voters later than srrd.
+func (s *State) Faulty() bool { return s.Problem != "" && s.Problem != errUnheard.Error() }
+
 // Examine is disk.Examine for a device that the process may have open for this very mirror.
 func (s *State) Examine(device string, overwrite bool) (int64, error) {
 	if s.Device == device {

@@ -77,8 +77,8 @@ func TestBeforeTheVotersAnswer(t *testing.T) {
 	var logged strings.Builder
 	u := &unit{log: slog.New(slog.NewTextHandler(&logged, nil))}
 	u.step()
-	if p := u.state().Problem; !strings.Contains(p, "the voters have not") || logged.Len() > 0 {
-		t.Errorf("the problem is %q, and the log has %q", p, logged.String())
+	if s := u.state(); !strings.Contains(s.Problem, "the voters have not") || s.Faulty() || logged.Len() > 0 {
+		t.Errorf("the problem is %q, and the log has %q", s.Problem, logged.String())
 	}
 }
 

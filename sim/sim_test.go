@@ -339,6 +339,22 @@ func TestForgottenHolder(t *testing.T) {
 	}
 }
 
+// TestVoterWithAFullDisk: it has no vote, so the loss of another one leaves no majority, and nobody can be
+// expected to take over (seed 25316).
+func TestVoterWithAFullDisk(t *testing.T) {
+	p := &Plan{
+		Core: []string{"n1", "n3"}, End: calmBefore + calmFor, Faults: []script.Step{{At: settleFor, Text: "disk n2 full"}},
+		Build: strings.Split("router r1;host n1 n2 n3;lan lan1 r1 n1 n2 n3;quorum n1 n2 n3;service db resource strict on=n1,n3;boot", ";"),
+	}
+	var trace strings.Builder
+	if r := Run(t.Context(), p, &trace); r.Failed() {
+		t.Error(r.First())
+	}
+	if !strings.Contains(trace.String(), "it reaches no majority of the voters") {
+		t.Error("there was always a majority")
+	}
+}
+
 // TestComesBackInTime: what comes back by itself does so before the operators look for
 // the last time, who say what of it runs no more (seed 709).
 func TestComesBackInTime(t *testing.T) {

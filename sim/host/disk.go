@@ -43,6 +43,9 @@ type disk struct {
 	failed  bool // the last write
 }
 
+// Writes reports whether the disk takes what is written to it.
+func (h *Host) Writes() bool { return h.disk.mode != DiskFull && h.disk.mode != DiskHangs }
+
 // put hands values over, which the caller gives away, for the daemon of a machine
 // that runs.
 func (h *Host) put(values map[string]json.RawMessage) {

@@ -197,7 +197,7 @@ func (h *Host) writeBallots(d *daemon, then func()) {
 		then()
 		return
 	}
-	if h.disk.mode == DiskFull || h.disk.mode == DiskHangs {
+	if !h.Writes() {
 		return
 	}
 	n := len(d.unwritten)

@@ -109,11 +109,12 @@ func (c *calm) runsCritical(h *host.Host, u service.Unit) bool {
 	return len(missing) < len(c.world.Members(u))
 }
 
-// lacksVoters: the unit is strict, and most voters are not there for the core.
+// lacksVoters: the unit is strict, and most voters are not there for the core. One whose disk takes
+// nothing has no vote.
 func (c *calm) lacksVoters(u service.Unit) bool {
 	voters, there := c.world.Voters(), 0
 	for _, h := range voters {
-		if h.Awake() && c.reachesCore(h) {
+		if h.Awake() && h.Writes() && c.reachesCore(h) {
 			there++
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"strconv"
 	"sync"
 	"time"
 
@@ -89,6 +90,22 @@ func find(name string) (InUse, error) {
 		}
 	}
 	return InUse{}, fmt.Errorf("%w: %s", ErrUnattached, name)
+}
+
+// LimitQueue has the kernel ask for no more than so many bytes at a time, where it would ask for 16 MiB.
+// It does not count the time of what it holds back.
+func (d *Device) LimitQueue(bytes int) error {
+	const fewest = 4 // that the kernel takes
+	queue := fmt.Sprintf("/sys/block/nbd%d/queue", d.Index)
+	text, err := attribute(queue, "max_sectors_kb")
+	if err != nil {
+		return err
+	}
+	each, err := strconv.Atoi(text)
+	if err != nil || each <= 0 {
+		return fmt.Errorf("%s/max_sectors_kb is %q", queue, text)
+	}
+	return os.WriteFile(queue+"/nr_requests", []byte(strconv.Itoa(max(bytes>>10/each, fewest))), 0)
 }
 
 // keep serves the device until it is detached. The kernel leaves a connection when an answer takes

@@ -5,6 +5,7 @@ package disk
 import (
 	"context"
 	"errors"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -101,6 +102,33 @@ func TestCutOff(t *testing.T) {
 	}
 	if now, err := g.ReadFile(ctx, "/proc/sys/kernel/random/boot_id"); err != nil || now != boot {
 		t.Errorf("the guest has booted again: %v", err)
+	}
+	b.unharmed(ctx, t)
+}
+
+// TestSlowLink: a large file is written over a link of 25 Mbit/s for each of the other copies. They answer
+// all the time, and stay good.
+func TestSlowLink(t *testing.T) {
+	ctx, b := startOne(t, guest.Options{})
+	g := b.guests["n1"]
+	losses := func() int {
+		log, err := os.ReadFile(g.Console())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return strings.Count(string(log), "not all copies of the disk are good")
+	}
+	if err := errors.Join(b.equal(ctx, len(nodes)), g.Bring(ctx, guest.Extra{Module: "sch_tbf", Host: []string{"sbin/tc"}})); err != nil {
+		t.Fatal(err)
+	}
+	before := losses()
+	_, err := g.Run(ctx, "sh", "-c", "/sbin/tc qdisc add dev eth0 root tbf rate 50mbit burst 128k latency 100ms && "+
+		"dd if=/dev/zero of=/srv/web/large bs=1M count=24 conv=fsync")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if losses() > before {
+		t.Error("a copy was left out")
 	}
 	b.unharmed(ctx, t)
 }

@@ -49,7 +49,7 @@ func (d *device) open(file string) error {
 	}
 	name := deviceName(d.name, d.front.epoch())
 	if d.kernel, err = nbd.Reconnect(server, name); errors.Is(err, nbd.ErrUnattached) {
-		d.kernel, err = nbd.Attach(server, name)
+		d.kernel, err = d.attach(server, name)
 	}
 	if err != nil {
 		return err
@@ -76,6 +76,21 @@ func (d *device) open(file string) error {
 		d.log.Warn("the journal is left to the mount, which takes longer", "err", err)
 	}
 	return run("mount", d.path(), d.mount)
+}
+
+// maxQueued is how much the kernel may be writing at once. The time that a copy has for an answer runs while
+// a write waits behind others, so this says how slow a link may be: 17 Mbit/s, as for a copy that catches up.
+const maxQueued = 4 << 20
+
+func (d *device) attach(server *nbd.Server, name string) (*nbd.Device, error) {
+	kernel, err := nbd.Attach(server, name)
+	if err != nil {
+		return nil, err
+	}
+	if err := kernel.LimitQueue(maxQueued); err != nil {
+		d.log.Warn("large writes will leave out copies behind links of less than 70 Mbit/s", "err", err)
+	}
+	return kernel, nil
 }
 
 // watch ends the use of the disk when the device is lost, as by nbd-client -d. Wait returns nil after

@@ -26,10 +26,7 @@ func (a *app) moveWaits(move *cobra.Command) {
 		if err != nil {
 			return a.usage(err)
 		}
-		if !wait && !cmd.Flags().Changed("timeout") {
-			return give(cmd, given)
-		}
-		if err := give(cmd, given); err != nil {
+		if err := give(cmd, given); err != nil || !wait && !cmd.Flags().Changed("timeout") {
 			return err
 		}
 		var m *moving

@@ -110,7 +110,9 @@ mutants:
 FUZZTIME ?= 2m
 fuzz:
 	@log=$$(mktemp) && trap "rm -f $$log" EXIT && \
-	grep -roE '^func Fuzz\w*' --include='*_test.go' internal sim | sed 's/:func//' | grep -E '$(FUZZ)' | while read -r f t; do \
+	targets=$$(grep -roE '^func Fuzz\w*' --include='*_test.go' internal sim | sed 's/:func//' | grep -E '$(FUZZ)') || \
+		{ echo "no fuzz test has $(FUZZ) in its path or name" >&2; exit 1; }; \
+	echo "$$targets" | while read -r f t; do \
 		echo "$$f $$t"; \
 		$(GO) test -run '^$$' -fuzz "^$$t$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 20x $(FUZZFLAGS) ./$$(dirname $$f) 2>&1 </dev/null | tee $$log; \
 		grep -qE '^ok |^    context deadline exceeded$$' $$log || exit 1; \

@@ -72,8 +72,9 @@ func (d *device) open(file string) error {
 	if err := os.MkdirAll(d.mount, 0o755); err != nil {
 		return fmt.Errorf("make the directory to mount at: %w", err)
 	}
-	if err := replayJournal(d.path()); err != nil {
-		d.log.Warn("the journal is left to the mount, which takes longer", "err", err)
+	if f, err := os.Open(d.path()); err == nil { // else the mount says what is wrong
+		defer f.Close()
+		readJournal(f)
 	}
 	return run("mount", d.path(), d.mount)
 }

@@ -2,6 +2,8 @@ package server
 
 import (
 	"bytes"
+	"io"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -9,38 +11,82 @@ import (
 	"testing"
 )
 
-// TestReplayJournal: what only the journal has comes to its place. A disk that was unmounted, or has
-// another file system, is left alone, so it needs no e2fsck either.
-func TestReplayJournal(t *testing.T) {
+// tapped keeps what was read.
+type tapped struct {
+	io.ReaderAt
+	read []byte
+}
+
+func (t *tapped) ReadAt(p []byte, off int64) (int, error) {
+	n, err := t.ReaderAt.ReadAt(p, off)
+	t.read = append(t.read, p[:n]...)
+	return n, err
+}
+
+// journaled makes a file system whose journal has so many transactions, each of the same 25 blocks.
+func journaled(t *testing.T, size string, transactions int) *os.File {
+	t.Helper()
 	t.Setenv("PATH", os.Getenv("PATH")+":/usr/sbin")
 	if _, err := exec.LookPath("debugfs"); err != nil {
 		t.Skip("needs e2fsprogs:", err)
 	}
-	t.Chdir(t.TempDir())
-	const blockSize, block = 4096, 3000
-	written := bytes.Repeat([]byte("acknowledged...\n"), blockSize/16)
-	for name, content := range map[string][]byte{"block": written, "other": bytes.Repeat([]byte{0xff}, blockSize)} {
-		if err := os.WriteFile(name, content, 0o600); err != nil {
-			t.Fatal(err)
-		}
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "blocks"), bytes.Repeat([]byte(logged), 25*4096/len(logged)), 0o600); err != nil {
+		t.Fatal(err)
 	}
 	debugfs := exec.Command("debugfs", "-w", "-f", "-", "disk")
-	debugfs.Stdin = strings.NewReader("journal_open\njournal_write -b 3000 block\njournal_close\n")
-	for _, cmd := range []*exec.Cmd{exec.Command("mke2fs", "-q", "-t", "ext4", "-b", "4096", "disk", "16M"), debugfs} {
+	debugfs.Stdin = strings.NewReader(strings.Repeat("journal_open\njournal_write -b 9000-9024 blocks\njournal_close\n", transactions))
+	mkfs := exec.Command("mke2fs", "-q", "-t", "ext4", "-b", "4096", "-T", "largefile4", "-E", "lazy_journal_init", "disk", size)
+	for _, cmd := range []*exec.Cmd{mkfs, debugfs} {
+		cmd.Dir = dir
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("%v: %v: %s", cmd, err, out)
 		}
 	}
-	if err := replayJournal("disk"); err != nil {
+	f, err := os.Open(filepath.Join(dir, "disk"))
+	if err != nil {
 		t.Fatal(err)
 	}
-	if disk, err := os.ReadFile("disk"); err != nil || !bytes.HasPrefix(disk[block*blockSize:], written) {
-		t.Errorf("the block is not in its place: %v", err)
-	}
-	t.Setenv("PATH", filepath.Join(t.TempDir(), "missing"))
-	for _, name := range []string{"disk", "other"} {
-		if err := replayJournal(name); err != nil {
-			t.Errorf("%s: %v", name, err)
+	t.Cleanup(func() { f.Close() })
+	return f
+}
+
+const logged = "acknowledged...\n"
+
+// TestReadJournal: all that has to be replayed is read, and not the rest of the journal. The larger disk has
+// one of 1 GiB, in more extents than its inode holds.
+func TestReadJournal(t *testing.T) {
+	for _, c := range []struct {
+		size         string
+		transactions int
+	}{{"64M", 0}, {"64M", 7}, {"130G", 7}} {
+		device := &tapped{ReaderAt: journaled(t, c.size, c.transactions)}
+		readJournal(device)
+		want := c.transactions * 25 * 4096
+		if got := bytes.Count(device.read, []byte(logged)) * len(logged); got != want || len(device.read) > want+2*readAtOnce {
+			t.Errorf("%+v: %d bytes were read, and %d of the %d to be replayed", c, len(device.read), got, want)
 		}
+	}
+}
+
+// TestReadDamagedJournal: whatever is on the disk, the mount gets its turn.
+func TestReadDamagedJournal(t *testing.T) {
+	f := journaled(t, "64M", 2)
+	at, _ := dirtyJournal(f)
+	disk, err := io.ReadAll(f)
+	if err != nil || at == 0 {
+		t.Fatal(at, err)
+	}
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 5000 {
+		places := []int64{superblockAt + 0x18 + random.Int64N(4), superblockAt + 0x10C + random.Int64N(24), at + random.Int64N(32)}
+		i := places[random.IntN(len(places))]
+		was := disk[i]
+		disk[i] = byte(random.Uint32())
+		device := &tapped{ReaderAt: bytes.NewReader(disk)}
+		if readJournal(device); len(device.read) > 4<<20 {
+			t.Fatalf("byte %d is %#x: %d bytes were read", i, disk[i], len(device.read))
+		}
+		disk[i] = was
 	}
 }

@@ -355,6 +355,21 @@ func TestVoterWithAFullDisk(t *testing.T) {
 	}
 }
 
+// TestKilledWhileItProbes: the others count from the end of the srrd that they have heard, and so must the
+// properties (seed 30030).
+func TestKilledWhileItProbes(t *testing.T) {
+	p := &Plan{Core: []string{"n1"}, End: calmBefore + calmFor, Build: strings.Split("router r1;host n1 n2;lan lan1 r1 n1 n2;service web;boot", ";")}
+	const at = settleFor + time.Minute
+	p.Faults = []script.Step{
+		{At: settleFor, Text: "do n1 move web n2"},
+		{At: at, Text: "kill n2 srrd 2s"},
+		{At: at + 2010*time.Millisecond, Text: "kill n2 srrd never"},
+	}
+	if r := Run(t.Context(), p, nil); r.Failed() {
+		t.Error(r.First())
+	}
+}
+
 // TestComesBackInTime: what comes back by itself does so before the operators look for
 // the last time, who say what of it runs no more (seed 709).
 func TestComesBackInTime(t *testing.T) {

@@ -25,7 +25,7 @@ const detachFor = time.Minute + 2*time.Second
 
 func (p *silence) see(e *host.Effect) string {
 	switch {
-	case e.Kind == host.DaemonEnded:
+	case e.Kind == host.DaemonEnded && p.ended[e.Host] == nil: // one that ends before it has begun has promised nothing
 		p.end(e)
 	case e.Kind == host.DaemonBegan:
 		delete(p.ended, e.Host)

@@ -15,6 +15,8 @@ type truth struct {
 	held  map[*host.Host]map[string]*holding
 	ended map[*host.Host]time.Duration // when srrd ended last
 	began map[*host.Host]time.Duration // and began
+	// renewed is until when the last srrd that has ended may have renewed addresses.
+	renewed map[*host.Host]time.Duration
 }
 
 // holding is how a machine holds a service.
@@ -27,7 +29,7 @@ type holding struct {
 func newTruth(w *script.World) *truth {
 	return &truth{
 		world: w, held: map[*host.Host]map[string]*holding{},
-		ended: map[*host.Host]time.Duration{}, began: map[*host.Host]time.Duration{},
+		ended: map[*host.Host]time.Duration{}, began: map[*host.Host]time.Duration{}, renewed: map[*host.Host]time.Duration{},
 	}
 }
 
@@ -61,6 +63,9 @@ func (t *truth) see(e *host.Effect) string {
 	case host.DaemonBegan:
 		t.began[e.Host] = e.At
 	case host.DaemonEnded:
+		if t.began[e.Host] >= t.ended[e.Host] { // one that ends before it has begun has renewed nothing
+			t.renewed[e.Host] = e.At
+		}
 		t.ended[e.Host] = e.At
 	}
 	return ""
@@ -88,7 +93,7 @@ func (t *truth) holds(h *host.Host, s *service.Spec) (since time.Duration, held 
 		state, _ := c.State(s.Name)
 		return x.began, state == service.Starting || state == service.Started
 	}
-	return x.began, !x.released && t.world.Queue.Now() < t.ended[h]+script.Shortest(s.DeadAfter)
+	return x.began, !x.released && t.world.Queue.Now() < t.renewed[h]+script.Shortest(s.DeadAfter)
 }
 
 // quiet reports whether all routers know how the network is: nothing about it

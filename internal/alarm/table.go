@@ -244,7 +244,7 @@ var Kinds = []Kind{
 	},
 	{
 		Code: Voters, Severity: Notice,
-		Advice: "write the voters that srrctl quorum shows into quorum.voters",
+		Advice: "write the voters that srrctl quorum shows into quorum.voters; if the file is right: srrctl quorum set",
 		Means:  "The file of this node names other voters than those that vote. The file only names the first voters, and cannot change them later.",
 		Do:     "Write the voters that `srrctl quorum` shows into `quorum.voters`. If the file is right: `srrctl quorum set NODE=ADDRESS …`.",
 	},
@@ -268,8 +268,8 @@ var Kinds = []Kind{
 	},
 	{
 		Code: Copy, Severity: Warning, About: "SERVICE",
-		Advice: "fix its device, or empty the mount point; if the device is a new one: srrctl mirror add SERVICE NODE",
-		Means:  "The copy of a mirrored disk on this node cannot be used: its device is missing, broken, or has something else on it, or there are files at the mount point. The disk cannot start here.",
+		Advice: "fix its device, or move the files away; if the device is a new one: srrctl mirror add SERVICE NODE",
+		Means:  "The copy of a mirrored disk on this node cannot be used: its device is missing, broken, or has something else on it, or there are files at the mount point or in place of the socket. The disk cannot start here.",
 		Do:     "Fix the device that the alarm names, or move the files away; srrd tries again each second. If the device is a new one: `srrctl mirror add SERVICE NODE`, with the name of this node.",
 	},
 	{

@@ -39,7 +39,10 @@ func (e electorate) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply
 		return reply, late
 	}
 	if l == nil || spec.Device == "" {
-		return reply, refusedMirror(c.Service, fmt.Errorf("%s is not a mirrored disk of %s", c.Service, e.d.cfg.Name))
+		return reply, &api.Refusal{
+			Rule: "mirror", Text: c.Service + " is not a mirrored disk of " + e.d.cfg.Name,
+			Advice: "give the command on a node whose configuration has mirror in that service",
+		}
 	}
 	if c.Node == "" {
 		c.Node = e.d.cfg.Name
@@ -160,6 +163,8 @@ func (e electorate) whoHas(c *api.MirrorChange, inUse bool) error {
 		r.Text, r.Advice = r.Text+", and a good copy: nothing has to be accepted", "srrctl show "+c.Service+" has the state of the copies"
 	case c.Do == api.MirrorCreate && !c.Overwrite:
 		r.Text, r.Advice = "it was created before, and "+r.Text, "srrctl show "+c.Service+" has the state of the copies"
+	case c.Do == api.MirrorCreate:
+		r.Text, r.Advice = r.Text+", and --overwrite would give up all that is on it", "if that is meant: "+r.Advice
 	}
 	return r
 }
@@ -218,7 +223,7 @@ func (e electorate) mirrorCreation(c *mirrorJob) (func(lease.Kept) (string, erro
 	if c.Node != e.d.cfg.Name {
 		return nil, &api.Refusal{
 			Rule: "mirror", Text: "the disk gets the size of the device of " + c.Node + ", and this is " + e.d.cfg.Name,
-			Advice: "give the command on " + c.Node,
+			Advice: "give the command on " + c.Node + ", or leave --from out",
 		}
 	}
 	if c.Make != "" && c.spec.Socket != "" {
@@ -229,8 +234,8 @@ func (e electorate) mirrorCreation(c *mirrorJob) (func(lease.Kept) (string, erro
 	}
 	state := e.d.mirrors.State(c.Service)
 	size, err := state.Examine(c.spec.Device, c.Overwrite)
-	if err == nil && c.spec.Socket == "" {
-		err = server.CheckDevice(c.spec.Mount)
+	if err == nil {
+		err = server.Use{Mount: c.spec.Mount, Socket: c.spec.Socket}.Check()
 	}
 	if err != nil {
 		return nil, err

@@ -123,13 +123,23 @@ func (d *device) link() error {
 	return os.Symlink(fmt.Sprintf("/dev/nbd%d", d.kernel.Index), d.path())
 }
 
-// CheckDevice says why this host could not have the disk as a device, and mounted at a directory if one
-// is given.
-func CheckDevice(mount string) error {
-	if mount == "" {
-		return nbd.Load()
+// Check says why programs on this host could not get the disk in this way.
+func (u Use) Check() error {
+	if u.Socket != "" {
+		return u.free()
 	}
-	return errors.Join(nbd.Load(), empty(mount))
+	return errors.Join(nbd.Load(), u.free())
+}
+
+// free says what is in the way where programs are to find the disk.
+func (u Use) free() error {
+	switch {
+	case u.Socket != "":
+		return vacant(u.Socket)
+	case u.Mount != "":
+		return empty(u.Mount)
+	}
+	return nil
 }
 
 // Look says what this host lacks for a mirror, and changes nothing. It does not open the device, which
@@ -139,10 +149,14 @@ func Look(ctx context.Context, device string, use Use) error {
 	if _, err := os.Stat(device); err != nil {
 		errs = append(errs, fmt.Errorf("this node can keep no copy of the disk: %w", err))
 	}
-	if use.Socket == "" {
-		if err := loadable(ctx); err != nil {
-			errs = append(errs, fmt.Errorf("this node can keep a copy, but cannot take the disk over: %w", err))
-		}
+	var err error
+	if use.Socket != "" {
+		err = vacant(use.Socket)
+	} else {
+		err = loadable(ctx)
+	}
+	if err != nil {
+		errs = append(errs, fmt.Errorf("this node can keep a copy, but cannot take the disk over: %w", err))
 	}
 	return errors.Join(errs...)
 }

@@ -117,9 +117,16 @@ func (l *link) run(ctx context.Context) {
 // errWorked: the connection was of use.
 var errWorked = errors.New("the connection has ended")
 
+// errNoVoter: the file has no address for the node any more.
+var errNoVoter = errors.New("it is not in quorum.voters: if it has gone for good, srrctl mirror remove gives its copy up")
+
 // talk connects, and carries ops and answers until the connection ends.
 func (l *link) talk(ctx context.Context) error {
-	conn, err := links.Dial(ctx, l.front.address(l.node), l.front.identity.ClientTLSByName(l.node), Protocol)
+	to := l.front.address(l.node)
+	if !to.IsValid() {
+		return errNoVoter
+	}
+	conn, err := links.Dial(ctx, to, l.front.identity.ClientTLSByName(l.node), Protocol)
 	if err != nil {
 		return err
 	}

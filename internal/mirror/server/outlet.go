@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"path/filepath"
 
 	"srr/internal/nbd"
 )
@@ -37,9 +38,38 @@ type socket struct {
 	done       chan struct{}
 }
 
-func (s *socket) open(string) error {
+// vacant refuses a path at which there is anything but a socket.
+func vacant(path string) error {
+	info, err := os.Lstat(path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return fmt.Errorf("look at the socket of the disk: %w", err)
+	case info.Mode().Type() != fs.ModeSocket:
+		return fmt.Errorf("%s is there, and is no socket: move it away, or name another socket", path)
+	}
+	return nil
+}
+
+// makeRoom removes the socket of a process that was killed, and nothing else.
+func (s *socket) makeRoom() error {
+	if err := vacant(s.path); err != nil {
+		return err
+	}
+	if c, err := net.Dial("unix", s.path); err == nil {
+		c.Close()
+		return fmt.Errorf("another program listens at %s: name another socket", s.path)
+	}
 	if err := os.Remove(s.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("take over the socket of the disk: %w", err)
+	}
+	return os.MkdirAll(filepath.Dir(s.path), 0o755)
+}
+
+func (s *socket) open(string) error {
+	if err := s.makeRoom(); err != nil {
+		return err
 	}
 	server, err := nbd.NewServer(s.front)
 	if err != nil {

@@ -149,8 +149,8 @@ func (u *unit) step() {
 		if err == nil {
 			err = u.openCopy(&w)
 		}
-		if err == nil && w.Mount != "" && !w.Serve { // a takeover would be too late to find that out
-			err = empty(w.Mount)
+		if err == nil && !w.Serve { // a takeover would be too late to find that out
+			err = w.free()
 		}
 		switch {
 		case err == nil || !serve || tried == w.Attempt:

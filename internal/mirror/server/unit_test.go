@@ -1,6 +1,7 @@
 package server
 
 import (
+	"errors"
 	"log/slog"
 	"net"
 	"net/netip"
@@ -55,7 +56,7 @@ func (x *served) stop() {
 func TestAgain(t *testing.T) {
 	x := newServed(t)
 	w := &x.want
-	w.Socket = filepath.Join(t.TempDir(), "missing", "disk.sock")
+	w.Socket = t.TempDir()
 	for attempt := range uint64(4) {
 		w.Serve, w.Attempt = true, attempt+1
 		if attempt == 0 {
@@ -172,6 +173,11 @@ func TestLatePeer(t *testing.T) {
 	defer x.stop()
 	x.want.Peers = map[string]netip.AddrPort{"n2": x.c.nodes["n2"].address}
 	x.until("n2 is good", func(s *State) bool { return s.Copies[1].Good })
+	x.want.Peers = nil
+	x.unit.take(x.name, x.identity, &x.want)
+	if err := newLink(x.unit.front, "n2").talk(t.Context()); !errors.Is(err, errNoVoter) {
+		t.Errorf("to a node that the file names no more: %v", err)
+	}
 }
 
 // TestCopyDoesNotOpen: the successor of a process that was killed tries for a while. Then the use ends,
@@ -231,6 +237,39 @@ func TestStandbyCannotMount(t *testing.T) {
 	x.until("nothing is in the way", func(s *State) bool { return s.Problem == "" })
 	if _, err := os.Stat(x.want.Mount); err == nil {
 		t.Error("the directory is made, perhaps in that of another mirror")
+	}
+}
+
+// TestSocketDestroysNothing: neither a file at its path, be it the copy itself, nor the socket of another
+// program. One that nobody listens at is replaced, and a directory that is missing is made.
+func TestSocketDestroysNothing(t *testing.T) {
+	x := newServed(t)
+	x.want.Socket = x.path
+	x.until("it is told of", func(s *State) bool { return strings.Contains(s.Problem, "is no socket") })
+	taken := filepath.Join(t.TempDir(), "taken")
+	l, err := net.ListenUnix("unix", &net.UnixAddr{Name: taken})
+	if err != nil {
+		t.Fatal(err)
+	}
+	l.SetUnlinkOnClose(false)
+	defer l.Close()
+	try := func(path, want string) {
+		t.Helper()
+		x.want.Socket, x.want.Serve = path, true
+		x.want.Attempt++
+		x.until("it was tried", func(s *State) bool { return s.Tried == x.want.Attempt })
+		if s := x.unit.state(); !strings.Contains(s.Ended, want) || (s.Serving != 0) != (want == "") {
+			t.Errorf("%s: %+v", path, s)
+		}
+		x.stop()
+	}
+	try(x.path, "is no socket")
+	try(taken, "another program listens")
+	l.Close()
+	try(taken, "")
+	try(filepath.Join(t.TempDir(), "new", "socket"), "")
+	if info, err := os.Stat(x.path); err != nil || !info.Mode().IsRegular() {
+		t.Errorf("the copy is gone: %v", err)
 	}
 }
 

@@ -25,13 +25,17 @@ const (
 	// connection that a cut link has left behind must not outlast half of the shortest lease
 	// by much, and a new one is cheap. A copy of a disk that is silent for as long is given up.
 	unheard = 2 * time.Second
+	// unused is after how long the kernel asks whether the other end is still there. While nothing is
+	// written to a disk, only that shows that the node of a copy has gone, or has come back without it.
+	unused = 3 * time.Second
 )
 
 // Dial connects to a node. Config says which one may answer, and protocol what is spoken (ALPN).
 func Dial(ctx context.Context, to netip.AddrPort, config *tls.Config, protocol string) (*tls.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, HandshakeTime)
 	defer cancel()
-	raw, err := (&net.Dialer{Timeout: unheard}).DialContext(ctx, "tcp", to.String())
+	probes := net.KeepAliveConfig{Enable: true, Idle: unused, Interval: time.Second}
+	raw, err := (&net.Dialer{Timeout: unheard, KeepAliveConfig: probes}).DialContext(ctx, "tcp", to.String())
 	if err != nil {
 		return nil, err
 	}

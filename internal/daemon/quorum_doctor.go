@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/alarm"
+	"srr/internal/api"
 	"srr/internal/config"
 	"srr/internal/frr/doctor"
 )
@@ -24,6 +26,18 @@ func quorumFindings(c *config.Config, f doctor.Facts) []doctor.Finding {
 	all := []doctor.Finding{leaseFinding(c.Quorum.Lease, on, within)}
 	if me, votes := c.Quorum.Voter(c.Name); votes {
 		all = append(all, voterFinding(me.Address.Addr(), localAddresses()))
+	}
+	return all
+}
+
+// strictFindings repeat the alarms about voters and the copies of this node: all may be set up well,
+// and the node still be unfit to take over.
+func strictFindings(alarms []api.Alarm) (all []doctor.Finding) {
+	for i := range alarms {
+		switch a := &alarms[i]; alarm.Code(a.Code) {
+		case alarm.Voter, alarm.Copy, alarm.Mirrors:
+			all = append(all, doctor.Finding{Name: a.Code, On: a.Service, Level: doctor.Warn, Is: a.Text, Want: a.Advice})
+		}
 	}
 	return all
 }

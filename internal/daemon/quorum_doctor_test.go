@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/alarm"
+	"srr/internal/api"
 	"srr/internal/frr/doctor"
 )
 
@@ -22,6 +24,14 @@ func TestLeaseFinding(t *testing.T) {
 		if f := leaseFinding(c.lease, "eth0", c.within); f.Level != c.want || (f.Want == "") != (c.want == doctor.OK) {
 			t.Errorf("%s, %s: %+v", c.lease, c.within, f)
 		}
+	}
+}
+
+func TestStrictFindings(t *testing.T) {
+	broken := api.NewAlarm(alarm.Copy, api.Alarm{Service: "disk", Text: "there is none"})
+	got := strictFindings([]api.Alarm{api.NewAlarm(alarm.Console, api.Alarm{Text: "it keeps exiting"}), broken})
+	if len(got) != 1 || got[0].Level != doctor.Warn || got[0].On != "disk" || got[0].Is != broken.Text || got[0].Want != broken.Advice {
+		t.Errorf("%+v", got)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"strings"
 )
 
 // What can be done with a mirrored disk.
@@ -33,8 +34,16 @@ type MirrorChange struct {
 	OnBehalf string `json:"on_behalf,omitempty"`
 }
 
+// words has the flags by which data may be lost, too.
 func (c *MirrorChange) words() string {
-	return "mirror " + c.Do + " " + Cut(c.Service, maxReason) + " " + Cut(c.Node, maxReason)
+	text := strings.TrimSpace("mirror " + c.Do + " " + Cut(c.Service, maxReason) + " " + Cut(c.Node, maxReason))
+	if c.Overwrite {
+		text += " --overwrite"
+	}
+	if c.Accepted {
+		text += " --yes"
+	}
+	return text
 }
 
 // Mirrors changes mirrored disks.

@@ -154,8 +154,12 @@ func (v *validator) strict(s *ServiceSection) {
 	}
 	at := v.where(&s.Exclusion, &s.Mirror, s)
 	if v.file.Quorum == nil {
+		what := "a strict service"
+		if s.mirrored() {
+			what = "a mirrored disk"
+		}
 		v.failAt(at, "add quorum: {voters: {NODE: ADDRESS, …}} with three of them to the main file, or remove the key",
-			"a strict service needs voters, and there is no quorum")
+			"%s needs voters, and there is no quorum", what)
 	}
 	if s.Release == "address" {
 		v.failAt(v.where(&s.Release), "write verified, or remove the key", "release by address contradicts exclusion: strict")

@@ -83,7 +83,7 @@ func Room(path string) (int64, error) {
 // Fit refuses a device with less room for data than a mirror of that size needs.
 func Fit(path string, room, size int64) error {
 	if room < size {
-		return fmt.Errorf("%s has %d bytes, and the mirror needs %d: take a larger device, or create the mirror on the node with the smallest one", path, header+room, header+size)
+		return fmt.Errorf("%s has %d bytes, and the mirror needs %d: take a larger device; a new mirror is as large as the device of the node where it is created", path, header+room, header+size)
 	}
 	return nil
 }

@@ -72,11 +72,22 @@ func (d *device) open(file string) error {
 	if err := os.MkdirAll(d.mount, 0o755); err != nil {
 		return fmt.Errorf("make the directory to mount at: %w", err)
 	}
-	if f, err := os.Open(d.path()); err == nil { // else the mount says what is wrong
-		defer f.Close()
-		readJournal(f)
+	return mount(d.path(), d.mount)
+}
+
+// mount names the type where it has read a journal ahead: a try with another one would empty the cache.
+func mount(path, dir string) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
 	}
-	return run("mount", d.path(), d.mount)
+	defer f.Close()
+	j := dirtyJournal(f)
+	if j == nil {
+		return run("mount", path, dir)
+	}
+	j.read()
+	return run("mount", "-t", "ext4", path, dir)
 }
 
 // maxQueued is how much the kernel may be writing at once. The time that a copy has for an answer runs while

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"encoding/binary"
 	"io"
+	"slices"
 )
 
 // After a loss of power the mount replays the journal of ext4. The kernel asks for it block by block, and
@@ -17,6 +18,7 @@ const (
 	extMagic      = 0xEF53
 	needsRecovery = 0x4
 	extentsMagic  = 0xF30A
+	entrySize     = 12 // of a tree of extents, and of its header
 
 	journalMagic = 0xC03B3998
 	commitBlock  = 2
@@ -26,25 +28,69 @@ const (
 	readAtOnce = 128 << 10
 )
 
-// readJournal reads what a mount would replay. The cache lasts as long as the device is open.
-func readJournal(device io.ReaderAt) {
-	at, blockSize := dirtyJournal(device)
-	if at == 0 {
-		return
+// journal is that of an ext4.
+type journal struct {
+	device    io.ReaderAt
+	blockSize int64
+	extents   []extent
+}
+
+// extent says where on the device some blocks of the journal are.
+type extent struct{ first, count, at int64 }
+
+// dirtyJournal finds a journal that has to be replayed; nil: there is none.
+func dirtyJournal(device io.ReaderAt) *journal {
+	le, super := binary.LittleEndian, make([]byte, 1024)
+	if _, err := device.ReadAt(super, superblockAt); err != nil {
+		return nil
 	}
-	block := make([]byte, blockSize)
-	if _, err := device.ReadAt(block, at); err != nil {
-		return
+	magic, features, sizeShift := le.Uint16(super[0x38:]), le.Uint32(super[0x60:]), le.Uint32(super[0x18:])
+	if magic != extMagic || features&needsRecovery == 0 || sizeShift > 6 {
+		return nil
 	}
+	j := &journal{device: device, blockSize: 1024 << sizeShift}
+	tree := super[0x10C:][:5*entrySize]
+	if depth := le.Uint16(tree[6:]); depth == 1 { // More than four extents have a block of their own.
+		leaf := int64(le.Uint16(tree[20:]))<<32 | int64(le.Uint32(tree[16:]))
+		tree = make([]byte, j.blockSize)
+		if _, err := device.ReadAt(tree, leaf*j.blockSize); err != nil {
+			return nil
+		}
+	}
+	count := int(le.Uint16(tree[2:]))
+	if le.Uint16(tree) != extentsMagic || le.Uint16(tree[6:]) != 0 || (1+count)*entrySize > len(tree) {
+		return nil
+	}
+	for e := range slices.Chunk(tree[entrySize:][:count*entrySize], entrySize) {
+		at := int64(le.Uint16(e[6:]))<<32 | int64(le.Uint32(e[8:]))
+		j.extents = append(j.extents, extent{int64(le.Uint32(e)), int64(le.Uint16(e[4:])), at})
+	}
+	return j
+}
+
+// blocks are those from one up to another.
+func (j *journal) blocks(from, to int64) io.Reader {
+	var parts []io.Reader
+	for _, e := range j.extents {
+		if first, after := max(from, e.first), min(to, e.first+e.count); first < after {
+			parts = append(parts, io.NewSectionReader(j.device, (e.at+first-e.first)*j.blockSize, (after-first)*j.blockSize))
+		}
+	}
+	return io.MultiReader(parts...)
+}
+
+// read reads what a mount would replay. The cache lasts as long as the device is open.
+func (j *journal) read() {
+	block := make([]byte, j.blockSize)
 	word := func(i int) uint32 { return binary.BigEndian.Uint32(block[4*i:]) }
-	length, first, oldest, start := int64(word(4)), int64(word(5)), word(6), int64(word(7))
-	if word(0) != journalMagic || start < first || start >= length {
+	if _, err := io.ReadFull(j.blocks(0, 1), block); err != nil || word(0) != journalMagic {
 		return
 	}
-	blocks := func(from, to int64) io.Reader {
-		return io.NewSectionReader(device, at+from*blockSize, (to-from)*blockSize)
+	length, first, oldest, start := int64(word(4)), int64(word(5)), word(6), int64(word(7))
+	if start == 0 { // it is empty
+		return
 	}
-	ring := bufio.NewReaderSize(io.MultiReader(blocks(start, length), blocks(first, start)), readAtOnce)
+	ring := bufio.NewReaderSize(io.MultiReader(j.blocks(start, length), j.blocks(first, start)), readAtOnce)
 	for data := 0; data >= 0; data-- { // how many blocks without a header may come
 		if _, err := io.ReadFull(ring, block); err != nil {
 			return
@@ -59,29 +105,4 @@ func readJournal(device io.ReaderAt) {
 			data = maxDescribed + 1
 		}
 	}
-}
-
-// dirtyJournal returns where a journal begins that has to be replayed; 0: there is none. It is taken to lie
-// in one piece, as mke2fs tries to make it.
-func dirtyJournal(device io.ReaderAt) (at, blockSize int64) {
-	le, super := binary.LittleEndian, make([]byte, 1024)
-	if _, err := device.ReadAt(super, superblockAt); err != nil {
-		return 0, 0
-	}
-	magic, features, sizeShift := le.Uint16(super[0x38:]), le.Uint32(super[0x60:]), le.Uint32(super[0x18:])
-	if magic != extMagic || features&needsRecovery == 0 || sizeShift > 6 {
-		return 0, 0
-	}
-	blockSize = 1024 << sizeShift
-	extents := super[0x10C:][:24]    // a header and the first entry
-	if le.Uint16(extents[6:]) == 1 { // A large journal has its extents in a block of their own.
-		leaf := int64(le.Uint16(extents[20:]))<<32 | int64(le.Uint32(extents[16:]))
-		if _, err := device.ReadAt(extents, leaf*blockSize); err != nil {
-			return 0, 0
-		}
-	}
-	if le.Uint16(extents) != extentsMagic || le.Uint16(extents[6:]) != 0 {
-		return 0, 0
-	}
-	return (int64(le.Uint16(extents[18:]))<<32 | int64(le.Uint32(extents[20:]))) * blockSize, blockSize
 }

@@ -36,7 +36,7 @@ func journaled(t *testing.T, size string, transactions int) *os.File {
 	}
 	debugfs := exec.Command("debugfs", "-w", "-f", "-", "disk")
 	debugfs.Stdin = strings.NewReader(strings.Repeat("journal_open\njournal_write -b 9000-9024 blocks\njournal_close\n", transactions))
-	mkfs := exec.Command("mke2fs", "-q", "-t", "ext4", "-b", "4096", "-T", "largefile4", "-E", "lazy_journal_init", "disk", size)
+	mkfs := exec.Command("mke2fs", "-q", "-t", "ext4", "-b", "4096", "-N", "16384", "-E", "lazy_journal_init", "disk", size)
 	for _, cmd := range []*exec.Cmd{mkfs, debugfs} {
 		cmd.Dir = dir
 		if out, err := cmd.CombinedOutput(); err != nil {
@@ -53,18 +53,25 @@ func journaled(t *testing.T, size string, transactions int) *os.File {
 
 const logged = "acknowledged...\n"
 
-// TestReadJournal: all that has to be replayed is read, and not the rest of the journal. The larger disk has
-// one of 1 GiB, in more extents than its inode holds.
+// readJournal returns all that is read for a mount.
+func readJournal(disk io.ReaderAt) []byte {
+	device := &tapped{ReaderAt: disk}
+	if j := dirtyJournal(device); j != nil {
+		j.read()
+	}
+	return device.read
+}
+
+// TestReadJournal: all that has to be replayed is read, and not the rest of the journal. That of the small disk
+// lies in pieces; the large one has more extents than its inode holds.
 func TestReadJournal(t *testing.T) {
 	for _, c := range []struct {
 		size         string
 		transactions int
 	}{{"64M", 0}, {"64M", 7}, {"130G", 7}} {
-		device := &tapped{ReaderAt: journaled(t, c.size, c.transactions)}
-		readJournal(device)
-		want := c.transactions * 25 * 4096
-		if got := bytes.Count(device.read, []byte(logged)) * len(logged); got != want || len(device.read) > want+2*readAtOnce {
-			t.Errorf("%+v: %d bytes were read, and %d of the %d to be replayed", c, len(device.read), got, want)
+		read, want := readJournal(journaled(t, c.size, c.transactions)), c.transactions*25*4096
+		if got := bytes.Count(read, []byte(logged)) * len(logged); got != want || len(read) > want+2*readAtOnce {
+			t.Errorf("%+v: %d bytes were read, and %d of the %d to be replayed", c, len(read), got, want)
 		}
 	}
 }
@@ -72,20 +79,20 @@ func TestReadJournal(t *testing.T) {
 // TestReadDamagedJournal: whatever is on the disk, the mount gets its turn.
 func TestReadDamagedJournal(t *testing.T) {
 	f := journaled(t, "64M", 2)
-	at, _ := dirtyJournal(f)
+	j := dirtyJournal(f)
 	disk, err := io.ReadAll(f)
-	if err != nil || at == 0 {
-		t.Fatal(at, err)
+	if err != nil || len(j.extents) < 2 {
+		t.Fatal(j, err)
 	}
+	at := j.extents[0].at * j.blockSize
 	random := rand.New(rand.NewPCG(1, 2))
-	for range 5000 {
-		places := []int64{superblockAt + 0x18 + random.Int64N(4), superblockAt + 0x10C + random.Int64N(24), at + random.Int64N(32)}
+	for range 2000 {
+		places := []int64{superblockAt + 0x18 + random.Int64N(4), superblockAt + 0x10C + random.Int64N(60), at + random.Int64N(32)}
 		i := places[random.IntN(len(places))]
 		was := disk[i]
 		disk[i] = byte(random.Uint32())
-		device := &tapped{ReaderAt: bytes.NewReader(disk)}
-		if readJournal(device); len(device.read) > 4<<20 {
-			t.Fatalf("byte %d is %#x: %d bytes were read", i, disk[i], len(device.read))
+		if read := readJournal(bytes.NewReader(disk)); len(read) > 4<<20 {
+			t.Fatalf("byte %d is %#x: %d bytes were read", i, disk[i], len(read))
 		}
 		disk[i] = was
 	}

@@ -37,8 +37,6 @@ type leases struct {
 	wants    chan map[string]lease.Want // capacity 1: the last one counts
 	changes  chan func()                // of toEnd
 	disk     func() journal.Status
-	answers  chan heardAnswer
-	ended    chan struct{} // closes when nobody takes answers any more
 
 	mirrors    *server.Client
 	mirrored   []string        // services that are mirrored disks
@@ -58,12 +56,6 @@ type leases struct {
 	alarms  map[string]api.Alarm // about voters and leases; the loop owns them
 }
 
-// heardAnswer is what a voter has said.
-type heardAnswer struct {
-	from string
-	lease.Answer
-}
-
 // openLeases goes on with what the last srrd has left under a lease.
 func (d *Daemon) openLeases() error {
 	if len(d.cfg.Quorum.Voters) == 0 {
@@ -80,7 +72,7 @@ func (d *Daemon) openLeases() error {
 	}
 	l := &leases{
 		log: d.log, send: d.send, voter: d.voter, length: d.cfg.Quorum.Lease, guarded: map[string]lease.Status{},
-		wants: make(chan map[string]lease.Want, 1), changes: make(chan func(), 1), answers: make(chan heardAnswer, 4096), ended: make(chan struct{}),
+		wants: make(chan map[string]lease.Want, 1), changes: make(chan func(), 1),
 		fast: fastUnits(d.cfg.Services), node: d.cfg.Name, lacks: map[string]string{}, mirrors: d.mirrors, mirrored: mirroredBy(d.cfg.Services), mirrorNews: d.mirroring.news,
 		disk: d.store.Status, council: newCouncil(), file: d.cfg.Quorum.Members(), began: bootTime(),
 	}
@@ -153,17 +145,17 @@ func (l *leases) want(wants map[service.Unit]node.WantLease) {
 	l.wants <- next
 }
 
-// heard is called for each answer of a voter, from several goroutines.
-func (l *leases) heard(from string, a lease.Answer) {
-	select {
-	case l.answers <- heardAnswer{from, a}:
-	case <-l.ended:
-	}
+// heard is a votes.Hearer. What has come together costs one step, and one look at the clock.
+func (l *leases) heard(ctx context.Context, from string, answers []lease.Answer) {
+	_ = l.do(ctx, func(now time.Duration) { // srrd is ending
+		for i := range answers {
+			l.holdings.Hear(now, from, &answers[i])
+		}
+	})
 }
 
 // run works until the context ends.
 func (l *leases) run(ctx context.Context) {
-	defer close(l.ended)
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
@@ -175,8 +167,6 @@ func (l *leases) run(ctx context.Context) {
 			l.unguard()
 		case change := <-l.changes:
 			change()
-		case a := <-l.answers:
-			l.hear(a)
 		case err := <-l.arming:
 			l.armed(err)
 		case <-l.mirrorNews:
@@ -231,18 +221,6 @@ func (d *Daemon) reconfigureLeases() {
 	default:
 	}
 	l.changes <- change
-}
-
-// hear takes an answer, and what else has come, so that many cost one step, and one look at the
-// clock: that is a system call.
-func (l *leases) hear(a heardAnswer) {
-	more := len(l.answers)
-	now := bootTime()
-	l.holdings.Hear(now, a.from, &a.Answer)
-	for range more {
-		a = <-l.answers
-		l.holdings.Hear(now, a.from, &a.Answer)
-	}
 }
 
 func (l *leases) step() {

@@ -133,13 +133,16 @@ func TestFenceAt(t *testing.T) {
 
 // TestAnswersAtTheEnd count for as long as leases are renewed, which is longer than srrd decides anything.
 func TestAnswersAtTheEnd(t *testing.T) {
-	l := &leases{answers: make(chan heardAnswer, 1), ended: make(chan struct{})}
-	l.heard("n2", lease.Answer{})
-	if len(l.answers) != 1 {
+	voters := []lease.Member{{Node: "n2"}}
+	l := &leases{council: newCouncil(), holdings: lease.NewHoldings(0, lease.NewAsker("n1", 1, lease.Set{Version: 1, Members: voters}), voters, time.Minute)}
+	ctx, end := context.WithCancel(t.Context())
+	go func() { (<-l.council.asked)(time.Hour) }()
+	l.heard(ctx, "n2", []lease.Answer{{Verdict: lease.Yes}})
+	if !l.holdings.Reaches(time.Hour) {
 		t.Error("an answer is lost")
 	}
-	close(l.ended)
-	l.heard("n2", lease.Answer{}) // and nobody hangs
+	end()
+	l.heard(ctx, "n2", []lease.Answer{{Verdict: lease.Yes}}) // and nobody hangs
 }
 
 // TestDiskHangs: what runs is not ended because the state cannot be saved, only if the disk is silent.

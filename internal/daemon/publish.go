@@ -21,6 +21,7 @@ type publisher struct {
 	core   api.Snapshot
 	coreAt time.Duration
 	coreOf uint64
+	strict []strictUnit // of core
 }
 
 const (
@@ -103,6 +104,9 @@ func (d *Daemon) build() api.Snapshot {
 		Software: d.opt.Software, Console: d.cfg.Console.Told, Now: time.Now(), Boot: v.coreAt,
 		Addresses: d.applied.states, Agent: d.agentWord, File: d.fileOf, Disk: d.diskOf,
 	})
+	if d.leases != nil {
+		v.strict = strictUnits(&v.core)
+	}
 	return d.complete(v.core)
 }
 

@@ -25,7 +25,7 @@ func (d *Daemon) quorum(s *api.Snapshot) *api.Quorum {
 	seen := d.leases.council.seen.Load()
 	q := &api.Quorum{
 		Node: s.Node, Set: seen.set.Version, Reached: seen.reached, LeaseSeconds: d.leases.length.Seconds(),
-		Voters: make([]api.Voter, 0, len(seen.voters)), Leases: leaseViews(s, seen.units), Differs: otherVoters(d.cfg.Quorum.Members(), &seen.set, d.opt.Config),
+		Voters: make([]api.Voter, 0, len(seen.voters)), Leases: leaseViews(s.Node, d.view.strict, seen.units), Differs: otherVoters(d.cfg.Quorum.Members(), &seen.set, d.opt.Config),
 	}
 	if seen.changing {
 		q.Changing = cmp.Or(seen.problem, "the answers of the voters")
@@ -139,24 +139,30 @@ func otherVoters(file []lease.Member, set *lease.Set, path string) (lines []stri
 	return lines
 }
 
-// leaseViews lists the strict services and groups, and who has the lease of each.
-func leaseViews(s *api.Snapshot, known map[string]lease.Status) (out []api.Lease) {
+// strictUnit is what the records of all nodes say of the lease of a unit.
+type strictUnit struct {
+	key string // by which the holdings know it
+	api.Lease
+}
+
+// strictUnits lists the strict services and groups.
+func strictUnits(s *api.Snapshot) (out []strictUnit) {
 	members := make(map[service.Unit][]*api.Service, len(s.Units))
 	for i := range s.Services {
 		u := s.Services[i].Unit()
 		members[u] = append(members[u], &s.Services[i])
 	}
-	out = make([]api.Lease, 0, len(s.Units))
+	out = make([]strictUnit, 0, len(s.Units))
 	for i := range s.Units {
 		u := s.Units[i].Key()
-		if l, strict := leaseView(s, s.Units[i].Word(), known[u.String()], members[u]); strict {
-			out = append(out, l)
+		if l, strict := leaseView(s, s.Units[i].Word(), members[u]); strict {
+			out = append(out, strictUnit{u.String(), l})
 		}
 	}
 	return out
 }
 
-func leaseView(s *api.Snapshot, unit string, known lease.Status, members []*api.Service) (l api.Lease, strict bool) {
+func leaseView(s *api.Snapshot, unit string, members []*api.Service) (l api.Lease, strict bool) {
 	l.Unit = unit
 	for _, svc := range members {
 		for k := range svc.Instances {
@@ -170,13 +176,24 @@ func leaseView(s *api.Snapshot, unit string, known lease.Status, members []*api.
 			}
 		}
 	}
-	switch {
-	case known.Held:
-		l.Holder, l.Until = s.Node, wall(known.Deadlines.End)
-	case known.Holder != "" && known.Free > bootTime():
-		l.Holder, l.Until = known.Holder, wall(known.Free)
-	}
 	return l, strict
+}
+
+// leaseViews adds what the voters have told this node, which knows better who has a lease, and until when.
+func leaseViews(node string, units []strictUnit, told map[string]lease.Status) []api.Lease {
+	now, boot := bootTime(), wall(0) // once for all: to read the clock is a system call
+	out := make([]api.Lease, len(units))
+	for i := range units {
+		l := units[i].Lease
+		switch known := told[units[i].key]; {
+		case known.Held:
+			l.Holder, l.Until = node, boot.Add(known.Deadlines.End.Truncate(time.Millisecond))
+		case known.Holder != "" && known.Free > now:
+			l.Holder, l.Until = known.Holder, boot.Add(known.Free.Truncate(time.Millisecond))
+		}
+		out[i] = l
+	}
+	return out
 }
 
 // silentFor is how long a voter may be silent before that is an alarm: srrd was restarted there,

@@ -8,15 +8,13 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
 	"srr/internal/lease"
 	"srr/internal/links"
 )
-
-// maxQueue is how many questions wait for a connection; more are lost, and asked again.
-const maxQueue = 4096
 
 // pause is how long a voter that could not be asked is left alone.
 const pause = 100 * time.Millisecond
@@ -27,14 +25,14 @@ type Carrier struct {
 	node     string
 	own      Voter // of this node; nil: it has none
 	identity Identity
-	hear     func(from string, a lease.Answer)
+	hear     Hearer
 	log      *slog.Logger
 
 	ctx    context.Context
 	cancel context.CancelFunc
 	done   sync.WaitGroup
-	links  map[way]chan lease.Question // of Send
-	faults sync.Map                    // why a node cannot be asked, for people
+	links  map[way]*queue // of Send
+	faults sync.Map       // why a node cannot be asked, for people
 }
 
 // way is where a voter is. One that votes no longer costs a goroutine that waits.
@@ -43,9 +41,13 @@ type way struct {
 	address netip.AddrPort
 }
 
+// Hearer takes the answers of a voter that have come together. The list is good until it returns, which it
+// has to when the context ends.
+type Hearer func(ctx context.Context, from string, answers []lease.Answer)
+
 // NewCarrier returns one that hands answers to hear, from several goroutines.
-func NewCarrier(node string, own Voter, id Identity, hear func(from string, a lease.Answer), log *slog.Logger) *Carrier {
-	c := &Carrier{node: node, own: own, identity: id, hear: hear, log: log, links: map[way]chan lease.Question{}}
+func NewCarrier(node string, own Voter, id Identity, hear Hearer, log *slog.Logger) *Carrier {
+	c := &Carrier{node: node, own: own, identity: id, hear: hear, log: log, links: map[way]*queue{}}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	return c
 }
@@ -67,31 +69,31 @@ func (c *Carrier) Fault(node string) error {
 func (c *Carrier) Send(letters []lease.Letter) {
 	for i := range letters {
 		w := way{letters[i].To.Node, letters[i].To.Address}
-		queue := c.links[w]
-		if queue == nil {
-			queue = make(chan lease.Question, maxQueue)
-			c.links[w] = queue
-			c.done.Go(func() { c.run(w, queue) })
+		q := c.links[w]
+		if q == nil {
+			q = newQueue()
+			c.links[w] = q
+			c.done.Go(func() { c.run(w, q) })
 		}
-		select {
-		case queue <- letters[i].Question:
-		default:
-		}
+		q.add(&letters[i].Question)
+	}
+	for _, q := range c.links {
+		q.flush()
 	}
 }
 
 // run carries the questions to one voter. What is lost is asked again by who asked it.
-func (c *Carrier) run(w way, queue chan lease.Question) {
+func (c *Carrier) run(w way, q *queue) {
 	if w.node == c.node && c.own != nil {
-		c.askOwn(queue)
+		c.askOwn(q)
 		return
 	}
 	failing := false
 	for c.ctx.Err() == nil {
 		select {
-		case q := <-queue:
+		case <-q.some:
 			answered := false
-			err := c.talk(w, q, queue, func() {
+			err := c.talk(w, q, func() {
 				if failing {
 					c.log.Info("a voter answers again", "node", w.node)
 				}
@@ -106,9 +108,7 @@ func (c *Carrier) run(w way, queue chan lease.Question) {
 				c.log.Warn("a voter does not answer", "node", w.node, "to", w.address, "err", err)
 			}
 			failing = true
-			for len(queue) > 0 { // these are old by now
-				<-queue
-			}
+			q.take() // these are old by now
 			sleep(c.ctx, pause)
 		case <-c.ctx.Done():
 		}
@@ -116,34 +116,32 @@ func (c *Carrier) run(w way, queue chan lease.Question) {
 }
 
 // askOwn asks all that waits before it waits for the disk, so that one write serves many questions.
-func (c *Carrier) askOwn(queue chan lease.Question) {
-	var q lease.Question
-	var answers []pending
+func (c *Carrier) askOwn(q *queue) {
+	var answers []lease.Answer
+	var writes []<-chan struct{}
 	for {
 		select {
-		case q = <-queue:
+		case <-q.some:
 		case <-c.ctx.Done():
 			return
 		}
-		for more := len(queue); ; more-- {
-			a, durable := c.own.Ask(c.node, &q)
-			if answers = append(answers, pending{a, durable}); more == 0 {
-				break
-			}
-			q = <-queue
+		answers, writes = answers[:0], writes[:0]
+		questions := q.take()
+		for i := range questions {
+			a, durable := c.own.Ask(c.node, &questions[i])
+			answers, writes = append(answers, a), append(writes, durable)
 		}
-		for i := range answers {
-			if onDisk(c.ctx, answers[i].durable) {
-				c.hear(c.node, answers[i].answer)
+		for _, durable := range slices.Compact(writes) {
+			if !onDisk(c.ctx, durable) {
+				return
 			}
 		}
-		clear(answers)
-		answers = answers[:0]
+		c.hear(c.ctx, c.node, answers)
 	}
 }
 
 // talk connects, and then asks until the connection ends.
-func (c *Carrier) talk(w way, q lease.Question, queue chan lease.Question, answered func()) error {
+func (c *Carrier) talk(w way, q *queue, answered func()) error {
 	conn, err := connect(c.ctx, c.identity, w)
 	if err != nil {
 		return err
@@ -155,16 +153,16 @@ func (c *Carrier) talk(w way, q lease.Question, queue chan lease.Question, answe
 	c.done.Go(func() { ended <- c.listen(w.node, conn, answered) })
 	out := bufio.NewWriterSize(conn, bufferSize)
 	for {
-		err := write(out, q.Encode)
-		if err == nil && len(queue) == 0 {
-			err = out.Flush()
+		questions := q.take()
+		for i := range questions {
+			_ = write(out, questions[i].Encode) // the writer keeps its first error
 		}
-		if err != nil {
+		if out.Flush() != nil {
 			raw.Close()
 			return <-ended
 		}
 		select {
-		case q = <-queue:
+		case <-q.some:
 		case err := <-ended:
 			return err
 		}
@@ -181,6 +179,7 @@ func connect(ctx context.Context, id Identity, w way) (*tls.Conn, error) {
 func (c *Carrier) listen(node string, conn net.Conn, answered func()) error {
 	defer conn.Close()
 	r := bufio.NewReaderSize(conn, bufferSize)
+	var answers []lease.Answer
 	for {
 		b, err := read(r)
 		if err != nil {
@@ -194,6 +193,9 @@ func (c *Carrier) listen(node string, conn net.Conn, answered func()) error {
 			answered()
 			answered = nil
 		}
-		c.hear(node, a)
+		if answers = append(answers, a); !waiting(r) {
+			c.hear(c.ctx, node, answers)
+			answers = answers[:0]
+		}
 	}
 }

@@ -1,6 +1,7 @@
 package votes
 
 import (
+	"context"
 	"log/slog"
 	"testing"
 	"testing/synctest"
@@ -24,7 +25,11 @@ func TestOwnVoterWritesTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const services, write = 500, 10 * time.Millisecond
 		heard := make(chan uint64, services)
-		c := NewCarrier("n1", slowVoter{write}, nil, func(_ string, a lease.Answer) { heard <- a.Claim }, slog.New(slog.DiscardHandler))
+		c := NewCarrier("n1", slowVoter{write}, nil, func(_ context.Context, _ string, answers []lease.Answer) {
+			for i := range answers {
+				heard <- answers[i].Claim
+			}
+		}, slog.New(slog.DiscardHandler))
 		defer c.Close()
 		var letters []lease.Letter
 		for i := range uint64(services) {

@@ -37,6 +37,15 @@ func write(w *bufio.Writer, encode func([]byte) []byte) error {
 // bufferSize is room for the renewals of some hundred leases, which travel together: one record of TLS.
 const bufferSize = 16 << 10
 
+// waiting reports whether the next message has come, all of it.
+func waiting(r *bufio.Reader) bool {
+	if r.Buffered() < 4 {
+		return false
+	}
+	size, _ := r.Peek(4) // they are there
+	return int64(binary.BigEndian.Uint32(size)) <= int64(r.Buffered()-4)
+}
+
 // read returns the next message, which is good until the next call. Memory is taken as it comes, not
 // as it is announced.
 func read(r *bufio.Reader) ([]byte, error) {

@@ -108,7 +108,7 @@ func (s *Server) serve(ctx context.Context, raw net.Conn) error {
 			_ = conn.SetReadDeadline(judged.Add(idle))
 		}
 		a, durable := s.voter.Ask(node, &q)
-		answers <- pending{a, durable}
+		answers <- pending{a, durable, waiting(r)}
 	}
 }
 
@@ -134,6 +134,7 @@ func (s *Server) leave(node string, c net.Conn) {
 type pending struct {
 	answer  lease.Answer
 	durable <-chan struct{}
+	more    bool // the next question has come already
 }
 
 // onDisk waits until an answer may leave, and reports false if the context ends before. A renewal writes
@@ -160,7 +161,7 @@ func (s *Server) answer(ctx context.Context, conn net.Conn, answers <-chan pendi
 			continue
 		}
 		err := write(w, p.answer.Encode)
-		if err == nil && len(answers) == 0 {
+		if err == nil && !p.more && len(answers) == 0 {
 			err = w.Flush()
 		}
 		if err != nil {

@@ -63,8 +63,10 @@ func (n *node) start(l net.Listener, file []lease.Member) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.asker = lease.NewAsker(n.name, uint64(clock())<<8, lease.Set{Members: file})
-	n.carrier = NewCarrier(n.name, n.keeper, n.identity, func(from string, a lease.Answer) {
-		n.do(func() { n.asker.Hear(clock(), from, &a) })
+	n.carrier = NewCarrier(n.name, n.keeper, n.identity, func(_ context.Context, from string, answers []lease.Answer) {
+		for i := range answers {
+			n.do(func() { n.asker.Hear(clock(), from, &answers[i]) })
+		}
 	}, log)
 	n.serving.Go(func() {
 		for ctx.Err() == nil {

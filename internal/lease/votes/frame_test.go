@@ -1,0 +1,18 @@
+package votes
+
+import (
+	"bufio"
+	"strings"
+	"testing"
+)
+
+// TestWaiting: who waits for the rest of a message must have handed on those before it.
+func TestWaiting(t *testing.T) {
+	const message = "\x00\x00\x00\x02ab"
+	for length := range len(message) + 1 {
+		r := bufio.NewReader(strings.NewReader(message + message[:length]))
+		if _, err := read(r); err != nil || waiting(r) != (length == len(message)) {
+			t.Errorf("with %d bytes of the next: %v, %v", length, waiting(r), err)
+		}
+	}
+}

@@ -340,18 +340,21 @@ func TestForgottenHolder(t *testing.T) {
 }
 
 // TestVoterWithAFullDisk: it has no vote, so the loss of another one leaves no majority, and nobody can be
-// expected to take over (seed 25316).
+// expected to take over (seed 25316), or to finish a move (seed 52292).
 func TestVoterWithAFullDisk(t *testing.T) {
-	p := &Plan{
-		Core: []string{"n1", "n3"}, End: calmBefore + calmFor, Faults: []script.Step{{At: settleFor, Text: "disk n2 full"}},
-		Build: strings.Split("router r1;host n1 n2 n3;lan lan1 r1 n1 n2 n3;quorum n1 n2 n3;service db resource strict on=n1,n3;boot", ";"),
-	}
-	var trace strings.Builder
-	if r := Run(t.Context(), p, &trace); r.Failed() {
-		t.Error(r.First())
-	}
-	if !strings.Contains(trace.String(), "it reaches no majority of the voters") {
-		t.Error("there was always a majority")
+	for other, faults := range map[string][]script.Step{
+		"n3": {{At: settleFor, Text: "disk n2 full"}},
+		"n4": {{At: settleFor, Text: "disk n2 full"}, {At: settleFor, Text: "power-off n3"}},
+	} {
+		p := &Plan{Core: []string{"n1", other}, End: calmBefore + calmFor, Faults: faults, Build: strings.Split(
+			"router r1;host n1 n2 n3 n4;lan lan1 r1 n1 n2 n3 n4;quorum n1 n2 n3;service db resource strict on=n1,"+other+";boot", ";")}
+		var trace strings.Builder
+		if r := Run(t.Context(), p, &trace); r.Failed() {
+			t.Error(r.First())
+		}
+		if !strings.Contains(trace.String(), "it reaches no majority of the voters") {
+			t.Errorf("%v: there was always a majority", faults)
+		}
 	}
 }
 

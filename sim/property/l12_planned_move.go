@@ -69,7 +69,7 @@ func (m *moves) see(e *host.Effect) string {
 }
 
 func (m *moves) check(w *Watch, u service.Unit, target *host.Host) {
-	if missing := m.missing(target, u); len(missing) > 0 {
+	if missing := m.missing(target, u); len(missing) > 0 && !m.lacksVoters(u) {
 		w.Fail(m.world.Queue.Now(), "L12 planned move", fmt.Sprintf("%s was moved to %s, where %s does not run (%s)",
 			u, target.Name, missing[0].Name, m.where(missing[0].Name)))
 	}

@@ -180,12 +180,14 @@ func (c *Claim) accept(now time.Duration, voter int, a *Answer) {
 	if c.tally.agreed() < most {
 		return
 	}
-	until := c.tally.since(most) + c.wish.Length
+	sent := c.tally.since(most)
+	until := sent + c.wish.Length
 	switch {
 	case c.leaving:
 		c.finish(Released)
 	case until > now: // else all answers are late, and the next ones count
 		c.taken, c.written, c.until = true, true, max(c.until, until)
+		c.spare(sent)
 	}
 }
 

@@ -156,6 +156,18 @@ func (c *Claim) Overtake(now time.Duration) {
 // later is the next common moment, so that the questions of all claims travel together.
 func (c *Claim) later(now time.Duration) time.Duration { return (now/c.every() + 1) * c.every() }
 
+// manyClaims: from so many on, renewals are most of what a node does at rest.
+const manyClaims = 200
+
+// spare puts the next renewal off by half, after one that has succeeded, where there are many. One that
+// fails is repeated as soon as ever.
+func (c *Claim) spare(sent time.Duration) {
+	if len(c.asker.claims) >= manyClaims && !c.wish.Fast {
+		every := c.every() * 3 / 2
+		c.next = max(c.next, (sent/every+1)*every)
+	}
+}
+
 // pause lets two nodes that were in each other's way try again at different times. It comes
 // from their names, since nothing here is random.
 func (c *Claim) pause() time.Duration {

@@ -193,8 +193,10 @@ func (h *Holdings) step(now time.Duration) {
 // seeToVoters founds the set of voters, as long as this node knows of none, and asks now and
 // then whether a majority is there.
 func (h *Holdings) seeToVoters(now time.Duration) {
-	if now >= h.greet {
-		h.greet = now + min(h.length/5, returning/2)
+	every := min(h.length/5, returning/2)
+	// Among many renewals a greeting goes early, and wakes nobody by itself.
+	if now >= h.greet || len(h.asker.letters) >= manyClaims && now >= h.greet-every/2 {
+		h.greet = now + every
 		h.asker.Greet(now)
 	}
 	if _, changing := h.asker.Changing(); h.asker.Set().Version == 0 && !changing && now >= h.found {

@@ -128,6 +128,37 @@ func TestMove(t *testing.T) {
 	b.expect("n1", "")
 }
 
+// TestManyLeases: they are renewed less often, and outlast a cut of 2.4 s all the same, whenever it begins.
+func TestManyLeases(t *testing.T) {
+	for units, want := range map[int]int{manyClaims - 1: 6, manyClaims: 4} {
+		b := newTable(t)
+		for i := range units {
+			name := fmt.Sprint("s", i)
+			b.wants["n1"][name] = Want{Services: []string{name}, Free: true}
+		}
+		b.nodes["n1"].Set(b.now, b.wants["n1"])
+		b.pass(3 * time.Second)
+		ends := map[time.Duration]bool{}
+		for range 60 {
+			b.pass(100 * time.Millisecond)
+			ends[b.status["n1"]["s0"].Deadlines.End] = true
+		}
+		if len(ends) != want {
+			t.Errorf("%d leases are renewed %d times in 6 s, want %d", units, len(ends), want)
+		}
+		for range 10 {
+			b.cut["n1"] = true
+			b.pass(2400 * time.Millisecond)
+			b.cut["n1"] = false
+			for range 31 {
+				if b.pass(100 * time.Millisecond); b.status["n1"]["s0"].Ending {
+					t.Fatalf("one of %d leases ends at %s", units, b.now)
+				}
+			}
+		}
+	}
+}
+
 // TestCutOff: a holder without voters is told to stop at half of its lease, and nobody else has
 // it before the end of it.
 func TestCutOff(t *testing.T) {

@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -156,8 +157,10 @@ type customer struct {
 
 func newCustomer(t *testing.T, id *identity.Store, voters []lease.Member) *customer {
 	c := &customer{t: t, asker: lease.NewAsker("n1", uint64(ticks.SinceBoot()), lease.Set{Members: voters})}
-	c.carrier = votes.NewCarrier("n1", nil, id, func(from string, a lease.Answer) {
-		c.do(func() { c.asker.Hear(ticks.SinceBoot(), from, &a) })
+	c.carrier = votes.NewCarrier("n1", nil, id, func(_ context.Context, from string, answers []lease.Answer) {
+		for i := range answers {
+			c.do(func() { c.asker.Hear(ticks.SinceBoot(), from, &answers[i]) })
+		}
 	}, slog.New(slog.NewTextHandler(t.Output(), nil)))
 	t.Cleanup(c.carrier.Close)
 	return c

@@ -140,7 +140,7 @@ var mutants = []mutant{
 	}},
 	leaseBug("count a lease from the answer", edit{
 		"answers.go",
-		"until := c.tally.since(most) + c.wish.Length", "until := now + c.wish.Length",
+		"until := sent + c.wish.Length", "until := now + c.wish.Length",
 	}),
 	leaseBug("let an answer to an earlier question count", edit{
 		"tally.go",

@@ -143,7 +143,7 @@ func TestNoFileSystemAtSocket(t *testing.T) {
 func TestAdvice(t *testing.T) {
 	e, s := firstNode(""), apitest.Shop()
 	_, err := e.mirrorEdit(job(api.MirrorCreate, "n2"))
-	if r, ok := errors.AsType[*api.Refusal](err); !ok || r.Advice != "give the command on n2" {
+	if r, ok := errors.AsType[*api.Refusal](err); !ok || r.Advice != "give the command on n2, or leave --from out" {
 		t.Errorf("create from another node: %v", err)
 	}
 	e.d.snapshot.Store(&s)

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"srr/internal/ticks"
 )
 
 const (
@@ -53,6 +55,22 @@ func (s *Service) mainEnds(ctx context.Context) int {
 		}
 	}
 	return 0
+}
+
+// awaitPidFile returns when the pid file is not being written. haproxy -sf empties it, and ends the old
+// process, before it knows its own ID. A service that has died leaves the file as it was, or removes it.
+func (s *Service) awaitPidFile(ctx context.Context) {
+	_, info := s.readPidFile()
+	if info == nil || info.Size() > 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, min(successorWait, successorWait-time.Since(info.ModTime())))
+	defer cancel()
+	for range ticks.Every(ctx, pidFilePoll) {
+		if s.namedMain() != 0 {
+			return
+		}
+	}
 }
 
 // namedMain reads the process ID in the first line of the pid file; 0: there is none. It

@@ -19,6 +19,7 @@ func (s *Service) Watch(ctx context.Context) string {
 	how := make(chan string, 2)
 	go func() {
 		for g.WaitEmpty(ctx) == nil {
+			s.awaitPidFile(ctx)
 			if s.fetch(); g.Empty() {
 				how <- "no process of it is left"
 				return

@@ -108,14 +108,20 @@ func TestReloadFromASession(t *testing.T) {
 	}
 	how := make(chan string, 1)
 	go func() { how <- s.Watch(t.Context()) }()
-	old := s.Group().Processes()
-	if out, err := exec.Command("su", "-c", haproxy+" -sf $(cat "+pidFile+")").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+	for _, reload := range []string{
+		haproxy + " -sf $(cat PID)",
+		// The same slowly: it empties the file, and ends the old process, before it knows its own ID.
+		"old=$(cat PID); : >PID; kill $old; sleep 0.5; " + haproxy,
+	} {
+		old := s.Group().Processes()
+		if out, err := exec.Command("su", "-c", strings.ReplaceAll(reload, "PID", pidFile)).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		eventually(t, "the new process is not seen", func() bool {
+			now := s.Group().Processes()
+			return len(now) == 1 && !slices.Contains(old, now[0])
+		})
 	}
-	eventually(t, "the new process is not seen", func() bool {
-		now := s.Group().Processes()
-		return len(now) == 1 && !slices.Contains(old, now[0])
-	})
 	select {
 	case text := <-how:
 		t.Errorf("it counts as death: %s", text)

@@ -147,7 +147,7 @@ func (l *leases) want(wants map[service.Unit]node.WantLease) {
 
 // heard is a votes.Hearer. What has come together costs one step, and one look at the clock.
 func (l *leases) heard(ctx context.Context, from string, answers []lease.Answer) {
-	_ = l.do(ctx, func(now time.Duration) { // srrd is ending
+	_ = l.do(ctx, func(now time.Duration) { // It fails only when srrd ends, and nobody needs them then.
 		for i := range answers {
 			l.holdings.Hear(now, from, &answers[i])
 		}

@@ -187,7 +187,7 @@ func (c *Claim) accept(now time.Duration, voter int, a *Answer) {
 		c.finish(Released)
 	case until > now: // else all answers are late, and the next ones count
 		c.taken, c.written, c.until = true, true, max(c.until, until)
-		c.spare(sent)
+		c.postponeRenewal(sent)
 	}
 }
 

@@ -159,9 +159,9 @@ func (c *Claim) later(now time.Duration) time.Duration { return (now/c.every() +
 // manyClaims: from so many on, renewals are most of what a node does at rest.
 const manyClaims = 200
 
-// spare puts the next renewal off by half, after one that has succeeded, where there are many. One that
-// fails is repeated as soon as ever.
-func (c *Claim) spare(sent time.Duration) {
+// postponeRenewal makes the pause after a renewal that has succeeded half as long again, on a node with
+// many leases. One that fails is repeated after the usual pause.
+func (c *Claim) postponeRenewal(sent time.Duration) {
 	if len(c.asker.claims) >= manyClaims && !c.wish.Fast {
 		every := c.every() * 3 / 2
 		c.next = max(c.next, (sent/every+1)*every)

@@ -22,6 +22,10 @@ func (p *printed) Configure(_ context.Context, _ string, lines ...string) error 
 	return nil
 }
 
+func (p *printed) ConfigureAtOnce(ctx context.Context, daemon string, lines ...string) error {
+	return p.Configure(ctx, daemon, lines...)
+}
+
 func captures(f *testing.F, pattern string) {
 	f.Helper()
 	files, err := filepath.Glob(filepath.Join("testdata", pattern))

@@ -63,6 +63,7 @@ func (e *Conflict) Error() string {
 type VTY interface {
 	Show(ctx context.Context, daemon, command string) ([]byte, error)
 	Configure(ctx context.Context, daemon string, lines ...string) error
+	ConfigureAtOnce(ctx context.Context, daemon string, lines ...string) error
 }
 
 // Redistributor configures one ospfd. It keeps no state of it: it reads the running
@@ -98,6 +99,14 @@ func (r *Redistributor) write(ctx context.Context, lines []string) error {
 		return ErrUndone
 	}
 	return r.vty.Configure(ctx, vty.OSPFd, lines...)
+}
+
+// writeAtOnce is write for lines that are in a hurry.
+func (r *Redistributor) writeAtOnce(ctx context.Context, lines []string) error {
+	if r.undone.Load() {
+		return ErrUndone
+	}
+	return r.vty.ConfigureAtOnce(ctx, vty.OSPFd, lines...)
 }
 
 func (r *Redistributor) read(ctx context.Context) (running, error) {
@@ -210,7 +219,7 @@ func (r *Redistributor) ensureForeign(ctx context.Context, is running, prefixes 
 // 8.4.4 evaluates the route-map once more about a second later, takes the new
 // metric for known, and never originates it (measured). Announced tells.
 func (r *Redistributor) SetMetrics(ctx context.Context, metrics map[netip.Prefix]uint32) (typed []string, err error) {
-	return r.changeOwn(ctx, "announce with another metric", func(is *running) ([]string, error) {
+	return r.changeOwn(ctx, "announce with another metric", r.write, func(is *running) ([]string, error) {
 		var errs []error
 		want := map[netip.Prefix]uint32{}
 		for prefix, metric := range metrics {
@@ -227,9 +236,12 @@ func (r *Redistributor) SetMetrics(ctx context.Context, metrics map[netip.Prefix
 	})
 }
 
+// writer is write or writeAtOnce.
+type writer func(ctx context.Context, lines []string) error
+
 // changeOwn types lines that follow from what ospfd has, also beside an error. ErrForeign if the
 // redistribution is the operator's.
-func (r *Redistributor) changeOwn(ctx context.Context, what string, lines func(*running) ([]string, error)) (typed []string, err error) {
+func (r *Redistributor) changeOwn(ctx context.Context, what string, write writer, lines func(*running) ([]string, error)) (typed []string, err error) {
 	if err := r.take(ctx); err != nil {
 		return nil, err
 	}
@@ -242,7 +254,7 @@ func (r *Redistributor) changeOwn(ctx context.Context, what string, lines func(*
 		return nil, fmt.Errorf("%s: %w", what, ErrForeign)
 	}
 	typed, err = lines(&is)
-	return typed, errors.Join(err, r.write(ctx, typed))
+	return typed, errors.Join(err, write(ctx, typed))
 }
 
 // Undo takes back what is still ours. What the operator's own configuration

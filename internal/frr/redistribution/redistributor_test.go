@@ -38,6 +38,10 @@ func (f *fakeFRR) Configure(_ context.Context, _ string, lines ...string) error 
 	return nil
 }
 
+func (f *fakeFRR) ConfigureAtOnce(ctx context.Context, daemon string, lines ...string) error {
+	return f.Configure(ctx, daemon, lines...)
+}
+
 func (f *fakeFRR) line(line string) {
 	fields := strings.Fields(line)
 	switch {

@@ -18,7 +18,7 @@ const (
 // Anew takes our redistribution away and makes it again, so that zebra tells ospfd all connected
 // routes once more. Until then nothing is announced. ErrForeign if it is the operator's.
 func (r *Redistributor) Anew(ctx context.Context) error {
-	_, err := r.changeOwn(ctx, "redistribute anew", func(*running) ([]string, error) {
+	_, err := r.changeOwn(ctx, "redistribute anew", r.write, func(*running) ([]string, error) {
 		return []string{"router ospf", "no redistribute connected", redistribute, "exit"}, nil
 	})
 	return err
@@ -29,7 +29,7 @@ func (r *Redistributor) Anew(ctx context.Context) error {
 // topology has changed (ospfd 8.4.4, not configurable), but that of a changed
 // external LSA at once. ErrForeign if the redistribution is the operator's.
 func (r *Redistributor) Touch(ctx context.Context) error {
-	_, err := r.changeOwn(ctx, "touch the announcements", func(is *running) (lines []string, err error) {
+	_, err := r.changeOwn(ctx, "touch the announcements", r.writeAtOnce, func(is *running) (lines []string, err error) {
 		entries := is.baseEntries()
 		if n := len(entries); n == 0 || entries[n-1].seq != BaseMetric {
 			return nil, fmt.Errorf("touch the announcements: route-map %s is not what it was made", name)

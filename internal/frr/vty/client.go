@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 )
@@ -92,7 +93,7 @@ func (c *Client) Show(ctx context.Context, daemon, command string) ([]byte, erro
 		return nil, err
 	}
 	defer s.close()
-	return s.run(command)
+	return s.run("enable", command)
 }
 
 // ShowJSON runs a `show … json` command and decodes its answer into v.
@@ -131,6 +132,21 @@ func (c *Client) Configure(ctx context.Context, daemon string, lines ...string) 
 	return err
 }
 
+// ConfigureAtOnce is Configure for a few lines that are in a hurry, and of which none does harm
+// where one before it is refused: it does not wait for the answer to each. Not for zebra.
+func (c *Client) ConfigureAtOnce(ctx context.Context, daemon string, lines ...string) error {
+	if len(lines) == 0 {
+		return nil
+	}
+	s, err := c.open(ctx, daemon)
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	_, err = s.run(slices.Concat([]string{"enable", "configure terminal"}, lines, []string{"end"})...)
+	return err
+}
+
 func exists(path string) bool {
 	_, err := os.Lstat(path)
 	return err == nil
@@ -142,7 +158,7 @@ func (c *Client) configure(ctx context.Context, daemon string, lines []string) e
 		return err
 	}
 	defer s.close()
-	if _, err := s.run("configure terminal"); err != nil {
+	if _, err := s.run("enable", "configure terminal"); err != nil {
 		return err
 	}
 	var failed error
@@ -171,9 +187,5 @@ func (c *Client) open(ctx context.Context, daemon string) (*session, error) {
 	}
 	s := newSession(ctx, conn, daemon, c.opt.MaxOutput)
 	s.cancel = cancel
-	if _, err := s.run("enable"); err != nil {
-		s.close()
-		return nil, err
-	}
 	return s, nil
 }

@@ -103,6 +103,24 @@ func TestConfigureStopsAtFirstRefusalAndEnds(t *testing.T) {
 	}
 }
 
+// TestConfigureAtOnce with a daemon that answers only when it has heard all, and in one piece.
+func TestConfigureAtOnce(t *testing.T) {
+	const fine = "\x00\x00\x00\x00"
+	d := play(t, func(c string) []string {
+		if c != "end" {
+			return nil
+		}
+		return []string{fine + fine + "% first\n\x00\x00\x00\x02" + "% second\n\x00\x00\x00\x0d" + fine}
+	})
+	err := New(Options{RunDir: d.dir}).ConfigureAtOnce(t.Context(), OSPFd, "bad", "worse")
+	if refused, is := errors.AsType[*CommandError](err); !is || refused.Command != "bad" || refused.Output != "% first\n" {
+		t.Fatalf("error %v", err)
+	}
+	if got := d.commands(); got != "enable; configure terminal; bad; worse; end" {
+		t.Errorf("sent %s", got)
+	}
+}
+
 func TestRefusesMoreThanOneCommand(t *testing.T) {
 	d := play(t, ok)
 	c := New(Options{RunDir: d.dir})

@@ -2,10 +2,12 @@ package vty
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"time"
 )
@@ -72,6 +74,7 @@ type session struct {
 	stop   func() bool
 	daemon string
 	limit  int
+	unread []byte // of the answers
 }
 
 func newSession(ctx context.Context, conn net.Conn, daemon string, limit int) *session {
@@ -86,41 +89,58 @@ func (s *session) close() {
 	_ = s.conn.Close()
 }
 
-func (s *session) run(command string) ([]byte, error) {
-	if err := check(command); err != nil {
-		return nil, err
+// run sends commands in one go, and returns what the last one prints. The daemon runs all of them,
+// also behind one that it refuses: the error is that of the first.
+func (s *session) run(commands ...string) (out []byte, refused error) {
+	var all []byte
+	for _, command := range commands {
+		if err := check(command); err != nil {
+			return nil, err
+		}
+		all = append(append(all, command...), 0)
 	}
-	if _, err := s.conn.Write(append([]byte(command), 0)); err != nil {
-		return nil, s.fail(command, err)
+	if _, err := s.conn.Write(all); err != nil {
+		return nil, s.fail(commands[0], err)
 	}
-	out, status, err := s.answer()
-	if err != nil {
-		return nil, s.fail(command, err)
+	for _, command := range commands {
+		printed, status, err := s.answer()
+		if err != nil {
+			return nil, cmp.Or(refused, s.fail(command, err))
+		}
+		out = printed
+		if refused == nil && status != statusSuccess && status != statusWarning && status != statusSuccessDaemon {
+			refused = &CommandError{Daemon: s.daemon, Command: command, Status: status, Output: string(out[:min(len(out), 400)])}
+		}
 	}
-	switch status {
-	case statusSuccess, statusWarning, statusSuccessDaemon:
-		return out, nil
+	if refused != nil {
+		return nil, refused
 	}
-	return nil, &CommandError{Daemon: s.daemon, Command: command, Status: status, Output: string(out[:min(len(out), 400)])}
+	return out, nil
 }
 
-// answer reads to the trailer. The daemon says nothing after it before the
-// next command, so the trailer is what the bytes read so far end with.
-func (s *session) answer() ([]byte, byte, error) {
-	var out []byte
-	chunk := make([]byte, 64<<10)
-	for {
-		n, err := s.conn.Read(chunk)
-		out = append(out, chunk[:n]...)
-		if k := len(out) - 4; k >= 0 && bytes.Equal(out[k:k+3], []byte{0, 0, 0}) {
-			return out[:k], out[k+3], nil
+// trailer and a status byte end each answer.
+var trailer = []byte{0, 0, 0}
+
+// answer reads to the next trailer.
+func (s *session) answer() (out []byte, status byte, err error) {
+	for from := 0; ; {
+		b := s.unread
+		if k := bytes.Index(b[from:], trailer); k >= 0 && from+k+len(trailer) < len(b) {
+			end := from + k
+			s.unread = b[end+len(trailer)+1:]
+			return b[:end:end], b[end+len(trailer)], nil
 		}
-		if len(out) > s.limit {
+		switch {
+		case len(b) > s.limit:
 			return nil, 0, ErrTooLong
-		}
-		if err != nil {
+		case err != nil:
 			return nil, 0, err
 		}
+		from = max(len(b)-len(trailer), 0)
+		b = slices.Grow(b, max(len(b), 1024)) // most answers are a few lines
+		var n int
+		n, err = s.conn.Read(b[len(b):cap(b)])
+		s.unread = b[:len(b)+n]
 	}
 }
 

@@ -66,6 +66,10 @@ func (o *counted) Configure(_ context.Context, _ string, lines ...string) error 
 	return nil
 }
 
+func (o *counted) ConfigureAtOnce(ctx context.Context, daemon string, lines ...string) error {
+	return o.Configure(ctx, daemon, lines...)
+}
+
 // All that is due in one beat is one question and one answer: each of them alone would
 // read before another one has written.
 func TestMetricsAreToldTogether(t *testing.T) {

@@ -27,7 +27,7 @@ const (
 // With few addresses that is done right behind the routers' computations, too.
 const (
 	earlyMost = 16                   // addresses: the change may be the loss of a holder, whose successor is in a hurry
-	earlyLag  = 2 * time.Millisecond // routers have heard of the change a little later, and compute
+	earlyLag  = 2 * time.Millisecond // routers compute a little later than this one
 )
 
 // topology notices that router or network LSAs say something else. The database
@@ -134,8 +134,9 @@ func (a *Announcer) earlyTimes() (times []time.Duration) {
 		return nil
 	}
 	p := &a.ospfd.process
-	for _, ms := range []int{p.SPFDelay, p.SPFDelay + p.SPFHold} {
-		if after := time.Duration(ms)*time.Millisecond + earlyLag; after < topologyQuiet {
+	first := time.Duration(p.SPFDelay) * time.Millisecond // ospfd takes as long for our lines as the routers for their paths
+	for _, after := range []time.Duration{first, first + time.Duration(p.SPFHold)*time.Millisecond + earlyLag} {
+		if after < topologyQuiet {
 			times = append(times, after)
 		}
 	}

@@ -100,8 +100,8 @@ func TestEarlyTimes(t *testing.T) {
 		hold      time.Duration
 		want      []time.Duration
 	}{
-		{"tuned", earlyMost, doctor.Process{SPFHold: 50}, 0, []time.Duration{2 * ms, 52 * ms}},
-		{"a long hold", 1, doctor.Process{SPFDelay: 10, SPFHold: 200}, 0, []time.Duration{12 * ms}},
+		{"tuned", earlyMost, doctor.Process{SPFHold: 50}, 0, []time.Duration{0, 52 * ms}},
+		{"a long hold", 1, doctor.Process{SPFDelay: 10, SPFHold: 200}, 0, []time.Duration{10 * ms}},
 		{"a long delay", 1, doctor.Process{SPFDelay: 200, SPFHold: 50}, 0, nil},
 		{"routers drop what comes too soon", 1, doctor.Process{SPFHold: 50}, time.Second, nil},
 		{"ospfd waits between two LSAs", 1, doctor.Process{SPFHold: 50, LSAInterval: 5000}, 0, nil},

@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"net/netip"
 	"net/url"
+	"os"
 	"regexp"
 	"strings"
 	"syscall"
@@ -184,12 +185,43 @@ func TestPortOfARedirect(t *testing.T) {
 func TestICMP(t *testing.T) {
 	for _, a := range []string{"127.0.0.1", "::1"} {
 		c := &ICMP{Target: netip.MustParseAddr(a)}
-		if conn, _, err := c.listen(); err != nil {
+		if conn, err := openEchoSocket(c.Target.Is6()); err != nil {
 			t.Logf("this user may not send %s echo requests: %v", a, err)
 			look(t, c, service.Unknown, "could not check")
 		} else {
 			conn.Close()
 			look(t, c, service.Up, "echo from "+a)
+		}
+	}
+}
+
+// TestEchoSocketsAreKept: one serves check after check, and holds none of the replies to the others.
+func TestEchoSocketsAreKept(t *testing.T) {
+	for _, a := range []string{"127.0.0.1", "::1"} {
+		var sockets EchoSockets
+		c := &ICMP{Target: netip.MustParseAddr(a), Sockets: &sockets}
+		if r := c.Check(t.Context()); r.Health == service.Unknown {
+			t.Logf("%s: %s", a, r.Text)
+			continue
+		}
+		first := sockets.idle[0]
+		look(t, c, service.Up, "echo from "+a)
+		look(t, &ICMP{Target: c.Target}, service.Up, "echo from "+a)
+		if len(sockets.idle) != 1 || sockets.idle[0] != first {
+			t.Fatalf("%s: %d sockets are kept", a, len(sockets.idle))
+		}
+		_ = first.SetDeadline(time.Now().Add(20 * time.Millisecond))
+		if n, _, err := first.ReadFrom(make([]byte, echoRoom)); !errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("%s: %d bytes wait in it: %v", a, n, err)
+		}
+		ended, cancel := context.WithCancel(t.Context())
+		cancel()
+		if c.Check(ended); len(sockets.idle) > 0 {
+			t.Errorf("%s: that of a check which was ended is kept", a)
+		}
+		sockets.Close()
+		if look(t, c, service.Up, "echo from "+a); len(sockets.idle) > 0 {
+			t.Errorf("%s: one is kept after Close", a)
 		}
 	}
 }

@@ -5,20 +5,19 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/binary"
-	"fmt"
 	"net"
 	"net/netip"
-	"os"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"srr/internal/service"
 )
 
 // ICMP is up when an echo request is answered (RFC 792, RFC 4443 section 4).
 // Asked of an address of this host it says nothing about a service: it is for
 // targets elsewhere.
 type ICMP struct {
-	Target netip.Addr
+	Target  netip.Addr
+	Sockets *EchoSockets // nil: each check opens one
 }
 
 const (
@@ -34,20 +33,28 @@ const (
 
 // Check sends an echo request, and again each second, until one is answered.
 func (c *ICMP) Check(ctx context.Context) Result {
-	conn, to, err := c.listen()
+	s, err := c.Sockets.take(c.Target.Is6())
 	if err != nil {
 		return Unknownf("could not check: %v", err)
 	}
-	defer conn.Close()
-	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
-	defer stop()
-	request := c.request()
+	stop := context.AfterFunc(ctx, func() { _ = s.SetDeadline(time.Unix(1, 0)) })
+	r := c.ask(ctx, s)
+	if stop() && r.Health == service.Up {
+		c.Sockets.keep(s)
+	} else {
+		_ = s.Close() // what waits in it for a neighbor would take room from the next check
+	}
+	return r
+}
+
+func (c *ICMP) ask(ctx context.Context, s *echoSocket) Result {
+	request, to := c.request(s.id), s.address(c.Target)
 	at := time.Now()
 	for {
-		if _, err := conn.WriteTo(request, to); err != nil {
+		if _, err := s.WriteTo(request, to); err != nil {
 			return FromError(ctx, err)
 		}
-		err := c.await(ctx, conn, request[echoHeader:])
+		err := c.await(ctx, s, request[echoHeader:])
 		if err == nil {
 			return Upf("echo from %v in %v", c.Target, time.Since(at).Round(10*time.Microsecond))
 		}
@@ -57,39 +64,16 @@ func (c *ICMP) Check(ctx context.Context) Result {
 	}
 }
 
-// listen opens a ping socket, which needs no privilege but a group that
-// net.ipv4.ping_group_range names, else a raw one.
-func (c *ICMP) listen() (net.PacketConn, net.Addr, error) {
-	family, protocol, raw := unix.AF_INET, unix.IPPROTO_ICMP, "ip4:icmp"
-	if c.Target.Is6() {
-		family, protocol, raw = unix.AF_INET6, unix.IPPROTO_ICMPV6, "ip6:ipv6-icmp"
-	}
-	ip, zone := c.Target.AsSlice(), c.Target.Zone()
-	// It blocks until package net has taken it, so that package os does not poll it for that moment.
-	fd, err := unix.Socket(family, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, protocol)
-	if err != nil {
-		conn, err := net.ListenPacket(raw, "")
-		return conn, &net.IPAddr{IP: ip, Zone: zone}, err
-	}
-	f := os.NewFile(uintptr(fd), "ping")
-	defer f.Close()
-	conn, err := net.FilePacketConn(f)
-	if err != nil {
-		return nil, nil, fmt.Errorf("open ping socket: %w", err)
-	}
-	return conn, &net.UDPAddr{IP: ip, Zone: zone}, nil
-}
-
 // request builds the message. The nonce tells our reply from everybody's; the
 // identifier would not: a ping socket sets its own.
-func (c *ICMP) request() []byte {
+func (c *ICMP) request(id uint16) []byte {
 	b := make([]byte, echoHeader+echoNonce)
 	b[0] = echoRequest
 	if c.Target.Is6() {
 		b[0] = echo6Request
 	}
+	binary.BigEndian.PutUint16(b[4:], id)
 	b[7] = 1 // sequence number
-	_, _ = rand.Read(b[4:6])
 	_, _ = rand.Read(b[echoHeader:])
 	if c.Target.Is4() { // the kernel computes that of ICMPv6
 		binary.BigEndian.PutUint16(b[2:], checksum(b))

@@ -156,9 +156,13 @@ const restTimes = 3
 
 // grid is what places are multiples of: to wake the daemon up costs more than
 // a check, so some share one wake-up. A long interval has enough places on a wider grid, which
-// divides a second: other things recur at whole seconds.
-func grid(interval time.Duration) time.Duration {
-	if interval >= 5*time.Second {
+// divides a second: other things recur at whole seconds. Programs would get in each other's way on the widest.
+func (c *Config) grid() time.Duration {
+	_, program := c.Check.(*Primitive)
+	switch {
+	case c.Interval >= 10*time.Second && !program:
+		return time.Second
+	case c.Interval >= 5*time.Second:
 		return 250 * time.Millisecond
 	}
 	return 50 * time.Millisecond
@@ -168,7 +172,7 @@ func grid(interval time.Duration) time.Duration {
 func (j *job) place(seed uint64) {
 	h := fnv.New64a()
 	fmt.Fprintf(h, "%d %s", seed, j.name)
-	step := grid(j.cfg.Interval)
+	step := j.cfg.grid()
 	j.phase = time.Duration(h.Sum64()%uint64(max(1, j.cfg.Interval/step))) * step
 }
 

@@ -1,0 +1,134 @@
+package checking
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// EchoSockets keeps sockets between checks by ICMP: to open and close one costs more than the echo.
+// A check has its socket to itself, so targets that are dead take nothing from the others.
+// The zero value is ready, and safe for concurrent use.
+type EchoSockets struct {
+	mu     sync.Mutex
+	idle   []*echoSocket
+	closed bool
+}
+
+// idleMost bounds what is kept: the kernel offers each ICMP packet to every raw socket.
+const idleMost = 16
+
+type echoSocket struct {
+	net.PacketConn
+	ipv6, raw bool
+	id        uint16 // of its requests, if it is raw
+}
+
+func (e *EchoSockets) take(ipv6 bool) (*echoSocket, error) {
+	if s := e.takeIdle(ipv6); s != nil {
+		return s, nil
+	}
+	return openEchoSocket(ipv6)
+}
+
+func (e *EchoSockets) takeIdle(ipv6 bool) *echoSocket {
+	if e == nil {
+		return nil
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for i, s := range slices.Backward(e.idle) {
+		if s.ipv6 == ipv6 {
+			e.idle = slices.Delete(e.idle, i, i+1)
+			return s
+		}
+	}
+	return nil
+}
+
+// keep takes a socket back, or closes it.
+func (e *EchoSockets) keep(s *echoSocket) {
+	if e != nil && s.SetDeadline(time.Time{}) == nil {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		if !e.closed && len(e.idle) < idleMost {
+			e.idle = append(e.idle, s)
+			return
+		}
+	}
+	_ = s.Close()
+}
+
+// Close closes what is kept, and nothing is from now on.
+func (e *EchoSockets) Close() error {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, s := range e.idle {
+		_ = s.Close() // nothing waits to be written
+	}
+	e.idle, e.closed = nil, true
+	return nil
+}
+
+// openEchoSocket opens a ping socket, which needs no privilege but a group that
+// net.ipv4.ping_group_range names, else a raw one.
+func openEchoSocket(ipv6 bool) (*echoSocket, error) {
+	s := &echoSocket{ipv6: ipv6, id: uint16(rand.Uint32())}
+	family, protocol := unix.AF_INET, unix.IPPROTO_ICMP
+	if ipv6 {
+		family, protocol = unix.AF_INET6, unix.IPPROTO_ICMPV6
+	}
+	// It blocks until package net has taken it, so that package os does not poll it for that moment.
+	fd, err := unix.Socket(family, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, protocol)
+	if s.raw = err != nil; s.raw {
+		fd, err = unix.Socket(family, unix.SOCK_RAW|unix.SOCK_CLOEXEC, protocol)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("open socket for ICMP: %w", err)
+	}
+	f := os.NewFile(uintptr(fd), "ping")
+	defer f.Close()
+	if s.raw {
+		err = s.filter(fd)
+	}
+	if err == nil {
+		s.PacketConn, err = net.FilePacketConn(f)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("open socket for ICMP: %w", err)
+	}
+	return s, nil
+}
+
+// filter has a raw socket hear only the replies to its own requests, as a ping socket does. It would
+// fill up with all ICMP of the host while it is kept.
+func (s *echoSocket) filter(fd int) error {
+	skip, reply := unix.SockFilter{Code: unix.BPF_LDX | unix.BPF_B | unix.BPF_MSH}, uint32(echoReply) // the header of IPv4
+	if s.ipv6 {
+		skip, reply = unix.SockFilter{Code: unix.BPF_LDX | unix.BPF_IMM}, echo6Reply // that of IPv6 is not shown
+	}
+	f := []unix.SockFilter{
+		skip,
+		{Code: unix.BPF_LD | unix.BPF_B | unix.BPF_IND, K: 0}, // type
+		{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: reply, Jf: 3},
+		{Code: unix.BPF_LD | unix.BPF_H | unix.BPF_IND, K: 4}, // identifier
+		{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: uint32(s.id), Jf: 1},
+		{Code: unix.BPF_RET | unix.BPF_K, K: echoRoom},
+		{Code: unix.BPF_RET | unix.BPF_K, K: 0},
+	}
+	return unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(f)), Filter: &f[0]})
+}
+
+func (s *echoSocket) address(a netip.Addr) net.Addr {
+	if s.raw {
+		return &net.IPAddr{IP: a.AsSlice(), Zone: a.Zone()}
+	}
+	return &net.UDPAddr{IP: a.AsSlice(), Zone: a.Zone()}
+}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"srr/internal/ticks"
 )
 
 const (
@@ -45,14 +47,12 @@ func (w *watch) changed() {
 
 // run publishes frames until ctx ends, and encodes nothing while nobody watches.
 func (w *watch) run(ctx context.Context) {
-	refresh := time.NewTicker(watchRefresh)
-	defer refresh.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-w.wake:
-		case <-refresh.C:
+		case <-ticks.Next(watchRefresh):
 		}
 		if !w.publish() {
 			continue

@@ -49,6 +49,8 @@ type Host struct {
 
 	calls atomic.Uint64 // numbers the calls: a service's checks are not its agent's, but share its cgroup
 
+	prints atomic.Bool // some service has a directory for its outputs
+
 	checksEnded sync.Map // by service: a sync.Once for the checks of a srrd that died
 }
 
@@ -78,6 +80,7 @@ func New(host *Host, name, pidFile string) (*Service, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("prepare service %s: %w", name, err)
 	}
+	host.prints.Store(true)
 	return &Service{host: host, name: name, dir: dir, pidFile: pidFile}, nil
 }
 

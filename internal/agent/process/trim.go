@@ -35,8 +35,12 @@ func (h *Host) TrimWhile(ctx context.Context) {
 		} else {
 			room = max(room, now)
 		}
+		look := trimLook
+		if !h.prints.Load() {
+			look = time.Second // then srrd is awake anyway
+		}
 		select {
-		case <-ticks.Next(trimLook):
+		case <-ticks.Next(look):
 		case <-ctx.Done():
 			return
 		}

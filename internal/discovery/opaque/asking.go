@@ -34,9 +34,6 @@ func (c *Core) step(now time.Time) error {
 		c.db.prune(now)
 		c.audit(now)
 	}
-	if !c.nextPing.IsZero() && !now.Before(c.nextPing) {
-		c.Ping(now)
-	}
 	return c.overdue(now)
 }
 

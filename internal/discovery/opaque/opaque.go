@@ -28,9 +28,8 @@ type Options struct {
 	// interface goes down that such an LSA belongs to.
 	AllowLink bool
 	LinkAddrs func(link string) ([]uint32, error) // the IPv4 addresses of an interface
-	// Timeout of each request. A frozen ospfd is noticed after Ping + Timeout.
+	// Timeout of each request. A frozen ospfd is noticed so long after the next Ping.
 	Timeout time.Duration
-	Ping    time.Duration // how often the core calls Ping by itself; zero: not at all
 	Audit   time.Duration // how often everything is read again
 	Codec   Codec
 	Place   func() uint16 // where the IDs of an incarnation begin: random

@@ -14,6 +14,12 @@ const openTimeout = 30 * time.Second
 // queue behind an LSA that is too large for the API.
 const fenceRetry = 200 * time.Millisecond
 
+// A large database is read less often than Options.Audit says: each LSA has auditEach, up to auditMost.
+const (
+	auditEach = 20 * time.Millisecond
+	auditMost = 2 * time.Minute
+)
+
 // session is what is known of one connection to ospfd.
 type session struct {
 	err     error     // why it must end
@@ -33,7 +39,6 @@ type session struct {
 	notices notices
 
 	flooded   uint64 // highest incarnation flooded
-	nextPing  time.Time
 	nextAudit time.Time
 }
 
@@ -95,7 +100,7 @@ func (c *Core) opened(now time.Time) {
 // an LSA too large for the API, and absence would end in two holders. The database
 // comes first: where such an LSA is in it, what was to be told before is lost.
 func (c *Core) audit(now time.Time) {
-	c.nextAudit = now.Add(c.o.Audit)
+	c.nextAudit = now.Add(max(c.o.Audit, min(time.Duration(len(c.db.lsas))*auditEach, auditMost)))
 	c.ring.prune(now)
 	c.giveBack()
 	if c.notices.ceased {
@@ -115,9 +120,6 @@ func (c *Core) Ping(now time.Time) {
 
 // fence asks for the router ID, which is told after everything that is under way.
 func (c *Core) fence(now time.Time) {
-	if c.o.Ping > 0 {
-		c.nextPing = now.Add(c.o.Ping)
-	}
 	c.fenced, c.refence = false, time.Time{}
 	c.reach.fence()
 	c.ask(Request{Kind: RouterID}, nil, now)
@@ -150,7 +152,7 @@ func (c *Core) accept(now time.Time) {
 
 // Deadline returns when there is something to do without anything happening.
 func (c *Core) Deadline(now time.Time) time.Time {
-	d := c.nextPing
+	var d time.Time
 	if len(c.asked) > 0 {
 		d = c.asked[0].at.Add(c.o.Timeout)
 	}

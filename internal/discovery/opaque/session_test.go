@@ -15,7 +15,7 @@ import (
 
 func options() Options {
 	return Options{
-		RouterID: self, OpaqueType: opaqueType, Timeout: 3 * time.Second, Ping: time.Second, Audit: 30 * time.Second,
+		RouterID: self, OpaqueType: opaqueType, Timeout: 3 * time.Second, Audit: 30 * time.Second,
 		Codec: Cluster("lab"), Place: func() uint16 { return 0 },
 	}
 }
@@ -206,7 +206,7 @@ func TestOverdueInABurst(t *testing.T) {
 	requests(t, c, start)
 	c.Answered(start, Answer{Verdict: Refused, Err: errors.New("not ready")})
 	now := start.Add(retryRefused)
-	c.nextPing, c.burst = now.Add(time.Minute), burst{since: now, count: 500}
+	c.burst = burst{since: now, count: 500}
 	if asked := requests(t, c, now); len(asked) != 0 {
 		t.Fatalf("in a burst: %v", asked)
 	}
@@ -237,7 +237,7 @@ func TestManyStartedWait(t *testing.T) {
 			}
 		}
 		now := start.Add(time.Second)
-		c.nextPing, c.burst = now.Add(time.Minute), burst{}
+		c.burst = burst{}
 		set(1000, service.Started, now)
 		some := func(at time.Time) bool {
 			return slices.ContainsFunc(requests(t, c, at), func(r Request) bool { return r.Kind == Originate })

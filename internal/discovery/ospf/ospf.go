@@ -86,7 +86,7 @@ func New(o Options) *Medium {
 	m.signing.Store(&o.Signatures)
 	m.core = opaque.New(opaque.Options{
 		RouterID: o.RouterID, OpaqueType: o.OpaqueType, AllowLink: o.AllowLink, LinkAddrs: linkAddrs,
-		Timeout: o.Timeout, Ping: o.Ping, Audit: o.Audit,
+		Timeout: o.Timeout, Audit: o.Audit,
 		Codec: opaque.Cluster(o.Cluster), Place: func() uint16 { return uint16(rand.Uint32()) },
 	}, &o.Signatures)
 	return m

@@ -7,6 +7,7 @@ import (
 	"srr/internal/discovery"
 	"srr/internal/discovery/opaque"
 	"srr/internal/frr/ospfapi"
+	"srr/internal/ticks"
 )
 
 // queueSize bounds the notifications between the connection's reader and the
@@ -69,6 +70,7 @@ func (s *session) loop(ctx context.Context) error {
 	s.m.accept(time.Now())
 	timer := time.NewTimer(0)
 	defer timer.Stop()
+	ping := ticks.Next(s.m.o.Ping)
 	for {
 		if err := s.step(); err != nil {
 			return err
@@ -83,6 +85,9 @@ func (s *session) loop(ctx context.Context) error {
 		case <-s.m.changed:
 			s.m.accept(time.Now())
 		case <-timer.C:
+		case <-ping:
+			ping = ticks.Next(s.m.o.Ping)
+			s.m.core.Ping(time.Now())
 		case <-s.api.Done():
 			return s.api.Err()
 		case <-ctx.Done():

@@ -23,6 +23,7 @@ type tally struct {
 	looked bool
 	last   time.Duration
 	now    map[string]Kind
+	judged *api.Service // the first of the snapshot then: one that has nothing new shares them with the last
 }
 
 func newTally(day string) *tally { return &tally{day: day, sums: map[string]*Sum{}} }
@@ -34,7 +35,14 @@ func (t *tally) look(now time.Duration, s *api.Snapshot) {
 			t.of(name)[k] += span.Seconds()
 		}
 	}
-	t.looked, t.last, t.now = true, now, judge(s)
+	t.looked, t.last = true, now
+	if len(s.Services) > 0 && &s.Services[0] == t.judged {
+		return
+	}
+	t.now, t.judged = judge(s), nil
+	if len(s.Services) > 0 {
+		t.judged = &s.Services[0]
+	}
 	if len(t.now) > maxServices {
 		t.now = nil
 	}

@@ -13,7 +13,6 @@ import (
 	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/config"
-	"srr/internal/discovery"
 	"srr/internal/frr/doctor"
 	"srr/internal/frr/vty"
 	"srr/internal/journal"
@@ -24,7 +23,6 @@ import (
 	"srr/internal/routing/frr"
 	"srr/internal/routing/hostroute"
 	"srr/internal/routing/lan"
-	"srr/internal/service"
 )
 
 // openAnnouncer makes who announces our addresses: each hands on what is not its own.
@@ -171,56 +169,6 @@ func (rs reasons) String() string {
 		texts = append(texts, fmt.Sprintf("and %d more", more))
 	}
 	return strings.Join(texts, "; ")
-}
-
-// served is an address of a service that runs on another node, which can be reached.
-type served struct {
-	hostRoute
-	by                   routing.Protocol
-	announced, unreached bool // as that node says
-}
-
-func (d *Daemon) servedElsewhere() (all []served) {
-	known := d.core.Others()
-	for _, r := range known.Counted() {
-		i := r.Instance
-		if i.State != service.Started || !known.Up(r.Author) {
-			continue
-		}
-		for _, a := range i.Addresses {
-			all = append(all, served{hostRoute{r.Author, a}, d.protocolOf(i, a), i.Flags.Has(discovery.Announced), i.Flags.Has(discovery.Unreached)})
-		}
-	}
-	return all
-}
-
-// lookAround tells the announcer each second what the others do.
-func (d *Daemon) lookAround(there map[netip.Addr][]frr.HostRoute, all []served) {
-	known := d.core.Others()
-	o := frr.Others{Routes: there, Up: map[routerid.ID]bool{}, Serving: make([]frr.Serving, 0, len(all))}
-	for _, routes := range there {
-		for _, r := range routes {
-			o.Up[r.Router] = known.Up(r.Router)
-		}
-	}
-	for _, s := range all {
-		if s.by == routing.OSPF {
-			o.Serving = append(o.Serving, frr.Serving{Router: s.router, Node: known.NameOf(s.router), Addr: s.addr, Announced: s.announced})
-		}
-	}
-	d.ospf.See(o)
-}
-
-// protocolOf says who announces another node's address; "": that is not known. Which addresses of a service
-// are on a LAN, only its configuration says.
-func (d *Daemon) protocolOf(i *discovery.Instance, a netip.Addr) routing.Protocol {
-	if !i.Flags.Has(discovery.OnLAN) {
-		return routing.Want{Addr: a, BGP: d.cfg.Routing.BGP}.By()
-	}
-	if s := d.byName[i.Service]; s != nil && s.Digest == i.Digest {
-		return d.cfg.Address(s, a).By()
-	}
-	return ""
 }
 
 // operator hands what the announcer finds wrong to the loop.

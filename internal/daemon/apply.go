@@ -35,6 +35,7 @@ func (d *Daemon) apply() (exit bool) {
 	if !settled {
 		d.log.Error("the routes do not settle")
 	}
+	d.tellAround()
 	d.report()
 	return settled && (o.Exit || d.detached())
 }

@@ -19,7 +19,7 @@ import (
 // the core only through the loop.
 type backend struct{ d *Daemon }
 
-func (b *backend) Snapshot() api.Snapshot { return *b.d.snapshot.Load() }
+func (b *backend) Snapshot() api.Snapshot { return *b.d.shown() }
 
 // inLoop runs f in the loop and waits for its end. An error says that f does not run: ctx
 // ended before the loop had time for it. What has begun is waited for, or who asked

@@ -112,7 +112,7 @@ func (d *Daemon) makeChecker(s *config.Service, own agent.Agent, late map[target
 	}
 	all := &checking.All{}
 	for _, t := range c.Targets {
-		one, err := networkCheck(c, t)
+		one, err := d.networkCheck(c, t)
 		if err != nil {
 			return nil, err
 		}
@@ -162,12 +162,12 @@ func (d *Daemon) checkRequest(s *config.Service) func() agent.Request {
 	}
 }
 
-func networkCheck(c *config.CheckSpec, t netip.AddrPort) (checking.Check, error) {
+func (d *Daemon) networkCheck(c *config.CheckSpec, t netip.AddrPort) (checking.Check, error) {
 	switch c.Kind {
 	case config.CheckTCP:
 		return &checking.TCP{Target: t.String()}, nil
 	case config.CheckICMP:
-		return &checking.ICMP{Target: t.Addr()}, nil
+		return &checking.ICMP{Target: t.Addr(), Sockets: &d.echoSockets}, nil
 	case config.CheckDNS:
 		return &dnscheck.Check{Server: t.String(), Name: c.DNS.Name, Type: c.DNS.Type, Expect: c.DNS.Expect}, nil
 	case config.CheckHTTP:

@@ -94,6 +94,8 @@ type Daemon struct {
 	checkers    checkerSet
 	results     results
 	checkRuns   checkRuns
+	echoSockets checking.EchoSockets
+	around      around
 	pings       pings
 	alarms      alarms
 	server      *api.Server
@@ -124,7 +126,7 @@ const inboxSize = 4096
 // left, and opens everything. It starts and stops nothing.
 func New(ctx context.Context, opt Options) (_ *Daemon, err error) {
 	d := &Daemon{
-		opt: opt, log: opt.Log, seed: rand.Uint64(),
+		opt: opt, log: opt.Log, seed: rand.Uint64(), pings: newPings(),
 		inbox: make(chan node.Input, inboxSize), requests: make(chan func()), ended: make(chan struct{}), news: make(chan string, 1),
 	}
 	defer func() {
@@ -190,6 +192,7 @@ func (d *Daemon) openDrivers() (err error) {
 	d.agents.host.Groups = groups
 	d.runner = agent.NewRunner(d.agents.toCall, d.agentEvent)
 	d.checks = checking.NewScheduler(d.seed, d.checked)
+	d.closers.add("sockets of checks", d.echoSockets.Close)
 	d.vty = vty.New(vty.Options{RunDir: d.cfg.Routing.VTY})
 	d.lsdb = newBrowser(d.cfg, d.vty, newSigners(d.identity), d.log)
 	if d.peers, d.direct = d.cfg.Peers, d.cfg.Direct; d.direct {

@@ -50,6 +50,9 @@ func (d *Daemon) loop(ctx context.Context) error {
 		case in := <-d.inbox:
 			facts := d.drain(in)
 			d.core.Step(d.now(), facts...)
+			if slices.ContainsFunc(facts, isOfMedium) {
+				d.around.heard++
+			}
 			if slices.ContainsFunc(facts, isRecord) { // what another node does is no event of this one
 				d.view.soon(bootTime() + publishLag)
 			}
@@ -99,6 +102,11 @@ func (d *Daemon) drain(first node.Input) []node.Input {
 	return facts
 }
 
+func isOfMedium(in node.Input) bool {
+	_, is := in.(node.Medium)
+	return is
+}
+
 func isRecord(in node.Input) bool {
 	m, _ := in.(node.Medium)
 	_, is := m.Event.(discovery.Seen)
@@ -125,14 +133,10 @@ func (d *Daemon) beat(g *guard, last time.Duration) time.Duration {
 		d.core.Step(d.now(), node.Paused{For: late})
 	}
 	d.renewAddresses()
-	// It may have mended or lost something, and Set tells a loss only once: the core
-	// hears each second how it is (0.7 ms for 1,000 addresses).
-	d.applier.RouteAgain()
 	d.diskState()
 	d.lsdb.poll()
-	there, served := d.lsdb.HostRoutes(), d.servedElsewhere()
-	d.lookAround(there, served)
-	d.pingOthers(there, served)
+	d.lookAround(now)
+	d.pingOthers(now)
 	d.lookAtNewcomers()
 	d.lookAtQuorum()
 	d.lookAtMirrors()
@@ -151,8 +155,12 @@ func (d *Daemon) sign() string {
 
 // renewAddresses logs a fault once, however long it lasts. The core makes the alarm.
 func (d *Daemon) renewAddresses() {
+	news, err := d.routes.Renew()
+	if news {
+		d.applier.RouteAgain()
+	}
 	fault := ""
-	if err := d.routes.Renew(); err != nil {
+	if err != nil {
 		fault = err.Error()
 	}
 	if fault != "" && fault != d.applied.notRenewed {

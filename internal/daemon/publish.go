@@ -1,7 +1,9 @@
 package daemon
 
 import (
+	"context"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"srr/internal/api"
@@ -22,6 +24,8 @@ type publisher struct {
 	coreAt time.Duration
 	coreOf uint64
 	strict []strictUnit // of core
+	// aged: core has times of checks that are too old for people. Who asks has it made anew.
+	aged atomic.Bool
 }
 
 const (
@@ -29,9 +33,13 @@ const (
 	publishMax   = 500 * time.Millisecond // however long one takes
 	publishLag   = 10 * time.Millisecond  // behind a claim, whose echo must not wait for the picture
 	// At rest the services are put into words anew after restEach for each of them, and after restMost
-	// at the latest: for a thousand that would be a fifth of all that srrd does.
-	restEach = 10 * time.Millisecond
-	restMost = 10 * time.Second
+	// at the latest: for a thousand that would be a fifth of all that srrd does. While nobody asks,
+	// it may take unseenTimes as long.
+	restEach    = 10 * time.Millisecond
+	restMost    = 10 * time.Second
+	unseenTimes = 12
+	// agedPatience is how long who asks waits for a loop that is busy.
+	agedPatience = 100 * time.Millisecond
 )
 
 // pause is how long after one picture the next may be made.
@@ -46,12 +54,17 @@ func (p *publisher) soon(now time.Duration) {
 	}
 }
 
+// freshFor is for how long people are shown what was said of the core at rest.
+func (p *publisher) freshFor() time.Duration {
+	return min(time.Duration(len(p.core.Services))*restEach, restMost)
+}
+
 // stillTrue reports whether what was said of the core may be said again, though checks have run
 // since. What is said of a service that does not run, of a mirrored disk and of a closed gate changes
 // without the core's output.
 func (p *publisher) stillTrue(now time.Duration, output uint64) bool {
 	s := &p.core
-	if output != p.coreOf || now-p.coreAt >= min(time.Duration(len(s.Services))*restEach, restMost) || s.Gate.State != api.GateOpen {
+	if output != p.coreOf || now-p.coreAt >= unseenTimes*p.freshFor() || s.Gate.State != api.GateOpen {
 		return false
 	}
 	for i := range s.Services {
@@ -73,6 +86,7 @@ func (d *Daemon) publishSoon(changed bool) {
 	}
 	switch idle := v.due == 0 && now-v.last > 2*time.Second; { // times go on
 	case idle && v.stillTrue(now, d.core.Output().Version):
+		v.aged.Store(now-v.coreAt >= v.freshFor())
 		d.publishBy(d.again)
 	case idle, v.due != 0 && v.due <= now:
 		v.coreOf = d.core.Output().Version
@@ -80,7 +94,24 @@ func (d *Daemon) publishSoon(changed bool) {
 	}
 }
 
-func (d *Daemon) publish() { d.publishBy(d.build) }
+// shown is the snapshot for people. It is not for the loop.
+func (d *Daemon) shown() *api.Snapshot {
+	if d.view.aged.Load() {
+		ctx, cancel := context.WithTimeout(context.Background(), agedPatience)
+		defer cancel()
+		_ = d.inLoop(ctx, func() { // otherwise the one that is there has to do
+			if d.view.aged.Load() {
+				d.publish()
+			}
+		})
+	}
+	return d.snapshot.Load()
+}
+
+func (d *Daemon) publish() {
+	d.publishBy(d.build)
+	d.view.aged.Store(false)
+}
 
 func (d *Daemon) publishBy(picture func() api.Snapshot) {
 	v := &d.view
@@ -88,7 +119,6 @@ func (d *Daemon) publishBy(picture func() api.Snapshot) {
 	v.sequence++
 	s := picture()
 	d.snapshot.Store(&s)
-	d.startTiming.see(&s)
 	d.server.Changed()
 	d.notices.Changed()
 	d.meter.Changed()
@@ -104,6 +134,7 @@ func (d *Daemon) build() api.Snapshot {
 		Software: d.opt.Software, Console: d.cfg.Console.Told, Now: time.Now(), Boot: v.coreAt,
 		Addresses: d.applied.states, Agent: d.agentWord, File: d.fileOf, Disk: d.diskOf,
 	})
+	d.startTiming.see(&v.core)
 	if d.leases != nil {
 		v.strict = strictUnits(&v.core)
 	}

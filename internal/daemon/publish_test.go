@@ -19,7 +19,7 @@ func TestPicturesTakeATenthOfTheTime(t *testing.T) {
 	}
 }
 
-// TestManyServicesAtRestAreSaidAgain, but for no longer than ten seconds, and only while nothing changes.
+// TestManyServicesAtRestAreSaidAgain, but not for ever, and only while nothing changes.
 func TestManyServicesAtRestAreSaidAgain(t *testing.T) {
 	const soon = 2100 * time.Millisecond
 	for name, c := range map[string]struct {
@@ -29,8 +29,8 @@ func TestManyServicesAtRestAreSaidAgain(t *testing.T) {
 		want     bool
 	}{
 		"at rest":        {1000, soon, func(*publisher) {}, true},
-		"few":            {200, soon, func(*publisher) {}, false},
-		"too long ago":   {10_000, restMost, func(*publisher) {}, false},
+		"few":            {10, soon, func(*publisher) {}, false},
+		"too long ago":   {10_000, unseenTimes * restMost, func(*publisher) {}, false},
 		"another output": {1000, soon, func(p *publisher) { p.coreOf-- }, false},
 		"joining":        {1000, soon, func(p *publisher) { p.core.Gate.State = api.GateJoining }, false},
 		"one is down":    {1000, soon, func(p *publisher) { p.core.Services[7].Runs = api.NotRunning }, false},
@@ -42,6 +42,23 @@ func TestManyServicesAtRestAreSaidAgain(t *testing.T) {
 		if got := p.stillTrue(time.Hour+c.after, 5); got != c.want {
 			t.Errorf("%s: said again: %t, want %t", name, got, c.want)
 		}
+	}
+}
+
+// TestWhoAsksGetsNoAgedSnapshot, and only the first has it made anew.
+func TestWhoAsksGetsNoAgedSnapshot(t *testing.T) {
+	d := newReloadable(t, "  a: {addresses: [198.51.100.1]}\n")
+	d.cfg.Paths.State = t.TempDir()
+	b := &backend{d.Daemon}
+	d.server = api.New(b, &inspector{d.Daemon}, d.log)
+	d.openNotices()
+	if err := d.openMeter(); err != nil {
+		t.Fatal(err)
+	}
+	d.publish()
+	d.view.aged.Store(true)
+	if first, second := b.Snapshot().Sequence, b.Snapshot().Sequence; first != 2 || second != 2 {
+		t.Errorf("snapshots %d and %d", first, second)
 	}
 }
 

@@ -12,10 +12,13 @@ import (
 	"time"
 
 	"srr/internal/agent"
+	"srr/internal/apply"
 	"srr/internal/checking"
 	"srr/internal/config"
+	"srr/internal/discovery"
 	"srr/internal/journal"
 	"srr/internal/node"
+	"srr/internal/ospf/lsdb"
 	"srr/internal/routing"
 	"srr/internal/routing/address"
 	"srr/internal/service"
@@ -103,8 +106,20 @@ func newRouted(t *testing.T) *routed {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = d.store.Close(context.Background()) })
-	return &routed{Daemon: d, kernel: k}
+	r := &routed{Daemon: d, kernel: k}
+	d.applier = apply.New(d.core, r)
+	return r
 }
+
+// Of the world of the applier only the addresses are there, and as the test wants them.
+func (r *routed) Route(_ *node.Output, again bool) bool { return r.applyRoutes(&r.output, again) }
+
+func (*routed) Save(map[string]node.Saved) func() bool { return nil }
+func (*routed) Wake(time.Duration)                     {}
+func (*routed) Lease(map[service.Unit]node.WantLease)  {}
+func (*routed) Flood([]discovery.Record)               {}
+func (*routed) Call(map[string]node.Call)              {}
+func (*routed) Check(*node.Output)                     {}
 
 // want is what the core wants from now on.
 func (r *routed) want(announce bool) {
@@ -113,13 +128,15 @@ func (r *routed) want(announce bool) {
 		r.output.Routes["web"] = node.WantRoute{Addresses: []netip.Addr{vip}, Announce: true}
 	}
 	r.applyRoutes(&r.output, false)
+	r.lookAround(bootTime()) // so that only the renewal has news
+	r.applier.Apply(r.kernel.clock)
 }
 
 // second is what the loop does in a second without facts.
 func (r *routed) second() {
 	r.kernel.clock += heartbeat
 	r.beat(&guard{id: -1}, bootTime())
-	r.applyRoutes(&r.output, true)
+	r.applier.Apply(r.kernel.clock)
 }
 
 func (r *routed) expect(t *testing.T, announced, alarm bool) {
@@ -172,6 +189,29 @@ func TestRenewalIsTold(t *testing.T) {
 		r.second()
 		r.expect(t, true, false)
 	})
+}
+
+// TestAroundIsKept until something changes that it follows from.
+func TestAroundIsKept(t *testing.T) {
+	r := newRouted(t)
+	now := bootTime()
+	for what, c := range map[string]struct {
+		change func()
+		anew   bool
+	}{
+		"nothing":    {func() { now += heartbeat }, false},
+		"a minute":   {func() { now += aroundEvery }, true},
+		"the core":   {func() { r.core.Step(r.now(), node.Paused{For: time.Minute}) }, true},
+		"the medium": {func() { r.around.heard++ }, true},
+		"an LSA":     {func() { r.lsdb.Update(lsdb.Where{}, routerLSA(t)) }, true},
+	} {
+		r.lookAround(now)
+		was := r.around.others
+		c.change()
+		if r.lookAround(now); (r.around.others != was) != c.anew {
+			t.Errorf("%s has changed; worked out anew: %t", what, !c.anew)
+		}
+	}
 }
 
 // bystander is an agent whose call ends when it is cancelled, and looks at the kernel then.

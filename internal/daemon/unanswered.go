@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"net/netip"
 	"slices"
+	"sort"
 	"time"
 
 	"srr/internal/alarm"
@@ -32,8 +32,13 @@ const (
 // address that has never answered proves nothing: there may be a firewall that drops pings.
 // The loop owns it.
 type pings struct {
-	routes   map[hostRoute]*pinged
+	routes   []pinged            // sorted
 	answered map[netip.Addr]bool // at any time, whoever announced it
+	pongs    chan pong           // wait for the next beat, so that none wakes the loop
+}
+
+func newPings() pings {
+	return pings{answered: map[netip.Addr]bool{}, pongs: make(chan pong, pingsAtOnce)}
 }
 
 // hostRoute is an address that a router announces.
@@ -48,56 +53,63 @@ func (h hostRoute) compare(o hostRoute) int {
 
 // pinged is an address at one node.
 type pinged struct {
+	hostRoute
 	asked  time.Duration // last; 0: never
 	asking bool
 	missed int // in a row
 }
 
-// due returns whom to ask now, and forgets what is announced no more.
-func (p *pings) due(now time.Duration, announced map[hostRoute]bool) (due []hostRoute) {
-	if p.routes == nil {
-		p.routes, p.answered = map[hostRoute]*pinged{}, map[netip.Addr]bool{}
+// pong is an answer, or that there was none; nothing is known where this host could not ask.
+type pong struct {
+	hostRoute
+	health service.Health
+}
+
+func (p *pings) find(h hostRoute) *pinged {
+	if i, found := slices.BinarySearchFunc(p.routes, h, pinged.compare); found {
+		return &p.routes[i]
 	}
-	maps.DeleteFunc(p.routes, func(h hostRoute, _ *pinged) bool { return !announced[h] })
-	type turn struct {
-		hostRoute
-		last time.Duration
+	return nil
+}
+
+// follow has these asked from now on, and forgets the others.
+func (p *pings) follow(announced []hostRoute) {
+	slices.SortFunc(announced, hostRoute.compare)
+	next := make([]pinged, 0, len(announced))
+	for _, h := range slices.Compact(announced) {
+		next = append(next, *cmp.Or(p.find(h), &pinged{hostRoute: h}))
 	}
-	var turns []turn
-	for h := range announced {
-		x := p.routes[h]
-		if x == nil {
-			x = &pinged{}
-			p.routes[h] = x
+	p.routes = next
+}
+
+// due returns whom to ask now: those who have waited for the longest time.
+func (p *pings) due(now time.Duration) (due []hostRoute) {
+	turns := make([]*pinged, 0, pingsAtOnce+1)
+	for i := range p.routes {
+		x := &p.routes[i]
+		doubted := x.missed > 0 && x.missed < pingsMissing && p.answered[x.addr]
+		if x.asking || x.asked != 0 && !doubted && now < x.asked+pingEvery {
+			continue
 		}
-		doubted := x.missed > 0 && x.missed < pingsMissing && p.answered[h.addr]
-		if !x.asking && (x.asked == 0 || doubted || now >= x.asked+pingEvery) {
-			turns = append(turns, turn{h, x.asked})
-		}
+		at := sort.Search(len(turns), func(k int) bool { return turns[k].asked > x.asked })
+		turns = slices.Insert(turns, at, x)[:min(len(turns)+1, pingsAtOnce)]
 	}
-	slices.SortFunc(turns, func(a, b turn) int {
-		if a.last != b.last {
-			return cmp.Compare(a.last, b.last)
-		}
-		return a.compare(b.hostRoute)
-	})
-	for _, t := range turns[:min(len(turns), pingsAtOnce)] {
-		due = append(due, t.hostRoute)
-		p.routes[t.hostRoute].asked, p.routes[t.hostRoute].asking = now, true
+	for _, x := range turns {
+		due = append(due, x.hostRoute)
+		x.asked, x.asking = now, true
 	}
 	return due
 }
 
-// took takes an answer, or that there was none; nothing is known where this host could not ask.
-func (p *pings) took(h hostRoute, answer service.Health) {
-	x := p.routes[h]
+func (p *pings) took(r pong) {
+	x := p.find(r.hostRoute)
 	if x == nil {
 		return
 	}
 	x.asking = false
-	switch answer {
+	switch r.health {
 	case service.Up:
-		x.missed, p.answered[h.addr] = 0, true
+		x.missed, p.answered[r.addr] = 0, true
 	case service.Down:
 		x.missed++
 	}
@@ -106,38 +118,45 @@ func (p *pings) took(h hostRoute, answer service.Health) {
 // silent are the addresses that used to answer, by the node that announces them, sorted.
 func (p *pings) silent() map[routerid.ID][]netip.Addr {
 	out := map[routerid.ID][]netip.Addr{}
-	for h, x := range p.routes {
-		if x.missed >= pingsMissing && p.answered[h.addr] {
-			out[h.router] = append(out[h.router], h.addr)
+	for i := range p.routes {
+		if x := &p.routes[i]; x.missed >= pingsMissing && p.answered[x.addr] {
+			out[x.router] = append(out[x.router], x.addr)
 		}
-	}
-	for _, addrs := range out {
-		slices.SortFunc(addrs, netip.Addr.Compare)
 	}
 	return out
 }
 
-// pingOthers asks what is due, each second. What is dark for a reason that is known is not
-// asked: its node is away, its router announces nothing, or this host has lost its own routes.
-func (d *Daemon) pingOthers(there map[netip.Addr][]frr.HostRoute, all []served) {
-	announced := make(map[hostRoute]bool, len(all))
+// toPing leaves out what is dark for a reason that is known: its node is away, its router announces nothing,
+// or this host has lost its own routes.
+func (d *Daemon) toPing(there map[netip.Addr][]frr.HostRoute, all []served) (announced []hostRoute) {
+	if d.around.of.noZebra {
+		return nil
+	}
 	for _, s := range all {
 		here := d.applied.states[s.addr]
 		routed := slices.ContainsFunc(there[s.addr], func(h frr.HostRoute) bool { return h.Router == s.router }) ||
 			(s.by == routing.BGP || s.by == routing.OSPF6) && !s.unreached
 		if s.announced && routed && !here.Owned && !here.Announced {
-			announced[s.hostRoute] = true
+			announced = append(announced, s.hostRoute)
 		}
 	}
-	if _, lost := d.alarms["zebra"]; lost {
-		announced = nil
+	return announced
+}
+
+// pingOthers takes the answers of the last second, and asks what is due.
+func (d *Daemon) pingOthers(now time.Duration) {
+	for len(d.pings.pongs) > 0 {
+		d.pings.took(<-d.pings.pongs)
 	}
-	for _, h := range d.pings.due(bootTime(), announced) {
+	for _, h := range d.pings.due(now) {
 		go func() {
 			ctx, cancel := context.WithTimeout(context.Background(), pingTimeout)
 			defer cancel()
-			r := (&checking.ICMP{Target: h.addr}).Check(ctx)
-			d.inLoopSoon(func() { d.pings.took(h, r.Health) })
+			r := (&checking.ICMP{Target: h.addr, Sockets: &d.echoSockets}).Check(ctx)
+			select {
+			case d.pings.pongs <- pong{h, r.Health}:
+			case <-d.ended:
+			}
 		}()
 	}
 	d.tellSilent()

@@ -2,7 +2,9 @@ package daemon
 
 import (
 	"fmt"
+	"maps"
 	"net/netip"
+	"slices"
 	"testing"
 	"time"
 
@@ -11,15 +13,16 @@ import (
 )
 
 func TestPings(t *testing.T) {
-	var p pings
+	p := newPings()
 	host := func(router routerid.ID, n int) hostRoute {
 		return hostRoute{router, netip.AddrFrom4([4]byte{10, 71, byte(n >> 8), byte(n)})}
 	}
 	web := host(2, 1)
 	now := time.Second
 	ask := func(announced map[hostRoute]bool, answers func(hostRoute) service.Health) (asked int) {
-		for _, h := range p.due(now, announced) {
-			p.took(h, answers(h))
+		p.follow(slices.Collect(maps.Keys(announced)))
+		for _, h := range p.due(now) {
+			p.took(pong{h, answers(h)})
 			asked++
 		}
 		now += time.Second

@@ -98,9 +98,9 @@ type Announcer interface {
 	// wants goes, too.
 	Set(want []Want) map[netip.Addr]State
 	// Renew extends the lifetime of what is announced, but for what is inherited. Called once a second
-	// from the daemon's own loop: if that hangs, announcements vanish. What it
-	// changes besides, the next Set tells.
-	Renew() error
+	// from the daemon's own loop: if that hangs, announcements vanish. With news, Set may have something
+	// else to do or to say than before: Renew has mended something, or could not.
+	Renew() (news bool, err error)
 	// Close withdraws and disowns everything; with leave > 0 (whole seconds) it
 	// leaves what is announced for so long, for a successor.
 	Close(leave time.Duration) error

@@ -27,12 +27,15 @@ func Every(ctx context.Context, interval time.Duration) iter.Seq[time.Time] {
 // Next is a channel that receives at the next whole multiple of an interval by the wall clock, or at the
 // one after that if it is near. What recurs by it wakes the process together with all else that does, and
 // with what other hosts send by it: at rest, waking up is most of what srrd costs.
-func Next(interval time.Duration) <-chan time.Time {
+func Next(interval time.Duration) <-chan time.Time { return time.After(Until(interval)) }
+
+// Until is how long it takes until Next.
+func Until(interval time.Duration) time.Duration {
 	wait := interval - time.Duration(time.Now().UnixNano())%interval
 	if wait < interval/10 { // the last one came a little early by this clock
 		wait += interval
 	}
-	return time.After(wait)
+	return wait
 }
 
 // Pause reports whether the time has passed before ctx has ended.

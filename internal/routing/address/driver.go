@@ -45,6 +45,9 @@ type Driver struct {
 	deadline  time.Duration // when Set has something to do because a hold ends; 0: never
 	holds     chan time.Duration
 	down      time.Duration // when lo was found down; 0: it is up
+	// settled: the last Set left nothing to do or to tell, and nothing has happened since.
+	settled bool
+	renewal []Op // what Renew does meanwhile; nil: it has not yet
 }
 
 var _ routing.Announcer = (*Driver)(nil)
@@ -145,6 +148,7 @@ func (d *Driver) Set(want []routing.Want) map[netip.Addr]routing.State {
 	}
 	d.await(now)
 	all := d.states(err)
+	d.settled, d.renewal = d.known && !d.seen.Down && d.deadline == 0 && len(d.failed)+len(d.lost) == 0, nil
 	for _, w := range want {
 		if _, told := all[w.Addr]; !told { // it is only prepared
 			all[w.Addr] = routing.State{}
@@ -192,6 +196,7 @@ func (d *Driver) placed(ops []Op) []Op {
 
 // record brings the cache in line with one result.
 func (d *Driver) record(op Op, err error, now time.Duration) {
+	d.settled = false
 	if err != nil {
 		d.failed[op.Addr] = errors.Join(d.failed[op.Addr], fmt.Errorf("%s %s: %w", op.Action, op.Addr, err))
 		d.known = false

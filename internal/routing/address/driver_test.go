@@ -171,14 +171,14 @@ func TestRenewExtendsAndRestores(t *testing.T) {
 	k, d := start()
 	d.Set(announce(a1, a2))
 	k.advance(4 * time.Second)
-	if err := d.Renew(); err != nil {
+	if _, err := d.Renew(); err != nil {
 		t.Fatal(err)
 	}
 	want(t, "renewed", k.String(), "addr 10.71.100.1 5s\naddr 10.71.100.2 5s\nlocal 10.71.100.1\nlocal 10.71.100.2")
 	delete(k.ours, a1)
 	delete(k.routes, a2)
 	k.changed = true
-	if err := d.Renew(); err != nil {
+	if _, err := d.Renew(); err != nil {
 		t.Fatal(err)
 	}
 	want(t, "the route at once, the address after the hold", k.String(), "addr 10.71.100.2 5s\nlocal 10.71.100.1\nlocal 10.71.100.2")
@@ -187,7 +187,7 @@ func TestRenewExtendsAndRestores(t *testing.T) {
 		t.Errorf("after the removal: %+v", s)
 	}
 	k.advance(1100 * time.Millisecond)
-	if err := d.Renew(); err != nil {
+	if _, err := d.Renew(); err != nil {
 		t.Fatal(err)
 	}
 	if s := d.Set(announce(a1, a2))[a1]; !s.Announced || s.Err != nil {
@@ -195,12 +195,48 @@ func TestRenewExtendsAndRestores(t *testing.T) {
 	}
 }
 
+// TestNewsOfRenew: nobody calls Set again while Renew says that there are none.
+func TestNewsOfRenew(t *testing.T) {
+	k, d := start()
+	renew := func(what string, want bool) {
+		t.Helper()
+		k.advance(time.Second)
+		if news, _ := d.Renew(); news != want {
+			t.Fatalf("%s: news %t", what, news)
+		}
+	}
+	d.Set(announce(a1))
+	for range 6 {
+		renew("at rest", false)
+	}
+	both := announce(a1, a2)
+	d.Set(both)
+	renew("another address", false)
+	want(t, "renewed", k.String(), "addr 10.71.100.1 5s\naddr 10.71.100.2 5s\nlocal 10.71.100.1\nlocal 10.71.100.2")
+
+	delete(k.ours, a1)
+	k.changed = true
+	renew("removed", true)
+	renew("nobody has asked", true)
+	d.Set(both)
+	renew("the loss was told, but not its end", true)
+	d.Set(both)
+	renew("mended", false)
+
+	d.Set(append(own(a1), announce(a2)...))
+	renew("withdrawn", false)
+	want(t, "not renewed", k.String(), "addr 10.71.100.2 5s\nlocal 10.71.100.1\nlocal 10.71.100.2")
+	d.Set(own(a1, a2))
+	d.Set(both)
+	renew("held", true)
+}
+
 func TestFrozen(t *testing.T) {
 	k, d := start()
 	d.Set(announce(a1))
 	k.advance(6 * time.Second)
 	for range 2 {
-		if err := d.Renew(); !errors.Is(err, address.ErrExpired) {
+		if _, err := d.Renew(); !errors.Is(err, address.ErrExpired) {
 			t.Fatalf("late renewal: %v", err)
 		}
 	}
@@ -212,7 +248,7 @@ func TestFrozen(t *testing.T) {
 	if s := d.Set(announce(a1))[a1]; !s.Announced || s.Err != nil {
 		t.Errorf("asked again: %+v", s)
 	}
-	if err := d.Renew(); err != nil {
+	if _, err := d.Renew(); err != nil {
 		t.Error(err)
 	}
 }
@@ -231,7 +267,7 @@ func TestForeign(t *testing.T) {
 		t.Errorf("came later: %+v", s[a2])
 	}
 	k.log = nil
-	if err := d.Renew(); !errors.Is(err, address.ErrForeign) {
+	if _, err := d.Renew(); !errors.Is(err, address.ErrForeign) {
 		t.Errorf("renew: %v", err)
 	}
 	want(t, "still renewed", k.done(), "announce 10.71.100.2")
@@ -250,7 +286,7 @@ func TestUnknown(t *testing.T) {
 		t.Errorf("state: %+v", s)
 	}
 	want(t, "withdrawals only", k.done(), "withdraw 10.71.100.1")
-	if err := d.Renew(); !errors.Is(err, errRefused) {
+	if _, err := d.Renew(); !errors.Is(err, errRefused) {
 		t.Errorf("renew: %v", err)
 	}
 	want(t, "renewed all the same", k.done(), "announce 10.71.100.2")
@@ -346,7 +382,7 @@ func TestInherited(t *testing.T) {
 	k, d := left(t)
 	d.Set(inherit(a1))
 	k.advance(2 * time.Second)
-	if err := d.Renew(); err != nil {
+	if _, err := d.Renew(); err != nil {
 		t.Error(err)
 	}
 	if s := d.Set(inherit(a1))[a1]; !s.Announced || s.Err != nil {
@@ -359,7 +395,7 @@ func TestInherited(t *testing.T) {
 	k, d = left(t)
 	d.Set(inherit(a1))
 	k.advance(3 * time.Second)
-	if err := d.Renew(); err != nil {
+	if _, err := d.Renew(); err != nil {
 		t.Error(err)
 	}
 	if s := d.Set(inherit(a1))[a1]; s.Announced || !errors.Is(s.Err, address.ErrExpired) {
@@ -391,7 +427,7 @@ func TestInheritedUnknown(t *testing.T) {
 	if s := d.Set([]routing.Want{w})[a1]; !s.Announced || !errors.Is(s.Err, errRefused) {
 		t.Errorf("state: %+v", s)
 	}
-	if err := d.Renew(); !errors.Is(err, errRefused) {
+	if _, err := d.Renew(); !errors.Is(err, errRefused) {
 		t.Errorf("renew: %v", err)
 	}
 	want(t, "not renewed", k.done(), "")
@@ -461,7 +497,7 @@ func TestLateButThere(t *testing.T) {
 		t.Errorf("state: %+v", s)
 	}
 	want(t, "done", k.done(), "announce 10.71.100.1")
-	if err := d.Renew(); err != nil {
+	if _, err := d.Renew(); err != nil {
 		t.Error(err)
 	}
 }

@@ -98,7 +98,7 @@ func TestLabRestore(t *testing.T) {
 		t.Errorf("after the removal: %+v", s)
 	}
 	c.ahead += 1100 * time.Millisecond
-	if err := d.Renew(); err != nil {
+	if _, err := d.Renew(); err != nil {
 		t.Error(err)
 	}
 	if got, err := d.Present(); err != nil || len(got) != 2 {
@@ -156,7 +156,7 @@ func TestLabExpires(t *testing.T) {
 			t.Fatal("an address that nobody renews is still there after 30 s")
 		}
 	}
-	if err := d.Renew(); !errors.Is(err, address.ErrExpired) {
+	if _, err := d.Renew(); !errors.Is(err, address.ErrExpired) {
 		t.Errorf("renew: %v", err)
 	}
 }
@@ -172,7 +172,7 @@ func TestLabThousand(t *testing.T) {
 	if there, err := d.Present(); err != nil || len(there) != 1000 {
 		t.Fatalf("present: %d, %v", len(there), err)
 	}
-	if err := d.Renew(); err != nil {
+	if _, err := d.Renew(); err != nil {
 		t.Error(err)
 	}
 	d.Set(nil)

@@ -27,7 +27,7 @@ type Netlink struct {
 	requests int // socket for requests and their answers
 	events   int // socket subscribed to changes by others
 	seq      uint32
-	buffer   []byte
+	buffer   []byte // for what is sent, and then for the answers
 }
 
 var _ Kernel = (*Netlink)(nil)
@@ -103,7 +103,7 @@ func (n *Netlink) Apply(ops []Op) []error {
 }
 
 func (n *Netlink) batch(ops []Op, errs []error) error {
-	var b []byte
+	b := n.buffer[:0]
 	first := n.seq + 1
 	for i, op := range ops {
 		n.seq++

@@ -25,24 +25,37 @@ var (
 // Renew implements routing.Announcer, and restores what somebody else removed.
 // When it comes later than the lifetime it does nothing but return ErrExpired:
 // another node may serve by now, so only a new Set may announce again.
-func (d *Driver) Renew() error {
+func (d *Driver) Renew() (news bool, err error) {
 	now := d.now()
 	if d.late(now) {
-		return fmt.Errorf("renew addresses: %w: %v", ErrExpired, (now - d.renewed).Round(time.Millisecond))
+		return true, fmt.Errorf("renew addresses: %w: %v", ErrExpired, (now - d.renewed).Round(time.Millisecond))
 	}
 	d.failed = map[netip.Addr]error{}
-	err := d.refresh(now)
-	if err != nil {
+	err = d.refresh(now)
+	switch {
+	case err != nil:
 		d.renewBlind(now)
-	} else {
+	case d.settled && d.renewAgain():
+		d.renewed = now
+		return false, nil
+	default:
 		d.step(nil, now)
 	}
+	d.settled = false
 	d.renewed = now
 	errs := []error{err}
 	for _, a := range slices.SortedFunc(maps.Keys(d.failed), netip.Addr.Compare) {
 		errs = append(errs, d.failed[a])
 	}
-	return errors.Join(errs...)
+	return true, errors.Join(errs...)
+}
+
+// renewAgain renews what is announced without comparing anything, and reports whether all went well.
+func (d *Driver) renewAgain() bool {
+	if d.renewal == nil {
+		d.renewal = d.placed(difference(d.want, d.seen, nil, &d.hold, d.now()).ops)
+	}
+	return !slices.ContainsFunc(d.kernel.Apply(d.renewal), func(err error) bool { return err != nil })
 }
 
 // Reannounce is for an address that ospfd withdrew at a time, although it was on lo, and
@@ -100,7 +113,7 @@ func (d *Driver) refresh(now time.Duration) error {
 	if changed := d.kernel.Changed(); !changed && d.known {
 		return nil
 	}
-	d.known = false
+	d.known, d.settled = false, false
 	seen, err := d.kernel.Dump()
 	if err != nil {
 		return fmt.Errorf("read addresses: %w", err)

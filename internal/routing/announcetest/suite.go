@@ -179,7 +179,7 @@ func testIdempotent(t *testing.T, w *world) {
 		w.set(announce(w.A), own(w.B))
 		w.expect(w.A, true, true)
 		w.expect(w.B, true, false)
-		if err := w.driver.Renew(); err != nil {
+		if _, err := w.driver.Renew(); err != nil {
 			t.Error(err)
 		}
 		w.Advance(time.Second)
@@ -248,7 +248,7 @@ func testInherited(t *testing.T, w *world) {
 	if s := states[w.B]; s.Announced {
 		t.Errorf("never announced: %+v", s)
 	}
-	if err := w.driver.Renew(); err != nil {
+	if _, err := w.driver.Renew(); err != nil {
 		t.Error(err)
 	}
 	w.expect(w.A, true, true)

@@ -55,7 +55,6 @@ type Announcer struct {
 	undone  map[netip.Addr]time.Duration // addresses that ospfd has withdrawn, and when
 	repeat  []netip.Addr                 // of which zebra has missed the last change
 	hidden  map[netip.Addr]error         // which zebra hides until it is started anew
-	others  *Others                      // since the last Set; nil: nothing is known anew
 
 	// All below is the goroutine's.
 	changed   func()
@@ -108,8 +107,8 @@ func (a *Announcer) Run(ctx context.Context, changed func()) {
 // Set implements routing.Announcer.
 func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 	a.mu.Lock()
-	hold, undone, repeat, others := a.hold, a.undone, a.repeat, a.others
-	a.undone, a.repeat, a.others = map[netip.Addr]time.Duration{}, nil, nil
+	hold, undone, repeat := a.hold, a.undone, a.repeat
+	a.undone, a.repeat = map[netip.Addr]time.Duration{}, nil
 	a.mu.Unlock()
 	a.Addresses.SetHold(hold)
 	for addr, at := range undone {
@@ -137,7 +136,7 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 		}
 		states[w.Addr] = s
 	}
-	a.jobs.add(func() { a.wanted(wants, had, others) })
+	a.jobs.add(func() { a.wanted(wants, had) })
 	return states
 }
 
@@ -156,28 +155,24 @@ func (a *Announcer) note(states map[netip.Addr]routing.State) {
 	}
 }
 
-// wanted takes over what was wanted and came of it, and what the others do, if that is news.
-func (a *Announcer) wanted(wants map[netip.Addr]routing.Want, states map[netip.Addr]routing.State, others *Others) {
+// wanted takes over what was wanted and came of it.
+func (a *Announcer) wanted(wants map[netip.Addr]routing.Want, states map[netip.Addr]routing.State) {
 	same := a.wants != nil && len(wants) == len(a.wants)
 	for addr := range wants {
 		_, known := a.wants[addr]
 		same = same && known
 	}
-	a.wants, a.states = wants, states
+	a.wants, a.states, a.held.agreed = wants, states, nil
 	if !same {
 		a.asking.had = false // what is new is no loss
 		if a.asking.up {
 			a.ensure()
 		}
 	}
-	if others != nil {
-		a.adjustMetrics(others)
-		a.compare(others)
-	}
 }
 
 // Renew implements routing.Announcer.
-func (a *Announcer) Renew() error { return a.Addresses.Renew() }
+func (a *Announcer) Renew() (news bool, err error) { return a.Addresses.Renew() }
 
 // shortly is how long ospfd may take for one change that nobody waits for.
 const shortly = 3 * time.Second

@@ -3,6 +3,7 @@ package frr
 import (
 	"context"
 	"errors"
+	"maps"
 	"net/netip"
 	"slices"
 	"time"
@@ -42,6 +43,8 @@ type verdict struct {
 	refused *redistribution.Conflict
 	fault   error // whatever the address
 }
+
+func (v *verdict) fine() bool { return v.of != nil && !v.asking && v.refused == nil && v.fault == nil }
 
 // about says of an address whether ospfd is still being told of it, and why it would not announce it.
 func (v *verdict) about(a netip.Addr) (asking bool, unable error) {
@@ -175,8 +178,11 @@ func (a *Announcer) decide(err, fault error, of map[netip.Addr]bool) bool {
 		v.refused, v.fault = c, fault
 	}
 	a.mu.Lock()
+	was := a.verdict
 	a.verdict = v
 	a.mu.Unlock()
-	a.changed()
+	if !was.fine() || !v.fine() || !maps.Equal(was.of, v.of) {
+		a.changed()
+	}
 	return err == nil && fault == nil
 }

@@ -106,8 +106,9 @@ func TestOneMetricTakenAway(t *testing.T) {
 		x.metrics.byAddr[addr] = an
 	}
 	beat := func() {
-		x.See(Others{})
 		x.set(want...)
+		x.See(&Others{})
+		x.work()
 		x.work()
 	}
 	beat()

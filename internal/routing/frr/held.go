@@ -33,14 +33,17 @@ type Serving struct {
 	Announced bool // the node says so
 }
 
-// See tells what the others do, once a second. What follows from it is looked at with the next Set.
-func (a *Announcer) See(o Others) {
+// See tells what the others do, once a second. Nobody changes o afterwards, so the same again is no news.
+func (a *Announcer) See(o *Others) {
 	if a == nil {
 		return
 	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.others = &o
+	a.jobs.add(func() {
+		if a.held.agreed != o || len(a.metrics.byAddr) > 0 {
+			a.adjustMetrics(o)
+		}
+		a.compare(o)
+	})
 }
 
 // held is whether routers have been told where our addresses are, and those of the
@@ -50,6 +53,7 @@ func (a *Announcer) See(o Others) {
 // is in.
 type held struct {
 	busy   bool
+	agreed *Others            // with which the last look found nothing to doubt; nil: there was a Set since
 	doubts map[hostRoute]bool // of the last look, where the database has something else: should it announce?
 	seen   map[hostRoute]bool // what other nodes announced since they run a service
 	anew   time.Duration      // when ospfd may be asked next to announce all of ours anew
@@ -136,16 +140,19 @@ func toAsk(self routerid.ID, doubts map[hostRoute]bool) (some []hostRoute) {
 // before, too, ospfd is asked for: the database may have gaps.
 func (a *Announcer) compare(others *Others) {
 	h := &a.held
-	if h.busy {
+	if h.busy || h.agreed == others && a.asking.done {
 		return
 	}
 	before := h.doubts
-	h.doubts = nil
+	h.doubts, h.agreed = nil, nil
 	if !a.asking.done {
 		a.tellWrong(nil, others) // no medium, or not allowed to: those are other alarms
 		return
 	}
 	h.doubts = a.disagreements(others)
+	if len(h.doubts) == 0 && ticks.SinceBoot() >= a.metrics.from { // before that, See has not looked at the metrics
+		h.agreed = others
+	}
 	ask := maps.Clone(h.doubts)
 	maps.DeleteFunc(ask, func(r hostRoute, should bool) bool {
 		was, doubted := before[r]

@@ -53,10 +53,35 @@ func TestAnnouncedToNobody(t *testing.T) {
 	look("")
 }
 
+// TestTheSameIsNotComparedAgain, until the kernel or the others have something else.
+func TestTheSameIsNotComparedAgain(t *testing.T) {
+	addr := netip.MustParseAddr("10.71.100.1")
+	x := newTested(t, "10.71.100.1")
+	x.asking.done = true
+	doubts := func(o *Others) int {
+		x.See(o)
+		x.work()
+		return len(x.held.doubts)
+	}
+	none := &Others{}
+	if doubts(none) > 0 || x.held.agreed != none {
+		t.Fatalf("nothing is announced anywhere: %v", x.held.doubts)
+	}
+	if doubts(&Others{Routes: map[netip.Addr][]HostRoute{addr: {{Router: x.RouterID}}}}) != 1 {
+		t.Error("a route that should not be there is not seen")
+	}
+	doubts(none)
+	x.set(routing.Want{Addr: addr, Announce: true})
+	if doubts(none) != 1 {
+		t.Error("a route that is missing since the last Set is not seen")
+	}
+}
+
 // see tells what the others do, and waits for what follows.
 func (x *tested) see(o Others) {
-	x.See(o)
 	x.set(slices.Collect(maps.Values(x.wants))...)
+	x.See(&o)
+	x.work()
 	for x.held.busy {
 		x.work()
 	}

@@ -19,6 +19,7 @@ type LSDB struct {
 	db          *lsdb.DB
 	topology    topology
 	withdrawals withdrawals
+	version     uint64
 }
 
 // NewLSDB returns an empty one, of the router self.
@@ -31,6 +32,7 @@ func (l *LSDB) Reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.db = lsdb.New(lsdb.Limits{})
+	l.version++
 	l.topology.forget()
 	clear(l.withdrawals.announced)
 }
@@ -67,6 +69,21 @@ func (l *LSDB) install(w lsdb.Where, lsa packet.LSA) {
 		l.db.Remove(w, was)
 	}
 	_, _ = l.db.Install(ticks.SinceBoot(), w, lsa)
+	l.version++
+}
+
+func (l *LSDB) remove(w lsdb.Where, h packet.Header) {
+	if _, there := l.db.Get(lsdb.KeyOf(w, h)); there {
+		l.db.Remove(w, h)
+		l.version++
+	}
+}
+
+// Version changes whenever an LSA comes, goes or is replaced.
+func (l *LSDB) Version() uint64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.version
 }
 
 // Delete takes the header of an LSA that is gone.
@@ -80,7 +97,7 @@ func (l *LSDB) Delete(w lsdb.Where, raw []byte) {
 	if h.Type == packet.TypeExternal && h.AdvRouter == l.self && h.IsMaxAge() {
 		l.withdrawals.withdrawn(h.ID.Addr(), ticks.SinceBoot())
 	}
-	l.db.Remove(w, h)
+	l.remove(w, h)
 }
 
 // Clone is the database as it is now, without what ospfd has forgotten by itself.

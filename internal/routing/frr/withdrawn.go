@@ -69,13 +69,13 @@ func (a *Announcer) watchWithdrawals(ctx context.Context) {
 				_ = a.VTY.Repeat(ctx, vty.OSPFd, "show ip ospf database max-age", func(asked time.Time, out []byte) time.Duration {
 					pause := a.LSDB.flushed(asked, out)
 					if pause >= 0 && a.holdFor() == 0 {
-						pause = max(pause, withdrawalsAgain)
+						pause = max(pause, ticks.Until(withdrawalsAgain))
 					}
 					return pause
 				})
 			}
 			select {
-			case <-time.After(withdrawalsAgain):
+			case <-ticks.Next(withdrawalsAgain):
 			case <-ctx.Done():
 			}
 		}
@@ -108,7 +108,7 @@ func (l *LSDB) flushed(asked time.Time, out []byte) time.Duration {
 		l.withdrawals.withdrawn(a, at)
 		h := packet.Header{Type: packet.TypeExternal, ID: packet.QuadFrom(a), AdvRouter: router}
 		if _, since := l.withdrawals.announced[a]; !since { // not announced again meanwhile
-			l.db.Remove(lsdb.Where{}, h)
+			l.remove(lsdb.Where{}, h)
 		}
 	}
 	if len(l.withdrawals.announced) == 0 {

@@ -76,7 +76,7 @@ func (k *kernel) Set(want []routing.Want) map[netip.Addr]routing.State {
 }
 
 func (*kernel) Run(context.Context, func()) {}
-func (*kernel) Renew() error                { return nil }
+func (*kernel) Renew() (bool, error)        { return false, nil }
 func (*kernel) Close(time.Duration) error   { return nil }
 
 type bed struct {

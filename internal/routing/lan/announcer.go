@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -25,7 +26,7 @@ type Announcer struct {
 	wake chan struct{} // Run has something to do sooner
 
 	// Of the goroutine of Set.
-	want  []routing.Want           // of the Set under way
+	want  []routing.Want           // of the last Set
 	begun bool                     // Set was called before
 	stale bool                     // host is to be read again
 	ready map[string]error         // interfaces that were prepared since then, and what came of it
@@ -247,10 +248,11 @@ func (a *Announcer) look() (err error) {
 	return nil
 }
 
-// Renew implements routing.Announcer. The next Set looks at the interfaces again.
-func (a *Announcer) Renew() error {
+// Renew implements routing.Announcer. The next Set looks at the interfaces again, and nothing else does.
+func (a *Announcer) Renew() (news bool, err error) {
 	a.stale = true
-	return a.Announcer.Renew()
+	news, err = a.Announcer.Renew()
+	return news || slices.ContainsFunc(a.want, func(w routing.Want) bool { return w.LAN.Is() }), err
 }
 
 // Close implements routing.Announcer.

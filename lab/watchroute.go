@@ -25,6 +25,15 @@ func (w *RouteWatch) Close() {
 // WatchRouteLoss calls lost, once, as soon as a node's kernel has lost its route to
 // a host.
 func (l *Lab) WatchRouteLoss(node string, to netip.Addr, lost func()) (*RouteWatch, error) {
+	return l.watchRoute(node, unix.RTM_DELROUTE, to, lost)
+}
+
+// WatchNewRoute calls found, once, as soon as a node's kernel has got a route to a subnet.
+func (l *Lab) WatchNewRoute(node string, to netip.Prefix, found func()) (*RouteWatch, error) {
+	return l.watchRoute(node, unix.RTM_NEWROUTE, to.Masked().Addr(), found)
+}
+
+func (l *Lab) watchRoute(node string, change uint16, to netip.Addr, changed func()) (*RouteWatch, error) {
 	ns, err := netns.GetFromPath(l.NodeNamespace(node))
 	if err != nil {
 		return nil, fmt.Errorf("watch routes of %s: %w", node, err)
@@ -37,8 +46,8 @@ func (l *Lab) WatchRouteLoss(node string, to netip.Addr, lost func()) (*RouteWat
 	}
 	go func() {
 		for u := range updates {
-			if u.Type == unix.RTM_DELROUTE && u.Dst != nil && u.Dst.IP.String() == to.String() {
-				lost()
+			if u.Type == change && u.Dst != nil && u.Dst.IP.String() == to.String() {
+				changed()
 				return
 			}
 		}

@@ -2,11 +2,12 @@ package bench
 
 import (
 	"context"
-	"fmt"
+	"errors"
 	"net/netip"
 	"syscall"
 	"time"
 
+	"srr/lab"
 	"srr/lab/echo"
 	"srr/lab/trial"
 )
@@ -66,6 +67,7 @@ var cases = []testCase{
 	{"floor-service-crash", "kill -9 of a process that its parent starts again at once", floor, floorCrash, nil},
 	{"floor-service-crash-busy", "the same while another program keeps a processor busy", floor, busy(floorCrash), nil},
 	{"floor-link-down", "one of two links down, and the host's own address is asked", floor, floorLinkDown, linkUp},
+	{"floor-link-down-external", "the same with an address that is announced again at once", floor, floorLinkDownExternal, linkUp},
 	{"floor-router-off", "the router in use off, and the host's own address is asked", floor, floorRouterOff, routersOn},
 	{"keepalived-power-off", "the same with keepalived, on one LAN", keepalived, nil, nil},
 	{"pacemaker-power-off", "the same with Pacemaker, on one LAN", pacemaker, nil, nil},
@@ -197,25 +199,21 @@ func powerOffMany(n int) func(ctx context.Context, e *env) (trial.Trial, error) 
 }
 
 // usedLink is the link of n1 over which the client reaches an address there now.
-func usedLink(e *env, to netip.Addr) (string, error) {
-	for _, link := range []string{"eth0", "eth1"} {
-		n, err := e.lab.Topology().Node("n1")
-		if err != nil {
-			return "", err
-		}
-		l, err := n.Link(link)
-		if err != nil {
-			return "", err
-		}
-		via, err := e.lab.NextHop("r1", to, e.lab.Topology().Client().Links[0].Addr.Addr(), "client")
-		if err != nil {
-			return "", err
-		}
-		if via == l.Addr.Addr() {
-			return link, nil
+func usedLink(e *env, to netip.Addr) (*lab.Link, error) {
+	n, err := e.lab.Topology().Node("n1")
+	if err != nil {
+		return nil, err
+	}
+	via, err := e.lab.NextHop("r1", to, e.lab.Topology().Client().Links[0].Addr.Addr(), "client")
+	if err != nil {
+		return nil, err
+	}
+	for i := range n.Links {
+		if n.Links[i].Addr.Addr() == via {
+			return &n.Links[i], nil
 		}
 	}
-	return "", fmt.Errorf("find link of n1 in use: r1 uses none")
+	return nil, errors.New("find link of n1 in use: r1 uses none")
 }
 
 // undamped is how long after one change of the topology srrd has announced its
@@ -242,7 +240,7 @@ func (e *env) linkDown(to netip.Addr) trial.Trial {
 			if err != nil {
 				return err
 			}
-			return e.lab.SetLink("n1", link, false)
+			return e.lab.SetLink("n1", link.Name, false)
 		},
 		Window: 2*time.Second + e.lab.Timers().Detect,
 	}
@@ -337,11 +335,11 @@ func srrdKillMany(ctx context.Context, e *env) (trial.Trial, error) {
 	}, nil
 }
 
-// srrdEnd ends or freezes srrd, which nobody starts again.
 // unwatched is how long after its own start srrd takes a silent one for one that was
 // detached (docs/decisions/holds.md).
 const unwatched = 7 * time.Second
 
+// srrdEnd ends or freezes srrd, which nobody starts again.
 func srrdEnd(sig syscall.Signal) func(ctx context.Context, e *env) (trial.Trial, error) {
 	return func(ctx context.Context, e *env) (trial.Trial, error) {
 		if err := wait(ctx, unwatched); err != nil {

@@ -46,15 +46,20 @@ func floorPowerOff(n int) func(context.Context, *env) (trial.Trial, error) {
 			ICMP:   addrs,
 			Window: time.Second, // the addresses are there before the client knows that a probe was lost
 			Fault:  func(context.Context) error { return l.Unplug("n2") },
-			Done: func(ctx context.Context) error {
-				select {
-				case err := <-moved:
-					return err
-				case <-ctx.Done():
-					return ctx.Err()
-				}
-			},
+			Done:   result(moved),
 		}, nil
+	}
+}
+
+// result waits for what a floor does after the fault.
+func result(done <-chan error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		select {
+		case err := <-done:
+			return err
+		case <-ctx.Done():
+			return ctx.Err()
+		}
 	}
 }
 
@@ -94,15 +99,4 @@ func floorCrash(ctx context.Context, e *env) (t trial.Trial, err error) {
 		Fault:  func(context.Context) error { return errors.Join(kill(), start()) },
 		Window: time.Second,
 	}, start()
-}
-
-// The floors of a lost link and a lost router ask a host's own address. Its route changes with the
-// paths, and waits for no external LSA.
-
-func floorLinkDown(ctx context.Context, e *env) (trial.Trial, error) {
-	return e.linkDown(e.routerID("n1")), wait(ctx, undamped)
-}
-
-func floorRouterOff(ctx context.Context, e *env) (trial.Trial, error) {
-	return e.routerOff(e.routerID("n2")), wait(ctx, undamped)
 }

@@ -65,6 +65,7 @@ var described = []description{
 	{"floor-service-crash", "*kill -9 of a process that its parent starts again at once*"},
 	{"floor-service-crash-busy", "*the same beside a busy processor*"},
 	{"floor-link-down", "*one of two links down: the host's own address*"},
+	{"floor-link-down-external", "*the same, an external route that is announced again at once*"},
 	{"floor-router-off", "*the router in use off: the host's own address*"},
 	{"keepalived-power-off", "*keepalived, the same fault, one LAN*"},
 	{"pacemaker-power-off", "*Pacemaker, the same fault, one LAN*"},

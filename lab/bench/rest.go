@@ -182,7 +182,7 @@ func measureRest(ctx context.Context, o RestOptions, of restKey) (r Rest, err er
 		return r, err
 	}
 	r = Rest{Services: of.services, Check: of.check, Seconds: of.seconds, Strict: of.strict, LAN: of.lan, SettleSeconds: time.Since(began).Seconds()}
-	if err := wait(ctx, settling); err != nil {
+	if err := errors.Join(wait(ctx, settling), awaitFlushes(ctx, of.services)); err != nil {
 		return r, err
 	}
 	err = r.measure(ctx, l, k, time.Duration(of.seconds)*time.Second)

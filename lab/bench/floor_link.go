@@ -25,7 +25,7 @@ func floorRouterOff(ctx context.Context, e *env) (trial.Trial, error) {
 }
 
 // floorLinkDownExternal asks an address that is announced as a service's is. Routers would take a second
-// for that, so it gets another tag as soon as the kernel of n1 has a way round the link, by one line in a
+// for that, so it gets other tags as soon as the kernel of n1 has a way round the link, in a
 // session with ospfd that is open already.
 func floorLinkDownExternal(ctx context.Context, e *env) (t trial.Trial, err error) {
 	if err := errors.Join(e.serve(ctx, "n1", []netip.Addr{dual}), wait(ctx, spfRests)); err != nil {
@@ -45,7 +45,7 @@ func floorLinkDownExternal(ctx context.Context, e *env) (t trial.Trial, err erro
 		return t, err
 	}
 	tagged := make(chan error, 1)
-	watch, err := e.lab.WatchNewRoute("n1", link.Addr, func() { tagged <- typeLines(conn, "set tag 2") })
+	watch, err := e.lab.WatchNewRoute("n1", link.Addr, func() { tagged <- retag(conn) })
 	if err != nil {
 		return t, err
 	}
@@ -53,6 +53,18 @@ func floorLinkDownExternal(ctx context.Context, e *env) (t trial.Trial, err erro
 	t = e.linkDown(dual)
 	t.Done = result(tagged)
 	return t, nil
+}
+
+// retag goes on for a while: nobody tells when a router has computed its paths, and a tag that comes
+// before that is of no use.
+func retag(vty net.Conn) error {
+	for tag := 2; tag < 20; tag++ {
+		if err := typeLines(vty, fmt.Sprint("set tag ", tag)); err != nil {
+			return err
+		}
+		time.Sleep(2 * time.Millisecond)
+	}
+	return nil
 }
 
 // typeLines has a daemon of FRR run commands, each of which it answers with three NULs and its status.

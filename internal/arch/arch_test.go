@@ -106,7 +106,7 @@ var allowed = map[string][]string{
 	"witness":                     {"api", "config", "identity", "identity/enrol", "journal", "lease/votes", "sdnotify", "ticks"},
 	"discovery/mediumtest":        {},
 	"discovery/direct":            {"links", "ticks"},
-	"discovery/ospf":              {"frr/ospfapi"},
+	"discovery/ospf":              {"frr/ospfapi", "ticks"},
 	"daemon":                      {"…"},
 	"daemon/simulation":           {"api", "helper"},
 	"daemon/status":               {"api", "routing"},

@@ -30,9 +30,11 @@ type Options struct {
 	LinkAddrs func(link string) ([]uint32, error) // the IPv4 addresses of an interface
 	// Timeout of each request. A frozen ospfd is noticed so long after the next Ping.
 	Timeout time.Duration
-	Audit   time.Duration // how often everything is read again
-	Codec   Codec
-	Place   func() uint16 // where the IDs of an incarnation begin: random
+	// Audit is how often everything is read again: well within the minute for which ospfd lists
+	// what was flushed, or a deletion that it has not told is never found.
+	Audit time.Duration
+	Codec Codec
+	Place func() uint16 // where the IDs of an incarnation begin: random
 }
 
 // Codec turns records into what is flooded, without signatures, and back.

@@ -14,12 +14,6 @@ const openTimeout = 30 * time.Second
 // queue behind an LSA that is too large for the API.
 const fenceRetry = 200 * time.Millisecond
 
-// A large database is read less often than Options.Audit says: each LSA has auditEach, up to auditMost.
-const (
-	auditEach = 20 * time.Millisecond
-	auditMost = 2 * time.Minute
-)
-
 // session is what is known of one connection to ospfd.
 type session struct {
 	err     error     // why it must end
@@ -100,7 +94,7 @@ func (c *Core) opened(now time.Time) {
 // an LSA too large for the API, and absence would end in two holders. The database
 // comes first: where such an LSA is in it, what was to be told before is lost.
 func (c *Core) audit(now time.Time) {
-	c.nextAudit = now.Add(max(c.o.Audit, min(time.Duration(len(c.db.lsas))*auditEach, auditMost)))
+	c.nextAudit = now.Add(c.o.Audit)
 	c.ring.prune(now)
 	c.giveBack()
 	if c.notices.ceased {

@@ -35,7 +35,7 @@ type BrowserOptions struct {
 	Address netip.AddrPort // of ospfd's API; default 127.0.0.1:2607
 	Types   uint16         // ospfapi.TypeMask; default all
 	Retry   time.Duration  // pause between attempts to connect; default 1 s
-	Resync  time.Duration  // how often everything is read again, unless there is much; default 1 min
+	Resync  time.Duration  // how often everything is read again; default 1 min
 	// Large reads the LSAs that are too large for the API, all of them; what it
 	// returns with an error counts. Asked with each resync. Default: none are read.
 	Large    func(context.Context) ([]Advertisement, error)
@@ -50,20 +50,13 @@ type BrowserOptions struct {
 // missed comes with the next Resync; the large LSA itself never does, and is
 // read in another way, see Large.
 type Browser struct {
-	o     BrowserOptions
-	view  Viewer
-	sync  chan struct{}
-	shown int // LSAs, since everything was asked for
+	o    BrowserOptions
+	view Viewer
+	sync chan struct{}
 	// large is what was shown of Large, by identity, and why the last one failed.
 	large   map[identity]Advertisement
 	refused string
 }
-
-// A large database is read less often by itself: each LSA has resyncEach, up to resyncMost.
-const (
-	resyncEach = 40 * time.Millisecond
-	resyncMost = 5 * time.Minute
-)
 
 // identity of an LSA: its area, and type, ID and router of its header.
 type identity struct {
@@ -146,7 +139,7 @@ func (b *Browser) look(ctx context.Context) error {
 	tick := time.NewTicker(b.o.Resync)
 	defer tick.Stop()
 	b.Sync()
-	for read := time.Now(); ; {
+	for {
 		select {
 		case n := <-notes:
 			b.show(n)
@@ -156,12 +149,8 @@ func (b *Browser) look(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-tick.C:
-			if time.Since(read) < min(time.Duration(b.shown)*resyncEach, resyncMost) {
-				continue
-			}
 		case <-b.sync:
 		}
-		read, b.shown = time.Now(), 0
 		if _, err := api.SyncLSDB(ctx, filter); err != nil {
 			return err
 		}
@@ -201,7 +190,6 @@ func (b *Browser) showLarge(ctx context.Context) {
 func (b *Browser) show(n ospfapi.Notification) {
 	switch n := n.(type) {
 	case ospfapi.LSAUpdate:
-		b.shown++
 		b.view.Update(Advertisement{n.LSA.Raw, n.Area, n.IfAddr, n.Self})
 	case ospfapi.LSADelete:
 		b.view.Delete(Advertisement{n.LSA.Raw, n.Area, n.IfAddr, n.Self})

@@ -8,7 +8,9 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -28,7 +30,7 @@ const idleMost = 16
 type echoSocket struct {
 	net.PacketConn
 	ipv6, raw bool
-	id        uint16 // of its requests, if it is raw
+	tag       uint32 // with which the data of its requests begin
 }
 
 func (e *EchoSockets) take(ipv6 bool) (*echoSocket, error) {
@@ -55,7 +57,7 @@ func (e *EchoSockets) takeIdle(ipv6 bool) *echoSocket {
 
 // keep takes a socket back, or closes it.
 func (e *EchoSockets) keep(s *echoSocket) {
-	if e != nil && s.SetDeadline(time.Time{}) == nil {
+	if e != nil && s.reset() == nil {
 		e.mu.Lock()
 		defer e.mu.Unlock()
 		if !e.closed && len(e.idle) < idleMost {
@@ -80,7 +82,7 @@ func (e *EchoSockets) Close() error {
 // openEchoSocket opens a ping socket, which needs no privilege but a group that
 // net.ipv4.ping_group_range names, else a raw one.
 func openEchoSocket(ipv6 bool) (*echoSocket, error) {
-	s := &echoSocket{ipv6: ipv6, id: uint16(rand.Uint32())}
+	s := &echoSocket{ipv6: ipv6, tag: rand.Uint32()}
 	family, protocol := unix.AF_INET, unix.IPPROTO_ICMP
 	if ipv6 {
 		family, protocol = unix.AF_INET6, unix.IPPROTO_ICMPV6
@@ -107,6 +109,27 @@ func openEchoSocket(ipv6 bool) (*echoSocket, error) {
 	return s, nil
 }
 
+// reset makes the next check a new flow. A firewall that keeps state knows one by its identifier, and would
+// let ours pass for ever while it stops all clients. A ping socket takes another after connect(2) to AF_UNSPEC.
+func (s *echoSocket) reset() error {
+	if err := s.SetDeadline(time.Time{}); err != nil || s.raw {
+		return err
+	}
+	conn, err := s.PacketConn.(syscall.Conn).SyscallConn()
+	if err != nil {
+		return err
+	}
+	var errno unix.Errno
+	err = conn.Control(func(fd uintptr) {
+		nobody := unix.RawSockaddr{Family: unix.AF_UNSPEC}
+		_, _, errno = unix.RawSyscall(unix.SYS_CONNECT, fd, uintptr(unsafe.Pointer(&nobody)), unsafe.Sizeof(nobody))
+	})
+	if errno != 0 {
+		return errno
+	}
+	return err
+}
+
 // filter has a raw socket hear only the replies to its own requests, as a ping socket does. It would
 // fill up with all ICMP of the host while it is kept.
 func (s *echoSocket) filter(fd int) error {
@@ -118,8 +141,8 @@ func (s *echoSocket) filter(fd int) error {
 		skip,
 		{Code: unix.BPF_LD | unix.BPF_B | unix.BPF_IND, K: 0}, // type
 		{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: reply, Jf: 3},
-		{Code: unix.BPF_LD | unix.BPF_H | unix.BPF_IND, K: 4}, // identifier
-		{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: uint32(s.id), Jf: 1},
+		{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_IND, K: echoHeader},
+		{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: s.tag, Jf: 1},
 		{Code: unix.BPF_RET | unix.BPF_K, K: echoRoom},
 		{Code: unix.BPF_RET | unix.BPF_K, K: 0},
 	}

@@ -48,7 +48,7 @@ func (c *ICMP) Check(ctx context.Context) Result {
 }
 
 func (c *ICMP) ask(ctx context.Context, s *echoSocket) Result {
-	request, to := c.request(s.id), s.address(c.Target)
+	request, to := c.request(s.tag), s.address(c.Target)
 	at := time.Now()
 	for {
 		if _, err := s.WriteTo(request, to); err != nil {
@@ -66,15 +66,16 @@ func (c *ICMP) ask(ctx context.Context, s *echoSocket) Result {
 
 // request builds the message. The nonce tells our reply from everybody's; the
 // identifier would not: a ping socket sets its own.
-func (c *ICMP) request(id uint16) []byte {
+func (c *ICMP) request(tag uint32) []byte {
 	b := make([]byte, echoHeader+echoNonce)
 	b[0] = echoRequest
 	if c.Target.Is6() {
 		b[0] = echo6Request
 	}
-	binary.BigEndian.PutUint16(b[4:], id)
 	b[7] = 1 // sequence number
+	_, _ = rand.Read(b[4:6])
 	_, _ = rand.Read(b[echoHeader:])
+	binary.BigEndian.PutUint32(b[echoHeader:], tag)
 	if c.Target.Is4() { // the kernel computes that of ICMPv6
 		binary.BigEndian.PutUint16(b[2:], checksum(b))
 	}

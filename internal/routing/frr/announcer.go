@@ -162,7 +162,8 @@ func (a *Announcer) wanted(wants map[netip.Addr]routing.Want, states map[netip.A
 		_, known := a.wants[addr]
 		same = same && known
 	}
-	a.wants, a.states, a.held.agreed = wants, states, nil
+	a.wants, a.states = wants, states
+	a.held.agreed, a.metrics.seen = nil, nil
 	if !same {
 		a.asking.had = false // what is new is no loss
 		if a.asking.up {

@@ -39,9 +39,7 @@ func (a *Announcer) See(o *Others) {
 		return
 	}
 	a.jobs.add(func() {
-		if a.held.agreed != o || len(a.metrics.byAddr) > 0 {
-			a.adjustMetrics(o)
-		}
+		a.adjustMetrics(o)
 		a.compare(o)
 	})
 }
@@ -149,8 +147,7 @@ func (a *Announcer) compare(others *Others) {
 		a.tellWrong(nil, others) // no medium, or not allowed to: those are other alarms
 		return
 	}
-	h.doubts = a.disagreements(others)
-	if len(h.doubts) == 0 && ticks.SinceBoot() >= a.metrics.from { // before that, See has not looked at the metrics
+	if h.doubts = a.disagreements(others); len(h.doubts) == 0 {
 		h.agreed = others
 	}
 	ask := maps.Clone(h.doubts)

@@ -15,6 +15,7 @@ import (
 type metrics struct {
 	byAddr map[netip.Addr]*announcement
 	from   time.Duration // ospfd may lose what it is told before
+	seen   *Others       // in the last look; nil: there was a Set since
 }
 
 // announcement is how one of our addresses is announced.
@@ -50,9 +51,10 @@ func (m *metrics) look() {
 // the same address, so that clients go to it while the others withdraw.
 func (a *Announcer) adjustMetrics(others *Others) {
 	now := ticks.SinceBoot()
-	if now < a.metrics.from {
+	if now < a.metrics.from || a.metrics.seen == others && len(a.metrics.byAddr) == 0 {
 		return
 	}
+	a.metrics.seen = others
 	due, missed := map[netip.Addr]*announcement{}, true
 	for addr, w := range a.wants {
 		an := a.metrics.byAddr[addr]

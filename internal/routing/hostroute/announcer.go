@@ -149,6 +149,12 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 	return states
 }
 
+// Renew implements routing.Announcer. What leaves goes in time, also while Run waits for the daemon.
+func (a *Announcer) Renew() (news bool, err error) {
+	news, err = a.Announcer.Renew()
+	return news || len(a.leaving) > 0, err
+}
+
 func (a *Announcer) leaves(addr netip.Addr) bool {
 	_, so := a.leaving[addr]
 	return so

@@ -37,7 +37,7 @@ not measured again unless asked.`,
 	f.BoolVar(&o.Strict, "strict", false, "the services must never run twice; two nodes and a witness vote, whose memory is measured, too")
 	f.BoolVar(&o.LAN, "lan", false, "the nodes are peers on a plain LAN; what they send is counted")
 	cmd.MarkFlagsMutuallyExclusive("lan", "strict")
-	f.DurationVar(&o.Time, "time", time.Minute, "of each measurement")
+	f.DurationVar(&o.Time, "time", 2*time.Minute, "of each measurement; the garbage collector runs once in two minutes")
 	f.DurationVar(&o.Flooding, "flooding", 31*time.Minute, "how long LSAs are counted, with 100 services and icmp checks; 0: not")
 	f.BoolVar(&o.Again, "again", false, "measure also what the file holds already")
 	f.StringVar(&o.Out, "out", "build/bench-rest.json", "file of the results")
@@ -111,7 +111,7 @@ func benchmark() *cobra.Command {
 from the first that is lost to the next that is answered. It breaks each thing n
 times and writes the statistics to a file, case by case: what the file holds
 already is not measured again unless asked. Everything together takes about six
-hours: before each trial with 1,000 addresses ospfd is left alone for 70 s.
+hours.
 
 Cases:
 ` + names.String() + `

@@ -168,23 +168,30 @@ func powerOn(_ context.Context, e *env) error {
 	return nil
 }
 
-// lingering is how long ospfd goes through the LSAs of the last trial, which are
-// being flushed, for each new one.
-const lingering = 70 * time.Second
-
-// awaitFlushes lets that pass, where so many addresses make a difference.
-func awaitFlushes(ctx context.Context, addresses int) error {
+// forgetFlushed has every ospfd drop the LSAs of the last trial, where so many addresses make a difference.
+// By itself it keeps them for a minute, and goes through them for each new one.
+func (e *env) forgetFlushed(ctx context.Context, addresses int) error {
 	if addresses < 1000 {
 		return nil
 	}
-	return wait(ctx, lingering)
+	for _, line := range []string{"ospf maxage-delay 1", "no ospf maxage-delay"} {
+		for _, n := range e.lab.Topology().Nodes {
+			if _, err := e.lab.Vtysh(ctx, n.Name, "configure terminal", "router ospf", line); err != nil {
+				return err
+			}
+		}
+		if err := wait(ctx, 3*time.Second); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func powerOffMany(n int) func(ctx context.Context, e *env) (trial.Trial, error) {
 	return func(ctx context.Context, e *env) (trial.Trial, error) {
 		host, err := e.gather(ctx)
 		if err == nil {
-			err = awaitFlushes(ctx, n)
+			err = e.forgetFlushed(ctx, n)
 		}
 		if err != nil {
 			return trial.Trial{}, err

@@ -33,7 +33,7 @@ func floorPowerOff(n int) func(context.Context, *env) (trial.Trial, error) {
 		if err := e.serve(ctx, "n2", addrs); err != nil {
 			return t, err
 		}
-		if err := errors.Join(wait(ctx, spfRests), awaitFlushes(ctx, n)); err != nil {
+		if err := errors.Join(wait(ctx, spfRests), e.forgetFlushed(ctx, n)); err != nil {
 			return t, err
 		}
 		moved := make(chan error, 1)

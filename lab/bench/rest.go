@@ -76,8 +76,8 @@ const (
 	restVoters  = "{voters: {n1: 10.0.0.1, n2: 10.0.0.2, r2: 10.0.0.252}}"
 )
 
-// settling is left out of the measurement: it is not rest yet.
-const settling = 20 * time.Second
+// settling is left out of the measurement: it is not rest while ospfd keeps what was flushed during the start.
+const settling = 90 * time.Second
 
 // restKey tells measurements apart.
 type restKey struct {
@@ -182,7 +182,7 @@ func measureRest(ctx context.Context, o RestOptions, of restKey) (r Rest, err er
 		return r, err
 	}
 	r = Rest{Services: of.services, Check: of.check, Seconds: of.seconds, Strict: of.strict, LAN: of.lan, SettleSeconds: time.Since(began).Seconds()}
-	if err := errors.Join(wait(ctx, settling), awaitFlushes(ctx, of.services)); err != nil {
+	if err := wait(ctx, settling); err != nil {
 		return r, err
 	}
 	err = r.measure(ctx, l, k, time.Duration(of.seconds)*time.Second)

@@ -194,7 +194,7 @@ var Kinds = []Kind{
 		Code: OSPFAPI, Severity: Critical,
 		Advice: "srrctl doctor",
 		Means:  "The firewall rule that closes ospfd's API to other hosts is gone, and srrd could not restore it.",
-		Do:     "Fix what `nft` says in the alarm. srrd tries again every 30 s. [Why it matters](security.md).",
+		Do:     "Fix what `nft` says in the alarm. srrd tries again every 5 s. [Why it matters](security.md).",
 	},
 	{
 		Code: Console, Severity: Warning,

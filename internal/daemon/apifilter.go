@@ -18,6 +18,9 @@ import (
 // anew flushes the rules of everybody.
 const filterInterval = 30 * time.Second
 
+// filterRetry is the pause after a look that failed: the API may be open meanwhile.
+const filterRetry = 5 * time.Second
+
 // closeAPI closes ospfd's API to other hosts, or makes sure that it is closed
 // already. Otherwise this node does not start, unless its configuration says so.
 func (d *Daemon) closeAPI(ctx context.Context) error {
@@ -51,8 +54,11 @@ func (d *Daemon) keepAPIClosed(ctx context.Context, m config.Medium) {
 	if !m.Filter {
 		return
 	}
-	for range ticks.Every(ctx, filterInterval) {
+	for pause := filterInterval; ticks.Pause(ctx, ticks.Until(pause)); {
 		err := d.closeAgain(ctx, m.OSPFAPI.Port())
+		if pause = filterInterval; err != nil {
+			pause = filterRetry
+		}
 		if ctx.Err() == nil {
 			d.inLoopSoon(func() { d.apiOpen = err })
 		}

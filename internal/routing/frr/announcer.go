@@ -2,7 +2,7 @@
 // which redistributes them, is kept able and willing to tell all routers (docs/decisions/ospf.md).
 //
 // What is between the kernel and the routers may fail without a word. So what ospfd and zebra have is
-// compared with what they should have, each second.
+// compared with what they should have, within a second of each change.
 package frr
 
 import (

@@ -134,7 +134,7 @@ func toAsk(self routerid.ID, doubts map[hostRoute]bool) (some []hostRoute) {
 	return some
 }
 
-// compare looks whether the database has what is announced, each second. What differed in the look
+// compare looks whether the database has what is announced, each second until it does. What differed in the look
 // before, too, ospfd is asked for: the database may have gaps.
 func (a *Announcer) compare(others *Others) {
 	h := &a.held

@@ -39,7 +39,11 @@ func (d *Daemon) lookAround(now time.Duration) {
 		a.of, a.at = is, now
 		there, served := d.lsdb.HostRoutes(), d.servedElsewhere()
 		a.others = d.others(there, served)
-		d.pings.follow(d.toPing(there, served))
+		if noZebra { // this host has lost its own routes, so no answer means nothing
+			d.pings.follow(nil)
+		} else {
+			d.pings.follow(d.toPing(there, served))
+		}
 		d.applier.RouteAgain() // whose claim is the newest is in no output
 	}
 	a.untold = true

@@ -45,6 +45,16 @@ func TestManyServicesAtRestAreSaidAgain(t *testing.T) {
 	}
 }
 
+// TestWhatPeopleSeeIsFresh: ten seconds old at most, and younger where there are few services.
+func TestWhatPeopleSeeIsFresh(t *testing.T) {
+	for services, want := range map[int]time.Duration{200: 2 * time.Second, 10_000: 10 * time.Second} {
+		p := publisher{core: api.Snapshot{Services: make([]api.Service, services)}}
+		if got := p.freshFor(); got != want {
+			t.Errorf("%d services: fresh for %s, want %s", services, got, want)
+		}
+	}
+}
+
 // TestWhoAsksGetsNoAgedSnapshot, and only the first has it made anew.
 func TestWhoAsksGetsNoAgedSnapshot(t *testing.T) {
 	d := newReloadable(t, "  a: {addresses: [198.51.100.1]}\n")

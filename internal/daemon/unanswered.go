@@ -126,12 +126,8 @@ func (p *pings) silent() map[routerid.ID][]netip.Addr {
 	return out
 }
 
-// toPing leaves out what is dark for a reason that is known: its node is away, its router announces nothing,
-// or this host has lost its own routes.
+// toPing leaves out what is dark for a reason that is known: its node is away, or its router announces nothing.
 func (d *Daemon) toPing(there map[netip.Addr][]frr.HostRoute, all []served) (announced []hostRoute) {
-	if d.around.of.noZebra {
-		return nil
-	}
 	for _, s := range all {
 		here := d.applied.states[s.addr]
 		routed := slices.ContainsFunc(there[s.addr], func(h frr.HostRoute) bool { return h.Router == s.router }) ||

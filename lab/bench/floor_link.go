@@ -1,15 +1,13 @@
 package bench
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net"
 	"net/netip"
 	"time"
 
+	"srr/internal/frr/vty"
 	"srr/lab/trial"
 )
 
@@ -36,16 +34,16 @@ func floorLinkDownExternal(ctx context.Context, e *env) (t trial.Trial, err erro
 	if err != nil {
 		return t, err
 	}
-	conn, err := net.Dial("unix", e.lab.Path("n1", "run", "frr", "ospfd.vty"))
+	entry, err := vty.New(vty.Options{RunDir: e.lab.Path("n1", "run", "frr")}).Enter(ctx, vty.OSPFd, "route-map lab-services permit 10")
 	if err != nil {
 		return t, err
 	}
-	e.afterwards(conn.Close)
-	if err := typeLines(conn, "enable", "configure terminal", "route-map lab-services permit 10", "set tag 1"); err != nil {
+	e.afterwards(func() error { entry.Close(); return nil })
+	if err := entry.Configure(ctx, "set tag 1"); err != nil {
 		return t, err
 	}
 	tagged := make(chan error, 1)
-	watch, err := e.lab.WatchNewRoute("n1", link.Addr, func() { tagged <- retag(conn) })
+	watch, err := e.lab.WatchNewRoute("n1", link.Addr, func() { tagged <- retag(ctx, entry) })
 	if err != nil {
 		return t, err
 	}
@@ -57,37 +55,12 @@ func floorLinkDownExternal(ctx context.Context, e *env) (t trial.Trial, err erro
 
 // retag goes on for a while: nobody tells when a router has computed its paths, and a tag that comes
 // before that is of no use.
-func retag(vty net.Conn) error {
+func retag(ctx context.Context, entry *vty.Section) error {
 	for tag := 2; tag < 20; tag++ {
-		if err := typeLines(vty, fmt.Sprint("set tag ", tag)); err != nil {
+		if err := entry.Configure(ctx, fmt.Sprint("set tag ", tag)); err != nil {
 			return err
 		}
 		time.Sleep(2 * time.Millisecond)
-	}
-	return nil
-}
-
-// typeLines has a daemon of FRR run commands, each of which it answers with three NULs and its status.
-func typeLines(vty net.Conn, lines ...string) error {
-	answers := bufio.NewReader(vty)
-	for _, line := range lines {
-		var end [3]byte
-		err := vty.SetDeadline(time.Now().Add(5 * time.Second))
-		if err == nil {
-			_, err = vty.Write([]byte(line + "\x00"))
-		}
-		if err == nil {
-			_, err = answers.ReadBytes(0)
-		}
-		if err == nil {
-			_, err = io.ReadFull(answers, end[:])
-		}
-		if err == nil && end[2] != 0 {
-			err = fmt.Errorf("status %d", end[2])
-		}
-		if err != nil {
-			return fmt.Errorf("type %q: %w", line, err)
-		}
 	}
 	return nil
 }

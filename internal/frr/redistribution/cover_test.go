@@ -97,10 +97,6 @@ func (w *watched) Configure(_ context.Context, _ string, lines ...string) error 
 	return nil
 }
 
-func (w *watched) ConfigureAtOnce(ctx context.Context, daemon string, lines ...string) error {
-	return w.Configure(ctx, daemon, lines...)
-}
-
 // A thousand addresses in a row are a few lines, and stay so.
 func TestCoverIsShort(t *testing.T) {
 	f := fake(t)

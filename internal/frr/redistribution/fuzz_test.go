@@ -2,11 +2,14 @@ package redistribution
 
 import (
 	"context"
+	"errors"
 	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"srr/internal/frr/vty"
 )
 
 // printed answers every command with one text, and keeps what is configured.
@@ -22,8 +25,8 @@ func (p *printed) Configure(_ context.Context, _ string, lines ...string) error 
 	return nil
 }
 
-func (p *printed) ConfigureAtOnce(ctx context.Context, daemon string, lines ...string) error {
-	return p.Configure(ctx, daemon, lines...)
+func (*printed) Enter(context.Context, string, string) (*vty.Section, error) {
+	return nil, errors.ErrUnsupported
 }
 
 func captures(f *testing.F, pattern string) {

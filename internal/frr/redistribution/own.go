@@ -73,6 +73,13 @@ func (r *running) announces() bool {
 	return slices.ContainsFunc(r.baseEntries(), func(e entry) bool { return slices.Contains(e.lines, matchLine(name)) })
 }
 
+// shortcutOpen reports whether the shortcut is the entry that announces all addresses.
+func (r *running) shortcutOpen() bool {
+	return slices.ContainsFunc(r.baseEntries(), func(e entry) bool {
+		return e.seq == shortcut && slices.Contains(e.lines, matchLine(name))
+	})
+}
+
 // shortcutLines open or close the shortcut. One line replaces what it matches. It is made
 // only while nothing is redistributed by the route-map: an entry permits everything until
 // its match line is there.
@@ -91,8 +98,10 @@ func (r *running) shortcutLines(open bool) []string {
 
 // entryLines type lines into an entry of our route-map.
 func entryLines(seq int, lines ...string) []string {
-	return append(append([]string{fmt.Sprintf("route-map %s permit %d", name, seq)}, lines...), "exit")
+	return append(append([]string{entryLine(seq)}, lines...), "exit")
 }
+
+func entryLine(seq int) string { return fmt.Sprintf("route-map %s permit %d", name, seq) }
 
 // mapLines brings our route-map into its form. Entries that are right stay untouched.
 func (r *running) mapLines() []string {

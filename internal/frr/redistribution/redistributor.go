@@ -63,12 +63,11 @@ func (e *Conflict) Error() string {
 type VTY interface {
 	Show(ctx context.Context, daemon, command string) ([]byte, error)
 	Configure(ctx context.Context, daemon string, lines ...string) error
-	ConfigureAtOnce(ctx context.Context, daemon string, lines ...string) error
+	Enter(ctx context.Context, daemon, line string) (*vty.Section, error)
 }
 
-// Redistributor configures one ospfd. It keeps no state of it: it reads the running
-// configuration every time, so it may be used after a restart of either side. Safe
-// for concurrent use.
+// Redistributor configures one ospfd. It reads the running configuration for every change
+// but that of Retag, so it may be used after a restart of either side. Safe for concurrent use.
 type Redistributor struct {
 	vty VTY
 	// turn, of capacity 1, is held from reading to writing: ospfd lets several sessions
@@ -76,6 +75,7 @@ type Redistributor struct {
 	// meanwhile overwrites that. A mutex would be waited for beyond the context.
 	turn   chan struct{}
 	undone atomic.Bool // also of who has read, and not written yet
+	ready  ready       // for Retag; who has the turn owns it
 }
 
 // New returns a Redistributor. It changes nothing.
@@ -99,14 +99,6 @@ func (r *Redistributor) write(ctx context.Context, lines []string) error {
 		return ErrUndone
 	}
 	return r.vty.Configure(ctx, vty.OSPFd, lines...)
-}
-
-// writeAtOnce is write for lines that are in a hurry.
-func (r *Redistributor) writeAtOnce(ctx context.Context, lines []string) error {
-	if r.undone.Load() {
-		return ErrUndone
-	}
-	return r.vty.ConfigureAtOnce(ctx, vty.OSPFd, lines...)
 }
 
 func (r *Redistributor) read(ctx context.Context) (running, error) {
@@ -145,6 +137,7 @@ func (r *Redistributor) ensure(ctx context.Context, prefixes []netip.Prefix) (ty
 	}
 	defer r.leave()
 	is, err := r.read(ctx)
+	defer func() { r.keepReady(ctx, err == nil && len(typed) == 0 && is.ours() && is.shortcutOpen()) }()
 	switch {
 	case err != nil:
 		return nil, err
@@ -219,7 +212,7 @@ func (r *Redistributor) ensureForeign(ctx context.Context, is running, prefixes 
 // 8.4.4 evaluates the route-map once more about a second later, takes the new
 // metric for known, and never originates it (measured). Announced tells.
 func (r *Redistributor) SetMetrics(ctx context.Context, metrics map[netip.Prefix]uint32) (typed []string, err error) {
-	return r.changeOwn(ctx, "announce with another metric", r.write, func(is *running) ([]string, error) {
+	return r.changeOwn(ctx, "announce with another metric", func(is *running) ([]string, error) {
 		var errs []error
 		want := map[netip.Prefix]uint32{}
 		for prefix, metric := range metrics {
@@ -232,16 +225,17 @@ func (r *Redistributor) SetMetrics(ctx context.Context, metrics map[netip.Prefix
 				want[prefix] = metric
 			}
 		}
-		return is.metricLines(want), errors.Join(errs...)
+		lines := is.metricLines(want)
+		if len(lines) > 0 {
+			r.ready.close() // the shortcut may close
+		}
+		return lines, errors.Join(errs...)
 	})
 }
 
-// writer is write or writeAtOnce.
-type writer func(ctx context.Context, lines []string) error
-
 // changeOwn types lines that follow from what ospfd has, also beside an error. ErrForeign if the
 // redistribution is the operator's.
-func (r *Redistributor) changeOwn(ctx context.Context, what string, write writer, lines func(*running) ([]string, error)) (typed []string, err error) {
+func (r *Redistributor) changeOwn(ctx context.Context, what string, lines func(*running) ([]string, error)) (typed []string, err error) {
 	if err := r.take(ctx); err != nil {
 		return nil, err
 	}
@@ -254,7 +248,7 @@ func (r *Redistributor) changeOwn(ctx context.Context, what string, write writer
 		return nil, fmt.Errorf("%s: %w", what, ErrForeign)
 	}
 	typed, err = lines(&is)
-	return typed, errors.Join(err, write(ctx, typed))
+	return typed, errors.Join(err, r.write(ctx, typed))
 }
 
 // Undo takes back what is still ours. What the operator's own configuration
@@ -266,6 +260,7 @@ func (r *Redistributor) Undo(ctx context.Context) error {
 		return err
 	}
 	defer r.leave()
+	r.ready.close()
 	is, err := r.read(ctx)
 	if err != nil {
 		return err

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"srr/internal/frr/vty"
 )
 
 // fakeFRR takes configuration lines and prints them as ospfd would.
@@ -38,8 +40,8 @@ func (f *fakeFRR) Configure(_ context.Context, _ string, lines ...string) error 
 	return nil
 }
 
-func (f *fakeFRR) ConfigureAtOnce(ctx context.Context, daemon string, lines ...string) error {
-	return f.Configure(ctx, daemon, lines...)
+func (*fakeFRR) Enter(context.Context, string, string) (*vty.Section, error) {
+	return nil, errors.ErrUnsupported
 }
 
 func (f *fakeFRR) line(line string) {

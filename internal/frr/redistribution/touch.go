@@ -4,21 +4,25 @@ import (
 	"context"
 	"fmt"
 	"slices"
+
+	"srr/internal/frr/vty"
 )
 
 const tagLine = "set tag "
 
-// Tags that Touch puts into the announcements, in turn (external route tag, RFC
-// 2328, A.4.5). They mean nothing.
+// Tags that Touch and Retag put into the announcements, in turn (external route tag, RFC
+// 2328, A.4.5). They mean nothing. Retag has two of its own, as it does not read which is there.
 const (
 	firstTag  = 1
 	secondTag = 2
+	thirdTag  = 3
+	fourthTag = 4
 )
 
 // Anew takes our redistribution away and makes it again, so that zebra tells ospfd all connected
 // routes once more. Until then nothing is announced. ErrForeign if it is the operator's.
 func (r *Redistributor) Anew(ctx context.Context) error {
-	_, err := r.changeOwn(ctx, "redistribute anew", r.write, func(*running) ([]string, error) {
+	_, err := r.changeOwn(ctx, "redistribute anew", func(*running) ([]string, error) {
 		return []string{"router ospf", "no redistribute connected", redistribute, "exit"}, nil
 	})
 	return err
@@ -29,7 +33,7 @@ func (r *Redistributor) Anew(ctx context.Context) error {
 // topology has changed (ospfd 8.4.4, not configurable), but that of a changed
 // external LSA at once. ErrForeign if the redistribution is the operator's.
 func (r *Redistributor) Touch(ctx context.Context) error {
-	_, err := r.changeOwn(ctx, "touch the announcements", r.writeAtOnce, func(is *running) (lines []string, err error) {
+	_, err := r.changeOwn(ctx, "touch the announcements", func(is *running) (lines []string, err error) {
 		entries := is.baseEntries()
 		if n := len(entries); n == 0 || entries[n-1].seq != BaseMetric {
 			return nil, fmt.Errorf("touch the announcements: route-map %s is not what it was made", name)
@@ -53,4 +57,56 @@ func (e entry) otherTag() string {
 		return first
 	}
 	return fmt.Sprint(tagLine, secondTag)
+}
+
+// ready is a session that waits in the shortcut while that announces everything.
+type ready struct {
+	section *vty.Section // nil: none
+	tag     int          // the last that was typed
+}
+
+func (r *ready) close() {
+	if r.section != nil {
+		r.section.Close()
+		r.section = nil
+	}
+}
+
+// keepReady opens that session or closes it. It is opened only after a look that found nothing to
+// mend: entering the shortcut just after somebody has removed it would make one that permits everything.
+func (r *Redistributor) keepReady(ctx context.Context, settled bool) {
+	switch {
+	case !settled || r.undone.Load():
+		r.ready.close()
+	case r.ready.section == nil:
+		r.ready.section, _ = r.vty.Enter(ctx, vty.OSPFd, entryLine(shortcut)) // Retag does without
+	}
+}
+
+// Retag is Touch for a caller in a hurry: one line, where a session is ready for it. Only Touch
+// is sure to work, and leaves all entries with the same tag, so one should follow.
+func (r *Redistributor) Retag(ctx context.Context) error {
+	if r.retagReady(ctx) {
+		return nil
+	}
+	return r.Touch(ctx)
+}
+
+func (r *Redistributor) retagReady(ctx context.Context) bool {
+	if r.take(ctx) != nil {
+		return false
+	}
+	defer r.leave()
+	if r.ready.section == nil {
+		return false
+	}
+	if r.ready.tag == thirdTag {
+		r.ready.tag = fourthTag
+	} else {
+		r.ready.tag = thirdTag
+	}
+	if r.ready.section.Configure(ctx, fmt.Sprint(tagLine, r.ready.tag)) != nil {
+		r.ready.close() // ospfd was started anew, or the entry removed
+	}
+	return r.ready.section != nil
 }

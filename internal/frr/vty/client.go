@@ -8,10 +8,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 )
@@ -132,21 +132,6 @@ func (c *Client) Configure(ctx context.Context, daemon string, lines ...string) 
 	return err
 }
 
-// ConfigureAtOnce is Configure for a few lines that are in a hurry, and of which none does harm
-// where one before it is refused: it does not wait for the answer to each. Not for zebra.
-func (c *Client) ConfigureAtOnce(ctx context.Context, daemon string, lines ...string) error {
-	if len(lines) == 0 {
-		return nil
-	}
-	s, err := c.open(ctx, daemon)
-	if err != nil {
-		return err
-	}
-	defer s.close()
-	_, err = s.run(slices.Concat([]string{"enable", "configure terminal"}, lines, []string{"end"})...)
-	return err
-}
-
 func exists(path string) bool {
 	_, err := os.Lstat(path)
 	return err == nil
@@ -171,19 +156,27 @@ func (c *Client) configure(ctx context.Context, daemon string, lines []string) e
 	return errors.Join(failed, ended)
 }
 
-func (c *Client) open(ctx context.Context, daemon string) (*session, error) {
+func (c *Client) connect(ctx context.Context, daemon string) (net.Conn, error) {
 	path, err := c.Path(daemon)
 	if err != nil {
 		return nil, err
 	}
+	conn, err := dial(ctx, path)
+	if err != nil {
+		return nil, fmt.Errorf("open vty of %s: %w", daemon, err)
+	}
+	return conn, nil
+}
+
+func (c *Client) open(ctx context.Context, daemon string) (*session, error) {
 	cancel := context.CancelFunc(func() {})
 	if _, ok := ctx.Deadline(); !ok {
 		ctx, cancel = context.WithTimeout(ctx, c.opt.Timeout)
 	}
-	conn, err := dial(ctx, path)
+	conn, err := c.connect(ctx, daemon)
 	if err != nil {
 		cancel()
-		return nil, fmt.Errorf("open vty of %s: %w", daemon, err)
+		return nil, err
 	}
 	s := newSession(ctx, conn, daemon, c.opt.MaxOutput)
 	s.cancel = cancel

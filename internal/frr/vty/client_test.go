@@ -103,20 +103,27 @@ func TestConfigureStopsAtFirstRefusalAndEnds(t *testing.T) {
 	}
 }
 
-// TestConfigureAtOnce with a daemon that answers only when it has heard all, and in one piece.
-func TestConfigureAtOnce(t *testing.T) {
+// TestSection with a daemon that answers only when it has heard all, and in one piece.
+func TestSection(t *testing.T) {
 	const fine = "\x00\x00\x00\x00"
 	d := play(t, func(c string) []string {
-		if c != "end" {
-			return nil
-		}
-		return []string{fine + fine + "% first\n\x00\x00\x00\x02" + "% second\n\x00\x00\x00\x0d" + fine}
+		return map[string][]string{
+			"router ospf": {fine + fine + fine},
+			"worse":       {"% first\n\x00\x00\x00\x02" + "% second\n\x00\x00\x00\x0d"},
+		}[c]
 	})
-	err := New(Options{RunDir: d.dir}).ConfigureAtOnce(t.Context(), OSPFd, "bad", "worse")
+	short, cancel := context.WithCancel(t.Context())
+	s, err := New(Options{RunDir: d.dir}).Enter(short, OSPFd, "router ospf")
+	cancel() // it outlives the context of its beginning
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	err = s.Configure(t.Context(), "bad", "worse")
 	if refused, is := errors.AsType[*CommandError](err); !is || refused.Command != "bad" || refused.Output != "% first\n" {
 		t.Fatalf("error %v", err)
 	}
-	if got := d.commands(); got != "enable; configure terminal; bad; worse; end" {
+	if got := d.commands(); got != "enable; configure terminal; router ospf; bad; worse" {
 		t.Errorf("sent %s", got)
 	}
 }

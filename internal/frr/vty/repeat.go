@@ -2,7 +2,6 @@ package vty
 
 import (
 	"context"
-	"fmt"
 	"time"
 )
 
@@ -10,13 +9,9 @@ import (
 // of their own do. After each answer it waits for as long as next says; a negative pause ends it.
 // next is told when the command was sent. An error is that of the session, or of the context.
 func (c *Client) Repeat(ctx context.Context, daemon, command string, next func(sent time.Time, out []byte) (pause time.Duration)) error {
-	path, err := c.Path(daemon)
+	conn, err := c.connect(ctx, daemon)
 	if err != nil {
 		return err
-	}
-	conn, err := dial(ctx, path)
-	if err != nil {
-		return fmt.Errorf("open vty of %s: %w", daemon, err)
 	}
 	s := newSession(ctx, conn, daemon, c.opt.MaxOutput)
 	defer s.close()

@@ -35,6 +35,10 @@ type CommandError struct {
 	Output          string // what it printed, at most 400 bytes
 }
 
+func refusal(daemon, command string, status byte, out []byte) error {
+	return &CommandError{Daemon: daemon, Command: command, Status: status, Output: string(out[:min(len(out), 400)])}
+}
+
 // Error names the daemon, the command and FRR's words.
 func (e *CommandError) Error() string {
 	text := statusText[e.Status]
@@ -109,7 +113,7 @@ func (s *session) run(commands ...string) (out []byte, refused error) {
 		}
 		out = printed
 		if refused == nil && status != statusSuccess && status != statusWarning && status != statusSuccessDaemon {
-			refused = &CommandError{Daemon: s.daemon, Command: command, Status: status, Output: string(out[:min(len(out), 400)])}
+			refused = refusal(s.daemon, command, status, out)
 		}
 	}
 	if refused != nil {

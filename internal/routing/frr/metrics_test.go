@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"srr/internal/frr/redistribution"
+	"srr/internal/frr/vty"
 )
 
 func TestMetricIsToldUntilOSPFdHasIt(t *testing.T) {
@@ -66,8 +67,8 @@ func (o *counted) Configure(_ context.Context, _ string, lines ...string) error 
 	return nil
 }
 
-func (o *counted) ConfigureAtOnce(ctx context.Context, daemon string, lines ...string) error {
-	return o.Configure(ctx, daemon, lines...)
+func (*counted) Enter(context.Context, string, string) (*vty.Section, error) {
+	return nil, errors.ErrUnsupported
 }
 
 // All that is due in one beat is one question and one answer: each of them alone would

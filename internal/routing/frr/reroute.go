@@ -9,6 +9,7 @@ import (
 	"srr/internal/frr/redistribution"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
+	"srr/internal/routerid"
 	"srr/internal/ticks"
 )
 
@@ -24,10 +25,19 @@ const (
 	topologyMost  = 1 << 16
 )
 
-// With few addresses that is done right behind the routers' computations, too.
-const (
-	earlyMost = 16                   // addresses: the change may be the loss of a holder, whose successor is in a hurry
-	earlyLag  = 2 * time.Millisecond // routers compute a little later than this one
+// earlyMost is up to how many addresses that is done right behind the routers' computations, too: the
+// change may be the loss of a holder, whose successor is in a hurry.
+const earlyMost = 16
+
+// Nobody tells when a router has computed its paths, and an announcement that reaches it before is of no
+// use. So there are several, this long after this router's own computation is due.
+var (
+	// A node whose own links have changed goes first: its addresses are likely to be dark.
+	ownLags = []time.Duration{0, 2 * time.Millisecond, 4 * time.Millisecond}
+	// All do it once when that node, or the successor of a lost one, has had its time.
+	firstLags = []time.Duration{10 * time.Millisecond}
+	// The changes that follow the first are computed together, after the hold time.
+	holdLags = []time.Duration{3 * time.Millisecond, 10 * time.Millisecond}
 )
 
 // topology notices that router or network LSAs say something else. The database
@@ -35,11 +45,11 @@ const (
 type topology struct {
 	seed    maphash.Seed
 	bodies  map[lsdb.Key]uint64
-	changed chan struct{} // capacity 1
+	changed chan routerid.ID // whose LSA; capacity 1
 }
 
 func newTopology() topology {
-	return topology{seed: maphash.MakeSeed(), bodies: map[lsdb.Key]uint64{}, changed: make(chan struct{}, 1)}
+	return topology{seed: maphash.MakeSeed(), bodies: map[lsdb.Key]uint64{}, changed: make(chan routerid.ID, 1)}
 }
 
 // forget: everything is shown again, and is no news.
@@ -58,7 +68,7 @@ func (t *topology) update(k lsdb.Key, raw []byte) {
 	t.bodies[k] = body
 	if known && was != body {
 		select {
-		case t.changed <- struct{}{}:
+		case t.changed <- k.AdvRouter:
 		default:
 		}
 	}
@@ -69,17 +79,17 @@ func (a *Announcer) watchTopology(ctx context.Context) {
 	changed := a.LSDB.topology.changed
 	for {
 		select {
-		case <-changed:
+		case first := <-changed:
+			a.jobs.add(func() { a.rerouteEarly(first) })
 		case <-ctx.Done():
 			return
 		}
-		a.jobs.add(a.rerouteEarly)
 		untilQuiet(ctx, changed)
 		a.jobs.add(a.reroute)
 	}
 }
 
-func untilQuiet(ctx context.Context, changed <-chan struct{}) {
+func untilQuiet(ctx context.Context, changed <-chan routerid.ID) {
 	limit := time.After(topologyLimit)
 	for {
 		select {
@@ -117,11 +127,11 @@ func (a *Announcer) reroute() {
 	}
 }
 
-// rerouteEarly has them announced anew while the topology may still change.
-func (a *Announcer) rerouteEarly() {
-	if times := a.earlyTimes(); len(times) > 0 && a.reroutedEarly.may(ticks.SinceBoot()) {
+// rerouteEarly has them announced anew while the topology may still change. It began with an LSA of that router.
+func (a *Announcer) rerouteEarly(router routerid.ID) {
+	if times := a.earlyTimes(router == a.RouterID); len(times) > 0 && a.reroutedEarly.may(ticks.SinceBoot()) {
 		for _, after := range times {
-			time.AfterFunc(after, a.touch)
+			time.AfterFunc(after, func() { a.announceAgain(a.redist.Retag) })
 		}
 	}
 }
@@ -129,17 +139,23 @@ func (a *Announcer) rerouteEarly() {
 // earlyTimes are when routers with this one's timers have computed their paths: for the first change, and
 // after their hold time for those that follow it. There are none where a router may drop an LSA that follows
 // another too soon: that would be the last one, which is sure to help.
-func (a *Announcer) earlyTimes() (times []time.Duration) {
+func (a *Announcer) earlyTimes(own bool) (times []time.Duration) {
 	if a.holdFor() > 0 || !a.worthRerouting(earlyMost) {
 		return nil
 	}
-	p := &a.ospfd.process
-	first := time.Duration(p.SPFDelay) * time.Millisecond // ospfd takes as long for our lines as the routers for their paths
-	for _, after := range []time.Duration{first, first + time.Duration(p.SPFHold)*time.Millisecond + earlyLag} {
-		if after < topologyQuiet {
-			times = append(times, after)
+	add := func(dueMS int, lags []time.Duration) {
+		for _, lag := range lags {
+			if after := time.Duration(dueMS)*time.Millisecond + lag; after < topologyQuiet {
+				times = append(times, after)
+			}
 		}
 	}
+	p := &a.ospfd.process
+	if own {
+		add(p.SPFDelay, ownLags)
+	}
+	add(p.SPFDelay, firstLags)
+	add(p.SPFDelay+p.SPFHold, holdLags)
 	return times
 }
 
@@ -155,10 +171,12 @@ func (a *Announcer) worthRerouting(most int) bool {
 }
 
 // touch has ospfd announce all addresses anew.
-func (a *Announcer) touch() {
+func (a *Announcer) touch() { a.announceAgain(a.redist.Touch) }
+
+func (a *Announcer) announceAgain(by func(context.Context) error) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	if err := a.redist.Touch(ctx); err != nil && !errors.Is(err, redistribution.ErrForeign) {
+	if err := by(ctx); err != nil && !errors.Is(err, redistribution.ErrForeign) {
 		a.Log.Warn("the addresses were not announced again", "err", err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"srr/internal/frr/doctor"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
+	"srr/internal/routerid"
 	"srr/internal/routing"
 )
 
@@ -38,8 +39,8 @@ func TestTopologyChanges(t *testing.T) {
 		t.Helper()
 		got := false
 		select {
-		case <-b.topology.changed:
-			got = true
+		case router := <-b.topology.changed:
+			got = router == 0x0a000001
 		default:
 		}
 		if got != want {
@@ -78,9 +79,9 @@ func TestUntilQuiet(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				changed, begin := make(chan struct{}, 1), time.Now()
+				changed, begin := make(chan routerid.ID, 1), time.Now()
 				for at := c.pause; at < c.until; at += c.pause {
-					time.AfterFunc(at, func() { changed <- struct{}{} })
+					time.AfterFunc(at, func() { changed <- 1 })
 				}
 				untilQuiet(t.Context(), changed)
 				if got := time.Since(begin); got != c.want {
@@ -100,8 +101,8 @@ func TestEarlyTimes(t *testing.T) {
 		hold      time.Duration
 		want      []time.Duration
 	}{
-		{"tuned", earlyMost, doctor.Process{SPFHold: 50}, 0, []time.Duration{0, 52 * ms}},
-		{"a long hold", 1, doctor.Process{SPFDelay: 10, SPFHold: 200}, 0, []time.Duration{10 * ms}},
+		{"tuned", earlyMost, doctor.Process{SPFHold: 50}, 0, []time.Duration{10 * ms, 53 * ms, 60 * ms}},
+		{"a long hold", 1, doctor.Process{SPFDelay: 10, SPFHold: 200}, 0, []time.Duration{20 * ms}},
 		{"a long delay", 1, doctor.Process{SPFDelay: 200, SPFHold: 50}, 0, nil},
 		{"routers drop what comes too soon", 1, doctor.Process{SPFHold: 50}, time.Second, nil},
 		{"ospfd waits between two LSAs", 1, doctor.Process{SPFHold: 50, LSAInterval: 5000}, 0, nil},
@@ -113,8 +114,14 @@ func TestEarlyTimes(t *testing.T) {
 		for i := range c.addresses {
 			a.wants[netip.AddrFrom4([4]byte{10, 71, 100, byte(i)})] = routing.Want{Announce: true}
 		}
-		if got := a.earlyTimes(); !slices.Equal(got, c.want) {
+		if got := a.earlyTimes(false); !slices.Equal(got, c.want) {
 			t.Errorf("%s: announced anew after %v, want %v", c.name, got, c.want)
+		}
+		if delay := time.Duration(c.process.SPFDelay) * ms; c.want != nil {
+			c.want = append([]time.Duration{delay, delay + 2*ms, delay + 4*ms}, c.want...)
+		}
+		if got := a.earlyTimes(true); !slices.Equal(got, c.want) {
+			t.Errorf("%s, its own link: announced anew after %v, want %v", c.name, got, c.want)
 		}
 	}
 }

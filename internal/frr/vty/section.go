@@ -1,0 +1,44 @@
+package vty
+
+import (
+	"context"
+	"net"
+)
+
+// Section is a session that stays inside one section of a daemon's configuration, such as an entry
+// of a route-map. A line typed there costs the daemon a sixth of what a new session does. It keeps
+// nobody else out, and does not survive a restart of the daemon. Not safe for concurrent use.
+type Section struct {
+	conn   net.Conn
+	daemon string
+	limit  int
+}
+
+// Enter types the line that begins a section, and stays there. That creates a section that is missing.
+func (c *Client) Enter(ctx context.Context, daemon, line string) (*Section, error) {
+	conn, err := c.connect(ctx, daemon)
+	if err != nil {
+		return nil, err
+	}
+	s := &Section{conn: conn, daemon: daemon, limit: c.opt.MaxOutput}
+	if err := s.Configure(ctx, "enable", "configure terminal", line); err != nil {
+		s.Close()
+		return nil, err
+	}
+	return s, nil
+}
+
+// Configure types lines into the section. The daemon refuses them if somebody has removed it
+// meanwhile. After an error the Section is only good for Close.
+func (s *Section) Configure(ctx context.Context, lines ...string) error {
+	one := newSession(ctx, s.conn, s.daemon, s.limit)
+	defer one.stop()
+	out, err := one.run(lines...)
+	if len(out) > 0 { // to FRR a section that is gone is worth only a warning
+		return refusal(s.daemon, lines[len(lines)-1], statusWarning, out)
+	}
+	return err
+}
+
+// Close ends the session.
+func (s *Section) Close() { _ = s.conn.Close() }

@@ -133,6 +133,7 @@ The gap of many addresses is the time to the answer of the last.`,
 	f.StringSliceVar(&o.Cases, "cases", nil, "only these cases")
 	f.StringSliceVar(&o.Timers, "timers", nil, "only these timers: default, hello, bfd50, bfd20")
 	f.IntVarP(&o.N, "count", "n", 0, "repetitions (default 20; 6 with the default timers, with Pacemaker, and of what takes long)")
+	f.Float64Var(&o.MaxSteal, "max-steal", 0, "on a virtual machine: repeat a trial that had more percent of steal time (not for the floor of the LAN, keepalived and Pacemaker)")
 	f.StringVar(&o.Out, "out", "build/bench.json", "file of the results")
 	f.StringVar(&o.SRRD, "srrd", "build/srrd", "path of srrd")
 	f.BoolVar(&o.Again, "again", false, "measure also what the file holds already")

@@ -29,6 +29,9 @@ type Options struct {
 	N int
 	// Again measures what is in the file already.
 	Again bool
+	// MaxSteal repeats a trial during which the hypervisor kept more than so many percent of the
+	// processors from this machine. 0: every trial counts.
+	MaxSteal float64
 	// Progress is written here.
 	Log io.Writer
 }
@@ -193,7 +196,11 @@ func (r *runner) runCase(ctx context.Context, e *env, c *testCase) error {
 	samples := map[string][]trial.Sample{}
 	failures := 0
 	for done := 0; done < r.n(c.name, timers); {
-		one, err := e.trial(ctx, c)
+		one, steal, err := e.trial(ctx, c)
+		if err == nil && r.o.MaxSteal > 0 && steal > r.o.MaxSteal {
+			r.printf(" (%s at %.0f%% steal)", shortest(one), steal)
+			continue
+		}
 		if err == nil {
 			for kind, s := range one {
 				samples[kind] = append(samples[kind], s)
@@ -243,15 +250,17 @@ func (r *runner) put(name, timers, medium string, samples map[string][]trial.Sam
 	return nil
 }
 
-// trial breaks once and mends.
-func (e *env) trial(ctx context.Context, c *testCase) (map[string]trial.Sample, error) {
+// trial breaks once and mends. It also tells the steal time while the client asked, in percent.
+func (e *env) trial(ctx context.Context, c *testCase) (out map[string]trial.Sample, steal float64, err error) {
 	if err := e.settle(ctx); err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	t, err := c.prepare(ctx, e)
-	var out map[string]trial.Sample
 	if err == nil {
+		before, errBefore := readProcessorTimes()
 		out, err = t.Run(ctx, e.lab, e.limit)
+		after, errAfter := readProcessorTimes()
+		steal, err = after.stealSince(before), errors.Join(err, errBefore, errAfter)
 	}
 	for _, undo := range e.undo {
 		err = errors.Join(err, undo())
@@ -260,7 +269,7 @@ func (e *env) trial(ctx context.Context, c *testCase) (map[string]trial.Sample, 
 	if c.repair != nil {
 		err = errors.Join(err, c.repair(ctx, e))
 	}
-	return out, err
+	return out, steal, err
 }
 
 // shortest writes a trial into the progress line.

@@ -1,0 +1,34 @@
+package bench
+
+import (
+	"fmt"
+	"os"
+)
+
+// processorTimes are the ticks of all processors since the boot, and those of them in which the
+// hypervisor ran something else although this machine had work to do.
+type processorTimes struct{ all, stolen uint64 }
+
+func readProcessorTimes() (processorTimes, error) {
+	stat, err := os.ReadFile("/proc/stat")
+	if err != nil {
+		return processorTimes{}, fmt.Errorf("read processor times: %w", err)
+	}
+	return parseProcessorTimes(string(stat))
+}
+
+// parseProcessorTimes reads the first line of /proc/stat. The times of guests, which follow, are
+// part of user and nice already (proc_stat(5)).
+func parseProcessorTimes(stat string) (processorTimes, error) {
+	var user, nice, system, idle, iowait, irq, softirq, steal uint64
+	if _, err := fmt.Sscanf(stat, "cpu %d %d %d %d %d %d %d %d",
+		&user, &nice, &system, &idle, &iowait, &irq, &softirq, &steal); err != nil {
+		return processorTimes{}, fmt.Errorf("read processor times from /proc/stat: %w", err)
+	}
+	return processorTimes{all: user + nice + system + idle + iowait + irq + softirq + steal, stolen: steal}, nil
+}
+
+// stealSince is in percent, as vmstat shows it.
+func (p processorTimes) stealSince(before processorTimes) float64 {
+	return 100 * float64(p.stolen-before.stolen) / float64(max(p.all-before.all, 1))
+}

@@ -59,8 +59,9 @@ func (f *fixture) losesNothing() {
 		Interval: time.Millisecond, Grace: 2 * time.Second, UDPPort: echo.UDPPort,
 	})
 	f.must(err)
+	// The first announcement may still be on its way to the routers. What is lost until then, no move has lost.
 	f.eventually("answers", func() bool { return p.Answered(0) })
-	before := p.Results()[0]
+	began := time.Now()
 	on := f.k.Holder(f.ctx, "echo")
 	for range moves {
 		f.must(f.k.Move(f.ctx, "echo", after[on]))
@@ -71,9 +72,9 @@ func (f *fixture) losesNothing() {
 	results, err := p.Stop()
 	f.must(err)
 	r := results[0]
-	f.Logf("%d moves: %d of %d packets lost", moves, r.Lost-before.Lost, r.Sent-before.Sent)
-	if r.Lost > before.Lost {
-		f.Errorf("packets were lost: %+v", r.Gaps)
+	f.Logf("%d moves, %d packets: no answer for %s", moves, r.Sent, r.Dark(began))
+	if r.Dark(began) > 0 {
+		f.Errorf("packets were lost after %s: %+v", began, r.Gaps)
 	}
 }
 

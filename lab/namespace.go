@@ -111,10 +111,15 @@ func mountNamespaces() error {
 }
 
 func deleteNamespace(name string) error {
-	if _, err := os.Stat(namespacePath(name)); err != nil {
+	there := func() bool {
+		_, err := os.Stat(namespacePath(name))
+		return err == nil
+	}
+	if !there() {
 		return nil
 	}
-	if out, err := exec.Command("ip", "netns", "del", name).CombinedOutput(); err != nil {
+	// Two labs that start together both take down what a dead one has left.
+	if out, err := exec.Command("ip", "netns", "del", name).CombinedOutput(); err != nil && there() {
 		return fmt.Errorf("delete namespace %s: %w: %s", name, err, strings.TrimSpace(string(out)))
 	}
 	return nil

@@ -65,6 +65,18 @@ type ready struct {
 	tag     int          // the last that was typed
 }
 
+// open types the match line again, which changes nothing as a rule: where somebody has removed the
+// shortcut since the look, entering has made one that permits everything. Retag does without what fails.
+func (r *ready) open(ctx context.Context, v VTY) {
+	var err error
+	if r.section, err = v.Enter(ctx, vty.OSPFd, entryLine(shortcut)); err != nil {
+		return
+	}
+	if r.section.Configure(ctx, matchLine(name)) != nil {
+		r.close()
+	}
+}
+
 func (r *ready) close() {
 	if r.section != nil {
 		r.section.Close()
@@ -72,14 +84,13 @@ func (r *ready) close() {
 	}
 }
 
-// keepReady opens that session or closes it. It is opened only after a look that found nothing to
-// mend: entering the shortcut just after somebody has removed it would make one that permits everything.
+// keepReady opens that session or closes it. It is opened only after a look that found nothing to mend.
 func (r *Redistributor) keepReady(ctx context.Context, settled bool) {
 	switch {
 	case !settled || r.undone.Load():
 		r.ready.close()
 	case r.ready.section == nil:
-		r.ready.section, _ = r.vty.Enter(ctx, vty.OSPFd, entryLine(shortcut)) // Retag does without
+		r.ready.open(ctx, r.vty)
 	}
 }
 

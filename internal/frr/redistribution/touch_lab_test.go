@@ -3,6 +3,7 @@
 package redistribution
 
 import (
+	"context"
 	"errors"
 	"net/netip"
 	"strings"
@@ -82,5 +83,36 @@ func TestLabRetag(t *testing.T) {
 	must(r.Undo(t.Context()))
 	if err := r.Retag(t.Context()); err == nil || strings.Contains(running(), name) {
 		t.Errorf("after Undo: %v\n%s", err, running())
+	}
+}
+
+// overtaken is an ospfd in which somebody else is faster than Enter.
+type overtaken struct {
+	*vty.Client
+	lines []string
+}
+
+func (o overtaken) Enter(ctx context.Context, daemon, line string) (*vty.Section, error) {
+	if err := o.Configure(ctx, daemon, o.lines...); err != nil {
+		return nil, err
+	}
+	return o.Client.Enter(ctx, daemon, line)
+}
+
+// TestLabShortcutRemovedBeforeEnter: frr-reload takes one line after the other, also just behind a look.
+func TestLabShortcutRemovedBeforeEnter(t *testing.T) {
+	const private = "10.99.0.1/32"
+	n, peer := frrpair.Pair(t, "she", frrpair.Conf{OSPFd: ospf("10.0.0.1", tuned)}, frrpair.Conf{OSPFd: ospf("10.0.0.2", tuned)})
+	r := New(overtaken{n.VTY, []string{"no " + entryLine(shortcut)}})
+	for range 2 { // the second enters
+		if _, err := r.Ensure(t.Context(), prefixes(p1)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	n.IP(t, "addr", "add", private, "dev", "lo")
+	n.IP(t, "addr", "add", p1, "dev", "lo")
+	frrpair.Eventually(t, patience, "announcement", func() bool { return seen(t, peer, p1) == BaseMetric })
+	if seen(t, peer, private) == BaseMetric {
+		t.Errorf("%s is announced, which is no service's:\n%s", private, n.Show(t, vty.OSPFd, "show running-config"))
 	}
 }

@@ -37,7 +37,7 @@ const (
 type Options struct {
 	RunDir    string        // default RunDir
 	PathSpace string        // FRR's -N; empty without
-	Timeout   time.Duration // of one session when its context has no deadline; default 5 s
+	Timeout   time.Duration // of one call when its context has no deadline; default 5 s
 	MaxOutput int           // bytes of one answer; default 16 MiB
 }
 
@@ -168,11 +168,16 @@ func (c *Client) connect(ctx context.Context, daemon string) (net.Conn, error) {
 	return conn, nil
 }
 
-func (c *Client) open(ctx context.Context, daemon string) (*session, error) {
-	cancel := context.CancelFunc(func() {})
-	if _, ok := ctx.Deadline(); !ok {
-		ctx, cancel = context.WithTimeout(ctx, c.opt.Timeout)
+// bound gives a context the timeout, unless it has a deadline.
+func (o Options) bound(ctx context.Context) (context.Context, context.CancelFunc) {
+	if _, ok := ctx.Deadline(); ok {
+		return ctx, func() {}
 	}
+	return context.WithTimeout(ctx, o.Timeout)
+}
+
+func (c *Client) open(ctx context.Context, daemon string) (*session, error) {
+	ctx, cancel := c.opt.bound(ctx)
 	conn, err := c.connect(ctx, daemon)
 	if err != nil {
 		cancel()

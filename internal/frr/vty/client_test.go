@@ -103,6 +103,34 @@ func TestConfigureStopsAtFirstRefusalAndEnds(t *testing.T) {
 	}
 }
 
+// A daemon that hangs keeps a section no longer than any other session, but waiting does not count.
+func TestSectionHasTheTimeout(t *testing.T) {
+	const timeout = 100 * time.Millisecond
+	d := play(t, func(c string) []string {
+		if c == "hang" {
+			return nil
+		}
+		return ok(c)
+	})
+	c := New(Options{RunDir: d.dir, Timeout: timeout})
+	s, err := c.Enter(t.Context(), OSPFd, "router ospf")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer time.AfterFunc(30*timeout, cancel).Stop()
+	if _, err := c.Enter(ctx, OSPFd, "hang"); !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("entering: %v", err)
+	}
+	if err := s.Configure(ctx, "fine"); err != nil {
+		t.Errorf("after waiting: %v", err)
+	}
+	if err := s.Configure(ctx, "hang"); !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("typing: %v", err)
+	}
+}
+
 // TestSection with a daemon that answers only when it has heard all, and in one piece.
 func TestSection(t *testing.T) {
 	const fine = "\x00\x00\x00\x00"

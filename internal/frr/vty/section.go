@@ -11,16 +11,18 @@ import (
 type Section struct {
 	conn   net.Conn
 	daemon string
-	limit  int
+	opt    Options
 }
 
 // Enter types the line that begins a section, and stays there. That creates a section that is missing.
 func (c *Client) Enter(ctx context.Context, daemon, line string) (*Section, error) {
+	ctx, cancel := c.opt.bound(ctx)
+	defer cancel()
 	conn, err := c.connect(ctx, daemon)
 	if err != nil {
 		return nil, err
 	}
-	s := &Section{conn: conn, daemon: daemon, limit: c.opt.MaxOutput}
+	s := &Section{conn: conn, daemon: daemon, opt: c.opt}
 	if err := s.Configure(ctx, "enable", "configure terminal", line); err != nil {
 		s.Close()
 		return nil, err
@@ -31,7 +33,9 @@ func (c *Client) Enter(ctx context.Context, daemon, line string) (*Section, erro
 // Configure types lines into the section. The daemon refuses them if somebody has removed it
 // meanwhile. After an error the Section is only good for Close.
 func (s *Section) Configure(ctx context.Context, lines ...string) error {
-	one := newSession(ctx, s.conn, s.daemon, s.limit)
+	ctx, cancel := s.opt.bound(ctx)
+	defer cancel()
+	one := newSession(ctx, s.conn, s.daemon, s.opt.MaxOutput)
 	defer one.stop()
 	out, err := one.run(lines...)
 	if len(out) > 0 { // to FRR a section that is gone is worth only a warning

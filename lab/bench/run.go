@@ -196,11 +196,7 @@ func (r *runner) runCase(ctx context.Context, e *env, c *testCase) error {
 	samples := map[string][]trial.Sample{}
 	failures := 0
 	for done := 0; done < r.n(c.name, timers); {
-		one, steal, err := e.trial(ctx, c)
-		if err == nil && r.o.MaxSteal > 0 && steal > r.o.MaxSteal {
-			r.printf(" (%s at %.0f%% steal)", shortest(one), steal)
-			continue
-		}
+		one, err := r.undisturbed(func() (map[string]trial.Sample, float64, error) { return e.trial(ctx, c) })
 		if err == nil {
 			for kind, s := range one {
 				samples[kind] = append(samples[kind], s)
@@ -215,7 +211,7 @@ func (r *runner) runCase(ctx context.Context, e *env, c *testCase) error {
 		if err := e.lab.SaveLogs(logs); err != nil {
 			return err
 		}
-		if failures > 2 || ctx.Err() != nil {
+		if failures > 2 || ctx.Err() != nil || errors.Is(err, errDisturbed) {
 			return fmt.Errorf("measure %s with %s: %w", c.name, timers, err)
 		}
 	}

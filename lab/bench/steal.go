@@ -1,9 +1,30 @@
 package bench
 
 import (
+	"errors"
 	"fmt"
 	"os"
+
+	"srr/lab/trial"
 )
+
+// disturbedMost trials in a row outlast a burst of steal time, which takes minutes. A machine that
+// has more all the time would never finish.
+const disturbedMost = 50
+
+var errDisturbed = errors.New("one trial after the other had too much steal time")
+
+// undisturbed repeats a trial until it has no more steal time than is allowed.
+func (r *runner) undisturbed(once func() (map[string]trial.Sample, float64, error)) (map[string]trial.Sample, error) {
+	for range disturbedMost {
+		one, steal, err := once()
+		if err != nil || r.o.MaxSteal <= 0 || steal <= r.o.MaxSteal {
+			return one, err
+		}
+		r.printf(" (%s at %.0f%% steal)", shortest(one), steal)
+	}
+	return nil, errDisturbed
+}
 
 // processorTimes are the ticks of all processors since the boot, and those of them in which the
 // hypervisor ran something else although this machine had work to do.

@@ -1,6 +1,11 @@
 package bench
 
-import "testing"
+import (
+	"io"
+	"testing"
+
+	"srr/lab/trial"
+)
 
 func TestSteal(t *testing.T) {
 	before, err := parseProcessorTimes("cpu  100 1 50 800 2 0 7 40 30 0\ncpu0 50 1 25 400 1 0 3 20 15 0\n")
@@ -16,5 +21,29 @@ func TestSteal(t *testing.T) {
 	}
 	if now, err := readProcessorTimes(); err != nil || now.all == 0 {
 		t.Errorf("this machine: %+v, %v", now, err)
+	}
+}
+
+func TestUndisturbed(t *testing.T) {
+	for _, c := range []struct {
+		name              string
+		maxSteal          float64
+		disturbed, trials int
+		fails             bool
+	}{
+		{"every trial counts", 0, 3, 1, false},
+		{"a burst", 2, 3, 4, false},
+		{"steal time all day", 2, 10000, disturbedMost, true},
+	} {
+		r, trials := &runner{o: Options{MaxSteal: c.maxSteal, Log: io.Discard}}, 0
+		_, err := r.undisturbed(func() (map[string]trial.Sample, float64, error) {
+			if trials++; trials <= c.disturbed {
+				return nil, 3, nil
+			}
+			return nil, 2, nil
+		})
+		if trials != c.trials || (err != nil) != c.fails {
+			t.Errorf("%s: %d trials, want %d: %v", c.name, trials, c.trials, err)
+		}
 	}
 }

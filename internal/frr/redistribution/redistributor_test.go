@@ -67,6 +67,7 @@ func (f *fakeFRR) line(line string) {
 		f.router = slices.DeleteFunc(f.router, func(l string) bool { return strings.HasPrefix(l, strings.Join(fields[1:], " ")) })
 	case f.context == "router ospf":
 		f.router = append(f.router, strings.Replace(line, "metric-type 2 ", "", 1))
+	case slices.Contains(f.maps[f.context], line): // it keeps its place
 	case f.context != "" && len(fields) > 1: // replaces a line of its kind
 		kind := strings.Join(fields[:len(fields)-1], " ")
 		f.maps[f.context] = slices.DeleteFunc(f.maps[f.context], func(l string) bool { return strings.HasPrefix(l, kind+" ") })
@@ -228,7 +229,7 @@ func TestNoShortcutInUse(t *testing.T) {
 			t.Errorf("metric %d: %v\n%s", metric, err, f)
 		}
 	}
-	if err := r.Touch(t.Context()); err != nil || f.take() != "route-map SRR permit 1000\nset tag 1\nexit" {
+	if err := r.Touch(t.Context()); err != nil || f.take() != "route-map SRR permit 1000\nset tag 1\nmatch ip address prefix-list SRR\nexit" {
 		t.Errorf("touched: %v\n%s", err, f)
 	}
 }
@@ -248,7 +249,8 @@ func TestTouch(t *testing.T) {
 		if err := r.Touch(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if got, want := f.take(), "route-map SRR permit 991\nset tag "+tag+"\nexit\nroute-map SRR permit 1000\nset tag "+tag+"\nexit"; got != want {
+		lines := "\nset tag " + tag + "\nmatch ip address prefix-list SRR\nexit"
+		if got, want := f.take(), "route-map SRR permit 991"+lines+"\nroute-map SRR permit 1000"+lines; got != want {
 			t.Errorf("sent\n%s\nwant\n%s", got, want)
 		}
 	}
@@ -285,6 +287,25 @@ func TestTouchLowerMetric(t *testing.T) {
 	}
 	if typed, err := r.Ensure(t.Context(), prefixes(p1)); err != nil || len(typed) > 0 {
 		t.Errorf("the tag is taken for a stranger's: %v, %q", err, typed)
+	}
+}
+
+// An entry that is removed between the reading and the typing is made anew by that.
+func TestTouchMakesNoEntryThatPermitsAll(t *testing.T) {
+	for _, gone := range []string{"SRR permit 991", "SRR permit 999", "SRR permit 1000"} {
+		s := &slow{fakeFRR: fake(t)}
+		r := New(s)
+		if _, err := r.Ensure(t.Context(), prefixes(p1)); err != nil {
+			t.Fatal(err)
+		}
+		if err := setMetric(t, r, netip.MustParsePrefix(p1), 999); err != nil {
+			t.Fatal(err)
+		}
+		match := s.maps[gone][0]
+		s.meanwhile = func() { delete(s.maps, gone) }
+		if err := r.Touch(t.Context()); err != nil || !slices.Contains(s.maps[gone], match) {
+			t.Errorf("%s has %q, without %q: %v", gone, s.maps[gone], match, err)
+		}
 	}
 }
 

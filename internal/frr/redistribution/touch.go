@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"srr/internal/frr/vty"
 )
@@ -39,16 +40,23 @@ func (r *Redistributor) Touch(ctx context.Context) error {
 			return nil, fmt.Errorf("touch the announcements: route-map %s is not what it was made", name)
 		}
 		for _, e := range entries { // alike, so that nothing changes with the shortcut
-			lines = append(lines, entryLines(e.seq, entries[0].otherTag())...)
+			lines = append(lines, e.tagLines(entries[0].otherTag())...)
 		}
 		for _, e := range is.maps[name] {
 			if !e.base() && e.expected() && len(is.levelPrefixes(e.seq)) > 0 {
-				lines = append(lines, entryLines(e.seq, e.otherTag())...)
+				lines = append(lines, e.tagLines(e.otherTag())...)
 			}
 		}
 		return lines, nil
 	})
 	return err
+}
+
+// tagLines type a tag into the entry, and what it matches again: where somebody has removed it since
+// it was read, they make a new one, which would permit everything.
+func (e entry) tagLines(tag string) []string {
+	match := slices.IndexFunc(e.lines, func(l string) bool { return strings.HasPrefix(l, matchLine("")) })
+	return entryLines(e.seq, tag, e.lines[match]) // all that are expected have one
 }
 
 // otherTag is the line for the tag that the entry does not set.

@@ -109,10 +109,15 @@ func (m *moving) see(s *api.Snapshot) (over bool, err error) {
 		return true, nil
 	}
 	if why := m.obstacle(s, u, there, elsewhere); why != "" {
+		if m.inForce(u) {
+			why += "; it happens later unless you call it off: srrctl unmove " + m.word
+		}
 		return true, fmt.Errorf("the move of %s to %s has failed: %s", m.unit, m.title, why)
 	}
 	return false, nil
 }
+
+func (m *moving) inForce(u *api.Unit) bool { return u.Moved() != nil && u.Moved().Node == m.target }
 
 // obstacle says why the move does not end without an operator; "" while it still may.
 func (m *moving) obstacle(s *api.Snapshot, u *api.Unit, there, elsewhere []member) string {
@@ -122,7 +127,6 @@ func (m *moving) obstacle(s *api.Snapshot, u *api.Unit, there, elsewhere []membe
 		}
 	}
 	target, err := s.FindNode(m.target.String())
-	inForce := u.Moved() != nil && u.Moved().Node == m.target
 	switch {
 	case err != nil || target.State == api.NodeDown:
 		return m.title + " cannot be reached"
@@ -130,7 +134,7 @@ func (m *moving) obstacle(s *api.Snapshot, u *api.Unit, there, elsewhere []membe
 		return "srrd is silent there"
 	case slices.ContainsFunc(there, func(x member) bool { return x.Occupies() && !x.failed() }):
 		return "" // A move counts as over as soon as its target has started.
-	case !inForce:
+	case !m.inForce(u):
 		return cmp.Or(failure(there), "it was called off, or has expired")
 	case target.Has(api.FlagDrained), target.Has(api.FlagMaintenance), target.Has(api.FlagLeaving):
 		return m.title + " is drained, in maintenance or shutting down"

@@ -75,7 +75,7 @@ func TestMoveIsAwaited(t *testing.T) {
 		"its start fails":              {frames: []api.Snapshot{webOn(spent, "started+", "stopping"), webOn(spent, "started+", "failed")}, err: "web failed there: start failed: no such file", code: exitFailed},
 		"it fails and cannot be ended": {frames: []api.Snapshot{webOn(spent, "stopped", "failed held")}, err: "web failed there", code: exitFailed},
 		"it is called off":             {frames: []api.Snapshot{webOn(moved, "started+", "starting"), webOn(back, "started+", "stopped")}, err: "called off", code: exitFailed},
-		"the target dies":              {frames: []api.Snapshot{down(webOn(moved, "started+", "starting"), 1)}, err: "n2 cannot be reached", code: exitFailed},
+		"the target dies":              {frames: []api.Snapshot{down(webOn(moved, "started+", "starting"), 1)}, err: "n2 cannot be reached; it happens later unless you call it off: srrctl unmove web", code: exitFailed},
 		"this node is cut off":         {frames: []api.Snapshot{blind}, err: "n1 cannot see how it ends", code: exitFailed},
 		"it is removed":                {frames: []api.Snapshot{gone}, err: "not configured any more", code: exitFailed},
 		"the stream breaks":            {frames: []api.Snapshot{before}, broken: true, err: "no longer known how it ends: reset", code: exitFailed},

@@ -169,7 +169,7 @@ type ServiceSection struct {
 	Check CheckSection `yaml:"check"`
 	// How long a primitive may take before it is killed.
 	Timeouts TimeoutsSection `yaml:"timeouts"`
-	// Restarts in place, before another node takes over.
+	// Restarts in place, before another node takes over. The first comes at once, the next ones after 1, 2 and 4 s.
 	Restarts RestartsSection `yaml:"restarts"`
 	// How long after a failure this node may run the service again, if no other does. Doubles with each failure.
 	FailureTimeout time.Duration `yaml:"failure-timeout" min:"1s" max:"168h"`

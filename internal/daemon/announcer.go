@@ -78,6 +78,7 @@ func (d *Daemon) wants(o *node.Output) (ws []routing.Want) {
 			w := d.address(name, a)
 			if w.Announce = r.Announce && !slices.Contains(r.Withheld, a); w.Announce {
 				w.Inherited, w.Newest, w.Claim = r.Inherited, d.core.NewestClaim(name), d.core.Claim(name)
+				w.Successor = r.Successor
 			} else {
 				w.Succeeded = d.core.Succeeded(name)
 			}

@@ -51,7 +51,9 @@ type Route struct {
 	// Unreached: the network would not hear of one of them. The service is better off on another node, and
 	// runs here if there is none: its other addresses may work.
 	Unreached bool
-	Err       string
+	// Awaited: the route of WantRoute.Successor for one of them is known to be missing.
+	Awaited bool
+	Err     string
 }
 
 // Idle tells that no connection is open to the addresses that Output.Drains names for a unit.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"srr/internal/discovery"
+	"srr/internal/routerid"
 	"srr/internal/service"
 )
 
@@ -51,6 +52,8 @@ type WantRoute struct {
 	Withheld  []netip.Addr // those of them that are not announced, whatever becomes of the others
 	// Inherited: with Announce, only what the last daemon left, for as long as that lives.
 	Inherited bool
+	// Successor is taking the service over in a move that overlaps: tell while its route is missing. 0: nobody.
+	Successor routerid.ID
 }
 
 // CheckWant is how checks of a service should run now.
@@ -102,6 +105,7 @@ func (n *Node) Output() Output {
 type shown struct {
 	own, announce, inherited, watch, check, drains bool
 	want                                           CheckWant
+	successor                                      routerid.ID
 }
 
 // show brings routes, checks and watch up to date. An output keeps its maps for
@@ -115,6 +119,9 @@ func (n *Node) show(o *Output) {
 		s.own, s.announce = n.wantRoute(i)
 		s.inherited = s.announce && i.serving.inherited
 		s.drains = s.announce && i.unit.overlap.awaitsIdle()
+		if s.announce {
+			s.successor = i.unit.overlap.to
+		}
 		if s.check {
 			s.want = CheckWant{Now: i.checked.now, Every: i.check.every}
 		}
@@ -131,7 +138,9 @@ func (n *Node) show(o *Output) {
 	for _, i := range n.order {
 		name, s := i.spec.Name, &i.shown
 		if s.own {
-			o.Routes[name] = WantRoute{Addresses: i.spec.Addresses, Announce: s.announce, Withheld: i.address.withheld, Inherited: s.inherited}
+			o.Routes[name] = WantRoute{
+				Addresses: i.spec.Addresses, Announce: s.announce, Withheld: i.address.withheld, Inherited: s.inherited, Successor: s.successor,
+			}
 		}
 		if s.drains {
 			o.Drains[i.unit.Key] = append(o.Drains[i.unit.Key], i.spec.Addresses...)

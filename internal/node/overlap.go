@@ -19,6 +19,7 @@ import (
 //	starts, is checked, says Prepared
 //	                                     waits until no connection is open, ends Draining
 //	announces, says Announced
+//	                                     waits until it sees that route
 //	                                     withdraws, answers what still arrives, stops
 //
 // Each side goes by what the other one says now, and nothing of it is saved. So when either
@@ -26,8 +27,8 @@ import (
 // the successor never announces beside a holder that has not let it.
 
 const (
-	// spreadFor is how long both announce. The successor's record may be faster than its route,
-	// which goes through zebra; 30 ms are enough on a host that has nothing else to do.
+	// spreadFor is how long both announce. The successor's route has to reach all routers, and their
+	// kernels; 30 ms are enough on hosts that have nothing else to do.
 	spreadFor = 200 * time.Millisecond
 	// overlapLinger takes the place of lingerFor: here no packet is to be lost, also on a busy host.
 	overlapLinger = 300 * time.Millisecond
@@ -42,6 +43,7 @@ type overlap struct {
 	to         routerid.ID   // the successor
 	preparedAt time.Duration // since when that is known to be prepared; 0: it is not
 	servesAt   time.Duration // since when it is known to announce; 0: it does not
+	unrouted   bool          // it says that it announces, but its route has not arrived
 	draining   bool          // connections keep the addresses here
 	idle       bool          // none was open when the successor was prepared
 
@@ -109,8 +111,10 @@ func (n *Node) followSuccessor(u *unit) {
 		*o = overlap{to: v.outranks}
 	}
 	serves := v.betterServes()
-	n.noteSince(&o.servesAt, serves)
-	n.noteSince(&o.preparedAt, serves || anySays(v.of(o.to), discovery.Prepared))
+	// While its route is missing no time counts: to stop here would leave the clients with nobody.
+	o.unrouted = u.routeAwaited(v.of(o.to))
+	n.noteSince(&o.servesAt, serves && !o.unrouted)
+	n.noteSince(&o.preparedAt, (serves || anySays(v.of(o.to), discovery.Prepared)) && !o.unrouted)
 	o.idle = o.idle && o.preparedAt != 0
 	// A daemon that stops has no time for connections: see handOverFor. Where no packet arrives, none ends.
 	o.draining = u.drainFor() > 0 && !o.idle && !serves && !n.orders.leaving && !v.unreached() && !n.announcer.lost
@@ -123,6 +127,17 @@ func (n *Node) followSuccessor(u *unit) {
 	}
 	o.draining, o.idle = false, true
 	n.tellOverlap(u, service.DrainEnded, "connections are still open after "+u.drainFor().String())
+}
+
+// routeAwaited reports whether the successor says that it announces the addresses of a member, and the
+// network does not. Its record goes straight to ospfd, but its route through zebra, which may hang.
+// With another file it has other addresses, and those of this node are waited for in vain.
+func (u *unit) routeAwaited(successor *selection.Facts) bool {
+	return slices.ContainsFunc(u.members, func(i *instance) bool {
+		return i.address.Awaited && slices.ContainsFunc(successor.Members, func(m *discovery.Instance) bool {
+			return m.Service == i.spec.Name && m.Flags.Has(discovery.Announced) && len(without(i.spec.Addresses, m.Addresses)) == 0
+		})
+	})
 }
 
 // noteSince keeps since when something is so; 0 while it is not.
@@ -230,6 +245,8 @@ func (o *overlap) awaited() string {
 	switch {
 	case o.servesAt != 0:
 		return "routers to learn the way to " + o.to.String() + ": then it stops"
+	case o.unrouted:
+		return "the route of " + o.to.String() + ", which no router has: it serves until then (srrctl status there)"
 	case o.awaitsIdle():
 		return "its open connections to end, for drain-for at most: then " + o.to.String() + " takes over"
 	case o.to != 0:

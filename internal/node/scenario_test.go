@@ -142,6 +142,11 @@ func (w *world) command(line string) {
 			h.unreached[name] = true
 		}
 		h.step(node.Tick{})
+	case "unrouted": // unrouted HOST yes|no: what it announces reaches no router, and it does not know
+		w.hosts[f[1]].unrouted = f[2] == "yes"
+		for _, h := range w.hosts {
+			h.step(node.Tick{})
+		}
 	case "partition": // partition n1,n2 n3: 9 is without any router
 		for k, part := range f[1:] {
 			for _, n := range strings.Split(part, ",") {

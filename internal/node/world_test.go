@@ -93,6 +93,7 @@ type host struct {
 	told      map[routerid.ID]discovery.Reach // what its daemon was told last
 	full      bool                            // its router has exchanged databases with it
 	unreached map[string]bool                 // services one of whose addresses the network would not hear of from here
+	unrouted  bool                            // no router has what it announces
 	medium    bool
 	saved     map[string]json.RawMessage         // the state file
 	lsdb      map[discovery.Key]discovery.Record // flooded by others and itself
@@ -569,6 +570,9 @@ func (h *host) applyRoutes(o node.Output) bool {
 			}
 		}
 		want.Unreached = h.unreached[name]
+		for _, next := range h.w.hosts {
+			want.Awaited = want.Awaited || next.unrouted && next.id == o.Routes[name].Successor
+		}
 		now := announced(o.Routes[name])
 		if o.Routes[name].Inherited {
 			now = slices.DeleteFunc(now, func(a netip.Addr) bool { return !slices.Contains(h.announced[name], a) })

@@ -6,6 +6,8 @@ import (
 	"context"
 	"net/netip"
 	"time"
+
+	"srr/internal/routerid"
 )
 
 // Want is one address that this node may have to serve. One that is not named is neither owned
@@ -25,6 +27,8 @@ type Want struct {
 	// address is about to withdraw it, and packets should come here already.
 	Newest bool
 	Claim  uint64 // with Announce: that of the service on this node; a newer one is higher
+	// Successor: with Announce, the router that is about to announce the address, too, and to take it over.
+	Successor routerid.ID
 	// Succeeded: without Announce, another node is taking the service over from this one, which works.
 	// Packets may go on coming here until routers know the new way.
 	Succeeded bool
@@ -83,6 +87,8 @@ type State struct {
 	Lost bool
 	// Asking: the network is being told of the address, or asked about it. What Unable says is from before.
 	Asking bool
+	// Awaited: the network has this node's route, and not yet that of Want.Successor. False if that is not known.
+	Awaited bool
 }
 
 // Announcer owns and announces addresses. It is declarative: the driver computes the difference.

@@ -36,6 +36,7 @@ func TestOverlap(t *testing.T) {
 	}})
 	f.must(f.k.Settled(f.ctx))
 	t.Run("no packet is lost", f.sub((*fixture).losesNothing))
+	t.Run("the next node's zebra hangs", f.sub((*fixture).awaitsRoute))
 	t.Run("a connection drains", f.sub((*fixture).drains))
 	t.Run("a connection stays too long", f.sub((*fixture).drainEnds))
 }
@@ -53,6 +54,39 @@ func (f *fixture) left(service, from, to string) {
 
 func (f *fixture) losesNothing() {
 	const moves = 50
+	on := f.k.Holder(f.ctx, "echo")
+	f.withoutLoss(func() {
+		for range moves {
+			f.must(f.k.Move(f.ctx, "echo", after[on]))
+			f.left("echo", on, after[on])
+			on = after[on]
+		}
+	})
+}
+
+// awaitsRoute: the holder goes by the route of the next node, and not by its word. A node that has
+// noticed the fault starts nothing.
+func (f *fixture) awaitsRoute() {
+	on := f.k.Holder(f.ctx, "echo")
+	next := after[on]
+	shows := func(host, text string, command ...string) {
+		f.eventually(host+" to say "+text, func() bool {
+			out, _ := f.srrctl(host, command...)
+			return strings.Contains(out, text)
+		})
+	}
+	f.withoutLoss(func() {
+		f.must(f.l.Signal(next, "zebra", syscall.SIGSTOP))
+		f.must(f.k.Move(f.ctx, "echo", next))
+		shows(on, "which no router has", "explain", "echo")
+		shows(next, "ospfd hears nothing from zebra", "status")
+		f.must(f.l.Signal(next, "zebra", syscall.SIGCONT))
+		f.left("echo", on, next)
+	})
+}
+
+// withoutLoss does something while the client sends 1,000 packets a second.
+func (f *fixture) withoutLoss(do func()) {
 	// UDP is answered by the process, and not by the kernel. An answer that is late is not lost.
 	p, err := probe.Start(probe.Config{
 		Namespace: f.l.NodeNamespace("cl"), Targets: []netip.Addr{lab.ServiceAddr(0)},
@@ -62,17 +96,12 @@ func (f *fixture) losesNothing() {
 	// The first announcement may still be on its way to the routers. What is lost until then, no move has lost.
 	f.eventually("answers", func() bool { return p.Answered(0) })
 	began := time.Now()
-	on := f.k.Holder(f.ctx, "echo")
-	for range moves {
-		f.must(f.k.Move(f.ctx, "echo", after[on]))
-		f.left("echo", on, after[on])
-		on = after[on]
-	}
+	do()
 	f.must(f.k.Settled(f.ctx))
 	results, err := p.Stop()
 	f.must(err)
 	r := results[0]
-	f.Logf("%d moves, %d packets: no answer for %s", moves, r.Sent, r.Dark(began))
+	f.Logf("%d packets: no answer for %s", r.Sent, r.Dark(began))
 	if r.Dark(began) > 0 {
 		f.Errorf("packets were lost after %s: %+v", began, r.Gaps)
 	}

@@ -55,6 +55,7 @@ type Announcer struct {
 	undone  map[netip.Addr]time.Duration // addresses that ospfd has withdrawn, and when
 	repeat  []netip.Addr                 // of which zebra has missed the last change
 	hidden  map[netip.Addr]error         // which zebra hides until it is started anew
+	noZebra error                        // why no address gets from the kernel to ospfd
 
 	// All below is the goroutine's.
 	changed   func()
@@ -96,6 +97,8 @@ func (a *Announcer) Run(ctx context.Context, changed func()) {
 		select {
 		case <-a.jobs.some:
 			a.jobs.do()
+		case <-a.LSDB.successors.arrived:
+			changed()
 		case <-look.C:
 			a.look()
 		case <-ctx.Done():
@@ -119,6 +122,7 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 	}
 	states := a.Addresses.Set(want)
 	a.note(states)
+	awaited := a.LSDB.await(want)
 
 	wants, had := make(map[netip.Addr]routing.Want, len(want)), maps.Clone(states)
 	a.mu.Lock()
@@ -131,6 +135,10 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 		wants[w.Addr] = w
 		s := states[w.Addr]
 		s.Asking, s.Unable = a.verdict.about(w.Addr)
+		s.Awaited = awaited[w.Addr]
+		if s.Unable == nil {
+			s.Unable = a.noZebra
+		}
 		if err := a.hidden[w.Addr]; err != nil {
 			s.Unable, s.Lost = err, true
 		}

@@ -114,6 +114,10 @@ func (h hostRoute) compare(o hostRoute) int {
 	return cmp.Or(cmp.Compare(h.router, o.router), h.addr.Compare(o.addr))
 }
 
+func (h hostRoute) in(routes map[netip.Addr][]HostRoute) bool {
+	return slices.ContainsFunc(routes[h.addr], func(r HostRoute) bool { return r.Router == h.router })
+}
+
 // announcementsAsked is for how many addresses of this node ospfd is asked in one look. The other
 // nodes share as many again, and each has at least one.
 const announcementsAsked = 16
@@ -211,12 +215,9 @@ func (a *Announcer) redistributeAnew() {
 // of this node, or than the records of the others, with what those say.
 func (a *Announcer) disagreements(others *Others) map[hostRoute]bool {
 	out := map[hostRoute]bool{}
-	has := func(h hostRoute) bool {
-		return slices.ContainsFunc(others.Routes[h.addr], func(r HostRoute) bool { return r.Router == h.router })
-	}
 	for addr := range a.wants {
 		h, announced := hostRoute{a.RouterID, addr}, a.states[addr].Announced
-		if addr.Is4() && announced != has(h) {
+		if addr.Is4() && announced != h.in(others.Routes) {
 			out[h] = announced
 		}
 	}
@@ -226,7 +227,7 @@ func (a *Announcer) disagreements(others *Others) map[hostRoute]bool {
 		// A node that knows that its address is dark does not say any more that it announces
 		// it, and one that waits for its first check has not begun to.
 		h := hostRoute{s.Router, s.Addr}
-		if a.held.seen[h] || has(h) {
+		if a.held.seen[h] || h.in(others.Routes) {
 			seen[h] = true
 		}
 		if s.Addr.Is4() && (seen[h] || s.Announced) && !slices.ContainsFunc(others.Routes[s.Addr], leads) {

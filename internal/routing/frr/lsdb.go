@@ -19,12 +19,13 @@ type LSDB struct {
 	db          *lsdb.DB
 	topology    topology
 	withdrawals withdrawals
+	successors  successors
 	version     uint64
 }
 
 // NewLSDB returns an empty one, of the router self.
 func NewLSDB(self routerid.ID) *LSDB {
-	return &LSDB{self: self, db: lsdb.New(lsdb.Limits{}), topology: newTopology(), withdrawals: newWithdrawals()}
+	return &LSDB{self: self, db: lsdb.New(lsdb.Limits{}), topology: newTopology(), withdrawals: newWithdrawals(), successors: newSuccessors()}
 }
 
 // Reset forgets everything: ospfd shows it anew.
@@ -50,6 +51,8 @@ func (l *LSDB) Update(w lsdb.Where, raw []byte) {
 	defer l.mu.Unlock()
 	if addr, _, host := hostRouteOf(&lsa); host && lsa.Header.AdvRouter == l.self {
 		l.withdrawals.update(addr, lsa.Header.IsMaxAge(), ticks.SinceBoot())
+	} else if host {
+		l.successors.update(hostRoute{lsa.Header.AdvRouter, addr})
 	}
 	l.install(w, lsa)
 	l.topology.update(lsdb.KeyOf(w, lsa.Header), raw[:lsa.Header.Length])
@@ -119,6 +122,10 @@ type HostRoute struct {
 func (l *LSDB) HostRoutes() map[netip.Addr][]HostRoute {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	return l.hostRoutes()
+}
+
+func (l *LSDB) hostRoutes() map[netip.Addr][]HostRoute {
 	out := map[netip.Addr][]HostRoute{}
 	now := ticks.SinceBoot()
 	for e := range l.db.All() {

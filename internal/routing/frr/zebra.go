@@ -2,6 +2,7 @@ package frr
 
 import (
 	"context"
+	"errors"
 	"regexp"
 	"strconv"
 	"time"
@@ -24,11 +25,14 @@ const (
 	zebraUntold = "zebra was restarted, and ospfd has given it no routes: services of this host reach nobody outside of its own networks"
 )
 
+var errNoZebra = errors.New("ospfd hears nothing from zebra")
+
 // zebraLooks are the looks at zebra.
 type zebraLooks struct {
 	fault string // of the last look
 	since int    // so many looks ago it began
 	told  int    // routes that ospfd has told it; one that is started anew counts from 0
+	heard bool   // it has answered before, so its socket is where it is looked for
 }
 
 // watchZebra sees to it that somebody is told when zebra is away. ospfd and all routers go on
@@ -59,6 +63,7 @@ func (a *Announcer) zebraIs(fault string, told int) (replay bool) {
 	if !a.asking.done {
 		*z, fault, told = zebraLooks{}, "", 0
 	}
+	z.heard = z.heard || a.asking.done && fault != zebraSilent
 	was := z.fault
 	if z.since++; fault != was {
 		z.fault, z.since = fault, 0
@@ -71,7 +76,24 @@ func (a *Announcer) zebraIs(fault string, told int) (replay bool) {
 		fault = "" // it may just be starting
 	}
 	a.Operator.Alarm(alarm.Zebra, a.RouterID, fault)
+	a.withoutZebra(z.heard && (fault == zebraSilent || fault == zebraAlone))
 	return replay
+}
+
+// withoutZebra has the next Set say whether no address can be announced, so that nothing starts here.
+// What is announced stays so, and is not moved.
+func (a *Announcer) withoutZebra(so bool) {
+	var why error
+	if so {
+		why = errNoZebra
+	}
+	a.mu.Lock()
+	was := a.noZebra
+	a.noZebra = why
+	a.mu.Unlock()
+	if (was != nil) != so {
+		a.changed()
+	}
 }
 
 func (a *Announcer) replayRoutes() {

@@ -2,6 +2,7 @@ package frr
 
 import (
 	"errors"
+	"net/netip"
 	"strings"
 	"testing"
 
@@ -68,6 +69,30 @@ func TestZebraBack(t *testing.T) {
 		}
 		if replay := x.zebraIs(c.fault, c.told); replay != c.replay || (x.heard.alarms[1][alarm.Zebra] != "") != c.alarm {
 			t.Errorf("look %d, %q: replay %v, alarm %q", i, c.fault, replay, x.heard.alarms[1][alarm.Zebra])
+		}
+	}
+}
+
+// TestNothingStartsWithoutZebra: but a zebra that has never answered may only have its socket elsewhere.
+func TestNothingStartsWithoutZebra(t *testing.T) {
+	const addr = "10.71.100.1"
+	x := newTested(t, addr)
+	x.begin()
+	for i, c := range []struct {
+		fault  string
+		unable bool
+	}{
+		{zebraSilent, false},
+		{zebraSilent, false},
+		{"", false},
+		{zebraSilent, false},
+		{zebraSilent, true},
+		{zebraAlone, true},
+		{"", false},
+	} {
+		x.zebraIs(c.fault, 9)
+		if s := x.set(prepared(addr)...)[netip.MustParseAddr(addr)]; (s.Unable != nil) != c.unable || s.Lost {
+			t.Errorf("look %d, %q: %+v", i, c.fault, s)
 		}
 	}
 }

@@ -16,8 +16,13 @@ func (j *jobs) add(f func()) {
 	j.mu.Lock()
 	j.list = append(j.list, f)
 	j.mu.Unlock()
+	signal(j.some)
+}
+
+// signal wakes who waits for a channel of capacity 1, and never blocks.
+func signal(c chan<- struct{}) {
 	select {
-	case j.some <- struct{}{}:
+	case c <- struct{}{}:
 	default:
 	}
 }

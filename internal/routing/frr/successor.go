@@ -21,10 +21,7 @@ func newSuccessors() successors {
 // update takes an AS-external LSA of another router.
 func (s *successors) update(h hostRoute) {
 	if s.awaited[h] {
-		select {
-		case s.arrived <- struct{}{}:
-		default:
-		}
+		signal(s.arrived)
 	}
 }
 

@@ -45,10 +45,7 @@ func (w *withdrawals) withdrawn(a netip.Addr, at time.Duration) {
 	}
 	delete(w.announced, a)
 	w.noticed[a] = at
-	select {
-	case w.some <- struct{}{}:
-	default:
-	}
+	signal(w.some)
 }
 
 // Before release 10.4 ospfd does not tell its own clients that it withdraws an LSA, but only

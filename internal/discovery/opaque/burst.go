@@ -5,42 +5,45 @@ import "time"
 // Many records that somebody waits for come at once when a node with many
 // services is lost. What nobody waits for, such as that they have started, leaves
 // the routers to them and to the routes of the services: so long for each of them,
-// from the first on, and at most for half of the time.
+// and at most for half of the time.
 const (
 	burstEach = time.Millisecond
 	burstMax  = time.Second
-	burstSpan = 2 * burstMax
 	// Afterwards they go one in so long, while there are so many: routes may be late.
 	bulk     = 64
 	bulkPace = 2 * time.Millisecond
 )
 
-// burst counts the records and routes that somebody waits for.
+// burst is the time that is left to the records and routes that somebody waits for.
 type burst struct {
-	since time.Time
-	count int
-	paced time.Time // of the others, none before
+	end    time.Time
+	length time.Duration // of all its parts; the next burst begins no sooner than as long after its end
+	paced  time.Time     // of the others, none before
 }
 
+// add makes room for n more, from now on: an earlier record that is long gone has used none of it.
 func (r *burst) add(now time.Time, n int) {
-	if now.Sub(r.since) >= burstSpan {
-		*r = burst{since: now}
+	if !now.Before(r.end.Add(r.length)) {
+		r.length = 0
 	}
-	r.count += n
+	if more := min(time.Duration(n)*burstEach, burstMax-r.length); more > 0 {
+		r.end, r.length = later(r.end, now).Add(more), r.length+more
+	}
 }
 
 // over is when the next record may go that nobody waits for.
-func (r *burst) over() time.Time {
-	over := r.since.Add(min(time.Duration(r.count)*burstEach, burstMax))
-	if r.paced.After(over) {
-		return r.paced
-	}
-	return over
-}
+func (r *burst) over() time.Time { return later(r.end, r.paced) }
 
 // goes notes that such a record goes, and how many of all are left.
 func (r *burst) goes(now time.Time, left int) {
 	if left > bulk {
 		r.paced = now.Add(bulkPace)
 	}
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
 }

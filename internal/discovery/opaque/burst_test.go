@@ -32,6 +32,20 @@ func TestBurst(t *testing.T) {
 	}
 }
 
+// A node is lost soon after the last record, such as the one for its return.
+func TestBurstAfterAnEarlierRecord(t *testing.T) {
+	start := time.Unix(1000, 0)
+	for _, gap := range []time.Duration{burstEach, 500 * time.Millisecond, 1900 * time.Millisecond, time.Hour} {
+		var r burst
+		r.add(start, 1)
+		now := start.Add(gap)
+		r.add(now, 100)
+		if got := r.over().Sub(now); got != 100*burstEach {
+			t.Errorf("%s later, 100 routes have the routers for %s", gap, got)
+		}
+	}
+}
+
 // A bulk goes slowly, so that others can come in between; a few go at once.
 func TestBulkIsPaced(t *testing.T) {
 	start := time.Unix(1000, 0)

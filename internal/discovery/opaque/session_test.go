@@ -206,7 +206,7 @@ func TestOverdueInABurst(t *testing.T) {
 	requests(t, c, start)
 	c.Answered(start, Answer{Verdict: Refused, Err: errors.New("not ready")})
 	now := start.Add(retryRefused)
-	c.burst = burst{since: now, count: 500}
+	c.burst.add(now, 500)
 	if asked := requests(t, c, now); len(asked) != 0 {
 		t.Fatalf("in a burst: %v", asked)
 	}
@@ -237,7 +237,6 @@ func TestManyStartedWait(t *testing.T) {
 			}
 		}
 		now := start.Add(time.Second)
-		c.burst = burst{}
 		set(1000, service.Started, now)
 		some := func(at time.Time) bool {
 			return slices.ContainsFunc(requests(t, c, at), func(r Request) bool { return r.Kind == Originate })

@@ -241,7 +241,8 @@ func linkDown(ctx context.Context, e *env) (trial.Trial, error) {
 // linkDown takes the link from n1 over which the client reaches an address there.
 func (e *env) linkDown(to netip.Addr) trial.Trial {
 	return trial.Trial{
-		ICMP: []netip.Addr{to},
+		ICMP:     []netip.Addr{to},
+		Interval: 500 * time.Microsecond, // the whole gap is as long as three or four of the usual ones
 		Fault: func(context.Context) error {
 			link, err := usedLink(e, to)
 			if err != nil {

@@ -16,34 +16,31 @@ const (
 
 // burst is the time that is left to the records and routes that somebody waits for.
 type burst struct {
-	end    time.Time
-	length time.Duration // of all its parts; the next burst begins no sooner than as long after its end
-	paced  time.Time     // of the others, none before
+	end   time.Time
+	used  time.Duration // of burstMax; the time in which nothing waits gives it back
+	paced time.Time     // of the others, none before
 }
 
-// add makes room for n more, from now on: an earlier record that is long gone has used none of it.
+// add makes room for n more, from now on.
 func (r *burst) add(now time.Time, n int) {
-	if !now.Before(r.end.Add(r.length)) {
-		r.length = 0
+	if free := now.Sub(r.end); free > 0 {
+		r.end, r.used = now, max(r.used-free, 0)
 	}
-	if more := min(time.Duration(n)*burstEach, burstMax-r.length); more > 0 {
-		r.end, r.length = later(r.end, now).Add(more), r.length+more
-	}
+	more := min(time.Duration(n)*burstEach, burstMax-r.used)
+	r.end, r.used = r.end.Add(more), r.used+more
 }
 
 // over is when the next record may go that nobody waits for.
-func (r *burst) over() time.Time { return later(r.end, r.paced) }
+func (r *burst) over() time.Time {
+	if r.paced.After(r.end) {
+		return r.paced
+	}
+	return r.end
+}
 
 // goes notes that such a record goes, and how many of all are left.
 func (r *burst) goes(now time.Time, left int) {
 	if left > bulk {
 		r.paced = now.Add(bulkPace)
 	}
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }

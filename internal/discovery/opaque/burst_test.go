@@ -27,7 +27,7 @@ func TestBurst(t *testing.T) {
 		}
 		now = now.Add(time.Millisecond)
 	}
-	if waits > goes || goes > 2*waits {
+	if waits > goes+burstMax || goes > 2*waits {
 		t.Errorf("waits for %s of %s", waits, waits+goes)
 	}
 }
@@ -57,5 +57,51 @@ func TestBulkIsPaced(t *testing.T) {
 	r.goes(start, bulk+1)
 	if got := r.over().Sub(start); got != bulkPace {
 		t.Errorf("the next goes after %s", got)
+	}
+}
+
+// Single records do not keep a burst that is long over from being forgotten.
+func TestBurstLongAfterALargeOne(t *testing.T) {
+	now := time.Unix(1000, 0)
+	var r burst
+	r.add(now, 900)
+	now = r.over()
+	for range 75 { // a minute
+		now = now.Add(800 * time.Millisecond)
+		r.add(now, 1)
+	}
+	now = now.Add(800 * time.Millisecond)
+	r.add(now, 500)
+	if got := r.over().Sub(now); got != 500*burstEach {
+		t.Errorf("500 routes have the routers for %s", got)
+	}
+}
+
+// Whatever is added when, no wait is longer than burstMax, nor are they more than half of the time.
+func TestBurstBounds(t *testing.T) {
+	for _, n := range []int{1, 3, 65, 400, 999, 5000} {
+		for _, every := range []int{1, 2, 7, 130, 799, 1000, 1999, 2000} {
+			now := time.Unix(1000, 0)
+			var r burst
+			var row, all time.Duration
+			const steps = 30_000
+			for k := range steps {
+				if k%every == 0 {
+					r.add(now, n)
+				}
+				if row += time.Millisecond; now.Before(r.over()) {
+					all += time.Millisecond
+				} else {
+					row = 0
+				}
+				if row > burstMax {
+					t.Fatalf("%d every %d ms: waits for %s in a row", n, every, row)
+				}
+				now = now.Add(time.Millisecond)
+			}
+			if all > steps*time.Millisecond/2+burstMax/2 {
+				t.Errorf("%d every %d ms: waits for %s", n, every, all)
+			}
+		}
 	}
 }

@@ -163,8 +163,8 @@ func (c *Core) Deadline(now time.Time) time.Time {
 		return d // the next answers come first
 	}
 	d = earlier(d, earlier(c.nextAudit, c.notices.due()))
-	if over := c.burst.over(); len(c.outbox.todo) > 0 && now.Before(over) {
-		d = earlier(d, over)
+	if len(c.outbox.todo) > 0 {
+		d = earlier(d, c.burst.over()) // which may have passed since the last step
 	}
 	return earlier(d, c.outbox.deadline())
 }

@@ -218,6 +218,23 @@ func TestOverdueInABurst(t *testing.T) {
 	}
 }
 
+// The session reads the clock once for Step and again for Deadline. A burst may end in between.
+func TestBurstEndsBetweenStepAndDeadline(t *testing.T) {
+	c := up(t)
+	c.Set(start, []discovery.Record{record(self, 1, 1)})
+	requests(t, c, start)
+	c.Answered(start, Answer{Verdict: Refused, Err: errors.New("not ready")})
+	now := start.Add(retryRefused)
+	c.burst.add(now, 1)
+	over := c.burst.over()
+	if asked := requests(t, c, over.Add(-time.Microsecond)); len(asked) != 0 {
+		t.Fatalf("in a burst: %v", asked)
+	}
+	if d := c.Deadline(over); d.After(over) {
+		t.Errorf("a record is due, and the next step is in %s", d.Sub(over))
+	}
+}
+
 // Many services that have started at once leave the routers to their routes first; a few do not wait.
 func TestManyStartedWait(t *testing.T) {
 	for n, waits := range map[int]bool{bulk: false, bulk + 1: true} {

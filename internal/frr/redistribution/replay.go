@@ -38,3 +38,21 @@ func (r *Redistributor) Replay(ctx context.Context) error {
 	}
 	return r.write(ctx, []string{"router ospf", fmt.Sprint("maximum-paths ", other), fmt.Sprint("maximum-paths ", paths), "exit"})
 }
+
+// redistributed is how many IPv4 routes zebra has told ospfd of, in `show zebra client`.
+var redistributed = regexp.MustCompile(`(?ms)^Client: ospf\s.*?^Redist:v4 +(\d+)`)
+
+// Resubscribe has a zebra that was restarted alone tell ospfd the connected routes again, and reports
+// whether that was needed. ospfd forgets to ask the new one (8.4 to 10.7), so no address would come or go
+// any more. It is done only then: the announcements are away for a moment, and a second time ospfd 8.4
+// would not get the old addresses back. ErrForeign if the redistribution is the operator's.
+func (r *Redistributor) Resubscribe(ctx context.Context) (needed bool, err error) {
+	clients, err := r.vty.Show(ctx, vty.Zebra, "show zebra client")
+	if err != nil {
+		return false, fmt.Errorf("ask zebra for its clients: %w", err)
+	}
+	if m := redistributed.FindSubmatch(clients); m == nil || string(m[1]) != "0" {
+		return false, nil
+	}
+	return true, r.Anew(ctx)
+}

@@ -136,7 +136,7 @@ func routeOf(addrs []netip.Addr, states map[netip.Addr]routing.State) node.Route
 		r.Announced = r.Announced || s.Announced
 		r.Awaited = r.Awaited || s.Awaited
 		// What runs is not moved for a moment's fault, and nothing comes here meanwhile.
-		r.Unreached = r.Unreached || s.By != routing.OSPF && s.Unable != nil && (s.Lost || !s.Announced)
+		r.Unreached = r.Unreached || s.Unrouted || s.By != routing.OSPF && s.Unable != nil && (s.Lost || !s.Announced)
 		if r.Err == "" {
 			r.Err = errorText(s.Err)
 		}

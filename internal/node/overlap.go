@@ -24,7 +24,8 @@ import (
 //
 // Each side goes by what the other one says now, and nothing of it is saved. So when either
 // fails, dies or changes its mind, the other one is where it would be without any overlap; but
-// the successor never announces beside a holder that has not let it.
+// the successor never announces beside a holder that has not let it. A holder that finds a better node
+// announcing already, after a restart or a split, enters at the wait for that route.
 
 const (
 	// spreadFor is how long both announce. The successor's route has to reach all routers, and their
@@ -89,9 +90,6 @@ func (n *Node) mayHandOver(u *unit) bool {
 	v := &u.view
 	if v.outranks == 0 || len(v.unit.Elsewhere) > 0 || !u.mayOverlap() || !n.serves(u) || n.maintenance() {
 		return false
-	}
-	if u.overlap.to == 0 && v.betterServes() {
-		return false // nobody has planned that: the network was split
 	}
 	return !slices.ContainsFunc(v.of(v.outranks).Members, func(m *discovery.Instance) bool { return !m.Flags.Has(discovery.Overlap) })
 }
@@ -226,10 +224,6 @@ func (u *unit) mayStartBeside(b *blocker) bool {
 	return b.hold.HandsOver() && !f.Unknown && u.mayOverlap() &&
 		!slices.ContainsFunc(f.Members, func(m *discovery.Instance) bool { return m.Holds() && !m.Flags.Has(discovery.HandsOver) }) &&
 		!slices.ContainsFunc(u.view.unit.Elsewhere, func(e selection.Elsewhere) bool { return e.Node == b.node && e.Instance.Holds() })
-}
-
-func anySays(f *selection.Facts, flag discovery.InstanceFlags) bool {
-	return slices.ContainsFunc(f.Members, func(m *discovery.Instance) bool { return m.Flags.Has(flag) })
 }
 
 func (n *Node) tellOverlap(u *unit, reason service.Reason, detail string) {

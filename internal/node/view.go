@@ -97,6 +97,10 @@ func (v *view) blocked() string {
 	return v.blockers[0].String()
 }
 
+func anySays(f *selection.Facts, flag discovery.InstanceFlags) bool {
+	return slices.ContainsFunc(f.Members, func(m *discovery.Instance) bool { return m.Flags.Has(flag) })
+}
+
 // inTheWay says what would keep a node from starting though the holder stopped: then
 // it must not be made to stop.
 func (v *view) inTheWay(node routerid.ID) string {
@@ -115,6 +119,7 @@ func (v *view) hinders(node routerid.ID) (first *blocker) {
 		unclear := b.node == v.unclear
 		switch {
 		case b.node == v.holder && !unclear && b.passes() || b.node == node:
+		case b.hold.HandsOver() && v.holder != 0 && anySays(v.of(v.holder), discovery.Unreached): // that move will not end
 		case first == nil, first.passes() && !b.passes(), first.passes() == b.passes() && b.node < first.node:
 			first = b
 		}

@@ -65,7 +65,7 @@ func (f *fixture) losesNothing() {
 }
 
 // awaitsRoute: the holder goes by the route of the next node, and not by its word. A node that has
-// noticed the fault starts nothing.
+// noticed the fault gives up what has no route, and starts nothing until zebra is back.
 func (f *fixture) awaitsRoute() {
 	on := f.k.Holder(f.ctx, "echo")
 	next := after[on]
@@ -78,11 +78,12 @@ func (f *fixture) awaitsRoute() {
 	f.withoutLoss(func() {
 		f.must(f.l.Signal(next, "zebra", syscall.SIGSTOP))
 		f.must(f.k.Move(f.ctx, "echo", next))
-		shows(on, "which no router has", "explain", "echo")
 		shows(next, "ospfd hears nothing from zebra", "status")
-		f.must(f.l.Signal(next, "zebra", syscall.SIGCONT))
-		f.left("echo", on, next)
+		f.left("echo", next, on)
 	})
+	// zebra catches up with an address that came and went, so routers may have that route for a moment.
+	f.must(f.l.Signal(next, "zebra", syscall.SIGCONT))
+	f.left("echo", on, next)
 }
 
 // withoutLoss does something while the client sends 1,000 packets a second.

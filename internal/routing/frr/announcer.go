@@ -55,7 +55,8 @@ type Announcer struct {
 	undone  map[netip.Addr]time.Duration // addresses that ospfd has withdrawn, and when
 	repeat  []netip.Addr                 // of which zebra has missed the last change
 	hidden  map[netip.Addr]error         // which zebra hides until it is started anew
-	noZebra error                        // why no address gets from the kernel to ospfd
+	noZebra bool                         // no address gets from the kernel to ospfd
+	recent  map[netip.Addr]bool          // announced since zebra was last seen to work
 
 	// All below is the goroutine's.
 	changed   func()
@@ -78,7 +79,8 @@ var _ routing.Announcer = (*Announcer)(nil)
 func New(o Options, c Config) *Announcer {
 	a := &Announcer{
 		Options: o, redist: redistribution.New(o.VTY), jobs: newJobs(), undone: map[netip.Addr]time.Duration{},
-		hidden: map[netip.Addr]error{}, changed: func() {}, config: c, metrics: metrics{byAddr: map[netip.Addr]*announcement{}},
+		hidden: map[netip.Addr]error{}, recent: map[netip.Addr]bool{},
+		changed: func() {}, config: c, metrics: metrics{byAddr: map[netip.Addr]*announcement{}},
 	}
 	a.applyHold()
 	return a
@@ -97,7 +99,7 @@ func (a *Announcer) Run(ctx context.Context, changed func()) {
 		select {
 		case <-a.jobs.some:
 			a.jobs.do()
-		case <-a.LSDB.successors.arrived:
+		case <-a.LSDB.successors.changed:
 			changed()
 		case <-look.C:
 			a.look()
@@ -121,8 +123,8 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 		a.Addresses.Repeat(addr)
 	}
 	states := a.Addresses.Set(want)
-	a.note(states)
-	awaited := a.LSDB.await(want)
+	added := a.note(states)
+	awaited, unrouted := a.LSDB.await(want), a.unrouted(added)
 
 	wants, had := make(map[netip.Addr]routing.Want, len(want)), maps.Clone(states)
 	a.mu.Lock()
@@ -135,9 +137,9 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 		wants[w.Addr] = w
 		s := states[w.Addr]
 		s.Asking, s.Unable = a.verdict.about(w.Addr)
-		s.Awaited = awaited[w.Addr]
-		if s.Unable == nil {
-			s.Unable = a.noZebra
+		s.Awaited, s.Unrouted = awaited[w.Addr], s.Announced && unrouted[w.Addr]
+		if s.Unable == nil && a.noZebra {
+			s.Unable = errNoZebra
 		}
 		if err := a.hidden[w.Addr]; err != nil {
 			s.Unable, s.Lost = err, true
@@ -148,19 +150,25 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 	return states
 }
 
-// note tells the database what this node has withdrawn itself.
-func (a *Announcer) note(states map[netip.Addr]routing.State) {
+// note tells the database what this node has withdrawn itself, and returns what it has begun to announce.
+func (a *Announcer) note(states map[netip.Addr]routing.State) (added []netip.Addr) {
 	for addr := range a.announced {
 		if !states[addr].Announced {
 			a.LSDB.withdrew(addr)
 		}
 	}
+	before := a.announced
 	a.announced = make(map[netip.Addr]bool, len(states))
 	for addr, s := range states {
-		if s.Announced {
-			a.announced[addr] = true
+		if !s.Announced {
+			continue
+		}
+		a.announced[addr] = true
+		if !before[addr] {
+			added = append(added, addr)
 		}
 	}
+	return added
 }
 
 // wanted takes over what was wanted and came of it.

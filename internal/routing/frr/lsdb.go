@@ -25,7 +25,10 @@ type LSDB struct {
 
 // NewLSDB returns an empty one, of the router self.
 func NewLSDB(self routerid.ID) *LSDB {
-	return &LSDB{self: self, db: lsdb.New(lsdb.Limits{}), topology: newTopology(), withdrawals: newWithdrawals(), successors: newSuccessors()}
+	return &LSDB{
+		self: self, db: lsdb.New(lsdb.Limits{}), topology: newTopology(), withdrawals: newWithdrawals(),
+		successors: successors{changed: make(chan struct{}, 1)},
+	}
 }
 
 // Reset forgets everything: ospfd shows it anew.
@@ -51,8 +54,6 @@ func (l *LSDB) Update(w lsdb.Where, raw []byte) {
 	defer l.mu.Unlock()
 	if addr, _, host := hostRouteOf(&lsa); host && lsa.Header.AdvRouter == l.self {
 		l.withdrawals.update(addr, lsa.Header.IsMaxAge(), ticks.SinceBoot())
-	} else if host {
-		l.successors.update(hostRoute{lsa.Header.AdvRouter, addr})
 	}
 	l.install(w, lsa)
 	l.topology.update(lsdb.KeyOf(w, lsa.Header), raw[:lsa.Header.Length])
@@ -73,12 +74,14 @@ func (l *LSDB) install(w lsdb.Where, lsa packet.LSA) {
 	}
 	_, _ = l.db.Install(ticks.SinceBoot(), w, lsa)
 	l.version++
+	l.successors.update(lsa.Header.Type)
 }
 
 func (l *LSDB) remove(w lsdb.Where, h packet.Header) {
 	if _, there := l.db.Get(lsdb.KeyOf(w, h)); there {
 		l.db.Remove(w, h)
 		l.version++
+		l.successors.update(h.Type)
 	}
 }
 

@@ -10,40 +10,66 @@ import (
 	"srr/internal/routing"
 )
 
+var moving = netip.MustParseAddr("10.71.100.1")
+
+// routeToMoving is the LSA with which a router announces that address.
+func routeToMoving(by routerid.ID, age uint16) packet.LSA {
+	return packet.LSA{
+		Header: packet.Header{Age: age, Type: packet.TypeExternal, ID: packet.QuadFrom(moving), AdvRouter: by, Seq: packet.InitialSeq},
+		Body:   &packet.External{Mask: hostMask, ExternalMetric: packet.ExternalMetric{Type2: true, Metric: 1000}},
+	}
+}
+
+func (x *tested) show(l packet.LSA) {
+	x.t.Helper()
+	raw, err := l.Seal()
+	if err != nil {
+		x.t.Fatal(err)
+	}
+	x.LSDB.Update(lsdb.Where{}, raw)
+}
+
+// Whenever the next Set would say something else, somebody has to be woken to call it.
 func TestSuccessorIsAwaited(t *testing.T) {
-	addr := netip.MustParseAddr("10.71.100.1")
-	x := newTested(t, addr.String())
-	for _, c := range []struct {
-		what             string
-		by               routerid.ID
-		age              uint16
-		arrived, awaited bool
-	}{
-		{"a third router, and this node's own route is not known", 3, 0, false, false},
-		{"this node", 1, 0, false, true},
-		{"a third router withdraws", 3, 3600, false, true},
-		{"the successor", 2, 0, true, false},
-		{"the successor withdraws", 2, 3600, false, true},
-	} {
-		l := packet.LSA{
-			Header: packet.Header{Age: c.age, Type: packet.TypeExternal, ID: packet.QuadFrom(addr), AdvRouter: c.by, Seq: packet.InitialSeq},
-			Body:   &packet.External{Mask: hostMask, ExternalMetric: packet.ExternalMetric{Type2: true, Metric: 1000}},
-		}
-		raw, err := l.Seal()
-		if err != nil {
-			t.Fatal(err)
-		}
-		x.LSDB.Update(lsdb.Where{}, raw)
-		arrived := len(x.LSDB.successors.arrived) > 0
-		if arrived {
-			<-x.LSDB.successors.arrived
-		}
-		awaited := x.set(routing.Want{Addr: addr, Announce: true, Successor: 2})[addr].Awaited
-		if arrived != c.arrived || awaited != c.awaited {
-			t.Errorf("%s: arrived %v, awaited %v", c.what, arrived, awaited)
+	x := newTested(t, moving.String())
+	woken := func() bool {
+		select {
+		case <-x.LSDB.successors.changed:
+			return true
+		default:
+			return false
 		}
 	}
-	if x.set(routing.Want{Addr: addr, Announce: true})[addr].Awaited {
+	stub := func(seq int32, links ...packet.RouterLink) packet.LSA {
+		return packet.LSA{Header: packet.Header{Type: packet.TypeRouter, ID: 2, AdvRouter: 2, Seq: packet.InitialSeq + seq}, Body: &packet.Router{Links: links}}
+	}
+	want := routing.Want{Addr: moving, Announce: true, Successor: 2}
+	was := x.set(want)[moving].Awaited
+	for _, c := range []struct {
+		what    string
+		lsa     packet.LSA
+		awaited bool
+	}{
+		{"a third router, and this node's own route is not known", routeToMoving(3, 0), false},
+		{"this node", routeToMoving(1, 0), true},
+		{"a third router withdraws", routeToMoving(3, 3600), true},
+		{"the successor", routeToMoving(2, 0), false},
+		{"the successor withdraws", routeToMoving(2, 3600), true},
+		{"the successor by a stub link", stub(0, packet.RouterLink{Type: packet.LinkStub, ID: packet.QuadFrom(moving), Data: hostMask}), false},
+		{"that link goes", stub(1), true},
+		{"this node withdraws", routeToMoving(1, 3600), false},
+	} {
+		x.show(c.lsa)
+		told := woken()
+		is := x.set(want)[moving].Awaited
+		if is != c.awaited || is != was && !told {
+			t.Errorf("%s: awaited %v, woken %v", c.what, is, told)
+		}
+		was = is
+	}
+	want.Successor = 0
+	x.set(want)
+	if x.show(routeToMoving(1, 0)); woken() || x.set(want)[moving].Awaited {
 		t.Error("awaited without a successor")
 	}
 }

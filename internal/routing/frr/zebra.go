@@ -3,6 +3,8 @@ package frr
 import (
 	"context"
 	"errors"
+	"maps"
+	"net/netip"
 	"regexp"
 	"strconv"
 	"time"
@@ -61,7 +63,7 @@ func (a *Announcer) watchZebra(ctx context.Context) {
 func (a *Announcer) zebraIs(fault string, told int) (replay bool) {
 	z := &a.zebra
 	if !a.asking.done {
-		*z, fault, told = zebraLooks{}, "", 0
+		*z, fault, told = zebraLooks{heard: z.heard}, "", 0
 	}
 	z.heard = z.heard || a.asking.done && fault != zebraSilent
 	was := z.fault
@@ -71,6 +73,9 @@ func (a *Announcer) zebraIs(fault string, told int) (replay bool) {
 	if fault == "" || fault == zebraUntold {
 		replay = told < z.told || fault == zebraUntold && z.since%replayEvery == 1
 		z.told = told
+		a.mu.Lock()
+		clear(a.recent)
+		a.mu.Unlock()
 	}
 	if was == "" {
 		fault = "" // it may just be starting
@@ -81,19 +86,34 @@ func (a *Announcer) zebraIs(fault string, told int) (replay bool) {
 }
 
 // withoutZebra has the next Set say whether no address can be announced, so that nothing starts here.
-// What is announced stays so, and is not moved.
 func (a *Announcer) withoutZebra(so bool) {
-	var why error
-	if so {
-		why = errNoZebra
-	}
 	a.mu.Lock()
 	was := a.noZebra
-	a.noZebra = why
+	a.noZebra = so
 	a.mu.Unlock()
-	if (was != nil) != so {
+	if was != so {
 		a.changed()
 	}
+}
+
+// unrouted takes the addresses that were announced just now, and returns those that came too late for a
+// zebra that has been lost since. Older ones are never among them: routers keep their routes, also
+// where the database shows an aggregate in their place.
+func (a *Announcer) unrouted(added []netip.Addr) map[netip.Addr]bool {
+	a.mu.Lock()
+	for _, addr := range added {
+		a.recent[addr] = true
+	}
+	var late map[netip.Addr]bool
+	if a.noZebra {
+		late = maps.Clone(a.recent)
+	}
+	a.mu.Unlock()
+	if len(late) > 0 {
+		routes := a.LSDB.HostRoutes()
+		maps.DeleteFunc(late, func(addr netip.Addr, _ bool) bool { return hostRoute{a.RouterID, addr}.in(routes) })
+	}
+	return late
 }
 
 func (a *Announcer) replayRoutes() {
@@ -104,6 +124,11 @@ func (a *Announcer) replayRoutes() {
 		return
 	}
 	a.Log.Info("zebra was away, and ospfd tells it all routes again")
+	if needed, err := a.redist.Resubscribe(ctx); err != nil {
+		a.Log.Warn("zebra was away, and may tell ospfd of no address any more: systemctl restart frr", "err", err)
+	} else if needed {
+		a.Log.Info("zebra was away, and tells ospfd of the addresses again")
+	}
 }
 
 // ospfClient is ospfd among the clients of zebra, and of how many routes it has told.

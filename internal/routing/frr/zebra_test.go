@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"srr/internal/alarm"
+	"srr/internal/routing"
 )
 
 func TestZebraFault(t *testing.T) {
@@ -95,4 +96,52 @@ func TestNothingStartsWithoutZebra(t *testing.T) {
 			t.Errorf("look %d, %q: %+v", i, c.fault, s)
 		}
 	}
+}
+
+// A zebra that has answered once has its socket where it is looked for, whatever becomes of ospfd.
+func TestZebraStaysLostWhileOspfdIsAskedAnew(t *testing.T) {
+	const addr = "10.71.100.1"
+	x := newTested(t, addr)
+	x.begin()
+	for _, fault := range []string{"", zebraSilent, zebraSilent} {
+		x.zebraIs(fault, 9)
+	}
+	unable := func() error { return x.set(prepared(addr)...)[netip.MustParseAddr(addr)].Unable }
+	if unable() == nil {
+		t.Fatal("the loss is not noticed")
+	}
+	x.asking.done = false // as in ensure and Ended
+	x.zebraIs(zebraSilent, 0)
+	x.asking.done = true
+	for range 60 {
+		x.zebraIs(zebraSilent, 0)
+	}
+	if unable() == nil {
+		t.Error("zebra has been silent for a minute, and services may start")
+	}
+}
+
+// Only what came after zebra's last answer, and has no route, is better off elsewhere.
+func TestUnroutedWithoutZebra(t *testing.T) {
+	old := routing.Want{Addr: netip.MustParseAddr("10.71.100.2"), Announce: true}
+	late := routing.Want{Addr: moving, Announce: true}
+	x := newTested(t, old.Addr.String(), moving.String())
+	x.set(old, routing.Want{Addr: moving, Prepare: true})
+	x.begin()
+	x.zebraIs("", 9)
+	expect := func(when string, unrouted bool) {
+		t.Helper()
+		if s := x.set(old, late); s[old.Addr].Unrouted || s[moving].Unrouted != unrouted {
+			t.Errorf("%s: %+v", when, s)
+		}
+	}
+	expect("before the loss is noticed", false)
+	x.zebraIs(zebraSilent, 0)
+	x.zebraIs(zebraSilent, 0)
+	expect("afterwards", true)
+	x.show(routeToMoving(1, 0))
+	expect("with a route", false)
+	x.show(routeToMoving(1, 3600))
+	x.zebraIs("", 9)
+	expect("when zebra is back", false)
 }

@@ -34,6 +34,7 @@ type zebraLooks struct {
 	fault string // of the last look
 	since int    // so many looks ago it began
 	told  int    // routes that ospfd has told it; one that is started anew counts from 0
+	works bool   // it answers, and ospfd is its client
 	heard bool   // it has answered before, so its socket is where it is looked for
 }
 
@@ -50,8 +51,12 @@ func (a *Announcer) watchZebra(ctx context.Context) {
 		}
 		cancel()
 		a.jobs.add(func() {
+			worked := a.zebra.works
 			if a.zebraIs(fault, told) {
 				go a.replayRoutes()
+			}
+			if a.zebra.works && !worked { // it may be a new one, also where nobody saw the old one end
+				go a.resubscribe()
 			}
 		})
 	}
@@ -70,7 +75,8 @@ func (a *Announcer) zebraIs(fault string, told int) (replay bool) {
 	if z.since++; fault != was {
 		z.fault, z.since = fault, 0
 	}
-	if fault == "" || fault == zebraUntold {
+	z.works = a.asking.done && (fault == "" || fault == zebraUntold)
+	if z.works {
 		replay = told < z.told || fault == zebraUntold && z.since%replayEvery == 1
 		z.told = told
 		a.mu.Lock()
@@ -124,8 +130,13 @@ func (a *Announcer) replayRoutes() {
 		return
 	}
 	a.Log.Info("zebra was away, and ospfd tells it all routes again")
+}
+
+func (a *Announcer) resubscribe() {
+	ctx, cancel := context.WithTimeout(context.Background(), shortly)
+	defer cancel()
 	if needed, err := a.redist.Resubscribe(ctx); err != nil {
-		a.Log.Warn("zebra was away, and may tell ospfd of no address any more: systemctl restart frr", "err", err)
+		a.Log.Warn("zebra may tell ospfd of no address: systemctl restart frr", "err", err)
 	} else if needed {
 		a.Log.Info("zebra was away, and tells ospfd of the addresses again")
 	}

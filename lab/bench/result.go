@@ -15,8 +15,8 @@ import (
 
 // Entry is one line of bench.json: what n repetitions of a case gave.
 type Entry struct {
-	// Case is what happened, asked by ICMP or UDP every 2 ms (of 100 addresses and
-	// more, each every 20 to 100 ms); with httpSuffix the same, asked by HTTP
+	// Case is what happened, asked by ICMP or UDP every 2 ms (a lost link every 0.5 ms; of
+	// 100 addresses and more, each every 20 to 100 ms); with httpSuffix the same, asked by HTTP
 	// every 20 ms; with knownSuffix the part of the gap since ospfd knew.
 	Case     string  `json:"case"`
 	Timers   string  `json:"timers"`

@@ -213,25 +213,16 @@ func TestOverdueInABurst(t *testing.T) {
 	if d := c.Deadline(now); !d.Equal(c.burst.over()) {
 		t.Errorf("deadline after %s, want %s", d.Sub(now), c.burst.over().Sub(now))
 	}
-	if asked := requests(t, c, c.burst.over()); len(asked) != 1 || asked[0].Kind != Originate {
-		t.Errorf("after the burst: %v", asked)
-	}
-}
-
-// The session reads the clock once for Step and again for Deadline. A burst may end in between.
-func TestBurstEndsBetweenStepAndDeadline(t *testing.T) {
-	c := up(t)
-	c.Set(start, []discovery.Record{record(self, 1, 1)})
-	requests(t, c, start)
-	c.Answered(start, Answer{Verdict: Refused, Err: errors.New("not ready")})
-	now := start.Add(retryRefused)
-	c.burst.add(now, 1)
+	// The session reads the clock once for Step and again for Deadline. A burst may end in between.
 	over := c.burst.over()
 	if asked := requests(t, c, over.Add(-time.Microsecond)); len(asked) != 0 {
-		t.Fatalf("in a burst: %v", asked)
+		t.Fatalf("just before its end: %v", asked)
 	}
 	if d := c.Deadline(over); d.After(over) {
 		t.Errorf("a record is due, and the next step is in %s", d.Sub(over))
+	}
+	if asked := requests(t, c, over); len(asked) != 1 || asked[0].Kind != Originate {
+		t.Errorf("after the burst: %v", asked)
 	}
 }
 

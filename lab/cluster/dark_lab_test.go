@@ -61,10 +61,7 @@ func newDark(t *testing.T, before func(f *fixture)) (f *fixture, vip string) {
 // service on n1, and looks for the alarm there and on n3, which is behind a router.
 func TestDark(t *testing.T) {
 	f, vip := newDark(t, func(*fixture) {})
-	f.eventually("a ping of n3", func() bool {
-		_, err := f.l.Exec(f.ctx, "n3", "ping", "-c", "1", "-W", "1", vip)
-		return err == nil
-	})
+	f.allWell(vip)
 	const noWay = "no router has a route to 10.71.100.1, which n1 runs"
 	filter := func(rules string) func(f *fixture) {
 		return func(f *fixture) {
@@ -107,7 +104,9 @@ func TestDark(t *testing.T) {
 			map[string]string{"n1": "no connection to ospfd", "n3": "cannot be reached any more"},
 		},
 	} {
-		t.Run(l.name, f.sub(func(f *fixture) { f.dark(l) }))
+		if !t.Run(l.name, f.sub(func(f *fixture) { f.dark(l); f.allWell(vip) })) {
+			return // what was taken away may still be, so the others would fail for nothing
+		}
 	}
 }
 
@@ -133,7 +132,19 @@ func (f *fixture) dark(l layer) {
 	if l.mend != nil {
 		l.mend(f)
 	}
+}
+
+// allWell waits until n1 alone serves the address, and nobody has an alarm. A fault may have moved it to n3, which
+// serves on until the route of n1 is back, and would hide the next fault.
+func (f *fixture) allWell(vip string) {
 	f.eventually("all to be well", func() bool {
+		if f.state("n1", "vip") != "active/started" || f.state("n3", "vip") != "active/stopped" {
+			return false
+		}
+		// Routes are compared once a second. After answers for so long, no alarm is still on its way.
+		if _, err := f.l.Exec(f.ctx, "n3", "ping", "-c", "3", "-i", "0.5", "-w", "2", vip); err != nil {
+			return false
+		}
 		for _, host := range []string{"n1", "n3"} {
 			s, err := f.k.Snapshot(f.ctx, host)
 			if err != nil || slices.ContainsFunc(s.Alarms, func(a api.Alarm) bool { return a.Code != "redistribution" }) {

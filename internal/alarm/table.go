@@ -85,7 +85,7 @@ var Kinds = []Kind{
 	{
 		Code: Announcement, Severity: Critical,
 		Advice: "does zebra answer (vtysh -d zebra -c 'show version')? A distribute-list, a summary-address, an OSPF interface with that subnet? srrctl doctor",
-		Means:  "No router has a route to an address that a node announces, or routers still have one to an address that was withdrawn. The alarm names the node.",
+		Means:  "No router has a route to an address that a node announces, or routers still have one to an address that was withdrawn. In a planned move the holder serves on meanwhile. The alarm names the node.",
 		Do:     "On that node, `srrctl doctor`. Does zebra answer (`vtysh -d zebra -c 'show version'`)? Does a `distribute-list`, a `summary-address` or an OSPF interface with that subnet keep the address back? Until it is fixed: `srrctl drain`. If ospfd still announces what is gone, restart FRR.",
 	},
 	{

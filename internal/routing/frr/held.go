@@ -230,13 +230,17 @@ func (a *Announcer) disagreements(others *Others) map[hostRoute]bool {
 		if a.held.seen[h] || h.in(others.Routes) {
 			seen[h] = true
 		}
-		if s.Addr.Is4() && (seen[h] || s.Announced) && !slices.ContainsFunc(others.Routes[s.Addr], leads) {
+		missing := !slices.ContainsFunc(others.Routes[s.Addr], leads) || a.succeeds(h) && !h.in(others.Routes)
+		if s.Addr.Is4() && (seen[h] || s.Announced) && missing {
 			out[h] = true
 		}
 	}
 	a.held.seen = seen
 	return out
 }
+
+// succeeds reports whether a router is taking an address over from this node, whose own route hides that one is missing.
+func (a *Announcer) succeeds(h hostRoute) bool { return a.wants[h.addr].Successor == h.router }
 
 // wrongRoute is a host route that is missing, or there although it should not be.
 type wrongRoute struct {
@@ -288,8 +292,16 @@ func (a *Announcer) tellWrong(wrong []wrongRoute, others *Others) {
 	a.held.dark = map[routerid.ID]bool{}
 	for id, ws := range about {
 		a.held.dark[id] = true
-		a.Operator.Alarm(alarm.Announcement, id, fmt.Sprintf("no router has a route to %s, which %s runs", addresses(ws), others.nameOf(id)))
+		a.Operator.Alarm(alarm.Announcement, id, a.othersText(ws, others.nameOf(id)))
 	}
+}
+
+func (a *Announcer) othersText(wrong []wrongRoute, node string) string {
+	dark := slices.DeleteFunc(slices.Clone(wrong), func(w wrongRoute) bool { return a.succeeds(w.hostRoute) })
+	if len(dark) > 0 {
+		return fmt.Sprintf("no router has a route to %s, which %s runs", addresses(dark), node)
+	}
+	return fmt.Sprintf("the move of %s waits: no router has the route that %s announces, so this node serves on", addresses(wrong), node)
 }
 
 func (o *Others) nameOf(id routerid.ID) string {

@@ -11,6 +11,7 @@ import (
 	"srr/internal/frr/doctor"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
+	"srr/internal/routerid"
 	"srr/internal/routing"
 )
 
@@ -51,6 +52,39 @@ func TestAnnouncedToNobody(t *testing.T) {
 	look(stale)
 	x.asking.done = false // the medium is lost
 	look("")
+}
+
+// TestMoveThatWaitsIsTold: clients miss nothing while the holder serves on, but a drain would never end.
+func TestMoveThatWaitsIsTold(t *testing.T) {
+	addr := netip.MustParseAddr("10.71.100.1")
+	x := newTested(t, "10.71.100.1")
+	x.asking.done = true
+	own, next := HostRoute{Router: x.RouterID}, HostRoute{Router: 2}
+	const waits = "the move of 10.71.100.1 waits: no router has the route that n2 announces, so this node serves on"
+	for _, c := range []struct {
+		name      string
+		successor routerid.ID
+		announced bool
+		routes    []HostRoute
+		want      []string
+	}{
+		{"no move", 0, true, []HostRoute{own}, nil},
+		{"the next node is not ready", 2, false, []HostRoute{own}, nil},
+		{"its route is missing", 2, true, []HostRoute{own}, []string{waits}},
+		{"its route has arrived", 2, true, []HostRoute{own, next}, nil},
+	} {
+		x.held.seen = nil
+		x.set(routing.Want{Addr: addr, Announce: true, Successor: c.successor})
+		for range 2 {
+			x.see(Others{
+				Routes:  map[netip.Addr][]HostRoute{addr: c.routes},
+				Serving: []Serving{{Router: 2, Node: "n2", Addr: addr, Announced: c.announced}},
+			})
+		}
+		if got := x.heard.texts(); !slices.Equal(got, c.want) {
+			t.Errorf("%s: want %q, got %q", c.name, c.want, got)
+		}
+	}
 }
 
 // TestTheSameIsNotComparedAgain, until the kernel or the others have something else.

@@ -54,7 +54,7 @@ func describeIntent(in discovery.Intent) string {
 	s := in.Author + ": "
 	switch in.Kind {
 	case discovery.IntentRun:
-		s += "run"
+		s += "run on the best node"
 	case discovery.IntentStopped:
 		s += "stop"
 	case discovery.IntentPrefer:

@@ -57,7 +57,8 @@ func (d *Daemon) logEvent(e node.Event) {
 
 // tookOver writes down how long each leg of a start took.
 func (d *Daemon) tookOver(service string, t *takeover) {
-	detail := status.Named(d.snapshot.Load(), t.String())
+	t.lost = status.Named(d.snapshot.Load(), t.lost) // Searching the whole text would cost a failover 15 µs for each service.
+	detail := t.String()
 	d.log.Info("took over", "service", service, "detail", detail)
 	d.events.Append(journal.Event{Time: time.Now(), Node: d.cfg.Name, Service: service, Reason: "took over", Detail: detail})
 }

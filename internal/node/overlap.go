@@ -95,10 +95,11 @@ func (n *Node) mayHandOver(u *unit) bool {
 }
 
 // betterServes reports whether a node that ranks better announces the unit. It need not be the
-// successor: a still better one may have claimed the unit since.
+// successor: a still better one may have claimed the unit since. But only the successor's route is
+// looked for, so another node does not count if it knows that nobody hears of its own.
 func (v *view) betterServes() bool {
 	return slices.ContainsFunc(v.order[:max(v.self, 0)], func(c selection.Candidate) bool {
-		return c.Eligible() && anySays(v.of(c.Node), discovery.Announced)
+		return c.Eligible() && (c.Node == v.outranks || !c.Unreached) && anySays(v.of(c.Node), discovery.Announced)
 	})
 }
 

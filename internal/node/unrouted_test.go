@@ -3,9 +3,23 @@ package node_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"srr/internal/service"
 )
+
+// play gives a new world the commands of a scenario, with semicolons between them.
+func play(commands string) (*world, *strings.Builder) {
+	var out strings.Builder
+	w := newWorld(&out)
+	w.inOrder = true
+	for line := range strings.SplitSeq(commands, ";") {
+		if line = strings.TrimSpace(line); line != "" {
+			w.command(line)
+		}
+	}
+	return w, &out
+}
 
 // No router has what n2 announces, so n1 has to serve on, whatever else happens to the move.
 func TestHolderOutlastsAMissingRoute(t *testing.T) {
@@ -19,43 +33,50 @@ func TestHolderOutlastsAMissingRoute(t *testing.T) {
 		{"the next node notices as the drain ends", "overlap=30s pref=n1:200", moved + "idle n1; ready n2 no"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			var out strings.Builder
-			w := newWorld(&out)
-			w.inOrder = true
-			do := func(lines string) {
-				for line := range strings.SplitSeq(lines, ";") {
-					if line = strings.TrimSpace(line); line != "" {
-						w.command(line)
-					}
-				}
-			}
-			do("hosts n1 n2 n3; service web " + c.service + "; boot; run 10s")
-			out.Reset()
-			do("unrouted n2 yes; " + c.then + "; run 20s; state")
+			w, out := play("hosts n1 n2 n3; service web " + c.service + "; boot; run 10s; unrouted n2 yes; " + c.then + "; run 20s; state")
 			if n1 := w.hosts["n1"]; stateOf(n1, "web") != service.Started || !n1.routes["web"].Announced {
-				t.Errorf("the only node with a route has stopped:\n%s", &out)
+				t.Errorf("the only node with a route has stopped:\n%s", out)
 			}
 		})
 	}
 }
 
-// n2 knows that it cannot announce, and its route has never arrived. n3 is healthy.
+// In these tests n1 is drained, and n2 finds out that its route will never arrive. n3 is healthy.
+const (
+	threeForWeb = "hosts n1 n2 n3; service web overlap pref=n1:200,n2:150; boot; run 10s; "
+	n2Unrouted  = "unrouted n2 yes; do n1 drain; run 5s; ready n2 no; unreached n2 web; "
+)
+
 func TestThirdNodeReplacesAnUnroutedOne(t *testing.T) {
 	for _, then := range []string{"power-off n1", "do n1 move web n3"} {
 		t.Run(then, func(t *testing.T) {
-			var out strings.Builder
-			w := newWorld(&out)
-			w.inOrder = true
-			for _, line := range []string{
-				"hosts n1 n2 n3", "service web overlap pref=n1:200,n2:150", "boot", "run 10s",
-				"unrouted n2 yes", "do n1 drain", "run 5s", "ready n2 no", "unreached n2 web", "run 5s", then, "run 600s",
-			} {
-				w.command(line)
-			}
-			out.Reset()
-			if w.state(); stateOf(w.hosts["n3"], "web") != service.Started {
-				t.Errorf("after ten minutes, %s", &out)
+			w, out := play(threeForWeb + n2Unrouted + "run 5s; " + then + "; run 600s; state")
+			if stateOf(w.hosts["n3"], "web") != service.Started {
+				t.Errorf("after ten minutes:\n%s", out)
 			}
 		})
+	}
+}
+
+func TestHolderOutlastsTheStartOfAThirdNode(t *testing.T) {
+	for _, start := range []string{"slow", "hang"} {
+		t.Run(start, func(t *testing.T) {
+			w, out := play(threeForWeb + "behave n3 web start " + start + "; " + n2Unrouted)
+			const step = 100 * time.Millisecond
+			for range 2 * time.Minute / step {
+				if w.run(step); !w.hosts["n1"].routes["web"].Announced && !w.hosts["n3"].routes["web"].Announced {
+					t.Fatalf("no node has a route:\n%s", out)
+				}
+			}
+		})
+	}
+}
+
+// While n2 starts something it does not tell the others that it can start nothing more.
+func TestUnroutedServiceLeavesWhileAnotherStarts(t *testing.T) {
+	w, out := play("hosts n1 n2 n3; service web pref=n1:200,n2:150; service db pref=n1:200,n2:150; boot; run 10s; " +
+		"behave n2 db start hang; unrouted n2 yes; power-off n1; run 3s; ready n2 no; unreached n2 web; run 10s; state")
+	if stateOf(w.hosts["n3"], "web") != service.Started {
+		t.Errorf("not on n3 after ten seconds:\n%s", out)
 	}
 }

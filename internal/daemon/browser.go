@@ -26,7 +26,7 @@ import (
 )
 
 // browser keeps the whole link-state database for people to look at, and for the announcer. It
-// has a connection of its own, whose loss harms nothing.
+// has a connection of its own, whose loss stops no service.
 type browser struct {
 	*frr.LSDB
 	cfg     *config.Config

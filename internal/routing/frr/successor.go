@@ -11,13 +11,13 @@ import (
 // successors notices that routes come or go while another node takes an address over from this one.
 // The database owns it, under its lock.
 type successors struct {
-	some    bool
-	changed chan struct{} // capacity 1
+	missing map[netip.Addr]bool // what await has returned last; nil: no address has a successor
+	changed chan struct{}       // capacity 1
 }
 
 // update takes the type of an LSA that has come, gone or been replaced.
 func (s *successors) update(t packet.Type) {
-	if s.some && (t == packet.TypeExternal || t == packet.TypeRouter) {
+	if s.missing != nil && (t == packet.TypeExternal || t == packet.TypeRouter) {
 		signal(s.changed)
 	}
 }
@@ -28,9 +28,13 @@ func (s *successors) update(t packet.Type) {
 func (l *LSDB) await(want []routing.Want) map[netip.Addr]bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.successors.some = slices.ContainsFunc(want, func(w routing.Want) bool { return w.Successor != 0 })
-	if !l.successors.some {
+	s := &l.successors
+	if !slices.ContainsFunc(want, func(w routing.Want) bool { return w.Successor != 0 }) {
+		s.missing = nil
 		return nil
+	}
+	if s.missing != nil && l.db.Len() == 0 {
+		return s.missing // The database is being read anew, which changes no route.
 	}
 	routes, missing := l.hostRoutes(), map[netip.Addr]bool{}
 	for _, w := range want {
@@ -38,5 +42,6 @@ func (l *LSDB) await(want []routing.Want) map[netip.Addr]bool {
 			missing[w.Addr] = true
 		}
 	}
+	s.missing = missing
 	return missing
 }

@@ -73,3 +73,20 @@ func TestSuccessorIsAwaited(t *testing.T) {
 		t.Error("awaited without a successor")
 	}
 }
+
+// The connection that fills the database is lost and made again; ospfd and its routes stay.
+func TestSuccessorIsAwaitedWhileTheDatabaseIsReadAnew(t *testing.T) {
+	x := newTested(t, moving.String())
+	want := routing.Want{Addr: moving, Announce: true, Successor: 2}
+	x.show(routeToMoving(1, 0))
+	x.set(want)
+	x.LSDB.Reset()
+	if !x.set(want)[moving].Awaited {
+		t.Error("the holder goes by the word of the successor, and stops")
+	}
+	x.show(routeToMoving(1, 0))
+	x.show(routeToMoving(2, 0))
+	if x.set(want)[moving].Awaited {
+		t.Error("the route has arrived meanwhile")
+	}
+}

@@ -85,8 +85,8 @@ type State struct {
 	Unable error
 	// Lost: with Unable, nobody reaches it now either, if it is announced. Services are better off elsewhere.
 	Lost bool
-	// Unrouted: it is announced here, but no router has heard of that, and none will soon. Unlike Lost with OSPF,
-	// that says nothing of the other addresses.
+	// Unrouted: it was announced here, but no router has heard of that, and none will soon. That outlasts the
+	// withdrawal, or the service would come back. Unlike Lost with OSPF, it says nothing of the other addresses.
 	Unrouted bool
 	// Asking: the network is being told of the address, or asked about it. What Unable says is from before.
 	Asking bool

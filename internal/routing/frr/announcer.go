@@ -137,7 +137,7 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 		wants[w.Addr] = w
 		s := states[w.Addr]
 		s.Asking, s.Unable = a.verdict.about(w.Addr)
-		s.Awaited, s.Unrouted = awaited[w.Addr], s.Announced && unrouted[w.Addr]
+		s.Awaited, s.Unrouted = awaited[w.Addr], unrouted[w.Addr]
 		if s.Unable == nil && a.noZebra {
 			s.Unable = errNoZebra
 		}

@@ -29,6 +29,7 @@ type vtyServer struct {
 	running  string
 	external string // what the database of AS-external LSAs is said to be
 	routes   string // what zebra has
+	client   string // what zebra says of ospfd
 	unwell   bool   // it tells its configuration, and nothing of its state
 	context  bool
 }
@@ -76,6 +77,8 @@ func (s *vtyServer) run(command string) string {
 		return s.external
 	case strings.HasPrefix(command, "show ip route "):
 		return s.routes
+	case command == "show zebra client":
+		return s.client
 	case s.unwell && strings.HasPrefix(command, "show "):
 		return "nothing"
 	case strings.HasPrefix(command, "show "):

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"srr/internal/alarm"
+	"srr/internal/frr/redistribution"
 	"srr/internal/frr/vty"
 	"srr/internal/ticks"
 )
@@ -31,11 +32,12 @@ var errNoZebra = errors.New("ospfd hears nothing from zebra")
 
 // zebraLooks are the looks at zebra.
 type zebraLooks struct {
-	fault string // of the last look
-	since int    // so many looks ago it began
-	told  int    // routes that ospfd has told it; one that is started anew counts from 0
-	works bool   // it answers, and ospfd is its client
-	heard bool   // it has answered before, so its socket is where it is looked for
+	fault      string // of the last look
+	since      int    // so many looks ago it began
+	told       int    // routes that ospfd has told it; one that is started anew counts from 0
+	works      bool   // it answers, and ospfd is its client
+	heard      bool   // it has answered before, so its socket is where it is looked for
+	subscribed bool   // ospfd's subscription was seen to since it works, or is being seen to
 }
 
 // watchZebra sees to it that somebody is told when zebra is away. ospfd and all routers go on
@@ -51,13 +53,10 @@ func (a *Announcer) watchZebra(ctx context.Context) {
 		}
 		cancel()
 		a.jobs.add(func() {
-			worked := a.zebra.works
 			if a.zebraIs(fault, told) {
 				go a.replayRoutes()
 			}
-			if a.zebra.works && !worked { // it may be a new one, also where nobody saw the old one end
-				go a.resubscribe()
-			}
+			a.resubscribe()
 		})
 	}
 }
@@ -87,7 +86,9 @@ func (a *Announcer) zebraIs(fault string, told int) (replay bool) {
 		fault = "" // it may just be starting
 	}
 	a.Operator.Alarm(alarm.Zebra, a.RouterID, fault)
-	a.withoutZebra(z.heard && (fault == zebraSilent || fault == zebraAlone))
+	if z.works || z.heard && fault != "" { // other looks say nothing of it
+		a.withoutZebra(!z.works)
+	}
 	return replay
 }
 
@@ -132,14 +133,27 @@ func (a *Announcer) replayRoutes() {
 	a.Log.Info("zebra was away, and ospfd tells it all routes again")
 }
 
+// resubscribe sees to ospfd's subscription whenever zebra begins to work: it may be a new one, also where
+// nobody saw the old one end. What fails is tried again with the next look.
 func (a *Announcer) resubscribe() {
-	ctx, cancel := context.WithTimeout(context.Background(), shortly)
-	defer cancel()
-	if needed, err := a.redist.Resubscribe(ctx); err != nil {
-		a.Log.Warn("zebra may tell ospfd of no address: systemctl restart frr", "err", err)
-	} else if needed {
-		a.Log.Info("zebra was away, and tells ospfd of the addresses again")
+	z := &a.zebra
+	due := z.works && !z.subscribed
+	if z.subscribed = z.works; !due {
+		return
 	}
+	go func() {
+		ctx, cancel := context.WithTimeout(context.Background(), shortly)
+		defer cancel()
+		needed, err := a.redist.Resubscribe(ctx)
+		a.jobs.add(func() {
+			if err != nil {
+				a.Log.Warn("zebra may tell ospfd of no address: systemctl restart frr", "err", err)
+				z.subscribed = z.subscribed && errors.Is(err, redistribution.ErrForeign)
+			} else if needed {
+				a.Log.Info("zebra was away, and tells ospfd of the addresses again")
+			}
+		})
+	}()
 }
 
 // ospfClient is ospfd among the clients of zebra, and of how many routes it has told.

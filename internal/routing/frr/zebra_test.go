@@ -3,6 +3,8 @@ package frr
 import (
 	"errors"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -98,26 +100,47 @@ func TestNothingStartsWithoutZebra(t *testing.T) {
 	}
 }
 
-// A zebra that has answered once has its socket where it is looked for, whatever becomes of ospfd.
+// A reload has ospfd asked anew. That says nothing of zebra, which is silent all the time.
 func TestZebraStaysLostWhileOspfdIsAskedAnew(t *testing.T) {
-	const addr = "10.71.100.1"
-	x := newTested(t, addr)
+	x := newTested(t, moving.String())
 	x.begin()
 	for _, fault := range []string{"", zebraSilent, zebraSilent} {
 		x.zebraIs(fault, 9)
 	}
-	unable := func() error { return x.set(prepared(addr)...)[netip.MustParseAddr(addr)].Unable }
-	if unable() == nil {
-		t.Fatal("the loss is not noticed")
-	}
-	x.asking.done = false // as in ensure and Ended
-	x.zebraIs(zebraSilent, 0)
-	x.asking.done = true
-	for range 60 {
+	for i, done := range []bool{true, false, true, true, true} {
+		x.asking.done = done // as in ensure and Ended
 		x.zebraIs(zebraSilent, 0)
+		if x.set(prepared(moving.String())...)[moving].Unable == nil {
+			t.Errorf("look %d: services may start", i)
+		}
 	}
-	if unable() == nil {
-		t.Error("zebra has been silent for a minute, and services may start")
+}
+
+// Without its subscription ospfd would hear of no address, on a node that looks healthy.
+func TestResubscribeIsTriedAgain(t *testing.T) {
+	x := newTested(t, moving.String())
+	x.begin()
+	x.server.mu.Lock()
+	x.server.client = "Client: ospf\nRedist:v4   0  0  0\n"
+	x.server.mu.Unlock()
+	look := func() (renewed bool) {
+		x.zebraIs("", 9)
+		x.resubscribe()
+		x.work()
+		return x.server.has("no redistribute connected")
+	}
+	socket := filepath.Join(filepath.Dir(x.server.listener.Addr().String()), "zebra.vty")
+	if err := os.Rename(socket, socket+".away"); err != nil {
+		t.Fatal(err)
+	}
+	if look() || x.zebra.subscribed {
+		t.Fatal("an attempt that has failed counts")
+	}
+	if err := os.Rename(socket+".away", socket); err != nil {
+		t.Fatal(err)
+	}
+	if !look() || !x.zebra.subscribed {
+		t.Error("it was not tried again")
 	}
 }
 
@@ -139,6 +162,9 @@ func TestUnroutedWithoutZebra(t *testing.T) {
 	x.zebraIs(zebraSilent, 0)
 	x.zebraIs(zebraSilent, 0)
 	expect("afterwards", true)
+	if !x.set(old, routing.Want{Addr: moving, Prepare: true})[moving].Unrouted {
+		t.Error("withdrawn for another node, it draws its service back")
+	}
 	x.show(routeToMoving(1, 0))
 	expect("with a route", false)
 	x.show(routeToMoving(1, 3600))

@@ -50,8 +50,11 @@ func (n *Node) spendMove(u *unit) {
 
 // onTwo reports whether a unit that may overlap is on another node, too. A move is in force until that
 // has given way: either may have the newer claim, and without the move each could stop for the other.
+// A holder whose srrd is restarting has not given way.
 func (u *unit) onTwo() bool {
-	return u.mayOverlap() && slices.ContainsFunc(u.view.facts[1:], func(f selection.Facts) bool { return u.view.active(f.Node) })
+	return u.mayOverlap() && slices.ContainsFunc(u.view.facts[1:], func(f selection.Facts) bool {
+		return u.view.active(f.Node) || f.Reachable && f.Unknown
+	})
 }
 
 // equalPreferences asks those that may run the unit, and those that may in a moment.

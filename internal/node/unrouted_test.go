@@ -80,3 +80,17 @@ func TestUnroutedServiceLeavesWhileAnotherStarts(t *testing.T) {
 		t.Errorf("not on n3 after ten seconds:\n%s", out)
 	}
 }
+
+// With equal preferences only the move brings the service to n2 once that can announce again.
+func TestMoveOutlastsARestartOfTheHolder(t *testing.T) {
+	for _, away := range []string{"100ms", "1s"} {
+		t.Run(away, func(t *testing.T) {
+			w, out := play("hosts n1 n2; service web overlap; boot; run 10s; do n1 move web n1; run 10s; " +
+				"unrouted n2 yes; do n1 move web n2; run 1s; kill-srrd n1; run " + away + "; start-srrd n1; run 5s; " +
+				"ready n2 no; unreached n2 web; run 10s; state; unrouted n2 no; ready n2 yes; unreached n2; run 20s; state")
+			if stateOf(w.hosts["n2"], "web") != service.Started || stateOf(w.hosts["n1"], "web") != service.Stopped {
+				t.Errorf("the move is forgotten:\n%s", out)
+			}
+		})
+	}
+}

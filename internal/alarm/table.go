@@ -91,7 +91,7 @@ var Kinds = []Kind{
 	{
 		Code: Zebra, Severity: Critical,
 		Advice: "systemctl restart frr, which starts all of its daemons; systemctl status frr",
-		Means:  "zebra does not answer, or was started alone. Then the routes of this host are gone for up to a minute, and its services cannot answer. Nothing starts there until ospfd hears from zebra again, unless zebra has not answered since srrd was started. A service that started too late to get its route moves on.",
+		Means:  "zebra does not answer, or was started alone. Then the routes of this host are gone for up to a minute, and its services cannot answer. Nothing starts there until ospfd hears from zebra again, unless srrd has never found its vty socket. A service that started too late to get its route moves on.",
 		Do:     "`systemctl restart frr`, which starts all of its daemons.",
 	},
 	{

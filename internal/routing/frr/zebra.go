@@ -3,6 +3,7 @@ package frr
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"maps"
 	"net/netip"
 	"regexp"
@@ -24,6 +25,7 @@ const replayEvery = 10
 // What is wrong with zebra.
 const (
 	zebraSilent = "zebra does not answer: this node can neither announce nor withdraw an address, and its own routes stay as they were"
+	zebraAbsent = zebraSilent + "; its vty socket is not there"
 	zebraAlone  = "zebra was restarted, and ospfd has not found it yet: until then this host has no routes, and its services reach nobody outside of its own networks"
 	zebraUntold = "zebra was restarted, and ospfd has given it no routes: services of this host reach nobody outside of its own networks"
 )
@@ -36,7 +38,7 @@ type zebraLooks struct {
 	since      int    // so many looks ago it began
 	told       int    // routes that ospfd has told it; one that is started anew counts from 0
 	works      bool   // it answers, and ospfd is its client
-	heard      bool   // it has answered before, so its socket is where it is looked for
+	found      bool   // its socket is where it is looked for, or has been
 	subscribed bool   // ospfd's subscription was seen to since it works, or is being seen to
 }
 
@@ -67,9 +69,9 @@ func (a *Announcer) watchZebra(ctx context.Context) {
 func (a *Announcer) zebraIs(fault string, told int) (replay bool) {
 	z := &a.zebra
 	if !a.asking.done {
-		*z, fault, told = zebraLooks{heard: z.heard}, "", 0
+		*z, fault, told = zebraLooks{found: z.found}, "", 0
 	}
-	z.heard = z.heard || a.asking.done && fault != zebraSilent
+	z.found = z.found || a.asking.done && fault != zebraAbsent
 	was := z.fault
 	if z.since++; fault != was {
 		z.fault, z.since = fault, 0
@@ -86,7 +88,7 @@ func (a *Announcer) zebraIs(fault string, told int) (replay bool) {
 		fault = "" // it may just be starting
 	}
 	a.Operator.Alarm(alarm.Zebra, a.RouterID, fault)
-	if z.works || z.heard && fault != "" { // other looks say nothing of it
+	if z.works || z.found && fault != "" { // other looks say nothing of it
 		a.withoutZebra(!z.works)
 	}
 	return replay
@@ -161,6 +163,9 @@ var ospfClient = regexp.MustCompile(`(?m)^ospf\b.*?(\d+)/\d+`)
 
 // zebraFault judges zebra by its list of clients.
 func zebraFault(clients []byte, err error) (fault string, told int) {
+	if errors.Is(err, fs.ErrNotExist) {
+		return zebraAbsent, 0
+	}
 	if err != nil {
 		return zebraSilent, 0
 	}

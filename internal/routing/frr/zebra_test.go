@@ -2,10 +2,12 @@ package frr
 
 import (
 	"errors"
+	"io/fs"
 	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"srr/internal/alarm"
@@ -25,6 +27,7 @@ func TestZebraFault(t *testing.T) {
 		{head + "ospf6         00:00:03     00:00:02    00:00:03          1/0                   0/0\n", nil, "ospfd has not found it yet"},
 		{head + "ospf          00:00:03     00:00:02    00:00:03          0/0                   0/0\n", nil, "given it no routes"},
 		{"", errors.New("connection refused"), "does not answer"},
+		{"", &fs.PathError{Op: "open", Path: "zebra.vty", Err: syscall.ENOENT}, "socket is not there"},
 	} {
 		if got, _ := zebraFault([]byte(c.clients), c.err); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%q, %v: %q", c.clients, c.err, got)
@@ -76,7 +79,7 @@ func TestZebraBack(t *testing.T) {
 	}
 }
 
-// TestNothingStartsWithoutZebra: but a zebra that has never answered may only have its socket elsewhere.
+// TestNothingStartsWithoutZebra: but a socket that has never been there may only be elsewhere.
 func TestNothingStartsWithoutZebra(t *testing.T) {
 	const addr = "10.71.100.1"
 	x := newTested(t, addr)
@@ -85,11 +88,13 @@ func TestNothingStartsWithoutZebra(t *testing.T) {
 		fault  string
 		unable bool
 	}{
-		{zebraSilent, false},
-		{zebraSilent, false},
+		{zebraAbsent, false},
+		{zebraAbsent, false},
+		{zebraSilent, true}, // it has hung since before srrd began
 		{"", false},
 		{zebraSilent, false},
 		{zebraSilent, true},
+		{zebraAbsent, true},
 		{zebraAlone, true},
 		{"", false},
 	} {

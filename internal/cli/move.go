@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -119,6 +120,9 @@ func (m *moving) see(s *api.Snapshot) (over bool, err error) {
 
 func (m *moving) inForce(u *api.Unit) bool { return u.Moved() != nil && u.Moved().Node == m.target }
 
+// restartTakes is how long the target's srrd may be silent: a move goes on after its restart.
+const restartTakes = 5 * time.Second
+
 // obstacle says why the move does not end without an operator; "" while it still may.
 func (m *moving) obstacle(s *api.Snapshot, u *api.Unit, there, elsewhere []member) string {
 	for _, x := range elsewhere {
@@ -131,6 +135,9 @@ func (m *moving) obstacle(s *api.Snapshot, u *api.Unit, there, elsewhere []membe
 	case err != nil || target.State == api.NodeDown:
 		return m.title + " cannot be reached"
 	case target.State == api.NodeSilent && !target.Has(api.FlagDetached):
+		if s.At.Sub(target.Since) < restartTakes {
+			return ""
+		}
 		return "srrd is silent there"
 	case slices.ContainsFunc(there, func(x member) bool { return x.Occupies() && !x.failed() }):
 		return "" // A move counts as over as soon as its target has started.

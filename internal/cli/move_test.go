@@ -54,6 +54,11 @@ func TestMoveIsAwaited(t *testing.T) {
 		s.Services[0].Instances[node].Hold = api.Released
 		return s
 	}
+	silent := func(since time.Duration) api.Snapshot {
+		s := webOn(moved, "started+", "starting")
+		s.Nodes[1].State, s.Nodes[1].Since = api.NodeSilent, s.At.Add(-since)
+		return s
+	}
 	gone := webOn(moved, "stopped", "stopped")
 	gone.Units, gone.Services = nil, nil
 	blind := down(webOn(moved, "stopped", "started+"), 1)
@@ -76,6 +81,8 @@ func TestMoveIsAwaited(t *testing.T) {
 		"it fails and cannot be ended": {frames: []api.Snapshot{webOn(spent, "stopped", "failed held")}, err: "web failed there", code: exitFailed},
 		"it is called off":             {frames: []api.Snapshot{webOn(moved, "started+", "starting"), webOn(back, "started+", "stopped")}, err: "called off", code: exitFailed},
 		"the target dies":              {frames: []api.Snapshot{down(webOn(moved, "started+", "starting"), 1)}, err: "n2 cannot be reached; it happens later unless you call it off: srrctl unmove web", code: exitFailed},
+		"the target's srrd restarts":   {frames: []api.Snapshot{silent(time.Second), webOn(spent, "stopped", "started+")}, out: arrived},
+		"the target's srrd stays away": {frames: []api.Snapshot{silent(time.Minute)}, err: "srrd is silent there", code: exitFailed},
 		"this node is cut off":         {frames: []api.Snapshot{blind}, err: "n1 cannot see how it ends", code: exitFailed},
 		"it is removed":                {frames: []api.Snapshot{gone}, err: "not configured any more", code: exitFailed},
 		"the stream breaks":            {frames: []api.Snapshot{before}, broken: true, err: "no longer known how it ends: reset", code: exitFailed},

@@ -265,7 +265,7 @@ func (v *sight) nodeProblems(n *Node) []problem {
 		{FlagDetached, "detached: services run without a daemon", "there: systemctl start srrd", detached},
 		{FlagMaintenance, "in maintenance: srrd starts and stops nothing there", "there: srrctl maintenance off", Notice},
 		{FlagDrained, "drained", "there: srrctl undrain", Notice},
-		{FlagJoinGate, "joining: starts nothing yet", "", Notice},
+		{FlagJoinGate, "joining, or cannot announce addresses: starts nothing yet", "there: srrctl status", Notice},
 	} {
 		if !n.Has(f.flag) || n.Self && (f.flag == FlagCutOff || f.flag == FlagJoinGate) {
 			continue

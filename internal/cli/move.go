@@ -54,7 +54,7 @@ func (a *app) awaitMove(ctx context.Context, m *moving, snapshots iter.Seq2[api.
 	case over:
 		return err
 	case ctx.Err() == context.DeadlineExceeded:
-		a.complain("%s has not moved to %s in time; the move goes on", m.unit, m.title)
+		a.complain("%s; the move goes on", joinFact(fmt.Sprintf("%s has not moved to %s in time", m.unit, m.title), m.waits))
 		a.complainMore("srrctl explain " + m.word)
 		return errDegraded
 	case ctx.Err() == nil:
@@ -70,6 +70,7 @@ type moving struct {
 	target routerid.ID
 	title  string // of the target
 	after  uint64 // snapshots up to this one may be older than the command
+	waits  string // for what, in the last snapshot
 }
 
 // newMoving takes the newest snapshot after the command was accepted, and the command's arguments.
@@ -115,12 +116,47 @@ func (m *moving) see(s *api.Snapshot) (over bool, err error) {
 		}
 		return true, fmt.Errorf("the move of %s to %s has failed: %s", m.unit, m.title, why)
 	}
+	m.waits = m.step(s, there, elsewhere)
 	return false, nil
+}
+
+// step says how far a move has come that still may end.
+func (m *moving) step(s *api.Snapshot, there, elsewhere []member) string {
+	target, err := s.FindNode(m.target.String())
+	switch {
+	case err != nil || target.State != api.NodeUp:
+		return m.title + " is not heard"
+	case target.Has(api.FlagJoinGate):
+		return m.title + " is joining, or cannot announce addresses"
+	}
+	for _, x := range elsewhere {
+		if x.Has(api.FlagDraining) {
+			return "connections are still open on " + x.Title()
+		}
+	}
+	for _, x := range there {
+		switch {
+		case x.Runs() && x.Health != "" && x.Health != service.Up.String():
+			return "the check of " + x.name + " has not succeeded there"
+		case x.Runs() && x.comesUp():
+			return x.name + " is not announced there"
+		}
+	}
+	for _, x := range elsewhere {
+		switch {
+		case x.Has(api.FlagHandsOver) && !slices.ContainsFunc(there, member.comesUp) && slices.ContainsFunc(there, member.Runs):
+			return x.Title() + " waits for the new route"
+		case x.Occupies() && !x.Has(api.FlagHandsOver):
+			return x.name + " has not stopped on " + x.Title()
+		}
+	}
+	return "it has not started there"
 }
 
 func (m *moving) inForce(u *api.Unit) bool { return u.Moved() != nil && u.Moved().Node == m.target }
 
-// restartTakes is how long the target's srrd may be silent: a move goes on after its restart.
+// restartTakes is how long the target may be silent or away: a move goes on after a restart of its
+// srrd or its FRR.
 const restartTakes = 5 * time.Second
 
 // obstacle says why the move does not end without an operator; "" while it still may.
@@ -131,13 +167,16 @@ func (m *moving) obstacle(s *api.Snapshot, u *api.Unit, there, elsewhere []membe
 		}
 	}
 	target, err := s.FindNode(m.target.String())
-	switch {
-	case err != nil || target.State == api.NodeDown:
+	if err != nil {
 		return m.title + " cannot be reached"
-	case target.State == api.NodeSilent && !target.Has(api.FlagDetached):
-		if s.At.Sub(target.Since) < restartTakes {
-			return ""
-		}
+	}
+	down, silent := target.State == api.NodeDown, target.State == api.NodeSilent && !target.Has(api.FlagDetached)
+	switch {
+	case (down || silent) && s.At.Sub(target.Since) < restartTakes:
+		return ""
+	case down:
+		return m.title + " cannot be reached"
+	case silent:
 		return "srrd is silent there"
 	case slices.ContainsFunc(there, func(x member) bool { return x.Occupies() && !x.failed() }):
 		return "" // A move counts as over as soon as its target has started.

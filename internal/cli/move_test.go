@@ -11,6 +11,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/apitest"
+	"srr/internal/service"
 )
 
 // webOn is a cluster with the lone service web, in these states on n1 and n2. A state may have "+" behind
@@ -59,6 +60,21 @@ func TestMoveIsAwaited(t *testing.T) {
 		s.Nodes[1].State, s.Nodes[1].Since = api.NodeSilent, s.At.Add(-since)
 		return s
 	}
+	away := down(webOn(moved, "started+", "starting"), 1)
+	away.Nodes[1].Since = away.At.Add(-time.Second)
+	// overlaps is a move in which n1 hands over.
+	overlaps := func(n2 string, change func(*api.Snapshot, []api.Instance)) []api.Snapshot {
+		s := webOn(moved, "started+", n2)
+		on := s.Services[0].Instances
+		on[0].Node, on[0].Flags = "n1", append(on[0].Flags, api.FlagHandsOver)
+		if change != nil {
+			change(&s, on)
+		}
+		return []api.Snapshot{s}
+	}
+	drains := func(_ *api.Snapshot, on []api.Instance) { on[0].Flags = append(on[0].Flags, api.FlagDraining) }
+	sick := func(_ *api.Snapshot, on []api.Instance) { on[1].Health = service.Down.String() }
+	joins := func(s *api.Snapshot, _ []api.Instance) { s.Nodes[1].Flags = []string{api.FlagJoinGate} }
 	gone := webOn(moved, "stopped", "stopped")
 	gone.Units, gone.Services = nil, nil
 	blind := down(webOn(moved, "stopped", "started+"), 1)
@@ -75,8 +91,15 @@ func TestMoveIsAwaited(t *testing.T) {
 		"it is there already":          {frames: []api.Snapshot{webOn(earlier, "stopped", "started+")}, out: arrived},
 		"the holder dies meanwhile":    {frames: []api.Snapshot{down(webOn(spent, "started+", "started+"), 0)}, out: arrived},
 		"only old news":                {frames: []api.Snapshot{before}, err: late, code: exitDegraded},
-		"its first check is not good":  {frames: []api.Snapshot{webOn(spent, "stopped", "started")}, err: late, code: exitDegraded},
-		"the holder has not stopped":   {frames: []api.Snapshot{webOn(spent, "stopping", "started+")}, err: late, code: exitDegraded},
+		"it is not announced":          {frames: []api.Snapshot{webOn(spent, "stopped", "started")}, err: "in time: web is not announced there; the move goes on", code: exitDegraded},
+		"the holder has not stopped":   {frames: []api.Snapshot{webOn(spent, "stopping", "started+")}, err: "web has not stopped on", code: exitDegraded},
+		"its start takes long":         {frames: overlaps("starting", nil), err: "it has not started there", code: exitDegraded},
+		"its first check is not good":  {frames: overlaps("started", sick), err: "the check of web has not succeeded there", code: exitDegraded},
+		"connections are open":         {frames: overlaps("started", drains), err: "connections are still open on n1", code: exitDegraded},
+		"the route is missing":         {frames: overlaps("started+", nil), err: "n1 waits for the new route", code: exitDegraded},
+		"the target joins":             {frames: overlaps("stopped", joins), err: "n2 is joining, or cannot announce", code: exitDegraded},
+		"the target is away":           {frames: []api.Snapshot{away}, err: "n2 is not heard", code: exitDegraded},
+		"the target's FRR restarts":    {frames: []api.Snapshot{away, webOn(spent, "stopped", "started+")}, out: arrived},
 		"its start fails":              {frames: []api.Snapshot{webOn(spent, "started+", "stopping"), webOn(spent, "started+", "failed")}, err: "web failed there: start failed: no such file", code: exitFailed},
 		"it fails and cannot be ended": {frames: []api.Snapshot{webOn(spent, "stopped", "failed held")}, err: "web failed there", code: exitFailed},
 		"it is called off":             {frames: []api.Snapshot{webOn(moved, "started+", "starting"), webOn(back, "started+", "stopped")}, err: "called off", code: exitFailed},

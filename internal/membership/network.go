@@ -63,8 +63,8 @@ func (v *View) SetLinks(l discovery.Links) {
 	v.noteBlind()
 }
 
-// CutOff: without any Full neighbor this node cannot know who else is alive.
-func (v *View) CutOff() bool {
+// Alone: without any Full neighbor this node cannot know who else is alive.
+func (v *View) Alone() bool {
 	return v.net.known && len(v.net.links.Full) == 0 && !v.StartCutOff
 }
 

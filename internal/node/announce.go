@@ -76,8 +76,8 @@ type address struct {
 
 // mayAnnounce: a cut-off node withdraws; so does one all of whose addresses other services
 // announce already. Only what the daemon has adopted at its start does not wait for the
-// join gate, nor what was kept over a loss of the medium. While a service is restarted in
-// place, its address stays as it is. Who takes over in a move that overlaps waits for its turn.
+// join gate, nor what was kept over a loss of the medium or of all neighbors. While a service is
+// restarted in place, its address stays as it is. Who takes over in a move that overlaps waits for its turn.
 func (n *Node) mayAnnounce(i *instance) bool {
 	if i.restart.due && !i.address.Announced || i.unit.overlap.waits {
 		return false
@@ -88,14 +88,15 @@ func (n *Node) mayAnnounce(i *instance) bool {
 	if n.kept(i) {
 		return !i.allWithheld()
 	}
-	return !n.others.CutOff() && (n.gate.open || n.gate.first && i.reason == service.Adopted) && !i.allWithheld()
+	return !n.cutOff() && (n.gate.open || n.gate.first && i.reason == service.Adopted) && !i.allWithheld()
 }
 
 // kept: the medium is back, the view has not settled yet, and for as long as the service may
 // do without the medium it goes on as it did, unless somebody else is seen to have taken over.
-// Records arrive before any router knows a way to this node again.
+// Records arrive before any router knows a way to this node again. The same holds after a moment
+// without any neighbor.
 func (n *Node) kept(i *instance) bool {
-	return !n.gate.open && i.unit.view.holder == 0 && n.doesWithout(i)
+	return !n.gate.open && i.unit.view.holder == 0 && (n.gate.goesOn || n.doesWithout(i))
 }
 
 // doesWithout: the address may be announced without the medium, since that was lost first and

@@ -13,6 +13,9 @@ const (
 	joinQuiet    = 250 * time.Millisecond // nothing starts so soon after joining, plus up to as much again
 	rankQuiet    = 50 * time.Millisecond  // nor so soon after a change of the own rank
 	shutOutAfter = 12 * time.Second       // of a router that refuses; it is asked every 2 s
+	// cutOffAfter is for how long no OSPF neighbor may be Full before the node withdraws. When a
+	// designated router dies, the adjacency with its backup may be built anew (measured: within 50 ms).
+	cutOffAfter = 200 * time.Millisecond
 )
 
 // gate is the join gate: after a start or a regained medium the node starts
@@ -27,6 +30,9 @@ type gate struct {
 	// first: it was not open since srrd began, nor was this node cut off. What srrd adopted stays
 	// announced.
 	first bool
+	// goesOn: it was closed by the loss of the last neighbor, which has not lasted for cutOffAfter.
+	// What runs here stays announced.
+	goesOn bool
 }
 
 func (g *gate) close(why string, since time.Duration) {
@@ -39,16 +45,37 @@ func (n *Node) closeGate(why string) {
 }
 
 func (n *Node) linksChanged(l discovery.Links) {
-	was := n.others.CutOff()
+	was := n.others.Alone()
 	n.others.SetLinks(l)
 	n.markAll()
-	now := n.others.CutOff()
-	n.gate.first = n.gate.first && !now
-	if n.gate.open && now && !was {
+	g, alone := &n.gate, n.others.Alone()
+	g.first = g.first && !alone
+	switch {
+	case g.open && alone && !was:
 		n.closeGate("no router can be reached")
-		n.event(Event{Kind: EventNode, Subject: n.opt.Name, Detail: "cut off: " + n.opt.words().alone + "; this node announces nothing, keeps running what runs, and starts nothing"})
-		n.gate.cutOff = true
+		g.goesOn = true
+	case g.goesOn && was && !alone:
+		n.event(Event{Kind: EventNode, Subject: n.opt.Name, Detail: "had no Full OSPF neighbor for a moment; this node goes on with what runs, and starts nothing until it has joined again"})
 	}
+	n.checkCutOff()
+}
+
+// cutOff: this node is alone, and for longer than an election of a designated router explains.
+func (n *Node) cutOff() bool { return n.others.Alone() && !n.gate.goesOn }
+
+// checkCutOff has the node withdraw when no neighbor has come back in time. Peers elect nobody.
+func (n *Node) checkCutOff() {
+	g := &n.gate
+	if !g.goesOn || !n.others.Alone() {
+		return
+	}
+	if at := g.since + cutOffAfter; n.now.Boot < at && !n.opt.Direct {
+		n.wakeAt(nil, at)
+		return
+	}
+	g.goesOn, g.cutOff, n.stale = false, true, true
+	n.event(Event{Kind: EventNode, Subject: n.opt.Name, Detail: "cut off: " + n.opt.words().alone + "; this node announces nothing, keeps running what runs, and starts nothing"})
+	n.markAll()
 }
 
 // checkGate opens the gate when its conditions hold.
@@ -67,7 +94,8 @@ func (n *Node) checkGate() {
 		n.wakeAt(nil, until) // if that is over already, only a fact can help any more
 		return
 	}
-	g.open, g.openedAt, g.first, g.cutOff, n.stale = true, n.now.Boot, false, false, true
+	g.open, g.openedAt, n.stale = true, n.now.Boot, true
+	g.first, g.goesOn, g.cutOff = false, false, false
 	n.event(Event{Kind: EventNode, Subject: n.opt.Name, Detail: fmt.Sprintf("joined after %s: it knows what the others run", (n.now.Boot - g.since).Round(time.Millisecond))})
 	n.markAll()
 }

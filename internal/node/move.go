@@ -138,7 +138,7 @@ func (n *Node) movable(u *unit, id routerid.ID) (when string, err error) {
 		b := n.hinders(u, id)
 		switch {
 		case c.Bar == selection.BarJoinGate:
-			return "; it waits until that node has joined", nil
+			return "; it waits until that node has joined, and can announce addresses", nil
 		case c.Bar == selection.BarNoRecord:
 			return "", refuse("nothing was heard yet from %s about %s; try again in a moment, or there", id, u.Key)
 		case !c.Eligible():

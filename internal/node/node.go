@@ -183,6 +183,7 @@ func (n *Node) settle() {
 
 // lookAtNode looks at what is known of this node itself.
 func (n *Node) lookAtNode() {
+	n.checkCutOff()
 	n.checkGate()
 	n.checkDuplicate()
 	n.checkOrphans()

@@ -185,7 +185,7 @@ func (n *Node) standingFlags() discovery.NodeFlags {
 			f |= g
 		}
 	}
-	set(n.others.CutOff(), discovery.CutOff)
+	set(n.cutOff(), discovery.CutOff)
 	set(!n.gate.open || n.announcer.fault != "" && !n.startsSomething(), discovery.JoinGate)
 	set(n.condition.doubtUntil > n.now.Boot, discovery.SelfDoubt)
 	set(n.condition.notDurable != "", discovery.NotDurable)

@@ -108,7 +108,7 @@ func (n *Node) Self() SelfView {
 	links, _ := n.others.Links()
 	return SelfView{
 		Flags: n.nodeFlags(), Incarnation: n.flood.incarnation, Medium: n.medium.up, MediumSince: n.medium.since, MediumWhy: n.medium.why(), Neighbors: links.Full,
-		GateOpen: n.gate.open, GateWhy: n.gate.why, CutOff: n.others.CutOff(), CutOffWhy: n.opt.words().alone, Direct: n.opt.Direct,
+		GateOpen: n.gate.open, GateWhy: n.gate.why, CutOff: n.cutOff(), CutOffWhy: n.opt.words().alone, Direct: n.opt.Direct,
 	}
 }
 

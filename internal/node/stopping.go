@@ -92,7 +92,7 @@ func (n *Node) withdrawn(i *instance) {
 // stopMayBegin: the own echo was heard (or a second has passed, or there is no
 // medium), routers were told, and every dependent has stopped.
 func (n *Node) stopMayBegin(i *instance) bool {
-	if n.medium.up && !n.others.CutOff() && !n.heard(i) {
+	if n.medium.up && !n.others.Alone() && !n.heard(i) {
 		if end := i.since + echoWait; n.now.Boot < end {
 			n.wakeAt(i.unit, end)
 			return false

@@ -57,7 +57,7 @@ const (
 
 var barNames = [...]string{
 	"eligible", "cannot be reached", "no record of it", "inactive there", "it failed there",
-	"cut off from the network", "still joining", "is leaving", "its router ID is used twice",
+	"cut off from the network", "still joining, or cannot announce addresses", "is leaving", "its router ID is used twice",
 	"another node has it in another group, and comes first", "it reaches no majority of the voters",
 	"it has no good copy of the disk", "it is not its turn",
 }

@@ -65,12 +65,13 @@ func (a *app) awaitMove(ctx context.Context, m *moving, snapshots iter.Seq2[api.
 
 // moving is a move that is waited for.
 type moving struct {
-	unit   service.Unit
-	word   string // names the unit in a command
-	target routerid.ID
-	title  string // of the target
-	after  uint64 // snapshots up to this one may be older than the command
-	waits  string // for what, in the last snapshot
+	unit    service.Unit
+	word    string // names the unit in a command
+	target  routerid.ID
+	title   string    // of the target
+	after   uint64    // snapshots up to this one may be older than the command
+	waits   string    // for what, in the last snapshot
+	blindAt time.Time // since when the answering node sees nobody; zero: it does
 }
 
 // newMoving takes the newest snapshot after the command was accepted, and the command's arguments.
@@ -101,8 +102,16 @@ func (m *moving) see(s *api.Snapshot) (over bool, err error) {
 	case u == nil:
 		return true, fmt.Errorf("%s is not configured any more", m.unit)
 	case s.Blind() && s.Alone() != "":
+		if m.blindAt.IsZero() {
+			m.blindAt = s.At
+		}
+		if s.At.Sub(m.blindAt) < restartTakes {
+			m.waits = s.Node + " does not see the others"
+			return false, nil
+		}
 		return true, fmt.Errorf("the move goes on, but %s cannot see how it ends: %s", s.Node, s.Alone())
 	}
+	m.blindAt = time.Time{}
 	there, elsewhere := m.members(s)
 	if s.WhereUnit(u).Runs == api.Running && !slices.ContainsFunc(elsewhere, member.Occupies) && !slices.ContainsFunc(there, member.comesUp) {
 		if why := failure(there); why != "" {
@@ -129,8 +138,9 @@ func (m *moving) step(s *api.Snapshot, there, elsewhere []member) string {
 	case target.Has(api.FlagJoinGate):
 		return m.title + " is joining, or cannot announce addresses"
 	}
+	prepared := slices.ContainsFunc(there, func(x member) bool { return x.Has(api.FlagPrepared) })
 	for _, x := range elsewhere {
-		if x.Has(api.FlagDraining) {
+		if x.Has(api.FlagDraining) && prepared {
 			return "connections are still open on " + x.Title()
 		}
 	}
@@ -155,8 +165,8 @@ func (m *moving) step(s *api.Snapshot, there, elsewhere []member) string {
 
 func (m *moving) inForce(u *api.Unit) bool { return u.Moved() != nil && u.Moved().Node == m.target }
 
-// restartTakes is how long the target may be silent or away: a move goes on after a restart of its
-// srrd or its FRR.
+// restartTakes is how long the target may be silent or away, or the answering node blind: a move goes
+// on after a restart of srrd or FRR.
 const restartTakes = 5 * time.Second
 
 // obstacle says why the move does not end without an operator; "" while it still may.

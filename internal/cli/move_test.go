@@ -72,13 +72,22 @@ func TestMoveIsAwaited(t *testing.T) {
 		}
 		return []api.Snapshot{s}
 	}
-	drains := func(_ *api.Snapshot, on []api.Instance) { on[0].Flags = append(on[0].Flags, api.FlagDraining) }
+	// With drain-for the holder says so from the claim on; connections count when the target is prepared.
+	toDrain := func(_ *api.Snapshot, on []api.Instance) { on[0].Flags = append(on[0].Flags, api.FlagDraining) }
+	drains := func(s *api.Snapshot, on []api.Instance) { toDrain(s, on); on[1].Flags = []string{api.FlagPrepared} }
 	sick := func(_ *api.Snapshot, on []api.Instance) { on[1].Health = service.Down.String() }
+	sickToDrain := func(s *api.Snapshot, on []api.Instance) { toDrain(s, on); sick(s, on) }
 	joins := func(s *api.Snapshot, _ []api.Instance) { s.Nodes[1].Flags = []string{api.FlagJoinGate} }
 	gone := webOn(moved, "stopped", "stopped")
 	gone.Units, gone.Services = nil, nil
 	blind := down(webOn(moved, "stopped", "started+"), 1)
 	blind.Gate.State = api.GateCutOff
+	stillBlind := blind
+	stillBlind.At = blind.At.Add(time.Minute)
+	moment := webOn(moved, "started+", "starting")
+	moment.Gate, moment.Medium.Neighbors = api.Gate{State: api.GateJoining, Since: moment.At}, nil
+	noFRR := webOn(moved, "started+", "starting")
+	noFRR.Medium.State, noFRR.Medium.Since = api.MediumDown, noFRR.At
 	const arrived, late = "web runs on n2\n", "web has not moved to n2 in time; the move goes on\n  try: srrctl explain web\n"
 	for name, c := range map[string]struct {
 		frames []api.Snapshot
@@ -96,6 +105,8 @@ func TestMoveIsAwaited(t *testing.T) {
 		"its start takes long":         {frames: overlaps("starting", nil), err: "it has not started there", code: exitDegraded},
 		"its first check is not good":  {frames: overlaps("started", sick), err: "the check of web has not succeeded there", code: exitDegraded},
 		"connections are open":         {frames: overlaps("started", drains), err: "connections are still open on n1", code: exitDegraded},
+		"drain-for, and a long start":  {frames: overlaps("starting", toDrain), err: "it has not started there", code: exitDegraded},
+		"drain-for, and a bad check":   {frames: overlaps("started", sickToDrain), err: "the check of web has not succeeded there", code: exitDegraded},
 		"the route is missing":         {frames: overlaps("started+", nil), err: "n1 waits for the new route", code: exitDegraded},
 		"the target joins":             {frames: overlaps("stopped", joins), err: "n2 is joining, or cannot announce", code: exitDegraded},
 		"the target is away":           {frames: []api.Snapshot{away}, err: "n2 is not heard", code: exitDegraded},
@@ -106,7 +117,9 @@ func TestMoveIsAwaited(t *testing.T) {
 		"the target dies":              {frames: []api.Snapshot{down(webOn(moved, "started+", "starting"), 1)}, err: "n2 cannot be reached; it happens later unless you call it off: srrctl unmove web", code: exitFailed},
 		"the target's srrd restarts":   {frames: []api.Snapshot{silent(time.Second), webOn(spent, "stopped", "started+")}, out: arrived},
 		"the target's srrd stays away": {frames: []api.Snapshot{silent(time.Minute)}, err: "srrd is silent there", code: exitFailed},
-		"this node is cut off":         {frames: []api.Snapshot{blind}, err: "n1 cannot see how it ends", code: exitFailed},
+		"this node is cut off":         {frames: []api.Snapshot{blind, stillBlind}, err: "n1 cannot see how it ends", code: exitFailed},
+		"this node is alone a moment":  {frames: []api.Snapshot{moment, webOn(spent, "stopped", "started+")}, out: arrived},
+		"this node's FRR restarts":     {frames: []api.Snapshot{noFRR, webOn(spent, "stopped", "started+")}, out: arrived},
 		"it is removed":                {frames: []api.Snapshot{gone}, err: "not configured any more", code: exitFailed},
 		"the stream breaks":            {frames: []api.Snapshot{before}, broken: true, err: "no longer known how it ends: reset", code: exitFailed},
 	} {

@@ -93,10 +93,10 @@ func (n *Node) mayAnnounce(i *instance) bool {
 
 // kept: the medium is back, the view has not settled yet, and for as long as the service may
 // do without the medium it goes on as it did, unless somebody else is seen to have taken over.
-// Records arrive before any router knows a way to this node again. The same holds after a moment
-// without any neighbor.
+// Records arrive before any router knows a way to this node again. After a moment without any
+// neighbor it goes on until it is outranked: the others have heard that it announces, and stop for it.
 func (n *Node) kept(i *instance) bool {
-	return !n.gate.open && i.unit.view.holder == 0 && (n.gate.goesOn || n.doesWithout(i))
+	return !n.gate.open && (n.gate.goesOn || i.unit.view.holder == 0 && n.doesWithout(i))
 }
 
 // doesWithout: the address may be announced without the medium, since that was lost first and

@@ -36,6 +36,10 @@ func (n *Node) nextPublish(i *instance) {
 		i.state != service.Started || i.restart.due || !i.serving.ready || !i.spec.Resource() && !i.address.Announced {
 		return
 	}
+	// Another node may be taking over, and its word must be the last.
+	if (n.gate.goesOn || n.others.Alone()) && !i.spec.Resource() {
+		return
+	}
 	if n.now.Boot < i.serving.publish.at {
 		n.wakeAt(i.unit, i.serving.publish.at)
 		return

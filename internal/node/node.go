@@ -44,7 +44,7 @@ type Options struct {
 	AloneAfter time.Duration
 	// StartCutOff starts services also without any Full neighbor: for LANs without a router.
 	StartCutOff bool
-	// Direct: nodes talk to each other, and not through ospfd. Only words depend on it.
+	// Direct: nodes talk to each other, and not through ospfd.
 	Direct bool
 	// ParallelStarts is how many `start` primitives may run at once. Default 16.
 	ParallelStarts int

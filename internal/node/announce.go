@@ -91,6 +91,9 @@ func (n *Node) mayAnnounce(i *instance) bool {
 	return !n.cutOff() && (n.gate.open || n.gate.first && i.reason == service.Adopted) && !i.allWithheld()
 }
 
+// cutOff: this node is alone, and for longer than an election of a designated router explains.
+func (n *Node) cutOff() bool { return n.others.Alone() && !n.gate.goesOn }
+
 // kept: the medium is back, the view has not settled yet, and for as long as the service may
 // do without the medium it goes on as it did, unless somebody else is seen to have taken over.
 // Records arrive before any router knows a way to this node again. After a moment without any

@@ -60,9 +60,6 @@ func (n *Node) linksChanged(l discovery.Links) {
 	n.checkCutOff()
 }
 
-// cutOff: this node is alone, and for longer than an election of a designated router explains.
-func (n *Node) cutOff() bool { return n.others.Alone() && !n.gate.goesOn }
-
 // checkCutOff has the node withdraw when no neighbor has come back in time. Peers elect nobody.
 func (n *Node) checkCutOff() {
 	g := &n.gate

@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"srr/internal/base/clock"
 	"srr/internal/daemon"
-	"srr/internal/ticks"
 )
 
 // TestHangupWhileItStarts: with many Makefiles srrd takes a second to start, and whoever has it
@@ -34,7 +34,7 @@ func TestHangupWhileItStarts(t *testing.T) {
 	go func() {
 		ended <- run(t.Context(), daemon.Options{Config: file, Log: slog.New(slog.NewTextHandler(t.Output(), nil))})
 	}()
-	for range ticks.Every(t.Context(), time.Millisecond) {
+	for range clock.Every(t.Context(), time.Millisecond) {
 		f, err := os.OpenFile(fifo, os.O_WRONLY|unix.O_NONBLOCK, 0)
 		if err == nil { // somebody looks at the Makefile
 			err = unix.Kill(os.Getpid(), unix.SIGHUP)

@@ -19,9 +19,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"srr/internal/base/routerid"
 	"srr/internal/config"
 	"srr/internal/identity"
-	"srr/internal/routerid"
 )
 
 // frrSetup makes the FRR of this host fit for srrd. It only adds what is missing, so it can be

@@ -21,12 +21,12 @@ import (
 	"srr/internal/cli/manual"
 	"srr/internal/config"
 	"srr/internal/daemon"
-	"srr/internal/fence"
+	"srr/internal/enforcer"
+	"srr/internal/lease/witness"
 	"srr/internal/mirror/blockdev"
 	"srr/internal/mirror/server"
 	"srr/internal/version"
 	"srr/internal/web"
-	"srr/internal/witness"
 )
 
 // The collector runs when the heap has grown by garbage percent, so that a srrd with 1,000 services,
@@ -100,7 +100,7 @@ like "srrctl reload-config".`,
 	}
 	root.PersistentFlags().StringVarP(&path, "config", "c", config.DefaultPath, "configuration file; the conf.d directory next to it is also read")
 	logFlags(root, &json, &debug)
-	root.AddCommand(checkConfig(&path), initialise(&path), importKeepalived(), switchOver(&path), cleanUp(), exposeReplica(), notifyTest(&path), simulate(), simulationHelper(), consoleHelper(), resident(fence.Command, fence.Run), resident(server.Command, server.Run), deviceHelper())
+	root.AddCommand(checkConfig(&path), initialise(&path), importKeepalived(), switchOver(&path), cleanUp(), exposeReplica(), notifyTest(&path), simulate(), simulationHelper(), consoleHelper(), resident(enforcer.Command, enforcer.Run), resident(server.Command, server.Run), deviceHelper())
 	root.CompletionOptions.HiddenDefaultCmd = true
 	manual.Page(root, 8)
 	manual.StrictHelp(root)

@@ -4,7 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/daemon"
-	"srr/internal/switchover"
+	"srr/internal/keepalived/switchover"
 )
 
 func switchOver(path *string) *cobra.Command {

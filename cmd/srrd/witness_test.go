@@ -21,11 +21,11 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/client"
+	"srr/internal/base/clock"
 	"srr/internal/identity"
 	"srr/internal/identity/identitytest"
 	"srr/internal/lease"
 	"srr/internal/lease/votes"
-	"srr/internal/ticks"
 	"srr/internal/transport/porttest"
 )
 
@@ -152,10 +152,10 @@ type customer struct {
 }
 
 func newCustomer(t *testing.T, id *identity.Store, voters []lease.Member) *customer {
-	c := &customer{t: t, asker: lease.NewAsker("n1", uint64(ticks.SinceBoot()), lease.Set{Members: voters})}
+	c := &customer{t: t, asker: lease.NewAsker("n1", uint64(clock.SinceBoot()), lease.Set{Members: voters})}
 	c.carrier = votes.NewCarrier("n1", nil, id, func(_ context.Context, from string, answers []lease.Answer) {
 		for i := range answers {
-			c.do(func() { c.asker.Hear(ticks.SinceBoot(), from, &answers[i]) })
+			c.do(func() { c.asker.Hear(clock.SinceBoot(), from, &answers[i]) })
 		}
 	}, slog.New(slog.NewTextHandler(t.Output(), nil)))
 	t.Cleanup(c.carrier.Close)
@@ -174,7 +174,7 @@ func (c *customer) await(what string, ok func() bool) {
 	c.t.Helper()
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 		done := false
-		if c.do(func() { c.asker.Tick(ticks.SinceBoot()); done = ok() }); done {
+		if c.do(func() { c.asker.Tick(clock.SinceBoot()); done = ok() }); done {
 			return
 		}
 	}
@@ -192,7 +192,7 @@ func TestWitnesses(t *testing.T) {
 	}
 	c := newCustomer(t, pki.Store("n1", 1), voters)
 	c.do(func() {
-		if err := c.asker.Change(ticks.SinceBoot(), voters); err != nil {
+		if err := c.asker.Change(clock.SinceBoot(), voters); err != nil {
 			t.Fatal(err)
 		}
 	})
@@ -204,9 +204,9 @@ func TestWitnesses(t *testing.T) {
 	hosts[2].end(os.Kill)
 	var claim *lease.Claim
 	c.do(func() {
-		claim = c.asker.Claim(ticks.SinceBoot(), lease.Wish{Services: []string{"ledger"}, Length: 10 * time.Second})
+		claim = c.asker.Claim(clock.SinceBoot(), lease.Wish{Services: []string{"ledger"}, Length: 10 * time.Second})
 	})
-	c.await("the lease", func() bool { return claim.Held(ticks.SinceBoot()) })
+	c.await("the lease", func() bool { return claim.Held(clock.SinceBoot()) })
 	if q := hosts[0].quorum(); q.Voters[2].Fault == "" || q.Voters[1].Fault != "" {
 		t.Errorf("w3 is dead: %+v", q)
 	}
@@ -216,7 +216,7 @@ func TestWitnesses(t *testing.T) {
 		t.Errorf("after a restart: %+v", q)
 	}
 	hosts[1].end(os.Kill)
-	c.do(func() { claim.Release(ticks.SinceBoot()) })
+	c.do(func() { claim.Release(clock.SinceBoot()) })
 	c.await("w1 and w3 take it back", func() bool { return claim.End() == lease.Released })
 	hosts[1].start()
 	hosts[1].hear("WATCHDOG=1")

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"time"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // About is what a node is made of: versions, certificates and timers.

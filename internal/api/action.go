@@ -2,7 +2,7 @@ package api
 
 import (
 	"srr/internal/alarm"
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 	"srr/internal/service"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 	"srr/internal/service"
 )
 

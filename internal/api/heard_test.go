@@ -3,7 +3,7 @@ package api
 import (
 	"testing"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 func TestHeardLeavesOutTheGateway(t *testing.T) {

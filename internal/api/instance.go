@@ -3,8 +3,8 @@ package api
 import (
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/routerid"
 )
 
 // Service is one service on all its nodes.

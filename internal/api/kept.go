@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"srr/internal/ticks"
+	"srr/internal/base/clock"
 )
 
 // keepEvery is how often it is looked whether the socket is still there.
@@ -29,7 +29,7 @@ type keptListener struct {
 func (l *keptListener) keep() {
 	for {
 		select {
-		case <-ticks.Next(keepEvery):
+		case <-clock.Next(keepEvery):
 			l.look()
 		case <-l.closed:
 			return

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"srr/internal/durable"
+	"srr/internal/base/atomicfile"
 )
 
 // DefaultSocket is where the daemon listens unless it is told otherwise.
@@ -33,7 +33,7 @@ func Listen(path string) (net.Listener, error) {
 	if err := ownDirectory(filepath.Dir(path)); err != nil {
 		return nil, fmt.Errorf("listen on %s: %w", path, err)
 	}
-	lock, err := durable.Lock(path+".lock", ErrInUse)
+	lock, err := atomicfile.Lock(path+".lock", ErrInUse)
 	if err != nil {
 		return nil, fmt.Errorf("listen on %s: %w", path, err)
 	}

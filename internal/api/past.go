@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // Past is a moment as the journal of one node tells it: what was with its own

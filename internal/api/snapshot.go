@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"srr/internal/alarm"
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/routerid"
 )
 
 // Snapshot is the whole cluster as one node sees it. It is a value that is

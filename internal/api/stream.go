@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"srr/internal/ticks"
+	"srr/internal/base/clock"
 )
 
 const (
@@ -130,7 +130,7 @@ func (s *Stream) Close() {
 // KeepAlive writes something harmless now and then until ctx ends, so that a
 // dead client is noticed.
 func (s *Stream) KeepAlive(ctx context.Context) {
-	for range ticks.Every(ctx, keepAliveInterval) {
+	for range clock.Every(ctx, keepAliveInterval) {
 		if !s.beat() {
 			return
 		}

@@ -1,6 +1,6 @@
 package api
 
-import "srr/internal/routerid"
+import "srr/internal/base/routerid"
 
 // Survey is the network as the link-state database of the answering node has it.
 type Survey struct {

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"srr/internal/ticks"
+	"srr/internal/base/clock"
 )
 
 const (
@@ -52,7 +52,7 @@ func (w *watch) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-w.wake:
-		case <-ticks.Next(watchRefresh):
+		case <-clock.Next(watchRefresh):
 		}
 		if !w.publish() {
 			continue

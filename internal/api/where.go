@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 	"srr/internal/service"
 )
 

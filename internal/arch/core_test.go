@@ -21,7 +21,7 @@ import (
 // floors are the files of the core, from the roof of each package to its ground: a file calls
 // nothing of one that stands before it.
 var floors = map[string]string{
-	"membership": `
+	"node/membership": `
 		show configure reach record forget
 		confirmation identity absence hold network address unit view`,
 	"node": `
@@ -36,7 +36,7 @@ var floors = map[string]string{
 }
 
 // foundation are the packages that the core decides with. Their files have no order.
-var foundation = []string{"service", "selection", "lease"}
+var foundation = []string{"service", "node/selection", "lease"}
 
 const (
 	maxFields      = 20 // of a struct of the core

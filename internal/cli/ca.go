@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"srr/internal/durable"
+	"srr/internal/base/atomicfile"
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
 )
@@ -116,7 +116,7 @@ func (a *app) publish(c *ca.CA) error {
 	}
 	defer dir.Close()
 	if _, err := dir.Lstat(identity.FileCA); err != nil { // one with several CAs is kept
-		if err := durable.WriteFile(dir, identity.FileCA, identity.EncodeCertificates(c.Certificate), 0o644); err != nil {
+		if err := atomicfile.WriteFile(dir, identity.FileCA, identity.EncodeCertificates(c.Certificate), 0o644); err != nil {
 			return fmt.Errorf("write %s: %w", identity.FileCA, err)
 		}
 	}

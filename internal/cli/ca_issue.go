@@ -11,10 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"srr/internal/durable"
+	"srr/internal/base/atomicfile"
+	"srr/internal/base/routerid"
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
-	"srr/internal/routerid"
 )
 
 func (a *app) caIssue() *cobra.Command {
@@ -288,7 +288,7 @@ func writeSecret(path string, b []byte) error {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
 	defer dir.Close()
-	if err := durable.WriteFile(dir, filepath.Base(path), b, 0o600); err != nil {
+	if err := atomicfile.WriteFile(dir, filepath.Base(path), b, 0o600); err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
 	return nil

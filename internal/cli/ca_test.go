@@ -15,10 +15,10 @@ import (
 
 	"software.sslmate.com/src/go-pkcs12"
 
+	"srr/internal/base/routerid"
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
 	"srr/internal/identity/enrol"
-	"srr/internal/routerid"
 )
 
 // files runs srrctl on certificates in a directory of its own. No daemon runs.

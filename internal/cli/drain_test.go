@@ -13,7 +13,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/apitest"
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // drained is the Shop cluster as a drained node sees it; states are of its disk and web.

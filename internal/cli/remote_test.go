@@ -12,12 +12,12 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/apitest"
+	"srr/internal/base/routerid"
 	"srr/internal/console"
 	"srr/internal/console/consoletest"
 	"srr/internal/identity"
 	"srr/internal/identity/identitytest"
 	"srr/internal/identity/login"
-	"srr/internal/routerid"
 	"srr/internal/web"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
-	"srr/internal/discreet"
+	"srr/internal/base/redact"
 	"srr/internal/version"
 )
 
@@ -117,7 +117,7 @@ func (a *app) collect(ctx context.Context, r *report, path string) {
 	for _, file := range append([]string{path}, more...) {
 		text, err := os.ReadFile(file)
 		if err == nil {
-			text, err = discreet.File(text)
+			text, err = redact.File(text)
 		}
 		r.add("config/"+filepath.Base(file), text, err)
 	}

@@ -9,8 +9,8 @@ import (
 	"net/netip"
 	"strings"
 
+	"srr/internal/base/routerid"
 	"srr/internal/identity"
-	"srr/internal/routerid"
 	"srr/internal/routing/subnet"
 )
 

@@ -13,8 +13,8 @@ import (
 	"unicode/utf8"
 
 	"srr/internal/agent/kinds"
+	"srr/internal/base/routerid"
 	"srr/internal/config/sketch"
-	"srr/internal/routerid"
 	"srr/internal/routing/subnet"
 )
 

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/discovery/signed"
 	"srr/internal/identity"
-	"srr/internal/routerid"
 	"srr/internal/service"
 )
 

@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"testing"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // TestConsoleIsToldAsOthersReachIt: not as it listens.

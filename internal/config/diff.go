@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"srr/internal/base/redact"
 	"srr/internal/discovery/signed"
-	"srr/internal/discreet"
 	"srr/internal/identity"
 )
 
@@ -170,7 +170,7 @@ var arguments = regexp.MustCompile(`("(?:[^"\\]|\\.)*")((?: "(?:[^"\\]|\\.)*")+)
 func withoutArguments(value string) string {
 	return arguments.ReplaceAllStringFunc(value, func(line string) string {
 		m := arguments.FindStringSubmatch(line)
-		return m[1] + " with arguments " + discreet.Sum(m[2][1:])
+		return m[1] + " with arguments " + redact.Sum(m[2][1:])
 	})
 }
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"srr/internal/discreet"
+	"srr/internal/base/redact"
 )
 
 const base = head + `groups: {shop: {preference: 100}, store: {}}
@@ -54,7 +54,7 @@ func TestDiff(t *testing.T) {
 		},
 		"who is told": {
 			replace: []string{"groups:", "notify: [{command: [/bin/tell], on: [failure, return]}, {webhook: \"https://h/secret\"}]\ngroups:"},
-			live:    `node: notify "" → "command /bin/tell failure return; webhook https://h (` + discreet.Sum("https://h/secret") + `)"`,
+			live:    `node: notify "" → "command /bin/tell failure return; webhook https://h (` + redact.Sum("https://h/secret") + `)"`,
 		},
 		"address": {
 			replace: []string{"10.1.0.53", "10.1.0.53, 10.1.0.54"},

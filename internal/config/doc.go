@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"srr/internal/agent/kinds"
+	"srr/internal/base/routerid"
 	"srr/internal/discovery/signed"
 	"srr/internal/identity"
-	"srr/internal/routerid"
 	"srr/internal/routing"
 	"srr/internal/service"
 )

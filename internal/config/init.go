@@ -16,8 +16,8 @@ import (
 	"strings"
 
 	"srr/internal/agent/kinds"
-	"srr/internal/durable"
-	"srr/internal/routerid"
+	"srr/internal/base/atomicfile"
+	"srr/internal/base/routerid"
 	"srr/internal/routing/subnet"
 )
 
@@ -151,12 +151,12 @@ func (d *draft) files(force bool) (overlay, error) {
 func replace(root *os.Root, path string, text []byte, out io.Writer) error {
 	name := filepath.Base(path)
 	if old, err := root.ReadFile(name); err == nil && !bytes.Equal(old, text) {
-		if err := durable.WriteFile(root, name+".old", old, 0o600); err != nil {
+		if err := atomicfile.WriteFile(root, name+".old", old, 0o600); err != nil {
 			return err
 		}
 		fmt.Fprintf(out, "saved the previous file as %s.old\n", path)
 	}
-	return durable.WriteFile(root, name, text, 0o644)
+	return atomicfile.WriteFile(root, name, text, 0o644)
 }
 
 // write puts the files in place and says what comes next. Each step leaves a configuration
@@ -211,7 +211,7 @@ func (d *draft) writeSkeleton(root *os.Root, out io.Writer) error {
 		fmt.Fprintf(out, "\nkept %s\n", d.Command)
 		return nil
 	}
-	if err := durable.WriteFile(sub, name, []byte(k.Form.Skeleton(d.Service)), 0o644); err != nil {
+	if err := atomicfile.WriteFile(sub, name, []byte(k.Form.Skeleton(d.Service)), 0o644); err != nil {
 		return fmt.Errorf("write %s: %w", d.Command, err)
 	}
 	fmt.Fprintf(out, "\nwrote %s\n", d.Command)

@@ -14,10 +14,10 @@ import (
 
 	"srr/internal/agent/container"
 	"srr/internal/agent/kinds"
+	"srr/internal/base/routerid"
 	"srr/internal/discovery/signed"
 	"srr/internal/identity"
 	"srr/internal/identity/identitytest"
-	"srr/internal/routerid"
 )
 
 // fakeRouter is an ospfd that answers.

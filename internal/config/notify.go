@@ -12,7 +12,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"srr/internal/agent/kinds"
-	"srr/internal/discreet"
+	"srr/internal/base/redact"
 )
 
 // Notify is one way to tell people what happened: exactly one of Command, Webhook
@@ -54,7 +54,7 @@ func (n *Notify) String() string {
 	if len(n.Command) == 1 {
 		return "command " + n.Command[0]
 	}
-	return fmt.Sprintf("command %s with arguments %s", n.Command[0], discreet.Sum(quoted(n.Command[1:])))
+	return fmt.Sprintf("command %s with arguments %s", n.Command[0], redact.Sum(quoted(n.Command[1:])))
 }
 
 const (
@@ -256,7 +256,7 @@ func notifyWords(sinks []Notify) string {
 		words[i] = n.String()
 		switch {
 		case n.Webhook != nil:
-			words[i] += fmt.Sprintf(" (%s) %s %s", discreet.Sum(n.Webhook.URL), n.Webhook.TokenFile, n.Webhook.CAFile)
+			words[i] += fmt.Sprintf(" (%s) %s %s", redact.Sum(n.Webhook.URL), n.Webhook.TokenFile, n.Webhook.CAFile)
 		case n.Mail != nil:
 			words[i] += fmt.Sprintf(" from %s %s %s %s %s", n.Mail.From, n.Mail.TLS, n.Mail.User, n.Mail.PasswordFile, n.Mail.CAFile)
 		}

@@ -10,8 +10,8 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery/peers"
-	"srr/internal/routerid"
 	"srr/internal/routing/subnet"
 )
 

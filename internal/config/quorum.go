@@ -8,8 +8,8 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
+	"srr/internal/base/routerid"
 	"srr/internal/lease"
-	"srr/internal/routerid"
 )
 
 // VotesPort is where voters listen unless the file says another port: next to that of the console.

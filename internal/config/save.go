@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"srr/internal/durable"
+	"srr/internal/base/atomicfile"
 )
 
 // SaveService makes text the content of conf.d/NAME.yaml beside the main file
@@ -27,7 +27,7 @@ func SaveService(path, name string, text []byte, prober Prober) (*Config, error)
 		if c, file, err = checkService(context.Background(), path, name, text, nil); err != nil {
 			return err
 		}
-		if err := durable.WriteFile(root, filepath.Base(file), text, modeBeside(path)); err != nil {
+		if err := atomicfile.WriteFile(root, filepath.Base(file), text, modeBeside(path)); err != nil {
 			return fmt.Errorf("save service %s: %w", name, err)
 		}
 		return nil
@@ -91,7 +91,7 @@ func DeleteService(path, name string, prober Prober) (*Config, error) {
 		if err := root.Remove(filepath.Base(file)); err != nil {
 			return fmt.Errorf("delete service %s: %w", name, err)
 		}
-		return durable.Sync(root)
+		return atomicfile.Sync(root)
 	})
 	return c, err
 }

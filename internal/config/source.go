@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"srr/internal/agent/trust"
+	"srr/internal/base/safepath"
 )
 
 // maxFileSize bounds one configuration file; 1,000 services need about 0.5 MiB.
@@ -84,7 +84,7 @@ func readDir(dir string) ([]fs.DirEntry, error) {
 	if _, err := os.Lstat(dir); errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	if err := trusted(trust.Directory, dir); err != nil {
+	if err := trusted(safepath.Directory, dir); err != nil {
 		return nil, err
 	}
 	return os.ReadDir(dir)
@@ -129,7 +129,7 @@ func readFile(name string) ([]byte, *Problem) {
 	case st.Mode&0o022 != 0:
 		return nil, bad("can be written by others", "chmod go-w "+name)
 	}
-	if err := trusted(trust.File, name); err != nil {
+	if err := trusted(safepath.File, name); err != nil {
 		return nil, bad(err.Error(), "")
 	}
 	text, err := io.ReadAll(io.LimitReader(f, maxFileSize+1))

@@ -9,7 +9,7 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // Values that may be written in more than one way decode themselves.

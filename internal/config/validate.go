@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 	"srr/internal/service"
 )
 

@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
+	"srr/internal/base/tlsalert"
 	"srr/internal/identity"
-	"srr/internal/routerid"
-	"srr/internal/tlsalert"
 )
 
 // The console has no client certificate: with the node's, it would be a node at every port. srrd

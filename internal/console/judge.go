@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/identity"
-	"srr/internal/routerid"
 )
 
 // A request that another node has to answer is carried there by srrd (forward.go), over

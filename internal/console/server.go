@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/clock"
+	"srr/internal/base/routerid"
 	"srr/internal/identity"
 	"srr/internal/identity/enrol"
 	"srr/internal/identity/login"
-	"srr/internal/routerid"
-	"srr/internal/ticks"
 )
 
 const (
@@ -113,7 +113,7 @@ func (s *Server) terms(w http.ResponseWriter, r *http.Request) {
 	if out.Send("terms", sent, s.Terms()) != nil {
 		return
 	}
-	for range ticks.Every(r.Context(), changesEvery) {
+	for range clock.Every(r.Context(), changesEvery) {
 		now := s.opt.Keeper.Changes()
 		if now == sent {
 			continue

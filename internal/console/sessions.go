@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/identity/login"
-	"srr/internal/routerid"
 )
 
 // SessionsPath is where nodes tell each other who has logged in by a token, and whose session was

@@ -12,7 +12,7 @@ import (
 	"srr/internal/agent"
 	"srr/internal/agent/kinds"
 	"srr/internal/agent/process"
-	"srr/internal/agent/trust"
+	"srr/internal/base/safepath"
 	"srr/internal/config"
 	"srr/internal/mirror"
 	"srr/internal/mirror/server"
@@ -125,7 +125,7 @@ func (Prober) OwnTimeouts(ctx context.Context, s kinds.Spec) (kinds.Timeouts, er
 func (Prober) CheckSecret(path string) error { return notify.CheckSecret(path) }
 
 // CheckAuthority implements config.Prober.
-func (Prober) CheckAuthority(path string) error { return trust.File(path) }
+func (Prober) CheckAuthority(path string) error { return safepath.File(path) }
 
 // agentEvent hands what a runner reports to the loop.
 func (d *Daemon) agentEvent(e agent.Event) {

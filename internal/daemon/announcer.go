@@ -12,12 +12,12 @@ import (
 
 	"srr/internal/alarm"
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/config"
 	"srr/internal/frr/doctor"
 	"srr/internal/frr/vty"
 	"srr/internal/journal"
 	"srr/internal/node"
-	"srr/internal/routerid"
 	"srr/internal/routing"
 	"srr/internal/routing/address"
 	"srr/internal/routing/frr"

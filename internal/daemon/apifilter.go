@@ -8,10 +8,10 @@ import (
 
 	"srr/internal/alarm"
 	"srr/internal/api"
+	"srr/internal/base/clock"
 	"srr/internal/config"
 	"srr/internal/frr/doctor"
 	"srr/internal/frr/filter"
-	"srr/internal/ticks"
 )
 
 // filterInterval is how often the rule is looked for: whoever loads a firewall
@@ -55,7 +55,7 @@ func (d *Daemon) keepAPIClosed(ctx context.Context, m config.Medium) {
 	if !m.Filter {
 		return
 	}
-	for pause := filterInterval; ticks.Pause(ctx, ticks.Until(pause)); {
+	for pause := filterInterval; clock.Pause(ctx, clock.Until(pause)); {
 		err := d.closeAgain(ctx, m.OSPFAPI.Port())
 		if pause = filterInterval; err != nil {
 			pause = filterRetry

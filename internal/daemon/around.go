@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"srr/internal/alarm"
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/routerid"
 	"srr/internal/routing"
 	"srr/internal/routing/frr"
 	"srr/internal/service"

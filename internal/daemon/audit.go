@@ -7,15 +7,15 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/clock"
 	"srr/internal/journal"
-	"srr/internal/ticks"
 )
 
 // auditor writes down what users asked for: all of it in a trail of its own, and for those who
 // look at what happened, in log and journal, too.
 type auditor struct {
 	trail   *journal.Trail
-	refused sync.Map // share → *ticks.Quota
+	refused sync.Map // share → *clock.Quota
 
 	mu      sync.Mutex
 	brought map[string][]string // names with a share, by node
@@ -52,8 +52,8 @@ func (d *Daemon) audit(a api.Deed) {
 	share := d.auditor.shareOf(a.Caller)
 	d.auditor.trail.Add(share, a.Caller.Name+"\x00"+a.What+"\x00"+a.Result, e)
 	if !a.Accepted() {
-		of, _ := d.auditor.refused.LoadOrStore(share, new(ticks.Quota))
-		ok, untold := of.(*ticks.Quota).Take(e.Time)
+		of, _ := d.auditor.refused.LoadOrStore(share, new(clock.Quota))
+		ok, untold := of.(*clock.Quota).Take(e.Time)
 		if !ok {
 			return
 		}

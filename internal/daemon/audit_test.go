@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/clock"
 	"srr/internal/config"
 	"srr/internal/console"
 	"srr/internal/identity"
 	"srr/internal/identity/login"
 	"srr/internal/journal"
-	"srr/internal/ticks"
 )
 
 // TestRefusedDeedsAreCounted: nobody pushes what happened out of the journal by commands that
@@ -50,13 +50,13 @@ func TestRefusedDeedsAreCounted(t *testing.T) {
 		did("olga", "undrain", "accepted: ready")
 		did("anna", "explode", "invalid: no such verb")
 		got := read(api.EventQuery{})
-		if len(got) != ticks.QuotaMax+2 || !strings.Contains(got[ticks.QuotaMax], "accepted") || !strings.HasPrefix(got[ticks.QuotaMax+1], "anna") {
+		if len(got) != clock.QuotaMax+2 || !strings.Contains(got[clock.QuotaMax], "accepted") || !strings.HasPrefix(got[clock.QuotaMax+1], "anna") {
 			t.Errorf("%d entries: %q", len(got), got)
 		}
-		time.Sleep(ticks.QuotaWindow)
+		time.Sleep(clock.QuotaWindow)
 		did("olga", "explode", "invalid: no such verb")
 		got = read(api.EventQuery{})
-		if last := got[len(got)-1]; !strings.HasSuffix(last, fmt.Sprintf("(%d more were refused before)", 1000-ticks.QuotaMax)) {
+		if last := got[len(got)-1]; !strings.HasSuffix(last, fmt.Sprintf("(%d more were refused before)", 1000-clock.QuotaMax)) {
 			t.Errorf("%q", last)
 		}
 		time.Sleep(time.Minute)

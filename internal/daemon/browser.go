@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/config"
 	"srr/internal/daemon/status"
 	"srr/internal/discovery"
@@ -21,7 +22,6 @@ import (
 	"srr/internal/frr/database"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 	"srr/internal/routing/frr"
 )
 

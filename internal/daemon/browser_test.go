@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/config"
 	"srr/internal/discovery"
 	"srr/internal/discovery/signed/signedtest"
 	"srr/internal/node"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 	"srr/internal/routing/lan"
 	"srr/internal/service"
 )

@@ -14,19 +14,19 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"srr/internal/agent/cgroup"
+	"srr/internal/agent/preflight"
 	"srr/internal/agent/process"
 	"srr/internal/api"
+	"srr/internal/base/cgroup"
+	"srr/internal/base/clock"
+	"srr/internal/base/routerid"
 	"srr/internal/checking"
 	"srr/internal/config"
 	"srr/internal/discovery"
 	"srr/internal/identity"
 	"srr/internal/journal"
 	"srr/internal/node"
-	"srr/internal/preflight"
-	"srr/internal/routerid"
 	"srr/internal/service"
-	"srr/internal/ticks"
 )
 
 // reloadable is a daemon whose loop only answers requests, with a Makefile that makes whoever
@@ -95,7 +95,7 @@ func (d *reloadable) put(name, text string) {
 // looked waits until somebody looks at the slow Makefile. The look ends with the result.
 func (d *reloadable) looked() *os.File {
 	d.t.Helper()
-	for range ticks.Every(d.t.Context(), time.Millisecond) {
+	for range clock.Every(d.t.Context(), time.Millisecond) {
 		f, err := os.OpenFile(filepath.Join(d.dir, "fifo"), os.O_WRONLY|unix.O_NONBLOCK, 0)
 		if err == nil {
 			return f

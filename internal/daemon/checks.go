@@ -13,7 +13,7 @@ import (
 
 	"srr/internal/agent"
 	"srr/internal/agent/process"
-	"srr/internal/agent/trust"
+	"srr/internal/base/safepath"
 	"srr/internal/checking"
 	"srr/internal/checking/dnscheck"
 	"srr/internal/config"
@@ -108,7 +108,7 @@ func (d *Daemon) makeChecker(s *config.Service, own agent.Agent, late map[target
 			return nil, err
 		}
 		bound := process.Bound{Service: host, Command: process.Command{Argv: c.Command, Recall75: true}}
-		return &checking.Primitive{Caller: command{bound, trust.NewLook(trust.Program, c.Command[0])}, Request: d.checkRequest(s)}, nil
+		return &checking.Primitive{Caller: command{bound, safepath.NewLook(safepath.Program, c.Command[0])}, Request: d.checkRequest(s)}, nil
 	}
 	all := &checking.All{}
 	for _, t := range c.Targets {
@@ -141,7 +141,7 @@ func (d *Daemon) comesLate(s *config.Service, a netip.Addr) bool {
 // command is a check by a program, which is looked at before each call, as an agent's is.
 type command struct {
 	bound process.Bound
-	look  *trust.Look
+	look  *safepath.Look
 }
 
 // Call implements checking.Caller.

@@ -8,7 +8,7 @@ import (
 	"os"
 	"time"
 
-	"srr/internal/sdnotify"
+	"srr/internal/base/sdnotify"
 )
 
 // closers end what was opened, last first.

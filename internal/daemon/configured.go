@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/base/atomicfile"
 	"srr/internal/console"
-	"srr/internal/durable"
 )
 
 // maxVersions is how many earlier texts of a service are kept.
@@ -31,7 +31,7 @@ func keepVersion(state, name, text string, now time.Time) error {
 		return fmt.Errorf("save the previous definition of %s: %w", name, err)
 	}
 	defer root.Close()
-	if err := durable.WriteFile(root, strconv.FormatInt(now.UnixMilli(), 10)+".yaml", []byte(text), 0o600); err != nil {
+	if err := atomicfile.WriteFile(root, strconv.FormatInt(now.UnixMilli(), 10)+".yaml", []byte(text), 0o600); err != nil {
 		return fmt.Errorf("save the previous definition of %s: %w", name, err)
 	}
 	files, err := versionFiles(root)

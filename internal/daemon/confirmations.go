@@ -3,9 +3,9 @@ package daemon
 import (
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/node"
-	"srr/internal/routerid"
 )
 
 // gatherReports is how long a snapshot may wait for the periodic reports of the other nodes, which come at

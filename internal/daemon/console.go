@@ -14,8 +14,8 @@ import (
 
 	"srr/internal/alarm"
 	"srr/internal/api"
+	"srr/internal/base/subprocess"
 	"srr/internal/console"
-	"srr/internal/helper"
 	"srr/internal/identity"
 	"srr/internal/identity/enrol"
 	"srr/internal/identity/login"
@@ -67,7 +67,7 @@ func (d *Daemon) runConsole(ctx context.Context, address string) {
 		}
 		d.consoleFault(text)
 	}
-	helper.Keep(ctx, "console", d.log, ends, func(ctx context.Context) error { return d.oneConsole(ctx, l) })
+	subprocess.Keep(ctx, "console", d.log, ends, func(ctx context.Context) error { return d.oneConsole(ctx, l) })
 }
 
 // consoleFault is why nobody has a console here, for longer than somebody waits; "": they have.
@@ -86,7 +86,7 @@ func (d *Daemon) listenForConsole(ctx context.Context, address string) *os.File 
 			}
 			return f
 		}
-		if !lasts && time.Since(began) >= helper.Lasting {
+		if !lasts && time.Since(began) >= subprocess.Lasting {
 			lasts = true
 			d.consoleFault("cannot listen on the console's address: " + err.Error())
 		}
@@ -121,10 +121,10 @@ func (d *Daemon) oneConsole(ctx context.Context, l *os.File) error {
 	}
 	defer own.Close()
 	defer its.Close()
-	cmd := helper.Command(ctx, append([]string{web.Command}, d.opt.HelperFlags...)...)
+	cmd := subprocess.Command(ctx, append([]string{web.Command}, d.opt.HelperFlags...)...)
 	cmd.ExtraFiles, cmd.Stderr = []*os.File{l, its}, os.Stderr
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // it may be sending the answer to `detach`
-	return helper.Run(cmd, func() error {
+	return subprocess.Run(cmd, func() error {
 		defer cancel() // a console without srrd is of no use
 		its.Close()
 		return d.console.Serve(ctx, own)

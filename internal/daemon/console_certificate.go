@@ -6,10 +6,10 @@ import (
 	"path/filepath"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/frr/doctor"
 	"srr/internal/identity"
 	"srr/internal/identity/enrol"
-	"srr/internal/ticks"
 )
 
 // The pause after a failed request for the console's certificate doubles between these bounds: the
@@ -38,7 +38,7 @@ func (d *Daemon) openConsoleIdentity() *consoleIdentity {
 func (d *Daemon) keepConsoleCertified(ctx context.Context) {
 	var next time.Time
 	pause, failed := consoleCertifyFirst, ""
-	for now := range ticks.Every(ctx, consoleCertifyFirst) {
+	for now := range clock.Every(ctx, consoleCertifyFirst) {
 		if !d.consoleID.Due() {
 			next, pause, failed = now, consoleCertifyFirst, ""
 			continue

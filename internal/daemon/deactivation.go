@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/clock"
 	"srr/internal/config"
-	"srr/internal/ticks"
 )
 
 // awaitDeactivation waits while a service that blocks the next configuration is being deactivated, which
@@ -24,7 +24,7 @@ func (d *Daemon) awaitDeactivation(ctx context.Context, next *config.Config) {
 			}
 		}
 	})
-	for err == nil && len(leaving) > 0 && ticks.Pause(ctx, 50*time.Millisecond) {
+	for err == nil && len(leaving) > 0 && clock.Pause(ctx, 50*time.Millisecond) {
 		err = d.inLoop(ctx, func() {
 			leaving = slices.DeleteFunc(leaving, func(name string) bool { return !d.core.Deactivating(name) })
 		})

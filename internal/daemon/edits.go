@@ -8,8 +8,8 @@ import (
 
 	"srr/internal/alarm"
 	"srr/internal/api"
+	"srr/internal/base/clock"
 	"srr/internal/config"
-	"srr/internal/ticks"
 )
 
 // editsEvery is how often the configuration files are checked for edits. Each check is one stat per file.
@@ -28,7 +28,7 @@ type editWatch struct {
 }
 
 func (d *Daemon) watchEdits(ctx context.Context, w editWatch) {
-	for range ticks.Every(ctx, editsEvery) {
+	for range clock.Every(ctx, editsEvery) {
 		d.checkEdits(ctx, &w)
 	}
 }

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"srr/internal/ticks"
+	"srr/internal/base/clock"
 )
 
 // guardAfter ends a daemon whose loop hangs or that is frozen: less than the
@@ -50,7 +50,7 @@ func (g *guard) set(d time.Duration) {
 	unix.Syscall6(unix.SYS_TIMER_SETTIME, uintptr(g.id), 0, uintptr(unsafe.Pointer(&spec)), 0, 0, 0)
 }
 
-func bootTime() time.Duration { return ticks.SinceBoot() }
+func bootTime() time.Duration { return clock.SinceBoot() }
 
 // bootID reads the identity of this boot of the kernel.
 func bootID() (id [16]byte, err error) {

@@ -8,7 +8,7 @@ import (
 
 	"srr/internal/agent/process"
 	"srr/internal/config"
-	"srr/internal/hooks"
+	"srr/internal/notify/hooks"
 	"srr/internal/service"
 )
 

@@ -11,14 +11,14 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/fence"
+	"srr/internal/enforcer"
 	"srr/internal/journal"
 	"srr/internal/lease"
 	"srr/internal/lease/votes"
+	"srr/internal/lease/witness"
 	"srr/internal/mirror/server"
 	"srr/internal/node"
 	"srr/internal/service"
-	"srr/internal/witness"
 )
 
 // leases asks the voters for what the core wants to run strictly, and tells it what came of
@@ -34,7 +34,7 @@ type leases struct {
 	voter    *witness.Voter // nil: this node does not vote
 	abstains string         // why it does not, although it is a voter
 	carrier  *votes.Carrier
-	fence    *fence.Fence
+	fence    *enforcer.Fence
 	wants    chan map[string]lease.Want // capacity 1: the last one counts
 	changes  chan func()                // of toEnd
 	disk     func() journal.Status
@@ -62,19 +62,19 @@ type leases struct {
 
 // fencing is the fence, with what the last srrd has left under a lease.
 type fencing struct {
-	fence   *fence.Fence // nil: there are no voters
-	left    []fence.Unit
+	fence   *enforcer.Fence // nil: there are no voters
+	left    []enforcer.Unit
 	council *council
 }
 
 // openFence precedes the probes, which can take longer than a lease has left.
 func (d *Daemon) openFence() (f fencing, err error) {
 	if len(d.cfg.Quorum.Voters) == 0 {
-		fence.Dismiss(d.cfg.Paths.Run, d.log)
+		enforcer.Dismiss(d.cfg.Paths.Run, d.log)
 		return f, nil
 	}
 	f.council = newCouncil()
-	f.fence, f.left, err = fence.Open(fence.Options{
+	f.fence, f.left, err = enforcer.Open(enforcer.Options{
 		Dir: d.cfg.Paths.Run, Boot: d.boot, Group: d.cfg.Paths.Cgroup, Bus: d.agents.unit.existing(), Software: d.opt.Software, Flags: d.opt.HelperFlags,
 		Log: d.log, Acted: d.fenceActed, Trouble: f.council.fenceless.Store,
 	})
@@ -149,15 +149,15 @@ func (d *Daemon) openVoter() (abstains string, err error) {
 // left is what is written beside a unit in the fence, for the next srrd.
 type left struct{ Epochs map[string]uint64 }
 
-func (l *leases) adopt(now time.Duration, u *fence.Unit) {
+func (l *leases) adopt(now time.Duration, u *enforcer.Unit) {
 	var was left
 	l.left[u.Name] = *u // the core knows what of it still runs
 	// What does not go on the fence ends, until the core says that nothing of it runs.
 	l.guarded[u.Name] = lease.Status{Deadlines: u.At}
-	if u.Done >= fence.Killed || u.At.Kill <= now || json.Unmarshal([]byte(u.Text), &was) != nil || len(was.Epochs) == 0 {
+	if u.Done >= enforcer.Killed || u.At.Kill <= now || json.Unmarshal([]byte(u.Text), &was) != nil || len(was.Epochs) == 0 {
 		return
 	}
-	if u.Done == fence.Nothing {
+	if u.Done == enforcer.Nothing {
 		u.At.Stop = u.At.Kill // this srrd has not asked the voters yet, and has until then to renew
 	}
 	l.guarded[u.Name] = lease.Status{Held: true, Epochs: was.Epochs, Deadlines: u.At}
@@ -341,7 +341,7 @@ func (l *leases) release(c lease.Change) {
 func (l *leases) unguard() {
 	before := len(l.guarded)
 	maps.DeleteFunc(l.guarded, func(name string, _ lease.Status) bool { return !l.holdings.Wants(name) })
-	maps.DeleteFunc(l.left, func(name string, _ fence.Unit) bool { return !l.holdings.Wants(name) })
+	maps.DeleteFunc(l.left, func(name string, _ enforcer.Unit) bool { return !l.holdings.Wants(name) })
 	if len(l.guarded) < before {
 		l.arm()
 	}
@@ -358,7 +358,7 @@ func fenceAt(s *lease.Status) lease.Deadlines {
 
 // arm gives the fence the list as it is now.
 func (l *leases) arm() {
-	var all []fence.Unit
+	var all []enforcer.Unit
 	for name, s := range l.guarded {
 		all = append(all, l.of(name, &s))
 	}
@@ -369,7 +369,7 @@ func (l *leases) armed(err error) {
 	l.arming, l.council.unfenced = nil, ""
 	if err != nil {
 		l.council.unfenced = err.Error()
-		if !errors.Is(err, fence.ErrClosed) {
+		if !errors.Is(err, enforcer.ErrClosed) {
 			l.log.Error("strict services are not started: without the fence process, nothing would stop them if srrd failed", "err", err)
 		}
 		return
@@ -399,6 +399,6 @@ func (l *leases) tell(c lease.Change) {
 
 // fenceActed: the fence has done what srrd should have. The core hears of the ends of processes as
 // always.
-func (d *Daemon) fenceActed(unit string, done fence.Step) {
-	d.log.Warn("a lease was not renewed in time", "service", unit, "ended", done >= fence.Killed)
+func (d *Daemon) fenceActed(unit string, done enforcer.Step) {
+	d.log.Warn("a lease was not renewed in time", "service", unit, "ended", done >= enforcer.Killed)
 }

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/fence"
+	"srr/internal/enforcer"
 	"srr/internal/journal"
 	"srr/internal/lease"
 	"srr/internal/node"
@@ -19,10 +19,10 @@ import (
 // TestTooLateToAdopt: srrd is there again when the fence is ending a service already. It must not be
 // told to stop that, since another node may start the service now.
 func TestTooLateToAdopt(t *testing.T) {
-	l := &leases{toEnd: ending(map[string]fence.Unit{"ledger": {}}), guarded: map[string]lease.Status{}}
+	l := &leases{toEnd: ending(map[string]enforcer.Unit{"ledger": {}}), guarded: map[string]lease.Status{}}
 	over := lease.Deadlines{Stop: time.Second, Kill: 2 * time.Second, Reset: 3 * time.Second, End: 4 * time.Second}
-	l.adopt(time.Minute, &fence.Unit{Name: "ledger", At: over, Done: fence.Killed, Text: `{"Epochs":{"ledger":3}}`})
-	l.adopt(time.Minute, &fence.Unit{Name: "gone", At: over, Systemd: []string{"gone.service"}})
+	l.adopt(time.Minute, &enforcer.Unit{Name: "ledger", At: over, Done: enforcer.Killed, Text: `{"Epochs":{"ledger":3}}`})
+	l.adopt(time.Minute, &enforcer.Unit{Name: "gone", At: over, Systemd: []string{"gone.service"}})
 	for _, name := range []string{"ledger", "gone"} {
 		if s := l.guarded[name]; s.Held || s.Deadlines != over {
 			t.Errorf("%s: %+v", name, s)
@@ -30,8 +30,8 @@ func TestTooLateToAdopt(t *testing.T) {
 	}
 }
 
-func ending(units map[string]fence.Unit) *toEnd {
-	e := &toEnd{units: units, keys: map[string]service.Unit{}, left: map[string]fence.Unit{}, has: map[string]bool{}}
+func ending(units map[string]enforcer.Unit) *toEnd {
+	e := &toEnd{units: units, keys: map[string]service.Unit{}, left: map[string]enforcer.Unit{}, has: map[string]bool{}}
 	for _, u := range units {
 		e.note(&u)
 	}
@@ -41,9 +41,9 @@ func ending(units map[string]fence.Unit) *toEnd {
 // TestMissingInTheFile: what a former srrd has started under a lease the fence goes on to guard, also if the
 // file names it no more, or only others of its group; unless it is now a service of another kind.
 func TestMissingInTheFile(t *testing.T) {
-	named := func(names ...string) fence.Unit { return fence.Unit{Systemd: names} }
+	named := func(names ...string) enforcer.Unit { return enforcer.Unit{Systemd: names} }
 	held := lease.Status{Held: true, Epochs: map[string]uint64{"disk": 1, "sql": 2}}
-	e := ending(map[string]fence.Unit{"group/db": named("disk")})
+	e := ending(map[string]enforcer.Unit{"group/db": named("disk")})
 	e.left["group/db"], e.left["ledger"] = named("disk", "sql", "mail"), named("ledger")
 	e.has["mail"] = true
 	check := func() {
@@ -56,7 +56,7 @@ func TestMissingInTheFile(t *testing.T) {
 		}
 	}
 	check()
-	next := ending(map[string]fence.Unit{"group/db": named("disk")})
+	next := ending(map[string]enforcer.Unit{"group/db": named("disk")})
 	next.follow(e, map[string]lease.Status{"group/db": held, "ledger": held})
 	e = next
 	check()
@@ -65,9 +65,9 @@ func TestMissingInTheFile(t *testing.T) {
 // TestOvertakenOrphan: only the fence can end a service that has left the file, and does so at once.
 func TestOvertakenOrphan(t *testing.T) {
 	held := lease.Status{Held: true, Deadlines: lease.Deadlines{Stop: time.Minute, Kill: 2 * time.Minute}}
-	configured := fence.Unit{Systemd: []string{"mail.service"}}
-	l := &leases{toEnd: ending(map[string]fence.Unit{"mail": configured}), guarded: map[string]lease.Status{"mail": held, "ledger": held}}
-	l.left["mail"], l.left["ledger"] = configured, fence.Unit{Systemd: []string{"ledger.service"}}
+	configured := enforcer.Unit{Systemd: []string{"mail.service"}}
+	l := &leases{toEnd: ending(map[string]enforcer.Unit{"mail": configured}), guarded: map[string]lease.Status{"mail": held, "ledger": held}}
+	l.left["mail"], l.left["ledger"] = configured, enforcer.Unit{Systemd: []string{"ledger.service"}}
 	for name, kill := range map[string]time.Duration{"mail": held.Deadlines.Kill, "ledger": time.Second} {
 		changed := l.expireOrphans(time.Second, name)
 		s := l.guarded[name]
@@ -84,17 +84,17 @@ func TestAnotherGroupInTheFile(t *testing.T) {
 		s *= time.Second
 		return lease.Deadlines{Stop: s + 5*time.Second, Kill: s + 8*time.Second, Reset: s + 9*time.Second, End: s + 10*time.Second}
 	}
-	named := func(names ...string) fence.Unit { return fence.Unit{Systemd: names} }
+	named := func(names ...string) enforcer.Unit { return enforcer.Unit{Systemd: names} }
 	l := &leases{
-		toEnd:   ending(map[string]fence.Unit{"group books": named("disk", "ledger"), "sql": named("sql"), "group post": named("mail")}),
+		toEnd:   ending(map[string]enforcer.Unit{"group books": named("disk", "ledger"), "sql": named("sql"), "group post": named("mail")}),
 		guarded: map[string]lease.Status{}, holdings: lease.NewHoldings(0, lease.NewAsker("n1", 1, lease.Set{}), nil, 10*time.Second),
 	}
 	l.named = map[string]string{"disk": "group books", "ledger": "group books", "sql": "sql", "mail": "group post"}
-	for _, u := range l.regrouped([]fence.Unit{
+	for _, u := range l.regrouped([]enforcer.Unit{
 		{Name: "ledger", At: at(2), Systemd: []string{"ledger"}, Text: `{"Epochs":{"ledger":3}}`},
 		{Name: "group db", At: at(1), Systemd: []string{"disk", "gone", "sql"}, Text: `{"Epochs":{"disk":4,"gone":5,"sql":6}}`},
 		{Name: "sql", Text: `{"Epochs":{"sql":1}}`},
-		{Name: "mail", At: at(-6), Done: fence.Killed, Systemd: []string{"mail"}, Text: `{"Epochs":{"mail":7}}`},
+		{Name: "mail", At: at(-6), Done: enforcer.Killed, Systemd: []string{"mail"}, Text: `{"Epochs":{"mail":7}}`},
 	}) {
 		l.adopt(3*time.Second, &u)
 	}

@@ -6,14 +6,14 @@ import (
 
 	"srr/internal/alarm"
 	"srr/internal/api"
-	"srr/internal/ticks"
+	"srr/internal/base/clock"
 )
 
 // watchVotePort raises an alarm while the vote port cannot be bound. This node asks its own voter without
 // the port, so nothing else shows the fault here.
 func (d *Daemon) watchVotePort(ctx context.Context) {
 	last := ""
-	for range ticks.Every(ctx, time.Second) {
+	for range clock.Every(ctx, time.Second) {
 		if fault := d.voter.Binding().Fault; fault != last {
 			last = fault
 			d.listenFault("votes", fault)

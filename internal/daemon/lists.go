@@ -8,8 +8,8 @@ import (
 
 	"srr/internal/alarm"
 	"srr/internal/api"
-	"srr/internal/certsync"
 	"srr/internal/config"
+	"srr/internal/identity/certsync"
 )
 
 // tellTimeout bounds one notification of another node.

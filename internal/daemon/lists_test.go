@@ -12,9 +12,9 @@ import (
 	"testing"
 
 	"srr/internal/api"
-	"srr/internal/certsync"
 	"srr/internal/config"
 	"srr/internal/console"
+	"srr/internal/identity/certsync"
 	"srr/internal/identity/identitytest"
 	"srr/internal/identity/login"
 )

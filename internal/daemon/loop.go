@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/node"
-	"srr/internal/ticks"
 )
 
 const (
@@ -30,7 +30,7 @@ func (d *Daemon) loop(ctx context.Context) error {
 		return err
 	}
 	defer guard.disarm()
-	beat := ticks.Next(heartbeat)
+	beat := clock.Next(heartbeat)
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	done := ctx.Done()
@@ -60,7 +60,7 @@ func (d *Daemon) loop(ctx context.Context) error {
 		case <-timer.C:
 			d.core.Step(d.now(), node.Tick{})
 		case <-beat:
-			beat = ticks.Next(heartbeat)
+			beat = clock.Next(heartbeat)
 			last = d.beat(guard, last)
 		case <-d.preflight.Changed():
 			d.tellPreflight()

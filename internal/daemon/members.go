@@ -13,8 +13,8 @@ import (
 	"sync"
 
 	"srr/internal/api"
+	"srr/internal/base/atomicfile"
 	"srr/internal/daemon/status"
-	"srr/internal/durable"
 	"srr/internal/frr/doctor"
 	"srr/internal/identity"
 )
@@ -99,7 +99,7 @@ func (f *rosterFile) write(members []status.Member) error {
 		return err
 	}
 	defer dir.Close()
-	return durable.WriteFile(dir, rosterName, append(b, '\n'), 0o600)
+	return atomicfile.WriteFile(dir, rosterName, append(b, '\n'), 0o600)
 }
 
 // wait is flush, but returns when ctx ends, even if the disk hangs.

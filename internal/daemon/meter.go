@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/availability"
+	"srr/internal/daemon/availability"
 )
 
 // lastSums is how long a daemon that ends waits until its sums are on the disk.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/subprocess"
 	"srr/internal/config"
-	"srr/internal/helper"
 	"srr/internal/lease"
 	"srr/internal/mirror"
 	"srr/internal/mirror/server"
@@ -43,7 +43,7 @@ func (m *mirroring) end() error {
 // openMirrors goes on with the disks that the last srrd has left in use. The process that serves them
 // outlives srrd; it is started when there is a mirror, and ends when there is none.
 func (d *Daemon) openMirrors() {
-	r := helper.Resident{
+	r := subprocess.Resident{
 		Name: "mirror", Purpose: "serves mirrored disks", Group: d.cfg.Paths.Cgroup, Log: d.log,
 		Args: append([]string{server.Command, d.cfg.Paths.Run, d.opt.Software}, d.opt.HelperFlags...),
 	}

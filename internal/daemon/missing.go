@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/config"
-	"srr/internal/ticks"
 )
 
 // missingEvery is how often srrd checks whether a missing file, unit or image has returned.
@@ -51,7 +51,7 @@ func (d *Daemon) awaited() map[string]bool {
 }
 
 func (d *Daemon) watchMissing(ctx context.Context) {
-	for range ticks.Every(ctx, missingEvery) {
+	for range clock.Every(ctx, missingEvery) {
 		_ = d.inLoop(ctx, func() { d.recheckMissing(ctx) }) // fails only when srrd ends
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"srr/internal/base/redact"
 	"srr/internal/config"
-	"srr/internal/discreet"
 	"srr/internal/notify"
 )
 
@@ -46,7 +46,7 @@ notify:
 	if err == nil || err.Error() != "send a test notice: 1 of 2 failed" {
 		t.Errorf("got %v", err)
 	}
-	want := fmt.Sprintf("webhook %s: 200 OK\ncommand %s/tell with arguments %s: FAILED: run %s/tell: exit status 7: it says no\n", server.URL, dir, discreet.Sum(`"7"`), dir)
+	want := fmt.Sprintf("webhook %s: 200 OK\ncommand %s/tell with arguments %s: FAILED: run %s/tell: exit status 7: it says no\n", server.URL, dir, redact.Sum(`"7"`), dir)
 	if out.String() != want || <-hooks != "Bearer abc" {
 		t.Errorf("got %q, want %q", out.String(), want)
 	}

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/frr/doctor"
 	"srr/internal/ospf/spf"
-	"srr/internal/routerid"
 )
 
 // agreeAfter is how long two views of a network that changes may differ.

@@ -3,10 +3,10 @@ package daemon
 import (
 	"testing"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/frr/doctor"
 	"srr/internal/ospf/spf"
-	"srr/internal/routerid"
 )
 
 func TestAgreement(t *testing.T) {

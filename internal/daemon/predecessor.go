@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"srr/internal/agent/process"
-	"srr/internal/agent/trust"
 	"srr/internal/api"
+	"srr/internal/base/safepath"
 )
 
 const (
@@ -62,7 +62,7 @@ func ownDirectories(dirs ...string) error {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
 			return err
 		}
-		if err := trust.Directory(dir); err != nil {
+		if err := safepath.Directory(dir); err != nil {
 			return err
 		}
 	}

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"srr/internal/agent"
-	"srr/internal/agent/trust"
+	"srr/internal/agent/preflight"
+	"srr/internal/base/safepath"
 	"srr/internal/config"
 	"srr/internal/node"
-	"srr/internal/preflight"
 	"srr/internal/routing"
 	"srr/internal/routing/lan"
 	"srr/internal/routing/subnet"
@@ -28,10 +28,10 @@ func (d *Daemon) planPreflight() {
 		s := &d.cfg.Services[i]
 		var needs []agent.Need
 		if s.Check.Kind == config.CheckCommand {
-			needs = append(needs, agent.NeedFile("program", s.Check.Command[0], trust.Program))
+			needs = append(needs, agent.NeedFile("program", s.Check.Command[0], safepath.Program))
 		}
 		if len(s.Publish) > 0 {
-			needs = append(needs, agent.NeedFile("program", s.Publish[0], trust.Program))
+			needs = append(needs, agent.NeedFile("program", s.Publish[0], safepath.Program))
 		}
 		for _, a := range s.Addresses {
 			if _, onLAN := s.LAN[a]; onLAN {

@@ -7,7 +7,7 @@ import (
 
 	"srr/internal/agent"
 	"srr/internal/agent/process"
-	"srr/internal/agent/trust"
+	"srr/internal/base/safepath"
 	"srr/internal/config"
 	"srr/internal/service"
 )
@@ -53,7 +53,7 @@ func (a *agents) addPublish(services []config.Service, called map[string]agent.A
 			return fmt.Errorf("prepare publish of %s: %w", s.Name, err)
 		}
 		bound := process.Bound{Service: host, Command: process.Command{Argv: s.Publish, Dir: "/", Recall75: true}}
-		called[s.Name] = &publishingAgent{called[s.Name], command{bound, trust.NewLook(trust.Program, s.Publish[0])}}
+		called[s.Name] = &publishingAgent{called[s.Name], command{bound, safepath.NewLook(safepath.Program, s.Publish[0])}}
 	}
 	return nil
 }

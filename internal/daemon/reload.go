@@ -11,11 +11,11 @@ import (
 	"slices"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/config"
+	"srr/internal/keepalived/switchover"
 	"srr/internal/node"
-	"srr/internal/routerid"
 	"srr/internal/service"
-	"srr/internal/switchover"
 )
 
 // use takes a configuration over as the present one.

@@ -9,10 +9,10 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/config"
 	"srr/internal/frr/doctor"
 	"srr/internal/frr/vty"
-	"srr/internal/routerid"
 )
 
 // router is the routing daemon of this host, for init.

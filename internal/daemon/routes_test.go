@@ -12,12 +12,12 @@ import (
 	"time"
 
 	"srr/internal/agent"
-	"srr/internal/apply"
 	"srr/internal/checking"
 	"srr/internal/config"
 	"srr/internal/discovery"
 	"srr/internal/journal"
 	"srr/internal/node"
+	"srr/internal/node/apply"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/routing"
 	"srr/internal/routing/address"

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/clock"
+	"srr/internal/base/routerid"
 	"srr/internal/console"
-	"srr/internal/routerid"
-	"srr/internal/ticks"
 )
 
 const (
@@ -34,7 +34,7 @@ func (d *Daemon) tellOfSessions(ctx context.Context) {
 		return
 	}
 	known := audience{}
-	for now := range ticks.Every(ctx, sessionsEvery) {
+	for now := range clock.Every(ctx, sessionsEvery) {
 		state := d.console.SessionsState()
 		if state == 0 || !d.identity.Speaks() {
 			continue

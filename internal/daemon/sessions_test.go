@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // TestWhoIsToldOfSessions: each other node once for each change, again if it did not answer, was

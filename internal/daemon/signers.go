@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/discovery/signed"
-	"srr/internal/routerid"
 )
 
 // signers says of the records that people look at who signed them. It has keys of

@@ -5,8 +5,8 @@ import (
 	"net/netip"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/spf"
-	"srr/internal/routerid"
 )
 
 // Survey draws the network, and the ways from a router to addresses.

@@ -7,11 +7,11 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/config"
-	"srr/internal/hooks"
+	"srr/internal/keepalived/switchover"
+	"srr/internal/notify/hooks"
 	"srr/internal/routing/address"
 	"srr/internal/routing/subnet"
 	"srr/internal/service"
-	"srr/internal/switchover"
 )
 
 // switchOver is the reload that `srrd switch-over` requests while keepalived is frozen. It applies the whole

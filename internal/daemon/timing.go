@@ -6,8 +6,8 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/config"
-	"srr/internal/membership"
 	"srr/internal/node"
+	"srr/internal/node/membership"
 	"srr/internal/service"
 )
 

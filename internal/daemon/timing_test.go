@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/config"
-	"srr/internal/membership"
 	"srr/internal/node"
-	"srr/internal/routerid"
+	"srr/internal/node/membership"
 	"srr/internal/service"
 )
 

@@ -10,21 +10,21 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/config"
-	"srr/internal/fence"
+	"srr/internal/enforcer"
 	"srr/internal/lease"
 	"srr/internal/service"
-	"srr/internal/ticks"
 )
 
 // toEnd is what the fence has to end of each strict unit.
 type toEnd struct {
-	units map[string]fence.Unit // as the file says
+	units map[string]enforcer.Unit // as the file says
 	keys  map[string]service.Unit
 	named map[string]string // the unit of each service that is in one of these
 	// left is what was guarded under an earlier file, and still may run. What any service of the present
 	// one has is not among it: that one ends it.
-	left map[string]fence.Unit
+	left map[string]enforcer.Unit
 	has  map[string]bool
 	// members are, for each configured systemd unit, the units that hold its processes, as its agent has reported them.
 	members map[string][]string
@@ -32,11 +32,11 @@ type toEnd struct {
 
 // toEndOf is what the present configuration says.
 func toEndOf(d *Daemon) *toEnd {
-	t := &toEnd{units: map[string]fence.Unit{}, keys: map[string]service.Unit{}, named: map[string]string{}, left: map[string]fence.Unit{}, has: map[string]bool{}}
+	t := &toEnd{units: map[string]enforcer.Unit{}, keys: map[string]service.Unit{}, named: map[string]string{}, left: map[string]enforcer.Unit{}, has: map[string]bool{}}
 	t.members = map[string][]string{}
 	for i := range d.cfg.Services {
 		s := &d.cfg.Services[i]
-		one := fence.Unit{Addresses: s.Addresses}
+		one := enforcer.Unit{Addresses: s.Addresses}
 		if s.Agent.Unit != "" {
 			one.Systemd = []string{s.Agent.Unit}
 		}
@@ -53,7 +53,7 @@ func toEndOf(d *Daemon) *toEnd {
 }
 
 // note has nothing of it count as left.
-func (t *toEnd) note(u *fence.Unit) {
+func (t *toEnd) note(u *enforcer.Unit) {
 	for _, a := range u.Addresses {
 		t.has[a.String()] = true
 	}
@@ -62,15 +62,15 @@ func (t *toEnd) note(u *fence.Unit) {
 	}
 }
 
-func joined(a, b fence.Unit) fence.Unit {
+func joined(a, b enforcer.Unit) enforcer.Unit {
 	a.Addresses, a.Systemd, a.Groups = slices.Concat(a.Addresses, b.Addresses), slices.Concat(a.Systemd, b.Systemd), slices.Concat(a.Groups, b.Groups)
 	return a
 }
 
 // orphaned is what a unit had under an earlier file, and no service has now.
-func (t *toEnd) orphaned(name string) fence.Unit {
+func (t *toEnd) orphaned(name string) enforcer.Unit {
 	old := t.left[name]
-	return fence.Unit{
+	return enforcer.Unit{
 		Addresses: slices.DeleteFunc(slices.Clone(old.Addresses), func(a netip.Addr) bool { return t.has[a.String()] }),
 		Systemd:   slices.DeleteFunc(slices.Clone(old.Systemd), func(name string) bool { return t.has[name] }),
 		Groups:    slices.DeleteFunc(slices.Clone(old.Groups), func(dir string) bool { return t.has[dir] }),
@@ -78,7 +78,7 @@ func (t *toEnd) orphaned(name string) fence.Unit {
 }
 
 // of is all that the fence has to know of a unit under a lease.
-func (t *toEnd) of(name string, s *lease.Status) fence.Unit {
+func (t *toEnd) of(name string, s *lease.Status) enforcer.Unit {
 	u := joined(t.units[name], t.orphaned(name))
 	for _, unit := range t.units[name].Systemd {
 		u.Systemd = append(u.Systemd, t.members[unit]...)
@@ -91,8 +91,8 @@ func (t *toEnd) of(name string, s *lease.Status) fence.Unit {
 
 // regrouped sorts what an earlier srrd has left under leases into the units of the present file, so that a
 // service that has another group now keeps its lease. One that the file does not have strict stays where it was.
-func (t *toEnd) regrouped(units []fence.Unit) (all []fence.Unit) {
-	next, epochs := map[string]fence.Unit{}, map[string]map[string]uint64{}
+func (t *toEnd) regrouped(units []enforcer.Unit) (all []enforcer.Unit) {
+	next, epochs := map[string]enforcer.Unit{}, map[string]map[string]uint64{}
 	for _, u := range units {
 		if u.At.Kill == 0 {
 			continue // it was given back
@@ -122,7 +122,7 @@ func (t *toEnd) regrouped(units []fence.Unit) (all []fence.Unit) {
 }
 
 // endedWith is one unit made of two, which ends when the first of them has to. The second one may be zero.
-func endedWith(a, b fence.Unit) fence.Unit {
+func endedWith(a, b enforcer.Unit) enforcer.Unit {
 	if b.At.Kill != 0 {
 		a.At = lease.Deadlines{Stop: min(a.At.Stop, b.At.Stop), Kill: min(a.At.Kill, b.At.Kill), Reset: min(a.At.Reset, b.At.Reset), End: min(a.At.End, b.At.End)}
 	}
@@ -168,7 +168,7 @@ func (d *Daemon) fenceMembers(ctx context.Context, unit string, members []string
 		if err == nil && armed {
 			return nil
 		}
-		if !ticks.Pause(ctx, 10*time.Millisecond) {
+		if !clock.Pause(ctx, 10*time.Millisecond) {
 			return fmt.Errorf("the fence has not confirmed the members of unit %s: see the log of srrd", unit)
 		}
 	}

@@ -11,8 +11,8 @@ import (
 
 	"srr/internal/alarm"
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/checking"
-	"srr/internal/routerid"
 	"srr/internal/routing"
 	"srr/internal/routing/frr"
 	"srr/internal/service"

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 	"srr/internal/service"
 )
 

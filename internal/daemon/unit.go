@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"srr/internal/agent/cgroup"
 	"srr/internal/agent/systemd"
+	"srr/internal/base/cgroup"
 )
 
 // units makes what systemd is needed for, over one connection, which is opened

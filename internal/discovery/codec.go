@@ -7,7 +7,7 @@ import (
 	"errors"
 	"fmt"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // Sizes of an encoded record, in bytes.

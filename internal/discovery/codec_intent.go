@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 	"srr/internal/service"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // What an author lists at most, so that every record fits into MaxSize.

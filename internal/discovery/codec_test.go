@@ -17,7 +17,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 	"srr/internal/service"
 )
 

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // The version TLV: incarnation u64, counter u64, nonce u64, boot ID 16 bytes.

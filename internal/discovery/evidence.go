@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // Evidence is what a node has verified about itself, for status displays. No placement depends on it.

@@ -3,7 +3,7 @@ package discovery
 import (
 	"context"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // Medium floods records and tells which nodes can be reached. Implementations

@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"time"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 	"srr/internal/service"
 )
 

@@ -18,7 +18,7 @@ import (
 	"sync"
 	"time"
 
-	"srr/internal/durable"
+	"srr/internal/base/atomicfile"
 )
 
 // FileConsole is the certificate of this node's console; optional. Its key has no file: see ConsoleKey.
@@ -239,7 +239,7 @@ func (c *Console) Install(cert *x509.Certificate) error {
 func WriteConsole(dir string, cert *x509.Certificate) error {
 	root, err := os.OpenRoot(dir)
 	if err == nil {
-		err = errors.Join(durable.WriteFile(root, FileConsole, EncodeCertificates(cert), 0o644), root.Close())
+		err = errors.Join(atomicfile.WriteFile(root, FileConsole, EncodeCertificates(cert), 0o644), root.Close())
 	}
 	if err != nil {
 		return fmt.Errorf("write the console's certificate: %w", err)

@@ -6,8 +6,8 @@ import (
 	"crypto/tls"
 	"net/http"
 
-	"srr/internal/routerid"
-	"srr/internal/tlsalert"
+	"srr/internal/base/routerid"
+	"srr/internal/base/tlsalert"
 )
 
 // Ask makes a request to another node, at HOST:PORT of its console, in the name of this one. A

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/tlsalert"
 	"srr/internal/identity"
 	"srr/internal/identity/identitytest"
-	"srr/internal/tlsalert"
 )
 
 // TestAskHearsARefusal: a node that others no longer take is told that, whenever their

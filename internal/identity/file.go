@@ -8,8 +8,8 @@ import (
 	"io"
 	"os"
 
-	"srr/internal/agent/trust"
-	"srr/internal/durable"
+	"srr/internal/base/atomicfile"
+	"srr/internal/base/safepath"
 )
 
 // maxFile bounds what is read of one file, and so what may be written. Older versions read 1 MiB.
@@ -25,7 +25,7 @@ const (
 // readFile reads what nobody but root could have written. A secret must be
 // readable by nobody else either.
 func readFile(path string, secret bool) ([]byte, error) {
-	if err := trust.File(path); err != nil {
+	if err := safepath.File(path); err != nil {
 		return nil, err
 	}
 	f, err := os.Open(path)
@@ -52,7 +52,7 @@ func writeFile(dir *os.Root, name string, text []byte) error {
 	if len(text) > maxFile {
 		return fmt.Errorf("it would have more than %d bytes", maxFile)
 	}
-	return durable.WriteFile(dir, name, text, 0o644)
+	return atomicfile.WriteFile(dir, name, text, 0o644)
 }
 
 // blocks returns the blocks of one type in a PEM file, which holds nothing else.

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // Kind is what a certificate of the cluster's CA is for.

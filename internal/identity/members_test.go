@@ -14,10 +14,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
 	"srr/internal/identity/identitytest"
-	"srr/internal/routerid"
 )
 
 const year = 365 * 24 * time.Hour

@@ -9,8 +9,8 @@ import (
 	"fmt"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery/signed"
-	"srr/internal/routerid"
 )
 
 // RecordsUse is the extended key usage of a key that signs records: what it

@@ -13,12 +13,12 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/discovery/signed"
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
 	"srr/internal/identity/identitytest"
-	"srr/internal/routerid"
 )
 
 // The keys of records, from the CA's files to the verdict.

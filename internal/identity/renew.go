@@ -9,7 +9,7 @@ import (
 	"os"
 	"time"
 
-	"srr/internal/durable"
+	"srr/internal/base/atomicfile"
 )
 
 // RenewPath is where a node asks another one, where the CA is, for new certificates
@@ -107,9 +107,9 @@ func (s *Store) writeRenewed(speak, sign *x509.Certificate) error {
 	if err != nil {
 		return fmt.Errorf("write renewed certificates: %w", err)
 	}
-	err = durable.WriteFile(dir, FileNode, EncodeCertificates(speak), 0o644)
+	err = atomicfile.WriteFile(dir, FileNode, EncodeCertificates(speak), 0o644)
 	if sign != nil {
-		err = errors.Join(err, durable.WriteFile(dir, FileRecords, EncodeCertificates(sign), 0o644))
+		err = errors.Join(err, atomicfile.WriteFile(dir, FileRecords, EncodeCertificates(sign), 0o644))
 	}
 	err = errors.Join(err, dir.Close())
 	if err != nil {

@@ -18,9 +18,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"srr/internal/base/clock"
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/routerid"
-	"srr/internal/ticks"
 )
 
 // DefaultDir is where a node keeps its certificates.
@@ -194,7 +194,7 @@ func (s *Store) Run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-ticks.Next(interval):
+		case <-clock.Next(interval):
 		}
 		now := s.fingerprint()
 		if now == last && now != *s.print.Load() {

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // Sentinels of User.

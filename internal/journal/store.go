@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"srr/internal/durable"
+	"srr/internal/base/atomicfile"
 )
 
 // ErrInUse is what Open wraps when another process holds the directory.
@@ -86,7 +86,7 @@ func open(dir string, log *slog.Logger, d disk) (*Store, State, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, State{}, fmt.Errorf("open the state: %w", err)
 	}
-	lock, err := durable.Lock(filepath.Join(dir, "lock"), ErrInUse)
+	lock, err := atomicfile.Lock(filepath.Join(dir, "lock"), ErrInUse)
 	if err != nil {
 		return nil, State{}, fmt.Errorf("open the state in %s: %w", dir, err)
 	}

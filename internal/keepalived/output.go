@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"srr/internal/durable"
+	"srr/internal/base/atomicfile"
 )
 
 // Write puts the files of each node into dir/NAME. Unless replace is set, it writes
@@ -50,7 +50,7 @@ func (f File) write(path string) error {
 	if f.Program {
 		mode = 0o700
 	}
-	return durable.WriteFile(dir, filepath.Base(path), []byte(f.Text), mode)
+	return atomicfile.WriteFile(dir, filepath.Base(path), []byte(f.Text), mode)
 }
 
 var headings = map[Kind]string{

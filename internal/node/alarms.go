@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"srr/internal/alarm"
-	"srr/internal/routerid"
-	"srr/internal/selection"
+	"srr/internal/base/routerid"
+	"srr/internal/node/selection"
 	"srr/internal/service"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/routerid"
 	"srr/internal/service"
 )
 

@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"testing"
 
-	"srr/internal/membership"
+	"srr/internal/node/membership"
 )
 
 // TestConsoleIsTold: other nodes learn where the console of this one is.

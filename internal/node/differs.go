@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"srr/internal/membership"
-	"srr/internal/routerid"
-	"srr/internal/selection"
+	"srr/internal/base/routerid"
+	"srr/internal/node/membership"
+	"srr/internal/node/selection"
 	"srr/internal/service"
 )
 

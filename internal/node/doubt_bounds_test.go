@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/node"
-	"srr/internal/routerid"
 )
 
 // TestBoundsOfDoubt (S20): whoever floods new boots of a node that can be reached, and

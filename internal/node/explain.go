@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"srr/internal/discovery"
-	"srr/internal/membership"
-	"srr/internal/selection"
+	"srr/internal/node/membership"
+	"srr/internal/node/selection"
 	"srr/internal/service"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"srr/internal/selection"
+	"srr/internal/node/selection"
 )
 
 // Remembers counts everything that this node keeps of others.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/discovery"
-	"srr/internal/selection"
+	"srr/internal/node/selection"
 	"srr/internal/service"
 )
 

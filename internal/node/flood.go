@@ -3,8 +3,8 @@ package node
 import (
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/routerid"
 	"srr/internal/service"
 )
 

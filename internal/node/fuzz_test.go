@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/node"
-	"srr/internal/routerid"
 	"srr/internal/service"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 	"srr/internal/service"
 )
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"srr/internal/discovery"
-	"srr/internal/membership"
+	"srr/internal/node/membership"
 	"srr/internal/service"
 )
 

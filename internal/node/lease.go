@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"srr/internal/membership"
+	"srr/internal/node/membership"
 	"srr/internal/service"
 )
 

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/routerid"
 )
 
 // medium is this node's connection to the others.

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/routerid"
-	"srr/internal/selection"
+	"srr/internal/node/selection"
 )
 
 // spendMove: the target of a move judges alone when it is over: it runs the

@@ -11,9 +11,9 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/membership"
-	"srr/internal/routerid"
+	"srr/internal/node/membership"
 	"srr/internal/service"
 )
 

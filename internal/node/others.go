@@ -2,7 +2,7 @@ package node
 
 import (
 	"srr/internal/discovery"
-	"srr/internal/membership"
+	"srr/internal/node/membership"
 	"srr/internal/service"
 )
 

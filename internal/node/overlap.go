@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/routerid"
-	"srr/internal/selection"
+	"srr/internal/node/selection"
 	"srr/internal/service"
 )
 

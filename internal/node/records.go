@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/discovery"
-	"srr/internal/membership"
+	"srr/internal/node/membership"
 	"srr/internal/service"
 )
 

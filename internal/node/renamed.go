@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/routerid"
 )
 
 // Leases go by service name, and files change one node at a time. So that a renamed strict service does

@@ -9,9 +9,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/node"
-	"srr/internal/routerid"
 	"srr/internal/service"
 )
 

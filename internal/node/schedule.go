@@ -6,15 +6,15 @@ import (
 	"strings"
 	"time"
 
-	"srr/internal/agenda"
+	"srr/internal/base/timerheap"
 )
 
 // schedule says which units are to be evaluated, and when one, or this node itself, is to be looked
 // at without any fact.
 type schedule struct {
 	due    []*unit
-	taken  []*unit                              // by the last take: their memory is used again
-	timers *agenda.Agenda[*unit, time.Duration] // nil: this node itself
+	taken  []*unit                                 // by the last take: their memory is used again
+	timers *timerheap.Agenda[*unit, time.Duration] // nil: this node itself
 	// unsettled names the units that are left alone until a time, as they did not settle.
 	unsettled      string
 	unsettledUntil time.Duration
@@ -25,7 +25,7 @@ type schedule struct {
 }
 
 func newSchedule() schedule {
-	return schedule{timers: agenda.New[*unit](cmp.Compare[time.Duration])}
+	return schedule{timers: timerheap.New[*unit](cmp.Compare[time.Duration])}
 }
 
 // take returns the units that are due, by priority, then name.

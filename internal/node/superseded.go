@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/routerid"
 	"srr/internal/service"
 )
 

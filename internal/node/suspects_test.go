@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/node"
-	"srr/internal/routerid"
 )
 
 // TestSuspects: whom the medium suspects is in the node record, and counts as

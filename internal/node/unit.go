@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/membership"
-	"srr/internal/routerid"
-	"srr/internal/selection"
+	"srr/internal/node/membership"
+	"srr/internal/node/selection"
 	"srr/internal/service"
 )
 

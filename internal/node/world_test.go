@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"srr/internal/alarm"
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/node"
-	"srr/internal/routerid"
 	"srr/internal/service"
 )
 

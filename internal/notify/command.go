@@ -13,8 +13,8 @@ import (
 	"syscall"
 	"time"
 
-	"srr/internal/agent/cgroup"
-	"srr/internal/agent/trust"
+	"srr/internal/base/cgroup"
+	"srr/internal/base/safepath"
 )
 
 // Command is a program that gets the message as JSON on its standard input and in
@@ -34,7 +34,7 @@ const maxSaid = 4 << 10
 func (c *Command) Send(ctx context.Context, m Message) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, attemptFor)
 	defer cancel()
-	if err := trust.Program(c.Argv[0]); err != nil {
+	if err := safepath.Program(c.Argv[0]); err != nil {
 		return "", err
 	}
 	text, err := json.Marshal(m)

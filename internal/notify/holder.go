@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"srr/internal/api"
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 	"srr/internal/service"
 )
 

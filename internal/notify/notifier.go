@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/ticks"
+	"srr/internal/base/clock"
 )
 
 const (
@@ -89,7 +89,7 @@ func (n *Notifier) Run(ctx context.Context) {
 		case <-timer.C:
 		case <-ctx.Done():
 		}
-		ticks.Pause(ctx, time.Until(rested))
+		clock.Pause(ctx, time.Until(rested))
 		rested = time.Now().Add(lookEvery)
 		n.look(time.Since(begin))
 		timer.Reset(time.Hour)

@@ -6,7 +6,7 @@ import (
 	"io"
 	"os"
 
-	"srr/internal/agent/trust"
+	"srr/internal/base/safepath"
 )
 
 const maxSecret = 4 << 10 // bytes
@@ -21,7 +21,7 @@ func CheckSecret(path string) error {
 // readSecret returns the first line. It is read each time, so that a password can
 // be changed without a reload.
 func readSecret(path string) (string, error) {
-	if err := trust.File(path); err != nil {
+	if err := safepath.File(path); err != nil {
 		return "", err
 	}
 	f, err := os.Open(path)

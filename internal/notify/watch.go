@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 const (

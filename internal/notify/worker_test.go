@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // box is a sink of which the test says how it does.

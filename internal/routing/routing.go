@@ -8,7 +8,7 @@ import (
 	"net/netip"
 	"time"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // Want is one address that this node may have to serve. One that is not named is neither owned

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"srr/internal/ticks"
+	"srr/internal/base/clock"
 )
 
 const (
@@ -44,7 +44,7 @@ func (s *Server) Run(ctx context.Context, address netip.AddrPort) {
 		s.log.Info("listening", "what", s.purpose, "to", l.Addr())
 		if err := s.Serve(ctx, l); err != nil {
 			s.log.Error("the listener has failed; retrying", "what", s.purpose, "to", l.Addr(), "err", err)
-			ticks.Pause(ctx, bindRetry)
+			clock.Pause(ctx, bindRetry)
 		}
 	}
 }
@@ -69,7 +69,7 @@ func (s *Server) bind(ctx context.Context, address netip.AddrPort) net.Listener 
 		case first && ctx.Err() == nil:
 			s.log.Warn("cannot listen yet; retrying", "what", s.purpose, "to", address, "err", err)
 		}
-		if !ticks.Pause(ctx, bindRetry) {
+		if !clock.Pause(ctx, bindRetry) {
 			return nil
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"srr/internal/ticks"
+	"srr/internal/base/clock"
 )
 
 const (
@@ -62,7 +62,7 @@ func (c *Conn) Read(p []byte) (int, error) {
 // cannot postpone it by staying silent or by not reading.
 func (c *Conn) reverify(verify func(tls.ConnectionState) error) {
 	state := c.ConnectionState()
-	for range ticks.Every(c.ctx, reverifyInterval) {
+	for range clock.Every(c.ctx, reverifyInterval) {
 		if verify(state) == nil {
 			continue
 		}

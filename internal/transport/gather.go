@@ -7,7 +7,7 @@ import (
 	"net"
 	"sync"
 
-	"srr/internal/batchio"
+	"srr/internal/base/batchio"
 )
 
 // maxGathered is how much one system call carries at most.

@@ -20,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/config"
 	"srr/internal/discovery"
 	"srr/internal/discovery/direct"
@@ -29,13 +30,12 @@ import (
 	"srr/internal/identity/identitytest"
 	"srr/internal/lease"
 	"srr/internal/lease/votes"
+	"srr/internal/lease/witness"
 	"srr/internal/mirror"
 	"srr/internal/mirror/disk"
 	"srr/internal/mirror/server"
-	"srr/internal/routerid"
 	"srr/internal/transport"
 	"srr/internal/transport/porttest"
-	"srr/internal/witness"
 )
 
 // kind is a kind of certificate, and what it is good for: + served, - refused or closed.

@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"srr/internal/ticks"
+	"srr/internal/base/clock"
 )
 
 // Identity is what the transport needs of identity.Store, which alone verifies certificates.
@@ -102,7 +102,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 			return err
 		case err != nil:
 			s.log.Warn("cannot accept a connection", "what", s.purpose, "err", err)
-			ticks.Pause(ctx, acceptPause)
+			clock.Pause(ctx, acceptPause)
 			continue
 		}
 		s.limiter.add(raw)

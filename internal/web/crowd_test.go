@@ -7,7 +7,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/apitest"
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // crowd is a cluster of many nodes, as the first of them sees it: services in

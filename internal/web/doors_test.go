@@ -16,11 +16,11 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
+	"srr/internal/base/tlsalert"
 	"srr/internal/console"
 	"srr/internal/identity"
 	"srr/internal/identity/identitytest"
-	"srr/internal/routerid"
-	"srr/internal/tlsalert"
 )
 
 // shown is a certificate and what it opens. The zero values: nothing.

@@ -27,11 +27,11 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/apitest"
+	"srr/internal/base/routerid"
 	"srr/internal/console"
 	"srr/internal/console/consoletest"
 	"srr/internal/identity"
 	"srr/internal/identity/login"
-	"srr/internal/routerid"
 )
 
 // authority is a CA made for one test. It says who somebody is by the common

@@ -13,8 +13,8 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/client"
+	"srr/internal/base/subprocess"
 	"srr/internal/console"
-	"srr/internal/helper"
 	"srr/internal/identity"
 )
 
@@ -36,7 +36,7 @@ const (
 
 // Run serves the console until ctx ends, or the connection to srrd.
 func Run(ctx context.Context, log *slog.Logger) error {
-	if err := helper.Confine(memory); err != nil {
+	if err := subprocess.Confine(memory); err != nil {
 		return err
 	}
 	l, err := net.FileListener(os.NewFile(listenerFile, "listener"))

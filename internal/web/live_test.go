@@ -16,8 +16,8 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/apitest"
+	"srr/internal/base/clock"
 	"srr/internal/identity"
-	"srr/internal/ticks"
 )
 
 // watch opens a live page and returns the messages that come.
@@ -205,7 +205,7 @@ func TestManyAreToldLessOften(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 			defer cancel()
 			go func() {
-				for range ticks.Every(ctx, time.Millisecond) {
+				for range clock.Every(ctx, time.Millisecond) {
 					l.changed()
 				}
 			}()

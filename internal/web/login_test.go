@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/identity"
 	"srr/internal/identity/login"
-	"srr/internal/ticks"
 )
 
 // TestLoginByToken from the making of the token to the end of the session: who made it
@@ -223,7 +223,7 @@ func TestGuessersWait(t *testing.T) {
 	if got := s.send(c, "POST", "/login", url.Values{"token": {token}}); got.status != http.StatusTooManyRequests {
 		t.Errorf("%d %s", got.status, got.body)
 	}
-	if n := strings.Count(s.log.String(), "refused a login"); n > ticks.QuotaMax {
+	if n := strings.Count(s.log.String(), "refused a login"); n > clock.QuotaMax {
 		t.Errorf("%d lines in the log", n)
 	}
 	if got := s.send(c, "POST", "/login", url.Values{"token": {strings.Repeat("x", maxLoginBytes)}}); got.status != http.StatusBadRequest {

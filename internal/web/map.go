@@ -8,8 +8,8 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/client"
+	"srr/internal/base/routerid"
 	"srr/internal/console"
-	"srr/internal/routerid"
 )
 
 // Surveyor knows the network.

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/clock"
+	"srr/internal/base/routerid"
 	"srr/internal/identity"
-	"srr/internal/routerid"
-	"srr/internal/ticks"
 )
 
 // names are how browsers reach the other consoles. Records have addresses, which a certificate
@@ -44,7 +44,7 @@ func anonymous(c *tls.Config) *tls.Config {
 // follow asks one after the other until ctx ends.
 func (n *names) follow(ctx context.Context, snapshot func() api.Snapshot) {
 	n.look(ctx, snapshot())
-	for range ticks.Every(ctx, namesEvery) {
+	for range clock.Every(ctx, namesEvery) {
 		n.look(ctx, snapshot())
 	}
 }

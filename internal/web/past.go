@@ -61,7 +61,7 @@ func (s *Server) past(v *visit) (page, error) {
 	pasts := s.pasts(v, &d)
 	d.step(&v.snap, pasts)
 	d.fill(&v.snap, pasts)
-	return page{Title: "Time line at " + clock(at), Name: "past", Data: d, Help: "timeline"}, nil
+	return page{Title: "Time line at " + timestamp(at), Name: "past", Data: d, Help: "timeline"}, nil
 }
 
 // pasts asks all nodes at once.
@@ -80,7 +80,7 @@ func (s *Server) pasts(v *visit, d *pastData) []api.Past {
 		case errs[i] != nil:
 			d.Unknown = append(d.Unknown, n.Title()+": "+api.Cut(errs[i].Error(), 200))
 		case begins.IsZero() || d.At.Before(begins):
-			d.Unknown = append(d.Unknown, n.Title()+": its journal begins later, at "+clock(begins))
+			d.Unknown = append(d.Unknown, n.Title()+": its journal begins later, at "+timestamp(begins))
 			answers[i].States = nil
 			fallthrough // its first entry is one to step to
 		default:

@@ -28,7 +28,7 @@ func TestPastOfTheCluster(t *testing.T) {
 		body := n1.get(c, "/past?at="+first).body
 		for _, want := range []string{
 			"&lt;b&gt;ended&lt;/b&gt;", `>n2 <small>stopping</small></a>`, "journals of 2 of 3 nodes", "n3: it cannot be reached now",
-			`rel="next">` + clock(began.Add(-96*time.Second)), `rel="prev">`, "Events at this time",
+			`rel="next">` + timestamp(began.Add(-96*time.Second)), `rel="prev">`, "Events at this time",
 		} {
 			if !strings.Contains(body, want) {
 				t.Errorf("%s: no %q in %s", name, want, body)

@@ -8,7 +8,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/apitest"
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // healthy makes a LAN cluster of two nodes and a witness, in which nothing is wrong, from the Shop cluster.

@@ -21,7 +21,7 @@ var templateFiles embed.FS
 
 var templates = template.Must(template.New("").Funcs(template.FuncMap{
 	"part": beginPart, "endpart": endPart, "id": partID,
-	"when": when, "clock": clock, "seconds": secondsText, "segment": url.PathEscape, "article": article,
+	"when": when, "clock": timestamp, "seconds": secondsText, "segment": url.PathEscape, "article": article,
 	"stateClass": stateClass, "plural": plural, "titled": titled, "healthClass": healthClass, "eventClass": eventClass,
 	"iso": iso, "took": took, "timeOfDay": timeOfDay, "icon": func() string { return assetPath("srr.svg") },
 	"verdictClass": verdictClass, "servedClass": servedClass, "activity": activity, "strict": (*api.Service).Strict,

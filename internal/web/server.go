@@ -11,10 +11,10 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/client"
+	"srr/internal/base/clock"
+	"srr/internal/base/routerid"
 	"srr/internal/console"
 	"srr/internal/identity"
-	"srr/internal/routerid"
-	"srr/internal/ticks"
 )
 
 // Limits. Go has none of its own for most of them.
@@ -57,7 +57,7 @@ type Server struct {
 	latestEvents *latestEvents
 	names        names
 	statuses     statuses
-	refusals     ticks.Quota   // lines in the log about requests that were refused
+	refusals     clock.Quota   // lines in the log about requests that were refused
 	slots        chan struct{} // for what may be made at the same time
 	watchers     *api.Places
 	passing      *api.Places // questions of the API, to srrd

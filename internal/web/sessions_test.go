@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"srr/internal/api/apitest"
+	"srr/internal/base/routerid"
 	"srr/internal/console"
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
 	"srr/internal/identity/identitytest"
 	"srr/internal/identity/login"
-	"srr/internal/routerid"
 )
 
 // member is a node of a cluster with real certificates.

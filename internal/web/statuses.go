@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/routerid"
-	"srr/internal/ticks"
+	"srr/internal/base/clock"
+	"srr/internal/base/routerid"
 )
 
 const (
@@ -97,7 +97,7 @@ func (s *statuses) end(k statusKey, out api.Output, err error) {
 // somebody looks at it.
 func (s *Server) keepStatus(r *http.Request, view string) {
 	s.callStatus(r, view)
-	for range ticks.Every(r.Context(), statusEvery) {
+	for range clock.Every(r.Context(), statusEvery) {
 		s.callStatus(r, view)
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/clock"
 	"srr/internal/console"
-	"srr/internal/ticks"
 )
 
 const (
@@ -45,7 +45,7 @@ func (s *Server) watching(next http.HandlerFunc) http.HandlerFunc {
 // recheck ends a stream of somebody who may do less than when it began.
 func (s *Server) recheck(ctx context.Context, end func(), r *http.Request) {
 	was := visitOf(r).user
-	for range ticks.Every(ctx, recheckEvery) {
+	for range clock.Every(ctx, recheckEvery) {
 		if now, err := s.judge.User(r); err != nil || now.Role < was.Role {
 			s.log.Warn("ended a stream of the console", "from", r.RemoteAddr, "why", "the user's authorization has expired or was revoked", "err", err)
 			end()

@@ -16,7 +16,7 @@ func when(t time.Time) template.HTML {
 		return `<span class="faint">unknown</span>`
 	}
 	u := t.UTC()
-	return template.HTML(`<time datetime="` + u.Format(time.RFC3339Nano) + `">` + clock(u) + `</time>`)
+	return template.HTML(`<time datetime="` + u.Format(time.RFC3339Nano) + `">` + timestamp(u) + `</time>`)
 }
 
 func iso(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
@@ -34,7 +34,7 @@ func took(d time.Duration) string {
 	return d.Round(100 * time.Millisecond).String()
 }
 
-func clock(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") }
+func timestamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") }
 
 // secondsText is a duration for people.
 func secondsText(s float64) string {

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/frr/ospfapi"
-	"srr/internal/routerid"
 	"srr/lab"
 )
 

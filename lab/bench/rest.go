@@ -14,7 +14,7 @@ import (
 
 	"github.com/vishvananda/netlink"
 
-	"srr/internal/fence"
+	"srr/internal/enforcer"
 	"srr/lab"
 	"srr/lab/cluster"
 )
@@ -345,7 +345,7 @@ func cpuSeconds(l *lab.Lab, host string) (float64, error) {
 		return 0, fmt.Errorf("look at srrd on %s: it does not run", host)
 	}
 	own, err := cpuOf(p.PID)
-	guard, missing := l.FindProcess(host, "/proc/self/exe "+fence.Command)
+	guard, missing := l.FindProcess(host, "/proc/self/exe "+enforcer.Command)
 	if err != nil || missing != nil { // nothing is strict
 		return own, err
 	}

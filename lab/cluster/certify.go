@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/identity/ca"
-	"srr/internal/routerid"
 	"srr/lab"
 )
 

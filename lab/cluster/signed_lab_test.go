@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/frr/ospfapi"
 	"srr/internal/identity/identitytest"
-	"srr/internal/routerid"
 	"srr/lab"
 )
 

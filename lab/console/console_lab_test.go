@@ -24,9 +24,9 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/identity"
 	"srr/internal/identity/identitytest"
-	"srr/internal/routerid"
 	"srr/internal/web/watchertest"
 	"srr/lab"
 	"srr/lab/cluster"

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/identity"
 	"srr/internal/identity/identitytest"
-	"srr/internal/routerid"
 	"srr/internal/web/watchertest"
 	"srr/lab"
 	"srr/lab/cluster"

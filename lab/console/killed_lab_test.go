@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/clock"
 	"srr/internal/identity"
-	"srr/internal/ticks"
 	"srr/lab"
 )
 
@@ -126,7 +126,7 @@ func (f *fixture) status(c *http.Client, path string) int {
 
 // unanswered is how often web let a client down until ctx ended.
 func (f *fixture) unanswered(ctx context.Context) (n int) {
-	for range ticks.Every(ctx, 20*time.Millisecond) {
+	for range clock.Every(ctx, 20*time.Millisecond) {
 		one, cancel := context.WithTimeout(f.ctx, time.Second)
 		conn, err := f.dial(one, "tcp", net.JoinHostPort(lab.ServiceAddr(0).String(), fmt.Sprint(80)))
 		cancel()

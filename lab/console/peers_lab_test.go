@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/identity"
 	"srr/internal/identity/identitytest"
-	"srr/internal/routerid"
 	"srr/lab"
 	"srr/lab/cluster"
 )

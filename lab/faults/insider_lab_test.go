@@ -16,9 +16,9 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
+	"srr/internal/base/routerid"
 	"srr/internal/frr/ospfapi"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 	"srr/lab"
 )
 

@@ -10,9 +10,9 @@ import (
 	"strconv"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/frr/ospfapi"
-	"srr/internal/routerid"
 	"srr/internal/service"
 	"srr/lab"
 )

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"srr/internal/nbd"
+	"srr/internal/mirror/nbd"
 )
 
 // Disk is a guest's disk, in the memory of this process, for an [nbd.Server]. As real ones do, it

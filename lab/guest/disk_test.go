@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"srr/internal/nbd"
+	"srr/internal/mirror/nbd"
 )
 
 func blocks(values ...byte) (out []byte) {

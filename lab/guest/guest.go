@@ -27,7 +27,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/client"
-	"srr/internal/nbd"
+	"srr/internal/mirror/nbd"
 	"srr/lab"
 )
 

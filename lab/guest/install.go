@@ -16,7 +16,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"srr/internal/nbd"
+	"srr/internal/mirror/nbd"
 	"srr/lab"
 )
 

@@ -19,10 +19,10 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
-	"srr/internal/nbd/nbdtest"
-	"srr/internal/routerid"
+	"srr/internal/mirror/nbd/nbdtest"
 	"srr/lab"
 	"srr/lab/cluster"
 	"srr/lab/ledger"

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"srr/internal/agent/cgroup"
+	"srr/internal/base/cgroup"
 )
 
 // groupPrefix is what the control groups of all machines begin with.

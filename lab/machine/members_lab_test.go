@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/identity/ca"
-	"srr/internal/routerid"
 )
 
 const membersQuorum = "cluster: shop\nquorum: {voters: {n1: 10.71.1.1, n2: 10.71.1.2, n3: 10.71.1.3}}\n"

@@ -20,9 +20,9 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/helper"
+	"srr/internal/base/subprocess"
+	"srr/internal/mirror/nbd/nbdtest"
 	"srr/internal/mirror/server"
-	"srr/internal/nbd/nbdtest"
 	"srr/lab"
 	"srr/lab/cluster"
 )
@@ -216,7 +216,7 @@ func (b *bed) server(host string) int {
 		return 0
 	}
 	defer c.Close()
-	peer, err := helper.Peer(c.(*net.UnixConn))
+	peer, err := subprocess.Peer(c.(*net.UnixConn))
 	b.must(err)
 	return int(peer.Pid)
 }

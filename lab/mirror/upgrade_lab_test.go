@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/helper"
+	"srr/internal/base/subprocess"
 	"srr/lab"
 )
 
@@ -88,7 +88,7 @@ func (b *bed) fenceProgram(host string) string {
 		return ""
 	}
 	defer c.Close()
-	peer, err := helper.Peer(c.(*net.UnixConn))
+	peer, err := subprocess.Peer(c.(*net.UnixConn))
 	b.must(err)
 	path, _ := os.Readlink(fmt.Sprintf("/proc/%d/exe", peer.Pid))
 	return path

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"srr/internal/api"
-	"srr/internal/nbd/nbdtest"
+	"srr/internal/mirror/nbd/nbdtest"
 )
 
 // expect runs srrctl, and demands an exit code and a text.

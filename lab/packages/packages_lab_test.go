@@ -21,7 +21,7 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/nbd/nbdtest"
+	"srr/internal/mirror/nbd/nbdtest"
 	"srr/lab/machine"
 	"srr/lab/probe"
 )

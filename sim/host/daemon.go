@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/apply"
 	"srr/internal/lease"
 	"srr/internal/node"
+	"srr/internal/node/apply"
 	"srr/internal/service"
 )
 

@@ -13,9 +13,9 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/node"
-	"srr/internal/routerid"
 	"srr/internal/service"
 	"srr/sim/event"
 	"srr/sim/network"

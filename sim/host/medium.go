@@ -4,10 +4,10 @@ import (
 	"errors"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/discovery/opaque"
 	"srr/internal/node"
-	"srr/internal/routerid"
 )
 
 // The times of the medium's shell, as internal/discovery/ospf has them.

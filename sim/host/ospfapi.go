@@ -4,9 +4,9 @@ import (
 	"errors"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery/opaque"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 	"srr/sim/network"
 )
 

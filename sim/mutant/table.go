@@ -59,19 +59,19 @@ var mutants = []mutant{
 	verdictBug("name the last standby as the successor", "!found || order < 0", "!found || order > 0 && c.Eligible()"),
 
 	// What counts.
-	bug("forget the incarnation of a record", "membership/record.go",
+	bug("forget the incarnation of a record", "node/membership/record.go",
 		"if p.Record == nil || r.Version.Incarnation != p.Record.Version.Incarnation {", "if p.Record == nil {"),
 	{"let older records count", []edit{ // which the medium holds back
-		{"membership/record.go", "if r.Version.Less(known.oldest) || old != nil && !old.Version.Less(r.Version) {", "if old != nil && old.Version == r.Version {"},
+		{"node/membership/record.go", "if r.Version.Less(known.oldest) || old != nil && !old.Version.Less(r.Version) {", "if old != nil && old.Version == r.Version {"},
 		{"discovery/opaque/database.go", "return r.Version.Incarnation == n.version.Incarnation && r.Nonce != n.nonce //", "return true //"},
 	}},
 	bug("reuse the incarnation", "node/medium.go",
 		"f.incarnation = 1 + max(f.incarnation, highest)", "f.incarnation = max(f.incarnation, 1)"),
-	bug("believe that a node has settled without its records", "membership/view.go",
+	bug("believe that a node has settled without its records", "node/membership/view.go",
 		"return p.here == Set{p.Record.Node.Instances, p.Record.Node.InstanceSet}", "return true"),
 	{"say settled before everything held was heard, and believe it", []edit{
 		{"node/records.go", "if i.state.Held() && i.record.echo.Incarnation != n.flood.incarnation {", "if i == nil {"},
-		{"membership/view.go", "return p.here == Set{p.Record.Node.Instances, p.Record.Node.InstanceSet}", "return true"},
+		{"node/membership/view.go", "return p.here == Set{p.Record.Node.Instances, p.Record.Node.InstanceSet}", "return true"},
 	}},
 	bug("hear no operator's intent from others", "node/intent.go",
 		"if u == nil || !u.intent.Version.Less(in.Version) {", "if u == nil || u != nil {"),
@@ -80,13 +80,13 @@ var mutants = []mutant{
 		"i.address.Unreached || i.unhealthy()", "i.address.Unreached"),
 
 	// What is free.
-	bug("treat absence as stopped", "membership/hold.go",
+	bug("treat absence as stopped", "node/membership/hold.go",
 		"case confirmed, a == nil, v.IsConfirmed(p.ID, name, a.boot, a.version.Incarnation):", "case confirmed, true:"),
-	bug("halve dead_after", "membership/hold.go",
+	bug("halve dead_after", "node/membership/hold.go",
 		"if end := a.since + a.deadAfter; end > v.now {", "if end := a.since + a.deadAfter/2; end > v.now {"),
-	bug("release a silent resource after a while", "membership/hold.go",
+	bug("release a silent resource after a while", "node/membership/hold.go",
 		"if a.forever || a.deadAfter == 0 {", "if a.forever {"),
-	bug("wait for a node that cannot be reached", "membership/hold.go",
+	bug("wait for a node that cannot be reached", "node/membership/hold.go",
 		"return Hold{} // unreachable: released, in convergent mode", "_ = 0"),
 	bug("count a stop that was not verified as released", "node/stopping.go",
 		"case !i.stopping.verified:", "case false:"),
@@ -105,9 +105,9 @@ var mutants = []mutant{
 		"return objection{detail: i.unit.startBlocked()} }", "return objection{} }"),
 	bug("start before the join gate opens", "node/gate.go",
 		"if why != \"\" {\n\t\tn.wakeAt", "if why == \"?\" {\n\t\tn.wakeAt"),
-	bug("ignore being cut off", "membership/network.go",
+	bug("ignore being cut off", "node/membership/network.go",
 		"return v.net.known && len(v.net.links.Full) == 0 && !v.StartCutOff", "return v == nil"),
-	bug("ignore a critical member that failed", "selection/candidate.go",
+	bug("ignore a critical member that failed", "node/selection/candidate.go",
 		"for _, name := range u.Critical {", "for _, name := range u.Critical[:0] {"),
 	bug("go on although a better node starts", "node/rules.go",
 		"if i.unit.view.outranks == 0 {", "if i != nil {"),
@@ -130,7 +130,7 @@ var mutants = []mutant{
 	bug("announce before the service has started", "node/output.go",
 		"return i.starting.owns, false\n", "return i.starting.owns, i.starting.owns\n"),
 
-	bug("do not wait for what becomes of the addresses", "apply/apply.go",
+	bug("do not wait for what becomes of the addresses", "node/apply/apply.go",
 		"if a.world.Route(&o, again) {\n\t\t\tcontinue\n\t\t}", "a.world.Route(&o, again)"),
 
 	// Moves that overlap.
@@ -146,7 +146,7 @@ var mutants = []mutant{
 		"n.calls.starts--", "n.calls.starts += 0"),
 	bug("forget a deadline", "node/schedule.go",
 		"{\n\t\tn.schedule.timers.Sooner(u, t)", "&& n.schedule.timers.Len() == 0 {\n\t\tn.schedule.timers.Sooner(u, t)"),
-	bug("do not look when a node is gone", "membership/reach.go",
+	bug("do not look when a node is gone", "node/membership/reach.go",
 		"v.tell(News{What: Noted, Node: id, Text: text})", "if _ = text; !up {\n\t\treturn\n\t}"),
 	bug("leave an expired failure failed", "node/stopping.go",
 		"n.expire(i, service.FailureExpired)", "_ = service.FailureExpired"),

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 )
 
 // Client of a router's daemon, by its OSPF API: it is told what that learns.

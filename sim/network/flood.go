@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 )
 
 // receive takes an LSA that a neighbor flooded (RFC 2328, section 13), and

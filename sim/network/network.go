@@ -13,9 +13,9 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/packet"
 	"srr/internal/ospf/spf"
-	"srr/internal/routerid"
 	"srr/sim/event"
 )
 

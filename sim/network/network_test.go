@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 	"srr/sim/event"
 )
 

@@ -1,9 +1,9 @@
 package network
 
 import (
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 )
 
 // reoriginate brings the router's own LSAs up to date, not more often than

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
 	"srr/internal/ospf/spf"
-	"srr/internal/routerid"
 )
 
 // spfHold is FRR's pause between two computations (timers throttle spf 0 50 …).

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/ospf/lsdb"
-	"srr/internal/routerid"
 )
 
 // Router is one OSPF daemon: that of a router, or ospfd of a host.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/routerid"
-	"srr/internal/selection"
+	"srr/internal/base/routerid"
+	"srr/internal/node/selection"
 )
 
 // UsableWithin is how long after it was switched on a node may be no candidate:

@@ -3,7 +3,7 @@ package property
 import (
 	"fmt"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // equalViews is L10 and S15: hosts of the core that reach each other put the

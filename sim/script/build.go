@@ -5,8 +5,8 @@ import (
 	"net/netip"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/lease"
-	"srr/internal/routerid"
 	"srr/sim/host"
 	"srr/sim/network"
 )

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"srr/internal/base/routerid"
 	core "srr/internal/node"
-	"srr/internal/routerid"
 	"srr/internal/service"
 	"srr/sim/host"
 )

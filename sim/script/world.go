@@ -6,10 +6,10 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 	"srr/internal/service"
 	"srr/sim/event"
 	"srr/sim/host"

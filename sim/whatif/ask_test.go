@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 	"srr/internal/service"
 	"srr/sim/host"
 	"srr/sim/script"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 	"srr/internal/service"
 )
 

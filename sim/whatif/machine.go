@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/membership"
 	"srr/internal/node"
-	"srr/internal/routerid"
+	"srr/internal/node/membership"
 	"srr/internal/service"
 )
 

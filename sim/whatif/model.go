@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 	"srr/internal/service"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/node"
-	"srr/internal/routerid"
 	"srr/internal/service"
 	"srr/sim/host"
 	"srr/sim/network"

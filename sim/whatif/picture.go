@@ -7,11 +7,11 @@ package whatif
 import (
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/membership"
 	"srr/internal/node"
+	"srr/internal/node/membership"
 	"srr/internal/ospf/lsdb"
-	"srr/internal/routerid"
 	"srr/internal/service"
 	"srr/sim/network"
 )

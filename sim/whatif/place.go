@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // node finds a node or router by its name or router ID.

@@ -7,9 +7,9 @@ import (
 	"net/netip"
 	"slices"
 
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 )
 
 // topology is the network as the link-state database shows it: what is joined to

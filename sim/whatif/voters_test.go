@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/membership"
+	"srr/internal/node/membership"
 )
 
 // ledger is strict, on two of three hosts that vote.

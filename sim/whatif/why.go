@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
+	"srr/internal/base/routerid"
 	"srr/internal/node"
-	"srr/internal/routerid"
-	"srr/internal/selection"
+	"srr/internal/node/selection"
 	"srr/internal/service"
 	"srr/sim/host"
 	"srr/sim/network"

@@ -3,7 +3,7 @@ package whatif
 import (
 	"slices"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 	"srr/sim/network"
 )
 

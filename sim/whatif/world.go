@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 	"srr/internal/service"
 	"srr/sim/host"
 	"srr/sim/script"

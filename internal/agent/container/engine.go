@@ -12,9 +12,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"srr/internal/agent/cgroup"
 	"srr/internal/agent/process"
-	"srr/internal/agent/trust"
+	"srr/internal/base/cgroup"
+	"srr/internal/base/safepath"
 )
 
 const (
@@ -37,7 +37,7 @@ func findEngine(name, path string) (engine, error) {
 		for _, dir := range filepath.SplitList(path) {
 			program := filepath.Join(dir, each)
 			if _, err := os.Stat(program); err == nil && (name == "" || name == each) {
-				return engine{name: each, program: program, path: path}, trust.Program(program)
+				return engine{name: each, program: program, path: path}, safepath.Program(program)
 			}
 		}
 	}

@@ -10,8 +10,8 @@ import (
 
 	"srr/internal/agent"
 	"srr/internal/agent/process"
+	"srr/internal/base/clock"
 	"srr/internal/service"
-	"srr/internal/ticks"
 )
 
 const (
@@ -43,7 +43,7 @@ func (a *Agent) insist(ctx context.Context, deadline time.Time) error {
 		if a.gone.Load() {
 			return nil
 		}
-		if time.Until(deadline) < askAgain || !ticks.Pause(ctx, askAgain) {
+		if time.Until(deadline) < askAgain || !clock.Pause(ctx, askAgain) {
 			return err
 		}
 	}

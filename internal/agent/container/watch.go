@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"srr/internal/agent/process"
+	"srr/internal/base/clock"
 	"srr/internal/service"
-	"srr/internal/ticks"
 )
 
 const (
@@ -29,7 +29,7 @@ func (a *Agent) Watch(ctx context.Context) string {
 		case f.own.State.Pid > 0 && process.WaitExit(ctx, f.own.State.Pid, 0) == nil:
 			return a.howEnded(ctx)
 		}
-		if !ticks.Pause(ctx, 4*askAgain) {
+		if !clock.Pause(ctx, 4*askAgain) {
 			return ""
 		}
 	}
@@ -43,7 +43,7 @@ func (a *Agent) howEnded(ctx context.Context) string {
 		if err == nil && !f.own.lives() {
 			return f.own.how()
 		}
-		if err != nil || !ticks.Pause(ctx, howTime/10) {
+		if err != nil || !clock.Pause(ctx, howTime/10) {
 			return "the first process of the container ended"
 		}
 	}

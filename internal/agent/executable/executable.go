@@ -8,7 +8,7 @@ import (
 
 	"srr/internal/agent"
 	"srr/internal/agent/process"
-	"srr/internal/agent/trust"
+	"srr/internal/base/safepath"
 	"srr/internal/service"
 )
 
@@ -16,7 +16,7 @@ import (
 type Agent struct {
 	*process.Service
 	path    string
-	look    *trust.Look
+	look    *safepath.Look
 	answers []service.Primitive
 }
 
@@ -34,7 +34,7 @@ func New(host *process.Host, name string, o Options) (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Agent{Service: s, path: o.Path, look: trust.NewLook(trust.Program, o.Path), answers: o.Answers}, nil
+	return &Agent{Service: s, path: o.Path, look: safepath.NewLook(safepath.Program, o.Path), answers: o.Answers}, nil
 }
 
 // Call runs the program, if nobody but root can change it. A primitive that it does not know succeeds without;
@@ -53,5 +53,5 @@ func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
 
 // Needs implements agent.Preflighter.
 func (a *Agent) Needs() []agent.Need {
-	return []agent.Need{agent.NeedFile("program", a.path, trust.Program)}
+	return []agent.Need{agent.NeedFile("program", a.path, safepath.Program)}
 }

@@ -1,7 +1,7 @@
 package executable
 
-import "srr/internal/agent/trust"
+import "srr/internal/base/safepath"
 
 // Validate returns an error unless the path is a program that nobody but root
 // can change.
-func Validate(path string) error { return trust.Program(path) }
+func Validate(path string) error { return safepath.Program(path) }

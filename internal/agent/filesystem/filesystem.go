@@ -13,8 +13,8 @@ import (
 	"strings"
 
 	"srr/internal/agent"
-	"srr/internal/agent/cgroup"
 	"srr/internal/agent/process"
+	"srr/internal/base/cgroup"
 )
 
 // Host is where the answers come from. The zero value is this host.

@@ -13,7 +13,7 @@ import (
 
 	"srr/internal/agent"
 	"srr/internal/agent/process"
-	"srr/internal/agent/trust"
+	"srr/internal/base/safepath"
 	"srr/internal/service"
 )
 
@@ -40,7 +40,7 @@ type Options struct {
 type Agent struct {
 	*process.Service
 	opts Options
-	look *trust.Look
+	look *safepath.Look
 
 	mu    sync.Mutex
 	main  *process.Main
@@ -68,7 +68,7 @@ func New(host *process.Host, name string, o Options) (*Agent, error) {
 	if o.Settle == 0 {
 		o.Settle = defaultSettle
 	}
-	a := &Agent{Service: s, opts: o, look: trust.NewLook(trust.Program, o.Run[0])}
+	a := &Agent{Service: s, opts: o, look: safepath.NewLook(safepath.Program, o.Run[0])}
 	a.main, a.noted = s.Remembered()
 	return a, nil
 }
@@ -285,5 +285,5 @@ func (a *Agent) reload() service.Result {
 
 // Needs implements agent.Preflighter.
 func (a *Agent) Needs() []agent.Need {
-	return []agent.Need{agent.NeedFile("program", a.opts.Run[0], trust.Program)}
+	return []agent.Need{agent.NeedFile("program", a.opts.Run[0], safepath.Program)}
 }

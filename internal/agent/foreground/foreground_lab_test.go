@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"testing"
 
-	"srr/internal/agent/cgroup/cgrouptest"
 	"srr/internal/agent/process"
+	"srr/internal/base/cgroup/cgrouptest"
 	"srr/internal/service"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"srr/internal/agent"
 	"srr/internal/agent/process"
-	"srr/internal/agent/trust"
+	"srr/internal/base/safepath"
 	"srr/internal/service"
 )
 
@@ -20,7 +20,7 @@ const makeProgram = "/usr/bin/make"
 type Agent struct {
 	*process.Service
 	path string
-	look *trust.Look
+	look *safepath.Look
 }
 
 // New makes the agent of a service. It does not look at the Makefile, see
@@ -30,7 +30,7 @@ func New(host *process.Host, name, path, pidFile string) (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Agent{Service: s, path: path, look: trust.NewLook(trust.File, path)}, nil
+	return &Agent{Service: s, path: path, look: safepath.NewLook(safepath.File, path)}, nil
 }
 
 // Call runs the target. The Makefile's owner and mode are looked at each time:
@@ -46,7 +46,7 @@ func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
 
 // Needs implements agent.Preflighter.
 func (a *Agent) Needs() []agent.Need {
-	return []agent.Need{agent.NeedFile("Makefile", a.path, trust.File), agent.NeedFile("program", makeProgram, trust.Program)}
+	return []agent.Need{agent.NeedFile("Makefile", a.path, safepath.File), agent.NeedFile("program", makeProgram, safepath.Program)}
 }
 
 // argv is without a shell. Option -r drops the built-in rules: with them, an

@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"srr/internal/agent"
-	"srr/internal/agent/cgroup"
 	"srr/internal/agent/process"
-	"srr/internal/agent/trust"
+	"srr/internal/base/cgroup"
+	"srr/internal/base/safepath"
 	"srr/internal/service"
 )
 
@@ -35,7 +35,7 @@ const (
 // one. Make reads the file as user nobody: to read a Makefile can mean to run
 // what is written in it, and check-config must be harmless.
 func Validate(ctx context.Context, path string) error {
-	if err := trust.File(path); err != nil {
+	if err := safepath.File(path); err != nil {
 		return err
 	}
 	db, err := database(ctx, path)
@@ -49,7 +49,7 @@ func Validate(ctx context.Context, path string) error {
 		if !filepath.IsAbs(include) {
 			include = filepath.Join(filepath.Dir(path), include)
 		}
-		if err := trust.File(include); err != nil {
+		if err := safepath.File(include); err != nil {
 			return fmt.Errorf("%s: include: %w", path, err)
 		}
 	}

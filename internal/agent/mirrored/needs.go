@@ -6,8 +6,8 @@ import (
 	"os"
 
 	"srr/internal/agent"
+	"srr/internal/mirror/nbd"
 	"srr/internal/mirror/server"
-	"srr/internal/nbd"
 )
 
 // Needs implements agent.Preflighter. Whether the replica is up to date is part of the ranking.

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"srr/internal/agent"
-	"srr/internal/agent/cgroup"
 	"srr/internal/agent/process"
-	"srr/internal/agent/trust"
+	"srr/internal/base/cgroup"
+	"srr/internal/base/safepath"
 )
 
 const maxMetadata = 1 << 20
@@ -41,7 +41,7 @@ var described = struct {
 // Describe returns the metadata of an agent that nobody but root can change. When ctx ends the
 // agent goes on, for whoever asks next.
 func Describe(ctx context.Context, n Name) (*Metadata, error) {
-	err := trust.Program(n.path())
+	err := safepath.Program(n.path())
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, notInstalled(n)
 	}

@@ -6,13 +6,13 @@ import (
 
 	"srr/internal/agent"
 	"srr/internal/agent/filesystem"
-	"srr/internal/agent/trust"
+	"srr/internal/base/safepath"
 )
 
 // Needs implements agent.Preflighter. The action validate-all is no part of it: many agents fail it on a
 // standby, which lacks the mounted storage, and some create files or load modules in it.
 func (a *Agent) Needs() []agent.Need {
-	needs := []agent.Need{agent.NeedFile("program", a.path, trust.Program)}
+	needs := []agent.Need{agent.NeedFile("program", a.path, safepath.Program)}
 	if kind := a.parameters["fstype"]; a.mounts() && !slices.Contains(untyped, kind) {
 		needs = append(needs, agent.NeedOf("file system type "+kind, "", func(ctx context.Context) error {
 			return filesystem.Host{}.Supported(ctx, kind)

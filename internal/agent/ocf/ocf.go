@@ -12,9 +12,9 @@ import (
 
 	"srr/internal/agent"
 	"srr/internal/agent/process"
-	"srr/internal/agent/trust"
+	"srr/internal/base/clock"
+	"srr/internal/base/safepath"
 	"srr/internal/service"
-	"srr/internal/ticks"
 )
 
 // Agent implements agent.Agent.
@@ -24,7 +24,7 @@ type Agent struct {
 	path       string
 	parameters Parameters
 	hide       *strings.Replacer
-	look       *trust.Look
+	look       *safepath.Look
 
 	// turn is held while an action runs. Pacemaker never calls two of a resource at once, and
 	// agents rely on it. It guards the rest, too.
@@ -48,7 +48,7 @@ func New(host *process.Host, name string, o Options) (*Agent, error) {
 	}
 	return &Agent{
 		Service: s, name: o.Name, path: o.Name.path(), parameters: o.Parameters, hide: o.Parameters.hider(),
-		look: trust.NewLook(trust.Program, o.Name.path()), turn: make(chan struct{}, 1),
+		look: safepath.NewLook(safepath.Program, o.Name.path()), turn: make(chan struct{}, 1),
 	}, nil
 }
 
@@ -205,7 +205,7 @@ func (a *Agent) Watch(ctx context.Context) string {
 		return ""
 	}
 	for _, pause := range askAfter {
-		if !ticks.Pause(ctx, pause) {
+		if !clock.Pause(ctx, pause) {
 			return ""
 		}
 		if found := a.ask(ctx); found.Code != NoCode && !found.Code.running() {

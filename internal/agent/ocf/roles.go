@@ -11,8 +11,8 @@ import (
 	"srr/internal/agent"
 	"srr/internal/agent/ocf/crm"
 	"srr/internal/agent/process"
+	"srr/internal/base/clock"
 	"srr/internal/service"
-	"srr/internal/ticks"
 )
 
 // Promotable is an agent with roles. It runs unpromoted on every node that offers the service, and the
@@ -220,7 +220,7 @@ const (
 // awaitPeers delays a start until the other nodes are heard: agents set up replication in start if there is a primary.
 func (p *Promotable) awaitPeers(ctx context.Context, limit time.Duration) {
 	for end := time.Now().Add(limit); time.Now().Before(end); {
-		if _, _, heard := p.crm.cluster.Peers(p.Name()); heard || !ticks.Pause(ctx, 50*time.Millisecond) {
+		if _, _, heard := p.crm.cluster.Peers(p.Name()); heard || !clock.Pause(ctx, 50*time.Millisecond) {
 			return
 		}
 	}

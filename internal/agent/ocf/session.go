@@ -11,7 +11,7 @@ import (
 	"srr/internal/agent"
 	"srr/internal/agent/ocf/crm"
 	"srr/internal/agent/process"
-	"srr/internal/durable"
+	"srr/internal/base/atomicfile"
 )
 
 // session is what a promotable agent learns of the cluster with each call, and tells it. The agent's turn
@@ -96,7 +96,7 @@ func (s *session) keep(text string) error {
 		return err
 	}
 	defer dir.Close()
-	return durable.WriteFile(dir, s.state(), []byte(text), 0o600)
+	return atomicfile.WriteFile(dir, s.state(), []byte(text), 0o600)
 }
 
 // whyNot is crm.Cluster.WhyNot, after what the actions have written.

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/agent/cgroup/cgrouptest"
 	"srr/internal/agent/process"
+	"srr/internal/base/cgroup/cgrouptest"
 	"srr/internal/service"
 )
 

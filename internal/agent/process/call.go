@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"srr/internal/agent"
-	"srr/internal/agent/cgroup"
+	"srr/internal/base/cgroup"
 	"srr/internal/service"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"srr/internal/agent/cgroup"
+	"srr/internal/base/cgroup"
 	"srr/internal/service"
 )
 

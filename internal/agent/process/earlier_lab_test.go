@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/agent/cgroup"
+	"srr/internal/base/cgroup"
 	"srr/internal/service"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"srr/internal/ticks"
+	"srr/internal/base/clock"
 )
 
 const (
@@ -66,7 +66,7 @@ func (s *Service) awaitPidFile(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, min(successorWait, successorWait-time.Since(info.ModTime())))
 	defer cancel()
-	for range ticks.Every(ctx, pidFilePoll) {
+	for range clock.Every(ctx, pidFilePoll) {
 		if s.namedMain() != 0 {
 			return
 		}

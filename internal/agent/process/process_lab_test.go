@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"srr/internal/agent"
-	"srr/internal/agent/cgroup/cgrouptest"
+	"srr/internal/base/cgroup/cgrouptest"
 	"srr/internal/service"
 )
 

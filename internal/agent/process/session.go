@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"srr/internal/agent/cgroup"
+	"srr/internal/base/cgroup"
 )
 
 // loginScope is the cgroup of a login. PAM (pam_systemd) moves there what `su` and `sudo` run,

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"srr/internal/ticks"
+	"srr/internal/base/clock"
 )
 
 const (
@@ -40,7 +40,7 @@ func (h *Host) TrimWhile(ctx context.Context) {
 			look = time.Second // then srrd is awake anyway
 		}
 		select {
-		case <-ticks.Next(look):
+		case <-clock.Next(look):
 		case <-ctx.Done():
 			return
 		}

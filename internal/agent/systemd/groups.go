@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"srr/internal/agent/cgroup"
+	"srr/internal/base/cgroup"
 )
 
 // Groups returns the directories of the control groups of units, as far as they are there now. It

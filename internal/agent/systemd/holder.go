@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"syscall"
 
-	"srr/internal/agent/cgroup"
+	"srr/internal/base/cgroup"
 )
 
 // HolderGroup is the cgroup of the holder, below the scope: nothing of the service is there.

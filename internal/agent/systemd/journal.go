@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"srr/internal/agent"
-	"srr/internal/agent/cgroup"
 	"srr/internal/agent/process"
+	"srr/internal/base/cgroup"
 	"srr/internal/service"
 )
 

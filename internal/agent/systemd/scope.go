@@ -14,7 +14,7 @@ import (
 	sd "github.com/coreos/go-systemd/v22/dbus"
 	"github.com/godbus/dbus/v5"
 
-	"srr/internal/agent/cgroup"
+	"srr/internal/base/cgroup"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"srr/internal/agent/cgroup"
+	"srr/internal/base/cgroup"
 
 	sd "github.com/coreos/go-systemd/v22/dbus"
 )

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // Now is when the fixtures are true.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/tlsalert"
+	"srr/internal/base/tlsalert"
 )
 
 // commandHeader must be in what changes something, so that no page of another site

@@ -10,7 +10,7 @@ import (
 	"github.com/invopop/jsonschema"
 
 	"srr/internal/api"
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 type object = map[string]any

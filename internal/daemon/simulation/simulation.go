@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/helper"
+	"srr/internal/base/subprocess"
 	"srr/internal/service"
 	"srr/sim/whatif"
 )
@@ -72,7 +72,7 @@ func ask(ctx context.Context, q *Question) (a answer, err error) {
 	if end, ok := ctx.Deadline(); ok {
 		q.Within = time.Until(end) - toAnswer
 	}
-	cmd := helper.Command(ctx, Command)
+	cmd := subprocess.Command(ctx, Command)
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		return a, err
@@ -81,7 +81,7 @@ func ask(ctx context.Context, q *Question) (a answer, err error) {
 	if err != nil {
 		return a, err
 	}
-	err = helper.Run(cmd, func() error {
+	err = subprocess.Run(cmd, func() error {
 		w := bufio.NewWriter(in)
 		sent := errors.Join(gob.NewEncoder(w).Encode(q), w.Flush(), in.Close())
 		if err := json.NewDecoder(io.LimitReader(out, maxAnswer)).Decode(&a); err != nil {
@@ -111,7 +111,7 @@ func simulationError(a answer, err error) error {
 
 // Serve is the helper: it reads a question, plays, and writes the answer.
 func Serve(in io.Reader, out io.Writer) error {
-	if err := helper.Confine(memory); err != nil {
+	if err := subprocess.Confine(memory); err != nil {
 		return err
 	}
 	var q Question

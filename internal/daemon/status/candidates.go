@@ -3,8 +3,8 @@ package status
 import (
 	"srr/internal/api"
 	"srr/internal/discovery"
-	"srr/internal/membership"
-	"srr/internal/selection"
+	"srr/internal/node/membership"
+	"srr/internal/node/selection"
 	"srr/internal/service"
 )
 

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/daemon/status"
-	"srr/internal/routerid"
 	"srr/sim"
 	"srr/sim/host"
 	"srr/sim/script"

@@ -8,7 +8,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/mirror"
-	"srr/internal/selection"
+	"srr/internal/node/selection"
 	"srr/internal/service"
 )
 

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/mirror"
 	"srr/internal/node"
-	"srr/internal/routerid"
-	"srr/internal/selection"
+	"srr/internal/node/selection"
 	"srr/internal/service"
 )
 

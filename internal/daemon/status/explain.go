@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/node"
-	"srr/internal/routerid"
-	"srr/internal/selection"
+	"srr/internal/node/selection"
 )
 
 // Explain words an explanation: where the unit is and why, why not on each

@@ -7,7 +7,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/node"
-	"srr/internal/selection"
+	"srr/internal/node/selection"
 	"srr/internal/service"
 )
 

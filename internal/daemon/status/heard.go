@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/membership"
-	"srr/internal/routerid"
+	"srr/internal/node/membership"
 )
 
 // heard is what is known of another node, and what it said last. The core forgets the records

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/node"
-	"srr/internal/routerid"
 	"srr/internal/service"
 )
 

@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/membership"
 	"srr/internal/node"
-	"srr/internal/routerid"
+	"srr/internal/node/membership"
 	"srr/internal/service"
 )
 

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/membership"
-	"srr/internal/routerid"
+	"srr/internal/node/membership"
 )
 
 func TestSuspectedBy(t *testing.T) {

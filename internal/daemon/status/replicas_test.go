@@ -8,7 +8,7 @@ import (
 	"srr/internal/daemon/status"
 	"srr/internal/mirror"
 	"srr/internal/node"
-	"srr/internal/selection"
+	"srr/internal/node/selection"
 	"srr/internal/service"
 )
 

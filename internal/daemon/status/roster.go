@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // Expected is a node that the configuration names. A witness is none.

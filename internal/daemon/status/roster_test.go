@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/daemon/status"
 	"srr/internal/discovery"
-	"srr/internal/membership"
 	"srr/internal/node"
-	"srr/internal/routerid"
+	"srr/internal/node/membership"
 	"srr/internal/service"
 )
 

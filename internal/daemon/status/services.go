@@ -7,11 +7,11 @@ import (
 	"slices"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/membership"
 	"srr/internal/node"
-	"srr/internal/routerid"
-	"srr/internal/selection"
+	"srr/internal/node/membership"
+	"srr/internal/node/selection"
 	"srr/internal/service"
 )
 

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/node"
-	"srr/internal/routerid"
 	"srr/internal/routing"
 )
 

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/routerid"
-	"srr/internal/selection"
+	"srr/internal/node/selection"
 	"srr/internal/service"
 )
 

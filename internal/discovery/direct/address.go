@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"srr/internal/ticks"
+	"srr/internal/base/clock"
 )
 
 // addressPatience is the least time for which the own address may be away: a network manager sets it again sooner.
@@ -43,8 +43,8 @@ func (m *Medium) misplaced(ctx context.Context) error {
 // watchAddress returns when this host has been misplaced for about as long as its peers wait for it.
 func (m *Medium) watchAddress(ctx context.Context) error {
 	var since time.Duration
-	for range ticks.Every(ctx, time.Second) {
-		switch err, now := m.misplaced(ctx), ticks.SinceBoot(); {
+	for range clock.Every(ctx, time.Second) {
+		switch err, now := m.misplaced(ctx), clock.SinceBoot(); {
 		case err == nil:
 			since = 0
 		case since == 0:

@@ -14,10 +14,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"srr/internal/base/clock"
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/discovery/peers"
-	"srr/internal/routerid"
-	"srr/internal/ticks"
 	"srr/internal/transport"
 )
 
@@ -175,7 +175,7 @@ func (m *Medium) session(ctx context.Context, sink func(discovery.Event)) (liste
 	s.running.Go(func() { end(fmt.Errorf("listen for peers: %w", s.serve(l))) })
 	s.running.Go(func() { end(fmt.Errorf("listen for heartbeats: %w", s.hearHeartbeats())) })
 	s.running.Go(func() {
-		for range ticks.Every(ctx, time.Second) {
+		for range clock.Every(ctx, time.Second) {
 			if err := m.believed(); err != nil {
 				end(err)
 			}
@@ -187,7 +187,7 @@ func (m *Medium) session(ctx context.Context, sink func(discovery.Event)) (liste
 		}
 	})
 	s.running.Go(func() { end(m.watchAddress(ctx)) })
-	m.core.Listening(ticks.SinceBoot())
+	m.core.Listening(clock.SinceBoot())
 	s.loop(sink)
 	return true, context.Cause(ctx)
 }
@@ -212,7 +212,7 @@ func (s *session) loop(sink func(discovery.Event)) {
 	for {
 		select {
 		case f := <-s.inbox:
-			f(ticks.SinceBoot())
+			f(clock.SinceBoot())
 		case records := <-s.wanted:
 			s.core.Set(records)
 		case <-timer.C:
@@ -220,19 +220,19 @@ func (s *session) loop(sink func(discovery.Event)) {
 			return
 		}
 		for range len(s.inbox) { // no host is lost whose answer is waiting here
-			(<-s.inbox)(ticks.SinceBoot())
+			(<-s.inbox)(clock.SinceBoot())
 		}
 		s.step(s.ctx, s.do, sink)
 		// Each heartbeat puts the deadline off, and for a timer that was reset Go wakes up at its old time, too.
 		timer.Stop()
-		timer = time.NewTimer(s.core.Deadline() - ticks.SinceBoot())
+		timer = time.NewTimer(s.core.Deadline() - clock.SinceBoot())
 	}
 }
 
 // step lets the core decide. Others hear a record no later than its echo is told. Between two sessions
 // there is nothing to do: all streams have ended with theirs.
 func (m *Medium) step(ctx context.Context, do func(peers.Action), sink func(discovery.Event)) {
-	events, actions := m.core.Step(ticks.SinceBoot())
+	events, actions := m.core.Step(clock.SinceBoot())
 	if old := m.published.Load(); old.said != m.core.Said() {
 		m.published.Store(&edition{m.core.Said(), make(chan struct{})})
 		close(old.replaced)

@@ -3,7 +3,7 @@ package direct
 import (
 	"context"
 
-	"srr/internal/ticks"
+	"srr/internal/base/clock"
 	"srr/internal/transport"
 )
 
@@ -18,7 +18,7 @@ func (m *Medium) RunPapers(ctx context.Context, unbound func(why string)) {
 			unbound(why)
 		}
 	}
-	for ; ctx.Err() == nil; ticks.Pause(ctx, retryEvery) {
+	for ; ctx.Err() == nil; clock.Pause(ctx, retryEvery) {
 		l, datagrams, err := m.Network.Listen(m.Self.Address)
 		if err == nil {
 			datagrams.Close() // nobody sends heartbeats

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/discovery/peers"
-	"srr/internal/ticks"
 	"srr/internal/transport"
 )
 
@@ -136,14 +136,14 @@ func (s *session) publish(conn *transport.Conn, name string, hello peers.Hello) 
 		sent = e.said
 		select {
 		case <-e.replaced:
-		case <-ticks.Next(peers.KeepAlive):
+		case <-clock.Next(peers.KeepAlive):
 		case <-ctx.Done():
 		}
 	}
 }
 
 func (s *session) beat(ctx context.Context, pulse *peers.Pulse, to net.Addr) {
-	for range ticks.Every(ctx, s.Heartbeat) {
+	for range clock.Every(ctx, s.Heartbeat) {
 		_, _ = s.datagrams.WriteTo(pulse.Next(s.Self.ID), to) // what is lost is asked for
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/routerid"
 )
 
 // Nodes is the number of nodes that the suite needs.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/routerid"
 	"srr/internal/service"
 )
 

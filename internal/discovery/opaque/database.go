@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/discovery/signed"
-	"srr/internal/routerid"
 )
 
 // replaceGrace is how long a deleted LSA may be followed by its replacement:

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/routerid"
 )
 
 // infinity is LSInfinity: the destination of a summary cannot be reached

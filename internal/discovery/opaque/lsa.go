@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // The LSA types that matter here (RFC 2328, A.4.5; RFC 5250, section 3).

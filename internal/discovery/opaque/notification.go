@@ -1,6 +1,6 @@
 package opaque
 
-import "srr/internal/routerid"
+import "srr/internal/base/routerid"
 
 // Notification is what ospfd tells, in this order.
 type Notification interface{ isNotification() }

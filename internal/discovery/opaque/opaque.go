@@ -16,8 +16,8 @@ import (
 	"fmt"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/routerid"
 )
 
 // Options of New. All are required but AllowLink and LinkAddrs.

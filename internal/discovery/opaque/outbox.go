@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/agenda"
+	"srr/internal/base/routerid"
+	"srr/internal/base/timerheap"
 	"srr/internal/discovery"
-	"srr/internal/routerid"
 )
 
 // The times of flooding one's own records.
@@ -82,11 +82,11 @@ type outbox struct {
 	asked   map[Name]discovery.Key // what ospfd has not answered yet, wanted or not
 	flushes map[Name]flush
 
-	changed []discovery.Key                          // records about which something has changed
-	again   *agenda.Agenda[discovery.Key, time.Time] // when records may be due by the time alone
-	todo    []todo                                   // records that are due, the most urgent first
-	leaving *agenda.Agenda[Name, time.Time]          // when LSAs may be flushed
-	ripened []Name                                   // those for which that has come, in order
+	changed []discovery.Key                             // records about which something has changed
+	again   *timerheap.Agenda[discovery.Key, time.Time] // when records may be due by the time alone
+	todo    []todo                                      // records that are due, the most urgent first
+	leaving *timerheap.Agenda[Name, time.Time]          // when LSAs may be flushed
+	ripened []Name                                      // those for which that has come, in order
 }
 
 func newOutbox(author routerid.ID) *outbox {
@@ -94,7 +94,7 @@ func newOutbox(author routerid.ID) *outbox {
 		author: author,
 		wanted: map[discovery.Key]*discovery.Record{}, sent: map[discovery.Key]*sent{},
 		current: map[Name]discovery.Key{}, asked: map[Name]discovery.Key{}, flushes: map[Name]flush{},
-		again: agenda.New[discovery.Key](time.Time.Compare), leaving: agenda.New[Name](time.Time.Compare),
+		again: timerheap.New[discovery.Key](time.Time.Compare), leaving: timerheap.New[Name](time.Time.Compare),
 	}
 }
 

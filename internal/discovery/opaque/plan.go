@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"srr/internal/agenda"
+	"srr/internal/base/timerheap"
 	"srr/internal/discovery"
 	"srr/internal/service"
 )
@@ -207,7 +207,7 @@ func (o *outbox) deadline() time.Time {
 	)
 }
 
-func next[K comparable](a *agenda.Agenda[K, time.Time], counts func(K, time.Time) bool) time.Time {
+func next[K comparable](a *timerheap.Agenda[K, time.Time], counts func(K, time.Time) bool) time.Time {
 	for {
 		what, at, some := a.Next()
 		if !some || counts(what, at) {

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/agenda"
+	"srr/internal/base/timerheap"
 	"srr/internal/discovery"
 )
 
@@ -40,7 +40,7 @@ type randomOspfd struct {
 	now     time.Time
 	there   map[Name]LSA
 	ending  map[Name]time.Time // at MaxAge: removed then
-	ends    *agenda.Agenda[Name, time.Time]
+	ends    *timerheap.Agenda[Name, time.Time]
 	terse   bool // as from FRR 10.4 on, see show and remove
 	quiet   bool // tells of no change, as FRR does from 10.4 on after an area has gone
 	polled  int  // how often that was noticed, and noticed to have ended
@@ -61,7 +61,7 @@ type randomOspfd struct {
 func newRandomOspfd(seed uint64, terse bool) *randomOspfd {
 	o := &randomOspfd{
 		r: rand.New(rand.NewPCG(seed, 7)), now: start, there: map[Name]LSA{}, incarnation: 1, refuse: true,
-		terse: terse, ending: map[Name]time.Time{}, ends: agenda.New[Name](time.Time.Compare),
+		terse: terse, ending: map[Name]time.Time{}, ends: timerheap.New[Name](time.Time.Compare),
 		view: map[discovery.Key]discovery.Version{}, highest: map[discovery.Key]discovery.Version{},
 	}
 	options := options()

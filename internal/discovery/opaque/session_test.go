@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/routerid"
 	"srr/internal/service"
 )
 

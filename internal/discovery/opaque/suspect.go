@@ -3,8 +3,8 @@ package opaque
 import (
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/routerid"
 )
 
 const (

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/routerid"
 )
 
 // A neighbor that is lost on a link that is still up, and that the network reaches

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/discovery/signed"
-	"srr/internal/routerid"
 )
 
 const (

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/discovery/signed"
 	"srr/internal/discovery/signed/signedtest"
-	"srr/internal/routerid"
 )
 
 // lsa is an LSA of an author with any payload.

@@ -8,12 +8,12 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/discovery/mediumtest"
 	"srr/internal/discovery/signed/signedtest"
 	"srr/internal/frr/ospfapi"
 	"srr/internal/frr/ospfapi/ospfapitest"
-	"srr/internal/routerid"
 	"srr/internal/service"
 )
 

@@ -16,10 +16,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/discovery/opaque"
 	"srr/internal/frr/ospfapi"
-	"srr/internal/routerid"
 )
 
 // DefaultOpaqueType is the opaque type of the records, from the range for

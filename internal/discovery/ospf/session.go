@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/discovery"
 	"srr/internal/discovery/opaque"
 	"srr/internal/frr/ospfapi"
-	"srr/internal/ticks"
 )
 
 // queueSize bounds the notifications between the connection's reader and the
@@ -70,7 +70,7 @@ func (s *session) loop(ctx context.Context) error {
 	s.m.accept(time.Now())
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	ping := ticks.Next(s.m.o.Ping)
+	ping := clock.Next(s.m.o.Ping)
 	for {
 		if err := s.step(); err != nil {
 			return err
@@ -86,7 +86,7 @@ func (s *session) loop(ctx context.Context) error {
 			s.m.accept(time.Now())
 		case <-timer.C:
 		case <-ping:
-			ping = ticks.Next(s.m.o.Ping)
+			ping = clock.Next(s.m.o.Ping)
 			s.m.core.Ping(time.Now())
 		case <-s.api.Done():
 			return s.api.Err()

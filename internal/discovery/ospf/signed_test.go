@@ -7,12 +7,12 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/discovery/mediumtest"
 	"srr/internal/discovery/signed"
 	"srr/internal/discovery/signed/signedtest"
 	"srr/internal/frr/ospfapi/ospfapitest"
-	"srr/internal/routerid"
 )
 
 func nodeRecord(author routerid.ID, counter uint64) discovery.Record {

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/routerid"
 )
 
 const (

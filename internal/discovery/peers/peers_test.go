@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/routerid"
 )
 
 func TestPowerOff(t *testing.T) {

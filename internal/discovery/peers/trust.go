@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // A TLS error proves that srrd runs on a peer, and hides what it runs there.

@@ -11,8 +11,8 @@ import (
 	"net/netip"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/routerid"
 )
 
 // A stream is messages: type u8, length u16, body (docs/protocol.md, Between peers).

@@ -9,8 +9,8 @@ import (
 	"fmt"
 	"slices"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/routerid"
 )
 
 // Mode is what signatures are for in a cluster.

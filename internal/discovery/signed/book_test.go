@@ -5,10 +5,10 @@ import (
 	"errors"
 	"testing"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/discovery/signed"
 	"srr/internal/discovery/signed/signedtest"
-	"srr/internal/routerid"
 )
 
 func record(t testing.TB, author routerid.ID, counter uint64, k ed25519.PrivateKey) []byte {

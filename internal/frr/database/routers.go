@@ -13,9 +13,9 @@ import (
 	"strconv"
 	"strings"
 
+	"srr/internal/base/routerid"
 	"srr/internal/frr/vty"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 )
 
 // Shower is how ospfd is asked; see vty.Client.

@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"time"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // Level of a Finding.

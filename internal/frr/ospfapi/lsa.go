@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // HeaderSize is the size of an LSA's header in bytes (RFC 2328, A.4.1).

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // Notification is what ospfd tells on its own or because of a Sync request.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // Bodies as FRR 8.4.4 sent them.

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
+	"srr/internal/base/routerid"
 	"srr/internal/frr/vty"
-	"srr/internal/routerid"
 )
 
 var (

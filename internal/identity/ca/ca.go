@@ -22,7 +22,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"srr/internal/durable"
+	"srr/internal/base/atomicfile"
 	"srr/internal/identity"
 )
 
@@ -99,11 +99,11 @@ func (c *CA) create(cluster string, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	if err := durable.WriteFile(c.dir, fileCert, identity.EncodeCertificates(c.Certificate), 0o644); err != nil {
+	if err := atomicfile.WriteFile(c.dir, fileCert, identity.EncodeCertificates(c.Certificate), 0o644); err != nil {
 		return err
 	}
 	// The key last: with it, the CA is there.
-	return durable.WriteFile(c.dir, fileKey, text, 0o600)
+	return atomicfile.WriteFile(c.dir, fileKey, text, 0o600)
 }
 
 // ErrNone: the directory holds no CA.

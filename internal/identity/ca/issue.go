@@ -14,8 +14,8 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/identity"
-	"srr/internal/routerid"
 )
 
 // Node is what the certificates of a node say.

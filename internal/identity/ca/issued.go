@@ -14,9 +14,9 @@ import (
 	"strings"
 	"time"
 
-	"srr/internal/durable"
+	"srr/internal/base/atomicfile"
+	"srr/internal/base/routerid"
 	"srr/internal/identity"
-	"srr/internal/routerid"
 )
 
 // Entry is one certificate that the CA issued.
@@ -80,7 +80,7 @@ func (c *CA) note(entries ...Entry) error {
 	for _, e := range entries {
 		c.add(e)
 	}
-	return durable.Sync(c.dir)
+	return atomicfile.Sync(c.dir)
 }
 
 // add takes a line over: a new certificate, or the revocation of an older one.

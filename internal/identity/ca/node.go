@@ -10,7 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"srr/internal/durable"
+	"srr/internal/base/atomicfile"
 	"srr/internal/identity"
 )
 
@@ -59,7 +59,7 @@ func WriteNode(dir string, root *x509.Certificate, list []byte, certs NodeCertif
 		if merge && (f.name == identity.FileCA || f.name == identity.FileLists) {
 			continue
 		}
-		if err := durable.WriteFile(d, f.name, f.text, f.mode); err != nil {
+		if err := atomicfile.WriteFile(d, f.name, f.text, f.mode); err != nil {
 			return fmt.Errorf("write %s in %s: %w", f.name, dir, err)
 		}
 	}

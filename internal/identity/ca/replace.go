@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"srr/internal/durable"
+	"srr/internal/base/atomicfile"
 	"srr/internal/identity"
 )
 
@@ -94,7 +94,7 @@ func writeCertificates(pki, name string, certs ...*x509.Certificate) error {
 		return fmt.Errorf("write %s: %w", name, err)
 	}
 	defer root.Close()
-	if err := durable.WriteFile(root, name, identity.EncodeCertificates(certs...), 0o644); err != nil {
+	if err := atomicfile.WriteFile(root, name, identity.EncodeCertificates(certs...), 0o644); err != nil {
 		return fmt.Errorf("write %s in %s: %w", name, pki, err)
 	}
 	return nil

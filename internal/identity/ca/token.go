@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/durable"
+	"srr/internal/base/atomicfile"
 )
 
 // dirTokens holds one file per token that nobody has used.
@@ -75,7 +75,7 @@ func (c *CA) NewToken(n Node, valid time.Duration, now time.Time) (Token, error)
 		return Token{}, fmt.Errorf("make a token: %w", err)
 	}
 	defer tokens.Close()
-	if err := durable.WriteFile(tokens, t.ID.String()+".json", text, 0o600); err != nil {
+	if err := atomicfile.WriteFile(tokens, t.ID.String()+".json", text, 0o600); err != nil {
 		return Token{}, fmt.Errorf("make a token: %w", err)
 	}
 	return t, nil
@@ -145,7 +145,7 @@ func (c *CA) removeTokens(matches func(Token) bool) (removed int, _ error) {
 	if removed == 0 {
 		return 0, nil
 	}
-	return removed, durable.Sync(tokens)
+	return removed, atomicfile.Sync(tokens)
 }
 
 func (c *CA) readToken(name string) (Token, error) {

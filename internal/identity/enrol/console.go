@@ -13,9 +13,9 @@ import (
 	"sync"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
-	"srr/internal/routerid"
 )
 
 // ConsoleIssuer answers POST identity.ConsolePath where the CA is in the directory: a node gets a

@@ -16,10 +16,10 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
 	"srr/internal/identity/identitytest"
-	"srr/internal/ticks"
 )
 
 // office is the node where the CA is.
@@ -256,10 +256,10 @@ func TestHostileRequests(t *testing.T) {
 	if got := send(http.MethodGet, ""); got != 405 {
 		t.Errorf("GET: %d", got)
 	}
-	for range 3 * ticks.QuotaMax {
+	for range 3 * clock.QuotaMax {
 		send(http.MethodPost, "{}")
 	}
-	if n := strings.Count(o.log.String(), "an enrollment was refused"); n > 2*ticks.QuotaMax { // two windows, at most
+	if n := strings.Count(o.log.String(), "an enrollment was refused"); n > 2*clock.QuotaMax { // two windows, at most
 		t.Errorf("strangers have written %d lines into the log", n)
 	}
 	plain := httptest.NewServer(&Handler{Dir: o.dir, Log: slog.New(slog.DiscardHandler)})

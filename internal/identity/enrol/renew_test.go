@@ -13,11 +13,11 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/routerid"
+	"srr/internal/base/tlsalert"
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
 	"srr/internal/identity/identitytest"
-	"srr/internal/routerid"
-	"srr/internal/tlsalert"
 )
 
 // bureau is the node n1 where the CA is, which renews.

@@ -11,9 +11,9 @@ import (
 	"sync"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
-	"srr/internal/ticks"
 )
 
 // Path is where the handler is mounted. It needs no role: the token is one.
@@ -30,7 +30,7 @@ type Handler struct {
 	Now func() time.Time // nil: time.Now
 
 	// refused bounds the lines in the log that strangers can write.
-	refused ticks.Quota
+	refused clock.Quota
 	// one at a time: nobody enrols often, and the CA is locked anyway.
 	turn chan struct{}
 	once sync.Once

@@ -15,10 +15,10 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/durable"
+	"srr/internal/base/atomicfile"
+	"srr/internal/base/routerid"
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
-	"srr/internal/routerid"
 )
 
 // PKI is the certificate authority of a test's cluster.
@@ -122,7 +122,7 @@ func (p *PKI) Revoke(what string, dirs ...string) {
 	for _, d := range dirs {
 		root, err := os.OpenRoot(d)
 		p.must(err)
-		p.must(durable.WriteFile(root, identity.FileLists, list, 0o644))
+		p.must(atomicfile.WriteFile(root, identity.FileLists, list, 0o644))
 		p.must(root.Close())
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/lease"
-	"srr/internal/ticks"
 	"srr/internal/transport"
 )
 
@@ -109,7 +109,7 @@ func (c *Carrier) run(w way, q *queue) {
 			}
 			failing = true
 			q.take() // these are old by now
-			ticks.Pause(c.ctx, pause)
+			clock.Pause(c.ctx, pause)
 		case <-c.ctx.Done():
 		}
 	}

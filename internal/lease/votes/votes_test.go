@@ -12,12 +12,12 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/clock"
+	"srr/internal/base/routerid"
 	"srr/internal/identity"
 	"srr/internal/identity/identitytest"
 	"srr/internal/journal"
 	"srr/internal/lease"
-	"srr/internal/routerid"
-	"srr/internal/ticks"
 	"srr/internal/transport/porttest"
 )
 
@@ -73,7 +73,7 @@ func (n *node) start(l net.Listener, file []lease.Member) {
 	n.serving.Go(func() {
 		for ctx.Err() == nil {
 			n.do(func() { n.asker.Tick(clock()) })
-			ticks.Pause(ctx, 10*time.Millisecond)
+			clock.Pause(ctx, 10*time.Millisecond)
 		}
 	})
 }

@@ -9,7 +9,7 @@ import (
 	"errors"
 	"fmt"
 
-	"srr/internal/helper"
+	"srr/internal/base/subprocess"
 )
 
 // Command is the hidden command of srrd that is the child process; Run is what it does.
@@ -23,18 +23,18 @@ func (d Device) Path() string { return "/dev/" + string(d) }
 
 // Mount mounts the file system on the device.
 func (d Device) Mount(ctx context.Context, dir string) error {
-	return helper.Child(ctx, Command, "mount", string(d), dir)
+	return subprocess.Child(ctx, Command, "mount", string(d), dir)
 }
 
 // Release syncs the device and unmounts it. It succeeds only if nothing uses the device any more, and
 // otherwise names the users.
 func (d Device) Release(ctx context.Context) error {
-	return helper.Child(ctx, Command, "release", string(d))
+	return subprocess.Child(ctx, Command, "release", string(d))
 }
 
 // Evict syncs what it can, in whichever mount namespace, and lazily unmounts the device, whoever uses it.
 func (d Device) Evict(ctx context.Context) error {
-	return helper.Child(ctx, Command, "evict", string(d))
+	return subprocess.Child(ctx, Command, "evict", string(d))
 }
 
 // Run is the child process.

@@ -12,13 +12,13 @@ import (
 	"strings"
 	"syscall"
 
-	"srr/internal/helper"
-	"srr/internal/nbd"
+	"srr/internal/base/subprocess"
+	"srr/internal/mirror/nbd"
 )
 
 // Resize gives an nbd device that is in use another size, as nbd.Resize does.
 func (d Device) Resize(ctx context.Context, size int64) error {
-	return helper.Child(ctx, Command, "resize", string(d), strconv.FormatInt(size, 10))
+	return subprocess.Child(ctx, Command, "resize", string(d), strconv.FormatInt(size, 10))
 }
 
 func (d Device) resize(text string) error {
@@ -59,7 +59,7 @@ var growers = map[string]struct{ program, from string }{
 
 // GrowFileSystem enlarges the file system that is mounted at a directory to the size of the device.
 func (d Device) GrowFileSystem(ctx context.Context, dir string) error {
-	return helper.Child(ctx, Command, "grow", string(d), dir)
+	return subprocess.Child(ctx, Command, "grow", string(d), dir)
 }
 
 // growFileSystem keeps the mount busy. Otherwise resize2fs might find it gone and resize offline, which does

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"srr/internal/batchio"
+	"srr/internal/base/batchio"
 )
 
 // Linux AIO lets a request wait for the device without a thread. Each replica has a context and a submitting

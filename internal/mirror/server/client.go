@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"srr/internal/helper"
+	"srr/internal/base/subprocess"
 	"srr/internal/mirror"
 )
 
@@ -32,11 +32,11 @@ type Client struct {
 
 // ClientOptions are what a Client needs.
 type ClientOptions struct {
-	Resident helper.Resident // the process; its Args are set
-	Path     string          // of its socket
-	Software string          // a process of another version or build is replaced
+	Resident subprocess.Resident // the process; its Args are set
+	Path     string              // of its socket
+	Software string              // a process of another version or build is replaced
 	Log      *slog.Logger
-	Trouble  func(lasting bool) // as in helper.Keep
+	Trouble  func(lasting bool) // as in subprocess.Keep
 	Changed  func()             // there is news. It must not wait
 }
 

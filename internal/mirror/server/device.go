@@ -17,7 +17,7 @@ import (
 
 	"srr/internal/mirror"
 	"srr/internal/mirror/blockdev"
-	"srr/internal/nbd"
+	"srr/internal/mirror/nbd"
 )
 
 // Devices is where programs find the disks that this node holds.

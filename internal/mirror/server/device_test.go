@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"srr/internal/nbd"
+	"srr/internal/mirror/nbd"
 )
 
 // TestFormatAgain: the script refuses a device with a file system as mkfs.xfs 6.1 does, which few hosts have.

@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/mirror"
-	"srr/internal/ticks"
 )
 
 // Front is the disk that programs use on the node that holds the mirror. It is a disk of package nbd.
@@ -79,7 +79,7 @@ func NewFront(o FrontOptions) (*Front, error) {
 	if err := o.Record.MayStartFrom(o.Node, head.Generation); err != nil {
 		return nil, err
 	}
-	now := ticks.SinceBoot()
+	now := clock.SinceBoot()
 	f := &Front{
 		own: o.Own, node: o.Node, identity: o.Identity, log: o.Log, changed: o.Changed,
 		number: uint64(now), // a later process begins with a higher one
@@ -99,7 +99,7 @@ func NewFront(o FrontOptions) (*Front, error) {
 		return nil, fmt.Errorf("the replica of this node: %w", err)
 	}
 	f.geometry = o.Own.disk.Head().Geometry
-	f.holder, err = mirror.NewHolder(ticks.SinceBoot(), mirror.Options{
+	f.holder, err = mirror.NewHolder(clock.SinceBoot(), mirror.Options{
 		Node: o.Node, Record: o.Record, Geometry: f.geometry, Marks: w.Marks, Zeros: zeros, Generation: w.Generation,
 		Settings: o.Settings, Budget: o.Budget, Until: o.Until, Wall: time.Now(),
 	})
@@ -130,7 +130,7 @@ func (f *Front) end() {
 func (f *Front) with(do func(h *mirror.Holder, now time.Duration)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	do(f.holder, ticks.SinceBoot())
+	do(f.holder, clock.SinceBoot())
 	f.act()
 	f.acted.Broadcast()
 }
@@ -178,7 +178,7 @@ func (f *Front) act() {
 	}
 	if next := f.holder.Deadline(); next < f.wakes || f.wakes == 0 {
 		f.wakes = next
-		f.timer.Reset(next - ticks.SinceBoot())
+		f.timer.Reset(next - clock.SinceBoot())
 	}
 }
 
@@ -387,7 +387,7 @@ func (f *Front) configure(s mirror.Settings) {
 func (f *Front) verifyState() mirror.VerifyState {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.holder.VerifyState(ticks.SinceBoot())
+	return f.holder.VerifyState(clock.SinceBoot())
 }
 
 func (f *Front) state() (asked string, copies []mirror.CopyState) {
@@ -396,7 +396,7 @@ func (f *Front) state() (asked string, copies []mirror.CopyState) {
 	if r := f.holder.Asked(); r != nil {
 		asked = r.String()
 	}
-	copies = f.holder.Copies(ticks.SinceBoot())
+	copies = f.holder.Copies(clock.SinceBoot())
 	for i := range copies {
 		if c := &copies[i]; !c.Good && !c.Connected && f.links[c.Node] != nil {
 			// That a connection has ended says less than why the holder has ended it.

@@ -15,7 +15,7 @@ import (
 
 	"srr/internal/mirror"
 	"srr/internal/mirror/disk"
-	"srr/internal/nbd/nbdtest"
+	"srr/internal/mirror/nbd/nbdtest"
 )
 
 // grown needs another word of the dirty bitmap, and ends within a region.

@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"srr/internal/helper"
-	"srr/internal/nbd"
+	"srr/internal/base/subprocess"
+	"srr/internal/mirror/nbd"
 )
 
 // A process of another build is replaced without an I/O error, and without a resync:
@@ -196,13 +196,13 @@ func (p *process) inherit(path string) error {
 	if err := p.suspended.receive(old.conn); err != nil {
 		return fmt.Errorf("receive the clients of the previous mirror process: %w", err)
 	}
-	helper.EndPeer(old.conn, p.log)
+	subprocess.EndPeer(old.conn, p.log)
 	return nil
 }
 
 // bequeath serves a successor. If all goes well, this process is killed in it.
 func (p *process) bequeath(conn *net.UnixConn) {
-	_, err := helper.Peer(conn)
+	_, err := subprocess.Peer(conn)
 	if err == nil {
 		err = p.suspended.send(conn, p.isSuspended)
 	}

@@ -5,9 +5,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"srr/internal/helper"
+	"srr/internal/base/subprocess"
 	"srr/internal/mirror"
-	"srr/internal/nbd/nbdtest"
+	"srr/internal/mirror/nbd/nbdtest"
 )
 
 // TestSuspensionIsWithdrawn: the successor receives the client and then fails. The old process has ended
@@ -23,7 +23,7 @@ func TestSuspensionIsWithdrawn(t *testing.T) {
 	p := x.unit.process
 	p.units = map[string]*unit{"disk": x.unit}
 	path := filepath.Join(t.TempDir(), handoverSocket)
-	l, err := helper.Listen(path)
+	l, err := subprocess.Listen(path)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"srr/internal/mirror/blockdev"
-	"srr/internal/nbd"
+	"srr/internal/mirror/nbd"
 )
 
 // A process that is killed leaves its device in the kernel, perhaps mounted, with what programs have

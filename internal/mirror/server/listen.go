@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"srr/internal/batchio"
+	"srr/internal/base/batchio"
 	"srr/internal/mirror"
 	"srr/internal/transport"
 )

@@ -7,10 +7,10 @@ import (
 	"net/netip"
 	"time"
 
-	"srr/internal/helper"
+	"srr/internal/base/routerid"
+	"srr/internal/base/subprocess"
 	"srr/internal/mirror"
 	"srr/internal/mirror/disk"
-	"srr/internal/routerid"
 	"srr/internal/transport"
 )
 
@@ -129,7 +129,7 @@ func dial(path string) (*channel, error) {
 		return nil, fmt.Errorf("connect to the mirror process: %w", err)
 	}
 	u := c.(*net.UnixConn)
-	if _, err := helper.Peer(u); err != nil {
+	if _, err := subprocess.Peer(u); err != nil {
 		u.Close()
 		return nil, err
 	}

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"srr/internal/nbd"
+	"srr/internal/mirror/nbd"
 )
 
 // outlet is how programs on this node get at the disk.

@@ -6,7 +6,7 @@ import (
 	"io/fs"
 	"os"
 
-	"srr/internal/durable"
+	"srr/internal/base/atomicfile"
 	"srr/internal/mirror"
 	"srr/internal/mirror/disk"
 )
@@ -40,5 +40,5 @@ func noteOnce(dir, name, text string) (bool, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) || string(was) == text {
 		return false, err
 	}
-	return true, durable.WriteFile(root, name, []byte(text), 0o600)
+	return true, atomicfile.WriteFile(root, name, []byte(text), 0o600)
 }

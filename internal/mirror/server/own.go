@@ -6,8 +6,8 @@ import (
 	"net"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/mirror"
-	"srr/internal/ticks"
 )
 
 // The primary's I/O to its own replica. A device can hang for ever, and no system call to it can be
@@ -79,7 +79,7 @@ func (f *Front) noteRead(off, length int64, salvages uint64, err error) error {
 		return errReplaced
 	}
 	if err == nil {
-		f.holder.Read(ticks.SinceBoot(), off, length)
+		f.holder.Read(clock.SinceBoot(), off, length)
 	}
 	return err
 }

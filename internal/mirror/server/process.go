@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"srr/internal/helper"
+	"srr/internal/base/subprocess"
 	"srr/internal/identity"
 	"srr/internal/mirror"
 )
@@ -53,27 +53,27 @@ func Run(dir, software string, log *slog.Logger) error {
 	signal.Notify(end, syscall.SIGTERM)
 	harden(log)
 	go fitCores()
-	p := &process{software: helper.Build(software), log: log, clients: map[*channel]bool{}, units: map[string]*unit{}, news: make(chan struct{}, 1), alone: time.Now()}
+	p := &process{software: subprocess.Build(software), log: log, clients: map[*channel]bool{}, units: map[string]*unit{}, news: make(chan struct{}, 1), alone: time.Now()}
 	p.budget.Guard = &sync.Mutex{}
 	path, handover := filepath.Join(dir, Socket), filepath.Join(dir, handoverSocket)
 	if err := p.inherit(handover); err != nil {
 		return err
 	}
 	if old, err := dial(path); err == nil {
-		helper.EndPeer(old.conn, log)
+		subprocess.EndPeer(old.conn, log)
 		old.conn.Close()
 	}
-	l, err := helper.Listen(path)
+	l, err := subprocess.Listen(path)
 	if err != nil {
 		return err
 	}
-	successors, err := helper.Listen(handover)
+	successors, err := subprocess.Listen(handover)
 	if err != nil {
 		return err
 	}
-	go helper.Accept(successors, p.bequeath)
+	go subprocess.Accept(successors, p.bequeath)
 	go p.accept(l)
-	helper.Ready(log)
+	subprocess.Ready(log)
 	for {
 		select {
 		case <-p.news:
@@ -90,8 +90,8 @@ func Run(dir, software string, log *slog.Logger) error {
 }
 
 func (p *process) accept(l *net.UnixListener) {
-	helper.Accept(l, func(conn *net.UnixConn) {
-		if _, err := helper.Peer(conn); err != nil {
+	subprocess.Accept(l, func(conn *net.UnixConn) {
+		if _, err := subprocess.Peer(conn); err != nil {
 			p.log.Warn("the mirror process rejected a control connection", "err", err)
 			return
 		}

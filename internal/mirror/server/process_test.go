@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"srr/internal/nbd"
+	"srr/internal/mirror/nbd"
 )
 
 // TestHungUnitIsRemoved: orders carry the leases of all mirrors, and must not wait for the device of one.

@@ -7,7 +7,7 @@ import (
 	"io"
 	"time"
 
-	"srr/internal/nbd"
+	"srr/internal/mirror/nbd"
 )
 
 const (

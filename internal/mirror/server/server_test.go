@@ -14,11 +14,11 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/clock"
+	"srr/internal/base/routerid"
 	"srr/internal/identity/identitytest"
 	"srr/internal/mirror"
 	"srr/internal/mirror/disk"
-	"srr/internal/routerid"
-	"srr/internal/ticks"
 	"srr/internal/transport/porttest"
 )
 
@@ -132,7 +132,7 @@ func (n *node) take(epoch uint64) *Front {
 	}
 	f, err := NewFront(FrontOptions{
 		Node: n.name, Own: n.copy, Peers: peers, Identity: n.identity, Log: n.log(), Epoch: epoch, Record: n.c.known(), Recorded: true,
-		Until: ticks.SinceBoot() + time.Hour, Changed: func() {
+		Until: clock.SinceBoot() + time.Hour, Changed: func() {
 			select {
 			case news <- struct{}{}:
 			default:

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"srr/internal/helper"
+	"srr/internal/base/subprocess"
 	"srr/internal/transport"
 )
 
@@ -29,7 +29,7 @@ func (c *Client) Process() ProcessState {
 
 // Run keeps the process running until ctx ends. It goes on then, for the next srrd.
 func (c *Client) Run(ctx context.Context) {
-	helper.Keep(ctx, "mirrors", c.o.Log, c.o.Trouble, c.life)
+	subprocess.Keep(ctx, "mirrors", c.o.Log, c.o.Trouble, c.life)
 }
 
 // life is that of one process, as far as this srrd sees it, and of its successor after an upgrade.
@@ -75,7 +75,7 @@ func (c *Client) attend(ctx context.Context, ch *channel) (replaced bool, err er
 			continue
 		}
 		running.Go(func() { end(c.sendOrders(connected, ch)) }) // not before it is known what is in use
-		if n.Software != helper.Build(c.o.Software) {
+		if n.Software != subprocess.Build(c.o.Software) {
 			done := make(chan bool, 1)
 			go func() {
 				done <- c.replace(ctx, connected, n.HandsOver)
@@ -121,7 +121,7 @@ func (s *silence) tick(runnable bool) (hung bool) {
 
 // killIfHung kills a process that sends no news, which ends the connection.
 func (c *Client) killIfHung(ctx context.Context, ch *channel, heard <-chan struct{}) {
-	peer, err := helper.Peer(ch.conn)
+	peer, err := subprocess.Peer(ch.conn)
 	if err != nil {
 		return // dial has checked it, so the connection is closed
 	}
@@ -139,7 +139,7 @@ func (c *Client) killIfHung(ctx context.Context, ch *channel, heard <-chan struc
 			c.mu.Lock()
 			c.process.Hung = time.Now()
 			c.mu.Unlock()
-			helper.EndPeer(ch.conn, c.o.Log)
+			subprocess.EndPeer(ch.conn, c.o.Log)
 			// A thread that is blocked on a device keeps all sockets of the killed process open.
 			_ = os.Remove(c.o.Path)
 			_ = os.Remove(filepath.Join(filepath.Dir(c.o.Path), handoverSocket))

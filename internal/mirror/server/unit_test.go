@@ -12,8 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/mirror"
-	"srr/internal/ticks"
 )
 
 // served is the mirror of n1, for which the test is srrd.
@@ -29,7 +29,7 @@ func newServed(t *testing.T) *served {
 	n.stop()
 	u := newUnit(&process{log: n.log(), news: make(chan struct{}, 1)}, "disk")
 	t.Cleanup(u.close)
-	return &served{n, u, Want{Service: "disk", Device: n.path, State: t.TempDir(), Data: c.record.String(), Lease: Lease{Epoch: 5, Until: ticks.SinceBoot() + time.Hour, Recorded: true}}}
+	return &served{n, u, Want{Service: "disk", Device: n.path, State: t.TempDir(), Data: c.record.String(), Lease: Lease{Epoch: 5, Until: clock.SinceBoot() + time.Hour, Recorded: true}}}
 }
 
 // until says what is wanted, and has the voters write down what is asked until a state is reached.

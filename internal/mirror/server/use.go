@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"srr/internal/mirror/blockdev"
-	"srr/internal/nbd"
+	"srr/internal/mirror/nbd"
 )
 
 // Check says why programs on this host could not get the disk in this way.

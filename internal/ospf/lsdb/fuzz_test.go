@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 )
 
 // FuzzDB runs random operations on a small database and checks the counters, the

@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 )
 
 // id is what identifies an LSA within a bucket.

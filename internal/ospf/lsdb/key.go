@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"fmt"
 
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 )
 
 // Where says at which part of this router an LSA was learnt. Only what the

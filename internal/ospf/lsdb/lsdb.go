@@ -18,8 +18,8 @@ import (
 	"fmt"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 )
 
 // ErrFull is the error of an LSA that did not fit within the limits.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // HeaderLen is the size of the LSA header in bytes (RFC 2328, section A.4.1).

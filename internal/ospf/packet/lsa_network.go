@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // Network is the body of a network LSA: the routers on a broadcast or NBMA

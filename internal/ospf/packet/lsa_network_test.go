@@ -3,7 +3,7 @@ package packet
 import (
 	"testing"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 func TestNetwork(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"math/bits"
 	"net/netip"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // Quad is four octets in host order that the RFC writes with dots: an address,

@@ -4,9 +4,9 @@ import (
 	"net/netip"
 	"testing"
 
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 )
 
 // network builds databases for tests. Router n has router ID 10.0.0.n; on a

@@ -4,8 +4,8 @@ import (
 	"container/heap"
 	"net/netip"
 
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 )
 
 // tree is the result of the first stage in one area: shortest paths from the

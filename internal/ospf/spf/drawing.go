@@ -5,8 +5,8 @@ import (
 	"net/netip"
 	"slices"
 
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 )
 
 // Vertex is a router or a transit network, as one would draw it.

@@ -3,8 +3,8 @@ package spf
 import (
 	"cmp"
 
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 )
 
 // externalRoutes adds what is outside of the AS: section 16.4 for type 5, RFC

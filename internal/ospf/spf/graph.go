@@ -5,8 +5,8 @@ import (
 	"net/netip"
 	"slices"
 
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 )
 
 // newGraph builds the graph of an area. An edge exists only if both ends

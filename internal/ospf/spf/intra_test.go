@@ -6,9 +6,9 @@ import (
 	"slices"
 	"testing"
 
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 )
 
 // TestTwoWayCheck: an edge needs both ends (RFC 2328, section 16.1, step 2b).

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 )
 
 // TestLab compares the routes of every FRR router in a real network of three

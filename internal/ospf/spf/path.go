@@ -5,8 +5,8 @@ import (
 	"net/netip"
 	"slices"
 
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 )
 
 // NextHop is one way out of the root.

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 )
 
 // RouteType is the kind of a route, the better the lower (RFC 2328, section 11).

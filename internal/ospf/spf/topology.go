@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 )
 
 // Topology is what the database says at one instant, indexed and checked. It is

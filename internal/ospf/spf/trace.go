@@ -3,8 +3,8 @@ package spf
 import (
 	"net/netip"
 
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 )
 
 // Trace is the way of packets through the network.

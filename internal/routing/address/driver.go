@@ -18,8 +18,8 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/routing"
-	"srr/internal/ticks"
 )
 
 // Options of a Driver. The zero value is right for the daemon.
@@ -64,7 +64,7 @@ func Open(opt Options) (*Driver, error) {
 // New returns a driver on the given kernel. The driver closes it.
 func New(k Kernel, opt Options) *Driver {
 	if opt.Now == nil {
-		opt.Now = ticks.SinceBoot
+		opt.Now = clock.SinceBoot
 	}
 	return &Driver{
 		kernel: k, now: opt.Now, hold: hold{length: HoldFor(MinLSArrival)},

@@ -11,9 +11,9 @@ import (
 
 	"github.com/vishvananda/netns"
 
+	"srr/internal/base/clock"
 	"srr/internal/routing"
 	"srr/internal/routing/address"
-	"srr/internal/ticks"
 )
 
 // Namespace moves the test into a network namespace of its own, with lo up.
@@ -49,7 +49,7 @@ func OnKernel(t *testing.T, dev string, front func(routing.Announcer) routing.An
 	var ahead time.Duration
 	return Harness{
 		Open: func(t *testing.T) routing.Announcer {
-			d, err := address.Open(address.Options{Now: func() time.Duration { return ticks.SinceBoot() + ahead }})
+			d, err := address.Open(address.Options{Now: func() time.Duration { return clock.SinceBoot() + ahead }})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"srr/internal/alarm"
+	"srr/internal/base/routerid"
 	"srr/internal/frr/redistribution"
 	"srr/internal/frr/vty"
-	"srr/internal/routerid"
 	"srr/internal/routing"
 	"srr/internal/routing/address"
 )

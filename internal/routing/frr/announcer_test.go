@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"srr/internal/alarm"
+	"srr/internal/base/routerid"
 	"srr/internal/frr/vty"
-	"srr/internal/routerid"
 	"srr/internal/routing"
 	"srr/internal/routing/address"
 	"srr/internal/routing/announcetest"

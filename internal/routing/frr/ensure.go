@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/frr/redistribution"
 	"srr/internal/frr/vty"
-	"srr/internal/ticks"
 )
 
 const (
@@ -159,13 +159,13 @@ func (a *Announcer) answered(is ospfd, typed int, err error, of map[netip.Addr]b
 	case !s.done:
 		s.retry = time.AfterFunc(retryAfter, func() { a.jobs.add(a.ensure) })
 	case s.taken > 0:
-		a.metrics.unsure(ticks.SinceBoot() + redistribution.SettleTime)
+		a.metrics.unsure(clock.SinceBoot() + redistribution.SettleTime)
 		a.Operator.TakenAway(s.taken)
 		s.taken = 0
 		// Who does so takes one line after the other, and ospfd may need seconds to go by it.
 		s.retry = time.AfterFunc(lookAgain, func() { a.jobs.add(a.look) })
 	case !wasDone:
-		a.metrics.unsure(ticks.SinceBoot() + redistribution.SettleTime)
+		a.metrics.unsure(clock.SinceBoot() + redistribution.SettleTime)
 	default:
 		a.metrics.look()
 	}

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"srr/internal/base/clock"
 	"srr/internal/frr/redistribution"
 	"srr/internal/routing"
-	"srr/internal/ticks"
 )
 
 const (
@@ -102,7 +102,7 @@ func TestOneMetricTakenAway(t *testing.T) {
 		addr := netip.MustParseAddr(a)
 		want = append(want, routing.Want{Addr: addr, Announce: true, Newest: true})
 		an := &announcement{}
-		an.claim.Step(ticks.SinceBoot(), true, []uint32{uint32(999 + k)})
+		an.claim.Step(clock.SinceBoot(), true, []uint32{uint32(999 + k)})
 		x.metrics.byAddr[addr] = an
 	}
 	beat := func() {

@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"srr/internal/alarm"
+	"srr/internal/base/clock"
+	"srr/internal/base/routerid"
 	"srr/internal/frr/redistribution"
-	"srr/internal/routerid"
 	"srr/internal/routing/subnet"
-	"srr/internal/ticks"
 )
 
 // Others is what the other nodes do, as far as this one knows.
@@ -194,7 +194,7 @@ func (a *Announcer) confirmed(wrong []wrongRoute, others *Others) {
 			announced++
 		}
 	}
-	switch a.held.heldBack(a.RouterID, wrong, announced, ticks.SinceBoot()) {
+	switch a.held.heldBack(a.RouterID, wrong, announced, clock.SinceBoot()) {
 	case touched:
 		go a.touch()
 	case redistributedAnew:

@@ -12,13 +12,13 @@ import (
 
 	"github.com/vishvananda/netns"
 
+	"srr/internal/base/clock"
 	"srr/internal/frr/frrpair"
 	"srr/internal/frr/redistribution"
 	"srr/internal/frr/vty"
 	"srr/internal/routing"
 	"srr/internal/routing/address"
 	"srr/internal/routing/announcetest"
-	"srr/internal/ticks"
 )
 
 func conf(routerID string) frrpair.Conf {
@@ -37,7 +37,7 @@ func TestLabConformance(t *testing.T) {
 		return announcetest.Harness{
 			Open: func(t *testing.T) routing.Announcer {
 				a := New(Options{
-					RouterID: 0x0a000001, VTY: n.VTY, Addresses: openIn(t, n.NS, func() time.Duration { return ticks.SinceBoot() + ahead }),
+					RouterID: 0x0a000001, VTY: n.VTY, Addresses: openIn(t, n.NS, func() time.Duration { return clock.SinceBoot() + ahead }),
 					LSDB: NewLSDB(0x0a000001), Log: slog.New(slog.NewTextHandler(t.Output(), nil)), Operator: nobody{},
 				}, Config{})
 				a.Began()

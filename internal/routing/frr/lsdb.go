@@ -5,10 +5,10 @@ import (
 	"sync"
 	"time"
 
+	"srr/internal/base/clock"
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
-	"srr/internal/ticks"
 )
 
 // LSDB is ospfd's link-state database, as its API shows it. Safe for concurrent use.
@@ -53,7 +53,7 @@ func (l *LSDB) Update(w lsdb.Where, raw []byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if addr, _, host := hostRouteOf(&lsa); host && lsa.Header.AdvRouter == l.self {
-		l.withdrawals.update(addr, lsa.Header.IsMaxAge(), ticks.SinceBoot())
+		l.withdrawals.update(addr, lsa.Header.IsMaxAge(), clock.SinceBoot())
 	}
 	l.install(w, lsa)
 	l.topology.update(lsdb.KeyOf(w, lsa.Header), raw[:lsa.Header.Length])
@@ -72,7 +72,7 @@ func (l *LSDB) install(w lsdb.Where, lsa packet.LSA) {
 		}
 		l.db.Remove(w, was)
 	}
-	_, _ = l.db.Install(ticks.SinceBoot(), w, lsa)
+	_, _ = l.db.Install(clock.SinceBoot(), w, lsa)
 	l.version++
 	l.successors.update(lsa.Header.Type)
 }
@@ -101,7 +101,7 @@ func (l *LSDB) Delete(w lsdb.Where, raw []byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if h.Type == packet.TypeExternal && h.AdvRouter == l.self && h.IsMaxAge() {
-		l.withdrawals.withdrawn(h.ID.Addr(), ticks.SinceBoot())
+		l.withdrawals.withdrawn(h.ID.Addr(), clock.SinceBoot())
 	}
 	l.remove(w, h)
 }
@@ -110,7 +110,7 @@ func (l *LSDB) Delete(w lsdb.Where, raw []byte) {
 func (l *LSDB) Clone() *lsdb.DB {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.db.Expire(ticks.SinceBoot(), lsdb.Linger)
+	l.db.Expire(clock.SinceBoot(), lsdb.Linger)
 	return l.db.Clone()
 }
 
@@ -130,7 +130,7 @@ func (l *LSDB) HostRoutes() map[netip.Addr][]HostRoute {
 
 func (l *LSDB) hostRoutes() map[netip.Addr][]HostRoute {
 	out := map[netip.Addr][]HostRoute{}
-	now := ticks.SinceBoot()
+	now := clock.SinceBoot()
 	for e := range l.db.All() {
 		by := e.LSA.Header.AdvRouter
 		if e.MaxAge(now) {

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
-	"srr/internal/ticks"
 )
 
 // TestAgeGoesOn: ospfd shows an LSA again with the age that it had when it arrived.
@@ -19,7 +19,7 @@ func TestAgeGoesOn(t *testing.T) {
 		t.Fatal(err)
 	}
 	const since = 25 * time.Minute
-	if _, err := b.db.Install(ticks.SinceBoot()-since, lsdb.Where{}, l); err != nil {
+	if _, err := b.db.Install(clock.SinceBoot()-since, lsdb.Where{}, l); err != nil {
 		t.Fatal(err)
 	}
 	show := func(change func(raw []byte)) time.Duration {
@@ -31,7 +31,7 @@ func TestAgeGoesOn(t *testing.T) {
 		if !there {
 			t.Fatal("it is not there")
 		}
-		return e.Age(ticks.SinceBoot())
+		return e.Age(clock.SinceBoot())
 	}
 	if age := show(func([]byte) {}); age < since {
 		t.Errorf("the same again: it is %s old", age)
@@ -84,7 +84,7 @@ func TestForgottenByOSPFD(t *testing.T) {
 		want  int
 	}{{lsdb.Linger / 2, 1}, {2 * lsdb.Linger, 0}} {
 		b.Reset()
-		if _, err := b.db.Install(ticks.SinceBoot()-c.since, lsdb.Where{}, l); err != nil {
+		if _, err := b.db.Install(clock.SinceBoot()-c.since, lsdb.Where{}, l); err != nil {
 			t.Fatal(err)
 		}
 		if n := b.Clone().Len(); n != c.want {

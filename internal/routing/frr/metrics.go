@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/frr/redistribution"
-	"srr/internal/ticks"
 )
 
 // metrics is how our addresses are announced that others announce, too, or did.
@@ -52,7 +52,7 @@ func (m *metrics) look() {
 // adjustMetrics keeps the announcement of the newest claim below all others of
 // the same address, so that clients go to it while the others withdraw.
 func (a *Announcer) adjustMetrics(others *Others) {
-	now := ticks.SinceBoot()
+	now := clock.SinceBoot()
 	if now < a.metrics.from || a.metrics.seen == others && len(a.metrics.byAddr) == 0 {
 		return
 	}

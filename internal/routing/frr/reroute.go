@@ -6,11 +6,11 @@ import (
 	"hash/maphash"
 	"time"
 
+	"srr/internal/base/clock"
+	"srr/internal/base/routerid"
 	"srr/internal/frr/redistribution"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
-	"srr/internal/ticks"
 )
 
 // When the topology has changed, other than by the loss of a holder, routers know
@@ -122,14 +122,14 @@ func (r *rerouted) may(now time.Duration) bool {
 
 // reroute has them announced anew.
 func (a *Announcer) reroute() {
-	if a.worthRerouting(rerouteMost) && a.rerouted.may(ticks.SinceBoot()) {
+	if a.worthRerouting(rerouteMost) && a.rerouted.may(clock.SinceBoot()) {
 		go a.touch()
 	}
 }
 
 // rerouteEarly has them announced anew while the topology may still change. It began with an LSA of that router.
 func (a *Announcer) rerouteEarly(router routerid.ID) {
-	if times := a.earlyTimes(router == a.RouterID); len(times) > 0 && a.reroutedEarly.may(ticks.SinceBoot()) {
+	if times := a.earlyTimes(router == a.RouterID); len(times) > 0 && a.reroutedEarly.may(clock.SinceBoot()) {
 		for _, after := range times {
 			time.AfterFunc(after, func() { a.announceAgain(a.redist.Retag) })
 		}

@@ -8,10 +8,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/frr/doctor"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 	"srr/internal/routing"
 )
 

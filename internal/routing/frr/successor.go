@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/clock"
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 	"srr/internal/routing"
-	"srr/internal/ticks"
 )
 
 // undercutWithin is how long a node that cannot withdraw its route waits for a better one. The successor changes
@@ -48,7 +48,7 @@ func (l *LSDB) await(want []routing.Want, noZebra bool) map[netip.Addr]bool {
 		return s.missing // The database is being read anew, which changes no route.
 	}
 	routes, missing := l.hostRoutes(), map[netip.Addr]bool{}
-	now, stuck := ticks.SinceBoot(), map[netip.Addr]time.Duration{}
+	now, stuck := clock.SinceBoot(), map[netip.Addr]time.Duration{}
 	for _, w := range want {
 		own, announced := routeBy(l.self, routes[w.Addr])
 		switch next, arrived := routeBy(w.Successor, routes[w.Addr]); {

@@ -4,9 +4,9 @@ import (
 	"net/netip"
 	"testing"
 
+	"srr/internal/base/routerid"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
 	"srr/internal/routing"
 )
 

@@ -7,11 +7,11 @@ import (
 	"regexp"
 	"time"
 
+	"srr/internal/base/clock"
+	"srr/internal/base/routerid"
 	"srr/internal/frr/vty"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
-	"srr/internal/routerid"
-	"srr/internal/ticks"
 )
 
 // withdrawals notices that ospfd withdraws an address that is on lo: somebody took away our
@@ -66,13 +66,13 @@ func (a *Announcer) watchWithdrawals(ctx context.Context) {
 				_ = a.VTY.Repeat(ctx, vty.OSPFd, "show ip ospf database max-age", func(asked time.Time, out []byte) time.Duration {
 					pause := a.LSDB.flushed(asked, out)
 					if pause >= 0 && a.holdFor() == 0 {
-						pause = max(pause, ticks.Until(withdrawalsAgain))
+						pause = max(pause, clock.Until(withdrawalsAgain))
 					}
 					return pause
 				})
 			}
 			select {
-			case <-ticks.Next(withdrawalsAgain):
+			case <-clock.Next(withdrawalsAgain):
 			case <-ctx.Done():
 			}
 		}
@@ -93,7 +93,7 @@ var flushedLSA = regexp.MustCompile(`Link type: 5\s+Link State ID: (\S+)\s+Adver
 // flushed takes what ospfd says that it is withdrawing, and returns when to ask again.
 func (l *LSDB) flushed(asked time.Time, out []byte) time.Duration {
 	took := time.Since(asked)
-	at := ticks.SinceBoot() - took
+	at := clock.SinceBoot() - took
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, m := range flushedLSA.FindAllSubmatch(out, -1) {

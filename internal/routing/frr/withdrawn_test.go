@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"srr/internal/alarm"
+	"srr/internal/base/routerid"
 	"srr/internal/frr/doctor"
 	"srr/internal/ospf/lsdb"
-	"srr/internal/routerid"
 	"srr/internal/routing"
 )
 

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"srr/internal/alarm"
+	"srr/internal/base/clock"
 	"srr/internal/frr/redistribution"
 	"srr/internal/frr/vty"
-	"srr/internal/ticks"
 )
 
 // zebraInterval is how often zebra is asked, and the time that it has for its answer.
@@ -47,7 +47,7 @@ type zebraLooks struct {
 // alone first removes all routes that ospfd had it make, and ospfd comes back to it only after
 // ten seconds to a minute, and then tells it only what changes: the rest has to be asked for.
 func (a *Announcer) watchZebra(ctx context.Context) {
-	for range ticks.Every(ctx, zebraInterval) {
+	for range clock.Every(ctx, zebraInterval) {
 		asking, cancel := context.WithTimeout(ctx, zebraInterval)
 		fault, told := zebraFault(a.VTY.Show(asking, vty.Zebra, "show zebra client summary"))
 		if fault == zebraUntold && !hasRoutes(a.VTY.Show(asking, vty.OSPFd, "show ip ospf route")) {

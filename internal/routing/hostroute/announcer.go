@@ -15,9 +15,9 @@ import (
 	"sync"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/frr/doctor"
 	"srr/internal/routing"
-	"srr/internal/ticks"
 )
 
 // Announcer implements routing.Announcer in front of another one, which it closes.
@@ -77,12 +77,12 @@ func (a *Announcer) Run(ctx context.Context, changed func()) {
 	var next sync.WaitGroup
 	defer next.Wait()
 	next.Go(func() { a.Announcer.Run(ctx, changed) })
-	look := ticks.Next(lookEvery)
+	look := clock.Next(lookEvery)
 	for {
 		select {
 		case <-a.wake:
 		case <-look:
-			look = ticks.Next(lookEvery)
+			look = clock.Next(lookEvery)
 		case <-a.left:
 			changed()
 		case <-ctx.Done():

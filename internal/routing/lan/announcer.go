@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/routing"
-	"srr/internal/ticks"
 )
 
 // Announcer implements routing.Announcer for addresses of a LAN, and hands all others on. While none is
@@ -43,7 +43,7 @@ type Announcer struct {
 // New returns an announcer in front of another one, which it closes.
 func New(next routing.Announcer) *Announcer {
 	return &Announcer{
-		Announcer: next, now: ticks.SinceBoot, wake: make(chan struct{}, 1), stale: true,
+		Announcer: next, now: clock.SinceBoot, wake: make(chan struct{}, 1), stale: true,
 		down: map[string]time.Duration{}, connected: map[attachment]bool{}, claims: map[netip.Addr]*claim{},
 	}
 }

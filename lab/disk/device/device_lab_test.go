@@ -21,7 +21,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"srr/internal/nbd"
+	"srr/internal/mirror/nbd"
 )
 
 func TestMain(m *testing.M) {

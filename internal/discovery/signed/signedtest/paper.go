@@ -10,9 +10,9 @@ import (
 	"sync"
 	"testing"
 
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/discovery/signed"
-	"srr/internal/routerid"
 )
 
 // Key returns the key number seed.

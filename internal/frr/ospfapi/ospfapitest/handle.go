@@ -3,7 +3,7 @@ package ospfapitest
 import (
 	"encoding/binary"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 func words(w ...uint32) []byte {

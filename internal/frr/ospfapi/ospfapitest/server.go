@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"srr/internal/routerid"
+	"srr/internal/base/routerid"
 )
 
 // Key identifies an LSA in the database.

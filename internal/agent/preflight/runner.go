@@ -1,0 +1,262 @@
+// Package preflight verifies periodically, and without side effects, that each service could be started
+// on this node. The results are evidence for status displays. No placement depends on them.
+package preflight
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"srr/internal/agent"
+	"srr/internal/base/clock"
+	"srr/internal/discovery"
+	"srr/internal/node"
+)
+
+const (
+	// Every is the interval at which a source is examined while all its needs are met.
+	Every = 30 * time.Second
+	// Retry is the interval otherwise. It is longer, up to Every, if examining would take more than
+	// one part in retryShare of the time.
+	Retry      = 3 * time.Second
+	retryShare = 20
+	// Timeout is the time after which an examination is overdue.
+	Timeout = 10 * time.Second
+	// minGap separates two examinations of a source, however many services ask for one.
+	minGap = time.Second
+)
+
+// Runner examines the needs of all services. Each source has a timer and at most one goroutine, so one
+// that hangs delays no other and is not examined again until it returns.
+type Runner struct {
+	log     *slog.Logger
+	ctx     context.Context
+	cancel  context.CancelFunc
+	changed chan struct{}
+
+	mu      sync.Mutex
+	needs   map[string][]agent.Need // by service
+	sources map[string]*source
+	logged  map[string]result // by service; only those that have not passed
+}
+
+// source is the state of one agent.Need.Source.
+type source struct {
+	name    string
+	examine func(context.Context, []string) []error
+	items   []string // sorted; none: no service needs it any more
+	results map[string]result
+
+	timer   *time.Timer
+	began   time.Time // of the last examination
+	running bool
+	again   bool // another examination was requested while this one was running
+}
+
+// New returns a runner without services.
+func New(log *slog.Logger) *Runner {
+	ctx, cancel := context.WithCancel(context.Background())
+	return &Runner{
+		log: log, ctx: ctx, cancel: cancel, changed: make(chan struct{}, 1),
+		sources: map[string]*source{}, logged: map[string]result{},
+	}
+}
+
+// Close cancels the examinations. It does not wait for them, since one may never return.
+func (r *Runner) Close() error {
+	r.cancel()
+	r.Set(nil)
+	return nil
+}
+
+// Set replaces the needs of all services, and has them examined. Earlier results stand meanwhile.
+func (r *Runner) Set(needs map[string][]agent.Need) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.needs = needs
+	for _, s := range r.sources {
+		s.items = nil
+	}
+	for _, list := range needs {
+		for _, n := range list {
+			s := r.sources[n.Source]
+			if s == nil {
+				s = &source{name: n.Source, results: map[string]result{}}
+				r.sources[n.Source] = s
+			}
+			s.examine, s.items = n.Examine, append(s.items, n.Item)
+		}
+	}
+	for _, s := range r.sources {
+		slices.Sort(s.items)
+		s.items = slices.Compact(s.items)
+		maps.DeleteFunc(s.results, func(item string, _ result) bool { return !s.has(item) })
+		if s.running && time.Since(s.began) >= Timeout {
+			r.markOverdue(s) // also the new items
+		}
+		r.request(s)
+	}
+	maps.DeleteFunc(r.logged, func(name string, _ result) bool { _, ok := needs[name]; return !ok })
+}
+
+func (s *source) has(item string) bool {
+	_, found := slices.BinarySearch(s.items, item)
+	return found
+}
+
+// Repeat has the needs of a service examined before their time.
+func (r *Runner) Repeat(service string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, n := range r.needs[service] {
+		r.request(r.sources[n.Source])
+	}
+}
+
+// request schedules an examination for as soon as possible.
+func (r *Runner) request(s *source) {
+	if s.again = s.running; !s.running {
+		r.schedule(s, time.Until(s.began.Add(minGap)))
+	}
+}
+
+// schedule sets the time of the next examination of a source that is idle, or drops one that nobody needs.
+func (r *Runner) schedule(s *source, after time.Duration) {
+	if s.timer != nil {
+		s.timer.Stop()
+	}
+	if len(s.items) == 0 {
+		delete(r.sources, s.name)
+		return
+	}
+	s.timer = time.AfterFunc(after, func() { r.run(s) })
+}
+
+// run examines a source once.
+func (r *Runner) run(s *source) {
+	r.mu.Lock()
+	examine, items := s.examine, s.items
+	if s.running || len(items) == 0 { // the timer had fired before it was stopped
+		r.mu.Unlock()
+		return
+	}
+	began := time.Now()
+	s.running, s.began = true, began
+	r.mu.Unlock()
+
+	ctx, cancel := context.WithCancel(r.ctx)
+	defer cancel()
+	overdue := time.AfterFunc(Timeout, func() { r.expire(s, began); cancel() })
+	errs := examine(ctx, items)
+	overdue.Stop()
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	next := clock.Until(Every) // together with all other sources, and with the report
+	for i, item := range items {
+		res := resultOf(errs[i])
+		if errs[i] != nil && ctx.Err() != nil { // the error may be due to the cancellation
+			res = timedOut(s.name)
+		}
+		if r.record(s, item, res); res != passed {
+			next = min(max(Retry, retryShare*time.Since(began)), Every)
+		}
+	}
+	s.running = false
+	if s.again {
+		r.request(s)
+	} else {
+		r.schedule(s, next)
+	}
+}
+
+// expire marks a source as overdue if the examination that began then has not returned.
+func (r *Runner) expire(s *source, began time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if s.running && s.began.Equal(began) {
+		r.markOverdue(s)
+	}
+}
+
+func (r *Runner) markOverdue(s *source) {
+	for _, item := range s.items {
+		r.record(s, item, timedOut(s.name))
+	}
+}
+
+func (r *Runner) record(s *source, item string, res result) {
+	if !s.has(item) || s.results[item] == res {
+		return
+	}
+	s.results[item] = res
+	select {
+	case r.changed <- struct{}{}:
+	default:
+	}
+}
+
+// Changed receives when Levels may have changed by an examination.
+func (r *Runner) Changed() <-chan struct{} { return r.changed }
+
+// Await waits until every need has a result, for limit at most. It consumes Changed.
+func (r *Runner) Await(limit time.Duration) {
+	over := time.After(limit)
+	for r.pending() {
+		select {
+		case <-r.changed:
+		case <-over:
+			return
+		}
+	}
+}
+
+func (r *Runner) pending() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, s := range r.sources {
+		if len(s.results) < len(s.items) {
+			return true
+		}
+	}
+	return false
+}
+
+// Levels returns a node.Preflight for each service, and logs those that have changed.
+func (r *Runner) Levels() []node.Input {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	levels := make([]node.Input, 0, len(r.needs))
+	for _, name := range slices.Sorted(maps.Keys(r.needs)) {
+		worst := passed
+		for _, n := range r.needs[name] {
+			res, known := r.sources[n.Source].results[n.Item]
+			if !known {
+				res.level = discovery.PreflightPending
+			}
+			worst = worse(worst, res)
+		}
+		r.logChange(name, worst)
+		levels = append(levels, node.Preflight{Service: name, Result: worst.level, Fault: shorten(worst.fault)})
+	}
+	return levels
+}
+
+func (r *Runner) logChange(service string, now result) {
+	was, faulty := r.logged[service]
+	switch {
+	case now.level == discovery.PreflightPending, now == was, now == passed && !faulty:
+	case now == passed:
+		delete(r.logged, service)
+		r.log.Info("preflight passes again", "service", service)
+	case now.level == discovery.PreflightFailed:
+		r.logged[service] = now
+		r.log.Warn("preflight failed", "service", service, "why", now.fault)
+	default:
+		r.logged[service] = now
+		r.log.Warn("preflight is overdue", "service", service, "why", now.fault)
+	}
+}

@@ -1,0 +1,105 @@
+// Package redact leaves out what could be a secret where others are shown what somebody has written.
+package redact
+
+import (
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/goccy/go-yaml"
+)
+
+// File returns a file of the configuration without what could be a secret, to be shown to others:
+// arguments of command lines, values of parameters, options of containers, and all of a URL but its
+// host. Comments go, too. The file need not be one that srrd takes.
+func File(text []byte) ([]byte, error) {
+	if !utf8.Valid(text) {
+		return nil, errors.New("it is not UTF-8, so it is left out")
+	}
+	var all any
+	if err := yaml.UnmarshalWithOptions(text, &all, yaml.UseOrderedMap()); err != nil {
+		return nil, fmt.Errorf("it cannot be read, so it is left out: %s", yaml.FormatError(err, false, false))
+	}
+	return yaml.Marshal(discreetly("", all))
+}
+
+// discreetly is the value of a key as others may see it.
+func discreetly(key string, value any) any {
+	if key == "password" || key == "token" { // srrd takes them from files only, but people try
+		return "left out"
+	}
+	if strings.HasPrefix(key, "param") { // parameters, or params as crm has it
+		return withoutValues(value)
+	}
+	if key == "options" { // of a container: the first is as secret as the others
+		return "left out " + Sum(fmt.Sprint(value))
+	}
+	switch v := value.(type) {
+	case yaml.MapSlice:
+		for i := range v {
+			v[i].Value = discreetly(fmt.Sprint(v[i].Key), v[i].Value)
+		}
+	case []any:
+		for i := range v {
+			v[i] = discreetly(key, v[i])
+		}
+		command := key == "run" || key == "command" || key == "publish"
+		if len(v) > 1 && (command || strings.HasPrefix(fmt.Sprint(v[0]), "/")) {
+			return []any{v[0], "with arguments " + Sum(fmt.Sprint(v[1:]...))}
+		}
+	case string:
+		return beginning(key, v)
+	}
+	return value
+}
+
+// withoutValues keeps the names of the parameters of an agent.
+func withoutValues(parameters any) any {
+	pairs, ok := parameters.(yaml.MapSlice)
+	if !ok {
+		return "left out"
+	}
+	for i, p := range pairs {
+		if p.Value == nil { // {password=x} is a key
+			pairs[i].Key = "left out " + Sum(fmt.Sprint(p.Key))
+			continue
+		}
+		pairs[i].Value = "left out " + Sum(fmt.Sprint(p.Value))
+	}
+	return pairs
+}
+
+// beginning is the first word of a text, which may be a command line, and the host of a URL.
+func beginning(key, text string) string {
+	if word, _, more := strings.Cut(text, " "); more && !strings.Contains(word, "://") {
+		return beginning(key, word) + " and more " + Sum(text)
+	}
+	scheme, rest, is := strings.Cut(text, "://")
+	switch {
+	case is:
+		scheme += "://"
+	case key == "url" || key == "http" || key == "webhook":
+		scheme, rest = "", text
+	default:
+		return text
+	}
+	host := rest[:strings.IndexAny(rest+"/", "/?# ")]
+	if !strings.Contains(host, "@") && strings.TrimSuffix(rest, "/") == host {
+		return text
+	}
+	return scheme + host[strings.LastIndex(host, "@")+1:] + "/ and more " + Sum(text)
+}
+
+// sumKey is known to this process alone, so that nobody can try passwords against a sum.
+var sumKey = []byte(rand.Text())
+
+// Sum tells secrets apart that are not to be shown. Only sums of one process can be compared.
+func Sum(text string) string {
+	mac := hmac.New(sha256.New, sumKey)
+	mac.Write([]byte(text))
+	return fmt.Sprintf("%.4x", mac.Sum(nil))
+}

@@ -1,0 +1,143 @@
+// Package subprocess runs parts of srrd as processes of their own, which may do little: they
+// are not root, have no capability, and step back behind everything else. What goes wrong
+// in one, a mistake or memory that grows, ends it, and neither srrd nor a service.
+package subprocess
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"runtime"
+	"runtime/debug"
+	"strings"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"srr/internal/base/cgroup"
+)
+
+// nobody owns no file and runs no service that matters (LSB, user "nobody").
+const nobody = 65534
+
+// Command is this program once more, whatever has become of its file, with other
+// arguments. It ends with ctx, and with this process. Run starts it.
+func Command(ctx context.Context, args ...string) *exec.Cmd {
+	cmd := again(exec.CommandContext(ctx, program, args...))
+	cmd.WaitDelay = time.Second
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	if os.Geteuid() == 0 {
+		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: nobody, Gid: nobody}
+	}
+	return cmd
+}
+
+// program is this one, whatever has become of its file.
+const program = "/proc/self/exe"
+
+// path is where a helper finds programs of the host, such as mount.
+const path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+func again(cmd *exec.Cmd) *exec.Cmd {
+	cmd.Dir, cmd.Env = "/", []string{"LANG=C.UTF-8", "PATH=" + path}
+	return cmd
+}
+
+// maxComplaint is how much is kept of what a helper writes to standard error, in bytes.
+const maxComplaint = 4 << 10
+
+// Run starts a command and waits for its end; use talks to it meanwhile. The error is that
+// of use, or says how the command ended, with the first line that it wrote to standard error
+// if that goes nowhere else.
+func Run(cmd *exec.Cmd, use func() error) error {
+	complaint := &head{}
+	if cmd.Stderr == nil {
+		cmd.Stderr = complaint
+	}
+	started, ended := make(chan error), make(chan struct{})
+	defer close(ended)
+	go func() {
+		// The thread is never given back: a service that it forked later could not call su.
+		runtime.LockOSThread()
+		started <- startWithoutPrivileges(cmd)
+		<-ended // the kernel takes the end of the thread that forked for the end of this process
+	}()
+	if err := <-started; err != nil {
+		return fmt.Errorf("start %s: %w", strings.Join(cmd.Args[1:], " "), err)
+	}
+	used := use()
+	err := cmd.Wait()
+	if err == nil {
+		return used
+	}
+	first, _, _ := strings.Cut(strings.TrimSpace(complaint.String()), "\n")
+	if first != "" {
+		err = fmt.Errorf("%w: %s", err, first)
+	}
+	return errors.Join(fmt.Errorf("%s ended: %w", strings.Join(cmd.Args[1:], " "), err), used)
+}
+
+// startWithoutPrivileges starts a command that gains no rights by any program that it calls, and
+// neither does the calling thread from then on. The helper cannot see to that itself: the flag
+// belongs to a thread (prctl(2)), and a Go program has several before main begins.
+func startWithoutPrivileges(cmd *exec.Cmd) error {
+	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
+		return fmt.Errorf("renounce new privileges: %w", err)
+	}
+	// Up to the last one that the kernel knows. Who is not root may not, and has none.
+	for capability := uintptr(0); unix.Prctl(unix.PR_CAPBSET_DROP, capability, 0, 0, 0) == nil; {
+		capability++
+	}
+	return cgroup.Start(cmd)
+}
+
+// head keeps the beginning of what is written.
+// A bytes.Buffer would bring its ReadFrom, by which io.Copy goes round Write.
+type head struct{ strings.Builder }
+
+func (h *head) Write(b []byte) (int, error) {
+	h.Builder.Write(b[:min(len(b), maxComplaint-h.Len())])
+	return len(b), nil
+}
+
+// niceness is how far helpers step back: what decides comes first, also on a host with one
+// processor.
+const niceness = 10
+
+// Confine is what a helper calls before it reads anything. From then on it steps back behind
+// other processes, has so many bytes of memory, and lacks the system calls that it has no use for.
+func Confine(memory uint64) error {
+	// Services may run as nobody, too. They must not read its memory, or take its connection to
+	// srrd (ptrace(2), "Ptrace access mode checking").
+	if err := unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0); err != nil {
+		return fmt.Errorf("forbid tracing: %w", err)
+	}
+	// The whole process group, since a priority is that of one thread. The system call says 20
+	// less the nice value (getpriority(2)).
+	own, err := unix.Getpriority(unix.PRIO_PGRP, 0)
+	if err == nil {
+		err = unix.Setpriority(unix.PRIO_PGRP, 0, min(20-own+niceness, 19))
+	}
+	if err != nil {
+		return fmt.Errorf("lower the priority: %w", err)
+	}
+	for what, limit := range map[int]uint64{unix.RLIMIT_DATA: mapped() + memory, unix.RLIMIT_CORE: 0} {
+		if err := unix.Setrlimit(what, &unix.Rlimit{Cur: limit, Max: limit}); err != nil {
+			return fmt.Errorf("limit a resource: %w", err)
+		}
+	}
+	debug.SetMemoryLimit(int64(memory - memory/4)) // the collector works harder before the kernel refuses
+	return filterSystemCalls()
+}
+
+// mapped is what counts against RLIMIT_DATA already, though little of it is ever used: 70 MiB, and
+// 400 with the race detector. It is the sixth field of proc_pid_statm(5); 0 if that cannot be read.
+func mapped() uint64 {
+	text, _ := os.ReadFile("/proc/self/statm")
+	var other, pages uint64
+	_, _ = fmt.Sscan(string(text), &other, &other, &other, &other, &other, &pages)
+	return pages * uint64(os.Getpagesize())
+}

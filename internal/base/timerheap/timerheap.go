@@ -1,0 +1,97 @@
+// Package timerheap says what is to be looked at next, and when: a heap with one time for
+// each thing. Whose time has come is taken off; who looks says when to look again.
+package timerheap
+
+import "container/heap"
+
+// Agenda holds a time T for each K. Not safe for concurrent use.
+type Agenda[K comparable, T any] struct{ entries entries[K, T] }
+
+// New returns an empty agenda. The function compares two times, as time.Time.Compare does.
+func New[K comparable, T any](compare func(a, b T) int) *Agenda[K, T] {
+	return &Agenda[K, T]{entries[K, T]{place: map[K]int{}, compare: compare}}
+}
+
+// Set has a thing looked at then, and at no other time.
+func (a *Agenda[K, T]) Set(what K, at T) {
+	e := &a.entries
+	k, here := e.place[what]
+	if !here {
+		heap.Push(e, entry[K, T]{what, at})
+		return
+	}
+	if e.compare(e.list[k].at, at) != 0 {
+		e.list[k].at = at
+		heap.Fix(e, k)
+	}
+}
+
+// Sooner is Set, unless the thing is to be looked at before.
+func (a *Agenda[K, T]) Sooner(what K, at T) {
+	if k, here := a.entries.place[what]; !here || a.entries.compare(at, a.entries.list[k].at) < 0 {
+		a.Set(what, at)
+	}
+}
+
+// Clear has a thing not looked at.
+func (a *Agenda[K, T]) Clear(what K) {
+	if k, here := a.entries.place[what]; here {
+		heap.Remove(&a.entries, k)
+	}
+}
+
+// Next returns what is to be looked at first, and when; false if there is nothing.
+func (a *Agenda[K, T]) Next() (what K, at T, some bool) {
+	if len(a.entries.list) == 0 {
+		return what, at, false
+	}
+	first := a.entries.list[0]
+	return first.what, first.at, true
+}
+
+// Take takes off what is to be looked at first, if its time has come.
+func (a *Agenda[K, T]) Take(now T) (what K, some bool) {
+	first, at, some := a.Next()
+	if !some || a.entries.compare(now, at) < 0 {
+		return what, false
+	}
+	heap.Pop(&a.entries)
+	return first, true
+}
+
+// Len is how many things are to be looked at.
+func (a *Agenda[K, T]) Len() int { return len(a.entries.list) }
+
+type entry[K comparable, T any] struct {
+	what K
+	at   T
+}
+
+// entries is the heap, which also knows where each thing is.
+type entries[K comparable, T any] struct {
+	list    []entry[K, T]
+	place   map[K]int
+	compare func(a, b T) int
+}
+
+func (e *entries[K, T]) Len() int           { return len(e.list) }
+func (e *entries[K, T]) Less(i, j int) bool { return e.compare(e.list[i].at, e.list[j].at) < 0 }
+func (e *entries[K, T]) Swap(i, j int) {
+	e.list[i], e.list[j] = e.list[j], e.list[i]
+	e.place[e.list[i].what], e.place[e.list[j].what] = i, j
+}
+
+func (e *entries[K, T]) Push(x any) {
+	n := x.(entry[K, T])
+	e.place[n.what] = len(e.list)
+	e.list = append(e.list, n)
+}
+
+func (e *entries[K, T]) Pop() any {
+	last := len(e.list) - 1
+	x := e.list[last]
+	clear(e.list[last:])
+	e.list = e.list[:last]
+	delete(e.place, x.what)
+	return x
+}

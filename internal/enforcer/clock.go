@@ -1,0 +1,49 @@
+package enforcer
+
+import (
+	"fmt"
+	"os"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"srr/internal/base/clock"
+)
+
+func bootTime() time.Duration { return clock.SinceBoot() }
+
+// alarm rings at a time of CLOCK_BOOTTIME. Go's own timers stand still while the host sleeps.
+type alarm struct {
+	fd    int
+	rings chan struct{}
+}
+
+func newAlarm() (*alarm, error) {
+	fd, err := unix.TimerfdCreate(unix.CLOCK_BOOTTIME, unix.TFD_CLOEXEC|unix.TFD_NONBLOCK)
+	if err != nil {
+		return nil, fmt.Errorf("create the timer of the fence: %w", err)
+	}
+	a := &alarm{fd: fd, rings: make(chan struct{}, 1)}
+	go func() {
+		f, count := os.NewFile(uintptr(fd), "timer"), make([]byte, 8)
+		for {
+			if _, err := f.Read(count); err != nil {
+				panic("read the timer of the fence: " + err.Error()) // srrd starts another fence
+			}
+			select {
+			case a.rings <- struct{}{}:
+			default:
+			}
+		}
+	}()
+	return a, nil
+}
+
+// at sets when it rings next; one that has rung meanwhile may ring once more.
+func (a *alarm) at(when time.Duration) <-chan struct{} {
+	spec := unix.ItimerSpec{Value: unix.NsecToTimespec(int64(max(when, 1)))} // 0 would switch it off
+	if err := unix.TimerfdSettime(a.fd, unix.TFD_TIMER_ABSTIME, &spec, nil); err != nil {
+		panic("set the timer of the fence: " + err.Error())
+	}
+	return a.rings
+}

@@ -1,0 +1,37 @@
+package enforcer
+
+import (
+	"log/slog"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+)
+
+// TestDismiss: a fence whose services are not strict any more does not end them.
+func TestDismiss(t *testing.T) {
+	dir, log := t.TempDir(), slog.New(slog.DiscardHandler)
+	Dismiss(dir, log) // there is none
+	ready, theirs, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer ready.Close()
+	cmd := exec.Command(os.Args[0], Command, dir, "1")
+	cmd.ExtraFiles = []*os.File{theirs}
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer cmd.Process.Kill()
+	theirs.Close()
+	if _, err := ready.Read(make([]byte, 1)); err != nil {
+		t.Fatal(err)
+	}
+	Dismiss(dir, log)
+	if l, _ := dial(filepath.Join(dir, socket), nil); l != nil {
+		t.Error("it is still there")
+	}
+	if err := cmd.Wait(); err == nil {
+		t.Error("it ended by itself")
+	}
+}

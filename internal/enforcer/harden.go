@@ -1,0 +1,96 @@
+package enforcer
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"os/signal"
+	"runtime"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// maxRun is how long a thread may use a processor without a pause. A fence that does is broken,
+// and is ended before it starves the host; srrd starts another one.
+const maxRun = 3 * time.Second
+
+// harden makes sure that the fence runs when nothing else does. What the host does not permit,
+// as in some containers, is told, and done without.
+func harden(log *slog.Logger) {
+	// Whoever ends srrd, or its terminal, does not mean the fence; and it goes on when nobody
+	// reads its log any more.
+	signal.Ignore(syscall.SIGHUP, syscall.SIGINT, syscall.SIGTERM, syscall.SIGPIPE)
+	runtime.GOMAXPROCS(1) // never more than one processor, whatever happens
+	steps := []struct {
+		what string
+		do   func() error
+	}{
+		{"exemption from the OOM killer", func() error { return os.WriteFile("/proc/self/oom_score_adj", []byte("-1000"), 0) }},
+		// Only what is used: Go reserves far more.
+		{"memory locking", func() error { return unix.Mlockall(unix.MCL_CURRENT | unix.MCL_FUTURE | unix.MCL_ONFAULT) }},
+		{"preloading of the program", readIn},
+		{"real-time CPU limit", func() error {
+			limit := uint64(maxRun.Microseconds())
+			return unix.Setrlimit(unix.RLIMIT_RTTIME, &unix.Rlimit{Cur: limit, Max: limit})
+		}},
+		{"elevated scheduling priority", prioritize},
+	}
+	for _, s := range steps {
+		if err := s.do(); err != nil {
+			log.Warn("the fence process runs without protections that this host does not permit", "what", s.what, "err", err)
+		}
+	}
+}
+
+// prioritize gives all threads the lowest of the real-time priorities (sched(7)). Threads that
+// begin later have that of the one that begins them. The kernel leaves others a twentieth.
+func prioritize() error {
+	for {
+		threads, err := os.ReadDir("/proc/self/task")
+		if err != nil {
+			return fmt.Errorf("list the threads: %w", err)
+		}
+		changed := false
+		for _, t := range threads {
+			id, _ := strconv.Atoi(t.Name())
+			attr, err := unix.SchedGetAttr(id, 0)
+			if err == nil && attr.Policy != unix.SCHED_RR {
+				changed = true
+				err = unix.SchedSetAttr(id, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_RR, Priority: 1}, 0)
+			}
+			if err != nil && !errors.Is(err, unix.ESRCH) {
+				return err
+			}
+		}
+		if !changed {
+			return nil
+		}
+	}
+}
+
+// readIn reads the program in, which stays then: a disk that hangs would otherwise stop the fence
+// at the first function that it has never called. srrd has most of it in memory anyway.
+func readIn() error {
+	maps, err := os.ReadFile("/proc/self/maps")
+	if err != nil {
+		return err
+	}
+	for line := range strings.Lines(string(maps)) {
+		var from, to uintptr
+		var rights, offset, device string
+		var inode uint64
+		_, err := fmt.Sscanf(line, "%x-%x %s %s %s %d", &from, &to, &rights, &offset, &device, &inode)
+		if err != nil || inode == 0 || rights[0] != 'r' {
+			continue // belongs to no file
+		}
+		if _, _, errno := unix.Syscall(unix.SYS_MADVISE, from, to-from, unix.MADV_POPULATE_READ); errno != 0 {
+			return fmt.Errorf("read %x-%x: %w", from, to, errno)
+		}
+	}
+	return nil
+}

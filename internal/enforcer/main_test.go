@@ -1,0 +1,28 @@
+package enforcer
+
+import (
+	"fmt"
+	"log/slog"
+	"os"
+	"testing"
+)
+
+// standIn is what a test runs as srrd; the tag lab has it.
+var standIn func(args []string) error
+
+// TestMain is the fence, too, and srrd.
+func TestMain(m *testing.M) {
+	var err error
+	switch {
+	case len(os.Args) > 3 && os.Args[1] == Command:
+		err = Run(os.Args[2], os.Args[3], slog.New(slog.NewTextHandler(os.Stderr, nil)))
+	case len(os.Args) > 1 && os.Args[1] == "stand-in":
+		err = standIn(os.Args[2:])
+	default:
+		os.Exit(m.Run())
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+}

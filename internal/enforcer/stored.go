@@ -1,0 +1,101 @@
+package enforcer
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+// srrd keeps a copy of the list in its run directory, so that the deadlines survive the loss of both
+// srrd and the fence. The copy may lag behind. That is safe: its deadlines are then too early, and what
+// runs under a lease that it does not list is killed.
+
+const (
+	storedFile = "leases.json"
+	// storePause is the least time between two writes.
+	storePause = 100 * time.Millisecond
+)
+
+// stored is the content of storedFile.
+type stored struct {
+	Boot  [16]byte // deadlines count from the boot
+	Units []Unit
+}
+
+// load returns the list that an earlier srrd of this boot has stored.
+func (f *Fence) load() []Unit {
+	var s stored
+	b, err := os.ReadFile(filepath.Join(f.opt.Dir, storedFile))
+	if err == nil {
+		err = json.Unmarshal(b, &s)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		f.opt.Log.Error("the stored lease deadlines cannot be read; strict services that still run are killed", "err", err)
+	}
+	if err != nil || s.Boot != f.opt.Boot {
+		return nil
+	}
+	return s.Units
+}
+
+// Revive starts a fence for the stored list, if Open has found none, so that no kill waits for srrd's start-up.
+// Until the first Set it stops nothing before the kill deadline: srrd may still renew the lease.
+func (f *Fence) Revive() {
+	for i := range f.unguarded {
+		at := &f.unguarded[i].At
+		at.Stop = at.Kill
+	}
+	if len(f.unguarded) > 0 {
+		f.Set(f.unguarded)
+	}
+}
+
+// storeSoon has the list stored. It does not wait for the file system.
+func (f *Fence) storeSoon() {
+	select {
+	case f.unstored <- struct{}{}:
+	default:
+	}
+}
+
+// keepStored writes the list after each change, and a pending change when ctx ends.
+func (f *Fence) keepStored(ctx context.Context) {
+	for failing := false; ctx.Err() == nil || len(f.unstored) > 0; {
+		select {
+		case <-ctx.Done():
+			continue
+		case <-f.unstored:
+		}
+		err := f.store()
+		if err != nil && !failing {
+			f.opt.Log.Warn("lease deadlines cannot be stored; strict services are killed if srrd and the fence both end", "err", err)
+		}
+		failing = err != nil
+		select {
+		case <-ctx.Done():
+		case <-time.After(storePause):
+		}
+	}
+}
+
+// store replaces the file. It needs no fsync, since the content is void after a reboot.
+func (f *Fence) store() error {
+	s := stored{Boot: f.opt.Boot}
+	o, _ := f.order(0)
+	for i := range o.Units {
+		s.Units = append(s.Units, o.Units[i].Unit)
+	}
+	b, err := json.Marshal(s)
+	if err != nil {
+		return err
+	}
+	path := filepath.Join(f.opt.Dir, storedFile)
+	if err := os.WriteFile(path+".new", b, 0o600); err != nil {
+		return err
+	}
+	return os.Rename(path+".new", path)
+}

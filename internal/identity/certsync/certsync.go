@@ -1,0 +1,90 @@
+// Package certsync keeps the certificates of a server or witness current. It exchanges CRLs with the other
+// members, renews this member's certificates, and on the CA host signs the CRL again in time. The peer port,
+// the vote port and the console all serve the same HTTP requests for that.
+package certsync
+
+import (
+	"context"
+	"crypto/tls"
+	"log/slog"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"srr/internal/base/routerid"
+	"srr/internal/identity"
+)
+
+const (
+	// tick is how often local state is examined; that needs no network.
+	tick = time.Second
+	// requestTimeout bounds the requests to one endpoint.
+	requestTimeout = 4 * time.Second
+)
+
+// Endpoint is an address at which a member answers HTTP. A member may have several.
+type Endpoint struct {
+	Node     string
+	RouterID routerid.ID // 0: the member is authenticated by its name
+	Address  string      // HOST:PORT
+}
+
+// Options of New. All are required.
+type Options struct {
+	Identity *identity.Store
+	Dir      string // of this member's certificates
+	Node     string // this member's name
+	// Directory lists the endpoints of all members, reachable or not. If it has none of this member, nobody can
+	// push CRLs here, and they are polled for instead. It is called concurrently.
+	Directory func() []Endpoint
+	// Alarm reports each change of a fault; an empty text ends it. It is called concurrently.
+	Alarm func(subject, text string)
+	Log   *slog.Logger
+}
+
+// Syncer does the work of this package for one member.
+type Syncer struct {
+	Options
+	notified chan string // members that announce a CRL without sending it
+}
+
+// New returns a Syncer that is idle until Run.
+func New(o Options) *Syncer { return &Syncer{Options: o, notified: make(chan string, 32)} }
+
+// Run works until ctx ends. The three jobs are independent, so that no slow renewal delays a revocation.
+func (s *Syncer) Run(ctx context.Context) {
+	var jobs sync.WaitGroup
+	jobs.Go(func() { s.spreadLists(ctx) })
+	jobs.Go(func() { s.keepRenewed(ctx) })
+	jobs.Go(func() { s.keepListSigned(ctx) })
+	jobs.Wait()
+}
+
+func (s *Syncer) caDir() string { return filepath.Join(s.Dir, identity.DirCA) }
+
+func (s *Syncer) others() []Endpoint {
+	return slices.DeleteFunc(s.Directory(), func(e Endpoint) bool { return e.Node == s.Node })
+}
+
+func (s *Syncer) clientTLS(e Endpoint) *tls.Config {
+	if e.RouterID != 0 {
+		return s.Identity.ClientTLS(e.RouterID)
+	}
+	return s.Identity.ClientTLSByName(e.Node)
+}
+
+// reporter returns a function that passes the changes of one fault to Alarm; nil ends the fault.
+func (s *Syncer) reporter(subject string) func(error) {
+	last := ""
+	return func(err error) {
+		text := ""
+		if err != nil {
+			text = err.Error()
+		}
+		if text != last {
+			last = text
+			s.Alarm(subject, text)
+		}
+	}
+}

@@ -1,0 +1,85 @@
+// Package witness is srrd on a host that only votes on strict services: the small third machine
+// that two servers need. It knows no OSPF, starts nothing, and needs no root.
+package witness
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"srr/internal/api"
+	"srr/internal/base/clock"
+	"srr/internal/base/sdnotify"
+	"srr/internal/config"
+	"srr/internal/identity"
+)
+
+// closeTimeout bounds how long the end waits for the disk.
+const closeTimeout = 3 * time.Second
+
+// witness is one that runs.
+type witness struct {
+	config   *config.Config
+	log      *slog.Logger
+	identity *identity.Store
+	voter    *Voter
+
+	mu      sync.Mutex
+	renewal map[string]api.Alarm // by subject
+}
+
+// Run votes until ctx ends.
+func Run(ctx context.Context, c *config.Config, log *slog.Logger) (err error) {
+	socket, err := api.Listen(filepath.Join(c.Paths.Run, "srrd.sock"))
+	if err != nil {
+		return err
+	}
+	defer socket.Close()
+	w := &witness{config: c, log: log}
+	w.openIdentity()
+	if w.voter, err = OpenVoter(c, w.identity, log); err != nil {
+		return err
+	}
+	defer func() {
+		bound, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
+		defer cancel()
+		if e := w.voter.Close(bound); e != nil && err == nil {
+			err = fmt.Errorf("close the state: %w", e)
+		}
+	}()
+
+	var running sync.WaitGroup
+	running.Go(func() { w.voter.Run(ctx) })
+	running.Go(func() { w.identity.Run(ctx) })
+	running.Go(func() { w.syncCertificates(ctx) })
+	running.Go(func() {
+		if err := w.serve(ctx, socket); err != nil { // votes matter more
+			log.Error("the control socket no longer accepts requests", "err", err)
+		}
+	})
+	log.Info("this node is a witness: it votes on strict services", "node", c.Name)
+	sdnotify.Tell("READY=1")
+	for range clock.Every(ctx, time.Second) {
+		w.voter.Set() // which a voter that hangs does not answer
+		sdnotify.Tell("WATCHDOG=1")
+	}
+	sdnotify.Tell("STOPPING=1")
+	running.Wait()
+	return nil
+}
+
+// openIdentity reads the certificates. There may be none yet: they are read when they come.
+func (w *witness) openIdentity() {
+	c := w.config
+	w.identity = identity.New(identity.StoreOptions{Dir: c.Paths.PKI, Cluster: c.Cluster, Node: c.Name, Remember: true, Log: w.log})
+	switch err := w.identity.Reload(); {
+	case errors.Is(err, identity.ErrNoPKI), err == nil && !w.identity.Speaks():
+		w.log.Warn("other nodes cannot use this witness until it has a certificate: srrctl join, with a token from srrctl token "+c.Name, "path", c.Paths.PKI)
+	case err != nil:
+		w.log.Error("the certificates cannot be used; they are reloaded when the files change", "err", err)
+	}
+}

@@ -1,0 +1,100 @@
+package membership
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"slices"
+	"time"
+
+	"srr/internal/base/routerid"
+	"srr/internal/discovery"
+	"srr/internal/service"
+)
+
+// naming is who names which address.
+type naming struct {
+	by      map[netip.Addr][]discovery.Key // sorted
+	changes uint64
+}
+
+// Namings rises whenever Naming or Shares may answer differently.
+func (v *View) Namings() uint64 { return v.addresses.changes }
+
+// Naming are the instances on other nodes that name an address, sorted; nobody changes them.
+func (v *View) Naming(a netip.Addr) []discovery.Key { return v.addresses.by[a] }
+
+// Shares reports whether an instance of another service names one of the addresses of a service.
+func (v *View) Shares(service string, addresses []netip.Addr) bool {
+	for _, a := range addresses {
+		for _, k := range v.addresses.by[a] {
+			if k.Service != service {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// Announces returns the record of an instance, and whether that says that its addresses are
+// announced, on a node that can be reached.
+func (v *View) Announces(k discovery.Key) (r *discovery.Record, is bool) {
+	r = v.nodes[k.Author].Of(k.Service).Record
+	return r, v.Up(k.Author) && r.Instance.Flags.Has(discovery.Announced)
+}
+
+// ToldAll reports whether Naming is up to date for a service on a node: the node is reachable with all its
+// records, and has no unverified remains of the service, whose record may lack the addresses.
+func (v *View) ToldAll(id routerid.ID, name string) bool {
+	p := v.nodes[id]
+	if p == nil || !v.Up(id) || !p.complete() {
+		return false
+	}
+	r := p.Of(name).Record
+	return r == nil || r.Instance.State != service.FailedHeld
+}
+
+// AnnouncedBy names another service that announces an address on another node, or may do so
+// though its srrd is silent; "" if none does. A reload gives no such address to a running service.
+func (v *View) AnnouncedBy(service string, a netip.Addr) string {
+	for _, k := range v.addresses.by[a] {
+		if _, announces := v.Announces(k); announces && k.Service != service {
+			return fmt.Sprintf("%s on %s announces %s", k.Service, k.Author, a)
+		}
+	}
+	by, _ := v.LeftBehind(service, a)
+	return by
+}
+
+// NamedBy names another service that has an address on a node in reach, also where it does not
+// run: it may run there in a moment. What waits for the address waits for that to end.
+func (v *View) NamedBy(service string, a netip.Addr) string {
+	for _, k := range v.addresses.by[a] {
+		if k.Service != service && v.Up(k.Author) {
+			return fmt.Sprintf("%s on %s has %s", k.Service, k.Author, a)
+		}
+	}
+	by, _ := v.LeftBehind(service, a)
+	return by
+}
+
+// LeftBehind names another service whose address a silent srrd has left, for as long as that
+// lives at most, and says until when.
+func (v *View) LeftBehind(service string, a netip.Addr) (by string, until time.Duration) {
+	for _, p := range v.all {
+		if p.tally.gone == 0 {
+			continue
+		}
+		for name, s := range p.instances {
+			gone := s.gone
+			if gone == nil {
+				continue
+			}
+			end := gone.since + cmp.Or(gone.deadAfter, v.DetachFor+deadMargin)
+			if name != service && v.Up(p.ID) && end > v.now && slices.Contains(gone.addresses, a) {
+				return fmt.Sprintf("%s on %s, whose srrd is silent, may announce %s", name, p.ID, a), end
+			}
+		}
+	}
+	return "", 0
+}

@@ -1,0 +1,22 @@
+package membership
+
+import (
+	"testing"
+	"time"
+
+	"srr/internal/base/routerid"
+	"srr/internal/discovery"
+)
+
+// TestTwoNeighborsLost: only OSPF may have to send something again before they are found.
+func TestTwoNeighborsLost(t *testing.T) {
+	for direct, want := range map[bool]time.Duration{false: reconvergeHere, true: reconverge} {
+		v := New(1, time.Hour, Options{Direct: direct})
+		v.Reach(map[routerid.ID]discovery.Reach{9: {State: discovery.ReachUp}})
+		v.SetLinks(discovery.Links{Full: []routerid.ID{2, 3, 9}})
+		v.SetLinks(discovery.Links{Full: []routerid.ID{9}})
+		if _, until := v.Converging(); until != time.Hour+want {
+			t.Errorf("direct %v: it waits for %v, want %v", direct, until-time.Hour, want)
+		}
+	}
+}

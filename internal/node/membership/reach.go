@@ -1,0 +1,175 @@
+package membership
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"srr/internal/base/routerid"
+	"srr/internal/discovery"
+)
+
+// Details of the events that the network has lost a node, and that it has it again.
+const (
+	NodeLost  = "cannot be reached any more"
+	NodeFound = "can be reached"
+)
+
+// Reach takes the level of all routers that can be reached.
+func (v *View) Reach(routers map[routerid.ID]discovery.Reach) {
+	before := v.net.reach
+	v.net.reach, v.Suspects = routers, suspects(routers)
+	v.noteLosses(before)
+	for _, id := range slices.Sorted(maps.Keys(routers)) {
+		if id == v.self {
+			continue
+		}
+		if v.nodes[id] != nil || v.isMember(id) {
+			v.meet(id)
+		}
+		if up := v.Up(id); up != (before[id].State != discovery.ReachDown) {
+			v.reachChanged(id, up)
+		} else if p := v.nodes[id]; p != nil && routers[id].Untrusted != before[id].Untrusted {
+			v.touchNode(p)
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(before)) {
+		if _, ok := routers[id]; !ok && before[id].State != discovery.ReachDown {
+			v.reachChanged(id, false)
+		}
+	}
+}
+
+func (v *View) reachChanged(id routerid.ID, up bool) {
+	v.ChangedAt = v.now
+	if !up {
+		v.unconfirmAll(id)
+	}
+	p := v.nodes[id]
+	if p == nil {
+		return
+	}
+	text, what := NodeLost, Left
+	if up {
+		text, what = NodeFound, Joined
+		v.returned(p)
+	} else {
+		p.watches = false
+		v.outOfSight(p)
+		for _, s := range p.instances {
+			if s.gone != nil {
+				s.gone.held = false
+			}
+		}
+	}
+	v.tell(News{What: Noted, Node: id, Text: text})
+	var shared []string
+	for name, s := range p.instances {
+		if s.Record != nil && v.local[name] != nil {
+			shared = append(shared, name)
+		}
+	}
+	slices.Sort(shared)
+	for _, name := range shared {
+		v.tell(News{What: what, Node: id, Service: name})
+	}
+	v.touchNode(p)
+	v.expire(p)
+}
+
+// returned: a node can be reached again, and nobody watched it meanwhile.
+func (v *View) returned(p *Node) {
+	p.wasUp = true
+	v.beginWatch(p)
+	for name, s := range p.instances {
+		switch a := s.gone; {
+		case a == nil:
+		case a.released:
+			v.unexpect(p, name) // it may have started that since: see expectReturned
+		default:
+			a.since, a.deadAfter = v.now, v.Silence(a.deadAfter)
+		}
+	}
+	v.expectReturned(p)
+}
+
+// LoseMedium: nothing is heard of anybody any more. What was said stays as the oldest that counts,
+// and what others may hold is unknown.
+func (v *View) LoseMedium() {
+	v.Suspects, v.net.reach, v.net.links, v.net.known = nil, map[routerid.ID]discovery.Reach{}, discovery.Links{}, false
+	v.noteBlind()
+	for _, p := range v.all {
+		for _, name := range p.names() {
+			if p.Of(name).Record != nil {
+				v.vanish(p, name)
+			}
+		}
+		for _, name := range p.names() {
+			if p.Of(name).early != nil {
+				v.dropEarly(p, name)
+			}
+		}
+		p.Record = nil
+		v.beginWatch(p)
+	}
+	v.UnconfirmOthers(func(string) bool { return true })
+}
+
+// suspects are the routers that the medium suspects.
+func suspects(routers map[routerid.ID]discovery.Reach) (ids []routerid.ID) {
+	for id, r := range routers {
+		if r.State == discovery.ReachSuspect {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	return ids[:min(len(ids), discovery.MaxSuspects)]
+}
+
+// Lost are, for each service that is configured here, the other nodes that had it, are not
+// heard, and of whose record nothing is left: routers keep those of who is gone for an hour.
+func (v *View) Lost() map[string][]routerid.ID {
+	out := map[string][]routerid.ID{}
+	for _, m := range v.members {
+		if v.local[m.Service] == nil {
+			continue
+		}
+		if p := v.nodes[m.Node]; p != nil && (p.Of(m.Service).Record != nil || p.Record != nil && v.Up(p.ID)) {
+			continue
+		}
+		out[m.Service] = append(out[m.Service], m.Node)
+	}
+	for _, ids := range out {
+		slices.Sort(ids)
+	}
+	return out
+}
+
+// LostHolder reports whether a node that ran a unit cannot be reached any more.
+func (v *View) LostHolder(u *Unit) bool {
+	for _, p := range v.all {
+		if p.Record == nil || v.Up(p.ID) {
+			continue
+		}
+		for _, name := range u.Services {
+			if r := p.Of(name).Record; r != nil && r.Instance.State.Held() {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// Expected names a node that can be reached and has said nothing: it may run what it is known for,
+// for as long as it once announced, since a time or since there is a way to it. 0: there is none.
+func (v *View) Expected(since time.Duration) (who routerid.ID, until time.Duration) {
+	for _, p := range v.all {
+		if p.Record != nil || !v.Up(p.ID) || p.expect == 0 {
+			continue
+		}
+		if end := max(since, p.UpSince) + p.expect; end > v.now {
+			return p.ID, end
+		}
+	}
+	return 0, Never
+}

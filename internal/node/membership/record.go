@@ -1,0 +1,196 @@
+package membership
+
+import (
+	"fmt"
+	"slices"
+
+	"srr/internal/base/routerid"
+	"srr/internal/discovery"
+	"srr/internal/service"
+)
+
+// Seen takes a record of another node.
+func (v *View) Seen(r discovery.Record) {
+	if v.exceeds(&r) {
+		return
+	}
+	p := v.meet(r.Author)
+	switch {
+	case p.Record != nil && r.Version.Incarnation == p.Record.Version.Incarnation && r.Nonce != p.Record.Nonce:
+		v.keepIfHeld(p, &r)
+		v.share(p, Never)
+	case r.Node != nil:
+		v.seenNode(p, r)
+	case r.Instance != nil:
+		v.seenInstance(p, r)
+	}
+}
+
+// exceeds reports whether a record is one more than is kept.
+func (v *View) exceeds(r *discovery.Record) bool {
+	p := v.nodes[r.Author]
+	switch {
+	case p == nil && len(v.nodes) >= maxNodes:
+		v.TooMany = fmt.Sprintf("more than %d nodes send records for this cluster; the rest are ignored", maxNodes)
+	case p != nil && r.Instance != nil && p.tally.records+p.tally.early >= maxInstances && !p.Of(r.Instance.Service).tells():
+		v.TooMany = fmt.Sprintf("%s floods records of more than %d services; the rest are ignored", p.ID, maxInstances)
+	default:
+		return false
+	}
+	return true
+}
+
+// Bounds of what others can make this node remember: anybody who can flood LSAs can do so in any
+// name.
+const (
+	maxNodes     = 1024
+	maxInstances = discovery.MaxInstances // and what its earlier boots may hold
+	maxConfirmed = 4096                   // words of operators that others pass on
+)
+
+// meet returns what is known of a node, and begins to know it.
+func (v *View) meet(id routerid.ID) *Node {
+	p := v.nodes[id]
+	if p == nil {
+		p = &Node{ID: id, instances: map[string]*Instance{}, wasUp: v.Up(id)}
+		v.beginWatch(p)
+		v.nodes[id] = p
+		at, _ := slices.BinarySearchFunc(v.all, id, (*Node).compare)
+		v.all = slices.Insert(v.all, at, p)
+		v.expectMembers(p)
+	}
+	return p
+}
+
+func (v *View) seenNode(p *Node, r discovery.Record) {
+	if r.Version.Less(p.newest) || p.Record != nil && !p.newest.Less(r.Version) {
+		return
+	}
+	fresh := p.Record == nil || p.Record.Version.Incarnation != r.Version.Incarnation
+	if p.Record == nil {
+		v.ChangedAt = v.now // one author more; news of known ones must not keep a join gate closed
+	}
+	p.newest = r.Version
+	v.identify(p, &r, fresh)
+	old := p.Flags
+	p.Record, p.Flags = &r, r.Node.Flags
+	if fresh {
+		v.newIncarnation(p, r)
+	}
+	v.believeSettled(p)
+	v.hearConfirmations(p, r.Node.Confirmed)
+	v.tell(News{What: Counts, Node: p.ID, Record: &r})
+	if fresh || old != r.Node.Flags {
+		v.touchNode(p)
+	}
+}
+
+// newIncarnation drops what an earlier life of the node said. It may still hold that, or, if its
+// host was rebooted, hold it again, until all its records are here.
+func (v *View) newIncarnation(p *Node, r discovery.Record) {
+	for _, name := range p.names() {
+		if s := p.Of(name); s.Record != nil && s.Record.Version.Incarnation != r.Version.Incarnation {
+			v.vanish(p, name)
+		}
+	}
+	for _, name := range p.names() {
+		switch early := p.Of(name).early; {
+		case early == nil:
+		case early.Version.Incarnation == r.Version.Incarnation:
+			p.change(name, func(s *Instance) { s.early = nil })
+			v.seenInstance(p, *early)
+		case early.Version.Incarnation < r.Version.Incarnation:
+			v.dropEarly(p, name)
+		}
+	}
+	v.tell(News{What: Noted, Node: p.ID, Text: fmt.Sprintf("%s runs srrd, incarnation %d", r.Node.Name, r.Version.Incarnation)})
+}
+
+func (v *View) seenInstance(p *Node, r discovery.Record) {
+	name := r.Instance.Service
+	known := p.Of(name)
+	if p.Record == nil || r.Version.Incarnation != p.Record.Version.Incarnation {
+		if (known.early == nil || known.early.Version.Less(r.Version)) && p.newest.Incarnation <= r.Version.Incarnation {
+			p.change(name, func(s *Instance) { s.early = &r })
+			v.touchConcerned(r.Instance)
+		}
+		return
+	}
+	old, absent := known.Record, known.heardAt < p.UpSince
+	if r.Version.Less(known.oldest) || old != nil && !old.Version.Less(r.Version) {
+		return
+	}
+	var before *discovery.Instance
+	if old != nil {
+		before = old.Instance
+		p.here.remove(before)
+	}
+	p.here.Add(r.Instance)
+	p.change(name, func(s *Instance) { s.Record, s.heardAt, s.oldest, s.gone = &r, v.now, r.Version, nil })
+	if _, reported := p.Reports(name); reported {
+		v.Unconfirm(p.ID, name)
+	}
+	v.believeSettled(p)
+	v.index(p, before, r.Instance)
+	v.tell(News{What: Counts, Node: p.ID, Record: &r})
+	v.hearConfirmations(p, r.Instance.Confirmed)
+	v.remember(p, &r)
+	switch {
+	case v.local[name] == nil:
+	case before == nil:
+		v.tell(News{What: Joined, Node: p.ID, Service: name})
+	case mayHaveEnded(before, r.Instance, absent):
+		v.tell(News{What: MayHaveEnded, Node: p.ID, Service: name})
+	}
+}
+
+// mayHaveEnded reports whether a node may have called `stop` between two of its records, of which
+// the first may be older than its absence.
+func mayHaveEnded(was, is *discovery.Instance, absent bool) bool {
+	switch is.State {
+	case service.Starting, service.Started, service.Stopping:
+		return false // it will tell when it has
+	}
+	return absent || was.State.Held() && was.State != is.State
+}
+
+// Gone takes the flush of a record of another node.
+func (v *View) Gone(e discovery.Gone) {
+	p := v.nodes[e.Key.Author]
+	if p == nil {
+		return
+	}
+	defer v.expire(p)
+	if e.Key.Service != "" {
+		v.goneInstance(p, e)
+		return
+	}
+	if p.Record == nil || e.Version.Less(p.Record.Version) {
+		return
+	}
+	v.tell(News{What: Noted, Node: p.ID, Text: "srrd there is not heard any more"})
+	for _, name := range p.names() {
+		r := p.Of(name).Record
+		if r == nil {
+			continue
+		}
+		v.vanish(p, name)
+		if next := p.Of(name).early; next == nil || next.Version.Less(r.Version) {
+			p.change(name, func(s *Instance) { s.early = r }) // counts again if the node record comes back
+		}
+	}
+	p.Record = nil
+	v.fallSilent(p)
+	v.touchNode(p)
+	v.ChangedAt = v.now
+}
+
+func (v *View) goneInstance(p *Node, e discovery.Gone) {
+	if r := p.Of(e.Key.Service).Record; r != nil && !e.Version.Less(r.Version) {
+		v.vanish(p, e.Key.Service)
+	}
+	if r := p.Of(e.Key.Service).early; r != nil && !e.Version.Less(r.Version) {
+		v.dropEarly(p, e.Key.Service)
+		v.fallSilent(p)
+	}
+}

@@ -1,0 +1,246 @@
+package membership
+
+import (
+	"cmp"
+	"slices"
+
+	"srr/internal/base/routerid"
+	"srr/internal/discovery"
+	"srr/internal/service"
+)
+
+// Unit is a group, or a service without one, that is configured on this node.
+type Unit struct {
+	Key      service.Unit
+	Services []string // that any node has in it, sorted
+	// Strict: it runs here only with a lease of the voters.
+	Strict  bool
+	members int // services that are configured here
+	touched bool
+}
+
+// UnitOf names the unit of an instance.
+func UnitOf(b *discovery.Instance) service.Unit {
+	if b.Group != "" {
+		return service.Unit{Name: b.Group, Group: true}
+	}
+	return service.Unit{Name: b.Service}
+}
+
+func (u *Unit) add(name string) {
+	if at, here := slices.BinarySearch(u.Services, name); !here {
+		u.Services = slices.Insert(u.Services, at, name)
+	}
+}
+
+// leaveUnit takes a service from a unit that nobody has in it any more: it would be a critical
+// member that is active nowhere.
+func (v *View) leaveUnit(key service.Unit, name string) {
+	u, k := v.units[key], v.services[name]
+	if u == nil || v.local[name] == u || k != nil && k.in(key) {
+		return
+	}
+	u.Services = slices.DeleteFunc(u.Services, func(s string) bool { return s == name })
+	v.touch(u)
+}
+
+// touch has this node look at a unit again; nil: at none.
+func (v *View) touch(u *Unit) {
+	if u != nil && !u.touched {
+		u.touched = true
+		v.touched = append(v.touched, u)
+	}
+}
+
+// Touched returns the units of this node about which anything has changed since the last call. The
+// next change writes over them.
+func (v *View) Touched() []*Unit {
+	us := v.touched
+	v.touched = us[:0]
+	for _, u := range us {
+		u.touched = false
+	}
+	return us
+}
+
+// touchNode touches every unit that a node has, or may have, a part in.
+func (v *View) touchNode(p *Node) {
+	for name, s := range p.instances {
+		switch own := v.local[name]; {
+		case s.Record != nil && own != nil && UnitOf(s.Record.Instance) == own.Key:
+			v.touch(own) // as good as always, and a failover waits for it
+		case s.Record != nil || s.gone != nil || len(s.silenced) > 0:
+			v.touchPart(p, name)
+		}
+	}
+}
+
+// touchPart touches the unit in which a service is here, and that in which the node has it, where
+// this one may have other members.
+func (v *View) touchPart(p *Node, name string) {
+	v.touch(v.local[name])
+	if k := v.services[name]; k != nil {
+		v.touch(v.units[k.part[p.ID].unit])
+	}
+}
+
+// known is a service that some record names.
+type known struct {
+	authors []routerid.ID // sorted
+	part    map[routerid.ID]part
+}
+
+// part is what an author says of a service in its unit: units differ where groups do.
+type part struct {
+	unit     service.Unit
+	critical bool
+}
+
+// in reports whether anybody has the service in a unit.
+func (k *known) in(u service.Unit) bool {
+	for _, m := range k.part {
+		if m.unit == u {
+			return true
+		}
+	}
+	return false
+}
+
+// index keeps who has which service in which unit, with which addresses, when a record takes the
+// place of another; nil for none. It touches the units that the record is about.
+func (v *View) index(p *Node, old, b *discovery.Instance) {
+	if old == nil || !slices.Equal(old.Addresses, b.Addresses) {
+		v.unindexAddresses(p.ID, old)
+		v.indexAddresses(p.ID, b)
+	}
+	k := v.services[b.Service]
+	if k == nil {
+		k = &known{part: map[routerid.ID]part{}}
+		v.services[b.Service] = k
+	}
+	if at, here := slices.BinarySearch(k.authors, p.ID); !here {
+		k.authors = slices.Insert(k.authors, at, p.ID)
+	}
+	u, was := UnitOf(b), k.part[p.ID].unit
+	k.part[p.ID] = part{u, b.Critical}
+	if was != u {
+		v.leaveUnit(was, b.Service)
+	}
+	if own := v.units[u]; own != nil {
+		own.add(b.Service)
+		v.touch(own)
+	}
+	v.touch(v.local[b.Service])
+}
+
+// unindex ends a node's part in a service of which it has no record any more, and holds nothing.
+func (v *View) unindex(p *Node, name string) {
+	k := v.services[name]
+	if s := p.Of(name); k == nil || s.Record != nil || s.gone != nil {
+		return
+	}
+	if at, here := slices.BinarySearch(k.authors, p.ID); here {
+		k.authors = slices.Delete(k.authors, at, at+1)
+	}
+	was := k.part[p.ID].unit
+	delete(k.part, p.ID)
+	v.leaveUnit(was, name)
+	if v.local[name] != nil {
+		return // what is older than oldest does not count, whatever comes back
+	}
+	p.change(name, func(s *Instance) { s.oldest = discovery.Version{} })
+	if len(k.authors) == 0 {
+		delete(v.services, name)
+	}
+}
+
+func compareKeys(a, b discovery.Key) int {
+	return cmp.Or(cmp.Compare(a.Author, b.Author), cmp.Compare(a.Service, b.Service))
+}
+
+func (v *View) indexAddresses(id routerid.ID, b *discovery.Instance) {
+	v.addresses.changes++
+	who := discovery.Key{Author: id, Service: b.Service}
+	for _, a := range b.Addresses {
+		at, here := slices.BinarySearchFunc(v.addresses.by[a], who, compareKeys)
+		if !here {
+			v.addresses.by[a] = slices.Insert(v.addresses.by[a], at, who)
+		}
+	}
+}
+
+func (v *View) unindexAddresses(id routerid.ID, b *discovery.Instance) {
+	if b == nil {
+		return
+	}
+	v.addresses.changes++
+	who := discovery.Key{Author: id, Service: b.Service}
+	for _, a := range b.Addresses {
+		if v.addresses.by[a] = slices.DeleteFunc(v.addresses.by[a], func(e discovery.Key) bool { return e == who }); len(v.addresses.by[a]) == 0 {
+			delete(v.addresses.by, a)
+		}
+	}
+}
+
+// concerns reports whether a service or its unit is configured here.
+func (v *View) concerns(b *discovery.Instance) bool {
+	return v.local[b.Service] != nil || v.units[UnitOf(b)] != nil
+}
+
+// counts is the same of a service of which a node has no record any more.
+func (v *View) counts(p *Node, name string) bool {
+	k := v.services[name]
+	return v.local[name] != nil || k != nil && v.units[k.part[p.ID].unit] != nil
+}
+
+// touchConcerned touches the units that a record is about.
+func (v *View) touchConcerned(b *discovery.Instance) {
+	v.touch(v.units[UnitOf(b)])
+	v.touch(v.local[b.Service])
+}
+
+// Parts are the nodes that have, or may have, a part in a unit, sorted. The next call writes over
+// them.
+func (v *View) Parts(u *Unit) []routerid.ID {
+	ids := v.ids[:0]
+	for _, name := range u.Services {
+		if k := v.services[name]; k != nil {
+			ids = append(ids, k.authors...)
+		}
+	}
+	for _, p := range v.all {
+		if p.tally.gone+p.tally.early+p.tally.silenced > 0 && slices.ContainsFunc(u.Services, p.mayHold) {
+			ids = append(ids, p.ID)
+		}
+	}
+	slices.Sort(ids)
+	v.ids = ids
+	return slices.Compact(ids)
+}
+
+// Critical reports whether a member of a unit is critical on another node that can be reached and
+// has it there.
+func (v *View) Critical(u *Unit, name string) bool {
+	if k := v.services[name]; k != nil {
+		for id, m := range k.part {
+			if p := v.nodes[id]; m.critical && m.unit == u.Key && v.Up(id) && p != nil && p.Of(name).tells() {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// Failed reports whether a critical member of a unit has failed on the node.
+func (p *Node) Failed(u service.Unit) bool {
+	for _, s := range p.instances {
+		if s.Record == nil {
+			continue
+		}
+		b := s.Record.Instance
+		if b.Critical && (b.State == service.FailedReleased || b.State == service.FailedHeld) && UnitOf(b) == u {
+			return true
+		}
+	}
+	return false
+}

@@ -64,8 +64,8 @@ refuses to create a CA if a peer of that cluster responds.`,
 	f.StringVar(&o.Join, "join", "", "with --peers: the token that the first node printed for this node; - reads it from standard input")
 	f.StringVar(&o.Service.Name, "service", "", "name of an initial service")
 	f.StringVar(&o.Service.Address, "address", "", "address of that service")
-	f.StringVar(&o.Service.Kind, "kind", "", "the service's agent: "+kinds.List("or", kinds.Asked, "none"))
-	f.StringVar(&o.Service.Command, "command", "", "what to run, for "+kinds.List("and", kinds.Asked)+": the Makefile, script, command line (with shell quoting), systemd unit, image or OCF agent")
+	f.StringVar(&o.Service.Kind, "kind", "", "the service's agent: "+kinds.List("or", kinds.HasForm, "none"))
+	f.StringVar(&o.Service.Command, "command", "", "what to run, for "+kinds.List("and", kinds.HasForm)+": the Makefile, script, command line (with shell quoting), systemd unit, image or OCF agent")
 	frr = frrFlags(cmd)
 	cmd.MarkFlagsMutuallyExclusive("peers", "ospf-interface")
 	return cmd

@@ -110,7 +110,7 @@ func demandedID(flag string) (string, error) {
 		id, err := routerid.Parse(flag)
 		return id.String(), err
 	}
-	_, node, err := identity.Here(identity.DefaultDir)
+	_, node, err := identity.LocalNode(identity.DefaultDir)
 	if err != nil || node.RouterID == 0 {
 		return "", err
 	}

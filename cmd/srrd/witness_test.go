@@ -147,15 +147,15 @@ func witnesses(t *testing.T, pki *identitytest.PKI) (hosts []*host, voters []lea
 type customer struct {
 	t       *testing.T
 	mu      sync.Mutex
-	asker   *lease.Asker
-	carrier *votes.Carrier
+	asker   *lease.Proposer
+	carrier *votes.Client
 }
 
 func newCustomer(t *testing.T, id *identity.Store, voters []lease.Member) *customer {
-	c := &customer{t: t, asker: lease.NewAsker("n1", uint64(clock.SinceBoot()), lease.Set{Members: voters})}
-	c.carrier = votes.NewCarrier("n1", nil, id, func(_ context.Context, from string, answers []lease.Answer) {
+	c := &customer{t: t, asker: lease.NewProposer("n1", uint64(clock.SinceBoot()), lease.Set{Members: voters})}
+	c.carrier = votes.NewClient("n1", nil, id, func(_ context.Context, from string, answers []lease.Response) {
 		for i := range answers {
-			c.do(func() { c.asker.Hear(clock.SinceBoot(), from, &answers[i]) })
+			c.do(func() { c.asker.HandleResponse(clock.SinceBoot(), from, &answers[i]) })
 		}
 	}, slog.New(slog.NewTextHandler(t.Output(), nil)))
 	t.Cleanup(c.carrier.Close)
@@ -166,7 +166,7 @@ func (c *customer) do(f func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	f()
-	c.carrier.Send(c.asker.Letters())
+	c.carrier.Send(c.asker.Envelopes())
 }
 
 // await lets it work until something is true.
@@ -204,7 +204,7 @@ func TestWitnesses(t *testing.T) {
 	hosts[2].end(os.Kill)
 	var claim *lease.Claim
 	c.do(func() {
-		claim = c.asker.Claim(clock.SinceBoot(), lease.Wish{Services: []string{"ledger"}, Length: 10 * time.Second})
+		claim = c.asker.Claim(clock.SinceBoot(), lease.ClaimSpec{Services: []string{"ledger"}, Length: 10 * time.Second})
 	})
 	c.await("the lease", func() bool { return claim.Held(clock.SinceBoot()) })
 	if q := hosts[0].quorum(); q.Voters[2].Fault == "" || q.Voters[1].Fault != "" {

@@ -23,9 +23,9 @@ type Need struct {
 	Item string
 	// Path is the file or directory in question, if any. It may be on storage that the service's group mounts.
 	Path string
-	// Examine returns one error for each item, nil if the need is met, and an *Unexamined if that
+	// Validate returns one error for each item, nil if the need is met, and an *Unexamined if that
 	// cannot be determined. It has no side effects, and may block even after ctx has ended.
-	Examine func(ctx context.Context, items []string) []error
+	Validate func(ctx context.Context, items []string) []error
 	// Except is set by a need that learns its paths only when it is examined. It returns an Examine that
 	// skips those on the given storage.
 	Except func(Mounts) func(ctx context.Context, items []string) []error
@@ -78,7 +78,7 @@ func followFirstLink(path string) string {
 
 // NeedOf is a need whose source has only one question.
 func NeedOf(source, path string, examine func(context.Context) error) Need {
-	return Need{Source: source, Path: path, Examine: func(ctx context.Context, _ []string) []error { return []error{examine(ctx)} }}
+	return Need{Source: source, Path: path, Validate: func(ctx context.Context, _ []string) []error { return []error{examine(ctx)} }}
 }
 
 // NeedFile is the need for a file that passes a test, such as trust.Program. Role says what the file is for.

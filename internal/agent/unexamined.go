@@ -1,10 +1,10 @@
 package agent
 
-// Unexamined is why something could not be looked at just now: it is not known
+// Unvalidated is why something could not be looked at just now: it is not known
 // to be wrong.
-type Unexamined struct{ Why string }
+type Unvalidated struct{ Why string }
 
-func (e *Unexamined) Error() string { return "could not be examined: " + e.Why }
+func (e *Unvalidated) Error() string { return "could not be examined: " + e.Why }
 
 // Absent is something that housekeeping takes from a node, such as a pruned image or a masked unit. A
 // file that names it is refused, but srrd starts without it: other services must not go with it.
@@ -12,7 +12,7 @@ type Absent struct{ Why string }
 
 func (e *Absent) Error() string { return e.Why }
 
-// Doubt is a warning: the agent works, but probably not as the operator expects.
-type Doubt struct{ Why, Hint string }
+// Warning is a warning: the agent works, but probably not as the operator expects.
+type Warning struct{ Why, Hint string }
 
-func (e *Doubt) Error() string { return e.Why }
+func (e *Warning) Error() string { return e.Why }

@@ -68,8 +68,8 @@ const (
 	SlowReplica    Code = "slow-replica"
 )
 
-// Word is what log and journal call the alarm.
-func (c Code) Word() string {
+// LogName is what log and journal call the alarm.
+func (c Code) LogName() string {
 	switch c {
 	case DuplicateID:
 		return "duplicate"

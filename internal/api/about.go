@@ -55,8 +55,8 @@ type Host interface {
 	CheckRuns(ctx context.Context, service string) ([]CheckRun, error)
 }
 
-// Describe lets the server say what the node is made of. To be called before Serve.
-func (s *Server) Describe(h Host) { s.host = h }
+// SetHost lets the server say what the node is made of. To be called before Serve.
+func (s *Server) SetHost(h Host) { s.host = h }
 
 // About is what this node is made of.
 func (s *Server) About(ctx context.Context) (About, error) {

@@ -25,7 +25,7 @@ func (a *Action) Command() string {
 	case a.Voters != nil:
 		return "srrctl " + a.Voters.words()
 	}
-	return "srrctl " + a.Request.Words()
+	return "srrctl " + a.Request.CommandLine()
 }
 
 // remedy is the advice and the action of a problem. Both are made together, so that they agree.

@@ -13,7 +13,7 @@ type Caller struct {
 	Name string // as records and the audit trail show it
 	From string // address and port, or "socket"
 	Via  string // how they proved who they are: "certificate 4f2a", "socket", …
-	Rank Rank
+	Rank Priority
 	Node string // on whose word the name is believed; "": it was proved here
 }
 
@@ -44,12 +44,12 @@ func (c Caller) author(onBehalf string) string {
 	if c.From == fromSocket && onBehalf != "" && onBehalf != name && Printable(onBehalf) {
 		name = onBehalf + " as " + name
 	}
-	return Cut(name, maxAuthor)
+	return Truncate(name, maxAuthor)
 }
 
-// Deed is a change that somebody asked for, and what came of it: one line of
+// AuditEntry is a change that somebody asked for, and what came of it: one line of
 // the audit trail.
-type Deed struct {
+type AuditEntry struct {
 	Caller  Caller
 	What    string // in the words of srrctl, "move shop n2"
 	Service string // that it is about, if it is one
@@ -60,15 +60,15 @@ type Deed struct {
 const accepted = "accepted: "
 
 // Accepted tells that it was not refused, and did not fail.
-func (d *Deed) Accepted() bool { return strings.HasPrefix(d.Result, accepted) }
+func (d *AuditEntry) Accepted() bool { return strings.HasPrefix(d.Result, accepted) }
 
 // String is the deed in one line.
-func (d *Deed) String() string {
+func (d *AuditEntry) String() string {
 	return fmt.Sprintf("%s (%s) from %s: %s: %s", d.Caller.Name, d.Caller.Via, d.Caller.From, d.What, d.Result)
 }
 
-// Words is the request as one would type it.
-func (r *Request) Words() string {
+// CommandLine is the request as one would type it.
+func (r *Request) CommandLine() string {
 	w := []string{string(r.Verb)}
 	args := []string{r.Service, r.Unit, r.Node}
 	if r.Verb == ConfirmStopped {

@@ -30,8 +30,8 @@ type Draft struct {
 	Blocked []string `json:"blocked"` // not while the service is active
 }
 
-// LetEdit lets callers change services; nil: they may not. To be called before Serve.
-func (s *Server) LetEdit(e Editor) { s.editor = e }
+// SetEditor lets callers change services; nil: they may not. To be called before Serve.
+func (s *Server) SetEditor(e Editor) { s.editor = e }
 
 // ErrNoEdit is what is answered where services are not changed by the API.
 var ErrNoEdit = &Refusal{
@@ -72,14 +72,14 @@ func (s *Server) save(r *http.Request) (any, error) {
 	if f.Text == "" {
 		verb = "delete "
 	}
-	s.Written(r.Context(), Deed{What: verb + Cut(f.Service, 64), Service: Cut(f.Service, 64), Result: ResultOf(&reply, err)})
+	s.Record(r.Context(), AuditEntry{What: verb + Truncate(f.Service, 64), Service: Truncate(f.Service, 64), Result: ResultOf(&reply, err)})
 	return reply, err
 }
 
 // ResultOf is what came of a command, for the audit trail.
 func ResultOf(reply *Reply, err error) string {
 	if err != nil {
-		return "refused: " + Cut(err.Error(), 300)
+		return "refused: " + Truncate(err.Error(), 300)
 	}
-	return Cut(accepted+strings.Join(append([]string{reply.Text}, reply.Warnings...), "; "), 600)
+	return Truncate(accepted+strings.Join(append([]string{reply.Text}, reply.Warnings...), "; "), 600)
 }

@@ -99,8 +99,8 @@ func (m *Mirror) Of(node string) *MirrorCopy {
 	return nil
 }
 
-// Words are its state, and how far it is.
-func (c *MirrorCopy) Words() string {
+// Summary are its state, and how far it is.
+func (c *MirrorCopy) Summary() string {
 	if c.Unconfirmed {
 		return "unconfirmed"
 	}
@@ -164,7 +164,7 @@ func (s *Snapshot) refuseOld(c *Command) error {
 		return nil
 	}
 	r := &Refusal{
-		Rule: "out-of-date", Text: fmt.Sprintf("the replica of %s on %s is %s; until it is up to date, %s cannot run there", svc.Name, to, old.Words(), c.Unit),
+		Rule: "out-of-date", Text: fmt.Sprintf("the replica of %s on %s is %s; until it is up to date, %s cannot run there", svc.Name, to, old.Summary(), c.Unit),
 		Advice: "srrctl show " + svc.Name + " has the progress",
 	}
 	switch on := svc.Running(); {
@@ -237,7 +237,7 @@ func (v *sight) oldCopies(svc *Service) *problem {
 		if c.UpToDate() || c.Unconfirmed && v.blind { // then this node has just started, or has a problem of its own
 			continue
 		}
-		which = append(which, "that of "+c.Node+" is "+c.Words())
+		which = append(which, "that of "+c.Node+" is "+c.Summary())
 		if since.IsZero() || !c.Since.IsZero() && c.Since.Before(since) {
 			since = c.Since
 		}

@@ -21,7 +21,7 @@ func TestCopyWords(t *testing.T) {
 		"catching up 1 %, 119 min left": {State: CopyCatchingUp, ToCopyBytes: 100, CopiedBytes: 1, LeftSeconds: 119 * 60},
 		"catching up 1 %, 28 h left":    {State: CopyCatchingUp, ToCopyBytes: 100, CopiedBytes: 1, LeftSeconds: 1e5},
 	} {
-		if got := c.Words(); got != want {
+		if got := c.Summary(); got != want {
 			t.Errorf("%+v: %q, want %q", c, got, want)
 		}
 	}

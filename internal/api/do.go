@@ -33,12 +33,12 @@ func (s *Server) do(ctx context.Context, req Request) (Reply, error) {
 }
 
 func (s *Server) audit(ctx context.Context, req *Request, reply Reply, err error) {
-	d := deed(ctx, Cut(req.Words(), maxWords), req.OnBehalf, reply.Text, err)
-	d.Service = Cut(req.Service, maxReason)
+	d := deed(ctx, Truncate(req.CommandLine(), maxWords), req.OnBehalf, reply.Text, err)
+	d.Service = Truncate(req.Service, maxReason)
 	s.write(d)
 }
 
-func (s *Server) write(d Deed) {
+func (s *Server) write(d AuditEntry) {
 	if s.Audit != nil {
 		s.Audit(d)
 	}
@@ -49,14 +49,14 @@ func (s *Server) written(ctx context.Context, what, onBehalf, text string, err e
 	s.write(deed(ctx, what, onBehalf, text, err))
 }
 
-func deed(ctx context.Context, what, onBehalf, text string, err error) Deed {
-	d := Deed{Caller: callerOf(ctx), What: what, Result: accepted + text}
+func deed(ctx context.Context, what, onBehalf, text string, err error) AuditEntry {
+	d := AuditEntry{Caller: callerOf(ctx), What: what, Result: accepted + text}
 	if onBehalf != "" && d.Caller.From == fromSocket {
 		d.Caller.Name = d.Caller.author(onBehalf)
 	}
 	if err != nil {
 		_, e := classify(err)
-		d.Result = e.Kind + ": " + Cut(strings.TrimPrefix(e.Text, "refused: "), maxWords)
+		d.Result = e.Kind + ": " + Truncate(strings.TrimPrefix(e.Text, "refused: "), maxWords)
 	}
 	return d
 }
@@ -64,9 +64,9 @@ func deed(ctx context.Context, what, onBehalf, text string, err error) Deed {
 // maxWords bounds each text of a deed, in bytes.
 const maxWords = 300
 
-// Written writes down something that another part of the daemon did for the
+// Record writes down something that another part of the daemon did for the
 // caller that ctx names.
-func (s *Server) Written(ctx context.Context, d Deed) {
+func (s *Server) Record(ctx context.Context, d AuditEntry) {
 	d.Caller = callerOf(ctx)
 	s.write(d)
 }

@@ -15,7 +15,7 @@ func TestEveryDeedIsWrittenDown(t *testing.T) {
 	f := apitest.NewFake()
 	s := api.New(f, f, slog.New(slog.DiscardHandler))
 	var deeds []string
-	s.Audit = func(d api.Deed) { deeds = append(deeds, d.String()) }
+	s.Audit = func(d api.AuditEntry) { deeds = append(deeds, d.String()) }
 	remote := api.WithCaller(t.Context(), api.Caller{Name: "anna", From: "192.0.2.7:5000", Via: "certificate 4f2a"})
 	local := api.WithCaller(t.Context(), api.Caller{Name: "root", From: "socket", Via: "socket"})
 	do := func(r api.Request, wants bool) {
@@ -25,7 +25,7 @@ func TestEveryDeedIsWrittenDown(t *testing.T) {
 			ctx = local
 		}
 		if _, err := s.Do(ctx, r); (err == nil) != wants {
-			t.Errorf("%s: %v", r.Words(), err)
+			t.Errorf("%s: %v", r.CommandLine(), err)
 		}
 	}
 	do(api.Request{Verb: api.Move, Unit: "shop", Node: "n2", Reason: "a \"test\"", OnBehalf: "somebody else"}, true)

@@ -132,7 +132,7 @@ func query(r *http.Request, known ...string) (url.Values, error) {
 	}
 	for k := range v {
 		if !contains(known, k) {
-			return nil, invalidf("unknown parameter %q", Cut(k, 32))
+			return nil, invalidf("unknown parameter %q", Truncate(k, 32))
 		}
 	}
 	return v, nil
@@ -268,17 +268,17 @@ func eventQuery(r *http.Request) (EventQuery, error) {
 	// A browser that reconnects names the last event that it has seen.
 	if after := firstOf(r.Header.Get("Last-Event-ID"), v.Get("after")); after != "" {
 		if q.After, err = strconv.ParseUint(after, 10, 64); err != nil {
-			return q, invalidf("after: want a number, got %q", Cut(after, 32))
+			return q, invalidf("after: want a number, got %q", Truncate(after, 32))
 		}
 	}
 	if since := v.Get("since"); since != "" {
 		if q.Since, err = time.Parse(time.RFC3339Nano, since); err != nil {
-			return q, invalidf("since: want a time such as %s, got %q", time.RFC3339, Cut(since, 32))
+			return q, invalidf("since: want a time such as %s, got %q", time.RFC3339, Truncate(since, 32))
 		}
 	}
 	if limit := v.Get("limit"); limit != "" {
 		if q.Limit, err = strconv.Atoi(limit); err != nil || q.Limit < 0 {
-			return q, invalidf("limit: want a number, got %q", Cut(limit, 32))
+			return q, invalidf("limit: want a number, got %q", Truncate(limit, 32))
 		}
 	}
 	return q, nil

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Desk lets users in who can use no certificate.
-type Desk interface {
+// SessionStore lets users in who can use no certificate.
+type SessionStore interface {
 	// Grant makes a token in the name of by, for the request with this context. The error
 	// is a *Refusal.
 	Grant(ctx context.Context, by string, r LoginRequest) (LoginToken, error)
@@ -56,8 +56,8 @@ type LoginEnd struct {
 	OnBehalf string `json:"on_behalf,omitempty"` // as of LoginRequest
 }
 
-// Admit lets the server make tokens. To be called before Serve.
-func (s *Server) Admit(d Desk) { s.desk = d }
+// SetSessionStore lets the server make tokens. To be called before Serve.
+func (s *Server) SetSessionStore(d SessionStore) { s.desk = d }
 
 var errNoDesk = &Refusal{Rule: "no-console", Text: "this node has no console to log in to", Advice: "set console.listen in srr.yaml, or use another node"}
 
@@ -68,7 +68,7 @@ func (s *Server) grant(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	t, err := s.grantTo(r.Context(), &req)
-	s.Answer(w, r, t, err)
+	s.Respond(w, r, t, err)
 }
 
 func (s *Server) grantTo(ctx context.Context, req *LoginRequest) (t LoginToken, err error) {
@@ -76,7 +76,7 @@ func (s *Server) grantTo(ctx context.Context, req *LoginRequest) (t LoginToken, 
 	if s.desk != nil {
 		t, err = s.desk.Grant(ctx, callerOf(ctx).author(req.OnBehalf), *req)
 	}
-	what := fmt.Sprintf("login new %s --role %s --valid %.0fs --session %.0fs", Cut(req.Name, maxReason), Cut(req.Role, maxReason), req.ValidSeconds, req.SessionSeconds)
+	what := fmt.Sprintf("login new %s --role %s --valid %.0fs --session %.0fs", Truncate(req.Name, maxReason), Truncate(req.Role, maxReason), req.ValidSeconds, req.SessionSeconds)
 	s.written(ctx, what, req.OnBehalf, "a token until "+t.Expires.UTC().Format(time.RFC3339), err)
 	return t, err
 }
@@ -103,10 +103,10 @@ func (s *Server) endLogins(w http.ResponseWriter, r *http.Request) {
 	if s.desk != nil {
 		n = s.desk.EndLogins(req.Name)
 	}
-	text, err := fmt.Sprintf("%d tokens and sessions of %s have ended", n, Cut(req.Name, maxReason)), error(nil)
+	text, err := fmt.Sprintf("%d tokens and sessions of %s have ended", n, Truncate(req.Name, maxReason)), error(nil)
 	if n == 0 {
-		err = fmt.Errorf("no token and no session of %q: %w", Cut(req.Name, maxReason), ErrNotFound)
+		err = fmt.Errorf("no token and no session of %q: %w", Truncate(req.Name, maxReason), ErrNotFound)
 	}
-	s.written(r.Context(), "login end "+Cut(req.Name, maxReason), req.OnBehalf, text, err)
-	s.Answer(w, r, Reply{Text: text}, err)
+	s.written(r.Context(), "login end "+Truncate(req.Name, maxReason), req.OnBehalf, text, err)
+	s.Respond(w, r, Reply{Text: text}, err)
 }

@@ -46,12 +46,12 @@ type MirrorChange struct {
 
 // words has the flags by which data may be lost, too.
 func (c *MirrorChange) words() string {
-	text := strings.TrimSpace("mirror " + c.Do + " " + Cut(c.Service, maxReason) + " " + Cut(c.Node, maxReason))
+	text := strings.TrimSpace("mirror " + c.Do + " " + Truncate(c.Service, maxReason) + " " + Truncate(c.Node, maxReason))
 	if c.Overwrite {
 		text += " --overwrite"
 	}
 	if c.Keep != "" {
-		text += " --keep " + Cut(c.Keep, maxReason)
+		text += " --keep " + Truncate(c.Keep, maxReason)
 	}
 	if c.SizeBytes != 0 {
 		text += " --size " + strconv.FormatInt(c.SizeBytes, 10)
@@ -62,8 +62,8 @@ func (c *MirrorChange) words() string {
 	return text
 }
 
-// Mirrors changes mirrored disks.
-type Mirrors interface {
+// MirrorAdmin changes mirrored disks.
+type MirrorAdmin interface {
 	// ChangeMirror returns when the voters have it. A *Refusal says why they do not.
 	ChangeMirror(ctx context.Context, c MirrorChange) (Reply, error)
 }
@@ -76,7 +76,7 @@ func (s *Server) changeMirror(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	var reply Reply
-	m, able := s.council.(Mirrors)
+	m, able := s.council.(MirrorAdmin)
 	switch {
 	case !slices.Contains([]string{MirrorCreate, MirrorAdd, MirrorAccept, MirrorDiscard, MirrorRemove, MirrorUpgrade, MirrorGrow, MirrorVerify, MirrorStopVerify}, c.Do):
 		err = invalidf("do is create, add, accept, discard, remove, upgrade, grow, verify or stop-verify")
@@ -90,5 +90,5 @@ func (s *Server) changeMirror(w http.ResponseWriter, r *http.Request) {
 		reply, err = m.ChangeMirror(r.Context(), c)
 	}
 	s.written(r.Context(), c.words(), c.OnBehalf, reply.Text, err)
-	s.Answer(w, r, reply, err)
+	s.Respond(w, r, reply, err)
 }

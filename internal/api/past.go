@@ -155,7 +155,7 @@ func (s *Server) past(r *http.Request) (any, error) {
 	}
 	at, err := time.Parse(time.RFC3339Nano, v.Get("at"))
 	if err != nil {
-		return nil, invalidf("at: want a time such as %s, got %q", time.RFC3339, Cut(v.Get("at"), 32))
+		return nil, invalidf("at: want a time such as %s, got %q", time.RFC3339, Truncate(v.Get("at"), 32))
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), inspectTimeout)
 	defer cancel()

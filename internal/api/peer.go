@@ -102,5 +102,5 @@ func withPeer(ctx context.Context, c net.Conn) context.Context {
 	if u, err := user.LookupId(strconv.Itoa(int(p.uid))); err == nil && Printable(u.Username) {
 		name = u.Username
 	}
-	return WithCaller(ctx, Caller{Name: name, From: fromSocket, Via: "socket", Rank: Owns})
+	return WithCaller(ctx, Caller{Name: name, From: fromSocket, Via: "socket", Rank: PriorityOwner})
 }

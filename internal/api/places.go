@@ -2,20 +2,20 @@ package api
 
 import "sync"
 
-// Rank is whose places a caller takes: who only looks shuts out nobody who has to act.
-type Rank uint8
+// Priority is whose places a caller takes: who only looks shuts out nobody who has to act.
+type Priority uint8
 
 // The ranks.
 const (
-	Looks Rank = iota // viewers, and whoever is not known
-	Acts              // operators and administrators
-	Owns              // root, by the socket
+	PriorityViewer   Priority = iota // viewers, and whoever is not known
+	PriorityOperator                 // operators and administrators
+	PriorityOwner                    // root, by the socket
 	ranks
 )
 
-// Places bound how much of something slow, or long, goes on at once. Each rank has as many as
+// Limiter bound how much of something slow, or long, goes on at once. Each rank has as many as
 // the others, and one user leaves some to the rest of their rank.
-type Places struct {
+type Limiter struct {
 	each int
 
 	mu    sync.Mutex
@@ -23,11 +23,11 @@ type Places struct {
 	of    map[Caller]int // by rank and name
 }
 
-// NewPlaces makes so many for each rank.
-func NewPlaces(each int) *Places { return &Places{each: each, of: map[Caller]int{}} }
+// NewLimiter makes so many for each rank.
+func NewLimiter(each int) *Limiter { return &Limiter{each: each, of: map[Caller]int{}} }
 
-// Take takes one, and leave gives it back; nil: there is none left for this caller.
-func (p *Places) Take(c Caller) (leave func()) {
+// Acquire takes one, and leave gives it back; nil: there is none left for this caller.
+func (p *Limiter) Acquire(c Caller) (leave func()) {
 	who := Caller{Name: c.Name, Rank: c.Rank}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -47,8 +47,8 @@ func (p *Places) Take(c Caller) (leave func()) {
 	})
 }
 
-// Taken is how many there are in use.
-func (p *Places) Taken() (n int) {
+// InUse is how many there are in use.
+func (p *Limiter) InUse() (n int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, t := range p.taken {

@@ -5,11 +5,11 @@ import "testing"
 // TestPlaces: who looks takes nothing from who acts, one user leaves a place to others, and a
 // place that was given back twice counts once.
 func TestPlaces(t *testing.T) {
-	p := NewPlaces(4)
+	p := NewLimiter(4)
 	vera, viktor := Caller{Name: "vera", Via: "certificate 1"}, Caller{Name: "viktor"}
 	var last func()
 	for k := range 5 {
-		leave := p.Take(vera)
+		leave := p.Acquire(vera)
 		if (leave != nil) != (k < 3) {
 			t.Errorf("vera's place %d: %v", k+1, leave != nil)
 		}
@@ -18,23 +18,23 @@ func TestPlaces(t *testing.T) {
 		}
 	}
 	vera.Via = "certificate 2"
-	if p.Take(vera) != nil {
+	if p.Acquire(vera) != nil {
 		t.Error("another certificate makes another user")
 	}
-	if p.Take(viktor) == nil || p.Take(viktor) != nil {
+	if p.Acquire(viktor) == nil || p.Acquire(viktor) != nil {
 		t.Error("viktor must get the last place, and no more")
 	}
-	for _, r := range []Rank{Acts, Owns} {
-		if p.Take(Caller{Name: "vera", Rank: r}) == nil {
+	for _, r := range []Priority{PriorityOperator, PriorityOwner} {
+		if p.Acquire(Caller{Name: "vera", Rank: r}) == nil {
 			t.Errorf("rank %d is shut out", r)
 		}
 	}
 	last()
 	last()
-	if n := p.Taken(); n != 5 {
+	if n := p.InUse(); n != 5 {
 		t.Errorf("%d places are taken", n)
 	}
-	if one := NewPlaces(1); one.Take(vera) == nil {
+	if one := NewLimiter(1); one.Acquire(vera) == nil {
 		t.Error("a single place is for nobody")
 	}
 }

@@ -31,7 +31,7 @@ func (v *sight) serviceProblems(svc *Service) []problem {
 		add(Notice, "not started yet: "+string(w.Why), time.Time{}, remedy{})
 	case WhyChanging:
 		if u := v.units[svc.Unit()]; u == nil || !u.Stopped() {
-			between := svc.Between()
+			between := svc.InTransition()
 			add(outage, "not running: "+changing(between), newest(between), cmp.Or(v.endLease(svc), explain))
 		}
 	case WhyNowhere:

@@ -121,8 +121,8 @@ func (q *Quorum) Responding() (n int) {
 	return n
 }
 
-// Answering counts the voters without a fault.
-func (q *Quorum) Answering() (n int) {
+// Healthy counts the voters without a fault.
+func (q *Quorum) Healthy() (n int) {
 	for i := range q.Voters {
 		if q.Voters[i].Fault == "" {
 			n++
@@ -131,8 +131,8 @@ func (q *Quorum) Answering() (n int) {
 	return n
 }
 
-// Weigh says what the loss of each voter would stop.
-func (q *Quorum) Weigh() {
+// AssessLoss says what the loss of each voter would stop.
+func (q *Quorum) AssessLoss() {
 	units := make([]string, len(q.Leases))
 	for i := range q.Leases {
 		units[i] = q.Leases[i].Unit
@@ -216,11 +216,11 @@ type VoterChange struct {
 
 // words are those of srrctl.
 func (c *VoterChange) words() string {
-	switch voters := Cut(strings.Join(c.Voters, " "), maxWords); {
+	switch voters := Truncate(strings.Join(c.Voters, " "), maxWords); {
 	case c.Recover:
 		return strings.TrimSpace("quorum recover " + voters)
 	case c.Old != "":
-		return "quorum replace " + Cut(c.Old, maxReason) + " " + Cut(c.New, maxReason)
+		return "quorum replace " + Truncate(c.Old, maxReason) + " " + Truncate(c.New, maxReason)
 	default:
 		return "quorum set " + voters
 	}
@@ -238,21 +238,21 @@ func (c *VoterChange) check() error {
 	return nil
 }
 
-// Council changes who votes.
-type Council interface {
+// QuorumAdmin changes who votes.
+type QuorumAdmin interface {
 	// ChangeVoters returns when it is done, or when it was given up. A *Refusal says what is
 	// wrong with it, or what it has waited for in vain.
 	ChangeVoters(ctx context.Context, c VoterChange) (Reply, error)
 }
 
-// RollCaller is a Council that can find out who answers at this moment.
-type RollCaller interface {
+// VoterProber is a Council that can find out who answers at this moment.
+type VoterProber interface {
 	// CallVoters asks them, and returns when the snapshot has the result.
 	CallVoters(ctx context.Context) error
 }
 
-// Govern lets callers change the voters. To be called before Serve.
-func (s *Server) Govern(c Council) { s.council = c }
+// SetQuorumAdmin lets callers change the voters. To be called before Serve.
+func (s *Server) SetQuorumAdmin(c QuorumAdmin) { s.council = c }
 
 // errNoQuorum is the answer where no file says who votes.
 var errNoQuorum = &Refusal{
@@ -265,7 +265,7 @@ func (s *Server) quorum(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
-	if c, able := s.council.(RollCaller); able {
+	if c, able := s.council.(VoterProber); able {
 		if err := c.CallVoters(r.Context()); err != nil {
 			s.fail(w, r, err)
 			return
@@ -295,5 +295,5 @@ func (s *Server) changeVoters(w http.ResponseWriter, r *http.Request) {
 		reply, err = s.council.ChangeVoters(r.Context(), c)
 	}
 	s.written(r.Context(), c.words(), c.OnBehalf, reply.Text, err)
-	s.Answer(w, r, reply, err)
+	s.Respond(w, r, reply, err)
 }

@@ -36,7 +36,7 @@ func TestLoss(t *testing.T) {
 		for _, u := range c.units {
 			q.Leases = append(q.Leases, Lease{Unit: u})
 		}
-		q.Weigh()
+		q.AssessLoss()
 		stops := 0
 		for i := range q.Voters {
 			if len(q.Voters[i].Stops) > 0 {

@@ -37,9 +37,9 @@ type Meter interface {
 	Served() []Served
 }
 
-// Measure lets the server say for how long services were served. To be called before
+// SetMeter lets the server say for how long services were served. To be called before
 // Serve.
-func (s *Server) Measure(m Meter) { s.meter = m }
+func (s *Server) SetMeter(m Meter) { s.meter = m }
 
 // Served is what the meter says, by name of the service.
 func (s *Server) Served() []Served {
@@ -57,9 +57,9 @@ func (s *Server) served(w http.ResponseWriter, r *http.Request) {
 	s.answer(w, http.StatusOK, append([]Served{}, s.Served()...))
 }
 
-// PercentWord is Percent in as many digits as its nines need; it is rounded down, so
+// FormatPercent is Percent in as many digits as its nines need; it is rounded down, so
 // that only what was never down is 100 %. "": there is none.
-func (s *ServedShare) PercentWord() string {
+func (s *ServedShare) FormatPercent() string {
 	switch {
 	case s.Percent == nil:
 		return ""

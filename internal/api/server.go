@@ -31,23 +31,23 @@ const (
 type Server struct {
 	// Audit, unless nil, is told of each change that somebody asked for, also of
 	// those that were refused. It must not block. Set it before Serve.
-	Audit func(Deed)
+	Audit func(AuditEntry)
 
 	backend     Backend
 	inspector   Inspector
 	log         *slog.Logger
 	watch       *watch
-	inspections *Places
-	readings    *Places // of the journal
+	inspections *Limiter
+	readings    *Limiter // of the journal
 	encoded     atomic.Pointer[frame]
 	simulator   Simulator // nil: none
 	simulating  chan struct{}
-	desk        Desk   // nil: nobody logs in here
-	editor      Editor // nil: services are not changed here
-	drafts      *Places
+	desk        SessionStore // nil: nobody logs in here
+	editor      Editor       // nil: services are not changed here
+	drafts      *Limiter
 	meter       Meter // nil: nothing is known
 	host        Host  // nil: nothing is known
-	council     Council
+	council     QuorumAdmin
 }
 
 // New makes a server. Serve must run for Handler's watch to send changes.
@@ -55,10 +55,10 @@ func New(b Backend, i Inspector, log *slog.Logger) *Server {
 	return &Server{
 		backend: b, inspector: i, log: log,
 		watch:       newWatch(b.Snapshot),
-		inspections: NewPlaces(maxInspections),
-		readings:    NewPlaces(maxReadings),
+		inspections: NewLimiter(maxInspections),
+		readings:    NewLimiter(maxReadings),
 		simulating:  make(chan struct{}, 1),
-		drafts:      NewPlaces(maxDrafts),
+		drafts:      NewLimiter(maxDrafts),
 	}
 }
 
@@ -161,8 +161,8 @@ func (s *Server) Routes() []Route {
 		{"GET /v1/logins", s.logins},
 		{"POST /v1/logins", s.grant},
 		{"POST /v1/end-logins", s.endLogins},
-		{"POST /v1/drafts", s.Within(s.drafts, s.check)},
-		{"POST /v1/services", s.Within(s.drafts, s.save)},
+		{"POST /v1/drafts", s.Limit(s.drafts, s.check)},
+		{"POST /v1/services", s.Limit(s.drafts, s.save)},
 	}
 }
 
@@ -178,16 +178,16 @@ func (s *Server) Handler() http.Handler {
 
 // NotFound answers a path that is none.
 func (s *Server) NotFound(w http.ResponseWriter, r *http.Request) {
-	s.fail(w, r, fmt.Errorf("%s %q: no such path or method: %w", r.Method, Cut(r.URL.Path, 64), ErrNotFound))
+	s.fail(w, r, fmt.Errorf("%s %q: no such path or method: %w", r.Method, Truncate(r.URL.Path, 64), ErrNotFound))
 }
 
 // inspect bounds how many of the slow questions are asked at once.
 func (s *Server) inspect(answer func(*http.Request) (any, error)) http.HandlerFunc {
-	return s.Within(s.inspections, answer)
+	return s.Limit(s.inspections, answer)
 }
 
-// Within answers who finds a place.
-func (s *Server) Within(places *Places, answer func(*http.Request) (any, error)) http.HandlerFunc {
+// Limit answers who finds a place.
+func (s *Server) Limit(places *Limiter, answer func(*http.Request) (any, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		leave := s.place(w, r, places)
 		if leave == nil {
@@ -195,13 +195,13 @@ func (s *Server) Within(places *Places, answer func(*http.Request) (any, error))
 		}
 		defer leave()
 		v, err := answer(r)
-		s.Answer(w, r, v, err)
+		s.Respond(w, r, v, err)
 	}
 }
 
 // place takes one, or says that there is none.
-func (s *Server) place(w http.ResponseWriter, r *http.Request, of *Places) (leave func()) {
-	if leave = of.Take(callerOf(r.Context())); leave == nil {
+func (s *Server) place(w http.ResponseWriter, r *http.Request, of *Limiter) (leave func()) {
+	if leave = of.Acquire(callerOf(r.Context())); leave == nil {
 		w.Header().Set("Retry-After", "1")
 		s.answerError(w, http.StatusServiceUnavailable, Error{Kind: KindBusy, Text: "too many requests at once, try again"})
 	}

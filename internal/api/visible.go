@@ -43,8 +43,8 @@ func visibleBut(s, keep string) string {
 	return b.String()
 }
 
-// Cut shortens s to at most n bytes at the start of a rune.
-func Cut(s string, n int) string {
+// Truncate shortens s to at most n bytes at the start of a rune.
+func Truncate(s string, n int) string {
 	if len(s) <= n {
 		return s
 	}

@@ -169,7 +169,7 @@ func (s *Server) whatIf(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	v, err := s.WhatIf(r.Context(), q)
-	s.Answer(w, r, v, err)
+	s.Respond(w, r, v, err)
 }
 
 func (s *Server) survives(w http.ResponseWriter, r *http.Request) {
@@ -178,11 +178,11 @@ func (s *Server) survives(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	v, err := s.Survives(r.Context())
-	s.Answer(w, r, v, err)
+	s.Respond(w, r, v, err)
 }
 
-// Answer sends a value, or says why there is none.
-func (s *Server) Answer(w http.ResponseWriter, r *http.Request, v any, err error) {
+// Respond sends a value, or says why there is none.
+func (s *Server) Respond(w http.ResponseWriter, r *http.Request, v any, err error) {
 	if err != nil {
 		s.fail(w, r, err)
 		return

@@ -179,7 +179,7 @@ func (v *sight) where(svc *Service) Where {
 	here := slices.DeleteFunc(slices.Clone(offers), func(i *Instance) bool { return !v.reached(i) })
 	u := v.units[svc.Unit()]
 	switch {
-	case len(svc.Between()) > 0:
+	case len(svc.InTransition()) > 0:
 		return Where{Runs: NotRunning, Why: WhyChanging}
 	case u != nil && u.Stopped():
 		return Where{Runs: NotRunning, Why: WhyStopped}
@@ -335,8 +335,8 @@ func (s *Service) Running() []*Instance {
 	return slices.DeleteFunc(on, func(i *Instance) bool { return !gives(i) })
 }
 
-// Between returns the instances that are starting or stopping.
-func (s *Service) Between() []*Instance {
+// InTransition returns the instances that are starting or stopping.
+func (s *Service) InTransition() []*Instance {
 	return s.which(func(i *Instance) bool {
 		return i.LastKnown.IsZero() && (i.State == service.Starting.String() || i.State == service.Stopping.String())
 	})

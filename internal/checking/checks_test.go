@@ -55,14 +55,14 @@ func TestLate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	heard := new(Heard)
-	look(t, &Late{&TCP{Target: closed}, heard}, service.Up, "new address: ")
-	if heard.Silent() != 1 || heard.Answered() {
+	heard := new(AddressHistory)
+	look(t, &NewAddress{&TCP{Target: closed}, heard}, service.Up, "new address: ")
+	if heard.Failures() != 1 || heard.Answered() {
 		t.Error("nobody is told that it does not answer")
 	}
-	look(t, &Late{&TCP{Target: l.Addr().String()}, heard}, service.Up, "connected")
+	look(t, &NewAddress{&TCP{Target: l.Addr().String()}, heard}, service.Up, "connected")
 	l.Close()
-	look(t, &Late{&TCP{Target: l.Addr().String()}, heard}, service.Down, "refused")
+	look(t, &NewAddress{&TCP{Target: l.Addr().String()}, heard}, service.Down, "refused")
 	if !heard.Answered() {
 		t.Error("it is a new address for ever")
 	}

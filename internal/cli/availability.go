@@ -42,7 +42,7 @@ observed.`,
 func shareCells(s *api.ServedShare) []cell {
 	percent, class := "not known", ""
 	if s.Percent != nil && s.Class != nil {
-		percent, class = s.PercentWord(), strconv.Itoa(*s.Class)
+		percent, class = s.FormatPercent(), strconv.Itoa(*s.Class)
 	}
 	return []cell{text(percent), text(class), text(spanOf(s.DownSeconds)), text(spanOf(s.PlannedSeconds)), text(spanOf(s.SeenSeconds()))}
 }

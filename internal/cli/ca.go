@@ -82,7 +82,7 @@ ECDSA P-256 key, is valid for 20 years, and records every certificate that it is
 			if cluster == "" {
 				return a.usage(fmt.Errorf("init needs --cluster: the name in srr.yaml"))
 			}
-			if of, _, err := identity.Here(a.pki); err != nil || of != "" {
+			if of, _, err := identity.LocalNode(a.pki); err != nil || of != "" {
 				return cmp.Or(err, fmt.Errorf("%s: this host belongs to cluster %s, which has a CA; use --dir to create another CA elsewhere", a.pki, of))
 			}
 			c, err := ca.Create(a.caDir(), cluster, a.Now())
@@ -148,7 +148,7 @@ server stops them when it receives the CRL; if you can, stop srrd there first.`,
 			if len(done) == 0 {
 				a.print.line(text("the certificate was already revoked"))
 			}
-			a.print.line(text("wrote " + filepath.Join(a.pki, identity.FileLists)))
+			a.print.line(text("wrote " + filepath.Join(a.pki, identity.FileCRLs)))
 			return nil
 		},
 	}
@@ -192,7 +192,7 @@ is valid for a year. srrd on the CA host signs it again automatically.`,
 				if err := a.publish(c); err != nil {
 					return err
 				}
-				list, err := os.ReadFile(filepath.Join(a.pki, identity.FileLists))
+				list, err := os.ReadFile(filepath.Join(a.pki, identity.FileCRLs))
 				if err != nil {
 					return err
 				}

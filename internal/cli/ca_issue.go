@@ -158,7 +158,7 @@ func vacant(dir string) error {
 
 // deliver writes the directory of a node and says what it is.
 func (a *app) deliver(c *ca.CA, dir string, certs ca.NodeCertificates, keys *ca.PrivateKeys) error {
-	list, err := c.List(a.Now())
+	list, err := c.CRL(a.Now())
 	if err != nil {
 		return err
 	}

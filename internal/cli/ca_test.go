@@ -75,7 +75,7 @@ func TestCA(t *testing.T) {
 	n1 := f.store(f.dir, "n1", 1)
 	f.do("ca issue node n2 --router-id 10.0.0.2", "")
 	n2 := f.store(mustAbs(t, "n2"), "n2", 2)
-	if !n1.Speaks() || n2.Signer() == nil {
+	if !n1.HasNodeCertificate() || n2.Signer() == nil {
 		t.Error("the files are no certificates")
 	}
 
@@ -171,7 +171,7 @@ func TestTokenAndJoin(t *testing.T) {
 	if out := there.do("join", ""); !strings.Contains(out, "node n2 (10.0.0.2) of cluster shop") {
 		t.Errorf("%s", out)
 	}
-	if n2 := there.store(there.dir, "n2", 2); !n2.Speaks() || n2.Signer() == nil {
+	if n2 := there.store(there.dir, "n2", 2); !n2.HasNodeCertificate() || n2.Signer() == nil {
 		t.Error("the files are no certificates")
 	}
 	there.do("join "+token, "keys already exist")
@@ -198,7 +198,7 @@ func TestWitness(t *testing.T) {
 	}
 	here.do("ca issue witness far --out far", "")
 	for dir, name := range map[string]string{pi.dir: "pi", mustAbs(t, "far"): "far"} {
-		if s, err := identity.Open(identity.StoreOptions{Dir: dir, Cluster: "shop", Node: name}); err != nil || !s.Speaks() {
+		if s, err := identity.Open(identity.StoreOptions{Dir: dir, Cluster: "shop", Node: name}); err != nil || !s.HasNodeCertificate() {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -226,7 +226,7 @@ func TestReplaceSteps(t *testing.T) {
 		t.Errorf("the old CA revokes nothing: %s", out)
 	}
 	f.do("ca issue node n2 --router-id 10.0.0.2", "")
-	if p := f.store(mustAbs(t, "n2"), "n2", 2).Papers(); len(p.Authorities) != 2 || len(p.Lists) != 2 {
+	if p := f.store(mustAbs(t, "n2"), "n2", 2).TrustBundle(); len(p.Authorities) != 2 || len(p.Lists) != 2 {
 		t.Errorf("the files for n2 have %d CAs and %d CRLs, want both", len(p.Authorities), len(p.Lists))
 	}
 }

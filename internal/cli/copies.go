@@ -28,7 +28,7 @@ func (p *printer) printCopies(s *api.Snapshot, svc *api.Service) {
 	rows := [][]cell{head("NODE", "COPY", "WHY")}
 	for i := range m.Copies {
 		c := &m.Copies[i]
-		words := in(green, c.Words())
+		words := in(green, c.Summary())
 		if !c.UpToDate() {
 			words.style = yellow
 		}

@@ -181,7 +181,7 @@ func elsewhere(s *api.Snapshot, name string) string {
 	case api.NotKnown:
 		return "may run elsewhere; this node cannot tell"
 	}
-	for _, i := range svc.Between() {
+	for _, i := range svc.InTransition() {
 		if i.RouterID != s.RouterID && i.Word() == "starting" {
 			return "starts on " + i.Title()
 		}

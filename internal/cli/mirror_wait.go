@@ -190,7 +190,7 @@ func pendingResyncs(svc *api.Service, node string) (pending []progress, _ error)
 		case c.Problem == "" && len(svc.Running()) == 0:
 			p.waits = c.State + ": no primary is known"
 		default:
-			p.waits = c.Words()
+			p.waits = c.Summary()
 			if c.Problem != "" {
 				p.waits += ": " + c.Problem
 			}

@@ -38,7 +38,7 @@ cannot write does not count. On a witness, the command also shows the alarms.`,
 			} else {
 				a.print.printQuorum(&q, a.Now())
 			}
-			if err == nil && (q.Set == 0 || q.Answering() < len(q.Voters) || idleWitness(&q) || len(q.Alarms) > 0) {
+			if err == nil && (q.Set == 0 || q.Healthy() < len(q.Voters) || idleWitness(&q) || len(q.Alarms) > 0) {
 				err = errDegraded
 			}
 			return err
@@ -151,14 +151,14 @@ func (p *printer) printQuorum(q *api.Quorum, now time.Time) {
 	if idleWitness(q) {
 		p.line(in(yellow, q.Node+" does not vote"), text(": it was replaced, or has not been admitted yet"))
 	}
-	head1 := in(green, fmt.Sprintf("%d of %d voters answer %s", q.Answering(), len(q.Voters), q.Node))
-	if q.Responding() > q.Answering() {
+	head1 := in(green, fmt.Sprintf("%d of %d voters answer %s", q.Healthy(), len(q.Voters), q.Node))
+	if q.Responding() > q.Healthy() {
 		head1.text += " and can write"
 	}
 	switch {
-	case q.Answering() <= len(q.Voters)/2, q.Set == 0:
+	case q.Healthy() <= len(q.Voters)/2, q.Set == 0:
 		head1.style = red
-	case q.Answering() < len(q.Voters):
+	case q.Healthy() < len(q.Voters):
 		head1.style = yellow
 	}
 	p.line(head1, text(": "+q.Loss))
@@ -178,7 +178,7 @@ func (p *printer) printQuorum(q *api.Quorum, now time.Time) {
 	fmt.Fprintln(p.w)
 	rows := [][]cell{head("VOTER", "ADDRESS", "ANSWERS", "FOR", "ROUND TRIP", "ITS LOSS STOPS", "WHY NOT")}
 	stops := "nothing"
-	if len(q.Leases) == 0 && q.Answering() <= len(q.Voters)/2+1 { // a witness knows no service by name
+	if len(q.Leases) == 0 && q.Healthy() <= len(q.Voters)/2+1 { // a witness knows no service by name
 		stops = "strict services"
 	}
 	for i := range q.Voters {

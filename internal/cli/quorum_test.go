@@ -83,7 +83,7 @@ func TestQuorumOnWitness(t *testing.T) {
 		for name := range strings.FieldsSeq(c.voters) {
 			w.quorum.Voters = append(w.quorum.Voters, api.Voter{Name: name, Self: name == "pi"})
 		}
-		w.quorum.Weigh()
+		w.quorum.AssessLoss()
 		_, s.env["SRR_SOCKET"] = apitest.Serve(t, w, w)
 		if code, out, errOut := s.run(t.Context(), "quorum"); code != c.code || !strings.Contains(out, c.says) || strings.Contains(out, c.not) {
 			t.Errorf("%s: exit %d, %s%s", c.voters, code, out, errOut)

@@ -118,7 +118,7 @@ func (a *app) connectRemote(r remote) (*client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c := user.Leaf; identity.EndsSoon(c, a.Now()) {
+	if c := user.Leaf; identity.ExpiresSoon(c, a.Now()) {
 		a.complain("your certificate expires at %s; get a new one on the CA host with srrctl ca issue user NAME", c.NotAfter.In(a.Zone).Format(time.DateTime))
 	}
 	host, _, _ := net.SplitHostPort(address) // it was checked
@@ -138,7 +138,7 @@ func (r *remote) lists() ([]*x509.RevocationList, error) {
 	if r.crl == "" {
 		return nil, nil
 	}
-	lists, err := identity.ReadLists(r.crl)
+	lists, err := identity.ReadCRLs(r.crl)
 	if err != nil {
 		return nil, fmt.Errorf("read the revocation list: %w", err)
 	}
@@ -149,7 +149,7 @@ func (r *remote) lists() ([]*x509.RevocationList, error) {
 // own directory. A certificate without a key beside it has the key in its own file.
 func (a *app) findFiles(r *remote) error {
 	r.ca = cmp.Or(r.ca, a.Getenv("SRR_CA"), a.ownFile("ca.crt"))
-	r.crl = cmp.Or(r.crl, a.Getenv("SRR_CRL"), beside(r.ca, identity.FileLists))
+	r.crl = cmp.Or(r.crl, a.Getenv("SRR_CRL"), beside(r.ca, identity.FileCRLs))
 	switch env := a.Getenv("SRR_CERT"); {
 	case r.cert != "":
 	case env != "":

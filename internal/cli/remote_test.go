@@ -47,8 +47,8 @@ func serveEditable(t *testing.T, p *identitytest.PKI, name string, id routerid.I
 	t.Helper()
 	a, _ := apitest.Serve(t, f, f)
 	log, store := slog.New(slog.DiscardHandler), p.Store(name, id)
-	back := console.New(console.Options{API: a, Snapshot: f.Snapshot, Identity: store, Desk: new(login.Desk), Configurator: files, Log: log})
-	s := web.New(web.Options{Srrd: consoletest.Connect(t, back), Snapshot: f.Snapshot, Identity: store, Terms: back.Terms(), Log: log})
+	back := console.New(console.Options{API: a, Snapshot: f.Snapshot, Identity: store, Sessions: new(login.SessionStore), Configurator: files, Log: log})
+	s := web.New(web.Options{Srrd: consoletest.Connect(t, back), Snapshot: f.Snapshot, Identity: store, Terms: back.Settings(), Log: log})
 	l, err := web.Listen(t.Context(), address)
 	if err != nil {
 		t.Fatal(err)

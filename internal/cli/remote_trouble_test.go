@@ -29,7 +29,7 @@ func TestRemoteTrouble(t *testing.T) {
 	revoked := serveConsole(t, a.pki, "n3", apitest.N3, apitest.NewFake(), "127.0.0.3:0")
 	theirs := t.TempDir()
 	a.pki.Revoke("node/n3", theirs)
-	crl := filepath.Join(theirs, identity.FileLists)
+	crl := filepath.Join(theirs, identity.FileCRLs)
 	foreign := a.file("other.crt", identity.EncodeCertificates(other.CA.Certificate))
 	for _, c := range []struct {
 		args string

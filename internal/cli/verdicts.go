@@ -79,11 +79,11 @@ func (p *printer) printRedundancy(s *api.Snapshot) {
 		}
 		voters = append(voters, joinFact(name, v.Fault))
 	}
-	count := in(green, fmt.Sprintf("%d of %d voters count", q.Answering(), len(q.Voters)))
+	count := in(green, fmt.Sprintf("%d of %d voters count", q.Healthy(), len(q.Voters)))
 	switch {
-	case q.Answering() <= len(q.Voters)/2, q.Set == 0:
+	case q.Healthy() <= len(q.Voters)/2, q.Set == 0:
 		count.style = red
-	case q.Answering() < len(q.Voters):
+	case q.Healthy() < len(q.Voters):
 		count.style = yellow
 	}
 	p.line(count, text(" ("+strings.Join(voters, ", ")+"); "+q.Loss))
@@ -103,7 +103,7 @@ func replicasCell(m *api.Mirror) cell {
 	}
 	var all []string
 	for i := range m.Copies {
-		all = append(all, m.Copies[i].Node+" "+m.Copies[i].Words())
+		all = append(all, m.Copies[i].Node+" "+m.Copies[i].Summary())
 	}
 	c := in(green, m.Marks()+" "+strings.Join(all, ", "))
 	if m.Good() < len(m.Copies) {

@@ -211,7 +211,7 @@ func (l *loading) examineAddresses(f *File) {
 				onLAN, places = append(onLAN, routing.Want{Addr: a.Addr, LAN: a.LAN}), append(places, at)
 			} else if a.Is6() && lan.WithoutIPv6("lo") {
 				l.problems = append(l.problems, Problem{
-					Position: at, Message: fmt.Sprintf("IPv6 is disabled, so %s cannot be assigned", a), Hint: "see sysctl -a -r disable_ipv6", Unexamined: true,
+					Position: at, Message: fmt.Sprintf("IPv6 is disabled, so %s cannot be assigned", a), Hint: "see sysctl -a -r disable_ipv6", Unvalidated: true,
 				})
 			} else if err := subnet.Check(a.Addr, host); err != nil && (!f.direct() || f.Routing.FRR.Protocol != "") {
 				l.doubtAt(at, "", "%s", err)
@@ -220,7 +220,7 @@ func (l *loading) examineAddresses(f *File) {
 	}
 	for i, err := range lan.Check(onLAN) {
 		if err != nil { // srrd starts all the same: at boot an interface may come later than it
-			l.problems = append(l.problems, Problem{Position: places[i], Message: err.Error(), Unexamined: true, Awaits: onLAN[i].Addr})
+			l.problems = append(l.problems, Problem{Position: places[i], Message: err.Error(), Unvalidated: true, Awaits: onLAN[i].Addr})
 		}
 	}
 }

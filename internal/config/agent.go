@@ -118,7 +118,7 @@ func inOneText(text string) []string {
 	if !strings.HasPrefix(text, "/") {
 		text = strings.ReplaceAll(text, ",", " ")
 	}
-	if list, err := sketch.Words(text); err == nil && len(list) > 0 {
+	if list, err := sketch.SplitCommand(text); err == nil && len(list) > 0 {
 		return list
 	}
 	return []string{text}
@@ -134,8 +134,8 @@ func missingHint(command []string) string {
 
 func (v *validator) checkPrimitives(s *ServiceSection, kind *kinds.Kind) {
 	at := v.where(&s.Primitives)
-	if !kind.Choice {
-		v.failAt(at, "remove the key", "only %s supports the key primitives", kinds.List("and", func(k *kinds.Kind) bool { return k.Choice }))
+	if !kind.Selectable {
+		v.failAt(at, "remove the key", "only %s supports the key primitives", kinds.List("and", func(k *kinds.Kind) bool { return k.Selectable }))
 		return
 	}
 	for _, must := range []string{"start", "stop"} {
@@ -191,7 +191,7 @@ func (l *loading) agentQuestions(c *Config, f *File, prober Prober) (out []quest
 				at: l.where(s.Agent.Traits().Value(&section.Keys), section),
 				ask: func(ctx context.Context) error {
 					err := prober.CheckAgent(ctx, s.Agent)
-					for _, h := range s.Hurried(ctx, prober) {
+					for _, h := range s.ShortTimeouts(ctx, prober) {
 						h.at, err = timeouts, errors.Join(err, h)
 					}
 					return err

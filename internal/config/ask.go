@@ -40,7 +40,7 @@ func (d *draft) lookForCA(env InitEnv) (err error) {
 	if env.PKI == "" {
 		return nil
 	}
-	if d.caCluster, d.node, err = identity.Here(env.PKI); err != nil {
+	if d.caCluster, d.node, err = identity.LocalNode(env.PKI); err != nil {
 		return err
 	}
 	switch {

@@ -44,7 +44,7 @@ func (d *draft) askNew(q *questions) error {
 	if err := q.ask(&d.Address, "Its address, - for none", nothing, optional(d.addressProblem)); err != nil {
 		return err
 	}
-	return q.ask(&d.Kind, "What runs it: "+kinds.List("or", kinds.Asked, noKind), d.likelyKind(), d.kindProblem)
+	return q.ask(&d.Kind, "What runs it: "+kinds.List("or", kinds.HasForm, noKind), d.likelyKind(), d.kindProblem)
 }
 
 // noKind is the answer for an address alone.
@@ -53,7 +53,7 @@ const noKind = "none"
 // likelyKind follows from the command, if anything does; empty: one must be named.
 func (d *draft) likelyKind() string {
 	for _, k := range kinds.All {
-		if !kinds.Asked(k) || k.Form.Within != "" { // almost any word could be an image
+		if !kinds.HasForm(k) || k.Form.Within != "" { // almost any word could be an image
 			continue
 		}
 		if d.Command == "" && k.Form.Skeleton != nil || d.Command != "" && k.Refuse != nil && d.valueProblem(k, d.Command) == nil {
@@ -70,7 +70,7 @@ func (d *draft) serviceProblem() error {
 	}
 	if d.Kind == "" {
 		if d.Kind = d.likelyKind(); d.Kind == "" {
-			return fmt.Errorf("--command %s needs --kind: %s", clip(d.Command), kinds.List("or", kinds.Asked))
+			return fmt.Errorf("--command %s needs --kind: %s", clip(d.Command), kinds.List("or", kinds.HasForm))
 		}
 	}
 	return errors.Join(nameProblem(d.Service), d.kindProblem(d.Kind), optional(d.addressProblem)(cmp.Or(d.Address, nothing)))
@@ -126,7 +126,7 @@ func (d *draft) valueProblem(k *kinds.Kind, s string) error {
 }
 
 func commandProblem(s string) error {
-	list, err := sketch.Words(s)
+	list, err := sketch.SplitCommand(s)
 	if err != nil {
 		return err
 	}
@@ -180,8 +180,8 @@ func (d *draft) addressProblem(s string) error {
 
 func (d *draft) kindProblem(s string) error {
 	switch {
-	case s != noKind && (kinds.Of(s) == nil || !kinds.Asked(kinds.Of(s))):
-		return fmt.Errorf("%q is not one of %s", clip(s), kinds.List("and", kinds.Asked, noKind))
+	case s != noKind && (kinds.Of(s) == nil || !kinds.HasForm(kinds.Of(s))):
+		return fmt.Errorf("%q is not one of %s", clip(s), kinds.List("and", kinds.HasForm, noKind))
 	case s == noKind && d.Command != "":
 		return fmt.Errorf("kind none runs nothing, so it takes no %s", clip(d.Command))
 	case s == noKind && (d.Address == "" || d.Address == nothing):

@@ -134,12 +134,12 @@ func (l *loading) console(s *ConsoleSection, self netip.Addr) Console {
 	case a.IsMulticast(), a.Is4In6(), a.Zone() != "":
 		l.failAt(at, "an address of this host, such as 10.0.0.1:8443", "cannot listen on %s", s.Listen)
 	}
-	c := Console{Listen: s.Listen, Told: s.Listen, Edit: s.Edit}
+	c := Console{Listen: s.Listen, Advertised: s.Listen, Edit: s.Edit}
 	switch {
 	case a.IsLoopback():
-		c.Told = netip.AddrPort{}
+		c.Advertised = netip.AddrPort{}
 	case a.IsUnspecified():
-		c.Told = netip.AddrPortFrom(self, s.Listen.Port())
+		c.Advertised = netip.AddrPortFrom(self, s.Listen.Port())
 	}
 	return c
 }

@@ -16,8 +16,8 @@ func TestConsoleIsToldAsOthersReachIt(t *testing.T) {
 	} {
 		l := newLoading()
 		c := l.console(&ConsoleSection{Listen: netip.MustParseAddrPort(listen)}, self.Addr())
-		if c.Told.String() != told || c.Listen.String() != listen || len(l.problems) > 0 {
-			t.Errorf("%s is told as %s: %v", listen, c.Told, l.problems)
+		if c.Advertised.String() != told || c.Listen.String() != listen || len(l.problems) > 0 {
+			t.Errorf("%s is told as %s: %v", listen, c.Advertised, l.problems)
 		}
 	}
 }

@@ -50,8 +50,8 @@ type Config struct {
 	DetachFor      time.Duration // lifetime of addresses that a detached daemon leaves
 	ResyncRate     Rate
 	Services       []Service // sorted by name
-	Unexamined     Problems  // see LoadAtStart
-	Doubts         Problems  // what is in force, and probably not meant so
+	Unvalidated    Problems  // see LoadAtStart
+	Warnings       Problems  // what is in force, and probably not meant so
 }
 
 // Medium is FRR's ospfd, reached through its OSPF API.
@@ -82,9 +82,9 @@ type Paths struct {
 // Console is where the console is; the zero value: nowhere.
 type Console struct {
 	Listen netip.AddrPort
-	// Told is what the other nodes are told of it; the zero value: nothing.
-	Told netip.AddrPort
-	Edit bool // services may be changed through it
+	// Advertised is what the other nodes are told of it; the zero value: nothing.
+	Advertised netip.AddrPort
+	Edit       bool // services may be changed through it
 }
 
 // Join is the join gate (docs/placement.md, Joining).
@@ -163,7 +163,7 @@ func (c *Config) Service(name string) *Service {
 // an agent can do what its spec says: whether the Makefile exists and has the
 // targets, the executable may be executed, the unit is known. An error may join
 // several (errors.Join): each is reported by itself. One that holds an
-// *agent.Unexamined says that it could not look.
+// *agent.Unvalidated says that it could not look.
 type Prober interface {
 	CheckAgent(context.Context, kinds.Spec) error
 	// OwnTimeouts is how long a service says itself that its primitives may take.

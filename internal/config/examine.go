@@ -36,7 +36,7 @@ func LoadAtStart(path string, prober Prober) (*Config, error) {
 		return nil, err
 	}
 	if c != nil {
-		c.Unexamined = problems
+		c.Unvalidated = problems
 		return c, nil
 	}
 	return nil, err
@@ -102,7 +102,7 @@ func askAll(ctx context.Context, questions []question) []error {
 		case out[i] = <-answered[i]:
 		default:
 			if !questions[i].doubt {
-				out[i] = &agent.Unexamined{Why: "timed out"}
+				out[i] = &agent.Unvalidated{Why: "timed out"}
 			}
 		}
 	}
@@ -120,15 +120,15 @@ func (l *loading) report(q *question, err error) {
 		}
 		return
 	}
-	if h, ok := errors.AsType[*Hurried](err); ok {
+	if h, ok := errors.AsType[*ShortTimeout](err); ok {
 		l.doubtAt(h.at, h.Hint(), "%s", h)
 		return
 	}
-	if d, ok := errors.AsType[*agent.Doubt](err); ok {
+	if d, ok := errors.AsType[*agent.Warning](err); ok {
 		l.doubtAt(q.at, d.Hint, "%s", d)
 		return
 	}
-	if m, ok := errors.AsType[*ocf.Mistake](err); ok {
+	if m, ok := errors.AsType[*ocf.ConfigError](err); ok {
 		l.mistake(q, m)
 		return
 	}
@@ -137,11 +137,11 @@ func (l *loading) report(q *question, err error) {
 		return
 	}
 	p := Problem{Position: q.at, Message: fmt.Sprint(err), Missing: missingBy(q, err)}
-	if _, p.Unexamined = errors.AsType[*agent.Unexamined](err); p.Unexamined {
+	if _, p.Unvalidated = errors.AsType[*agent.Unvalidated](err); p.Unvalidated {
 		p.Hint = "try again; if it persists, find out what is hanging"
 	} else if errors.Is(err, fs.ErrNotExist) {
 		p.Hint = q.missing
 	}
-	p.Unexamined = p.Unexamined || p.Missing != nil
+	p.Unvalidated = p.Unvalidated || p.Missing != nil
 	l.problems = append(l.problems, p)
 }

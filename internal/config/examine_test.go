@@ -32,7 +32,7 @@ func sleepy(ctx context.Context, a kinds.Spec) error {
 		time.Sleep(time.Hour)
 	case "/slow":
 		<-ctx.Done()
-		return fmt.Errorf("run make: %w", &agent.Unexamined{Why: "too slow"})
+		return fmt.Errorf("run make: %w", &agent.Unvalidated{Why: "too slow"})
 	case "/pruned":
 		return &agent.Absent{Why: "no image"}
 	case "/wrong":
@@ -85,7 +85,7 @@ func TestLoadAtStart(t *testing.T) {
 				t.Fatalf("%+v, %v", got, err)
 			}
 			var words []string
-			for _, p := range got.Unexamined {
+			for _, p := range got.Unvalidated {
 				words = append(words, p.Position.String()+": "+p.Message)
 			}
 			if s := strings.Join(words, ", "); s != c.unexamined {
@@ -98,7 +98,7 @@ func TestLoadAtStart(t *testing.T) {
 // TestCheckRefusesWhatCouldNotBeExamined: whoever asks wants to know.
 func TestCheckRefusesWhatCouldNotBeExamined(t *testing.T) {
 	inDir(t, services("/a"))
-	busy := prober(func(context.Context, kinds.Spec) error { return &agent.Unexamined{Why: "no answer"} })
+	busy := prober(func(context.Context, kinds.Spec) error { return &agent.Unvalidated{Why: "no answer"} })
 	var out strings.Builder
 	if err := Check("srr.yaml", busy, &out); !errors.Is(err, ErrInvalid) || !strings.Contains(out.String(), "srr.yaml:5:37: could not be examined: no answer; try again") {
 		t.Errorf("%v: %s", err, out.String())

@@ -57,7 +57,7 @@ func TestHintsTypedBack(t *testing.T) {
 			if ps, bad := errors.AsType[Problems](err); bad {
 				return ps
 			}
-			return loaded.Doubts
+			return loaded.Warnings
 		}
 		was := load(c.wrong)
 		if len(was) == 0 {

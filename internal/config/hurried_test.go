@@ -23,12 +23,12 @@ func TestHurried(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if len(c.Doubts) != len(want) {
-			t.Errorf("%s: %v", timeouts, c.Doubts)
+		if len(c.Warnings) != len(want) {
+			t.Errorf("%s: %v", timeouts, c.Warnings)
 			continue
 		}
 		for i, w := range want {
-			if got := c.Doubts[i].Error(); !strings.Contains(got, w) || !strings.Contains(got, "to use the unit's own timeout") {
+			if got := c.Warnings[i].Error(); !strings.Contains(got, w) || !strings.Contains(got, "to use the unit's own timeout") {
 				t.Errorf("%s: %s", timeouts, got)
 			}
 		}

@@ -91,7 +91,7 @@ func initPeers(ctx context.Context, o InitOptions, env InitEnv) (err error) {
 	if o.Join != "" {
 		err = enrolHere(ctx, c, token)
 	} else {
-		tokens, err = enrol.Found(founding(ctx, c, self, env), time.Now())
+		tokens, err = enrol.Bootstrap(founding(ctx, c, self, env), time.Now())
 	}
 	if err == nil && files != nil {
 		err = d.write(files, env.Out)
@@ -188,8 +188,8 @@ func vacant(ctx context.Context, c *Config, env InitEnv) error {
 	return nil
 }
 
-func founding(ctx context.Context, c *Config, self Peer, env InitEnv) enrol.Founding {
-	f := enrol.Founding{Dir: c.Paths.PKI, Cluster: c.Cluster, Self: self.node(), Server: self.Address.String()}
+func founding(ctx context.Context, c *Config, self Peer, env InitEnv) enrol.BootstrapOptions {
+	f := enrol.BootstrapOptions{Dir: c.Paths.PKI, Cluster: c.Cluster, Self: self.node(), Server: self.Address.String()}
 	f.Vacant = func() error { return vacant(ctx, c, env) }
 	for _, p := range c.Peers {
 		if p != self {
@@ -201,10 +201,10 @@ func founding(ctx context.Context, c *Config, self Peer, env InitEnv) enrol.Foun
 
 // enrolHere gets the certificates of this node, unless it has them.
 func enrolHere(ctx context.Context, c *Config, t enrol.Token) error {
-	switch of, node, err := identity.Here(c.Paths.PKI); {
+	switch of, node, err := identity.LocalNode(c.Paths.PKI); {
 	case err != nil:
 		return err
-	case of == c.Cluster && node.Name == c.Name && identity.Under(c.Paths.PKI, t.CA):
+	case of == c.Cluster && node.Name == c.Name && identity.TrustsCA(c.Paths.PKI, t.CA):
 		return nil
 	case of != "":
 		return fmt.Errorf("%s has other certificates, of cluster %s: move that directory away first", c.Paths.PKI, of)

@@ -36,7 +36,7 @@ func TestInitPeers(t *testing.T) {
 	if !c.Direct || c.Name != "n1" || len(c.Peers) != 2 || !c.Service("web").OnLAN {
 		t.Errorf("%+v", c)
 	}
-	if of, node, err := identity.Here(pki); err != nil || of != "shop" || node.Name != "n1" || node.RouterID != c.RouterID {
+	if of, node, err := identity.LocalNode(pki); err != nil || of != "shop" || node.Name != "n1" || node.RouterID != c.RouterID {
 		t.Errorf("certificates of %s in %s: %v", node, of, err)
 	}
 	line := regexp.MustCompile(`\nn2:\n  (.*) --join srr-join-1\.\S+\n$`).FindStringSubmatch(out.String())
@@ -134,7 +134,7 @@ func TestInitPeersKeepsFiles(t *testing.T) {
 	}
 	o.Force = true
 	expect(".old")
-	if c := mustLoad(t); c.Service("web").HasCheck || len(c.Doubts) > 0 {
+	if c := mustLoad(t); c.Service("web").HasCheck || len(c.Warnings) > 0 {
 		t.Errorf("after --force: %+v", c)
 	}
 }

@@ -61,7 +61,7 @@ func loadUntil(ctx context.Context, path string, prober Prober, over overlay) (*
 		l.examineAddresses(f)
 		l.examinePeers(f, c)
 	}
-	c.Doubts = l.sorted(l.doubts, files)
+	c.Warnings = l.sorted(l.doubts, files)
 	return c, l.result(files)
 }
 

@@ -195,7 +195,7 @@ notify:
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := c.Doubts.Error()
+	got := c.Warnings.Error()
 	if !strings.Contains(got, "/etc/srr/a.crt may be written by others") || !strings.Contains(got, "/etc/srr/b.crt may be written by others") {
 		t.Error(got)
 	}

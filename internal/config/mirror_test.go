@@ -39,11 +39,11 @@ func TestMissingDevice(t *testing.T) {
 services:
   disk: {mirror: {device: `+device+`, socket: /run/disk}}
 `)
-	c, err := Load("srr.yaml", prober(func(ctx context.Context, s kinds.Spec) error { return s.Look(ctx) }))
+	c, err := Load("srr.yaml", prober(func(ctx context.Context, s kinds.Spec) error { return s.Validate(ctx) }))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := c.Doubts.Error(); !strings.Contains(got, "cannot hold a replica of the disk: stat "+device) {
+	if got := c.Warnings.Error(); !strings.Contains(got, "cannot hold a replica of the disk: stat "+device) {
 		t.Errorf("the warnings are: %s", got)
 	}
 }

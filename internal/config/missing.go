@@ -25,8 +25,8 @@ func missingBy(q *question, err error) *Missing {
 	return nil
 }
 
-// Examine repeats the validation, and returns the problems that remain. It may block even after ctx has ended.
-func (m *Missing) Examine(ctx context.Context) Problems {
+// Validate repeats the validation, and returns the problems that remain. It may block even after ctx has ended.
+func (m *Missing) Validate(ctx context.Context) Problems {
 	l := newLoading()
 	l.report(&m.question, m.question.ask(ctx))
 	if m.question.doubt {
@@ -37,7 +37,7 @@ func (m *Missing) Examine(ctx context.Context) Problems {
 
 // PreventStart reports whether LoadAtStart fails for any of the problems.
 func (ps Problems) PreventStart() bool {
-	return slices.ContainsFunc(ps, func(p Problem) bool { return !p.Unexamined })
+	return slices.ContainsFunc(ps, func(p Problem) bool { return !p.Unvalidated })
 }
 
 // Missing returns the problems that are about something that this host lacks.

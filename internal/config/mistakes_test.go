@@ -14,8 +14,8 @@ import (
 
 func wantDoubt(t *testing.T, c *Config, want string) {
 	t.Helper()
-	if want == "" && len(c.Doubts) > 0 || want != "" && (len(c.Doubts) == 0 || !strings.Contains(c.Doubts.Error(), want)) {
-		t.Errorf("%v, want %q", c.Doubts, want)
+	if want == "" && len(c.Warnings) > 0 || want != "" && (len(c.Warnings) == 0 || !strings.Contains(c.Warnings.Error(), want)) {
+		t.Errorf("%v, want %q", c.Warnings, want)
 	}
 }
 

@@ -96,7 +96,7 @@ func (v *validator) promotable(s *ServiceSection) {
 }
 
 // mistake reports one that the look at an agent has found.
-func (l *loading) mistake(q *question, m *ocf.Mistake) {
+func (l *loading) mistake(q *question, m *ocf.ConfigError) {
 	at := q.at
 	if p, ok := l.at[parameter{q.parameters, m.Parameter}]; ok {
 		at = p

@@ -46,7 +46,7 @@ func loadOCF(t *testing.T, services string) (*Config, error) {
 	if err := os.WriteFile("srr.yaml", []byte("cluster: c\nnode: {name: n1, router-id: 10.0.0.1}\n"+services), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	return Load("srr.yaml", prober(func(ctx context.Context, s kinds.Spec) error { return s.Look(ctx) }))
+	return Load("srr.yaml", prober(func(ctx context.Context, s kinds.Spec) error { return s.Validate(ctx) }))
 }
 
 // webWith is a service whose keys begin in line 5.

@@ -180,7 +180,7 @@ func (l *loading) examinePeers(f *File, c *Config) {
 	if here := peerHere(c.Peers, host); at < 0 {
 		p := Problem{
 			Position: l.where(f.Peers[c.Name]), Message: fmt.Sprintf("this node is called %s, and no interface of this host has %s", c.Name, self.Address.Addr()),
-			Hint: "see ip addr", Unexamined: here == "", Awaits: self.Address.Addr(), // at boot the address may come later than srrd
+			Hint: "see ip addr", Unvalidated: here == "", Awaits: self.Address.Addr(), // at boot the address may come later than srrd
 		}
 		if here != "" {
 			p.Hint = "its addresses match " + here + ": write that as node.name"

@@ -37,8 +37,8 @@ type Problem struct {
 	Message string
 	Hint    string // how to mend it; may be empty
 	Excerpt string // the line, shortened, and a mark; may be empty
-	// Unexamined: it is not known whether there is a mistake, see LoadAtStart.
-	Unexamined bool
+	// Unvalidated: it is not known whether there is a mistake, see LoadAtStart.
+	Unvalidated bool
 	// Awaits is the address of this node, or of a service, whose interface is missing; invalid: it is another problem.
 	Awaits netip.Addr
 	// Missing is set if the problem is that a file, unit or image is not on this host.

@@ -24,7 +24,7 @@ func Check(path string, prober Prober, out io.Writer, others ...func() error) er
 		return fmt.Errorf("check %s: %w: %s", path, ErrInvalid, count(n, "problem"))
 	}
 	found := "no problem found"
-	if n := len(c.Doubts); n > 0 {
+	if n := len(c.Warnings); n > 0 {
 		found = count(n, "warning")
 	}
 	for _, check := range others {
@@ -38,8 +38,8 @@ func Check(path string, prober Prober, out io.Writer, others ...func() error) er
 		is, has = "a witness", fmt.Sprintf("one of %d voters", len(c.Quorum.Voters))
 	}
 	fmt.Fprintf(out, "cluster %s, node %s (%s): %s in %s, %s\n", c.Cluster, c.Name, is, has, count(len(c.Files), "file"), found)
-	if len(c.Doubts) > 0 {
-		fmt.Fprintln(out, c.Doubts)
+	if len(c.Warnings) > 0 {
+		fmt.Fprintln(out, c.Warnings)
 	}
 	for i := range c.Services {
 		fmt.Fprintln(out, "  "+c.Services[i].summary())

@@ -40,14 +40,14 @@ const (
 // ForwardedHeaders are the headers of a user's request that reach another node.
 var ForwardedHeaders = []string{"Accept", "Content-Type", "Last-Event-ID"}
 
-// Unanswered is the error of a forwarded request that got no response.
-type Unanswered struct {
+// NoResponseError is the error of a forwarded request that got no response.
+type NoResponseError struct {
 	Text    string
 	Sent    bool // there was a connection, so it may have been carried out
 	Refused bool // the other node has rejected this node's certificate
 }
 
-func (e *Unanswered) Error() string { return e.Text }
+func (e *NoResponseError) Error() string { return e.Text }
 
 // Forwarder is the console's transport to another node's API. Requests need the headers of BearerOf.
 type Forwarder struct {
@@ -69,19 +69,19 @@ func (f Forwarder) RoundTrip(r *http.Request) (*http.Response, error) {
 		return resp, nil
 	}
 	resp.Body.Close()
-	return nil, &Unanswered{Text: how.Get("text"), Sent: how.Get("sent") == "true", Refused: how.Get("refused") == "true"}
+	return nil, &NoResponseError{Text: how.Get("text"), Sent: how.Get("sent") == "true", Refused: how.Get("refused") == "true"}
 }
 
 // forward is srrd's side of Forwarder.
 func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
 	out, node, err := s.forwarded(w, r)
 	if err != nil {
-		s.opt.API.Answer(w, r, nil, err)
+		s.opt.API.Respond(w, r, nil, err)
 		return
 	}
-	leave := s.forwarding.Take(CallerOf(askerOf(r.Context()).User, ""))
+	leave := s.forwarding.Acquire(CallerOf(askerOf(r.Context()).User, ""))
 	if leave == nil {
-		s.opt.API.Answer(w, r, nil, api.ErrBusy)
+		s.opt.API.Respond(w, r, nil, api.ErrBusy)
 		return
 	}
 	defer leave()
@@ -101,7 +101,7 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
 		err = fmt.Errorf("status %d is not an API response", resp.StatusCode)
 	}
 	_, refused := errors.AsType[*tlsalert.Refused](err)
-	how := url.Values{"text": {api.Cut(err.Error(), 600)}, "sent": {strconv.FormatBool(sent)}, "refused": {strconv.FormatBool(refused)}}
+	how := url.Values{"text": {api.Truncate(err.Error(), 600)}, "sent": {strconv.FormatBool(sent)}, "refused": {strconv.FormatBool(refused)}}
 	w.Header().Set(unansweredHeader, how.Encode())
 	w.WriteHeader(http.StatusBadGateway)
 }
@@ -113,9 +113,9 @@ func (s *Server) forwarded(w http.ResponseWriter, r *http.Request) (*http.Reques
 	i := slices.IndexFunc(nodes, func(n api.Node) bool { return n.RouterID.String() == r.PathValue("node") && n.Console != "" })
 	switch needs := Roles[r.Method+" "+path]; {
 	case needs == identity.Nobody:
-		return nil, 0, fmt.Errorf("no path %q of the API: %w", api.Cut(path, 64), api.ErrNotFound)
+		return nil, 0, fmt.Errorf("no path %q of the API: %w", api.Truncate(path, 64), api.ErrNotFound)
 	case i < 0:
-		return nil, 0, fmt.Errorf("node %s has no console: %w", api.Cut(r.PathValue("node"), 64), api.ErrNotFound)
+		return nil, 0, fmt.Errorf("node %s has no console: %w", api.Truncate(r.PathValue("node"), 64), api.ErrNotFound)
 	case needs > identity.Operator:
 		return nil, 0, forbidden("an administrator's request is not forwarded to another node")
 	case user.Node != "" || r.RemoteAddr == "":

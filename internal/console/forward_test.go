@@ -29,10 +29,10 @@ func TestOnlyUsersRequestsAreForwarded(t *testing.T) {
 	snap.Nodes = snap.Nodes[:2]
 	snap.Nodes[0].Console, snap.Nodes[1].Console = "", other.Listener.Addr().String()
 	fake.SetSnapshot(snap)
-	s := New(Options{API: api.New(fake, fake, log), Snapshot: fake.Snapshot, Identity: n1, Desk: new(login.Desk), Log: log})
+	s := New(Options{API: api.New(fake, fake, log), Snapshot: fake.Snapshot, Identity: n1, Sessions: new(login.SessionStore), Log: log})
 	admin := ChainOf([]*x509.Certificate{p.User("ada", identity.Administrator).Leaf})
 	viewer := ChainOf([]*x509.Certificate{p.User("vera", identity.Viewer).Leaf})
-	node := ChainOf(mustParse(t, n1.Papers().Own[:1]))
+	node := ChainOf(mustParse(t, n1.TrustBundle().Own[:1]))
 	for _, c := range []struct {
 		shown, request string
 		forwarded      bool
@@ -43,7 +43,7 @@ func TestOnlyUsersRequestsAreForwarded(t *testing.T) {
 		{admin, "POST 10.0.0.2/quorum", false},
 		{admin, "POST 10.0.0.2" + identity.RenewPath, false},
 		{admin, "POST 10.0.0.2/%2e%2e" + identity.RenewPath, false},
-		{admin, "GET 10.0.0.2/%2e%2e" + identity.ListPath, false},
+		{admin, "GET 10.0.0.2/%2e%2e" + identity.CRLPath, false},
 		{admin, "GET 10.0.0.1/snapshot", false},
 		{node, "GET 10.0.0.2/snapshot", false},
 		{"", "GET 10.0.0.2/snapshot", false},

@@ -43,16 +43,16 @@ type Identity interface {
 	ClientTLS(node routerid.ID) *tls.Config
 }
 
-// Judge says who makes a request: the console judges by it what it shows to whom, and srrd
+// Authenticator says who makes a request: the console judges by it what it shows to whom, and srrd
 // once more what it does for whom.
-type Judge struct {
+type Authenticator struct {
 	Identity Identity
 	// Session is whose session this is.
 	Session func(ctx context.Context, secret string) (identity.User, error)
 }
 
 // User is who is at the other end, or whose request a node brings from there.
-func (j *Judge) User(r *http.Request) (identity.User, error) {
+func (j *Authenticator) User(r *http.Request) (identity.User, error) {
 	if node, ok := j.Identity.Node(*r.TLS); ok {
 		return j.brought(r, node)
 	}
@@ -64,7 +64,7 @@ func (j *Judge) User(r *http.Request) (identity.User, error) {
 }
 
 // brought is the user whose request a node brings.
-func (j *Judge) brought(r *http.Request, node string) (identity.User, error) {
+func (j *Authenticator) brought(r *http.Request, node string) (identity.User, error) {
 	shown, said := r.Header.Get(UserHeader), r.Header.Get(LoginHeader)
 	isAPI := strings.HasPrefix(r.URL.Path, "/"+api.Version+"/")
 	switch {
@@ -96,7 +96,7 @@ func vouchedFor(said, node string) (identity.User, error) {
 	if err != nil {
 		return identity.User{}, fmt.Errorf("read the user forwarded by node %s: %w", node, err)
 	}
-	via := "node " + node + ", which says " + api.Cut(api.Visible(words[2]), 128)
+	via := "node " + node + ", which says " + api.Truncate(api.Visible(words[2]), 128)
 	return identity.User{Name: words[1], Role: min(role, identity.Operator), Via: via, Token: true, Node: node}, nil
 }
 
@@ -104,7 +104,7 @@ func vouchedFor(said, node string) (identity.User, error) {
 func CallerOf(u identity.User, from string) api.Caller {
 	c := api.Caller{Name: u.Name, From: from, Via: fmt.Sprintf("%s, %s", u.Role, u.Via), Node: cmp.Or(u.Node, u.Teller)}
 	if u.Role >= identity.Operator {
-		c.Rank = api.Acts
+		c.Rank = api.PriorityOperator
 	}
 	return c
 }
@@ -112,7 +112,7 @@ func CallerOf(u identity.User, from string) api.Caller {
 // originOf is where a request comes from, also if a node brings it.
 func originOf(r *http.Request, user identity.User) string {
 	if told := r.Header.Get(FromHeader); told != "" && user.Node != "" {
-		return r.RemoteAddr + ", which says " + api.Cut(api.Visible(told), 64)
+		return r.RemoteAddr + ", which says " + api.Truncate(api.Visible(told), 64)
 	}
 	return r.RemoteAddr
 }
@@ -146,7 +146,7 @@ func (s *Server) guard(role identity.Role, next http.HandlerFunc) http.HandlerFu
 			err = fmt.Errorf("%s is %s, and this needs %s", user.Name, user.Role, role)
 		}
 		if err != nil {
-			s.opt.API.Answer(w, r, nil, &api.Error{Kind: api.KindForbidden, Text: err.Error(), Needs: role.String()})
+			s.opt.API.Respond(w, r, nil, &api.Error{Kind: api.KindForbidden, Text: err.Error(), Needs: role.String()})
 			return
 		}
 		ctx := api.WithCaller(r.Context(), CallerOf(user, originOf(r, user)))
@@ -165,7 +165,7 @@ func (s *Server) bearer(r *http.Request) (identity.User, error) {
 func (s *Server) open(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if err := restore(r); err != nil {
-			s.opt.API.Answer(w, r, nil, forbidden(err.Error()))
+			s.opt.API.Respond(w, r, nil, forbidden(err.Error()))
 			return
 		}
 		next(w, r)
@@ -174,5 +174,5 @@ func (s *Server) open(next http.HandlerFunc) http.HandlerFunc {
 
 // user says whose session it is that the bearer has.
 func (s *Server) user(w http.ResponseWriter, r *http.Request) {
-	s.opt.API.Answer(w, r, askerOf(r.Context()).User, nil)
+	s.opt.API.Respond(w, r, askerOf(r.Context()).User, nil)
 }

@@ -32,7 +32,7 @@ type Session struct {
 func (s *Server) logIn(w http.ResponseWriter, r *http.Request) {
 	var in LogIn
 	if err := api.ReadJSON(maxLogIn, w, r, &in); err != nil {
-		s.opt.API.Answer(w, r, nil, err)
+		s.opt.API.Respond(w, r, nil, err)
 		return
 	}
 	secret, pass, err := s.redeem(r.RemoteAddr, in.Token)
@@ -41,23 +41,23 @@ func (s *Server) logIn(w http.ResponseWriter, r *http.Request) {
 		if errors.Is(err, login.ErrTooOften) {
 			kind = api.KindBusy
 		}
-		s.opt.API.Answer(w, r, nil, &api.Error{Kind: kind, Text: err.Error()})
+		s.opt.API.Respond(w, r, nil, &api.Error{Kind: kind, Text: err.Error()})
 		return
 	}
-	if c, err := r.Cookie(SessionCookie); err == nil && login.Elsewhere(c.Value) != login.Elsewhere(secret) {
-		s.opt.Desk.End(c.Value)
+	if c, err := r.Cookie(SessionCookie); err == nil && login.SessionKey(c.Value) != login.SessionKey(secret) {
+		s.opt.Sessions.End(c.Value)
 	}
 	ctx := api.WithCaller(r.Context(), CallerOf(pass.User(), r.RemoteAddr))
-	s.opt.API.Written(ctx, api.Deed{What: "log in", Result: "accepted: until " + pass.Expires.UTC().Format(time.RFC3339)})
-	s.opt.API.Answer(w, r, Session{secret, time.Until(pass.Expires).Round(time.Second)}, nil)
+	s.opt.API.Record(ctx, api.AuditEntry{What: "log in", Result: "accepted: until " + pass.Expires.UTC().Format(time.RFC3339)})
+	s.opt.API.Respond(w, r, Session{secret, time.Until(pass.Expires).Round(time.Second)}, nil)
 }
 
 // redeem takes a token, or a ticket from a page of another node.
 func (s *Server) redeem(from, token string) (secret string, pass login.Pass, err error) {
 	if login.TicketOf(token) != "" {
-		return s.opt.Desk.Enter(time.Now(), Origin(from), s.opt.Snapshot().RouterID.String(), token)
+		return s.opt.Sessions.Enter(time.Now(), Origin(from), s.opt.Snapshot().RouterID.String(), token)
 	}
-	return s.opt.Desk.Redeem(time.Now(), Origin(from), from, token)
+	return s.opt.Sessions.Redeem(time.Now(), Origin(from), from, token)
 }
 
 const maxLogIn = 16 << 10
@@ -65,10 +65,10 @@ const maxLogIn = 16 << 10
 // logOut ends the session of the bearer.
 func (s *Server) logOut(w http.ResponseWriter, r *http.Request) {
 	if c, err := r.Cookie(SessionCookie); err == nil {
-		s.opt.Desk.End(c.Value)
+		s.opt.Sessions.End(c.Value)
 	}
-	s.opt.API.Written(r.Context(), api.Deed{What: "log out", Result: "accepted: the session has ended"})
-	s.opt.API.Answer(w, r, struct{}{}, nil)
+	s.opt.API.Record(r.Context(), api.AuditEntry{What: "log out", Result: "accepted: the session has ended"})
+	s.opt.API.Respond(w, r, struct{}{}, nil)
 }
 
 // byCertificate refuses who has logged in by a token: they could make tokens for
@@ -76,7 +76,7 @@ func (s *Server) logOut(w http.ResponseWriter, r *http.Request) {
 func (s *Server) byCertificate(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if askerOf(r.Context()).Token {
-			s.opt.API.Answer(w, r, nil, forbidden("a user who logged in with a token cannot create tokens: that requires a certificate, or root on the node"))
+			s.opt.API.Respond(w, r, nil, forbidden("a user who logged in with a token cannot create tokens: that requires a certificate, or root on the node"))
 			return
 		}
 		next(w, r)
@@ -86,7 +86,7 @@ func (s *Server) byCertificate(next http.HandlerFunc) http.HandlerFunc {
 // granter makes tokens for the API, in its words.
 type granter struct{ s *Server }
 
-// Grant implements api.Desk.
+// Grant implements api.SessionStore.
 func (g granter) Grant(ctx context.Context, by string, r api.LoginRequest) (api.LoginToken, error) {
 	role, err := identity.ParseRole(r.Role)
 	if err != nil {
@@ -96,9 +96,9 @@ func (g granter) Grant(ctx context.Context, by string, r api.LoginRequest) (api.
 	if a := askerOf(ctx); a != nil { // and not root, by the socket
 		maker = ChainOf(a.shown.PeerCertificates)
 	}
-	token, expires, err := g.s.opt.Desk.Issue(time.Now(), login.Grant{
+	token, expires, err := g.s.opt.Sessions.Issue(time.Now(), login.Grant{
 		Name: r.Name, Role: role, By: by, Valid: span(r.ValidSeconds), Lasts: span(r.SessionSeconds), Maker: maker,
-		Stands: func() bool { return g.s.mayGrant(maker) },
+		StillValid: func() bool { return g.s.mayGrant(maker) },
 	})
 	if err != nil {
 		return api.LoginToken{}, &api.Refusal{Rule: "login", Text: err.Error()}
@@ -115,10 +115,10 @@ func (g granter) Grant(ctx context.Context, by string, r api.LoginRequest) (api.
 
 // reachable is how browsers reach this console.
 func (s *Server) reachable(at string) string {
-	if s.opt.Keeper == nil {
+	if s.opt.Credentials == nil {
 		return at
 	}
-	p := s.opt.Keeper.Papers()
+	p := s.opt.Credentials.TrustBundle()
 	return p.Reachable(at)
 }
 
@@ -143,17 +143,17 @@ func span(seconds float64) time.Duration {
 	return 0
 }
 
-// Logins implements api.Desk.
+// Logins implements api.SessionStore.
 func (g granter) Logins() []api.Login {
 	var out []api.Login
-	for _, p := range g.s.opt.Desk.Passes(time.Now()) {
+	for _, p := range g.s.opt.Sessions.Passes(time.Now()) {
 		out = append(out, api.Login{Name: p.Name, Role: p.Role.String(), By: p.By, Session: p.ID, Node: p.Node, From: p.From, Since: p.Since, Expires: p.Expires})
 	}
 	return out
 }
 
-// EndLogins implements api.Desk.
-func (g granter) EndLogins(name string) int { return g.s.opt.Desk.Revoke(time.Now(), name) }
+// EndLogins implements api.SessionStore.
+func (g granter) EndLogins(name string) int { return g.s.opt.Sessions.Revoke(time.Now(), name) }
 
 // Origin is what counts as one of an address and port: of IPv6 a /64. What is none counts as
 // one, too.

@@ -43,5 +43,5 @@ func Process() []Metric {
 }
 
 func (s *Server) process(w http.ResponseWriter, r *http.Request) {
-	s.opt.API.Answer(w, r, Process(), nil)
+	s.opt.API.Respond(w, r, Process(), nil)
 }

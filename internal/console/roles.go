@@ -49,7 +49,7 @@ type route struct {
 // routes are for users, who may ask by the console.
 func (s *Server) routes() []route {
 	within := func(answer func(*http.Request) (any, error)) http.HandlerFunc {
-		return s.opt.API.Within(s.places, answer)
+		return s.opt.API.Limit(s.places, answer)
 	}
 	rs := []route{
 		{"GET /v1/console/user", identity.Viewer, s.user},
@@ -82,8 +82,8 @@ func (s *Server) openRoutes() []api.Route {
 		{Pattern: "POST /v1/console/sign", Handle: s.sign},
 		{Pattern: "POST /v1/console/login", Handle: s.logIn},
 		{Pattern: "POST " + enrol.Path, Handle: s.enrol},
-		{Pattern: "GET " + identity.ListPath, Handle: s.forNodes(s.opt.Lists)},
-		{Pattern: "POST " + identity.ListPath, Handle: s.forNodes(s.opt.News)},
+		{Pattern: "GET " + identity.CRLPath, Handle: s.forNodes(s.opt.ServeCRLs)},
+		{Pattern: "POST " + identity.CRLPath, Handle: s.forNodes(s.opt.ReceiveCRLs)},
 		{Pattern: "POST " + identity.RenewPath, Handle: s.forNodes(s.opt.Renew)},
 		{Pattern: "POST " + identity.ConsolePath, Handle: s.forNodes(s.opt.Certify)},
 		{Pattern: "POST " + SessionsPath, Handle: s.forNodes(http.HandlerFunc(s.hearSessions))},
@@ -111,7 +111,7 @@ func (s *Server) forNodes(next http.Handler) http.HandlerFunc {
 			return
 		}
 		if _, ok := s.opt.Identity.Node(*r.TLS); !ok {
-			s.opt.API.Answer(w, r, nil, forbidden("only nodes of the cluster may use this path"))
+			s.opt.API.Respond(w, r, nil, forbidden("only nodes of the cluster may use this path"))
 			return
 		}
 		next.ServeHTTP(w, r)

@@ -23,7 +23,7 @@ func TestEveryQuestionIsJudged(t *testing.T) {
 	fake, log := apitest.NewFake(), slog.New(slog.DiscardHandler)
 	a := api.New(fake, fake, log)
 	a.Simulate(fake)
-	s := New(Options{API: a, Snapshot: fake.Snapshot, Identity: p.Store("n1", 1), Desk: new(login.Desk), Log: log})
+	s := New(Options{API: a, Snapshot: fake.Snapshot, Identity: p.Store("n1", 1), Sessions: new(login.SessionStore), Log: log})
 	shows := func(role identity.Role) http.Header {
 		return http.Header{peerHeader: {"192.0.2.7:4711"}, shownHeader: {ChainOf(mustParse(t, p.User("anna", role).Certificate[:1]))}}
 	}

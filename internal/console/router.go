@@ -54,7 +54,7 @@ func (s *Server) show(r *http.Request) (any, error) {
 		result = "refused: " + err.Error()
 		err = &api.Refusal{Rule: "routing", Text: err.Error()}
 	}
-	s.opt.API.Written(r.Context(), api.Deed{What: "routing " + api.Cut(q.Daemon, 16) + ": " + api.Cut(q.Command, maxCommand), Result: api.Cut(result, 300)})
+	s.opt.API.Record(r.Context(), api.AuditEntry{What: "routing " + api.Truncate(q.Daemon, 16) + ": " + api.Truncate(q.Command, maxCommand), Result: api.Truncate(result, 300)})
 	return Shown{out[:min(len(out), maxOutput)], len(out) > maxOutput}, err
 }
 
@@ -157,8 +157,8 @@ func (s *Server) set(r *http.Request) (any, error) {
 		}
 		err = &api.Refusal{Rule: "routing", Text: err.Error()}
 	}
-	what := "configure " + api.Cut(q.Daemon, 16) + ", " + api.Cut(q.Place, 32) + ": " + api.Cut(shown, maxCommand)
-	s.opt.API.Written(r.Context(), api.Deed{What: what, Result: api.Cut(result, 300)})
+	what := "configure " + api.Truncate(q.Daemon, 16) + ", " + api.Truncate(q.Place, 32) + ": " + api.Truncate(shown, maxCommand)
+	s.opt.API.Record(r.Context(), api.AuditEntry{What: what, Result: api.Truncate(result, 300)})
 	return struct{}{}, err
 }
 

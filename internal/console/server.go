@@ -31,26 +31,26 @@ type Surveyor interface {
 	Survey(ctx context.Context, from routerid.ID, to ...netip.Addr) (api.Survey, error)
 }
 
-// Keeper has the certificate that the console shows, and its key.
-type Keeper interface {
-	Papers() identity.Papers
+// Credentials has the certificate that the console shows, and its key.
+type Credentials interface {
+	TrustBundle() identity.TrustBundle
 	Changes() uint64 // of the papers
 	SignHandshake(identity.Handshake) ([]byte, error)
 }
 
 // Options are what the console can ask for.
 type Options struct {
-	API      *api.Server
-	Snapshot func() api.Snapshot
-	Surveyor Surveyor
-	Identity Identity
-	Keeper   Keeper       // nil: the console is no process of its own
-	Desk     *login.Desk  // of users without a certificate
-	Enrol    http.Handler // answers nodes that have a token and no certificate yet
-	Lists    http.Handler // shows other nodes what was revoked
-	News     http.Handler // hears from them that there is more
-	Renew    http.Handler // gives other nodes new certificates
-	Certify  http.Handler // gives them certificates for their consoles
+	API         *api.Server
+	Snapshot    func() api.Snapshot
+	Surveyor    Surveyor
+	Identity    Identity
+	Credentials Credentials         // nil: the console is no process of its own
+	Sessions    *login.SessionStore // of users without a certificate
+	Enrol       http.Handler        // answers nodes that have a token and no certificate yet
+	ServeCRLs   http.Handler        // shows other nodes what was revoked
+	ReceiveCRLs http.Handler        // hears from them that there is more
+	Renew       http.Handler        // gives other nodes new certificates
+	Certify     http.Handler        // gives them certificates for their consoles
 	// Configurator changes the services of this node; nil: it is not allowed to.
 	Configurator Configurator
 	Router       Router // nil: there are no routing daemons to talk to
@@ -61,10 +61,10 @@ type Options struct {
 // Server answers the console.
 type Server struct {
 	opt        Options
-	judge      Judge
+	judge      Authenticator
 	secret     [32]byte // of the tokens in forms
-	places     *api.Places
-	forwarding *api.Places
+	places     *api.Limiter
+	forwarding *api.Limiter
 	judging    chan struct{}
 }
 
@@ -74,29 +74,29 @@ const maxJudging = 2
 
 // New makes a server, and lets the API make tokens for the login, and change services.
 func New(o Options) *Server {
-	s := &Server{opt: o, places: api.NewPlaces(maxQuestions), forwarding: api.NewPlaces(maxForwarded), judging: make(chan struct{}, maxJudging)}
-	s.judge = Judge{Identity: o.Identity, Session: func(_ context.Context, secret string) (identity.User, error) {
-		return o.Desk.User(time.Now(), secret)
+	s := &Server{opt: o, places: api.NewLimiter(maxQuestions), forwarding: api.NewLimiter(maxForwarded), judging: make(chan struct{}, maxJudging)}
+	s.judge = Authenticator{Identity: o.Identity, Session: func(_ context.Context, secret string) (identity.User, error) {
+		return o.Sessions.User(time.Now(), secret)
 	}}
 	_, _ = rand.Read(s.secret[:])
-	o.API.Admit(granter{s})
-	o.API.LetEdit(o.Configurator)
+	o.API.SetSessionStore(granter{s})
+	o.API.SetEditor(o.Configurator)
 	return s
 }
 
-// Terms are what the console must know before it can begin, and what changes of that.
-type Terms struct {
-	Papers identity.Papers `json:"papers"`
-	Secret []byte          `json:"secret"` // of the tokens in forms: they stay good when the console ends
-	Edit   bool            `json:"edit"`   // services may be changed here
-	BGP    bool            `json:"bgp"`    // host routes are announced by BGP
+// Settings are what the console must know before it can begin, and what changes of that.
+type Settings struct {
+	Papers identity.TrustBundle `json:"papers"`
+	Secret []byte               `json:"secret"` // of the tokens in forms: they stay good when the console ends
+	Edit   bool                 `json:"edit"`   // services may be changed here
+	BGP    bool                 `json:"bgp"`    // host routes are announced by BGP
 }
 
-// Terms are those of now.
-func (s *Server) Terms() Terms {
-	t := Terms{Secret: s.secret[:], Edit: s.opt.Configurator != nil, BGP: s.opt.BGP}
-	if s.opt.Keeper != nil {
-		t.Papers = s.opt.Keeper.Papers()
+// Settings are those of now.
+func (s *Server) Settings() Settings {
+	t := Settings{Secret: s.secret[:], Edit: s.opt.Configurator != nil, BGP: s.opt.BGP}
+	if s.opt.Credentials != nil {
+		t.Papers = s.opt.Credentials.TrustBundle()
 	}
 	return t
 }
@@ -109,16 +109,16 @@ func (s *Server) terms(w http.ResponseWriter, r *http.Request) {
 	out := api.NewStream(w, r)
 	defer out.Close()
 	go out.KeepAlive(r.Context())
-	sent := s.opt.Keeper.Changes()
-	if out.Send("terms", sent, s.Terms()) != nil {
+	sent := s.opt.Credentials.Changes()
+	if out.Send("terms", sent, s.Settings()) != nil {
 		return
 	}
 	for range clock.Every(r.Context(), changesEvery) {
-		now := s.opt.Keeper.Changes()
+		now := s.opt.Credentials.Changes()
 		if now == sent {
 			continue
 		}
-		if sent = now; out.Send("terms", sent, s.Terms()) != nil {
+		if sent = now; out.Send("terms", sent, s.Settings()) != nil {
 			return
 		}
 	}
@@ -134,9 +134,9 @@ func (s *Server) sign(w http.ResponseWriter, r *http.Request) {
 	err := api.ReadJSON(maxLogIn, w, r, &h)
 	var out Signature
 	if err == nil {
-		out.Signature, err = s.opt.Keeper.SignHandshake(h)
+		out.Signature, err = s.opt.Credentials.SignHandshake(h)
 	}
-	s.opt.API.Answer(w, r, out, err)
+	s.opt.API.Respond(w, r, out, err)
 }
 
 // BindingHeader has what binds an enrolment to the connection that the console has with the
@@ -171,8 +171,8 @@ func (s *Server) survey(r *http.Request) (any, error) {
 	return s.opt.Surveyor.Survey(ctx, q.From, q.To...)
 }
 
-// Carried is a command that the console has carried to another node.
-type Carried struct {
+// ForwardedCommand is a command that the console has carried to another node.
+type ForwardedCommand struct {
 	Node    string `json:"node"`
 	What    string `json:"what"`
 	Service string `json:"service,omitempty"`
@@ -181,10 +181,10 @@ type Carried struct {
 
 // carried writes it down.
 func (s *Server) carried(w http.ResponseWriter, r *http.Request) {
-	var c Carried
+	var c ForwardedCommand
 	err := api.ReadJSON(maxLogIn, w, r, &c)
 	if err == nil {
-		s.opt.API.Written(r.Context(), api.Deed{What: "on " + api.Cut(c.Node, 64) + ": " + api.Cut(c.What, 300), Service: api.Cut(c.Service, 64), Result: api.Cut(c.Result, 600)})
+		s.opt.API.Record(r.Context(), api.AuditEntry{What: "on " + api.Truncate(c.Node, 64) + ": " + api.Truncate(c.What, 300), Service: api.Truncate(c.Service, 64), Result: api.Truncate(c.Result, 600)})
 	}
-	s.opt.API.Answer(w, r, struct{}{}, err)
+	s.opt.API.Respond(w, r, struct{}{}, err)
 }

@@ -18,8 +18,8 @@ const SessionsPath = "/api/v1/sessions"
 
 // told is a part of what a node tells.
 type told struct {
-	Sessions []login.Told  `json:"sessions,omitempty"`
-	Ended    []login.Ended `json:"ended,omitempty"`
+	Sessions []login.SharedSession `json:"sessions,omitempty"`
+	Ended    []login.Ended         `json:"ended,omitempty"`
 }
 
 // What fits into one request: a session has up to five certificates.
@@ -30,11 +30,11 @@ const (
 )
 
 // SessionsState grows with each change of Sessions. It is 0 before somebody has logged in.
-func (s *Server) SessionsState() uint64 { return s.opt.Desk.Changes() }
+func (s *Server) SessionsState() uint64 { return s.opt.Sessions.Changes() }
 
 // Sessions are what another node has to be told, in parts.
 func (s *Server) Sessions(node routerid.ID) (parts [][]byte) {
-	sessions, ended := s.opt.Desk.Tell(time.Now(), node.String())
+	sessions, ended := s.opt.Sessions.Export(time.Now(), node.String())
 	for part := range slices.Chunk(sessions, perTold) {
 		parts = append(parts, encode(told{Sessions: part}))
 	}
@@ -56,19 +56,19 @@ func (s *Server) hearSessions(w http.ResponseWriter, r *http.Request) {
 	err := api.ReadJSON(maxTold, w, r, &in)
 	node, _ := s.opt.Identity.Node(*r.TLS) // forNodes has looked
 	by := *r.TLS
-	s.opt.Desk.HearEnded(time.Now(), in.Ended)
+	s.opt.Sessions.ImportEnded(time.Now(), in.Ended)
 	for i := range in.Sessions {
 		t := &in.Sessions[i]
-		t.By, t.From = api.Visible(t.By), api.Cut(api.Visible(t.From), 64)
-		err = errors.Join(err, s.opt.Desk.Hear(time.Now(), node, t, func() bool {
+		t.By, t.From = api.Visible(t.By), api.Truncate(api.Visible(t.From), 64)
+		err = errors.Join(err, s.opt.Sessions.Import(time.Now(), node, t, func() bool {
 			_, ok := s.opt.Identity.Node(by)
 			return ok && s.mayGrant(t.Maker)
 		}))
 	}
 	if err != nil {
-		err = &api.Error{Kind: api.KindInvalid, Text: api.Cut(err.Error(), 300)}
+		err = &api.Error{Kind: api.KindInvalid, Text: api.Truncate(err.Error(), 300)}
 	}
-	s.opt.API.Answer(w, r, struct{}{}, err)
+	s.opt.API.Respond(w, r, struct{}{}, err)
 }
 
 // ReceiveSessions answers POST SessionsPath on the peer port, where nodes with peers send their sessions.

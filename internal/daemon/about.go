@@ -101,7 +101,7 @@ func (d *Daemon) certificates(now time.Time) []api.Certificate {
 		warnings[name] = cmp.Or(warnings[name], fmt.Sprintf("%s: %s", w.Text, w.Advice))
 	}
 	out := []api.Certificate{}
-	for _, h := range d.identity.Holdings() {
+	for _, h := range d.identity.Inventory() {
 		out = append(out, api.Certificate{
 			File: h.File, Subject: h.Subject, Issuer: h.Issuer, Serial: h.Serial, Begins: h.Begins, Ends: h.Ends, Names: h.Names, Warning: warnings[h.File],
 		})

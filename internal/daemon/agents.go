@@ -113,7 +113,7 @@ const validateTimeout = 10 * time.Second
 func (Prober) CheckAgent(ctx context.Context, s kinds.Spec) error {
 	ctx, cancel := context.WithTimeout(ctx, validateTimeout)
 	defer cancel()
-	return s.Look(ctx)
+	return s.Validate(ctx)
 }
 
 // OwnTimeouts asks the service.

@@ -18,7 +18,7 @@ type around struct {
 	heard  uint64 // how often the medium has said something
 	of     sources
 	at     time.Duration
-	others *frr.Others
+	others *frr.RemoteState
 	untold bool // the announcer has not heard of them since the last beat
 }
 
@@ -53,7 +53,7 @@ func (d *Daemon) lookAround(now time.Duration) {
 func (d *Daemon) tellAround() {
 	if d.around.untold {
 		d.around.untold = false
-		d.ospf.See(d.around.others)
+		d.ospf.SetRemote(d.around.others)
 	}
 }
 
@@ -83,9 +83,9 @@ func (d *Daemon) servedElsewhere() (all []served) {
 }
 
 // others is that for the announcer.
-func (d *Daemon) others(there map[netip.Addr][]frr.HostRoute, all []served) *frr.Others {
+func (d *Daemon) others(there map[netip.Addr][]frr.HostRoute, all []served) *frr.RemoteState {
 	known := d.core.Others()
-	o := &frr.Others{Routes: there, Up: map[routerid.ID]bool{}, Serving: make([]frr.Serving, 0, len(all))}
+	o := &frr.RemoteState{Routes: there, Up: map[routerid.ID]bool{}, Serving: make([]frr.Serving, 0, len(all))}
 	for _, routes := range there {
 		for _, r := range routes {
 			o.Up[r.Router] = known.Up(r.Router)

@@ -42,7 +42,7 @@ func TestRefusedDeedsAreCounted(t *testing.T) {
 			return out
 		}
 		did := func(name, what, result string) {
-			d.audit(api.Deed{Caller: api.Caller{Name: name, Via: "certificate 1", From: "10.0.0.9:4"}, What: what, Result: result})
+			d.audit(api.AuditEntry{Caller: api.Caller{Name: name, Via: "certificate 1", From: "10.0.0.9:4"}, What: what, Result: result})
 		}
 		for range 1000 {
 			did("olga", "explode", "invalid: no such verb")
@@ -85,7 +85,7 @@ func TestNamesThatANodeBrings(t *testing.T) {
 		users = append(users, identity.User{Name: fmt.Sprint("u", i), Node: "n2"}, told.User())
 	}
 	for _, u := range users {
-		d.audit(api.Deed{Caller: console.CallerOf(u, ""), What: "drain", Result: "refused: no"})
+		d.audit(api.AuditEntry{Caller: console.CallerOf(u, ""), What: "drain", Result: "refused: no"})
 	}
 	if err := d.auditor.trail.Close(t.Context()); err != nil {
 		t.Fatal(err)

@@ -431,7 +431,7 @@ func TestSilentNewcomer(t *testing.T) {
 		return err == nil && checks.late[target{"web", added}] != nil
 	}
 	for i, want := range []string{"", "web: nothing answers at a new address: 10.1.0.2", ""} {
-		look := checking.Late{Of: says(checking.Downf("refused")), Heard: d.checkers.late[target{"web", added}]}
+		look := checking.NewAddress{Of: says(checking.Downf("refused")), History: d.checkers.late[target{"web", added}]}
 		if i == 2 {
 			look.Of = says(checking.Upf("connected"))
 		}

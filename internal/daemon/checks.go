@@ -54,8 +54,8 @@ func checkEvery(s *config.Service, every time.Duration) time.Duration {
 // checkerSet is the checks of one configuration.
 type checkerSet struct {
 	byName map[string]checking.Check
-	specs  map[string]string          // what each was made from
-	late   map[target]*checking.Heard // see checking.Late
+	specs  map[string]string                   // what each was made from
+	late   map[target]*checking.AddressHistory // see checking.NewAddress
 }
 
 // target is one of those that a service is checked at.
@@ -68,9 +68,9 @@ type target struct {
 // unchanged definition keeps its check, because another pointer is another check
 // to the scheduler.
 func (d *Daemon) prepareCheckers(services []config.Service, agents agentSet) (checkerSet, error) {
-	next := checkerSet{map[string]checking.Check{}, map[string]string{}, map[target]*checking.Heard{}}
+	next := checkerSet{map[string]checking.Check{}, map[string]string{}, map[target]*checking.AddressHistory{}}
 	maps.Copy(next.late, d.checkers.late)
-	maps.DeleteFunc(next.late, func(t target, _ *checking.Heard) bool {
+	maps.DeleteFunc(next.late, func(t target, _ *checking.AddressHistory) bool {
 		asked := slices.ContainsFunc(services, func(s config.Service) bool { return s.Name == t.service && slices.Contains(s.Check.Targets, t.at) })
 		return !asked || d.inactive(t.service)
 	})
@@ -95,7 +95,7 @@ func (d *Daemon) prepareCheckers(services []config.Service, agents agentSet) (ch
 	return next, nil
 }
 
-func (d *Daemon) makeChecker(s *config.Service, own agent.Agent, late map[target]*checking.Heard) (checking.Check, error) {
+func (d *Daemon) makeChecker(s *config.Service, own agent.Agent, late map[target]*checking.AddressHistory) (checking.Check, error) {
 	c := &s.Check
 	switch c.Kind {
 	case config.CheckNone:
@@ -108,7 +108,7 @@ func (d *Daemon) makeChecker(s *config.Service, own agent.Agent, late map[target
 			return nil, err
 		}
 		bound := process.Bound{Service: host, Command: process.Command{Argv: c.Command, Recall75: true}}
-		return &checking.Primitive{Caller: command{bound, safepath.NewLook(safepath.Program, c.Command[0])}, Request: d.checkRequest(s)}, nil
+		return &checking.Primitive{Caller: command{bound, safepath.NewChecker(safepath.Program, c.Command[0])}, Request: d.checkRequest(s)}, nil
 	}
 	all := &checking.All{}
 	for _, t := range c.Targets {
@@ -118,10 +118,10 @@ func (d *Daemon) makeChecker(s *config.Service, own agent.Agent, late map[target
 		}
 		key := target{s.Name, t}
 		if d.comesLate(s, t.Addr()) {
-			late[key] = new(checking.Heard)
+			late[key] = new(checking.AddressHistory)
 		}
 		if heard := late[key]; heard != nil {
-			all.Checks = slices.Insert(all.Checks, 0, checking.Check(&checking.Late{Of: one, Heard: heard})) // its text is shown first
+			all.Checks = slices.Insert(all.Checks, 0, checking.Check(&checking.NewAddress{Of: one, History: heard})) // its text is shown first
 			continue
 		}
 		all.Checks = append(all.Checks, one)
@@ -141,12 +141,12 @@ func (d *Daemon) comesLate(s *config.Service, a netip.Addr) bool {
 // command is a check by a program, which is looked at before each call, as an agent's is.
 type command struct {
 	bound process.Bound
-	look  *safepath.Look
+	look  *safepath.Checker
 }
 
 // Call implements checking.Caller.
 func (c command) Call(ctx context.Context, req agent.Request) service.Result {
-	if err := c.look.Within(ctx, req.Timeout); err != nil {
+	if err := c.look.Check(ctx, req.Timeout); err != nil {
 		return process.CannotRun(err)
 	}
 	return c.bound.Call(ctx, req)

@@ -44,4 +44,4 @@ func shortContext() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.Background(), closeTimeout)
 }
 
-func tellSystemd(state string) { sdnotify.Tell(state) }
+func tellSystemd(state string) { sdnotify.Notify(state) }

@@ -34,7 +34,7 @@ func (d *Daemon) openConfig(prober config.Prober) error {
 	if err != nil {
 		return &ConfigError{Path: d.opt.Config, Err: err}
 	}
-	for _, p := range c.Unexamined {
+	for _, p := range c.Unvalidated {
 		if p.Missing != nil {
 			d.log.Warn("part of the configuration is missing on this host; srrd starts and waits for it", "err", p)
 			continue
@@ -48,7 +48,7 @@ func (d *Daemon) openConfig(prober config.Prober) error {
 
 // logDoubts: what is in force, and probably not meant so.
 func (d *Daemon) logDoubts() {
-	for _, p := range d.cfg.Doubts {
+	for _, p := range d.cfg.Warnings {
 		d.log.Warn("the configuration contains a probable mistake", "err", p)
 	}
 }
@@ -63,7 +63,7 @@ func (d *Daemon) configAlarms() (alarms []api.Alarm) {
 		}
 		alarms = append(alarms, api.NewAlarm(alarm.Unexamined, a))
 	}
-	if some := d.current(d.cfg.Doubts); len(some) > 0 {
+	if some := d.current(d.cfg.Warnings); len(some) > 0 {
 		alarms = append(alarms, api.NewAlarm(alarm.Doubtful, api.Alarm{Text: firstOf(some), Advice: config.HowToCheck(d.opt.Config)}))
 	}
 	mistakes := d.edits.mistakes
@@ -85,7 +85,7 @@ func (d *Daemon) configAlarms() (alarms []api.Alarm) {
 
 // stillUnexamined leaves out the interfaces, files and units that have come since the start.
 func (d *Daemon) stillUnexamined() config.Problems {
-	return slices.DeleteFunc(d.current(d.cfg.Unexamined), func(p config.Problem) bool {
+	return slices.DeleteFunc(d.current(d.cfg.Unvalidated), func(p config.Problem) bool {
 		if s, ofService := d.applied.states[p.Awaits]; ofService {
 			return s.Unable == nil
 		}

@@ -51,7 +51,7 @@ func (c *configurator) plan(ctx context.Context, name, text string) (config.Plan
 	c.d.awaitDeactivation(ctx, next)
 	var plan config.Plan
 	var known config.Problems
-	if err := c.d.inLoop(ctx, func() { plan, known = config.PlanReload(c.d.cfg, next, c.d.running()), c.d.cfg.Doubts }); err != nil {
+	if err := c.d.inLoop(ctx, func() { plan, known = config.PlanReload(c.d.cfg, next, c.d.running()), c.d.cfg.Warnings }); err != nil {
 		return config.Plan{}, err
 	}
 	if list := newDoubts(next, name, known); len(list) > 0 {
@@ -102,7 +102,7 @@ func (c *configurator) Save(ctx context.Context, name, text string) (api.Reply, 
 // written anew has to be beyond doubt, although srrd would start with it.
 func newDoubts(next *config.Config, name string, known config.Problems) (list []string) {
 	s := next.Service(name)
-	for _, p := range next.Doubts {
+	for _, p := range next.Warnings {
 		if s != nil && (p.File == s.Where.File || !slices.ContainsFunc(known, func(k config.Problem) bool { return k.Message == p.Message })) {
 			list = append(list, p.Error())
 		}

@@ -29,11 +29,11 @@ func (d *Daemon) confirmStopped(ctx context.Context, c api.Command) (api.Reply, 
 
 // stopped tells the voters, and says what came of it.
 func (l *leases) stopped(ctx context.Context, service, node string) (string, error) {
-	done := make(chan *lease.Word, 1)
+	done := make(chan *lease.StopConfirmation, 1)
 	if err := l.do(ctx, func(now time.Duration) {
-		w := l.holdings.Stopped(now, service, node)
+		w := l.holdings.ConfirmStop(now, service, node)
 		l.council.errands = append(l.council.errands, func(now time.Duration) bool {
-			over := w.Go(now) != lease.Asking
+			over := w.Poll(now) != lease.Pending
 			if over {
 				done <- w
 			}
@@ -50,7 +50,7 @@ func (l *leases) stopped(ctx context.Context, service, node string) (string, err
 	}
 }
 
-func told(w *lease.Word, service, node string) (string, error) {
+func told(w *lease.StopConfirmation, service, node string) (string, error) {
 	refuse := func(advice, format string, args ...any) (string, error) {
 		return "", &api.Refusal{Rule: "lease", Text: fmt.Sprintf(format, args...), Advice: advice}
 	}
@@ -63,9 +63,9 @@ func told(w *lease.Word, service, node string) (string, error) {
 		return text, nil
 	case lease.NotHeld:
 		return fmt.Sprintf("no node holds the lease of %s: the next node may start it now", service), nil
-	case lease.Elsewhere:
+	case lease.HeldElsewhere:
 		return refuse("srrctl explain "+service, "%s holds the lease of %s, not %s", w.Holder, service, node)
-	case lease.Forgotten:
+	case lease.VotersRestarted:
 		return refuse("wait; no action is needed", "recently restarted voters honor any lease that they may have granted before, for at most one lease time")
 	}
 	return refuse("srrctl quorum", "no quorum: %s's lease of %s cannot be revoked, and no node can start the service", node, service)

@@ -34,11 +34,11 @@ func (d *Daemon) openConsole() {
 	ca := filepath.Join(d.cfg.Paths.PKI, identity.DirCA)
 	d.consoleID = d.openConsoleIdentity()
 	o := console.Options{
-		API: d.server, Snapshot: (&backend{d}).Snapshot, Surveyor: d.lsdb, Identity: d.identity, Keeper: d.consoleID, Desk: new(login.Desk),
-		Enrol:   &enrol.Handler{Dir: ca, Log: d.log},
-		Renew:   &enrol.Renewer{Dir: ca, Node: d.identity.Node, Log: d.log},
-		Certify: d.consoleID.issuer,
-		Lists:   http.HandlerFunc(d.identity.ServeLists), News: http.HandlerFunc(d.hearOfList), Router: d.vty, BGP: d.cfg.Routing.BGP, Log: d.log,
+		API: d.server, Snapshot: (&backend{d}).Snapshot, Surveyor: d.lsdb, Identity: d.identity, Credentials: d.consoleID, Sessions: new(login.SessionStore),
+		Enrol:     &enrol.Handler{Dir: ca, Log: d.log},
+		Renew:     &enrol.Renewer{Dir: ca, Node: d.identity.Node, Log: d.log},
+		Certify:   d.consoleID.issuer,
+		ServeCRLs: http.HandlerFunc(d.identity.ServeCRLs), ReceiveCRLs: http.HandlerFunc(d.hearOfList), Router: d.vty, BGP: d.cfg.Routing.BGP, Log: d.log,
 	}
 	if d.cfg.Console.Edit {
 		o.Configurator = &configurator{d, d.cfg.Paths.State}
@@ -67,7 +67,7 @@ func (d *Daemon) runConsole(ctx context.Context, address string) {
 		}
 		d.consoleFault(text)
 	}
-	subprocess.Keep(ctx, "console", d.log, ends, func(ctx context.Context) error { return d.oneConsole(ctx, l) })
+	subprocess.Supervise(ctx, "console", d.log, ends, func(ctx context.Context) error { return d.oneConsole(ctx, l) })
 }
 
 // consoleFault is why nobody has a console here, for longer than somebody waits; "": they have.

@@ -66,7 +66,7 @@ func (d *Daemon) certifyConsole(ctx context.Context) error {
 	if err == nil {
 		return nil
 	}
-	if errors.Is(err, enrol.ErrElsewhere) {
+	if errors.Is(err, enrol.ErrNotCAHost) {
 		err = errNoConsoleIssuer
 	}
 	for _, n := range d.consoles() {
@@ -76,7 +76,7 @@ func (d *Daemon) certifyConsole(ctx context.Context) error {
 		switch e := enrol.CertifyConsole(ctx, d.identity, d.consoleID.Console, n.RouterID, n.Console); {
 		case e == nil:
 			return nil
-		case !errors.Is(e, enrol.ErrElsewhere):
+		case !errors.Is(e, enrol.ErrNotCAHost):
 			err = e
 		}
 	}
@@ -86,7 +86,7 @@ func (d *Daemon) certifyConsole(ctx context.Context) error {
 // consoleFindings say which key the console uses. The node's is a notice, not a warning: it is the
 // normal state during an upgrade.
 func (d *Daemon) consoleFindings() []doctor.Finding {
-	if d.consoleID == nil || !d.identity.Speaks() {
+	if d.consoleID == nil || !d.identity.HasNodeCertificate() {
 		return nil
 	}
 	f := doctor.Finding{Name: "console key", Level: doctor.OK, Is: "the console has its own certificate"}

@@ -26,7 +26,7 @@ type council struct {
 // sight is what people see of voters and leases. Nobody changes it.
 type sight struct {
 	set       lease.Set
-	voters    []lease.Attendance
+	voters    []lease.VoterStatus
 	reached   bool
 	changing  bool
 	problem   string // what that change waits for
@@ -65,8 +65,8 @@ func (l *leases) show(now time.Duration) {
 	}
 	c.dated = now
 	s := &sight{
-		set: l.holdings.Voters(), voters: l.holdings.Attendance(), reached: l.holdings.Reaches(now),
-		units: l.holdings.Known(), unfenced: c.unfenced, unfounded: l.holdings.Unfounded(),
+		set: l.holdings.Voters(), voters: l.holdings.VoterStatuses(), reached: l.holdings.HasQuorum(now),
+		units: l.holdings.Statuses(), unfenced: c.unfenced, unfounded: l.holdings.BootstrapConflict(),
 	}
 	if c.fenceless.Load() {
 		s.unfenced = "the fence process, which stops them if srrd fails, keeps exiting"

@@ -267,8 +267,8 @@ func (d *Daemon) openCore(ctx context.Context) error {
 	}
 	d.server = api.New(&backend{d}, &inspector{d}, d.log)
 	d.server.Simulate(&simulator{d})
-	d.server.Describe(&host{d})
-	d.server.Govern(electorate{d})
+	d.server.SetHost(&host{d})
+	d.server.SetQuorumAdmin(electorate{d})
 	d.server.Audit = d.audit
 	d.openConsole()
 	d.openNotices()
@@ -286,7 +286,7 @@ func (d *Daemon) newCore(o node.Options) {
 func (d *Daemon) options() node.Options {
 	return node.Options{
 		Cluster: d.cfg.Cluster, Name: d.cfg.Name, RouterID: d.cfg.RouterID, Boot: d.boot,
-		Seed: d.seed, Software: d.opt.Software, Console: d.cfg.Console.Told, Services: specs(d.cfg),
+		Seed: d.seed, Software: d.opt.Software, Console: d.cfg.Console.Advertised, Services: specs(d.cfg),
 		AloneAfter: d.cfg.Join.AloneAfter, StartCutOff: d.cfg.Join.StartWhenCutOff,
 		ParallelStarts: d.cfg.ParallelStarts, LeaveGrace: d.cfg.LeaveGrace, DetachFor: d.cfg.DetachFor,
 		Awaited: d.awaited(), Direct: d.cfg.Direct,
@@ -310,7 +310,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	d.publish()
 	go preflight.Report(background, d.send)
 	if d.peers != nil && !d.direct {
-		go d.openPeers().RunPapers(background, func(why string) { d.listenFault("peers", why) })
+		go d.openPeers().RunPKI(background, func(why string) { d.listenFault("peers", why) })
 	}
 	go d.serve(background)
 	answered := make(chan struct{})
@@ -443,10 +443,10 @@ func (d *Daemon) mediumEvent(e discovery.Event) {
 	case discovery.Polled:
 		d.lsdb.untold.Store(e.Err != nil)
 	case discovery.Up:
-		d.ospf.Began()
+		d.ospf.OSPFdStarted()
 		d.inLoopSoon(d.applier.RouteAgain)
 	case discovery.Down:
-		d.ospf.Ended()
+		d.ospf.OSPFdStopped()
 	case discovery.Reachable:
 		d.lan.Repeat()
 	case discovery.Seen:

@@ -48,7 +48,7 @@ func (d *Daemon) adoptHooks() {
 		if i := slices.IndexFunc(old, func(o *hookedService) bool { return o.Name == s.Name }); i >= 0 {
 			next.Tracker = old[i].Tracker
 		} else {
-			next.Told = h.runner.Told(s.Name)
+			next.Told = h.runner.LastState(s.Name)
 		}
 		for _, m := range d.inOrder {
 			if m == s || m.Critical && m.Unit() == s.Unit() {
@@ -72,7 +72,7 @@ func (d *Daemon) runHooks() {
 					n.Commands = append(n.Commands, h.Command)
 				}
 			}
-			d.hooked.runner.Tell(n)
+			d.hooked.runner.Notify(n)
 		}
 	}
 }

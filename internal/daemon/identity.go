@@ -45,11 +45,11 @@ func CheckIdentity(path string) error {
 			return err
 		}
 	}
-	if len(c.Quorum.Voters) > 0 && !s.Speaks() {
+	if len(c.Quorum.Voters) > 0 && !s.HasNodeCertificate() {
 		return fmt.Errorf("quorum: this node has no certificate for the quorum protocol (%s): enroll it with srrctl join, using a token from srrctl token %s",
 			filepath.Join(c.Paths.PKI, identity.FileNode), c.Name)
 	}
-	if c.Direct && !s.Speaks() {
+	if c.Direct && !s.HasNodeCertificate() {
 		return fmt.Errorf("peers: this node has no certificate to connect to its peers (%s): %s", filepath.Join(c.Paths.PKI, identity.FileNode), direct.HowToEnrol)
 	}
 	return canSign(c, s)
@@ -112,7 +112,7 @@ func (d *Daemon) certificateAlarms(now time.Time) (out []api.Alarm) {
 		}
 		out = append(out, api.NewAlarm(alarm.Certificate, a))
 	}
-	if len(out) == 0 && !d.identity.Speaks() { // to the store, a file that was missing at the start is no damage
+	if len(out) == 0 && !d.identity.HasNodeCertificate() { // to the store, a file that was missing at the start is no damage
 		if err := lostFile(d.cfg.Paths.PKI); err != nil {
 			out = append(out, api.NewAlarm(alarm.Certificate, api.Alarm{Text: err.Error()}))
 		}

@@ -74,7 +74,7 @@ func bindFindings(services []config.Service) []doctor.Finding {
 // hurriedUnits are those that get less time than they say that they need.
 func hurriedUnits(ctx context.Context, services []config.Service, prober config.Prober) (all []doctor.Finding) {
 	for i := range services {
-		for _, h := range services[i].Hurried(ctx, prober) {
+		for _, h := range services[i].ShortTimeouts(ctx, prober) {
 			all = append(all, doctor.Finding{
 				Name: "unit-timeout", On: services[i].Name, Level: doctor.Warn, Is: h.Error(), Want: h.Hint(),
 				Gain: "the service is not killed before it has shut down, so no crash recovery is needed",

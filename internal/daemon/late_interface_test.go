@@ -11,7 +11,7 @@ import (
 
 func TestWarningEndsWhenTheInterfaceComes(t *testing.T) {
 	service := netip.MustParseAddr("192.0.2.80")
-	d := &Daemon{cfg: &config.Config{Unexamined: config.Problems{
+	d := &Daemon{cfg: &config.Config{Unvalidated: config.Problems{
 		{Message: "a service's", Awaits: service},
 		{Message: "has come", Awaits: netip.MustParseAddr("127.0.0.1")},
 		{Message: "stays away", Awaits: netip.MustParseAddr("203.0.113.77")},

@@ -30,11 +30,11 @@ type leases struct {
 	length time.Duration
 	*toEnd
 
-	holdings *lease.Holdings
+	holdings *lease.Manager
 	voter    *witness.Voter // nil: this node does not vote
 	abstains string         // why it does not, although it is a voter
-	carrier  *votes.Carrier
-	fence    *enforcer.Fence
+	carrier  *votes.Client
+	fence    *enforcer.Client
 	wants    chan map[string]lease.Want // capacity 1: the last one counts
 	changes  chan func()                // of toEnd
 	disk     func() journal.Status
@@ -62,7 +62,7 @@ type leases struct {
 
 // fencing is the fence, with what the last srrd has left under a lease.
 type fencing struct {
-	fence   *enforcer.Fence // nil: there are no voters
+	fence   *enforcer.Client // nil: there are no voters
 	left    []enforcer.Unit
 	council *council
 }
@@ -110,11 +110,11 @@ func (d *Daemon) openLeases(f fencing) error {
 			set = known
 		}
 	}
-	l.carrier = votes.NewCarrier(d.cfg.Name, voter, d.identity, l.heard, d.log)
+	l.carrier = votes.NewClient(d.cfg.Name, voter, d.identity, l.heard, d.log)
 	d.closers.add("connection to the voters", func() error { l.carrier.Close(); return nil })
 	now := bootTime()
 	// No two lives of srrd may begin with close numbers.
-	l.holdings = lease.NewHoldings(now, lease.NewAsker(d.cfg.Name, rand.Uint64()>>1, set), d.cfg.Quorum.Members(), l.length)
+	l.holdings = lease.NewManager(now, lease.NewProposer(d.cfg.Name, rand.Uint64()>>1, set), d.cfg.Quorum.Members(), l.length)
 	for _, u := range l.regrouped(f.left) {
 		l.adopt(now, &u)
 	}
@@ -176,7 +176,7 @@ func (l *leases) want(wants map[service.Unit]node.WantLease) {
 	}
 	next := make(map[string]lease.Want, len(wants))
 	for u, w := range wants {
-		next[u.String()] = lease.Want{Services: w.Services, Free: w.Free, Fast: l.fast[u.String()], Kept: w.Kept}
+		next[u.String()] = lease.Want{Services: w.Services, Free: w.Free, Fast: l.fast[u.String()], NoReacquire: w.Kept}
 	}
 	select {
 	case <-l.wants:
@@ -185,11 +185,11 @@ func (l *leases) want(wants map[service.Unit]node.WantLease) {
 	l.wants <- next
 }
 
-// heard is a votes.Hearer. What has come together costs one step, and one look at the clock.
-func (l *leases) heard(ctx context.Context, from string, answers []lease.Answer) {
+// heard is a votes.ResponseHandler. What has come together costs one step, and one look at the clock.
+func (l *leases) heard(ctx context.Context, from string, answers []lease.Response) {
 	_ = l.do(ctx, func(now time.Duration) { // It fails only when srrd ends, and nobody needs them then.
 		for i := range answers {
-			l.holdings.Hear(now, from, &answers[i])
+			l.holdings.HandleResponse(now, from, &answers[i])
 		}
 	})
 }
@@ -249,7 +249,7 @@ func (d *Daemon) reconfigureLeases() {
 		l.holdings.Watch(bootTime(), mirrored)
 		next.follow(l.toEnd, l.guarded)
 		l.toEnd = next
-		held := l.holdings.Known()
+		held := l.holdings.Statuses()
 		for name := range next.units {
 			if s := held[name]; s.Held { // the core may have forgotten the unit meanwhile
 				l.tellGuarded(lease.Change{Unit: name, Status: s})
@@ -274,12 +274,12 @@ func (l *leases) step() {
 	}
 	l.holdings.Tick(now)
 	if l.voter != nil {
-		l.voter.Knows(l.holdings.Voters())
+		l.voter.ObserveSet(l.holdings.Voters())
 	}
 	l.tendMirrors(now)
 	l.resyncs.tend(now, l.mirrored, len(l.council.errands) > 0)
 	l.council.runErrands(now)
-	l.carrier.Send(l.holdings.Letters())
+	l.carrier.Send(l.holdings.Envelopes())
 	l.news(now)
 }
 
@@ -317,7 +317,7 @@ func (l *leases) news(now time.Duration) {
 	if taken { // one list for all: after the loss of a node they are hundreds
 		l.arm()
 	}
-	if lost := !l.holdings.Reaches(now); lost != l.lost {
+	if lost := !l.holdings.HasQuorum(now); lost != l.lost {
 		l.lost = lost
 		l.send(node.Quorum{Lost: lost})
 	}

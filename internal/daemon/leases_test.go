@@ -87,7 +87,7 @@ func TestAnotherGroupInTheFile(t *testing.T) {
 	named := func(names ...string) enforcer.Unit { return enforcer.Unit{Systemd: names} }
 	l := &leases{
 		toEnd:   ending(map[string]enforcer.Unit{"group books": named("disk", "ledger"), "sql": named("sql"), "group post": named("mail")}),
-		guarded: map[string]lease.Status{}, holdings: lease.NewHoldings(0, lease.NewAsker("n1", 1, lease.Set{}), nil, 10*time.Second),
+		guarded: map[string]lease.Status{}, holdings: lease.NewManager(0, lease.NewProposer("n1", 1, lease.Set{}), nil, 10*time.Second),
 	}
 	l.named = map[string]string{"disk": "group books", "ledger": "group books", "sql": "sql", "mail": "group post"}
 	for _, u := range l.regrouped([]enforcer.Unit{
@@ -100,13 +100,13 @@ func TestAnotherGroupInTheFile(t *testing.T) {
 	}
 	l.holdings.Set(3*time.Second, map[string]lease.Want{
 		"group books": {Services: []string{"disk", "ledger"}}, "sql": {Services: []string{"sql"}},
-		"group db": {Services: []string{"gone"}, Kept: true}, "group post": {Services: []string{"mail"}},
+		"group db": {Services: []string{"gone"}, NoReacquire: true}, "group post": {Services: []string{"mail"}},
 	})
 	l.holdings.Changes(3 * time.Second)
 	adopted := at(1)
 	adopted.Stop = adopted.Kill // the new srrd has until then to renew
 	for name, epochs := range map[string]map[string]uint64{"group books": {"disk": 4, "ledger": 3}, "sql": {"sql": 6}, "group db": {"gone": 5}} {
-		if s := l.holdings.Known()[name]; !s.Held || !maps.Equal(s.Epochs, epochs) || s.Deadlines != adopted {
+		if s := l.holdings.Statuses()[name]; !s.Held || !maps.Equal(s.Epochs, epochs) || s.Deadlines != adopted {
 			t.Errorf("the lease of %s: %+v", name, s)
 		}
 		s := l.guarded[name]
@@ -151,15 +151,15 @@ func TestFenceAt(t *testing.T) {
 // TestAnswersAtTheEnd count for as long as leases are renewed, which is longer than srrd decides anything.
 func TestAnswersAtTheEnd(t *testing.T) {
 	voters := []lease.Member{{Node: "n2"}}
-	l := &leases{council: newCouncil(), holdings: lease.NewHoldings(0, lease.NewAsker("n1", 1, lease.Set{Version: 1, Members: voters}), voters, time.Minute)}
+	l := &leases{council: newCouncil(), holdings: lease.NewManager(0, lease.NewProposer("n1", 1, lease.Set{Version: 1, Members: voters}), voters, time.Minute)}
 	ctx, end := context.WithCancel(t.Context())
 	go func() { (<-l.council.asked)(time.Hour) }()
-	l.heard(ctx, "n2", []lease.Answer{{Verdict: lease.Yes}})
-	if !l.holdings.Reaches(time.Hour) {
+	l.heard(ctx, "n2", []lease.Response{{Verdict: lease.Yes}})
+	if !l.holdings.HasQuorum(time.Hour) {
 		t.Error("an answer is lost")
 	}
 	end()
-	l.heard(ctx, "n2", []lease.Answer{{Verdict: lease.Yes}}) // and nobody hangs
+	l.heard(ctx, "n2", []lease.Response{{Verdict: lease.Yes}}) // and nobody hangs
 }
 
 // TestDiskHangs: what runs is not ended because the state cannot be saved, only if the disk is silent.

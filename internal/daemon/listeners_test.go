@@ -50,7 +50,7 @@ func TestPortsInUse(t *testing.T) {
 	defer cancel()
 	running.Go(func() { d.voter.Run(ctx) })
 	running.Go(func() { d.watchVotePort(ctx) })
-	running.Go(func() { d.openPeers().RunPapers(ctx, func(why string) { d.listenFault("peers", why) }) })
+	running.Go(func() { d.openPeers().RunPKI(ctx, func(why string) { d.listenFault("peers", why) }) })
 	await := func(alarms int) {
 		t.Helper()
 		for len(d.alarms) != alarms {

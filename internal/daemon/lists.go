@@ -25,7 +25,7 @@ func (d *Daemon) newCertSync() *certsync.Syncer {
 	})
 }
 
-// hearOfList answers POST identity.ListPath of an authenticated node.
+// hearOfList answers POST identity.CRLPath of an authenticated node.
 func (d *Daemon) hearOfList(w http.ResponseWriter, r *http.Request) {
 	name, _ := d.identity.Node(*r.TLS)
 	d.certs.Receive(w, r, name)

@@ -39,7 +39,7 @@ func TestSessionsOnPeerPort(t *testing.T) {
 	p := identitytest.New(t, "main")
 	log := slog.New(slog.DiscardHandler)
 	d := &Daemon{identity: p.Store("n1", 1), log: log, cfg: &config.Config{}}
-	d.console = console.New(console.Options{API: api.New(&backend{d}, nil, log), Identity: d.identity, Desk: new(login.Desk), Log: log})
+	d.console = console.New(console.Options{API: api.New(&backend{d}, nil, log), Identity: d.identity, Sessions: new(login.SessionStore), Log: log})
 	node, _ := p.Store("n2", 2).Certificates()
 	witness, _ := p.Store("pi", 0).Certificates()
 	for client, want := range map[*x509.Certificate]int{node: http.StatusOK, witness: http.StatusForbidden} {

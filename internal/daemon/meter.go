@@ -15,7 +15,7 @@ const lastSums = time.Second
 func (d *Daemon) openMeter() (err error) {
 	d.meter, err = availability.Open(filepath.Join(d.cfg.Paths.State, "availability"), func() api.Snapshot { return *d.snapshot.Load() }, d.log)
 	if err == nil {
-		d.server.Measure(d.meter)
+		d.server.SetMeter(d.meter)
 	}
 	return err
 }

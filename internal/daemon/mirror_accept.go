@@ -35,7 +35,7 @@ func (e electorate) surveyReplicas(ctx context.Context, service string) survey {
 		nodes = append(nodes, v.Name)
 	}
 	s := survey{found: map[string]*server.Inspection{}, silent: map[string]string{}}
-	answers, failed := e.askNodes(ctx, nodes, server.Question{Service: service, Inspect: true})
+	answers, failed := e.askNodes(ctx, nodes, server.Request{Service: service, Inspect: true})
 	for i, node := range nodes {
 		switch {
 		case failed[i] != nil:
@@ -118,7 +118,7 @@ func compareEpochs(a, b *mirror.Head) int {
 }
 
 // accept is the edit that has the disk continue from the replica of one node.
-func (s survey) accept(c *mirrorJob, k lease.Kept) (string, error) {
+func (s survey) accept(c *mirrorJob, k lease.Value) (string, error) {
 	r, err := mirror.Parse(mirrorData(k))
 	if err != nil && !errors.Is(err, mirror.ErrNotCreated) {
 		return "", err
@@ -135,10 +135,10 @@ func (s survey) accept(c *mirrorJob, k lease.Kept) (string, error) {
 	case has && !r.Lists(c.Node, h):
 		loss = adoptionLoss(c, &r)
 		r, err = s.adopt(c)
-		r.Losses = k.Losses
+		r.Losses = k.Recoveries
 	case err != nil:
 		return "", &api.Refusal{
-			Rule: "mirror", Text: "the voters have no record of " + c.Service + ", and no replica was found on " + api.Cut(c.Node, 64), List: lines,
+			Rule: "mirror", Text: "the voters have no record of " + c.Service + ", and no replica was found on " + api.Truncate(c.Node, 64), List: lines,
 			Advice: "name a node that has a replica; only if there never was one: srrctl mirror create " + c.Service,
 		}
 	case r.Demote(c.Node, h.Generation):

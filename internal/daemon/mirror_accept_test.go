@@ -18,7 +18,7 @@ func TestAccept(t *testing.T) {
 		return &server.Inspection{Head: &mirror.Head{Mirror: id, ID: copy, Geometry: mirror.Geometry{Size: 1 << 20, Region: 1 << 20}, Epoch: 40, Generation: generation}}
 	}
 	record := func(own string, generation uint64) string {
-		r := mirror.Record{Mirror: id, Losses: 3, Copies: []mirror.Copy{{Node: "n1", ID: own, Good: true, Generation: generation}, {Node: "n2", ID: "b", Good: true}, {Node: "n3"}}}
+		r := mirror.Record{Mirror: id, Losses: 3, Copies: []mirror.Replica{{Node: "n1", ID: own, Good: true, Generation: generation}, {Node: "n2", ID: "b", Good: true}, {Node: "n3"}}}
 		return r.String()
 	}
 	for name, c := range map[string]struct {
@@ -36,7 +36,7 @@ func TestAccept(t *testing.T) {
 	} {
 		s := survey{found: map[string]*server.Inspection{"n1": head("a", 7), "n2": head("b", 9)}, silent: map[string]string{"n3": "down"}}
 		s.found["n2"].Others = c.others
-		j, kept := job(api.MirrorAccept, c.node), lease.Kept{Data: c.data, Losses: 3}
+		j, kept := job(api.MirrorAccept, c.node), lease.Value{Data: c.data, Recoveries: 3}
 		_, err := s.accept(j, kept)
 		if err == nil {
 			t.Fatalf("%s: accepted without --yes", name)
@@ -66,14 +66,14 @@ func TestAccept(t *testing.T) {
 
 // TestLastCurrentReplicaStays: the record calls both good, but that of n2 was restored from a snapshot.
 func TestLastCurrentReplicaStays(t *testing.T) {
-	r := mirror.Record{Mirror: "m", Copies: []mirror.Copy{{Node: "n1", ID: "a", Good: true}, {Node: "n2", ID: "b", Good: true, Generation: 9}}}
+	r := mirror.Record{Mirror: "m", Copies: []mirror.Replica{{Node: "n1", ID: "a", Good: true}, {Node: "n2", ID: "b", Good: true, Generation: 9}}}
 	for _, do := range []string{api.MirrorAdd, api.MirrorRemove} {
 		for generation, refused := range map[uint64]bool{8: true, 9: false} {
 			c := job(do, "n1")
 			c.replicas.found = map[string]*server.Inspection{"n2": {Head: &mirror.Head{Mirror: "m", ID: "b", Generation: generation}}}
 			edit, err := firstNode(r.String()).mirrorEdit(c)
 			if err == nil {
-				_, err = edit(lease.Kept{Data: r.String()})
+				_, err = edit(lease.Value{Data: r.String()})
 			}
 			if (err != nil) != refused {
 				t.Errorf("%s with n2 at generation %d: %v", do, generation, err)
@@ -84,9 +84,9 @@ func TestLastCurrentReplicaStays(t *testing.T) {
 
 // TestAcceptNamesTheSafeWayFirst: a good replica that is only unreachable has the writes that accept would lose.
 func TestAcceptNamesTheSafeWayFirst(t *testing.T) {
-	r := mirror.Record{Mirror: "0123456789abcdef", Copies: []mirror.Copy{{Node: "n1", ID: "a"}, {Node: "n2", ID: "b", Good: true}}}
+	r := mirror.Record{Mirror: "0123456789abcdef", Copies: []mirror.Replica{{Node: "n1", ID: "a"}, {Node: "n2", ID: "b", Good: true}}}
 	s := survey{silent: map[string]string{"n2": "down"}}
-	_, err := s.accept(job(api.MirrorAccept, "n1"), lease.Kept{Data: r.String()})
+	_, err := s.accept(job(api.MirrorAccept, "n1"), lease.Value{Data: r.String()})
 	if refusal, is := errors.AsType[*api.Refusal](err); !is || !strings.HasPrefix(refusal.Advice, "bring n2 back") {
 		t.Errorf("%#v", err)
 	}
@@ -103,7 +103,7 @@ func TestAcceptInterruptedResync(t *testing.T) {
 		"n1": "n1: generation 7, epoch 4\n" + inconsistent,
 		"n2": "n1: generation 7, epoch 4; no interrupted resync, unlike that of n2\n" + inconsistent,
 	} {
-		_, err := s.accept(job(api.MirrorAccept, node), lease.Kept{})
+		_, err := s.accept(job(api.MirrorAccept, node), lease.Value{})
 		r, is := errors.AsType[*api.Refusal](err)
 		if !is || strings.Join(r.List, "\n") != want || strings.Contains(r.Text, "is inconsistent") != (node == "n2") {
 			t.Errorf("%s: %#v", node, err)

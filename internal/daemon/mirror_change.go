@@ -38,7 +38,7 @@ type mirrorJob struct {
 	shown mirror.Change
 }
 
-// ChangeMirror implements api.Mirrors.
+// ChangeMirror implements api.MirrorAdmin.
 func (e electorate) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply api.Reply, err error) {
 	l, spec := e.d.leases, mirrored.Spec{}
 	if late := e.d.inLoop(ctx, func() {
@@ -72,7 +72,7 @@ func (e electorate) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply
 	nodes := nodesWith(e.d.snapshot.Load(), c.Service, c.Node)
 	job := &mirrorJob{MirrorChange: &c, spec: spec, nodes: nodes}
 	job.ask = func(nodes []string, size int64) (err error) {
-		answers, failed := e.askNodes(ctx, nodes, server.Question{Service: c.Service, Size: size, Overwrite: c.Overwrite})
+		answers, failed := e.askNodes(ctx, nodes, server.Request{Service: c.Service, Size: size, Overwrite: c.Overwrite})
 		job.latest = unsupported(nodes, answers, failed) == nil
 		if c.Do == api.MirrorAdd { // first: an older version takes a replica of format 2 for foreign data, and suggests --overwrite
 			if err := e.mayAdd(c.Service, c.Node, answers[0], failed[0]); err != nil {
@@ -115,17 +115,17 @@ func (e electorate) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply
 }
 
 // askNodes sends a question to the mirror processes of several nodes at once.
-func (e electorate) askNodes(ctx context.Context, nodes []string, q server.Question) ([]server.Answer, []error) {
+func (e electorate) askNodes(ctx context.Context, nodes []string, q server.Request) ([]server.Response, []error) {
 	return e.d.askMirrors(ctx, e.d.cfg, nodes, q)
 }
 
-func (d *Daemon) askMirrors(ctx context.Context, c *config.Config, nodes []string, q server.Question) ([]server.Answer, []error) {
-	answers, failed := make([]server.Answer, len(nodes)), make([]error, len(nodes))
+func (d *Daemon) askMirrors(ctx context.Context, c *config.Config, nodes []string, q server.Request) ([]server.Response, []error) {
+	answers, failed := make([]server.Response, len(nodes)), make([]error, len(nodes))
 	var asking sync.WaitGroup
 	for i, node := range nodes {
 		if v, votes := c.Quorum.Voter(node); votes {
 			at := mirrorAddress(v, c.Name, d.mirrors.Process().Binding.Address)
-			asking.Go(func() { answers[i], failed[i] = q.Ask(ctx, d.identity, node, at) })
+			asking.Go(func() { answers[i], failed[i] = q.Send(ctx, d.identity, node, at) })
 		} else {
 			failed[i] = errors.New("it is not in quorum.voters")
 		}
@@ -136,7 +136,7 @@ func (d *Daemon) askMirrors(ctx context.Context, c *config.Config, nodes []strin
 
 // localRoom has the mirror process examine the local device: srrd's unit denies srrd access to devices.
 func (e electorate) localRoom(ctx context.Context, c *mirrorJob) (int64, error) {
-	answers, failed := e.askNodes(ctx, []string{e.d.cfg.Name}, server.Question{Service: c.Service, Overwrite: c.Overwrite, Primary: true})
+	answers, failed := e.askNodes(ctx, []string{e.d.cfg.Name}, server.Request{Service: c.Service, Overwrite: c.Overwrite, Primary: true})
 	c.localLatest = answers[0].Format >= mirror.LatestFormat
 	switch a := answers[0]; {
 	case a.Unfit != "":
@@ -163,7 +163,7 @@ func (e electorate) localRoom(ctx context.Context, c *mirrorJob) (int64, error) 
 
 // judgeDevices refuses if a node says that its device cannot be used. One that cannot be asked, as it is
 // switched off, gets its copy later: that is a warning.
-func judgeDevices(service string, nodes []string, answers []server.Answer, failed []error) (warnings []string, err error) {
+func judgeDevices(service string, nodes []string, answers []server.Response, failed []error) (warnings []string, err error) {
 	var list []string
 	for i, node := range nodes {
 		if failed[i] != nil {
@@ -187,7 +187,7 @@ func (e electorate) changeInUse(ctx context.Context, c *mirrorJob) error {
 	if err != nil {
 		return err
 	}
-	data, _ := e.d.mirrors.Known(c.Service)
+	data, _ := e.d.mirrors.Record(c.Service)
 	r, err := mirror.Parse(data)
 	if err == nil {
 		err = change.Make(&r)
@@ -209,7 +209,7 @@ func (e electorate) changeOf(c *mirrorJob) (mirror.Change, error) {
 	change := mirror.Change{Node: c.Node, Overwrite: c.Overwrite, Remove: c.Do == api.MirrorRemove}
 	if c.Do == api.MirrorAdd {
 		if _, votes := e.d.cfg.Quorum.Voter(c.Node); !votes {
-			return change, &api.Refusal{Rule: "mirror", Text: api.Cut(c.Node, 64) + " is not in quorum.voters of " + e.d.cfg.Name + ", and every node with a replica must be a voter", Advice: "srrctl quorum lists the voters"}
+			return change, &api.Refusal{Rule: "mirror", Text: api.Truncate(c.Node, 64) + " is not in quorum.voters of " + e.d.cfg.Name + ", and every node with a replica must be a voter", Advice: "srrctl quorum lists the voters"}
 		}
 		change.ID = newID()
 	}
@@ -274,12 +274,12 @@ func newID() string {
 }
 
 // mirrorEdit is what the change makes of the data that the voters have.
-func (e electorate) mirrorEdit(c *mirrorJob) (func(lease.Kept) (string, error), error) {
+func (e electorate) mirrorEdit(c *mirrorJob) (func(lease.Value) (string, error), error) {
 	switch c.Do {
 	case api.MirrorCreate:
 		return e.mirrorCreation(c)
 	case api.MirrorAccept:
-		return func(k lease.Kept) (string, error) { return c.replicas.accept(c, k) }, nil
+		return func(k lease.Value) (string, error) { return c.replicas.accept(c, k) }, nil
 	}
 	change, err := e.changeOf(c)
 	if err != nil {
@@ -287,11 +287,11 @@ func (e electorate) mirrorEdit(c *mirrorJob) (func(lease.Kept) (string, error), 
 	}
 	var unfit error // The edit must not wait for a node, and what it has against the change comes first.
 	if c.Do == api.MirrorAdd {
-		data, _ := e.d.mirrors.Known(c.Service)
+		data, _ := e.d.mirrors.Record(c.Service)
 		known, _ := mirror.Parse(data) // Without a record any size will do.
 		unfit = c.ask([]string{c.Node}, known.Size)
 	}
-	return func(k lease.Kept) (string, error) {
+	return func(k lease.Value) (string, error) {
 		r, err := mirror.Parse(mirrorData(k))
 		if err != nil {
 			return "", err
@@ -307,7 +307,7 @@ func (e electorate) mirrorEdit(c *mirrorJob) (func(lease.Kept) (string, error), 
 }
 
 // mirrorCreation looks at the devices first: what is on them is not to be lost by a slip.
-func (e electorate) mirrorCreation(c *mirrorJob) (func(lease.Kept) (string, error), error) {
+func (e electorate) mirrorCreation(c *mirrorJob) (func(lease.Value) (string, error), error) {
 	if c.Node != e.d.cfg.Name {
 		return nil, &api.Refusal{
 			Rule: "mirror", Text: "the disk gets the size of the device of " + c.Node + ", and this is " + e.d.cfg.Name,
@@ -335,8 +335,8 @@ func (e electorate) mirrorCreation(c *mirrorJob) (func(lease.Kept) (string, erro
 	if c.latest && c.localLatest {
 		r.Upgrade()
 	}
-	return func(k lease.Kept) (string, error) {
-		r.Losses = k.Losses
+	return func(k lease.Value) (string, error) {
+		r.Losses = k.Recoveries
 		if old, err := mirror.Parse(k.Data); err == nil && !c.Overwrite {
 			var has []string
 			for _, x := range old.Copies {
@@ -362,12 +362,12 @@ func nodesWith(s *api.Snapshot, service, first string) []string {
 }
 
 // amend changes what the voters keep of a service that nobody holds.
-func (l *leases) amend(ctx context.Context, service string, edit func(lease.Kept) (string, error)) error {
+func (l *leases) amend(ctx context.Context, service string, edit func(lease.Value) (string, error)) error {
 	done := make(chan error, 1)
 	if err := l.do(ctx, func(now time.Duration) {
 		a := l.holdings.Amend(now, service, edit)
 		l.council.errands = append(l.council.errands, func(now time.Duration) bool {
-			over, err := a.Go(now)
+			over, err := a.Poll(now)
 			if over {
 				done <- err
 			}

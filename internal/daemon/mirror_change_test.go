@@ -33,8 +33,8 @@ func TestNodesWith(t *testing.T) {
 // TestHolderKeepsItsCopy: without it the disk would end under its programs.
 func TestHolderKeepsItsCopy(t *testing.T) {
 	d := &Daemon{cfg: &config.Config{Name: "n1"}, mirrors: server.NewClient(server.ClientOptions{})}
-	r := mirror.Record{Mirror: "m", Copies: []mirror.Copy{{Node: "n1", Good: true}, {Node: "n2", Good: true}}}
-	d.mirrors.Set(server.Order{Mirrors: []server.Want{{Service: "disk", Data: r.String()}}})
+	r := mirror.Record{Mirror: "m", Copies: []mirror.Replica{{Node: "n1", Good: true}, {Node: "n2", Good: true}}}
+	d.mirrors.Set(server.Desired{Mirrors: []server.DesiredMirror{{Service: "disk", Data: r.String()}}})
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	for _, do := range []string{api.MirrorAdd, api.MirrorRemove} {
@@ -50,8 +50,8 @@ func TestHolderKeepsItsCopy(t *testing.T) {
 func TestAddNeedsVoter(t *testing.T) {
 	cfg := &config.Config{Name: "n1", Quorum: config.Quorum{Voters: []config.Voter{{Name: "n1"}, {Name: "n2"}}}}
 	e := electorate{&Daemon{cfg: cfg, mirrors: server.NewClient(server.ClientOptions{})}}
-	r := mirror.Record{Mirror: "m", Copies: []mirror.Copy{{Node: "n1", Good: true}}}
-	e.d.mirrors.Set(server.Order{Mirrors: []server.Want{{Service: "disk", Data: r.String()}}})
+	r := mirror.Record{Mirror: "m", Copies: []mirror.Replica{{Node: "n1", Good: true}}}
+	e.d.mirrors.Set(server.Desired{Mirrors: []server.DesiredMirror{{Service: "disk", Data: r.String()}}})
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	for node, want := range map[string]bool{"n2": false, "n22": true} {
@@ -77,7 +77,7 @@ func job(do, node string) *mirrorJob {
 func firstNode(data string) electorate {
 	cfg := &config.Config{Name: "n1", Quorum: config.Quorum{Voters: []config.Voter{{Name: "n1"}, {Name: "n2"}}}}
 	e := electorate{&Daemon{cfg: cfg, mirrors: server.NewClient(server.ClientOptions{})}}
-	e.d.mirrors.Set(server.Order{Mirrors: []server.Want{{Service: "disk", Data: data}}})
+	e.d.mirrors.Set(server.Desired{Mirrors: []server.DesiredMirror{{Service: "disk", Data: data}}})
 	return e
 }
 
@@ -86,7 +86,7 @@ func TestOtherDeviceIsAskedAbout(t *testing.T) {
 	const size = 1 << 20
 	device, unfit := filepath.Join(t.TempDir(), "only the mirror process opens it"), errors.New("it is too small")
 	create, add := job(api.MirrorCreate, "n1"), job(api.MirrorAdd, "n2")
-	r := mirror.Record{Mirror: "m", Size: size, Copies: []mirror.Copy{{Node: "n1", Good: true}}}
+	r := mirror.Record{Mirror: "m", Size: size, Copies: []mirror.Replica{{Node: "n1", Good: true}}}
 	for c, data := range map[*mirrorJob]string{create: "", add: r.String()} {
 		c.spec.Device, c.spec.Socket = device, "disk.sock"
 		c.ask = func(nodes []string, asked int64) error {
@@ -97,7 +97,7 @@ func TestOtherDeviceIsAskedAbout(t *testing.T) {
 		}
 		edit, err := firstNode(data).mirrorEdit(c)
 		if err == nil {
-			_, err = edit(lease.Kept{Data: data})
+			_, err = edit(lease.Value{Data: data})
 		}
 		if !errors.Is(err, unfit) {
 			t.Errorf("%s: %v", c.Do, err)
@@ -125,7 +125,7 @@ func TestRoomWithoutAnswer(t *testing.T) {
 // TestUnaskedIsSaid: a node that cannot be asked holds nothing up, and is named.
 func TestUnaskedIsSaid(t *testing.T) {
 	nodes := []string{"n3"}
-	answers, failed := firstNode("").askNodes(t.Context(), nodes, server.Question{Service: "disk"})
+	answers, failed := firstNode("").askNodes(t.Context(), nodes, server.Request{Service: "disk"})
 	if unsupported(nodes, answers, failed) == nil {
 		t.Error("it is taken to support the latest format")
 	}

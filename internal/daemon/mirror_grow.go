@@ -20,7 +20,7 @@ const growTime = 40 * time.Second
 
 // growMirror has the voters record a larger size, and waits until the primary has followed.
 func (e electorate) growMirror(ctx context.Context, c *api.MirrorChange, spec *mirrored.Spec) (api.Reply, error) {
-	data, _ := e.d.mirrors.Known(c.Service)
+	data, _ := e.d.mirrors.Record(c.Service)
 	r, err := mirror.Parse(data)
 	before := e.d.mirrors.State(c.Service)
 	if err == nil && before.Used == 0 {
@@ -33,7 +33,7 @@ func (e electorate) growMirror(ctx context.Context, c *api.MirrorChange, spec *m
 	for _, replica := range r.Copies {
 		g.nodes = append(g.nodes, replica.Node)
 	}
-	answers, failed := e.askNodes(ctx, g.nodes, server.Question{Service: c.Service, Grow: true})
+	answers, failed := e.askNodes(ctx, g.nodes, server.Request{Service: c.Service, Grow: true})
 	if err := g.plan(&r, c.SizeBytes, answers, failed); err != nil {
 		return api.Reply{}, err
 	}
@@ -47,7 +47,7 @@ func (e electorate) growMirror(ctx context.Context, c *api.MirrorChange, spec *m
 	}
 	reply := api.Reply{Text: g.recorded(), Pending: true}
 	_ = e.d.mirrors.Wait(ctx, c.Service, func(s *server.State) (over bool) { // the reply says what is pending
-		data, _ := e.d.mirrors.Known(c.Service)
+		data, _ := e.d.mirrors.Record(c.Service)
 		r, err := mirror.Parse(data)
 		reply, over = g.reply(s, err != nil || r.Resize)
 		return over || s.Growth.Problem != "" && s.Growth.Failures != before.Growth.Failures
@@ -56,7 +56,7 @@ func (e electorate) growMirror(ctx context.Context, c *api.MirrorChange, spec *m
 }
 
 func (e electorate) growStopped(ctx context.Context, g *growth) error {
-	err := e.d.leases.amend(ctx, g.service, func(k lease.Kept) (string, error) {
+	err := e.d.leases.amend(ctx, g.service, func(k lease.Value) (string, error) {
 		r, err := mirror.Parse(mirrorData(k))
 		if err == nil {
 			err = r.Grow(g.size)
@@ -78,7 +78,7 @@ type growth struct {
 }
 
 // plan sets the size from what the nodes have answered, or refuses. Wanted is 0 for the most that fits.
-func (g *growth) plan(r *mirror.Record, wanted int64, answers []server.Answer, failed []error) error {
+func (g *growth) plan(r *mirror.Record, wanted int64, answers []server.Response, failed []error) error {
 	if list := unsupported(g.nodes, answers, failed); list != nil {
 		return &api.Refusal{
 			Rule: "mirror", Text: "not every node with a replica is known to support growth; nothing was changed", List: list,
@@ -96,7 +96,7 @@ func (g *growth) plan(r *mirror.Record, wanted int64, answers []server.Answer, f
 	}
 	least := wanted - wanted%mirror.BlockSize
 	if g.size = least; wanted == 0 {
-		room := slices.MinFunc(answers, func(a, b server.Answer) int { return cmp.Compare(a.Room, b.Room) }).Room
+		room := slices.MinFunc(answers, func(a, b server.Response) int { return cmp.Compare(a.Room, b.Room) }).Room
 		g.size, least = room-room%mirror.BlockSize, r.Size+mirror.BlockSize
 		if r.Resize { // The command is repeated for the rest of the last growth.
 			least = r.Size

@@ -14,12 +14,12 @@ import (
 
 func TestPlanGrowth(t *testing.T) {
 	const mib = 1 << 20
-	room := func(n int64) server.Answer { return server.Answer{Room: n, Format: mirror.LatestFormat} }
+	room := func(n int64) server.Response { return server.Response{Room: n, Format: mirror.LatestFormat} }
 	current := mirror.Record{Size: 64 * mib, Upgraded: 1}
 	for name, x := range map[string]struct {
 		record  mirror.Record
 		wanted  int64
-		second  server.Answer
+		second  server.Response
 		failed  error
 		size    int64
 		refusal string
@@ -33,12 +33,12 @@ func TestPlanGrowth(t *testing.T) {
 		"smaller":             {record: current, wanted: 32 * mib, second: room(100 * mib), refusal: "cannot shrink"},
 		"less than a block":   {record: current, wanted: 1, second: room(100 * mib), refusal: "cannot shrink to 1 B"},
 		"format 1":            {record: mirror.Record{Size: 64 * mib}, second: room(100 * mib), refusal: "srrctl mirror upgrade"},
-		"an older version":    {record: current, second: server.Answer{Unfit: "in use"}, refusal: "n2 runs the mirror process of an older version"},
+		"an older version":    {record: current, second: server.Response{Unfit: "in use"}, refusal: "n2 runs the mirror process of an older version"},
 		"unreachable":         {record: current, failed: errors.New("no route"), refusal: "n2 could not be asked: no route"},
-		"no device":           {record: current, second: server.Answer{Unfit: "no such file", Format: mirror.LatestFormat}, refusal: "on n2, no such file"},
+		"no device":           {record: current, second: server.Response{Unfit: "no such file", Format: mirror.LatestFormat}, refusal: "on n2, no such file"},
 	} {
 		g := growth{service: "disk", nodes: []string{"n1", "n2"}}
-		err := g.plan(&x.record, x.wanted, []server.Answer{room(200 * mib), x.second}, []error{nil, x.failed})
+		err := g.plan(&x.record, x.wanted, []server.Response{room(200 * mib), x.second}, []error{nil, x.failed})
 		text := fmt.Sprint(err)
 		if r, is := errors.AsType[*api.Refusal](err); is {
 			text = fmt.Sprint(r.Text, r.List)
@@ -54,7 +54,7 @@ func TestGrowthReply(t *testing.T) {
 	const size = 1 << 30
 	mount, grown := mirrored.Spec{Mount: "/srv"}, server.State{Growth: server.Growth{Size: size}}
 	away := func(good bool) server.State {
-		return server.State{Growth: grown.Growth, Copies: []mirror.CopyState{{Copy: mirror.Copy{Node: "n2", Good: good}}}}
+		return server.State{Growth: grown.Growth, Copies: []mirror.ReplicaState{{Copy: mirror.Replica{Node: "n2", Good: good}}}}
 	}
 	for want, x := range map[string]struct {
 		spec         mirrored.Spec

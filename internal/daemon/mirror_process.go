@@ -29,6 +29,6 @@ func (d *Daemon) lookAtMirrorProcess(note func(code alarm.Code, service, text st
 // passListsToMirrors gives the mirror process the CRLs that cannot be written, as on a full disk.
 func (d *Daemon) passListsToMirrors() {
 	if d.mirrors != nil {
-		d.mirrors.SetLists(d.identity.UnsavedLists())
+		d.mirrors.SetCRLs(d.identity.UnsavedCRLs())
 	}
 }

@@ -64,7 +64,7 @@ func (d *Daemon) polledOf(service string) *polled {
 // followProgress keeps the figures of a mirror current in the snapshots. It is called once a second.
 func (d *Daemon) followProgress(service string, s *server.State, r *mirror.Record) {
 	now, p := bootTime(), d.polledOf(service)
-	if s.Verify.Running() || slices.ContainsFunc(s.Copies, func(c mirror.CopyState) bool { return c.Joining }) {
+	if s.Verify.Running() || slices.ContainsFunc(s.Copies, func(c mirror.ReplicaState) bool { return c.Joining }) {
 		d.view.soon(now)
 	}
 	if s.Copies != nil || !p.wanted(now, r) {
@@ -82,10 +82,10 @@ func (d *Daemon) followProgress(service string, s *server.State, r *mirror.Recor
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), progressValid)
 		defer cancel()
-		answers, _ := d.askMirrors(ctx, cfg, nodes, server.Question{OfPrimary: &server.PrimaryQuestion{Service: service}})
+		answers, _ := d.askMirrors(ctx, cfg, nodes, server.Request{OfPrimary: &server.PrimaryRequest{Service: service}})
 		d.inLoopSoon(func() {
 			p.open = false
-			if i := slices.IndexFunc(answers, func(a server.Answer) bool { return a.Progress != nil }); i >= 0 {
+			if i := slices.IndexFunc(answers, func(a server.Response) bool { return a.Progress != nil }); i >= 0 {
 				p.take(now, nodes[i], answers[i].Progress)
 			} else if p.progress != nil {
 				p.take(now, "", nil)

@@ -12,17 +12,17 @@ import (
 func TestMirrorPolling(t *testing.T) {
 	const now = time.Hour
 	for name, c := range map[string]struct {
-		second mirror.Copy
+		second mirror.Replica
 		verify mirror.Verify
 		want   bool
 	}{
-		"all is well": {mirror.Copy{Good: true}, mirror.Verify{Began: 1, Ended: 2, Next: 8, To: 8, Repaired: 1}, false},
-		"set aside":   {mirror.Copy{Aside: true}, mirror.Verify{}, false},
-		"outdated":    {mirror.Copy{}, mirror.Verify{}, true},
-		"verifying":   {mirror.Copy{Good: true}, mirror.Verify{To: 8}, true},
-		"differences": {mirror.Copy{Good: true}, mirror.Verify{Next: 8, To: 8, Differing: 1}, true},
+		"all is well": {mirror.Replica{Good: true}, mirror.Verify{Began: 1, Ended: 2, Next: 8, To: 8, Repaired: 1}, false},
+		"set aside":   {mirror.Replica{Aside: true}, mirror.Verify{}, false},
+		"outdated":    {mirror.Replica{}, mirror.Verify{}, true},
+		"verifying":   {mirror.Replica{Good: true}, mirror.Verify{To: 8}, true},
+		"differences": {mirror.Replica{Good: true}, mirror.Verify{Next: 8, To: 8, Differing: 1}, true},
 	} {
-		if got := new(polled).wanted(now, &mirror.Record{Copies: []mirror.Copy{{Good: true}, c.second}, Verify: c.verify}); got != c.want {
+		if got := new(polled).wanted(now, &mirror.Record{Copies: []mirror.Replica{{Good: true}, c.second}, Verify: c.verify}); got != c.want {
 			t.Errorf("%s: polled: %t", name, got)
 		}
 	}

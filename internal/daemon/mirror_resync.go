@@ -30,7 +30,7 @@ const (
 
 // resyncs are those of stopped disks on this node. The goroutine of the leases owns them.
 type resyncs struct {
-	holdings *lease.Holdings
+	holdings *lease.Manager
 	mirrors  *server.Client
 	snapshot func() *api.Snapshot
 	log      *slog.Logger
@@ -85,7 +85,7 @@ func (rs *resyncs) tend(now time.Duration, mirrored []string, amending bool) {
 }
 
 func (rs *resyncs) targets(now time.Duration, name string, begun bool) []string {
-	k, known := rs.holdings.Kept(now, name)
+	k, known := rs.holdings.Value(now, name)
 	s := rs.snapshot()
 	if !known || s == nil {
 		return nil
@@ -100,12 +100,12 @@ func (rs *resyncs) targets(now time.Duration, name string, begun bool) []string 
 // advance takes an attempt one step further.
 func (rs *resyncs) advance(now time.Duration, name string, r *resync, state *server.State) {
 	a := r.attempt
-	k, _ := rs.holdings.Kept(now, name)
+	k, _ := rs.holdings.Value(now, name)
 	lost := a.loan.Lost(now)
 	if !a.ending {
 		a.noteProgress(now, state)
 		switch epoch := a.loan.Epoch(now); {
-		case lost, a.loan.Recalled(), r.targets == nil && (k.Recorded || epoch == 0):
+		case lost, a.loan.Recalled(), r.targets == nil && (k.Committed || epoch == 0):
 			a.ending = true
 		case now >= a.deadline:
 			a.ending, r.pause = true, min(max(2*r.pause, resyncPauseMin), resyncPauseMax)
@@ -184,7 +184,7 @@ func localMembers(s *api.Snapshot, name string) (members []string) {
 	return members
 }
 
-func outdatedReplica(c mirror.Copy) bool { return !c.Good && !c.Aside }
+func outdatedReplica(c mirror.Replica) bool { return !c.Good && !c.Aside }
 
 // takesPart reports whether a node is up, stays, and is not in maintenance.
 func takesPart(s *api.Snapshot, node string) bool {

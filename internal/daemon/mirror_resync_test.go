@@ -41,7 +41,7 @@ func TestResyncTargets(t *testing.T) {
 		{"another mirror of the group is not created", func() { s.Services[1].Mirror = &api.Mirror{} }, ""},
 		{"an operator has stopped it", func() { s.Units[0].Intent = &api.Intent{Kind: api.IntentStopped} }, ""},
 	} {
-		r = &mirror.Record{Copies: []mirror.Copy{{Node: "n1", Good: true}, {Node: "n2"}, {Node: "n3"}}}
+		r = &mirror.Record{Copies: []mirror.Replica{{Node: "n1", Good: true}, {Node: "n2"}, {Node: "n3"}}}
 		s = &api.Snapshot{
 			Node: "n1", Gate: api.Gate{State: api.GateOpen}, Units: []api.Unit{{Name: "web", Group: true}},
 			Services: []api.Service{{Name: "disk", Group: "web"}, {Name: "httpd", Group: "web"}},

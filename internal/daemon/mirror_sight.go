@@ -22,7 +22,7 @@ func (d *Daemon) diskOf(service string) *status.Disk {
 	if p := d.mirroring.polled[service]; p.current(bootTime()) != nil && state.Copies == nil {
 		v.Primary, v.Copies, v.Verify = p.from, p.progress.Copies, p.progress.Verify
 	}
-	v.Data, v.Heard = d.mirrors.Known(service)
+	v.Data, v.Heard = d.mirrors.Record(service)
 	return v
 }
 
@@ -48,7 +48,7 @@ func (d *Daemon) lookAtMirrors() {
 				note(alarm.BadSector, service, text)
 			}
 		}
-		data, _ := d.mirrors.Known(service)
+		data, _ := d.mirrors.Record(service)
 		r, err := mirror.Parse(data)
 		d.followProgress(service, &s, &r)
 		d.noteVerification(service, &s, &r)

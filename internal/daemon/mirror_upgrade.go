@@ -11,7 +11,7 @@ import (
 
 // mayUpgrade refuses unless the mirror process of every replica's node says that it supports the latest format.
 func (e electorate) mayUpgrade(ctx context.Context, service string) error {
-	data, _ := e.d.mirrors.Known(service)
+	data, _ := e.d.mirrors.Record(service)
 	r, err := mirror.Parse(data)
 	if err != nil || r.Format() == mirror.LatestFormat {
 		return err
@@ -20,7 +20,7 @@ func (e electorate) mayUpgrade(ctx context.Context, service string) error {
 	for _, c := range r.Copies {
 		nodes = append(nodes, c.Node)
 	}
-	answers, failed := e.askNodes(ctx, nodes, server.Question{Service: service, Inspect: true})
+	answers, failed := e.askNodes(ctx, nodes, server.Request{Service: service, Inspect: true})
 	if list := unsupported(nodes, answers, failed); list != nil {
 		return &api.Refusal{
 			Rule: "mirror", Text: fmt.Sprintf("not every node with a replica is known to support format %d; nothing was changed", mirror.LatestFormat), List: list,
@@ -32,8 +32,8 @@ func (e electorate) mayUpgrade(ctx context.Context, service string) error {
 
 // mayAdd refuses a node whose mirror process cannot use the format of the mirror. With --overwrite it would
 // erase its replica for one that no primary resyncs. A node that could not be asked gets a warning elsewhere.
-func (e electorate) mayAdd(service, node string, a server.Answer, failed error) error {
-	data, _ := e.d.mirrors.Known(service)
+func (e electorate) mayAdd(service, node string, a server.Response, failed error) error {
+	data, _ := e.d.mirrors.Record(service)
 	r, _ := mirror.Parse(data) // without a record the edit refuses
 	if failed != nil || max(a.Format, 1) >= r.Format() {
 		return nil
@@ -45,7 +45,7 @@ func (e electorate) mayAdd(service, node string, a server.Answer, failed error) 
 }
 
 // unsupported lists the nodes that have not confirmed the latest format, each with the reason.
-func unsupported(nodes []string, answers []server.Answer, failed []error) (list []string) {
+func unsupported(nodes []string, answers []server.Response, failed []error) (list []string) {
 	for i, node := range nodes {
 		switch {
 		case failed[i] != nil:

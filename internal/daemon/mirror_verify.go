@@ -35,13 +35,13 @@ func (e electorate) verifyMirror(ctx context.Context, c *api.MirrorChange) (repl
 			Rule: "mirror", Text: c.Service + " does not run, and only a running disk is verified", Advice: "srrctl explain " + c.Service + " shows what it waits for",
 		}
 	}
-	if now, err := e.askPrimary(ctx, primary, server.PrimaryQuestion{Service: c.Service}); err == nil { // This node's record may lag.
+	if now, err := e.askPrimary(ctx, primary, server.PrimaryRequest{Service: c.Service}); err == nil { // This node's record may lag.
 		r.Verify, r.Copies = now.Verify.Verify, nil
 		for i := range now.Copies {
 			r.Copies = append(r.Copies, now.Copies[i].Copy)
 		}
 	}
-	q := server.PrimaryQuestion{Service: c.Service}
+	q := server.PrimaryRequest{Service: c.Service}
 	switch running := r.Verify.Running(); {
 	case c.Do == api.MirrorStopVerify && !running:
 		return api.Reply{Text: "no verification of " + c.Service + " is running"}, nil
@@ -84,8 +84,8 @@ func verifyStart(now time.Time, last *mirror.Verify) int64 {
 }
 
 // askPrimary also keeps the answer for the snapshots.
-func (e electorate) askPrimary(ctx context.Context, node string, q server.PrimaryQuestion) (*server.Progress, error) {
-	answers, failed := e.askNodes(ctx, []string{node}, server.Question{OfPrimary: &q})
+func (e electorate) askPrimary(ctx context.Context, node string, q server.PrimaryRequest) (*server.Progress, error) {
+	answers, failed := e.askNodes(ctx, []string{node}, server.Request{OfPrimary: &q})
 	progress := answers[0].Progress
 	if progress == nil {
 		return nil, cmp.Or(failed[0], errors.New("its mirror process reports no progress"))
@@ -104,7 +104,7 @@ func (e electorate) mayVerify(ctx context.Context, service string, r *mirror.Rec
 	if behind != nil {
 		return &api.Refusal{Rule: "mirror", Text: "only up-to-date replicas can be compared", List: behind, Advice: "srrctl mirror wait " + service + ", and try again"}
 	}
-	answers, failed := e.askNodes(ctx, nodes, server.Question{Service: service, Inspect: true})
+	answers, failed := e.askNodes(ctx, nodes, server.Request{Service: service, Inspect: true})
 	if list := unsupported(nodes, answers, failed); list != nil {
 		return &api.Refusal{
 			Rule: "mirror", Text: "not every node with a replica is known to support verification", List: list,
@@ -122,7 +122,7 @@ func (d *Daemon) noteVerification(service string, s *server.State, r *mirror.Rec
 	if s.Copies == nil {
 		v = r.Verify
 	}
-	if _, heard := d.mirrors.Known(service); !heard {
+	if _, heard := d.mirrors.Record(service); !heard {
 		return
 	}
 	if d.mirroring.verified == nil {

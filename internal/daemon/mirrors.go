@@ -68,7 +68,7 @@ func (d *Daemon) openMirrors() {
 // orderMirrors tells the process what is configured.
 func (d *Daemon) orderMirrors(c *config.Config) {
 	own, _ := c.Quorum.Voter(c.Name)
-	o := server.Order{Cluster: c.Cluster, Node: c.Name, RouterID: c.RouterID, PKI: c.Paths.PKI, Listen: own.MirrorAddress(), ResyncRate: int64(c.ResyncRate)}
+	o := server.Desired{Cluster: c.Cluster, Node: c.Name, RouterID: c.RouterID, PKI: c.Paths.PKI, Listen: own.MirrorAddress(), ResyncRate: int64(c.ResyncRate)}
 	peers := map[string]netip.AddrPort{}
 	for _, v := range c.Quorum.Voters {
 		peers[v.Name] = v.MirrorAddress()
@@ -76,7 +76,7 @@ func (d *Daemon) orderMirrors(c *config.Config) {
 	for i := range c.Services {
 		s := &c.Services[i]
 		if m := s.Agent.Mirror; m.Device != "" {
-			o.Mirrors = append(o.Mirrors, server.Want{
+			o.Mirrors = append(o.Mirrors, server.DesiredMirror{
 				Service: s.Name, Device: m.Device, State: c.Paths.State, Use: server.Use{Mount: m.Mount, Socket: m.Socket}, Peers: peers,
 				Settings: mirror.Settings{Timeout: m.Timeout, VerifyEvery: m.VerifyEvery},
 			})
@@ -131,21 +131,21 @@ func fastUnits(services []config.Service) map[string]bool {
 // wants them to have back.
 func (l *leases) tendMirrors(now time.Duration) {
 	for _, s := range l.mirrored {
-		k, known := l.holdings.Kept(now, s)
+		k, known := l.holdings.Value(now, s)
 		if !known {
 			continue
 		}
 		data := mirrorData(k)
-		if asked := l.mirrors.Know(s, data, server.Lease{Epoch: k.Epoch, Until: k.At.Kill, Recorded: k.Recorded}); asked != "" {
-			l.holdings.Keep(now, s, asked)
+		if asked := l.mirrors.SetRecord(s, data, server.Lease{Epoch: k.Epoch, Until: k.At.Kill, Recorded: k.Committed}); asked != "" {
+			l.holdings.SetValue(now, s, asked)
 		}
 		l.judgeCopy(s, data)
 	}
 }
 
 // mirrorData is what counts of what the voters keep of a mirror.
-func mirrorData(k lease.Kept) string {
-	if r, err := mirror.Parse(k.Data); err == nil && r.After(k.Losses) {
+func mirrorData(k lease.Value) string {
+	if r, err := mirror.Parse(k.Data); err == nil && r.After(k.Recoveries) {
 		return r.String()
 	}
 	return k.Data
@@ -156,6 +156,6 @@ func (l *leases) judgeCopy(service, data string) {
 	lacks := l.copyLacks(service, data)
 	if was, told := l.lacks[service]; !told || was != lacks {
 		l.lacks[service] = lacks
-		l.send(node.Copy{Service: service, Lacks: lacks})
+		l.send(node.ReplicaStatus{Service: service, Lacks: lacks})
 	}
 }

@@ -35,7 +35,7 @@ func (d *Daemon) current(ps config.Problems) (now config.Problems) {
 // preferred node, they would take over from a healthy holder and then fail.
 func (d *Daemon) incomplete() map[string]bool {
 	names := map[string]bool{}
-	for _, p := range d.cfg.Unexamined.Missing() {
+	for _, p := range d.cfg.Unvalidated.Missing() {
 		if p.Missing.Service != "" && len(d.current(config.Problems{p})) > 0 {
 			names[p.Missing.Service] = true
 		}
@@ -59,7 +59,7 @@ func (d *Daemon) watchMissing(ctx context.Context) {
 // recheckMissing validates each thing in a goroutine of its own, so that a hung disk delays no other.
 func (d *Daemon) recheckMissing(ctx context.Context) {
 	next := map[*config.Missing]*recheck{}
-	for _, p := range slices.Concat(d.cfg.Unexamined, d.cfg.Doubts, d.mistakes).Missing() {
+	for _, p := range slices.Concat(d.cfg.Unvalidated, d.cfg.Warnings, d.mistakes).Missing() {
 		r := d.rechecks[p.Missing]
 		if r == nil {
 			r = &recheck{problems: config.Problems{p}}
@@ -69,7 +69,7 @@ func (d *Daemon) recheckMissing(ctx context.Context) {
 		}
 		r.running = true
 		go func() {
-			problems := p.Missing.Examine(ctx)
+			problems := p.Missing.Validate(ctx)
 			_ = d.inLoop(ctx, func() {
 				if r.problems, r.running = problems, false; len(problems) == 0 {
 					d.returned(p)

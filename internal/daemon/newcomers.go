@@ -25,7 +25,7 @@ func (d *Daemon) lookAtNewcomers() {
 			continue
 		}
 		waits[t.service] = append(waits[t.service], t.at.String())
-		if heard.Silent() >= max(s.Check.Fall, 1) {
+		if heard.Failures() >= max(s.Check.Fall, 1) {
 			silent[t.service] = append(silent[t.service], t.at.Addr().String())
 		}
 	}
@@ -79,8 +79,8 @@ func (d *Daemon) noteNewcomers(service, text string) {
 
 // recallNewcomers are those that the last srrd has noted in this boot, and those that came into
 // the file since: of a service that has been left running they are not on lo yet.
-func (d *Daemon) recallNewcomers(services []config.Service) map[target]*checking.Heard {
-	late := map[target]*checking.Heard{}
+func (d *Daemon) recallNewcomers(services []config.Service) map[target]*checking.AddressHistory {
+	late := map[target]*checking.AddressHistory{}
 	present, _ := d.present() // probe tells of an error
 	for i := range services {
 		s := &services[i]
@@ -93,7 +93,7 @@ func (d *Daemon) recallNewcomers(services []config.Service) map[target]*checking
 		for _, at := range s.Check.Targets {
 			came := len(there) > 0 && slices.Contains(s.Addresses, at.Addr()) && !slices.Contains(there, at.Addr())
 			if came || slices.Contains(noted, at.String()) {
-				late[target{s.Name, at}] = new(checking.Heard)
+				late[target{s.Name, at}] = new(checking.AddressHistory)
 			}
 		}
 	}

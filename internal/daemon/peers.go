@@ -29,7 +29,7 @@ func (d *Daemon) openPeers() *direct.Medium {
 	authority := filepath.Join(d.cfg.Paths.PKI, identity.DirCA)
 	o := direct.Options{
 		Cluster: d.cfg.Cluster, Heartbeat: d.cfg.Heartbeat, Identity: d.identity, Fault: d.peerFault, Log: d.log,
-		Papers: d.papers(authority), Guests: func() bool { return ca.Expects(authority, time.Now()) },
+		PKIHandler: d.papers(authority), Guests: func() bool { return ca.Expects(authority, time.Now()) },
 		LAN: func() bool { return d.lan.Carrier() },
 	}
 	for _, p := range d.peers {
@@ -43,7 +43,7 @@ func (d *Daemon) openPeers() *direct.Medium {
 	o.Addressed, o.Unplugged = own.Present, own.Unplugged
 	routed := d.cfg.Routing.BGP
 	o.Gateway = func(answered func(netip.Addr)) (direct.Gateway, error) {
-		return lan.OpenGateway(o.Self.Address.Addr(), routed, d.lan.Floats, answered)
+		return lan.OpenGateway(o.Self.Address.Addr(), routed, d.lan.IsServiceAddr, answered)
 	}
 	return direct.New(o)
 }
@@ -51,8 +51,8 @@ func (d *Daemon) openPeers() *direct.Medium {
 // papers serves on the peer port what nodes otherwise request from each other's consoles.
 func (d *Daemon) papers(authority string) http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET "+identity.ListPath, d.identity.ServeLists)
-	mux.HandleFunc("POST "+identity.ListPath, func(w http.ResponseWriter, r *http.Request) {
+	mux.HandleFunc("GET "+identity.CRLPath, d.identity.ServeCRLs)
+	mux.HandleFunc("POST "+identity.CRLPath, func(w http.ResponseWriter, r *http.Request) {
 		if _, node := d.identity.Node(*r.TLS); node {
 			d.hearOfList(w, r)
 		}

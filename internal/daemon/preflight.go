@@ -71,14 +71,14 @@ type lanInterfaces struct {
 func (l *lanInterfaces) need(w routing.Want) agent.Need {
 	item := w.Addr.String()
 	l.index[item], l.wants = len(l.wants), append(l.wants, w)
-	return agent.Need{Source: "network interfaces", Item: item, Examine: l.examine}
+	return agent.Need{Source: "network interfaces", Item: item, Validate: l.examine}
 }
 
 func (l *lanInterfaces) examine(_ context.Context, items []string) []error {
 	found, errs := lan.Check(l.wants), make([]error, len(items))
 	for i, item := range items {
 		if found == nil {
-			errs[i] = &agent.Unexamined{Why: "the network interfaces cannot be read"}
+			errs[i] = &agent.Unvalidated{Why: "the network interfaces cannot be read"}
 		} else if _, taken := errors.AsType[subnet.Conflict](found[l.index[item]]); !taken { // the announcer judges conflicts
 			errs[i] = found[l.index[item]]
 		}

@@ -139,7 +139,7 @@ func (d *Daemon) build() api.Snapshot {
 	v.coreAt = bootTime()
 	v.core = v.words.Snapshot(&status.Source{
 		Core: d.core.Snapshot(), Cluster: d.cfg.Cluster, RouterID: d.cfg.RouterID, Name: d.cfg.Name,
-		Software: d.opt.Software, Console: d.cfg.Console.Told, Now: time.Now(), Boot: v.coreAt,
+		Software: d.opt.Software, Console: d.cfg.Console.Advertised, Now: time.Now(), Boot: v.coreAt,
 		Addresses: d.applied.states, Agent: d.agentWord, File: d.fileOf, Disk: d.diskOf, Expected: d.expectedNodes(),
 	})
 	d.saveRoster()

@@ -53,7 +53,7 @@ func (a *agents) addPublish(services []config.Service, called map[string]agent.A
 			return fmt.Errorf("prepare publish of %s: %w", s.Name, err)
 		}
 		bound := process.Bound{Service: host, Command: process.Command{Argv: s.Publish, Dir: "/", Recall75: true}}
-		called[s.Name] = &publishingAgent{called[s.Name], command{bound, safepath.NewLook(safepath.Program, s.Publish[0])}}
+		called[s.Name] = &publishingAgent{called[s.Name], command{bound, safepath.NewChecker(safepath.Program, s.Publish[0])}}
 	}
 	return nil
 }

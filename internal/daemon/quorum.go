@@ -34,14 +34,14 @@ func (d *Daemon) quorum(s *api.Snapshot) *api.Quorum {
 		q.Voters = append(q.Voters, d.voterView(&seen.voters[i], seen.voters))
 	}
 	q.Reached = q.Reached && q.Responding() > len(q.Voters)/2
-	q.Weigh()
+	q.AssessLoss()
 	return q
 }
 
 // callPatience bounds a roll call, which takes a second unless this node has stopped asking.
 const callPatience = 5 * time.Second
 
-// CallVoters implements api.RollCaller.
+// CallVoters implements api.VoterProber.
 func (e electorate) CallVoters(ctx context.Context) error {
 	l := e.d.leases
 	if l == nil {
@@ -49,9 +49,9 @@ func (e electorate) CallVoters(ctx context.Context) error {
 	}
 	done := make(chan struct{})
 	err := l.do(ctx, func(now time.Duration) {
-		l.holdings.Call(now)
+		l.holdings.Probe(now)
 		l.council.errands = append(l.council.errands, func(now time.Duration) bool {
-			if l.holdings.Calling() {
+			if l.holdings.Probing() {
 				return false
 			}
 			l.council.dated = 0
@@ -80,23 +80,23 @@ func (l *leases) voters() *whatif.Quorum {
 	}
 	q := &whatif.Quorum{Lease: l.length}
 	for _, a := range l.council.seen.Load().voters {
-		q.Voters = append(q.Voters, whatif.Voter{Member: a.Member, Answers: a.Answers && !a.Stranger && a.WriteFault == ""})
+		q.Voters = append(q.Voters, whatif.Voter{Member: a.Member, Answers: a.Responding && !a.StorageLost && a.WriteFault == ""})
 	}
 	return q
 }
 
-func (d *Daemon) voterView(a *lease.Attendance, all []lease.Attendance) api.Voter {
-	v := api.Voter{Name: a.Node, Address: a.Address.String(), Self: a.Node == d.cfg.Name, RoundTripSeconds: a.Took.Seconds()}
+func (d *Daemon) voterView(a *lease.VoterStatus, all []lease.VoterStatus) api.Voter {
+	v := api.Voter{Name: a.Node, Address: a.Address.String(), Self: a.Node == d.cfg.Name, RoundTripSeconds: a.RoundTrip.Seconds()}
 	if a.Since > 0 {
 		v.Since = wall(a.Since)
 	}
 	switch {
-	case !a.Answers:
+	case !a.Responding:
 		v.Fault, v.RoundTripSeconds = "does not answer", 0
 		if err := d.leases.carrier.Fault(a.Node); err != nil {
 			v.Fault += ": " + err.Error()
 		}
-	case a.Stranger:
+	case a.StorageLost:
 		v.Fault = "it has lost its voting state: " + letIn(a.Node, all)
 	default:
 		v.NoteWriteFault(a.WriteFault)
@@ -106,10 +106,10 @@ func (d *Daemon) voterView(a *lease.Attendance, all []lease.Attendance) api.Vote
 
 // letIn says how a voter without its state comes to count again. Only a majority that has its state
 // can replace it. New servers that meet a witness with a used disk look like a lost majority, too.
-func letIn(node string, voters []lease.Attendance) string {
+func letIn(node string, voters []lease.VoterStatus) string {
 	var all, kept []string
 	for i := range voters {
-		if all = append(all, voters[i].Node); !voters[i].Stranger {
+		if all = append(all, voters[i].Node); !voters[i].StorageLost {
 			kept = append(kept, voters[i].Node)
 		}
 	}
@@ -124,8 +124,8 @@ func letIn(node string, voters []lease.Attendance) string {
 }
 
 // readmit is the action for a voter without its state; nil if no majority has kept theirs.
-func readmit(node string, voters []lease.Attendance) *api.Action {
-	kept := slices.DeleteFunc(slices.Clone(voters), func(a lease.Attendance) bool { return a.Stranger })
+func readmit(node string, voters []lease.VoterStatus) *api.Action {
+	kept := slices.DeleteFunc(slices.Clone(voters), func(a lease.VoterStatus) bool { return a.StorageLost })
 	if len(kept) <= len(voters)/2 {
 		return nil
 	}
@@ -240,12 +240,12 @@ func (d *Daemon) lookAtQuorum() {
 		switch since := max(a.Since, d.leases.began); {
 		case a.Node == d.cfg.Name && d.leases.abstains != "":
 			note(alarm.Voter, a.Node, "voter "+a.Node+" does not vote: "+d.leases.abstains)
-		case a.WriteFault != "" && !a.Stranger && (a.Answers || now < since+silentFor):
+		case a.WriteFault != "" && !a.StorageLost && (a.Responding || now < since+silentFor):
 			note(alarm.Voter, a.Node, "voter "+a.Node+" cannot write: "+a.WriteFault)
 		case now < since+silentFor:
-		case !a.Answers: // the reason may change with each try
+		case !a.Responding: // the reason may change with each try
 			note(alarm.Voter, a.Node, "voter "+a.Node+" does not answer this node")
-		case a.Stranger:
+		case a.StorageLost:
 			text := "voter " + a.Node + " has lost its voting state: " + letIn(a.Node, seen.voters)
 			found[string(alarm.Voter)+" "+a.Node] = api.NewAlarm(alarm.Voter, api.Alarm{Text: text, Action: readmit(a.Node, seen.voters)})
 		}

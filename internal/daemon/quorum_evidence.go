@@ -27,7 +27,7 @@ func (d *Daemon) reportVoters(seen *sight, now time.Duration) {
 
 // awaitsVoters reports whether more voters may become usable by waiting. One that has reported a fault will not.
 func awaitsVoters(seen *sight) bool {
-	return !seen.reached || seen.unfenced != "" || slices.ContainsFunc(seen.voters, func(a lease.Attendance) bool { return !a.Answers })
+	return !seen.reached || seen.unfenced != "" || slices.ContainsFunc(seen.voters, func(a lease.VoterStatus) bool { return !a.Responding })
 }
 
 // usableVoters are those from which this node could get a lease. There are none while it has no quorum,
@@ -39,7 +39,7 @@ func usableVoters(seen *sight, now time.Duration) node.Voters {
 	}
 	for i := range seen.voters {
 		a := &seen.voters[i]
-		if answers := a.Answers || a.Since > 0 && now < a.Since+unusableAfter; answers && !a.Stranger && a.WriteFault == "" {
+		if answers := a.Responding || a.Since > 0 && now < a.Since+unusableAfter; answers && !a.StorageLost && a.WriteFault == "" {
 			v.Usable = append(v.Usable, a.Node)
 		}
 	}

@@ -11,21 +11,21 @@ import (
 func TestUsableVoters(t *testing.T) {
 	const now = time.Minute
 	for name, tt := range map[string]struct {
-		change func(s *sight, pi *lease.Attendance)
+		change func(s *sight, pi *lease.VoterStatus)
 		want   string
 	}{
-		"healthy":        {func(*sight, *lease.Attendance) {}, "n1 n2 pi"},
-		"restarting":     {func(_ *sight, pi *lease.Attendance) { pi.Answers, pi.Since = false, now-2*time.Second }, "n1 n2 pi"},
-		"silent":         {func(_ *sight, pi *lease.Attendance) { pi.Answers, pi.Since = false, now-unusableAfter }, "n1 n2"},
-		"never answered": {func(_ *sight, pi *lease.Attendance) { pi.Answers = false }, "n1 n2"},
-		"lost its state": {func(_ *sight, pi *lease.Attendance) { pi.Stranger = true }, "n1 n2"},
-		"cannot write":   {func(_ *sight, pi *lease.Attendance) { pi.WriteFault = "read-only file system" }, "n1 n2"},
-		"not asking":     {func(s *sight, _ *lease.Attendance) { s.reached = false }, ""},
-		"no fence":       {func(s *sight, _ *lease.Attendance) { s.unfenced = "it keeps exiting" }, ""},
+		"healthy":        {func(*sight, *lease.VoterStatus) {}, "n1 n2 pi"},
+		"restarting":     {func(_ *sight, pi *lease.VoterStatus) { pi.Responding, pi.Since = false, now-2*time.Second }, "n1 n2 pi"},
+		"silent":         {func(_ *sight, pi *lease.VoterStatus) { pi.Responding, pi.Since = false, now-unusableAfter }, "n1 n2"},
+		"never answered": {func(_ *sight, pi *lease.VoterStatus) { pi.Responding = false }, "n1 n2"},
+		"lost its state": {func(_ *sight, pi *lease.VoterStatus) { pi.StorageLost = true }, "n1 n2"},
+		"cannot write":   {func(_ *sight, pi *lease.VoterStatus) { pi.WriteFault = "read-only file system" }, "n1 n2"},
+		"not asking":     {func(s *sight, _ *lease.VoterStatus) { s.reached = false }, ""},
+		"no fence":       {func(s *sight, _ *lease.VoterStatus) { s.unfenced = "it keeps exiting" }, ""},
 	} {
 		s := &sight{reached: true}
 		for _, node := range []string{"n1", "n2", "pi"} {
-			s.voters = append(s.voters, lease.Attendance{Member: lease.Member{Node: node}, Answers: true})
+			s.voters = append(s.voters, lease.VoterStatus{Member: lease.Member{Node: node}, Responding: true})
 		}
 		tt.change(s, &s.voters[2])
 		if got := usableVoters(s, now); got.Total != 3 || strings.Join(got.Usable, " ") != tt.want {

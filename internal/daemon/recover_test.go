@@ -14,7 +14,7 @@ import (
 func TestLongestLease(t *testing.T) {
 	file := []lease.Member{voter("n1", "10.0.0.1:8444", 0)}
 	l := &leases{length: 10 * time.Second, file: file}
-	l.holdings = lease.NewHoldings(0, lease.NewAsker("n1", 1, lease.Set{Members: file}), file, l.length)
+	l.holdings = lease.NewManager(0, lease.NewProposer("n1", 1, lease.Set{Members: file}), file, l.length)
 	for seconds, short := range map[float64]bool{2: true, 9.9: true, 10: false, 0: false} {
 		_, err := l.recover(0, "n1", &api.VoterChange{Recover: true, LongestLeaseSeconds: seconds})
 		r, refused := errors.AsType[*api.Refusal](err)
@@ -31,9 +31,9 @@ func TestLetIn(t *testing.T) {
 		"n1 n2":    "srrctl quorum recover n1 n2 pi; or, if the cluster is new, stop srrd on pi, remove the votes directory from paths.state there, and restart srrd on all nodes",
 		"n1 n2 pi": "srrctl quorum recover n1 n2 pi",
 	} {
-		var voters []lease.Attendance
+		var voters []lease.VoterStatus
 		for _, node := range []string{"n1", "n2", "pi"} {
-			voters = append(voters, lease.Attendance{Member: lease.Member{Node: node}, Answers: true, Stranger: strings.Contains(lost, node)})
+			voters = append(voters, lease.VoterStatus{Member: lease.Member{Node: node}, Responding: true, StorageLost: strings.Contains(lost, node)})
 		}
 		if got := letIn("n1", voters); got != want {
 			t.Errorf("%s: %q", lost, got)

@@ -73,7 +73,7 @@ func (d *Daemon) adopt(next *config.Config, all bool) (api.Reply, error) {
 	}
 	d.logDoubts()
 	reply, err := d.pending.answer(live)
-	reply.Warnings = append(reply.Warnings, problemTexts(next.Doubts)...)
+	reply.Warnings = append(reply.Warnings, problemTexts(next.Warnings)...)
 	return reply, err
 }
 

@@ -36,7 +36,7 @@ func (d *Daemon) tellOfSessions(ctx context.Context) {
 	known := audience{}
 	for now := range clock.Every(ctx, sessionsEvery) {
 		state := d.console.SessionsState()
-		if state == 0 || !d.identity.Speaks() {
+		if state == 0 || !d.identity.HasNodeCertificate() {
 			continue
 		}
 		known = known.tell(d.consoles(), state, now, func(n *api.Node) error { return d.tellSessions(ctx, n) })
@@ -86,7 +86,7 @@ func (d *Daemon) tellSessions(ctx context.Context, n *api.Node) error {
 
 func (d *Daemon) tellSessionsAt(ctx context.Context, node routerid.ID, address string) (known bool, err error) {
 	for _, p := range d.console.Sessions(node) {
-		resp, err := d.identity.Ask(ctx, node, address, http.MethodPost, console.SessionsPath, p)
+		resp, err := d.identity.RequestNode(ctx, node, address, http.MethodPost, console.SessionsPath, p)
 		if err != nil {
 			return false, err
 		}

@@ -18,7 +18,7 @@ type signers struct {
 	authority signed.Authority
 
 	mu    sync.Mutex
-	book  *signed.Book
+	book  *signed.Keyring
 	known map[[sha256.Size]byte]string // by author and content
 }
 
@@ -26,7 +26,7 @@ type signers struct {
 const maxVerdicts = 10_000
 
 func newSigners(a signed.Authority) *signers {
-	return &signers{authority: a, book: signed.NewBook(a), known: map[[sha256.Size]byte]string{}}
+	return &signers{authority: a, book: signed.NewKeyring(a), known: map[[sha256.Size]byte]string{}}
 }
 
 // learn takes the certificates among the records, before any is judged.
@@ -58,7 +58,7 @@ func (p *signers) of(author routerid.ID, record []byte) string {
 	if said, ok := p.known[key]; ok {
 		return said
 	}
-	err := p.book.Judge(author, record)
+	err := p.book.Verify(author, record)
 	if err == signed.ErrUnknownKey {
 		return "signature: " + err.Error() // which changes without the record
 	}

@@ -22,7 +22,7 @@ func (s *simulator) WhatIf(ctx context.Context, q api.WhatIfQuery) (api.WhatIf, 
 	if err != nil {
 		return api.WhatIf{}, err
 	}
-	ask := simulation.Question{Picture: p, Line: q.Line}
+	ask := simulation.Request{Picture: p, Line: q.Line}
 	var changes []string
 	if q.Line == "" {
 		next, list, err := s.configuration(ctx, q)
@@ -74,16 +74,16 @@ func (s *simulator) configuration(ctx context.Context, q api.WhatIfQuery) (next 
 }
 
 // picture is the cluster as this node knows it now.
-func (s *simulator) picture(ctx context.Context) (*whatif.Picture, error) {
+func (s *simulator) picture(ctx context.Context) (*whatif.Snapshot, error) {
 	d := s.d
 	if d.direct {
 		return nil, &api.Refusal{Rule: "medium", Text: "only OSPF networks can be simulated, and this cluster uses peers", Advice: "srrctl survives answers for the loss of each node and voter"}
 	}
-	p := &whatif.Picture{At: time.Now(), Took: d.results.took()}
+	p := &whatif.Snapshot{At: time.Now(), Took: d.results.took()}
 	if err := d.inLoop(ctx, func() {
 		p.Cluster, p.RouterID, p.Name = d.cfg.Cluster, d.cfg.RouterID, d.cfg.Name
 		p.AloneAfter, p.StartCutOff = d.cfg.Join.AloneAfter, d.cfg.Join.StartWhenCutOff
-		p.See(d.core)
+		p.ReadCore(d.core)
 	}); err != nil {
 		return nil, err
 	}
@@ -97,7 +97,7 @@ func (s *simulator) picture(ctx context.Context) (*whatif.Picture, error) {
 const timersAsk = 3 * time.Second
 
 // timers asks ospfd for its timers, and assumes FRR's own where it does not tell.
-func (s *simulator) timers(ctx context.Context, p *whatif.Picture) {
+func (s *simulator) timers(ctx context.Context, p *whatif.Snapshot) {
 	ctx, cancel := context.WithTimeout(ctx, timersAsk)
 	defer cancel()
 	t, err := doctor.ReadDetection(ctx, s.d.vty)

@@ -18,13 +18,13 @@ import (
 // configuration or nothing, because after an error keepalived resumes.
 func (d *Daemon) switchOver(ctx context.Context) (reply api.Reply, err error) {
 	next, err := config.LoadAtStart(d.opt.Config, Prober{})
-	if err == nil && len(next.Unexamined.Missing()) > 0 {
-		err = next.Unexamined.Missing()
+	if err == nil && len(next.Unvalidated.Missing()) > 0 {
+		err = next.Unvalidated.Missing()
 	}
 	if err != nil {
 		return reply, &api.Refusal{Rule: "configuration", Text: "the new configuration has errors", List: problemList(err), Advice: config.HowToCheck(d.opt.Config)}
 	}
-	next.Unexamined = nil // the command has found nothing but keepalived's addresses
+	next.Unvalidated = nil // the command has found nothing but keepalived's addresses
 	late := d.inLoop(ctx, func() {
 		if blocked := config.PlanReload(d.cfg, next, d.running()).Blocked; len(blocked) > 0 {
 			err = &api.Refusal{Rule: "configuration", Text: "the configuration has changes that a reload cannot apply", List: changeList(blocked)}

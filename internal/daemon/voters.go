@@ -17,7 +17,7 @@ import (
 // electorate changes who votes.
 type electorate struct{ d *Daemon }
 
-// ChangeVoters implements api.Council.
+// ChangeVoters implements api.QuorumAdmin.
 func (e electorate) ChangeVoters(ctx context.Context, c api.VoterChange) (reply api.Reply, err error) {
 	l := e.d.leases
 	if l == nil {
@@ -107,7 +107,7 @@ func nextVoters(now *lease.Set, file []lease.Member, c *api.VoterChange) ([]leas
 	if k := indexOf(now.Members, m.Node); k >= 0 && k != i {
 		return nil, fmt.Errorf("%s votes already", m.Node)
 	}
-	m.State = lease.State{}
+	m.StorageID = lease.StorageID{}
 	next := slices.Clone(now.Members)
 	next[i] = m
 	return next, nil
@@ -163,8 +163,8 @@ func (l *leases) awaitVoters(before lease.Set, want []lease.Member, done chan<- 
 func (l *leases) gaveUp(waits string) error {
 	if waits == "" {
 		var silent []string
-		for _, a := range l.holdings.Attendance() {
-			if !a.Answers || a.Stranger {
+		for _, a := range l.holdings.VoterStatuses() {
+			if !a.Responding || a.StorageLost {
 				silent = append(silent, a.Node)
 			}
 		}

@@ -12,7 +12,7 @@ import (
 )
 
 func voter(node, address string, state byte) lease.Member {
-	return lease.Member{Node: node, Address: netip.MustParseAddrPort(address), State: lease.State{state}}
+	return lease.Member{Node: node, Address: netip.MustParseAddrPort(address), StorageID: lease.StorageID{state}}
 }
 
 // TestNextVoters: who stays keeps what it has promised, who is replaced by itself does not.
@@ -40,7 +40,7 @@ func TestNextVoters(t *testing.T) {
 		next, err := nextVoters(&now, file, &change)
 		got := ""
 		for _, m := range next {
-			got += fmt.Sprintf(" %s:%d", m.Node, m.State[0])
+			got += fmt.Sprintf(" %s:%d", m.Node, m.StorageID[0])
 		}
 		if err != nil {
 			got = err.Error()

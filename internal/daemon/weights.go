@@ -63,7 +63,7 @@ func (d *Daemon) weightCheck(s *config.Service, c config.Weight) checking.Check 
 		return &weights.File{}
 	}
 	bound := process.Bound{Service: host, Command: process.Command{Argv: c.Command}}
-	return &weights.Command{Of: &checking.Primitive{Caller: command{bound, safepath.NewLook(safepath.Program, c.Command[0])}, Request: d.checkRequest(s)}}
+	return &weights.Command{Of: &checking.Primitive{Caller: command{bound, safepath.NewChecker(safepath.Program, c.Command[0])}, Request: d.checkRequest(s)}}
 }
 
 // weighed takes the result of a probe, and tells the core if the sum has changed.

@@ -134,7 +134,7 @@ func (g *guard) strike(u *guarded, groups []string) bool {
 		}
 		u.seen = now
 		n += left
-		cgroup.At(dir).Strike(u.rounds > 0)
+		cgroup.At(dir).SendKill(u.rounds > 0)
 	}
 	if n == 0 {
 		if u.rounds > 0 {

@@ -45,8 +45,8 @@ type Options struct {
 	Trouble func(lasting bool)
 }
 
-// Fence is srrd's side. It keeps a fence running from the first list on.
-type Fence struct {
+// Client is srrd's side. It keeps a fence running from the first list on.
+type Client struct {
 	opt    Options
 	board  *board
 	memory *os.File // of the board
@@ -72,7 +72,7 @@ var ErrClosed = errors.New("the fence is closed")
 // Open returns srrd's side of the fence, and what a fence that an earlier srrd has left guards
 // already, with its deadlines and texts. That goes on as it is until the first Set. If no fence
 // answers, it returns the list that the earlier srrd has stored.
-func Open(opt Options) (*Fence, []Unit, error) {
+func Open(opt Options) (*Client, []Unit, error) {
 	b, memory, err := newBoard()
 	if err != nil {
 		return nil, nil, err
@@ -93,7 +93,7 @@ func Open(opt Options) (*Fence, []Unit, error) {
 	}
 	f.done.Go(func() { f.keepStored(ctx) })
 	f.done.Go(func() {
-		subprocess.Keep(ctx, "fence", opt.Log, opt.Trouble, func(ctx context.Context) error {
+		subprocess.Supervise(ctx, "fence", opt.Log, opt.Trouble, func(ctx context.Context) error {
 			l := first
 			first = nil
 			return f.life(ctx, l)
@@ -102,19 +102,19 @@ func Open(opt Options) (*Fence, []Unit, error) {
 	return f, units, nil
 }
 
-func newFence(opt Options, b *board, memory *os.File) *Fence {
-	return &Fence{
+func newFence(opt Options, b *board, memory *os.File) *Client {
+	return &Client{
 		opt: opt, board: b, memory: memory, unstored: make(chan struct{}, 1),
 		cells: map[string]int{}, waiting: map[chan error]uint64{}, changed: make(chan struct{}),
 	}
 }
 
-func (f *Fence) path() string { return filepath.Join(f.opt.Dir, socket) }
+func (f *Client) path() string { return filepath.Join(f.opt.Dir, socket) }
 
 // Set tells everything that is to be guarded. The channel answers when a fence has it: nothing
 // may be started under a lease before. While there is no fence, one is started again and again,
 // and the last list is given to it.
-func (f *Fence) Set(units []Unit) <-chan error {
+func (f *Client) Set(units []Unit) <-chan error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	answer := make(chan error, 1)
@@ -150,7 +150,7 @@ func (f *Fence) Set(units []Unit) <-chan error {
 
 // Renew moves the deadlines of a unit that the last Set has named. It does not wait, and
 // the fence finds them whenever it looks.
-func (f *Fence) Renew(name string, at lease.Deadlines) {
+func (f *Client) Renew(name string, at lease.Deadlines) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if i, ok := f.cells[name]; ok {
@@ -161,7 +161,7 @@ func (f *Fence) Renew(name string, at lease.Deadlines) {
 
 // ExpectRestart moves each Stop deadline to Kill, from now on: systemd is about to start the next srrd,
 // which on a busy host may take longer than half a lease. Only Kill matters for exclusion.
-func (f *Fence) ExpectRestart() {
+func (f *Client) ExpectRestart() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.restart = true
@@ -171,7 +171,7 @@ func (f *Fence) ExpectRestart() {
 	f.storeSoon()
 }
 
-func (f *Fence) write(cell int, at lease.Deadlines) {
+func (f *Client) write(cell int, at lease.Deadlines) {
 	if f.restart {
 		at.Stop = at.Kill
 	}
@@ -179,7 +179,7 @@ func (f *Fence) write(cell int, at lease.Deadlines) {
 }
 
 // Deadlines returns those of a unit as the fence reads them; zero: it guards no such unit.
-func (f *Fence) Deadlines(name string) (at lease.Deadlines) {
+func (f *Client) Deadlines(name string) (at lease.Deadlines) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if i, ok := f.cells[name]; ok {
@@ -190,7 +190,7 @@ func (f *Fence) Deadlines(name string) (at lease.Deadlines) {
 
 // Close leaves the fence alone: it ends by itself when it guards nothing, and otherwise waits for
 // the next srrd.
-func (f *Fence) Close() error {
+func (f *Client) Close() error {
 	f.cancel()
 	f.done.Wait()
 	f.mu.Lock()
@@ -201,7 +201,7 @@ func (f *Fence) Close() error {
 }
 
 // answer is for all lists up to a number.
-func (f *Fence) answer(number uint64, err error) {
+func (f *Client) answer(number uint64, err error) {
 	for c, n := range f.waiting {
 		if n <= number {
 			c <- err

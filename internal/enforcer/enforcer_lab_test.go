@@ -87,7 +87,7 @@ func TestRevived(t *testing.T) {
 	web := b.service("web", "sleep", "1000")
 	s := b.start("1", b.unit("web"))
 	s.says("ready")
-	eventually(t, "the list is not stored", func() bool { return len((&Fence{opt: Options{Dir: b.dir}}).load()) == 1 })
+	eventually(t, "the list is not stored", func() bool { return len((&Client{opt: Options{Dir: b.dir}}).load()) == 1 })
 	pid, _ := b.fence()
 	s.freeze() // it starts no other fence
 	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {

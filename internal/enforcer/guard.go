@@ -50,7 +50,7 @@ func Run(dir, software string, log *slog.Logger) error {
 		g.run(clock)
 	}()
 	if old != nil {
-		subprocess.EndPeer(old.conn, log)
+		subprocess.KillPeer(old.conn, log)
 		old.conn.Close()
 	}
 	l, err := subprocess.Listen(path)
@@ -79,7 +79,7 @@ func inherit(units []Unit) (l list) {
 func Dismiss(dir string, log *slog.Logger) {
 	_ = os.Remove(filepath.Join(dir, storedFile))                    // as a rule there is none
 	if old, _ := dial(filepath.Join(dir, socket), nil); old != nil { // with an error, too, there may be one
-		subprocess.EndPeer(old.conn, log)
+		subprocess.KillPeer(old.conn, log)
 		old.conn.Close()
 	}
 }

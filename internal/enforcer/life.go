@@ -21,7 +21,7 @@ var errSilent = errors.New("the fence does not answer")
 
 // life is that of one fence, as far as this srrd sees it: it is found or started, has the list,
 // and is asked again and again. l is a connection that there is already, or nil.
-func (f *Fence) life(ctx context.Context, l *link) error {
+func (f *Client) life(ctx context.Context, l *link) error {
 	if l == nil && !f.needed(ctx) {
 		return nil
 	}
@@ -54,7 +54,7 @@ func (f *Fence) life(ctx context.Context, l *link) error {
 
 // needed waits until there is a list, also one without anything in it, since a fence that is
 // there already costs whoever gets a lease no time. It reports whether there will be one.
-func (f *Fence) needed(ctx context.Context) bool {
+func (f *Client) needed(ctx context.Context) bool {
 	for {
 		f.mu.Lock()
 		n, changed := f.number, f.changed
@@ -71,7 +71,7 @@ func (f *Fence) needed(ctx context.Context) bool {
 }
 
 // order is the next one for a fence that has the list of that number; 0: none of ours.
-func (f *Fence) order(has uint64) (o order, changed <-chan struct{}) {
+func (f *Client) order(has uint64) (o order, changed <-chan struct{}) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	o.Number = f.number
@@ -85,7 +85,7 @@ func (f *Fence) order(has uint64) (o order, changed <-chan struct{}) {
 }
 
 // hear takes what the fence says, until the connection ends.
-func (f *Fence) hear(l *link, heard chan<- struct{}) error {
+func (f *Client) hear(l *link, heard chan<- struct{}) error {
 	for {
 		var n news
 		if err := l.in.Decode(&n); err != nil {
@@ -122,7 +122,7 @@ func answered(heard <-chan struct{}, ended <-chan error) error {
 
 // reach returns a connection to a fence of this build. One of another build, or one that hangs, is
 // replaced: the new one takes over what it guards, and then ends it.
-func (f *Fence) reach(ctx context.Context, l *link) (*link, error) {
+func (f *Client) reach(ctx context.Context, l *link) (*link, error) {
 	if l == nil {
 		l, _ = dial(f.path(), f.memory) // with an error: there is none, or it hangs
 	}
@@ -153,7 +153,7 @@ func (f *Fence) reach(ctx context.Context, l *link) (*link, error) {
 }
 
 // start starts a fence, and returns when it can be reached.
-func (f *Fence) start(ctx context.Context) error {
+func (f *Client) start(ctx context.Context) error {
 	r := subprocess.Resident{
 		Name: "fence", Purpose: "ends strict services when srrd cannot", Group: f.opt.Group, Log: f.opt.Log,
 		Args: append([]string{Command, f.opt.Dir, subprocess.Build(f.opt.Software)}, f.opt.Flags...),

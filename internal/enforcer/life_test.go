@@ -11,7 +11,7 @@ import (
 )
 
 // idle returns srrd's side of a fence, which starts no process by itself.
-func idle(t *testing.T, opt Options) *Fence {
+func idle(t *testing.T, opt Options) *Client {
 	t.Helper()
 	b, memory, err := newBoard()
 	if err != nil {

@@ -27,7 +27,7 @@ type stored struct {
 }
 
 // load returns the list that an earlier srrd of this boot has stored.
-func (f *Fence) load() []Unit {
+func (f *Client) load() []Unit {
 	var s stored
 	b, err := os.ReadFile(filepath.Join(f.opt.Dir, storedFile))
 	if err == nil {
@@ -44,7 +44,7 @@ func (f *Fence) load() []Unit {
 
 // Revive starts a fence for the stored list, if Open has found none, so that no kill waits for srrd's start-up.
 // Until the first Set it stops nothing before the kill deadline: srrd may still renew the lease.
-func (f *Fence) Revive() {
+func (f *Client) Revive() {
 	for i := range f.unguarded {
 		at := &f.unguarded[i].At
 		at.Stop = at.Kill
@@ -55,7 +55,7 @@ func (f *Fence) Revive() {
 }
 
 // storeSoon has the list stored. It does not wait for the file system.
-func (f *Fence) storeSoon() {
+func (f *Client) storeSoon() {
 	select {
 	case f.unstored <- struct{}{}:
 	default:
@@ -63,7 +63,7 @@ func (f *Fence) storeSoon() {
 }
 
 // keepStored writes the list after each change, and a pending change when ctx ends.
-func (f *Fence) keepStored(ctx context.Context) {
+func (f *Client) keepStored(ctx context.Context) {
 	for failing := false; ctx.Err() == nil || len(f.unstored) > 0; {
 		select {
 		case <-ctx.Done():
@@ -83,7 +83,7 @@ func (f *Fence) keepStored(ctx context.Context) {
 }
 
 // store replaces the file. It needs no fsync, since the content is void after a reboot.
-func (f *Fence) store() error {
+func (f *Client) store() error {
 	s := stored{Boot: f.opt.Boot}
 	o, _ := f.order(0)
 	for i := range o.Units {

@@ -147,9 +147,9 @@ func (c *Console) Due() bool {
 	return m.node != nil && !m.revokedOwn && (own == nil || own.NotAfter.Before(m.node.Leaf.NotAfter))
 }
 
-// Papers are the store's, with the certificate that the console shows.
-func (c *Console) Papers() Papers {
-	p := c.store.Papers()
+// TrustBundle are the store's, with the certificate that the console shows.
+func (c *Console) TrustBundle() TrustBundle {
+	p := c.store.TrustBundle()
 	if m, own, _ := c.current(); own != nil {
 		p.Own = raw(m.withRoot([]*x509.Certificate{own}))
 	}

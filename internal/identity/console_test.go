@@ -85,7 +85,7 @@ func (h *consoleHost) certify() {
 // process is the store of a console process that has the papers of this moment.
 func (h *consoleHost) process() *identity.Store {
 	s := identity.New(identity.StoreOptions{})
-	h.must(s.Adopt(h.Papers(), h.SignHandshake))
+	h.must(s.Adopt(h.TrustBundle(), h.SignHandshake))
 	return s
 }
 

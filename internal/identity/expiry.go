@@ -24,8 +24,8 @@ const (
 	warnCA   = 180 * 24 * time.Hour // every certificate must be issued anew
 )
 
-// EndsSoon reports whether it is time for a user to have another certificate.
-func EndsSoon(c *x509.Certificate, now time.Time) bool {
+// ExpiresSoon reports whether it is time for a user to have another certificate.
+func ExpiresSoon(c *x509.Certificate, now time.Time) bool {
 	return !now.Before(c.NotAfter.Add(-warnBefore(c)))
 }
 
@@ -54,7 +54,7 @@ func (s *Store) Warnings(now time.Time) []Warning {
 	}
 	if u := s.unsavedLists.Load(); u != nil {
 		ws = append(ws, Warning{
-			s.path(FileLists), "cannot be written, so a restart can undo revocations: " + pathless(u.err),
+			s.path(FileCRLs), "cannot be written, so a restart can undo revocations: " + pathless(u.err),
 			now, "make the directory writable for root, and free some space",
 		})
 	}
@@ -83,7 +83,7 @@ func (s *Store) Warnings(now time.Time) []Warning {
 	}
 	for _, l := range m.lists {
 		if !slices.ContainsFunc(m.lists, func(o *x509.RevocationList) bool { return outlasts(o, l) }) {
-			dated(s.path(FileLists), time.Time{}, l.NextUpdate, warnNode, "on the CA host: start srrd, which signs it again, or run srrctl ca crl")
+			dated(s.path(FileCRLs), time.Time{}, l.NextUpdate, warnNode, "on the CA host: start srrd, which signs it again, or run srrctl ca crl")
 		}
 	}
 	if m.node != nil && m.revokedOwn {

@@ -10,9 +10,9 @@ import (
 	"srr/internal/base/tlsalert"
 )
 
-// Ask makes a request to another node, at HOST:PORT of its console, in the name of this one. A
+// RequestNode makes a request to another node, at HOST:PORT of its console, in the name of this one. A
 // body is JSON. The context must end.
-func (s *Store) Ask(ctx context.Context, node routerid.ID, address, method, path string, body []byte) (*http.Response, error) {
+func (s *Store) RequestNode(ctx context.Context, node routerid.ID, address, method, path string, body []byte) (*http.Response, error) {
 	return Request(ctx, s.ClientTLS(node), address, method, path, body)
 }
 

@@ -25,12 +25,12 @@ func TestAskHearsARefusal(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := httptest.NewUnstartedServer(http.HandlerFunc(n1.ServeLists))
+	server := httptest.NewUnstartedServer(http.HandlerFunc(n1.ServeCRLs))
 	server.TLS = n1.ServerTLS()
 	server.StartTLS()
 	t.Cleanup(server.Close)
 	for range 20 {
-		resp, err := n2.Ask(t.Context(), 1, server.Listener.Addr().String(), http.MethodGet, identity.ListPath, nil)
+		resp, err := n2.RequestNode(t.Context(), 1, server.Listener.Addr().String(), http.MethodGet, identity.CRLPath, nil)
 		if err == nil {
 			resp.Body.Close()
 		}
@@ -50,7 +50,7 @@ func TestOfferUndoesNoRevocation(t *testing.T) {
 		t.Fatal(err)
 	}
 	ada := p.User("ada", identity.Administrator)
-	before, err := p.CA.List(time.Now())
+	before, err := p.CA.CRL(time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -83,8 +83,8 @@ func ReadCertificates(path string) ([]*x509.Certificate, error) {
 	return parseAll(path, pemCertificate, x509.ParseCertificate)
 }
 
-// ReadLists reads a PEM file of revocation lists.
-func ReadLists(path string) ([]*x509.RevocationList, error) {
+// ReadCRLs reads a PEM file of revocation lists.
+func ReadCRLs(path string) ([]*x509.RevocationList, error) {
 	return parseAll(path, pemList, x509.ParseRevocationList)
 }
 
@@ -151,7 +151,7 @@ func EncodeCertificates(certs ...*x509.Certificate) []byte {
 	return b
 }
 
-// EncodeList returns a revocation list as ReadLists reads it.
-func EncodeList(der []byte) []byte {
+// EncodeCRL returns a revocation list as ReadCRLs reads it.
+func EncodeCRL(der []byte) []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: pemList, Bytes: der})
 }

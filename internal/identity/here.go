@@ -10,15 +10,15 @@ import (
 	"slices"
 )
 
-// Under reports whether the CA with a SHA-256 is among those of a directory of certificates.
-func Under(dir string, hash [sha256.Size]byte) bool {
+// TrustsCA reports whether the CA with a SHA-256 is among those of a directory of certificates.
+func TrustsCA(dir string, hash [sha256.Size]byte) bool {
 	cas, _ := readAuthorities(filepath.Join(dir, FileCA)) // without them it is not
 	return slices.ContainsFunc(cas, func(c *x509.Certificate) bool { return sha256.Sum256(c.Raw) == hash })
 }
 
-// Here reads in a directory of certificates of which cluster they are, and which
+// LocalNode reads in a directory of certificates of which cluster they are, and which
 // node this host is by them. All is empty where there is nothing.
-func Here(dir string) (cluster string, node Holder, err error) {
+func LocalNode(dir string) (cluster string, node Holder, err error) {
 	cas, err := readAuthorities(filepath.Join(dir, FileCA))
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", Holder{}, nil

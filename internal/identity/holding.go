@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Holding is a certificate, or a list of revoked ones, that this node has.
-type Holding struct {
+// InventoryItem is a certificate, or a list of revoked ones, that this node has.
+type InventoryItem struct {
 	File    string // within the directory, such as node.crt
 	Subject string // of a list: empty
 	Issuer  string
@@ -18,10 +18,10 @@ type Holding struct {
 	Names   []string // who it is for, beside its subject: URIs, DNS names, addresses
 }
 
-// Holdings are all that this node has, its own first.
-func (s *Store) Holdings() []Holding {
+// Inventory are all that this node has, its own first.
+func (s *Store) Inventory() []InventoryItem {
 	m := s.current.Load()
-	var out []Holding
+	var out []InventoryItem
 	if m.node != nil {
 		out = append(out, holdingOf(FileNode, m.node.Leaf))
 	}
@@ -35,13 +35,13 @@ func (s *Store) Holdings() []Holding {
 		out = append(out, holdingOf(DirUsers, c))
 	}
 	for _, l := range m.lists {
-		out = append(out, Holding{File: FileLists, Issuer: l.Issuer.String(), Serial: fmt.Sprintf("%x", l.Number), Begins: l.ThisUpdate, Ends: l.NextUpdate})
+		out = append(out, InventoryItem{File: FileCRLs, Issuer: l.Issuer.String(), Serial: fmt.Sprintf("%x", l.Number), Begins: l.ThisUpdate, Ends: l.NextUpdate})
 	}
 	return out
 }
 
-func holdingOf(file string, c *x509.Certificate) Holding {
-	h := Holding{
+func holdingOf(file string, c *x509.Certificate) InventoryItem {
+	h := InventoryItem{
 		File: file, Subject: c.Subject.String(), Issuer: c.Issuer.String(), Serial: fmt.Sprintf("%x", c.SerialNumber),
 		Begins: c.NotBefore, Ends: c.NotAfter, Names: slices.Concat(c.DNSNames, addresses(c)),
 	}

@@ -11,7 +11,7 @@ import (
 // TestHoldings: what a node has, its own first, with who it is for and until when.
 func TestHoldings(t *testing.T) {
 	p := identitytest.New(t, "shop")
-	all := p.Store("n1", 0x0a000001).Holdings()
+	all := p.Store("n1", 0x0a000001).Inventory()
 	var files []string
 	for _, h := range all {
 		files = append(files, h.File)

@@ -25,7 +25,7 @@ func Reachable(c *x509.Certificate, at string) string {
 }
 
 // Reachable is how browsers reach this node at HOST:PORT.
-func (p *Papers) Reachable(at string) string {
+func (p *TrustBundle) Reachable(at string) string {
 	if len(p.Own) > 0 {
 		if c, err := x509.ParseCertificate(p.Own[0]); err == nil {
 			return Reachable(c, at)

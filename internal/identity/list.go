@@ -14,35 +14,35 @@ import (
 	"time"
 )
 
-// ListPath is where a member serves its CRLs and accepts those of others. CRLs are signed and public.
-const ListPath = "/api/v1/crl"
+// CRLPath is where a member serves its CRLs and accepts those of others. CRLs are signed and public.
+const CRLPath = "/api/v1/crl"
 
-// MaxLists bounds the CRLs that are accepted from another member, in bytes: 150,000 certificates.
-const MaxLists = maxFile
+// MaxCRLBytes bounds the CRLs that are accepted from another member, in bytes: 150,000 certificates.
+const MaxCRLBytes = maxFile
 
-// ListPush is the body of POST ListPath. Older versions send none, and ignore it.
-type ListPush struct {
+// CRLPush is the body of POST CRLPath. Older versions send none, and ignore it.
+type CRLPush struct {
 	Lists []byte `json:"lists"` // PEM
 }
 
-// Lists returns the CRLs in force. The caller must not modify them.
-func (s *Store) Lists() []*x509.RevocationList { return s.current.Load().lists }
+// CRLs returns the CRLs in force. The caller must not modify them.
+func (s *Store) CRLs() []*x509.RevocationList { return s.current.Load().lists }
 
-// ServeLists answers GET ListPath.
-func (s *Store) ServeLists(w http.ResponseWriter, r *http.Request) {
+// ServeCRLs answers GET CRLPath.
+func (s *Store) ServeCRLs(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		http.Error(w, "want GET", http.StatusMethodNotAllowed)
 		return
 	}
 	w.Header().Set("Content-Type", "application/x-pem-file")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
-	_, _ = w.Write(EncodeLists(s.Lists())) // the client is gone
+	_, _ = w.Write(EncodeCRLs(s.CRLs())) // the client is gone
 }
 
-// ReceiveLists answers POST ListPath with a ListPush.
-func (s *Store) ReceiveLists(w http.ResponseWriter, r *http.Request) {
-	var push ListPush
-	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 2*MaxLists)).Decode(&push); err != nil {
+// ReceiveCRLs answers POST CRLPath with a CRLPush.
+func (s *Store) ReceiveCRLs(w http.ResponseWriter, r *http.Request) {
+	var push CRLPush
+	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 2*MaxCRLBytes)).Decode(&push); err != nil {
 		http.Error(w, "the request cannot be read", http.StatusBadRequest)
 		return
 	}
@@ -54,13 +54,13 @@ func (s *Store) ReceiveLists(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// Offer merges CRLs from another member into ours, see MergeLists. Those without the signature of an accepted CA
+// Offer merges CRLs from another member into ours, see MergeCRLs. Those without the signature of an accepted CA
 // are skipped. It reports whether any was new; that one is then in force, even if it could not be stored.
 func (s *Store) Offer(text []byte) (bool, error) {
-	if len(text) > MaxLists {
-		return false, fmt.Errorf("merge CRLs: %d bytes, at most %d", len(text), MaxLists)
+	if len(text) > MaxCRLBytes {
+		return false, fmt.Errorf("merge CRLs: %d bytes, at most %d", len(text), MaxCRLBytes)
 	}
-	offered, err := ParseLists(text)
+	offered, err := ParseCRLs(text)
 	if err != nil {
 		return false, fmt.Errorf("merge CRLs: %w", err)
 	}
@@ -70,7 +70,7 @@ func (s *Store) Offer(text []byte) (bool, error) {
 	if s.refresh(); !s.Enforce(offered) { // the file may be newer than what was read of it
 		return false, nil
 	}
-	return true, s.SaveLists()
+	return true, s.SaveCRLs()
 }
 
 // Enforce is Offer without the file, so that neither a full disk nor a damaged file delays a revocation.
@@ -103,23 +103,23 @@ type unsavedLists struct {
 	err  error
 }
 
-// UnsavedLists returns the CRLs in force, in PEM, while they cannot be written; otherwise nil. Other processes
+// UnsavedCRLs returns the CRLs in force, in PEM, while they cannot be written; otherwise nil. Other processes
 // then cannot learn them from the file. The caller must not modify them.
-func (s *Store) UnsavedLists() []byte {
+func (s *Store) UnsavedCRLs() []byte {
 	if u := s.unsavedLists.Load(); u != nil {
 		return u.text
 	}
 	return nil
 }
 
-// SaveLists writes the CRLs in force if the file lacks any, as after a restore of the directory.
+// SaveCRLs writes the CRLs in force if the file lacks any, as after a restore of the directory.
 // After an error Run tries again.
-func (s *Store) SaveLists() error {
+func (s *Store) SaveCRLs() error {
 	s.saving.Lock()
 	defer s.saving.Unlock()
 	var err error
 	if s.completedLists() != nil {
-		err = ReplaceLists(s.o.Dir, func() ([]byte, error) {
+		err = ReplaceCRLs(s.o.Dir, func() ([]byte, error) {
 			s.refresh() // a CA may just have been removed
 			return s.completedLists(), nil
 		})
@@ -128,7 +128,7 @@ func (s *Store) SaveLists() error {
 		}
 	}
 	if err != nil {
-		s.unsavedLists.Store(&unsavedLists{EncodeLists(s.Lists()), err})
+		s.unsavedLists.Store(&unsavedLists{EncodeCRLs(s.CRLs()), err})
 	} else {
 		s.unsavedLists.Store(nil)
 	}
@@ -138,15 +138,15 @@ func (s *Store) SaveLists() error {
 // completedLists returns the intact CRLs of the file, merged with those in force; nil: it lacks none.
 func (s *Store) completedLists() []byte {
 	m := s.current.Load()
-	stored := slices.DeleteFunc(StoredLists(s.o.Dir), func(l *x509.RevocationList) bool { return m.named(l) && m.issuer(l) == nil })
+	stored := slices.DeleteFunc(StoredCRLs(s.o.Dir), func(l *x509.RevocationList) bool { return m.named(l) && m.issuer(l) == nil })
 	if all, lacks := mergeLists(stored, m.lists, m.permanent); lacks {
-		return EncodeLists(all)
+		return EncodeCRLs(all)
 	}
 	return nil
 }
 
-// ParseLists parses CRLs in PEM. With an error it still returns those that are intact.
-func ParseLists(text []byte) (all []*x509.RevocationList, err error) {
+// ParseCRLs parses CRLs in PEM. With an error it still returns those that are intact.
+func ParseCRLs(text []byte) (all []*x509.RevocationList, err error) {
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		if l, e := x509.ParseRevocationList(block.Bytes); e != nil {
 			err = e
@@ -157,39 +157,39 @@ func ParseLists(text []byte) (all []*x509.RevocationList, err error) {
 	return all, err
 }
 
-// EncodeLists returns CRLs in PEM.
-func EncodeLists(lists []*x509.RevocationList) []byte {
+// EncodeCRLs returns CRLs in PEM.
+func EncodeCRLs(lists []*x509.RevocationList) []byte {
 	text := []byte{}
 	for _, l := range lists {
-		text = append(text, EncodeList(l.Raw)...)
+		text = append(text, EncodeCRL(l.Raw)...)
 	}
 	return text
 }
 
-// StoredLists returns the intact CRLs in a directory of certificates. A Store reports any damage.
-func StoredLists(dir string) []*x509.RevocationList {
-	text, _ := readFile(filepath.Join(dir, FileLists), false)
-	all, _ := ParseLists(text)
+// StoredCRLs returns the intact CRLs in a directory of certificates. A Store reports any damage.
+func StoredCRLs(dir string) []*x509.RevocationList {
+	text, _ := readFile(filepath.Join(dir, FileCRLs), false)
+	all, _ := ParseCRLs(text)
 	return all
 }
 
-// AddLists merges CRLs in PEM into those of a directory of certificates.
-func AddLists(dir string, text []byte) error {
-	add, err := ParseLists(text)
+// AddCRLs merges CRLs in PEM into those of a directory of certificates.
+func AddCRLs(dir string, text []byte) error {
+	add, err := ParseCRLs(text)
 	if err != nil {
 		return fmt.Errorf("merge CRLs: %w", err)
 	}
-	return ReplaceLists(dir, func() ([]byte, error) {
-		if all, _ := MergeLists(StoredLists(dir), add); len(all) > 0 {
-			return EncodeLists(all), nil
+	return ReplaceCRLs(dir, func() ([]byte, error) {
+		if all, _ := MergeCRLs(StoredCRLs(dir), add); len(all) > 0 {
+			return EncodeCRLs(all), nil
 		}
 		return nil, nil
 	})
 }
 
-// ReplaceLists writes the CRL file of a directory of certificates, unless text returns nil. Both srrd and
+// ReplaceCRLs writes the CRL file of a directory of certificates, unless text returns nil. Both srrd and
 // srrctl write it, and neither may undo the other's revocation, so text is called under a lock.
-func ReplaceLists(dir string, text func() ([]byte, error)) error {
+func ReplaceCRLs(dir string, text func() ([]byte, error)) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return fmt.Errorf("write the CRLs: %w", err)
@@ -207,7 +207,7 @@ func ReplaceLists(dir string, text func() ([]byte, error)) error {
 	if err != nil || b == nil {
 		return err
 	}
-	if err := writeFile(root, FileLists, b); err != nil {
+	if err := writeFile(root, FileCRLs, b); err != nil {
 		return fmt.Errorf("write the CRLs: %w", err)
 	}
 	return nil

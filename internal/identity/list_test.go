@@ -22,7 +22,7 @@ import (
 func TestRevocationsOnlyGrow(t *testing.T) {
 	p := identitytest.New(t, "main")
 	o := identity.StoreOptions{Dir: p.Node("n1", 1), Cluster: "main", Node: "n1", RouterID: 1}
-	shorter, err := p.CA.List(time.Now())
+	shorter, err := p.CA.CRL(time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func TestRevocationsOnlyGrow(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer restored.Close()
-	newer, err := restored.List(time.Now().Add(time.Hour))
+	newer, err := restored.CRL(time.Now().Add(time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,17 +58,17 @@ func TestRevocationsOnlyGrow(t *testing.T) {
 		t.Errorf("%t, %v", news, err)
 	}
 	survivesRestart("a newer CRL")
-	if err := os.WriteFile(filepath.Join(o.Dir, identity.FileLists), shorter, 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(o.Dir, identity.FileCRLs), shorter, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.SaveLists(); err != nil {
+	if err := s.SaveCRLs(); err != nil {
 		t.Error(err)
 	}
 	survivesRestart("a restored file")
 }
 
 func TestRevocationPassesDamagedFiles(t *testing.T) {
-	for _, name := range []string{identity.FileLists, identity.FileNodeKey} {
+	for _, name := range []string{identity.FileCRLs, identity.FileNodeKey} {
 		p := identitytest.New(t, "main")
 		dir := p.Node("n1", 1)
 		s, err := identity.Open(identity.StoreOptions{Dir: dir, Cluster: "main", Node: "n1", RouterID: 1})
@@ -76,7 +76,7 @@ func TestRevocationPassesDamagedFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 		p.Revoke("node/n1")
-		list, err := p.CA.List(time.Now())
+		list, err := p.CA.CRL(time.Now())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -105,7 +105,7 @@ func signList(t *testing.T, p *identitytest.PKI, number, first, count int64, ext
 	if err != nil {
 		t.Fatal(err)
 	}
-	return identity.EncodeList(der)
+	return identity.EncodeCRL(der)
 }
 
 func offer(t *testing.T, s *identity.Store, list []byte) {
@@ -133,14 +133,14 @@ func TestLargeLists(t *testing.T) {
 	s := open(t, dir, true)
 	offer(t, s, signList(t, p, 1, 0, 15_000))
 	offer(t, s, signList(t, p, 2, 1, 15_000))
-	if got := serials(open(t, dir, true).Lists()); got != 15_001 {
+	if got := serials(open(t, dir, true).CRLs()); got != 15_001 {
 		t.Errorf("%d serial numbers", got)
 	}
 	offer(t, s, signList(t, p, 3, 0, 30_000))
-	if identity.ReplaceLists(dir, func() ([]byte, error) { return make([]byte, identity.MaxLists+1), nil }) == nil {
+	if identity.ReplaceCRLs(dir, func() ([]byte, error) { return make([]byte, identity.MaxCRLBytes+1), nil }) == nil {
 		t.Error("a file was written that cannot be read")
 	}
-	if lists := open(t, dir, true).Lists(); len(lists) != 1 || serials(lists) != 30_000 {
+	if lists := open(t, dir, true).CRLs(); len(lists) != 1 || serials(lists) != 30_000 {
 		t.Errorf("%d CRLs, %d serial numbers", len(lists), serials(lists))
 	}
 }
@@ -156,7 +156,7 @@ func TestCAThatDropsEntries(t *testing.T) {
 	if news, err := s.Offer(signList(t, p, 7, 7, 20)); news || err != nil {
 		t.Errorf("a redundant CRL: news %t, %v", news, err)
 	}
-	if lists := open(t, dir, true).Lists(); len(lists) != 3 || serials(lists) != 60 {
+	if lists := open(t, dir, true).CRLs(); len(lists) != 3 || serials(lists) != 60 {
 		t.Errorf("%d CRLs, %d serial numbers", len(lists), serials(lists))
 	}
 }
@@ -170,18 +170,18 @@ func TestListsOfUserCA(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := open(t, dir, true)
-	own, first := identity.EncodeLists(s.Lists()), signList(t, company, 1, 0, 10)
+	own, first := identity.EncodeCRLs(s.CRLs()), signList(t, company, 1, 0, 10)
 	offer(t, s, first)
-	err := os.WriteFile(filepath.Join(dir, identity.FileLists), append(own, signList(t, company, 2, 10, 10)...), 0o644)
-	if err := errors.Join(err, s.Reload(), s.SaveLists()); err != nil || serials(s.Lists()) != 10 {
-		t.Errorf("by hand: %d serial numbers, %v", serials(s.Lists()), err)
+	err := os.WriteFile(filepath.Join(dir, identity.FileCRLs), append(own, signList(t, company, 2, 10, 10)...), 0o644)
+	if err := errors.Join(err, s.Reload(), s.SaveCRLs()); err != nil || serials(s.CRLs()) != 10 {
+		t.Errorf("by hand: %d serial numbers, %v", serials(s.CRLs()), err)
 	}
 	offer(t, s, signList(t, company, 3, 20, 10))
 	offer(t, s, signList(t, company, 4, 30, 1, pkix.Extension{Id: []int{2, 5, 29, 27}, Critical: true, Value: []byte{2, 1, 3}}))
 	if news, err := s.Offer(first); news || err != nil {
 		t.Errorf("an older CRL: news %t, %v", news, err)
 	}
-	if got := serials(open(t, dir, true).Lists()); got != 11 {
+	if got := serials(open(t, dir, true).CRLs()); got != 11 {
 		t.Errorf("%d serial numbers, want those of the newest CRL and its delta", got)
 	}
 }
@@ -205,7 +205,7 @@ func TestUnwritableLists(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := identitytest.New(t, "main")
 		dir := p.Node("n1", 1)
-		s, path := open(t, dir, true), filepath.Join(dir, identity.FileLists)
+		s, path := open(t, dir, true), filepath.Join(dir, identity.FileCRLs)
 		if err := errors.Join(os.Remove(path), os.MkdirAll(filepath.Join(path, "obstacle"), 0o755)); err != nil {
 			t.Fatal(err)
 		}
@@ -213,13 +213,13 @@ func TestUnwritableLists(t *testing.T) {
 			t.Fatalf("news %t, %v", news, err)
 		}
 		version := s.Version()
-		if runFor(t, s, 5*time.Second); !warns(s, "a restart can undo revocations") || s.UnsavedLists() == nil || s.Version() != version {
+		if runFor(t, s, 5*time.Second); !warns(s, "a restart can undo revocations") || s.UnsavedCRLs() == nil || s.Version() != version {
 			t.Errorf("version %d after %d; %+v", s.Version(), version, s.Warnings(time.Now()))
 		}
 		if err := os.RemoveAll(path); err != nil {
 			t.Fatal(err)
 		}
-		if runFor(t, s, 5*time.Second); serials(identity.StoredLists(dir)) != 1 || s.UnsavedLists() != nil || len(s.Warnings(time.Now())) > 0 {
+		if runFor(t, s, 5*time.Second); serials(identity.StoredCRLs(dir)) != 1 || s.UnsavedCRLs() != nil || len(s.Warnings(time.Now())) > 0 {
 			t.Errorf("it was not written: %+v", s.Warnings(time.Now()))
 		}
 	})
@@ -230,12 +230,12 @@ func TestReloadUndoesNoRevocation(t *testing.T) {
 	p := identitytest.New(t, "main")
 	s := open(t, p.Node("n1", 1), true)
 	for i := range int64(20) {
-		lists, _ := identity.ParseLists(signList(t, p, i, 0, i+1))
+		lists, _ := identity.ParseCRLs(signList(t, p, i, 0, i+1))
 		var reloading sync.WaitGroup
 		reloading.Go(func() { _ = s.Reload() })
 		time.Sleep(time.Duration(i) * 20 * time.Microsecond)
 		s.Enforce(lists)
-		if reloading.Wait(); serials(s.Lists()) != int(i)+1 {
+		if reloading.Wait(); serials(s.CRLs()) != int(i)+1 {
 			t.Fatalf("CRL %d is lost", i)
 		}
 	}

@@ -99,7 +99,7 @@ func TestKnownKeysOutlastDates(t *testing.T) {
 			t.Error("a member that has left still causes a warning")
 		}
 
-		if err := os.Rename(filepath.Join(revoked, identity.FileLists), filepath.Join(dir, identity.FileLists)); err != nil {
+		if err := os.Rename(filepath.Join(revoked, identity.FileCRLs), filepath.Join(dir, identity.FileCRLs)); err != nil {
 			t.Fatal(err)
 		}
 		if s.MemberRevoked("n2") {
@@ -136,7 +136,7 @@ func TestDamageIsReportedAtOnce(t *testing.T) {
 			if err := os.Rename(path, aside); err != nil {
 				t.Fatal(err)
 			}
-			if runFor(t, s, 5*time.Second); !warns(s, "the next start fails") || !s.Speaks() {
+			if runFor(t, s, 5*time.Second); !warns(s, "the next start fails") || !s.HasNodeCertificate() {
 				t.Errorf("without %s: %+v", file, s.Warnings(time.Now()))
 			}
 			if err := os.Rename(aside, path); err != nil {
@@ -156,7 +156,7 @@ func TestRevocationsOutlastTheirFile(t *testing.T) {
 	p.Revoke("node/n2", dir)
 	s := open(t, dir, true)
 	for _, from := range []string{n2, other.Node("n3", 3)} {
-		if err := errors.Join(os.Rename(filepath.Join(from, identity.FileLists), filepath.Join(dir, identity.FileLists)), s.Reload()); err != nil {
+		if err := errors.Join(os.Rename(filepath.Join(from, identity.FileCRLs), filepath.Join(dir, identity.FileCRLs)), s.Reload()); err != nil {
 			t.Fatal(err)
 		}
 		if _, ok := s.Node(shown(t, n2)); ok {

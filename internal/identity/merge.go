@@ -7,15 +7,15 @@ import (
 	"slices"
 )
 
-// MergeLists adds CRLs to others, and reports whether that changed anything. A CRL goes only if the remaining
+// MergeCRLs adds CRLs to others, and reports whether that changed anything. A CRL goes only if the remaining
 // ones of its CA have all its entries, so neither a restored CA nor a wrong clock undoes a revocation. The highest
 // number always stays: the CA must exceed it, because older versions compare nothing else.
 // Signatures are not checked.
-func MergeLists(have, add []*x509.RevocationList) (all []*x509.RevocationList, changed bool) {
+func MergeCRLs(have, add []*x509.RevocationList) (all []*x509.RevocationList, changed bool) {
 	return mergeLists(have, add, func(*x509.RevocationList) bool { return true })
 }
 
-// mergeLists is MergeLists, but of CRLs that are not permanent it takes only the newest.
+// mergeLists is MergeCRLs, but of CRLs that are not permanent it takes only the newest.
 func mergeLists(have, add []*x509.RevocationList, permanent func(*x509.RevocationList) bool) (all []*x509.RevocationList, changed bool) {
 	all = slices.Clone(have)
 	for _, l := range add {

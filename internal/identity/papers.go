@@ -14,10 +14,10 @@ import (
 	"time"
 )
 
-// Papers are what a store knows and that is no secret. Who has them judges others as the store
+// TrustBundle are what a store knows and that is no secret. Who has them judges others as the store
 // does, and can show who this node is if somebody signs for them. Certificates and lists are
 // DER.
-type Papers struct {
+type TrustBundle struct {
 	Cluster     string   `json:"cluster"`
 	Authorities [][]byte `json:"authorities"`
 	Users       [][]byte `json:"users,omitempty"` // other CAs that users come from
@@ -27,10 +27,10 @@ type Papers struct {
 	Rules       []Rule   `json:"rules,omitempty"`
 }
 
-// Papers are those of this moment.
-func (s *Store) Papers() Papers {
+// TrustBundle are those of this moment.
+func (s *Store) TrustBundle() TrustBundle {
 	m := s.current.Load()
-	p := Papers{Cluster: m.name, Authorities: raw(m.cluster), Users: raw(m.users), Members: raw(s.Members()), Rules: *s.rules.Load()}
+	p := TrustBundle{Cluster: m.name, Authorities: raw(m.cluster), Users: raw(m.users), Members: raw(s.Members()), Rules: *s.rules.Load()}
 	for _, l := range m.lists {
 		p.Lists = append(p.Lists, l.Raw)
 	}
@@ -85,7 +85,7 @@ type Signer func(Handshake) ([]byte, error)
 
 // Adopt replaces what a store knows by the papers of another one, which signs for it. After an
 // error everything stays as it was.
-func (s *Store) Adopt(p Papers, sign Signer) error {
+func (s *Store) Adopt(p TrustBundle, sign Signer) error {
 	m, err := p.read(sign)
 	known, bad := parseCertificates(p.Members)
 	if err = errors.Join(err, bad); err != nil {
@@ -102,7 +102,7 @@ func (s *Store) Adopt(p Papers, sign Signer) error {
 	return nil
 }
 
-func (p *Papers) read(sign Signer) (_ *material, err error) {
+func (p *TrustBundle) read(sign Signer) (_ *material, err error) {
 	m := &material{authorities: authorities{name: p.Cluster, revoked: map[revocation]bool{}}}
 	if m.cluster, err = parseCertificates(p.Authorities); err != nil {
 		return nil, err

@@ -22,7 +22,7 @@ func TestPapers(t *testing.T) {
 	}
 	n2 := p.Store("n2", 2)
 	other, lent := identity.New(identity.StoreOptions{}), identity.NewConsole(own)
-	if err := other.Adopt(lent.Papers(), lent.SignHandshake); err != nil {
+	if err := other.Adopt(lent.TrustBundle(), lent.SignHandshake); err != nil {
 		t.Fatal(err)
 	}
 	anna := p.User("anna", identity.Operator)
@@ -39,7 +39,7 @@ func TestPapers(t *testing.T) {
 	if err := own.Reload(); err != nil || lent.Changes() == was {
 		t.Fatalf("nothing has changed: %v", err)
 	}
-	if err := other.Adopt(lent.Papers(), lent.SignHandshake); err != nil {
+	if err := other.Adopt(lent.TrustBundle(), lent.SignHandshake); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := shake(t, other.ServerTLS(), p.Client(anna)); err == nil {

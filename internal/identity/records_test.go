@@ -37,7 +37,7 @@ func TestRecordKeys(t *testing.T) {
 	if n := len(signer.Certificate); n > discovery.MaxCertificate*3/4 {
 		t.Errorf("a certificate of %d bytes leaves little room", n)
 	}
-	book := signed.NewBook(a)
+	book := signed.NewKeyring(a)
 	if err := book.Learn(2, signer.Certificate); err != nil {
 		t.Error(err)
 	}
@@ -96,7 +96,7 @@ func TestFilesComeAndGo(t *testing.T) {
 	p := identitytest.New(t, "main")
 	dir := filepath.Join(t.TempDir(), "pki")
 	s := identity.New(identity.StoreOptions{Dir: dir, Cluster: "main", Node: "n1", RouterID: 1})
-	if err := s.Reload(); !errors.Is(err, identity.ErrNoPKI) || s.Speaks() || s.Signer() != nil {
+	if err := s.Reload(); !errors.Is(err, identity.ErrNoPKI) || s.HasNodeCertificate() || s.Signer() != nil {
 		t.Errorf("%v", err)
 	}
 	if _, err := shake(t, s.ServerTLS(), p.Client()); err == nil {
@@ -105,7 +105,7 @@ func TestFilesComeAndGo(t *testing.T) {
 	if err := os.Rename(p.Node("n1", 1), dir); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Reload(); err != nil || !s.Speaks() || s.Signer() == nil {
+	if err := s.Reload(); err != nil || !s.HasNodeCertificate() || s.Signer() == nil {
 		t.Fatal(err)
 	}
 	os.Remove(filepath.Join(dir, identity.FileRecords))
@@ -133,7 +133,7 @@ func TestListsSpread(t *testing.T) {
 	}
 	fetch := func(s *identity.Store) []byte {
 		w := httptest.NewRecorder()
-		s.ServeLists(w, httptest.NewRequest(http.MethodGet, identity.ListPath, nil))
+		s.ServeCRLs(w, httptest.NewRequest(http.MethodGet, identity.CRLPath, nil))
 		return w.Body.Bytes()
 	}
 	old, fresh := fetch(n2), fetch(n1)
@@ -151,7 +151,7 @@ func TestListsSpread(t *testing.T) {
 			t.Errorf("%s: %t %v", name, news, err)
 		}
 	}
-	for name, text := range map[string][]byte{"garbage": identity.EncodeList([]byte("x")), "huge": make([]byte, identity.MaxLists+1)} {
+	for name, text := range map[string][]byte{"garbage": identity.EncodeCRL([]byte("x")), "huge": make([]byte, identity.MaxCRLBytes+1)} {
 		if _, err := n2.Offer(text); err == nil {
 			t.Errorf("%s was taken", name)
 		}
@@ -160,7 +160,7 @@ func TestListsSpread(t *testing.T) {
 		t.Error("good again")
 	}
 	w := httptest.NewRecorder()
-	n1.ServeLists(w, httptest.NewRequest(http.MethodPost, identity.ListPath, nil))
+	n1.ServeCRLs(w, httptest.NewRequest(http.MethodPost, identity.CRLPath, nil))
 	if w.Code != http.StatusMethodNotAllowed {
 		t.Errorf("POST: %d", w.Code)
 	}
@@ -185,7 +185,7 @@ func TestFetchLists(t *testing.T) {
 		return s.Listener.Addr().String()
 	}
 	fetch := func(id routerid.ID, address string) (bool, error) {
-		resp, err := n2.Ask(t.Context(), id, address, http.MethodGet, identity.ListPath, nil)
+		resp, err := n2.RequestNode(t.Context(), id, address, http.MethodGet, identity.CRLPath, nil)
 		if err != nil {
 			return false, err
 		}
@@ -196,12 +196,12 @@ func TestFetchLists(t *testing.T) {
 	reached := false
 	elsewhere := serve(func(http.ResponseWriter, *http.Request) { reached = true })
 	redirect := serve(func(w http.ResponseWriter, r *http.Request) {
-		http.Redirect(w, r, "https://"+elsewhere+identity.ListPath, http.StatusFound)
+		http.Redirect(w, r, "https://"+elsewhere+identity.CRLPath, http.StatusFound)
 	})
 	if news, err := fetch(1, redirect); news || reached {
 		t.Errorf("redirected: %t %v, reached %t", news, err, reached)
 	}
-	good := serve(n1.ServeLists)
+	good := serve(n1.ServeCRLs)
 	if news, err := fetch(9, good); err == nil || news {
 		t.Errorf("another node: %t %v", news, err)
 	}
@@ -231,7 +231,7 @@ func TestExpiredKeys(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	list, err := c.List(time.Now())
+	list, err := c.CRL(time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}

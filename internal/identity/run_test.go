@@ -53,7 +53,7 @@ func TestRun(t *testing.T) {
 		os.WriteFile(filepath.Join(dir, identity.FileNode), []byte("half of it"), 0o644)
 		wait(time.Minute)
 		text := log.take()
-		if n := strings.Count(text, "the old ones are kept"); n != 1 || !s.Speaks() {
+		if n := strings.Count(text, "the old ones are kept"); n != 1 || !s.HasNodeCertificate() {
 			t.Errorf("told %d times: %s", n, text)
 		}
 		short(t, p, dir)
@@ -105,7 +105,7 @@ func short(t *testing.T, p *identitytest.PKI, dir string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	list, err := p.CA.List(time.Now())
+	list, err := p.CA.CRL(time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -33,7 +33,7 @@ const (
 	FileNodeKey    = "node.key"    // its key
 	FileRecords    = "records.crt" // what signs this node's records
 	FileRecordsKey = "records.key"
-	FileLists      = "crl.pem" // what was revoked, by any accepted CA; optional
+	FileCRLs       = "crl.pem" // what was revoked, by any accepted CA; optional
 	DirUsers       = "users"   // *.crt and *.pem: other CAs that users may come from; optional
 	DirCA          = "ca"      // of the node where srrctl ca runs, and of no other
 )
@@ -67,8 +67,8 @@ type Store struct {
 	members *members
 
 	replacing    sync.Mutex                   // held by whoever derives the next material from the current one
-	saving       sync.Mutex                   // held by SaveLists, before the lock of the directory and replacing
-	unsavedLists atomic.Pointer[unsavedLists] // nil: FileLists is not known to lack any
+	saving       sync.Mutex                   // held by SaveCRLs, before the lock of the directory and replacing
+	unsavedLists atomic.Pointer[unsavedLists] // nil: FileCRLs is not known to lack any
 }
 
 // material is everything that was read, at one moment. It never changes.
@@ -152,7 +152,7 @@ func (s *Store) Reload() error {
 	if err != nil {
 		if !errors.Is(err, ErrNoPKI) || old.cluster != nil {
 			s.damage.Store(&err)
-			s.enforceLocked(StoredLists(s.o.Dir))
+			s.enforceLocked(StoredCRLs(s.o.Dir))
 		}
 		return fmt.Errorf("read certificates: %w", err)
 	}
@@ -178,8 +178,8 @@ func (s *Store) refresh() {
 // older one may not hold any more.
 func (s *Store) Version() uint64 { return s.version.Load() }
 
-// Speaks reports whether this node has a certificate for TLS by now.
-func (s *Store) Speaks() bool { return s.current.Load().node != nil }
+// HasNodeCertificate reports whether this node has a certificate for TLS by now.
+func (s *Store) HasNodeCertificate() bool { return s.current.Load().node != nil }
 
 // Revoked reports whether a certificate of this node was.
 func (s *Store) Revoked() bool { return s.current.Load().revokedOwn }
@@ -207,7 +207,7 @@ func (s *Store) Run(ctx context.Context) {
 		last = now
 		s.tendMembers()
 		if s.unsavedLists.Load() != nil {
-			_ = s.SaveLists() // Warnings reports it
+			_ = s.SaveCRLs() // Warnings reports it
 		}
 	}
 }
@@ -232,7 +232,7 @@ func (s *Store) path(name string) string { return filepath.Join(s.o.Dir, name) }
 // fingerprint changes with each change of a file.
 func (s *Store) fingerprint() string {
 	var b strings.Builder
-	names := append([]string{FileCA, FileNode, FileNodeKey, FileRecords, FileRecordsKey, FileLists}, s.userFiles()...)
+	names := append([]string{FileCA, FileNode, FileNodeKey, FileRecords, FileRecordsKey, FileCRLs}, s.userFiles()...)
 	for _, n := range names {
 		b.WriteString(s.stamp(n))
 	}
@@ -291,13 +291,13 @@ func (m *material) readAuthorities(s *Store) (err error) {
 		}
 		m.users = append(m.users, cas...)
 	}
-	lists, err := ReadLists(s.path(FileLists))
+	lists, err := ReadCRLs(s.path(FileCRLs))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	for _, l := range lists {
 		if err := m.revoke(l); err != nil {
-			return fmt.Errorf("%s: %w", s.path(FileLists), err)
+			return fmt.Errorf("%s: %w", s.path(FileCRLs), err)
 		}
 	}
 	return nil

@@ -323,12 +323,12 @@ func TestBadFiles(t *testing.T) {
 		"another cluster": {func(d string) { os.Rename(identitytest.New(t, "lab").Node("n1", 1)+"/ca.crt", d+"/ca.crt") }, `belongs to cluster "lab"`},
 		"no CA":           {func(d string) { os.Rename(d+"/node.crt", d+"/ca.crt") }, "is not a CA"},
 		"a forged list": {func(d string) {
-			lists, _ := identity.ReadLists(d + "/crl.pem")
+			lists, _ := identity.ReadCRLs(d + "/crl.pem")
 			lists[0].Raw[len(lists[0].Raw)-1]++
-			os.WriteFile(d+"/crl.pem", identity.EncodeList(lists[0].Raw), 0o644)
+			os.WriteFile(d+"/crl.pem", identity.EncodeCRL(lists[0].Raw), 0o644)
 		}, "no valid signature"},
 		"not PEM": {func(d string) { os.WriteFile(d+"/ca.crt", []byte("hello"), 0o644) }, "no CERTIFICATE"},
-		"huge":    {func(d string) { os.WriteFile(d+"/ca.crt", make([]byte, identity.MaxLists+1), 0o644) }, "more than"},
+		"huge":    {func(d string) { os.WriteFile(d+"/ca.crt", make([]byte, identity.MaxCRLBytes+1), 0o644) }, "more than"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := p.Node("n1", 1)

@@ -20,7 +20,7 @@ func TestUserTLS(t *testing.T) {
 	n2 := p.Store("n2", 0x0a000002).ServerTLS()
 	n3, ours := p.Store("n3", 0x0a000003).ServerTLS(), p.Node("n4", 0x0a000004)
 	p.Revoke("node/n3", ours)
-	lists, err := identity.ReadLists(filepath.Join(ours, identity.FileLists))
+	lists, err := identity.ReadCRLs(filepath.Join(ours, identity.FileCRLs))
 	if err != nil {
 		t.Fatal(err)
 	}

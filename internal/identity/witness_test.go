@@ -15,7 +15,7 @@ import (
 func TestWitness(t *testing.T) {
 	p := identitytest.New(t, "main")
 	n1, pi := p.Store("n1", 1), p.Store("pi", 0)
-	if !pi.Speaks() || pi.Signer() != nil {
+	if !pi.HasNodeCertificate() || pi.Signer() != nil {
 		t.Error("a witness speaks, and signs no records")
 	}
 	state, err := shake(t, n1.ServerTLS(), pi.ClientTLSByName("n1"))
@@ -43,7 +43,7 @@ func TestWitness(t *testing.T) {
 			t.Errorf("it has %s", name)
 		}
 	}
-	if cluster, h, err := identity.Here(dir); err != nil || cluster != "main" || h != (identity.Holder{Kind: identity.KindWitness, Name: "w"}) {
+	if cluster, h, err := identity.LocalNode(dir); err != nil || cluster != "main" || h != (identity.Holder{Kind: identity.KindWitness, Name: "w"}) {
 		t.Errorf("%s %+v %v", cluster, h, err)
 	}
 }

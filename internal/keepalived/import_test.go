@@ -61,8 +61,8 @@ func load(t *testing.T, r *Result) (dir string, all []*config.Config) {
 		if err != nil {
 			t.Fatalf("%v\n%v", err, n.Files)
 		}
-		if len(c.Doubts) > 0 || len(c.Services) != len(n.Services) {
-			t.Errorf("%d services of %v, doubts: %v", len(c.Services), n.Services, c.Doubts)
+		if len(c.Warnings) > 0 || len(c.Services) != len(n.Services) {
+			t.Errorf("%d services of %v, doubts: %v", len(c.Services), n.Services, c.Warnings)
 		}
 		all = append(all, c)
 	}

@@ -6,7 +6,7 @@ import (
 )
 
 // hear takes the answer of a voter, given by its place in the set.
-func (c *Claim) hear(now time.Duration, voter int, a *Answer) {
+func (c *Claim) hear(now time.Duration, voter int, a *Response) {
 	if c.phase == over || !c.tally.counts(a.Round) || !c.about(a.Entries) {
 		return
 	}
@@ -45,7 +45,7 @@ func (c *Claim) about(entries []Entry) bool {
 	return true
 }
 
-func (c *Claim) merge(a *Answer) {
+func (c *Claim) merge(a *Response) {
 	for i := range a.Entries {
 		c.newest[i].merge(&a.Entries[i])
 	}
@@ -102,7 +102,7 @@ func (c *Claim) prepare(now time.Duration) {
 	c.ask(now, Prepare, c.wanted())
 }
 
-func (c *Claim) promise(now time.Duration, voter int, a *Answer) {
+func (c *Claim) promise(now time.Duration, voter int, a *Response) {
 	most := majority(c.asker.set.Members)
 	if a.Verdict == Yes && c.impossible(a) {
 		return // as if it had not answered
@@ -130,7 +130,7 @@ func (c *Claim) promise(now time.Duration, voter int, a *Answer) {
 
 // impossible reports whether a voter lies that has promised the ballot: it cannot have a record with a later
 // one, and each epoch had a ballot of its own.
-func (c *Claim) impossible(a *Answer) bool {
+func (c *Claim) impossible(a *Response) bool {
 	return slices.ContainsFunc(a.Entries, func(e Entry) bool {
 		return e.Record.Ballot.Compare(c.ballot) >= 0 || e.Record.Epoch > e.Record.Ballot.Counter
 	})
@@ -170,7 +170,7 @@ func (c *Claim) write(now time.Duration) {
 
 // accept counts who has stored the records, and from when on: the lease runs from when the
 // questions were sent, since the voters' promises began no earlier.
-func (c *Claim) accept(now time.Duration, voter int, a *Answer) {
+func (c *Claim) accept(now time.Duration, voter int, a *Response) {
 	most := majority(c.asker.set.Members)
 	if a.Verdict != Yes {
 		c.refused(now, a)
@@ -193,7 +193,7 @@ func (c *Claim) accept(now time.Duration, voter int, a *Answer) {
 
 // refused: a voter has promised a higher ballot. That proves that somebody has asked, not that
 // somebody has it.
-func (c *Claim) refused(now time.Duration, a *Answer) {
+func (c *Claim) refused(now time.Duration, a *Response) {
 	for i := range a.Entries {
 		if c.taken && a.Entries[i].Record.Epoch > c.mine[i].Record.Epoch {
 			c.finish(Overtaken)
@@ -204,7 +204,7 @@ func (c *Claim) refused(now time.Duration, a *Answer) {
 	// just restarted promise none.
 	free, known := c.tally.free(majority(c.asker.set.Members))
 	switch {
-	case c.taken && now >= c.again && a.Verdict == Outbid && a.Wait == 0 && known && free <= now:
+	case c.taken && now >= c.again && a.Verdict == Preempted && a.Wait == 0 && known && free <= now:
 		c.again = now + c.every() // whatever a voter says, others do not write without end
 		c.prepare(now)
 	case c.taken:

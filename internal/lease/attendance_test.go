@@ -9,13 +9,13 @@ import (
 
 // TestMovedVoter: a voter with another address is asked for its state there.
 func TestMovedVoter(t *testing.T) {
-	a, next := NewAsker("n1", 0, trio), slices.Clone(trio.Members)
+	a, next := NewProposer("n1", 0, trio), slices.Clone(trio.Members)
 	next[2] = Member{Node: "n3", Address: netip.MustParseAddrPort("10.0.0.9:7070")}
 	if err := a.Change(0, next); err != nil {
 		t.Fatal(err)
 	}
 	var asked []Member
-	for _, l := range a.Letters() {
+	for _, l := range a.Envelopes() {
 		asked = append(asked, l.To)
 	}
 	if !slices.ContainsFunc(asked, func(m Member) bool { return m.Address == next[2].Address }) || len(asked) != 3 {
@@ -32,7 +32,7 @@ func TestThreeBecomeFive(t *testing.T) {
 	for i, node := range []string{"n4", "n5"} {
 		m := Member{Node: node, Address: netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 1, byte(i)}), 1)}
 		five = append(five, m)
-		b.voters[node] = NewVoter(b.now, Head{State: State{byte(10 + i)}}, nil, b.nodes["n1"].file)
+		b.voters[node] = NewVoter(b.now, Head{StorageID: StorageID{byte(10 + i)}}, nil, b.nodes["n1"].file)
 	}
 	if err := b.nodes["n2"].Change(b.now, five); err != nil {
 		t.Fatal(err)

@@ -9,30 +9,30 @@ import (
 // BenchmarkRest is a second of three nodes at rest, which all vote, one of them with 333 leases:
 // as much as each of three does that share 1,000, without TLS.
 func BenchmarkRest(b *testing.B) {
-	a, voters := NewAsker("n1", 0, trio), map[string]*Voter{}
+	a, voters := NewProposer("n1", 0, trio), map[string]*Voter{}
 	for _, m := range trio.Members {
-		voters[m.Node] = NewVoter(0, Head{State: m.State, Set: trio}, nil, nil)
+		voters[m.Node] = NewVoter(0, Head{StorageID: m.StorageID, Set: trio}, nil, nil)
 	}
 	step := func(now time.Duration) {
 		a.Tick(now)
-		for ls := a.Letters(); len(ls) > 0; ls = a.Letters() {
+		for ls := a.Envelopes(); len(ls) > 0; ls = a.Envelopes() {
 			for i := range ls {
-				q, err := DecodeQuestion(ls[i].Question.Encode(nil))
+				q, err := DecodeRequest(ls[i].Request.Encode(nil))
 				if err != nil {
 					b.Fatal(err)
 				}
-				answer, _ := voters[ls[i].To.Node].Ask(now, "n1", &q)
-				got, err := DecodeAnswer(answer.Encode(nil))
+				answer, _ := voters[ls[i].To.Node].Handle(now, "n1", &q)
+				got, err := DecodeResponse(answer.Encode(nil))
 				if err != nil {
 					b.Fatal(err)
 				}
-				a.Hear(now, ls[i].To.Node, &got)
+				a.HandleResponse(now, ls[i].To.Node, &got)
 			}
 		}
 	}
 	var claims []*Claim
 	for i := range 333 {
-		claims = append(claims, a.Claim(0, Wish{Services: []string{fmt.Sprint("service-", i)}, Length: 10 * time.Second}))
+		claims = append(claims, a.Claim(0, ClaimSpec{Services: []string{fmt.Sprint("service-", i)}, Length: 10 * time.Second}))
 	}
 	now := time.Duration(0)
 	step(now)

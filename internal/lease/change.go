@@ -28,7 +28,7 @@ const (
 // change founds the first set of voters, replaces the present one, or finishes what somebody
 // else has begun.
 type change struct {
-	asker  *Asker
+	asker  *Proposer
 	number uint64
 	step   step
 	next   time.Duration
@@ -53,7 +53,7 @@ type change struct {
 
 // Change has others vote from now on. Members that stay have their states, new ones none: they
 // are asked for it. With a set of version 0 it founds the first one, which needs all of them.
-func (a *Asker) Change(now time.Duration, members []Member) error {
+func (a *Proposer) Change(now time.Duration, members []Member) error {
 	if err := Check(members); err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (a *Asker) Change(now time.Duration, members []Member) error {
 }
 
 // Changing reports whether a change is under way, and what it waits for.
-func (a *Asker) Changing() (problem string, changing bool) {
+func (a *Proposer) Changing() (problem string, changing bool) {
 	if a.change == nil {
 		return "", false
 	}
@@ -71,7 +71,7 @@ func (a *Asker) Changing() (problem string, changing bool) {
 }
 
 // finish ends a change that was decided: a voter does not know of it.
-func (a *Asker) finish(now time.Duration) {
+func (a *Proposer) finish(now time.Duration) {
 	if a.change == nil && a.set.Version > 0 {
 		a.change = &change{asker: a, number: a.number(), to: a.set, bids: bids{}, giveUp: now + patience}
 		a.change.seal(now)
@@ -96,7 +96,7 @@ func (c *change) tick(now time.Duration) {
 }
 
 // ask begins a step, or repeats it.
-func (c *change) ask(now time.Duration, s step, voters []Member, q Question) {
+func (c *change) ask(now time.Duration, s step, voters []Member, q Request) {
 	if s != c.step || s <= choosing || len(voters) != len(c.asked) {
 		c.tally.clear(len(voters))
 	}
@@ -107,7 +107,7 @@ func (c *change) ask(now time.Duration, s step, voters []Member, q Question) {
 	}
 	for _, m := range voters {
 		if s == meeting {
-			m.State = State{}
+			m.StorageID = StorageID{}
 		}
 		c.asker.ask(m, q)
 	}
@@ -136,7 +136,7 @@ func (c *change) meet(now time.Duration) {
 			voters[i].Address = m.Address // it may have moved
 		}
 	}
-	c.ask(now, meeting, voters, Question{Kind: Read})
+	c.ask(now, meeting, voters, Request{Kind: Read})
 }
 
 func (c *change) propose(now time.Duration) {
@@ -146,7 +146,7 @@ func (c *change) propose(now time.Duration) {
 	if c.founds() {
 		voters = c.want
 	}
-	c.ask(now, proposing, voters, Question{Kind: Propose})
+	c.ask(now, proposing, voters, Request{Kind: Propose})
 }
 
 // founds reports whether there is no set yet.
@@ -156,16 +156,16 @@ func (c *change) seal(now time.Duration) {
 	if c.step != sealing {
 		c.entries, c.wait = nil, 0
 	}
-	c.ask(now, sealing, union(c.to.Former, c.to.Members), Question{Kind: Seal, Next: c.to})
+	c.ask(now, sealing, union(c.to.Former, c.to.Members), Request{Kind: Seal, Next: c.to})
 }
 
 func (c *change) begin(now time.Duration) {
-	c.ask(now, beginning, c.to.Members, Question{Kind: Begin, Next: c.to, Entries: c.entries, Wait: max(c.wait, promised(c.to.Longest))})
+	c.ask(now, beginning, c.to.Members, Request{Kind: Begin, Next: c.to, Entries: c.entries, Wait: max(c.wait, promised(c.to.Longest))})
 }
 
 // hear takes an answer to a question of this change.
-func (c *change) hear(now time.Duration, from string, a *Answer) {
-	i := slices.IndexFunc(c.asked, func(m Member) bool { return m.Node == from && (c.step == meeting || m.State == a.State) })
+func (c *change) hear(now time.Duration, from string, a *Response) {
+	i := slices.IndexFunc(c.asked, func(m Member) bool { return m.Node == from && (c.step == meeting || m.StorageID == a.StorageID) })
 	if i < 0 || !c.tally.counts(a.Round) {
 		return
 	}
@@ -199,7 +199,7 @@ func (c *change) hear(now time.Duration, from string, a *Answer) {
 	}
 }
 
-func (c *change) agree(voter int, a *Answer) int {
+func (c *change) agree(voter int, a *Response) int {
 	c.tally.agree(voter, a.Round)
 	return c.tally.agreed()
 }
@@ -207,24 +207,24 @@ func (c *change) agree(voter int, a *Answer) int {
 // met learns the states of the new voters. Those that stay keep theirs: one that has lost it
 // is let in again only by who says so. A machine that has voted elsewhere, in a later set than the
 // next one here, would never begin in that.
-func (c *change) met(now time.Duration, voter int, a *Answer) {
+func (c *change) met(now time.Duration, voter int, a *Response) {
 	node := c.asked[voter].Node
 	switch i := index(c.want, node); {
-	case i < 0 && c.loss != nil && a.State == c.asked[voter].State:
+	case i < 0 && c.loss != nil && a.StorageID == c.asked[voter].StorageID:
 		c.obstacle = node + " responds, so it is not lost: include it in the list, or stop its srrd permanently"
-	case i < 0 || c.want[i].State != State{}:
+	case i < 0 || c.want[i].StorageID != StorageID{}:
 	case a.Set.Version > 0 && c.founds(): // soon that will be believed
 		c.obstacle = node + " is already a voter, with " + nodes(a.Set.Members)
 	case a.Set.Version > c.asker.set.Version:
 		c.obstacle = node + " belongs to a different set of voters: stop its srrd, and remove the votes directory from its paths.state"
 	default:
-		c.want[i].State = a.State
+		c.want[i].StorageID = a.StorageID
 	}
-	if i := index(c.want, node); i >= 0 && c.want[i].State == a.State {
+	if i := index(c.want, node); i >= 0 && c.want[i].StorageID == a.StorageID {
 		c.there = union(c.there, c.want[i:i+1])
 	}
-	if c.loss != nil && a.Set.Version > 0 && has(c.asker.set.Members, a.State) {
-		c.loss.left = append(c.loss.left, a.State)
+	if c.loss != nil && a.Set.Version > 0 && has(c.asker.set.Members, a.StorageID) {
+		c.loss.left = append(c.loss.left, a.StorageID)
 	}
 	c.agree(voter, a)
 	if c.obstacle != "" {
@@ -255,7 +255,7 @@ func (c *change) met(now time.Duration, voter int, a *Answer) {
 // a majority can begin. The present ones grant nothing more once they have agreed.
 func (c *change) silent() (silent []Member) {
 	for _, m := range c.want {
-		if m.State == (State{}) || len(c.there) < majority(c.want) && !slices.Contains(c.there, m) {
+		if m.StorageID == (StorageID{}) || len(c.there) < majority(c.want) && !slices.Contains(c.there, m) {
 			silent = append(silent, m)
 		}
 	}
@@ -272,7 +272,7 @@ func listed(voters []Member) string {
 }
 
 // proposed counts promises. What somebody else has chosen already is finished first.
-func (c *change) proposed(now time.Duration, voter int, a *Answer) {
+func (c *change) proposed(now time.Duration, voter int, a *Response) {
 	if c.founds() {
 		if !sameList(a.Set.Members, c.want) {
 			c.problem = fmt.Sprintf("the file of %s names the voters %s, that of %s names %s",
@@ -296,12 +296,12 @@ func (c *change) proposed(now time.Duration, voter int, a *Answer) {
 	if c.to.Version == 0 {
 		c.to = Set{Version: c.asker.set.Version + 1, Members: c.want, Former: c.asker.set.Members, Lost: others(c.asker.set.Lost, c.want)}
 	}
-	c.ask(now, choosing, c.asked, Question{Kind: Choose, Next: c.to})
+	c.ask(now, choosing, c.asked, Request{Kind: Choose, Next: c.to})
 }
 
 // sealed collects what the former voters knew: the newest of a majority, or all of one voter
 // that has begun with it.
-func (c *change) sealed(now time.Duration, voter int, a *Answer) {
+func (c *change) sealed(now time.Duration, voter int, a *Response) {
 	if a.Set.Version == c.to.Version {
 		c.entries, c.wait = a.Entries, a.Wait
 		c.begin(now)
@@ -344,7 +344,7 @@ func mergeAll(a, b []Entry) []Entry {
 }
 
 // begun: with a majority the new set works. Who was not there is given the rest by whoever notices.
-func (c *change) begun(now time.Duration, voter int, a *Answer) {
+func (c *change) begun(now time.Duration, voter int, a *Response) {
 	n := c.agree(voter, a)
 	if n >= majority(c.asked) {
 		c.asker.Learn(now, c.to)

@@ -19,7 +19,7 @@ func TestFewerVoters(t *testing.T) {
 	b.pass(time.Second)
 	five := n1.Voters().Members
 	b.cut["x"] = true
-	b.voters["y"] = NewVoter(b.now, Head{State: State{99}}, nil, nil)
+	b.voters["y"] = NewVoter(b.now, Head{StorageID: StorageID{99}}, nil, nil)
 	if err := n1.Change(b.now, []Member{five[0], five[3], five[4]}); err != nil {
 		t.Fatal(err)
 	}
@@ -41,22 +41,22 @@ func TestFewerVoters(t *testing.T) {
 func TestFounderIsOutbid(t *testing.T) {
 	b := newTable(t)
 	file := b.nodes["n1"].Voters().Members
-	founder := NewAsker("x", 1, Set{Members: file})
+	founder := NewProposer("x", 1, Set{Members: file})
 	if err := founder.Change(b.now, file); err != nil {
 		t.Fatal(err)
 	}
 	outbid := false
 	for end := b.now + 5*time.Second; b.now < end; b.now += 5 * time.Millisecond {
 		founder.Tick(b.now)
-		for _, l := range founder.Letters() {
-			if l.Question.Kind == Begin && !outbid {
+		for _, l := range founder.Envelopes() {
+			if l.Request.Kind == Begin && !outbid {
 				outbid = true
 				for _, v := range b.voters {
 					v.head.Promised = Ballot{Counter: 50, Node: "y"}
 				}
 			}
-			a, _ := b.voters[l.To.Node].Ask(b.now, "x", &l.Question)
-			founder.Hear(b.now, l.To.Node, &a)
+			a, _ := b.voters[l.To.Node].Handle(b.now, "x", &l.Request)
+			founder.HandleResponse(b.now, l.To.Node, &a)
 		}
 	}
 	if _, changing := founder.Changing(); !outbid || changing || founder.Set().Version != 1 {
@@ -69,16 +69,16 @@ func TestFounderIsOutbid(t *testing.T) {
 func TestNoSecondFounding(t *testing.T) {
 	b := newTable(t)
 	file := b.nodes["n1"].Voters().Members
-	b.voters[file[1].Node].Knows(Set{Version: 4, Members: []Member{{Node: "a"}, {Node: "b"}, {Node: "c"}}})
-	founder := NewAsker("x", 1, Set{Members: file})
+	b.voters[file[1].Node].ObserveSet(Set{Version: 4, Members: []Member{{Node: "a"}, {Node: "b"}, {Node: "c"}}})
+	founder := NewProposer("x", 1, Set{Members: file})
 	if err := founder.Change(b.now, file); err != nil {
 		t.Fatal(err)
 	}
 	for end := b.now + time.Minute; b.now < end; b.now += 5 * time.Millisecond {
 		founder.Tick(b.now)
-		for _, l := range founder.Letters() {
-			a, _ := b.voters[l.To.Node].Ask(b.now, "x", &l.Question)
-			founder.Hear(b.now, l.To.Node, &a)
+		for _, l := range founder.Envelopes() {
+			a, _ := b.voters[l.To.Node].Handle(b.now, "x", &l.Request)
+			founder.HandleResponse(b.now, l.To.Node, &a)
 		}
 	}
 	for name, v := range b.voters {

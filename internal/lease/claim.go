@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Wish is what a node wants to hold.
-type Wish struct {
+// ClaimSpec is what a node wants to hold.
+type ClaimSpec struct {
 	// Services are taken together or not at all. They are in the order of their names.
 	Services []string
 	Length   time.Duration // of the lease, from MinLength to MaxLength
@@ -50,9 +50,9 @@ const (
 
 // Claim takes services for a node, holds them and gives them back.
 type Claim struct {
-	asker  *Asker
+	asker  *Proposer
 	number uint64
-	wish   Wish
+	wish   ClaimSpec
 
 	phase  phase
 	end    End
@@ -76,16 +76,16 @@ type Claim struct {
 }
 
 // Claim begins to ask for services.
-func (a *Asker) Claim(now time.Duration, w Wish) *Claim {
+func (a *Proposer) Claim(now time.Duration, w ClaimSpec) *Claim {
 	c := &Claim{asker: a, number: a.number(), wish: w, until: w.Until, bids: bids{}}
 	a.claims = append(a.claims, c)
 	c.read(now)
 	return c
 }
 
-// Look asks at once, because somebody else may have stopped the services. Where that is proven,
+// Refresh asks at once, because somebody else may have stopped the services. Where that is proven,
 // the epochs say so, as in Wish.
-func (c *Claim) Look(now time.Duration, stopped []uint64) {
+func (c *Claim) Refresh(now time.Duration, stopped []uint64) {
 	if c.wish.Stopped, c.overtakes = stopped, false; c.phase <= ready {
 		c.read(now)
 	}
@@ -108,9 +108,9 @@ func (c *Claim) Deadlines() Deadlines {
 	return deadlines(c.until-c.wish.Length, c.wish.Length)
 }
 
-// Recorded reports whether a majority has what Entries returns, all that was set with Keep
+// Committed reports whether a majority has what Entries returns, all that was set with Keep
 // included. After a srrd has gone on with what another one held, that takes a moment.
-func (c *Claim) Recorded() bool { return c.written }
+func (c *Claim) Committed() bool { return c.written }
 
 // Entries are the newest that are known of the services, in the order of the wish: of what
 // it holds its own, before that what voters have said, the last holder included.
@@ -177,8 +177,8 @@ func (c *Claim) pause() time.Duration {
 	return c.every() * time.Duration(1+h.Sum32()%64) / 64
 }
 
-// Keep changes what is recorded with a service that is held. Recorded tells when it is.
-func (c *Claim) Keep(now time.Duration, service, data string) {
+// SetValue changes what is recorded with a service that is held. Recorded tells when it is.
+func (c *Claim) SetValue(now time.Duration, service, data string) {
 	c.edit(now, func(r *Record, name string) {
 		if name == service {
 			r.Data = data
@@ -259,7 +259,7 @@ func (c *Claim) expired(now time.Duration) bool { return c.until > 0 && !c.leavi
 func (c *Claim) ask(now time.Duration, k Kind, entries []Entry) {
 	round := c.tally.send(now)
 	for _, m := range c.asker.set.Members {
-		c.asker.ask(m, Question{Kind: k, Claim: c.number, Round: round, Ballot: c.ballot, Entries: entries})
+		c.asker.ask(m, Request{Kind: k, Claim: c.number, Round: round, Ballot: c.ballot, Entries: entries})
 	}
 }
 

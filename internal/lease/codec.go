@@ -15,7 +15,7 @@ const (
 	// as it may have.
 	MaxMessage = maxServices * (MaxData + 256)
 	MaxName    = 64   // bytes in the name of a node or service
-	MaxData    = 1024 // bytes in Record.Data: what mirror.MaxCopies need
+	MaxData    = 1024 // bytes in Record.Data: what mirror.MaxReplicas need
 	maxNumber  = math.MaxUint64 / 4
 )
 
@@ -144,7 +144,7 @@ func (c *coder) name(field string, v *string) {
 	}
 }
 
-func (c *coder) state(field string, v *State) {
+func (c *coder) state(field string, v *StorageID) {
 	switch {
 	case !c.decode:
 		c.b = append(c.b, v[:]...)

@@ -6,28 +6,28 @@ import (
 )
 
 // Encode appends the question to b, as it is sent.
-func (q *Question) Encode(b []byte) []byte {
+func (q *Request) Encode(b []byte) []byte {
 	c := encoder(b)
 	q.code(&c)
 	return c.b
 }
 
-// DecodeQuestion reads what Encode wrote, or tells which field is wrong.
-func DecodeQuestion(b []byte) (q Question, err error) {
+// DecodeRequest reads what Encode wrote, or tells which field is wrong.
+func DecodeRequest(b []byte) (q Request, err error) {
 	c := decoder(b)
 	q.code(&c)
 	return decoded(&c, &q)
 }
 
 // Encode appends the answer to b, as it is sent.
-func (a *Answer) Encode(b []byte) []byte {
+func (a *Response) Encode(b []byte) []byte {
 	c := encoder(b)
 	a.code(&c)
 	return c.b
 }
 
-// DecodeAnswer reads what Encode wrote, or tells which field is wrong.
-func DecodeAnswer(b []byte) (a Answer, err error) {
+// DecodeResponse reads what Encode wrote, or tells which field is wrong.
+func DecodeResponse(b []byte) (a Response, err error) {
 	c := decoder(b)
 	a.code(&c)
 	return decoded(&c, &a)
@@ -61,11 +61,11 @@ func DecodeHead(b []byte) (h Head, err error) {
 	return decoded(&c, &h)
 }
 
-func (q *Question) code(c *coder) {
+func (q *Request) code(c *coder) {
 	c.small("kind", (*uint8)(&q.Kind))
 	c.number("claim", &q.Claim, 1<<64-1)
 	c.number("round", &q.Round, 1<<64-1)
-	c.state("state of the voter", &q.State)
+	c.state("state of the voter", &q.StorageID)
 	c.number("saves", &q.Saves, maxNumber)
 	c.number("set", &q.Set, maxNumber)
 	c.ballot("ballot", &q.Ballot)
@@ -74,11 +74,11 @@ func (q *Question) code(c *coder) {
 	c.duration("wait", &q.Wait, promised(MaxLength))
 }
 
-func (a *Answer) code(c *coder) {
+func (a *Response) code(c *coder) {
 	c.number("claim", &a.Claim, 1<<64-1)
 	c.number("round", &a.Round, 1<<64-1)
 	c.small("verdict", (*uint8)(&a.Verdict))
-	c.state("state of the voter", &a.State)
+	c.state("state of the voter", &a.StorageID)
 	c.number("saves", &a.Saves, maxNumber)
 	c.ballot("ballot", &a.Ballot)
 	c.duration("wait", &a.Wait, promised(MaxLength))
@@ -87,7 +87,7 @@ func (a *Answer) code(c *coder) {
 }
 
 func (h *Head) code(c *coder) {
-	c.state("state", &h.State)
+	c.state("state", &h.StorageID)
 	c.number("saves", &h.Saves, maxNumber)
 	h.Set.code(c)
 	c.ballot("promised", &h.Promised)
@@ -150,7 +150,7 @@ func (c *coder) members(field string, ms *[]Member, most int) {
 		address, _ := m.Address.MarshalBinary()
 		text := string(address)
 		c.text(field, &text, 64)
-		c.state(field, &m.State)
+		c.state(field, &m.StorageID)
 		if !c.decode || c.err != nil {
 			continue
 		}

@@ -15,33 +15,33 @@ func sampleEntry(service string) Entry {
 	return Entry{service, Ballot{7, "n2"}, Record{Ballot{6, "n1"}, 3, 2, "n1", 10 * time.Second, "n1,n2"}}
 }
 
-func sampleQuestion() Question {
-	return Question{
-		Kind: Begin, Claim: 1 << 63, Round: 5, State: State{1, 2}, Saves: 9, Set: 4, Ballot: Ballot{8, "pi"},
+func sampleQuestion() Request {
+	return Request{
+		Kind: Begin, Claim: 1 << 63, Round: 5, StorageID: StorageID{1, 2}, Saves: 9, Set: 4, Ballot: Ballot{8, "pi"},
 		Entries: []Entry{sampleEntry("db"), sampleEntry("web")}, Next: Set{Version: 2, Members: trio.Members, Former: trio.Members[:2]}, Wait: time.Minute,
 	}
 }
 
-func sampleAnswer() Answer {
-	return Answer{
-		Claim: 3, Round: 5, Verdict: Moved, State: State{3}, Saves: 9, Ballot: Ballot{8, "pi"}, Wait: time.Second,
+func sampleAnswer() Response {
+	return Response{
+		Claim: 3, Round: 5, Verdict: Moved, StorageID: StorageID{3}, Saves: 9, Ballot: Ballot{8, "pi"}, Wait: time.Second,
 		Entries: []Entry{sampleEntry("db")}, Set: Set{1 << 40, trio.Members[:1], nil, trio.Members[1:], time.Minute},
 	}
 }
 
 func sampleHead() Head {
-	return Head{State{5}, 6, trio, Ballot{1, "n1"}, Ballot{1, "n1"}, Set{Version: 2, Members: trio.Members, Former: trio.Members}, true, time.Minute}
+	return Head{StorageID{5}, 6, trio, Ballot{1, "n1"}, Ballot{1, "n1"}, Set{Version: 2, Members: trio.Members, Former: trio.Members}, true, time.Minute}
 }
 
 // TestCodec: everything comes back whole, and nothing that was cut off or has more is taken.
 func TestCodec(t *testing.T) {
 	q, a, e, h := sampleQuestion(), sampleAnswer(), sampleEntry("web"), sampleHead()
-	try(t, q, q.Encode(nil), DecodeQuestion)
-	try(t, a, a.Encode(nil), DecodeAnswer)
+	try(t, q, q.Encode(nil), DecodeRequest)
+	try(t, a, a.Encode(nil), DecodeResponse)
 	try(t, e, e.Encode(nil), DecodeEntry)
 	try(t, h, h.Encode(nil), DecodeHead)
-	try(t, Question{}, (&Question{}).Encode(nil), DecodeQuestion)
-	try(t, Answer{}, (&Answer{}).Encode(nil), DecodeAnswer)
+	try(t, Request{}, (&Request{}).Encode(nil), DecodeRequest)
+	try(t, Response{}, (&Response{}).Encode(nil), DecodeResponse)
 }
 
 func try[T any](t *testing.T, want T, b []byte, decode func([]byte) (T, error)) {
@@ -62,30 +62,30 @@ func try[T any](t *testing.T, want T, b []byte, decode func([]byte) (T, error)) 
 
 // TestHostileMessages: bounds, names, and what would count twice.
 func TestHostileMessages(t *testing.T) {
-	for want, spoil := range map[string]func(q *Question){
-		`service: "a b" is not a valid name`:                            func(q *Question) { q.Entries[0].Service = "a b" },
-		`service: "web\n" is not a valid name`:                          func(q *Question) { q.Entries[0].Service = "web\n" },
-		`service: no name`:                                              func(q *Question) { q.Entries[0].Service = "" },
-		`service: 65 is more than 64`:                                   func(q *Question) { q.Entries[0].Service = strings.Repeat("a", 65) },
-		`data: 1025 is more than 1024`:                                  func(q *Question) { q.Entries[0].Record.Data = strings.Repeat("a", 1025) },
-		`entries: "db" comes after "db"`:                                func(q *Question) { q.Entries[1].Service = "db" },
-		`length: 300000000001 is more than 300000000000`:                func(q *Question) { q.Entries[0].Record.Length = MaxLength + 1 },
-		`ballot: 18446744073709551615 is more than 4611686018427387903`: func(q *Question) { q.Ballot.Counter = 1<<64 - 1 },
-		`voters: 8 is more than 7`:                                      func(q *Question) { q.Next.Members = make([]Member, 8) },
-		`voters: a voter without a name or address`:                     func(q *Question) { q.Next.Members = make([]Member, 3) },
-		`voters: n1 is listed twice`:                                    func(q *Question) { q.Next.Members = []Member{member("n1"), member("n1")} },
+	for want, spoil := range map[string]func(q *Request){
+		`service: "a b" is not a valid name`:                            func(q *Request) { q.Entries[0].Service = "a b" },
+		`service: "web\n" is not a valid name`:                          func(q *Request) { q.Entries[0].Service = "web\n" },
+		`service: no name`:                                              func(q *Request) { q.Entries[0].Service = "" },
+		`service: 65 is more than 64`:                                   func(q *Request) { q.Entries[0].Service = strings.Repeat("a", 65) },
+		`data: 1025 is more than 1024`:                                  func(q *Request) { q.Entries[0].Record.Data = strings.Repeat("a", 1025) },
+		`entries: "db" comes after "db"`:                                func(q *Request) { q.Entries[1].Service = "db" },
+		`length: 300000000001 is more than 300000000000`:                func(q *Request) { q.Entries[0].Record.Length = MaxLength + 1 },
+		`ballot: 18446744073709551615 is more than 4611686018427387903`: func(q *Request) { q.Ballot.Counter = 1<<64 - 1 },
+		`voters: 8 is more than 7`:                                      func(q *Request) { q.Next.Members = make([]Member, 8) },
+		`voters: a voter without a name or address`:                     func(q *Request) { q.Next.Members = make([]Member, 3) },
+		`voters: n1 is listed twice`:                                    func(q *Request) { q.Next.Members = []Member{member("n1"), member("n1")} },
 	} {
 		q := sampleQuestion()
 		spoil(&q)
-		if _, err := DecodeQuestion(q.Encode(nil)); err == nil || err.Error() != want {
+		if _, err := DecodeRequest(q.Encode(nil)); err == nil || err.Error() != want {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}
-	many := append((&Question{}).Encode(nil)[:24], 0x80, 0x40) // 8,192 entries, and then nothing
-	if _, err := DecodeQuestion(many); err == nil || !strings.Contains(err.Error(), "in 0 bytes") {
+	many := append((&Request{}).Encode(nil)[:24], 0x80, 0x40) // 8,192 entries, and then nothing
+	if _, err := DecodeRequest(many); err == nil || !strings.Contains(err.Error(), "in 0 bytes") {
 		t.Errorf("a list longer than its message: %v", err)
 	}
-	if _, err := DecodeAnswer([]byte{2, 0}); err == nil || err.Error() != "format 2: needs another version of srrd" {
+	if _, err := DecodeResponse([]byte{2, 0}); err == nil || err.Error() != "format 2: needs another version of srrd" {
 		t.Errorf("%v", err)
 	}
 }
@@ -94,12 +94,12 @@ func TestHostileMessages(t *testing.T) {
 func FuzzVoter(f *testing.F) {
 	q := sampleQuestion()
 	f.Add(q.Encode(nil), "n1")
-	for _, q := range []Question{prepare(2, "n1", "web"), write(2, "n1", "n1", "web", "x"), {Kind: Seal, Next: Set{Version: 2, Members: trio.Members, Former: trio.Members}}} {
-		q.State, q.Set = State{1}, 1
+	for _, q := range []Request{prepare(2, "n1", "web"), write(2, "n1", "n1", "web", "x"), {Kind: Seal, Next: Set{Version: 2, Members: trio.Members, Former: trio.Members}}} {
+		q.StorageID, q.Set = StorageID{1}, 1
 		f.Add(q.Encode(nil), "n1")
 	}
 	f.Fuzz(func(t *testing.T, b []byte, from string) {
-		q, err := DecodeQuestion(b)
+		q, err := DecodeRequest(b)
 		if err != nil {
 			return
 		}
@@ -108,8 +108,8 @@ func FuzzVoter(f *testing.F) {
 		}
 		v := newVoter1()
 		for i := range 3 {
-			a, s := v.Ask(time.Duration(i)*time.Second, from, &q)
-			if _, err := DecodeAnswer(a.Encode(nil)); err != nil {
+			a, s := v.Handle(time.Duration(i)*time.Second, from, &q)
+			if _, err := DecodeResponse(a.Encode(nil)); err != nil {
 				t.Fatalf("answer %+v: %v", a, err)
 			}
 			if s.Head == nil {

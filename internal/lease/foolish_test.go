@@ -25,22 +25,22 @@ func TestFoolishVoter(t *testing.T) {
 				number = c.number
 			}
 			big := func() uint64 { return []uint64{0, 1, 2, 3, 1 << 40}[r.IntN(5)] }
-			a := Answer{Claim: number, Round: uint64(r.IntN(70)), Verdict: Verdict(r.IntN(8)), Saves: big(), Ballot: Ballot{big(), "pi"}, Wait: time.Duration(r.IntN(1e10))}
+			a := Response{Claim: number, Round: uint64(r.IntN(70)), Verdict: Verdict(r.IntN(8)), Saves: big(), Ballot: Ballot{big(), "pi"}, Wait: time.Duration(r.IntN(1e10))}
 			members := h.asker.set.Members
-			a.State = members[r.IntN(len(members))].State
+			a.StorageID = members[r.IntN(len(members))].StorageID
 			if r.IntN(3) == 0 {
 				a.Set = Set{Version: big(), Members: slices.Clone(members[:r.IntN(len(members)+1)]), Former: members[:r.IntN(len(members)+1)]}
 			}
 			for _, s := range [][]string{nil, {"db"}, {"db", "disk"}, {"x", "y"}}[r.IntN(4)] {
 				a.Entries = append(a.Entries, Entry{s, Ballot{big(), "pi"}, Record{Ballot{big(), "pi"}, big(), big(), "pi", time.Duration(big() % uint64(MaxLength)), ""}})
 			}
-			if _, err := DecodeAnswer(a.Encode(nil)); err != nil {
+			if _, err := DecodeResponse(a.Encode(nil)); err != nil {
 				continue
 			}
-			h.Hear(b.now, "pi", &a)
+			h.HandleResponse(b.now, "pi", &a)
 			h.Tick(b.now)
-			for _, l := range h.Letters() {
-				if _, err := DecodeQuestion(l.Question.Encode(nil)); err != nil {
+			for _, l := range h.Envelopes() {
+				if _, err := DecodeRequest(l.Request.Encode(nil)); err != nil {
 					t.Fatalf("seed %d: after %+v: %v", seed, a, err)
 				}
 			}

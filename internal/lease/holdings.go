@@ -11,9 +11,9 @@ import (
 type Want struct {
 	Services []string // in the order of their names
 	// Free: nobody says any more that it holds them, so that it is worth asking at once.
-	Free bool
-	Fast bool // as in Wish
-	Kept bool // a lease that has ended is not taken again
+	Free        bool
+	Fast        bool // as in Wish
+	NoReacquire bool // a lease that has ended is not taken again
 }
 
 // Held is what a former srrd of this boot has left running under a lease.
@@ -48,10 +48,10 @@ type Change struct {
 	Renewed bool
 }
 
-// Holdings turns what a node wants to run into claims, one for each unit, and tells what comes
+// Manager turns what a node wants to run into claims, one for each unit, and tells what comes
 // of them. It sees to it that there is a set of voters. It is not safe for concurrent use.
-type Holdings struct {
-	asker   *Asker
+type Manager struct {
+	asker   *Proposer
 	file    []Member // who founds the first set
 	length  time.Duration
 	units   map[string]*holding
@@ -79,14 +79,14 @@ type holding struct {
 	since  time.Duration // when it was said to be free
 }
 
-// NewHoldings begins with nothing. The file names the voters with which the first set is founded.
-func NewHoldings(now time.Duration, a *Asker, file []Member, length time.Duration) *Holdings {
-	return &Holdings{asker: a, file: file, length: length, units: map[string]*holding{}, claims: map[uint64]*holding{}, watched: map[string]*Claim{}, look: never, greet: now, found: now}
+// NewManager begins with nothing. The file names the voters with which the first set is founded.
+func NewManager(now time.Duration, a *Proposer, file []Member, length time.Duration) *Manager {
+	return &Manager{asker: a, file: file, length: length, units: map[string]*holding{}, claims: map[uint64]*holding{}, watched: map[string]*Claim{}, look: never, greet: now, found: now}
 }
 
 // Adopt goes on with what a former srrd has left. It is called before Set names the unit.
-func (h *Holdings) Adopt(now time.Duration, unit string, services []string, left Held) {
-	w := Wish{Services: services, Length: h.length, Until: left.At.End}
+func (h *Manager) Adopt(now time.Duration, unit string, services []string, left Held) {
+	w := ClaimSpec{Services: services, Length: h.length, Until: left.At.End}
 	for _, s := range services {
 		w.Running = append(w.Running, left.Epochs[s])
 	}
@@ -95,14 +95,14 @@ func (h *Holdings) Adopt(now time.Duration, unit string, services []string, left
 	h.claimed(u, h.asker.Claim(now, w))
 }
 
-func (h *Holdings) claimed(u *holding, c *Claim) {
+func (h *Manager) claimed(u *holding, c *Claim) {
 	u.claim, u.dirty = c, true
 	h.claims[c.number] = u
 }
 
 // Set says what this node wants now: all of it. What is not named any more is given back, so
 // nothing of it may run.
-func (h *Holdings) Set(now time.Duration, wants map[string]Want) {
+func (h *Manager) Set(now time.Duration, wants map[string]Want) {
 	for name := range wants {
 		if h.units[name] == nil {
 			h.add(name)
@@ -129,7 +129,7 @@ func (h *Holdings) Set(now time.Duration, wants map[string]Want) {
 	h.step(now)
 }
 
-func (h *Holdings) add(unit string) *holding {
+func (h *Manager) add(unit string) *holding {
 	u := &holding{unit: unit, again: never}
 	h.units[unit] = u
 	i, _ := slices.BinarySearchFunc(h.sorted, unit, func(u *holding, name string) int { return strings.Compare(u.unit, name) })
@@ -137,9 +137,9 @@ func (h *Holdings) add(unit string) *holding {
 	return u
 }
 
-// Hear takes an answer of the node that from names.
-func (h *Holdings) Hear(now time.Duration, from string, a *Answer) {
-	h.asker.Hear(now, from, a)
+// HandleResponse takes an answer of the node that from names.
+func (h *Manager) HandleResponse(now time.Duration, from string, a *Response) {
+	h.asker.HandleResponse(now, from, a)
 	if u := h.claims[a.Claim]; u != nil {
 		u.dirty = true
 	}
@@ -155,14 +155,14 @@ const (
 )
 
 // Tick does what is due.
-func (h *Holdings) Tick(now time.Duration) {
+func (h *Manager) Tick(now time.Duration) {
 	h.asker.Tick(now)
 	h.seeToVoters(now)
 	h.step(now)
 }
 
 // step brings the claims up to date with what is wanted.
-func (h *Holdings) step(now time.Duration) {
+func (h *Manager) step(now time.Duration) {
 	h.loans = slices.DeleteFunc(h.loans, (*Loan).over)
 	for _, u := range h.sorted {
 		h.regroup(now, u)
@@ -175,7 +175,7 @@ func (h *Holdings) step(now time.Duration) {
 			u.claim.wish.Fast = u.want.Fast
 		}
 		switch {
-		case u.claim == nil && u.wanted && u.added == nil && !u.want.Kept:
+		case u.claim == nil && u.wanted && u.added == nil && !u.want.NoReacquire:
 			h.acquire(now, u)
 		case u.claim != nil && now >= u.again:
 			if u.again = now + lookEvery; u.want.Fast && u.want.Free && !u.claim.Held(now) {
@@ -186,7 +186,7 @@ func (h *Holdings) step(now time.Duration) {
 			if u.claim.Held(now) || now >= u.since+lookFor {
 				u.again = never
 			} else if _, answered := u.claim.Wait(now); answered {
-				u.claim.Look(now, nil)
+				u.claim.Refresh(now, nil)
 			}
 		}
 	}
@@ -194,12 +194,12 @@ func (h *Holdings) step(now time.Duration) {
 
 // seeToVoters founds the set of voters, as long as this node knows of none, and asks now and
 // then whether a majority is there.
-func (h *Holdings) seeToVoters(now time.Duration) {
+func (h *Manager) seeToVoters(now time.Duration) {
 	every := min(h.length/5, returning/2)
 	// Among many renewals a greeting goes early, and wakes nobody by itself.
 	if now >= h.greet || len(h.asker.letters) >= manyClaims && now >= h.greet-every/2 {
 		h.greet = now + every
-		h.asker.Greet(now)
+		h.asker.Heartbeat(now)
 	}
 	if _, changing := h.asker.Changing(); h.asker.Set().Version == 0 && !changing && now >= h.found {
 		h.found = now + time.Second
@@ -208,7 +208,7 @@ func (h *Holdings) seeToVoters(now time.Duration) {
 }
 
 // Deadline is when Tick has something to do.
-func (h *Holdings) Deadline() time.Duration {
+func (h *Manager) Deadline() time.Duration {
 	next := min(h.asker.Deadline(), h.look, h.greet)
 	if _, changing := h.asker.Changing(); h.asker.Set().Version == 0 && !changing {
 		next = min(next, h.found)
@@ -220,22 +220,22 @@ func (h *Holdings) Deadline() time.Duration {
 }
 
 // Wants reports whether the unit is still wanted: then something of it may run.
-func (h *Holdings) Wants(unit string) bool {
+func (h *Manager) Wants(unit string) bool {
 	u := h.units[unit]
 	return u != nil && u.wanted
 }
 
-// Letters returns what is to be sent to voters.
-func (h *Holdings) Letters() []Letter { return h.asker.Letters() }
+// Envelopes returns what is to be sent to voters.
+func (h *Manager) Envelopes() []Envelope { return h.asker.Envelopes() }
 
-// Reaches reports whether this node reaches a majority of the voters, as far as it could know.
-func (h *Holdings) Reaches(now time.Duration) bool {
-	return h.asker.Set().Version > 0 && h.asker.Reaches(now-h.length/2)
+// HasQuorum reports whether this node reaches a majority of the voters, as far as it could know.
+func (h *Manager) HasQuorum(now time.Duration) bool {
+	return h.asker.Set().Version > 0 && h.asker.HasQuorum(now-h.length/2)
 }
 
 // Changes returns what has changed since the last call. That a lease ends it tells also to who may
 // not call Tick, because nothing is to be renewed.
-func (h *Holdings) Changes(now time.Duration) (cs []Change) {
+func (h *Manager) Changes(now time.Duration) (cs []Change) {
 	if now >= h.look {
 		h.look = never
 		for _, u := range h.sorted {
@@ -319,8 +319,8 @@ func (u *holding) epochs() map[string]uint64 {
 	return epochs
 }
 
-// Unfounded says which files differ, if that is why there are no voters yet.
-func (h *Holdings) Unfounded() string {
+// BootstrapConflict says which files differ, if that is why there are no voters yet.
+func (h *Manager) BootstrapConflict() string {
 	if h.asker.set.Version > 0 || len(h.asker.differs) == 0 {
 		return ""
 	}

@@ -16,16 +16,16 @@ type table struct {
 	t      *testing.T
 	now    time.Duration
 	voters map[string]*Voter
-	nodes  map[string]*Holdings
+	nodes  map[string]*Manager
 	cut    map[string]bool
 	wants  map[string]map[string]Want
 	status map[string]map[string]Status // by node and unit
-	lie    func(*Answer)                // what the voter of n1 makes of its answers; nil: nothing
+	lie    func(*Response)              // what the voter of n1 makes of its answers; nil: nothing
 }
 
 func newTable(t *testing.T) *table {
 	b := &table{
-		t: t, now: time.Hour, voters: map[string]*Voter{}, nodes: map[string]*Holdings{}, cut: map[string]bool{},
+		t: t, now: time.Hour, voters: map[string]*Voter{}, nodes: map[string]*Manager{}, cut: map[string]bool{},
 		wants: map[string]map[string]Want{}, status: map[string]map[string]Status{},
 	}
 	var file []Member
@@ -33,14 +33,14 @@ func newTable(t *testing.T) *table {
 		file = append(file, Member{Node: name, Address: netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, byte(i)}), 1)})
 	}
 	for i, m := range file {
-		b.voters[m.Node] = NewVoter(b.now, Head{State: State{byte(i + 1)}}, nil, file)
+		b.voters[m.Node] = NewVoter(b.now, Head{StorageID: StorageID{byte(i + 1)}}, nil, file)
 		b.start(m.Node, file)
 	}
 	return b
 }
 
 func (b *table) start(node string, file []Member) {
-	b.nodes[node] = NewHoldings(b.now, NewAsker(node, uint64(len(b.status)+1)<<32, Set{Members: file}), file, 10*time.Second)
+	b.nodes[node] = NewManager(b.now, NewProposer(node, uint64(len(b.status)+1)<<32, Set{Members: file}), file, 10*time.Second)
 	b.wants[node], b.status[node] = map[string]Want{}, map[string]Status{}
 }
 
@@ -50,14 +50,14 @@ func (b *table) pass(d time.Duration) {
 		for _, node := range slices.Sorted(maps.Keys(b.nodes)) {
 			h := b.nodes[node]
 			h.Tick(b.now)
-			for ls := h.Letters(); len(ls) > 0; ls = h.Letters() {
+			for ls := h.Envelopes(); len(ls) > 0; ls = h.Envelopes() {
 				for _, l := range ls {
 					if !b.cut[node] && !b.cut[l.To.Node] || node == l.To.Node {
-						a, _ := b.voters[l.To.Node].Ask(b.now, node, &l.Question)
+						a, _ := b.voters[l.To.Node].Handle(b.now, node, &l.Request)
 						if b.lie != nil && l.To.Node == "n1" {
 							b.lie(&a)
 						}
-						h.Hear(b.now, l.To.Node, &a)
+						h.HandleResponse(b.now, l.To.Node, &a)
 					}
 				}
 				h.Tick(b.now)
@@ -169,12 +169,12 @@ func TestCutOff(t *testing.T) {
 	b.cut["n1"] = true
 	b.pass(4 * time.Second)
 	b.expect("n1", "held 1")
-	if b.nodes["n1"].Reaches(b.now); !b.nodes["n2"].Reaches(b.now) {
+	if b.nodes["n1"].HasQuorum(b.now); !b.nodes["n2"].HasQuorum(b.now) {
 		t.Error("n2 reaches a majority")
 	}
 	b.pass(2 * time.Second)
 	b.expect("n1", "ending 1")
-	if b.nodes["n1"].Reaches(b.now) {
+	if b.nodes["n1"].HasQuorum(b.now) {
 		t.Error("n1 reaches no majority")
 	}
 	b.pass(3 * time.Second)
@@ -230,7 +230,7 @@ func TestKeptOnly(t *testing.T) {
 	left := b.status["n1"]["db"]
 	b.start("n1", b.nodes["n1"].file)
 	b.nodes["n1"].Adopt(b.now, "db", []string{"db", "disk"}, Held{Epochs: left.Epochs, At: left.Deadlines})
-	b.nodes["n1"].Set(b.now, map[string]Want{"db": {Services: []string{"db", "disk"}, Kept: true}})
+	b.nodes["n1"].Set(b.now, map[string]Want{"db": {Services: []string{"db", "disk"}, NoReacquire: true}})
 	b.pass(time.Minute)
 	b.expect("n1", "held 1")
 	b.cut["n1"] = true
@@ -278,7 +278,7 @@ func TestSavesOfAnother(t *testing.T) {
 	b.want("n1", true)
 	b.pass(time.Second)
 	other := b.voters["n2"].Head()
-	b.nodes["n1"].Hear(b.now, "pi", &Answer{State: other.State, Saves: other.Saves + 1, Verdict: Yes})
+	b.nodes["n1"].HandleResponse(b.now, "pi", &Response{StorageID: other.StorageID, Saves: other.Saves + 1, Verdict: Yes})
 	b.pass(time.Second)
 	if b.voters["n2"].Outdated() {
 		t.Error("n2 does not vote any more because of what pi has said")
@@ -296,7 +296,7 @@ func TestRestartWithAnotherLength(t *testing.T) {
 		b.pass(3 * time.Second)
 		file := b.nodes["n1"].file
 		b.start("n1", file)
-		b.nodes["n1"] = NewHoldings(b.now, NewAsker("n1", 1<<40, Set{Members: file}), file, length)
+		b.nodes["n1"] = NewManager(b.now, NewProposer("n1", 1<<40, Set{Members: file}), file, length)
 		b.nodes["n1"].Adopt(b.now, "db", []string{"db", "disk"}, Held{Epochs: left.Epochs, At: left.Deadlines})
 		for _, c := range b.nodes["n1"].Changes(b.now) {
 			b.status["n1"][c.Unit] = c.Status
@@ -320,11 +320,11 @@ func TestShorterLeaseAndDeath(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		b := newTable(t)
 		file := b.nodes["n1"].file
-		b.nodes["n1"] = NewHoldings(b.now, NewAsker("n1", 1<<40, Set{Members: file}), file, time.Minute)
+		b.nodes["n1"] = NewManager(b.now, NewProposer("n1", 1<<40, Set{Members: file}), file, time.Minute)
 		b.want("n1", true)
 		b.pass(time.Minute)
 		left := b.status["n1"]["db"]
-		b.nodes["n1"] = NewHoldings(b.now, NewAsker("n1", 1<<41, Set{Members: file}), file, 2*time.Second)
+		b.nodes["n1"] = NewManager(b.now, NewProposer("n1", 1<<41, Set{Members: file}), file, 2*time.Second)
 		b.nodes["n1"].Adopt(b.now, "db", []string{"db", "disk"}, Held{Epochs: left.Epochs, At: left.Deadlines})
 		b.pass(5 * time.Millisecond)
 		delete(b.nodes, "n1")
@@ -346,9 +346,9 @@ func TestShorterLeaseAndDeath(t *testing.T) {
 func (b *table) foreign(members []Member) *Voter {
 	others := slices.Clone(members)
 	for i := range others {
-		others[i].State = State{byte(i + 100)}
+		others[i].StorageID = StorageID{byte(i + 100)}
 	}
-	return NewVoter(b.now, Head{State: others[2].State, Set: Set{Version: 5, Members: others}}, nil, nil)
+	return NewVoter(b.now, Head{StorageID: others[2].StorageID, Set: Set{Version: 5, Members: others}}, nil, nil)
 }
 
 // TestDiskOfAnother: a voter gets the disk of one that had the same name elsewhere. Nobody follows it.
@@ -362,11 +362,11 @@ func TestDiskOfAnother(t *testing.T) {
 	if v := b.nodes["n2"].Voters().Version; v != 1 {
 		t.Error(v)
 	}
-	if pi := b.nodes["n1"].Attendance()[2]; !pi.Stranger {
+	if pi := b.nodes["n1"].VoterStatuses()[2]; !pi.StorageLost {
 		t.Errorf("it counts as a voter: %+v", pi)
 	}
 	again := slices.Clone(b.nodes["n1"].Voters().Members)
-	again[2].State = State{}
+	again[2].StorageID = StorageID{}
 	_ = b.nodes["n1"].Change(b.now, again)
 	b.pass(2 * time.Second)
 	if problem, _ := b.nodes["n1"].Changing(); !strings.Contains(problem, "pi belongs to a different set") {
@@ -379,7 +379,7 @@ func TestDiskOfAnother(t *testing.T) {
 func TestLongAway(t *testing.T) {
 	b := newTable(t)
 	b.pass(time.Second)
-	b.nodes = map[string]*Holdings{"n1": b.nodes["n1"]}
+	b.nodes = map[string]*Manager{"n1": b.nodes["n1"]}
 	members := b.nodes["n1"].Voters().Members
 	for _, node := range []string{"n2", "pi"} {
 		b.voters[node] = b.foreign(members)
@@ -420,11 +420,11 @@ func TestFilesDiffer(t *testing.T) {
 	file := v.listed
 	v.listed = []Member{file[0], file[1], {Node: "x", Address: file[2].Address}}
 	b.pass(5 * time.Second)
-	if why := b.nodes["n1"].Unfounded(); !strings.Contains(why, "of n2 names the voters "+listed(v.listed)) || !strings.Contains(why, listed(file)) {
+	if why := b.nodes["n1"].BootstrapConflict(); !strings.Contains(why, "of n2 names the voters "+listed(v.listed)) || !strings.Contains(why, listed(file)) {
 		t.Errorf("%q", why)
 	}
 	v.listed = file
-	if b.pass(time.Minute); b.nodes["n1"].Unfounded() != "" {
+	if b.pass(time.Minute); b.nodes["n1"].BootstrapConflict() != "" {
 		t.Error("the files agree, and nothing is founded")
 	}
 }

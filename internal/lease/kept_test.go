@@ -12,18 +12,18 @@ func TestKept(t *testing.T) {
 	b := newTable(t)
 	b.pass(time.Second)
 	amend := func(node, data string) error {
-		a := b.nodes[node].Amend(b.now, "disk", func(Kept) (string, error) { return data, nil })
+		a := b.nodes[node].Amend(b.now, "disk", func(Value) (string, error) { return data, nil })
 		for {
 			b.pass(5 * time.Millisecond)
-			if done, err := a.Go(b.now); done {
+			if done, err := a.Poll(b.now); done {
 				return err
 			}
 		}
 	}
 	sees := func(node, want string, held bool) {
 		t.Helper()
-		k, known := b.nodes[node].Kept(b.now, "disk")
-		if !known || k.Data != want || !k.Recorded || (k.Epoch > 0) != held {
+		k, known := b.nodes[node].Value(b.now, "disk")
+		if !known || k.Data != want || !k.Committed || (k.Epoch > 0) != held {
 			t.Errorf("%s sees %+v (%v), want %q", node, k, known, want)
 		}
 	}
@@ -37,8 +37,8 @@ func TestKept(t *testing.T) {
 	sees("n1", "created", false)
 	b.want("n1", true)
 	b.pass(time.Second)
-	b.nodes["n1"].Keep(b.now, "disk", "n1 alone")
-	if k, _ := b.nodes["n1"].Kept(b.now, "disk"); k.Recorded {
+	b.nodes["n1"].SetValue(b.now, "disk", "n1 alone")
+	if k, _ := b.nodes["n1"].Value(b.now, "disk"); k.Committed {
 		t.Error("it is recorded before anybody has heard of it")
 	}
 	b.pass(3 * time.Second)
@@ -51,7 +51,7 @@ func TestKept(t *testing.T) {
 	b.pass(3 * time.Second)
 	sees("n2", "n1 alone", false)
 	b.cut["n1"], b.cut["pi"] = true, true
-	if err := amend("n2", "alone"); !errors.Is(err, ErrUnheard) {
+	if err := amend("n2", "alone"); !errors.Is(err, ErrNoQuorum) {
 		t.Errorf("without a majority: %v", err)
 	}
 }

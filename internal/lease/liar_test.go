@@ -8,20 +8,20 @@ import (
 // TestLiar: a voter that tells numbers which cannot be does not use them up. While it is asked, the others
 // grant leases, and afterwards there is room for as many as before.
 func TestLiar(t *testing.T) {
-	for name, lie := range map[string]func(a *Answer){
-		"a ballot":     func(a *Answer) { a.Verdict, a.Ballot = Outbid, Ballot{maxNumber - 1, "n1"} },
-		"a higher one": func(a *Answer) { a.Ballot.Counter += 1 << 50 },
-		"a record": func(a *Answer) {
+	for name, lie := range map[string]func(a *Response){
+		"a ballot":     func(a *Response) { a.Verdict, a.Ballot = Preempted, Ballot{maxNumber - 1, "n1"} },
+		"a higher one": func(a *Response) { a.Ballot.Counter += 1 << 50 },
+		"a record": func(a *Response) {
 			for i := range a.Entries {
 				a.Entries[i].Record = Record{Ballot: Ballot{maxNumber - 2, "n1"}, Revision: maxNumber, Epoch: maxNumber - 1, Holder: "n1"}
 			}
 		},
-		"an epoch": func(a *Answer) {
+		"an epoch": func(a *Response) {
 			for i := range a.Entries {
 				a.Entries[i].Record.Epoch = maxNumber - 1
 			}
 		},
-		"a revision": func(a *Answer) {
+		"a revision": func(a *Response) {
 			for i := range a.Entries {
 				a.Entries[i].Record.Revision = maxNumber
 			}

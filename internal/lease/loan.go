@@ -12,14 +12,14 @@ import (
 // to start: the lease is released when neither needs it. Any other unit that includes one of them is not
 // claimed before the loan is returned, since the voters would let that claim overtake it.
 type Loan struct {
-	holdings *Holdings
+	holdings *Manager
 	service  string
 	claim    *Claim
 }
 
 // Borrow asks for a loan of a service, together with the other members of its unit. It returns nil while
 // this node wants or still releases any of them.
-func (h *Holdings) Borrow(now time.Duration, service string, members []string) *Loan {
+func (h *Manager) Borrow(now time.Duration, service string, members []string) *Loan {
 	services := append(slices.Clone(members), service)
 	slices.Sort(services)
 	services = slices.Compact(services)
@@ -27,7 +27,7 @@ func (h *Holdings) Borrow(now time.Duration, service string, members []string) *
 		return nil
 	}
 	// Fast only makes it renew so often that a node with `takeover: fast` waits for the return.
-	l := &Loan{holdings: h, service: service, claim: h.asker.Claim(now, Wish{Services: services, Length: h.length, Fast: true})}
+	l := &Loan{holdings: h, service: service, claim: h.asker.Claim(now, ClaimSpec{Services: services, Length: h.length, Fast: true})}
 	h.loans = append(h.loans, l)
 	return l
 }
@@ -41,12 +41,12 @@ func (u *holding) includes(services []string) bool {
 }
 
 // lent reports whether a loan of one of the services is not over yet.
-func (h *Holdings) lent(services []string) bool {
+func (h *Manager) lent(services []string) bool {
 	return slices.ContainsFunc(h.loans, func(l *Loan) bool { return !l.over() && overlap(services, l.claim.wish.Services) })
 }
 
 // acquire gives a unit a new claim or that of a loan, unless it has to wait for one.
-func (h *Holdings) acquire(now time.Duration, u *holding) {
+func (h *Manager) acquire(now time.Duration, u *holding) {
 	for _, l := range h.loans {
 		if c := l.claim; c.Held(now) && h.claims[c.number] == nil && slices.Equal(c.wish.Services, u.want.Services) {
 			h.claimed(u, c)
@@ -54,12 +54,12 @@ func (h *Holdings) acquire(now time.Duration, u *holding) {
 		}
 	}
 	if !h.lent(u.want.Services) {
-		h.claimed(u, h.asker.Claim(now, Wish{Services: u.want.Services, Length: h.length, Fast: u.want.Fast}))
+		h.claimed(u, h.asker.Claim(now, ClaimSpec{Services: u.want.Services, Length: h.length, Fast: u.want.Fast}))
 	}
 }
 
 // relinquish releases the claim of a unit, or leaves it to the loan that shares it.
-func (h *Holdings) relinquish(now time.Duration, u *holding) {
+func (h *Manager) relinquish(now time.Duration, u *holding) {
 	c := u.claim
 	if !slices.ContainsFunc(h.loans, func(l *Loan) bool { return l.claim == c && !l.over() }) {
 		c.Release(now)

@@ -14,7 +14,7 @@ func TestLoan(t *testing.T) {
 	loan := n1.Borrow(b.now, "disk", nil)
 	b.pass(time.Second)
 	epoch := loan.Epoch(b.now)
-	if k, _ := n1.Kept(b.now, "disk"); epoch == 0 || k.Epoch != epoch || loan.Recalled() || len(b.status["n1"]) > 0 {
+	if k, _ := n1.Value(b.now, "disk"); epoch == 0 || k.Epoch != epoch || loan.Recalled() || len(b.status["n1"]) > 0 {
 		t.Fatalf("epoch %d, %+v, units %+v", epoch, k, b.status["n1"])
 	}
 	second := b.nodes["n2"].Borrow(b.now, "disk", nil)
@@ -29,10 +29,10 @@ func TestLoan(t *testing.T) {
 	if !loan.Recalled() || loan.Lost(b.now) {
 		t.Errorf("recalled %v, lost %v", loan.Recalled(), loan.Lost(b.now))
 	}
-	n1.Keep(b.now, "disk", "clean")
+	n1.SetValue(b.now, "disk", "clean")
 	loan.Return(b.now)
 	b.pass(50 * time.Millisecond)
-	if k, _ := n1.Kept(b.now, "disk"); !b.status["n1"]["db"].Held || k.Epoch <= epoch || k.Data != "clean" {
+	if k, _ := n1.Value(b.now, "disk"); !b.status["n1"]["db"].Held || k.Epoch <= epoch || k.Data != "clean" {
 		t.Errorf("after the return: %+v, %+v", b.status["n1"]["db"], k)
 	}
 	if n1.Borrow(b.now, "disk", nil) != nil {

@@ -27,16 +27,16 @@ const (
 	Exclude
 )
 
-// Question is what a node asks one voter. Which fields count depends on the kind.
-type Question struct {
+// Request is what a node asks one voter. Which fields count depends on the kind.
+type Request struct {
 	Kind Kind
 	// Claim and Round come back with the answer, so that one to an earlier question does not
 	// count for a later one.
 	Claim, Round uint64
-	State        State  // of the voter who is meant; zero: whoever it is, and it will say so
-	Saves        uint64 // what that voter has said it had written: less would be an old backup of it
-	Set          uint64 // version of the set in which it is asked
-	Ballot       Ballot // Prepare, Propose, Choose, Begin of the first set
+	StorageID    StorageID // of the voter who is meant; zero: whoever it is, and it will say so
+	Saves        uint64    // what that voter has said it had written: less would be an old backup of it
+	Set          uint64    // version of the set in which it is asked
+	Ballot       Ballot    // Prepare, Propose, Choose, Begin of the first set
 	// Entries name the services, and have their records in a Write and all there is in a
 	// Begin. In Read and Prepare, an epoch there is one whose holder has been proven to have
 	// stopped, so that nobody has to wait for it; or, with a length, one that nobody reaches,
@@ -51,20 +51,20 @@ type Verdict uint8
 
 // The verdicts. The numbers are on the wire: append only.
 const (
-	Yes      Verdict = 1 + iota
-	Wait             // it has promised time to somebody else, or may have before it restarted
-	Outbid           // it has promised a higher ballot
-	Moved            // others vote now, or this one does not know yet that it votes: see Set
-	Stranger         // not the state that was asked: see State
-	Refused          // the question makes no sense, or there is no room
+	Yes          Verdict = 1 + iota
+	Wait                 // it has promised time to somebody else, or may have before it restarted
+	Preempted            // it has promised a higher ballot
+	Moved                // others vote now, or this one does not know yet that it votes: see Set
+	WrongStorage         // not the state that was asked: see State
+	Refused              // the question makes no sense, or there is no room
 )
 
-// Answer is what a voter says. It may leave only when all that Voter.Ask has returned until
+// Response is what a voter says. It may leave only when all that Voter.Ask has returned until
 // then is on the disk.
-type Answer struct {
+type Response struct {
 	Claim, Round uint64
 	Verdict      Verdict
-	State        State
+	StorageID    StorageID
 	Saves        uint64
 	Ballot       Ballot        // the highest that it has promised of what was asked
 	Wait         time.Duration // until a Prepare could succeed; after a Seal, as in Question

@@ -14,7 +14,7 @@ import (
 type scene struct {
 	now    time.Duration
 	voters []*Voter
-	askers []*Asker
+	askers []*Proposer
 	claims []*Claim
 	mail   []mail
 	path   []string
@@ -23,18 +23,18 @@ type scene struct {
 // mail is a question or its answer.
 type mail struct {
 	asker, voter int
-	question     *Question
-	answer       *Answer
+	question     *Request
+	answer       *Response
 }
 
 func (m *mail) key() string {
 	if m.answer != nil {
 		a := *m.answer
-		a.State = State{}
+		a.StorageID = StorageID{}
 		return fmt.Sprintf("%da%s", m.asker, a.Encode(nil))
 	}
 	q := *m.question
-	q.State = State{}
+	q.StorageID = StorageID{}
 	return fmt.Sprintf("%dq%s", m.asker, q.Encode(nil))
 }
 
@@ -42,15 +42,15 @@ func newScene(voters int) *scene {
 	s := &scene{now: time.Second}
 	set := Set{Version: 1}
 	for i := range voters {
-		set.Members = append(set.Members, Member{fmt.Sprint("v", i), netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, byte(i)}), 1), State{byte(i + 1)}})
+		set.Members = append(set.Members, Member{fmt.Sprint("v", i), netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, byte(i)}), 1), StorageID{byte(i + 1)}})
 	}
 	for i := range voters {
-		s.voters = append(s.voters, NewVoter(0, Head{State: State{byte(i + 1)}, Set: set}, nil, nil))
+		s.voters = append(s.voters, NewVoter(0, Head{StorageID: StorageID{byte(i + 1)}, Set: set}, nil, nil))
 	}
 	for _, name := range []string{"a", "b"} {
-		a := NewAsker(name, 0, set)
+		a := NewProposer(name, 0, set)
 		s.askers = append(s.askers, a)
-		s.claims = append(s.claims, a.Claim(s.now, Wish{Services: []string{"s"}, Length: MinLength}))
+		s.claims = append(s.claims, a.Claim(s.now, ClaimSpec{Services: []string{"s"}, Length: MinLength}))
 	}
 	s.post()
 	for { // both read first, which changes nothing: any order will do
@@ -65,8 +65,8 @@ func newScene(voters int) *scene {
 // post puts what the askers have to say on its way.
 func (s *scene) post() {
 	for i, a := range s.askers {
-		for _, l := range a.Letters() {
-			s.mail = append(s.mail, mail{i, index(a.set.Members, l.To.Node), &l.Question, nil})
+		for _, l := range a.Envelopes() {
+			s.mail = append(s.mail, mail{i, index(a.set.Members, l.To.Node), &l.Request, nil})
 		}
 	}
 }
@@ -133,13 +133,13 @@ func (s *scene) deliver(i int) {
 	s.mail = slices.Delete(s.mail, i, i+1)
 	if m.answer != nil {
 		s.path = append(s.path, fmt.Sprintf("%s hears v%d: %+v", s.askers[m.asker].node, m.voter, *m.answer))
-		s.askers[m.asker].Hear(s.now, fmt.Sprint("v", m.voter), m.answer)
+		s.askers[m.asker].HandleResponse(s.now, fmt.Sprint("v", m.voter), m.answer)
 		s.post()
 		s.mail = slices.DeleteFunc(s.mail, s.idle)
 		return
 	}
 	s.path = append(s.path, fmt.Sprintf("v%d is asked by %s: %+v", m.voter, s.askers[m.asker].node, *m.question))
-	a, _ := s.voters[m.voter].Ask(s.now, s.askers[m.asker].node, m.question)
+	a, _ := s.voters[m.voter].Handle(s.now, s.askers[m.asker].node, m.question)
 	s.mail = slices.DeleteFunc(s.mail, s.idle)
 	a.Saves = 0 // so that scenes that differ in nothing else are equal
 	s.mail = append(s.mail, mail{m.asker, m.voter, nil, &a})

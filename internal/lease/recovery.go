@@ -25,15 +25,15 @@ import (
 type recovery struct {
 	began   time.Duration
 	longest time.Duration // length of the longest lease that lost voters may have granted
-	left    []State       // of present voters that answer, and know what was promised
+	left    []StorageID   // of present voters that answer, and know what was promised
 }
 
 // objection is how long somebody who is said to be lost has to answer.
 const objection = 2 * time.Second
 
-// Recovery returns whose votes end if these vote from now on although no majority of the present
+// CheckRecovery returns whose votes end if these vote from now on although no majority of the present
 // voters agrees, or why that must not be.
-func (a *Asker) Recovery(members []Member) (lost []Member, err error) {
+func (a *Proposer) CheckRecovery(members []Member) (lost []Member, err error) {
 	switch {
 	case a.set.Version == 0:
 		return nil, errors.New("the quorum has never formed, so there is nothing to recover: quorum.voters defines the initial voters")
@@ -43,7 +43,7 @@ func (a *Asker) Recovery(members []Member) (lost []Member, err error) {
 	var left []string
 	for _, m := range a.set.Members {
 		switch p := a.presence(m.Node); {
-		case p.missed > missed || p.heard == 0 || p.votes != m.State:
+		case p.missed > missed || p.heard == 0 || p.votes != m.StorageID:
 			lost = append(lost, m)
 		case index(members, m.Node) < 0:
 			return nil, fmt.Errorf("%s responds, so it is not lost: include it in the list, or stop its srrd permanently", m.Node)
@@ -58,8 +58,8 @@ func (a *Asker) Recovery(members []Member) (lost []Member, err error) {
 }
 
 // Recover has others vote after Recovery. The lost voters have granted no lease that is longer.
-func (a *Asker) Recover(now time.Duration, members []Member, longest time.Duration) error {
-	if _, err := a.Recovery(members); err != nil {
+func (a *Proposer) Recover(now time.Duration, members []Member, longest time.Duration) error {
+	if _, err := a.CheckRecovery(members); err != nil {
 		return err
 	}
 	c := &change{asker: a, number: a.number(), bids: bids{}, giveUp: now + patience, loss: &recovery{began: now, longest: longest}}
@@ -79,7 +79,7 @@ func (c *change) recover(now time.Duration) {
 	was := &c.asker.set
 	c.to = Set{Version: (was.recovery() + 1 + c.gap()) << changeBits, Members: c.want, Longest: c.loss.longest}
 	for _, m := range was.Members {
-		if slices.Contains(c.loss.left, m.State) {
+		if slices.Contains(c.loss.left, m.StorageID) {
 			c.to.Former = append(c.to.Former, m)
 		}
 	}
@@ -103,7 +103,7 @@ func (c *change) gap() uint64 {
 // others are those of a list that are not among the voters.
 func others(list, voters []Member) (rest []Member) {
 	for _, m := range list {
-		if !has(voters, m.State) {
+		if !has(voters, m.StorageID) {
 			rest = append(rest, m)
 		}
 	}

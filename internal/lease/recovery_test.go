@@ -11,7 +11,7 @@ import (
 // add has a host without anything on its disk, which can vote.
 func (b *table) add(node string) Member {
 	n := byte(len(b.voters) + 1)
-	b.voters[node] = NewVoter(b.now, Head{State: State{n}}, nil, b.nodes["n1"].file)
+	b.voters[node] = NewVoter(b.now, Head{StorageID: StorageID{n}}, nil, b.nodes["n1"].file)
 	return Member{Node: node, Address: netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 2, n}), 1)}
 }
 
@@ -23,13 +23,13 @@ func (b *table) back(nodes ...string) {
 		head := b.voters[node].Head()
 		b.voters[node] = NewVoter(b.now, head, b.voters[node].Entries(), file)
 		b.start(node, file)
-		b.nodes[node] = NewHoldings(b.now, NewAsker(node, uint64(b.now), head.Set), file, 10*time.Second)
+		b.nodes[node] = NewManager(b.now, NewProposer(node, uint64(b.now), head.Set), file, 10*time.Second)
 	}
 }
 
 func (b *table) recover(node string, lost string, members ...Member) {
 	b.t.Helper()
-	gone, err := b.nodes[node].Recovery(members)
+	gone, err := b.nodes[node].CheckRecovery(members)
 	if err != nil || nodes(gone) != lost {
 		b.t.Fatalf("lost are %s: %v", nodes(gone), err)
 	}
@@ -91,7 +91,7 @@ func TestRecoverServers(t *testing.T) {
 	b.pass(time.Second)
 	file := b.nodes["n1"].file
 	for i, node := range []string{"n1", "n2"} {
-		b.voters[node] = NewVoter(b.now, Head{State: State{byte(20 + i)}}, nil, file)
+		b.voters[node] = NewVoter(b.now, Head{StorageID: StorageID{byte(20 + i)}}, nil, file)
 		b.start(node, file)
 	}
 	delete(b.nodes, "pi")
@@ -131,7 +131,7 @@ func TestRecoverAlone(t *testing.T) {
 		b.cut[node] = true
 		delete(b.voters, node)
 	}
-	b.voters["n1"] = NewVoter(b.now, Head{State: State{99}}, nil, nil) // nobody asks it
+	b.voters["n1"] = NewVoter(b.now, Head{StorageID: StorageID{99}}, nil, nil) // nobody asks it
 	b.pass(20 * time.Second)
 	b.cut["n1"] = false
 	b.recover("n1", "n1, x, y", b.add("a"), b.add("b"), b.add("c"))
@@ -198,14 +198,14 @@ func TestUsedWitness(t *testing.T) {
 	file := b.nodes["n1"].file
 	delete(b.nodes, "pi")
 	for i, node := range []string{"n1", "n2"} {
-		b.voters[node] = NewVoter(b.now, Head{State: State{byte(20 + i)}}, nil, file)
+		b.voters[node] = NewVoter(b.now, Head{StorageID: StorageID{byte(20 + i)}}, nil, file)
 		b.start(node, file)
 	}
 	b.pass(10 * time.Second)
-	if a := b.nodes["n1"].Attendance(); !a[0].Stranger || !a[1].Stranger || a[2].Stranger {
+	if a := b.nodes["n1"].VoterStatuses(); !a[0].StorageLost || !a[1].StorageLost || a[2].StorageLost {
 		t.Errorf("%+v", a)
 	}
-	b.voters["pi"] = NewVoter(b.now, Head{State: State{30}}, nil, file)
+	b.voters["pi"] = NewVoter(b.now, Head{StorageID: StorageID{30}}, nil, file)
 	for _, node := range []string{"n1", "n2"} {
 		b.start(node, file)
 		b.pass(5 * time.Second)

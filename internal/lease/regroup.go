@@ -25,7 +25,7 @@ func (c *Claim) Split(now time.Duration, services []string) *Claim {
 	}
 	c.mine = rest
 	for _, part := range []*Claim{c, o} {
-		part.wish = Wish{Length: c.wish.Length, Fast: c.wish.Fast}
+		part.wish = ClaimSpec{Length: c.wish.Length, Fast: c.wish.Fast}
 		for _, e := range part.mine {
 			part.wish.Services = append(part.wish.Services, e.Service)
 		}
@@ -44,7 +44,7 @@ func (c *Claim) Join(now time.Duration, o *Claim) {
 		c.ballot = o.ballot
 	}
 	c.until = min(c.until, o.until)
-	c.wish = Wish{Length: c.wish.Length, Fast: c.wish.Fast}
+	c.wish = ClaimSpec{Length: c.wish.Length, Fast: c.wish.Fast}
 	for _, e := range c.mine {
 		c.wish.Services = append(c.wish.Services, e.Service)
 	}
@@ -54,7 +54,7 @@ func (c *Claim) Join(now time.Duration, o *Claim) {
 
 // regroup has the claim of a unit cover the services that are wanted now. Those that were added
 // get a lease of their own first: somebody else may have them, and what runs must not wait for that.
-func (h *Holdings) regroup(now time.Duration, u *holding) {
+func (h *Manager) regroup(now time.Duration, u *holding) {
 	c := u.claim
 	if c == nil || !u.wanted || c.leaving || slices.Equal(c.wish.Services, u.want.Services) {
 		u.dropAdded(now)
@@ -77,7 +77,7 @@ func (h *Holdings) regroup(now time.Duration, u *holding) {
 	switch {
 	case added == nil:
 	case u.added == nil:
-		u.added = h.asker.Claim(now, Wish{Services: added, Length: h.length})
+		u.added = h.asker.Claim(now, ClaimSpec{Services: added, Length: h.length})
 	case u.added.Held(now):
 		c.Join(now, u.added)
 		u.added, u.dirty = nil, true

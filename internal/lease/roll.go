@@ -17,24 +17,24 @@ type roll struct {
 	tally     tally
 }
 
-// Call asks the voters whether they are there, unless that is under way. Attendance has the result
+// Probe asks the voters whether they are there, unless that is under way. Attendance has the result
 // when Calling is over.
-func (h *Holdings) Call(now time.Duration) {
-	if !h.Calling() {
+func (h *Manager) Probe(now time.Duration) {
+	if !h.Probing() {
 		h.asker.call(now)
 	}
 }
 
-// Calling reports whether voters still have time to answer a Call.
-func (h *Holdings) Calling() bool { return h.asker.roll != nil }
+// Probing reports whether voters still have time to answer a Call.
+func (h *Manager) Probing() bool { return h.asker.roll != nil }
 
-func (a *Asker) call(now time.Duration) {
+func (a *Proposer) call(now time.Duration) {
 	a.roll = &roll{number: a.number(), next: now, end: now + rollTime}
 	a.roll.tally.clear(len(a.set.Members))
 }
 
 // tickRoll asks those who have not answered yet, and notes in the end that they are absent.
-func (a *Asker) tickRoll(now time.Duration) {
+func (a *Proposer) tickRoll(now time.Duration) {
 	r := a.roll
 	if r == nil || now < r.next {
 		return
@@ -47,7 +47,7 @@ func (a *Asker) tickRoll(now time.Duration) {
 		case over:
 			p.absent, p.since = true, p.heard
 		default:
-			a.ask(m, Question{Kind: Read, Claim: r.number, Round: round})
+			a.ask(m, Request{Kind: Read, Claim: r.number, Round: round})
 		}
 	}
 	if over {
@@ -57,7 +57,7 @@ func (a *Asker) tickRoll(now time.Duration) {
 
 // hearRoll takes any answer of a voter, given by its place in the set. The roll call ends when all
 // have answered it.
-func (a *Asker) hearRoll(now time.Duration, voter int, ans *Answer) {
+func (a *Proposer) hearRoll(now time.Duration, voter int, ans *Response) {
 	r := a.roll
 	if r == nil || ans.Claim != r.number || !r.tally.counts(ans.Round) {
 		return

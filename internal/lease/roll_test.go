@@ -13,16 +13,16 @@ func TestRoll(t *testing.T) {
 	h := b.nodes["n1"]
 	call := func(within time.Duration, want string) {
 		t.Helper()
-		h.Call(b.now)
+		h.Probe(b.now)
 		b.pass(within)
 		var there []Member
-		for _, a := range h.Attendance() {
-			if a.Answers {
+		for _, a := range h.VoterStatuses() {
+			if a.Responding {
 				there = append(there, a.Member)
 			}
 		}
-		if h.Calling() || nodes(there) != want {
-			t.Errorf("%s answer, want %s; it still asks: %t", nodes(there), want, h.Calling())
+		if h.Probing() || nodes(there) != want {
+			t.Errorf("%s answer, want %s; it still asks: %t", nodes(there), want, h.Probing())
 		}
 	}
 	const moment = 10 * time.Millisecond
@@ -30,7 +30,7 @@ func TestRoll(t *testing.T) {
 	call(moment, "n1, n2, pi")
 	b.off("pi")
 	call(rollTime+moment, "n1, n2")
-	if _, err := h.Recovery(h.Voters().Members[:2]); err == nil || h.asker.presence("pi").missed > 0 {
+	if _, err := h.CheckRecovery(h.Voters().Members[:2]); err == nil || h.asker.presence("pi").missed > 0 {
 		t.Errorf("a roll call counts towards the loss of a voter: %v", err)
 	}
 	if err := h.Change(b.now, append(slices.Clone(h.Voters().Members[:2]), b.add("x"))); err != nil {

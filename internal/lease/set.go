@@ -14,15 +14,15 @@ const (
 	maxLost   = 4 * MaxVoters
 )
 
-// State identifies what a voter has on its disk. A voter that lost it begins with another
+// StorageID identifies what a voter has on its disk. A voter that lost it begins with another
 // one, and so is a new voter, whatever its node is called.
-type State [16]byte
+type StorageID [16]byte
 
 // Member is one voter of a set.
 type Member struct {
-	Node    string
-	Address netip.AddrPort
-	State   State
+	Node      string
+	Address   netip.AddrPort
+	StorageID StorageID
 }
 
 // Set is who votes. Each set but the first is decided by a majority of the one before, or by an
@@ -57,8 +57,8 @@ func (s *Set) follows(o *Set) bool {
 }
 
 // has reports whether a voter is in the list as what it is: by its state.
-func has(voters []Member, s State) bool {
-	return slices.ContainsFunc(voters, func(m Member) bool { return m.State == s })
+func has(voters []Member, s StorageID) bool {
+	return slices.ContainsFunc(voters, func(m Member) bool { return m.StorageID == s })
 }
 
 // majority is how many of so many voters decide.

@@ -7,7 +7,7 @@ import (
 )
 
 // succeed answers what is asked about the voters themselves.
-func (v *Voter) succeed(now time.Duration, q *Question, a *Answer) Save {
+func (v *Voter) succeed(now time.Duration, q *Request, a *Response) Save {
 	h := &v.head
 	switch {
 	case q.Kind == Begin:
@@ -34,9 +34,9 @@ func (v *Voter) succeed(now time.Duration, q *Question, a *Answer) Save {
 
 // propose promises a ballot for the successor. The answer has the one that was accepted, and
 // with which ballot; of a voter that is in no set yet, the voters that its file names.
-func (v *Voter) propose(b Ballot, a *Answer) Save {
+func (v *Voter) propose(b Ballot, a *Response) Save {
 	if b.Compare(v.head.Promised) <= 0 {
-		a.Verdict = Outbid
+		a.Verdict = Preempted
 		return Save{}
 	}
 	v.head.Promised = b
@@ -47,9 +47,9 @@ func (v *Voter) propose(b Ballot, a *Answer) Save {
 	return v.save()
 }
 
-func (v *Voter) choose(q *Question, a *Answer) Save {
+func (v *Voter) choose(q *Request, a *Response) Save {
 	if q.Ballot.Compare(v.head.Promised) < 0 {
-		a.Verdict = Outbid
+		a.Verdict = Preempted
 		return Save{}
 	}
 	v.head.Promised, v.head.Accepted, v.head.Next = q.Ballot, q.Ballot, q.Next
@@ -59,7 +59,7 @@ func (v *Voter) choose(q *Question, a *Answer) Save {
 
 // seal ends this voter's part in its set, and hands out what it knows. One that has begun in
 // the next set already does so, too: what it knows is enough for another one to begin.
-func (v *Voter) seal(now time.Duration, next *Set, a *Answer) Save {
+func (v *Voter) seal(now time.Duration, next *Set, a *Response) Save {
 	h := &v.head
 	if h.Set.Version != next.Version && !next.follows(&h.Set) || h.Set.Version == 0 || h.later(next) {
 		a.Verdict = Moved
@@ -86,10 +86,10 @@ func (v *Voter) yield(next *Set) Save {
 }
 
 // exclude: this voter was given up, others vote since then, and it has not known that.
-func (v *Voter) exclude(next *Set, a *Answer) Save {
+func (v *Voter) exclude(next *Set, a *Response) Save {
 	h := &v.head
 	a.Verdict = Moved
-	if h.Set.Version == 0 || next.recovery() <= h.Set.recovery() || has(next.Members, h.State) {
+	if h.Set.Version == 0 || next.recovery() <= h.Set.recovery() || has(next.Members, h.StorageID) {
 		return Save{}
 	}
 	return v.yield(next)
@@ -108,9 +108,9 @@ func (v *Voter) Entries() []Entry {
 // join makes it a voter of the next set. Nothing that it had before counts: since it was in a
 // set, others may have decided without it. It begins as if it had just restarted, because
 // those before it have promised time.
-func (v *Voter) join(now time.Duration, q *Question, a *Answer) Save {
+func (v *Voter) join(now time.Duration, q *Request, a *Response) Save {
 	h, next := &v.head, &q.Next
-	i := slices.IndexFunc(next.Members, func(m Member) bool { return m.State == h.State })
+	i := slices.IndexFunc(next.Members, func(m Member) bool { return m.StorageID == h.StorageID })
 	switch {
 	case h.Set.Version > next.Version || h.later(next):
 		a.Verdict = Moved
@@ -122,11 +122,11 @@ func (v *Voter) join(now time.Duration, q *Question, a *Answer) Save {
 		a.Verdict = Yes
 		return Save{}
 	case q.Ballot != Ballot{} && (h.Set.Version > 0 || q.Ballot.Compare(h.Promised) < 0): // a first set, not yet founded
-		a.Verdict = Outbid
+		a.Verdict = Preempted
 		return Save{}
 	}
 	forgotten := v.Entries()
-	*h = Head{State: h.State, Saves: h.Saves, Set: *next, Longest: min(lengthOf(q.Wait), MaxLength)}
+	*h = Head{StorageID: h.StorageID, Saves: h.Saves, Set: *next, Longest: min(lengthOf(q.Wait), MaxLength)}
 	v.begin(now, q.Entries)
 	changed := slices.Clone(q.Entries)
 	for _, e := range forgotten {

@@ -9,9 +9,9 @@ const maxServices = 8192
 
 // Head is what a voter keeps besides its entries.
 type Head struct {
-	State State
-	Saves uint64 // how often it has written anything
-	Set   Set    // in which it votes; version 0: in none yet
+	StorageID StorageID
+	Saves     uint64 // how often it has written anything
+	Set       Set    // in which it votes; version 0: in none yet
 
 	// The successor of Set is decided like a record, once for each version.
 	Promised Ballot
@@ -106,16 +106,16 @@ func (v *Voter) forget(now time.Duration) bool {
 // put back to a backup or a snapshot. It answers nobody; a new voter has to take its place.
 func (v *Voter) Outdated() bool { return v.outdated }
 
-// Knows tells it who votes, as far as its node has heard. The voters of a file that was never brought up
+// ObserveSet tells it who votes, as far as its node has heard. The voters of a file that was never brought up
 // to date may all have been replaced, and have lost their disks since. They must not found a second set.
-func (v *Voter) Knows(s Set) { v.known = s }
+func (v *Voter) ObserveSet(s Set) { v.known = s }
 
 // Head returns what it keeps besides its entries.
 func (v *Voter) Head() Head { return v.head }
 
-// Ask answers a question of the node that from names, as its certificate does.
-func (v *Voter) Ask(now time.Duration, from string, q *Question) (Answer, Save) {
-	a := Answer{Claim: q.Claim, Round: q.Round, State: v.head.State}
+// Handle answers a question of the node that from names, as its certificate does.
+func (v *Voter) Handle(now time.Duration, from string, q *Request) (Response, Save) {
+	a := Response{Claim: q.Claim, Round: q.Round, StorageID: v.head.StorageID}
 	forgot := v.forget(now)
 	s := v.ask(now, from, q, &a)
 	if forgot && s.Head == nil {
@@ -125,14 +125,14 @@ func (v *Voter) Ask(now time.Duration, from string, q *Question) (Answer, Save) 
 	return a, s
 }
 
-func (v *Voter) ask(now time.Duration, from string, q *Question, a *Answer) Save {
-	if q.State == v.head.State && q.Saves > v.head.Saves {
+func (v *Voter) ask(now time.Duration, from string, q *Request, a *Response) Save {
+	if q.StorageID == v.head.StorageID && q.Saves > v.head.Saves {
 		v.outdated = true
 	}
 	a.Ballot, a.Set = v.head.Promised, v.head.Set
 	switch {
-	case v.outdated || q.State != v.head.State:
-		a.Verdict = Stranger
+	case v.outdated || q.StorageID != v.head.StorageID:
+		a.Verdict = WrongStorage
 		return Save{}
 	case q.Kind >= Propose:
 		return v.succeed(now, q, a)
@@ -165,7 +165,7 @@ func (v *Voter) save(entries ...Entry) Save {
 }
 
 // read fills in what is known of the services, and how long the node would have to wait.
-func (v *Voter) read(now time.Duration, from string, asked []Entry, a *Answer) {
+func (v *Voter) read(now time.Duration, from string, asked []Entry, a *Response) {
 	a.Verdict, a.Wait = Yes, max(v.quiet-now, 0)
 	for i, e := range asked {
 		known := Entry{Service: e.Service}
@@ -184,7 +184,7 @@ func (v *Voter) read(now time.Duration, from string, asked []Entry, a *Answer) {
 }
 
 // prepare promises a ballot for all of the services or for none.
-func (v *Voter) prepare(now time.Duration, from string, q *Question, a *Answer) Save {
+func (v *Voter) prepare(now time.Duration, from string, q *Request, a *Response) Save {
 	v.read(now, from, q.Entries, a)
 	switch {
 	case q.Ballot.Node != from || !v.room(q.Entries):
@@ -192,7 +192,7 @@ func (v *Voter) prepare(now time.Duration, from string, q *Question, a *Answer) 
 	case a.Wait > 0:
 		a.Verdict = Wait
 	case q.Ballot.Counter <= a.Ballot.Counter: // so no service has had more holders than ballots
-		a.Verdict = Outbid
+		a.Verdict = Preempted
 	}
 	if a.Verdict != Yes {
 		return Save{}
@@ -207,7 +207,7 @@ func (v *Voter) prepare(now time.Duration, from string, q *Question, a *Answer) 
 }
 
 // write takes all of the records or none, and promises their holder time from now on.
-func (v *Voter) write(now time.Duration, from string, entries []Entry, a *Answer) Save {
+func (v *Voter) write(now time.Duration, from string, entries []Entry, a *Response) Save {
 	v.read(now, from, entries, a)
 	for i := range entries {
 		r, known := &entries[i].Record, &a.Entries[i]
@@ -216,7 +216,7 @@ func (v *Voter) write(now time.Duration, from string, entries []Entry, a *Answer
 			a.Verdict = Refused
 			return Save{}
 		case r.Ballot.Compare(known.Promised) < 0 || r.compare(&known.Record) < 0:
-			a.Verdict = Outbid
+			a.Verdict = Preempted
 		}
 	}
 	if !v.room(entries) {

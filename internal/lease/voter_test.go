@@ -12,7 +12,7 @@ var trio = Set{Version: 1, Members: []Member{member("n1"), member("n2"), member(
 
 func member(node string) Member {
 	n := node[1] - '0'
-	return Member{node, netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, n}), 7070), State{n}}
+	return Member{node, netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, n}), 7070), StorageID{n}}
 }
 
 // voter1 is the voter of n1, and what was told to be on its disk.
@@ -23,16 +23,16 @@ type voter1 struct {
 }
 
 func newVoter1() *voter1 {
-	v := &voter1{head: Head{State: State{1}, Set: trio}, entries: map[string]Entry{}}
+	v := &voter1{head: Head{StorageID: StorageID{1}, Set: trio}, entries: map[string]Entry{}}
 	v.Voter = NewVoter(0, v.head, nil, nil)
 	return v
 }
 
-func (v *voter1) ask(now time.Duration, from string, q Question) Answer {
-	if q.State == (State{}) {
-		q.State, q.Set = State{1}, 1
+func (v *voter1) ask(now time.Duration, from string, q Request) Response {
+	if q.StorageID == (StorageID{}) {
+		q.StorageID, q.Set = StorageID{1}, 1
 	}
-	a, save := v.Ask(now, from, &q)
+	a, save := v.Handle(now, from, &q)
 	if save.Head != nil {
 		v.head = *save.Head
 		for _, e := range save.Entries {
@@ -50,16 +50,16 @@ func (v *voter1) restart(now time.Duration) {
 	v.Voter = NewVoter(now, v.head, es, nil)
 }
 
-func prepare(n uint64, node string, services ...string) Question {
-	q := Question{Kind: Prepare, Ballot: Ballot{n, node}}
+func prepare(n uint64, node string, services ...string) Request {
+	q := Request{Kind: Prepare, Ballot: Ballot{n, node}}
 	for _, s := range services {
 		q.Entries = append(q.Entries, Entry{Service: s})
 	}
 	return q
 }
 
-func write(n uint64, node, holder string, services ...string) Question {
-	q := Question{Kind: Write}
+func write(n uint64, node, holder string, services ...string) Request {
+	q := Request{Kind: Write}
 	for _, s := range services {
 		q.Entries = append(q.Entries, Entry{Service: s, Record: Record{Ballot: Ballot{n, node}, Revision: 1, Epoch: n, Holder: holder, Length: 10 * time.Second}})
 	}
@@ -72,7 +72,7 @@ func TestVoter(t *testing.T) {
 	type step struct {
 		now     time.Duration
 		from    string // empty: the voter restarts
-		q       Question
+		q       Request
 		want    Verdict
 		waiting time.Duration
 	}
@@ -88,7 +88,7 @@ func TestVoter(t *testing.T) {
 			{3 * s, "n1", write(2, "n1", "n1", "web"), Yes, 0}, // renews
 			{13499 * time.Millisecond, "n2", prepare(3, "n2", "web"), Wait, time.Millisecond},
 			{13500 * time.Millisecond, "n2", prepare(3, "n2", "web"), Yes, 0},
-			{13600 * time.Millisecond, "n1", write(2, "n1", "n1", "web"), Outbid, 0},
+			{13600 * time.Millisecond, "n1", write(2, "n1", "n1", "web"), Preempted, 0},
 		},
 		"a service that was given back is free": {
 			{1 * s, "n1", write(2, "n1", "n1", "web"), Yes, 0},
@@ -108,7 +108,7 @@ func TestVoter(t *testing.T) {
 		},
 		"a restarted voter grants nothing until its promises are over, to nobody": {
 			{1 * s, "n1", write(2, "n1", "n1", "web"), Yes, 0},
-			{5 * s, "", Question{}, 0, 0},
+			{5 * s, "", Request{}, 0, 0},
 			{5 * s, "n2", prepare(3, "n2", "other"), Wait, 10500 * time.Millisecond},
 			{6 * s, "n1", prepare(3, "n1", "web"), Wait, 9500 * time.Millisecond},
 			{6 * s, "n1", write(2, "n1", "n1", "web"), Yes, 9500 * time.Millisecond}, // but who holds it renews
@@ -117,21 +117,21 @@ func TestVoter(t *testing.T) {
 		},
 		"nobody waits after a restart for a lease that had ended before": {
 			{1 * s, "n1", write(2, "n1", "n1", "web"), Yes, 0},
-			{12 * s, "n2", Question{Kind: Read}, Yes, 0},
-			{12 * s, "", Question{}, 0, 0},
+			{12 * s, "n2", Request{Kind: Read}, Yes, 0},
+			{12 * s, "", Request{}, 0, 0},
 			{12 * s, "n2", prepare(3, "n2", "other"), Wait, 5250 * time.Millisecond}, // it may have been given up
 			{18 * s, "n2", prepare(3, "n2", "other"), Yes, 0},
 			{19 * s, "n1", write(2, "n1", "n1", "web"), Yes, 0}, // it had lasted elsewhere
-			{20 * s, "", Question{}, 0, 0},
+			{20 * s, "", Request{}, 0, 0},
 			{20 * s, "n2", prepare(4, "n2", "other"), Wait, 10500 * time.Millisecond},
 		},
 		"a lower ballot gets nothing": {
 			{1 * s, "n2", prepare(5, "n2", "web"), Yes, 0},
-			{1 * s, "n1", prepare(5, "n1", "web"), Outbid, 0}, // n1 < n2
-			{1 * s, "n2", prepare(5, "n2", "web"), Outbid, 0},
-			{1 * s, "n1", write(4, "n1", "n1", "web"), Outbid, 0},
-			{1 * s, "", Question{}, 0, 0},
-			{1 * s, "n1", write(4, "n1", "n1", "web"), Outbid, 0},
+			{1 * s, "n1", prepare(5, "n1", "web"), Preempted, 0}, // n1 < n2
+			{1 * s, "n2", prepare(5, "n2", "web"), Preempted, 0},
+			{1 * s, "n1", write(4, "n1", "n1", "web"), Preempted, 0},
+			{1 * s, "", Request{}, 0, 0},
+			{1 * s, "n1", write(4, "n1", "n1", "web"), Preempted, 0},
 			{1 * s, "n2", write(5, "n2", "n2", "web"), Yes, 0},
 		},
 		"nonsense": {
@@ -139,9 +139,9 @@ func TestVoter(t *testing.T) {
 			{1 * s, "n2", write(5, "n1", "n1", "web"), Refused, 0},
 			{1 * s, "n1", write(5, "n1", "n2", "web"), Refused, 0},
 			{1 * s, "n1", short, Refused, 0},
-			{1 * s, "n1", Question{Kind: 77}, Refused, 0},
-			{1 * s, "n1", Question{Kind: Read, State: State{1}, Set: 2}, Moved, 0},
-			{1 * s, "n1", Question{Kind: Read, State: State{2}, Set: 1}, Stranger, 0},
+			{1 * s, "n1", Request{Kind: 77}, Refused, 0},
+			{1 * s, "n1", Request{Kind: Read, StorageID: StorageID{1}, Set: 2}, Moved, 0},
+			{1 * s, "n1", Request{Kind: Read, StorageID: StorageID{2}, Set: 1}, WrongStorage, 0},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -180,9 +180,9 @@ func TestOutdatedVoter(t *testing.T) {
 	a := v.ask(0, "n2", prepare(2, "n2", "web"))
 	v.head, v.entries = old, nil
 	v.restart(time.Minute)
-	q := Question{Kind: Read, State: State{1}, Set: 1, Saves: a.Saves}
+	q := Request{Kind: Read, StorageID: StorageID{1}, Set: 1, Saves: a.Saves}
 	for range 2 {
-		if a := v.ask(time.Minute, "n2", q); a.Verdict != Stranger || !v.Outdated() {
+		if a := v.ask(time.Minute, "n2", q); a.Verdict != WrongStorage || !v.Outdated() {
 			t.Errorf("verdict %d, outdated: %v", a.Verdict, v.Outdated())
 		}
 		q.Saves = 0
@@ -237,18 +237,18 @@ func TestCheck(t *testing.T) {
 
 // TestReaches: a node knows whether a majority of the voters hears it, also one that wants nothing.
 func TestReaches(t *testing.T) {
-	a := NewAsker("n1", 0, trio)
-	a.Greet(0)
-	for i, l := range a.Letters() {
+	a := NewProposer("n1", 0, trio)
+	a.Heartbeat(0)
+	for i, l := range a.Envelopes() {
 		now := time.Duration(i+1) * time.Second
-		v := NewVoter(0, Head{State: l.To.State, Set: trio}, nil, nil)
-		answer, _ := v.Ask(now, "n1", &l.Question)
-		a.Hear(now, l.To.Node, &answer)
-		if got, want := a.Reaches(time.Second), i > 0; got != want {
+		v := NewVoter(0, Head{StorageID: l.To.StorageID, Set: trio}, nil, nil)
+		answer, _ := v.Handle(now, "n1", &l.Request)
+		a.HandleResponse(now, l.To.Node, &answer)
+		if got, want := a.HasQuorum(time.Second), i > 0; got != want {
 			t.Errorf("%d answers: %v", i+1, got)
 		}
 	}
-	if a.Reaches(3 * time.Second) {
+	if a.HasQuorum(3 * time.Second) {
 		t.Error("one answer since then is taken for a majority")
 	}
 }

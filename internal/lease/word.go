@@ -10,24 +10,24 @@ type Outcome uint8
 
 // The outcomes.
 const (
-	Asking    Outcome = iota // the voters are being asked
-	Freed                    // the lease of the node has ended: the next one may have it at once
-	NotHeld                  // nobody had it
-	Elsewhere                // another node has it: see Holder
-	Unheard                  // no majority of the voters has answered
-	Forgotten                // voters that have just started have to wait for what they may have promised
+	Pending         Outcome = iota // the voters are being asked
+	Freed                          // the lease of the node has ended: the next one may have it at once
+	NotHeld                        // nobody had it
+	HeldElsewhere                  // another node has it: see Holder
+	NoQuorum                       // no majority of the voters has answered
+	VotersRestarted                // voters that have just started have to wait for what they may have promised
 )
 
 // wordTime is how long the voters have to answer.
 const wordTime = 3 * time.Second
 
-// Word is that of somebody who has made sure that a node has stopped a service. The voters end
+// StopConfirmation is that of somebody who has made sure that a node has stopped a service. The voters end
 // its lease by that, and nobody waits for the end of it.
-type Word struct {
+type StopConfirmation struct {
 	Holder string   // who has the lease, after Elsewhere
 	Left   []string // other services of the unit that the node still has, after Freed
 
-	holdings      *Holdings
+	holdings      *Manager
 	service, node string
 	giveUp        time.Duration
 	outcome       Outcome
@@ -37,14 +37,14 @@ type Word struct {
 	known         bool // the voters have answered
 }
 
-// Stopped has the voters told that a node has stopped a service. If this node waits for the
+// ConfirmStop has the voters told that a node has stopped a service. If this node waits for the
 // unit, its claim goes on at once. Otherwise this node takes the service and gives it back.
-func (h *Holdings) Stopped(now time.Duration, service, node string) *Word {
-	return &Word{holdings: h, service: service, node: node, giveUp: now + wordTime}
+func (h *Manager) ConfirmStop(now time.Duration, service, node string) *StopConfirmation {
+	return &StopConfirmation{holdings: h, service: service, node: node, giveUp: now + wordTime}
 }
 
 // claimant is the holding that waits for the service or has it.
-func (h *Holdings) claimant(service string) *holding {
+func (h *Manager) claimant(service string) *holding {
 	for _, u := range h.units {
 		if u.wanted && u.claim != nil && slices.Contains(u.claim.wish.Services, service) {
 			return u
@@ -53,10 +53,10 @@ func (h *Holdings) claimant(service string) *holding {
 	return nil
 }
 
-// Go goes on with what the voters have said, and tells what came of it. It is called after each
+// Poll goes on with what the voters have said, and tells what came of it. It is called after each
 // step of Holdings until the outcome is another one than Asking.
-func (w *Word) Go(now time.Duration) Outcome {
-	if w.outcome != Asking {
+func (w *StopConfirmation) Poll(now time.Duration) Outcome {
+	if w.outcome != Pending {
 		return w.outcome
 	}
 	h := w.holdings
@@ -66,42 +66,42 @@ func (w *Word) Go(now time.Duration) Outcome {
 		if own != nil {
 			w.claim = own.claim
 		} else {
-			w.claim = h.asker.Claim(now, Wish{Services: []string{w.service}, Length: h.length})
+			w.claim = h.asker.Claim(now, ClaimSpec{Services: []string{w.service}, Length: h.length})
 		}
 	}
 	w.outcome = w.look(now)
-	if w.outcome == Asking && now >= w.giveUp {
-		if w.outcome = Unheard; w.known {
-			w.outcome = Forgotten
+	if w.outcome == Pending && now >= w.giveUp {
+		if w.outcome = NoQuorum; w.known {
+			w.outcome = VotersRestarted
 		}
 	}
-	if w.outcome != Asking {
+	if w.outcome != Pending {
 		w.drop(now)
 	}
 	return w.outcome
 }
 
 // Outcome is what Go has returned last.
-func (w *Word) Outcome() Outcome { return w.outcome }
+func (w *StopConfirmation) Outcome() Outcome { return w.outcome }
 
 // drop ends a claim that was made only for the word.
-func (w *Word) drop(now time.Duration) {
+func (w *StopConfirmation) drop(now time.Duration) {
 	if w.claim != nil && w.own == nil {
 		w.claim.Release(now)
 	}
 }
 
-func (w *Word) look(now time.Duration) Outcome {
+func (w *StopConfirmation) look(now time.Duration) Outcome {
 	c := w.claim
 	wait, known := c.Wait(now)
 	w.known = w.known || known
 	switch {
 	case c.Held(now) && w.own != nil && !w.said:
 		w.Holder = w.holdings.asker.node
-		return Elsewhere
+		return HeldElsewhere
 	case c.Held(now) && w.own == nil:
 		c.Release(now) // and when that is known, it is over
-		return Asking
+		return Pending
 	case c.Held(now):
 		return Freed
 	case c.End() != NotOver && w.said: // also if somebody else was faster
@@ -109,13 +109,13 @@ func (w *Word) look(now time.Duration) Outcome {
 	case c.End() != NotOver:
 		return NotHeld
 	case !known || wait == 0:
-		return Asking
+		return Pending
 	}
 	return w.weigh(now)
 }
 
 // weigh: somebody is promised the service, or another one of its unit.
-func (w *Word) weigh(now time.Duration) Outcome {
+func (w *StopConfirmation) weigh(now time.Duration) Outcome {
 	c := w.claim
 	i := slices.Index(c.wish.Services, w.service)
 	entries := c.Entries()
@@ -129,17 +129,17 @@ func (w *Word) weigh(now time.Duration) Outcome {
 	case w.said && w.Left != nil:
 		return Freed
 	case w.said || r.Holder == "":
-		return Asking
+		return Pending
 	case r.Holder != w.node:
 		w.Holder = r.Holder
-		return Elsewhere
+		return HeldElsewhere
 	default:
 		stopped := slices.Clone(c.wish.Stopped)
 		if stopped == nil {
 			stopped = make([]uint64, len(entries))
 		}
 		stopped[i], w.said = r.Epoch, true
-		c.Look(now, stopped)
+		c.Refresh(now, stopped)
 	}
-	return Asking
+	return Pending
 }

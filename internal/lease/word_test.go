@@ -7,9 +7,9 @@ import (
 )
 
 // say gives a word on a node, and returns what came of it, and how long that took.
-func (b *table) say(on, service, of string) (*Word, time.Duration) {
-	w, began := b.nodes[on].Stopped(b.now, service, of), b.now
-	for w.Go(b.now) == Asking {
+func (b *table) say(on, service, of string) (*StopConfirmation, time.Duration) {
+	w, began := b.nodes[on].ConfirmStop(b.now, service, of), b.now
+	for w.Poll(b.now) == Pending {
 		b.pass(5 * time.Millisecond)
 	}
 	return w, b.now - began
@@ -57,7 +57,7 @@ func TestWordAboutTheWrongNode(t *testing.T) {
 	b.want("n1", true)
 	b.pass(2 * time.Second)
 	for _, on := range []string{"n1", "pi"} {
-		if w, _ := b.say(on, "db", "n2"); w.outcome != Elsewhere || w.Holder != "n1" {
+		if w, _ := b.say(on, "db", "n2"); w.outcome != HeldElsewhere || w.Holder != "n1" {
 			t.Errorf("on %s: %d, %q", on, w.outcome, w.Holder)
 		}
 	}
@@ -67,7 +67,7 @@ func TestWordAboutTheWrongNode(t *testing.T) {
 		t.Errorf("of a service that nobody has: %d", w.outcome)
 	}
 	b.cut["pi"] = true
-	if w, took := b.say("pi", "db", "n1"); w.outcome != Unheard || took > wordTime+time.Second {
+	if w, took := b.say("pi", "db", "n1"); w.outcome != NoQuorum || took > wordTime+time.Second {
 		t.Errorf("without a majority: %d after %s", w.outcome, took)
 	}
 }
@@ -80,21 +80,21 @@ func TestAttendance(t *testing.T) {
 	b.cut["pi"] = true
 	b.pass(10 * time.Second)
 	h := b.nodes["n1"]
-	b.voters["n2"] = NewVoter(b.now, Head{State: State{9}}, nil, h.file)
+	b.voters["n2"] = NewVoter(b.now, Head{StorageID: StorageID{9}}, nil, h.file)
 	b.pass(3 * time.Second)
-	all := h.Attendance()
-	if n1 := all[0]; !n1.Answers || n1.Since > time.Hour+time.Second || n1.Stranger {
+	all := h.VoterStatuses()
+	if n1 := all[0]; !n1.Responding || n1.Since > time.Hour+time.Second || n1.StorageLost {
 		t.Errorf("%+v", n1)
 	}
-	if n2 := all[1]; !n2.Answers || !n2.Stranger {
+	if n2 := all[1]; !n2.Responding || !n2.StorageLost {
 		t.Errorf("%+v", n2)
 	}
-	if pi := all[2]; pi.Answers || pi.Since > off || pi.Since < off-2*time.Second {
+	if pi := all[2]; pi.Responding || pi.Since > off || pi.Since < off-2*time.Second {
 		t.Errorf("%+v, off at %s", pi, off)
 	}
 	b.cut["pi"] = false
 	b.pass(3 * time.Second)
-	if pi := h.Attendance()[2]; !pi.Answers || pi.Since < b.now-3*time.Second {
+	if pi := h.VoterStatuses()[2]; !pi.Responding || pi.Since < b.now-3*time.Second {
 		t.Errorf("%+v", pi)
 	}
 }

@@ -16,14 +16,14 @@ const (
 )
 
 // ReportWriteFault adds why the voter cannot write, if the request is a greeting and the fault is not empty.
-func (a *Answer) ReportWriteFault(q *Question, fault string) {
+func (a *Response) ReportWriteFault(q *Request, fault string) {
 	if fault != "" && q.Kind == Read && q.Claim == 0 && len(q.Entries) == 0 {
 		a.Entries = []Entry{{Service: faultEntry, Record: Record{Data: oneLine(fault)}}}
 	}
 }
 
 // WriteFault is what the response to a greeting reports; empty: the voter can write, or its version does not test that.
-func (a *Answer) WriteFault() string {
+func (a *Response) WriteFault() string {
 	if a.Claim == 0 && len(a.Entries) == 1 && a.Entries[0].Service == faultEntry {
 		return oneLine(a.Entries[0].Record.Data)
 	}

@@ -51,11 +51,11 @@ func Adopt(node string, heads map[string]Head, fresh string) (Record, error) {
 	for _, n := range slices.Sorted(maps.Keys(heads)) {
 		if h := heads[n]; h.Related(&own) {
 			other := n != node
-			r.Copies = append(r.Copies, Copy{Node: n, ID: adoptedID(r.Mirror, &h), Good: !other, Aside: other, Mixed: other, Full: other})
+			r.Copies = append(r.Copies, Replica{Node: n, ID: adoptedID(r.Mirror, &h), Good: !other, Aside: other, Mixed: other, Full: other})
 		}
 	}
-	if len(r.Copies) > MaxCopies {
-		return Record{}, fmt.Errorf("%d nodes have a replica, and the limit is %d: remove the service from the configuration of the others", len(r.Copies), MaxCopies)
+	if len(r.Copies) > MaxReplicas {
+		return Record{}, fmt.Errorf("%d nodes have a replica, and the limit is %d: remove the service from the configuration of the others", len(r.Copies), MaxReplicas)
 	}
 	return r, nil
 }

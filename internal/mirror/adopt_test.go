@@ -32,7 +32,7 @@ func TestAdopt(t *testing.T) {
 	if _, again := r.Relabel("n2", gate.Head()); again {
 		t.Error("the epoch is reset twice")
 	}
-	former := Record{Mirror: old, Copies: []Copy{{Node: "n2", ID: "b", Good: true}}}
+	former := Record{Mirror: old, Copies: []Replica{{Node: "n2", ID: "b", Good: true}}}
 	if former.Lists("n2", h) || r.Lists("n2", heads["n1"]) || r.Lists("n3", heads["n3"]) {
 		t.Error("a record lists a replica that it has not adopted")
 	}
@@ -44,7 +44,7 @@ func TestAdopt(t *testing.T) {
 
 // TestAcceptStale: a restored snapshot becomes the source only by Accept, and all others resync in full.
 func TestAcceptStale(t *testing.T) {
-	r := Record{Mirror: "m", Copies: []Copy{{Node: "n1", Good: true, Generation: 9, Full: true}, {Node: "n2", Good: true, Generation: 9}, {Node: "n3"}}}
+	r := Record{Mirror: "m", Copies: []Replica{{Node: "n1", Good: true, Generation: 9, Full: true}, {Node: "n2", Good: true, Generation: 9}, {Node: "n3"}}}
 	if r.Demote("n1", 9) || r.Demote("n1", 0) || r.Demote("n4", 1) || !r.Demote("n1", 8) {
 		t.Fatal("only a replica with an older header is demoted")
 	}

@@ -13,11 +13,13 @@ const (
 type backlog struct {
 	geometry Geometry
 	blocks   map[int64]uint64 // that it has missed, a bit for each, by chunk: they are copied
-	regions  Marks            // that may differ: they are compared
+	regions  DirtyBitmap      // that may differ: they are compared
 	missed   int64            // bytes that were written without it, for people
 }
 
-func newBacklog(g Geometry) backlog { return backlog{geometry: g, regions: NewMarks(g.Regions())} }
+func newBacklog(g Geometry) backlog {
+	return backlog{geometry: g, regions: NewDirtyBitmap(g.Regions())}
+}
 
 // chunks calls a function with each chunk of a range, and the bits of the range in it.
 func chunks(off, length int64, each func(chunk int64, mask uint64)) {
@@ -84,7 +86,7 @@ func (b *backlog) runs(chunk int64) (runs []Range) {
 }
 
 // marks are all regions in which the replica lacks something.
-func (b *backlog) marks() Marks {
+func (b *backlog) marks() DirtyBitmap {
 	m := b.regions.Clone()
 	for chunk := range b.blocks {
 		for _, r := range b.runs(chunk) {

@@ -66,7 +66,7 @@ func (n *network) run(d time.Duration) {
 // replica has a number for the content of each block that is not zeros.
 type replica struct {
 	blocks     map[int64]uint64
-	marks      mirror.Marks
+	marks      mirror.DirtyBitmap
 	gate       *mirror.Gate
 	connection int // 0: there is none
 	up         bool
@@ -79,7 +79,7 @@ type replica struct {
 // bed is a mirror on n1, n2 and n3, of which n1 is the primary. The voters record everything at once.
 type bed struct {
 	*network
-	*mirror.Holder
+	*mirror.Primary
 	geometry mirror.Geometry
 	record   mirror.Record
 	settings mirror.Settings
@@ -94,9 +94,9 @@ func (n *network) mirror(size int64, nodes ...string) *bed {
 	b := &bed{network: n, record: mirror.Record{Mirror: "m", Size: size, Clean: true}, replicas: map[string]*replica{}, answered: map[uint64]bool{}}
 	b.geometry, _ = mirror.NewGeometry(size, 1<<22)
 	for _, node := range nodes {
-		b.record.Copies = append(b.record.Copies, mirror.Copy{Node: node, ID: node, Good: true})
+		b.record.Copies = append(b.record.Copies, mirror.Replica{Node: node, ID: node, Good: true})
 		b.replicas[node] = &replica{
-			blocks: map[int64]uint64{}, marks: mirror.NewMarks(b.geometry.Regions()), up: true, ops: map[mirror.Kind]int{},
+			blocks: map[int64]uint64{}, marks: mirror.NewDirtyBitmap(b.geometry.Regions()), up: true, ops: map[mirror.Kind]int{},
 			gate: mirror.NewGate(mirror.Head{Mirror: "m", ID: node, Generation: 1}, "boot"),
 		}
 	}
@@ -104,17 +104,17 @@ func (n *network) mirror(size int64, nodes ...string) *bed {
 }
 
 // hold starts a primary under the next epoch.
-func (b *bed) hold(zeros mirror.Marks) *bed {
+func (b *bed) hold(zeros mirror.DirtyBitmap) *bed {
 	b.hello = mirror.Hello{Mirror: "m", Epoch: b.hello.Epoch + 1}
 	w := b.open("n1")
-	h, err := mirror.NewHolder(b.now, mirror.Options{
+	h, err := mirror.NewPrimary(b.now, mirror.Options{
 		Node: "n1", Record: b.record, Geometry: b.geometry, Marks: w.Marks, Zeros: zeros, Generation: w.Generation,
 		Settings: b.settings, Budget: &b.budget, Until: 1 << 62, Wall: time.Unix(1e9, 0).Add(b.now),
 	})
 	if err != nil {
 		b.Fatal(err)
 	}
-	b.Holder, b.wakes = h, 0
+	b.Primary, b.wakes = h, 0
 	b.act()
 	for _, node := range slices.Sorted(maps.Keys(b.replicas))[1:] {
 		b.connect(node)
@@ -155,9 +155,9 @@ func (b *bed) resume(node string) {
 }
 
 func (b *bed) act() {
-	h := b.Holder
-	for h.Asked() != nil {
-		b.record = *h.Asked()
+	h := b.Primary
+	for h.Proposed() != nil {
+		b.record = *h.Proposed()
 		h.Recorded(b.now)
 	}
 	out := h.Effects()
@@ -168,13 +168,13 @@ func (b *bed) act() {
 	for _, s := range out.Sends {
 		b.send(s.Node, s.Op)
 	}
-	for _, a := range out.Answers {
+	for _, a := range out.Responses {
 		b.answered[a.Request] = a.OK
 	}
 	if next := h.Deadline(); b.wakes == 0 || next < b.wakes {
 		b.wakes = next
 		b.at(next, func() {
-			if b.Holder == h && b.wakes == next {
+			if b.Primary == h && b.wakes == next {
 				b.wakes = 0
 				h.Tick(b.now)
 				b.act()
@@ -184,19 +184,19 @@ func (b *bed) act() {
 }
 
 func (b *bed) send(node string, op mirror.Op) {
-	h, r, hello := b.Holder, b.replicas[node], b.hello
+	h, r, hello := b.Primary, b.replicas[node], b.hello
 	at, connection := b.now+50*time.Microsecond, r.connection
-	if op.Kind == mirror.Fill {
-		b.at(b.now, func() { h.FillRead(b.now, node, op.Number, op.Length, nil) })
+	if op.Kind == mirror.Resync {
+		b.at(b.now, func() { h.ResyncRead(b.now, node, op.Number, op.Length, nil) })
 	}
 	if node != "n1" {
-		if op.Kind == mirror.Write || op.Kind == mirror.Fill {
+		if op.Kind == mirror.Write || op.Kind == mirror.Resync {
 			b.free = max(b.free, b.now) + time.Duration(op.Length)*time.Second/time.Duration(b.rate)
 		}
 		at = max(at, b.free) + b.roundTrip + r.delay
 	}
 	b.at(at, func() {
-		if b.Holder != h || !r.up || r.connection != connection {
+		if b.Primary != h || !r.up || r.connection != connection {
 			return
 		}
 		sums := b.do(r, &op)
@@ -212,7 +212,7 @@ func (b *bed) do(r *replica, op *mirror.Op) (sums []mirror.Sum) {
 	switch op.Kind {
 	case mirror.Clear:
 		r.marks.Remove(op.Marks)
-	case mirror.Checkpoint, mirror.Advance, mirror.Equal:
+	case mirror.Checkpoint, mirror.Advance, mirror.ResyncDone:
 		r.marks.Add(op.Marks)
 		r.gate.Advance(op)
 	case mirror.Compare:
@@ -224,7 +224,7 @@ func (b *bed) do(r *replica, op *mirror.Op) (sums []mirror.Sum) {
 		return sums
 	case mirror.Zero:
 		maps.DeleteFunc(r.blocks, func(off int64, _ uint64) bool { return off >= op.Off && off < op.Off+op.Length })
-	case mirror.Write, mirror.Fill, mirror.Repair:
+	case mirror.Write, mirror.Resync, mirror.Repair:
 		r.received += op.Length
 		from := b.replicas[append(op.Sources, "n1")[0]]
 		for off := op.Off; off < op.Off+op.Length; off += block {

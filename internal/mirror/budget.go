@@ -61,7 +61,7 @@ type window struct {
 type streams struct{ comparing, copying stream }
 
 func newStreams(node string) *streams {
-	return &streams{stream{target: target{node, Compare}}, stream{target: target{node, Fill}}}
+	return &streams{stream{target: target{node, Compare}}, stream{target: target{node, Resync}}}
 }
 
 func (s *streams) idle() bool { return s.comparing.pieces+s.copying.pieces == 0 }
@@ -169,7 +169,7 @@ func (b *Budget) answered(now, began time.Duration, s *stream, cost int64) {
 }
 
 // grant is Budget.grant, and has Tick called when the rate limit allows the next piece.
-func (h *Holder) grant(s *stream) int64 {
+func (h *Primary) grant(s *stream) int64 {
 	cost, until := h.budget.grant(h.now, s)
 	if until != 0 {
 		h.wake = until
@@ -178,9 +178,9 @@ func (h *Holder) grant(s *stream) int64 {
 }
 
 // enqueuePaced begins an op of a stream.
-func (h *Holder) enqueuePaced(s *stream, p *pending, cost int64, then func()) {
+func (h *Primary) enqueuePaced(s *stream, p *pending, cost int64, then func()) {
 	s.pieces, s.cost = s.pieces+1, s.cost+cost
-	if p.Kind == Fill {
+	if p.Kind == Resync {
 		h.budget.send(h.now, p.Length)
 	}
 	began := h.now

@@ -47,20 +47,20 @@ func (c *commits) ended(p *pending) {
 }
 
 // Write begins a write of a program, which may have to be durable.
-func (h *Holder) Write(now time.Duration, request uint64, off, length int64, durable bool) {
+func (h *Primary) Write(now time.Duration, request uint64, off, length int64, durable bool) {
 	if h.admit(now, request) {
 		h.enqueue(&pending{Op: Op{Kind: Write, Off: off, Length: length, Request: request, Durable: durable || h.commits.write(length)}})
 	}
 }
 
 // Flush begins a flush of a program.
-func (h *Holder) Flush(now time.Duration, request uint64) {
+func (h *Primary) Flush(now time.Duration, request uint64) {
 	if h.admit(now, request) {
 		h.flush(request)
 	}
 }
 
-func (h *Holder) flush(request uint64) {
+func (h *Primary) flush(request uint64) {
 	if !h.commits.flush() {
 		h.answer(request, true)
 		return
@@ -69,7 +69,7 @@ func (h *Holder) flush(request uint64) {
 }
 
 // admit fails the request of a program if the disk cannot be used any more.
-func (h *Holder) admit(now time.Duration, request uint64) bool {
+func (h *Primary) admit(now time.Duration, request uint64) bool {
 	h.clock(now)
 	if h.ended != nil || h.leaving > asking {
 		h.answer(request, false)

@@ -31,7 +31,7 @@ func TestCommitTakesOneRoundTrip(t *testing.T) {
 	}
 	b.End(b.now, mirror.ErrLease)
 	b.Flush(b.now, 1)
-	if a := b.Effects().Answers; len(a) != 1 || a[0].OK {
+	if a := b.Effects().Responses; len(a) != 1 || a[0].OK {
 		t.Errorf("after the end a flush is answered with %+v", a)
 	}
 }
@@ -70,7 +70,7 @@ func TestZeroForOldVersion(t *testing.T) {
 		}
 		d.answer("n2", 1)
 	}
-	if a := d.Effects().Answers; len(a) != 1 || !a[0].OK {
+	if a := d.Effects().Responses; len(a) != 1 || !a[0].OK {
 		t.Errorf("the program gets %+v", a)
 	}
 }

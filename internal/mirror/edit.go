@@ -12,12 +12,12 @@ import (
 // Create is the record of a new mirror: the copy of one node counts, whatever it has, and the others are
 // made equal to it. IDs are the mirror's, and one for each copy in the order of the nodes.
 func Create(nodes []string, from string, size int64, make string, overwrite bool, id func() string) (Record, error) {
-	if len(nodes) > MaxCopies {
-		return Record{}, fmt.Errorf("%d nodes have the disk configured: the limit is %d replicas", len(nodes), MaxCopies)
+	if len(nodes) > MaxReplicas {
+		return Record{}, fmt.Errorf("%d nodes have the disk configured: the limit is %d replicas", len(nodes), MaxReplicas)
 	}
 	r := Record{Mirror: id(), Size: size - size%BlockSize, Make: make}
 	for _, n := range nodes {
-		r.Copies = append(r.Copies, Copy{Node: n, ID: id(), New: true, Overwrite: overwrite, Good: n == from})
+		r.Copies = append(r.Copies, Replica{Node: n, ID: id(), New: true, Overwrite: overwrite, Good: n == from})
 	}
 	return r, nil
 }
@@ -26,17 +26,17 @@ func Create(nodes []string, from string, size int64, make string, overwrite bool
 func (r *Record) Add(node, id string, overwrite bool) error {
 	c := r.Of(node)
 	switch {
-	case c == nil && len(r.Copies) == MaxCopies:
-		return fmt.Errorf("the mirror already has %d replicas, which is the limit", MaxCopies)
+	case c == nil && len(r.Copies) == MaxReplicas:
+		return fmt.Errorf("the mirror already has %d replicas, which is the limit", MaxReplicas)
 	case c == nil:
-		r.Copies = append(r.Copies, Copy{Node: node})
+		r.Copies = append(r.Copies, Replica{Node: node})
 		c = &r.Copies[len(r.Copies)-1]
 	case c.Aside:
 		return fmt.Errorf("the replica of %s is set aside, and may hold data that no other replica has: discard it first, with srrctl mirror discard SERVICE %[1]s", node)
 	case c.Good && len(r.good()) == 1:
 		return fmt.Errorf("%s has the only up-to-date replica: accept an older one first", node)
 	}
-	*c = Copy{Node: node, ID: id, New: true, Overwrite: overwrite}
+	*c = Replica{Node: node, ID: id, New: true, Overwrite: overwrite}
 	r.forgetDifferences()
 	return nil
 }
@@ -95,7 +95,7 @@ func (r *Record) Remove(node string) error {
 	case c.Good && len(r.good()) == 1:
 		return fmt.Errorf("%s has the only up-to-date replica", node)
 	}
-	r.Copies = slices.DeleteFunc(slices.Clone(r.Copies), func(c Copy) bool { return c.Node == node })
+	r.Copies = slices.DeleteFunc(slices.Clone(r.Copies), func(c Replica) bool { return c.Node == node })
 	r.forgetDifferences()
 	return nil
 }

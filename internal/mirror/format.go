@@ -33,7 +33,7 @@ func (r *Record) Upgrade() {
 }
 
 // converted reports whether the voters know that a replica has reached a generation after the upgrade.
-func (r *Record) converted(c *Copy) bool { return r.Upgraded != 0 && c.Generation >= r.Upgraded }
+func (r *Record) converted(c *Replica) bool { return r.Upgraded != 0 && c.Generation >= r.Upgraded }
 
 // headFormat is Format as a header and an op have it, where format 1 is left out.
 func (r *Record) headFormat() int {
@@ -44,12 +44,12 @@ func (r *Record) headFormat() int {
 }
 
 // NewHead is the header of a replica that is being created.
-func (r *Record) NewHead(c *Copy, g Geometry) Head {
+func (r *Record) NewHead(c *Replica, g Geometry) Head {
 	return Head{Mirror: r.Mirror, ID: c.ID, Geometry: g, Generation: 1, Format: r.headFormat()}
 }
 
 // convert raises the generation without waiting for a write.
-func (h *Holder) convert() {
+func (h *Primary) convert() {
 	h.generation = max(h.generation, h.record.Upgraded)
 	h.changed, h.advanced = true, false
 }

@@ -10,7 +10,7 @@ import (
 
 // TestMissingGeneration: a header without a generation is stale only if the replica had reached format 2.
 func TestMissingGeneration(t *testing.T) {
-	r := mirror.Record{Copies: []mirror.Copy{{Node: "n1", Good: true, Generation: 7}, {Node: "n2", Good: true}}}
+	r := mirror.Record{Copies: []mirror.Replica{{Node: "n1", Good: true, Generation: 7}, {Node: "n2", Good: true}}}
 	for _, step := range []struct {
 		when   string
 		change func()

@@ -78,8 +78,8 @@ func (g *Gate) Open(h Hello) error {
 }
 
 // Welcome is the reply to the connection that Open has let in last, given the dirty bitmap.
-func (g *Gate) Welcome(m Marks) Welcome {
-	return Welcome{Marks: m, Forgot: g.Forgot(), Extended: true, Generation: g.head.Generation, Last: g.last, Blank: g.blank}
+func (g *Gate) Welcome(m DirtyBitmap) Welcome {
+	return Welcome{Marks: m, Forgot: g.CacheLost(), Extended: true, Generation: g.head.Generation, Last: g.last, Blank: g.blank}
 }
 
 // Completed notes an op that has succeeded, before it is answered.
@@ -100,11 +100,11 @@ func (g *Gate) Failed(h Hello, op *Op) {
 // Grown takes the geometry of a replica that has grown. The new range need not be zeros.
 func (g *Gate) Grown(to Geometry) { g.head.Geometry, g.blank = to, false }
 
-// Forgot reports whether the replica may have lost what it had acknowledged to this very holder.
-func (g *Gate) Forgot() bool { return g.head.Boot != g.boot }
+// CacheLost reports whether the replica may have lost what it had acknowledged to this very holder.
+func (g *Gate) CacheLost() bool { return g.head.Boot != g.boot }
 
-// Forget notes that what was not flushed may be gone, as after a loss of power.
-func (g *Gate) Forget() { g.head.Boot, g.failed = "", true }
+// LoseCache notes that what was not flushed may be gone, as after a loss of power.
+func (g *Gate) LoseCache() { g.head.Boot, g.failed = "", true }
 
 // Admits reports whether the connection with that hello may still write.
 func (g *Gate) Admits(h Hello) bool { return h.Epoch == g.head.Epoch && h.Number == g.number }
@@ -114,7 +114,7 @@ func (g *Gate) Admits(h Hello) bool { return h.Epoch == g.head.Epoch && h.Number
 func (g *Gate) Supplies(epoch, generation uint64, donor bool) bool {
 	h := g.head
 	// A new epoch does not count on writes that were never flushed, so a donor may have forgotten those.
-	current := h.Epoch == epoch && !g.Forgot() || donor && h.Epoch < epoch
+	current := h.Epoch == epoch && !g.CacheLost() || donor && h.Epoch < epoch
 	// A good replica without a generation was judged when it connected.
 	restored := h.Generation < generation && (h.Generation != 0 || donor)
 	return current && !restored

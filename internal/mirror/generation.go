@@ -34,8 +34,8 @@ func (e *StaleError) Error() string {
 }
 
 // stale judges the generation with which a replica connects.
-func (h *Holder) stale(p *peer, generation uint64) error {
-	known := Copy{Generation: p.generation}
+func (h *Primary) stale(p *peer, generation uint64) error {
+	known := Replica{Generation: p.generation}
 	if c := h.record.Of(p.node); c != nil {
 		known.Generation = max(known.Generation, c.Generation)
 	}
@@ -46,7 +46,7 @@ func (h *Holder) stale(p *peer, generation uint64) error {
 }
 
 // advance flushes all replicas that count, and raises their generation.
-func (h *Holder) advance(then func()) {
+func (h *Primary) advance(then func()) {
 	h.generation++
 	h.changed, h.advanced = false, true
 	p := &pending{Op: Op{Kind: Advance, Generation: h.generation, Format: h.record.headFormat()}}
@@ -63,7 +63,7 @@ func (h *Holder) advance(then func()) {
 
 // advanceOf is the form in which a replica is sent an Advance. One whose dirty bitmap may not have its backlog
 // keeps its generation: if that is stale, it has to stay so.
-func (h *Holder) advanceOf(c *peer, p *pending) Op {
+func (h *Primary) advanceOf(c *peer, p *pending) Op {
 	op := p.Op
 	switch p.advanced |= c.bit(); {
 	case c.extended && (c.good || c.equal()):

@@ -11,9 +11,9 @@ import (
 
 // Effects is what a Holder wants done, once.
 type Effects struct {
-	Sends   []Send
-	Answers []Answer // to programs
-	Hangups []string // nodes to which the connection has to be closed, and opened again
+	Sends     []Send
+	Responses []Response // to programs
+	Hangups   []string   // nodes to which the connection has to be closed, and opened again
 }
 
 // Send is an op for the copy of a node.
@@ -22,14 +22,14 @@ type Send struct {
 	Op   Op
 }
 
-// Answer is that to a request of a program. Without OK it was not done, or not everywhere.
-type Answer struct {
+// Response is that to a request of a program. Without OK it was not done, or not everywhere.
+type Response struct {
 	Request uint64
 	OK      bool
 }
 
-// Holder decides for the node that has the disk. It is not safe for concurrent use.
-type Holder struct {
+// Primary decides for the node that has the disk. It is not safe for concurrent use.
+type Primary struct {
 	geometry Geometry
 	settings Settings
 	budget   *Budget
@@ -44,9 +44,9 @@ type Holder struct {
 	record Record  // what a majority of the voters has
 	asked  *Record // what they are to have instead; nil: nothing else
 
-	marks   Marks // where anything was written since all copies were equal
-	written Marks // and since the last sweep
-	brought Marks // with which other copies have come: nobody else ends these
+	marks   DirtyBitmap // where anything was written since all copies were equal
+	written DirtyBitmap // and since the last sweep
+	brought DirtyBitmap // with which other copies have come: nobody else ends these
 	sweep   sweep
 	zeros   zeros
 
@@ -80,25 +80,25 @@ type Options struct {
 	Node       string
 	Record     Record // what the voters have
 	Geometry   Geometry
-	Marks      Marks  // of its own copy
-	Zeros      Marks  // regions of its own copy that are known to read as zeros, and to take no space
-	Generation uint64 // of its own header
+	Marks      DirtyBitmap // of its own copy
+	Zeros      DirtyBitmap // regions of its own copy that are known to read as zeros, and to take no space
+	Generation uint64      // of its own header
 	Settings   Settings
 	Budget     *Budget       // nil: one of its own
 	Until      time.Duration // as in Renew
 	Wall       time.Time     // now, for people
 }
 
-// NewHolder begins to hold the disk under a new lease, or goes on after its process was killed. It is
+// NewPrimary begins to hold the disk under a new lease, or goes on after its process was killed. It is
 // not Ready before the voters have what it asks for.
-func NewHolder(now time.Duration, o Options) (*Holder, error) {
+func NewPrimary(now time.Duration, o Options) (*Primary, error) {
 	if err := o.Record.MayStartFrom(o.Node, o.Generation); err != nil {
 		return nil, err
 	}
 	n := o.Geometry.Regions()
-	h := &Holder{
+	h := &Primary{
 		geometry: o.Geometry, budget: cmp.Or(o.Budget, &Budget{}), now: now, until: o.Until, wall: o.Wall.Add(-now), record: o.Record,
-		marks: NewMarks(n), written: NewMarks(n), brought: NewMarks(n), zeros: zeros{NewMarks(n), NewMarks(n)},
+		marks: NewDirtyBitmap(n), written: NewDirtyBitmap(n), brought: NewDirtyBitmap(n), zeros: zeros{NewDirtyBitmap(n), NewDirtyBitmap(n)},
 		sweep: sweep{due: now + sweepEvery}, generation: o.Generation, last: uint64(now), commits: commits{written: 1},
 	}
 	h.Configure(o.Settings)
@@ -135,26 +135,26 @@ func NewHolder(now time.Duration, o Options) (*Holder, error) {
 }
 
 // Ready reports whether programs may use the disk.
-func (h *Holder) Ready() bool { return h.began && h.ended == nil }
+func (h *Primary) Ready() bool { return h.began && h.ended == nil }
 
 // Ended is why everything fails; nil: it does not.
-func (h *Holder) Ended() error { return h.ended }
+func (h *Primary) Ended() error { return h.ended }
 
 // Effects returns what is to be done since the last call.
-func (h *Holder) Effects() Effects {
+func (h *Primary) Effects() Effects {
 	out := h.out
 	h.out = Effects{}
 	return out
 }
 
-// Asked is what the voters are to have; nil: they have it.
-func (h *Holder) Asked() *Record { return h.asked }
+// Proposed is what the voters are to have; nil: they have it.
+func (h *Primary) Proposed() *Record { return h.asked }
 
 // Record is what a majority of the voters has.
-func (h *Holder) Record() Record { return h.record }
+func (h *Primary) Record() Record { return h.record }
 
 // Done takes the answer of a replica to an op. Only that to a Compare has checksums.
-func (h *Holder) Done(now time.Duration, node string, number uint64, err error, sums ...Sum) {
+func (h *Primary) Done(now time.Duration, node string, number uint64, err error, sums ...Sum) {
 	h.clock(now)
 	c := h.peer(node)
 	if c == nil || c.gone { // it is about to be left out, whatever it says
@@ -185,25 +185,25 @@ func (h *Holder) Done(now time.Duration, node string, number uint64, err error, 
 }
 
 // Superseded: a copy has refused this holder for a newer one.
-func (h *Holder) Superseded(now time.Duration, epoch uint64) {
+func (h *Primary) Superseded(now time.Duration, epoch uint64) {
 	h.clock(now)
 	h.end(&SupersededError{epoch})
 }
 
 // End has everything fail.
-func (h *Holder) End(now time.Duration, why error) {
+func (h *Primary) End(now time.Duration, why error) {
 	h.clock(now)
 	h.end(why)
 }
 
 // Renew sets when everything has to fail, because nothing may run after the end of the lease.
-func (h *Holder) Renew(until time.Duration) { h.until = until }
+func (h *Primary) Renew(until time.Duration) { h.until = until }
 
 // ErrLease: the lease was not renewed in time.
 var ErrLease = errors.New("the lease ends, and no majority of the voters has renewed it")
 
 // Tick does what is due.
-func (h *Holder) Tick(now time.Duration) {
+func (h *Primary) Tick(now time.Duration) {
 	h.clock(now)
 	switch {
 	case h.ended != nil:
@@ -230,7 +230,7 @@ func (h *Holder) Tick(now time.Duration) {
 }
 
 // review is the periodic part of resyncs and scrubs.
-func (h *Holder) review() {
+func (h *Primary) review() {
 	for _, p := range h.peers {
 		if p.lag.age(); p.resync != nil {
 			p.resync.retryUnreadable()
@@ -243,7 +243,7 @@ func (h *Holder) review() {
 }
 
 // Deadline is when Tick has something to do.
-func (h *Holder) Deadline() time.Duration {
+func (h *Primary) Deadline() time.Duration {
 	if h.ended != nil {
 		return math.MaxInt64
 	}
@@ -255,7 +255,7 @@ func (h *Holder) Deadline() time.Duration {
 }
 
 // step does what has become possible.
-func (h *Holder) step() {
+func (h *Primary) step() {
 	if h.ended != nil {
 		return
 	}
@@ -269,7 +269,7 @@ func (h *Holder) step() {
 }
 
 // giveUp goes on without a copy, as soon as the voters know.
-func (h *Holder) giveUp(c *peer, why error) {
+func (h *Primary) giveUp(c *peer, why error) {
 	switch {
 	case c.gone:
 	case c == h.own:
@@ -283,7 +283,7 @@ func (h *Holder) giveUp(c *peer, why error) {
 }
 
 // hangUp ends the connection to a replica. Its resync begins or continues over the next one.
-func (h *Holder) hangUp(c *peer) {
+func (h *Primary) hangUp(c *peer) {
 	c.connected, c.gone = false, false
 	h.outdate(c)
 	h.out.Hangups = append(h.out.Hangups, c.node)
@@ -291,7 +291,7 @@ func (h *Holder) hangUp(c *peer) {
 
 // propose asks the voters to write down which copies are good, if that has changed. One thing after
 // the other: until they have it, every copy counts that either record names.
-func (h *Holder) propose() {
+func (h *Primary) propose() {
 	if h.asked != nil || h.ended != nil {
 		return
 	}
@@ -341,7 +341,7 @@ func (h *Holder) propose() {
 	}
 }
 
-func (h *Holder) ask(next *Record) {
+func (h *Primary) ask(next *Record) {
 	h.asked = next
 	for _, p := range h.peers {
 		c := next.Of(p.node)
@@ -350,7 +350,7 @@ func (h *Holder) ask(next *Record) {
 }
 
 // Recorded: a majority of the voters has what Asked returned.
-func (h *Holder) Recorded(now time.Duration) {
+func (h *Primary) Recorded(now time.Duration) {
 	h.clock(now)
 	if h.asked == nil || h.ended != nil {
 		return
@@ -368,7 +368,7 @@ func (h *Holder) Recorded(now time.Duration) {
 	for _, p := range h.peers {
 		c, old := h.record.Of(p.node), before.Of(p.node)
 		if c == nil {
-			c = &Copy{Aside: true}
+			c = &Replica{Aside: true}
 		}
 		was, opened := p.good, p.shut && !c.Aside
 		p.good, p.asked, p.shut = c.Good, false, c.Aside
@@ -395,7 +395,7 @@ func (h *Holder) Recorded(now time.Duration) {
 }
 
 // end has everything fail, now and later.
-func (h *Holder) end(why error) {
+func (h *Primary) end(why error) {
 	if h.ended != nil {
 		return
 	}
@@ -426,7 +426,7 @@ const (
 
 // Leave begins to give the disk back, when no program uses it any more. The end is clean when Left
 // says so; whoever does not wait for that only makes the next holder copy something.
-func (h *Holder) Leave(now time.Duration) {
+func (h *Primary) Leave(now time.Duration) {
 	h.clock(now)
 	if h.leaving == staying {
 		h.leaving = asking
@@ -441,17 +441,17 @@ func (h *Holder) Leave(now time.Duration) {
 }
 
 // Left reports whether the voters know that all good copies are equal.
-func (h *Holder) Left() bool { return h.leaving == left }
+func (h *Primary) Left() bool { return h.leaving == left }
 
 // Edit changes what the voters have of the mirror, as an operator wants it: a copy on a new disk, which
 // comes last, or one that is not set aside any more.
-func (h *Holder) Edit(now time.Duration, edit func(*Record)) {
+func (h *Primary) Edit(now time.Duration, edit func(*Record)) {
 	h.clock(now)
 	h.edits = append(h.edits, edit)
 	h.step()
 }
 
-func (h *Holder) leave() {
+func (h *Primary) leave() {
 	if h.leaving != asking || len(h.open)+len(h.queue)+len(h.zeroing.requests) > 0 {
 		return
 	}

@@ -19,8 +19,8 @@ import (
 const (
 	// BlockSize is that of the disk: requests and copies are made of whole blocks.
 	BlockSize = 4096
-	// MaxCopies is how many copies a mirror may have. Each write goes to all of them.
-	MaxCopies = 5
+	// MaxReplicas is how many copies a mirror may have. Each write goes to all of them.
+	MaxReplicas = 5
 )
 
 // Geometry is how a mirror is divided into regions, of which each copy knows whether anything was

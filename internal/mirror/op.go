@@ -10,11 +10,11 @@ type Kind uint8
 
 // The kinds. Those from Advance on are sent only to replicas of an Extended version.
 const (
-	Write Kind = iota // a range that a program has written
-	Flush             // all that the replica has answered must survive the loss of power
-	Fill              // a range of the primary's replica, for a resync or a repair
-	Equal             // a Flush that ends a resync
-	Clear             // removes Marks from the dirty bitmap. It is not answered
+	Write      Kind = iota // a range that a program has written
+	Flush                  // all that the replica has answered must survive the loss of power
+	Resync                 // a range of the primary's replica, for a resync or a repair
+	ResyncDone             // a Flush that ends a resync
+	Clear                  // removes Marks from the dirty bitmap. It is not answered
 	// Advance is a Flush after which the header gets the op's Generation.
 	Advance
 	// Repair rewrites a range of the primary's own replica with the data of one of Sources.
@@ -33,14 +33,14 @@ type Op struct {
 	Number      uint64
 	Kind        Kind
 	Off, Length int64
-	Request     uint64   // of Write: whose data it is; 0: zeros
-	Durable     bool     // of Write and Fill: it must survive the loss of power before it is answered
-	Allocate    bool     // of Zero: the range keeps its space on a thin device
-	Marks       Marks    // of Clear and Checkpoint
-	Generation  uint64   // of Advance, Checkpoint and Equal
-	Format      int      // of the same: as in Head
-	Sources     []string // of Repair: nodes whose replicas have the current data of the range
-	Mismatch    bool     // of Repair: the range is readable, but has the wrong data
+	Request     uint64      // of Write: whose data it is; 0: zeros
+	Durable     bool        // of Write and Fill: it must survive the loss of power before it is answered
+	Allocate    bool        // of Zero: the range keeps its space on a thin device
+	Marks       DirtyBitmap // of Clear and Checkpoint
+	Generation  uint64      // of Advance, Checkpoint and Equal
+	Format      int         // of the same: as in Head
+	Sources     []string    // of Repair: nodes whose replicas have the current data of the range
+	Mismatch    bool        // of Repair: the range is readable, but has the wrong data
 }
 
 // Sum is the checksum of a block. That of a block of zeros is the zero value.
@@ -85,7 +85,7 @@ func overlapsAny(p *pending, others []*pending) bool {
 }
 
 // enqueue begins an op, or keeps it until no other op is open in its range.
-func (h *Holder) enqueue(p *pending) {
+func (h *Primary) enqueue(p *pending) {
 	h.last++
 	p.Number = h.last
 	if overlapsAny(p, h.open) || overlapsAny(p, h.queue) {
@@ -96,7 +96,7 @@ func (h *Holder) enqueue(p *pending) {
 }
 
 // begin sends an op to its targets.
-func (h *Holder) begin(p *pending) {
+func (h *Primary) begin(p *pending) {
 	p.at, p.left = h.now, h.needed()
 	if p.only != 0 {
 		p.left &= p.only
@@ -112,7 +112,7 @@ func (h *Holder) begin(p *pending) {
 		p.Sources = h.sources(p.Sources)
 		h.zeros.remove(h.geometry, p.Off, p.Length)
 		fallthrough
-	case p.Kind == Fill && p.resync == nil:
+	case p.Kind == Resync && p.resync == nil:
 		h.mark(h.brought, p)
 		h.mark(h.written, p)
 	}
@@ -125,7 +125,7 @@ func (h *Holder) begin(p *pending) {
 }
 
 // noteWrite keeps the books of a range that begins to change.
-func (h *Holder) noteWrite(p *pending) {
+func (h *Primary) noteWrite(p *pending) {
 	h.changed = true
 	h.donors.use(p.Off, p.Length)
 	h.zeros.remove(h.geometry, p.Off, p.Length)
@@ -139,10 +139,10 @@ func (h *Holder) noteWrite(p *pending) {
 }
 
 // send has an op brought to one replica, in a form that its version and its state allow.
-func (h *Holder) send(c *peer, p *pending) {
+func (h *Primary) send(c *peer, p *pending) {
 	op := p.Op
 	switch {
-	case op.Kind == Fill:
+	case op.Kind == Resync:
 		p.reading |= c.bit()
 	case op.Kind == Advance:
 		op = h.advanceOf(c, p)
@@ -157,7 +157,7 @@ func (h *Holder) send(c *peer, p *pending) {
 }
 
 // settle ends the ops that every needed replica has answered, and begins what waited for them.
-func (h *Holder) settle() {
+func (h *Primary) settle() {
 	for {
 		needed, ended := h.needed(), h.ending[:0]
 		h.open = slices.DeleteFunc(h.open, func(p *pending) bool {
@@ -185,7 +185,7 @@ func (h *Holder) settle() {
 }
 
 // unqueue begins the ops that no other one is in the way of any more, in the order in which they came.
-func (h *Holder) unqueue() {
+func (h *Primary) unqueue() {
 	waiting := h.queue
 	h.queue = nil
 	for _, p := range waiting {
@@ -199,6 +199,6 @@ func (h *Holder) unqueue() {
 	}
 }
 
-func (h *Holder) answer(request uint64, ok bool) {
-	h.out.Answers = append(h.out.Answers, Answer{request, ok})
+func (h *Primary) answer(request uint64, ok bool) {
+	h.out.Responses = append(h.out.Responses, Response{request, ok})
 }

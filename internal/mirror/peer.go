@@ -24,7 +24,7 @@ type peer struct {
 	// acked is the highest op that it has acknowledged; 0: none. A replica that does not remember that op has
 	// crashed, and may also lack what it had acknowledged in the regions of unsure.
 	acked  uint64
-	unsure Marks
+	unsure DirtyBitmap
 	away   bool // unsure is complete: it has not been written to since
 
 	extended   bool   // as in Welcome
@@ -33,8 +33,8 @@ type peer struct {
 	lag        lag
 }
 
-func (h *Holder) addPeer(node string) *peer {
-	p := &peer{node: node, place: len(h.peers), backlog: newBacklog(h.geometry), unsure: NewMarks(h.geometry.Regions())}
+func (h *Primary) addPeer(node string) *peer {
+	p := &peer{node: node, place: len(h.peers), backlog: newBacklog(h.geometry), unsure: NewDirtyBitmap(h.geometry.Regions())}
 	h.peers = append(h.peers, p)
 	return p
 }
@@ -46,7 +46,7 @@ func (p *peer) equal() bool { return p.resync != nil && p.resync.equal }
 // checkpoints reports whether the replica is in a resync in which it takes generations.
 func (p *peer) checkpoints() bool { return p.resync != nil && p.resync.checkpointed && !p.resync.last }
 
-func (h *Holder) peer(node string) *peer {
+func (h *Primary) peer(node string) *peer {
 	for _, p := range h.peers {
 		if p.node == node {
 			return p
@@ -57,7 +57,7 @@ func (h *Holder) peer(node string) *peer {
 
 // needed are the replicas without which nothing is acknowledged: each that a holder may start from
 // next, whichever of its records the voters have, and those in a resync.
-func (h *Holder) needed() (all copies) {
+func (h *Primary) needed() (all copies) {
 	for _, p := range h.peers {
 		if p.good || p.asked || p.resync != nil {
 			all |= p.bit()
@@ -68,8 +68,8 @@ func (h *Holder) needed() (all copies) {
 
 // Welcome is what a replica tells a holder that it lets in.
 type Welcome struct {
-	Marks  Marks // where it was written to since all replicas were equal
-	Forgot bool  // it has lost power, and with that perhaps what it had acknowledged
+	Marks  DirtyBitmap // where it was written to since all replicas were equal
+	Forgot bool        // it has lost power, and with that perhaps what it had acknowledged
 	// Extended: its version knows generations, checksums and zeroing, and sets the following.
 	Extended   bool
 	Generation uint64 // of its header
@@ -78,7 +78,7 @@ type Welcome struct {
 }
 
 // Connected: a replica has let this holder in.
-func (h *Holder) Connected(now time.Duration, node string, w Welcome) {
+func (h *Primary) Connected(now time.Duration, node string, w Welcome) {
 	h.clock(now)
 	p := h.peer(node)
 	if p == nil || p == h.own || h.ended != nil || p.gone {
@@ -116,7 +116,7 @@ func (h *Holder) Connected(now time.Duration, node string, w Welcome) {
 }
 
 // assess adds to the backlog of a returning replica what it may lack besides the writes that it has missed.
-func (h *Holder) assess(p *peer, w *Welcome) {
+func (h *Primary) assess(p *peer, w *Welcome) {
 	regions, all := p.backlog.regions, All(h.geometry.Regions())
 	if c := h.record.Of(p.node); p.full || c != nil && c.Full {
 		regions.Add(all)
@@ -124,7 +124,7 @@ func (h *Holder) assess(p *peer, w *Welcome) {
 	if w.Forgot || p.acked == 0 || w.Last < p.acked {
 		regions.Add(p.unsure)
 		regions.Add(w.Marks)
-		regions.Keep(all)
+		regions.Intersect(all)
 		p.acked = 0
 	}
 	clear(p.unsure)
@@ -132,7 +132,7 @@ func (h *Holder) assess(p *peer, w *Welcome) {
 }
 
 // Disconnected: the connection to a replica has ended. One that is good may come back in time.
-func (h *Holder) Disconnected(now time.Duration, node string) {
+func (h *Primary) Disconnected(now time.Duration, node string) {
 	h.clock(now)
 	if p := h.peer(node); p != nil && p != h.own {
 		for _, o := range h.open {
@@ -146,7 +146,7 @@ func (h *Holder) Disconnected(now time.Duration, node string) {
 }
 
 // outdate goes on without a replica that no record has as good. What it has not answered joins its backlog.
-func (h *Holder) outdate(c *peer) {
+func (h *Primary) outdate(c *peer) {
 	for _, p := range h.open {
 		if p.left&c.bit() == 0 {
 			continue

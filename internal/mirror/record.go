@@ -12,9 +12,9 @@ import (
 // Record is what the voters keep of a mirror, beside the lease of its service. Only who has that
 // lease changes it.
 type Record struct {
-	Mirror string `json:"mirror"` // its identity, which each copy has in its header
-	Size   int64  `json:"size"`   // of the disk
-	Copies []Copy `json:"copies"` // new ones come last
+	Mirror string    `json:"mirror"` // its identity, which each copy has in its header
+	Size   int64     `json:"size"`   // of the disk
+	Copies []Replica `json:"copies"` // new ones come last
 	// Clean: the last holder has given the disk back with nothing open, and all good copies were
 	// equal. Otherwise a write may have come to some of them only.
 	Clean bool `json:"clean,omitempty"`
@@ -37,8 +37,8 @@ const MaxRecord = 1024
 
 var errRecordSize = fmt.Errorf("the record of the mirror would exceed %d bytes, with so many replicas and such long node names: remove a replica", MaxRecord)
 
-// Copy is what is known of one copy.
-type Copy struct {
+// Replica is what is known of one copy.
+type Replica struct {
 	Node string `json:"node"`
 	ID   string `json:"id"` // another one for each disk
 	// Good: it has every write that was acknowledged.
@@ -61,7 +61,7 @@ type Copy struct {
 
 // Stale reports whether a replica whose header has that generation is older than the voters know it, as
 // after a restored snapshot. A missing generation proves nothing, unless the replica had format 2.
-func (r *Record) Stale(c *Copy, header uint64) bool {
+func (r *Record) Stale(c *Replica, header uint64) bool {
 	return header < c.Generation && (header != 0 || r.converted(c))
 }
 
@@ -73,7 +73,7 @@ func Parse(data string) (r Record, err error) {
 	if err := json.Unmarshal([]byte(data), &r); err != nil {
 		return Record{}, fmt.Errorf("the voters' record of the mirror is invalid: %w", err)
 	}
-	if len(r.Copies) == 0 || len(r.Copies) > MaxCopies || r.Mirror == "" {
+	if len(r.Copies) == 0 || len(r.Copies) > MaxReplicas || r.Mirror == "" {
 		return Record{}, fmt.Errorf("the voters' record of the mirror is invalid: %d replicas of %q", len(r.Copies), r.Mirror)
 	}
 	return r, nil
@@ -114,8 +114,8 @@ func (r *Record) After(losses uint64) bool {
 }
 
 // Of returns the copy of a node; nil: it has none.
-func (r *Record) Of(node string) *Copy {
-	if i := slices.IndexFunc(r.Copies, func(c Copy) bool { return c.Node == node }); i >= 0 {
+func (r *Record) Of(node string) *Replica {
+	if i := slices.IndexFunc(r.Copies, func(c Replica) bool { return c.Node == node }); i >= 0 {
 		return &r.Copies[i]
 	}
 	return nil

@@ -32,7 +32,7 @@ func TestOperators(t *testing.T) {
 	if err != nil || r.Size != 10<<20 {
 		t.Fatalf("%+v, %v", r, err)
 	}
-	be := func(node string, c Copy) func() error {
+	be := func(node string, c Replica) func() error {
 		return func() error {
 			c.Node, c.ID = node, r.Of(node).ID
 			*r.Of(node) = c
@@ -46,11 +46,11 @@ func TestOperators(t *testing.T) {
 		copies  string
 		waits   string
 	}{
-		{"n1 has made its copy", be("n1", Copy{Good: true}), "", "UNN", "the replica of n2 has never completed a resync"},
+		{"n1 has made its copy", be("n1", Replica{Good: true}), "", "UNN", "the replica of n2 has never completed a resync"},
 		{"add the only good one", func() error { return r.Add("n1", id(), false) }, "only up-to-date replica", "UNN", "never complete"},
 		{"accept one that was never made", func() error { return r.Accept("n2", time.Unix(2e9, 0)) }, "has no replica", "UNN", "never complete"},
-		{"n2 has caught up", be("n2", Copy{Good: true}), "", "UUN", ""},
-		{"n2 is lost", be("n2", Copy{Since: 1e9}), "", "U_N", "it waits for n1: the replica of n2 has been outdated since 2001-09-0"},
+		{"n2 has caught up", be("n2", Replica{Good: true}), "", "UUN", ""},
+		{"n2 is lost", be("n2", Replica{Since: 1e9}), "", "U_N", "it waits for n1: the replica of n2 has been outdated since 2001-09-0"},
 		{"accept n2", func() error { return r.Accept("n2", time.Unix(2e9, 0)) }, "", "AUN", ""},
 		{"accept a good one", func() error { return r.Accept("n2", time.Unix(2e9, 0)) }, "nothing has to be accepted", "AUN", ""},
 		{"discard a good one", func() error { return r.Discard("n2") }, "not set aside", "AUN", ""},
@@ -78,7 +78,7 @@ func TestOperators(t *testing.T) {
 // TestFits: the voters take the record of the most copies, with the longest names.
 func TestFits(t *testing.T) {
 	var nodes []string
-	for i := range MaxCopies {
+	for i := range MaxReplicas {
 		nodes = append(nodes, fmt.Sprint(i)+strings.Repeat("n", 62))
 	}
 	r, err := Create(nodes, nodes[0], 1<<50, "ext4", true, func() string { return "0123456789abcdef" })
@@ -108,7 +108,7 @@ func TestFits(t *testing.T) {
 
 // TestMarks: regions beyond a word, and none.
 func TestMarks(t *testing.T) {
-	m := NewMarks(130)
+	m := NewDirtyBitmap(130)
 	if m.Next(0) != -1 || m.Count() != 0 {
 		t.Error("an empty set has something")
 	}
@@ -161,7 +161,7 @@ func TestLostVoters(t *testing.T) {
 // TestLossWarns: accept warns of a copy that may be inconsistent, and of no other one. Lost voters may have
 // known of that.
 func TestLossWarns(t *testing.T) {
-	r := Record{Copies: []Copy{{Node: "n1", Good: true}, {Node: "n2", Since: 2e9}, {Node: "n3", Since: 2e9, Mixed: true}}}
+	r := Record{Copies: []Replica{{Node: "n1", Good: true}, {Node: "n2", Since: 2e9}, {Node: "n3", Since: 2e9, Mixed: true}}}
 	warns := func(node string) bool { return strings.Contains(r.Loss(node), "inconsistent") }
 	if warns("n2") || !warns("n3") {
 		t.Errorf("%s\n%s", r.Loss("n2"), r.Loss("n3"))
@@ -176,7 +176,7 @@ func TestLossWarns(t *testing.T) {
 
 // TestAcceptKeepsNewer: a copy that is out of date may still have more than the accepted one.
 func TestAcceptKeepsNewer(t *testing.T) {
-	r := Record{Copies: []Copy{{Node: "n1", Good: true}, {Node: "n2", Since: 200}, {Node: "n3", Since: 300}, {Node: "n4", Since: 200}, {Node: "n5", Since: 100}}}
+	r := Record{Copies: []Replica{{Node: "n1", Good: true}, {Node: "n2", Since: 200}, {Node: "n3", Since: 300}, {Node: "n4", Since: 200}, {Node: "n5", Since: 100}}}
 	if loss := r.Loss("n2"); !strings.Contains(loss, "n3 is newer") || strings.Contains(loss, "n4") || strings.Contains(loss, "n5") {
 		t.Error(loss)
 	}
@@ -188,7 +188,7 @@ func TestAcceptKeepsNewer(t *testing.T) {
 // TestAddKeepsAside: what only one copy has is given up by Discard, and by nothing else.
 func TestAddKeepsAside(t *testing.T) {
 	for _, overwrite := range []bool{false, true} {
-		r := Record{Copies: []Copy{{Node: "n1", ID: "old", Aside: true}, {Node: "n2", Good: true}}}
+		r := Record{Copies: []Replica{{Node: "n1", ID: "old", Aside: true}, {Node: "n2", Good: true}}}
 		if err := r.Add("n1", "new", overwrite); err == nil || !strings.Contains(err.Error(), "discard") || r.Of("n1").ID != "old" {
 			t.Errorf("%v, %s", err, r.String())
 		}

@@ -11,7 +11,7 @@ import (
 // the service fail over, if another replica answers.
 
 // Repair begins to rewrite a range that a program could not read. It is ordered with the writes there.
-func (h *Holder) Repair(now time.Duration, request uint64, off, length int64) {
+func (h *Primary) Repair(now time.Duration, request uint64, off, length int64) {
 	if h.admit(now, request) {
 		h.enqueue(&pending{Op: Op{Kind: Repair, Off: off, Length: length, Request: request}, only: h.own.bit()})
 	}
@@ -19,7 +19,7 @@ func (h *Holder) Repair(now time.Duration, request uint64, off, length int64) {
 
 // sources are the other nodes whose replicas are good, among some or else all. One that a failover has outdated
 // may differ in writes that were never flushed, so it gives single blocks only; see salvage.go.
-func (h *Holder) sources(among []string) (nodes []string) {
+func (h *Primary) sources(among []string) (nodes []string) {
 	for _, c := range h.peers {
 		if c != h.own && c.connected && !c.gone && c.good && (among == nil || slices.Contains(among, c.node)) {
 			nodes = append(nodes, c.node)
@@ -29,15 +29,15 @@ func (h *Holder) sources(among []string) (nodes []string) {
 }
 
 // repaired takes the result of a Repair.
-func (h *Holder) repaired(p *pending, err error) {
+func (h *Primary) repaired(p *pending, err error) {
 	if p.left, p.failed = 0, err; err != nil && !p.Mismatch {
 		h.unreadable = err
 	}
 }
 
-// FillRead: the primary has read the data of a Fill from its own replica and sends so many bytes, or has failed
+// ResyncRead: the primary has read the data of a Fill from its own replica and sends so many bytes, or has failed
 // to read. The target's time for its answer begins now. A read for a connection that has ended is not reported.
-func (h *Holder) FillRead(now time.Duration, node string, number uint64, sent int64, err error) {
+func (h *Primary) ResyncRead(now time.Duration, node string, number uint64, sent int64, err error) {
 	h.clock(now)
 	c := h.peer(node)
 	for _, p := range h.open {
@@ -56,10 +56,10 @@ func (h *Holder) FillRead(now time.Duration, node string, number uint64, sent in
 
 // repairPiece repairs what a resync could not read. The Repair does not end with that resync: no write
 // may pass it.
-func (h *Holder) repairPiece(r *resync, p piece) {
+func (h *Primary) repairPiece(r *resync, p piece) {
 	op := &pending{Op: Op{Kind: Repair, Off: p.Off, Length: p.Length}, only: h.own.bit()}
 	h.enqueuePaced(&r.copying, op, p.Length, func() {
-		if p.kind, p.repaired = Fill, true; op.failed == nil {
+		if p.kind, p.repaired = Resync, true; op.failed == nil {
 			r.queue = slices.Insert(r.queue, 0, p)
 		} else if r.peer.resync == r {
 			r.postpone(op.failed)
@@ -83,7 +83,7 @@ func (r *resync) retryUnreadable() {
 
 // ReadFailed: a program cannot read from this node's replica, and that could not be repaired. The service
 // fails over if another replica can take it. Otherwise it goes on with what is readable.
-func (h *Holder) ReadFailed(now time.Duration, err error) {
+func (h *Primary) ReadFailed(now time.Duration, err error) {
 	h.clock(now)
 	if h.ended == nil && h.others() {
 		h.giveUp(h.own, err)
@@ -93,7 +93,7 @@ func (h *Holder) ReadFailed(now time.Duration, err error) {
 
 // ownFailed takes this node's replica out. The voters hear of that only when the others have answered
 // a flush: a replica that is switched off cannot take over, and then this one has to stay good.
-func (h *Holder) ownFailed(why error) {
+func (h *Primary) ownFailed(why error) {
 	if !h.others() {
 		h.end(fmt.Errorf("the device of this node: %w", why))
 		return
@@ -105,7 +105,7 @@ func (h *Holder) ownFailed(why error) {
 }
 
 // others reports whether another copy is good, so that the service can go on elsewhere.
-func (h *Holder) others() bool {
+func (h *Primary) others() bool {
 	for _, c := range h.peers {
 		if c != h.own && c.good && !c.gone {
 			return true

@@ -50,7 +50,7 @@ type piece struct {
 }
 
 // beginResync follows the record in which the voters have the replica as mixed.
-func (h *Holder) beginResync(p *peer) {
+func (h *Primary) beginResync(p *peer) {
 	r := &resync{streams: *newStreams(p.node), peer: p, total: p.backlog.bytes(), missed: p.backlog.missed}
 	if was := p.last; was != nil && !was.equal {
 		r.done, r.total, r.sent = was.done, was.done+r.total, was.sent
@@ -77,7 +77,7 @@ func (r *resync) more() bool {
 	b := &r.peer.backlog
 	for ; len(r.queue) == 0 && len(r.chunks) > 0; r.chunks = r.chunks[1:] {
 		for _, run := range b.runs(r.chunks[0]) {
-			r.queue = append(r.queue, piece{Range: run, kind: Fill, blocks: true})
+			r.queue = append(r.queue, piece{Range: run, kind: Resync, blocks: true})
 		}
 	}
 	if g := b.geometry; len(r.queue) == 0 && r.region < g.Regions() {
@@ -130,10 +130,10 @@ func (r *resync) resolve(p piece) {
 
 // announced reports whether a record allows the resync to begin. An operator, who may have nothing else left, has to
 // learn that the replica is mixed. A sweep must not take it for new, with all marks set, once they can be cleared.
-func (p *peer) announced(c *Copy) bool { return c.Mixed && !c.New && (c.Full || !p.full) }
+func (p *peer) announced(c *Replica) bool { return c.Mixed && !c.New && (c.Full || !p.full) }
 
 // resync keeps the window of each resync full.
-func (h *Holder) resync() {
+func (h *Primary) resync() {
 	for _, p := range h.peers {
 		if p.waits && p.announced(h.record.Of(p.node)) {
 			h.beginResync(p)
@@ -152,7 +152,7 @@ func (h *Holder) resync() {
 }
 
 // nextPiece zeroes, compares or copies the beginning of the queue, unless it has to wait for its window.
-func (h *Holder) nextPiece(r *resync) bool {
+func (h *Primary) nextPiece(r *resync) bool {
 	head, s := r.queue[0], &r.copying
 	unknown := head.kind == Compare && r.peer.extended
 	zeros := unknown && h.zeros.has(int(head.Off/h.geometry.Region))
@@ -179,7 +179,7 @@ func (h *Holder) nextPiece(r *resync) bool {
 	return true
 }
 
-func (h *Holder) zeroTarget(r *resync, p piece, cost int64) {
+func (h *Primary) zeroTarget(r *resync, p piece, cost int64) {
 	op := &pending{Op: Op{Kind: Zero, Off: p.Off, Length: p.Length}, only: r.peer.bit(), resync: r}
 	h.enqueuePaced(&r.copying, op, max(cost, r.copying.cost), func() {
 		if op.failed != nil {
@@ -192,7 +192,7 @@ func (h *Holder) zeroTarget(r *resync, p piece, cost int64) {
 }
 
 // compare queues the blocks of a piece that differ, or that either replica cannot read.
-func (h *Holder) compare(r *resync, p piece) {
+func (h *Primary) compare(r *resync, p piece) {
 	op := &pending{Op: Op{Kind: Compare, Off: p.Off, Length: p.Length}, only: h.own.bit() | r.peer.bit(), resync: r}
 	h.enqueuePaced(&r.comparing, op, p.Length/compareDiscount, func() {
 		own, other := op.sums[h.own], op.sums[r.peer]
@@ -200,7 +200,7 @@ func (h *Holder) compare(r *resync, p piece) {
 		var fills []piece
 		for run, i := range runsOf(p.Range, differs) {
 			if differs(i) {
-				fills, r.streak = append(fills, piece{Range: run, kind: Fill}), r.streak+run.Length
+				fills, r.streak = append(fills, piece{Range: run, kind: Resync}), r.streak+run.Length
 				continue
 			}
 			r.resolve(piece{Range: run})
@@ -214,8 +214,8 @@ func (h *Holder) compare(r *resync, p piece) {
 
 // fill copies a piece. If the primary cannot read it, it is repaired and copied again, or else left for the
 // next pass: the resync goes on with the next piece, and so does the service.
-func (h *Holder) fill(r *resync, p piece) {
-	op := &pending{Op: Op{Kind: Fill, Off: p.Off, Length: p.Length}, only: r.peer.bit(), resync: r}
+func (h *Primary) fill(r *resync, p piece) {
+	op := &pending{Op: Op{Kind: Resync, Off: p.Off, Length: p.Length}, only: r.peer.bit(), resync: r}
 	h.enqueuePaced(&r.copying, op, p.Length, func() {
 		switch {
 		case op.failed == nil:
@@ -229,8 +229,8 @@ func (h *Holder) fill(r *resync, p piece) {
 }
 
 // finish has a replica flush what it has got, and take a generation that no earlier state of it had.
-func (h *Holder) finish(r *resync) {
-	op := Op{Kind: Equal}
+func (h *Primary) finish(r *resync) {
+	op := Op{Kind: ResyncDone}
 	if r.peer.extended {
 		h.generation++
 		op.Generation, op.Format = h.generation, h.record.headFormat()

@@ -23,7 +23,7 @@ func TestResyncSendsWhatWasMissed(t *testing.T) {
 		}
 		b.resume("n2")
 		b.resynced("n2", time.Minute)
-		r, s, compared := b.replicas["n2"], b.Copies(b.now)[1], int64(0)
+		r, s, compared := b.replicas["n2"], b.Replicas(b.now)[1], int64(0)
 		if crash {
 			compared = 301 * mib
 		}
@@ -58,12 +58,12 @@ func TestResyncResumes(t *testing.T) {
 		n.budget.SetRate(4 * mib)
 		b := n.mirror(256*mib, "n1", "n2").outdated().hold(nil)
 		b.run(45 * time.Second)
-		r, s := b.replicas["n2"], b.Copies(b.now)[1]
+		r, s := b.replicas["n2"], b.Replicas(b.now)[1]
 		if left := 256*mib - r.received; !r.gate.Head().Resyncing || s.Left < 17*time.Second || s.Left > 21*time.Second || left > 80*mib {
 			t.Fatalf("%s: after 45 s of 64, %d bytes are left: %+v", name, left, s)
 		}
 		interrupt(b)
-		if now := b.Copies(b.now)[1]; name == "stall" && now.Done < s.Done-mib { // a comparison that timed out is copied, too
+		if now := b.Replicas(b.now)[1]; name == "stall" && now.Done < s.Done-mib { // a comparison that timed out is copied, too
 			t.Errorf("%s: %d bytes were done, and now %d", name, s.Done, now.Done)
 		}
 		if b.resynced("n2", time.Minute); r.received > 82*mib || r.compared > 110*mib || r.gate.Head().Resyncing {
@@ -89,7 +89,7 @@ func TestRestoredReplicaResumes(t *testing.T) {
 // TestZerosBehindWrite: a region is still zeros when the resync gets to it, but a write to it is queued.
 func TestZerosBehindWrite(t *testing.T) {
 	b := newNetwork(t).mirror(2*mib, "n1", "n2", "n3")
-	b.record.Of("n2").Good, b.replicas["n2"].up, b.replicas["n2"].marks = false, false, mirror.Marks{2}
+	b.record.Of("n2").Good, b.replicas["n2"].up, b.replicas["n2"].marks = false, false, mirror.DirtyBitmap{2}
 	b.replicas["n3"].delay = time.Second
 	b.hold(mirror.All(2))
 	b.replicas["n2"].up = true
@@ -183,15 +183,15 @@ func TestTimeout(t *testing.T) {
 	b.settings.Timeout = 5 * time.Second
 	b.hold(nil)
 	b.replicas["n2"].delay = 3 * time.Second
-	if b.write(0, block); b.Copies(b.now)[1].Slow != 0 {
+	if b.write(0, block); b.Replicas(b.now)[1].Slow != 0 {
 		t.Error("one late answer makes a replica slow")
 	}
 	b.write(0, block)
-	if s := b.Copies(b.now); !b.good("n2") || s[1].Slow < 3*time.Second || s[0].Slow+s[2].Slow != 0 {
+	if s := b.Replicas(b.now); !b.good("n2") || s[1].Slow < 3*time.Second || s[0].Slow+s[2].Slow != 0 {
 		t.Errorf("%+v", s)
 	}
 	b.replicas["n2"].delay = 0
-	if b.run(time.Minute); b.Copies(b.now)[1].Slow != 0 {
+	if b.run(time.Minute); b.Replicas(b.now)[1].Slow != 0 {
 		t.Error("it stays slow")
 	}
 	b.Configure(mirror.Settings{Timeout: time.Second})
@@ -242,7 +242,7 @@ func TestProgressBeyondSize(t *testing.T) {
 	clear(b.replicas["n2"].blocks)
 	b.resume("n2")
 	b.run(10 * time.Second)
-	if s := b.Copies(b.now)[1]; !s.Joining || s.Total != 64*mib || s.Done < 32*mib || s.Done > 56*mib {
+	if s := b.Replicas(b.now)[1]; !s.Joining || s.Total != 64*mib || s.Done < 32*mib || s.Done > 56*mib {
 		t.Errorf("%+v", s)
 	}
 }

@@ -16,7 +16,7 @@ const maxUsed = 1 << 17
 
 // donors are the replicas that this holder has outdated when it began. The zero value has none.
 type donors struct {
-	copies []Copy
+	copies []Replica
 	used   map[int64]uint64 // a bit for each block that a program has read or written, 64 to an entry
 }
 
@@ -35,17 +35,17 @@ func (d *donors) use(off, length int64) {
 
 // drop removes a donor that was restored from a snapshot. Its resync gives it a current generation.
 func (d *donors) drop(node string) {
-	d.copies = slices.DeleteFunc(d.copies, func(c Copy) bool { return c.Node == node })
+	d.copies = slices.DeleteFunc(d.copies, func(c Replica) bool { return c.Node == node })
 }
 
 // Read notes that a program gets the data of a range.
-func (h *Holder) Read(now time.Duration, off, length int64) {
+func (h *Primary) Read(now time.Duration, off, length int64) {
 	h.budget.use(now)
 	h.donors.use(off, length)
 }
 
 // Donors lists the nodes from which the block at an offset may be salvaged, during a Repair of it.
-func (h *Holder) Donors(off int64) (nodes []string) {
+func (h *Primary) Donors(off int64) (nodes []string) {
 	if b := off / BlockSize; h.ended != nil || h.donors.used[b/64]&(1<<(b%64)) != 0 {
 		return nil
 	}
@@ -61,7 +61,7 @@ var errSalvaged = errors.New("a block was salvaged from another replica, which t
 
 // Salvaged: the primary has rewritten the block at an offset from a donor. Any other replica may have
 // another version of it.
-func (h *Holder) Salvaged(now time.Duration, donor string, off int64) {
+func (h *Primary) Salvaged(now time.Duration, donor string, off int64) {
 	h.clock(now)
 	block := &pending{Op: Op{Off: off, Length: BlockSize}}
 	h.mark(h.marks, block)
@@ -75,7 +75,7 @@ func (h *Holder) Salvaged(now time.Duration, donor string, off int64) {
 		}
 	}
 	all := h.donors.copies
-	if i := slices.IndexFunc(all, func(c Copy) bool { return c.Node == donor }); i > 0 {
+	if i := slices.IndexFunc(all, func(c Replica) bool { return c.Node == donor }); i > 0 {
 		all[0], all[i] = all[i], all[0] // the next block does not wait for a node that is down
 	}
 	h.step()

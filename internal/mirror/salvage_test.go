@@ -13,10 +13,10 @@ import (
 func TestSalvageRestartsOtherResyncs(t *testing.T) {
 	r := mirror.Record{Mirror: "m", Size: 64 * region}
 	for _, node := range []string{"n1", "n2", "n3"} {
-		r.Copies = append(r.Copies, mirror.Copy{Node: node, ID: node, Good: true})
+		r.Copies = append(r.Copies, mirror.Replica{Node: node, ID: node, Good: true})
 	}
 	g := mirror.Geometry{Size: r.Size, Region: region}
-	h, err := mirror.NewHolder(0, mirror.Options{Node: "n1", Record: r, Geometry: g, Until: time.Hour})
+	h, err := mirror.NewPrimary(0, mirror.Options{Node: "n1", Record: r, Geometry: g, Until: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +29,7 @@ func TestSalvageRestartsOtherResyncs(t *testing.T) {
 		t.Fatalf("it disconnects %v", got)
 	}
 	h.Connected(0, "n3", mirror.Welcome{})
-	if sends := h.Effects().Sends; len(sends) != 1 || sends[0].Op.Kind != mirror.Fill || sends[0].Op.Off != 5*region {
+	if sends := h.Effects().Sends; len(sends) != 1 || sends[0].Op.Kind != mirror.Resync || sends[0].Op.Off != 5*region {
 		t.Errorf("it sends %+v", sends)
 	}
 }

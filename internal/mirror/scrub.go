@@ -32,7 +32,7 @@ type check struct {
 	done      bool
 }
 
-func (h *Holder) newScrub(v Verify) *scrub {
+func (h *Primary) newScrub(v Verify) *scrub {
 	s := &scrub{Verify: v, streams: newStreams("")}
 	s.speed.begin(h.now, v.Next)
 	return s
@@ -46,7 +46,7 @@ func (s *scrub) interrupt() {
 }
 
 // scrubWaits says why no scrub can run; empty: one can.
-func (h *Holder) scrubWaits() string {
+func (h *Primary) scrubWaits() string {
 	for _, p := range h.peers {
 		switch {
 		case h.record.Of(p.node) == nil:
@@ -62,7 +62,7 @@ func (h *Holder) scrubWaits() string {
 }
 
 // scrub keeps the window of the running scrub full.
-func (h *Holder) scrub() {
+func (h *Primary) scrub() {
 	s := h.fresh
 	if !s.Running() {
 		s = h.verify
@@ -95,7 +95,7 @@ func (h *Holder) scrub() {
 }
 
 // collect counts the checks that are done, in order, so that one that is repeated is not counted twice.
-func (h *Holder) collect(s *scrub) {
+func (h *Primary) collect(s *scrub) {
 	for ; len(s.checks) > 0 && s.checks[0].done; s.checks = s.checks[1:] {
 		c := s.checks[0]
 		left := int64(0)
@@ -125,7 +125,7 @@ func (s *scrub) report(r Range) {
 }
 
 // current reports whether a check is still wanted, and every replica has taken part in it.
-func (h *Holder) current(s *scrub, c *check) bool {
+func (h *Primary) current(s *scrub, c *check) bool {
 	if h.scrubWaits() != "" {
 		s.interrupt()
 	}
@@ -133,7 +133,7 @@ func (h *Holder) current(s *scrub, c *check) bool {
 }
 
 // check compares a piece, repairs what it can, and compares again.
-func (h *Holder) check(s *scrub, c *check) {
+func (h *Primary) check(s *scrub, c *check) {
 	op := &pending{Op: Op{Kind: Compare, Off: c.Off, Length: c.Length}}
 	h.enqueuePaced(&c.streams.comparing, op, c.Length/compareDiscount, func() {
 		if !h.current(s, c) {
@@ -165,7 +165,7 @@ func (h *Holder) check(s *scrub, c *check) {
 type verdict struct{ right, wrong copies }
 
 // judge takes the checksums of a piece, and the number of a block in it. A replica that cannot read has no vote.
-func (h *Holder) judge(s *scrub, sums map[*peer][]Sum, block int) (v verdict) {
+func (h *Primary) judge(s *scrub, sums map[*peer][]Sum, block int) (v verdict) {
 	var all, kept copies
 	for _, p := range h.peers {
 		c := h.record.Of(p.node)
@@ -196,9 +196,9 @@ func (h *Holder) judge(s *scrub, sums map[*peer][]Sum, block int) (v verdict) {
 }
 
 // repairOf rewrites a range on the primary if it is wrong there, and otherwise on the replicas where it is.
-func (h *Holder) repairOf(r Range, v verdict, readable bool) pending {
+func (h *Primary) repairOf(r Range, v verdict, readable bool) pending {
 	if v.wrong&h.own.bit() == 0 {
-		return pending{Op: Op{Kind: Fill, Off: r.Off, Length: r.Length, Durable: true}, only: v.wrong}
+		return pending{Op: Op{Kind: Resync, Off: r.Off, Length: r.Length, Durable: true}, only: v.wrong}
 	}
 	p := pending{Op: Op{Kind: Repair, Off: r.Off, Length: r.Length, Mismatch: readable}, only: h.own.bit()}
 	for _, c := range h.peers {
@@ -210,7 +210,7 @@ func (h *Holder) repairOf(r Range, v verdict, readable bool) pending {
 }
 
 // beginRepairs begins as many repairs as their window allows. After the last one of a piece, it is compared again.
-func (h *Holder) beginRepairs(s *scrub) {
+func (h *Primary) beginRepairs(s *scrub) {
 	for _, c := range s.checks {
 		for len(c.repairs) > 0 {
 			cost := h.grant(&c.streams.copying)

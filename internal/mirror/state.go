@@ -2,8 +2,11 @@ package mirror
 
 import "time"
 
-// CopyState is how a copy is, for people.
-type CopyState struct {
+// Copy is the name under which ReplicaState embeds Replica. Gob carries it as a field name, so it must stay.
+type Copy = Replica
+
+// ReplicaState is the state of a replica as the primary sees it.
+type ReplicaState struct {
 	Copy
 	Connected bool
 	Joining   bool // it is in a resync
@@ -16,15 +19,15 @@ type CopyState struct {
 	Unreadable                string        // of the primary's own replica: the last read error that could not be repaired
 }
 
-// Copies tells how each copy is.
-func (h *Holder) Copies(now time.Duration) []CopyState {
-	states := make([]CopyState, 0, len(h.peers))
+// Replicas tells how each copy is.
+func (h *Primary) Replicas(now time.Duration) []ReplicaState {
+	states := make([]ReplicaState, 0, len(h.peers))
 	for _, p := range h.peers {
 		c := h.record.Of(p.node)
 		if c == nil { // it was removed
 			continue
 		}
-		s := CopyState{Copy: *c, Connected: p.connected}
+		s := ReplicaState{Copy: *c, Connected: p.connected}
 		if p.why != nil && !p.good {
 			s.Problem = p.why.Error()
 		}

@@ -13,22 +13,22 @@ const region = 1 << 20
 // disk is one on n1 and n2, of which the copies answer when the test has them answer.
 type disk struct {
 	*testing.T
-	*mirror.Holder
+	*mirror.Primary
 	now  time.Duration
 	sent map[string][]mirror.Op
 }
 
 func newDisk(t *testing.T) *disk {
-	r := mirror.Record{Mirror: "m", Size: 64 * region, Clean: true, Copies: []mirror.Copy{{Node: "n1", ID: "a", Good: true}, {Node: "n2", ID: "b", Good: true}}}
+	r := mirror.Record{Mirror: "m", Size: 64 * region, Clean: true, Copies: []mirror.Replica{{Node: "n1", ID: "a", Good: true}, {Node: "n2", ID: "b", Good: true}}}
 	g, err := mirror.NewGeometry(r.Size, 64)
 	if err != nil {
 		t.Fatal(err)
 	}
-	h, err := mirror.NewHolder(0, mirror.Options{Node: "n1", Record: r, Geometry: g, Marks: mirror.NewMarks(64), Until: time.Hour, Wall: time.Unix(1000, 0)})
+	h, err := mirror.NewPrimary(0, mirror.Options{Node: "n1", Record: r, Geometry: g, Marks: mirror.NewDirtyBitmap(64), Until: time.Hour, Wall: time.Unix(1000, 0)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := &disk{T: t, Holder: h, sent: map[string][]mirror.Op{}}
+	d := &disk{T: t, Primary: h, sent: map[string][]mirror.Op{}}
 	d.Recorded(0)
 	return d
 }
@@ -76,14 +76,14 @@ func (d *disk) wait(total time.Duration) {
 	}
 }
 
-func (d *disk) other() mirror.CopyState { return d.Copies(d.now)[1] }
+func (d *disk) other() mirror.ReplicaState { return d.Replicas(d.now)[1] }
 
 // TestMarksOfOthersEnd: a new copy is marked everywhere. If that stayed, it would get the whole disk
 // again after each absence.
 func TestMarksOfOthersEnd(t *testing.T) {
 	d := newDisk(t)
 	d.Connected(d.now, "n2", mirror.Welcome{Marks: mirror.All(64)})
-	d.now = d.Holder.Deadline()
+	d.now = d.Primary.Deadline()
 	d.Tick(d.now)
 	d.answer("n1", 1)
 	d.answer("n2", 1)
@@ -100,10 +100,10 @@ func TestMarksOfOthersEnd(t *testing.T) {
 // does. With none on the list the disk would start nowhere, though both have everything.
 func TestLastGoodCopyStays(t *testing.T) {
 	d := newDisk(t)
-	d.Connected(d.now, "n2", mirror.Welcome{Marks: mirror.NewMarks(64)})
+	d.Connected(d.now, "n2", mirror.Welcome{Marks: mirror.NewDirtyBitmap(64)})
 	d.Edit(d.now, func(r *mirror.Record) { _ = r.Add("n3", "c", false) })
 	d.ReadFailed(d.now, io.ErrUnexpectedEOF)
-	d.Connected(d.now, "n2", mirror.Welcome{Marks: mirror.NewMarks(64), Forgot: true})
+	d.Connected(d.now, "n2", mirror.Welcome{Marks: mirror.NewDirtyBitmap(64), Forgot: true})
 	d.Recorded(d.now)
 	d.Recorded(d.now)
 	if r := d.Record(); r.MayStart("n2") != nil || d.Ended() == nil {
@@ -114,15 +114,15 @@ func TestLastGoodCopyStays(t *testing.T) {
 // TestMarksBeyondTheEnd: the last word of the marks has room for regions that the disk does not have. A
 // damaged header, or another node, may set them.
 func TestMarksBeyondTheEnd(t *testing.T) {
-	r := mirror.Record{Copies: []mirror.Copy{{Node: "n1", Good: true}, {Node: "n2"}}}
-	h, err := mirror.NewHolder(0, mirror.Options{Node: "n1", Record: r, Geometry: mirror.Geometry{Size: 8 * region, Region: region}, Until: time.Hour})
+	r := mirror.Record{Copies: []mirror.Replica{{Node: "n1", Good: true}, {Node: "n2"}}}
+	h, err := mirror.NewPrimary(0, mirror.Options{Node: "n1", Record: r, Geometry: mirror.Geometry{Size: 8 * region, Region: region}, Until: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}
 	h.Recorded(0)
-	h.Connected(0, "n2", mirror.Welcome{Marks: mirror.Marks{1 << 40}})
+	h.Connected(0, "n2", mirror.Welcome{Marks: mirror.DirtyBitmap{1 << 40}})
 	h.Recorded(0)
-	if sends := h.Effects().Sends; len(sends) != 1 || sends[0].Op.Kind != mirror.Equal {
+	if sends := h.Effects().Sends; len(sends) != 1 || sends[0].Op.Kind != mirror.ResyncDone {
 		t.Errorf("nothing is to be copied, and it sends %+v", sends)
 	}
 }
@@ -131,11 +131,11 @@ func TestMarksBeyondTheEnd(t *testing.T) {
 func TestMixedIsRecorded(t *testing.T) {
 	d := newDisk(t)
 	mixed := func() bool { return d.Record().Copies[1].Mixed }
-	d.Connected(d.now, "n2", mirror.Welcome{Marks: mirror.NewMarks(64), Forgot: true})
+	d.Connected(d.now, "n2", mirror.Welcome{Marks: mirror.NewDirtyBitmap(64), Forgot: true})
 	if d.Recorded(d.now); mixed() {
 		t.Error("a copy is mixed that is only out of date")
 	}
-	d.Connected(d.now, "n2", mirror.Welcome{Marks: mirror.NewMarks(64), Forgot: true})
+	d.Connected(d.now, "n2", mirror.Welcome{Marks: mirror.NewDirtyBitmap(64), Forgot: true})
 	if d.write(1); len(d.sent["n2"]) > 0 {
 		t.Fatalf("before the voters know, it gets %+v", d.sent["n2"])
 	}
@@ -146,7 +146,7 @@ func TestMixedIsRecorded(t *testing.T) {
 		t.Error("it was interrupted, and the voters do not know")
 	}
 	d.Effects()
-	d.Connected(d.now, "n2", mirror.Welcome{Marks: mirror.NewMarks(64), Forgot: true})
+	d.Connected(d.now, "n2", mirror.Welcome{Marks: mirror.NewDirtyBitmap(64), Forgot: true})
 	d.drain("n2")
 	if d.Recorded(d.now); mixed() || !d.other().Good {
 		t.Errorf("it has caught up: %+v", d.other())
@@ -157,11 +157,11 @@ func TestMixedIsRecorded(t *testing.T) {
 func TestGenerationBeforeClear(t *testing.T) {
 	d := newDisk(t)
 	d.Connected(d.now, "n2", mirror.Welcome{Marks: mirror.All(64), Extended: true, Generation: 7})
-	d.now = d.Holder.Deadline()
+	d.now = d.Primary.Deadline()
 	d.Tick(d.now)
 	d.answer("n1", 1)
 	d.answer("n2", 1)
-	if sends, r := d.Effects().Sends, d.Asked(); len(sends) > 0 || r == nil || r.Of("n2").Generation != 8 {
+	if sends, r := d.Effects().Sends, d.Proposed(); len(sends) > 0 || r == nil || r.Of("n2").Generation != 8 {
 		t.Fatalf("it sends %+v, and asks for %+v", sends, r)
 	}
 	d.Recorded(d.now)
@@ -204,7 +204,7 @@ func TestOverwriteIsUsedUp(t *testing.T) {
 // TestUnreadablePieceKeepsTargetOut: a replica that lacks a piece would return old data there.
 func TestUnreadablePieceKeepsTargetOut(t *testing.T) {
 	d := newDisk(t)
-	marks := mirror.NewMarks(64)
+	marks := mirror.NewDirtyBitmap(64)
 	marks.Set(3)
 	d.Connected(d.now, "n2", mirror.Welcome{Forgot: true})
 	d.Recorded(d.now)
@@ -215,18 +215,18 @@ func TestUnreadablePieceKeepsTargetOut(t *testing.T) {
 	d.sent["n2"] = d.sent["n2"][1:]
 	d.drain("n2")
 	d.wait(15 * time.Second) // a disk takes its time with a bad sector
-	d.FillRead(d.now, "n2", fill.Number, 0, io.ErrUnexpectedEOF)
+	d.ResyncRead(d.now, "n2", fill.Number, 0, io.ErrUnexpectedEOF)
 	repair := d.Effects().Sends[0].Op
 	if repair.Kind != mirror.Repair || repair.Sources != nil {
 		t.Fatalf("it goes on with %+v", repair)
 	}
 	d.wait(4 * time.Second)
 	d.Done(d.now, "n1", repair.Number, io.ErrUnexpectedEOF)
-	if sends := d.Effects().Sends; len(sends) > 0 || d.Ended() != nil || d.Asked() != nil {
+	if sends := d.Effects().Sends; len(sends) > 0 || d.Ended() != nil || d.Proposed() != nil {
 		t.Errorf("it sends %+v, and has ended with %v", sends, d.Ended())
 	}
 	d.wait(2 * time.Second)
-	if d.collect(); len(d.sent["n2"]) == 0 || d.sent["n2"][len(d.sent["n2"])-1].Kind != mirror.Fill {
+	if d.collect(); len(d.sent["n2"]) == 0 || d.sent["n2"][len(d.sent["n2"])-1].Kind != mirror.Resync {
 		t.Errorf("it does not try again: %+v", d.sent["n2"])
 	}
 }

@@ -10,13 +10,13 @@ const sweepEvery = 20 * time.Second
 // a new primary continues with the marks that are left.
 type sweep struct {
 	due      time.Duration
-	running  bool   // it waits for the replicas or the voters
-	flushed  copies // that flush for it, and have stayed since
-	clearing Marks  // what it clears when the voters have the new generation; nil: it is not that far
+	running  bool        // it waits for the replicas or the voters
+	flushed  copies      // that flush for it, and have stayed since
+	clearing DirtyBitmap // what it clears when the voters have the new generation; nil: it is not that far
 }
 
 // beginSweep finds the marks that can go once the replicas have flushed.
-func (h *Holder) beginSweep() {
+func (h *Primary) beginSweep() {
 	if h.sweep.running || h.leaving != staying {
 		return
 	}
@@ -49,7 +49,7 @@ func (h *Holder) beginSweep() {
 
 // keepForAbsent takes the primary's marks out of a set if a replica has no part in the sweep. Whatever else that
 // replica lacks is in its own dirty bitmap, which is all set while it is new.
-func (h *Holder) keepForAbsent(old Marks) {
+func (h *Primary) keepForAbsent(old DirtyBitmap) {
 	for _, p := range h.peers {
 		if c := h.record.Of(p.node); c != nil && !c.New && (h.sweep.flushed&p.bit() == 0 || p.gone) {
 			old.Remove(h.marks)
@@ -58,7 +58,7 @@ func (h *Holder) keepForAbsent(old Marks) {
 }
 
 // endSweep clears the marks, as soon as the voters have the generation that the sweep has raised.
-func (h *Holder) endSweep() {
+func (h *Primary) endSweep() {
 	old := h.sweep.clearing
 	if old == nil || h.asked != nil || h.ended != nil {
 		return
@@ -84,4 +84,4 @@ func (h *Holder) endSweep() {
 	}
 }
 
-func (h *Holder) mark(m Marks, p *pending) { m.SetRange(h.geometry.Touched(p.Off, p.Length)) }
+func (h *Primary) mark(m DirtyBitmap, p *pending) { m.SetRange(h.geometry.Touched(p.Off, p.Length)) }

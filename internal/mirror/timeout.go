@@ -23,13 +23,13 @@ type Settings struct {
 }
 
 // Configure takes new settings.
-func (h *Holder) Configure(s Settings) {
+func (h *Primary) Configure(s Settings) {
 	s.Timeout = cmp.Or(s.Timeout, DefaultTimeout)
 	h.settings = s
 }
 
 // clock sets the time. While this process stood still nobody was silent: their answers wait for it.
-func (h *Holder) clock(now time.Duration) {
+func (h *Primary) clock(now time.Duration) {
 	if pause := now - h.now; pause >= slept {
 		for _, p := range h.open {
 			if p.at += pause; p.first != 0 {
@@ -41,7 +41,7 @@ func (h *Holder) clock(now time.Duration) {
 }
 
 // expire gives up the replicas that have not answered an op in time.
-func (h *Holder) expire(p *pending) {
+func (h *Primary) expire(p *pending) {
 	for _, c := range h.peers {
 		if p.left&h.needed()&c.bit() == 0 || c.gone {
 			continue
@@ -61,7 +61,7 @@ func (h *Holder) expire(p *pending) {
 	}
 }
 
-func (h *Holder) patience(c *peer, p *pending) time.Duration {
+func (h *Primary) patience(c *peer, p *pending) time.Duration {
 	if c == h.own || c.connected && p.Kind == Zero && p.Length > MaxPiece {
 		return max(hanging, h.settings.Timeout)
 	}

@@ -125,7 +125,7 @@ type VerifyState struct {
 }
 
 // VerifyState tells how the running or the last verification is.
-func (h *Holder) VerifyState(now time.Duration) VerifyState {
+func (h *Primary) VerifyState(now time.Duration) VerifyState {
 	s := h.verify
 	state := VerifyState{Verify: s.Verify, Ranges: append([]Range(nil), s.ranges...)}
 	if !s.Running() {
@@ -141,7 +141,7 @@ func (h *Holder) VerifyState(now time.Duration) VerifyState {
 }
 
 // schedule begins a verification when one is due.
-func (h *Holder) schedule() {
+func (h *Primary) schedule() {
 	now, every, s := h.wall.Add(h.now), h.settings.VerifyEvery, h.verify
 	switch began := time.Unix(s.Began, 0); {
 	case every == 0 || s.Running() || h.leaving != staying:
@@ -155,7 +155,7 @@ func (h *Holder) schedule() {
 
 // proposeScrubs adds the progress of the scrubs to a record, unless an operator has changed it. It reports
 // whether that is a change.
-func (h *Holder) proposeScrubs(next *Record) (changed bool) {
+func (h *Primary) proposeScrubs(next *Record) (changed bool) {
 	if s := h.verify; next.Verify != h.record.Verify {
 		if s.stop(); h.record.Verify.Running() && !next.Verify.Running() && next.Verify.Began == s.Began { // It is cancelled.
 			s.interrupt()

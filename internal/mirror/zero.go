@@ -36,13 +36,13 @@ func (s zeroStep) end(off int64) int64 { return off - off%s.size() + s.size() }
 
 // zeros are the regions that are known to read as zeros. A resync does not read them, and zeroing them again
 // is free, so a long request makes progress even if the kernel times it out and repeats it.
-type zeros struct{ holes, allocated Marks }
+type zeros struct{ holes, allocated DirtyBitmap }
 
 var errWritten = errors.New("the range was written to")
 
 func (z *zeros) has(i int) bool { return z.holes.Has(i) || z.allocated.Has(i) }
 
-func (z *zeros) of(allocate bool) Marks {
+func (z *zeros) of(allocate bool) DirtyBitmap {
 	if allocate {
 		return z.allocated
 	}
@@ -91,7 +91,7 @@ func (z *zeroing) pace(allocate bool) *zeroPace {
 }
 
 // Zero begins to make a range read as zeros on every replica. Without allocate a thin device frees its space.
-func (h *Holder) Zero(now time.Duration, request uint64, off, length int64, allocate, durable bool) {
+func (h *Primary) Zero(now time.Duration, request uint64, off, length int64, allocate, durable bool) {
 	if h.admit(now, request) {
 		h.donors.use(off, length) // also where nothing is left to do
 		h.zeroing.requests = append(h.zeroing.requests, &zeroRequest{id: request, next: off, end: off + length, allocate: allocate, durable: durable})
@@ -100,7 +100,7 @@ func (h *Holder) Zero(now time.Duration, request uint64, off, length int64, allo
 }
 
 // zero begins the next pieces, and answers the requests that have none left.
-func (h *Holder) zero() {
+func (h *Primary) zero() {
 	z := &h.zeroing
 	var served []*zeroRequest
 	waiting := z.requests
@@ -124,7 +124,7 @@ func (h *Holder) zero() {
 	z.requests = append(z.requests, served...)
 }
 
-func (h *Holder) zeroPiece(r *zeroRequest) {
+func (h *Primary) zeroPiece(r *zeroRequest) {
 	z, needed := h.zeroing.pace(r.allocate), h.needed()
 	for _, c := range h.peers {
 		// An older version is sent the zeros as a write.

@@ -23,11 +23,11 @@ type Alarm struct {
 func (a *Alarm) Name() string {
 	switch {
 	case a.Service != "":
-		return a.Code.Word() + " " + a.Service
+		return a.Code.LogName() + " " + a.Service
 	case a.Node != 0:
-		return a.Code.Word() + " " + a.Node.String()
+		return a.Code.LogName() + " " + a.Node.String()
 	}
-	return a.Code.Word()
+	return a.Code.LogName()
 }
 
 func (a Alarm) compare(b Alarm) int {

@@ -1,15 +1,15 @@
 package node
 
-// Copy is a level: whether this node has everything of a mirrored disk. It does until it is told that
+// ReplicaStatus is a level: whether this node has everything of a mirrored disk. It does until it is told that
 // it does not.
-type Copy struct {
+type ReplicaStatus struct {
 	Service string
 	Lacks   string // what its copy waits for; empty: nothing
 }
 
-func (Copy) isInput() {}
+func (ReplicaStatus) isInput() {}
 
-func (n *Node) stepCopy(in Copy) {
+func (n *Node) stepCopy(in ReplicaStatus) {
 	i := n.instances[in.Service]
 	if i == nil || i.lacks == in.Lacks {
 		return

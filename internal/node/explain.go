@@ -16,7 +16,7 @@ type Explanation struct {
 	Unit       service.Unit
 	Intent     discovery.Intent
 	MoveSpent  bool
-	Candidates []Standing // best first
+	Candidates []RankedCandidate // best first
 	// Blocked: what must be released before anybody else may start; "" if nothing.
 	Blocked string
 	// Here: why this node does not start the unit now; "" if it runs it or may.
@@ -27,8 +27,8 @@ type Explanation struct {
 	Members    []MemberView
 }
 
-// Standing is the place of one node.
-type Standing struct {
+// RankedCandidate is the place of one node.
+type RankedCandidate struct {
 	selection.Candidate
 	// Against is the rule by which the node before it is better; RuleEligible for the first.
 	Against selection.Rule
@@ -51,7 +51,7 @@ func (n *Node) Explain(now Now, key service.Unit) (Explanation, bool) {
 	v := &u.view
 	e := Explanation{Unit: key, Intent: u.intent, MoveSpent: u.moveOver(), Blocked: u.startBlocked()}
 	for k := range v.order {
-		s := Standing{Candidate: v.order[k]}
+		s := RankedCandidate{Candidate: v.order[k]}
 		if k > 0 {
 			_, s.Against = selection.Compare(&v.order[k-1], &v.order[k])
 		}

@@ -123,7 +123,7 @@ func (n *Node) take(in Input) {
 		n.stepQuorum(in)
 	case Attributes:
 		n.stepAttributes(in)
-	case Copy:
+	case ReplicaStatus:
 		n.stepCopy(in)
 	case Weight:
 		n.stepWeight(in)

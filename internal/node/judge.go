@@ -23,7 +23,7 @@ func (n *Node) judge(u *unit) {
 	v.unit.Critical, v.unit.Intent, v.unit.Reference = n.critical(u, v.unit.Critical[:0]), u.intent, selection.Reference(v.facts)
 	for i := range v.facts {
 		f := &v.facts[i]
-		c := selection.Judge(&v.unit, f)
+		c := selection.Evaluate(&v.unit, f)
 		v.maxClaim = max(v.maxClaim, c.Claim)
 		if f.Node != n.opt.RouterID && startedIn(f.Members) {
 			v.rival = max(v.rival, c.Claim)

@@ -36,7 +36,7 @@ func TestLasting(t *testing.T) {
 			for l := range strings.SplitSeq(c[0]+";state;alarms n1", ";") {
 				switch l {
 				case "lacks":
-					w.hosts["n1"].step(node.Copy{Service: "web", Lacks: "waits for n2"})
+					w.hosts["n1"].step(node.ReplicaStatus{Service: "web", Lacks: "waits for n2"})
 					continue
 				case "state":
 					t.Log(out.String())

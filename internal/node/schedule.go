@@ -13,8 +13,8 @@ import (
 // at without any fact.
 type schedule struct {
 	due    []*unit
-	taken  []*unit                                 // by the last take: their memory is used again
-	timers *timerheap.Agenda[*unit, time.Duration] // nil: this node itself
+	taken  []*unit                               // by the last take: their memory is used again
+	timers *timerheap.Heap[*unit, time.Duration] // nil: this node itself
 	// unsettled names the units that are left alone until a time, as they did not settle.
 	unsettled      string
 	unsettledUntil time.Duration
@@ -79,7 +79,7 @@ func (n *Node) disputed() []*instance {
 // wakeAt has a unit, or this node itself (nil), looked at again at t, if that is still to come.
 func (n *Node) wakeAt(u *unit, t time.Duration) {
 	if n.now.Boot < t && t < never {
-		n.schedule.timers.Sooner(u, t)
+		n.schedule.timers.SetIfEarlier(u, t)
 	}
 }
 

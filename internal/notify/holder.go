@@ -72,7 +72,7 @@ func decisive(s *api.Snapshot) map[service.Unit][]*api.Service {
 // while none of them starts or stops.
 func holderOf(members []*api.Service) (on routerid.ID, ok bool) {
 	for _, svc := range members {
-		if slices.ContainsFunc(svc.Between(), func(i *api.Instance) bool { return i.Hold != api.Released }) {
+		if slices.ContainsFunc(svc.InTransition(), func(i *api.Instance) bool { return i.Hold != api.Released }) {
 			return 0, false
 		}
 		for _, i := range svc.Running() {

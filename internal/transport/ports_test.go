@@ -164,7 +164,7 @@ func newNode(t *testing.T) *node {
 	n.await(func() bool { return voter.Binding().Address.IsValid() })
 
 	n.mirrors = porttest.Reserve(t)
-	replicas := server.NewListener(n.store, func(_, node string) (*server.Copy, error) { return n.replica(filepath.Join(state, node)), nil }, log)
+	replicas := server.NewListener(n.store, func(_, node string) (*server.Replica, error) { return n.replica(filepath.Join(state, node)), nil }, log)
 	n.running.Go(func() { replicas.Run(ctx, n.mirrors) })
 	n.await(func() bool { return replicas.Binding().Address.IsValid() })
 
@@ -172,7 +172,7 @@ func newNode(t *testing.T) *node {
 	n.peers = porttest.Reserve(t)
 	medium := direct.New(direct.Options{
 		Cluster: "shop", Self: direct.Peer{Name: "n1", ID: 1, Address: n.peers}, Others: []direct.Peer{{Name: "n2", ID: 2, Address: n2}},
-		Heartbeat: time.Second, Identity: n.store, Papers: http.HandlerFunc(n.store.ServeLists), Guests: n.enrolling.Load, Log: log,
+		Heartbeat: time.Second, Identity: n.store, PKIHandler: http.HandlerFunc(n.store.ServeCRLs), Guests: n.enrolling.Load, Log: log,
 		Gateway: func(func(netip.Addr)) (direct.Gateway, error) { return noGateway{}, nil }, Fault: func(_, _ string) {},
 	})
 	var up atomic.Bool
@@ -210,12 +210,12 @@ func (n *node) listen(serve func(net.Conn)) netip.AddrPort {
 }
 
 // replica makes one for each client, since a replica takes one connection at a time.
-func (n *node) replica(path string) *server.Copy {
+func (n *node) replica(path string) *server.Replica {
 	check(errors.Join(os.WriteFile(path, nil, 0o600), os.Truncate(path, 9<<20)))
 	check(disk.Create(path, mirror.Head{Mirror: "m", ID: "c", Geometry: must(disk.Plan(8 << 20))}, false))
 	d := must(disk.Open(path))
 	n.t.Cleanup(func() { d.Close() })
-	return server.NewCopy(d, "boot", func(uint64) {})
+	return server.NewReplica(d, "boot", func(uint64) {})
 }
 
 // changeTrust shows the renewed certificates, revokes the doomed ones and removes the retired CA.
@@ -298,10 +298,10 @@ type request struct {
 
 func (n *node) requests() []request {
 	frame := func(b []byte) []byte { return append(binary.BigEndian.AppendUint32(nil, uint32(len(b))), b...) }
-	vote := func(k lease.Kind) []byte { return frame((&lease.Question{Kind: k}).Encode(nil)) }
+	vote := func(k lease.Kind) []byte { return frame((&lease.Request{Kind: k}).Encode(nil)) }
 	anything := func(r *bufio.Reader) error { _, err := r.ReadByte(); return err }
 	hello := func(r *bufio.Reader) error { _, err := peers.ReadHello(r); return err }
-	get := []byte("GET " + identity.ListPath + " HTTP/1.1\r\nHost: n1\r\n\r\n")
+	get := []byte("GET " + identity.CRLPath + " HTTP/1.1\r\nHost: n1\r\n\r\n")
 	page := func(r *bufio.Reader) error { _, err := http.ReadResponse(r, nil); return err }
 	return []request{
 		{"vote port, read", n.votes, votes.Protocol, vote(lease.Read), anything, false},

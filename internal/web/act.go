@@ -116,16 +116,16 @@ func (s *Server) doAt(v *visit, d *actData, r api.Request) (api.Reply, error) {
 		return api.Reply{}, &api.Refusal{Rule: "no-console", Text: "this command must be run on " + d.At.Title() + ", which has no console", Advice: "there: " + d.Command}
 	}
 	reply, err := s.carry(v, d.At, r)
-	_, untold := client.Post[struct{}](v.ctx, s.srrd, "console/carried", console.Carried{Node: d.At.Title(), What: r.Words(), Service: r.Service, Result: api.ResultOf(&reply, err)})
+	_, untold := client.Post[struct{}](v.ctx, s.srrd, "console/carried", console.ForwardedCommand{Node: d.At.Title(), What: r.CommandLine(), Service: r.Service, Result: api.ResultOf(&reply, err)})
 	if untold != nil {
-		s.log.Error("a request to another node could not be recorded", "node", d.At.Title(), "what", r.Words(), "err", untold)
+		s.log.Error("a request to another node could not be recorded", "node", d.At.Title(), "what", r.CommandLine(), "err", untold)
 	}
 	return reply, err
 }
 
 func (s *Server) actPage(v *visit, r api.Request, at string) (*actData, error) {
 	d := &actData{
-		Verb: verbTexts[r.Verb], Request: r, Hours: v.r.FormValue("hours"), Command: "srrctl " + r.Words(), Token: s.token(v.user),
+		Verb: verbTexts[r.Verb], Request: r, Hours: v.r.FormValue("hours"), Command: "srrctl " + r.CommandLine(), Token: s.token(v.user),
 		Back: "/services", TakesReason: true, Foreseeable: r.Verb != api.ReloadConfig && r.Verb != api.Forget && hasOSPF(&v.snap),
 	}
 	if at != "" {
@@ -190,7 +190,7 @@ func (s *Server) actOnUnit(v *visit, d *actData) error {
 			d.Targets = targets(&v.snap, u, d.Request.Node)
 			if r := d.Request; r.Node == "" && len(d.Targets) > 0 { // as the form has it
 				r.Node = d.Targets[0].Title
-				d.Command = "srrctl " + r.Words()
+				d.Command = "srrctl " + r.CommandLine()
 			}
 		}
 	}

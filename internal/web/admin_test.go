@@ -67,7 +67,7 @@ type adminSite struct {
 
 func newAdminSite(t *testing.T) *adminSite {
 	s := &adminSite{site: newSite(t), council: &fakeCouncil{}}
-	s.back.API.Govern(s.council)
+	s.back.API.SetQuorumAdmin(s.council)
 	s.client = s.as("administrator")
 	return s
 }

@@ -52,7 +52,7 @@ func shareOf(s *api.ServedShare) shareView {
 		Whole: seen > time.Duration(s.Days-1)*24*time.Hour, Seen: spanWord(s.SeenSeconds()), Severity: "off",
 	}
 	if s.Percent != nil && s.Class != nil {
-		w.Percent, w.Class, w.Severity = s.PercentWord(), strconv.Itoa(*s.Class), "ok"
+		w.Percent, w.Class, w.Severity = s.FormatPercent(), strconv.Itoa(*s.Class), "ok"
 		if s.DownSeconds > 0 {
 			w.Severity = "warn"
 		}

@@ -45,7 +45,7 @@ type stage struct {
 	url     string
 	fake    *apitest.Fake
 	server  *Server
-	desk    *login.Desk
+	desk    *login.SessionStore
 	router  *fakeRouter
 	council *fakeCouncil
 	marks   int
@@ -63,12 +63,12 @@ func newStageOf(t *testing.T, snap api.Snapshot, who Identity) *stage {
 	log := slog.New(slog.DiscardHandler)
 	a := api.New(s.fake, s.fake, log)
 	a.Simulate(s.fake)
-	a.Measure(s.fake)
-	a.Describe(s.fake)
-	a.Govern(s.council)
-	s.desk = new(login.Desk)
+	a.SetMeter(s.fake)
+	a.SetHost(s.fake)
+	a.SetQuorumAdmin(s.council)
+	s.desk = new(login.SessionStore)
 	s.server = before(t, console.Options{
-		API: a, Snapshot: s.fake.Snapshot, Surveyor: fakeSurvey{}, Configurator: newFakeFiles(), Identity: who, Desk: s.desk, Router: s.router, Log: log,
+		API: a, Snapshot: s.fake.Snapshot, Surveyor: fakeSurvey{}, Configurator: newFakeFiles(), Identity: who, Sessions: s.desk, Router: s.router, Log: log,
 	}, who)
 	s.url = serve(t, s.server)
 	s.Tab = browsertest.Open(t, s.url, screenshots)
@@ -394,7 +394,7 @@ func TestHiddenPageIsNotWatched(t *testing.T) {
 		return chromedp.Evaluate[chromedp.Void](`Object.defineProperty(document, "hidden", {value: ` + strconv.FormatBool(hidden) + `, configurable: true}); document.dispatchEvent(new Event("visibilitychange")); 0`)
 	}
 	do(s, hide(true))
-	for deadline := time.Now().Add(30 * time.Second); s.server.watchers.Taken() > 0; {
+	for deadline := time.Now().Add(30 * time.Second); s.server.watchers.InUse() > 0; {
 		if time.Now().After(deadline) {
 			t.Fatal("it is watched by nobody who looks")
 		}

@@ -163,18 +163,18 @@ func TestEveryDoor(t *testing.T) {
 	}
 	s := newSite(t)
 	o := s.back
-	o.Identity, o.Lists = store, http.HandlerFunc(store.ServeLists)
+	o.Identity, o.ServeCRLs = store, http.HandlerFunc(store.ServeCRLs)
 	o.Renew = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("renewed")) })
 	s.begin(o)
 	bearer := all["a node"].cert
 	for name, who := range all {
 		t.Run(name, func(t *testing.T) {
-			d := doors{site: s, T: t, pki: p, who: who, revoked: filepath.Join(dirs["n1"], identity.FileLists)}
+			d := doors{site: s, T: t, pki: p, who: who, revoked: filepath.Join(dirs["n1"], identity.FileCRLs)}
 			d.routes("directly", d.client(who.cert), nil)
 			d.routes("brought by a node", d.client(bearer), func(r *http.Request) {
 				r.Header.Set(console.UserHeader, console.ChainOf([]*x509.Certificate{mustParse(t, who.cert.Certificate[0])}))
 			})
-			for path, method := range map[string]string{identity.ListPath: http.MethodGet, identity.RenewPath: http.MethodPost} {
+			for path, method := range map[string]string{identity.CRLPath: http.MethodGet, identity.RenewPath: http.MethodPost} {
 				if status := d.ask(d.client(who.cert), method, path, nil); (status == http.StatusOK) != (who.node != "") {
 					t.Errorf("what is for nodes, %s: %d", path, status)
 				}
@@ -260,7 +260,7 @@ func (d *doors) routes(how string, c *http.Client, change func(*http.Request)) {
 // lists is what a user knows to be revoked.
 func (d *doors) lists() []*x509.RevocationList {
 	d.Helper()
-	lists, err := identity.ReadLists(d.revoked)
+	lists, err := identity.ReadCRLs(d.revoked)
 	if err != nil {
 		d.Fatal(err)
 	}

@@ -59,7 +59,7 @@ func (s *Server) failPage(w http.ResponseWriter, r *http.Request, err error) {
 	case errors.As(err, &known) && known.Kind == api.KindForbidden:
 		status = http.StatusForbidden
 	default:
-		s.log.Warn("a page could not be rendered", "to", api.Cut(r.URL.Path, 64), "err", err)
+		s.log.Warn("a page could not be rendered", "to", api.Truncate(r.URL.Path, 64), "err", err)
 	}
 	s.errorPage(w, r, visitOf(r).user, status, err)
 }

@@ -88,7 +88,7 @@ func (f *forbidden) Error() string {
 // turnAway says why, and writes it down.
 func (s *Server) turnAway(w http.ResponseWriter, r *http.Request, user identity.User, err error) {
 	if tell, untold := s.refusals.Take(time.Now()); tell {
-		s.log.Warn("refused a request to the console", "from", r.RemoteAddr, "to", r.Method+" "+api.Cut(r.URL.Path, 64), "why", api.Cut(err.Error(), 300), "untold", untold)
+		s.log.Warn("refused a request to the console", "from", r.RemoteAddr, "to", r.Method+" "+api.Truncate(r.URL.Path, 64), "why", api.Truncate(err.Error(), 300), "untold", untold)
 	}
 	status := http.StatusForbidden
 	if errors.Is(err, errStranger) {

@@ -251,10 +251,10 @@ func newSiteOf(t *testing.T, ca *authority) *site {
 	log := slog.New(slog.NewTextHandler(s.log, nil))
 	a := api.New(s.fake, s.fake, log)
 	a.Simulate(s.fake)
-	a.Measure(s.fake)
-	a.Describe(s.fake)
-	a.Audit = func(d api.Deed) { _, _ = io.WriteString(s.deeds, d.String()+"\n") }
-	s.begin(console.Options{API: a, Snapshot: s.fake.Snapshot, Surveyor: fakeSurvey{}, Identity: s.ca, Desk: new(login.Desk), Configurator: s.files, Router: s.router, Log: log})
+	a.SetMeter(s.fake)
+	a.SetHost(s.fake)
+	a.Audit = func(d api.AuditEntry) { _, _ = io.WriteString(s.deeds, d.String()+"\n") }
+	s.begin(console.Options{API: a, Snapshot: s.fake.Snapshot, Surveyor: fakeSurvey{}, Identity: s.ca, Sessions: new(login.SessionStore), Configurator: s.files, Router: s.router, Log: log})
 	return s
 }
 
@@ -269,7 +269,7 @@ func (s *site) begin(o console.Options) {
 func before(t testing.TB, o console.Options, who Identity) *Server {
 	t.Helper()
 	back := console.New(o)
-	return New(Options{Srrd: consoletest.Connect(t, back), Snapshot: o.Snapshot, Identity: who, Terms: back.Terms(), Log: o.Log})
+	return New(Options{Srrd: consoletest.Connect(t, back), Snapshot: o.Snapshot, Identity: who, Terms: back.Settings(), Log: o.Log})
 }
 
 // serve serves until the test ends.
@@ -302,7 +302,7 @@ func (s *site) loggedIn(role string) *http.Client {
 	if err != nil {
 		s.Fatal(err)
 	}
-	token, _, err := s.back.Desk.Issue(time.Now(), login.Grant{Name: "anna", Role: r, By: "root", Valid: time.Minute, Lasts: time.Hour})
+	token, _, err := s.back.Sessions.Issue(time.Now(), login.Grant{Name: "anna", Role: r, By: "root", Valid: time.Minute, Lasts: time.Hour})
 	if err != nil {
 		s.Fatal(err)
 	}

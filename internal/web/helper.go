@@ -62,7 +62,7 @@ func Run(ctx context.Context, log *slog.Logger) error {
 		s, err := client.Post[console.Signature](ctx, self, "console/sign", h)
 		return s.Signature, err
 	}
-	terms := follow(ctx, end, client.Stream[console.Terms](ctx, self, "console/terms", nil), func(t *console.Terms) error { return store.Adopt(t.Papers, sign) })
+	terms := follow(ctx, end, client.Stream[console.Settings](ctx, self, "console/terms", nil), func(t *console.Settings) error { return store.Adopt(t.Papers, sign) })
 	changed := make(chan struct{}, 1)
 	newest := follow(ctx, end, self.Watch(ctx), func(*api.Snapshot) error {
 		select {

@@ -119,7 +119,7 @@ func TestLiveShowsNoMoreThanThePage(t *testing.T) {
 func TestWatchersAreBounded(t *testing.T) {
 	s := newSite(t)
 	for k := range maxWatching {
-		s.server.watchers.Take(api.Caller{Name: fmt.Sprint(k)})
+		s.server.watchers.Acquire(api.Caller{Name: fmt.Sprint(k)})
 	}
 	c := s.as("viewer")
 	for _, path := range []string{"/live?view=/", "/v1/watch", "/v1/events?follow=true"} {
@@ -350,7 +350,7 @@ func TestStatusIsCalledOnce(t *testing.T) {
 // says that it is a stream.
 func TestEveryQuestionTakesAPlace(t *testing.T) {
 	s := newSite(t)
-	s.server.watchers, s.server.passing = api.NewPlaces(0), api.NewPlaces(0)
+	s.server.watchers, s.server.passing = api.NewLimiter(0), api.NewLimiter(0)
 	c := s.as("viewer")
 	for _, request := range []string{"HEAD /live?view=/", "HEAD /v1/watch", "HEAD /v1/doctor", "GET /v1/doctor?follow=true"} {
 		method, path, _ := strings.Cut(request, " ")

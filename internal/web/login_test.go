@@ -128,7 +128,7 @@ func TestCertificateGoesBeforeASession(t *testing.T) {
 		t.Fatal(err)
 	}
 	old := first.Jar.Cookies(u)[0]
-	token, _, err := s.back.Desk.Issue(time.Now(), login.Grant{Name: "anna", Role: identity.Viewer, By: "root", Valid: time.Minute, Lasts: time.Hour})
+	token, _, err := s.back.Sessions.Issue(time.Now(), login.Grant{Name: "anna", Role: identity.Viewer, By: "root", Valid: time.Minute, Lasts: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -210,7 +210,7 @@ func TestLoginLeadsNowhereElse(t *testing.T) {
 // TestGuessersWait: after ten wrong tokens of one origin, right ones are refused, too.
 func TestGuessersWait(t *testing.T) {
 	s := newSite(t)
-	token, _, err := s.back.Desk.Issue(time.Now(), login.Grant{Name: "anna", Role: identity.Viewer, Valid: time.Minute, Lasts: time.Hour})
+	token, _, err := s.back.Sessions.Issue(time.Now(), login.Grant{Name: "anna", Role: identity.Viewer, Valid: time.Minute, Lasts: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -34,7 +34,7 @@ func (s *Server) metrics(w http.ResponseWriter, r *http.Request) {
 	verdictMetrics(&e, &snap)
 	instanceMetrics(&e, &snap)
 	s.latestEvents.write(&e)
-	e.one("srr_console_watchers", "gauge", "Streams of the console and the API that are open.", float64(s.watchers.Taken()))
+	e.one("srr_console_watchers", "gauge", "Streams of the console and the API that are open.", float64(s.watchers.InUse()))
 	s.processMetrics(r.Context(), &e)
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
 	_, _ = w.Write(e.b.Bytes()) // a scraper that has gone has its reasons
@@ -81,7 +81,7 @@ func quorumMetrics(e *exposition, q *api.Quorum, now time.Time) {
 	e.one("srr_quorum_reached", "gauge", "Whether this node has quorum; strict services cannot run here without it.", truth(q.Reached))
 	e.one("srr_voters", "gauge", "Voters in the voter set.", float64(len(q.Voters)))
 	e.one("srr_voters_needed", "gauge", "Voters that make a majority.", float64(len(q.Voters)/2+1))
-	e.one("srr_voters_usable", "gauge", "Voters that respond to this node and whose votes count.", float64(q.Answering()))
+	e.one("srr_voters_usable", "gauge", "Voters that respond to this node and whose votes count.", float64(q.Healthy()))
 	e.family("srr_voter_answers", "gauge", "Whether a voter responds to this node and its vote counts.")
 	for i := range q.Voters {
 		e.sample("srr_voter_answers", truth(q.Voters[i].Fault == ""), "voter", q.Voters[i].Name)

@@ -19,7 +19,7 @@ type noAnswer struct {
 
 // unanswered takes a request that changes something for sent, unless srrd says otherwise.
 func unanswered(n *api.Node, changes bool, cause error) *noAnswer {
-	u, told := errors.AsType[*console.Unanswered](cause)
+	u, told := errors.AsType[*console.NoResponseError](cause)
 	return &noAnswer{n.Title(), changes && (!told || u.Sent && !u.Refused), told && u.Refused, cause}
 }
 

@@ -25,7 +25,7 @@ func (u unread) WriteHeader(status int) {
 func TestUnreadAnswersTakeNoPlace(t *testing.T) {
 	h, status := newSite(t).server.handler(), make(chan int)
 	for i := range maxQuestions + 1 {
-		go h.ServeHTTP(unread{status: status, end: t.Context().Done()}, httptest.NewRequestWithContext(t.Context(), http.MethodGet, identity.ListPath, nil))
+		go h.ServeHTTP(unread{status: status, end: t.Context().Done()}, httptest.NewRequestWithContext(t.Context(), http.MethodGet, identity.CRLPath, nil))
 		if got := <-status; got != http.StatusNotFound { // this srrd has no lists
 			t.Errorf("request %d: %d", i, got)
 		}

@@ -123,7 +123,7 @@ var rowOrder = map[string]int{"bad": -4, "warn": -3, "busy": -2, "note": -1}
 func serviceRowOf(svc *api.Service, w api.Where) serviceRow {
 	r := serviceRow{
 		ID: partID("service", svc.Name), Service: svc, Unit: svc.Unit().Name, Class: "ok",
-		Running: svc.Running(), Moving: svc.Between(), Place: string(w.Why),
+		Running: svc.Running(), Moving: svc.InTransition(), Place: string(w.Why),
 	}
 	switch {
 	case w.Runs == api.Running && len(w.On) > 1:

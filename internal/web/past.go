@@ -78,7 +78,7 @@ func (s *Server) pasts(v *visit, d *pastData) []api.Past {
 		begins := answers[i].Begins
 		switch {
 		case errs[i] != nil:
-			d.Unknown = append(d.Unknown, n.Title()+": "+api.Cut(errs[i].Error(), 200))
+			d.Unknown = append(d.Unknown, n.Title()+": "+api.Truncate(errs[i].Error(), 200))
 		case begins.IsZero() || d.At.Before(begins):
 			d.Unknown = append(d.Unknown, n.Title()+": its journal begins later, at "+timestamp(begins))
 			answers[i].States = nil

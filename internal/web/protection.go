@@ -107,9 +107,9 @@ func quorumOf(v *visit) *quorumView {
 	switch {
 	case q.Set == 0:
 		out.Class, out.Word = "bad", "not formed"
-	case !q.Reached, q.Answering() <= len(q.Voters)/2:
+	case !q.Reached, q.Healthy() <= len(q.Voters)/2:
 		out.Class, out.Word = "bad", "lost"
-	case q.Answering() < len(q.Voters):
+	case q.Healthy() < len(q.Voters):
 		out.Class, out.Word = "warn", "degraded"
 	}
 	for i := range q.Voters {

@@ -45,7 +45,7 @@ func healthy(s api.Snapshot) api.Snapshot {
 	for k := range s.Quorum.Voters {
 		s.Quorum.Voters[k].Stops = nil
 	}
-	s.Quorum.Weigh()
+	s.Quorum.AssessLoss()
 	return s
 }
 

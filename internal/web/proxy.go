@@ -139,7 +139,7 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
 	case v.user.Node != "":
 		err = errors.New("a forwarded request is not forwarded again")
 	case needs == identity.Nobody:
-		err = fmt.Errorf("no path %q of the API: %w", api.Cut(path, 64), api.ErrNotFound)
+		err = fmt.Errorf("no path %q of the API: %w", api.Truncate(path, 64), api.ErrNotFound)
 	case v.user.Role < needs:
 		s.turnAway(w, r, v.user, &forbidden{v.user, needs})
 		return

@@ -134,7 +134,7 @@ func (s *Server) sendPage(w http.ResponseWriter, v *visit, status int, pg page, 
 	if v.user.Token {
 		f.LogOut = s.token(v.user)
 	}
-	if t := v.r.TLS; !v.user.Token && t != nil && len(t.PeerCertificates) > 0 && identity.EndsSoon(t.PeerCertificates[0], f.At) {
+	if t := v.r.TLS; !v.user.Token && t != nil && len(t.PeerCertificates) > 0 && identity.ExpiresSoon(t.PeerCertificates[0], f.At) {
 		f.Ends = t.PeerCertificates[0].NotAfter
 	}
 	f.Took = time.Since(began)

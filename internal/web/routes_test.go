@@ -195,13 +195,13 @@ func TestWhatIsOpen(t *testing.T) {
 func TestListsAreForNodes(t *testing.T) {
 	s := newSite(t)
 	o := s.back
-	o.Lists = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("revoked")) })
+	o.ServeCRLs = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("revoked")) })
 	s.begin(o)
-	if got := s.get(s.as("node"), identity.ListPath); got.status != http.StatusOK || got.body != "revoked" {
+	if got := s.get(s.as("node"), identity.CRLPath); got.status != http.StatusOK || got.body != "revoked" {
 		t.Errorf("%d %s", got.status, got.body)
 	}
 	for _, role := range []string{"", "administrator"} {
-		if got := s.get(s.as(role), identity.ListPath); got.status != http.StatusForbidden || strings.Contains(got.body, "revoked") {
+		if got := s.get(s.as(role), identity.CRLPath); got.status != http.StatusForbidden || strings.Contains(got.body, "revoked") {
 			t.Errorf("as %q: %d %s", role, got.status, got.body)
 		}
 	}

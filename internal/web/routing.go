@@ -42,7 +42,7 @@ func (s *Server) routing(v *visit) (page, error) {
 	d := routingData{Daemons: console.Daemons, Daemon: "ospfd", Token: s.token(v.user), Ideas: routingIdeas}
 	d.Setting = settingOf(v)
 	if q := v.r.URL.Query(); slices.Contains(console.Daemons, q.Get("daemon")) {
-		d.Daemon, d.Command = q.Get("daemon"), api.Cut(q.Get("command"), maxCommand)
+		d.Daemon, d.Command = q.Get("daemon"), api.Truncate(q.Get("command"), maxCommand)
 	}
 	return page{Title: "Routing daemons", Name: "routing", Data: d, Help: "routing"}, nil
 }

@@ -40,7 +40,7 @@ type Options struct {
 	Srrd     http.RoundTripper   // answers what is in package console
 	Snapshot func() api.Snapshot // the newest one
 	Identity Identity
-	Terms    console.Terms // of which the papers do not matter here
+	Terms    console.Settings // of which the papers do not matter here
 	Log      *slog.Logger
 }
 
@@ -50,7 +50,7 @@ type Server struct {
 	mapLayout    mapLayout
 	log          *slog.Logger
 	srrd         *client.Client
-	judge        console.Judge
+	judge        console.Authenticator
 	api          *api.Server // of snapshots alone
 	pages        *http.ServeMux
 	live         *live
@@ -59,20 +59,20 @@ type Server struct {
 	statuses     statuses
 	refusals     clock.Quota   // lines in the log about requests that were refused
 	slots        chan struct{} // for what may be made at the same time
-	watchers     *api.Places
-	passing      *api.Places // questions of the API, to srrd
+	watchers     *api.Limiter
+	passing      *api.Limiter // questions of the API, to srrd
 	requests     *tally
 	strangers    *tally
 	rates        rates
-	questions    map[api.Rank]chan struct{} // of the slow ones
+	questions    map[api.Priority]chan struct{} // of the slow ones
 }
 
 // New makes a console. Serve must run for live pages to go on.
 func New(o Options) *Server {
-	s := &Server{opt: o, log: o.Log, slots: make(chan struct{}, maxRenders), watchers: api.NewPlaces(maxWatching), passing: api.NewPlaces(maxPassing), requests: newTally(maxRequests, maxRequestsOfOne), strangers: newTally(maxStrangers, maxStrangersRequests)}
-	s.questions = map[api.Rank]chan struct{}{api.Looks: make(chan struct{}, maxQuestions), api.Acts: make(chan struct{}, maxQuestions)}
+	s := &Server{opt: o, log: o.Log, slots: make(chan struct{}, maxRenders), watchers: api.NewLimiter(maxWatching), passing: api.NewLimiter(maxPassing), requests: newTally(maxRequests, maxRequestsOfOne), strangers: newTally(maxStrangers, maxStrangersRequests)}
+	s.questions = map[api.Priority]chan struct{}{api.PriorityViewer: make(chan struct{}, maxQuestions), api.PriorityOperator: make(chan struct{}, maxQuestions)}
 	s.srrd = client.Over(asking{o.Srrd})
-	s.judge = console.Judge{Identity: o.Identity, Session: func(ctx context.Context, _ string) (identity.User, error) {
+	s.judge = console.Authenticator{Identity: o.Identity, Session: func(ctx context.Context, _ string) (identity.User, error) {
 		return client.Get[identity.User](ctx, s.srrd, "console/user", nil)
 	}}
 	s.api = api.New(newest{snapshot: o.Snapshot}, nil, o.Log)

@@ -36,7 +36,7 @@ func members(t *testing.T, p *identitytest.PKI) (n1, n2 *member) {
 			t.Fatal(err)
 		}
 		o := m.back
-		o.Identity, o.Keeper = m.store, identity.NewConsole(m.store)
+		o.Identity, o.Credentials = m.store, identity.NewConsole(m.store)
 		m.begin(o)
 		return m
 	}
@@ -62,7 +62,7 @@ func members(t *testing.T, p *identitytest.PKI) (n1, n2 *member) {
 func (m *member) tell(to *member, id routerid.ID) {
 	m.Helper()
 	for _, p := range console.New(m.back).Sessions(id) {
-		resp, err := m.store.Ask(m.Context(), id, strings.TrimPrefix(to.url, "https://"), http.MethodPost, console.SessionsPath, p)
+		resp, err := m.store.RequestNode(m.Context(), id, strings.TrimPrefix(to.url, "https://"), http.MethodPost, console.SessionsPath, p)
 		if err != nil {
 			m.Fatal(err)
 		}
@@ -119,7 +119,7 @@ func TestSessionOnAnotherNode(t *testing.T) {
 			n1.tell(n2, apitest.N2)
 			page := n1.get(n1.browser(p), "/nodes?x=1", "Cookie", first)
 			link := toN2.FindStringSubmatch(page.body)
-			if link == nil || strings.Contains(page.body, login.Elsewhere(strings.SplitN(first, "=", 2)[1])) {
+			if link == nil || strings.Contains(page.body, login.SessionKey(strings.SplitN(first, "=", 2)[1])) {
 				t.Fatalf("no link to n2, or with a secret: %s", page.body)
 			}
 			c, path := n2.browser(p), html.UnescapeString(link[1])

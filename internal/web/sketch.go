@@ -52,8 +52,8 @@ type namedKind struct {
 
 // agentKinds are those of package kinds, the most usual first, and none.
 func agentKinds() (out []sketchKind) {
-	offered := slices.SortedFunc(slices.Values(kinds.All), func(a, b *kinds.Kind) int { return a.Form.Place - b.Form.Place })
-	for _, k := range slices.DeleteFunc(offered, func(k *kinds.Kind) bool { return !kinds.Asked(k) }) {
+	offered := slices.SortedFunc(slices.Values(kinds.All), func(a, b *kinds.Kind) int { return a.Form.Order - b.Form.Order })
+	for _, k := range slices.DeleteFunc(offered, func(k *kinds.Kind) bool { return !kinds.HasForm(k) }) {
 		out = append(out, sketchKind{Key: k.Key, Title: k.Form.Title, Note: k.Form.Note, Field: k.Form.Field, Example: k.Form.Example})
 	}
 	return append(out, sketchKind{Key: "", Title: "None", Note: "only an address"})

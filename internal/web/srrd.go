@@ -66,7 +66,7 @@ const maxPassing = 16
 func (s *Server) pass(w http.ResponseWriter, r *http.Request) {
 	stream := r.Pattern == "GET /v1/events" && r.URL.Query().Get("follow") == "true" // and counted as one
 	if r.Method != http.MethodPost && !stream {
-		leave := s.passing.Take(console.CallerOf(visitOf(r).user, ""))
+		leave := s.passing.Acquire(console.CallerOf(visitOf(r).user, ""))
 		if leave == nil {
 			w.Header().Set("Retry-After", "1")
 			writeAPIError(w, http.StatusServiceUnavailable, api.Error{Kind: api.KindBusy, Text: "too many requests at once, try again"})

@@ -37,7 +37,7 @@ func TestKeyOfOneNode(t *testing.T) {
 	}
 	s, ca := newSite(t), p.Release()
 	o := s.back
-	o.Identity, o.Keeper = store, identity.NewConsole(store)
+	o.Identity, o.Credentials = store, identity.NewConsole(store)
 	o.Enrol, o.Renew = &enrol.Handler{Dir: ca, Log: o.Log}, &enrol.Renewer{Dir: ca, Node: store.Node, Log: o.Log}
 	s.begin(o)
 	stolen, err := tls.LoadX509KeyPair(filepath.Join(dirs["n2"], identity.FileNode), filepath.Join(dirs["n2"], identity.FileNodeKey))
@@ -86,7 +86,7 @@ func TestKeyOfOneNode(t *testing.T) {
 // operator's, whatever was told.
 func (d *doors) madeUpSession(thief *http.Client) {
 	d.Helper()
-	desk, out := new(login.Desk), login.Grant{Name: "ada", Role: identity.Administrator, Valid: time.Minute, Lasts: time.Hour}
+	desk, out := new(login.SessionStore), login.Grant{Name: "ada", Role: identity.Administrator, Valid: time.Minute, Lasts: time.Hour}
 	token, _, err := desk.Issue(time.Now(), out)
 	if err != nil {
 		d.Fatal(err)
@@ -96,7 +96,7 @@ func (d *doors) madeUpSession(thief *http.Client) {
 		d.Fatal(err)
 	}
 	o := d.site.back
-	o.Desk = desk
+	o.Sessions = desk
 	for _, part := range console.New(o).Sessions(1) {
 		if got := d.site.sendJSON(thief, console.SessionsPath, string(part)); got.status != http.StatusOK {
 			d.Fatal(got.status, got.body)

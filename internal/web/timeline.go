@@ -99,7 +99,7 @@ func (s *Server) eventsOf(v *visit, d *timeLineData) ([]api.Event, error) {
 		case errs[i] != nil && n.Self:
 			return nil, errs[i]
 		case errs[i] != nil:
-			d.Unknown = append(d.Unknown, n.Title()+": "+api.Cut(errs[i].Error(), 200))
+			d.Unknown = append(d.Unknown, n.Title()+": "+api.Truncate(errs[i].Error(), 200))
 		}
 	}
 	if len(answers) == 1 {

@@ -28,7 +28,7 @@ func (s *Server) watching(next http.HandlerFunc) http.HandlerFunc {
 			next(w, r)
 			return
 		}
-		leave := s.watchers.Take(console.CallerOf(visitOf(r).user, ""))
+		leave := s.watchers.Acquire(console.CallerOf(visitOf(r).user, ""))
 		if leave == nil {
 			w.Header().Set("Retry-After", "5")
 			writeAPIError(w, http.StatusServiceUnavailable, api.Error{Kind: api.KindBusy, Text: "too many open event streams, try again"})

@@ -23,7 +23,7 @@ func (s *Server) future(v *visit) (page, error) {
 }
 
 func (s *Server) futureForm(v *visit, line string) futureData {
-	d := futureData{Line: api.Cut(line, 512), Token: s.token(v.user), Simulates: hasOSPF(&v.snap)}
+	d := futureData{Line: api.Truncate(line, 512), Token: s.token(v.user), Simulates: hasOSPF(&v.snap)}
 	for i := range v.snap.Nodes {
 		if n := &v.snap.Nodes[i]; n.State == api.NodeUp && len(d.Examples) < 6 {
 			d.Examples = append(d.Examples, "power-off "+n.Title())

@@ -52,7 +52,7 @@ func certifyOne(c *ca.CA, l *lab.Lab, host, dir string) error {
 	if err != nil {
 		return err
 	}
-	list, err := c.List(now)
+	list, err := c.CRL(now)
 	if err != nil {
 		return err
 	}

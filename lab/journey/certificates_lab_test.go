@@ -130,7 +130,7 @@ func (b *bed) certify(then time.Time) {
 		b.must(err)
 		certs, err := authority.IssueNode(n, keys.Public(), ca.ValidNode, then)
 		b.must(err)
-		list, err := authority.List(then)
+		list, err := authority.CRL(then)
 		b.must(err)
 		b.must(ca.WriteNode(b.lab.Path(name, "pki"), authority.Certificate, list, certs, &keys))
 	}

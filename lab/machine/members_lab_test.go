@@ -85,7 +85,7 @@ func bootWithWitnesses(t *testing.T, config string) *node {
 		must(err)
 		certs, err := authority.IssueNode(subject, keys.Public(), ca.ValidNode, time.Now())
 		must(err)
-		revoked, err := authority.List(time.Now())
+		revoked, err := authority.CRL(time.Now())
 		must(err)
 		must(ca.WriteNode(n.m.Path("/etc/srr/pki"), authority.Certificate, revoked, certs, &keys))
 		if i > 0 {

@@ -50,7 +50,7 @@ func (f *fixture) eventually(what string, is func() bool) {
 func TestQuorum(t *testing.T) {
 	f := newFixture(t, Options{})
 	for _, host := range []string{first, second, witness} {
-		f.eventually("all voters answer "+host, func() bool { q := f.quorum(host); return q.Reached && q.Answering() == 3 })
+		f.eventually("all voters answer "+host, func() bool { q := f.quorum(host); return q.Reached && q.Healthy() == 3 })
 	}
 	if q := f.quorum(second); q.Loss != "any one may fail" || len(q.Leases) != 1 || q.Leases[0].Holder != first || q.Voters[2].RoundTripSeconds < 0.1 {
 		t.Errorf("%+v", q)
@@ -122,7 +122,7 @@ func testRecover(f *fixture) {
 	if out, code := f.srrctl(second, "quorum", "set", first, second, witness); code != 0 {
 		f.Errorf("exit %d: %s", code, out)
 	}
-	f.eventually("three vote again", func() bool { q := f.quorum(first); return q.Answering() == 3 })
+	f.eventually("three vote again", func() bool { q := f.quorum(first); return q.Healthy() == 3 })
 	h, err := f.History(Strict)
 	f.must(err)
 	if h.Twice() > 0 || h.Last().Node != first {
@@ -150,7 +150,7 @@ func testLostVoter(f *fixture) {
 	if code != 0 || time.Since(began) > 2*time.Second {
 		f.Error("it is not let in soon")
 	}
-	f.eventually("it votes again", func() bool { q := f.quorum(first); return q.Set == 2 && q.Answering() == 3 })
+	f.eventually("it votes again", func() bool { q := f.quorum(first); return q.Set == 2 && q.Healthy() == 3 })
 }
 
 func testConfirmed(f *fixture) {
@@ -179,5 +179,5 @@ func testConfirmed(f *fixture) {
 		f.Error("it was not taken over at once")
 	}
 	f.must(f.Lab.PowerOn(holder))
-	f.eventually("all voters answer again", func() bool { q := f.quorum(next); return q.Answering() == 3 })
+	f.eventually("all voters answer again", func() bool { q := f.quorum(next); return q.Healthy() == 3 })
 }

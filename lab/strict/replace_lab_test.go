@@ -45,7 +45,7 @@ func TestReplace(t *testing.T) {
 	f := newFixture(t, Options{Lease: lease})
 	began := time.Now()
 	daemon := f.startSpare()
-	f.eventually("all voters answer", func() bool { q := f.quorum(first); return q.Answering() == 3 })
+	f.eventually("all voters answer", func() bool { q := f.quorum(first); return q.Healthy() == 3 })
 	f.must(f.Lab.PowerOff(witness))
 	f.says(first, "quorum", 5, "with pi gone")
 	asked := time.Now()

@@ -23,13 +23,13 @@ type Quorum struct {
 func (q *Quorum) Continue(held []lease.Entry) {
 	set := lease.Set{Version: 1, Members: slices.Clone(q.Voters)}
 	for i := range set.Members {
-		set.Members[i].State = lease.State{2, byte(i)} // of who never answers
+		set.Members[i].StorageID = lease.StorageID{2, byte(i)} // of who never answers
 		if h := q.Hosts[set.Members[i].Node]; h != nil {
-			set.Members[i].State = h.voterState()
+			set.Members[i].StorageID = h.voterState()
 		}
 	}
 	for _, h := range q.Hosts {
-		h.ballots = ballots{lease.Head{State: h.voterState(), Set: set, Longest: q.Length}, map[string]lease.Entry{}}
+		h.ballots = ballots{lease.Head{StorageID: h.voterState(), Set: set, Longest: q.Length}, map[string]lease.Entry{}}
 		for _, e := range held {
 			h.ballots.entries[e.Service] = e
 		}
@@ -45,8 +45,8 @@ func (h *Host) Holds(u service.Unit, epochs map[string]uint64) {
 }
 
 // voterState is what the voter of a machine has on its disk at first.
-func (h *Host) voterState() lease.State {
-	return lease.State{1, byte(h.ID >> 24), byte(h.ID >> 16), byte(h.ID >> 8), byte(h.ID)}
+func (h *Host) voterState() lease.StorageID {
+	return lease.StorageID{1, byte(h.ID >> 24), byte(h.ID >> 16), byte(h.ID >> 8), byte(h.ID)}
 }
 
 // ballots are what the voter of a machine has on its disk. That one keeps what it says: voters
@@ -63,7 +63,7 @@ func (h *Host) startVoter() {
 		return
 	}
 	if h.ballots.entries == nil {
-		h.ballots = ballots{lease.Head{State: h.voterState()}, map[string]lease.Entry{}}
+		h.ballots = ballots{lease.Head{StorageID: h.voterState()}, map[string]lease.Entry{}}
 	}
 	var all []lease.Entry
 	for _, e := range h.ballots.entries {
@@ -75,7 +75,7 @@ func (h *Host) startVoter() {
 // leases are what a srrd does about strict services.
 type leases struct {
 	d        *daemon
-	holdings *lease.Holdings
+	holdings *lease.Manager
 	units    map[string]service.Unit
 	wakeAt   time.Duration
 	lost     bool
@@ -88,8 +88,8 @@ func (d *daemon) startLeases() {
 		return
 	}
 	now := d.now().Boot
-	asker := lease.NewAsker(h.Name, uint64(h.boots)<<48|uint64(d.life)<<32, lease.Set{Members: q.Voters})
-	d.leases = &leases{d: d, holdings: lease.NewHoldings(now, asker, q.Voters, q.Length), units: map[string]service.Unit{}, wakeAt: -1}
+	asker := lease.NewProposer(h.Name, uint64(h.boots)<<48|uint64(d.life)<<32, lease.Set{Members: q.Voters})
+	d.leases = &leases{d: d, holdings: lease.NewManager(now, asker, q.Voters, q.Length), units: map[string]service.Unit{}, wakeAt: -1}
 	for i := range h.services {
 		u := h.services[i].Unit()
 		d.leases.units[u.String()] = u
@@ -110,7 +110,7 @@ func (l *leases) want(wants map[service.Unit]node.WantLease) {
 	}
 	wanted := map[string]lease.Want{}
 	for u, w := range wants {
-		wanted[u.String()] = lease.Want{Services: w.Services, Free: w.Free, Kept: w.Kept}
+		wanted[u.String()] = lease.Want{Services: w.Services, Free: w.Free, NoReacquire: w.Kept}
 	}
 	l.holdings.Set(l.d.now().Boot, wanted)
 	maps.DeleteFunc(l.d.host.fenced, func(name string, _ *fenced) bool { return !l.holdings.Wants(name) })
@@ -124,7 +124,7 @@ func (l *leases) turn() {
 		l.d.tell(node.Superseded{Unit: l.units[name]})
 	}
 	l.holdings.Tick(now)
-	for _, letter := range l.holdings.Letters() {
+	for _, letter := range l.holdings.Envelopes() {
 		h.askVoter(l.d, letter)
 	}
 	l.tell()
@@ -154,14 +154,14 @@ func (l *leases) tell() {
 			Held: s.Held, Ending: s.Ending, Epochs: s.Epochs, Holder: s.Holder, Free: s.Free,
 		}})
 	}
-	if lost := !l.holdings.Reaches(now) && now > l.d.beganAt+l.d.host.env.Quorum.Length/2; lost != l.lost {
+	if lost := !l.holdings.HasQuorum(now) && now > l.d.beganAt+l.d.host.env.Quorum.Length/2; lost != l.lost {
 		l.lost = lost
 		l.d.tell(node.Quorum{Lost: lost})
 	}
 }
 
 // askVoter carries a question to a voter, and its answer back.
-func (h *Host) askVoter(asking *daemon, letter lease.Letter) {
+func (h *Host) askVoter(asking *daemon, letter lease.Envelope) {
 	to := h.env.Quorum.Hosts[letter.To.Node]
 	if to == nil {
 		return // it never answers
@@ -173,14 +173,14 @@ func (h *Host) askVoter(asking *daemon, letter lease.Letter) {
 		}
 		d.unfrozen(func() {
 			if d.leases != nil {
-				d.voter.Knows(d.leases.holdings.Voters())
+				d.voter.ObserveSet(d.leases.holdings.Voters())
 			}
-			a, save := d.voter.Ask(d.now().Boot, h.Name, &letter.Question)
+			a, save := d.voter.Handle(d.now().Boot, h.Name, &letter.Request)
 			answer := func() {
 				to.passes(h, func() {
 					if h.daemon == asking {
 						asking.unfrozen(func() {
-							asking.leases.holdings.Hear(asking.now().Boot, to.Name, &a)
+							asking.leases.holdings.HandleResponse(asking.now().Boot, to.Name, &a)
 							asking.leases.turn()
 						})
 					}

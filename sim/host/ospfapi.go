@@ -15,13 +15,13 @@ import (
 type api struct {
 	m       *medium
 	router  *network.Router
-	open    bool             // both are there
-	closed  bool             // by the client
-	ended   bool             // by ospfd
-	asked   []opaque.Request // not yet served
-	fences  int              // those among them
-	answers []opaque.Answer  // not yet read
-	late    time.Duration    // they do not arrive before
+	open    bool              // both are there
+	closed  bool              // by the client
+	ended   bool              // by ospfd
+	asked   []opaque.Request  // not yet served
+	fences  int               // those among them
+	answers []opaque.Response // not yet read
+	late    time.Duration     // they do not arrive before
 	notes   []opaque.Notification
 	// names are those of the client's own LSAs. There is one area, and in it all of
 	// them are flooded, whatever their scope is.
@@ -69,7 +69,7 @@ func (a *api) read(now time.Time) {
 
 func (a *api) readNotes(now time.Time) {
 	for _, n := range a.notes {
-		a.m.core.Take(now, n)
+		a.m.core.HandleNotification(now, n)
 	}
 	clear(a.notes)
 	a.notes = a.notes[:0]
@@ -81,7 +81,7 @@ func (a *api) readAnswers(now time.Time) {
 		return
 	}
 	for _, n := range a.answers {
-		a.m.core.Answered(now, n)
+		a.m.core.HandleResponse(now, n)
 	}
 	a.answers = a.answers[:0]
 }
@@ -128,14 +128,14 @@ var (
 	errNoSuch = errors.New("no such LSA")
 )
 
-func (a *api) carryOut(r *opaque.Request) opaque.Answer {
+func (a *api) carryOut(r *opaque.Request) opaque.Response {
 	switch r.Kind {
 	case opaque.RouterID:
 		a.fences--
 		a.notes = append(a.notes, opaque.RouterIs{ID: a.router.ID, Asked: a.fences == 0})
 	case opaque.RegisterType:
 		if !a.router.Listen(a) {
-			return opaque.Answer{Verdict: opaque.TypeInUse, Err: errInUse}
+			return opaque.Response{Verdict: opaque.TypeInUse, Err: errInUse}
 		}
 	case opaque.SyncInterfaces: // and neighbors
 		a.router.ShowLinks()
@@ -148,10 +148,10 @@ func (a *api) carryOut(r *opaque.Request) opaque.Answer {
 		a.router.OriginateOpaque(packet.Quad(r.LSA.ID), r.Payload)
 	case opaque.Flush:
 		if !a.router.FlushOpaque(packet.Quad(r.LSA.ID)) {
-			return opaque.Answer{Verdict: opaque.NoSuchLSA, Err: errNoSuch}
+			return opaque.Response{Verdict: opaque.NoSuchLSA, Err: errNoSuch}
 		}
 	}
-	return opaque.Answer{}
+	return opaque.Response{}
 }
 
 func (a *api) note(n opaque.Notification) {

@@ -38,7 +38,7 @@ type instance struct {
 }
 
 // self is the node that asks: of it all is known.
-func (p *Picture) self() *machine {
+func (p *Snapshot) self() *machine {
 	m := &machine{id: p.RouterID, name: p.Name, flags: p.Self.Flags, incarnation: p.Self.Incarnation}
 	for k := range p.Own {
 		v := &p.Own[k]
@@ -79,7 +79,7 @@ func (m *machine) sort() {
 
 // peer is another node: known as far as its records tell. Own is how the service
 // is configured on the node that asks, nil if it is not.
-func (p *Picture) peer(v *membership.NodeView, own func(string) *service.Spec) *machine {
+func (p *Snapshot) peer(v *membership.NodeView, own func(string) *service.Spec) *machine {
 	m := &machine{id: v.ID, name: v.ID.String(), down: v.Reach.State == discovery.ReachDown, silent: v.Node == nil}
 	if v.Node != nil {
 		m.flags, m.incarnation = v.Node.Node.Flags, v.Node.Version.Incarnation

@@ -15,7 +15,7 @@ import (
 
 // Model is what a picture shows, ready to be continued as often as one likes.
 type Model struct {
-	picture  *Picture
+	picture  *Snapshot
 	net      *topology
 	machines []*machine // sorted by router ID
 	byName   map[string]*machine
@@ -27,7 +27,7 @@ type Model struct {
 }
 
 // New reads a picture. An error means that nothing can be simulated on it.
-func New(p *Picture) (*Model, error) {
+func New(p *Snapshot) (*Model, error) {
 	net, err := readTopology(p)
 	if err != nil {
 		return nil, err

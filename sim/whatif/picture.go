@@ -16,10 +16,10 @@ import (
 	"srr/sim/network"
 )
 
-// Picture is the state of a cluster as one of its nodes knows it: that node
+// Snapshot is the state of a cluster as one of its nodes knows it: that node
 // itself, what all others flood, and the link-state database. It is a value:
 // nobody changes it any more.
-type Picture struct {
+type Snapshot struct {
 	Cluster  string
 	RouterID routerid.ID // of the node that asks
 	Name     string
@@ -47,8 +47,8 @@ type Call struct {
 	Primitive service.Primitive
 }
 
-// See fills in what a core knows. Whoever owns the core calls it.
-func (p *Picture) See(core *node.Node) {
+// ReadCore fills in what a core knows. Whoever owns the core calls it.
+func (p *Snapshot) ReadCore(core *node.Node) {
 	s := core.Snapshot()
 	p.Self, p.Own, p.Intents, p.Peers = s.Self, s.Instances, s.Intents, s.Peers
 }

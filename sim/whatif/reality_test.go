@@ -49,13 +49,13 @@ func (r *reality) pass(d time.Duration, text string) {
 }
 
 // picture is what the daemon on a host would hand over.
-func (r *reality) picture(on string) *Picture {
+func (r *reality) picture(on string) *Snapshot {
 	h := r.Host(on)
-	p := &Picture{
+	p := &Snapshot{
 		Cluster: "sim", RouterID: h.ID, Name: on, At: h.Wall(), Database: h.Router.Database().Clone(),
 		DatabaseAt: r.Queue.Now(), Timers: r.Timers,
 	}
-	p.See(h.Core())
+	p.ReadCore(h.Core())
 	if r.Lease() > 0 {
 		p.Quorum = &Quorum{Lease: r.Lease()}
 		for _, v := range r.Voters() {
@@ -67,13 +67,13 @@ func (r *reality) picture(on string) *Picture {
 }
 
 // handedOver is a picture after its way to the process that plays it.
-func (r *reality) handedOver(p *Picture) *Picture {
+func (r *reality) handedOver(p *Snapshot) *Snapshot {
 	r.Helper()
 	var wire bytes.Buffer
 	if err := gob.NewEncoder(&wire).Encode(p); err != nil {
 		r.Fatal(err)
 	}
-	got := &Picture{}
+	got := &Snapshot{}
 	if err := gob.NewDecoder(&wire).Decode(got); err != nil {
 		r.Fatal(err)
 	}

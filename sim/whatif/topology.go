@@ -33,7 +33,7 @@ var errNoTopology = errors.New("the link-state database shows no network around 
 
 // readTopology reads the router and network LSAs of all areas, and keeps what is
 // joined to root.
-func readTopology(p *Picture) (*topology, error) {
+func readTopology(p *Snapshot) (*topology, error) {
 	r := reading{networks: map[packet.Quad]*lsdb.Entry{}, pairs: map[[2]routerid.ID]int{}, attached: map[packet.Quad][]routerid.ID{}}
 	for e := range p.Database.All() {
 		if e.MaxAge(p.DatabaseAt) {

@@ -98,7 +98,7 @@ func (w *world) whyThere(c *Change) string {
 	return ""
 }
 
-func numbers(rule selection.Rule, a, b *node.Standing) string {
+func numbers(rule selection.Rule, a, b *node.RankedCandidate) string {
 	switch rule {
 	case selection.RulePreference:
 		return fmt.Sprintf(" (%d > %d)", a.Preference, b.Preference)

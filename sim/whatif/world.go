@@ -91,7 +91,7 @@ func (w *world) declare(specs []service.Spec) {
 const assumedTook = 50 * time.Millisecond
 
 // took is how long a primitive takes: as was measured on the node that asks.
-func (p *Picture) took(name string, primitive service.Primitive) (time.Duration, bool) {
+func (p *Snapshot) took(name string, primitive service.Primitive) (time.Duration, bool) {
 	if d, ok := p.Took[Call{name, primitive}]; ok {
 		return d, true
 	}

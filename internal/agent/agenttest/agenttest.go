@@ -210,7 +210,7 @@ func Preflight(t *testing.T, a agent.Agent) error {
 	}
 	var errs []error
 	for _, n := range p.Needs() {
-		errs = append(errs, n.Examine(t.Context(), []string{n.Item})...)
+		errs = append(errs, n.Validate(t.Context(), []string{n.Item})...)
 	}
 	return errors.Join(errs...)
 }

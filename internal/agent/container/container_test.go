@@ -289,12 +289,12 @@ func TestLook(t *testing.T) {
 	} {
 		c.o.Image = "nginx"
 		b.write("image", c.image)
-		err := Look(t.Context(), c.o, b.dir)
-		if _, unknown := errors.AsType[*agent.Unexamined](err); !strings.Contains(fmt.Sprint(err), c.want) || unknown != (c.image == away) {
+		err := Validate(t.Context(), c.o, b.dir)
+		if _, unknown := errors.AsType[*agent.Unvalidated](err); !strings.Contains(fmt.Sprint(err), c.want) || unknown != (c.image == away) {
 			t.Errorf("%v, want %q", err, c.want)
 		}
 	}
-	if err := Look(t.Context(), Options{}, t.TempDir()); !strings.Contains(fmt.Sprint(err), "podman, or docker.io") {
+	if err := Validate(t.Context(), Options{}, t.TempDir()); !strings.Contains(fmt.Sprint(err), "podman, or docker.io") {
 		t.Errorf("without an engine: %v", err)
 	}
 }

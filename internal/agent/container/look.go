@@ -12,9 +12,9 @@ import (
 // noImage is how Docker and Podman say so.
 var noImage = regexp.MustCompile(`(?i)no such image|image not known`)
 
-// Look says what this host lacks for the container; an *agent.Unexamined if the engine does not
+// Validate says what this host lacks for the container; an *agent.Unvalidated if the engine does not
 // answer. Path is where the engine is searched; empty: the PATH of primitives.
-func Look(ctx context.Context, o Options, path string) error {
+func Validate(ctx context.Context, o Options, path string) error {
 	if o.Resource && (needsAddress(o.Options) || needsAddress(o.Command)) {
 		return errors.New("the container uses " + placeholder + ", and the service has no address; give it addresses")
 	}
@@ -33,5 +33,5 @@ func Look(ctx context.Context, o Options, path string) error {
 	case noImage.MatchString(err.Error()):
 		return &agent.Absent{Why: fmt.Sprintf("the image %s is not on this node, and srrd never pulls; as root: %s pull %[1]s", o.Image, e.name)}
 	}
-	return &agent.Unexamined{Why: err.Error()}
+	return &agent.Unvalidated{Why: err.Error()}
 }

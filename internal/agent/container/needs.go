@@ -11,7 +11,7 @@ import (
 
 // Needs implements agent.Preflighter. All images of an engine are inspected by one command.
 func (a *Agent) Needs() []agent.Need {
-	return []agent.Need{{Source: cmp.Or(a.opts.Engine, "container engine"), Item: a.opts.Image, Examine: a.examineImages}}
+	return []agent.Need{{Source: cmp.Or(a.opts.Engine, "container engine"), Item: a.opts.Image, Validate: a.examineImages}}
 }
 
 func (a *Agent) examineImages(ctx context.Context, images []string) []error {

@@ -13,7 +13,7 @@ import (
 func TestPreflight(t *testing.T) {
 	b := newBench(t, Options{})
 	b.write("image", `case "$*" in *pruned*) echo "Error: No such image: pruned" >&2; exit 1; esac`)
-	examine := b.Needs()[0].Examine
+	examine := b.Needs()[0].Validate
 	if got := fmt.Sprint(examine(t.Context(), []string{"a", "b", "c"})); got != "[<nil> <nil> <nil>]" || strings.Count(b.calls(), "\n") != 1 {
 		t.Errorf("three images that are present: %s, by\n%s", got, b.calls())
 	}

@@ -16,15 +16,15 @@ import (
 type Agent struct {
 	*process.Service
 	path    string
-	look    *safepath.Look
+	look    *safepath.Checker
 	answers []service.Primitive
 }
 
 // Options of New.
 type Options struct {
-	Path    string              // of the program, absolute
-	PidFile string              // may be empty, see process.New
-	Answers []service.Primitive // which primitives the program knows; empty: all
+	Path        string              // of the program, absolute
+	PidFile     string              // may be empty, see process.New
+	Implemented []service.Primitive // which primitives the program knows; empty: all
 }
 
 // New makes the agent of a service. It does not look at the program, see Validate:
@@ -34,7 +34,7 @@ func New(host *process.Host, name string, o Options) (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Agent{Service: s, path: o.Path, look: safepath.NewLook(safepath.Program, o.Path), answers: o.Answers}, nil
+	return &Agent{Service: s, path: o.Path, look: safepath.NewChecker(safepath.Program, o.Path), answers: o.Implemented}, nil
 }
 
 // Call runs the program, if nobody but root can change it. A primitive that it does not know succeeds without;
@@ -43,7 +43,7 @@ func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
 	if len(a.answers) > 0 && !slices.Contains(a.answers, req.Primitive) {
 		return a.Nothing(ctx, req)
 	}
-	if err := a.look.Within(ctx, req.Timeout); err != nil {
+	if err := a.look.Check(ctx, req.Timeout); err != nil {
 		return process.CannotRun(err)
 	}
 	return a.Service.Call(ctx, process.Command{

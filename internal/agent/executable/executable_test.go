@@ -33,7 +33,7 @@ func TestConformance(t *testing.T) {
 func TestUnknownPrimitivesSucceed(t *testing.T) {
 	path := program(t, "exit 1")
 	a, err := New(&process.Host{RunDir: t.TempDir()}, "web", Options{
-		Path: path, Answers: []service.Primitive{service.Start},
+		Path: path, Implemented: []service.Primitive{service.Start},
 	})
 	if err != nil {
 		t.Fatal(err)

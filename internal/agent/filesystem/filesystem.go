@@ -29,7 +29,7 @@ func (h Host) Supported(ctx context.Context, kind string) error {
 	kind, _, _ = strings.Cut(kind, ".") // as in fuse.sshfs
 	registered, err := os.ReadFile(cmp.Or(h.Registered, "/proc/filesystems"))
 	if err != nil {
-		return &agent.Unexamined{Why: err.Error()}
+		return &agent.Unvalidated{Why: err.Error()}
 	}
 	if slices.Contains(strings.Fields(string(registered)), kind) || h.find("mount."+kind) != "" {
 		return nil
@@ -39,7 +39,7 @@ func (h Host) Supported(ctx context.Context, kind string) error {
 		return fmt.Errorf("the kernel does not support the file system type %s; install its module", kind)
 	}
 	if err != nil {
-		return &agent.Unexamined{Why: "modprobe: " + err.Error()}
+		return &agent.Unvalidated{Why: "modprobe: " + err.Error()}
 	}
 	return nil
 }

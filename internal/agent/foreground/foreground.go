@@ -40,7 +40,7 @@ type Options struct {
 type Agent struct {
 	*process.Service
 	opts Options
-	look *safepath.Look
+	look *safepath.Checker
 
 	mu    sync.Mutex
 	main  *process.Main
@@ -68,7 +68,7 @@ func New(host *process.Host, name string, o Options) (*Agent, error) {
 	if o.Settle == 0 {
 		o.Settle = defaultSettle
 	}
-	a := &Agent{Service: s, opts: o, look: safepath.NewLook(safepath.Program, o.Run[0])}
+	a := &Agent{Service: s, opts: o, look: safepath.NewChecker(safepath.Program, o.Run[0])}
 	a.main, a.noted = s.Remembered()
 	return a, nil
 }
@@ -164,7 +164,7 @@ func (a *Agent) start(ctx context.Context, req agent.Request, deadline time.Time
 	if running, text := a.Running(); running && !a.Service.Kill(ctx) {
 		return process.Failure(1, "a leftover process cannot be killed: "+text)
 	}
-	if err := a.look.Within(ctx, time.Until(deadline)); err != nil {
+	if err := a.look.Check(ctx, time.Until(deadline)); err != nil {
 		return process.CannotRun(err)
 	}
 	m, err := a.Spawn(process.Command{Argv: a.opts.Run, Dir: a.opts.Dir, User: a.opts.User}, req)

@@ -25,10 +25,10 @@ type Kind struct {
 	// "not a unit name" stands for "… is not a unit name". nil: nothing ever is.
 	Refuse func(*Keys) (what, hint string)
 
-	// Answers are the primitives that it carries out; the others count as done.
-	Answers []service.Primitive
-	// Choice: the key primitives may leave some of them out.
-	Choice bool
+	// Implemented are the primitives that it carries out; the others count as done.
+	Implemented []service.Primitive
+	// Selectable: the key primitives may leave some of them out.
+	Selectable bool
 	// Scripts: somebody has written the primitives for this service. They may leave a pid-file;
 	// and that no process is left does not prove that the service has stopped.
 	Scripts bool
@@ -42,8 +42,8 @@ type Kind struct {
 	// nodes wait for the verified stop, and a check that cannot be carried out never counts as down.
 	Engine bool
 
-	// Look reports what would keep the agent from working, without changing anything.
-	Look func(context.Context, *Spec) error
+	// Validate reports what would keep the agent from working, without changing anything.
+	Validate func(context.Context, *Spec) error
 	// Timeouts are what the service says itself. nil: nothing.
 	Timeouts func(context.Context, *Spec) (Timeouts, error)
 	// Advice is what Look has found out about keys that were left out. It does not wait. nil: nothing.
@@ -57,13 +57,13 @@ type Kind struct {
 // Timeouts is how long each primitive may take; 0: nobody has said anything.
 type Timeouts = [service.NumPrimitives]time.Duration
 
-// Asked reports whether srrd init and the console ask for agents of the kind.
-func Asked(k *Kind) bool { return k.Form.Place > 0 }
+// HasForm reports whether srrd init and the console ask for agents of the kind.
+func HasForm(k *Kind) bool { return k.Form.Order > 0 }
 
 // Form is how srrd init and the console ask for an agent; the zero value: they do not, since it
 // takes more than one text. In texts NAME stands for the service.
 type Form struct {
-	Place       int    // among the kinds that the console offers: the most usual is 1
+	Order       int    // among the kinds that the console offers: the most usual is 1
 	Title, Note string // what it is
 	Field       string // the label of its value in the console
 	Question    string // the same in srrd init

@@ -16,19 +16,19 @@ func TestTable(t *testing.T) {
 		if !ok || field != k.Value(&keys) {
 			t.Errorf("%s: its value is not the field with that key", k.Key)
 		}
-		if k.Look == nil || k.Open == nil || len(k.Answers) == 0 {
+		if k.Validate == nil || k.Open == nil || len(k.Implemented) == 0 {
 			t.Errorf("%s cannot be looked at or opened, or answers nothing", k.Key)
 		}
-		if !Asked(k) {
+		if !HasForm(k) {
 			continue
 		}
 		if f := k.Form; f.Title == "" || f.Note == "" || f.Field == "" || f.Question == "" || f.Example == "" {
 			t.Errorf("%s: the form is not complete: %+v", k.Key, f)
 		}
-		if other := places[k.Form.Place]; other != "" {
+		if other := places[k.Form.Order]; other != "" {
 			t.Errorf("%s has the place of %s", k.Key, other)
 		}
-		places[k.Form.Place] = k.Key
+		places[k.Form.Order] = k.Key
 	}
 }
 

@@ -39,7 +39,7 @@ func NewSpec(name string, kind *Kind, keys Keys) Spec {
 		return s
 	}
 	s.Kind = kind.Key
-	for _, p := range kind.Answers {
+	for _, p := range kind.Implemented {
 		s.Has[p] = len(keys.Primitives) == 0 || slices.Contains(keys.Primitives, p.String())
 	}
 	if keys.Promotable { // what fails in its role is not mended in place: another node is promoted
@@ -61,9 +61,9 @@ func (s *Spec) Traits() Kind {
 	return Kind{}
 }
 
-// Look reports what would keep the agent from working.
-func (s *Spec) Look(ctx context.Context) error {
-	if look := s.Traits().Look; look != nil {
+// Validate reports what would keep the agent from working.
+func (s *Spec) Validate(ctx context.Context) error {
+	if look := s.Traits().Validate; look != nil {
 		return look(ctx, s)
 	}
 	return nil
@@ -106,7 +106,7 @@ func (s *Spec) String() string {
 	}
 	if s.Promotable {
 		text += " promotable"
-	} else if answers := s.answered(); len(answers) < len(k.Answers) {
+	} else if answers := s.answered(); len(answers) < len(k.Implemented) {
 		text += " answers " + strings.Trim(strings.ReplaceAll(fmt.Sprint(answers), " ", ", "), "[]")
 	}
 	if s.PIDFile != "" {

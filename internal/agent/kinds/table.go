@@ -53,47 +53,47 @@ var every = []service.Primitive{
 // All are the kinds, in the order of their keys.
 var All = []*Kind{
 	{
-		Key: "make", Value: func(k *Keys) any { return &k.Make }, Answers: every, Scripts: true, Groups: true,
+		Key: "make", Value: func(k *Keys) any { return &k.Make }, Implemented: every, Scripts: true, Groups: true,
 		Form: Form{
-			Place: 3, Title: "Makefile", Note: "whose targets start, stop and check it", Field: "Path", Example: "/etc/srr/NAME/Makefile",
+			Order: 3, Title: "Makefile", Note: "whose targets start, stop and check it", Field: "Path", Example: "/etc/srr/NAME/Makefile",
 			Question: "Path of the Makefile", Skeleton: makefile.Skeleton,
 		},
-		Look: func(ctx context.Context, s *Spec) error { return makefile.Validate(ctx, s.Make) },
+		Validate: func(ctx context.Context, s *Spec) error { return makefile.Validate(ctx, s.Make) },
 		Open: func(h *Host, s *Spec) (agent.Agent, error) {
 			return makefile.New(h.Processes, s.Service, s.Make, s.PIDFile)
 		},
 	},
 	{
-		Key: "exec", Value: func(k *Keys) any { return &k.Exec }, Answers: every, Choice: true, Scripts: true, Groups: true,
+		Key: "exec", Value: func(k *Keys) any { return &k.Exec }, Implemented: every, Selectable: true, Scripts: true, Groups: true,
 		Form: Form{
-			Place: 4, Title: "Executable", Note: "that is called with start, stop, check", Field: "Path", Example: "/usr/local/sbin/NAME",
+			Order: 4, Title: "Executable", Note: "that is called with start, stop, check", Field: "Path", Example: "/usr/local/sbin/NAME",
 			Question: "Path of the executable",
 		},
-		Look: func(_ context.Context, s *Spec) error { return executable.Validate(s.Exec) },
+		Validate: func(_ context.Context, s *Spec) error { return executable.Validate(s.Exec) },
 		Open: func(h *Host, s *Spec) (agent.Agent, error) {
-			return executable.New(h.Processes, s.Service, executable.Options{Path: s.Exec, PidFile: s.PIDFile, Answers: s.answered()})
+			return executable.New(h.Processes, s.Service, executable.Options{Path: s.Exec, PidFile: s.PIDFile, Implemented: s.answered()})
 		},
 	},
 	{
 		Key: "run", Value: func(k *Keys) any { return &k.Run }, Groups: true,
-		Answers: []service.Primitive{service.Start, service.Stop, service.Restart, service.Status},
+		Implemented: []service.Primitive{service.Start, service.Stop, service.Restart, service.Status},
 		Form: Form{
-			Place: 2, Title: "Program", Note: "that stays in the foreground", Field: "Command with its arguments", Example: "/usr/local/bin/NAME",
+			Order: 2, Title: "Program", Note: "that stays in the foreground", Field: "Command with its arguments", Example: "/usr/local/bin/NAME",
 			Question: "Command, with its arguments",
 		},
-		Look: func(_ context.Context, s *Spec) error { return executable.Validate(s.Run[0]) },
+		Validate: func(_ context.Context, s *Spec) error { return executable.Validate(s.Run[0]) },
 		Open: func(h *Host, s *Spec) (agent.Agent, error) {
 			return foreground.New(h.Processes, s.Service, foreground.Options{Run: s.Run})
 		},
 	},
 	{
 		Key: "unit", Value: func(k *Keys) any { return &k.Unit }, Refuse: func(k *Keys) (what, hint string) { return systemd.Refuse(k.Unit) },
-		Answers: []service.Primitive{service.Start, service.Stop, service.Reload, service.Restart, service.Status},
+		Implemented: []service.Primitive{service.Start, service.Stop, service.Reload, service.Restart, service.Status},
 		Form: Form{
-			Place: 1, Title: "systemd unit", Note: "as shipped by packages; it must not be enabled at boot", Field: "Unit", Example: "NAME.service",
+			Order: 1, Title: "systemd unit", Note: "as shipped by packages; it must not be enabled at boot", Field: "Unit", Example: "NAME.service",
 			Question: "Name of the unit", Propose: true, Next: "systemctl disable --now VALUE    # srrd starts it",
 		},
-		Look:     func(ctx context.Context, s *Spec) error { return systemd.Validate(ctx, s.Unit, s.Fenced) },
+		Validate: func(ctx context.Context, s *Spec) error { return systemd.Validate(ctx, s.Unit, s.Fenced) },
 		Timeouts: func(ctx context.Context, s *Spec) (Timeouts, error) { return systemd.Timeouts(ctx, s.Unit) },
 		Open: func(h *Host, s *Spec) (agent.Agent, error) {
 			bus, err := h.Systemd()
@@ -109,25 +109,25 @@ var All = []*Kind{
 	},
 	{
 		Key: "container", Value: func(k *Keys) any { return &k.Container }, Refuse: func(k *Keys) (what, hint string) { return k.Container.Refuse() },
-		Answers: []service.Primitive{service.Start, service.Stop, service.Restart, service.Status, service.Check}, Groups: true, Engine: true,
+		Implemented: []service.Primitive{service.Start, service.Stop, service.Restart, service.Status, service.Check}, Groups: true, Engine: true,
 		Form: Form{
-			Place: 5, Title: "Container", Note: "of Podman or Docker; its image must be on each node", Field: "Image", Example: "docker.io/library/NAME:latest",
+			Order: 5, Title: "Container", Note: "of Podman or Docker; its image must be on each node", Field: "Image", Example: "docker.io/library/NAME:latest",
 			Question: "Image of the container", Within: "image", Next: "podman pull VALUE    # or docker; srrd never pulls",
 		},
-		Look: func(ctx context.Context, s *Spec) error { return container.Look(ctx, s.container(), "") },
+		Validate: func(ctx context.Context, s *Spec) error { return container.Validate(ctx, s.container(), "") },
 		Open: func(h *Host, s *Spec) (agent.Agent, error) {
 			return container.New(h.Processes, s.Service, s.container())
 		},
 	},
 	{
 		Key: "ocf", Value: func(k *Keys) any { return &k.OCF }, Refuse: func(k *Keys) (what, hint string) { return ocf.Name(k.OCF).Refuse() },
-		Answers: []service.Primitive{service.Activate, service.Start, service.Stop, service.Reload, service.Restart, service.Status, service.Check},
-		Groups:  true, PIDFile: true, Parameters: true,
+		Implemented: []service.Primitive{service.Activate, service.Start, service.Stop, service.Reload, service.Restart, service.Status, service.Check},
+		Groups:      true, PIDFile: true, Parameters: true,
 		Form: Form{
-			Place: 6, Title: "OCF resource agent", Note: "as Pacemaker runs them", Field: "Agent, and its parameters as name=value", Example: "ocf:heartbeat:NAME",
+			Order: 6, Title: "OCF resource agent", Note: "as Pacemaker runs them", Field: "Agent, and its parameters as name=value", Example: "ocf:heartbeat:NAME",
 			Question: "Agent, such as ocf:heartbeat:nginx, and its parameters as name=value",
 		},
-		Look: func(ctx context.Context, s *Spec) error {
+		Validate: func(ctx context.Context, s *Spec) error {
 			if err := ocf.Validate(ctx, ocf.Name(s.OCF), s.Parameters); err != nil || !s.Promotable {
 				return err
 			}
@@ -144,9 +144,9 @@ var All = []*Kind{
 	},
 	{
 		Key: "mirror", Value: func(k *Keys) any { return &k.Mirror }, Refuse: func(k *Keys) (what, hint string) { return k.Mirror.Refuse() },
-		Answers: []service.Primitive{service.Start, service.Stop},
-		Look:    func(ctx context.Context, s *Spec) error { return s.Mirror.Look(ctx) },
-		Open:    func(h *Host, s *Spec) (agent.Agent, error) { return mirrored.New(s.Service, h.Mirrors, s.Mirror), nil },
+		Implemented: []service.Primitive{service.Start, service.Stop},
+		Validate:    func(ctx context.Context, s *Spec) error { return s.Mirror.Validate(ctx) },
+		Open:        func(h *Host, s *Spec) (agent.Agent, error) { return mirrored.New(s.Service, h.Mirrors, s.Mirror), nil },
 	},
 }
 

@@ -20,7 +20,7 @@ const makeProgram = "/usr/bin/make"
 type Agent struct {
 	*process.Service
 	path string
-	look *safepath.Look
+	look *safepath.Checker
 }
 
 // New makes the agent of a service. It does not look at the Makefile, see
@@ -30,13 +30,13 @@ func New(host *process.Host, name, path, pidFile string) (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Agent{Service: s, path: path, look: safepath.NewLook(safepath.File, path)}, nil
+	return &Agent{Service: s, path: path, look: safepath.NewChecker(safepath.File, path)}, nil
 }
 
 // Call runs the target. The Makefile's owner and mode are looked at each time:
 // they may have changed since the configuration was read.
 func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
-	if err := a.look.Within(ctx, req.Timeout); err != nil {
+	if err := a.look.Check(ctx, req.Timeout); err != nil {
 		return process.CannotRun(err)
 	}
 	return a.Service.Call(ctx, process.Command{

@@ -63,7 +63,7 @@ func TestValidate(t *testing.T) {
 				os.Chmod(filepath.Join(dir, c.file), 0o666)
 			}
 			err := Validate(t.Context(), path)
-			if _, unexamined := errors.AsType[*agent.Unexamined](err); unexamined != (name == "hangs") {
+			if _, unexamined := errors.AsType[*agent.Unvalidated](err); unexamined != (name == "hangs") {
 				t.Errorf("not examined: %t: %v", unexamined, err)
 			}
 			if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {

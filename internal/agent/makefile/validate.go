@@ -146,7 +146,7 @@ func database(ctx context.Context, path string) ([]byte, error) {
 	var exit *exec.ExitError
 	switch {
 	case ctx.Err() != nil:
-		return nil, &agent.Unexamined{Why: "no answer from make in time"}
+		return nil, &agent.Unvalidated{Why: "no answer from make in time"}
 	case errors.As(err, &exit) && exit.ExitCode() == 1: // -q: something is to be done
 	case errors.As(err, &exit) && exit.Exited():
 		if file := unreadable(errs.String(), filepath.Dir(path)); file != "" {
@@ -156,7 +156,7 @@ func database(ctx context.Context, path string) ([]byte, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, &agent.Absent{Why: "there is no " + makeProgram}
 	case err != nil: // killed, or not even begun: no memory, too many processes
-		return nil, &agent.Unexamined{Why: err.Error()}
+		return nil, &agent.Unvalidated{Why: err.Error()}
 	}
 	return []byte(out.String()), nil
 }

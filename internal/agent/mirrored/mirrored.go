@@ -57,9 +57,9 @@ func (s Spec) Refuse() (what, hint string) {
 	return "", ""
 }
 
-// Look says what this host lacks for the mirror.
-func (s Spec) Look(ctx context.Context) error {
-	return server.Look(ctx, s.Device, server.Use{Mount: s.Mount, Socket: s.Socket})
+// Validate says what this host lacks for the mirror.
+func (s Spec) Validate(ctx context.Context) error {
+	return server.CheckHost(ctx, s.Device, server.Use{Mount: s.Mount, Socket: s.Socket})
 }
 
 // Agent implements agent.Agent.

@@ -35,7 +35,7 @@ func TestNeeds(t *testing.T) {
 		for _, n := range New("disk", server.NewClient(server.ClientOptions{}), c.spec).Needs() {
 			if n.Source == "nbd driver" { // depends on the host
 				driver = true
-			} else if err := n.Examine(t.Context(), []string{n.Item})[0]; err != nil {
+			} else if err := n.Validate(t.Context(), []string{n.Item})[0]; err != nil {
 				faults = append(faults, err)
 			}
 		}

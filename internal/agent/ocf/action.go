@@ -94,7 +94,7 @@ func (a Answer) text() string {
 // leaves: those of Start are the service's, and Stop ends them.
 func (a *Agent) act(ctx context.Context, action string, req agent.Request, more ...string) Answer {
 	answer := Answer{Action: action, Code: NoCode}
-	err := a.look.Within(ctx, req.Timeout)
+	err := a.look.Check(ctx, req.Timeout)
 	if err == nil {
 		err = os.MkdirAll(StateDir, 0o755)
 	}

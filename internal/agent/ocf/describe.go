@@ -57,7 +57,7 @@ func Describe(ctx context.Context, n Name) (*Metadata, error) {
 	case <-d.done:
 		return d.metadata, d.err
 	case <-ctx.Done():
-		return nil, &agent.Unexamined{Why: "no metadata from " + string(n) + " in time"}
+		return nil, &agent.Unvalidated{Why: "no metadata from " + string(n) + " in time"}
 	}
 }
 
@@ -111,16 +111,16 @@ func readMetadata(n Name, path string) (*Metadata, error) {
 	case unreadable == nil: // some agents print it, and go on to fail
 		return m, nil
 	case ctx.Err() != nil:
-		return nil, &agent.Unexamined{Why: "no metadata from " + string(n) + " in time"}
+		return nil, &agent.Unvalidated{Why: "no metadata from " + string(n) + " in time"}
 	case err == nil:
 		err = unreadable
 	case errors.Is(err, fs.ErrNotExist):
 		err = errors.New("the interpreter in its first line is not installed")
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.ENOEXEC), exit != nil && exit.Exited():
 	default: // killed, or not even begun: no memory, too many processes
-		return nil, &agent.Unexamined{Why: err.Error()}
+		return nil, &agent.Unvalidated{Why: err.Error()}
 	}
-	return nil, &Mistake{
+	return nil, &ConfigError{
 		What: fmt.Sprintf("read metadata of %s: %v", n, err),
 		Hint: fmt.Sprintf("this must print it: runuser -u nobody -- env OCF_ROOT=%s %s meta-data", Root, path),
 	}
@@ -142,7 +142,7 @@ func (b *bounded) Write(p []byte) (int, error) {
 
 func notInstalled(n Name) error {
 	provider, kind := n.parts()
-	m := &Mistake{What: fmt.Sprintf("%s is not installed: there is no %s", n, n.path()), Hint: "install the package that has it", Written: kind}
+	m := &ConfigError{What: fmt.Sprintf("%s is not installed: there is no %s", n, n.path()), Hint: "install the package that has it", Written: kind}
 	if p := packages[provider]; p != "" {
 		m.Hint = "install the package " + p
 	}

@@ -101,7 +101,7 @@ func TestBadMetadata(t *testing.T) {
 	for script, want := range map[string]string{"yes": "longer than", "echo '<html/>'": "not the XML", "exit 3": "exit status 3"} {
 		install(t, script)
 		_, err := Describe(t.Context(), testName)
-		if m, _ := errors.AsType[*Mistake](err); m == nil || !strings.Contains(m.What, want) {
+		if m, _ := errors.AsType[*ConfigError](err); m == nil || !strings.Contains(m.What, want) {
 			t.Errorf("%s: %v, want %q", script, err, want)
 		}
 	}
@@ -117,7 +117,7 @@ func TestMetadataThatHangs(t *testing.T) {
 	defer func(usual time.Duration) { describeTime = usual }(describeTime)
 	describeTime = 100 * time.Millisecond
 	_, err := Describe(t.Context(), testName)
-	if _, unexamined := errors.AsType[*agent.Unexamined](err); !unexamined {
+	if _, unexamined := errors.AsType[*agent.Unvalidated](err); !unexamined {
 		t.Error(err)
 	}
 }
@@ -145,7 +145,7 @@ func FuzzParseMetadata(f *testing.F) {
 		}
 		for _, p := range m.Parameters {
 			const value = "\x00hidden" // no XML has it
-			if m, _ := errors.AsType[*Mistake](p.judge(testName, Parameters{p.Name: value})); m != nil && strings.Contains(m.What+m.Hint, value) {
+			if m, _ := errors.AsType[*ConfigError](p.judge(testName, Parameters{p.Name: value})); m != nil && strings.Contains(m.What+m.Hint, value) {
 				t.Errorf("%+v shows the value", m)
 			}
 		}

@@ -24,7 +24,7 @@ type Agent struct {
 	path       string
 	parameters Parameters
 	hide       *strings.Replacer
-	look       *safepath.Look
+	look       *safepath.Checker
 
 	// turn is held while an action runs. Pacemaker never calls two of a resource at once, and
 	// agents rely on it. It guards the rest, too.
@@ -48,7 +48,7 @@ func New(host *process.Host, name string, o Options) (*Agent, error) {
 	}
 	return &Agent{
 		Service: s, name: o.Name, path: o.Name.path(), parameters: o.Parameters, hide: o.Parameters.hider(),
-		look: safepath.NewLook(safepath.Program, o.Name.path()), turn: make(chan struct{}, 1),
+		look: safepath.NewChecker(safepath.Program, o.Name.path()), turn: make(chan struct{}, 1),
 	}, nil
 }
 

@@ -29,8 +29,8 @@ func (ps Parameters) Pairs() (all []string) {
 	return all
 }
 
-// Mistake is one in the configuration of a service. It never holds the value of a parameter.
-type Mistake struct {
+// ConfigError is one in the configuration of a service. It never holds the value of a parameter.
+type ConfigError struct {
 	Parameter  string // where it is; "": at the agent
 	What, Hint string
 	// Written may be a typing error for one of Known, which is then the better hint.
@@ -38,7 +38,7 @@ type Mistake struct {
 	Known   []string
 }
 
-func (m *Mistake) Error() string { return m.What }
+func (m *ConfigError) Error() string { return m.What }
 
 // Validate reports what would keep the agent from working with these parameters. It does not call
 // validate-all: that wants root, and files that may be on a disk which another node has mounted.
@@ -55,7 +55,7 @@ func Validate(ctx context.Context, n Name, given Parameters) error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		if name != checkLevel && !slices.Contains(known, name) {
-			errs = append(errs, &Mistake{
+			errs = append(errs, &ConfigError{
 				Parameter: name, What: fmt.Sprintf("%s has no parameter %q", n, name),
 				Hint: "it knows " + cmp.Or(strings.Join(known, ", "), "none"), Written: name, Known: known,
 			})
@@ -72,9 +72,9 @@ func (p *Parameter) judge(n Name, given Parameters) error {
 		if short := strings.Join(strings.Fields(p.Short), " "); short != "" {
 			hint += fmt.Sprintf(" (%.80q)", short)
 		}
-		return &Mistake{Parameter: p.Name, What: fmt.Sprintf("%s requires the parameter %q", n, p.Name), Hint: hint}
+		return &ConfigError{Parameter: p.Name, What: fmt.Sprintf("%s requires the parameter %q", n, p.Name), Hint: hint}
 	case value != "" && want != "" && !p.contradicts(value):
-		return &Mistake{Parameter: p.Name, What: fmt.Sprintf("%s does not accept this value for %q", n, p.Name), Hint: "write " + want}
+		return &ConfigError{Parameter: p.Name, What: fmt.Sprintf("%s does not accept this value for %q", n, p.Name), Hint: "write " + want}
 	}
 	return nil
 }

@@ -40,7 +40,7 @@ func NewPromotable(a *Agent, cluster agent.Cluster, stateDir string) *Promotable
 // HasRoles refuses an agent that cannot be promoted, once Validate has passed.
 func HasRoles(n Name) error {
 	if _, advertised := Known(n).Action("promote"); !advertised {
-		return &Mistake{What: string(n) + " has no action promote", Hint: "remove the key promotable"}
+		return &ConfigError{What: string(n) + " has no action promote", Hint: "remove the key promotable"}
 	}
 	return nil
 }

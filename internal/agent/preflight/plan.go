@@ -34,7 +34,7 @@ func Plan(services []Service) map[string][]agent.Need {
 		needs := slices.DeleteFunc(slices.Concat(own, s.Needs), func(n agent.Need) bool { return mounts[s.Unit].Contain(n.Path) })
 		for i, n := range needs {
 			if n.Except != nil {
-				needs[i].Examine = n.Except(mounts[s.Unit])
+				needs[i].Validate = n.Except(mounts[s.Unit])
 			}
 		}
 		plan[s.Name] = needs

@@ -49,7 +49,7 @@ func TestPlanTellsANeedWhatTheGroupMounts(t *testing.T) {
 		return func(context.Context, []string) []error { return nil }
 	}}
 	plan := Plan([]Service{{Name: "db", Unit: shop, Needs: []agent.Need{need}}, {Name: "disk", Unit: shop, Agent: storage{dir: "/srv/data"}}})
-	if plan["db"][0].Examine == nil || !told.Contain("/srv/data/bin/db") {
+	if plan["db"][0].Validate == nil || !told.Contain("/srv/data/bin/db") {
 		t.Errorf("the need was told %q", told)
 	}
 }

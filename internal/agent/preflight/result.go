@@ -22,7 +22,7 @@ func resultOf(err error) result {
 	if err == nil {
 		return passed
 	}
-	if u, ok := errors.AsType[*agent.Unexamined](err); ok {
+	if u, ok := errors.AsType[*agent.Unvalidated](err); ok {
 		return result{discovery.PreflightOverdue, u.Why}
 	}
 	return result{discovery.PreflightFailed, err.Error()}

@@ -87,7 +87,7 @@ func (r *Runner) Set(needs map[string][]agent.Need) {
 				s = &source{name: n.Source, results: map[string]result{}}
 				r.sources[n.Source] = s
 			}
-			s.examine, s.items = n.Examine, append(s.items, n.Item)
+			s.examine, s.items = n.Validate, append(s.items, n.Item)
 		}
 	}
 	for _, s := range r.sources {

@@ -39,7 +39,7 @@ func inBench(t *testing.T, f func(*bench)) {
 }
 
 func (b *bench) need(source, item string) agent.Need {
-	return agent.Need{Source: source, Item: item, Examine: func(_ context.Context, items []string) (errs []error) {
+	return agent.Need{Source: source, Item: item, Validate: func(_ context.Context, items []string) (errs []error) {
 		b.mu.Lock()
 		b.calls[source]++
 		hang := b.hangs[source]
@@ -139,7 +139,7 @@ func TestHungSource(t *testing.T) {
 
 func TestUnexaminedIsNoFailure(t *testing.T) {
 	inBench(t, func(b *bench) {
-		b.fail("web", &agent.Unexamined{Why: "connection refused"})
+		b.fail("web", &agent.Unvalidated{Why: "connection refused"})
 		b.Set(map[string][]agent.Need{"web": {b.need("systemd", "web")}})
 		b.after(0, "web overdue connection refused")
 	})

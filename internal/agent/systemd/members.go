@@ -85,7 +85,7 @@ func (b *Bus) unfenced(ctx context.Context, m members) error {
 		return nil
 	}
 	if !slices.ContainsFunc(m, state.daemon) {
-		return &agent.Doubt{
+		return &agent.Warning{
 			Why:  fmt.Sprintf("unit %s has no processes that srrd can find, so its stop cannot be verified or forced, and the strict service may run twice", root.id),
 			Hint: remedy + root.id,
 		}
@@ -97,7 +97,7 @@ func (b *Bus) unfenced(ctx context.Context, m members) error {
 		}
 		s, err := b.state(ctx, unit)
 		if err != nil {
-			return &agent.Unexamined{Why: err.Error()}
+			return &agent.Unvalidated{Why: err.Error()}
 		}
 		if s.daemon() && s.file != "enabled" { // one that is enabled at boot belongs to the host
 			outside = append(outside, unit)
@@ -107,7 +107,7 @@ func (b *Bus) unfenced(ctx context.Context, m members) error {
 		return nil
 	}
 	slices.Sort(outside)
-	return &agent.Doubt{
+	return &agent.Warning{
 		Why:  fmt.Sprintf("unit %s starts %s but does not stop it, so that part of the strict service may run twice", root.id, strings.Join(outside, ", ")),
 		Hint: remedy + root.id,
 	}
@@ -122,10 +122,10 @@ func (b *Bus) triggered(ctx context.Context, m members) error {
 			}
 			s, err := b.state(ctx, unit)
 			if err != nil {
-				return &agent.Unexamined{Why: err.Error()}
+				return &agent.Unvalidated{Why: err.Error()}
 			}
 			if !s.down() || s.file == "enabled" || slices.ContainsFunc(m, func(o state) bool { return slices.Contains(o.pulls, unit) }) {
-				return &agent.Doubt{
+				return &agent.Warning{
 					Why:  fmt.Sprintf("%s does not stop with unit %s and can start %s again, so the strict service may run twice", unit, m[0].id, member.id),
 					Hint: fmt.Sprintf("systemctl disable --now %s; if the service needs it, also give it PartOf=%s", unit, m[0].id),
 				}

@@ -111,7 +111,7 @@ func TestUnfenceable(t *testing.T) {
 	b.write("outside.service", "[Service]\n"+sleeps+"\n")
 	b.write("half.target", "[Unit]\nWants=inside.service outside.service\n")
 	for unit, want := range map[string]string{"hollow.service": "has no processes", "half.target": "starts outside.service but"} {
-		if d, ok := errors.AsType[*agent.Doubt](Validate(t.Context(), unit, true)); !ok || !strings.Contains(d.Why, want) {
+		if d, ok := errors.AsType[*agent.Warning](Validate(t.Context(), unit, true)); !ok || !strings.Contains(d.Why, want) {
 			t.Errorf("%s: %v, want a warning with %q", unit, d, want)
 		}
 		if err := Validate(t.Context(), unit, false); err != nil {
@@ -131,7 +131,7 @@ func TestTriggered(t *testing.T) {
 		}
 		systemctl(t, "start", name+".socket")
 		err := Validate(t.Context(), name+".service", true)
-		if _, warns := errors.AsType[*agent.Doubt](err); warns != (tie == "") {
+		if _, warns := errors.AsType[*agent.Warning](err); warns != (tie == "") {
 			t.Errorf("%s: %v", name, err)
 		}
 		systemctl(t, "stop", name+".socket")

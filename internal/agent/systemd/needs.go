@@ -19,8 +19,8 @@ func (a *Agent) Needs() []agent.Need {
 		return func(ctx context.Context, _ []string) []error { return []error{p.examine(ctx)} }
 	}
 	return []agent.Need{
-		{Source: "systemd", Item: a.unit, Examine: a.bus.examineUnits},
-		{Source: "files of unit " + a.unit, Examine: except(nil), Except: except},
+		{Source: "systemd", Item: a.unit, Validate: a.bus.examineUnits},
+		{Source: "files of unit " + a.unit, Validate: except(nil), Except: except},
 	}
 }
 
@@ -42,7 +42,7 @@ func (b *Bus) examineUnits(ctx context.Context, units []string) []error {
 	listed, err := b.list(ctx, units)
 	switch half := len(units) / 2; {
 	case err != nil && !refused(err):
-		return slices.Repeat([]error{&agent.Unexamined{Why: "query systemd: " + err.Error()}}, len(units))
+		return slices.Repeat([]error{&agent.Unvalidated{Why: "query systemd: " + err.Error()}}, len(units))
 	case err == nil && len(listed) == len(units): // in the order of the request; an alias has its real name
 		errs := make([]error, len(units))
 		for i, unit := range units {

@@ -25,10 +25,10 @@ func TestPreflight(t *testing.T) {
 	need := b.unit("sound.service", sleeps).Needs()[0]
 	units := []string{"absent.service", "masked.service", "other-name.service", "sound.service"}
 	const want = "unit absent.service is not-found unit masked.service is masked <nil> <nil>"
-	if got := fmt.Sprint(need.Examine(t.Context(), units)); got != "["+want+"]" {
+	if got := fmt.Sprint(need.Validate(t.Context(), units)); got != "["+want+"]" {
 		t.Errorf("got %s, want %s", got, want)
 	}
-	errs := need.Examine(t.Context(), append(units, "template@.service"))
+	errs := need.Validate(t.Context(), append(units, "template@.service"))
 	if got := fmt.Sprint(errs[:4]); got != "["+want+"]" || errs[4] == nil {
 		t.Errorf("with a name that systemd rejects: %v", errs)
 	}

@@ -58,7 +58,7 @@ func (p *prerequisites) examine(ctx context.Context) error {
 	p.known = nil
 	d := &definition{read: time.Now(), versions: map[string]int64{}, group: p.mounts, mounts: append(agent.Mounts{"/run"}, p.mounts...)}
 	if err := d.add(ctx, p.bus, p.unit, map[string]bool{p.unit: true}); err != nil {
-		return &agent.Unexamined{Why: "query systemd: " + err.Error()}
+		return &agent.Unvalidated{Why: "query systemd: " + err.Error()}
 	}
 	p.known = d
 	return d.verify()

@@ -65,7 +65,7 @@ func New(bus *Bus, name, unit string) (*Agent, error) {
 }
 
 // Validate returns an error unless systemd runs here; an *agent.Absent if it cannot load the unit; an
-// *agent.Unexamined if it runs, but does not answer; an *agent.Doubt if the unit is to be
+// *agent.Unvalidated if it runs, but does not answer; an *agent.Warning if the unit is to be
 // fenced and its processes cannot be found.
 func Validate(ctx context.Context, unit string, fenced bool) error {
 	if !unitName.MatchString(unit) {
@@ -80,12 +80,12 @@ func Validate(ctx context.Context, unit string, fenced bool) error {
 func validate(ctx context.Context, dial Dial, unit string, fenced bool) error {
 	bus, err := ConnectTo(dial, "")
 	if err != nil {
-		return &agent.Unexamined{Why: err.Error()}
+		return &agent.Unvalidated{Why: err.Error()}
 	}
 	defer bus.Close()
 	m, err := bus.members(ctx, unit)
 	if err != nil {
-		return &agent.Unexamined{Why: err.Error()}
+		return &agent.Unvalidated{Why: err.Error()}
 	}
 	if err := m[0].loaded(unit); err != nil {
 		return &agent.Absent{Why: err.Error()}

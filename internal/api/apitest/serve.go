@@ -28,13 +28,13 @@ func Serve(t testing.TB, b api.Backend, i api.Inspector) (*api.Server, string) {
 		s.Simulate(sim)
 	}
 	if m, ok := b.(api.Meter); ok {
-		s.Measure(m)
+		s.SetMeter(m)
 	}
 	if h, ok := b.(api.Host); ok {
-		s.Describe(h)
+		s.SetHost(h)
 	}
-	if c, ok := b.(api.Council); ok {
-		s.Govern(c)
+	if c, ok := b.(api.QuorumAdmin); ok {
+		s.SetQuorumAdmin(c)
 	}
 	t.Cleanup(func() { // after the server has ended
 		if err := os.RemoveAll(base); err != nil {

@@ -73,7 +73,7 @@ func Healthy() api.Snapshot {
 	for i := range s.Quorum.Voters {
 		s.Quorum.Voters[i].Stops = nil
 	}
-	s.Quorum.Weigh()
+	s.Quorum.AssessLoss()
 	judge(&s)
 	return s
 }

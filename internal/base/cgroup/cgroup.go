@@ -23,13 +23,13 @@ import (
 type Root struct {
 	Log *slog.Logger // nil: nothing is logged; set before the first use
 
-	keeper Keeper
+	keeper Manager
 	events *notifier
 	polls  sync.Once // the log knows that inotify cannot be used
 }
 
-// Keeper makes the cgroups of services, in the way of whoever owns the tree.
-type Keeper interface {
+// Manager makes the cgroups of services, in the way of whoever owns the tree.
+type Manager interface {
 	// Dir is the directory of a service's cgroup; of "", that of all. It need
 	// not exist.
 	Dir(service string) string
@@ -78,7 +78,7 @@ func Open(prefix string) (*Root, error) {
 }
 
 // New returns the root of what the keeper keeps, which it closes in the end.
-func New(k Keeper) *Root { return &Root{keeper: k, events: newNotifier()} }
+func New(k Manager) *Root { return &Root{keeper: k, events: newNotifier()} }
 
 // tree is a directory that nobody else takes care of.
 type tree string

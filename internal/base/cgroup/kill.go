@@ -39,7 +39,7 @@ func (g *Group) Terminate(ctx context.Context, grace time.Duration) bool {
 // target's kill sequence with that of the parent's cgroup).
 func (g *Group) Kill(ctx context.Context) bool {
 	for first := true; !g.Empty(); first = false {
-		g.Strike(!first)
+		g.SendKill(!first)
 		again, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
 		err := g.WaitEmpty(again)
 		cancel()
@@ -54,8 +54,8 @@ func (g *Group) Kill(ctx context.Context) bool {
 	return true
 }
 
-// Strike sends KILL to every process, once, and waits for nothing; again: that has not helped.
-func (g *Group) Strike(again bool) {
+// SendKill sends KILL to every process, once, and waits for nothing; again: that has not helped.
+func (g *Group) SendKill(again bool) {
 	// cgroup.kill (Linux 5.14) leaves a fork bomb no way out; without it, repetition
 	// wins. It passes over a process whose first thread has ended, and says nothing
 	// (measured with Linux 6.18).

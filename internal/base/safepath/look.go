@@ -6,22 +6,22 @@ import (
 	"time"
 )
 
-// Look is a look at one file, before each use of it. The file may be on a disk that
+// Checker is a look at one file, before each use of it. The file may be on a disk that
 // hangs, and nothing ends a system call there: who looks waits no longer than he wants,
 // and one thread at most is left behind.
-type Look struct {
+type Checker struct {
 	path string
 	look func(path string) error
 	turn chan struct{} // held while somebody looks
 }
 
-// NewLook returns a Look by File or Program. It does not look yet.
-func NewLook(look func(path string) error, path string) *Look {
-	return &Look{path: path, look: look, turn: make(chan struct{}, 1)}
+// NewChecker returns a Look by File or Program. It does not look yet.
+func NewChecker(look func(path string) error, path string) *Checker {
+	return &Checker{path: path, look: look, turn: make(chan struct{}, 1)}
 }
 
-// Within looks, for so long at most.
-func (l *Look) Within(ctx context.Context, limit time.Duration) error {
+// Check looks, for so long at most.
+func (l *Checker) Check(ctx context.Context, limit time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	select {
@@ -43,6 +43,6 @@ func (l *Look) Within(ctx context.Context, limit time.Duration) error {
 	}
 }
 
-func (l *Look) hangs(ctx context.Context) error {
+func (l *Checker) hangs(ctx context.Context) error {
 	return fmt.Errorf("examine %s: timed out, its disk may hang: %w", l.path, ctx.Err())
 }

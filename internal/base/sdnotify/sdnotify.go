@@ -7,9 +7,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Tell tells it, if it asked (sd_notify(3)). It never waits: a systemd that hangs reads nothing,
+// Notify tells it, if it asked (sd_notify(3)). It never waits: a systemd that hangs reads nothing,
 // and whoever tells it would stop when its queue is full.
-func Tell(state string) {
+func Notify(state string) {
 	name := os.Getenv("NOTIFY_SOCKET")
 	if name == "" {
 		return

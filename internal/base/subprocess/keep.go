@@ -16,11 +16,11 @@ const (
 	Lasting = time.Minute
 )
 
-// Keep has a helper run until ctx ends. Life is one run of it, from its start to its end, and
+// Supervise has a helper run until ctx ends. Life is one run of it, from its start to its end, and
 // ends with the context that it gets; the next one follows at once, and after a growing pause
 // when it ends again and again. That is told when it begins, and when it is over. Trouble hears of it
 // once it is Lasting, at each end, and when it is over.
-func Keep(ctx context.Context, name string, log *slog.Logger, trouble func(lasting bool), life func(context.Context) error) {
+func Supervise(ctx context.Context, name string, log *slog.Logger, trouble func(lasting bool), life func(context.Context) error) {
 	pause, troubled, since := time.Duration(0), false, time.Time{}
 	for {
 		began, had := time.Now(), troubled

@@ -18,7 +18,7 @@ func TestKeep(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		lives, last := 0, time.Now()
 		var pauses []time.Duration
-		Keep(ctx, "test", slog.New(slog.NewTextHandler(&log, nil)), func(bool) {}, func(one context.Context) error {
+		Supervise(ctx, "test", slog.New(slog.NewTextHandler(&log, nil)), func(bool) {}, func(one context.Context) error {
 			pauses = append(pauses, time.Since(last))
 			lives++
 			switch lives {
@@ -46,7 +46,7 @@ func TestLastingTrouble(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		began, first, over := time.Now(), time.Duration(0), time.Duration(0)
 		mended := 5 * time.Minute
-		Keep(ctx, "test", slog.New(slog.DiscardHandler), func(lasting bool) {
+		Supervise(ctx, "test", slog.New(slog.DiscardHandler), func(lasting bool) {
 			switch at := time.Since(began); {
 			case !lasting:
 				over = at

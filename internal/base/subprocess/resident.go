@@ -155,8 +155,8 @@ func Peer(c *net.UnixConn) (cred *unix.Ucred, err error) {
 	return cred, err
 }
 
-// EndPeer ends the process at the other end, also one that is frozen.
-func EndPeer(c *net.UnixConn, log *slog.Logger) {
+// KillPeer ends the process at the other end, also one that is frozen.
+func KillPeer(c *net.UnixConn, log *slog.Logger) {
 	cred, err := Peer(c)
 	if err != nil {
 		return

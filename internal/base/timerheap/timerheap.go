@@ -4,16 +4,16 @@ package timerheap
 
 import "container/heap"
 
-// Agenda holds a time T for each K. Not safe for concurrent use.
-type Agenda[K comparable, T any] struct{ entries entries[K, T] }
+// Heap holds a time T for each K. Not safe for concurrent use.
+type Heap[K comparable, T any] struct{ entries entries[K, T] }
 
 // New returns an empty agenda. The function compares two times, as time.Time.Compare does.
-func New[K comparable, T any](compare func(a, b T) int) *Agenda[K, T] {
-	return &Agenda[K, T]{entries[K, T]{place: map[K]int{}, compare: compare}}
+func New[K comparable, T any](compare func(a, b T) int) *Heap[K, T] {
+	return &Heap[K, T]{entries[K, T]{place: map[K]int{}, compare: compare}}
 }
 
 // Set has a thing looked at then, and at no other time.
-func (a *Agenda[K, T]) Set(what K, at T) {
+func (a *Heap[K, T]) Set(what K, at T) {
 	e := &a.entries
 	k, here := e.place[what]
 	if !here {
@@ -26,22 +26,22 @@ func (a *Agenda[K, T]) Set(what K, at T) {
 	}
 }
 
-// Sooner is Set, unless the thing is to be looked at before.
-func (a *Agenda[K, T]) Sooner(what K, at T) {
+// SetIfEarlier is Set, unless the thing is to be looked at before.
+func (a *Heap[K, T]) SetIfEarlier(what K, at T) {
 	if k, here := a.entries.place[what]; !here || a.entries.compare(at, a.entries.list[k].at) < 0 {
 		a.Set(what, at)
 	}
 }
 
 // Clear has a thing not looked at.
-func (a *Agenda[K, T]) Clear(what K) {
+func (a *Heap[K, T]) Clear(what K) {
 	if k, here := a.entries.place[what]; here {
 		heap.Remove(&a.entries, k)
 	}
 }
 
 // Next returns what is to be looked at first, and when; false if there is nothing.
-func (a *Agenda[K, T]) Next() (what K, at T, some bool) {
+func (a *Heap[K, T]) Next() (what K, at T, some bool) {
 	if len(a.entries.list) == 0 {
 		return what, at, false
 	}
@@ -50,7 +50,7 @@ func (a *Agenda[K, T]) Next() (what K, at T, some bool) {
 }
 
 // Take takes off what is to be looked at first, if its time has come.
-func (a *Agenda[K, T]) Take(now T) (what K, some bool) {
+func (a *Heap[K, T]) Take(now T) (what K, some bool) {
 	first, at, some := a.Next()
 	if !some || a.entries.compare(now, at) < 0 {
 		return what, false
@@ -60,7 +60,7 @@ func (a *Agenda[K, T]) Take(now T) (what K, some bool) {
 }
 
 // Len is how many things are to be looked at.
-func (a *Agenda[K, T]) Len() int { return len(a.entries.list) }
+func (a *Heap[K, T]) Len() int { return len(a.entries.list) }
 
 type entry[K comparable, T any] struct {
 	what K

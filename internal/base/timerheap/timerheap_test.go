@@ -26,7 +26,7 @@ func TestAgainstMap(t *testing.T) {
 			a.Set(what, at)
 			times[what] = at
 		case 1:
-			a.Sooner(what, at)
+			a.SetIfEarlier(what, at)
 			if !here || at < was {
 				times[what] = at
 			}

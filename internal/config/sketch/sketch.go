@@ -69,7 +69,7 @@ func (s *Service) agent() (value, parameters string) {
 
 // Parameters splits "AGENT name=value …", as crm and pcs take it, into the agent and a mapping.
 func Parameters(answer string) (agent, mapping string, err error) {
-	words, err := Words(answer)
+	words, err := SplitCommand(answer)
 	if err != nil || len(words) == 0 {
 		return "", "", err
 	}
@@ -89,7 +89,7 @@ func Parameters(answer string) (agent, mapping string, err error) {
 
 func (s *Service) checksItself() bool {
 	k := kinds.Of(s.Agent)
-	return k != nil && slices.Contains(k.Answers, service.Check)
+	return k != nil && slices.Contains(k.Implemented, service.Check)
 }
 
 // agentValue writes a value as the kind of the agent wants it. A mapping that is not asked for
@@ -123,7 +123,7 @@ func checkValue(key, value string) string {
 
 // command writes words as a list, if they can be told apart.
 func command(value string) string {
-	if list, err := Words(value); err == nil {
+	if list, err := SplitCommand(value); err == nil {
 		return List(list)
 	}
 	return text(value)

@@ -6,9 +6,9 @@ import (
 	"unicode"
 )
 
-// Words splits a command as a shell does: at white space, outside of quotes. Nothing is
+// SplitCommand splits a command as a shell does: at white space, outside of quotes. Nothing is
 // expanded, and operators of a shell are words like others: none will read them.
-func Words(command string) ([]string, error) {
+func SplitCommand(command string) ([]string, error) {
 	var out []string
 	var word strings.Builder
 	var quote rune // the open one; 0: none

@@ -20,7 +20,7 @@ func TestWords(t *testing.T) {
 		`/bin/x $HOME ~ * | ; # &`: {"/bin/x", "$HOME", "~", "*", "|", ";", "#", "&"},
 		`/bin/ü "ö ä"`:             {"/bin/ü", "ö ä"},
 	} {
-		got, err := Words(command)
+		got, err := SplitCommand(command)
 		if diff := cmp.Diff(want, got); err != nil || diff != "" {
 			t.Errorf("%s: %v %s", command, err, diff)
 		}
@@ -29,7 +29,7 @@ func TestWords(t *testing.T) {
 		`/bin/x "a`: `quote " is not closed`, `/bin/x 'a" b`: `quote ' is not closed`,
 		`/bin/x a\`: "nothing follows", `/bin/x "a\`: `quote " is not closed`,
 	} {
-		if got, err := Words(command); err == nil || !strings.Contains(err.Error(), want) {
+		if got, err := SplitCommand(command); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %q, error %v, want %q", command, got, err, want)
 		}
 	}

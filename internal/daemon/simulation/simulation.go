@@ -22,10 +22,10 @@ import (
 // Command is the name of the helper's command; Serve is what it does.
 const Command = "simulation-helper"
 
-// Question is what is asked about a picture: a line, other services on the node that asks, or
+// Request is what is asked about a picture: a line, other services on the node that asks, or
 // with neither what each single failure would do.
-type Question struct {
-	Picture  *whatif.Picture
+type Request struct {
+	Picture  *whatif.Snapshot
 	Line     string
 	Services []service.Spec
 	Changed  bool          // Services count
@@ -48,7 +48,7 @@ const (
 )
 
 // WhatIf says what would happen.
-func WhatIf(ctx context.Context, q Question) (api.WhatIf, error) {
+func WhatIf(ctx context.Context, q Request) (api.WhatIf, error) {
 	a, err := ask(ctx, &q)
 	if err != nil || a.WhatIf == nil {
 		return api.WhatIf{}, simulationError(a, err)
@@ -57,8 +57,8 @@ func WhatIf(ctx context.Context, q Question) (api.WhatIf, error) {
 }
 
 // Survives says what each single failure would do.
-func Survives(ctx context.Context, p *whatif.Picture) (api.Survives, error) {
-	a, err := ask(ctx, &Question{Picture: p})
+func Survives(ctx context.Context, p *whatif.Snapshot) (api.Survives, error) {
+	a, err := ask(ctx, &Request{Picture: p})
 	if err != nil || a.Survives == nil {
 		return api.Survives{}, simulationError(a, err)
 	}
@@ -68,7 +68,7 @@ func Survives(ctx context.Context, p *whatif.Picture) (api.Survives, error) {
 // toAnswer is what is left of the time for the way back.
 const toAnswer = time.Second
 
-func ask(ctx context.Context, q *Question) (a answer, err error) {
+func ask(ctx context.Context, q *Request) (a answer, err error) {
 	if end, ok := ctx.Deadline(); ok {
 		q.Within = time.Until(end) - toAnswer
 	}
@@ -114,14 +114,14 @@ func Serve(in io.Reader, out io.Writer) error {
 	if err := subprocess.Confine(memory); err != nil {
 		return err
 	}
-	var q Question
+	var q Request
 	if err := gob.NewDecoder(bufio.NewReader(in)).Decode(&q); err != nil {
 		return fmt.Errorf("read the question: %w", err)
 	}
 	return json.NewEncoder(out).Encode(play(&q))
 }
 
-func play(q *Question) (a answer) {
+func play(q *Request) (a answer) {
 	stop := func() bool { return false }
 	if q.Within != 0 {
 		end := time.Now().Add(q.Within)

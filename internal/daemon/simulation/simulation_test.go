@@ -28,7 +28,7 @@ func TestMain(m *testing.M) {
 }
 
 // picture is one of three nodes on a LAN with a router, of which n3 runs web.
-func picture(t *testing.T) *whatif.Picture {
+func picture(t *testing.T) *whatif.Snapshot {
 	t.Helper()
 	w := script.New(7, func(*host.Effect) {})
 	w.Network().ElectBackups()
@@ -41,21 +41,21 @@ func picture(t *testing.T) *whatif.Picture {
 		t.Fatal(err)
 	}
 	h := w.Host("n1")
-	p := &whatif.Picture{
+	p := &whatif.Snapshot{
 		Cluster: "sim", RouterID: h.ID, Name: "n1", At: h.Wall(), Database: h.Router.Database().Clone(), DatabaseAt: w.Queue.Now(), Timers: w.Timers,
 	}
-	p.See(h.Core())
+	p.ReadCore(h.Core())
 	return p
 }
 
 // TestAnswers of the helper, as srrd gets them.
 func TestAnswers(t *testing.T) {
 	p := picture(t)
-	v, err := WhatIf(t.Context(), Question{Picture: p, Line: "power-off n3"})
+	v, err := WhatIf(t.Context(), Request{Picture: p, Line: "power-off n3"})
 	if err != nil || len(v.Units) != 1 || !slices.Equal(v.Units[0].After, []string{"n2"}) || v.Node != "n1" || v.Line != "power-off n3" {
 		t.Errorf("%+v %v", v, err)
 	}
-	v, err = WhatIf(t.Context(), Question{Picture: p, Changed: true})
+	v, err = WhatIf(t.Context(), Request{Picture: p, Changed: true})
 	if err != nil || len(v.Units) != 0 {
 		t.Errorf("n1 without services: %+v %v", v, err)
 	}
@@ -63,10 +63,10 @@ func TestAnswers(t *testing.T) {
 	if err != nil || s.Total == 0 || s.Survived == 0 {
 		t.Errorf("%+v %v", s, err)
 	}
-	if _, err := WhatIf(t.Context(), Question{Picture: p, Line: "fly away"}); !errors.As(err, new(*api.Refusal)) {
+	if _, err := WhatIf(t.Context(), Request{Picture: p, Line: "fly away"}); !errors.As(err, new(*api.Refusal)) {
 		t.Errorf("%v", err)
 	}
-	if _, err := WhatIf(t.Context(), Question{Picture: &whatif.Picture{}, Line: "power-off n3"}); err == nil || !strings.HasPrefix(err.Error(), "simulate: ") {
+	if _, err := WhatIf(t.Context(), Request{Picture: &whatif.Snapshot{}, Line: "power-off n3"}); err == nil || !strings.HasPrefix(err.Error(), "simulate: ") {
 		t.Errorf("a picture of nothing: %v", err)
 	}
 }

@@ -36,7 +36,7 @@ func (c *catalog) judgeForeign() {
 			if f.Known {
 				f.Flags = h.Node.Node.Flags
 			}
-			c.foreign[u] = append(c.foreign[u], selection.Judge(&selection.Unit{Critical: c.critical[u], Intent: c.intents[u]}, &f))
+			c.foreign[u] = append(c.foreign[u], selection.Evaluate(&selection.Unit{Critical: c.critical[u], Intent: c.intents[u]}, &f))
 		}
 	}
 }

@@ -14,12 +14,12 @@ import (
 
 // Disk is what a node knows of a mirrored disk.
 type Disk struct {
-	Data    string             // what the voters have
-	Heard   bool               // they have said so
-	Copies  []mirror.CopyState // how the primary sees them; nil: that is unknown
-	Verify  mirror.VerifyState // only with Copies
-	Primary string             // the node from which these were polled; empty: this node is the primary
-	Problem string             // why the copy of this node cannot be used
+	Data    string                // what the voters have
+	Heard   bool                  // they have said so
+	Copies  []mirror.ReplicaState // how the primary sees them; nil: that is unknown
+	Verify  mirror.VerifyState    // only with Copies
+	Primary string                // the node from which these were polled; empty: this node is the primary
+	Problem string                // why the copy of this node cannot be used
 
 	VerifyEvery time.Duration
 }
@@ -37,13 +37,13 @@ func (d *Disk) Record() (mirror.Record, error) {
 
 // copies: on a node other than the primary the voters say which replicas are good, and a poll only adds the
 // progress of the others.
-func (d *Disk) copies(r *mirror.Record) (copies []mirror.CopyState) {
+func (d *Disk) copies(r *mirror.Record) (copies []mirror.ReplicaState) {
 	if d.Copies != nil && d.Primary == "" {
 		return d.Copies
 	}
 	for _, c := range r.Copies {
-		var s mirror.CopyState
-		i := slices.IndexFunc(d.Copies, func(p mirror.CopyState) bool { return p.Node == c.Node && p.ID == c.ID && p.Since == c.Since })
+		var s mirror.ReplicaState
+		i := slices.IndexFunc(d.Copies, func(p mirror.ReplicaState) bool { return p.Node == c.Node && p.ID == c.ID && p.Since == c.Since })
 		if i >= 0 && !c.Good {
 			s = d.Copies[i]
 			s.Joining, s.Slow = s.Joining || s.Good, 0 // This node has not heard yet that the resync is complete.
@@ -132,7 +132,7 @@ func pauseVerifications(s *api.Snapshot) {
 	}
 }
 
-func copyView(c *mirror.CopyState) api.MirrorCopy {
+func copyView(c *mirror.ReplicaState) api.MirrorCopy {
 	v := api.MirrorCopy{
 		Node: c.Node, State: api.CopyOutOfDate, SlowSeconds: c.Slow.Seconds(),
 		CopiedBytes: c.Done, ToCopyBytes: c.Total, SentBytes: c.Sent, MissedBytes: c.Missed,

@@ -16,10 +16,10 @@ import (
 // TestDisk: the node that has a disk tells how each copy is now, another one what the voters have
 // written down, and neither more than it knows.
 func TestDisk(t *testing.T) {
-	r := mirror.Record{Mirror: "m", Size: 1 << 30, Copies: []mirror.Copy{
+	r := mirror.Record{Mirror: "m", Size: 1 << 30, Copies: []mirror.Replica{
 		{Node: "n1", Good: true, Since: 5}, {Node: "n2", Since: 1000}, {Node: "n3", New: true}, {Node: "n4", Since: 7, Aside: true},
 	}}
-	live := []mirror.CopyState{
+	live := []mirror.ReplicaState{
 		{Copy: r.Copies[0]}, {Copy: r.Copies[1], Joining: true, Done: 42, Total: 100, Missed: 90, Left: time.Minute}, {Copy: r.Copies[2], Problem: "refused"}, {Copy: r.Copies[3]},
 	}
 	for name, c := range map[string]struct {
@@ -47,7 +47,7 @@ func wordsOf(m *api.Mirror) string {
 	}
 	var copies []string
 	for i := range m.Copies {
-		words := m.Copies[i].Words()
+		words := m.Copies[i].Summary()
 		if p := m.Copies[i].Problem; p != "" {
 			words += ": " + p
 		}
@@ -76,10 +76,10 @@ func TestExplainOldCopy(t *testing.T) {
 			{RouterID: 2, Node: "n2", State: "active/stopped", Hold: api.Released, Lacks: waits},
 		}, Mirror: &api.Mirror{Copies: []api.MirrorCopy{{Node: "n1", State: api.CopyGood}, {Node: "n2", State: api.CopyOutOfDate}}}}},
 	}
-	standing := func(id routerid.ID, bar selection.Bar) node.Standing {
-		return node.Standing{Candidate: selection.Candidate{Node: id, Bar: bar}}
+	standing := func(id routerid.ID, bar selection.Bar) node.RankedCandidate {
+		return node.RankedCandidate{Candidate: selection.Candidate{Node: id, Bar: bar}}
 	}
-	v := Explain(s, node.Explanation{Unit: disk, Here: "disk " + waits, Candidates: []node.Standing{standing(1, selection.BarUnreachable), standing(2, selection.BarOutOfDate)}})
+	v := Explain(s, node.Explanation{Unit: disk, Here: "disk " + waits, Candidates: []node.RankedCandidate{standing(1, selection.BarUnreachable), standing(2, selection.BarOutOfDate)}})
 	if v.Verdict != "disk runs nowhere: disk "+waits {
 		t.Errorf("verdict %q", v.Verdict)
 	}
@@ -96,7 +96,7 @@ func TestExplainOldCopy(t *testing.T) {
 
 // TestRestoredReplicaIsNotGood: the record still calls a restored replica good, and its node knows better.
 func TestRestoredReplicaIsNotGood(t *testing.T) {
-	r := mirror.Record{Mirror: "m", Size: 1 << 30, Copies: []mirror.Copy{{Node: "n1", Good: true}, {Node: "n2", Good: true}}}
+	r := mirror.Record{Mirror: "m", Size: 1 << 30, Copies: []mirror.Replica{{Node: "n1", Good: true}, {Node: "n2", Good: true}}}
 	for problem, want := range map[string]string{
 		(&mirror.StaleError{Header: 3, Recorded: 9}).Error(): "[U_]",
 		"there are files at the mount point":                 "[UU]",
@@ -109,14 +109,14 @@ func TestRestoredReplicaIsNotGood(t *testing.T) {
 
 // TestPolledProgress: on a standby the voters say which replicas are good, and a poll adds the progress.
 func TestPolledProgress(t *testing.T) {
-	n1, n2 := mirror.Copy{Node: "n1", ID: "a", Good: true}, mirror.Copy{Node: "n2", ID: "b", Since: 1000}
+	n1, n2 := mirror.Replica{Node: "n1", ID: "a", Good: true}, mirror.Replica{Node: "n2", ID: "b", Since: 1000}
 	good, replaced, failedAgain := n2, n2, n2
 	good.Good, replaced.ID, failedAgain.Since = true, "c", 2000
-	resyncing := mirror.CopyState{Copy: n2, Joining: true, Done: 42, Total: 100, Left: time.Minute}
-	complete := mirror.CopyState{Copy: good, Done: 100, Total: 100}
+	resyncing := mirror.ReplicaState{Copy: n2, Joining: true, Done: 42, Total: 100, Left: time.Minute}
+	complete := mirror.ReplicaState{Copy: good, Done: 100, Total: 100}
 	for name, c := range map[string]struct {
-		recorded mirror.Copy
-		polled   mirror.CopyState
+		recorded mirror.Replica
+		polled   mirror.ReplicaState
 		want     string
 	}{
 		"in a resync":         {n2, resyncing, "[U_] good, catching up 42 %, 1 min left"},
@@ -125,8 +125,8 @@ func TestPolledProgress(t *testing.T) {
 		"it was replaced":     {replaced, resyncing, "[U_] good, out of date"},
 		"it has failed since": {failedAgain, complete, "[U_] good, out of date"},
 	} {
-		r := mirror.Record{Mirror: "m", Copies: []mirror.Copy{n1, c.recorded}}
-		d := Disk{Heard: true, Data: r.String(), Primary: "n1", Copies: []mirror.CopyState{{Copy: n1}, c.polled}}
+		r := mirror.Record{Mirror: "m", Copies: []mirror.Replica{n1, c.recorded}}
+		d := Disk{Heard: true, Data: r.String(), Primary: "n1", Copies: []mirror.ReplicaState{{Copy: n1}, c.polled}}
 		if got := wordsOf(d.View("n2")); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
@@ -150,10 +150,10 @@ func TestVerificationView(t *testing.T) {
 		"the record is ahead": {ended, &mirror.VerifyState{Verify: running}, "complete, 1 GiB compared: 4 KiB repaired, 8 KiB differ", true},
 		"stopped":             {mirror.Verify{Began: 100, Next: size / 2, To: size / 2}, nil, "stopped, 512 MiB compared: no differences", true},
 	} {
-		r := mirror.Record{Mirror: "m", Size: size, Copies: []mirror.Copy{{Node: "n1", Good: true}, {Node: "n2", Good: true}}, Verify: c.recorded}
+		r := mirror.Record{Mirror: "m", Size: size, Copies: []mirror.Replica{{Node: "n1", Good: true}, {Node: "n2", Good: true}}, Verify: c.recorded}
 		d := Disk{Heard: true, Data: r.String(), VerifyEvery: time.Hour}
 		if c.polled != nil {
-			d.Primary, d.Copies, d.Verify = "n1", []mirror.CopyState{}, *c.polled
+			d.Primary, d.Copies, d.Verify = "n1", []mirror.ReplicaState{}, *c.polled
 		}
 		m, got := d.View("n2"), ""
 		if m.Verification != nil {
@@ -168,7 +168,7 @@ func TestVerificationView(t *testing.T) {
 // TestDifferencesStand: starting or stopping another verification does not end the alarm.
 func TestDifferencesStand(t *testing.T) {
 	found := mirror.Verify{Began: 100, Ended: 200, Next: 1 << 20, To: 1 << 20, Differing: 2}
-	r := mirror.Record{Mirror: "m", Size: 1 << 20, Copies: []mirror.Copy{{Node: "n1", Good: true}, {Node: "n2", Good: true}}, Verify: found}
+	r := mirror.Record{Mirror: "m", Size: 1 << 20, Copies: []mirror.Replica{{Node: "n1", Good: true}, {Node: "n2", Good: true}}, Verify: found}
 	check := func(when string) {
 		if text := (&Disk{Heard: true, Data: r.String()}).View("n1").Differences(); !strings.Contains(text, "8 KiB") {
 			t.Errorf("%s: %q", when, text)

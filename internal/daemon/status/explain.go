@@ -67,7 +67,7 @@ func verdict(s *api.Snapshot, e *node.Explanation) string {
 
 // before says why the unit is on a node and not on another one.
 func before(s *api.Snapshot, e *node.Explanation, on routerid.ID) string {
-	k := slices.IndexFunc(e.Candidates, func(c node.Standing) bool { return c.Node == on })
+	k := slices.IndexFunc(e.Candidates, func(c node.RankedCandidate) bool { return c.Node == on })
 	switch {
 	case k < 0:
 		return ""
@@ -96,7 +96,7 @@ func candidateView(s *api.Snapshot, e *node.Explanation, k int) api.Candidate {
 	switch _, old := s.OldCopy(e.Unit, v.Node); {
 	case c.Eligible(), here && (c.Bar == selection.BarOutOfDate || c.Bar == selection.BarStandby): // which says more
 	case old != nil && c.Bar == selection.BarOutOfDate:
-		v.WhyNot = append(v.WhyNot, "its copy of the disk is "+old.Words())
+		v.WhyNot = append(v.WhyNot, "its copy of the disk is "+old.Summary())
 	default:
 		v.WhyNot = append(v.WhyNot, c.Bar.String())
 	}
@@ -111,7 +111,7 @@ func candidateView(s *api.Snapshot, e *node.Explanation, k int) api.Candidate {
 	return v
 }
 
-func comparison(rule selection.Rule, a, b *node.Standing) string {
+func comparison(rule selection.Rule, a, b *node.RankedCandidate) string {
 	switch rule {
 	case selection.RulePreference:
 		return fmt.Sprintf("%d > %d", a.Preference, b.Preference)
@@ -127,7 +127,7 @@ func comparison(rule selection.Rule, a, b *node.Standing) string {
 	return ""
 }
 
-func facts(c *node.Standing) []string {
+func facts(c *node.RankedCandidate) []string {
 	fs := []string{fmt.Sprintf("preference %d", c.Preference), fmt.Sprintf("claim %d", c.Claim)}
 	add := func(on bool, word string) {
 		if on {
@@ -152,7 +152,7 @@ func changes(s *api.Snapshot, e *node.Explanation) (out []string) {
 	if e.Intent.Kind == discovery.IntentStopped {
 		out = append(out, "to start it again: srrctl run "+unit)
 	}
-	if k := slices.IndexFunc(e.Candidates, func(c node.Standing) bool { return handsOver(s, e, c.Node) }); k >= 0 {
+	if k := slices.IndexFunc(e.Candidates, func(c node.RankedCandidate) bool { return handsOver(s, e, c.Node) }); k >= 0 {
 		out = append(out, "to cancel the move: srrctl move "+unit+" "+s.NodeTitle(e.Candidates[k].Node))
 	} else if e.Intent.Kind == discovery.IntentPrefer && !e.MoveSpent {
 		out = append(out, "to undo the move to "+s.NodeTitle(e.Intent.Target)+": srrctl unmove "+unit)

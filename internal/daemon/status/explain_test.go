@@ -13,7 +13,7 @@ import (
 
 // TestExplainProposesWhatIsAllowed: a move to a node in maintenance would be refused.
 func TestExplainProposesWhatIsAllowed(t *testing.T) {
-	e := node.Explanation{Unit: service.Unit{Name: "web"}, Candidates: []node.Standing{
+	e := node.Explanation{Unit: service.Unit{Name: "web"}, Candidates: []node.RankedCandidate{
 		{Candidate: selection.Candidate{Node: 0x0a000001, Hold: selection.HoldsUnit}},
 		{Candidate: selection.Candidate{Node: 0x0a000002}},
 		{Candidate: selection.Candidate{Node: 0x0a000003, Maintained: true}, Against: selection.RuleNotDrained},
@@ -31,7 +31,7 @@ func TestExplainProposesWhatIsAllowed(t *testing.T) {
 // TestExplainWithoutMajority: the reason is said once, with what to type next.
 func TestExplainWithoutMajority(t *testing.T) {
 	why := selection.BarNoQuorum.String()
-	v := Explain(api.Snapshot{RouterID: 0x0a000001}, node.Explanation{Unit: service.Unit{Name: "ledger"}, Here: why, Candidates: []node.Standing{
+	v := Explain(api.Snapshot{RouterID: 0x0a000001}, node.Explanation{Unit: service.Unit{Name: "ledger"}, Here: why, Candidates: []node.RankedCandidate{
 		{Candidate: selection.Candidate{Node: 0x0a000001, Bar: selection.BarNoQuorum}},
 	}})
 	if got := v.Candidates[0].WhyNot; !slices.Equal(got, []string{why}) {

@@ -13,7 +13,7 @@ import (
 )
 
 // diskOnN1 is the service disk as its primary shows it, with these replicas and changes to the core's view.
-func (c *cluster) diskOnN1(change func(*node.Snapshot), copies ...mirror.Copy) *api.Service {
+func (c *cluster) diskOnN1(change func(*node.Snapshot), copies ...mirror.Replica) *api.Service {
 	c.Helper()
 	h, record := c.world.Host("n1"), mirror.Record{Mirror: "m", Size: 1 << 30, Copies: copies}
 	src := &status.Source{Core: h.Core().Snapshot(), RouterID: h.ID, Name: h.Name, Now: h.Wall(), Boot: h.Now().Boot}
@@ -31,8 +31,8 @@ func (c *cluster) diskOnN1(change func(*node.Snapshot), copies ...mirror.Copy) *
 
 func TestReplicasAsRedundancy(t *testing.T) {
 	c := newCluster(t, 30*time.Second, "service disk pref=n1:300,n2:200")
-	n1, n2, n3 := mirror.Copy{Node: "n1", Good: true}, mirror.Copy{Node: "n2", Good: true}, mirror.Copy{Node: "n3", Good: true}
-	for reason, copies := range map[string][]mirror.Copy{
+	n1, n2, n3 := mirror.Replica{Node: "n1", Good: true}, mirror.Replica{Node: "n2", Good: true}, mirror.Replica{Node: "n3", Good: true}
+	for reason, copies := range map[string][]mirror.Replica{
 		"the standby n2 has no replica of disk":                {n1, n3},
 		"the replica of disk on the standby n2 is out of date": {n1, {Node: "n2", Since: 5}, n3},
 	} {
@@ -56,7 +56,7 @@ func TestReplicasAsRedundancy(t *testing.T) {
 
 	c.do("power-off n3")
 	c.after(6 * time.Second)
-	m := c.diskOnN1(nil, n1, n2, n3, mirror.Copy{Node: "n4", Good: true}).Mirror
+	m := c.diskOnN1(nil, n1, n2, n3, mirror.Replica{Node: "n4", Good: true}).Mirror
 	if m.Marks() != "[UU??]" || m.Good() != 2 || m.Of("n3").State != api.CopyGood {
 		t.Errorf("n3 is off, and n4 was never heard: %s, %+v", m.Marks(), m.Copies)
 	}

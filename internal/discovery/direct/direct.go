@@ -30,7 +30,7 @@ type Peer struct {
 
 // Identity has the certificates of this node.
 type Identity interface {
-	Speaks() bool
+	HasNodeCertificate() bool
 	Revoked() bool
 	MemberRevoked(node string) bool
 	transport.Identity
@@ -59,10 +59,10 @@ type Options struct {
 	Unplugged func() bool
 	// Addressed reports whether this host has the address of Self; nil: it has.
 	Addressed func() bool
-	// Papers answers what nodes ask by HTTP at the same address. While Guests says so, it also answers
+	// PKIHandler answers what nodes ask by HTTP at the same address. While Guests says so, it also answers
 	// those who have no certificate yet. Both may be nil.
-	Papers http.Handler
-	Guests func() bool
+	PKIHandler http.Handler
+	Guests     func() bool
 	// Fault says what is wrong between this node and another one, or with "" that nothing is any more.
 	Fault func(node, text string)
 	Log   *slog.Logger
@@ -83,7 +83,7 @@ type Medium struct {
 
 // edition is what this node says, until there is another one.
 type edition struct {
-	said     *peers.Said
+	said     *peers.Snapshot
 	replaced chan struct{}
 }
 
@@ -103,7 +103,7 @@ func New(o Options) *Medium {
 		m.all[p.Name], others = p.Address, append(others, p.ID)
 	}
 	m.core = peers.New(peers.Options{Cluster: o.Cluster, Self: o.Self.ID, Others: others, Heartbeat: o.Heartbeat})
-	m.published.Store(&edition{m.core.Said(), make(chan struct{})})
+	m.published.Store(&edition{m.core.Snapshot(), make(chan struct{})})
 	return m
 }
 
@@ -130,7 +130,7 @@ func (m *Medium) Run(ctx context.Context, sink func(discovery.Event)) error {
 		}
 		if listened || err.Error() != last {
 			last = err.Error()
-			m.core.Deaf(err)
+			m.core.ListenFailed(err)
 			m.step(ctx, nil, sink)
 		}
 		select {
@@ -198,7 +198,7 @@ const HowToEnrol = "srrd init --peers … on the first node prints the command t
 // believed says why no peer would take this node's word; they would start what it runs.
 func (m *Medium) believed() error {
 	switch {
-	case !m.Identity.Speaks():
+	case !m.Identity.HasNodeCertificate():
 		return errors.New("this node has no certificate: " + HowToEnrol)
 	case m.Identity.Revoked():
 		return errors.New("the certificate of this node was revoked")
@@ -233,8 +233,8 @@ func (s *session) loop(sink func(discovery.Event)) {
 // there is nothing to do: all streams have ended with theirs.
 func (m *Medium) step(ctx context.Context, do func(peers.Action), sink func(discovery.Event)) {
 	events, actions := m.core.Step(clock.SinceBoot())
-	if old := m.published.Load(); old.said != m.core.Said() {
-		m.published.Store(&edition{m.core.Said(), make(chan struct{})})
+	if old := m.published.Load(); old.said != m.core.Snapshot() {
+		m.published.Store(&edition{m.core.Snapshot(), make(chan struct{})})
 		close(old.replaced)
 	}
 	for _, a := range actions {
@@ -257,11 +257,11 @@ func (s *session) do(a peers.Action) {
 		ctx, cancel := context.WithCancel(s.ctx)
 		s.streams[a.Peer] = cancel
 		s.running.Go(func() { s.subscribe(ctx, cancel, s.peer(a.Peer), s.peer(a.Via)) })
-	case peers.HangUp:
+	case peers.Disconnect:
 		s.streams[a.Peer]()
-	case peers.AskGateway:
+	case peers.ProbeGateway:
 		s.running.Go(s.gateway.Ask)
-	case peers.AskLAN:
+	case peers.CheckLAN:
 		s.running.Go(s.askLAN)
 	}
 }

@@ -7,10 +7,10 @@ import (
 	"srr/internal/transport"
 )
 
-// RunPapers answers only what nodes ask by HTTP, in place of Run: it is for a cluster whose records
+// RunPKI answers only what nodes ask by HTTP, in place of Run: it is for a cluster whose records
 // another medium carries, into which certificates and CRLs do not fit. Unbound is told why the port
 // cannot be bound, and "" when it can.
-func (m *Medium) RunPapers(ctx context.Context, unbound func(why string)) {
+func (m *Medium) RunPKI(ctx context.Context, unbound func(why string)) {
 	last := ""
 	report := func(why string) {
 		if why != last && ctx.Err() == nil {
@@ -34,8 +34,8 @@ func (m *Medium) RunPapers(ctx context.Context, unbound func(why string)) {
 // newServer returns the server of the peer port, with the routes for certificates.
 func (m *Medium) newServer() *transport.Server {
 	s := transport.NewServer("peers", m.Identity, m.Log)
-	if s.Guests = m.Guests; m.Papers != nil {
-		s.HandleHTTP(transport.Node|transport.Guest, m.Papers)
+	if s.Guests = m.Guests; m.PKIHandler != nil {
+		s.HandleHTTP(transport.Node|transport.Guest, m.PKIHandler)
 	}
 	return s
 }

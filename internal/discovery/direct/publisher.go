@@ -113,7 +113,7 @@ func (s *session) publish(conn *transport.Conn, name string, hello peers.Hello) 
 		s.Fault(name, name+" is a node of this cluster, but is not listed in this node's peers, so its records are not received")
 		defer s.Fault(name, "")
 	}
-	s.tell(s.ctx, func(now time.Duration) { s.core.Called(now, p.ID) })
+	s.tell(s.ctx, func(now time.Duration) { s.core.HandleSubscriber(now, p.ID) })
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
 	go func() { // it says nothing more, but its end is worth knowing
@@ -127,7 +127,7 @@ func (s *session) publish(conn *transport.Conn, name string, hello peers.Hello) 
 		}
 		s.running.Go(func() { s.beat(ctx, pulse, net.UDPAddrFromAddrPort(hello.Address)) })
 	}
-	var sent *peers.Said
+	var sent *peers.Snapshot
 	for b := s.hello(p).Bytes(); ; b = nil {
 		over, e := ctx.Err() != nil, s.published.Load()
 		if _, err := conn.Write(e.said.AppendUpdate(b, sent)); err != nil || over {
@@ -142,7 +142,7 @@ func (s *session) publish(conn *transport.Conn, name string, hello peers.Hello) 
 	}
 }
 
-func (s *session) beat(ctx context.Context, pulse *peers.Pulse, to net.Addr) {
+func (s *session) beat(ctx context.Context, pulse *peers.HeartbeatAuth, to net.Addr) {
 	for range clock.Every(ctx, s.Heartbeat) {
 		_, _ = s.datagrams.WriteTo(pulse.Next(s.Self.ID), to) // what is lost is asked for
 	}

@@ -43,7 +43,7 @@ func (s *session) probe(p Peer) {
 		c.Close()
 	}
 	if err == nil || errors.Is(err, syscall.ECONNREFUSED) {
-		s.tell(s.ctx, func(now time.Duration) { s.core.Answered(now, p.ID, err == nil) })
+		s.tell(s.ctx, func(now time.Duration) { s.core.HandleProbeResult(now, p.ID, err == nil) })
 	}
 }
 
@@ -68,13 +68,13 @@ func (s *session) subscribe(ctx context.Context, cancel func(), p, via Peer) {
 	err := s.follow(ctx, p, via)
 	_, refused := errors.AsType[refusal](err)
 	untrusted := refused || isAlert(err)
-	if refused = untrusted || errors.Is(err, peers.ErrGarbled); (refused || errors.Is(err, errStalled)) && ctx.Err() == nil {
+	if refused = untrusted || errors.Is(err, peers.ErrMalformed); (refused || errors.Is(err, errStalled)) && ctx.Err() == nil {
 		s.Fault(p.Name, fmt.Sprintf("no connection to %s at %s: %v", p.Name, p.Address, timeless(err)))
 	}
 	s.tell(ctx, func(now time.Duration) {
 		cancel()
 		s.Log.Debug("the stream of a peer has ended", "node", p.Name, "err", err)
-		s.core.Ended(now, p.ID, refused)
+		s.core.HandleStreamEnd(now, p.ID, refused)
 		if errors.Is(err, identity.ErrRevoked) {
 			s.core.Revoked(now, p.ID)
 		} else if untrusted {
@@ -124,7 +124,7 @@ func (s *session) follow(ctx context.Context, p, via Peer) error {
 	s.pulses.Store(p.ID, proof)
 	defer s.pulses.CompareAndDelete(p.ID, proof)
 	s.Fault(p.Name, s.differences(p.Name, hello.Peers))
-	s.tell(ctx, func(now time.Duration) { s.core.Greeted(now, p.ID, hello) })
+	s.tell(ctx, func(now time.Duration) { s.core.HandleHello(now, p.ID, hello) })
 	for ctx.Err() == nil {
 		_ = raw.SetDeadline(time.Now().Add(peers.Patience)) // a connection that is closed says so next
 		u, err := peers.ReadUpdate(r, s.Cluster, p.ID)
@@ -141,7 +141,7 @@ func (s *session) follow(ctx context.Context, p, via Peer) error {
 // update waits until the core has taken it, so that a peer has only one here at a time.
 func (s *session) update(ctx context.Context, p Peer, u peers.Update) error {
 	taken := make(chan error, 1)
-	s.tell(ctx, func(now time.Duration) { taken <- s.core.Updated(now, p.ID, u) })
+	s.tell(ctx, func(now time.Duration) { taken <- s.core.HandleUpdate(now, p.ID, u) })
 	select {
 	case err := <-taken:
 		return err
@@ -233,16 +233,16 @@ func (m *Medium) differences(node string, theirs map[string]netip.AddrPort) stri
 	return fmt.Sprintf("%s has a different list of peers: %s", node, strings.Join(all, "; "))
 }
 
-func newPulse(conn *transport.Conn) (*peers.Pulse, error) {
+func newPulse(conn *transport.Conn) (*peers.HeartbeatAuth, error) {
 	state := conn.ConnectionState()
 	key, err := state.ExportKeyingMaterial("EXPORTER-SRR-heartbeat", nil, 32)
-	return &peers.Pulse{Key: key}, err
+	return &peers.HeartbeatAuth{Key: key}, err
 }
 
 // proof is what proves the heartbeats that belong to a stream.
 type proof struct {
 	stream context.Context
-	pulse  *peers.Pulse
+	pulse  *peers.HeartbeatAuth
 }
 
 // hearHeartbeats reads until the socket fails. Nothing of a stranger gets further than this.
@@ -255,7 +255,7 @@ func (s *session) hearHeartbeats() error {
 		}
 		id := peers.Sender(b[:n])
 		if p, ok := s.pulses.Load(id); ok && p.(*proof).pulse.Fresh(b[:n]) {
-			s.tell(p.(*proof).stream, func(now time.Duration) { s.core.Heard(now, id) })
+			s.tell(p.(*proof).stream, func(now time.Duration) { s.core.HandleHeartbeat(now, id) })
 		}
 	}
 }

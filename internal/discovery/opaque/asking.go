@@ -91,7 +91,7 @@ func (c *Core) prepare(r *discovery.Record, now time.Time) (Name, []byte, error)
 	return k, payload, nil
 }
 
-func (c *Core) originated(r *discovery.Record, k Name, a Answer, now time.Time) {
+func (c *Core) originated(r *discovery.Record, k Name, a Response, now time.Time) {
 	if a.Verdict == Done {
 		c.outbox.accepted(k, now)
 		if c.outbox.unheard(k) {
@@ -112,7 +112,7 @@ func (c *Core) refuse(r *discovery.Record, k Name, err error, now time.Time) {
 
 // flushed takes the answer to a flush. At the originator ospfd reports that about a
 // minute later, so it is reported when ospfd has answered.
-func (c *Core) flushed(k Name, a Answer, now time.Time) {
+func (c *Core) flushed(k Name, a Response, now time.Time) {
 	c.outbox.flushed(k)
 	c.ring.left(k, now)
 	if a.Verdict != Done && a.Verdict != NoSuchLSA {

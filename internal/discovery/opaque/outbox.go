@@ -82,11 +82,11 @@ type outbox struct {
 	asked   map[Name]discovery.Key // what ospfd has not answered yet, wanted or not
 	flushes map[Name]flush
 
-	changed []discovery.Key                             // records about which something has changed
-	again   *timerheap.Agenda[discovery.Key, time.Time] // when records may be due by the time alone
-	todo    []todo                                      // records that are due, the most urgent first
-	leaving *timerheap.Agenda[Name, time.Time]          // when LSAs may be flushed
-	ripened []Name                                      // those for which that has come, in order
+	changed []discovery.Key                           // records about which something has changed
+	again   *timerheap.Heap[discovery.Key, time.Time] // when records may be due by the time alone
+	todo    []todo                                    // records that are due, the most urgent first
+	leaving *timerheap.Heap[Name, time.Time]          // when LSAs may be flushed
+	ripened []Name                                    // those for which that has come, in order
 }
 
 func newOutbox(author routerid.ID) *outbox {

@@ -207,7 +207,7 @@ func (o *outbox) deadline() time.Time {
 	)
 }
 
-func next[K comparable](a *timerheap.Agenda[K, time.Time], counts func(K, time.Time) bool) time.Time {
+func next[K comparable](a *timerheap.Heap[K, time.Time], counts func(K, time.Time) bool) time.Time {
 	for {
 		what, at, some := a.Next()
 		if !some || counts(what, at) {

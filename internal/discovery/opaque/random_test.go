@@ -40,12 +40,12 @@ type randomOspfd struct {
 	now     time.Time
 	there   map[Name]LSA
 	ending  map[Name]time.Time // at MaxAge: removed then
-	ends    *timerheap.Agenda[Name, time.Time]
+	ends    *timerheap.Heap[Name, time.Time]
 	terse   bool // as from FRR 10.4 on, see show and remove
 	quiet   bool // tells of no change, as FRR does from 10.4 on after an area has gone
 	polled  int  // how often that was noticed, and noticed to have ended
 	asked   []Request
-	answers []Answer
+	answers []Response
 	notes   []Notification
 	areas   bool // a second one
 	refuse  bool // sometimes
@@ -200,7 +200,7 @@ func (o *randomOspfd) serve() {
 	}
 	r := o.asked[0]
 	o.asked = o.asked[1:]
-	var a Answer
+	var a Response
 	switch r.Kind {
 	case RouterID:
 		o.notes = append(o.notes, RouterIs{ID: self, Asked: true})
@@ -215,7 +215,7 @@ func (o *randomOspfd) serve() {
 		}
 	case Originate:
 		if o.refuse && o.r.IntN(10) == 0 {
-			a = Answer{Refused, errors.New("not ready")}
+			a = Response{Refused, errors.New("not ready")}
 			break
 		}
 		o.show(LSA{Name: r.LSA, Payload: r.Payload})
@@ -223,7 +223,7 @@ func (o *randomOspfd) serve() {
 		if _, ok := o.there[r.LSA]; ok {
 			o.remove(r.LSA)
 		} else if _, ending := o.ending[r.LSA]; !ending {
-			a = Answer{NoSuchLSA, errors.New("no such LSA")}
+			a = Response{NoSuchLSA, errors.New("no such LSA")}
 		}
 	}
 	o.answers = append(o.answers, a)
@@ -244,7 +244,7 @@ func (o *randomOspfd) deliver() {
 		o.read()
 	}
 	for range o.r.IntN(1 + len(o.answers)) {
-		o.c.Answered(o.now, o.answers[0])
+		o.c.HandleResponse(o.now, o.answers[0])
 		o.answers = o.answers[1:]
 	}
 }
@@ -257,7 +257,7 @@ func (o *randomOspfd) read() {
 			o.highest[r.Key()] = r.Version
 		}
 	}
-	o.c.Take(o.now, n)
+	o.c.HandleNotification(o.now, n)
 }
 
 // act lets one thing happen.

@@ -31,12 +31,12 @@ type Request struct {
 	Payload []byte // of Originate
 }
 
-// Verdict is how ospfd answers.
-type Verdict uint8
+// Status is how ospfd answers.
+type Status uint8
 
 // The verdicts.
 const (
-	Done Verdict = iota
+	Done Status = iota
 	// Refused: this one request, and nothing else.
 	Refused
 	NoSuchLSA
@@ -45,9 +45,9 @@ const (
 	Failed    // the connection is lost, or ospfd has forgotten this client
 )
 
-// Answer is that to the oldest request which has none.
-type Answer struct {
-	Verdict Verdict
+// Response is that to the oldest request which has none.
+type Response struct {
+	Verdict Status
 	Err     error // why, unless Done
 }
 
@@ -64,8 +64,8 @@ func (c *Core) ask(r Request, record *discovery.Record, now time.Time) {
 	c.out = append(c.out, r)
 }
 
-// Answered takes the answer to the oldest request.
-func (c *Core) Answered(now time.Time, a Answer) {
+// HandleResponse takes the answer to the oldest request.
+func (c *Core) HandleResponse(now time.Time, a Response) {
 	if len(c.asked) == 0 || c.err != nil {
 		return
 	}

@@ -91,7 +91,7 @@ func TestNextVersionAfterTheAnswer(t *testing.T) {
 		if n := len(missing(c.outbox, start, c.place)); n != 0 {
 			t.Errorf("version %d is wanted: %d missing before the answer", wanted.Version.Counter, n)
 		}
-		c.Answered(start, Answer{})
+		c.HandleResponse(start, Response{})
 		if n := len(missing(c.outbox, start, c.place)); (n == 1) != (wanted.Version != first.Version) {
 			t.Errorf("version %d is wanted: %d missing after the answer", wanted.Version.Counter, n)
 		}
@@ -115,15 +115,15 @@ func TestUpWaitsForAnswers(t *testing.T) {
 	if ks := kinds(); len(ks) != 1 || ks[0] != RouterID {
 		t.Fatalf("first %v", ks)
 	}
-	c.Answered(start, Answer{})
-	c.Take(start, RouterIs{ID: self, Asked: true})
+	c.HandleResponse(start, Response{})
+	c.HandleNotification(start, RouterIs{ID: self, Asked: true})
 	n := len(kinds())
-	c.Take(start, RouterIs{ID: self, Asked: true})
+	c.HandleNotification(start, RouterIs{ID: self, Asked: true})
 	if kinds(); c.up {
 		t.Fatal("up before the opaque types are registered")
 	}
 	for range n {
-		c.Answered(start, Answer{})
+		c.HandleResponse(start, Response{})
 	}
 	if kinds(); !c.up {
 		t.Error("not up")
@@ -137,7 +137,7 @@ func TestFenceIsRepeated(t *testing.T) {
 	if _, err := c.Step(start); err != nil {
 		t.Fatal(err)
 	}
-	c.Answered(start, Answer{})
+	c.HandleResponse(start, Response{})
 	at := start.Add(fenceRetry)
 	if d := c.Deadline(start); !d.Equal(at) {
 		t.Errorf("deadline after %s", d.Sub(start))
@@ -157,10 +157,10 @@ func up(t *testing.T) *Core {
 	c := opened(t)
 	for range 2 {
 		for range requests(t, c, start) {
-			c.Answered(start, Answer{})
+			c.HandleResponse(start, Response{})
 		}
-		c.Take(start, Interface{Addr: 1, State: InterfaceOther})
-		c.Take(start, RouterIs{ID: self, Asked: true})
+		c.HandleNotification(start, Interface{Addr: 1, State: InterfaceOther})
+		c.HandleNotification(start, RouterIs{ID: self, Asked: true})
 	}
 	if requests(t, c, start); !c.up {
 		t.Fatal("not up")
@@ -187,12 +187,12 @@ func TestAreasChangeBeforeTheEcho(t *testing.T) {
 	if len(asked) != 1 || asked[0].LSA.Type != OfArea {
 		t.Fatalf("%v", asked)
 	}
-	c.Answered(start, Answer{})
-	c.Take(start, Interface{Addr: 2, Area: 7})
+	c.HandleResponse(start, Response{})
+	c.HandleNotification(start, Interface{Addr: 2, Area: 7})
 	if again := requests(t, c, start); len(again) != 0 {
 		t.Fatalf("before the echo: %v", again)
 	}
-	c.Take(start, Update{LSA: LSA{Name: asked[0].LSA, Payload: asked[0].Payload}})
+	c.HandleNotification(start, Update{LSA: LSA{Name: asked[0].LSA, Payload: asked[0].Payload}})
 	if again := requests(t, c, start); len(again) != 1 || again[0].LSA.Type != OfAS {
 		t.Errorf("%v", again)
 	}
@@ -204,7 +204,7 @@ func TestOverdueInABurst(t *testing.T) {
 	c := up(t)
 	c.Set(start, []discovery.Record{record(self, 1, 1)})
 	requests(t, c, start)
-	c.Answered(start, Answer{Verdict: Refused, Err: errors.New("not ready")})
+	c.HandleResponse(start, Response{Verdict: Refused, Err: errors.New("not ready")})
 	now := start.Add(retryRefused)
 	c.burst.add(now, 500)
 	if asked := requests(t, c, now); len(asked) != 0 {
@@ -241,7 +241,7 @@ func TestManyStartedWait(t *testing.T) {
 		set(1, service.Stopped, start)
 		for asked := requests(t, c, start); len(asked) > 0; asked = requests(t, c, start) {
 			for range asked {
-				c.Answered(start, Answer{})
+				c.HandleResponse(start, Response{})
 			}
 		}
 		now := start.Add(time.Second)
@@ -264,7 +264,7 @@ func TestTypeTakenAway(t *testing.T) {
 	c := up(t)
 	c.Set(start, []discovery.Record{record(self, 1, 1)})
 	requests(t, c, start)
-	c.Answered(start, Answer{Verdict: NoSuchInterface, Err: errors.New("no such interface")})
+	c.HandleResponse(start, Response{Verdict: NoSuchInterface, Err: errors.New("no such interface")})
 	if _, err := c.Step(start); err == nil || !strings.Contains(err.Error(), "opaque type") {
 		t.Errorf("the connection goes on: %v", err)
 	}
@@ -277,9 +277,9 @@ func TestDoNotAge(t *testing.T) {
 		c := up(t)
 		record, border := lsaOf(t, record(other, 1, 1), 1), summary(abr, far, 1)
 		record.Age, border.Age = age, age
-		c.Take(start, Reachable{All: true, Add: []routerid.ID{abr}})
-		c.Take(start, Update{LSA: *record})
-		c.Take(start, Update{LSA: *border})
+		c.HandleNotification(start, Reachable{All: true, Add: []routerid.ID{abr}})
+		c.HandleNotification(start, Update{LSA: *record})
+		c.HandleNotification(start, Update{LSA: *border})
 		o, err := c.Step(start)
 		if err != nil {
 			t.Fatal(err)
@@ -309,7 +309,7 @@ func TestReplacedLate(t *testing.T) {
 		t.Helper()
 		for began := now; now.Sub(began) < time.Second; now = c.Deadline(now) {
 			for _, r := range requests(t, c, now) {
-				c.Answered(now, Answer{})
+				c.HandleResponse(now, Response{})
 				if r.Kind == RouterID {
 					return now.Sub(began)
 				}
@@ -318,21 +318,21 @@ func TestReplacedLate(t *testing.T) {
 		t.Fatal("no fence")
 		return 0
 	}
-	c.Take(now, Reachable{All: true, Add: []routerid.ID{abr}})
-	c.Take(now, Update{LSA: *summary(abr, far, 1)})
+	c.HandleNotification(now, Reachable{All: true, Add: []routerid.ID{abr}})
+	c.HandleNotification(now, Update{LSA: *summary(abr, far, 1)})
 	requests(t, c, now)
-	c.Take(now, Delete{summary(abr, far, 1).Name})
+	c.HandleNotification(now, Delete{summary(abr, far, 1).Name})
 	fences()
 	now = now.Add(10 * replaceGrace)
 	if requests(t, c, now); !reached() {
 		t.Error("unreachable in the middle of a refresh")
 	}
-	c.Take(now, Update{LSA: *summary(abr, far, 1)})
-	c.Take(now, RouterIs{ID: self, Asked: true})
+	c.HandleNotification(now, Update{LSA: *summary(abr, far, 1)})
+	c.HandleNotification(now, RouterIs{ID: self, Asked: true})
 	if requests(t, c, now.Add(replaceGrace)); !reached() {
 		t.Error("unreachable after a refresh")
 	}
-	c.Take(now, Delete{summary(abr, far, 1).Name})
+	c.HandleNotification(now, Delete{summary(abr, far, 1).Name})
 	fences() // dropped
 	if after := fences(); after != fenceRetry {
 		t.Errorf("asked again after %s", after)
@@ -340,7 +340,7 @@ func TestReplacedLate(t *testing.T) {
 	if !reached() {
 		t.Error("unreachable before ospfd has told everything")
 	}
-	c.Take(now, RouterIs{ID: self, Asked: true})
+	c.HandleNotification(now, RouterIs{ID: self, Asked: true})
 	if requests(t, c, now); reached() {
 		t.Error("still reached")
 	}
@@ -359,13 +359,13 @@ func TestFlushedUntold(t *testing.T) {
 		}
 		told = append(told, o.Events...)
 	}
-	c.Take(start, Update{LSA: *l})
+	c.HandleNotification(start, Update{LSA: *l})
 	step(start)
 	l.Age = maxAge
-	c.Take(start, Update{LSA: *l})
+	c.HandleNotification(start, Update{LSA: *l})
 	step(start)
 	step(start.Add(replaceGrace))
-	c.Take(start.Add(replaceGrace), Update{LSA: *l})
+	c.HandleNotification(start.Add(replaceGrace), Update{LSA: *l})
 	step(start.Add(time.Second))
 	if got := say(told); got != "seen 1.1, gone 1.1" {
 		t.Errorf("%s", got)
@@ -413,10 +413,10 @@ func TestLargeLSA(t *testing.T) {
 				cut = true // of another opaque type
 				push(Update{LSA: *lsaOf(t, record(other, 1, 1), 1)})
 			}
-			c.Answered(start, Answer{})
+			c.HandleResponse(start, Response{})
 		}
 		for _, n := range queue {
-			c.Take(start, n)
+			c.HandleNotification(start, n)
 		}
 		queue, cut = nil, false
 	}
@@ -455,7 +455,7 @@ func TestNodeRecordFollows(t *testing.T) {
 	} {
 		core := up(t)
 		if c.more {
-			core.Take(start, Interface{Addr: 2, Area: 7, State: InterfaceOther})
+			core.HandleNotification(start, Interface{Addr: 2, Area: 7, State: InterfaceOther})
 		}
 		node := record(self, 1, 1)
 		node.Instance, node.Node = nil, &discovery.Node{Name: "n"}

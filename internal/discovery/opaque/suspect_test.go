@@ -54,7 +54,7 @@ func TestSuspects(t *testing.T) {
 					look()
 					continue
 				}
-				core.Take(now, step.(Notification))
+				core.HandleNotification(now, step.(Notification))
 			}
 			if look(); got != c.want {
 				t.Errorf("it is %d, want %d", got, c.want)

@@ -7,8 +7,8 @@ import (
 	"srr/internal/discovery"
 )
 
-// Take digests one notification.
-func (c *Core) Take(now time.Time, n Notification) {
+// HandleNotification digests one notification.
+func (c *Core) HandleNotification(now time.Time, n Notification) {
 	switch n := n.(type) {
 	case Update:
 		c.update(&n, now)

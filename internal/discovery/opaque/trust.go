@@ -28,7 +28,7 @@ const (
 type trust struct {
 	from    *Signatures // what mode and book were made of
 	mode    signed.Mode
-	book    *signed.Book    // nil: off
+	book    *signed.Keyring // nil: off
 	own     discovery.KeyID // of this node's own key; zero: it does not sign
 	judged  map[Name]judged
 	waiting map[Name]waiting
@@ -61,7 +61,7 @@ func newTrust() *trust {
 func (t *trust) use(s *Signatures) (events []discovery.Event) {
 	t.from, t.mode, t.book, t.own = s, s.Mode, nil, discovery.KeyID{}
 	if t.mode != signed.Off {
-		t.book = signed.NewBook(s.Authority)
+		t.book = signed.NewKeyring(s.Authority)
 		t.own = t.book.Own()
 	} else {
 		for author := range t.told {
@@ -111,7 +111,7 @@ func (t *trust) judge(l *LSA, r *discovery.Record) error {
 		err = t.book.Learn(r.Author, r.Certificate)
 	}
 	if err == nil {
-		err = t.book.Judge(r.Author, l.Payload)
+		err = t.book.Verify(r.Author, l.Payload)
 	}
 	if err != signed.ErrUnknownKey { // that changes without the LSA
 		t.judged[l.Name] = judged{sum, err}

@@ -226,12 +226,12 @@ func TestJudgedOnce(t *testing.T) {
 	j := judgmentBy(t, signed.Require, authority)
 	now := time.Unix(1000, 0)
 	cert, body := signedtest.Payload(t, signedtest.CertificateRecord(other, theirs), theirs), signedtest.Payload(t, record(other, 1, 2), theirs)
-	before := authority.Asked()
+	before := authority.Calls()
 	for range 5 {
 		j.give(now, other, 1, 0, cert)
 		j.give(now, other, 2, 0, body)
 	}
-	if n := authority.Asked() - before; n != 1 {
+	if n := authority.Calls() - before; n != 1 {
 		t.Errorf("the certificate was judged %d times", n)
 	}
 	body[40] ^= 1

@@ -81,7 +81,7 @@ func (s *session) loop(ctx context.Context) error {
 		case n := <-s.notes:
 			s.take(n)
 		case err := <-s.answers:
-			s.m.core.Answered(time.Now(), answerOf(err))
+			s.m.core.HandleResponse(time.Now(), answerOf(err))
 		case <-s.m.changed:
 			s.m.accept(time.Now())
 		case <-timer.C:
@@ -108,7 +108,7 @@ func (s *session) drain() {
 		case n := <-s.notes:
 			s.take(n)
 		case err := <-s.answers:
-			s.m.core.Answered(time.Now(), answerOf(err))
+			s.m.core.HandleResponse(time.Now(), answerOf(err))
 		case <-s.m.changed:
 			s.m.accept(time.Now())
 		default:
@@ -123,7 +123,7 @@ func (s *session) take(n ospfapi.Notification) {
 		return
 	}
 	if told := notificationOf(n, s.fence); told != nil {
-		s.m.core.Take(time.Now(), told)
+		s.m.core.HandleNotification(time.Now(), told)
 	}
 }
 
@@ -162,7 +162,7 @@ func (s *session) post(r *opaque.Request) error {
 
 // beforePing: asking an ospfd without an OSPF instance would crash it.
 func (s *session) beforePing() error {
-	if o := s.m.o.api(); !o.Bears() {
+	if o := s.m.o.api(); !o.ServerReady() {
 		return ospfapi.ErrNoInstance
 	}
 	return nil

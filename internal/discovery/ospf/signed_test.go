@@ -78,7 +78,7 @@ func TestDisowned(t *testing.T) {
 		o.Wait("down", quick, func(v *mediumtest.View) bool {
 			return !v.Up && refused(discovery.Key{}, "no other node trusts this one")(v)
 		})
-		authority.Pardon(self)
+		authority.Reinstate(self)
 		o.Wait("up with a new certificate", quick, func(v *mediumtest.View) bool { return v.Up && v.Ups == 2 })
 	}
 }

@@ -55,9 +55,9 @@ func ownName(n opaque.Name) ospfapi.Opaque {
 }
 
 // answerOf tells the refusal of one request from the end of the connection.
-func answerOf(err error) opaque.Answer {
+func answerOf(err error) opaque.Response {
 	var code ospfapi.Error
-	a := opaque.Answer{Err: err}
+	a := opaque.Response{Err: err}
 	switch {
 	case err == nil:
 	case !errors.As(err, &code) || code == ospfapi.ErrOpaqueTypeNotRegistered:

@@ -79,9 +79,9 @@ func (c *Core) watchGateway(now time.Duration, alone bool) {
 	if !along && !c.wakeAt(now, g.askAt) {
 		return
 	}
-	c.act(Action{Do: AskGateway})
+	c.act(Action{Do: ProbeGateway})
 	if !slices.ContainsFunc(c.peers, func(p *peer) bool { return p.talks() && p.doubted == 0 }) {
-		c.act(Action{Do: AskLAN})
+		c.act(Action{Do: CheckLAN})
 	}
 	if g.askAt = now + askEvery + askSlack; g.doubted != 0 {
 		g.askAt = now + lookEvery

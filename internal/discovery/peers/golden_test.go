@@ -38,8 +38,8 @@ func goldenUpdate(t *testing.T) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	said := Said{records: map[string]encoded{"web": {goldenRecord.Version, record}}, hears: goldenHears}
-	return said.AppendUpdate(nil, &Said{records: map[string]encoded{"db": {}}})
+	said := Snapshot{records: map[string]encoded{"web": {goldenRecord.Version, record}}, hears: goldenHears}
+	return said.AppendUpdate(nil, &Snapshot{records: map[string]encoded{"db": {}}})
 }
 
 func TestReleasedMessages(t *testing.T) {
@@ -60,8 +60,8 @@ func TestReleasedMessages(t *testing.T) {
 	if got, err := ReadUpdate(bytes.NewReader(released["update"]), "shop", goldenAuthor); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("the update is decoded as %+v (%v), want %+v", got, err, want)
 	}
-	encodes("heartbeat", (&Pulse{Key: goldenKey}).Next(goldenAuthor))
-	if b := released["heartbeat"]; Sender(b) != goldenAuthor || !(&Pulse{Key: goldenKey}).Fresh(b) {
+	encodes("heartbeat", (&HeartbeatAuth{Key: goldenKey}).Next(goldenAuthor))
+	if b := released["heartbeat"]; Sender(b) != goldenAuthor || !(&HeartbeatAuth{Key: goldenKey}).Fresh(b) {
 		t.Error("the heartbeat is refused")
 	}
 }

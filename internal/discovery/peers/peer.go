@@ -82,15 +82,15 @@ func (c *Core) witness(of *peer) routerid.ID {
 	return 0
 }
 
-// Heard: a heartbeat has come.
-func (c *Core) Heard(now time.Duration, id routerid.ID) {
+// HandleHeartbeat: a heartbeat has come.
+func (c *Core) HandleHeartbeat(now time.Duration, id routerid.ID) {
 	p := c.peer(id)
 	p.alive, p.heard, p.doubted, p.denied = true, now, 0, 0
 	p.probeAt = now + p.grace()
 }
 
-// Answered: the kernel of a peer has taken a connection, or said that nobody listens.
-func (c *Core) Answered(now time.Duration, id routerid.ID, listens bool) {
+// HandleProbeResult: the kernel of a peer has taken a connection, or said that nobody listens.
+func (c *Core) HandleProbeResult(now time.Duration, id routerid.ID, listens bool) {
 	p := c.peer(id)
 	if !c.listening {
 		return
@@ -99,7 +99,7 @@ func (c *Core) Answered(now time.Duration, id routerid.ID, listens bool) {
 		p.denied = now
 		return
 	}
-	c.Heard(now, id)
+	c.HandleHeartbeat(now, id)
 	if p.listens = listens; p.via != 0 {
 		c.hangUp(p)
 	}
@@ -108,21 +108,21 @@ func (c *Core) Answered(now time.Duration, id routerid.ID, listens bool) {
 	}
 }
 
-// Called: a node has subscribed to this one, so it is worth asking.
-func (c *Core) Called(now time.Duration, id routerid.ID) {
+// HandleSubscriber: a node has subscribed to this one, so it is worth asking.
+func (c *Core) HandleSubscriber(now time.Duration, id routerid.ID) {
 	if p := c.peer(id); p != nil && p.stream == closed {
 		p.probeAt, p.retryAt = now, 0
 	}
 }
 
-// Greeted: the stream of a peer has begun.
-func (c *Core) Greeted(now time.Duration, id routerid.ID, h Hello) {
+// HandleHello: the stream of a peer has begun.
+func (c *Core) HandleHello(now time.Duration, id routerid.ID, h Hello) {
 	c.peer(id).interval = max(c.opt.Heartbeat, h.Heartbeat)
 	c.overtaken(now, h.Highest)
 }
 
-// Updated: an update has come. After an error the stream is to be ended.
-func (c *Core) Updated(now time.Duration, id routerid.ID, u Update) error {
+// HandleUpdate: an update has come. After an error the stream is to be ended.
+func (c *Core) HandleUpdate(now time.Duration, id routerid.ID, u Update) error {
 	p := c.peer(id)
 	if p.stream == closed { // it was hung up a moment ago
 		return nil
@@ -136,7 +136,7 @@ func (c *Core) Updated(now time.Duration, id routerid.ID, u Update) error {
 		name := r.Key().Service
 		was, there := p.records[name]
 		if !there && len(p.records) >= 2*maxRecords { // those that this update flushes are still there
-			return fmt.Errorf("%w: more than %d records", ErrGarbled, maxRecords)
+			return fmt.Errorf("%w: more than %d records", ErrMalformed, maxRecords)
 		}
 		if told[name] = true; was.Less(r.Version) && r.Version.Incarnation >= p.highest {
 			p.records[name], p.highest = r.Version, r.Version.Incarnation
@@ -150,7 +150,7 @@ func (c *Core) Updated(now time.Duration, id routerid.ID, u Update) error {
 	}
 	p.trust = trust{}
 	if p.stream, p.known, p.hears = open, true, u.Hears; p.via == 0 {
-		c.Heard(now, id)
+		c.HandleHeartbeat(now, id)
 	}
 	return nil
 }
@@ -165,8 +165,8 @@ func nodeRecordFirst(a, b discovery.Record) int {
 	return 0
 }
 
-// Ended: a stream has ended, or did not begin. Refused: one side does not believe or understand the other.
-func (c *Core) Ended(now time.Duration, id routerid.ID, refused bool) {
+// HandleStreamEnd: a stream has ended, or did not begin. Refused: one side does not believe or understand the other.
+func (c *Core) HandleStreamEnd(now time.Duration, id routerid.ID, refused bool) {
 	p := c.peer(id)
 	if p.stream == open { // its kernel tells best whether srrd has ended
 		p.probeAt = now
@@ -182,7 +182,7 @@ func (c *Core) Ended(now time.Duration, id routerid.ID, refused bool) {
 
 func (c *Core) hangUp(p *peer) {
 	if p.stream != closed {
-		c.act(Action{Do: HangUp, Peer: p.id})
+		c.act(Action{Do: Disconnect, Peer: p.id})
 	}
 	p.stream, p.via = closed, 0
 }
@@ -255,7 +255,7 @@ func (c *Core) watchStream(now time.Duration, p *peer) {
 	via := c.witness(p)
 	if !p.alive && via == 0 && p.denied != 0 && now < p.denied+2*lookEvery {
 		// The word of the witness was old, as it has died or stands still: it was no firewall that said no.
-		c.Answered(now, p.id, false)
+		c.HandleProbeResult(now, p.id, false)
 		c.wakeAt(now, p.probeAt)
 	}
 	was := p.there

@@ -27,21 +27,21 @@ type Options struct {
 
 // Action is what the shell has to do.
 type Action struct {
-	Do   Verb
+	Do   ActionKind
 	Peer routerid.ID
 	Via  routerid.ID // of Subscribe: who hands the stream on; 0: nobody
 }
 
-// Verb is the kind of an Action.
-type Verb uint8
+// ActionKind is the kind of an Action.
+type ActionKind uint8
 
 // The verbs.
 const (
-	Probe      Verb = iota // ask the peer's kernel for a connection, and tell Answered if it says yes or no
-	Subscribe              // open a stream; tell Greeted, Updated, and in the end Ended
-	HangUp                 // end the stream, and tell nothing more of it
-	AskGateway             // tell GatewayAnswered if it does
-	AskLAN                 // tell LANAnswered
+	Probe        ActionKind = iota // ask the peer's kernel for a connection, and tell Answered if it says yes or no
+	Subscribe                      // open a stream; tell Greeted, Updated, and in the end Ended
+	Disconnect                     // end the stream, and tell nothing more of it
+	ProbeGateway                   // tell GatewayAnswered if it does
+	CheckLAN                       // tell LANAnswered
 )
 
 // Never is later than everything.
@@ -62,7 +62,7 @@ type Core struct {
 	opt     Options
 	peers   []*peer // by router ID
 	gateway gateway
-	said    *Said
+	said    *Snapshot
 	wanted  []discovery.Record
 	refused map[string]discovery.Version // what was told that it cannot be flooded
 
@@ -81,15 +81,15 @@ type Core struct {
 
 // New returns a core that is down.
 func New(o Options) *Core {
-	c := &Core{opt: o, said: &Said{}, deadline: Never}
+	c := &Core{opt: o, said: &Snapshot{}, deadline: Never}
 	for _, id := range slices.Sorted(slices.Values(o.Others)) {
 		c.peers = append(c.peers, &peer{id: id, interval: o.Heartbeat, records: map[string]discovery.Version{}})
 	}
 	return c
 }
 
-// Said is what subscribers are to hear. It is another value whenever that has changed.
-func (c *Core) Said() *Said { return c.said }
+// Snapshot is what subscribers are to hear. It is another value whenever that has changed.
+func (c *Core) Snapshot() *Snapshot { return c.said }
 
 // Deadline is when Step has something to do without a fact.
 func (c *Core) Deadline() time.Duration { return c.deadline }
@@ -111,8 +111,8 @@ func (c *Core) Listening(now time.Duration) {
 	c.listening, c.began, c.gateway, c.reach, c.links = true, now, gateway{}, nil, discovery.Links{}
 }
 
-// Deaf: they cannot, or not any more.
-func (c *Core) Deaf(err error) {
+// ListenFailed: they cannot, or not any more.
+func (c *Core) ListenFailed(err error) {
 	for _, r := range c.wanted {
 		c.floor = max(c.floor, r.Version.Incarnation)
 	}
@@ -169,7 +169,7 @@ func (c *Core) flood() {
 		}
 	}
 	if c.refused = refused; !maps.EqualFunc(old, next, func(a, b encoded) bool { return a.version == b.version }) {
-		c.said = &Said{next, c.said.hears, c.said.highest}
+		c.said = &Snapshot{next, c.said.hears, c.said.highest}
 	}
 }
 
@@ -180,7 +180,7 @@ func (c *Core) overtaken(now time.Duration, highest uint64) {
 		return
 	}
 	if c.up && len(c.wanted) > 0 && highest > c.wanted[0].Version.Incarnation {
-		c.Deaf(errors.New("a peer knows a later incarnation of this node"))
+		c.ListenFailed(errors.New("a peer knows a later incarnation of this node"))
 		c.Listening(now)
 	}
 	if !c.up {
@@ -281,6 +281,6 @@ func (c *Core) sayHears() {
 		}
 	}
 	if !slices.Equal(hears, c.said.hears) || !maps.Equal(highest, c.said.highest) {
-		c.said = &Said{c.said.records, hears, highest}
+		c.said = &Snapshot{c.said.records, hears, highest}
 	}
 }

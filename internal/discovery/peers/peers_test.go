@@ -180,9 +180,9 @@ func (w *world) check(h, other *host) {
 }
 
 func TestHeartbeats(t *testing.T) {
-	sender, receiver := Pulse{Key: []byte("one")}, Pulse{Key: []byte("one")}
+	sender, receiver := HeartbeatAuth{Key: []byte("one")}, HeartbeatAuth{Key: []byte("one")}
 	first, second := sender.Next(7), sender.Next(7)
-	forged := (&Pulse{Key: []byte("another"), counter: 99}).Next(7)
+	forged := (&HeartbeatAuth{Key: []byte("another"), counter: 99}).Next(7)
 	if Sender(first) != 7 || receiver.Fresh(forged) || !receiver.Fresh(second) || receiver.Fresh(second) || receiver.Fresh(first) {
 		t.Error("a heartbeat counts that is forged, repeated or old; or a good one does not")
 	}
@@ -190,7 +190,7 @@ func TestHeartbeats(t *testing.T) {
 
 func TestEndlessUpdate(t *testing.T) {
 	endless := bytes.Repeat(appendMessage(nil, typeFlush, []byte("a")), 3*maxRecords)
-	if _, err := ReadUpdate(bytes.NewReader(endless), "main", 11); !errors.Is(err, ErrGarbled) {
+	if _, err := ReadUpdate(bytes.NewReader(endless), "main", 11); !errors.Is(err, ErrMalformed) {
 		t.Error(err)
 	}
 }
@@ -205,13 +205,13 @@ func FuzzStream(f *testing.F) {
 	f.Fuzz(func(t *testing.T, stream []byte) {
 		c, r := New(Options{Cluster: "main", Self: 12, Others: []routerid.ID{11, 13}, Heartbeat: interval}), bytes.NewReader(stream)
 		c.Listening(time.Hour)
-		c.Answered(time.Hour, 11, true)
+		c.HandleProbeResult(time.Hour, 11, true)
 		c.Step(time.Hour)
 		hello, err := ReadHello(r)
-		for c.Greeted(time.Hour, 11, hello); err == nil; c.Step(time.Hour) {
+		for c.HandleHello(time.Hour, 11, hello); err == nil; c.Step(time.Hour) {
 			var u Update
 			if u, err = ReadUpdate(r, "main", 11); err == nil {
-				err = c.Updated(time.Hour, 11, u)
+				err = c.HandleUpdate(time.Hour, 11, u)
 			}
 		}
 		if c.Step(time.Hour); c.Deadline() <= time.Hour {

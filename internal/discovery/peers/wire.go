@@ -72,8 +72,8 @@ func (h Hello) Bytes() []byte {
 	return appendMessage(nil, typeHello, body)
 }
 
-// ErrGarbled is wrapped by all errors about what a peer has sent.
-var ErrGarbled = errors.New("it sends messages that this version of srrd does not understand")
+// ErrMalformed is wrapped by all errors about what a peer has sent.
+var ErrMalformed = errors.New("it sends messages that this version of srrd does not understand")
 
 // longestHeartbeat is what the configuration permits.
 const longestHeartbeat = 10 * time.Second
@@ -85,7 +85,7 @@ func ReadHello(r io.Reader) (h Hello, err error) {
 		return Hello{}, err
 	}
 	if kind != typeHello || json.Unmarshal(body, &h) != nil || h.Heartbeat > longestHeartbeat || len(h.Peers) > MaxPeers {
-		return Hello{}, fmt.Errorf("%w: no hello", ErrGarbled)
+		return Hello{}, fmt.Errorf("%w: no hello", ErrMalformed)
 	}
 	return h, nil
 }
@@ -101,7 +101,7 @@ func ReadUpdate(r io.Reader, cluster string, author routerid.ID) (u Update, err 
 		case typeRecord:
 			record, err := discovery.Decode(cluster, author, body)
 			if err != nil {
-				return Update{}, fmt.Errorf("%w: %w", ErrGarbled, err)
+				return Update{}, fmt.Errorf("%w: %w", ErrMalformed, err)
 			}
 			u.Records = append(u.Records, record)
 		case typeFlush:
@@ -115,13 +115,13 @@ func ReadUpdate(r io.Reader, cluster string, author routerid.ID) (u Update, err 
 			return u, nil
 		}
 	}
-	return Update{}, fmt.Errorf("%w: an update of more than %d records", ErrGarbled, maxRecords)
+	return Update{}, fmt.Errorf("%w: an update of more than %d records", ErrMalformed, maxRecords)
 }
 
 const maxName = 32
 
-// Said is all that a node has to tell at one moment. Nobody changes it.
-type Said struct {
+// Snapshot is all that a node has to tell at one moment. Nobody changes it.
+type Snapshot struct {
 	records map[string]encoded // by service
 	hears   []routerid.ID
 	highest map[routerid.ID]uint64
@@ -133,13 +133,13 @@ type encoded struct {
 }
 
 // Highest is the highest incarnation that was seen of another node.
-func (s *Said) Highest(of routerid.ID) uint64 { return s.highest[of] }
+func (s *Snapshot) Highest(of routerid.ID) uint64 { return s.highest[of] }
 
 // AppendUpdate appends what somebody lacks who has heard before; nil: nothing was heard yet. So a slow
 // reader costs no memory: it skips what was replaced meanwhile.
-func (s *Said) AppendUpdate(b []byte, before *Said) []byte {
+func (s *Snapshot) AppendUpdate(b []byte, before *Snapshot) []byte {
 	if before == nil {
-		before = &Said{}
+		before = &Snapshot{}
 	}
 	for name, e := range s.records {
 		if before.records[name].version != e.version {
@@ -164,21 +164,21 @@ const (
 	HeartbeatSize = signedSize + sha256.Size/2
 )
 
-// Pulse makes or proves the heartbeats of one stream. Its key is that stream's, so no heartbeat is of
+// HeartbeatAuth makes or proves the heartbeats of one stream. Its key is that stream's, so no heartbeat is of
 // use later or elsewhere.
-type Pulse struct {
+type HeartbeatAuth struct {
 	Key     []byte
 	counter uint64
 }
 
-func (p *Pulse) sign(b []byte) []byte {
+func (p *HeartbeatAuth) sign(b []byte) []byte {
 	h := hmac.New(sha256.New, p.Key)
 	h.Write(b)
 	return h.Sum(nil)[:HeartbeatSize-signedSize]
 }
 
 // Next returns the next heartbeat of a node.
-func (p *Pulse) Next(from routerid.ID) []byte {
+func (p *HeartbeatAuth) Next(from routerid.ID) []byte {
 	p.counter++
 	b := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32(nil, uint32(from)), p.counter)
 	return append(b, p.sign(b)...)
@@ -193,7 +193,7 @@ func Sender(b []byte) routerid.ID {
 }
 
 // Fresh reports whether a heartbeat is genuine, and newer than all before it.
-func (p *Pulse) Fresh(b []byte) bool {
+func (p *HeartbeatAuth) Fresh(b []byte) bool {
 	if len(b) != HeartbeatSize || !hmac.Equal(p.sign(b[:signedSize]), b[signedSize:]) {
 		return false
 	}

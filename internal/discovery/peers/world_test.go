@@ -56,7 +56,7 @@ type host struct {
 type subscription struct {
 	author  *Core
 	via     routerid.ID
-	sent    *Said
+	sent    *Snapshot
 	last    time.Duration // something came
 	beatDue time.Duration
 }
@@ -148,7 +148,7 @@ func (w *world) carry(h, author *host, s *subscription) {
 	}
 	if way && author.core != nil && (h.id == w.rejected || author.id == w.rejected) {
 		delete(h.following, author.id)
-		if h.core.Ended(w.now, author.id, true); w.revoked && author.id == w.rejected {
+		if h.core.HandleStreamEnd(w.now, author.id, true); w.revoked && author.id == w.rejected {
 			h.core.Revoked(w.now, author.id)
 		} else {
 			h.core.Untrusted(w.now, author.id)
@@ -158,7 +158,7 @@ func (w *world) carry(h, author *host, s *subscription) {
 	}
 	if way && (s.author == nil || author.core != s.author) || w.now-s.last > Patience {
 		delete(h.following, author.id)
-		h.core.Ended(w.now, author.id, false)
+		h.core.HandleStreamEnd(w.now, author.id, false)
 		h.due = true
 		return
 	}
@@ -166,27 +166,27 @@ func (w *world) carry(h, author *host, s *subscription) {
 		if s.beatDue = w.now + interval; w.passes(author, h) && w.random.IntN(100) >= w.loss {
 			w.soon(h, 4, func(c *Core) {
 				if h.following[author.id] == s {
-					c.Heard(w.now, author.id)
+					c.HandleHeartbeat(w.now, author.id)
 				}
 			})
 		}
 	}
-	if !way || s.sent == author.core.Said() && w.now-s.last < KeepAlive {
+	if !way || s.sent == author.core.Snapshot() && w.now-s.last < KeepAlive {
 		return
 	}
 	if s.sent == nil {
-		h.core.Greeted(w.now, author.id, Hello{Heartbeat: interval, Highest: author.core.Said().Highest(h.id)})
-		author.core.Called(w.now, h.id)
+		h.core.HandleHello(w.now, author.id, Hello{Heartbeat: interval, Highest: author.core.Snapshot().Highest(h.id)})
+		author.core.HandleSubscriber(w.now, h.id)
 		author.due = true
 	}
-	u, err := ReadUpdate(bytes.NewReader(author.core.Said().AppendUpdate(nil, s.sent)), "main", author.id)
+	u, err := ReadUpdate(bytes.NewReader(author.core.Snapshot().AppendUpdate(nil, s.sent)), "main", author.id)
 	if err == nil {
-		err = h.core.Updated(w.now, author.id, u)
+		err = h.core.HandleUpdate(w.now, author.id, u)
 	}
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	s.sent, s.last, h.due = author.core.Said(), w.now, true
+	s.sent, s.last, h.due = author.core.Snapshot(), w.now, true
 }
 
 func (w *world) step(h *host) {
@@ -208,20 +208,20 @@ func (w *world) do(h *host, a Action) {
 	case Probe:
 		if other := w.host(a.Peer); w.bothWays(h, other) {
 			listens := other.core != nil
-			w.soon(h, 2, func(c *Core) { c.Answered(w.now, a.Peer, listens) })
+			w.soon(h, 2, func(c *Core) { c.HandleProbeResult(w.now, a.Peer, listens) })
 		}
 	case Subscribe:
 		if h.following[a.Peer] != nil {
 			w.t.Fatalf("%s subscribes to %s twice", h.id, a.Peer)
 		}
 		h.following[a.Peer] = &subscription{author: w.host(a.Peer).core, via: a.Via, last: w.now}
-	case HangUp:
+	case Disconnect:
 		delete(h.following, a.Peer)
-	case AskGateway:
+	case ProbeGateway:
 		if !h.blocked[theRoute] {
 			w.soon(h, 2, func(c *Core) { c.GatewayAnswered(w.now, theRoute) })
 		}
-	case AskLAN:
+	case CheckLAN:
 		w.soon(h, 2, func(c *Core) { c.LANAnswered(w.carrier, w.unplugged) })
 	}
 }

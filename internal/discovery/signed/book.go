@@ -54,26 +54,26 @@ var (
 // only old ones that are played back can be many.
 const maxKeys = 32
 
-// Book holds the keys of all authors.
-type Book struct {
+// Keyring holds the keys of all authors.
+type Keyring struct {
 	authority Authority
 	version   uint64
 	mine      [][]byte // this node's own certificates, also former ones: what they signed is flooded still
 	keys      map[routerid.ID]map[discovery.KeyID]ed25519.PublicKey
 }
 
-// NewBook starts with nothing but this node's own key.
-func NewBook(a Authority) *Book {
-	b := &Book{authority: a}
+// NewKeyring starts with nothing but this node's own key.
+func NewKeyring(a Authority) *Keyring {
+	b := &Keyring{authority: a}
 	b.Renew()
 	return b
 }
 
 // Stale reports whether the authority has changed its mind since Renew.
-func (b *Book) Stale() bool { return b.authority.Version() != b.version }
+func (b *Keyring) Stale() bool { return b.authority.Version() != b.version }
 
 // Renew forgets what was learned: every certificate must be shown again.
-func (b *Book) Renew() {
+func (b *Keyring) Renew() {
 	b.version = b.authority.Version()
 	b.keys = map[routerid.ID]map[discovery.KeyID]ed25519.PublicKey{}
 	s := b.authority.Signer()
@@ -88,7 +88,7 @@ func (b *Book) Renew() {
 }
 
 // Own returns the ID of this node's own key; zero: it has none.
-func (b *Book) Own() discovery.KeyID {
+func (b *Keyring) Own() discovery.KeyID {
 	if s := b.authority.Signer(); s != nil {
 		return discovery.KeyIDOf(s.Public)
 	}
@@ -96,7 +96,7 @@ func (b *Book) Own() discovery.KeyID {
 }
 
 // Learn takes the certificate of an author's key.
-func (b *Book) Learn(author routerid.ID, der []byte) error {
+func (b *Keyring) Learn(author routerid.ID, der []byte) error {
 	of, key, err := b.authority.Certify(der)
 	switch {
 	case err != nil:
@@ -108,7 +108,7 @@ func (b *Book) Learn(author routerid.ID, der []byte) error {
 	return nil
 }
 
-func (b *Book) add(author routerid.ID, key ed25519.PublicKey) {
+func (b *Keyring) add(author routerid.ID, key ed25519.PublicKey) {
 	keys := b.keys[author]
 	if keys == nil {
 		keys = map[discovery.KeyID]ed25519.PublicKey{}
@@ -119,8 +119,8 @@ func (b *Book) add(author routerid.ID, key ed25519.PublicKey) {
 	}
 }
 
-// Judge returns nil if an author's key signed the encoded record.
-func (b *Book) Judge(author routerid.ID, record []byte) error {
+// Verify returns nil if an author's key signed the encoded record.
+func (b *Keyring) Verify(author routerid.ID, record []byte) error {
 	message, id, signature, err := discovery.Signature(record)
 	if err != nil {
 		return err

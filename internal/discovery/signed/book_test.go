@@ -24,27 +24,27 @@ func record(t testing.TB, author routerid.ID, counter uint64, k ed25519.PrivateK
 
 func TestBook(t *testing.T) {
 	p := signedtest.New(1, 1)
-	b := signed.NewBook(p)
+	b := signed.NewKeyring(p)
 	expect := func(what string, err, want error) {
 		t.Helper()
 		if !errors.Is(err, want) || want != nil && !errors.Is(err, discovery.ErrNotTrusted) {
 			t.Errorf("%s: %v, want %v", what, err, want)
 		}
 	}
-	expect("our own", b.Judge(1, record(t, 1, 1, signedtest.Key(1))), nil)
-	expect("before its certificate", b.Judge(2, record(t, 2, 1, signedtest.Key(2))), signed.ErrUnknownKey)
+	expect("our own", b.Verify(1, record(t, 1, 1, signedtest.Key(1))), nil)
+	expect("before its certificate", b.Verify(2, record(t, 2, 1, signedtest.Key(2))), signed.ErrUnknownKey)
 	expect("its certificate", b.Learn(2, signedtest.Certificate(2, signedtest.Key(2))), nil)
-	expect("after it", b.Judge(2, record(t, 2, 1, signedtest.Key(2))), nil)
-	expect("unsigned", b.Judge(2, record(t, 2, 1, nil)), discovery.ErrUnsigned)
-	expect("another author's key", b.Judge(2, record(t, 2, 1, signedtest.Key(1))), signed.ErrUnknownKey)
+	expect("after it", b.Verify(2, record(t, 2, 1, signedtest.Key(2))), nil)
+	expect("unsigned", b.Verify(2, record(t, 2, 1, nil)), discovery.ErrUnsigned)
+	expect("another author's key", b.Verify(2, record(t, 2, 1, signedtest.Key(1))), signed.ErrUnknownKey)
 	forged := record(t, 2, 1, signedtest.Key(2))
 	forged[len(forged)-100] ^= 1
-	expect("changed", b.Judge(2, forged), signed.ErrForged)
+	expect("changed", b.Verify(2, forged), signed.ErrForged)
 	expect("another author's certificate", b.Learn(3, signedtest.Certificate(2, signedtest.Key(3))), signed.ErrCertificate)
 	expect("no certificate", b.Learn(3, []byte("x")), signed.ErrCertificate)
 	expect("its second key", b.Learn(2, signedtest.Certificate(2, signedtest.Key(4))), nil)
-	expect("by its second key", b.Judge(2, record(t, 2, 2, signedtest.Key(4))), nil)
-	expect("by its first", b.Judge(2, record(t, 2, 2, signedtest.Key(2))), nil)
+	expect("by its second key", b.Verify(2, record(t, 2, 2, signedtest.Key(4))), nil)
+	expect("by its first", b.Verify(2, record(t, 2, 2, signedtest.Key(2))), nil)
 	if b.Stale() {
 		t.Error("stale")
 	}
@@ -54,13 +54,13 @@ func TestBook(t *testing.T) {
 	}
 	b.Renew()
 	expect("revoked", b.Learn(2, signedtest.Certificate(2, signedtest.Key(2))), signed.ErrCertificate)
-	expect("by a revoked key", b.Judge(2, record(t, 2, 3, signedtest.Key(2))), signed.ErrUnknownKey)
-	expect("our own still", b.Judge(1, record(t, 1, 2, signedtest.Key(1))), nil)
+	expect("by a revoked key", b.Verify(2, record(t, 2, 3, signedtest.Key(2))), signed.ErrUnknownKey)
+	expect("our own still", b.Verify(1, record(t, 1, 2, signedtest.Key(1))), nil)
 }
 
 // Old certificates that are played back do not fill the memory.
 func TestBookIsBounded(t *testing.T) {
-	b := signed.NewBook(signedtest.New(1, 1))
+	b := signed.NewKeyring(signedtest.New(1, 1))
 	for seed := range byte(200) {
 		if err := b.Learn(2, signedtest.Certificate(2, signedtest.Key(seed))); err != nil {
 			t.Fatal(err)
@@ -68,7 +68,7 @@ func TestBookIsBounded(t *testing.T) {
 	}
 	good := 0
 	for seed := range byte(200) {
-		if b.Judge(2, record(t, 2, 1, signedtest.Key(seed))) == nil {
+		if b.Verify(2, record(t, 2, 1, signedtest.Key(seed))) == nil {
 			good++
 		}
 	}
@@ -80,14 +80,14 @@ func TestBookIsBounded(t *testing.T) {
 // BenchmarkJudge3000 is what 3,000 records cost once each: a node of the largest
 // cluster that joins.
 func BenchmarkJudge3000(b *testing.B) {
-	book := signed.NewBook(signedtest.New(1, 1))
+	book := signed.NewKeyring(signedtest.New(1, 1))
 	records := make([][]byte, 3000)
 	for i := range records {
 		records[i] = record(b, 1, uint64(i)+1, signedtest.Key(1))
 	}
 	for b.Loop() {
 		for _, r := range records {
-			if err := book.Judge(1, r); err != nil {
+			if err := book.Verify(1, r); err != nil {
 				b.Fatal(err)
 			}
 		}

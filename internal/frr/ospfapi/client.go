@@ -39,8 +39,8 @@ type Options struct {
 	Instance func() bool
 }
 
-// Bears reports whether the server may be asked anything now.
-func (o *Options) Bears() bool {
+// ServerReady reports whether the server may be asked anything now.
+func (o *Options) ServerReady() bool {
 	if o.Instance != nil {
 		return o.Instance()
 	}
@@ -59,7 +59,7 @@ func Dial(ctx context.Context, o Options, sink func(Notification)) (*Client, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, o.Timeout)
 	defer cancel()
-	if !o.Bears() {
+	if !o.ServerReady() {
 		return nil, fmt.Errorf("connect to ospfd at %s: %w", o.Server, ErrNoInstance)
 	}
 	s, a, err := connect(ctx, o.Server)

@@ -318,11 +318,11 @@ func TestAnew(t *testing.T) {
 	f.take()
 	before := f.String()
 	const line = "redistribute connected metric 1000 metric-type 2 route-map SRR"
-	if err := r.Anew(t.Context()); err != nil || f.take() != "router ospf\nno redistribute connected\n"+line+"\nexit" || f.String() != before {
+	if err := r.Recreate(t.Context()); err != nil || f.take() != "router ospf\nno redistribute connected\n"+line+"\nexit" || f.String() != before {
 		t.Errorf("%v\n%s\nwas\n%s", err, f, before)
 	}
 	f = fake(t, "redistribute connected")
-	if err := New(f).Anew(t.Context()); !errors.Is(err, ErrForeign) || len(f.sent) > 0 {
+	if err := New(f).Recreate(t.Context()); !errors.Is(err, ErrForeign) || len(f.sent) > 0 {
 		t.Errorf("the operator's: %v, sent %q", err, f.sent)
 	}
 }

@@ -54,5 +54,5 @@ func (r *Redistributor) Resubscribe(ctx context.Context) (needed bool, err error
 	if m := redistributed.FindSubmatch(clients); m == nil || string(m[1]) != "0" {
 		return false, nil
 	}
-	return true, r.Anew(ctx)
+	return true, r.Recreate(ctx)
 }

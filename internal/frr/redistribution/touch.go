@@ -20,9 +20,9 @@ const (
 	fourthTag = 4
 )
 
-// Anew takes our redistribution away and makes it again, so that zebra tells ospfd all connected
+// Recreate takes our redistribution away and makes it again, so that zebra tells ospfd all connected
 // routes once more. Until then nothing is announced. ErrForeign if it is the operator's.
-func (r *Redistributor) Anew(ctx context.Context) error {
+func (r *Redistributor) Recreate(ctx context.Context) error {
 	_, err := r.changeOwn(ctx, "redistribute anew", func(*running) ([]string, error) {
 		return []string{"router ospf", "no redistribute connected", redistribute, "exit"}, nil
 	})

@@ -48,7 +48,7 @@ func OpenActive(dir string) (*CA, error) {
 	if err != nil {
 		return nil, err
 	}
-	if next := Next(c.pki); next != nil && !next.Equal(c.Certificate) && SignedAny(next, identity.StoredLists(c.pki)) {
+	if next := Next(c.pki); next != nil && !next.Equal(c.Certificate) && SignedAny(next, identity.StoredCRLs(c.pki)) {
 		c.Close()
 		return nil, fmt.Errorf("%s is %w, and can only revoke: use the server on which srrctl ca replace activate ran", dir, ErrRetired)
 	}

@@ -130,7 +130,7 @@ func TestRevoke(t *testing.T) {
 	}
 	defer c.Close()
 	revoked := func(at time.Time) int {
-		text, err := c.List(at)
+		text, err := c.CRL(at)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -20,7 +20,7 @@ func TestWriteConsole(t *testing.T) {
 	c, dir, now := identitytest.New(t, "prod").CA, t.TempDir(), time.Now()
 	deliver := func(certs ca.NodeCertificates, keys *ca.PrivateKeys) {
 		t.Helper()
-		list, err := c.List(now)
+		list, err := c.CRL(now)
 		must(err)
 		must(ca.WriteNode(dir, c.Certificate, list, certs, keys))
 		must(c.WriteConsole(dir, certs, keys, now))

@@ -11,9 +11,9 @@ import (
 	"srr/internal/identity"
 )
 
-// List signs a CRL and returns it in PEM. Entries never leave it, because members ignore the expiry of known
+// CRL signs a CRL and returns it in PEM. Entries never leave it, because members ignore the expiry of known
 // keys. Its number is the time, unless a known CRL has a higher one.
-func (c *CA) List(now time.Time) ([]byte, error) {
+func (c *CA) CRL(now time.Time) ([]byte, error) {
 	if c.number.Add(c.number, big.NewInt(1)); c.number.Cmp(big.NewInt(now.UnixNano())) < 0 {
 		c.number.SetInt64(now.UnixNano())
 	}
@@ -32,16 +32,16 @@ func (c *CA) List(now time.Time) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("sign the CRL: %w", err)
 	}
-	return identity.EncodeList(der), nil
+	return identity.EncodeCRL(der), nil
 }
 
 // Publish signs a CRL and merges it into those of this host.
 func (c *CA) Publish(now time.Time) error {
-	list, err := c.List(now)
+	list, err := c.CRL(now)
 	if err != nil {
 		return err
 	}
-	return identity.AddLists(c.pki, list)
+	return identity.AddCRLs(c.pki, list)
 }
 
 // PublishBy returns when Publish is due: after half the lifetime of this host's CRL. It is zero unless the host
@@ -61,7 +61,7 @@ func (c *CA) PublishBy() time.Time {
 
 // storedLists returns this host's CRLs that this CA has signed.
 func (c *CA) storedLists() []*x509.RevocationList {
-	return slices.DeleteFunc(identity.StoredLists(c.pki), func(l *x509.RevocationList) bool { return l.CheckSignatureFrom(c.Certificate) != nil })
+	return slices.DeleteFunc(identity.StoredCRLs(c.pki), func(l *x509.RevocationList) bool { return l.CheckSignatureFrom(c.Certificate) != nil })
 }
 
 // SignedAny reports whether a CA has signed one of the CRLs. A new CA signs its first when it is activated.

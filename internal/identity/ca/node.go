@@ -54,9 +54,9 @@ func WriteNode(dir string, root *x509.Certificate, list []byte, certs NodeCertif
 	if err != nil {
 		return err
 	}
-	merge := identity.Under(dir, sha256.Sum256(root.Raw))
+	merge := identity.TrustsCA(dir, sha256.Sum256(root.Raw))
 	for _, f := range files {
-		if merge && (f.name == identity.FileCA || f.name == identity.FileLists) {
+		if merge && (f.name == identity.FileCA || f.name == identity.FileCRLs) {
 			continue
 		}
 		if err := atomicfile.WriteFile(d, f.name, f.text, f.mode); err != nil {
@@ -64,7 +64,7 @@ func WriteNode(dir string, root *x509.Certificate, list []byte, certs NodeCertif
 		}
 	}
 	if merge {
-		return identity.AddLists(dir, list)
+		return identity.AddCRLs(dir, list)
 	}
 	return nil
 }
@@ -72,7 +72,7 @@ func WriteNode(dir string, root *x509.Certificate, list []byte, certs NodeCertif
 // CopyTrust gives a directory for another member all CAs and CRLs of this host, so that copying it there
 // removes none.
 func CopyTrust(pki, dir string, c *CA) error {
-	if !identity.Under(pki, c.Hash()) {
+	if !identity.TrustsCA(pki, c.Hash()) {
 		return nil
 	}
 	accepted, err := identity.ReadCertificates(filepath.Join(pki, identity.FileCA))
@@ -82,7 +82,7 @@ func CopyTrust(pki, dir string, c *CA) error {
 	if err := writeCertificates(dir, identity.FileCA, accepted...); err != nil {
 		return err
 	}
-	return identity.AddLists(dir, identity.EncodeLists(identity.StoredLists(pki)))
+	return identity.AddCRLs(dir, identity.EncodeCRLs(identity.StoredCRLs(pki)))
 }
 
 type file struct {
@@ -94,7 +94,7 @@ type file struct {
 func nodeFiles(root *x509.Certificate, list []byte, certs NodeCertificates, keys *PrivateKeys) ([]file, error) {
 	files := []file{
 		{identity.FileNode, identity.EncodeCertificates(certs.TLS), 0o644},
-		{identity.FileLists, list, 0o644},
+		{identity.FileCRLs, list, 0o644},
 		{identity.FileCA, identity.EncodeCertificates(root), 0o644},
 	}
 	if certs.Records != nil {

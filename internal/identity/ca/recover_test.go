@@ -26,7 +26,7 @@ func TestStaleRegister(t *testing.T) {
 	_, err := c.Revoke("node/n1", start)
 	must(t, err)
 	must(t, c.Publish(start.AddDate(10, 0, 0)))
-	before := identity.StoredLists(pki)[0]
+	before := identity.StoredCRLs(pki)[0]
 	must(t, writeCertificates(pki, identity.FileMembers, seen.TLS))
 	c.Close()
 	must(t, os.Remove(filepath.Join(dir, fileIssued)))
@@ -46,7 +46,7 @@ func TestStaleRegister(t *testing.T) {
 		t.Error("the CRL lacks revocations, and is not due")
 	}
 	must(t, c.Publish(start))
-	lists := identity.StoredLists(pki)
+	lists := identity.StoredCRLs(pki)
 	if len(lists) != 1 || lists[0].Number.Cmp(before.Number) <= 0 || !listed(lists, gone.TLS) || !listed(lists, seen.TLS) || !listed(lists, stranger.TLS) {
 		t.Errorf("%d CRLs, the first with %d entries", len(lists), len(lists[0].RevokedCertificateEntries))
 	}
@@ -67,12 +67,12 @@ func TestStaleRegister(t *testing.T) {
 func TestPublishKeepsOtherLists(t *testing.T) {
 	c, dir := create(t)
 	other, _ := create(t)
-	foreign, err := other.List(start)
+	foreign, err := other.CRL(start)
 	must(t, err)
-	must(t, identity.AddLists(filepath.Dir(dir), foreign))
+	must(t, identity.AddCRLs(filepath.Dir(dir), foreign))
 	must(t, c.Publish(start))
 	must(t, c.Publish(start))
-	if n := len(identity.StoredLists(filepath.Dir(dir))); n != 2 {
+	if n := len(identity.StoredCRLs(filepath.Dir(dir))); n != 2 {
 		t.Errorf("%d CRLs, want one of each CA", n)
 	}
 }

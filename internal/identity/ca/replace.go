@@ -57,7 +57,7 @@ func Prepare(pki string, now time.Time) error {
 }
 
 func memberAt(pki string) (string, identity.Holder, error) {
-	cluster, self, err := identity.Here(pki)
+	cluster, self, err := identity.LocalNode(pki)
 	if err == nil && cluster == "" {
 		err = fmt.Errorf("%s: %w", pki, identity.ErrNoPKI)
 	}
@@ -148,20 +148,20 @@ func Finish(pki string, force bool) error {
 	if names := pending(pki, next, identity.FileMembers); len(names) > 0 && !force {
 		return fmt.Errorf("last seen with a certificate from the old CA: %s; wait until srrd there has renewed it, or use --force if that member is lost for good", strings.Join(names, ", "))
 	}
-	err := identity.ReplaceLists(pki, func() ([]byte, error) {
+	err := identity.ReplaceCRLs(pki, func() ([]byte, error) {
 		users, _ := filepath.Glob(filepath.Join(pki, identity.DirUsers, "*")) // the pattern is valid
 		accepted := []*x509.Certificate{next}
 		for _, file := range users {
 			certs, _ := identity.ReadCertificates(file) // not every file is a CA
 			accepted = append(accepted, certs...)
 		}
-		lists := slices.DeleteFunc(identity.StoredLists(pki), func(l *x509.RevocationList) bool {
+		lists := slices.DeleteFunc(identity.StoredCRLs(pki), func(l *x509.RevocationList) bool {
 			return !slices.ContainsFunc(accepted, func(by *x509.Certificate) bool { return l.CheckSignatureFrom(by) == nil })
 		})
 		if len(lists) == 0 {
-			return nil, fmt.Errorf("%s has no CRL of the new CA yet: wait, or copy it from the CA host", identity.FileLists)
+			return nil, fmt.Errorf("%s has no CRL of the new CA yet: wait, or copy it from the CA host", identity.FileCRLs)
 		}
-		return identity.EncodeLists(lists), writeCertificates(pki, identity.FileCA, next)
+		return identity.EncodeCRLs(lists), writeCertificates(pki, identity.FileCA, next)
 	})
 	if err != nil {
 		return err
@@ -189,7 +189,7 @@ func removeRetired(pki string, next *x509.Certificate) error {
 
 // pending names the members with a certificate in the files that is neither revoked nor signed by next.
 func pending(pki string, next *x509.Certificate, files ...string) (names []string) {
-	lists := identity.StoredLists(pki)
+	lists := identity.StoredCRLs(pki)
 	for _, file := range files {
 		certs, _ := identity.ReadCertificates(filepath.Join(pki, file)) // a member need not have each
 		for _, c := range certs {

@@ -54,7 +54,7 @@ func newClusterSince(t *testing.T, created, issued time.Time) *cluster {
 	authority, err := ca.Create(filepath.Join(root, "n1", identity.DirCA), "main", created)
 	c.must(err)
 	defer authority.Close()
-	list, err := authority.List(issued)
+	list, err := authority.CRL(issued)
 	c.must(err)
 	ids := map[string]routerid.ID{"n1": 1, "n2": 2, "n3": 3, "pi": 0}
 	var known []*x509.Certificate
@@ -149,7 +149,7 @@ func TestRevocationReachesAll(t *testing.T) {
 
 func TestRenewsAfterExpiry(t *testing.T) {
 	c := newCluster(t, time.Now().AddDate(-3, 0, 0))
-	c.await("a renewal and a current CRL", func(m *member) bool { return m.renewed() && m.Lists()[0].NextUpdate.After(time.Now()) })
+	c.await("a renewal and a current CRL", func(m *member) bool { return m.renewed() && m.CRLs()[0].NextUpdate.After(time.Now()) })
 }
 
 func TestRenewsAfterClockWasAhead(t *testing.T) {
@@ -193,8 +193,8 @@ func TestReplaceCA(t *testing.T) {
 	c.await("the last step", func(m *member) bool { return ca.Finish(m.dir, false) == nil })
 	for name, m := range c.members {
 		c.must(m.Reload())
-		if p := m.Papers(); len(p.Authorities) != 1 || len(identity.StoredLists(m.dir)) != 1 || len(m.Warnings(time.Now())) != 0 {
-			t.Errorf("%s: %d CAs, %d CRLs, warnings %v", name, len(p.Authorities), len(identity.StoredLists(m.dir)), m.Warnings(time.Now()))
+		if p := m.TrustBundle(); len(p.Authorities) != 1 || len(identity.StoredCRLs(m.dir)) != 1 || len(m.Warnings(time.Now())) != 0 {
+			t.Errorf("%s: %d CAs, %d CRLs, warnings %v", name, len(p.Authorities), len(identity.StoredCRLs(m.dir)), m.Warnings(time.Now()))
 		}
 	}
 }

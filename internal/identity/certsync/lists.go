@@ -114,11 +114,11 @@ func (s *Syncer) spreadLists(ctx context.Context) {
 		case <-next:
 			next = clock.Next(tick)
 		}
-		if !s.Identity.Speaks() {
+		if !s.Identity.HasNodeCertificate() {
 			continue
 		}
 		if s.Identity.Version() != saved {
-			if err := s.Identity.SaveLists(); err != nil {
+			if err := s.Identity.SaveCRLs(); err != nil {
 				s.Log.Warn("cannot restore revocations that the CRL file has lost", "err", err)
 			}
 			saved = s.Identity.Version()
@@ -139,13 +139,13 @@ func (s *Syncer) spreadLists(ctx context.Context) {
 	}
 }
 
-// Receive answers POST identity.ListPath of an authenticated member. A request without a body asks this
+// Receive answers POST identity.CRLPath of an authenticated member. A request without a body asks this
 // member to fetch the CRLs.
 func (s *Syncer) Receive(w http.ResponseWriter, r *http.Request, node string) {
 	body := bufio.NewReader(r.Body) // a console may forward the request without its length
 	if _, err := body.Peek(1); err == nil {
 		r.Body = io.NopCloser(body)
-		s.Identity.ReceiveLists(w, r)
+		s.Identity.ReceiveCRLs(w, r)
 		return
 	}
 	select {
@@ -167,10 +167,10 @@ func (s *Syncer) exchange(ctx context.Context, e Endpoint) error {
 		// A newer list need not revoke anything: the CA signs one whenever it issues a certificate.
 		s.Log.Info("fetched a newer certificate revocation list", "node", e.Node)
 	}
-	theirs, _ := identity.ParseLists(text) // Offer has reported any error
-	ours := s.Identity.Lists()
-	if _, lacks := identity.MergeLists(theirs, ours); lacks {
-		err = errors.Join(err, s.push(ctx, e, identity.EncodeLists(ours)))
+	theirs, _ := identity.ParseCRLs(text) // Offer has reported any error
+	ours := s.Identity.CRLs()
+	if _, lacks := identity.MergeCRLs(theirs, ours); lacks {
+		err = errors.Join(err, s.push(ctx, e, identity.EncodeCRLs(ours)))
 	}
 	return err
 }
@@ -184,7 +184,7 @@ func (s *Syncer) fetch(ctx context.Context, e Endpoint, config *tls.Config) ([]b
 }
 
 func (s *Syncer) push(ctx context.Context, e Endpoint, lists []byte) error {
-	body, err := json.Marshal(identity.ListPush{Lists: lists})
+	body, err := json.Marshal(identity.CRLPush{Lists: lists})
 	if err != nil {
 		return err
 	}
@@ -214,11 +214,11 @@ func (s *Syncer) lenientTLS(e Endpoint) *tls.Config {
 }
 
 func request(ctx context.Context, e Endpoint, config *tls.Config, method string, body []byte) (status int, text []byte, _ error) {
-	response, err := identity.Request(ctx, config, e.Address, method, identity.ListPath, body)
+	response, err := identity.Request(ctx, config, e.Address, method, identity.CRLPath, body)
 	if err != nil {
 		return 0, nil, err
 	}
 	defer response.Body.Close()
-	text, err = io.ReadAll(io.LimitReader(response.Body, identity.MaxLists+1))
+	text, err = io.ReadAll(io.LimitReader(response.Body, identity.MaxCRLBytes+1))
 	return response.StatusCode, text, err
 }

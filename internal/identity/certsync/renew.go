@@ -104,7 +104,7 @@ func (s *Syncer) successor() *x509.Certificate {
 // attempt asks the CA once, and installs the result if the present certificates are due or have a successor.
 func (s *Syncer) attempt(ctx context.Context, due bool, successor *x509.Certificate) error {
 	if successor != nil {
-		if !ca.SignedAny(successor, s.Identity.Lists()) {
+		if !ca.SignedAny(successor, s.Identity.CRLs()) {
 			if !due {
 				return errors.New("the CA is being replaced: when every member trusts the new one, run srrctl ca replace activate on its host")
 			}
@@ -153,7 +153,7 @@ func (s *Syncer) distrusting(ctx context.Context, successor *x509.Certificate) s
 		limited, cancel := context.WithTimeout(ctx, requestTimeout)
 		text, err := s.fetch(limited, e, s.clientTLS(e))
 		cancel()
-		if lists, _ := identity.ParseLists(text); err == nil && !ca.SignedAny(successor, lists) {
+		if lists, _ := identity.ParseCRLs(text); err == nil && !ca.SignedAny(successor, lists) {
 			return e.Node
 		}
 	}
@@ -196,7 +196,7 @@ func (s *Syncer) obtainRemotely(ctx context.Context, known string) (_ ca.NodeCer
 		switch {
 		case err == nil:
 			return certs, e.Node, nil
-		case errors.Is(err, enrol.ErrElsewhere):
+		case errors.Is(err, enrol.ErrNotCAHost):
 			answered[e.Node] = true
 		case errors.Is(err, enrol.ErrFailed):
 			host, failure = e.Node, fmt.Errorf("on %s: %w", e.Node, err)

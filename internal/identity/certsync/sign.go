@@ -24,7 +24,7 @@ func (s *Syncer) keepListSigned(ctx context.Context) {
 	)
 	for range clock.Every(ctx, tick) {
 		now, current := time.Now(), ca.Stamp(s.caDir())
-		if current == "" || !s.Identity.Speaks() {
+		if current == "" || !s.Identity.HasNodeCertificate() {
 			stamp = ""
 			report(nil)
 			continue

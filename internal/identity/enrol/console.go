@@ -91,7 +91,7 @@ func (h *ConsoleIssuer) issue(q *identity.ConsoleRequest, node *x509.Certificate
 	return cert, err
 }
 
-// CertifyOwn certifies the console of this host. The error is ErrElsewhere if the CA is not here.
+// CertifyOwn certifies the console of this host. The error is ErrNotCAHost if the CA is not here.
 func (h *ConsoleIssuer) CertifyOwn(c *identity.Console) error {
 	q, node, err := c.Request()
 	if err != nil {
@@ -99,7 +99,7 @@ func (h *ConsoleIssuer) CertifyOwn(c *identity.Console) error {
 	}
 	cert, err := h.issue(&q, node)
 	if errors.Is(err, errElsewhere) {
-		return ErrElsewhere
+		return ErrNotCAHost
 	}
 	if err != nil {
 		return err
@@ -108,7 +108,7 @@ func (h *ConsoleIssuer) CertifyOwn(c *identity.Console) error {
 }
 
 // CertifyConsole requests the certificate of this node's console from a node, at HOST:PORT of its
-// console or peer port. The error is ErrElsewhere if that node has no CA, or is too old to know the path.
+// console or peer port. The error is ErrNotCAHost if that node has no CA, or is too old to know the path.
 func CertifyConsole(ctx context.Context, s *identity.Store, c *identity.Console, node routerid.ID, address string) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -120,7 +120,7 @@ func CertifyConsole(ctx context.Context, s *identity.Store, c *identity.Console,
 	if err != nil {
 		return err
 	}
-	response, err := s.Ask(ctx, node, address, http.MethodPost, identity.ConsolePath, body)
+	response, err := s.RequestNode(ctx, node, address, http.MethodPost, identity.ConsolePath, body)
 	if err != nil {
 		return fmt.Errorf("request the console's certificate from node %s: %w", node, err)
 	}
@@ -132,7 +132,7 @@ func CertifyConsole(ctx context.Context, s *identity.Store, c *identity.Console,
 	err = json.NewDecoder(io.LimitReader(response.Body, maxAnswer)).Decode(&got)
 	switch {
 	case response.StatusCode == http.StatusNotFound || response.StatusCode == http.StatusUnauthorized:
-		return ErrElsewhere
+		return ErrNotCAHost
 	case err != nil || response.StatusCode != http.StatusOK:
 		return fmt.Errorf("request the console's certificate from node %s: status %d: %.200q", node, response.StatusCode, fmt.Sprint(got.Error))
 	}

@@ -24,7 +24,7 @@ func TestConsoleIsCertified(t *testing.T) {
 	defer server.Close()
 	at, own, other := server.Listener.Addr().String(), identity.NewConsole(n1), identity.NewConsole(n2)
 	for _, err := range []error{issuer.CertifyOwn(own), CertifyConsole(t.Context(), n2, other, 1, at)} {
-		if !errors.Is(err, ErrElsewhere) {
+		if !errors.Is(err, ErrNotCAHost) {
 			t.Errorf("without a CA: %v", err)
 		}
 	}
@@ -34,8 +34,8 @@ func TestConsoleIsCertified(t *testing.T) {
 	if err := errors.Join(issuer.CertifyOwn(own), own.Err(), CertifyConsole(t.Context(), n2, other, 1, at), other.Err()); err != nil {
 		t.Fatal(err)
 	}
-	first := other.Papers().Own[0]
-	if err := CertifyConsole(t.Context(), n2, other, 1, at); err != nil || string(other.Papers().Own[0]) != string(first) {
+	first := other.TrustBundle().Own[0]
+	if err := CertifyConsole(t.Context(), n2, other, 1, at); err != nil || string(other.TrustBundle().Own[0]) != string(first) {
 		t.Errorf("a repeated request makes another certificate: %v", err)
 	}
 
@@ -45,7 +45,7 @@ func TestConsoleIsCertified(t *testing.T) {
 		t.Fatal(err)
 	}
 	body, _ := json.Marshal(q)
-	response, err := n3.Ask(t.Context(), 1, at, http.MethodPost, identity.ConsolePath, body)
+	response, err := n3.RequestNode(t.Context(), 1, at, http.MethodPost, identity.ConsolePath, body)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -87,7 +87,7 @@ func TestEnrol(t *testing.T) {
 		t.Fatal(err)
 	}
 	s, err := identity.Open(identity.StoreOptions{Dir: dir, Cluster: "main", Node: "n2", RouterID: 2})
-	if err != nil || !s.Speaks() || s.Signer() == nil {
+	if err != nil || !s.HasNodeCertificate() || s.Signer() == nil {
 		t.Fatal(err)
 	}
 	if _, err := Join(t.Context(), carried); err == nil || !strings.Contains(err.Error(), "was used") {

@@ -11,8 +11,8 @@ import (
 	"srr/internal/identity/ca"
 )
 
-// Founding is a cluster as its first node knows it.
-type Founding struct {
+// BootstrapOptions is a cluster as its first node knows it.
+type BootstrapOptions struct {
 	Dir     string // of that node's certificates
 	Cluster string
 	Self    ca.Node
@@ -22,14 +22,14 @@ type Founding struct {
 	Vacant func() error
 }
 
-// Invited is how long the tokens of a founding may be used.
-const Invited = 24 * time.Hour
+// BootstrapTokenValidity is how long the tokens of a founding may be used.
+const BootstrapTokenValidity = 24 * time.Hour
 
-// Found makes what is missing of the CA and of this node's certificates, and returns a token for each
+// Bootstrap makes what is missing of the CA and of this node's certificates, and returns a token for each
 // other node that has none, by name. So it may be repeated when a node is added. On a node that has its
 // certificates from a CA elsewhere it does nothing, and the map is nil.
-func Found(f Founding, now time.Time) (map[string]Token, error) {
-	of, holder, err := identity.Here(f.Dir)
+func Bootstrap(f BootstrapOptions, now time.Time) (map[string]Token, error) {
+	of, holder, err := identity.LocalNode(f.Dir)
 	if err != nil {
 		return nil, err
 	}
@@ -62,14 +62,14 @@ func Found(f Founding, now time.Time) (map[string]Token, error) {
 		}) {
 			continue
 		}
-		if tokens[n.Name], err = NewToken(c, f.Server, n, Invited, now); err != nil {
+		if tokens[n.Name], err = NewToken(c, f.Server, n, BootstrapTokenValidity, now); err != nil {
 			return nil, err
 		}
 	}
 	return tokens, nil
 }
 
-func certifySelf(c *ca.CA, f Founding, now time.Time) error {
+func certifySelf(c *ca.CA, f BootstrapOptions, now time.Time) error {
 	keys, err := ca.NewPrivateKeys()
 	if err != nil {
 		return err
@@ -78,7 +78,7 @@ func certifySelf(c *ca.CA, f Founding, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	list, err := c.List(now)
+	list, err := c.CRL(now)
 	if err != nil {
 		return err
 	}

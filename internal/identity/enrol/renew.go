@@ -121,8 +121,8 @@ func recordsOf(certs ca.NodeCertificates) []byte {
 // errElsewhere: this node cannot issue anything.
 var errElsewhere = &fault{http.StatusNotFound, "the CA is not on this node"}
 
-// ErrElsewhere is the error of RequestRenewal at a member without the CA.
-var ErrElsewhere = errors.New("the CA is not there")
+// ErrNotCAHost is the error of RequestRenewal at a member without the CA.
+var ErrNotCAHost = errors.New("the CA is not there")
 
 // ErrFailed is wrapped by the error of RequestRenewal at a member that answers, but issues nothing.
 var ErrFailed = errors.New("the renewal failed")
@@ -151,7 +151,7 @@ func RequestRenewal(ctx context.Context, s *identity.Store, config *tls.Config, 
 	case err != nil:
 		return none, err
 	case response.StatusCode == http.StatusNotFound:
-		return none, ErrElsewhere
+		return none, ErrNotCAHost
 	case response.StatusCode != http.StatusOK:
 		var said struct{ Error string }
 		_ = json.Unmarshal(text, &said) // the status is enough

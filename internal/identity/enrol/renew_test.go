@@ -70,7 +70,7 @@ func (b *bureau) node(name string, id routerid.ID, left time.Duration) *identity
 	if err != nil {
 		b.Fatal(err)
 	}
-	list, err := b.pki.CA.List(b.now)
+	list, err := b.pki.CA.CRL(b.now)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -120,7 +120,7 @@ func TestRenew(t *testing.T) {
 	if is, left := due.RenewalDue(b.now); is || left < ca.ValidNode-time.Minute {
 		t.Errorf("due %t, %s left", is, left)
 	}
-	if !due.Speaks() || due.Signer() == nil || len(due.Warnings(b.now)) != 0 || after.VerifyHostname("host.n3") != nil || after.Equal(before) {
+	if !due.HasNodeCertificate() || due.Signer() == nil || len(due.Warnings(b.now)) != 0 || after.VerifyHostname("host.n3") != nil || after.Equal(before) {
 		t.Errorf("renewed: %v, warnings %+v", after.DNSNames, due.Warnings(b.now))
 	}
 	if n := strings.Count(b.log.String(), "were renewed"); n != 1 {
@@ -162,7 +162,7 @@ func TestRenewRefuses(t *testing.T) {
 	}
 	elsewhere := &Renewer{Dir: filepath.Join(t.TempDir(), "none"), Node: b.own.Node, Log: slog.New(slog.DiscardHandler)}
 	b.server.Config.Handler = elsewhere
-	if err := b.renew(n2, 1); !errors.Is(err, ErrElsewhere) {
+	if err := b.renew(n2, 1); !errors.Is(err, ErrNotCAHost) {
 		t.Errorf("where no CA is: %v", err)
 	}
 }

@@ -179,7 +179,7 @@ func issue(c *ca.CA, n ca.Node, keys ca.NodeKeys, now time.Time) (*answer, error
 	if err != nil {
 		return nil, err
 	}
-	list, err := c.List(now)
+	list, err := c.CRL(now)
 	if err != nil {
 		return nil, err
 	}

@@ -12,8 +12,8 @@ import (
 // directory of certificates.
 func ForVoters(s *identity.Store, dir string, log *slog.Logger) http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc(identity.ListPath, s.ServeLists)
-	mux.HandleFunc("POST "+identity.ListPath, s.ReceiveLists)
+	mux.HandleFunc(identity.CRLPath, s.ServeCRLs)
+	mux.HandleFunc("POST "+identity.CRLPath, s.ReceiveCRLs)
 	mux.Handle(identity.RenewPath, &Renewer{Dir: filepath.Join(dir, identity.DirCA), Node: s.Member, Log: log})
 	return mux
 }

@@ -21,7 +21,7 @@ func TestEnrolWitness(t *testing.T) {
 	if err := ca.WriteNode(dir, e.CA, e.List, e.Certificates, &e.Keys); err != nil {
 		t.Fatal(err)
 	}
-	if s, err := identity.Open(identity.StoreOptions{Dir: dir, Cluster: "main", Node: "pi"}); err != nil || !s.Speaks() {
+	if s, err := identity.Open(identity.StoreOptions{Dir: dir, Cluster: "main", Node: "pi"}); err != nil || !s.HasNodeCertificate() {
 		t.Error(err)
 	}
 }

@@ -59,7 +59,7 @@ func (p *PKI) Issue(n ca.Node, valid time.Duration) string {
 	p.must(err)
 	certs, err := p.CA.IssueNode(n, keys.Public(), valid, time.Now())
 	p.must(err)
-	list, err := p.CA.List(time.Now())
+	list, err := p.CA.CRL(time.Now())
 	p.must(err)
 	dir := filepath.Join(p.dir, n.Name)
 	p.must(ca.WriteNode(dir, p.CA.Certificate, list, certs, &keys))
@@ -117,12 +117,12 @@ func (p *PKI) Revoke(what string, dirs ...string) {
 	p.t.Helper()
 	_, err := p.CA.Revoke(what, time.Now())
 	p.must(err)
-	list, err := p.CA.List(time.Now())
+	list, err := p.CA.CRL(time.Now())
 	p.must(err)
 	for _, d := range dirs {
 		root, err := os.OpenRoot(d)
 		p.must(err)
-		p.must(atomicfile.WriteFile(root, identity.FileLists, list, 0o644))
+		p.must(atomicfile.WriteFile(root, identity.FileCRLs, list, 0o644))
 		p.must(root.Close())
 	}
 }

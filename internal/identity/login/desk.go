@@ -46,9 +46,9 @@ type Grant struct {
 	Valid time.Duration // how long the token may be used, up to MaxValid
 	Lasts time.Duration // how long the session lasts from then on, up to MaxLasts
 	Maker string        // their certificates, for other nodes to judge; "": root on this host
-	// Stands reports whether who made it may still do so: their certificate may have been
+	// StillValid reports whether who made it may still do so: their certificate may have been
 	// revoked, and what they made ends with it. nil: it was root on this host.
-	Stands func() bool
+	StillValid func() bool
 }
 
 // Pass is a token that waits to be used, or a session.
@@ -69,9 +69,9 @@ type Pass struct {
 // digest stands for a secret: the desk keeps none that gives more than an operator may.
 type digest [sha256.Size]byte
 
-// Desk gives tokens out and takes them back for sessions. The zero value is empty.
+// SessionStore gives tokens out and takes them back for sessions. The zero value is empty.
 // It is safe for concurrent use; now is what time.Now says, and need not be exact.
-type Desk struct {
+type SessionStore struct {
 	mu       sync.Mutex
 	tokens   map[digest]Pass
 	sessions map[digest]Pass      // by the digests of their keys, of all nodes
@@ -82,7 +82,7 @@ type Desk struct {
 
 // Issue makes a token of 128 random bits, for a person to copy or to type. The error
 // says what of the grant is out of bounds, or is ErrFull.
-func (d *Desk) Issue(now time.Time, g Grant) (token string, expires time.Time, err error) {
+func (d *SessionStore) Issue(now time.Time, g Grant) (token string, expires time.Time, err error) {
 	if err := identity.CheckUser(g.Name, g.Role); err != nil {
 		return "", time.Time{}, err
 	}
@@ -128,7 +128,7 @@ const maxToken = 64
 // browser shows from now on. From is where the request comes from, and origin what of
 // it counts as one when tries are counted. The error is ErrNoToken, ErrTooOften, or
 // wraps ErrFull; the token is not spent then.
-func (d *Desk) Redeem(now time.Time, origin netip.Prefix, from, token string) (secret string, s Pass, err error) {
+func (d *SessionStore) Redeem(now time.Time, origin netip.Prefix, from, token string) (secret string, s Pass, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.sweep(now)
@@ -146,7 +146,7 @@ func (d *Desk) Redeem(now time.Time, origin netip.Prefix, from, token string) (s
 	}
 	delete(d.tokens, key)
 	secret = rand.Text()
-	s = Pass{Grant: t.Grant, key: Elsewhere(secret), From: from, Since: now, Expires: now.Add(t.Lasts), secret: digestOf(secret)}
+	s = Pass{Grant: t.Grant, key: SessionKey(secret), From: from, Since: now, Expires: now.Add(t.Lasts), secret: digestOf(secret)}
 	id := digestOf(s.key)
 	s.ID = hex.EncodeToString(id[:4])
 	d.sessions[id] = s
@@ -155,7 +155,7 @@ func (d *Desk) Redeem(now time.Time, origin netip.Prefix, from, token string) (s
 }
 
 // of is how many sessions of a node are known.
-func (d *Desk) of(node string) (n int) {
+func (d *SessionStore) of(node string) (n int) {
 	for _, s := range d.sessions {
 		if s.Node == node {
 			n++
@@ -165,9 +165,9 @@ func (d *Desk) of(node string) (n int) {
 }
 
 // User says whose session it is. The error is ErrNoSession, and the user Nobody then.
-func (d *Desk) User(now time.Time, secret string) (identity.User, error) {
+func (d *SessionStore) User(now time.Time, secret string) (identity.User, error) {
 	d.mu.Lock()
-	s, ok := d.sessions[digestOf(Elsewhere(secret))]
+	s, ok := d.sessions[digestOf(SessionKey(secret))]
 	d.mu.Unlock()
 	if !ok || !now.Before(s.Expires) || !s.stands() {
 		return identity.User{}, ErrNoSession
@@ -179,7 +179,7 @@ func (d *Desk) User(now time.Time, secret string) (identity.User, error) {
 	return u, nil
 }
 
-func (g *Grant) stands() bool { return g.Stands == nil || g.Stands() }
+func (g *Grant) stands() bool { return g.StillValid == nil || g.StillValid() }
 
 // User is the user of a session.
 func (p *Pass) User() identity.User {
@@ -191,10 +191,10 @@ func (p *Pass) User() identity.User {
 }
 
 // End ends a session, if there is such a one, on all nodes.
-func (d *Desk) End(secret string) {
+func (d *SessionStore) End(secret string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	id := digestOf(Elsewhere(secret))
+	id := digestOf(SessionKey(secret))
 	if s, ok := d.sessions[id]; ok {
 		d.end(id, s.Expires)
 	}
@@ -202,7 +202,7 @@ func (d *Desk) End(secret string) {
 
 // Revoke ends all sessions of a user and takes back all tokens that were made for
 // them. It returns how many there were.
-func (d *Desk) Revoke(now time.Time, name string) int {
+func (d *SessionStore) Revoke(now time.Time, name string) int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.sweep(now)
@@ -217,7 +217,7 @@ func (d *Desk) Revoke(now time.Time, name string) int {
 }
 
 // Passes are all tokens that wait and all sessions, oldest first.
-func (d *Desk) Passes(now time.Time) []Pass {
+func (d *SessionStore) Passes(now time.Time) []Pass {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.sweep(now)
@@ -233,7 +233,7 @@ func (d *Desk) Passes(now time.Time) []Pass {
 }
 
 // sweep forgets what has ended.
-func (d *Desk) sweep(now time.Time) {
+func (d *SessionStore) sweep(now time.Time) {
 	if d.tokens == nil {
 		d.tokens, d.sessions = map[digest]Pass{}, map[digest]Pass{}
 		d.ended = map[digest]time.Time{}
@@ -242,7 +242,7 @@ func (d *Desk) sweep(now time.Time) {
 	maps.DeleteFunc(d.ended, func(_ digest, until time.Time) bool { return !now.Before(until) })
 }
 
-func (d *Desk) drop(ended func(Pass) bool) {
+func (d *SessionStore) drop(ended func(Pass) bool) {
 	for _, m := range []map[digest]Pass{d.tokens, d.sessions} {
 		for k, p := range m {
 			if ended(p) {

@@ -17,7 +17,7 @@ var (
 	anna = Grant{Name: "anna", Role: identity.Operator, By: "root", Valid: 15 * time.Minute, Lasts: 8 * time.Hour}
 )
 
-func issue(t *testing.T, d *Desk, g Grant) string {
+func issue(t *testing.T, d *SessionStore, g Grant) string {
 	t.Helper()
 	token, expires, err := d.Issue(noon, g)
 	if err != nil || !expires.Equal(noon.Add(g.Valid)) {
@@ -28,7 +28,7 @@ func issue(t *testing.T, d *Desk, g Grant) string {
 
 // TestTokenIsGoodOnce: for one session, which is its user's until it ends.
 func TestTokenIsGoodOnce(t *testing.T) {
-	var d Desk
+	var d SessionStore
 	token := issue(t, &d, anna)
 	secret, s, err := d.Redeem(noon, here, "192.0.2.7:4711", " "+strings.ToLower(strings.ReplaceAll(token, "-", " "))+"\t")
 	if err != nil {
@@ -57,7 +57,7 @@ func TestTokenIsGoodOnce(t *testing.T) {
 }
 
 func TestTokenEnds(t *testing.T) {
-	var d Desk
+	var d SessionStore
 	token := issue(t, &d, anna)
 	if _, _, err := d.Redeem(noon.Add(15*time.Minute), here, "", token); !errors.Is(err, ErrNoToken) {
 		t.Errorf("%v", err)
@@ -66,7 +66,7 @@ func TestTokenEnds(t *testing.T) {
 
 // TestRevoke ends what a user has, and nothing of others.
 func TestRevoke(t *testing.T) {
-	var d Desk
+	var d SessionStore
 	bert := anna
 	bert.Name = "bert"
 	first, second, other := issue(t, &d, anna), issue(t, &d, anna), issue(t, &d, bert)
@@ -94,7 +94,7 @@ func TestRevoke(t *testing.T) {
 // TestBounds: no name, role or time that is out of bounds, and no end of tokens and
 // sessions. What is full spends no token.
 func TestBounds(t *testing.T) {
-	var d Desk
+	var d SessionStore
 	for _, change := range []func(*Grant){
 		func(g *Grant) { g.Name = "<anna>" },
 		func(g *Grant) { g.Role = identity.Nobody },
@@ -138,7 +138,7 @@ func TestBounds(t *testing.T) {
 
 // TestWrongTokensAreCounted for each origin. Who has many keeps nobody else out.
 func TestWrongTokensAreCounted(t *testing.T) {
-	var d Desk
+	var d SessionStore
 	token := issue(t, &d, anna)
 	guess := func(now time.Time, from netip.Prefix) error {
 		_, _, err := d.Redeem(now, from, "", "AAAAA")

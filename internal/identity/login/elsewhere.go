@@ -36,8 +36,8 @@ const (
 // letters can stand in a URL and in a cookie.
 var letters = base32.StdEncoding.WithPadding(base32.NoPadding)
 
-// Elsewhere is the key of a session, of its secret or of the key itself.
-func Elsewhere(secret string) string {
+// SessionKey is the key of a session, of its secret or of the key itself.
+func SessionKey(secret string) string {
 	if strings.HasPrefix(secret, keyPrefix) {
 		return secret
 	}
@@ -62,7 +62,7 @@ func sealer(seal []byte) (cipher.AEAD, error) {
 
 // Ticket lets the browser that has a session, or its key, go on with it at another node.
 func Ticket(secret, name, node string) string {
-	key := Elsewhere(secret)
+	key := SessionKey(secret)
 	c, err := sealer(sealFor(key, node))
 	if err != nil {
 		panic(err) // the size is right
@@ -81,7 +81,7 @@ func TicketOf(text string) (name string) {
 
 // Enter takes a ticket at this node, which is spent then, and returns the key. The error is one of
 // those of Redeem.
-func (d *Desk) Enter(now time.Time, origin netip.Prefix, node, ticket string) (key string, s Pass, err error) {
+func (d *SessionStore) Enter(now time.Time, origin netip.Prefix, node, ticket string) (key string, s Pass, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.sweep(now)
@@ -102,7 +102,7 @@ func (d *Desk) Enter(now time.Time, origin netip.Prefix, node, ticket string) (k
 }
 
 // open finds the session of a ticket; "": there is none.
-func (d *Desk) open(node, ticket string) (key string, s Pass) {
+func (d *SessionStore) open(node, ticket string) (key string, s Pass) {
 	text, name, _ := strings.Cut(ticket, ".")
 	sealed, err := letters.DecodeString(text)
 	if err != nil || len(ticket) > maxTicket || letters.EncodeToString(sealed) != text { // another spelling would be good once more
@@ -134,7 +134,7 @@ type Ended struct {
 }
 
 // end ends a session here, and has the others do so.
-func (d *Desk) end(id digest, until time.Time) {
+func (d *SessionStore) end(id digest, until time.Time) {
 	delete(d.sessions, id)
 	if _, known := d.ended[id]; !known {
 		d.ended[id] = until
@@ -143,14 +143,14 @@ func (d *Desk) end(id digest, until time.Time) {
 }
 
 // Changes grows with each change of Told.
-func (d *Desk) Changes() uint64 {
+func (d *SessionStore) Changes() uint64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.changes
 }
 
-// Told is a session as another node is told of it.
-type Told struct {
+// SharedSession is a session as another node is told of it.
+type SharedSession struct {
 	ID      []byte    `json:"id"`
 	Seal    []byte    `json:"seal"` // of tickets for the node that is told
 	Name    string    `json:"name"`
@@ -162,15 +162,15 @@ type Told struct {
 	Expires time.Time `json:"expires"`
 }
 
-// Tell is what another node has to know: the sessions that began here, and those of any node that
+// Export is what another node has to know: the sessions that began here, and those of any node that
 // were ended.
-func (d *Desk) Tell(now time.Time, node string) (sessions []Told, ended []Ended) {
+func (d *SessionStore) Export(now time.Time, node string) (sessions []SharedSession, ended []Ended) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.sweep(now)
 	for id, s := range d.sessions {
 		if s.Node == "" {
-			sessions = append(sessions, Told{id[:], sealFor(s.key, node), s.Name, s.Role.String(), s.By, s.Maker, s.From, s.Since, s.Expires})
+			sessions = append(sessions, SharedSession{id[:], sealFor(s.key, node), s.Name, s.Role.String(), s.By, s.Maker, s.From, s.Since, s.Expires})
 		}
 	}
 	for id, until := range d.ended {
@@ -179,8 +179,8 @@ func (d *Desk) Tell(now time.Time, node string) (sessions []Told, ended []Ended)
 	return sessions, ended
 }
 
-// HearEnded ends sessions that another node has ended. Any may end any.
-func (d *Desk) HearEnded(now time.Time, ended []Ended) {
+// ImportEnded ends sessions that another node has ended. Any may end any.
+func (d *SessionStore) ImportEnded(now time.Time, ended []Ended) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.sweep(now)
@@ -194,9 +194,9 @@ func (d *Desk) HearEnded(now time.Time, ended []Ended) {
 	}
 }
 
-// Hear takes a session that began at another node, which counts as an operator's at most. Stands
+// Import takes a session that began at another node, which counts as an operator's at most. Stands
 // is as in Grant.
-func (d *Desk) Hear(now time.Time, node string, t *Told, stands func() bool) error {
+func (d *SessionStore) Import(now time.Time, node string, t *SharedSession, stands func() bool) error {
 	role, err := identity.ParseRole(t.Role)
 	if err == nil {
 		err = identity.CheckUser(t.Name, role)
@@ -220,7 +220,7 @@ func (d *Desk) Hear(now time.Time, node string, t *Told, stands func() bool) err
 		return fmt.Errorf("import a session: %w", ErrFull)
 	}
 	d.sessions[id] = Pass{
-		Grant: Grant{Name: t.Name, Role: min(role, identity.Operator), By: t.By[:min(len(t.By), maxBy)], Maker: t.Maker, Stands: stands},
+		Grant: Grant{Name: t.Name, Role: min(role, identity.Operator), By: t.By[:min(len(t.By), maxBy)], Maker: t.Maker, StillValid: stands},
 		ID:    hex.EncodeToString(id[:4]), Node: node, From: t.From, Since: t.Since, Expires: t.Expires, seal: t.Seal,
 	}
 	return nil

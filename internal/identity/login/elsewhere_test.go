@@ -10,21 +10,21 @@ import (
 )
 
 // tell has one node hear what another one says.
-func tell(t *testing.T, from, to *Desk, name, there string) {
+func tell(t *testing.T, from, to *SessionStore, name, there string) {
 	t.Helper()
-	sessions, ended := from.Tell(noon, there)
-	to.HearEnded(noon, ended)
+	sessions, ended := from.Export(noon, there)
+	to.ImportEnded(noon, ended)
 	for i := range sessions {
-		if err := to.Hear(noon, name, &sessions[i], nil); err != nil {
+		if err := to.Import(noon, name, &sessions[i], nil); err != nil {
 			t.Error(err)
 		}
 	}
 }
 
 // begin logs anna in as an administrator at n1, and tells n2.
-func begin(t *testing.T) (n1, n2 *Desk, secret string) {
+func begin(t *testing.T) (n1, n2 *SessionStore, secret string) {
 	t.Helper()
-	n1, n2 = new(Desk), new(Desk)
+	n1, n2 = new(SessionStore), new(SessionStore)
 	admin := anna
 	admin.Role = identity.Administrator
 	secret, _, err := n1.Redeem(noon, here, "192.0.2.7:4711", issue(t, n1, admin))
@@ -40,14 +40,14 @@ func begin(t *testing.T) (n1, n2 *Desk, secret string) {
 func TestSessionElsewhere(t *testing.T) {
 	n1, n2, secret := begin(t)
 	for _, c := range []struct {
-		at     *Desk
+		at     *SessionStore
 		cookie string
 		want   identity.Role
 	}{
 		{n1, secret, identity.Administrator},
 		{n2, secret, identity.Operator},
-		{n2, Elsewhere(secret), identity.Operator},
-		{n1, Elsewhere(secret), identity.Operator},
+		{n2, SessionKey(secret), identity.Operator},
+		{n1, SessionKey(secret), identity.Operator},
 	} {
 		if u, err := c.at.User(noon, c.cookie); err != nil || u.Role != c.want || u.Name != "anna" || !u.Token {
 			t.Errorf("%+v %v, want %s", u, err, c.want)
@@ -56,7 +56,7 @@ func TestSessionElsewhere(t *testing.T) {
 	if list := n2.Passes(noon); len(list) != 1 || list[0].Node != "n1" || list[0].ID != n1.Passes(noon)[0].ID {
 		t.Errorf("%+v", list)
 	}
-	if own, _ := n2.Tell(noon, "10.0.0.1"); len(own) != 0 {
+	if own, _ := n2.Export(noon, "10.0.0.1"); len(own) != 0 {
 		t.Error("n2 vouches for a session of n1")
 	}
 	if _, err := n2.User(noon.Add(anna.Lasts), secret); !errors.Is(err, ErrNoSession) {
@@ -66,15 +66,15 @@ func TestSessionElsewhere(t *testing.T) {
 
 // TestEndsEverywhere: whoever ends it, and also if the news of its end come first.
 func TestEndsEverywhere(t *testing.T) {
-	for name, end := range map[string]func(n1, n2 *Desk, secret string){
-		"logged out where it began": func(n1, _ *Desk, secret string) { n1.End(secret) },
-		"logged out elsewhere":      func(_, n2 *Desk, secret string) { n2.End(Elsewhere(secret)) },
-		"ended where it began":      func(n1, _ *Desk, _ string) { n1.Revoke(noon, "anna") },
-		"ended elsewhere":           func(_, n2 *Desk, _ string) { n2.Revoke(noon, "anna") },
+	for name, end := range map[string]func(n1, n2 *SessionStore, secret string){
+		"logged out where it began": func(n1, _ *SessionStore, secret string) { n1.End(secret) },
+		"logged out elsewhere":      func(_, n2 *SessionStore, secret string) { n2.End(SessionKey(secret)) },
+		"ended where it began":      func(n1, _ *SessionStore, _ string) { n1.Revoke(noon, "anna") },
+		"ended elsewhere":           func(_, n2 *SessionStore, _ string) { n2.Revoke(noon, "anna") },
 	} {
 		n1, n2, secret := begin(t)
-		n3, before := new(Desk), n1.Changes()+n2.Changes()
-		old, _ := n1.Tell(noon, "10.0.0.3")
+		n3, before := new(SessionStore), n1.Changes()+n2.Changes()
+		old, _ := n1.Export(noon, "10.0.0.3")
 		end(n1, n2, secret)
 		if n1.Changes()+n2.Changes() == before {
 			t.Errorf("%s: nobody is told", name)
@@ -82,10 +82,10 @@ func TestEndsEverywhere(t *testing.T) {
 		tell(t, n1, n2, "n1", "10.0.0.2")
 		tell(t, n2, n1, "n2", "10.0.0.1")
 		tell(t, n2, n3, "n2", "10.0.0.3")
-		if err := n3.Hear(noon, "n1", &old[0], nil); err != nil {
+		if err := n3.Import(noon, "n1", &old[0], nil); err != nil {
 			t.Error(err)
 		}
-		for i, d := range []*Desk{n1, n2, n3} {
+		for i, d := range []*SessionStore{n1, n2, n3} {
 			if u, err := d.User(noon, secret); err == nil {
 				t.Errorf("%s: n%d lets in %+v", name, i+1, u)
 			}
@@ -96,12 +96,12 @@ func TestEndsEverywhere(t *testing.T) {
 // TestTicket: it begins the session at one node, once, and in no other name.
 func TestTicket(t *testing.T) {
 	n1, n2, secret := begin(t)
-	enter := func(d *Desk, node, ticket string) (string, error) {
+	enter := func(d *SessionStore, node, ticket string) (string, error) {
 		s, _, err := d.Enter(noon, here, node, ticket)
 		return s, err
 	}
 	ticket := Ticket(secret, "anna", "10.0.0.2")
-	if TicketOf(ticket) != "anna" || TicketOf(issue(t, n1, anna)) != "" || strings.Contains(ticket, secret) || strings.Contains(ticket, Elsewhere(secret)) {
+	if TicketOf(ticket) != "anna" || TicketOf(issue(t, n1, anna)) != "" || strings.Contains(ticket, secret) || strings.Contains(ticket, SessionKey(secret)) {
 		t.Errorf("ticket %s", ticket)
 	}
 	for _, wrong := range []string{"", "x", strings.Replace(ticket, "anna", "bert", 1), ticket + "a", Ticket("made up", "anna", "10.0.0.2"), Ticket(secret, "bert", "10.0.0.2")} {
@@ -127,26 +127,26 @@ func TestTicket(t *testing.T) {
 
 // TestHostileNode: it makes nobody an administrator, nobody stay for ever, and fills no memory.
 func TestHostileNode(t *testing.T) {
-	var d Desk
-	said := func(change func(*Told)) *Told {
-		id := digestOf(issue(t, new(Desk), anna))
-		p := &Told{ID: id[:], Seal: id[:], Name: "anna", Role: "administrator", Expires: noon.Add(time.Hour)}
+	var d SessionStore
+	said := func(change func(*SharedSession)) *SharedSession {
+		id := digestOf(issue(t, new(SessionStore), anna))
+		p := &SharedSession{ID: id[:], Seal: id[:], Name: "anna", Role: "administrator", Expires: noon.Add(time.Hour)}
 		change(p)
 		return p
 	}
-	for name, p := range map[string]*Told{
-		"for ever":   said(func(p *Told) { p.Expires = noon.Add(1000 * time.Hour) }),
-		"of no user": said(func(p *Told) { p.Name = "<b>" }),
-		"of no role": said(func(p *Told) { p.Role = "king" }),
-		"of no ID":   said(func(p *Told) { p.ID = p.ID[1:] }),
-		"of no seal": said(func(p *Told) { p.Seal = nil }),
+	for name, p := range map[string]*SharedSession{
+		"for ever":   said(func(p *SharedSession) { p.Expires = noon.Add(1000 * time.Hour) }),
+		"of no user": said(func(p *SharedSession) { p.Name = "<b>" }),
+		"of no role": said(func(p *SharedSession) { p.Role = "king" }),
+		"of no ID":   said(func(p *SharedSession) { p.ID = p.ID[1:] }),
+		"of no seal": said(func(p *SharedSession) { p.Seal = nil }),
 	} {
-		if err := d.Hear(noon, "n2", p, nil); err == nil || len(d.Passes(noon)) != 0 {
+		if err := d.Import(noon, "n2", p, nil); err == nil || len(d.Passes(noon)) != 0 {
 			t.Errorf("a session %s is taken", name)
 		}
 	}
 	for i := range MaxSessions + 1 {
-		if err := d.Hear(noon, "n2", said(func(*Told) {}), nil); (err == nil) != (i < MaxSessions) {
+		if err := d.Import(noon, "n2", said(func(*SharedSession) {}), nil); (err == nil) != (i < MaxSessions) {
 			t.Errorf("session %d: %v", i, err)
 		}
 	}
@@ -155,10 +155,10 @@ func TestHostileNode(t *testing.T) {
 			t.Fatalf("%+v", p)
 		}
 	}
-	d.HearEnded(noon, []Ended{{ID: []byte("short"), Until: noon.Add(time.Hour)}})
+	d.ImportEnded(noon, []Ended{{ID: []byte("short"), Until: noon.Add(time.Hour)}})
 	for i := range maxEnded + 10 {
 		id := digestOf(strings.Repeat("x", i))
-		d.HearEnded(noon, []Ended{{id[:], noon.Add(time.Hour)}})
+		d.ImportEnded(noon, []Ended{{id[:], noon.Add(time.Hour)}})
 	}
 	if n := len(d.Passes(noon)); n != MaxSessions || len(d.ended) > maxEnded {
 		t.Errorf("%d sessions, %d ended", n, len(d.ended))

@@ -24,7 +24,7 @@ func Held(c *config.Config, host []subnet.Connected) []Holding {
 	for i := range c.Services {
 		h := Holding{Service: &c.Services[i]}
 		for _, a := range host {
-			if h.Service.LAN[a.Addr].Is() && !a.Mortal && a.Interface != "lo" {
+			if h.Service.LAN[a.Addr].Is() && !a.HasLifetime && a.Interface != "lo" {
 				h.Addresses, units[h.Service.Unit()] = append(h.Addresses, a), true
 			}
 		}

@@ -111,7 +111,7 @@ func (o *Options) load() (*config.Config, []Holding, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	held, problems := Held(c, host), c.Unexamined
+	held, problems := Held(c, host), c.Unvalidated
 	for _, h := range held {
 		for _, a := range h.Addresses {
 			_, conflict := subnet.Find(netip.PrefixFrom(a.Addr, a.Addr.BitLen()), "", host)

@@ -62,7 +62,7 @@ func (s *storage) mayRestore(generation uint64) bool {
 			primary = u
 		}
 	}
-	if primary == nil || !primary.holder.Ready() || primary.holder.Asked() != nil {
+	if primary == nil || !primary.holder.Ready() || primary.holder.Proposed() != nil {
 		return false
 	}
 	r := primary.holder.Record()
@@ -71,7 +71,7 @@ func (s *storage) mayRestore(generation uint64) bool {
 		return false
 	}
 	// A change that the primary has not asked for yet dies with it.
-	return primary != s.user || slices.ContainsFunc(r.Copies, func(c mirror.Copy) bool { return c.Good && c.Node != own.Node })
+	return primary != s.user || slices.ContainsFunc(r.Copies, func(c mirror.Replica) bool { return c.Good && c.Node != own.Node })
 }
 
 // read returns some blocks, and whether all are readable.
@@ -160,7 +160,7 @@ func (u *user) unreadable(l *line, op mirror.Op) {
 			if node := l.to.host.name; op.Kind == mirror.Repair {
 				h.Done(now, node, op.Number, err)
 			} else if u.lines[node] == l {
-				h.FillRead(now, node, op.Number, 0, err)
+				h.ResyncRead(now, node, op.Number, 0, err)
 			}
 		})
 	})

@@ -29,7 +29,7 @@ type host struct {
 	disk   disk
 	old    disk // a copy of some time ago
 	voter  *lease.Voter
-	asker  *lease.Asker
+	asker  *lease.Proposer
 	jobs   []*job
 	copy   *storage // of the mirrored disk; nil: none
 	wakeAt time.Duration
@@ -86,9 +86,9 @@ func (h *host) flush() {
 	if h.copy != nil {
 		h.copy.look()
 	}
-	for _, l := range h.asker.Letters() {
+	for _, l := range h.asker.Envelopes() {
 		to := w.hosts[slices.IndexFunc(w.hosts, func(o *host) bool { return o.address == l.To.Address })]
-		b := l.Question.Encode(nil)
+		b := l.Request.Encode(nil)
 		w.send(h, to, func() { to.answer(h, b) })
 	}
 	next := max(h.real(min(h.asker.Deadline(), time.Hour)), w.now+100*time.Microsecond)
@@ -105,13 +105,13 @@ func (h *host) flush() {
 // has said before is on the disk.
 func (h *host) answer(from *host, b []byte) {
 	w, life := h.world, h.life
-	q, err := lease.DecodeQuestion(b)
+	q, err := lease.DecodeRequest(b)
 	if err != nil {
 		w.fail("codec", "%v", err)
 		return
 	}
-	h.voter.Knows(h.asker.Set())
-	a, save := h.voter.Ask(h.clock(), from.name, &q)
+	h.voter.ObserveSet(h.asker.Set())
+	a, save := h.voter.Handle(h.clock(), from.name, &q)
 	asked := w.now
 	h.disk.busy = max(h.disk.busy, w.now)
 	if save.Head != nil {
@@ -134,12 +134,12 @@ func (h *host) answer(from *host, b []byte) {
 			w.truth.granted(h, from, &q, asked)
 		}
 		w.send(h, from, func() {
-			a, err := lease.DecodeAnswer(encoded)
+			a, err := lease.DecodeResponse(encoded)
 			if err != nil {
 				w.fail("codec", "%v", err)
 				return
 			}
-			from.asker.Hear(from.clock(), h.name, &a)
+			from.asker.HandleResponse(from.clock(), h.name, &a)
 		})
 	})
 	if h.voter.Outdated() {
@@ -163,7 +163,7 @@ func (d *disk) store(s *lease.Save) {
 }
 
 func (h *host) wipe() {
-	h.disk = disk{head: lease.Head{State: h.world.newState()}, entries: map[string][]byte{}}
+	h.disk = disk{head: lease.Head{StorageID: h.world.newState()}, entries: map[string][]byte{}}
 	h.behind, h.owes = false, map[string]time.Duration{}
 }
 
@@ -198,7 +198,7 @@ func (h *host) start() {
 	if set.Version == 0 {
 		set.Members = h.file
 	}
-	h.asker = lease.NewAsker(h.name, uint64(h.life)<<32, set)
+	h.asker = lease.NewProposer(h.name, uint64(h.life)<<32, set)
 	for _, u := range w.truth.names() {
 		if w.truth.units[u].wants(h) {
 			h.jobs = append(h.jobs, newJob(h, w.truth.units[u]))

@@ -21,7 +21,7 @@ type job struct {
 func newJob(h *host, u *unit) *job {
 	j := &job{host: h, unit: u}
 	if r := u.runs[h.index]; u.active(h) {
-		j.start(lease.Wish{Running: r.epochs, Until: r.until})
+		j.start(lease.ClaimSpec{Running: r.epochs, Until: r.until})
 	} else {
 		j.later(2 * length)
 	}
@@ -37,7 +37,7 @@ func (j *job) later(within time.Duration) {
 	w.at(w.now+w.between(0, within), func() { j.host.process(j.host.life, j.act) })
 }
 
-func (j *job) start(w lease.Wish) {
+func (j *job) start(w lease.ClaimSpec) {
 	w.Services, w.Length = j.unit.services, length
 	if world := j.host.world; !world.calm {
 		w.Length += world.between(0, world.longest-length) // the file may have another one now
@@ -53,7 +53,7 @@ func (j *job) act() {
 	}
 	switch {
 	case j.claims == nil:
-		wish := lease.Wish{}
+		wish := lease.ClaimSpec{}
 		if j.unit.last.stopped() && w.random.IntN(3) == 0 {
 			wish.Stopped = j.unit.last.epochs
 		}
@@ -91,7 +91,7 @@ func (j *job) keep(now time.Duration) {
 	data := fmt.Sprint(w.n)
 	j.keeps = append(j.keeps, j.unit.history.call(w.now, operation{what: keep, service: i, epoch: j.record(s).Epoch, data: data}))
 	for _, c := range j.claims {
-		c.Keep(now, s, data)
+		c.SetValue(now, s, data)
 	}
 }
 
@@ -114,7 +114,7 @@ func (j *job) length() time.Duration {
 }
 
 func (j *job) recorded() bool {
-	return !slices.ContainsFunc(j.claims, func(c *lease.Claim) bool { return !c.Recorded() })
+	return !slices.ContainsFunc(j.claims, func(c *lease.Claim) bool { return !c.Committed() })
 }
 
 func (j *job) record(service string) lease.Record {

@@ -176,7 +176,7 @@ func (u *user) checkSend(l *line, op *mirror.Op) {
 
 // checkClear: a replica loses a mark only where it has the same as the primary, and would have after a loss of
 // power. Any other replica has the same, too, or keeps a mark of its own. Nothing else would make them equal.
-func (u *user) checkClear(to *storage, marks mirror.Marks) {
+func (u *user) checkClear(to *storage, marks mirror.DirtyBitmap) {
 	own, r := u.storage, u.holder.Record()
 	w := own.host.world
 	if w.corrupted || slices.ContainsFunc(w.hosts, func(h *host) bool { return h.copy != nil && h.copy.head.Epoch > u.hello.Epoch }) {

@@ -97,7 +97,7 @@ func (w *world) newest() (works, next lease.Set) {
 		for _, s := range []lease.Set{h.disk.head.Set, h.disk.head.Next} {
 			begun := 0
 			for _, m := range s.Members {
-				if v := w.hosts[slices.IndexFunc(w.hosts, func(o *host) bool { return o.name == m.Node })]; v.disk.head.State == m.State && v.disk.head.Set.Version == s.Version {
+				if v := w.hosts[slices.IndexFunc(w.hosts, func(o *host) bool { return o.name == m.Node })]; v.disk.head.StorageID == m.StorageID && v.disk.head.Set.Version == s.Version {
 					begun++
 				}
 			}
@@ -116,7 +116,7 @@ func (w *world) newest() (works, next lease.Set) {
 func (w *world) alive(s lease.Set) int {
 	n := 0
 	for _, m := range s.Members {
-		if slices.ContainsFunc(w.hosts, func(h *host) bool { return h.disk.head.State == m.State }) {
+		if slices.ContainsFunc(w.hosts, func(h *host) bool { return h.disk.head.StorageID == m.StorageID }) {
 			n++
 		}
 	}
@@ -167,13 +167,13 @@ func (w *world) operate(h *host) {
 	if set.Version > 0 {
 		lost := -1
 		for i, m := range members {
-			if w.hosts[slices.IndexFunc(w.hosts, func(o *host) bool { return o.name == m.Node })].disk.head.State != m.State {
+			if w.hosts[slices.IndexFunc(w.hosts, func(o *host) bool { return o.name == m.Node })].disk.head.StorageID != m.StorageID {
 				lost = i
 			}
 		}
 		switch {
 		case lost >= 0:
-			members[lost].State = lease.State{}
+			members[lost].StorageID = lease.StorageID{}
 		case w.kind != changing || w.now > healed || w.random.IntN(3) > 0:
 			return
 		default:

@@ -36,7 +36,7 @@ func (w *world) created() mirror.Record {
 	}
 	for _, h := range w.hosts {
 		if h.copy != nil {
-			r.Copies = append(r.Copies, mirror.Copy{Node: h.name, ID: h.copy.head.ID, Good: true})
+			r.Copies = append(r.Copies, mirror.Replica{Node: h.name, ID: h.copy.head.ID, Good: true})
 		}
 	}
 	return r
@@ -77,7 +77,7 @@ func (u *user) serve() {
 }
 
 // write is done again and again by the program.
-func (u *user) write(h *mirror.Holder) {
+func (u *user) write(h *mirror.Primary) {
 	w := u.storage.host.world
 	switch p := &u.program; {
 	case u.holder != h:
@@ -167,7 +167,7 @@ func (u *user) issue(id uint64, r *request) {
 }
 
 // answered looks at whether a request could be acknowledged.
-func (u *user) answered(a mirror.Answer) {
+func (u *user) answered(a mirror.Response) {
 	w, c := u.storage.host.world, &u.storage.host.world.contents
 	r := u.program.open[a.Request]
 	if r == nil {

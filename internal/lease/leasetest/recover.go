@@ -60,7 +60,7 @@ func (w *world) planRecovery() {
 
 // greet has a host ask who is there, as Holdings do.
 func (w *world) greet(h *host) {
-	h.process(h.life, func() { h.asker.Greet(h.clock()) })
+	h.process(h.life, func() { h.asker.Heartbeat(h.clock()) })
 	w.at(w.now+length/5, func() { w.greet(h) })
 }
 
@@ -98,7 +98,7 @@ func (w *world) recover(next []int) {
 func (w *world) checkLost() {
 	works, _ := w.newest()
 	for _, h := range w.hosts {
-		given := slices.ContainsFunc(works.Lost, func(m lease.Member) bool { return m.State == h.disk.head.State })
+		given := slices.ContainsFunc(works.Lost, func(m lease.Member) bool { return m.StorageID == h.disk.head.StorageID })
 		if given && !h.disk.head.Sealed {
 			w.fail("lost-voter", "%s was given up, is back, and still votes", h.name)
 		}

@@ -24,7 +24,7 @@ type storage struct {
 	user *user
 
 	head  mirror.Head // on the disk, as are the next two
-	marks mirror.Marks
+	marks mirror.DirtyBitmap
 	data  [blocks]block
 	bad   [blocks]bool // unreadable until they are written
 
@@ -32,7 +32,7 @@ type storage struct {
 	old     bool // it answers other nodes as a version does that is not Extended
 	budget  mirror.Budget
 	gate    *mirror.Gate
-	marked  mirror.Marks
+	marked  mirror.DirtyBitmap
 	cache   [blocks]block
 	writes  int
 	flights int      // what the disk is doing
@@ -52,7 +52,7 @@ func (s *storage) settle(cache [blocks]block) {
 }
 
 func newStorage(h *host, id string) *storage {
-	s := &storage{host: h, marks: mirror.NewMarks(blocks / perRegion)}
+	s := &storage{host: h, marks: mirror.NewDirtyBitmap(blocks / perRegion)}
 	s.head = mirror.Head{Mirror: "m", ID: id, Geometry: geometry(h.world.size), Generation: 1}
 	for b := s.size(); b < blocks; b++ {
 		s.data[b].id = -h.world.random.IntN(3)
@@ -257,8 +257,8 @@ func (s *storage) checksums(from, to int) ([]mirror.Sum, error) {
 }
 
 // holes are some of the regions that have only zeros.
-func (s *storage) holes() mirror.Marks {
-	m, g := mirror.NewMarks(blocks/perRegion), s.head.Geometry
+func (s *storage) holes() mirror.DirtyBitmap {
+	m, g := mirror.NewDirtyBitmap(blocks/perRegion), s.head.Geometry
 	for i := range g.Regions() {
 		if !slices.ContainsFunc(s.has(i*perRegion, (i+1)*perRegion), func(id int) bool { return id != 0 }) && s.host.world.random.IntN(2) == 0 {
 			m.Set(i)

@@ -16,14 +16,14 @@ type truth struct {
 
 // seat is a service at a voter of a set. What it promised in an earlier set is over with that.
 type seat struct {
-	voter   lease.State
+	voter   lease.StorageID
 	set     uint64
 	service string
 }
 
 // granted checks what a voter has said yes to, and when.
-func (t *truth) granted(h, to *host, q *lease.Question, at time.Duration) {
-	if head := &h.disk.head; !slices.ContainsFunc(head.Set.Members, func(m lease.Member) bool { return m.State == head.State }) {
+func (t *truth) granted(h, to *host, q *lease.Request, at time.Duration) {
+	if head := &h.disk.head; !slices.ContainsFunc(head.Set.Members, func(m lease.Member) bool { return m.StorageID == head.StorageID }) {
 		h.world.fail("stranger-votes", "the voter of %s has lost its disk and votes, and nobody has let it in", h.name)
 	}
 	if h.owesIn != q.Set { // others have decided without it, perhaps
@@ -33,7 +33,7 @@ func (t *truth) granted(h, to *host, q *lease.Question, at time.Duration) {
 		h.world.fail("broken-promise", "the voter of %s promises %s a ballot, and may have forgotten what it promised before", h.name, to.name)
 	}
 	for _, e := range q.Entries {
-		b, s := q.Ballot, seat{q.State, q.Set, e.Service}
+		b, s := q.Ballot, seat{q.StorageID, q.Set, e.Service}
 		if q.Kind == lease.Write {
 			b = e.Record.Ballot
 			if delete(h.owes, e.Service); e.Record.Holder != "" {
@@ -170,7 +170,7 @@ func (w *world) checkVoters(u *unit) {
 	works, _ := w.newest()
 	for _, m := range works.Members {
 		for _, h := range w.hosts {
-			if !h.on || h.disk.head.State != m.State {
+			if !h.on || h.disk.head.StorageID != m.StorageID {
 				continue
 			}
 			for i, s := range u.services {

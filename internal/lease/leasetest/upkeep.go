@@ -65,7 +65,7 @@ func (w *world) corrupt() {
 		return
 	}
 	r := u.holder.Record()
-	if len(r.Copies) < 2 || r.Fresh != 0 || slices.ContainsFunc(r.Copies, func(c mirror.Copy) bool { return !c.Good }) {
+	if len(r.Copies) < 2 || r.Fresh != 0 || slices.ContainsFunc(r.Copies, func(c mirror.Replica) bool { return !c.Good }) {
 		return
 	}
 	i := w.random.IntN(len(r.Copies))

@@ -23,7 +23,7 @@ type user struct {
 	hurry time.Duration // when it asks next whether its holder is still heard
 
 	// What the process knows.
-	holder  *mirror.Holder
+	holder  *mirror.Primary
 	hello   mirror.Hello // with which it came to its own copy
 	opening bool
 	refused bool // by its own copy
@@ -42,11 +42,11 @@ func (s *storage) srrdStarts() {
 		s.begin()
 	}
 	if u.holder != nil || u.program.runs {
-		u.want(lease.Wish{Running: []uint64{u.hello.Epoch}, Until: u.until})
+		u.want(lease.ClaimSpec{Running: []uint64{u.hello.Epoch}, Until: u.until})
 	}
 }
 
-func (u *user) want(w lease.Wish) {
+func (u *user) want(w lease.ClaimSpec) {
 	h := u.storage.host
 	w.Services, w.Length, w.Fast = []string{"disk"}, length, h.world.fast
 	u.claim = h.asker.Claim(h.clock(), w)
@@ -66,7 +66,7 @@ func (s *storage) look() {
 	switch {
 	case u.claim == nil:
 		if now >= u.again && s.gate != nil {
-			u.want(lease.Wish{})
+			u.want(lease.ClaimSpec{})
 		}
 	case u.claim.End() != lease.NotOver:
 		u.claim = nil
@@ -88,22 +88,22 @@ func (s *storage) look() {
 		u.holder.Renew(u.claim.Deadlines().Kill)
 		u.record(now)
 		u.act()
-	case !u.opening && u.claim.Recorded() && s.gate != nil:
+	case !u.opening && u.claim.Committed() && s.gate != nil:
 		u.start(now)
 	}
 }
 
 // record has the voters write down what the holder wants them to.
 func (u *user) record(now time.Duration) {
-	asked := u.holder.Asked()
+	asked := u.holder.Proposed()
 	switch {
 	case asked == nil:
 	case u.kept != asked.String():
 		u.kept = asked.String()
 		u.checkVerify(asked)
 		u.storage.host.world.say("%s asks for %s", u.storage.host.name, u.kept)
-		u.claim.Keep(now, "disk", u.kept)
-	case u.claim.Recorded():
+		u.claim.SetValue(now, "disk", u.kept)
+	case u.claim.Committed():
 		u.holder.Recorded(now)
 	}
 }
@@ -117,7 +117,7 @@ func (u *user) start(now time.Duration) {
 		r, err = w.created(), nil
 	}
 	if err == nil {
-		r.After(lease.Losses(e.Epoch))
+		r.After(lease.Recoveries(e.Epoch))
 		err = r.MayStartFrom(s.host.name, s.head.Generation)
 	}
 	if err != nil {
@@ -131,7 +131,7 @@ func (u *user) start(now time.Duration) {
 	s.open(u.hello, func(own mirror.Welcome, err error) {
 		u.opening = false
 		if err == nil {
-			u.holder, err = mirror.NewHolder(s.host.clock(), mirror.Options{
+			u.holder, err = mirror.NewPrimary(s.host.clock(), mirror.Options{
 				Node: s.host.name, Record: r, Geometry: s.head.Geometry, Marks: own.Marks, Zeros: s.holes(), Generation: own.Generation,
 				Budget: &s.budget, Until: u.claimEnd(), Wall: w.wall(),
 			})
@@ -167,7 +167,7 @@ func (u *user) act() {
 	if h.Ready() && !u.program.ready {
 		u.serve()
 	}
-	for out := h.Effects(); len(out.Sends)+len(out.Answers)+len(out.Hangups) > 0; out = h.Effects() {
+	for out := h.Effects(); len(out.Sends)+len(out.Responses)+len(out.Hangups) > 0; out = h.Effects() {
 		for _, node := range out.Hangups {
 			delete(u.lines, node)
 		}
@@ -176,7 +176,7 @@ func (u *user) act() {
 				u.send(l, x.Op)
 			}
 		}
-		for _, a := range out.Answers {
+		for _, a := range out.Responses {
 			u.answered(a)
 		}
 	}
@@ -188,7 +188,7 @@ func (u *user) act() {
 }
 
 // step lets the holder do something, if it is still the same.
-func (u *user) step(h *mirror.Holder, do func(now time.Duration)) {
+func (u *user) step(h *mirror.Primary, do func(now time.Duration)) {
 	if u.holder == h {
 		do(u.storage.host.clock())
 		u.act()
@@ -204,12 +204,12 @@ func (u *user) send(l *line, op mirror.Op) {
 	if op.Kind == mirror.Repair {
 		data, readable, written = u.repair(&op)
 	}
-	if !readable && (op.Kind == mirror.Fill || op.Kind == mirror.Repair) {
+	if !readable && (op.Kind == mirror.Resync || op.Kind == mirror.Repair) {
 		u.unreadable(l, op)
 		return
 	}
-	if op.Kind == mirror.Fill {
-		h.FillRead(u.storage.host.clock(), node, op.Number, op.Length, nil)
+	if op.Kind == mirror.Resync {
+		h.ResyncRead(u.storage.host.clock(), node, op.Number, op.Length, nil)
 	}
 	if op.Kind == mirror.Write || op.Kind == mirror.Zero {
 		for i := range data {
@@ -272,7 +272,7 @@ func (u *user) reset(node string) {
 }
 
 // tend is done again and again while the holder is there.
-func (u *user) tend(h *mirror.Holder) {
+func (u *user) tend(h *mirror.Primary) {
 	w := u.storage.host.world
 	if u.holder != h {
 		return

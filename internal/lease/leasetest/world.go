@@ -178,9 +178,9 @@ func (w *world) between(a, b time.Duration) time.Duration {
 }
 
 // newState is one that nobody ever had.
-func (w *world) newState() lease.State {
+func (w *world) newState() lease.StorageID {
 	w.nextState++
-	return lease.State{w.nextState}
+	return lease.StorageID{w.nextState}
 }
 
 // send brings a message from one host to another, perhaps.

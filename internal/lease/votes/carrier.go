@@ -19,13 +19,13 @@ import (
 // pause is how long a voter that could not be asked is left alone.
 const pause = 100 * time.Millisecond
 
-// Carrier brings questions to voters. Each voter has a connection of its own, so that one that
+// Client brings questions to voters. Each voter has a connection of its own, so that one that
 // does not answer delays nobody.
-type Carrier struct {
+type Client struct {
 	node     string
 	own      Voter // of this node; nil: it has none
 	identity Identity
-	hear     Hearer
+	hear     ResponseHandler
 	log      *slog.Logger
 
 	ctx    context.Context
@@ -41,32 +41,32 @@ type way struct {
 	address netip.AddrPort
 }
 
-// Hearer takes the answers of a voter that have come together. The list is good until it returns, which it
+// ResponseHandler takes the answers of a voter that have come together. The list is good until it returns, which it
 // has to when the context ends.
-type Hearer func(ctx context.Context, from string, answers []lease.Answer)
+type ResponseHandler func(ctx context.Context, from string, answers []lease.Response)
 
-// NewCarrier returns one that hands answers to hear, from several goroutines.
-func NewCarrier(node string, own Voter, id Identity, hear Hearer, log *slog.Logger) *Carrier {
-	c := &Carrier{node: node, own: own, identity: id, hear: hear, log: log, links: map[way]*queue{}}
+// NewClient returns one that hands answers to hear, from several goroutines.
+func NewClient(node string, own Voter, id Identity, hear ResponseHandler, log *slog.Logger) *Client {
+	c := &Client{node: node, own: own, identity: id, hear: hear, log: log, links: map[way]*queue{}}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	return c
 }
 
 // Close ends all connections.
-func (c *Carrier) Close() {
+func (c *Client) Close() {
 	c.cancel()
 	c.done.Wait()
 }
 
 // Fault is why the voter of a node cannot be asked; nil: it can, or nobody has tried.
-func (c *Carrier) Fault(node string) error {
+func (c *Client) Fault(node string) error {
 	err, _ := c.faults.Load(node)
 	fault, _ := err.(error)
 	return fault
 }
 
 // Send sends questions, and never waits. It is called by one goroutine.
-func (c *Carrier) Send(letters []lease.Letter) {
+func (c *Client) Send(letters []lease.Envelope) {
 	for i := range letters {
 		w := way{letters[i].To.Node, letters[i].To.Address}
 		q := c.links[w]
@@ -75,7 +75,7 @@ func (c *Carrier) Send(letters []lease.Letter) {
 			c.links[w] = q
 			c.done.Go(func() { c.run(w, q) })
 		}
-		q.add(&letters[i].Question)
+		q.add(&letters[i].Request)
 	}
 	for _, q := range c.links {
 		q.flush()
@@ -83,7 +83,7 @@ func (c *Carrier) Send(letters []lease.Letter) {
 }
 
 // run carries the questions to one voter. What is lost is asked again by who asked it.
-func (c *Carrier) run(w way, q *queue) {
+func (c *Client) run(w way, q *queue) {
 	if w.node == c.node && c.own != nil {
 		c.askOwn(q)
 		return
@@ -116,8 +116,8 @@ func (c *Carrier) run(w way, q *queue) {
 }
 
 // askOwn asks all that waits before it waits for the disk, so that one write serves many questions.
-func (c *Carrier) askOwn(q *queue) {
-	var answers []lease.Answer
+func (c *Client) askOwn(q *queue) {
+	var answers []lease.Response
 	var writes []<-chan struct{}
 	for {
 		select {
@@ -128,7 +128,7 @@ func (c *Carrier) askOwn(q *queue) {
 		answers, writes = answers[:0], writes[:0]
 		questions := q.take()
 		for i := range questions {
-			a, durable := c.own.Ask(c.node, &questions[i])
+			a, durable := c.own.Handle(c.node, &questions[i])
 			answers, writes = append(answers, a), append(writes, durable)
 		}
 		for _, durable := range slices.Compact(writes) {
@@ -141,7 +141,7 @@ func (c *Carrier) askOwn(q *queue) {
 }
 
 // talk connects, and then asks until the connection ends.
-func (c *Carrier) talk(w way, q *queue, answered func()) error {
+func (c *Client) talk(w way, q *queue, answered func()) error {
 	conn, err := connect(c.ctx, c.identity, w)
 	if err != nil {
 		return err
@@ -174,16 +174,16 @@ func connect(ctx context.Context, id Identity, w way) (*transport.Conn, error) {
 
 // listen hands on the answers of a voter until its connection ends. With TLS 1.3 only the first
 // answer shows that the certificate of this node was taken.
-func (c *Carrier) listen(node string, conn net.Conn, answered func()) error {
+func (c *Client) listen(node string, conn net.Conn, answered func()) error {
 	defer conn.Close()
 	r := bufio.NewReaderSize(conn, bufferSize)
-	var answers []lease.Answer
+	var answers []lease.Response
 	for {
 		b, err := read(r)
 		if err != nil {
 			return err
 		}
-		a, err := lease.DecodeAnswer(b)
+		a, err := lease.DecodeResponse(b)
 		if err != nil {
 			return fmt.Errorf("answer: %w", err)
 		}

@@ -13,10 +13,10 @@ import (
 // slowVoter writes for each question. As in a store, what comes during one write goes into the next one.
 type slowVoter struct{ write time.Duration }
 
-func (v slowVoter) Ask(_ string, q *lease.Question) (lease.Answer, <-chan struct{}) {
+func (v slowVoter) Handle(_ string, q *lease.Request) (lease.Response, <-chan struct{}) {
 	durable := make(chan struct{})
 	time.AfterFunc(v.write, func() { close(durable) })
-	return lease.Answer{Claim: q.Claim}, durable
+	return lease.Response{Claim: q.Claim}, durable
 }
 
 // TestOwnVoterWritesTogether: a node that takes many services at once waits for its own disk as seldom as for
@@ -25,15 +25,15 @@ func TestOwnVoterWritesTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const services, write = 500, 10 * time.Millisecond
 		heard := make(chan uint64, services)
-		c := NewCarrier("n1", slowVoter{write}, nil, func(_ context.Context, _ string, answers []lease.Answer) {
+		c := NewClient("n1", slowVoter{write}, nil, func(_ context.Context, _ string, answers []lease.Response) {
 			for i := range answers {
 				heard <- answers[i].Claim
 			}
 		}, slog.New(slog.DiscardHandler))
 		defer c.Close()
-		var letters []lease.Letter
+		var letters []lease.Envelope
 		for i := range uint64(services) {
-			letters = append(letters, lease.Letter{To: lease.Member{Node: "n1"}, Question: lease.Question{Claim: i}})
+			letters = append(letters, lease.Envelope{To: lease.Member{Node: "n1"}, Request: lease.Request{Claim: i}})
 		}
 		began := time.Now()
 		c.Send(letters)

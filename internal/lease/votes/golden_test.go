@@ -13,16 +13,16 @@ import (
 )
 
 // goldenMessages has a request of each kind and a response with each verdict. Together they set every field.
-func goldenMessages() (map[string]lease.Question, map[string]lease.Answer) {
-	state, ballot := lease.State{1, 2, 3, 15: 16}, lease.Ballot{Counter: 300, Node: "n1"}
-	n1 := lease.Member{Node: "n1", Address: netip.MustParseAddrPort("192.0.2.1:8444"), State: state}
-	pi := lease.Member{Node: "pi", Address: netip.MustParseAddrPort("[2001:db8::3]:9000"), State: lease.State{9}}
+func goldenMessages() (map[string]lease.Request, map[string]lease.Response) {
+	state, ballot := lease.StorageID{1, 2, 3, 15: 16}, lease.Ballot{Counter: 300, Node: "n1"}
+	n1 := lease.Member{Node: "n1", Address: netip.MustParseAddrPort("192.0.2.1:8444"), StorageID: state}
+	pi := lease.Member{Node: "pi", Address: netip.MustParseAddrPort("[2001:db8::3]:9000"), StorageID: lease.StorageID{9}}
 	set := lease.Set{Version: 4, Members: []lease.Member{n1, pi}, Former: []lease.Member{n1}, Lost: []lease.Member{pi}, Longest: time.Minute}
 	names := []lease.Entry{{Service: "db"}, {Service: "disk", Record: lease.Record{Epoch: 6}}}
 	entries := []lease.Entry{{Service: "disk", Promised: lease.Ballot{Counter: 301, Node: "n2"}, Record: lease.Record{
 		Ballot: ballot, Revision: 5, Epoch: 7, Holder: "n1", Length: 10 * time.Second, Data: `{"mirror":"m"}`,
 	}}}
-	requests := map[string]lease.Question{
+	requests := map[string]lease.Request{
 		"read":    {Kind: lease.Read, Entries: names},
 		"prepare": {Kind: lease.Prepare, Ballot: ballot, Entries: names},
 		"write":   {Kind: lease.Write, Entries: entries},
@@ -33,19 +33,19 @@ func goldenMessages() (map[string]lease.Question, map[string]lease.Answer) {
 		"exclude": {Kind: lease.Exclude, Next: set},
 	}
 	for name, q := range requests {
-		q.Claim, q.Round, q.State, q.Saves, q.Set = 1<<63, 2, state, 1000, 3
+		q.Claim, q.Round, q.StorageID, q.Saves, q.Set = 1<<63, 2, state, 1000, 3
 		requests[name] = q
 	}
-	responses := map[string]lease.Answer{
+	responses := map[string]lease.Response{
 		"yes":      {Verdict: lease.Yes, Ballot: ballot, Entries: entries},
 		"wait":     {Verdict: lease.Wait, Wait: 3 * time.Second, Entries: entries},
-		"outbid":   {Verdict: lease.Outbid, Ballot: ballot},
+		"outbid":   {Verdict: lease.Preempted, Ballot: ballot},
 		"moved":    {Verdict: lease.Moved, Set: set},
-		"stranger": {Verdict: lease.Stranger, Set: set},
+		"stranger": {Verdict: lease.WrongStorage, Set: set},
 		"refused":  {Verdict: lease.Refused},
 	}
 	for name, a := range responses {
-		a.Claim, a.Round, a.State, a.Saves = 1<<63, 2, state, 1001
+		a.Claim, a.Round, a.StorageID, a.Saves = 1<<63, 2, state, 1001
 		responses[name] = a
 	}
 	return requests, responses
@@ -67,10 +67,10 @@ func TestReleasedMessages(t *testing.T) {
 	}
 	requests, responses := goldenMessages()
 	for name, q := range requests {
-		checkReleased(t, name, released[name], q, q.Encode, lease.DecodeQuestion)
+		checkReleased(t, name, released[name], q, q.Encode, lease.DecodeRequest)
 	}
 	for name, a := range responses {
-		checkReleased(t, name, released[name], a, a.Encode, lease.DecodeAnswer)
+		checkReleased(t, name, released[name], a, a.Encode, lease.DecodeResponse)
 	}
 }
 

@@ -42,8 +42,8 @@ func CheckFormat(found map[string]json.RawMessage) error {
 	return nil
 }
 
-// Keeper is the voter of this node, with its disk. It is safe for concurrent use.
-type Keeper struct {
+// DurableVoter is the voter of this node, with its disk. It is safe for concurrent use.
+type DurableVoter struct {
 	store Store
 	file  []lease.Member
 	clock func() time.Duration
@@ -55,8 +55,8 @@ type Keeper struct {
 	fault   string          // see SetWriteFault
 }
 
-// KeeperOptions are what a voter needs.
-type KeeperOptions struct {
+// DurableVoterOptions are what a voter needs.
+type DurableVoterOptions struct {
 	Store Store
 	Found map[string]json.RawMessage // what the store had when it was opened; CheckFormat has accepted it
 	// Damaged: an old value may have come back. Then nothing counts.
@@ -66,15 +66,15 @@ type KeeperOptions struct {
 	Log     *slog.Logger
 }
 
-// NewKeeper goes on with what the store has. If that is nothing, or cannot be trusted, it is a
+// NewDurableVoter goes on with what the store has. If that is nothing, or cannot be trusted, it is a
 // new voter, which others have to let in.
-func NewKeeper(o KeeperOptions) *Keeper {
-	k := &Keeper{store: o.Store, file: o.File, clock: o.Clock, log: o.Log}
+func NewDurableVoter(o DurableVoterOptions) *DurableVoter {
+	k := &DurableVoter{store: o.Store, file: o.File, clock: o.Clock, log: o.Log}
 	head, entries, err := load(o.Found)
-	if err == nil && o.Damaged && head.State != (lease.State{}) {
+	if err == nil && o.Damaged && head.StorageID != (lease.StorageID{}) {
 		err = errDamaged
 	}
-	if err != nil || head.State == (lease.State{}) {
+	if err != nil || head.StorageID == (lease.StorageID{}) {
 		k.renew(err, o.Found)
 		return k
 	}
@@ -89,16 +89,16 @@ var (
 )
 
 // renew begins as a voter that nobody knows. What there was is kept aside.
-func (k *Keeper) renew(why error, old map[string]json.RawMessage) {
+func (k *DurableVoter) renew(why error, old map[string]json.RawMessage) {
 	if why != nil {
 		k.log.Error("the voter on this node has lost what it promised (its voting state): readmit it with srrctl quorum replace", "err", why)
 	}
 	head := lease.Head{}
-	_, _ = rand.Read(head.State[:]) // it never fails
+	_, _ = rand.Read(head.StorageID[:]) // it never fails
 	batch := map[string]json.RawMessage{}
 	for key, v := range old {
 		if strings.HasPrefix(key, prefix) {
-			batch[key], batch[fmt.Sprintf("%s%x/%s", asidePrefix, head.State[:], key)] = nil, v
+			batch[key], batch[fmt.Sprintf("%s%x/%s", asidePrefix, head.StorageID[:], key)] = nil, v
 		}
 	}
 	batch[prefix] = value(head.Encode(nil))
@@ -139,7 +139,7 @@ func load(found map[string]json.RawMessage) (head lease.Head, entries []lease.En
 }
 
 // Set is who votes as far as this voter knows; with version 0 those whom its file names.
-func (k *Keeper) Set() lease.Set {
+func (k *DurableVoter) Set() lease.Set {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	switch h := k.voter.Head(); {
@@ -151,33 +151,33 @@ func (k *Keeper) Set() lease.Set {
 	return lease.Set{Members: k.file}
 }
 
-// Knows tells the voter who votes, as far as this node has heard.
-func (k *Keeper) Knows(s lease.Set) {
+// ObserveSet tells the voter who votes, as far as this node has heard.
+func (k *DurableVoter) ObserveSet(s lease.Set) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.voter.Knows(s)
+	k.voter.ObserveSet(s)
 }
 
 // SetWriteFault sets the write error that the voter reports in responses to greetings; empty: there is none.
-func (k *Keeper) SetWriteFault(fault string) {
+func (k *DurableVoter) SetWriteFault(fault string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.fault = fault
 }
 
 // WriteFault is what SetWriteFault has set.
-func (k *Keeper) WriteFault() string {
+func (k *DurableVoter) WriteFault() string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.fault
 }
 
-// Ask answers a question of a node. The answer may leave when the channel is closed: if the
+// Handle answers a question of a node. The answer may leave when the channel is closed: if the
 // disk hangs, this voter is silent, and nobody else waits for it.
-func (k *Keeper) Ask(from string, q *lease.Question) (lease.Answer, <-chan struct{}) {
+func (k *DurableVoter) Handle(from string, q *lease.Request) (lease.Response, <-chan struct{}) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	a, save := k.voter.Ask(k.clock(), from, q)
+	a, save := k.voter.Handle(k.clock(), from, q)
 	a.ReportWriteFault(q, k.fault)
 	if save.Head != nil {
 		k.durable = k.store.Put(batch(&save))

@@ -31,9 +31,9 @@ func newSlowStore() *slowStore {
 	return &slowStore{map[string]json.RawMessage{"node": []byte(`{}`)}, make(chan struct{})}
 }
 
-func (s *slowStore) keeper(t *testing.T, damaged bool) (k *Keeper, log *strings.Builder) {
+func (s *slowStore) keeper(t *testing.T, damaged bool) (k *DurableVoter, log *strings.Builder) {
 	log = &strings.Builder{}
-	return NewKeeper(KeeperOptions{Store: s, Found: s.values, Damaged: damaged, Clock: func() time.Duration { return time.Minute }, Log: slog.New(slog.NewTextHandler(log, nil))}), log
+	return NewDurableVoter(DurableVoterOptions{Store: s, Found: s.values, Damaged: damaged, Clock: func() time.Duration { return time.Minute }, Log: slog.New(slog.NewTextHandler(log, nil))}), log
 }
 
 // TestKeeper: a voter is the same after a restart, and a new one if its state cannot be trusted.
@@ -55,19 +55,19 @@ func TestKeeper(t *testing.T) {
 			if log.Len() > 0 {
 				t.Errorf("a new voter complains: %s", log)
 			}
-			state := k.voter.Head().State
+			state := k.voter.Head().StorageID
 			begin(t, k)
 			tt.spoil(s)
 			before := maps.Clone(s.values)
 			again, log := s.keeper(t, tt.damaged)
-			same := again.voter.Head().State == state && len(again.voter.Entries()) == 1
+			same := again.voter.Head().StorageID == state && len(again.voter.Entries()) == 1
 			if same != (tt.log == "") || !strings.Contains(log.String(), tt.log) {
 				t.Errorf("the same: %v; %s", same, log)
 			}
 			if !same && (len(s.values) != len(before)+1 || s.values["node"] == nil || s.values["lease/web"] != nil) {
 				t.Errorf("a new voter keeps %s", s.values)
 			}
-			aside := fmt.Sprintf("damaged/%x/", [len(state)]byte(again.voter.Head().State))
+			aside := fmt.Sprintf("damaged/%x/", [len(state)]byte(again.voter.Head().StorageID))
 			if kept := s.values[aside+"lease/web"]; !same && string(kept) != string(before["lease/web"]) {
 				t.Errorf("the old vote was not kept aside: %s", s.values)
 			}
@@ -76,15 +76,15 @@ func TestKeeper(t *testing.T) {
 }
 
 // begin lets the voter into a set of its own, and has it promise something.
-func begin(t *testing.T, k *Keeper) {
+func begin(t *testing.T, k *DurableVoter) {
 	t.Helper()
-	state := k.voter.Head().State
-	set := lease.Set{Version: 1, Members: []lease.Member{{Node: "n1", Address: address, State: state}}}
-	for _, q := range []lease.Question{
-		{Kind: lease.Begin, State: state, Next: set},
-		{Kind: lease.Prepare, State: state, Set: 1, Ballot: lease.Ballot{Counter: 1, Node: "n1"}, Entries: []lease.Entry{{Service: "web"}}},
+	state := k.voter.Head().StorageID
+	set := lease.Set{Version: 1, Members: []lease.Member{{Node: "n1", Address: address, StorageID: state}}}
+	for _, q := range []lease.Request{
+		{Kind: lease.Begin, StorageID: state, Next: set},
+		{Kind: lease.Prepare, StorageID: state, Set: 1, Ballot: lease.Ballot{Counter: 1, Node: "n1"}, Entries: []lease.Entry{{Service: "web"}}},
 	} {
-		if a, _ := k.Ask("n1", &q); a.Verdict != lease.Yes {
+		if a, _ := k.Handle("n1", &q); a.Verdict != lease.Yes {
 			t.Fatalf("%d: verdict %d", q.Kind, a.Verdict)
 		}
 	}
@@ -96,7 +96,7 @@ func TestHangingDisk(t *testing.T) {
 	s := newSlowStore()
 	k, _ := s.keeper(t, false)
 	begin(t, k)
-	_, durable := k.Ask("n2", &lease.Question{Kind: lease.Read, State: k.voter.Head().State, Set: 1})
+	_, durable := k.Handle("n2", &lease.Request{Kind: lease.Read, StorageID: k.voter.Head().StorageID, Set: 1})
 	select {
 	case <-durable:
 		t.Error("it answers")
@@ -111,9 +111,9 @@ func TestPutBack(t *testing.T) {
 	s := newSlowStore()
 	k, log := s.keeper(t, false)
 	begin(t, k)
-	state := k.voter.Head().State
-	a, _ := k.Ask("n2", &lease.Question{Kind: lease.Read, State: state, Set: 1, Saves: 99})
-	if a.Verdict != lease.Stranger || k.voter.Head().State == state || len(s.values) != 4 || !strings.Contains(log.String(), "old backup") {
+	state := k.voter.Head().StorageID
+	a, _ := k.Handle("n2", &lease.Request{Kind: lease.Read, StorageID: state, Set: 1, Saves: 99})
+	if a.Verdict != lease.WrongStorage || k.voter.Head().StorageID == state || len(s.values) != 4 || !strings.Contains(log.String(), "old backup") {
 		t.Errorf("verdict %d, then %v; %s", a.Verdict, s.values, log)
 	}
 }

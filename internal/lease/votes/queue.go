@@ -15,14 +15,14 @@ type queue struct {
 	some chan struct{} // capacity 1: there is something to take
 
 	mu      sync.Mutex // guards the following
-	waiting []lease.Question
-	taken   []lease.Question
+	waiting []lease.Request
+	taken   []lease.Request
 }
 
 func newQueue() *queue { return &queue{some: make(chan struct{}, 1)} }
 
 // add wakes nobody; flush does.
-func (q *queue) add(question *lease.Question) {
+func (q *queue) add(question *lease.Request) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.waiting) < maxQueue {
@@ -43,7 +43,7 @@ func (q *queue) flush() {
 }
 
 // take returns all that waits. The list is good until the next call.
-func (q *queue) take() []lease.Question {
+func (q *queue) take() []lease.Request {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	select {

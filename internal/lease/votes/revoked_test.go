@@ -39,7 +39,7 @@ func TestNotVerifiedPerRequest(t *testing.T) {
 	const requests = 200
 	r := bufio.NewReader(conn)
 	for range requests {
-		_, _ = conn.Write(framed((&lease.Question{Kind: lease.Read}).Encode)) // the read fails too
+		_, _ = conn.Write(framed((&lease.Request{Kind: lease.Read}).Encode)) // the read fails too
 		if _, err := read(r); err != nil {
 			t.Fatal(err)
 		}
@@ -61,7 +61,7 @@ func TestRevokedVoter(t *testing.T) {
 	l, at := listen(t, "127.0.0.1:0")
 	go NewServer(slowVoter{}, pki.Store("n2", 2), log).Serve(t.Context(), l)
 	var heard atomic.Bool
-	c := NewCarrier("n1", nil, n1, func(context.Context, string, []lease.Answer) { heard.Store(true) }, log)
+	c := NewClient("n1", nil, n1, func(context.Context, string, []lease.Response) { heard.Store(true) }, log)
 	defer c.Close()
 	askUntil := func(what string, done func() bool) {
 		t.Helper()
@@ -69,7 +69,7 @@ func TestRevokedVoter(t *testing.T) {
 			if time.Now().After(end) {
 				t.Fatal("not within 30 s: " + what)
 			}
-			c.Send([]lease.Letter{{To: lease.Member{Node: "n2", Address: at}, Question: lease.Question{Kind: lease.Read}}})
+			c.Send([]lease.Envelope{{To: lease.Member{Node: "n2", Address: at}, Request: lease.Request{Kind: lease.Read}}})
 		}
 	}
 	askUntil("a response", heard.Load)
@@ -88,7 +88,7 @@ func TestWitnessOnlyReads(t *testing.T) {
 	voter, n2, pi := lease.Member{Node: "n1", Address: at}, pki.Store("n2", 2), pki.Store("pi", 0)
 	for kind := lease.Read; kind <= lease.Exclude; kind++ {
 		for saves := range uint64(2) { // a higher count than its own makes a voter discard its state
-			q := &lease.Question{Kind: kind, Saves: saves}
+			q := &lease.Request{Kind: kind, Saves: saves}
 			if _, err := askOnce(t.Context(), n2, voter, q); err != nil {
 				t.Errorf("kind %d with saves %d, of a node: %v", kind, saves, err)
 			}

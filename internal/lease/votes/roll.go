@@ -10,11 +10,11 @@ import (
 	"srr/internal/lease"
 )
 
-// Seen is what became of the question to one voter whether it is there.
-type Seen struct {
+// ProbeResult is what became of the question to one voter whether it is there.
+type ProbeResult struct {
 	lease.Member
-	Err  error // why it does not count; nil: it votes
-	Took time.Duration
+	Err       error // why it does not count; nil: it votes
+	RoundTrip time.Duration
 	// WriteFault is why it cannot write although it answers.
 	WriteFault string
 
@@ -26,11 +26,11 @@ var (
 	errStranger = errors.New("it has lost its voting state and must be readmitted")
 )
 
-// Call asks all voters of a set whether they are there, and returns them in its order. If one of
+// Probe asks all voters of a set whether they are there, and returns them in its order. If one of
 // them knows a newer set, that one is called. The context bounds how long it waits for answers.
-func Call(ctx context.Context, node string, own Voter, id Identity, set lease.Set) (lease.Set, []Seen) {
+func Probe(ctx context.Context, node string, own Voter, id Identity, set lease.Set) (lease.Set, []ProbeResult) {
 	for {
-		seen := make([]Seen, len(set.Members))
+		seen := make([]ProbeResult, len(set.Members))
 		var asking sync.WaitGroup
 		for i, m := range set.Members {
 			asking.Go(func() { seen[i] = callOne(ctx, node, own, id, m, set.Version) })
@@ -49,13 +49,13 @@ func Call(ctx context.Context, node string, own Voter, id Identity, set lease.Se
 	}
 }
 
-func callOne(ctx context.Context, node string, own Voter, id Identity, m lease.Member, version uint64) Seen {
-	s, began := Seen{Member: m}, time.Now()
-	q := lease.Question{Kind: lease.Read, State: m.State, Set: version}
-	var a lease.Answer
+func callOne(ctx context.Context, node string, own Voter, id Identity, m lease.Member, version uint64) ProbeResult {
+	s, began := ProbeResult{Member: m}, time.Now()
+	q := lease.Request{Kind: lease.Read, StorageID: m.StorageID, Set: version}
+	var a lease.Response
 	if m.Node == node && own != nil {
 		var durable <-chan struct{}
-		a, durable = own.Ask(node, &q)
+		a, durable = own.Handle(node, &q)
 		select {
 		case <-durable:
 		case <-ctx.Done():
@@ -64,13 +64,13 @@ func callOne(ctx context.Context, node string, own Voter, id Identity, m lease.M
 	} else {
 		a, s.Err = askOnce(ctx, id, m, &q)
 	}
-	s.Took, s.WriteFault = time.Since(began), a.WriteFault()
+	s.RoundTrip, s.WriteFault = time.Since(began), a.WriteFault()
 	switch {
 	case s.Err != nil:
 	case a.Set.Version > version:
 		s.newer, s.Err = a.Set, errMoved
 	case version == 0 || a.Verdict == lease.Yes:
-	case a.Verdict == lease.Stranger:
+	case a.Verdict == lease.WrongStorage:
 		s.Err = errStranger
 	default:
 		s.Err = errMoved
@@ -79,19 +79,19 @@ func callOne(ctx context.Context, node string, own Voter, id Identity, m lease.M
 }
 
 // askOnce asks one question over a connection of its own.
-func askOnce(ctx context.Context, id Identity, m lease.Member, q *lease.Question) (lease.Answer, error) {
+func askOnce(ctx context.Context, id Identity, m lease.Member, q *lease.Request) (lease.Response, error) {
 	conn, err := connect(ctx, id, way{m.Node, m.Address})
 	if err != nil {
-		return lease.Answer{}, err
+		return lease.Response{}, err
 	}
 	defer conn.Close()
 	w := bufio.NewWriter(conn)
 	if err := errors.Join(write(w, q.Encode), w.Flush()); err != nil {
-		return lease.Answer{}, err
+		return lease.Response{}, err
 	}
 	b, err := read(bufio.NewReader(conn))
 	if err != nil {
-		return lease.Answer{}, err
+		return lease.Response{}, err
 	}
-	return lease.DecodeAnswer(b)
+	return lease.DecodeResponse(b)
 }

@@ -17,15 +17,15 @@ import (
 func TestCall(t *testing.T) {
 	nodes := trio(t, identitytest.New(t, "shop"))
 	a := nodes[0]
-	call := func(set lease.Set) (lease.Set, []Seen) {
+	call := func(set lease.Set) (lease.Set, []ProbeResult) {
 		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 		defer cancel()
-		return Call(ctx, a.name, a.keeper, a.identity, set)
+		return Probe(ctx, a.name, a.keeper, a.identity, set)
 	}
 	a.await("all to begin", func() bool { _, changing := a.asker.Changing(); return !changing })
 	set, seen := call(lease.Set{Members: a.keeper.file}) // as a node that was away
 	for _, s := range seen {
-		if s.Err != nil || s.Took <= 0 || set.Version != 1 {
+		if s.Err != nil || s.RoundTrip <= 0 || set.Version != 1 {
 			t.Errorf("%s in set %d: %v", s.Node, set.Version, s.Err)
 		}
 	}
@@ -83,14 +83,14 @@ func TestWriteFault(t *testing.T) {
 	for _, fault := range []string{"no space left on device", ""} {
 		pi.keeper.SetWriteFault(fault)
 		a.await("the write fault to be "+fault, func() bool {
-			all := a.asker.Attendance()
-			a.asker.Greet(clock())
+			all := a.asker.VoterStatuses()
+			a.asker.Heartbeat(sinceStart())
 			return all[2].Since > 0 && all[2].WriteFault == fault && all[0].WriteFault == ""
 		})
 		var set lease.Set
 		a.do(func() { set = a.asker.Set() })
 		b.await("a roll call to find "+fault, func() bool { // a's own connection would compete with it
-			_, seen := Call(t.Context(), b.name, b.keeper, b.identity, set)
+			_, seen := Probe(t.Context(), b.name, b.keeper, b.identity, set)
 			return seen[2].Err == nil && seen[2].WriteFault == fault
 		})
 	}

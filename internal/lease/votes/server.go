@@ -15,7 +15,7 @@ import (
 
 // Voter answers questions; the answer may leave when the channel is closed.
 type Voter interface {
-	Ask(from string, q *lease.Question) (lease.Answer, <-chan struct{})
+	Handle(from string, q *lease.Request) (lease.Response, <-chan struct{})
 }
 
 // maxPending is how many answers of one connection may wait for the disk or for the reader.
@@ -39,7 +39,7 @@ func NewServer(v Voter, id Identity, log *slog.Logger) *Server {
 
 // permitted reports whether a client may send a request. A witness only looks who votes. Even a Read can
 // do harm: a Saves above the voter's own makes that discard its state as a restored backup.
-func permitted(role transport.Role, q *lease.Question) bool {
+func permitted(role transport.Role, q *lease.Request) bool {
 	return role == transport.Node || q.Kind == lease.Read && q.Saves == 0
 }
 
@@ -56,14 +56,14 @@ func (s *Server) serve(ctx context.Context, conn *transport.Conn) error {
 	defer close(answers)
 	defer ended() // nobody waits for the disk any more
 	r := bufio.NewReaderSize(conn, bufferSize)
-	var q lease.Question
+	var q lease.Request
 	_ = conn.SetReadDeadline(time.Now().Add(idle))
 	for extended := time.Now(); ; {
 		b, err := read(r)
 		if err != nil {
 			return err
 		}
-		if q, err = lease.DecodeQuestion(b); err != nil {
+		if q, err = lease.DecodeRequest(b); err != nil {
 			return fmt.Errorf("question of %s: %w", node, err)
 		}
 		if !permitted(conn.Role, &q) {
@@ -73,7 +73,7 @@ func (s *Server) serve(ctx context.Context, conn *transport.Conn) error {
 			extended = time.Now()
 			_ = conn.SetReadDeadline(extended.Add(idle))
 		}
-		a, durable := s.voter.Ask(node, &q)
+		a, durable := s.voter.Handle(node, &q)
 		answers <- pending{a, durable, waiting(r)}
 	}
 }
@@ -98,7 +98,7 @@ func (s *Server) leave(node string, c net.Conn) {
 
 // pending is an answer that waits for the disk.
 type pending struct {
-	answer  lease.Answer
+	answer  lease.Response
 	durable <-chan struct{}
 	more    bool // the next question has come already
 }

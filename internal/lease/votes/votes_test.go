@@ -26,7 +26,7 @@ var (
 	address = netip.MustParseAddrPort("127.0.0.1:7070")
 )
 
-func clock() time.Duration { return time.Since(began) }
+func sinceStart() time.Duration { return time.Since(began) }
 
 // node is a voter and an asker with real sockets, certificates and disks.
 type node struct {
@@ -37,13 +37,13 @@ type node struct {
 	address  netip.AddrPort
 
 	store   *journal.Store
-	keeper  *Keeper
+	keeper  *DurableVoter
 	stop    context.CancelFunc
 	serving sync.WaitGroup
-	carrier *Carrier
+	carrier *Client
 
 	mu    sync.Mutex
-	asker *lease.Asker
+	asker *lease.Proposer
 }
 
 // start begins a life of the node; the listener has its address.
@@ -54,7 +54,7 @@ func (n *node) start(l net.Listener, file []lease.Member) {
 		n.t.Fatal(err)
 	}
 	n.store = store
-	n.keeper = NewKeeper(KeeperOptions{Store: store, Found: found.Values, Damaged: found.Damaged > 0, File: file, Clock: clock, Log: log})
+	n.keeper = NewDurableVoter(DurableVoterOptions{Store: store, Found: found.Values, Damaged: found.Damaged > 0, File: file, Clock: sinceStart, Log: log})
 	ctx, cancel := context.WithCancel(context.Background())
 	n.stop = cancel
 	n.serving.Go(func() {
@@ -64,15 +64,15 @@ func (n *node) start(l net.Listener, file []lease.Member) {
 	})
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.asker = lease.NewAsker(n.name, uint64(clock())<<8, lease.Set{Members: file})
-	n.carrier = NewCarrier(n.name, n.keeper, n.identity, func(_ context.Context, from string, answers []lease.Answer) {
+	n.asker = lease.NewProposer(n.name, uint64(sinceStart())<<8, lease.Set{Members: file})
+	n.carrier = NewClient(n.name, n.keeper, n.identity, func(_ context.Context, from string, answers []lease.Response) {
 		for i := range answers {
-			n.do(func() { n.asker.Hear(clock(), from, &answers[i]) })
+			n.do(func() { n.asker.HandleResponse(sinceStart(), from, &answers[i]) })
 		}
 	}, log)
 	n.serving.Go(func() {
 		for ctx.Err() == nil {
-			n.do(func() { n.asker.Tick(clock()) })
+			n.do(func() { n.asker.Tick(sinceStart()) })
 			clock.Pause(ctx, 10*time.Millisecond)
 		}
 	})
@@ -83,7 +83,7 @@ func (n *node) do(f func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	f()
-	n.carrier.Send(n.asker.Letters())
+	n.carrier.Send(n.asker.Envelopes())
 }
 
 func (n *node) end() {
@@ -129,7 +129,7 @@ func trio(t *testing.T, pki *identitytest.PKI) []*node {
 		n.start(listeners[i], file)
 	}
 	nodes[0].do(func() {
-		if err := nodes[0].asker.Change(clock(), file); err != nil {
+		if err := nodes[0].asker.Change(sinceStart(), file); err != nil {
 			t.Fatal(err)
 		}
 	})
@@ -142,12 +142,12 @@ func trio(t *testing.T, pki *identitytest.PKI) []*node {
 func TestLease(t *testing.T) {
 	nodes := trio(t, identitytest.New(t, "shop"))
 	a, b, pi := nodes[0], nodes[1], nodes[2]
-	wish := lease.Wish{Services: []string{"ledger"}, Length: 10 * time.Second}
+	wish := lease.ClaimSpec{Services: []string{"ledger"}, Length: 10 * time.Second}
 	var first, second *lease.Claim
-	a.do(func() { first = a.asker.Claim(clock(), wish) })
-	a.await("the lease", func() bool { return first.Held(clock()) })
-	b.do(func() { second = b.asker.Claim(clock(), wish) })
-	b.await("how long to wait", func() bool { wait, known := second.Wait(clock()); return known && wait > 0 })
+	a.do(func() { first = a.asker.Claim(sinceStart(), wish) })
+	a.await("the lease", func() bool { return first.Held(sinceStart()) })
+	b.do(func() { second = b.asker.Claim(sinceStart(), wish) })
+	b.await("how long to wait", func() bool { wait, known := second.Wait(sinceStart()); return known && wait > 0 })
 
 	pi.end()
 	l, _ := listen(t, pi.address.String())
@@ -156,10 +156,10 @@ func TestLease(t *testing.T) {
 		t.Errorf("after a restart the voter has set %d and %v", h.Set.Version, pi.keeper.voter.Entries())
 	}
 
-	a.do(func() { first.Release(clock()) })
+	a.do(func() { first.Release(sinceStart()) })
 	a.await("nothing left", func() bool { return first.End() == lease.Released })
-	b.do(func() { second.Look(clock(), nil) })
-	b.await("the lease", func() bool { return second.Held(clock()) })
+	b.do(func() { second.Refresh(sinceStart(), nil) })
+	b.await("the lease", func() bool { return second.Held(sinceStart()) })
 	if epoch := second.Entries()[0].Record.Epoch; epoch != 2 {
 		t.Errorf("epoch %d, want 2", epoch)
 	}
@@ -193,7 +193,7 @@ func TestStrangers(t *testing.T) {
 		}
 		defer silent.Close()
 	}
-	good := (&lease.Question{Kind: lease.Read}).Encode(nil)
+	good := (&lease.Request{Kind: lease.Read}).Encode(nil)
 	for name, try := range map[string]struct {
 		config  *tls.Config
 		message []byte
@@ -234,9 +234,9 @@ func TestStrangers(t *testing.T) {
 	}
 	claim := (*lease.Claim)(nil)
 	nodes[1].do(func() {
-		claim = nodes[1].asker.Claim(clock(), lease.Wish{Services: []string{"x"}, Length: lease.MaxLength})
+		claim = nodes[1].asker.Claim(sinceStart(), lease.ClaimSpec{Services: []string{"x"}, Length: lease.MaxLength})
 	})
-	nodes[1].await("the lease", func() bool { return claim.Held(clock()) })
+	nodes[1].await("the lease", func() bool { return claim.Held(sinceStart()) })
 	for _, n := range nodes {
 		n.end()
 	}

@@ -19,20 +19,20 @@ const callTime = 2 * time.Second
 func Quorum(ctx context.Context, node string, own votes.Voter, id votes.Identity, set lease.Set) api.Quorum {
 	ctx, cancel := context.WithTimeout(ctx, callTime)
 	defer cancel()
-	set, seen := votes.Call(ctx, node, own, id, set)
+	set, seen := votes.Probe(ctx, node, own, id, set)
 	q := api.Quorum{Node: node, Set: set.Version, Voters: []api.Voter{}}
 	for _, s := range seen {
 		v := api.Voter{Name: s.Node, Address: s.Address.String(), Self: s.Node == node}
 		if s.Err != nil {
 			v.Fault = s.Err.Error()
 		} else {
-			v.RoundTripSeconds = s.Took.Seconds()
+			v.RoundTripSeconds = s.RoundTrip.Seconds()
 			v.NoteWriteFault(s.WriteFault)
 		}
 		q.Voters = append(q.Voters, v)
 	}
 	q.Reached = q.Responding() > len(q.Voters)/2
-	q.Weigh()
+	q.AssessLoss()
 	return q
 }
 
@@ -44,7 +44,7 @@ func noteUnbound(q *api.Quorum, fault string) {
 		}
 	}
 	q.Reached = q.Responding() > len(q.Voters)/2
-	q.Weigh()
+	q.AssessLoss()
 }
 
 // serve answers srrctl: who votes, and to all else that this is a witness.

@@ -19,7 +19,7 @@ import (
 // Voter is that of a node, witness or not. What it has promised is in a file of its own, which
 // nothing else may hold up.
 type Voter struct {
-	*votes.Keeper
+	*votes.DurableVoter
 	store  *journal.Store
 	server *votes.Server
 	at     config.Voter
@@ -48,10 +48,10 @@ func OpenVoter(c *config.Config, id *identity.Store, log *slog.Logger) (*Voter, 
 	// which only makes a voter keep its promises for longer.
 	began := time.Now()
 	clock := func() time.Duration { return time.Since(began) }
-	v.Keeper = votes.NewKeeper(votes.KeeperOptions{
+	v.DurableVoter = votes.NewDurableVoter(votes.DurableVoterOptions{
 		Store: store, Found: found.Values, Damaged: found.Damaged > 0, File: c.Quorum.Members(), Clock: clock, Log: log,
 	})
-	v.server = votes.NewServer(v.Keeper, id, log)
+	v.server = votes.NewServer(v.DurableVoter, id, log)
 	v.server.HandleHTTP(transport.Node|transport.Witness, enrol.ForVoters(id, c.Paths.PKI, log))
 	return v, nil
 }

@@ -62,12 +62,12 @@ func Run(ctx context.Context, c *config.Config, log *slog.Logger) (err error) {
 		}
 	})
 	log.Info("this node is a witness: it votes on strict services", "node", c.Name)
-	sdnotify.Tell("READY=1")
+	sdnotify.Notify("READY=1")
 	for range clock.Every(ctx, time.Second) {
 		w.voter.Set() // which a voter that hangs does not answer
-		sdnotify.Tell("WATCHDOG=1")
+		sdnotify.Notify("WATCHDOG=1")
 	}
-	sdnotify.Tell("STOPPING=1")
+	sdnotify.Notify("STOPPING=1")
 	running.Wait()
 	return nil
 }
@@ -77,7 +77,7 @@ func (w *witness) openIdentity() {
 	c := w.config
 	w.identity = identity.New(identity.StoreOptions{Dir: c.Paths.PKI, Cluster: c.Cluster, Node: c.Name, Remember: true, Log: w.log})
 	switch err := w.identity.Reload(); {
-	case errors.Is(err, identity.ErrNoPKI), err == nil && !w.identity.Speaks():
+	case errors.Is(err, identity.ErrNoPKI), err == nil && !w.identity.HasNodeCertificate():
 		w.log.Warn("other nodes cannot use this witness until it has a certificate: srrctl join, with a token from srrctl token "+c.Name, "path", c.Paths.PKI)
 	case err != nil:
 		w.log.Error("the certificates cannot be used; they are reloaded when the files change", "err", err)

@@ -56,7 +56,7 @@ func TestLearnsOfRevocations(t *testing.T) {
 		Quorum: config.Quorum{Voters: []config.Voter{{Name: "n1", Address: at}, {Name: "n2", Address: nobody}, {Name: "pi", Address: self}}},
 	}
 	go func() { served <- Run(ctx, c, log) }()
-	want, err := os.ReadFile(filepath.Join(n1, identity.FileLists))
+	want, err := os.ReadFile(filepath.Join(n1, identity.FileCRLs))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,7 +64,7 @@ func TestLearnsOfRevocations(t *testing.T) {
 	defer cancel()
 	heard := false
 	for range clock.Every(patience, 10*time.Millisecond) {
-		if got, err := os.ReadFile(filepath.Join(pi, identity.FileLists)); err == nil && bytes.Equal(got, want) {
+		if got, err := os.ReadFile(filepath.Join(pi, identity.FileCRLs)); err == nil && bytes.Equal(got, want) {
 			heard = true
 			break
 		}

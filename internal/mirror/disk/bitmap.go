@@ -16,7 +16,7 @@ const wordsPerBlock = mirror.BlockSize / 8
 // bitmap is the dirty bitmap of an open replica.
 type bitmap struct {
 	marking sync.Mutex // held while it is written; guards marks
-	marks   mirror.Marks
+	marks   mirror.DirtyBitmap
 	marked  []atomic.Uint64 // those of marks that are durable, for readers without the lock
 
 	batching sync.Mutex
@@ -30,8 +30,8 @@ type batch struct {
 	err     error
 }
 
-// Marks are the regions that were written to since all replicas were equal.
-func (d *Disk) Marks() mirror.Marks {
+// Bitmap are the regions that were written to since all replicas were equal.
+func (d *Disk) Bitmap() mirror.DirtyBitmap {
 	d.marking.Lock()
 	defer d.marking.Unlock()
 	return d.marks.Clone()
@@ -90,16 +90,16 @@ func (d *Disk) allMarked(first, after int) bool {
 }
 
 // MarkAll returns when a set of regions is durably marked.
-func (d *Disk) MarkAll(m mirror.Marks) error {
+func (d *Disk) MarkAll(m mirror.DirtyBitmap) error {
 	d.marking.Lock()
 	defer d.marking.Unlock()
 	d.marks.Add(m)
-	d.marks.Keep(mirror.All(d.geometry.Regions()))
+	d.marks.Intersect(mirror.All(d.geometry.Regions()))
 	return d.saveBlocks(d.changedBlocks())
 }
 
 // Clear takes marks away, on the device too. A later write to such a region waits for that, and marks it anew.
-func (d *Disk) Clear(m mirror.Marks) {
+func (d *Disk) Clear(m mirror.DirtyBitmap) {
 	d.marking.Lock()
 	defer d.marking.Unlock()
 	d.marks.Remove(m)

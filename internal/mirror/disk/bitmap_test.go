@@ -84,7 +84,7 @@ func TestNothingOvertakesClear(t *testing.T) {
 		next(t, requests, Offset(1<<20)).pass()
 		check(t, <-written)
 		check(t, d.file.Close())
-		if m := open1(t, d.path).Marks(); m[0] != 0b10 {
+		if m := open1(t, d.path).Bitmap(); m[0] != 0b10 {
 			t.Errorf("marks %b", m)
 		}
 	}
@@ -94,7 +94,7 @@ func TestNothingOvertakesClear(t *testing.T) {
 func TestScatteredMarks(t *testing.T) {
 	const size = 2 << 40
 	d := clean(t, size)
-	random, want := rand.New(rand.NewPCG(1, 1)), mirror.NewMarks(d.geometry.Regions())
+	random, want := rand.New(rand.NewPCG(1, 1)), mirror.NewDirtyBitmap(d.geometry.Regions())
 	for range 10 {
 		var marking sync.WaitGroup
 		for range 6 {
@@ -111,7 +111,7 @@ func TestScatteredMarks(t *testing.T) {
 		marking.Wait()
 	}
 	d.Close()
-	if got := open1(t, d.path).Marks(); !slices.Equal(got, want) {
+	if got := open1(t, d.path).Bitmap(); !slices.Equal(got, want) {
 		t.Errorf("%d marks, want %d", got.Count(), want.Count())
 	}
 }

@@ -184,7 +184,7 @@ func (d *Disk) load(device io.ReaderAt) (err error) {
 		return errors.Join(fmt.Errorf("it has %d bytes, and needs %d", size, header+d.head.Size), err)
 	}
 	d.geometry = d.head.Geometry
-	d.marks = mirror.NewMarks(d.geometry.Regions())
+	d.marks = mirror.NewDirtyBitmap(d.geometry.Regions())
 	d.marked = newMarked(len(d.marks))
 	raw := Aligned((len(d.marks)*8 + mirror.BlockSize - 1) / mirror.BlockSize * mirror.BlockSize)
 	if err := readBlocks(device, raw, marksAt, 0xff); err != nil {

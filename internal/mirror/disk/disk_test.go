@@ -57,8 +57,8 @@ func TestRemembers(t *testing.T) {
 	path := file(t, 9<<20+512)
 	h := create(t, path)
 	d := open1(t, path)
-	if d.Head() != h || d.Marks().Count() != 8 {
-		t.Fatalf("%+v, %d marks", d.Head(), d.Marks().Count())
+	if d.Head() != h || d.Bitmap().Count() != 8 {
+		t.Fatalf("%+v, %d marks", d.Head(), d.Bitmap().Count())
 	}
 	d.Clear(mirror.All(8))
 	data := Aligned(2 * mirror.BlockSize)
@@ -79,7 +79,7 @@ func TestRemembers(t *testing.T) {
 		t.Errorf("head %+v, want %+v", d.Head(), h)
 	}
 	// The marks of one block are written together.
-	if m := d.Marks(); m.Count() != 2 || !m.Has(2) || !m.Has(3) {
+	if m := d.Bitmap(); m.Count() != 2 || !m.Has(2) || !m.Has(3) {
 		t.Errorf("marks %b", m)
 	}
 	got := Aligned(len(data))
@@ -152,7 +152,7 @@ func TestClearIsSaved(t *testing.T) {
 		t.Fatal(err)
 	}
 	d.Close()
-	if m := open1(t, path).Marks(); m.Count() != 2 || !m.Has(kept) || !m.Has(later) {
+	if m := open1(t, path).Bitmap(); m.Count() != 2 || !m.Has(kept) || !m.Has(later) {
 		t.Errorf("%d marks, from %d on", m.Count(), m.Next(0))
 	}
 }

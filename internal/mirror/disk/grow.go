@@ -46,7 +46,7 @@ func (d *Disk) Grow(size int64) error {
 
 // growth returns the durable steps of Grow. Each may be torn: a bit that is set in vain only has more compared.
 func (d *Disk) growth(to mirror.Geometry) []func() error {
-	folded, words := mirror.NewMarks(to.Regions()), len(d.marks)
+	folded, words := mirror.NewDirtyBitmap(to.Regions()), len(d.marks)
 	for i := d.marks.Next(0); i >= 0; i = d.marks.Next(i + 1) {
 		folded.Set(i / int(to.Region/d.geometry.Region))
 	}

@@ -21,8 +21,8 @@ func dirtyDisk(t *testing.T, regions int, room int64) (d *Disk, dirty []int64) {
 		t.Fatal(err)
 	}
 	d = open1(t, path)
-	d.Clear(d.Marks())
-	marks, random := mirror.NewMarks(regions), rand.New(rand.NewPCG(1, 2))
+	d.Clear(d.Bitmap())
+	marks, random := mirror.NewDirtyBitmap(regions), rand.New(rand.NewPCG(1, 2))
 	for _, i := range append(random.Perm(regions - 1)[:200], regions-1) {
 		marks.Set(i)
 		dirty = append(dirty, int64(i)*mirror.BlockSize)
@@ -69,7 +69,7 @@ func torn(before, after []byte) (headers [][]byte) {
 
 func checkDirty(t *testing.T, d *Disk, dirty []int64) {
 	t.Helper()
-	g, marks := d.Head().Geometry, d.Marks()
+	g, marks := d.Head().Geometry, d.Bitmap()
 	for _, off := range dirty {
 		if !marks.Has(int(off / g.Region)) {
 			t.Fatalf("offset %d is not dirty any more with %+v", off, g)
@@ -98,8 +98,8 @@ func TestGrowInterrupted(t *testing.T) {
 			}
 			d.Close()
 			d = open1(t, d.path)
-			if checkDirty(t, d, dirty); d.Head().Geometry != to || d.Marks().Count() > len(dirty) {
-				t.Errorf("%+v with %d dirty regions for %d ranges", d.Head(), d.Marks().Count(), len(dirty))
+			if checkDirty(t, d, dirty); d.Head().Geometry != to || d.Bitmap().Count() > len(dirty) {
+				t.Errorf("%+v with %d dirty regions for %d ranges", d.Head(), d.Bitmap().Count(), len(dirty))
 			}
 		})
 	}
@@ -131,7 +131,7 @@ func TestGrow(t *testing.T) {
 	path := file(t, header+8<<20)
 	create(t, path)
 	d := open1(t, path)
-	d.Clear(d.Marks())
+	d.Clear(d.Bitmap())
 	if err := d.Grow(200 << 20); err == nil || !strings.Contains(err.Error(), "enlarge the device") {
 		t.Errorf("beyond the device: %v", err)
 	}
@@ -156,7 +156,7 @@ func TestGrow(t *testing.T) {
 		t.Fatal(err)
 	}
 	d = open1(t, path)
-	if checkDirty(t, d, append(dirty, 199<<20)); d.Head().Size != 200<<20 || d.Marks().Count() != 4 {
-		t.Errorf("%+v with %d dirty regions", d.Head(), d.Marks().Count())
+	if checkDirty(t, d, append(dirty, 199<<20)); d.Head().Size != 200<<20 || d.Bitmap().Count() != 4 {
+		t.Errorf("%+v with %d dirty regions", d.Head(), d.Bitmap().Count())
 	}
 }

@@ -20,8 +20,8 @@ const (
 	headText  = 24
 )
 
-// ErrNoCopy: there is no copy of a mirror on the device.
-var ErrNoCopy = errors.New("there is none")
+// ErrNoReplica: there is no copy of a mirror on the device.
+var ErrNoReplica = errors.New("there is none")
 
 // Head is what the copy says of itself. It does not wait for the device.
 func (d *Disk) Head() mirror.Head {
@@ -71,7 +71,7 @@ func (d *Disk) loadHead(device io.ReaderAt) (rewrite bool, err error) {
 	for i := range 2 {
 		block := b[i*mirror.BlockSize:][:mirror.BlockSize]
 		h, n, err := decodeHead(block)
-		if errors.Is(err, ErrNoCopy) {
+		if errors.Is(err, ErrNoReplica) {
 			continue
 		} else if err != nil {
 			return false, err
@@ -81,7 +81,7 @@ func (d *Disk) loadHead(device io.ReaderAt) (rewrite bool, err error) {
 		}
 	}
 	if d.head.Mirror == "" {
-		return false, cmp.Or(d.unreadable, ErrNoCopy)
+		return false, cmp.Or(d.unreadable, ErrNoReplica)
 	}
 	if d.unreadable != nil { // the lost head may have told of a failed flush
 		d.head.Boot = ""
@@ -110,18 +110,18 @@ func checksum(b []byte) uint32 {
 	return crc32.Update(crc32.ChecksumIEEE(b[:20]), crc32.IEEETable, b[headText:])
 }
 
-// decodeHead returns ErrNoCopy for a block that is no head, or a damaged one.
+// decodeHead returns ErrNoReplica for a block that is no head, or a damaged one.
 func decodeHead(b []byte) (h mirror.Head, number uint64, err error) {
 	length := int(binary.LittleEndian.Uint32(b[16:]))
 	if !bytes.HasPrefix(b, []byte(headMagic)) || length > len(b)-headText || binary.LittleEndian.Uint32(b[20:]) != checksum(b) {
-		return h, 0, ErrNoCopy
+		return h, 0, ErrNoReplica
 	}
 	format := int(b[len(headMagic)]) - '0'
 	if format > mirror.LatestFormat {
 		return h, 0, fmt.Errorf("it has format %d, and this version supports up to %d: upgrade SRR on this node", format, mirror.LatestFormat)
 	}
 	if json.Unmarshal(b[headText:][:length], &h) != nil || max(h.Format, 1) != format || h.Size <= 0 || h.Region <= 0 || h.Regions() > maxRegions {
-		return h, 0, ErrNoCopy
+		return h, 0, ErrNoReplica
 	}
 	return h, binary.LittleEndian.Uint64(b[8:]), nil
 }

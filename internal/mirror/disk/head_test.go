@@ -45,8 +45,8 @@ func TestUpgrade(t *testing.T) {
 		} else {
 			err = errors.Join(err, d.SaveHead(h))
 		}
-		if err != nil || d.Head() != h || d.Marks().Count() != 8 {
-			t.Fatalf("interrupted %t: %+v, %d marks, %v", interrupted, d.Head(), d.Marks().Count(), err)
+		if err != nil || d.Head() != h || d.Bitmap().Count() != 8 {
+			t.Fatalf("interrupted %t: %+v, %d marks, %v", interrupted, d.Head(), d.Bitmap().Count(), err)
 		}
 		for _, b := range heads(t, path, func([]byte) {}) {
 			if !strings.HasPrefix(b, "SRRMIRR2") {
@@ -75,7 +75,7 @@ func TestLaterVersion(t *testing.T) {
 	}
 	d.Close()
 	heads(t, path, func(b []byte) { b[len(headMagic)] = '3' })
-	if _, err := Open(path); err == nil || errors.Is(err, ErrNoCopy) || !strings.Contains(err.Error(), "format 3") {
+	if _, err := Open(path); err == nil || errors.Is(err, ErrNoReplica) || !strings.Contains(err.Error(), "format 3") {
 		t.Errorf("a later format: %v", err)
 	}
 }

@@ -39,7 +39,7 @@ func TestBadSectorInHeader(t *testing.T) {
 			path := file(t, header+regions<<20)
 			h := create(t, path)
 			first := open1(t, path)
-			first.Clear(first.Marks())
+			first.Clear(first.Bitmap())
 			h.Epoch++
 			d := &Disk{file: first.file, path: path}
 			err := errors.Join(first.SaveHead(h), d.load(spoiled{d.file, []int64{x.bad}}))
@@ -50,8 +50,8 @@ func TestBadSectorInHeader(t *testing.T) {
 				t.Fatal(err)
 			}
 			d = open1(t, path)
-			if got := d.Head(); got.Epoch != h.Epoch || d.Marks().Count() != x.dirty || (got.Boot == "") != (x.bad < marksAt) {
-				t.Errorf("%+v with %d dirty regions", got, d.Marks().Count())
+			if got := d.Head(); got.Epoch != h.Epoch || d.Bitmap().Count() != x.dirty || (got.Boot == "") != (x.bad < marksAt) {
+				t.Errorf("%+v with %d dirty regions", got, d.Bitmap().Count())
 			}
 		})
 	}
@@ -62,7 +62,7 @@ func TestUnreadableHeads(t *testing.T) {
 	path := file(t, 9<<20)
 	create(t, path)
 	d := &Disk{file: open1(t, path).file}
-	if err := d.load(spoiled{d.file, []int64{0, mirror.BlockSize}}); !errors.Is(err, syscall.EIO) || errors.Is(err, ErrNoCopy) {
+	if err := d.load(spoiled{d.file, []int64{0, mirror.BlockSize}}); !errors.Is(err, syscall.EIO) || errors.Is(err, ErrNoReplica) {
 		t.Error(err)
 	}
 }

@@ -164,9 +164,9 @@ func (d *Disk) free(at, length int64) bool {
 const holesTime = 50 * time.Millisecond
 
 // Holes are regions that lie in holes of a sparse file. They need not be all, and a block device has none.
-func (d *Disk) Holes() mirror.Marks {
+func (d *Disk) Holes() mirror.DirtyBitmap {
 	g := d.Head().Geometry
-	holes, began := mirror.NewMarks(g.Regions()), time.Now()
+	holes, began := mirror.NewDirtyBitmap(g.Regions()), time.Now()
 	_ = d.control(func(fd int) error {
 		for off, skip := int64(0), g.Region; off < g.Size && time.Since(began) < holesTime; {
 			data, err := unix.Seek(fd, header+off, unix.SEEK_DATA)

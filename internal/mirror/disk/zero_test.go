@@ -42,7 +42,7 @@ func TestZeroing(t *testing.T) {
 		}
 		copy(want[off:], data)
 		if _, err := d.ReadAt(got, 0); err != nil || !bytes.Equal(got, want) || !d.allMarked(d.geometry.Touched(off, length)) {
-			t.Fatalf("step %d, way %d: other data, or marks %b: %v", step, way, d.Marks(), err)
+			t.Fatalf("step %d, way %d: other data, or marks %b: %v", step, way, d.Bitmap(), err)
 		}
 	}
 }

@@ -42,7 +42,7 @@ func (p *process) inspect(service string) *Inspection {
 }
 
 // withoutRecord says why no replica is opened while there is no record. The caller holds u.opening.
-func (u *unit) withoutRecord(w *Want) error {
+func (u *unit) withoutRecord(w *DesiredMirror) error {
 	if !w.Lease.Recorded {
 		return errUnheard
 	}

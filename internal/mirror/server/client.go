@@ -22,7 +22,7 @@ type Client struct {
 	attempts atomic.Uint64 // no two lives of srrd have the same
 
 	mu       sync.Mutex // guards the following
-	order    Order
+	order    Desired
 	states   map[string]State
 	process  ProcessState
 	heard    bool          // the process has said how everything is
@@ -36,7 +36,7 @@ type ClientOptions struct {
 	Path     string              // of its socket
 	Software string              // a process of another version or build is replaced
 	Log      *slog.Logger
-	Trouble  func(lasting bool) // as in subprocess.Keep
+	Trouble  func(lasting bool) // as in subprocess.Supervise
 	Changed  func()             // there is news. It must not wait
 }
 
@@ -48,8 +48,8 @@ func NewClient(o ClientOptions) *Client {
 }
 
 // Set says what is configured. Leases, data and use of the mirrors that stay do not change.
-func (c *Client) Set(o Order) {
-	c.edit(func(now *Order) {
+func (c *Client) Set(o Desired) {
+	c.edit(func(now *Desired) {
 		for i := range o.Mirrors {
 			w := &o.Mirrors[i]
 			if was := now.of(w.Service); was != nil {
@@ -62,26 +62,26 @@ func (c *Client) Set(o Order) {
 	})
 }
 
-// SetLists passes on the CRLs that the process cannot find in the file; nil: there are none.
-func (c *Client) SetLists(text []byte) {
+// SetCRLs passes on the CRLs that the process cannot find in the file; nil: there are none.
+func (c *Client) SetCRLs(text []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !bytes.Equal(text, c.order.Lists) {
-		c.editLocked(func(o *Order) { o.Lists = text })
+		c.editLocked(func(o *Desired) { o.Lists = text })
 	}
 }
 
-// Know says what the voters have of a mirror, and whether this node has the lease. It returns what the
+// SetRecord says what the voters have of a mirror, and whether this node has the lease. It returns what the
 // process asks them to have instead; empty: nothing. From that moment the data do not count as recorded:
 // the successor of a process that is killed would go on with them, while the voters get the others.
-func (c *Client) Know(service, data string, l Lease) (asked string) {
+func (c *Client) SetRecord(service, data string, l Lease) (asked string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if s := c.states[service]; l.Epoch != 0 && (s.Used == l.Epoch || s.Resyncing == l.Epoch) && s.Asked != "" && s.Asked != data {
 		asked, l.Recorded = s.Asked, false
 	}
 	if w := c.order.of(service); w != nil && (w.Data != data || w.Lease != l) {
-		c.editLocked(func(o *Order) {
+		c.editLocked(func(o *Desired) {
 			w := o.of(service)
 			w.Data, w.Lease = data, l
 		})
@@ -91,8 +91,8 @@ func (c *Client) Know(service, data string, l Lease) (asked string) {
 
 // Change has a copy changed of a disk that this node has, and returns when the voters have that.
 func (c *Client) Change(ctx context.Context, service string, wanted mirror.Change) error {
-	c.want(service, func(w *Want) { w.Change = wanted })
-	defer c.want(service, func(w *Want) { w.Change = mirror.Change{} })
+	c.want(service, func(w *DesiredMirror) { w.Change = wanted })
+	defer c.want(service, func(w *DesiredMirror) { w.Change = mirror.Change{} })
 	for {
 		c.mu.Lock()
 		w, changed := c.order.of(service), c.changed
@@ -111,29 +111,29 @@ func (c *Client) Change(ctx context.Context, service string, wanted mirror.Chang
 	}
 }
 
-func (c *Client) want(service string, change func(*Want)) {
-	c.edit(func(o *Order) {
+func (c *Client) want(service string, change func(*DesiredMirror)) {
+	c.edit(func(o *Desired) {
 		if w := o.of(service); w != nil {
 			change(w)
 		}
 	})
 }
 
-func (c *Client) edit(change func(*Order)) {
+func (c *Client) edit(change func(*Desired)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.editLocked(change)
 }
 
-func (c *Client) editLocked(change func(*Order)) {
+func (c *Client) editLocked(change func(*Desired)) {
 	c.order.Mirrors = slices.Clone(c.order.Mirrors) // the last one may still be on its way
 	change(&c.order)
 	close(c.changed)
 	c.changed = make(chan struct{})
 }
 
-func (o *Order) of(service string) *Want {
-	if i := slices.IndexFunc(o.Mirrors, func(w Want) bool { return w.Service == service }); i >= 0 {
+func (o *Desired) of(service string) *DesiredMirror {
+	if i := slices.IndexFunc(o.Mirrors, func(w DesiredMirror) bool { return w.Service == service }); i >= 0 {
 		return &o.Mirrors[i]
 	}
 	return nil
@@ -146,8 +146,8 @@ func (c *Client) State(service string) State {
 	return c.states[service]
 }
 
-// Known is what the voters have of a mirror; false: this node has not heard it yet.
-func (c *Client) Known(service string) (data string, known bool) {
+// Record is what the voters have of a mirror; false: this node has not heard it yet.
+func (c *Client) Record(service string) (data string, known bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	w := c.order.of(service)
@@ -180,7 +180,7 @@ func (c *Client) Wait(ctx context.Context, service string, wanted func(*State) b
 // Serve lets programs on this node use the disk, under the lease with that epoch.
 func (c *Client) Serve(ctx context.Context, service string, epoch uint64) (err error) {
 	attempt := c.attempts.Add(1)
-	c.want(service, func(w *Want) { w.Serve, w.Force, w.Attempt = true, false, attempt })
+	c.want(service, func(w *DesiredMirror) { w.Serve, w.Force, w.Attempt = true, false, attempt })
 	waited := c.Wait(ctx, service, func(s *State) bool {
 		if s.Ended != "" && s.Tried == attempt {
 			err = errors.New(s.Ended)
@@ -192,7 +192,7 @@ func (c *Client) Serve(ctx context.Context, service string, epoch uint64) (err e
 
 // Release takes the disk from programs, by force from those that do not let it go.
 func (c *Client) Release(ctx context.Context, service string, force bool) error {
-	c.want(service, func(w *Want) { w.Serve, w.Force = false, force })
+	c.want(service, func(w *DesiredMirror) { w.Serve, w.Force = false, force })
 	why := ""
 	err := c.Wait(ctx, service, func(s *State) bool {
 		c.mu.Lock()
@@ -208,7 +208,7 @@ func (c *Client) Release(ctx context.Context, service string, force bool) error 
 }
 
 // hear takes news. What a former srrd has left in use stays so, until somebody releases it.
-func (c *Client) hear(n *News) {
+func (c *Client) hear(n *Status) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	states := map[string]State{}

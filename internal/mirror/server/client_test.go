@@ -9,9 +9,9 @@ import (
 // the disk.
 func TestReloadKeepsUse(t *testing.T) {
 	c := NewClient(ClientOptions{})
-	c.Set(Order{Mirrors: []Want{{Service: "disk"}}})
-	c.want("disk", func(w *Want) { w.Attempt, w.Force = 7, true })
-	c.Set(Order{Mirrors: []Want{{Service: "disk", Device: "other"}}})
+	c.Set(Desired{Mirrors: []DesiredMirror{{Service: "disk"}}})
+	c.want("disk", func(w *DesiredMirror) { w.Attempt, w.Force = 7, true })
+	c.Set(Desired{Mirrors: []DesiredMirror{{Service: "disk", Device: "other"}}})
 	if w := c.order.of("disk"); w.Attempt != 7 || !w.Force || w.Device != "other" {
 		t.Errorf("%+v", w)
 	}
@@ -21,7 +21,7 @@ func TestReloadKeepsUse(t *testing.T) {
 // that has not looked at it yet.
 func TestReleaseIsVerified(t *testing.T) {
 	c := NewClient(ClientOptions{Changed: func() {}})
-	c.Set(Order{Mirrors: []Want{{Service: "disk"}}})
+	c.Set(Desired{Mirrors: []DesiredMirror{{Service: "disk"}}})
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	for _, x := range []struct {
@@ -34,7 +34,7 @@ func TestReleaseIsVerified(t *testing.T) {
 		{"disk", []State{{Service: "disk"}}, true},
 		{"removed", nil, true},
 	} {
-		c.hear(&News{States: x.states})
+		c.hear(&Status{States: x.states})
 		if err := c.Release(ctx, x.service, false); (err == nil) != x.released {
 			t.Errorf("%+v: %v", x, err)
 		}
@@ -45,14 +45,14 @@ func TestReleaseIsVerified(t *testing.T) {
 // took the old record for recorded, it would acknowledge writes without a copy that the voters call good.
 func TestOldRecordIsNotRecorded(t *testing.T) {
 	c := NewClient(ClientOptions{Changed: func() {}})
-	c.Set(Order{Mirrors: []Want{{Service: "disk"}}})
-	c.hear(&News{States: []State{{Service: "disk", Used: 5, Asked: "new"}}})
+	c.Set(Desired{Mirrors: []DesiredMirror{{Service: "disk"}}})
+	c.hear(&Status{States: []State{{Service: "disk", Used: 5, Asked: "new"}}})
 	for _, x := range []struct {
 		data  string
 		epoch uint64
 		asked string
 	}{{"old", 5, "new"}, {"new", 5, ""}, {"old", 6, ""}} {
-		asked := c.Know("disk", x.data, Lease{Epoch: x.epoch, Recorded: true})
+		asked := c.SetRecord("disk", x.data, Lease{Epoch: x.epoch, Recorded: true})
 		if w := c.order.of("disk"); asked != x.asked || w.Data != x.data || w.Lease.Recorded != (x.asked == "") {
 			t.Errorf("%+v: %q is asked, and the next process hears %+v", x, asked, w)
 		}

@@ -10,8 +10,8 @@ import (
 	"srr/internal/mirror/disk"
 )
 
-// Copy is this node's copy of a mirror. One connection at a time writes to it.
-type Copy struct {
+// Replica is this node's copy of a mirror. One connection at a time writes to it.
+type Replica struct {
 	disk *disk.Disk
 	// superseded hears of each newer epoch before its holder gets an answer: who holds the disk on
 	// this node must have ended by then.
@@ -27,9 +27,9 @@ type Copy struct {
 	hangUp  func() // ends the connection that is let in
 }
 
-// NewCopy serves a disk. Boot is the identity of the host's boot.
-func NewCopy(d *disk.Disk, boot string, superseded func(epoch uint64)) *Copy {
-	c := &Copy{disk: d, superseded: superseded, gate: mirror.NewGate(d.Head(), boot), hangUp: func() {}}
+// NewReplica serves a disk. Boot is the identity of the host's boot.
+func NewReplica(d *disk.Disk, boot string, superseded func(epoch uint64)) *Replica {
+	c := &Replica{disk: d, superseded: superseded, gate: mirror.NewGate(d.Head(), boot), hangUp: func() {}}
 	c.idle.L = &c.mu
 	return c
 }
@@ -38,7 +38,7 @@ var errOutdated = errors.New("a newer connection has replaced this one")
 
 // open lets a holder in, after everything of older ones has come to the disk. HangUp is called when
 // another one is let in.
-func (c *Copy) open(h mirror.Hello, hangUp func()) (mirror.Welcome, error) {
+func (c *Replica) open(h mirror.Hello, hangUp func()) (mirror.Welcome, error) {
 	defer c.stalled.watch()()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -68,11 +68,11 @@ func (c *Copy) open(h mirror.Hello, hangUp func()) (mirror.Welcome, error) {
 	if err := c.follow(h.Size); err != nil {
 		return mirror.Welcome{}, err
 	}
-	return c.gate.Welcome(c.disk.Marks()), nil
+	return c.gate.Welcome(c.disk.Bitmap()), nil
 }
 
 // close lets the device go, and ends the connection, so that its holder comes to the next copy.
-func (c *Copy) close() error {
+func (c *Replica) close() error {
 	err := c.disk.Close()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -81,7 +81,7 @@ func (c *Copy) close() error {
 }
 
 // do carries out an op of a holder that was let in. Only a Compare returns checksums.
-func (c *Copy) do(h mirror.Hello, op *mirror.Op, data []byte) (sums []mirror.Sum, err error) {
+func (c *Replica) do(h mirror.Hello, op *mirror.Op, data []byte) (sums []mirror.Sum, err error) {
 	defer c.stalled.watch()()
 	c.mu.Lock()
 	if !c.gate.Admits(h) {
@@ -91,9 +91,9 @@ func (c *Copy) do(h mirror.Hello, op *mirror.Op, data []byte) (sums []mirror.Sum
 	c.running++
 	c.mu.Unlock()
 	switch {
-	case op.Kind == mirror.Write, op.Kind == mirror.Fill && op.Durable:
+	case op.Kind == mirror.Write, op.Kind == mirror.Resync && op.Durable:
 		err = c.disk.WriteAt(data, op.Off, op.Durable)
-	case op.Kind == mirror.Fill:
+	case op.Kind == mirror.Resync:
 		err = c.disk.WriteSparse(data, op.Off)
 	case op.Kind == mirror.Zero:
 		err = c.disk.Zero(op.Off, op.Length, op.Allocate)
@@ -119,7 +119,7 @@ func (c *Copy) do(h mirror.Hello, op *mirror.Op, data []byte) (sums []mirror.Sum
 	return sums, err
 }
 
-func (c *Copy) compare(h mirror.Hello, op *mirror.Op) ([]mirror.Sum, error) {
+func (c *Replica) compare(h mirror.Hello, op *mirror.Op) ([]mirror.Sum, error) {
 	c.comparing.take(int(op.Length))
 	defer c.comparing.give(int(op.Length))
 	data := buffers.take(int(op.Length))
@@ -130,7 +130,7 @@ func (c *Copy) compare(h mirror.Hello, op *mirror.Op) ([]mirror.Sum, error) {
 	return checksums(h.Key, data)
 }
 
-func (c *Copy) flush() error {
+func (c *Replica) flush() error {
 	err := c.disk.Flush()
 	if err != nil {
 		c.mu.Lock()
@@ -141,13 +141,13 @@ func (c *Copy) flush() error {
 }
 
 // forget follows a flush that has failed. The kernel says so only once, and the holder may never hear it.
-func (c *Copy) forget() {
-	c.gate.Forget()
+func (c *Replica) forget() {
+	c.gate.LoseCache()
 	_ = c.saveHead() // open tries again before it lets anybody in
 }
 
 // advance flushes, and then notes in the header how far the replica has come.
-func (c *Copy) advance(op *mirror.Op) error {
+func (c *Replica) advance(op *mirror.Op) error {
 	if err := c.flush(); err != nil {
 		return err
 	}
@@ -163,7 +163,7 @@ func (c *Copy) advance(op *mirror.Op) error {
 }
 
 // saveHead goes by what is on the disk: whoever changed the head may have given up before it was there.
-func (c *Copy) saveHead() error {
+func (c *Replica) saveHead() error {
 	if c.gate.Head() == c.disk.Head() {
 		return nil
 	}

@@ -14,8 +14,8 @@ func TestEpochIsDurable(t *testing.T) {
 	d := newCluster(t).nodes["n1"].disk
 	first := mirror.Hello{Mirror: "m", ID: "n1", Epoch: 7, Number: 1}
 	second := first
-	var c *Copy
-	c = NewCopy(d, "boot", func(uint64) {
+	var c *Replica
+	c = NewReplica(d, "boot", func(uint64) {
 		if second != first {
 			return
 		}
@@ -58,7 +58,7 @@ func TestFailedFlushIsRemembered(t *testing.T) {
 			if w, err := open(); err != nil || w.Forgot != want {
 				t.Errorf("opening %v: forgot %v, want %v: %v", opening, w.Forgot, want, err)
 			}
-			if err := c.advance(&mirror.Op{Kind: mirror.Equal}); err != nil {
+			if err := c.advance(&mirror.Op{Kind: mirror.ResyncDone}); err != nil {
 				t.Error(err)
 			}
 		}
@@ -85,7 +85,7 @@ func TestFailedWriteIsRemembered(t *testing.T) {
 		return err
 	}
 	last()
-	for _, kind := range []mirror.Kind{mirror.Write, mirror.Fill, mirror.Zero, mirror.Compare} {
+	for _, kind := range []mirror.Kind{mirror.Write, mirror.Resync, mirror.Zero, mirror.Compare} {
 		c.disk.Close()
 		failed := do(kind)
 		var err error

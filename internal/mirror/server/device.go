@@ -26,7 +26,7 @@ const Devices = "/dev/srr"
 // device is a block device of the kernel, which may be mounted.
 type device struct {
 	name, mount string
-	front       *Front
+	front       *Volume
 	settings    mirror.Settings // when it is opened
 	log         *slog.Logger
 	kernel      *nbd.Device
@@ -163,7 +163,7 @@ func (d *device) tune(s mirror.Settings) {
 func (d *device) watch(wait func() error) {
 	if err := wait(); err != nil {
 		d.lost.Store(true)
-		d.front.with(func(h *mirror.Holder, now time.Duration) { h.End(now, err) })
+		d.front.with(func(h *mirror.Primary, now time.Duration) { h.End(now, err) })
 	}
 }
 

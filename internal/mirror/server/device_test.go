@@ -43,7 +43,7 @@ func TestLook(t *testing.T) {
 	loadable = func(context.Context) error { return missing }
 	defer func() { loadable = nbd.Loadable }()
 	for use, want := range map[Use]error{{}: missing, {Mount: "/srv"}: missing, {Socket: "/run/disk"}: nil} {
-		if err := Look(t.Context(), there, use); !errors.Is(err, want) {
+		if err := CheckHost(t.Context(), there, use); !errors.Is(err, want) {
 			t.Errorf("%+v: %v", use, err)
 		}
 	}

@@ -73,7 +73,7 @@ func TestRestoredSnapshot(t *testing.T) {
 	}
 	n2.restore(snapshot)
 
-	_, err = NewFront(FrontOptions{Node: "n2", Own: n2.copy, Log: n2.log(), Epoch: 3, Record: c.known(), Changed: func() {}})
+	_, err = NewVolume(VolumeOptions{Node: "n2", Own: n2.copy, Log: n2.log(), Epoch: 3, Record: c.known(), Changed: func() {}})
 	if _, stale := errors.AsType[*mirror.StaleError](err); !stale {
 		t.Fatalf("start from the snapshot: %v", err)
 	}
@@ -99,7 +99,7 @@ func TestStaleReplicaIsNoCandidate(t *testing.T) {
 	r := c.known()
 	r.Of("n1").Generation++
 	u := &unit{node: "n1", log: n.log()}
-	if err := u.openCopy(&Want{Service: "disk", Device: n.path, Data: r.String()}); err == nil || !strings.Contains(err.Error(), "restored from a snapshot") {
+	if err := u.openCopy(&DesiredMirror{Service: "disk", Device: n.path, Data: r.String()}); err == nil || !strings.Contains(err.Error(), "restored from a snapshot") {
 		t.Errorf("the problem is: %v", err)
 	}
 	if u.copy == nil {
@@ -146,7 +146,7 @@ func TestBadSectorInResync(t *testing.T) {
 // when a program has overwritten the block.
 func TestBadSectorWithoutSource(t *testing.T) {
 	c := newCluster(t)
-	c.record.Copies = []mirror.Copy{*c.record.Of("n1"), {Node: "n2", ID: "n2"}}
+	c.record.Copies = []mirror.Replica{*c.record.Of("n1"), {Node: "n2", ID: "n2"}}
 	n := c.nodes["n1"]
 	n.spoil()
 	f := n.hold(1)
@@ -160,7 +160,7 @@ func TestBadSectorWithoutSource(t *testing.T) {
 	}
 	c.check(f.WriteAt(blockOf('B'), lastBlock, true))
 	c.eventually("the resync is idle", func() (idle bool) { // before that, a sweep begins no further pass
-		f.with(func(h *mirror.Holder, now time.Duration) {
+		f.with(func(h *mirror.Primary, now time.Duration) {
 			if idle = h.Deadline() > now+time.Second; idle {
 				h.Tick(now + 30*time.Second) // the next sweep
 			}
@@ -203,7 +203,7 @@ func TestHungDevice(t *testing.T) {
 	if r := c.known(); r.MayStart("n1") == nil || r.MayStart("n2") != nil {
 		t.Errorf("the voters have %s", r.String())
 	}
-	if err := (&unit{copy: n.copy}).openCopy(&Want{}); err == nil || !strings.Contains(err.Error(), "hangs") {
+	if err := (&unit{copy: n.copy}).openCopy(&DesiredMirror{}); err == nil || !strings.Contains(err.Error(), "hangs") {
 		t.Errorf("the problem is: %v", err)
 	}
 	if s := (&unit{copy: n.copy}).state(); !s.Hangs {

@@ -16,9 +16,9 @@ import (
 	"srr/internal/mirror"
 )
 
-// Front is the disk that programs use on the node that holds the mirror. It is a disk of package nbd.
-type Front struct {
-	own      *Copy
+// Volume is the disk that programs use on the node that holds the mirror. It is a disk of package nbd.
+type Volume struct {
+	own      *Replica
 	node     string
 	identity Identity
 	log      *slog.Logger
@@ -35,7 +35,7 @@ type Front struct {
 	reading, writing quota
 
 	mu       sync.Mutex // guards the following
-	holder   *mirror.Holder
+	holder   *mirror.Primary
 	peers    map[string]netip.AddrPort
 	links    map[string]*link
 	first    mirror.Hello // with which this holder came to its own copy
@@ -55,10 +55,10 @@ type Front struct {
 	salvages  uint64 // how many have begun
 }
 
-// FrontOptions are with what a Front begins.
-type FrontOptions struct {
+// VolumeOptions are with what a Front begins.
+type VolumeOptions struct {
 	Node     string
-	Own      *Copy
+	Own      *Replica
 	Peers    map[string]netip.AddrPort // where other nodes serve their copies
 	Identity Identity
 	Log      *slog.Logger
@@ -72,15 +72,15 @@ type FrontOptions struct {
 	Changed func()
 }
 
-// NewFront takes the disk for this node. It returns when nothing of an older holder is on its way to the
+// NewVolume takes the disk for this node. It returns when nothing of an older holder is on its way to the
 // copy of this node any more.
-func NewFront(o FrontOptions) (*Front, error) {
+func NewVolume(o VolumeOptions) (*Volume, error) {
 	head := o.Own.disk.Head()
 	if err := o.Record.MayStartFrom(o.Node, head.Generation); err != nil {
 		return nil, err
 	}
 	now := clock.SinceBoot()
-	f := &Front{
+	f := &Volume{
 		own: o.Own, node: o.Node, identity: o.Identity, log: o.Log, changed: o.Changed,
 		number: uint64(now), // a later process begins with a higher one
 		links:  map[string]*link{}, peers: o.Peers, requests: map[uint64]*request{}, failed: make(chan struct{}),
@@ -99,7 +99,7 @@ func NewFront(o FrontOptions) (*Front, error) {
 		return nil, fmt.Errorf("the replica of this node: %w", err)
 	}
 	f.geometry = o.Own.disk.Head().Geometry
-	f.holder, err = mirror.NewHolder(clock.SinceBoot(), mirror.Options{
+	f.holder, err = mirror.NewPrimary(clock.SinceBoot(), mirror.Options{
 		Node: o.Node, Record: o.Record, Geometry: f.geometry, Marks: w.Marks, Zeros: zeros, Generation: w.Generation,
 		Settings: o.Settings, Budget: o.Budget, Until: o.Until, Wall: time.Now(),
 	})
@@ -114,7 +114,7 @@ func NewFront(o FrontOptions) (*Front, error) {
 }
 
 // Close ends all connections. Requests that are open fail.
-func (f *Front) Close() {
+func (f *Volume) Close() {
 	f.end()
 	f.timer.Stop()
 	f.cancel()
@@ -122,12 +122,12 @@ func (f *Front) Close() {
 	f.abandonIO()
 }
 
-func (f *Front) end() {
-	f.with(func(h *mirror.Holder, now time.Duration) { h.End(now, errors.New("the disk was released")) })
+func (f *Volume) end() {
+	f.with(func(h *mirror.Primary, now time.Duration) { h.End(now, errors.New("the disk was released")) })
 }
 
 // with has the holder do something, and does what it wants then.
-func (f *Front) with(do func(h *mirror.Holder, now time.Duration)) {
+func (f *Volume) with(do func(h *mirror.Primary, now time.Duration)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	do(f.holder, clock.SinceBoot())
@@ -136,7 +136,7 @@ func (f *Front) with(do func(h *mirror.Holder, now time.Duration)) {
 }
 
 // await returns when something is true of the holder, or why it has ended.
-func (f *Front) await(is func(*mirror.Holder) bool) error {
+func (f *Volume) await(is func(*mirror.Primary) bool) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for !is(f.holder) && f.holder.Ended() == nil {
@@ -145,7 +145,7 @@ func (f *Front) await(is func(*mirror.Holder) bool) error {
 	return f.holder.Ended()
 }
 
-func (f *Front) act() {
+func (f *Volume) act() {
 	out := f.holder.Effects()
 	for _, node := range out.Hangups {
 		if l := f.links[node]; l != nil {
@@ -155,7 +155,7 @@ func (f *Front) act() {
 	for i := range out.Sends {
 		f.send(out.Sends[i].Node, &out.Sends[i].Op)
 	}
-	for _, a := range out.Answers {
+	for _, a := range out.Responses {
 		if r := f.requests[a.Request]; r != nil {
 			if r.answer <- a.OK; r.data != nil {
 				f.writing.give(len(r.data))
@@ -164,7 +164,7 @@ func (f *Front) act() {
 		}
 	}
 	asked := ""
-	if r := f.holder.Asked(); r != nil {
+	if r := f.holder.Proposed(); r != nil {
 		asked = r.String()
 	}
 	if over := f.holder.Ended() != nil; asked != f.told || over != f.over {
@@ -183,7 +183,7 @@ func (f *Front) act() {
 }
 
 // logGood tells when other copies are good than before.
-func (f *Front) logGood() {
+func (f *Volume) logGood() {
 	r := f.holder.Record()
 	var good, lacking []string
 	for _, c := range r.Copies {
@@ -193,7 +193,7 @@ func (f *Front) logGood() {
 			lacking = append(lacking, c.Node)
 		}
 	}
-	if slices.Equal(good, f.good) || f.holder.Asked() != nil {
+	if slices.Equal(good, f.good) || f.holder.Proposed() != nil {
 		return
 	}
 	if f.good = good; lacking == nil {
@@ -204,7 +204,7 @@ func (f *Front) logGood() {
 }
 
 // open says that programs can use the disk.
-func (f *Front) open() {
+func (f *Volume) open() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.opened = true
@@ -213,7 +213,7 @@ func (f *Front) open() {
 
 // reach opens a way to each other copy, as soon as the voters know who has the disk. Those that have to
 // catch up wait until it is mounted: each write of the journal's replay would wait behind what they get.
-func (f *Front) reach() {
+func (f *Volume) reach() {
 	if !f.holder.Ready() {
 		return
 	}
@@ -236,7 +236,7 @@ func (f *Front) reach() {
 }
 
 // meet takes where other nodes serve their copies: there may be more than at the beginning.
-func (f *Front) meet(peers map[string]netip.AddrPort) {
+func (f *Volume) meet(peers map[string]netip.AddrPort) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.peers = peers
@@ -244,14 +244,14 @@ func (f *Front) meet(peers map[string]netip.AddrPort) {
 }
 
 // address is where a node serves its copies now.
-func (f *Front) address(node string) netip.AddrPort {
+func (f *Volume) address(node string) netip.AddrPort {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.peers[node]
 }
 
-func (f *Front) tick() {
-	f.with(func(h *mirror.Holder, now time.Duration) {
+func (f *Volume) tick() {
+	f.with(func(h *mirror.Primary, now time.Duration) {
 		f.wakes = 0
 		h.Tick(now)
 	})
@@ -261,7 +261,7 @@ func (f *Front) tick() {
 var zeroData [maxData]byte
 
 // send brings an op to a copy, with its data.
-func (f *Front) send(node string, op *mirror.Op) {
+func (f *Volume) send(node string, op *mirror.Op) {
 	p := parcel{op: *op, sent: func() {}}
 	switch {
 	case op.Kind == mirror.Write && op.Request == 0:
@@ -278,7 +278,7 @@ func (f *Front) send(node string, op *mirror.Op) {
 		f.sendOwn(p)
 	case l == nil:
 		p.sent()
-	case op.Kind == mirror.Fill:
+	case op.Kind == mirror.Resync:
 		over := l.current()
 		f.io.Go(func() { f.fill(l, over, p) })
 	default:
@@ -287,7 +287,7 @@ func (f *Front) send(node string, op *mirror.Op) {
 }
 
 // hello is with what the next connection to a copy begins.
-func (f *Front) hello(node string) mirror.Hello {
+func (f *Volume) hello(node string) mirror.Hello {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.number++
@@ -301,8 +301,8 @@ func (f *Front) hello(node string) mirror.Hello {
 }
 
 // connected: the copy with that identity has answered a hello, since which it may have been replaced.
-func (f *Front) connected(l *link, id string, w mirror.Welcome) {
-	f.with(func(h *mirror.Holder, now time.Duration) {
+func (f *Volume) connected(l *link, id string, w mirror.Welcome) {
+	f.with(func(h *mirror.Primary, now time.Duration) {
 		r := h.Record()
 		if c := r.Of(l.node); c == nil || c.ID != id {
 			l.hangUp()
@@ -312,64 +312,64 @@ func (f *Front) connected(l *link, id string, w mirror.Welcome) {
 	})
 }
 
-func (f *Front) disconnected(node string) {
-	f.with(func(h *mirror.Holder, now time.Duration) { h.Disconnected(now, node) })
+func (f *Volume) disconnected(node string) {
+	f.with(func(h *mirror.Primary, now time.Duration) { h.Disconnected(now, node) })
 }
 
-func (f *Front) superseded(epoch uint64) {
-	f.with(func(h *mirror.Holder, now time.Duration) { h.Superseded(now, epoch) })
+func (f *Volume) superseded(epoch uint64) {
+	f.with(func(h *mirror.Primary, now time.Duration) { h.Superseded(now, epoch) })
 }
 
-func (f *Front) answered(node string, a answer) {
-	f.with(func(h *mirror.Holder, now time.Duration) { h.Done(now, node, a.number, a.failed, a.sums...) })
+func (f *Volume) answered(node string, a answer) {
+	f.with(func(h *mirror.Primary, now time.Duration) { h.Done(now, node, a.number, a.failed, a.sums...) })
 }
 
 // record is what a majority of the voters has.
-func (f *Front) record() mirror.Record {
+func (f *Volume) record() mirror.Record {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.holder.Record()
 }
 
-func (f *Front) isOver() bool { return f.ended() != nil }
+func (f *Volume) isOver() bool { return f.ended() != nil }
 
 // ended is why programs get nothing but errors; nil: they do not.
-func (f *Front) ended() error {
+func (f *Volume) ended() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.holder.Ended()
 }
 
 // ready waits until the voters know who has the disk, or it has ended.
-func (f *Front) ready() error { return f.await((*mirror.Holder).Ready) }
+func (f *Volume) ready() error { return f.await((*mirror.Primary).Ready) }
 
 // formatted returns when the voters know that there is a file system. Until then the next holder would
 // make another one, over whatever programs have written.
-func (f *Front) formatted() error {
-	f.with(func(h *mirror.Holder, now time.Duration) { h.Edit(now, func(r *mirror.Record) { r.Make = "" }) })
-	return f.await(func(h *mirror.Holder) bool { return h.Record().Make == "" })
+func (f *Volume) formatted() error {
+	f.with(func(h *mirror.Primary, now time.Duration) { h.Edit(now, func(r *mirror.Record) { r.Make = "" }) })
+	return f.await(func(h *mirror.Primary) bool { return h.Record().Make == "" })
 }
 
-func (f *Front) epoch() uint64 { return f.first.Epoch }
+func (f *Volume) epoch() uint64 { return f.first.Epoch }
 
 // lease takes what is known of the lease, and what the voters have.
-func (f *Front) lease(l *Lease, data string) {
+func (f *Volume) lease(l *Lease, data string) {
 	if l.Epoch != f.first.Epoch {
 		return
 	}
-	f.with(func(h *mirror.Holder, now time.Duration) {
+	f.with(func(h *mirror.Primary, now time.Duration) {
 		h.Renew(l.Until)
-		if r := h.Asked(); r != nil && l.Recorded && r.String() == data {
+		if r := h.Proposed(); r != nil && l.Recorded && r.String() == data {
 			h.Recorded(now)
 		}
 	})
 }
 
 // change has the voters told what an operator wants of a copy. It may be said again and again.
-func (f *Front) change(c mirror.Change) {
-	f.with(func(h *mirror.Holder, now time.Duration) {
+func (f *Volume) change(c mirror.Change) {
+	f.with(func(h *mirror.Primary, now time.Duration) {
 		r := h.Record()
-		if c == (mirror.Change{}) || c.Made(&r) || h.Asked() != nil && c.Made(h.Asked()) {
+		if c == (mirror.Change{}) || c.Made(&r) || h.Proposed() != nil && c.Made(h.Proposed()) {
 			return
 		}
 		h.Edit(now, func(r *mirror.Record) {
@@ -380,23 +380,23 @@ func (f *Front) change(c mirror.Change) {
 	})
 }
 
-func (f *Front) configure(s mirror.Settings) {
-	f.with(func(h *mirror.Holder, _ time.Duration) { h.Configure(s) })
+func (f *Volume) configure(s mirror.Settings) {
+	f.with(func(h *mirror.Primary, _ time.Duration) { h.Configure(s) })
 }
 
-func (f *Front) verifyState() mirror.VerifyState {
+func (f *Volume) verifyState() mirror.VerifyState {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.holder.VerifyState(clock.SinceBoot())
 }
 
-func (f *Front) state() (asked string, copies []mirror.CopyState) {
+func (f *Volume) state() (asked string, copies []mirror.ReplicaState) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if r := f.holder.Asked(); r != nil {
+	if r := f.holder.Proposed(); r != nil {
 		asked = r.String()
 	}
-	copies = f.holder.Copies(clock.SinceBoot())
+	copies = f.holder.Replicas(clock.SinceBoot())
 	for i := range copies {
 		if c := &copies[i]; !c.Good && !c.Connected && f.links[c.Node] != nil {
 			// That a connection has ended says less than why the holder has ended it.
@@ -413,8 +413,8 @@ const leaveTime = 5 * time.Second
 
 // leave gives the disk back, when no program uses it any more. If that is not clean, the next holder has
 // to make the others equal.
-func (f *Front) leave() {
-	f.with(func(h *mirror.Holder, now time.Duration) { h.Leave(now) })
+func (f *Volume) leave() {
+	f.with(func(h *mirror.Primary, now time.Duration) { h.Leave(now) })
 	defer time.AfterFunc(leaveTime, f.end).Stop()
-	_ = f.await((*mirror.Holder).Left)
+	_ = f.await((*mirror.Primary).Left)
 }

@@ -21,9 +21,9 @@ func TestLateFill(t *testing.T) {
 	c.record.Copies = c.record.Copies[:1]
 	f := c.nodes["n1"].hold(1)
 	defer f.Close()
-	f.with(func(*mirror.Holder, time.Duration) { // the piece waits for this lock
+	f.with(func(*mirror.Primary, time.Duration) { // the piece waits for this lock
 		f.links["n2"] = l
-		f.send("n2", &mirror.Op{Kind: mirror.Fill, Length: mirror.BlockSize})
+		f.send("n2", &mirror.Op{Kind: mirror.Resync, Length: mirror.BlockSize})
 		l.mu.Lock()
 		l.raw, l.queue = next, nil
 		l.mu.Unlock()
@@ -39,15 +39,15 @@ func TestLateFill(t *testing.T) {
 func TestMarkAfterClear(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // of two goroutines the later one runs first
 	c := newCluster(t)
-	c.record.Copies = []mirror.Copy{*c.record.Of("n1"), {Node: "away"}} // so no mark ends by itself
+	c.record.Copies = []mirror.Replica{*c.record.Of("n1"), {Node: "away"}} // so no mark ends by itself
 	n := c.nodes["n1"]
 	f := n.hold(1)
-	err := wait([]*request{f.ask(disk.Aligned(mirror.BlockSize), func(h *mirror.Holder, now time.Duration, id uint64) {
+	err := wait([]*request{f.ask(disk.Aligned(mirror.BlockSize), func(h *mirror.Primary, now time.Duration, id uint64) {
 		f.send(n.name, &mirror.Op{Kind: mirror.Clear, Marks: mirror.All(f.geometry.Regions())})
 		h.Write(now, id, 0, mirror.BlockSize, false)
 	})})
 	f.Close()
-	if m := n.disk.Marks(); err != nil || !m.Has(0) {
+	if m := n.disk.Bitmap(); err != nil || !m.Has(0) {
 		t.Errorf("marks %b, %v", m, err)
 	}
 }
@@ -66,7 +66,7 @@ func TestReplacedWhileConnecting(t *testing.T) {
 	defer f.Close()
 	<-greeted
 	f.change(mirror.Change{Node: "n3", ID: "new"})
-	_ = f.await(func(h *mirror.Holder) bool { return h.Record().Copies[2].ID == "new" })
+	_ = f.await(func(h *mirror.Primary) bool { return h.Record().Copies[2].ID == "new" })
 	close(replaced)
 	c.eventually("it is refused", func() bool {
 		_, copies := f.state()
@@ -84,7 +84,7 @@ func TestOwnCopyForgot(t *testing.T) {
 	n := c.nodes["n1"]
 	n.hold(1).Close()
 	n.copy.forget()
-	f, err := NewFront(FrontOptions{Node: n.name, Own: n.copy, Log: n.log(), Epoch: 1, Record: c.known(), Changed: func() {}})
+	f, err := NewVolume(VolumeOptions{Node: n.name, Own: n.copy, Log: n.log(), Epoch: 1, Record: c.known(), Changed: func() {}})
 	if err == nil {
 		f.Close()
 		t.Error("it goes on under the same lease")
@@ -111,7 +111,7 @@ func TestCatchUpAfterMount(t *testing.T) {
 	c.record.Clean = false
 	f := c.nodes["n1"].take(1)
 	defer f.Close()
-	f.with(func(*mirror.Holder, time.Duration) {
+	f.with(func(*mirror.Primary, time.Duration) {
 		if len(f.links) > 0 {
 			t.Errorf("%d copies catch up already", len(f.links))
 		}

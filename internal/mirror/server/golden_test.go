@@ -12,7 +12,7 @@ import (
 	"srr/internal/transport/wiretest"
 )
 
-var goldenMarks = mirror.Marks{0x8000000000000001, 2}
+var goldenMarks = mirror.DirtyBitmap{0x8000000000000001, 2}
 
 // goldenGreetings are pointers to the JSON messages, with every field that was released.
 func goldenGreetings() map[string]any {
@@ -20,7 +20,7 @@ func goldenGreetings() map[string]any {
 	unfit.Unfit = "/dev/sdb is not empty"
 	return map[string]any{
 		"hello":            &greeting{Hello: mirror.Hello{Mirror: "m", ID: "c2", Epoch: 7, Number: 1 << 60}},
-		"question":         &greeting{Question: &Question{Service: "disk", Size: 1 << 40, Overwrite: true}},
+		"question":         &greeting{Question: &Request{Service: "disk", Size: 1 << 40, Overwrite: true}},
 		"reply welcome":    &reply{Marks: encodeMarks(goldenMarks), Forgot: true},
 		"reply error":      &reply{Error: "its copy is being opened"},
 		"reply superseded": &reply{Error: "superseded", Epoch: 8},
@@ -33,8 +33,8 @@ var goldenOps = map[string]mirror.Op{
 	"write":         {Kind: mirror.Write, Number: 1, Off: 1 << 33, Length: 4096},
 	"durable write": {Kind: mirror.Write, Number: 1 << 40, Off: 4096, Length: 1 << 20, Durable: true},
 	"flush":         {Kind: mirror.Flush, Number: 3},
-	"fill":          {Kind: mirror.Fill, Number: 4, Off: 8192, Length: 8192},
-	"equal":         {Kind: mirror.Equal, Number: 5},
+	"fill":          {Kind: mirror.Resync, Number: 4, Off: 8192, Length: 8192},
+	"equal":         {Kind: mirror.ResyncDone, Number: 5},
 	"clear":         {Kind: mirror.Clear, Number: 6},
 }
 

@@ -27,7 +27,7 @@ type Growth struct {
 }
 
 // follow grows the replica to the size in a hello. The caller holds c.mu, and no op runs.
-func (c *Copy) follow(size int64) error {
+func (c *Replica) follow(size int64) error {
 	has := c.disk.Head().Size
 	switch {
 	case size == 0 || size == has:
@@ -47,7 +47,7 @@ func (c *Copy) follow(size int64) error {
 }
 
 // room answers the question that comes before a growth.
-func (u *unit) room(*Question) (int64, error) {
+func (u *unit) room(*Request) (int64, error) {
 	u.mu.Lock()
 	device := u.want.Device
 	u.mu.Unlock()
@@ -55,7 +55,7 @@ func (u *unit) room(*Question) (int64, error) {
 }
 
 // stepGrowth takes a disk that is in use one step towards the size in the record. A failure is only reported.
-func (u *unit) stepGrowth(f *Front, w *Want) {
+func (u *unit) stepGrowth(f *Volume, w *DesiredMirror) {
 	r := f.record()
 	d, isDevice := u.outlet.(*device)
 	if isDevice && u.awaitResize(f, d.resize) {
@@ -77,7 +77,7 @@ func (u *unit) stepGrowth(f *Front, w *Want) {
 }
 
 // awaitResize reports whether a resize still runs, and notes its result once.
-func (u *unit) awaitResize(f *Front, r *resize) bool {
+func (u *unit) awaitResize(f *Volume, r *resize) bool {
 	if r == nil || !r.ended.IsZero() {
 		return false
 	}
@@ -113,9 +113,9 @@ func (u *unit) noteGrowth(err error) {
 }
 
 // resized clears Record.Resize, unless the disk has grown again.
-func (f *Front) resized() {
-	f.with(func(h *mirror.Holder, now time.Duration) {
-		if r := h.Asked(); r == nil || r.Resize {
+func (f *Volume) resized() {
+	f.with(func(h *mirror.Primary, now time.Duration) {
+		if r := h.Proposed(); r == nil || r.Resize {
 			h.Edit(now, func(r *mirror.Record) { r.Resize = r.Resize && r.Size > f.Size() })
 		}
 	})

@@ -153,7 +153,7 @@ func TestGrowWithoutReplica(t *testing.T) {
 	c.checkGrown(want)
 }
 
-func (c *cluster) writeNewRange(f *Front, want []byte) {
+func (c *cluster) writeNewRange(f *Volume, want []byte) {
 	c.t.Helper()
 	copy(want[size:], "new")
 	if err := f.WriteAt(want[size:][:mirror.BlockSize], size, true); err != nil {

@@ -196,7 +196,7 @@ func (p *process) inherit(path string) error {
 	if err := p.suspended.receive(old.conn); err != nil {
 		return fmt.Errorf("receive the clients of the previous mirror process: %w", err)
 	}
-	subprocess.EndPeer(old.conn, p.log)
+	subprocess.KillPeer(old.conn, p.log)
 	return nil
 }
 

@@ -18,7 +18,7 @@ import (
 // link is the way of a holder to the copy of another node. It is opened again and again.
 type link struct {
 	node  string
-	front *Front
+	front *Volume
 	end   context.CancelFunc
 	log   *slog.Logger
 	// extended is as in mirror.Welcome, of the last connection.
@@ -40,7 +40,7 @@ type parcel struct {
 	sent func()
 }
 
-func newLink(f *Front, node string) *link {
+func newLink(f *Volume, node string) *link {
 	return &link{node: node, front: f, log: f.log, more: make(chan struct{}, 1)}
 }
 

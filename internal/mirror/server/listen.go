@@ -28,14 +28,14 @@ const (
 type Listener struct {
 	*transport.Server
 	log    *slog.Logger
-	find   func(mirror, node string) (*Copy, error)
-	answer func(*Question) reply
+	find   func(mirror, node string) (*Replica, error)
+	answer func(*Request) reply
 }
 
 // NewListener serves the replicas that find grants to a node. Its error is shown on that node.
-func NewListener(id Identity, find func(mirror, node string) (*Copy, error), log *slog.Logger) *Listener {
+func NewListener(id Identity, find func(mirror, node string) (*Replica, error), log *slog.Logger) *Listener {
 	s := &Listener{Server: transport.NewServer("mirrors", id, log), log: log, find: find}
-	s.answer = func(*Question) reply { return reply{Error: "it answers no questions"} }
+	s.answer = func(*Request) reply { return reply{Error: "it answers no questions"} }
 	s.Handle(Protocol, transport.Node, s.serve)
 	return s
 }
@@ -79,7 +79,7 @@ func (s *Listener) serve(_ context.Context, conn *transport.Conn) error {
 }
 
 // obey carries out ops until the connection ends.
-func (s *Listener) obey(conn *transport.Conn, r *bufio.Reader, c *Copy, h mirror.Hello) error {
+func (s *Listener) obey(conn *transport.Conn, r *bufio.Reader, c *Replica, h mirror.Hello) error {
 	var running, answering sync.WaitGroup
 	var buffered quota
 	slots, answers := make(chan struct{}, maxRunning), make(chan answer, maxRunning)

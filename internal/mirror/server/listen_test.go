@@ -83,7 +83,7 @@ func TestOnlyNodesWithReplica(t *testing.T) {
 		return r.Error
 	}
 	n2, n4 := x.c.nodes["n2"].identity, x.c.pki.Store("n4", 4)
-	for i, w := range []Want{x.want, {Service: "disk", Device: x.path}} {
+	for i, w := range []DesiredMirror{x.want, {Service: "disk", Device: x.path}} {
 		x.unit.take(x.name, x.identity, &w)
 		hello := greeting{Hello: mirror.Hello{Mirror: "m", ID: "n1", Epoch: 6, Number: uint64(i + 1)}}
 		later := greeting{Hello: mirror.Hello{Mirror: "m", ID: "n1", Epoch: 99, Number: 1}}
@@ -111,7 +111,7 @@ func TestPortInUse(t *testing.T) {
 	}
 	defer other.Close()
 	p := &process{log: slog.New(slog.DiscardHandler)}
-	p.obey(&Order{Cluster: "shop", Node: "n1", PKI: t.TempDir(), Listen: at})
+	p.obey(&Desired{Cluster: "shop", Node: "n1", PKI: t.TempDir(), Listen: at})
 	defer p.unlisten()
 	srrd := NewClient(ClientOptions{Changed: func() {}})
 	heard := func() transport.Binding {
@@ -128,7 +128,7 @@ func TestPortInUse(t *testing.T) {
 // TestRevocationWithoutTheFile: srrd cannot write the CRL, as on a full disk, and sends it with its orders.
 func TestRevocationWithoutTheFile(t *testing.T) {
 	c, pki := &cluster{t: t}, identitytest.New(t, "shop")
-	order := Order{Cluster: "shop", Node: "n1", RouterID: 1, PKI: pki.Node("n1", 1), Listen: netip.MustParseAddrPort("127.0.0.1:0")}
+	order := Desired{Cluster: "shop", Node: "n1", RouterID: 1, PKI: pki.Node("n1", 1), Listen: netip.MustParseAddrPort("127.0.0.1:0")}
 	n2, _ := pki.Store("n2", 2).Certificates()
 	p := &process{log: slog.New(slog.DiscardHandler)}
 	p.obey(&order)
@@ -142,7 +142,7 @@ func TestRevocationWithoutTheFile(t *testing.T) {
 		t.Fatal("n2 is refused from the start")
 	}
 	srrd := NewClient(ClientOptions{})
-	srrd.SetLists(identity.EncodeLists(identity.StoredLists(elsewhere)))
+	srrd.SetCRLs(identity.EncodeCRLs(identity.StoredCRLs(elsewhere)))
 	srrd.Set(order)
 	p.obey(&srrd.order)
 	c.eventually("n2 is refused", refused)

@@ -20,19 +20,19 @@ import (
 // Socket is the name of the process's socket in srrd's run directory.
 const Socket = "mirror.sock"
 
-// Order is what srrd wants.
-type Order struct {
+// Desired is what srrd wants.
+type Desired struct {
 	Cluster, Node string
 	RouterID      routerid.ID
 	PKI           string         // directory of this node's certificates
 	Listen        netip.AddrPort // where other nodes write to the copies of this one
-	Mirrors       []Want
+	Mirrors       []DesiredMirror
 	Lists         []byte // CRLs in PEM, while srrd cannot write them to PKI
 	ResyncRate    int64  // bytes a second that all resyncs together may send; 0: no limit
 }
 
-// Want is what srrd wants of one mirror, and what the voters say of it.
-type Want struct {
+// DesiredMirror is what srrd wants of one mirror, and what the voters say of it.
+type DesiredMirror struct {
 	Service  string
 	Device   string
 	State    string                    // directory for what this node has to remember apart from the device
@@ -63,8 +63,8 @@ type Lease struct {
 	Recorded bool
 }
 
-// News is how everything is.
-type News struct {
+// Status is how everything is.
+type Status struct {
 	Software  string // version and build of the process
 	HandsOver bool   // it obeys Want.Suspend, and passes its clients to a successor
 	States    []State
@@ -82,7 +82,7 @@ type State struct {
 	Asked   string // what the voters are to have; empty: what they have
 	Problem string // what is wrong with the copy of this node
 	Device  string // on which the process has that copy open; empty: it has not
-	Copies  []mirror.CopyState
+	Copies  []mirror.ReplicaState
 	Verify  mirror.VerifyState // only with Copies
 	Growth  Growth             // only while Serving
 

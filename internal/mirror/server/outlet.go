@@ -29,7 +29,7 @@ type outlet interface {
 	suspend(context.Context) (suspension, error)
 }
 
-func newOutlet(w *Want, f *Front, s *suspensions, log *slog.Logger) outlet {
+func newOutlet(w *DesiredMirror, f *Volume, s *suspensions, log *slog.Logger) outlet {
 	if w.Socket != "" {
 		return &socket{path: w.Socket, name: w.Service, front: f, suspended: s, log: log}
 	}
@@ -39,7 +39,7 @@ func newOutlet(w *Want, f *Front, s *suspensions, log *slog.Logger) outlet {
 // socket is for programs that speak NBD themselves, such as qemu.
 type socket struct {
 	path, name string
-	front      *Front
+	front      *Volume
 	log        *slog.Logger
 	suspended  *suspensions
 

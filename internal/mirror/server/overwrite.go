@@ -14,7 +14,7 @@ import (
 // mayOverwrite uses up the --overwrite with which a replica was added. The voters keep that permission
 // until a primary reaches the replica, and by then a reboot may have given the device's name to another
 // disk. So this node notes, before it destroys anything, that it has used it.
-func mayOverwrite(w *Want, r *mirror.Record, own *mirror.Copy) (bool, error) {
+func mayOverwrite(w *DesiredMirror, r *mirror.Record, own *mirror.Replica) (bool, error) {
 	room, err := disk.Examine(w.Device, true)
 	if err == nil {
 		err = disk.Fit(w.Device, room, r.Size)

@@ -21,7 +21,7 @@ const closeTime = time.Second
 var errReplaced = errors.New("a block was salvaged meanwhile")
 
 // readOwn reads at most maxData bytes.
-func (f *Front) readOwn(p []byte, off int64) error {
+func (f *Volume) readOwn(p []byte, off int64) error {
 	f.reading.take(len(p))
 	defer f.reading.give(len(p))
 	for {
@@ -31,7 +31,7 @@ func (f *Front) readOwn(p []byte, off int64) error {
 	}
 }
 
-func (f *Front) readOnce(p []byte, off int64) error {
+func (f *Volume) readOnce(p []byte, off int64) error {
 	data, result := buffers.take(len(p)), make(chan error, 1)
 	f.mu.Lock()
 	for f.salvaging > 0 && !f.over {
@@ -63,13 +63,13 @@ func (f *Front) readOnce(p []byte, off int64) error {
 		case <-slow.C:
 			err := fmt.Errorf("a read from %s has not returned for %v", f.own.disk.Path(), hangTime)
 			f.log.Error("the device hangs", "err", err)
-			f.with(func(h *mirror.Holder, now time.Duration) { h.ReadFailed(now, err) })
+			f.with(func(h *mirror.Primary, now time.Duration) { h.ReadFailed(now, err) })
 		}
 	}
 }
 
 // noteRead returns the result of a read as the program gets it.
-func (f *Front) noteRead(off, length int64, salvages uint64, err error) error {
+func (f *Volume) noteRead(off, length int64, salvages uint64, err error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.holder.Ended() != nil { // somebody else may have written there meanwhile
@@ -85,7 +85,7 @@ func (f *Front) noteRead(off, length int64, salvages uint64, err error) error {
 }
 
 // abandonIO waits a moment for the requests to the device. While some hang, the replica cannot be used.
-func (f *Front) abandonIO() {
+func (f *Volume) abandonIO() {
 	returned := make(chan struct{})
 	f.own.stalled.Add(1)
 	go func() {
@@ -100,7 +100,7 @@ func (f *Front) abandonIO() {
 }
 
 // sendOwn lets no op overtake a Clear, which would take the mark of a later write away.
-func (f *Front) sendOwn(p parcel) {
+func (f *Volume) sendOwn(p parcel) {
 	before := f.cleared
 	switch p.op.Kind {
 	case mirror.Clear:
@@ -120,7 +120,7 @@ func (f *Front) sendOwn(p parcel) {
 	})
 }
 
-func (f *Front) doOwn(p parcel) {
+func (f *Volume) doOwn(p parcel) {
 	a := answer{number: p.op.Number}
 	if p.op.Kind == mirror.Repair {
 		a.failed = f.repair(&p.op)
@@ -135,18 +135,18 @@ func (f *Front) doOwn(p parcel) {
 
 // fill reads what another copy is to get from this node's. Nobody writes there while the connection
 // lasts; over a later one the piece could undo a write.
-func (f *Front) fill(l *link, over net.Conn, p parcel) {
+func (f *Volume) fill(l *link, over net.Conn, p parcel) {
 	p.data = buffers.take(int(p.op.Length))
 	data := p.data
 	p.sent = func() { buffers.give(data) }
 	_, err := f.own.disk.ReadAt(data, p.op.Off)
 	_, sent := findZeros(data)
-	f.with(func(h *mirror.Holder, now time.Duration) {
+	f.with(func(h *mirror.Primary, now time.Duration) {
 		if over == l.current() {
 			if !l.extended.Load() {
 				sent = len(data)
 			}
-			h.FillRead(now, l.node, p.op.Number, int64(sent), err)
+			h.ResyncRead(now, l.node, p.op.Number, int64(sent), err)
 		}
 	})
 	if err != nil {

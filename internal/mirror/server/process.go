@@ -35,7 +35,7 @@ type process struct {
 	identity *identity.Store
 	listener *Listener
 	unlisten context.CancelFunc
-	order    Order
+	order    Desired
 	orderer  *channel      // who has sent it
 	news     chan struct{} // capacity 1: there is some
 	alone    time.Time     // since when no srrd is connected
@@ -60,7 +60,7 @@ func Run(dir, software string, log *slog.Logger) error {
 		return err
 	}
 	if old, err := dial(path); err == nil {
-		subprocess.EndPeer(old.conn, log)
+		subprocess.KillPeer(old.conn, log)
 		old.conn.Close()
 	}
 	l, err := subprocess.Listen(path)
@@ -114,7 +114,7 @@ func (p *process) serve(c *channel) {
 		}
 	}()
 	for {
-		var o Order
+		var o Desired
 		if c.in.Decode(&o) != nil {
 			return // srrd has ended
 		}
@@ -155,8 +155,8 @@ func (p *process) changed() {
 }
 
 // report says how everything is. The caller holds mu.
-func (p *process) report() *News {
-	n := &News{Software: p.software, HandsOver: true}
+func (p *process) report() *Status {
+	n := &Status{Software: p.software, HandsOver: true}
 	if p.listener != nil {
 		n.Binding = p.listener.Binding()
 	}
@@ -201,7 +201,7 @@ func (p *process) idle() bool {
 }
 
 // obey takes what srrd wants now.
-func (p *process) obey(o *Order) {
+func (p *process) obey(o *Desired) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if o.Listen != p.order.Listen || o.PKI != p.order.PKI || o.Cluster != p.order.Cluster || o.Node != p.order.Node || o.RouterID != p.order.RouterID {
@@ -237,12 +237,12 @@ func (p *process) obey(o *Order) {
 }
 
 func enforce(s *identity.Store, text []byte) {
-	lists, _ := identity.ParseLists(text) // srrd has encoded them
+	lists, _ := identity.ParseCRLs(text) // srrd has encoded them
 	s.Enforce(lists)
 }
 
 // open serves the copies of this node at an address.
-func (p *process) open(o *Order) {
+func (p *process) open(o *Desired) {
 	if p.unlisten != nil {
 		p.unlisten()
 	}
@@ -266,7 +266,7 @@ func (p *process) newListener(id Identity) *Listener {
 }
 
 // copyOf finds the copy of a mirror on this node, for another node.
-func (p *process) copyOf(mirror, node string) (*Copy, error) {
+func (p *process) copyOf(mirror, node string) (*Replica, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, u := range p.units {

@@ -15,7 +15,7 @@ func TestHungUnitIsRemoved(t *testing.T) {
 		hung := &unit{ended: make(chan struct{}), closed: make(chan struct{})}
 		defer close(hung.closed)
 		p := &process{units: map[string]*unit{"disk": hung}}
-		go p.obey(&Order{})
+		go p.obey(&Desired{})
 		synctest.Wait()
 		if len(p.units) != 0 {
 			t.Error("the order waits for it")
@@ -44,12 +44,12 @@ func TestBothKilled(t *testing.T) {
 	}
 	defer conn.Close()
 	(&process{clients: map[*channel]bool{newChannel(conn): true}}).tell()
-	var first News
+	var first Status
 	if err := srrd.in.Decode(&first); err != nil {
 		t.Fatal(err)
 	}
 	c := NewClient(ClientOptions{Changed: func() {}})
-	c.Set(Order{Mirrors: []Want{{Service: "disk"}}})
+	c.Set(Desired{Mirrors: []DesiredMirror{{Service: "disk"}}})
 	if c.hear(&first); c.State("disk").Used != 5 || !c.order.of("disk").Serve {
 		t.Errorf("it hears %+v, and does not go on", first)
 	}

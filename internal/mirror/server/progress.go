@@ -8,9 +8,9 @@ import (
 	"srr/internal/mirror"
 )
 
-// PrimaryQuestion is for the mirror process of the primary. It leaves Question.Service empty, so that an older
+// PrimaryRequest is for the mirror process of the primary. It leaves Question.Service empty, so that an older
 // version replies with an error and does not examine a device.
-type PrimaryQuestion struct {
+type PrimaryRequest struct {
 	Service string
 	// Verify, Keep and StopVerify are as in mirror.Change. Only a node with a replica may set them.
 	Verify     int64  `json:",omitempty"`
@@ -20,7 +20,7 @@ type PrimaryQuestion struct {
 
 // Progress is what only the primary knows of resyncs and verification.
 type Progress struct {
-	Copies []mirror.CopyState
+	Copies []mirror.ReplicaState
 	Verify mirror.VerifyState
 }
 
@@ -28,8 +28,8 @@ type Progress struct {
 const recordTime = 8 * time.Second
 
 // answerAsPrimary makes the change that a node asks for, and reports the progress after it.
-func (p *process) answerAsPrimary(q *PrimaryQuestion, from string) reply {
-	var f *Front
+func (p *process) answerAsPrimary(q *PrimaryRequest, from string) reply {
+	var f *Volume
 	p.mu.Lock()
 	if u := p.units[q.Service]; u != nil {
 		u.mu.Lock()
@@ -46,11 +46,11 @@ func (p *process) answerAsPrimary(q *PrimaryQuestion, from string) reply {
 		}
 	}
 	_, copies := f.state()
-	return reply{Answer: Answer{Progress: &Progress{copies, f.verifyState()}}}
+	return reply{Response: Response{Progress: &Progress{copies, f.verifyState()}}}
 }
 
 // changeFor makes a change that a node has asked for, and returns when the voters have it.
-func (f *Front) changeFor(node string, c mirror.Change) error {
+func (f *Volume) changeFor(node string, c mirror.Change) error {
 	r := f.record()
 	if r.Of(node) == nil {
 		return fmt.Errorf("%s has no replica: give the command on %s", node, f.node)
@@ -60,9 +60,9 @@ func (f *Front) changeFor(node string, c mirror.Change) error {
 	}
 	f.change(c)
 	late := false
-	defer time.AfterFunc(recordTime, func() { f.with(func(*mirror.Holder, time.Duration) { late = true }) }).Stop()
+	defer time.AfterFunc(recordTime, func() { f.with(func(*mirror.Primary, time.Duration) { late = true }) }).Stop()
 	made := false
-	err := f.await(func(h *mirror.Holder) bool {
+	err := f.await(func(h *mirror.Primary) bool {
 		r := h.Record()
 		made = c.Made(&r)
 		return made || late

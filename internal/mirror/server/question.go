@@ -11,9 +11,9 @@ import (
 	"srr/internal/transport"
 )
 
-// Question asks a node whether it could make a new copy on its device. It changes nothing there. With
+// Request asks a node whether it could make a new copy on its device. It changes nothing there. With
 // OfPrimary it is about the running disk instead.
-type Question struct {
+type Request struct {
 	Service   string
 	Size      int64 // of the mirror
 	Overwrite bool  // what is on the device may be lost
@@ -21,32 +21,32 @@ type Question struct {
 	Inspect   bool  // only the Inspection is wanted
 	Grow      bool  // only the Room of the device is wanted, which may hold the replica
 
-	OfPrimary *PrimaryQuestion `json:",omitempty"`
+	OfPrimary *PrimaryRequest `json:",omitempty"`
 
 	from string // the node that asks, as its certificate says
 }
 
-// Answer is what the mirror process has found on its device.
-type Answer struct {
+// Response is what the mirror process has found on its device.
+type Response struct {
 	Unfit string `json:"unfit,omitempty"` // why the device cannot be used; empty: it can
 	Room  int64  `json:"room,omitempty"`  // bytes of data that fit on it; older versions leave it 0
 	// Format is the latest on-disk format that the process supports; older versions leave it 0.
 	Format int `json:"format,omitempty"`
 
 	Inspection *Inspection `json:"inspection,omitempty"` // older versions leave it nil
-	Progress   *Progress   `json:"progress,omitempty"`   // to a PrimaryQuestion
+	Progress   *Progress   `json:"progress,omitempty"`   // to a PrimaryRequest
 }
 
 // questionTime is how long a node may take to be reached, and to look at its device.
 const questionTime = 10 * time.Second
 
-// Ask sends the question to the mirror process of a node, which may be the local one.
-func (q Question) Ask(ctx context.Context, id Identity, node string, at netip.AddrPort) (Answer, error) {
+// Send sends the question to the mirror process of a node, which may be the local one.
+func (q Request) Send(ctx context.Context, id Identity, node string, at netip.AddrPort) (Response, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, questionTime, fmt.Errorf("no answer within %v", questionTime))
 	defer cancel()
 	conn, err := transport.Dial(ctx, at, transport.NodeTLS(id, node), Protocol)
 	if err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
 	defer conn.Close()
 	var r reply
@@ -55,20 +55,20 @@ func (q Question) Ask(ctx context.Context, id Identity, node string, at netip.Ad
 	}
 	switch {
 	case err != nil && ctx.Err() != nil:
-		return Answer{}, context.Cause(ctx)
+		return Response{}, context.Cause(ctx)
 	case r.Error != "":
-		return Answer{}, errors.New(r.Error)
+		return Response{}, errors.New(r.Error)
 	}
-	return r.Answer, err
+	return r.Response, err
 }
 
 // answer looks at the device of a mirror on this node.
-func (p *process) answer(q *Question) reply {
+func (p *process) answer(q *Request) reply {
 	if q.OfPrimary != nil {
 		return p.answerAsPrimary(q.OfPrimary, q.from)
 	}
 	if q.Inspect {
-		return reply{Answer: Answer{Inspection: p.inspect(q.Service)}}
+		return reply{Response: Response{Inspection: p.inspect(q.Service)}}
 	}
 	p.mu.Lock()
 	u := p.units[q.Service]
@@ -82,13 +82,13 @@ func (p *process) answer(q *Question) reply {
 	}
 	room, err := examine(q)
 	if err != nil {
-		return reply{Answer: Answer{Unfit: err.Error()}}
+		return reply{Response: Response{Unfit: err.Error()}}
 	}
-	return reply{Answer: Answer{Room: room}}
+	return reply{Response: Response{Room: room}}
 }
 
 // examine returns the room on the device, or says why openCopy would not make a new copy.
-func (u *unit) examine(q *Question) (int64, error) {
+func (u *unit) examine(q *Request) (int64, error) {
 	u.opening.Lock()
 	defer u.opening.Unlock()
 	u.mu.Lock()

@@ -16,7 +16,7 @@ func TestQuestion(t *testing.T) {
 	p := &process{log: slog.New(slog.DiscardHandler), units: map[string]*unit{"open": x.unit}}
 	dir, data := t.TempDir(), make([]byte, size+1<<20)
 	for _, name := range []string{"blank", "used", "missing"} {
-		p.units[name] = &unit{want: Want{Device: filepath.Join(dir, name), Use: Use{Mount: dir}}}
+		p.units[name] = &unit{want: DesiredMirror{Device: filepath.Join(dir, name), Use: Use{Mount: dir}}}
 	}
 	for i, name := range []string{"blank", "used"} {
 		data[1080] = byte(i)
@@ -29,10 +29,10 @@ func TestQuestion(t *testing.T) {
 		t.Fatal(err)
 	}
 	go func() { _ = p.newListener(x.identity).Serve(t.Context(), l) }()
-	ask := func(q Question) (Answer, error) {
-		return q.Ask(t.Context(), x.c.nodes["n2"].identity, "n1", l.Addr().(*net.TCPAddr).AddrPort())
+	ask := func(q Request) (Response, error) {
+		return q.Send(t.Context(), x.c.nodes["n2"].identity, "n1", l.Addr().(*net.TCPAddr).AddrPort())
 	}
-	for q, want := range map[Question]string{
+	for q, want := range map[Request]string{
 		{Service: "blank", Primary: true}:                   "is not empty",
 		{Service: "blank", Size: size}:                      "",
 		{Service: "blank", Size: size + 1, Overwrite: true}: "take a larger device",
@@ -46,11 +46,11 @@ func TestQuestion(t *testing.T) {
 			t.Errorf("%+v: %+v, want %q: %v", q, got, want, err)
 		}
 	}
-	own := Question{Service: "blank"}
-	if got, err := own.Ask(t.Context(), x.identity, "n1", l.Addr().(*net.TCPAddr).AddrPort()); err != nil || got.Room != size {
+	own := Request{Service: "blank"}
+	if got, err := own.Send(t.Context(), x.identity, "n1", l.Addr().(*net.TCPAddr).AddrPort()); err != nil || got.Room != size {
 		t.Errorf("a node asks its own process: %+v, %v", got, err)
 	}
-	if _, err := ask(Question{Service: "other"}); err == nil {
+	if _, err := ask(Request{Service: "other"}); err == nil {
 		t.Error("a node that has not looked at a device calls it good")
 	}
 }

@@ -25,7 +25,7 @@ type fetch struct {
 const fetchTime = 2 * time.Second
 
 // repair rewrites a range of this node's replica from another one. Nobody else writes there meanwhile.
-func (f *Front) repair(op *mirror.Op) error {
+func (f *Volume) repair(op *mirror.Op) error {
 	data := buffers.take(int(op.Length))
 	defer buffers.give(data)
 	why := errors.New("no other replica has its current data")
@@ -34,7 +34,7 @@ func (f *Front) repair(op *mirror.Op) error {
 			why = fmt.Errorf("fetch it from %s: %w", node, err)
 			continue
 		}
-		if _, why = f.own.do(f.first, &mirror.Op{Kind: mirror.Fill, Off: op.Off, Length: op.Length, Durable: true}, data); why == nil {
+		if _, why = f.own.do(f.first, &mirror.Op{Kind: mirror.Resync, Off: op.Off, Length: op.Length, Durable: true}, data); why == nil {
 			what := "an unreadable range"
 			if op.Mismatch {
 				what = "a range that differed from the other replicas"
@@ -59,7 +59,7 @@ func (f *Front) repair(op *mirror.Op) error {
 }
 
 // salvage rewrites an unreadable block from a replica that the failover has outdated, and reports whether it has.
-func (f *Front) salvage(block []byte, off int64) bool {
+func (f *Volume) salvage(block []byte, off int64) bool {
 	for _, node := range f.donors(off) {
 		if f.fetch(node, block, off, true) != nil {
 			continue
@@ -67,9 +67,9 @@ func (f *Front) salvage(block []byte, off int64) bool {
 		if !f.beginSalvage(off) {
 			return false
 		}
-		_, err := f.own.do(f.first, &mirror.Op{Kind: mirror.Fill, Off: off, Length: mirror.BlockSize, Durable: true}, block)
+		_, err := f.own.do(f.first, &mirror.Op{Kind: mirror.Resync, Off: off, Length: mirror.BlockSize, Durable: true}, block)
 		// A write that fails may have taken effect all the same.
-		f.with(func(h *mirror.Holder, now time.Duration) {
+		f.with(func(h *mirror.Primary, now time.Duration) {
 			f.salvaging--
 			h.Salvaged(now, node, off)
 		})
@@ -84,7 +84,7 @@ func (f *Front) salvage(block []byte, off int64) bool {
 
 // beginSalvage fails if a read of the block has succeeded meanwhile, as it may on a marginal sector.
 // Otherwise no program gets the block's present version any more.
-func (f *Front) beginSalvage(off int64) bool {
+func (f *Volume) beginSalvage(off int64) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.holder.Donors(off) == nil {
@@ -95,14 +95,14 @@ func (f *Front) beginSalvage(off int64) bool {
 	return true
 }
 
-func (f *Front) donors(off int64) []string {
+func (f *Volume) donors(off int64) []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.holder.Donors(off)
 }
 
 // fetch reads from the replica of another node.
-func (f *Front) fetch(node string, p []byte, off int64, donor bool) error {
+func (f *Volume) fetch(node string, p []byte, off int64, donor bool) error {
 	r := f.record()
 	c := r.Of(node)
 	if c == nil {
@@ -145,7 +145,7 @@ func (s *Listener) fetch(node string, q *fetch) reply {
 }
 
 // read returns data only if the replica is still what the primary takes it for.
-func (c *Copy) read(q *fetch) ([]byte, error) {
+func (c *Replica) read(q *fetch) ([]byte, error) {
 	if q.Length <= 0 || q.Length > maxData || q.Off < 0 || q.Off > c.disk.Head().Size-q.Length || (q.Off|q.Length)%mirror.BlockSize != 0 {
 		return nil, fmt.Errorf("a read of %d bytes at %d", q.Length, q.Off)
 	}

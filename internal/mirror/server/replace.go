@@ -65,7 +65,7 @@ func (c *Client) outdated(why error) {
 // handOver is srrd's part of what handover.go describes.
 func (c *Client) handOver(ctx, connected context.Context) error {
 	// A process with a thread that hangs keeps all its devices, so its successor could serve none.
-	if service := c.awaitAll(connected, settleTime, func(_ *Want, s *State) bool { return !s.Hangs }); service != "" {
+	if service := c.awaitAll(connected, settleTime, func(_ *DesiredMirror, s *State) bool { return !s.Hangs }); service != "" {
 		return notYet{fmt.Errorf("the device of %s hangs", service)}
 	}
 	if service := c.awaitAll(connected, settleTime, settled); service != "" {
@@ -73,19 +73,19 @@ func (c *Client) handOver(ctx, connected context.Context) error {
 	}
 	c.suspendAll(true)
 	defer c.suspendAll(false)
-	if service := c.awaitAll(connected, suspendTime, func(_ *Want, s *State) bool { return s.Suspended }); service != "" {
+	if service := c.awaitAll(connected, suspendTime, func(_ *DesiredMirror, s *State) bool { return s.Suspended }); service != "" {
 		return fmt.Errorf("the requests to %s do not complete; it is tried again every minute", service)
 	}
 	return c.o.Resident.Start(ctx)
 }
 
 // settled reports whether a disk is unused, or can end cleanly at once.
-func settled(w *Want, s *State) bool {
+func settled(w *DesiredMirror, s *State) bool {
 	return !s.Busy && (s.Used == 0 || s.Serving == w.Lease.Epoch && s.Serving != 0 && w.Serve && w.Lease.Recorded)
 }
 
 func (c *Client) suspendAll(on bool) {
-	c.edit(func(o *Order) {
+	c.edit(func(o *Desired) {
 		for i := range o.Mirrors {
 			o.Mirrors[i].Suspend = on
 		}
@@ -93,7 +93,7 @@ func (c *Client) suspendAll(on bool) {
 }
 
 // awaitAll waits until something is true of all mirrors, and otherwise returns one of which it is not.
-func (c *Client) awaitAll(ctx context.Context, limit time.Duration, is func(*Want, *State) bool) (service string) {
+func (c *Client) awaitAll(ctx context.Context, limit time.Duration, is func(*DesiredMirror, *State) bool) (service string) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for {
@@ -123,7 +123,7 @@ func (c *Client) awaitAll(ctx context.Context, limit time.Duration, is func(*Wan
 // kernel needs no handover: it repeats its requests to the successor. Each socket is reserved until then,
 // so that no client comes in between. The one that was busy last is asked first, which spares the others.
 func (c *Client) replaceUnused(ctx context.Context, busy *string) error {
-	var sockets []Want
+	var sockets []DesiredMirror
 	c.mu.Lock()
 	for _, w := range c.order.Mirrors {
 		if w.Socket == "" || c.states[w.Service].Serving == 0 {

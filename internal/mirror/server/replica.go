@@ -18,7 +18,7 @@ var errUnheard = errors.New("the voters have not told of the mirror yet")
 
 // openCopy opens the replica of this node, and says why no service can start from it. One that is stale
 // stays open, for its resync.
-func (u *unit) openCopy(w *Want) error {
+func (u *unit) openCopy(w *DesiredMirror) error {
 	if c := u.copy; c != nil && c.stalled.Load() > 0 {
 		return errHangs(c.disk.Path())
 	}
@@ -44,7 +44,7 @@ func (u *unit) openCopy(w *Want) error {
 }
 
 // openDevice opens the copy of this node, or makes it, if the voters say that it is a new one.
-func (u *unit) openDevice(w *Want) error {
+func (u *unit) openDevice(w *DesiredMirror) error {
 	defer u.stalled.watch()()
 	u.opening.Lock()
 	defer u.opening.Unlock()
@@ -71,7 +71,7 @@ func (u *unit) openDevice(w *Want) error {
 		return fmt.Errorf("the mirror has no replica on %s yet: srrctl mirror add %s %s", node, w.Service, node)
 	}
 	d, err := disk.Open(w.Device)
-	if own.New && (errors.Is(err, disk.ErrNoCopy) || err == nil && d.Head().ID != own.ID) {
+	if own.New && (errors.Is(err, disk.ErrNoReplica) || err == nil && d.Head().ID != own.ID) {
 		if err == nil {
 			d.Close()
 		}
@@ -96,7 +96,7 @@ func (u *unit) openDevice(w *Want) error {
 	if d.Exposes() {
 		u.log.Warn("the thin pool of the replica does not zero new chunks, so zeros can turn into old data after a resync; run lvchange --zero y on the pool", "device", w.Device)
 	}
-	c := NewCopy(d, bootID(), u.superseded)
+	c := NewReplica(d, bootID(), u.superseded)
 	if u.gone { // It may have lost its power, and with that what was not flushed.
 		c.forget()
 		u.gone = false
@@ -119,7 +119,7 @@ func (u *unit) closeCopy() {
 }
 
 // create makes a copy where there is none.
-func create(w *Want, r *mirror.Record, own *mirror.Copy) error {
+func create(w *DesiredMirror, r *mirror.Record, own *mirror.Replica) error {
 	g, err := disk.Plan(r.Size)
 	if err != nil {
 		return err

@@ -16,17 +16,17 @@ type request struct {
 }
 
 // Size implements nbd.Disk.
-func (f *Front) Size() int64 { return f.geometry.Size }
+func (f *Volume) Size() int64 { return f.geometry.Size }
 
 // errEnded is for programs, which see EIO.
 var errEnded = errors.New("this node is no longer the primary")
 
 // WriteAt implements nbd.Disk.
-func (f *Front) WriteAt(p []byte, off int64, durable bool) error {
+func (f *Volume) WriteAt(p []byte, off int64, durable bool) error {
 	var waiting []*request
 	for len(p) > 0 {
 		part := p[:min(len(p), maxData)]
-		waiting = append(waiting, f.ask(part, func(h *mirror.Holder, now time.Duration, id uint64) {
+		waiting = append(waiting, f.ask(part, func(h *mirror.Primary, now time.Duration, id uint64) {
 			h.Write(now, id, off, int64(len(part)), durable)
 		}))
 		p, off = p[len(part):], off+int64(len(part))
@@ -36,7 +36,7 @@ func (f *Front) WriteAt(p []byte, off int64, durable bool) error {
 
 // Trim implements nbd.Zeroer. It does nothing where a replica would have to write the zeros: mkfs and fstrim
 // would take hours, and fill a thin volume.
-func (f *Front) Trim(off, length int64, durable bool) error {
+func (f *Volume) Trim(off, length int64, durable bool) error {
 	f.mu.Lock()
 	frees, over := f.own.disk.Frees(), f.over
 	for _, l := range f.links {
@@ -50,21 +50,21 @@ func (f *Front) Trim(off, length int64, durable bool) error {
 }
 
 // Zero implements nbd.Zeroer.
-func (f *Front) Zero(off, length int64, allocate, durable bool) error {
-	return wait([]*request{f.ask(nil, func(h *mirror.Holder, now time.Duration, id uint64) { h.Zero(now, id, off, length, allocate, durable) })})
+func (f *Volume) Zero(off, length int64, allocate, durable bool) error {
+	return wait([]*request{f.ask(nil, func(h *mirror.Primary, now time.Duration, id uint64) { h.Zero(now, id, off, length, allocate, durable) })})
 }
 
 // Flush implements nbd.Disk.
-func (f *Front) Flush() error {
-	return wait([]*request{f.ask(nil, func(h *mirror.Holder, now time.Duration, id uint64) { h.Flush(now, id) })})
+func (f *Volume) Flush() error {
+	return wait([]*request{f.ask(nil, func(h *mirror.Primary, now time.Duration, id uint64) { h.Flush(now, id) })})
 }
 
-func (f *Front) ask(data []byte, begin func(h *mirror.Holder, now time.Duration, id uint64)) *request {
+func (f *Volume) ask(data []byte, begin func(h *mirror.Primary, now time.Duration, id uint64)) *request {
 	r := &request{data: data, answer: make(chan bool, 1)}
 	if data != nil {
 		f.writing.take(len(data))
 	}
-	f.with(func(h *mirror.Holder, now time.Duration) {
+	f.with(func(h *mirror.Primary, now time.Duration) {
 		f.last++
 		f.requests[f.last] = r
 		begin(h, now, f.last)
@@ -84,7 +84,7 @@ func wait(requests []*request) (err error) {
 }
 
 // ReadAt implements nbd.Disk. What the replica of this node cannot read is repaired from another one.
-func (f *Front) ReadAt(p []byte, off int64) (int, error) {
+func (f *Volume) ReadAt(p []byte, off int64) (int, error) {
 	for done := 0; done < len(p); done += maxData {
 		part, at := p[done:min(len(p), done+maxData)], off+int64(done)
 		err := f.readOwn(part, at)
@@ -100,12 +100,12 @@ func (f *Front) ReadAt(p []byte, off int64) (int, error) {
 
 // reread repairs a range and reads it again. If that fails, the service fails over, and the range stays
 // marked, so that the next resync of this replica rewrites it.
-func (f *Front) reread(p []byte, off int64) error {
+func (f *Volume) reread(p []byte, off int64) error {
 	length := int64(len(p))
-	_ = wait([]*request{f.ask(nil, func(h *mirror.Holder, now time.Duration, id uint64) { h.Repair(now, id, off, length) })})
+	_ = wait([]*request{f.ask(nil, func(h *mirror.Primary, now time.Duration, id uint64) { h.Repair(now, id, off, length) })})
 	err := f.readOwn(p, off) // which tells whether that has helped
 	if err != nil && !errors.Is(err, errEnded) {
-		f.with(func(h *mirror.Holder, now time.Duration) {
+		f.with(func(h *mirror.Primary, now time.Duration) {
 			if h.Ended() == nil {
 				f.io.Go(func() { _ = f.own.disk.Mark(off, length) }) // the device may be dead
 			}

@@ -10,7 +10,7 @@ const drainTime = 5 * time.Second
 
 // suspend ends the front cleanly, and leaves the clients waiting for the next one under the same lease.
 // After an error they are served on, and the next step tries again.
-func (u *unit) suspend(f *Front) {
+func (u *unit) suspend(f *Volume) {
 	ctx, cancel := context.WithTimeout(context.Background(), drainTime)
 	defer cancel()
 	s, err := u.outlet.suspend(ctx)
@@ -38,7 +38,7 @@ func (u *unit) noteSuspended() {
 // releaseLeftover serves what the previous process has left just long enough to release it in order, so
 // that a stop loses nothing even if that process was killed in it. After an error the caller waits;
 // srrd uses force when the stop times out.
-func (u *unit) releaseLeftover(w Want) error {
+func (u *unit) releaseLeftover(w DesiredMirror) error {
 	if w.Serve || w.Force || u.left == 0 || u.left != w.Lease.Epoch {
 		return nil
 	}

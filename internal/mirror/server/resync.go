@@ -11,17 +11,17 @@ import (
 // outlet to that front and its stop removes it, so that failing starts do not make the resync start over.
 
 // resyncs reports whether the order asks for a front under that epoch, also without an outlet.
-func (u *unit) resyncs(w *Want, epoch uint64) bool {
+func (u *unit) resyncs(w *DesiredMirror, epoch uint64) bool {
 	return epoch != 0 && w.Resync == epoch && w.Lease.Epoch == epoch && !w.Suspend && w.Device == u.copy.disk.Path()
 }
 
 // beginResync starts a resync if one is ordered. After a failure the next one needs a new lease.
-func (u *unit) beginResync(w *Want) {
+func (u *unit) beginResync(w *DesiredMirror) {
 	if !u.resyncs(w, w.Resync) || !w.Lease.Recorded || w.Resync == u.failedResync || u.left != 0 {
 		return
 	}
 	r, err := mirror.Parse(w.Data)
-	var f *Front
+	var f *Volume
 	if err == nil {
 		f, err = u.newFront(w, &r)
 	}
@@ -36,7 +36,7 @@ func (u *unit) beginResync(w *Want) {
 }
 
 // stepResync is step while the front has no outlet.
-func (u *unit) stepResync(f *Front, w *Want, tried uint64) {
+func (u *unit) stepResync(f *Volume, w *DesiredMirror, tried uint64) {
 	switch {
 	case u.endResync(f, w):
 		u.awake() // a start may be waiting
@@ -53,7 +53,7 @@ func (u *unit) stepResync(f *Front, w *Want, tried uint64) {
 
 // keepsResyncing reports whether a front stays after its outlet was closed in order. What programs have
 // written is flushed then, as after any stop.
-func (u *unit) keepsResyncing(f *Front) bool {
+func (u *unit) keepsResyncing(f *Volume) bool {
 	u.mu.Lock()
 	w := u.want
 	u.mu.Unlock()
@@ -62,7 +62,7 @@ func (u *unit) keepsResyncing(f *Front) bool {
 
 // endResync ends a resync that has failed or is not ordered any more, and reports whether it has. As long
 // as the lease is held the end is clean, so that the next primary outdates no replica.
-func (u *unit) endResync(f *Front, w *Want) bool {
+func (u *unit) endResync(f *Volume, w *DesiredMirror) bool {
 	switch err := f.ended(); {
 	case err != nil:
 		u.failResync(f.epoch(), err)
@@ -82,8 +82,8 @@ func (u *unit) endResync(f *Front, w *Want) bool {
 }
 
 // isReady is ready without waiting.
-func (f *Front) isReady() (is bool) {
-	f.with(func(h *mirror.Holder, _ time.Duration) { is = h.Ready() })
+func (f *Volume) isReady() (is bool) {
+	f.with(func(h *mirror.Primary, _ time.Duration) { is = h.Ready() })
 	return is
 }
 
@@ -94,5 +94,5 @@ func (u *unit) failResync(epoch uint64, err error) {
 
 // Resync orders a resync under the lease with that epoch; 0 ends it.
 func (c *Client) Resync(service string, epoch uint64) {
-	c.want(service, func(w *Want) { w.Resync = epoch })
+	c.want(service, func(w *DesiredMirror) { w.Resync = epoch })
 }

@@ -76,16 +76,16 @@ func TestReadDuringSalvage(t *testing.T) {
 
 // TestNoSalvage: an error is better than a block that goes back in time.
 func TestNoSalvage(t *testing.T) {
-	nothing := func(*cluster, *Front) {}
+	nothing := func(*cluster, *Volume) {}
 	for name, x := range map[string]struct {
-		before func(*mirror.Copy)
-		after  func(*cluster, *Front)
+		before func(*mirror.Replica)
+		after  func(*cluster, *Volume)
 	}{
-		"it was read":             {after: func(c *cluster, f *Front) { c.expect("the disk", f, lastBlock, 'B') }},
-		"it was written":          {after: func(c *cluster, f *Front) { c.check(f.WriteAt(blockOf('C'), lastBlock, false)) }},
-		"n3 was outdated earlier": {func(n3 *mirror.Copy) { n3.Good = false }, nothing},
-		"n3 was restored":         {func(n3 *mirror.Copy) { n3.Generation = 7 }, nothing},
-		"n3 has a newer primary": {after: func(c *cluster, _ *Front) {
+		"it was read":             {after: func(c *cluster, f *Volume) { c.expect("the disk", f, lastBlock, 'B') }},
+		"it was written":          {after: func(c *cluster, f *Volume) { c.check(f.WriteAt(blockOf('C'), lastBlock, false)) }},
+		"n3 was outdated earlier": {func(n3 *mirror.Replica) { n3.Good = false }, nothing},
+		"n3 was restored":         {func(n3 *mirror.Replica) { n3.Generation = 7 }, nothing},
+		"n3 has a newer primary": {after: func(c *cluster, _ *Volume) {
 			_, err := c.nodes["n3"].copy.open(mirror.Hello{Mirror: "m", ID: "n3", Epoch: 3, Number: 1}, func() {})
 			c.check(err)
 		}},

@@ -39,9 +39,9 @@ type node struct {
 	path     string
 	address  netip.AddrPort
 	disk     *disk.Disk
-	copy     *Copy
+	copy     *Replica
 	stop     func() // may be called again
-	front    *Front
+	front    *Volume
 }
 
 const size = 8 << 20
@@ -67,7 +67,7 @@ func newCluster(t testing.TB) *cluster {
 		if err := disk.Create(n.path, mirror.Head{Mirror: "m", ID: name, Geometry: g}, false); err != nil {
 			t.Fatal(err)
 		}
-		c.record.Copies = append(c.record.Copies, mirror.Copy{Node: name, ID: name, Good: true})
+		c.record.Copies = append(c.record.Copies, mirror.Replica{Node: name, ID: name, Good: true})
 		c.nodes[name] = n
 		n.start()
 		t.Cleanup(func() { n.stop() })
@@ -87,7 +87,7 @@ func (n *node) start() {
 		n.c.t.Fatal(err)
 	}
 	n.disk = d
-	n.copy = NewCopy(d, "boot", func(epoch uint64) {
+	n.copy = NewReplica(d, "boot", func(epoch uint64) {
 		if n.front != nil {
 			n.front.superseded(epoch)
 		}
@@ -97,7 +97,7 @@ func (n *node) start() {
 	copy := n.copy
 	go func() {
 		defer close(done)
-		if err := NewListener(n.identity, func(_, _ string) (*Copy, error) { return copy, nil }, n.log()).Serve(ctx, l); err != nil {
+		if err := NewListener(n.identity, func(_, _ string) (*Replica, error) { return copy, nil }, n.log()).Serve(ctx, l); err != nil {
 			n.c.t.Error(err)
 		}
 	}()
@@ -116,7 +116,7 @@ func (n *node) log() *slog.Logger {
 }
 
 // hold takes the disk, and lets programs use it.
-func (n *node) hold(epoch uint64) *Front {
+func (n *node) hold(epoch uint64) *Volume {
 	n.c.t.Helper()
 	f := n.take(epoch)
 	f.open()
@@ -124,13 +124,13 @@ func (n *node) hold(epoch uint64) *Front {
 }
 
 // take takes the disk, and has the voters write down what the holder wants.
-func (n *node) take(epoch uint64) *Front {
+func (n *node) take(epoch uint64) *Volume {
 	n.c.t.Helper()
 	peers, news := map[string]netip.AddrPort{}, make(chan struct{}, 1)
 	for name, o := range n.c.nodes {
 		peers[name] = o.address
 	}
-	f, err := NewFront(FrontOptions{
+	f, err := NewVolume(VolumeOptions{
 		Node: n.name, Own: n.copy, Peers: peers, Identity: n.identity, Log: n.log(), Epoch: epoch, Record: n.c.known(), Recorded: true,
 		Until: clock.SinceBoot() + time.Hour, Changed: func() {
 			select {
@@ -145,8 +145,8 @@ func (n *node) take(epoch uint64) *Front {
 	n.front = f
 	go func() {
 		for range news {
-			f.with(func(h *mirror.Holder, now time.Duration) {
-				if r := h.Asked(); r != nil && h.Ended() == nil { // or it could overwrite the record of a successor
+			f.with(func(h *mirror.Primary, now time.Duration) {
+				if r := h.Proposed(); r != nil && h.Ended() == nil { // or it could overwrite the record of a successor
 					n.c.mu.Lock()
 					n.c.record = *r
 					n.c.mu.Unlock()
@@ -157,7 +157,7 @@ func (n *node) take(epoch uint64) *Front {
 	}()
 	n.c.eventually("the disk can be used", func() bool {
 		ready := false
-		f.with(func(h *mirror.Holder, _ time.Duration) { ready = h.Ready() })
+		f.with(func(h *mirror.Primary, _ time.Duration) { ready = h.Ready() })
 		return ready
 	})
 	return f
@@ -210,7 +210,7 @@ func TestFollows(t *testing.T) {
 		c.scribble(f, want, random)
 		c.eventually("all copies are good again", func() bool { return c.good() == 3 })
 		if turn%2 == 0 { // else it ends as if its power had failed
-			f.with(func(h *mirror.Holder, now time.Duration) { h.Leave(now) })
+			f.with(func(h *mirror.Primary, now time.Duration) { h.Leave(now) })
 			c.eventually("the end is clean", func() bool { return c.known().Clean })
 		}
 		f.Close()
@@ -225,7 +225,7 @@ func TestFollows(t *testing.T) {
 }
 
 // scribble writes at random, several blocks at once, and notes what was acknowledged.
-func (c *cluster) scribble(f *Front, want []byte, random *rand.Rand) {
+func (c *cluster) scribble(f *Volume, want []byte, random *rand.Rand) {
 	c.t.Helper()
 	const parts = 8
 	var writing sync.WaitGroup

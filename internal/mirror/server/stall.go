@@ -32,10 +32,10 @@ func errHangs(device string) error {
 // openOwn is open for the primary itself, and also returns the regions that are known to be zeros. It gives up
 // on a hung device: otherwise the start could not be stopped, and this node would keep the lease from one
 // with a healthy replica.
-func (c *Copy) openOwn(h mirror.Hello) (w mirror.Welcome, zeros mirror.Marks, err error) {
+func (c *Replica) openOwn(h mirror.Hello) (w mirror.Welcome, zeros mirror.DirtyBitmap, err error) {
 	type result struct {
 		mirror.Welcome
-		zeros mirror.Marks
+		zeros mirror.DirtyBitmap
 		err   error
 	}
 	opened := make(chan result, 1)

@@ -9,7 +9,7 @@ import (
 )
 
 // openedCopy waits until the unit has opened its replica.
-func (x *served) openedCopy() (c *Copy) {
+func (x *served) openedCopy() (c *Replica) {
 	x.c.t.Helper()
 	x.want.Socket = filepath.Join(x.c.t.TempDir(), "disk.sock")
 	x.until("the replica is open", func(s *State) bool { c, _ = x.unit.copyOf("m", "n1"); return c != nil && s.Problem == "" })
@@ -19,13 +19,13 @@ func (x *served) openedCopy() (c *Copy) {
 // TestHungStandby: its node is no candidate and keeps its mirror process, until the device answers.
 func TestHungStandby(t *testing.T) {
 	t.Parallel()
-	for name, hang := range map[string]func(*unit, *Copy) (resume func()){
-		"in a write of the primary": func(_ *unit, c *Copy) func() {
+	for name, hang := range map[string]func(*unit, *Replica) (resume func()){
+		"in a write of the primary": func(_ *unit, c *Replica) func() {
 			c.mu.Lock()
 			go func() { _, _ = c.do(mirror.Hello{}, &mirror.Op{Kind: mirror.Flush}, nil) }()
 			return c.mu.Unlock
 		},
-		"while it is opened": func(u *unit, _ *Copy) func() {
+		"while it is opened": func(u *unit, _ *Replica) func() {
 			u.opening.Lock()
 			return u.opening.Unlock
 		},

@@ -29,7 +29,7 @@ func (c *Client) Process() ProcessState {
 
 // Run keeps the process running until ctx ends. It goes on then, for the next srrd.
 func (c *Client) Run(ctx context.Context) {
-	subprocess.Keep(ctx, "mirrors", c.o.Log, c.o.Trouble, c.life)
+	subprocess.Supervise(ctx, "mirrors", c.o.Log, c.o.Trouble, c.life)
 }
 
 // life is that of one process, as far as this srrd sees it, and of its successor after an upgrade.
@@ -61,7 +61,7 @@ func (c *Client) attend(ctx context.Context, ch *channel) (replaced bool, err er
 	heard := make(chan struct{}, 1)
 	running.Go(func() { c.killIfHung(connected, ch, heard) })
 	for first := true; ; first = false {
-		var n News
+		var n Status
 		if err := ch.in.Decode(&n); err != nil {
 			end(fmt.Errorf("the mirror process has ended: %w", err))
 			return false, context.Cause(connected)
@@ -139,7 +139,7 @@ func (c *Client) killIfHung(ctx context.Context, ch *channel, heard <-chan struc
 			c.mu.Lock()
 			c.process.Hung = time.Now()
 			c.mu.Unlock()
-			subprocess.EndPeer(ch.conn, c.o.Log)
+			subprocess.KillPeer(ch.conn, c.o.Log)
 			// A thread that is blocked on a device keeps all sockets of the killed process open.
 			_ = os.Remove(c.o.Path)
 			_ = os.Remove(filepath.Join(filepath.Dir(c.o.Path), handoverSocket))

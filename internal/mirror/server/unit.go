@@ -34,14 +34,14 @@ type unit struct {
 	mu        sync.Mutex // guards the following
 	node      string
 	identity  Identity
-	want      Want
+	want      DesiredMirror
 	mirror    string // its identity, as the voters said last
 	record    string // the last Want.Data that was not empty: a new srrd orders before it has heard the voters
 	problem   string // with the copy
-	copy      *Copy
+	copy      *Replica
 	unfit     bool // the copy is open, but its generation is too low or its device too small
 	growth    Growth
-	front     *Front
+	front     *Volume
 	outlet    outlet // nil with a front: it only resyncs
 	serving   uint64
 	busy      bool
@@ -68,7 +68,7 @@ func (u *unit) close() {
 }
 
 // take hears what srrd wants. What a holder waits for it gets at once.
-func (u *unit) take(node string, id Identity, w *Want) {
+func (u *unit) take(node string, id Identity, w *DesiredMirror) {
 	u.mu.Lock()
 	u.node, u.identity, u.want, u.record = node, id, *w, cmp.Or(w.Data, u.record)
 	u.suspended = u.suspended && w.Suspend
@@ -118,7 +118,7 @@ func (u *unit) idle() bool {
 
 // copyOf returns the copy for another node, or why it gets none; neither: this is another mirror. It does
 // not ask the disk, which may hang while all mirrors of the process wait.
-func (u *unit) copyOf(id, node string) (*Copy, error) {
+func (u *unit) copyOf(id, node string) (*Replica, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	r, _ := mirror.Parse(cmp.Or(u.want.Data, u.record)) // an unreadable record has no replicas
@@ -224,7 +224,7 @@ func (u *unit) step() {
 }
 
 // stepServing is step while programs use the disk, and are to go on.
-func (u *unit) stepServing(f *Front, w *Want) {
+func (u *unit) stepServing(f *Volume, w *DesiredMirror) {
 	if d, is := u.outlet.(*device); is {
 		d.tune(w.Settings)
 	}
@@ -232,7 +232,7 @@ func (u *unit) stepServing(f *Front, w *Want) {
 }
 
 // tidy removes the device of a process that was killed, unless it is still to be served under the same lease.
-func (u *unit) tidy(w *Want) error {
+func (u *unit) tidy(w *DesiredMirror) error {
 	keep := w.Lease.Epoch
 	switch {
 	case u.left == 0 || w.Serve && keep == 0: // nobody knows yet whether it does
@@ -291,18 +291,18 @@ func (u *unit) superseded(epoch uint64) {
 }
 
 // newFront makes this node the primary.
-func (u *unit) newFront(w *Want, r *mirror.Record) (*Front, error) {
+func (u *unit) newFront(w *DesiredMirror, r *mirror.Record) (*Volume, error) {
 	u.mu.Lock()
-	o := FrontOptions{
+	o := VolumeOptions{
 		Node: u.node, Own: u.copy, Peers: w.Peers, Identity: u.identity, Log: u.log, Epoch: w.Lease.Epoch, Record: *r,
 		Recorded: w.Lease.Recorded, Until: w.Lease.Until, Settings: w.Settings, Budget: &u.process.budget, Changed: u.process.changed,
 	}
 	u.mu.Unlock()
-	return NewFront(o)
+	return NewVolume(o)
 }
 
 // begin lets programs use the disk on this node.
-func (u *unit) begin(w *Want) error {
+func (u *unit) begin(w *DesiredMirror) error {
 	r, err := mirror.Parse(w.Data)
 	if err != nil {
 		return err
@@ -336,7 +336,7 @@ func (u *unit) begin(w *Want) error {
 }
 
 // leave takes the disk from programs, and gives it back unless a resync goes on.
-func (u *unit) leave(f *Front) {
+func (u *unit) leave(f *Volume) {
 	u.mu.Lock()
 	u.serving = 0
 	out, fault := u.outlet, u.why

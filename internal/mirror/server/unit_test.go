@@ -20,7 +20,7 @@ import (
 type served struct {
 	*node
 	unit *unit
-	want Want
+	want DesiredMirror
 }
 
 func newServed(t *testing.T) *served {
@@ -29,7 +29,7 @@ func newServed(t *testing.T) *served {
 	n.stop()
 	u := newUnit(&process{log: n.log(), news: make(chan struct{}, 1)}, "disk")
 	t.Cleanup(u.close)
-	return &served{n, u, Want{Service: "disk", Device: n.path, State: t.TempDir(), Data: c.record.String(), Lease: Lease{Epoch: 5, Until: clock.SinceBoot() + time.Hour, Recorded: true}}}
+	return &served{n, u, DesiredMirror{Service: "disk", Device: n.path, State: t.TempDir(), Data: c.record.String(), Lease: Lease{Epoch: 5, Until: clock.SinceBoot() + time.Hour, Recorded: true}}}
 }
 
 // until says what is wanted, and has the voters write down what is asked until a state is reached.
@@ -143,7 +143,7 @@ func TestLeftoverIsGivenUp(t *testing.T) {
 func TestHolderHearsWhy(t *testing.T) {
 	x := newServed(t)
 	x.c.record.Size = 2 * size
-	*x.c.record.Of("n1") = mirror.Copy{Node: "n1", ID: "new", New: true}
+	*x.c.record.Of("n1") = mirror.Replica{Node: "n1", ID: "new", New: true}
 	x.want.Data = x.c.record.String()
 	x.until("it is too small", func(s *State) bool { return strings.Contains(s.Problem, x.path) })
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -184,8 +184,8 @@ func TestLatePeer(t *testing.T) {
 // so that another node can take the disk.
 func TestCopyDoesNotOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := mirror.Record{Mirror: "m", Copies: []mirror.Copy{{Node: "n1", Good: true}}}
-		w := Want{Device: filepath.Join(t.TempDir(), "gone"), Data: r.String(), Lease: Lease{Epoch: 5}, Serve: true, Attempt: 1}
+		r := mirror.Record{Mirror: "m", Copies: []mirror.Replica{{Node: "n1", Good: true}}}
+		w := DesiredMirror{Device: filepath.Join(t.TempDir(), "gone"), Data: r.String(), Lease: Lease{Epoch: 5}, Serve: true, Attempt: 1}
 		u := &unit{process: &process{}, service: t.Name(), log: slog.New(slog.DiscardHandler), node: "n1", want: w, left: 5}
 		for _, over := range []bool{false, true} {
 			u.step()

@@ -109,9 +109,9 @@ func protect(dir string, log *slog.Logger) {
 	}
 }
 
-// Look says what this host lacks for a mirror, and changes nothing. It does not open the device, which
+// CheckHost says what this host lacks for a mirror, and changes nothing. It does not open the device, which
 // the process may have.
-func Look(ctx context.Context, device string, use Use) error {
+func CheckHost(ctx context.Context, device string, use Use) error {
 	var errs []error
 	if _, err := os.Stat(device); err != nil {
 		errs = append(errs, fmt.Errorf("this node cannot hold a replica of the disk: %w", err))

@@ -41,8 +41,8 @@ const (
 // that it does not have, and replies with an error.
 type greeting struct {
 	mirror.Hello
-	Question *Question `json:"question,omitempty"`
-	Fetch    *fetch    `json:"fetch,omitempty"`
+	Question *Request `json:"question,omitempty"`
+	Fetch    *fetch   `json:"fetch,omitempty"`
 }
 
 // reply is the answer to a greeting.
@@ -56,7 +56,7 @@ type reply struct {
 	Data       []byte  `json:"data,omitempty"`  // what was fetched
 	Error      string  `json:"error,omitempty"`
 	Epoch      uint64  `json:"epoch,omitempty"` // that of a newer holder, for which this one is refused
-	Answer             // to a question
+	Response           // to a question
 }
 
 func writeGreeting(w io.Writer, v any) error {
@@ -87,7 +87,7 @@ func readGreeting(r io.Reader, v any) error {
 	return json.Unmarshal(text, v)
 }
 
-func encodeMarks(m mirror.Marks) []byte {
+func encodeMarks(m mirror.DirtyBitmap) []byte {
 	b := make([]byte, 0, len(m)*8)
 	for _, w := range m {
 		b = binary.LittleEndian.AppendUint64(b, w)
@@ -95,8 +95,8 @@ func encodeMarks(m mirror.Marks) []byte {
 	return b
 }
 
-func decodeMarks(b []byte, regions int) (mirror.Marks, error) {
-	m := mirror.NewMarks(regions)
+func decodeMarks(b []byte, regions int) (mirror.DirtyBitmap, error) {
+	m := mirror.NewDirtyBitmap(regions)
 	if len(b) != len(m)*8 {
 		return nil, fmt.Errorf("marks of %d bytes for %d regions", len(b), regions)
 	}
@@ -146,7 +146,7 @@ func readHeader(r io.Reader, size int64) (op mirror.Op, length int, packed bool,
 	n, off := int64(binary.BigEndian.Uint32(b[4:])), binary.BigEndian.Uint64(b[16:])
 	op = mirror.Op{Kind: mirror.Kind(b[0]), Durable: b[1] == 1, Allocate: b[3]&opAllocate != 0, Number: binary.BigEndian.Uint64(b[8:])}
 	switch op.Kind {
-	case mirror.Write, mirror.Fill, mirror.Compare, mirror.Zero:
+	case mirror.Write, mirror.Resync, mirror.Compare, mirror.Zero:
 		limit := int64(maxData)
 		if op.Kind == mirror.Zero {
 			limit = mirror.MaxZero
@@ -158,7 +158,7 @@ func readHeader(r io.Reader, size int64) (op mirror.Op, length int, packed bool,
 			return op, 0, false, nil
 		}
 		return op, int(n), b[3]&opPacked != 0, nil
-	case mirror.Flush, mirror.Equal, mirror.Advance, mirror.Checkpoint, mirror.Clear:
+	case mirror.Flush, mirror.ResyncDone, mirror.Advance, mirror.Checkpoint, mirror.Clear:
 		if n > maxGreeting || n != 0 && op.Kind != mirror.Checkpoint && op.Kind != mirror.Clear {
 			return op, 0, false, fmt.Errorf("an op of kind %d with %d bytes of data", op.Kind, n)
 		}

@@ -17,14 +17,14 @@ var wireGeometry = mirror.Geometry{Size: 4 << 30, Region: 1 << 20}
 
 // randomOp returns an op of any kind that is sent, and its data.
 func randomOp(r *rand.Rand) (op mirror.Op, data []byte) {
-	kinds := []mirror.Kind{mirror.Write, mirror.Fill, mirror.Zero, mirror.Compare, mirror.Flush, mirror.Equal, mirror.Advance, mirror.Checkpoint, mirror.Clear}
+	kinds := []mirror.Kind{mirror.Write, mirror.Resync, mirror.Zero, mirror.Compare, mirror.Flush, mirror.ResyncDone, mirror.Advance, mirror.Checkpoint, mirror.Clear}
 	kind := r.IntN(len(kinds))
 	op = mirror.Op{Kind: kinds[kind], Number: r.Uint64()}
 	if kind < 4 {
 		op.Off, op.Length = r.Int64N(1<<19)*mirror.BlockSize, mirror.BlockSize<<r.IntN(9)
 	}
 	switch op.Kind {
-	case mirror.Write, mirror.Fill:
+	case mirror.Write, mirror.Resync:
 		op.Durable, data = r.IntN(2) == 0, make([]byte, op.Length)
 		for range r.IntN(8) {
 			data[r.IntN(len(data))] = byte(r.Uint32())
@@ -32,10 +32,10 @@ func randomOp(r *rand.Rand) (op mirror.Op, data []byte) {
 	case mirror.Zero:
 		op.Allocate, op.Length = r.IntN(2) == 0, op.Length<<r.IntN(11)
 	case mirror.Checkpoint, mirror.Clear:
-		op.Marks = mirror.NewMarks(wireGeometry.Regions())
+		op.Marks = mirror.NewDirtyBitmap(wireGeometry.Regions())
 		op.Marks.Set(r.IntN(wireGeometry.Regions()))
 		data = encodeMarks(op.Marks)
-	case mirror.Equal, mirror.Advance:
+	case mirror.ResyncDone, mirror.Advance:
 		op.Generation, op.Format = r.Uint64N(mirror.MaxGeneration), r.IntN(2)*mirror.LatestFormat
 	}
 	return op, data
@@ -84,7 +84,7 @@ func TestDamagedOps(t *testing.T) {
 			wire := slices.Clone(valid)
 			wire[random.IntN(min(len(wire), opLength+4))] = byte(random.Uint32()) >> random.IntN(8)
 			op, data, err := readOp(bytes.NewReader(wire), wireGeometry)
-			carries := op.Kind == mirror.Write || op.Kind == mirror.Fill
+			carries := op.Kind == mirror.Write || op.Kind == mirror.Resync
 			switch {
 			case err != nil:
 			case op.Off < 0, op.Length < 0, op.Off+op.Length > wireGeometry.Size, (op.Off|op.Length)%mirror.BlockSize != 0,

@@ -56,7 +56,7 @@ type View struct {
 	members   map[discovery.Key]Member
 	confirmed map[discovery.Key]discovery.Confirmation
 
-	timers  *timerheap.Agenda[check, time.Duration]
+	timers  *timerheap.Heap[check, time.Duration]
 	touched []*Unit
 	news    []News
 	taken   []News        // by the last call of News
@@ -160,7 +160,7 @@ const (
 // lookAt has a check done at t, if that is still to come.
 func (v *View) lookAt(c check, t time.Duration) {
 	if v.now < t && t < Never {
-		v.timers.Sooner(c, t)
+		v.timers.SetIfEarlier(c, t)
 	}
 }
 

@@ -31,8 +31,8 @@ type Unit struct {
 	Elsewhere []Elsewhere           // the unit's services in units of other names
 }
 
-// Judge makes a candidate of a node's facts.
-func Judge(u *Unit, f *Facts) Candidate {
+// Evaluate makes a candidate of a node's facts.
+func Evaluate(u *Unit, f *Facts) Candidate {
 	c := Candidate{Node: f.Node, SameConfig: true, Drained: f.Flags.Has(discovery.Drained), Bar: f.bar(u)}
 	for _, m := range f.Members {
 		c.Hold = max(c.Hold, holdOf(m))

@@ -71,7 +71,7 @@ func TestElsewhereIdle(t *testing.T) {
 		u := &Unit{Critical: []string{"web"}, Elsewhere: []Elsewhere{*c.e}}
 		known := *mine
 		known.Reachable, known.Known = true, true
-		if j := Judge(u, &known); (j.Bar == BarElsewhere) != c.bars {
+		if j := Evaluate(u, &known); (j.Bar == BarElsewhere) != c.bars {
 			t.Errorf("%s: %v", name, j.Bar)
 		}
 	}

@@ -130,11 +130,11 @@ func TestJudge(t *testing.T) {
 	}
 	for _, tt := range tests {
 		tt.f.Reachable, tt.f.Known = true, true
-		if c := Judge(&group, &tt.f); c.Bar != tt.want {
+		if c := Evaluate(&group, &tt.f); c.Bar != tt.want {
 			t.Errorf("%s: %s, want %s", tt.name, c.Bar, tt.want)
 		}
 	}
-	if c := Judge(&group, &Facts{Known: true, Members: ok}); c.Bar != BarUnreachable {
+	if c := Evaluate(&group, &Facts{Known: true, Members: ok}); c.Bar != BarUnreachable {
 		t.Errorf("unreachable: %s", c.Bar)
 	}
 }

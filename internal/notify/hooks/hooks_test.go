@@ -62,8 +62,8 @@ func TestOrder(t *testing.T) {
 	hook := func(first string) [][]string {
 		return [][]string{{"/missing"}, {"/bin/sh", "-c", first + `; echo "$1 $2 $SRR_SERVICE" >>"$0"; exit 1`, log, "{state}", "{preference}"}}
 	}
-	r.Tell(Notice{Service: "web", State: Backup, Preference: 90, Commands: hook(`until [ -e "$0.go" ]; do /bin/sleep 0.05; done; /bin/sleep 0.3`)})
-	r.Tell(Notice{Service: "web", State: Master, Preference: 110, Commands: hook(":")})
+	r.Notify(Notice{Service: "web", State: Backup, Preference: 90, Commands: hook(`until [ -e "$0.go" ]; do /bin/sleep 0.05; done; /bin/sleep 0.3`)})
+	r.Notify(Notice{Service: "web", State: Master, Preference: 110, Commands: hook(":")})
 	if _, err := os.Stat(log); err == nil {
 		t.Error("Tell has waited for a hook")
 	}
@@ -77,7 +77,7 @@ func TestOrder(t *testing.T) {
 	if text, _ := os.ReadFile(log); string(text) != "BACKUP 90 web\nMASTER 110 web\n" {
 		t.Errorf("the hooks wrote %q", text)
 	}
-	if same, next := r.Told("web"), (&Runner{Dir: dir, Boot: "2"}).Told("web"); same != Master || next != None {
+	if same, next := r.LastState("web"), (&Runner{Dir: dir, Boot: "2"}).LastState("web"); same != Master || next != None {
 		t.Errorf("remembered are %q in this boot, and %q in the next", same, next)
 	}
 }

@@ -59,8 +59,8 @@ func (r *Runner) init() {
 	r.once.Do(func() { r.closing, r.last = make(chan struct{}), map[string]*turn{} })
 }
 
-// Told returns the last state that was told of a service in this boot.
-func (r *Runner) Told(service string) State {
+// LastState returns the last state that was told of a service in this boot.
+func (r *Runner) LastState(service string) State {
 	text, _ := os.ReadFile(filepath.Join(r.Dir, service))
 	if boot, state, _ := strings.Cut(string(text), " "); boot == r.Boot {
 		return State(state)
@@ -68,8 +68,8 @@ func (r *Runner) Told(service string) State {
 	return None
 }
 
-// Tell returns at once. It and Close are for one goroutine.
-func (r *Runner) Tell(n Notice) {
+// Notify returns at once. It and Close are for one goroutine.
+func (r *Runner) Notify(n Notice) {
 	r.init()
 	before, t := r.last[n.Service], &turn{make(chan struct{}), make(chan struct{})}
 	r.last[n.Service] = t
@@ -142,7 +142,7 @@ func (r *Runner) startAll(n Notice) (ended chan struct{}) {
 }
 
 func (r *Runner) start(n Notice, command []string) (*exec.Cmd, error) {
-	if err := safepath.NewLook(safepath.Program, command[0]).Within(context.Background(), lookLimit); err != nil {
+	if err := safepath.NewChecker(safepath.Program, command[0]).Check(context.Background(), lookLimit); err != nil {
 		return nil, err
 	}
 	if r.Groups != nil {

@@ -26,7 +26,7 @@ func TestConformance(t *testing.T) {
 					RouterID: 1, VTY: vty.New(vty.Options{RunDir: dir}), Addresses: address.New(k, address.Options{Now: clock}),
 					LSDB: NewLSDB(1), Log: slog.New(slog.DiscardHandler), Operator: nobody{},
 				}, Config{})
-				a.Began()
+				a.OSPFdStarted()
 				return a
 			},
 			Owned:     func(a netip.Addr) bool { return k.routes[a] },

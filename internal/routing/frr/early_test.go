@@ -8,7 +8,7 @@ func TestOSPFdBeforeFirstSet(t *testing.T) {
 	x := newTested(t, "10.71.100.1")
 	x.begin()
 	x.Announcer = New(x.Options, Config{})
-	x.Began()
+	x.OSPFdStarted()
 	x.work()
 	for x.asking.busy {
 		x.work()
@@ -30,7 +30,7 @@ func TestOSPFdBeforeFirstSet(t *testing.T) {
 func TestNewAddressWithoutConnection(t *testing.T) {
 	x := newTested(t, "10.71.100.1")
 	x.begin()
-	x.Ended()
+	x.OSPFdStopped()
 	x.work()
 	x.set(prepared("10.71.100.1", "10.71.100.7")...)
 	if x.begin(); len(x.heard.taken) > 0 {

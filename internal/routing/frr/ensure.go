@@ -66,8 +66,8 @@ func (a *Announcer) Ready() (asking bool, fault error) {
 	return a.verdict.asking, a.verdict.fault
 }
 
-// Began is called when there is an ospfd, again or for the first time: it may know nothing of us.
-func (a *Announcer) Began() {
+// OSPFdStarted is called when there is an ospfd, again or for the first time: it may know nothing of us.
+func (a *Announcer) OSPFdStarted() {
 	if a == nil {
 		return
 	}
@@ -78,8 +78,8 @@ func (a *Announcer) Began() {
 	a.jobs.add(func() { a.asking.up = true; a.ensure() })
 }
 
-// Ended is called when there is none.
-func (a *Announcer) Ended() {
+// OSPFdStopped is called when there is none.
+func (a *Announcer) OSPFdStopped() {
 	if a != nil {
 		a.jobs.add(func() { a.asking.up, a.asking.done = false, false })
 	}

@@ -55,7 +55,7 @@ func TestRedistributionTakenAway(t *testing.T) {
 		t.Errorf("taken away from an ospfd that answered late: %v", x.heard.taken)
 	}
 
-	x.Ended() // the connection to ospfd was lost, and it is the same one
+	x.OSPFdStopped() // the connection to ospfd was lost, and it is the same one
 	x.work()
 	x.server.set("router ospf\n")
 	if x.begin(); len(x.heard.taken) != 3 {
@@ -107,7 +107,7 @@ func TestOneMetricTakenAway(t *testing.T) {
 	}
 	beat := func() {
 		x.set(want...)
-		x.See(&Others{})
+		x.SetRemote(&RemoteState{})
 		x.work()
 		x.work()
 	}

@@ -18,8 +18,8 @@ import (
 	"srr/internal/routing/subnet"
 )
 
-// Others is what the other nodes do, as far as this one knows.
-type Others struct {
+// RemoteState is what the other nodes do, as far as this one knows.
+type RemoteState struct {
 	Routes  map[netip.Addr][]HostRoute // see LSDB.HostRoutes
 	Up      map[routerid.ID]bool       // the routers in Routes to which there is a way
 	Serving []Serving
@@ -34,8 +34,8 @@ type Serving struct {
 	HandsOver bool // it serves until another node has taken over
 }
 
-// See tells what the others do, once a second. Nobody changes o afterwards, so the same again is no news.
-func (a *Announcer) See(o *Others) {
+// SetRemote tells what the others do, once a second. Nobody changes o afterwards, so the same again is no news.
+func (a *Announcer) SetRemote(o *RemoteState) {
 	if a == nil {
 		return
 	}
@@ -52,7 +52,7 @@ func (a *Announcer) See(o *Others) {
 // is in.
 type held struct {
 	busy   bool
-	agreed *Others            // with which the last look found nothing to doubt; nil: there was a Set since
+	agreed *RemoteState       // with which the last look found nothing to doubt; nil: there was a Set since
 	doubts map[hostRoute]bool // of the last look, where the database has something else: should it announce?
 	seen   map[hostRoute]bool // what other nodes announced since they run a service
 	anew   time.Duration      // when ospfd may be asked next to announce all of ours anew
@@ -141,7 +141,7 @@ func toAsk(self routerid.ID, doubts map[hostRoute]bool) (some []hostRoute) {
 
 // compare looks whether the database has what is announced, each second until it does. What differed in the look
 // before, too, ospfd is asked for: the database may have gaps.
-func (a *Announcer) compare(others *Others) {
+func (a *Announcer) compare(others *RemoteState) {
 	h := &a.held
 	if h.busy || h.agreed == others && a.asking.done {
 		return
@@ -181,7 +181,7 @@ func (a *Announcer) compare(others *Others) {
 }
 
 // confirmed tells what is wrong, and has ospfd mend what it can.
-func (a *Announcer) confirmed(wrong []wrongRoute, others *Others) {
+func (a *Announcer) confirmed(wrong []wrongRoute, others *RemoteState) {
 	wrong = slices.DeleteFunc(wrong, func(w wrongRoute) bool {
 		return w.router == a.RouterID && a.states[w.addr].Announced != w.should
 	})
@@ -205,7 +205,7 @@ func (a *Announcer) confirmed(wrong []wrongRoute, others *Others) {
 func (a *Announcer) redistributeAnew() {
 	ctx, cancel := context.WithTimeout(context.Background(), shortly)
 	defer cancel()
-	if err := a.redist.Anew(ctx); err != nil && !errors.Is(err, redistribution.ErrForeign) {
+	if err := a.redist.Recreate(ctx); err != nil && !errors.Is(err, redistribution.ErrForeign) {
 		a.Log.Warn("ospfd announces none of the addresses, and the redistribution cannot be reapplied", "err", err)
 		return
 	}
@@ -214,7 +214,7 @@ func (a *Announcer) redistributeAnew() {
 
 // disagreements are the addresses of which the database says something else than the kernel
 // of this node, or than the records of the others, with what those say.
-func (a *Announcer) disagreements(others *Others) map[hostRoute]bool {
+func (a *Announcer) disagreements(others *RemoteState) map[hostRoute]bool {
 	out := map[hostRoute]bool{}
 	for addr := range a.wants {
 		h, announced := hostRoute{a.RouterID, addr}, a.states[addr].Announced
@@ -278,7 +278,7 @@ func (a *Announcer) confirm(ctx context.Context, ask map[hostRoute]bool) (wrong 
 }
 
 // tellWrong tells of each node concerned.
-func (a *Announcer) tellWrong(wrong []wrongRoute, others *Others) {
+func (a *Announcer) tellWrong(wrong []wrongRoute, others *RemoteState) {
 	about := map[routerid.ID][]wrongRoute{}
 	for _, w := range wrong {
 		about[w.router] = append(about[w.router], w)
@@ -305,7 +305,7 @@ func (a *Announcer) othersText(wrong []wrongRoute, node string) string {
 	return fmt.Sprintf("the move of %s is delayed: no router has the route that %s announces, so this node keeps serving", addresses(wrong), node)
 }
 
-func (o *Others) nameOf(id routerid.ID) string {
+func (o *RemoteState) nameOf(id routerid.ID) string {
 	i := slices.IndexFunc(o.Serving, func(s Serving) bool { return s.Router == id })
 	if i < 0 {
 		return id.String()

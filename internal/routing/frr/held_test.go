@@ -25,7 +25,7 @@ func TestAnnouncedToNobody(t *testing.T) {
 	kernel := func(announced bool) { x.set(routing.Want{Addr: addr, Announce: announced}) }
 	look := func(want string) {
 		t.Helper()
-		x.see(Others{Routes: x.LSDB.HostRoutes()})
+		x.see(RemoteState{Routes: x.LSDB.HostRoutes()})
 		texts := x.heard.texts()
 		if (len(texts) > 0) != (want != "") || want != "" && !strings.Contains(texts[0], want) {
 			t.Errorf("want %q, got %q", want, texts)
@@ -76,7 +76,7 @@ func TestMoveThatWaitsIsTold(t *testing.T) {
 		x.held.seen = nil
 		x.set(routing.Want{Addr: addr, Announce: true, Successor: c.successor})
 		for range 2 {
-			x.see(Others{
+			x.see(RemoteState{
 				Routes:  map[netip.Addr][]HostRoute{addr: c.routes},
 				Serving: []Serving{{Router: 2, Node: "n2", Addr: addr, Announced: c.announced}},
 			})
@@ -92,16 +92,16 @@ func TestTheSameIsNotComparedAgain(t *testing.T) {
 	addr := netip.MustParseAddr("10.71.100.1")
 	x := newTested(t, "10.71.100.1")
 	x.asking.done = true
-	doubts := func(o *Others) int {
-		x.See(o)
+	doubts := func(o *RemoteState) int {
+		x.SetRemote(o)
 		x.work()
 		return len(x.held.doubts)
 	}
-	none := &Others{}
+	none := &RemoteState{}
 	if doubts(none) > 0 || x.held.agreed != none {
 		t.Fatalf("nothing is announced anywhere: %v", x.held.doubts)
 	}
-	if doubts(&Others{Routes: map[netip.Addr][]HostRoute{addr: {{Router: x.RouterID}}}}) != 1 {
+	if doubts(&RemoteState{Routes: map[netip.Addr][]HostRoute{addr: {{Router: x.RouterID}}}}) != 1 {
 		t.Error("a route that should not be there is not seen")
 	}
 	doubts(none)
@@ -112,9 +112,9 @@ func TestTheSameIsNotComparedAgain(t *testing.T) {
 }
 
 // see tells what the others do, and waits for what follows.
-func (x *tested) see(o Others) {
+func (x *tested) see(o RemoteState) {
 	x.set(slices.Collect(maps.Values(x.wants))...)
-	x.See(&o)
+	x.SetRemote(&o)
 	x.work()
 	for x.held.busy {
 		x.work()

@@ -262,7 +262,7 @@ func (x *tested) set(want ...routing.Want) map[netip.Addr]routing.State {
 // begin has ospfd told of everything.
 func (x *tested) begin() {
 	x.t.Helper()
-	x.Began()
+	x.OSPFdStarted()
 	x.work()
 	x.work()
 	if x.asking.busy {

@@ -40,7 +40,7 @@ func TestLabConformance(t *testing.T) {
 					RouterID: 0x0a000001, VTY: n.VTY, Addresses: openIn(t, n.NS, func() time.Duration { return clock.SinceBoot() + ahead }),
 					LSDB: NewLSDB(0x0a000001), Log: slog.New(slog.NewTextHandler(t.Output(), nil)), Operator: nobody{},
 				}, Config{})
-				a.Began()
+				a.OSPFdStarted()
 				return a
 			},
 			Owned: func(a netip.Addr) bool {

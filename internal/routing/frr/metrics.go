@@ -16,7 +16,7 @@ import (
 type metrics struct {
 	byAddr map[netip.Addr]*announcement
 	from   time.Duration // ospfd may lose what it is told before
-	seen   *Others       // in the last look; nil: there was a Set since
+	seen   *RemoteState  // in the last look; nil: there was a Set since
 }
 
 // announcement is how one of our addresses is announced.
@@ -51,7 +51,7 @@ func (m *metrics) look() {
 
 // adjustMetrics keeps the announcement of the newest claim below all others of
 // the same address, so that clients go to it while the others withdraw.
-func (a *Announcer) adjustMetrics(others *Others) {
+func (a *Announcer) adjustMetrics(others *RemoteState) {
 	now := clock.SinceBoot()
 	if now < a.metrics.from || a.metrics.seen == others && len(a.metrics.byAddr) == 0 {
 		return
@@ -91,7 +91,7 @@ func (a *Announcer) adjustMetrics(others *Others) {
 }
 
 // rivals are the metrics with which others announce an address.
-func (a *Announcer) rivals(others *Others, addr netip.Addr) (metrics []uint32) {
+func (a *Announcer) rivals(others *RemoteState, addr netip.Addr) (metrics []uint32) {
 	for _, r := range others.Routes[addr] {
 		if r.Router != a.RouterID && !r.Stub && others.Up[r.Router] {
 			metrics = append(metrics, r.Metric)
@@ -101,7 +101,7 @@ func (a *Announcer) rivals(others *Others, addr netip.Addr) (metrics []uint32) {
 }
 
 // handsOver reports whether another node is handing an address over.
-func (o *Others) handsOver(addr netip.Addr) bool {
+func (o *RemoteState) handsOver(addr netip.Addr) bool {
 	return slices.ContainsFunc(o.Serving, func(s Serving) bool { return s.HandsOver && s.Addr == addr })
 }
 

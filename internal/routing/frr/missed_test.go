@@ -42,7 +42,7 @@ func TestZebraHasMissed(t *testing.T) {
 			x.kernel.done = nil
 			looks := 0
 			for ; looks < 4*missedLooks && x.kernel.done == nil; looks++ {
-				x.see(Others{Routes: x.LSDB.HostRoutes()})
+				x.see(RemoteState{Routes: x.LSDB.HostRoutes()})
 			}
 			if looks < missedLooks {
 				t.Errorf("after %d looks zebra may only be behind", looks)
@@ -70,12 +70,12 @@ func TestZebraHides(t *testing.T) {
 		x.server.mu.Unlock()
 		x.set(want)
 		for range missedLooks {
-			x.see(Others{Routes: x.LSDB.HostRoutes()})
+			x.see(RemoteState{Routes: x.LSDB.HostRoutes()})
 		}
 		if s := x.Set([]routing.Want{want})[want.Addr]; s.Lost != hidden || (s.Unable != nil) != hidden {
 			t.Errorf("%s: %+v", routes, s)
 		}
-		x.Began()
+		x.OSPFdStarted()
 		if s := x.Set([]routing.Want{want})[want.Addr]; s.Lost {
 			t.Errorf("%s: with a new ospfd: %+v", routes, s)
 		}

@@ -62,7 +62,7 @@ func TestDarkElsewhere(t *testing.T) {
 	look := func(runs, announces bool, want string) {
 		t.Helper()
 		for range 2 {
-			o := Others{Routes: x.LSDB.HostRoutes(), Up: map[routerid.ID]bool{2: true}}
+			o := RemoteState{Routes: x.LSDB.HostRoutes(), Up: map[routerid.ID]bool{2: true}}
 			if runs {
 				o.Serving = []Serving{{Router: 2, Node: "n2", Addr: addr, Announced: announces}}
 			}
@@ -91,7 +91,7 @@ func TestManyDarkHideNoOthers(t *testing.T) {
 	x.RouterID, x.asking.done, x.ospfd = 4, true, ospfd{process: doctor.Process{RouterID: "0.0.0.4"}}
 	x.applyHold()
 	x.set(routing.Want{Addr: netip.MustParseAddr("10.71.100.4"), Announce: true})
-	o := Others{Serving: []Serving{{Router: 3, Node: "n3", Addr: netip.MustParseAddr("10.71.100.3"), Announced: true}}}
+	o := RemoteState{Serving: []Serving{{Router: 3, Node: "n3", Addr: netip.MustParseAddr("10.71.100.3"), Announced: true}}}
 	for i := range byte(2 * announcementsAsked) {
 		o.Serving = append(o.Serving, Serving{Router: 2, Node: "n2", Addr: netip.AddrFrom4([4]byte{10, 71, 101, i}), Announced: true})
 	}

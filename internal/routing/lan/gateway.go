@@ -196,8 +196,8 @@ func (a *Announcer) Carrier() bool {
 	return slices.ContainsFunc(all, func(i net.Interface) bool { return used[i.Index] && i.Flags&net.FlagRunning != 0 })
 }
 
-// Floats reports whether an address is that of a service. Safe for concurrent use.
-func (a *Announcer) Floats(addr netip.Addr) bool {
+// IsServiceAddr reports whether an address is that of a service. Safe for concurrent use.
+func (a *Announcer) IsServiceAddr(addr netip.Addr) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.host != nil && a.host.wanted[addr]

@@ -9,7 +9,7 @@ import (
 
 func onEth0(prefix string, mortal bool) subnet.Connected {
 	p := netip.MustParsePrefix(prefix)
-	return subnet.Connected{Interface: "eth0", Addr: p.Addr(), Subnet: p.Masked(), Mortal: mortal}
+	return subnet.Connected{Interface: "eth0", Addr: p.Addr(), Subnet: p.Masked(), HasLifetime: mortal}
 }
 
 // TestSender: the gateway is never asked from the address of a service. The order is the kernel's.

@@ -73,7 +73,7 @@ func (h *host) connect(all []subnet.Connected, want []routing.Want) {
 	}
 	h.serves = map[netip.Addr]bool{}
 	for _, c := range all {
-		if c.Mortal && (h.wanted[c.Addr] || c.Protocol == routing.KernelProtocol) {
+		if c.HasLifetime && (h.wanted[c.Addr] || c.Protocol == routing.KernelProtocol) {
 			h.serves[c.Addr] = true
 			continue
 		}

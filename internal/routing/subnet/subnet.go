@@ -12,12 +12,12 @@ import (
 
 // Connected is an address of an interface, with its subnet.
 type Connected struct {
-	Interface string
-	Addr      netip.Addr   // of this host; invalid where only the subnet is known
-	Subnet    netip.Prefix // that it is connected to
-	Mortal    bool         // it has a lifetime, as those have that srrd sets
-	Protocol  byte         // of who has set it (IFA_PROTO); 0: unknown
-	NoCarrier bool         // the interface has none
+	Interface   string
+	Addr        netip.Addr   // of this host; invalid where only the subnet is known
+	Subnet      netip.Prefix // that it is connected to
+	HasLifetime bool         // it has a lifetime, as those have that srrd sets
+	Protocol    byte         // of who has set it (IFA_PROTO); 0: unknown
+	NoCarrier   bool         // the interface has none
 }
 
 // Conflict is a service address that is of no use where it is.
@@ -62,7 +62,7 @@ func Find(service netip.Prefix, named string, host []Connected) (string, error) 
 	var found, near Connected
 	for _, c := range host {
 		switch {
-		case c.Addr == service.Addr() && !c.Mortal:
+		case c.Addr == service.Addr() && !c.HasLifetime:
 			return "", Conflict{service.Addr(), c}
 		case c.Addr == service.Addr(), c.Interface == "lo":
 		case c.Subnet == service.Masked() && (named == "" || named == c.Interface):
@@ -139,7 +139,7 @@ func parse(m syscall.NetlinkMessage, links map[uint32]net.Interface) (c Connecte
 	if !c.Addr.IsValid() { // IPv6 has IFA_LOCAL on such links only
 		c.Addr = end
 	}
-	c.Mortal = m.Data[2]&syscall.IFA_F_PERMANENT == 0
+	c.HasLifetime = m.Data[2]&syscall.IFA_F_PERMANENT == 0
 	c.Subnet, err = end.Prefix(int(m.Data[1]))
 	return c, err == nil && end.IsValid()
 }

@@ -53,7 +53,7 @@ func TestRead(t *testing.T) {
 func TestFind(t *testing.T) {
 	on := func(name, addr string, mortal bool) Connected {
 		p := netip.MustParsePrefix(addr)
-		return Connected{Interface: name, Addr: p.Addr(), Subnet: p.Masked(), Mortal: mortal, NoCarrier: strings.HasPrefix(name, "dead")}
+		return Connected{Interface: name, Addr: p.Addr(), Subnet: p.Masked(), HasLifetime: mortal, NoCarrier: strings.HasPrefix(name, "dead")}
 	}
 	host := []Connected{
 		on("lo", "127.0.0.1/8", false), on("eth0", "192.0.2.1/24", false), on("eth0", "192.0.2.80/24", true),

@@ -113,8 +113,8 @@ func (a *Authority) Revoke(author routerid.ID) {
 	a.revoked[author] = true
 }
 
-// Pardon undoes Revoke, like a new certificate.
-func (a *Authority) Pardon(author routerid.ID) {
+// Reinstate undoes Revoke, like a new certificate.
+func (a *Authority) Reinstate(author routerid.ID) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.version++
@@ -129,8 +129,8 @@ func (a *Authority) Change(seed byte) {
 	a.key = Key(seed)
 }
 
-// Asked is how often Certify was called.
-func (a *Authority) Asked() int {
+// Calls is how often Certify was called.
+func (a *Authority) Calls() int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.asked

@@ -18,7 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/cli"
-	"srr/internal/config"
+	"srr/internal/config/wizard"
 )
 
 // TestHintsAreCommands: whatever text of the product tells people to type srrctl or srrd, the
@@ -185,8 +185,8 @@ func TestNextCanBeTyped(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out strings.Builder
-	o := config.InitOptions{File: filepath.Join(dir, "srr.yaml"), Yes: true, RouterID: "10.0.0.1", VTY: dir, Service: config.FirstService{Name: "web", Address: "198.51.100.1"}}
-	if err := config.Init(t.Context(), o, config.InitEnv{In: strings.NewReader(""), Out: &out, Hostname: "n1"}); err != nil {
+	o := wizard.Options{File: filepath.Join(dir, "srr.yaml"), Yes: true, RouterID: "10.0.0.1", VTY: dir, Service: wizard.FirstService{Name: "web", Address: "198.51.100.1"}}
+	if err := wizard.Run(t.Context(), o, wizard.Env{In: strings.NewReader(""), Out: &out, Hostname: "n1"}); err != nil {
 		t.Fatal(err)
 	}
 	_, next, _ := strings.Cut(out.String(), "\nNext:\n")

@@ -6,15 +6,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/agent/kinds"
-	"srr/internal/config"
-	"srr/internal/daemon"
+	"srr/internal/config/wizard"
 	"srr/internal/identity"
 	"srr/internal/identity/enrol"
 	"srr/internal/routing/subnet"
 )
 
 func initialise(path *string) *cobra.Command {
-	var o config.InitOptions
+	var o wizard.Options
 	var frr *frrSetup
 	cmd := &cobra.Command{
 		Use:   "init",
@@ -42,14 +41,14 @@ refuses to create a CA if a peer of that cluster responds.`,
 			if err != nil && o.Peers == "" {
 				return err
 			}
-			env := config.InitEnv{In: cmd.InOrStdin(), Out: cmd.OutOrStdout(), Hostname: host, PKI: identity.DefaultDir, ClusterAt: enrol.ClusterAt}
+			env := wizard.Env{In: cmd.InOrStdin(), Out: cmd.OutOrStdout(), Hostname: host, PKI: identity.DefaultDir, ClusterAt: enrol.ClusterAt}
 			if env.Subnets, err = subnet.Read(); err != nil {
 				return err
 			}
-			if r := daemon.FindRouter(cmd.Context(), o.VTY, o.OSPFAPI); r != nil {
+			if r := wizard.FindRouter(cmd.Context(), o.VTY); r != nil {
 				env.Router = r
 			}
-			return config.Init(cmd.Context(), o, env)
+			return wizard.Run(cmd.Context(), o, env)
 		},
 	}
 	f := cmd.Flags()

@@ -20,7 +20,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/base/routerid"
-	"srr/internal/config"
+	"srr/internal/config/wizard"
 	"srr/internal/identity"
 )
 
@@ -45,7 +45,7 @@ func frrFlags(cmd *cobra.Command) *frrSetup {
 }
 
 // ifAsked sets up FRR if the flags say so. What can be refused beforehand is, with FRR as it was.
-func (s *frrSetup) ifAsked(ctx context.Context, o config.InitOptions, out io.Writer) (err error) {
+func (s *frrSetup) ifAsked(ctx context.Context, o wizard.Options, out io.Writer) (err error) {
 	switch {
 	case s.link == "" && s.area != "":
 		return errors.New("--ospf-area requires --ospf-interface")

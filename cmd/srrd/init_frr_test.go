@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"srr/internal/config"
+	"srr/internal/config/wizard"
 )
 
 // TestFRRDaemons: only an FRR that does nothing yet is restarted, and only what is needed is changed.
@@ -78,13 +78,13 @@ func TestFRRRefusals(t *testing.T) {
 	dir := t.TempDir()
 	for want, c := range map[string]struct {
 		link, area string
-		o          config.InitOptions
+		o          wizard.Options
 	}{
 		"requires --ospf-i":   {area: "1"},
 		"is not an OSPF area": {link: "lo", area: "0\nend"},
 		"no interface":        {link: "lo\nend"},
-		"exists already":      {link: "lo", o: config.InitOptions{File: dir}},
-		"cannot be combined":  {link: "lo", o: config.InitOptions{VTY: dir}},
+		"exists already":      {link: "lo", o: wizard.Options{File: dir}},
+		"cannot be combined":  {link: "lo", o: wizard.Options{VTY: dir}},
 	} {
 		s := &frrSetup{link: c.link, area: c.area, daemons: filepath.Join(dir, "none")}
 		if err := s.ifAsked(t.Context(), c.o, io.Discard); err == nil || !strings.Contains(err.Error(), want) {

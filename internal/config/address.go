@@ -33,8 +33,8 @@ func (a *ServiceAddress) decodeYAML(d *decoder, n ast.Node) {
 	if !d.scalar(n, &text) {
 		return
 	}
-	if *a, hint = parseServiceAddress(text); hint != "" {
-		d.fail(n, hint, "want an IP address, got %q", clip(text))
+	if *a, hint = ParseServiceAddress(text); hint != "" {
+		d.fail(n, hint, "want an IP address, got %q", Clip(text))
 		if p, err := netip.ParsePrefix(text); err == nil && p.IsSingleIP() {
 			d.l.singleIPs[d.position(n)] = ServiceAddress{Addr: p.Addr()}
 		}
@@ -56,8 +56,8 @@ const longestLabel = 15
 
 var labelSuffix = regexp.MustCompile(`^[A-Za-z0-9._:-]+$`)
 
-// parseServiceAddress returns a hint if it cannot.
-func parseServiceAddress(text string) (a ServiceAddress, hint string) {
+// ParseServiceAddress returns a hint if it cannot.
+func ParseServiceAddress(text string) (a ServiceAddress, hint string) {
 	text, label, hasName := strings.Cut(text, "@")
 	named, suffix, hasLabel := strings.Cut(label, ":")
 	if hasName && !interfaceName.MatchString(named) {
@@ -134,7 +134,7 @@ func (v *validator) addresses(name string, s *ServiceSection, owner map[addr]str
 	}
 	for i, a := range s.Addresses {
 		at := v.where(&s.Addresses[i], &s.Addresses)
-		if why, hint := addressRefusal(a, self, v.file.direct(), v.file.Routing.FRR.Protocol); why != "" {
+		if why, hint := AddressRefusal(a, self, v.file.direct(), v.file.Routing.FRR.Protocol); why != "" {
 			v.failAt(at, hint, "%s %s", a, why)
 		}
 		switch other, taken := owner[a.Addr]; {
@@ -154,8 +154,8 @@ func (v *validator) addressAt(name string, a addr) Position {
 	return v.where(&s.Addresses[slices.IndexFunc(s.Addresses, func(x ServiceAddress) bool { return x.Addr == a })], s)
 }
 
-// addressRefusal says what is wrong with an address, if anything is. Direct: ospfd is not the medium.
-func addressRefusal(a ServiceAddress, self routerid.ID, direct bool, protocol string) (why, hint string) {
+// AddressRefusal says what is wrong with an address, if anything is. Direct: ospfd is not the medium.
+func AddressRefusal(a ServiceAddress, self routerid.ID, direct bool, protocol string) (why, hint string) {
 	switch {
 	case a.Zone() != "":
 		return "has a zone: it must be valid in the whole network", ""

@@ -69,7 +69,7 @@ func (v *validator) agentValue(field any, k *kinds.Kind, s *ServiceSection) {
 				shown, hint = name+" …", "write parameters: {name: value} on a separate line"
 				v.concealed[Position{File: v.where(field).File, Line: v.where(field).Line}] = true
 			}
-			what = fmt.Sprintf("%q is %s", clip(shown), what)
+			what = fmt.Sprintf("%q is %s", Clip(shown), what)
 		}
 		v.failAt(v.where(field), hint, "%s", what)
 	}
@@ -82,21 +82,21 @@ func (v *validator) program(field *[]string, words []string) {
 	case len(words) == 0:
 		v.failAt(v.where(field), "write [/path/to/program, argument]", "the command is empty")
 	default:
-		if what, hint := programRefusal(words[0]); what != "" {
+		if what, hint := ProgramRefusal(words[0]); what != "" {
 			v.failAt(v.where(&words[0], field), hint, "%s", what)
 		}
 	}
 }
 
-// programRefusal returns what is wrong with the first word of a command and how to mend it; "" if nothing is.
-func programRefusal(word string) (what, hint string) {
+// ProgramRefusal returns what is wrong with the first word of a command and how to mend it; "" if nothing is.
+func ProgramRefusal(word string) (what, hint string) {
 	if filepath.IsAbs(word) && filepath.Clean(word) == word {
 		return "", ""
 	}
 	hint = "the command is run without a shell, and PATH is not searched"
 	list := strings.Fields(word)
 	if len(list) == 0 {
-		return fmt.Sprintf("%q is not an absolute path", clip(word)), hint
+		return fmt.Sprintf("%q is not an absolute path", Clip(word)), hint
 	}
 	if path, err := exec.LookPath(list[0]); err == nil && filepath.IsAbs(path) {
 		hint, list[0] = "write "+path, path
@@ -104,7 +104,7 @@ func programRefusal(word string) (what, hint string) {
 	if len(list) > 1 {
 		hint = elements(list)
 	}
-	return fmt.Sprintf("%q is not an absolute path", clip(word)), hint
+	return fmt.Sprintf("%q is not an absolute path", Clip(word)), hint
 }
 
 // elements says how to write a command that was written as one word.

@@ -47,7 +47,7 @@ func (l *loading) build(f *File, files []string, host string) *Config {
 	}
 	if !cgroupName.MatchString(f.Paths.Cgroup) || len(f.Paths.Cgroup) > 200 {
 		l.failAt(l.where(&f.Paths.Cgroup), "such as srr, relative and without ..",
-			"%q is not a control group name", clip(f.Paths.Cgroup))
+			"%q is not a control group name", Clip(f.Paths.Cgroup))
 	}
 	v := validator{loading: l, file: f, names: slices.Sorted(maps.Keys(f.Services)), resources: map[string]string{}}
 	v.all(c.RouterID)
@@ -69,7 +69,7 @@ func (l *loading) nodeName(f *File, host string) string {
 	}
 	name, _, _ := strings.Cut(strings.ToLower(host), ".")
 	if !validName.MatchString(name) {
-		l.failAt(l.where(&f.Node, f), "set node.name", "the host name %q is not a valid name of a node", clip(name))
+		l.failAt(l.where(&f.Node, f), "set node.name", "the host name %q is not a valid name of a node", Clip(name))
 	}
 	return name
 }
@@ -113,7 +113,7 @@ func (l *loading) access(a *AccessSection) (rules []identity.Rule) {
 			case err != nil:
 				l.failAt(where, "", "%s", err)
 			case seen[m]:
-				l.failAt(where, "list it once, with the highest role", "%q is listed twice", clip(m))
+				l.failAt(where, "list it once, with the highest role", "%q is listed twice", Clip(m))
 			}
 			seen[m] = true
 			rules = append(rules, r)

@@ -76,7 +76,7 @@ func (v *validator) check(s *ServiceSection, a kinds.Spec) CheckSpec {
 		c.DNS = DNSSpec{k.DNS.Name, k.DNS.Type, k.DNS.Expect}
 		c.Targets = v.targets(s, &k.DNS, cmp.Or(k.DNS.Server, placeholder), 53)
 		if k.DNS.Name != "" && !domainName.MatchString(k.DNS.Name) {
-			v.failAt(v.where(&k.DNS.Name, &k.DNS), "", "%q is not a domain name", clip(k.DNS.Name))
+			v.failAt(v.where(&k.DNS.Name, &k.DNS), "", "%q is not a domain name", Clip(k.DNS.Name))
 		}
 	case CheckICMP:
 		c.Targets = v.targets(s, &k.ICMP, k.ICMP, icmpPort)

@@ -135,7 +135,7 @@ func (d *decoder) pairs(n ast.Node, hint string) ([]pair, bool) {
 		}
 		p.key = v.Key.GetToken().Value
 		if at, again := first[p.key]; again {
-			d.fail(v.Key, "remove one of them", "duplicate key %q, first in line %d", clip(p.key), at.Line)
+			d.fail(v.Key, "remove one of them", "duplicate key %q, first in line %d", Clip(p.key), at.Line)
 			continue
 		}
 		first[p.key] = d.position(v.Key)
@@ -161,7 +161,7 @@ func (d *decoder) mapping(n ast.Node, target any, hint string) bool {
 			if strings.HasPrefix(p.key, "param") {
 				d.conceal(p.value)
 			}
-			d.fail(p.at, unknownKeyHint(v.Type(), p.key), "unknown key %q", clip(p.key))
+			d.fail(p.at, unknownKeyHint(v.Type(), p.key), "unknown key %q", Clip(p.key))
 			continue
 		}
 		field := v.FieldByIndex(fields[i].Index).Addr().Interface()
@@ -203,7 +203,7 @@ func (d *decoder) named(n ast.Node, v reflect.Value) {
 	}
 	for _, p := range pairs {
 		if !validName.MatchString(p.key) {
-			d.fail(p.at, nameHint, "%q is not a valid name", clip(p.key))
+			d.fail(p.at, nameHint, "%q is not a valid name", Clip(p.key))
 			d.l.partial[v.Addr().Interface()] = true
 			continue
 		}

@@ -27,6 +27,12 @@ const defaultFailureMax = 2 * time.Hour
 // lists, for the schema and the reference.
 func DefaultFile() *File { return defaultFile() }
 
+// The defaults of medium.ospf-api and routing.frr.vty.
+const (
+	DefaultOSPFAPI = "127.0.0.1:2607"
+	DefaultVTY     = "/run/frr"
+)
+
 func defaultFile() *File {
 	return &File{
 		Node: NodeSection{
@@ -35,14 +41,14 @@ func defaultFile() *File {
 			LeaveGrace:     5 * time.Second,
 			DetachFor:      time.Minute,
 		},
-		Routing: RoutingSection{FRR: FRRSection{VTY: "/run/frr", MinArrival: time.Second}},
+		Routing: RoutingSection{FRR: FRRSection{VTY: DefaultVTY, MinArrival: time.Second}},
 		Paths:   PathsSection{State: "/var/lib/srr", Run: "/run/srr", PKI: "/etc/srr/pki", Cgroup: "srr"},
 		Join:    JoinSection{AloneAfter: time.Minute, WhenCutOff: "stop"},
 	}
 }
 
 func (m *MediumSection) setDefaults() {
-	m.OSPFAPI = netip.MustParseAddrPort("127.0.0.1:2607")
+	m.OSPFAPI = netip.MustParseAddrPort(DefaultOSPFAPI)
 	m.OpaqueType = 222
 	m.APIFilter = "nftables"
 	m.Signatures = "off"

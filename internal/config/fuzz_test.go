@@ -30,7 +30,7 @@ func FuzzLoad(f *testing.F) {
 	f.Add("a: &a [*a]\nb: *a\n")
 	f.Add("# the parser counts a return as a line\r\r: x")
 	f.Fuzz(func(t *testing.T, text string) {
-		c, err := load(t.Context(), "/nowhere/srr.yaml", nil, overlay{"/nowhere/srr.yaml": []byte(text)})
+		c, err := load(t.Context(), "/nowhere/srr.yaml", nil, Overlay{"/nowhere/srr.yaml": []byte(text)})
 		if err == nil {
 			checkConfig(t, c)
 			return

@@ -31,7 +31,7 @@ func (v *validator) dependency(name string, s *ServiceSection, i int) {
 	case slices.Index(s.DependsOn, on) < i:
 		v.failAt(at, "remove one of them", "%s is listed twice", on)
 	case other == nil:
-		v.failAt(at, didYouMean(on, v.names), "service %q is not defined on this node", clip(on))
+		v.failAt(at, didYouMean(on, v.names), "service %q is not defined on this node", Clip(on))
 	case s.Group == "":
 		v.failAt(at, "put both into a group", "%s depends on %s, but dependencies need a common group", name, on)
 	case other.Group != s.Group:

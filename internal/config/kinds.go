@@ -57,11 +57,11 @@ func kindOf(n ast.Node) string {
 	case *ast.BoolNode:
 		return fmt.Sprintf("the boolean %t", n.Value)
 	case *ast.StringNode:
-		return fmt.Sprintf("the text %q", clip(n.Value))
+		return fmt.Sprintf("the text %q", Clip(n.Value))
 	case *ast.LiteralNode:
 		return "a text block"
 	}
-	return fmt.Sprintf("the number %s", clip(n.GetToken().Value))
+	return fmt.Sprintf("the number %s", Clip(n.GetToken().Value))
 }
 
 // fieldsOf returns the fields of a struct that have a key.
@@ -97,31 +97,31 @@ func (d *decoder) constrain(n ast.Node, v reflect.Value, tag reflect.StructTag) 
 			if hint == "" {
 				hint = "one of " + strings.Join(list, ", ")
 			}
-			d.fail(n, hint, "unknown value %q", clip(v.String()))
+			d.fail(n, hint, "unknown value %q", Clip(v.String()))
 		}
 	}
 	switch tag.Get("is") {
 	case "name":
 		if !validName.MatchString(v.String()) {
-			d.fail(n, nameHint, "%q is not a valid name", clip(v.String()))
+			d.fail(n, nameHint, "%q is not a valid name", Clip(v.String()))
 		}
 	case "path":
-		if what, hint := pathRefusal(v.String()); what != "" {
+		if what, hint := PathRefusal(v.String()); what != "" {
 			d.fail(n, hint, "%s", what)
 		}
 	}
 	d.bounds(n, v, tag)
 }
 
-// pathRefusal returns what is wrong with a path and how to mend it; "" if nothing is.
-func pathRefusal(path string) (what, hint string) {
+// PathRefusal returns what is wrong with a path and how to mend it; "" if nothing is.
+func PathRefusal(path string) (what, hint string) {
 	switch {
 	case !filepath.IsAbs(path):
-		return fmt.Sprintf("%q is not an absolute path", clip(path)), "write an absolute path, beginning with /"
+		return fmt.Sprintf("%q is not an absolute path", Clip(path)), "write an absolute path, beginning with /"
 	case len(path) > 1024:
 		return "the path is longer than 1024 bytes", ""
 	case path != filepath.Clean(path):
-		return fmt.Sprintf("%q is not a clean path", clip(path)), "write " + clip(filepath.Clean(path))
+		return fmt.Sprintf("%q is not a clean path", Clip(path)), "write " + Clip(filepath.Clean(path))
 	}
 	return "", ""
 }
@@ -132,7 +132,7 @@ func (d *decoder) bounds(n ast.Node, v reflect.Value, tag reflect.StructTag) {
 		return
 	}
 	if v.Int() < boundOf(low, v.Type()) || v.Int() > boundOf(high, v.Type()) {
-		d.fail(n, "", "%s is out of range, want %s to %s", clip(n.GetToken().Value), low, high)
+		d.fail(n, "", "%s is out of range, want %s to %s", Clip(n.GetToken().Value), low, high)
 	}
 }
 

@@ -22,7 +22,12 @@ func LoadContext(ctx context.Context, path string, prober Prober) (*Config, erro
 	return load(ctx, path, prober, nil)
 }
 
-func load(ctx context.Context, path string, prober Prober, over overlay) (*Config, error) {
+// LoadOverlay is Load without a prober, for a configuration whose files have not all been written yet.
+func LoadOverlay(ctx context.Context, path string, over Overlay) (*Config, error) {
+	return load(ctx, path, nil, over)
+}
+
+func load(ctx context.Context, path string, prober Prober, over Overlay) (*Config, error) {
 	c, err := loadUntil(ctx, path, prober, over)
 	if err != nil {
 		return nil, err
@@ -32,7 +37,7 @@ func load(ctx context.Context, path string, prober Prober, over overlay) (*Confi
 
 // loadUntil looks at agents until ctx ends. It returns what it has built together
 // with the error.
-func loadUntil(ctx context.Context, path string, prober Prober, over overlay) (*Config, error) {
+func loadUntil(ctx context.Context, path string, prober Prober, over Overlay) (*Config, error) {
 	l := newLoading()
 	files, problems, doubts := listFiles(path, over)
 	l.problems, l.doubts = problems, doubts
@@ -136,7 +141,7 @@ func (d *decoder) fragment(body ast.Node, f *File) {
 			if fieldIn(reflect.TypeFor[File](), p.key) {
 				hint = "it belongs in the main file"
 			}
-			d.fail(p.at, hint, "files in conf.d hold groups and services only, not %q", clip(p.key))
+			d.fail(p.at, hint, "files in conf.d hold groups and services only, not %q", Clip(p.key))
 		}
 	}
 }

@@ -160,7 +160,7 @@ func (v *validator) webhook(w *WebhookValue) *Webhook {
 	u, err := url.Parse(w.URL)
 	switch {
 	case err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https":
-		v.failAt(at, "such as https://hooks.example.org/srr", "%q is not an http or https URL", clip(w.URL))
+		v.failAt(at, "such as https://hooks.example.org/srr", "%q is not an http or https URL", Clip(w.URL))
 	case u.User != nil:
 		v.failAt(at, "write a token-file", "a password in a URL is visible to anyone who can read the configuration")
 	case w.TokenFile != "" && u.Scheme == "http":
@@ -171,7 +171,7 @@ func (v *validator) webhook(w *WebhookValue) *Webhook {
 
 func (v *validator) mail(m *MailSection) *Mail {
 	if host, port, err := net.SplitHostPort(m.Server); m.Server != "" && (err != nil || !validHost(host) || !validPort(port)) {
-		v.failAt(v.where(&m.Server, m), "such as mail.example.org:587", "%q is not HOST:PORT", clip(m.Server))
+		v.failAt(v.where(&m.Server, m), "such as mail.example.org:587", "%q is not HOST:PORT", Clip(m.Server))
 	}
 	if m.From != "" {
 		v.mailbox(m.From, &m.From, m)
@@ -199,7 +199,7 @@ func (v *validator) mailbox(text string, fields ...any) {
 	a, err := mail.ParseAddress(text)
 	ascii := !strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' })
 	if err != nil || a.Name != "" || a.Address != text || !ascii || len(text) > 254 {
-		v.failAt(v.where(fields...), "such as ops@example.org", "%q is not a mail address", clip(text))
+		v.failAt(v.where(fields...), "such as ops@example.org", "%q is not a mail address", Clip(text))
 	}
 }
 

@@ -44,22 +44,22 @@ func (a *PeerAddress) decodeYAML(d *decoder, n ast.Node) {
 		return
 	}
 	var err error
-	if a.AddrPort, err = parseNodeAddress(text, PeersPort); err != nil {
+	if a.AddrPort, err = ParseNodeAddress(text, PeersPort); err != nil {
 		d.fail(n, "such as 192.0.2.1, or 192.0.2.1:9000 for a port other than 8446; host names are not resolved", "%s", err)
 	}
 }
 
-// parseNodeAddress reads where a node listens.
-func parseNodeAddress(text string, port uint16) (netip.AddrPort, error) {
+// ParseNodeAddress reads where a node listens.
+func ParseNodeAddress(text string, port uint16) (netip.AddrPort, error) {
 	a, err := netip.ParseAddrPort(text)
 	if ip, plain := netip.ParseAddr(text); plain == nil {
 		a, err = netip.AddrPortFrom(ip, port), nil
 	}
 	if err != nil {
-		return netip.AddrPort{}, fmt.Errorf("want an IP address, got %q", clip(text))
+		return netip.AddrPort{}, fmt.Errorf("want an IP address, got %q", Clip(text))
 	}
 	if ip := a.Addr(); ip.IsUnspecified() || ip.IsMulticast() || ip.Is4In6() || ip.Zone() != "" || a.Port() == 0 {
-		return netip.AddrPort{}, fmt.Errorf("%s is not a usable node address", clip(text))
+		return netip.AddrPort{}, fmt.Errorf("%s is not a usable node address", Clip(text))
 	}
 	return a, nil
 }
@@ -177,7 +177,7 @@ func (l *loading) examinePeers(f *File, c *Config) {
 		l.doubtAt(l.where(f.Peers[c.Name]), "give the peers addresses in the default VRF",
 			"%s is on %s, which is in a VRF: the peers cannot reach each other, and services will run twice", self.Address.Addr(), host[at].Interface)
 	}
-	if here := peerHere(c.Peers, host); at < 0 {
+	if here := LocalPeer(c.Peers, host); at < 0 {
 		p := Problem{
 			Position: l.where(f.Peers[c.Name]), Message: fmt.Sprintf("this node is called %s, and no interface of this host has %s", c.Name, self.Address.Addr()),
 			Hint: "see ip addr", Unvalidated: here == "", Awaits: self.Address.Addr(), // at boot the address may come later than srrd
@@ -189,8 +189,8 @@ func (l *loading) examinePeers(f *File, c *Config) {
 	}
 }
 
-// peerHere names the peer whose address a host has; "": none.
-func peerHere(all []Peer, host []subnet.Connected) string {
+// LocalPeer names the peer whose address a host has; "": none.
+func LocalPeer(all []Peer, host []subnet.Connected) string {
 	for _, p := range all {
 		if slices.ContainsFunc(host, func(h subnet.Connected) bool { return h.Addr == p.Address.Addr() }) {
 			return p.Name
@@ -205,4 +205,12 @@ func peerWords(all []Peer) string {
 		words[i] = p.Name + " " + p.Address.String()
 	}
 	return strings.Join(words, ", ")
+}
+
+// Where is the address of a peer as people write it.
+func (p Peer) Where() string {
+	if p.Address.Port() == PeersPort {
+		return p.Address.Addr().String()
+	}
+	return p.Address.String()
 }

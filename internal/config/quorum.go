@@ -53,7 +53,7 @@ func (a *VoterAddress) decodeYAML(d *decoder, n ast.Node) {
 }
 
 // ParseVoter reads the address of a voter.
-func ParseVoter(text string) (netip.AddrPort, error) { return parseNodeAddress(text, VotesPort) }
+func ParseVoter(text string) (netip.AddrPort, error) { return ParseNodeAddress(text, VotesPort) }
 
 // Members are the voters as package lease knows them; nobody knows their states yet.
 func (q *Quorum) Members() []lease.Member {

@@ -40,7 +40,7 @@ func (r *Rate) decodeYAML(d *decoder, n ast.Node) {
 		*r = Rate(rate)
 		return
 	}
-	d.fail(n, "remove the key for no limit", "%s is out of range, want 100kB/s to 1024GiB/s", clip(text))
+	d.fail(n, "remove the key for no limit", "%s is out of range, want 100kB/s to 1024GiB/s", Clip(text))
 }
 
 func (r Rate) String() string {

@@ -60,9 +60,9 @@ func (v *validator) route(s *RouteSection) routing.Route {
 	otherFamily := func(a netip.Addr) bool { return a.IsValid() && r.To.IsValid() && a.Is4() != r.To.Addr().Is4() }
 	switch {
 	case s.Via == "" && s.Dev == "":
-		v.failAt(v.where(&s.To), "add via or dev", "the route to %s has neither a gateway nor an interface", clip(s.To))
+		v.failAt(v.where(&s.To), "add via or dev", "the route to %s has neither a gateway nor an interface", Clip(s.To))
 	case s.Dev != "" && !interfaceName.MatchString(s.Dev):
-		v.failAt(v.where(&s.Dev), "such as eth0", "want the name of an interface, got %q", clip(s.Dev))
+		v.failAt(v.where(&s.Dev), "such as eth0", "want the name of an interface, got %q", Clip(s.Dev))
 	case otherFamily(r.Via):
 		v.failAt(v.where(&s.Via), "", "the gateway %s and the destination %s are of different address families", r.Via, r.To)
 	case otherFamily(r.Src):
@@ -88,7 +88,7 @@ func (v *validator) destination(text *string, ipv6 bool) netip.Prefix {
 	}
 	switch {
 	case err != nil || p.Addr().Is4In6():
-		v.failAt(v.where(text), "such as 198.51.100.0/24, or default", "want a prefix, got %q", clip(*text))
+		v.failAt(v.where(text), "such as 198.51.100.0/24, or default", "want a prefix, got %q", Clip(*text))
 		return netip.Prefix{}
 	case p != p.Masked():
 		v.failAt(v.where(text), "write "+p.Masked().String(), "%s has bits set beyond its prefix length", p)
@@ -100,7 +100,7 @@ func (v *validator) destination(text *string, ipv6 bool) netip.Prefix {
 func (v *validator) routeAddress(text *string) netip.Addr {
 	a, err := netip.ParseAddr(*text)
 	if *text != "" && (err != nil || a.Zone() != "" || a.Is4In6() || a.IsUnspecified() || a.IsMulticast()) {
-		v.failAt(v.where(text), "such as 192.0.2.254", "want a unicast IP address, got %q", clip(*text))
+		v.failAt(v.where(text), "such as 192.0.2.254", "want a unicast IP address, got %q", Clip(*text))
 		return netip.Addr{}
 	}
 	return a

@@ -22,7 +22,7 @@ func SaveService(path, name string, text []byte, prober Prober) (*Config, error)
 	if err != nil {
 		return nil, err
 	}
-	err = alone(path, func(root *os.Root) error {
+	err = WithConfDirLocked(path, func(root *os.Root) error {
 		var file string
 		if c, file, err = checkService(context.Background(), path, name, text, nil); err != nil {
 			return err
@@ -42,10 +42,10 @@ func CheckService(ctx context.Context, path, name string, text []byte, prober Pr
 }
 
 func checkService(ctx context.Context, path, name string, text []byte, prober Prober) (c *Config, file string, err error) {
-	if file, err = serviceFile(path, name); err != nil {
+	if file, err = ServiceFile(path, name); err != nil {
 		return nil, "", err
 	}
-	if c, err = load(ctx, path, prober, overlay{file: text}); err != nil {
+	if c, err = load(ctx, path, prober, Overlay{file: text}); err != nil {
 		return nil, "", err
 	}
 	if s := c.Service(name); s == nil || s.Where.File != file {
@@ -62,7 +62,7 @@ func checkService(ctx context.Context, path, name string, text []byte, prober Pr
 // ServiceText is conf.d/NAME.yaml. The error wraps fs.ErrNotExist if there is none:
 // the service is new, or defined elsewhere.
 func ServiceText(path, name string) ([]byte, error) {
-	file, err := serviceFile(path, name)
+	file, err := ServiceFile(path, name)
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +83,7 @@ func DeleteService(path, name string, prober Prober) (*Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	err = alone(path, func(root *os.Root) error {
+	err = WithConfDirLocked(path, func(root *os.Root) error {
 		var file string
 		if c, file, err = checkDelete(context.Background(), path, name, nil); err != nil {
 			return err
@@ -103,26 +103,26 @@ func CheckDelete(ctx context.Context, path, name string, prober Prober) (*Config
 }
 
 func checkDelete(ctx context.Context, path, name string, prober Prober) (c *Config, file string, err error) {
-	if file, err = serviceFile(path, name); err != nil {
+	if file, err = ServiceFile(path, name); err != nil {
 		return nil, "", err
 	}
 	if _, err := os.Lstat(file); errors.Is(err, fs.ErrNotExist) {
 		return nil, "", fmt.Errorf("delete service %s: there is no %s; if another file defines it, edit that", name, file)
 	}
-	c, err = load(ctx, path, prober, overlay{file: nil})
+	c, err = load(ctx, path, prober, Overlay{file: nil})
 	return c, file, err
 }
 
 // ValidName reports whether a service, group, node or cluster may be called so.
 func ValidName(name string) bool { return validName.MatchString(name) }
 
-// serviceFile returns the file of a service's own. It refuses a file that is
+// ServiceFile returns the file of a service's own. It refuses a file that is
 // not ours to replace: one that defines other services as well, or a link.
-func serviceFile(path, name string) (string, error) {
-	if !validName.MatchString(name) {
-		return "", fmt.Errorf("%q is not a valid name: %s", clip(name), nameHint)
+func ServiceFile(path, name string) (string, error) {
+	if err := ValidateName(name); err != nil {
+		return "", err
 	}
-	file := filepath.Join(confDir(path), name+".yaml")
+	file := filepath.Join(ConfDir(path), name+".yaml")
 	st, err := os.Lstat(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return file, nil
@@ -154,7 +154,7 @@ func (c *Config) findOwn(path string) {
 	}
 	for i := range c.Services {
 		s := &c.Services[i]
-		if file := filepath.Join(confDir(path), s.Name+".yaml"); s.Where.File == file && in[file] == 1 {
+		if file := filepath.Join(ConfDir(path), s.Name+".yaml"); s.Where.File == file && in[file] == 1 {
 			st, err := os.Lstat(file)
 			s.Own = err != nil || st.Mode().IsRegular() // not there yet, or no link
 		}
@@ -164,7 +164,7 @@ func (c *Config) findOwn(path string) {
 // openConfDir opens conf.d, which must be a directory of its own that nobody
 // else can write to.
 func openConfDir(path string) (*os.Root, error) {
-	dir := confDir(path)
+	dir := ConfDir(path)
 	if err := os.Mkdir(dir, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
 	}
@@ -181,9 +181,9 @@ func openConfDir(path string) (*os.Root, error) {
 	return os.OpenRoot(dir)
 }
 
-// alone runs f, which checks and then writes, while nobody else does so: to look at
+// WithConfDirLocked runs f, which checks and then writes, while nobody else does so: to look at
 // agents takes time, and meanwhile another one may have saved what does not go with it.
-func alone(path string, f func(conf *os.Root) error) error {
+func WithConfDirLocked(path string, f func(conf *os.Root) error) error {
 	root, err := openConfDir(path)
 	if err != nil {
 		return err
@@ -195,7 +195,7 @@ func alone(path string, f func(conf *os.Root) error) error {
 	}
 	defer dir.Close()
 	if err := unix.Flock(int(dir.Fd()), unix.LOCK_EX); err != nil {
-		return fmt.Errorf("lock %s: %w", confDir(path), err)
+		return fmt.Errorf("lock %s: %w", ConfDir(path), err)
 	}
 	return f(root)
 }
@@ -206,4 +206,12 @@ func modeBeside(path string) fs.FileMode {
 		return st.Mode().Perm() & 0o644
 	}
 	return 0o644
+}
+
+// ValidateName is ValidName with an error that explains the rules.
+func ValidateName(s string) error {
+	if !validName.MatchString(s) {
+		return fmt.Errorf("%q is not a valid name: %s", Clip(s), nameHint)
+	}
+	return nil
 }

@@ -45,7 +45,7 @@ func (d *decoder) scalar(n ast.Node, target any) bool {
 		return d.text(n, t)
 	}
 	if hint := parseInto(n.GetToken().Value, target); hint != "" {
-		d.fail(n, hint, "want %s, got %q", wantOf(target), clip(n.GetToken().Value))
+		d.fail(n, hint, "want %s, got %q", wantOf(target), Clip(n.GetToken().Value))
 		return false
 	}
 	return true
@@ -69,12 +69,12 @@ func (d *decoder) number(n ast.Node, t *int) bool {
 	}
 	v, err := strconv.ParseInt(value, 10, 32)
 	if err != nil {
-		d.fail(n, "", "the number %s is out of range", clip(written))
+		d.fail(n, "", "the number %s is out of range", Clip(written))
 		return false
 	}
 	if plain := strings.TrimLeft(written, "0"); value != written && decimal.MatchString(plain) && plain != value {
 		d.l.doubtAt(d.position(n), fmt.Sprintf("write %s, or %s if that is meant", value, plain),
-			"%s is an octal number, because it begins with 0: it is read as %s", clip(written), value)
+			"%s is an octal number, because it begins with 0: it is read as %s", Clip(written), value)
 	}
 	*t = int(v)
 	return true
@@ -86,7 +86,7 @@ var decimal = regexp.MustCompile(`^(0|[1-9][0-9]*)$`)
 func (d *decoder) text(n ast.Node, t *string) bool {
 	s, ok := stringOf(n)
 	if !ok {
-		d.fail(n, fmt.Sprintf("write %q", clip(n.GetToken().Value)), "want a string, got %s", kindOf(n))
+		d.fail(n, fmt.Sprintf("write %q", Clip(n.GetToken().Value)), "want a string, got %s", kindOf(n))
 		return false
 	}
 	if strings.ContainsFunc(s, unicode.IsControl) {

@@ -21,18 +21,18 @@ const maxFileSize = 4 << 20
 // maxFiles bounds conf.d.
 const maxFiles = 10_000
 
-// confDir is the directory of further files beside the main file at path.
-func confDir(path string) string { return filepath.Join(filepath.Dir(path), "conf.d") }
+// ConfDir is the directory of further files beside the main file at path.
+func ConfDir(path string) string { return filepath.Join(filepath.Dir(path), "conf.d") }
 
-// overlay replaces files while they are read: what a file would hold, or nil
+// Overlay replaces files while they are read: what a file would hold, or nil
 // where it would be gone.
-type overlay map[string][]byte
+type Overlay map[string][]byte
 
 // listFiles returns the main file and the files of conf.d, sorted by name.
 // Names that begin with a dot and files that do not end in .yaml are left
 // alone: editors and package managers leave such things behind.
-func listFiles(path string, over overlay) (files []string, problems, doubts Problems) {
-	dir := confDir(path)
+func listFiles(path string, over Overlay) (files []string, problems, doubts Problems) {
+	dir := ConfDir(path)
 	entries, err := readDir(dir)
 	if err != nil {
 		return []string{path}, Problems{{Position: Position{File: dir}, Message: err.Error()}}, nil

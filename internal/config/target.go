@@ -31,7 +31,7 @@ func (v *validator) targets(s *ServiceSection, field any, text string, port int)
 				0: "write ADDRESS:PORT, such as {address}:80", icmpPort: "write an IP address",
 			}[port]
 			v.failAt(v.where(field, s), cmp.Or(hint, "write an IP address, with a port if it is not "+strconv.Itoa(port)),
-				"%q is not a valid check target", clip(t))
+				"%q is not a valid check target", Clip(t))
 			return nil
 		}
 		out = append(out, target)
@@ -72,7 +72,7 @@ func (v *validator) http(s *ServiceSection, c *CheckSpec) {
 	h := &s.Check.HTTP
 	low, high, ok := statusRange(string(h.Status))
 	if !ok {
-		v.failAt(v.where(&h.Status, h), "such as 200 or 200-299", "%q is not an HTTP status", clip(string(h.Status)))
+		v.failAt(v.where(&h.Status, h), "such as 200 or 200-299", "%q is not an HTTP status", Clip(string(h.Status)))
 	}
 	if _, err := regexp.Compile(h.Body); err != nil {
 		v.failAt(v.where(&h.Body, h), "", "%s", err)
@@ -84,7 +84,7 @@ func (v *validator) http(s *ServiceSection, c *CheckSpec) {
 	for _, text := range v.substitute(s, h, h.URL) {
 		u, err := url.Parse(text)
 		if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Hostname() == "" || u.User != nil {
-			v.failAt(v.where(&h.URL, h), "write a URL such as http://{address}/", "%q is not a valid check target", clip(text))
+			v.failAt(v.where(&h.URL, h), "write a URL such as http://{address}/", "%q is not a valid check target", Clip(text))
 			return
 		}
 		c.HTTP.TLS, c.HTTP.Path = u.Scheme == "https", u.RequestURI()
@@ -98,7 +98,7 @@ func (v *validator) urlTargets(s *ServiceSection, u *url.URL, out *HTTPSpec) []n
 	field := &s.Check.HTTP
 	port, err := strconv.Atoi(cmp.Or(u.Port(), map[string]string{"http": "80", "https": "443"}[u.Scheme]))
 	if err != nil || port < 1 || port > 65535 {
-		v.failAt(v.where(&field.URL, field), "the port is a number from 1 to 65535", "%q is not a valid check target", clip(u.String()))
+		v.failAt(v.where(&field.URL, field), "the port is a number from 1 to 65535", "%q is not a valid check target", Clip(u.String()))
 		return nil
 	}
 	if a, err := netip.ParseAddr(u.Hostname()); err == nil {

@@ -23,7 +23,7 @@ type MediumLoss struct {
 func (m *MediumLoss) decodeYAML(d *decoder, n ast.Node) {
 	if word, ok := stringOf(n); ok {
 		if word != "stop" {
-			d.fail(n, `write stop, or {keep: 10s}`, "unknown value %q", clip(word))
+			d.fail(n, `write stop, or {keep: 10s}`, "unknown value %q", Clip(word))
 		}
 		return
 	}
@@ -46,7 +46,7 @@ const scopeHint = `write as or {area: 0.0.0.1}`
 func (s *ScopeValue) decodeYAML(d *decoder, n ast.Node) {
 	if word, ok := stringOf(n); ok {
 		if s.AS = word == "as"; !s.AS {
-			d.fail(n, scopeHint, "unknown value %q", clip(word))
+			d.fail(n, scopeHint, "unknown value %q", Clip(word))
 		}
 		return
 	}
@@ -58,7 +58,7 @@ func (s *ScopeValue) decodeYAML(d *decoder, n ast.Node) {
 		d.fail(n, scopeHint, "want exactly one of area and link")
 	}
 	if s.Link != "" && !interfaceName.MatchString(s.Link) {
-		d.fail(n, "", "%q is not an interface name", clip(s.Link))
+		d.fail(n, "", "%q is not an interface name", Clip(s.Link))
 	}
 }
 
@@ -73,7 +73,7 @@ func (a *AreaID) decodeYAML(d *decoder, n ast.Node) {
 	}
 	addr, err := netip.ParseAddr(text)
 	if err != nil || !addr.Is4() {
-		d.fail(n, "write a number, or four octets such as 0.0.0.1", "%q is not an OSPF area", clip(text))
+		d.fail(n, "write a number, or four octets such as 0.0.0.1", "%q is not an OSPF area", Clip(text))
 		return
 	}
 	b := addr.As4()
@@ -182,8 +182,8 @@ func stringOf(n ast.Node) (string, bool) {
 	return "", false
 }
 
-// clip shortens s for a message.
-func clip(s string) string {
+// Clip shortens s for a message.
+func Clip(s string) string {
 	s = strings.ToValidUTF8(s, "?")
 	if r := []rune(s); len(r) > 60 {
 		return fmt.Sprintf("%s… (%d characters)", string(r[:50]), len(r))

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"strings"
+
+	"srr/internal/config/sketch"
 )
 
 // ErrInvalid is what Check returns after it has printed every problem.
@@ -72,4 +74,12 @@ func count(n int, what string) string {
 		what += "s"
 	}
 	return fmt.Sprintf("%d %s", n, what)
+}
+
+// HowToCheck is what to type to have a configuration looked at.
+func HowToCheck(file string) string {
+	if file == DefaultPath {
+		return "srrd check-config"
+	}
+	return "srrd check-config --config " + sketch.ShellQuote(file)
 }

@@ -9,6 +9,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/config"
+	"srr/internal/config/wizard"
 	"srr/internal/routing/subnet"
 )
 
@@ -27,8 +28,8 @@ func TestOwnLAN(t *testing.T) {
 	}
 	for caller, says := range map[string]func(*reloadable) string{
 		"init": func(d *reloadable) string {
-			o := config.InitOptions{File: d.dir + "/new.yaml", Yes: true, RouterID: "10.0.0.1", Service: config.FirstService{Name: "web", Address: inside.String()}}
-			err := config.Init(t.Context(), o, config.InitEnv{In: strings.NewReader(""), Out: t.Output(), Hostname: "n1", Subnets: []subnet.Connected{lan}})
+			o := wizard.Options{File: d.dir + "/new.yaml", Yes: true, RouterID: "10.0.0.1", Service: wizard.FirstService{Name: "web", Address: inside.String()}}
+			err := wizard.Run(t.Context(), o, wizard.Env{In: strings.NewReader(""), Out: t.Output(), Hostname: "n1", Subnets: []subnet.Connected{lan}})
 			if err == nil {
 				return "written"
 			}

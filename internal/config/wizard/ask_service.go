@@ -1,4 +1,4 @@
-package config
+package wizard
 
 import (
 	"cmp"
@@ -14,6 +14,7 @@ import (
 
 	"srr/internal/agent/kinds"
 	"srr/internal/base/routerid"
+	"srr/internal/config"
 	"srr/internal/config/sketch"
 	"srr/internal/routing/subnet"
 )
@@ -36,7 +37,7 @@ func (d *draft) askService(q *questions) error {
 }
 
 func (d *draft) askNew(q *questions) error {
-	err := q.ask(&d.Service, "Name of a first service, - for none", nothing, optional(nameProblem))
+	err := q.ask(&d.Service, "Name of a first service, - for none", nothing, optional(config.ValidateName))
 	if err != nil || d.Service == nothing {
 		d.Service = ""
 		return err
@@ -70,10 +71,10 @@ func (d *draft) serviceProblem() error {
 	}
 	if d.Kind == "" {
 		if d.Kind = d.likelyKind(); d.Kind == "" {
-			return fmt.Errorf("--command %s needs --kind: %s", clip(d.Command), kinds.List("or", kinds.HasForm))
+			return fmt.Errorf("--command %s needs --kind: %s", config.Clip(d.Command), kinds.List("or", kinds.HasForm))
 		}
 	}
-	return errors.Join(nameProblem(d.Service), d.kindProblem(d.Kind), optional(d.addressProblem)(cmp.Or(d.Address, nothing)))
+	return errors.Join(config.ValidateName(d.Service), d.kindProblem(d.Kind), optional(d.addressProblem)(cmp.Or(d.Address, nothing)))
 }
 
 // askCommand asks what the agent shall run; a Makefile may be a new one.
@@ -98,7 +99,7 @@ func (d *draft) valueProblem(k *kinds.Kind, s string) error {
 	case strings.TrimSpace(s) == "":
 		return errors.New("an answer is needed")
 	case !utf8.ValidString(s) || strings.ContainsFunc(s, unicode.IsControl):
-		return fmt.Errorf("%q holds a line break or another control character", clip(s))
+		return fmt.Errorf("%q holds a line break or another control character", config.Clip(s))
 	}
 	var keys kinds.Keys
 	switch value := k.Value(&keys).(type) {
@@ -106,7 +107,7 @@ func (d *draft) valueProblem(k *kinds.Kind, s string) error {
 		return commandProblem(s)
 	case *string:
 		if k.Refuse == nil {
-			return refusal(pathRefusal(s))
+			return refusal(config.PathRefusal(s))
 		}
 		if k.Parameters {
 			var err error
@@ -116,7 +117,7 @@ func (d *draft) valueProblem(k *kinds.Kind, s string) error {
 		}
 		*value = s
 		if what, hint := k.Refuse(&keys); what != "" {
-			return refusal(fmt.Sprintf("%q is %s", clip(s), what), hint)
+			return refusal(fmt.Sprintf("%q is %s", config.Clip(s), what), hint)
 		}
 	default:
 		reflect.ValueOf(value).Elem().Field(0).SetString(s)
@@ -130,7 +131,7 @@ func commandProblem(s string) error {
 	if err != nil {
 		return err
 	}
-	what, hint := programRefusal(list[0])
+	what, hint := config.ProgramRefusal(list[0])
 	if what == "" && slices.Contains(list, "") {
 		what = "an argument is empty"
 	}
@@ -163,12 +164,12 @@ func optional(valid func(string) error) func(string) error {
 }
 
 func (d *draft) addressProblem(s string) error {
-	a, hint := parseServiceAddress(s)
+	a, hint := config.ParseServiceAddress(s)
 	if hint != "" {
-		return refusal(fmt.Sprintf("%q is not an IP address", clip(s)), hint)
+		return refusal(fmt.Sprintf("%q is not an IP address", config.Clip(s)), hint)
 	}
 	id, _ := routerid.Parse(d.RouterID) // zero is nobody's
-	if why, hint := addressRefusal(a, id, d.Peers != nil, ""); why != "" {
+	if why, hint := config.AddressRefusal(a, id, d.Peers != nil, ""); why != "" {
 		return refusal(fmt.Sprintf("%s %s", a, why), hint)
 	}
 	if !a.LAN.Is() {
@@ -181,9 +182,9 @@ func (d *draft) addressProblem(s string) error {
 func (d *draft) kindProblem(s string) error {
 	switch {
 	case s != noKind && (kinds.Of(s) == nil || !kinds.HasForm(kinds.Of(s))):
-		return fmt.Errorf("%q is not one of %s", clip(s), kinds.List("and", kinds.HasForm, noKind))
+		return fmt.Errorf("%q is not one of %s", config.Clip(s), kinds.List("and", kinds.HasForm, noKind))
 	case s == noKind && d.Command != "":
-		return fmt.Errorf("kind none runs nothing, so it takes no %s", clip(d.Command))
+		return fmt.Errorf("kind none runs nothing, so it takes no %s", config.Clip(d.Command))
 	case s == noKind && (d.Address == "" || d.Address == nothing):
 		return errors.New("the service would have neither an address nor anything to run")
 	}

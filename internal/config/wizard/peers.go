@@ -1,4 +1,4 @@
-package config
+package wizard
 
 import (
 	"bufio"
@@ -14,46 +14,40 @@ import (
 	"sync"
 	"time"
 
+	"srr/internal/config"
+	"srr/internal/config/sketch"
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
 	"srr/internal/identity/enrol"
 )
 
 // parsePeers reads NAME=ADDRESS,…, and returns them sorted.
-func parsePeers(text string) (all []Peer, _ error) {
+func parsePeers(text string) (all []config.Peer, _ error) {
 	for item := range strings.SplitSeq(text, ",") {
 		name, address, ok := strings.Cut(strings.TrimSpace(item), "=")
 		if !ok {
-			return nil, fmt.Errorf("--peers: %q is not NAME=ADDRESS; write all nodes, as in n1=192.0.2.1,n2=192.0.2.2", clip(item))
+			return nil, fmt.Errorf("--peers: %q is not NAME=ADDRESS; write all nodes, as in n1=192.0.2.1,n2=192.0.2.2", config.Clip(item))
 		}
-		a, err := parseNodeAddress(address, PeersPort)
+		a, err := config.ParseNodeAddress(address, config.PeersPort)
 		if err != nil {
-			err = fmt.Errorf("%w; host names are not resolved: write %s=192.0.2.1", err, clip(name))
+			err = fmt.Errorf("%w; host names are not resolved: write %s=192.0.2.1", err, config.Clip(name))
 		}
-		if err := errors.Join(nameProblem(name), err); err != nil {
+		if err := errors.Join(config.ValidateName(name), err); err != nil {
 			return nil, fmt.Errorf("--peers: %w", err)
 		}
-		all = append(all, Peer{name, a})
+		all = append(all, config.Peer{Name: name, Address: a})
 	}
-	slices.SortStableFunc(all, func(a, b Peer) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(all, func(a, b config.Peer) int { return strings.Compare(a.Name, b.Name) })
 	return all, nil
 }
 
-// Where is the address of a peer as people write it.
-func (p Peer) Where() string {
-	if p.Address.Port() == PeersPort {
-		return p.Address.Addr().String()
-	}
-	return p.Address.String()
-}
-
-func (p Peer) node() ca.Node {
+func caNode(p config.Peer) ca.Node {
 	return ca.Node{Name: p.Name, RouterID: p.RouterID(), IPs: []netip.Addr{p.Address.Addr()}}
 }
 
-// initPeers is Init for nodes that talk to each other directly. A file that has these peers already,
+// initPeers is Run for nodes that talk to each other directly. A file that has these peers already,
 // as one from srrd import, stays as it is, and only certificates are seen to.
-func initPeers(ctx context.Context, o InitOptions, env InitEnv) (err error) {
+func initPeers(ctx context.Context, o Options, env Env) (err error) {
 	d := newDraft(o)
 	if d.Peers, err = parsePeers(o.Peers); err != nil {
 		return err
@@ -69,8 +63,8 @@ func initPeers(ctx context.Context, o InitOptions, env InitEnv) (err error) {
 			return fmt.Errorf("--join: %w", err)
 		}
 	}
-	var files overlay
-	c, err := load(ctx, o.File, nil, nil)
+	var files config.Overlay
+	c, err := config.LoadOverlay(ctx, o.File, nil)
 	if err != nil && unlessThere(o.File, o.Force) != nil { // whether it has these peers cannot be told
 		return fmt.Errorf("%s has errors; fix them, or replace it with --force:\n%w", o.File, err)
 	}
@@ -84,7 +78,7 @@ func initPeers(ctx context.Context, o InitOptions, env InitEnv) (err error) {
 		c.Paths.PKI = cmp.Or(env.PKI, c.Paths.PKI)
 	}
 	self, _ := c.Peer(c.Name)
-	if here := peerHere(c.Peers, env.Subnets); here != c.Name {
+	if here := config.LocalPeer(c.Peers, env.Subnets); here != c.Name {
 		return fmt.Errorf("this is not %s: no interface of this host has %s", c.Name, self.Address.Addr())
 	}
 	var tokens map[string]enrol.Token
@@ -100,7 +94,7 @@ func initPeers(ctx context.Context, o InitOptions, env InitEnv) (err error) {
 		return err
 	}
 	if files == nil {
-		fmt.Fprintf(env.Out, "\nNext:\n  %s\n  systemctl enable --now srrd\n", HowToCheck(o.File))
+		fmt.Fprintf(env.Out, "\nNext:\n  %s\n  systemctl enable --now srrd\n", config.HowToCheck(o.File))
 	}
 	if o.Join == "" && tokens == nil {
 		fmt.Fprintf(env.Out, "\nThis host does not have the CA. To get the line for a new node, run this command on the CA host;\nif that is lost, see docs/runbook.md, \"Replace the first node\".\n")
@@ -110,7 +104,7 @@ func initPeers(ctx context.Context, o InitOptions, env InitEnv) (err error) {
 }
 
 // keep leaves an existing configuration as it is. It returns the file of the first service if that is new.
-func (d *draft) keep(ctx context.Context, c *Config, o InitOptions, env InitEnv) (overlay, error) {
+func (d *draft) keep(ctx context.Context, c *config.Config, o Options, env Env) (config.Overlay, error) {
 	if d.Service != "" && (cmp.Or(o.Cluster, c.Cluster) != c.Cluster || cmp.Or(o.Name, c.Name) != c.Name) {
 		return nil, fmt.Errorf("%s belongs to node %s of cluster %s; correct --name and --cluster, or replace the file with --force", o.File, c.Name, c.Cluster)
 	}
@@ -126,7 +120,7 @@ func (d *draft) keep(ctx context.Context, c *Config, o InitOptions, env InitEnv)
 		fmt.Fprintf(env.Out, "kept service %s as it is defined in %s\n", s.Name, s.Where.File)
 		return nil, nil
 	}
-	file, err := serviceFile(d.file, d.Service)
+	file, err := config.ServiceFile(d.file, d.Service)
 	if err == nil {
 		err = unlessThere(file, false)
 	}
@@ -134,15 +128,15 @@ func (d *draft) keep(ctx context.Context, c *Config, o InitOptions, env InitEnv)
 		return nil, err
 	}
 	d.serviceFile = file
-	files := overlay{file: d.serviceText()}
-	if _, err := load(ctx, o.File, nil, files); err != nil {
+	files := config.Overlay{file: d.serviceText()}
+	if _, err := config.LoadOverlay(ctx, o.File, files); err != nil {
 		return nil, fmt.Errorf("write %s: it would not be valid:\n%w", file, err)
 	}
 	return files, nil
 }
 
 // askPeers offers a cluster without OSPF if the host has no ospfd and no flag says which kind is wanted.
-func askPeers(o *InitOptions, env *InitEnv) error {
+func askPeers(o *Options, env *Env) error {
 	if o.Yes || env.Router != nil || cmp.Or(o.Peers, o.Join, o.RouterID, o.OSPFAPI, o.VTY) != "" || unlessThere(o.File, o.Force) != nil {
 		return nil
 	}
@@ -160,7 +154,7 @@ func askPeers(o *InitOptions, env *InitEnv) error {
 }
 
 // readToken reads one line, and leaves the rest of the input for later questions.
-func readToken(env InitEnv) (string, error) {
+func readToken(env Env) (string, error) {
 	fmt.Fprint(env.Out, "Token: ")
 	var token string
 	if _, err := fmt.Fscanln(env.In, &token); err != nil {
@@ -170,7 +164,7 @@ func readToken(env InitEnv) (string, error) {
 }
 
 // vacant refuses a second CA for a cluster of which a peer answers: the nodes would reject each other.
-func vacant(ctx context.Context, c *Config, env InitEnv) error {
+func vacant(ctx context.Context, c *config.Config, env Env) error {
 	if env.ClusterAt == nil {
 		return nil
 	}
@@ -188,19 +182,19 @@ func vacant(ctx context.Context, c *Config, env InitEnv) error {
 	return nil
 }
 
-func founding(ctx context.Context, c *Config, self Peer, env InitEnv) enrol.BootstrapOptions {
-	f := enrol.BootstrapOptions{Dir: c.Paths.PKI, Cluster: c.Cluster, Self: self.node(), Server: self.Address.String()}
+func founding(ctx context.Context, c *config.Config, self config.Peer, env Env) enrol.BootstrapOptions {
+	f := enrol.BootstrapOptions{Dir: c.Paths.PKI, Cluster: c.Cluster, Self: caNode(self), Server: self.Address.String()}
 	f.Vacant = func() error { return vacant(ctx, c, env) }
 	for _, p := range c.Peers {
 		if p != self {
-			f.Others = append(f.Others, p.node())
+			f.Others = append(f.Others, caNode(p))
 		}
 	}
 	return f
 }
 
 // enrolHere gets the certificates of this node, unless it has them.
-func enrolHere(ctx context.Context, c *Config, t enrol.Token) error {
+func enrolHere(ctx context.Context, c *config.Config, t enrol.Token) error {
 	switch of, node, err := identity.LocalNode(c.Paths.PKI); {
 	case err != nil:
 		return err
@@ -221,7 +215,7 @@ func enrolHere(ctx context.Context, c *Config, t enrol.Token) error {
 }
 
 // invite prints what to type on each node that has no certificate yet.
-func (d *draft) invite(c *Config, tokens map[string]enrol.Token, out io.Writer) {
+func (d *draft) invite(c *config.Config, tokens map[string]enrol.Token, out io.Writer) {
 	if len(tokens) == 0 {
 		return
 	}
@@ -237,7 +231,7 @@ func (d *draft) invite(c *Config, tokens map[string]enrol.Token, out io.Writer) 
 		}
 	}
 	for i := range line {
-		line[i] = shellQuoted(line[i])
+		line[i] = sketch.ShellQuote(line[i])
 	}
 	fmt.Fprintf(out, "\nOnly this host has the cluster's CA. Back up %s, and keep the backup secret.\n", filepath.Join(c.Paths.PKI, identity.DirCA))
 	fmt.Fprintf(out, "\nStart srrd here. Then, within a day, run each command below on its node. Keep the tokens secret.\n")

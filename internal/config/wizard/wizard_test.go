@@ -1,4 +1,4 @@
-package config
+package wizard
 
 import (
 	"bytes"
@@ -15,6 +15,7 @@ import (
 	"srr/internal/agent/container"
 	"srr/internal/agent/kinds"
 	"srr/internal/base/routerid"
+	"srr/internal/config"
 	"srr/internal/discovery/signed"
 	"srr/internal/identity"
 	"srr/internal/identity/identitytest"
@@ -34,14 +35,14 @@ func (r fakeRouter) APIOpen(netip.AddrPort) error { return r.closed }
 
 func TestInit(t *testing.T) {
 	for name, c := range map[string]struct {
-		options InitOptions
+		options Options
 		router  Router
 		answers string
 		agent   kinds.Spec
 		want    []string // in what init prints
 	}{
 		"takes every proposal": {
-			options: InitOptions{Yes: true}, router: fakeRouter{},
+			options: Options{Yes: true}, router: fakeRouter{},
 			want: []string{"  ospf router-id 10.0.0.7\n", "router ID 10.0.0.7, areas 0.0.0.0, 0.0.0.1, interfaces eth0", "describe a service"},
 		},
 		"asks": {
@@ -55,31 +56,31 @@ func TestInit(t *testing.T) {
 		},
 		"asks for no service": {router: fakeRouter{}, answers: "\n\n\n\n-\n", want: []string{"Name of a first service"}},
 		"no ospfd": {
-			options: InitOptions{Yes: true, RouterID: "10.0.0.9", Name: "n9", Cluster: "shop"},
+			options: Options{Yes: true, RouterID: "10.0.0.9", Name: "n9", Cluster: "shop"},
 			want:    []string{"No ospfd was found"},
 		},
 		"unit from flags": {
-			options: InitOptions{
+			options: Options{
 				Yes: true, RouterID: "10.0.0.9",
 				Service: FirstService{Name: "web", Address: "10.71.100.1", Command: "nginx.service"},
 			},
 			agent: kinds.Spec{Kind: "unit", Keys: kinds.Keys{Unit: "nginx.service"}}, want: []string{"disable --now nginx.service"},
 		},
 		"command with quotes": {
-			options: InitOptions{
+			options: Options{
 				Yes: true, RouterID: "10.0.0.9", VTY: `/run/"frr"`,
 				Service: FirstService{Name: "web", Address: "10.71.100.1", Kind: "run", Command: `/bin/x "a b" # : [ '"\' é 🌀`},
 			},
 			agent: kinds.Spec{Kind: "run", Keys: kinds.Keys{Run: []string{"/bin/x", "a b", "#", ":", "[", `"\`, "é", "🌀"}}},
 		},
 		"address alone": {
-			options: InitOptions{
+			options: Options{
 				Yes: true, RouterID: "10.0.0.9",
 				Service: FirstService{Name: "web", Address: "10.71.100.1", Kind: "none"},
 			},
 		},
 		"unit of another kind": {
-			options: InitOptions{
+			options: Options{
 				Yes: true, RouterID: "10.0.0.9",
 				Service: FirstService{Name: "web", Address: "10.71.100.1", Command: "srv.mount"},
 			},
@@ -109,12 +110,12 @@ func TestInit(t *testing.T) {
 			agent: kinds.Spec{Kind: "make", Keys: kinds.Keys{Make: "web/Makefile"}}, want: []string{"neither an address"},
 		},
 		"asks what a command is": {
-			options: InitOptions{Service: FirstService{Command: "/bin/web"}}, router: fakeRouter{},
+			options: Options{Service: FirstService{Command: "/bin/web"}}, router: fakeRouter{},
 			answers: "\n\n\n\nweb\n-\n\nnone\nexec\n",
 			agent:   kinds.Spec{Kind: "exec", Keys: kinds.Keys{Exec: "/bin/web"}}, want: []string{" or none: ", "kind none runs nothing, so it takes no /bin/web"},
 		},
 		"asks for the unit": {
-			options: InitOptions{
+			options: Options{
 				RouterID: "10.0.0.9", Cluster: "c", Name: "n", OSPFAPI: "127.0.0.1:1",
 				Service: FirstService{Name: "disk", Kind: "unit"},
 			},
@@ -129,7 +130,7 @@ func TestInit(t *testing.T) {
 			}
 			var out bytes.Buffer
 			c.options.File = filepath.Join(dir, "srr.yaml")
-			err := Init(t.Context(), c.options, InitEnv{
+			err := Run(t.Context(), c.options, Env{
 				In: strings.NewReader(c.answers), Out: &out, Hostname: "Node7.example.org", Router: c.router,
 			})
 			if err != nil {
@@ -154,11 +155,11 @@ func TestInitNames(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(t.TempDir())
-			o := InitOptions{
+			o := Options{
 				File: "srr.yaml", Yes: true, Cluster: name, RouterID: "10.0.0.9",
 				Service: FirstService{Name: name, Address: "10.71.100.1"},
 			}
-			err := Init(t.Context(), o, InitEnv{In: strings.NewReader(""), Out: new(bytes.Buffer), Hostname: name})
+			err := Run(t.Context(), o, Env{In: strings.NewReader(""), Out: new(bytes.Buffer), Hostname: name})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -179,9 +180,9 @@ func checkInitialised(t *testing.T, want kinds.Spec) {
 	t.Helper()
 	loaded := mustLoad(t)
 	for _, s := range loaded.Services { // the console can change it
-		text, err := ServiceText("srr.yaml", s.Name)
+		text, err := config.ServiceText("srr.yaml", s.Name)
 		if err == nil {
-			_, err = SaveService("srr.yaml", s.Name, append(text, "    preference: 7\n"...), nil)
+			_, err = config.SaveService("srr.yaml", s.Name, append(text, "    preference: 7\n"...), nil)
 		}
 		if err != nil || !s.Own || mustLoad(t).Services[0].Preference != 7 {
 			t.Errorf("%s cannot be changed alone: %v", s.Name, err)
@@ -217,11 +218,11 @@ func TestInitSigns(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(t.TempDir())
 			var out bytes.Buffer
-			o := InitOptions{File: "srr.yaml", Yes: true, Cluster: c.cluster}
+			o := Options{File: "srr.yaml", Yes: true, Cluster: c.cluster}
 			if c.pki != node {
 				o.RouterID = "0.0.0.5"
 			}
-			err := Init(t.Context(), o, InitEnv{In: strings.NewReader(""), Out: &out, Hostname: "n1", PKI: c.pki})
+			err := Run(t.Context(), o, Env{In: strings.NewReader(""), Out: &out, Hostname: "n1", PKI: c.pki})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -238,33 +239,33 @@ func TestInitSigns(t *testing.T) {
 
 func TestInitRefuses(t *testing.T) {
 	for name, c := range map[string]struct {
-		options InitOptions
+		options Options
 		answers string
 		want    string
 	}{
-		"no router ID":           {options: InitOptions{Yes: true}, want: "router ID of this node: there is no default"},
-		"bad flag":               {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Cluster: "../x"}, want: "name of the cluster"},
+		"no router ID":           {options: Options{Yes: true}, want: "router ID of this node: there is no default"},
+		"bad flag":               {options: Options{Yes: true, RouterID: "10.0.0.1", Cluster: "../x"}, want: "name of the cluster"},
 		"no answers":             {answers: "-\nshop\n", want: "no answer: EOF"},
 		"only nonsense":          {answers: strings.Repeat("A B\n", 9), want: "too many invalid answers"},
-		"foreign API":            {options: InitOptions{Yes: true, RouterID: "10.0.0.1", OSPFAPI: "10.0.0.1:2607"}, want: "loopback"},
-		"bad vty":                {options: InitOptions{Yes: true, RouterID: "10.0.0.1", VTY: "run"}, want: "absolute"},
-		"bad address":            {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Address: "::1"}}, want: "unicast"},
-		"bad kind":               {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "sh"}}, want: "not one of make"},
-		"nothing to run":         {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "none"}}, want: "neither an address"},
-		"missing command":        {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "exec"}}, want: "there is no default"},
-		"service without a name": {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Address: "10.71.100.1", Kind: "make"}}, want: "name it with --service"},
-		"command of no kind":     {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Command: "/bin/true"}}, want: "--command /bin/true needs --kind"},
-		"command of none":        {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Address: "10.71.100.1", Kind: "none", Command: "/bin/true"}}, want: "kind none runs nothing, so it takes no /bin/true"},
-		"blank command":          {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "run", Command: " "}}, want: "an answer is needed"},
-		"open quote":             {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "run", Command: `/bin/x "a`}}, want: "is not closed"},
-		"line break":             {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "run", Command: "/bin/x 'a\nb'"}}, want: "line break"},
-		"no UTF-8":               {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "exec", Command: "/bin/\xff"}}, want: "control character"},
-		"relative Makefile":      {options: InitOptions{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "make", Command: "Makefile"}}, want: "path of the Makefile: \"Makefile\" is not an absolute path"},
+		"foreign API":            {options: Options{Yes: true, RouterID: "10.0.0.1", OSPFAPI: "10.0.0.1:2607"}, want: "loopback"},
+		"bad vty":                {options: Options{Yes: true, RouterID: "10.0.0.1", VTY: "run"}, want: "absolute"},
+		"bad address":            {options: Options{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Address: "::1"}}, want: "unicast"},
+		"bad kind":               {options: Options{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "sh"}}, want: "not one of make"},
+		"nothing to run":         {options: Options{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "none"}}, want: "neither an address"},
+		"missing command":        {options: Options{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "exec"}}, want: "there is no default"},
+		"service without a name": {options: Options{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Address: "10.71.100.1", Kind: "make"}}, want: "name it with --service"},
+		"command of no kind":     {options: Options{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Command: "/bin/true"}}, want: "--command /bin/true needs --kind"},
+		"command of none":        {options: Options{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Address: "10.71.100.1", Kind: "none", Command: "/bin/true"}}, want: "kind none runs nothing, so it takes no /bin/true"},
+		"blank command":          {options: Options{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "run", Command: " "}}, want: "an answer is needed"},
+		"open quote":             {options: Options{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "run", Command: `/bin/x "a`}}, want: "is not closed"},
+		"line break":             {options: Options{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "run", Command: "/bin/x 'a\nb'"}}, want: "line break"},
+		"no UTF-8":               {options: Options{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "exec", Command: "/bin/\xff"}}, want: "control character"},
+		"relative Makefile":      {options: Options{Yes: true, RouterID: "10.0.0.1", Service: FirstService{Name: "w", Kind: "make", Command: "Makefile"}}, want: "path of the Makefile: \"Makefile\" is not an absolute path"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(t.TempDir())
 			c.options.File = "srr.yaml"
-			err := Init(t.Context(), c.options, InitEnv{
+			err := Run(t.Context(), c.options, Env{
 				In: strings.NewReader(c.answers), Out: new(bytes.Buffer), Hostname: "n1",
 			})
 			if err == nil || !strings.Contains(err.Error(), c.want) {
@@ -282,16 +283,16 @@ func TestInitKeepsWhatIsThere(t *testing.T) {
 	t.Chdir(dir)
 	write(t, "srr.yaml", "mine\n")
 	write(t, "web/Makefile", "mine\n")
-	o := InitOptions{
+	o := Options{
 		File: filepath.Join(dir, "srr.yaml"), Yes: true, RouterID: "10.0.0.1",
 		Service: FirstService{Name: "web", Address: "10.71.100.1"},
 	}
-	env := InitEnv{In: strings.NewReader(""), Out: new(bytes.Buffer), Hostname: "n1"}
-	if err := Init(t.Context(), o, env); err == nil || !strings.Contains(err.Error(), "--force") {
+	env := Env{In: strings.NewReader(""), Out: new(bytes.Buffer), Hostname: "n1"}
+	if err := Run(t.Context(), o, env); err == nil || !strings.Contains(err.Error(), "--force") {
 		t.Errorf("error %v", err)
 	}
 	o.Force = true
-	if err := Init(t.Context(), o, env); err != nil {
+	if err := Run(t.Context(), o, env); err != nil {
 		t.Fatal(err)
 	}
 	mustLoad(t)
@@ -302,7 +303,7 @@ func TestInitKeepsWhatIsThere(t *testing.T) {
 		t.Fatal(err)
 	}
 	o.Force = false
-	if err := Init(t.Context(), o, env); err == nil || !strings.Contains(err.Error(), "conf.d/web.yaml: it exists already; --force") {
+	if err := Run(t.Context(), o, env); err == nil || !strings.Contains(err.Error(), "conf.d/web.yaml: it exists already; --force") {
 		t.Errorf("error %v", err)
 	}
 }

@@ -1,4 +1,5 @@
-package config
+// Package wizard implements srrd init, which writes the initial configuration of a node.
+package wizard
 
 import (
 	"bufio"
@@ -12,18 +13,18 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"srr/internal/agent/kinds"
 	"srr/internal/base/atomicfile"
 	"srr/internal/base/routerid"
+	"srr/internal/config"
 	"srr/internal/routing/subnet"
 )
 
-// InitOptions are the flags of srrd init. What is empty is proposed, and asked
+// Options are the flags of srrd init. What is empty is proposed, and asked
 // for unless Yes is set.
-type InitOptions struct {
+type Options struct {
 	File     string // the main file; default DefaultPath
 	Force    bool   // replace the main file, and that of the first service
 	Yes      bool   // take every proposal, ask nothing
@@ -45,8 +46,8 @@ type FirstService struct {
 	Command string // its value; of run with words quoted as for a shell
 }
 
-// InitEnv is what init talks to.
-type InitEnv struct {
+// Env is what init talks to.
+type Env struct {
 	In       io.Reader
 	Out      io.Writer
 	Hostname string
@@ -68,13 +69,13 @@ type Router interface {
 	APIOpen(api netip.AddrPort) error
 }
 
-// Init is the verb init: it finds out what it can, asks for the rest, and
+// Run is the verb init: it finds out what it can, asks for the rest, and
 // writes a main file that passes Check, and for the first service the file
 // conf.d/NAME.yaml, which the console can change, and the skeleton of a Makefile.
 // It replaces the first two only with Force, and a Makefile never.
-func Init(ctx context.Context, o InitOptions, env InitEnv) error {
+func Run(ctx context.Context, o Options, env Env) error {
 	var err error
-	if o.File, err = filepath.Abs(cmp.Or(o.File, DefaultPath)); err != nil {
+	if o.File, err = filepath.Abs(cmp.Or(o.File, config.DefaultPath)); err != nil {
 		return err
 	}
 	if err := askPeers(&o, &env); err != nil {
@@ -95,7 +96,7 @@ func Init(ctx context.Context, o InitOptions, env InitEnv) error {
 }
 
 // compose completes the draft, and returns the files and what they say.
-func (d *draft) compose(ctx context.Context, o InitOptions, env InitEnv) (*Config, overlay, error) {
+func (d *draft) compose(ctx context.Context, o Options, env Env) (*config.Config, config.Overlay, error) {
 	if err := unlessThere(o.File, o.Force); err != nil {
 		return nil, nil, err
 	}
@@ -116,7 +117,7 @@ func (d *draft) compose(ctx context.Context, o InitOptions, env InitEnv) (*Confi
 	if err != nil {
 		return nil, nil, err
 	}
-	c, err := load(ctx, o.File, nil, files)
+	c, err := config.LoadOverlay(ctx, o.File, files)
 	if err != nil {
 		return nil, nil, fmt.Errorf("write %s: it would not be valid:\n%w", o.File, err)
 	}
@@ -131,12 +132,12 @@ func unlessThere(file string, force bool) error {
 }
 
 // files are the main file, and that of the first service if there is one.
-func (d *draft) files(force bool) (overlay, error) {
+func (d *draft) files(force bool) (config.Overlay, error) {
 	text, err := d.text()
 	if err != nil || d.Service == "" {
-		return overlay{d.file: text}, err
+		return config.Overlay{d.file: text}, err
 	}
-	file, err := serviceFile(d.file, d.Service)
+	file, err := config.ServiceFile(d.file, d.Service)
 	if err == nil {
 		err = unlessThere(file, force)
 	}
@@ -144,7 +145,7 @@ func (d *draft) files(force bool) (overlay, error) {
 		return nil, err
 	}
 	d.serviceFile = file
-	return overlay{d.file: text, file: d.serviceText()}, nil
+	return config.Overlay{d.file: text, file: d.serviceText()}, nil
 }
 
 // replace writes a file. If it exists with other content, that is kept as NAME.old, which srrd does not read.
@@ -161,7 +162,7 @@ func replace(root *os.Root, path string, text []byte, out io.Writer) error {
 
 // write puts the files in place and says what comes next. Each step leaves a configuration
 // that is valid.
-func (d *draft) write(files overlay, out io.Writer) error {
+func (d *draft) write(files config.Overlay, out io.Writer) error {
 	dir := filepath.Dir(d.file)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("write %s: %w", d.file, err)
@@ -181,7 +182,7 @@ func (d *draft) write(files overlay, out io.Writer) error {
 		fmt.Fprintf(out, "\nwrote %s\n", d.file)
 	}
 	if d.serviceFile != "" {
-		err := alone(d.file, func(conf *os.Root) error {
+		err := config.WithConfDirLocked(d.file, func(conf *os.Root) error {
 			return replace(conf, d.serviceFile, files[d.serviceFile], out)
 		})
 		if err != nil {
@@ -230,32 +231,14 @@ func (d *draft) next(out io.Writer) {
 	}
 	switch k := kinds.Of(d.Kind); {
 	case d.Service == "":
-		fmt.Fprintf(out, "  describe a service in %s\n", filepath.Join(confDir(d.file), "NAME.yaml"))
+		fmt.Fprintf(out, "  describe a service in %s\n", filepath.Join(config.ConfDir(d.file), "NAME.yaml"))
 	case d.begins(k):
 		fmt.Fprintf(out, "  fill in the targets of %s\n", d.Command)
 	case k != nil && k.Form.Next != "":
 		fmt.Fprintln(out, "  "+strings.ReplaceAll(k.Form.Next, "VALUE", d.Command))
 	}
-	fmt.Fprintf(out, "  %s\n  systemctl enable --now srrd\n", HowToCheck(d.file))
+	fmt.Fprintf(out, "  %s\n  systemctl enable --now srrd\n", config.HowToCheck(d.file))
 	if d.Peers == nil {
 		fmt.Fprintln(out, "  repeat this on the other nodes, each with its own router ID")
 	}
 }
-
-// HowToCheck is what to type to have a configuration looked at.
-func HowToCheck(file string) string {
-	if file == DefaultPath {
-		return "srrd check-config"
-	}
-	return "srrd check-config --config " + shellQuoted(file)
-}
-
-func shellQuoted(word string) string {
-	if shellWord.MatchString(word) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-}
-
-// shellWord is what a shell takes as it is.
-var shellWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)

@@ -2,6 +2,7 @@ package sketch
 
 import (
 	"errors"
+	"regexp"
 	"strings"
 	"unicode"
 )
@@ -48,3 +49,14 @@ func SplitCommand(command string) ([]string, error) {
 	}
 	return out, nil
 }
+
+// ShellQuote quotes a word for a shell, if necessary.
+func ShellQuote(word string) string {
+	if shellWord.MatchString(word) {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}
+
+// shellWord is what a shell takes as it is.
+var shellWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)

@@ -1,4 +1,4 @@
-package config
+package wizard
 
 import (
 	"bytes"
@@ -7,6 +7,7 @@ import (
 	"strings"
 	"text/template"
 
+	"srr/internal/config"
 	"srr/internal/config/sketch"
 )
 
@@ -28,7 +29,7 @@ func (d *draft) text() ([]byte, error) {
 }
 
 // comment keeps foreign words from ending a comment.
-func comment(s string) string { return clip(strings.Join(strings.Fields(s), " ")) }
+func comment(s string) string { return config.Clip(strings.Join(strings.Fields(s), " ")) }
 
 // serviceText is the file of the first service.
 func (d *draft) serviceText() []byte {

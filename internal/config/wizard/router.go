@@ -1,4 +1,4 @@
-package daemon
+package wizard
 
 import (
 	"context"
@@ -10,10 +10,12 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/config"
 	"srr/internal/frr/doctor"
 	"srr/internal/frr/vty"
 )
+
+// showTimeout bounds a query of FRR.
+const showTimeout = 3 * time.Second
 
 // router is the routing daemon of this host, for init.
 type router struct {
@@ -21,7 +23,7 @@ type router struct {
 }
 
 // FindRouter returns what can be asked of this host's ospfd; nil if there is none.
-func FindRouter(ctx context.Context, dir, _ string) config.Router {
+func FindRouter(ctx context.Context, dir string) Router {
 	r := &router{v: vty.New(vty.Options{RunDir: dir})}
 	if _, err := r.v.Show(ctx, vty.OSPFd, "show ip ospf"); err != nil {
 		return nil
@@ -30,7 +32,7 @@ func FindRouter(ctx context.Context, dir, _ string) config.Router {
 }
 
 func (r *router) show(command string, v any) error {
-	ctx, cancel := shortContext()
+	ctx, cancel := context.WithTimeout(context.Background(), showTimeout)
 	defer cancel()
 	b, err := r.v.Show(ctx, vty.OSPFd, command)
 	if err != nil {
@@ -50,7 +52,7 @@ func (r *router) RouterID() (id routerid.ID, fixed bool, err error) {
 	if err := r.show("show ip ospf json", &s); err != nil {
 		return 0, false, err
 	}
-	ctx, cancel := shortContext()
+	ctx, cancel := context.WithTimeout(context.Background(), showTimeout)
 	defer cancel()
 	var configured []string
 	for _, daemon := range []string{vty.OSPFd, vty.Zebra} {

@@ -1,4 +1,4 @@
-package config
+package wizard
 
 import (
 	"bufio"
@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"srr/internal/base/routerid"
+	"srr/internal/config"
 	"srr/internal/identity"
 	"srr/internal/routing/subnet"
 )
@@ -20,7 +21,7 @@ type draft struct {
 
 	Cluster, Name, RouterID, OSPFAPI, VTY string
 
-	Peers []Peer // nil: nodes hear of each other through ospfd
+	Peers []config.Peer // nil: nodes hear of each other through ospfd
 
 	Service, Address string
 	Kind             string // its key; "none"
@@ -36,7 +37,7 @@ type draft struct {
 }
 
 // lookForCA: a new cluster that has a CA begins with signed records.
-func (d *draft) lookForCA(env InitEnv) (err error) {
+func (d *draft) lookForCA(env Env) (err error) {
 	if env.PKI == "" {
 		return nil
 	}
@@ -57,7 +58,7 @@ func (d *draft) lookForCA(env InitEnv) (err error) {
 // Signed: the records of the cluster must be signed.
 func (d *draft) Signed() bool { return d.caCluster != "" && d.caCluster == d.Cluster }
 
-func newDraft(o InitOptions) *draft {
+func newDraft(o Options) *draft {
 	return &draft{
 		file: o.File, Cluster: o.Cluster, Name: o.Name, RouterID: o.RouterID, OSPFAPI: o.OSPFAPI, VTY: o.VTY,
 		Service: o.Service.Name, Address: o.Service.Address, Kind: o.Service.Kind, Command: o.Service.Command,
@@ -65,7 +66,7 @@ func newDraft(o InitOptions) *draft {
 }
 
 // look finds out what the host can tell, and tells the operator.
-func (d *draft) look(env InitEnv) {
+func (d *draft) look(env Env) {
 	say := func(format string, args ...any) { fmt.Fprintf(env.Out, format+"\n", args...) }
 	if env.Router == nil {
 		say("No ospfd was found on this host. An OSPF cluster needs FRR's ospfd, running with option -a,\n" +
@@ -95,16 +96,16 @@ func (d *draft) look(env InitEnv) {
 func orNone(items []string) string { return cmp.Or(strings.Join(items, ", "), "none") }
 
 // ask completes the draft.
-func (d *draft) ask(ctx context.Context, q *questions, env InitEnv) error {
+func (d *draft) ask(ctx context.Context, q *questions, env Env) error {
 	all := []struct {
 		value          *string
 		text, proposal string
 		valid          func(string) error
 	}{
-		{&d.Cluster, "Name of the cluster", cmp.Or(d.caCluster, "srr"), nameProblem},
-		{&d.Name, "Name of this node", cmp.Or(d.node.Name, peerHere(d.Peers, d.subnets), hostName(env.Hostname)), nameProblem},
+		{&d.Cluster, "Name of the cluster", cmp.Or(d.caCluster, "srr"), config.ValidateName},
+		{&d.Name, "Name of this node", cmp.Or(d.node.Name, config.LocalPeer(d.Peers, d.subnets), hostName(env.Hostname)), config.ValidateName},
 		{&d.RouterID, "Router ID of this node", idText(cmp.Or(d.found, d.node.RouterID)), routerIDProblem},
-		{&d.OSPFAPI, "OSPF API of ospfd", defaultMedium().OSPFAPI.String(), apiProblem},
+		{&d.OSPFAPI, "OSPF API of ospfd", config.DefaultOSPFAPI, apiProblem},
 	}
 	if d.Peers != nil {
 		all = all[:2] // the others are about ospfd
@@ -117,8 +118,8 @@ func (d *draft) ask(ctx context.Context, q *questions, env InitEnv) error {
 			return err
 		}
 	}
-	d.VTY = cmp.Or(d.VTY, defaultFile().Routing.FRR.VTY)
-	if err := refusal(pathRefusal(d.VTY)); err != nil {
+	d.VTY = cmp.Or(d.VTY, config.DefaultVTY)
+	if err := refusal(config.PathRefusal(d.VTY)); err != nil {
 		return fmt.Errorf("directory of FRR's vty sockets: %w", err)
 	}
 	d.reportAPI(env)
@@ -131,7 +132,7 @@ func (d *draft) ask(ctx context.Context, q *questions, env InitEnv) error {
 // hostName is the first label of the host's name, if it can name a node.
 func hostName(host string) string {
 	name, _, _ := strings.Cut(strings.ToLower(host), ".")
-	if !validName.MatchString(name) {
+	if !config.ValidName(name) {
 		return ""
 	}
 	return name
@@ -144,12 +145,7 @@ func idText(id routerid.ID) string {
 	return id.String()
 }
 
-func defaultMedium() (m MediumSection) {
-	m.setDefaults()
-	return m
-}
-
-func (d *draft) reportAPI(env InitEnv) {
+func (d *draft) reportAPI(env Env) {
 	api, err := netip.ParseAddrPort(d.OSPFAPI)
 	if err != nil || env.Router == nil {
 		return
@@ -212,13 +208,6 @@ func (q *questions) line(question, proposal string) (string, error) {
 	return cmp.Or(strings.TrimSpace(line), proposal), nil
 }
 
-func nameProblem(s string) error {
-	if !validName.MatchString(s) {
-		return fmt.Errorf("%q is not a valid name: %s", clip(s), nameHint)
-	}
-	return nil
-}
-
 func routerIDProblem(s string) error {
 	_, err := routerid.Parse(s)
 	return err
@@ -226,7 +215,7 @@ func routerIDProblem(s string) error {
 
 func apiProblem(s string) error {
 	if a, err := netip.ParseAddrPort(s); err != nil || !a.Addr().IsLoopback() {
-		return fmt.Errorf("%q is not a port on a loopback address, such as 127.0.0.1:2607", clip(s))
+		return fmt.Errorf("%q is not a port on a loopback address, such as 127.0.0.1:2607", config.Clip(s))
 	}
 	return nil
 }

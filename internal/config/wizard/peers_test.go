@@ -1,4 +1,4 @@
-package config
+package wizard
 
 import (
 	"context"
@@ -19,17 +19,17 @@ func TestInitPeers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := InitOptions{
+	o := Options{
 		File: "srr.yaml", Yes: true, Cluster: "shop", Peers: "n2=192.0.2.2,n1=192.0.2.1",
 		Service: FirstService{Name: "web", Address: "192.0.2.80/24", Kind: "run", Command: "/bin/sleep 'a b'"},
 	}
 	var out strings.Builder
-	env := InitEnv{In: strings.NewReader(""), Out: &out, Hostname: "elsewhere", PKI: pki}
-	if err := Init(t.Context(), o, env); err == nil || !strings.Contains(err.Error(), "no interface of this host has an address in 192.0.2.0/24") {
+	env := Env{In: strings.NewReader(""), Out: &out, Hostname: "elsewhere", PKI: pki}
+	if err := Run(t.Context(), o, env); err == nil || !strings.Contains(err.Error(), "no interface of this host has an address in 192.0.2.0/24") {
 		t.Errorf("on a host of another LAN: %v", err)
 	}
 	env.Subnets = []subnet.Connected{{Interface: "eth0", Addr: netip.MustParseAddr("192.0.2.1"), Subnet: netip.MustParsePrefix("192.0.2.0/24")}}
-	if err := Init(t.Context(), o, env); err != nil {
+	if err := Run(t.Context(), o, env); err != nil {
 		t.Fatal(err)
 	}
 	c := mustLoad(t)
@@ -52,7 +52,7 @@ func TestInitPeersBesideAMistake(t *testing.T) {
 	if err := os.WriteFile("srr.yaml", []byte("cluster: shop\nnode: {name: n1}\npeers: {n1: 192.0.2.1}\nservises: {}\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	err := Init(t.Context(), InitOptions{File: "srr.yaml", Yes: true, Peers: "n1=192.0.2.1"}, InitEnv{Out: new(strings.Builder)})
+	err := Run(t.Context(), Options{File: "srr.yaml", Yes: true, Peers: "n1=192.0.2.1"}, Env{Out: new(strings.Builder)})
 	if err == nil || !strings.Contains(err.Error(), `unknown key "servises"`) {
 		t.Error(err)
 	}
@@ -65,37 +65,37 @@ func TestInitRefusesSecondCA(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := InitOptions{File: "srr.yaml", Yes: true, Cluster: "shop", Peers: "n1=192.0.2.1,n2=192.0.2.2"}
+	o := Options{File: "srr.yaml", Yes: true, Cluster: "shop", Peers: "n1=192.0.2.1,n2=192.0.2.2"}
 	answer := "shop"
-	env := InitEnv{
+	env := Env{
 		In: strings.NewReader("no-token\n"), Out: new(strings.Builder), PKI: pki, ClusterAt: func(context.Context, string) string { return answer },
 		Subnets: []subnet.Connected{{Interface: "eth0", Addr: netip.MustParseAddr("192.0.2.1"), Subnet: netip.MustParsePrefix("192.0.2.0/24")}},
 	}
 	joining := o
 	joining.Join = "-"
-	if err := Init(t.Context(), joining, env); err == nil || !strings.Contains(err.Error(), "not an enrollment token") || env.In.(*strings.Reader).Len() != 0 {
+	if err := Run(t.Context(), joining, env); err == nil || !strings.Contains(err.Error(), "not an enrollment token") || env.In.(*strings.Reader).Len() != 0 {
 		t.Errorf("--join -: %v", err)
 	}
-	if err := Init(t.Context(), o, env); err == nil || !strings.Contains(err.Error(), "already has a CA: n2 answers") {
+	if err := Run(t.Context(), o, env); err == nil || !strings.Contains(err.Error(), "already has a CA: n2 answers") {
 		t.Errorf("beside a running peer: %v", err)
 	}
 	if left, _ := filepath.Glob("*"); len(left) != 0 {
 		t.Errorf("the refusal left %v", left)
 	}
 	answer = "other"
-	if err := Init(t.Context(), o, env); err != nil {
+	if err := Run(t.Context(), o, env); err != nil {
 		t.Errorf("beside another cluster: %v", err)
 	}
 }
 
 // onLAN is the environment of the host 192.0.2.1, with its certificates in the current directory.
-func onLAN(t *testing.T, answers string) (InitEnv, *strings.Builder) {
+func onLAN(t *testing.T, answers string) (Env, *strings.Builder) {
 	pki, err := filepath.Abs("pki")
 	if err != nil {
 		t.Fatal(err)
 	}
 	out := new(strings.Builder)
-	return InitEnv{
+	return Env{
 		In: strings.NewReader(answers), Out: out, PKI: pki,
 		Subnets: []subnet.Connected{{Interface: "eth0", Addr: netip.MustParseAddr("192.0.2.1"), Subnet: netip.MustParsePrefix("192.0.2.0/24")}},
 	}, out
@@ -108,13 +108,13 @@ func TestInitPeersKeepsFiles(t *testing.T) {
 	main := "cluster: shop # mine\nnode: {name: n1}\npeers: {n1: 192.0.2.1, n2: 192.0.2.2}\npaths: {pki: " + env.PKI + "}\n"
 	const edited = "services:\n  web: {addresses: [192.0.2.80/24], check: {tcp: 80}}\n"
 	write(t, "srr.yaml", main)
-	o := InitOptions{
+	o := Options{
 		File: "srr.yaml", Yes: true, Cluster: "shop", Peers: "n1=192.0.2.1,n2=192.0.2.2",
 		Service: FirstService{Name: "web", Address: "192.0.2.80/24", Command: "nginx.service"},
 	}
 	expect := func(suffix string) {
 		t.Helper()
-		if err := Init(t.Context(), o, env); err != nil {
+		if err := Run(t.Context(), o, env); err != nil {
 			t.Fatal(err)
 		}
 		for file, want := range map[string]string{"srr.yaml": main, "conf.d/web.yaml": edited} {
@@ -123,7 +123,7 @@ func TestInitPeersKeepsFiles(t *testing.T) {
 			}
 		}
 	}
-	if err := Init(t.Context(), o, env); err != nil || mustLoad(t).Service("web") == nil {
+	if err := Run(t.Context(), o, env); err != nil || mustLoad(t).Service("web") == nil {
 		t.Fatalf("the service was not added: %v", err)
 	}
 	write(t, "conf.d/web.yaml", edited)
@@ -142,7 +142,7 @@ func TestInitPeersKeepsFiles(t *testing.T) {
 func TestInitAsksForPeers(t *testing.T) {
 	freshDir(t)
 	env, out := onLAN(t, "n1\nn1=192.0.2.1,n2=192.0.2.2\nshop\n\nweb\n192.0.2.80/24\nnone\n")
-	if err := Init(t.Context(), InitOptions{File: "srr.yaml"}, env); err != nil {
+	if err := Run(t.Context(), Options{File: "srr.yaml"}, env); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	if c := mustLoad(t); !c.Direct || c.Name != "n1" || !c.Service("web").OnLAN {

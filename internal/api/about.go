@@ -1,8 +1,6 @@
 package api
 
 import (
-	"context"
-	"net/http"
 	"time"
 
 	"srr/internal/base/routerid"
@@ -45,50 +43,4 @@ type CheckRun struct {
 	Last           time.Time `json:"last"`
 	Count          int       `json:"count"`
 	SlowestSeconds float64   `json:"slowest_seconds"`
-}
-
-// Host knows what a node is made of, and what its checks said. Its answers may take
-// seconds.
-type Host interface {
-	About(ctx context.Context) (About, error)
-	// CheckRuns are the last ones of a local service, newest first.
-	CheckRuns(ctx context.Context, service string) ([]CheckRun, error)
-}
-
-// SetHost lets the server say what the node is made of. To be called before Serve.
-func (s *Server) SetHost(h Host) { s.host = h }
-
-// About is what this node is made of.
-func (s *Server) About(ctx context.Context) (About, error) {
-	if s.host == nil {
-		return About{}, invalidf("this server has no information about its host")
-	}
-	ctx, cancel := context.WithTimeout(ctx, inspectTimeout)
-	defer cancel()
-	return s.host.About(ctx)
-}
-
-// CheckRuns are what the checks of a service of this node said lately, newest first.
-func (s *Server) CheckRuns(ctx context.Context, service string) ([]CheckRun, error) {
-	if s.host == nil {
-		return nil, invalidf("this server has no information about its host")
-	}
-	ctx, cancel := context.WithTimeout(ctx, inspectTimeout)
-	defer cancel()
-	return s.host.CheckRuns(ctx, service)
-}
-
-func (s *Server) checks(r *http.Request) (any, error) {
-	v, err := query(r, "service")
-	if err != nil {
-		return nil, err
-	}
-	return list(s.CheckRuns(r.Context(), v.Get("service")))
-}
-
-func (s *Server) about(r *http.Request) (any, error) {
-	if _, err := query(r); err != nil {
-		return nil, err
-	}
-	return s.About(r.Context())
 }

@@ -1,6 +1,8 @@
 package api
 
 import (
+	"fmt"
+	"strings"
 	"time"
 
 	"srr/internal/base/routerid"
@@ -103,3 +105,41 @@ func (r *Refusal) Error() string { return "refused: " + r.Text }
 // DeactivationWait limits how long a configuration change waits for a service that is being deactivated.
 // It is well below the timeout of an API response.
 const DeactivationWait = 20 * time.Second
+
+// CommandLine is the request as one would type it.
+func (r *Request) CommandLine() string {
+	w := []string{string(r.Verb)}
+	args := []string{r.Service, r.Unit, r.Node}
+	if r.Verb == ConfirmStopped {
+		args = []string{r.Node, r.Service}
+	}
+	for _, s := range args {
+		if s != "" {
+			w = append(w, s)
+		}
+	}
+	flags := []struct {
+		given bool
+		text  string
+	}{
+		{r.Verb == Maintenance && r.On, "on"},
+		{r.Verb == Maintenance && !r.On, "off"},
+		{r.StopRest, "--stop"},
+		{r.Pending, "--pending"},
+		{r.Confirmed, "--yes"},
+		{!r.Until.IsZero(), "--until " + r.Until.Format(time.RFC3339)},
+		{r.Reason != "", fmt.Sprintf("--reason %q", r.Reason)},
+	}
+	for _, f := range flags {
+		if f.given {
+			w = append(w, f.text)
+		}
+	}
+	return strings.Join(w, " ")
+}
+
+// MaxAuditText bounds each text of a deed, in bytes.
+const MaxAuditText = 300
+
+// MaxReason is what fits in a record (discovery.Intent).
+const MaxReason = 64

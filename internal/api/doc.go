@@ -1,16 +1,15 @@
-// Package api is how operators' tools talk to the daemon: the wire types and
-// the HTTP handlers that serve them on a unix socket for the owner only.
+// Package api defines the wire types of the daemon's HTTP API, with small accessors. Package apiserver serves them,
+// package client requests them, and package diagnosis derives conclusions from them.
 //
-// JSON names are snake_case, times are RFC 3339, durations are seconds as
-// numbers with the unit in the name, and unknown fields are ignored on both
-// sides, so that a tool and a daemon of different versions understand each
-// other. States, flags and verdicts are words: a tool prints what it does not
-// know. Everything that other nodes, services or peers chose (names, texts,
-// outputs) is untrusted text; who prints it on a terminal must escape it.
-//
-// The package serves what a Backend and an Inspector say; it decides nothing.
+// JSON names are snake_case, times are RFC 3339, and durations are numbers of seconds with the unit in the name. Both
+// sides ignore unknown fields, so that clients and daemons of different versions interoperate. States, flags and
+// verdicts are strings, so that a client can print values that it does not know. Names, texts and outputs that come
+// from other nodes or from services are untrusted and must be escaped before they are printed on a terminal.
 package api
 
 // Version is the first element of all paths. It changes only with an
 // incompatible change of a type.
 const Version = "v1"
+
+// DefaultSocket is where the daemon listens unless it is told otherwise.
+const DefaultSocket = "/run/srr/srrd.sock"

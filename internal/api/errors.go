@@ -1,10 +1,6 @@
 package api
 
-import (
-	"context"
-	"errors"
-	"net/http"
-)
+import "errors"
 
 // Error is how a request failed. Client and server both use it.
 type Error struct {
@@ -46,44 +42,6 @@ func (e *Error) Unwrap() error {
 	return nil
 }
 
-// fail answers a request that failed.
-func (s *Server) fail(w http.ResponseWriter, r *http.Request, err error) {
-	status, e := classify(err)
-	if errors.Is(err, ErrBusy) {
-		w.Header().Set("Retry-After", "1")
-	}
-	if status == http.StatusInternalServerError && r.Context().Err() == nil {
-		s.log.Warn("a request to the API failed", "why", r.Pattern, "err", err)
-	}
-	s.answerError(w, status, e)
-}
-
-// statusOf are the kinds of errors that are made elsewhere.
-var statusOf = map[string]int{
-	KindInvalid: http.StatusBadRequest, KindNotFound: http.StatusNotFound, KindFailed: http.StatusInternalServerError,
-	KindBusy: http.StatusServiceUnavailable, KindForbidden: http.StatusForbidden, KindUnreachable: http.StatusBadGateway,
-}
-
-func classify(err error) (int, Error) {
-	var refusal *Refusal
-	var known *Error
-	var inv *invalid
-	var tooLarge *http.MaxBytesError
-	switch {
-	case errors.As(err, &refusal):
-		return http.StatusConflict, Error{Kind: KindRefused, Text: refusal.Error(), Refusal: refusal}
-	case errors.As(err, &known):
-		return statusOf[known.Kind], *known
-	case errors.As(err, &tooLarge):
-		return http.StatusRequestEntityTooLarge, Error{Kind: KindInvalid, Text: "the request is too large"}
-	case errors.As(err, &inv):
-		return http.StatusBadRequest, Error{Kind: KindInvalid, Text: err.Error()}
-	case errors.Is(err, ErrNotFound):
-		return http.StatusNotFound, Error{Kind: KindNotFound, Text: err.Error()}
-	case errors.Is(err, ErrBusy):
-		return http.StatusServiceUnavailable, Error{Kind: KindBusy, Text: err.Error()}
-	case errors.Is(err, context.DeadlineExceeded):
-		return http.StatusServiceUnavailable, Error{Kind: KindBusy, Text: "the daemon did not respond in time: " + err.Error()}
-	}
-	return http.StatusInternalServerError, Error{Kind: KindFailed, Text: err.Error()}
-}
+// ErrNotFound is what Backend and Inspector wrap when what was named does not
+// exist here.
+var ErrNotFound = errors.New("not found")

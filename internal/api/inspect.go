@@ -1,7 +1,9 @@
 package api
 
 import (
+	"net/url"
 	"slices"
+	"strconv"
 	"time"
 
 	"srr/internal/base/routerid"
@@ -117,17 +119,6 @@ const (
 	CheckUnknown = "unknown"
 )
 
-// PreflightChecks are the doctor's findings on the preflights that fail on the answering node.
-func (s *Snapshot) PreflightChecks() (all []Check) {
-	for k := range s.Services {
-		svc := &s.Services[k]
-		if i := svc.On(s.RouterID); i != nil && i.Offered() && i.Preflight != nil && i.Preflight.Result == PreflightFailed {
-			all = append(all, Check{Name: "preflight " + svc.Name, Result: CheckBad, Found: i.Preflight.Fault, Gain: "the service can start on this node"})
-		}
-	}
-	return all
-}
-
 // Output is what one call of a primitive printed.
 type Output struct {
 	Service     string    `json:"service"`
@@ -139,4 +130,34 @@ type Output struct {
 	Text        string    `json:"text,omitempty"`
 	Output      string    `json:"output,omitempty"` // stdout and stderr, the newest 64 KiB
 	Truncated   bool      `json:"truncated,omitempty"`
+}
+
+// Values is the query of a request that asks for it.
+func (q EventQuery) Values() url.Values {
+	v := url.Values{}
+	if q.Node != "" {
+		v.Set("node", q.Node)
+	}
+	if q.Service != "" {
+		v.Set("service", q.Service)
+	}
+	if q.After > 0 {
+		v.Set("after", strconv.FormatUint(q.After, 10))
+	}
+	if !q.Since.IsZero() {
+		v.Set("since", q.Since.Format(time.RFC3339Nano))
+	}
+	if q.Limit > 0 {
+		v.Set("limit", strconv.Itoa(q.Limit))
+	}
+	if q.Follow {
+		v.Set("follow", "true")
+	}
+	if q.Commands {
+		v.Set("commands", "true")
+	}
+	if q.By != "" {
+		v.Set("by", q.By)
+	}
+	return v
 }

@@ -1,9 +1,6 @@
 package api
 
 import (
-	"context"
-	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -44,14 +41,14 @@ type MirrorChange struct {
 	OnBehalf string `json:"on_behalf,omitempty"`
 }
 
-// words has the flags by which data may be lost, too.
-func (c *MirrorChange) words() string {
-	text := strings.TrimSpace("mirror " + c.Do + " " + Truncate(c.Service, maxReason) + " " + Truncate(c.Node, maxReason))
+// CommandLine has the flags by which data may be lost, too.
+func (c *MirrorChange) CommandLine() string {
+	text := strings.TrimSpace("mirror " + c.Do + " " + Truncate(c.Service, MaxReason) + " " + Truncate(c.Node, MaxReason))
 	if c.Overwrite {
 		text += " --overwrite"
 	}
 	if c.Keep != "" {
-		text += " --keep " + Truncate(c.Keep, maxReason)
+		text += " --keep " + Truncate(c.Keep, MaxReason)
 	}
 	if c.SizeBytes != 0 {
 		text += " --size " + strconv.FormatInt(c.SizeBytes, 10)
@@ -60,35 +57,4 @@ func (c *MirrorChange) words() string {
 		text += " --yes"
 	}
 	return text
-}
-
-// MirrorAdmin changes mirrored disks.
-type MirrorAdmin interface {
-	// ChangeMirror returns when the voters have it. A *Refusal says why they do not.
-	ChangeMirror(ctx context.Context, c MirrorChange) (Reply, error)
-}
-
-func (s *Server) changeMirror(w http.ResponseWriter, r *http.Request) {
-	var c MirrorChange
-	err := readJSON(w, r, &c)
-	if err != nil {
-		s.fail(w, r, err)
-		return
-	}
-	var reply Reply
-	m, able := s.council.(MirrorAdmin)
-	switch {
-	case !slices.Contains([]string{MirrorCreate, MirrorAdd, MirrorAccept, MirrorDiscard, MirrorRemove, MirrorUpgrade, MirrorGrow, MirrorVerify, MirrorStopVerify}, c.Do):
-		err = invalidf("do is create, add, accept, discard, remove, upgrade, grow, verify or stop-verify")
-	case !Printable(c.Service) || !Printable(c.Node) || !Printable(c.Make) || !Printable(c.Keep) || c.Service == "" || len(c.Make) > 16:
-		err = invalidf("name the service, and the node of the replica")
-	case c.SizeBytes < 0:
-		err = invalidf("size_bytes is negative")
-	case !able || s.backend.Snapshot().Quorum == nil:
-		err = errNoQuorum
-	default:
-		reply, err = m.ChangeMirror(r.Context(), c)
-	}
-	s.written(r.Context(), c.words(), c.OnBehalf, reply.Text, err)
-	s.Respond(w, r, reply, err)
 }

@@ -9,7 +9,7 @@ func TestMirrorChangeInWords(t *testing.T) {
 		"mirror create disk --overwrite": {Do: MirrorCreate, Service: "disk", Overwrite: true},
 		"mirror accept disk n2 --yes":    {Do: MirrorAccept, Service: "disk", Node: "n2", Accepted: true},
 	} {
-		if got := c.words(); got != want {
+		if got := c.CommandLine(); got != want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}

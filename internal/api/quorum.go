@@ -1,9 +1,6 @@
 package api
 
 import (
-	"context"
-	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -73,7 +70,7 @@ type Lease struct {
 func (s *Snapshot) Strict(name string) bool {
 	for i := range s.Services {
 		if s.Services[i].Name == name {
-			return s.lease(&s.Services[i]) != nil
+			return s.LeaseOf(&s.Services[i]) != nil
 		}
 	}
 	return false
@@ -86,10 +83,10 @@ func (s *Service) Strict() bool {
 }
 
 // IsWitness reports whether a voter is none of the cluster's nodes.
-func (s *Snapshot) IsWitness(v *Voter) bool { return s.named(v.Name) == nil }
+func (s *Snapshot) IsWitness(v *Voter) bool { return s.NodeNamed(v.Name) == nil }
 
-// lease is that of the unit of a service; nil: it is not strict.
-func (s *Snapshot) lease(svc *Service) *Lease {
+// LeaseOf is that of the unit of a service; nil: it is not strict.
+func (s *Snapshot) LeaseOf(svc *Service) *Lease {
 	if s.Quorum == nil {
 		return nil
 	}
@@ -99,16 +96,6 @@ func (s *Snapshot) lease(svc *Service) *Lease {
 		return &s.Quorum.Leases[i]
 	}
 	return nil
-}
-
-// endLease is what to do if the answering node waits for the lease of one that is off; empty: it
-// does not.
-func (s *Snapshot) endLease(svc *Service) remedy {
-	l := s.lease(svc)
-	if l == nil || l.Waits == "" || l.Holder == "" || l.Holder == s.Node {
-		return remedy{}
-	}
-	return confirmStoppedAction(l.Holder, svc.Name).after("wait, or if " + l.Holder + " is powered off: ")
 }
 
 // Responding counts the voters that renew leases, whether or not they can write.
@@ -129,68 +116,6 @@ func (q *Quorum) Healthy() (n int) {
 		}
 	}
 	return n
-}
-
-// AssessLoss says what the loss of each voter would stop.
-func (q *Quorum) AssessLoss() {
-	units := make([]string, len(q.Leases))
-	for i := range q.Leases {
-		units[i] = q.Leases[i].Unit
-	}
-	what := "strict services"
-	if len(units) > 0 {
-		what = strings.Join(units[:min(3, len(units))], ", ")
-	}
-	if more := len(units) - 3; more > 0 {
-		what += fmt.Sprintf(" and %d more", more)
-	}
-	var there, gone, unwritable []string
-	for i := range q.Voters {
-		switch v := &q.Voters[i]; {
-		case v.Fault == "":
-			there = append(there, v.Name)
-		case v.Unwritable:
-			unwritable = append(unwritable, v.Name)
-		default:
-			gone = append(gone, v.Name)
-		}
-	}
-	most := len(q.Voters)/2 + 1
-	spare := len(there) - most
-	for i := range q.Voters {
-		if v := &q.Voters[i]; v.Fault == "" && spare <= 0 {
-			v.Stops = units
-		}
-	}
-	with := ""
-	if len(gone) > 0 {
-		with = "with " + either(gone, "and") + " gone, "
-	}
-	if len(unwritable) > 0 {
-		with += "while " + either(unwritable, "and") + " cannot write, "
-	}
-	switch {
-	case spare < 0 && q.Responding() >= most:
-		q.Loss = with + what + " cannot start or fail over"
-	case spare < 0:
-		q.Loss = fmt.Sprintf("%d of %d must, so %s cannot run", most, len(q.Voters), what)
-	case q.Set == 0:
-		q.Loss = "the voters have not formed a quorum yet, so " + what + " cannot run"
-	case spare == 0:
-		q.Loss = with + "the loss of " + either(there, "or") + " stops " + what
-	case spare == 1:
-		q.Loss = with + "any one may fail"
-	default:
-		q.Loss = with + fmt.Sprintf("any %d may fail", spare)
-	}
-}
-
-// either lists names with a word before the last one.
-func either(names []string, word string) string {
-	if n := len(names) - 1; n > 0 {
-		return strings.Join(names[:n], ", ") + " " + word + " " + names[n]
-	}
-	return strings.Join(names, "")
 }
 
 // VoterChange asks for other voters. Each is NODE, if it votes already or the node's file has its
@@ -214,86 +139,14 @@ type VoterChange struct {
 	OnBehalf string `json:"on_behalf,omitempty"`
 }
 
-// words are those of srrctl.
-func (c *VoterChange) words() string {
-	switch voters := Truncate(strings.Join(c.Voters, " "), maxWords); {
+// CommandLine are those of srrctl.
+func (c *VoterChange) CommandLine() string {
+	switch voters := Truncate(strings.Join(c.Voters, " "), MaxAuditText); {
 	case c.Recover:
 		return strings.TrimSpace("quorum recover " + voters)
 	case c.Old != "":
-		return "quorum replace " + Truncate(c.Old, maxReason) + " " + Truncate(c.New, maxReason)
+		return "quorum replace " + Truncate(c.Old, MaxReason) + " " + Truncate(c.New, MaxReason)
 	default:
 		return "quorum set " + voters
 	}
-}
-
-// check tells what makes no sense, whoever votes.
-func (c *VoterChange) check() error {
-	replaces, all := c.Old != "" && c.New != "", len(c.Voters) > 0
-	switch {
-	case c.Recover && c.Old+c.New != "", !c.Recover && (replaces == all || (c.Old == "") != (c.New == "")):
-		return invalidf("name all voters, or an old one and a new one")
-	case slices.ContainsFunc(append([]string{c.Old, c.New}, c.Voters...), func(v string) bool { return !Printable(v) || len(v) > 2*maxReason }):
-		return invalidf("a voter is NODE or NODE=ADDRESS")
-	}
-	return nil
-}
-
-// QuorumAdmin changes who votes.
-type QuorumAdmin interface {
-	// ChangeVoters returns when it is done, or when it was given up. A *Refusal says what is
-	// wrong with it, or what it has waited for in vain.
-	ChangeVoters(ctx context.Context, c VoterChange) (Reply, error)
-}
-
-// VoterProber is a Council that can find out who answers at this moment.
-type VoterProber interface {
-	// CallVoters asks them, and returns when the snapshot has the result.
-	CallVoters(ctx context.Context) error
-}
-
-// SetQuorumAdmin lets callers change the voters. To be called before Serve.
-func (s *Server) SetQuorumAdmin(c QuorumAdmin) { s.council = c }
-
-// errNoQuorum is the answer where no file says who votes.
-var errNoQuorum = &Refusal{
-	Rule: "no-quorum", Text: "no voters are configured, so no service can be strict",
-	Advice: "add quorum: {voters: {NODE: ADDRESS, …}} with three voters to srr.yaml on each node, then systemctl restart srrd",
-}
-
-func (s *Server) quorum(w http.ResponseWriter, r *http.Request) {
-	if _, err := query(r); err != nil {
-		s.fail(w, r, err)
-		return
-	}
-	if c, able := s.council.(VoterProber); able {
-		if err := c.CallVoters(r.Context()); err != nil {
-			s.fail(w, r, err)
-			return
-		}
-	}
-	q := s.backend.Snapshot().Quorum
-	if q == nil {
-		s.fail(w, r, errNoQuorum)
-		return
-	}
-	s.answer(w, http.StatusOK, q)
-}
-
-func (s *Server) changeVoters(w http.ResponseWriter, r *http.Request) {
-	var c VoterChange
-	err := readJSON(w, r, &c)
-	if err != nil {
-		s.fail(w, r, err)
-		return
-	}
-	var reply Reply
-	switch err = c.check(); {
-	case err != nil:
-	case s.council == nil || s.backend.Snapshot().Quorum == nil:
-		err = errNoQuorum
-	default:
-		reply, err = s.council.ChangeVoters(r.Context(), c)
-	}
-	s.written(r.Context(), c.words(), c.OnBehalf, reply.Text, err)
-	s.Respond(w, r, reply, err)
 }

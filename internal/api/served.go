@@ -1,7 +1,6 @@
 package api
 
 import (
-	"net/http"
 	"strconv"
 	"strings"
 )
@@ -30,31 +29,6 @@ type ServedShare struct {
 // SeenSeconds is how long anything is known of.
 func (s *ServedShare) SeenSeconds() float64 {
 	return s.UpSeconds + s.DownSeconds + s.PlannedSeconds + s.UnknownSeconds
-}
-
-// Meter knows for how long services were served. It does not block.
-type Meter interface {
-	Served() []Served
-}
-
-// SetMeter lets the server say for how long services were served. To be called before
-// Serve.
-func (s *Server) SetMeter(m Meter) { s.meter = m }
-
-// Served is what the meter says, by name of the service.
-func (s *Server) Served() []Served {
-	if s.meter == nil {
-		return nil
-	}
-	return s.meter.Served()
-}
-
-func (s *Server) served(w http.ResponseWriter, r *http.Request) {
-	if _, err := query(r); err != nil {
-		s.fail(w, r, err)
-		return
-	}
-	s.answer(w, http.StatusOK, append([]Served{}, s.Served()...))
 }
 
 // FormatPercent is Percent in as many digits as its nines need; it is rounded down, so

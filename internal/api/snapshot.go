@@ -8,6 +8,7 @@ import (
 	"srr/internal/alarm"
 	"srr/internal/base/routerid"
 	"srr/internal/discovery"
+	"srr/internal/service"
 )
 
 // Snapshot is the whole cluster as one node sees it. It is a value that is
@@ -222,3 +223,31 @@ const (
 	IntentStopped = "stopped"
 	IntentPrefer  = "prefer"
 )
+
+// Why the configuration expects a node.
+const (
+	ExpectedPeer  = "peers"
+	ExpectedVoter = "voters"
+)
+
+// Stopped reports whether an operator stopped the unit.
+func (u *Unit) Stopped() bool { return u.Intent != nil && u.Intent.Kind == IntentStopped }
+
+// Title is the unit in words.
+func (u *Unit) Title() string {
+	if u.Group {
+		return "group " + u.Name
+	}
+	return u.Name
+}
+
+// Word is what to type for the unit.
+func (u *Unit) Word() string {
+	if u.Group {
+		return "group/" + u.Name
+	}
+	return u.Name
+}
+
+// Key names the unit.
+func (u *Unit) Key() service.Unit { return service.Unit{Name: u.Name, Group: u.Group} }

@@ -1,9 +1,6 @@
 package api
 
-import (
-	"cmp"
-	"time"
-)
+import "time"
 
 // Verdict answers one of two questions about a service.
 //
@@ -95,71 +92,3 @@ const (
 	PreflightFailed  = "failed"
 	PreflightOverdue = "overdue"
 )
-
-// verdictProblems ensures that no service is green without positive evidence. found are the service's
-// other problems, which may explain a verdict in more detail.
-func (v *sight) verdictProblems(svc *Service, found []problem) (p []problem) {
-	if svc.Served == nil || svc.Protected == nil { // an older srrd has answered
-		return nil
-	}
-	add := func(severity Severity, text string) {
-		p = append(p, problem{Problem: Problem{Severity: severity, Subject: svc.Name, Text: text, Advice: v.onHaving(svc.Unit(), "srrctl show "+svc.Name)}})
-	}
-	if v.blind { // A lost medium and isolation are critical by themselves. Joining is only a notice.
-		if s := svc.Served; s.Cause == CauseNotAnnounced && s.Node == v.Node && v.Medium.State == MediumUp && v.Gate.State == GateJoining {
-			add(svc.outage(), "not served: "+s.Reason)
-		}
-		return p
-	}
-	switch s := svc.Served; {
-	case s.Green(), s.Cause == CauseNotRunning, s.Cause == CauseNotSeen: // Where has a problem for these
-	case s.Cause == CauseNotAnnounced:
-		add(svc.outage(), "not served: "+s.Reason)
-	case s.Answer == AnswerNo && !degrades(found):
-		add(s.Severity(), "not served: "+s.Reason)
-	case s.Answer == AnswerUnknown && !degrades(found):
-		add(s.Severity(), "not known whether it is served: "+s.Reason)
-	}
-	served := len(p)
-	switch s := svc.Protected; {
-	case s.Green(), s.Cause == CauseNotRunning, s.Cause == CauseNotSeen:
-	case s.Answer == AnswerNo:
-		add(s.Severity(), "not protected: "+s.Reason)
-	default:
-		add(s.Severity(), "not known whether it is protected: "+s.Reason)
-	}
-	for k := range svc.Instances {
-		i := &svc.Instances[k]
-		if !v.reached(i) || !i.Offered() || i.Has(FlagLeaving) { // an operator may have deactivated it to work on it
-			continue
-		}
-		told := svc.Protected.Cause == CausePreflight && svc.Protected.Node == i.Title()
-		if f := i.Preflight; f != nil && f.Result == PreflightFailed && !told {
-			add(Warning, "on "+i.Title()+": preflight failed: "+cmp.Or(f.Fault, "no reason was reported"))
-		}
-		if i.CheckDiffers {
-			add(Notice, "on "+i.Title()+": its health check differs from that on "+v.Node)
-		}
-	}
-	for k := served; k < len(p); k++ {
-		p[k].Protection = true
-	}
-	return p
-}
-
-func degrades(found []problem) bool {
-	for k := range found {
-		if found[k].Severity != Notice {
-			return true
-		}
-	}
-	return false
-}
-
-// outage is the severity of the service not being served.
-func (s *Service) outage() Severity {
-	if s.Group != "" && !s.Critical {
-		return Warning
-	}
-	return Critical
-}

@@ -10,15 +10,15 @@ import (
 // Visible makes text from elsewhere harmless to whoever looks at it: whatever is not
 // printable (control characters of both sets, formatting characters such as
 // the direction overrides, broken UTF-8) becomes visible as \xNN or \uNNNN.
-func Visible(s string) string { return visibleBut(s, "") }
+func Visible(s string) string { return escapeExcept(s, "") }
 
 // VisibleLines is Visible for text of several lines: line feeds and tabs stay,
 // and the carriage return of a CR LF vanishes.
 func VisibleLines(s string) string {
-	return visibleBut(strings.ReplaceAll(s, "\r\n", "\n"), "\n\t")
+	return escapeExcept(strings.ReplaceAll(s, "\r\n", "\n"), "\n\t")
 }
 
-func visibleBut(s, keep string) string {
+func escapeExcept(s, keep string) string {
 	clean := func(r rune) bool { return r != utf8.RuneError && (unicode.IsPrint(r) || strings.ContainsRune(keep, r)) }
 	if !strings.ContainsFunc(s, func(r rune) bool { return !clean(r) }) {
 		return s
@@ -52,4 +52,10 @@ func Truncate(s string, n int) string {
 		n--
 	}
 	return s[:n]
+}
+
+// Printable reports whether s is valid UTF-8 without control or formatting
+// characters.
+func Printable(s string) bool {
+	return utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) })
 }

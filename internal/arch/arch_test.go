@@ -55,17 +55,19 @@ var allowed = map[string][]string{
 	"agent/preflight":             {"agent", "base/clock"},
 	"journal":                     {"base/atomicfile"},
 	"keepalived":                  {"config/sketch", "base/atomicfile"},
-	"api":                         {"base/atomicfile", "base/clock", "version"},
-	"api/apitest":                 {"api"},
+	"api":                         {},
+	"api/apiserver":               {"api", "base/atomicfile", "base/clock"},
+	"api/diagnosis":               {"api"},
+	"api/apitest":                 {"api", "api/apiserver", "api/diagnosis"},
 	"api/openapi":                 {"api", "api/apitest"},
 	"api/client":                  {"api", "base/tlsalert"},
-	"console":                     {"api", "identity", "identity/enrol", "identity/login", "base/clock", "base/tlsalert"},
+	"console":                     {"api", "api/apiserver", "identity", "identity/enrol", "identity/login", "base/clock", "base/tlsalert"},
 	"console/consoletest":         {"console"},
-	"web":                         {"agent/kinds", "api", "api/client", "config/sketch", "console", "base/subprocess", "identity", "identity/enrol", "identity/login", "base/clock", "version"},
+	"web":                         {"agent/kinds", "api", "api/apiserver", "api/diagnosis", "api/client", "config/sketch", "console", "base/subprocess", "identity", "identity/enrol", "identity/login", "base/clock", "version"},
 	"web/watchertest":             {},
-	"daemon/availability":         {"api", "base/atomicfile", "base/clock"},
-	"notify":                      {"base/cgroup", "base/safepath", "api", "base/clock"},
-	"cli":                         {"api", "api/client", "cli/manual", "base/redact", "base/atomicfile", "identity", "identity/ca", "identity/enrol", "version"},
+	"daemon/availability":         {"api", "api/diagnosis", "base/atomicfile", "base/clock"},
+	"notify":                      {"base/cgroup", "base/safepath", "api", "api/diagnosis", "base/clock"},
+	"cli":                         {"api", "api/diagnosis", "api/client", "cli/manual", "base/redact", "base/atomicfile", "identity", "identity/ca", "identity/enrol", "version"},
 	"cli/gen":                     {"cli"},
 	"cli/manual":                  {},
 	"checking":                    {"agent"},
@@ -113,13 +115,13 @@ var allowed = map[string][]string{
 	"mirror/blockdev":             {"base/subprocess", "mirror/nbd"},
 	"mirror/server":               {"base/batchio", "base/atomicfile", "base/subprocess", "identity", "mirror/blockdev", "mirror/disk", "mirror/nbd", "base/clock", "transport"},
 	"base/sdnotify":               {},
-	"lease/witness":               {"api", "identity/certsync", "config", "identity", "identity/enrol", "journal", "lease/votes", "base/sdnotify", "base/clock", "transport"},
+	"lease/witness":               {"api", "api/apiserver", "api/diagnosis", "identity/certsync", "config", "identity", "identity/enrol", "journal", "lease/votes", "base/sdnotify", "base/clock", "transport"},
 	"discovery/mediumtest":        {},
 	"discovery/direct":            {"identity", "base/clock", "transport"},
 	"discovery/ospf":              {"frr/ospfapi", "base/clock"},
 	"daemon":                      {"…"},
-	"daemon/simulation":           {"api", "daemon/status", "base/subprocess"},
-	"daemon/status":               {"api", "routing"},
+	"daemon/simulation":           {"api", "api/diagnosis", "daemon/status", "base/subprocess"},
+	"daemon/status":               {"api", "api/diagnosis", "routing"},
 }
 
 const module = "srr/internal/"
@@ -210,7 +212,7 @@ func TestCommands(t *testing.T) {
 	if err != nil {
 		t.Fatalf("go list: %v", err)
 	}
-	for _, bad := range []string{"daemon", "node", "config", "agent", "routing", "journal"} {
+	for _, bad := range []string{"api/apiserver", "daemon", "node", "config", "agent", "routing", "journal"} {
 		if slices.Contains(strings.Fields(string(out)), module+bad) {
 			t.Errorf("srrctl links %s%s: it talks to the daemon through the API only", module, bad)
 		}

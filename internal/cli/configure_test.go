@@ -17,7 +17,7 @@ type fakeFiles struct {
 	refuses, text string
 }
 
-// Check implements api.Editor.
+// Check implements apiserver.Editor.
 func (f *fakeFiles) Check(_ context.Context, service, text string) (api.Draft, error) {
 	if f.refuses != "" && strings.Contains(text, f.refuses) {
 		return api.Draft{}, &api.Refusal{Rule: "configuration", Text: "mistakes", List: []string{service + ".yaml:3:5: " + f.refuses + " is not here"}}
@@ -25,7 +25,7 @@ func (f *fakeFiles) Check(_ context.Context, service, text string) (api.Draft, e
 	return api.Draft{Live: []string{"service " + service + ": added"}}, nil
 }
 
-// Save implements api.Editor.
+// Save implements apiserver.Editor.
 func (f *fakeFiles) Save(ctx context.Context, service, text string) (api.Reply, error) {
 	_, err := f.Check(ctx, service, text)
 	if err == nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 )
 
 func (a *app) doctor() *cobra.Command {
@@ -41,7 +42,7 @@ enter. The exit code is 5 if a finding is rated bad.`,
 
 // referToStatus keeps a list of passed checks from being read as a healthy cluster.
 func (a *app) referToStatus(ctx context.Context) {
-	if s, err := a.client.Snapshot(ctx); err == nil && api.Degraded(s.Problems()) {
+	if s, err := a.client.Snapshot(ctx); err == nil && diagnosis.Degraded(diagnosis.Problems(&s)) {
 		a.print.line(in(yellow, "The cluster is degraded. These checks cover only this host's environment; see srrctl status."))
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 )
 
 // drainWaits makes the command drain return when nothing is left on the node, because
@@ -175,7 +176,7 @@ func elsewhere(s *api.Snapshot, name string) string {
 	if err != nil {
 		return "is no longer configured on any node"
 	}
-	switch w := s.Where(svc); w.Runs {
+	switch w := diagnosis.Locate(s, svc); w.Runs {
 	case api.Running:
 		return "runs on " + w.Titles()
 	case api.NotKnown:

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 )
 
 func (a *app) groups() *cobra.Command {
@@ -38,7 +39,7 @@ func (p *printer) printGroups(s *api.Snapshot, groups []api.Unit) {
 	rows := [][]cell{head("GROUP", "MEMBERS", "RUNS ON", "CANDIDATES", "WANTED")}
 	for i := range groups {
 		u := &groups[i]
-		w := s.WhereUnit(u)
+		w := diagnosis.LocateUnit(s, u)
 		rows = append(rows, []cell{
 			text(u.Name), text(strings.Join(weighed(s, u), " ")), placeCell(&w), text(candidates(u)), text(wanted(s, u.Intent, p)),
 		})

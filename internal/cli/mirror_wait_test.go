@@ -9,13 +9,14 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/api/apitest"
 )
 
 // mirroring is a daemon whose mirror goes through some states after each change.
 type mirroring struct {
 	*apitest.Fake
-	server *api.Server
+	server *apiserver.Server
 	after  func(api.MirrorChange) []*api.Mirror
 
 	mu      sync.Mutex

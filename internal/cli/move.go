@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/base/routerid"
 	"srr/internal/service"
 )
@@ -101,7 +102,7 @@ func (m *moving) see(s *api.Snapshot) (over bool, err error) {
 		return false, nil
 	case u == nil:
 		return true, fmt.Errorf("%s is no longer configured", m.unit)
-	case s.Blind() && s.Alone() != "":
+	case diagnosis.Blind(s) && diagnosis.Isolation(s) != "":
 		if m.blindAt.IsZero() {
 			m.blindAt = s.At
 		}
@@ -109,11 +110,11 @@ func (m *moving) see(s *api.Snapshot) (over bool, err error) {
 			m.waits = s.Node + " cannot reach the other nodes"
 			return false, nil
 		}
-		return true, fmt.Errorf("the move continues, but %s cannot observe the result: %s", s.Node, s.Alone())
+		return true, fmt.Errorf("the move continues, but %s cannot observe the result: %s", s.Node, diagnosis.Isolation(s))
 	}
 	m.blindAt = time.Time{}
 	there, elsewhere := m.members(s)
-	if s.WhereUnit(u).Runs == api.Running && !slices.ContainsFunc(elsewhere, member.Occupies) && !slices.ContainsFunc(there, member.comesUp) {
+	if diagnosis.LocateUnit(s, u).Runs == api.Running && !slices.ContainsFunc(elsewhere, member.Occupies) && !slices.ContainsFunc(there, member.comesUp) {
 		if why := failure(there); why != "" {
 			return true, fmt.Errorf("%s has moved to %s, but %s", m.unit, m.title, why)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/apitest"
+	"srr/internal/api/diagnosis"
 )
 
 // bereft is a node that has lost most voters.
@@ -83,7 +84,7 @@ func TestQuorumOnWitness(t *testing.T) {
 		for name := range strings.FieldsSeq(c.voters) {
 			w.quorum.Voters = append(w.quorum.Voters, api.Voter{Name: name, Self: name == "pi"})
 		}
-		w.quorum.AssessLoss()
+		diagnosis.AssessLoss(&w.quorum)
 		_, s.env["SRR_SOCKET"] = apitest.Serve(t, w, w)
 		if code, out, errOut := s.run(t.Context(), "quorum"); code != c.code || !strings.Contains(out, c.says) || strings.Contains(out, c.not) {
 			t.Errorf("%s: exit %d, %s%s", c.voters, code, out, errOut)

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 )
 
 func (a *app) services() *cobra.Command {
@@ -26,7 +27,7 @@ protects it.`,
 			if a.format == formatJSON {
 				return writeJSON(a.Out, s.Services, "  ")
 			}
-			a.print.printAlone(s.Node, s.Alone())
+			a.print.printAlone(s.Node, diagnosis.Isolation(&s))
 			a.print.printServices(&s)
 			return nil
 		},
@@ -38,7 +39,7 @@ const starting = "active/starting"
 
 func (p *printer) printServices(s *api.Snapshot) {
 	rows := [][]cell{head("SERVICE", "GROUP", "RUNS ON", "FOR", "HEALTH", "ADDRESSES", "ELSEWHERE", "STRICT", "SERVED", "PROTECTED")}
-	for i, w := range s.Everywhere() {
+	for i, w := range diagnosis.LocateAll(s) {
 		svc := &s.Services[i]
 		var since, health, elsewhere []string
 		for j := range svc.Instances {
@@ -72,7 +73,7 @@ func (p *printer) printServices(s *api.Snapshot) {
 }
 
 // placeCell is where a service or group runs.
-func placeCell(w *api.Where) cell {
+func placeCell(w *diagnosis.Where) cell {
 	switch {
 	case w.Runs == api.Running && len(w.On) > 1:
 		return in(red, w.Titles())

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 )
 
 func (a *app) status() *cobra.Command {
@@ -36,11 +37,11 @@ missing during a start or a rolling upgrade.`,
 		if err != nil {
 			return err
 		}
-		problems := snap.Problems()
+		problems := diagnosis.Problems(&snap)
 		if err := a.printStatus(&snap, problems); err != nil {
 			return err
 		}
-		if exitCode && api.Degraded(problems) {
+		if exitCode && diagnosis.Degraded(problems) {
 			return errDegraded
 		}
 		return nil
@@ -62,14 +63,14 @@ func (a *app) printStatus(s *api.Snapshot, problems []api.Problem) error {
 		if problems == nil {
 			problems = []api.Problem{}
 		}
-		return writeJSON(a.Out, statusJSON{api.Degraded(problems), s.Assurance() != "", s.Alone(), problems, s}, "  ")
+		return writeJSON(a.Out, statusJSON{diagnosis.Degraded(problems), diagnosis.Assurance(s) != "", diagnosis.Isolation(s), problems, s}, "  ")
 	}
 	a.print.printStatus(s, problems)
 	return nil
 }
 
 func (p *printer) printStatus(s *api.Snapshot, problems []api.Problem) {
-	p.printAlone(s.Node, s.Alone())
+	p.printAlone(s.Node, diagnosis.Isolation(s))
 	p.printHead(s)
 	fmt.Fprintln(p.w)
 	p.printProblems(s, problems)
@@ -88,7 +89,7 @@ func (p *printer) printAlone(node, why string) {
 }
 
 func (p *printer) printHead(s *api.Snapshot) {
-	t := s.Tally()
+	t := diagnosis.Count(s)
 	unknown := ""
 	if t.NotKnown > 0 {
 		unknown = fmt.Sprintf(", %d not known", t.NotKnown)
@@ -121,7 +122,7 @@ var severityStyle = map[api.Severity]style{api.Critical: red, api.Warning: yello
 
 func (p *printer) printProblems(s *api.Snapshot, problems []api.Problem) {
 	if len(problems) == 0 {
-		if evidence := s.Assurance(); evidence != "" {
+		if evidence := diagnosis.Assurance(s); evidence != "" {
 			p.line(in(green, "Nothing is wrong."), text(" Verified: "+evidence+"."))
 		} else {
 			p.line(in(yellow, "No problem is known, but srrd on "+s.Node+" has not verified that all services are served and protected."))
@@ -129,7 +130,7 @@ func (p *printer) printProblems(s *api.Snapshot, problems []api.Problem) {
 		return
 	}
 	rows := [][]cell{head("SEVERITY", "WHAT", "FOR", "WHY")}
-	for _, pr := range api.Condense(problems) {
+	for _, pr := range diagnosis.Condense(problems) {
 		rows = append(rows, []cell{
 			in(severityStyle[pr.Severity], string(pr.Severity)), text(pr.Subject), text(age(pr.Since, s.At)), text(pr.Text),
 		})

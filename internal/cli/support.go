@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/base/redact"
 	"srr/internal/version"
 )
@@ -139,7 +140,7 @@ func (a *app) statusText(ctx context.Context) ([]byte, error) {
 	}
 	var b bytes.Buffer
 	p := printer{w: &b, zone: a.print.zone}
-	p.printStatus(&s, s.Problems())
+	p.printStatus(&s, diagnosis.Problems(&s))
 	return b.Bytes(), nil
 }
 

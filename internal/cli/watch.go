@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 )
 
 // reconnectPause is between two attempts to reach a daemon that has gone.
@@ -41,7 +42,7 @@ func (a *app) watchLines(ctx context.Context) error {
 			err = writeJSON(a.Out, s, "")
 		} else {
 			a.print.line(in(faint, "--- "+a.print.clock(s.At, a.Now())))
-			err = a.printStatus(&s, s.Problems())
+			err = a.printStatus(&s, diagnosis.Problems(&s))
 		}
 		if err != nil {
 			return err
@@ -115,7 +116,7 @@ func (a *app) draw(v view) {
 		s.At = s.At.Add(time.Since(v.at))
 		screen := *a
 		screen.print = p
-		_ = screen.printStatus(&s, s.Problems())
+		_ = screen.printStatus(&s, diagnosis.Problems(&s))
 	}
 	rows := 0
 	if a.Rows != nil {

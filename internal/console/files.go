@@ -7,11 +7,12 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 )
 
 // Configurator changes the services of this node, and knows what their files hold.
 type Configurator interface {
-	api.Editor
+	apiserver.Editor
 	// Text is the file of a service. ErrNotFound: it has none of its own.
 	Text(ctx context.Context, service string) (string, error)
 	// Versions are earlier texts of a service, newest first.
@@ -29,7 +30,7 @@ func (v Version) ID() string { return strconv.FormatInt(v.At.UnixMilli(), 10) }
 
 func (s *Server) text(r *http.Request) (any, error) {
 	if s.opt.Configurator == nil {
-		return nil, api.ErrNoEdit
+		return nil, apiserver.ErrNoEdit
 	}
 	name := r.URL.Query().Get("service")
 	text, err := s.opt.Configurator.Text(r.Context(), name)
@@ -38,7 +39,7 @@ func (s *Server) text(r *http.Request) (any, error) {
 
 func (s *Server) versions(r *http.Request) (any, error) {
 	if s.opt.Configurator == nil {
-		return nil, api.ErrNoEdit
+		return nil, apiserver.ErrNoEdit
 	}
 	return s.opt.Configurator.Versions(r.Context(), r.URL.Query().Get("service"))
 }

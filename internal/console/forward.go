@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/base/routerid"
 	"srr/internal/base/tlsalert"
 	"srr/internal/identity"
@@ -81,7 +82,7 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
 	}
 	leave := s.forwarding.Acquire(CallerOf(askerOf(r.Context()).User, ""))
 	if leave == nil {
-		s.opt.API.Respond(w, r, nil, api.ErrBusy)
+		s.opt.API.Respond(w, r, nil, apiserver.ErrBusy)
 		return
 	}
 	defer leave()

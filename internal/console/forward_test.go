@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/api/apitest"
 	"srr/internal/identity"
 	"srr/internal/identity/identitytest"
@@ -29,7 +29,7 @@ func TestOnlyUsersRequestsAreForwarded(t *testing.T) {
 	snap.Nodes = snap.Nodes[:2]
 	snap.Nodes[0].Console, snap.Nodes[1].Console = "", other.Listener.Addr().String()
 	fake.SetSnapshot(snap)
-	s := New(Options{API: api.New(fake, fake, log), Snapshot: fake.Snapshot, Identity: n1, Sessions: new(login.SessionStore), Log: log})
+	s := New(Options{API: apiserver.New(fake, fake, log), Snapshot: fake.Snapshot, Identity: n1, Sessions: new(login.SessionStore), Log: log})
 	admin := ChainOf([]*x509.Certificate{p.User("ada", identity.Administrator).Leaf})
 	viewer := ChainOf([]*x509.Certificate{p.User("vera", identity.Viewer).Leaf})
 	node := ChainOf(mustParse(t, n1.TrustBundle().Own[:1]))

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/base/routerid"
 	"srr/internal/identity"
 )
@@ -101,10 +102,10 @@ func vouchedFor(said, node string) (identity.User, error) {
 }
 
 // CallerOf is a user in the words of the API.
-func CallerOf(u identity.User, from string) api.Caller {
-	c := api.Caller{Name: u.Name, From: from, Via: fmt.Sprintf("%s, %s", u.Role, u.Via), Node: cmp.Or(u.Node, u.Teller)}
+func CallerOf(u identity.User, from string) apiserver.Caller {
+	c := apiserver.Caller{Name: u.Name, From: from, Via: fmt.Sprintf("%s, %s", u.Role, u.Via), Node: cmp.Or(u.Node, u.Teller)}
 	if u.Role >= identity.Operator {
-		c.Rank = api.PriorityOperator
+		c.Rank = apiserver.PriorityOperator
 	}
 	return c
 }
@@ -149,7 +150,7 @@ func (s *Server) guard(role identity.Role, next http.HandlerFunc) http.HandlerFu
 			s.opt.API.Respond(w, r, nil, &api.Error{Kind: api.KindForbidden, Text: err.Error(), Needs: role.String()})
 			return
 		}
-		ctx := api.WithCaller(r.Context(), CallerOf(user, originOf(r, user)))
+		ctx := apiserver.WithCaller(r.Context(), CallerOf(user, originOf(r, user)))
 		next(w, r.WithContext(context.WithValue(ctx, askerKey{}, &asker{user, *r.TLS})))
 	})
 }

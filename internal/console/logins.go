@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/identity"
 	"srr/internal/identity/login"
 )
@@ -31,7 +32,7 @@ type Session struct {
 // logIn takes a token and begins a session. One that the browser had ends.
 func (s *Server) logIn(w http.ResponseWriter, r *http.Request) {
 	var in LogIn
-	if err := api.ReadJSON(maxLogIn, w, r, &in); err != nil {
+	if err := apiserver.ReadJSON(maxLogIn, w, r, &in); err != nil {
 		s.opt.API.Respond(w, r, nil, err)
 		return
 	}
@@ -47,8 +48,8 @@ func (s *Server) logIn(w http.ResponseWriter, r *http.Request) {
 	if c, err := r.Cookie(SessionCookie); err == nil && login.SessionKey(c.Value) != login.SessionKey(secret) {
 		s.opt.Sessions.End(c.Value)
 	}
-	ctx := api.WithCaller(r.Context(), CallerOf(pass.User(), r.RemoteAddr))
-	s.opt.API.Record(ctx, api.AuditEntry{What: "log in", Result: "accepted: until " + pass.Expires.UTC().Format(time.RFC3339)})
+	ctx := apiserver.WithCaller(r.Context(), CallerOf(pass.User(), r.RemoteAddr))
+	s.opt.API.Record(ctx, apiserver.AuditEntry{What: "log in", Result: "accepted: until " + pass.Expires.UTC().Format(time.RFC3339)})
 	s.opt.API.Respond(w, r, Session{secret, time.Until(pass.Expires).Round(time.Second)}, nil)
 }
 
@@ -67,7 +68,7 @@ func (s *Server) logOut(w http.ResponseWriter, r *http.Request) {
 	if c, err := r.Cookie(SessionCookie); err == nil {
 		s.opt.Sessions.End(c.Value)
 	}
-	s.opt.API.Record(r.Context(), api.AuditEntry{What: "log out", Result: "accepted: the session has ended"})
+	s.opt.API.Record(r.Context(), apiserver.AuditEntry{What: "log out", Result: "accepted: the session has ended"})
 	s.opt.API.Respond(w, r, struct{}{}, nil)
 }
 
@@ -86,7 +87,7 @@ func (s *Server) byCertificate(next http.HandlerFunc) http.HandlerFunc {
 // granter makes tokens for the API, in its words.
 type granter struct{ s *Server }
 
-// Grant implements api.SessionStore.
+// Grant implements apiserver.SessionStore.
 func (g granter) Grant(ctx context.Context, by string, r api.LoginRequest) (api.LoginToken, error) {
 	role, err := identity.ParseRole(r.Role)
 	if err != nil {
@@ -143,7 +144,7 @@ func span(seconds float64) time.Duration {
 	return 0
 }
 
-// Logins implements api.SessionStore.
+// Logins implements apiserver.SessionStore.
 func (g granter) Logins() []api.Login {
 	var out []api.Login
 	for _, p := range g.s.opt.Sessions.Passes(time.Now()) {
@@ -152,7 +153,7 @@ func (g granter) Logins() []api.Login {
 	return out
 }
 
-// EndLogins implements api.SessionStore.
+// EndLogins implements apiserver.SessionStore.
 func (g granter) EndLogins(name string) int { return g.s.opt.Sessions.Revoke(time.Now(), name) }
 
 // Origin is what counts as one of an address and port: of IPv6 a /64. What is none counts as

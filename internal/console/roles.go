@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/identity"
 	"srr/internal/identity/enrol"
 )
@@ -75,8 +76,8 @@ func (s *Server) routes() []route {
 
 // openRoutes are for the console itself, and for strangers, whose token or certificate says
 // there what they may.
-func (s *Server) openRoutes() []api.Route {
-	return []api.Route{
+func (s *Server) openRoutes() []apiserver.Route {
+	return []apiserver.Route{
 		{Pattern: "GET /v1/console/terms", Handle: s.terms},
 		{Pattern: "GET /v1/console/process", Handle: s.process},
 		{Pattern: "POST /v1/console/sign", Handle: s.sign},

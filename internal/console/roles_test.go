@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/api/apitest"
 	"srr/internal/identity"
 	"srr/internal/identity/identitytest"
@@ -21,8 +21,8 @@ import (
 func TestEveryQuestionIsJudged(t *testing.T) {
 	p := identitytest.New(t, "prod")
 	fake, log := apitest.NewFake(), slog.New(slog.DiscardHandler)
-	a := api.New(fake, fake, log)
-	a.Simulate(fake)
+	a := apiserver.New(fake, fake, log)
+	a.SetSimulator(fake)
 	s := New(Options{API: a, Snapshot: fake.Snapshot, Identity: p.Store("n1", 1), Sessions: new(login.SessionStore), Log: log})
 	shows := func(role identity.Role) http.Header {
 		return http.Header{peerHeader: {"192.0.2.7:4711"}, shownHeader: {ChainOf(mustParse(t, p.User("anna", role).Certificate[:1]))}}

@@ -11,6 +11,7 @@ import (
 	"unicode"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/identity"
 )
 
@@ -45,7 +46,7 @@ const (
 
 func (s *Server) show(r *http.Request) (any, error) {
 	var q Show
-	if err := api.ReadJSON(maxLogIn, nil, r, &q); err != nil {
+	if err := apiserver.ReadJSON(maxLogIn, nil, r, &q); err != nil {
 		return nil, err
 	}
 	out, err := s.run(r.Context(), &q)
@@ -54,7 +55,7 @@ func (s *Server) show(r *http.Request) (any, error) {
 		result = "refused: " + err.Error()
 		err = &api.Refusal{Rule: "routing", Text: err.Error()}
 	}
-	s.opt.API.Record(r.Context(), api.AuditEntry{What: "routing " + api.Truncate(q.Daemon, 16) + ": " + api.Truncate(q.Command, maxCommand), Result: api.Truncate(result, 300)})
+	s.opt.API.Record(r.Context(), apiserver.AuditEntry{What: "routing " + api.Truncate(q.Daemon, 16) + ": " + api.Truncate(q.Command, maxCommand), Result: api.Truncate(result, 300)})
 	return Shown{out[:min(len(out), maxOutput)], len(out) > maxOutput}, err
 }
 
@@ -145,7 +146,7 @@ func Places() []string {
 // set gives a line to a daemon. What is in force changes, and no file.
 func (s *Server) set(r *http.Request) (any, error) {
 	var q Setting
-	if err := api.ReadJSON(maxLogIn, nil, r, &q); err != nil {
+	if err := apiserver.ReadJSON(maxLogIn, nil, r, &q); err != nil {
 		return nil, err
 	}
 	err := s.configure(r.Context(), &q)
@@ -158,7 +159,7 @@ func (s *Server) set(r *http.Request) (any, error) {
 		err = &api.Refusal{Rule: "routing", Text: err.Error()}
 	}
 	what := "configure " + api.Truncate(q.Daemon, 16) + ", " + api.Truncate(q.Place, 32) + ": " + api.Truncate(shown, maxCommand)
-	s.opt.API.Record(r.Context(), api.AuditEntry{What: what, Result: api.Truncate(result, 300)})
+	s.opt.API.Record(r.Context(), apiserver.AuditEntry{What: what, Result: api.Truncate(result, 300)})
 	return struct{}{}, err
 }
 

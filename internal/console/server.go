@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
 	"srr/internal/identity"
@@ -40,7 +41,7 @@ type Credentials interface {
 
 // Options are what the console can ask for.
 type Options struct {
-	API         *api.Server
+	API         *apiserver.Server
 	Snapshot    func() api.Snapshot
 	Surveyor    Surveyor
 	Identity    Identity
@@ -63,8 +64,8 @@ type Server struct {
 	opt        Options
 	judge      Authenticator
 	secret     [32]byte // of the tokens in forms
-	places     *api.Limiter
-	forwarding *api.Limiter
+	places     *apiserver.Limiter
+	forwarding *apiserver.Limiter
 	judging    chan struct{}
 }
 
@@ -74,7 +75,7 @@ const maxJudging = 2
 
 // New makes a server, and lets the API make tokens for the login, and change services.
 func New(o Options) *Server {
-	s := &Server{opt: o, places: api.NewLimiter(maxQuestions), forwarding: api.NewLimiter(maxForwarded), judging: make(chan struct{}, maxJudging)}
+	s := &Server{opt: o, places: apiserver.NewLimiter(maxQuestions), forwarding: apiserver.NewLimiter(maxForwarded), judging: make(chan struct{}, maxJudging)}
 	s.judge = Authenticator{Identity: o.Identity, Session: func(_ context.Context, secret string) (identity.User, error) {
 		return o.Sessions.User(time.Now(), secret)
 	}}
@@ -106,7 +107,7 @@ const changesEvery = time.Second
 
 // terms sends them, and again when they change.
 func (s *Server) terms(w http.ResponseWriter, r *http.Request) {
-	out := api.NewStream(w, r)
+	out := apiserver.NewStream(w, r)
 	defer out.Close()
 	go out.KeepAlive(r.Context())
 	sent := s.opt.Credentials.Changes()
@@ -131,7 +132,7 @@ type Signature struct {
 
 func (s *Server) sign(w http.ResponseWriter, r *http.Request) {
 	var h identity.Handshake
-	err := api.ReadJSON(maxLogIn, w, r, &h)
+	err := apiserver.ReadJSON(maxLogIn, w, r, &h)
 	var out Signature
 	if err == nil {
 		out.Signature, err = s.opt.Credentials.SignHandshake(h)
@@ -163,7 +164,7 @@ const maxWays = 512 << 10
 
 func (s *Server) survey(r *http.Request) (any, error) {
 	var q Ways
-	if err := api.ReadJSON(maxWays, nil, r, &q); err != nil {
+	if err := apiserver.ReadJSON(maxWays, nil, r, &q); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), questionTimeout)
@@ -182,9 +183,9 @@ type ForwardedCommand struct {
 // carried writes it down.
 func (s *Server) carried(w http.ResponseWriter, r *http.Request) {
 	var c ForwardedCommand
-	err := api.ReadJSON(maxLogIn, w, r, &c)
+	err := apiserver.ReadJSON(maxLogIn, w, r, &c)
 	if err == nil {
-		s.opt.API.Record(r.Context(), api.AuditEntry{What: "on " + api.Truncate(c.Node, 64) + ": " + api.Truncate(c.What, 300), Service: api.Truncate(c.Service, 64), Result: api.Truncate(c.Result, 600)})
+		s.opt.API.Record(r.Context(), apiserver.AuditEntry{What: "on " + api.Truncate(c.Node, 64) + ": " + api.Truncate(c.What, 300), Service: api.Truncate(c.Service, 64), Result: api.Truncate(c.Result, 600)})
 	}
 	s.opt.API.Respond(w, r, struct{}{}, err)
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/base/routerid"
 	"srr/internal/identity/login"
 )
@@ -53,7 +54,7 @@ func encode(t told) []byte {
 // of who made the token.
 func (s *Server) hearSessions(w http.ResponseWriter, r *http.Request) {
 	var in told
-	err := api.ReadJSON(maxTold, w, r, &in)
+	err := apiserver.ReadJSON(maxTold, w, r, &in)
 	node, _ := s.opt.Identity.Node(*r.TLS) // forNodes has looked
 	by := *r.TLS
 	s.opt.Sessions.ImportEnded(time.Now(), in.Ended)

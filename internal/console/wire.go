@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"srr/internal/api"
+	"srr/internal/api/apiserver"
 )
 
 // The console and srrd have one connection, which has no name that anybody else could find:
@@ -49,7 +49,7 @@ func (s *Server) Serve(ctx context.Context, c net.Conn) error {
 		HTTP2:    &http.HTTP2Config{MaxConcurrentStreams: maxStreams, SendPingTimeout: frozenAfter},
 		ErrorLog: slog.NewLogLogger(s.opt.Log.Handler(), slog.LevelDebug),
 	}
-	return api.ServeUntil(ctx, srv, "what the console asks for", func() error { return srv.Serve(l) })
+	return apiserver.ServeUntil(ctx, srv, "what the console asks for", func() error { return srv.Serve(l) })
 }
 
 // single is a listener that has one connection, and ends with it.

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/base/clock"
 	"srr/internal/journal"
 )
@@ -26,7 +26,7 @@ const maxBrought = 16
 
 // shareOf is whose room a deed takes. Whoever has the key of a node can bring any name, and any
 // number of them.
-func (a *auditor) shareOf(c api.Caller) string {
+func (a *auditor) shareOf(c apiserver.Caller) string {
 	if c.Node == "" {
 		return c.Name
 	}
@@ -47,7 +47,7 @@ func (a *auditor) shareOf(c api.Caller) string {
 // audit writes down a change that somebody asked for. It is called by the goroutines of the API.
 // Log and journal have room for so much: of what was refused to one user in quick succession they
 // have the first ones and a number, so that nobody pushes out by it what happened.
-func (d *Daemon) audit(a api.AuditEntry) {
+func (d *Daemon) audit(a apiserver.AuditEntry) {
 	e := journal.Event{Time: time.Now(), Node: d.snapshot.Load().Node, Service: a.Service, Reason: auditReason, Detail: a.String()}
 	share := d.auditor.shareOf(a.Caller)
 	d.auditor.trail.Add(share, a.Caller.Name+"\x00"+a.What+"\x00"+a.Result, e)

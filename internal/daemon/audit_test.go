@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/base/clock"
 	"srr/internal/config"
 	"srr/internal/console"
@@ -42,7 +43,7 @@ func TestRefusedDeedsAreCounted(t *testing.T) {
 			return out
 		}
 		did := func(name, what, result string) {
-			d.audit(api.AuditEntry{Caller: api.Caller{Name: name, Via: "certificate 1", From: "10.0.0.9:4"}, What: what, Result: result})
+			d.audit(apiserver.AuditEntry{Caller: apiserver.Caller{Name: name, Via: "certificate 1", From: "10.0.0.9:4"}, What: what, Result: result})
 		}
 		for range 1000 {
 			did("olga", "explode", "invalid: no such verb")
@@ -85,7 +86,7 @@ func TestNamesThatANodeBrings(t *testing.T) {
 		users = append(users, identity.User{Name: fmt.Sprint("u", i), Node: "n2"}, told.User())
 	}
 	for _, u := range users {
-		d.audit(api.AuditEntry{Caller: console.CallerOf(u, ""), What: "drain", Result: "refused: no"})
+		d.audit(apiserver.AuditEntry{Caller: console.CallerOf(u, ""), What: "drain", Result: "refused: no"})
 	}
 	if err := d.auditor.trail.Close(t.Context()); err != nil {
 		t.Fatal(err)

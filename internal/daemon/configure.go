@@ -36,7 +36,7 @@ func (c *configurator) Text(_ context.Context, name string) (string, error) {
 	return string(text), configRefusal(err)
 }
 
-// Check implements api.Editor.
+// Check implements apiserver.Editor.
 func (c *configurator) Check(ctx context.Context, name, text string) (api.Draft, error) {
 	plan, err := c.plan(ctx, name, text)
 	return api.Draft{Live: changeList(plan.Live), Blocked: changeList(plan.Of(name))}, err
@@ -60,7 +60,7 @@ func (c *configurator) plan(ctx context.Context, name, text string) (config.Plan
 	return plan, nil
 }
 
-// Save implements api.Editor. What is blocked is refused before anything is
+// Save implements apiserver.Editor. What is blocked is refused before anything is
 // written, so that the next start reads nothing that was refused; what is written is
 // taken over, whether or not anybody still waits for the answer.
 func (c *configurator) Save(ctx context.Context, name, text string) (api.Reply, error) {

@@ -20,6 +20,7 @@ import (
 	"srr/internal/agent/preflight"
 	"srr/internal/agent/process"
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/checking"
 	"srr/internal/config"
 	"srr/internal/console"
@@ -109,7 +110,7 @@ type Daemon struct {
 	around      around
 	pings       pings
 	alarms      alarms
-	server      *api.Server
+	server      *apiserver.Server
 	console     *console.Server  // nil: there is none
 	consoleID   *consoleIdentity // nil without a console
 	certs       *certsync.Syncer
@@ -265,8 +266,8 @@ func (d *Daemon) openCore(ctx context.Context) error {
 	if err := d.openLeases(fenced); err != nil {
 		return err
 	}
-	d.server = api.New(&backend{d}, &inspector{d}, d.log)
-	d.server.Simulate(&simulator{d})
+	d.server = apiserver.New(&backend{d}, &inspector{d}, d.log)
+	d.server.SetSimulator(&simulator{d})
 	d.server.SetHost(&host{d})
 	d.server.SetQuorumAdmin(electorate{d})
 	d.server.Audit = d.audit

@@ -11,6 +11,7 @@ import (
 
 	"srr/internal/agent"
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/config"
 	"srr/internal/frr/doctor"
 	"srr/internal/routing/address"
@@ -51,7 +52,7 @@ func (i *inspector) Doctor(ctx context.Context) ([]api.Check, error) {
 	for k, f := range report.Findings {
 		out[k] = findingView(f)
 	}
-	return append(out, i.d.snapshot.Load().PreflightChecks()...), nil
+	return append(out, diagnosis.PreflightChecks(i.d.snapshot.Load())...), nil
 }
 
 // bindFindings: a service starts before its address is announced, and the kernel lets it bind to one of

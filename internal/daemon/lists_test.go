@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/config"
 	"srr/internal/console"
 	"srr/internal/identity/certsync"
@@ -39,7 +40,7 @@ func TestSessionsOnPeerPort(t *testing.T) {
 	p := identitytest.New(t, "main")
 	log := slog.New(slog.DiscardHandler)
 	d := &Daemon{identity: p.Store("n1", 1), log: log, cfg: &config.Config{}}
-	d.console = console.New(console.Options{API: api.New(&backend{d}, nil, log), Identity: d.identity, Sessions: new(login.SessionStore), Log: log})
+	d.console = console.New(console.Options{API: apiserver.New(&backend{d}, nil, log), Identity: d.identity, Sessions: new(login.SessionStore), Log: log})
 	node, _ := p.Store("n2", 2).Certificates()
 	witness, _ := p.Store("pi", 0).Certificates()
 	for client, want := range map[*x509.Certificate]int{node: http.StatusOK, witness: http.StatusForbidden} {

@@ -13,6 +13,7 @@ import (
 	"sync"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/base/atomicfile"
 	"srr/internal/daemon/status"
 	"srr/internal/frr/doctor"
@@ -172,7 +173,7 @@ func (d *Daemon) forget(ctx context.Context, c api.Command) (api.Reply, error) {
 		if n, refused = s.FindNode(c.Node.String()); refused != nil {
 			return
 		}
-		if name, refused = n.Title(), s.MayForget(n); refused == nil {
+		if name, refused = n.Title(), diagnosis.MayForget(s, n); refused == nil {
 			d.view.words.Forget(c.Node)
 			d.publish()
 		}

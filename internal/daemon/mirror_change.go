@@ -38,7 +38,7 @@ type mirrorJob struct {
 	shown mirror.Change
 }
 
-// ChangeMirror implements api.MirrorAdmin.
+// ChangeMirror implements apiserver.MirrorAdmin.
 func (e electorate) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply api.Reply, err error) {
 	l, spec := e.d.leases, mirrored.Spec{}
 	if late := e.d.inLoop(ctx, func() {

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"srr/internal/agent/process"
-	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/base/safepath"
 )
 
@@ -31,18 +31,18 @@ const (
 // process is killed, but only if it is still the process that was recorded and runs
 // this very executable.
 func listen(ctx context.Context, socket, pidFile string, log *slog.Logger) (net.Listener, error) {
-	l, err := api.Listen(socket)
-	if errors.Is(err, api.ErrInUse) {
+	l, err := apiserver.Listen(socket)
+	if errors.Is(err, apiserver.ErrInUse) {
 		if err := endFrozen(ctx, pidFile, log); err != nil {
-			return nil, fmt.Errorf("listen on %s: %w: %w", socket, api.ErrInUse, err)
+			return nil, fmt.Errorf("listen on %s: %w: %w", socket, apiserver.ErrInUse, err)
 		}
-		for start := time.Now(); errors.Is(err, api.ErrInUse) && time.Since(start) < predecessorWait; {
+		for start := time.Now(); errors.Is(err, apiserver.ErrInUse) && time.Since(start) < predecessorWait; {
 			select {
 			case <-ctx.Done():
 				return nil, ctx.Err()
 			case <-time.After(20 * time.Millisecond):
 			}
-			l, err = api.Listen(socket)
+			l, err = apiserver.Listen(socket)
 		}
 	}
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 )
 
 // A picture of many services takes a while; the loop has other things to do.
@@ -60,7 +61,7 @@ func TestWhoAsksGetsNoAgedSnapshot(t *testing.T) {
 	d := newReloadable(t, "  a: {addresses: [198.51.100.1]}\n")
 	d.cfg.Paths.State = t.TempDir()
 	b := &backend{d.Daemon}
-	d.server = api.New(b, &inspector{d.Daemon}, d.log)
+	d.server = apiserver.New(b, &inspector{d.Daemon}, d.log)
 	d.openNotices()
 	if err := d.openMeter(); err != nil {
 		t.Fatal(err)

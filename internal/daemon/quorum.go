@@ -11,6 +11,7 @@ import (
 
 	"srr/internal/alarm"
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/lease"
 	"srr/internal/service"
 	"srr/sim/whatif"
@@ -34,14 +35,14 @@ func (d *Daemon) quorum(s *api.Snapshot) *api.Quorum {
 		q.Voters = append(q.Voters, d.voterView(&seen.voters[i], seen.voters))
 	}
 	q.Reached = q.Reached && q.Responding() > len(q.Voters)/2
-	q.AssessLoss()
+	diagnosis.AssessLoss(q)
 	return q
 }
 
 // callPatience bounds a roll call, which takes a second unless this node has stopped asking.
 const callPatience = 5 * time.Second
 
-// CallVoters implements api.VoterProber.
+// CallVoters implements apiserver.VoterProber.
 func (e electorate) CallVoters(ctx context.Context) error {
 	l := e.d.leases
 	if l == nil {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/config"
 	"srr/internal/daemon/simulation"
 	"srr/internal/frr/doctor"
@@ -16,7 +17,7 @@ import (
 // nothing but that.
 type simulator struct{ d *Daemon }
 
-// WhatIf implements api.Simulator.
+// WhatIf implements apiserver.Simulator.
 func (s *simulator) WhatIf(ctx context.Context, q api.WhatIfQuery) (api.WhatIf, error) {
 	p, err := s.picture(ctx)
 	if err != nil {
@@ -39,10 +40,10 @@ func (s *simulator) WhatIf(ctx context.Context, q api.WhatIfQuery) (api.WhatIf, 
 	return v, nil
 }
 
-// Survives implements api.Simulator.
+// Survives implements apiserver.Simulator.
 func (s *simulator) Survives(ctx context.Context) (api.Survives, error) {
 	if s.d.direct {
-		return s.d.shown().Survives(), nil
+		return diagnosis.Survives(s.d.shown()), nil
 	}
 	p, err := s.picture(ctx)
 	if err != nil {
@@ -51,7 +52,7 @@ func (s *simulator) Survives(ctx context.Context) (api.Survives, error) {
 	evidence := s.d.shown()
 	v, err := simulation.Survives(ctx, p)
 	if err == nil {
-		v.Amend(evidence)
+		diagnosis.Amend(&v, evidence)
 	}
 	return v, err
 }

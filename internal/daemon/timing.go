@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/config"
 	"srr/internal/node"
 	"srr/internal/node/membership"
@@ -31,7 +32,7 @@ func (l *startTiming) see(s *api.Snapshot) {
 	if l.holders == nil {
 		l.holders = map[string]string{}
 	}
-	for i, w := range s.Everywhere() {
+	for i, w := range diagnosis.LocateAll(s) {
 		name := s.Services[i].Name
 		if w.Runs == api.Running {
 			l.holders[name] = w.On[0].RouterID.String()

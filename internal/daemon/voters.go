@@ -17,7 +17,7 @@ import (
 // electorate changes who votes.
 type electorate struct{ d *Daemon }
 
-// ChangeVoters implements api.QuorumAdmin.
+// ChangeVoters implements apiserver.QuorumAdmin.
 func (e electorate) ChangeVoters(ctx context.Context, c api.VoterChange) (reply api.Reply, err error) {
 	l := e.d.leases
 	if l == nil {

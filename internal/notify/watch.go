@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/base/routerid"
 )
 
@@ -113,8 +114,8 @@ func condense(all []Notice) (out []Notice) {
 		n := &all[i] // Only notices of the same event are alike.
 		problems[i] = api.Problem{Severity: api.Severity(n.Event), Subject: n.Subject, Text: n.Text, Advice: n.Advice, Since: n.At}
 	}
-	for _, set := range api.Alike(problems) {
-		n, p := all[set[0]], api.Merge(problems, set)
+	for _, set := range diagnosis.Alike(problems) {
+		n, p := all[set[0]], diagnosis.Merge(problems, set)
 		n.Subject, n.Subjects, n.Text, n.Advice, n.At = p.Subject, p.Subjects, p.Text, p.Advice, p.Since
 		out = append(out, n)
 	}
@@ -161,7 +162,7 @@ func (w *Watcher) follow(now time.Duration, s *api.Snapshot) {
 			worst[k] = p
 		}
 	}
-	own, cluster := s.ProblemsByOrigin()
+	own, cluster := diagnosis.ProblemsByOrigin(s)
 	unsettled := w.expose(now, s, cluster)
 	for _, p := range cluster {
 		if !p.Protection || now >= w.exposed[p.Subject] {
@@ -179,7 +180,7 @@ func (w *Watcher) follow(now time.Duration, s *api.Snapshot) {
 	}
 	for k, x := range w.subjects {
 		p, bad := worst[k]
-		if !bad && !k.own && (s.Blind() || unknown[k.name] || unsettled[k.name] && x.now == degraded) { // it may be as it was
+		if !bad && !k.own && (diagnosis.Blind(s) || unknown[k.name] || unsettled[k.name] && x.now == degraded) { // it may be as it was
 			if x.now != x.told {
 				x.since = now
 			}
@@ -217,7 +218,7 @@ func (w *Watcher) expose(now time.Duration, s *api.Snapshot, problems []api.Prob
 // notKnown are the services of which this node cannot tell whether they run, and their groups.
 func notKnown(s *api.Snapshot) map[string]bool {
 	out := map[string]bool{}
-	for i, w := range s.Everywhere() {
+	for i, w := range diagnosis.LocateAll(s) {
 		if w.Runs == api.NotKnown {
 			svc := &s.Services[i]
 			u := api.Unit{Name: svc.Group, Group: true}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/api/client"
 	"srr/internal/console"
 	"srr/internal/service"
@@ -116,7 +117,7 @@ func (s *Server) doAt(v *visit, d *actData, r api.Request) (api.Reply, error) {
 		return api.Reply{}, &api.Refusal{Rule: "no-console", Text: "this command must be run on " + d.At.Title() + ", which has no console", Advice: "there: " + d.Command}
 	}
 	reply, err := s.carry(v, d.At, r)
-	_, untold := client.Post[struct{}](v.ctx, s.srrd, "console/carried", console.ForwardedCommand{Node: d.At.Title(), What: r.CommandLine(), Service: r.Service, Result: api.ResultOf(&reply, err)})
+	_, untold := client.Post[struct{}](v.ctx, s.srrd, "console/carried", console.ForwardedCommand{Node: d.At.Title(), What: r.CommandLine(), Service: r.Service, Result: apiserver.ResultOf(&reply, err)})
 	if untold != nil {
 		s.log.Error("a request to another node could not be recorded", "node", d.At.Title(), "what", r.CommandLine(), "err", untold)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/api/apitest"
 	"srr/internal/console"
 	"srr/internal/identity"
@@ -61,8 +62,8 @@ func newStageOf(t *testing.T, snap api.Snapshot, who Identity) *stage {
 	s := &stage{fake: apitest.NewFake(), router: &fakeRouter{}, council: &fakeCouncil{}}
 	s.fake.SetSnapshot(snap)
 	log := slog.New(slog.DiscardHandler)
-	a := api.New(s.fake, s.fake, log)
-	a.Simulate(s.fake)
+	a := apiserver.New(s.fake, s.fake, log)
+	a.SetSimulator(s.fake)
 	a.SetMeter(s.fake)
 	a.SetHost(s.fake)
 	a.SetQuorumAdmin(s.council)

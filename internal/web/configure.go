@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/api/client"
 	"srr/internal/console"
 )
@@ -37,7 +38,7 @@ type configureData struct {
 // configure shows the file of a service, or a first one.
 func (s *Server) configure(v *visit) (page, error) {
 	if !s.opt.Terms.Edit {
-		return page{}, api.ErrNoEdit
+		return page{}, apiserver.ErrNoEdit
 	}
 	d := configureData{Service: v.r.URL.Query().Get("service"), Delete: v.r.URL.Query().Get("delete") != "", Token: s.token(v.user)}
 	text, err := s.textOf(v, d.Service)
@@ -108,7 +109,7 @@ func (d *configureData) known(v *visit) bool {
 // configureAnswer checks a text, and saves it when it was checked and is to be saved.
 func (s *Server) configureAnswer(v *visit) (page, error) {
 	if !s.opt.Terms.Edit {
-		return page{}, api.ErrNoEdit
+		return page{}, apiserver.ErrNoEdit
 	}
 	if err := s.readForm(v); err != nil {
 		return page{}, err

@@ -1,6 +1,9 @@
 package web
 
-import "srr/internal/api"
+import (
+	"srr/internal/api"
+	"srr/internal/api/diagnosis"
+)
 
 // groupMark is a group with its overall state, wherever it is named.
 type groupMark struct {
@@ -10,7 +13,7 @@ type groupMark struct {
 // groupMarks are those of all groups, by name.
 func groupMarks(s *api.Snapshot) map[string]*groupMark {
 	members := map[string][]serviceRow{}
-	for i, w := range s.Everywhere() {
+	for i, w := range diagnosis.LocateAll(s) {
 		if svc := &s.Services[i]; svc.Group != "" {
 			members[svc.Group] = append(members[svc.Group], serviceRowOf(svc, w))
 		}

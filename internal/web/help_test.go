@@ -26,6 +26,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/api/apitest"
 	"srr/internal/base/routerid"
 	"srr/internal/console"
@@ -249,11 +250,11 @@ func newSiteOf(t *testing.T, ca *authority) *site {
 	t.Helper()
 	s := &site{T: t, ca: ca, fake: apitest.NewFake(), router: &fakeRouter{}, files: newFakeFiles(), log: &lockedBuffer{}, deeds: &lockedBuffer{}}
 	log := slog.New(slog.NewTextHandler(s.log, nil))
-	a := api.New(s.fake, s.fake, log)
-	a.Simulate(s.fake)
+	a := apiserver.New(s.fake, s.fake, log)
+	a.SetSimulator(s.fake)
 	a.SetMeter(s.fake)
 	a.SetHost(s.fake)
-	a.Audit = func(d api.AuditEntry) { _, _ = io.WriteString(s.deeds, d.String()+"\n") }
+	a.Audit = func(d apiserver.AuditEntry) { _, _ = io.WriteString(s.deeds, d.String()+"\n") }
 	s.begin(console.Options{API: a, Snapshot: s.fake.Snapshot, Surveyor: fakeSurvey{}, Identity: s.ca, Sessions: new(login.SessionStore), Configurator: s.files, Router: s.router, Log: log})
 	return s
 }

@@ -14,6 +14,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/apitest"
+	"srr/internal/api/diagnosis"
 	"srr/internal/cli"
 	"srr/internal/daemon/status"
 	"srr/internal/service"
@@ -34,7 +35,7 @@ func TestHintsCanBeTyped(t *testing.T) {
 		w, snaps := played(t, seed)
 		for name, snap := range snaps {
 			site.fake.SetSnapshot(snap)
-			for _, p := range snap.Problems() {
+			for _, p := range diagnosis.Problems(&snap) {
 				typist.hints(p.Advice, adviceOn(&snap, &p), snaps)
 			}
 			for i := range snap.Units {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/identity"
 )
 
@@ -63,7 +64,7 @@ func (s *Server) instance(v *visit) (page, error) {
 		}
 	}
 	if v.user.Role >= identity.Operator {
-		for _, verb := range api.InstanceVerbs(svc, inst) {
+		for _, verb := range diagnosis.InstanceVerbs(svc, inst) {
 			if n.State == api.NodeDown && verb != api.ConfirmStopped {
 				continue // nobody is there who could do it
 			}

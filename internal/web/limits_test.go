@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/console"
 )
 
@@ -88,7 +88,7 @@ func (s *site) hold(c *http.Client, path string, n int) (in int) {
 // some to other viewers, and all to operators, whose commands need none.
 func TestWhoWatchesStopsNobodyWhoActs(t *testing.T) {
 	n1, n2 := pair(t)
-	n1.server.watchers = api.NewLimiter(8)
+	n1.server.watchers = apiserver.NewLimiter(8)
 	if in := n1.hold(n1.as("viewer"), "/v1/watch", 12); in != 7 {
 		t.Errorf("one viewer has %d streams", in)
 	}

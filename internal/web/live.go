@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/identity"
 )
 
@@ -53,7 +53,7 @@ type live struct {
 	mu    sync.Mutex
 	views map[liveKey]*liveView
 	free  time.Time // when all that was promised so far has been sent
-	pack  api.Packer
+	pack  apiserver.Packer
 }
 
 // liveView is one page that is watched.

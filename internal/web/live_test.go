@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/api/apitest"
 	"srr/internal/base/clock"
 	"srr/internal/identity"
@@ -119,7 +120,7 @@ func TestLiveShowsNoMoreThanThePage(t *testing.T) {
 func TestWatchersAreBounded(t *testing.T) {
 	s := newSite(t)
 	for k := range maxWatching {
-		s.server.watchers.Acquire(api.Caller{Name: fmt.Sprint(k)})
+		s.server.watchers.Acquire(apiserver.Caller{Name: fmt.Sprint(k)})
 	}
 	c := s.as("viewer")
 	for _, path := range []string{"/live?view=/", "/v1/watch", "/v1/events?follow=true"} {
@@ -350,7 +351,7 @@ func TestStatusIsCalledOnce(t *testing.T) {
 // says that it is a stream.
 func TestEveryQuestionTakesAPlace(t *testing.T) {
 	s := newSite(t)
-	s.server.watchers, s.server.passing = api.NewLimiter(0), api.NewLimiter(0)
+	s.server.watchers, s.server.passing = apiserver.NewLimiter(0), apiserver.NewLimiter(0)
 	c := s.as("viewer")
 	for _, request := range []string{"HEAD /live?view=/", "HEAD /v1/watch", "HEAD /v1/doctor", "GET /v1/doctor?follow=true"} {
 		method, path, _ := strings.Cut(request, " ")

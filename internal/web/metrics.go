@@ -13,6 +13,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/client"
+	"srr/internal/api/diagnosis"
 	"srr/internal/console"
 	"srr/internal/version"
 )
@@ -205,7 +206,7 @@ func problemMetrics(e *exposition, s *api.Snapshot) {
 func serviceMetrics(e *exposition, s *api.Snapshot) {
 	e.family("srr_service_running", "gauge", "Nodes that run a service: 1 is normal, 0 is an outage unless an operator stopped it, more is a split brain; "+
 		"NaN if unknown on this node.")
-	for i, w := range s.Everywhere() {
+	for i, w := range diagnosis.LocateAll(s) {
 		svc := &s.Services[i]
 		e.sample("srr_service_running", running(&w), "service", svc.Name, "group", svc.Group)
 	}
@@ -287,7 +288,7 @@ func instanceMetrics(e *exposition, s *api.Snapshot) {
 	}
 }
 
-func running(w *api.Where) float64 {
+func running(w *diagnosis.Where) float64 {
 	if w.Runs == api.NotKnown {
 		return math.NaN()
 	}

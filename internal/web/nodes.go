@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/identity"
 )
 
@@ -90,7 +91,7 @@ func (s *Server) node(v *visit) (page, error) {
 	}
 	if v.user.Role >= identity.Operator {
 		d.Verbs = nodeVerbs(n)
-		if v.snap.MayForget(n) == nil {
+		if diagnosis.MayForget(&v.snap, n) == nil {
 			d.Verbs = append(d.Verbs, linkTo(api.Request{Verb: api.Forget, Node: n.RouterID.String()}))
 		}
 	}
@@ -120,7 +121,7 @@ func (s *Server) node(v *visit) (page, error) {
 
 func nodeVerbs(n *api.Node) []verbLink {
 	var out []verbLink
-	for _, verb := range api.NodeVerbs(n) {
+	for _, verb := range diagnosis.NodeVerbs(n) {
 		link := linkTo(api.Request{Verb: verb, Node: ""})
 		link.Path += "&at=" + n.RouterID.String()
 		if verb == api.Maintenance {

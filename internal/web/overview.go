@@ -8,18 +8,19 @@ import (
 	"strings"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 )
 
 // banner is the state of the cluster in one line.
 type banner struct {
-	api.Tally
+	diagnosis.Tally
 	Critical, Warning, Notice int
 	Class                     string
 	Alone                     string // why this node sees none of the others
 }
 
 func bannerOf(s *api.Snapshot) banner {
-	return countUp(s, api.Condense(s.Problems()))
+	return countUp(s, diagnosis.Condense(diagnosis.Problems(s)))
 }
 
 // Verdicts sums up the verdicts in words.
@@ -27,7 +28,7 @@ func (b banner) Verdicts() string { return b.Tally.Verdicts() }
 
 // countUp gives the class "note" to a cluster without a warning that lacks the evidence for "ok".
 func countUp(s *api.Snapshot, problems []api.Problem) banner {
-	b := banner{Tally: s.Tally(), Alone: s.Alone(), Class: "ok"}
+	b := banner{Tally: diagnosis.Count(s), Alone: diagnosis.Isolation(s), Class: "ok"}
 	for i := range problems {
 		switch problems[i].Severity {
 		case api.Critical:
@@ -43,7 +44,7 @@ func countUp(s *api.Snapshot, problems []api.Problem) banner {
 		b.Class = "bad"
 	case b.Warning > 0:
 		b.Class = "warn"
-	case s.Assurance() == "":
+	case diagnosis.Assurance(s) == "":
 		b.Class = "note"
 	}
 	return b
@@ -88,7 +89,7 @@ type chip struct {
 }
 
 func (s *Server) overview(v *visit) (page, error) {
-	problems := api.Condense(v.snap.Problems())
+	problems := diagnosis.Condense(diagnosis.Problems(&v.snap))
 	d := overviewData{Banner: countUp(&v.snap, problems), Snap: &v.snap, Quorum: quorumOf(v), Nodes: nodeRows(&v.snap)}
 	groups := groupMarks(&v.snap)
 	seen := map[string]int{}
@@ -103,7 +104,7 @@ func (s *Server) overview(v *visit) (page, error) {
 		}
 		d.Problems = append(d.Problems, row)
 	}
-	for i, w := range v.snap.Everywhere() {
+	for i, w := range diagnosis.LocateAll(&v.snap) {
 		row := serviceRowOf(&v.snap.Services[i], w)
 		row.Group, row.Class = groups[row.Service.Group], withVerdicts(row.Class, row.Service)
 		d.Services = append(d.Services, row)
@@ -120,7 +121,7 @@ func (s *Server) overview(v *visit) (page, error) {
 
 var rowOrder = map[string]int{"bad": -4, "warn": -3, "busy": -2, "note": -1}
 
-func serviceRowOf(svc *api.Service, w api.Where) serviceRow {
+func serviceRowOf(svc *api.Service, w diagnosis.Where) serviceRow {
 	r := serviceRow{
 		ID: partID("service", svc.Name), Service: svc, Unit: svc.Unit().Name, Class: "ok",
 		Running: svc.Running(), Moving: svc.InTransition(), Place: string(w.Why),

@@ -8,6 +8,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/apitest"
+	"srr/internal/api/diagnosis"
 	"srr/internal/base/routerid"
 )
 
@@ -45,7 +46,7 @@ func healthy(s api.Snapshot) api.Snapshot {
 	for k := range s.Quorum.Voters {
 		s.Quorum.Voters[k].Stops = nil
 	}
-	s.Quorum.AssessLoss()
+	diagnosis.AssessLoss(s.Quorum)
 	return s
 }
 

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/console"
 	"srr/internal/identity"
 )
@@ -205,7 +206,7 @@ func (s *Server) relay(w http.ResponseWriter, r *http.Request, on relay) {
 // another node could act in this one's name.
 func dataOnly(resp *http.Response) error {
 	kind, _, err := mime.ParseMediaType(resp.Header.Get("Content-Type"))
-	if err != nil || !slices.Contains(api.ContentTypes, kind) {
+	if err != nil || !slices.Contains(apiserver.ContentTypes, kind) {
 		return fmt.Errorf("the response (%s, %.80q) is not an API response", resp.Status, resp.Header.Get("Content-Type"))
 	}
 	resp.Header.Set("Content-Type", kind)

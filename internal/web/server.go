@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/api/client"
 	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
@@ -51,7 +52,7 @@ type Server struct {
 	log          *slog.Logger
 	srrd         *client.Client
 	judge        console.Authenticator
-	api          *api.Server // of snapshots alone
+	api          *apiserver.Server // of snapshots alone
 	pages        *http.ServeMux
 	live         *live
 	latestEvents *latestEvents
@@ -59,23 +60,23 @@ type Server struct {
 	statuses     statuses
 	refusals     clock.Quota   // lines in the log about requests that were refused
 	slots        chan struct{} // for what may be made at the same time
-	watchers     *api.Limiter
-	passing      *api.Limiter // questions of the API, to srrd
+	watchers     *apiserver.Limiter
+	passing      *apiserver.Limiter // questions of the API, to srrd
 	requests     *tally
 	strangers    *tally
 	rates        rates
-	questions    map[api.Priority]chan struct{} // of the slow ones
+	questions    map[apiserver.Priority]chan struct{} // of the slow ones
 }
 
 // New makes a console. Serve must run for live pages to go on.
 func New(o Options) *Server {
-	s := &Server{opt: o, log: o.Log, slots: make(chan struct{}, maxRenders), watchers: api.NewLimiter(maxWatching), passing: api.NewLimiter(maxPassing), requests: newTally(maxRequests, maxRequestsOfOne), strangers: newTally(maxStrangers, maxStrangersRequests)}
-	s.questions = map[api.Priority]chan struct{}{api.PriorityViewer: make(chan struct{}, maxQuestions), api.PriorityOperator: make(chan struct{}, maxQuestions)}
+	s := &Server{opt: o, log: o.Log, slots: make(chan struct{}, maxRenders), watchers: apiserver.NewLimiter(maxWatching), passing: apiserver.NewLimiter(maxPassing), requests: newTally(maxRequests, maxRequestsOfOne), strangers: newTally(maxStrangers, maxStrangersRequests)}
+	s.questions = map[apiserver.Priority]chan struct{}{apiserver.PriorityViewer: make(chan struct{}, maxQuestions), apiserver.PriorityOperator: make(chan struct{}, maxQuestions)}
 	s.srrd = client.Over(asking{o.Srrd})
 	s.judge = console.Authenticator{Identity: o.Identity, Session: func(ctx context.Context, _ string) (identity.User, error) {
 		return client.Get[identity.User](ctx, s.srrd, "console/user", nil)
 	}}
-	s.api = api.New(newest{snapshot: o.Snapshot}, nil, o.Log)
+	s.api = apiserver.New(newest{snapshot: o.Snapshot}, nil, o.Log)
 	s.live = newLive(s.mainPart)
 	s.latestEvents = newLatestEvents()
 	s.names = names{config: func(node routerid.ID) *tls.Config { return anonymous(o.Identity.ClientTLS(node)) }}
@@ -111,7 +112,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	go s.latestEvents.follow(ctx, s.srrd)
 	go s.names.follow(ctx, s.opt.Snapshot)
 	srv := s.httpServer()
-	return api.ServeUntil(ctx, srv, "the console", func() error { return srv.ServeTLS(newConnLimit(l), "", "") })
+	return apiserver.ServeUntil(ctx, srv, "the console", func() error { return srv.ServeTLS(newConnLimit(l), "", "") })
 }
 
 func (s *Server) httpServer() *http.Server {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/api/apitest"
 )
 
@@ -18,7 +19,7 @@ type ending struct {
 	first func()
 }
 
-// Do implements api.Backend.
+// Do implements apiserver.Backend.
 func (e ending) Do(ctx context.Context, c api.Command) (api.Reply, error) {
 	e.first()
 	return e.Fake.Do(ctx, c)
@@ -32,7 +33,7 @@ func TestCommandThatEndsTheConsoleIsAnswered(t *testing.T) {
 	defer end()
 	streamEnded := make(chan struct{})
 	o := s.back
-	o.API = api.New(ending{s.fake, func() { end(); <-streamEnded }}, s.fake, slog.New(slog.DiscardHandler))
+	o.API = apiserver.New(ending{s.fake, func() { end(); <-streamEnded }}, s.fake, slog.New(slog.DiscardHandler))
 	l, err := Listen(ctx, "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

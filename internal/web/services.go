@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/identity"
 )
 
@@ -53,7 +54,7 @@ type verbLink struct {
 func (s *Server) services(v *visit) (page, error) {
 	d := servicesData{Snap: &v.snap}
 	byUnit := map[string][]problemRow{}
-	for _, p := range v.snap.Problems() {
+	for _, p := range diagnosis.Problems(&v.snap) {
 		link := subjectPath(&v.snap, p.Subject)
 		byUnit[link] = append(byUnit[link], problemRow{Problem: p, Class: severityClass[p.Severity], Do: actionLink(v, p.Action)})
 	}
@@ -71,21 +72,21 @@ func (s *Server) services(v *visit) (page, error) {
 }
 
 // whereByName says of each service whether it runs, and where.
-func whereByName(s *api.Snapshot) map[string]api.Where {
-	out := make(map[string]api.Where, len(s.Services))
-	for i, w := range s.Everywhere() {
+func whereByName(s *api.Snapshot) map[string]diagnosis.Where {
+	out := make(map[string]diagnosis.Where, len(s.Services))
+	for i, w := range diagnosis.LocateAll(s) {
 		out[s.Services[i].Name] = w
 	}
 	return out
 }
 
-func unitViewOf(v *visit, u *api.Unit, where map[string]api.Where) unitView {
+func unitViewOf(v *visit, u *api.Unit, where map[string]diagnosis.Where) unitView {
 	out := unitView{ID: partID("unit", u.Word()), Unit: u, Class: "ok"}
 	if move := u.Moved(); move != nil {
 		out.Target = v.snap.NodeTitle(move.Node)
 	}
-	if n := v.snap.Having(u.Key()); n != nil && v.user.Role >= identity.Operator {
-		for _, verb := range v.snap.UnitVerbs(u) {
+	if n := diagnosis.NodeFor(&v.snap, u.Key()); n != nil && v.user.Role >= identity.Operator {
+		for _, verb := range diagnosis.UnitVerbs(&v.snap, u) {
 			link := linkTo(api.Request{Verb: verb, Unit: u.Word()})
 			if !n.Self {
 				link.Path += "&at=" + n.RouterID.String()

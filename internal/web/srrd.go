@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/console"
 	"srr/internal/identity/enrol"
 )
@@ -47,11 +48,11 @@ func (a asking) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // newest is the backend of what needs nothing but snapshots.
 type newest struct {
-	api.Backend
+	apiserver.Backend
 	snapshot func() api.Snapshot
 }
 
-// Snapshot implements api.Backend.
+// Snapshot implements apiserver.Backend.
 func (n newest) Snapshot() api.Snapshot { return n.snapshot() }
 
 // here are the paths of the API that are answered without srrd, however many ask.

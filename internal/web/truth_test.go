@@ -15,6 +15,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/apitest"
+	"srr/internal/api/diagnosis"
 	"srr/internal/cli"
 	"srr/internal/daemon/status"
 	"srr/internal/notify"
@@ -96,7 +97,7 @@ func (m *mirror) compare(state string, h *host.Host, view *status.View) {
 		"explain": explained(h, &snap), "console": overview(m.site.get(m.client, "/").body),
 		"metrics": metered(m.site.get(m.client, "/metrics").body), "notices": noticed(&snap),
 	}
-	for i, w := range snap.Everywhere() {
+	for i, w := range diagnosis.LocateAll(&snap) {
 		name := snap.Services[i].Name
 		m.seen[w.Runs]++
 		if snap.Services[i].Runs != w.Runs {
@@ -115,7 +116,7 @@ func (m *mirror) compare(state string, h *host.Host, view *status.View) {
 }
 
 // brief is what each screen is brought to: "on n1", "no" or "?".
-func brief(w *api.Where) string {
+func brief(w *diagnosis.Where) string {
 	switch w.Runs {
 	case api.Running:
 		return "on " + w.Titles()

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/api/apitest"
 	"srr/internal/console"
 	"srr/internal/identity/login"
@@ -32,7 +33,7 @@ func BenchmarkWatchers(b *testing.B) {
 	snap := crowd(32, 500)
 	fake.SetSnapshot(snap)
 	log := slog.New(slog.DiscardHandler)
-	s := before(b, console.Options{API: api.New(fake, fake, log), Snapshot: fake.Snapshot, Identity: ca, Sessions: new(login.SessionStore), Log: log}, ca)
+	s := before(b, console.Options{API: apiserver.New(fake, fake, log), Snapshot: fake.Snapshot, Identity: ca, Sessions: new(login.SessionStore), Log: log}, ca)
 	// Of one address there may be fewer.
 	o := watchertest.Order{URL: serve(b, s), View: "/", Count: 200, From: []net.IP{net.IPv4(127, 0, 0, 1), net.IPv4(127, 0, 0, 2)}}
 	if err := o.As(ca.cert, ca.issue(b, "anna", "viewer")); err != nil {

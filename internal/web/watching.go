@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/base/clock"
 	"srr/internal/console"
 )
@@ -75,7 +76,7 @@ func (s *Server) serveLive(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	out := api.NewPackedStream(w)
+	out := apiserver.NewPackedStream(w)
 	defer out.Close()
 	go out.KeepAlive(r.Context())
 	go s.keepStatus(r, view)

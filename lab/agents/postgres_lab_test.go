@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/lab"
 	"srr/lab/cluster"
 )
@@ -128,7 +129,7 @@ func (i *instance) quiet() {
 	for _, host := range []string{"n1", "n2"} {
 		i.until(func() error { // a new srrd has to check first
 			s, err := i.Snapshot(i.Context(), host)
-			if bad := slices.DeleteFunc(s.Problems(), func(p api.Problem) bool { return p.Severity == api.Notice }); len(bad) > 0 {
+			if bad := slices.DeleteFunc(diagnosis.Problems(&s), func(p api.Problem) bool { return p.Severity == api.Notice }); len(bad) > 0 {
 				return fmt.Errorf("%s says: %+v", host, bad)
 			}
 			return err

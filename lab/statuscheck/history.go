@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 )
 
 // Span is a period of the observer's clock. The clocks of the nodes may be wrong, and are not used.
@@ -55,7 +56,7 @@ type History struct {
 // other than yes or not applicable.
 func SampleOf(s *api.Snapshot, node string, during Span) Sample {
 	sample := Sample{Span: during, Node: node, Services: map[string]Claim{}}
-	if problems := s.Problems(); api.Degraded(problems) {
+	if problems := diagnosis.Problems(s); diagnosis.Degraded(problems) {
 		sample.Complaint = problems[0].Subject + ": " + problems[0].Text
 	}
 	for i := range s.Services {

@@ -49,7 +49,7 @@ func NewFake() *Fake {
 	return f
 }
 
-// Snapshot implements api.Backend.
+// Snapshot implements apiserver.Backend.
 func (f *Fake) Snapshot() api.Snapshot {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -64,7 +64,7 @@ func (f *Fake) SetSnapshot(s api.Snapshot) {
 	f.snap = s
 }
 
-// Do implements api.Backend.
+// Do implements apiserver.Backend.
 func (f *Fake) Do(_ context.Context, cmd api.Command) (api.Reply, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -79,7 +79,7 @@ func (f *Fake) Commands() []api.Command {
 	return f.commands
 }
 
-// Explain implements api.Backend.
+// Explain implements apiserver.Backend.
 func (f *Fake) Explain(_ context.Context, u service.Unit) (api.Explain, error) {
 	e := f.Answer
 	e.Unit, e.Group = u.Name, u.Group
@@ -96,7 +96,7 @@ func (f *Fake) Append(e api.Event) {
 	f.arrived = make(chan struct{})
 }
 
-// Events implements api.Backend.
+// Events implements apiserver.Backend.
 func (f *Fake) Events(ctx context.Context, q api.EventQuery) iter.Seq2[api.Event, error] {
 	return func(yield func(api.Event, error) bool) {
 		next := 0
@@ -122,7 +122,7 @@ func (f *Fake) Events(ctx context.Context, q api.EventQuery) iter.Seq2[api.Event
 	}
 }
 
-// LSDB implements api.Inspector.
+// LSDB implements apiserver.Inspector.
 func (f *Fake) LSDB(_ context.Context, q api.LSDBQuery) ([]api.LSA, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -137,10 +137,10 @@ func (f *Fake) LastLSDB() api.LSDBQuery {
 	return f.lastLSDB
 }
 
-// Doctor implements api.Inspector.
+// Doctor implements apiserver.Inspector.
 func (f *Fake) Doctor(context.Context) ([]api.Check, error) { return f.Checks, nil }
 
-// Outputs implements api.Inspector.
+// Outputs implements apiserver.Inspector.
 func (f *Fake) Outputs(_ context.Context, name, primitive string) ([]api.Output, error) {
 	var out []api.Output
 	for _, o := range f.Kept {
@@ -154,14 +154,14 @@ func (f *Fake) Outputs(_ context.Context, name, primitive string) ([]api.Output,
 	return out, nil
 }
 
-// Status implements api.Inspector.
+// Status implements apiserver.Inspector.
 func (f *Fake) Status(context.Context, string) (api.Output, error) { return f.StatusIs, nil }
 
-// Served implements api.Meter.
+// Served implements apiserver.Meter.
 func (f *Fake) Served() []api.Served { return f.Sums }
 
-// About implements api.Host.
+// About implements apiserver.Host.
 func (f *Fake) About(context.Context) (api.About, error) { return f.MadeOf, nil }
 
-// CheckRuns implements api.Host.
+// CheckRuns implements apiserver.Host.
 func (f *Fake) CheckRuns(context.Context, string) ([]api.CheckRun, error) { return f.Checked, nil }

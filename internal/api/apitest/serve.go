@@ -7,33 +7,33 @@ import (
 	"path/filepath"
 	"testing"
 
-	"srr/internal/api"
+	"srr/internal/api/apiserver"
 )
 
 // Serve serves b on a real unix socket until the test ends, and returns the
 // server and the socket's path.
-func Serve(t testing.TB, b api.Backend, i api.Inspector) (*api.Server, string) {
+func Serve(t testing.TB, b apiserver.Backend, i apiserver.Inspector) (*apiserver.Server, string) {
 	t.Helper()
 	base, err := os.MkdirTemp("", "srr") // t.TempDir may be too long for a socket
 	if err != nil {
 		t.Fatal(err)
 	}
 	path := filepath.Join(base, "run", "srrd.sock")
-	l, err := api.Listen(path)
+	l, err := apiserver.Listen(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := api.New(b, i, slog.New(slog.DiscardHandler))
-	if sim, ok := b.(api.Simulator); ok {
-		s.Simulate(sim)
+	s := apiserver.New(b, i, slog.New(slog.DiscardHandler))
+	if sim, ok := b.(apiserver.Simulator); ok {
+		s.SetSimulator(sim)
 	}
-	if m, ok := b.(api.Meter); ok {
+	if m, ok := b.(apiserver.Meter); ok {
 		s.SetMeter(m)
 	}
-	if h, ok := b.(api.Host); ok {
+	if h, ok := b.(apiserver.Host); ok {
 		s.SetHost(h)
 	}
-	if c, ok := b.(api.QuorumAdmin); ok {
+	if c, ok := b.(apiserver.QuorumAdmin); ok {
 		s.SetQuorumAdmin(c)
 	}
 	t.Cleanup(func() { // after the server has ended

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/base/routerid"
 )
 
@@ -73,7 +74,7 @@ func Healthy() api.Snapshot {
 	for i := range s.Quorum.Voters {
 		s.Quorum.Voters[i].Stops = nil
 	}
-	s.Quorum.AssessLoss()
+	diagnosis.AssessLoss(s.Quorum)
 	judge(&s)
 	return s
 }
@@ -83,7 +84,7 @@ func judge(s *api.Snapshot) {
 	yes := func(n *api.Node) *api.Verdict {
 		return &api.Verdict{Answer: api.AnswerYes, Node: n.Name, ConfirmedAt: n.ConfirmedAt}
 	}
-	for i, w := range s.Everywhere() {
+	for i, w := range diagnosis.LocateAll(s) {
 		svc := &s.Services[i]
 		svc.Runs, svc.Why = w.Runs, w.Why
 		for k := range svc.Instances {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 )
 
 // ShopEvents is what happened in the Shop cluster.
@@ -119,6 +120,6 @@ func ShopQuorum() *api.Quorum {
 		Differs: []string{"x at 192.0.2.11:8444 is in /etc/srr/srr.yaml and does not vote"},
 		Leases:  []api.Lease{{Unit: "group/shop", Holder: "n1", Until: Now.Add(9200 * time.Millisecond)}},
 	}
-	q.AssessLoss()
+	diagnosis.AssessLoss(q)
 	return q
 }

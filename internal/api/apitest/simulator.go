@@ -6,7 +6,7 @@ import (
 	"srr/internal/api"
 )
 
-// WhatIf implements api.Simulator. With Hold it waits for its end, or that of ctx.
+// WhatIf implements apiserver.Simulator. With Hold it waits for its end, or that of ctx.
 func (f *Fake) WhatIf(ctx context.Context, q api.WhatIfQuery) (api.WhatIf, error) {
 	f.mu.Lock()
 	f.asked = append(f.asked, q)
@@ -28,7 +28,7 @@ func (f *Fake) Asked() []api.WhatIfQuery {
 	return append([]api.WhatIfQuery(nil), f.asked...)
 }
 
-// Survives implements api.Simulator.
+// Survives implements apiserver.Simulator.
 func (f *Fake) Survives(context.Context) (api.Survives, error) { return f.Score, f.DoErr }
 
 // ShopWhatIf is what would happen if n1 lost its power.

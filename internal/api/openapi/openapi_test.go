@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/api/apitest"
 )
 
@@ -28,7 +28,7 @@ func TestDocumentIsUpToDate(t *testing.T) {
 func TestEveryPathIsDescribed(t *testing.T) {
 	f := apitest.NewFake()
 	served := map[string]bool{}
-	for _, r := range api.New(f, f, slog.New(slog.DiscardHandler)).Routes() {
+	for _, r := range apiserver.New(f, f, slog.New(slog.DiscardHandler)).Routes() {
 		served[r.Pattern] = true
 		if paths[r.Pattern].summary == "" {
 			t.Errorf("%s is not described", r.Pattern)

@@ -5,6 +5,7 @@ package availability
 
 import (
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/base/routerid"
 )
 
@@ -28,7 +29,7 @@ func judge(s *api.Snapshot) map[string]Kind {
 	for i := range s.Nodes {
 		nodes[s.Nodes[i].RouterID] = &s.Nodes[i]
 	}
-	for i, w := range s.Everywhere() {
+	for i, w := range diagnosis.LocateAll(s) {
 		svc := &s.Services[i]
 		if out[svc.Name] = Unknown; !blind {
 			out[svc.Name] = kindOf(svc, &w, nodes)
@@ -39,7 +40,7 @@ func judge(s *api.Snapshot) map[string]Kind {
 
 // kindOf judges one service. What only nodes have that are not heard is not served, whether
 // it runs there or not.
-func kindOf(svc *api.Service, w *api.Where, nodes map[routerid.ID]*api.Node) Kind {
+func kindOf(svc *api.Service, w *diagnosis.Where, nodes map[routerid.ID]*api.Node) Kind {
 	switch {
 	case w.Runs == api.Running && svc.Served.Yes():
 		return Up

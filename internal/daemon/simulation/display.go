@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/daemon/status"
 	"srr/sim/host"
 	"srr/sim/property"
@@ -17,7 +18,7 @@ func Display() property.Screen {
 		now := h.Now()
 		s := view.Snapshot(&status.Source{Core: h.Core().Snapshot(), Cluster: "sim", RouterID: h.ID, Name: h.Name, Now: now.Wall, Boot: now.Boot})
 		shown := &property.Status{Services: make(map[string]property.Verdicts, len(s.Services))}
-		for _, p := range s.Problems() {
+		for _, p := range diagnosis.Problems(&s) {
 			if p.Severity != api.Notice {
 				shown.Problems = append(shown.Problems, p.Subject+": "+p.Text)
 			}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/base/routerid"
 	"srr/internal/daemon/status"
 	"srr/sim"
@@ -75,14 +76,14 @@ func (c *cluster) where(at, service string) string {
 	if err != nil {
 		c.Fatalf("on %s: %v", at, err)
 	}
-	w := s.Where(svc)
+	w := diagnosis.Locate(&s, svc)
 	return strings.TrimSpace(string(w.Runs) + " " + w.Titles())
 }
 
 // troubles are the problems that are more than a notice.
 func (c *cluster) troubles(at string) (list []string) {
 	s := c.see(at)
-	for _, p := range s.Problems() {
+	for _, p := range diagnosis.Problems(&s) {
 		if p.Severity != api.Notice {
 			list = append(list, p.Subject+": "+p.Text)
 		}
@@ -193,7 +194,7 @@ func TestAlone(t *testing.T) {
 		c.do(cut)
 		c.after(20 * time.Second)
 		s := c.see("n1")
-		if s.Alone() == "" {
+		if diagnosis.Isolation(&s) == "" {
 			t.Errorf("%s: n1 does not say that it is alone", cut)
 		}
 		c.want("n1", "web", "not known n2")
@@ -261,7 +262,7 @@ func must[T any](v T, err error) T {
 // said is all that a node says in words.
 func said(s *api.Snapshot, h *host.Host) (texts []string) {
 	texts = append(texts, s.Gate.Reasons...)
-	for _, p := range s.Problems() {
+	for _, p := range diagnosis.Problems(s) {
 		texts = append(texts, p.Subject, p.Text, p.Advice)
 	}
 	for i := range s.Services {
@@ -296,8 +297,8 @@ func TestExclusionDiffers(t *testing.T) {
 	other.Flags = slices.DeleteFunc(other.Flags, func(f string) bool { return f == api.FlagStrict })
 	s.Units[0].Intent = nil
 	const want = "strict on n1 and n3, not on n2: no node starts it until the configuration files match"
-	if !slices.ContainsFunc(s.Problems(), func(p api.Problem) bool { return p.Text == want }) {
-		t.Errorf("status: %+v", s.Problems())
+	if !slices.ContainsFunc(diagnosis.Problems(&s), func(p api.Problem) bool { return p.Text == want }) {
+		t.Errorf("status: %+v", diagnosis.Problems(&s))
 	}
 	h := c.world.Host("n1")
 	e, _ := h.Core().Explain(h.Now(), s.Units[0].Key())

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/mirror"
 	"srr/internal/node/selection"
 	"srr/internal/service"
@@ -204,7 +205,7 @@ func unreachable(s *api.Snapshot) {
 			switch n, err := s.FindNode(c.Node); {
 			case err == nil && n.State == api.NodeDown:
 				c.Problem, c.Unconfirmed = "the node cannot be reached", c.State == api.CopyGood
-			case c.State == api.CopyGood && (err != nil || n.State == api.NodeSilent && !s.Restarts(n.RouterID)):
+			case c.State == api.CopyGood && (err != nil || n.State == api.NodeSilent && !diagnosis.Restarting(s, n.RouterID)):
 				c.Problem, c.Unconfirmed = "srrd on that node is not heard", true
 			}
 		}

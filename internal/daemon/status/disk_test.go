@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/base/routerid"
 	"srr/internal/mirror"
 	"srr/internal/node"
@@ -89,7 +90,7 @@ func TestExplainOldCopy(t *testing.T) {
 	if got := strings.Join(v.Changes, "; "); got != "if n1 is permanently lost, to continue from the out-of-date replica of n2: srrctl mirror accept disk n2" {
 		t.Errorf("changes: %q", got)
 	}
-	if p := s.Problems()[0]; p.Text != "runs nowhere: disk "+waits {
+	if p := diagnosis.Problems(&s)[0]; p.Text != "runs nowhere: disk "+waits {
 		t.Errorf("status: %+v", p)
 	}
 }

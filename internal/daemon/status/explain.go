@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/node"
@@ -14,7 +15,7 @@ import (
 // Explain words an explanation: where the unit is and why, why not on each
 // other node, and what would change that.
 func Explain(s api.Snapshot, e node.Explanation) api.Explain {
-	v := api.Explain{Unit: e.Unit.Name, Group: e.Unit.Group, Node: s.Node, Alone: s.Alone(), Verdict: Named(&s, verdict(&s, &e))}
+	v := api.Explain{Unit: e.Unit.Name, Group: e.Unit.Group, Node: s.Node, Alone: diagnosis.Isolation(&s), Verdict: Named(&s, verdict(&s, &e))}
 	for k := range e.Candidates {
 		v.Candidates = append(v.Candidates, candidateView(&s, &e, k))
 	}
@@ -35,9 +36,9 @@ func Explain(s api.Snapshot, e node.Explanation) api.Explain {
 
 // verdict says where the unit runs as all screens do, and adds why it is there.
 func verdict(s *api.Snapshot, e *node.Explanation) string {
-	u, w := s.Unit(e.Unit), api.Where{Runs: api.NotRunning, Why: api.WhyNowhere}
+	u, w := s.Unit(e.Unit), diagnosis.Where{Runs: api.NotRunning, Why: api.WhyNowhere}
 	if u != nil {
-		w = s.WhereUnit(u)
+		w = diagnosis.LocateUnit(s, u)
 	}
 	nowhere := e.Unit.String() + " runs nowhere"
 	switch {
@@ -55,8 +56,8 @@ func verdict(s *api.Snapshot, e *node.Explanation) string {
 		return nowhere + ": " + s.Lacks(e.Unit)
 	case w.Why == api.WhyNotOffered, w.Why == api.WhyIneligible:
 		return nowhere + ": " + string(w.Why)
-	case s.ExclusionDiffers(e.Unit) != "":
-		return nowhere + ": " + s.ExclusionDiffers(e.Unit)
+	case diagnosis.ExclusionDiffers(s, e.Unit) != "":
+		return nowhere + ": " + diagnosis.ExclusionDiffers(s, e.Unit)
 	case e.Blocked != "":
 		return nowhere + " yet: " + e.Blocked
 	case len(e.Candidates) == 0:
@@ -164,8 +165,8 @@ func changes(s *api.Snapshot, e *node.Explanation) (out []string) {
 			}
 		}
 	}
-	if s.ExclusionDiffers(e.Unit) != "" {
-		return append(out, api.SameExclusion) // nothing else would move it
+	if diagnosis.ExclusionDiffers(s, e.Unit) != "" {
+		return append(out, diagnosis.SameExclusion) // nothing else would move it
 	}
 	for k := range e.Candidates {
 		c := &e.Candidates[k]

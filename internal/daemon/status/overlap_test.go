@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 )
 
 // TestOverlapIsNoFault: in a move that overlaps every node shows the service on one node at any
@@ -21,7 +22,7 @@ func TestOverlapIsNoFault(t *testing.T) {
 				t.Fatalf("on %s: %s", at, got)
 			}
 			s := c.see(at)
-			for _, p := range s.Problems() {
+			for _, p := range diagnosis.Problems(&s) {
 				if p.Severity != api.Notice {
 					t.Fatalf("on %s: %+v", at, p)
 				}

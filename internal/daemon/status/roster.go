@@ -81,7 +81,7 @@ func (v *View) Members() []Member {
 	return all
 }
 
-// Forget stops expecting a node. api.Snapshot.MayForget says whether that is allowed.
+// Forget stops expecting a node. diagnosis.MayForget says whether that is allowed.
 func (v *View) Forget(id routerid.ID) {
 	v.roster.forget(id)
 	v.roster.unsaved = true // also if an earlier attempt to save has failed

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/base/routerid"
 	"srr/internal/daemon/status"
 	"srr/internal/discovery"
@@ -91,7 +92,7 @@ func (w *watcher) wantProtected(s *api.Snapshot, want api.Cause) {
 }
 
 func severityOf(s *api.Snapshot, subject string) api.Severity {
-	for _, p := range s.Problems() {
+	for _, p := range diagnosis.Problems(s) {
 		if p.Subject == subject {
 			return p.Severity
 		}
@@ -106,13 +107,13 @@ func TestPeerIsDownUntilHeard(t *testing.T) {
 	s := w.after(0)
 	w.wantNodes(s, "2 n2 down")
 	w.wantProtected(s, api.CausePending)
-	if api.Degraded(s.Problems()) || severityOf(s, "node n2") != api.Notice {
-		t.Errorf("at the start: %+v", s.Problems())
+	if diagnosis.Degraded(diagnosis.Problems(s)) || severityOf(s, "node n2") != api.Notice {
+		t.Errorf("at the start: %+v", diagnosis.Problems(s))
 	}
 	s = w.after(20 * time.Second)
 	w.wantProtected(s, api.CauseNotHeard)
-	if n := s.Tally(); n.NodesUp != 1 || n.Nodes != 2 || severityOf(s, "node n2") != api.Warning {
-		t.Errorf("later: %+v, %+v", n, s.Problems())
+	if n := diagnosis.Count(s); n.NodesUp != 1 || n.Nodes != 2 || severityOf(s, "node n2") != api.Warning {
+		t.Errorf("later: %+v, %+v", n, diagnosis.Problems(s))
 	}
 	s = w.after(time.Second, talking(2, "n2", "db"))
 	w.wantNodes(s, "2 n2 up")
@@ -138,7 +139,7 @@ func TestSeenNodeSurvivesRestart(t *testing.T) {
 	w.wantNodes(s, "2 n2 down")
 	w.wantProtected(s, api.CauseSingleNode)
 	if n := s.Nodes[1]; !n.LastSeen.Equal(seen) || !n.Since.Equal(seen) || severityOf(s, "node n2") != api.Warning {
-		t.Errorf("%+v, last seen at %v: %+v", n, seen, s.Problems())
+		t.Errorf("%+v, last seen at %v: %+v", n, seen, diagnosis.Problems(s))
 	}
 	w.src.Core.Missing = map[string][]routerid.ID{"web": {2}}
 	w.wantProtected(w.after(time.Second), api.CauseNoStandby)
@@ -192,11 +193,11 @@ func TestForget(t *testing.T) {
 	w := newWatcher(t)
 	w.after(0, talking(2, "n2", "web"))
 	w.src.Core.Missing = map[string][]routerid.ID{"web": {2}}
-	if s := w.after(time.Second); s.MayForget(&s.Nodes[1]) != nil {
-		t.Fatal(s.MayForget(&s.Nodes[1]))
+	if s := w.after(time.Second); diagnosis.MayForget(s, &s.Nodes[1]) != nil {
+		t.Fatal(diagnosis.MayForget(s, &s.Nodes[1]))
 	}
-	if s := w.after(0); !slices.ContainsFunc(s.Problems(), func(p api.Problem) bool { return p.Action != nil && p.Action.Command() == "srrctl forget n2" }) {
-		t.Errorf("no problem offers to forget it: %+v", s.Problems())
+	if s := w.after(0); !slices.ContainsFunc(diagnosis.Problems(s), func(p api.Problem) bool { return p.Action != nil && p.Action.Command() == "srrctl forget n2" }) {
+		t.Errorf("no problem offers to forget it: %+v", diagnosis.Problems(s))
 	}
 	w.view.Forget(2)
 	w.restart()
@@ -225,7 +226,7 @@ func TestForgetIsRefused(t *testing.T) {
 	} {
 		w := newWatcher(t, status.Expected{Name: "n2", RouterID: 2, By: c.by})
 		s := w.after(0, c.peers...)
-		if r, _ := errors.AsType[*api.Refusal](s.MayForget(&s.Nodes[1])); r == nil || !strings.Contains(r.Advice, c.remedy) {
+		if r, _ := errors.AsType[*api.Refusal](diagnosis.MayForget(s, &s.Nodes[1])); r == nil || !strings.Contains(r.Advice, c.remedy) {
 			t.Errorf("%+v, want the remedy %q", r, c.remedy)
 		}
 	}
@@ -272,8 +273,8 @@ func TestNodeWithoutServices(t *testing.T) {
 	}
 	w = newWatcher(t)
 	w.src.Core.Instances = nil
-	if s = w.after(0, talking(2, "n2")); len(s.Problems()) != 1 || severityOf(s, "node n1") != api.Notice {
-		t.Errorf("no node has services: %+v", s.Problems())
+	if s = w.after(0, talking(2, "n2")); len(diagnosis.Problems(s)) != 1 || severityOf(s, "node n1") != api.Notice {
+		t.Errorf("no node has services: %+v", diagnosis.Problems(s))
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 )
 
 // withoutStandby judges a service of which only the holder has an instance. It is on one node by
@@ -37,7 +38,7 @@ func (a *assessor) withoutStandby(svc *api.Service, holder *api.Instance) api.Ve
 			v = unknown(api.CausePending, n.Title()+" has not been heard yet")
 		case !known:
 			v = unknown(api.CauseNotHeard, n.Title()+" is not heard, and may have it, too")
-		case a.snapshot.Restarts(n.RouterID):
+		case diagnosis.Restarting(a.snapshot, n.RouterID):
 			v = no(api.CauseRestarting, "no other node can take it over until srrd is running on "+n.Title()+" again")
 		default:
 			v = no(api.CauseNoStandby, "no other node could take it over ("+n.Title()+": not heard)")

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/node/selection"
@@ -40,7 +41,7 @@ type assessor struct {
 func (a *assessor) assess() {
 	s := a.snapshot
 	verdicts := make([]api.Verdict, 2*len(s.Services))
-	for i, w := range s.Everywhere() {
+	for i, w := range diagnosis.LocateAll(s) {
 		svc := &s.Services[i]
 		svc.Runs, svc.Why = w.Runs, w.Why
 		svc.Served, svc.Protected = &verdicts[2*i], &verdicts[2*i+1]
@@ -53,7 +54,7 @@ func (a *assessor) assess() {
 	}
 }
 
-func notRunning(w *api.Where, intent *api.Intent) api.Verdict {
+func notRunning(w *diagnosis.Where, intent *api.Intent) api.Verdict {
 	v := api.Verdict{Answer: api.AnswerNo, Cause: api.CauseNotRunning, Reason: string(w.Why)}
 	switch {
 	case w.Runs == api.NotKnown:
@@ -212,7 +213,7 @@ func (a *assessor) takeover(svc *api.Service, holder *api.Instance, f *failover)
 // noStandby says why no other node is eligible, by the best of them.
 func (a *assessor) noStandby(svc *api.Service, best *selection.Candidate, found bool) api.Verdict {
 	for k := range svc.Instances {
-		if i := &svc.Instances[k]; !i.Runs() && a.snapshot.Restarts(i.RouterID) {
+		if i := &svc.Instances[k]; !i.Runs() && diagnosis.Restarting(a.snapshot, i.RouterID) {
 			return no(api.CauseRestarting, "no other node can take it over until srrd is running on "+i.Title()+" again")
 		}
 	}
@@ -221,7 +222,7 @@ func (a *assessor) noStandby(svc *api.Service, best *selection.Candidate, found 
 		return no(api.CauseNoStandby, text)
 	}
 	name := a.snapshot.NodeTitle(best.Node)
-	if best.Bar == selection.BarJoinGate && a.snapshot.Joins(best.Node) {
+	if best.Bar == selection.BarJoinGate && diagnosis.Joining(a.snapshot, best.Node) {
 		return no(api.CauseRestarting, "no other node can take it over until srrd on "+name+" has joined the cluster")
 	}
 	return no(api.CauseNoStandby, text+" ("+name+": "+best.Bar.String()+")")

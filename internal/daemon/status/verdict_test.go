@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/daemon/status"
 	"srr/internal/discovery"
 	"srr/internal/node"
@@ -192,12 +193,12 @@ func (vc verdictCase) run(t *testing.T) {
 			if got := strings.Join(strings.Fields(string(v.Answer)+" "+string(v.Cause)+" "+v.Node), " "); got != want {
 				t.Errorf("on %s: %q (%s), want %q", name, got, v.Reason, want)
 			}
-			if !v.Green() && !slices.ContainsFunc(s.Problems(), func(p api.Problem) bool { return p.Severity != api.Notice || v.Severity() == api.Notice }) {
+			if !v.Green() && !slices.ContainsFunc(diagnosis.Problems(&s), func(p api.Problem) bool { return p.Severity != api.Notice || v.Severity() == api.Notice }) {
 				t.Errorf("on %s: %+v is no problem", name, v)
 			}
 		}
-		if web.Protected.Cause == api.CauseOldVersion && api.Degraded(s.Problems()) {
-			t.Errorf("on %s: an old version raises an alarm: %+v", name, s.Problems())
+		if web.Protected.Cause == api.CauseOldVersion && diagnosis.Degraded(diagnosis.Problems(&s)) {
+			t.Errorf("on %s: an old version raises an alarm: %+v", name, diagnosis.Problems(&s))
 		}
 	}
 }
@@ -249,10 +250,10 @@ func TestVerdictsOfLargeGroup(t *testing.T) {
 		runtime.ReadMemStats(&before)
 		began := time.Now()
 		s := new(status.View).Snapshot(src)
-		s.Problems()
+		diagnosis.Problems(&s)
 		runtime.ReadMemStats(&after)
 		t.Logf("%d members: %s", members, time.Since(began))
-		if got := s.Tally().Protected; got != members {
+		if got := diagnosis.Count(&s).Protected; got != members {
 			t.Errorf("%d of %d members are protected", got, members)
 		}
 		return (after.TotalAlloc - before.TotalAlloc) / uint64(members)

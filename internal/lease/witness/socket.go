@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
+	"srr/internal/api/diagnosis"
 	"srr/internal/lease"
 	"srr/internal/lease/votes"
 )
@@ -32,7 +34,7 @@ func Quorum(ctx context.Context, node string, own votes.Voter, id votes.Identity
 		q.Voters = append(q.Voters, v)
 	}
 	q.Reached = q.Responding() > len(q.Voters)/2
-	q.AssessLoss()
+	diagnosis.AssessLoss(&q)
 	return q
 }
 
@@ -44,7 +46,7 @@ func noteUnbound(q *api.Quorum, fault string) {
 		}
 	}
 	q.Reached = q.Responding() > len(q.Voters)/2
-	q.AssessLoss()
+	diagnosis.AssessLoss(q)
 }
 
 // serve answers srrctl: who votes, and to all else that this is a witness.
@@ -70,7 +72,7 @@ func (w *witness) serve(ctx context.Context, l net.Listener) error {
 		answer(out, http.StatusNotFound, api.ErrorBody{Error: api.Error{Kind: api.KindNotFound, Text: text}})
 	})
 	s := &http.Server{Handler: mux, ReadTimeout: 10 * time.Second, WriteTimeout: time.Minute, IdleTimeout: time.Minute, MaxHeaderBytes: 16 << 10}
-	return api.ServeUntil(ctx, s, "the API", func() error { return s.Serve(l) })
+	return apiserver.ServeUntil(ctx, s, "the API", func() error { return s.Serve(l) })
 }
 
 func answer(w http.ResponseWriter, status int, what any) {

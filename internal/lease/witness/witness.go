@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/base/clock"
 	"srr/internal/base/sdnotify"
 	"srr/internal/config"
@@ -34,7 +35,7 @@ type witness struct {
 
 // Run votes until ctx ends.
 func Run(ctx context.Context, c *config.Config, log *slog.Logger) (err error) {
-	socket, err := api.Listen(filepath.Join(c.Paths.Run, "srrd.sock"))
+	socket, err := apiserver.Listen(filepath.Join(c.Paths.Run, "srrd.sock"))
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,81 @@
+package apiserver
+
+import (
+	"context"
+	"net/http"
+	"slices"
+
+	"srr/internal/api"
+)
+
+// validateVoterChange tells what makes no sense, whoever votes.
+func validateVoterChange(c *api.VoterChange) error {
+	replaces, all := c.Old != "" && c.New != "", len(c.Voters) > 0
+	switch {
+	case c.Recover && c.Old+c.New != "", !c.Recover && (replaces == all || (c.Old == "") != (c.New == "")):
+		return invalidf("name all voters, or an old one and a new one")
+	case slices.ContainsFunc(append([]string{c.Old, c.New}, c.Voters...), func(v string) bool { return !api.Printable(v) || len(v) > 2*api.MaxReason }):
+		return invalidf("a voter is NODE or NODE=ADDRESS")
+	}
+	return nil
+}
+
+// QuorumAdmin changes who votes.
+type QuorumAdmin interface {
+	// ChangeVoters returns when it is done, or when it was given up. A *Refusal says what is
+	// wrong with it, or what it has waited for in vain.
+	ChangeVoters(ctx context.Context, c api.VoterChange) (api.Reply, error)
+}
+
+// VoterProber is a Council that can find out who answers at this moment.
+type VoterProber interface {
+	// CallVoters asks them, and returns when the snapshot has the result.
+	CallVoters(ctx context.Context) error
+}
+
+// SetQuorumAdmin lets callers change the voters. To be called before Serve.
+func (s *Server) SetQuorumAdmin(c QuorumAdmin) { s.council = c }
+
+// errNoQuorum is the answer where no file says who votes.
+var errNoQuorum = &api.Refusal{
+	Rule: "no-quorum", Text: "no voters are configured, so no service can be strict",
+	Advice: "add quorum: {voters: {NODE: ADDRESS, …}} with three voters to srr.yaml on each node, then systemctl restart srrd",
+}
+
+func (s *Server) quorum(w http.ResponseWriter, r *http.Request) {
+	if _, err := query(r); err != nil {
+		s.fail(w, r, err)
+		return
+	}
+	if c, able := s.council.(VoterProber); able {
+		if err := c.CallVoters(r.Context()); err != nil {
+			s.fail(w, r, err)
+			return
+		}
+	}
+	q := s.backend.Snapshot().Quorum
+	if q == nil {
+		s.fail(w, r, errNoQuorum)
+		return
+	}
+	s.respond(w, http.StatusOK, q)
+}
+
+func (s *Server) changeVoters(w http.ResponseWriter, r *http.Request) {
+	var c api.VoterChange
+	err := readJSON(w, r, &c)
+	if err != nil {
+		s.fail(w, r, err)
+		return
+	}
+	var reply api.Reply
+	switch err = validateVoterChange(&c); {
+	case err != nil:
+	case s.council == nil || s.backend.Snapshot().Quorum == nil:
+		err = errNoQuorum
+	default:
+		reply, err = s.council.ChangeVoters(r.Context(), c)
+	}
+	s.auditChange(r.Context(), c.CommandLine(), c.OnBehalf, reply.Text, err)
+	s.Respond(w, r, reply, err)
+}

@@ -1,0 +1,96 @@
+package apiserver
+
+import (
+	"errors"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"srr/internal/base/clock"
+)
+
+// rebindInterval is how often it is looked whether the socket is still there.
+const rebindInterval = time.Second
+
+// rebindingListener makes its socket anew when somebody has removed it, as whoever cleans up
+// /run does: nobody could speak with a daemon that runs. It gives its lock back in the end.
+type rebindingListener struct {
+	path string
+	lock *os.File
+
+	mu     sync.Mutex
+	now    *net.UnixListener
+	closed chan struct{}
+}
+
+func (l *rebindingListener) monitor() {
+	for {
+		select {
+		case <-clock.Next(rebindInterval):
+			l.rebindIfRemoved()
+		case <-l.closed:
+			return
+		}
+	}
+}
+
+func (l *rebindingListener) rebindIfRemoved() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if _, err := os.Lstat(l.path); !errors.Is(err, fs.ErrNotExist) || l.isClosed() {
+		return
+	}
+	if ensurePrivateDir(filepath.Dir(l.path)) != nil { // it may be gone, too, or somebody else's by now
+		return
+	}
+	next, err := bind(l.path)
+	if err != nil {
+		return // the directory is full: perhaps next time
+	}
+	l.now.SetUnlinkOnClose(false) // that would be the new one
+	_ = l.now.Close()
+	l.now = next
+}
+
+func (l *rebindingListener) isClosed() bool {
+	select {
+	case <-l.closed:
+		return true
+	default:
+		return false
+	}
+}
+
+func (l *rebindingListener) current() *net.UnixListener {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.now
+}
+
+// Accept implements net.Listener.
+func (l *rebindingListener) Accept() (net.Conn, error) {
+	for {
+		now := l.current()
+		conn, err := now.Accept()
+		if err == nil || now == l.current() {
+			return conn, err
+		}
+	}
+}
+
+// Addr implements net.Listener.
+func (l *rebindingListener) Addr() net.Addr { return l.current().Addr() }
+
+// Close implements net.Listener.
+func (l *rebindingListener) Close() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.isClosed() {
+		return net.ErrClosed
+	}
+	close(l.closed)
+	return errors.Join(l.now.Close(), l.lock.Close())
+}

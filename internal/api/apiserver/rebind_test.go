@@ -1,0 +1,31 @@
+package apiserver
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// TestSocketDirectory: one that was removed is made anew, and one that others may
+// write to in its place is not used.
+func TestSocketDirectory(t *testing.T) {
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	first, err := bind(filepath.Join(t.TempDir(), "s"))
+	must(err)
+	dir := t.TempDir()
+	l := &rebindingListener{path: filepath.Join(dir, "s"), now: first}
+	defer func() { l.now.Close() }()
+	must(os.Chmod(dir, 0o777))
+	if l.rebindIfRemoved(); l.now != first {
+		t.Error("it listens in a directory that is open to all")
+	}
+	must(os.RemoveAll(dir))
+	l.rebindIfRemoved()
+	_, err = os.Lstat(l.path)
+	must(err)
+}

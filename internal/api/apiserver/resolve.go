@@ -1,0 +1,211 @@
+package apiserver
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"srr/internal/api"
+	"srr/internal/service"
+)
+
+// What a verb takes. What it does not take must be absent.
+type takes uint16
+
+const (
+	takesService takes = 1 << iota
+	takesUnit
+	takesNode
+	takesUntil
+	takesStopRest
+	takesOn
+	takesPending
+	takesYes
+	onThisNode // the service or unit must be configured on the answering node
+)
+
+// verbs is the table of all verbs.
+var verbs = map[api.Verb]takes{
+	api.Activate:       takesService | onThisNode,
+	api.Deactivate:     takesService | onThisNode | takesYes,
+	api.Enable:         takesService | onThisNode,
+	api.Disable:        takesService | onThisNode,
+	api.Start:          takesUnit | takesUntil | onThisNode,
+	api.Move:           takesUnit | takesNode | takesUntil,
+	api.Unmove:         takesUnit,
+	api.Stop:           takesUnit | takesYes,
+	api.Run:            takesUnit,
+	api.Restart:        takesService | onThisNode,
+	api.Reload:         takesService | onThisNode,
+	api.CheckNow:       takesService | onThisNode,
+	api.Clear:          takesService | onThisNode,
+	api.ConfirmStopped: takesService | takesNode | takesYes,
+	api.Forget:         takesNode,
+	api.Drain:          takesStopRest | takesYes,
+	api.Undrain:        0,
+	api.Maintenance:    takesOn,
+	api.ReloadConfig:   takesPending,
+	api.Detach:         takesYes,
+	api.Shutdown:       takesStopRest | takesYes,
+}
+
+// invalid is a request that has no meaning, whatever the state.
+type invalid struct{ text string }
+
+func (e *invalid) Error() string { return e.text }
+
+func invalidf(format string, args ...any) error { return &invalid{fmt.Sprintf(format, args...)} }
+
+// resolve turns a request into a command by what the snapshot knows. Its
+// errors are *invalid, *Refusal or wrap ErrNotFound.
+func resolve(r *api.Request, s *api.Snapshot, now time.Time, author string) (api.Command, error) {
+	t, known := verbs[r.Verb]
+	if !known {
+		return api.Command{}, invalidf("unknown verb %q", r.Verb)
+	}
+	if err := checkForm(r, t, now); err != nil {
+		return api.Command{}, err
+	}
+	c := api.Command{
+		Verb: r.Verb, Service: r.Service, Until: r.Until.Truncate(time.Second), Reason: r.Reason,
+		StopRest: r.StopRest, On: r.On, Pending: r.Pending, Confirmed: r.Confirmed,
+		Author: author,
+	}
+	if r.Service != "" {
+		svc, err := s.FindService(r.Service)
+		if err != nil {
+			return api.Command{}, err
+		}
+		if t&onThisNode != 0 && !svc.Local {
+			return api.Command{}, notHere(s, r.Verb, svc)
+		}
+	}
+	if r.Unit != "" {
+		u, err := s.FindUnit(r.Unit)
+		if err != nil {
+			return api.Command{}, err
+		}
+		c.Unit = u
+		if member := anyMember(s, u); t&onThisNode != 0 && member != nil && !localUnit(s, u) {
+			return api.Command{}, notHere(s, r.Verb, member)
+		}
+	}
+	if r.Node != "" {
+		n, err := s.FindNode(r.Node)
+		if err != nil {
+			return api.Command{}, err
+		}
+		c.Node = n.RouterID
+	}
+	if r.Verb == api.ConfirmStopped && !r.Confirmed {
+		return api.Command{}, confirmStoppedRisk(r.Service, s.NodeTitle(c.Node))
+	}
+	return c, nil
+}
+
+// confirmStoppedRisk says what a wrong confirmation does.
+func confirmStoppedRisk(svc, node string) error {
+	return &api.Refusal{
+		Rule: "needs-confirmation",
+		Text: fmt.Sprintf("you are about to state that %s does not run on %s; another node may start it at once, and if it does run there, "+
+			"it runs twice (split brain): clients reach two instances, and a disk or database that both write to is corrupted", svc, node),
+		Advice:   fmt.Sprintf("make sure that %s is powered off, or that no process of %s runs there and its address is removed; then confirm with --yes", node, svc),
+		NeedsYes: true,
+	}
+}
+
+// checkForm finds what is missing, too much or malformed.
+func checkForm(r *api.Request, t takes, now time.Time) error {
+	fields := []struct {
+		name     string
+		given    bool
+		allowed  bool
+		required bool
+	}{
+		{"a service", r.Service != "", t&takesService != 0, true},
+		{"a service or group", r.Unit != "", t&takesUnit != 0, true},
+		{"a node", r.Node != "", t&takesNode != 0, true},
+		{"a time", !r.Until.IsZero(), t&takesUntil != 0, false},
+		{"stop_rest", r.StopRest, t&takesStopRest != 0, false},
+		{"on", r.On, t&takesOn != 0, false},
+		{"pending", r.Pending, t&takesPending != 0, false},
+	}
+	for _, f := range fields {
+		if f.given && !f.allowed {
+			return invalidf("%s does not take %s", r.Verb, f.name)
+		}
+		if !f.given && f.allowed && f.required {
+			return invalidf("%s needs %s", r.Verb, f.name)
+		}
+	}
+	if !r.Until.IsZero() && !r.Until.After(now) {
+		return invalidf("until %s is in the past", r.Until.Format(time.RFC3339))
+	}
+	if len(r.Reason) > api.MaxReason || !api.Printable(r.Reason) {
+		return invalidf("the reason must be one printable line of at most %d bytes", api.MaxReason)
+	}
+	return nil
+}
+
+func anyMember(s *api.Snapshot, u service.Unit) *api.Service {
+	for i := range s.Services {
+		if s.Services[i].Unit() == u {
+			return &s.Services[i]
+		}
+	}
+	return nil
+}
+
+func localUnit(s *api.Snapshot, u service.Unit) bool {
+	for i := range s.Services {
+		if s.Services[i].Unit() == u && s.Services[i].Local {
+			return true
+		}
+	}
+	return false
+}
+
+// notHere refuses a verb that acts on the local instance where there is none.
+func notHere(s *api.Snapshot, v api.Verb, svc *api.Service) error {
+	var nodes []string
+	for i := range svc.Instances {
+		nodes = append(nodes, svc.Instances[i].Title())
+	}
+	r := &api.Refusal{
+		Rule: "not-here",
+		Text: fmt.Sprintf("%s acts on this node, and %s is not configured on %s", v, svc.Name, s.Node),
+	}
+	if len(nodes) > 0 {
+		r.Advice = fmt.Sprintf("run the command on %s, or remotely with --server and --on", strings.Join(nodes, " or "))
+	}
+	return r
+}
+
+// refuseStaleReplica refuses a move to a node whose copy of a disk lacks something, and says how long that
+// still takes. The core would refuse it, too, and does not know that.
+func refuseStaleReplica(s *api.Snapshot, c *api.Command) error {
+	to := s.NodeTitle(c.Node)
+	switch u := s.Unit(c.Unit); {
+	case c.Verb == api.Start && u != nil && !u.Stopped():
+		to = s.Node
+	case c.Verb != api.Move:
+		return nil
+	}
+	svc, old := s.OldCopy(c.Unit, to)
+	if old == nil {
+		return nil
+	}
+	r := &api.Refusal{
+		Rule: "out-of-date", Text: fmt.Sprintf("the replica of %s on %s is %s; until it is up to date, %s cannot run there", svc.Name, to, old.Summary(), c.Unit),
+		Advice: "srrctl show " + svc.Name + " has the progress",
+	}
+	switch on := svc.Running(); {
+	case len(on) == 0:
+		r.Advice = "srrctl explain " + svc.Name + " shows what it waits for"
+	case old.State == api.CopyCatchingUp:
+		r.Advice = fmt.Sprintf("srrctl mirror wait %s %s returns when it is", svc.Name, to)
+	case !svc.Mirror.Holder && svc.Mirror.ProgressFrom == "":
+		r.Advice = fmt.Sprintf("%s is the primary, and only it shows the progress: srrctl show %s", on[0].Title(), svc.Name)
+	}
+	return r
+}

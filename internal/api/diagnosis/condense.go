@@ -1,0 +1,99 @@
+package diagnosis
+
+import (
+	"fmt"
+	"strings"
+	"unicode"
+
+	"srr/internal/api"
+)
+
+// Condense merges the problems that say the same of several services, for a list that people read.
+func Condense(problems []api.Problem) []api.Problem {
+	var out []api.Problem
+	for _, set := range Alike(problems) {
+		out = append(out, Merge(problems, set))
+	}
+	return out
+}
+
+// mergeThreshold is from how many services on one line replaces theirs. A loss of protection needs only two:
+// it is a consequence, which all members of a group share.
+const mergeThreshold = 4
+
+// Alike divides the indexes of problems into the sets that Condense merges, in the order of their first members.
+func Alike(problems []api.Problem) (sets [][]int) {
+	type key struct {
+		severity api.Severity
+		text     string
+	}
+	equal := map[key]int{}
+	for i := range problems {
+		equal[key{problems[i].Severity, problems[i].Text}]++
+	}
+	keys, members := make([]key, len(problems)), map[key][]int{}
+	for i := range problems {
+		p := &problems[i]
+		if keys[i] = (key{p.Severity, p.Text}); equal[keys[i]] == 1 {
+			keys[i].text = anyService(p.Text, p.Subject)
+		}
+		if strings.HasPrefix(p.Subject, "node ") { // each keeps its line
+			keys[i].text += "\n" + p.Subject
+		}
+		members[keys[i]] = append(members[keys[i]], i)
+	}
+	for i := range problems {
+		switch set := members[keys[i]]; {
+		case len(set) < mergeThreshold && !problems[i].Protection:
+			sets = append(sets, []int{i})
+		case set[0] == i:
+			sets = append(sets, set)
+		}
+	}
+	return sets
+}
+
+// Merge makes one problem of a set that Alike has returned.
+func Merge(problems []api.Problem, set []int) api.Problem {
+	first := problems[set[0]]
+	if len(set) == 1 {
+		return first
+	}
+	all := first
+	for _, i := range set {
+		p := &problems[i]
+		all.Subjects = append(all.Subjects, p.Subject)
+		if p.Text != first.Text {
+			all.Text = anyService(first.Text, first.Subject)
+		}
+		if p.Advice != first.Advice {
+			all.Advice, all.Action = anyService(first.Advice, first.Subject), nil
+		}
+		if !p.Since.IsZero() && (all.Since.IsZero() || p.Since.Before(all.Since)) {
+			all.Since = p.Since
+		}
+	}
+	if all.Subject = strings.Join(all.Subjects, ", "); len(set) >= mergeThreshold {
+		all.Subject = fmt.Sprintf("%s and %d more", strings.Join(all.Subjects[:2], ", "), len(set)-2)
+	}
+	return all
+}
+
+// anyService replaces the name of a service, wherever it is a whole word, by a placeholder.
+func anyService(text, name string) string {
+	var b strings.Builder
+	for len(text) > 0 {
+		end := strings.IndexFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '-' && r != '_' })
+		if end < 0 {
+			end = len(text)
+		}
+		end = max(end, 1)
+		if text[:end] == name {
+			b.WriteString("SERVICE")
+		} else {
+			b.WriteString(text[:end])
+		}
+		text = text[end:]
+	}
+	return b.String()
+}

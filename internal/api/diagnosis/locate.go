@@ -1,0 +1,307 @@
+package diagnosis
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"srr/internal/api"
+	"srr/internal/base/routerid"
+	"srr/internal/service"
+)
+
+// Where is whether a service runs, and where, as far as the answering node can tell. All
+// screens, metrics and notices take it from Snapshot.Where or Snapshot.Everywhere, so that
+// no two of them contradict each other.
+type Where struct {
+	Runs api.Runs
+	// On are the instances that run. If it is not known whether it runs, they are those that
+	// did when they were heard last, or may do.
+	On  []*api.Instance
+	Why api.Why // "" if it runs
+}
+
+// Outage reports whether somebody may miss the service: it does not run, and nobody wanted that.
+func (w *Where) Outage() bool {
+	switch w.Why {
+	case api.WhyChanging, api.WhyIneligible, api.WhyNowhere, api.WhyNotHeard, api.WhyNoQuorum:
+		return true
+	}
+	return false
+}
+
+// Titles names the nodes of On.
+func (w *Where) Titles() string { return titles(w.On, ", ") }
+
+// Locate says whether a service runs, and where.
+func Locate(s *api.Snapshot, svc *api.Service) Where { return newView(s).locate(svc) }
+
+// LocateAll is Where for each of Services, in their order.
+func LocateAll(s *api.Snapshot) []Where {
+	v := newView(s)
+	out := make([]Where, len(s.Services))
+	for i := range s.Services {
+		out[i] = v.locate(&s.Services[i])
+	}
+	return out
+}
+
+// LocateUnit is the same for a unit. A group runs while its critical members do; if it has
+// none, while any of its members does.
+func LocateUnit(s *api.Snapshot, u *api.Unit) Where { return newView(s).locateUnit(u) }
+
+// Isolation says why the answering node sees none of the others, whom it knows then only as they
+// were; "" if it sees somebody, or has never heard of another node.
+func Isolation(s *api.Snapshot) string {
+	others, seen := 0, 0
+	for i := range s.Nodes {
+		if n := &s.Nodes[i]; !n.Self {
+			others++
+			if n.State != api.NodeDown {
+				seen++
+			}
+		}
+	}
+	switch {
+	case s.Medium.State != api.MediumUp:
+		return "its medium (" + s.Medium.Kind + ") is " + s.Medium.State
+	case s.Gate.State == api.GateCutOff, s.Gate.State == api.GateJoining && len(s.Medium.Neighbors) == 0:
+		return "it reaches no router"
+	case others == 1 && seen == 0:
+		return "the other node cannot be reached"
+	case others > 0 && seen == 0:
+		return fmt.Sprintf("none of the other %d nodes can be reached", others)
+	}
+	return ""
+}
+
+const (
+	// joinsWithin is how long a node that has started may not know what runs elsewhere. What
+	// keeps it from joining for longer is a fault, and does not make it blind.
+	joinsWithin = 10 * time.Second
+	// startsWithin is how soon after that it begins to start what nobody runs.
+	startsWithin = 2 * time.Second
+)
+
+// Blind reports whether the answering node cannot tell what runs elsewhere: it hears nobody,
+// or has begun to listen a moment ago.
+func Blind(s *api.Snapshot) bool {
+	switch {
+	case s.Medium.State != api.MediumUp, s.Gate.State == api.GateCutOff:
+		return true
+	case s.Gate.State == api.GateJoining:
+		return s.Gate.Since.IsZero() || s.At.Sub(s.Gate.Since) < joinsWithin || Isolation(s) != ""
+	}
+	return false
+}
+
+// view is a snapshot with what Where looks up in it.
+type view struct {
+	*api.Snapshot
+	blind    bool
+	nodes    map[routerid.ID]*api.Node
+	units    map[service.Unit]*api.Unit
+	local    map[service.Unit]bool // configured on the answering node, which ranks only those
+	services map[string]*api.Service
+}
+
+func newView(s *api.Snapshot) *view {
+	v := &view{
+		Snapshot: s, blind: Blind(s), nodes: make(map[routerid.ID]*api.Node, len(s.Nodes)), units: make(map[service.Unit]*api.Unit, len(s.Units)),
+		local: make(map[service.Unit]bool, len(s.Units)), services: make(map[string]*api.Service, len(s.Services)),
+	}
+	for i := range s.Nodes {
+		v.nodes[s.Nodes[i].RouterID] = &s.Nodes[i]
+	}
+	for i := range s.Units {
+		v.units[s.Units[i].Key()] = &s.Units[i]
+	}
+	for i := range s.Services {
+		svc := &s.Services[i]
+		v.services[svc.Name] = svc
+		if svc.Local {
+			v.local[svc.Unit()] = true
+		}
+	}
+	return v
+}
+
+// reachable reports whether the node of an instance can be reached.
+func (v *view) reachable(i *api.Instance) bool {
+	n := v.nodes[i.RouterID]
+	return i.LastKnown.IsZero() && (n == nil || n.State != api.NodeDown)
+}
+
+func (v *view) locate(svc *api.Service) Where {
+	if on := svc.Running(); len(on) > 0 {
+		return Where{Runs: api.Running, On: on}
+	}
+	if on := svc.Select(func(i *api.Instance) bool { return i.Hold == api.Unknown }); len(on) > 0 {
+		return Where{api.NotKnown, on, v.whyUnclear(on)}
+	}
+	lost := svc.Select(func(i *api.Instance) bool { return !v.reachable(i) && i.State == service.Started.String() })
+	if v.blind {
+		return Where{api.NotKnown, lost, api.WhyBlind}
+	}
+	offers := svc.Select((*api.Instance).Offered)
+	here := slices.DeleteFunc(slices.Clone(offers), func(i *api.Instance) bool { return !v.reachable(i) })
+	u := v.units[svc.Unit()]
+	switch {
+	case len(svc.InTransition()) > 0:
+		return Where{Runs: api.NotRunning, Why: api.WhyChanging}
+	case u != nil && u.Stopped():
+		return Where{Runs: api.NotRunning, Why: api.WhyStopped}
+	case len(offers) == 0:
+		return Where{Runs: api.NotRunning, Why: api.WhyNotOffered}
+	case len(here) == 0:
+		return Where{api.NotKnown, lost, api.WhyNotHeard}
+	case !slices.ContainsFunc(here, func(i *api.Instance) bool { return !v.justStarted(i) }):
+		return Where{Runs: api.NotRunning, Why: api.WhyJoining}
+	case len(here) < len(offers) && here[0].Has(api.FlagStrict) && v.inMinority(): // the others may have a quorum
+		return Where{api.NotKnown, lost, api.WhyNoQuorum}
+	case u != nil && u.Eligible == 0 && v.local[u.Key()]:
+		return Where{Runs: api.NotRunning, Why: api.WhyIneligible}
+	}
+	return Where{Runs: api.NotRunning, Why: api.WhyNowhere}
+}
+
+func (v *view) inMinority() bool {
+	self := v.nodes[v.RouterID]
+	return self != nil && self.Has(api.FlagNoQuorum)
+}
+
+func (v *view) whyUnclear(on []*api.Instance) api.Why {
+	for _, i := range on {
+		if n := v.nodes[i.RouterID]; n == nil || !isDetached(v.Snapshot, n) {
+			return api.WhyUnclear
+		}
+	}
+	return api.WhyDetached
+}
+
+// detachedFor is how long a node may be without srrd on purpose: an upgrade takes seconds, and
+// as a rule addresses that nobody renews go after a minute (node.detach-for).
+const detachedFor = time.Minute
+
+// isDetached reports whether an operator has detached srrd from what runs on a node, and it is
+// not late: its services wait for it.
+func isDetached(s *api.Snapshot, n *api.Node) bool {
+	if !n.Has(api.FlagDetached) {
+		return false
+	}
+	if n.State == api.NodeUp || s.At.Sub(n.Since) < detachedFor {
+		return true
+	}
+	return slices.ContainsFunc(s.Services, func(svc api.Service) bool {
+		i := svc.On(n.RouterID)
+		return i != nil && i.Hold == api.Unknown && !i.NeedsWord
+	})
+}
+
+// Restarting reports whether srrd was detached on a node, and is expected back soon.
+func Restarting(s *api.Snapshot, id routerid.ID) bool {
+	i := slices.IndexFunc(s.Nodes, func(n api.Node) bool { return n.RouterID == id })
+	return i >= 0 && isDetached(s, &s.Nodes[i])
+}
+
+// Joining reports whether a node is joining, and has not been for longer than a start takes.
+func Joining(s *api.Snapshot, id routerid.ID) bool {
+	i := slices.IndexFunc(s.Nodes, func(n api.Node) bool { return n.RouterID == id })
+	return i >= 0 && s.Nodes[i].Has(api.FlagJoinGate) && s.At.Sub(s.Nodes[i].GateSince) < joinsWithin
+}
+
+// justStarted reports whether the node of an instance has started a moment ago.
+func (v *view) justStarted(i *api.Instance) bool {
+	n := v.nodes[i.RouterID]
+	if n == nil || n.GateSince.IsZero() {
+		return n != nil && n.Has(api.FlagJoinGate)
+	}
+	within := startsWithin
+	if n.Has(api.FlagJoinGate) {
+		within = joinsWithin
+	}
+	return v.At.Sub(n.GateSince) < within
+}
+
+// locateUnit sums up the members: the worst of the critical ones, or the best if none is.
+func (v *view) locateUnit(u *api.Unit) (all Where) {
+	members, critical := v.decidingMembers(u)
+	for _, svc := range members {
+		w := v.locate(svc)
+		if all.Runs == "" || critical && runsOrder[w.Runs] > runsOrder[all.Runs] || !critical && runsOrder[w.Runs] < runsOrder[all.Runs] {
+			all = Where{Runs: w.Runs, Why: w.Why}
+		}
+		for _, i := range w.On {
+			if w.Runs == all.Runs && !slices.ContainsFunc(all.On, func(k *api.Instance) bool { return k.RouterID == i.RouterID }) {
+				all.On = append(all.On, i)
+			}
+		}
+	}
+	return all
+}
+
+var runsOrder = map[api.Runs]int{api.Running: 0, api.NotKnown: 1, api.NotRunning: 2}
+
+// decidingMembers are the critical members of a unit, or all of one that has none.
+func (v *view) decidingMembers(u *api.Unit) (members []*api.Service, critical bool) {
+	var all, vital []*api.Service
+	for _, name := range u.Members {
+		svc := v.services[name]
+		if svc == nil {
+			continue
+		}
+		all = append(all, svc)
+		if svc.Critical {
+			vital = append(vital, svc)
+		}
+	}
+	if len(vital) == 0 {
+		return all, false
+	}
+	return vital, true
+}
+
+func titles(in []*api.Instance, sep string) string {
+	var names []string
+	for _, i := range in {
+		names = append(names, i.Title())
+	}
+	return strings.Join(names, sep)
+}
+
+// Tally counts what runs and what is up.
+type Tally struct {
+	Nodes, NodesUp              int
+	Services, Running, NotKnown int
+	// Served and Protected count the verdicts that are yes, Single the services that run on their only node.
+	Served, Protected, Single int
+}
+
+// Count sums the snapshot up.
+func Count(s *api.Snapshot) Tally {
+	t := Tally{Nodes: len(s.Nodes), Services: len(s.Services)}
+	for i := range s.Nodes {
+		if s.Nodes[i].State == api.NodeUp {
+			t.NodesUp++
+		}
+	}
+	for i, w := range LocateAll(s) {
+		svc := &s.Services[i]
+		if svc.Served.Yes() {
+			t.Served++
+		}
+		if svc.Protected.Yes() {
+			t.Protected++
+		} else if svc.Protected != nil && svc.Protected.Cause == api.CauseSingleNode {
+			t.Single++
+		}
+		switch w.Runs {
+		case api.Running:
+			t.Running++
+		case api.NotKnown:
+			t.NotKnown++
+		}
+	}
+	return t
+}

@@ -1,0 +1,76 @@
+package diagnosis
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"srr/internal/api"
+)
+
+// replicaProblems are those of the copies of a disk. One node tells the others of them, and that may be
+// one that has no copy: it knows what each node says of its own.
+func (v *view) replicaProblems(svc *api.Service) (p []problem) {
+	m := svc.Mirror
+	add := func(text string, r remedy) {
+		p = append(p, problem{Problem: newProblem(api.Warning, svc.Name, text, time.Time{}, r)})
+	}
+	if m == nil || m.Unheard {
+		if old := svc.Select(func(i *api.Instance) bool { return v.reachable(i) && i.Has(api.FlagOutOfDate) }); len(old) > 0 {
+			add("no up-to-date replica of the disk on "+titles(old, " and "), advise(v.adviceOnNodeFor(svc.Unit(), "srrctl show "+svc.Name)))
+		}
+		return p
+	}
+	if len(m.Copies) == 0 {
+		if len(svc.Instances) == 1 && !m.Unrecorded {
+			add("configured on "+svc.Instances[0].Title()+" only: a mirrored disk needs a second node", advise("configure it there, too; then: srrctl mirror create "+svc.Name))
+		}
+		return p
+	}
+	for i := range svc.Instances {
+		if inst := &svc.Instances[i]; v.reachable(inst) && m.Of(inst.Title()) == nil {
+			add("no replica on "+inst.Title()+", so it cannot run there", actionRemedy(addReplicaAction(svc.Name, inst.Title()), ""))
+		}
+	}
+	for i := range m.Copies {
+		n := v.NodeNamed(m.Copies[i].Node)
+		if n != nil && n.State == api.NodeUp && svc.On(n.RouterID) == nil {
+			add(n.Title()+" has a replica, but the service is not configured there, so that replica is not kept up to date", advise("configure "+svc.Name+" on "+n.Title()+", as on "+v.Node))
+		}
+	}
+	if old := v.staleReplicaProblem(svc); old != nil {
+		p = append(p, *old)
+	}
+	if text := m.Differences(); text != "" && !m.Holder { // The primary has an alarm, of which it notifies itself.
+		p = append(p, problem{Problem: newProblem(api.Warning, svc.Name, text, m.Verification.Ended, advise("srrctl show "+svc.Name))})
+	}
+	if m.Verification.Active() {
+		p = append(p, problem{Problem: newProblem(api.Notice, svc.Name, "verification "+m.Verification.Words(), m.Verification.Began, advise("srrctl show "+svc.Name))})
+	}
+	return p
+}
+
+// staleReplicaProblem says which copies lack something; nil: none does.
+func (v *view) staleReplicaProblem(svc *api.Service) *problem {
+	m := svc.Mirror
+	var which []string
+	var since time.Time
+	for i := range m.Copies {
+		c := &m.Copies[i]
+		if c.UpToDate() || c.Unconfirmed && v.blind { // then this node has just started, or has a problem of its own
+			continue
+		}
+		which = append(which, "that of "+c.Node+" is "+c.Summary())
+		if since.IsZero() || !c.Since.IsZero() && c.Since.Before(since) {
+			since = c.Since
+		}
+	}
+	if which == nil {
+		return nil
+	}
+	text := fmt.Sprintf("%d of %d replicas are up to date; %s", m.Good(), len(m.Copies), strings.Join(which, ", "))
+	if m.Good() == 1 {
+		text = "only one replica is up to date; " + strings.Join(which, ", ")
+	}
+	return &problem{Problem: newProblem(api.Warning, svc.Name, text, since, advise("srrctl show "+svc.Name)), alarm: alarmKey{"copies", svc.Name}}
+}

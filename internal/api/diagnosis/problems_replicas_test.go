@@ -1,0 +1,71 @@
+package diagnosis
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"srr/internal/api"
+)
+
+// diskSnapshot is the group web as n1 sees it, which runs it: a disk and what uses it. The copy on n2 catches up.
+func diskSnapshot() *api.Snapshot {
+	instances := func() []api.Instance {
+		return []api.Instance{
+			{RouterID: 1, Node: "n1", State: "active/started", Hold: api.Held},
+			{RouterID: 2, Node: "n2", State: "active/stopped", Flags: []string{api.FlagOutOfDate}},
+		}
+	}
+	return &api.Snapshot{
+		RouterID: 1, Node: "n1", Medium: api.Medium{State: api.MediumUp}, Gate: api.Gate{State: api.GateOpen},
+		Nodes: []api.Node{{RouterID: 1, Name: "n1", Self: true, State: api.NodeUp}, {RouterID: 2, Name: "n2", State: api.NodeUp}, {RouterID: 3, Name: "n3", State: api.NodeUp}},
+		Units: []api.Unit{{Name: "web", Group: true, Members: []string{"apache", "disk"}, Eligible: 2}},
+		Services: []api.Service{
+			{Name: "apache", Group: "web", Local: true, Critical: true, Instances: instances()},
+			{Name: "disk", Group: "web", Local: true, Critical: true, Instances: instances(), Mirror: &api.Mirror{Holder: true, Copies: []api.MirrorCopy{
+				{Node: "n1", State: api.CopyGood},
+				{Node: "n2", State: api.CopyCatchingUp, Since: time.Unix(1000, 0), ToCopyBytes: 100, CopiedBytes: 42, LeftSeconds: 60},
+			}}},
+		},
+	}
+}
+
+// TestCopyProblems: each node says what it knows of copies that are missing, old, or that nobody uses.
+func TestCopyProblems(t *testing.T) {
+	const progress = "disk: only one replica is up to date; that of n2 is catching up 42 %, 1 min left"
+	for name, c := range map[string]struct {
+		change func(*api.Snapshot, *api.Service)
+		want   []string
+	}{
+		"one catches up": {func(*api.Snapshot, *api.Service) {}, []string{progress}},
+		"all are good":   {func(_ *api.Snapshot, d *api.Service) { d.Mirror.Copies[1].State = api.CopyGood }, nil},
+		"one of three is lost": {func(_ *api.Snapshot, d *api.Service) {
+			d.Mirror.Copies[1].State = api.CopyGood
+			d.Mirror.Copies = append(d.Mirror.Copies, api.MirrorCopy{Node: "n4", State: api.CopyOutOfDate})
+		}, []string{"disk: 2 of 3 replicas are up to date; that of n4 is out of date"}},
+		"a node with a copy lacks the service": {func(_ *api.Snapshot, d *api.Service) {
+			d.Mirror.Copies = []api.MirrorCopy{{Node: "n1", State: api.CopyGood}, {Node: "n2", State: api.CopyGood}, {Node: "n3", State: api.CopyGood}}
+		}, []string{"disk: n3 has a replica, but the service is not configured there, so that replica is not kept up to date"}},
+		"a node with the service lacks a copy": {func(_ *api.Snapshot, d *api.Service) { d.Mirror.Copies = d.Mirror.Copies[:1] }, []string{"disk: no replica on n2, so it cannot run there"}},
+		"this node has no copy":                {func(_ *api.Snapshot, d *api.Service) { d.Mirror = nil }, []string{"disk: no up-to-date replica of the disk on n2"}},
+		"on one node only": {func(s *api.Snapshot, d *api.Service) {
+			d.Mirror.Copies, d.Instances = nil, d.Instances[:1]
+		}, []string{"disk: configured on n1 only: a mirrored disk needs a second node"}},
+	} {
+		s := diskSnapshot()
+		s.Services[0].Instances[1].Flags = nil
+		s.Alarms = []api.Alarm{{Severity: api.Warning, Code: "copies", Service: "disk", Text: "the alarm of the holder"}}
+		c.change(s, &s.Services[1])
+		var got []string
+		for _, p := range Problems(s) {
+			if p.Text != "the alarm of the holder" {
+				got = append(got, p.Subject+": "+p.Text)
+			} else if name == "one catches up" {
+				t.Error("it is said twice")
+			}
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,51 @@
+package diagnosis
+
+import (
+	"slices"
+	"testing"
+
+	"srr/internal/api"
+)
+
+// TestAlarmIsShownOnce: what a node says by an alarm, and of itself to the others, is one problem.
+// An alarm that says more than that stays.
+func TestAlarmIsShownOnce(t *testing.T) {
+	s := api.Snapshot{
+		RouterID: 1, Medium: api.Medium{State: api.MediumDown}, Gate: api.Gate{State: api.GateCutOff},
+		Nodes: []api.Node{{RouterID: 1, Name: "n1", Self: true, State: api.NodeUp, Flags: []string{api.FlagNotDurable}}},
+		Services: []api.Service{
+			{Name: "web", Local: true, Instances: []api.Instance{{RouterID: 1, Node: "n1", State: "active/failed", Failure: &api.Failure{Code: "start failed", Text: "no disk", Count: 1}}}},
+			{Name: "db", Local: true, Instances: []api.Instance{{RouterID: 1, Node: "n1", State: "active/started", Hold: api.Held, Health: "down", Check: &api.LastCheck{Text: "refused"}}}},
+		},
+	}
+	for _, a := range [][2]string{{"failed", "web"}, {"check", "db"}, {"last", "db"}, {"not-durable", ""}, {"medium", ""}, {"cut off", ""}, {"stray", "db"}} {
+		s.Alarms = append(s.Alarms, api.Alarm{Severity: api.Warning, Code: a[0], Service: a[1], Text: "alarm " + a[0]})
+	}
+	var got []string
+	for _, p := range Problems(&s) {
+		got = append(got, p.Subject+": "+p.Text)
+	}
+	want := []string{
+		"this node: the medium () is down", "this node: cut off: starts nothing, announces nothing", "db: alarm stray",
+		"web: on n1: start failed: no disk", "db: on n1: health is down: refused", "node n1: cannot write its state to the disk: alarm not-durable",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got  %q\nwant %q", got, want)
+	}
+}
+
+// A node that joins knows nothing of the others, but it does know that its own service lacks its address.
+func TestJoiningNodeReportsItsOwnOutage(t *testing.T) {
+	unserved := &api.Verdict{Answer: api.AnswerNo, Cause: api.CauseNotAnnounced, Node: "n1", Reason: "it runs on n1 without its address"}
+	s := api.Snapshot{
+		RouterID: 1, Node: "n1", Medium: api.Medium{State: api.MediumUp}, Gate: api.Gate{State: api.GateJoining},
+		Services: []api.Service{{
+			Name: "web", Local: true, Served: unserved, Protected: &api.Verdict{Answer: api.AnswerNo, Cause: api.CauseNoStandby},
+			Instances: []api.Instance{{RouterID: 1, Node: "n1", State: "active/started", Hold: api.Held}},
+		}},
+	}
+	got := Problems(&s)
+	if len(got) != 2 || got[0].Severity != api.Critical || got[0].Text != "not served: "+unserved.Reason {
+		t.Errorf("want the outage and the notice of the join, got %+v", got)
+	}
+}

@@ -1,0 +1,40 @@
+package diagnosis
+
+import (
+	"srr/internal/api"
+	"srr/internal/base/routerid"
+	"srr/internal/service"
+)
+
+// remedy is the advice and the action of a problem. Both are made together, so that they agree.
+type remedy struct {
+	advice string
+	action *api.Action
+}
+
+// advise is a remedy that a person has to carry out, or a command that only shows more.
+func advise(text string) remedy { return remedy{advice: text} }
+
+// actionRemedy is the action as a remedy whose advice begins with the given text.
+func actionRemedy(a *api.Action, text string) remedy { return remedy{text + a.Command(), a} }
+
+func activateAction(on routerid.ID, name string) *api.Action {
+	return api.RequestAction("Activate", on, api.Request{Verb: api.Activate, Service: name})
+}
+
+func confirmStoppedAction(node, name string) *api.Action {
+	return api.RequestAction("Confirm stopped", 0, api.Request{Verb: api.ConfirmStopped, Node: node, Service: name})
+}
+
+func addReplicaAction(name, node string) *api.Action {
+	return &api.Action{Title: "Add replica", Mirror: &api.MirrorChange{Do: api.MirrorAdd, Service: name, Node: node}}
+}
+
+// actionOnNodeFor directs an action about a unit to a node that has the unit.
+func (v *view) actionOnNodeFor(u service.Unit, a *api.Action) remedy {
+	if n := v.nodeFor(u); n != nil && !n.Self {
+		a.On = n.RouterID
+		return actionRemedy(a, "on "+n.Title()+": ")
+	}
+	return actionRemedy(a, "")
+}

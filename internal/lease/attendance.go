@@ -116,6 +116,17 @@ func (h *Manager) Recover(now time.Duration, members []Member, longest time.Dura
 // Changing reports whether a change of the voters is under way, and what it waits for.
 func (h *Manager) Changing() (problem string, changing bool) { return h.asker.Changing() }
 
+// SilentVoters returns the names of the voters whose responses the pending change of the voter set waits for.
+// It returns nil if no change is pending, or if the change waits for something else.
+func (h *Manager) SilentVoters() (names []string) {
+	if c := h.asker.change; c != nil {
+		for _, voter := range c.awaited {
+			names = append(names, voter.Node)
+		}
+	}
+	return names
+}
+
 // Statuses returns how far this node is with the lease of each unit that it wants.
 func (h *Manager) Statuses() map[string]Status {
 	all := make(map[string]Status, len(h.units))

@@ -39,6 +39,7 @@ type change struct {
 	there    []Member // those of them that have answered this attempt, with their states
 	to       Set
 	problem  string
+	awaited  []Member  // the silent voters that problem names; nil for any other problem
 	obstacle string    // what only an operator can clear away
 	loss     *recovery // the voters are replaced without the agreement of a majority; nil: with it
 
@@ -227,13 +228,14 @@ func (c *change) met(now time.Duration, voter int, a *Response) {
 		c.loss.left = append(c.loss.left, a.StorageID)
 	}
 	c.agree(voter, a)
+	c.awaited = nil
 	if c.obstacle != "" {
 		c.problem = c.obstacle
 		return
 	}
 	c.problem = ""
-	if silent := c.silent(); len(silent) > 0 {
-		c.problem = "no answer from " + nodes(silent)
+	if c.awaited = c.silent(); len(c.awaited) > 0 {
+		c.problem = "no answer from " + nodes(c.awaited)
 		return
 	}
 	if c.loss != nil {

@@ -87,3 +87,31 @@ func TestNoSecondFounding(t *testing.T) {
 		}
 	}
 }
+
+// TestSilentVoters: a change names the new voters that do not respond, until they do or another problem arises.
+func TestSilentVoters(t *testing.T) {
+	b := newTable(t)
+	b.pass(time.Second)
+	n1 := b.nodes["n1"]
+	expect := func(wantChanging bool, want ...string) {
+		t.Helper()
+		b.pass(2 * time.Second)
+		if problem, changing := n1.Changing(); changing != wantChanging || !slices.Equal(n1.SilentVoters(), want) {
+			t.Fatalf("changing: %v (%s), silent: %v; want %v, %v", changing, problem, n1.SilentVoters(), wantChanging, want)
+		}
+	}
+	expect(false)
+	next := append(slices.Clone(n1.Voters().Members), b.add("x"), b.add("y"))
+	b.cut["x"], b.cut["y"] = true, true
+	if err := n1.Change(b.now, next); err != nil {
+		t.Fatal(err)
+	}
+	expect(true, "x", "y")
+	b.cut["x"] = false
+	expect(true, "y")
+
+	// y responds, but as a voter of another cluster.
+	b.voters["y"] = NewVoter(b.now, Head{StorageID: StorageID{99}, Set: Set{Version: 9}}, nil, nil)
+	b.cut["y"] = false
+	expect(true)
+}

@@ -10,16 +10,16 @@ import (
 	"srr/internal/base/clock"
 )
 
-// addressPatience is the least time for which the own address may be away: a network manager sets it again sooner.
-const addressPatience = 2 * time.Second
+// addressGrace is the least time for which the own address may be away: a network manager sets it again sooner.
+const addressGrace = 2 * time.Second
 
-// misplaced says why the peers cannot reach this host although it reaches them, so that they start what it
+// checkOwnAddress says why the peers cannot reach this host although it reaches them, so that they start what it
 // runs. The address alone does not tell: a network manager removes it from a link whose other end is off.
-func (m *Medium) misplaced(ctx context.Context) error {
+func (m *Medium) checkOwnAddress(ctx context.Context) error {
 	if m.Addressed == nil || m.Addressed() {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, probeTime)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	answers := make(chan bool, len(m.Others))
 	for _, p := range m.Others {
@@ -44,12 +44,12 @@ func (m *Medium) misplaced(ctx context.Context) error {
 func (m *Medium) watchAddress(ctx context.Context) error {
 	var since time.Duration
 	for range clock.Every(ctx, time.Second) {
-		switch err, now := m.misplaced(ctx), clock.SinceBoot(); {
+		switch err, now := m.checkOwnAddress(ctx), clock.SinceBoot(); {
 		case err == nil:
 			since = 0
 		case since == 0:
 			since = now
-		case now+time.Second/2 >= since+max(addressPatience, 2*m.Heartbeat):
+		case now+time.Second/2 >= since+max(addressGrace, 2*m.Heartbeat):
 			return err
 		}
 	}

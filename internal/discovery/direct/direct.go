@@ -74,16 +74,16 @@ type Medium struct {
 	all       map[string]netip.AddrPort // the peers, as a hello has them
 	inbox     chan func(now time.Duration)
 	wanted    chan []discovery.Record // the last of Set
-	published atomic.Pointer[edition]
+	published atomic.Pointer[publication]
 
-	core    *peers.Core
-	streams map[routerid.ID]context.CancelFunc
-	pulses  sync.Map // of each router ID, what proves its heartbeats
+	core      *peers.Core
+	streams   map[routerid.ID]context.CancelFunc
+	verifiers sync.Map // of each router ID, what proves its heartbeats
 }
 
-// edition is what this node says, until there is another one.
-type edition struct {
-	said     *peers.Snapshot
+// publication is what this node says, until there is another one.
+type publication struct {
+	snapshot *peers.Snapshot
 	replaced chan struct{}
 }
 
@@ -103,7 +103,7 @@ func New(o Options) *Medium {
 		m.all[p.Name], others = p.Address, append(others, p.ID)
 	}
 	m.core = peers.New(peers.Options{Cluster: o.Cluster, Self: o.Self.ID, Others: others, Heartbeat: o.Heartbeat})
-	m.published.Store(&edition{m.core.Snapshot(), make(chan struct{})})
+	m.published.Store(&publication{m.core.Snapshot(), make(chan struct{})})
 	return m
 }
 
@@ -151,10 +151,10 @@ type session struct {
 }
 
 func (m *Medium) session(ctx context.Context, sink func(discovery.Event)) (listened bool, err error) {
-	if err := m.believed(); err != nil {
+	if err := m.checkCertificate(); err != nil {
 		return false, err
 	}
-	if err := m.misplaced(ctx); err != nil {
+	if err := m.checkOwnAddress(ctx); err != nil {
 		return false, err
 	}
 	l, datagrams, err := m.Network.Listen(m.Self.Address)
@@ -173,15 +173,15 @@ func (m *Medium) session(ctx context.Context, sink func(discovery.Event)) (liste
 	}
 	defer s.gateway.Close()
 	s.running.Go(func() { end(fmt.Errorf("listen for peers: %w", s.serve(l))) })
-	s.running.Go(func() { end(fmt.Errorf("listen for heartbeats: %w", s.hearHeartbeats())) })
+	s.running.Go(func() { end(fmt.Errorf("listen for heartbeats: %w", s.receiveHeartbeats())) })
 	s.running.Go(func() {
 		for range clock.Every(ctx, time.Second) {
-			if err := m.believed(); err != nil {
+			if err := m.checkCertificate(); err != nil {
 				end(err)
 			}
 			for _, p := range m.Others { // one that knows of its revocation does not listen any more
 				if m.Identity.MemberRevoked(p.Name) {
-					m.tell(ctx, func(now time.Duration) { m.core.Revoked(now, p.ID) })
+					m.post(ctx, func(now time.Duration) { m.core.Revoked(now, p.ID) })
 				}
 			}
 		}
@@ -195,8 +195,8 @@ func (m *Medium) session(ctx context.Context, sink func(discovery.Event)) (liste
 // HowToEnrol is the way out for a node without a certificate.
 const HowToEnrol = "srrd init --peers … on the first node prints the command that enrolls this node"
 
-// believed says why no peer would take this node's word; they would start what it runs.
-func (m *Medium) believed() error {
+// checkCertificate says why no peer would take this node's word; they would start what it runs.
+func (m *Medium) checkCertificate() error {
 	switch {
 	case !m.Identity.HasNodeCertificate():
 		return errors.New("this node has no certificate: " + HowToEnrol)
@@ -233,8 +233,8 @@ func (s *session) loop(sink func(discovery.Event)) {
 // there is nothing to do: all streams have ended with theirs.
 func (m *Medium) step(ctx context.Context, do func(peers.Action), sink func(discovery.Event)) {
 	events, actions := m.core.Step(clock.SinceBoot())
-	if old := m.published.Load(); old.said != m.core.Snapshot() {
-		m.published.Store(&edition{m.core.Snapshot(), make(chan struct{})})
+	if old := m.published.Load(); old.snapshot != m.core.Snapshot() {
+		m.published.Store(&publication{m.core.Snapshot(), make(chan struct{})})
 		close(old.replaced)
 	}
 	for _, a := range actions {
@@ -262,12 +262,12 @@ func (s *session) do(a peers.Action) {
 	case peers.ProbeGateway:
 		s.running.Go(s.gateway.Ask)
 	case peers.CheckLAN:
-		s.running.Go(s.askLAN)
+		s.running.Go(s.checkLAN)
 	}
 }
 
-// tell hands the core a fact, unless what it is about has ended by then.
-func (m *Medium) tell(ctx context.Context, fact func(now time.Duration)) {
+// post hands the core a fact, unless what it is about has ended by then.
+func (m *Medium) post(ctx context.Context, fact func(now time.Duration)) {
 	select {
 	case m.inbox <- func(now time.Duration) {
 		if ctx.Err() == nil {
@@ -302,10 +302,10 @@ func (s *session) gatewayAnswered(a netip.Addr) {
 	if a.Is4() {
 		id = routerid.FromAddr(a)
 	}
-	s.tell(s.ctx, func(now time.Duration) { s.core.GatewayAnswered(now, id) })
+	s.post(s.ctx, func(now time.Duration) { s.core.GatewayAnswered(now, id) })
 }
 
-func (s *session) askLAN() {
+func (s *session) checkLAN() {
 	carrier, unplugged := s.LAN != nil && s.LAN(), s.Unplugged != nil && s.Unplugged()
-	s.tell(s.ctx, func(time.Duration) { s.core.LANAnswered(carrier, unplugged) })
+	s.post(s.ctx, func(time.Duration) { s.core.LANAnswered(carrier, unplugged) })
 }

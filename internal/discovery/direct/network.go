@@ -27,14 +27,14 @@ func (host) Listen(at netip.AddrPort) (net.Listener, net.PacketConn, error) {
 	return transport.ListenWithUDP(at)
 }
 
-// segment fits into the smallest MTU of IPv6. Where a switch drops the jumbo frames of its hosts, heartbeats
+// maxSegment fits into the smallest MTU of IPv6. Where a switch drops the jumbo frames of its hosts, heartbeats
 // and probes pass, so the records must pass too.
-const segment = 1220
+const maxSegment = 1220
 
 // Dial limits the segments of both directions.
 func (host) Dial(ctx context.Context, to netip.AddrPort) (net.Conn, error) {
 	d := net.Dialer{Control: func(_, _ string, raw syscall.RawConn) error {
-		return raw.Control(func(fd uintptr) { _ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_MAXSEG, segment) }) // it works without
+		return raw.Control(func(fd uintptr) { _ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_MAXSEG, maxSegment) }) // it works without
 	}}
 	return d.DialContext(ctx, "tcp", to.String())
 }

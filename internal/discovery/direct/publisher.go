@@ -14,8 +14,8 @@ import (
 	"srr/internal/transport"
 )
 
-// lastWords is how long subscribers have to take what was said last, when the medium ends.
-const lastWords = 200 * time.Millisecond
+// drainTimeout is how long subscribers have to take what was said last, when the medium ends.
+const drainTimeout = 200 * time.Millisecond
 
 // serve takes connections until the session ends or the listener fails.
 func (s *session) serve(l net.Listener) error {
@@ -26,20 +26,20 @@ func (s *session) serve(l net.Listener) error {
 	server := s.newServer()
 	for _, protocol := range []string{protocolRecords, protocolRelay} {
 		server.Handle(protocol, transport.Node, func(_ context.Context, conn *transport.Conn) error {
-			return s.answer(conn, protocol, &publishing)
+			return s.serveConn(conn, protocol, &publishing)
 		})
 	}
-	return server.Serve(lingering, lastCall{l, &publishing})
+	return server.Serve(lingering, drainingListener{l, &publishing})
 }
 
-// lastCall is a listener that lets those finish who publish, before it says that it was closed.
-type lastCall struct {
+// drainingListener is a listener that lets those finish who publish, before it says that it was closed.
+type drainingListener struct {
 	net.Listener
 	publishing *publishers
 }
 
 // Accept implements net.Listener.
-func (l lastCall) Accept() (net.Conn, error) {
+func (l drainingListener) Accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
 	if errors.Is(err, net.ErrClosed) {
 		l.publishing.finish()
@@ -75,7 +75,7 @@ func (ps *publishers) enter(key string, c net.Conn) (leave func()) {
 func (ps *publishers) finish() {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
-	late := time.After(lastWords)
+	late := time.After(drainTimeout)
 	for _, p := range ps.conns {
 		select {
 		case <-p.ended:
@@ -85,8 +85,8 @@ func (ps *publishers) finish() {
 	}
 }
 
-// answer serves one connection.
-func (s *session) answer(conn *transport.Conn, protocol string, publishing *publishers) error {
+// serveConn serves one connection.
+func (s *session) serveConn(conn *transport.Conn, protocol string, publishing *publishers) error {
 	name := conn.Name
 	_ = conn.SetDeadline(time.Now().Add(transport.HandshakeTime)) // a connection that is closed says so next
 	hello, err := peers.ReadHello(conn)
@@ -113,7 +113,7 @@ func (s *session) publish(conn *transport.Conn, name string, hello peers.Hello) 
 		s.Fault(name, name+" is a node of this cluster, but is not listed in this node's peers, so its records are not received")
 		defer s.Fault(name, "")
 	}
-	s.tell(s.ctx, func(now time.Duration) { s.core.HandleSubscriber(now, p.ID) })
+	s.post(s.ctx, func(now time.Duration) { s.core.HandleSubscriber(now, p.ID) })
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
 	go func() { // it says nothing more, but its end is worth knowing
@@ -121,19 +121,19 @@ func (s *session) publish(conn *transport.Conn, name string, hello peers.Hello) 
 		cancel()
 	}()
 	if hello.Address.IsValid() {
-		pulse, err := newPulse(conn)
+		pulse, err := newHeartbeatAuth(conn)
 		if err != nil {
 			return err
 		}
-		s.running.Go(func() { s.beat(ctx, pulse, net.UDPAddrFromAddrPort(hello.Address)) })
+		s.running.Go(func() { s.sendHeartbeats(ctx, pulse, net.UDPAddrFromAddrPort(hello.Address)) })
 	}
 	var sent *peers.Snapshot
 	for b := s.hello(p).Bytes(); ; b = nil {
 		over, e := ctx.Err() != nil, s.published.Load()
-		if _, err := conn.Write(e.said.AppendUpdate(b, sent)); err != nil || over {
+		if _, err := conn.Write(e.snapshot.AppendUpdate(b, sent)); err != nil || over {
 			return err
 		}
-		sent = e.said
+		sent = e.snapshot
 		select {
 		case <-e.replaced:
 		case <-clock.Next(peers.KeepAlive):
@@ -142,7 +142,7 @@ func (s *session) publish(conn *transport.Conn, name string, hello peers.Hello) 
 	}
 }
 
-func (s *session) beat(ctx context.Context, pulse *peers.HeartbeatAuth, to net.Addr) {
+func (s *session) sendHeartbeats(ctx context.Context, pulse *peers.HeartbeatAuth, to net.Addr) {
 	for range clock.Every(ctx, s.Heartbeat) {
 		_, _ = s.datagrams.WriteTo(pulse.Next(s.Self.ID), to) // what is lost is asked for
 	}

@@ -27,13 +27,13 @@ const (
 	protocolRelay   = "srr-relay/1"
 )
 
-// probeTime is how long a kernel has for its answer: until this one would ask again by itself.
-const probeTime = 950 * time.Millisecond
+// probeTimeout is how long a kernel has for its answer: until this one would ask again by itself.
+const probeTimeout = 950 * time.Millisecond
 
 // probe asks a peer's kernel. A connection needs no rights, passes the firewall that the records pass, and
 // is answered, yes or no, whatever has become of srrd.
 func (s *session) probe(p Peer) {
-	ctx, cancel := context.WithTimeout(s.ctx, max(probeTime, s.Heartbeat))
+	ctx, cancel := context.WithTimeout(s.ctx, max(probeTimeout, s.Heartbeat))
 	defer cancel()
 	c, err := s.Network.Dial(ctx, p.Address)
 	if err == nil {
@@ -43,7 +43,7 @@ func (s *session) probe(p Peer) {
 		c.Close()
 	}
 	if err == nil || errors.Is(err, syscall.ECONNREFUSED) {
-		s.tell(s.ctx, func(now time.Duration) { s.core.HandleProbeResult(now, p.ID, err == nil) })
+		s.post(s.ctx, func(now time.Duration) { s.core.HandleProbeResult(now, p.ID, err == nil) })
 	}
 }
 
@@ -69,9 +69,9 @@ func (s *session) subscribe(ctx context.Context, cancel func(), p, via Peer) {
 	_, refused := errors.AsType[refusal](err)
 	untrusted := refused || isAlert(err)
 	if refused = untrusted || errors.Is(err, peers.ErrMalformed); (refused || errors.Is(err, errStalled)) && ctx.Err() == nil {
-		s.Fault(p.Name, fmt.Sprintf("no connection to %s at %s: %v", p.Name, p.Address, timeless(err)))
+		s.Fault(p.Name, fmt.Sprintf("no connection to %s at %s: %v", p.Name, p.Address, withoutTimestamp(err)))
 	}
-	s.tell(ctx, func(now time.Duration) {
+	s.post(ctx, func(now time.Duration) {
 		cancel()
 		s.Log.Debug("the stream of a peer has ended", "node", p.Name, "err", err)
 		s.core.HandleStreamEnd(now, p.ID, refused)
@@ -83,8 +83,8 @@ func (s *session) subscribe(ctx context.Context, cancel func(), p, via Peer) {
 	})
 }
 
-// timeless replaces an error that contains the time of day, which would raise its alarm anew each second.
-func timeless(err error) error {
+// withoutTimestamp replaces an error that contains the time of day, which would raise its alarm anew each second.
+func withoutTimestamp(err error) error {
 	if e, is := errors.AsType[x509.CertificateInvalidError](err); is && e.Reason == x509.Expired {
 		return fmt.Errorf("the certificate of %.100q is valid from %s to %s, and its key is not known here: check the clock, or renew it",
 			e.Cert.Subject, e.Cert.NotBefore.UTC().Format(time.DateOnly), e.Cert.NotAfter.UTC().Format(time.DateOnly))
@@ -108,7 +108,7 @@ func (s *session) follow(ctx context.Context, p, via Peer) error {
 	if via.ID == 0 {
 		hello.Address = s.Self.Address
 	}
-	conn, err := s.greet(ctx, raw, p, protocolRecords, hello)
+	conn, err := s.handshake(ctx, raw, p, protocolRecords, hello)
 	if err != nil {
 		return stalled(err, via)
 	}
@@ -116,15 +116,15 @@ func (s *session) follow(ctx context.Context, p, via Peer) error {
 	if hello, err = peers.ReadHello(r); err != nil {
 		return stalled(err, via)
 	}
-	pulse, err := newPulse(conn)
+	pulse, err := newHeartbeatAuth(conn)
 	if err != nil {
 		return err
 	}
-	proof := &proof{pulse: pulse, stream: ctx}
-	s.pulses.Store(p.ID, proof)
-	defer s.pulses.CompareAndDelete(p.ID, proof)
+	proof := &heartbeatVerifier{auth: pulse, stream: ctx}
+	s.verifiers.Store(p.ID, proof)
+	defer s.verifiers.CompareAndDelete(p.ID, proof)
 	s.Fault(p.Name, s.differences(p.Name, hello.Peers))
-	s.tell(ctx, func(now time.Duration) { s.core.HandleHello(now, p.ID, hello) })
+	s.post(ctx, func(now time.Duration) { s.core.HandleHello(now, p.ID, hello) })
 	for ctx.Err() == nil {
 		_ = raw.SetDeadline(time.Now().Add(peers.Patience)) // a connection that is closed says so next
 		u, err := peers.ReadUpdate(r, s.Cluster, p.ID)
@@ -141,7 +141,7 @@ func (s *session) follow(ctx context.Context, p, via Peer) error {
 // update waits until the core has taken it, so that a peer has only one here at a time.
 func (s *session) update(ctx context.Context, p Peer, u peers.Update) error {
 	taken := make(chan error, 1)
-	s.tell(ctx, func(now time.Duration) { taken <- s.core.HandleUpdate(now, p.ID, u) })
+	s.post(ctx, func(now time.Duration) { taken <- s.core.HandleUpdate(now, p.ID, u) })
 	select {
 	case err := <-taken:
 		return err
@@ -167,7 +167,7 @@ func (s *session) connect(ctx context.Context, p, via Peer) (net.Conn, error) {
 	if via.ID == 0 {
 		return raw, nil
 	}
-	conn, err := s.greet(ctx, raw, via, protocolRelay, peers.Hello{To: p.Name})
+	conn, err := s.handshake(ctx, raw, via, protocolRelay, peers.Hello{To: p.Name})
 	if err != nil {
 		return nil, fmt.Errorf("through %s: %v", via.Name, err) // it is no refusal by p
 	}
@@ -189,9 +189,9 @@ func (r relayed) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// greet authenticates a peer and says hello. The connection ends with ctx, or with a refusal when the
+// handshake authenticates a peer and says hello. The connection ends with ctx, or with a refusal when the
 // peer's certificate is no longer accepted.
-func (s *session) greet(ctx context.Context, raw net.Conn, p Peer, protocol string, hello peers.Hello) (*transport.Conn, error) {
+func (s *session) handshake(ctx context.Context, raw net.Conn, p Peer, protocol string, hello peers.Hello) (*transport.Conn, error) {
 	config := transport.NodeTLS(s.Identity, p.Name)
 	verify := config.VerifyConnection
 	config.VerifyConnection = func(state tls.ConnectionState) error {
@@ -209,7 +209,7 @@ func (s *session) greet(ctx context.Context, raw net.Conn, p Peer, protocol stri
 }
 
 func (m *Medium) hello(to Peer) peers.Hello {
-	return peers.Hello{Heartbeat: m.Heartbeat, Highest: m.published.Load().said.Highest(to.ID), Peers: m.all}
+	return peers.Hello{Heartbeat: m.Heartbeat, Highest: m.published.Load().snapshot.Highest(to.ID), Peers: m.all}
 }
 
 // differences words how the peers of another node are not those of this one; "": they are.
@@ -233,20 +233,20 @@ func (m *Medium) differences(node string, theirs map[string]netip.AddrPort) stri
 	return fmt.Sprintf("%s has a different list of peers: %s", node, strings.Join(all, "; "))
 }
 
-func newPulse(conn *transport.Conn) (*peers.HeartbeatAuth, error) {
+func newHeartbeatAuth(conn *transport.Conn) (*peers.HeartbeatAuth, error) {
 	state := conn.ConnectionState()
 	key, err := state.ExportKeyingMaterial("EXPORTER-SRR-heartbeat", nil, 32)
 	return &peers.HeartbeatAuth{Key: key}, err
 }
 
-// proof is what proves the heartbeats that belong to a stream.
-type proof struct {
+// heartbeatVerifier is what proves the heartbeats that belong to a stream.
+type heartbeatVerifier struct {
 	stream context.Context
-	pulse  *peers.HeartbeatAuth
+	auth   *peers.HeartbeatAuth
 }
 
-// hearHeartbeats reads until the socket fails. Nothing of a stranger gets further than this.
-func (s *session) hearHeartbeats() error {
+// receiveHeartbeats reads until the socket fails. Nothing of a stranger gets further than this.
+func (s *session) receiveHeartbeats() error {
 	b := make([]byte, peers.HeartbeatSize+1)
 	for {
 		n, _, err := s.datagrams.ReadFrom(b)
@@ -254,8 +254,8 @@ func (s *session) hearHeartbeats() error {
 			return err
 		}
 		id := peers.Sender(b[:n])
-		if p, ok := s.pulses.Load(id); ok && p.(*proof).pulse.Fresh(b[:n]) {
-			s.tell(p.(*proof).stream, func(now time.Duration) { s.core.HandleHeartbeat(now, id) })
+		if p, ok := s.verifiers.Load(id); ok && p.(*heartbeatVerifier).auth.Fresh(b[:n]) {
+			s.post(p.(*heartbeatVerifier).stream, func(now time.Duration) { s.core.HandleHeartbeat(now, id) })
 		}
 	}
 }

@@ -66,7 +66,7 @@ func Observe(t testing.TB, n Network, i int) *Observer {
 	}
 	n.Go(i, func() {
 		defer close(o.done)
-		if err := o.m.Run(ctx, o.take); err != nil {
+		if err := o.m.Run(ctx, o.handle); err != nil {
 			t.Errorf("run medium of %s: %v", o.id, err)
 		}
 	})
@@ -85,7 +85,7 @@ func (o *Observer) Stop() {
 	}
 }
 
-func (o *Observer) take(e discovery.Event) {
+func (o *Observer) handle(e discovery.Event) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.Events = append(o.Events, e)

@@ -15,11 +15,11 @@ import (
 const (
 	settle = 30 * time.Second // until a network has converged
 	// quick is until something small has spread. A flush that a router has ignored, as it came
-	// within heldBack, is sent again after 5 s (RxmtInterval), on each of two links.
+	// within minLSArrival, is sent again after 5 s (RxmtInterval), on each of two links.
 	quick = 20 * time.Second
-	// heldBack is for how long routers ignore a new version of an LSA that they have just
+	// minLSArrival is for how long routers ignore a new version of an LSA that they have just
 	// taken (RFC 2328, MinLSArrival): what is visible sooner does not wait for that.
-	heldBack = time.Second
+	minLSArrival = time.Second
 )
 
 // incarnations grow over all tests of a process, as a state file makes them.
@@ -171,7 +171,7 @@ func testBurst(t *testing.T, n Network) {
 		}
 		tick.Stop()
 		took := all[2].Wait("the last of 20 updates", quick, has(r))
-		if took >= heldBack {
+		if took >= minLSArrival {
 			t.Errorf("round %d: the last update was visible after %s", round, took)
 		}
 	}

@@ -18,10 +18,10 @@ func (c *Core) step(now time.Time) error {
 	left, events := c.db.expire(now)
 	c.emit(events...)
 	c.reach.expire(now)
-	c.prove(now)
+	c.requestBarrier(now)
 	for _, k := range left {
 		if c.outbox.left(k, now) {
-			c.sayPurged(k)
+			c.logPurged(k)
 		}
 	}
 	c.refill(now)
@@ -30,7 +30,7 @@ func (c *Core) step(now time.Time) error {
 	if err := c.renew(now); err != nil {
 		return err
 	}
-	if !now.Before(c.nextAudit) && len(c.asked) < window {
+	if !now.Before(c.nextAudit) && len(c.inFlight) < window {
 		c.db.prune(now)
 		c.audit(now)
 	}
@@ -39,10 +39,10 @@ func (c *Core) step(now time.Time) error {
 
 // refill asks for what is due, the most urgent first.
 func (c *Core) refill(now time.Time) {
-	if started := c.outbox.look(now, c.place); started > bulk {
+	if started := c.outbox.collectDue(now, c.place); started > bulk {
 		c.burst.add(now, started) // their routes are on the way
 	}
-	for len(c.asked) < window {
+	for len(c.inFlight) < window {
 		r, ok := c.outbox.next(now, !now.Before(c.burst.over()), c.place)
 		if !ok {
 			break
@@ -52,8 +52,8 @@ func (c *Core) refill(now time.Time) {
 		}
 		c.originate(r, now)
 	}
-	for _, k := range c.outbox.ripe(now, window-len(c.asked)) {
-		c.ask(Request{Kind: Flush, LSA: k}, nil, now)
+	for _, k := range c.outbox.dueFlushes(now, window-len(c.inFlight)) {
+		c.request(Request{Kind: Flush, LSA: k}, nil, now)
 	}
 }
 
@@ -64,9 +64,9 @@ func (c *Core) originate(r *discovery.Record, now time.Time) {
 		c.refuse(r, Name{}, err, now)
 		return
 	}
-	c.ask(Request{Originate, k, payload}, r, now)
+	c.request(Request{Originate, k, payload}, r, now)
 	c.ring.appeared(k)
-	c.outbox.ask(r, k)
+	c.outbox.markRequested(r, k)
 	if urgency(r) < idle {
 		c.burst.add(now, 1)
 	}
@@ -94,7 +94,7 @@ func (c *Core) prepare(r *discovery.Record, now time.Time) (Name, []byte, error)
 func (c *Core) originated(r *discovery.Record, k Name, a Response, now time.Time) {
 	if a.Verdict == Done {
 		c.outbox.accepted(k, now)
-		if c.outbox.unheard(k) {
+		if c.outbox.awaitsEcho(k) {
 			c.notices.await(now)
 		}
 		return
@@ -116,7 +116,7 @@ func (c *Core) flushed(k Name, a Response, now time.Time) {
 	c.outbox.flushed(k)
 	c.ring.left(k, now)
 	if a.Verdict != Done && a.Verdict != NoSuchLSA {
-		c.say("cannot flush a record", a.Err)
+		c.log("cannot flush a record", a.Err)
 		return
 	}
 	c.emit(c.db.flushed(k, now)...)

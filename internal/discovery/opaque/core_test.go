@@ -255,7 +255,7 @@ func anywhere(*discovery.Record) Name { return Name{Type: 11} }
 
 // missing are the records that have to be originated.
 func missing(o *outbox, now time.Time, target func(*discovery.Record) Name) (rs []*discovery.Record) {
-	o.look(now, target)
+	o.collectDue(now, target)
 	todo := o.todo
 	for {
 		r, ok := o.next(now, true, target)
@@ -269,7 +269,7 @@ func missing(o *outbox, now time.Time, target func(*discovery.Record) Name) (rs 
 
 // flooded has ospfd take r as k at once.
 func flooded(o *outbox, r *discovery.Record, k Name, now time.Time) {
-	o.ask(r, k)
+	o.markRequested(r, k)
 	o.accepted(k, now)
 }
 
@@ -283,17 +283,17 @@ func TestOutboxReplaces(t *testing.T) {
 		t.Fatalf("%v", got)
 	}
 	flooded(o, &r1, k(1), now)
-	o.heard(k(1), &r1, now)
+	o.handleEcho(k(1), &r1, now)
 	if got := missing(o, now.Add(time.Hour), anywhere); len(got) != 0 {
 		t.Errorf("settled, but wanted again: %v", got)
 	}
 	now = now.Add(500 * time.Millisecond)
 	o.set([]discovery.Record{r2}, start)
 	flooded(o, &r2, k(2), now)
-	if got := o.ripe(now.Add(replacedFor-1), 9); len(got) != 0 {
+	if got := o.dueFlushes(now.Add(replacedFor-1), 9); len(got) != 0 {
 		t.Errorf("flushed too young: %v", got)
 	}
-	if got := o.ripe(now.Add(replacedFor), 9); len(got) != 0 {
+	if got := o.dueFlushes(now.Add(replacedFor), 9); len(got) != 0 {
 		t.Errorf("flushed before the successor came back: %v", got)
 	}
 	if got := missing(o, now, anywhere); len(got) != 0 {
@@ -303,13 +303,13 @@ func TestOutboxReplaces(t *testing.T) {
 		t.Errorf("deadline %s after the start", got.Sub(start))
 	}
 	now = now.Add(replacedFor)
-	o.heard(k(2), &r2, now)
-	if got := o.ripe(now, 9); len(got) != 1 || got[0] != k(1) {
+	o.handleEcho(k(2), &r2, now)
+	if got := o.dueFlushes(now, 9); len(got) != 1 || got[0] != k(1) {
 		t.Errorf("to flush: %v", got)
 	}
 	o.flushed(k(1))
 	o.set(nil, start)
-	if got := o.ripe(now, 9); len(got) != 1 || got[0] != k(2) { // old enough, and nothing follows
+	if got := o.dueFlushes(now, 9); len(got) != 1 || got[0] != k(2) { // old enough, and nothing follows
 		t.Errorf("to flush: %v", got)
 	}
 	o.flushed(k(2))
@@ -326,11 +326,11 @@ func TestOutboxKeepsConfirmedNodeRecord(t *testing.T) {
 		r := discovery.Record{Author: self, Version: discovery.Version{Incarnation: 1, Counter: uint64(id)}, Node: &body}
 		o.set([]discovery.Record{r}, start.Add(at))
 		flooded(o, &r, k(id), start.Add(at))
-		o.heard(k(id), &r, start.Add(at))
+		o.handleEcho(k(id), &r, start.Add(at))
 	}
 	want := func(at time.Duration, names ...Name) {
 		t.Helper()
-		if got := o.ripe(start.Add(at), 9); !slices.Equal(got, names) {
+		if got := o.dueFlushes(start.Add(at), 9); !slices.Equal(got, names) {
 			t.Errorf("flushed at %s: %v, want %v", at, got, names)
 		}
 	}
@@ -361,7 +361,7 @@ func TestOutboxWithoutEcho(t *testing.T) {
 	if len(missing(o, again.Add(2*retryEcho-1), anywhere)) != 0 {
 		t.Error("no back-off")
 	}
-	if got := o.ripe(again.Add(echoBound), 9); len(got) != 1 || got[0] != k(1) {
+	if got := o.dueFlushes(again.Add(echoBound), 9); len(got) != 1 || got[0] != k(1) {
 		t.Errorf("to flush at the bound: %v", got)
 	}
 }
@@ -372,11 +372,11 @@ func TestOutboxEchoBeforeAnswer(t *testing.T) {
 	k := Name{Type: 11, ID: 1, Author: self}
 	r := record(self, 1, 1)
 	o.set([]discovery.Record{r}, start)
-	o.ask(&r, k)
+	o.markRequested(&r, k)
 	if len(missing(o, start.Add(time.Hour), anywhere)) != 0 || !o.deadline().IsZero() {
 		t.Error("asked for again before the answer")
 	}
-	if !o.heard(k, &r, start) {
+	if !o.handleEcho(k, &r, start) {
 		t.Fatal("the echo passes for somebody else's")
 	}
 	o.accepted(k, start)
@@ -392,16 +392,16 @@ func TestOutboxRefused(t *testing.T) {
 	r1, r2 := record(self, 1, 1), record(self, 1, 2)
 	o.set([]discovery.Record{r1}, start)
 	flooded(o, &r1, k(1), start)
-	o.heard(k(1), &r1, start)
+	o.handleEcho(k(1), &r1, start)
 	o.set([]discovery.Record{r2}, start)
-	o.ask(&r2, k(2))
+	o.markRequested(&r2, k(2))
 	if !o.refused(&r2, k(2), "no", start) || o.refused(&r2, Name{}, "no", start) {
 		t.Error("want news once")
 	}
-	if !o.heard(k(1), &r1, start) {
+	if !o.handleEcho(k(1), &r1, start) {
 		t.Error("a refresh of the last version passes for a foreign payload")
 	}
-	if len(o.ripe(start.Add(time.Hour), 9)) != 0 {
+	if len(o.dueFlushes(start.Add(time.Hour), 9)) != 0 {
 		t.Error("the last version goes without a successor")
 	}
 	if len(missing(o, start, anywhere)) != 0 || len(missing(o, start.Add(retryRefused), anywhere)) != 1 {
@@ -430,7 +430,7 @@ func TestOutboxUrgency(t *testing.T) {
 		for i, r := range missing(o, start, anywhere) {
 			got = append(got, r.Key().Service)
 			k := Name{ID: uint32(counter)<<8 + uint32(i) + 1}
-			o.ask(r, k)
+			o.markRequested(r, k)
 			o.accepted(k, start)
 		}
 		if d := cmp.Diff(want, got); d != "" {
@@ -449,7 +449,7 @@ func TestOutboxPurged(t *testing.T) {
 	now := start
 	for i := range uint32(3) {
 		flooded(o, &r, k(i), now)
-		o.heard(k(i), &r, now)
+		o.handleEcho(k(i), &r, now)
 		if !o.left(k(i), now) {
 			t.Fatal("the purge was not noticed")
 		}
@@ -474,8 +474,8 @@ func TestOutboxOverwritten(t *testing.T) {
 	r, old := record(self, 2, 1), record(self, 1, 7)
 	o.set([]discovery.Record{r}, start)
 	flooded(o, &r, k, start)
-	o.heard(k, &r, start)
-	if o.heard(k, &old, start) {
+	o.handleEcho(k, &r, start)
+	if o.handleEcho(k, &old, start) {
 		t.Error("the old payload passes for ours")
 	}
 	if len(missing(o, start, anywhere)) != 1 {
@@ -489,7 +489,7 @@ func TestOutboxScopeChanges(t *testing.T) {
 	r := record(self, 1, 1)
 	o.set([]discovery.Record{r}, start)
 	flooded(o, &r, k, start)
-	o.heard(k, &r, start)
+	o.handleEcho(k, &r, start)
 	area := func(*discovery.Record) Name { return Name{Type: 10, Area: 3} }
 	if len(missing(o, start, area)) != 1 {
 		t.Error("the record stays in the old scope")
@@ -527,8 +527,8 @@ func TestReach(t *testing.T) {
 	if _, ok := r.level().Routers[far]; !ok {
 		t.Error("not reachable before ospfd has told everything")
 	}
-	r.fence()
-	r.prove()
+	r.markBarrierSent()
+	r.confirmDeletions()
 	r.expire(start.Add(replaceGrace))
 	if _, ok := r.level().Routers[far]; ok {
 		t.Error("still reachable")
@@ -550,11 +550,11 @@ func TestReach(t *testing.T) {
 // TestReachMany: what ospfd lists when it reaches more than it can list is the rest of them.
 func TestReachMany(t *testing.T) {
 	r := newReach(self)
-	for id := range routerid.ID(oneAnswer + 1) {
+	for id := range routerid.ID(maxPerMessage + 1) {
 		r.change(Reachable{Add: []routerid.ID{1000 + id}})
 	}
 	r.change(Reachable{All: true, Add: []routerid.ID{1000, 2000}})
-	if n := len(r.level().Routers); n != oneAnswer+2 {
+	if n := len(r.level().Routers); n != maxPerMessage+2 {
 		t.Errorf("%d routers are reached", n)
 	}
 	r.change(Reachable{Remove: []routerid.ID{1000, 1001}})
@@ -570,12 +570,12 @@ func TestUnnumbered(t *testing.T) {
 	const one, two routerid.ID = 7, 8
 	l := newLinks(self)
 	for _, id := range []routerid.ID{one, two} {
-		l.part(Interface{Addr: 1, State: InterfaceOther})
+		l.updateInterface(Interface{Addr: 1, State: InterfaceOther})
 		l.neighbor(Neighbor{IfAddr: 1, Addr: uint32(id), ID: id, State: NeighborFull}, start)
 	}
-	l.part(Interface{Addr: 1, State: InterfaceDown})
+	l.updateInterface(Interface{Addr: 1, State: InterfaceDown})
 	l.neighbor(Neighbor{IfAddr: 1, Addr: uint32(one), ID: one, State: NeighborDown}, start)
-	l.noPart(NoInterface{Addr: 1})
+	l.removeInterface(NoInterface{Addr: 1})
 	if d := cmp.Diff(discovery.Links{Full: []routerid.ID{two}}, l.level()); d != "" {
 		t.Errorf("-want +got\n%s", d)
 	}
@@ -583,8 +583,8 @@ func TestUnnumbered(t *testing.T) {
 
 func TestLinks(t *testing.T) {
 	l := newLinks(self)
-	l.part(Interface{Addr: 1, State: InterfaceWaiting})
-	l.part(Interface{Addr: 2, State: InterfaceOther})
+	l.updateInterface(Interface{Addr: 1, State: InterfaceWaiting})
+	l.updateInterface(Interface{Addr: 2, State: InterfaceOther})
 	for i, state := range []NeighborState{NeighborFull, NeighborExchanging, NeighborExchanging, NeighborKnown, NeighborFull} {
 		l.neighbor(Neighbor{IfAddr: 2, Addr: uint32(9 - i), ID: routerid.ID(30 - i), State: state}, start)
 	}
@@ -595,16 +595,16 @@ func TestLinks(t *testing.T) {
 	if area := l.onlyArea; area == nil || *area != 0 {
 		t.Errorf("area %v", area)
 	}
-	l.part(Interface{Addr: 3, Area: 1})
+	l.updateInterface(Interface{Addr: 3, Area: 1})
 	if l.onlyArea != nil {
 		t.Error("two areas count as one")
 	}
-	l.noPart(NoInterface{Addr: 3})
+	l.removeInterface(NoInterface{Addr: 3})
 	if l.onlyArea == nil {
 		t.Error("one area, but not taken")
 	}
-	l.noPart(NoInterface{Addr: 1})
-	l.noPart(NoInterface{Addr: 2})
+	l.removeInterface(NoInterface{Addr: 1})
+	l.removeInterface(NoInterface{Addr: 2})
 	if d := cmp.Diff(discovery.Links{}, l.level()); d != "" {
 		t.Errorf("-want +got\n%s", d)
 	}

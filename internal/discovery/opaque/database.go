@@ -27,16 +27,16 @@ const forgetAfter = 2 * time.Hour
 // left first.
 const maxAbsent = 1 << 16
 
-// tellAgain is how often an LSA that cannot be used is told of while it is there:
+// rejectInterval is how often an LSA that cannot be used is told of while it is there:
 // each audit reads it.
-const tellAgain = time.Minute
+const rejectInterval = time.Minute
 
-// holding is what one LSA holds.
-type holding struct {
-	record  *discovery.Record
-	payload []byte
-	rejects string    // the error, of one that cannot be used; then there is no record
-	told    time.Time // when somebody was told of that
+// lsaEntry is what one LSA holds.
+type lsaEntry struct {
+	record     *discovery.Record
+	payload    []byte
+	rejects    string    // the error, of one that cannot be used; then there is no record
+	reportedAt time.Time // when somebody was told of that
 	// born is when the LSA was given out. ospfd tells of each again and again with the
 	// age that it had when it arrived here.
 	born time.Time
@@ -56,16 +56,16 @@ type newest struct {
 // first. What it knows of versions outlives the connection.
 type database struct {
 	codec   Codec
-	lsas    map[Name]holding
+	lsas    map[Name]lsaEntry
 	leaving map[Name]time.Time // deleted: gone then, unless replaced before
 	leaves  []departure        // all of them, and some that were replaced; the first one first
 	newest  map[discovery.Key]*newest
-	absent  []absentee // all of newest that left, and some that came back; the first one first
+	absent  []tombstone // all of newest that left, and some that came back; the first one first
 	trust   *trust
 }
 
-// absentee is a record that left the medium.
-type absentee struct {
+// tombstone is a record that left the medium.
+type tombstone struct {
 	key   discovery.Key
 	since time.Time
 }
@@ -78,7 +78,7 @@ type departure struct {
 
 func newDatabase(codec Codec, t *trust) *database {
 	return &database{
-		codec: codec, lsas: map[Name]holding{}, leaving: map[Name]time.Time{},
+		codec: codec, lsas: map[Name]lsaEntry{}, leaving: map[Name]time.Time{},
 		newest: map[discovery.Key]*newest{}, trust: t,
 	}
 }
@@ -94,7 +94,7 @@ func (d *database) reset(now time.Time, signing *Signatures) []discovery.Event {
 	for k, n := range d.newest {
 		if n.copies > 0 {
 			n.carried = true
-			d.miss(k, n, now)
+			d.markAbsent(k, n, now)
 		}
 	}
 	return events
@@ -122,14 +122,14 @@ func compareKeys(a, b discovery.Key) int {
 func (d *database) update(l *LSA, now time.Time) (*discovery.Record, []discovery.Event) {
 	k := l.Name
 	old, known := d.lsas[k]
-	if d.says(&old, l.Payload) {
+	if d.unchanged(&old, l.Payload) {
 		delete(d.leaving, k)
 		return old.record, nil
 	}
 	var lost *newest
 	born := now.Add(-time.Duration(l.seconds()) * time.Second)
 	if known {
-		lost = d.take(k, &old, now)
+		lost = d.drop(k, &old, now)
 		if bytes.Equal(old.payload, l.Payload) {
 			born = old.born
 		}
@@ -137,7 +137,7 @@ func (d *database) update(l *LSA, now time.Time) (*discovery.Record, []discovery
 	r, err := d.codec.Decode(k.Author, l.Payload)
 	var events []discovery.Event
 	if err == nil {
-		events, err = d.judge(l, r, born, now)
+		events, err = d.verify(l, r, born, now)
 	} else {
 		events = d.trust.forget(k) // what it said before
 	}
@@ -148,11 +148,11 @@ func (d *database) update(l *LSA, now time.Time) (*discovery.Record, []discovery
 			events = append(events, discovery.Seen{Record: *r})
 		}
 	case errors.Is(err, discovery.ErrNotTrusted):
-		d.lsas[k] = holding{rejects: err.Error(), payload: l.Payload, born: born}
+		d.lsas[k] = lsaEntry{rejects: err.Error(), payload: l.Payload, born: born}
 	case !errors.Is(err, discovery.ErrForeign):
-		h := holding{rejects: err.Error(), told: old.told}
-		if again := old.rejects == h.rejects; !again || now.Sub(old.told) >= tellAgain {
-			h.told = now
+		h := lsaEntry{rejects: err.Error(), reportedAt: old.reportedAt}
+		if again := old.rejects == h.rejects; !again || now.Sub(old.reportedAt) >= rejectInterval {
+			h.reportedAt = now
 			events = append(events, discovery.Rejected{Author: k.Author, Where: l.String(), Err: err, Again: again})
 		}
 		d.lsas[k] = h
@@ -175,10 +175,10 @@ func (d *database) update(l *LSA, now time.Time) (*discovery.Record, []discovery
 	return r, events
 }
 
-// says reports that an LSA says what it said, so that nothing follows: a refresh, or
+// unchanged reports that an LSA says what it said, so that nothing follows: a refresh, or
 // an audit. Of two nodes that use one router ID each word counts, and who signed is
 // judged anew when keys have changed.
-func (d *database) says(h *holding, payload []byte) bool {
+func (d *database) unchanged(h *lsaEntry, payload []byte) bool {
 	if h.record == nil || d.trust.mode != signed.Off || !bytes.Equal(h.payload, payload) {
 		return false
 	}
@@ -186,14 +186,14 @@ func (d *database) says(h *holding, payload []byte) bool {
 	return n == nil || n.nonce == h.record.Nonce || n.version != h.record.Version
 }
 
-// judge asks whether a record is its author's. The error: it must not be used.
-func (d *database) judge(l *LSA, r *discovery.Record, born, now time.Time) ([]discovery.Event, error) {
-	err := d.trust.judge(l, r)
+// verify asks whether a record is its author's. The error: it must not be used.
+func (d *database) verify(l *LSA, r *discovery.Record, born, now time.Time) ([]discovery.Event, error) {
+	err := d.trust.verify(l, r)
 	why := err
 	if err == nil && d.trust.mode != signed.Off && d.trust.replayed(r, born, d.newest[r.Key()]) {
 		why = signed.ErrReplayed // and not used in any case: a newer one is known
 	}
-	events := d.trust.verdict(l, why, now)
+	events := d.trust.recordResult(l, why, now)
 	if d.trust.mode != signed.Require {
 		err = nil
 	}
@@ -203,7 +203,7 @@ func (d *database) judge(l *LSA, r *discovery.Record, born, now time.Time) ([]di
 // put notes that an LSA holds r, and reports whether that is news. A refresh replaces
 // the only copy by itself.
 func (d *database) put(l *LSA, r *discovery.Record, born time.Time, refresh bool, now time.Time) (news bool) {
-	d.lsas[l.Name] = holding{record: r, payload: l.Payload, born: born}
+	d.lsas[l.Name] = lsaEntry{record: r, payload: l.Payload, born: born}
 	key := r.Key()
 	n := d.newest[key]
 	if n == nil {
@@ -224,9 +224,9 @@ func (d *database) put(l *LSA, r *discovery.Record, born time.Time, refresh bool
 	return news
 }
 
-// take removes what an LSA held, and returns what is known of the record if that was
+// drop removes what an LSA held, and returns what is known of the record if that was
 // the last copy of its newest version.
-func (d *database) take(k Name, h *holding, now time.Time) *newest {
+func (d *database) drop(k Name, h *lsaEntry, now time.Time) *newest {
 	delete(d.lsas, k)
 	delete(d.leaving, k)
 	if h.record == nil {
@@ -240,14 +240,14 @@ func (d *database) take(k Name, h *holding, now time.Time) *newest {
 	if n.copies > 0 {
 		return nil
 	}
-	d.miss(h.record.Key(), n, now)
+	d.markAbsent(h.record.Key(), n, now)
 	return n
 }
 
-// miss notes that nothing holds a record any more.
-func (d *database) miss(k discovery.Key, n *newest, now time.Time) {
+// markAbsent notes that nothing holds a record any more.
+func (d *database) markAbsent(k discovery.Key, n *newest, now time.Time) {
 	n.copies, n.absent = 0, now
-	d.absent = append(d.absent, absentee{k, now})
+	d.absent = append(d.absent, tombstone{k, now})
 	for len(d.absent) > maxAbsent {
 		d.forgetFirst()
 	}
@@ -264,7 +264,7 @@ func (d *database) forgetFirst() {
 }
 
 // gone reports the record that an LSA held.
-func gone(h *holding, n *newest) discovery.Event {
+func gone(h *lsaEntry, n *newest) discovery.Event {
 	return discovery.Gone{Key: h.record.Key(), Version: n.version}
 }
 
@@ -282,7 +282,7 @@ func (d *database) replaces(k Name) bool { return !d.leaving[k].IsZero() }
 // flushed takes a deletion that is final: ours.
 func (d *database) flushed(k Name, now time.Time) (events []discovery.Event) {
 	if h, ok := d.lsas[k]; ok {
-		if n := d.take(k, &h, now); n != nil {
+		if n := d.drop(k, &h, now); n != nil {
 			events = append(events, gone(&h, n))
 		}
 	}

@@ -38,22 +38,22 @@ type reach struct {
 // for since: the replacement would have come before that. Time alone proves nothing: on
 // a busy host the one may come long after the other.
 type departing struct {
-	at     time.Time // not before
-	fenced bool      // a fence was asked for since
-	proved bool      // and answered
+	at          time.Time // not before
+	barrierSent bool      // a fence was asked for since
+	confirmed   bool      // and answered
 }
 
 func newReach(self routerid.ID) *reach {
 	return &reach{self: self, near: map[routerid.ID]bool{}, far: map[asbr]bool{}, leaving: map[asbr]departing{}, dirty: true}
 }
 
-// oneAnswer is how many routers ospfd can list in one message. Of more it sends the rest
+// maxPerMessage is how many routers ospfd can list in one message. Of more it sends the rest
 // alone, as if it were all.
-const oneAnswer = 374
+const maxPerMessage = 374
 
 func (r *reach) change(n Reachable) {
 	r.dirty = true
-	if n.All && len(r.near) <= oneAnswer {
+	if n.All && len(r.near) <= maxPerMessage {
 		clear(r.near)
 	}
 	for _, id := range n.Remove {
@@ -85,28 +85,28 @@ func (r *reach) withdrawn(n Name, now time.Time) {
 	}
 }
 
-// doubts reports whether a deletion waits for a fence.
-func (r *reach) doubts() bool {
+// awaitsBarrier reports whether a deletion waits for a fence.
+func (r *reach) awaitsBarrier() bool {
 	for _, d := range r.leaving {
-		if !d.proved {
+		if !d.confirmed {
 			return true
 		}
 	}
 	return false
 }
 
-// fence notes that one was asked for.
-func (r *reach) fence() {
+// markBarrierSent notes that one was asked for.
+func (r *reach) markBarrierSent() {
 	for k, d := range r.leaving {
-		d.fenced = true
+		d.barrierSent = true
 		r.leaving[k] = d
 	}
 }
 
-// prove notes that the last fence was answered.
-func (r *reach) prove() {
+// confirmDeletions notes that the last fence was answered.
+func (r *reach) confirmDeletions() {
 	for k, d := range r.leaving {
-		d.proved = d.fenced
+		d.confirmed = d.barrierSent
 		r.leaving[k] = d
 	}
 }
@@ -114,7 +114,7 @@ func (r *reach) prove() {
 // expire carries out the deletions that nothing followed.
 func (r *reach) expire(now time.Time) {
 	for k, d := range r.leaving {
-		if d.proved && !now.Before(d.at) {
+		if d.confirmed && !now.Before(d.at) {
 			delete(r.leaving, k)
 			delete(r.far, k)
 			r.dirty = true
@@ -126,7 +126,7 @@ func (r *reach) expire(now time.Time) {
 func (r *reach) deadline() time.Time {
 	var first time.Time
 	for _, d := range r.leaving {
-		if d.proved {
+		if d.confirmed {
 			first = earlier(first, d.at)
 		}
 	}
@@ -169,8 +169,8 @@ func newLinks(self routerid.ID) *links {
 	}
 }
 
-// part reports whether the areas have changed.
-func (l *links) part(n Interface) (changed bool) {
+// updateInterface reports whether the areas have changed.
+func (l *links) updateInterface(n Interface) (changed bool) {
 	area, known := l.areas[n.Addr]
 	l.dirty = true
 	l.areas[n.Addr] = n.Area
@@ -183,12 +183,12 @@ func (l *links) part(n Interface) (changed bool) {
 	if known && area == n.Area {
 		return false
 	}
-	l.lookAtAreas()
+	l.updateOnlyArea()
 	return true
 }
 
-// noPart reports whether the areas have changed.
-func (l *links) noPart(n NoInterface) (changed bool) {
+// removeInterface reports whether the areas have changed.
+func (l *links) removeInterface(n NoInterface) (changed bool) {
 	_, known := l.areas[n.Addr]
 	l.dirty = true
 	// Of one that went down before, ospfd has told that its neighbors are lost, and those
@@ -199,7 +199,7 @@ func (l *links) noPart(n NoInterface) (changed bool) {
 	delete(l.interfaces, n.Addr)
 	delete(l.areas, n.Addr)
 	l.lost.linkDown(n.Addr)
-	l.lookAtAreas()
+	l.updateOnlyArea()
 	return known
 }
 
@@ -215,7 +215,7 @@ func (l *links) neighbor(n Neighbor, now time.Time) {
 	}
 	for _, id := range []routerid.ID{was.ID, n.ID} {
 		switch {
-		case l.hears(id):
+		case l.isTwoWay(id):
 			delete(l.lost, id)
 		case id == was.ID && was.State >= NeighborKnown:
 			l.lost[id] = lostNeighbor{now, n.IfAddr}
@@ -223,8 +223,8 @@ func (l *links) neighbor(n Neighbor, now time.Time) {
 	}
 }
 
-// hears reports whether a router is a neighbor on some link, in both directions.
-func (l *links) hears(id routerid.ID) bool {
+// isTwoWay reports whether a router is a neighbor on some link, in both directions.
+func (l *links) isTwoWay(id routerid.ID) bool {
 	for _, n := range l.neighbors {
 		if n.ID == id && n.State >= NeighborKnown {
 			return true
@@ -253,8 +253,8 @@ func (l *links) level() discovery.Links {
 	return out
 }
 
-// lookAtAreas finds out whether all interfaces are in one.
-func (l *links) lookAtAreas() {
+// updateOnlyArea finds out whether all interfaces are in one.
+func (l *links) updateOnlyArea() {
 	if len(l.areas) == 0 {
 		return
 	}
@@ -278,15 +278,15 @@ func (l *links) attached(area uint32) bool {
 	return false
 }
 
-// told is what was last reported, so that only changes are.
-type told struct {
+// reported is what was last reported, so that only changes are.
+type reported struct {
 	reach    *discovery.Reachable
 	links    *discovery.Links
 	suspects bool // some of reach
 }
 
 // changed returns the levels that are not what was told.
-func (t *told) changed(r *reach, l *links, at time.Time) []discovery.Event {
+func (t *reported) changed(r *reach, l *links, at time.Time) []discovery.Event {
 	var events []discovery.Event
 	if r.dirty || len(l.lost) > 0 || t.suspects {
 		r.dirty = false

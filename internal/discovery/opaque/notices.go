@@ -29,8 +29,8 @@ type notices struct {
 	probed  time.Time // when that was found, or tried again
 }
 
-// told notes that something was. It reports whether that is news.
-func (n *notices) told() (again bool) {
+// reset notes that something was. It reports whether that is news.
+func (n *notices) reset() (again bool) {
 	again = n.ceased
 	*n = notices{}
 	return again
@@ -54,24 +54,24 @@ func (n *notices) due() time.Time {
 	return n.awaited.Add(pollEvery)
 }
 
-// spoke: ospfd has said something about its database by itself.
-func (c *Core) spoke() {
-	if c.notices.told() {
-		c.say("ospfd reports changes again", nil)
+// handleUnsolicited: ospfd has said something about its database by itself.
+func (c *Core) handleUnsolicited() {
+	if c.notices.reset() {
+		c.log("ospfd reports changes again", nil)
 		c.emit(discovery.Polled{})
 	}
 }
 
-// shown: an answer had what ospfd should have told of before: an LSA of ours that had not
+// handleSynced: an answer had what ospfd should have told of before: an LSA of ours that had not
 // come back, or the news of others. Some of what it tells may have been lost, so that
 // counts only if it is silent about the next LSA of ours, too.
-func (c *Core) shown(unheard bool, events []discovery.Event, now time.Time) {
+func (c *Core) handleSynced(unheard bool, events []discovery.Event, now time.Time) {
 	switch {
 	case c.notices.ceased || !c.up:
 	case unheard:
 		c.notices.ceased, c.notices.probed = true, now
 		c.notices.await(now)
-		c.say("polling the database of ospfd", errQuiet)
+		c.log("polling the database of ospfd", errQuiet)
 		c.emit(discovery.Polled{Err: errQuiet})
 	case slices.ContainsFunc(events, func(e discovery.Event) bool { _, is := e.(discovery.Seen); return is }):
 		c.outbox.probe(now)
@@ -80,9 +80,9 @@ func (c *Core) shown(unheard bool, events []discovery.Event, now time.Time) {
 
 // poll asks for the database where that was not told.
 func (c *Core) poll(now time.Time) {
-	if due := c.notices.due(); !due.IsZero() && !now.Before(due) && len(c.asked) < window {
+	if due := c.notices.due(); !due.IsZero() && !now.Before(due) && len(c.inFlight) < window {
 		c.notices.asked = now
-		c.ask(Request{Kind: SyncLSDB}, nil, now)
+		c.request(Request{Kind: SyncLSDB}, nil, now)
 		if c.notices.ceased && now.Sub(c.notices.probed) >= probeEvery {
 			c.notices.probed = now
 			c.outbox.probe(now)
@@ -90,8 +90,8 @@ func (c *Core) poll(now time.Time) {
 	}
 }
 
-// unheard reports whether an LSA is ours and has not come back yet.
-func (o *outbox) unheard(k Name) bool {
+// awaitsEcho reports whether an LSA is ours and has not come back yet.
+func (o *outbox) awaitsEcho(k Name) bool {
 	if _, ok := o.asked[k]; ok {
 		return true
 	}
@@ -102,6 +102,6 @@ func (o *outbox) unheard(k Name) bool {
 // probe has the node's own record originated again, to see whether ospfd tells of that.
 func (o *outbox) probe(now time.Time) {
 	if key := (discovery.Key{Author: o.author}); o.sent[key] != nil {
-		o.answer(key, now)
+		o.reoriginate(key, now)
 	}
 }

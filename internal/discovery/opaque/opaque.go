@@ -106,7 +106,7 @@ func (c *Core) Set(now time.Time, records []discovery.Record) {
 func (c *Core) Open(now time.Time) error {
 	c.session = newSession(c.o)
 	c.out = nil
-	if err := c.disowned(); err != nil {
+	if err := c.checkOwnCertificate(); err != nil {
 		return err
 	}
 	c.emit(c.db.reset(now, c.signing)...)
@@ -135,7 +135,7 @@ func (c *Core) Lost(err error) Output {
 		c.emit(discovery.Down{Err: err})
 	}
 	if err.Error() != c.last || c.up {
-		c.say("OSPF medium is down", err)
+		c.log("OSPF medium is down", err)
 		if r := (refusal{}); errors.As(err, &r) {
 			c.emit(discovery.Refused{Err: err})
 		}
@@ -162,8 +162,8 @@ func (c *Core) emit(events ...discovery.Event) {
 	}
 }
 
-func (c *Core) sayPurged(k Name) {
-	c.say("a record of this node was purged, flooding it again", fmt.Errorf("%s", k))
+func (c *Core) logPurged(k Name) {
+	c.log("a record of this node was purged, flooding it again", fmt.Errorf("%s", k))
 }
 
-func (c *Core) say(message string, err error) { c.lines = append(c.lines, Line{message, err}) }
+func (c *Core) log(message string, err error) { c.lines = append(c.lines, Line{message, err}) }

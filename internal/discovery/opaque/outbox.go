@@ -40,19 +40,19 @@ const (
 
 // sent is what one record looks like in the medium.
 type sent struct {
-	lsa     Name              // the current LSA; zero: none
-	carries discovery.Version // what is in it
-	created time.Time
-	given   time.Time         // when the current LSA was given out last
-	seq     int32             // its sequence number then; 0: it did not come back yet
-	asked   Name              // is being originated, ospfd has not answered yet; zero: none
-	version discovery.Version // the last that ospfd was asked for
-	echoed  bool              // the current LSA came back
-	retry   time.Time         // without an echo: not before this
-	tries   int               // originations of this version without an echo
-	refused string            // why ospfd does not take this version
-	purged  time.Time         // when the last purge is or was answered
-	waiting []Name            // flushes that are due but for the echo
+	lsa          Name              // the current LSA; zero: none
+	carries      discovery.Version // what is in it
+	created      time.Time
+	originatedAt time.Time         // when the current LSA was given out last
+	seq          int32             // its sequence number then; 0: it did not come back yet
+	asked        Name              // is being originated, ospfd has not answered yet; zero: none
+	version      discovery.Version // the last that ospfd was asked for
+	echoed       bool              // the current LSA came back
+	retry        time.Time         // without an echo: not before this
+	tries        int               // originations of this version without an echo
+	refused      string            // why ospfd does not take this version
+	purged       time.Time         // when the last purge is or was answered
+	waiting      []Name            // flushes that are due but for the echo
 
 	// Of a node record: the body in the current LSA, the last that ospfd was asked for, and the
 	// predecessors that are kept for confirmedFor.
@@ -82,11 +82,11 @@ type outbox struct {
 	asked   map[Name]discovery.Key // what ospfd has not answered yet, wanted or not
 	flushes map[Name]flush
 
-	changed []discovery.Key                           // records about which something has changed
-	again   *timerheap.Heap[discovery.Key, time.Time] // when records may be due by the time alone
-	todo    []todo                                    // records that are due, the most urgent first
-	leaving *timerheap.Heap[Name, time.Time]          // when LSAs may be flushed
-	ripened []Name                                    // those for which that has come, in order
+	changed    []discovery.Key                           // records about which something has changed
+	again      *timerheap.Heap[discovery.Key, time.Time] // when records may be due by the time alone
+	todo       []todo                                    // records that are due, the most urgent first
+	leaving    *timerheap.Heap[Name, time.Time]          // when LSAs may be flushed
+	flushQueue []Name                                    // those for which that has come, in order
 }
 
 func newOutbox(author routerid.ID) *outbox {
@@ -182,8 +182,8 @@ func (o *outbox) entry(r *discovery.Record) *sent {
 	return s
 }
 
-// ask notes that ospfd is asked to originate r as k.
-func (o *outbox) ask(r *discovery.Record, k Name) {
+// markRequested notes that ospfd is asked to originate r as k.
+func (o *outbox) markRequested(r *discovery.Record, k Name) {
 	s := o.entry(r)
 	s.asked, s.askedBody = k, r.Node
 	o.asked[k] = r.Key()
@@ -203,7 +203,7 @@ func (o *outbox) accepted(k Name, now time.Time) {
 		return
 	}
 	o.replace(s, key, k, now)
-	s.lsa, s.carries, s.created, s.given, s.seq, s.asked = k, s.version, now, now, 0, Name{}
+	s.lsa, s.carries, s.created, s.originatedAt, s.seq, s.asked = k, s.version, now, now, 0, Name{}
 	s.echoed, s.refused = false, ""
 	s.retry = now.Add(min(retryEcho<<min(s.tries, 8), retryEchoMax))
 	o.recheck(key)
@@ -225,10 +225,10 @@ func (o *outbox) refused(r *discovery.Record, k Name, why string, now time.Time)
 	return news
 }
 
-// heard takes an own LSA that is in the medium. If it is a current one and says
+// handleEcho takes an own LSA that is in the medium. If it is a current one and says
 // something else, an old instance took its place: ospfd gives that out as ours.
 // It reports whether the LSA is of this session.
-func (o *outbox) heard(k Name, r *discovery.Record, now time.Time) bool {
+func (o *outbox) handleEcho(k Name, r *discovery.Record, now time.Time) bool {
 	o.accepted(k, now)
 	key, ok := o.current[k]
 	if !ok {
@@ -257,15 +257,15 @@ func (o *outbox) left(k Name, now time.Time) (answered bool) {
 	delete(o.current, k)
 	s := o.sent[key]
 	s.lsa, s.echoed = Name{}, false
-	return o.answer(key, now)
+	return o.reoriginate(key, now)
 }
 
-// givenOut notes the sequence number of an LSA that is in the medium: with another one
+// handleSeq notes the sequence number of an LSA that is in the medium: with another one
 // ospfd gave it out again by itself. It reports whether it is a current one and no
 // refresh, and that is answered: somebody purged it. Who purges with
 // numbers that grow keeps that from all others, as older or as too early (RFC 2328, 13,
 // step 5a), and ospfd tells nothing else: another ID gets around.
-func (o *outbox) givenOut(k Name, seq int32, now time.Time) (answered bool) {
+func (o *outbox) handleSeq(k Name, seq int32, now time.Time) (answered bool) {
 	key, ok := o.current[k]
 	if !ok {
 		return false
@@ -275,15 +275,15 @@ func (o *outbox) givenOut(k Name, seq int32, now time.Time) (answered bool) {
 		s.seq = seq
 		return false
 	}
-	refresh := now.Sub(s.given) >= refreshAge
-	s.given, s.seq = now, seq
-	return !refresh && o.answer(key, now)
+	refresh := now.Sub(s.originatedAt) >= refreshAge
+	s.originatedAt, s.seq = now, seq
+	return !refresh && o.reoriginate(key, now)
 }
 
-// answer has a record originated again that was purged, and reports whether that is new:
+// reoriginate has a record originated again that was purged, and reports whether that is new:
 // until then all purges have one answer, or it would never come (FRR 10.3 tells of twenty
 // a second).
-func (o *outbox) answer(key discovery.Key, now time.Time) bool {
+func (o *outbox) reoriginate(key discovery.Key, now time.Time) bool {
 	s := o.sent[key]
 	o.recheck(key)
 	if now.Before(s.purged) {

@@ -33,9 +33,9 @@ func (o *outbox) recheckAll() {
 	}
 }
 
-// look takes what may be due for what is. The target says where a record belongs. It returns
+// collectDue takes what may be due for what is. The target says where a record belongs. It returns
 // how many of them nobody waits for.
-func (o *outbox) look(now time.Time, target func(*discovery.Record) Name) (idlers int) {
+func (o *outbox) collectDue(now time.Time, target func(*discovery.Record) Name) (idlers int) {
 	for {
 		k, ok := o.again.Take(now)
 		if !ok {
@@ -134,19 +134,19 @@ func (o *outbox) waits(k discovery.Key) bool {
 	return s != nil && !s.settled() && s.asked == (Name{})
 }
 
-// ripe takes the flushes off whose time has come, in order, at most limit: ospfd is
+// dueFlushes takes the flushes off whose time has come, in order, at most limit: ospfd is
 // being asked for them.
-func (o *outbox) ripe(now time.Time, limit int) (ripe []Name) {
+func (o *outbox) dueFlushes(now time.Time, limit int) (ripe []Name) {
 	for {
 		k, ok := o.leaving.Take(now)
 		if !ok {
 			break
 		}
-		o.ripen(k, now)
+		o.checkFlush(k, now)
 	}
-	for len(o.ripened) > 0 && len(ripe) < limit {
-		k := o.ripened[0]
-		o.ripened = o.ripened[1:]
+	for len(o.flushQueue) > 0 && len(ripe) < limit {
+		k := o.flushQueue[0]
+		o.flushQueue = o.flushQueue[1:]
 		if o.planned(k) {
 			f := o.flushes[k]
 			f.asked = true
@@ -157,8 +157,8 @@ func (o *outbox) ripe(now time.Time, limit int) (ripe []Name) {
 	return ripe
 }
 
-// ripen looks at a flush whose time may have come.
-func (o *outbox) ripen(k Name, now time.Time) {
+// checkFlush looks at a flush whose time may have come.
+func (o *outbox) checkFlush(k Name, now time.Time) {
 	f := o.flushes[k]
 	if !o.planned(k) {
 		return
@@ -173,8 +173,8 @@ func (o *outbox) ripen(k Name, now time.Time) {
 		o.leaving.Set(k, f.bound)
 		return
 	}
-	if i, there := slices.BinarySearchFunc(o.ripened, k, Name.compare); !there {
-		o.ripened = slices.Insert(o.ripened, i, k)
+	if i, there := slices.BinarySearchFunc(o.flushQueue, k, Name.compare); !there {
+		o.flushQueue = slices.Insert(o.flushQueue, i, k)
 	}
 }
 

@@ -58,19 +58,19 @@ type pending struct {
 	record *discovery.Record // of Originate
 }
 
-// ask hands a request out with the next Output.
-func (c *Core) ask(r Request, record *discovery.Record, now time.Time) {
-	c.asked = append(c.asked, pending{r, now, record})
+// request hands a request out with the next Output.
+func (c *Core) request(r Request, record *discovery.Record, now time.Time) {
+	c.inFlight = append(c.inFlight, pending{r, now, record})
 	c.out = append(c.out, r)
 }
 
 // HandleResponse takes the answer to the oldest request.
 func (c *Core) HandleResponse(now time.Time, a Response) {
-	if len(c.asked) == 0 || c.err != nil {
+	if len(c.inFlight) == 0 || c.err != nil {
 		return
 	}
-	p := c.asked[0]
-	c.asked = append(c.asked[:0], c.asked[1:]...)
+	p := c.inFlight[0]
+	c.inFlight = append(c.inFlight[:0], c.inFlight[1:]...)
 	switch {
 	case a.Verdict == Failed:
 		c.err = a.Err
@@ -88,13 +88,13 @@ func (c *Core) HandleResponse(now time.Time, a Response) {
 	case a.Verdict != Done:
 		c.err = a.Err
 	case p.Kind == RouterID:
-		c.refence = now.Add(fenceRetry)
+		c.barrierRetryAt = now.Add(barrierRetry)
 	}
 }
 
 // overdue tells a frozen ospfd from a quiet one.
 func (c *Core) overdue(now time.Time) error {
-	if len(c.asked) > 0 && now.Sub(c.asked[0].at) >= c.o.Timeout {
+	if len(c.inFlight) > 0 && now.Sub(c.inFlight[0].at) >= c.o.Timeout {
 		return fmt.Errorf("no reply from ospfd for %s", c.o.Timeout)
 	}
 	return nil

@@ -10,27 +10,27 @@ import (
 // openTimeout bounds the first synchronisation.
 const openTimeout = 30 * time.Second
 
-// fenceRetry is when a fence is repeated: ospfd may drop what stands in its
+// barrierRetry is when a fence is repeated: ospfd may drop what stands in its
 // queue behind an LSA that is too large for the API.
-const fenceRetry = 200 * time.Millisecond
+const barrierRetry = 200 * time.Millisecond
 
 // session is what is known of one connection to ospfd.
 type session struct {
-	err     error     // why it must end
-	asked   []pending // the oldest first
-	fenced  bool      // the last RouterID was answered by its notification
-	refence time.Time // not yet: when to ask again, zero while that is under way
-	reading bool      // everything was asked for
-	openBy  time.Time // zero: nothing was asked for
-	up      bool
+	err            error     // why it must end
+	inFlight       []pending // the oldest first
+	barrierDone    bool      // the last RouterID was answered by its notification
+	barrierRetryAt time.Time // not yet: when to ask again, zero while that is under way
+	reading        bool      // everything was asked for
+	openBy         time.Time // zero: nothing was asked for
+	up             bool
 
-	ring    *ring
-	outbox  *outbox
-	burst   burst
-	reach   *reach
-	links   *links
-	told    told
-	notices notices
+	ring     *ring
+	outbox   *outbox
+	burst    burst
+	reach    *reach
+	links    *links
+	reported reported
+	notices  notices
 
 	flooded   uint64 // highest incarnation flooded
 	nextAudit time.Time
@@ -49,17 +49,17 @@ func (c *Core) opening(now time.Time) error {
 	switch {
 	case c.openBy.IsZero():
 		c.openBy = now.Add(openTimeout)
-		c.fence(now)
+		c.sendBarrier(now)
 	case !now.Before(c.openBy):
 		return errors.New("synchronize with ospfd: timed out after " + openTimeout.String())
-	case !c.fenced && !c.refence.IsZero() && !now.Before(c.refence):
-		c.fence(now)
-	case !c.fenced || len(c.asked) > 0: // the answers may be slower than what they announce
+	case !c.barrierDone && !c.barrierRetryAt.IsZero() && !now.Before(c.barrierRetryAt):
+		c.sendBarrier(now)
+	case !c.barrierDone || len(c.inFlight) > 0: // the answers may be slower than what they announce
 	case !c.reading:
 		c.reading = true
 		c.register(now)
 		c.audit(now)
-		c.fence(now)
+		c.sendBarrier(now)
 	default:
 		c.opened(now)
 		return nil
@@ -73,9 +73,9 @@ func (c *Core) register(now time.Time) {
 		types = append(types, OfLink)
 	}
 	for _, t := range types {
-		c.ask(Request{Kind: RegisterType, LSA: Name{Type: t}}, nil, now)
+		c.request(Request{Kind: RegisterType, LSA: Name{Type: t}}, nil, now)
 	}
-	c.ask(Request{Kind: RegisterEvents}, nil, now)
+	c.request(Request{Kind: RegisterEvents}, nil, now)
 }
 
 func (c *Core) opened(now time.Time) {
@@ -84,7 +84,7 @@ func (c *Core) opened(now time.Time) {
 	own := c.db.ownHighest(c.o.RouterID)
 	c.forget(own)
 	c.up = true
-	c.say("OSPF medium is up", nil)
+	c.log("OSPF medium is up", nil)
 	c.emit(discovery.Up{OwnHighest: own})
 	c.accept(now)
 }
@@ -96,34 +96,34 @@ func (c *Core) opened(now time.Time) {
 func (c *Core) audit(now time.Time) {
 	c.nextAudit = now.Add(c.o.Audit)
 	c.ring.prune(now)
-	c.giveBack()
+	c.compact()
 	if c.notices.ceased {
 		c.outbox.probe(now)
 	}
 	for _, k := range []Kind{SyncLSDB, SyncInterfaces, SyncNeighbors, SyncReachable} {
-		c.ask(Request{Kind: k}, nil, now)
+		c.request(Request{Kind: k}, nil, now)
 	}
 }
 
 // Ping tells a frozen ospfd from a quiet one. What is under way tells as much.
 func (c *Core) Ping(now time.Time) {
-	if c.up && len(c.asked) == 0 {
-		c.fence(now)
+	if c.up && len(c.inFlight) == 0 {
+		c.sendBarrier(now)
 	}
 }
 
-// fence asks for the router ID, which is told after everything that is under way.
-func (c *Core) fence(now time.Time) {
-	c.fenced, c.refence = false, time.Time{}
-	c.reach.fence()
-	c.ask(Request{Kind: RouterID}, nil, now)
+// sendBarrier asks for the router ID, which is told after everything that is under way.
+func (c *Core) sendBarrier(now time.Time) {
+	c.barrierDone, c.barrierRetryAt = false, time.Time{}
+	c.reach.markBarrierSent()
+	c.request(Request{Kind: RouterID}, nil, now)
 }
 
-// prove asks for the fence that a deletion waits for, and again if it was dropped.
-func (c *Core) prove(now time.Time) {
-	due := c.fenced || !c.refence.IsZero() && !now.Before(c.refence)
-	if due && c.reach.doubts() {
-		c.fence(now)
+// requestBarrier asks for the fence that a deletion waits for, and again if it was dropped.
+func (c *Core) requestBarrier(now time.Time) {
+	due := c.barrierDone || !c.barrierRetryAt.IsZero() && !now.Before(c.barrierRetryAt)
+	if due && c.reach.awaitsBarrier() {
+		c.sendBarrier(now)
 	}
 }
 
@@ -147,19 +147,19 @@ func (c *Core) accept(now time.Time) {
 // Deadline returns when there is something to do without anything happening.
 func (c *Core) Deadline(now time.Time) time.Time {
 	var d time.Time
-	if len(c.asked) > 0 {
-		d = c.asked[0].at.Add(c.o.Timeout)
+	if len(c.inFlight) > 0 {
+		d = c.inFlight[0].at.Add(c.o.Timeout)
 	}
 	switch {
-	case !c.up && !c.fenced:
-		return earlier(earlier(d, c.openBy), c.refence)
+	case !c.up && !c.barrierDone:
+		return earlier(earlier(d, c.openBy), c.barrierRetryAt)
 	case !c.up:
 		return earlier(d, c.openBy)
-	case !c.fenced && c.reach.doubts():
-		d = earlier(d, c.refence)
+	case !c.barrierDone && c.reach.awaitsBarrier():
+		d = earlier(d, c.barrierRetryAt)
 	}
 	d = earlier(d, earlier(c.db.deadline(), earlier(c.reach.deadline(), c.links.lost.deadline(now))))
-	if len(c.asked) >= window {
+	if len(c.inFlight) >= window {
 		return d // the next answers come first
 	}
 	d = earlier(d, earlier(c.nextAudit, c.notices.due()))

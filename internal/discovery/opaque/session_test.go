@@ -85,8 +85,8 @@ func TestNextVersionAfterTheAnswer(t *testing.T) {
 	for _, wanted := range []discovery.Record{first, second} {
 		k := c.place(&first)
 		k.ID = uint32(wanted.Version.Counter)
-		c.ask(Request{Kind: Originate, LSA: k}, &first, start)
-		c.outbox.ask(&first, k)
+		c.request(Request{Kind: Originate, LSA: k}, &first, start)
+		c.outbox.markRequested(&first, k)
 		c.outbox.set([]discovery.Record{wanted}, start)
 		if n := len(missing(c.outbox, start, c.place)); n != 0 {
 			t.Errorf("version %d is wanted: %d missing before the answer", wanted.Version.Counter, n)
@@ -138,7 +138,7 @@ func TestFenceIsRepeated(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.HandleResponse(start, Response{})
-	at := start.Add(fenceRetry)
+	at := start.Add(barrierRetry)
 	if d := c.Deadline(start); !d.Equal(at) {
 		t.Errorf("deadline after %s", d.Sub(start))
 	}
@@ -334,7 +334,7 @@ func TestReplacedLate(t *testing.T) {
 	}
 	c.HandleNotification(now, Delete{summary(abr, far, 1).Name})
 	fences() // dropped
-	if after := fences(); after != fenceRetry {
+	if after := fences(); after != barrierRetry {
 		t.Errorf("asked again after %s", after)
 	}
 	if !reached() {

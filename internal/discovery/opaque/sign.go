@@ -77,7 +77,7 @@ func (c *Core) renew(now time.Time) error {
 		return nil
 	}
 	c.emit(events...)
-	if err := c.disowned(); err != nil {
+	if err := c.checkOwnCertificate(); err != nil {
 		return err
 	}
 	c.nextAudit = time.Time{}
@@ -88,9 +88,9 @@ func (c *Core) renew(now time.Time) error {
 	return nil
 }
 
-// disowned says why nobody who asks for proof believes this node. It must not run
+// checkOwnCertificate says why nobody who asks for proof believes this node. It must not run
 // services then, because the others start them: the medium counts as lost.
-func (c *Core) disowned() error {
+func (c *Core) checkOwnCertificate() error {
 	signing := c.signing
 	if signing.Mode != signed.Require {
 		return nil

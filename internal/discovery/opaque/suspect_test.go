@@ -41,7 +41,7 @@ func TestSuspects(t *testing.T) {
 			core := opened(t)
 			now := start
 			look := func() {
-				for _, e := range core.told.changed(core.reach, core.links, now) {
+				for _, e := range core.reported.changed(core.reach, core.links, now) {
 					if e, ok := e.(discovery.Reachable); ok {
 						got = e.Routers[peer].State
 					}

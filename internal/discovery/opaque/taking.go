@@ -13,24 +13,24 @@ func (c *Core) HandleNotification(now time.Time, n Notification) {
 	case Update:
 		c.update(&n, now)
 	case Delete:
-		c.spoke()
+		c.handleUnsolicited()
 		c.remove(n.Name, now)
 	case Reachable:
 		c.reach.change(n)
 	case Interface:
-		if c.links.part(n) {
+		if c.links.updateInterface(n) {
 			c.outbox.recheckAll() // the area of a record may have changed
 		}
 	case NoInterface:
-		if c.links.noPart(n) {
+		if c.links.removeInterface(n) {
 			c.outbox.recheckAll()
 		}
 	case Neighbor:
 		c.links.neighbor(n, now)
 	case RouterIs:
 		if n.Asked {
-			c.fenced = true
-			c.reach.prove()
+			c.barrierDone = true
+			c.reach.confirmDeletions()
 		}
 		if n.ID != c.o.RouterID && c.err == nil {
 			c.err = refusal{fmt.Errorf("ospfd has router ID %s, the configuration of srrd says %s", n.ID, c.o.RouterID)}
@@ -41,7 +41,7 @@ func (c *Core) HandleNotification(now time.Time, n Notification) {
 func (c *Core) update(u *Update, now time.Time) {
 	l := &u.LSA
 	if !u.Shown {
-		c.spoke()
+		c.handleUnsolicited()
 	}
 	if l.Type == ASBRSummary {
 		if l.Author != c.o.RouterID {
@@ -59,15 +59,15 @@ func (c *Core) update(u *Update, now time.Time) {
 	r, events := c.db.update(l, now)
 	c.emit(events...)
 	if u.Shown {
-		c.shown(c.outbox.unheard(l.Name), events, now)
+		c.handleSynced(c.outbox.awaitsEcho(l.Name), events, now)
 	}
 	if l.Author != c.o.RouterID {
 		return
 	}
 	c.ring.appeared(l.Name)
 	c.ownUpdate(l.Name, r, now)
-	if c.outbox.givenOut(l.Name, l.Seq, now) {
-		c.sayPurged(l.Name)
+	if c.outbox.handleSeq(l.Name, l.Seq, now) {
+		c.logPurged(l.Name)
 	}
 }
 
@@ -76,11 +76,11 @@ func (c *Core) update(u *Update, now time.Time) {
 // or the word of another node with our router ID. Two nodes that know of each
 // other do not flush what the other one floods again and again.
 func (c *Core) ownUpdate(k Name, r *discovery.Record, now time.Time) {
-	if c.outbox.heard(k, r, now) {
+	if c.outbox.handleEcho(k, r, now) {
 		return
 	}
 	if r == nil {
-		if c.db.trust.blames(k) { // somebody speaks in our name
+		if c.db.trust.rejected(k) { // somebody speaks in our name
 			c.outbox.staleEcho(k, now)
 		}
 		return
@@ -106,7 +106,7 @@ func (c *Core) remove(k Name, now time.Time) {
 
 // levels reports what changed as a whole.
 func (c *Core) levels(now time.Time) {
-	events := c.told.changed(c.reach, c.links, now)
+	events := c.reported.changed(c.reach, c.links, now)
 	if len(events) > 0 {
 		c.db.trust.moved = now
 	}

@@ -26,21 +26,21 @@ const (
 // trust judges the records of the database, each once. The zero value, mode off,
 // trusts everybody.
 type trust struct {
-	from    *Signatures // what mode and book were made of
-	mode    signed.Mode
-	book    *signed.Keyring // nil: off
-	own     discovery.KeyID // of this node's own key; zero: it does not sign
-	judged  map[Name]judged
-	waiting map[Name]waiting
+	from     *Signatures // what mode and book were made of
+	mode     signed.Mode
+	keyring  *signed.Keyring // nil: off
+	own      discovery.KeyID // of this node's own key; zero: it does not sign
+	verified map[Name]verification
+	waiting  map[Name]waiting
 	// faults are what is not trusted now, by author; told are the authors about
 	// whom somebody was told.
-	faults map[routerid.ID]map[Name]bool
-	told   map[routerid.ID]bool
-	moved  time.Time // when the network changed last
+	faults   map[routerid.ID]map[Name]bool
+	reported map[routerid.ID]bool
+	moved    time.Time // when the network changed last
 }
 
-// judged is a verdict that holds as long as the LSA says the same.
-type judged struct {
+// verification is a verdict that holds as long as the LSA says the same.
+type verification struct {
 	sum [sha256.Size]byte
 	err error
 }
@@ -59,15 +59,15 @@ func newTrust() *trust {
 
 // use takes over how to judge, and returns what that ends.
 func (t *trust) use(s *Signatures) (events []discovery.Event) {
-	t.from, t.mode, t.book, t.own = s, s.Mode, nil, discovery.KeyID{}
+	t.from, t.mode, t.keyring, t.own = s, s.Mode, nil, discovery.KeyID{}
 	if t.mode != signed.Off {
-		t.book = signed.NewKeyring(s.Authority)
-		t.own = t.book.Own()
+		t.keyring = signed.NewKeyring(s.Authority)
+		t.own = t.keyring.Own()
 	} else {
-		for author := range t.told {
+		for author := range t.reported {
 			events = append(events, discovery.Rejected{Author: author})
 		}
-		clear(t.told)
+		clear(t.reported)
 	}
 	t.reset()
 	return events
@@ -75,9 +75,9 @@ func (t *trust) use(s *Signatures) (events []discovery.Event) {
 
 // reset forgets the LSAs. Keys, and who was complained of, stay.
 func (t *trust) reset() {
-	t.judged, t.waiting, t.faults = map[Name]judged{}, map[Name]waiting{}, map[routerid.ID]map[Name]bool{}
-	if t.told == nil {
-		t.told = map[routerid.ID]bool{}
+	t.verified, t.waiting, t.faults = map[Name]verification{}, map[Name]waiting{}, map[routerid.ID]map[Name]bool{}
+	if t.reported == nil {
+		t.reported = map[routerid.ID]bool{}
 	}
 }
 
@@ -87,46 +87,46 @@ func (t *trust) renew(s *Signatures) (events []discovery.Event, changed bool) {
 	switch {
 	case t.from != s:
 		return t.use(s), true
-	case t.mode == signed.Off || !t.book.Stale():
+	case t.mode == signed.Off || !t.keyring.Stale():
 		return nil, false
 	}
-	t.book.Renew()
-	t.own = t.book.Own()
-	clear(t.judged)
+	t.keyring.Renew()
+	t.own = t.keyring.Own()
+	clear(t.verified)
 	return nil, true
 }
 
-// judge returns why the record in an LSA is not its author's; nil: it is, or
+// verify returns why the record in an LSA is not its author's; nil: it is, or
 // nobody asks. A certificate is learned.
-func (t *trust) judge(l *LSA, r *discovery.Record) error {
+func (t *trust) verify(l *LSA, r *discovery.Record) error {
 	if t.mode == signed.Off {
 		return nil
 	}
 	sum := sha256.Sum256(l.Payload)
-	if j, ok := t.judged[l.Name]; ok && j.sum == sum {
+	if j, ok := t.verified[l.Name]; ok && j.sum == sum {
 		return j.err
 	}
 	var err error
 	if r.Certificate != nil {
-		err = t.book.Learn(r.Author, r.Certificate)
+		err = t.keyring.Learn(r.Author, r.Certificate)
 	}
 	if err == nil {
-		err = t.book.Verify(r.Author, l.Payload)
+		err = t.keyring.Verify(r.Author, l.Payload)
 	}
 	if err != signed.ErrUnknownKey { // that changes without the LSA
-		t.judged[l.Name] = judged{sum, err}
+		t.verified[l.Name] = verification{sum, err}
 	}
 	return err
 }
 
 // trusts reports that what an LSA says was judged and is good.
 func (t *trust) trusts(k Name) bool {
-	j, ok := t.judged[k]
+	j, ok := t.verified[k]
 	return ok && j.err == nil
 }
 
-// blames reports that somebody was told about an LSA.
-func (t *trust) blames(k Name) bool { return t.faults[k.Author][k] }
+// rejected reports that somebody was told about an LSA.
+func (t *trust) rejected(k Name) bool { return t.faults[k.Author][k] }
 
 // replayed reports whether somebody floods again what its author has replaced; nil:
 // nothing is known of the record.
@@ -135,8 +135,8 @@ func (t *trust) replayed(r *discovery.Record, born time.Time, n *newest) bool {
 		born.After(n.seen.Add(replayGrace)) && born.After(t.moved.Add(replayGrace))
 }
 
-// verdict notes what was said of an LSA and returns the alarm that it raises.
-func (t *trust) verdict(l *LSA, err error, now time.Time) []discovery.Event {
+// recordResult notes what was said of an LSA and returns the alarm that it raises.
+func (t *trust) recordResult(l *LSA, err error, now time.Time) []discovery.Event {
 	k := l.Name
 	if err == nil {
 		return t.clear(k)
@@ -170,7 +170,7 @@ func (t *trust) fault(k Name, err error) []discovery.Event {
 	if !news {
 		return nil
 	}
-	t.told[k.Author] = true
+	t.reported[k.Author] = true
 	return []discovery.Event{discovery.Rejected{Author: k.Author, Where: k.String(), Err: fmt.Errorf("record of %s: %w", k.Author, err)}}
 }
 
@@ -181,17 +181,17 @@ func (t *trust) clear(k Name) []discovery.Event {
 	if of != nil {
 		delete(of, k)
 	}
-	if len(of) > 0 || !t.told[k.Author] {
+	if len(of) > 0 || !t.reported[k.Author] {
 		return nil
 	}
 	delete(t.faults, k.Author)
-	delete(t.told, k.Author)
+	delete(t.reported, k.Author)
 	return []discovery.Event{discovery.Rejected{Author: k.Author}}
 }
 
 // forget is for an LSA that left.
 func (t *trust) forget(k Name) []discovery.Event {
-	delete(t.judged, k)
+	delete(t.verified, k)
 	if _, waits := t.waiting[k]; !waits && !t.faults[k.Author][k] {
 		return nil
 	}
@@ -214,7 +214,7 @@ func (t *trust) expire(now time.Time) []discovery.Event {
 	var events []discovery.Event
 	for _, w := range t.waiting {
 		if !now.Before(w.until) {
-			events = append(events, t.verdict(w.lsa, signed.ErrUnknownKey, now)...)
+			events = append(events, t.recordResult(w.lsa, signed.ErrUnknownKey, now)...)
 		}
 	}
 	return events

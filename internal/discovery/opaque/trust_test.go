@@ -261,13 +261,13 @@ func TestReplacedByNoRecord(t *testing.T) {
 		now := time.Unix(1000, 0)
 		j.give(now, other, 1, 0, signedtest.Payload(t, record(other, 1, 1), nil))
 		j.give(now, other, 2, 0, signedtest.Payload(t, record(other, 1, 1), signedtest.Key(9)))
-		if len(j.alarms) != 1 || len(j.trust.judged) != 1 || len(j.trust.waiting) != 1 {
+		if len(j.alarms) != 1 || len(j.trust.verified) != 1 || len(j.trust.waiting) != 1 {
 			t.Fatalf("%s: alarms %v", name, j.alarms)
 		}
 		j.give(now, other, 1, 0, body)
 		j.give(now, other, 2, 0, body)
-		if len(j.trust.judged)+len(j.trust.waiting)+len(j.trust.faults) != 0 || !slices.Contains(j.alarms, nil) {
-			t.Errorf("%s: %v %v %v, alarms %v", name, j.trust.judged, j.trust.waiting, j.trust.faults, j.alarms)
+		if len(j.trust.verified)+len(j.trust.waiting)+len(j.trust.faults) != 0 || !slices.Contains(j.alarms, nil) {
+			t.Errorf("%s: %v %v %v, alarms %v", name, j.trust.verified, j.trust.waiting, j.trust.faults, j.alarms)
 		}
 	}
 }

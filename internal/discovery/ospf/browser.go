@@ -95,7 +95,7 @@ func (b *Browser) Sync() {
 func (b *Browser) Run(ctx context.Context) {
 	last := ""
 	for {
-		err := b.look(ctx)
+		err := b.session(ctx)
 		if ctx.Err() != nil {
 			return
 		}
@@ -111,8 +111,8 @@ func (b *Browser) Run(ctx context.Context) {
 	}
 }
 
-// look is one connection. The error is never nil.
-func (b *Browser) look(ctx context.Context) error {
+// session is one connection. The error is never nil.
+func (b *Browser) session(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	notes := make(chan ospfapi.Notification, queueSize)

@@ -134,7 +134,7 @@ func (m *Medium) Run(ctx context.Context, sink func(discovery.Event)) error {
 		if ctx.Err() != nil {
 			return nil
 		}
-		m.tell(m.core.Lost(err), sink)
+		m.deliver(m.core.Lost(err), sink)
 		select {
 		case <-ctx.Done():
 			return nil
@@ -143,8 +143,8 @@ func (m *Medium) Run(ctx context.Context, sink func(discovery.Event)) error {
 	}
 }
 
-// tell passes on what the core has to say.
-func (m *Medium) tell(o opaque.Output, sink func(discovery.Event)) {
+// deliver passes on what the core has to say.
+func (m *Medium) deliver(o opaque.Output, sink func(discovery.Event)) {
 	for _, e := range o.Events {
 		sink(e)
 	}

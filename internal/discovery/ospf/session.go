@@ -14,24 +14,24 @@ import (
 // session; beyond it the reader waits, and ospfd buffers.
 const queueSize = 4096
 
-// maxAsked is more than the core ever has under way.
-const maxAsked = 64
+// maxInFlight is more than the core ever has under way.
+const maxInFlight = 64
 
 // session is one connection to ospfd.
 type session struct {
 	m    *Medium
 	sink func(discovery.Event)
 
-	api     *ospfapi.Client
-	answers chan error // to what is asked, in its order; has room for all
-	notes   chan ospfapi.Notification
-	fence   uint32 // sequence number of the last RouterIDRequest
+	api        *ospfapi.Client
+	responses  chan error // to what is asked, in its order; has room for all
+	notes      chan ospfapi.Notification
+	barrierSeq uint32 // sequence number of the last RouterIDRequest
 }
 
 func newSession(m *Medium, sink func(discovery.Event)) *session {
 	return &session{
 		m: m, sink: sink,
-		notes: make(chan ospfapi.Notification, queueSize), answers: make(chan error, maxAsked),
+		notes: make(chan ospfapi.Notification, queueSize), responses: make(chan error, maxInFlight),
 	}
 }
 
@@ -79,9 +79,9 @@ func (s *session) loop(ctx context.Context) error {
 		timer.Reset(s.m.core.Deadline(now).Sub(now))
 		select {
 		case n := <-s.notes:
-			s.take(n)
-		case err := <-s.answers:
-			s.m.core.HandleResponse(time.Now(), answerOf(err))
+			s.handle(n)
+		case err := <-s.responses:
+			s.m.core.HandleResponse(time.Now(), responseOf(err))
 		case <-s.m.changed:
 			s.m.accept(time.Now())
 		case <-timer.C:
@@ -97,18 +97,18 @@ func (s *session) loop(ctx context.Context) error {
 	}
 }
 
-// drainMost bounds what is taken before the core looks at it.
-const drainMost = 256
+// maxDrain bounds what is taken before the core looks at it.
+const maxDrain = 256
 
 // drain takes what else has arrived, so that levels are reported once for all, and
 // what is urgent by now goes before what was wanted earlier.
 func (s *session) drain() {
-	for range drainMost {
+	for range maxDrain {
 		select {
 		case n := <-s.notes:
-			s.take(n)
-		case err := <-s.answers:
-			s.m.core.HandleResponse(time.Now(), answerOf(err))
+			s.handle(n)
+		case err := <-s.responses:
+			s.m.core.HandleResponse(time.Now(), responseOf(err))
 		case <-s.m.changed:
 			s.m.accept(time.Now())
 		default:
@@ -117,12 +117,12 @@ func (s *session) drain() {
 	}
 }
 
-func (s *session) take(n ospfapi.Notification) {
+func (s *session) handle(n ospfapi.Notification) {
 	if bad, is := n.(ospfapi.Malformed); is {
 		s.m.o.Log.Warn("ospfd sent an unreadable message", "err", bad.Err)
 		return
 	}
-	if told := notificationOf(n, s.fence); told != nil {
+	if told := notificationOf(n, s.barrierSeq); told != nil {
 		s.m.core.HandleNotification(time.Now(), told)
 	}
 }
@@ -131,7 +131,7 @@ func (s *session) take(n ospfapi.Notification) {
 func (s *session) step() error {
 	s.m.core.Sign(s.m.signing.Load())
 	o, err := s.m.core.Step(time.Now())
-	s.m.tell(o, s.sink)
+	s.m.deliver(o, s.sink)
 	if err != nil {
 		return err
 	}
@@ -153,9 +153,9 @@ func (s *session) post(r *opaque.Request) error {
 	if err != nil {
 		return err
 	}
-	seq, err := s.api.Post(request, func(err error) { s.answers <- err })
+	seq, err := s.api.Post(request, func(err error) { s.responses <- err })
 	if r.Kind == opaque.RouterID {
-		s.fence = seq
+		s.barrierSeq = seq
 	}
 	return err
 }

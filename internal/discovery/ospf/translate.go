@@ -54,8 +54,8 @@ func ownName(n opaque.Name) ospfapi.Opaque {
 	}
 }
 
-// answerOf tells the refusal of one request from the end of the connection.
-func answerOf(err error) opaque.Response {
+// responseOf tells the refusal of one request from the end of the connection.
+func responseOf(err error) opaque.Response {
 	var code ospfapi.Error
 	a := opaque.Response{Err: err}
 	switch {

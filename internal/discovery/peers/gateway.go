@@ -8,16 +8,16 @@ import (
 )
 
 const (
-	// askEvery is how often the gateway is asked while nothing is wrong.
-	askEvery = time.Second
-	// askSlack is how much sooner or later that may be. Waking up for it costs more than asking, and the
+	// gatewayProbeInterval is how often the gateway is asked while nothing is wrong.
+	gatewayProbeInterval = time.Second
+	// gatewayProbeSlack is how much sooner or later that may be. Waking up for it costs more than asking, and the
 	// question wakes all other nodes of the LAN, too.
-	askSlack = askEvery / 8
-	// gatewayPatience is how long it may leave that unanswered: a router has better things to do.
-	gatewayPatience = 3 * time.Second
-	// together is how far apart the last signs of hosts can be that one fault has taken away: a node that
+	gatewayProbeSlack = gatewayProbeInterval / 8
+	// gatewayTimeout is how long it may leave that unanswered: a router has better things to do.
+	gatewayTimeout = 3 * time.Second
+	// commonFaultWindow is how far apart the last signs of hosts can be that one fault has taken away: a node that
 	// cannot send hears heartbeats until its streams end.
-	together = Patience + 3*askEvery
+	commonFaultWindow = Patience + 3*gatewayProbeInterval
 )
 
 // Carrier stands for a link where no gateway answers, or for a gateway without an IPv4 address.
@@ -25,18 +25,18 @@ const Carrier = routerid.ID(1)
 
 // gateway tells a node that has lost all peers whether it is they who are gone.
 type gateway struct {
-	id        routerid.ID   // 0: it does not answer
-	doubted   time.Duration // when it was first asked in vain; 0: it was not
-	askAt     time.Duration
-	heard     time.Duration // its last answer; 0: there was none
-	lan       bool          // a LAN with addresses of services has its carrier
-	unplugged bool          // the interface that leads to the peers has none
+	id              routerid.ID   // 0: it does not answer
+	unansweredSince time.Duration // when it was first asked in vain; 0: it was not
+	probeAt         time.Duration
+	heard           time.Duration // its last answer; 0: there was none
+	lan             bool          // a LAN with addresses of services has its carrier
+	unplugged       bool          // the interface that leads to the peers has none
 }
 
 // GatewayAnswered: it has.
 func (c *Core) GatewayAnswered(now time.Duration, id routerid.ID) {
 	g := &c.gateway
-	if g.id, g.doubted = id, 0; c.independent(id) {
+	if g.id, g.unansweredSince = id, 0; c.independent(id) {
 		g.heard = now
 	}
 }
@@ -58,7 +58,7 @@ func (c *Core) LANAnswered(carrier, unplugged bool) {
 func (c *Core) lanServes() bool {
 	g, lost := &c.gateway, 0
 	for _, p := range c.peers {
-		switch after, window := p.heard-g.heard, together+p.interval; {
+		switch after, window := p.heard-g.heard, commonFaultWindow+p.interval; {
 		case g.heard == 0 || after > window: // the gateway was no witness when this one was lost
 			return g.lan
 		case p.heard != 0 && after >= -window:
@@ -72,21 +72,21 @@ func (c *Core) lanServes() bool {
 // what it has not answered by now is taken for the same loss.
 func (c *Core) watchGateway(now time.Duration, alone bool) {
 	g := &c.gateway
-	if g.id != 0 && g.doubted != 0 && (alone && now >= g.doubted+c.opt.Heartbeat/2 || c.wakeAt(now, g.doubted+gatewayPatience)) {
+	if g.id != 0 && g.unansweredSince != 0 && (alone && now >= g.unansweredSince+c.opt.Heartbeat/2 || c.wakeAt(now, g.unansweredSince+gatewayTimeout)) {
 		g.id = 0
 	}
-	along := g.doubted == 0 && now >= g.askAt-2*askSlack // a heartbeat has woken this node anyway
-	if !along && !c.wakeAt(now, g.askAt) {
+	along := g.unansweredSince == 0 && now >= g.probeAt-2*gatewayProbeSlack // a heartbeat has woken this node anyway
+	if !along && !c.wakeAt(now, g.probeAt) {
 		return
 	}
 	c.act(Action{Do: ProbeGateway})
-	if !slices.ContainsFunc(c.peers, func(p *peer) bool { return p.talks() && p.doubted == 0 }) {
+	if !slices.ContainsFunc(c.peers, func(p *peer) bool { return p.connected() && p.unansweredSince == 0 }) {
 		c.act(Action{Do: CheckLAN})
 	}
-	if g.askAt = now + askEvery + askSlack; g.doubted != 0 {
-		g.askAt = now + lookEvery
+	if g.probeAt = now + gatewayProbeInterval + gatewayProbeSlack; g.unansweredSince != 0 {
+		g.probeAt = now + reprobeInterval
 	} else {
-		g.doubted = now
+		g.unansweredSince = now
 	}
-	c.wakeAt(now, g.askAt)
+	c.wakeAt(now, g.probeAt)
 }

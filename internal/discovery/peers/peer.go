@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// lookEvery is how often a host is asked that cannot be reached.
-	lookEvery = 250 * time.Millisecond
+	// reprobeInterval is how often a host is asked that cannot be reached.
+	reprobeInterval = 250 * time.Millisecond
 	// retryAfter is the pause between two subscriptions, and refusedFor that after one that was not permitted.
 	retryAfter = 50 * time.Millisecond
 	refusedFor = time.Second
@@ -38,28 +38,28 @@ type peer struct {
 	interval time.Duration // of its heartbeats, or of this node's if those are slower
 
 	// Its host.
-	alive   bool          // answers directly
-	there   bool          // does so, or another peer hears it
-	heard   time.Duration // its last sign
-	doubted time.Duration // when it was first asked in vain; 0: it was not
-	probeAt time.Duration
-	listens bool          // by the last answer of its kernel
-	denied  time.Duration // when its kernel said no, and was not believed; 0: that is not its last sign
+	alive           bool          // answers directly
+	reachable       bool          // does so, or another peer hears it
+	heard           time.Duration // its last sign
+	unansweredSince time.Duration // when it was first asked in vain; 0: it was not
+	probeAt         time.Duration
+	listens         bool          // by the last answer of its kernel
+	denied          time.Duration // when its kernel said no, and was not believed; 0: that is not its last sign
 
 	// Its srrd.
-	trust   trust
-	stream  stream
-	via     routerid.ID
-	retryAt time.Duration
-	mute    time.Duration // since when it is there without a stream
-	known   bool          // what it says, or that it says nothing; only then it counts as reachable
-	hears   []routerid.ID
-	records map[string]discovery.Version // by service
-	highest uint64                       // of its incarnations
+	trust           trust
+	stream          stream
+	via             routerid.ID
+	retryAt         time.Duration
+	streamlessSince time.Duration // since when it is there without a stream
+	known           bool          // what it says, or that it says nothing; only then it counts as reachable
+	hears           []routerid.ID
+	records         map[string]discovery.Version // by service
+	highest         uint64                       // of its incarnations
 }
 
-// talks reports whether its srrd is heard, and directly.
-func (p *peer) talks() bool { return p.alive && p.stream == open && p.via == 0 }
+// connected reports whether its srrd is heard, and directly.
+func (p *peer) connected() bool { return p.alive && p.stream == open && p.via == 0 }
 
 // grace is how late a heartbeat is when the host is asked, and how long it then has to answer: three
 // heartbeats in all.
@@ -72,10 +72,10 @@ func (c *Core) peer(id routerid.ID) *peer {
 	return nil
 }
 
-// witness names a peer that hears another one; 0: none does.
-func (c *Core) witness(of *peer) routerid.ID {
+// relayFor names a peer that hears another one; 0: none does.
+func (c *Core) relayFor(of *peer) routerid.ID {
 	for _, p := range c.peers {
-		if p != of && p.talks() && slices.Contains(p.hears, of.id) {
+		if p != of && p.connected() && slices.Contains(p.hears, of.id) {
 			return p.id
 		}
 	}
@@ -85,7 +85,7 @@ func (c *Core) witness(of *peer) routerid.ID {
 // HandleHeartbeat: a heartbeat has come.
 func (c *Core) HandleHeartbeat(now time.Duration, id routerid.ID) {
 	p := c.peer(id)
-	p.alive, p.heard, p.doubted, p.denied = true, now, 0, 0
+	p.alive, p.heard, p.unansweredSince, p.denied = true, now, 0, 0
 	p.probeAt = now + p.grace()
 }
 
@@ -95,13 +95,13 @@ func (c *Core) HandleProbeResult(now time.Duration, id routerid.ID, listens bool
 	if !c.listening {
 		return
 	}
-	if !listens && c.witness(p) != 0 { // its srrd talks to others: a firewall has said no
+	if !listens && c.relayFor(p) != 0 { // its srrd talks to others: a firewall has said no
 		p.denied = now
 		return
 	}
 	c.HandleHeartbeat(now, id)
 	if p.listens = listens; p.via != 0 {
-		c.hangUp(p)
+		c.disconnect(p)
 	}
 	if !listens && p.stream == closed {
 		c.silent(p)
@@ -118,7 +118,7 @@ func (c *Core) HandleSubscriber(now time.Duration, id routerid.ID) {
 // HandleHello: the stream of a peer has begun.
 func (c *Core) HandleHello(now time.Duration, id routerid.ID, h Hello) {
 	c.peer(id).interval = max(c.opt.Heartbeat, h.Heartbeat)
-	c.overtaken(now, h.Highest)
+	c.checkIncarnation(now, h.Highest)
 }
 
 // HandleUpdate: an update has come. After an error the stream is to be ended.
@@ -140,7 +140,7 @@ func (c *Core) HandleUpdate(now time.Duration, id routerid.ID, u Update) error {
 		}
 		if told[name] = true; was.Less(r.Version) && r.Version.Incarnation >= p.highest {
 			p.records[name], p.highest = r.Version, r.Version.Incarnation
-			c.tell(discovery.Seen{Record: r})
+			c.emit(discovery.Seen{Record: r})
 		}
 	}
 	for _, name := range u.Flushed {
@@ -180,7 +180,7 @@ func (c *Core) HandleStreamEnd(now time.Duration, id routerid.ID, refused bool) 
 	}
 }
 
-func (c *Core) hangUp(p *peer) {
+func (c *Core) disconnect(p *peer) {
 	if p.stream != closed {
 		c.act(Action{Do: Disconnect, Peer: p.id})
 	}
@@ -202,15 +202,15 @@ func (c *Core) forget(p *peer) {
 func (c *Core) flush(p *peer, name string) {
 	if version, there := p.records[name]; there {
 		delete(p.records, name)
-		c.tell(discovery.Gone{Key: discovery.Key{Author: p.id, Service: name}, Version: version})
+		c.emit(discovery.Gone{Key: discovery.Key{Author: p.id, Service: name}, Version: version})
 	}
 }
 
-// askAnew: this process has stood still. Answers may be waiting for it, so no question counts as unanswered.
-func (c *Core) askAnew() {
-	c.gateway.doubted = 0
+// resetProbes: this process has stood still. Answers may be waiting for it, so no question counts as unanswered.
+func (c *Core) resetProbes() {
+	c.gateway.unansweredSince = 0
 	for _, p := range c.peers {
-		p.doubted = 0
+		p.unansweredSince = 0
 	}
 }
 
@@ -229,21 +229,21 @@ func (c *Core) watch(now time.Duration) {
 // watchHost asks a host whose heartbeats are missing, and reports whether it is lost now. A srrd that is
 // restarted, or gets no processor, has a kernel that answers for it.
 func (c *Core) watchHost(now time.Duration, p *peer) (lost bool) {
-	if lost = p.alive && p.doubted != 0 && c.wakeAt(now, p.doubted+p.grace()); lost {
-		p.alive, p.listens, p.doubted = false, false, 0
-		c.hangUp(p)
+	if lost = p.alive && p.unansweredSince != 0 && c.wakeAt(now, p.unansweredSince+p.grace()); lost {
+		p.alive, p.listens, p.unansweredSince = false, false, 0
+		c.disconnect(p)
 	}
 	if !c.wakeAt(now, p.probeAt) {
 		return lost
 	}
 	c.act(Action{Do: Probe, Peer: p.id})
-	if p.probeAt = now + lookEvery; p.alive {
+	if p.probeAt = now + reprobeInterval; p.alive {
 		p.probeAt = now + p.interval/2
-		if p.doubted == 0 {
-			p.doubted = now
+		if p.unansweredSince == 0 {
+			p.unansweredSince = now
 		}
-		if p.doubted != now || p.stream == open { // not for each question to a host without srrd
-			c.gateway.askAt = now
+		if p.unansweredSince != now || p.stream == open { // not for each question to a host without srrd
+			c.gateway.probeAt = now
 		}
 	}
 	c.wakeAt(now, p.probeAt)
@@ -252,22 +252,22 @@ func (c *Core) watchHost(now time.Duration, p *peer) (lost bool) {
 
 // watchStream subscribes to a peer that is there, through another one where there is no direct way.
 func (c *Core) watchStream(now time.Duration, p *peer) {
-	via := c.witness(p)
-	if !p.alive && via == 0 && p.denied != 0 && now < p.denied+2*lookEvery {
+	via := c.relayFor(p)
+	if !p.alive && via == 0 && p.denied != 0 && now < p.denied+2*reprobeInterval {
 		// The word of the witness was old, as it has died or stands still: it was no firewall that said no.
 		c.HandleProbeResult(now, p.id, false)
 		c.wakeAt(now, p.probeAt)
 	}
-	was := p.there
-	if p.there = p.alive || via != 0; !p.there {
+	was := p.reachable
+	if p.reachable = p.alive || via != 0; !p.reachable {
 		p.known = false // its records stay, as those of a router that has died
-		c.hangUp(p)
+		c.disconnect(p)
 		return
 	}
 	if !was || p.stream == open {
-		p.mute = now
+		p.streamlessSince = now
 	}
-	if p.stream != open && c.wakeAt(now, p.mute+Patience) {
+	if p.stream != open && c.wakeAt(now, p.streamlessSince+Patience) {
 		c.silent(p)
 	}
 	if p.stream != closed || p.alive && !p.listens || !c.wakeAt(now, p.retryAt) {

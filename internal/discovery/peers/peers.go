@@ -48,23 +48,23 @@ const (
 const Never = time.Duration(1<<63 - 1)
 
 const (
-	// firstLook is how long a node that begins waits for peers that do not answer.
-	firstLook = time.Second
-	// search is for how long a node that has found anybody expects the others: its kernel asks for a
+	// startupWait is how long a node that begins waits for peers that do not answer.
+	startupWait = time.Second
+	// searchWindow is for how long a node that has found anybody expects the others: its kernel asks for a
 	// neighbor that was away only once a second.
-	search = 1500 * time.Millisecond
-	// highestBelieved is far above any clock, and leaves room below the highest incarnation that a record can have.
-	highestBelieved = 1 << 61
+	searchWindow = 1500 * time.Millisecond
+	// maxPlausibleIncarnation is far above any clock, and leaves room below the highest incarnation that a record can have.
+	maxPlausibleIncarnation = 1 << 61
 )
 
 // Core is the medium of one node. Its methods take facts; Step says what follows from them.
 type Core struct {
-	opt     Options
-	peers   []*peer // by router ID
-	gateway gateway
-	said    *Snapshot
-	wanted  []discovery.Record
-	refused map[string]discovery.Version // what was told that it cannot be flooded
+	opt      Options
+	peers    []*peer // by router ID
+	gateway  gateway
+	snapshot *Snapshot
+	wanted   []discovery.Record
+	refused  map[string]discovery.Version // what was told that it cannot be flooded
 
 	listening, up bool
 	alone         bool // neither a peer nor the gateway answers
@@ -81,7 +81,7 @@ type Core struct {
 
 // New returns a core that is down.
 func New(o Options) *Core {
-	c := &Core{opt: o, said: &Snapshot{}, deadline: Never}
+	c := &Core{opt: o, snapshot: &Snapshot{}, deadline: Never}
 	for _, id := range slices.Sorted(slices.Values(o.Others)) {
 		c.peers = append(c.peers, &peer{id: id, interval: o.Heartbeat, records: map[string]discovery.Version{}})
 	}
@@ -89,12 +89,12 @@ func New(o Options) *Core {
 }
 
 // Snapshot is what subscribers are to hear. It is another value whenever that has changed.
-func (c *Core) Snapshot() *Snapshot { return c.said }
+func (c *Core) Snapshot() *Snapshot { return c.snapshot }
 
 // Deadline is when Step has something to do without a fact.
 func (c *Core) Deadline() time.Duration { return c.deadline }
 
-func (c *Core) tell(e discovery.Event) { c.events = append(c.events, e) }
+func (c *Core) emit(e discovery.Event) { c.events = append(c.events, e) }
 
 func (c *Core) act(a Action) { c.actions = append(c.actions, a) }
 
@@ -117,10 +117,10 @@ func (c *Core) ListenFailed(err error) {
 		c.floor = max(c.floor, r.Version.Incarnation)
 	}
 	c.listening, c.up = false, false
-	c.tell(discovery.Down{Err: err})
+	c.emit(discovery.Down{Err: err})
 	c.flood()
 	for _, p := range c.peers {
-		c.hangUp(p)
+		c.disconnect(p)
 		c.forget(p)
 		*p = peer{id: p.id, interval: c.opt.Heartbeat, records: p.records, highest: p.highest}
 	}
@@ -137,7 +137,7 @@ func (c *Core) Set(records []discovery.Record) {
 
 // flood makes what is wanted what is said, and echoes it.
 func (c *Core) flood() {
-	old, next, refused := c.said.records, map[string]encoded{}, map[string]discovery.Version{}
+	old, next, refused := c.snapshot.records, map[string]encoded{}, map[string]discovery.Version{}
 	for _, r := range c.wanted {
 		name := r.Key().Service
 		if !c.up || r.Version.Incarnation <= c.floor {
@@ -153,11 +153,11 @@ func (c *Core) flood() {
 		}
 		if err == nil {
 			next[name] = encoded{r.Version, b}
-			c.tell(discovery.Seen{Record: r})
+			c.emit(discovery.Seen{Record: r})
 			continue
 		}
 		if refused[name] = r.Version; c.refused[name] != r.Version {
-			c.tell(discovery.Refused{Key: r.Key(), Err: err})
+			c.emit(discovery.Refused{Key: r.Key(), Err: err})
 		}
 		if e, there := old[name]; there { // the others go by what it said last
 			next[name] = e
@@ -165,18 +165,18 @@ func (c *Core) flood() {
 	}
 	for _, name := range slices.Sorted(maps.Keys(old)) {
 		if _, there := next[name]; !there {
-			c.tell(discovery.Gone{Key: discovery.Key{Author: c.opt.Self, Service: name}, Version: old[name].version})
+			c.emit(discovery.Gone{Key: discovery.Key{Author: c.opt.Self, Service: name}, Version: old[name].version})
 		}
 	}
 	if c.refused = refused; !maps.EqualFunc(old, next, func(a, b encoded) bool { return a.version == b.version }) {
-		c.said = &Snapshot{next, c.said.hears, c.said.highest}
+		c.snapshot = &Snapshot{next, c.snapshot.hears, c.snapshot.highest}
 	}
 }
 
-// overtaken: a peer knows an incarnation of this node. If that is above the present one, as after the
+// checkIncarnation: a peer knows an incarnation of this node. If that is above the present one, as after the
 // loss of the state and with a clock that was set back, it takes nothing that this node says.
-func (c *Core) overtaken(now time.Duration, highest uint64) {
-	if highest > highestBelieved {
+func (c *Core) checkIncarnation(now time.Duration, highest uint64) {
+	if highest > maxPlausibleIncarnation {
 		return
 	}
 	if c.up && len(c.wanted) > 0 && highest > c.wanted[0].Version.Incarnation {
@@ -194,12 +194,12 @@ func (c *Core) Step(now time.Duration) (events []discovery.Event, actions []Acti
 	c.deadline = Never
 	if c.listening {
 		if stood {
-			c.askAnew()
+			c.resetProbes()
 		}
 		c.watch(now)
 		c.levels(now)
 	}
-	c.sayHears()
+	c.updateSnapshot()
 	events, actions, c.events, c.actions = c.events, c.actions, nil, nil
 	return events, actions
 }
@@ -224,13 +224,13 @@ func (c *Core) levels(now time.Duration) {
 			reach[p.id] = discovery.Reach{State: discovery.ReachSuspect, Source: "another peer"}
 		case p.known:
 			reach[p.id] = discovery.Reach{State: discovery.ReachUp, Source: "another peer", Untrusted: p.untrusted()}
-		case p.there:
+		case p.reachable:
 			links.Exchanging++
 		default:
 			missing++
 		}
 	}
-	if !c.up && (missing > 0 || links.Exchanging > 0 || links.Full == nil) && !c.wakeAt(now, c.began+firstLook) {
+	if !c.up && (missing > 0 || links.Exchanging > 0 || links.Full == nil) && !c.wakeAt(now, c.began+startupWait) {
 		return
 	}
 	links.Unplugged = c.gateway.unplugged && missing > 0 && missing == len(c.peers)
@@ -239,48 +239,48 @@ func (c *Core) levels(now time.Duration) {
 		reach[Carrier], links.Full = discovery.Reach{State: discovery.ReachUp, Source: "carrier"}, []routerid.ID{Carrier}
 	}
 	if slices.Sort(links.Full); links.Full != nil && c.links.Full == nil || c.alone && !alone {
-		c.searchUntil = now + search
+		c.searchUntil = now + searchWindow
 	}
 	if missing > 0 && !c.wakeAt(now, c.searchUntil) {
 		links.Exchanging += missing
 	}
 	c.alone, links.LANOnly = alone, links.Full != nil && (alone || c.links.LANOnly)
-	c.tellLevels(links, reach)
+	c.emitLevels(links, reach)
 	if links.LANOnly && !alone && links.Exchanging == 0 { // only now that the core knows who else is there
 		links.LANOnly = false
-		c.tellLevels(links, reach)
+		c.emitLevels(links, reach)
 	}
 	if !c.up {
 		c.up = true
-		c.tell(discovery.Up{OwnHighest: c.floor})
+		c.emit(discovery.Up{OwnHighest: c.floor})
 		c.flood()
 	}
 }
 
-// tellLevels tells those that have changed. A node that is cut off hears that first: the loss of the others
+// emitLevels tells those that have changed. A node that is cut off hears that first: the loss of the others
 // alone would start what they run.
-func (c *Core) tellLevels(links discovery.Links, reach map[routerid.ID]discovery.Reach) {
+func (c *Core) emitLevels(links discovery.Links, reach map[routerid.ID]discovery.Reach) {
 	if was := &c.links; c.reach == nil || links.Exchanging != was.Exchanging || links.LANOnly != was.LANOnly || links.Unplugged != was.Unplugged ||
 		links.Estranged != was.Estranged || !slices.Equal(links.Full, was.Full) {
 		c.links = links
-		c.tell(links)
+		c.emit(links)
 	}
 	if c.reach == nil || !maps.Equal(reach, c.reach) {
 		c.reach = reach
-		c.tell(discovery.Reachable{Routers: reach})
+		c.emit(discovery.Reachable{Routers: reach})
 	}
 }
 
-// sayHears keeps up to date what this node says of the others.
-func (c *Core) sayHears() {
+// updateSnapshot keeps up to date what this node says of the others.
+func (c *Core) updateSnapshot() {
 	var hears []routerid.ID
 	highest := map[routerid.ID]uint64{}
 	for _, p := range c.peers {
-		if highest[p.id] = p.highest; p.talks() {
+		if highest[p.id] = p.highest; p.connected() {
 			hears = append(hears, p.id)
 		}
 	}
-	if !slices.Equal(hears, c.said.hears) || !maps.Equal(highest, c.said.highest) {
-		c.said = &Snapshot{c.said.records, hears, highest}
+	if !slices.Equal(hears, c.snapshot.hears) || !maps.Equal(highest, c.snapshot.highest) {
+		c.snapshot = &Snapshot{c.snapshot.records, hears, highest}
 	}
 }

@@ -50,7 +50,7 @@ func (c *Core) watchTrust(now time.Duration) (estranged bool) {
 	hears := slices.ContainsFunc(c.peers, func(p *peer) bool { return p.stream == open })
 	for _, p := range c.peers {
 		t := &p.trust
-		if t.since != 0 && (!p.there || c.wakeAt(now, t.last+distrustFor)) {
+		if t.since != 0 && (!p.reachable || c.wakeAt(now, t.last+distrustFor)) {
 			*t = trust{revokedAt: t.revokedAt}
 		}
 		// The other streams of a node that all reject end within Patience.

@@ -68,16 +68,16 @@ func AreaFault(areas map[string]AreaKind, services []Scoped) error {
 	var texts []string
 	if len(mute) > 0 {
 		texts = append(texts, fmt.Sprintf("no external route leaves %s, so the addresses of %s cannot be announced: "+
-			"make the area normal or an NSSA", names(areas), few(mute)))
+			"make the area normal or an NSSA", names(areas), abbreviate(mute)))
 	}
 	if len(deaf) > 0 {
 		texts = append(texts, fmt.Sprintf("AS-scope records neither enter nor leave %s, "+
 			"so this node and nodes outside the area cannot exchange the state of %s: make the area normal, give this node a link in a normal area, or, "+
 			"if all its nodes are in this area, set its scope to {area: %s}",
-			names(areas), few(deaf), slices.Min(slices.Collect(maps.Keys(areas)))))
+			names(areas), abbreviate(deaf), slices.Min(slices.Collect(maps.Keys(areas)))))
 	}
 	if len(elsewhere) > 0 {
-		texts = append(texts, fmt.Sprintf("this node has no link in the area that is the scope of %s, only in %s", few(elsewhere), names(areas)))
+		texts = append(texts, fmt.Sprintf("this node has no link in the area that is the scope of %s, only in %s", abbreviate(elsewhere), names(areas)))
 	}
 	if texts == nil {
 		return nil
@@ -112,8 +112,8 @@ func names(areas map[string]AreaKind) string {
 	return strings.Join(all, ", ")
 }
 
-// few names some of many services.
-func few(names []string) string {
+// abbreviate names some of many services.
+func abbreviate(names []string) string {
 	const most = 5
 	if len(names) <= most {
 		return strings.Join(names, ", ")
@@ -121,9 +121,9 @@ func few(names []string) string {
 	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
 }
 
-// mostRouters is how many routers fit into one message of ospfd's API, 1,500 bytes. Of
+// maxRouters is how many routers fit into one message of ospfd's API, 1,500 bytes. Of
 // more it sends none, or the rest of them as if it were all (FRR 8 to 10, read in its source).
-const mostRouters = 374
+const maxRouters = 374
 
 // SizeFault says that ospfd cannot tell which nodes it reaches; nil: it can. A node that
 // believed it all the same would start what the others run.
@@ -132,11 +132,11 @@ func (p *Process) SizeFault() error {
 	for _, a := range p.Areas {
 		routers += a.Routers
 	}
-	if routers <= mostRouters {
+	if routers <= maxRouters {
 		return nil
 	}
 	return fmt.Errorf("ospfd knows %d other routers, but its API can report at most %d, so the reachability of nodes is unknown: "+
-		"make the areas of this node smaller", routers, mostRouters)
+		"make the areas of this node smaller", routers, maxRouters)
 }
 
 func areaChecks(f Facts, e Expect) []Finding {
@@ -147,7 +147,7 @@ func areaChecks(f Facts, e Expect) []Finding {
 	}
 	if err := f.OSPF.SizeFault(); err != nil {
 		return []Finding{r, {
-			Name: "routers", Level: Fail, Is: err.Error(), Want: fmt.Sprintf("at most %d", mostRouters),
+			Name: "routers", Level: Fail, Is: err.Error(), Want: fmt.Sprintf("at most %d", maxRouters),
 			Gain: "a reachable node is not mistaken for a failed one",
 		}}
 	}

@@ -69,11 +69,11 @@ func arpChecks(f Facts, e Expect) []Finding {
 		}
 		all = append(
 			all,
-			judge(a.Ignore == "1" || a.Ignore == "2", Warn, Finding{
+			grade(a.Ignore == "1" || a.Ignore == "2", Warn, Finding{
 				Name: "arp-ignore", On: name, Is: a.Ignore, Want: "1 or 2", Gain: ignore,
 				Lines: []string{"# shell, and in /etc/sysctl.d:", "sysctl -w net.ipv4.conf." + name + ".arp_ignore=1"},
 			}),
-			judge(a.Announce == "2", Warn, Finding{
+			grade(a.Announce == "2", Warn, Finding{
 				Name: "arp-announce", On: name, Is: a.Announce, Want: "2", Gain: announce,
 				Lines: []string{"# shell, and in /etc/sysctl.d:", "sysctl -w net.ipv4.conf." + name + ".arp_announce=2"},
 			}),

@@ -31,13 +31,13 @@ func interfaceChecks(f Facts, _ Expect) []Finding {
 		detected := f.bfdOn(name)
 		all = append(
 			all,
-			judge(i.Up, Fail, Finding{Name: "interface-up", On: name, Is: i.State, Want: "up", Lines: []string{"# shell:", "ip link set " + name + " up"}}),
-			judge(i.DeadSecs <= 1 || detected, Warn, Finding{
+			grade(i.Up, Fail, Finding{Name: "interface-up", On: name, Is: i.State, Want: "up", Lines: []string{"# shell:", "ip link set " + name + " up"}}),
+			grade(i.DeadSecs <= 1 || detected, Warn, Finding{
 				Name: "hello-dead", On: name, Is: fmt.Sprintf("hello %d ms, dead %d s", i.HelloMS, i.DeadSecs), Want: "dead 1 s, the same on all routers of the link, or BFD",
 				Lines: onInterface(name, "ip ospf dead-interval minimal hello-multiplier 10"),
 				Gain:  "a failed node is detected after 1 s instead of 40 s",
 			}),
-			judge(i.Retransmit <= 1, Warn, Finding{
+			grade(i.Retransmit <= 1, Warn, Finding{
 				Name: "retransmit-interval", On: name, Is: fmt.Sprintf("%d s", i.Retransmit), Want: "1 s",
 				Lines: onInterface(name, "ip ospf retransmit-interval 1"), Gain: "a lost LSA is retransmitted after 1 s instead of 5 s",
 			}),
@@ -49,7 +49,7 @@ func interfaceChecks(f Facts, _ Expect) []Finding {
 			})
 		}
 		if i.Network == "BROADCAST" {
-			all = append(all, judge(i.Priority == 0, Warn, Finding{
+			all = append(all, grade(i.Priority == 0, Warn, Finding{
 				Name: "dr-priority", On: name, Is: fmt.Sprintf("priority %d, %s", i.Priority, i.State), Want: "0: routers, not service nodes, are the designated router",
 				Lines: onInterface(name, "ip ospf priority 0"), Gain: "a failure of this node triggers no designated router election on the LAN",
 			}))
@@ -111,7 +111,7 @@ func bfdChecks(f Facts, _ Expect) []Finding {
 	}
 	for _, name := range f.links() {
 		on := f.bfdOn(name)
-		all = append(all, judge(on, Warn, Finding{
+		all = append(all, grade(on, Warn, Finding{
 			Name: "bfd", On: name, Is: onOff(on), Want: "on, here and on the router", Lines: append(slices.Clone(profile), "interface "+name, "ip ospf bfd", "ip ospf bfd profile srr", "end"),
 			Gain: "failover after a crash takes 130 ms (3 × 50 ms; 55 ms with 3 × 20 ms) instead of 1 s with fast hellos or 40 s without; bfdd=yes in /etc/frr/daemons",
 		}))
@@ -129,7 +129,7 @@ func (f Facts) sessions(link string, profile []string) []Finding {
 			continue
 		}
 		detect := s.DetectMS()
-		all = append(all, judge(detect > 0 && detect <= fastDetect, Warn, Finding{
+		all = append(all, grade(detect > 0 && detect <= fastDetect, Warn, Finding{
 			Name: "bfd-session", On: s.Peer + " on " + link, Is: fmt.Sprintf("%s, detection time %d ms", s.Status, detect), Want: fmt.Sprintf("up, detection time at most %d ms", fastDetect),
 			Lines: append(slices.Clone(profile), "interface "+link, "ip ospf bfd profile srr", "end"),
 			Gain:  "a crash is detected that much earlier; both ends must be configured",

@@ -56,7 +56,7 @@ func memoryChecks(f Facts, _ Expect) []Finding {
 			unit, gain = "srrd.service", "the OOM killer picks another process first; srrd resets the score for the processes that it starts"
 		}
 		v := f.Host.Scores[name]
-		all = append(all, judge(v <= protected, Warn, Finding{
+		all = append(all, grade(v <= protected, Warn, Finding{
 			Name: "oom-score", On: name, Is: strconv.Itoa(v), Want: fmt.Sprintf("%d or less", protected),
 			Lines: []string{
 				"# shell:", "mkdir -p /etc/systemd/system/" + unit + ".d",

@@ -79,8 +79,8 @@ func Check(f Facts, e Expect) Report {
 	return r
 }
 
-// judge makes a finding that is fine or, if not good, of the given level.
-func judge(good bool, bad Level, f Finding) Finding {
+// grade makes a finding that is fine or, if not good, of the given level.
+func grade(good bool, bad Level, f Finding) Finding {
 	f.Level = bad
 	if good {
 		f.Level, f.Lines, f.Gain = OK, nil, ""

@@ -14,11 +14,11 @@ func processChecks(f Facts, e Expect) []Finding {
 	filters := strings.Contains(f.OSPFConfig, " out connected")
 	return []Finding{
 		routerID(f, e),
-		judge(f.OSPF.Opaque, Fail, Finding{
+		grade(f.OSPF.Opaque, Fail, Finding{
 			Name: "opaque-capability", Is: onOff(f.OSPF.Opaque), Want: "on", Lines: onRouter("capability opaque"),
 			Gain: "node and service records are opaque LSAs; every router must support them",
 		}),
-		judge(!filters, Warn, Finding{
+		grade(!filters, Warn, Finding{
 			Name: "distribute-list", Is: map[bool]string{true: "a distribute-list filters connected routes", false: "none for connected routes"}[filters],
 			Want: "service addresses must pass the filter", Lines: []string{"show running-config ospfd"}, Gain: "addresses that the list denies are never announced",
 		}),
@@ -36,9 +36,9 @@ func routerID(f Facts, e Expect) Finding {
 	if id.Is == id.Want && f.OSPFConfig != "" && !FixedRouterID(id.Want, f.OSPFConfig, f.Zebra) {
 		id.Is += ", which is not in its configuration"
 		id.Gain = "a service address cannot become the router ID when FRR restarts, which would change the identity of this node"
-		return judge(false, Warn, id)
+		return grade(false, Warn, id)
 	}
-	return judge(id.Is == id.Want, Fail, id)
+	return grade(id.Is == id.Want, Fail, id)
 }
 
 // FixedRouterID reports whether one of the running configurations, of ospfd or zebra, says
@@ -74,13 +74,13 @@ func onOff(on bool) string { return map[bool]string{true: "on", false: "off"}[on
 func timerChecks(f Facts, e Expect) []Finding {
 	o := f.OSPF
 	return []Finding{
-		judge(o.SPFDelay == 0 && o.SPFHold <= 50 && o.SPFMax <= 1000, Warn, Finding{
+		grade(o.SPFDelay == 0 && o.SPFHold <= 50 && o.SPFMax <= 1000, Warn, Finding{
 			Name: "spf-throttle", Is: fmt.Sprintf("delay %d ms, hold %d to %d ms", o.SPFDelay, o.SPFHold, o.SPFMax), Want: "delay 0 ms, hold 50 to 1000 ms",
 			Lines: onRouter("timers throttle spf 0 50 1000"),
 			Gain:  "after several failures in a row a route waits for 1 s at most, not 5 s",
 		}),
 		minArrival(o, e),
-		judge(o.LSAInterval == 0, Warn, Finding{
+		grade(o.LSAInterval == 0, Warn, Finding{
 			Name: "lsa-throttle", Is: fmt.Sprintf("%d ms", o.LSAInterval), Want: "0 ms",
 			Lines: onRouter("timers throttle lsa all 0"),
 			Gain:  "the metric of a claim and a changed list of addresses apply at once instead of after 5 s",
@@ -121,7 +121,7 @@ func zebraChecks(f Facts, _ Expect) []Finding {
 	default:
 		value, _, _ := strings.Cut(after, "\n")
 		w.Is = value + " ms"
-		w = judge(value == "0", Warn, w)
+		w = grade(value == "0", Warn, w)
 	}
 	return []Finding{w}
 }
@@ -129,7 +129,7 @@ func zebraChecks(f Facts, _ Expect) []Finding {
 // apiChecks look at the OSPF API, which knows no authentication (malformed
 // requests end ospfd).
 func apiChecks(f Facts, _ Expect) []Finding {
-	open := judge(len(f.Host.Listens) > 0, Fail, Finding{
+	open := grade(len(f.Host.Listens) > 0, Fail, Finding{
 		Name: "ospf-api", Is: fmt.Sprintf("port %d: %d listening", apiPort, len(f.Host.Listens)), Want: "open",
 		Lines: []string{"# shell: add -a to ospfd_options in /etc/frr/daemons, then", "systemctl restart frr"},
 		Gain:  "srrd connects to ospfd through this API",
@@ -148,7 +148,7 @@ func apiChecks(f Facts, _ Expect) []Finding {
 	case f.Host.Filtered:
 		by = "closed to other hosts by your own rule"
 	}
-	reach := judge(!exposed || f.Host.Filtered, Warn, Finding{
+	reach := grade(!exposed || f.Host.Filtered, Warn, Finding{
 		Name: "ospf-api-exposed", Is: fmt.Sprintf("listens on %v, %s", f.Host.Listens, by), Want: "reachable from this host only",
 		Lines: []string{
 			"# srrd does this itself, unless srr.yaml has medium: {api-filter: none}; in that case, in a shell:", "nft add table inet srr_guard",

@@ -17,7 +17,7 @@ func hostChecks(f Facts, e Expect) []Finding {
 			continue // in Unread
 		}
 		started := state == "enabled" || state == "enabled-runtime" || state == "alias"
-		all = append(all, judge(!started, Fail, Finding{
+		all = append(all, grade(!started, Fail, Finding{
 			Name: "unit-at-boot", On: name, Is: state, Want: "disabled: srrd starts it",
 			Lines: []string{"# shell:", "systemctl disable " + name},
 			Gain:  "the service does not run on two nodes after a reboot",
@@ -35,7 +35,7 @@ func rpFilter(f Facts) []Finding {
 			continue
 		}
 		v := f.Host.RPFilter[name]
-		all = append(all, judge(v != "1", Warn, Finding{
+		all = append(all, grade(v != "1", Warn, Finding{
 			Name: "rp-filter", On: name, Is: v, Want: "0 or 2",
 			Lines: []string{"# shell, and in /etc/sysctl.d:", "sysctl -w net.ipv4.conf." + name + ".rp_filter=2"},
 			Gain:  "with two uplinks, requests that arrive on the other uplink are not dropped",

@@ -243,10 +243,10 @@ func (c *Client) request(ctx context.Context, kind MsgType, body []byte) (uint32
 	}
 }
 
-// endsSurely has the kernel repeat the end of the connection until ospfd has heard it, once
+// lingerOnSuccess has the kernel repeat the end of the connection until ospfd has heard it, once
 // this client owns an opaque type. A lone reset is lost while lo is down, and ospfd would keep
 // the type for nobody, for as long as it has nothing to tell.
-func (c *Client) endsSurely(answered func(error)) func(error) {
+func (c *Client) lingerOnSuccess(answered func(error)) func(error) {
 	return func(err error) {
 		if err == nil {
 			_ = c.sync.SetLinger(-1) // fails on a connection that has ended already
@@ -279,7 +279,7 @@ func (c *Client) send(deadline time.Time, r Request, answered func(error)) (uint
 		return c.seq, err
 	}
 	if r.kind == MsgRegisterOpaqueType {
-		answered = c.endsSurely(answered)
+		answered = c.lingerOnSuccess(answered)
 	}
 	c.waiting[c.seq] = answered
 	return c.seq, nil

@@ -70,28 +70,28 @@ type VTY interface {
 // but that of Retag, so it may be used after a restart of either side. Safe for concurrent use.
 type Redistributor struct {
 	vty VTY
-	// turn, of capacity 1, is held from reading to writing: ospfd lets several sessions
+	// sem, of capacity 1, is held from reading to writing: ospfd lets several sessions
 	// configure at once (8.4.4, measured), and who writes by what another one has changed
 	// meanwhile overwrites that. A mutex would be waited for beyond the context.
-	turn   chan struct{}
+	sem    chan struct{}
 	undone atomic.Bool // also of who has read, and not written yet
 	ready  ready       // for Retag; who has the turn owns it
 }
 
 // New returns a Redistributor. It changes nothing.
-func New(v VTY) *Redistributor { return &Redistributor{vty: v, turn: make(chan struct{}, 1)} }
+func New(v VTY) *Redistributor { return &Redistributor{vty: v, sem: make(chan struct{}, 1)} }
 
-// take waits for the turn; give it back by leave.
-func (r *Redistributor) take(ctx context.Context) error {
+// lock waits for the turn; give it back by leave.
+func (r *Redistributor) lock(ctx context.Context) error {
 	select {
-	case r.turn <- struct{}{}:
+	case r.sem <- struct{}{}:
 		return nil
 	case <-ctx.Done():
 		return fmt.Errorf("wait for ospfd's configuration: %w", ctx.Err())
 	}
 }
 
-func (r *Redistributor) leave() { <-r.turn }
+func (r *Redistributor) unlock() { <-r.sem }
 
 // write configures, but for what Undo would not find any more.
 func (r *Redistributor) write(ctx context.Context, lines []string) error {
@@ -132,10 +132,10 @@ func (r *Redistributor) Ensure(ctx context.Context, prefixes []netip.Prefix) (ty
 }
 
 func (r *Redistributor) ensure(ctx context.Context, prefixes []netip.Prefix) (typed []string, err error) {
-	if err := r.take(ctx); err != nil {
+	if err := r.lock(ctx); err != nil {
 		return nil, err
 	}
-	defer r.leave()
+	defer r.unlock()
 	is, err := r.read(ctx)
 	defer func() { r.keepReady(ctx, err == nil && len(typed) == 0 && is.ours() && is.shortcutOpen()) }()
 	switch {
@@ -236,10 +236,10 @@ func (r *Redistributor) SetMetrics(ctx context.Context, metrics map[netip.Prefix
 // changeOwn types lines that follow from what ospfd has, also beside an error. ErrForeign if the
 // redistribution is the operator's.
 func (r *Redistributor) changeOwn(ctx context.Context, what string, lines func(*running) ([]string, error)) (typed []string, err error) {
-	if err := r.take(ctx); err != nil {
+	if err := r.lock(ctx); err != nil {
 		return nil, err
 	}
-	defer r.leave()
+	defer r.unlock()
 	is, err := r.read(ctx)
 	switch {
 	case err != nil:
@@ -256,10 +256,10 @@ func (r *Redistributor) changeOwn(ctx context.Context, what string, lines func(*
 // changes nothing any more.
 func (r *Redistributor) Undo(ctx context.Context) error {
 	r.undone.Store(true)
-	if err := r.take(ctx); err != nil {
+	if err := r.lock(ctx); err != nil {
 		return err
 	}
-	defer r.leave()
+	defer r.unlock()
 	r.ready.close()
 	is, err := r.read(ctx)
 	if err != nil {

@@ -16,10 +16,10 @@ var maximumPaths = regexp.MustCompile(`Maximum multiple paths\(ECMP\) supported 
 // (all releases up to 10.7, measured with 8.4.4). With another number of equal paths than
 // before, ospfd makes its whole table anew; the number that was set is set again at once.
 func (r *Redistributor) Replay(ctx context.Context) error {
-	if err := r.take(ctx); err != nil {
+	if err := r.lock(ctx); err != nil {
 		return err
 	}
-	defer r.leave()
+	defer r.unlock()
 	text, err := r.vty.Show(ctx, vty.OSPFd, "show ip ospf")
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrUnread, err)

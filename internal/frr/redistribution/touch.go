@@ -112,10 +112,10 @@ func (r *Redistributor) Retag(ctx context.Context) error {
 }
 
 func (r *Redistributor) retagReady(ctx context.Context) bool {
-	if r.take(ctx) != nil {
+	if r.lock(ctx) != nil {
 		return false
 	}
-	defer r.leave()
+	defer r.unlock()
 	if r.ready.section == nil {
 		return false
 	}

@@ -27,7 +27,7 @@ func (d *DB) Expire(now, linger time.Duration) []Change {
 			changes = append(changes, Change{Kind: Removed, Old: e})
 			continue
 		}
-		if !d.bucket(e.Key.bucket()).tell(e) {
+		if !d.bucket(e.Key.bucket()).markReported(e) {
 			changes = append(changes, Change{Kind: Expired, Old: e, New: e})
 		}
 	}
@@ -47,7 +47,7 @@ func (d *DB) NextExpiry(linger time.Duration) (time.Duration, bool) {
 		if !ends {
 			continue
 		}
-		if d.told(e.Key) {
+		if d.reported(e.Key) {
 			at += linger
 		}
 		if !found || at < next {

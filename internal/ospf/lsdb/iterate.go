@@ -18,8 +18,8 @@ type id struct {
 
 // slot is where the instances of one LSA are.
 type slot struct {
-	entry *Entry
-	told  bool // MaxAge was reported as Flushed or Expired
+	entry    *Entry
+	reported bool // MaxAge was reported as Flushed or Expired
 }
 
 // bucket holds the LSAs of one type in one area, on one link or in the AS.
@@ -34,15 +34,15 @@ func (b *bucket) put(e *Entry) {
 	b.sorted = nil
 }
 
-// told reports whether MaxAge of an LSA was reported.
-func (d *DB) told(k Key) bool {
-	return d.bucket(k.bucket()).byID[id{k.ID, k.AdvRouter}].told
+// reported reports whether MaxAge of an LSA was reported.
+func (d *DB) reported(k Key) bool {
+	return d.bucket(k.bucket()).byID[id{k.ID, k.AdvRouter}].reported
 }
 
-// tell notes that MaxAge of an entry was reported, and returns whether it was before.
-func (b *bucket) tell(e *Entry) (before bool) {
+// markReported notes that MaxAge of an entry was reported, and returns whether it was before.
+func (b *bucket) markReported(e *Entry) (before bool) {
 	k := id{e.Key.ID, e.Key.AdvRouter}
-	before = b.byID[k].told
+	before = b.byID[k].reported
 	b.byID[k] = slot{e, true}
 	return before
 }
@@ -112,7 +112,7 @@ func (d *DB) Areas() []packet.AreaID {
 // be read from several goroutines, as long as none changes it.
 func (d *DB) Clone() *DB {
 	c := *d
-	c.routers, c.lately = maps.Clone(d.routers), nil
+	c.routers, c.lastBucket = maps.Clone(d.routers), nil
 	c.buckets = make(map[bucketKey]*bucket, len(d.buckets))
 	for k, b := range d.buckets {
 		c.buckets[k] = &bucket{key: k, byID: maps.Clone(b.byID), sorted: b.list()}

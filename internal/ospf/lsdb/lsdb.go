@@ -43,13 +43,13 @@ func (l Limits) withDefaults() Limits {
 
 // DB is a link-state database. Use New.
 type DB struct {
-	limits  Limits
-	buckets map[bucketKey]*bucket
-	lately  *bucket             // where something was installed last: most questions are about it
-	routers map[routerid.ID]int // LSAs per advertising router
-	entries int
-	bytes   int
-	dropped uint64
+	limits     Limits
+	buckets    map[bucketKey]*bucket
+	lastBucket *bucket             // where something was installed last: most questions are about it
+	routers    map[routerid.ID]int // LSAs per advertising router
+	entries    int
+	bytes      int
+	dropped    uint64
 }
 
 // New returns an empty database.
@@ -82,7 +82,7 @@ func (d *DB) Get(k Key) (*Entry, bool) {
 
 // bucket returns the list with key k, nil if it is empty.
 func (d *DB) bucket(k bucketKey) *bucket {
-	if b := d.lately; b != nil && b.key == k {
+	if b := d.lastBucket; b != nil && b.key == k {
 		return b
 	}
 	return d.buckets[k]
@@ -172,7 +172,7 @@ func (d *DB) put(e, old *Entry) {
 		b = &bucket{key: bk, byID: map[id]slot{}}
 		d.buckets[bk] = b
 	}
-	d.lately = b
+	d.lastBucket = b
 	b.put(e)
 }
 
@@ -181,7 +181,7 @@ func (d *DB) remove(e *Entry) {
 	b := d.bucket(e.Key.bucket())
 	if b.remove(e.Key); len(b.byID) == 0 {
 		delete(d.buckets, b.key)
-		d.lately = nil
+		d.lastBucket = nil
 	}
 }
 

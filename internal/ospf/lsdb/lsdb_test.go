@@ -68,7 +68,7 @@ func check(t testing.TB, d *DB) {
 			t.Errorf("the list of %v says that it is of %v, and has %d LSAs", k, b.key, len(b.byID))
 		}
 	}
-	if b := d.lately; b != nil && d.buckets[b.key] != b {
+	if b := d.lastBucket; b != nil && d.buckets[b.key] != b {
 		t.Errorf("the list of %v is kept although it has gone", b.key)
 	}
 }

@@ -77,9 +77,9 @@ func New(k Kernel, opt Options) *Driver {
 // SetHold changes how long an address stays withdrawn; see HoldFor.
 func (d *Driver) SetHold(length time.Duration) { d.hold.length = length }
 
-// readAgain is the pause before the kernel is read again for the end of a hold, if
+// rereadDelay is the pause before the kernel is read again for the end of a hold, if
 // it could not be read: somebody is changing a lot just then.
-const readAgain = 200 * time.Millisecond
+const rereadDelay = 200 * time.Millisecond
 
 // Run implements routing.Announcer: it waits for the ends of holds.
 func (d *Driver) Run(ctx context.Context, changed func()) {
@@ -141,7 +141,7 @@ func (d *Driver) Set(want []routing.Want) map[netip.Addr]routing.State {
 	if err != nil {
 		d.withdrawBlind(now)
 		if d.deadline != 0 {
-			d.deadline = max(d.deadline, now+readAgain)
+			d.deadline = max(d.deadline, now+rereadDelay)
 		}
 	} else {
 		d.step(d.announced, now)
@@ -249,7 +249,7 @@ func (d *Driver) states(unknown error) map[netip.Addr]routing.State {
 			Owned:     d.known && d.seen.Routes[a],
 			Announced: d.announced[a] || d.inherited[a] || d.known && d.seen.Addresses[a].Ours,
 		}
-		s.Err = errors.Join(d.tellLoss(a, s.Announced), d.failed[a], unknown)
+		s.Err = errors.Join(d.reportLoss(a, s.Announced), d.failed[a], unknown)
 		return s
 	}
 	for a := range d.want {
@@ -271,14 +271,14 @@ func (d *Driver) states(unknown error) map[netip.Addr]routing.State {
 
 // loss is why an address was gone.
 type loss struct {
-	err  error
-	told bool
+	err      error
+	reported bool
 }
 
-// tellLoss returns why an address was gone, once, and for as long as it has not come back.
-func (d *Driver) tellLoss(a netip.Addr, announced bool) error {
+// reportLoss returns why an address was gone, once, and for as long as it has not come back.
+func (d *Driver) reportLoss(a netip.Addr, announced bool) error {
 	l := d.lost[a]
-	if w := d.want[a]; l.told && (announced || !w.Announce || w.Inherited) {
+	if w := d.want[a]; l.reported && (announced || !w.Announce || w.Inherited) {
 		delete(d.lost, a)
 		return nil
 	}

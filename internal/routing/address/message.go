@@ -193,7 +193,7 @@ type parsedAddress struct {
 	addr          netip.Addr
 	index         int
 	bits          int  // of its prefix
-	mortal        bool // has a finite lifetime
+	hasLifetime   bool // has a finite lifetime
 	proto         byte
 	noProto       bool   // the kernel does not tell: older than 5.18, or set by nobody
 	label         string // "": it is the name of the interface
@@ -216,7 +216,7 @@ func parseAddress(b []byte) (parsedAddress, error) {
 	p.addr, _ = netip.AddrFromSlice(raw)
 	p.bits = int(b[1])
 	if c := attrs[unix.IFA_CACHEINFO]; len(c) >= 8 {
-		p.mortal = native.Uint32(c[4:]) != ^uint32(0)
+		p.hasLifetime = native.Uint32(c[4:]) != ^uint32(0)
 	}
 	if v := attrs[unix.IFA_FLAGS]; len(v) == 4 {
 		p.noPrefixRoute = native.Uint32(v)&unix.IFA_F_NOPREFIXROUTE != 0

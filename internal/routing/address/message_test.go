@@ -22,7 +22,7 @@ func TestRoundTrip(t *testing.T) {
 			t.Errorf("route of %s: %s, %v", a, got, err)
 		}
 		got, err := parseAddress(all[1].body)
-		if err != nil || got != (parsedAddress{addr: a, index: 1, bits: a.BitLen(), mortal: true, proto: Protocol}) {
+		if err != nil || got != (parsedAddress{addr: a, index: 1, bits: a.BitLen(), hasLifetime: true, proto: Protocol}) {
 			t.Errorf("address %s: %+v, %v", a, got, err)
 		}
 	}
@@ -30,7 +30,7 @@ func TestRoundTrip(t *testing.T) {
 
 func TestRecognition(t *testing.T) {
 	a := netip.MustParseAddr("192.0.2.1")
-	ours := parsedAddress{addr: a, index: 1, bits: 32, mortal: true, proto: Protocol}
+	ours := parsedAddress{addr: a, index: 1, bits: 32, hasLifetime: true, proto: Protocol}
 	for _, c := range []struct {
 		name  string
 		edit  func(*parsedAddress)
@@ -39,7 +39,7 @@ func TestRecognition(t *testing.T) {
 	}{
 		{"marked", func(*parsedAddress) {}, false, true},
 		{"other protocol", func(p *parsedAddress) { p.proto = 3 }, true, false},
-		{"for ever", func(p *parsedAddress) { p.mortal = false }, true, false},
+		{"for ever", func(p *parsedAddress) { p.hasLifetime = false }, true, false},
 		{"a subnet", func(p *parsedAddress) { p.bits = 24 }, true, false},
 		{"on a LAN", func(p *parsedAddress) { p.index, p.bits = 7, 24 }, true, true},
 		{"on a LAN, by DHCP", func(p *parsedAddress) { p.index, p.bits, p.proto = 7, 24, 0 }, true, false},

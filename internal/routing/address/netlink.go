@@ -10,10 +10,10 @@ import (
 )
 
 const (
-	batchSize     = 100     // messages per system call; their answers must fit the receive buffer
-	receiveBuffer = 4 << 20 // bytes; needs CAP_NET_ADMIN, as everything here does
-	dumpTries     = 10
-	answerTimeout = 2 * time.Second // the kernel answers within the system call; this is a last resort
+	batchSize       = 100     // messages per system call; their answers must fit the receive buffer
+	receiveBuffer   = 4 << 20 // bytes; needs CAP_NET_ADMIN, as everything here does
+	dumpTries       = 10
+	responseTimeout = 2 * time.Second // the kernel answers within the system call; this is a last resort
 )
 
 // Faults of a dump.
@@ -53,7 +53,7 @@ func (n *Netlink) open() (err error) {
 	if err := unix.SetsockoptInt(n.requests, unix.SOL_NETLINK, unix.NETLINK_GET_STRICT_CHK, 1); err != nil {
 		return fmt.Errorf("set strict netlink checking: %w", err)
 	}
-	timeout := unix.NsecToTimeval(answerTimeout.Nanoseconds())
+	timeout := unix.NsecToTimeval(responseTimeout.Nanoseconds())
 	if err := unix.SetsockoptTimeval(n.requests, unix.SOL_SOCKET, unix.SO_RCVTIMEO, &timeout); err != nil {
 		return fmt.Errorf("set netlink timeout: %w", err)
 	}
@@ -122,7 +122,7 @@ func (n *Netlink) batch(ops []Op, errs []error) error {
 				continue
 			}
 			i := m.seq - first
-			errs[i] = verdict(ops[i].Action, unix.Errno(-int32(native.Uint32(m.body))))
+			errs[i] = resultOf(ops[i].Action, unix.Errno(-int32(native.Uint32(m.body))))
 			if m.seq == n.seq {
 				return nil
 			}
@@ -130,8 +130,8 @@ func (n *Netlink) batch(ops []Op, errs []error) error {
 	}
 }
 
-// verdict leaves out what is as wanted already.
-func verdict(a Action, errno unix.Errno) error {
+// resultOf leaves out what is as wanted already.
+func resultOf(a Action, errno unix.Errno) error {
 	switch {
 	case errno == 0,
 		a == Withdraw && errno == unix.EADDRNOTAVAIL,
@@ -205,7 +205,7 @@ func (n *Netlink) loopbackDown() (bool, error) {
 func (s *Snapshot) add(p parsedAddress, interfaceName func(index int) string) {
 	marked := p.proto == Protocol || p.noProto && s.Routes[p.addr]
 	there := s.Addresses[p.addr]
-	switch ours := p.mortal && marked; {
+	switch ours := p.hasLifetime && marked; {
 	case ours && p.index != loopbackIndex:
 		there.Ours, there.Place = true, Place{p.index, p.bits, p.label}
 		there.Harmful = there.Place.prefixed(p.addr) && p.noPrefixRoute // as earlier releases set it

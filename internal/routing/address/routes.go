@@ -33,7 +33,7 @@ type Routes struct {
 type wantedRoute struct {
 	routing.Route
 	index   int          // of the interface, if Dev does not name it
-	blame   []netip.Addr // whose states get its error
+	owners  []netip.Addr // whose states get its error
 	failure string       // that Set has last reported
 }
 
@@ -54,7 +54,7 @@ func (r *Routes) Set(want []routing.Want) map[netip.Addr]routing.State {
 	errs, _ := r.apply(lifetimeSeconds * time.Second) // Renew tries again to remove what is left, and says why it cannot
 	for i, w := range r.wanted {
 		w.failure = fmt.Sprint(errs[i])
-		for _, a := range w.blame {
+		for _, a := range w.owners {
 			s := states[a]
 			s.Err = errors.Join(s.Err, errs[i])
 			states[a] = s
@@ -77,7 +77,7 @@ func wantedRoutes(want []routing.Want, states map[netip.Addr]routing.State) (all
 			continue
 		}
 		if w.LAN.Subnet.IsValid() {
-			all = append(all, &wantedRoute{Route: routing.Route{To: w.LAN.Subnet, Metric: subnetMetric}, index: w.LAN.Index, blame: []netip.Addr{w.Addr}})
+			all = append(all, &wantedRoute{Route: routing.Route{To: w.LAN.Subnet, Metric: subnetMetric}, index: w.LAN.Index, owners: []netip.Addr{w.Addr}})
 		}
 		if w.Routes != nil && !slices.ContainsFunc(services, func(s routing.Want) bool { return s.Routes == w.Routes }) {
 			services = append(services, w)
@@ -87,7 +87,7 @@ func wantedRoutes(want []routing.Want, states map[netip.Addr]routing.State) (all
 		for _, r := range *s.Routes {
 			w := &wantedRoute{Route: r}
 			if !incomplete[s.Routes] {
-				w.blame = []netip.Addr{s.Addr}
+				w.owners = []netip.Addr{s.Addr}
 			}
 			all = append(all, w)
 		}

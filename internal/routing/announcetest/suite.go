@@ -34,8 +34,8 @@ type Harness struct {
 	A, B netip.Addr
 }
 
-// patience is more than any driver holds an announcement back.
-const patience = 2 * time.Second
+// maxHold is more than any driver holds an announcement back.
+const maxHold = 2 * time.Second
 
 // Run runs the suite. setup makes an empty world for each test.
 func Run(t *testing.T, setup func(t *testing.T) Harness) {
@@ -203,7 +203,7 @@ func testBounce(t *testing.T, w *world) {
 	w.set(announce(w.A))
 	w.set(own(w.A))
 	w.set(announce(w.A)) // now or after a hold
-	w.Advance(patience)
+	w.Advance(maxHold)
 	if s := w.set(announce(w.A))[w.A]; !s.Announced {
 		t.Errorf("after the hold: %+v", s)
 	}

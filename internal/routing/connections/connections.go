@@ -41,8 +41,8 @@ const (
 	listen   = "0A"
 )
 
-// givenUp is after how many retransmissions in a row nobody is taken to be there: three seconds or more.
-const givenUp = 4
+// maxRetransmits is after how many retransmissions in a row nobody is taken to be there: three seconds or more.
+const maxRetransmits = 4
 
 // read adds what one table has (proc(5), /proc/net/tcp).
 func read(table io.Reader, busy map[netip.Addr]bool) error {
@@ -56,7 +56,7 @@ func read(table io.Reader, busy map[netip.Addr]bool) error {
 		// Without an inode the service has closed the socket. The client has all that it sent, or is gone,
 		// as after an earlier move.
 		unanswered, _ := strconv.ParseUint(f[6], 16, 32) // if that is no number, the socket counts
-		over := f[9] == "0" && (f[3] == finWait2 || unanswered >= givenUp)
+		over := f[9] == "0" && (f[3] == finWait2 || unanswered >= maxRetransmits)
 		if state := f[3]; over || state == listen || state == closed || state == timeWait {
 			continue
 		}

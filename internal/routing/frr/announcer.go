@@ -50,7 +50,7 @@ type Announcer struct {
 	announced map[netip.Addr]bool // as of the last Set, which owns it
 
 	mu      sync.Mutex // of what Set and Run share
-	verdict verdict
+	result  syncResult
 	hold    time.Duration                // after a withdrawal
 	undone  map[netip.Addr]time.Duration // addresses that ospfd has withdrawn, and when
 	repeat  []netip.Addr                 // of which zebra has missed the last change
@@ -65,12 +65,12 @@ type Announcer struct {
 	states    map[netip.Addr]routing.State
 	ospfd     ospfd
 	disproved bool // what the operator says of all routers is not true of this one
-	asking    asking
+	sync      syncState
 	metrics   metrics
-	held      held
-	zebra     zebraLooks
+	audit     routeAudit
+	zebra     zebraState
 
-	rerouted, reroutedEarly rerouted
+	rerouted, reroutedEarly rerouteLimiter
 }
 
 var _ routing.Announcer = (*Announcer)(nil)
@@ -93,7 +93,7 @@ func (a *Announcer) Run(ctx context.Context, changed func()) {
 	go a.watchZebra(ctx)
 	go a.watchWithdrawals(ctx)
 	go a.watchTopology(ctx)
-	look := time.NewTicker(lookEvery)
+	look := time.NewTicker(checkInterval)
 	defer look.Stop()
 	for {
 		select {
@@ -102,7 +102,7 @@ func (a *Announcer) Run(ctx context.Context, changed func()) {
 		case <-a.LSDB.successors.changed:
 			changed()
 		case <-look.C:
-			a.look()
+			a.recheck()
 		case <-ctx.Done():
 			return
 		}
@@ -136,7 +136,7 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 		}
 		wants[w.Addr] = w
 		s := states[w.Addr]
-		s.Asking, s.Unable = a.verdict.about(w.Addr)
+		s.Asking, s.Unable = a.result.about(w.Addr)
 		s.Awaited, s.Unrouted = awaited[w.Addr], unrouted[w.Addr]
 		if s.Unable == nil && a.noZebra {
 			s.Unable = errNoZebra
@@ -179,10 +179,10 @@ func (a *Announcer) wanted(wants map[netip.Addr]routing.Want, states map[netip.A
 		same = same && known
 	}
 	a.wants, a.states = wants, states
-	a.held.agreed, a.metrics.seen = nil, nil
+	a.audit.agreed, a.metrics.seen = nil, nil
 	if !same {
-		a.asking.had = false // what is new is no loss
-		if a.asking.up {
+		a.sync.had = false // what is new is no loss
+		if a.sync.up {
 			a.ensure()
 		}
 	}
@@ -191,15 +191,15 @@ func (a *Announcer) wanted(wants map[netip.Addr]routing.Want, states map[netip.A
 // Renew implements routing.Announcer.
 func (a *Announcer) Renew() (news bool, err error) { return a.Addresses.Renew() }
 
-// shortly is how long ospfd may take for one change that nobody waits for.
-const shortly = 3 * time.Second
+// commandTimeout is how long ospfd may take for one change that nobody waits for.
+const commandTimeout = 3 * time.Second
 
 // Close implements routing.Announcer. Without a successor it takes our lines out of ospfd, if they are
 // still ours.
 func (a *Announcer) Close(leave time.Duration) error {
 	err := a.Addresses.Close(leave)
 	if leave == 0 {
-		ctx, cancel := context.WithTimeout(context.Background(), shortly)
+		ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
 		defer cancel()
 		if err := a.redist.Undo(ctx); err != nil {
 			a.Log.Warn("srrd's redistribution could not be removed from ospfd", "err", err)

@@ -24,7 +24,7 @@ func TestConformance(t *testing.T) {
 			Open: func(t *testing.T) routing.Announcer {
 				a := New(Options{
 					RouterID: 1, VTY: vty.New(vty.Options{RunDir: dir}), Addresses: address.New(k, address.Options{Now: clock}),
-					LSDB: NewLSDB(1), Log: slog.New(slog.DiscardHandler), Operator: nobody{},
+					LSDB: NewLSDB(1), Log: slog.New(slog.DiscardHandler), Operator: nopOperator{},
 				}, Config{})
 				a.OSPFdStarted()
 				return a
@@ -38,8 +38,8 @@ func TestConformance(t *testing.T) {
 	})
 }
 
-// nobody hears what is wrong.
-type nobody struct{}
+// nopOperator hears what is wrong.
+type nopOperator struct{}
 
-func (nobody) Alarm(alarm.Code, routerid.ID, string) {}
-func (nobody) TakenAway(int)                         {}
+func (nopOperator) Alarm(alarm.Code, routerid.ID, string) {}
+func (nopOperator) TakenAway(int)                         {}

@@ -10,14 +10,14 @@ func TestOSPFdBeforeFirstSet(t *testing.T) {
 	x.Announcer = New(x.Options, Config{})
 	x.OSPFdStarted()
 	x.work()
-	for x.asking.busy {
+	for x.sync.busy {
 		x.work()
 	}
 	if x.server.has("no ip prefix-list") {
 		t.Fatalf("the list was changed:\n%s", x.server.get())
 	}
 	x.set(prepared("10.71.100.1")...)
-	for x.asking.busy {
+	for x.sync.busy {
 		x.work()
 	}
 	if asking, unable := x.says("10.71.100.1"); asking || unable != nil || len(x.heard.taken) > 0 {

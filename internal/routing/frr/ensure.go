@@ -14,18 +14,18 @@ import (
 )
 
 const (
-	// lookEvery is how often ospfd's settings are read again, and our lines in them.
-	lookEvery = 10 * time.Second
+	// checkInterval is how often ospfd's settings are read again, and our lines in them.
+	checkInterval = 10 * time.Second
 	// perAddress is how long ospfd may take for one: it looks at everything anew after each line.
 	perAddress = 50 * time.Millisecond
-	// lookAgain is the pause before it is looked whether more was taken away.
-	lookAgain = 300 * time.Millisecond
+	// recheckDelay is the pause before it is looked whether more was taken away.
+	recheckDelay = 300 * time.Millisecond
 	// retryAfter is the pause before ospfd is asked again.
 	retryAfter = 2 * time.Second
 )
 
-// asking is how far ospfd was asked to announce our addresses.
-type asking struct {
+// syncState is how far ospfd was asked to announce our addresses.
+type syncState struct {
 	up    bool      // there is an ospfd, as far as is known
 	busy  bool      // it is being asked
 	again bool      // and something has changed since
@@ -36,18 +36,20 @@ type asking struct {
 	retry *time.Timer
 }
 
-// verdict is what ospfd has said to our addresses.
-type verdict struct {
+// syncResult is what ospfd has said to our addresses.
+type syncResult struct {
 	asking  bool                // it was started anew, and is being told
 	of      map[netip.Addr]bool // the addresses that it has been told of
 	refused *redistribution.Conflict
 	fault   error // whatever the address
 }
 
-func (v *verdict) fine() bool { return v.of != nil && !v.asking && v.refused == nil && v.fault == nil }
+func (v *syncResult) fine() bool {
+	return v.of != nil && !v.asking && v.refused == nil && v.fault == nil
+}
 
 // about says of an address whether ospfd is still being told of it, and why it would not announce it.
-func (v *verdict) about(a netip.Addr) (asking bool, unable error) {
+func (v *syncResult) about(a netip.Addr) (asking bool, unable error) {
 	unable = v.fault
 	if c := v.refused; c != nil && slices.ContainsFunc(c.Prefixes, func(p netip.Prefix) bool { return p.Contains(a) }) {
 		unable = c
@@ -63,7 +65,7 @@ func (a *Announcer) Ready() (asking bool, fault error) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.verdict.asking, a.verdict.fault
+	return a.result.asking, a.result.fault
 }
 
 // OSPFdStarted is called when there is an ospfd, again or for the first time: it may know nothing of us.
@@ -72,16 +74,16 @@ func (a *Announcer) OSPFdStarted() {
 		return
 	}
 	a.mu.Lock()
-	a.verdict.asking = true
+	a.result.asking = true
 	clear(a.hidden) // zebra may be a new one, too
 	a.mu.Unlock()
-	a.jobs.add(func() { a.asking.up = true; a.ensure() })
+	a.jobs.add(func() { a.sync.up = true; a.ensure() })
 }
 
 // OSPFdStopped is called when there is none.
 func (a *Announcer) OSPFdStopped() {
 	if a != nil {
-		a.jobs.add(func() { a.asking.up, a.asking.done = false, false })
+		a.jobs.add(func() { a.sync.up, a.sync.done = false, false })
 	}
 }
 
@@ -91,28 +93,28 @@ func (a *Announcer) ensure() {
 	if a.wants == nil {
 		return // an empty list would withdraw what the last srrd has left; the first Set asks
 	}
-	a.asking.done = false
-	if a.asking.busy {
-		a.asking.again = true
+	a.sync.done = false
+	if a.sync.busy {
+		a.sync.again = true
 		return
 	}
-	a.ask()
+	a.startSync()
 }
 
-// look asks again for what was there: an operator may change ospfd's settings at
+// recheck asks again for what was there: an operator may change ospfd's settings at
 // any time, or take away what is ours (frr-reload does), and nobody tells. Meanwhile
 // everything goes on.
-func (a *Announcer) look() {
-	if a.asking.done && !a.asking.busy {
-		a.ask()
+func (a *Announcer) recheck() {
+	if a.sync.done && !a.sync.busy {
+		a.startSync()
 	}
 }
 
-func (a *Announcer) ask() {
-	if a.asking.retry != nil {
-		a.asking.retry.Stop()
+func (a *Announcer) startSync() {
+	if a.sync.retry != nil {
+		a.sync.retry.Stop()
 	}
-	a.asking.busy, a.asking.again = true, false
+	a.sync.busy, a.sync.again = true, false
 	var prefixes []netip.Prefix
 	of := make(map[netip.Addr]bool, len(a.wants))
 	for addr := range a.wants {
@@ -126,19 +128,19 @@ func (a *Announcer) ask() {
 		typed, err := a.redist.Ensure(ctx, prefixes)
 		is := readOSPFd(ctx, a.VTY)
 		a.jobs.add(func() {
-			if !a.asking.of.Equal(began) {
-				a.asking.of, a.asking.had = began, false
+			if !a.sync.of.Equal(began) {
+				a.sync.of, a.sync.had = began, false
 			}
-			a.answered(is, len(typed), err, of)
+			a.handleSyncResult(is, len(typed), err, of)
 		})
 	}()
 }
 
-// answered takes what came of it, and asks again what changed meanwhile, or what ospfd
+// handleSyncResult takes what came of it, and asks again what changed meanwhile, or what ospfd
 // did not do: it may have been starting, or an operator may mend its configuration. typed is
 // how many lines it had to be told.
-func (a *Announcer) answered(is ospfd, typed int, err error, of map[netip.Addr]bool) {
-	s := &a.asking
+func (a *Announcer) handleSyncResult(is ospfd, typed int, err error, of map[netip.Addr]bool) {
+	s := &a.sync
 	s.busy = false
 	if s.had {
 		s.taken = max(s.taken, typed)
@@ -153,33 +155,33 @@ func (a *Announcer) answered(is ospfd, typed int, err error, of map[netip.Addr]b
 	}
 	a.ospfd = is
 	a.applyHold()
-	s.done = a.decide(err, is.fault(a.config.Scopes), of)
+	s.done = a.storeResult(err, is.fault(a.config.Scopes), of)
 	s.had = s.had || s.done
 	switch {
 	case !s.done:
 		s.retry = time.AfterFunc(retryAfter, func() { a.jobs.add(a.ensure) })
 	case s.taken > 0:
-		a.metrics.unsure(clock.SinceBoot() + redistribution.SettleTime)
+		a.metrics.invalidate(clock.SinceBoot() + redistribution.SettleTime)
 		a.Operator.TakenAway(s.taken)
 		s.taken = 0
 		// Who does so takes one line after the other, and ospfd may need seconds to go by it.
-		s.retry = time.AfterFunc(lookAgain, func() { a.jobs.add(a.look) })
+		s.retry = time.AfterFunc(recheckDelay, func() { a.jobs.add(a.recheck) })
 	case !wasDone:
-		a.metrics.unsure(clock.SinceBoot() + redistribution.SettleTime)
+		a.metrics.invalidate(clock.SinceBoot() + redistribution.SettleTime)
 	default:
-		a.metrics.look()
+		a.metrics.recheck()
 	}
 }
 
-// decide keeps what ospfd has said, and reports whether nothing is wrong.
-func (a *Announcer) decide(err, fault error, of map[netip.Addr]bool) bool {
-	v := verdict{of: of, fault: errors.Join(err, fault)}
+// storeResult keeps what ospfd has said, and reports whether nothing is wrong.
+func (a *Announcer) storeResult(err, fault error, of map[netip.Addr]bool) bool {
+	v := syncResult{of: of, fault: errors.Join(err, fault)}
 	if c, ok := errors.AsType[*redistribution.Conflict](err); ok {
 		v.refused, v.fault = c, fault
 	}
 	a.mu.Lock()
-	was := a.verdict
-	a.verdict = v
+	was := a.result
+	a.result = v
 	a.mu.Unlock()
 	if !was.fine() || !v.fine() || !maps.Equal(was.of, v.of) {
 		a.changed()

@@ -23,7 +23,7 @@ func TestRedistributionTakenAway(t *testing.T) {
 	x := newTested(t, "10.71.100.1")
 	look := func() {
 		t.Helper()
-		if x.look(); !x.asking.busy {
+		if x.recheck(); !x.sync.busy {
 			t.Fatal("ospfd is not looked at")
 		}
 		x.work()
@@ -31,7 +31,7 @@ func TestRedistributionTakenAway(t *testing.T) {
 	told := &announcement{set: redistribution.LowestMetric, sure: true}
 	x.metrics.byAddr = map[netip.Addr]*announcement{netip.MustParseAddr("10.71.100.1"): told}
 
-	if x.look(); x.asking.busy {
+	if x.recheck(); x.sync.busy {
 		t.Fatal("ospfd is told before there is one")
 	}
 	x.begin()
@@ -69,19 +69,19 @@ func TestRedistributionTakenAway(t *testing.T) {
 
 	x.server.set("router ospf\n redistribute connected route-map OPS\n")
 	look()
-	if _, unable := x.says("10.71.100.1"); x.asking.done || unable == nil || !strings.Contains(unable.Error(), "route-map OPS") {
+	if _, unable := x.says("10.71.100.1"); x.sync.done || unable == nil || !strings.Contains(unable.Error(), "route-map OPS") {
 		t.Errorf("the operator's own: %v", unable)
 	}
-	x.asking.retry.Stop()
+	x.sync.retry.Stop()
 	x.server.set("router ospf\n")
 	x.begin()
-	if _, unable := x.says("10.71.100.1"); unable != nil || !x.asking.done {
+	if _, unable := x.says("10.71.100.1"); unable != nil || !x.sync.done {
 		t.Errorf("mended: %v", unable)
 	}
 
 	x.server.listener.Close() // no answer: who is asked only to see whether all is well says nothing
 	look()
-	if _, fault := x.Ready(); fault != nil || !x.asking.done {
+	if _, fault := x.Ready(); fault != nil || !x.sync.done {
 		t.Errorf("no answer: %v", fault)
 	}
 }
@@ -96,7 +96,7 @@ func (x *tested) says(addr string) (asking bool, unable error) {
 func TestOneMetricTakenAway(t *testing.T) {
 	x := newTested(t, "10.71.100.1", "10.71.100.2")
 	x.begin()
-	x.metrics.from, x.held.busy = 0, true // nobody asks here whether it is announced
+	x.metrics.from, x.audit.busy = 0, true // nobody asks here whether it is announced
 	var want []routing.Want
 	for k, a := range []string{"10.71.100.1", "10.71.100.2"} {
 		addr := netip.MustParseAddr(a)
@@ -114,7 +114,7 @@ func TestOneMetricTakenAway(t *testing.T) {
 	beat()
 	all := x.server.get()
 	look := func() {
-		x.look()
+		x.recheck()
 		x.work()
 		x.metrics.from = 0
 		beat()
@@ -151,7 +151,7 @@ func TestNewAddress(t *testing.T) {
 	x.work()
 	x.set(prepared("10.71.100.1", "10.71.100.7")...) // while the first question is under way
 	asking("10.71.100.7", true)
-	for x.asking.busy {
+	for x.sync.busy {
 		x.work()
 	}
 	asking("10.71.100.1", false)
@@ -166,7 +166,7 @@ func TestOneAddressRefused(t *testing.T) {
 	x := newTested(t, "10.71.100.1", "10.71.100.2")
 	x.server.set(foreign)
 	x.begin()
-	x.asking.retry.Stop()
+	x.sync.retry.Stop()
 	_, one := x.says("10.71.100.1")
 	_, two := x.says("10.71.100.2")
 	if _, isConflict := errors.AsType[*redistribution.Conflict](one); !isConflict || two != nil {

@@ -45,20 +45,20 @@ func (a *Announcer) SetRemote(o *RemoteState) {
 	})
 }
 
-// held is whether routers have been told where our addresses are, and those of the
+// routeAudit is whether routers have been told where our addresses are, and those of the
 // other nodes. Between the kernel, which has an address, and the link-state database is zebra,
 // which may hang or have died, and what keeps ospfd from redistributing although its route-map
 // permits it: a distribute-list, an aggregate, an OSPF interface with a subnet that the address
 // is in.
-type held struct {
-	busy   bool
-	agreed *RemoteState       // with which the last look found nothing to doubt; nil: there was a Set since
-	doubts map[hostRoute]bool // of the last look, where the database has something else: should it announce?
-	seen   map[hostRoute]bool // what other nodes announced since they run a service
-	anew   time.Duration      // when ospfd may be asked next to announce all of ours anew
-	asked  bool               // it was, and that may not have helped
-	missed map[netip.Addr]int // in how many looks in a row zebra has disagreed with the kernel
-	dark   map[routerid.ID]bool
+type routeAudit struct {
+	busy       bool
+	agreed     *RemoteState       // with which the last look found nothing to doubt; nil: there was a Set since
+	mismatches map[hostRoute]bool // of the last look, where the database has something else: should it announce?
+	seen       map[hostRoute]bool // what other nodes announced since they run a service
+	anew       time.Duration      // when ospfd may be asked next to announce all of ours anew
+	asked      bool               // it was, and that may not have helped
+	missed     map[netip.Addr]int // in how many looks in a row zebra has disagreed with the kernel
+	unrouted   map[routerid.ID]bool
 }
 
 // What ospfd holds back without a known reason it is asked to announce anew, every minute: from
@@ -66,22 +66,22 @@ type held struct {
 // Where that does not help it may not know the addresses, as now and then after a start at the
 // same time as srrd: zebra tells them again when the redistribution is taken away and made anew.
 const (
-	anewEvery = time.Minute
-	anewHelps = 10 * time.Second
+	remedyInterval = time.Minute
+	remedyGrace    = 10 * time.Second
 )
 
-// cure is what ospfd is asked for because of what it holds back.
-type cure uint8
+// remedy is what ospfd is asked for because of what it holds back.
+type remedy uint8
 
 const (
-	noCure cure = iota
-	touched
-	redistributedAnew
+	noRemedy remedy = iota
+	remedyTouch
+	remedyRecreate
 )
 
-// heldBack says what it is time for. Announced is how many addresses this node announces, as far
+// chooseRemedy says what it is time for. Announced is how many addresses this node announces, as far
 // as the kernel goes: what is announced to others, too, is not taken away.
-func (h *held) heldBack(self routerid.ID, wrong []wrongRoute, announced int, now time.Duration) cure {
+func (h *routeAudit) chooseRemedy(self routerid.ID, wrong []wrongRoute, announced int, now time.Duration) remedy {
 	mine := 0
 	for _, w := range wrong {
 		if w.router == self && w.should && w.why == "" {
@@ -91,18 +91,18 @@ func (h *held) heldBack(self routerid.ID, wrong []wrongRoute, announced int, now
 	switch {
 	case mine == 0:
 		h.asked = false
-		return noCure
+		return noRemedy
 	case now < h.anew:
-		return noCure
-	case h.asked && mine == min(announced, announcementsAsked):
-		h.anew, h.asked = now+anewEvery, false
-		return redistributedAnew
+		return noRemedy
+	case h.asked && mine == min(announced, maxQueries):
+		h.anew, h.asked = now+remedyInterval, false
+		return remedyRecreate
 	}
-	h.anew, h.asked = now+anewHelps, true
-	if mine < min(announced, announcementsAsked) {
-		h.anew = now + anewEvery
+	h.anew, h.asked = now+remedyGrace, true
+	if mine < min(announced, maxQueries) {
+		h.anew = now + remedyInterval
 	}
-	return touched
+	return remedyTouch
 }
 
 // hostRoute is an address that a router announces, or should.
@@ -119,18 +119,18 @@ func (h hostRoute) in(routes map[netip.Addr][]HostRoute) bool {
 	return slices.ContainsFunc(routes[h.addr], func(r HostRoute) bool { return r.Router == h.router })
 }
 
-// announcementsAsked is for how many addresses of this node ospfd is asked in one look. The other
+// maxQueries is for how many addresses of this node ospfd is asked in one look. The other
 // nodes share as many again, and each has at least one.
-const announcementsAsked = 16
+const maxQueries = 16
 
-// toAsk chooses them, sorted. A node with many dark addresses must not hide those of another.
-func toAsk(self routerid.ID, doubts map[hostRoute]bool) (some []hostRoute) {
+// toQuery chooses them, sorted. A node with many dark addresses must not hide those of another.
+func toQuery(self routerid.ID, doubts map[hostRoute]bool) (some []hostRoute) {
 	of := map[routerid.ID][]hostRoute{}
 	for _, h := range slices.SortedFunc(maps.Keys(doubts), hostRoute.compare) {
 		of[h.router] = append(of[h.router], h)
 	}
 	for _, id := range slices.Sorted(maps.Keys(of)) {
-		share := announcementsAsked
+		share := maxQueries
 		if id != self {
 			share = max(share/len(of), 1)
 		}
@@ -142,35 +142,35 @@ func toAsk(self routerid.ID, doubts map[hostRoute]bool) (some []hostRoute) {
 // compare looks whether the database has what is announced, each second until it does. What differed in the look
 // before, too, ospfd is asked for: the database may have gaps.
 func (a *Announcer) compare(others *RemoteState) {
-	h := &a.held
-	if h.busy || h.agreed == others && a.asking.done {
+	h := &a.audit
+	if h.busy || h.agreed == others && a.sync.done {
 		return
 	}
-	before := h.doubts
-	h.doubts, h.agreed = nil, nil
-	if !a.asking.done {
-		a.tellWrong(nil, others) // no medium, or not allowed to: those are other alarms
+	before := h.mismatches
+	h.mismatches, h.agreed = nil, nil
+	if !a.sync.done {
+		a.reportWrong(nil, others) // no medium, or not allowed to: those are other alarms
 		return
 	}
-	if h.doubts = a.disagreements(others); len(h.doubts) == 0 {
+	if h.mismatches = a.disagreements(others); len(h.mismatches) == 0 {
 		h.agreed = others
 	}
-	ask := maps.Clone(h.doubts)
+	ask := maps.Clone(h.mismatches)
 	maps.DeleteFunc(ask, func(r hostRoute, should bool) bool {
 		was, doubted := before[r]
 		return !doubted || was != should
 	})
 	if len(ask) == 0 {
 		h.missed = nil
-		a.tellWrong(nil, others)
+		a.reportWrong(nil, others)
 		return
 	}
 	h.busy = true
 	go func() {
-		ctx, cancel := context.WithTimeout(context.Background(), lookEvery/2)
+		ctx, cancel := context.WithTimeout(context.Background(), checkInterval/2)
 		defer cancel()
 		wrong, err := a.confirm(ctx, ask)
-		a.askZebra(ctx, wrong)
+		a.queryZebra(ctx, wrong)
 		a.jobs.add(func() {
 			h.busy = false
 			if err == nil {
@@ -185,7 +185,7 @@ func (a *Announcer) confirmed(wrong []wrongRoute, others *RemoteState) {
 	wrong = slices.DeleteFunc(wrong, func(w wrongRoute) bool {
 		return w.router == a.RouterID && a.states[w.addr].Announced != w.should
 	})
-	a.tellWrong(wrong, others)
+	a.reportWrong(wrong, others)
 	a.repeatMissed(wrong)
 	a.giveUpHidden(wrong)
 	announced := 0 // as far as the kernel goes
@@ -194,16 +194,16 @@ func (a *Announcer) confirmed(wrong []wrongRoute, others *RemoteState) {
 			announced++
 		}
 	}
-	switch a.held.heldBack(a.RouterID, wrong, announced, clock.SinceBoot()) {
-	case touched:
+	switch a.audit.chooseRemedy(a.RouterID, wrong, announced, clock.SinceBoot()) {
+	case remedyTouch:
 		go a.touch()
-	case redistributedAnew:
-		go a.redistributeAnew()
+	case remedyRecreate:
+		go a.recreateRedistribution()
 	}
 }
 
-func (a *Announcer) redistributeAnew() {
-	ctx, cancel := context.WithTimeout(context.Background(), shortly)
+func (a *Announcer) recreateRedistribution() {
+	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
 	defer cancel()
 	if err := a.redist.Recreate(ctx); err != nil && !errors.Is(err, redistribution.ErrForeign) {
 		a.Log.Warn("ospfd announces none of the addresses, and the redistribution cannot be reapplied", "err", err)
@@ -228,7 +228,7 @@ func (a *Announcer) disagreements(others *RemoteState) map[hostRoute]bool {
 		// A node that knows that its address is dark does not say any more that it announces
 		// it, and one that waits for its first check has not begun to.
 		h := hostRoute{s.Router, s.Addr}
-		if a.held.seen[h] || h.in(others.Routes) {
+		if a.audit.seen[h] || h.in(others.Routes) {
 			seen[h] = true
 		}
 		missing := !slices.ContainsFunc(others.Routes[s.Addr], leads) || a.succeeds(h) && !h.in(others.Routes)
@@ -236,7 +236,7 @@ func (a *Announcer) disagreements(others *RemoteState) map[hostRoute]bool {
 			out[h] = true
 		}
 	}
-	a.held.seen = seen
+	a.audit.seen = seen
 	return out
 }
 
@@ -255,7 +255,7 @@ type wrongRoute struct {
 // confirm asks ospfd, and returns those of which it says the same, sorted.
 func (a *Announcer) confirm(ctx context.Context, ask map[hostRoute]bool) (wrong []wrongRoute, err error) {
 	var host []subnet.Connected
-	for _, h := range toAsk(a.RouterID, ask) {
+	for _, h := range toQuery(a.RouterID, ask) {
 		by, err := a.redist.Announced(ctx, netip.PrefixFrom(h.addr, h.addr.BitLen()))
 		if err != nil {
 			return nil, err
@@ -277,22 +277,22 @@ func (a *Announcer) confirm(ctx context.Context, ask map[hostRoute]bool) (wrong 
 	return wrong, nil
 }
 
-// tellWrong tells of each node concerned.
-func (a *Announcer) tellWrong(wrong []wrongRoute, others *RemoteState) {
+// reportWrong tells of each node concerned.
+func (a *Announcer) reportWrong(wrong []wrongRoute, others *RemoteState) {
 	about := map[routerid.ID][]wrongRoute{}
 	for _, w := range wrong {
 		about[w.router] = append(about[w.router], w)
 	}
 	a.Operator.Alarm(alarm.Announcement, a.RouterID, ownText(about[a.RouterID]))
 	delete(about, a.RouterID)
-	for id := range a.held.dark {
+	for id := range a.audit.unrouted {
 		if about[id] == nil {
 			a.Operator.Alarm(alarm.Announcement, id, "")
 		}
 	}
-	a.held.dark = map[routerid.ID]bool{}
+	a.audit.unrouted = map[routerid.ID]bool{}
 	for id, ws := range about {
-		a.held.dark[id] = true
+		a.audit.unrouted[id] = true
 		a.Operator.Alarm(alarm.Announcement, id, a.othersText(ws, others.nameOf(id)))
 	}
 }

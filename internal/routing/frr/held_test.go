@@ -20,7 +20,7 @@ import (
 func TestAnnouncedToNobody(t *testing.T) {
 	addr := netip.MustParseAddr("10.71.100.1")
 	x := newTested(t, "10.71.100.1")
-	x.asking.done, x.ospfd = true, ospfd{process: doctor.Process{RouterID: "0.0.0.1"}} // which has no min-arrival
+	x.sync.done, x.ospfd = true, ospfd{process: doctor.Process{RouterID: "0.0.0.1"}} // which has no min-arrival
 	x.applyHold()
 	kernel := func(announced bool) { x.set(routing.Want{Addr: addr, Announce: announced}) }
 	look := func(want string) {
@@ -44,13 +44,13 @@ func TestAnnouncedToNobody(t *testing.T) {
 
 	x.LSDB.Update(lsdb.Where{}, externalLSA(t, addr))
 	look("")
-	if len(x.held.doubts) > 0 {
-		t.Errorf("all is well: %v", x.held.doubts)
+	if len(x.audit.mismatches) > 0 {
+		t.Errorf("all is well: %v", x.audit.mismatches)
 	}
 	kernel(false)
 	look("") // it may just have been withdrawn
 	look(stale)
-	x.asking.done = false // the medium is lost
+	x.sync.done = false // the medium is lost
 	look("")
 }
 
@@ -58,7 +58,7 @@ func TestAnnouncedToNobody(t *testing.T) {
 func TestMoveThatWaitsIsTold(t *testing.T) {
 	addr := netip.MustParseAddr("10.71.100.1")
 	x := newTested(t, "10.71.100.1")
-	x.asking.done = true
+	x.sync.done = true
 	own, next := HostRoute{Router: x.RouterID}, HostRoute{Router: 2}
 	const waits = "the move of 10.71.100.1 is delayed: no router has the route that n2 announces, so this node keeps serving"
 	for _, c := range []struct {
@@ -73,7 +73,7 @@ func TestMoveThatWaitsIsTold(t *testing.T) {
 		{"its route is missing", 2, true, []HostRoute{own}, []string{waits}},
 		{"its route has arrived", 2, true, []HostRoute{own, next}, nil},
 	} {
-		x.held.seen = nil
+		x.audit.seen = nil
 		x.set(routing.Want{Addr: addr, Announce: true, Successor: c.successor})
 		for range 2 {
 			x.see(RemoteState{
@@ -91,15 +91,15 @@ func TestMoveThatWaitsIsTold(t *testing.T) {
 func TestTheSameIsNotComparedAgain(t *testing.T) {
 	addr := netip.MustParseAddr("10.71.100.1")
 	x := newTested(t, "10.71.100.1")
-	x.asking.done = true
+	x.sync.done = true
 	doubts := func(o *RemoteState) int {
 		x.SetRemote(o)
 		x.work()
-		return len(x.held.doubts)
+		return len(x.audit.mismatches)
 	}
 	none := &RemoteState{}
-	if doubts(none) > 0 || x.held.agreed != none {
-		t.Fatalf("nothing is announced anywhere: %v", x.held.doubts)
+	if doubts(none) > 0 || x.audit.agreed != none {
+		t.Fatalf("nothing is announced anywhere: %v", x.audit.mismatches)
 	}
 	if doubts(&RemoteState{Routes: map[netip.Addr][]HostRoute{addr: {{Router: x.RouterID}}}}) != 1 {
 		t.Error("a route that should not be there is not seen")
@@ -116,7 +116,7 @@ func (x *tested) see(o RemoteState) {
 	x.set(slices.Collect(maps.Values(x.wants))...)
 	x.SetRemote(&o)
 	x.work()
-	for x.held.busy {
+	for x.audit.busy {
 		x.work()
 	}
 }
@@ -126,25 +126,25 @@ func TestHeldBack(t *testing.T) {
 	mine := wrongRoute{hostRoute: hostRoute{router: 1}, should: true}
 	stale, explained, theirs := mine, mine, mine
 	stale.should, explained.why, theirs.router = false, "it is in a subnet of this host", 2
-	var a held
-	if a.heldBack(1, []wrongRoute{stale, explained, theirs}, 1, time.Second) != noCure {
+	var a routeAudit
+	if a.chooseRemedy(1, []wrongRoute{stale, explained, theirs}, 1, time.Second) != noRemedy {
 		t.Error("nothing is held back")
 	}
-	look := func(announced int, at time.Duration, want cure) {
+	look := func(announced int, at time.Duration, want remedy) {
 		t.Helper()
-		if got := a.heldBack(1, []wrongRoute{theirs, mine}, announced, at); got != want {
+		if got := a.chooseRemedy(1, []wrongRoute{theirs, mine}, announced, at); got != want {
 			t.Errorf("after %s: %v", at, got)
 		}
 	}
-	look(2, time.Second, touched)
-	look(2, time.Minute, noCure)
-	look(2, time.Second+anewEvery, touched)
-	a = held{}
-	look(1, time.Second, touched)
-	look(1, 5*time.Second, noCure)
-	look(1, time.Second+anewHelps, redistributedAnew) // nothing else is taken away by that
-	look(1, 30*time.Second, noCure)
-	look(1, time.Second+anewHelps+anewEvery, touched)
+	look(2, time.Second, remedyTouch)
+	look(2, time.Minute, noRemedy)
+	look(2, time.Second+remedyInterval, remedyTouch)
+	a = routeAudit{}
+	look(1, time.Second, remedyTouch)
+	look(1, 5*time.Second, noRemedy)
+	look(1, time.Second+remedyGrace, remedyRecreate) // nothing else is taken away by that
+	look(1, 30*time.Second, noRemedy)
+	look(1, time.Second+remedyGrace+remedyInterval, remedyTouch)
 }
 
 // ownExternal is how ospfd shows an externalLSA.

@@ -185,13 +185,13 @@ func (k *kernel) Changed() bool {
 
 func (k *kernel) Close() error { return nil }
 
-// heard is what the operator was told, and not told to be over.
-type heard struct {
+// recorder is what the operator was told, and not told to be over.
+type recorder struct {
 	alarms map[routerid.ID]map[alarm.Code]string
 	taken  []int
 }
 
-func (h *heard) Alarm(code alarm.Code, about routerid.ID, text string) {
+func (h *recorder) Alarm(code alarm.Code, about routerid.ID, text string) {
 	if h.alarms[about] == nil {
 		h.alarms[about] = map[alarm.Code]string{}
 	}
@@ -200,9 +200,9 @@ func (h *heard) Alarm(code alarm.Code, about routerid.ID, text string) {
 	}
 }
 
-func (h *heard) TakenAway(lines int) { h.taken = append(h.taken, lines) }
+func (h *recorder) TakenAway(lines int) { h.taken = append(h.taken, lines) }
 
-func (h *heard) texts() (all []string) {
+func (h *recorder) texts() (all []string) {
 	for _, about := range h.alarms {
 		all = slices.AppendSeq(all, maps.Values(about))
 	}
@@ -214,7 +214,7 @@ type tested struct {
 	*Announcer
 	t      *testing.T
 	server *vtyServer
-	heard  *heard
+	heard  *recorder
 	kernel *kernel
 }
 
@@ -222,7 +222,7 @@ type tested struct {
 func newTested(t *testing.T, addrs ...string) *tested {
 	t.Helper()
 	dir, clock := t.TempDir(), func() time.Duration { return time.Hour }
-	x := &tested{t: t, server: newServer(t, dir), heard: &heard{alarms: map[routerid.ID]map[alarm.Code]string{}}, kernel: newKernel(clock)}
+	x := &tested{t: t, server: newServer(t, dir), heard: &recorder{alarms: map[routerid.ID]map[alarm.Code]string{}}, kernel: newKernel(clock)}
 	if err := os.Link(filepath.Join(dir, "ospfd.vty"), filepath.Join(dir, "zebra.vty")); err != nil { // the server plays both
 		t.Fatal(err)
 	}
@@ -265,7 +265,7 @@ func (x *tested) begin() {
 	x.OSPFdStarted()
 	x.work()
 	x.work()
-	if x.asking.busy {
+	if x.sync.busy {
 		x.t.Fatal("ospfd is still being asked")
 	}
 }

@@ -38,7 +38,7 @@ func TestLabConformance(t *testing.T) {
 			Open: func(t *testing.T) routing.Announcer {
 				a := New(Options{
 					RouterID: 0x0a000001, VTY: n.VTY, Addresses: openIn(t, n.NS, func() time.Duration { return clock.SinceBoot() + ahead }),
-					LSDB: NewLSDB(0x0a000001), Log: slog.New(slog.NewTextHandler(t.Output(), nil)), Operator: nobody{},
+					LSDB: NewLSDB(0x0a000001), Log: slog.New(slog.NewTextHandler(t.Output(), nil)), Operator: nopOperator{},
 				}, Config{})
 				a.OSPFdStarted()
 				return a

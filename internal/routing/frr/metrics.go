@@ -30,18 +30,18 @@ type announcement struct {
 	beside int  // in how many looks in a row its last holder was still handing it over
 }
 
-// unsure has ospfd told everything again, from a point in time on: it may have
+// invalidate has ospfd told everything again, from a point in time on: it may have
 // been started anew, and reads what it was told from no file.
-func (m *metrics) unsure(from time.Duration) {
+func (m *metrics) invalidate(from time.Duration) {
 	m.from = from
 	for _, an := range m.byAddr {
 		an.sure, an.had = an.set == 0, false
 	}
 }
 
-// look has ospfd told again what it has: somebody may take a part of that away at any
+// recheck has ospfd told again what it has: somebody may take a part of that away at any
 // time, and nobody tells. Where all is there, nothing is typed.
-func (m *metrics) look() {
+func (m *metrics) recheck() {
 	for _, an := range m.byAddr {
 		if an.sure && an.set != 0 {
 			an.sure, an.had = false, true

@@ -38,10 +38,10 @@ func TestMetricIsToldUntilOSPFdHasIt(t *testing.T) {
 	tell(low)
 	an.answered(nil, false)
 	due(low, false)
-	m.unsure(time.Second) // ospfd was started anew
+	m.invalidate(time.Second) // ospfd was started anew
 	due(low, true)
 	tell(low)
-	m.unsure(2 * time.Second)
+	m.invalidate(2 * time.Second)
 	an.answered(nil, true)
 	due(low, true)
 	tell(low)

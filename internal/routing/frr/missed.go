@@ -16,9 +16,9 @@ import (
 // has to say it again. That leaves zebra 10.3 with a local route too many, which nothing removes. It
 // prefers that to the connected one from then on, and tells ospfd of neither.
 
-// missedLooks is in how many looks in a row zebra has to disagree with the kernel: it may only be
+// missedChecks is in how many looks in a row zebra has to disagree with the kernel: it may only be
 // behind, by seconds where a thousand addresses have moved.
-const missedLooks = 5
+const missedChecks = 5
 
 // onLoopback is a connected route of lo, in `show ip route`.
 var onLoopback = regexp.MustCompile(`(?m)^C.* is directly connected, lo,`)
@@ -26,12 +26,12 @@ var onLoopback = regexp.MustCompile(`(?m)^C.* is directly connected, lo,`)
 // leftOver is such a local route in front of the true one.
 var leftOver = regexp.MustCompile(`(?ms)^L .*^L>[^\n]* is directly connected, lo,`)
 
-// zebraPatience is how long the alarm about wrong routes waits for a zebra that hangs.
-const zebraPatience = 200 * time.Millisecond
+// zebraTimeout is how long the alarm about wrong routes waits for a zebra that hangs.
+const zebraTimeout = 200 * time.Millisecond
 
-// askZebra marks those of our wrong routes in which zebra disagrees with the kernel.
-func (a *Announcer) askZebra(ctx context.Context, wrong []wrongRoute) {
-	ctx, cancel := context.WithTimeout(ctx, zebraPatience)
+// queryZebra marks those of our wrong routes in which zebra disagrees with the kernel.
+func (a *Announcer) queryZebra(ctx context.Context, wrong []wrongRoute) {
+	ctx, cancel := context.WithTimeout(ctx, zebraTimeout)
 	defer cancel()
 	for i, w := range wrong {
 		if w.router == a.RouterID {
@@ -57,14 +57,14 @@ func (a *Announcer) giveUpHidden(wrong []wrongRoute) {
 
 // repeatMissed has the next Set repeat what zebra has missed.
 func (a *Announcer) repeatMissed(wrong []wrongRoute) {
-	before := a.held.missed
-	a.held.missed = map[netip.Addr]int{}
+	before := a.audit.missed
+	a.audit.missed = map[netip.Addr]int{}
 	for _, w := range wrong {
 		if !w.missed {
 			continue
 		}
-		if looks := before[w.addr] + 1; looks < missedLooks {
-			a.held.missed[w.addr] = looks
+		if looks := before[w.addr] + 1; looks < missedChecks {
+			a.audit.missed[w.addr] = looks
 			continue
 		}
 		a.Log.Warn("zebra missed an address change; repeating the change", "prefix", w.addr)

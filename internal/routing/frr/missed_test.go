@@ -30,21 +30,21 @@ func TestZebraHasMissed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			x := newTested(t, addr.String())
-			x.asking.done = true
+			x.sync.done = true
 			x.server.mu.Lock()
 			if x.server.routes = tt.zebra; !tt.announce {
 				x.server.external = ownExternal
 				x.LSDB.Update(lsdb.Where{}, externalLSA(t, addr))
 			}
 			x.server.mu.Unlock()
-			x.held.anew = 1 << 62 // ospfd is not asked to announce anew
+			x.audit.anew = 1 << 62 // ospfd is not asked to announce anew
 			x.set(routing.Want{Addr: addr, Announce: tt.announce})
 			x.kernel.done = nil
 			looks := 0
-			for ; looks < 4*missedLooks && x.kernel.done == nil; looks++ {
+			for ; looks < 4*missedChecks && x.kernel.done == nil; looks++ {
 				x.see(RemoteState{Routes: x.LSDB.HostRoutes()})
 			}
-			if looks < missedLooks {
+			if looks < missedChecks {
 				t.Errorf("after %d looks zebra may only be behind", looks)
 			}
 			if !slices.Equal(x.kernel.done, tt.want) {
@@ -64,12 +64,12 @@ func TestZebraHides(t *testing.T) {
 	want := routing.Want{Addr: netip.MustParseAddr("10.71.100.1"), Announce: true}
 	for routes, hidden := range map[string]bool{local + fmt.Sprintf(connected, " ") + old: true, local + fmt.Sprintf(connected, ">"): false} {
 		x := newTested(t, want.Addr.String())
-		x.asking.done, x.held.anew = true, 1<<62
+		x.sync.done, x.audit.anew = true, 1<<62
 		x.server.mu.Lock()
 		x.server.routes = routes
 		x.server.mu.Unlock()
 		x.set(want)
-		for range missedLooks {
+		for range missedChecks {
 			x.see(RemoteState{Routes: x.LSDB.HostRoutes()})
 		}
 		if s := x.Set([]routing.Want{want})[want.Addr]; s.Lost != hidden || (s.Unable != nil) != hidden {

@@ -17,17 +17,17 @@ import (
 // the new way to this node at once, but take that of its addresses a second later,
 // unless the addresses are announced anew (docs/decisions/ospf.md).
 const (
-	topologyQuiet = 100 * time.Millisecond // all routers have computed their paths
-	topologyLimit = 300 * time.Millisecond // although changes go on: the second passes
-	rerouteMost   = 64                     // addresses; more would be a storm of LSAs just then
-	rerouteBurst  = 4                      // at once
-	rerouteEvery  = 5 * time.Second        // in the long run
-	topologyMost  = 1 << 16
+	topologyQuiet   = 100 * time.Millisecond // all routers have computed their paths
+	topologyLimit   = 300 * time.Millisecond // although changes go on: the second passes
+	maxReroute      = 64                     // addresses; more would be a storm of LSAs just then
+	rerouteBurst    = 4                      // at once
+	rerouteEvery    = 5 * time.Second        // in the long run
+	maxTopologyLSAs = 1 << 16
 )
 
-// earlyMost is up to how many addresses that is done right behind the routers' computations, too: the
+// maxEarlyReroute is up to how many addresses that is done right behind the routers' computations, too: the
 // change may be the loss of a holder, whose successor is in a hurry.
-const earlyMost = 16
+const maxEarlyReroute = 16
 
 // Nobody tells when a router has computed its paths, and an announcement that reaches it before is of no
 // use. So there are several, this long after this router's own computation is due.
@@ -62,7 +62,7 @@ func (t *topology) update(k lsdb.Key, raw []byte) {
 	}
 	body := maphash.Bytes(t.seed, raw[packet.HeaderLen:])
 	was, known := t.bodies[k]
-	if !known && len(t.bodies) >= topologyMost {
+	if !known && len(t.bodies) >= maxTopologyLSAs {
 		return
 	}
 	t.bodies[k] = body
@@ -103,15 +103,15 @@ func untilQuiet(ctx context.Context, changed <-chan routerid.ID) {
 	}
 }
 
-// rerouted bounds how often that is done: four times in a row, and again every five
+// rerouteLimiter bounds how often that is done: four times in a row, and again every five
 // seconds. A network that does not come to rest shall not be flooded with our addresses on
 // top; but a router that comes back, with a change for each of its neighbors, leaves
 // something for the next that is lost.
-type rerouted struct {
+type rerouteLimiter struct {
 	rested time.Duration // by then all four may be used again
 }
 
-func (r *rerouted) may(now time.Duration) bool {
+func (r *rerouteLimiter) allow(now time.Duration) bool {
 	rested := max(r.rested, now) + rerouteEvery
 	if rested-now > rerouteBurst*rerouteEvery {
 		return false
@@ -122,14 +122,14 @@ func (r *rerouted) may(now time.Duration) bool {
 
 // reroute has them announced anew.
 func (a *Announcer) reroute() {
-	if a.worthRerouting(rerouteMost) && a.rerouted.may(clock.SinceBoot()) {
+	if a.worthRerouting(maxReroute) && a.rerouted.allow(clock.SinceBoot()) {
 		go a.touch()
 	}
 }
 
 // rerouteEarly has them announced anew while the topology may still change. It began with an LSA of that router.
 func (a *Announcer) rerouteEarly(router routerid.ID) {
-	if times := a.earlyTimes(router == a.RouterID); len(times) > 0 && a.reroutedEarly.may(clock.SinceBoot()) {
+	if times := a.earlyTimes(router == a.RouterID); len(times) > 0 && a.reroutedEarly.allow(clock.SinceBoot()) {
 		for _, after := range times {
 			time.AfterFunc(after, func() { a.announceAgain(a.redist.Retag) })
 		}
@@ -140,7 +140,7 @@ func (a *Announcer) rerouteEarly(router routerid.ID) {
 // after their hold time for those that follow it. There are none where a router may drop an LSA that follows
 // another too soon: that would be the last one, which is sure to help.
 func (a *Announcer) earlyTimes(own bool) (times []time.Duration) {
-	if a.holdFor() > 0 || !a.worthRerouting(earlyMost) {
+	if a.holdFor() > 0 || !a.worthRerouting(maxEarlyReroute) {
 		return nil
 	}
 	add := func(dueMS int, lags []time.Duration) {

@@ -101,12 +101,12 @@ func TestEarlyTimes(t *testing.T) {
 		hold      time.Duration
 		want      []time.Duration
 	}{
-		{"tuned", earlyMost, doctor.Process{SPFHold: 50}, 0, []time.Duration{10 * ms, 53 * ms, 60 * ms}},
+		{"tuned", maxEarlyReroute, doctor.Process{SPFHold: 50}, 0, []time.Duration{10 * ms, 53 * ms, 60 * ms}},
 		{"a long hold", 1, doctor.Process{SPFDelay: 10, SPFHold: 200}, 0, []time.Duration{20 * ms}},
 		{"a long delay", 1, doctor.Process{SPFDelay: 200, SPFHold: 50}, 0, nil},
 		{"routers drop what comes too soon", 1, doctor.Process{SPFHold: 50}, time.Second, nil},
 		{"ospfd waits between two LSAs", 1, doctor.Process{SPFHold: 50, LSAInterval: 5000}, 0, nil},
-		{"many addresses", earlyMost + 1, doctor.Process{SPFHold: 50}, 0, nil},
+		{"many addresses", maxEarlyReroute + 1, doctor.Process{SPFHold: 50}, 0, nil},
 		{"none", 0, doctor.Process{SPFHold: 50}, 0, nil},
 	} {
 		c.process.RouterID = "10.0.0.1"
@@ -127,10 +127,10 @@ func TestEarlyTimes(t *testing.T) {
 }
 
 func TestRerouteIsDamped(t *testing.T) {
-	var r rerouted
+	var r rerouteLimiter
 	var at []int
 	for now := 1; now <= 41; now++ {
-		if r.may(time.Duration(now) * time.Second) {
+		if r.allow(time.Duration(now) * time.Second) {
 			at = append(at, now)
 		}
 	}
@@ -138,7 +138,7 @@ func TestRerouteIsDamped(t *testing.T) {
 		t.Errorf("changes in each second: done at %v, want %v", at, want)
 	}
 	for i := range 5 {
-		if got := r.may(62 * time.Second); got != (i < 4) {
+		if got := r.allow(62 * time.Second); got != (i < 4) {
 			t.Errorf("after a rest, change %d: done %t", i+1, got)
 		}
 	}

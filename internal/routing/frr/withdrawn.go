@@ -129,10 +129,10 @@ func (a *Announcer) withdrawn(all map[netip.Addr]time.Duration) {
 	// it says of that is held like an address. A look under way may have read what was before.
 	switch hold := a.holdFor(); {
 	case hold > 0:
-		time.AfterFunc(hold, func() { a.jobs.add(a.look) })
-	case a.asking.busy:
-		time.AfterFunc(lookAgain, func() { a.jobs.add(a.look) })
+		time.AfterFunc(hold, func() { a.jobs.add(a.recheck) })
+	case a.sync.busy:
+		time.AfterFunc(recheckDelay, func() { a.jobs.add(a.recheck) })
 	default:
-		a.look()
+		a.recheck()
 	}
 }

@@ -57,7 +57,7 @@ func TestWithdrawnByOspfd(t *testing.T) {
 // node knows it, and says no more that it announces, does not make it right.
 func TestDarkElsewhere(t *testing.T) {
 	x := newTested(t)
-	x.asking.done = true
+	x.sync.done = true
 	addr := netip.MustParseAddr("10.71.100.9")
 	look := func(runs, announces bool, want string) {
 		t.Helper()
@@ -88,14 +88,14 @@ func TestDarkElsewhere(t *testing.T) {
 // ones does not take all the questions, whatever its router ID.
 func TestManyDarkHideNoOthers(t *testing.T) {
 	x := newTested(t)
-	x.RouterID, x.asking.done, x.ospfd = 4, true, ospfd{process: doctor.Process{RouterID: "0.0.0.4"}}
+	x.RouterID, x.sync.done, x.ospfd = 4, true, ospfd{process: doctor.Process{RouterID: "0.0.0.4"}}
 	x.applyHold()
 	x.set(routing.Want{Addr: netip.MustParseAddr("10.71.100.4"), Announce: true})
 	o := RemoteState{Serving: []Serving{{Router: 3, Node: "n3", Addr: netip.MustParseAddr("10.71.100.3"), Announced: true}}}
-	for i := range byte(2 * announcementsAsked) {
+	for i := range byte(2 * maxQueries) {
 		o.Serving = append(o.Serving, Serving{Router: 2, Node: "n2", Addr: netip.AddrFrom4([4]byte{10, 71, 101, i}), Announced: true})
 	}
-	x.held.anew = math.MaxInt64 // no cure runs beside the test
+	x.audit.anew = math.MaxInt64 // no cure runs beside the test
 	x.see(o)
 	x.see(o)
 	for id, want := range map[routerid.ID]string{2: "10.71.101.0", 3: "10.71.100.3", 4: "10.71.100.4"} {

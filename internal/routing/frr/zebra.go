@@ -24,19 +24,19 @@ const replayEvery = 10
 
 // What is wrong with zebra.
 const (
-	zebraSilent = "zebra does not answer: this node can neither announce nor withdraw an address, and its own routes stay as they were"
-	zebraAbsent = zebraSilent + "; its vty socket is not there"
-	zebraAlone  = "zebra was restarted, and ospfd has not reconnected yet: until then this host has no routes, and its services can reach only directly connected networks"
-	zebraUntold = "zebra was restarted, and ospfd has given it no routes: the services of this host can reach only directly connected networks"
+	zebraSilent       = "zebra does not answer: this node can neither announce nor withdraw an address, and its own routes stay as they were"
+	zebraAbsent       = zebraSilent + "; its vty socket is not there"
+	zebraDisconnected = "zebra was restarted, and ospfd has not reconnected yet: until then this host has no routes, and its services can reach only directly connected networks"
+	zebraNoRoutes     = "zebra was restarted, and ospfd has given it no routes: the services of this host can reach only directly connected networks"
 )
 
 var errNoZebra = errors.New("ospfd receives nothing from zebra")
 
-// zebraLooks are the looks at zebra.
-type zebraLooks struct {
+// zebraState are the looks at zebra.
+type zebraState struct {
 	fault      string // of the last look
 	since      int    // so many looks ago it began
-	told       int    // routes that ospfd has told it; one that is started anew counts from 0
+	routes     int    // routes that ospfd has told it; one that is started anew counts from 0
 	works      bool   // it answers, and ospfd is its client
 	found      bool   // its socket is where it is looked for, or has been
 	subscribed bool   // ospfd's subscription was seen to since it works, or is being seen to
@@ -50,12 +50,12 @@ func (a *Announcer) watchZebra(ctx context.Context) {
 	for range clock.Every(ctx, zebraInterval) {
 		asking, cancel := context.WithTimeout(ctx, zebraInterval)
 		fault, told := zebraFault(a.VTY.Show(asking, vty.Zebra, "show zebra client summary"))
-		if fault == zebraUntold && !hasRoutes(a.VTY.Show(asking, vty.OSPFd, "show ip ospf route")) {
+		if fault == zebraNoRoutes && !hasRoutes(a.VTY.Show(asking, vty.OSPFd, "show ip ospf route")) {
 			fault = ""
 		}
 		cancel()
 		a.jobs.add(func() {
-			if a.zebraIs(fault, told) {
+			if a.updateZebra(fault, told) {
 				go a.replayRoutes()
 			}
 			a.resubscribe()
@@ -63,23 +63,23 @@ func (a *Announcer) watchZebra(ctx context.Context) {
 	}
 }
 
-// zebraIs takes what is wrong with it, and reports whether ospfd has to tell it all routes
+// updateZebra takes what is wrong with it, and reports whether ospfd has to tell it all routes
 // again: a zebra that is only slow to answer has them. When ospfd is away, too, that is the
 // alarm, and the next one tells all by itself.
-func (a *Announcer) zebraIs(fault string, told int) (replay bool) {
+func (a *Announcer) updateZebra(fault string, told int) (replay bool) {
 	z := &a.zebra
-	if !a.asking.done {
-		*z, fault, told = zebraLooks{found: z.found}, "", 0
+	if !a.sync.done {
+		*z, fault, told = zebraState{found: z.found}, "", 0
 	}
-	z.found = z.found || a.asking.done && fault != zebraAbsent
+	z.found = z.found || a.sync.done && fault != zebraAbsent
 	was := z.fault
 	if z.since++; fault != was {
 		z.fault, z.since = fault, 0
 	}
-	z.works = a.asking.done && (fault == "" || fault == zebraUntold)
+	z.works = a.sync.done && (fault == "" || fault == zebraNoRoutes)
 	if z.works {
-		replay = told < z.told || fault == zebraUntold && z.since%replayEvery == 1
-		z.told = told
+		replay = told < z.routes || fault == zebraNoRoutes && z.since%replayEvery == 1
+		z.routes = told
 		a.mu.Lock()
 		clear(a.recent)
 		a.mu.Unlock()
@@ -126,7 +126,7 @@ func (a *Announcer) unrouted(added []netip.Addr) map[netip.Addr]bool {
 }
 
 func (a *Announcer) replayRoutes() {
-	ctx, cancel := context.WithTimeout(context.Background(), shortly)
+	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
 	defer cancel()
 	if err := a.redist.Replay(ctx); err != nil {
 		a.Log.Warn("zebra was down, and ospfd could not be made to resend its routes", "err", err)
@@ -144,7 +144,7 @@ func (a *Announcer) resubscribe() {
 		return
 	}
 	go func() {
-		ctx, cancel := context.WithTimeout(context.Background(), shortly)
+		ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
 		defer cancel()
 		needed, err := a.redist.Resubscribe(ctx)
 		a.jobs.add(func() {
@@ -171,10 +171,10 @@ func zebraFault(clients []byte, err error) (fault string, told int) {
 	}
 	m := ospfClient.FindSubmatch(clients)
 	if m == nil {
-		return zebraAlone, 0
+		return zebraDisconnected, 0
 	}
 	if told, _ = strconv.Atoi(string(m[1])); told == 0 {
-		return zebraUntold, 0
+		return zebraNoRoutes, 0
 	}
 	return "", told
 }

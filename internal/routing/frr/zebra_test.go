@@ -39,7 +39,7 @@ func TestZebraFault(t *testing.T) {
 // none now and then; not one that was only slow, and not after a restart of all of FRR.
 func TestZebraBack(t *testing.T) {
 	x := newTested(t)
-	x.asking.done = true
+	x.sync.done = true
 	for i, c := range []struct {
 		fault         string
 		told          int
@@ -50,30 +50,30 @@ func TestZebraBack(t *testing.T) {
 		{"", 9, false, false}, // slow
 		{zebraSilent, 0, false, false},
 		{zebraSilent, 0, true, false},
-		{zebraAlone, 0, true, false},
-		{zebraUntold, 0, true, true},
+		{zebraDisconnected, 0, true, false},
+		{zebraNoRoutes, 0, true, true},
 		{"", 9, false, false},
 		{"", 2, false, true},
 		{"", 11, false, false}, // between two looks, and the topology has changed
 		{"ospfd", 0, false, false},
 		{"", 3, false, false},
 		{"srrd", 0, false, false},
-		{zebraUntold, 0, false, false},
-		{zebraUntold, 0, true, true},
-		{zebraUntold, 0, true, false},
+		{zebraNoRoutes, 0, false, false},
+		{zebraNoRoutes, 0, true, true},
+		{zebraNoRoutes, 0, true, false},
 		{"", 9, false, false},
 	} {
 		switch c.fault {
 		case "ospfd": // all of FRR is restarted
-			x.asking.done = false
-			x.zebraIs(zebraAlone, 0)
-			x.asking.done = true
+			x.sync.done = false
+			x.updateZebra(zebraDisconnected, 0)
+			x.sync.done = true
 			continue
 		case "srrd": // was not there when it happened
-			x.zebra = zebraLooks{}
+			x.zebra = zebraState{}
 			continue
 		}
-		if replay := x.zebraIs(c.fault, c.told); replay != c.replay || (x.heard.alarms[1][alarm.Zebra] != "") != c.alarm {
+		if replay := x.updateZebra(c.fault, c.told); replay != c.replay || (x.heard.alarms[1][alarm.Zebra] != "") != c.alarm {
 			t.Errorf("look %d, %q: replay %v, alarm %q", i, c.fault, replay, x.heard.alarms[1][alarm.Zebra])
 		}
 	}
@@ -95,10 +95,10 @@ func TestNothingStartsWithoutZebra(t *testing.T) {
 		{zebraSilent, false},
 		{zebraSilent, true},
 		{zebraAbsent, true},
-		{zebraAlone, true},
+		{zebraDisconnected, true},
 		{"", false},
 	} {
-		x.zebraIs(c.fault, 9)
+		x.updateZebra(c.fault, 9)
 		if s := x.set(prepared(addr)...)[netip.MustParseAddr(addr)]; (s.Unable != nil) != c.unable || s.Lost {
 			t.Errorf("look %d, %q: %+v", i, c.fault, s)
 		}
@@ -110,11 +110,11 @@ func TestZebraStaysLostWhileOspfdIsAskedAnew(t *testing.T) {
 	x := newTested(t, moving.String())
 	x.begin()
 	for _, fault := range []string{"", zebraSilent, zebraSilent} {
-		x.zebraIs(fault, 9)
+		x.updateZebra(fault, 9)
 	}
 	for i, done := range []bool{true, false, true, true, true} {
-		x.asking.done = done // as in ensure and Ended
-		x.zebraIs(zebraSilent, 0)
+		x.sync.done = done // as in ensure and Ended
+		x.updateZebra(zebraSilent, 0)
 		if x.set(prepared(moving.String())...)[moving].Unable == nil {
 			t.Errorf("look %d: services may start", i)
 		}
@@ -129,7 +129,7 @@ func TestResubscribeIsTriedAgain(t *testing.T) {
 	x.server.client = "Client: ospf\nRedist:v4   0  0  0\n"
 	x.server.mu.Unlock()
 	look := func() (renewed bool) {
-		x.zebraIs("", 9)
+		x.updateZebra("", 9)
 		x.resubscribe()
 		x.work()
 		return x.server.has("no redistribute connected")
@@ -156,7 +156,7 @@ func TestUnroutedWithoutZebra(t *testing.T) {
 	x := newTested(t, old.Addr.String(), moving.String())
 	x.set(old, routing.Want{Addr: moving, Prepare: true})
 	x.begin()
-	x.zebraIs("", 9)
+	x.updateZebra("", 9)
 	expect := func(when string, unrouted bool) {
 		t.Helper()
 		if s := x.set(old, late); s[old.Addr].Unrouted || s[moving].Unrouted != unrouted {
@@ -164,8 +164,8 @@ func TestUnroutedWithoutZebra(t *testing.T) {
 		}
 	}
 	expect("before the loss is noticed", false)
-	x.zebraIs(zebraSilent, 0)
-	x.zebraIs(zebraSilent, 0)
+	x.updateZebra(zebraSilent, 0)
+	x.updateZebra(zebraSilent, 0)
 	expect("afterwards", true)
 	if !x.set(old, routing.Want{Addr: moving, Prepare: true})[moving].Unrouted {
 		t.Error("withdrawn for another node, it draws its service back")
@@ -173,6 +173,6 @@ func TestUnroutedWithoutZebra(t *testing.T) {
 	x.show(routeToMoving(1, 0))
 	expect("with a route", false)
 	x.show(routeToMoving(1, 3600))
-	x.zebraIs("", 9)
+	x.updateZebra("", 9)
 	expect("when zebra is back", false)
 }

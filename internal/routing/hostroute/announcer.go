@@ -34,7 +34,7 @@ type Announcer struct {
 
 	mu       sync.Mutex // of what Set and Run share
 	routes   map[netip.Addr]route
-	verdicts map[netip.Addr]verdict
+	statuses map[netip.Addr]addrStatus
 }
 
 // route is what a daemon is to do with an address.
@@ -51,12 +51,12 @@ type leave struct {
 }
 
 const (
-	// lookEvery is how often the daemon is asked.
-	lookEvery = time.Second
+	// pollInterval is how often the daemon is asked.
+	pollInterval = time.Second
 	// leaveFor is how long routers have to learn the new way to an address before they lose the old one.
 	leaveFor = time.Second
-	// shortly is how long a daemon may take for one round.
-	shortly = 5 * time.Second
+	// roundTimeout is how long a daemon may take for one round.
+	roundTimeout = 5 * time.Second
 )
 
 // New returns an announcer by bgpd, or else by ospf6d. It does not speak to that before one of its
@@ -77,12 +77,12 @@ func (a *Announcer) Run(ctx context.Context, changed func()) {
 	var next sync.WaitGroup
 	defer next.Wait()
 	next.Go(func() { a.Announcer.Run(ctx, changed) })
-	look := clock.Next(lookEvery)
+	look := clock.Next(pollInterval)
 	for {
 		select {
 		case <-a.wake:
 		case <-look:
-			look = clock.Next(lookEvery)
+			look = clock.Next(pollInterval)
 		case <-a.left:
 			changed()
 		case <-ctx.Done():
@@ -97,16 +97,16 @@ func (a *Announcer) Run(ctx context.Context, changed func()) {
 // round speaks to the daemon once, and reports whether Set has something else to say.
 func (a *Announcer) round(ctx context.Context) (news bool) {
 	a.mu.Lock()
-	routes, before := a.routes, a.verdicts
+	routes, before := a.routes, a.statuses
 	a.mu.Unlock()
 	if routes == nil {
 		return false // nothing at all would withdraw what the last srrd has left; the first Set says
 	}
-	ctx, cancel := context.WithTimeout(ctx, shortly)
+	ctx, cancel := context.WithTimeout(ctx, roundTimeout)
 	defer cancel()
 	verdicts := a.speaker.round(ctx, routes, time.Now())
 	a.mu.Lock()
-	a.verdicts = verdicts
+	a.statuses = verdicts
 	a.mu.Unlock()
 	return !maps.Equal(before, verdicts)
 }
@@ -171,7 +171,7 @@ func (a *Announcer) noteLeaving(want []routing.Want, now time.Time) {
 		switch was := a.routes[w.Addr]; {
 		case w.Announce:
 			delete(a.leaving, w.Addr)
-		case w.Succeeded && was.announced && !was.leaving && a.verdicts[w.Addr].graceful:
+		case w.Succeeded && was.announced && !was.leaving && a.statuses[w.Addr].graceful:
 			w.Announce, w.Claim = true, was.claim
 			a.leaving[w.Addr], begun = leave{w, now.Add(leaveFor)}, true
 		}
@@ -189,14 +189,14 @@ func signal(c chan struct{}) {
 }
 
 // publish hands routes to Run, and returns what that has found out so far.
-func (a *Announcer) publish(routes map[netip.Addr]route) map[netip.Addr]verdict {
+func (a *Announcer) publish(routes map[netip.Addr]route) map[netip.Addr]addrStatus {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.routes == nil || !maps.Equal(routes, a.routes) {
 		a.routes = routes
 		signal(a.wake)
 	}
-	return a.verdicts
+	return a.statuses
 }
 
 // Findings say what is missing in the daemon, for the addresses of the last Set. Safe for concurrent use.
@@ -217,7 +217,7 @@ func (a *Announcer) Close(leave time.Duration) error {
 	}
 	err := a.Announcer.Close(leave)
 	if leave == 0 {
-		ctx, cancel := context.WithTimeout(context.Background(), shortly)
+		ctx, cancel := context.WithTimeout(context.Background(), roundTimeout)
 		defer cancel()
 		if err := a.speaker.undo(ctx); err != nil {
 			a.log.Warn("srrd's lines could not be removed from the routing daemon", "err", err)

@@ -139,14 +139,14 @@ func TestFaultIsLostOnlyIfItLasts(t *testing.T) {
 			t.Errorf("%+v", s)
 		}
 		b.change(func() { b.dead = true })
-		if s := b.after(lookEvery, announced); s.Unable == nil || s.Lost {
+		if s := b.after(pollInterval, announced); s.Unable == nil || s.Lost {
 			t.Errorf("after one look: %+v", s)
 		}
-		if s := b.after(lookEvery, announced); !s.Lost {
+		if s := b.after(pollInterval, announced); !s.Lost {
 			t.Errorf("after two: %+v", s)
 		}
 		b.change(func() { b.dead = false })
-		if s := b.after(lookEvery, announced); s.Unable != nil || s.Lost {
+		if s := b.after(pollInterval, announced); s.Unable != nil || s.Lost {
 			t.Errorf("mended: %+v", s)
 		}
 	})
@@ -175,7 +175,7 @@ func TestFilterIsRemembered(t *testing.T) {
 			t.Errorf("the service has left, and would come back: %+v", s)
 		}
 		b.change(func() { b.theirs = "ip prefix-list OUT seq 5 permit any\n" })
-		if s := b.after(lookEvery, prepared); s.Unable != nil {
+		if s := b.after(pollInterval, prepared); s.Unable != nil {
 			t.Errorf("the operator has changed something: %+v", s)
 		}
 	})

@@ -109,16 +109,16 @@ func (f family) section() string { return "address-family " + string(f) + " unic
 // delay matches what has bgpd hold routes back, and for how many seconds at most.
 var delay = regexp.MustCompile(`(?:update-delay|advertisement-interval) (\d{1,4})`)
 
-// manners wait for longer than the 1.1 s for which bgpd gathers the first routes of a session.
-func (bgpd) manners(is running) manners {
+// behavior wait for longer than the 1.1 s for which bgpd gathers the first routes of a session.
+func (bgpd) behavior(is running) behavior {
 	router, _ := is.router("bgp")
 	there, longest := networks(router), 0
-	for _, m := range delay.FindAllStringSubmatch(is.theirs(), -1) {
+	for _, m := range delay.FindAllStringSubmatch(is.operatorConfig(), -1) {
 		seconds, _ := strconv.Atoi(m[1]) // they are few digits
 		longest = max(longest, seconds)
 	}
-	return manners{
-		patience: time.Duration(3+2*longest) * time.Second, // one delay may follow the other
+	return behavior{
+		timeout:  time.Duration(3+2*longest) * time.Second, // one delay may follow the other
 		advice:   "permit it in the outbound prefix-lists and route-maps",
 		graceful: func(a netip.Addr) bool { routeMap, configured := there[a]; return !configured || ours(routeMap) },
 	}

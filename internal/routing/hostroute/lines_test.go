@@ -100,10 +100,10 @@ func TestManyClaims(t *testing.T) {
 // TestTheirs: a refusal is forgotten when the operator changes something, and not when srrd does.
 func TestTheirs(t *testing.T) {
 	without := "router bgp 65001\n address-family ipv4 unicast\n  network 10.0.0.1/32\n exit-address-family\nexit\n"
-	if a, b := parseRunning(bgpOurs).theirs(), parseRunning(without).theirs(); a != b {
+	if a, b := parseRunning(bgpOurs).operatorConfig(), parseRunning(without).operatorConfig(); a != b {
 		t.Errorf("with our lines:\n%swithout:\n%s", a, b)
 	}
-	if parseRunning(without+"ip prefix-list OUT seq 5 permit any\n").theirs() == parseRunning(without).theirs() {
+	if parseRunning(without+"ip prefix-list OUT seq 5 permit any\n").operatorConfig() == parseRunning(without).operatorConfig() {
 		t.Error("a new prefix-list is no change")
 	}
 }
@@ -117,7 +117,7 @@ func FuzzRunning(f *testing.F) {
 		is := parseRunning(text)
 		for _, d := range []daemon{bgpd{}, ospf6d{}} {
 			d.lines(is, routes{a4: {announced: true}, a6: {}})
-			d.manners(is)
+			d.behavior(is)
 		}
 	})
 }

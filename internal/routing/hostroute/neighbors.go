@@ -44,8 +44,8 @@ func readNeighbors(ctx context.Context, v VTY) (all neighbors, err error) {
 	return all, err
 }
 
-// that returns the names of some, sorted.
-func (all neighbors) that(are func(*neighbor) bool) []string {
+// matching returns the names of some, sorted.
+func (all neighbors) matching(are func(*neighbor) bool) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool { return !are(all[name]) })
 }
 
@@ -106,10 +106,10 @@ func (all neighbors) sessions(router section, f family) doctor.Finding {
 	each := func(names []string, setting string) []string {
 		return append([]string{router.head, f.section()}, forEach(names, setting)...)
 	}
-	up := all.that(func(n *neighbor) bool { return n.State == "Established" })
-	carry := all.that(func(n *neighbor) bool { return n.carries(f) })
-	hear := all.that(func(n *neighbor) bool { return n.carries(f) && n.Families[f.key()].NeedsPolicy == "" })
-	deaf := all.that(func(n *neighbor) bool { return n.carries(f) && n.Families[f.key()].NeedsInboundPolicy != "" })
+	up := all.matching(func(n *neighbor) bool { return n.State == "Established" })
+	carry := all.matching(func(n *neighbor) bool { return n.carries(f) })
+	hear := all.matching(func(n *neighbor) bool { return n.carries(f) && n.Families[f.key()].NeedsPolicy == "" })
+	deaf := all.matching(func(n *neighbor) bool { return n.carries(f) && n.Families[f.key()].NeedsInboundPolicy != "" })
 	var admit []string
 	if len(deaf) > 0 {
 		admit = slices.Concat([]string{"route-map ANY permit 10", "exit"}, each(deaf, "route-map ANY in"), []string{"exit-address-family", "exit"})
@@ -155,7 +155,7 @@ func (all neighbors) timers(router section) (out []finding) {
 			func(n *neighbor) bool { return n.Interval > 0 },
 		},
 	} {
-		if names := all.that(func(n *neighbor) bool { return (n.carries(ipv4) || n.carries(ipv6)) && c.slow(n) }); len(names) > 0 {
+		if names := all.matching(func(n *neighbor) bool { return (n.carries(ipv4) || n.carries(ipv6)) && c.slow(n) }); len(names) > 0 {
 			out = append(out, finding{Finding: doctor.Finding{
 				Name: c.name, Level: doctor.Warn, Is: c.is + " for " + strings.Join(names, ", "), Want: c.setting, Gain: c.gain,
 				Lines: typed(append([]string{router.head}, forEach(names, c.setting)...)...),
@@ -172,7 +172,7 @@ func (bgpd) advertised(ctx context.Context, v VTY) (map[netip.Addr]bool, error) 
 	}
 	heard := map[netip.Addr]bool{}
 	for _, f := range []family{ipv4, ipv6} {
-		for _, name := range all.that(func(n *neighbor) bool { return n.carries(f) }) {
+		for _, name := range all.matching(func(n *neighbor) bool { return n.carries(f) }) {
 			var sent struct {
 				Routes map[string]struct{} `json:"advertisedRoutes"`
 			}

@@ -213,11 +213,11 @@ func (ospf6d) advertised(ctx context.Context, v VTY) (map[netip.Addr]bool, error
 	return heard, err
 }
 
-// manners wait for longer than a change of the list takes. OSPF has no graceful shutdown of one route.
-func (ospf6d) manners(is running) manners {
+// behavior wait for longer than a change of the list takes. OSPF has no graceful shutdown of one route.
+func (ospf6d) behavior(is running) behavior {
 	advice := "zebra does not report it to ospf6d; restart FRR"
 	if router, _ := is.router("ospf6"); redistribution(router) != redistribute6 {
 		advice = fmt.Sprintf("the route-map of your `%s` needs an entry that permits it, with `%s`", redistribution(router), match6)
 	}
-	return manners{patience: 8 * time.Second, advice: advice, graceful: func(netip.Addr) bool { return false }}
+	return behavior{timeout: 8 * time.Second, advice: advice, graceful: func(netip.Addr) bool { return false }}
 }

@@ -56,8 +56,8 @@ func (r running) routeMapLines(want section) (lines []string) {
 	return slices.Concat(lines, []string{want.head}, want.lines, []string{"exit"})
 }
 
-// theirs is the configuration without what comes and goes with our addresses.
-func (r running) theirs() string {
+// operatorConfig is the configuration without what comes and goes with our addresses.
+func (r running) operatorConfig() string {
 	var b strings.Builder
 	for _, s := range r {
 		if strings.HasPrefix(s.head, "route-map "+mapPrefix) {

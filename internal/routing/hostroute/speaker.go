@@ -34,14 +34,14 @@ type daemon interface {
 	examine(ctx context.Context, v VTY, is running, families []family) ([]finding, error)
 	// advertised are the host routes that it really tells others of.
 	advertised(ctx context.Context, v VTY) (map[netip.Addr]bool, error)
-	// manners follow from its configuration. Pure.
-	manners(is running) manners
+	// behavior follow from its configuration. Pure.
+	behavior(is running) behavior
 }
 
-// manners are how a daemon treats routes.
-type manners struct {
-	patience time.Duration // an address that is not advertised after so long is filtered
-	advice   string        // what to do then
+// behavior are how a daemon treats routes.
+type behavior struct {
+	timeout time.Duration // an address that is not advertised after so long is filtered
+	advice  string        // what to do then
 	// graceful reports whether routers can be told to prefer another way to an address.
 	graceful func(netip.Addr) bool
 }
@@ -77,8 +77,8 @@ type finding struct {
 	family family
 }
 
-// verdict is what is known of an address.
-type verdict struct {
+// addrStatus is what is known of an address.
+type addrStatus struct {
 	unable   string // why routers would not hear of it; "": they would
 	lost     bool   // that was so in the last round, too: what passes moves nothing
 	graceful bool   // see manners
@@ -88,7 +88,7 @@ const (
 	// confirmEvery is how often it is looked whether what was advertised still is.
 	confirmEvery = 10 * time.Second
 	// lostAfter is a little less than two rounds.
-	lostAfter = lookEvery * 9 / 10
+	lostAfter = pollInterval * 9 / 10
 )
 
 // speaker keeps one daemon announcing. It remembers nothing of its configuration, which it reads each time.
@@ -97,23 +97,23 @@ type speaker struct {
 	protocol routing.Protocol
 	daemon   daemon
 
-	mu        sync.Mutex // held for a round
-	used      bool       // there may be lines of ours
-	undone    bool
-	unable    map[netip.Addr]time.Time // since when
-	unheard   map[netip.Addr]time.Time // since when it is announced here, and was not seen to be advertised
-	confirmed map[netip.Addr]time.Time // when it last was
+	mu           sync.Mutex // held for a round
+	used         bool       // there may be lines of ours
+	undone       bool
+	unable       map[netip.Addr]time.Time // since when
+	unadvertised map[netip.Addr]time.Time // since when it is announced here, and was not seen to be advertised
+	confirmed    map[netip.Addr]time.Time // when it last was
 	// refused are those that stayed unheard, or whose line the daemon did not take, with the reason. That shows
 	// only while the address is announced. If it were forgotten with the service, the service would come back,
 	// and be dark again. So it is forgotten when the circumstances change.
-	refused       map[netip.Addr]string
-	circumstances string
+	refused     map[netip.Addr]string
+	fingerprint string
 }
 
 func newSpeaker(v VTY, p routing.Protocol, d daemon) *speaker {
 	return &speaker{
 		vty: v, protocol: p, daemon: d,
-		unheard: map[netip.Addr]time.Time{}, confirmed: map[netip.Addr]time.Time{}, refused: map[netip.Addr]string{},
+		unadvertised: map[netip.Addr]time.Time{}, confirmed: map[netip.Addr]time.Time{}, refused: map[netip.Addr]string{},
 	}
 }
 
@@ -124,18 +124,18 @@ func (s *speaker) read(ctx context.Context) (running, error) {
 	return parseRunning(string(text)), err
 }
 
-// tell makes the running configuration fit the routes, and returns it as it was.
-func (s *speaker) tell(ctx context.Context, routes map[netip.Addr]route) (running, error) {
+// reconcile makes the running configuration fit the routes, and returns it as it was.
+func (s *speaker) reconcile(ctx context.Context, routes map[netip.Addr]route) (running, error) {
 	is, err := s.read(ctx)
 	if err != nil {
 		return is, err
 	}
-	now := fmt.Sprint(is.theirs(), s.vty.Began(s.name()), s.vty.Began(vty.Zebra))
-	maps.DeleteFunc(s.refused, func(a netip.Addr, _ string) bool { _, wanted := routes[a]; return !wanted || now != s.circumstances })
-	s.circumstances = now
+	now := fmt.Sprint(is.operatorConfig(), s.vty.Began(s.name()), s.vty.Began(vty.Zebra))
+	maps.DeleteFunc(s.refused, func(a netip.Addr, _ string) bool { _, wanted := routes[a]; return !wanted || now != s.fingerprint })
+	s.fingerprint = now
 	lines := s.daemon.lines(is, routes)
 	if s.used = len(routes) > 0 || len(lines) > 0; len(lines) > 0 {
-		clear(s.unheard) // it may not have had all that it needs
+		clear(s.unadvertised) // it may not have had all that it needs
 	}
 	err = s.vty.Configure(ctx, s.name(), lines...)
 	if refusal, ok := errors.AsType[*vty.CommandError](err); ok {
@@ -150,23 +150,23 @@ func (s *speaker) tell(ctx context.Context, routes map[netip.Addr]route) (runnin
 }
 
 // round tells the daemon, and judges each address.
-func (s *speaker) round(ctx context.Context, routes map[netip.Addr]route, now time.Time) map[netip.Addr]verdict {
+func (s *speaker) round(ctx context.Context, routes map[netip.Addr]route, now time.Time) map[netip.Addr]addrStatus {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.undone || len(routes) == 0 && !s.used {
 		return nil
 	}
-	is, err := s.tell(ctx, routes)
+	is, err := s.reconcile(ctx, routes)
 	faults := faultsOf(s.examine(ctx, is, err, routes))
-	m := s.daemon.manners(is)
+	m := s.daemon.behavior(is)
 	s.confirm(ctx, m, routes, faults, now)
-	verdicts, unable := make(map[netip.Addr]verdict, len(routes)), map[netip.Addr]time.Time{}
+	verdicts, unable := make(map[netip.Addr]addrStatus, len(routes)), map[netip.Addr]time.Time{}
 	for a := range routes {
 		why := cmp.Or(faults[familyOf(a)], s.refused[a])
 		if why != "" {
 			unable[a] = since(s.unable, a, now)
 		}
-		verdicts[a] = verdict{why, why != "" && now.Sub(unable[a]) >= lostAfter, why == "" && m.graceful(a)}
+		verdicts[a] = addrStatus{why, why != "" && now.Sub(unable[a]) >= lostAfter, why == "" && m.graceful(a)}
 	}
 	s.unable = unable
 	return verdicts
@@ -209,9 +209,9 @@ func faultsOf(all []finding) map[family]string {
 }
 
 // confirm looks whether what should be advertised is, and notes what is refused.
-func (s *speaker) confirm(ctx context.Context, m manners, routes map[netip.Addr]route, faults map[family]string, now time.Time) {
+func (s *speaker) confirm(ctx context.Context, m behavior, routes map[netip.Addr]route, faults map[family]string, now time.Time) {
 	expected := func(a netip.Addr) bool { return routes[a].announced && faults[familyOf(a)] == "" }
-	maps.DeleteFunc(s.unheard, func(a netip.Addr, _ time.Time) bool { return !expected(a) })
+	maps.DeleteFunc(s.unadvertised, func(a netip.Addr, _ time.Time) bool { return !expected(a) })
 	maps.DeleteFunc(s.confirmed, func(a netip.Addr, at time.Time) bool { return !expected(a) || now.Sub(at) >= confirmEvery })
 	due := slices.DeleteFunc(slices.Collect(maps.Keys(routes)), func(a netip.Addr) bool { return !expected(a) || !s.confirmed[a].IsZero() })
 	if len(due) == 0 {
@@ -224,9 +224,9 @@ func (s *speaker) confirm(ctx context.Context, m manners, routes map[netip.Addr]
 	for _, a := range due {
 		if heard[a] {
 			s.confirmed[a] = now
-			delete(s.unheard, a)
+			delete(s.unadvertised, a)
 			delete(s.refused, a)
-		} else if s.unheard[a] = since(s.unheard, a, now); now.Sub(s.unheard[a]) >= m.patience {
+		} else if s.unadvertised[a] = since(s.unadvertised, a, now); now.Sub(s.unadvertised[a]) >= m.timeout {
 			s.refused[a] = fmt.Sprintf("%s does not advertise %s to any neighbor: %s", s.name(), a, m.advice)
 		}
 	}

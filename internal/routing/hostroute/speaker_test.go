@@ -37,9 +37,9 @@ func TestFilterOutlastsOneFailedLook(t *testing.T) {
 			t.Fatal("the filter is not found")
 		}
 		b.change(func() { b.dead = true }) // the same process: Began is as it was
-		b.after(lookEvery, prepared)
+		b.after(pollInterval, prepared)
 		b.change(func() { b.dead = false })
-		if s := b.after(lookEvery, prepared); s.Unable == nil {
+		if s := b.after(pollInterval, prepared); s.Unable == nil {
 			t.Error("nothing has changed, and the service comes back to be dark")
 		}
 	})
@@ -172,7 +172,7 @@ func TestLongListDoesNotLoseWhatIsAnnounced(t *testing.T) {
 			all[a] = route{}
 		}
 		for range 5 {
-			ctx, cancel := context.WithTimeout(t.Context(), shortly)
+			ctx, cancel := context.WithTimeout(t.Context(), roundTimeout)
 			v := s.round(ctx, all, time.Now())[a6]
 			if cancel(); v.lost {
 				t.Fatalf("%s is advertised all the time, and lost: %s", a6, v.unable)

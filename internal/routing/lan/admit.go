@@ -114,7 +114,7 @@ func (a *Announcer) unable(w routing.Want, err error, lost bool) routing.State {
 // linkOf finds the interface of an address. One that has lost its own address in the subnet will not do: the
 // host's routes went with that.
 func (a *Announcer) linkOf(w routing.Want) (link, error) {
-	if err := a.look(); err != nil {
+	if err := a.refreshHost(); err != nil {
 		return link{}, err
 	}
 	l, err := a.host.find(w.Addr, w.LAN)

@@ -35,7 +35,7 @@ type Announcer struct {
 
 	mu     sync.Mutex // of what Set, Run and the wire share
 	host   *host
-	wire   *wire
+	conn   *packetConn
 	claims map[netip.Addr]*claim
 	news   bool // Set has something else to say
 }
@@ -75,13 +75,13 @@ func (a *Announcer) step() (wait time.Duration, news bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if len(a.claims) > 0 {
-		a.wire.catchUp()
+		a.conn.catchUp()
 	}
 	next := never
 	for addr, c := range a.claims {
 		was := c.phase
 		for _, f := range c.frames(c.step(a.now()), addr) { // the time of each: a thousand probes take longer than one waits
-			a.wire.send(c.link.index, f)
+			a.conn.send(c.link.index, f)
 		}
 		a.news = a.news || c.phase == free && was != free
 		next = min(next, c.next)
@@ -97,15 +97,15 @@ func (a *Announcer) wakeUp() {
 	}
 }
 
-// heard takes what somebody says on a link. Other interfaces of this host answer for its addresses, too.
+// handleAssertion takes what somebody says on a link. Other interfaces of this host answer for its addresses, too.
 // The lock is held.
-func (a *Announcer) heard(w word) {
+func (a *Announcer) handleAssertion(w assertion) {
 	c := a.claims[w.addr]
 	if c == nil || c.link.index != w.index || a.host.own[w.from] {
 		return
 	}
 	now, next := a.now(), c.next
-	told := c.trouble(now, w.addr) != nil
+	told := c.conflict(now, w.addr) != nil
 	switch {
 	case w.unsolicited:
 		c.advertised(now, w.from)
@@ -114,7 +114,7 @@ func (a *Announcer) heard(w word) {
 	default:
 		c.contested(now, w.from)
 	}
-	news := !told && c.trouble(now, w.addr) != nil
+	news := !told && c.conflict(now, w.addr) != nil
 	if a.news = a.news || news; news || c.next < next {
 		a.wakeUp()
 	}
@@ -157,7 +157,7 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 			} else if c.phase == announced { // it has run out, or was removed: it may be somebody else's now
 				*c = claim{link: c.link, router: c.router}
 			}
-			s.Err = errors.Join(s.Err, c.trouble(now, addr))
+			s.Err = errors.Join(s.Err, c.conflict(now, addr))
 		}
 		states[addr] = s
 	}
@@ -167,10 +167,10 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 	return states
 }
 
-// look reads the interfaces if that is due. Where they cannot be read, they are as they were.
-func (a *Announcer) look() (err error) {
-	if a.wire == nil {
-		if a.wire, err = openWire(&a.mu, a.heard); err != nil {
+// refreshHost reads the interfaces if that is due. Where they cannot be read, they are as they were.
+func (a *Announcer) refreshHost() (err error) {
+	if a.conn == nil {
+		if a.conn, err = openPacketConn(&a.mu, a.handleAssertion); err != nil {
 			return err
 		}
 	}
@@ -205,7 +205,7 @@ func (a *Announcer) Renew() (news bool, err error) {
 func (a *Announcer) Close(leave time.Duration) error {
 	a.mu.Lock()
 	clear(a.claims)
-	w := a.wire
+	w := a.conn
 	a.mu.Unlock()
 	err := a.Announcer.Close(leave)
 	if w != nil {

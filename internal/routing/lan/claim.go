@@ -8,14 +8,14 @@ import (
 )
 
 const (
-	// answerTime is how long a probe waits. A kernel on the same LAN answers in a tenth of that. RFC 5227
+	// probeWait is how long a probe waits. A kernel on the same LAN answers in a tenth of that. RFC 5227
 	// waits for seconds, which no failover has; who answers later is found as any rival is.
-	answerTime = 2 * time.Millisecond
+	probeWait = 2 * time.Millisecond
 	// firstRetry is the time between two probes while another host has the address. It doubles, up to lastRetry.
 	firstRetry = 40 * time.Millisecond
 	lastRetry  = time.Second
-	// defendEvery bounds how often two hosts that both insist take an address from each other.
-	defendEvery = time.Second
+	// defendInterval bounds how often two hosts that both insist take an address from each other.
+	defendInterval = time.Second
 	// rivalFor is how long one is told of a rival that says nothing more.
 	rivalFor = 10 * time.Second
 	// lateFor is how long after a takeover a reply may still be one to the probe: a switch answers from its
@@ -94,7 +94,7 @@ func (c *claim) step(now time.Duration) action {
 	c.next = never
 	switch c.phase {
 	case waiting:
-		c.phase, c.next = probing, now+max(answerTime, c.retry/2) // who has answered before may be slow
+		c.phase, c.next = probing, now+max(probeWait, c.retry/2) // who has answered before may be slow
 		c.suspects = nil
 		return probe
 	case collecting:
@@ -130,7 +130,7 @@ func (c *claim) window() time.Duration { return max(c.retry, firstRetry) / 4 }
 func (c *claim) frames(what action, a netip.Addr) (all []frame) {
 	switch what {
 	case probe:
-		if all = []frame{question(c.link.mac, netip.Addr{}, a)}; c.retry > 0 { // a host has answered before
+		if all = []frame{request(c.link.mac, netip.Addr{}, a)}; c.retry > 0 { // a host has answered before
 			all = slices.Repeat(all, copies)
 		}
 	case announce:
@@ -141,9 +141,9 @@ func (c *claim) frames(what action, a netip.Addr) (all []frame) {
 			sender = c.link.local
 		}
 		for _, suspect := range slices.Repeat(c.suspects, copies) {
-			f := question(c.link.mac, sender, a)
+			f := request(c.link.mac, sender, a)
 			if f.to = suspect; what == control {
-				f.to = nobody
+				f.to = unusedMAC
 			}
 			all = append(all, f)
 		}
@@ -164,7 +164,7 @@ func (c *claim) taken(now time.Duration) {
 // again begins anew with the announcements, as soon as it may.
 func (c *claim) again(now time.Duration) {
 	if c.phase == announced && c.sent > 0 {
-		c.sent, c.next = 0, max(now, c.began+defendEvery)
+		c.sent, c.next = 0, max(now, c.began+defendInterval)
 	}
 }
 
@@ -213,8 +213,8 @@ func (c *claim) contested(now time.Duration, by mac) {
 	}
 }
 
-// trouble is what an operator has to know of a rival; nil: there is none.
-func (c *claim) trouble(now time.Duration, a netip.Addr) error {
+// conflict is what an operator has to know of a rival; nil: there is none.
+func (c *claim) conflict(now time.Duration, a netip.Addr) error {
 	switch {
 	case c.rivalAt == 0 || now >= c.rivalAt+rivalFor:
 		return nil

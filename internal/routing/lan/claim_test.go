@@ -31,7 +31,7 @@ func TestTakeOver(t *testing.T) {
 	if got := run(&c, &now, time.Hour+time.Millisecond, probe); len(got) != 1 || c.phase != probing {
 		t.Fatalf("probes %v, phase %d", got, c.phase)
 	}
-	if run(&c, &now, time.Hour+answerTime, nothing); c.phase != free {
+	if run(&c, &now, time.Hour+probeWait, nothing); c.phase != free {
 		t.Fatalf("nobody has answered, and the phase is %d", c.phase)
 	}
 	c.taken(now)
@@ -58,11 +58,11 @@ func TestWaitsForAStranger(t *testing.T) {
 	if !slices.IsSorted(pauses) || pauses[0] != firstRetry || pauses[8] != lastRetry {
 		t.Errorf("pauses %v", pauses)
 	}
-	if err := c.trouble(now, vip); err == nil || !strings.Contains(err.Error(), "02:00:00:00:00:09 on eth0 answers for 192.0.2.80") {
+	if err := c.conflict(now, vip); err == nil || !strings.Contains(err.Error(), "02:00:00:00:00:09 on eth0 answers for 192.0.2.80") {
 		t.Errorf("trouble: %v", err)
 	}
-	if run(&c, &now, now+lastRetry*3/2, nothing); c.phase != free || c.trouble(now, vip) != nil {
-		t.Errorf("phase %d, %v", c.phase, c.trouble(now, vip))
+	if run(&c, &now, now+lastRetry*3/2, nothing); c.phase != free || c.conflict(now, vip) != nil {
+		t.Errorf("phase %d, %v", c.phase, c.conflict(now, vip))
 	}
 }
 
@@ -101,7 +101,7 @@ func (n network) play(t *testing.T, c *claim, length time.Duration) (took time.D
 			c.taken(now)
 			took = now - began
 		}
-		if err := c.trouble(now, vip); err != nil && !n.host && n.lose == 0 {
+		if err := c.conflict(now, vip); err != nil && !n.host && n.lose == 0 {
 			t.Fatalf("%+v: after %v: %v", n, now-began, err)
 		}
 	}
@@ -141,7 +141,7 @@ func TestRepliesToAThirdNode(t *testing.T) {
 			for _, c := range claims {
 				for _, f := range c.frames(c.step(now), addr) {
 					switch sender := netip.AddrFrom16([16]byte(f.payload[8:])); {
-					case f.to == nobody:
+					case f.to == unusedMAC:
 					case sender.IsUnspecified():
 						claims[0].advertised(now, stranger)
 						claims[1].advertised(now, stranger)
@@ -164,7 +164,7 @@ func TestLateReply(t *testing.T) {
 		c.taken(time.Hour)
 		c.replied(time.Hour, stranger)
 		network{host: host}.play(t, &c, 3*time.Second)
-		if err := c.trouble(time.Hour+3*time.Second, vip); (err != nil) != host {
+		if err := c.conflict(time.Hour+3*time.Second, vip); (err != nil) != host {
 			t.Errorf("with a host: %v: %v", host, err)
 		}
 	}
@@ -181,21 +181,21 @@ func TestDefends(t *testing.T) {
 		c.contested(now, stranger)
 		sent += len(run(&c, &now, now+10*time.Millisecond, announce))
 	}
-	if sent < 9 || sent > 11 || c.trouble(now, vip) == nil {
-		t.Errorf("%d announcements in 10 s, %v", sent, c.trouble(now, vip))
+	if sent < 9 || sent > 11 || c.conflict(now, vip) == nil {
+		t.Errorf("%d announcements in 10 s, %v", sent, c.conflict(now, vip))
 	}
-	if last := run(&c, &now, now+time.Minute, announce); len(last) < len(repeats) || c.trouble(now, vip) != nil {
-		t.Errorf("afterwards %v, %v", last, c.trouble(now, vip))
+	if last := run(&c, &now, now+time.Minute, announce); len(last) < len(repeats) || c.conflict(now, vip) != nil {
+		t.Errorf("afterwards %v, %v", last, c.conflict(now, vip))
 	}
 }
 
 func TestPackets(t *testing.T) {
 	for _, a := range []netip.Addr{vip, netip.MustParseAddr("2001:db8::80")} {
-		told, asked := announcement(stranger, a, true), question(stranger, netip.Addr{}, a)
+		told, asked := announcement(stranger, a, true), request(stranger, netip.Addr{}, a)
 		if got := claimed(told.protocol, told.payload); got != a {
 			t.Errorf("the announcement of %s claims %s", a, got)
 		}
-		if from, reply := claimant(told.protocol, told.payload, nobody); from != stranger || reply != a.Is6() {
+		if from, reply := claimant(told.protocol, told.payload, unusedMAC); from != stranger || reply != a.Is6() {
 			t.Errorf("the announcement of %s is from %s, reply: %v", a, from, reply)
 		}
 		if got := claimed(asked.protocol, asked.payload); got.IsValid() {
@@ -216,7 +216,7 @@ func FuzzClaimed(f *testing.F) {
 		if a := claimed(protocol, b); a.IsUnspecified() {
 			t.Errorf("% x claims %s", b, a)
 		} else if a.IsValid() {
-			claimant(protocol, b, nobody)
+			claimant(protocol, b, unusedMAC)
 		}
 	})
 }

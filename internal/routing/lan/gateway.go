@@ -18,25 +18,25 @@ import (
 // learns by that whether they are gone or it is cut off. It asks by ARP or neighbor discovery, which no
 // firewall drops.
 type Gateway struct {
-	own      netip.Addr
-	routed   bool
-	floats   func(netip.Addr) bool
-	answered func(netip.Addr)
-	wire     *wire
+	own       netip.Addr
+	routed    bool
+	isService func(netip.Addr) bool
+	answered  func(netip.Addr)
+	conn      *packetConn
 
 	mu     sync.Mutex
-	way    way
-	looked time.Time
+	hop    nextHop
+	readAt time.Time
 }
 
-// way is how this host reaches the rest of the world.
-type way struct {
+// nextHop is how this host reaches the rest of the world.
+type nextHop struct {
 	index           int        // of the interface
 	gateway, sender netip.Addr // invalid: there is none
 }
 
-// lookEvery is how often the routing table is read.
-const lookEvery = 5 * time.Second
+// routeRefresh is how often the routing table is read.
+const routeRefresh = 5 * time.Second
 
 // OpenGateway opens one for a node at an address. answered is called with the address of the gateway.
 // On a host without one, the carrier of the node's own interface answers, with an invalid address.
@@ -46,8 +46,8 @@ const lookEvery = 5 * time.Second
 //
 // floats reports whether an address is that of a service. Such a gateway dies with its holder, and is no witness.
 func OpenGateway(own netip.Addr, routed bool, floats func(netip.Addr) bool, answered func(netip.Addr)) (_ *Gateway, err error) {
-	g := &Gateway{own: own, routed: routed, floats: floats, answered: answered}
-	g.wire, err = openWire(&g.mu, g.heard)
+	g := &Gateway{own: own, routed: routed, isService: floats, answered: answered}
+	g.conn, err = openPacketConn(&g.mu, g.handleAssertion)
 	return g, err
 }
 
@@ -58,43 +58,43 @@ func (g *Gateway) Ask() {
 	switch {
 	case err != nil || i.Flags&net.FlagRunning == 0:
 	case w.gateway.IsValid() && len(i.HardwareAddr) == len(mac{}):
-		if g.floats(w.sender) { // the interface has no other address, and this one may have moved since
+		if g.isService(w.sender) { // the interface has no other address, and this one may have moved since
 			w.sender = netip.Addr{}
 		}
-		g.wire.send(w.index, question(mac(i.HardwareAddr), w.sender, w.gateway))
+		g.conn.send(w.index, request(mac(i.HardwareAddr), w.sender, w.gateway))
 	default:
 		g.answered(netip.Addr{})
 	}
 }
 
-// heard is called with the lock held.
-func (g *Gateway) heard(w word) {
-	if w.addr == g.way.gateway && w.index == g.way.index && !g.floats(w.addr) {
+// handleAssertion is called with the lock held.
+func (g *Gateway) handleAssertion(w assertion) {
+	if w.addr == g.hop.gateway && w.index == g.hop.index && !g.isService(w.addr) {
 		g.answered(w.addr)
 	}
 }
 
 // find returns the way. Where none is found it is the last one: a link that is down takes its routes with it.
-func (g *Gateway) find() way {
+func (g *Gateway) find() nextHop {
 	g.mu.Lock()
-	last, fresh := g.way, time.Since(g.looked) < lookEvery
+	last, fresh := g.hop, time.Since(g.readAt) < routeRefresh
 	g.mu.Unlock()
 	if fresh && !g.routed && last.index != 0 {
 		return last
 	}
-	w, err := findWay(g.own, g.routed) // answers are not kept waiting for that
+	w, err := findNextHop(g.own, g.routed) // answers are not kept waiting for that
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.looked = time.Now(); err == nil {
-		g.way = w
+	if g.readAt = time.Now(); err == nil {
+		g.hop = w
 	}
-	return g.way
+	return g.hop
 }
 
-func findWay(own netip.Addr, routed bool) (way, error) {
+func findNextHop(own netip.Addr, routed bool) (nextHop, error) {
 	host, err := subnet.Read()
 	if err != nil {
-		return way{}, err
+		return nextHop{}, err
 	}
 	family := netlink.FAMILY_V4
 	if own.Is6() {
@@ -102,7 +102,7 @@ func findWay(own netip.Addr, routed bool) (way, error) {
 	}
 	routes, err := netlink.RouteListFiltered(family, &netlink.Route{}, netlink.RT_FILTER_DST) // the best one first
 	if err != nil {
-		return way{}, fmt.Errorf("read the default route: %w", err)
+		return nextHop{}, fmt.Errorf("read the default route: %w", err)
 	}
 	if w, ok := firstGateway(routes, host); ok {
 		return w, nil
@@ -114,16 +114,16 @@ func findWay(own netip.Addr, routed bool) (way, error) {
 	}
 	at := slices.IndexFunc(host, func(c subnet.Connected) bool { return c.Addr == own })
 	if at < 0 {
-		return way{}, fmt.Errorf("no interface has %s", own)
+		return nextHop{}, fmt.Errorf("no interface has %s", own)
 	}
 	i, err := net.InterfaceByName(host[at].Interface)
 	if err != nil {
-		return way{}, err
+		return nextHop{}, err
 	}
-	return way{index: i.Index}, nil
+	return nextHop{index: i.Index}, nil
 }
 
-func firstGateway(routes []netlink.Route, host []subnet.Connected) (way, bool) {
+func firstGateway(routes []netlink.Route, host []subnet.Connected) (nextHop, bool) {
 	for _, r := range routes {
 		if len(r.MultiPath) > 0 {
 			r.LinkIndex, r.Gw, r.Via = r.MultiPath[0].LinkIndex, r.MultiPath[0].Gw, r.MultiPath[0].Via
@@ -136,19 +136,19 @@ func firstGateway(routes []netlink.Route, host []subnet.Connected) (way, bool) {
 			continue
 		}
 		if i, err := net.InterfaceByIndex(r.LinkIndex); err == nil {
-			gateway = behind(gateway.Unmap(), i.Index)
-			return way{index: i.Index, gateway: gateway, sender: senderFor(gateway, i.Name, host)}, true
+			gateway = probeTarget(gateway.Unmap(), i.Index)
+			return nextHop{index: i.Index, gateway: gateway, sender: senderFor(gateway, i.Name, host)}, true
 		}
 	}
-	return way{}, false
+	return nextHop{}, false
 }
 
 // unnumbered is the gateway that FRR makes up for routes of IPv4 through a neighbor of IPv6. It has a
 // permanent entry with that neighbor's MAC address, and nobody answers for it.
 var unnumbered = netip.MustParseAddr("169.254.0.1")
 
-// behind returns the address at which a gateway can be asked.
-func behind(gateway netip.Addr, index int) netip.Addr {
+// probeTarget returns the address at which a gateway can be asked.
+func probeTarget(gateway netip.Addr, index int) netip.Addr {
 	if gateway != unnumbered {
 		return gateway
 	}
@@ -175,7 +175,7 @@ func senderFor(gateway netip.Addr, name string, host []subnet.Connected) netip.A
 }
 
 // Close ends it.
-func (g *Gateway) Close() error { return g.wire.close() }
+func (g *Gateway) Close() error { return g.conn.close() }
 
 // Carrier reports whether the interface of any address has its carrier at this moment. Safe for concurrent use.
 func (a *Announcer) Carrier() bool {

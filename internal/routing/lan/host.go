@@ -95,13 +95,13 @@ func (h *host) find(a netip.Addr, on routing.LAN) (link, error) {
 	p := placement{netip.PrefixFrom(a, on.Bits), on.Interface}
 	f, known := h.found[p]
 	if !known {
-		f.link, f.err = h.look(p)
+		f.link, f.err = h.resolve(p)
 		h.found[p] = f
 	}
 	return f.link, f.err
 }
 
-func (h *host) look(p placement) (link, error) {
+func (h *host) resolve(p placement) (link, error) {
 	a := p.prefix.Addr()
 	name, err := subnet.Find(p.prefix, p.named, h.subnets)
 	if a.Is6() && h.withoutIPv6(cmp.Or(name, p.named)) {

@@ -18,8 +18,8 @@ func (m mac) String() string { return net.HardwareAddr(m[:]).String() }
 
 var broadcast = mac{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}
 
-// nobody is a locally administered unicast address, "srr" in ASCII, that no host has.
-var nobody = mac{0x02, 's', 'r', 'r', 0, 0}
+// unusedMAC is a locally administered unicast address, "srr" in ASCII, that no host has.
+var unusedMAC = mac{0x02, 's', 'r', 'r', 0, 0}
 
 // frame is what goes to a link, without the header of Ethernet.
 type frame struct {
@@ -43,9 +43,9 @@ const (
 
 var allNodes = netip.MustParseAddr("ff02::1")
 
-// question asks who has an address. Without a sender it is a probe, which changes nobody's cache
+// request asks who has an address. Without a sender it is a probe, which changes nobody's cache
 // (RFC 5227, section 2.1.1; RFC 4862, section 5.4.2).
-func question(own mac, sender, target netip.Addr) frame {
+func request(own mac, sender, target netip.Addr) frame {
 	if target.Is4() {
 		if !sender.IsValid() {
 			sender = netip.IPv4Unspecified()

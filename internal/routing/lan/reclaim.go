@@ -19,7 +19,7 @@ func (a *Announcer) Reclaim(addrs []netip.Addr) {
 
 // reclaim begins anew with the announcements, without the pause between two defences, and reports whether it did.
 func (c *claim) reclaim(now time.Duration) bool {
-	if c.phase != announced || c.rivalAt == 0 || now >= c.rivalAt+defendEvery {
+	if c.phase != announced || c.rivalAt == 0 || now >= c.rivalAt+defendInterval {
 		return false
 	}
 	c.sent, c.next = 0, now

@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// word is somebody's word on a link that an address is theirs.
-type word struct {
+// assertion is somebody's word on a link that an address is theirs.
+type assertion struct {
 	index int // of the interface
 	addr  netip.Addr
 	from  mac
@@ -21,10 +21,10 @@ type word struct {
 	unsolicited bool
 }
 
-// wire sends and hears ARP and neighbor discovery on all interfaces (packet(7)).
-type wire struct {
+// packetConn sends and hears ARP and neighbor discovery on all interfaces (packet(7)).
+type packetConn struct {
 	sockets []socket
-	heard   func(word)
+	handle  func(assertion)
 }
 
 type socket struct {
@@ -38,20 +38,20 @@ var advertisementsOnly = []unix.SockFilter{
 	{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: unix.IPPROTO_ICMPV6, Jf: 3},
 	{Code: unix.BPF_LD | unix.BPF_B | unix.BPF_ABS, K: ipv6Header},
 	{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: advertisement, Jf: 1},
-	{Code: unix.BPF_RET | unix.BPF_K, K: longest},
+	{Code: unix.BPF_RET | unix.BPF_K, K: snapLen},
 	{Code: unix.BPF_RET | unix.BPF_K},
 }
 
-// longest is how much of a packet is read.
-const longest = 128
+// snapLen is how much of a packet is read.
+const snapLen = 128
 
 // sendBuffer has room for one packet for each of some thousand addresses at once.
 const sendBuffer = 4 << 20
 
-// openWire opens it in the network namespace of the calling thread. Until it is closed, goroutines of its
+// openPacketConn opens it in the network namespace of the calling thread. Until it is closed, goroutines of its
 // own call heard, and hold the lock from before they read a packet.
-func openWire(lock sync.Locker, heard func(word)) (*wire, error) {
-	w := &wire{heard: heard}
+func openPacketConn(lock sync.Locker, heard func(assertion)) (*packetConn, error) {
+	w := &packetConn{handle: heard}
 	for _, protocol := range []uint16{unix.ETH_P_ARP, unix.ETH_P_IPV6} {
 		fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, int(networkOrder(protocol)))
 		if err != nil {
@@ -75,7 +75,7 @@ func networkOrder(v uint16) uint16 {
 	return binary.NativeEndian.Uint16(binary.BigEndian.AppendUint16(nil, v))
 }
 
-func (w *wire) listen(s socket, lock sync.Locker) {
+func (w *packetConn) listen(s socket, lock sync.Locker) {
 	raw, err := s.SyscallConn()
 	for err == nil {
 		err = raw.Read(func(fd uintptr) (more bool) {
@@ -88,7 +88,7 @@ func (w *wire) listen(s socket, lock sync.Locker) {
 
 // catchUp hears what has come, for who holds the lock and is about to conclude something from silence: on a
 // busy host the goroutines that listen are late.
-func (w *wire) catchUp() {
+func (w *packetConn) catchUp() {
 	for _, s := range w.sockets {
 		if raw, err := s.SyscallConn(); err == nil {
 			_ = raw.Control(func(fd uintptr) { w.read(int(fd), s.protocol) }) // one that is closed has nothing
@@ -96,13 +96,13 @@ func (w *wire) catchUp() {
 	}
 }
 
-// atOnce is how many packets are read without letting go of the lock.
-const atOnce = 1024
+// readBatch is how many packets are read without letting go of the lock.
+const readBatch = 1024
 
 // read never waits, and reports whether there may be more.
-func (w *wire) read(fd int, protocol uint16) (more bool) {
-	b := make([]byte, longest)
-	for range atOnce {
+func (w *packetConn) read(fd int, protocol uint16) (more bool) {
+	b := make([]byte, snapLen)
+	for range readBatch {
 		n, from, err := unix.Recvfrom(fd, b, 0)
 		if err != nil {
 			return err != unix.EAGAIN
@@ -111,7 +111,7 @@ func (w *wire) read(fd int, protocol uint16) (more bool) {
 		if l, ok := from.(*unix.SockaddrLinklayer); ok && l.Pkttype != unix.PACKET_OTHERHOST {
 			if a := claimed(protocol, b[:n]); a.IsValid() {
 				from, reply := claimant(protocol, b[:n], mac(l.Addr[:6]))
-				w.heard(word{l.Ifindex, a, from, reply, a.Is6() && b[ipv6Header+4]&flagSolicited == 0})
+				w.handle(assertion{l.Ifindex, a, from, reply, a.Is6() && b[ipv6Header+4]&flagSolicited == 0})
 			}
 		}
 	}
@@ -119,7 +119,7 @@ func (w *wire) read(fd int, protocol uint16) (more bool) {
 }
 
 // send never waits. All that is sent here is sent again, or asked again, so a loss is no error.
-func (w *wire) send(index int, f frame) {
+func (w *packetConn) send(index int, f frame) {
 	to := &unix.SockaddrLinklayer{Protocol: networkOrder(f.protocol), Ifindex: index, Halen: byte(len(f.to))}
 	copy(to.Addr[:], f.to[:])
 	if raw, err := w.sockets[0].SyscallConn(); err == nil {
@@ -127,7 +127,7 @@ func (w *wire) send(index int, f frame) {
 	}
 }
 
-func (w *wire) close() error {
+func (w *packetConn) close() error {
 	var errs []error
 	for _, f := range w.sockets {
 		errs = append(errs, f.Close())

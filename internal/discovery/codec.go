@@ -61,10 +61,9 @@ func ClusterHash(cluster string) [8]byte {
 	return [8]byte(sum[:8])
 }
 
-// Encode returns r as it is flooded in the named cluster, a multiple of four
-// bytes and at most MaxSize. Texts for people are cut to their limits and
-// cleaned of what cannot be printed; anything else out of range is an error
-// that names the field, as is a record that is too large.
+// Encode returns r as it is flooded in the named cluster, a multiple of four bytes and at most MaxSize. Free texts are
+// truncated and stripped of unprintable characters; anything else out of range is an error that names the field, as is
+// a record that is too large.
 func Encode(cluster string, r Record) ([]byte, error) {
 	r = r.tidy()
 	if err := r.check(); err != nil {
@@ -103,10 +102,9 @@ func appendHeader(b []byte, cluster string, r *Record) []byte {
 	return append(b, byte(k), 0, 0, 0)
 }
 
-// Decode reads what Encode wrote. The author is the one that the medium
-// vouches for; a record that names another one is an error. Unknown TLVs are
-// skipped, a signature TLV is not verified here. The errors are described at the
-// sentinels; Decode never returns half a record.
+// Decode is the inverse of Encode. author is the originator according to the medium; a record that names another is an
+// error. Unknown TLVs are skipped, and a signature TLV is not verified here. See the sentinels for the errors. Decode
+// never returns a partial record.
 func Decode(cluster string, author routerid.ID, b []byte) (Record, error) {
 	k, err := decodeHeader(cluster, author, b)
 	if err != nil {

@@ -9,11 +9,10 @@ import (
 // that its record fits like every other.
 const MaxCertificate = 1100
 
-// certificateKey is the Service in the Key of a record that carries a
-// certificate. It is no name, so no service has it.
+// certificateKey is the Key.Service of a certificate record. It is not a valid service name, so it cannot collide.
 const certificateKey = "#certificate"
 
-// OfCertificate reports whether k is that of a record that carries a certificate.
+// OfCertificate reports whether k identifies a certificate record.
 func (k Key) OfCertificate() bool { return k.Service == certificateKey }
 
 func (w *writer) certificate(der []byte) { w.put(tagCertificate, der) }

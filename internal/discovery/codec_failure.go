@@ -45,7 +45,7 @@ func (f *Failure) check() error {
 	return checkText("text", f.Text, maxFailure)
 }
 
-// nonEmpty reads a name whose absence is said by leaving the TLV out.
+// nonEmpty parses a name, which must not be empty: an absent name omits the TLV.
 func nonEmpty(v []byte) (string, error) {
 	if len(v) == 0 {
 		return "", errors.New("empty")

@@ -9,11 +9,11 @@ import (
 	"srr/internal/service"
 )
 
-// What the configuration permits at most, so that every record fits into MaxSize.
+// Limits on the configuration, so that every record fits into MaxSize.
 const (
 	MaxDepends   = 8
 	MaxAddresses = 16
-	MaxUnknown   = 4 // is what an author lists at most
+	MaxUnknown   = 4 // limit for the author
 )
 
 // An instance with attributes has less room for the rest.
@@ -23,7 +23,7 @@ const (
 	MaxAddressesPromotable = 4
 )
 
-// Most that a reader accepts in an instance record.
+// Limits that a reader enforces on an instance record.
 const (
 	maxDepends   = 16
 	maxAddresses = 16
@@ -62,7 +62,7 @@ func (w *writer) instance(i *Instance) {
 		w.put(tagUnknown, appendIDs(nil, i.Unknown))
 	}
 	for _, c := range i.Confirmed {
-		c.Service = "" // that of the record
+		c.Service = "" // implied by the record
 		w.confirmation(&c)
 	}
 	w.instanceEvidence(&i.Evidence)
@@ -129,7 +129,7 @@ func (d *decoder) instanceField(t tag, v []byte) (known bool, err error) {
 	return true, err
 }
 
-// parseInstance leaves alone what other TLVs fill.
+// parseInstance does not touch the fields that other TLVs set.
 func parseInstance(v []byte, i *Instance) error {
 	if err := size(v, instanceSize); err != nil {
 		return err

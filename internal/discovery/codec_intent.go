@@ -40,7 +40,7 @@ func appendUnitIntent(b []byte, u *UnitIntent) []byte {
 	return append(appendIntent(b, &u.Intent, flags), u.Unit.Name...)
 }
 
-// parseIntent returns what follows the intent, too.
+// parseIntent also returns the remaining bytes.
 func parseIntent(v []byte) (Intent, []byte, error) {
 	if len(v) < intentFixed {
 		return Intent{}, nil, fmt.Errorf("length %d, want at least %d", len(v), intentFixed)

@@ -9,14 +9,14 @@ import (
 	"srr/internal/base/routerid"
 )
 
-// What an author lists at most, so that every record fits into MaxSize.
+// Limits for the author, so that every record fits into MaxSize.
 const (
 	MaxSuspects  = 16
 	MaxConfirmed = 4
 	MaxIntents   = 4
 )
 
-// Most that a reader accepts in a node record.
+// Limits that a reader enforces on a node record.
 const (
 	maxSuspects  = 256
 	maxConfirmed = 32

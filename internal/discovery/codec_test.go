@@ -103,7 +103,7 @@ func mustEncode(t testing.TB, r Record) []byte {
 	return b
 }
 
-// The bytes are a promise to every other version of srrd.
+// The encoding must stay compatible with every other version of srrd.
 func TestGolden(t *testing.T) {
 	for name, r := range goldenRecords() {
 		file := filepath.Join("testdata", name+".hex")
@@ -260,7 +260,7 @@ func TestEncodeRefuses(t *testing.T) {
 	}
 }
 
-// What does not fit is named.
+// The error names the field that does not fit.
 func TestTooLarge(t *testing.T) {
 	r := goldenRecords()["node"]
 	for range 20 {
@@ -292,7 +292,7 @@ func TestTextsAreCutAndCleaned(t *testing.T) {
 	}
 }
 
-// What a hostile author floods must not reach a terminal.
+// Control characters from a hostile author must not reach a terminal.
 func TestDecodeRefusesControlCharacters(t *testing.T) {
 	r := goldenRecords()["node"]
 	b := mustEncode(t, r)
@@ -306,7 +306,7 @@ func TestDecodeRefusesControlCharacters(t *testing.T) {
 	}
 }
 
-// A guarantee must not become shorter, and what is no time must not become one.
+// Encoding must not shorten a duration, or turn a zero time into a real one.
 func TestTimesOnTheWire(t *testing.T) {
 	r := goldenRecords()["instance"]
 	r.Instance.DeadAfter = 1500*time.Millisecond + 1
@@ -330,7 +330,7 @@ func FuzzDecode(f *testing.F) {
 		f.Add(b[:len(b)/2&^3])
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		// The author and the cluster are not what is to be found.
+		// Fix the author and the cluster, so that the fuzzer need not guess them.
 		author := routerid.ID(0x0a000001)
 		if len(b) >= headerSize {
 			hash := ClusterHash(cluster)

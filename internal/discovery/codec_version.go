@@ -28,7 +28,7 @@ func (d *decoder) version(v []byte) error {
 	return nil
 }
 
-// record assembles what walk collected.
+// record assembles the fields that walk collected.
 func (d *decoder) record(author routerid.ID, k kind) Record {
 	r := d.head
 	r.Author = author
@@ -46,8 +46,7 @@ func (d *decoder) record(author routerid.ID, k kind) Record {
 	return r
 }
 
-// tidy returns r with the texts for people cut and cleaned. It shares nothing
-// that it changes.
+// tidy returns r with its free texts truncated and sanitized. It copies the parts that it changes.
 func (r Record) tidy() Record {
 	if r.Node != nil {
 		n := r.Node.tidy()
@@ -60,7 +59,7 @@ func (r Record) tidy() Record {
 	return r
 }
 
-// check refuses what must not be in a record, on the way out and on the way in.
+// check validates a record, before encoding and after decoding.
 func (r *Record) check() error {
 	switch {
 	case r.Author == 0:

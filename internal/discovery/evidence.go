@@ -11,8 +11,8 @@ import (
 
 // Evidence is what a node has verified about itself, for status displays. No placement depends on it.
 //
-// It is a level: instance records change only when a result does. The node record confirms all of them
-// every ReportEvery, so that a node with a thousand services floods one record a minute.
+// It is level-triggered: instance records change only when a result does. The node record confirms all of them every
+// ReportEvery, so that a node with a thousand services floods one record a minute.
 const (
 	ReportEvery = time.Minute
 	// StaleAfter is the age from which evidence no longer counts. One report may be missed.
@@ -73,7 +73,7 @@ type InstanceEvidence struct {
 	CheckDigest uint32 // of the definition of the health check; 0: there is none
 }
 
-// Preflight is the result of the periodic test, without side effects, of all that a start needs.
+// Preflight is the result of the periodic test, without side effects, of the preconditions of a start.
 type Preflight uint8
 
 // The results. The numbers are on the wire: append only.
@@ -109,8 +109,8 @@ const (
 	bitUnfit              = 1 << 1
 )
 
-// room is the longest value that still fits into the record. Evidence is written last and gives way,
-// so that it cannot make a record too large.
+// room is the longest value that still fits into the record. Evidence is written last and is truncated or omitted, so
+// that it cannot make a record too large.
 func (w *writer) room() int { return MaxSize - len(w.b) - 4 }
 
 func (w *writer) nodeEvidence(e *NodeEvidence) {
@@ -177,7 +177,7 @@ func (w *writer) instanceEvidence(e *InstanceEvidence) {
 	w.put(tagEvidence, append(b, tidyText(e.Fault, room)...))
 }
 
-// parseInstanceEvidence keeps results that it does not know. Readers take them for missing evidence.
+// parseInstanceEvidence keeps unknown result values. Readers treat them as missing evidence.
 func parseInstanceEvidence(v []byte) (InstanceEvidence, error) {
 	if len(v) < instanceEvidenceFixed {
 		return InstanceEvidence{}, fmt.Errorf("length %d, want at least %d", len(v), instanceEvidenceFixed)

@@ -6,18 +6,16 @@ import (
 	"srr/internal/base/routerid"
 )
 
-// Medium floods records and tells which nodes can be reached. Implementations
-// pass the suite in mediumtest.
+// Medium floods records and reports which nodes are reachable. Implementations pass the suite in mediumtest.
 type Medium interface {
 	// Run connects, keeps the connection and hands events to sink, in order,
 	// from one goroutine, until ctx ends. Run returns an error only if it can
 	// never succeed; a medium that cannot be reached yet or any more is retried
 	// at least once a second and reported as Down.
 	Run(ctx context.Context, sink func(Event)) error
-	// Set replaces the set of records that this node wants flooded: one per
-	// key. What is no longer in the set is flushed. A record with a new
-	// version is flooded at once. Set may be called at any time from any
-	// goroutine; while the medium is down the set is remembered, but see Down.
+	// Set replaces the set of records that this node wants flooded: one per key. Records that are no longer in the set
+	// are flushed. A record with a new version is flooded at once. Set may be called at any time from any goroutine;
+	// while the medium is down the set is remembered, but see Down.
 	Set(records []Record)
 }
 
@@ -29,27 +27,26 @@ type Event interface{ isEvent() }
 // 0 for none: a fresh incarnation must be higher.
 type Up struct{ OwnHighest uint64 }
 
-// Down: the connection to the medium is lost, or the medium is. The medium
-// forgets what was Set; the node floods under a new incarnation after Up.
+// Down: the medium, or the connection to it, is lost. The medium discards the records passed to Set; the node floods
+// under a new incarnation after Up.
 type Down struct{ Err error }
 
-// Seen: a record is in the medium. Also for the node's own records: their echo.
+// Seen: a record is in the medium. The node's own records are reported too, as their echo.
 type Seen struct{ Record Record }
 
-// Gone: the record of this version was flushed. An older version than the
-// newest seen is without meaning.
+// Gone: the record of this version was flushed. A version older than the newest seen is to be ignored.
 type Gone struct {
 	Key     Key
 	Version Version
 }
 
-// Reachable is a level: all routers that the medium reaches, whether they run
-// srrd or not, without this node itself. Source names who says so.
+// Reachable is a snapshot of all routers that the medium reaches, whether or not they run srrd, excluding this node.
+// Reach.Source names the origin of the information.
 type Reachable struct {
 	Routers map[routerid.ID]Reach
 }
 
-// Reach is how sure the medium is of a router.
+// Reach is the failure detector's state for one router.
 type Reach struct {
 	State  ReachState
 	Source string // "spf", "bfd", "type-4", …
@@ -67,42 +64,40 @@ const (
 	ReachUp
 )
 
-// Links is a level: what the join gate wants to know of the adjacencies.
+// Links is a snapshot of the adjacency state, for the join gate.
 type Links struct {
 	Waiting    int           // interfaces that have not left Waiting
 	Exchanging int           // neighbors between ExStart and Loading
 	Full       []routerid.ID // neighbors that are Full, sorted
-	// LANOnly: neither a peer nor the gateway answers, but a LAN with addresses of services has its carrier,
-	// which stands in Full. The node is cut off for all services but those on a LAN.
+	// LANOnly: neither a peer nor the gateway responds, but a LAN with service addresses has carrier, and a placeholder
+	// for it is listed in Full. The node is isolated for all services except those on a LAN.
 	LANOnly bool
 	// Unplugged: no peer is reached, and the interface that leads to them has no carrier.
 	Unplugged bool
-	// Estranged: no peer is heard, and TLS errors, which may be this node's fault, are a cause.
+	// Estranged: no peer is connected, and TLS errors, which may be this node's fault, are a cause.
 	Estranged bool
 }
 
-// Rejected: something in the medium claims to be a record of this cluster and
-// cannot be used. It never influences anything; it is for the operator.
+// Rejected: the medium holds an unusable record that claims to belong to this cluster. The event only informs the
+// operator.
 //
-// An Err that wraps ErrNotTrusted: it is not proved to be the author's. Then it
-// is used where signatures are asked to warn only; and a Rejected without Err
-// says that everything of the author is trusted again.
+// If Err wraps ErrNotTrusted, the record is not authenticated; it is still used if signatures are in warn mode. A
+// Rejected without Err means that all records of the author are trusted again.
 type Rejected struct {
 	Author routerid.ID
 	Where  string // link-state ID and type
 	Err    error
-	Again  bool // it was told before, and is still there
+	Again  bool // reported before, and still present
 }
 
-// Refused: the medium does not take a record of this node, or none at all, for
-// example because the opaque type has another owner.
+// Refused: the medium rejects one or all records of this node, for example because the opaque type has another owner.
 type Refused struct {
 	Key Key // of the record; zero: the medium as a whole
 	Err error
 }
 
-// Polled: the medium does not learn of changes by itself any more, and asks for them
-// again and again. That takes longer. Without Err it has ended.
+// Polled: the medium no longer receives change notifications and polls instead, which is slower. A nil Err means that
+// polling has ended.
 type Polled struct{ Err error }
 
 func (Up) isEvent()        {}

@@ -1,5 +1,5 @@
-// Package discovery holds what nodes tell each other: the records, and the
-// medium that floods them. It is pure; the media are packages of their own.
+// Package discovery defines the records that nodes exchange and the medium that floods them. It is pure; the media are
+// separate packages.
 package discovery
 
 import (
@@ -21,14 +21,13 @@ type Version struct {
 	Counter     uint64 // grows with each record within an incarnation, from 1
 }
 
-// MaxIncarnation bounds incarnations: there is always a higher one to begin with.
+// MaxIncarnation bounds incarnations, so that a higher one always exists.
 const MaxIncarnation = 1 << 62
 
-// MaxNumber bounds claims and the counters of intents, which are one more than the
-// highest that anybody said.
+// MaxNumber bounds claims and the counters of intents, which are one more than the highest seen from any node.
 const MaxNumber = 1 << 62
 
-// MaxInstances is how many instance records of one node others keep.
+// MaxInstances is how many instance records of one node the other nodes keep.
 const MaxInstances = 4096
 
 // Less reports whether v is older than w.
@@ -39,25 +38,24 @@ func (v Version) Less(w Version) bool {
 	return v.Counter < w.Counter
 }
 
-// Record is what one node says about itself or about one of its instances, or
-// the certificate of its key. Exactly one of Node, Instance and Certificate is set.
+// Record describes one node, one of its instances, or the certificate of its key. Exactly one of Node, Instance and
+// Certificate is set.
 type Record struct {
 	Author   routerid.ID
 	Version  Version
-	Nonce    uint64 // random per incarnation: unmasks a second node with our router ID
+	Nonce    uint64 // random per incarnation: detects a second node with our router ID
 	Boot     BootID
 	Node     *Node
 	Instance *Instance
-	// Certificate, in DER, vouches for the key that signs the author's records.
-	// Media use it among themselves; it is no Event.
+	// Certificate, in DER, vouches for the key that signs the author's records. It is internal to the media and
+	// produces no Event.
 	Certificate []byte
 }
 
-// Key names what a record is about. A newer record with the same key replaces
-// an older one.
+// Key identifies the subject of a record. A newer record with the same key replaces an older one.
 type Key struct {
 	Author  routerid.ID
-	Service string // "" for the node record; what is no name for a certificate
+	Service string // "" for the node record; certificateKey for a certificate
 }
 
 // Key returns the key of r.
@@ -78,17 +76,15 @@ type Node struct {
 	Console  netip.AddrPort // of the API and console; zero: none
 	Software string         // version of srrd, at most 32 bytes
 	Flags    NodeFlags
-	// Instances is how many instance records the author floods with this one,
-	// those that leave not counted: Settled says something only to who holds
-	// the same. At most 65535.
+	// Instances is the number of instance records that the author floods with this record, excluding Leaving ones.
+	// Settled is meaningful only to a receiver that holds all of them. At most 65535.
 	Instances int
-	// InstanceSet tells which they are, see AddToSet.
+	// InstanceSet is their fingerprint, see AddToSet.
 	InstanceSet uint32
 	// Suspects are the nodes that the author believes to be down though the
 	// medium still reaches them, so that a third node can confirm. At most MaxSuspects.
 	Suspects []routerid.ID
-	// Confirmed are operators' words that something does not run, of services
-	// that are not active here. At most MaxConfirmed.
+	// Confirmed are operators' stop confirmations for services that are not active here. At most MaxConfirmed.
 	Confirmed []Confirmation
 	// Intents of units whose own instance is not active here. At most MaxIntents.
 	Intents  []UnitIntent
@@ -111,8 +107,8 @@ type NodeFlags uint16
 
 // The flags.
 const (
-	Drained     NodeFlags = 1 << iota // give your services away
-	Maintenance                       // touch nothing that can be reached here
+	Drained     NodeFlags = 1 << iota // the node is to hand over its services
+	Maintenance                       // services that are reachable here are left untouched
 	CutOff                            // no Full neighbor: withdrawn, starts nothing
 	JoinGate                          // joined a moment ago, or its router would not announce: starts nothing yet
 	Settled                           // every instance that this daemon holds has a record by now
@@ -120,7 +116,7 @@ const (
 	NotDurable                        // the state file cannot be written
 	NodeLeaving                       // the daemon ends on purpose and holds nothing any more
 	Detached                          // the daemon ends on purpose and leaves its services running
-	DrainHard                         // drained, and what cannot leave is stopped
+	DrainHard                         // drained, and services that cannot move are stopped
 	Duplicate                         // another node uses the author's router ID
 	NoQuorum                          // reaches no majority of the voters: starts nothing strict
 )
@@ -128,8 +124,8 @@ const (
 // Has reports whether all flags of g are set.
 func (f NodeFlags) Has(g NodeFlags) bool { return f&g == g }
 
-// Confirmation is an operator's word that Service does not run on Node. It
-// covers one boot and every incarnation up to the one named.
+// Confirmation is an operator's assertion that Service does not run on Node. It covers one boot and every incarnation
+// up to the one named.
 type Confirmation struct {
 	Service     string
 	Node        routerid.ID
@@ -143,10 +139,10 @@ type UnitIntent struct {
 	Intent Intent
 }
 
-// IntentKind is what operators want of a unit.
+// IntentKind is the state of a unit that operators request.
 type IntentKind uint8
 
-// The intents. IntentNone is the register that nobody wrote yet; it means run.
+// The intents. IntentNone is the value of a register that was never written; it means run.
 const (
 	IntentNone IntentKind = iota
 	IntentRun
@@ -160,9 +156,9 @@ type Intent struct {
 	Kind    IntentKind
 	Version IntentVersion
 	Target  routerid.ID `json:",omitzero"` // of IntentPrefer. Older versions do not read 0.0.0.0 from their disk
-	Until   time.Time   // of IntentPrefer; zero: no expiry. Whole seconds. Judged by the target alone
-	Author  string      // who asked, at most 32 bytes
-	Reason  string      // why, at most 64 bytes
+	Until   time.Time   // of IntentPrefer; zero: no expiry. Whole seconds. Only the target evaluates it
+	Author  string      // the requesting operator, at most 32 bytes
+	Reason  string      // at most 64 bytes
 }
 
 // IntentVersion orders writes of one register. At equal counters a stop beats
@@ -203,33 +199,31 @@ type Instance struct {
 	Claim      uint64 // of the unit on this node, at most MaxNumber; see selection.Lot
 	Epoch      uint64 // of a strict service: that of the lease under which it runs here; 0: none
 	Intent     Intent // of the unit
-	// DeadAfter: so long after this record disappears from a reachable node,
-	// the node guarantees to hold nothing of the service. 0: never by itself.
-	// Whole milliseconds.
+	// DeadAfter: this long after this record disappears from a reachable node, the node guarantees to hold nothing of
+	// the service. 0: never by itself. Whole milliseconds.
 	DeadAfter     time.Duration
 	CheckInterval time.Duration // whole milliseconds; 0: not checked
 	CheckedAt     time.Time     // whole seconds; of the last check before this record; zero: none
 	Health        service.Health
-	// Confirmed are operators' words that the service does not run on other
-	// nodes, at most MaxConfirmed; Service is that of the record.
+	// Confirmed are operators' assertions that the service does not run on other nodes, at most MaxConfirmed; Service
+	// is that of the record.
 	Confirmed []Confirmation
-	// Unknown are nodes that fell silent while they held the service, and never
-	// release it by themselves: for who comes later and did not hear them. At
-	// most MaxUnknown.
+	// Unknown are nodes that went silent while they held the service and never release it on their own. The list
+	// informs nodes that join later and never saw their records. At most MaxUnknown.
 	Unknown []routerid.ID
-	// Attributes are what the agents of a promotable service share, in their own format. At most
-	// MaxAttributes bytes.
+	// Attributes is data that the agents of a promotable service share, in their own format. At most MaxAttributes
+	// bytes.
 	Attributes string
 	Evidence   InstanceEvidence
 }
 
-// Holds reports whether the instance blocks every other starter: its
-// state does, unless it is stopping and its addresses are gone already.
+// Holds reports whether the instance blocks a start on every other node: its state is a held one, unless it is stopping
+// and has already released its addresses.
 func (i *Instance) Holds() bool {
 	return i.State.Held() && !(i.State == service.Stopping && i.Flags.Has(Released))
 }
 
-// Usable reports whether the instance is active, has not failed, and does not take its leave.
+// Usable reports whether the instance is active, has not failed, and is not leaving.
 func (i *Instance) Usable() bool {
 	return i.State.Active() && i.State != service.FailedReleased && i.State != service.FailedHeld && !i.Flags.Has(Leaving)
 }
@@ -247,10 +241,10 @@ const (
 	IntentSpent                           // of the target: the move named by Intent.Version is over
 	Lacking                               // of a group that the author does not start: a critical member of its configuration is not active
 	Strict                                // runs only with a lease of the voters
-	OutOfDate                             // of a mirrored disk: the author's copy lacks something
-	OnLAN                                 // one of its addresses at least is on a LAN: no router announces that
-	Standby                               // somebody else elects who runs it, and it is not the author's turn
-	Unreached                             // the network would not hear of one of its addresses from the author
+	OutOfDate                             // of a mirrored disk: the author's replica is out of date
+	OnLAN                                 // at least one of its addresses is on a LAN, and so not announced by a router
+	Standby                               // an external election decides where it runs, and has not chosen the author
+	Unreached                             // the author's announcement of one of its addresses would not reach the network
 	Overlap                               // its unit may run on two nodes during a planned move
 	HandsOver                             // started, and serves only until a better node does, which may start meanwhile
 	Draining                              // with HandsOver: connections may be open, and the better node is not to announce yet

@@ -10,8 +10,8 @@ import (
 	"srr/internal/service"
 )
 
-// TestRoom: whatever the configuration permits, fails, is intended and
-// confirmed, every record fits. One that does not would never be flooded.
+// TestRoom: every record fits, even with the largest configuration, failure, intents and confirmations. One that does
+// not would never be flooded.
 func TestRoom(t *testing.T) {
 	name := strings.Repeat("n", 32)
 	when := time.Unix(1790000000, 0).UTC()

@@ -2,7 +2,7 @@ package discovery
 
 import "slices"
 
-// Same reports whether two bodies say the same.
+// Same reports whether two bodies are equal.
 func (n *Node) Same(o *Node) bool {
 	return n.Name == o.Name && n.Console == o.Console && n.Software == o.Software && n.Flags == o.Flags &&
 		n.Instances == o.Instances && n.InstanceSet == o.InstanceSet && n.Evidence.same(&o.Evidence) &&
@@ -16,7 +16,7 @@ func (n *Node) Confirms(earlier *Node) bool {
 	return n.Same(&expected) && !n.Evidence.same(&earlier.Evidence)
 }
 
-// Same reports whether two bodies say the same.
+// Same reports whether two bodies are equal.
 func (i *Instance) Same(o *Instance) bool {
 	return i.State == o.State && i.Flags == o.Flags && i.Claim == o.Claim && i.Epoch == o.Epoch && i.Health == o.Health &&
 		i.Service == o.Service && i.Group == o.Group && i.Critical == o.Critical && i.Preference == o.Preference &&

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// TestSame: whatever field of a body is another one, the bodies are not equal.
+// TestSame: bodies that differ in any one field are not equal.
 func TestSame(t *testing.T) {
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[Node]()) {
 		var a, b Node
@@ -25,7 +25,7 @@ func TestSame(t *testing.T) {
 	}
 }
 
-// touch makes a value another one than its zero value.
+// touch sets v to a non-zero value.
 func touch(t *testing.T, v reflect.Value) {
 	t.Helper()
 	switch x := v.Addr().Interface().(type) {

@@ -14,12 +14,11 @@ const (
 	signatureTLVSize = 4 + signatureSize
 )
 
-// signContext stands before what is signed, so that nothing else that the key
-// may ever sign passes for a record.
+// signContext is prepended to the signed bytes for domain separation: no other message signed by the key can pass for a
+// record.
 const signContext = "SRR record, format 1\x00"
 
-// ErrNotTrusted is wrapped by every error that says that a record is not proved
-// to be its author's.
+// ErrNotTrusted is wrapped by every error that means that a record is not authenticated.
 var ErrNotTrusted = errors.New("not trusted")
 
 // ErrUnsigned: there is no signature at the end.
@@ -50,8 +49,8 @@ func Sign(b []byte, id KeyID, sign func(message []byte) ([]byte, error)) ([]byte
 	return append(append(b, id[:]...), sig...), nil
 }
 
-// Signature takes a signed record apart: what was signed, by which key, and the
-// signature. Whether it is good is not asked here. The error is ErrUnsigned.
+// Signature splits a signed record into the signed message, the key ID and the signature, which it does not verify. The
+// only error is ErrUnsigned.
 func Signature(b []byte) (message []byte, id KeyID, sig []byte, err error) {
 	at := len(b) - signatureTLVSize
 	if at < headerSize || tag(binary.BigEndian.Uint16(b[at:])) != tagSignature || int(binary.BigEndian.Uint16(b[at+2:])) != signatureSize {

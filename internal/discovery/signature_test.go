@@ -20,7 +20,7 @@ func signWith(t testing.TB, k ed25519.PrivateKey, b []byte) []byte {
 	return out
 }
 
-// A signed record is the record, and any change of a byte is noticed.
+// A signed record decodes to the same record, and any changed byte is detected.
 func TestSignature(t *testing.T) {
 	public := key(1).Public().(ed25519.PublicKey)
 	for name, r := range goldenRecords() {
@@ -60,8 +60,7 @@ func TestSignature(t *testing.T) {
 	}
 }
 
-// The signature of a record counts for nothing in another: its parts cannot be
-// exchanged.
+// A record's signature is not valid for another record.
 func TestSplicedSignature(t *testing.T) {
 	public := key(1).Public().(ed25519.PublicKey)
 	var all [][]byte
@@ -79,7 +78,7 @@ func TestSplicedSignature(t *testing.T) {
 	}
 }
 
-// Nothing that was not signed as a record is one.
+// A signature made without the context prefix is not valid for a record.
 func TestSignContext(t *testing.T) {
 	plain := mustEncode(t, goldenRecords()["node"])
 	raw, err := Sign(plain, KeyID{}, func(m []byte) ([]byte, error) { return ed25519.Sign(key(1), m[len(signContext):]), nil })

@@ -42,7 +42,7 @@ func tidyText(s string, limit int) string {
 	return s[:cut]
 }
 
-// checkText refuses what tidyText would have changed: it would reach logs and terminals.
+// checkText rejects a text that tidyText would change, because it would reach logs and terminals.
 func checkText(what, s string, limit int) error {
 	if len(s) > limit {
 		return fmt.Errorf("%s of %d bytes, at most %d", what, len(s), limit)
@@ -67,7 +67,7 @@ func checkName(what, s string) error {
 	return nil
 }
 
-// checkLink refuses what the kernel does not take as an interface name.
+// checkLink rejects interface names that the kernel does not accept.
 func checkLink(s string) error {
 	bad := func(c rune) bool { return c <= ' ' || c > '~' || c == '/' || c == ':' }
 	if len(s) == 0 || len(s) > maxLink || s == "." || s == ".." || strings.ContainsFunc(s, bad) {

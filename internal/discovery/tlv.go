@@ -70,7 +70,7 @@ func (t tag) repeated() bool {
 	return t == tagConfirmation || t == tagUnitIntent || t == tagDependsOn || t == tagAddress
 }
 
-// writer appends TLVs and remembers what took the space.
+// writer appends TLVs and records their sizes.
 type writer struct {
 	b      []byte
 	fields []field
@@ -85,8 +85,8 @@ type field struct {
 // put appends one TLV: type and length of the value, 16 bits each, the value,
 // and zeros up to a multiple of four.
 func (w *writer) put(t tag, value []byte) {
-	// The largest valid field has some hundred bytes; what is longer than the
-	// length field can say is too large anyway, and is never sent.
+	// The largest valid field has a few hundred bytes. A value that overflows the length field makes the record too
+	// large, so it is never sent.
 	n := min(len(value), math.MaxUint16)
 	before := len(w.b)
 	w.b = binary.BigEndian.AppendUint16(w.b, uint16(t))
@@ -120,7 +120,7 @@ func (w *writer) largest() field {
 	return most
 }
 
-// tags are a few, each once: a map would cost more.
+// tags is a small set; a map would cost more.
 type tags []tag
 
 func (ts tags) has(t tag) bool { return slices.Contains(ts, t) }
@@ -134,7 +134,7 @@ type decoder struct {
 	certificate []byte
 }
 
-// walk takes b apart, TLV by TLV.
+// walk parses b, TLV by TLV.
 func (d *decoder) walk(k kind, b []byte) error {
 	d.seen = make(tags, 0, 16)
 	for len(b) > 0 {
@@ -160,8 +160,7 @@ func (d *decoder) walk(k kind, b []byte) error {
 	return d.complete(k)
 }
 
-// field reads one TLV. What belongs to the other kind of record is as unknown as
-// what nobody knows.
+// field parses one TLV. A TLV of another kind of record is treated as unknown.
 func (d *decoder) field(k kind, t tag, v []byte) error {
 	known := true
 	var err error
@@ -182,7 +181,7 @@ func (d *decoder) field(k kind, t tag, v []byte) error {
 	return err
 }
 
-// complete reports what is missing.
+// complete returns an error if a mandatory TLV is missing.
 func (d *decoder) complete(k kind) error {
 	want := []tag{tagVersion, tagNode}
 	switch k {

@@ -11,30 +11,29 @@ import (
 	"srr/internal/base/routerid"
 )
 
-// Want is one address that this node may have to serve. One that is not named is neither owned
-// nor announced.
+// Want is one address that this node may have to serve. An address that is not listed is neither owned nor announced.
 type Want struct {
 	Addr    netip.Addr
-	Service string // whose address it is, for messages and journal
+	Service string // for messages and the journal
 	// Prepare: it is neither to be owned nor announced yet, but the service may start here at any time.
 	Prepare bool
 	// Announce: routers shall send packets here. Without it, the node can only
 	// bind to the address and receive what arrives anyway.
 	Announce bool
-	// Inherited: with Announce, what a predecessor left announced stays so for as long as
-	// it lives by itself. It is not renewed, and not announced anew when it is gone.
+	// Inherited: with Announce, an announcement left by the previous srrd stays until its lifetime ends. It is neither
+	// renewed nor restored.
 	Inherited bool
-	// Newest: with Announce, no other node has claimed the service since. Whoever else announces the
-	// address is about to withdraw it, and packets should come here already.
+	// Newest: with Announce, no other node has claimed the service since. Any other node that announces the address is
+	// about to withdraw it, and packets should come here already.
 	Newest bool
-	Claim  uint64 // with Announce: that of the service on this node; a newer one is higher
+	Claim  uint64 // with Announce: the service's claim on this node; a newer one is higher
 	// Successor: with Announce, the router that is about to announce the address, too, and to take it over.
 	Successor routerid.ID
-	// Succeeded: without Announce, another node is taking the service over from this one, which works.
-	// Packets may go on coming here until routers know the new way.
+	// Succeeded: without Announce, another node is taking the service over from this one, which is healthy. Packets may
+	// go on coming here until routers have learned the new route.
 	Succeeded bool
 	LAN       LAN
-	BGP       bool // a host route is announced by that, and not by OSPF
+	BGP       bool // the host route is announced by BGP instead of OSPF
 	// Routes are those of the service, the same for each of its addresses; nil: none. The pointer keeps
 	// a Want comparable.
 	Routes *[]Route
@@ -73,7 +72,7 @@ func (r Route) String() string {
 // KernelProtocol marks the routes and addresses of srrd in the kernel (rtm_protocol, IFA_PROTO).
 const KernelProtocol = 222
 
-// Protocol is how the network hears of an address: the name of FRR's daemon, or of what a LAN has.
+// Protocol is how an address is announced: the name of an FRR daemon, or a LAN's address resolution protocol.
 type Protocol string
 
 // The protocols.
@@ -85,7 +84,7 @@ const (
 	NDP   Protocol = "NDP"
 )
 
-// By says who announces the address.
+// By returns the protocol that announces the address.
 func (w Want) By() Protocol {
 	switch {
 	case w.LAN.Is() && w.Addr.Is4():
@@ -103,7 +102,7 @@ func (w Want) By() Protocol {
 // LAN is where an address is taken over by ARP or neighbor discovery. The zero value: nowhere, it is
 // a host route.
 type LAN struct {
-	// Bits is the length of the subnet's prefix. That of the address itself: any subnet of Interface.
+	// Bits is the subnet's prefix length. The full address length means any subnet of Interface.
 	Bits      int
 	Interface string // "": the one that has the subnet
 	Label     string // of an IPv4 address, such as eth0:vip; "": none
@@ -121,15 +120,15 @@ type State struct {
 	By               Protocol // the daemon fills it in
 	Owned, Announced bool
 	Err              error // why it is not as wanted; nil if it is
-	// Unable is why nobody would send packets here if the address was announced; nil: they would, as
-	// far as is known. Nothing should start for which that is so.
+	// Unable is why an announcement of the address would not attract traffic; nil if no obstacle is known. No service
+	// should start while it is set.
 	Unable error
-	// Lost: with Unable, nobody reaches it now either, if it is announced. Services are better off elsewhere.
+	// Lost: with Unable, an existing announcement is ineffective too, so the service should fail over.
 	Lost bool
-	// Unrouted: it was announced here, but no router has heard of that, and none will soon. That outlasts the
-	// withdrawal, or the service would come back. Unlike Lost with OSPF, it says nothing of the other addresses.
+	// Unrouted: the address was announced here, but no router has the route, and none will soon. The flag outlasts the
+	// withdrawal, or the service would come back. Unlike Lost with OSPF, it implies nothing about other addresses.
 	Unrouted bool
-	// Asking: the network is being told of the address, or asked about it. What Unable says is from before.
+	// Asking: configuration or a check of the address is in progress, so Unable may be stale.
 	Asking bool
 	// Awaited: the network has this node's route, and not yet that of Want.Successor. False if that is not known.
 	Awaited bool
@@ -138,20 +137,18 @@ type State struct {
 // Announcer owns and announces addresses. It is declarative: the driver computes the difference.
 // Run has a goroutine of its own; the rest is not safe for concurrent use.
 type Announcer interface {
-	// Run does what takes time, such as to speak with a routing daemon, until ctx ends. It calls
-	// changed, which must not block for long, when Set has something else to do or to say than before.
+	// Run does the slow work, such as talking to a routing daemon, until ctx ends. It calls changed, which must not
+	// block for long, when Set should be called again.
 	Run(ctx context.Context, changed func())
-	// Set makes the world as wanted and says what it is then, one entry per
-	// wanted address and one per address that is still there although it
-	// should not be. Withdrawals come first. Set must not block for longer
-	// than a few milliseconds per hundred changed addresses. What a predecessor left and nobody
-	// wants goes, too.
+	// Set reconciles the host with want and returns the resulting state: one entry per wanted address, and one per
+	// unwanted address that is still present. Withdrawals come first. Set must not block for longer than a few
+	// milliseconds per hundred changed addresses. It also removes unwanted leftovers of the previous srrd.
 	Set(want []Want) map[netip.Addr]State
-	// Renew extends the lifetime of what is announced, but for what is inherited. Called once a second
-	// from the daemon's own loop: if that hangs, announcements vanish. With news, Set may have something
-	// else to do or to say than before: Renew has mended something, or could not.
+	// Renew extends the lifetime of all announcements except inherited ones. The daemon's main loop calls it once a
+	// second, so announcements expire if that loop hangs. news means that Set should be called again: Renew has
+	// repaired something, or has failed to.
 	Renew() (news bool, err error)
-	// Close withdraws and disowns everything; with leave > 0 (whole seconds) it
-	// leaves what is announced for so long, for a successor.
+	// Close withdraws and disowns everything; with leave > 0 (whole seconds) it leaves the announcements in place for
+	// that long, for the next srrd.
 	Close(leave time.Duration) error
 }

@@ -10,11 +10,13 @@ import (
 	"srr/internal/base/clock"
 )
 
-// addressGrace is the least time for which the own address may be away: a network manager sets it again sooner.
+// addressGrace is the minimum time for which the node's own address may be missing: a network manager restores it
+// sooner.
 const addressGrace = 2 * time.Second
 
-// checkOwnAddress says why the peers cannot reach this host although it reaches them, so that they start what it
-// runs. The address alone does not tell: a network manager removes it from a link whose other end is off.
+// checkOwnAddress returns an error if this host reaches its peers but lacks the address at which they expect it, so
+// that they would take over its services. A missing address alone is not conclusive: a network manager removes it from
+// a link without carrier.
 func (m *Medium) checkOwnAddress(ctx context.Context) error {
 	if m.Addressed == nil || m.Addressed() {
 		return nil
@@ -40,7 +42,7 @@ func (m *Medium) checkOwnAddress(ctx context.Context) error {
 	return nil
 }
 
-// watchAddress returns when this host has been misplaced for about as long as its peers wait for it.
+// watchAddress returns when checkOwnAddress has failed for about as long as the peers' failure detectors wait.
 func (m *Medium) watchAddress(ctx context.Context) error {
 	var since time.Duration
 	for range clock.Every(ctx, time.Second) {

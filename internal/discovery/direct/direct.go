@@ -1,5 +1,5 @@
-// Package direct is the medium for networks without OSPF: nodes talk to each other, records over TLS and
-// heartbeats by UDP. It has the sockets and the clock; package peers decides.
+// Package direct is the medium for networks without OSPF: nodes talk to each other, records over TLS and heartbeats by
+// UDP. It owns the sockets and the clock; the state machine is in package peers.
 package direct
 
 import (
@@ -36,7 +36,7 @@ type Identity interface {
 	transport.Identity
 }
 
-// Gateway asks the default gateway whether it is there.
+// Gateway probes the default gateway.
 type Gateway interface {
 	Ask()
 	Close() error
@@ -49,39 +49,39 @@ type Options struct {
 	Others    []Peer
 	Heartbeat time.Duration
 	Identity  Identity
-	Network   Network // nil: that of this host
-	// Gateway opens one, which calls answered with the gateway's address, or with an invalid one where
-	// there is none to ask.
+	Network   Network // nil: the host's network
+	// Gateway opens a prober, which calls answered with the gateway's address, or with an invalid address if there is
+	// no gateway to probe.
 	Gateway func(answered func(netip.Addr)) (Gateway, error)
 	// LAN reports whether an interface with addresses of services has its carrier; nil: there is none.
 	LAN func() bool
-	// Unplugged reports that the interface of the address of Self has no carrier; nil: it has.
+	// Unplugged reports that the interface with the address of Self has no carrier; nil: assume carrier.
 	Unplugged func() bool
-	// Addressed reports whether this host has the address of Self; nil: it has.
+	// Addressed reports whether this host has the address of Self; nil: assume that it does.
 	Addressed func() bool
-	// PKIHandler answers what nodes ask by HTTP at the same address. While Guests says so, it also answers
-	// those who have no certificate yet. Both may be nil.
+	// PKIHandler serves the HTTP requests of nodes at the same address. While Guests returns true, it also serves
+	// clients that have no certificate yet. Both may be nil.
 	PKIHandler http.Handler
 	Guests     func() bool
-	// Fault says what is wrong between this node and another one, or with "" that nothing is any more.
+	// Fault reports a problem between this node and another; an empty text clears it.
 	Fault func(node, text string)
 	Log   *slog.Logger
 }
 
-// Medium implements discovery.Medium. The goroutine of Run owns the core; all others hand it functions.
+// Medium implements discovery.Medium. The goroutine of Run owns the core; other goroutines post closures to it.
 type Medium struct {
 	Options
-	all       map[string]netip.AddrPort // the peers, as a hello has them
+	all       map[string]netip.AddrPort // the peers, as listed in a hello
 	inbox     chan func(now time.Duration)
-	wanted    chan []discovery.Record // the last of Set
+	wanted    chan []discovery.Record // the latest argument of Set
 	published atomic.Pointer[publication]
 
 	core      *peers.Core
 	streams   map[routerid.ID]context.CancelFunc
-	verifiers sync.Map // of each router ID, what proves its heartbeats
+	verifiers sync.Map // router ID to *heartbeatVerifier
 }
 
-// publication is what this node says, until there is another one.
+// publication is the current snapshot of this node, with a channel that is closed when it is replaced.
 type publication struct {
 	snapshot *peers.Snapshot
 	replaced chan struct{}
@@ -118,10 +118,10 @@ func (m *Medium) Set(records []discovery.Record) {
 	}
 }
 
-// retryEvery is how often the medium tries to begin.
+// retryEvery is the interval between attempts to start a session.
 const retryEvery = 500 * time.Millisecond
 
-// Run implements discovery.Medium. When it returns, subscribers have got the last that was said.
+// Run implements discovery.Medium. When it returns, subscribers have received the latest snapshot.
 func (m *Medium) Run(ctx context.Context, sink func(discovery.Event)) error {
 	for last := ""; ; {
 		listened, err := m.session(ctx, sink)
@@ -179,7 +179,7 @@ func (m *Medium) session(ctx context.Context, sink func(discovery.Event)) (liste
 			if err := m.checkCertificate(); err != nil {
 				end(err)
 			}
-			for _, p := range m.Others { // one that knows of its revocation does not listen any more
+			for _, p := range m.Others { // a node that knows of its revocation stops listening
 				if m.Identity.MemberRevoked(p.Name) {
 					m.post(ctx, func(now time.Duration) { m.core.Revoked(now, p.ID) })
 				}
@@ -192,10 +192,11 @@ func (m *Medium) session(ctx context.Context, sink func(discovery.Event)) (liste
 	return true, context.Cause(ctx)
 }
 
-// HowToEnrol is the way out for a node without a certificate.
+// HowToEnrol is the advice for a node without a certificate.
 const HowToEnrol = "srrd init --peers … on the first node prints the command that enrolls this node"
 
-// checkCertificate says why no peer would take this node's word; they would start what it runs.
+// checkCertificate returns an error if no peer would authenticate this node; the peers would then take over its
+// services.
 func (m *Medium) checkCertificate() error {
 	switch {
 	case !m.Identity.HasNodeCertificate():
@@ -219,18 +220,18 @@ func (s *session) loop(sink func(discovery.Event)) {
 		case <-s.ctx.Done():
 			return
 		}
-		for range len(s.inbox) { // no host is lost whose answer is waiting here
+		for range len(s.inbox) { // do not declare a host dead whose response is queued here
 			(<-s.inbox)(clock.SinceBoot())
 		}
 		s.step(s.ctx, s.do, sink)
-		// Each heartbeat puts the deadline off, and for a timer that was reset Go wakes up at its old time, too.
+		// Each heartbeat postpones the deadline, and after a Reset the Go runtime also wakes up at the old expiry.
 		timer.Stop()
 		timer = time.NewTimer(s.core.Deadline() - clock.SinceBoot())
 	}
 }
 
-// step lets the core decide. Others hear a record no later than its echo is told. Between two sessions
-// there is nothing to do: all streams have ended with theirs.
+// step runs the core. A record is published to the peers no later than its echo is delivered. Between sessions do is
+// nil: all streams have ended with their session.
 func (m *Medium) step(ctx context.Context, do func(peers.Action), sink func(discovery.Event)) {
 	events, actions := m.core.Step(clock.SinceBoot())
 	if old := m.published.Load(); old.snapshot != m.core.Snapshot() {
@@ -266,7 +267,7 @@ func (s *session) do(a peers.Action) {
 	}
 }
 
-// post hands the core a fact, unless what it is about has ended by then.
+// post queues an input for the core. It is dropped if ctx has ended before it is processed.
 func (m *Medium) post(ctx context.Context, fact func(now time.Duration)) {
 	select {
 	case m.inbox <- func(now time.Duration) {
@@ -278,7 +279,7 @@ func (m *Medium) post(ctx context.Context, fact func(now time.Duration)) {
 	}
 }
 
-// peer returns the zero value for a node that is none.
+// peer returns the zero value for an unknown ID.
 func (m *Medium) peer(id routerid.ID) Peer {
 	for _, p := range m.Others {
 		if p.ID == id {

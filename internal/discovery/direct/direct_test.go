@@ -32,7 +32,7 @@ type network struct {
 	nodes   [mediumtest.Nodes]node
 	blocked map[[2]int]bool
 	moved   map[int]bool      // nodes whose host does not have their address
-	faults  map[string]string // by "who about whom"
+	faults  map[string]string // by reporting node and subject
 }
 
 type node struct {
@@ -127,7 +127,7 @@ func (h host) Listen(netip.AddrPort) (l net.Listener, datagrams net.PacketConn, 
 	return h.nodes[h.i].listener, translating{datagrams, h}, err
 }
 
-// listener remembers that it was closed: its port may be somebody else's then.
+// listener remembers that it was closed: its port may be reused by another process then.
 type listener struct {
 	net.Listener
 	mu     sync.RWMutex
@@ -199,7 +199,7 @@ func TestThroughAThird(t *testing.T) {
 	})
 }
 
-// TestOtherCA: a node of another cluster at the address of a peer is a host whose srrd says nothing.
+// TestOtherCA: a node of another cluster at the address of a peer is a host whose srrd is silent.
 func TestOtherCA(t *testing.T) {
 	n := newNetwork(t)
 	n.certs[1] = identitytest.New(t, "main").Store("n1", mediumtest.ID(1))
@@ -214,7 +214,7 @@ func TestOtherCA(t *testing.T) {
 	o.Wait("nothing of the stranger", 0, func(v *mediumtest.View) bool { return !v.Has(bad.Key(), bad.Version) })
 }
 
-// TestLastWords: what a node says just before it ends is heard. It may be that srrd is detached.
+// TestLastWords: the last update before a node ends is delivered. It may report that srrd is detached.
 func TestLastWords(t *testing.T) {
 	all := observeAll(t, newNetwork(t))
 	r := record(0)
@@ -278,7 +278,7 @@ func TestOwnAddressGoesWithThePeers(t *testing.T) {
 func TestStalledHandshake(t *testing.T) {
 	t.Parallel()
 	n := newNetwork(t)
-	l, datagrams, err := host{n, 1}.Listen(n.peers[1].Address) // nobody accepts
+	l, datagrams, err := host{n, 1}.Listen(n.peers[1].Address) // never accepts
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,18 +11,18 @@ import (
 	"srr/internal/transport"
 )
 
-// Network is what the medium needs of the host.
+// Network is the medium's interface to the host's sockets.
 type Network interface {
 	// Listen opens TCP and UDP at one address.
 	Listen(netip.AddrPort) (net.Listener, net.PacketConn, error)
-	// Dial connects by TCP. Where nobody listens its error is syscall.ECONNREFUSED.
+	// Dial connects by TCP. For a closed port the error is syscall.ECONNREFUSED.
 	Dial(context.Context, netip.AddrPort) (net.Conn, error)
 }
 
 // host is the network of this host.
 type host struct{}
 
-// Listen also takes an address that is not there yet, or is away for a moment.
+// Listen also binds an address that is not yet assigned, or is temporarily missing.
 func (host) Listen(at netip.AddrPort) (net.Listener, net.PacketConn, error) {
 	return transport.ListenWithUDP(at)
 }
@@ -34,7 +34,7 @@ const maxSegment = 1220
 // Dial limits the segments of both directions.
 func (host) Dial(ctx context.Context, to netip.AddrPort) (net.Conn, error) {
 	d := net.Dialer{Control: func(_, _ string, raw syscall.RawConn) error {
-		return raw.Control(func(fd uintptr) { _ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_MAXSEG, maxSegment) }) // it works without
+		return raw.Control(func(fd uintptr) { _ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_MAXSEG, maxSegment) }) // best effort
 	}}
 	return d.DialContext(ctx, "tcp", to.String())
 }

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestSmallSegments: the end that is called sends no jumbo frames either, although loopback would carry them.
+// TestSmallSegments: the accepting end sends no jumbo frames either, although loopback would carry them.
 func TestSmallSegments(t *testing.T) {
 	l, err := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(netip.MustParseAddrPort("127.0.0.1:0")))
 	if err != nil {

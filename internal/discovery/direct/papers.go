@@ -7,9 +7,9 @@ import (
 	"srr/internal/transport"
 )
 
-// RunPKI answers only what nodes ask by HTTP, in place of Run: it is for a cluster whose records
-// another medium carries, into which certificates and CRLs do not fit. Unbound is told why the port
-// cannot be bound, and "" when it can.
+// RunPKI replaces Run and serves only PKIHandler. It is for clusters whose records travel in another medium, which
+// cannot carry certificates and CRLs. unbound receives the reason why the port cannot be bound, and "" once it is
+// bound.
 func (m *Medium) RunPKI(ctx context.Context, unbound func(why string)) {
 	last := ""
 	report := func(why string) {
@@ -21,7 +21,7 @@ func (m *Medium) RunPKI(ctx context.Context, unbound func(why string)) {
 	for ; ctx.Err() == nil; clock.Pause(ctx, retryEvery) {
 		l, datagrams, err := m.Network.Listen(m.Self.Address)
 		if err == nil {
-			datagrams.Close() // nobody sends heartbeats
+			datagrams.Close() // no heartbeats in this mode
 			report("")
 			err = m.newServer().Serve(ctx, l)
 		}

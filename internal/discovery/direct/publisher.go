@@ -14,10 +14,10 @@ import (
 	"srr/internal/transport"
 )
 
-// drainTimeout is how long subscribers have to take what was said last, when the medium ends.
+// drainTimeout is how long subscribers have to receive the last update when the medium ends.
 const drainTimeout = 200 * time.Millisecond
 
-// serve takes connections until the session ends or the listener fails.
+// serve accepts connections until the session ends or the listener fails.
 func (s *session) serve(l net.Listener) error {
 	lingering, end := context.WithCancel(context.WithoutCancel(s.ctx))
 	defer end()
@@ -32,7 +32,7 @@ func (s *session) serve(l net.Listener) error {
 	return server.Serve(lingering, drainingListener{l, &publishing})
 }
 
-// drainingListener is a listener that lets those finish who publish, before it says that it was closed.
+// drainingListener lets the publishers finish before it reports that it was closed.
 type drainingListener struct {
 	net.Listener
 	publishing *publishers
@@ -47,7 +47,7 @@ func (l drainingListener) Accept() (net.Conn, error) {
 	return c, err
 }
 
-// publishers are the connections on which this node says what it has to, one of each kind for each node.
+// publishers are the connections on which this node publishes or relays, one of each kind per node.
 type publishers struct {
 	mu    sync.Mutex
 	conns map[string]*publisher
@@ -58,7 +58,7 @@ type publisher struct {
 	ended chan struct{}
 }
 
-// enter ends the last connection under a key: its node has lost that, or would not open another one.
+// enter registers c and closes the previous connection under key: its node has lost it, or it would not open another.
 func (ps *publishers) enter(key string, c net.Conn) (leave func()) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
@@ -88,7 +88,7 @@ func (ps *publishers) finish() {
 // serveConn serves one connection.
 func (s *session) serveConn(conn *transport.Conn, protocol string, publishing *publishers) error {
 	name := conn.Name
-	_ = conn.SetDeadline(time.Now().Add(transport.HandshakeTime)) // a connection that is closed says so next
+	_ = conn.SetDeadline(time.Now().Add(transport.HandshakeTime)) // a closed connection fails the next call
 	hello, err := peers.ReadHello(conn)
 	if err != nil {
 		return err
@@ -106,7 +106,7 @@ func (s *session) serveConn(conn *transport.Conn, protocol string, publishing *p
 	return s.relay(conn, to)
 }
 
-// publish tells a node all that this one says, and gives it heartbeats.
+// publish streams this node's records to a subscriber and sends it heartbeats.
 func (s *session) publish(conn *transport.Conn, name string, hello peers.Hello) error {
 	p := s.named(name)
 	if p.ID == 0 && name != s.Self.Name {
@@ -116,7 +116,7 @@ func (s *session) publish(conn *transport.Conn, name string, hello peers.Hello) 
 	s.post(s.ctx, func(now time.Duration) { s.core.HandleSubscriber(now, p.ID) })
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
-	go func() { // it says nothing more, but its end is worth knowing
+	go func() { // the subscriber sends nothing more; read only to detect the close
 		_, _ = conn.Read(make([]byte, 1))
 		cancel()
 	}()
@@ -144,12 +144,12 @@ func (s *session) publish(conn *transport.Conn, name string, hello peers.Hello) 
 
 func (s *session) sendHeartbeats(ctx context.Context, pulse *peers.HeartbeatAuth, to net.Addr) {
 	for range clock.Every(ctx, s.Heartbeat) {
-		_, _ = s.datagrams.WriteTo(pulse.Next(s.Self.ID), to) // what is lost is asked for
+		_, _ = s.datagrams.WriteTo(pulse.Next(s.Self.ID), to) // a lost heartbeat triggers a probe
 	}
 }
 
-// relay hands a connection on to a peer that its node cannot reach. Both of its ends give up a stream
-// that says nothing, so this ends with either.
+// relay forwards a connection to a peer that the caller cannot reach directly. Both endpoints time out an idle stream,
+// so the relay needs no timeout.
 func (s *session) relay(conn net.Conn, to Peer) error {
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()

@@ -21,24 +21,24 @@ import (
 	"srr/internal/transport"
 )
 
-// What is spoken on a connection (ALPN).
+// The ALPN protocol IDs.
 const (
 	protocolRecords = "srr-records/1"
 	protocolRelay   = "srr-relay/1"
 )
 
-// probeTimeout is how long a kernel has for its answer: until this one would ask again by itself.
+// probeTimeout is how long a peer's kernel has to respond: just under the local SYN retransmission timeout.
 const probeTimeout = 950 * time.Millisecond
 
-// probe asks a peer's kernel. A connection needs no rights, passes the firewall that the records pass, and
-// is answered, yes or no, whatever has become of srrd.
+// probe checks a peer's host with a TCP connect, which needs no privileges, passes the same firewall rules as the
+// records, and is accepted or refused by the kernel whatever the state of srrd.
 func (s *session) probe(p Peer) {
 	ctx, cancel := context.WithTimeout(s.ctx, max(probeTimeout, s.Heartbeat))
 	defer cancel()
 	c, err := s.Network.Dial(ctx, p.Address)
 	if err == nil {
 		if tcp, ok := c.(*net.TCPConn); ok {
-			_ = tcp.SetLinger(0) // or each would be remembered for a minute
+			_ = tcp.SetLinger(0) // avoid a minute in TIME_WAIT for each probe
 		}
 		c.Close()
 	}
@@ -47,7 +47,7 @@ func (s *session) probe(p Peer) {
 	}
 }
 
-// refusal is an end that comes again until an operator does something.
+// refusal is an error that recurs until an operator intervenes.
 type refusal struct{ error }
 
 func (r refusal) Unwrap() error { return r.error }
@@ -55,7 +55,7 @@ func (r refusal) Unwrap() error { return r.error }
 var errStalled = errors.New("its host accepts the connection, and the TLS handshake times out: " +
 	"srrd there hangs, or the network drops large packets (check the MTU)")
 
-// stalled names a time-out before the first message of a peer.
+// stalled maps a timeout before a direct peer's first message to errStalled.
 func stalled(err error, via Peer) error {
 	if via.ID == 0 && errors.Is(err, os.ErrDeadlineExceeded) {
 		return errStalled
@@ -63,7 +63,7 @@ func stalled(err error, via Peer) error {
 	return err
 }
 
-// subscribe follows the stream of a peer to its end. Via is the zero value where the way is direct.
+// subscribe follows the stream of a peer to its end. via is the zero value for a direct connection.
 func (s *session) subscribe(ctx context.Context, cancel func(), p, via Peer) {
 	err := s.follow(ctx, p, via)
 	_, refused := errors.AsType[refusal](err)
@@ -92,7 +92,7 @@ func withoutTimestamp(err error) error {
 	return err
 }
 
-// isAlert reports whether the other end has said by TLS that it does not want this one.
+// isAlert reports whether the remote end has sent a TLS alert.
 func isAlert(err error) bool {
 	op, ok := errors.AsType[*net.OpError](err)
 	return ok && op.Op == "remote error"
@@ -126,7 +126,7 @@ func (s *session) follow(ctx context.Context, p, via Peer) error {
 	s.Fault(p.Name, s.differences(p.Name, hello.Peers))
 	s.post(ctx, func(now time.Duration) { s.core.HandleHello(now, p.ID, hello) })
 	for ctx.Err() == nil {
-		_ = raw.SetDeadline(time.Now().Add(peers.Patience)) // a connection that is closed says so next
+		_ = raw.SetDeadline(time.Now().Add(peers.Patience)) // a closed connection fails the next call
 		u, err := peers.ReadUpdate(r, s.Cluster, p.ID)
 		if err == nil {
 			err = s.update(ctx, p, u)
@@ -138,7 +138,7 @@ func (s *session) follow(ctx context.Context, p, via Peer) error {
 	return ctx.Err()
 }
 
-// update waits until the core has taken it, so that a peer has only one here at a time.
+// update waits until the core has processed u, so that each peer has at most one update queued.
 func (s *session) update(ctx context.Context, p Peer, u peers.Update) error {
 	taken := make(chan error, 1)
 	s.post(ctx, func(now time.Duration) { taken <- s.core.HandleUpdate(now, p.ID, u) })
@@ -150,8 +150,8 @@ func (s *session) update(ctx context.Context, p Peer, u peers.Update) error {
 	}
 }
 
-// connect returns a connection to a peer, which ends with ctx. One that another peer hands on is as
-// good as any: TLS is between its two ends.
+// connect returns a connection to a peer, which ends with ctx. A relayed connection is equally secure: TLS is end to
+// end.
 func (s *session) connect(ctx context.Context, p, via Peer) (net.Conn, error) {
 	first := p
 	if via.ID != 0 {
@@ -169,7 +169,7 @@ func (s *session) connect(ctx context.Context, p, via Peer) (net.Conn, error) {
 	}
 	conn, err := s.handshake(ctx, raw, via, protocolRelay, peers.Hello{To: p.Name})
 	if err != nil {
-		return nil, fmt.Errorf("through %s: %v", via.Name, err) // it is no refusal by p
+		return nil, fmt.Errorf("through %s: %v", via.Name, err) // not wrapped: p has not refused
 	}
 	return relayed{conn, via.Name}, nil
 }
@@ -189,8 +189,8 @@ func (r relayed) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// handshake authenticates a peer and says hello. The connection ends with ctx, or with a refusal when the
-// peer's certificate is no longer accepted.
+// handshake authenticates a peer and sends the hello. The connection ends with ctx, or with a refusal when the peer's
+// certificate is no longer accepted.
 func (s *session) handshake(ctx context.Context, raw net.Conn, p Peer, protocol string, hello peers.Hello) (*transport.Conn, error) {
 	config := transport.NodeTLS(s.Identity, p.Name)
 	verify := config.VerifyConnection
@@ -200,7 +200,7 @@ func (s *session) handshake(ctx context.Context, raw net.Conn, p Peer, protocol 
 		}
 		return nil
 	}
-	_ = raw.SetDeadline(time.Now().Add(peers.Patience)) // a connection that is closed says so next
+	_ = raw.SetDeadline(time.Now().Add(peers.Patience)) // a closed connection fails the next call
 	conn, err := transport.Client(ctx, raw, config, protocol)
 	if err == nil {
 		_, err = conn.Write(hello.Bytes())
@@ -212,7 +212,7 @@ func (m *Medium) hello(to Peer) peers.Hello {
 	return peers.Hello{Heartbeat: m.Heartbeat, Highest: m.published.Load().snapshot.Highest(to.ID), Peers: m.all}
 }
 
-// differences words how the peers of another node are not those of this one; "": they are.
+// differences describes how another node's peer list differs from this node's; "" if they are equal.
 func (m *Medium) differences(node string, theirs map[string]netip.AddrPort) string {
 	both := maps.Clone(m.all)
 	maps.Copy(both, theirs)
@@ -239,13 +239,13 @@ func newHeartbeatAuth(conn *transport.Conn) (*peers.HeartbeatAuth, error) {
 	return &peers.HeartbeatAuth{Key: key}, err
 }
 
-// heartbeatVerifier is what proves the heartbeats that belong to a stream.
+// heartbeatVerifier authenticates the heartbeats of one stream.
 type heartbeatVerifier struct {
 	stream context.Context
 	auth   *peers.HeartbeatAuth
 }
 
-// receiveHeartbeats reads until the socket fails. Nothing of a stranger gets further than this.
+// receiveHeartbeats reads until the socket fails. Unauthenticated datagrams are dropped here.
 func (s *session) receiveHeartbeats() error {
 	b := make([]byte, peers.HeartbeatSize+1)
 	for {

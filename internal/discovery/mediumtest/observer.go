@@ -1,5 +1,4 @@
-// Package mediumtest is the conformance suite of discovery.Medium: what a node
-// may rely on, whatever carries the records.
+// Package mediumtest is the conformance suite of discovery.Medium: the guarantees that every implementation gives.
 package mediumtest
 
 import (
@@ -25,13 +24,13 @@ type Network interface {
 	Medium(i int) discovery.Medium
 	// Go runs f where node i lives, in a goroutine of its own.
 	Go(i int, f func())
-	// Crash ends what carries the medium on node i, without a word to anybody.
+	// Crash abruptly kills the transport of the medium on node i.
 	Crash(i int)
 	// Restore brings it back.
 	Restore(i int)
 }
 
-// Observer runs a medium and remembers what it said.
+// Observer runs a medium and records its events.
 type Observer struct {
 	t    testing.TB
 	id   routerid.ID
@@ -44,7 +43,7 @@ type Observer struct {
 	View
 }
 
-// View is what an observer knows.
+// View is the state that an observer has accumulated.
 type View struct {
 	Up        bool
 	Ups       int

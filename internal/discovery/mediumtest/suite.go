@@ -11,14 +11,14 @@ import (
 	"srr/internal/service"
 )
 
-// Bounds of the suite. They are generous but where a promise is tested.
+// Timeouts of the suite. They are generous except where a guarantee is tested.
 const (
 	settle = 30 * time.Second // until a network has converged
-	// quick is until something small has spread. A flush that a router has ignored, as it came
-	// within minLSArrival, is sent again after 5 s (RxmtInterval), on each of two links.
+	// quick is the time for a small change to propagate. A flush that a router has ignored because it came within
+	// MinLSArrival is retransmitted after 5 s (RxmtInterval), on each of two links.
 	quick = 20 * time.Second
-	// minLSArrival is for how long routers ignore a new version of an LSA that they have just
-	// taken (RFC 2328, MinLSArrival): what is visible sooner does not wait for that.
+	// minLSArrival is how long routers ignore a new instance of an LSA that they have just installed (RFC 2328). An
+	// update that is visible sooner was not delayed by it.
 	minLSArrival = time.Second
 )
 
@@ -122,8 +122,8 @@ func testNewest(t *testing.T, n Network) {
 			o.Wait("the newest", quick, has(r))
 		}
 	}
-	// What was replaced is flushed in the background; nobody must take that
-	// for the end of the record. The marker goes last.
+	// Replaced LSAs are flushed in the background, which must not be reported as the end of the record. The marker goes
+	// last.
 	last := w.instance("dns")
 	all[0].Set(last)
 	for _, o := range all {
@@ -234,7 +234,7 @@ func testClientEnds(t *testing.T, n Network) {
 	all[0].Set(r)
 	all[2].Wait("the record", quick, has(r))
 	marker := newWriter(1, all[1].Own).instance("marker")
-	<-time.After(1100 * time.Millisecond) // routers hold back the flush of what is younger
+	<-time.After(1100 * time.Millisecond) // routers ignore the flush of a younger LSA
 	at := time.Now()
 	all[0].Stop()
 	all[1].Set(marker)
@@ -286,8 +286,7 @@ func testRouterEnds(t *testing.T, n Network) {
 	t.Logf("down after the router: %s", time.Since(at))
 	all[0].Wait("not reachable", settle, func(v *View) bool { return !v.Reaches(ID(2)) })
 	all[0].Wait("the record of the dead", 0, has(r))
-	// What the node floods from here on is of another incarnation: this one
-	// must not come back with the router.
+	// After the restart the node floods under another incarnation: this record must not reappear with the router.
 	stale := w.instance("stale")
 	all[2].Set(stale)
 	at = time.Now()

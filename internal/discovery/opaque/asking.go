@@ -7,13 +7,12 @@ import (
 	"srr/internal/discovery"
 )
 
-// window is how many requests may be under way. ospfd works on one after the
-// other in any case; but it does not wait for this process to be scheduled in
-// between, and this process takes notifications meanwhile. A small window keeps
-// what becomes urgent from queueing behind what is not.
+// window is the maximum number of requests in flight. ospfd handles them serially anyway, but with pipelining it does
+// not wait for this process to be scheduled in between, and this process handles notifications meanwhile. A small
+// window keeps urgent requests from queueing behind others.
 const window = 16
 
-// step does what is due while the connection is up.
+// step performs the due work while the connection is up.
 func (c *Core) step(now time.Time) error {
 	left, events := c.db.expire(now)
 	c.emit(events...)
@@ -37,7 +36,7 @@ func (c *Core) step(now time.Time) error {
 	return c.overdue(now)
 }
 
-// refill asks for what is due, the most urgent first.
+// refill fills the window with due requests, the most urgent first.
 func (c *Core) refill(now time.Time) {
 	if started := c.outbox.collectDue(now, c.place); started > bulk {
 		c.burst.add(now, started) // their routes are on the way
@@ -103,15 +102,15 @@ func (c *Core) originated(r *discovery.Record, k Name, a Response, now time.Time
 	c.refuse(r, k, a.Err, now)
 }
 
-// refuse reports that a record, or what it would be flooded as, cannot be taken.
+// refuse reports that a record, or its LSA, was rejected.
 func (c *Core) refuse(r *discovery.Record, k Name, err error, now time.Time) {
 	if c.outbox.refused(r, k, err.Error(), now) {
 		c.emit(discovery.Refused{Key: r.Key(), Err: fmt.Errorf("flood record %q: %w", r.Key().Service, err)})
 	}
 }
 
-// flushed takes the answer to a flush. At the originator ospfd reports that about a
-// minute later, so it is reported when ospfd has answered.
+// flushed handles the response to a flush. On the originating router ospfd notifies the deletion only about a minute
+// later, so it is reported on the response.
 func (c *Core) flushed(k Name, a Response, now time.Time) {
 	c.outbox.flushed(k)
 	c.ring.left(k, now)

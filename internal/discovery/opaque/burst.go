@@ -2,26 +2,25 @@ package opaque
 
 import "time"
 
-// Many records that somebody waits for come at once when a node with many
-// services is lost. What nobody waits for, such as that they have started, leaves
-// the routers to them and to the routes of the services: so long for each of them,
-// and at most for half of the time.
+// Urgent records come in a burst when a node with many services fails. Non-urgent records, such as those of completed
+// starts, yield the routers to them and to the services' routes: burstEach per urgent record, and for at most half of
+// the time.
 const (
 	burstEach = time.Millisecond
 	burstMax  = time.Second
-	// Afterwards they go one in so long, while there are so many: routes may be late.
+	// Afterwards non-urgent records are paced at one per bulkPace while more than bulk remain: routes may be late.
 	bulk     = 64
 	bulkPace = 2 * time.Millisecond
 )
 
-// burst is the time that is left to the records and routes that somebody waits for.
+// burst is the time reserved for urgent records and routes.
 type burst struct {
 	end   time.Time
-	used  time.Duration // of burstMax; the time in which nothing waits gives it back
-	paced time.Time     // of the others, none before
+	used  time.Duration // of burstMax; recovers while nothing is urgent
+	paced time.Time     // earliest time for the next non-urgent record
 }
 
-// add makes room for n more, from now on.
+// add reserves time for n more records.
 func (r *burst) add(now time.Time, n int) {
 	if free := now.Sub(r.end); free > 0 {
 		r.end, r.used = now, max(r.used-free, 0)
@@ -30,7 +29,7 @@ func (r *burst) add(now time.Time, n int) {
 	r.end, r.used = r.end.Add(more), r.used+more
 }
 
-// over is when the next record may go that nobody waits for.
+// over returns when the next non-urgent record may be originated.
 func (r *burst) over() time.Time {
 	if r.paced.After(r.end) {
 		return r.paced
@@ -38,7 +37,7 @@ func (r *burst) over() time.Time {
 	return r.end
 }
 
-// goes notes that such a record goes, and how many of all are left.
+// goes notes that a non-urgent record is originated; left is the length of the queue.
 func (r *burst) goes(now time.Time, left int) {
 	if left > bulk {
 		r.paced = now.Add(bulkPace)

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// What nobody waits for never waits for longer than half of the time.
+// Non-urgent records are delayed for at most half of the time.
 func TestBurst(t *testing.T) {
 	start := time.Unix(1000, 0)
 	var r burst
@@ -46,7 +46,7 @@ func TestBurstAfterAnEarlierRecord(t *testing.T) {
 	}
 }
 
-// A bulk goes slowly, so that others can come in between; a few go at once.
+// A bulk of records is paced, so that others can overtake it; a few go at once.
 func TestBulkIsPaced(t *testing.T) {
 	start := time.Unix(1000, 0)
 	var r burst
@@ -77,7 +77,7 @@ func TestBurstLongAfterALargeOne(t *testing.T) {
 	}
 }
 
-// Whatever is added when, no wait is longer than burstMax, nor are they more than half of the time.
+// Whatever arrives when, no delay exceeds burstMax, and the delays total at most half of the time.
 func TestBurstBounds(t *testing.T) {
 	for _, n := range []int{1, 3, 65, 400, 999, 5000} {
 		for _, every := range []int{1, 2, 7, 130, 799, 1000, 1999, 2000} {

@@ -41,7 +41,7 @@ func lsaOf(t testing.TB, r discovery.Record, id uint32) *LSA {
 	return &LSA{Name: Name{Type: OfAS, ID: opaqueType<<24 | id, Author: r.Author}, Payload: b}
 }
 
-// say writes events down in a line.
+// say formats events on one line.
 func say(events []discovery.Event) string {
 	var out []string
 	for _, e := range events {
@@ -57,7 +57,7 @@ func say(events []discovery.Event) string {
 	return strings.Join(out, ", ")
 }
 
-// What cannot be used is told of again while it is there, once a minute.
+// An unusable LSA is reported again once a minute while it exists.
 func TestRejectedAgain(t *testing.T) {
 	d := newDatabase(Cluster("lab"), newTrust())
 	l := lsaOf(t, record(other, 1, 1), 1)
@@ -173,8 +173,8 @@ func TestDatabaseOutlivesTheConnection(t *testing.T) {
 	}
 }
 
-// TestAbsentIsBounded: records of ever new services, each flushed at once, fill nobody's
-// memory; who was there when the connection was lost is missed all the same.
+// TestAbsentIsBounded: records of ever new services, each flushed at once, do not exhaust memory; a record that existed
+// when the connection was lost is still reported as gone.
 func TestAbsentIsBounded(t *testing.T) {
 	d := newDatabase(Cluster("lab"), newTrust())
 	give := func(service string, id uint32) Name {
@@ -267,7 +267,7 @@ func missing(o *outbox, now time.Time, target func(*discovery.Record) Name) (rs 
 	}
 }
 
-// flooded has ospfd take r as k at once.
+// flooded has ospfd accept r as k at once.
 func flooded(o *outbox, r *discovery.Record, k Name, now time.Time) {
 	o.markRequested(r, k)
 	o.accepted(k, now)
@@ -437,7 +437,7 @@ func TestOutboxUrgency(t *testing.T) {
 			t.Errorf("-want +got\n%s", d)
 		}
 	}
-	due(20, "", "s2", "s0", "s1", "s3") // nobody has heard of any
+	due(20, "", "s2", "s0", "s1", "s3") // none was flooded yet
 	due(21, "", "s2", "s1", "s3", "s0")
 }
 
@@ -467,7 +467,7 @@ func TestOutboxPurged(t *testing.T) {
 	}
 }
 
-// A restarted ospfd gives out an old payload under a current ID, as ours.
+// A restarted ospfd originates an old payload under a current ID, as ours.
 func TestOutboxOverwritten(t *testing.T) {
 	o := newOutbox(self)
 	k := Name{Type: 11, ID: 1, Author: self}
@@ -547,7 +547,7 @@ func TestReach(t *testing.T) {
 	}
 }
 
-// TestReachMany: what ospfd lists when it reaches more than it can list is the rest of them.
+// TestReachMany: when ospfd reaches more routers than it can list, it lists only the remainder.
 func TestReachMany(t *testing.T) {
 	r := newReach(self)
 	for id := range routerid.ID(maxPerMessage + 1) {

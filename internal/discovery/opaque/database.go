@@ -22,23 +22,20 @@ const replaceGrace = 10 * time.Millisecond
 // lives longer than MaxAge, one hour.
 const forgetAfter = 2 * time.Hour
 
-// maxAbsent bounds how many of them are remembered: with ever new services in a record
-// that is flushed at once, any router could fill the memory of all. Those go first that
-// left first.
+// maxAbsent bounds the number of tombstones. Otherwise any router could exhaust the memory of all nodes by originating
+// and flushing records with ever new service names. The oldest are evicted first.
 const maxAbsent = 1 << 16
 
-// rejectInterval is how often an LSA that cannot be used is told of while it is there:
-// each audit reads it.
+// rejectInterval is how often an unusable LSA is reported while it exists; each audit reads it.
 const rejectInterval = time.Minute
 
-// lsaEntry is what one LSA holds.
+// lsaEntry is the content of one LSA.
 type lsaEntry struct {
 	record     *discovery.Record
 	payload    []byte
-	rejects    string    // the error, of one that cannot be used; then there is no record
-	reportedAt time.Time // when somebody was told of that
-	// born is when the LSA was given out. ospfd tells of each again and again with the
-	// age that it had when it arrived here.
+	rejects    string    // the error if the LSA is unusable; record is then nil
+	reportedAt time.Time // when that error was last reported
+	// born is when the LSA was originated. ospfd keeps reporting an LSA with the age that it had on arrival.
 	born time.Time
 }
 
@@ -46,7 +43,7 @@ type lsaEntry struct {
 type newest struct {
 	version discovery.Version
 	nonce   uint64
-	seen    time.Time // first
+	seen    time.Time // when first seen
 	copies  int       // LSAs that hold it now
 	absent  time.Time // since when copies is 0
 	carried bool      // was there when the last connection was lost
@@ -57,10 +54,10 @@ type newest struct {
 type database struct {
 	codec   Codec
 	lsas    map[Name]lsaEntry
-	leaving map[Name]time.Time // deleted: gone then, unless replaced before
-	leaves  []departure        // all of them, and some that were replaced; the first one first
+	leaving map[Name]time.Time // deleted LSAs and when the deletion takes effect, unless they are replaced
+	leaves  []departure        // leaving in order of time, plus some that were replaced
 	newest  map[discovery.Key]*newest
-	absent  []tombstone // all of newest that left, and some that came back; the first one first
+	absent  []tombstone // absent entries of newest, oldest first, plus some that came back
 	trust   *trust
 }
 
@@ -70,7 +67,7 @@ type tombstone struct {
 	since time.Time
 }
 
-// departure is when an LSA is gone. Each waits for equally long.
+// departure is when the deletion of an LSA takes effect. The delay is constant, so a FIFO is sorted.
 type departure struct {
 	lsa Name
 	at  time.Time
@@ -89,7 +86,7 @@ func (d *database) reset(now time.Time, signing *Signatures) []discovery.Event {
 	clear(d.leaving)
 	d.leaves = nil
 	d.trust.reset()
-	d.trust.moved = now // nobody knows for how long what will be shown was there
+	d.trust.moved = now // the history of the LSAs about to be reported is unknown
 	events, _ := d.trust.renew(signing)
 	for k, n := range d.newest {
 		if n.copies > 0 {
@@ -118,7 +115,7 @@ func compareKeys(a, b discovery.Key) int {
 	return cmp.Or(cmp.Compare(a.Author, b.Author), cmp.Compare(a.Service, b.Service))
 }
 
-// update takes an LSA that is in the medium. The record is nil if it is not one.
+// update handles an LSA that is in the medium. The record is nil if the LSA holds none that is usable.
 func (d *database) update(l *LSA, now time.Time) (*discovery.Record, []discovery.Event) {
 	k := l.Name
 	old, known := d.lsas[k]
@@ -139,7 +136,7 @@ func (d *database) update(l *LSA, now time.Time) (*discovery.Record, []discovery
 	if err == nil {
 		events, err = d.verify(l, r, born, now)
 	} else {
-		events = d.trust.forget(k) // what it said before
+		events = d.trust.forget(k) // the result for its previous content
 	}
 	switch {
 	case err == nil:
@@ -175,9 +172,9 @@ func (d *database) update(l *LSA, now time.Time) (*discovery.Record, []discovery
 	return r, events
 }
 
-// unchanged reports that an LSA says what it said, so that nothing follows: a refresh, or
-// an audit. Of two nodes that use one router ID each word counts, and who signed is
-// judged anew when keys have changed.
+// unchanged reports that an LSA has the same content as before (a refresh or an audit) and needs no processing. It is
+// false with signatures, which are verified again after key changes, and for the record of a second node with the same
+// router ID.
 func (d *database) unchanged(h *lsaEntry, payload []byte) bool {
 	if h.record == nil || d.trust.mode != signed.Off || !bytes.Equal(h.payload, payload) {
 		return false
@@ -186,7 +183,7 @@ func (d *database) unchanged(h *lsaEntry, payload []byte) bool {
 	return n == nil || n.nonce == h.record.Nonce || n.version != h.record.Version
 }
 
-// verify asks whether a record is its author's. The error: it must not be used.
+// verify authenticates a record. An error means that it must not be used.
 func (d *database) verify(l *LSA, r *discovery.Record, born, now time.Time) ([]discovery.Event, error) {
 	err := d.trust.verify(l, r)
 	why := err
@@ -200,8 +197,8 @@ func (d *database) verify(l *LSA, r *discovery.Record, born, now time.Time) ([]d
 	return events, err
 }
 
-// put notes that an LSA holds r, and reports whether that is news. A refresh replaces
-// the only copy by itself.
+// put notes that an LSA holds r, and reports whether it must be reported as Seen. A refresh replaces the only copy by
+// itself.
 func (d *database) put(l *LSA, r *discovery.Record, born time.Time, refresh bool, now time.Time) (news bool) {
 	d.lsas[l.Name] = lsaEntry{record: r, payload: l.Payload, born: born}
 	key := r.Key()
@@ -224,8 +221,7 @@ func (d *database) put(l *LSA, r *discovery.Record, born time.Time, refresh bool
 	return news
 }
 
-// drop removes what an LSA held, and returns what is known of the record if that was
-// the last copy of its newest version.
+// drop removes an LSA's entry, and returns the record's state if that was the last copy of its newest version.
 func (d *database) drop(k Name, h *lsaEntry, now time.Time) *newest {
 	delete(d.lsas, k)
 	delete(d.leaving, k)
@@ -244,7 +240,7 @@ func (d *database) drop(k Name, h *lsaEntry, now time.Time) *newest {
 	return n
 }
 
-// markAbsent notes that nothing holds a record any more.
+// markAbsent notes that no LSA holds a record any more.
 func (d *database) markAbsent(k discovery.Key, n *newest, now time.Time) {
 	n.copies, n.absent = 0, now
 	d.absent = append(d.absent, tombstone{k, now})
@@ -253,8 +249,8 @@ func (d *database) markAbsent(k discovery.Key, n *newest, now time.Time) {
 	}
 }
 
-// forgetFirst forgets who left first, unless it came back, or is still to be reported
-// as lost with the connection.
+// forgetFirst evicts the oldest tombstone, unless its record came back, or is still to be reported as lost with the
+// connection.
 func (d *database) forgetFirst() {
 	first := d.absent[0]
 	d.absent = d.absent[1:]
@@ -268,7 +264,7 @@ func gone(h *lsaEntry, n *newest) discovery.Event {
 	return discovery.Gone{Key: h.record.Key(), Version: n.version}
 }
 
-// remove takes a deletion, which counts if no replacement follows.
+// remove handles a deletion, which takes effect if no replacement follows.
 func (d *database) remove(k Name, now time.Time) {
 	if _, ok := d.lsas[k]; ok && d.leaving[k].IsZero() {
 		at := now.Add(replaceGrace)
@@ -279,7 +275,7 @@ func (d *database) remove(k Name, now time.Time) {
 // replaces reports whether an update of an LSA would follow its deletion.
 func (d *database) replaces(k Name) bool { return !d.leaving[k].IsZero() }
 
-// flushed takes a deletion that is final: ours.
+// flushed handles a final deletion, such as our own flush.
 func (d *database) flushed(k Name, now time.Time) (events []discovery.Event) {
 	if h, ok := d.lsas[k]; ok {
 		if n := d.drop(k, &h, now); n != nil {
@@ -289,7 +285,7 @@ func (d *database) flushed(k Name, now time.Time) (events []discovery.Event) {
 	return append(events, d.trust.forget(k)...)
 }
 
-// expire carries out the deletions that nothing followed.
+// expire applies the deletions that no replacement followed.
 func (d *database) expire(now time.Time) (left []Name, events []discovery.Event) {
 	left = d.left(now)
 	for _, k := range left {
@@ -298,7 +294,7 @@ func (d *database) expire(now time.Time) (left []Name, events []discovery.Event)
 	return left, append(events, d.trust.expire(now)...)
 }
 
-// left returns what is gone by now, in order.
+// left returns the LSAs whose deletion takes effect by now, sorted.
 func (d *database) left(now time.Time) (left []Name) {
 	if len(d.leaves) == 0 || now.Before(d.leaves[0].at) {
 		return nil
@@ -327,7 +323,7 @@ func (d *database) deadline() time.Time {
 	return earlier(d.trust.deadline(), d.leaves[0].at)
 }
 
-// prune forgets what nobody can bring back.
+// prune drops the tombstones that are older than forgetAfter.
 func (d *database) prune(now time.Time) {
 	for len(d.absent) > 0 && now.Sub(d.absent[0].since) > forgetAfter {
 		d.forgetFirst()

@@ -13,7 +13,7 @@ import (
 // (RFC 2328, appendix B).
 const infinity = 0xffffff
 
-// asbr identifies a type-4 LSA: who says how far an AS border router is.
+// asbr identifies a type-4 LSA: an area border router's route to an AS boundary router.
 type asbr struct {
 	area uint32
 	from routerid.ID // area border router
@@ -28,27 +28,26 @@ type reach struct {
 	self routerid.ID
 	near map[routerid.ID]bool
 	far  map[asbr]bool
-	// leaving are those of far that were deleted: gone then, unless replaced before.
+	// leaving are the deleted entries of far, which are removed unless replaced in time.
 	leaving map[asbr]departing
 	dirty   bool
 }
 
-// departing is a type-4 LSA that was deleted. That counts if no replacement has
-// followed when replaceGrace has passed and ospfd has answered a fence that was asked
-// for since: the replacement would have come before that. Time alone proves nothing: on
-// a busy host the one may come long after the other.
+// departing is a deleted type-4 LSA. The deletion takes effect if no replacement has arrived when replaceGrace has
+// passed and ospfd has answered a barrier sent after it: a replacement would precede that response. Time alone proves
+// nothing, because on a busy host the replacement may be long delayed.
 type departing struct {
 	at          time.Time // not before
-	barrierSent bool      // a fence was asked for since
-	confirmed   bool      // and answered
+	barrierSent bool      // since the deletion
+	confirmed   bool      // that barrier was answered
 }
 
 func newReach(self routerid.ID) *reach {
 	return &reach{self: self, near: map[routerid.ID]bool{}, far: map[asbr]bool{}, leaving: map[asbr]departing{}, dirty: true}
 }
 
-// maxPerMessage is how many routers ospfd can list in one message. Of more it sends the rest
-// alone, as if it were all.
+// maxPerMessage is how many routers ospfd can list in one message. With more, it sends only the remainder, as if that
+// were the full list.
 const maxPerMessage = 374
 
 func (r *reach) change(n Reachable) {
@@ -64,7 +63,7 @@ func (r *reach) change(n Reachable) {
 	}
 }
 
-// summary takes a type-4 LSA.
+// summary handles a type-4 LSA.
 func (r *reach) summary(l *LSA) {
 	k, p := asbrOf(l.Name), l.Payload
 	if l.ends() || len(p) < 8 || uint32(p[5])<<16|uint32(p[6])<<8|uint32(p[7]) == infinity {
@@ -76,8 +75,8 @@ func (r *reach) summary(l *LSA) {
 	r.dirty = true
 }
 
-// withdrawn takes the deletion of a type-4 LSA, which counts if no replacement
-// follows: each refresh begins with one, and nobody must fail over for that.
+// withdrawn handles the deletion of a type-4 LSA, which takes effect if no replacement follows: each refresh begins
+// with a deletion, and must not cause a failover.
 func (r *reach) withdrawn(n Name, now time.Time) {
 	k := asbrOf(n)
 	if _, leaves := r.leaving[k]; r.far[k] && !leaves {
@@ -85,7 +84,7 @@ func (r *reach) withdrawn(n Name, now time.Time) {
 	}
 }
 
-// awaitsBarrier reports whether a deletion waits for a fence.
+// awaitsBarrier reports whether a deletion waits for a barrier.
 func (r *reach) awaitsBarrier() bool {
 	for _, d := range r.leaving {
 		if !d.confirmed {
@@ -95,7 +94,6 @@ func (r *reach) awaitsBarrier() bool {
 	return false
 }
 
-// markBarrierSent notes that one was asked for.
 func (r *reach) markBarrierSent() {
 	for k, d := range r.leaving {
 		d.barrierSent = true
@@ -103,7 +101,7 @@ func (r *reach) markBarrierSent() {
 	}
 }
 
-// confirmDeletions notes that the last fence was answered.
+// confirmDeletions notes that the last barrier was answered.
 func (r *reach) confirmDeletions() {
 	for k, d := range r.leaving {
 		d.confirmed = d.barrierSent
@@ -111,7 +109,7 @@ func (r *reach) confirmDeletions() {
 	}
 }
 
-// expire carries out the deletions that nothing followed.
+// expire applies the deletions that no replacement followed.
 func (r *reach) expire(now time.Time) {
 	for k, d := range r.leaving {
 		if d.confirmed && !now.Before(d.at) {
@@ -148,7 +146,7 @@ func (r *reach) level() discovery.Reachable {
 	return discovery.Reachable{Routers: m}
 }
 
-// neighborAt identifies one by the interface and its address there.
+// neighborAt identifies a neighbor by the local interface and the neighbor's address.
 type neighborAt struct{ ifAddr, addr uint32 }
 
 // links knows ospfd's interfaces, their areas and its neighbors.
@@ -156,7 +154,7 @@ type links struct {
 	self       routerid.ID
 	interfaces map[uint32]InterfaceState // by address
 	areas      map[uint32]uint32         // of the interfaces
-	onlyArea   *uint32                   // of all interfaces; without any, as it was
+	onlyArea   *uint32                   // nil with several areas; unchanged while there is no interface
 	neighbors  map[neighborAt]Neighbor
 	lost       suspects
 	dirty      bool
@@ -191,8 +189,8 @@ func (l *links) updateInterface(n Interface) (changed bool) {
 func (l *links) removeInterface(n NoInterface) (changed bool) {
 	_, known := l.areas[n.Addr]
 	l.dirty = true
-	// Of one that went down before, ospfd has told that its neighbors are lost, and those
-	// that are left are on others: unnumbered ones share an address.
+	// If the interface went down earlier, ospfd has already reported its neighbors lost, and the remaining ones are on
+	// other interfaces: unnumbered interfaces share an address.
 	if l.interfaces[n.Addr] != InterfaceDown {
 		maps.DeleteFunc(l.neighbors, func(k neighborAt, _ Neighbor) bool { return k.ifAddr == n.Addr })
 	}
@@ -253,7 +251,7 @@ func (l *links) level() discovery.Links {
 	return out
 }
 
-// updateOnlyArea finds out whether all interfaces are in one.
+// updateOnlyArea determines whether all interfaces are in one area.
 func (l *links) updateOnlyArea() {
 	if len(l.areas) == 0 {
 		return
@@ -278,14 +276,14 @@ func (l *links) attached(area uint32) bool {
 	return false
 }
 
-// reported is what was last reported, so that only changes are.
+// reported is the last reported state, so that only changes are reported.
 type reported struct {
 	reach    *discovery.Reachable
 	links    *discovery.Links
-	suspects bool // some of reach
+	suspects bool // reach contains suspects
 }
 
-// changed returns the levels that are not what was told.
+// changed returns the snapshots that differ from the last reported ones.
 func (t *reported) changed(r *reach, l *links, at time.Time) []discovery.Event {
 	var events []discovery.Event
 	if r.dirty || len(l.lost) > 0 || t.suspects {

@@ -36,7 +36,7 @@ func (n Name) String() string {
 	return fmt.Sprintf("type %d, link-state ID %s, advertising router %s", n.Type, routerid.ID(n.ID), n.Author)
 }
 
-// compare is an order, so that equal facts have equal consequences.
+// compare is a total order, for determinism.
 func (n Name) compare(o Name) int {
 	return cmp.Or(
 		cmp.Compare(n.Author, o.Author), cmp.Compare(n.ID, o.ID), cmp.Compare(n.Type, o.Type),
@@ -47,12 +47,12 @@ func (n Name) opaqueType() uint8 { return uint8(n.ID >> 24) }
 
 func (n Name) isOpaque() bool { return n.Type >= OfLink && n.Type <= OfAS }
 
-// LSA is one as ospfd tells of it.
+// LSA is an LSA as ospfd reports it.
 type LSA struct {
 	Name
 	Age     uint16 // seconds, and perhaps doNotAge
-	Seq     int32  // grows each time that the author gives it out (RFC 2328, 12.1.6)
-	Payload []byte // what follows the header; kept, and never written to
+	Seq     int32  // grows each time that the author originates it (RFC 2328, 12.1.6)
+	Payload []byte // the body; retained, and never modified
 }
 
 // seconds is the age without doNotAge.

@@ -2,12 +2,11 @@ package opaque
 
 import "maps"
 
-// compactLimit entries are cheap to copy.
+// compactLimit is the largest map that is cheap to copy.
 const compactLimit = 4096
 
-// compact gives memory back that only a time of many changes needed: each version of a record
-// is an LSA of its own until it is flushed, and a map keeps the room for as many entries as it
-// ever had.
+// compact releases the memory that a burst of changes needed: each version of a record is a separate LSA until it is
+// flushed, and Go maps never shrink.
 func (c *Core) compact() {
 	d, r, o := c.db, c.ring, c.outbox
 	d.lsas, d.leaving = compacted(d.lsas), compacted(d.leaving)
@@ -15,7 +14,7 @@ func (c *Core) compact() {
 	o.current, o.asked, o.flushes = compacted(o.current), compacted(o.asked), compacted(o.flushes)
 }
 
-// compacted returns a map with the same entries, and room for few more if there are few.
+// compacted returns a right-sized copy of a small map, and a large map as it is.
 func compacted[M ~map[K]V, K comparable, V any](m M) M {
 	if len(m) > compactLimit {
 		return m

@@ -8,42 +8,41 @@ import (
 	"srr/internal/discovery"
 )
 
-// pollEvery: so long after ospfd took an LSA of ours, and has told nothing since, it is asked
-// for its database, and again and again until it tells. On a busy host it always tells something.
+// pollEvery: if ospfd has sent no notification this long after it accepted one of our LSAs, its database is polled at
+// this interval until it sends one. A merely busy ospfd always sends some.
 const pollEvery = 500 * time.Millisecond
 
-// probeEvery is how often an ospfd that has ceased to tell is given something to tell of: in a
-// cluster at rest nobody would notice that it was mended.
+// probeEvery is how often an LSA is re-originated to test an ospfd that has stopped notifying: in an idle cluster its
+// recovery would go unnoticed.
 const probeEvery = 5 * time.Second
 
 var errQuiet = errors.New("ospfd no longer reports changes, as after \"no area N stub\" with FRR 10.4 or later: " +
 	"its database is read twice a second")
 
-// notices knows whether ospfd tells of changes in its database. From FRR 10.4 on it ceases
-// to when an area of its configuration goes, until another one comes. All else that it does
-// and answers is as before, so that this looks like a quiet network.
+// notices tracks whether ospfd notifies changes of its database. From FRR 10.4 on it stops when an area is removed from
+// its configuration, until another is added. It otherwise works as before, so the fault looks like a quiet network.
 type notices struct {
-	awaited time.Time // an LSA of ours was taken then, and nothing was told since; zero: no
-	asked   time.Time // when the database was asked for because of that
+	awaited time.Time // when one of our LSAs was accepted with no notification since; zero: none
+	asked   time.Time // when the database was last polled
 	ceased  bool
-	probed  time.Time // when that was found, or tried again
+	probed  time.Time // when the fault was detected or last probed
 }
 
-// reset notes that something was. It reports whether that is news.
+// reset notes a notification, and reports whether notifications had ceased.
 func (n *notices) reset() (again bool) {
 	again = n.ceased
 	*n = notices{}
 	return again
 }
 
-// await notes that an LSA of ours was taken, which has to be told.
+// await notes that one of our LSAs was accepted, so a notification is expected.
 func (n *notices) await(now time.Time) {
 	if n.awaited.IsZero() {
 		n.awaited = now
 	}
 }
 
-// due is when the database has to be asked for, zero for never.
+// due is when the database has to be polled, zero for never.
 func (n *notices) due() time.Time {
 	switch {
 	case n.awaited.IsZero():
@@ -54,7 +53,7 @@ func (n *notices) due() time.Time {
 	return n.awaited.Add(pollEvery)
 }
 
-// handleUnsolicited: ospfd has said something about its database by itself.
+// handleUnsolicited notes an unsolicited database notification from ospfd.
 func (c *Core) handleUnsolicited() {
 	if c.notices.reset() {
 		c.log("ospfd reports changes again", nil)
@@ -62,9 +61,8 @@ func (c *Core) handleUnsolicited() {
 	}
 }
 
-// handleSynced: an answer had what ospfd should have told of before: an LSA of ours that had not
-// come back, or the news of others. Some of what it tells may have been lost, so that
-// counts only if it is silent about the next LSA of ours, too.
+// handleSynced handles a sync result that ospfd should have notified earlier: one of our LSAs without an echo, or a new
+// record of another node. Single notifications can be lost, so the latter only triggers a probe with one of our LSAs.
 func (c *Core) handleSynced(unheard bool, events []discovery.Event, now time.Time) {
 	switch {
 	case c.notices.ceased || !c.up:
@@ -78,7 +76,7 @@ func (c *Core) handleSynced(unheard bool, events []discovery.Event, now time.Tim
 	}
 }
 
-// poll asks for the database where that was not told.
+// poll requests the database while an expected notification is missing.
 func (c *Core) poll(now time.Time) {
 	if due := c.notices.due(); !due.IsZero() && !now.Before(due) && len(c.inFlight) < window {
 		c.notices.asked = now
@@ -90,7 +88,7 @@ func (c *Core) poll(now time.Time) {
 	}
 }
 
-// awaitsEcho reports whether an LSA is ours and has not come back yet.
+// awaitsEcho reports whether an LSA is ours and has not been echoed yet.
 func (o *outbox) awaitsEcho(k Name) bool {
 	if _, ok := o.asked[k]; ok {
 		return true
@@ -99,7 +97,7 @@ func (o *outbox) awaitsEcho(k Name) bool {
 	return ok && o.sent[key].seq == 0
 }
 
-// probe has the node's own record originated again, to see whether ospfd tells of that.
+// probe has the node's own record originated again, to see whether ospfd notifies it.
 func (o *outbox) probe(now time.Time) {
 	if key := (discovery.Key{Author: o.author}); o.sent[key] != nil {
 		o.reoriginate(key, now)

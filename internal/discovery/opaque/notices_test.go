@@ -7,9 +7,8 @@ import (
 	"srr/internal/discovery"
 )
 
-// TestQuietOspfd: ospfd answers, but does not tell of changes any more. What others say is
-// heard within a second then, once this node has said something or half a minute has passed;
-// and when ospfd tells again, it is not asked any more than before.
+// TestQuietOspfd: ospfd responds, but no longer notifies changes. Once this node has originated a record, or after half
+// a minute, other nodes' records arrive within a second. Polling ends when notifications resume.
 func TestQuietOspfd(t *testing.T) {
 	o := newRandomOspfd(1, true)
 	o.refuse = false

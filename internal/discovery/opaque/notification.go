@@ -2,18 +2,18 @@ package opaque
 
 import "srr/internal/base/routerid"
 
-// Notification is what ospfd tells, in this order.
+// Notification is a message from ospfd. Notifications are handled in order.
 type Notification interface{ isNotification() }
 
 // Update: an LSA is in the database. Up to FRR 10.3 a Delete of the one that it replaces
 // comes right before it. A SyncLSDB also shows what is being flushed.
 type Update struct {
 	LSA
-	Shown bool // by a SyncLSDB; otherwise ospfd tells by itself
+	Shown bool // the result of a SyncLSDB; otherwise unsolicited
 }
 
-// Delete: an LSA left the database, or is about to be replaced. From FRR 10.4 on it is
-// told once, when the flush begins.
+// Delete: an LSA left the database, or is about to be replaced. From FRR 10.4 on it is sent once, when the flush
+// begins.
 type Delete struct{ Name }
 
 // Reachable says which routers of the attached areas are reached.
@@ -22,7 +22,7 @@ type Reachable struct {
 	Add, Remove []routerid.ID
 }
 
-// Interface is part of OSPF, and in an area. State is zero if ospfd does not say.
+// Interface: an interface runs OSPF in an area. State is zero if ospfd does not report it.
 type Interface struct {
 	Addr, Area uint32
 	State      InterfaceState
@@ -31,15 +31,15 @@ type Interface struct {
 // NoInterface: an interface is no longer part of OSPF.
 type NoInterface struct{ Addr uint32 }
 
-// Neighbor is the state of one, by the interface and the address there.
+// Neighbor is the state of a neighbor, identified by the local interface and the neighbor's address.
 type Neighbor struct {
 	IfAddr, Addr uint32
 	ID           routerid.ID
 	State        NeighborState
 }
 
-// RouterIs is ospfd's router ID. Asked: it answers the last RouterID request, so
-// everything has arrived that was told before that was answered.
+// RouterIs is ospfd's router ID. Asked: it answers the last RouterID request, so all earlier notifications have
+// arrived.
 type RouterIs struct {
 	ID    routerid.ID
 	Asked bool

@@ -6,9 +6,8 @@
 // under the IDs that they had. The new LSA is originated first, then the old one
 // is flushed. docs/protocol.md describes what is on the wire.
 //
-// It is pure: what ospfd tells and answers goes in (Take, Answered), what it is to
-// be asked and what was learned comes out (Step), and the time is an argument.
-// discovery/ospf connects it to FRR, sim/host to a simulated network.
+// It is pure: ospfd's notifications and responses go in (HandleNotification, HandleResponse), requests and events come
+// out (Step), and the time is an argument. discovery/ospf connects it to FRR, sim/host to a simulated network.
 package opaque
 
 import (
@@ -22,7 +21,7 @@ import (
 
 // Options of New. All are required but AllowLink and LinkAddrs.
 type Options struct {
-	RouterID   routerid.ID // what the configuration says, and ospfd must agree
+	RouterID   routerid.ID // from the configuration; ospfd must agree
 	OpaqueType uint8       // of the records
 	// AllowLink permits scope link, LSA type 9: FRR 8.4.4 crashes when an
 	// interface goes down that such an LSA belongs to.
@@ -30,17 +29,17 @@ type Options struct {
 	LinkAddrs func(link string) ([]uint32, error) // the IPv4 addresses of an interface
 	// Timeout of each request. A frozen ospfd is noticed so long after the next Ping.
 	Timeout time.Duration
-	// Audit is how often everything is read again: well within the minute for which ospfd lists
-	// what was flushed, or a deletion that it has not told is never found.
+	// Audit is the interval of full resyncs. It must be well below the minute for which ospfd lists flushed LSAs, or a
+	// deletion that was not notified is never found.
 	Audit time.Duration
 	Codec Codec
-	Place func() uint16 // where the IDs of an incarnation begin: random
+	Place func() uint16 // returns the random first opaque ID of an incarnation
 }
 
-// Codec turns records into what is flooded, without signatures, and back.
+// Codec turns records into LSA payloads, without signatures, and back.
 type Codec interface {
 	Encode(*discovery.Record) ([]byte, error)
-	// Decode returns a record that nobody writes to.
+	// Decode returns a record that must not be modified.
 	Decode(author routerid.ID, payload []byte) (*discovery.Record, error)
 }
 
@@ -65,23 +64,23 @@ type Core struct {
 	floor   uint64 // records of incarnations up to this one are not flooded any more
 
 	session
-	down bool   // and that was told
-	last string // why
+	down bool   // Down was reported
+	last string // the last error
 
 	out    []Request
 	events []discovery.Event
 	lines  []Line
 }
 
-// Line is for the log. Without an error it is no complaint.
+// Line is a log line: a warning if Err is set, otherwise informational.
 type Line struct {
 	Message string
 	Err     error
 }
 
-// Output is what a Step hands out.
+// Output is the result of a Step.
 type Output struct {
-	Requests []Request // to be asked in this order
+	Requests []Request // to be sent in this order
 	Events   []discovery.Event
 	Lines    []Line
 }
@@ -113,8 +112,7 @@ func (c *Core) Open(now time.Time) error {
 	return nil
 }
 
-// Step does what is due. The error ends the connection; the output counts
-// nevertheless.
+// Step performs the due work. An error ends the connection; the output is valid nevertheless.
 func (c *Core) Step(now time.Time) (Output, error) {
 	err := c.err
 	if err == nil && !c.up {
@@ -128,7 +126,7 @@ func (c *Core) Step(now time.Time) (Output, error) {
 	return o, err
 }
 
-// Lost is the end of a connection, or that there was none, and why.
+// Lost handles the loss of a connection, or a failure to connect.
 func (c *Core) Lost(err error) Output {
 	c.forget(c.flooded)
 	if !c.down || c.up {
@@ -146,12 +144,12 @@ func (c *Core) Lost(err error) Output {
 	return o
 }
 
-// refusal is an error that ospfd will not get over by itself.
+// refusal is an error that persists until an operator intervenes.
 type refusal struct{ error }
 
 func (r refusal) Unwrap() error { return r.error }
 
-// forget makes everything up to an incarnation a thing of the past.
+// forget stops the flooding of all incarnations up to the given one.
 func (c *Core) forget(incarnation uint64) { c.floor = max(c.floor, incarnation) }
 
 func (c *Core) emit(events ...discovery.Event) {

@@ -14,79 +14,76 @@ const (
 	// minArrival: routers drop a newer instance of an LSA that is less than a
 	// second old (MinLSArrival, RFC 2328, 13), and a flush is one.
 	minArrival = 1100 * time.Millisecond
-	// replacedFor: an LSA that was replaced is flushed so long after, when what
-	// waits for its successor has passed: after the loss of a node, the flushes of
-	// all that its services said before would stand in their way.
+	// replacedFor delays the flush of a replaced LSA until the urgent traffic has passed: after a node failure, the
+	// flushes of all superseded records would compete with their successors.
 	replacedFor = 2 * time.Second
 	// confirmedFor replaces replacedFor if a node record has changed only in its evidence, as it does every
 	// minute. A flush that overtakes the retransmission of a lost successor makes the node appear silent, and
 	// a few such losses in a row would start a failover.
 	confirmedFor = 3 * discovery.ReportEvery / 4
-	// echoBound: so long an old LSA is kept if its successor's echo is missing.
+	// echoBound is how long an old LSA is kept if its successor's echo is missing.
 	echoBound = 5 * time.Second
-	// retryEcho: so long after its origination an LSA without an echo is
-	// taken for lost and originated anew; doubled each time.
+	// retryEcho is when an LSA without an echo is considered lost and re-originated; it doubles each time.
 	retryEcho    = 2 * time.Second
 	retryEchoMax = time.Minute
 	// retryRefused: ospfd refused an LSA; try again.
 	retryRefused = time.Second
-	// purgePace: someone purges our LSAs; the first is answered at once, the
-	// next of the same record not before this has passed.
+	// purgePace rate-limits re-origination when another router purges our LSAs: at once the first time, then once per
+	// purgePace and record.
 	purgePace = time.Second
-	// refreshAge: ospfd gives an LSA out again by itself when it is 30 min old
-	// (LSRefreshTime), FRR some the first time after 15.
+	// refreshAge: ospfd refreshes an LSA when it is 30 min old (LSRefreshTime); FRR refreshes some for the first time
+	// after 15.
 	refreshAge = 14 * time.Minute
 )
 
-// sent is what one record looks like in the medium.
+// sent is the flooding state of one record.
 type sent struct {
 	lsa          Name              // the current LSA; zero: none
-	carries      discovery.Version // what is in it
+	carries      discovery.Version // the version in the current LSA
 	created      time.Time
-	originatedAt time.Time         // when the current LSA was given out last
-	seq          int32             // its sequence number then; 0: it did not come back yet
+	originatedAt time.Time         // when the current LSA was last originated or refreshed
+	seq          int32             // its sequence number then; 0: no echo yet
 	asked        Name              // is being originated, ospfd has not answered yet; zero: none
-	version      discovery.Version // the last that ospfd was asked for
-	echoed       bool              // the current LSA came back
+	version      discovery.Version // the last version requested
+	echoed       bool              // the current LSA was echoed
 	retry        time.Time         // without an echo: not before this
 	tries        int               // originations of this version without an echo
-	refused      string            // why ospfd does not take this version
-	purged       time.Time         // when the last purge is or was answered
-	waiting      []Name            // flushes that are due but for the echo
+	refused      string            // why ospfd rejects this version
+	purged       time.Time         // time of the re-origination after the last purge
+	waiting      []Name            // due flushes that wait for the echo
 
-	// Of a node record: the body in the current LSA, the last that ospfd was asked for, and the
-	// predecessors that are kept for confirmedFor.
+	// Of a node record: the body in the current LSA, the last body requested, and the predecessors that are kept for
+	// confirmedFor.
 	body, askedBody *discovery.Node
 	kept            []Name
 }
 
-// flush is an LSA that has to go.
+// flush is a planned flush of an LSA.
 type flush struct {
 	due time.Time // not before
-	// An LSA that was replaced goes when its successor came back, and anyway
-	// at the bound. Zero: no successor.
+	// A replaced LSA is flushed when the successor with this key is echoed, and at bound at the latest. Zero: no
+	// successor.
 	key   discovery.Key
 	bound time.Time
 	asked bool // is being flushed, ospfd has not answered yet
 }
 
-// outbox plans what to originate and what to flush. It calls nobody: the core
-// carries the plan out and says what happened. It never looks at everything because
-// of one thing: after the loss of a node with 1,000 services, that many records,
-// echoes and flushes come one by one.
+// outbox plans originations and flushes. It has no side effects: the core executes the plan and reports the results. No
+// single event causes a full scan: after the failure of a node with 1,000 services, that many records, echoes and
+// flushes arrive one by one.
 type outbox struct {
 	author  routerid.ID
 	wanted  map[discovery.Key]*discovery.Record // never written to
 	sent    map[discovery.Key]*sent
 	current map[Name]discovery.Key // by sent.lsa
-	asked   map[Name]discovery.Key // what ospfd has not answered yet, wanted or not
+	asked   map[Name]discovery.Key // originations in flight, wanted or not
 	flushes map[Name]flush
 
-	changed    []discovery.Key                           // records about which something has changed
-	again      *timerheap.Heap[discovery.Key, time.Time] // when records may be due by the time alone
+	changed    []discovery.Key                           // records to be checked again
+	again      *timerheap.Heap[discovery.Key, time.Time] // retry timers of records
 	todo       []todo                                    // records that are due, the most urgent first
 	leaving    *timerheap.Heap[Name, time.Time]          // when LSAs may be flushed
-	flushQueue []Name                                    // those for which that has come, in order
+	flushQueue []Name                                    // LSAs whose flush is due, sorted
 }
 
 func newOutbox(author routerid.ID) *outbox {
@@ -105,7 +102,7 @@ func (o *outbox) set(records []discovery.Record, now time.Time) {
 	for i := range records {
 		k := records[i].Key()
 		o.wanted[k] = &records[i]
-		// Where the node record belongs depends on all the others.
+		// The flooding scope of the node record depends on all other records.
 		if b := before[k]; b == nil || b.Version != records[i].Version || records[i].Instance == nil {
 			o.recheck(k)
 		}
@@ -162,7 +159,7 @@ func (o *outbox) planFlush(k Name, f flush) {
 	o.leaving.Set(k, f.due)
 }
 
-// settled: in the medium, and came back, and was not purged since.
+// settled reports that the LSA is in the medium, was echoed, and was not purged since.
 func (s *sent) settled() bool {
 	return s.echoed && s.refused == "" && s.lsa != (Name{}) && !s.created.Before(s.purged)
 }
@@ -211,8 +208,8 @@ func (o *outbox) accepted(k Name, now time.Time) {
 	o.current[k] = key
 }
 
-// refused notes that ospfd does not take r as k, and reports whether that is
-// news. What is in the medium stays there: it is older, but it is the node's word.
+// refused notes that ospfd rejected r as k, and reports whether the error is new. The older version stays in the
+// medium, where it remains the node's valid record.
 func (o *outbox) refused(r *discovery.Record, k Name, why string, now time.Time) bool {
 	delete(o.asked, k)
 	if s := o.sent[r.Key()]; k.ID != 0 && (s == nil || s.asked != k) {
@@ -225,9 +222,8 @@ func (o *outbox) refused(r *discovery.Record, k Name, why string, now time.Time)
 	return news
 }
 
-// handleEcho takes an own LSA that is in the medium. If it is a current one and says
-// something else, an old instance took its place: ospfd gives that out as ours.
-// It reports whether the LSA is of this session.
+// handleEcho handles a self-originated LSA in the medium. If it is a current one with other content, an old instance
+// has replaced it, which ospfd re-originates as ours. It reports whether the LSA belongs to this session.
 func (o *outbox) handleEcho(k Name, r *discovery.Record, now time.Time) bool {
 	o.accepted(k, now)
 	key, ok := o.current[k]
@@ -246,8 +242,8 @@ func (o *outbox) handleEcho(k Name, r *discovery.Record, now time.Time) bool {
 	return false
 }
 
-// left notes that an LSA left the database. It reports whether it should have stayed and
-// that is answered: somebody purged it, and it is originated again.
+// left notes that an LSA left the database. It reports whether another router purged it and a new re-origination was
+// scheduled.
 func (o *outbox) left(k Name, now time.Time) (answered bool) {
 	delete(o.flushes, k)
 	key, ok := o.current[k]
@@ -260,11 +256,10 @@ func (o *outbox) left(k Name, now time.Time) (answered bool) {
 	return o.reoriginate(key, now)
 }
 
-// handleSeq notes the sequence number of an LSA that is in the medium: with another one
-// ospfd gave it out again by itself. It reports whether it is a current one and no
-// refresh, and that is answered: somebody purged it. Who purges with
-// numbers that grow keeps that from all others, as older or as too early (RFC 2328, 13,
-// step 5a), and ospfd tells nothing else: another ID gets around.
+// handleSeq notes the sequence number of an LSA in the medium; a new one means that ospfd re-originated it. If the LSA
+// is current and this is no periodic refresh, it was purged, and the result is whether a new re-origination was
+// scheduled. A router that purges with growing sequence numbers makes all others discard ospfd's instance as older or
+// too early (RFC 2328, 13, step 5a), and ospfd gives no other sign. A fresh ID avoids that.
 func (o *outbox) handleSeq(k Name, seq int32, now time.Time) (answered bool) {
 	key, ok := o.current[k]
 	if !ok {
@@ -280,9 +275,8 @@ func (o *outbox) handleSeq(k Name, seq int32, now time.Time) (answered bool) {
 	return !refresh && o.reoriginate(key, now)
 }
 
-// reoriginate has a record originated again that was purged, and reports whether that is new:
-// until then all purges have one answer, or it would never come (FRR 10.3 tells of twenty
-// a second).
+// reoriginate schedules the re-origination of a purged record, and reports whether none was pending. Purges are
+// coalesced until then, or it would be postponed forever (FRR 10.3 reports twenty a second).
 func (o *outbox) reoriginate(key discovery.Key, now time.Time) bool {
 	s := o.sent[key]
 	o.recheck(key)
@@ -297,22 +291,22 @@ func (o *outbox) reoriginate(key discovery.Key, now time.Time) bool {
 	return true
 }
 
-// wrote reports whether a record is of the process whose records these are.
+// wrote reports whether this process wrote r.
 func (o *outbox) wrote(r *discovery.Record) bool {
 	for _, w := range o.wanted {
-		return w.Nonce == r.Nonce && w.Boot == r.Boot && w.Version.Incarnation == r.Version.Incarnation // all are alike in that
+		return w.Nonce == r.Nonce && w.Boot == r.Boot && w.Version.Incarnation == r.Version.Incarnation // the same in all wanted records
 	}
 	return false
 }
 
-// staleEcho plans the flush of an LSA of ours that nothing stands for any more.
+// staleEcho plans the flush of an obsolete self-originated LSA.
 func (o *outbox) staleEcho(k Name, now time.Time) {
 	if _, ok := o.flushes[k]; !ok {
 		o.planFlush(k, flush{due: now.Add(minArrival)})
 	}
 }
 
-// flushed notes that ospfd has answered to that.
+// flushed notes ospfd's response to a flush.
 func (o *outbox) flushed(k Name) { delete(o.flushes, k) }
 
 // shared reports whether this node knows of another one with its router ID.
@@ -321,7 +315,7 @@ func (o *outbox) shared() bool {
 	return r != nil && r.Node.Flags.Has(discovery.Duplicate)
 }
 
-// incarnation returns the one that is being flooded, 0 for none.
+// incarnation returns the incarnation that is being flooded, 0 for none.
 func (o *outbox) incarnation() uint64 {
 	var high uint64
 	for _, r := range o.wanted {

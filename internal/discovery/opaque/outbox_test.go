@@ -10,9 +10,8 @@ import (
 	"srr/internal/service"
 )
 
-// BenchmarkTakeOver1000 is what the flooding of a node costs that takes over 1,000
-// services, by an ospfd that does its work at once: each record changes, is
-// answered to and comes back, and two seconds later what it replaced is flushed.
+// BenchmarkTakeOver1000 measures the flooding of a node that takes over 1,000 services, with an instant ospfd: each
+// record is changed, acknowledged and echoed, and its predecessor is flushed two seconds later.
 func BenchmarkTakeOver1000(b *testing.B) {
 	o := newRandomOspfd(1, false)
 	o.refuse = false

@@ -35,8 +35,8 @@ func (c *Core) defaultTarget() Name {
 	return Name{Author: c.o.RouterID, Type: OfAS}
 }
 
-// nodeTarget is where everybody hears the node record who hears any of the
-// node's instances: an instance without its node does not count.
+// nodeTarget returns a flooding scope that covers the scopes of all the node's instances: an instance record is ignored
+// without its node record.
 func (c *Core) nodeTarget() Name {
 	var k Name
 	for _, r := range c.outbox.wanted {
@@ -44,7 +44,7 @@ func (c *Core) nodeTarget() Name {
 			continue
 		}
 		switch i := c.place(r); {
-		case i.Type == OfArea && !c.links.attached(i.Area): // nor does the instance get there
+		case i.Type == OfArea && !c.links.attached(i.Area): // the instance is not flooded there either
 		case k == (Name{}):
 			k = i
 		case !sameScope(i, k):

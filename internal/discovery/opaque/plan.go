@@ -10,7 +10,7 @@ import (
 	"srr/internal/service"
 )
 
-// todo is a record that was due when it was looked at last.
+// todo is a record that was due when it was last checked.
 type todo struct {
 	urgency int
 	record  *discovery.Record
@@ -23,18 +23,18 @@ func (t todo) compare(other todo) int {
 	return strings.Compare(t.record.Key().Service, other.record.Key().Service)
 }
 
-// recheck notes that something about a record has changed.
+// recheck marks a record to be checked again.
 func (o *outbox) recheck(k discovery.Key) { o.changed = append(o.changed, k) }
 
-// recheckAll notes that anything may have.
+// recheckAll marks all records to be checked again.
 func (o *outbox) recheckAll() {
 	for k := range o.wanted {
 		o.recheck(k)
 	}
 }
 
-// collectDue takes what may be due for what is. The target says where a record belongs. It returns
-// how many of them nobody waits for.
+// collectDue queues the marked records that are due. target returns a record's flooding scope. The result is the number
+// of non-urgent records queued.
 func (o *outbox) collectDue(now time.Time, target func(*discovery.Record) Name) (idlers int) {
 	for {
 		k, ok := o.again.Take(now)
@@ -69,28 +69,26 @@ func (o *outbox) insert(t todo) {
 	o.todo = slices.Insert(o.todo, i, t)
 }
 
-// next takes the most urgent record off that has to be originated. Those that nobody
-// waits for stay unless they may go, too.
+// next dequeues the most urgent record to originate. Non-urgent records stay queued unless idlers is set.
 func (o *outbox) next(now time.Time, idlers bool, target func(*discovery.Record) Name) (*discovery.Record, bool) {
 	for len(o.todo) > 0 {
 		t := o.todo[0]
 		if t.urgency == idle && !idlers {
-			return nil, false // nor do those behind it go
+			return nil, false // the rest is non-urgent, too
 		}
 		o.todo = o.todo[1:]
-		// It may have been refused or asked for since, or be wanted no more.
+		// It may have been refused or requested since, or no longer be wanted.
 		r := t.record
 		if w, ok := o.wanted[r.Key()]; ok && w.Version == r.Version && o.due(r.Key(), r, now, target) {
 			return r, true
 		}
 	}
-	o.todo = nil // or what was taken off keeps every list that its records came with
+	o.todo = nil // or the backing array would retain the slices of all dequeued records
 	return nil, false
 }
 
-// urgency is less for what somebody waits for. Without the node's own record
-// nothing counts; a start waits for its own echo; others wait for a release,
-// or for leave to start beside the holder.
+// urgency is lower for more urgent records. No record counts without the node record; a start waits for its own echo;
+// other nodes wait for a release, or for permission to start beside the holder.
 func urgency(r *discovery.Record) int {
 	switch {
 	case r.Instance == nil:
@@ -103,8 +101,8 @@ func urgency(r *discovery.Record) int {
 	return idle
 }
 
-// urgency is that of a record, but that nothing is idle of which nobody has heard since
-// the connection began: an adopted address lives on only then (docs/decisions/holds.md).
+// urgency is the record's urgency, except that the first origination on a connection is never idle: an adopted address
+// survives only once it is flooded (docs/decisions/holds.md).
 func (o *outbox) urgency(r *discovery.Record) int {
 	if o.sent[r.Key()] == nil {
 		return min(urgency(r), idle-1)
@@ -112,14 +110,14 @@ func (o *outbox) urgency(r *discovery.Record) int {
 	return urgency(r)
 }
 
-// idle is the urgency of what nobody waits for.
+// idle is the urgency of records that no node waits for.
 const idle = 3
 
 func (o *outbox) due(k discovery.Key, r *discovery.Record, now time.Time, target func(*discovery.Record) Name) bool {
 	s := o.sent[k]
 	switch {
 	case s != nil && s.asked != (Name{}):
-		return false // one after the other
+		return false // one request per record at a time
 	case s == nil || s.version != r.Version:
 		return true
 	case !s.settled():
@@ -134,8 +132,7 @@ func (o *outbox) waits(k discovery.Key) bool {
 	return s != nil && !s.settled() && s.asked == (Name{})
 }
 
-// dueFlushes takes the flushes off whose time has come, in order, at most limit: ospfd is
-// being asked for them.
+// dueFlushes dequeues at most limit due flushes, in order, and marks them as requested.
 func (o *outbox) dueFlushes(now time.Time, limit int) (ripe []Name) {
 	for {
 		k, ok := o.leaving.Take(now)
@@ -157,7 +154,7 @@ func (o *outbox) dueFlushes(now time.Time, limit int) (ripe []Name) {
 	return ripe
 }
 
-// checkFlush looks at a flush whose time may have come.
+// checkFlush queues a flush if it is due, and reschedules it otherwise.
 func (o *outbox) checkFlush(k Name, now time.Time) {
 	f := o.flushes[k]
 	if !o.planned(k) {
@@ -184,7 +181,7 @@ func (o *outbox) planned(k Name) bool {
 	return ok && !f.asked
 }
 
-// release has the flushes looked at that waited for a record's echo.
+// release reschedules the flushes that waited for a record's echo.
 func (o *outbox) release(s *sent, now time.Time) {
 	for _, k := range s.waiting {
 		o.leaving.Set(k, now)
@@ -192,14 +189,13 @@ func (o *outbox) release(s *sent, now time.Time) {
 	s.waiting = nil
 }
 
-// mayGo: nothing replaced it, or its successor came back.
+// mayGo reports that the LSA has no successor, or that the successor was echoed.
 func (o *outbox) mayGo(f flush) bool {
 	s := o.sent[f.key]
 	return s == nil || s.echoed
 }
 
-// deadline returns when there may be something to do without anything happening,
-// zero for never. What has become pointless meanwhile is dropped here.
+// deadline returns the next timer expiry, zero for never. It drops obsolete timers.
 func (o *outbox) deadline() time.Time {
 	return earlier(
 		next(o.again, func(k discovery.Key, at time.Time) bool { return o.waits(k) && o.sent[k].retry.Equal(at) }),

@@ -8,10 +8,9 @@ import (
 	"srr/internal/discovery"
 )
 
-// TestPurgedForTenMinutes: an insider takes everything that this node says away, each
-// second for ten minutes; ospfd tells, and half of the times it gives each LSA out once
-// more, a moment later. Nothing is missing for as long as the others wait before they
-// count it as gone (7 s).
+// TestPurgedForTenMinutes: an insider purges all of this node's LSAs each second for ten minutes. ospfd notifies that,
+// and half of the time re-originates each LSA a moment later. No record is missing for as long as the other nodes'
+// timeout (7 s).
 func TestPurgedForTenMinutes(t *testing.T) {
 	const enough = 2500 * time.Millisecond
 	for seed := range uint64(8) {
@@ -65,7 +64,7 @@ func TestPurgedForTenMinutes(t *testing.T) {
 	}
 }
 
-// settle lets everybody do what there is to do now.
+// settle runs ospfd and the core until both are idle.
 func (o *randomOspfd) settle() {
 	o.step()
 	for len(o.asked)+len(o.answers)+len(o.notes) > 0 {
@@ -86,8 +85,8 @@ func (o *randomOspfd) flooded() map[discovery.Key]bool {
 	return out
 }
 
-// TestRefreshIsNoPurge: every half hour ospfd gives out what it has, and that is all. If it
-// does so once more within seconds, it was purged.
+// TestRefreshIsNoPurge: ospfd's refresh every half hour causes no re-origination. A second new instance within seconds
+// means a purge.
 func TestRefreshIsNoPurge(t *testing.T) {
 	for _, terse := range []bool{false, true} {
 		o := newRandomOspfd(1, terse)
@@ -127,9 +126,8 @@ func TestRefreshIsNoPurge(t *testing.T) {
 	}
 }
 
-// TestPurgedOften: ospfd tells twenty times a second that it gave everything out again, as
-// FRR 10.3 does while somebody purges with numbers that grow. Each record gets other IDs
-// meanwhile, and one that nobody has purged soon after that has ended.
+// TestPurgedOften: ospfd reports twenty times a second that it re-originated everything, as FRR 10.3 does under purges
+// with growing sequence numbers. Each record keeps getting fresh IDs, and an unpurged one soon after the attack ends.
 func TestPurgedOften(t *testing.T) {
 	for _, terse := range []bool{false, true} {
 		o := newRandomOspfd(1, terse)

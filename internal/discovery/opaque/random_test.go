@@ -16,10 +16,9 @@ import (
 
 var seeds = flag.Uint64("seeds", 300, "how many random schedules to run")
 
-// TestRandomOspfd drives the core by an ospfd that answers late, refuses, is purged
-// by others, gives out what it had before, changes areas and dies. When it does so no
-// more, each record is flooded once, in its latest version and in the right place, and
-// what was told about everybody's records is what is there.
+// TestRandomOspfd drives the core with an ospfd that responds late, refuses, is purged by others, revives old LSAs,
+// changes areas and dies. After the faults end, each record is flooded once, in its latest version and with the right
+// scope, and the reported records match the database.
 func TestRandomOspfd(t *testing.T) {
 	for seed := range *seeds {
 		o := newRandomOspfd(seed, seed%2 == 0)
@@ -33,7 +32,7 @@ func TestRandomOspfd(t *testing.T) {
 	}
 }
 
-// randomOspfd is one, with its client.
+// randomOspfd is a randomized model of ospfd, with its client.
 type randomOspfd struct {
 	r       *rand.Rand
 	c       *Core
@@ -42,7 +41,7 @@ type randomOspfd struct {
 	ending  map[Name]time.Time // at MaxAge: removed then
 	ends    *timerheap.Heap[Name, time.Time]
 	terse   bool // as from FRR 10.4 on, see show and remove
-	quiet   bool // tells of no change, as FRR does from 10.4 on after an area has gone
+	quiet   bool // sends no notifications, as FRR does from 10.4 on after an area has gone
 	polled  int  // how often that was noticed, and noticed to have ended
 	asked   []Request
 	answers []Response
@@ -78,7 +77,7 @@ func (o *randomOspfd) connect() {
 	o.step()
 }
 
-// lose ends the connection: what the client originated is flushed.
+// lose ends the connection: the client's LSAs are flushed.
 func (o *randomOspfd) lose(err error) {
 	o.take(o.c.Lost(err))
 	for k := range o.there {
@@ -119,7 +118,7 @@ func (o *randomOspfd) take(out Output) {
 	}
 }
 
-// want changes what is to be flooded. The node record is always there.
+// want changes the wanted records. The node record is always there.
 func (o *randomOspfd) want() {
 	services := []string{"", "a", "b", "c"}
 	o.wanted = slices.Clone(o.wanted)
@@ -144,7 +143,7 @@ func (o *randomOspfd) want() {
 	o.c.Set(o.now, o.wanted)
 }
 
-// tell says what has changed in the database.
+// tell notifies a change of the database.
 func (o *randomOspfd) tell(n Notification) {
 	if !o.quiet {
 		o.notes = append(o.notes, n)
@@ -165,8 +164,8 @@ func (o *randomOspfd) show(l LSA) {
 	o.tell(Update{LSA: l})
 }
 
-// remove: an LSA reaches MaxAge. That is told, but by FRR up to 10.3 not if the author is
-// this router, whose copy is in the database as it was.
+// remove: an LSA reaches MaxAge. That is notified, but by FRR up to 10.3 not if the author is this router, whose copy
+// is in the database as it was.
 func (o *randomOspfd) remove(k Name) {
 	delete(o.there, k)
 	o.ending[k] = o.now.Add(time.Duration(o.r.IntN(60_000)) * time.Millisecond)
@@ -176,8 +175,7 @@ func (o *randomOspfd) remove(k Name) {
 	}
 }
 
-// discard removes from the database what is at MaxAge for long enough, which FRR tells up
-// to 10.3.
+// discard removes the LSAs that have been at MaxAge for long enough, which FRR notifies up to 10.3.
 func (o *randomOspfd) discard() {
 	for {
 		k, ok := o.ends.Take(o.now)
@@ -185,7 +183,7 @@ func (o *randomOspfd) discard() {
 			return
 		}
 		if at, ending := o.ending[k]; !ending || o.now.Before(at) {
-			continue // it was given out again
+			continue // it was re-originated
 		}
 		delete(o.ending, k)
 		if !o.terse {
@@ -238,7 +236,7 @@ func (o *randomOspfd) tellAreas() {
 	}
 }
 
-// deliver lets the client read some of what has come.
+// deliver lets the client read some of the queued messages.
 func (o *randomOspfd) deliver() {
 	for range o.r.IntN(1 + len(o.notes)) {
 		o.read()
@@ -260,7 +258,7 @@ func (o *randomOspfd) read() {
 	o.c.HandleNotification(o.now, n)
 }
 
-// act lets one thing happen.
+// act performs one random event.
 func (o *randomOspfd) act() {
 	switch k := o.r.IntN(100); {
 	case k < 15:
@@ -298,13 +296,13 @@ func (o *randomOspfd) own() (LSA, bool) {
 	return own[o.r.IntN(len(own))], true
 }
 
-// purge takes an LSA of ours away and tells of it, as if ospfd had given up.
+// purge removes one of our LSAs and notifies that, as if ospfd had given up.
 func (o *randomOspfd) purge(k Name) {
 	delete(o.there, k)
 	o.notes = append(o.notes, Delete{k})
 }
 
-// tamper: somebody purges an LSA of ours, or our own past comes back.
+// tamper purges one of our LSAs, or revives an old one.
 func (o *randomOspfd) tamper() {
 	l, ok := o.own()
 	past := record(self, max(o.incarnation, 2)-1, uint64(1+o.r.IntN(50)))
@@ -323,7 +321,7 @@ func (o *randomOspfd) tamper() {
 	}
 }
 
-// others flood, and replace what they flooded.
+// others makes other routers flood and replace records.
 func (o *randomOspfd) others() {
 	r := record(other, 1, uint64(1+o.r.IntN(40)))
 	r.Instance.Service = string(rune('a' + o.r.IntN(2)))
@@ -336,7 +334,7 @@ func (o *randomOspfd) others() {
 	o.show(LSA{Name: k, Payload: b})
 }
 
-// calm lets everything come to rest, and says what is wrong then.
+// calm lets the system converge, and returns any violated invariant.
 func (o *randomOspfd) calm() error {
 	o.refuse = false
 	for end := o.now.Add(3 * time.Minute); o.now.Before(end); {

@@ -7,11 +7,10 @@ import (
 	"srr/internal/discovery"
 )
 
-// Kind is what ospfd is asked for.
+// Kind is the type of a request to ospfd.
 type Kind uint8
 
-// The kinds of requests. RouterID is a fence: its notification comes after
-// everything that earlier requests asked for.
+// The kinds of requests. RouterID is a barrier: its notification follows all that earlier requests caused.
 const (
 	RouterID Kind = iota
 	RegisterType
@@ -24,20 +23,20 @@ const (
 	Flush
 )
 
-// Request is one question to ospfd. It answers them in their order.
+// Request is a request to ospfd, which responds in order.
 type Request struct {
 	Kind    Kind
 	LSA     Name   // of Originate and Flush; of RegisterType, the LSA type
 	Payload []byte // of Originate
 }
 
-// Status is how ospfd answers.
+// Status is the result code of a response.
 type Status uint8
 
-// The verdicts.
+// The result codes.
 const (
 	Done Status = iota
-	// Refused: this one request, and nothing else.
+	// Refused: only this request has failed.
 	Refused
 	NoSuchLSA
 	NoSuchInterface
@@ -45,7 +44,7 @@ const (
 	Failed    // the connection is lost, or ospfd has forgotten this client
 )
 
-// Response is that to the oldest request which has none.
+// Response is ospfd's response to the oldest request in flight.
 type Response struct {
 	Verdict Status
 	Err     error // why, unless Done
@@ -58,13 +57,13 @@ type pending struct {
 	record *discovery.Record // of Originate
 }
 
-// request hands a request out with the next Output.
+// request queues a request for the next Output.
 func (c *Core) request(r Request, record *discovery.Record, now time.Time) {
 	c.inFlight = append(c.inFlight, pending{r, now, record})
 	c.out = append(c.out, r)
 }
 
-// HandleResponse takes the answer to the oldest request.
+// HandleResponse handles the response to the oldest request in flight.
 func (c *Core) HandleResponse(now time.Time, a Response) {
 	if len(c.inFlight) == 0 || c.err != nil {
 		return
@@ -75,8 +74,8 @@ func (c *Core) HandleResponse(now time.Time, a Response) {
 	case a.Verdict == Failed:
 		c.err = a.Err
 	case p.Kind == Originate && a.Verdict == NoSuchInterface && p.LSA.Type != OfLink:
-		// Only that of a link has an interface. FRR from 10 on says so when an older connection with the
-		// same opaque type has ended, and has taken the type from this one.
+		// Only a link-scope LSA has an interface. From FRR 10 on this error also means that an older connection with
+		// the same opaque type has closed and has unregistered the type for this one.
 		c.err = fmt.Errorf("ospfd no longer accepts opaque type %d: %w", c.o.OpaqueType, a.Err)
 	case p.Kind == Originate:
 		c.originated(p.record, p.LSA, a, now)

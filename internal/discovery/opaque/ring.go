@@ -45,8 +45,8 @@ func (r *ring) appeared(k Name) {
 	}
 }
 
-// left gives an ID up, to be used again after the quarantine. Its LSA is gone, or being
-// flushed: from 10.4 on FRR tells nothing when that has ended.
+// left releases an ID, to be used again after the quarantine. Its LSA is gone, or being flushed: from 10.4 on FRR sends
+// no notification when that has ended.
 func (r *ring) left(k Name, now time.Time) {
 	if r.held[k] {
 		delete(r.held, k)
@@ -58,7 +58,7 @@ func (r *ring) left(k Name, now time.Time) {
 	}
 }
 
-// prune forgets which IDs were given up before the quarantine.
+// prune drops the IDs whose quarantine is over.
 func (r *ring) prune(now time.Time) {
 	maps.DeleteFunc(r.freed, func(_ uint32, freed time.Time) bool { return now.Sub(freed) >= quarantine })
 }
@@ -78,11 +78,10 @@ func (r *ring) next(now time.Time) (uint32, error) {
 	return 0, errRingFull
 }
 
-// LSAs returns how many LSAs with records, or what claims to be one, are in the medium.
+// LSAs returns how many LSAs with valid or rejected records are in the medium.
 func (c *Core) LSAs() int { return len(c.db.lsas) }
 
-// IDs returns how many opaque IDs LSAs of this router have, as far as is known, and how many
-// rest after that.
+// IDs returns how many opaque IDs this router's known LSAs use, and how many are in quarantine.
 func (c *Core) IDs(now time.Time) (held, resting int) {
 	c.ring.prune(now)
 	return len(c.ring.copies), len(c.ring.freed)

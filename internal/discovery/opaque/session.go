@@ -10,18 +10,18 @@ import (
 // openTimeout bounds the first synchronisation.
 const openTimeout = 30 * time.Second
 
-// barrierRetry is when a fence is repeated: ospfd may drop what stands in its
-// queue behind an LSA that is too large for the API.
+// barrierRetry is when a barrier is repeated: ospfd may drop the messages queued behind an LSA that is too large for
+// the API.
 const barrierRetry = 200 * time.Millisecond
 
-// session is what is known of one connection to ospfd.
+// session is the state of one connection to ospfd.
 type session struct {
 	err            error     // why it must end
 	inFlight       []pending // the oldest first
 	barrierDone    bool      // the last RouterID was answered by its notification
-	barrierRetryAt time.Time // not yet: when to ask again, zero while that is under way
-	reading        bool      // everything was asked for
-	openBy         time.Time // zero: nothing was asked for
+	barrierRetryAt time.Time // when to repeat an unanswered barrier; zero while its request is in flight
+	reading        bool      // the full sync was requested
+	openBy         time.Time // deadline for opening; zero: not begun
 	up             bool
 
 	ring     *ring
@@ -43,8 +43,7 @@ func newSession(o Options) session {
 	}
 }
 
-// opening learns the router ID, then registers and reads everything, and ends with
-// Up when everything that was under way has been taken.
+// opening learns the router ID, then registers and reads everything, and ends with Up when all results have arrived.
 func (c *Core) opening(now time.Time) error {
 	switch {
 	case c.openBy.IsZero():
@@ -54,7 +53,7 @@ func (c *Core) opening(now time.Time) error {
 		return errors.New("synchronize with ospfd: timed out after " + openTimeout.String())
 	case !c.barrierDone && !c.barrierRetryAt.IsZero() && !now.Before(c.barrierRetryAt):
 		c.sendBarrier(now)
-	case !c.barrierDone || len(c.inFlight) > 0: // the answers may be slower than what they announce
+	case !c.barrierDone || len(c.inFlight) > 0: // responses may arrive after their notifications
 	case !c.reading:
 		c.reading = true
 		c.register(now)
@@ -89,10 +88,9 @@ func (c *Core) opened(now time.Time) {
 	c.accept(now)
 }
 
-// audit asks for everything. The answers come as notifications. What is missing
-// from them is not taken for gone: ospfd drops notifications that stand behind
-// an LSA too large for the API, and absence would end in two holders. The database
-// comes first: where such an LSA is in it, what was to be told before is lost.
+// audit requests a full resync, whose results arrive as notifications. An LSA missing from them is not treated as gone:
+// ospfd drops notifications queued behind an LSA too large for the API, and a false absence would cause split brain.
+// The database is requested first, because such an LSA also loses the notifications queued earlier.
 func (c *Core) audit(now time.Time) {
 	c.nextAudit = now.Add(c.o.Audit)
 	c.ring.prune(now)
@@ -105,21 +103,21 @@ func (c *Core) audit(now time.Time) {
 	}
 }
 
-// Ping tells a frozen ospfd from a quiet one. What is under way tells as much.
+// Ping tells a frozen ospfd from a quiet one. A request in flight serves the same purpose.
 func (c *Core) Ping(now time.Time) {
 	if c.up && len(c.inFlight) == 0 {
 		c.sendBarrier(now)
 	}
 }
 
-// sendBarrier asks for the router ID, which is told after everything that is under way.
+// sendBarrier requests the router ID, whose notification follows all pending ones.
 func (c *Core) sendBarrier(now time.Time) {
 	c.barrierDone, c.barrierRetryAt = false, time.Time{}
 	c.reach.markBarrierSent()
 	c.request(Request{Kind: RouterID}, nil, now)
 }
 
-// requestBarrier asks for the fence that a deletion waits for, and again if it was dropped.
+// requestBarrier sends the barrier that a deletion waits for, and repeats it if it was dropped.
 func (c *Core) requestBarrier(now time.Time) {
 	due := c.barrierDone || !c.barrierRetryAt.IsZero() && !now.Before(c.barrierRetryAt)
 	if due && c.reach.awaitsBarrier() {
@@ -127,7 +125,7 @@ func (c *Core) requestBarrier(now time.Time) {
 	}
 }
 
-// accept takes over what was Set.
+// accept applies the records passed to Set.
 func (c *Core) accept(now time.Time) {
 	c.outbox.set(c.fresh(), now)
 	incarnation := c.outbox.incarnation()
@@ -144,7 +142,7 @@ func (c *Core) accept(now time.Time) {
 	}
 }
 
-// Deadline returns when there is something to do without anything happening.
+// Deadline returns when Step must be called if there is no input.
 func (c *Core) Deadline(now time.Time) time.Time {
 	var d time.Time
 	if len(c.inFlight) > 0 {
@@ -160,7 +158,7 @@ func (c *Core) Deadline(now time.Time) time.Time {
 	}
 	d = earlier(d, earlier(c.db.deadline(), earlier(c.reach.deadline(), c.links.lost.deadline(now))))
 	if len(c.inFlight) >= window {
-		return d // the next answers come first
+		return d // the window is full
 	}
 	d = earlier(d, earlier(c.nextAudit, c.notices.due()))
 	if len(c.outbox.todo) > 0 {

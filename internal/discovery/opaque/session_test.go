@@ -30,8 +30,8 @@ func opened(t *testing.T) *Core {
 	return c
 }
 
-// What this node's own past left is flushed. What another node with its router ID
-// says is not, once both know of each other: they would do so for ever.
+// Leftovers of this node's former incarnations are flushed. Records of another node with the same router ID are not,
+// once both know of each other: they would flush each other's forever.
 func TestSharedRouterID(t *testing.T) {
 	for _, s := range []struct {
 		name        string
@@ -60,8 +60,7 @@ func TestSharedRouterID(t *testing.T) {
 	}
 }
 
-// Of two nodes with one router ID and one incarnation, each is shown the other,
-// whoever has the higher counter.
+// Of two nodes with one router ID and one incarnation, each is shown the other, whichever has the higher counter.
 func TestSameIncarnation(t *testing.T) {
 	c := opened(t)
 	var seen []uint64
@@ -98,8 +97,8 @@ func TestNextVersionAfterTheAnswer(t *testing.T) {
 	}
 }
 
-// ospfd is slow with its answers, and quick with what it tells: the connection is up
-// when both are there, not when the last notification is.
+// ospfd responds slowly but notifies quickly: the connection is up only when responses and notifications have both
+// arrived.
 func TestUpWaitsForAnswers(t *testing.T) {
 	c := opened(t)
 	kinds := func() (ks []Kind) {
@@ -130,8 +129,7 @@ func TestUpWaitsForAnswers(t *testing.T) {
 	}
 }
 
-// What stands behind an LSA that is too large may get lost: the fence is asked for
-// again.
+// Messages queued behind an oversized LSA may be lost, so the barrier is repeated.
 func TestFenceIsRepeated(t *testing.T) {
 	c := opened(t)
 	if _, err := c.Step(start); err != nil {
@@ -198,8 +196,7 @@ func TestAreasChangeBeforeTheEcho(t *testing.T) {
 	}
 }
 
-// What is overdue and waits for the end of a burst does not ask to be looked at all
-// the time. TestRandomOspfd found it (seed 102).
+// An overdue record that waits for the end of a burst causes no busy loop. TestRandomOspfd found it (seed 102).
 func TestOverdueInABurst(t *testing.T) {
 	c := up(t)
 	c.Set(start, []discovery.Record{record(self, 1, 1)})
@@ -258,8 +255,8 @@ func TestManyStartedWait(t *testing.T) {
 	}
 }
 
-// ospfd has no interface for an LSA of an area or of the AS, and says so when an older connection has taken
-// the opaque type away. To ask again is of no use then.
+// ospfd has no interface for an LSA of an area or of the AS, and says so when an older connection has taken the opaque
+// type away. A retry is useless then.
 func TestTypeTakenAway(t *testing.T) {
 	c := up(t)
 	c.Set(start, []discovery.Record{record(self, 1, 1)})
@@ -293,9 +290,8 @@ func TestDoNotAge(t *testing.T) {
 	}
 }
 
-// The host is busy: what replaces a type-4 LSA comes long after the deletion. Nobody is
-// unreachable for that. What is really gone is so as soon as ospfd has nothing to add, also
-// if what it told first was dropped.
+// On a busy host the replacement of a type-4 LSA comes long after the deletion, which must not make a router
+// unreachable. A real deletion takes effect once ospfd answers a barrier, even if the first barrier was dropped.
 func TestReplacedLate(t *testing.T) {
 	const abr, far routerid.ID = 7, 8
 	c := up(t)
@@ -304,7 +300,7 @@ func TestReplacedLate(t *testing.T) {
 		_, there := c.reach.level().Routers[far]
 		return there
 	}
-	// fences passes time until the core asks for a fence, and returns for how long.
+	// fences advances time until the core sends a barrier, and returns how long that took.
 	fences := func() time.Duration {
 		t.Helper()
 		for began := now; now.Sub(began) < time.Second; now = c.Deadline(now) {
@@ -346,7 +342,7 @@ func TestReplacedLate(t *testing.T) {
 	}
 }
 
-// ospfd dropped what it had to tell of a flush. The next audit shows what is left of the LSA.
+// ospfd dropped the notification of a flush. The next audit shows the LSA at MaxAge.
 func TestFlushedUntold(t *testing.T) {
 	c := up(t)
 	l := lsaOf(t, record(other, 1, 1), 1)
@@ -372,9 +368,8 @@ func TestFlushedUntold(t *testing.T) {
 	}
 }
 
-// In ospfd's queue, what waits before an LSA that is too large is lost as soon as something
-// comes behind it (msg_fifo_push). However slowly ospfd writes, the connection is not up
-// without the routers that are reached, the neighbors and the areas.
+// In ospfd's queue, messages ahead of an oversized LSA are lost as soon as another follows it (msg_fifo_push). However
+// slowly ospfd writes, the connection is not up without the routers that are reached, the neighbors and the areas.
 func TestLargeLSA(t *testing.T) {
 	c := opened(t)
 	var queue []Notification

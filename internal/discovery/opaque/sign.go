@@ -10,14 +10,13 @@ import (
 	"srr/internal/discovery/signed"
 )
 
-// Signatures are the mode, and who knows the keys; the latter is needed unless
-// the mode is off.
+// Signatures holds the signature mode and the authority, which is required unless the mode is off.
 type Signatures struct {
 	Mode      signed.Mode
 	Authority signed.Authority
 }
 
-// Check says why they cannot be used.
+// Check returns an error if the settings are unusable.
 func (s *Signatures) Check() error {
 	if s.Mode != signed.Off && (s.Authority == nil || s.Authority.Signer() == nil) {
 		return errors.New("signatures are enabled, but this node has no key to sign records")
@@ -25,9 +24,8 @@ func (s *Signatures) Check() error {
 	return nil
 }
 
-// Sign changes how records are signed and verified. Another value is taken over
-// with the next Step: everything is judged again, and flooded again where it has
-// to be.
+// Sign changes how records are signed and verified. A new pointer takes effect with the next Step: all records are
+// verified again, and re-originated if necessary.
 func (c *Core) Sign(s *Signatures) { c.signing = s }
 
 // encode returns a record as it is flooded.
@@ -50,8 +48,8 @@ func (c *Core) fresh() []discovery.Record {
 	return c.withCertificate(slices.Clip(fresh))
 }
 
-// withCertificate adds the certificate of this node's key to what is flooded,
-// under the incarnation of the rest, and once more with each new one.
+// withCertificate adds the certificate of this node's key to the flooded records, under the incarnation of the rest,
+// and once more with each new one.
 func (c *Core) withCertificate(records []discovery.Record) []discovery.Record {
 	signing := c.signing
 	if signing.Mode == signed.Off {
@@ -67,8 +65,8 @@ func (c *Core) withCertificate(records []discovery.Record) []discovery.Record {
 	return records
 }
 
-// renew takes over new certificates, lists and modes: everything is judged
-// again, and what was signed otherwise is flooded again.
+// renew applies new certificates, CRLs and modes: all records are verified again, and own records are re-originated if
+// the key has changed.
 func (c *Core) renew(now time.Time) error {
 	t := c.db.trust
 	before := t.own
@@ -82,14 +80,14 @@ func (c *Core) renew(now time.Time) error {
 	}
 	c.nextAudit = time.Time{}
 	if t.own != before {
-		c.outbox.repeat() // who joins later hears of the new key only
+		c.outbox.repeat() // nodes that join later learn only the new key
 	}
 	c.accept(now)
 	return nil
 }
 
-// checkOwnCertificate says why nobody who asks for proof believes this node. It must not run
-// services then, because the others start them: the medium counts as lost.
+// checkOwnCertificate returns an error if nodes that require signatures would reject this node. It must not run
+// services then, because the others take them over: the medium counts as down.
 func (c *Core) checkOwnCertificate() error {
 	signing := c.signing
 	if signing.Mode != signed.Require {
@@ -101,7 +99,7 @@ func (c *Core) checkOwnCertificate() error {
 	return nil
 }
 
-// ofCertificate: certificates are the business of media.
+// ofCertificate reports whether an event concerns a certificate record, which is internal to the medium.
 func ofCertificate(e discovery.Event) bool {
 	switch e := e.(type) {
 	case discovery.Seen:
@@ -109,12 +107,12 @@ func ofCertificate(e discovery.Event) bool {
 	case discovery.Gone:
 		return e.Key.OfCertificate()
 	case discovery.Refused:
-		return e.Key.OfCertificate() // like the node's own record, which is told
+		return e.Key.OfCertificate() // the node record is refused too, and is reported
 	}
 	return false
 }
 
-// repeat has everything originated again though it says the same.
+// repeat re-originates all records, even if unchanged.
 func (o *outbox) repeat() {
 	for k, s := range o.sent {
 		s.version = discovery.Version{}

@@ -7,19 +7,18 @@ import (
 	"srr/internal/discovery"
 )
 
-// silenced is an insider's work: what others hold of this node's LSAs, when somebody purges
-// all of them twice a second with numbers that grow. This node's ospfd (FRR 8.4, measured)
-// keeps its own, tells nothing, and five seconds after it gave one out last it does so
-// again, below the insider's number: nobody takes that. What has a new ID goes around,
-// until the insider has seen it.
+// silenced models the other routers' copies of this node's LSAs while an insider purges all of them twice a second with
+// growing sequence numbers. This node's ospfd (FRR 8.4, measured) keeps its own copy, notifies nothing, and
+// re-originates it every five seconds below the insider's number, which no router accepts. An LSA with a new ID
+// propagates until the insider sees it.
 type silenced struct {
 	*randomOspfd
 	others map[Name]LSA
 	known  map[Name]bool      // to the insider
-	given  map[Name]time.Time // when ospfd gave it out last
+	given  map[Name]time.Time // when ospfd last originated it
 }
 
-// spread lets the others have what is new.
+// spread floods the new LSAs to the other routers.
 func (s *silenced) spread() {
 	for k, l := range s.there {
 		if _, old := s.given[k]; !old && k.Author == self {
@@ -33,7 +32,7 @@ func (s *silenced) spread() {
 	}
 }
 
-// purge takes everything from the others, and has ospfd give out again what it may.
+// purge removes all LSAs from the other routers, and has ospfd re-originate those that are due.
 func (s *silenced) purge() {
 	for k := range s.others {
 		s.known[k] = true
@@ -47,8 +46,8 @@ func (s *silenced) purge() {
 	}
 }
 
-// TestSilenced: for ten minutes, and nothing is missing elsewhere for as long as the others
-// wait before they count it as gone (7 s).
+// TestSilenced: under ten minutes of purges, no record is missing elsewhere for as long as the other nodes' timeout (7
+// s).
 func TestSilenced(t *testing.T) {
 	const enough = 5500 * time.Millisecond
 	for seed := range uint64(4) {

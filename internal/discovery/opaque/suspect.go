@@ -8,12 +8,11 @@ import (
 )
 
 const (
-	// suspectAfter: so long after its loss a neighbor that the network still
-	// reaches is suspected. The death of a node is mostly known everywhere by then,
-	// and a suspicion would only flood two records more in the middle of it.
+	// suspectAfter is the delay after which a lost neighbor that is still reachable is suspected. A node failure is
+	// usually known everywhere by then, and an earlier suspicion would only add two records to the failover traffic.
 	suspectAfter = time.Second
-	// suspectFor: after so long somebody else must have heard of it, or the routers
-	// that reach it would have lost it, too (RouterDeadInterval, 40 s by default).
+	// suspectFor is when a suspicion expires: by then another router must still be adjacent to the suspect, or all
+	// would have lost it (RouterDeadInterval, 40 s by default).
 	suspectFor = time.Minute
 )
 
@@ -23,12 +22,11 @@ type lostNeighbor struct {
 	ifAddr uint32
 }
 
-// suspects are the neighbors that this router does not hear any more (BFD or hellos
-// say so), whatever the network says of them. It is a hint, for people and for the
-// other nodes; nothing is started or stopped for it (docs/decisions/ospf.md).
+// suspects are the neighbors that this router has lost (by BFD or hellos), even if SPF still reaches them. They are a
+// hint for operators and other nodes; no service is started or stopped because of it (docs/decisions/ospf.md).
 type suspects map[routerid.ID]lostNeighbor
 
-// linkDown: whoever was lost on a link of our own that is gone is not to blame.
+// linkDown clears the suspects that were lost on a local interface that has gone down.
 func (s suspects) linkDown(ifAddr uint32) {
 	for id, l := range s {
 		if l.ifAddr == ifAddr {
@@ -37,8 +35,8 @@ func (s suspects) linkDown(ifAddr uint32) {
 	}
 }
 
-// mark notes in a level who is suspected, and reports whether anybody is. Who cannot be reached is not suspected
-// any more when it returns.
+// mark marks the suspects in routers and reports whether there are any. An unreachable router is cleared, so it is not
+// suspected when it returns.
 func (s suspects) mark(routers map[routerid.ID]discovery.Reach, now time.Time) (any bool) {
 	for id, l := range s {
 		r, reached := routers[id]
@@ -52,7 +50,7 @@ func (s suspects) mark(routers map[routerid.ID]discovery.Reach, now time.Time) (
 	return any
 }
 
-// deadline returns when mark says something else, zero for never.
+// deadline returns when the result of mark changes, zero for never.
 func (s suspects) deadline(now time.Time) time.Time {
 	var first time.Time
 	for _, l := range s {

@@ -19,7 +19,7 @@ func TestSuspects(t *testing.T) {
 	for name, c := range map[string]struct {
 		then  []any // notifications, and pauses
 		want  discovery.ReachState
-		again time.Duration // the step is to be looked at again after so long; 0: never
+		again time.Duration // the expected delay until the next deadline; 0: never
 	}{
 		"heard":                     {want: discovery.ReachUp},
 		"lost a moment ago":         {[]any{hear(1, NeighborDown)}, discovery.ReachUp, suspectAfter},

@@ -7,7 +7,7 @@ import (
 	"srr/internal/discovery"
 )
 
-// HandleNotification digests one notification.
+// HandleNotification processes one notification from ospfd.
 func (c *Core) HandleNotification(now time.Time, n Notification) {
 	switch n := n.(type) {
 	case Update:
@@ -53,7 +53,7 @@ func (c *Core) update(u *Update, now time.Time) {
 		return
 	}
 	if l.ends() { // being flushed; only a sync shows it
-		c.remove(l.Name, now) // that the deletion was told may have been dropped
+		c.remove(l.Name, now) // the Delete notification may have been dropped
 		return
 	}
 	r, events := c.db.update(l, now)
@@ -71,16 +71,15 @@ func (c *Core) update(u *Update, now time.Time) {
 	}
 }
 
-// ownUpdate takes an LSA of this router: an echo, a stale echo (of a former
-// incarnation, or of this one: ospfd gives an LSA out again that somebody purged),
-// or the word of another node with our router ID. Two nodes that know of each
-// other do not flush what the other one floods again and again.
+// ownUpdate handles a self-originated LSA: an echo, a stale echo (of a former incarnation, or of this one, since ospfd
+// re-originates purged LSAs), or a record of another node with our router ID. Two such nodes that know of each other do
+// not keep flushing each other's records.
 func (c *Core) ownUpdate(k Name, r *discovery.Record, now time.Time) {
 	if c.outbox.handleEcho(k, r, now) {
 		return
 	}
 	if r == nil {
-		if c.db.trust.rejected(k) { // somebody speaks in our name
+		if c.db.trust.rejected(k) { // a forgery under our router ID
 			c.outbox.staleEcho(k, now)
 		}
 		return
@@ -104,7 +103,7 @@ func (c *Core) remove(k Name, now time.Time) {
 	c.db.remove(k, now)
 }
 
-// levels reports what changed as a whole.
+// levels reports changes of reachability and adjacencies.
 func (c *Core) levels(now time.Time) {
 	events := c.reported.changed(c.reach, c.links, now)
 	if len(events) > 0 {

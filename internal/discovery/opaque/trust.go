@@ -14,32 +14,28 @@ const (
 	// keyGrace: a record may come before the certificate of its key, which its
 	// author floods as well. It waits so long before it raises an alarm.
 	keyGrace = 10 * time.Second
-	// replayGrace: so long after a newer one, and after the network has changed,
-	// nobody originates an old record any more. A router that returns, or a part
-	// of the network that was cut off, brings old ones to life again.
+	// replayGrace: this long after a newer version and after the last topology change, no old record is legitimately
+	// originated. A returning router or a healed partition revives old records.
 	replayGrace = 15 * time.Second
-	// maxWaiting bounds what is kept of records whose key is not known; what is
-	// beyond it comes with the next audit.
+	// maxWaiting bounds the queue of records with an unknown key; the next audit delivers the excess again.
 	maxWaiting = 4096
 )
 
-// trust judges the records of the database, each once. The zero value, mode off,
-// trusts everybody.
+// trust verifies each record of the database once. The zero value, mode off, accepts all.
 type trust struct {
-	from     *Signatures // what mode and book were made of
+	from     *Signatures // the source of mode and keyring
 	mode     signed.Mode
 	keyring  *signed.Keyring // nil: off
 	own      discovery.KeyID // of this node's own key; zero: it does not sign
 	verified map[Name]verification
 	waiting  map[Name]waiting
-	// faults are what is not trusted now, by author; told are the authors about
-	// whom somebody was told.
+	// faults are the currently untrusted LSAs by author; reported are the authors for which Rejected was emitted.
 	faults   map[routerid.ID]map[Name]bool
 	reported map[routerid.ID]bool
-	moved    time.Time // when the network changed last
+	moved    time.Time // time of the last topology change
 }
 
-// verification is a verdict that holds as long as the LSA says the same.
+// verification is a cached result, valid while the LSA's payload is unchanged.
 type verification struct {
 	sum [sha256.Size]byte
 	err error
@@ -57,7 +53,7 @@ func newTrust() *trust {
 	return t
 }
 
-// use takes over how to judge, and returns what that ends.
+// use applies new settings, and returns the events that clear alarms if signatures are now off.
 func (t *trust) use(s *Signatures) (events []discovery.Event) {
 	t.from, t.mode, t.keyring, t.own = s, s.Mode, nil, discovery.KeyID{}
 	if t.mode != signed.Off {
@@ -73,7 +69,7 @@ func (t *trust) use(s *Signatures) (events []discovery.Event) {
 	return events
 }
 
-// reset forgets the LSAs. Keys, and who was complained of, stay.
+// reset forgets the LSAs. Keys, and the set of reported authors, stay.
 func (t *trust) reset() {
 	t.verified, t.waiting, t.faults = map[Name]verification{}, map[Name]waiting{}, map[routerid.ID]map[Name]bool{}
 	if t.reported == nil {
@@ -81,8 +77,7 @@ func (t *trust) reset() {
 	}
 }
 
-// renew takes over what is asked for and what the authority thinks now, and
-// reports whether everything has to be judged again.
+// renew applies the current settings and authority state, and reports whether all records must be verified again.
 func (t *trust) renew(s *Signatures) (events []discovery.Event, changed bool) {
 	switch {
 	case t.from != s:
@@ -96,8 +91,8 @@ func (t *trust) renew(s *Signatures) (events []discovery.Event, changed bool) {
 	return nil, true
 }
 
-// verify returns why the record in an LSA is not its author's; nil: it is, or
-// nobody asks. A certificate is learned.
+// verify returns why the record in an LSA is not authentic; nil if it is, or if signatures are off. It learns the key
+// of a certificate record.
 func (t *trust) verify(l *LSA, r *discovery.Record) error {
 	if t.mode == signed.Off {
 		return nil
@@ -113,29 +108,28 @@ func (t *trust) verify(l *LSA, r *discovery.Record) error {
 	if err == nil {
 		err = t.keyring.Verify(r.Author, l.Payload)
 	}
-	if err != signed.ErrUnknownKey { // that changes without the LSA
+	if err != signed.ErrUnknownKey { // this result can change while the LSA does not
 		t.verified[l.Name] = verification{sum, err}
 	}
 	return err
 }
 
-// trusts reports that what an LSA says was judged and is good.
+// trusts reports that an LSA was verified successfully.
 func (t *trust) trusts(k Name) bool {
 	j, ok := t.verified[k]
 	return ok && j.err == nil
 }
 
-// rejected reports that somebody was told about an LSA.
+// rejected reports that an LSA was reported as untrusted.
 func (t *trust) rejected(k Name) bool { return t.faults[k.Author][k] }
 
-// replayed reports whether somebody floods again what its author has replaced; nil:
-// nothing is known of the record.
+// replayed reports whether a superseded record is being flooded again. n is nil if the record is unknown.
 func (t *trust) replayed(r *discovery.Record, born time.Time, n *newest) bool {
 	return n != nil && r.Version.Less(n.version) &&
 		born.After(n.seen.Add(replayGrace)) && born.After(t.moved.Add(replayGrace))
 }
 
-// recordResult notes what was said of an LSA and returns the alarm that it raises.
+// recordResult records the result of a verification and returns the alarm events.
 func (t *trust) recordResult(l *LSA, err error, now time.Time) []discovery.Event {
 	k := l.Name
 	if err == nil {
@@ -174,7 +168,7 @@ func (t *trust) fault(k Name, err error) []discovery.Event {
 	return []discovery.Event{discovery.Rejected{Author: k.Author, Where: k.String(), Err: fmt.Errorf("record of %s: %w", k.Author, err)}}
 }
 
-// clear takes a complaint back, and tells when it was the last of an author.
+// clear clears an LSA's fault, and returns an event if it was the author's last.
 func (t *trust) clear(k Name) []discovery.Event {
 	delete(t.waiting, k)
 	of := t.faults[k.Author]
@@ -189,7 +183,7 @@ func (t *trust) clear(k Name) []discovery.Event {
 	return []discovery.Event{discovery.Rejected{Author: k.Author}}
 }
 
-// forget is for an LSA that left.
+// forget drops the state of a deleted LSA.
 func (t *trust) forget(k Name) []discovery.Event {
 	delete(t.verified, k)
 	if _, waits := t.waiting[k]; !waits && !t.faults[k.Author][k] {
@@ -198,7 +192,7 @@ func (t *trust) forget(k Name) []discovery.Event {
 	return t.clear(k)
 }
 
-// ready returns what may be judged now that a certificate of the author came.
+// ready returns the waiting LSAs of an author, to be verified now that its certificate has arrived.
 func (t *trust) ready(author routerid.ID) map[Name]*LSA {
 	out := map[Name]*LSA{}
 	for k, w := range t.waiting {
@@ -209,7 +203,7 @@ func (t *trust) ready(author routerid.ID) map[Name]*LSA {
 	return out
 }
 
-// expire complains of what has waited long enough.
+// expire reports the LSAs that have waited for their key longer than keyGrace.
 func (t *trust) expire(now time.Time) []discovery.Event {
 	var events []discovery.Event
 	for _, w := range t.waiting {

@@ -23,7 +23,7 @@ func lsa(t testing.TB, author routerid.ID, id uint32, age uint16, body []byte) *
 	return l
 }
 
-// judgment is a database with signatures, and what it said.
+// judgment is a database with signatures, and the events that it emitted.
 type judgment struct {
 	*database
 	t          *testing.T
@@ -67,8 +67,7 @@ func (j *judgment) expire(now time.Time) {
 	j.note(events)
 }
 
-// What is not its author's influences nothing and raises one alarm,
-// however often it is shown; where signatures only warn, it is used.
+// A forged record has no effect and raises one alarm, however often it is seen; in warn mode it is used.
 func TestForgeries(t *testing.T) {
 	mine, theirs := signedtest.Key(1), signedtest.Key(2)
 	good := signedtest.Payload(t, record(other, 1, 2), theirs)
@@ -129,8 +128,7 @@ func TestForgeries(t *testing.T) {
 	}
 }
 
-// A record may come before the certificate of its key: it waits, and nobody is
-// alarmed.
+// A record may come before the certificate of its key: it waits, without an alarm.
 func TestRecordBeforeItsCertificate(t *testing.T) {
 	theirs := signedtest.Key(2)
 	r := record(other, 1, 2)
@@ -160,8 +158,7 @@ func TestGoneBeforeItsCertificate(t *testing.T) {
 	}
 }
 
-// An old record that somebody floods again counts for nothing and is told. One
-// that comes to life again because the network has changed is no attack.
+// A replayed old record is ignored and reported. One revived by a topology change is not an attack.
 func TestReplay(t *testing.T) {
 	theirs := signedtest.Key(2)
 	start := time.Unix(100000, 0)
@@ -192,8 +189,8 @@ func TestReplay(t *testing.T) {
 	}
 }
 
-// What a node that died in the middle of a change left is not played back, though each
-// audit shows it with the age that it had on arrival, also after a new connection.
+// The leftover of a node that died during an update is not a replay, although each audit shows it with its age on
+// arrival, even after a reconnect.
 func TestLeftBehindIsNoReplay(t *testing.T) {
 	theirs := signedtest.Key(2)
 	now := time.Unix(100000, 0)
@@ -218,8 +215,8 @@ func TestLeftBehindIsNoReplay(t *testing.T) {
 	}
 }
 
-// Each record is verified once, and again when it says something else, even
-// under the same number: OSPF's own checksum can be met by intent.
+// Each record is verified once, and again when its payload changes, even under the same sequence number: OSPF's
+// checksum can be forged.
 func TestJudgedOnce(t *testing.T) {
 	theirs := signedtest.Key(2)
 	authority := signedtest.New(self, 1)
@@ -241,7 +238,7 @@ func TestJudgedOnce(t *testing.T) {
 	}
 }
 
-// What is kept of records without a key is bounded.
+// The queue of records with an unknown key is bounded.
 func TestWaitingIsBounded(t *testing.T) {
 	j := newJudgment(t, signed.Require)
 	body := signedtest.Payload(t, record(other, 1, 1), signedtest.Key(9))
@@ -253,8 +250,7 @@ func TestWaitingIsBounded(t *testing.T) {
 	}
 }
 
-// An LSA that says something else now, which is no record of ours, leaves nothing
-// behind: neither an alarm nor memory.
+// An LSA whose new content is not a record of ours leaves neither an alarm nor memory behind.
 func TestReplacedByNoRecord(t *testing.T) {
 	for name, body := range map[string][]byte{"of another cluster": []byte("hello..."), "damaged": signedtest.Payload(t, record(other, 1, 1), nil)[:40]} {
 		j := newJudgment(t, signed.Require)
@@ -276,8 +272,7 @@ func nodeRecord(author routerid.ID, counter uint64) discovery.Record {
 	return discovery.Record{Author: author, Version: discovery.Version{Incarnation: 1, Counter: counter}, Node: &discovery.Node{Name: "n"}}
 }
 
-// FuzzRequire: whatever an LSA in another node's name says, nothing of it is used
-// that is not, byte for byte, what that node signed.
+// FuzzRequire: an LSA in another node's name is used only if it is, byte for byte, what that node signed.
 func FuzzRequire(f *testing.F) {
 	theirs := signedtest.Key(2)
 	for _, r := range []discovery.Record{record(other, 1, 2), nodeRecord(other, 3), signedtest.CertificateRecord(other, theirs)} {

@@ -7,8 +7,8 @@ import (
 	"srr/internal/discovery"
 )
 
-// TestRunsForYears: a node says something new more often than there are opaque IDs. They
-// come back, and nothing is left of what it said before, whatever ospfd tells of it.
+// TestRunsForYears: a node originates more versions than there are opaque IDs. The IDs are reused, and no state of old
+// versions remains, whichever notifications ospfd sends.
 func TestRunsForYears(t *testing.T) {
 	for _, terse := range []bool{false, true} {
 		o := newRandomOspfd(1, terse)

@@ -13,7 +13,7 @@ import (
 
 // Advertisement is an LSA of any type as ospfd has it.
 type Advertisement struct {
-	Raw    []byte // header and body, RFC 2328 A.4; owned by who gets it
+	Raw    []byte // header and body, RFC 2328 A.4; owned by the receiver
 	Area   uint32 // 0 for types 5 and 11
 	IfAddr uint32 // of type 9: the interface's IPv4 address
 	Self   bool   // originated by this router
@@ -21,7 +21,7 @@ type Advertisement struct {
 
 // Viewer is shown the link-state database. Browser calls it from one goroutine.
 type Viewer interface {
-	// Reset: forget everything; what there is follows.
+	// Reset discards all LSAs; the current ones follow.
 	Reset()
 	// Update: an LSA is there. The answer to a sync includes those that are
 	// being flushed, at age MaxAge.
@@ -36,24 +36,22 @@ type BrowserOptions struct {
 	Types   uint16         // ospfapi.TypeMask; default all
 	Retry   time.Duration  // pause between attempts to connect; default 1 s
 	Resync  time.Duration  // how often everything is read again; default 1 min
-	// Large reads the LSAs that are too large for the API, all of them; what it
-	// returns with an error counts. Asked with each resync. Default: none are read.
+	// Large reads the LSAs that are too large for the API, all of them; a partial result returned with an error is
+	// used. It is called on each resync. Default: none are read.
 	Large    func(context.Context) ([]Advertisement, error)
 	Log      *slog.Logger // default: none
 	Instance func() bool  // of ospfapi.Options
 }
 
-// Browser is a second connection to ospfd, which only looks, at every type of
-// LSA, for the console and the map. Nothing depends on it, because it is not
-// reliable: FRR 8.4.4 cannot send a router LSA with more than about 120 links
-// over its API, and drops the notifications that stand behind it. What was
-// missed comes with the next Resync; the large LSA itself never does, and is
-// read in another way, see Large.
+// Browser is a second, read-only connection to ospfd that receives every LSA type, for the console and the map. Nothing
+// depends on it, because it is unreliable: FRR 8.4.4 cannot send a router LSA with more than about 120 links over its
+// API, and drops the notifications queued behind it. The next Resync recovers those; the large LSA itself is read by
+// other means, see Large.
 type Browser struct {
 	o    BrowserOptions
 	view Viewer
 	sync chan struct{}
-	// large is what was shown of Large, by identity, and why the last one failed.
+	// large holds the LSAs from Large that the viewer has; refused is the last error of Large.
 	large   map[identity]Advertisement
 	refused string
 }
@@ -82,7 +80,7 @@ func NewBrowser(o BrowserOptions, view Viewer) *Browser {
 	return &Browser{o: o, view: view, sync: make(chan struct{}, 1)}
 }
 
-// Sync asks for everything to be read again soon.
+// Sync requests a resync.
 func (b *Browser) Sync() {
 	select {
 	case b.sync <- struct{}{}:
@@ -111,7 +109,7 @@ func (b *Browser) Run(ctx context.Context) {
 	}
 }
 
-// session is one connection. The error is never nil.
+// session runs one connection. The error is never nil.
 func (b *Browser) session(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -158,8 +156,8 @@ func (b *Browser) session(ctx context.Context) error {
 	}
 }
 
-// showLarge shows what the API does not carry. Nobody tells when it goes: it is
-// gone when it is not read any more.
+// showLarge passes on the LSAs that the API cannot carry. Their deletion is not notified, so it is inferred from their
+// absence.
 func (b *Browser) showLarge(ctx context.Context) {
 	if b.o.Large == nil {
 		return
@@ -179,7 +177,7 @@ func (b *Browser) showLarge(ctx context.Context) {
 		b.view.Update(a)
 	}
 	if err != nil {
-		return // one that was there may be among those that were not read
+		return // the result is partial, so absence proves nothing
 	}
 	for k, a := range gone {
 		delete(b.large, k)

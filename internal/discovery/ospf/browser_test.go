@@ -10,7 +10,7 @@ import (
 	"srr/internal/frr/ospfapi/ospfapitest"
 )
 
-// viewer writes down what it is shown.
+// viewer records the calls that it receives.
 type viewer chan string
 
 func (v viewer) Reset()                 { v <- "reset" }
@@ -61,7 +61,7 @@ func TestBrowser(t *testing.T) {
 	<-done
 }
 
-// What the API does not carry is shown beside it, until it is not read any more.
+// LSAs too large for the API are shown too, until Large no longer returns them.
 func TestBrowserShowsLarge(t *testing.T) {
 	s := ospfapitest.New(t, self)
 	v := make(viewer, 100)
@@ -90,7 +90,7 @@ func TestBrowserShowsLarge(t *testing.T) {
 	v.expect(t, "update type 1, one")
 	v.expect(t, "update type 1, two")
 	b.Sync()
-	answers <- nil // what could not be read may be there still
+	answers <- nil // an LSA that could not be read may still exist
 	b.Sync()
 	answers <- []Advertisement{lsa(2, "two")}
 	v.expect(t, "update type 1, two")

@@ -80,7 +80,7 @@ func has(r discovery.Record) func(*mediumtest.View) bool {
 	return func(v *mediumtest.View) bool { return v.Has(r.Key(), r.Version) }
 }
 
-// Up is the last word about everything that was there.
+// Up follows the events for all existing records.
 func TestUpComesLast(t *testing.T) {
 	s := ospfapitest.New(t, self)
 	fresh, flushing, own := record(other, 3, 1), record(7, 1, 1), record(self, 41, 5)
@@ -109,7 +109,7 @@ func own(s *ospfapitest.Server) (keys []ospfapitest.Key) {
 	return keys
 }
 
-// eventually waits for something that no event tells.
+// eventually polls for a condition that no event reports.
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	for end := time.Now().Add(quick); !ok(); <-time.After(time.Millisecond) {
@@ -226,7 +226,7 @@ func TestEchoesDoNotWaitForTheRest(t *testing.T) {
 	o.Wait("all echoes", quick, func(v *mediumtest.View) bool { return len(v.Records) == 100 })
 }
 
-// What is urgent overtakes what is not, but for the requests under way.
+// Urgent records overtake all others except the requests in flight.
 func TestUrgentFirst(t *testing.T) {
 	s := ospfapitest.New(t, self)
 	o := observe(t, s, nil)
@@ -253,7 +253,7 @@ func TestUrgentFirst(t *testing.T) {
 	}
 }
 
-// After many starts, that they are over leaves the routers to them for a while.
+// After many starts, the records of their completion are delayed for a while.
 func TestStartedLeavesRoom(t *testing.T) {
 	s := ospfapitest.New(t, self)
 	o := observe(t, s, nil)
@@ -317,7 +317,7 @@ func TestBoomerangIsFlushed(t *testing.T) {
 	o.Wait("our word", 0, has(r))
 }
 
-// purged is a record of ours whose LSA somebody has just flushed.
+// purged is a record of ours whose LSA was just purged.
 func purged(t *testing.T) (*ospfapitest.Server, *mediumtest.Observer, discovery.Record, ospfapitest.Key) {
 	t.Helper()
 	s := ospfapitest.New(t, self)
@@ -346,8 +346,7 @@ func TestPurgedIsFloodedAgain(t *testing.T) {
 	}
 }
 
-// What somebody purged, ospfd gives out once more: it is flushed, and nobody is
-// called a stranger for it.
+// ospfd re-originates a purged LSA: it is flushed, and not reported as another node's.
 func TestPurgedComesBack(t *testing.T) {
 	s, o, r, old := purged(t)
 	eventually(t, "another LSA", func() bool { keys := own(s); return len(keys) == 1 && keys[0] != old })
@@ -419,7 +418,7 @@ func TestRejected(t *testing.T) {
 
 func TestDownAndUp(t *testing.T) {
 	s := ospfapitest.New(t, self)
-	o := observe(t, s, func(o *Options) { o.Timeout, o.Ping = 2*quick, 2*quick }) // nothing that is seen comes of those
+	o := observe(t, s, func(o *Options) { o.Timeout, o.Ping = 2*quick, 2*quick }) // so that these cause none of the observed events
 	o.Wait("up", quick, up)
 	stay, vanish := record(other, 1, 1), record(7, 1, 1)
 	put(t, s, stay, 1, 0)
@@ -433,7 +432,7 @@ func TestDownAndUp(t *testing.T) {
 	s.Remove(gone)
 	o.Set(record(self, 3, 2)) // of the incarnation that is over
 	s.Silence(false)
-	s.Disconnect() // what waits for answers that it did not get
+	s.Disconnect() // while requests are unanswered
 	o.Wait("up again", quick, func(v *mediumtest.View) bool {
 		return v.Ups == 2 && has(stay)(v) && len(v.Records) == 1
 	})
@@ -455,7 +454,7 @@ func TestFrozenOspfd(t *testing.T) {
 	o.Wait("up", quick, up)
 }
 
-// What a notification failed to say, the audit finds.
+// The audit finds changes whose notification was lost.
 func TestAuditFindsWhatWasMissed(t *testing.T) {
 	s := ospfapitest.New(t, self)
 	o := observe(t, s, func(o *Options) { o.Audit = 50 * time.Millisecond })
@@ -486,7 +485,7 @@ func TestOptionsAreChecked(t *testing.T) {
 	}
 }
 
-// TestInstanceGoes: from then on ospfd is not asked anything, which would end it.
+// TestInstanceGoes: once the OSPF instance is gone, ospfd gets no more requests, which would crash it.
 func TestInstanceGoes(t *testing.T) {
 	s := ospfapitest.New(t, self)
 	var gone atomic.Bool

@@ -1,6 +1,5 @@
-// Package ospf floods records as opaque LSAs through FRR's ospfd. What it floods,
-// and what the database says, is decided by discovery/opaque; this package drives
-// the two connections of ospfd's API.
+// Package ospf floods records as opaque LSAs through FRR's ospfd. The state machine is in discovery/opaque; this
+// package drives the two connections of ospfd's API.
 package ospf
 
 import (
@@ -29,7 +28,7 @@ const DefaultOpaqueType = 222
 // Options of New.
 type Options struct {
 	Cluster    string         // required
-	RouterID   routerid.ID    // required: what the configuration says, and ospfd must agree
+	RouterID   routerid.ID    // required: from the configuration; ospfd must agree
 	Address    netip.AddrPort // of ospfd's API; default 127.0.0.1:2607
 	OpaqueType uint8          // default DefaultOpaqueType; 128 to 255
 	// AllowLink permits scope link, LSA type 9: FRR 8.4.4 crashes when an
@@ -57,14 +56,14 @@ func (o *Options) api() ospfapi.Options {
 type Medium struct {
 	o       Options
 	core    *opaque.Core  // the goroutine of Run owns it
-	changed chan struct{} // something was Set
+	changed chan struct{} // signalled by Set
 	signing atomic.Pointer[Signatures]
 
 	mu     sync.Mutex
 	wanted []discovery.Record
 }
 
-// Signatures are the mode, and who knows the keys.
+// Signatures holds the signature mode and the authority.
 type Signatures = opaque.Signatures
 
 var _ discovery.Medium = (*Medium)(nil)
@@ -105,8 +104,8 @@ func (m *Medium) Set(records []discovery.Record) {
 	}
 }
 
-// SetSignatures changes how records are signed and verified while they are
-// flooded. Everything is judged again, and flooded again where it has to be.
+// SetSignatures changes how records are signed and verified while they are flooded. All records are verified again, and
+// re-originated if necessary.
 func (m *Medium) SetSignatures(s Signatures) error {
 	if err := s.Check(); err != nil {
 		return err
@@ -115,7 +114,7 @@ func (m *Medium) SetSignatures(s Signatures) error {
 	return nil
 }
 
-// accept hands what was Set to the core.
+// accept hands the records passed to Set to the core.
 func (m *Medium) accept(now time.Time) {
 	m.mu.Lock()
 	records := m.wanted
@@ -143,7 +142,7 @@ func (m *Medium) Run(ctx context.Context, sink func(discovery.Event)) error {
 	}
 }
 
-// deliver passes on what the core has to say.
+// deliver passes on the core's events and log lines.
 func (m *Medium) deliver(o opaque.Output, sink func(discovery.Event)) {
 	for _, e := range o.Events {
 		sink(e)

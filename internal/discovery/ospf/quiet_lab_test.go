@@ -10,8 +10,8 @@ import (
 	"srr/internal/service"
 )
 
-// TestAreaGoes: an area of ospfd's configuration goes. From FRR 10.4 on it tells of no LSA
-// any more, until another area comes; all is heard nevertheless.
+// TestAreaGoes: an area of ospfd's configuration goes. From FRR 10.4 on ospfd then notifies no LSA until another area
+// is added; all records arrive nevertheless.
 func TestAreaGoes(t *testing.T) {
 	n := newNetwork(t)
 	a, b := mediumtest.Observe(t, n, 0), mediumtest.Observe(t, n, 1)

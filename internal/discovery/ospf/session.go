@@ -14,7 +14,7 @@ import (
 // session; beyond it the reader waits, and ospfd buffers.
 const queueSize = 4096
 
-// maxInFlight is more than the core ever has under way.
+// maxInFlight exceeds the core's request window.
 const maxInFlight = 64
 
 // session is one connection to ospfd.
@@ -23,7 +23,7 @@ type session struct {
 	sink func(discovery.Event)
 
 	api        *ospfapi.Client
-	responses  chan error // to what is asked, in its order; has room for all
+	responses  chan error // in request order; has capacity for all
 	notes      chan ospfapi.Notification
 	barrierSeq uint32 // sequence number of the last RouterIDRequest
 }
@@ -65,7 +65,7 @@ func (s *session) run(ctx context.Context) error {
 	return err
 }
 
-// loop takes what comes, until the connection ends.
+// loop handles inputs until the connection ends.
 func (s *session) loop(ctx context.Context) error {
 	s.m.accept(time.Now())
 	timer := time.NewTimer(0)
@@ -97,11 +97,11 @@ func (s *session) loop(ctx context.Context) error {
 	}
 }
 
-// maxDrain bounds what is taken before the core looks at it.
+// maxDrain bounds the inputs handled between two steps of the core.
 const maxDrain = 256
 
-// drain takes what else has arrived, so that levels are reported once for all, and
-// what is urgent by now goes before what was wanted earlier.
+// drain handles the queued inputs, so that snapshots are reported once per batch and newly urgent records overtake
+// older ones.
 func (s *session) drain() {
 	for range maxDrain {
 		select {
@@ -127,7 +127,7 @@ func (s *session) handle(n ospfapi.Notification) {
 	}
 }
 
-// step lets the core decide, and asks ospfd for what it wants.
+// step runs the core and sends its requests to ospfd.
 func (s *session) step() error {
 	s.m.core.Sign(s.m.signing.Load())
 	o, err := s.m.core.Step(time.Now())

@@ -27,8 +27,8 @@ func (s signers) Medium(i int) discovery.Medium {
 	return ospf.New(o)
 }
 
-// Over real FRR, the records of nodes are proved to each other, and an insider
-// router without the CA's word counts for nothing, whatever it floods.
+// Over real FRR, nodes authenticate each other's records, and all records of an insider router without a certificate
+// from the CA are ignored.
 func TestSignedRecords(t *testing.T) {
 	p, other := identitytest.New(t, "lab"), identitytest.New(t, "lab")
 	n := signers{network: newNetwork(t), signing: map[int]ospf.Signatures{}}

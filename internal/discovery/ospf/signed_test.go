@@ -19,8 +19,7 @@ func nodeRecord(author routerid.ID, counter uint64) discovery.Record {
 	return discovery.Record{Author: author, Version: discovery.Version{Incarnation: 1, Counter: counter}, Node: &discovery.Node{Name: "n"}}
 }
 
-// The whole way: signed, flooded, verified; and what a revocation and a new key
-// make of it.
+// End to end: records are signed, flooded and verified, also after a revocation and with a new key.
 func TestSignedMedium(t *testing.T) {
 	s := ospfapitest.New(t, self)
 	authority := signedtest.New(self, 1)
@@ -57,8 +56,8 @@ func TestSignedMedium(t *testing.T) {
 	o.Wait("still up, ours still there", 0, func(v *mediumtest.View) bool { return v.Up && v.Ups == 1 && has(mine)(v) })
 }
 
-// A node that nobody believes any more has lost the medium: it stops what the
-// others start. With warn it is believed, and goes on.
+// A node that no other trusts has lost the medium: it stops the services that the others take over. In warn mode it
+// carries on.
 func TestDisowned(t *testing.T) {
 	for _, mode := range []signed.Mode{signed.Warn, signed.Require} {
 		s := ospfapitest.New(t, self)
@@ -92,7 +91,7 @@ func complains(v *mediumtest.View, want error) bool {
 	return false
 }
 
-// A node that must sign and cannot would run services that nobody knows of.
+// A node that must sign and cannot would run services that no other node knows of.
 func TestSignaturesNeedAKey(t *testing.T) {
 	o := Options{Cluster: "lab", RouterID: self, Signatures: Signatures{Mode: signed.Warn, Authority: nothing{}}}
 	if err := New(o).Run(t.Context(), func(discovery.Event) {}); err == nil || !strings.Contains(err.Error(), "no key") {
@@ -105,7 +104,7 @@ type nothing struct{ signed.Authority }
 func (nothing) Signer() *signed.Signer { return nil }
 func (nothing) Version() uint64        { return 0 }
 
-// Somebody else speaks in this node's name: that is taken out of the medium.
+// A record forged in this node's name is flushed.
 func TestForgedInOurName(t *testing.T) {
 	s := ospfapitest.New(t, self)
 	o := observe(t, s, func(o *Options) {
@@ -120,8 +119,7 @@ func TestForgedInOurName(t *testing.T) {
 	eventually(t, "the flush", func() bool { return len(own(s)) == 2 })
 }
 
-// The mode changes while records are flooded: nothing of ours vanishes, and what
-// was used until then is used no more.
+// The mode changes while records are flooded: none of ours vanishes, and untrusted ones are no longer used.
 func TestModeChanges(t *testing.T) {
 	s := ospfapitest.New(t, self)
 	m := New(Options{Cluster: "lab", RouterID: self, Address: s.Addr(), Ping: 20 * time.Millisecond, Instance: yes})

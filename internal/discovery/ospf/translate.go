@@ -21,7 +21,7 @@ func (o *Options) filter() ospfapi.Filter {
 	return ospfapi.Filter{Types: types, Origin: ospfapi.AnyOrigin}
 }
 
-// requestOf is what the core asks for in the words of ospfd's API.
+// requestOf translates a request of the core to ospfd's API.
 func (o *Options) requestOf(r *opaque.Request) (ospfapi.Request, error) {
 	switch r.Kind {
 	case opaque.RouterID:
@@ -46,7 +46,7 @@ func (o *Options) requestOf(r *opaque.Request) (ospfapi.Request, error) {
 	panic(fmt.Sprintf("ospf: request of kind %d", r.Kind))
 }
 
-// ownName is how ospfd wants an LSA of one's own to be named.
+// ownName translates the name of a self-originated LSA to ospfd's API.
 func ownName(n opaque.Name) ospfapi.Opaque {
 	return ospfapi.Opaque{
 		Type: n.Type, OpaqueType: uint8(n.ID >> 24), OpaqueID: n.ID & 0xffffff,
@@ -74,9 +74,9 @@ func responseOf(err error) opaque.Response {
 	return a
 }
 
-// notificationOf is what ospfd tells, nil if it does not matter. Fence is the
-// sequence number of the last request for the router ID.
-func notificationOf(n ospfapi.Notification, fence uint32) opaque.Notification {
+// notificationOf translates a notification of ospfd; nil if it is irrelevant. barrier is the sequence number of the last
+// barrier request.
+func notificationOf(n ospfapi.Notification, barrier uint32) opaque.Notification {
 	switch n := n.(type) {
 	case ospfapi.LSAUpdate:
 		return opaque.Update{Shown: n.Seq != 0, LSA: opaque.LSA{
@@ -95,7 +95,7 @@ func notificationOf(n ospfapi.Notification, fence uint32) opaque.Notification {
 	case ospfapi.NSMChange:
 		return opaque.Neighbor{IfAddr: n.IfAddr, Addr: n.NbrAddr, ID: n.RouterID, State: neighborStateOf(n.State)}
 	case ospfapi.RouterIDChange:
-		return opaque.RouterIs{ID: n.RouterID, Asked: n.Seq == fence}
+		return opaque.RouterIs{ID: n.RouterID, Asked: n.Seq == barrier}
 	}
 	return nil
 }

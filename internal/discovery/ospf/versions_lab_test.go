@@ -25,15 +25,15 @@ var versions = flag.Uint64("versions", 4000, "how many versions of records to fl
 
 const (
 	speakers = 64 // records, each with one version under way
-	// Each version takes one of 65,536 opaque IDs until ospfd has replaced it, and for two
-	// minutes more. Nobody speaks faster than they come back.
+	// Each version takes one of 65,536 opaque IDs until ospfd has replaced it, and for two minutes more. The test
+	// originates no faster than IDs are freed.
 	mostIDs = 40_000
 	// ospfd keeps a flushed LSA for a minute, and walks through many of them for another one.
 	forgotten = 5 * time.Minute
 )
 
-// TestManyVersions: a node says something new as fast as ospfd takes it. In the end
-// everything is as it was after a tenth of that.
+// TestManyVersions: a node originates new versions as fast as ospfd accepts them. In the end everything is as it was
+// after a tenth of that.
 func TestManyVersions(t *testing.T) {
 	l := frrtest.Up(t, "shv",
 		frrtest.Node{Name: "n0", RouterID: "10.0.0.1", Links: []frrtest.Link{{LAN: "a", Addr: "10.72.1.1/24"}}},
@@ -76,7 +76,7 @@ func TestManyVersions(t *testing.T) {
 		})
 		spoken := time.Now()
 		l.Wait("the IDs of former versions are given up", forgotten, func() bool {
-			s.speak(until + uint64(time.Since(spoken).Seconds())) // they are counted when something comes
+			s.speak(until + uint64(time.Since(spoken).Seconds())) // IDs are counted on each event
 			return s.held.Load() <= speakers+8 && h.held.Load() <= 2*speakers || t.Failed()
 		})
 		t.Logf("%v later", time.Since(spoken).Round(time.Second))
@@ -125,7 +125,7 @@ func (h *hearer) take(e discovery.Event) {
 	if e, ok := e.(discovery.Seen); ok {
 		h.heard.Store(max(h.heard.Load(), e.Record.Version.Counter))
 	}
-	h.held.Store(int64(h.m.core.LSAs())) // the core is ours while it tells something
+	h.held.Store(int64(h.m.core.LSAs())) // safe: the sink runs on the core's goroutine
 }
 
 // speaker floods the next version of a record when the last one has come back.
@@ -166,7 +166,7 @@ func (s *speaker) take(e discovery.Event) {
 		}
 	}
 	if now := time.Now(); now.Sub(s.counted) > time.Second/10 {
-		held, resting := s.m.core.IDs(now) // the core is ours while it tells something
+		held, resting := s.m.core.IDs(now) // safe: the sink runs on the core's goroutine
 		s.held.Store(int64(held))
 		s.counted, s.few = now, held+resting > mostIDs
 	}
@@ -184,7 +184,7 @@ func (s *speaker) speak(limit uint64) {
 func (s *speaker) next() {
 	before := s.said
 	if s.few && time.Since(s.counted) > time.Second {
-		s.few = false // a few more, so that something comes and they are counted again
+		s.few = false // a few more, so that an event triggers a recount
 	}
 	for ; len(s.ready) > 0 && s.said < s.limit && !s.few; s.ready = s.ready[1:] {
 		s.said++

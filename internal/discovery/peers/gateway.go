@@ -8,32 +8,32 @@ import (
 )
 
 const (
-	// gatewayProbeInterval is how often the gateway is asked while nothing is wrong.
+	// gatewayProbeInterval is how often the gateway is probed while nothing is wrong.
 	gatewayProbeInterval = time.Second
-	// gatewayProbeSlack is how much sooner or later that may be. Waking up for it costs more than asking, and the
-	// question wakes all other nodes of the LAN, too.
+	// gatewayProbeSlack is the tolerance of that interval, for timer coalescing. A wakeup costs more than the probe,
+	// and the broadcast wakes all other nodes of the LAN, too.
 	gatewayProbeSlack = gatewayProbeInterval / 8
-	// gatewayTimeout is how long it may leave that unanswered: a router has better things to do.
+	// gatewayTimeout is how long probes may go unanswered: routers handle them at low priority.
 	gatewayTimeout = 3 * time.Second
-	// commonFaultWindow is how far apart the last signs of hosts can be that one fault has taken away: a node that
-	// cannot send hears heartbeats until its streams end.
+	// commonFaultWindow is the maximum spread between the last signs of life of hosts lost to one fault: a node that
+	// cannot send still receives heartbeats until its streams end.
 	commonFaultWindow = Patience + 3*gatewayProbeInterval
 )
 
 // Carrier stands for a link where no gateway answers, or for a gateway without an IPv4 address.
 const Carrier = routerid.ID(1)
 
-// gateway tells a node that has lost all peers whether it is they who are gone.
+// gateway lets a node that has lost all peers distinguish their failure from its own isolation.
 type gateway struct {
 	id              routerid.ID   // 0: it does not answer
-	unansweredSince time.Duration // when it was first asked in vain; 0: it was not
+	unansweredSince time.Duration // time of the first unanswered probe; 0: none
 	probeAt         time.Duration
 	heard           time.Duration // its last answer; 0: there was none
 	lan             bool          // a LAN with addresses of services has its carrier
-	unplugged       bool          // the interface that leads to the peers has none
+	unplugged       bool          // the interface to the peers has no carrier
 }
 
-// GatewayAnswered: it has.
+// GatewayAnswered handles a response to a gateway probe.
 func (c *Core) GatewayAnswered(now time.Duration, id routerid.ID) {
 	g := &c.gateway
 	if g.id, g.unansweredSince = id, 0; c.independent(id) {
@@ -46,20 +46,20 @@ func (c *Core) independent(id routerid.ID) bool {
 	return id != 0 && id != c.opt.Self && c.peer(id) == nil
 }
 
-// LANAnswered says whether an interface that has addresses of services has its carrier, and whether the one that
-// leads to the peers has none.
+// LANAnswered handles the result of CheckLAN: whether an interface with service addresses has carrier, and whether the
+// interface to the peers has none.
 func (c *Core) LANAnswered(carrier, unplugged bool) {
 	c.gateway.lan, c.gateway.unplugged = carrier, unplugged
 }
 
-// lanServes reports whether clients on a LAN may still reach a node that hears nobody. One peer and the
-// gateway can fail together: they may be one machine, or share a power supply. If the gateway and several
+// lanServes reports whether clients on a LAN may still reach a node that reaches neither a peer nor the gateway. One
+// peer and the gateway can fail together: they may be one machine, or share a power supply. If the gateway and several
 // peers fall silent at once, the fault is taken to be here.
 func (c *Core) lanServes() bool {
 	g, lost := &c.gateway, 0
 	for _, p := range c.peers {
 		switch after, window := p.heard-g.heard, commonFaultWindow+p.interval; {
-		case g.heard == 0 || after > window: // the gateway was no witness when this one was lost
+		case g.heard == 0 || after > window: // the gateway was already silent when this peer was lost
 			return g.lan
 		case p.heard != 0 && after >= -window:
 			lost++
@@ -68,8 +68,8 @@ func (c *Core) lanServes() bool {
 	return g.lan && lost < 2
 }
 
-// watchGateway asks it. Alone: the last peer was lost just now. It was asked together with that one, and
-// what it has not answered by now is taken for the same loss.
+// watchGateway probes the gateway. alone means that the last peer was just lost. The gateway was probed together with
+// that peer, so a probe still unanswered is attributed to the same fault.
 func (c *Core) watchGateway(now time.Duration, alone bool) {
 	g := &c.gateway
 	if g.id != 0 && g.unansweredSince != 0 && (alone && now >= g.unansweredSince+c.opt.Heartbeat/2 || c.wakeAt(now, g.unansweredSince+gatewayTimeout)) {

@@ -29,7 +29,7 @@ func routers(t *testing.T, hosts int, onLAN bool) (*world, []*balancer) {
 
 func (b *balancer) powerOff() { b.on, b.core = false, nil }
 
-// always reports whether something is so for all of a time.
+// always reports whether a condition holds throughout a period.
 func always(w *world, all []*balancer, length time.Duration, so func() bool) bool {
 	for end := w.now + length; w.now < end; runBalancers(w, all, time.Millisecond) {
 		if !so() {

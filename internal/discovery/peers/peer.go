@@ -11,58 +11,57 @@ import (
 )
 
 const (
-	// reprobeInterval is how often a host is asked that cannot be reached.
+	// reprobeInterval is how often an unreachable host is probed.
 	reprobeInterval = 250 * time.Millisecond
-	// retryAfter is the pause between two subscriptions, and refusedFor that after one that was not permitted.
+	// retryAfter is the pause between two subscriptions, and refusedFor the pause after a refused one.
 	retryAfter = 50 * time.Millisecond
 	refusedFor = time.Second
-	// Patience is how long a stream may say nothing, and how long records outlive their stream on a
-	// host that answers: connections break for many reasons, and are made again at once.
+	// Patience is the idle timeout of a stream, and how long records outlive their stream while the host responds:
+	// connections break for many reasons, and are reopened at once.
 	Patience = 3 * time.Second
-	// KeepAlive is how often a stream says something at least.
+	// KeepAlive is the maximum interval between two messages of a stream.
 	KeepAlive = time.Second
 )
 
-// stream is how far a subscription has come.
+// stream is the state of a subscription.
 type stream uint8
 
 const (
 	closed stream = iota
 	opening
-	open // its first update is here
+	open // its first update has arrived
 )
 
-// peer is what is known of another node.
+// peer is the failure detector's state for another node.
 type peer struct {
 	id       routerid.ID
 	interval time.Duration // of its heartbeats, or of this node's if those are slower
 
 	// Its host.
 	alive           bool          // answers directly
-	reachable       bool          // does so, or another peer hears it
-	heard           time.Duration // its last sign
-	unansweredSince time.Duration // when it was first asked in vain; 0: it was not
+	reachable       bool          // alive, or reached by another peer
+	heard           time.Duration // its last sign of life
+	unansweredSince time.Duration // time of the first unanswered probe; 0: none
 	probeAt         time.Duration
-	listens         bool          // by the last answer of its kernel
-	denied          time.Duration // when its kernel said no, and was not believed; 0: that is not its last sign
+	listens         bool          // according to the last probe
+	denied          time.Duration // when a refused probe was attributed to a firewall; 0: not the latest result
 
 	// Its srrd.
 	trust           trust
 	stream          stream
 	via             routerid.ID
 	retryAt         time.Duration
-	streamlessSince time.Duration // since when it is there without a stream
-	known           bool          // what it says, or that it says nothing; only then it counts as reachable
+	streamlessSince time.Duration // since when it is reachable without a stream
+	known           bool          // its records, or their absence, are known; only then is it reported reachable
 	hears           []routerid.ID
 	records         map[string]discovery.Version // by service
 	highest         uint64                       // of its incarnations
 }
 
-// connected reports whether its srrd is heard, and directly.
+// connected reports whether there is a direct, open stream from the peer's srrd.
 func (p *peer) connected() bool { return p.alive && p.stream == open && p.via == 0 }
 
-// grace is how late a heartbeat is when the host is asked, and how long it then has to answer: three
-// heartbeats in all.
+// grace is both the time from the last heartbeat to a probe and the probe's timeout: three heartbeat intervals in all.
 func (p *peer) grace() time.Duration { return p.interval * 3 / 2 }
 
 func (c *Core) peer(id routerid.ID) *peer {
@@ -72,7 +71,7 @@ func (c *Core) peer(id routerid.ID) *peer {
 	return nil
 }
 
-// relayFor names a peer that hears another one; 0: none does.
+// relayFor returns a connected peer that reaches the given one; 0 if there is none.
 func (c *Core) relayFor(of *peer) routerid.ID {
 	for _, p := range c.peers {
 		if p != of && p.connected() && slices.Contains(p.hears, of.id) {
@@ -82,20 +81,20 @@ func (c *Core) relayFor(of *peer) routerid.ID {
 	return 0
 }
 
-// HandleHeartbeat: a heartbeat has come.
+// HandleHeartbeat records a sign of life from a peer.
 func (c *Core) HandleHeartbeat(now time.Duration, id routerid.ID) {
 	p := c.peer(id)
 	p.alive, p.heard, p.unansweredSince, p.denied = true, now, 0, 0
 	p.probeAt = now + p.grace()
 }
 
-// HandleProbeResult: the kernel of a peer has taken a connection, or said that nobody listens.
+// HandleProbeResult handles a probe that the peer's kernel has accepted (listens) or refused.
 func (c *Core) HandleProbeResult(now time.Duration, id routerid.ID, listens bool) {
 	p := c.peer(id)
 	if !c.listening {
 		return
 	}
-	if !listens && c.relayFor(p) != 0 { // its srrd talks to others: a firewall has said no
+	if !listens && c.relayFor(p) != 0 { // its srrd is connected to other peers, so a firewall has refused
 		p.denied = now
 		return
 	}
@@ -108,26 +107,26 @@ func (c *Core) HandleProbeResult(now time.Duration, id routerid.ID, listens bool
 	}
 }
 
-// HandleSubscriber: a node has subscribed to this one, so it is worth asking.
+// HandleSubscriber notes that a node has subscribed to this one, and probes it at once unless a stream from it exists.
 func (c *Core) HandleSubscriber(now time.Duration, id routerid.ID) {
 	if p := c.peer(id); p != nil && p.stream == closed {
 		p.probeAt, p.retryAt = now, 0
 	}
 }
 
-// HandleHello: the stream of a peer has begun.
+// HandleHello handles the first message of a peer's stream.
 func (c *Core) HandleHello(now time.Duration, id routerid.ID, h Hello) {
 	c.peer(id).interval = max(c.opt.Heartbeat, h.Heartbeat)
 	c.checkIncarnation(now, h.Highest)
 }
 
-// HandleUpdate: an update has come. After an error the stream is to be ended.
+// HandleUpdate applies an update from a peer. After an error the caller must close the stream.
 func (c *Core) HandleUpdate(now time.Duration, id routerid.ID, u Update) error {
 	p := c.peer(id)
-	if p.stream == closed { // it was hung up a moment ago
+	if p.stream == closed { // just disconnected
 		return nil
 	}
-	if p.stream == opening { // what the first one lacks has ended meanwhile
+	if p.stream == opening { // records missing from the first update were flushed meanwhile
 		u.Flushed = slices.Sorted(maps.Keys(p.records))
 	}
 	told := make(map[string]bool, len(u.Records))
@@ -165,10 +164,10 @@ func nodeRecordFirst(a, b discovery.Record) int {
 	return 0
 }
 
-// HandleStreamEnd: a stream has ended, or did not begin. Refused: one side does not believe or understand the other.
+// HandleStreamEnd handles a stream that has ended or failed to open. refused means an authentication or protocol error.
 func (c *Core) HandleStreamEnd(now time.Duration, id routerid.ID, refused bool) {
 	p := c.peer(id)
-	if p.stream == open { // its kernel tells best whether srrd has ended
+	if p.stream == open { // a probe shows best whether srrd has exited
 		p.probeAt = now
 	} else {
 		p.retryAt = now + retryAfter
@@ -187,7 +186,8 @@ func (c *Core) disconnect(p *peer) {
 	p.stream, p.via = closed, 0
 }
 
-// silent: its host is there, and srrd says nothing. Its records go, as ospfd flushes those of a client that ends.
+// silent handles a peer whose host is up but whose srrd is silent. Its records are flushed, as ospfd flushes those of a
+// client that disconnects.
 func (c *Core) silent(p *peer) {
 	c.forget(p)
 	p.known = true
@@ -206,7 +206,7 @@ func (c *Core) flush(p *peer, name string) {
 	}
 }
 
-// resetProbes: this process has stood still. Answers may be waiting for it, so no question counts as unanswered.
+// resetProbes is called after this process was paused. Responses may be queued, so no probe counts as unanswered.
 func (c *Core) resetProbes() {
 	c.gateway.unansweredSince = 0
 	for _, p := range c.peers {
@@ -214,7 +214,7 @@ func (c *Core) resetProbes() {
 	}
 }
 
-// watch looks at all hosts first: whether one is there depends on the others.
+// watch checks all hosts before the streams: a peer's reachability depends on the other peers.
 func (c *Core) watch(now time.Duration) {
 	lost := false
 	for _, p := range c.peers {
@@ -226,8 +226,8 @@ func (c *Core) watch(now time.Duration) {
 	c.watchGateway(now, lost && !slices.ContainsFunc(c.peers, func(p *peer) bool { return p.alive }))
 }
 
-// watchHost asks a host whose heartbeats are missing, and reports whether it is lost now. A srrd that is
-// restarted, or gets no processor, has a kernel that answers for it.
+// watchHost probes a host whose heartbeats are missing, and reports whether it was just declared dead. The kernel still
+// responds while srrd restarts or is starved of CPU.
 func (c *Core) watchHost(now time.Duration, p *peer) (lost bool) {
 	if lost = p.alive && p.unansweredSince != 0 && c.wakeAt(now, p.unansweredSince+p.grace()); lost {
 		p.alive, p.listens, p.unansweredSince = false, false, 0
@@ -242,7 +242,7 @@ func (c *Core) watchHost(now time.Duration, p *peer) (lost bool) {
 		if p.unansweredSince == 0 {
 			p.unansweredSince = now
 		}
-		if p.unansweredSince != now || p.stream == open { // not for each question to a host without srrd
+		if p.unansweredSince != now || p.stream == open { // not on every probe of a host without srrd
 			c.gateway.probeAt = now
 		}
 	}
@@ -250,11 +250,11 @@ func (c *Core) watchHost(now time.Duration, p *peer) (lost bool) {
 	return lost
 }
 
-// watchStream subscribes to a peer that is there, through another one where there is no direct way.
+// watchStream subscribes to a reachable peer, through a relay if there is no direct path.
 func (c *Core) watchStream(now time.Duration, p *peer) {
 	via := c.relayFor(p)
 	if !p.alive && via == 0 && p.denied != 0 && now < p.denied+2*reprobeInterval {
-		// The word of the witness was old, as it has died or stands still: it was no firewall that said no.
+		// The relay's report was stale, because it has died or hangs: the refusal did not come from a firewall.
 		c.HandleProbeResult(now, p.id, false)
 		c.wakeAt(now, p.probeAt)
 	}

@@ -1,9 +1,9 @@
-// Package peers decides everything of the medium in which nodes talk to each other directly
+// Package peers is the state machine of the medium in which nodes talk to each other directly
 // (docs/decisions/peers.md). It is pure: package direct has the sockets.
 //
-// Each node subscribes to each other one, and gets its records as a stream and its heartbeats as
-// datagrams. What OSPF tells apart is told apart here, too: a host can be reached as long as its kernel
-// answers, and its records are there as long as its srrd talks.
+// Each node subscribes to each other one, and gets its records as a stream and its heartbeats as datagrams. As with
+// OSPF, host and daemon failures are distinguished: a host is reachable while its kernel responds, and its records
+// exist while its srrd streams them.
 package peers
 
 import (
@@ -25,46 +25,46 @@ type Options struct {
 	Heartbeat time.Duration
 }
 
-// Action is what the shell has to do.
+// Action is an I/O operation that the caller must perform.
 type Action struct {
 	Do   ActionKind
 	Peer routerid.ID
-	Via  routerid.ID // of Subscribe: who hands the stream on; 0: nobody
+	Via  routerid.ID // of Subscribe: the relay; 0: direct
 }
 
 // ActionKind is the kind of an Action.
 type ActionKind uint8
 
-// The verbs.
+// The kinds of actions.
 const (
-	Probe        ActionKind = iota // ask the peer's kernel for a connection, and tell Answered if it says yes or no
-	Subscribe                      // open a stream; tell Greeted, Updated, and in the end Ended
-	Disconnect                     // end the stream, and tell nothing more of it
-	ProbeGateway                   // tell GatewayAnswered if it does
-	CheckLAN                       // tell LANAnswered
+	Probe        ActionKind = iota // connect by TCP; call HandleProbeResult if accepted or refused
+	Subscribe                      // open a stream; call HandleHello, HandleUpdate, and finally HandleStreamEnd
+	Disconnect                     // close the stream, and report nothing more about it
+	ProbeGateway                   // call GatewayAnswered on a response
+	CheckLAN                       // call LANAnswered
 )
 
 // Never is later than everything.
 const Never = time.Duration(1<<63 - 1)
 
 const (
-	// startupWait is how long a node that begins waits for peers that do not answer.
+	// startupWait is how long a starting node waits for peers that do not answer.
 	startupWait = time.Second
-	// searchWindow is for how long a node that has found anybody expects the others: its kernel asks for a
-	// neighbor that was away only once a second.
+	// searchWindow is how long a node that has regained a neighbor waits for the others: its kernel retries address
+	// resolution only once a second.
 	searchWindow = 1500 * time.Millisecond
 	// maxPlausibleIncarnation is far above any clock, and leaves room below the highest incarnation that a record can have.
 	maxPlausibleIncarnation = 1 << 61
 )
 
-// Core is the medium of one node. Its methods take facts; Step says what follows from them.
+// Core is the medium of one node. Its methods take inputs; Step returns the resulting events and actions.
 type Core struct {
 	opt      Options
 	peers    []*peer // by router ID
 	gateway  gateway
 	snapshot *Snapshot
 	wanted   []discovery.Record
-	refused  map[string]discovery.Version // what was told that it cannot be flooded
+	refused  map[string]discovery.Version // versions already reported as Refused
 
 	listening, up bool
 	alone         bool // neither a peer nor the gateway answers
@@ -73,7 +73,7 @@ type Core struct {
 	floor         uint64 // incarnations up to this one are flooded no more
 	deadline      time.Duration
 
-	reach   map[routerid.ID]discovery.Reach // as told last; nil: never
+	reach   map[routerid.ID]discovery.Reach // as last reported; nil: never
 	links   discovery.Links
 	events  []discovery.Event
 	actions []Action
@@ -88,17 +88,17 @@ func New(o Options) *Core {
 	return c
 }
 
-// Snapshot is what subscribers are to hear. It is another value whenever that has changed.
+// Snapshot returns the state to publish to subscribers. The pointer changes whenever the state does.
 func (c *Core) Snapshot() *Snapshot { return c.snapshot }
 
-// Deadline is when Step has something to do without a fact.
+// Deadline returns when Step must be called if there is no input.
 func (c *Core) Deadline() time.Duration { return c.deadline }
 
 func (c *Core) emit(e discovery.Event) { c.events = append(c.events, e) }
 
 func (c *Core) act(a Action) { c.actions = append(c.actions, a) }
 
-// wakeAt reports whether a time has come, and otherwise sees to it that Step is called then.
+// wakeAt reports whether a time has come, and otherwise schedules a Step for it.
 func (c *Core) wakeAt(now, at time.Duration) (come bool) {
 	if now < at {
 		c.deadline = min(c.deadline, at)
@@ -111,7 +111,7 @@ func (c *Core) Listening(now time.Duration) {
 	c.listening, c.began, c.gateway, c.reach, c.links = true, now, gateway{}, nil, discovery.Links{}
 }
 
-// ListenFailed: they cannot, or not any more.
+// ListenFailed takes the medium down: peers cannot subscribe.
 func (c *Core) ListenFailed(err error) {
 	for _, r := range c.wanted {
 		c.floor = max(c.floor, r.Version.Incarnation)
@@ -126,7 +126,7 @@ func (c *Core) ListenFailed(err error) {
 	}
 }
 
-// Set is discovery.Medium's.
+// Set implements discovery.Medium.Set.
 func (c *Core) Set(records []discovery.Record) {
 	c.wanted = records
 	for _, r := range records {
@@ -135,7 +135,7 @@ func (c *Core) Set(records []discovery.Record) {
 	c.flood()
 }
 
-// flood makes what is wanted what is said, and echoes it.
+// flood publishes the wanted records in the snapshot and echoes them.
 func (c *Core) flood() {
 	old, next, refused := c.snapshot.records, map[string]encoded{}, map[string]discovery.Version{}
 	for _, r := range c.wanted {
@@ -159,7 +159,7 @@ func (c *Core) flood() {
 		if refused[name] = r.Version; c.refused[name] != r.Version {
 			c.emit(discovery.Refused{Key: r.Key(), Err: err})
 		}
-		if e, there := old[name]; there { // the others go by what it said last
+		if e, there := old[name]; there { // the peers keep the previous version
 			next[name] = e
 		}
 	}
@@ -173,8 +173,8 @@ func (c *Core) flood() {
 	}
 }
 
-// checkIncarnation: a peer knows an incarnation of this node. If that is above the present one, as after the
-// loss of the state and with a clock that was set back, it takes nothing that this node says.
+// checkIncarnation handles the highest incarnation of this node that a peer knows. If it exceeds the current one, as
+// after a loss of state with the clock set back, the peer would ignore this node's records.
 func (c *Core) checkIncarnation(now time.Duration, highest uint64) {
 	if highest > maxPlausibleIncarnation {
 		return
@@ -188,7 +188,7 @@ func (c *Core) checkIncarnation(now time.Duration, highest uint64) {
 	}
 }
 
-// Step returns what follows from the facts and the time.
+// Step returns the events and actions that result from the inputs and the time.
 func (c *Core) Step(now time.Duration) (events []discovery.Event, actions []Action) {
 	stood := c.deadline != Never && now-c.deadline > c.opt.Heartbeat/2
 	c.deadline = Never
@@ -204,7 +204,7 @@ func (c *Core) Step(now time.Duration) (events []discovery.Event, actions []Acti
 	return events, actions
 }
 
-// levels tells who can be reached, and at the beginning that the medium is up.
+// levels reports reachability and links, and Up at the start.
 func (c *Core) levels(now time.Duration) {
 	reach, links, missing := map[routerid.ID]discovery.Reach{}, discovery.Links{}, 0
 	if g := &c.gateway; c.independent(g.id) {
@@ -246,7 +246,7 @@ func (c *Core) levels(now time.Duration) {
 	}
 	c.alone, links.LANOnly = alone, links.Full != nil && (alone || c.links.LANOnly)
 	c.emitLevels(links, reach)
-	if links.LANOnly && !alone && links.Exchanging == 0 { // only now that the core knows who else is there
+	if links.LANOnly && !alone && links.Exchanging == 0 { // only after Reachable has listed the other nodes
 		links.LANOnly = false
 		c.emitLevels(links, reach)
 	}
@@ -257,8 +257,8 @@ func (c *Core) levels(now time.Duration) {
 	}
 }
 
-// emitLevels tells those that have changed. A node that is cut off hears that first: the loss of the others
-// alone would start what they run.
+// emitLevels reports the snapshots that have changed. Links comes first: an isolated node that learned only of the loss
+// of its peers would take over their services.
 func (c *Core) emitLevels(links discovery.Links, reach map[routerid.ID]discovery.Reach) {
 	if was := &c.links; c.reach == nil || links.Exchanging != was.Exchanging || links.LANOnly != was.LANOnly || links.Unplugged != was.Unplugged ||
 		links.Estranged != was.Estranged || !slices.Equal(links.Full, was.Full) {
@@ -271,7 +271,7 @@ func (c *Core) emitLevels(links discovery.Links, reach map[routerid.ID]discovery
 	}
 }
 
-// updateSnapshot keeps up to date what this node says of the others.
+// updateSnapshot refreshes the snapshot's list of connected peers and their highest incarnations.
 func (c *Core) updateSnapshot() {
 	var hears []routerid.ID
 	highest := map[routerid.ID]uint64{}

@@ -43,8 +43,8 @@ func TestRestart(t *testing.T) {
 	}
 }
 
-// TestRestartBesideALoss: a host whose srrd has ended is not lost with a third one, whose last word was
-// that it hears that srrd.
+// TestRestartBesideALoss: a host whose srrd has ended is not lost with a third one, which last reported a stream from
+// that srrd.
 func TestRestartBesideALoss(t *testing.T) {
 	for seed := range uint64(10) {
 		w := newWorld(t, seed, 3)
@@ -90,7 +90,7 @@ func TestOneWayBroken(t *testing.T) {
 	}
 }
 
-// TestNoHeartbeats: behind a firewall that drops UDP nobody is lost.
+// TestNoHeartbeats: behind a firewall that drops UDP no peer is declared dead.
 func TestNoHeartbeats(t *testing.T) {
 	w := newWorld(t, 1, 2)
 	w.loss = 100
@@ -99,11 +99,11 @@ func TestNoHeartbeats(t *testing.T) {
 	}
 }
 
-// TestStandsStill: a process that wakes up asks before it believes that anybody has died.
+// TestStandsStill: after a pause, a process probes before it declares a peer dead.
 func TestStandsStill(t *testing.T) {
 	w := newWorld(t, 1, 2)
 	a := w.hosts[0]
-	a.core.Step(w.now + 2*interval) // it has asked, and sleeps before it reads the answer
+	a.core.Step(w.now + 2*interval) // it has probed, and pauses before it reads the response
 	events, _ := a.core.Step(w.now + time.Second)
 	if len(events) > 0 {
 		t.Errorf("%+v", events)
@@ -129,8 +129,8 @@ func TestLostState(t *testing.T) {
 
 var seeds = flag.Uint64("seeds", 60, "how many schedules TestSchedules plays")
 
-// TestSchedules: whatever has failed, in the end each node reaches those to whom there is a way, through
-// one other node at most, and has their records.
+// TestSchedules: whatever has failed, in the end each node reaches those to which there is a path, through one other
+// node at most, and has their records.
 func TestSchedules(t *testing.T) {
 	for seed := range *seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

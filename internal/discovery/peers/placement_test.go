@@ -69,8 +69,8 @@ func (b *balancer) step(w *world) {
 	b.version, b.due = o.Version, true
 }
 
-// TestHealthyHolder: at rest one node announces the address, and it is healthy if any is. With a required
-// check nobody need have it while all checks fail.
+// TestHealthyHolder: at rest one node announces the address, and it is healthy if any is. With a required check no node
+// need have it while all checks fail.
 func TestHealthyHolder(t *testing.T) {
 	for seed := range *seeds / 4 {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

@@ -16,7 +16,7 @@ const (
 	revokedFor = 10 * time.Second
 )
 
-// trust is what TLS errors say of a peer. An open stream resets it.
+// trust is the TLS error state of a peer. An open stream resets it.
 type trust struct {
 	since, last time.Duration // of the errors; 0: there are none
 	outvoted    bool          // another peer was heard well after they began, so the fault is not this node's
@@ -40,7 +40,7 @@ func (c *Core) Revoked(now time.Duration, id routerid.ID) {
 
 func (p *peer) untrusted() bool { return p.trust.since != 0 && p.trust.revokedAt == 0 }
 
-// expelled reports whether a revoked peer has had its time.
+// expelled reports whether the grace period of a revoked peer is over.
 func (c *Core) expelled(now time.Duration, p *peer) bool {
 	return p.trust.revokedAt != 0 && c.wakeAt(now, p.trust.revokedAt+revokedFor)
 }

@@ -33,7 +33,7 @@ func TestTLSErrorIsNoDeath(t *testing.T) {
 	}
 }
 
-// TestTakeoverBesideARejectedNode: the nodes that hear each other go on, and the third one keeps out.
+// TestTakeoverBesideARejectedNode: the nodes that are connected carry on, and the third one starts nothing.
 func TestTakeoverBesideARejectedNode(t *testing.T) {
 	w, all := settledRouters(t, 3)
 	w.rejected = all[1].id
@@ -87,7 +87,7 @@ func (b *balancer) waits(w *world) string {
 	return e.Members[0].Waits
 }
 
-// settledRouters have watched each other for long enough to know the last word of each.
+// settledRouters have run for long enough to have each other's latest records.
 func settledRouters(t *testing.T, hosts int) (*world, []*balancer) {
 	w, all := routers(t, hosts, true)
 	runBalancers(w, all, 5*time.Second)

@@ -23,30 +23,30 @@ const (
 	typeEnd    = 4 // of an update: router IDs, u32 each
 )
 
-// MaxPeers is how many nodes a cluster of peers has at most: each talks to each.
+// MaxPeers is how many nodes a cluster of peers has at most: they form a full mesh.
 const MaxPeers = 32
 
-// maxRecords is how many one node has at most: one for each service, and its own.
+// maxRecords is the maximum number of records per node: one per service, and the node record.
 const maxRecords = discovery.MaxInstances + 1
 
 // Hello is the first message in each direction.
 type Hello struct {
-	// To is whom the sender wants to be connected with, where it asks a third node for that.
+	// To is the destination of a relay request.
 	To string `json:"to,omitempty"`
-	// Address is where the sender takes heartbeats; invalid: it wants none.
+	// Address is where the sender receives heartbeats; invalid: it wants none.
 	Address   netip.AddrPort `json:"address,omitzero"`
 	Heartbeat time.Duration  `json:"heartbeat_ns"`
 	// Highest is the highest incarnation of the receiver that the sender has seen.
 	Highest uint64 `json:"highest,omitempty"`
-	// Peers are those of the sender's file.
+	// Peers is the sender's configured peer list.
 	Peers map[string]netip.AddrPort `json:"peers,omitempty"`
 }
 
-// Update is what has changed since the last one; the first one of a stream has all there is.
+// Update holds the changes since the previous update; the first update of a stream holds the full state.
 type Update struct {
 	Records []discovery.Record
 	Flushed []string      // by service
-	Hears   []routerid.ID // whom the sender reaches directly, and whose srrd talks to it
+	Hears   []routerid.ID // the peers from which the sender has a direct, open stream
 }
 
 func appendMessage(b []byte, kind byte, body []byte) []byte {
@@ -63,19 +63,19 @@ func readMessage(r io.Reader) (kind byte, body []byte, err error) {
 	return head[0], body, err
 }
 
-// Bytes is the message.
+// Bytes returns the encoded message.
 func (h Hello) Bytes() []byte {
 	body, err := json.Marshal(h)
 	if err != nil {
-		panic(err) // it has nothing that JSON cannot hold
+		panic(err) // all fields can be marshalled
 	}
 	return appendMessage(nil, typeHello, body)
 }
 
-// ErrMalformed is wrapped by all errors about what a peer has sent.
+// ErrMalformed is wrapped by all errors about invalid messages from a peer.
 var ErrMalformed = errors.New("it sends messages that this version of srrd does not understand")
 
-// longestHeartbeat is what the configuration permits.
+// longestHeartbeat is the longest interval that the configuration permits.
 const longestHeartbeat = 10 * time.Second
 
 // ReadHello reads the first message.
@@ -120,7 +120,7 @@ func ReadUpdate(r io.Reader, cluster string, author routerid.ID) (u Update, err 
 
 const maxName = 32
 
-// Snapshot is all that a node has to tell at one moment. Nobody changes it.
+// Snapshot is the immutable state that a node publishes.
 type Snapshot struct {
 	records map[string]encoded // by service
 	hears   []routerid.ID
@@ -135,8 +135,8 @@ type encoded struct {
 // Highest is the highest incarnation that was seen of another node.
 func (s *Snapshot) Highest(of routerid.ID) uint64 { return s.highest[of] }
 
-// AppendUpdate appends what somebody lacks who has heard before; nil: nothing was heard yet. So a slow
-// reader costs no memory: it skips what was replaced meanwhile.
+// AppendUpdate appends the difference from before, the snapshot that the subscriber has (nil: none). A slow subscriber
+// thus costs no memory: it skips superseded versions.
 func (s *Snapshot) AppendUpdate(b []byte, before *Snapshot) []byte {
 	if before == nil {
 		before = &Snapshot{}
@@ -164,8 +164,8 @@ const (
 	HeartbeatSize = signedSize + sha256.Size/2
 )
 
-// HeartbeatAuth makes or proves the heartbeats of one stream. Its key is that stream's, so no heartbeat is of
-// use later or elsewhere.
+// HeartbeatAuth generates or verifies the heartbeats of one stream. The key is per stream, so heartbeats cannot be
+// replayed on another.
 type HeartbeatAuth struct {
 	Key     []byte
 	counter uint64
@@ -184,7 +184,7 @@ func (p *HeartbeatAuth) Next(from routerid.ID) []byte {
 	return append(b, p.sign(b)...)
 }
 
-// Sender is who a heartbeat says that it is from; 0: it is none.
+// Sender returns the unverified sender of a heartbeat; 0 if b is not a heartbeat.
 func Sender(b []byte) routerid.ID {
 	if len(b) != HeartbeatSize {
 		return 0

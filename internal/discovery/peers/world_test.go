@@ -17,8 +17,8 @@ const (
 	theRoute = routerid.ID(200) // the gateway
 )
 
-// world is hosts with a core each, on a network whose ways fail one by one and in one direction. It
-// does what package direct and the kernels do, in steps of a millisecond.
+// world is hosts with a core each, on a network whose paths fail one by one and in one direction. It does what package
+// direct and the kernels do, in steps of a millisecond.
 type world struct {
 	t         *testing.T
 	random    *rand.Rand
@@ -37,14 +37,14 @@ type host struct {
 	on        bool
 	core      *Core // nil: srrd does not run
 	due       bool
-	blocked   map[routerid.ID]bool // to whom its packets do not come
+	blocked   map[routerid.ID]bool // the hosts that its packets do not reach
 	following map[routerid.ID]*subscription
 	wanted    []discovery.Record
 	version   discovery.Version
 
-	told func(discovery.Event) // takes what its medium says, in place of the following; nil: nobody does
+	told func(discovery.Event) // receives its medium's events instead of the following fields; may be nil
 
-	// What its medium has said.
+	// The state that its medium has reported.
 	up      bool
 	records map[discovery.Key]discovery.Version
 	reach   map[routerid.ID]discovery.Reach
@@ -57,7 +57,7 @@ type subscription struct {
 	author  *Core
 	via     routerid.ID
 	sent    *Snapshot
-	last    time.Duration // something came
+	last    time.Duration // time of the last message
 	beatDue time.Duration
 }
 
@@ -109,7 +109,7 @@ func (w *world) passes(from, to *host) bool { return from.on && to.on && !from.b
 
 func (w *world) bothWays(a, b *host) bool { return w.passes(a, b) && w.passes(b, a) }
 
-// soon hands a core a fact after up to so many milliseconds, if it still runs then.
+// soon hands a core an input after up to most milliseconds, if it still runs then.
 func (w *world) soon(h *host, most int, fact func(*Core)) {
 	at, core := w.now+time.Duration(1+w.random.IntN(most))*time.Millisecond, h.core
 	w.later[at] = append(w.later[at], func() {

@@ -1,6 +1,5 @@
-// Package signed decides whether a record is its author's: which keys an author
-// has, by the word of an authority, and whether one of them signed. It is pure:
-// certificates are judged and signatures made by what it is given.
+// Package signed authenticates records: it tracks the keys that an authority certifies for each author, and verifies
+// signatures against them. It is pure: the caller supplies certificate validation and signing.
 package signed
 
 import (
@@ -13,14 +12,14 @@ import (
 	"srr/internal/discovery"
 )
 
-// Mode is what signatures are for in a cluster.
+// Mode is the signature policy of a cluster.
 type Mode uint8
 
 // The modes, in the order in which a running cluster goes through them.
 const (
 	Off     Mode = iota // records are neither signed nor verified
-	Warn                // signed and verified; what is not trusted raises an alarm and is used
-	Require             // what is not trusted is not used
+	Warn                // signed and verified; untrusted records raise an alarm but are used
+	Require             // untrusted records are ignored
 )
 
 // Signer signs the records of a node.
@@ -30,19 +29,18 @@ type Signer struct {
 	Sign        func(message []byte) ([]byte, error)
 }
 
-// Authority judges the certificates of keys.
+// Authority validates the certificates of keys.
 type Authority interface {
-	// Certify returns whose key it is. It must not depend on the time: all nodes
-	// have to decide alike, whatever their clocks say.
+	// Certify returns the certificate's author and key. It must not depend on the time: all nodes have to decide alike,
+	// whatever their clocks say.
 	Certify(der []byte) (author routerid.ID, key ed25519.PublicKey, err error)
 	// Version grows when an earlier answer may not hold any more.
 	Version() uint64
-	// Signer is this node's own; nil: it has none. It does not vanish again.
+	// Signer returns this node's signer; nil if it has none. Once non-nil, it stays so.
 	Signer() *Signer
 }
 
-// Sentinels of Judge and Learn, beside discovery.ErrUnsigned; each wraps
-// discovery.ErrNotTrusted.
+// Sentinels of Verify and Learn, beside discovery.ErrUnsigned; each wraps discovery.ErrNotTrusted.
 var (
 	ErrUnknownKey  = fmt.Errorf("%w: the certificate of its key has not been seen", discovery.ErrNotTrusted)
 	ErrForged      = fmt.Errorf("%w: the signature does not match the author and content", discovery.ErrNotTrusted)
@@ -50,15 +48,15 @@ var (
 	ErrCertificate = fmt.Errorf("%w: its certificate is not valid", discovery.ErrNotTrusted)
 )
 
-// maxKeys bounds the keys of one author. Each has a certificate of the CA, so
-// only old ones that are played back can be many.
+// maxKeys bounds the keys of one author. Each has a certificate of the CA, so only replayed old certificates can reach
+// the limit.
 const maxKeys = 32
 
 // Keyring holds the keys of all authors.
 type Keyring struct {
 	authority Authority
 	version   uint64
-	mine      [][]byte // this node's own certificates, also former ones: what they signed is flooded still
+	mine      [][]byte // this node's certificates, including former ones whose records are still flooded
 	keys      map[routerid.ID]map[discovery.KeyID]ed25519.PublicKey
 }
 
@@ -69,10 +67,10 @@ func NewKeyring(a Authority) *Keyring {
 	return b
 }
 
-// Stale reports whether the authority has changed its mind since Renew.
+// Stale reports whether the authority's version has changed since Renew.
 func (b *Keyring) Stale() bool { return b.authority.Version() != b.version }
 
-// Renew forgets what was learned: every certificate must be shown again.
+// Renew discards the learned keys: every certificate must be presented again.
 func (b *Keyring) Renew() {
 	b.version = b.authority.Version()
 	b.keys = map[routerid.ID]map[discovery.KeyID]ed25519.PublicKey{}
@@ -95,7 +93,7 @@ func (b *Keyring) Own() discovery.KeyID {
 	return discovery.KeyID{}
 }
 
-// Learn takes the certificate of an author's key.
+// Learn validates a certificate and adds its key for the author.
 func (b *Keyring) Learn(author routerid.ID, der []byte) error {
 	of, key, err := b.authority.Certify(der)
 	switch {

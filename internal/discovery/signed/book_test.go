@@ -58,7 +58,7 @@ func TestBook(t *testing.T) {
 	expect("our own still", b.Verify(1, record(t, 1, 2, signedtest.Key(1))), nil)
 }
 
-// Old certificates that are played back do not fill the memory.
+// Replayed old certificates do not exhaust memory.
 func TestBookIsBounded(t *testing.T) {
 	b := signed.NewKeyring(signedtest.New(1, 1))
 	for seed := range byte(200) {

@@ -18,7 +18,7 @@ import (
 	"srr/internal/ospf/packet"
 )
 
-// Shower is how ospfd is asked; see vty.Client.
+// Shower runs show commands in ospfd; see vty.Client.
 type Shower interface {
 	Show(ctx context.Context, daemon, command string) ([]byte, error)
 }
@@ -29,10 +29,9 @@ type LSA struct {
 	Raw  []byte
 }
 
-// Routers returns the router LSAs of at least the given length in bytes. ospfd
-// prints them; they are put together again, and the checksum that it prints
-// tells whether that is what it has. What is not is left out, and the error says
-// so beside what was read.
+// Routers returns the router LSAs of at least the given length in bytes. They are reconstructed from ospfd's text
+// output and verified against the checksum that it prints. LSAs that fail are omitted and named in the error; the rest
+// is still returned.
 func Routers(ctx context.Context, s Shower, atLeast int) ([]LSA, error) {
 	text, err := s.Show(ctx, vty.OSPFd, "show ip ospf database router")
 	if err != nil {
@@ -54,7 +53,7 @@ func Routers(ctx context.Context, s Shower, atLeast int) ([]LSA, error) {
 	return all, failed
 }
 
-// reader puts LSAs together from the lines of ospfd.
+// reader reconstructs LSAs from ospfd's output.
 type reader struct {
 	atLeast int
 	done    func(LSA, error)
@@ -91,8 +90,7 @@ func (r *reader) line(line string) {
 	}
 }
 
-// field takes one line of an LSA. Lines that are no part of the LSA itself, as
-// ospfd's own flags, are left out.
+// field parses one line of an LSA. Lines that are not part of the LSA itself, as ospfd's own flags, are left out.
 func (r *reader) field(key, word, value string) {
 	h := &r.header
 	switch key {
@@ -123,7 +121,7 @@ func (r *reader) field(key, word, value string) {
 	}
 }
 
-// linkTypes are the words of ospfd.
+// linkTypes maps ospfd's names to link types.
 var linkTypes = map[string]packet.LinkType{
 	"another Router (point-to-point)": packet.LinkPointToPoint,
 	"a Transit Network":               packet.LinkTransit,

@@ -86,7 +86,7 @@ func TestRouters(t *testing.T) {
 	}
 }
 
-// TestDoNotAge: what came over a demand circuit, or with flood reduction, does not age.
+// TestDoNotAge: an LSA that came over a demand circuit, or with flood reduction, does not age.
 func TestDoNotAge(t *testing.T) {
 	l, raw := router(t, 1, 200)
 	still := strings.Replace(text(l), "LS age: 17\n", "LS age: 17(DNA)\n", 1)
@@ -99,7 +99,7 @@ func TestDoNotAge(t *testing.T) {
 	}
 }
 
-// What differs from ospfd's checksum is not shown, and does not hide the rest.
+// An LSA that fails ospfd's checksum is omitted, and does not hide the rest.
 func TestRoutersUnlike(t *testing.T) {
 	one, _ := router(t, 1, 200)
 	two, raw := router(t, 2, 200)
@@ -133,8 +133,7 @@ func FuzzRouters(f *testing.F) {
 	})
 }
 
-// What FRR 8.4.4 printed of a router with 160 loopbacks and of its neighbor; see
-// TestLabRouters.
+// The output of FRR 8.4.4 for a router with 160 loopbacks and for its neighbor; see TestLabRouters.
 func TestCapture(t *testing.T) {
 	b, err := os.ReadFile("testdata/router-8.4.4.txt")
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"srr/internal/service"
 )
 
-// AreaKind is what an area lets in.
+// AreaKind is the type of an area.
 type AreaKind string
 
 // The kinds. Neither AS-external LSAs nor opaque LSAs of AS scope pass into or
@@ -24,8 +24,8 @@ const (
 	NSSA       AreaKind = "NSSA"
 )
 
-// areaLine is how `show ip ospf` begins what it says of an area. Its JSON does
-// not tell stub areas from others (FRR 8.4.4).
+// areaLine matches the first line of an area in `show ip ospf`, whose JSON form does not identify stub areas (FRR
+// 8.4.4).
 var areaLine = regexp.MustCompile(`(?m)^ *Area ID: (\S+)(?: \((\w+))?`)
 
 func parseAreas(text string) map[string]AreaKind {
@@ -50,9 +50,8 @@ type Scoped struct {
 	Address bool // it has one to announce
 }
 
-// AreaFault says which services this node must not run where it is attached,
-// because nodes elsewhere could not hear of that, or could not reach them; nil:
-// none. Starting them all the same would be a split that nobody sees.
+// AreaFault returns an error for services that this node must not run in its areas, because other nodes would not
+// receive their records or could not reach them. Starting them anyway would cause an undetected split brain.
 func AreaFault(areas map[string]AreaKind, services []Scoped) error {
 	var deaf, mute, elsewhere []string
 	for _, s := range services {
@@ -112,7 +111,7 @@ func names(areas map[string]AreaKind) string {
 	return strings.Join(all, ", ")
 }
 
-// abbreviate names some of many services.
+// abbreviate lists the first few of many names.
 func abbreviate(names []string) string {
 	const most = 5
 	if len(names) <= most {
@@ -121,14 +120,14 @@ func abbreviate(names []string) string {
 	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
 }
 
-// maxRouters is how many routers fit into one message of ospfd's API, 1,500 bytes. Of
-// more it sends none, or the rest of them as if it were all (FRR 8 to 10, read in its source).
+// maxRouters is how many routers fit into one message of ospfd's API, 1,500 bytes. With more it sends none, or only the
+// remainder as if that were the full list (FRR 8 to 10, read in its source).
 const maxRouters = 374
 
-// SizeFault says that ospfd cannot tell which nodes it reaches; nil: it can. A node that
-// believed it all the same would start what the others run.
+// SizeFault returns an error if ospfd cannot report all reachable routers. A node that relied on the list would start
+// services that other nodes run.
 func (p *Process) SizeFault() error {
-	routers := -1 // itself is not in the list
+	routers := -1 // the router itself is not listed
 	for _, a := range p.Areas {
 		routers += a.Routers
 	}

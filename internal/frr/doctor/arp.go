@@ -7,11 +7,10 @@ import (
 	"strings"
 )
 
-// ARP is how an interface answers and asks (Documentation/networking/ip-sysctl of
-// the kernel), the effective values.
+// ARP holds an interface's effective ARP settings (Documentation/networking/ip-sysctl of the kernel).
 type ARP struct {
 	Ignore   string // arp_ignore: 0 answers for every address of the host
-	Announce string // arp_announce: 0 asks with any of them as the sender
+	Announce string // arp_announce: 0 sends requests with any of them as the sender
 }
 
 func readARP(into map[string]ARP, unread map[string]error) {
@@ -23,8 +22,8 @@ func readARP(into map[string]ARP, unread map[string]error) {
 	}
 }
 
-// readSysctl reads a setting of every interface, of which the kernel takes the
-// larger of its own and that of all.
+// readSysctl reads a setting for every interface. The effective value is the larger of the interface's and that of
+// "all".
 func readSysctl(setting string, values map[string]string, unread map[string]error) {
 	const conf = "/proc/sys/net/ipv4/conf/"
 	files, err := filepath.Glob(conf + "*/" + setting)

@@ -10,8 +10,7 @@ import (
 	"srr/internal/frr/vty"
 )
 
-// Facts is what was read, before any judgement. What could not be read is zero
-// and named in Unread.
+// Facts holds the raw observations. Anything that could not be read is zero and named in Unread.
 type Facts struct {
 	OSPF       Process
 	Areas      map[string]AreaKind // that ospfd is attached to, by ID
@@ -22,7 +21,7 @@ type Facts struct {
 	Zebra      string // running configuration of zebra
 	Connected  map[netip.Prefix][]string
 	Host       Host
-	Unread     map[string]error // by what would have been read
+	Unread     map[string]error // errors by subject
 }
 
 // Process is `show ip ospf json`.
@@ -34,7 +33,7 @@ type Process struct {
 	SPFMax        int    `json:"holdtimeMaxMsecs"`
 	LSAInterval   int    `json:"lsaMinIntervalMsecs"`
 	LSAMinArrival int    `json:"lsaMinArrivalMsecs"`
-	// Areas are those that it is attached to, and how many router LSAs each has.
+	// Areas are the attached areas, with the number of router LSAs in each.
 	Areas map[string]struct {
 		Routers int `json:"lsaRouterNumber"`
 	} `json:"areas"`
@@ -85,7 +84,7 @@ func (s Session) DetectMS() int {
 	return s.RemoteMult * max(s.ReceiveMS, s.RemoteTxMS)
 }
 
-// VTY is how the daemons are spoken to; see vty.Client.
+// VTY is the command interface to the daemons; see vty.Client.
 type VTY interface {
 	Show(ctx context.Context, daemon, command string) ([]byte, error)
 }

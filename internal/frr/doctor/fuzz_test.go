@@ -21,7 +21,7 @@ func (s says) Show(ctx context.Context, daemon, command string) ([]byte, error) 
 	return s.captured.Show(ctx, daemon, command)
 }
 
-// FuzzFacts: whatever a routing daemon prints, the doctor reads it, and says something.
+// FuzzFacts: whatever a routing daemon prints, the doctor parses it and produces a report.
 func FuzzFacts(f *testing.F) {
 	for k, c := range commands {
 		b, err := os.ReadFile(filepath.Join("testdata", "tuned", fileName(c[0], c[1])))

@@ -16,12 +16,12 @@ import (
 // apiPort is where ospfd listens with `-a` (OSPF API).
 const apiPort = 2607
 
-// Host is what the kernel and systemd say.
+// Host holds the facts from the kernel and systemd.
 type Host struct {
 	Listens    []netip.Addr      // local addresses on which the API port is open
 	Clients    int               // connections to the API port
 	Filtered   bool              // a rule of nftables drops packets to the API port
-	OwnFilter  bool              // that of srrd
+	OwnFilter  bool              // that rule is srrd's
 	RPFilter   map[string]string // by interface, the effective value: 0, 1 (strict), 2 (loose)
 	ARP        map[string]ARP    // by interface
 	Units      map[string]string // by name, as `systemctl is-enabled` calls it
@@ -92,8 +92,8 @@ func parseKernelAddr(s string) (netip.Addr, bool) {
 	return netip.AddrFromSlice(b)
 }
 
-// APIClosed reports whether the OSPF API is open on loopback addresses and
-// nowhere else. It is not while nobody listens: that may change.
+// APIClosed reports whether the OSPF API is open on loopback addresses and nowhere else. It is false while there is no
+// listener, since one may appear.
 func APIClosed(port uint16) bool {
 	var all []netip.Addr
 	for _, file := range []string{"tcp", "tcp6"} {
@@ -134,6 +134,6 @@ func readUnits(ctx context.Context, names []string, into map[string]string, unre
 			unread["systemctl is-enabled "+name] = err
 			continue
 		}
-		into[name] = state // a disabled unit makes systemctl fail, but it says so
+		into[name] = state // systemctl fails for a disabled unit, but prints the state
 	}
 }

@@ -97,7 +97,7 @@ func TestLabDefault(t *testing.T) {
 	follow(t, n, r)
 }
 
-// follow types the lines of the findings and looks again: they must help.
+// follow enters the commands of the findings and checks again: they must help.
 func follow(t *testing.T, n *frrpair.Node, r Report) {
 	t.Helper()
 	daemon := map[string]string{"zebra-work-queue": vty.Zebra}

@@ -101,7 +101,7 @@ func (f Facts) bfdOn(name string) bool {
 	return slices.ContainsFunc(f.interfaceConfig(name), func(l string) bool { return l == "ip ospf bfd" || strings.HasPrefix(l, "ip ospf bfd ") })
 }
 
-// fastDetect is the slowest detection that is not remarked upon, in ms.
+// fastDetect is the slowest detection that causes no warning, in ms.
 const fastDetect = 150
 
 func bfdChecks(f Facts, _ Expect) []Finding {
@@ -149,8 +149,8 @@ func unreadChecks(f Facts, _ Expect) []Finding {
 	return all
 }
 
-// NoticesWithin is how long this node may take until it notices that a router has died, and on
-// which link: of the slowest one. Zero: there is none, or nothing could be read.
+// NoticesWithin returns the worst-case time for this node to detect a dead router, and the link concerned. Zero: there
+// is no link, or nothing could be read.
 func (f Facts) NoticesWithin() (on string, within time.Duration) {
 	for _, name := range f.links() {
 		d := time.Duration(f.Interfaces[name].DeadSecs) * time.Second

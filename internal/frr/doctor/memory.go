@@ -10,11 +10,11 @@ import (
 	"strings"
 )
 
-// protected is the score from which on a process is among the last that the kernel
-// ends when memory runs out (proc(5), oom_score_adj: −1000 to 1000).
+// protected is the score at or below which a process is among the OOM killer's last victims (proc(5), oom_score_adj:
+// −1000 to 1000).
 const protected = -500
 
-// watched are the processes whose end takes the services of this host away.
+// watched are the processes whose death takes this host's services down.
 var watched = []string{"ospfd", "zebra", "bfdd"}
 
 // readScores finds the watched processes of this network namespace, and this one.

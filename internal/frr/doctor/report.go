@@ -1,5 +1,5 @@
-// Package doctor examines the router beside srrd: what is set, what should be,
-// the lines to type, and what that gains. It changes nothing.
+// Package doctor examines the router beside srrd: it reports actual and recommended settings, the commands to change
+// them, and the benefit. It changes nothing.
 package doctor
 
 import (
@@ -12,7 +12,7 @@ import (
 // Level of a Finding.
 type Level string
 
-// The levels. Unknown is what could not be read.
+// The levels. Unknown means that the setting could not be read.
 const (
 	OK      Level = "ok"
 	Warn    Level = "warn" // it works, but slower or with a risk
@@ -25,13 +25,13 @@ type Finding struct {
 	Name  string   `json:"name"`            // short and constant, for scripts
 	On    string   `json:"on,omitempty"`    // interface, neighbor or unit concerned
 	Level Level    `json:"level"`           //
-	Is    string   `json:"is"`              // what is
-	Want  string   `json:"want,omitempty"`  // what should be
-	Lines []string `json:"lines,omitempty"` // what to type; vtysh unless the first says otherwise
-	Gain  string   `json:"gain,omitempty"`  // what the change gains
+	Is    string   `json:"is"`              // the actual state
+	Want  string   `json:"want,omitempty"`  // the recommended state
+	Lines []string `json:"lines,omitempty"` // commands to enter; for vtysh unless the first says otherwise
+	Gain  string   `json:"gain,omitempty"`  // the benefit of the change
 }
 
-// Report is all of it.
+// Report holds all findings.
 type Report struct {
 	Findings []Finding `json:"findings"`
 }
@@ -48,19 +48,19 @@ func (r Report) Worst() Level {
 	return worst
 }
 
-// Expect is what srrd knows of this node.
+// Expect is srrd's configuration of this node.
 type Expect struct {
 	RouterID routerid.ID  // zero: not configured
 	Services []netip.Addr // service addresses of this node
 	Units    []string     // systemd units that srrd starts, so that the boot must not
 	Scopes   []Scoped     // of the services
-	// MinArrival is what the configuration says of every router of the domain.
+	// MinArrival is the configured MinLSArrival of all routers of the domain.
 	MinArrival time.Duration
 	// Hold is for how long an address is not announced again because of it.
 	Hold time.Duration
 }
 
-// Check judges the facts. Pure.
+// Check evaluates the facts. Pure.
 func Check(f Facts, e Expect) Report {
 	var r Report
 	if f.OSPF.RouterID == "" {
@@ -79,7 +79,7 @@ func Check(f Facts, e Expect) Report {
 	return r
 }
 
-// grade makes a finding that is fine or, if not good, of the given level.
+// grade gives a finding the level OK if good, and the level bad otherwise.
 func grade(good bool, bad Level, f Finding) Finding {
 	f.Level = bad
 	if good {

@@ -48,11 +48,10 @@ func FixedRouterID(id string, configurations ...string) bool {
 	return slices.ContainsFunc(configurations, line.MatchString)
 }
 
-// restartLine is what makes ospfd leave its neighbors in the belief that it is
-// there (RFC 3623), or makes it believe them.
+// restartLine matches the settings for graceful restart (RFC 3623), as restarting router or as helper.
 var restartLine = regexp.MustCompile(`(?m)^ (graceful-restart.*)$`)
 
-// restartChecks: the end of ospfd is how others learn at once that a node is gone.
+// restartChecks: other nodes rely on the exit of ospfd to detect a node failure at once.
 func restartChecks(f Facts, _ Expect) []Finding {
 	found := restartLine.FindAllStringSubmatch(f.OSPFConfig, -1)
 	r := Finding{Name: "graceful-restart", Level: OK, Is: "not used"}
@@ -88,8 +87,7 @@ func timerChecks(f Facts, e Expect) []Finding {
 	}
 }
 
-// minArrival compares what the configuration says of all routers with the one
-// that can be seen.
+// minArrival compares the configured MinLSArrival with that of the local router.
 func minArrival(o Process, e Expect) Finding {
 	own := time.Duration(o.LSAMinArrival) * time.Millisecond
 	r := Finding{Name: "lsa-min-arrival", Is: fmt.Sprintf("%d ms here; routing.frr.min-arrival says %s of every router", o.LSAMinArrival, e.MinArrival)}
@@ -126,8 +124,7 @@ func zebraChecks(f Facts, _ Expect) []Finding {
 	return []Finding{w}
 }
 
-// apiChecks look at the OSPF API, which knows no authentication (malformed
-// requests end ospfd).
+// apiChecks check the OSPF API, which has no authentication (malformed requests crash ospfd).
 func apiChecks(f Facts, _ Expect) []Finding {
 	open := grade(len(f.Host.Listens) > 0, Fail, Finding{
 		Name: "ospf-api", Is: fmt.Sprintf("port %d: %d listening", apiPort, len(f.Host.Listens)), Want: "open",

@@ -10,11 +10,11 @@ import (
 	"srr/internal/frr/vty"
 )
 
-// Timer is one that decides how long something takes.
+// Timer is a protocol timer of ospfd or bfdd.
 type Timer struct {
 	On   string // interface; "": all of ospfd
 	Name string
-	Is   string // for people, with units
+	Is   string // human-readable, with units
 }
 
 // Timers are those of ospfd and bfdd, as far as they were read.
@@ -64,7 +64,7 @@ func ReadTimers(ctx context.Context, v VTY) (timers []Timer, unread map[string]e
 	return f.Timers(), f.Unread
 }
 
-// ReadVersion is the version of FRR as ospfd says it, such as 8.4.4.
+// ReadVersion is the version of FRR as ospfd reports it, such as 8.4.4.
 func ReadVersion(ctx context.Context, v VTY) (string, error) {
 	out, err := v.Show(ctx, vty.OSPFd, "show version")
 	if err != nil {

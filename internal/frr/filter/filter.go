@@ -1,9 +1,8 @@
-// Package filter closes FRR's OSPF API to other hosts, and to all users of this one but
-// root. ospfd of FRR 8.4 listens on every address and asks nobody who they are: whoever
-// reaches the port can withdraw this node's records, flood others, or end ospfd.
+// Package filter closes FRR's OSPF API to other hosts, and to all users of this one but root. ospfd of FRR 8.4 listens
+// on every address and does not authenticate clients: any client can withdraw this node's records, flood others, or
+// crash ospfd.
 //
-// It is one table of nftables that nobody else writes to, by the program nft,
-// which is run without a shell.
+// It uses a dedicated nftables table, written by running nft without a shell.
 package filter
 
 import (
@@ -26,16 +25,15 @@ const (
 	timeout    = 5 * time.Second
 )
 
-// programs are where nft may be: not where PATH of who started us says.
+// programs are the possible paths of nft; the inherited PATH is not trusted.
 var programs = []string{"/usr/sbin/nft", "/sbin/nft", "/usr/bin/nft", "/usr/local/sbin/nft"}
 
 // ErrNoProgram: nftables is not installed.
 var ErrNoProgram = errors.New("the program nft is missing: apt-get install nftables")
 
-// script replaces the table in one transaction, whatever a predecessor left.
-// A verdict of drop is final: no later chain lets the packet in again. What comes
-// from this host comes in through lo, whatever the address, and is judged by whose
-// socket it leaves.
+// script replaces the table in one transaction, whatever a predecessor left. A verdict of drop is final: no later chain
+// lets the packet in again. Local traffic arrives through lo, whatever the address, and is filtered by the owner of the
+// sending socket.
 func script(port uint16) string {
 	return fmt.Sprintf(`add table %[1]s
 delete table %[1]s
@@ -52,7 +50,7 @@ table %[1]s {
 `, Table, chain, port, chainUsers)
 }
 
-// Install closes the port, and replaces what is there of an earlier Install.
+// Install closes the port, and replaces the rules of an earlier Install.
 func Install(ctx context.Context, port uint16) error {
 	if _, err := nft(ctx, script(port), "-f", "-"); err != nil {
 		return fmt.Errorf("block the OSPF API with nftables: %w", err)

@@ -19,8 +19,8 @@ import (
 
 const port = 2607
 
-// two makes two namespaces with a link between them, and puts a listener that
-// is open to everybody into the first. It returns how to run something in each.
+// two makes two namespaces with a link between them, and puts a listener on all addresses into the first. It returns
+// how to run something in each.
 func two(t *testing.T) (inside, outside func(func())) {
 	t.Helper()
 	if os.Geteuid() != 0 {
@@ -66,8 +66,8 @@ func two(t *testing.T) (inside, outside func(func())) {
 	return in(a), in(b)
 }
 
-// reaches reports whether the port can be connected to, as it is wanted. What is
-// dropped is told by nobody: that takes the whole patience.
+// reaches reports whether the port can be connected to, as it is wanted. A dropped packet gets no response, so that
+// case takes the full timeout.
 func reaches(addr string, want bool) bool {
 	patience := 300 * time.Millisecond
 	if want {
@@ -172,7 +172,7 @@ func TestClosed(t *testing.T) {
 	installed("removed", false)
 }
 
-// An accept of somebody else does not open it, before or after.
+// Another program's accept rule does not open the port, whether it is added before or after.
 func TestOthersDoNotOpenIt(t *testing.T) {
 	inside, outside := two(t)
 	inside(func() {

@@ -15,7 +15,7 @@ func TestScript(t *testing.T) {
 	}
 }
 
-// Without the program nothing is closed, and nobody thinks so.
+// Without nft the port is not closed, and is not reported as closed.
 func TestNoProgram(t *testing.T) {
 	defer func(p []string) { programs = p }(programs)
 	programs = []string{"/nonexistent/nft"}

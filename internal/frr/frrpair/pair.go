@@ -78,7 +78,7 @@ func start(t *testing.T, ns string, c Conf) *Node {
 		t.Cleanup(func() { n.Kill(d) })
 		n.Start(t, d)
 	}
-	// mgmtd has what zebra reads from no file.
+	// mgmtd holds the configuration that zebra does not read from a file.
 	if err := n.VTY.Configure(t.Context(), vty.Zebra, strings.FieldsFunc(c.Zebra, func(r rune) bool { return r == '\n' })...); err != nil {
 		t.Fatal(err)
 	}
@@ -139,7 +139,7 @@ func (n *Node) IP(t *testing.T, args ...string) string {
 	return run(t, append([]string{"ip", "-n", n.NS}, args...)...)
 }
 
-// Show is a command's output, or the test's end.
+// Show returns a command's output, or fails the test.
 func (n *Node) Show(t *testing.T, daemon, command string) string {
 	t.Helper()
 	out, err := n.VTY.Show(t.Context(), daemon, command)

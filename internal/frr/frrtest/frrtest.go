@@ -1,7 +1,7 @@
 //go:build lab
 
-// Package frrtest runs FRR's zebra and ospfd in network namespaces, for tests of
-// what talks to them. It needs root, iproute2 and FRR, and fails without.
+// Package frrtest runs FRR's zebra and ospfd in network namespaces, for tests of their clients. It needs root, iproute2
+// and FRR, and fails without.
 package frrtest
 
 import (
@@ -44,9 +44,8 @@ type Lab struct {
 	pids   map[string]int // "node/daemon"
 }
 
-// Up builds the network and starts FRR on every node with fast hellos (dead
-// after 1 s). Everything is removed at the end of the test. The prefix of all names is
-// the package's own: those of others run at the same time.
+// Up builds the network and starts FRR on every node with fast hellos (dead after 1 s). Everything is removed at the
+// end of the test. prefix must be unique to the package, because packages are tested in parallel.
 func Up(t testing.TB, prefix string, nodes ...Node) *Lab {
 	t.Helper()
 	if os.Geteuid() != 0 {

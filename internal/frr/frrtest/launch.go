@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// Launch runs a command that leaves a daemon behind. What both say goes to a
-// file: a daemon of FRR 10 keeps its outputs open, and a pipe would never end.
+// Launch runs a command that leaves a daemon behind. Their output goes to a file: a daemon of FRR 10 keeps its outputs
+// open, and a pipe would never end.
 func Launch(t testing.TB, args ...string) {
 	t.Helper()
 	out, err := os.Create(filepath.Join(t.TempDir(), "out"))

@@ -23,7 +23,7 @@ type Client struct {
 	sync, async *net.TCPConn
 	timeout     time.Duration
 
-	mu      sync.Mutex // owns what follows, and the order of writes
+	mu      sync.Mutex // guards the following fields and the order of writes
 	seq     uint32
 	waiting map[uint32]func(error)
 	err     error
@@ -34,12 +34,11 @@ type Client struct {
 type Options struct {
 	Server  netip.AddrPort // default 127.0.0.1:2607
 	Timeout time.Duration  // of the connection and of each request; default DefaultTimeout
-	// Instance says whether the server bears to be asked anything; default HasInstance
-	// where it is on this host.
+	// Instance reports whether the server can handle requests without crashing; default HasInstance for a local server.
 	Instance func() bool
 }
 
-// ServerReady reports whether the server may be asked anything now.
+// ServerReady reports whether it is safe to send the server a request now.
 func (o *Options) ServerReady() bool {
 	if o.Instance != nil {
 		return o.Instance()
@@ -68,8 +67,8 @@ func Dial(ctx context.Context, o Options, sink func(Notification)) (*Client, err
 	}
 	c := &Client{
 		sync: s, async: a, timeout: o.Timeout,
-		// A random start, so that who sits on the asynchronous connection in
-		// ospfd's place cannot guess what a sync is answered with.
+		// Start at random, so that an impostor on the asynchronous connection cannot guess the sequence number of a
+		// sync.
 		seq:     rand.Uint32N(1 << 30),
 		waiting: map[uint32]func(error){}, done: make(chan struct{}),
 	}
@@ -104,9 +103,9 @@ func (c *Client) Close() error {
 	return nil
 }
 
-// Abort ends a connection that does not work any more. It drops what is still on its way, so that ospfd hears
-// of the end at once: from FRR 10 on two connections can have the same opaque type, and the end of the old one
-// takes the type from the new one as well.
+// Abort ends a connection that does not work any more. It drops unsent data, so that ospfd sees the close at once: from
+// FRR 10 on two connections can have the same opaque type, and the end of the old one takes the type from the new one
+// as well.
 func (c *Client) Abort() {
 	for _, conn := range []*net.TCPConn{c.sync, c.async} {
 		_ = conn.SetLinger(0) // it may be closed by now
@@ -149,7 +148,7 @@ func (c *Client) answer(seq uint32, code Error) {
 	defer c.mu.Unlock()
 	answered, ok := c.waiting[seq]
 	if !ok {
-		return // whoever asked has given up
+		return // the caller has given up
 	}
 	delete(c.waiting, seq)
 	if code == 0 {
@@ -194,17 +193,16 @@ func readMessage(r io.Reader) (message, error) {
 	return m, nil
 }
 
-// Request is a question to ospfd, ready to be sent.
+// Request is an encoded request to ospfd.
 type Request struct {
 	kind MsgType
 	body []byte
 }
 
-// Post sends a request without waiting for the reply, so that ospfd finds the
-// next one while it answers this one. Replies come in the order of the requests;
-// answered is called with each, or once the connection is lost, by another
-// goroutine: it must neither block nor call the client. It is not called if Post
-// returns an error. How long a reply may take is the caller's to watch.
+// Post sends a request without waiting for the reply, so that ospfd finds the next one while it answers this one.
+// Replies come in the order of the requests; answered is called with each, or once the connection is lost, by another
+// goroutine: it must neither block nor call the client. It is not called if Post returns an error. The caller is
+// responsible for timeouts.
 func (c *Client) Post(r Request, answered func(error)) (seq uint32, err error) {
 	seq, err = c.send(time.Now().Add(c.timeout), r, func(err error) {
 		if err != nil {
@@ -243,9 +241,8 @@ func (c *Client) request(ctx context.Context, kind MsgType, body []byte) (uint32
 	}
 }
 
-// lingerOnSuccess has the kernel repeat the end of the connection until ospfd has heard it, once
-// this client owns an opaque type. A lone reset is lost while lo is down, and ospfd would keep
-// the type for nobody, for as long as it has nothing to tell.
+// lingerOnSuccess switches the connection to an orderly, retransmitted close once this client owns an opaque type. A
+// single RST is lost while lo is down, and ospfd would keep the type registered until it next sends a notification.
 func (c *Client) lingerOnSuccess(answered func(error)) func(error) {
 	return func(err error) {
 		if err == nil {

@@ -50,8 +50,8 @@ func (c labClient) next(t *testing.T, what string, ok func(ospfapi.Notification)
 	}
 }
 
-// snapshot asks for one, and reports whether a notification with the same
-// sequence number said what is expected before the fence came.
+// snapshot asks for one, and reports whether a notification with the same sequence number said what is expected before
+// the barrier came.
 func snapshot(t *testing.T, c labClient, sync func(context.Context) (uint32, error)) bool {
 	t.Helper()
 	seq, err := sync(t.Context())

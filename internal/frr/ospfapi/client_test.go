@@ -88,7 +88,7 @@ func TestRequestsAndNotifications(t *testing.T) {
 	}
 }
 
-// What would harm ospfd never leaves the client.
+// Requests that would harm ospfd are never sent.
 func TestRefusedBeforeSending(t *testing.T) {
 	c, _ := dial(t, ospfapitest.New(t, self), 0)
 	for _, n := range []int{1, 5, ospfapi.MaxPayload + 4} {
@@ -118,7 +118,7 @@ func TestCloseLeavesNoPorts(t *testing.T) {
 	}
 }
 
-// A reset is sent once, and lost while lo is down; ospfd would keep the type for nobody.
+// A reset is sent once, and lost while lo is down; ospfd would keep the type registered.
 func TestOwnerEndsSurely(t *testing.T) {
 	s := ospfapitest.New(t, self)
 	before := connected(t, s)
@@ -272,8 +272,8 @@ func TestNobodyListens(t *testing.T) {
 	}
 }
 
-// TestAnyPortWithoutInstance: at whichever port an ospfd without an OSPF instance listens, it is
-// not asked anything, which would end it.
+// TestAnyPortWithoutInstance: at whichever port an ospfd without an OSPF instance listens, it gets no request, which
+// would crash it.
 func TestAnyPortWithoutInstance(t *testing.T) {
 	s := ospfapitest.New(t, self)
 	c, err := ospfapi.Dial(t.Context(), ospfapi.Options{Server: s.Addr()}, func(ospfapi.Notification) {})

@@ -15,12 +15,11 @@ import (
 // dialTries bounds the search for a free pair of ports.
 const dialTries = 32
 
-// ErrNoInstance: ospfd runs, but has nothing to speak OSPF with.
+// ErrNoInstance: ospfd runs without an OSPF instance.
 var ErrNoInstance = errors.New("ospfd has no OSPF instance, configure one with \"router ospf\"")
 
-// HasInstance reports whether some process in this thread's network namespace
-// has an OSPF socket, or true if that cannot be found out. An ospfd without an
-// instance crashes when an API client asks anything of it (measured on 8.4.4).
+// HasInstance reports whether some process in this thread's network namespace has an OSPF socket, or true if that
+// cannot be found out. An ospfd without an instance crashes when an API client sends a request (measured on 8.4.4).
 func HasInstance() bool {
 	b, err := os.ReadFile("/proc/thread-self/net/raw")
 	if err != nil {
@@ -60,7 +59,7 @@ func connectOnce(ctx context.Context, server netip.AddrPort) (sync, async *net.T
 	listener := l.(*net.TCPListener)
 	back := listener.Addr().(*net.TCPAddr).AddrPort()
 	if back.Port() <= 1024 || back.Port() == Port {
-		return nil, nil, errPorts // the kernel's choice; ask again
+		return nil, nil, errPorts // the kernel's choice; retry
 	}
 	d := net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(netip.AddrPortFrom(local, back.Port()-1))}
 	c, err := d.DialContext(ctx, "tcp4", server.String())
@@ -76,8 +75,8 @@ func connectOnce(ctx context.Context, server netip.AddrPort) (sync, async *net.T
 	return sync, noLinger(async), nil
 }
 
-// withoutPorts is the cause of a failure alone. The ports of this side are others each time, and
-// who tells only what is new would take each failure for another one.
+// withoutPorts strips the addresses from an error. The local ports differ each time, which would defeat the
+// deduplication of errors.
 func withoutPorts(err error) error {
 	if op, ok := errors.AsType[*net.OpError](err); ok {
 		return op.Err
@@ -85,10 +84,8 @@ func withoutPorts(err error) error {
 	return err
 }
 
-// noLinger has the kernel forget the connection with its end. Otherwise both
-// ports stay in TIME_WAIT for a minute, and a client that has to try for long
-// finds no two free ports in a row any more. What is lost with that is what
-// ospfd would throw away in any case.
+// noLinger makes Close reset the connection. Otherwise both ports stay in TIME_WAIT for a minute, and a client that
+// retries for long runs out of consecutive port pairs. The data lost that way ospfd would discard anyway.
 func noLinger(c *net.TCPConn) *net.TCPConn {
 	_ = c.SetLinger(0) // fails on a connection that has ended already
 	return c
@@ -102,8 +99,8 @@ func localAddr(server netip.AddrPort) netip.Addr {
 	return netip.IPv4Unspecified()
 }
 
-// accept waits for ospfd to connect back. Strangers are turned away; a local
-// process that is quicker than ospfd fails the first fence (see SyncRouterID).
+// accept waits for ospfd to connect back. Connections from other addresses are rejected; a local process that is
+// quicker than ospfd fails the first barrier (see SyncRouterID).
 func accept(ctx context.Context, l *net.TCPListener, from netip.Addr) (*net.TCPConn, error) {
 	stop := context.AfterFunc(ctx, func() { l.SetDeadline(time.Unix(1, 0)) })
 	defer stop()

@@ -63,7 +63,7 @@ func parseLSA(b []byte) (LSA, error) {
 	}, nil
 }
 
-// Opaque names an opaque LSA of one's own.
+// Opaque identifies a self-originated opaque LSA.
 type Opaque struct {
 	Type       uint8 // 9, 10 or 11
 	OpaqueType uint8
@@ -82,8 +82,8 @@ func (o *Opaque) check() error {
 	return nil
 }
 
-// originateBody lays out MSG_ORIGINATE_REQUEST. Of the LSA's header ospfd uses
-// type, ID and length, and it believes the length.
+// originateBody lays out MSG_ORIGINATE_REQUEST. Of the LSA's header ospfd uses type, ID and length, and it trusts the
+// length.
 func originateBody(o Opaque, payload []byte) ([]byte, error) {
 	if err := o.check(); err != nil {
 		return nil, err

@@ -7,7 +7,7 @@ import (
 	"srr/internal/base/routerid"
 )
 
-// Notification is what ospfd tells on its own or because of a Sync request.
+// Notification is a message that ospfd sends unsolicited or in response to a Sync request.
 type Notification interface{ isNotification() }
 
 // Ready (MSG_READY_NOTIFY): ospfd would take LSAs of a registered type.
@@ -76,7 +76,7 @@ type RouterIDChange struct {
 	RouterID routerid.ID
 }
 
-// Malformed is a notification that cannot be read. What it said is lost.
+// Malformed is a notification that cannot be parsed. Its content is lost.
 type Malformed struct {
 	Type MsgType
 	Err  error
@@ -123,7 +123,7 @@ const (
 	NSMFull     NSMState = 9
 )
 
-// bodySizes are the sizes of bodies that are fixed; the first of the others.
+// bodySizes are the sizes of fixed bodies, and of the fixed part of the others.
 var bodySizes = map[MsgType]int{
 	MsgReadyNotify: 8, MsgLSAUpdateNotify: 12 + HeaderSize, MsgLSADeleteNotify: 12 + HeaderSize,
 	MsgNewIf: 8, MsgDelIf: 4, MsgISMChange: 12, MsgNSMChange: 16, MsgReachableChange: 4, MsgRouterIDChange: 4,

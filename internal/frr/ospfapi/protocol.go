@@ -1,17 +1,14 @@
-// Package ospfapi speaks the OSPF API of FRR's ospfd (ospfd -a, ospfd/ospf_api.h):
-// opaque LSAs are originated through it, and it tells of LSAs, routers and
-// neighbors. Written for and measured against FRR 8.4.4.
+// Package ospfapi speaks the OSPF API of FRR's ospfd (ospfd -a, ospfd/ospf_api.h): opaque LSAs are originated through
+// it, and it reports LSAs, routers and neighbors. Written for and measured against FRR 8.4.4.
 //
 // A client has two TCP connections. It connects from port P for requests and
 // their replies; ospfd connects back to port P+1 for notifications. Between the
 // two there is no order.
 //
-// The server trusts its clients more than it should. Measured on 8.4.4, and the
-// reason for most of this package's checks: a request without a body aborts
-// ospfd; half a message blocks it; an LSA whose length is not a multiple of
-// four is lost and takes others with it; one of more than 1,488 bytes is never
-// reported to anybody; a link-local LSA and a flapping interface crash it; a
-// client that does not read its notifications makes it grow without bound.
+// The server trusts its clients more than it should. Measured on 8.4.4, and the reason for most of this package's
+// checks: a request without a body aborts ospfd; half a message blocks it; an LSA whose length is not a multiple of
+// four is lost and takes others with it; one of more than 1,488 bytes is never reported to any client; a link-local LSA
+// and a flapping interface crash it; a client that does not read its notifications makes it grow without bound.
 package ospfapi
 
 import (
@@ -42,7 +39,7 @@ const (
 	MsgSyncRouterID         MsgType = 19 // MSG_SYNC_ROUTER_ID
 )
 
-// Answers and notifications.
+// Replies and notifications.
 const (
 	MsgReply           MsgType = 10 // MSG_REPLY
 	MsgReadyNotify     MsgType = 11 // MSG_READY_NOTIFY
@@ -104,7 +101,7 @@ func (e Error) Error() string {
 	return fmt.Sprintf("ospfd: error %d", int8(e))
 }
 
-// Origin selects LSAs by who originated them.
+// Origin selects LSAs by their originator.
 type Origin uint8
 
 // The origins.

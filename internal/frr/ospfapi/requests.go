@@ -40,8 +40,8 @@ func (f *Filter) body() ([]byte, error) {
 	return b, nil
 }
 
-// RegisterEvent asks for LSAUpdate and LSADelete of what f selects, in place of
-// what was selected before. Changes only; SyncLSDB asks for what is there.
+// RegisterEvent subscribes to LSAUpdate and LSADelete for the LSAs that f selects, replacing the previous filter. It
+// yields changes only; SyncLSDB returns the current state.
 func (c *Client) RegisterEvent(ctx context.Context, f Filter) error {
 	r, err := EventRequest(f)
 	if err != nil {
@@ -77,34 +77,33 @@ func (c *Client) SyncNSM(ctx context.Context) (seq uint32, err error) {
 	return c.request(ctx, MsgSyncNSM, nil)
 }
 
-// SyncRouterID asks for a RouterIDChange with the returned sequence number.
-// Notifications are in order among themselves, so this one comes after all that
-// earlier requests asked for: it serves as a fence.
+// SyncRouterID asks for a RouterIDChange with the returned sequence number. Notifications are in order among
+// themselves, so this one comes after all that earlier requests caused: it serves as a barrier.
 func (c *Client) SyncRouterID(ctx context.Context) (seq uint32, err error) {
 	return c.request(ctx, MsgSyncRouterID, nil)
 }
 
-// RouterIDRequest asks as SyncRouterID does.
+// RouterIDRequest returns the request of SyncRouterID.
 func RouterIDRequest() Request { return Request{kind: MsgSyncRouterID} }
 
-// ReachableRequest asks as SyncReachable does.
+// ReachableRequest returns the request of SyncReachable.
 func ReachableRequest() Request { return Request{kind: MsgSyncReachable} }
 
-// ISMRequest asks as SyncISM does.
+// ISMRequest returns the request of SyncISM.
 func ISMRequest() Request { return Request{kind: MsgSyncISM} }
 
-// NSMRequest asks as SyncNSM does.
+// NSMRequest returns the request of SyncNSM.
 func NSMRequest() Request { return Request{kind: MsgSyncNSM} }
 
-// OpaqueTypeRequest asks as RegisterOpaqueType does.
+// OpaqueTypeRequest returns the request of RegisterOpaqueType.
 func OpaqueTypeRequest(lsaType, opaqueType uint8) Request {
 	return Request{MsgRegisterOpaqueType, []byte{lsaType, opaqueType, 0, 0}}
 }
 
-// EventRequest asks as RegisterEvent does.
+// EventRequest returns the request of RegisterEvent.
 func EventRequest(f Filter) (Request, error) { return filtered(MsgRegisterEvent, f) }
 
-// LSDBRequest asks as SyncLSDB does.
+// LSDBRequest returns the request of SyncLSDB.
 func LSDBRequest(f Filter) (Request, error) { return filtered(MsgSyncLSDB, f) }
 
 func filtered(kind MsgType, f Filter) (Request, error) {

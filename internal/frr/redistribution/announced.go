@@ -21,9 +21,8 @@ var (
 
 const maxAge = "3600" // of an LSA that is being flushed, RFC 2328 appendix B
 
-// Announced returns who announces the prefix now, with which metric, from
-// ospfd's database of AS-external LSAs; flushed ones are left out. Whether an
-// announcer can be reached is not looked at.
+// Announced returns the routers that announce the prefix now, with which metric, from ospfd's database of AS-external
+// LSAs; flushed ones are left out. Their reachability is not checked.
 func (r *Redistributor) Announced(ctx context.Context, prefix netip.Prefix) (map[routerid.ID]uint32, error) {
 	text, err := r.vty.Show(ctx, vty.OSPFd, "show ip ospf database external "+prefix.Addr().String())
 	if err != nil {

@@ -22,16 +22,15 @@ func (s span) String() string {
 	return fmt.Sprintf("%s ge %d", s.prefix, s.ge)
 }
 
-// span returns what the rule permits, if it is one as we write them.
+// span returns the span that the rule permits, if the rule has the form that we write.
 func (u rule) span() (span, bool) {
 	s := span{u.prefix, u.ge}
 	ours := u.permit && u.prefix.IsValid() && u.le == 0
 	return s, ours && (u.ge == 0 || u.ge == 32 && u.prefix.Bits() < 32)
 }
 
-// cover returns the fewest spans that permit exactly the IPv4 prefixes: addresses
-// that follow one another become one span, and nothing in between is ever added.
-// ospfd looks at everything that it redistributes anew after each line (10 ms,
+// cover returns the fewest spans that permit exactly the IPv4 prefixes: addresses that follow one another become one
+// span, and nothing in between is ever added. ospfd re-evaluates all redistributed routes after each line (10 ms,
 // measured with 1,000 addresses).
 func cover(prefixes []netip.Prefix) []span {
 	sorted := slices.Clone(prefixes)

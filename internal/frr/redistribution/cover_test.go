@@ -83,7 +83,7 @@ func TestCoverChanges(t *testing.T) {
 	}
 }
 
-// watched looks at the configuration after every line.
+// watched checks the configuration after every line.
 type watched struct {
 	*fakeFRR
 	check func(line string)

@@ -44,8 +44,8 @@ func captures(f *testing.F, pattern string) {
 	}
 }
 
-// FuzzRunning: whatever ospfd prints, what is sent to it is one command a line,
-// and touches nothing but what is called as ours is, and one line of `router ospf`.
+// FuzzRunning: whatever ospfd prints, what is sent to it is one command a line, and touches nothing but objects with
+// our names and one line of `router ospf`.
 func FuzzRunning(f *testing.F) {
 	captures(f, "*running*")
 	f.Add("router ospf\n redistribute connected metric 1000 route-map SRR\nexit\nroute-map SRR permit 999\n match ip address prefix-list SRR-999\nexit\nip prefix-list SRR-999 seq 5 permit 10.71.100.1/32\n")

@@ -194,8 +194,7 @@ func TestLabSpan(t *testing.T) {
 	}
 }
 
-// What frr-reload or an operator takes away is announced again after the next Ensure, and
-// nothing beside it.
+// Lines that frr-reload or an operator removes are restored by the next Ensure, and nothing else is announced.
 func TestLabTakenAway(t *testing.T) {
 	n, peer := frrpair.Pair(t, "shr", frrpair.Conf{OSPFd: ospf("10.0.0.1", tuned)}, frrpair.Conf{OSPFd: ospf("10.0.0.2", tuned)})
 	r := New(n.VTY)

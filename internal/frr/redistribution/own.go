@@ -24,9 +24,9 @@ func (r *running) ours() bool {
 		parseRedistribution(r.redistribute) == redistribution{metric: BaseMetric, metricType: 2, routeMap: name}
 }
 
-// shortcut is the sequence number of the entry that comes first. While no address has a
-// metric below the base, it matches what the last one does, and ospfd need not look into
-// nine lists for each address whenever one appears (docs/decisions/ospf.md); otherwise nothing.
+// shortcut is the sequence number of the first entry. While no address has a metric below the base, it matches the same
+// routes as the last entry, which saves ospfd nine list lookups per address whenever one appears
+// (docs/decisions/ospf.md). Otherwise it matches nothing.
 const shortcut = LowestMetric - 1
 
 // wantedLines are the lines of our route-map's entry, which has its metric as
@@ -68,7 +68,7 @@ func (r *running) baseEntries() []entry {
 	return all
 }
 
-// announces reports whether an entry announces what our list permits.
+// announces reports whether an entry announces the prefixes of our list.
 func (r *running) announces() bool {
 	return slices.ContainsFunc(r.baseEntries(), func(e entry) bool { return slices.Contains(e.lines, matchLine(name)) })
 }
@@ -124,8 +124,8 @@ func (r *running) mapLines() []string {
 	return lines
 }
 
-// levelPrefixes is what the list of a metric below the base permits: single
-// prefixes, because few have one, and not for long.
+// levelPrefixes returns the entries of the list for a metric below the base: single prefixes, because few have one, and
+// not for long.
 func (r *running) levelPrefixes(metric int) []netip.Prefix {
 	var all []netip.Prefix
 	for _, u := range r.lists[levelList(metric)] {
@@ -173,8 +173,8 @@ func (r *running) metricLines(metrics map[netip.Prefix]uint32) []string {
 	return append(add, remove...)
 }
 
-// listLines makes a list permit exactly the spans. Additions come first: FRR
-// drops a list with its last rule, and what stays permitted is so all the time.
+// listLines makes a list permit exactly the spans. Additions come first: FRR drops a list with its last rule, and a
+// prefix that stays is permitted throughout.
 func (r *running) listLines(list string, spans []span) []string {
 	add, remove := r.listDiff(list, spans)
 	return append(add, remove...)
@@ -212,8 +212,8 @@ func (r *running) usedElsewhere(list string) bool {
 	return false
 }
 
-// freeSeq is the lowest sequence number that the route-map does not use, so
-// that what stands there comes before the operator's own denials where it can.
+// freeSeq is the lowest sequence number that the route-map does not use, so that the new entry comes before the
+// operator's own denials where it can.
 func (r *running) freeSeq(routeMap string) int {
 	for seq := 1; ; seq++ {
 		if !slices.ContainsFunc(r.maps[routeMap], func(e entry) bool { return e.seq == seq }) {

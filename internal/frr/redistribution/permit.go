@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// verdict of a filter; unknown where it uses what is not understood here.
+// verdict is the result of a filter; unknown if the filter uses unsupported features.
 type verdict int
 
 const (
@@ -34,7 +34,7 @@ func (r *running) permits(routeMap string, p netip.Prefix) verdict {
 	return denied
 }
 
-// matches says whether an entry applies to p. Entries that go on elsewhere are unknown.
+// matches says whether an entry applies to p. Entries that continue elsewhere are unknown.
 func (r *running) matches(e entry, p netip.Prefix) verdict {
 	result := permitted
 	for _, line := range e.lines {

@@ -1,7 +1,6 @@
-// Package redistribution makes FRR's ospfd announce service addresses: it redistributes
-// connected routes, filtered to exactly these addresses by a route-map and
-// prefix-lists named SRR. Only the running configuration changes, and what an
-// operator configured stays (docs/decisions/ospf.md).
+// Package redistribution makes FRR's ospfd announce service addresses: it redistributes connected routes, filtered to
+// exactly these addresses by a route-map and prefix-lists named SRR. Only the running configuration changes, and the
+// operator's configuration is preserved (docs/decisions/ospf.md).
 package redistribution
 
 import (
@@ -40,26 +39,26 @@ var (
 	ErrNoRouter = errors.New("ospfd has no `router ospf`")
 	// ErrForeign: the operator's redistribution announces, so its metric is the operator's.
 	ErrForeign = errors.New("redistribution is configured by the operator")
-	// ErrUndone: Undo was called, and after it nothing is done any more.
+	// ErrUndone: Undo was called, so no further change is made.
 	ErrUndone = errors.New("redistribution was undone")
-	// ErrUnread: it is not known what ospfd announces.
+	// ErrUnread: ospfd's configuration could not be read.
 	ErrUnread = errors.New("the configuration of ospfd was not read")
 )
 
 // Conflict is an operator's redistribution that would not announce our addresses.
 type Conflict struct {
 	Line     string         // the operator's line
-	Prefixes []netip.Prefix // what it does not announce, or not for certain
+	Prefixes []netip.Prefix // the prefixes that it does not, or may not, announce
 	Add      []string       // vtysh lines that make it announce
 }
 
-// Error says what to type.
+// Error includes the commands that resolve the conflict.
 func (e *Conflict) Error() string {
 	return fmt.Sprintf("announce %v: the operator's %q does not permit it; add in vtysh:\n%s",
 		e.Prefixes, e.Line, strings.Join(e.Add, "\n"))
 }
 
-// VTY is how ospfd is spoken to; see vty.Client.
+// VTY is the command interface to ospfd; see vty.Client.
 type VTY interface {
 	Show(ctx context.Context, daemon, command string) ([]byte, error)
 	Configure(ctx context.Context, daemon string, lines ...string) error
@@ -70,18 +69,17 @@ type VTY interface {
 // but that of Retag, so it may be used after a restart of either side. Safe for concurrent use.
 type Redistributor struct {
 	vty VTY
-	// sem, of capacity 1, is held from reading to writing: ospfd lets several sessions
-	// configure at once (8.4.4, measured), and who writes by what another one has changed
-	// meanwhile overwrites that. A mutex would be waited for beyond the context.
+	// sem, of capacity 1, is held across each read-modify-write: ospfd allows concurrent configuration sessions (8.4.4,
+	// measured), so updates could be lost. Unlike a mutex, waiting for it can be cancelled.
 	sem    chan struct{}
-	undone atomic.Bool // also of who has read, and not written yet
-	ready  ready       // for Retag; who has the turn owns it
+	undone atomic.Bool // also stops calls that have read but not yet written
+	ready  ready       // for Retag; guarded by sem
 }
 
 // New returns a Redistributor. It changes nothing.
 func New(v VTY) *Redistributor { return &Redistributor{vty: v, sem: make(chan struct{}, 1)} }
 
-// lock waits for the turn; give it back by leave.
+// lock acquires sem; unlock releases it.
 func (r *Redistributor) lock(ctx context.Context) error {
 	select {
 	case r.sem <- struct{}{}:
@@ -93,7 +91,7 @@ func (r *Redistributor) lock(ctx context.Context) error {
 
 func (r *Redistributor) unlock() { <-r.sem }
 
-// write configures, but for what Undo would not find any more.
+// write enters the lines, unless Undo has been called and would miss them.
 func (r *Redistributor) write(ctx context.Context, lines []string) error {
 	if r.undone.Load() {
 		return ErrUndone
@@ -109,14 +107,11 @@ func (r *Redistributor) read(ctx context.Context) (running, error) {
 	return parseRunning(string(text)), nil
 }
 
-// Ensure makes ospfd announce the prefixes as soon as their addresses are on
-// lo, and nothing else. Call it with every service prefix of this node at the
-// start, after each restart of ospfd, and when the configuration changes, before
-// an address appears: for an address that is there already, ospfd applies a
-// changed list only after its `timers throttle lsa all` (default 5 s). Call it now and
-// then, too: frr-reload, or an operator, takes away what is in no file. It returns what
-// had to be typed; nothing, if all was there.
-// IPv6 prefixes are an error; the others are configured all the same.
+// Ensure makes ospfd announce the prefixes as soon as their addresses are on lo, and nothing else. Call it with every
+// service prefix of this node at the start, after each restart of ospfd, and when the configuration changes, before an
+// address appears: for an address that is there already, ospfd applies a changed list only after its `timers throttle
+// lsa all` (default 5 s). Call it now and then, too: frr-reload, or an operator, removes lines that are in no file. It
+// returns the lines that it had to enter, if any. IPv6 prefixes are an error; the others are configured all the same.
 func (r *Redistributor) Ensure(ctx context.Context, prefixes []netip.Prefix) (typed []string, err error) {
 	var v4 []netip.Prefix
 	var errs []error
@@ -148,8 +143,8 @@ func (r *Redistributor) ensure(ctx context.Context, prefixes []netip.Prefix) (ty
 	}
 	var lines []string
 	if is.ours() && !is.announces() {
-		// The route-map was taken away from under it. Nothing is announced, and an entry
-		// that is made while the map is in use permits everything for a moment.
+		// The route-map was removed while in use. Nothing is announced, and an entry that is made while the map is in
+		// use permits everything for a moment.
 		lines, is.redistribute = []string{"router ospf", "no redistribute connected", "exit"}, ""
 	}
 	lines = append(lines, is.listLines(name, cover(prefixes))...)
@@ -208,9 +203,9 @@ func (r *Redistributor) ensureForeign(ctx context.Context, is running, prefixes 
 // lsa all` has passed (default 5 s). A prefix that cannot have its metric is an error; the
 // others get theirs all the same.
 //
-// Wait SettleTime after an Ensure that had to add the redistribution: ospfd
-// 8.4.4 evaluates the route-map once more about a second later, takes the new
-// metric for known, and never originates it (measured). Announced tells.
+// Wait SettleTime after an Ensure that had to add the redistribution: ospfd 8.4.4 evaluates the route-map once more
+// about a second later, treats the new metric as already announced, and never originates it (measured). Announced shows
+// the actual metric.
 func (r *Redistributor) SetMetrics(ctx context.Context, metrics map[netip.Prefix]uint32) (typed []string, err error) {
 	return r.changeOwn(ctx, "announce with another metric", func(is *running) ([]string, error) {
 		var errs []error
@@ -233,8 +228,8 @@ func (r *Redistributor) SetMetrics(ctx context.Context, metrics map[netip.Prefix
 	})
 }
 
-// changeOwn types lines that follow from what ospfd has, also beside an error. ErrForeign if the
-// redistribution is the operator's.
+// changeOwn enters the lines computed from the running configuration, even if an error comes with them. It returns
+// ErrForeign if the redistribution is the operator's.
 func (r *Redistributor) changeOwn(ctx context.Context, what string, lines func(*running) ([]string, error)) (typed []string, err error) {
 	if err := r.lock(ctx); err != nil {
 		return nil, err
@@ -251,9 +246,8 @@ func (r *Redistributor) changeOwn(ctx context.Context, what string, lines func(*
 	return typed, errors.Join(err, r.write(ctx, typed))
 }
 
-// Undo takes back what is still ours. What the operator's own configuration
-// uses, or has changed, stays. Whatever is called after it, or has not written yet,
-// changes nothing any more.
+// Undo removes our configuration, except for parts that the operator's configuration uses or has changed. Later calls,
+// and calls in progress that have not written yet, change nothing.
 func (r *Redistributor) Undo(ctx context.Context) error {
 	r.undone.Store(true)
 	if err := r.lock(ctx); err != nil {

@@ -290,7 +290,7 @@ func TestTouchLowerMetric(t *testing.T) {
 	}
 }
 
-// An entry that is removed between the reading and the typing is made anew by that.
+// An entry that is removed between the read and the write is recreated by the write.
 func TestTouchMakesNoEntryThatPermitsAll(t *testing.T) {
 	for _, gone := range []string{"SRR permit 991", "SRR permit 999", "SRR permit 1000"} {
 		s := &slow{fakeFRR: fake(t)}
@@ -444,7 +444,7 @@ func TestParseExternal(t *testing.T) {
 	}
 }
 
-// Several prefixes are told at once: one read and one write, additions first.
+// Several prefixes are set at once: one read and one write, additions first.
 func TestSetMetrics(t *testing.T) {
 	f := fake(t)
 	r := New(f)
@@ -486,7 +486,7 @@ func TestSetMetrics(t *testing.T) {
 	}
 }
 
-// slow lets another one do something between what is read and what is written by it.
+// slow runs a callback between a read and the write based on it.
 type slow struct {
 	*fakeFRR
 	meanwhile func() // once
@@ -501,7 +501,7 @@ func (s *slow) Show(ctx context.Context, daemon, command string) ([]byte, error)
 	return b, err
 }
 
-// ospfd lets two configure at once, and replaces what has the same number without a word.
+// ospfd allows concurrent sessions, and silently replaces a rule with the same sequence number.
 func TestOneAfterTheOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := fake(t)
@@ -542,7 +542,7 @@ func TestNobodyWaitsForEver(t *testing.T) {
 	})
 }
 
-// What is under way when a daemon ends must not write after Undo.
+// A call in progress at shutdown must not write after Undo.
 func TestUndoIsTheLast(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := fake(t)
@@ -575,7 +575,7 @@ func TestUndoIsTheLast(t *testing.T) {
 	})
 }
 
-// TestTakenAway: whatever somebody takes away of it is made again, and said.
+// TestTakenAway: any removed part of the configuration is restored and reported.
 func TestTakenAway(t *testing.T) {
 	for what, take := range map[string]func(f *fakeFRR){
 		"frr-reload": func(f *fakeFRR) {
@@ -630,7 +630,7 @@ func TestNoRouteMapIsMadeInUse(t *testing.T) {
 	}
 }
 
-// What cannot be read is not known to be wrong.
+// An unreadable configuration is not treated as wrong.
 func TestUnread(t *testing.T) {
 	if _, err := New(deaf{}).Ensure(t.Context(), prefixes(p1)); !errors.Is(err, ErrUnread) || !errors.Is(err, os.ErrNotExist) {
 		t.Error(err)

@@ -11,10 +11,9 @@ import (
 
 var maximumPaths = regexp.MustCompile(`Maximum multiple paths\(ECMP\) supported (\d+)`)
 
-// Replay has ospfd tell zebra all its routes again. It tells only what changes, so that a
-// zebra that was restarted alone never learns the others, and this host has no way to them
-// (all releases up to 10.7, measured with 8.4.4). With another number of equal paths than
-// before, ospfd makes its whole table anew; the number that was set is set again at once.
+// Replay makes ospfd resend all its routes to zebra. ospfd sends only changes, so a zebra that restarted alone never
+// learns the other routes (all releases up to 10.7, measured with 8.4.4). Changing the maximum number of equal-cost
+// paths makes ospfd rebuild its table; the original value is restored at once.
 func (r *Redistributor) Replay(ctx context.Context) error {
 	if err := r.lock(ctx); err != nil {
 		return err
@@ -39,13 +38,13 @@ func (r *Redistributor) Replay(ctx context.Context) error {
 	return r.write(ctx, []string{"router ospf", fmt.Sprint("maximum-paths ", other), fmt.Sprint("maximum-paths ", paths), "exit"})
 }
 
-// redistributed is how many IPv4 routes zebra has told ospfd of, in `show zebra client`.
+// redistributed matches the number of IPv4 routes that zebra has sent to ospfd, in `show zebra client`.
 var redistributed = regexp.MustCompile(`(?ms)^Client: ospf\s.*?^Redist:v4 +(\d+)`)
 
-// Resubscribe has a zebra that was restarted alone tell ospfd the connected routes again, and reports
-// whether that was needed. ospfd forgets to ask the new one (8.4 to 10.7), so no address would come or go
-// any more. It is done only then: the announcements are away for a moment, and a second time ospfd 8.4
-// would not get the old addresses back. ErrForeign if the redistribution is the operator's.
+// Resubscribe has a zebra that was restarted alone send ospfd the connected routes again, and reports whether that was
+// needed. ospfd does not subscribe to the new one (8.4 to 10.7), so no address would come or go any more. It is done
+// only then: the announcements are briefly withdrawn, and a second time ospfd 8.4 would not get the old addresses back.
+// ErrForeign if the redistribution is the operator's.
 func (r *Redistributor) Resubscribe(ctx context.Context) (needed bool, err error) {
 	clients, err := r.vty.Show(ctx, vty.Zebra, "show zebra client")
 	if err != nil {

@@ -10,8 +10,7 @@ import (
 	"srr/internal/frr/vty"
 )
 
-// TestLabReplay: zebra is restarted alone, and ospfd comes back to it without a word of what
-// it had told the one before, or had asked it for.
+// TestLabReplay: zebra is restarted alone, and ospfd reconnects without resending its routes or its subscription.
 func TestLabReplay(t *testing.T) {
 	for name, more := range map[string]string{"as many paths as usual": "", "one path": " maximum-paths 1\n"} {
 		t.Run(name, func(t *testing.T) { replay(t, more) })

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// running is what matters here of ospfd's `show running-config`.
+// running is the relevant part of ospfd's `show running-config`.
 type running struct {
 	router       bool   // there is a `router ospf` of the default VRF
 	redistribute string // its `redistribute connected …` line; empty: none
@@ -26,7 +26,7 @@ type entry struct {
 type rule struct {
 	seq    int
 	permit bool
-	prefix netip.Prefix // invalid for what could not be read
+	prefix netip.Prefix // invalid if it could not be parsed
 	ge, le int          // 0: not given
 }
 
@@ -59,7 +59,7 @@ func parseRunning(text string) running {
 	return r
 }
 
-// inner takes a line inside of a context.
+// inner parses a line inside of a context.
 func (r *running) inner(context, current, line string) {
 	switch {
 	case current == "":
@@ -101,7 +101,7 @@ func parseRule(f []string) rule {
 	return u
 }
 
-// redistribution is the line, taken apart. FRR leaves out what is default.
+// redistribution is the parsed line. FRR omits default values.
 type redistribution struct {
 	metric, metricType int // 0: not given; 2 is FRR's default type
 	routeMap           string

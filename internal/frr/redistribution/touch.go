@@ -20,8 +20,8 @@ const (
 	fourthTag = 4
 )
 
-// Recreate takes our redistribution away and makes it again, so that zebra tells ospfd all connected
-// routes once more. Until then nothing is announced. ErrForeign if it is the operator's.
+// Recreate removes our redistribution and adds it again, so that zebra resends all connected routes to ospfd. Nothing
+// is announced in between. ErrForeign if it is the operator's.
 func (r *Redistributor) Recreate(ctx context.Context) error {
 	_, err := r.changeOwn(ctx, "redistribute anew", func(*running) ([]string, error) {
 		return []string{"router ospf", "no redistribute connected", redistribute, "exit"}, nil
@@ -29,10 +29,9 @@ func (r *Redistributor) Recreate(ctx context.Context) error {
 	return err
 }
 
-// Touch has ospfd originate everything anew that it announces, with
-// another tag. A router takes the paths of external routes anew a second after the
-// topology has changed (ospfd 8.4.4, not configurable), but that of a changed
-// external LSA at once. ErrForeign if the redistribution is the operator's.
+// Touch makes ospfd re-originate all its announcements, by changing their tag. A router recomputes external routes a
+// second after a topology change (ospfd 8.4.4, not configurable), but the route of a changed external LSA at once.
+// ErrForeign if the redistribution is the operator's.
 func (r *Redistributor) Touch(ctx context.Context) error {
 	_, err := r.changeOwn(ctx, "touch the announcements", func(is *running) (lines []string, err error) {
 		entries := is.baseEntries()
@@ -52,8 +51,8 @@ func (r *Redistributor) Touch(ctx context.Context) error {
 	return err
 }
 
-// tagLines type a tag into the entry, and what it matches again: where somebody has removed it since
-// it was read, they make a new one, which would permit everything.
+// tagLines set a tag in the entry and repeat its match line: if the entry was removed since it was read, they create a
+// new one, which would otherwise permit everything.
 func (e entry) tagLines(tag string) []string {
 	match := slices.IndexFunc(e.lines, func(l string) bool { return strings.HasPrefix(l, matchLine("")) })
 	return entryLines(e.seq, tag, e.lines[match]) // all that are expected have one
@@ -73,8 +72,8 @@ type ready struct {
 	tag     int          // the last that was typed
 }
 
-// open types the match line again, which changes nothing as a rule: where somebody has removed the
-// shortcut since the look, entering has made one that permits everything. Retag does without what fails.
+// open enters the shortcut and repeats its match line, normally a no-op: if the shortcut was removed since it was read,
+// entering has created one that permits everything. On failure Retag works without the session.
 func (r *ready) open(ctx context.Context, v VTY) {
 	var err error
 	if r.section, err = v.Enter(ctx, vty.OSPFd, entryLine(shortcut)); err != nil {
@@ -92,7 +91,7 @@ func (r *ready) close() {
 	}
 }
 
-// keepReady opens that session or closes it. It is opened only after a look that found nothing to mend.
+// keepReady opens that session or closes it. It is opened only after a check that found nothing to repair.
 func (r *Redistributor) keepReady(ctx context.Context, settled bool) {
 	switch {
 	case !settled || r.undone.Load():
@@ -102,8 +101,8 @@ func (r *Redistributor) keepReady(ctx context.Context, settled bool) {
 	}
 }
 
-// Retag is Touch for a caller in a hurry: one line, where a session is ready for it. Only Touch
-// is sure to work, and leaves all entries with the same tag, so one should follow.
+// Retag is a fast Touch: one line, if a session is ready for it. Only Touch is sure to work and leaves all entries with
+// the same tag, so a Touch should follow.
 func (r *Redistributor) Retag(ctx context.Context) error {
 	if r.retagReady(ctx) {
 		return nil
@@ -125,7 +124,7 @@ func (r *Redistributor) retagReady(ctx context.Context) bool {
 		r.ready.tag = thirdTag
 	}
 	if r.ready.section.Configure(ctx, fmt.Sprint(tagLine, r.ready.tag)) != nil {
-		r.ready.close() // ospfd was started anew, or the entry removed
+		r.ready.close() // ospfd has restarted, or the entry was removed
 	}
 	return r.ready.section != nil
 }

@@ -30,7 +30,7 @@ func TestLabRetag(t *testing.T) {
 	}
 	settle := func() {
 		t.Helper()
-		for range 2 { // the second finds nothing to mend
+		for range 2 { // the second finds nothing to repair
 			_, err := r.Ensure(t.Context(), prefixes(p1))
 			must(err)
 		}
@@ -86,7 +86,7 @@ func TestLabRetag(t *testing.T) {
 	}
 }
 
-// overtaken is an ospfd in which somebody else is faster than Enter.
+// overtaken is an ospfd in which another session acts just before Enter.
 type overtaken struct {
 	*vty.Client
 	lines []string
@@ -99,7 +99,7 @@ func (o overtaken) Enter(ctx context.Context, daemon, line string) (*vty.Section
 	return o.Client.Enter(ctx, daemon, line)
 }
 
-// TestLabShortcutRemovedBeforeEnter: frr-reload takes one line after the other, also just behind a look.
+// TestLabShortcutRemovedBeforeEnter: frr-reload removes lines one by one, possibly right after a check.
 func TestLabShortcutRemovedBeforeEnter(t *testing.T) {
 	const private = "10.99.0.1/32"
 	n, peer := frrpair.Pair(t, "she", frrpair.Conf{OSPFd: ospf("10.0.0.1", tuned)}, frrpair.Conf{OSPFd: ospf("10.0.0.2", tuned)})

@@ -21,7 +21,7 @@ const (
 	Zebra = "zebra"
 	OSPFd = "ospfd"
 	BFDd  = "bfdd"
-	// Mgmtd keeps what zebra is configured to do, in later releases of FRR (10.7 does, 10.3 does not).
+	// Mgmtd holds zebra's configuration in later releases of FRR (10.7 does, 10.3 does not).
 	Mgmtd = "mgmtd"
 )
 
@@ -73,7 +73,7 @@ func (c *Client) Path(daemon string) (string, error) {
 	return filepath.Join(c.opt.RunDir, c.opt.PathSpace, daemon+".vty"), nil
 }
 
-// Began is when the daemon made its socket, which each start of it does anew; zero: it has none.
+// Began returns the daemon's start time, which is when it created its socket; zero if there is none.
 func (c *Client) Began(daemon string) time.Time {
 	path, err := c.Path(daemon)
 	if err != nil {
@@ -108,11 +108,10 @@ func (c *Client) ShowJSON(ctx context.Context, daemon, command string, v any) er
 	return nil
 }
 
-// Configure runs the lines in one configuration session, in order, and stops
-// at the first that is refused; what went before stays in force. The running
-// configuration changes, no file. Lines name their context themselves
-// (`router ospf`, …, `exit`). What zebra does not know is for mgmtd, where there is one.
-// Nobody else is kept out: ospfd 8.4.4 lets several sessions configure at once (measured).
+// Configure runs the lines in one configuration session, in order, and stops at the first that is refused; earlier
+// lines stay in force. The running configuration changes, no file. Lines name their context themselves (`router ospf`,
+// …, `exit`). Lines that zebra does not know go to mgmtd, if it runs. There is no locking: ospfd 8.4.4 lets several
+// sessions configure at once (measured).
 func (c *Client) Configure(ctx context.Context, daemon string, lines ...string) error {
 	if len(lines) == 0 {
 		return nil

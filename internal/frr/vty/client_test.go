@@ -131,7 +131,7 @@ func TestSectionHasTheTimeout(t *testing.T) {
 	}
 }
 
-// TestSection with a daemon that answers only when it has heard all, and in one piece.
+// TestSection with a daemon that answers only when it has received all commands, and in one piece.
 func TestSection(t *testing.T) {
 	const fine = "\x00\x00\x00\x00"
 	d := play(t, func(c string) []string {

@@ -11,8 +11,7 @@ import (
 	"testing"
 )
 
-// TestDialFollowsNoLink that the user of FRR may have put in the place of a socket, and waits for
-// nobody there.
+// TestDialFollowsNoLink that the user of FRR may have put in the place of a socket, and does not block on it.
 func TestDialFollowsNoLink(t *testing.T) {
 	d := play(t, ok)
 	dir := t.TempDir()

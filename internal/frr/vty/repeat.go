@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// Repeat runs one command again and again in one session, which costs half of what sessions
-// of their own do. After each answer it waits for as long as next says; a negative pause ends it.
-// next is told when the command was sent. An error is that of the session, or of the context.
+// Repeat runs one command again and again in one session, which costs half of what sessions of their own do. After each
+// answer it waits for as long as next says; a negative pause ends it. next receives the time when the command was sent.
+// An error is that of the session, or of the context.
 func (c *Client) Repeat(ctx context.Context, daemon, command string, next func(sent time.Time, out []byte) (pause time.Duration)) error {
 	conn, err := c.connect(ctx, daemon)
 	if err != nil {

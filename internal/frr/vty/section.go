@@ -5,9 +5,9 @@ import (
 	"net"
 )
 
-// Section is a session that stays inside one section of a daemon's configuration, such as an entry
-// of a route-map. A line typed there costs the daemon a sixth of what a new session does. It keeps
-// nobody else out, and does not survive a restart of the daemon. Not safe for concurrent use.
+// Section is a session that stays inside one section of a daemon's configuration, such as an entry of a route-map. A
+// line typed there costs the daemon a sixth of what a new session does. It takes no lock, and does not survive a
+// restart of the daemon. Not safe for concurrent use.
 type Section struct {
 	conn   net.Conn
 	daemon string
@@ -30,15 +30,15 @@ func (c *Client) Enter(ctx context.Context, daemon, line string) (*Section, erro
 	return s, nil
 }
 
-// Configure types lines into the section. The daemon refuses them if somebody has removed it
-// meanwhile. After an error the Section is only good for Close.
+// Configure types lines into the section. The daemon refuses them if it was removed meanwhile. After an error the
+// Section is only good for Close.
 func (s *Section) Configure(ctx context.Context, lines ...string) error {
 	ctx, cancel := s.opt.bound(ctx)
 	defer cancel()
 	one := newSession(ctx, s.conn, s.daemon, s.opt.MaxOutput)
 	defer one.stop()
 	out, err := one.run(lines...)
-	if len(out) > 0 { // to FRR a section that is gone is worth only a warning
+	if len(out) > 0 { // FRR only warns if the section is gone
 		return refusal(s.daemon, lines[len(lines)-1], statusWarning, out)
 	}
 	return err

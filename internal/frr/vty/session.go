@@ -39,7 +39,7 @@ func refusal(daemon, command string, status byte, out []byte) error {
 	return &CommandError{Daemon: daemon, Command: command, Status: status, Output: string(out[:min(len(out), 400)])}
 }
 
-// Error names the daemon, the command and FRR's words.
+// Error names the daemon, the command and FRR's message.
 func (e *CommandError) Error() string {
 	text := statusText[e.Status]
 	if text == "" {
@@ -54,7 +54,7 @@ func (e *CommandError) Error() string {
 // ErrTooLong is an answer that exceeds Options.MaxOutput.
 var ErrTooLong = errors.New("answer is too long")
 
-// check refuses what would be more than one command.
+// check rejects input that would be more than one command.
 func check(command string) error {
 	if len(command) > maxCommand {
 		return fmt.Errorf("send vty command: longer than %d bytes", maxCommand)

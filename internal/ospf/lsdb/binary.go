@@ -27,7 +27,7 @@ func (d *DB) MarshalBinary() ([]byte, error) {
 	return b, nil
 }
 
-// UnmarshalBinary reads what MarshalBinary wrote. No limit counts: the other process had its own.
+// UnmarshalBinary reads what MarshalBinary wrote. No limits apply: the writer enforced its own.
 func (d *DB) UnmarshalBinary(b []byte) error {
 	*d = *New(Limits{})
 	for len(b) > 0 {
@@ -37,7 +37,7 @@ func (d *DB) UnmarshalBinary(b []byte) error {
 		w := Where{Area: packet.AreaID(binary.BigEndian.Uint32(b)), Link: packet.Quad(binary.BigEndian.Uint32(b[4:]))}
 		at := time.Duration(binary.BigEndian.Uint64(b[8:]))
 		l, rest, err := packet.ParseLSA(b[entryHeader:])
-		if err != nil { // the database may hold what does not fit its type
+		if err != nil { // the database may hold bodies that do not match their type
 			l, rest, err = packet.ParseRaw(b[entryHeader:])
 		}
 		if err != nil {

@@ -39,8 +39,8 @@ func (e *Entry) Header(now time.Duration) packet.Header {
 	return h
 }
 
-// Compare tells whether an instance with header h is newer than e, as packet.Compare
-// does. Their ages are looked at only if they count, which is rare.
+// Compare tells whether an instance with header h is newer than e, as packet.Compare does. Their ages are computed only
+// if they matter, which is rare.
 func (e *Entry) Compare(h packet.Header, now time.Duration) int {
 	if old := &e.LSA.Header; h.Seq != old.Seq || h.Checksum != old.Checksum {
 		return packet.Compare(h, *old)

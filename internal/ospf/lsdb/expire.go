@@ -10,9 +10,8 @@ import (
 // its link-state ID is free again (FRR: 60 s).
 const Linger = 60 * time.Second
 
-// Expire reports what reached MaxAge since the last call, as Expired, and
-// removes what has been of that age for linger (RFC 2328, section 14). The
-// changes are in the order of the keys. It looks at every LSA: call it once a
+// Expire reports the LSAs that reached MaxAge since the last call, as Expired, and removes those that have been of that
+// age for linger (RFC 2328, section 14). The changes are in the order of the keys. It scans every LSA: call it once a
 // second or at NextExpiry, not more often.
 func (d *DB) Expire(now, linger time.Duration) []Change {
 	var changes []Change

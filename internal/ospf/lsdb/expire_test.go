@@ -32,8 +32,8 @@ func TestAge(t *testing.T) {
 	}
 }
 
-// TestExpire follows one LSA that nobody refreshes, one that is flushed and one
-// that never ages, by the deadlines that NextExpiry gives.
+// TestExpire follows one LSA that is never refreshed, one that is flushed and one that never ages, by the deadlines
+// that NextExpiry gives.
 func TestExpire(t *testing.T) {
 	d := New(Limits{})
 	forever := opaque(t, packet.TypeOpaqueAS, 3, 1, "data")

@@ -26,7 +26,7 @@ type slot struct {
 type bucket struct {
 	key    bucketKey
 	byID   map[id]slot
-	sorted []*Entry // in the order of the keys; nil: has to be made
+	sorted []*Entry // in the order of the keys; nil: not computed
 }
 
 func (b *bucket) put(e *Entry) {

@@ -45,7 +45,7 @@ func (l Limits) withDefaults() Limits {
 type DB struct {
 	limits     Limits
 	buckets    map[bucketKey]*bucket
-	lastBucket *bucket             // where something was installed last: most questions are about it
+	lastBucket *bucket             // the bucket of the last Install, which most lookups hit
 	routers    map[routerid.ID]int // LSAs per advertising router
 	entries    int
 	bytes      int
@@ -147,9 +147,8 @@ func (d *DB) room(e, old *Entry) error {
 	return nil
 }
 
-// Remove takes an LSA out because the source of this database does not hold the
-// instance h any more. It does nothing if the stored instance is newer: a source
-// that replaces an instance reports the deletion of the old one, and if that
+// Remove deletes an LSA because the source of this database does not hold the instance h any more. It does nothing if
+// the stored instance is newer: a source that replaces an instance reports the deletion of the old one, and if that
 // report comes after the update, it must not take the new one with it.
 func (d *DB) Remove(w Where, h packet.Header) Change {
 	e, ok := d.Get(KeyOf(w, h))
@@ -185,7 +184,7 @@ func (d *DB) remove(e *Entry) {
 	}
 }
 
-// account adds e to, or with n = -1 takes it from, everything that is counted.
+// account adds e to all counters, or subtracts it if n = -1.
 func (d *DB) account(e *Entry, n int) {
 	d.entries += n
 	d.bytes += n * e.size

@@ -42,7 +42,7 @@ type Header struct {
 	Length    uint16 // of the LSA with this header, in bytes
 }
 
-// ParseHeader reads the header at the start of b. What follows is not looked at.
+// ParseHeader reads the header at the start of b. The rest of b is ignored.
 func ParseHeader(b []byte) (Header, error) {
 	r := reader{b: b}
 	h := Header{
@@ -98,9 +98,8 @@ func OpaqueLinkStateID(opaqueType uint8, id uint32) Quad {
 	return Quad(opaqueType)<<24 | Quad(id&0xffffff)
 }
 
-// Compare tells which of two instances of one LSA is newer (RFC 2328, section
-// 13.1): positive if a, negative if b, zero if they are the same. Ages count,
-// so they must be those of now.
+// Compare tells which of two instances of one LSA is newer (RFC 2328, section 13.1): positive if a, negative if b, zero
+// if they are the same. Ages count, so they must be current.
 func Compare(a, b Header) int {
 	if c := cmp.Compare(a.Seq, b.Seq); c != 0 {
 		return c

@@ -22,9 +22,8 @@ type Body interface {
 	describe(h Header) []string
 }
 
-// ParseLSA reads the first LSA in b and returns what follows it. A body that
-// does not fit its type is an error; ParseRaw still reads such an LSA. The
-// checksum is VerifyChecksum's business.
+// ParseLSA reads the first LSA in b and returns what follows it. A body that does not fit its type is an error;
+// ParseRaw still reads such an LSA. The checksum is not verified; see VerifyChecksum.
 func ParseLSA(b []byte) (LSA, []byte, error) {
 	l, rest, err := ParseRaw(b)
 	if err != nil {
@@ -41,7 +40,7 @@ func ParseLSA(b []byte) (LSA, []byte, error) {
 	return LSA{Header: l.Header, Body: body}, rest, nil
 }
 
-// ParseRaw is ParseLSA without a look at the body, which is Raw.
+// ParseRaw is ParseLSA without parsing the body, which is Raw.
 func ParseRaw(b []byte) (LSA, []byte, error) {
 	h, err := ParseHeader(b)
 	if err != nil {
@@ -101,8 +100,8 @@ func (l *LSA) Seal() ([]byte, error) {
 	return b, err
 }
 
-// SameContent reports whether two instances say the same, so that no route can
-// have changed (RFC 2328, section 13.2). The ages must be those of now.
+// SameContent reports whether two instances have the same content, so that no route can have changed (RFC 2328, section
+// 13.2). The ages must be current.
 func SameContent(a, b *LSA) bool {
 	if a.Header.Options != b.Header.Options || a.Header.IsMaxAge() != b.Header.IsMaxAge() ||
 		a.Body.size() != b.Body.size() {
@@ -113,8 +112,8 @@ func SameContent(a, b *LSA) bool {
 	return errX == nil && errY == nil && bytes.Equal(x, y)
 }
 
-// Describe returns the LSA decoded for a person, one fact per line; lines of
-// the body that belong to the one before are indented by two spaces.
+// Describe returns the LSA in human-readable form, one fact per line; lines of the body that belong to the one before
+// are indented by two spaces.
 func (l *LSA) Describe() []string {
 	return append(l.Header.describe(), l.Body.describe(l.Header)...)
 }
@@ -122,7 +121,7 @@ func (l *LSA) Describe() []string {
 // String names the instance.
 func (l *LSA) String() string { return l.Header.String() }
 
-// Raw is the body of a type that is not known, or was not looked at.
+// Raw is the body of a type that is not known, or was not parsed.
 type Raw []byte
 
 func (r Raw) size() int                       { return len(r) }

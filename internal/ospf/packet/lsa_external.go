@@ -15,7 +15,7 @@ type External struct {
 	TOS []ExternalMetric // per type of service, for routers of RFC 1583
 }
 
-// ExternalMetric is the way to an external destination, for one type of service.
+// ExternalMetric is the route to an external destination, for one type of service.
 type ExternalMetric struct {
 	Type2      bool   // the E bit: the metric outweighs any cost within the AS
 	TOS        uint8  // 7 bits; zero in External itself

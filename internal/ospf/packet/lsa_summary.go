@@ -5,10 +5,9 @@ import (
 	"fmt"
 )
 
-// Summary is the body of a summary LSA (RFC 2328, section A.4.4). An area
-// border router says what it reaches in other areas: a network (type 3, the
-// link-state ID is its address) or an AS boundary router (type 4, the
-// link-state ID is its router ID, and the mask has no meaning).
+// Summary is the body of a summary LSA (RFC 2328, section A.4.4). An area border router advertises a destination in
+// other areas: a network (type 3, the link-state ID is its address) or an AS boundary router (type 4, the link-state ID
+// is its router ID, and the mask has no meaning).
 type Summary struct {
 	Mask     Quad
 	Reserved uint8  // zero

@@ -66,7 +66,7 @@ func (r *reader) rest() []byte {
 	return b
 }
 
-// end tells whether anything was wrong: a field, or bytes after the last one.
+// end returns the first field error, or an error for trailing bytes.
 func (r *reader) end(last string) error {
 	if r.err == nil && len(r.b) > 0 {
 		r.err = fmt.Errorf("%d bytes after the last %s", len(r.b), last)

@@ -16,7 +16,7 @@ type Vertex struct {
 	ID     packet.Quad  // of a network: its link-state ID
 	// Areas that it is in, rising. A network is in one.
 	Areas []packet.AreaID
-	// Border: an area border router; External: it announces what is not OSPF's.
+	// Border: an area border router; External: it announces external routes.
 	Border, External bool
 }
 
@@ -27,9 +27,8 @@ type Link struct {
 	Back     uint32
 }
 
-// Drawing returns everything that would be drawn: routers by ID, then networks by
-// area and ID, and what joins them. A router that is in several areas is one vertex;
-// of parallel links, the cheapest one is there.
+// Drawing returns the graph for display: routers by ID, then networks by area and ID, and the links between them. A
+// router that is in several areas is one vertex; of parallel links, the cheapest one is there.
 func (t *Topology) Drawing() ([]Vertex, []Link) {
 	d := drawing{routers: map[routerid.ID]int{}, links: map[[2]int]*Link{}}
 	for _, id := range t.Routers() {

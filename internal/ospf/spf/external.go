@@ -7,8 +7,8 @@ import (
 	"srr/internal/ospf/packet"
 )
 
-// externalRoutes adds what is outside of the AS: section 16.4 for type 5, RFC
-// 3101, section 2.5, for type 7 LSAs of each attached area.
+// externalRoutes adds the AS-external routes: section 16.4 for type 5, RFC 3101, section 2.5, for type 7 LSAs of each
+// attached area.
 func (b *calculation) externalRoutes() {
 	for _, x := range b.topology.externals {
 		b.addExternal(x, nil)
@@ -26,8 +26,8 @@ func (t *tree) takesExternals() bool {
 	return t.area.nodes[t.root].options.Has(packet.OptionE)
 }
 
-// addExternal looks at one LSA: steps 1 to 6 of section 16.4. within is the tree
-// of the area that a type 7 LSA belongs to.
+// addExternal processes one LSA: steps 1 to 6 of section 16.4. within is the tree of the area that a type 7 LSA belongs
+// to.
 func (b *calculation) addExternal(x external, within *tree) {
 	if x.from == b.Root || b.distrusts(x) {
 		return

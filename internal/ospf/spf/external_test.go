@@ -176,8 +176,7 @@ func nssaNetwork(t testing.TB) *network {
 	return n
 }
 
-// TestNSSA: a type 7 LSA, its translation, and who may use which (RFC 3101,
-// section 2.5).
+// TestNSSA: a type 7 LSA, its translation, and which routers may use each (RFC 3101, section 2.5).
 func TestNSSA(t *testing.T) {
 	n := nssaNetwork(t)
 	metric := packet.ExternalMetric{Type2: true, Metric: 5, Forwarding: 0x0a0b0001}

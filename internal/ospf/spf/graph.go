@@ -9,9 +9,8 @@ import (
 	"srr/internal/ospf/packet"
 )
 
-// newGraph builds the graph of an area. An edge exists only if both ends
-// describe it, so what one router claims alone, or a dead one left behind,
-// connects nothing (RFC 2328, section 16.1, step 2b).
+// newGraph builds the graph of an area. An edge exists only if both ends describe it, so a one-sided link, or one left
+// by a dead router, connects nothing (RFC 2328, section 16.1, step 2b).
 func newGraph(id packet.AreaID, routers []lsa[*packet.Router], networks []lsa[*packet.Network]) *area {
 	a := &area{
 		id:       id,
@@ -60,8 +59,7 @@ type builder struct {
 	*area
 	bodies map[int]*packet.Router
 	lists  map[int]*packet.Network
-	// back has, for a router and what its LSA says it is linked to, the
-	// router's own addresses on these links, sorted.
+	// back maps a router and a vertex that its LSA links to, to the router's own addresses on these links, sorted.
 	back map[[2]int][]packet.Quad
 }
 
@@ -80,7 +78,7 @@ func (b *builder) addNetwork(l lsa[*packet.Network]) {
 	}
 	prefix, _ := packet.Prefix(l.ID, l.body.Mask)
 	if l.body.Mask == packet.Mask(32) {
-		prefix = netip.Prefix{} // the network is hidden, and nobody has a route to it (RFC 6860, section 2.2)
+		prefix = netip.Prefix{} // the network is hidden, and no router has a route to it (RFC 6860, section 2.2)
 	}
 	b.nodes[i] = node{prefix: prefix, lsid: l.ID, origin: l.AdvRouter, options: l.Options}
 	b.lists[i] = l.body

@@ -80,7 +80,7 @@ func (b *calculation) summaryTrees() []*tree {
 	return b.trees
 }
 
-// reachesRouter reports whether the root has company in the area.
+// reachesRouter reports whether the root reaches another router in the area.
 func (t *tree) reachesRouter() bool {
 	for _, i := range t.area.routers {
 		if t.done[i] && i != t.root {

@@ -49,8 +49,8 @@ func dropFromLAN(n *network, r byte) {
 	body.Routers = slices.DeleteFunc(body.Routers, func(id routerid.ID) bool { return id == rid(r) })
 }
 
-// TestHiddenNetwork: a network with the mask /32 connects routers, and nobody has a route to
-// it, nor to the address of its designated router (RFC 6860).
+// TestHiddenNetwork: a network with the mask /32 connects routers, and no router has a route to it, nor to the address
+// of its designated router (RFC 6860).
 func TestHiddenNetwork(t *testing.T) {
 	n := newNetwork(t)
 	n.lan(0, 7, 10, 3, 1, 2)

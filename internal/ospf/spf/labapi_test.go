@@ -26,12 +26,11 @@ const (
 	msgDelete    = 13
 )
 
-// api is a minimal client of FRR's OSPF API: port 2607 for requests, and one
-// port above the own one for what ospfd has to say.
+// api is a minimal client of FRR's OSPF API: port 2607 for requests, and one port above the own one for notifications.
 type api struct {
 	requests, notes net.Conn
 	seq             uint32
-	db              *lsdb.DB // what drain has heard
+	db              *lsdb.DB // filled by drain
 }
 
 // dialAPI connects to the ospfd of a router.

@@ -79,8 +79,8 @@ func (n *naive) reach(root byte) (cost map[byte]uint32, far map[byte]bool) {
 	return cost, far
 }
 
-// TestNaive compares the two on random networks of three areas, with links that only one
-// end knows, LANs that have lost their designated router, and summaries of nobody.
+// TestNaive compares the two on random networks of three areas, with links that only one end knows, LANs that have lost
+// their designated router, and summaries from unknown routers.
 func TestNaive(t *testing.T) {
 	for seed := range uint64(3000) {
 		r := rand.New(rand.NewPCG(seed, 11))

@@ -9,7 +9,7 @@ import (
 	"srr/internal/ospf/packet"
 )
 
-// NextHop is one way out of the root.
+// NextHop is one next hop of the root.
 type NextHop struct {
 	// Router is the first router on the way. Zero: the destination is directly
 	// attached.
@@ -78,7 +78,7 @@ const (
 
 func (s Source) String() string { return [...]string{"spf", "type-4"}[s%2] }
 
-// Path is the way from the root to a router.
+// Path is the path from the root to a router.
 type Path struct {
 	Cost     uint32
 	Area     packet.AreaID // through which it leads
@@ -88,9 +88,8 @@ type Path struct {
 	NextHops []NextHop          // sorted, never empty
 }
 
-// better orders paths to one router for Reachability: what SPF itself has seen
-// first, then the cheaper, then the one through the area with the higher number
-// (RFC 2328, section 16.4, step 3).
+// better orders paths to one router for Reachability: intra-area paths first, then the cheaper, then the one through
+// the area with the higher number (RFC 2328, section 16.4, step 3).
 func (p Path) better(q Path) bool {
 	return cmp.Or(
 		cmp.Compare(p.Source, q.Source),

@@ -54,7 +54,7 @@ type Route struct {
 	forwarding packet.Quad // of an external: the forwarding address
 }
 
-// Table is what one router knows: routers and routes.
+// Table is one router's routing table: paths to routers, and routes to networks.
 type Table struct {
 	Root    routerid.ID
 	trees   []*tree // of the attached areas, by rising number
@@ -72,7 +72,7 @@ func (t *Topology) Compute(root routerid.ID) *Table {
 	return b.Table
 }
 
-// calculation is a table in the making.
+// calculation is a table under construction.
 type calculation struct {
 	*Table
 	topology *Topology

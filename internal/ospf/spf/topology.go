@@ -10,16 +10,16 @@ import (
 	"srr/internal/ospf/packet"
 )
 
-// Topology is what the database says at one instant, indexed and checked. It is
-// immutable and does not refer to the database.
+// Topology is the content of the database at one instant, indexed and checked. It is immutable and does not refer to
+// the database.
 type Topology struct {
 	areas     []*area // by rising number
 	externals []external
-	owners    map[packet.Quad]routerid.ID // who has an address on a link between routers
+	owners    map[packet.Quad]routerid.ID // the owner of each address on a link between routers
 	announced map[routerid.ID][]external  // type 5 and 7 LSAs by advertising router
 }
 
-// area is the graph of one area and what its border routers say of others.
+// area is the graph of one area and its border routers' summaries.
 type area struct {
 	id        packet.AreaID
 	nodes     []node
@@ -39,7 +39,7 @@ type node struct {
 	stubs   []stub
 	prefix  netip.Prefix // of a network; invalid if it is hidden, or its mask is not contiguous
 	lsid    packet.Quad  // of a network
-	origin  routerid.ID  // who originated the LSA
+	origin  routerid.ID  // the LSA's originator
 }
 
 // edge leads to a neighbor that confirms it (RFC 2328, section 16.1, step 2b).

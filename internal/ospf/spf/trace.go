@@ -7,7 +7,7 @@ import (
 	"srr/internal/ospf/packet"
 )
 
-// Trace is the way of packets through the network.
+// Trace is the path of packets through the network.
 type Trace struct {
 	Hops []Hop // the first is where it begins
 	End  End
@@ -47,8 +47,8 @@ const maxHops = 255
 // router on the way. It costs one Compute per hop.
 func (t *Topology) Trace(from routerid.ID, to netip.Addr) Trace { return t.Traces(from, to)[0] }
 
-// Traces follows packets from a router to several addresses. It costs one Compute for
-// each router that is on any of the ways.
+// Traces follows packets from a router to several addresses. It costs one Compute for each router that is on any of the
+// paths.
 func (t *Topology) Traces(from routerid.ID, to ...netip.Addr) []Trace {
 	tables := map[routerid.ID]*Table{}
 	table := func(id routerid.ID) *Table {
@@ -115,9 +115,9 @@ func (t *Topology) step(table *Table, hops []Hop, to netip.Addr) (Hop, End) {
 	return Hop{Router: h.Router, Addr: h.Via}, Loop
 }
 
-// announces reports whether a router itself is where an external destination
-// leaves OSPF: it announces it at least as precisely as its best route r, and not
-// by the address of somebody else, as the translator of a type 7 LSA does.
+// announces reports whether a router itself is where an external destination leaves OSPF: it announces it at least as
+// precisely as its best route r, and not with another router's forwarding address, as the translator of a type 7 LSA
+// does.
 func (t *Topology) announces(id routerid.ID, to netip.Addr, r *Route) bool {
 	for _, x := range t.announced[id] {
 		fwd := x.metric.Forwarding

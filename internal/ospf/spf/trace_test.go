@@ -65,7 +65,7 @@ func TestTraceStopsAtAHalfKnownBorder(t *testing.T) {
 	}
 }
 
-// TestTraceThroughTranslator: who translates a type 7 LSA is not its destination.
+// TestTraceThroughTranslator: the translator of a type 7 LSA is not its destination.
 func TestTraceThroughTranslator(t *testing.T) {
 	n := nssaNetwork(t)
 	metric := packet.ExternalMetric{Type2: true, Metric: 5, Forwarding: 0x0a0b0001}

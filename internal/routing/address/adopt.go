@@ -6,8 +6,8 @@ import (
 	"net/netip"
 )
 
-// Adopt gives addresses that another program has set our mark and a lifetime, without removing them. As with
-// what a predecessor left, the next Set removes those that it does not want.
+// Adopt gives our mark and a lifetime to addresses that another program has set, without removing them. As with
+// leftovers of the previous srrd, the next Set removes the unwanted ones.
 func (d *Driver) Adopt(places map[netip.Addr]Place) error {
 	var ops []Op
 	for a, at := range places {

@@ -1,9 +1,8 @@
 // Package address owns and announces service addresses by the kernel.
 //
-// Own is a local route (`ip route add local ADDR dev lo table local proto 222`)
-// that no routing daemon sees. Announce is the address on lo, with a lifetime
-// of 5 s, which FRR redistributes; one of a LAN is on the interface there. What carries our mark (see Protocol) is
-// ours, and nothing else is touched. [Routes] adds the routes of services.
+// Own is a local route (`ip route add local ADDR dev lo table local proto 222`) that no routing daemon sees. Announce
+// is the address on lo, with a lifetime of 5 s, which FRR redistributes; a LAN address is on that LAN's interface
+// instead. Only addresses and routes with our mark (see Protocol) are touched. [Routes] adds the routes of services.
 //
 // For IPv6 the kernel delivers to an owned address, but lets a socket bind to it
 // before it is announced only with IPV6_FREEBIND or net.ipv6.ip_nonlocal_bind.
@@ -28,26 +27,26 @@ type Options struct {
 	Now func() time.Duration
 }
 
-// Driver implements routing.Announcer for whoever redistributes what is on lo.
+// Driver implements routing.Announcer for any routing daemon that redistributes the addresses of lo.
 type Driver struct {
 	kernel    Kernel
 	now       func() time.Duration
 	hold      hold
 	want      map[netip.Addr]routing.Want
 	seen      Snapshot
-	known     bool // seen is what the kernel has
+	known     bool // seen matches the kernel
 	announced map[netip.Addr]bool
-	since     map[netip.Addr]time.Duration // when each was put on lo; those that were there are older than all
+	since     map[netip.Addr]time.Duration // when each was put on lo; 0 for adopted ones
 	inherited map[netip.Addr]bool          // announced by a predecessor, as far as is known
-	lost      map[netip.Addr]loss          // there, then gone; told until it is back
+	lost      map[netip.Addr]loss          // addresses that vanished; reported until they are back
 	failed    map[netip.Addr]error         // of the last Set
 	renewed   time.Duration
 	deadline  time.Duration // when Set has something to do because a hold ends; 0: never
 	holds     chan time.Duration
 	down      time.Duration // when lo was found down; 0: it is up
-	// settled: the last Set left nothing to do or to tell, and nothing has happened since.
+	// settled: the last Set left nothing to do or to report, and nothing has changed since.
 	settled bool
-	renewal []Op // what Renew does meanwhile; nil: it has not yet
+	renewal []Op // cached operations of Renew while settled; nil: not computed yet
 }
 
 var _ routing.Announcer = (*Driver)(nil)
@@ -77,8 +76,8 @@ func New(k Kernel, opt Options) *Driver {
 // SetHold changes how long an address stays withdrawn; see HoldFor.
 func (d *Driver) SetHold(length time.Duration) { d.hold.length = length }
 
-// rereadDelay is the pause before the kernel is read again for the end of a hold, if
-// it could not be read: somebody is changing a lot just then.
+// rereadDelay is the delay before a retry if the kernel could not be read at the end of a hold, which happens while
+// another process makes many changes.
 const rereadDelay = 200 * time.Millisecond
 
 // Run implements routing.Announcer: it waits for the ends of holds.
@@ -101,7 +100,7 @@ func (d *Driver) Run(ctx context.Context, changed func()) {
 	}
 }
 
-// await has Run wait for the deadline in place of the last one.
+// await passes the new deadline to Run.
 func (d *Driver) await(now time.Duration) {
 	select {
 	case <-d.holds:
@@ -114,8 +113,8 @@ func (d *Driver) await(now time.Duration) {
 	}
 }
 
-// Set implements routing.Announcer. Everything that carries our mark and is not
-// wanted goes: what shall be adopted must be wanted from the first Set on.
+// Set implements routing.Announcer. Everything that carries our mark and is not wanted goes: addresses to be adopted
+// must be wanted from the first Set on.
 func (d *Driver) Set(want []routing.Want) map[netip.Addr]routing.State {
 	before := d.want
 	d.want, d.failed = make(map[netip.Addr]routing.Want, len(want)), map[netip.Addr]error{}
@@ -129,14 +128,14 @@ func (d *Driver) Set(want []routing.Want) map[netip.Addr]routing.State {
 		}
 		d.want[w.Addr] = w
 		if w.Inherited && !before[w.Addr].Inherited && (!d.known || d.seen.Addresses[w.Addr].Ours) {
-			d.inherited[w.Addr] = true // who wants it so has seen it
+			d.inherited[w.Addr] = true // the caller has seen it in the kernel
 		}
 	}
 	now := d.now()
 	late := d.late(now)
 	err := d.refresh(now)
 	if late {
-		clear(d.announced) // what is left of it is renewed as if adopted
+		clear(d.announced) // the remaining addresses are renewed as if adopted
 	}
 	if err != nil {
 		d.withdrawBlind(now)
@@ -157,8 +156,7 @@ func (d *Driver) Set(want []routing.Want) map[netip.Addr]routing.State {
 	return all
 }
 
-// step brings the kernel from what was seen to what is wanted. What could not
-// be owned is not announced.
+// step reconciles the kernel with the wanted state. An address that could not be owned is not announced.
 func (d *Driver) step(fresh map[netip.Addr]bool, now time.Duration) {
 	if len(d.announced) == 0 {
 		d.renewed = now // nothing is older than what this step announces
@@ -181,7 +179,7 @@ func (d *Driver) apply(ops []Op, now time.Duration) {
 	}
 }
 
-// placed says in each operation where the address is, or is to be.
+// placed fills in the Place of each operation.
 func (d *Driver) placed(ops []Op) []Op {
 	for i := range ops {
 		switch op := &ops[i]; op.Action {
@@ -227,8 +225,8 @@ func (d *Driver) record(op Op, err error, now time.Duration) {
 	}
 }
 
-// withdrawBlind takes back what this driver announced or inherited and nobody wants
-// any more, although it is unknown what the kernel has.
+// withdrawBlind withdraws the unwanted addresses that this driver announced or inherited, when the kernel's state
+// cannot be read.
 func (d *Driver) withdrawBlind(now time.Duration) {
 	var ops []Op
 	for _, there := range []map[netip.Addr]bool{d.announced, d.inherited} {
@@ -241,7 +239,7 @@ func (d *Driver) withdrawBlind(now time.Duration) {
 	d.apply(ops, now)
 }
 
-// states says what came of a Set. unknown is why the kernel could not be read.
+// states returns the result of a Set. unknown is the error from reading the kernel.
 func (d *Driver) states(unknown error) map[netip.Addr]routing.State {
 	all := make(map[netip.Addr]routing.State, len(d.want))
 	state := func(a netip.Addr) routing.State {
@@ -275,7 +273,7 @@ type loss struct {
 	reported bool
 }
 
-// reportLoss returns why an address was gone, once, and for as long as it has not come back.
+// reportLoss returns why an address vanished: at least once, and until it is back.
 func (d *Driver) reportLoss(a netip.Addr, announced bool) error {
 	l := d.lost[a]
 	if w := d.want[a]; l.reported && (announced || !w.Announce || w.Inherited) {

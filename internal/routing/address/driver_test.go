@@ -98,7 +98,7 @@ func TestLoopbackDown(t *testing.T) {
 	k.done()
 	delete(k.routes, a1)
 	k.down, k.changed = true, true
-	for range 2 { // it is said for as long as it lasts
+	for range 2 { // it is reported for as long as it lasts
 		if s := d.Set(announce(a1))[a1]; s.Owned || s.Announced || !errors.Is(s.Err, address.ErrDown) {
 			t.Errorf("down: %+v", s)
 		}
@@ -115,8 +115,8 @@ func TestLoopbackDown(t *testing.T) {
 	want(t, "in order", k.done(), "withdraw 10.71.100.1\nown 10.71.100.1\nannounce 10.71.100.1")
 }
 
-// TestLoopbackLeftDown: without lo this node reaches no ospfd, which goes on telling the others
-// that it serves. So lo is set up where nobody does it, whatever this node serves then.
+// TestLoopbackLeftDown: without lo this node reaches no ospfd, which keeps flooding its records. So the driver sets lo
+// up if nothing else does, whatever this node serves then.
 func TestLoopbackLeftDown(t *testing.T) {
 	k, d := start()
 	k.advance(time.Second)
@@ -137,8 +137,8 @@ func TestLoopbackLeftDown(t *testing.T) {
 	}
 }
 
-// TestReannounce: lo was down for so short a time that nobody saw it, or ospfd had lost its
-// redistribution. What it announced since then no router has taken.
+// TestReannounce: lo was down too briefly to be noticed, or ospfd had lost its redistribution. Routers have dropped the
+// LSA that it originated since.
 func TestReannounce(t *testing.T) {
 	k, d := start()
 	k.advance(time.Second)
@@ -195,7 +195,7 @@ func TestRenewExtendsAndRestores(t *testing.T) {
 	}
 }
 
-// TestNewsOfRenew: nobody calls Set again while Renew says that there are none.
+// TestNewsOfRenew: Set is called again only if Renew reports news.
 func TestNewsOfRenew(t *testing.T) {
 	k, d := start()
 	renew := func(what string, want bool) {
@@ -301,8 +301,7 @@ func TestUnknown(t *testing.T) {
 	want(t, "known again", k.String(), "addr 10.71.100.2 5s\nlocal 10.71.100.2")
 }
 
-// TestUnknownAfterHold: while the kernel cannot be read, the end of a hold does not
-// ask for one reading after the other.
+// TestUnknownAfterHold: while the kernel cannot be read, the end of a hold causes no busy loop.
 func TestUnknownAfterHold(t *testing.T) {
 	k, d := start()
 	d.Set(announce(a1))
@@ -358,8 +357,7 @@ func TestAdoption(t *testing.T) {
 	want(t, "renewed at once, the other removed", k.done(), "withdraw 10.71.100.2\ndisown 10.71.100.2\nannounce 10.71.100.1")
 }
 
-// TestInherited: what a predecessor announced lives as long as that said, unless it
-// becomes our own before.
+// TestInherited: an inherited announcement keeps its remaining lifetime, unless it becomes our own first.
 func TestInherited(t *testing.T) {
 	inherit := func(all ...netip.Addr) []routing.Want {
 		w := announce(all...)
@@ -442,8 +440,7 @@ func TestInheritedUnknown(t *testing.T) {
 	}
 }
 
-// TestLeave: what stays for a successor is what is there, and not what may be
-// elsewhere by now.
+// TestLeave: only addresses that are still present are left for the successor, not those that may have moved.
 func TestLeave(t *testing.T) {
 	k, d := start()
 	d.Set(announce(a1, a2))

@@ -12,9 +12,8 @@ const MinLSArrival = time.Second
 // holdMargin is for the flooding of the withdrawal.
 const holdMargin = 100 * time.Millisecond
 
-// HoldFor is how long an address stays withdrawn at least when no router of the
-// domain needs more than arrival between an LSA and its successor. Routers drop a
-// younger one, and the address is dark until a retransmission (7–10 s, measured).
+// HoldFor returns the minimum time that an address stays withdrawn, given the largest MinLSArrival of the domain.
+// Routers drop an LSA that follows sooner, and the address is unreachable until a retransmission (7–10 s, measured).
 func HoldFor(arrival time.Duration) time.Duration {
 	if arrival <= 0 {
 		return 0
@@ -44,7 +43,7 @@ func (h *hold) until(a netip.Addr, now time.Duration) time.Duration {
 	return t + h.length
 }
 
-// forget drops what is over.
+// forget drops expired holds.
 func (h *hold) forget(now time.Duration) {
 	for a, t := range h.withdrawn {
 		if now >= t+h.length {

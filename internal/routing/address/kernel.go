@@ -7,8 +7,8 @@ import (
 	"srr/internal/routing"
 )
 
-// Protocol marks what is ours: the protocol of our local routes (rtnetlink(7),
-// rtm_protocol) and, from Linux 5.18 on, of our addresses (IFA_PROTO).
+// Protocol marks our kernel objects: the protocol of our local routes (rtnetlink(7), rtm_protocol) and, from Linux 5.18
+// on, of our addresses (IFA_PROTO).
 const Protocol = routing.KernelProtocol
 
 // routeMetric keeps our local route apart from the kernel's own (metric 0) for
@@ -18,29 +18,28 @@ const routeMetric = 222
 // subnetMetric is that of a route to the subnet of a service address. Every route of the host's own wins.
 const subnetMetric = 1 << 20
 
-// lifetimeSeconds of an announced address, valid and preferred. If nobody
-// renews it, the kernel removes it and the announcement with it.
+// lifetimeSeconds of an announced address, valid and preferred. Unless it is renewed, the kernel removes it and the
+// announcement with it.
 const lifetimeSeconds = 5
 
-// Kernel is what the driver needs of the operating system.
+// Kernel is the driver's interface to the operating system.
 type Kernel interface {
-	// Dump reads everything. An interrupted or partial reading is an error:
-	// what it does not show may be there all the same.
+	// Dump reads everything. An interrupted or partial reading is an error: the entries that it lacks may still exist.
 	Dump() (Snapshot, error)
-	// Apply carries out the operations in order, all of them, and returns one
-	// error per operation; nil if it is as wanted now, be it from before.
+	// Apply carries out the operations in order, all of them, and returns one error per operation; nil if the wanted
+	// state holds, even if it already did.
 	Apply(ops []Op) []error
-	// Changed tells whether somebody else may have changed something since
-	// the last call. True after any doubt, such as lost notifications.
+	// Changed reports whether another process may have changed something since the last call. It is true when in doubt,
+	// such as after lost notifications.
 	Changed() bool
 	Close() error
 }
 
-// Snapshot is what the kernel has.
+// Snapshot is the kernel's state.
 type Snapshot struct {
 	Routes    map[netip.Addr]bool     // our local routes
-	Addresses map[netip.Addr]Assigned // everybody's, on all interfaces
-	Down      bool                    // lo is: no packet for its addresses is taken, and no daemon announces them
+	Addresses map[netip.Addr]Assigned // all addresses, on all interfaces
+	Down      bool                    // lo is down: its addresses receive no packets, and no daemon announces them
 }
 
 // Assigned is where an address is.
@@ -53,7 +52,7 @@ type Assigned struct {
 	Foreign        string // an interface where it is but not as ours; empty: none
 }
 
-// Place is the interface of an address, and the length of its prefix. The zero value: lo, and a host's.
+// Place is the interface of an address, and the length of its prefix. The zero value: lo, with a host prefix.
 type Place struct {
 	Index, Bits int
 	Label       string // "": none but the name of the interface
@@ -103,6 +102,6 @@ type Op struct {
 	Place  Place // of Withdraw and Announce
 	// Promote, of Withdraw: set promote_secondaries first, or the kernel removes the host's own address, too.
 	Promote bool
-	// Life of Announce, whole seconds; 0: the usual one.
+	// Life is the lifetime for Announce, in whole seconds; 0: the default.
 	Life time.Duration
 }

@@ -106,8 +106,7 @@ func TestLabRestore(t *testing.T) {
 	}
 }
 
-// A flood of other people's changes overruns the subscription: the driver
-// must notice and read again.
+// A flood of foreign changes overruns the subscription: the driver must notice and read again.
 func TestLabOverrun(t *testing.T) {
 	inNamespace(t)
 	k, err := address.OpenNetlink()

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Present returns the addresses that are announced now with our mark, by
-// whomever, sorted: for adoption at the start.
+// Present returns the addresses that are announced now with our mark, by any process, sorted: for adoption at the
+// start.
 func (d *Driver) Present() ([]netip.Addr, error) {
 	seen, err := d.kernel.Dump()
 	if err != nil {
@@ -25,7 +25,7 @@ func (d *Driver) Present() ([]netip.Addr, error) {
 	return all, nil
 }
 
-// CleanUp takes away everything with our mark, but for keep. It needs no earlier Set, so `srrd cleanup` can call it alone.
+// CleanUp removes everything with our mark, except keep. It needs no earlier Set, so `srrd cleanup` can call it alone.
 func (d *Driver) CleanUp(keep []netip.Addr) error {
 	d.known = false
 	now := d.now()
@@ -55,8 +55,8 @@ func (d *Driver) CleanUp(keep []netip.Addr) error {
 	return errors.Join(append(errs, removeOrphans(d.kernel))...)
 }
 
-// Close implements routing.Announcer. What is left expires after its lifetime
-// unless a successor renews it; the local routes stay.
+// Close implements routing.Announcer. Remaining addresses expire unless the next srrd renews them; the local routes
+// stay.
 func (d *Driver) Close(leave time.Duration) error {
 	var errs []error
 	if leave > 0 {
@@ -69,8 +69,8 @@ func (d *Driver) Close(leave time.Duration) error {
 	return errors.Join(append(errs, d.kernel.Close())...)
 }
 
-// leave lets what is announced live for so long. Like Renew it brings nothing back:
-// not when it comes too late, nor what somebody removed.
+// leave sets the lifetime of the announced addresses. Like Renew, it does not revive expired addresses; nor does it
+// restore removed ones.
 func (d *Driver) leave(life time.Duration) error {
 	now := d.now()
 	if d.late(now) {

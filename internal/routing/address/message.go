@@ -23,8 +23,8 @@ const (
 
 var native = binary.NativeEndian
 
-// addressFlags spare an address the second that the kernel's duplicate address detection takes. On lo
-// there is none, and on a LAN package lan has looked already.
+// addressFlags spare an address the second that the kernel's duplicate address detection takes. On lo there is none,
+// and on a LAN package lan has already probed.
 const addressFlags = unix.IFA_F_NODAD
 
 var errTruncated = errors.New("netlink message is truncated")
@@ -75,10 +75,9 @@ func putHeader(message []byte, kind, flags uint16, seq uint32) {
 	native.PutUint32(message[8:], seq)
 }
 
-// appendPrefixRouteRemoval removes the route to lo that the kernel adds with an IPv6 address, and keeps
-// for ever if that had a lifetime (6.18, measured): this host would never reach the next holder.
-// IFA_F_NOPREFIXROUTE would hide the address from newer releases of zebra. The message has no
-// number, so nobody hears that there was no such route.
+// appendPrefixRouteRemoval removes the route to lo that the kernel adds with an IPv6 address, and keeps for ever if
+// that had a lifetime (6.18, measured): this host would never reach the next holder. IFA_F_NOPREFIXROUTE would hide the
+// address from newer releases of zebra. The message has sequence number 0, so the error for a missing route is ignored.
 func appendPrefixRouteRemoval(b []byte, a netip.Addr) []byte {
 	start := len(b)
 	b = append(b, make([]byte, unix.SizeofNlMsghdr)...)
@@ -89,7 +88,7 @@ func appendPrefixRouteRemoval(b []byte, a netip.Addr) []byte {
 	return b
 }
 
-// appendPromotion sets promote_secondaries of an interface, in a message without a number.
+// appendPromotion sets promote_secondaries of an interface, in a message with sequence number 0.
 func appendPromotion(b []byte, index int) []byte {
 	start := len(b)
 	b = append(b, make([]byte, unix.SizeofNlMsghdr+4)...)
@@ -174,7 +173,7 @@ func family(a netip.Addr) byte {
 	return unix.AF_INET6
 }
 
-// attributes splits what follows the fixed part of a message.
+// attributes parses the attributes that follow the fixed part of a message.
 func attributes(b []byte) (map[uint16][]byte, error) {
 	all := map[uint16][]byte{}
 	for len(b) >= unix.SizeofRtAttr {
@@ -195,7 +194,7 @@ type parsedAddress struct {
 	bits          int  // of its prefix
 	hasLifetime   bool // has a finite lifetime
 	proto         byte
-	noProto       bool   // the kernel does not tell: older than 5.18, or set by nobody
+	noProto       bool   // no IFA_PROTO: not set, or a kernel before 5.18
 	label         string // "": it is the name of the interface
 	noPrefixRoute bool
 }
@@ -221,7 +220,7 @@ func parseAddress(b []byte) (parsedAddress, error) {
 	if v := attrs[unix.IFA_FLAGS]; len(v) == 4 {
 		p.noPrefixRoute = native.Uint32(v)&unix.IFA_F_NOPREFIXROUTE != 0
 	}
-	if label := unix.ByteSliceToString(attrs[unix.IFA_LABEL]); strings.Contains(label, ":") { // which no interface name does
+	if label := unix.ByteSliceToString(attrs[unix.IFA_LABEL]); strings.Contains(label, ":") { // no interface name contains a colon
 		p.label = label
 	}
 	if v := attrs[ifaProto]; len(v) == 1 {

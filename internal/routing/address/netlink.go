@@ -27,7 +27,7 @@ type Netlink struct {
 	requests int // socket for requests and their answers
 	events   int // socket subscribed to changes by others
 	seq      uint32
-	buffer   []byte // for what is sent, and then for the answers
+	buffer   []byte // for requests, and then for their responses
 }
 
 var _ Kernel = (*Netlink)(nil)
@@ -130,7 +130,7 @@ func (n *Netlink) batch(ops []Op, errs []error) error {
 	}
 }
 
-// resultOf leaves out what is as wanted already.
+// resultOf maps an errno to an error; nil if the wanted state already held.
 func resultOf(a Action, errno unix.Errno) error {
 	switch {
 	case errno == 0,
@@ -200,8 +200,8 @@ func (n *Netlink) loopbackDown() (bool, error) {
 	return ifr.Uint16()&unix.IFF_UP == 0, nil
 }
 
-// add sorts one address. Kernels before 5.18 keep no IFA_PROTO: there our local
-// route for the same address, with a lifetime on the address, is the mark.
+// add classifies one address. Kernels before 5.18 keep no IFA_PROTO: there our local route for the same address, with a
+// lifetime on the address, is the mark.
 func (s *Snapshot) add(p parsedAddress, interfaceName func(index int) string) {
 	marked := p.proto == Protocol || p.noProto && s.Routes[p.addr]
 	there := s.Addresses[p.addr]
@@ -223,9 +223,9 @@ type link struct {
 	subnet netip.Prefix
 }
 
-// order notes which of our IPv4 addresses are ahead of somebody else's in the same subnet. The kernel lists
-// the primary address of a subnet first, and promotes the others in their order. leading has ours so far, and
-// nil for a subnet in which another address came.
+// order notes which of our IPv4 addresses are ahead of a foreign address in the same subnet. The kernel lists the
+// primary address of a subnet first, and promotes the others in their order. leading has ours so far, and nil for a
+// subnet in which another address came.
 func (s *Snapshot) order(p parsedAddress, leading map[link][]netip.Addr) {
 	at := Place{p.index, p.bits, p.label}
 	if !at.prefixed(p.addr) {
@@ -247,8 +247,8 @@ func (s *Snapshot) order(p parsedAddress, leading map[link][]netip.Addr) {
 	leading[l] = nil
 }
 
-// interfaceName asks for one interface. The net package reads all of them for that,
-// which takes seconds for each address on a host with thousands.
+// interfaceName queries one interface. The net package reads all of them for that, which takes seconds for each address
+// on a host with thousands.
 func (n *Netlink) interfaceName(index int) string {
 	if ifr, err := unix.NewIfreq(""); err == nil {
 		ifr.SetUint32(uint32(index))

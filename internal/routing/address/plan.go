@@ -14,20 +14,19 @@ import (
 // ErrDown is the state of lo. The addresses are announced again when it is up.
 var ErrDown = errors.New("the interface lo is down")
 
-// ErrForeign is an address that somebody else configured. Nothing is changed.
+// ErrForeign means that another program has configured the address. Nothing is changed.
 var ErrForeign = errors.New("address is configured by another program")
 
-// plan is what has to be done, and for which addresses nothing can be.
+// plan holds the operations to perform, and the errors of addresses for which none is possible.
 type plan struct {
 	ops      []Op // in the order of Action
 	errs     map[netip.Addr]error
 	deadline time.Duration // when the first hold ends; zero: none
 }
 
-// difference compares what is wanted with what is there. What is announced but
-// not in fresh is announced again, to renew its lifetime, unless it is inherited. While lo is
-// down nothing stays on it: routers have heard of that, and would not hear of a return within
-// the hold. Pure.
+// difference compares the wanted state with the kernel's. An announced address that is neither in fresh nor inherited
+// is announced again to renew its lifetime. While lo is down all its addresses are withdrawn: routers have seen the
+// withdrawal, and would drop a new LSA within the hold. Pure.
 func difference(want map[netip.Addr]routing.Want, seen Snapshot, fresh map[netip.Addr]bool, h *hold, now time.Duration) plan {
 	p := plan{errs: map[netip.Addr]error{}}
 	for a, s := range seen.Addresses {
@@ -57,7 +56,7 @@ func difference(want map[netip.Addr]routing.Want, seen Snapshot, fresh map[netip
 		there := seen.Addresses[a]
 		switch moves := there.misplaced(w); {
 		case !w.Announce || w.Inherited || fresh[a] && !moves:
-		case w.By() != routing.OSPF: // only there a router drops what follows a withdrawal
+		case w.By() != routing.OSPF: // only OSPF routers drop an announcement that closely follows a withdrawal
 			p.announce(a, there.Ours, 0)
 		default:
 			p.announce(a, there.Ours, h.until(a, now))
@@ -71,7 +70,7 @@ func compareOps(x, y Op) int {
 	return cmp.Or(cmp.Compare(x.Action, y.Action), x.Addr.Compare(y.Addr))
 }
 
-// announce respects the hold, which does not concern the renewal of what is there.
+// announce respects the hold, which does not apply to renewals.
 func (p *plan) announce(a netip.Addr, there bool, end time.Duration) {
 	if there || end == 0 {
 		p.ops = append(p.ops, Op{Action: Announce, Addr: a})
@@ -82,7 +81,7 @@ func (p *plan) announce(a netip.Addr, there bool, end time.Duration) {
 	}
 }
 
-// admissible refuses what must never be on lo as a service address.
+// admissible rejects addresses that must never be on lo as service addresses.
 func admissible(a netip.Addr) error {
 	switch {
 	case !a.IsValid() || a.Zone() != "" || a.Is4In6():

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// Remove withdraws and disowns addresses, as far as they carry our mark. It is for whoever has to
-// do that instead of the daemon, and needs no Driver.
+// Remove withdraws and disowns addresses, as far as they carry our mark. It is for processes that act in place of the
+// daemon, and needs no Driver.
 func Remove(all []netip.Addr) error {
 	if len(all) == 0 {
 		return nil

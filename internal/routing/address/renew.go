@@ -22,9 +22,8 @@ var (
 	ErrExpired = errors.New("address was not renewed within its lifetime")
 )
 
-// Renew implements routing.Announcer, and restores what somebody else removed.
-// When it comes later than the lifetime it does nothing but return ErrExpired:
-// another node may serve by now, so only a new Set may announce again.
+// Renew implements routing.Announcer, and restores addresses that another program removed. When it comes later than the
+// lifetime it does nothing but return ErrExpired: another node may serve by now, so only a new Set may announce again.
 func (d *Driver) Renew() (news bool, err error) {
 	now := d.now()
 	if d.late(now) {
@@ -50,7 +49,7 @@ func (d *Driver) Renew() (news bool, err error) {
 	return true, errors.Join(errs...)
 }
 
-// renewAgain renews what is announced without comparing anything, and reports whether all went well.
+// renewAgain repeats the cached renewal without comparing states, and reports whether it succeeded.
 func (d *Driver) renewAgain() bool {
 	if d.renewal == nil {
 		d.renewal = d.placed(difference(d.want, d.seen, nil, &d.hold, d.now()).ops)
@@ -58,13 +57,13 @@ func (d *Driver) renewAgain() bool {
 	return !slices.ContainsFunc(d.kernel.Apply(d.renewal), func(err error) bool { return err != nil })
 }
 
-// Reannounce is for an address that ospfd withdrew at a time, although it was on lo, and
-// may have announced again since: routers drop what comes so soon, and the address would be
-// dark until ospfd repeats it. It is withdrawn, and the next Set announces it again after the
-// hold. Where routers need no hold, or where it was put on lo only after that, nothing is done.
+// Reannounce handles an address that ospfd withdrew at the given time although it was on lo, and may have announced
+// again since: routers drop an LSA that follows so soon, leaving the address unreachable until a retransmission. The
+// address is withdrawn, and the next Set announces it again after the hold. Nothing is done if no hold is needed or the
+// address was added later.
 func (d *Driver) Reannounce(a netip.Addr, at time.Duration) {
 	now := d.now()
-	err := d.refresh(now) // it may not be there any more, which is why
+	err := d.refresh(now) // its removal may have caused the withdrawal
 	since, announced := d.since[a]
 	if err != nil || d.hold.length == 0 || !announced || since >= at {
 		return
@@ -73,9 +72,9 @@ func (d *Driver) Reannounce(a netip.Addr, at time.Duration) {
 	d.lost[a] = loss{err: fmt.Errorf("announce %s: %w", a, ErrWithdrawn)}
 }
 
-// Repeat has the kernel tell a routing daemon once more whether an address is on lo. It tells of
-// changes only: so one that is not there comes and goes at once, and one that is there goes until
-// the next Set after the hold.
+// Repeat makes the kernel notify routing daemons again of whether an address is on lo. The kernel notifies only
+// changes, so an absent address is added and removed at once, and a present one is removed until the next Set after the
+// hold.
 func (d *Driver) Repeat(a netip.Addr) {
 	now := d.now()
 	switch err := d.refresh(now); {
@@ -87,11 +86,11 @@ func (d *Driver) Repeat(a netip.Addr) {
 	}
 }
 
-// raiseAfter is how long lo may be down. Then it is set up: srrd reaches ospfd by it, and no
-// node can be told to take over what this one serves. Who restarts the network has done it by then.
+// raiseAfter is how long lo may be down before it is set up: srrd reaches ospfd through it, and without it cannot ask
+// another node to take over. A network restart is over by then.
 const raiseAfter = time.Second
 
-// raise sets lo up where nobody else does.
+// raise sets lo up once it has been down for raiseAfter.
 func (d *Driver) raise(now time.Duration) {
 	if d.down == 0 || now-d.down < raiseAfter {
 		return
@@ -102,12 +101,12 @@ func (d *Driver) raise(now time.Duration) {
 	}
 }
 
-// late reports that what is announced may have expired.
+// late reports that the announced addresses may have expired.
 func (d *Driver) late(now time.Duration) bool {
 	return len(d.announced) > 0 && now-d.renewed >= lifetimeSeconds*time.Second
 }
 
-// refresh reads the kernel if it may have changed, and notes what was lost.
+// refresh reads the kernel if it may have changed, and records vanished addresses and routes.
 func (d *Driver) refresh(now time.Duration) error {
 	d.raise(now)
 	if changed := d.kernel.Changed(); !changed && d.known {
@@ -151,8 +150,8 @@ func (d *Driver) refresh(now time.Duration) error {
 	return nil
 }
 
-// renewBlind renews what this driver announced, although it is unknown what
-// the kernel has: it was there less than a lifetime ago.
+// renewBlind renews this driver's announcements when the kernel's state cannot be read: they existed less than a
+// lifetime ago.
 func (d *Driver) renewBlind(now time.Duration) {
 	var ops []Op
 	for a := range d.announced {

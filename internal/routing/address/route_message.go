@@ -85,7 +85,7 @@ func (r route) message(scope byte) []byte {
 	return b
 }
 
-// parseUnicastRoute is the reverse of message; ok is false for a route that is not such a one of ours.
+// parseUnicastRoute is the reverse of message; ok is false for a route that is not one of our unicast routes.
 func parseUnicastRoute(b []byte) (r route, ok bool, err error) {
 	if len(b) < unix.SizeofRtMsg {
 		return r, false, errTruncated
@@ -112,7 +112,7 @@ func parseUnicastRoute(b []byte) (r route, ok bool, err error) {
 	return r, r.to.IsValid(), nil
 }
 
-// dumpRoutes returns ours of all tables; with an error, those that it has seen.
+// dumpRoutes returns our routes of all tables; with an error, a partial list.
 func (n *Netlink) dumpRoutes() (all []route, err error) {
 	for _, f := range []byte{unix.AF_INET, unix.AF_INET6} {
 		request := []byte{f, 0, 0, 0, unix.RT_TABLE_UNSPEC, Protocol, 0, unix.RTN_UNICAST, 0, 0, 0, 0}
@@ -130,7 +130,7 @@ func (n *Netlink) dumpRoutes() (all []route, err error) {
 	return all, err
 }
 
-// request sends one message and returns the kernel's verdict.
+// request sends one message and returns the kernel's result.
 func (n *Netlink) request(kind, flags uint16, body []byte) error {
 	n.seq++
 	b := append(make([]byte, unix.SizeofNlMsghdr), body...)

@@ -25,15 +25,15 @@ type Routes struct {
 	kernel *Netlink
 	held   map[route]bool // in the kernel, as far as is known
 	begun  bool           // Set was called
-	read   bool           // what a predecessor left is in held
+	read   bool           // held includes the leftovers of the previous srrd
 	wanted []*wantedRoute // of the last Set, in the order in which they are added
 }
 
-// wantedRoute is a route, and what came of it.
+// wantedRoute is a route with its last result.
 type wantedRoute struct {
 	routing.Route
 	index   int          // of the interface, if Dev does not name it
-	owners  []netip.Addr // whose states get its error
+	owners  []netip.Addr // the addresses whose states get its error
 	failure string       // that Set has last reported
 }
 
@@ -51,7 +51,7 @@ func (d *Driver) Routes(next routing.Announcer) routing.Announcer {
 func (r *Routes) Set(want []routing.Want) map[netip.Addr]routing.State {
 	states := r.Announcer.Set(want)
 	r.wanted, r.begun = wantedRoutes(want, states), true
-	errs, _ := r.apply(lifetimeSeconds * time.Second) // Renew tries again to remove what is left, and says why it cannot
+	errs, _ := r.apply(lifetimeSeconds * time.Second) // Renew retries the removal of leftovers and reports its error
 	for i, w := range r.wanted {
 		w.failure = fmt.Sprint(errs[i])
 		for _, a := range w.owners {
@@ -63,8 +63,8 @@ func (r *Routes) Set(want []routing.Want) map[netip.Addr]routing.State {
 	return states
 }
 
-// wantedRoutes returns those without a gateway first: the others may lead through them. While a service lacks
-// an address, a route that cannot be added is no fault of its own. Pure.
+// wantedRoutes returns the routes, those without a gateway first: the others may lead through them. While a service
+// lacks an address, a route that cannot be added is not reported as an error. Pure.
 func wantedRoutes(want []routing.Want, states map[netip.Addr]routing.State) (all []*wantedRoute) {
 	var services []routing.Want
 	incomplete := map[*[]routing.Route]bool{}
@@ -96,8 +96,8 @@ func wantedRoutes(want []routing.Want, states map[netip.Addr]routing.State) (all
 	return all
 }
 
-// apply removes what is not wanted and adds or renews the rest. It returns an error for each wanted route, and
-// one for what could not be removed.
+// apply removes unwanted routes and adds or renews the rest. It returns an error for each wanted route, and one for
+// failed removals.
 func (r *Routes) apply(life time.Duration) (errs []error, left error) {
 	errs, routes := make([]error, len(r.wanted)), make([]route, len(r.wanted))
 	for i, w := range r.wanted {
@@ -166,8 +166,8 @@ func (r *Routes) add(rt route, life time.Duration) error {
 	return nil
 }
 
-// renew extends the life of an IPv6 route, and reports whether it was still there. If not, the host may have put
-// its own in that place, so what the attempt has added is removed again.
+// renew extends the life of an IPv6 route, and reports whether it was still there. If not, the host may have put its
+// own in that place, so the route that the attempt added is removed again.
 func (r *Routes) renew(rt route, life time.Duration) (there bool, err error) {
 	switch err := r.kernel.addRoute(rt, 0, life); {
 	case !errors.Is(err, unix.EEXIST):
@@ -181,10 +181,10 @@ func (r *Routes) renew(rt route, life time.Duration) (there bool, err error) {
 	return true, nil
 }
 
-// Renew implements routing.Announcer, and restores routes that somebody else has removed.
+// Renew implements routing.Announcer, and restores routes that another program has removed.
 func (r *Routes) Renew() (news bool, err error) {
 	news, err = r.Announcer.Renew()
-	if !r.begun || errors.Is(err, ErrExpired) { // only a Set can say what is still announced
+	if !r.begun || errors.Is(err, ErrExpired) { // only a Set can determine which addresses are still announced
 		return news, err
 	}
 	errs, left := r.apply(lifetimeSeconds * time.Second)
@@ -206,8 +206,8 @@ func (r *Routes) Close(leave time.Duration) error {
 	return errors.Join(left, r.Announcer.Close(leave))
 }
 
-// removeOrphans removes the routes of services from a host that has no address of any. The kernel does not
-// know whose a route is, so while an address is left, that is up to the next Set.
+// removeOrphans removes the routes of services from a host that has no address of any. The kernel does not record a
+// route's service, so while an address remains, removal is left to the next Set.
 func removeOrphans(kernel Kernel) error {
 	k, ok := kernel.(*Netlink)
 	if !ok {

@@ -21,7 +21,7 @@ func (n *Netlink) send(b []byte) error {
 	return nil
 }
 
-// receive reads what one system call gives.
+// receive reads the messages of one system call.
 func (n *Netlink) receive(fd int) ([]message, error) {
 	for {
 		got, _, flags, from, err := unix.Recvmsg(fd, n.buffer, nil, 0)
@@ -56,7 +56,7 @@ func split(b []byte) ([]message, error) {
 	return all, nil
 }
 
-// dump asks for everything of one kind and hands each body to visit.
+// dump requests all objects of one kind and hands each body to visit.
 func (n *Netlink) dump(kind uint16, request []byte, visit func([]byte) error) error {
 	n.seq++
 	b := native.AppendUint32(nil, uint32(unix.SizeofNlMsghdr+len(request)))
@@ -75,7 +75,7 @@ func (n *Netlink) dump(kind uint16, request []byte, visit func([]byte) error) er
 		}
 		for _, m := range messages {
 			if m.seq != n.seq {
-				continue // of an exchange that was given up
+				continue // of an abandoned request
 			}
 			interrupted = interrupted || m.flags&unix.NLM_F_DUMP_INTR != 0
 			switch done, err := dumpEnd(m); {
@@ -108,8 +108,8 @@ func dumpEnd(m message) (bool, error) {
 	return true, nil // ENOENT: the table does not exist yet, so it is empty
 }
 
-// Changed implements Kernel: it drains the notifications, whatever they say. The
-// filter has left only those that matter.
+// Changed implements Kernel: it drains the notifications, without parsing them. The filter has left only those that
+// matter.
 func (n *Netlink) Changed() bool {
 	changed := false
 	for {

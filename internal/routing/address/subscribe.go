@@ -13,7 +13,7 @@ var groups = []int{
 	unix.RTNLGRP_IPV4_ROUTE, unix.RTNLGRP_IPV6_ROUTE,
 }
 
-// subscribe makes events hear what others than requests change.
+// subscribe subscribes the events socket to changes that do not come from the requests socket.
 func subscribe(events, requests int) error {
 	if err := attachFilter(events, requests); err != nil {
 		return err
@@ -26,8 +26,8 @@ func subscribe(events, requests int) error {
 	return nil
 }
 
-// attachFilter lets the kernel drop the notifications that requests caused
-// (1,000 renewals make 1,000 of them) and those of other people's routes.
+// attachFilter lets the kernel drop the notifications that requests caused (1,000 renewals make 1,000 of them) and
+// those of foreign routes.
 func attachFilter(events, requests int) error {
 	sa, err := unix.Getsockname(requests)
 	if err != nil {
@@ -36,7 +36,7 @@ func attachFilter(events, requests int) error {
 	own := sa.(*unix.SockaddrNetlink).Pid
 	const header = unix.SizeofNlMsghdr
 	f := []unix.SockFilter{
-		load(unix.BPF_W, 12), // nlmsg_pid: who asked for the change
+		load(unix.BPF_W, 12), // nlmsg_pid: the port that requested the change
 		equal(networkOrder(native.AppendUint32(nil, own)), 6, 0),
 		load(unix.BPF_H, 4), // nlmsg_type
 		equal(networkOrder(native.AppendUint16(nil, unix.RTM_NEWROUTE)), 4, 0),
@@ -57,7 +57,7 @@ func load(size uint16, offset uint32) unix.SockFilter {
 	return unix.SockFilter{Code: unix.BPF_LD | size | unix.BPF_ABS, K: offset}
 }
 
-// equal skips so many instructions, depending on the comparison.
+// equal skips yes or no instructions, depending on the comparison with k.
 func equal(k uint32, yes, no uint8) unix.SockFilter {
 	return unix.SockFilter{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: k, Jt: yes, Jf: no}
 }

@@ -42,8 +42,8 @@ func IP(t *testing.T, args ...string) string {
 	return string(out)
 }
 
-// OnKernel is the world of a driver that stands in front of the kernel's addresses, in a new Namespace. What
-// is on the interface counts as announced.
+// OnKernel returns a harness for a driver that wraps the kernel's address driver, in a new Namespace. An address on dev
+// counts as announced.
 func OnKernel(t *testing.T, dev string, front func(routing.Announcer) routing.Announcer) Harness {
 	Namespace(t)
 	var ahead time.Duration

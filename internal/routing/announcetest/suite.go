@@ -1,5 +1,5 @@
-// Package announcetest is the conformance suite for routing.Announcer: what the
-// daemon relies on, whatever carries the announcement.
+// Package announcetest is the conformance suite for routing.Announcer: the guarantees that the daemon needs of every
+// implementation.
 package announcetest
 
 import (
@@ -12,29 +12,28 @@ import (
 	"srr/internal/routing"
 )
 
-// Harness is a driver's world, empty, as an outsider sees it.
+// Harness is a driver's initially empty environment, observed from outside.
 type Harness struct {
 	// Open returns a new driver on the same world; a second one is the successor of the first.
 	Open func(t *testing.T) routing.Announcer
-	// Owned tells whether the node receives for the address. Nil: the driver
-	// only announces, and owning is not its business.
+	// Owned reports whether the node accepts packets for the address. Nil: the driver only announces.
 	Owned func(netip.Addr) bool
-	// Announced tells whether routers are told of the address.
+	// Announced reports whether the address is advertised to routers.
 	Announced func(netip.Addr) bool
 	// Advance lets time pass for the driver, such as a hold after a withdrawal.
 	Advance func(time.Duration)
-	// Refuse has the network not send packets here for the address, whoever announces it, before a
-	// driver is opened. Nil: there is nobody who could.
+	// Refuse makes the network filter any announcement of the address. It is called before a driver is opened. Nil: the
+	// network cannot filter.
 	Refuse func(*testing.T, netip.Addr)
 	// Place says in a Want where the address is announced. Nil: by OSPF.
 	Place func(*routing.Want)
-	// Probes: the driver asks the network, in real time, before it announces an address.
+	// Probes: the driver probes the network, in real time, before it announces an address.
 	Probes bool
 	// A and B are addresses that may be announced.
 	A, B netip.Addr
 }
 
-// maxHold is more than any driver holds an announcement back.
+// maxHold exceeds the time for which any driver delays an announcement.
 const maxHold = 2 * time.Second
 
 // Run runs the suite. setup makes an empty world for each test.
@@ -95,7 +94,7 @@ func (w *world) open() {
 	w.stop = func() { cancel(); <-ended }
 }
 
-// settled sets until the network has been asked of every address.
+// settled calls Set until no address is Asking.
 func (w *world) settled(want ...routing.Want) map[netip.Addr]routing.State {
 	w.t.Helper()
 	for {
@@ -292,7 +291,7 @@ func testPrepared(t *testing.T, w *world) {
 	}
 }
 
-// testRefused: what is said of one address says nothing of the others.
+// testRefused: the refusal of one address does not affect the others.
 func testRefused(t *testing.T, w *world) {
 	if w.Refuse == nil {
 		return

@@ -1,4 +1,4 @@
-// Package connections tells to which addresses of this host TCP connections are open.
+// Package connections reports which addresses of this host have open TCP connections.
 package connections
 
 import (
@@ -33,7 +33,7 @@ func Busy() (map[netip.Addr]bool, error) {
 	return busy, nil
 }
 
-// The states of include/net/tcp_states.h in which nothing may be left to lose.
+// The states of include/net/tcp_states.h in which a connection may no longer be in use.
 const (
 	finWait2 = "05"
 	timeWait = "06"
@@ -41,10 +41,11 @@ const (
 	listen   = "0A"
 )
 
-// maxRetransmits is after how many retransmissions in a row nobody is taken to be there: three seconds or more.
+// maxRetransmits is the number of consecutive retransmissions after which the client is presumed dead: three seconds or
+// more.
 const maxRetransmits = 4
 
-// read adds what one table has (proc(5), /proc/net/tcp).
+// read adds the busy addresses of one table (proc(5), /proc/net/tcp).
 func read(table io.Reader, busy map[netip.Addr]bool) error {
 	lines := bufio.NewScanner(table)
 	lines.Scan() // The first one names the columns.
@@ -64,7 +65,7 @@ func read(table io.Reader, busy map[netip.Addr]bool) error {
 		if !local.IsValid() || !remote.IsValid() {
 			return fmt.Errorf("line %q: no addresses", lines.Text())
 		}
-		if remote != local { // Checks, and other clients on this host, come from the address that they ask.
+		if remote != local { // Checks, and other clients on this host, have the destination address as their source.
 			busy[local] = true
 		}
 	}

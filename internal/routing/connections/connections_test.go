@@ -27,7 +27,7 @@ func TestBusy(t *testing.T) {
 	}
 }
 
-// What an earlier holder has closed is sent again for minutes, to a client that is elsewhere by now.
+// A closed socket of an earlier holder retransmits for minutes, to a client that is elsewhere by now.
 func TestClientIsGone(t *testing.T) {
 	for rest, want := range map[string]bool{"00000001 0 0 0": true, "0000000A 0 0 0": false, "0000000A 0 0 7": true} {
 		busy := map[netip.Addr]bool{}

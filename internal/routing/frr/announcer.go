@@ -1,8 +1,8 @@
-// Package frr announces service addresses through FRR's ospfd: the kernel gets them on lo, and ospfd,
-// which redistributes them, is kept able and willing to tell all routers (docs/decisions/ospf.md).
+// Package frr announces service addresses through FRR's ospfd: the kernel gets them on lo, and ospfd, which
+// redistributes them, is kept configured to advertise them to all routers (docs/decisions/ospf.md).
 //
-// What is between the kernel and the routers may fail without a word. So what ospfd and zebra have is
-// compared with what they should have, within a second of each change.
+// The path from the kernel to the routers can fail silently, so the state of ospfd and zebra is audited within a second
+// of each change.
 package frr
 
 import (
@@ -31,40 +31,40 @@ type Options struct {
 	Operator  Operator
 }
 
-// Operator hears what is wrong, from the goroutine of Run.
+// Operator receives fault reports, from the goroutine of Run.
 type Operator interface {
-	// Alarm is about this router, or about another one whose addresses nobody reaches. Without a
-	// text it is over. The same again is no news.
+	// Alarm concerns this router, or another whose addresses are unreachable. An empty text clears it. It is
+	// idempotent.
 	Alarm(code alarm.Code, about routerid.ID, text string)
-	// TakenAway: somebody had removed so many lines of ours from ospfd, which are there again.
+	// TakenAway reports that this many of our configuration lines had been removed from ospfd, and were restored.
 	TakenAway(lines int)
 }
 
-// Announcer implements routing.Announcer. Set, Renew and Close change the kernel, in the goroutine of
-// the caller; everything else is done by that of Run. Where nothing is announced by OSPF it is nil:
-// who tells it of the network, or asks, need not know.
+// Announcer implements routing.Announcer. Set, Renew and Close change the kernel, in the goroutine of the caller;
+// everything else is done by that of Run. It is nil if OSPF is not used; the methods that pass it state or query it
+// accept a nil receiver.
 type Announcer struct {
 	Options
 	redist    *redistribution.Redistributor
 	jobs      *jobs
 	announced map[netip.Addr]bool // as of the last Set, which owns it
 
-	mu      sync.Mutex // of what Set and Run share
+	mu      sync.Mutex // guards the fields that Set and Run share
 	result  syncResult
 	hold    time.Duration                // after a withdrawal
 	undone  map[netip.Addr]time.Duration // addresses that ospfd has withdrawn, and when
-	repeat  []netip.Addr                 // of which zebra has missed the last change
-	hidden  map[netip.Addr]error         // which zebra hides until it is started anew
+	repeat  []netip.Addr                 // addresses whose last change zebra has missed
+	hidden  map[netip.Addr]error         // addresses that zebra hides until it is restarted
 	noZebra bool                         // no address gets from the kernel to ospfd
 	recent  map[netip.Addr]bool          // announced since zebra was last seen to work
 
-	// All below is the goroutine's.
+	// The goroutine of Run owns the remaining fields.
 	changed   func()
 	config    Config
 	wants     map[netip.Addr]routing.Want
 	states    map[netip.Addr]routing.State
 	ospfd     ospfd
-	disproved bool // what the operator says of all routers is not true of this one
+	disproved bool // this router's MinLSArrival exceeds the configured one
 	sync      syncState
 	metrics   metrics
 	audit     routeAudit
@@ -150,7 +150,7 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 	return states
 }
 
-// note tells the database what this node has withdrawn itself, and returns what it has begun to announce.
+// note records this node's own withdrawals in the LSDB, and returns the newly announced addresses.
 func (a *Announcer) note(states map[netip.Addr]routing.State) (added []netip.Addr) {
 	for addr := range a.announced {
 		if !states[addr].Announced {
@@ -171,7 +171,7 @@ func (a *Announcer) note(states map[netip.Addr]routing.State) (added []netip.Add
 	return added
 }
 
-// wanted takes over what was wanted and came of it.
+// wanted stores the input and result of the last Set.
 func (a *Announcer) wanted(wants map[netip.Addr]routing.Want, states map[netip.Addr]routing.State) {
 	same := a.wants != nil && len(wants) == len(a.wants)
 	for addr := range wants {
@@ -181,7 +181,7 @@ func (a *Announcer) wanted(wants map[netip.Addr]routing.Want, states map[netip.A
 	a.wants, a.states = wants, states
 	a.audit.agreed, a.metrics.seen = nil, nil
 	if !same {
-		a.sync.had = false // what is new is no loss
+		a.sync.had = false // the lines of a new address are not removed lines
 		if a.sync.up {
 			a.ensure()
 		}
@@ -191,7 +191,7 @@ func (a *Announcer) wanted(wants map[netip.Addr]routing.Want, states map[netip.A
 // Renew implements routing.Announcer.
 func (a *Announcer) Renew() (news bool, err error) { return a.Addresses.Renew() }
 
-// commandTimeout is how long ospfd may take for one change that nobody waits for.
+// commandTimeout bounds one non-urgent configuration change in ospfd.
 const commandTimeout = 3 * time.Second
 
 // Close implements routing.Announcer. Without a successor it takes our lines out of ospfd, if they are

@@ -38,7 +38,7 @@ func TestConformance(t *testing.T) {
 	})
 }
 
-// nopOperator hears what is wrong.
+// nopOperator discards all reports.
 type nopOperator struct{}
 
 func (nopOperator) Alarm(alarm.Code, routerid.ID, string) {}

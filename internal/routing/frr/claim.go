@@ -23,7 +23,7 @@ type ClaimMetric struct {
 	moved   bool
 }
 
-// Metric is what is announced now.
+// Metric returns the current metric.
 func (c *ClaimMetric) Metric() uint32 { return redistribution.BaseMetric - c.below }
 
 // Step takes the metrics that others announce for the prefix and whether this

@@ -25,8 +25,8 @@ func TestOSPFdBeforeFirstSet(t *testing.T) {
 	}
 }
 
-// TestNewAddressWithoutConnection: an address that a reload adds while srrd is not connected to ospfd
-// was not taken away by anybody.
+// TestNewAddressWithoutConnection: an address that a reload adds while srrd is not connected to ospfd is not reported
+// as removed.
 func TestNewAddressWithoutConnection(t *testing.T) {
 	x := newTested(t, "10.71.100.1")
 	x.begin()

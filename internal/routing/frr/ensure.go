@@ -14,41 +14,41 @@ import (
 )
 
 const (
-	// checkInterval is how often ospfd's settings are read again, and our lines in them.
+	// checkInterval is how often ospfd's configuration, including our lines, is read again.
 	checkInterval = 10 * time.Second
-	// perAddress is how long ospfd may take for one: it looks at everything anew after each line.
+	// perAddress is the timeout per address: ospfd re-evaluates everything after each line.
 	perAddress = 50 * time.Millisecond
-	// recheckDelay is the pause before it is looked whether more was taken away.
+	// recheckDelay is the delay before checking whether more lines were removed.
 	recheckDelay = 300 * time.Millisecond
-	// retryAfter is the pause before ospfd is asked again.
+	// retryAfter is the delay before a failed sync is retried.
 	retryAfter = 2 * time.Second
 )
 
-// syncState is how far ospfd was asked to announce our addresses.
+// syncState tracks the sync of our redistribution to ospfd's configuration.
 type syncState struct {
 	up    bool      // there is an ospfd, as far as is known
-	busy  bool      // it is being asked
-	again bool      // and something has changed since
-	done  bool      // it has all that it was asked for, as far as is known
-	of    time.Time // when the ospfd began that is meant
-	had   bool      // that one had all of it once: what is missing now, somebody took away
-	taken int       // such lines, of which nobody has been told yet
+	busy  bool      // a sync is in progress
+	again bool      // the wanted state has changed during it
+	done  bool      // the configuration is complete, as far as is known
+	of    time.Time // start time of the ospfd that was synced
+	had   bool      // that ospfd was complete once, so missing lines were removed externally
+	taken int       // removed lines that are not reported yet
 	retry *time.Timer
 }
 
-// syncResult is what ospfd has said to our addresses.
+// syncResult is the result of the last sync.
 type syncResult struct {
-	asking  bool                // it was started anew, and is being told
-	of      map[netip.Addr]bool // the addresses that it has been told of
+	asking  bool                // ospfd has restarted, and is being configured
+	of      map[netip.Addr]bool // the addresses that the sync covered
 	refused *redistribution.Conflict
-	fault   error // whatever the address
+	fault   error // applies to all addresses
 }
 
 func (v *syncResult) fine() bool {
 	return v.of != nil && !v.asking && v.refused == nil && v.fault == nil
 }
 
-// about says of an address whether ospfd is still being told of it, and why it would not announce it.
+// about returns whether the sync of an address is pending, and why ospfd would not announce it.
 func (v *syncResult) about(a netip.Addr) (asking bool, unable error) {
 	unable = v.fault
 	if c := v.refused; c != nil && slices.ContainsFunc(c.Prefixes, func(p netip.Prefix) bool { return p.Contains(a) }) {
@@ -57,8 +57,8 @@ func (v *syncResult) about(a netip.Addr) (asking bool, unable error) {
 	return v.asking || !v.of[a], unable
 }
 
-// Ready tells what is wrong with ospfd as a whole, and whether it is still being asked. That concerns a
-// node without addresses, too: only AS border routers are seen from other areas.
+// Ready returns whether a sync is pending, and any fault of ospfd as a whole. That matters to a node without addresses,
+// too: only AS boundary routers are visible from other areas.
 func (a *Announcer) Ready() (asking bool, fault error) {
 	if a == nil {
 		return false, nil
@@ -68,30 +68,30 @@ func (a *Announcer) Ready() (asking bool, fault error) {
 	return a.result.asking, a.result.fault
 }
 
-// OSPFdStarted is called when there is an ospfd, again or for the first time: it may know nothing of us.
+// OSPFdStarted is called when ospfd is first found or has restarted; it may lack our configuration.
 func (a *Announcer) OSPFdStarted() {
 	if a == nil {
 		return
 	}
 	a.mu.Lock()
 	a.result.asking = true
-	clear(a.hidden) // zebra may be a new one, too
+	clear(a.hidden) // zebra may have restarted, too
 	a.mu.Unlock()
 	a.jobs.add(func() { a.sync.up = true; a.ensure() })
 }
 
-// OSPFdStopped is called when there is none.
+// OSPFdStopped is called when ospfd is gone.
 func (a *Announcer) OSPFdStopped() {
 	if a != nil {
 		a.jobs.add(func() { a.sync.up, a.sync.done = false, false })
 	}
 }
 
-// ensure has ospfd announce our addresses, in the background: its answer may take a while, and
-// without it nothing should be started.
+// ensure syncs our addresses to ospfd in the background. That may take a while, and no service should start before it
+// is done.
 func (a *Announcer) ensure() {
 	if a.wants == nil {
-		return // an empty list would withdraw what the last srrd has left; the first Set asks
+		return // an empty list would withdraw the previous srrd's addresses; wait for the first Set
 	}
 	a.sync.done = false
 	if a.sync.busy {
@@ -101,9 +101,8 @@ func (a *Announcer) ensure() {
 	a.startSync()
 }
 
-// recheck asks again for what was there: an operator may change ospfd's settings at
-// any time, or take away what is ours (frr-reload does), and nobody tells. Meanwhile
-// everything goes on.
+// recheck repeats a completed sync: an operator may change ospfd's settings or remove our lines (frr-reload does) at
+// any time, without notification. Services are unaffected meanwhile.
 func (a *Announcer) recheck() {
 	if a.sync.done && !a.sync.busy {
 		a.startSync()
@@ -136,9 +135,9 @@ func (a *Announcer) startSync() {
 	}()
 }
 
-// handleSyncResult takes what came of it, and asks again what changed meanwhile, or what ospfd
-// did not do: it may have been starting, or an operator may mend its configuration. typed is
-// how many lines it had to be told.
+// handleSyncResult handles the result of a sync. It syncs again if the wanted state has changed meanwhile, or after a
+// failure: ospfd may have been starting, or an operator may fix its configuration. typed is the number of lines
+// entered.
 func (a *Announcer) handleSyncResult(is ospfd, typed int, err error, of map[netip.Addr]bool) {
 	s := &a.sync
 	s.busy = false
@@ -151,7 +150,7 @@ func (a *Announcer) handleSyncResult(is ospfd, typed int, err error, of map[neti
 	}
 	wasDone := s.done
 	if wasDone && (is.err != nil || errors.Is(err, redistribution.ErrUnread)) {
-		return // without ospfd the medium is lost, and that is told elsewhere
+		return // without ospfd the medium is down, which is reported elsewhere
 	}
 	a.ospfd = is
 	a.applyHold()
@@ -164,7 +163,7 @@ func (a *Announcer) handleSyncResult(is ospfd, typed int, err error, of map[neti
 		a.metrics.invalidate(clock.SinceBoot() + redistribution.SettleTime)
 		a.Operator.TakenAway(s.taken)
 		s.taken = 0
-		// Who does so takes one line after the other, and ospfd may need seconds to go by it.
+		// Lines are removed one by one, and ospfd may need seconds to apply that.
 		s.retry = time.AfterFunc(recheckDelay, func() { a.jobs.add(a.recheck) })
 	case !wasDone:
 		a.metrics.invalidate(clock.SinceBoot() + redistribution.SettleTime)
@@ -173,7 +172,7 @@ func (a *Announcer) handleSyncResult(is ospfd, typed int, err error, of map[neti
 	}
 }
 
-// storeResult keeps what ospfd has said, and reports whether nothing is wrong.
+// storeResult stores the result of a sync, and reports whether it succeeded.
 func (a *Announcer) storeResult(err, fault error, of map[netip.Addr]bool) bool {
 	v := syncResult{of: of, fault: errors.Join(err, fault)}
 	if c, ok := errors.AsType[*redistribution.Conflict](err); ok {

@@ -79,14 +79,14 @@ func TestRedistributionTakenAway(t *testing.T) {
 		t.Errorf("mended: %v", unable)
 	}
 
-	x.server.listener.Close() // no answer: who is asked only to see whether all is well says nothing
+	x.server.listener.Close() // a failed routine check reports no fault
 	look()
 	if _, fault := x.Ready(); fault != nil || !x.sync.done {
 		t.Errorf("no answer: %v", fault)
 	}
 }
 
-// says is what an address that is prepared hears.
+// says returns the state of a prepared address.
 func (x *tested) says(addr string) (asking bool, unable error) {
 	s := x.set(slices.Collect(maps.Values(x.wants))...)[netip.MustParseAddr(addr)]
 	return s.Asking, s.Unable
@@ -96,7 +96,7 @@ func (x *tested) says(addr string) (asking bool, unable error) {
 func TestOneMetricTakenAway(t *testing.T) {
 	x := newTested(t, "10.71.100.1", "10.71.100.2")
 	x.begin()
-	x.metrics.from, x.audit.busy = 0, true // nobody asks here whether it is announced
+	x.metrics.from, x.audit.busy = 0, true // skip the route audit
 	var want []routing.Want
 	for k, a := range []string{"10.71.100.1", "10.71.100.2"} {
 		addr := netip.MustParseAddr(a)
@@ -134,8 +134,8 @@ func TestOneMetricTakenAway(t *testing.T) {
 	}
 }
 
-// TestNewAddress: nobody is told that an address can be announced before ospfd has been told of it;
-// the answer to an older question does not count.
+// TestNewAddress: an address is not reported ready before it was synced to ospfd; the result of an older sync does not
+// count.
 func TestNewAddress(t *testing.T) {
 	x := newTested(t, "10.71.100.1")
 	asking := func(addr string, want bool) {
@@ -149,7 +149,7 @@ func TestNewAddress(t *testing.T) {
 	asking("10.71.100.1", false)
 	x.Configure(Config{}) // as a reload does
 	x.work()
-	x.set(prepared("10.71.100.1", "10.71.100.7")...) // while the first question is under way
+	x.set(prepared("10.71.100.1", "10.71.100.7")...) // while the first sync is in progress
 	asking("10.71.100.7", true)
 	for x.sync.busy {
 		x.work()

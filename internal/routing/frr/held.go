@@ -18,10 +18,10 @@ import (
 	"srr/internal/routing/subnet"
 )
 
-// RemoteState is what the other nodes do, as far as this one knows.
+// RemoteState is this node's view of the other nodes' routes and services.
 type RemoteState struct {
 	Routes  map[netip.Addr][]HostRoute // see LSDB.HostRoutes
-	Up      map[routerid.ID]bool       // the routers in Routes to which there is a way
+	Up      map[routerid.ID]bool       // the reachable routers in Routes
 	Serving []Serving
 }
 
@@ -30,11 +30,11 @@ type Serving struct {
 	Router    routerid.ID
 	Node      string // its name
 	Addr      netip.Addr
-	Announced bool // the node says so
+	Announced bool // according to the node's record
 	HandsOver bool // it serves until another node has taken over
 }
 
-// SetRemote tells what the others do, once a second. Nobody changes o afterwards, so the same again is no news.
+// SetRemote is called once a second. o must not be modified afterwards: the same pointer means no change.
 func (a *Announcer) SetRemote(o *RemoteState) {
 	if a == nil {
 		return
@@ -45,32 +45,29 @@ func (a *Announcer) SetRemote(o *RemoteState) {
 	})
 }
 
-// routeAudit is whether routers have been told where our addresses are, and those of the
-// other nodes. Between the kernel, which has an address, and the link-state database is zebra,
-// which may hang or have died, and what keeps ospfd from redistributing although its route-map
-// permits it: a distribute-list, an aggregate, an OSPF interface with a subnet that the address
-// is in.
+// routeAudit checks that the LSDB has host routes for our addresses and those of the other nodes. Between the kernel
+// and the LSDB are zebra, which may hang or have died, and settings that block redistribution although our route-map
+// permits it: a distribute-list, an aggregate, or an OSPF interface whose subnet contains the address.
 type routeAudit struct {
 	busy       bool
-	agreed     *RemoteState       // with which the last look found nothing to doubt; nil: there was a Set since
-	mismatches map[hostRoute]bool // of the last look, where the database has something else: should it announce?
-	seen       map[hostRoute]bool // what other nodes announced since they run a service
-	anew       time.Duration      // when ospfd may be asked next to announce all of ours anew
-	asked      bool               // it was, and that may not have helped
-	missed     map[netip.Addr]int // in how many looks in a row zebra has disagreed with the kernel
+	agreed     *RemoteState       // the state in which the last check found no mismatch; nil: there was a Set since
+	mismatches map[hostRoute]bool // of the last check; the value is whether the route should exist
+	seen       map[hostRoute]bool // routes that other nodes have announced since they began to run the service
+	anew       time.Duration      // earliest time for the next remedy
+	asked      bool               // remedyTouch was tried, and may not have helped
+	missed     map[netip.Addr]int // consecutive checks in which zebra disagreed with the kernel
 	unrouted   map[routerid.ID]bool
 }
 
-// What ospfd holds back without a known reason it is asked to announce anew, every minute: from
-// FRR 10.4 on it drops its announcements when an area is added, and forgets to make them again.
-// Where that does not help it may not know the addresses, as now and then after a start at the
-// same time as srrd: zebra tells them again when the redistribution is taken away and made anew.
+// Routes that ospfd withholds for no known reason are re-originated every minute: from FRR 10.4 on it drops its
+// announcements when an area is added, and does not restore them. If that does not help, it may not know the addresses,
+// as sometimes happens when it starts together with srrd; recreating the redistribution makes zebra send them again.
 const (
 	remedyInterval = time.Minute
 	remedyGrace    = 10 * time.Second
 )
 
-// remedy is what ospfd is asked for because of what it holds back.
+// remedy is the action taken against routes that ospfd withholds.
 type remedy uint8
 
 const (
@@ -79,8 +76,8 @@ const (
 	remedyRecreate
 )
 
-// chooseRemedy says what it is time for. Announced is how many addresses this node announces, as far
-// as the kernel goes: what is announced to others, too, is not taken away.
+// chooseRemedy returns the remedy that is due. announced is the number of addresses announced in the kernel. The
+// redistribution is recreated only if all are missing, so that no working route is withdrawn.
 func (h *routeAudit) chooseRemedy(self routerid.ID, wrong []wrongRoute, announced int, now time.Duration) remedy {
 	mine := 0
 	for _, w := range wrong {
@@ -119,11 +116,11 @@ func (h hostRoute) in(routes map[netip.Addr][]HostRoute) bool {
 	return slices.ContainsFunc(routes[h.addr], func(r HostRoute) bool { return r.Router == h.router })
 }
 
-// maxQueries is for how many addresses of this node ospfd is asked in one look. The other
-// nodes share as many again, and each has at least one.
+// maxQueries is the number of this node's addresses for which ospfd is queried in one check. The other nodes share the
+// same number, with at least one each.
 const maxQueries = 16
 
-// toQuery chooses them, sorted. A node with many dark addresses must not hide those of another.
+// toQuery selects the routes to query, sorted. A node with many missing routes must not hide those of another.
 func toQuery(self routerid.ID, doubts map[hostRoute]bool) (some []hostRoute) {
 	of := map[routerid.ID][]hostRoute{}
 	for _, h := range slices.SortedFunc(maps.Keys(doubts), hostRoute.compare) {
@@ -139,8 +136,8 @@ func toQuery(self routerid.ID, doubts map[hostRoute]bool) (some []hostRoute) {
 	return some
 }
 
-// compare looks whether the database has what is announced, each second until it does. What differed in the look
-// before, too, ospfd is asked for: the database may have gaps.
+// compare checks the LSDB against the announced addresses, each second until they agree. A mismatch seen in two
+// consecutive checks is confirmed by a query to ospfd, because our copy of the LSDB may have gaps.
 func (a *Announcer) compare(others *RemoteState) {
 	h := &a.audit
 	if h.busy || h.agreed == others && a.sync.done {
@@ -149,7 +146,7 @@ func (a *Announcer) compare(others *RemoteState) {
 	before := h.mismatches
 	h.mismatches, h.agreed = nil, nil
 	if !a.sync.done {
-		a.reportWrong(nil, others) // no medium, or not allowed to: those are other alarms
+		a.reportWrong(nil, others) // the medium is down or the sync was refused, which other alarms cover
 		return
 	}
 	if h.mismatches = a.disagreements(others); len(h.mismatches) == 0 {
@@ -180,7 +177,7 @@ func (a *Announcer) compare(others *RemoteState) {
 	}()
 }
 
-// confirmed tells what is wrong, and has ospfd mend what it can.
+// confirmed reports the wrong routes and starts the remedies.
 func (a *Announcer) confirmed(wrong []wrongRoute, others *RemoteState) {
 	wrong = slices.DeleteFunc(wrong, func(w wrongRoute) bool {
 		return w.router == a.RouterID && a.states[w.addr].Announced != w.should
@@ -188,7 +185,7 @@ func (a *Announcer) confirmed(wrong []wrongRoute, others *RemoteState) {
 	a.reportWrong(wrong, others)
 	a.repeatMissed(wrong)
 	a.giveUpHidden(wrong)
-	announced := 0 // as far as the kernel goes
+	announced := 0 // according to the kernel
 	for _, s := range a.states {
 		if s.Announced {
 			announced++
@@ -212,8 +209,8 @@ func (a *Announcer) recreateRedistribution() {
 	a.Log.Warn("ospfd announced none of the addresses; the redistribution was reapplied")
 }
 
-// disagreements are the addresses of which the database says something else than the kernel
-// of this node, or than the records of the others, with what those say.
+// disagreements returns the routes for which the LSDB contradicts this node's kernel or the other nodes' records, with
+// whether each should exist.
 func (a *Announcer) disagreements(others *RemoteState) map[hostRoute]bool {
 	out := map[hostRoute]bool{}
 	for addr := range a.wants {
@@ -225,8 +222,8 @@ func (a *Announcer) disagreements(others *RemoteState) map[hostRoute]bool {
 	leads := func(r HostRoute) bool { return r.Router == a.RouterID || others.Up[r.Router] }
 	seen := map[hostRoute]bool{}
 	for _, s := range others.Serving {
-		// A node that knows that its address is dark does not say any more that it announces
-		// it, and one that waits for its first check has not begun to.
+		// A node that knows that its address is unrouted no longer reports it as announced, and one that awaits its
+		// first check does not yet.
 		h := hostRoute{s.Router, s.Addr}
 		if a.audit.seen[h] || h.in(others.Routes) {
 			seen[h] = true
@@ -240,7 +237,8 @@ func (a *Announcer) disagreements(others *RemoteState) map[hostRoute]bool {
 	return out
 }
 
-// succeeds reports whether a router is taking an address over from this node, whose own route hides that one is missing.
+// succeeds reports whether a router is taking an address over from this node, whose own route masks the absence of the
+// successor's.
 func (a *Announcer) succeeds(h hostRoute) bool { return a.wants[h.addr].Successor == h.router }
 
 // wrongRoute is a host route that is missing, or there although it should not be.
@@ -249,10 +247,10 @@ type wrongRoute struct {
 	should bool
 	why    string // if that is known
 	missed bool   // zebra has it wrong, too
-	hidden bool   // zebra has it, and will never tell ospfd
+	hidden bool   // zebra has it, and will never pass it to ospfd
 }
 
-// confirm asks ospfd, and returns those of which it says the same, sorted.
+// confirm queries ospfd, and returns the mismatches that it confirms, sorted.
 func (a *Announcer) confirm(ctx context.Context, ask map[hostRoute]bool) (wrong []wrongRoute, err error) {
 	var host []subnet.Connected
 	for _, h := range toQuery(a.RouterID, ask) {
@@ -277,7 +275,7 @@ func (a *Announcer) confirm(ctx context.Context, ask map[hostRoute]bool) (wrong 
 	return wrong, nil
 }
 
-// reportWrong tells of each node concerned.
+// reportWrong raises or clears the alarm for each node concerned.
 func (a *Announcer) reportWrong(wrong []wrongRoute, others *RemoteState) {
 	about := map[routerid.ID][]wrongRoute{}
 	for _, w := range wrong {

@@ -15,8 +15,8 @@ import (
 	"srr/internal/routing"
 )
 
-// TestAnnouncedToNobody: the kernel has the address, and ospfd's route-map permits it, but
-// what is between them may be dead, and so may be what is behind it.
+// TestAnnouncedToNobody: the kernel has the address, and ospfd's route-map permits it, but a component between or
+// behind them may be dead.
 func TestAnnouncedToNobody(t *testing.T) {
 	addr := netip.MustParseAddr("10.71.100.1")
 	x := newTested(t, "10.71.100.1")
@@ -111,7 +111,7 @@ func TestTheSameIsNotComparedAgain(t *testing.T) {
 	}
 }
 
-// see tells what the others do, and waits for what follows.
+// see sets the remote state and waits for the resulting jobs.
 func (x *tested) see(o RemoteState) {
 	x.set(slices.Collect(maps.Values(x.wants))...)
 	x.SetRemote(&o)
@@ -121,7 +121,7 @@ func (x *tested) see(o RemoteState) {
 	}
 }
 
-// TestHeldBack: what ospfd holds back without a known reason it is to announce anew, now and then.
+// TestHeldBack: routes that ospfd withholds for no known reason are re-originated periodically.
 func TestHeldBack(t *testing.T) {
 	mine := wrongRoute{hostRoute: hostRoute{router: 1}, should: true}
 	stale, explained, theirs := mine, mine, mine

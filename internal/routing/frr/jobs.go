@@ -2,7 +2,7 @@ package frr
 
 import "sync"
 
-// jobs are what the goroutine of Run does next, in their order. To add one never blocks.
+// jobs is the FIFO work queue of the goroutine of Run. Adding never blocks.
 type jobs struct {
 	some chan struct{} // capacity 1
 
@@ -19,7 +19,7 @@ func (j *jobs) add(f func()) {
 	signal(j.some)
 }
 
-// signal wakes who waits for a channel of capacity 1, and never blocks.
+// signal does a non-blocking send on a channel of capacity 1.
 func signal(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:

@@ -27,10 +27,10 @@ type vtyServer struct {
 	listener net.Listener
 	mu       sync.Mutex
 	running  string
-	external string // what the database of AS-external LSAs is said to be
-	routes   string // what zebra has
-	client   string // what zebra says of ospfd
-	unwell   bool   // it tells its configuration, and nothing of its state
+	external string // the output for the database of AS-external LSAs
+	routes   string // zebra's routes
+	client   string // zebra's output about ospfd
+	unwell   bool   // it shows its configuration, but not its state
 	context  bool
 }
 
@@ -40,7 +40,7 @@ func (s *vtyServer) set(running string) {
 	s.running = running
 }
 
-// again is what another ospfd does to the socket.
+// again recreates the socket, as a restarted ospfd does.
 func (s *vtyServer) again(t *testing.T) {
 	now := time.Now().Add(time.Minute)
 	if err := os.Chtimes(s.listener.Addr().String(), now, now); err != nil {
@@ -89,7 +89,7 @@ func (s *vtyServer) run(command string) string {
 		return string(b)
 	case command == "enable", command == "configure terminal", command == "end":
 		return ""
-	case strings.HasPrefix(command, "route-map "): // what is typed replaces what it has
+	case strings.HasPrefix(command, "route-map "): // the entered lines replace the existing ones
 		entry := regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(command) + `\n( .*\n)*`)
 		s.running = entry.ReplaceAllString(s.running, "")
 		s.context, inner = true, ""
@@ -140,7 +140,7 @@ func newServer(t *testing.T, dir string) *vtyServer {
 	return s
 }
 
-// kernel has what it was told to have.
+// kernel is a fake that applies every operation.
 type kernel struct {
 	clock     func() time.Duration
 	routes    map[netip.Addr]bool
@@ -185,7 +185,7 @@ func (k *kernel) Changed() bool {
 
 func (k *kernel) Close() error { return nil }
 
-// recorder is what the operator was told, and not told to be over.
+// recorder holds the alarms that were raised and not cleared.
 type recorder struct {
 	alarms map[routerid.ID]map[alarm.Code]string
 	taken  []int
@@ -241,7 +241,7 @@ func prepared(addrs ...string) (want []routing.Want) {
 	return want
 }
 
-// work does what is due, and waits for it if nothing is. That there was something may be told late.
+// work runs the queued jobs, and waits if there are none. The wakeup signal may be stale.
 func (x *tested) work() {
 	for due := false; !due; {
 		<-x.jobs.some
@@ -252,14 +252,14 @@ func (x *tested) work() {
 	x.jobs.do()
 }
 
-// set wants, and lets the announcer hear of it.
+// set calls Set and runs the resulting jobs.
 func (x *tested) set(want ...routing.Want) map[netip.Addr]routing.State {
 	states := x.Set(want)
 	x.work()
 	return states
 }
 
-// begin has ospfd told of everything.
+// begin completes the first sync with ospfd.
 func (x *tested) begin() {
 	x.t.Helper()
 	x.OSPFdStarted()

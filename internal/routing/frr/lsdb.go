@@ -23,7 +23,7 @@ type LSDB struct {
 	version     uint64
 }
 
-// NewLSDB returns an empty one, of the router self.
+// NewLSDB returns an empty database for the router self.
 func NewLSDB(self routerid.ID) *LSDB {
 	return &LSDB{
 		self: self, db: lsdb.New(lsdb.Limits{}), topology: newTopology(), withdrawals: newWithdrawals(),
@@ -31,7 +31,7 @@ func NewLSDB(self routerid.ID) *LSDB {
 	}
 }
 
-// Reset forgets everything: ospfd shows it anew.
+// Reset discards all LSAs before a resync.
 func (l *LSDB) Reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -41,8 +41,7 @@ func (l *LSDB) Reset() {
 	clear(l.withdrawals.announced)
 }
 
-// Update takes an LSA with its bytes. What cannot be parsed is left out: it is
-// ospfd's, not ours to judge.
+// Update installs a raw LSA. An LSA that cannot be parsed is skipped: validation is up to ospfd.
 func (l *LSDB) Update(w lsdb.Where, raw []byte) {
 	lsa, _, err := packet.ParseLSA(raw)
 	if err != nil {
@@ -59,11 +58,9 @@ func (l *LSDB) Update(w lsdb.Where, raw []byte) {
 	l.topology.update(lsdb.KeyOf(w, lsa.Header), raw[:lsa.Header.Length])
 }
 
-// install puts an LSA in place of what was there, newer or not: ospfd's database is what
-// ospfd says. An address that it has forgotten is announced from the first number on again,
-// and from FRR 10.4 on nobody tells when that is. The very instance that is there stays:
-// ospfd shows it again and again with the age that it had when it arrived, so it would seem
-// to be younger.
+// install replaces the stored instance, newer or not, because ospfd is authoritative: it restarts the sequence numbers
+// of an address that it has forgotten, and from FRR 10.4 on does not notify when that happens. An identical instance is
+// kept: ospfd keeps reporting its age on arrival, which would make it seem younger.
 func (l *LSDB) install(w lsdb.Where, lsa packet.LSA) {
 	if e, there := l.db.Get(lsdb.KeyOf(w, lsa.Header)); there {
 		was, is := e.LSA.Header, lsa.Header
@@ -92,7 +89,7 @@ func (l *LSDB) Version() uint64 {
 	return l.version
 }
 
-// Delete takes the header of an LSA that is gone.
+// Delete removes the LSA with the given raw header.
 func (l *LSDB) Delete(w lsdb.Where, raw []byte) {
 	h, err := packet.ParseHeader(raw)
 	if err != nil {
@@ -106,7 +103,7 @@ func (l *LSDB) Delete(w lsdb.Where, raw []byte) {
 	l.remove(w, h)
 }
 
-// Clone is the database as it is now, without what ospfd has forgotten by itself.
+// Clone returns a copy of the database, without the LSAs that have aged out.
 func (l *LSDB) Clone() *lsdb.DB {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -121,7 +118,7 @@ type HostRoute struct {
 	Stub   bool // as the address of an interface on which OSPF runs: it has a cost, and no such metric
 }
 
-// HostRoutes returns who announces which single addresses, this router included.
+// HostRoutes returns the host routes by address, including this router's.
 func (l *LSDB) HostRoutes() map[netip.Addr][]HostRoute {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -152,7 +149,7 @@ func (l *LSDB) hostRoutes() map[netip.Addr][]HostRoute {
 
 const hostMask packet.Quad = 0xffffffff
 
-// hostRouteOf is the address of an AS-external LSA for a single one.
+// hostRouteOf returns the address and metric of an AS-external LSA for a host route.
 func hostRouteOf(l *packet.LSA) (addr netip.Addr, metric uint32, ok bool) {
 	x, ok := l.Body.(*packet.External)
 	if !ok {
@@ -162,7 +159,7 @@ func hostRouteOf(l *packet.LSA) (addr netip.Addr, metric uint32, ok bool) {
 	return l.Header.ID.Addr(), x.Metric, ok && bits == 32
 }
 
-// withdrew: this node has taken the address off lo itself.
+// withdrew notes that this node itself has removed the address from lo.
 func (l *LSDB) withdrew(a netip.Addr) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

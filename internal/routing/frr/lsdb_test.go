@@ -44,8 +44,8 @@ func TestAgeGoesOn(t *testing.T) {
 	}
 }
 
-// TestAnnouncedAgain: an address is withdrawn, and announced again after ospfd has forgotten
-// that. From FRR 10.4 on nothing is told of the latter, and a look in between shows it at MaxAge.
+// TestAnnouncedAgain: an address is withdrawn, and announced again after ospfd has forgotten that. From FRR 10.4 on the
+// latter is not notified, and a sync in between shows it at MaxAge.
 func TestAnnouncedAgain(t *testing.T) {
 	b := NewLSDB(1)
 	l := packet.LSA{
@@ -74,8 +74,7 @@ func TestAnnouncedAgain(t *testing.T) {
 	announced("shown again", 1)
 }
 
-// TestForgottenByOSPFD: what is at MaxAge leaves the view, although nobody tells when it
-// has left ospfd's database.
+// TestForgottenByOSPFD: an LSA at MaxAge leaves the view, although ospfd does not notify its removal.
 func TestForgottenByOSPFD(t *testing.T) {
 	b := NewLSDB(1)
 	l := packet.LSA{Header: packet.Header{Age: 3600, Type: packet.TypeOpaqueAS, AdvRouter: 2, Seq: 5}, Body: &packet.Opaque{}}

@@ -12,26 +12,26 @@ import (
 	"srr/internal/frr/redistribution"
 )
 
-// metrics is how our addresses are announced that others announce, too, or did.
+// metrics tracks the metrics of our addresses that other routers announce too, or did.
 type metrics struct {
 	byAddr map[netip.Addr]*announcement
-	from   time.Duration // ospfd may lose what it is told before
-	seen   *RemoteState  // in the last look; nil: there was a Set since
+	from   time.Duration // ospfd may lose changes made before this time
+	seen   *RemoteState  // in the last check; nil: there was a Set since
 }
 
-// announcement is how one of our addresses is announced.
+// announcement is the metric state of one of our addresses.
 type announcement struct {
 	claim  ClaimMetric
-	set    uint32 // what ospfd was told last; 0: nothing, so it has the base
+	set    uint32 // the metric last sent to ospfd; 0: none, so it has the base
 	sure   bool   // ospfd has it
-	had    bool   // it is told again only in case that somebody took it away
+	had    bool   // it is resent only in case it was removed externally
 	asking bool
-	failed bool // the last time
-	beside int  // in how many looks in a row its last holder was still handing it over
+	failed bool // the last attempt failed
+	beside int  // consecutive checks in which the previous holder was still handing over
 }
 
-// invalidate has ospfd told everything again, from a point in time on: it may have
-// been started anew, and reads what it was told from no file.
+// invalidate has all metrics resent from the given time on: ospfd may have restarted, and they are in no configuration
+// file.
 func (m *metrics) invalidate(from time.Duration) {
 	m.from = from
 	for _, an := range m.byAddr {
@@ -39,8 +39,8 @@ func (m *metrics) invalidate(from time.Duration) {
 	}
 }
 
-// recheck has ospfd told again what it has: somebody may take a part of that away at any
-// time, and nobody tells. Where all is there, nothing is typed.
+// recheck has the confirmed metrics resent: they may be removed externally at any time, without notification. No line
+// is entered if they are intact.
 func (m *metrics) recheck() {
 	for _, an := range m.byAddr {
 		if an.sure && an.set != 0 {
@@ -62,7 +62,7 @@ func (a *Announcer) adjustMetrics(others *RemoteState) {
 		an := a.metrics.byAddr[addr]
 		if !w.Announce {
 			if an != nil && !w.Prepare {
-				an.claim = ClaimMetric{} // what ospfd was told stays, and is known
+				an.claim = ClaimMetric{} // the metric in ospfd stays, and remains known
 			}
 			continue
 		}
@@ -74,7 +74,7 @@ func (a *Announcer) adjustMetrics(others *RemoteState) {
 			an = &announcement{sure: true}
 			a.metrics.byAddr[addr] = an
 		}
-		// A handover is over before the second look, unless the holder cannot withdraw its route.
+		// A handover is over before the second check, unless the holder cannot withdraw its route.
 		if an.beside++; w.Newest || w.Successor != 0 || len(seen) == 0 || !others.handsOver(addr) {
 			an.beside = 0
 		}
@@ -105,23 +105,22 @@ func (o *RemoteState) handsOver(addr netip.Addr) bool {
 	return slices.ContainsFunc(o.Serving, func(s Serving) bool { return s.HandsOver && s.Addr == addr })
 }
 
-// due reports whether ospfd has to be told.
+// due reports whether the metric must be sent to ospfd.
 func (an *announcement) due(want uint32) bool {
 	return !an.asking && (!an.sure || want != cmp.Or(an.set, redistribution.BaseMetric))
 }
 
-// answered takes what became of telling it, and reports whether that is news. An
-// answer from before ospfd was started anew, stale, says nothing of this one.
+// answered records the result of sending the metric, and reports whether it is a new failure. A stale result predates a
+// restart of ospfd and confirms nothing.
 func (an *announcement) answered(err error, stale bool) (news bool) {
 	news = err != nil && !an.failed
 	an.asking, an.failed = false, err != nil
-	an.sure = !stale && (err == nil || errors.Is(err, redistribution.ErrForeign)) // that is the operator's
+	an.sure = !stale && (err == nil || errors.Is(err, redistribution.ErrForeign)) // the redistribution is the operator's
 	return news
 }
 
-// setMetrics tells ospfd in the background: its answer may take a while. What
-// failed is tried again at the next beat, with what was told together with it. Missed
-// tells that ospfd had all of it: what has to be typed, somebody took away.
+// setMetrics sends the metrics to ospfd in the background, which may take a while. After a failure the whole batch is
+// retried at the next check. missed means that ospfd had all of them, so any line entered had been removed externally.
 func (a *Announcer) setMetrics(due map[netip.Addr]*announcement, missed bool) {
 	metrics, from := map[netip.Prefix]uint32{}, a.metrics.from
 	for addr, an := range due {

@@ -26,7 +26,7 @@ func TestMetricIsToldUntilOSPFdHasIt(t *testing.T) {
 	low := uint32(redistribution.BaseMetric - 1)
 	due(low, true)
 	tell(low)
-	due(low, false) // it is being told
+	due(low, false) // the request is in flight
 	if !an.answered(errors.New("refused"), false) {
 		t.Error("a failure is no news")
 	}
@@ -38,7 +38,7 @@ func TestMetricIsToldUntilOSPFdHasIt(t *testing.T) {
 	tell(low)
 	an.answered(nil, false)
 	due(low, false)
-	m.invalidate(time.Second) // ospfd was started anew
+	m.invalidate(time.Second) // ospfd has restarted
 	due(low, true)
 	tell(low)
 	m.invalidate(2 * time.Second)
@@ -50,7 +50,7 @@ func TestMetricIsToldUntilOSPFdHasIt(t *testing.T) {
 	due(redistribution.BaseMetric, true)
 }
 
-// counted is an ospfd that counts how often it is asked and told.
+// counted is an ospfd that counts how often it is read and configured.
 type counted struct {
 	running    string
 	shows      int
@@ -71,8 +71,8 @@ func (*counted) Enter(context.Context, string, string) (*vty.Section, error) {
 	return nil, errors.ErrUnsupported
 }
 
-// All that is due in one beat is one question and one answer: each of them alone would
-// read before another one has written.
+// All metrics due in one check are sent in one read and one write: separate calls would read before each other's
+// writes.
 func TestMetricsAreToldTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := &counted{running: "router ospf\n redistribute connected metric 1000 route-map SRR\nexit\nip prefix-list SRR seq 5 permit 10.0.0.0/24 ge 32\n"}

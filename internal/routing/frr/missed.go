@@ -10,20 +10,19 @@ import (
 	"srr/internal/frr/vty"
 )
 
-// When one of its clients ends, zebra 10.3 and later drops all changes of routes that wait in its queue, not
-// only that client's. srrd withdraws its addresses just when ospfd ends, so zebra may keep one for
-// ever, and have the next ospfd announce it. It believes nothing but the kernel, which therefore
-// has to say it again. That leaves zebra 10.3 with a local route too many, which nothing removes. It
-// prefers that to the connected one from then on, and tells ospfd of neither.
+// When one of its clients ends, zebra 10.3 and later drops all changes of routes that wait in its queue, not only that
+// client's. srrd withdraws its addresses just when ospfd ends, so zebra may keep one for ever, and have the next ospfd
+// announce it. Only a new notification from the kernel corrects that. That leaves zebra 10.3 with a local route too
+// many, which nothing removes. It prefers that to the connected one from then on, and passes neither to ospfd.
 
-// missedChecks is in how many looks in a row zebra has to disagree with the kernel: it may only be
-// behind, by seconds where a thousand addresses have moved.
+// missedChecks is the number of consecutive checks in which zebra must disagree with the kernel: it may merely lag, by
+// seconds if a thousand addresses have moved.
 const missedChecks = 5
 
 // onLoopback is a connected route of lo, in `show ip route`.
 var onLoopback = regexp.MustCompile(`(?m)^C.* is directly connected, lo,`)
 
-// leftOver is such a local route in front of the true one.
+// leftOver matches a stale local route ahead of the real one.
 var leftOver = regexp.MustCompile(`(?ms)^L .*^L>[^\n]* is directly connected, lo,`)
 
 // zebraTimeout is how long the alarm about wrong routes waits for a zebra that hangs.
@@ -43,7 +42,7 @@ func (a *Announcer) queryZebra(ctx context.Context, wrong []wrongRoute) {
 	}
 }
 
-// giveUpHidden has the next Set say that nobody reaches what zebra hides, so that its services move.
+// giveUpHidden makes the next Set report the addresses that zebra hides as lost, so that their services fail over.
 func (a *Announcer) giveUpHidden(wrong []wrongRoute) {
 	for _, w := range wrong {
 		if w.hidden {
@@ -55,7 +54,7 @@ func (a *Announcer) giveUpHidden(wrong []wrongRoute) {
 	}
 }
 
-// repeatMissed has the next Set repeat what zebra has missed.
+// repeatMissed has the next Set repeat the address changes that zebra has missed.
 func (a *Announcer) repeatMissed(wrong []wrongRoute) {
 	before := a.audit.missed
 	a.audit.missed = map[netip.Addr]int{}

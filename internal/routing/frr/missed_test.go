@@ -11,7 +11,7 @@ import (
 	"srr/internal/routing/address"
 )
 
-// TestZebraHasMissed: the kernel says again what zebra has missed, and only that.
+// TestZebraHasMissed: the kernel repeats exactly the changes that zebra has missed.
 func TestZebraHasMissed(t *testing.T) {
 	const (
 		connected = "C>* 10.71.100.1/32 is directly connected, lo, weight 1, 00:00:05\n"
@@ -37,7 +37,7 @@ func TestZebraHasMissed(t *testing.T) {
 				x.LSDB.Update(lsdb.Where{}, externalLSA(t, addr))
 			}
 			x.server.mu.Unlock()
-			x.audit.anew = 1 << 62 // ospfd is not asked to announce anew
+			x.audit.anew = 1 << 62 // no remedy runs
 			x.set(routing.Want{Addr: addr, Announce: tt.announce})
 			x.kernel.done = nil
 			looks := 0

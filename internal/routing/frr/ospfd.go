@@ -9,14 +9,14 @@ import (
 	"srr/internal/routing/address"
 )
 
-// Config is what an operator says of the domain and of the services.
+// Config is the operator's configuration of the OSPF domain and the services.
 type Config struct {
 	// MinArrival is how old an LSA must be, on every router, before its successor is accepted.
 	MinArrival time.Duration
-	Scopes     []doctor.Scoped // how far the records of the services have to get
+	Scopes     []doctor.Scoped // the flooding scopes that the services' records need
 }
 
-// ospfd is what it was last seen to be set to.
+// ospfd holds ospfd's settings as last read.
 type ospfd struct {
 	process doctor.Process
 	areas   map[string]doctor.AreaKind
@@ -45,8 +45,8 @@ func (o ospfd) fault(services []doctor.Scoped) error {
 	return errors.Join(o.process.SizeFault(), doctor.AreaFault(o.areas, services))
 }
 
-// Check says what the ospfd of this host has to say against a configuration; nothing where none
-// can be asked. Arrival is what it has itself, if that disproves the operator.
+// Check validates a configuration against the local ospfd; it returns nothing if ospfd cannot be queried. arrival is
+// ospfd's MinLSArrival if that exceeds the configured one.
 func Check(ctx context.Context, v doctor.VTY, c Config) (arrival time.Duration, fault error) {
 	o := readOSPFd(ctx, v)
 	if o.err != nil || len(o.areas) == 0 {
@@ -58,7 +58,7 @@ func Check(ctx context.Context, v doctor.VTY, c Config) (arrival time.Duration, 
 	return arrival, o.fault(c.Scopes)
 }
 
-// Configure takes over what an operator says now.
+// Configure applies a new configuration.
 func (a *Announcer) Configure(c Config) {
 	if a == nil {
 		return
@@ -96,13 +96,12 @@ func (a *Announcer) holdFor() time.Duration {
 	return a.hold
 }
 
-// hold is how long an address stays withdrawn, by the word of the operator for
-// all routers and by what can be seen of one.
+// hold is how long an address stays withdrawn, from the larger of the configured MinLSArrival and the local ospfd's.
 func (o ospfd) hold(said time.Duration) time.Duration {
 	return address.HoldFor(max(said, o.minArrival()))
 }
 
-// disproves reports that ospfd was read and needs more than was said.
+// disproves reports that ospfd was read and has a larger MinLSArrival than configured.
 func (o ospfd) disproves(said time.Duration) bool { return o.known() && o.minArrival() > said }
 
 // minArrival is that of this host's ospfd. Until it was read it is taken for

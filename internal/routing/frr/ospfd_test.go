@@ -10,8 +10,7 @@ import (
 	"srr/internal/frr/doctor"
 )
 
-// TestHold: it is lifted only by the operator's word, and not against what this
-// host's own router shows.
+// TestHold: only the configuration lifts the hold, and not below the local router's MinLSArrival.
 func TestHold(t *testing.T) {
 	seen := func(ms int) ospfd {
 		return ospfd{process: doctor.Process{RouterID: "10.0.0.1", LSAMinArrival: ms}}
@@ -37,7 +36,7 @@ func TestHold(t *testing.T) {
 	}
 }
 
-// TestFaultUnlessKnown: where records go must be known before anything starts.
+// TestFaultUnlessKnown: the flooding scope must be known before anything starts.
 func TestFaultUnlessKnown(t *testing.T) {
 	if (ospfd{}).fault(nil) == nil || (ospfd{err: errors.New("x")}).fault(nil) == nil {
 		t.Error("ready without knowing the areas")
@@ -47,7 +46,7 @@ func TestFaultUnlessKnown(t *testing.T) {
 	}
 }
 
-// TestFaultOfMany: of more routers than fit into a message ospfd's API tells some, or none.
+// TestFaultOfMany: with more routers than fit into a message, ospfd's API lists some, or none.
 func TestFaultOfMany(t *testing.T) {
 	view := ospfd{areas: map[string]doctor.AreaKind{"0.0.0.0": doctor.NormalArea, "0.0.0.1": doctor.NormalArea}}
 	for routers, fits := range map[int]bool{374: true, 375: false} { // and this one
@@ -61,7 +60,7 @@ func TestFaultOfMany(t *testing.T) {
 	}
 }
 
-// TestHoldAtStart: addresses are held from the beginning, as long as nobody has read ospfd.
+// TestHoldAtStart: addresses are held from the beginning, until ospfd has been read.
 func TestHoldAtStart(t *testing.T) {
 	if newTested(t).holdFor() == 0 {
 		t.Error("no hold for a router that was not yet read")

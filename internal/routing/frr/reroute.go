@@ -13,26 +13,25 @@ import (
 	"srr/internal/ospf/packet"
 )
 
-// When the topology has changed, other than by the loss of a holder, routers know
-// the new way to this node at once, but take that of its addresses a second later,
-// unless the addresses are announced anew (docs/decisions/ospf.md).
+// After a topology change other than the loss of a holder, routers have the new path to this node at once, but update
+// the routes to its addresses a second later unless those are re-originated (docs/decisions/ospf.md).
 const (
 	topologyQuiet   = 100 * time.Millisecond // all routers have computed their paths
-	topologyLimit   = 300 * time.Millisecond // although changes go on: the second passes
+	topologyLimit   = 300 * time.Millisecond // upper bound while changes continue, to stay within that second
 	maxReroute      = 64                     // addresses; more would be a storm of LSAs just then
 	rerouteBurst    = 4                      // at once
 	rerouteEvery    = 5 * time.Second        // in the long run
 	maxTopologyLSAs = 1 << 16
 )
 
-// maxEarlyReroute is up to how many addresses that is done right behind the routers' computations, too: the
-// change may be the loss of a holder, whose successor is in a hurry.
+// maxEarlyReroute is the maximum number of addresses for an additional re-origination right after the routers' SPF
+// runs: the change may be the loss of a holder, whose successor's LSAs are urgent.
 const maxEarlyReroute = 16
 
-// Nobody tells when a router has computed its paths, and an announcement that reaches it before is of no
-// use. So there are several, this long after this router's own computation is due.
+// The end of another router's SPF run is not observable, and an LSA that arrives earlier has no effect. So there are
+// several attempts, at these offsets from this router's own SPF run.
 var (
-	// A node whose own links have changed goes first: its addresses are likely to be dark.
+	// A node whose own links have changed goes first: its addresses are likely to be unreachable.
 	ownLags = []time.Duration{0, 2 * time.Millisecond, 4 * time.Millisecond}
 	// All do it once when that node, or the successor of a lost one, has had its time.
 	firstLags = []time.Duration{10 * time.Millisecond}
@@ -40,22 +39,21 @@ var (
 	holdLags = []time.Duration{3 * time.Millisecond, 10 * time.Millisecond}
 )
 
-// topology notices that router or network LSAs say something else. The database
-// owns it.
+// topology detects changes in the content of router and network LSAs. The LSDB owns it.
 type topology struct {
 	seed    maphash.Seed
 	bodies  map[lsdb.Key]uint64
-	changed chan routerid.ID // whose LSA; capacity 1
+	changed chan routerid.ID // the advertising router; capacity 1
 }
 
 func newTopology() topology {
 	return topology{seed: maphash.MakeSeed(), bodies: map[lsdb.Key]uint64{}, changed: make(chan routerid.ID, 1)}
 }
 
-// forget: everything is shown again, and is no news.
+// forget is called before a resync, whose LSAs are not changes.
 func (t *topology) forget() { clear(t.bodies) }
 
-// update takes an LSA with its bytes.
+// update handles a raw LSA.
 func (t *topology) update(k lsdb.Key, raw []byte) {
 	if k.Type != packet.TypeRouter && k.Type != packet.TypeNetwork {
 		return
@@ -74,7 +72,7 @@ func (t *topology) update(k lsdb.Key, raw []byte) {
 	}
 }
 
-// watchTopology has the addresses announced anew after a change.
+// watchTopology has the addresses re-originated after a change.
 func (a *Announcer) watchTopology(ctx context.Context) {
 	changed := a.LSDB.topology.changed
 	for {
@@ -103,12 +101,11 @@ func untilQuiet(ctx context.Context, changed <-chan routerid.ID) {
 	}
 }
 
-// rerouteLimiter bounds how often that is done: four times in a row, and again every five
-// seconds. A network that does not come to rest shall not be flooded with our addresses on
-// top; but a router that comes back, with a change for each of its neighbors, leaves
-// something for the next that is lost.
+// rerouteLimiter is a token bucket: a burst of four, refilled every five seconds. An unstable network must not be
+// flooded with our LSAs as well; but a returning router, with one change per neighbor, must leave a token for the next
+// failure.
 type rerouteLimiter struct {
-	rested time.Duration // by then all four may be used again
+	rested time.Duration // when the bucket is full again
 }
 
 func (r *rerouteLimiter) allow(now time.Duration) bool {
@@ -120,14 +117,15 @@ func (r *rerouteLimiter) allow(now time.Duration) bool {
 	return true
 }
 
-// reroute has them announced anew.
+// reroute re-originates the addresses, subject to the rate limit.
 func (a *Announcer) reroute() {
 	if a.worthRerouting(maxReroute) && a.rerouted.allow(clock.SinceBoot()) {
 		go a.touch()
 	}
 }
 
-// rerouteEarly has them announced anew while the topology may still change. It began with an LSA of that router.
+// rerouteEarly re-originates the addresses while the topology may still be changing. router originated the first
+// changed LSA.
 func (a *Announcer) rerouteEarly(router routerid.ID) {
 	if times := a.earlyTimes(router == a.RouterID); len(times) > 0 && a.reroutedEarly.allow(clock.SinceBoot()) {
 		for _, after := range times {
@@ -159,7 +157,8 @@ func (a *Announcer) earlyTimes(own bool) (times []time.Duration) {
 	return times
 }
 
-// worthRerouting: ospfd announces anew at once or, with a time between two LSAs, when it is too late.
+// worthRerouting reports whether re-origination helps: with a minimum interval between LSAs, ospfd would originate them
+// too late.
 func (a *Announcer) worthRerouting(most int) bool {
 	announced := 0
 	for _, w := range a.wants {
@@ -170,7 +169,7 @@ func (a *Announcer) worthRerouting(most int) bool {
 	return announced > 0 && announced <= most && a.ospfd.known() && a.ospfd.process.LSAInterval == 0
 }
 
-// touch has ospfd announce all addresses anew.
+// touch has ospfd re-originate all addresses.
 func (a *Announcer) touch() { a.announceAgain(a.redist.Touch) }
 
 func (a *Announcer) announceAgain(by func(context.Context) error) {

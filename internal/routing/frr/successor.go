@@ -20,20 +20,20 @@ const undercutWithin = 2*metricInterval + 3*time.Second
 type successors struct {
 	missing map[netip.Addr]bool // what await has returned last; nil: no address has a successor
 	changed chan struct{}       // capacity 1
-	// stuck is since when the route of a successor is there, and no better than one that cannot be withdrawn.
+	// stuck is since when a successor's route has existed without being better than ours, which cannot be withdrawn.
 	stuck map[netip.Addr]time.Duration
 }
 
-// update takes the type of an LSA that has come, gone or been replaced.
+// update handles an LSA of type t that was added, removed or replaced.
 func (s *successors) update(t packet.Type) {
 	if s.missing != nil && (t == packet.TypeExternal || t == packet.TypeRouter) {
 		signal(s.changed)
 	}
 }
 
-// await returns the addresses for which the route of the successor is missing, and watches for changes
-// from now on. It takes this node's own route to tell: without it the database may have gaps, or
-// aggregates in place of host routes; or nobody reaches this node, and waiting helps nobody.
+// await returns the addresses for which the route of the successor is missing, and watches for changes from now on.
+// That requires this node's own route in the LSDB: without it the database may have gaps, or aggregates in place of
+// host routes; or this node is unreachable, and waiting is useless.
 //
 // Without zebra this node's route outlasts its address, so that of the successor counts only once it is better.
 func (l *LSDB) await(want []routing.Want, noZebra bool) map[netip.Addr]bool {
@@ -45,7 +45,7 @@ func (l *LSDB) await(want []routing.Want, noZebra bool) map[netip.Addr]bool {
 		return nil
 	}
 	if s.missing != nil && l.db.Len() == 0 {
-		return s.missing // The database is being read anew, which changes no route.
+		return s.missing // The database is being resynced, which changes no route.
 	}
 	routes, missing := l.hostRoutes(), map[netip.Addr]bool{}
 	now, stuck := clock.SinceBoot(), map[netip.Addr]time.Duration{}

@@ -29,7 +29,7 @@ func (x *tested) show(l packet.LSA) {
 	x.LSDB.Update(lsdb.Where{}, raw)
 }
 
-// Whenever the next Set would say something else, somebody has to be woken to call it.
+// Whenever the result of Set would change, its caller must be woken.
 func TestSuccessorIsAwaited(t *testing.T) {
 	x := newTested(t, moving.String())
 	woken := func() bool {

@@ -14,13 +14,12 @@ import (
 	"srr/internal/ospf/packet"
 )
 
-// withdrawals notices that ospfd withdraws an address that is on lo: somebody took away our
-// redistribution, as frr-reload does, or lo was down. What ospfd announces within min-arrival
-// after that no router takes, until ospfd repeats it 5 s later or more. The database owns it,
-// under its lock.
+// withdrawals detects that ospfd withdraws an address that is on lo: our redistribution was removed, as by frr-reload,
+// or lo was down. Routers drop an LSA that follows within MinLSArrival, until ospfd retransmits it 5 s or more later.
+// The LSDB owns it, under its lock.
 type withdrawals struct {
 	announced map[netip.Addr]time.Duration // by ospfd, since when
-	noticed   map[netip.Addr]time.Duration // when ospfd withdrew what the loop has not heard of yet
+	noticed   map[netip.Addr]time.Duration // times of the withdrawals that Run has not handled yet
 	some      chan struct{}                // capacity 1
 }
 
@@ -28,7 +27,7 @@ func newWithdrawals() withdrawals {
 	return withdrawals{announced: map[netip.Addr]time.Duration{}, noticed: map[netip.Addr]time.Duration{}, some: make(chan struct{}, 1)}
 }
 
-// update takes an AS-external LSA of this router.
+// update handles an AS-external LSA of this router.
 func (w *withdrawals) update(a netip.Addr, maxAge bool, now time.Duration) {
 	if maxAge {
 		w.withdrawn(a, now)
@@ -37,7 +36,7 @@ func (w *withdrawals) update(a netip.Addr, maxAge bool, now time.Duration) {
 	}
 }
 
-// withdrawn: ospfd said so at a time. What it has announced since then is there.
+// withdrawn records a withdrawal that ospfd reported at the given time, unless the address was announced since.
 func (w *withdrawals) withdrawn(a netip.Addr, at time.Duration) {
 	since, announced := w.announced[a]
 	if !announced || since >= at {
@@ -48,17 +47,16 @@ func (w *withdrawals) withdrawn(a netip.Addr, at time.Duration) {
 	signal(w.some)
 }
 
-// Before release 10.4 ospfd does not tell its own clients that it withdraws an LSA, but only
-// when it announces it again, or forgets it a minute later. So it is asked. An answer takes
-// 0.1 ms as a rule; where many LSAs are on their way out, it is asked less often, and each
-// second is enough where routers take an address back at once.
+// Before FRR 10.4, ospfd does not notify its clients when it withdraws an LSA, but only when it re-originates it or
+// drops it a minute later. So it is polled. A query usually takes 0.1 ms; the interval grows when many LSAs are being
+// flushed, and one second suffices if routers need no hold.
 const (
 	withdrawalsEvery = 100 * time.Millisecond
-	withdrawalsRest  = 50 // times what an answer took
+	withdrawalsRest  = 50 // the interval as a multiple of the query's duration
 	withdrawalsAgain = time.Second
 )
 
-// watchWithdrawals has the goroutine of Run look at them.
+// watchWithdrawals polls ospfd for withdrawals and passes them to the goroutine of Run.
 func (a *Announcer) watchWithdrawals(ctx context.Context) {
 	go func() {
 		for ctx.Err() == nil {
@@ -87,10 +85,10 @@ func (a *Announcer) watchWithdrawals(ctx context.Context) {
 	}
 }
 
-// flushedLSA is one of `show ip ospf database max-age`.
+// flushedLSA matches an entry of `show ip ospf database max-age`.
 var flushedLSA = regexp.MustCompile(`Link type: 5\s+Link State ID: (\S+)\s+Advertising Router: (\S+)`)
 
-// flushed takes what ospfd says that it is withdrawing, and returns when to ask again.
+// flushed handles ospfd's list of MaxAge LSAs, and returns the delay until the next poll.
 func (l *LSDB) flushed(asked time.Time, out []byte) time.Duration {
 	took := time.Since(asked)
 	at := clock.SinceBoot() - took
@@ -114,8 +112,8 @@ func (l *LSDB) flushed(asked time.Time, out []byte) time.Duration {
 	return max(withdrawalsEvery, withdrawalsRest*took)
 }
 
-// withdrawn has announced anew what ospfd had withdrawn, and puts our redistribution back if
-// that is why.
+// withdrawn has the addresses that ospfd withdrew announced again, and restores our redistribution if its removal was
+// the cause.
 func (a *Announcer) withdrawn(all map[netip.Addr]time.Duration) {
 	maps.DeleteFunc(all, func(addr netip.Addr, _ time.Duration) bool { return !a.states[addr].Announced })
 	if len(all) == 0 {
@@ -125,8 +123,8 @@ func (a *Announcer) withdrawn(all map[netip.Addr]time.Duration) {
 	maps.Copy(a.undone, all)
 	a.mu.Unlock()
 	a.changed()
-	// Without our redistribution this router says no more that it announces anything, and what
-	// it says of that is held like an address. A look under way may have read what was before.
+	// Without our redistribution this router stops advertising itself as an AS boundary router, and that change needs
+	// the same hold as an address. A sync in progress may have read the earlier state.
 	switch hold := a.holdFor(); {
 	case hold > 0:
 		time.AfterFunc(hold, func() { a.jobs.add(a.recheck) })

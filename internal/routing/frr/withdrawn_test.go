@@ -14,8 +14,8 @@ import (
 	"srr/internal/routing"
 )
 
-// TestWithdrawnByOspfd: of what this router announces, the browser notices whatever ospfd
-// withdraws, by the notice of the release that it is, or by asking it.
+// TestWithdrawnByOspfd: every withdrawal of this router's routes is detected, by the notification of the FRR release in
+// use or by polling.
 func TestWithdrawnByOspfd(t *testing.T) {
 	addr := netip.MustParseAddr("10.71.100.1")
 	lsa := externalLSA(t, addr)
@@ -53,8 +53,8 @@ func TestWithdrawnByOspfd(t *testing.T) {
 	}
 }
 
-// TestDarkElsewhere: another node runs a service, and no router has a route to it. That the
-// node knows it, and says no more that it announces, does not make it right.
+// TestDarkElsewhere: another node runs a service, and no router has a route to it. The alarm stays even if that node no
+// longer reports the address as announced.
 func TestDarkElsewhere(t *testing.T) {
 	x := newTested(t)
 	x.sync.done = true
@@ -84,8 +84,8 @@ func TestDarkElsewhere(t *testing.T) {
 	look(false, false, "")
 }
 
-// TestManyDarkHideNoOthers: ospfd is asked for few addresses at a time, and a node with many dark
-// ones does not take all the questions, whatever its router ID.
+// TestManyDarkHideNoOthers: ospfd is queried for few addresses at a time, and a node with many missing routes does not
+// use up the queries, whatever its router ID.
 func TestManyDarkHideNoOthers(t *testing.T) {
 	x := newTested(t)
 	x.RouterID, x.sync.done, x.ospfd = 4, true, ospfd{process: doctor.Process{RouterID: "0.0.0.4"}}
@@ -95,7 +95,7 @@ func TestManyDarkHideNoOthers(t *testing.T) {
 	for i := range byte(2 * maxQueries) {
 		o.Serving = append(o.Serving, Serving{Router: 2, Node: "n2", Addr: netip.AddrFrom4([4]byte{10, 71, 101, i}), Announced: true})
 	}
-	x.audit.anew = math.MaxInt64 // no cure runs beside the test
+	x.audit.anew = math.MaxInt64 // no remedy runs during the test
 	x.see(o)
 	x.see(o)
 	for id, want := range map[routerid.ID]string{2: "10.71.101.0", 3: "10.71.100.3", 4: "10.71.100.4"} {

@@ -16,13 +16,13 @@ import (
 	"srr/internal/frr/vty"
 )
 
-// zebraInterval is how often zebra is asked, and the time that it has for its answer.
+// zebraInterval is the polling interval for zebra, and the timeout of each query.
 const zebraInterval = time.Second
 
-// replayEvery: so many looks later ospfd is asked again for what zebra still lacks.
+// replayEvery is the number of checks between replays while zebra still lacks routes.
 const replayEvery = 10
 
-// What is wrong with zebra.
+// The faults of zebra.
 const (
 	zebraSilent       = "zebra does not answer: this node can neither announce nor withdraw an address, and its own routes stay as they were"
 	zebraAbsent       = zebraSilent + "; its vty socket is not there"
@@ -32,20 +32,19 @@ const (
 
 var errNoZebra = errors.New("ospfd receives nothing from zebra")
 
-// zebraState are the looks at zebra.
+// zebraState is the result of polling zebra.
 type zebraState struct {
-	fault      string // of the last look
-	since      int    // so many looks ago it began
-	routes     int    // routes that ospfd has told it; one that is started anew counts from 0
+	fault      string // of the last check
+	since      int    // checks since the fault began
+	routes     int    // routes received from ospfd; a restarted zebra counts from 0
 	works      bool   // it answers, and ospfd is its client
-	found      bool   // its socket is where it is looked for, or has been
-	subscribed bool   // ospfd's subscription was seen to since it works, or is being seen to
+	found      bool   // its socket exists, or has existed
+	subscribed bool   // ospfd's subscription was checked, or is being checked, since zebra works
 }
 
-// watchZebra sees to it that somebody is told when zebra is away. ospfd and all routers go on
-// as if nothing had happened, but no address comes or goes any more. A zebra that was started
-// alone first removes all routes that ospfd had it make, and ospfd comes back to it only after
-// ten seconds to a minute, and then tells it only what changes: the rest has to be asked for.
+// watchZebra raises an alarm when zebra is down: ospfd and all routers carry on, but address changes no longer
+// propagate. A zebra that restarts alone first removes all routes of ospfd. ospfd reconnects only after ten seconds to
+// a minute and then sends only changes, so the rest must be replayed.
 func (a *Announcer) watchZebra(ctx context.Context) {
 	for range clock.Every(ctx, zebraInterval) {
 		asking, cancel := context.WithTimeout(ctx, zebraInterval)
@@ -63,9 +62,8 @@ func (a *Announcer) watchZebra(ctx context.Context) {
 	}
 }
 
-// updateZebra takes what is wrong with it, and reports whether ospfd has to tell it all routes
-// again: a zebra that is only slow to answer has them. When ospfd is away, too, that is the
-// alarm, and the next one tells all by itself.
+// updateZebra records the result of a poll, and reports whether ospfd must replay its routes: a zebra that is merely
+// slow still has them. If ospfd is down too, its alarm takes precedence, and the next ospfd sends all routes anyway.
 func (a *Announcer) updateZebra(fault string, told int) (replay bool) {
 	z := &a.zebra
 	if !a.sync.done {
@@ -88,13 +86,13 @@ func (a *Announcer) updateZebra(fault string, told int) (replay bool) {
 		fault = "" // it may just be starting
 	}
 	a.Operator.Alarm(alarm.Zebra, a.RouterID, fault)
-	if z.works || z.found && fault != "" { // other looks say nothing of it
+	if z.works || z.found && fault != "" { // other results are inconclusive
 		a.withoutZebra(!z.works)
 	}
 	return replay
 }
 
-// withoutZebra has the next Set say whether no address can be announced, so that nothing starts here.
+// withoutZebra sets whether the next Set reports all addresses as Unable, so that no service starts here.
 func (a *Announcer) withoutZebra(so bool) {
 	a.mu.Lock()
 	was := a.noZebra
@@ -135,8 +133,8 @@ func (a *Announcer) replayRoutes() {
 	a.Log.Info("zebra was away, and ospfd tells it all routes again")
 }
 
-// resubscribe sees to ospfd's subscription whenever zebra begins to work: it may be a new one, also where
-// nobody saw the old one end. What fails is tried again with the next look.
+// resubscribe checks ospfd's subscription whenever zebra starts working: it may have restarted unnoticed. A failure is
+// retried at the next poll.
 func (a *Announcer) resubscribe() {
 	z := &a.zebra
 	due := z.works && !z.subscribed
@@ -158,10 +156,10 @@ func (a *Announcer) resubscribe() {
 	}()
 }
 
-// ospfClient is ospfd among the clients of zebra, and of how many routes it has told.
+// ospfClient matches ospfd among zebra's clients, and its route count.
 var ospfClient = regexp.MustCompile(`(?m)^ospf\b.*?(\d+)/\d+`)
 
-// zebraFault judges zebra by its list of clients.
+// zebraFault derives zebra's fault from its list of clients.
 func zebraFault(clients []byte, err error) (fault string, told int) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return zebraAbsent, 0
@@ -181,5 +179,5 @@ func zebraFault(clients []byte, err error) (fault string, told int) {
 
 var ospfRoute = regexp.MustCompile(`(?m)^N `)
 
-// hasRoutes reports whether ospfd has any route that it would tell zebra.
+// hasRoutes reports whether ospfd has any route that it would send to zebra.
 func hasRoutes(table []byte, err error) bool { return err == nil && ospfRoute.Match(table) }

@@ -35,8 +35,8 @@ func TestZebraFault(t *testing.T) {
 	}
 }
 
-// TestZebraBack: ospfd tells a zebra that was started anew all routes again, and one that has
-// none now and then; not one that was only slow, and not after a restart of all of FRR.
+// TestZebraBack: ospfd replays its routes to a restarted zebra, and periodically to one that has none; not to one that
+// was only slow, and not after a restart of all of FRR.
 func TestZebraBack(t *testing.T) {
 	x := newTested(t)
 	x.sync.done = true
@@ -54,7 +54,7 @@ func TestZebraBack(t *testing.T) {
 		{zebraNoRoutes, 0, true, true},
 		{"", 9, false, false},
 		{"", 2, false, true},
-		{"", 11, false, false}, // between two looks, and the topology has changed
+		{"", 11, false, false}, // between two polls, and the topology has changed
 		{"ospfd", 0, false, false},
 		{"", 3, false, false},
 		{"srrd", 0, false, false},
@@ -105,7 +105,7 @@ func TestNothingStartsWithoutZebra(t *testing.T) {
 	}
 }
 
-// A reload has ospfd asked anew. That says nothing of zebra, which is silent all the time.
+// A reload triggers a new sync with ospfd. That does not clear the fault of zebra, which stays silent.
 func TestZebraStaysLostWhileOspfdIsAskedAnew(t *testing.T) {
 	x := newTested(t, moving.String())
 	x.begin()
@@ -113,7 +113,7 @@ func TestZebraStaysLostWhileOspfdIsAskedAnew(t *testing.T) {
 		x.updateZebra(fault, 9)
 	}
 	for i, done := range []bool{true, false, true, true, true} {
-		x.sync.done = done // as in ensure and Ended
+		x.sync.done = done // as in ensure and OSPFdStopped
 		x.updateZebra(zebraSilent, 0)
 		if x.set(prepared(moving.String())...)[moving].Unable == nil {
 			t.Errorf("look %d: services may start", i)
@@ -149,7 +149,7 @@ func TestResubscribeIsTriedAgain(t *testing.T) {
 	}
 }
 
-// Only what came after zebra's last answer, and has no route, is better off elsewhere.
+// Only addresses announced after zebra's last response that have no route should fail over.
 func TestUnroutedWithoutZebra(t *testing.T) {
 	old := routing.Want{Addr: netip.MustParseAddr("10.71.100.2"), Announce: true}
 	late := routing.Want{Addr: moving, Announce: true}

@@ -1,8 +1,8 @@
 // Package hostroute has FRR's bgpd or ospf6d announce the addresses that another announcer puts on lo.
 // Those of ospfd, which is the medium too, are package frr's.
 //
-// Nobody tells when a daemon loses its neighbors or our lines, or is started anew. So each second its
-// running configuration is made as it should be, and it is asked what came of that.
+// There is no notification when a daemon loses its neighbors or our lines, or restarts. So its running configuration is
+// reconciled every second, and the result is queried.
 package hostroute
 
 import (
@@ -27,20 +27,20 @@ type Announcer struct {
 	log     *slog.Logger
 	speaker *speaker
 	wake    chan struct{} // routes have changed
-	left    chan struct{} // the time of what leaves is over
+	left    chan struct{} // the drain time of a leaving address is over
 
 	want    []routing.Want       // of the last Set
-	leaving map[netip.Addr]leave // of the goroutine of Set
+	leaving map[netip.Addr]leave // owned by the goroutine of Set
 
-	mu       sync.Mutex // of what Set and Run share
+	mu       sync.Mutex // guards the fields that Set and Run share
 	routes   map[netip.Addr]route
 	statuses map[netip.Addr]addrStatus
 }
 
-// route is what a daemon is to do with an address.
+// route is the desired state of an address in the daemon.
 type route struct {
 	announced bool // it is on lo; otherwise it may be at any time
-	leaving   bool // with announced: routers are to prefer any other way
+	leaving   bool // with announced: routers are to prefer any other path
 	claim     uint64
 }
 
@@ -51,16 +51,16 @@ type leave struct {
 }
 
 const (
-	// pollInterval is how often the daemon is asked.
+	// pollInterval is how often the daemon is polled.
 	pollInterval = time.Second
-	// leaveFor is how long routers have to learn the new way to an address before they lose the old one.
+	// leaveFor is how long routers have to learn the new path to an address before they lose the old one.
 	leaveFor = time.Second
 	// roundTimeout is how long a daemon may take for one round.
 	roundTimeout = 5 * time.Second
 )
 
-// New returns an announcer by bgpd, or else by ospf6d. It does not speak to that before one of its
-// addresses is wanted.
+// New returns an announcer by bgpd, or else by ospf6d. It does not contact the daemon before one of its addresses is
+// wanted.
 func New(next routing.Announcer, v VTY, bgp bool, log *slog.Logger) *Announcer {
 	s := newSpeaker(v, routing.OSPF6, ospf6d{})
 	if bgp {
@@ -94,13 +94,13 @@ func (a *Announcer) Run(ctx context.Context, changed func()) {
 	}
 }
 
-// round speaks to the daemon once, and reports whether Set has something else to say.
+// round reconciles the daemon once, and reports whether the result of Set has changed.
 func (a *Announcer) round(ctx context.Context) (news bool) {
 	a.mu.Lock()
 	routes, before := a.routes, a.statuses
 	a.mu.Unlock()
 	if routes == nil {
-		return false // nothing at all would withdraw what the last srrd has left; the first Set says
+		return false // an empty set would withdraw the previous srrd's routes; wait for the first Set
 	}
 	ctx, cancel := context.WithTimeout(ctx, roundTimeout)
 	defer cancel()
@@ -131,7 +131,7 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 	}
 	verdicts := a.publish(routes)
 	for addr := range a.leaving {
-		delete(states, addr) // the service has let go of it, and the next holder need not wait
+		delete(states, addr) // the service has released it, and the next holder need not wait
 	}
 	for _, w := range want {
 		if _, ours := routes[w.Addr]; !ours {
@@ -149,7 +149,7 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 	return states
 }
 
-// Renew implements routing.Announcer. What leaves goes in time, also while Run waits for the daemon.
+// Renew implements routing.Announcer. Leaving addresses are removed on time, even while Run waits for the daemon.
 func (a *Announcer) Renew() (news bool, err error) {
 	news, err = a.Announcer.Renew()
 	return news || len(a.leaving) > 0, err
@@ -160,8 +160,8 @@ func (a *Announcer) leaves(addr netip.Addr) bool {
 	return so
 }
 
-// noteLeaving keeps what another node takes over by BGP for a moment (RFC 8326). A withdrawal that
-// overtakes the new route would leave routers without any.
+// noteLeaving briefly keeps the addresses that another node takes over by BGP (RFC 8326). A withdrawal that overtakes
+// the new route would leave routers without any.
 func (a *Announcer) noteLeaving(want []routing.Want, now time.Time) {
 	maps.DeleteFunc(a.leaving, func(_ netip.Addr, l leave) bool { return !now.Before(l.until) })
 	a.mu.Lock()
@@ -188,7 +188,7 @@ func signal(c chan struct{}) {
 	}
 }
 
-// publish hands routes to Run, and returns what that has found out so far.
+// publish hands routes to Run, and returns its latest results.
 func (a *Announcer) publish(routes map[netip.Addr]route) map[netip.Addr]addrStatus {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -199,7 +199,8 @@ func (a *Announcer) publish(routes map[netip.Addr]route) map[netip.Addr]addrStat
 	return a.statuses
 }
 
-// Findings say what is missing in the daemon, for the addresses of the last Set. Safe for concurrent use.
+// Findings returns the problems of the daemon's configuration for the addresses of the last Set. Safe for concurrent
+// use.
 func (a *Announcer) Findings(ctx context.Context) []doctor.Finding {
 	a.mu.Lock()
 	routes := a.routes

@@ -63,7 +63,7 @@ func (r *router) Configure(_ context.Context, _ string, lines ...string) error {
 
 func (*router) Began(string) time.Time { return time.Time{} }
 
-// kernel does what it is asked.
+// kernel is a fake that applies every request.
 type kernel struct{ onLo map[netip.Addr]bool }
 
 func (k *kernel) Set(want []routing.Want) map[netip.Addr]routing.State {

@@ -19,8 +19,8 @@ type bgpd struct{}
 // mapPrefix begins the names of our route-maps. Each has one entry, which sets what its name says.
 const mapPrefix = "SRR-BGP-"
 
-// highestMetric is the MULTI_EXIT_DISC of claim 0. Each newer claim has a lower one, so routers prefer
-// the new holder without a word from the old one, which may be frozen or cut off from its peers.
+// highestMetric is the MULTI_EXIT_DISC of claim 0. Each newer claim has a lower one, so routers prefer the new holder
+// without a withdrawal by the old one, which may be frozen or cut off from its peers.
 const highestMetric = 1_000_000
 
 // mapsAtOnce is how many route-maps are made in one round: bgpd takes tens of milliseconds for each where it
@@ -106,10 +106,10 @@ func ours(routeMap string) bool { return strings.HasPrefix(routeMap, mapPrefix) 
 
 func (f family) section() string { return "address-family " + string(f) + " unicast" }
 
-// delay matches what has bgpd hold routes back, and for how many seconds at most.
+// delay matches the settings that delay bgpd's advertisements, and their value in seconds.
 var delay = regexp.MustCompile(`(?:update-delay|advertisement-interval) (\d{1,4})`)
 
-// behavior wait for longer than the 1.1 s for which bgpd gathers the first routes of a session.
+// behavior has a timeout above the 1.1 s for which bgpd coalesces the first routes of a session.
 func (bgpd) behavior(is running) behavior {
 	router, _ := is.router("bgp")
 	there, longest := networks(router), 0

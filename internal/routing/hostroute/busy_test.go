@@ -29,7 +29,7 @@ func (b *busy) Show(ctx context.Context, daemon, command string) ([]byte, error)
 	return b.router.Show(ctx, daemon, command)
 }
 
-// The test is the loop, which calls Set when it is told to.
+// The test is the loop, which calls Set when it is woken.
 func TestLeavingEndsBesideABusyDaemon(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, k := &busy{router: &router{sends: true}}, &kernel{map[netip.Addr]bool{}}

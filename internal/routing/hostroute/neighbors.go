@@ -12,7 +12,7 @@ import (
 	"srr/internal/routing"
 )
 
-// neighbor is what matters here of `show bgp neighbors json`.
+// neighbor is the relevant part of `show bgp neighbors json`.
 type neighbor struct {
 	State        string    `json:"bgpState"`
 	Interval     int       `json:"minBtwnAdvertisementRunsTimerMsecs"`
@@ -35,7 +35,7 @@ func (n *neighbor) carries(f family) bool {
 	return n.State == "Established" && n.Capabilities.Families[f.key()].Agreed
 }
 
-// neighbors are called by their address or interface.
+// neighbors are keyed by address or interface.
 type neighbors map[string]*neighbor
 
 func readNeighbors(ctx context.Context, v VTY) (all neighbors, err error) {
@@ -44,7 +44,7 @@ func readNeighbors(ctx context.Context, v VTY) (all neighbors, err error) {
 	return all, err
 }
 
-// matching returns the names of some, sorted.
+// matching returns the sorted names of the neighbors that satisfy a predicate.
 func (all neighbors) matching(are func(*neighbor) bool) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool { return !are(all[name]) })
 }
@@ -100,7 +100,7 @@ func gracefulRestart(is running, router section) []finding {
 	}}}
 }
 
-// sessions says whether any neighbor hears of a family, and else what is the next thing to mend.
+// sessions reports whether any neighbor receives routes of a family, and otherwise the next thing to fix.
 func (all neighbors) sessions(router section, f family) doctor.Finding {
 	x := doctor.Finding{Name: "bgp-session", On: f.title(), Level: doctor.Fail, Gain: "routers learn the service addresses of this node"}
 	each := func(names []string, setting string) []string {
@@ -140,7 +140,7 @@ func forEach(names []string, setting string) (lines []string) {
 	return lines
 }
 
-// timers says what delays a failover.
+// timers returns findings about settings that delay a failover.
 func (all neighbors) timers(router section) (out []finding) {
 	for _, c := range []struct {
 		name, is, setting, gain string

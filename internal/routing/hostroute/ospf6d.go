@@ -14,8 +14,8 @@ import (
 	"srr/internal/routing"
 )
 
-// ospf6d redistributes connected routes, filtered to our addresses. They are in its list before they
-// appear: a change of that counts for what is there already only after 5 s.
+// ospf6d redistributes connected routes, filtered to our addresses. They are added to its prefix-list before they
+// appear, because a change of the list applies to existing routes only after 5 s.
 type ospf6d struct{}
 
 // The names differ from ospfd's, since `write memory` puts the lines of all daemons into one file.
@@ -213,7 +213,8 @@ func (ospf6d) advertised(ctx context.Context, v VTY) (map[netip.Addr]bool, error
 	return heard, err
 }
 
-// behavior wait for longer than a change of the list takes. OSPF has no graceful shutdown of one route.
+// behavior has a timeout above the time that a prefix-list change takes. OSPF has no graceful shutdown of a single
+// route.
 func (ospf6d) behavior(is running) behavior {
 	advice := "zebra does not report it to ospf6d; restart FRR"
 	if router, _ := is.router("ospf6"); redistribution(router) != redistribute6 {

@@ -45,7 +45,7 @@ func (r running) has(want section) bool {
 	})
 }
 
-// routeMapLines make an entry of a route-map; none if it is there. What somebody has added to it goes.
+// routeMapLines make an entry of a route-map; none if it is there. Foreign lines in it are removed.
 func (r running) routeMapLines(want section) (lines []string) {
 	if r.has(want) {
 		return nil
@@ -56,7 +56,7 @@ func (r running) routeMapLines(want section) (lines []string) {
 	return slices.Concat(lines, []string{want.head}, want.lines, []string{"exit"})
 }
 
-// operatorConfig is the configuration without what comes and goes with our addresses.
+// operatorConfig returns the configuration without the lines that srrd manages.
 func (r running) operatorConfig() string {
 	var b strings.Builder
 	for _, s := range r {

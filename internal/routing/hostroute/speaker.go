@@ -17,7 +17,7 @@ import (
 	"srr/internal/routing"
 )
 
-// VTY is how FRR is spoken to; see vty.Client.
+// VTY is the command interface to FRR; see vty.Client.
 type VTY interface {
 	Show(ctx context.Context, daemon, command string) ([]byte, error)
 	ShowJSON(ctx context.Context, daemon, command string, v any) error
@@ -27,22 +27,22 @@ type VTY interface {
 
 // daemon is what differs between bgpd and ospf6d.
 type daemon interface {
-	// lines lead from a running configuration towards one for exactly these routes, by so few that a round
-	// ends in time. Pure.
+	// lines returns commands that move a running configuration towards exactly these routes, few enough for one round.
+	// Pure.
 	lines(is running, routes map[netip.Addr]route) []string
-	// examine says whether routers would hear of addresses of these families.
+	// examine checks whether routers would learn addresses of these families.
 	examine(ctx context.Context, v VTY, is running, families []family) ([]finding, error)
-	// advertised are the host routes that it really tells others of.
+	// advertised returns the host routes that the daemon actually advertises.
 	advertised(ctx context.Context, v VTY) (map[netip.Addr]bool, error)
-	// behavior follow from its configuration. Pure.
+	// behavior is derived from the running configuration. Pure.
 	behavior(is running) behavior
 }
 
-// behavior are how a daemon treats routes.
+// behavior describes how a daemon treats routes.
 type behavior struct {
 	timeout time.Duration // an address that is not advertised after so long is filtered
 	advice  string        // what to do then
-	// graceful reports whether routers can be told to prefer another way to an address.
+	// graceful reports whether routers can be told to prefer another path to an address.
 	graceful func(netip.Addr) bool
 }
 
@@ -77,15 +77,15 @@ type finding struct {
 	family family
 }
 
-// addrStatus is what is known of an address.
+// addrStatus is the result of a round for one address.
 type addrStatus struct {
-	unable   string // why routers would not hear of it; "": they would
-	lost     bool   // that was so in the last round, too: what passes moves nothing
-	graceful bool   // see manners
+	unable   string // why routers would not learn it; "": they would
+	lost     bool   // unable in the last round, too: a transient fault causes no failover
+	graceful bool   // see behavior
 }
 
 const (
-	// confirmEvery is how often it is looked whether what was advertised still is.
+	// confirmEvery is how often an advertised route is checked again.
 	confirmEvery = 10 * time.Second
 	// lostAfter is a little less than two rounds.
 	lostAfter = pollInterval * 9 / 10
@@ -103,9 +103,9 @@ type speaker struct {
 	unable       map[netip.Addr]time.Time // since when
 	unadvertised map[netip.Addr]time.Time // since when it is announced here, and was not seen to be advertised
 	confirmed    map[netip.Addr]time.Time // when it last was
-	// refused are those that stayed unheard, or whose line the daemon did not take, with the reason. That shows
-	// only while the address is announced. If it were forgotten with the service, the service would come back,
-	// and be dark again. So it is forgotten when the circumstances change.
+	// refused holds, with the reason, the addresses that were never advertised or whose line the daemon rejected. That
+	// is observable only while the address is announced; if the entry went with the service, the service would return
+	// and be unreachable again. So it is kept until the fingerprint changes.
 	refused     map[netip.Addr]string
 	fingerprint string
 }
@@ -135,7 +135,7 @@ func (s *speaker) reconcile(ctx context.Context, routes map[netip.Addr]route) (r
 	s.fingerprint = now
 	lines := s.daemon.lines(is, routes)
 	if s.used = len(routes) > 0 || len(lines) > 0; len(lines) > 0 {
-		clear(s.unadvertised) // it may not have had all that it needs
+		clear(s.unadvertised) // its configuration may have been incomplete
 	}
 	err = s.vty.Configure(ctx, s.name(), lines...)
 	if refusal, ok := errors.AsType[*vty.CommandError](err); ok {
@@ -144,12 +144,12 @@ func (s *speaker) reconcile(ctx context.Context, routes map[netip.Addr]route) (r
 				s.refused[a] = refusal.Error()
 			}
 		}
-		return is, nil // what it has is as good as ever
+		return is, nil // the existing configuration is still valid
 	}
 	return is, err
 }
 
-// round tells the daemon, and judges each address.
+// round reconciles the daemon and evaluates each address.
 func (s *speaker) round(ctx context.Context, routes map[netip.Addr]route, now time.Time) map[netip.Addr]addrStatus {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -180,7 +180,7 @@ func since(times map[netip.Addr]time.Time, a netip.Addr, now time.Time) time.Tim
 	return now
 }
 
-// examine returns the findings about a daemon, which could not be read or told if there is an error.
+// examine returns the findings about a daemon, or a single failure if err says that it could not be read or configured.
 func (s *speaker) examine(ctx context.Context, is running, err error, routes map[netip.Addr]route) []finding {
 	var all []finding
 	if err == nil {
@@ -208,7 +208,7 @@ func faultsOf(all []finding) map[family]string {
 	return faults
 }
 
-// confirm looks whether what should be advertised is, and notes what is refused.
+// confirm checks that the announced addresses are advertised, and records those that are refused.
 func (s *speaker) confirm(ctx context.Context, m behavior, routes map[netip.Addr]route, faults map[family]string, now time.Time) {
 	expected := func(a netip.Addr) bool { return routes[a].announced && faults[familyOf(a)] == "" }
 	maps.DeleteFunc(s.unadvertised, func(a netip.Addr, _ time.Time) bool { return !expected(a) })
@@ -232,7 +232,7 @@ func (s *speaker) confirm(ctx context.Context, m behavior, routes map[netip.Addr
 	}
 }
 
-// findings are those of the daemon, and one about what it was found to refuse.
+// findings are those of the daemon, and one about refused addresses.
 func (s *speaker) findings(ctx context.Context, routes map[netip.Addr]route) (all []doctor.Finding) {
 	if len(routes) == 0 {
 		return nil
@@ -255,7 +255,7 @@ func (s *speaker) findings(ctx context.Context, routes map[netip.Addr]route) (al
 	return all
 }
 
-// undo takes our lines away, for good.
+// undo removes our lines permanently.
 func (s *speaker) undo(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -266,7 +266,7 @@ func (s *speaker) undo(ctx context.Context) error {
 	return nil
 }
 
-// typed are lines for vtysh, with what enters and leaves the configuration.
+// typed wraps lines for vtysh in the commands that enter and leave configuration mode.
 func typed(lines ...string) []string {
 	return slices.Concat([]string{"configure terminal"}, lines, []string{"end"})
 }

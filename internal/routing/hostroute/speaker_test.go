@@ -36,7 +36,7 @@ func TestFilterOutlastsOneFailedLook(t *testing.T) {
 		if s := b.after(time.Minute, prepared); s.Unable == nil {
 			t.Fatal("the filter is not found")
 		}
-		b.change(func() { b.dead = true }) // the same process: Began is as it was
+		b.change(func() { b.dead = true }) // the same process: Began is unchanged
 		b.after(pollInterval, prepared)
 		b.change(func() { b.dead = false })
 		if s := b.after(pollInterval, prepared); s.Unable == nil {
@@ -130,7 +130,7 @@ func (c *configured) Show(ctx context.Context, daemon, command string) ([]byte, 
 	return c.router.Show(ctx, daemon, command)
 }
 
-// readOnly is a router that refuses what it is told.
+// readOnly is a router that refuses all configuration.
 type readOnly struct{ router }
 
 func (*readOnly) Configure(_ context.Context, _ string, lines ...string) error {

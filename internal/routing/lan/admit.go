@@ -10,8 +10,8 @@ import (
 	"srr/internal/routing/subnet"
 )
 
-// lostAfter is how long an interface may be without carrier, or without its own address, before its services
-// are better off elsewhere: a bond takes less to change its port, and a DHCP client to set an address again.
+// lostAfter is how long an interface may be without carrier, or without its own address, before its services should
+// fail over: a bond takes less to change its port, and a DHCP client to set an address again.
 const lostAfter = time.Second
 
 // attachment is a subnet on an interface.
@@ -22,8 +22,8 @@ type attachment struct {
 
 func subnetOf(w routing.Want) netip.Prefix { return netip.PrefixFrom(w.Addr, w.LAN.Bits).Masked() }
 
-// admit returns what the kernel may have of an address, and what is wrong with its interface. c is the
-// claim to it until now.
+// admit returns the Want to pass to the kernel driver, and the fault of its interface. c is the address's previous
+// claim.
 func (a *Announcer) admit(w routing.Want, c *claim) (routing.Want, routing.State) {
 	var fault routing.State
 	l, err := a.linkOf(w)
@@ -55,7 +55,7 @@ func (a *Announcer) claim(w routing.Want, l link, c *claim) *claim {
 			c.phase = free
 		}
 	}
-	if c.link != l { // it has its carrier again, or another MAC address
+	if c.link != l { // the link has its carrier again, or another MAC address
 		c.link = l
 		c.again(a.now())
 	}
@@ -83,8 +83,8 @@ func (a *Announcer) stranded(w routing.Want, c *claim, why error) bool {
 	return true
 }
 
-// shape says how the kernel gets an address. Where the host has none of its own in the subnet, the address
-// needs a route there. An IPv4 address is the primary one then, and provides it. The kernel's route for an IPv6
+// shape determines how an address is configured in the kernel. Where the host has none of its own in the subnet, the
+// address needs a route there. An IPv4 address is the primary one then, and provides it. The kernel's route for an IPv6
 // address could replace the host's, so package address adds one.
 //
 // As a /32, an IPv4 address could never become the primary one of the host's subnet. But it would be a second

@@ -1,6 +1,6 @@
-// Package lan takes addresses over on a LAN, as VRRP does without its virtual MAC address: it probes
-// whether somebody else has one, has it put on the interface, tells all neighbors by gratuitous ARP or
-// neighbor advertisements, and tells them again whenever another host answers for it.
+// Package lan takes over addresses on a LAN, like VRRP without the virtual MAC address: it probes for conflicts, has
+// the address put on the interface, announces it by gratuitous ARP or unsolicited neighbor advertisements, and defends
+// it whenever another host answers for it.
 package lan
 
 import (
@@ -24,20 +24,20 @@ type Announcer struct {
 	now  func() time.Duration
 	wake chan struct{} // Run has something to do sooner
 
-	// Of the goroutine of Set.
+	// Owned by the goroutine of Set.
 	want      []routing.Want           // of the last Set
 	begun     bool                     // Set was called before
 	stale     bool                     // host is to be read again
-	ready     map[string]error         // interfaces that were prepared since then, and what came of it
+	ready     map[string]error         // interfaces prepared since then, with the result
 	down      map[string]time.Duration // since when an interface has no carrier
 	promoting map[string]bool          // interfaces on which promote_secondaries was checked since host was read
 	connected map[attachment]bool      // where the host has had an address of its own since srrd began
 
-	mu     sync.Mutex // of what Set, Run and the wire share
+	mu     sync.Mutex // guards the fields that Set, Run and the packet readers share
 	host   *host
 	conn   *packetConn
 	claims map[netip.Addr]*claim
-	news   bool // Set has something else to say
+	news   bool // the result of Set has changed
 }
 
 // New returns an announcer in front of another one, which it closes.
@@ -70,7 +70,7 @@ func (a *Announcer) Run(ctx context.Context, changed func()) {
 	}
 }
 
-// step sends what is due, and returns when there is more.
+// step sends the due packets, and returns the delay until the next.
 func (a *Announcer) step() (wait time.Duration, news bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -80,7 +80,7 @@ func (a *Announcer) step() (wait time.Duration, news bool) {
 	next := never
 	for addr, c := range a.claims {
 		was := c.phase
-		for _, f := range c.frames(c.step(a.now()), addr) { // the time of each: a thousand probes take longer than one waits
+		for _, f := range c.frames(c.step(a.now()), addr) { // read the clock for each: a thousand probes take longer than probeWait
 			a.conn.send(c.link.index, f)
 		}
 		a.news = a.news || c.phase == free && was != free
@@ -97,8 +97,8 @@ func (a *Announcer) wakeUp() {
 	}
 }
 
-// handleAssertion takes what somebody says on a link. Other interfaces of this host answer for its addresses, too.
-// The lock is held.
+// handleAssertion handles an assertion received on a link, except from this host's other interfaces, which answer for
+// its addresses too. The lock is held.
 func (a *Announcer) handleAssertion(w assertion) {
 	c := a.claims[w.addr]
 	if c == nil || c.link.index != w.index || a.host.own[w.from] {
@@ -120,8 +120,8 @@ func (a *Announcer) handleAssertion(w assertion) {
 	}
 }
 
-// Repeat announces everything again. It is for when parts of the network have found each other:
-// neighbors there may know another host for an address.
+// Repeat announces everything again. It is called when a partition heals: neighbors on the other side may have cached
+// another host's MAC address.
 func (a *Announcer) Repeat() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -154,7 +154,7 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 		if c := a.claims[addr]; c != nil {
 			if s.Announced {
 				c.taken(now)
-			} else if c.phase == announced { // it has run out, or was removed: it may be somebody else's now
+			} else if c.phase == announced { // it has expired or was removed, so another host may have it now
 				*c = claim{link: c.link, router: c.router}
 			}
 			s.Err = errors.Join(s.Err, c.conflict(now, addr))
@@ -167,7 +167,7 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 	return states
 }
 
-// refreshHost reads the interfaces if that is due. Where they cannot be read, they are as they were.
+// refreshHost reads the interfaces if they are stale. If that fails, the previous state is kept.
 func (a *Announcer) refreshHost() (err error) {
 	if a.conn == nil {
 		if a.conn, err = openPacketConn(&a.mu, a.handleAssertion); err != nil {
@@ -194,7 +194,7 @@ func (a *Announcer) refreshHost() (err error) {
 	return nil
 }
 
-// Renew implements routing.Announcer. The next Set looks at the interfaces again, and nothing else does.
+// Renew implements routing.Announcer. It has the next Set reread the interfaces, which nothing else does.
 func (a *Announcer) Renew() (news bool, err error) {
 	a.stale = true
 	news, err = a.Announcer.Renew()

@@ -8,15 +8,16 @@ import (
 )
 
 const (
-	// probeWait is how long a probe waits. A kernel on the same LAN answers in a tenth of that. RFC 5227
-	// waits for seconds, which no failover has; who answers later is found as any rival is.
+	// probeWait is how long a probe waits. A kernel on the same LAN answers in a tenth of that. RFC 5227 waits for
+	// seconds, which is too long for a failover; a later reply is handled like any other conflict.
 	probeWait = 2 * time.Millisecond
 	// firstRetry is the time between two probes while another host has the address. It doubles, up to lastRetry.
 	firstRetry = 40 * time.Millisecond
 	lastRetry  = time.Second
-	// defendInterval bounds how often two hosts that both insist take an address from each other.
+	// defendInterval limits how often an address is defended, so that two conflicting hosts do not take it from each
+	// other continuously.
 	defendInterval = time.Second
-	// rivalFor is how long one is told of a rival that says nothing more.
+	// rivalFor is how long a conflict is reported after the other host's last packet.
 	rivalFor = 10 * time.Second
 	// lateFor is how long after a takeover a reply may still be one to the probe: a switch answers from its
 	// control plane, which is slow.
@@ -31,13 +32,13 @@ const (
 // just come up forwards nothing for seconds.
 var repeats = [...]time.Duration{20 * time.Millisecond, 200 * time.Millisecond, time.Second, time.Second, 3 * time.Second, 10 * time.Second, 20 * time.Second}
 
-// phase is how far an address has come on its LAN.
+// phase is the state of a claim.
 //
-// A reply to a probe does not prove that a host has the address: a switch with ARP suppression (RFC 9161) or
-// an access point replies from its cache, in the name of a holder that is gone. So the probe is repeated
-// by unicast to the MAC address in the reply. Some switches reply to that, too. Control probes count those
-// replies: they go to a MAC address that nobody has, so no host answers them. Only more replies to the
-// unicast probes than to the control probes show a host.
+// A reply to a probe does not prove that a host has the address: a switch with ARP suppression (RFC 9161) or an access
+// point replies from its cache, in the name of a holder that is gone. So the probe is repeated by unicast to the MAC
+// address in the reply. Some switches reply to that, too. Control probes count those replies: they go to a MAC address
+// that is unused, so no host answers them. Only more replies to the unicast probes than to the control probes show a
+// host.
 //
 // A ping would not do: a former holder answers it for as long as it has the local route.
 type phase uint8
@@ -48,11 +49,11 @@ const (
 	collecting               // further replies to it
 	controlling              // counting replies to the control probes
 	verifying                // counting replies to the unicast probes
-	free                     // no host has answered: the kernel may get it
-	announced                // the kernel has it
+	free                     // no host has answered: the address may be configured
+	announced                // the address is configured
 )
 
-// action is what a claim wants sent.
+// action is the kind of packets that a claim needs sent.
 type action uint8
 
 const (
@@ -71,12 +72,12 @@ type claim struct {
 	phase   phase
 	next    time.Duration // when step has something to do
 	retry   time.Duration // between two probes; 0: no host has answered yet
-	sent    int           // announcements, since there was a reason
+	sent    int           // announcements in the current series
 	began   time.Duration // the first of them
-	rival   mac           // who else has said that it has the address
-	rivalAt time.Duration // 0: nobody has
+	rival   mac           // the last other host that asserted the address
+	rivalAt time.Duration // 0: no conflict
 
-	suspects []mac         // in whose name the last probe was answered
+	suspects []mac         // the MAC addresses in the replies to the last probe
 	cached   int           // replies to control probes, less those to unicast probes
 	takenAt  time.Duration // when the kernel got the address
 
@@ -86,7 +87,7 @@ type claim struct {
 // never is later than everything.
 const never = time.Duration(1<<63 - 1)
 
-// step does what is due.
+// step advances the state machine.
 func (c *claim) step(now time.Duration) action {
 	if now < c.next {
 		return nothing
@@ -94,7 +95,7 @@ func (c *claim) step(now time.Duration) action {
 	c.next = never
 	switch c.phase {
 	case waiting:
-		c.phase, c.next = probing, now+max(probeWait, c.retry/2) // who has answered before may be slow
+		c.phase, c.next = probing, now+max(probeWait, c.retry/2) // a host that has answered before may be slow
 		c.suspects = nil
 		return probe
 	case collecting:
@@ -126,7 +127,7 @@ func (c *claim) step(now time.Duration) action {
 // a slow switch end up in the phase that they belong to.
 func (c *claim) window() time.Duration { return max(c.retry, firstRetry) / 4 }
 
-// frames returns what is to be sent for an action.
+// frames returns the frames to send for an action.
 func (c *claim) frames(what action, a netip.Addr) (all []frame) {
 	switch what {
 	case probe:
@@ -154,14 +155,14 @@ func (c *claim) frames(what action, a netip.Addr) (all []frame) {
 	return all
 }
 
-// taken: the kernel has the address.
+// taken notes that the address is configured in the kernel.
 func (c *claim) taken(now time.Duration) {
 	if c.phase != announced {
 		c.phase, c.sent, c.next, c.takenAt, c.suspects = announced, 0, now, now, nil
 	}
 }
 
-// again begins anew with the announcements, as soon as it may.
+// again restarts the announcements, as soon as defendInterval permits.
 func (c *claim) again(now time.Duration) {
 	if c.phase == announced && c.sent > 0 {
 		c.sent, c.next = 0, max(now, c.began+defendInterval)
@@ -200,7 +201,7 @@ func (c *claim) advertised(now time.Duration, by mac) {
 	}
 }
 
-// contested: another host has the address. Who has it defends it, and who has not waits.
+// contested handles a conflict with another host: an announced address is defended, any other claim backs off.
 func (c *claim) contested(now time.Duration, by mac) {
 	c.rival, c.rivalAt = by, now
 	switch c.phase {
@@ -213,7 +214,7 @@ func (c *claim) contested(now time.Duration, by mac) {
 	}
 }
 
-// conflict is what an operator has to know of a rival; nil: there is none.
+// conflict returns the current address conflict for the operator; nil if there is none.
 func (c *claim) conflict(now time.Duration, a netip.Addr) error {
 	switch {
 	case c.rivalAt == 0 || now >= c.rivalAt+rivalFor:

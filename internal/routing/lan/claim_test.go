@@ -42,7 +42,7 @@ func TestTakeOver(t *testing.T) {
 	}
 }
 
-// TestWaitsForAStranger: it is asked less and less often, and the address is taken as soon as it is silent.
+// TestWaitsForAStranger: a conflicting host is probed with backoff, and the address is taken as soon as it is silent.
 func TestWaitsForAStranger(t *testing.T) {
 	c := claim{link: link{name: "eth0"}}
 	now := time.Hour
@@ -170,7 +170,8 @@ func TestLateReply(t *testing.T) {
 	}
 }
 
-// TestDefends: who shouts all the time gets an answer each second, and the last word is this node's.
+// TestDefends: a host that keeps asserting the address gets one defense per second, and this node's announcement comes
+// last.
 func TestDefends(t *testing.T) {
 	var c claim
 	now := time.Hour

@@ -14,9 +14,8 @@ import (
 	"srr/internal/routing/subnet"
 )
 
-// Gateway asks the default gateway of this host whether it is there: a node that hears no other one
-// learns by that whether they are gone or it is cut off. It asks by ARP or neighbor discovery, which no
-// firewall drops.
+// Gateway probes the host's default gateway, so that a node that reaches no peer can tell their failure from its own
+// isolation. It uses ARP or neighbor discovery, which no firewall drops.
 type Gateway struct {
 	own       netip.Addr
 	routed    bool
@@ -29,7 +28,7 @@ type Gateway struct {
 	readAt time.Time
 }
 
-// nextHop is how this host reaches the rest of the world.
+// nextHop is the host's default gateway and the interface to it.
 type nextHop struct {
 	index           int        // of the interface
 	gateway, sender netip.Addr // invalid: there is none
@@ -38,20 +37,20 @@ type nextHop struct {
 // routeRefresh is how often the routing table is read.
 const routeRefresh = 5 * time.Second
 
-// OpenGateway opens one for a node at an address. answered is called with the address of the gateway.
-// On a host without one, the carrier of the node's own interface answers, with an invalid address.
+// OpenGateway opens a prober for a node at an address. answered is called with the address of the gateway. On a host
+// without one, the carrier of the node's own interface answers, with an invalid address.
 //
 // A routed host learns its routes from a daemon. Without them it is cut off although its router answers,
 // so there the gateway is that of any route that it has at the moment.
 //
-// floats reports whether an address is that of a service. Such a gateway dies with its holder, and is no witness.
-func OpenGateway(own netip.Addr, routed bool, floats func(netip.Addr) bool, answered func(netip.Addr)) (_ *Gateway, err error) {
-	g := &Gateway{own: own, routed: routed, isService: floats, answered: answered}
+// isService reports whether an address is that of a service. Such a gateway dies with its holder, and so proves nothing.
+func OpenGateway(own netip.Addr, routed bool, isService func(netip.Addr) bool, answered func(netip.Addr)) (_ *Gateway, err error) {
+	g := &Gateway{own: own, routed: routed, isService: isService, answered: answered}
 	g.conn, err = openPacketConn(&g.mu, g.handleAssertion)
 	return g, err
 }
 
-// Ask asks once, and does not wait for the answer.
+// Ask sends one probe without waiting for the reply.
 func (g *Gateway) Ask() {
 	w := g.find()
 	i, err := net.InterfaceByIndex(w.index)
@@ -74,7 +73,7 @@ func (g *Gateway) handleAssertion(w assertion) {
 	}
 }
 
-// find returns the way. Where none is found it is the last one: a link that is down takes its routes with it.
+// find returns the next hop, or the previous one if none is found: a link that goes down loses its routes.
 func (g *Gateway) find() nextHop {
 	g.mu.Lock()
 	last, fresh := g.hop, time.Since(g.readAt) < routeRefresh
@@ -82,7 +81,7 @@ func (g *Gateway) find() nextHop {
 	if fresh && !g.routed && last.index != 0 {
 		return last
 	}
-	w, err := findNextHop(g.own, g.routed) // answers are not kept waiting for that
+	w, err := findNextHop(g.own, g.routed) // without the lock, so that replies are not delayed
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.readAt = time.Now(); err == nil {
@@ -143,16 +142,16 @@ func firstGateway(routes []netlink.Route, host []subnet.Connected) (nextHop, boo
 	return nextHop{}, false
 }
 
-// unnumbered is the gateway that FRR makes up for routes of IPv4 through a neighbor of IPv6. It has a
-// permanent entry with that neighbor's MAC address, and nobody answers for it.
+// unnumbered is the gateway that FRR makes up for routes of IPv4 through a neighbor of IPv6. It has a permanent entry
+// with that neighbor's MAC address, and no host answers for it.
 var unnumbered = netip.MustParseAddr("169.254.0.1")
 
-// probeTarget returns the address at which a gateway can be asked.
+// probeTarget returns the address at which a gateway can be probed.
 func probeTarget(gateway netip.Addr, index int) netip.Addr {
 	if gateway != unnumbered {
 		return gateway
 	}
-	all, _ := netlink.NeighList(index, netlink.FAMILY_ALL) // then it is asked as it is
+	all, _ := netlink.NeighList(index, netlink.FAMILY_ALL) // on an error the gateway is probed as it is
 	made := slices.IndexFunc(all, func(n netlink.Neigh) bool { return n.IP.Equal(gateway.AsSlice()) && n.State == netlink.NUD_PERMANENT })
 	for _, n := range all {
 		if a, ok := netip.AddrFromSlice(n.IP); ok && made >= 0 && a.Unmap().Is6() && a.IsLinkLocalUnicast() && slices.Equal(n.HardwareAddr, all[made].HardwareAddr) {
@@ -162,9 +161,9 @@ func probeTarget(gateway netip.Addr, index int) netip.Addr {
 	return gateway
 }
 
-// senderFor returns the address from which a gateway is asked. It must be no service's: the gateway learns
-// from each question where its sender is, also when the service has just moved. The kernel lists the oldest
-// address of IPv4 first, but the newest of IPv6; there the link-local one is taken, which no service can have.
+// senderFor returns the address from which a gateway is probed. It must be no service's: the gateway learns from each
+// request where its sender is, also when the service has just moved. The kernel lists the oldest address of IPv4 first,
+// but the newest of IPv6; there the link-local one is taken, which no service can have.
 func senderFor(gateway netip.Addr, name string, host []subnet.Connected) netip.Addr {
 	for _, c := range host {
 		if c.Interface == name && (gateway.Is4() && c.Subnet.Contains(gateway) || gateway.Is6() && c.Addr.Is6() && c.Addr.IsLinkLocalUnicast()) {
@@ -174,7 +173,7 @@ func senderFor(gateway netip.Addr, name string, host []subnet.Connected) netip.A
 	return netip.Addr{}
 }
 
-// Close ends it.
+// Close closes the sockets.
 func (g *Gateway) Close() error { return g.conn.close() }
 
 // Carrier reports whether the interface of any address has its carrier at this moment. Safe for concurrent use.

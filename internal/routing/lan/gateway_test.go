@@ -12,7 +12,7 @@ func onEth0(prefix string, mortal bool) subnet.Connected {
 	return subnet.Connected{Interface: "eth0", Addr: p.Addr(), Subnet: p.Masked(), HasLifetime: mortal}
 }
 
-// TestSender: the gateway is never asked from the address of a service. The order is the kernel's.
+// TestSender: the gateway is never probed from the address of a service. The order is the kernel's.
 func TestSender(t *testing.T) {
 	host := []subnet.Connected{
 		onEth0("192.0.2.1/24", false), onEth0("192.0.2.80/24", true),

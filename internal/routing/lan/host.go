@@ -24,13 +24,13 @@ type link struct {
 	local   netip.Addr // its link-local IPv6 address; invalid: it has none
 }
 
-// host is what this host's interfaces were when it was read.
+// host is a snapshot of this host's interfaces.
 type host struct {
 	links   map[string]link     // those with ARP, by name
-	own     map[mac]bool        // of all
-	subnets []subnet.Connected  // without those that it has only by the addresses of services
-	serves  map[netip.Addr]bool // those addresses
-	wanted  map[netip.Addr]bool // the addresses of all services, whoever has set them
+	own     map[mac]bool        // of all interfaces
+	subnets []subnet.Connected  // excluding those that come only from service addresses
+	serves  map[netip.Addr]bool // the service addresses that are configured
+	wanted  map[netip.Addr]bool // the addresses of all services, configured or not
 	found   map[placement]finding
 }
 
@@ -46,7 +46,7 @@ type finding struct {
 	err  error
 }
 
-// readHost reads it in the network namespace of the calling thread. Want has the addresses of all services.
+// readHost reads the interfaces in the network namespace of the calling thread. Want has the addresses of all services.
 func readHost(want []routing.Want) (*host, error) {
 	interfaces, err := net.Interfaces()
 	if err != nil {
@@ -64,8 +64,8 @@ func readHost(want []routing.Want) (*host, error) {
 	return h, err
 }
 
-// connect tells the addresses of services from the host's own. They do not put it into a subnet: two of
-// them would keep each other on a host that has lost its own address there, and its routes with that.
+// connect separates service addresses from the host's own. They do not attach the host to a subnet: otherwise two of
+// them would keep each other on a host that has lost its own address there, and with it its routes.
 func (h *host) connect(all []subnet.Connected, want []routing.Want) {
 	h.wanted = make(map[netip.Addr]bool, len(want))
 	for _, w := range want {
@@ -118,7 +118,7 @@ func (h *host) resolve(p placement) (link, error) {
 	return l, nil
 }
 
-// withoutIPv6 reports whether an interface has it switched off; of one that is not there, the host.
+// withoutIPv6 reports whether IPv6 is disabled on an interface, or on the host if the interface does not exist.
 func (h *host) withoutIPv6(name string) bool {
 	if _, there := h.links[name]; !there {
 		name = "all"
@@ -126,11 +126,11 @@ func (h *host) withoutIPv6(name string) bool {
 	return WithoutIPv6(name)
 }
 
-// WithoutIPv6 reports whether an interface, or the kernel, has it switched off.
+// WithoutIPv6 reports whether IPv6 is disabled on an interface or in the kernel.
 func WithoutIPv6(name string) bool { return setting("ipv6", name, "disable_ipv6") != "0" }
 
-// Check says for each address why it could not be taken over on this host; nil if it could. It needs
-// no rights. Of a host that cannot be read it says nothing.
+// Check returns for each address why it could not be taken over on this host; nil if it could. It needs no privileges,
+// and returns nil if the host cannot be read.
 func Check(want []routing.Want) []error {
 	if len(want) == 0 {
 		return nil
@@ -167,13 +167,12 @@ func promoteSecondaries(name string) {
 	}
 }
 
-// answerForAddressesOnly keeps the kernel from answering ARP for what is only owned: that is a local
-// route, and the service may be another node's already. With arp_ignore=3 it answers for every address
-// of the host as before, but no more for mere routes; 1 and 2 do not either. It stays so, as the routes of
-// a srrd that was killed do.
+// answerForAddressesOnly keeps the kernel from answering ARP for an address that is only owned: that is a local route,
+// and the service may be another node's already. With arp_ignore=3 it answers for every address of the host as before,
+// but no more for mere routes; 1 and 2 do not either. It stays so, as the routes of a srrd that was killed do.
 //
-// With arp_announce=2 it does not ask from such an address either, which would draw the host that is asked
-// back to this one. That only shortens an outage, so a failure is no error.
+// With arp_announce=2 it does not send ARP requests from such an address either, which would point the target's cache
+// back to this host. That only shortens an outage, so a failure is no error.
 func answerForAddressesOnly(name string) error {
 	if setting("ipv4", name, "arp_announce") != "2" && setting("ipv4", "all", "arp_announce") != "2" {
 		_ = configure(name, "arp_announce", "2")

@@ -12,7 +12,7 @@ import (
 	"srr/internal/routing/lan"
 )
 
-// TestLabConformance: a LAN on which nobody else is; lab/networks has the neighbors.
+// TestLabConformance: a LAN without other hosts; lab/networks has the neighbors.
 func TestLabConformance(t *testing.T) {
 	announcetest.Run(t, func(t *testing.T) announcetest.Harness {
 		h := announcetest.OnKernel(t, "eth0", func(next routing.Announcer) routing.Announcer { return lan.New(next) })

@@ -11,7 +11,7 @@ import (
 // The packets are written here and not by a library: there are four, of fixed length, and the
 // libraries for neighbor discovery use a socket that cannot send from the unspecified address.
 
-// mac is an address of Ethernet.
+// mac is an Ethernet address.
 type mac [6]byte
 
 func (m mac) String() string { return net.HardwareAddr(m[:]).String() }
@@ -21,7 +21,7 @@ var broadcast = mac{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}
 // unusedMAC is a locally administered unicast address, "srr" in ASCII, that no host has.
 var unusedMAC = mac{0x02, 's', 'r', 'r', 0, 0}
 
-// frame is what goes to a link, without the header of Ethernet.
+// frame is an outgoing frame, without its Ethernet header.
 type frame struct {
 	protocol uint16
 	to       mac
@@ -38,13 +38,13 @@ const (
 	flagSolicited = 0x40
 	flagOverride  = 0x20
 	ipv6Header    = 40
-	hopLimit      = 255 // what has another one came through a router, and is to be ignored
+	hopLimit      = 255 // a packet with any other value came through a router, and is ignored
 )
 
 var allNodes = netip.MustParseAddr("ff02::1")
 
-// request asks who has an address. Without a sender it is a probe, which changes nobody's cache
-// (RFC 5227, section 2.1.1; RFC 4862, section 5.4.2).
+// request builds an ARP request or a neighbor solicitation. Without a sender it is a probe, which updates no cache (RFC
+// 5227, section 2.1.1; RFC 4862, section 5.4.2).
 func request(own mac, sender, target netip.Addr) frame {
 	if target.Is4() {
 		if !sender.IsValid() {
@@ -63,8 +63,8 @@ func request(own mac, sender, target netip.Addr) frame {
 	return icmp6(sender, netip.AddrFrom16(group), body)
 }
 
-// announcement tells all hosts of a link that an address is here now (RFC 5227, section 2.3; RFC 4861,
-// section 7.2.6). A host that forwards must say so, or who has it as a gateway forgets that.
+// announcement tells all hosts of a link that an address is here now (RFC 5227, section 2.3; RFC 4861, section 7.2.6).
+// A host that forwards must set the Router flag, or neighbors remove it from their default router lists.
 func announcement(own mac, a netip.Addr, router bool) frame {
 	if a.Is4() {
 		return arp(1, own, a, mac{}, a)
@@ -99,8 +99,8 @@ func icmp6(from, group netip.Addr, body []byte) frame {
 	return frame{unix.ETH_P_IPV6, mac{0x33, 0x33, g[12], g[13], g[14], g[15]}, b}
 }
 
-// checksum is that of ICMPv6 (RFC 4443, section 2.3), for a packet of even length. Of one that has the
-// right one it is zero.
+// checksum is that of ICMPv6 (RFC 4443, section 2.3), for a packet of even length. It is zero for a packet with a
+// correct checksum.
 func checksum(packet []byte) uint16 {
 	sum := uint32(len(packet)-ipv6Header) + unix.IPPROTO_ICMPV6
 	for b := packet[8:]; len(b) >= 2; b = b[2:] {

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Reclaim takes addresses that another node does not announce, or no longer does. Those that were contested
-// here are announced at once: after a split brain the last word on the LAN may have been the loser's.
+// Reclaim is called with addresses that another node does not announce, or no longer does. Those with a recent conflict
+// are announced at once: after a split brain the loser may have sent the last announcement.
 func (a *Announcer) Reclaim(addrs []netip.Addr) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -17,7 +17,7 @@ func (a *Announcer) Reclaim(addrs []netip.Addr) {
 	}
 }
 
-// reclaim begins anew with the announcements, without the pause between two defences, and reports whether it did.
+// reclaim restarts the announcements regardless of defendInterval, and reports whether it did.
 func (c *claim) reclaim(now time.Duration) bool {
 	if c.phase != announced || c.rivalAt == 0 || now >= c.rivalAt+defendInterval {
 		return false

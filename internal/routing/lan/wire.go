@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// assertion is somebody's word on a link that an address is theirs.
+// assertion is an ARP packet or neighbor advertisement in which a host asserts that it has an address.
 type assertion struct {
 	index int // of the interface
 	addr  netip.Addr
@@ -21,7 +21,7 @@ type assertion struct {
 	unsolicited bool
 }
 
-// packetConn sends and hears ARP and neighbor discovery on all interfaces (packet(7)).
+// packetConn sends and receives ARP and neighbor discovery on all interfaces (packet(7)).
 type packetConn struct {
 	sockets []socket
 	handle  func(assertion)
@@ -48,8 +48,8 @@ const snapLen = 128
 // sendBuffer has room for one packet for each of some thousand addresses at once.
 const sendBuffer = 4 << 20
 
-// openPacketConn opens it in the network namespace of the calling thread. Until it is closed, goroutines of its
-// own call heard, and hold the lock from before they read a packet.
+// openPacketConn opens the sockets in the network namespace of the calling thread. Until it is closed, goroutines of
+// its own invoke the callback, and hold the lock from before they read a packet.
 func openPacketConn(lock sync.Locker, heard func(assertion)) (*packetConn, error) {
 	w := &packetConn{handle: heard}
 	for _, protocol := range []uint16{unix.ETH_P_ARP, unix.ETH_P_IPV6} {
@@ -59,7 +59,7 @@ func openPacketConn(lock sync.Locker, heard func(assertion)) (*packetConn, error
 		}
 		s := socket{os.NewFile(uintptr(fd), "packet socket"), protocol}
 		w.sockets = append(w.sockets, s)
-		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUFFORCE, sendBuffer) // what does not fit is repeated
+		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUFFORCE, sendBuffer) // a dropped packet is repeated
 		if protocol == unix.ETH_P_IPV6 {
 			program := unix.SockFprog{Len: uint16(len(advertisementsOnly)), Filter: &advertisementsOnly[0]}
 			if err := unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &program); err != nil {
@@ -86,12 +86,12 @@ func (w *packetConn) listen(s socket, lock sync.Locker) {
 	}
 }
 
-// catchUp hears what has come, for who holds the lock and is about to conclude something from silence: on a
-// busy host the goroutines that listen are late.
+// catchUp processes the queued packets. The caller holds the lock and is about to act on the absence of replies; on a
+// busy host the reader goroutines lag.
 func (w *packetConn) catchUp() {
 	for _, s := range w.sockets {
 		if raw, err := s.SyscallConn(); err == nil {
-			_ = raw.Control(func(fd uintptr) { w.read(int(fd), s.protocol) }) // one that is closed has nothing
+			_ = raw.Control(func(fd uintptr) { w.read(int(fd), s.protocol) }) // fails only if closed
 		}
 	}
 }
@@ -107,7 +107,7 @@ func (w *packetConn) read(fd int, protocol uint16) (more bool) {
 		if err != nil {
 			return err != unix.EAGAIN
 		}
-		// What is for another host may be of a VLAN that this one is not in.
+		// A frame for another host may belong to a VLAN that this host is not in.
 		if l, ok := from.(*unix.SockaddrLinklayer); ok && l.Pkttype != unix.PACKET_OTHERHOST {
 			if a := claimed(protocol, b[:n]); a.IsValid() {
 				from, reply := claimant(protocol, b[:n], mac(l.Addr[:6]))
@@ -118,7 +118,7 @@ func (w *packetConn) read(fd int, protocol uint16) (more bool) {
 	return true
 }
 
-// send never waits. All that is sent here is sent again, or asked again, so a loss is no error.
+// send never blocks. Every packet is repeated, so a loss is not an error.
 func (w *packetConn) send(index int, f frame) {
 	to := &unix.SockaddrLinklayer{Protocol: networkOrder(f.protocol), Ifindex: index, Halen: byte(len(f.to))}
 	copy(to.Addr[:], f.to[:])

@@ -25,7 +25,7 @@ func MasterKind(name string) string {
 
 func text(value []byte) string { return string(bytes.TrimRight(value, "\x00")) }
 
-// attribute returns the value of the first one of a type (rtnetlink(7)); nil: there is none.
+// attribute returns the value of the first attribute of a type (rtnetlink(7)); nil: there is none.
 func attribute(b []byte, kind uint16) []byte {
 	for len(b) >= syscall.SizeofRtAttr {
 		size := int(binary.NativeEndian.Uint16(b))

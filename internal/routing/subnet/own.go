@@ -24,8 +24,8 @@ func (o *Own) Present() bool {
 	return at >= 0 || err != nil || o.Addr.IsLoopback()
 }
 
-// Unplugged reports that the interface of the address has no carrier. A missing address does not tell: a
-// network manager removes it with the carrier, but also when a DHCP lease ends.
+// Unplugged reports that the interface of the address has no carrier. A missing address is not conclusive: a network
+// manager removes it with the carrier, but also when a DHCP lease ends.
 func (o *Own) Unplugged() bool {
 	o.Present()
 	name := o.last.Load()

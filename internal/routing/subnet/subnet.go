@@ -1,5 +1,5 @@
-// Package subnet knows the subnets that this host is connected to: on which interface an address of a
-// LAN belongs, and which host routes no packet would ever be sent to.
+// Package subnet reads this host's connected subnets, to find the interface of a LAN address and to detect host routes
+// that would never be used.
 package subnet
 
 import (
@@ -15,9 +15,9 @@ type Connected struct {
 	Interface   string
 	Addr        netip.Addr   // of this host; invalid where only the subnet is known
 	Subnet      netip.Prefix // that it is connected to
-	HasLifetime bool         // it has a lifetime, as those have that srrd sets
-	Protocol    byte         // of who has set it (IFA_PROTO); 0: unknown
-	NoCarrier   bool         // the interface has none
+	HasLifetime bool         // true for all addresses that srrd sets
+	Protocol    byte         // the originator (IFA_PROTO); 0: unknown
+	NoCarrier   bool         // the interface has no carrier
 }
 
 // Conflict is a service address that is of no use where it is.
@@ -29,7 +29,7 @@ type Conflict struct {
 // Taken reports that it is this host's own address, and not only in one of its subnets.
 func (c Conflict) Taken() bool { return c.Connected.Addr == c.Addr || c.Subnet.IsSingleIP() }
 
-// Error says what is wrong and the way out.
+// Error describes the conflict and its remedy.
 func (c Conflict) Error() string {
 	if c.Taken() {
 		return fmt.Sprintf("%s is this host's own address on %s: a service needs an unused address; if keepalived added it, srrd switch-over takes it over", c.Addr, c.Interface)
@@ -85,9 +85,8 @@ func Find(service netip.Prefix, named string, host []Connected) (string, error) 
 	return "", fmt.Errorf("no interface of this host has an address in %s (ip addr): add such an address, or name the interface, as in %s@eth0", service.Masked(), service)
 }
 
-// Read returns the subnets of this host, in the network namespace of the calling
-// thread. It needs no rights. Unlike [net.Interface.Addrs], which reads the addresses of
-// all interfaces for each of them, it asks once.
+// Read returns the subnets of this host, in the network namespace of the calling thread. It needs no privileges. Unlike
+// [net.Interface.Addrs], which reads the addresses of all interfaces for each of them, it asks once.
 func Read() ([]Connected, error) {
 	interfaces, err := net.Interfaces()
 	if err != nil {
@@ -116,8 +115,8 @@ func Read() ([]Connected, error) {
 
 const ifaProto = 11 // IFA_PROTO, Linux 5.18
 
-// parse takes one address of a dump (rtnetlink(7)). On a point-to-point link IFA_LOCAL is
-// this host, and IFA_ADDRESS the other end, whose subnet it is.
+// parse reads one address of a dump (rtnetlink(7)). On a point-to-point link IFA_LOCAL is this host, and IFA_ADDRESS
+// the other end, whose subnet it is.
 func parse(m syscall.NetlinkMessage, links map[uint32]net.Interface) (c Connected, ok bool) {
 	attributes, err := syscall.ParseNetlinkRouteAttr(&m)
 	if m.Header.Type != syscall.RTM_NEWADDR || err != nil {

@@ -1,5 +1,4 @@
-// Package signedtest has an authority for tests, whose certificates are plain
-// words: a router ID and a key.
+// Package signedtest has an authority for tests, whose certificates are unsigned: a router ID and a key.
 package signedtest
 
 import (
@@ -56,7 +55,7 @@ func CertificateRecord(author routerid.ID, key ed25519.PrivateKey) discovery.Rec
 	}
 }
 
-// Authority is a signed.Authority on paper. It is safe for concurrent use.
+// Authority is a fake signed.Authority. It is safe for concurrent use.
 type Authority struct {
 	Self routerid.ID
 
@@ -105,7 +104,7 @@ func (a *Authority) Signer() *signed.Signer {
 	}
 }
 
-// Revoke takes the certificates of an author back.
+// Revoke revokes the certificates of an author.
 func (a *Authority) Revoke(author routerid.ID) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

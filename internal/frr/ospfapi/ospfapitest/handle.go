@@ -156,7 +156,7 @@ func (s *Server) Remove(k Key) {
 	s.remove(k)
 }
 
-// Keys returns what is in the database.
+// Keys returns the keys of all LSAs in the database.
 func (s *Server) Keys() []Key {
 	s.mu.Lock()
 	defer s.mu.Unlock()

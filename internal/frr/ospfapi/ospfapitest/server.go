@@ -131,9 +131,9 @@ func (s *Server) read(c *client) {
 	}
 }
 
-// pause keeps originations waiting, and what the client asks after them.
+// pause blocks originations and all later requests.
 type pause struct {
-	left   int // so many go through
+	left   int // originations still allowed
 	resume chan struct{}
 }
 
@@ -162,7 +162,7 @@ func (s *Server) admit(kind uint8) {
 	}
 }
 
-// drop does what ospfd does when a client goes: flush what it owned.
+// drop flushes the LSAs of a client that has disconnected, as ospfd does.
 func (s *Server) drop(c *client) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -15,12 +15,6 @@ func (c *Client) RegisterOpaqueType(ctx context.Context, lsaType, opaqueType uin
 	return err
 }
 
-// UnregisterOpaqueType flushes everything of the type and gives it up.
-func (c *Client) UnregisterOpaqueType(ctx context.Context, lsaType, opaqueType uint8) error {
-	_, err := c.request(ctx, MsgUnregisterOpaqueType, []byte{lsaType, opaqueType, 0, 0})
-	return err
-}
-
 // Filter selects LSAs.
 type Filter struct {
 	Types  uint16 // see TypeMask

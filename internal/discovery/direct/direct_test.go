@@ -214,8 +214,8 @@ func TestOtherCA(t *testing.T) {
 	o.Wait("nothing of the stranger", 0, func(v *mediumtest.View) bool { return !v.Has(bad.Key(), bad.Version) })
 }
 
-// TestLastWords: the last update before a node ends is delivered. It may report that srrd is detached.
-func TestLastWords(t *testing.T) {
+// TestLastUpdateIsDelivered: the last update before a node ends is delivered. It may report that srrd is detached.
+func TestLastUpdateIsDelivered(t *testing.T) {
 	all := observeAll(t, newNetwork(t))
 	r := record(0)
 	all[1].Wait("the first record", patience, func(v *mediumtest.View) bool { return v.Has(r.Key(), r.Version) })

@@ -130,7 +130,7 @@ func TestUpWaitsForAnswers(t *testing.T) {
 }
 
 // Messages queued behind an oversized LSA may be lost, so the barrier is repeated.
-func TestFenceIsRepeated(t *testing.T) {
+func TestBarrierIsRepeated(t *testing.T) {
 	c := opened(t)
 	if _, err := c.Step(start); err != nil {
 		t.Fatal(err)

@@ -23,25 +23,25 @@ func lsa(t testing.TB, author routerid.ID, id uint32, age uint16, body []byte) *
 	return l
 }
 
-// judgment is a database with signatures, and the events that it emitted.
-type judgment struct {
+// trustFixture is a database with signatures, and the events that it emitted.
+type trustFixture struct {
 	*database
 	t          *testing.T
 	seen, gone []discovery.Key
 	alarms     []error
 }
 
-func newJudgment(t *testing.T, mode signed.Mode) *judgment {
+func newTrustFixture(t *testing.T, mode signed.Mode) *trustFixture {
 	return judgmentBy(t, mode, signedtest.New(self, 1))
 }
 
-func judgmentBy(t *testing.T, mode signed.Mode, a signed.Authority) *judgment {
-	j := &judgment{database: newDatabase(Cluster("lab"), newTrust()), t: t}
+func judgmentBy(t *testing.T, mode signed.Mode, a signed.Authority) *trustFixture {
+	j := &trustFixture{database: newDatabase(Cluster("lab"), newTrust()), t: t}
 	j.reset(time.Time{}, &Signatures{mode, a})
 	return j
 }
 
-func (j *judgment) note(events []discovery.Event) {
+func (j *trustFixture) note(events []discovery.Event) {
 	for _, e := range events {
 		switch e := e.(type) {
 		case discovery.Seen:
@@ -56,13 +56,13 @@ func (j *judgment) note(events []discovery.Event) {
 	}
 }
 
-func (j *judgment) give(now time.Time, author routerid.ID, id uint32, age uint16, body []byte) {
+func (j *trustFixture) give(now time.Time, author routerid.ID, id uint32, age uint16, body []byte) {
 	j.t.Helper()
 	_, events := j.update(lsa(j.t, author, id, age, body), now)
 	j.note(events)
 }
 
-func (j *judgment) expire(now time.Time) {
+func (j *trustFixture) expire(now time.Time) {
 	_, events := j.database.expire(now)
 	j.note(events)
 }
@@ -93,7 +93,7 @@ func TestForgeries(t *testing.T) {
 	} {
 		for _, mode := range []signed.Mode{signed.Warn, signed.Require} {
 			t.Run(name, func(t *testing.T) {
-				j := newJudgment(t, mode)
+				j := newTrustFixture(t, mode)
 				now := time.Unix(1000, 0)
 				j.give(now, other, 1, 0, signedtest.Payload(t, signedtest.CertificateRecord(other, theirs), theirs))
 				for range 3 {
@@ -132,7 +132,7 @@ func TestForgeries(t *testing.T) {
 func TestRecordBeforeItsCertificate(t *testing.T) {
 	theirs := signedtest.Key(2)
 	r := record(other, 1, 2)
-	j := newJudgment(t, signed.Require)
+	j := newTrustFixture(t, signed.Require)
 	now := time.Unix(1000, 0)
 	j.give(now, other, 1, 0, signedtest.Payload(t, r, theirs))
 	if len(j.seen) != 0 || j.deadline() != now.Add(keyGrace) {
@@ -146,7 +146,7 @@ func TestRecordBeforeItsCertificate(t *testing.T) {
 
 // A record that has left when its author's certificate comes stays away.
 func TestGoneBeforeItsCertificate(t *testing.T) {
-	j := newJudgment(t, signed.Require)
+	j := newTrustFixture(t, signed.Require)
 	theirs := signedtest.Key(2)
 	now := time.Unix(1000, 0)
 	j.give(now, other, 2, 0, signedtest.Payload(t, record(other, 1, 2), theirs))
@@ -162,8 +162,8 @@ func TestGoneBeforeItsCertificate(t *testing.T) {
 func TestReplay(t *testing.T) {
 	theirs := signedtest.Key(2)
 	start := time.Unix(100000, 0)
-	fill := func() *judgment {
-		j := newJudgment(t, signed.Require)
+	fill := func() *trustFixture {
+		j := newTrustFixture(t, signed.Require)
 		j.give(start, other, 1, 0, signedtest.Payload(t, signedtest.CertificateRecord(other, theirs), theirs))
 		j.give(start, other, 2, 0, signedtest.Payload(t, record(other, 1, 2), theirs))
 		return j
@@ -194,7 +194,7 @@ func TestReplay(t *testing.T) {
 func TestLeftBehindIsNoReplay(t *testing.T) {
 	theirs := signedtest.Key(2)
 	now := time.Unix(100000, 0)
-	j := newJudgment(t, signed.Require)
+	j := newTrustFixture(t, signed.Require)
 	give := func() {
 		j.give(now, other, 1, 1, signedtest.Payload(t, signedtest.CertificateRecord(other, theirs), theirs))
 		j.give(now, other, 2, 1, signedtest.Payload(t, record(other, 1, 1), theirs))
@@ -217,7 +217,7 @@ func TestLeftBehindIsNoReplay(t *testing.T) {
 
 // Each record is verified once, and again when its payload changes, even under the same sequence number: OSPF's
 // checksum can be forged.
-func TestJudgedOnce(t *testing.T) {
+func TestVerifiedOnce(t *testing.T) {
 	theirs := signedtest.Key(2)
 	authority := signedtest.New(self, 1)
 	j := judgmentBy(t, signed.Require, authority)
@@ -240,7 +240,7 @@ func TestJudgedOnce(t *testing.T) {
 
 // The queue of records with an unknown key is bounded.
 func TestWaitingIsBounded(t *testing.T) {
-	j := newJudgment(t, signed.Require)
+	j := newTrustFixture(t, signed.Require)
 	body := signedtest.Payload(t, record(other, 1, 1), signedtest.Key(9))
 	for i := range uint32(maxWaiting + 100) {
 		j.give(time.Unix(1000, 0), other, i, 0, body)
@@ -253,7 +253,7 @@ func TestWaitingIsBounded(t *testing.T) {
 // An LSA whose new content is not a record of ours leaves neither an alarm nor memory behind.
 func TestReplacedByNoRecord(t *testing.T) {
 	for name, body := range map[string][]byte{"of another cluster": []byte("hello..."), "damaged": signedtest.Payload(t, record(other, 1, 1), nil)[:40]} {
-		j := newJudgment(t, signed.Require)
+		j := newTrustFixture(t, signed.Require)
 		now := time.Unix(1000, 0)
 		j.give(now, other, 1, 0, signedtest.Payload(t, record(other, 1, 1), nil))
 		j.give(now, other, 2, 0, signedtest.Payload(t, record(other, 1, 1), signedtest.Key(9)))

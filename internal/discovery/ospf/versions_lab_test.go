@@ -63,7 +63,7 @@ func TestManyVersions(t *testing.T) {
 	options := Options{Cluster: "lab", RouterID: 0x0a000001, Timeout: 30 * time.Second, Log: slog.New(slog.NewTextHandler(t.Output(), nil))}
 	s := &speaker{t: t, m: New(options)}
 	options.RouterID = 0x0a000002
-	h := &hearer{m: New(options)}
+	h := &receiver{m: New(options)}
 	run("n1", h.m, h.take)
 	run("n0", s.m, s.take)
 
@@ -114,14 +114,14 @@ func measure() footprint {
 	return footprint{int(m.HeapAlloc), runtime.NumGoroutine(), len(files)}
 }
 
-// hearer is the neighbor.
-type hearer struct {
+// receiver is the neighbor.
+type receiver struct {
 	m     *Medium
 	heard atomic.Uint64
 	held  atomic.Int64 // LSAs
 }
 
-func (h *hearer) take(e discovery.Event) {
+func (h *receiver) take(e discovery.Event) {
 	if e, ok := e.(discovery.Seen); ok {
 		h.heard.Store(max(h.heard.Load(), e.Record.Version.Counter))
 	}

@@ -97,8 +97,8 @@ func TestManyClaims(t *testing.T) {
 	}
 }
 
-// TestTheirs: a refusal is forgotten when the operator changes something, and not when srrd does.
-func TestTheirs(t *testing.T) {
+// TestOperatorConfig: a refusal is forgotten when the operator changes something, and not when srrd does.
+func TestOperatorConfig(t *testing.T) {
 	without := "router bgp 65001\n address-family ipv4 unicast\n  network 10.0.0.1/32\n exit-address-family\nexit\n"
 	if a, b := parseRunning(bgpOurs).operatorConfig(), parseRunning(without).operatorConfig(); a != b {
 		t.Errorf("with our lines:\n%swithout:\n%s", a, b)

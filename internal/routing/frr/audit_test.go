@@ -121,8 +121,8 @@ func (x *tested) see(o RemoteState) {
 	}
 }
 
-// TestHeldBack: routes that ospfd withholds for no known reason are re-originated periodically.
-func TestHeldBack(t *testing.T) {
+// TestChooseRemedy: routes that ospfd withholds for no known reason are re-originated periodically.
+func TestChooseRemedy(t *testing.T) {
 	mine := wrongRoute{hostRoute: hostRoute{router: 1}, should: true}
 	stale, explained, theirs := mine, mine, mine
 	stale.should, explained.why, theirs.router = false, "it is in a subnet of this host", 2

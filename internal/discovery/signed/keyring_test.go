@@ -59,7 +59,7 @@ func TestBook(t *testing.T) {
 }
 
 // Replayed old certificates do not exhaust memory.
-func TestBookIsBounded(t *testing.T) {
+func TestKeyringIsBounded(t *testing.T) {
 	b := signed.NewKeyring(signedtest.New(1, 1))
 	for seed := range byte(200) {
 		if err := b.Learn(2, signedtest.Certificate(2, signedtest.Key(seed))); err != nil {
@@ -77,9 +77,9 @@ func TestBookIsBounded(t *testing.T) {
 	}
 }
 
-// BenchmarkJudge3000 is what 3,000 records cost once each: a node of the largest
+// BenchmarkVerify3000 is what 3,000 records cost once each: a node of the largest
 // cluster that joins.
-func BenchmarkJudge3000(b *testing.B) {
+func BenchmarkVerify3000(b *testing.B) {
 	book := signed.NewKeyring(signedtest.New(1, 1))
 	records := make([][]byte, 3000)
 	for i := range records {

@@ -12,8 +12,8 @@ import (
 
 // Sizes of an encoded record, in bytes.
 const (
-	MaxSize       = 1280 // what Encode produces at most
-	SignatureRoom = 128  // what a signature TLV may add at the end, its header included
+	MaxSize       = 1280 // limit of Encode's output
+	SignatureRoom = 128  // reserved for a trailing signature TLV, including its header
 	headerSize    = 20
 	// FormatMajor is the format that this code writes. A reader refuses a higher one.
 	FormatMajor = 1

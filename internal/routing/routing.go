@@ -115,7 +115,7 @@ type LAN struct {
 // Is reports whether the address is on a LAN.
 func (l LAN) Is() bool { return l.Bits != 0 }
 
-// State is what an Announcer achieved for one address.
+// State is an Announcer's result for one address.
 type State struct {
 	By               Protocol // the daemon fills it in
 	Owned, Announced bool

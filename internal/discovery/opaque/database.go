@@ -49,8 +49,8 @@ type newest struct {
 	carried bool      // was there when the last connection was lost
 }
 
-// database turns LSAs into records: the highest version wins, whatever comes
-// first. What it knows of versions outlives the connection.
+// database turns LSAs into records: the highest version wins, whatever comes first. Its version state outlives the
+// connection.
 type database struct {
 	codec   Codec
 	lsas    map[Name]lsaEntry

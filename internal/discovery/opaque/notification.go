@@ -5,8 +5,8 @@ import "srr/internal/base/routerid"
 // Notification is a message from ospfd. Notifications are handled in order.
 type Notification interface{ isNotification() }
 
-// Update: an LSA is in the database. Up to FRR 10.3 a Delete of the one that it replaces
-// comes right before it. A SyncLSDB also shows what is being flushed.
+// Update: an LSA is in the database. Up to FRR 10.3 a Delete of the one that it replaces comes right before it. A
+// SyncLSDB also shows LSAs that are being flushed.
 type Update struct {
 	LSA
 	Shown bool // the result of a SyncLSDB; otherwise unsolicited

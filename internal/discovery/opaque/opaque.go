@@ -27,7 +27,7 @@ type Options struct {
 	// interface goes down that such an LSA belongs to.
 	AllowLink bool
 	LinkAddrs func(link string) ([]uint32, error) // the IPv4 addresses of an interface
-	// Timeout of each request. A frozen ospfd is noticed so long after the next Ping.
+	// Timeout of each request. A frozen ospfd is noticed this long after the next Ping.
 	Timeout time.Duration
 	// Audit is the interval of full resyncs. It must be well below the minute for which ospfd lists flushed LSAs, or a
 	// deletion that was not notified is never found.
@@ -100,8 +100,7 @@ func (c *Core) Set(now time.Time, records []discovery.Record) {
 	}
 }
 
-// Open begins a connection: everything will be read anew, beginning with the next
-// Step. The error says why there must not be one.
+// Open begins a connection: the next Step starts a full sync. An error means that the caller must not connect.
 func (c *Core) Open(now time.Time) error {
 	c.session = newSession(c.o)
 	c.out = nil

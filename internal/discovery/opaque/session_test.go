@@ -300,8 +300,8 @@ func TestReplacedLate(t *testing.T) {
 		_, there := c.reach.level().Routers[far]
 		return there
 	}
-	// fences advances time until the core sends a barrier, and returns how long that took.
-	fences := func() time.Duration {
+	// untilBarrier advances time until the core sends a barrier, and returns how long that took.
+	untilBarrier := func() time.Duration {
 		t.Helper()
 		for began := now; now.Sub(began) < time.Second; now = c.Deadline(now) {
 			for _, r := range requests(t, c, now) {
@@ -318,7 +318,7 @@ func TestReplacedLate(t *testing.T) {
 	c.HandleNotification(now, Update{LSA: *summary(abr, far, 1)})
 	requests(t, c, now)
 	c.HandleNotification(now, Delete{summary(abr, far, 1).Name})
-	fences()
+	untilBarrier()
 	now = now.Add(10 * replaceGrace)
 	if requests(t, c, now); !reached() {
 		t.Error("unreachable in the middle of a refresh")
@@ -329,8 +329,8 @@ func TestReplacedLate(t *testing.T) {
 		t.Error("unreachable after a refresh")
 	}
 	c.HandleNotification(now, Delete{summary(abr, far, 1).Name})
-	fences() // dropped
-	if after := fences(); after != barrierRetry {
+	untilBarrier() // dropped
+	if after := untilBarrier(); after != barrierRetry {
 		t.Errorf("asked again after %s", after)
 	}
 	if !reached() {

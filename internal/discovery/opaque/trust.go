@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// keyGrace: a record may come before the certificate of its key, which its
-	// author floods as well. It waits so long before it raises an alarm.
+	// keyGrace: a record may come before the certificate of its key, which its author floods as well. It waits this
+	// long before it raises an alarm.
 	keyGrace = 10 * time.Second
 	// replayGrace: this long after a newer version and after the last topology change, no old record is legitimately
 	// originated. A returning router or a healed partition revives old records.

@@ -7,7 +7,7 @@ import (
 	"srr/internal/base/routerid"
 )
 
-// A TLS error proves that srrd runs on a peer, and hides what it runs there.
+// A TLS error proves that srrd runs on a peer, and hides which services it runs.
 
 const (
 	// distrustFor is how long a TLS error counts. It outlasts a restart of srrd there, and its addresses.

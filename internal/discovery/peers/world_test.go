@@ -89,7 +89,7 @@ func (w *world) start(h *host) {
 	h.core.Listening(w.now)
 }
 
-// say has a host flood new versions of so many records.
+// say has a host flood new versions of count records.
 func (w *world) say(h *host, count int) {
 	if h.core == nil || !h.up {
 		return

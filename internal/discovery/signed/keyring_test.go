@@ -77,8 +77,7 @@ func TestKeyringIsBounded(t *testing.T) {
 	}
 }
 
-// BenchmarkVerify3000 is what 3,000 records cost once each: a node of the largest
-// cluster that joins.
+// BenchmarkVerify3000 measures verifying 3,000 records once each: a node of the largest cluster that joins.
 func BenchmarkVerify3000(b *testing.B) {
 	book := signed.NewKeyring(signedtest.New(1, 1))
 	records := make([][]byte, 3000)
@@ -94,7 +93,7 @@ func BenchmarkVerify3000(b *testing.B) {
 	}
 }
 
-// BenchmarkSign is what a node pays for each record that it floods.
+// BenchmarkSign measures the cost of signing one record.
 func BenchmarkSign(b *testing.B) {
 	plain, key := record(b, 1, 1, nil), signedtest.Key(1)
 	for b.Loop() {

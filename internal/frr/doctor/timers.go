@@ -58,7 +58,7 @@ func (f Facts) bfdTimers(name string) []Timer {
 	return out
 }
 
-// ReadTimers asks ospfd and bfdd. What could not be read is named in unread.
+// ReadTimers queries ospfd and bfdd. Failed reads are named in unread.
 func ReadTimers(ctx context.Context, v VTY) (timers []Timer, unread map[string]error) {
 	f := readRouter(ctx, v)
 	return f.Timers(), f.Unread

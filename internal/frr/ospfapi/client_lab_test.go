@@ -50,20 +50,20 @@ func (c labClient) next(t *testing.T, what string, ok func(ospfapi.Notification)
 	}
 }
 
-// snapshot asks for one, and reports whether a notification with the same sequence number said what is expected before
-// the barrier came.
+// snapshot requests a sync, and reports whether an expected notification with its sequence number came before the
+// barrier.
 func snapshot(t *testing.T, c labClient, sync func(context.Context) (uint32, error)) bool {
 	t.Helper()
 	seq, err := sync(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	fence, err := c.SyncRouterID(t.Context())
+	barrier, err := c.SyncRouterID(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	ok := false
-	c.next(t, "fence", func(n ospfapi.Notification) bool {
+	c.next(t, "barrier", func(n ospfapi.Notification) bool {
 		switch n := n.(type) {
 		case ospfapi.ReachableChange:
 			ok = ok || n.Seq == seq && len(n.Add) == 1 && n.Add[0] == 0x0a000002
@@ -73,7 +73,7 @@ func snapshot(t *testing.T, c labClient, sync func(context.Context) (uint32, err
 			ok = ok || n.Seq == seq && n.RouterID == 0x0a000002 && n.State == ospfapi.NSMFull
 		case ospfapi.RouterIDChange:
 			ok = ok || n.Seq == seq && n.RouterID == 0x0a000001
-			return n.Seq == fence
+			return n.Seq == barrier
 		}
 		return false
 	})

@@ -39,7 +39,7 @@ func sequence(t *testing.T, n *frrpair.Node, p string) string {
 	return after[:8]
 }
 
-// patience for what must happen, on a machine that does other things too.
+// patience is the timeout for expected events, generous for a loaded machine.
 const patience = 30 * time.Second
 
 func TestLabAnnounce(t *testing.T) {

@@ -198,10 +198,9 @@ func (r *Redistributor) ensureForeign(ctx context.Context, is running, prefixes 
 	return typed, conflict
 }
 
-// SetMetrics announces prefixes of Ensure with other metrics, from LowestMetric to
-// BaseMetric. ospfd originates their LSAs anew, and no others, once its `timers throttle
-// lsa all` has passed (default 5 s). A prefix that cannot have its metric is an error; the
-// others get theirs all the same.
+// SetMetrics announces prefixes of Ensure with other metrics, from LowestMetric to BaseMetric. ospfd re-originates
+// their LSAs, and no others, once its `timers throttle lsa all` has passed (default 5 s). A prefix that cannot have its
+// metric is an error; the others get theirs all the same.
 //
 // Wait SettleTime after an Ensure that had to add the redistribution: ospfd 8.4.4 evaluates the route-map once more
 // about a second later, treats the new metric as already announced, and never originates it (measured). Announced shows

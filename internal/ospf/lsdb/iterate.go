@@ -10,7 +10,7 @@ import (
 	"srr/internal/ospf/packet"
 )
 
-// id is what identifies an LSA within a bucket.
+// id identifies an LSA within a bucket.
 type id struct {
 	lsid packet.Quad
 	adv  routerid.ID

@@ -85,8 +85,7 @@ type frrEntry struct {
 	NextHops  []struct{ IP, Via string }
 }
 
-// differences says what FRR's answer has otherwise than the routes that this
-// package makes of the same database; nothing if they agree.
+// differences lists how FRR's routes differ from those that this package computes from the same database.
 func differences(t testing.TB, db *lsdb.DB, root routerid.ID, answer []byte) string {
 	t.Helper()
 	var frr map[string]frrEntry

@@ -54,7 +54,7 @@ func stubs(r *packet.Router) []stub {
 	return out
 }
 
-// builder holds what is needed only while a graph is built.
+// builder holds the state needed only while a graph is built.
 type builder struct {
 	*area
 	bodies map[int]*packet.Router

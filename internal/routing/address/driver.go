@@ -159,7 +159,7 @@ func (d *Driver) Set(want []routing.Want) map[netip.Addr]routing.State {
 // step reconciles the kernel with the wanted state. An address that could not be owned is not announced.
 func (d *Driver) step(fresh map[netip.Addr]bool, now time.Duration) {
 	if len(d.announced) == 0 {
-		d.renewed = now // nothing is older than what this step announces
+		d.renewed = now // no announcement is older than this step
 	}
 	d.hold.forget(now)
 	p := difference(d.want, d.seen, fresh, &d.hold, now)

@@ -18,7 +18,7 @@ const undercutWithin = 2*metricInterval + 3*time.Second
 // successors notices that routes come or go while another node takes an address over from this one.
 // The database owns it, under its lock.
 type successors struct {
-	missing map[netip.Addr]bool // what await has returned last; nil: no address has a successor
+	missing map[netip.Addr]bool // the last result of await; nil: no address has a successor
 	changed chan struct{}       // capacity 1
 	// stuck is since when a successor's route has existed without being better than ours, which cannot be withdrawn.
 	stuck map[netip.Addr]time.Duration

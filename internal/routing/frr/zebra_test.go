@@ -121,7 +121,7 @@ func TestZebraStaysLostWhileOspfdIsAskedAnew(t *testing.T) {
 	}
 }
 
-// Without its subscription ospfd would hear of no address, on a node that looks healthy.
+// Without its subscription ospfd would learn no address, on a node that looks healthy.
 func TestResubscribeIsTriedAgain(t *testing.T) {
 	x := newTested(t, moving.String())
 	x.begin()

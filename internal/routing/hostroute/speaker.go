@@ -25,7 +25,7 @@ type VTY interface {
 	Began(daemon string) time.Time
 }
 
-// daemon is what differs between bgpd and ospf6d.
+// daemon abstracts the differences between bgpd and ospf6d.
 type daemon interface {
 	// lines returns commands that move a running configuration towards exactly these routes, few enough for one round.
 	// Pure.
@@ -40,8 +40,8 @@ type daemon interface {
 
 // behavior describes how a daemon treats routes.
 type behavior struct {
-	timeout time.Duration // an address that is not advertised after so long is filtered
-	advice  string        // what to do then
+	timeout time.Duration // an address that is not advertised after this long is filtered
+	advice  string        // the remedy in that case
 	// graceful reports whether routers can be told to prefer another path to an address.
 	graceful func(netip.Addr) bool
 }

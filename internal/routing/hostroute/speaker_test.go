@@ -78,7 +78,7 @@ func TestEndOfLeaveIsTold(t *testing.T) {
 	})
 }
 
-// Without the import check routers do hear of the address: that is for the doctor alone.
+// Without the import check routers do learn the address: that is for the doctor alone.
 func TestNoImportCheckMovesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		v := &configured{router{sends: true}, "router bgp 65001\n no bgp network import-check\nexit\n"}

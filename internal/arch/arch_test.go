@@ -1,4 +1,4 @@
-// Package arch holds the import rules of the house as a test: direction is
+// Package arch enforces the project's import rules as tests: the direction is
 // cmd → daemon → shells → pure, drivers never import each other, and a package
 // that is not listed fails.
 package arch
@@ -12,20 +12,19 @@ import (
 )
 
 // pure packages use no socket, file, clock, goroutine, log or randomness, and
-// import nothing of ours but pure packages.
+// import no packages of this module except pure ones.
 var pure = []string{
 	"base/timerheap", "alarm", "node/apply", "base/routerid", "service", "node/selection", "lease", "mirror", "node/membership", "node", "discovery", "discovery/signed", "discovery/opaque", "discovery/peers",
 	"ospf/packet", "ospf/lsdb", "ospf/spf",
 }
 
-// forbiddenInPure are packages of the standard library that a pure package has
-// no business with.
+// forbiddenInPure are the standard library packages that a pure package must not import.
 var forbiddenInPure = []string{
 	"os", "os/exec", "net", "net/http", "log", "log/slog", "math/rand", "math/rand/v2",
 	"crypto/rand", "sync", "syscall", "io/fs",
 }
 
-// allowed lists, for each package that is not pure, what of ours it may import
+// allowed lists, for each package that is not pure, the internal packages that it may import
 // besides the pure ones. A trailing … allows a whole tree.
 var allowed = map[string][]string{
 	"version":                     {},
@@ -193,7 +192,7 @@ func matches(rule []string, name string) bool {
 	})
 }
 
-// TestSimulator: sim drives what srrd decides with, and no shell of it.
+// TestSimulator: sim links only pure packages.
 func TestSimulator(t *testing.T) {
 	out, err := exec.Command("go", "list", "-deps", "srr/sim/...").Output()
 	if err != nil {

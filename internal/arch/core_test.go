@@ -18,9 +18,9 @@ import (
 	"testing"
 )
 
-// floors are the files of the core, from the roof of each package to its ground: a file calls
-// nothing of one that stands before it.
-var floors = map[string]string{
+// layers lists the files of each core package from the top layer to the bottom. A file must not call into an earlier
+// one.
+var layers = map[string]string{
 	"node/membership": `
 		show configure reach record forget
 		confirmation identity absence hold network address unit view`,
@@ -35,15 +35,15 @@ var floors = map[string]string{
 		saved flood members complaint schedule journal words`,
 }
 
-// foundation are the packages that the core decides with. Their files have no order.
+// foundation are the packages that the core builds on. Their files are not layered.
 var foundation = []string{"service", "node/selection", "lease"}
 
 const (
 	maxFields      = 20 // of a struct of the core
-	maxRecordFiles = 8  // that one record of another node runs through
+	maxRecordFiles = 8  // on the path of a peer's record
 )
 
-// function is one of the core, and what it calls there.
+// function is a function of the core, with its callees.
 type function struct {
 	file  string // package/name, without .go
 	calls map[string]bool
@@ -72,7 +72,7 @@ func core(t *testing.T) (map[string]*function, map[string]int) {
 		}
 		exports[p.ImportPath] = p.Export
 		name := strings.TrimPrefix(p.ImportPath, module)
-		if _, layered := floors[name]; !layered && !slices.Contains(foundation, name) {
+		if _, layered := layers[name]; !layered && !slices.Contains(foundation, name) {
 			continue
 		}
 		var files []*ast.File
@@ -94,7 +94,7 @@ func core(t *testing.T) (map[string]*function, map[string]int) {
 	return functions, structs
 }
 
-// read notes what a file declares. What a variable is set to belongs to the file as a whole.
+// read collects the functions and structs of a file. Calls in variable initializers are attributed to the file.
 func read(file *ast.File, info *types.Info, name string, functions map[string]*function, structs map[string]int) {
 	for _, d := range file.Decls {
 		f := &function{name, map[string]bool{}}
@@ -119,31 +119,31 @@ func read(file *ast.File, info *types.Info, name string, functions map[string]*f
 	}
 }
 
-// TestFloors: what lies deeper in a package calls nothing above it.
-func TestFloors(t *testing.T) {
+// TestLayers checks that no file calls into a higher layer of its package.
+func TestLayers(t *testing.T) {
 	functions, _ := core(t)
-	floor := map[string]int{}
-	for pkg, files := range floors {
+	layer := map[string]int{}
+	for pkg, files := range layers {
 		for i, f := range strings.Fields(files) {
-			floor[pkg+"/"+f] = i + 1
+			layer[pkg+"/"+f] = i + 1
 		}
 	}
 	for name, f := range functions {
 		if slices.Contains(foundation, filepath.Dir(f.file)) {
 			continue
 		}
-		if floor[f.file] == 0 {
-			t.Errorf("%s.go is on no floor: add it where it belongs", f.file)
+		if layer[f.file] == 0 {
+			t.Errorf("%s.go is in no layer: add it where it belongs", f.file)
 		}
 		for callee := range f.calls {
-			if c := functions[callee]; c != nil && filepath.Dir(c.file) == filepath.Dir(f.file) && floor[c.file] < floor[f.file] {
+			if c := functions[callee]; c != nil && filepath.Dir(c.file) == filepath.Dir(f.file) && layer[c.file] < layer[f.file] {
 				t.Errorf("%s in %s.go calls %s in %s.go, which lies above it", name, f.file, callee, c.file)
 			}
 		}
 	}
 }
 
-// TestSmallStructs: who has more than twenty fields has more than one subject.
+// TestSmallStructs limits the number of fields, since a larger struct has more than one responsibility.
 func TestSmallStructs(t *testing.T) {
 	_, structs := core(t)
 	for name, fields := range structs {
@@ -153,8 +153,8 @@ func TestSmallStructs(t *testing.T) {
 	}
 }
 
-// TestRecordPath: what another node says can be followed until it is in the view. What this node
-// does about it begins anew at Node.react, and is not counted.
+// TestRecordPath limits the number of files between the arrival of a peer's record and the view. The reaction to it,
+// which begins at Node.handlePeerEvents, is not counted.
 func TestRecordPath(t *testing.T) {
 	functions, _ := core(t)
 	const start = "(*" + module + "node.Node).seen"

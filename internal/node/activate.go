@@ -7,11 +7,11 @@ import (
 	"srr/internal/service"
 )
 
-// flushAfter is how long others can hear that an instance takes its leave: MinLSArrival and a little
-// (RFC 2328, appendix B).
+// flushAfter is how long the Leaving record is flooded before it is flushed: slightly more than MinLSArrival (RFC
+// 2328, appendix B).
 const flushAfter = 1100 * time.Millisecond
 
-// advanceInactive activates what should be active.
+// advanceInactive activates or disables an inactive instance, as requested.
 func (n *Node) advanceInactive(i *instance) {
 	if i.want.disabled && i.state != service.Disabled {
 		i.want.disabled = false
@@ -55,8 +55,8 @@ func (n *Node) activated(i *instance, r service.Result) {
 	n.set(i, service.EvActivateFailed, service.PrimitiveFailed, r.Text)
 }
 
-// advanceDeactivated floods `stopped` and leaving for a while, flushes, and
-// calls `deactivate` when everybody has had time to notice.
+// advanceDeactivated floods the instance as stopped and leaving for a while, flushes its record, and calls
+// `deactivate` once the peers have had time to notice.
 func (n *Node) advanceDeactivated(i *instance) {
 	if i.leaving.flushAt == 0 {
 		i.leaving.flushAt = n.now.Boot + flushAfter
@@ -95,7 +95,7 @@ func (n *Node) deactivated(i *instance) {
 	n.set(i, service.EvDeactivated, i.reason, "")
 }
 
-// refused: the medium does not take our records, or one of them.
+// refused handles the medium's rejection of the node record or of an instance record.
 func (n *Node) refused(e discovery.Refused) {
 	if e.Key.Service != "" {
 		n.recordRefused(n.instances[e.Key.Service], e.Err)
@@ -103,17 +103,17 @@ func (n *Node) refused(e discovery.Refused) {
 	}
 	n.medium.refusal = "ospfd refuses this node's records: " + e.Err.Error()
 	if !n.medium.up {
-		return // nothing starts before it is back, and then all begins anew (docs/decisions/placement.md)
+		return // nothing starts until the medium is back, and then a new incarnation begins (docs/decisions/placement.md)
 	}
-	for _, i := range n.order { // without the node's own record none of the others counts
+	for _, i := range n.order { // instance records are invalid without the node record
 		if i.state == service.Injected {
 			n.set(i, service.EvRefused, service.MediumRefused, e.Err.Error())
 		}
 	}
 }
 
-// recordRefused concerns one service. An active one waits for its echo, as for
-// one that is late; the others hold to what it said last.
+// recordRefused handles the rejection of one instance record. An active instance keeps waiting for its echo, and the
+// peers keep using its previous record.
 func (n *Node) recordRefused(i *instance, err error) {
 	if i == nil {
 		return

@@ -13,10 +13,9 @@ import (
 	"srr/internal/service"
 )
 
-// TestRandomAddresses: addresses come to services and go, and from one service to another, on
-// one node after the other, while hosts, daemons and processes end. A running service never
-// loses an address that its node still has in its configuration, and when all configurations
-// are equal again each address is announced once.
+// TestRandomAddresses adds, removes and moves addresses between services, one node at a time, while hosts, daemons
+// and processes die. A running service never loses an address that its node still configures, and once all
+// configurations are equal, each address is announced once.
 func TestRandomAddresses(t *testing.T) { everySeed(t, addresses) }
 
 // addressed is a cluster in which services share few addresses.
@@ -70,8 +69,8 @@ func addresses(seed int64) (why, out string) {
 	return c.unannounced(), c.out.String()
 }
 
-// watch looks for what must never happen to an address. Two services may get the same one at
-// the same moment, on nodes that have not heard each other: then one of them loses it at once.
+// watch checks the address invariants. Two services may get the same address simultaneously on nodes that have not
+// seen each other's records; one must then lose it at once.
 func (c *addressed) watch(h *host, name string, now []netip.Addr, r node.WantRoute) {
 	was := h.announced[name]
 	for _, a := range was {
@@ -138,14 +137,14 @@ func (c *addressed) configure(host, name string, list []netip.Addr) {
 	}
 }
 
-// disturb lets a part of the cluster die, or an operator move something.
+// disturb kills a part of the cluster, or moves a unit.
 func (c *addressed) disturb() {
 	h, name := c.hosts[pick(c.r, c.names)], pick(c.r, sortedUnits(c.units))
 	line := pick(c.r, []string{
 		"power-off " + h.name, "kill-srrd " + h.name, "die " + h.name + " " + name,
 		"do " + h.name + " move " + name + " " + h.name, "do " + h.name + " restart " + name,
 	})
-	for _, other := range c.names { // nobody remembers for two what they announce
+	for _, other := range c.names { // no node remembers the announcements of two dead ones
 		switch o := c.hosts[other]; {
 		case !o.on:
 			line = "boot " + other

@@ -2,9 +2,9 @@ package node
 
 import "srr/internal/service"
 
-// Adopt adds services as started, because this host serves their addresses already: another program has
-// set them. Their claim is the newest, so a standby that waits for the addresses yields. The caller passes
-// only new services without processes, and calls Reconfigure next.
+// Adopt adds services as started, because another program has already set their addresses on this host. They get the
+// newest claim, so a standby that waits for the addresses yields. The caller passes only new services without
+// processes, and calls Reconfigure next.
 func (n *Node) Adopt(now Now, services []service.Spec, from string) {
 	n.at(now)
 	var added []*instance

@@ -11,15 +11,15 @@ import (
 	"srr/internal/service"
 )
 
-// Alarm is a lasting condition that somebody should look at.
+// Alarm is a persistent condition that needs an operator's attention.
 type Alarm struct {
 	Code    alarm.Code
-	Service string      // that it is about; "": none
-	Node    routerid.ID // another node that it is about; 0: none
+	Service string      // the affected service, if any
+	Node    routerid.ID // the affected peer, if any
 	Text    string
 }
 
-// Name is what log and journal call the alarm.
+// Name identifies the alarm in the log and the journal.
 func (a *Alarm) Name() string {
 	switch {
 	case a.Service != "":
@@ -36,9 +36,9 @@ func (a Alarm) compare(b Alarm) int {
 
 func (a Alarm) sameCause(b Alarm) bool { return a.compare(b) == 0 }
 
-// same reports whether the alarm is no news after another one: what follows the first colon
-// of the text is only shown. Often it is what a program or the kernel said, with another time
-// or port in it whenever it is asked. Of another node's records the last one is shown.
+// same reports whether b repeats a, so that no event is due. Text after the first colon is ignored: it often quotes a
+// program or the kernel, with a different time or port each time. Alarms about a peer's records show the last one, so
+// their text is ignored entirely.
 func (a Alarm) same(b Alarm) bool {
 	return a.sameCause(b) && (a.Code == alarm.Record || a.Code == alarm.Signature || kindOf(a.Text) == kindOf(b.Text))
 }
@@ -48,18 +48,17 @@ func kindOf(text string) string {
 	return kind
 }
 
-// faults are what only the alarms about an instance tell, beside its failure and its check.
+// faults are the alarm conditions of an instance, other than its failure and its health check.
 type faults struct {
-	told           []Alarm // about it
-	refusal        string  // why the medium does not take the record
-	stray          string  // that it ran when srrd began, though it had not been started
-	clash          string  // who announces one of its addresses already
-	differs        string  // on which node its configuration is another
-	otherAddresses string  // where only the addresses are others
+	told           []Alarm // the alarms last reported for the instance
+	refusal        string  // why the medium rejects the record
+	stray          string  // set if it was running at startup although srrd had not started it
+	clash          string  // names the service that already announces one of its addresses
+	differs        string  // names a node with a different configuration
+	otherAddresses string  // names a node where only the addresses differ
 }
 
-// alarmsOf are the alarms about a service that is configured here, as its state is now. The
-// next call writes over them.
+// alarmsOf returns the current alarms of a configured service. The next call overwrites the slice.
 func (n *Node) alarmsOf(i *instance) []Alarm {
 	as := n.journal.now[:0]
 	add := func(c alarm.Code, text string) {
@@ -83,12 +82,12 @@ func (n *Node) alarmsOf(i *instance) []Alarm {
 	return as
 }
 
-// failureText says what has failed of an instance, and is not over.
+// failureText describes the instance's unresolved failure, if any.
 func (i *instance) failureText() string {
 	switch i.state {
 	case service.Started:
 		return i.restart.fault
-	case service.Inactive, service.Refused: // a failed activation is over when one succeeds
+	case service.Inactive, service.Refused: // a successful activation clears a failed one
 		if i.failure.Code != service.FailActivate {
 			return ""
 		}
@@ -99,8 +98,8 @@ func (i *instance) failureText() string {
 	return i.failure.Code.String() + ": " + i.failure.Text
 }
 
-// ownAlarms are all others, sorted: about this node, other nodes, and services that are not
-// configured here. The next call writes over them.
+// ownAlarms returns the sorted alarms about this node, its peers, and services that are not configured here. The next
+// call overwrites the slice.
 func (n *Node) ownAlarms() []Alarm {
 	as := n.journal.now[:0]
 	add := func(c alarm.Code, text string) {
@@ -143,7 +142,7 @@ func (n *Node) ownAlarms() []Alarm {
 	return as
 }
 
-// Alarms returns what an operator should know now, sorted by name.
+// Alarms returns the active alarms, sorted by name.
 func (n *Node) Alarms() []Alarm {
 	as := slices.Clone(n.journal.alarms)
 	for _, i := range n.order {
@@ -153,12 +152,11 @@ func (n *Node) Alarms() []Alarm {
 	return as
 }
 
-// tellAlarms tells of the alarms about a service that began, ended or changed. Who changes
-// what they are made of marks the unit, or calls it.
+// tellAlarms emits events for the alarms of a service that were raised, cleared or changed. Code that changes an
+// alarm condition must call it or mark the unit.
 func (n *Node) tellAlarms(i *instance) { n.tell(&i.faults.told, n.alarmsOf(i)) }
 
-// tell makes an event of each difference between the alarms that were told and those of
-// now, and keeps these.
+// tell emits an event for each difference between the reported and the current alarms, and stores the current ones.
 func (n *Node) tell(told *[]Alarm, now []Alarm) {
 	if slices.Equal(*told, now) {
 		return

@@ -63,7 +63,7 @@ func (c *chaos) configured() map[service.Unit]map[string][]node.InstanceView {
 	return us
 }
 
-// amiss says what is wrong with a unit that no operator has to see to.
+// amiss describes a problem with a unit that should have recovered without an operator.
 func (c *chaos) amiss(u service.Unit) string {
 	all := c.configured()
 	on := all[u]

@@ -11,9 +11,8 @@ import (
 	"srr/internal/service"
 )
 
-// TestRandomLeftAlone throws at clusters what TestRandomMixtures does. Then hosts, network and
-// programs are mended, but no operator says anything any more: what a node could run must
-// run, on one alone, and nobody may wait for what does not come.
+// TestRandomLeftAlone injects the faults of TestRandomMixtures, then repairs hosts, network and programs without any
+// operator command. Each unit that can run must then run on exactly one node, and no instance may wait indefinitely.
 func TestRandomLeftAlone(t *testing.T) { everySeed(t, leftAlone) }
 
 func leftAlone(seed int64) (why, out string) {
@@ -36,7 +35,7 @@ func leftAlone(seed int64) (why, out string) {
 		}
 	}
 	m.command("heal")
-	m.run(90 * time.Second) // who is about to leave is gone by then
+	m.run(90 * time.Second) // lets exiting daemons finish
 	for _, n := range m.names {
 		if h := m.hosts[n]; !h.on {
 			h.boot()
@@ -63,8 +62,7 @@ func leftAlone(seed int64) (why, out string) {
 	return m.obeyed(), m.out.String()
 }
 
-// obeyed has an operator give some commands, and says which was accepted and not carried
-// out, or refused though it could be.
+// obeyed issues operator commands, and describes one that was accepted but not executed, or wrongly refused.
 func (m *mixed) obeyed() string {
 	for range 4 {
 		name, u := pick(m.r, m.names), pick(m.r, sortedUnits(m.units))
@@ -117,12 +115,12 @@ func (m *mixed) waiting() map[string]bool {
 	return who
 }
 
-// maintained: what runs in maintenance runs on, twice, too.
+// maintained reports whether any node is in maintenance, where a unit may keep running twice.
 func (m *mixed) maintained() bool {
 	return slices.ContainsFunc(m.names, func(name string) bool { return m.hosts[name].core.Self().Maintenance() })
 }
 
-// heldByAny: an operator has to see to something of the unit.
+// heldByAny reports whether a member of the unit needs an operator.
 func (m *mixed) heldByAny(u service.Unit) bool {
 	for _, name := range m.names {
 		for _, i := range m.hosts[name].core.Snapshot().Instances {
@@ -160,7 +158,7 @@ func (m *mixed) unserved(u string) string {
 	return ""
 }
 
-// could: nothing keeps a node from running a unit, as far as a person could tell.
+// could reports whether no visible condition keeps a node from running a unit.
 func (m *mixed) could(u, name string) bool {
 	self := m.hosts[name].core.Self()
 	usable, lacks := false, false

@@ -11,22 +11,21 @@ import (
 	"srr/internal/service"
 )
 
-// announcer is whether this node could announce an address.
+// announcer tracks whether this node can announce addresses.
 type announcer struct {
-	// fault is why it cannot; "" if it can, as far as is known. While it asks the router anew, both
-	// are true.
+	// fault is why it cannot, or "" if no fault is known. It stays set while the router is queried again.
 	fault  string
-	since  time.Duration // there has been a reason
+	since  time.Duration // when the fault began
 	asking bool
-	lost   bool // nobody reaches what it has announced either
+	lost   bool // addresses that are already announced are unreachable, too
 }
 
-// stepReady: a node that cannot announce would run services that nobody reaches, so it
-// starts nothing, and the others need not wait for it (standingFlags).
+// stepReady records whether this node can announce. If not, its services would be unreachable, so it starts none and
+// the peers do not wait for it (see baseFlags).
 func (n *Node) stepReady(in Ready) {
 	a := &n.announcer
 	if in.Pending {
-		a.asking = true // what was wrong is so until the router has answered
+		a.asking = true // a previous fault remains until the router responds
 		return
 	}
 	why := ""
@@ -38,7 +37,7 @@ func (n *Node) stepReady(in Ready) {
 	}
 	if why == "" && a.fault != "" {
 		for _, u := range n.units {
-			u.rankMoved = n.now.Boot // others, too, may start again just now
+			u.rankMoved = n.now.Boot // peers may be recovering at the same moment
 		}
 	}
 	if a.fault == "" {
@@ -48,7 +47,7 @@ func (n *Node) stepReady(in Ready) {
 	n.markAll()
 }
 
-// cannot says why an address that is started now would not be announced; "" if it would.
+// cannot returns why a newly started address would not be announced, or "".
 func (a *announcer) cannot() string {
 	switch {
 	case a.fault != "":
@@ -59,25 +58,24 @@ func (a *announcer) cannot() string {
 	return ""
 }
 
-// startsSomething: what has been begun is not ended because addresses could not be
-// announced for a moment.
+// startsSomething reports whether a start is in progress. A brief inability to announce does not abort it.
 func (n *Node) startsSomething() bool {
 	return slices.ContainsFunc(n.order, func(i *instance) bool { return i.state == service.Starting && i.starting.called })
 }
 
-// address is what became of the addresses of an instance.
+// address is the routing state of an instance's addresses.
 type address struct {
 	Route
-	told bool // anything was said of them
-	// withheld are those that another service announces, or may: they are new, or were withheld
-	// before, and nobody has looked yet.
+	told bool // the routing driver has reported at least once
+	// withheld are the addresses that another service announces, or that have not been checked for a conflict since
+	// they were added or last withheld.
 	withheld []netip.Addr
 }
 
-// mayAnnounce: a cut-off node withdraws; so does one all of whose addresses other services
-// announce already. Only what the daemon has adopted at its start does not wait for the
-// join gate, nor what was kept over a loss of the medium or of all neighbors. While a service is
-// restarted in place, its address stays as it is. Who takes over in a move that overlaps waits for its turn.
+// mayAnnounce reports whether the instance's addresses may be announced. A node withdraws when it is cut off, or when
+// other services already announce all of the addresses. The join gate must be open, except for services adopted at
+// startup or kept across a loss of the medium or of all neighbors. A restart in place leaves the addresses as they
+// are. The successor in an overlapping move waits for the holder.
 func (n *Node) mayAnnounce(i *instance) bool {
 	if i.restart.due && !i.address.Announced || i.unit.overlap.waits || n.offLAN(i.unit) {
 		return false
@@ -91,12 +89,12 @@ func (n *Node) mayAnnounce(i *instance) bool {
 	return !n.cutOff() && (n.gate.open || n.gate.first && i.reason == service.Adopted) && !i.allWithheld()
 }
 
-// cutOff: this node is alone, and for longer than an election of a designated router explains.
+// cutOff reports whether this node has had no neighbor for longer than a designated router election explains.
 func (n *Node) cutOff() bool { return n.others.Alone() && !n.gate.goesOn }
 
-// offLAN reports whether this node is cut off as far as a unit is concerned, although it serves addresses on a
-// LAN: the unit has none there. Or it has lost one of its LANs together with the way to the peers. They take it
-// over then, but cannot take its other addresses while this node answers for them.
+// offLAN reports whether this node is cut off for the unit although it serves addresses on a LAN. Either the unit has
+// no LAN address, or it lost one of its LANs together with the path to the peers. The peers then take it over, but
+// cannot take its other addresses while this node answers for them.
 func (n *Node) offLAN(u *unit) bool {
 	if links, _ := n.others.Links(); links.Unplugged && slices.ContainsFunc(u.members, func(i *instance) bool { return i.spec.OnLAN && i.address.Unreached }) {
 		return true
@@ -118,42 +116,42 @@ func (u *unit) mustHaveStopped() bool {
 	})
 }
 
-// kept: the medium is back, the view has not settled yet, and for as long as the service may
-// do without the medium it goes on as it did, unless somebody else is seen to have taken over.
-// Records arrive before any router knows a way to this node again. After a moment without any
-// neighbor it goes on until it is outranked: the others have heard that it announces, and stop for it.
+// kept reports whether a service stays announced while the join gate is closed. After the medium returns, it does so
+// for the rest of its OnMediumLoss time, unless another node has taken over: records arrive before routers have a
+// path to this node again. After a brief loss of all neighbors, it does so until it is outranked, because the peers
+// have seen its announcement and yield to it.
 func (n *Node) kept(i *instance) bool {
 	return !n.gate.open && (n.gate.goesOn || i.unit.view.holder == 0 && n.doesWithout(i))
 }
 
-// doesWithout: the address may be announced without the medium, since that was lost first and
-// until the view has settled again. The service itself may run on for as long after each loss.
+// doesWithout reports whether the address may still be announced without the medium. The time runs from the first
+// loss until the view has converged again. The service itself gets that time anew after each loss.
 func (n *Node) doesWithout(i *instance) bool {
 	return i.serving.lostAt != 0 && n.now.Boot < i.serving.lostAt+i.spec.OnMediumLoss
 }
 
-// addressExpired: the address of what was adopted lives on by itself, shorter than the dead_after
-// that the others count since the last daemon fell silent, until the medium has what this
-// one says. Daemons that die before could renew it for ever (docs/decisions/holds.md). What this
-// node has withdrawn itself, cut off or for another service, has not run out.
+// addressExpired reports whether the inherited address of an adopted service has expired. It is not renewed until the
+// medium has this daemon's record, and expires before the dead_after that the peers count from the previous daemon's
+// last record. Otherwise a crash loop could renew it forever (docs/decisions/holds.md). An address that this node
+// withdrew, when cut off or in a conflict, has not expired.
 func (n *Node) addressExpired(i *instance) bool {
 	return i.serving.inherited && i.address.told && !i.address.Announced && n.mayAnnounce(i)
 }
 
-// checkClashes looks again at who announces the addresses of services that run here.
+// checkClashes rechecks the addresses of local services for conflicts.
 func (n *Node) checkClashes() {
 	if !n.stale {
 		return
 	}
 	for _, i := range n.disputed() {
 		if n.withhold(i) {
-			n.output.Routes = nil // it is in them
+			n.output.Routes = nil // the routes list the withheld addresses
 		}
 	}
 }
 
-// withhold keeps from being announced what another service announces, and only that: the
-// other addresses of a running service are as good as ever. It reports whether that changed.
+// withhold suppresses only the addresses that another service announces; the others stay announced. It reports
+// whether the set changed.
 func (n *Node) withhold(i *instance) (changed bool) {
 	var taken []netip.Addr
 	clash := ""
@@ -176,8 +174,8 @@ func (n *Node) withhold(i *instance) (changed bool) {
 	return true
 }
 
-// offered are the addresses that others hear of. One that is withheld is not among them, while
-// others are announced here: who announces it would take this node for a rival.
+// offered returns the addresses listed in the instance record. If only some are withheld, they are omitted, because
+// the node that announces them would treat this node as a competitor.
 func (i *instance) offered() []netip.Addr {
 	if len(i.address.withheld) == 0 || i.allWithheld() {
 		return i.spec.Addresses
@@ -193,8 +191,8 @@ func without(all, some []netip.Addr) []netip.Addr {
 	return slices.DeleteFunc(slices.Clone(all), func(a netip.Addr) bool { return slices.Contains(some, a) })
 }
 
-// announcedFirst names another service that announces an address; "" if none does, or this
-// node has done so for longer. Who announced it first goes on.
+// announcedFirst describes another service that announces the address. It returns "" if there is none or if this node
+// announced it first, since the earlier announcer keeps it.
 func (n *Node) announcedFirst(i *instance, a netip.Addr) string {
 	for _, k := range n.others.Naming(a) {
 		if r, announces := n.others.Announces(k); announces && k.Service != i.spec.Name && !n.older(i, a, r) {
@@ -211,7 +209,7 @@ func (n *Node) announcedFirst(i *instance, a netip.Addr) string {
 	return by
 }
 
-// older: this node announces the address already, and its claim is the older one.
+// older reports whether this node already announces the address and has the older claim.
 func (n *Node) older(i *instance, a netip.Addr, r *discovery.Record) bool {
 	if !i.address.Announced || slices.Contains(i.address.withheld, a) {
 		return false
@@ -220,8 +218,8 @@ func (n *Node) older(i *instance, a netip.Addr, r *discovery.Record) bool {
 	return i.unit.claim < theirs || i.unit.claim == theirs && n.opt.RouterID > r.Author
 }
 
-// firstMedium: the daemon has just started and adopted the service; the medium
-// is not lost, it was not there yet.
+// firstMedium reports whether the service was just adopted and the daemon is still waiting for its first connection
+// to the medium.
 func (n *Node) firstMedium(i *instance) bool {
 	return i.reason == service.Adopted && !n.medium.ever && n.now.Boot < n.medium.awaitedUntil
 }

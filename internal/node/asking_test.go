@@ -6,9 +6,8 @@ import (
 	"testing"
 )
 
-// TestAskingChangesNothing: a cluster goes the same way whether or not people ask its nodes for
-// everything before and after each step. That includes the rules behind the one that decides,
-// which only Explain asks.
+// TestAskingChangesNothing: querying the nodes before and after each step does not change the cluster's behavior.
+// That includes the rules after the deciding one, which only Explain evaluates.
 func TestAskingChangesNothing(t *testing.T) {
 	const spared = " would be stopped without the maintenance" // then none of them decides
 	unasked := []string{" is not claimed", " waits to be started", " is being stopped", spared}

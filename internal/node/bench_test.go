@@ -44,7 +44,7 @@ func reach(ids ...routerid.ID) map[routerid.ID]discovery.Reach {
 	return m
 }
 
-// watching returns a node that has joined and watches another run everything.
+// watching returns a joined standby whose peer runs all services.
 func watching(services int) (*node.Node, node.Now) {
 	now := node.Now{Boot: time.Hour, Wall: wallStart}
 	o := node.Options{Name: "n1", RouterID: 0x0a000001, Seed: 1}

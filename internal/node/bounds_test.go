@@ -12,7 +12,7 @@ import (
 	"srr/internal/service"
 )
 
-// TestForgets (S20): what came and went leaves nothing behind, whoever said it.
+// TestForgets (S20): withdrawn records leave no state behind, whatever their author.
 func TestForgets(t *testing.T) {
 	n, at := joined(t)
 	before := n.Remembers()
@@ -33,7 +33,7 @@ func TestForgets(t *testing.T) {
 	}
 }
 
-// TestBounds (S20): many strangers at once are bounded, and named.
+// TestBounds (S20): the state for many unknown nodes is bounded, and raises an alarm.
 func TestBounds(t *testing.T) {
 	n, at := joined(t)
 	for k := range 3000 {
@@ -54,8 +54,8 @@ func TestBounds(t *testing.T) {
 	t.Errorf("no alarm: %v", n.Alarms())
 }
 
-// TestBoundOfOneNode: as many services of a node count as its configuration may have without a
-// warning, and the next one is named.
+// TestBoundOfOneNode: a node may flood as many services as it may configure without a warning; one more raises an
+// alarm.
 func TestBoundOfOneNode(t *testing.T) {
 	n, at := joined(t)
 	n.Step(at, seen(nodeOf(0x0a000002, 1)))
@@ -70,8 +70,7 @@ func TestBoundOfOneNode(t *testing.T) {
 	}
 }
 
-// TestRejectedAreBounded: what cannot be used is an alarm and an event for each
-// author, not for each record.
+// TestRejectedAreBounded: rejected records cause one alarm and event per author, not per record.
 func TestRejectedAreBounded(t *testing.T) {
 	n, at := joined(t)
 	n.TakeEvents()
@@ -165,14 +164,14 @@ func gone(r discovery.Record) node.Input {
 	return node.Medium{Event: discovery.Gone{Key: r.Key(), Version: r.Version}}
 }
 
-// nodeOf is the node record that makes a stranger's other records count.
+// nodeOf returns the node record that validates a peer's instance records.
 func nodeOf(id routerid.ID, incarnation uint64) discovery.Record {
 	r := stranger(id, incarnation, "")
 	r.Instance, r.Node = nil, &discovery.Node{Name: "x", Instances: 1}
 	return r
 }
 
-// stranger is a record that says that a service runs somewhere.
+// stranger returns a record of a service that runs on another node.
 func stranger(id routerid.ID, incarnation uint64, name string) discovery.Record {
 	return discovery.Record{
 		Author: id, Boot: discovery.BootID{2}, Nonce: 1, Version: discovery.Version{Incarnation: 1 + incarnation, Counter: 1},

@@ -8,23 +8,23 @@ import (
 	"srr/internal/service"
 )
 
-// calls are the primitives that should run, one for each service at most.
+// calls are the primitives that should be running, at most one per service.
 type calls struct {
 	all     map[string]Call
-	shared  bool   // an Output has the map, so it is not changed any more
+	shared  bool   // an Output references the map, so it is copied on write
 	version uint64 // see Output.Called
 	lastID  uint64
-	starts  int     // `start` primitives that run
-	queue   []*unit // wait until one of them ends
+	starts  int     // number of running `start` primitives
+	queue   []*unit // units waiting for a start slot
 }
 
-// share returns the calls for an Output, which keeps them as they are.
+// share returns the map for an Output and marks it copy-on-write.
 func (c *calls) share() map[string]Call {
 	c.shared = true
 	return c.all
 }
 
-// own returns the calls to be changed.
+// own returns the map for modification.
 func (c *calls) own() map[string]Call {
 	if c.shared {
 		c.all, c.shared = maps.Clone(c.all), false
@@ -33,7 +33,7 @@ func (c *calls) own() map[string]Call {
 	return c.all
 }
 
-// dequeue has the first k units that wait for a place look again.
+// dequeue marks the first k units that wait for a start slot.
 func (n *Node) dequeue(k int) {
 	c := &n.calls
 	sortUnits(c.queue)
@@ -44,15 +44,15 @@ func (n *Node) dequeue(k int) {
 	c.queue = c.queue[k:]
 }
 
-// offerPlace has all that wait look again if a place is left when everything is decided: the unit
-// whose turn it was does not start any more, or not yet.
+// offerPlace marks all queued units if a start slot is still free after evaluation, which happens when the dequeued
+// unit did not use it.
 func (n *Node) offerPlace() {
 	if len(n.schedule.due) == 0 && n.calls.starts < n.opt.ParallelStarts {
 		n.dequeue(len(n.calls.queue))
 	}
 }
 
-// request calls a primitive. It reports whether the agent does not answer that: then it is done.
+// request calls a primitive. It returns true if the agent does not implement it, which counts as immediate success.
 func (n *Node) request(i *instance, p service.Primitive, reason service.Reason) (isDone bool) {
 	i.call.again, i.call.primitive = 0, p
 	if !i.spec.Primitives[p] {
@@ -63,10 +63,10 @@ func (n *Node) request(i *instance, p service.Primitive, reason service.Reason) 
 	return false
 }
 
-// done is the result of a primitive that the agent does not answer.
+// done is the result of a primitive that the agent does not implement.
 var done = service.Result{Outcome: service.OK, Verified: true}
 
-// ask puts a call into the output.
+// ask adds a call to the output.
 func (n *Node) ask(i *instance, c Call) {
 	n.postpone(i)
 	n.calls.lastID++
@@ -98,7 +98,7 @@ func (n *Node) drop(i *instance) {
 	delete(n.calls.own(), i.spec.Name)
 }
 
-// recallDue calls again what answered "not finished".
+// recallDue repeats a primitive that returned "not finished", once its delay has passed.
 func (n *Node) recallDue(i *instance) {
 	if i.call.again == 0 || i.call.id != 0 {
 		return
@@ -110,8 +110,7 @@ func (n *Node) recallDue(i *instance) {
 	n.request(i, i.call.primitive, i.reason)
 }
 
-// recallUntil calls again what answered "not finished", until its deadline. It reports whether that
-// has passed.
+// recallUntil repeats a primitive that returned "not finished", and reports whether its deadline has passed.
 func (n *Node) recallUntil(i *instance, p service.Primitive) (r service.Result, over bool) {
 	if n.now.Boot < i.call.deadline {
 		n.wakeAt(i.unit, i.call.deadline)
@@ -125,7 +124,7 @@ func (n *Node) recallUntil(i *instance, p service.Primitive) (r service.Result, 
 	return r, true
 }
 
-// noteResult tells of a primitive that failed.
+// noteResult emits an event if the primitive failed.
 func (n *Node) noteResult(i *instance, p service.Primitive, r service.Result) {
 	declined := r.Outcome == service.Declined && (p == service.Start || p == service.Restart)
 	if r.Outcome != service.OK && !declined {
@@ -133,14 +132,14 @@ func (n *Node) noteResult(i *instance, p service.Primitive, r service.Result) {
 	}
 }
 
-// postpone repeats later what another call interrupts.
+// postpone requeues a notification primitive that another call interrupts.
 func (n *Node) postpone(i *instance) {
 	if c, ok := n.calls.all[i.spec.Name]; ok && c.Primitive.Informs() {
 		n.informAgain(i, c, n.now.Boot)
 	}
 }
 
-// informAgain: unless the partner has come or gone meanwhile.
+// informAgain requeues a notification, unless a newer one is queued for the same peer.
 func (n *Node) informAgain(i *instance, c Call, at time.Duration) {
 	if c.Primitive == service.Publish {
 		i.serving.publish.due, i.serving.publish.at = true, at

@@ -7,35 +7,35 @@ import (
 )
 
 const (
-	firstCheck      = 20 * time.Millisecond  // first repetition of the check before the announcement; doubles
-	firstCheckMax   = 100 * time.Millisecond // up to this: so long it may stay unnoticed that a service is up
-	firstCheckShare = time.Millisecond       // and up to so much for each service that is checked like this
+	firstCheck      = 20 * time.Millisecond  // initial retry interval of the check before the announcement; doubles
+	firstCheckMax   = 100 * time.Millisecond // its maximum, which bounds the delay in detecting that a service is up
+	firstCheckShare = time.Millisecond       // raises the maximum, per service that awaits its first check
 )
 
-// checking is what the checks say of a started service.
+// checking is the health check state of a started service.
 type checking struct {
 	health    service.Health
-	unknownAt time.Duration // since when it is unknown
-	fault     string        // what the last check found
-	overruled bool          // that says down, but no other node could run it
-	// every is not 0 while the first check after the start or a restart is awaited: since then,
-	// and it may say down until then.
+	unknownAt time.Duration // when the health became unknown
+	fault     string        // the problem that the last check reported
+	overruled bool          // the check reports down, but no other node could run the service
+	// every is the check interval while the first result after a start or restart is pending, and otherwise 0. since
+	// is when that wait began.
 	every, since    time.Duration
-	startupDeadline time.Duration // 0: one has not said down, since the last start or restart
+	startupDeadline time.Duration // down is tolerated until then; 0 after the first other result
 }
 
-// checked is what is left of checks when the service has stopped.
+// checked is the health check state that outlives a stop.
 type checked struct {
-	now         uint64 // asks for a check whenever it changes
+	now         uint64 // each change requests an immediate check
 	text        string
 	at          time.Time
-	startupTook time.Duration // from the start or restart to the first check that did not say down; 0: not known
+	startupTook time.Duration // from start or restart to the first result other than down; 0: unknown
 }
 
-// awaitCheck asks for the first check after a start or a restart in place. For a while
-// a service may need some checks to come up (docs/decisions/placement.md).
+// awaitCheck requests the first check after a start or a restart in place, and begins the grace period in which the
+// service may still be down (docs/decisions/placement.md).
 func (n *Node) awaitCheck(i *instance, after service.Primitive) {
-	if i.spec.Ranked && !i.spec.WithAddresses { // it has run all the time
+	if i.spec.Ranked && !i.spec.WithAddresses { // this check runs continuously
 		return
 	}
 	i.checked.now++
@@ -46,11 +46,11 @@ func (n *Node) awaitCheck(i *instance, after service.Primitive) {
 	i.check.startupDeadline = n.now.Boot + i.mayTake(after)
 }
 
-// unknownUp is how long what was adopted may take to come up after a restart in place.
+// unknownUp is the grace period after a restart in place if the startup time is unknown, as for an adopted service.
 const unknownUp = 10 * time.Second
 
-// mayTake is how long a service may say down after a primitive: after `restart` twice as
-// long as it needed last time, because clients wait and another node may do better.
+// mayTake returns how long a service may be down after a primitive. After `restart` that is twice its last startup
+// time, because clients are waiting and another node may do better.
 func (i *instance) mayTake(after service.Primitive) time.Duration {
 	most := max(i.spec.Timeout[after], time.Second)
 	switch {
@@ -62,8 +62,8 @@ func (i *instance) mayTake(after service.Primitive) time.Duration {
 	return min(most, max(2*i.checked.startupTook, time.Second))
 }
 
-// firstCheckMax is the longest pause between first checks. Many services that come
-// up at once share what one alone may cost.
+// firstCheckMax returns the longest interval between first checks. It grows with the number of starting services, to
+// bound the total load.
 func (n *Node) firstCheckMax() time.Duration {
 	waiting := 0
 	for _, i := range n.order {
@@ -74,8 +74,7 @@ func (n *Node) firstCheckMax() time.Duration {
 	return min(max(firstCheckMax, time.Duration(waiting)*firstCheckShare), time.Second)
 }
 
-// uncheck: no check comes any more, so nothing waits for one, and what the last
-// one said is of no account.
+// uncheck discards the check state of a service whose check was removed, so that nothing waits for a result.
 func (n *Node) uncheck(i *instance) {
 	i.serving.ready = i.serving.ready || i.state == service.Started
 	i.check.every, i.check.startupDeadline, i.check.health, i.check.unknownAt, i.checked.text = 0, 0, service.Unknown, 0, ""

@@ -27,7 +27,7 @@ func TestAnnouncedBy(t *testing.T) {
 	if by := n.Others().AnnouncedBy("web", a); by != "" {
 		t.Errorf("it has the address and does not announce it: %s", by)
 	}
-	announced := *db.Instance // the core keeps what it was told
+	announced := *db.Instance // copy, since the core keeps the record
 	announced.Flags |= discovery.Announced
 	db.Version.Counter, db.Instance = 2, &announced
 	n.Step(at, seen(db))
@@ -39,7 +39,7 @@ func TestAnnouncedBy(t *testing.T) {
 	}
 }
 
-// TestClashIsAState: the alarm begins and ends with what is known, not with what is done about it.
+// TestClashIsAState: the alarm follows the known conflict, not the actions taken on it.
 func TestClashIsAState(t *testing.T) {
 	var out strings.Builder
 	w := newWorld(&out)

@@ -14,10 +14,9 @@ import (
 	"srr/internal/service"
 )
 
-// TestRandomClones: a machine with the router ID of another comes and goes, and so
-// do the daemons of both. Nobody may start what a reachable host runs, whoever
-// speaks for it; when the clone is gone and the other's srrd was started again,
-// everything runs on exactly one node.
+// TestRandomClones: a machine with another's router ID comes and goes, as do both daemons. No node may start a
+// service that a reachable host runs. Once the clone is gone and the original's srrd has restarted, each unit runs on
+// exactly one node.
 func TestRandomClones(t *testing.T) { everySeed(t, cloneSchedule) }
 
 func cloneSchedule(seed int64) (why, out string) {
@@ -43,7 +42,7 @@ func cloneSchedule(seed int64) (why, out string) {
 		h.killDaemon()
 	}
 	c.mend()
-	for _, u := range sortedUnits(c.units) { // what the clone held, nobody can tell any more
+	for _, u := range sortedUnits(c.units) { // the clone's holds are unknown now
 		for _, m := range c.units[u] {
 			c.command(fmt.Sprintf("do %s confirm-stopped %s %s", c.names[(slices.Index(c.names, of)+1)%len(c.names)], m, of))
 		}
@@ -77,9 +76,8 @@ func (c *chaos) cloneFault(of string) string {
 	return fmt.Sprintf("die %s %s", h.name, pick(c.r, c.units[unit]))
 }
 
-// TestSupersededBootReturns: a boot ID that another one superseded speaks again,
-// without any flag: it is a second machine, not a reboot. That ends when only one
-// has spoken for a while.
+// TestSupersededBootReturns: a superseded boot ID that reappears, even without a flag, is a second machine rather
+// than a reboot. The conflict ends when only one has sent records for a while.
 func TestSupersededBootReturns(t *testing.T) {
 	const other = routerid.ID(0x0a000002)
 	n, at := joined(t)

@@ -11,7 +11,7 @@ import (
 	"srr/internal/service"
 )
 
-// Verb is what an operator asks for.
+// Verb is the operation of a Command.
 type Verb string
 
 // The verbs. Those in the first block act on the instance of this node, the
@@ -26,19 +26,19 @@ const (
 	Check      Verb = "check"
 	Clear      Verb = "clear"
 
-	Start            Verb = "start" // after a stop its end, otherwise a move to this node
+	Start            Verb = "start" // ends a stop if there is one, and otherwise moves the unit to this node
 	Move             Verb = "move"
 	Unmove           Verb = "unmove"
 	Stop             Verb = "stop"
-	Run              Verb = "run" // the end of a stop
+	Run              Verb = "run" // ends a stop
 	ConfirmedStopped Verb = "confirm-stopped"
 
 	Drain          Verb = "drain"
 	Undrain        Verb = "undrain"
 	MaintenanceOn  Verb = "maintenance on"
 	MaintenanceOff Verb = "maintenance off"
-	Shutdown       Verb = "shutdown" // hand everything over, then end
-	Detach         Verb = "detach"   // end, and leave everything running
+	Shutdown       Verb = "shutdown" // hand over all services, then exit
+	Detach         Verb = "detach"   // exit, and leave the services running
 )
 
 // Command is one request of an operator.
@@ -50,19 +50,17 @@ type Command struct {
 	Until   time.Time // of a move; zero: in eight hours
 	Author  string
 	Reason  string
-	Stop    bool // drain, shutdown: stop what cannot leave
+	Stop    bool // for drain and shutdown: stop the services that cannot move
 }
 
 // ErrRefused is wrapped by the error of a command that a rule forbids; its
 // text names the rule.
 var ErrRefused = errors.New("refused")
 
-// ErrUnknown is wrapped by the error of a command about something that this
-// node does not know.
+// ErrUnknown is wrapped by the error of a command that names an unknown service, unit, node or verb.
 var ErrUnknown = errors.New("unknown")
 
-// Command carries out what an operator asks for, or refuses it; the answer says
-// what will happen.
+// Command executes or refuses an operator's command. The reply describes its effect.
 func (n *Node) Command(now Now, c Command) (string, error) {
 	n.at(now)
 	n.stale = true
@@ -136,7 +134,7 @@ func (n *Node) instanceVerb(i *instance, c Command) (string, error) {
 }
 
 func (n *Node) activateVerb(i *instance) (string, error) {
-	defer n.saveInstance(i) // it is not to be disabled any more
+	defer n.saveInstance(i) // persists that a pending disable is cancelled
 	switch i.state {
 	case service.Disabled:
 		return "", refuse("%s is disabled; enable it first", i.spec.Name)
@@ -174,7 +172,7 @@ func (n *Node) deactivateVerb(i *instance, disable bool) (string, error) {
 	return i.spec.Name + " stops here if it runs, and is deactivated", nil
 }
 
-// notStopped refuses what is of no use for a service that is failed held.
+// notStopped returns the error for a command that cannot apply to a service in FailedHeld.
 func (n *Node) notStopped(i *instance) error {
 	return refuse("%s could not be stopped; stop any remaining processes by hand, then run `srrctl confirm-stopped %s %s`", i.spec.Name, n.opt.RouterID, i.spec.Name)
 }
@@ -239,7 +237,7 @@ func (n *Node) nodeVerb(c Command) (string, error) {
 	return n.opt.Name + " is " + is + " now", nil
 }
 
-// drain gives everything away, if everything can leave.
+// drain moves all services away. Without c.Stop it is refused if one cannot move.
 func (n *Node) drain(c Command) (string, error) {
 	if n.maintenance() && n.heldAny() {
 		return "", refuse("this node is in maintenance, so nothing here is stopped; `srrctl maintenance off` first")

@@ -11,37 +11,36 @@ import (
 )
 
 const (
-	// maxRejected bounds the alarms about records that cannot be used: anybody can
-	// flood them, in anybody's name.
+	// maxRejected bounds the alarms about rejected records, since any router can flood records under any author.
 	maxRejected = 16
-	// rejectedFor is how long such an alarm outlives the last record that it is about.
+	// rejectedFor is how long such an alarm remains after the last rejected record.
 	rejectedFor = 5 * time.Minute
 )
 
-// about is whose records an alarm is about, and what is wrong with them.
+// about identifies an alarm about rejected records by author and cause.
 type about struct {
 	code   alarm.Code // Record or Signature
 	author routerid.ID
 }
 
-// complaint is about the records of one author that cannot be used.
+// complaint summarizes the rejected records of one author.
 type complaint struct {
-	text  string // about the last one, and how many there were
+	text  string // describes the last record, and gives the count
 	count int
 	last  time.Duration
-	lasts bool // the medium will say when it is over
+	lasts bool // persists until the medium reports its end
 }
 
-// stands reports whether a complaint is an alarm. Who was complained of again and again is
-// trusted only after a while, or each time would be two events more.
+// stands reports whether the rejection raises an alarm. After repeated rejections the alarm is cleared only by its
+// timeout, since each flap would add two events.
 func (c *complaint) stands(code alarm.Code) bool {
 	return code == alarm.Record || c.lasts || c.count > 1
 }
 
-// complaints are about the records of others that cannot be used.
+// complaints tracks the rejected records of other nodes.
 type complaints map[about]*complaint
 
-// take keeps the last complaint about each author, up to a bound.
+// take records the latest rejection for each author, up to maxRejected entries.
 func (cs complaints) take(e discovery.Rejected, now Now) {
 	proof := e.Err == nil || errors.Is(e.Err, discovery.ErrNotTrusted)
 	key := about{alarm.Record, e.Author}
@@ -72,7 +71,7 @@ func (c *complaint) add(e discovery.Rejected, at time.Time) {
 	}
 }
 
-// expire ends those about which nothing was heard any more, and says when the next one ends.
+// expire removes the entries that have timed out, and returns the next expiry time.
 func (cs complaints) expire(now time.Duration) (next time.Duration) {
 	next = never
 	for key, c := range cs {

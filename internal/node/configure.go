@@ -15,7 +15,7 @@ import (
 func (n *Node) add(s service.Spec) *instance {
 	i := &instance{spec: s, state: service.Inactive, changed: true, entry: entry{reason: service.AtStartUp, since: n.now.Boot, wall: n.now.Wall}}
 	i.record.hash = discovery.AddToSet(0, s.Name)
-	// An operator's word outlives the daemon, and an absence from the file.
+	// A disable survives restarts of the daemon and removal from the configuration file.
 	saved, was := n.store.get(instanceKey(s.Name))
 	if s.Activation == service.ActivateDisabled || was && (saved.State == service.Disabled || saved.Disabled) {
 		i.state = service.Disabled
@@ -42,7 +42,7 @@ func (n *Node) add(s service.Spec) *instance {
 	for _, in := range n.others.Intents(key) {
 		n.learnIntent(key, in)
 	}
-	// Who was there before a reload replaced the instance can still leave (simulator, seed 1559).
+	// Partners from before a reload replaced the instance can still leave (simulator, seed 1559).
 	for _, id := range n.others.Partners(s.Name) {
 		if i.partners == nil {
 			i.partners = map[routerid.ID]bool{}
@@ -53,8 +53,7 @@ func (n *Node) add(s service.Spec) *instance {
 	return i
 }
 
-// sortInstances fixes the order in which instances are looked at: dependencies
-// before dependents, otherwise by name.
+// sortInstances sets the evaluation order of instances: dependencies before dependents, otherwise by name.
 func (n *Node) sortInstances() {
 	var names []string
 	for name := range n.instances {
@@ -89,7 +88,7 @@ func (n *Node) sortInstances() {
 	n.rankUnits()
 }
 
-// rankUnits gives every unit its place: by priority, then name.
+// rankUnits numbers the units by priority, then name.
 func (n *Node) rankUnits() {
 	us := slices.SortedFunc(maps.Values(n.units), func(a, b *unit) int {
 		return cmp.Or(-cmp.Compare(a.priority(), b.priority()), cmp.Compare(a.Key.Name, b.Key.Name), cmp.Compare(bit(a.Key.Group), bit(b.Key.Group)))
@@ -99,12 +98,12 @@ func (n *Node) rankUnits() {
 	}
 }
 
-// idle: nothing of the instance is known to anybody.
+// idle reports whether the instance is inactive, and thus invisible to the peers.
 func idle(i *instance) bool {
 	return i.state == service.Inactive || i.state == service.Disabled || i.state == service.Refused
 }
 
-// changeLive takes over what may change while the service runs.
+// changeLive applies the settings that may change while the service runs.
 func (n *Node) changeLive(i *instance, s service.Spec) {
 	if i.spec.Preference != s.Preference {
 		i.unit.rankMoved = n.now.Boot
@@ -115,12 +114,12 @@ func (n *Node) changeLive(i *instance, s service.Spec) {
 	if slices.Equal(keep.Addresses, s.Addresses) || keep.Resource() != s.Resource() {
 		i.spec.Addresses, i.spec.Digest = keep.Addresses, keep.Digest
 	} else {
-		n.output.Routes = nil // they are in them
+		n.output.Routes = nil // the routes list the addresses
 		i.address.withheld = append(without(s.Addresses, keep.Addresses), i.address.withheld...)
 	}
 	i.spec.Primitives, i.spec.Release, i.spec.Strict = keep.Primitives, keep.Release, keep.Strict
 	i.spec.Primitives[service.Publish] = s.Primitives[service.Publish]
-	n.republish(i) // with other addresses, or by another program
+	n.republish(i) // the addresses or the publish program may have changed
 	i.changed = true
 	if i.state == service.Stopped && s.Leader && !keep.Leader {
 		n.forgetTurn(i)
@@ -139,7 +138,7 @@ func (n *Node) remove(i *instance) {
 	n.cancel(i)
 	u.members = slices.DeleteFunc(u.members, func(m *instance) bool { return m == i })
 	delete(n.instances, i.spec.Name)
-	n.output.Routes, n.flood.records = nil, nil // it may be in them
+	n.output.Routes, n.flood.records = nil, nil // both may include the instance
 	n.others.Remove(i.spec.Name)
 	u.Strict = u.strict()
 	if len(u.members) == 0 {

@@ -9,7 +9,7 @@ import (
 	"srr/internal/service"
 )
 
-// confirm spreads an operator's word that a service does not run on a node.
+// confirm distributes an operator's confirmation that a service is stopped on a node.
 func (n *Node) confirm(c Command) (string, error) {
 	conf, err := n.toConfirm(c)
 	if err != nil || conf.Node == 0 {
@@ -33,8 +33,8 @@ func (n *Node) confirm(c Command) (string, error) {
 	return text, nil
 }
 
-// toConfirm says what an operator confirms, or why nobody has to. Of what only the voters know there
-// is nothing to confirm here: whoever asked tells them.
+// toConfirm returns the confirmation for a command, or an error if none is needed. It returns neither if only the
+// voters track the service; the caller then notifies them.
 func (n *Node) toConfirm(c Command) (conf discovery.Confirmation, err error) {
 	if c.Node == n.opt.RouterID {
 		if i := n.instances[c.Subject]; !n.isOrphan(c.Subject) && (i == nil || i.state != service.FailedHeld) {
@@ -62,14 +62,13 @@ func (n *Node) toConfirm(c Command) (conf discovery.Confirmation, err error) {
 	return n.others.ToConfirm(p, c.Subject), nil
 }
 
-// vouchAfter is how long a better node has to start what a silent one held, before this one
-// says that it may: mostly it knows by itself.
+// vouchAfter is how long a better node gets to take over from a silent holder before this node confirms the release.
+// Usually the better node needs no confirmation.
 const vouchAfter = 500 * time.Millisecond
 
-// vouch: a better node does not start a unit. If it has returned a moment ago, it cannot know
-// whether a node that is silent now was detached meanwhile, and for how long that one may hold
-// the unit. This node heard it all the time, so it says when that is over, in the way in which
-// the words of operators are passed on.
+// vouch unblocks a better node that does not start the unit. A node that has just rejoined cannot know whether a
+// silent holder was detached meanwhile, and thus how long it may hold the unit. This node observed the holder
+// throughout, so it floods a confirmation, like an operator's, when the hold expires.
 func (n *Node) vouch(u *unit) {
 	v := &u.view
 	if v.self <= 0 || !n.gate.open || !v.order[0].Eligible() || v.holder != 0 {
@@ -90,7 +89,8 @@ func (n *Node) vouch(u *unit) {
 	}
 }
 
-// roomToConfirm: a word that cannot be flooded would hold on this node alone.
+// roomToConfirm reports whether another confirmation fits into the records. One that is not flooded would apply on
+// this node only.
 func (n *Node) roomToConfirm(name string) bool {
 	same := func(s string) bool { return s == name }
 	if n.uncarried(name) {

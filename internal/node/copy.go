@@ -1,10 +1,10 @@
 package node
 
-// ReplicaStatus is a level: whether this node has everything of a mirrored disk. It does until it is told that
-// it does not.
+// ReplicaStatus reports whether the local replica of a mirrored disk is up to date. It is assumed to be until
+// reported otherwise.
 type ReplicaStatus struct {
 	Service string
-	Lacks   string // what its copy waits for; empty: nothing
+	Lacks   string // why the replica is out of date; empty if it is not
 }
 
 func (ReplicaStatus) isInput() {}
@@ -18,7 +18,7 @@ func (n *Node) stepCopy(in ReplicaStatus) {
 	n.mark(i.unit)
 }
 
-// copyOutOfDate: who starts from an old copy loses what was written since.
+// copyOutOfDate blocks a start from a stale replica, which would lose the later writes.
 func copyOutOfDate(_ *Node, u *unit) objection {
 	for _, i := range u.members {
 		if i.lacks != "" {

@@ -9,8 +9,7 @@ import (
 	"srr/internal/service"
 )
 
-// TestDeadlineOfWhatIsOver: a unit waits for what a silent node may hold. When the node talks
-// again, nothing is due at the end of that time any more.
+// TestDeadlineOfWhatIsOver: the timer for a silent node's hold is cancelled when its records return.
 func TestDeadlineOfWhatIsOver(t *testing.T) {
 	n, now := watching(1)
 	step := func(e discovery.Event) { n.Step(now, node.Medium{Event: e}) }

@@ -17,9 +17,9 @@ func (n *Node) differs(u *unit) {
 	}
 }
 
-// noteDiffering notes who is not configured as the reference. With another reference, or
-// none, ranks change, and who has begun by those of before is not heard yet: this node
-// waits a moment before it begins (docs/decisions/placement.md).
+// noteDiffering tracks the nodes whose configuration differs from the reference. A change of the reference changes
+// the ranks, and a claim made under the old ranks may still be in transit, so this node waits briefly before it
+// claims (docs/decisions/placement.md).
 func (n *Node) noteDiffering(u *unit) {
 	same := func(id routerid.ID) bool {
 		return slices.ContainsFunc(u.view.order, func(c selection.Candidate) bool { return c.Node == id && c.SameConfig })
@@ -37,8 +37,8 @@ func (n *Node) noteDiffering(u *unit) {
 	}
 }
 
-// difference says who has a service configured differently; "" if nobody has. That only
-// addresses differ is how they are changed: one node after the other reloads.
+// difference describes a node on which the service is configured differently, if any. Differing addresses are
+// reported separately, because they are normal during a rolling reload.
 func (v *view) difference(i *instance) (differs, otherAddresses string) {
 	for _, e := range v.unit.Elsewhere {
 		if e.Instance.Service == i.spec.Name {

@@ -10,8 +10,8 @@ import (
 	"srr/internal/node"
 )
 
-// TestBoundsOfDoubt (S20): whoever floods new boots of a node that can be reached, and
-// operators' words about nodes that nobody has heard of, is bounded, too.
+// TestBoundsOfDoubt (S20): the state for a reachable node's many boots, and for confirmations about unknown nodes, is
+// bounded.
 func TestBoundsOfDoubt(t *testing.T) {
 	const other = routerid.ID(0x0a000002)
 	n, at := joined(t)

@@ -7,23 +7,22 @@ import (
 	"srr/internal/discovery"
 )
 
-// duplicate is another node that uses this one's router ID (docs/decisions/holds.md).
+// duplicate tracks another node that uses this node's router ID (docs/decisions/holds.md).
 type duplicate struct {
 	here        bool
-	incarnation uint64        // of the newest node record that it was heard with
-	knows       bool          // that record says that it knows
-	answerAt    time.Duration // no answer before
+	incarnation uint64        // of its newest node record
+	knows       bool          // that record shows that it has detected the duplicate
+	answerAt    time.Duration // earliest time of the next response
 }
 
-// answerEvery bounds how often this node takes a higher incarnation for another one.
+// answerEvery limits how often this node raises its incarnation in response to a duplicate.
 const answerEvery = time.Second
 
-// foreignRecord: a record in our name that this process did not write. What is older
-// than this incarnation is our own past; so is, once, what comes while this node
-// joins.
+// foreignRecord handles a record with this router ID that this process did not write. An older incarnation is
+// attributed to a previous run of this node, and so is the first newer one that arrives while it joins.
 func (n *Node) foreignRecord(r discovery.Record) {
 	if !n.medium.up || r.Version.Incarnation < n.flood.incarnation {
-		return // Up tells of all that was there before
+		return // discovery.Up covers the records that existed before
 	}
 	d := &n.duplicate
 	if !n.gate.open && !n.flood.overtaken && !d.here {
@@ -39,8 +38,8 @@ func (n *Node) foreignRecord(r discovery.Record) {
 	}
 }
 
-// checkDuplicate answers another node that does not know: only the higher incarnation is
-// heard, by everybody else and by it.
+// checkDuplicate raises this node's incarnation above that of a duplicate that has not detected the conflict, because
+// all nodes, including the duplicate, see only the higher incarnation.
 func (n *Node) checkDuplicate() {
 	d := &n.duplicate
 	if !d.unaware(n.flood.incarnation) {
@@ -56,12 +55,11 @@ func (n *Node) checkDuplicate() {
 	n.markAll()
 }
 
-// unaware: it floods above this node's incarnation, so that nobody hears this
-// node, and does not know.
+// unaware reports whether the duplicate's incarnation hides this node's records, and it has not detected the
+// conflict.
 func (d *duplicate) unaware(own uint64) bool { return d.here && !d.knows && d.incarnation >= own }
 
-// echo takes a record of our own: the echo of a current one, or the sign that
-// somebody else uses our router ID.
+// echo handles a record with this node's router ID: either the echo of an own record or evidence of a duplicate.
 func (n *Node) echo(r discovery.Record) {
 	if r.Nonce != n.flood.nonce || r.Boot != n.opt.Boot {
 		n.foreignRecord(r)
@@ -82,7 +80,7 @@ func (n *Node) echo(r discovery.Record) {
 			i.faults.refusal = ""
 			n.mark(i.unit)
 		} else if n.medium.up {
-			n.medium.refusal = "" // if it had refused this one
+			n.medium.refusal = "" // clears an earlier rejection of the node record
 		}
 	}
 }

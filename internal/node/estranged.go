@@ -1,9 +1,9 @@
 package node
 
-// A node whose TLS connections fail with all peers cannot see what they run, or take over later. It keeps and
-// restarts what it holds, and starts nothing else. A lease is proof enough for a strict service.
+// A node whose TLS connections to all peers fail cannot see which services they run or take over. It keeps and
+// restarts the units that it holds, and starts no others. Strict services are exempt, since a lease protects them.
 
-// noteEstranged keeps whether the unit has run here since that began.
+// noteEstranged records whether the unit has run here since the connections failed.
 func (n *Node) noteEstranged(u *unit) {
 	links, _ := n.others.Links()
 	u.keptEstranged = links.Estranged && (u.keptEstranged || holdsAny(u))

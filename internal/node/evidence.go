@@ -14,14 +14,14 @@ import (
 // discovery.ReportEvery. Before the first one, records carry no evidence.
 type Report struct{}
 
-// Preflight is a level: whether a service could be started here.
+// Preflight reports whether a service could be started here.
 type Preflight struct {
 	Service string
 	Result  discovery.Preflight
 	Fault   string // why it has not passed
 }
 
-// Voters is a level: the size of the voter set, and the names of the voters that answer this node and can write.
+// Voters reports the size of the voter set, and the names of the voters that respond to this node and can write.
 type Voters struct {
 	Total  int
 	Usable []string
@@ -31,11 +31,11 @@ func (Report) isInput()    {}
 func (Preflight) isInput() {}
 func (Voters) isInput()    {}
 
-// evidence is what the core keeps of one instance.
+// evidence is the status evidence of one instance.
 type evidence struct {
 	preflight discovery.Preflight
 	fault     string
-	checkedAt time.Duration // when the last result of the health check came; 0: none has
+	checkedAt time.Duration // time of the last health check result; 0: none yet
 	failing   bool          // that result was neither up nor standby
 	overdue   bool          // as of the last report
 }
@@ -56,7 +56,7 @@ func checkOverdueAfter(s *service.Spec) time.Duration {
 	return 3*s.CheckInterval + s.Timeout[service.Check] + discovery.ReportEvery
 }
 
-// checksRun reports whether results of the health check are to come in the present state.
+// checksRun reports whether the health check runs in the current state.
 func (i *instance) checksRun() bool {
 	return i.spec.HasCheck && (i.state == service.Started || i.state == service.Stopped && (i.checksTurn() || i.runsRanked()))
 }

@@ -68,7 +68,7 @@ func (s *standby) pass(d time.Duration) {
 	}
 }
 
-// evidence is what the other nodes are told.
+// evidence returns the evidence that the node floods.
 func (s *standby) evidence() (n discovery.NodeEvidence, i discovery.InstanceEvidence) {
 	for _, r := range s.Output().Records {
 		if r.Node != nil {

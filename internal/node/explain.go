@@ -11,37 +11,37 @@ import (
 	"srr/internal/service"
 )
 
-// Explanation is why a unit is where it is, as this node sees it.
+// Explanation describes the placement of a unit, as this node sees it.
 type Explanation struct {
 	Unit       service.Unit
 	Intent     discovery.Intent
 	MoveSpent  bool
 	Candidates []RankedCandidate // best first
-	// Blocked: what must be released before anybody else may start; "" if nothing.
+	// Blocked is the hold that prevents other nodes from starting the unit, or "".
 	Blocked string
-	// Here: why this node does not start the unit now; "" if it runs it or may.
+	// Here is why this node does not start the unit now, or "" if it runs it or may.
 	Here string
-	// Objections: all that the rules say against running it on this node now. Of the unit, and of
-	// each member, the one that decides comes first.
+	// Objections are all reasons against running the unit on this node now. For the unit and for each member, the
+	// deciding one comes first.
 	Objections []string
 	Members    []MemberView
 }
 
-// RankedCandidate is the place of one node.
+// RankedCandidate is one node in the ranking.
 type RankedCandidate struct {
 	selection.Candidate
-	// Against is the rule by which the node before it is better; RuleEligible for the first.
+	// Against is the rule by which the preceding node ranks better; RuleEligible for the first.
 	Against selection.Rule
 }
 
-// MemberView is what one member of the unit waits for on this node.
+// MemberView is the state of one member of the unit on this node.
 type MemberView struct {
 	Service string
 	State   service.State
 	Waits   string
 }
 
-// Explain answers for a unit that is configured on this node.
+// Explain explains the placement of a unit. It returns false if the unit is not configured here.
 func (n *Node) Explain(now Now, key service.Unit) (Explanation, bool) {
 	n.at(now)
 	u := n.units[key]
@@ -68,7 +68,7 @@ func (n *Node) Explain(now Now, key service.Unit) (Explanation, bool) {
 	return e, true
 }
 
-// object adds what follows from each of some objections, and why; no line twice.
+// object adds one line per objection, prefixed by its outcome, and skips duplicates.
 func (e *Explanation) object(outcome string, all []objection) {
 	for _, o := range all {
 		if line := outcome + ": " + o.String(); !slices.Contains(e.Objections, line) {
@@ -77,8 +77,8 @@ func (e *Explanation) object(outcome string, all []objection) {
 	}
 }
 
-// explainMember adds the objections of the lists that matter in the state of an instance. The
-// start rules say nothing of use before a claim: there is no echo and no lease without one.
+// explainMember adds the objections of the rules that apply in the instance's state. The start rules are meaningless
+// before a claim, since there is no echo or lease yet.
 func (n *Node) explainMember(e *Explanation, i *instance) {
 	name := i.spec.Name
 	switch i.state {
@@ -94,7 +94,7 @@ func (n *Node) explainMember(e *Explanation, i *instance) {
 			e.object(name+" waits to be started", allObjections(n, startRules, i))
 		}
 	case service.Stopping:
-		// What began the stop has decided, also if it is a failure, or a rule that objects no more.
+		// The reason that began the stop comes first, even if it is a failure or no longer applies.
 		all, began := allObjections(n, stopRules, i), objection{reason: i.reason}
 		if k := slices.IndexFunc(all, func(o objection) bool { return o.reason == i.reason }); k >= 0 {
 			began = all[k]
@@ -103,7 +103,7 @@ func (n *Node) explainMember(e *Explanation, i *instance) {
 	}
 }
 
-// waits says what an instance is waiting for now.
+// waits describes the condition that an instance is waiting for.
 func (n *Node) waits(i *instance) string {
 	switch i.state {
 	case service.Injected:
@@ -142,7 +142,7 @@ func (n *Node) waits(i *instance) string {
 	return ""
 }
 
-// startWaits says what a starting instance is waiting for.
+// startWaits describes the condition that a starting instance is waiting for.
 func (n *Node) startWaits(i *instance) string {
 	why := objects(n, startRules, i).detail
 	switch {
@@ -173,7 +173,7 @@ func (n *Node) Deactivating(name string) bool {
 	return i != nil && i.want.inactive && !i.want.again && !idle(i) && i.state != service.FailedHeld
 }
 
-// Health is what the check of a local instance says.
+// Health returns the health check result of a local instance.
 func (n *Node) Health(name string) service.Health {
 	if i := n.instances[name]; i != nil && i.spec.Ranked {
 		return i.probe.health
@@ -183,7 +183,7 @@ func (n *Node) Health(name string) service.Health {
 	return service.Unknown
 }
 
-// Others are what this node knows of the others, to be read only.
+// Others returns the membership view, which the caller must not modify.
 func (n *Node) Others() *membership.View { return n.others }
 
 // AllHeard reports whether the medium holds the newest version of every record.
@@ -199,15 +199,15 @@ func (n *Node) AllHeard() bool {
 	return !n.flood.node.echo.Less(n.flood.node.rec.Version)
 }
 
-// NewestClaim reports whether nobody who runs a service has a newer claim than this node. Beside a
-// holder that hands over it says no: that withdraws before ospfd could be given a better metric, which
-// would then stay for a minute, and keep the address from being announced anew after the loss of a link.
+// NewestClaim reports whether no node that runs the service has a newer claim than this node. It returns false while
+// a holder hands over. That holder withdraws before ospfd could be given a better metric, which would then remain for
+// a minute and keep the address from being announced again after a link loss.
 func (n *Node) NewestClaim(name string) bool {
 	i := n.instances[name]
 	return i != nil && i.unit.claim >= i.unit.view.rival && i.unit.view.handsOver() == nil
 }
 
-// Claim is that of a service on this node.
+// Claim returns this node's claim for a service.
 func (n *Node) Claim(name string) uint64 {
 	if i := n.instances[name]; i != nil {
 		return i.unit.claim

@@ -7,7 +7,7 @@ import (
 	"srr/internal/node/selection"
 )
 
-// Remembers counts everything that this node keeps of others.
+// Remembers counts this node's entries about other nodes.
 func (n *Node) Remembers() int {
 	sum := len(n.journal.alarms) + n.others.Remembers()
 	for _, u := range n.units {
@@ -16,8 +16,8 @@ func (n *Node) Remembers() int {
 	return sum
 }
 
-// ClaimAsReleased makes the claims of this node what versions say that draw no lots: nothing
-// before it runs a unit, and then one more than the highest that others say.
+// ClaimAsReleased emulates the claims of versions without lots: 0 before the node runs a unit, and then one more than
+// the peers' highest.
 func (n *Node) ClaimAsReleased() {
 	for _, u := range n.units {
 		var others uint64
@@ -40,7 +40,7 @@ func (n *Node) ClaimAsReleased() {
 	}
 }
 
-// Untold says how the alarms that were told differ from those that the state makes; "" if they do not.
+// Untold describes how the reported alarms differ from those of the current state, or returns "".
 func (n *Node) Untold() string {
 	if now := n.ownAlarms(); !slices.Equal(n.journal.alarms, now) {
 		return fmt.Sprintf("%v, not %v", n.journal.alarms, now)

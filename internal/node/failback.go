@@ -9,7 +9,7 @@ import (
 	"srr/internal/service"
 )
 
-// The rules by which a node that ranks first still leaves a unit to its holder; see probe.go.
+// The rules under which a node that ranks first still leaves a unit to its holder; see probe.go.
 
 func because(so bool, detail string) objection {
 	if so {
@@ -18,7 +18,7 @@ func because(so bool, detail string) objection {
 	return objection{}
 }
 
-// memberUnfit is about the members that have not started: a holder serves on, whatever its check says.
+// memberUnfit considers only members that have not started, since a holder keeps serving regardless of its check.
 func memberUnfit(_ *Node, u *unit) objection {
 	for _, i := range u.members {
 		if why := i.unfit(); why != "" && i.state.Active() && !i.state.Held() {
@@ -35,7 +35,8 @@ func unfitToStart(_ *Node, i *instance) objection {
 	return objection{}
 }
 
-// noHealthier: an unhealthy node takes a unit only from a holder that is no better, and only for an operator.
+// noHealthier lets an unhealthy node take a unit only from a holder that is unhealthy, too, and only on an operator's
+// request.
 func noHealthier(n *Node, u *unit) objection {
 	v := &u.view
 	if v.holder == 0 || !slices.ContainsFunc(u.members, (*instance).unhealthy) {
@@ -44,7 +45,7 @@ func noHealthier(n *Node, u *unit) objection {
 	return because(!v.holderUnreached() || n.byPreference(u), "its health check is down on this node, so it stays on "+v.holder.String())
 }
 
-// noteAhead keeps since when this node ranks before the holder.
+// noteAhead records since when this node has ranked above the holder.
 func (n *Node) noteAhead(u *unit) {
 	v := &u.view
 	n.noteSince(&u.aheadSince, v.holder != 0 && v.first() && !v.unreached())
@@ -88,7 +89,7 @@ func notTried(n *Node, u *unit) objection {
 	return because(u.view.first() && slices.ContainsFunc(u.members, n.needsTrial), awaitsTrial)
 }
 
-// advanceTrial begins a trial that the unit waits for, or by which an unhealthy standby finds that it has recovered.
+// advanceTrial begins a trial if the unit waits for one, or if an unhealthy standby needs one to detect its recovery.
 func (n *Node) advanceTrial(i *instance, awaited bool) {
 	p := &i.probe
 	recovers := i.unhealthy() && i.spec.WithAddresses && n.gate.open && !n.maintenance()
@@ -107,9 +108,8 @@ func (n *Node) advanceTrial(i *instance, awaited bool) {
 	}
 }
 
-// needsTrial reports whether the instance has yet to show that it can serve in the holder's place. Clients of a
-// holder that is down do not wait for that, unless this node's health is only presumed. Where there is no
-// holder, they wait only for a required check.
+// needsTrial reports whether the instance must pass a trial before it claims. If the holder is down, the trial is
+// skipped unless this node's health is only presumed. Without a holder, only a required check needs one.
 func (n *Node) needsTrial(i *instance) bool {
 	switch p := &i.probe; {
 	case !i.spec.Ranked || i.unhealthy() || p.passed > 0 && n.now.Boot < p.triedAt+trialValid:
@@ -122,8 +122,8 @@ func (n *Node) needsTrial(i *instance) bool {
 	return true
 }
 
-// byPreference: no operator, drain or failure makes this node better than the
-// holder, only its preference or configuration.
+// byPreference reports whether this node outranks the holder only by preference or configuration, rather than by an
+// operator's command, a drain or a failure.
 func (n *Node) byPreference(u *unit) bool {
 	v := &u.view
 	for k := range v.order {

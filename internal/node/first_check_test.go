@@ -42,8 +42,8 @@ func TestFirstChecks(t *testing.T) {
 	}
 }
 
-// TestChecksBeginAnew: what is being restarted in place is not checked, so that nothing
-// that was counted before counts afterwards; then it is asked as after a start.
+// TestChecksBeginAnew: a service is not checked during a restart in place, so earlier results do not carry over.
+// Afterwards it is checked as after a start.
 func TestChecksBeginAnew(t *testing.T) {
 	w := newWorld(&strings.Builder{})
 	h := w.addHost("n1")
@@ -64,8 +64,8 @@ func TestChecksBeginAnew(t *testing.T) {
 	}
 }
 
-// TestSameFailureIsNoNews: a failing check of what no other node could run says the same for
-// days, each time with another port in it.
+// TestSameFailureIsNoNews: a check that keeps failing on the last holder, with a different port in each message,
+// causes no further events.
 func TestSameFailureIsNoNews(t *testing.T) {
 	var log strings.Builder
 	w := newWorld(&log)
@@ -76,7 +76,7 @@ func TestSameFailureIsNoNews(t *testing.T) {
 	h.step(node.Checked{Service: "web", Health: service.Up, Last: service.Up})
 	text, lines := "", 0
 	for i := range 200 {
-		if i == 100 { // whatever was done about it is done
+		if i == 100 { // recovery attempts are over by now
 			lines = strings.Count(log.String(), "\n")
 		}
 		text = fmt.Sprintf("read from port %d: refused", 40000+i)

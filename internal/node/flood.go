@@ -8,35 +8,33 @@ import (
 	"srr/internal/service"
 )
 
-// flood is what others hear of this node.
+// flood is the state of the records that this node publishes.
 type flood struct {
 	incarnation uint64 // of all records: rises with each start of srrd and each loss of the medium
-	nonce       uint64 // random for each incarnation: nobody else has it
-	overtaken   bool   // it began again above a record of our past, since the medium is up
+	nonce       uint64 // random for each incarnation; identifies this process's records
+	overtaken   bool   // the incarnation was raised above a stale own record since the medium came up
 	counter     uint64 // of the newest record
-	settled     bool   // all was heard that this node held when the incarnation began
+	settled     bool   // all instances held when the incarnation began have been echoed
 	node        ownRecord
-	records     []discovery.Record // all of them, sorted; nil: to be listed anew
+	records     []discovery.Record // all own records, sorted; nil: must be rebuilt
 }
 
-// ownRecord is a record of this node: what is flooded, and what of it was
-// heard again.
+// ownRecord is a record of this node, together with its echo from the medium.
 type ownRecord struct {
 	rec    discovery.Record // zero version: not flooded
 	madeAt time.Duration
-	echo   discovery.Version // newest version heard
+	echo   discovery.Version // newest version echoed
 }
 
-// instanceRecord is that of an instance.
+// instanceRecord is the own record of an instance.
 type instanceRecord struct {
 	ownRecord
-	body    discovery.Instance // what it would say now, see instanceBody
+	body    discovery.Instance // buffer for instanceBody
 	hash    uint32             // of the name, as in membership.Set
-	unknown []routerid.ID      // who fell silent while it held the service
+	unknown []routerid.ID      // nodes that went silent while holding the service
 }
 
-// heard reports whether the medium holds a record that tells the present state
-// of i: one that was written after the state was entered.
+// heard reports whether the medium holds a record of i that was written after its current state was entered.
 func (n *Node) heard(i *instance) bool {
 	return i.record.echo.Incarnation == n.flood.incarnation && i.record.echo.Counter > i.entry.counter
 }
@@ -52,8 +50,7 @@ func (n *Node) write(o *ownRecord, node *discovery.Node, inst *discovery.Instanc
 	o.madeAt = n.now.Boot
 }
 
-// flooded reports whether an instance has a record: in the active states, while
-// it is injected, and while it takes its leave.
+// flooded reports whether an instance has a record, which it does while it is injected, active or leaving.
 func (n *Node) flooded(i *instance) bool {
 	switch i.state {
 	case service.Injected:
@@ -64,7 +61,7 @@ func (n *Node) flooded(i *instance) bool {
 	return i.state.Active()
 }
 
-// uncarried reports whether no instance record of this node tells about a service.
+// uncarried reports whether this node floods no instance record for a service.
 func (n *Node) uncarried(name string) bool {
 	i := n.instances[name]
 	return i == nil || !n.flooded(i)

@@ -12,9 +12,8 @@ import (
 	"srr/internal/service"
 )
 
-// FuzzNode feeds one core whatever bytes say: facts in any order, also such as
-// no honest world brings forth. It must not panic or spin, decide alike twice,
-// flood only what can be encoded, and announce only what is started.
+// FuzzNode feeds one core arbitrary inputs in any order, including impossible ones. It must not panic or loop, must
+// be deterministic, must flood only encodable records, and must announce only started services.
 func FuzzNode(f *testing.F) {
 	for seed := range byte(24) {
 		b := make([]byte, 600)
@@ -34,7 +33,7 @@ func FuzzNode(f *testing.F) {
 	})
 }
 
-// bytes are choices; when they are used up, all are zero.
+// choices decodes fuzz bytes into choices, which are zero once the bytes are used up.
 type choices struct{ b []byte }
 
 func (c *choices) next(n int) int {
@@ -46,7 +45,7 @@ func (c *choices) next(n int) int {
 	return x % n
 }
 
-// feed returns what happened, as text.
+// feed runs the inputs and returns a trace.
 func feed(t *testing.T, b []byte) string {
 	c := &choices{b: b}
 	now := node.Now{Boot: time.Hour, Wall: wallStart}
@@ -168,7 +167,7 @@ func (c *choices) input(n *node.Node) node.Input {
 	return c.echo(n)
 }
 
-// done answers a call, mostly one that is asked for.
+// done returns the result of a call, usually an outstanding one.
 func (c *choices) done(n *node.Node, name string) node.Input {
 	id := n.Output().Calls[name].ID
 	if c.next(8) == 0 {
@@ -204,7 +203,7 @@ func (c *choices) level() discovery.Event {
 	return discovery.Reachable{Routers: reach(ids...)}
 }
 
-// record says anything in anybody's name, also in the node's own.
+// record returns an arbitrary record of any author, including the node itself.
 func (c *choices) record(name string) discovery.Record {
 	r := discovery.Record{
 		Author: c.router(), Boot: discovery.BootID{byte(c.next(3))}, Nonce: uint64(c.next(3)),

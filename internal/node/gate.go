@@ -9,10 +9,10 @@ import (
 )
 
 const (
-	gateQuiet    = time.Second            // the gate wants unchanged facts for so long
-	joinQuiet    = 250 * time.Millisecond // nothing starts so soon after joining, plus up to as much again
-	rankQuiet    = 50 * time.Millisecond  // nor so soon after a change of the own rank
-	shutOutAfter = 12 * time.Second       // of a router that refuses; it is asked every 2 s
+	gateQuiet    = time.Second            // the view must be stable for this long before the gate opens
+	joinQuiet    = 250 * time.Millisecond // delay of starts after joining, plus up to the same again as jitter
+	rankQuiet    = 50 * time.Millisecond  // delay of starts after a change of this node's rank
+	shutOutAfter = 12 * time.Second       // how long the router may refuse announcements; it is retried every 2 s
 	// cutOffAfter is for how long no OSPF neighbor may be Full before the node withdraws. When a
 	// designated router dies, the adjacency with its backup may be built anew (measured: within 50 ms).
 	cutOffAfter = 200 * time.Millisecond
@@ -23,15 +23,15 @@ const (
 type gate struct {
 	open     bool
 	openedAt time.Duration
-	since    time.Duration // when waiting began
+	since    time.Duration // when the gate closed
 	why      string        // why it is closed
-	refused  bool          // for shutOutAfter now, as addresses cannot be announced: see shutOut
-	cutOff   bool          // since it was open last
-	// first: it was not open since srrd began, nor was this node cut off. What srrd adopted stays
-	// announced.
+	refused  bool          // announcing has failed for shutOutAfter; see shutOut
+	cutOff   bool          // the node was cut off since the gate was last open
+	// first is set from startup until the gate opens or the node is cut off. Adopted services stay announced
+	// meanwhile.
 	first bool
-	// goesOn: it was closed by the loss of the last neighbor, which has not lasted for cutOffAfter.
-	// What runs here stays announced.
+	// goesOn is set if the loss of the last neighbor closed the gate and has not lasted for cutOffAfter. Running
+	// services stay announced meanwhile.
 	goesOn bool
 }
 
@@ -63,7 +63,8 @@ func (n *Node) linksChanged(l discovery.Links) {
 	n.checkCutOff()
 }
 
-// checkCutOff has the node withdraw when no neighbor has come back in time. Peers elect nobody.
+// checkCutOff declares the node cut off when no neighbor has returned in time. The direct medium has no designated
+// router election, and so no grace period.
 func (n *Node) checkCutOff() {
 	g := &n.gate
 	if !g.goesOn || !n.others.Alone() {
@@ -92,7 +93,7 @@ func (n *Node) checkGate() {
 	why, until := n.gateClosedBecause()
 	g.why = why
 	if why != "" {
-		n.wakeAt(nil, until) // if that is over already, only a fact can help any more
+		n.wakeAt(nil, until) // if that time has passed, only an input can open the gate
 		return
 	}
 	g.open, g.openedAt, n.stale = true, n.now.Boot, true
@@ -101,22 +102,21 @@ func (n *Node) checkGate() {
 	n.markAll()
 }
 
-// shutOut: what this node has started is announced only when its gate opens, and its router
-// has refused to announce addresses for a while. Then it is better off elsewhere, as if the
-// node were drained. So is everything at once where zebra hides an address.
+// shutOut reports whether this node counts as drained because its services are unreachable. That is so if the gate is
+// closed and the router has refused announcements for shutOutAfter, and at once if zebra hides an address.
 func (n *Node) shutOut() bool {
 	g := &n.gate
 	return n.announcer.lost || n.medium.up && !g.open && !g.first && n.announcer.fault != "" && n.now.Boot >= max(g.since, n.announcer.since)+shutOutAfter
 }
 
-// gateClosedBecause says why the gate stays closed, and when to look again.
+// gateClosedBecause returns why the gate stays closed, and when to check again.
 func (n *Node) gateClosedBecause() (string, time.Duration) {
 	g := &n.gate
 	links, fullSince := n.others.Links()
 	alone := g.since + n.opt.AloneAfter
 	if !n.opt.StartCutOff {
-		// A node that was cut off for a while hears nobody; what it missed comes after the first
-		// neighbor is Full, not at once (docs/decisions/placement.md).
+		// A node that was cut off receives the records that it missed only after the first neighbor is Full
+		// (docs/decisions/placement.md).
 		alone = max(g.since, fullSince) + n.opt.AloneAfter
 	}
 	if why := n.announcer.cannot(); why != "" {
@@ -148,8 +148,8 @@ func (n *Node) gateClosedBecause() (string, time.Duration) {
 	return "", never
 }
 
-// quietUntil is when this node may start something after a change of its own
-// rank or after joining; jitter keeps nodes that join together apart.
+// quietUntil returns the earliest time for a claim after joining or after a change of this node's rank. Jitter
+// separates nodes that join together.
 func (n *Node) quietUntil(u *unit) time.Duration {
 	q := u.rankMoved + rankQuiet
 	if n.gate.open && n.gate.openedAt > 0 {

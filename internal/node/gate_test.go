@@ -10,7 +10,7 @@ import (
 	"srr/internal/service"
 )
 
-// TestGate: what the join gate waits for, and what ends the wait.
+// TestGate covers the conditions that keep the join gate closed, and those that open it.
 func TestGate(t *testing.T) {
 	const router = routerid.ID(0x0a0000fb)
 	full := []routerid.ID{router}
@@ -47,8 +47,8 @@ func TestGate(t *testing.T) {
 	}
 }
 
-// TestGateAfterLong: who was cut off for longer than it waits for others joins when it
-// has heard them, like everybody else, not when the first neighbor is Full (docs/decisions/placement.md).
+// TestGateAfterLong: a node that was cut off for longer than AloneAfter still joins only after it has the peers'
+// records, not when the first neighbor is Full (docs/decisions/placement.md).
 func TestGateAfterLong(t *testing.T) {
 	const router = routerid.ID(0x0a0000fb)
 	at := node.Now{Boot: time.Hour, Wall: wallStart}

@@ -10,9 +10,8 @@ import (
 	"srr/internal/service"
 )
 
-// TestRandomGroups: nodes disagree about the groups of their services, and everything else
-// goes wrong, too. Nobody may start what a reachable host runs, and when all is mended but
-// that, nothing runs on two nodes.
+// TestRandomGroups injects faults while nodes disagree about the groups of their services. No node may start a
+// service that a reachable host runs, and after the faults are repaired, none runs on two nodes.
 func TestRandomGroups(t *testing.T) { everySeed(t, groupSchedule) }
 
 func groupSchedule(seed int64) (why, out string) {

@@ -9,9 +9,9 @@ import (
 	"srr/internal/service"
 )
 
-// TestGuessedOutranksNobody: of a node that only starts a group, with a newer claim as it
-// took this one for silent, one record is flushed by somebody (c33l). That its part in the
-// group is unknown does not make it the holder, so what runs here goes on.
+// TestGuessedOutranksNobody: a peer is starting a group with a newer claim, because it considered this node silent,
+// and one of its records is flushed. Its partly unknown state does not make it the holder, so the group keeps running
+// here.
 func TestGuessedOutranksNobody(t *testing.T) {
 	var out strings.Builder
 	w := newWorld(&out)

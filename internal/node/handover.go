@@ -10,7 +10,7 @@ import (
 	"srr/internal/service"
 )
 
-// cannotMove lists the units that run here and could not leave, and why, sorted.
+// cannotMove lists the local units that no other node can take, each with the reason, sorted.
 func (n *Node) cannotMove() (names []string) {
 	for _, u := range n.units {
 		if n.judge(u); !holdsAny(u) {
@@ -24,10 +24,10 @@ func (n *Node) cannotMove() (names []string) {
 	return names
 }
 
-// couldLeave: another node can take the unit, perhaps a little later.
+// couldLeave reports whether another node can take the unit, possibly after a delay.
 func (n *Node) couldLeave(u *unit) bool { return n.whyStays(u) == "" }
 
-// whyStays says what keeps the best of the other nodes from taking the unit; "" if one can.
+// whyStays returns why the best other node cannot take the unit, or "" if any node can.
 func (n *Node) whyStays(u *unit) string {
 	best := ""
 	for k := range u.view.order {
@@ -59,7 +59,7 @@ func (n *Node) whyNotDrained(i *instance) string {
 	return ""
 }
 
-// cannotTake says what keeps a node from taking the unit; "" if it can.
+// cannotTake returns why a node cannot take the unit, or "" if it can.
 func (n *Node) cannotTake(u *unit, c *selection.Candidate) string {
 	switch {
 	case c.Unhealthy && (c.Bar == selection.BarStandby || c.Eligible() && !u.view.unreached()):
@@ -85,15 +85,15 @@ func (n *Node) cannotTake(u *unit, c *selection.Candidate) string {
 
 const unreachedThere = "its addresses cannot be announced there"
 
-// givesWay: in maintenance nothing is touched that works. What has died there gives
-// way to who runs it elsewhere, since the network was split (docs/decisions/placement.md).
+// givesWay reports whether a unit yields despite maintenance. Maintenance protects only working services: a dead one
+// yields to a node that has run it since a network partition (docs/decisions/placement.md).
 func (n *Node) givesWay(u *unit) bool {
 	v := &u.view
 	return v.outranks != 0 && v.self >= 0 && holdsStarted(u) && v.order[v.self].Maintained
 }
 
-// handOver: a unit that nobody can take, or that somebody is about to take
-// (then Outranked ends it); waiting longer helps nobody.
+// handOver reports whether an exiting daemon should stop the unit now, because no node can take it or none has
+// claimed it in time. A claim stops it earlier, as Outranked.
 func (n *Node) handOver(u *unit) bool {
 	return !n.couldLeave(u) || n.now.Boot >= n.orders.leaveAt+handOverFor
 }
@@ -101,8 +101,8 @@ func (n *Node) handOver(u *unit) bool {
 // handOverFor is how long a leaving node waits for a better one to claim.
 const handOverFor = 3 * time.Second
 
-// leave begins the end of the daemon: a drained node that takes nothing any
-// more. Better nodes claim what it runs; what nobody claims is stopped.
+// leave begins the daemon's shutdown. The node counts as drained and claims nothing. Better nodes claim its units,
+// and unclaimed ones are stopped.
 func (n *Node) leave() {
 	if n.orders.leaving {
 		return

@@ -8,21 +8,20 @@ import (
 	"srr/internal/service"
 )
 
-// publishing is about primitive `publish`, which tells the world outside of the nodes that the
-// service runs here. The `stop` of another node takes that back, and may end long after the
-// start here: with release: address the two overlap, and when a split network heals, one of two
-// that run stops. So it is called again whenever another node may have called `stop` since:
-// who serves has the last word.
+// publishing is the state of the `publish` primitive, which notifies external systems that the service runs here.
+// Another node's `stop` undoes that, and may finish long after the start here: with `release: address` the two
+// overlap, and when a partition heals, one of two holders stops. So `publish` is repeated whenever another node may
+// have called `stop`, and the serving node's update comes last.
 type publishing struct {
 	due   bool
-	at    time.Duration // not before
-	fault string        // why it failed last time; "": it did not
+	at    time.Duration // earliest time of the next call
+	fault string        // why the last call failed, or ""
 }
 
-// publishAgain is how long after a failure it is tried again.
+// publishAgain is the retry delay after a failed `publish`.
 const publishAgain = 10 * time.Second
 
-// republish has it called, also if that was done already.
+// republish schedules another call of `publish`.
 func (n *Node) republish(i *instance) {
 	if i.state == service.Started && i.spec.Primitives[service.Publish] {
 		i.serving.publish.due, i.serving.publish.at = true, 0
@@ -30,13 +29,13 @@ func (n *Node) republish(i *instance) {
 	}
 }
 
-// nextPublish calls it in line with the other primitives, while clients reach the service.
+// nextPublish calls a due `publish` when no other primitive runs and clients can reach the service.
 func (n *Node) nextPublish(i *instance) {
 	if !i.serving.publish.due || !i.spec.Primitives[service.Publish] || i.call.id != 0 || i.call.again != 0 ||
 		i.state != service.Started || i.restart.due || !i.serving.ready || !i.spec.Resource() && !i.address.Announced {
 		return
 	}
-	// Another node may be taking over, and its word must be the last.
+	// Another node may be taking over, and its `publish` must come last.
 	if (n.gate.goesOn || n.others.Alone() || n.offLAN(i.unit)) && !i.spec.Resource() {
 		return
 	}
@@ -48,7 +47,7 @@ func (n *Node) nextPublish(i *instance) {
 	n.ask(i, Call{Primitive: service.Publish, Timeout: i.spec.Timeout[service.Publish], Reason: i.reason})
 }
 
-// published takes its result.
+// published handles the result of `publish`.
 func (n *Node) published(i *instance, r service.Result) {
 	i.serving.publish.fault = ""
 	if r.Outcome != service.OK {
@@ -57,8 +56,8 @@ func (n *Node) published(i *instance, r service.Result) {
 	}
 }
 
-// nextInfo runs join, leave and failed in line with the other primitives;
-// their results never change the state. A stop comes first.
+// nextInfo runs the queued `join`, `leave` and `failed` calls, serialized with the other primitives. Their results
+// never change the state. A stop takes precedence.
 func (n *Node) nextInfo(i *instance) {
 	if len(i.info) == 0 || i.call.id != 0 || i.call.again != 0 || i.state == service.Stopping {
 		return
@@ -78,7 +77,7 @@ func (n *Node) nextInfo(i *instance) {
 	}
 }
 
-// informed: what is not finished comes again, and keeps nothing waiting meanwhile.
+// informed handles the result of a notification primitive. An unfinished one is requeued, so it blocks no other call.
 func (n *Node) informed(i *instance, c Call, r service.Result) {
 	if r.Outcome == service.NotFinished {
 		n.informAgain(i, c, n.now.Boot+max(r.Recall, 10*time.Millisecond))
@@ -91,8 +90,7 @@ func (n *Node) informed(i *instance, c Call, r service.Result) {
 	n.noteResult(i, c.Primitive, r)
 }
 
-// partner tells an active instance that a node has come on which the service is active, too, or
-// that it has gone.
+// partner notifies an active instance that another node with the same service has joined or left.
 func (n *Node) partner(i *instance, id routerid.ID, p service.Primitive) {
 	if here := p == service.Join; i.partners[id] == here {
 		return
@@ -106,14 +104,14 @@ func (n *Node) partner(i *instance, id routerid.ID, p service.Primitive) {
 		return
 	}
 	c := infoCall{primitive: p, peer: id.String()}
-	if len(i.info) >= manyInfo { // one of them hangs: of each partner, the last word remains
+	if len(i.info) >= manyInfo { // a call hangs: keep only the latest notification per peer
 		i.info = slices.DeleteFunc(i.info, func(x infoCall) bool { return x.peer == c.peer })
 	}
 	i.info = append(i.info, c)
 	n.mark(i.unit)
 }
 
-// manyInfo bounds what waits to be told of partners that come and go.
+// manyInfo is the queue length from which notifications about the same peer are coalesced.
 const manyInfo = 64
 
 // failed calls primitive `failed`.

@@ -7,40 +7,39 @@ import (
 	"srr/internal/service"
 )
 
-// Input is one fact. The events of a discovery.Medium are inputs as they are,
-// wrapped in Medium.
+// Input is an event for Step. Events of a discovery.Medium are wrapped in Medium.
 type Input interface{ isInput() }
 
 // Medium is an event of the medium.
 type Medium struct{ Event discovery.Event }
 
-// Tick is no fact but that time has passed.
+// Tick reports only that time has passed.
 type Tick struct{}
 
-// Done is the answer of a primitive that Output.Calls asked for.
+// Done is the result of a primitive requested in Output.Calls.
 type Done struct {
 	Service string
 	ID      uint64
 	Result  service.Result
 }
 
-// Died: the main process or unit of a service ended by itself.
+// Died reports that the main process or systemd unit of a service exited unexpectedly.
 type Died struct {
 	Service string
 	Text    string
-	Expired bool // it ended itself at the deadline of its lease, whose renewal may have come a moment later
+	Expired bool // it terminated itself at its lease deadline; the renewal may have arrived just afterwards
 }
 
 // Checked is the result of a check.
 type Checked struct {
 	Service string
-	Health  service.Health // after counting
+	Health  service.Health // after the rise and fall thresholds
 	Last    service.Health // of this check alone
 	Took    time.Duration
 	Text    string
 }
 
-// Routed is a level: what the routing driver achieved for a service.
+// Routed reports the routing driver's current state for a service.
 type Routed struct {
 	Service string
 	Route   Route
@@ -50,32 +49,32 @@ type Routed struct {
 type Route struct {
 	Owned     bool // every address
 	Announced bool // any address
-	// Unreached: the network would not hear of one of them. The service is better off on another node, and
-	// runs here if there is none: its other addresses may work.
+	// Unreached is set if one of the addresses cannot be announced. Other nodes are then preferred, but the service
+	// runs here if there are none, since its other addresses may work.
 	Unreached bool
-	// Awaited: the route of WantRoute.Successor for one of them is known to be missing.
+	// Awaited is set if the route of WantRoute.Successor for one of the addresses is known to be missing.
 	Awaited bool
 	Err     string
 }
 
-// Idle tells that no connection is open to the addresses that Output.Drains names for a unit.
+// Idle reports that no connection is open to a unit's addresses in Output.Drains.
 type Idle struct{ Unit service.Unit }
 
-// Durable tells whether the state file could be written.
+// Durable reports whether the state file could be written.
 type Durable struct{ Err error }
 
-// Ready tells whether this node could announce an address: until then it
-// starts nothing. A node begins ready.
+// Ready reports whether this node can announce addresses. It starts nothing while it cannot. A node is initially
+// ready.
 type Ready struct {
 	Err     error
-	Pending bool // it is not known yet: nothing is wrong so far
-	Lost    bool // with Err: nobody reaches what is announced either
+	Pending bool // the result is not known yet
+	Lost    bool // with Err: addresses that are already announced are unreachable, too
 }
 
-// doubtFor is for how long a process that was paused doubts itself.
+// doubtFor is how long a node sets the SelfDoubt flag after a pause.
 const doubtFor = 10 * time.Second
 
-// Paused: this process did not run for so long. It doubts itself for a while.
+// Paused reports that this process was not scheduled for the given time.
 type Paused struct{ For time.Duration }
 
 func (Medium) isInput()  {}
@@ -173,7 +172,7 @@ func (n *Node) stepMedium(e discovery.Event) {
 	}
 }
 
-// seen takes a record of another node.
+// seen handles a record of another node.
 func (n *Node) seen(r discovery.Record) { n.others.Seen(r) }
 
 func (n *Node) stepDurable(err error) {
@@ -192,13 +191,12 @@ func (n *Node) stepRouted(in Routed) {
 		i.unit.rankMoved = n.now.Boot
 	}
 	i.address.Route, i.address.told = in.Route, true
-	i.changed = true // the record says whether it is announced
+	i.changed = true // the record carries the Announced flag
 	n.tellAlarms(i)
 	n.mark(i.unit)
 }
 
-// stepDone takes the answer of a primitive. Answers to cancelled calls are late
-// and mean nothing.
+// stepDone handles the result of a primitive. Results of cancelled calls are ignored.
 func (n *Node) stepDone(in Done) {
 	i := n.instances[in.Service]
 	if i == nil || in.ID == 0 || i.call.id != in.ID {
@@ -223,7 +221,7 @@ func (n *Node) stepDone(in Done) {
 	n.result(i, c.Primitive, in.Result)
 }
 
-// result carries on with what a primitive answered.
+// result dispatches the result of a primitive to its handler.
 func (n *Node) result(i *instance, p service.Primitive, r service.Result) {
 	if r.Outcome == service.NotFinished {
 		i.call.again = n.now.Boot + max(r.Recall, 10*time.Millisecond)

@@ -18,40 +18,40 @@ type instance struct {
 	phase
 
 	want      wishes
-	wasActive bool // at any time since it was configured like this, or srrd began
+	wasActive bool // since it was last configured, or since srrd started
 	failure   failure
-	restarts  []time.Duration // in place, of late
+	restarts  []time.Duration // times of recent restarts in place
 	checked   checked
 	call      outstanding
-	info      []infoCall           // join, leave, failed: in line with the other calls
-	partners  map[routerid.ID]bool // that it was told of
+	info      []infoCall           // queued `join`, `leave` and `failed` calls
+	partners  map[routerid.ID]bool // the peers that it was notified of
 	lease     epochs
 	readiness
 
 	record  instanceRecord
-	changed bool // the record must be looked at again
+	changed bool // the record must be refreshed
 	shown   shown
 	address address
 	faults  faults
 }
 
-// entry is how the present state was entered.
+// entry describes how the current state was entered.
 type entry struct {
 	since   time.Duration
 	wall    time.Time
 	reason  service.Reason
 	detail  string
-	counter uint64 // of the newest record then: later ones tell of the state
+	counter uint64 // the record counter at that time; later records reflect the state
 }
 
-// phase is what only one state needs: whoever enters a state begins without any of it.
+// phase holds the data specific to one state. Every transition resets it.
 type phase struct {
 	starting struct {
-		owns   bool // the addresses
-		called bool // primitive `start`
+		owns   bool // the addresses should be owned
+		called bool // `start` was called
 	}
 	serving struct { // started
-		inherited bool          // its address is still the last srrd's, see addressExpired
+		inherited bool          // its address is still the previous srrd's; see addressExpired
 		ready     bool          // the first check after the start did not say down
 		lostAt    time.Duration // when the medium was lost; 0: it was not
 		publish   publishing
@@ -59,19 +59,19 @@ type phase struct {
 	check    checking // started
 	restart  restart  // started
 	stopping struct {
-		failing  bool          // it stops because of an error
+		failing  bool          // the stop was caused by a failure
 		at       time.Duration // linger: do not call `stop` before
 		killed   bool          // because its lease was lost
-		called   bool          // primitive `stop`
-		stopped  bool          // that has returned
-		verified bool          // nothing of it is left
-		retains  bool          // its addresses stay announced for what depends on it
+		called   bool          // `stop` was called
+		stopped  bool          // `stop` has returned
+		verified bool          // nothing of the service remains
+		retains  bool          // its addresses stay announced for a dependent
 		released bool          // its addresses are withdrawn
-		disown   bool          // the addresses
+		disown   bool          // the addresses should be disowned
 	}
 	verify struct { // failed held
 		next   time.Duration
-		killed bool // what was left was killed last time, not stopped
+		killed bool // the last attempt was a kill rather than `stop`
 	}
 	leaving struct { // deactivated
 		flushAt      time.Duration
@@ -79,47 +79,47 @@ type phase struct {
 	}
 }
 
-// wishes are what is to become of an instance, by itself, an operator or srrd.
+// wishes are the pending activation requests of an instance, from its configuration, an operator or srrd.
 type wishes struct {
-	active   bool // activate it, as soon as that is possible
+	active   bool // activate it as soon as possible
 	inactive bool // stop and deactivate it
 	why      service.Reason
-	disabled bool // disable it then
-	again    bool // activate it again then
+	disabled bool // disable it afterwards
+	again    bool // reactivate it afterwards
 }
 
-// failure is the last failure of an instance; the zero value: it had none, or that is over.
+// failure is the last failure of an instance. The zero value means none, or cleared.
 type failure struct {
 	discovery.Failure
 	at      time.Duration
-	before  bool // it is of an earlier run of srrd, and not over
-	heldOff bool // it has timed out: the node takes the service from nobody
+	before  bool // it was restored from a previous run of srrd and is unresolved
+	heldOff bool // it has timed out, and the node displaces no holder
 }
 
-// epochs are those of the lease of a strict service.
+// epochs are the lease epochs of a strict service.
 type epochs struct {
-	epoch    uint64 // 0: it has none
-	ranUnder uint64 // when it was started
-	// inherited: the last srrd left it running under a lease, whose epoch the first Leased tells.
+	epoch    uint64 // current epoch; 0: no lease
+	ranUnder uint64 // epoch at the time of the start
+	// inherited is set if the previous srrd left it running under a lease. The first Leased input gives the epoch.
 	inherited bool
 }
 
-// outstanding is the primitive that runs, or is to be called again.
+// outstanding is the primitive that is running or is to be repeated.
 type outstanding struct {
 	id        uint64            // 0: none runs
-	deadline  time.Duration     // of all its calls together
-	again     time.Duration     // when to call it again; 0: it did not ask for that
-	primitive service.Primitive // then
+	deadline  time.Duration     // covers all repetitions
+	again     time.Duration     // when to repeat it; 0: no repetition requested
+	primitive service.Primitive // the primitive to repeat
 }
 
 type infoCall struct {
 	primitive service.Primitive
 	peer      string
-	at        time.Duration // not before: it asked to be called again
+	at        time.Duration // earliest time of a requested repetition
 }
 
-// deactivate has an instance stop and leave: an operator wants it, the daemon stops,
-// or it should not have run when the daemon started.
+// deactivate requests that the instance stop and become inactive: on an operator's command, at shutdown, or because
+// it was unexpectedly running at startup.
 func (i *instance) deactivate(reason service.Reason) { i.want.inactive, i.want.why = true, reason }
 
 // set is the only place where a state changes.

@@ -21,7 +21,7 @@ func (n *Node) learnIntent(key service.Unit, in discovery.Intent) {
 	n.setIntent(u, in)
 }
 
-// learnIntents takes the registers that come with a record.
+// learnIntents merges the intents that a record carries.
 func (n *Node) learnIntents(r *discovery.Record) {
 	if r.Instance != nil {
 		n.learnIntent(membership.UnitOf(r.Instance), r.Instance.Intent)
@@ -42,7 +42,7 @@ func (n *Node) setIntent(u *unit, in discovery.Intent) {
 	n.mark(u)
 }
 
-// byWhom is who wrote a register, and why if that was said.
+// byWhom formats the author of an intent, and its reason if there is one.
 func byWhom(in *discovery.Intent) string {
 	if in.Reason == "" {
 		return in.Author
@@ -71,7 +71,7 @@ func describeIntent(in discovery.Intent) string {
 	return s
 }
 
-// moveOver reports whether the unit was moved, and its target has said that this is over.
+// moveOver reports whether the unit's intent is a move that its target has declared finished.
 func (u *unit) moveOver() bool {
 	return u.intent.Kind == discovery.IntentPrefer && u.spent == u.intent.Version
 }

@@ -6,16 +6,15 @@ import (
 	"srr/internal/service"
 )
 
-// journal is what people are told: what happened, and what is wrong.
+// journal holds the events and alarms for operators.
 type journal struct {
-	events []Event
-	alarms []Alarm // that were told, but for those about services that are configured here
-	now    []Alarm // memory of alarmsOf and ownAlarms
-	// complaints are about records that cannot be used.
+	events     []Event
+	alarms     []Alarm // reported alarms, except those of configured services
+	now        []Alarm // buffer for alarmsOf and ownAlarms
 	complaints complaints
 }
 
-// EventKind tells what an Event is about.
+// EventKind classifies an Event.
 type EventKind uint8
 
 // The kinds.
@@ -28,7 +27,7 @@ const (
 	EventCall                    // a primitive ended
 )
 
-// Event is what happened, and why. Each change of state makes exactly one.
+// Event is a journal entry. Each state transition produces exactly one.
 type Event struct {
 	At      Now
 	Kind    EventKind
@@ -44,7 +43,7 @@ func (n *Node) event(e Event) {
 	n.journal.events = append(n.journal.events, e)
 }
 
-// TakeEvents returns what happened since the last call.
+// TakeEvents returns the events since the last call.
 func (n *Node) TakeEvents() []Event {
 	e := n.journal.events
 	n.journal.events = nil

@@ -10,7 +10,7 @@ import (
 	"srr/internal/service"
 )
 
-// judge ranks the nodes for the unit and finds what blocks a start.
+// judge ranks the nodes for the unit and finds the holds that block a start.
 func (n *Node) judge(u *unit) {
 	v := &u.view
 	*v = view{self: -1, unit: v.unit, facts: v.facts[:0], members: v.members[:0], order: v.order[:0], unknown: v.unknown[:0], blockers: v.blockers[:0]}
@@ -48,7 +48,7 @@ func (n *Node) judge(u *unit) {
 	n.findRank(u)
 }
 
-// judgeOther collects what is known of another node for a unit, and what it blocks.
+// judgeOther adds a peer's facts and holds for a unit to the view.
 func (n *Node) judgeOther(u *unit, p *membership.Node) {
 	v := &u.view
 	f := selection.Facts{
@@ -100,14 +100,14 @@ func (n *Node) judgeOther(u *unit, p *membership.Node) {
 func (n *Node) strictDiffers(u *unit, theirs *discovery.Instance) bool {
 	strict := theirs.Flags.Has(discovery.Strict)
 	if len(u.members) == 1 && u.members[0].spec.Name == theirs.Service {
-		return u.Strict != strict // as a rule, and without looking anything up
+		return u.Strict != strict // fast path without a map lookup
 	}
 	i := n.instances[theirs.Service]
 	return i != nil && i.unit.Strict != strict
 }
 
-// noteUnknown lists, for the record of an instance, who fell silent while it
-// held the service and never releases it by itself.
+// noteUnknown lists, for the instance record, the nodes that went silent while holding the service and whose hold
+// never expires.
 func (n *Node) noteUnknown(i *instance) {
 	var ids []routerid.ID
 	for _, x := range i.unit.view.unknown {
@@ -121,8 +121,7 @@ func (n *Node) noteUnknown(i *instance) {
 	}
 }
 
-// noteLacking keeps whether the unit waits here for a critical member. All records of the
-// unit say so.
+// noteLacking records whether a critical member of the unit is inactive here. All records of the unit carry the flag.
 func (u *unit) noteLacking() {
 	lacking := !holdsStarted(u) && u.missingCritical() != ""
 	if lacking == u.lacking {
@@ -134,8 +133,8 @@ func (u *unit) noteLacking() {
 	}
 }
 
-// critical appends the members that are critical on any node that has them in the unit, as
-// all nodes know it. A service without a group is its own critical member.
+// critical appends the members that are critical on any node that has them in the unit, using only flooded
+// information. A service without a group is its own critical member.
 func (n *Node) critical(u *unit, names []string) []string {
 	if !u.Key.Group {
 		return append(names, u.Key.Name)
@@ -150,7 +149,7 @@ func (n *Node) critical(u *unit, names []string) []string {
 	return names
 }
 
-// ownFacts is what this node floods of itself.
+// ownFacts returns this node's facts as it floods them.
 func (n *Node) ownFacts(u *unit) selection.Facts {
 	f := selection.Facts{
 		Node: n.opt.RouterID, Reachable: true, Known: true,

@@ -14,11 +14,11 @@ const (
 	lastResortMax = 5 * time.Minute
 )
 
-// lastResort: when every node that could run the unit has failed, or is in maintenance, the
-// one whose failure is the oldest (lowest claim) is tried again, with back-off.
+// lastResort retries the node with the oldest failure (lowest claim), with backoff, when every node that could run
+// the unit has failed or is in maintenance.
 func (n *Node) lastResort(u *unit) {
 	if !n.medium.up || !n.gate.open || n.others.Alone() || n.needsWitness(u) || u.intent.Kind == discovery.IntentStopped || n.maintenance() ||
-		len(u.view.blockers) > 0 { // who may hold it has not failed, also while its srrd is silent
+		len(u.view.blockers) > 0 { // a possible holder has not failed, even if its srrd is silent
 		return
 	}
 	best, all := n.oldestFailure(u)
@@ -42,8 +42,7 @@ func (n *Node) lastResort(u *unit) {
 	}
 }
 
-// oldestFailure finds who failed first, and whether everybody who could run
-// the unit has failed.
+// oldestFailure returns the node that failed first, and whether all nodes that could run the unit have failed.
 func (n *Node) oldestFailure(u *unit) (who routerid.ID, all bool) {
 	low := uint64(1<<64 - 1)
 	for i := range u.view.order {
@@ -61,7 +60,7 @@ func (n *Node) oldestFailure(u *unit) (who routerid.ID, all bool) {
 	return who, who != 0
 }
 
-// resting: a node that starts nothing for another reason than its failure.
+// resting reports whether a node starts nothing for a reason other than its failure.
 func (v *view) resting(id routerid.ID) bool {
 	const rest = discovery.CutOff | discovery.JoinGate | discovery.Maintenance | discovery.DrainHard | discovery.NodeLeaving
 	return v.of(id).Flags&rest != 0

@@ -7,12 +7,11 @@ import (
 	"srr/internal/node"
 )
 
-// TestLasting: what operators said and what has failed outlives a restart of srrd, a reload and the absence
-// of another node.
+// TestLasting: operator commands and failures survive a restart of srrd, a reload and the absence of another node.
 func TestLasting(t *testing.T) {
 	const web = "hosts n1 n2;service web pref=n1:200,n2:100;"
 	const boot, again = "boot;run 10s;", "kill-srrd n1;run 100ms;start-srrd n1;"
-	for name, c := range map[string][2]string{ // a scenario, and what state and alarms must say in the end
+	for name, c := range map[string][2]string{ // a scenario, and its expected final state and alarms
 		"move while the preferred node is away":    {web + boot + "do n1 move web n2;run 20s;power-off n1;run 5s;boot n1;run 60s", "n2=active/started"},
 		"srrd of the last holder starts again":     {"hosts n1 n2;service web pref=n1:200,n2:100 check restarts=0;behave n1 web start fail;" + boot + "check n2 web up;kill-srrd n2;run 1s;start-srrd n2;run 10s;kill-srrd n2;run 1s;start-srrd n2;run 10s;check n2 web down;run 1s", "n2=active/started"},
 		"clear a failed activation":                {"hosts n1;service web;behave n1 web activate fail;" + boot + "behave n1 web activate ok;do n1 clear web;run 1h", "active/started"},

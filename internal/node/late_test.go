@@ -73,9 +73,8 @@ func TestFlushOvertakesSuccessor(t *testing.T) {
 	}
 }
 
-// TestLostSuccessorOfAHolder: the flush of a record that said "started" overtook
-// its successor, which was lost. The holder lives and renews: what it promised to
-// hold after its death does not run until its node record is gone.
+// TestLostSuccessorOfAHolder: the flush of a "started" record arrives, but its successor is lost. The holder is alive
+// and renews its addresses, so its dead_after does not begin until its node record is gone.
 func TestLostSuccessorOfAHolder(t *testing.T) {
 	const other = routerid.ID(0x0a000002)
 	n, at := joined(t)

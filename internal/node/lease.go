@@ -11,38 +11,36 @@ import (
 	"srr/internal/service"
 )
 
-// Lease is the right of this node to run a strict unit, as the voters gave it. It ends by
-// itself, and whoever gives it to the core keeps the time.
+// Lease is this node's right to run a strict unit, granted by the voters. The caller tracks its expiry.
 type Lease struct {
 	Held   bool
 	Ending bool              // it could not be renewed for half of its length
-	Epochs map[string]uint64 // of each service, while it is held; nobody changes it
-	// Holder is the node that has it, for others to wait for until Free, which is in boot time.
-	// Both are empty where that is not known.
+	Epochs map[string]uint64 // by service, while it is held; read-only
+	// Holder is the node that has the lease, and Free the boot time until which others must wait. Both are zero if
+	// unknown.
 	Holder string
 	Free   time.Duration
 }
 
-// Leased is a level: how far this node is with the lease of a unit.
+// Leased reports the current state of a unit's lease.
 type Leased struct {
 	Unit  service.Unit
 	Lease Lease
 }
 
-// Quorum is a level: whether this node reaches a majority of the voters. It does until it is
-// told that it does not.
+// Quorum reports whether this node reaches a majority of the voters. It is assumed to until reported otherwise.
 type Quorum struct{ Lost bool }
 
 func (Leased) isInput() {}
 func (Quorum) isInput() {}
 
-// WantLease is a strict unit of which something runs here, or is to run.
+// WantLease requests the lease of a strict unit that runs or is about to run here.
 type WantLease struct {
-	Services []string // and their aliases, in the order of their names
-	// Free: nobody says any more that it holds them.
+	Services []string // including their aliases, sorted
+	// Free is set if no other node reports holding the services.
 	Free bool
-	// Kept: nothing of it can be started here, so a lease that has ended is not taken again. It would
-	// only keep the others waiting.
+	// Kept is set if the unit cannot be started here. An expired lease is then not reacquired, which would only block
+	// the other nodes.
 	Kept bool
 }
 
@@ -55,13 +53,14 @@ func (u *unit) strict() bool {
 	return slices.ContainsFunc(u.members, func(i *instance) bool { return i.spec.Strict })
 }
 
-// ranBefore: a reload has given a group its first strict member while it ran. That one waits for
-// a lease; the others run on, unless another node has it.
+// ranBefore reports whether a reload gave a running group its first strict member. That member waits for a lease; the
+// others keep running unless another node has the lease.
 func (u *unit) ranBefore() bool {
 	return !u.adopted && slices.ContainsFunc(u.members, func(i *instance) bool { return i.state == service.Started && i.lease.ranUnder == 0 })
 }
 
-// forgetLease: a unit that is not strict any more may become so again while it runs.
+// forgetLease resets the lease state of a unit that is no longer strict, since it may become strict again while it
+// runs.
 func (u *unit) forgetLease() {
 	u.lease, u.leaseTold, u.adopted = Lease{}, false, false
 	for _, i := range u.members {
@@ -81,7 +80,7 @@ func (n *Node) stepLeased(in Leased) {
 			i.lease.epoch, i.changed = e, true
 		}
 		if (i.state == service.Started || i.lease.inherited) && i.lease.ranUnder == 0 {
-			i.lease.ranUnder = i.lease.epoch // adopted: the lease goes on
+			i.lease.ranUnder = i.lease.epoch // adopted: the lease continues
 		}
 	}
 	n.mark(u)
@@ -100,12 +99,12 @@ func (n *Node) stepQuorum(in Quorum) {
 	}
 }
 
-// wantLeases lists the strict units of which anything may run here, also if it is not configured any
-// more. It returns the last list as long as that is true.
+// wantLeases lists the strict units that may be running here, including orphans. It returns last if nothing has
+// changed.
 func (n *Node) wantLeases(last map[service.Unit]WantLease) map[service.Unit]WantLease {
 	var next map[service.Unit]WantLease
 	if last == nil && len(n.orphans) == 0 && !slices.ContainsFunc(n.order, func(i *instance) bool { return i.spec.Strict }) {
-		return nil // as in most clusters, where this is asked for each output
+		return nil // fast path for clusters without strict services
 	}
 	for key, u := range n.units {
 		if !u.Strict || !holdsAny(u) {
@@ -142,7 +141,7 @@ func (n *Node) wantLeases(last map[service.Unit]WantLease) map[service.Unit]Want
 	return next
 }
 
-// Epoch is that of the lease under which a service runs here, or is to be started; 0: it has none.
+// Epoch returns the epoch of the lease under which a service runs or will start here, or 0.
 func (n *Node) Epoch(name string) uint64 {
 	if i := n.instances[name]; i != nil {
 		return max(i.lease.epoch, i.lease.ranUnder)
@@ -150,8 +149,8 @@ func (n *Node) Epoch(name string) uint64 {
 	return 0
 }
 
-// withoutLease keeps a service from being started. One that a reload has put into a unit that runs
-// gets a lease of its own first.
+// withoutLease blocks a start until the lease is held. A service that a reload added to a running unit first needs
+// its own epoch.
 func withoutLease(n *Node, i *instance) objection {
 	u := i.unit
 	if !u.Strict {
@@ -175,8 +174,8 @@ func (l *Lease) waits(now time.Duration) string {
 	return fmt.Sprintf("%s's lease, %d s left", l.Holder, (l.Free-now+time.Second-1)/time.Second)
 }
 
-// leaseEnds: what runs under a lease stops when that is not renewed, and does not go on under
-// the next one, whatever has run in between elsewhere.
+// leaseEnds stops a service whose lease was not renewed. It does not continue under the next lease, since another
+// node may have run it in between.
 func leaseEnds(n *Node, i *instance) objection {
 	u := i.unit
 	if !u.Strict || !u.leaseTold || i.state == service.Starting && !i.starting.called {
@@ -193,7 +192,8 @@ func leaseEnds(n *Node, i *instance) objection {
 	return objection{}
 }
 
-// exclusionDiffers: a service that is strict on one node only would be strict on none.
+// exclusionDiffers blocks a service that is strict on some nodes only, because a lease would then exclude no other
+// node.
 func exclusionDiffers(n *Node, u *unit) objection {
 	if id, name := u.view.otherExclusion, u.view.otherExclusionOf; id != 0 {
 		return objection{detail: fmt.Sprintf("%s has a different exclusion on %s: make the configuration files match", name, n.others.NameOf(id))}

@@ -12,21 +12,21 @@ import (
 // medium is this node's connection to the others.
 type medium struct {
 	up           bool
-	since        time.Duration // it is up
-	lostAt       time.Duration // last
-	ever         bool          // up, since srrd began
-	awaitedUntil time.Duration // before it is up for the first time
+	since        time.Duration // when it came up
+	lostAt       time.Duration // when it was last lost
+	ever         bool          // it has been up since srrd started
+	awaitedUntil time.Duration // deadline for the first connection
 	fault        string        // why it is not up
-	cause        string        // of that, if it is known
-	refusal      string        // why it does not take the node record
-	polling      string        // why it does not tell of changes by itself
+	cause        string        // the underlying error, if known
+	refusal      string        // why it rejects the node record
+	polling      string        // why it must be polled for changes
 }
 
 // firstMediumWait is how long an adopted service runs on until the daemon has
 // reached its medium for the first time.
 const firstMediumWait = 5 * time.Second
 
-// mediumUp begins a new incarnation: the node is a fresh one to the others.
+// mediumUp begins a new incarnation, so the peers treat this node as restarted.
 func (n *Node) mediumUp(e discovery.Up) {
 	m := &n.medium
 	m.up, m.ever, m.since, m.fault, m.cause = true, true, n.now.Boot, "", ""
@@ -34,16 +34,15 @@ func (n *Node) mediumUp(e discovery.Up) {
 	n.begin(e.OwnHighest)
 }
 
-// overtake begins again above a record of our own past that came only now: with
-// the first adjacency, after the medium was up. Without a state file, and with a
-// wall clock that was set back, this incarnation is lower, and nobody would
-// listen. Once: who then speaks above it is somebody else with our router ID.
+// overtake begins an incarnation above a stale own record that arrived late, with the first adjacency. Without a
+// state file and with a wall clock set back, the current incarnation may be lower, and the peers would ignore it.
+// This happens once; any later record with a higher incarnation indicates a duplicate router ID.
 func (n *Node) overtake(incarnation uint64) {
 	n.flood.overtaken = true
 	n.begin(incarnation)
 }
 
-// begin begins an incarnation above all that was ever seen of this node.
+// begin starts an incarnation above all known ones of this node, and closes the join gate.
 func (n *Node) begin(highest uint64) {
 	n.renumber(highest)
 	n.duplicate = duplicate{}
@@ -64,7 +63,7 @@ func (n *Node) renumber(highest uint64) {
 	n.saveNode()
 }
 
-// why says why the medium is not up: that it refuses us is newer than its loss.
+// why returns why the medium is down. A refusal takes precedence, since it is more recent than the loss.
 func (m *medium) why() string {
 	if m.up {
 		return ""
@@ -72,7 +71,7 @@ func (m *medium) why() string {
 	return cmp.Or(m.refusal, m.fault)
 }
 
-// mediumDown: without the medium nobody hears us, and we hear nobody.
+// mediumDown handles the loss of the medium, after which no records are sent or received.
 func (n *Node) mediumDown(e discovery.Down) {
 	m := &n.medium
 	m.fault, m.cause = n.opt.words().lost, ""

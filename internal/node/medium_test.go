@@ -9,7 +9,7 @@ import (
 	"srr/internal/node"
 )
 
-// TestMediumWhy: status says why the medium stays down, not why it once went.
+// TestMediumWhy: the status shows why the medium stays down, not why it was first lost.
 func TestMediumWhy(t *testing.T) {
 	now := node.Now{Wall: wallStart}
 	n := node.New(now, node.Options{Cluster: "test", Name: "n1", RouterID: 0x0a000001, Boot: discovery.BootID{1}})

@@ -7,8 +7,8 @@ import (
 	"srr/internal/service"
 )
 
-// missingCritical names a critical member that is configured here and not active: this node does not
-// start the unit without it, and nobody else knows of it.
+// missingCritical names a critical member that is configured but inactive here. This node does not start the unit
+// without it, and the peers have no record of it.
 func (u *unit) missingCritical() string {
 	for _, i := range u.members {
 		if u.Key.Group && i.spec.Critical && !i.state.Active() {
@@ -41,7 +41,7 @@ func holdsAny(u *unit) bool {
 	return slices.ContainsFunc(u.members, func(i *instance) bool { return i.state.Held() })
 }
 
-// collapsing names a critical member whose end is the unit's end here.
+// collapsing names a critical member that is stopping or has failed, which stops the whole unit here.
 func (n *Node) collapsing(u *unit) string {
 	for _, i := range u.members {
 		if (i.spec.Critical || !u.Key.Group) && failedOrStopping(i.state) {
@@ -51,8 +51,8 @@ func (n *Node) collapsing(u *unit) string {
 	return ""
 }
 
-// criticalGone names a critical member that is not active here any more. One that a
-// reload has added, and that was never active, ends nothing that runs (docs/decisions/placement.md).
+// criticalGone names a critical member that is no longer active here. One that a reload added and that was never
+// active does not stop the running members (docs/decisions/placement.md).
 func (n *Node) criticalGone(u *unit) string {
 	for _, i := range u.members {
 		if i.spec.Critical && u.Key.Group && i.wasActive && (!i.state.Active() || i.want.inactive) {
@@ -76,7 +76,7 @@ func stillRuns(d *instance) bool {
 	return d.state == service.Started || d.state == service.FailedHeld || d.state == service.Stopping && !d.stopping.verified || d.state == service.Starting && d.starting.called
 }
 
-// user is what uses an instance and does not stop; nil: nothing.
+// user returns a running dependent of the instance that is not being stopped, or nil.
 func (i *instance) user() *instance {
 	for _, d := range i.unit.members {
 		if dependsOn(d, i.spec.Name) && stillRuns(d) && d.state != service.Stopping && !d.want.inactive {
@@ -92,7 +92,7 @@ func anyFailing(u *unit) bool {
 	})
 }
 
-// allFailed: nothing is left of the unit here, critical or not.
+// allFailed reports whether all members, critical or not, have failed here.
 func allFailed(u *unit) bool {
 	return !slices.ContainsFunc(u.members, func(i *instance) bool { return i.state != service.FailedReleased && i.state != service.FailedHeld })
 }
@@ -116,7 +116,7 @@ func (n *Node) heldAny() bool {
 	return false
 }
 
-// allGone: nothing is active here any more, but for what could not be stopped.
+// allGone reports whether no instance is active, except those that could not be stopped.
 func (n *Node) allGone() bool {
 	for _, i := range n.instances {
 		switch i.state {
@@ -132,15 +132,15 @@ func (n *Node) allGone() bool {
 	return true
 }
 
-// usedByUnstopped: what could not be stopped may still use it.
+// usedByUnstopped reports whether a dependent that could not be stopped may still use the instance.
 func usedByUnstopped(i *instance) bool {
 	return slices.ContainsFunc(i.unit.members, func(d *instance) bool {
 		return dependsOn(d, i.spec.Name) && (d.state == service.FailedHeld || d.state == service.Stopping && usedByUnstopped(d))
 	})
 }
 
-// runs reports whether everything has started here without which the unit is
-// nothing. One member that starts each time does not mend another one.
+// runs reports whether all essential members have started here. One member's success does not compensate for
+// another's failure.
 func (u *unit) runs() bool {
 	for _, i := range u.members {
 		if u.vital(i) && i.state != service.Started {
@@ -150,10 +150,10 @@ func (u *unit) runs() bool {
 	return true
 }
 
-// vital: the unit is nothing without the member, or it has no such members and needs any.
+// vital reports whether the member is critical, or the unit has no critical members.
 func (u *unit) vital(i *instance) bool {
 	return i.spec.Critical || !u.Key.Group || len(u.view.unit.Critical) == 0
 }
 
-// hasProcesses: an address without agent has nothing that could run.
+// hasProcesses reports whether the service has an agent that starts something, rather than only addresses.
 func hasProcesses(s *service.Spec) bool { return s.Primitives[service.Start] }

@@ -7,8 +7,8 @@ import (
 	"srr/internal/node"
 )
 
-// TestMissing: who had a service and is gone is missing once routers have forgotten
-// what it said, and until its srrd is heard again.
+// TestMissing: a dead node that had a service is listed as missing from when its records age out until its srrd
+// returns.
 func TestMissing(t *testing.T) {
 	n, now := watching(1)
 	want := func(when string, want int) {

@@ -10,9 +10,9 @@ import (
 	"srr/internal/service"
 )
 
-// TestRandomMixtures throws more at clusters than TestRandomSchedules, most of it in
-// unusual configurations: checks that run and fail, starts one at a time, groups with and
-// without critical members, digests that differ and are reloaded, moves that end. The conditions are the same, and in the end no alarm may be left.
+// TestRandomMixtures injects more faults than TestRandomSchedules, mostly in unusual configurations: failing checks,
+// serialized starts, groups with and without critical members, differing digests, reloads and expiring moves. The
+// invariants are the same, and no alarm may remain.
 func TestRandomMixtures(t *testing.T) { everySeed(t, mixture) }
 
 // mixed is a random schedule of unusual configurations.
@@ -28,7 +28,7 @@ func newMixed(seed int64, stream uint64) *mixed {
 	}
 }
 
-// suffer boots the cluster and throws so many faults at it, and up to 29 more.
+// suffer boots the cluster and injects between least and least+29 faults.
 func (m *mixed) suffer(least int) {
 	m.build()
 	m.command("boot")

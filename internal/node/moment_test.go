@@ -9,9 +9,8 @@ import (
 	"srr/internal/node"
 )
 
-// darkFor plays commands, with semicolons between them, and returns for how long no router had a way to
-// web. This world announces at once; the real driver keeps what was withdrawn away for 1.1 s
-// (address.HoldFor), and that counts here.
+// darkFor plays semicolon-separated commands, and returns how long no router had a route to web. This world announces
+// immediately, but the real driver delays a reannouncement by 1.1 s (address.HoldFor), which is included.
 func darkFor(w *world, commands string) (dark time.Duration) {
 	const step, hold = time.Millisecond, 1100 * time.Millisecond
 	heldUntil := map[*host]time.Duration{}
@@ -84,7 +83,7 @@ func TestNodeAloneDoesNotPublish(t *testing.T) {
 	}
 }
 
-// What srrd has adopted is announced behind the join gate, and as patiently as ever.
+// An adopted service stays announced while the join gate is closed, with the same grace period.
 func TestAdoptedOutlastsAMomentAlone(t *testing.T) {
 	const given = "hosts n1 n2; service web pref=n1:200; boot; run 10s; kill-srrd n1; run 100ms; start-srrd n1; run 500ms"
 	w, out := play(given)

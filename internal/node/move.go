@@ -11,10 +11,9 @@ import (
 	"srr/internal/node/selection"
 )
 
-// spendMove: the target of a move judges alone when it is over: it runs the
-// unit and preferences are equal, the time is up, or it has failed. Before its
-// view has settled it does not know the others' preferences. The others remember what it
-// said, also when it is gone.
+// spendMove ends a move. Only the target decides this: when it runs the unit and all preferences are equal, when the
+// move expires, or when the unit has failed there. It does not know the peers' preferences until its view has
+// converged. The peers persist its decision, so that it outlasts the target.
 func (n *Node) spendMove(u *unit) {
 	in := &u.intent
 	if in.Kind != discovery.IntentPrefer || u.spent == in.Version {
@@ -28,7 +27,7 @@ func (n *Node) spendMove(u *unit) {
 		return
 	}
 	if !equalPreferences(u.view.order) && u.uneven != in.Version {
-		u.uneven = in.Version // also when who is preferred is gone for a while, and srrd restarts meanwhile
+		u.uneven = in.Version // remembered even if the preferred node is absent and srrd restarts meanwhile
 		n.saveUnit(u)
 	}
 	switch {
@@ -49,16 +48,16 @@ func (n *Node) spendMove(u *unit) {
 	n.judge(u)
 }
 
-// onTwo reports whether a unit that may overlap is on another node, too. A move is in force until that
-// has given way: either may have the newer claim, and without the move each could stop for the other.
-// A holder whose srrd is restarting has not given way.
+// onTwo reports whether a unit that may overlap also runs on another node. A move stays in force until that node has
+// yielded: either may have the newer claim, and without the move each could stop for the other. A holder whose srrd
+// is restarting has not yielded.
 func (u *unit) onTwo() bool {
 	return u.mayOverlap() && slices.ContainsFunc(u.view.facts[1:], func(f selection.Facts) bool {
 		return u.view.active(f.Node) || f.Reachable && f.Unknown
 	})
 }
 
-// equalPreferences asks those that may run the unit, and those that may in a moment.
+// equalPreferences compares the nodes that are eligible or still joining.
 func equalPreferences(order []selection.Candidate) bool {
 	for i := range order {
 		if (order[i].Eligible() || order[i].Bar == selection.BarJoinGate) && order[i].Preference != order[0].Preference {
@@ -121,16 +120,15 @@ func (n *Node) expiry(until time.Time) time.Time {
 	return until.UTC().Truncate(time.Second)
 }
 
-// canFlood: a member's record carries the intent, or the node record has room.
+// canFlood reports whether an intent can be flooded, in a member's record or in the node record.
 func (n *Node) canFlood(u *unit) bool {
 	full := n.uncarriedIntents()
 	return len(full) < discovery.MaxIntents || slices.ContainsFunc(u.members, n.flooded) ||
 		slices.ContainsFunc(full, func(x discovery.UnitIntent) bool { return x.Unit == u.Key })
 }
 
-// movable says why a unit cannot be moved to a node, or what the move waits for. What
-// is over by itself, and in a cluster that has just come together mostly in a moment,
-// is no reason to refuse it: the move stays until it is spent.
+// movable returns an error if the unit cannot move to the node, or else describes any delay. Transient conditions,
+// which are common in a newly formed cluster, are no reason to refuse: the move stays in force until it ends.
 func (n *Node) movable(u *unit, id routerid.ID) (when string, err error) {
 	for k := range u.view.order {
 		c := &u.view.order[k]
@@ -181,7 +179,7 @@ func (u *unit) failedOn(id routerid.ID) string {
 	return u.Services[0]
 }
 
-// missingOn names a service of the unit that a node says nothing of.
+// missingOn names a service of the unit for which a node has no record.
 func (u *unit) missingOn(id routerid.ID) string {
 	there := u.view.of(id).Members
 	for _, name := range u.Services {
@@ -192,8 +190,7 @@ func (u *unit) missingOn(id routerid.ID) string {
 	return u.Services[0]
 }
 
-// keeper is the node that has started a unit, and does not give it away in maintenance; 0:
-// none.
+// keeper returns the node that runs the unit and keeps it because of maintenance, or 0.
 func (n *Node) keeper(u *unit) routerid.ID {
 	if n.maintenance() && holdsStarted(u) {
 		return n.opt.RouterID

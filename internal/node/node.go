@@ -1,8 +1,6 @@
-// Package node is the core of srrd: from what the medium, the agents, the
-// checks and the operators report, it decides what this node does with all its
-// services. It is pure: Step takes one fact and the time, Output says how the
-// world should look, Deadline when to look again. srrd, the simulator and
-// what-if drive the same code.
+// Package node is the core of srrd. It decides which services this node runs, from the reports of the medium, agents,
+// health checks and operators. It is a pure state machine: Step processes inputs, Output returns the desired state of
+// the host, and Deadline the time of the next step. srrd, the simulator and what-if drive the same code.
 package node
 
 import (
@@ -17,8 +15,7 @@ import (
 	"srr/internal/service"
 )
 
-// Now is the time of a step. All timers use Boot; Wall is for what people
-// read and for the expiry of moves.
+// Now is the time of a step. All timers use Boot; Wall is for display and for the expiry of moves.
 type Now struct {
 	Boot time.Duration // CLOCK_BOOTTIME: since boot, counting suspend
 	Wall time.Time
@@ -27,7 +24,7 @@ type Now struct {
 // never is later than every deadline.
 const never = membership.Never
 
-// Options are what a node is.
+// Options configure a Node.
 type Options struct {
 	Cluster  string
 	Name     string // host name
@@ -37,7 +34,7 @@ type Options struct {
 	Software string
 	Console  netip.AddrPort // of this node, as others reach it; zero: none
 	Services []service.Spec
-	// Saved is what Output.Saved held when the last process ended.
+	// Saved is the state that the previous process persisted from TakeSaves.
 	Saved map[string]Saved
 	// Found are the services that were found running at start-up.
 	Found map[string]Found
@@ -45,24 +42,24 @@ type Options struct {
 	AloneAfter time.Duration
 	// StartCutOff starts services also without any Full neighbor: for LANs without a router.
 	StartCutOff bool
-	// Direct: nodes talk to each other, and not through ospfd.
+	// Direct is set if nodes communicate directly rather than through ospfd.
 	Direct bool
 	// ParallelStarts is how many `start` primitives may run at once. Default 16.
 	ParallelStarts int
 	// LeaveGrace is the time between the flush of a record and primitive
 	// `deactivate`. Default 5 s.
 	LeaveGrace time.Duration
-	// Awaited are the services of which the file says something that needs an inactive one, or that
-	// lack a file on this host: once inactive, they stay so until Reconfigure.
+	// Awaited are the services whose new configuration needs them to be inactive, or that lack a file on this host.
+	// Once inactive, they stay so until Reconfigure.
 	Awaited map[string]bool
 	// DetachFor is for how long a detached daemon's addresses live on. Default 60 s.
 	DetachFor time.Duration
 }
 
-// Found is what was found of a service at start-up.
+// Found is the state in which a service was found at startup.
 type Found struct {
-	Running   bool         // processes or the unit
-	Announced []netip.Addr // those of its addresses that still are
+	Running   bool         // its processes or systemd unit
+	Announced []netip.Addr // the addresses that are still announced
 	Text      string
 }
 
@@ -71,43 +68,43 @@ type Node struct {
 	opt Options
 	now Now
 
-	// The other nodes, the way to them, and what they hear of this one.
+	// The peers, the connection to them, and the records published to them.
 	others    *membership.View
 	medium    medium
 	gate      gate
 	flood     flood
 	duplicate duplicate
 
-	// What is configured here, and what runs although it is not any more.
+	// The configured services, and those that may still run although they were removed.
 	instances map[string]*instance
 	order     []*instance // the same, dependencies first
 	units     map[service.Unit]*unit
 	orphans   map[string]*orphan
 	calls     calls
 
-	// What operators want of this node, and what keeps it from running anything.
+	// Operator requests, and conditions that restrict this node.
 	orders    orders
 	announcer announcer
 	condition condition
 
 	schedule schedule
 	output   Output // the last one
-	stale    bool   // it is older than the state
+	stale    bool   // output must be rebuilt
 	store    store
 	journal  journal
 }
 
-// orders are what operators want of this node.
+// orders is the administrative state of this node, as set by operators.
 type orders struct {
 	flags   discovery.NodeFlags // Drained, DrainHard, Maintenance, Detached
-	leaving bool                // srrd stops, since leaveAt
+	leaving bool                // srrd has been shutting down since leaveAt
 	leaveAt time.Duration
 }
 
-// condition is what others are told of this node because it may not do as it says.
+// condition holds the degraded states that this node reports to its peers.
 type condition struct {
-	doubtUntil time.Duration // it was paused
-	notDurable string        // why the state file cannot be written; "": it can
+	doubtUntil time.Duration // end of the SelfDoubt flag after a pause
+	notDurable string        // why the state file cannot be written, or ""
 	noQuorum   bool          // it reaches no majority of the voters
 	evidence   discovery.NodeEvidence
 }
@@ -149,9 +146,9 @@ func New(now Now, opt Options) *Node {
 		n.startUp(i)
 	}
 	n.findOrphans()
-	// These are megabytes that only the start needs.
+	// These can take megabytes, and are needed only at startup.
 	n.opt.Services, n.opt.Saved, n.opt.Found = nil, nil, nil
-	n.others.UnconfirmOthers(func(name string) bool { // but of what has run here all the time, without srrd, too
+	n.others.UnconfirmOthers(func(name string) bool { // except for services that kept running here without srrd
 		i := n.instances[name]
 		return i == nil || i.state != service.Started
 	})
@@ -183,7 +180,7 @@ func (n *Node) settle() {
 	n.tell(&n.journal.alarms, n.ownAlarms())
 }
 
-// lookAtNode looks at what is known of this node itself.
+// lookAtNode reevaluates the node-wide state.
 func (n *Node) lookAtNode() {
 	n.checkCutOff()
 	n.checkGate()
@@ -196,8 +193,8 @@ func (n *Node) lookAtNode() {
 	n.wakeAt(nil, n.journal.complaints.expire(n.now.Boot))
 }
 
-// Step takes facts that came together, in their order, and then decides once:
-// what the first of them seems to allow may be what the last one forbids.
+// Step processes a batch of inputs in order and then decides once, because a later input may forbid an action that an
+// earlier one allows.
 func (n *Node) Step(now Now, facts ...Input) {
 	n.at(now)
 	for _, in := range facts {
@@ -205,21 +202,20 @@ func (n *Node) Step(now Now, facts ...Input) {
 		n.react()
 		if m, ok := in.(Medium); ok {
 			if _, lost := m.Event.(discovery.Down); lost {
-				n.settle() // what that ends must end, even if the medium is back by now
+				n.settle() // the resulting stops must happen even if the medium is back in this batch
 			}
 		}
 	}
 	n.settle()
 }
 
-// at sets the time of all that follows.
+// at sets the current time.
 func (n *Node) at(now Now) {
 	n.now = now
 	n.others.At(now.Boot)
 }
 
-// evaluate looks at a unit and moves its instances on, one step each; what
-// changes marks the unit again.
+// evaluate ranks a unit and advances each of its instances by one step. Any change marks the unit again.
 func (n *Node) evaluate(u *unit) {
 	n.schedule.timers.Clear(u)
 	n.stale = true
@@ -241,8 +237,7 @@ func (n *Node) evaluate(u *unit) {
 	u.onTrial = slices.ContainsFunc(u.members, (*instance).triesAddresses)
 }
 
-// advance moves an instance on by at most one transition; what it waits for
-// marks its unit when it comes.
+// advance makes at most one transition of an instance. The event that it waits for will mark its unit.
 func (n *Node) advance(i *instance) {
 	switch i.state {
 	case service.Disabled, service.Inactive, service.Refused:
@@ -266,10 +261,8 @@ func (n *Node) advance(i *instance) {
 	n.nextPublish(i)
 }
 
-// Reconfigure replaces the definitions and what else of the options may change
-// while the daemon runs. What may not change while an instance is active the caller
-// has kept back (config.PlanReload): here, an instance that is not inactive keeps what is
-// not live by reload.
+// Reconfigure replaces the service definitions and the reloadable options. The caller defers changes that need an
+// inactive instance (config.PlanReload); an active instance keeps its non-reloadable settings here, too.
 func (n *Node) Reconfigure(now Now, opt Options) {
 	n.at(now)
 	n.stale = true
@@ -310,7 +303,7 @@ func (n *Node) Reconfigure(now Now, opt Options) {
 		}
 		for _, i := range u.members {
 			if i.state.Held() {
-				n.saveInstance(i) // it may be strict since now
+				n.saveInstance(i) // it may have just become strict
 			}
 		}
 	}

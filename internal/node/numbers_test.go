@@ -13,8 +13,8 @@ import (
 	"srr/internal/service"
 )
 
-// TestHighestNumbers: what others said, or an older version kept, leads to no number
-// that no record may say, and to no command that is undone.
+// TestHighestNumbers: no number from a peer or an older version leads to one beyond the protocol's limit, or undoes a
+// command.
 func TestHighestNumbers(t *testing.T) {
 	for name, c := range map[string]struct {
 		saved   uint64

@@ -10,20 +10,20 @@ import (
 	"srr/internal/service"
 )
 
-// orphan is what this daemon knows of a service that is not configured here, though it
-// ran, or may have, when the last daemon of this boot ended (docs/decisions/holds.md). Nobody can stop
-// it here. What is not released by its addresses alone is flooded as failed and held.
+// orphan is a service that is no longer configured here, but may have been running when the previous daemon of this
+// boot exited (docs/decisions/holds.md). srrd cannot stop it. Unless its addresses alone release it, it is flooded as
+// FailedHeld.
 type orphan struct {
 	body   discovery.Instance
 	record ownRecord
-	// until when it is flooded; never: until somebody has seen to it. 0: it is not.
+	// until is when flooding ends: never if it needs a confirmation, and 0 if it is not flooded.
 	until  time.Duration
-	seen   bool   // somebody has seen to it
-	strict bool   // until then its lease goes on
-	stray  string // the alarm, until then
+	seen   bool   // an operator has confirmed that it is stopped
+	strict bool   // its lease is kept until it is confirmed
+	stray  string // the alarm text, until it is confirmed
 }
 
-// findOrphans looks for them when the daemon starts.
+// findOrphans finds the orphans in the saved state at startup.
 func (n *Node) findOrphans() {
 	for key, s := range n.opt.Saved {
 		name, about := strings.CutPrefix(key, instanceKey(""))
@@ -52,7 +52,7 @@ func (n *Node) findOrphans() {
 	}
 }
 
-// orphansHeld reports whether the others wait for any of them to be released.
+// orphansHeld reports whether the peers wait for the release of any orphan.
 func (n *Node) orphansHeld() bool {
 	for _, a := range n.orphans {
 		if a.until != 0 && a.body.State == service.FailedHeld {
@@ -67,7 +67,7 @@ func (n *Node) isOrphan(name string) bool {
 	return a != nil && !a.seen
 }
 
-// orphansIn are those that are flooded in a unit, sorted, as their records are now.
+// orphansIn returns the current records of a unit's flooded orphans, sorted.
 func (n *Node) orphansIn(u *unit) (bodies []*discovery.Instance) {
 	for _, name := range n.orphanNames() {
 		if b := n.orphanBody(n.orphans[name]); membership.UnitOf(b) == u.Key {
@@ -77,7 +77,7 @@ func (n *Node) orphansIn(u *unit) (bodies []*discovery.Instance) {
 	return bodies
 }
 
-// orphanNames are those that are flooded, sorted.
+// orphanNames returns the names of the flooded orphans, sorted.
 func (n *Node) orphanNames() (names []string) {
 	for name, a := range n.orphans {
 		if a.until != 0 {
@@ -88,7 +88,7 @@ func (n *Node) orphanNames() (names []string) {
 	return names
 }
 
-// orphanBody: the preference is that of the unit, like that of its other members.
+// orphanBody returns an orphan's record, with the same preference as the other members of its unit.
 func (n *Node) orphanBody(a *orphan) *discovery.Instance {
 	if u := n.units[membership.UnitOf(&a.body)]; u != nil {
 		a.body.Preference = u.members[0].spec.Preference
@@ -96,7 +96,7 @@ func (n *Node) orphanBody(a *orphan) *discovery.Instance {
 	return &a.body
 }
 
-// confirmOrphan takes an operator's word that it does not run here.
+// confirmOrphan handles an operator's confirmation that an orphan is stopped.
 func (n *Node) confirmOrphan(name string) {
 	a := n.orphans[name]
 	a.seen = true
@@ -105,7 +105,7 @@ func (n *Node) confirmOrphan(name string) {
 	n.markAll() // it may be the alias of any unit
 }
 
-// withdrawOrphan has it take its leave, if it is flooded.
+// withdrawOrphan marks the orphan as leaving, and schedules the flush of its record.
 func (n *Node) withdrawOrphan(a *orphan) {
 	a.body.State, a.body.Failure, a.body.Flags = service.Stopped, discovery.Failure{}, discovery.Leaving
 	if a.until != 0 {
@@ -120,8 +120,8 @@ func (n *Node) orphanChanged(a *orphan) {
 	n.mark(n.units[membership.UnitOf(&a.body)])
 }
 
-// checkOrphans ends what was to be flooded for a while. The alarm stays until somebody
-// has seen to it.
+// checkOrphans withdraws the orphans whose flooding time is over. The alarm remains until an operator confirms the
+// stop.
 func (n *Node) checkOrphans() {
 	for _, name := range n.orphanNames() {
 		switch a := n.orphans[name]; {
@@ -136,7 +136,7 @@ func (n *Node) checkOrphans() {
 	}
 }
 
-// recordOrphans brings their records up to date, and reports whether one is another now.
+// recordOrphans refreshes the orphans' records, and reports whether any changed.
 func (n *Node) recordOrphans(stay *membership.Set) (fresh bool) {
 	for _, name := range n.orphanNames() {
 		a := n.orphans[name]

@@ -6,7 +6,7 @@ import (
 	"srr/internal/service"
 )
 
-// react does what the news of the others ask of this node.
+// react handles the pending events of the membership view, and marks the affected units.
 func (n *Node) react() {
 	for news := n.others.News(); len(news) > 0; news = n.others.News() {
 		for k := range news {
@@ -48,7 +48,7 @@ func (n *Node) reactTo(e *membership.News) {
 	}
 }
 
-// confirmChanged: the instance's record carries it, or the node record.
+// confirmChanged persists a changed confirmation and refreshes the instance or node record that carries it.
 func (n *Node) confirmChanged(e *membership.News) {
 	if c, ok := n.others.Confirmation(e.Node, e.Service); ok {
 		n.store.save(confirmedKey(e.Service, e.Node), Saved{Confirmed: c})
@@ -62,8 +62,8 @@ func (n *Node) confirmChanged(e *membership.News) {
 	}
 }
 
-// confirmHere takes somebody's word that a service does not run on this node, and reports whether it
-// is news. It counts only for what could not be stopped, in this life of the node.
+// confirmHere handles a confirmation that a service is stopped on this node, and reports whether it is new. It
+// applies only to an orphan or a service that could not be stopped, in the current boot and incarnation.
 func (n *Node) confirmHere(c discovery.Confirmation, why service.Reason) bool {
 	i, orphan := n.instances[c.Service], n.isOrphan(c.Service)
 	switch {

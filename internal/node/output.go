@@ -9,50 +9,48 @@ import (
 	"srr/internal/service"
 )
 
-// Output is how the world should look. It is a level: applying it twice or
-// late is harmless. Package apply does it, in this order:
+// Output is the desired state of the host. Applying it twice or late is harmless. Package apply uses this order:
 //
-//  1. what TakeSaves gives: it must survive. Records of a new incarnation wait
-//     until it is durable, everything else goes on after a short while.
+//  1. The entries of TakeSaves are persisted. Records of a new incarnation wait
+//     for the write; everything else continues after a short timeout.
 //  2. Routes: withdraw, disown, own, announce. Leases.
 //  3. Records.
-//  4. Calls: what vanished is killed, then the new ones.
+//  4. Calls: cancelled ones are killed, then new ones begin.
 //  5. Checks, Watch and Drains.
 //
-// The facts of the routing driver (Routed) come back before anything is
-// flooded, and gate the rest: `start` is asked for after the address is owned,
-// an address announced after the service has started and been checked, and the
-// release flooded after it is withdrawn.
+// The routing driver's results (Routed) return before anything is flooded, and gate the rest: `start` is requested
+// after the address is owned, an address is announced after the service has started and been checked, and the release
+// is flooded after the withdrawal.
 type Output struct {
 	Records []discovery.Record
 	Routes  map[string]WantRoute
 	Calls   map[string]Call
 	// Checks are the services whose checks should run.
 	Checks map[string]CheckWant
-	// Watch are the services whose processes should live: tell when they die.
+	// Watch are the services whose process exits are to be reported with Died.
 	Watch map[string]bool
-	// Drains are the addresses of units that move as soon as no connection to them is open: tell when that is so.
+	// Drains are the addresses of units that move once they have no open connection, which is reported with Idle.
 	Drains map[service.Unit][]netip.Addr
-	// Leases are the strict units for which the voters are to be asked. What is not named any
-	// more has ended here, verified. Nobody changes the map.
+	// Leases are the strict units that need a lease. A unit is removed once it has verifiably stopped here. The map
+	// is read-only.
 	Leases map[service.Unit]WantLease
-	// Exit: the daemon may end, everything is handed over.
+	// Exit is set when all services are handed over and the daemon may exit.
 	Exit bool
 	// Version changes whenever anything else may have.
 	Version uint64
-	// Shown changes whenever Routes, Checks, Watch or Drains have, Called whenever Calls have:
-	// most outputs differ by a record.
+	// Shown is the version of Routes, Checks, Watch and Drains, and Called that of Calls. Most outputs differ only in
+	// a record.
 	Shown, Called uint64
 }
 
-// WantRoute is what routing should do for the addresses of a service.
+// WantRoute is the desired routing state of a service's addresses.
 type WantRoute struct {
 	Addresses []netip.Addr
 	Announce  bool
-	Withheld  []netip.Addr // those of them that are not announced, whatever becomes of the others
-	// Inherited: with Announce, only what the last daemon left, for as long as that lives.
+	Withheld  []netip.Addr // addresses that are never announced, regardless of Announce
+	// Inherited restricts Announce to the addresses that the previous daemon left, for their remaining lifetime.
 	Inherited bool
-	// Successor is taking the service over in a move that overlaps: tell while its route is missing. 0: nobody.
+	// Successor is the node that takes over in an overlapping move, or 0. Route.Awaited reports its missing route.
 	Successor routerid.ID
 }
 
@@ -73,11 +71,11 @@ type Call struct {
 	Timeout   time.Duration
 	Reason    service.Reason
 	Peer      string // of join and leave
-	// Kill asks for no primitive: end what is left of the service, and verify.
+	// Kill replaces the primitive: kill the service's remaining processes, and verify that they are gone.
 	Kill bool
 }
 
-// Output returns how the world should look after the last step.
+// Output returns the desired state of the host after the last step.
 func (n *Node) Output() Output {
 	if !n.stale {
 		return n.output
@@ -96,25 +94,24 @@ func (n *Node) Output() Output {
 	}
 	o.Leases = n.wantLeases(n.output.Leases)
 	n.show(&o)
-	o.Records = n.records() // they tell what is withheld
+	o.Records = n.records() // after buildHostState, since they reflect withheld addresses
 	n.output = o
 	return o
 }
 
-// shown is what the last output says of an instance, beside its record and call.
+// shown is an instance's part of the last output, apart from its record and call.
 type shown struct {
 	own, announce, inherited, watch, check, drains bool
 	want                                           CheckWant
 	successor                                      routerid.ID
 }
 
-// show brings routes, checks and watch up to date. An output keeps its maps for
-// ever, so they are made anew, but only when one entry has changed: most outputs
-// differ by a record.
+// show updates Routes, Checks, Watch and Drains. The maps of an output are immutable, so they are rebuilt, but only
+// if an entry changed: most outputs differ only in a record.
 func (n *Node) show(o *Output) {
 	changed := o.Routes == nil
 	for _, i := range n.order {
-		runs := i.state == service.Started && !i.restart.due // what is restarted is checked anew
+		runs := i.state == service.Started && !i.restart.due // checks begin anew after a restart
 		s := shown{watch: runs, check: i.spec.HasCheck && runs || i.state == service.Stopped && i.checksTurn()}
 		if i.spec.Ranked {
 			s.check = i.runsRanked()

@@ -10,22 +10,22 @@ import (
 	"srr/internal/service"
 )
 
-// A planned move of a unit that may overlap is the usual one, a better node claims and the holder
-// gives way, with the stop put off (docs/decisions/placement.md):
+// An overlapping move is a normal planned move, in which a better node claims and the holder yields, except that the
+// holder's stop is deferred (docs/decisions/placement.md):
 //
 //	the successor                        the holder
 //	claims
-//	                                     says HandsOver, with a time to drain also Draining
-//	starts, is checked, says Prepared
-//	                                     waits until no connection is open, ends Draining
-//	announces, says Announced
+//	                                     sets HandsOver, and Draining if it has a drain time
+//	starts, is checked, sets Prepared
+//	                                     waits until no connection is open, clears Draining
+//	announces, sets Announced
 //	                                     waits until it sees that route
-//	                                     withdraws, answers what still arrives, stops
+//	                                     withdraws, answers late packets, stops
 //
-// Each side goes by what the other one says now, and nothing of it is saved. So when either
-// fails, dies or changes its mind, the other one is where it would be without any overlap; but
-// the successor never announces beside a holder that has not let it. A holder that finds a better node
-// announcing already, after a restart or a split, enters at the wait for that route.
+// Each side acts only on the other's current record, and persists nothing. If one fails or aborts, the other is thus
+// in the same state as without an overlap, except that the successor never announces without the holder's consent. A
+// holder that finds a better node already announcing, after a restart or a partition, enters at the wait for the
+// route.
 
 const (
 	// spreadFor is how long both announce. The successor's route has to reach all routers, and their
@@ -33,37 +33,37 @@ const (
 	spreadFor = 200 * time.Millisecond
 	// overlapLinger takes the place of lingerFor: here no packet is to be lost, also on a busy host.
 	overlapLinger = 300 * time.Millisecond
-	// announceWithin is how long a successor may take to announce when nothing holds it back. After
-	// that the holder stops all the same, so that nothing runs twice for ever.
+	// announceWithin is how long an unblocked successor may take to announce. The holder then stops anyway, so that
+	// the service does not run twice indefinitely.
 	announceWithin = 10 * time.Second
 )
 
-// overlap is this node's part in such a move; the zero value: it has none.
+// overlap is this node's state in an overlapping move. The zero value means that there is none.
 type overlap struct {
-	// Of the holder.
+	// Holder side.
 	to         routerid.ID   // the successor
-	preparedAt time.Duration // since when that is known to be prepared; 0: it is not
-	servesAt   time.Duration // since when it is known to announce; 0: it does not
-	unrouted   bool          // it says that it announces, but its route has not arrived
+	preparedAt time.Duration // when the successor was seen to be prepared; 0: it is not
+	servesAt   time.Duration // when the successor was seen to announce; 0: it does not
+	unrouted   bool          // the successor reports Announced, but its route has not arrived
 	draining   bool          // connections keep the addresses here
 	idle       bool          // none was open when the successor was prepared
 
-	// Of the successor.
+	// Successor side.
 	from     routerid.ID // the holder
-	prepared bool        // all that it starts works
+	prepared bool        // all claimed members have started and passed their first check
 	waits    bool        // it announces nothing yet
-	paused   bool        // the holder may serve still, and is not heard to hand over any more
+	paused   bool        // the holder may still serve, but no longer reports HandsOver
 }
 
-// drain is the last wait for open connections. It goes on if the same successor, with the same claim, was not
-// ready for a moment.
+// drain is the latest wait for open connections. It continues if the same successor, with the same claim, was briefly
+// not ready.
 type drain struct {
 	to    routerid.ID
 	claim uint64
 	since time.Duration
 }
 
-// drainFor is the longest time of any member: their addresses move together.
+// drainFor returns the longest drain time of any member, since their addresses move together.
 func (u *unit) drainFor() (d time.Duration) {
 	for _, i := range u.members {
 		d = max(d, i.spec.DrainFor)
@@ -71,7 +71,7 @@ func (u *unit) drainFor() (d time.Duration) {
 	return d
 }
 
-// stepOverlap brings this node's part up to date with what judge has found.
+// stepOverlap updates the overlap state from the current ranking.
 func (n *Node) stepOverlap(u *unit) {
 	o := &u.overlap
 	was := *o
@@ -92,8 +92,8 @@ func (n *Node) stepOverlap(u *unit) {
 	}
 }
 
-// mayHandOver reports whether the unit may serve on here although a better node is starting it.
-// That node has to say that it may overlap there, too: any other one waits for a release.
+// mayHandOver reports whether the unit may keep serving here while a better node starts it. That node must report
+// Overlap, too; otherwise it waits for a release.
 func (n *Node) mayHandOver(u *unit) bool {
 	v := &u.view
 	if v.outranks == 0 || len(v.unit.Elsewhere) > 0 || !u.mayOverlap() || !n.serves(u) || n.maintenance() {
@@ -102,28 +102,28 @@ func (n *Node) mayHandOver(u *unit) bool {
 	return !slices.ContainsFunc(v.of(v.outranks).Members, func(m *discovery.Instance) bool { return !m.Flags.Has(discovery.Overlap) })
 }
 
-// betterServes reports whether a node that ranks better announces the unit. It need not be the
-// successor: a still better one may have claimed the unit since. But only the successor's route is
-// looked for, so another node does not count if it knows that nobody hears of its own.
+// betterServes reports whether a better node announces the unit. It need not be the successor, since an even better
+// node may have claimed the unit since. Only the successor's route is monitored, so another node does not count if it
+// reports Unreached.
 func (v *view) betterServes() bool {
 	return slices.ContainsFunc(v.order[:max(v.self, 0)], func(c selection.Candidate) bool {
 		return c.Eligible() && (c.Node == v.outranks || !c.Unreached) && anySays(v.of(c.Node), discovery.Announced)
 	})
 }
 
-// followSuccessor notes how far the successor has come.
+// followSuccessor tracks the successor's progress.
 func (n *Node) followSuccessor(u *unit) {
 	o, v := &u.overlap, &u.view
 	if o.to != v.outranks {
 		*o = overlap{to: v.outranks}
 	}
 	serves := v.betterServes()
-	// While its route is missing no time counts: to stop here would leave the clients with nobody.
+	// The timers do not run while its route is missing, since a stop would leave the clients unserved.
 	o.unrouted = u.routeAwaited(v.of(o.to))
 	n.noteSince(&o.servesAt, serves && !o.unrouted)
 	n.noteSince(&o.preparedAt, (serves || anySays(v.of(o.to), discovery.Prepared)) && !o.unrouted)
 	o.idle = o.idle && o.preparedAt != 0
-	// A daemon that stops has no time for connections: see handOverFor. Where no packet arrives, none ends.
+	// An exiting daemon has no time to drain (see handOverFor), and unreachable connections never close.
 	o.draining = u.drainFor() > 0 && !o.idle && !serves && !n.orders.leaving && !v.unreached() && !n.announcer.lost
 	if !o.draining || o.preparedAt == 0 {
 		return
@@ -140,9 +140,9 @@ func (n *Node) followSuccessor(u *unit) {
 	n.tellOverlap(u, service.DrainEnded, "connections are still open after "+u.drainFor().String())
 }
 
-// routeAwaited reports whether the successor says that it announces the addresses of a member, and the
-// network does not. Its record goes straight to ospfd, but its route through zebra, which may hang.
-// With another file it has other addresses, and those of this node are waited for in vain.
+// routeAwaited reports whether the successor reports a member's addresses as announced but the network lacks the
+// route. Its record goes straight to ospfd, but its route through zebra, which may hang. A successor configured with
+// other addresses is not waited for.
 func (u *unit) routeAwaited(successor *selection.Facts) bool {
 	return slices.ContainsFunc(u.members, func(i *instance) bool {
 		return i.address.Awaited && slices.ContainsFunc(successor.Members, func(m *discovery.Instance) bool {
@@ -160,7 +160,7 @@ func (n *Node) stepIdle(in Idle) {
 	}
 }
 
-// awaitsIdle: only open connections keep the addresses here.
+// awaitsIdle reports whether only open connections keep the addresses here.
 func (o *overlap) awaitsIdle() bool { return o.draining && o.preparedAt != 0 && !o.idle }
 
 // servesUntil is when a holder that is outranked has to stop. Until the successor is prepared, the
@@ -177,9 +177,9 @@ func (u *unit) servesUntil() time.Duration {
 	return never
 }
 
-// followHolder notes who hands over what this node has claimed and does not announce yet. The holder
-// that was before stops saying so while this node cannot announce, and in maintenance; behind a closed
-// gate it is not heard at all. None of that is leave to announce: the holder would stop for it.
+// followHolder tracks the node that hands over a unit which this node has claimed but does not announce yet. The
+// holder clears HandsOver while this node cannot announce, and in maintenance, and its records may be missing while
+// the gate is closed. None of these permits announcing, which would make the holder stop.
 func (n *Node) followHolder(u *unit, was routerid.ID) {
 	o, v := &u.overlap, &u.view
 	o.from, o.prepared, o.waits, o.paused = 0, false, false, false
@@ -194,7 +194,7 @@ func (n *Node) followHolder(u *unit, was routerid.ID) {
 	}
 }
 
-// handsOver is another node that says so; nil: none.
+// handsOver returns the facts of a reachable peer that reports HandsOver, or nil.
 func (v *view) handsOver() *selection.Facts {
 	for k := 1; k < len(v.facts); k++ {
 		if f := &v.facts[k]; f.Reachable && anySays(f, discovery.HandsOver) {
@@ -211,7 +211,7 @@ func (u *unit) works() bool {
 	})
 }
 
-// startBlocked says who keeps this node from starting the unit; "" if nobody does.
+// startBlocked describes the hold that keeps this node from starting the unit, or returns "".
 func (u *unit) startBlocked() string {
 	for k := range u.view.blockers {
 		if b := &u.view.blockers[k]; !u.mayStartBeside(b) {
@@ -238,7 +238,7 @@ func (n *Node) tellOverlap(u *unit, reason service.Reason, detail string) {
 	}
 }
 
-// awaited says what a started member waits for in such a move; "" if there is none.
+// awaited describes the condition that a started member waits for in an overlapping move, or returns "".
 func (o *overlap) awaited() string {
 	switch {
 	case o.servesAt != 0:

@@ -8,9 +8,9 @@ import (
 	"srr/internal/node"
 )
 
-// TestOwnPastComesLate: the state file is lost and the clock was set back, and the
-// records of this node's past come with the first adjacency, after the medium is
-// up. It begins again above them, once: from then on they are somebody else's.
+// TestOwnPastComesLate: the state file is lost, the clock was set back, and this node's old records arrive with the
+// first adjacency, after the medium is up. It raises its incarnation above them once; later ones indicate a
+// duplicate.
 func TestOwnPastComesLate(t *testing.T) {
 	n, at := joined(t)
 	before := n.Self().Incarnation
@@ -35,8 +35,8 @@ func TestOwnPastComesLate(t *testing.T) {
 	}
 }
 
-// TestTwoLivesInOneSecond: the second one is above the first, although nothing of that
-// was saved (simulator, seed 394).
+// TestTwoLivesInOneSecond: the second run has the higher incarnation, although the first saved nothing (simulator,
+// seed 394).
 func TestTwoLivesInOneSecond(t *testing.T) {
 	var last uint64
 	for life := range time.Duration(3) {

@@ -10,9 +10,8 @@ import (
 	"srr/internal/service"
 )
 
-// TestPartnersOfOneThatHangs: while one `join` does not return, a hundred partners
-// come and most of them come and go; in the end it is told of each who is there. What
-// waits meanwhile is bounded.
+// TestPartnersOfOneThatHangs: while one `join` hangs, a hundred partners join and most leave again. The queue stays
+// bounded, and the service is finally notified of each remaining partner.
 func TestPartnersOfOneThatHangs(t *testing.T) {
 	const partners = 100
 	spec := testSpec("web")

@@ -10,10 +10,9 @@ import (
 	"srr/internal/service"
 )
 
-// TestFlushOvertakesNodeRecord: srrd on another host was restarted behind a link
-// that lost packets. What its new life started arrives first, then the flush of the
-// old node record, and the new one last. That the service waited for its node
-// record must not be forgotten when the old life's records go (seed 405).
+// TestFlushOvertakesNodeRecord: a peer's srrd restarts behind a lossy link. The new incarnation's started record
+// arrives first, then the flush of the old node record, then the new node record. The early record must survive the
+// removal of the old incarnation's records (seed 405).
 func TestFlushOvertakesNodeRecord(t *testing.T) {
 	const other = routerid.ID(0x0a000002)
 	n, at := joined(t)
@@ -32,9 +31,8 @@ func TestFlushOvertakesNodeRecord(t *testing.T) {
 	}
 }
 
-// TestPastOutlivesSRRD: this daemon is restarted, and what the database still has of
-// another host is a node record of a life before the one in which that host started
-// the service. It says that the host has settled and holds nothing (seeds 434, 1453).
+// TestPastOutlivesSRRD: after this daemon restarts, the database holds only a peer's node record from an incarnation
+// before the one that started the service. It claims that the peer has settled and holds nothing (seeds 434, 1453).
 func TestPastOutlivesSRRD(t *testing.T) {
 	const other = routerid.ID(0x0a000002)
 	n, at := joined(t)
@@ -51,9 +49,8 @@ func TestPastOutlivesSRRD(t *testing.T) {
 	}
 }
 
-// TestNodeRecordLost: two versions of the node record cross, the flush of the old
-// one arrives and the new one is lost, twice. What the peer starts meanwhile is not
-// free, even after its record was flushed in favour of one that is late (seed 1762).
+// TestNodeRecordLost: the flush of the old node record arrives, and the new one is lost twice. A service that the
+// peer starts meanwhile is not free, even after its record is flushed in favour of a late one (seed 1762).
 func TestNodeRecordLost(t *testing.T) {
 	const other = routerid.ID(0x0a000002)
 	n, at := joined(t)
@@ -82,8 +79,8 @@ func TestNodeRecordLost(t *testing.T) {
 	}
 }
 
-// TestConfirmWhatWaits: a record was left in the databases when its srrd died, and
-// no node record comes any more. An operator's word ends that.
+// TestConfirmWhatWaits: a dead srrd left an instance record without a node record. An operator's confirmation ends
+// that hold.
 func TestConfirmWhatWaits(t *testing.T) {
 	const other = routerid.ID(0x0a000002)
 	n, at := joined(t)

@@ -15,14 +15,14 @@ import (
 // Before a standby displaces a holder it makes a trial, which is one fresh check. If the check needs the
 // service's addresses, the standby owns those of the whole unit for that moment, without announcing them.
 
-// probe is what a ranking check says. Unlike that of other services, it outlasts starts and stops.
+// probe is the state of a ranking check. Unlike that of other checks, it outlasts starts and stops.
 type probe struct {
 	health    service.Health // Unknown: no check has decided yet
 	unknownAt time.Duration  // since when checks cannot run; 0: they can
-	trial     bool           // one is going on
+	trial     bool           // a trial is in progress
 	trialAt   time.Duration  // when it began
 	triedAt   time.Duration  // when the last one ended; 0: none has
-	passed    int            // how many in a row, up to that one
+	passed    int            // number of consecutive passed trials
 }
 
 // trialValid is how long a passed trial lets a standby claim.
@@ -74,8 +74,8 @@ func (i *instance) unfit() string {
 	return ""
 }
 
-// probed takes the result of a ranking check. While another node serves the clients, a standby recovers
-// only after as many trials as a holder needs checks.
+// probed handles the result of a ranking check. While another node serves the clients, a standby needs Rise
+// consecutive trials to recover.
 func (n *Node) probed(i *instance, in Checked, servedElsewhere bool) {
 	p, health := &i.probe, in.Health
 	if !i.runsRanked() || i.triesAddresses() && n.now.Boot-in.Took < p.trialAt { // the holder may have answered that one
@@ -88,7 +88,7 @@ func (n *Node) probed(i *instance, in Checked, servedElsewhere bool) {
 	case i.triesAddresses() && last == service.Up && i.unhealthy() && p.passed+1 < i.spec.Rise && servedElsewhere:
 		health = service.Down
 	case i.triesAddresses(), health == service.Unknown && p.health == service.Unknown && i.reason != service.Adopted:
-		health = last // There is nothing to count from. What cannot be checked has not shown that it can serve.
+		health = last // No history to apply thresholds to. A check that cannot run does not prove the node healthy.
 		if last != service.Up && (last != service.Unknown || i.state != service.Started) {
 			health = service.Down
 		}
@@ -120,7 +120,7 @@ func (n *Node) setProbe(i *instance, health service.Health) {
 	n.mark(i.unit)
 }
 
-// resetProbe follows a change of state. What was up with the addresses says nothing once they are gone.
+// resetProbe is called on each transition. A result obtained with the addresses is void once they are gone.
 func (i *instance) resetProbe() {
 	i.probe.trial, i.probe.triedAt, i.probe.passed = false, 0, 0
 	if !i.state.Active() || i.state == service.Stopped && !i.spec.OnStandby && !i.unhealthy() {

@@ -18,9 +18,8 @@ var (
 	fromSeed = flag.Int64("from", 0, "first schedule")
 )
 
-// TestRandomSchedules throws faults and operators at small clusters. During the
-// faults nothing may start while a reachable host runs it; afterwards, when
-// everything is healed, every unit must run on exactly one node.
+// TestRandomSchedules injects faults and operator commands into small clusters. During the faults, no service may
+// start while a reachable host runs it; after repair, every unit must run on exactly one node.
 func TestRandomSchedules(t *testing.T) {
 	everySeed(t, func(seed int64) (why, out string) { return schedule(seed, false) })
 }
@@ -36,7 +35,7 @@ func TestRandomOverlaps(t *testing.T) {
 	everySeed(t, func(seed int64) (why, out string) { return scheduleOf(seed, func(c *chaos) { c.overlaps = true }) })
 }
 
-// everySeed runs schedules that say what went wrong, and all that happened.
+// everySeed runs a schedule for each seed. A schedule returns its failure, if any, and its trace.
 func everySeed(t *testing.T, schedule func(seed int64) (why, out string)) {
 	t.Helper()
 	if *oneSeed >= 0 {
@@ -77,7 +76,7 @@ func scheduleOf(seed int64, change func(*chaos)) (why, out string) {
 	}()
 	c.build()
 	c.command("boot")
-	c.run(10 * time.Second) // nobody is a member of what it has never heard of
+	c.run(10 * time.Second) // membership needs the nodes to have seen each other
 	for range 10 + c.r.IntN(30) {
 		c.run(time.Duration(c.r.IntN(4000)) * time.Millisecond)
 		if c.r.IntN(4) == 0 {
@@ -134,7 +133,7 @@ func (c *chaos) build() {
 
 func pick[T any](r *rand.Rand, s []T) T { return s[r.IntN(len(s))] }
 
-// fault is a line of a scenario; "" if the dice fell on something impossible.
+// fault returns a random scenario line, or "" if the chosen fault is impossible.
 func (c *chaos) fault() string {
 	h := c.hosts[pick(c.r, c.names)]
 	other := pick(c.r, c.names)
@@ -196,12 +195,11 @@ func sortedUnits(m map[string][]string) []string {
 	return s
 }
 
-// mend heals everything that a person would: power, network, programs,
-// forgotten stops.
+// mend repairs power, network and programs, and undoes operator stops.
 func (c *chaos) mend() {
 	fmt.Fprintf(c.out, "%s > mend\n", c.clock())
 	c.command("heal")
-	c.run(30 * time.Second) // who is about to leave is gone by then
+	c.run(30 * time.Second) // lets exiting daemons finish
 	for _, name := range c.names {
 		h := c.hosts[name]
 		clear(h.behave)

@@ -11,9 +11,8 @@ import (
 	"srr/internal/service"
 )
 
-// TestRebootedBeforeItsRecords: a host has rebooted and started its disk again,
-// and its node record arrives before the one of the disk. The new boot ID alone
-// releases nothing; that all its records are here does.
+// TestRebootedBeforeItsRecords: a host has rebooted and restarted its disk, and its node record arrives before the
+// disk's record. The new boot ID alone releases nothing; only complete records do.
 func TestRebootedBeforeItsRecords(t *testing.T) {
 	const other = routerid.ID(0x0a000002)
 	n, at := joined(t)

@@ -9,7 +9,7 @@ import (
 	"srr/internal/service"
 )
 
-// checkTimesEvery is how often check times are flooded that nothing else carries.
+// checkTimesEvery is how often a record is refreshed only to update its check time.
 const checkTimesEvery = 15 * time.Minute
 
 // records brings every own record up to date and returns them, sorted.
@@ -40,8 +40,7 @@ func (n *Node) records() []discovery.Record {
 	return n.flood.records
 }
 
-// update brings the record of an instance up to date, and reports whether it is
-// another one now.
+// update refreshes the record of an instance, and reports whether it changed.
 func (n *Node) update(i *instance) (fresh bool) {
 	if i.spec.HasCheck && n.now.Boot-i.record.madeAt >= checkTimesEvery {
 		i.changed = true
@@ -67,9 +66,8 @@ func (n *Node) collect() []discovery.Record {
 	return append(out, n.flood.node.rec)
 }
 
-// mustTell is the least counter of a record that tells the present state. Who
-// waits for the echo of starting or stopping needs a record of its own, even
-// if it says the same as the last one.
+// mustTell returns the lowest counter of a record that reflects the current state. Starting and stopping wait for an
+// echo, so they need a new record even if its content is unchanged.
 func (i *instance) mustTell() uint64 {
 	if i.state == service.Starting || i.state == service.Stopping {
 		return i.entry.counter + 1
@@ -84,7 +82,7 @@ func (n *Node) refreshInstance(i *instance) (fresh bool) {
 	if was.Version.Incarnation == n.flood.incarnation && was.Version.Counter >= i.mustTell() && was.Instance != nil && was.Instance.Same(now) {
 		return false
 	}
-	b := *now // instanceBody writes over it
+	b := *now // instanceBody reuses its buffer
 	n.write(&i.record.ownRecord, nil, &b)
 	return true
 }
@@ -99,8 +97,7 @@ func (n *Node) refreshNode(stay membership.Set) (fresh bool) {
 	return true
 }
 
-// instanceBody is what this node says of an instance. The next call for the same
-// instance writes over it.
+// instanceBody returns the content of an instance record. The next call for the same instance overwrites it.
 func (n *Node) instanceBody(i *instance) *discovery.Instance {
 	s := &i.spec
 	b := &i.record.body
@@ -123,7 +120,8 @@ func (n *Node) instanceBody(i *instance) *discovery.Instance {
 	return b
 }
 
-// floodedHealth: what has died in maintenance is down, whoever asked last.
+// floodedHealth returns the health to publish. A service that died in maintenance is down, regardless of the last
+// check.
 func (i *instance) floodedHealth() service.Health {
 	switch {
 	case i.restart.died:
@@ -134,8 +132,8 @@ func (i *instance) floodedHealth() service.Health {
 	return i.check.health
 }
 
-// deadAfter is the guarantee that goes with a record. What could not be stopped
-// gives none, unless the addresses, which run out, are all that others wait for.
+// deadAfter returns the dead_after of an instance record. It is 0 (never) for a service that could not be stopped,
+// unless the expiry of its addresses releases it.
 func (n *Node) deadAfter(i *instance) time.Duration {
 	if n.orders.flags.Has(discovery.Detached) {
 		return n.others.Silence(i.guarantee())
@@ -180,7 +178,7 @@ func (n *Node) nodeFlags() discovery.NodeFlags {
 	return f
 }
 
-// standingFlags are those that do not take a look at every instance.
+// standingFlags returns the node flags that need no scan of all instances.
 func (n *Node) standingFlags() discovery.NodeFlags {
 	f := n.orders.flags
 	set := func(on bool, g discovery.NodeFlags) {
@@ -198,8 +196,8 @@ func (n *Node) standingFlags() discovery.NodeFlags {
 	return f
 }
 
-// settled: everything that this daemon held when the incarnation began was
-// heard in the medium. It stays so for the incarnation.
+// settled reports whether the medium has echoed all instances held when the incarnation began. It then stays true for
+// the incarnation.
 func (n *Node) settled() bool {
 	if n.flood.settled {
 		return true

@@ -10,9 +10,8 @@ import (
 	"srr/internal/service"
 )
 
-// TestRandomReloads: services come into configurations and go out of them, and change their
-// groups, while everything else goes wrong, too. Nobody may start what a reachable host
-// runs, and when all nodes have the same configuration again, everything runs on exactly one.
+// TestRandomReloads adds, removes and regroups services during faults. No node may start a service that a reachable
+// host runs, and once all configurations are equal, each unit runs on exactly one node.
 func TestRandomReloads(t *testing.T) { everySeed(t, reloads) }
 
 type reloaded struct {
@@ -45,7 +44,7 @@ func newReloaded(seed int64, stream uint64, elsewhere func(c *reloaded) bool) *r
 	return c
 }
 
-// suffer boots the cluster and throws faults at it.
+// suffer boots the cluster and injects faults.
 func (c *reloaded) suffer() {
 	c.command("boot")
 	c.run(10 * time.Second)

@@ -17,8 +17,8 @@ import (
 //
 // The same agent on another node proves nothing: two pairs of nodes may each run their own postgresql.service.
 
-// Agents is a level: for each service of the configuration file, a digest of its agent. The digest is zero
-// if it does not identify a strict service. The file may be ahead of the services in force.
+// Agents reports a digest of the agent of each service in the configuration file. The digest is zero if it does not
+// identify a strict service. The file may be ahead of the services in force.
 type Agents struct{ Digests map[string][8]byte }
 
 func (Agents) isInput() {}
@@ -118,7 +118,7 @@ func (n *Node) leasedAliases(u *unit) []string {
 	})
 }
 
-// aliasHere: the service may still run on this node under its former name.
+// aliasHere blocks a claim while the service may still run on this node under its former name.
 func aliasHere(n *Node, u *unit) objection {
 	for _, name := range u.aliases.names() {
 		if n.instances[name] != nil || n.isOrphan(name) {

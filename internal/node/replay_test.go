@@ -10,10 +10,9 @@ import (
 	"srr/internal/service"
 )
 
-// TestReplayAfterARestart: this daemon is restarted while another host runs the
-// service, and somebody plays back everything that host has said last week, genuine
-// and signed: that it had stopped, had settled, and was leaving. It counts for nothing,
-// before the word of today has come and after it.
+// TestReplayAfterARestart: this daemon restarts while a peer runs the service, and the peer's genuine, signed records
+// from last week are replayed: stopped, settled and leaving. They are ignored, both before and after its current
+// records arrive.
 func TestReplayAfterARestart(t *testing.T) {
 	const other = routerid.ID(0x0a000002)
 	n, at := joined(t)

@@ -5,7 +5,7 @@ import (
 	"srr/internal/service"
 )
 
-// load takes over what the last process saved.
+// load restores the state that the previous process saved.
 func (n *Node) load() {
 	n.flood.incarnation = n.firstIncarnation()
 	for key, s := range n.opt.Saved {
@@ -23,7 +23,7 @@ func (n *Node) load() {
 	}
 }
 
-// bounded forgets a claim and an intent that no record may say.
+// bounded drops a claim or intent whose number exceeds the protocol's limit.
 func (s Saved) bounded() Saved {
 	if s.Claim > discovery.MaxNumber {
 		s.Claim = 0
@@ -34,12 +34,12 @@ func (s Saved) bounded() Saved {
 	return s
 }
 
-// startUp decides what becomes of an instance of which something was found.
+// startUp adopts or stops an instance at startup, depending on its saved and observed state.
 func (n *Node) startUp(i *instance) {
 	saved, was := n.opt.Saved[instanceKey(i.spec.Name)]
 	found := n.opt.Found[i.spec.Name]
 	sameBoot := was && saved.Boot == n.opt.Boot
-	if was && saved.Failure.Count > 0 && (saved.Failure.Code != service.FailActivate || !i.want.active) { // that is tried anew
+	if was && saved.Failure.Count > 0 && (saved.Failure.Code != service.FailActivate || !i.want.active) { // a failed activation is retried
 		i.failure.Failure, i.failure.heldOff = saved.Failure, saved.HeldOff
 		i.failure.at = n.now.Boot - max(0, n.now.Wall.Sub(saved.FailedAt))
 		i.failure.before = saved.State == service.FailedReleased || saved.State == service.FailedHeld
@@ -63,26 +63,26 @@ func (n *Node) startUp(i *instance) {
 		i.deactivate(service.StrayFound)
 		n.stopLeftover(i, service.StrayFound, found.Text)
 	case sameBoot && saved.State.Held():
-		if n.opt.Awaited[i.spec.Name] && i.want.active { // it is not to be offered after the stop
+		if n.opt.Awaited[i.spec.Name] && i.want.active { // it must stay inactive after the stop
 			i.want.again = true
 			i.deactivate(service.LeftOver)
 		}
 		n.stopLeftover(i, service.LeftOver, saved.State.String())
 		i.stopping.failing = saved.Failure.Count > 0 && saved.State == service.FailedHeld
-		i.failure.before = i.failure.before && !i.stopping.failing // it fails by the stop
+		i.failure.before = i.failure.before && !i.stopping.failing // the stop will report the failure
 	}
 }
 
-// mayAdopt: it still runs, and an address of it is still there, so the last renewal of all
-// is younger than the lifetime that dead_after is made of.
+// mayAdopt reports whether the service still runs and has an address left. The last address renewal is then more
+// recent than the lifetime on which dead_after is based.
 func (n *Node) mayAdopt(i *instance, f Found) bool {
-	if hasProcesses(&i.spec) && !f.Running && !n.maintenance() { // what has died then is mended after it
+	if hasProcesses(&i.spec) && !f.Running && !n.maintenance() { // in maintenance, a dead service is adopted and recovered later
 		return false
 	}
 	return i.spec.Resource() || len(f.Announced) > 0
 }
 
-// stopLeftover takes what was found running straight to stopping.
+// stopLeftover moves an instance that may be running directly to Stopping.
 func (n *Node) stopLeftover(i *instance, reason service.Reason, text string) {
 	if !i.want.active {
 		i.deactivate(reason)
@@ -98,12 +98,12 @@ func WasStarted(saved map[string]Saved, name string, boot discovery.BootID) bool
 	return ok && s.State == service.Started && s.Boot == boot
 }
 
-// firstIncarnation is the least that a new process begins with: the wall
-// clock, so that incarnations rise even if the last one was not saved. In
-// milliseconds: no two lives begin within one (docs/decisions/holds.md).
+// firstIncarnation returns the lower bound for a new process's incarnation: the wall clock, so that incarnations rise
+// even if the last one was not saved. It is in milliseconds, since no two runs begin within one
+// (docs/decisions/holds.md).
 func (n *Node) firstIncarnation() uint64 { return uint64(max(n.now.Wall.UnixMilli(), 0)) }
 
-// adoptOrphan: a reload has configured it again, and it is stopped first.
+// adoptOrphan stops an orphan that a reload has configured again, before it can be started.
 func (n *Node) adoptOrphan(i *instance) {
 	a := n.orphans[i.spec.Name]
 	if a == nil {

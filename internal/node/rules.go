@@ -9,16 +9,15 @@ import (
 	"srr/internal/service"
 )
 
-// Why this node does not claim a unit, does not start a service that it has claimed yet, or
-// stops one: three lists of rules. The first one that objects counts. Explain asks those behind it,
-// too: each must be true by itself, whatever the ones before it say.
+// Three lists of rules say why this node does not claim a unit, does not yet start a claimed service, or stops one.
+// The first objection decides. Explain also evaluates the later rules, so each must be correct independently of the
+// earlier ones.
 
-// objection is what speaks against running something here; nothing does if it has neither
-// reason nor detail.
+// objection is a reason against running something here. It is empty if it has neither reason nor detail.
 type objection struct {
 	reason service.Reason // of a stop
-	detail string         // for people
-	until  time.Duration  // when to ask again, also if nothing speaks against it yet; 0: a fact will tell
+	detail string         // for display
+	until  time.Duration  // when to reevaluate, even if the objection is empty; 0: on the next input
 }
 
 func (o *objection) stands() bool { return o.reason != "" || o.detail != "" }
@@ -30,7 +29,7 @@ func (o *objection) String() string {
 	return string(o.reason) + o.detail
 }
 
-// rule reads and never writes: explain asks the same ones as the core.
+// rule must have no side effects, since Explain evaluates the same rules as the core.
 type rule[T any] func(*Node, T) objection
 
 // objects returns the first objection of a list.
@@ -53,7 +52,7 @@ func allObjections[T any](n *Node, rules []rule[T], to T) (all []objection) {
 	return all
 }
 
-// decide returns the first objection, and has the unit looked at again when the answer may be another one.
+// decide returns the first objection, and schedules a reevaluation for when the result may change.
 func decide[T any](n *Node, rules []rule[T], to T, u *unit) objection {
 	for _, r := range rules {
 		o := r(n, to)
@@ -85,12 +84,12 @@ var stopRules = []rule[*instance]{
 	ineligibleToStart, unfitToStart, mustDrain, outrankedBeforeStart, memberGone, dependencyLost,
 }
 
-// ofUnit asks a rule about the unit of a service.
+// ofUnit applies a unit rule to the unit of an instance.
 func ofUnit(r rule[*unit]) rule[*instance] {
 	return func(n *Node, i *instance) objection { return r(n, i.unit) }
 }
 
-// ifNew asks a rule only if the unit does not run here already: then a member comes back.
+// ifNew skips a rule if the unit already runs here, in which case only a member is rejoining it.
 func ifNew(r rule[*unit]) rule[*unit] {
 	return func(n *Node, u *unit) objection {
 		if holdsAny(u) {
@@ -137,7 +136,7 @@ func memberFailed(n *Node, u *unit) objection {
 	return objection{detail: m + " is stopping or has failed"}
 }
 
-// memberMissing: nothing may start that would have to stop.
+// memberMissing blocks the claim of a unit that would have to stop again for lack of a critical member.
 func memberMissing(n *Node, u *unit) objection {
 	if m := n.criticalGone(u); m != "" {
 		return objection{detail: "its critical member " + m + " is not active here"}
@@ -147,8 +146,8 @@ func memberMissing(n *Node, u *unit) objection {
 
 func ineligible(n *Node, u *unit) objection { return objection{detail: n.whyIneligible(u)} }
 
-// alsoDrained and alsoWithoutMajority never decide. The ranking keeps only the first reason why a
-// node is ineligible, and no other rule would tell of these two behind it.
+// alsoDrained and alsoWithoutMajority never decide. They exist for Explain, because the ranking keeps only the first
+// reason why a node is ineligible.
 func alsoDrained(n *Node, u *unit) objection {
 	return because(n.orders.flags.Has(discovery.DrainHard) && n.whyIneligible(u) != "", isDrained)
 }
@@ -159,7 +158,7 @@ func alsoWithoutMajority(n *Node, u *unit) objection {
 
 const isDrained = "this node is drained"
 
-// notFirst leaves it to ineligible and ineligibleToStart if this node is the best and may not run it.
+// notFirst does not object if this node ranks first but is ineligible; ineligible and ineligibleToStart do.
 func notFirst(_ *Node, u *unit) objection {
 	return because(u.view.self != 0, "another node ranks better")
 }
@@ -175,7 +174,8 @@ func rankJustChanged(n *Node, u *unit) objection {
 	return objection{}
 }
 
-// holderUnclear: nobody may be made to stop what could then not be started.
+// holderUnclear avoids displacing a holder whose identity is ambiguous, since this node could not start the unit
+// afterwards.
 func holderUnclear(_ *Node, u *unit) objection {
 	if u.view.unclear == 0 {
 		return objection{}
@@ -235,8 +235,9 @@ func notEchoed(n *Node, i *instance) objection {
 	return because(!n.heard(i) && !replacesLostAddress(n, i), n.opt.words().unflooded)
 }
 
-// replacesLostAddress: nothing of a mere address could run twice, and its clients are waiting. So its route
-// goes before its record: a thousand claims keep routers busy for longer than the routes do.
+// replacesLostAddress reports whether an address-only service is failing over, and need not wait for its echo. It has
+// nothing that could run twice, and its clients are waiting. A thousand claims would keep the routers busy for longer
+// than the routes do.
 func replacesLostAddress(n *Node, i *instance) bool {
 	u := i.unit
 	return !i.spec.Primitives[service.Start] && len(u.members) == 1 && u.mayOverlap() && n.others.LostHolder(u.Unit)
@@ -267,7 +268,7 @@ func deactivated(_ *Node, i *instance) objection {
 	return objection{}
 }
 
-// mediumGone: a lost medium ends everything, unless it may be kept for a while.
+// mediumGone stops a service when the medium is lost, unless it has a grace period.
 func mediumGone(n *Node, i *instance) objection {
 	if n.medium.up {
 		return objection{}
@@ -352,7 +353,7 @@ func memberGone(n *Node, i *instance) objection {
 	return objection{}
 }
 
-// dependencyLost: what it depends on has stopped, or is about to.
+// dependencyLost stops a service whose dependency has stopped or is stopping.
 func dependencyLost(n *Node, i *instance) objection {
 	for _, d := range i.spec.DependsOn {
 		dep := n.instances[d]
@@ -370,7 +371,7 @@ func dependencyLost(n *Node, i *instance) objection {
 // mustEnd says why an instance may not go on starting or running here.
 func (n *Node) mustEnd(i *instance) objection {
 	if n.spared(i) {
-		return leaseEnds(n, i) // others may have it, whatever an operator does here
+		return leaseEnds(n, i) // another node may hold the lease, regardless of maintenance
 	}
 	if !n.medium.up && !n.firstMedium(i) && i.mayOutliveMedium() && i.serving.lostAt == 0 {
 		i.serving.lostAt = n.now.Boot
@@ -378,7 +379,7 @@ func (n *Node) mustEnd(i *instance) objection {
 	return decide(n, stopRules, i, i.unit)
 }
 
-// spared reports whether maintenance keeps the stop rules from an instance, but for leaseEnds.
+// spared reports whether maintenance exempts an instance from all stop rules except leaseEnds.
 func (n *Node) spared(i *instance) bool {
 	if n.maintenance() && !i.want.inactive && !n.orders.leaving && (i.state == service.Started || i.starting.called) {
 		return !n.givesWay(i.unit)
@@ -413,7 +414,7 @@ func (n *Node) whyIneligible(u *unit) string {
 		return ""
 	}
 	switch bar := v.order[v.self].Bar; bar {
-	case selection.NoBar, selection.BarStandby: // notItsTurn says more
+	case selection.NoBar, selection.BarStandby: // notItsTurn gives more detail
 		return ""
 	case selection.BarFailed:
 		return "it failed here"
@@ -426,8 +427,7 @@ func (n *Node) whyIneligible(u *unit) string {
 	}
 }
 
-// missing names a critical member that is not active here, or what another one depends on; if
-// there is none, the unit.
+// missing names an inactive critical member or dependency, or else the unit.
 func (n *Node) missing(u *unit) string {
 	if own := u.missingCritical(); own != "" {
 		return "critical member " + own

@@ -14,15 +14,14 @@ import (
 	"srr/internal/service"
 )
 
-// Saved is one entry of what must survive the process. Which fields are used
-// depends on the kind of the key.
+// Saved is one entry of the persistent state. The kind of its key determines which fields are used.
 type Saved struct {
 	SavedNode // key "node"
 
 	// key "instance/NAME", with Strict if its unit is
 	State    service.State    `json:"state,omitempty"`
 	Boot     discovery.BootID `json:"boot,omitzero"`      // in which State was entered
-	Disabled bool             `json:"disabled,omitempty"` // it is to be, as soon as it has stopped
+	Disabled bool             `json:"disabled,omitempty"` // it will be disabled once it has stopped
 	SavedFailure
 	Release service.Release `json:"release,omitempty"`
 	Scope   service.Scope   `json:"scope,omitzero"`
@@ -47,13 +46,13 @@ type Saved struct {
 	Confirmed discovery.Confirmation `json:"confirmed,omitzero"`
 }
 
-// SavedNode is what must survive of the node itself.
+// SavedNode is the persistent state of the node itself.
 type SavedNode struct {
 	Incarnation uint64              `json:"incarnation,omitempty"`
 	Flags       discovery.NodeFlags `json:"flags,omitempty"` // drained, maintenance
 }
 
-// SavedFailure is what must survive of the last failure of an instance.
+// SavedFailure is the persistent form of an instance's last failure.
 type SavedFailure struct {
 	Failure  discovery.Failure `json:"failure,omitzero"`
 	FailedAt time.Time         `json:"failedAt,omitzero"`
@@ -64,7 +63,7 @@ const nodeKey = "node"
 
 func instanceKey(name string) string { return "instance/" + name }
 
-// agentKey is that of an entry with only a Digest, see Agents.
+// agentKey is the key of an entry that holds only a Digest; see Agents.
 func agentKey(name string) string { return "agent/" + name }
 
 func unitKey(u service.Unit) string {
@@ -78,13 +77,13 @@ func memberKey(name string, id routerid.ID) string { return "member/" + name + "
 
 func confirmedKey(name string, id routerid.ID) string { return "confirmed/" + name + "/" + id.String() }
 
-// store is what must survive the process, by key.
+// store holds the persistent state, by key.
 type store struct {
 	entries map[string]*stored
 	changed []*stored // since TakeSaves
 }
 
-// stored is one entry. One that is forgotten stays until that is taken.
+// stored is one entry. A deleted one remains until TakeSaves has returned the deletion.
 type stored struct {
 	key            string
 	value          Saved
@@ -160,7 +159,7 @@ func (n *Node) saveInstance(i *instance) {
 	})
 }
 
-// wallOf translates boot time, which ends with the boot, for the file.
+// wallOf converts boot time, which does not survive a reboot, to wall time for the state file.
 func (n *Node) wallOf(at time.Duration, set bool) time.Time {
 	if !set {
 		return time.Time{}
@@ -180,8 +179,8 @@ func (s *Saved) member() membership.Member {
 	return membership.Member{Service: s.Service, Node: s.Node, DeadAfter: s.DeadAfter, Held: s.Held, Version: s.Version, Boot: s.Boot, Strict: s.Strict}
 }
 
-// SavedState is what a node would have saved of which only its records are known: the
-// simulator continues a real cluster from it.
+// SavedState is a node's persistent state as reconstructed from its records. The simulator uses it to continue from a
+// real cluster.
 type SavedState map[string]Saved
 
 // Node adds the node's own entry.
@@ -204,8 +203,8 @@ func (p SavedState) Member(name string, id routerid.ID, s Saved) {
 	p[memberKey(name, id)] = s
 }
 
-// Encode writes what TakeSaves returned as it is kept on disk. A nil value deletes its key.
-// srrd and the simulator share it with Decode, so that a value that does not come back is found.
+// Encode converts the result of TakeSaves to its disk format. A nil value deletes its key. The simulator uses Encode
+// and Decode like srrd, and so detects values that do not round-trip.
 func Encode(saves map[string]Saved) map[string]json.RawMessage {
 	values := make(map[string]json.RawMessage, len(saves))
 	for key, s := range saves {

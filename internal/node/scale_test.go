@@ -57,7 +57,7 @@ func (c crowd) reach(withVictim bool) discovery.Reachable {
 	return discovery.Reachable{Routers: m}
 }
 
-// said returns what the node under test is configured with, and what the others flood.
+// said returns the services of the node under test, and the records that its peers flood.
 func (c crowd) said() (specs []service.Spec, records []discovery.Record) {
 	say := func(id routerid.ID, r discovery.Record) {
 		r.Author, r.Nonce, r.Version = id, 7, discovery.Version{Incarnation: 1, Counter: uint64(len(records) + 1)}
@@ -89,7 +89,7 @@ func (c crowd) said() (specs []service.Spec, records []discovery.Record) {
 	return specs, records
 }
 
-// join returns the node under test at rest: it has heard everybody, and runs its share.
+// join returns the node under test in steady state: joined, and running its share.
 func (c crowd) join() (*node.Node, node.Now) {
 	now := node.Now{Boot: time.Hour, Wall: wallStart}
 	specs, records := c.said()
@@ -117,7 +117,7 @@ func (c crowd) join() (*node.Node, node.Now) {
 	return n, now
 }
 
-// inState counts the services of which an output tells a state.
+// inState counts the services that an output reports in a state.
 func inState(o node.Output, s service.State) (count int) {
 	for _, r := range o.Records {
 		if r.Instance != nil && r.Instance.State == s {
@@ -156,7 +156,7 @@ func BenchmarkNodeLossInCrowd(b *testing.B) {
 				b.StopTimer()
 				n, now := c.join()
 				loss := node.Medium{Event: c.reach(false)}
-				runtime.GC() // of what it took to get here
+				runtime.GC() // collect the garbage of the setup
 				b.StartTimer()
 				began := threadTime(b)
 				o := decideLoss(n, now, loss)
@@ -170,7 +170,7 @@ func BenchmarkNodeLossInCrowd(b *testing.B) {
 	}
 }
 
-// decideLoss is what is measured, under one name for `go tool pprof -focus`.
+// decideLoss is the measured code, in one function for `go tool pprof -focus`.
 func decideLoss(n *node.Node, now node.Now, loss node.Input) node.Output {
 	n.Step(now, loss)
 	return n.Output()

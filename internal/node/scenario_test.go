@@ -23,8 +23,8 @@ import (
 
 var update = flag.Bool("update", false, "rewrite what the scenarios expect")
 
-// TestScenarios walks testdata/*.txt: commands, ----, everything that happened.
-// Rewrite with -update, and commit the difference only if you understand it.
+// TestScenarios runs testdata/*.txt, each of which holds commands, ----, and the expected trace. Rewrite them with
+// -update, and commit the difference only if you understand it.
 func TestScenarios(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) == 0 {
@@ -111,13 +111,13 @@ func (w *world) command(line string) {
 				}
 			}
 		}
-	case "stray": // stray HOST SERVICE: somebody else starts it
+	case "stray": // stray HOST SERVICE: it is started outside srrd
 		w.hosts[f[1]].procs[f[2]] = true
 	case "ends": // ends HOST SERVICE: by itself, as it has guaranteed
 		w.hosts[f[1]].procs[f[2]] = false
 	case "power-off":
 		w.hosts[f[1]].powerOff()
-	case "reset": // reset HOST: it is on again before anybody misses it
+	case "reset": // reset HOST: it reboots before its neighbors notice
 		w.hosts[f[1]].reset()
 	case "kill-srrd":
 		w.hosts[f[1]].killDaemon()
@@ -241,11 +241,11 @@ func (w *world) command(line string) {
 		for _, o := range e.Objections {
 			fmt.Fprintf(w.out, "on %s, %s\n", f[1], o)
 		}
-	case "partners": // partners HOST SERVICE: who has it, too
+	case "partners": // partners HOST SERVICE: the other nodes that have it
 		fmt.Fprintf(w.out, "partners: %v\n", w.hosts[f[1]].core.Partners(f[2]))
-	case "registry": // what is written outside
+	case "registry": // the external registry that `publish` writes
 		fmt.Fprintf(w.out, "registry: %v\n", w.registry)
-	case "stays": // stays HOST: why it keeps what it should give away
+	case "stays": // stays HOST: why its units have not moved away
 		for _, i := range w.hosts[f[1]].core.Snapshot().Instances {
 			fmt.Fprintf(w.out, "%s on %s stays: %q\n", i.Spec.Name, f[1], i.Stays)
 		}
@@ -471,7 +471,7 @@ func (w *world) do(on string, f []string) {
 	reply, err := h.core.Command(w.time(), c)
 	if c.Verb == node.ConfirmedStopped && err == nil {
 		for _, h := range w.withID(c.Node) {
-			h.procs[c.Subject] = false // the operator has seen to it
+			h.procs[c.Subject] = false // the operator has stopped it
 			if h.core != nil && stateOf(h, c.Subject) == service.Started {
 				h.step(node.Died{Service: c.Subject, Text: "killed by the operator"})
 			}

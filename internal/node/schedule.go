@@ -9,17 +9,16 @@ import (
 	"srr/internal/base/timerheap"
 )
 
-// schedule says which units are to be evaluated, and when one, or this node itself, is to be looked
-// at without any fact.
+// schedule tracks the units that are due for evaluation, and the timers of units and of the node.
 type schedule struct {
 	due    []*unit
-	taken  []*unit                               // by the last take: their memory is used again
+	taken  []*unit                               // result of the last take; its memory is reused
 	timers *timerheap.Heap[*unit, time.Duration] // nil: this node itself
-	// unsettled names the units that are left alone until a time, as they did not settle.
+	// unsettled names the units that did not converge, and are suspended until unsettledUntil.
 	unsettled      string
 	unsettledUntil time.Duration
-	// disputed is what the function of that name has found when the Namings of the others were
-	// disputedAt; nil: it has to look again, as after a reload.
+	// disputed caches the result of Node.disputed for address version disputedAt. Nil invalidates it, as after a
+	// reload.
 	disputed   []*instance
 	disputedAt uint64
 }
@@ -38,13 +37,13 @@ func (s *schedule) take() []*unit {
 	return s.taken
 }
 
-// drop forgets a unit that is no more.
+// drop forgets a removed unit.
 func (s *schedule) drop(u *unit) {
 	s.timers.Clear(u)
 	s.due = slices.DeleteFunc(s.due, func(x *unit) bool { return x == u })
 }
 
-// mark has a unit evaluated; nil: none.
+// mark schedules a unit for evaluation. It ignores nil.
 func (n *Node) mark(u *unit) {
 	if u != nil && !u.due {
 		u.due = true
@@ -52,16 +51,15 @@ func (n *Node) mark(u *unit) {
 	}
 }
 
-// markAll has every unit evaluated.
+// markAll schedules all units for evaluation.
 func (n *Node) markAll() {
 	for _, u := range n.units {
 		n.mark(u)
 	}
 }
 
-// disputed are the instances of which an address is withheld, or may have to be, in their order. As
-// a rule there are none. It is asked in each step, and to look up every address each time would make
-// the takeover of many services quadratic.
+// disputed returns the instances, usually none, with an address that is or may have to be withheld. The result is
+// cached, because looking up every address in each step would make a mass failover quadratic.
 func (n *Node) disputed() []*instance {
 	s := &n.schedule
 	if s.disputed != nil && s.disputedAt == n.others.Namings() {
@@ -76,15 +74,14 @@ func (n *Node) disputed() []*instance {
 	return s.disputed
 }
 
-// wakeAt has a unit, or this node itself (nil), looked at again at t, if that is still to come.
+// wakeAt schedules an evaluation of a unit, or of the node if u is nil, at t if that is in the future.
 func (n *Node) wakeAt(u *unit, t time.Duration) {
 	if n.now.Boot < t && t < never {
 		n.schedule.timers.SetIfEarlier(u, t)
 	}
 }
 
-// Deadline is when Step must be called again, even without any fact, as
-// boot time; never if nothing is due.
+// Deadline returns the boot time at which Step must be called even without an input, or never.
 func (n *Node) Deadline() time.Duration {
 	if _, at, some := n.schedule.timers.Next(); some {
 		return min(at, n.others.Deadline())
@@ -92,7 +89,7 @@ func (n *Node) Deadline() time.Duration {
 	return n.others.Deadline()
 }
 
-// runTimers marks the units whose time has come. This node itself is looked at in each step.
+// runTimers marks the units whose timers have expired. The node itself is evaluated in every step.
 func (n *Node) runTimers() {
 	for u, some := n.schedule.timers.Take(n.now.Boot); some; u, some = n.schedule.timers.Take(n.now.Boot) {
 		n.mark(u)
@@ -103,8 +100,8 @@ func (n *Node) runTimers() {
 // maxRounds is far more than a chain of dependencies needs.
 const maxRounds = 1000
 
-// giveUp leaves alone, for a minute or until something concerns them, the units that do not
-// settle: all others need a daemon that lives.
+// giveUp suspends the units that do not converge, for a minute or until an input affects them, so that the daemon
+// keeps serving the other units.
 func (n *Node) giveUp() {
 	s := &n.schedule
 	s.unsettledUntil = n.now.Boot + time.Minute
@@ -121,7 +118,7 @@ func sortUnits(us []*unit) {
 	slices.SortFunc(us, func(a, b *unit) int { return cmp.Compare(a.place, b.place) })
 }
 
-// noteSince keeps since when something is so; 0 while it is not.
+// noteSince records in since when a condition became true, or 0 while it is false.
 func (n *Node) noteSince(since *time.Duration, so bool) {
 	if !so {
 		*since = 0

@@ -9,9 +9,8 @@ import (
 	"srr/internal/service"
 )
 
-// TestSettledOvertakes: a node record that says "settled" and overtakes the
-// record of a started service does not end the doubt about that service, even
-// if as many others are here.
+// TestSettledOvertakes: a "settled" node record that overtakes the record of a started service does not release that
+// service, even if the number of records matches.
 func TestSettledOvertakes(t *testing.T) {
 	n, now := watching(1)
 	step := func(e discovery.Event) service.State {

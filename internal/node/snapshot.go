@@ -10,22 +10,20 @@ import (
 	"srr/internal/service"
 )
 
-// Snapshot is everything that operators are shown of the state of a node. It is a value:
-// the core does not change it any more.
+// Snapshot is an immutable copy of the node's state, for display.
 type Snapshot struct {
 	Self      SelfView
 	Alarms    []Alarm
 	Instances []InstanceView        // those of this node, dependencies first
 	Peers     []membership.NodeView // the other nodes, by router ID
-	// Intents are the registers that somebody wrote.
+	// Intents are the units' intents, where set.
 	Intents map[service.Unit]discovery.Intent
 	// MovesOver are the units of which the last move is over.
 	MovesOver map[service.Unit]bool
 	// Rankings are the candidates of each unit that is configured here, best first, as of its
 	// last evaluation.
 	Rankings map[service.Unit][]selection.Candidate
-	// Missing are, for each service that is configured here, the other nodes that had it,
-	// are not heard, and of whose record nothing is left.
+	// Missing lists, for each configured service, the silent nodes that had it and have no record left.
 	Missing map[string][]routerid.ID
 }
 
@@ -61,7 +59,7 @@ type InstanceView struct {
 	Route      Route
 	Flags      discovery.InstanceFlags
 	Waits      string
-	Lacks      string // what its copy of a mirrored disk waits for
+	Lacks      string // why its replica of a mirrored disk is out of date
 	Stays      string // why it has not left, if the node is drained
 	Pending    string // the primitive that runs
 	Preference int    // with its weights
@@ -94,7 +92,7 @@ func (n *Node) instanceViews() []InstanceView {
 type SelfView struct {
 	Flags       discovery.NodeFlags
 	Incarnation uint64
-	Direct      bool // the medium is that of peers
+	Direct      bool // the medium is the direct one, without ospfd
 	Medium      bool
 	MediumSince time.Duration // boot time of when it came up last
 	MediumWhy   string        // why it is not up
@@ -116,7 +114,7 @@ func (n *Node) Self() SelfView {
 	}
 }
 
-// intents returns the registers that somebody wrote, by unit.
+// intents returns the intents that are set, by unit.
 func (n *Node) intents() map[service.Unit]discovery.Intent {
 	m := map[service.Unit]discovery.Intent{}
 	for key, u := range n.units {
@@ -127,5 +125,5 @@ func (n *Node) intents() map[service.Unit]discovery.Intent {
 	return m
 }
 
-// Maintenance reports whether nothing shall be touched on this node.
+// Maintenance reports whether this node is in maintenance.
 func (s SelfView) Maintenance() bool { return s.Flags.Has(discovery.Maintenance) }

@@ -10,29 +10,29 @@ import (
 	"srr/internal/service"
 )
 
-// Some services run only where somebody else says so: on the leader that Patroni has elected, or on the
-// node that a resource agent would promote. Elsewhere `start` or the check answers "standby", which is no
-// failure. A node that stands by is ineligible, and stops what it runs.
+// Some services run only on a node chosen externally: on the leader that Patroni has elected, or on the node that a
+// resource agent would promote. Elsewhere `start` or the check returns "standby", which is not a failure. A standby
+// node is ineligible, and stops the service.
 
-// readiness is what keeps an instance from running here although nothing has failed.
+// readiness holds the conditions, other than failures, that can keep an instance from running here.
 type readiness struct {
-	lacks    string // of a mirrored disk: what this node's copy waits for; empty: nothing
+	lacks    string // why the local replica of a mirrored disk is out of date, or ""
 	standby  standby
 	probe    probe
 	weight   weight
 	evidence evidence
-	// attributes are what its agent shares with those of other nodes. The core only floods them.
+	// attributes is the data that its agent shares with those of other nodes. The core only floods it.
 	attributes string
 }
 
-// standby is about whose turn it is.
+// standby tracks whether the agent or the check has put this node on standby.
 type standby struct {
-	why     string        // empty: it may be this node's turn
-	byCheck bool          // a check has said so once, so checks can tell
-	retryAt time.Duration // `start` has said so, and is not asked again before this
+	why     string        // empty if the node is not on standby
+	byCheck bool          // the check has returned "standby" before, so it can report the role
+	retryAt time.Duration // `start` returned "standby", and is not retried before this time
 }
 
-// Attributes is a level: what the agent of a service shares with those of other nodes.
+// Attributes reports the data that a service's agent shares with those of other nodes.
 type Attributes struct{ Service, Data string }
 
 func (Attributes) isInput() {}
@@ -43,10 +43,10 @@ func (n *Node) stepAttributes(in Attributes) {
 	}
 }
 
-// checksTurn reports whether its check tells whose turn it is. Then it runs while the service is stopped, too.
+// checksTurn reports whether the check determines the node's role. It then also runs while the service is stopped.
 func (i *instance) checksTurn() bool { return i.spec.HasCheck && (i.spec.Leader || i.standby.byCheck) }
 
-// standBy notes why it is not this node's turn; without a reason, that it may be.
+// standBy puts the instance on standby for the given reason, or ends the standby if that is empty.
 func (n *Node) standBy(i *instance, why string) {
 	if (why == "") != (i.standby.why == "") {
 		i.changed, i.unit.rankMoved = true, n.now.Boot
@@ -57,14 +57,14 @@ func (n *Node) standBy(i *instance, why string) {
 
 const unanswered = "its health check has not returned a result yet"
 
-// forgetTurn has an instance wait for its check: what that said last is out of date.
+// forgetTurn discards an outdated role, so that the instance waits for its next check.
 func (n *Node) forgetTurn(i *instance) {
 	if i.checksTurn() && i.standby.why == "" {
 		n.standBy(i, unanswered)
 	}
 }
 
-// turnChecked takes what a check says about whose turn it is, and reports whether that is all.
+// turnChecked applies the role that a check reports, and returns true if the result needs no further handling.
 func (n *Node) turnChecked(i *instance, in Checked) bool {
 	stopped := i.state == service.Stopped && i.checksTurn()
 	if !stopped && i.state != service.Started {
@@ -88,15 +88,15 @@ func (n *Node) turnChecked(i *instance, in Checked) bool {
 	case stopped:
 		n.standBy(i, "its check says "+in.Last.String()+": "+in.Text)
 		if i.spec.Promotable && in.Last == service.Down && !n.maintenance() && !i.want.inactive {
-			i.want.inactive, i.want.why, i.want.again = true, service.CheckDown, true // what `activate` has started is broken
+			i.want.inactive, i.want.why, i.want.again = true, service.CheckDown, true // the process that `activate` started is broken
 		}
 	}
 	return stopped
 }
 
-// retryTurn lets a stopped instance find out by another start what no check tells. It waits while another
-// node runs the unit, which would have to stop for that; but not for one whose check says down, which
-// keeps it until another node is eligible.
+// retryTurn ends the standby of an instance whose check cannot report the role, so that `start` is retried. It waits
+// while another node runs the unit and would have to stop, unless that node's check reports down: such a node keeps
+// the unit until another one is eligible.
 func (n *Node) retryTurn(i *instance) {
 	switch {
 	case i.standby.why == "" || i.checksTurn() || i.unit.view.worksElsewhere():
@@ -107,8 +107,8 @@ func (n *Node) retryTurn(i *instance) {
 	}
 }
 
-// worksElsewhere reports whether another node holds the unit, and no check of what is vital says down there.
-// What is not announced yet may still be coming up, and would never get there if it were stopped for each try.
+// worksElsewhere reports whether another node holds the unit and no essential member is down there. An unannounced
+// member may still be starting up, and would never finish if each retry stopped it.
 func (v *view) worksElsewhere() bool {
 	k := slices.IndexFunc(v.facts, func(f selection.Facts) bool { return f.Node == v.holder })
 	return v.holder != 0 && !slices.ContainsFunc(v.facts[k].Members, func(m *discovery.Instance) bool {
@@ -117,10 +117,11 @@ func (v *view) worksElsewhere() bool {
 	})
 }
 
-// notItsTurn is about the whole unit, which runs in one place.
+// notItsTurn blocks the whole unit if any member is on standby.
 func notItsTurn(_ *Node, u *unit) objection { return u.standsBy(true) }
 
-// turnIsOver: a member that comes back to a group waits for its check, and the others run on meanwhile.
+// turnIsOver stops a unit with a member on standby. A member that rejoins a running group waits for its check without
+// stopping the others.
 func turnIsOver(_ *Node, u *unit) objection { return u.standsBy(!holdsStarted(u)) }
 
 func (u *unit) standsBy(alsoUnanswered bool) objection {

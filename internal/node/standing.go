@@ -9,7 +9,7 @@ import (
 	"srr/internal/service"
 )
 
-// findRank finds this node's place, and who of the better and the holders is active.
+// findRank finds this node's position in the ranking, the holder, and any better node that is active.
 func (n *Node) findRank(u *unit) {
 	v := &u.view
 	v.self = slices.IndexFunc(v.order, func(c selection.Candidate) bool { return c.Node == n.opt.RouterID })
@@ -37,9 +37,8 @@ func (n *Node) findRank(u *unit) {
 	}
 }
 
-// guessed: of what the node has in the unit only a part is known, and nothing of that is
-// started. Whether it holds the unit, or only is about to, its missing records will tell;
-// what runs here goes on until then.
+// guessed reports whether some of a node's records for the unit are missing and none of the others is started. The
+// local unit keeps running until the missing records show whether that node holds it.
 func (v *view) guessed(id routerid.ID) bool {
 	f := v.of(id)
 	return f.Unknown && !startedIn(f.Members)

@@ -7,13 +7,13 @@ import (
 	"srr/internal/service"
 )
 
-// restart is about a started service that does not work, or that an operator wants restarted.
+// restart is the state of a restart in place, after a failure or on an operator's request.
 type restart struct {
-	due   bool              // it is restarted in place
+	due   bool              // a restart is pending or running
 	at    time.Duration     // not before
-	died  bool              // or has to be restarted, in maintenance: nothing is done about it before its end
-	fault string            // what has to be mended then
-	asked service.Primitive // that an operator asked for
+	died  bool              // it needs recovery, which is deferred until the maintenance ends
+	fault string            // describes that deferred failure
+	asked service.Primitive // the primitive that an operator requested
 }
 
 func (n *Node) advanceStarted(i *instance) {
@@ -48,7 +48,7 @@ func (n *Node) advanceStarted(i *instance) {
 	}
 }
 
-// stepDied: the process ended by itself.
+// stepDied handles the unexpected exit of a service's process.
 func (n *Node) stepDied(in Died) {
 	i := n.instances[in.Service]
 	if i == nil || i.state != service.Started || i.restart.due {
@@ -61,7 +61,7 @@ func (n *Node) stepDied(in Died) {
 	n.mark(i.unit)
 }
 
-// stepChecked takes the result of a check.
+// stepChecked handles the result of a check.
 func (n *Node) stepChecked(in Checked) {
 	i := n.instances[in.Service]
 	if i != nil && i.spec.Ranked {
@@ -74,7 +74,7 @@ func (n *Node) stepChecked(in Checked) {
 	}
 	i.checked.at, i.checked.text = n.now.Wall, in.Text
 	if in.Health == service.Unknown && in.Last == service.Up {
-		in.Health = service.Up // rise counts the way back from down, and the check has not said down yet
+		in.Health = service.Up // rise applies only to recovery from down, and the service has not been down yet
 	}
 	comesUp := i.check.every != 0 && in.Health == service.Unknown && in.Last == service.Down // too few downs to count
 	switch {
@@ -100,9 +100,8 @@ func (n *Node) stepChecked(in Checked) {
 	}
 }
 
-// firstChecked: the address is announced only after the first check. One check that
-// says down keeps it from being announced, however many are counted later. What is
-// announced when it is restarted in place stays so.
+// firstChecked handles a check result during startup. The address is announced only after a result other than down,
+// regardless of the fall threshold. An address that was announced before a restart in place stays announced.
 func (n *Node) firstChecked(i *instance, in Checked) {
 	n.mark(i.unit)
 	if in.Health != service.Down && in.Last != service.Down {
@@ -121,7 +120,7 @@ func (n *Node) firstChecked(i *instance, in Checked) {
 	}
 }
 
-// checkUnknown: checks that cannot run for too long count as down.
+// checkUnknown treats a check that has been unable to run for too long as down.
 func (n *Node) checkUnknown(i *instance) {
 	if !i.spec.HasCheck || i.spec.Ranked || i.check.health != service.Unknown || i.check.unknownAt == 0 || i.spec.UnknownTimeout == 0 || i.restart.due {
 		return
@@ -135,7 +134,7 @@ func (n *Node) checkUnknown(i *instance) {
 	n.handleFailure(i, service.FailCheckUnknown, service.CheckUnknownLong, i.checked.text)
 }
 
-// handleFailure: recovery in place comes before failover.
+// handleFailure tries a restart in place before it fails the service over.
 func (n *Node) handleFailure(i *instance, code service.FailureCode, reason service.Reason, text string) {
 	if n.maintenance() {
 		if code == service.FailDied || code == service.FailRestart {
@@ -145,7 +144,7 @@ func (n *Node) handleFailure(i *instance, code service.FailureCode, reason servi
 		}
 		return
 	}
-	if u := i.unit; u.overlap.from != 0 && u.vital(i) { // that ends the move: the holder is not to wait for repairs here
+	if u := i.unit; u.overlap.from != 0 && u.vital(i) { // abort the move, so that the holder does not wait for a recovery here
 		n.fail(i, code, service.Result{Text: text}, reason)
 		return
 	}
@@ -169,10 +168,9 @@ func (n *Node) handleFailure(i *instance, code service.FailureCode, reason servi
 	n.fail(i, code, service.Result{Text: text}, reason)
 }
 
-// lastHolder: no other node could run the service now. One that could run the unit, but
-// without this member, is none that could, nor one that would have to wait, or is in
-// maintenance: the next check asks again. But no other node is offered for promotion before this
-// one has given up.
+// lastHolder reports whether no other node could run the service now. Nodes that lack this member, would have to
+// wait, or are in maintenance do not count; the next check reevaluates that. It is false for a promotable service,
+// since no other node becomes eligible for promotion until this one gives up.
 func (n *Node) lastHolder(i *instance) bool {
 	if i.spec.Promotable {
 		return false
@@ -189,21 +187,19 @@ func (n *Node) lastHolder(i *instance) bool {
 // restartBackoff is how long the k-th restart in place waits.
 var restartBackoff = []time.Duration{0, time.Second, 2 * time.Second, 4 * time.Second}
 
-// forgetRestarts forgets those of long ago, unless they did not help: these count, however
-// long each has taken.
+// forgetRestarts drops the restarts outside the window, unless the service has not come up since: unsuccessful
+// restarts count however long they took.
 func (n *Node) forgetRestarts(i *instance) {
 	if i.check.startupDeadline == 0 {
 		i.restarts = slices.DeleteFunc(i.restarts, func(t time.Duration) bool { return t+i.spec.RestartWindow < n.now.Boot })
 	}
 }
 
-// canRestart: an agent that starts processes and has no primitive `restart`
-// cannot mend them in place.
+// canRestart reports whether a restart in place is possible. An agent that starts processes needs `restart` for that.
 func canRestart(s *service.Spec) bool { return s.Primitives[service.Restart] || !hasProcesses(s) }
 
-// advanceRestart calls `restart` when its back-off is over, and the maintenance, unless an
-// operator asks for it. All its recalls have the deadline of one call: meanwhile nothing
-// that dies is noticed.
+// advanceRestart calls `restart` after its backoff. In maintenance it does so only on an operator's request. All
+// repetitions share one deadline, because process exits go unnoticed meanwhile.
 func (n *Node) advanceRestart(i *instance) {
 	switch {
 	case i.call.id != 0:
@@ -227,7 +223,7 @@ func (n *Node) advanceRestart(i *instance) {
 	}
 }
 
-// restarted takes the result of `restart`.
+// restarted handles the result of `restart`.
 func (n *Node) restarted(i *instance, r service.Result) {
 	wasRecovering := i.restart.due
 	i.restart.due, i.changed = false, true

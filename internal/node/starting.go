@@ -32,7 +32,7 @@ func (n *Node) advanceStarting(i *instance) {
 			return
 		}
 		if !r.Owned {
-			return // the routing driver will say
+			return // wait for Routed
 		}
 	}
 	if n.noPlace(i) {
@@ -48,15 +48,14 @@ func (n *Node) advanceStarting(i *instance) {
 	}
 }
 
-// noPlace: as many `start` primitives run as may.
+// noPlace reports whether the limit of parallel starts is reached.
 func (n *Node) noPlace(i *instance) bool {
 	return i.spec.Primitives[service.Start] && n.calls.starts >= n.opt.ParallelStarts
 }
 
-// awaitStart: `start` was called; it may recall, and it has one deadline, unless its agent
-// knows better how long it may take: then it does not recall. To call it
-// again while another node holds the service would be to start it twice (simulator,
-// seed 947).
+// awaitStart supervises a running `start`. All repetitions share one deadline, unless the agent enforces its own
+// timeout and never asks for one. `start` is not repeated while another node holds the service, which would start it
+// twice (simulator, seed 947).
 func (n *Node) awaitStart(i *instance) {
 	if i.spec.OwnTimeout[service.Start] {
 		return

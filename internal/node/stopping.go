@@ -12,7 +12,7 @@ import (
 const (
 	echoWait    = time.Second           // a stop waits so long for its own echo
 	lingerFor   = 50 * time.Millisecond // an outranked service answers while routers switch over
-	verifyEvery = 5 * time.Second       // how often a held failure is looked at again
+	verifyEvery = 5 * time.Second       // how often the stop of a FailedHeld instance is verified again
 )
 
 // stop enters stopping, from starting or started.
@@ -32,10 +32,10 @@ func (n *Node) stop(i *instance, reason service.Reason, detail string) {
 	}
 }
 
-// standbyRetry is how often `start` is asked where the service has no check.
+// standbyRetry is how often `start` is retried on a standby without a check.
 const standbyRetry = 10 * time.Second
 
-// declined takes the answer "standby" of `start` or `restart`.
+// declined handles the result "standby" of `start` or `restart`.
 func (n *Node) declined(i *instance, r service.Result) {
 	n.standBy(i, cmp.Or(r.Text, "`start` says so"))
 	i.standby.retryAt = n.now.Boot + cmp.Or(i.spec.CheckInterval, standbyRetry)
@@ -62,7 +62,7 @@ func (n *Node) fail(i *instance, code service.FailureCode, r service.Result, rea
 	i.stopping.failing = true
 }
 
-// advanceStopping: echo, withdraw, dependents, stop, verify, disown.
+// advanceStopping runs the stop sequence: await the echo, withdraw, await the dependents, stop, verify, disown.
 func (n *Node) advanceStopping(i *instance) {
 	n.killIfLeaseLost(i)
 	i.stopping.retains = i.stopping.retains && n.neededByDependent(i)
@@ -79,7 +79,7 @@ func (n *Node) advanceStopping(i *instance) {
 	}
 	i.stopping.disown = true
 	if r := i.address.Route; !i.spec.Resource() && (r.Owned || r.Announced) {
-		return // the routing driver will say
+		return // wait for Routed
 	}
 	n.stopEnded(i)
 }
@@ -109,8 +109,8 @@ func (n *Node) withdrawn(i *instance) {
 	}
 }
 
-// stopMayBegin: the own echo was heard (or a second has passed, or there is no
-// medium), routers were told, and every dependent has stopped.
+// stopMayBegin reports whether `stop` may be called: the record was echoed (or echoWait has passed, or there is no
+// medium), the addresses are withdrawn, and every dependent has stopped.
 func (n *Node) stopMayBegin(i *instance) bool {
 	if n.medium.up && !n.others.Alone() && !n.heard(i) {
 		if end := i.since + echoWait; n.now.Boot < end {
@@ -154,7 +154,7 @@ func (n *Node) callStop(i *instance) {
 	n.recallDue(i)
 }
 
-// stopDone takes the result of `stop`.
+// stopDone handles the result of `stop`.
 func (n *Node) stopDone(i *instance, r service.Result) {
 	i.stopping.stopped = true
 	i.stopping.verified = r.Verified
@@ -175,7 +175,7 @@ func (n *Node) stopDone(i *instance, r service.Result) {
 	i.changed = true
 }
 
-// stopEnded leaves stopping for what it has come to.
+// stopEnded leaves Stopping for the state that matches the outcome of the stop.
 func (n *Node) stopEnded(i *instance) {
 	switch {
 	case !i.stopping.verified:
@@ -245,9 +245,9 @@ func (n *Node) verifyAgain(i *instance) {
 	}
 	i.verify.next = n.now.Boot + verifyEvery
 	n.wakeAt(i.unit, i.verify.next)
-	// Of a resource, empty cgroups prove nothing: a mount has no processes. Only its own `stop`
-	// can say that it is gone. So it may be with what else must not run twice, such as a database
-	// in a container: when there was nothing to kill, `stop` is called again.
+	// For a resource, an empty cgroup proves nothing, since a mount has no processes; only its `stop` can verify that
+	// it is gone. The same can apply to other services that must not run twice, such as a database in a container, so
+	// those alternate between a kill and `stop`.
 	i.verify.killed = !i.spec.Resource() && (i.spec.Release == service.ReleaseAddress || !i.verify.killed)
 	n.ask(i, Call{Kill: i.verify.killed, Primitive: service.Stop, Timeout: i.spec.Timeout[service.Stop], Reason: service.StopUnverified})
 }

@@ -9,8 +9,8 @@ import (
 	"srr/internal/service"
 )
 
-// A strict service that has lost its lease may be running on another node already. It is killed
-// without waiting for `stop`, and what went wrong with it meanwhile does not count against this node.
+// A strict service that has lost its lease may already be running on another node. It is killed without waiting for
+// `stop`, and its failures in that period do not count against this node.
 
 // Superseded reports that the voters gave the lease of a unit to another node before this node had
 // released it. It may arrive after the unit has stopped here.
@@ -83,8 +83,8 @@ func (n *Node) killIfLeaseLost(i *instance) {
 	n.ask(i, Call{Kill: true, Primitive: service.Stop, Timeout: i.spec.Timeout[service.Stop], Reason: service.LeaseEnds})
 }
 
-// excuse withdraws a recent failure of an instance that has lost its lease: the fence has killed it, or
-// its storage has rejected the old epoch. A stop that was not verified remains a failure.
+// excuse withdraws a recent failure of an instance that has lost its lease: the enforcer has killed it, or its
+// storage has rejected the old epoch. A stop that was not verified remains a failure.
 func (n *Node) excuse(i *instance) {
 	f := &i.failure
 	failed := i.stopping.failing || i.state == service.FailedReleased

@@ -9,8 +9,7 @@ import (
 	"srr/internal/node"
 )
 
-// TestSuspects: whom the medium suspects is in the node record, and counts as
-// reachable in everything else.
+// TestSuspects: a suspected node is listed in the node record, and otherwise counts as reachable.
 func TestSuspects(t *testing.T) {
 	n, at := joined(t)
 	listed := func(want ...routerid.ID) {

@@ -23,26 +23,27 @@ type unit struct {
 	spent   discovery.IntentVersion // the move that its target has ended
 	uneven  discovery.IntentVersion // the move during which preferences were seen to differ
 	lease   Lease                   // of a strict unit
-	// leaseTold: before that, a service that was adopted goes on under the lease of the last srrd.
+	// leaseKnown is set once the lease state is reported. Until then, an adopted service continues under the previous
+	// srrd's lease.
 	leaseTold bool
-	adopted   bool // something was, while the unit was strict
+	adopted   bool // a member was adopted while the unit was strict
 	aliases   aliases
-	weighted  bool // a member is
+	weighted  bool // a member has weights
 
 	view      view
 	overlap   overlap
-	rankMoved time.Duration          // last change of this node's own rank by its own doing, or of differing
-	differing []routerid.ID          // who is not configured as the reference
+	rankMoved time.Duration          // when a local event last changed this node's rank, or differing changed
+	differing []routerid.ID          // nodes whose configuration differs from the reference
 	answered  map[routerid.ID]uint64 // rival → incarnation whose claim was answered
 	waiting
 }
 
-// waiting is what a unit waits for.
+// waiting holds the timers and retry state of a unit.
 type waiting struct {
-	onTrial    bool          // a member makes a trial, for which all own their addresses
-	aheadSince time.Duration // this node has ranked before the holder; 0: it does not
+	onTrial    bool          // a member is in a trial, for which all members own their addresses
+	aheadSince time.Duration // since when this node has ranked above the holder; 0: it does not
 
-	keptEstranged bool // see estranged.go
+	keptEstranged bool // see peer_link.go
 	drain         drain
 	lastTry       time.Duration // last resort
 	tries         int
@@ -72,14 +73,14 @@ func bit(b bool) int {
 
 func (n *Node) maintenance() bool { return n.orders.flags.Has(discovery.Maintenance) }
 
-// carrierOnly: neither a peer nor the gateway answers, and a LAN has its carrier.
+// carrierOnly reports whether a LAN has a carrier, but neither a peer nor the gateway responds.
 func (n *Node) carrierOnly() bool {
 	links, _ := n.others.Links()
 	return links.LANOnly && !n.opt.StartCutOff
 }
 
-// answerRival: of two started nodes the survivor claims anew, once per rival
-// incarnation, so that everybody sees who stays.
+// answerRival makes the winner of two started nodes renew its claim, once per incarnation of the rival, so that all
+// nodes see which one stays.
 func (n *Node) answerRival(u *unit) {
 	v := &u.view
 	if v.self < 0 || !holdsStarted(u) || v.outranks != 0 || v.awaited != 0 {
@@ -99,9 +100,9 @@ func (n *Node) answerRival(u *unit) {
 	}
 }
 
-// drawLot: since this node ran the unit, another one has started it. If that fails, nothing
-// speaks for this node before others. The claims of a version that drew none are lower than
-// all lots: then this node ranks better now, and the others have to hear that first.
+// drawLot replaces this node's claim with a lot once another node has started the unit, so that it has no advantage
+// in the next failover. Claims of versions without lots are lower than all lots; in that case this node's rank rises,
+// and the peers must learn that first.
 func (n *Node) drawLot(u *unit) {
 	if ran := u.claim > 0 && !selection.IsLot(u.claim); ran && u.view.rival > u.claim && !holdsAny(u) {
 		if u.claim < selection.FirstClaim {

@@ -21,7 +21,7 @@ func play(commands string) (*world, *strings.Builder) {
 	return w, &out
 }
 
-// No router has what n2 announces, so n1 has to serve on, whatever else happens to the move.
+// No router has n2's route, so n1 must keep serving, whatever else happens to the move.
 func TestHolderOutlastsAMissingRoute(t *testing.T) {
 	const moved = "do n1 move web n2; run 5s; "
 	for _, c := range []struct{ name, service, then string }{

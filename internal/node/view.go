@@ -10,28 +10,27 @@ import (
 	"srr/internal/service"
 )
 
-// view is what an evaluation found. The next one uses its memory again.
+// view is the result of a unit's evaluation. The next evaluation reuses its memory.
 type view struct {
 	facts    []selection.Facts     // this node's first
 	members  []*discovery.Instance // of all facts
 	unit     selection.Unit
 	order    []selection.Candidate // best first
-	unknown  []discovery.Key       // who fell silent, see noteUnknown
+	unknown  []discovery.Key       // holders that went silent; see noteUnknown
 	self     int                   // index of this node; -1: no candidate
 	outranks routerid.ID           // a better node that is starting or started; 0: none
 	awaited  routerid.ID           // a better node that has started it and does not serve yet; 0: none
-	blockers []blocker             // who keeps others from starting, each for one reason
+	blockers []blocker             // holds that block a start, at most one per node
 	holder   routerid.ID           // another node that holds it, reachable; 0: none
-	unclear  routerid.ID           // it may run under this router ID, and it is not clear who that is; 0: none
+	unclear  routerid.ID           // a possible holder whose identity is ambiguous; 0: none
 	maxClaim uint64
 	rival    uint64 // newest claim of the others that have started it
-	// otherExclusion is a node that has one of the services strict and this one has not, or the
-	// other way round; 0: none.
+	// otherExclusion is a node that disagrees with this one on whether a service is strict, or 0.
 	otherExclusion   routerid.ID
 	otherExclusionOf string
 }
 
-// of are the facts of a node; none if nothing is known of it in the unit.
+// of returns the facts of a node, which are empty if it has no part in the unit.
 func (v *view) of(id routerid.ID) *selection.Facts {
 	for i := range v.facts {
 		if v.facts[i].Node == id {
@@ -54,17 +53,17 @@ func (v *view) first() bool {
 	return v.self == 0 && v.order[0].Eligible()
 }
 
-// usable: a member of the unit is active on a node, and has not failed there.
+// usable reports whether a member of the unit is active on a node and has not failed there.
 func (v *view) usable(node routerid.ID, name string) bool {
 	return slices.ContainsFunc(v.of(node).Members, func(m *discovery.Instance) bool { return m.Service == name && m.Usable() })
 }
 
-// blocker is a node of which a service is not free.
+// blocker is a node that may hold a service.
 type blocker struct {
 	node    routerid.ID
 	service string
 	hold    membership.Hold
-	says    routerid.ID // another node that says so of it; 0: this one knows
+	says    routerid.ID // the node that reported the hold; 0: observed directly
 }
 
 func (b *blocker) String() string {
@@ -74,11 +73,11 @@ func (b *blocker) String() string {
 	return b.service + " is " + b.hold.String()
 }
 
-// passes reports whether it ends by itself. What a node fell silent with, as another one
-// says, does not: those that end are not told of.
+// passes reports whether the hold ends without intervention. A secondhand one does not, since peers report only holds
+// that never expire.
 func (b *blocker) passes() bool { return b.says == 0 && b.hold.Passes() }
 
-// block keeps of each node one blocker, rather one that does not pass by itself.
+// block keeps one blocker per node, preferring one that is not transient.
 func (v *view) block(b blocker) {
 	k := slices.IndexFunc(v.blockers, func(x blocker) bool { return x.node == b.node })
 	switch {
@@ -89,7 +88,7 @@ func (v *view) block(b blocker) {
 	}
 }
 
-// blocked says why nobody else may start; "" if all others released.
+// blocked describes the first blocker, or returns "" if there is none.
 func (v *view) blocked() string {
 	if len(v.blockers) == 0 {
 		return ""
@@ -101,8 +100,8 @@ func anySays(f *selection.Facts, flag discovery.InstanceFlags) bool {
 	return slices.ContainsFunc(f.Members, func(m *discovery.Instance) bool { return m.Flags.Has(flag) })
 }
 
-// inTheWay says what would keep a node from starting though the holder stopped: then
-// it must not be made to stop.
+// inTheWay describes a hold that would keep a node from starting even if the holder stopped. The holder must then not
+// be displaced.
 func (v *view) inTheWay(node routerid.ID) string {
 	if b := v.hinders(node); b != nil {
 		return b.String()
@@ -110,9 +109,8 @@ func (v *view) inTheWay(node routerid.ID) string {
 	return ""
 }
 
-// hinders is the blocker that inTheWay names, and of several one that does not pass
-// by itself; nil: none. What the holder runs, it stops for a better node, but not a
-// member of the unit that could not be stopped there.
+// hinders returns the blocker that inTheWay describes, preferring one that is not transient, or nil. The holder's
+// running members do not count, since it stops them for a better node; one that it failed to stop does.
 func (v *view) hinders(node routerid.ID) (first *blocker) {
 	for k := range v.blockers {
 		b := &v.blockers[k]
@@ -127,7 +125,7 @@ func (v *view) hinders(node routerid.ID) (first *blocker) {
 	return first
 }
 
-// hinders is the same for any node, and counts what could not be stopped on this one, too.
+// hinders is like view.blockerFor, but also counts services that could not be stopped on this node.
 func (n *Node) hinders(u *unit, node routerid.ID) *blocker {
 	for _, i := range u.members {
 		if i.state == service.FailedHeld && node != n.opt.RouterID {
@@ -142,7 +140,7 @@ func (n *Node) hinders(u *unit, node routerid.ID) *blocker {
 	return u.view.hinders(node)
 }
 
-// unreached: this node cannot announce all addresses of the unit, or a ranking check is down.
+// unreached reports whether this node cannot announce all addresses of the unit, or a ranking check is down.
 func (v *view) unreached() bool { return v.self >= 0 && v.order[v.self].Unreached }
 
 // served reports whether another node holds the unit, and clients are served there.

@@ -2,7 +2,7 @@ package node
 
 import "math"
 
-// Weight is a level: what the weights of a service add to its preference, once all of them have answered.
+// Weight reports the sum that a service's weights add to its preference, once all of them have a result.
 type Weight struct {
 	Service string
 	Offset  int
@@ -27,8 +27,8 @@ func (n *Node) stepWeight(in Weight) {
 	n.mark(i.unit)
 }
 
-// preference is that of the unit, with the weights of all its members. A holder that does not know them yet,
-// as after a restart of srrd, must not lose the service for that.
+// preference returns the unit's preference including the weights of all members. A holder whose weights are not known
+// yet, as after a restart of srrd, gets the maximum so that it does not lose the service.
 func (i *instance) preference() int {
 	p := i.spec.Preference
 	if !i.unit.weighted {

@@ -2,8 +2,8 @@ package node
 
 import "srr/internal/service"
 
-// mediumWords are what the medium is called in reasons and events. It means the same to the core
-// whichever it is; an operator has to look in different places.
+// mediumWords are the medium-specific texts of reasons and events. The core treats all media alike, but an operator
+// diagnoses them differently.
 type mediumWords struct{ connected, lost, alone, exchanging, unflooded, flooding string }
 
 var (

@@ -32,20 +32,20 @@ type world struct {
 	detect time.Duration
 	specs  map[string]map[string]service.Spec // host → service
 	parted map[string]bool                    // hosts whose second router is no neighbor any more
-	bad    []string                           // what must never happen
+	bad    []string                           // invariant violations
 	noise  bool                               // print also calls
 	same   int                                // events without any time passing
 	// checked: checks run by themselves.
 	checked bool
-	// exact: whom a daemon reaches when it starts, its router has exchanged with; and it does
-	// not know of what was flooded only before.
+	// exact makes a starting daemon reach only routers that its own has exchanged databases with, and miss records
+	// that were flooded only earlier.
 	exact    bool
 	parallel int // starts at once; 0: the default
 	// inOrder: of equal nodes the one with the highest router ID has drawn the highest lots.
 	inOrder bool
 	// upgrades: some daemons are of a version that draws no lots.
 	upgrades bool
-	// asked: people ask for everything before and after each step.
+	// asked makes the world query each core before and after each step.
 	asked bool
 	// objected, if asked, is given the objections of each explanation.
 	objected func([]string)
@@ -90,9 +90,9 @@ type host struct {
 	boots     int
 	clone     byte                            // not 0: another machine has its router ID
 	ospf      bool                            // ospfd runs
-	told      map[routerid.ID]discovery.Reach // what its daemon was told last
+	told      map[routerid.ID]discovery.Reach // the reachability last reported to its daemon
 	full      bool                            // its router has exchanged databases with it
-	unreached map[string]bool                 // services one of whose addresses the network would not hear of from here
+	unreached map[string]bool                 // services with an address that cannot be announced from here
 	unrouted  bool                            // no router has what it announces
 	medium    bool
 	saved     map[string]json.RawMessage         // the state file
@@ -101,7 +101,7 @@ type host struct {
 	// refused are the versions that its medium did not take.
 	refused map[discovery.Key]discovery.Version
 	routes  map[string]node.Route
-	known   map[string]node.Route // what the daemon was told of them
+	known   map[string]node.Route // the routes last reported to the daemon
 	// announced are the addresses of a service that are on lo, if any are.
 	announced map[string][]netip.Addr
 	expires   map[string]time.Duration // of what is announced; none: the daemon renews it
@@ -112,7 +112,7 @@ type host struct {
 	health    map[string]service.Health // what checks find; up where nothing is said
 	wants     map[string]node.CheckWant
 	rounds    map[string]int         // of checks: an older one ends
-	heard     map[discovery.Key]bool // who holds what, as this daemon was told last
+	heard     map[discovery.Key]bool // the holds last reported to this daemon
 }
 
 // carrierOnly is the part of the network of a host that has nothing but the carrier of its LAN.
@@ -300,7 +300,7 @@ func (h *host) killDaemon() {
 	})
 }
 
-// expire ends the lifetime of what nobody has renewed.
+// expire removes the addresses that were not renewed.
 func (h *host) expire(end time.Duration) {
 	for _, name := range slices.Sorted(maps.Keys(h.expires)) {
 		if h.expires[name] != end {
@@ -355,7 +355,7 @@ func (w *world) sees(a, b *host) bool {
 	return a.ospf && b.ospf && a.full && b.full && w.part[a.name] == w.part[b.name] && w.part[a.name] < 8
 }
 
-// topology tells every daemon whom it reaches, and exchanges databases.
+// topology reports reachability to every daemon, and exchanges databases.
 func (w *world) topology(d time.Duration) {
 	for _, name := range w.names {
 		h := w.hosts[name]
@@ -392,8 +392,8 @@ func (w *world) exchange(h *host) {
 	}
 }
 
-// forget drops what h still holds of o's and o does not flood any more: o's
-// router flushes it during the exchange (RFC 2328, section 13.4).
+// forget drops the records of o that h still has but o no longer floods: o's router flushes them during the exchange
+// (RFC 2328, section 13.4).
 func (h *host) forget(o *host) {
 	for _, k := range sortedKeys(h.lsdb) {
 		r := h.lsdb[k]
@@ -510,7 +510,7 @@ func (h *host) step(in node.Input) {
 	h.apply()
 }
 
-// ask asks the core all that people can ask of it.
+// ask calls all query methods of the core.
 func (h *host) ask() {
 	if !h.w.asked {
 		return
@@ -527,7 +527,7 @@ func (h *host) ask() {
 	}
 }
 
-// apply makes the world as the core wants it, in the order of node.Output.
+// apply applies the core's output, in the order of node.Output.
 func (h *host) apply() {
 	for range 10 {
 		if h.released {
@@ -560,7 +560,7 @@ func (h *host) apply() {
 // applyRoutes reports whether a fact changed.
 func (h *host) applyRoutes(o node.Output) bool {
 	changed := false
-	for name := range h.routes { // what nobody wants goes, whoever left it
+	for name := range h.routes { // remove unwanted routes, including those of an earlier daemon
 		if _, configured := h.w.specs[h.name][name]; !configured {
 			delete(h.routes, name)
 			delete(h.expires, name)
@@ -622,7 +622,7 @@ func (h *host) applyRecords(o node.Output) {
 	}
 }
 
-// refuse is what a medium does that does not take a record.
+// refuse simulates the medium's rejection of a record.
 func (h *host) refuse(r discovery.Record) {
 	if h.refused[r.Key()] == r.Version {
 		return
@@ -694,8 +694,8 @@ func (h *host) call(c node.Call) {
 	})
 }
 
-// guard is the ground truth: nothing starts while a host that can be reached
-// runs it (S6), but for what released its address early.
+// guard checks against the ground truth that no service starts while a reachable host runs it (S6), unless that host
+// has released its address.
 func (h *host) guard(name string) {
 	for _, other := range h.w.names {
 		o := h.w.hosts[other]
@@ -754,7 +754,7 @@ func (h *host) print() {
 	}
 }
 
-// spec is a service with the defaults of the configuration.
+// testSpec returns a service with the configuration's defaults.
 func testSpec(name string) service.Spec {
 	s := service.Spec{
 		Name: name, Preference: 100, DeadAfter: 7 * time.Second,

@@ -9,7 +9,7 @@ import (
 // the three that it lists in its text).
 type Primitive uint8
 
-// The eleven primitives that an agent answers, and one that is a program of its own.
+// The eleven primitives that an agent implements, and Publish, which is a separate program.
 const (
 	Activate Primitive = iota
 	Deactivate
@@ -22,12 +22,12 @@ const (
 	Failed
 	Status
 	Check
-	// Publish tells the world outside of the nodes that the service runs here.
+	// Publish notifies external systems that the service runs here.
 	Publish
 	NumPrimitives
 )
 
-// NumOfAgent is how many of them an agent answers: the first ones.
+// NumOfAgent is the number of primitives that an agent implements, which come first.
 const NumOfAgent = Publish
 
 var primitiveNames = [NumPrimitives]string{
@@ -35,8 +35,7 @@ var primitiveNames = [NumPrimitives]string{
 	"join", "leave", "failed", "status", "check", "publish",
 }
 
-// Informs reports whether the primitive only tells somebody something, and changes nothing of
-// the service.
+// Informs reports whether the primitive is only a notification, and does not change the service.
 func (p Primitive) Informs() bool { return p == Join || p == Leave || p == Failed || p == Publish }
 
 // String returns the name of the Makefile target.
@@ -57,17 +56,17 @@ func ParsePrimitive(s string) (Primitive, error) {
 	return 0, fmt.Errorf("parse primitive %q: unknown", s)
 }
 
-// Outcome is what a primitive answered.
+// Outcome classifies the result of a primitive.
 type Outcome uint8
 
 // The outcomes.
 const (
 	OK          Outcome = iota // done
-	NotFinished                // call me again after Result.Recall
+	NotFinished                // to be called again after Result.Recall
 	Failure                    // failed with Result.Code and Result.Text
 	TimedOut                   // killed after its time-out
 	CannotRun                  // could not be executed at all: says nothing about the service
-	Declined                   // "standby": it is not this node's turn, which is no failure
+	Declined                   // "standby": the service should not run on this node, which is not a failure
 )
 
 var outcomeNames = [...]string{"ok", "not finished", "failed", "timed out", "cannot run", "standby"}
@@ -79,7 +78,7 @@ func (o Outcome) String() string {
 	return outcomeNames[o]
 }
 
-// Result is the answer of one call of a primitive.
+// Result is the result of one call of a primitive.
 type Result struct {
 	Outcome Outcome
 	Code    int           // of a Failure: the primitive's own code, 1–255
@@ -90,7 +89,7 @@ type Result struct {
 	Verified bool
 }
 
-// Health is what a check found.
+// Health is the result of a health check.
 type Health uint8
 
 // A check that could not run is Unknown, never Up and never silently Down.
@@ -98,7 +97,7 @@ const (
 	Unknown Health = iota
 	Up
 	Down
-	// Standby: it is not this node's turn. Records say that by a flag, and know the first three only.
+	// Standby means that the service should not run on this node. Records carry it as a flag, not as a Health.
 	Standby
 )
 

@@ -5,16 +5,15 @@ import (
 	"time"
 )
 
-// Spec defines a service on one node, as the core sees it: only what selection
-// and the machine need. How its primitives are carried out is the agents'
-// business, how its checks are, the checking package's.
+// Spec defines a service on one node, with only the settings that selection and the state machine need. The agents
+// and package checking define how primitives and checks run.
 type Spec struct {
 	Name      string       // the key: same name, same service; ^[a-z0-9][a-z0-9_-]{0,31}$
 	Addresses []netip.Addr // virtual addresses; none: a resource
 	OnLAN     bool         // one of them at least is taken over on a LAN, and is no host route
 	Group     string       // "" if the service is a unit of its own
 	DependsOn []string     // services of the same group that must run first
-	Critical  bool         // of a group member: its end is the group's end on this node
+	Critical  bool         // for a group member: if it stops, the group stops on this node
 	// Preference of the unit on this node, the higher the better; equal for all
 	// members of a group. 0–65535.
 	Preference int
@@ -23,28 +22,27 @@ type Spec struct {
 	Priority   int
 	Scope      Scope
 	Activation Activation
-	// Primitives tells which calls the agent answers. An address without
-	// processes answers none; they count as ok at once.
+	// Primitives are those that the agent implements. An address-only service has none; they succeed immediately.
 	Primitives [NumPrimitives]bool
 	// Timeout of each primitive, > 0 where Primitives is set. That of Start
 	// is its deadline over all recalls.
 	Timeout [NumPrimitives]time.Duration
-	// OwnTimeout: the agent knows better than Timeout how long the primitive may take, as
-	// systemd does of a unit, and ends it in time.
+	// OwnTimeout is set if the agent enforces its own timeout in place of Timeout, as systemd does for a unit.
 	OwnTimeout [NumPrimitives]bool
 	Checking
 	Recovery
 	Handover
-	DeadAfter    time.Duration // of silence, for the others; 0: never by itself
+	DeadAfter    time.Duration // how long peers wait after the node goes silent; 0: indefinitely
 	OnMediumLoss time.Duration // 0: stop at once; else keep running for so long
 	// Strict: it runs only while its node holds the lease of its unit, which all members of a
 	// group need if one of them is strict.
 	Strict bool
-	// Digest of everything that must be equal on all nodes and is not live by reload.
+	// Digest covers the settings that must be equal on all nodes and that a reload cannot change while the service
+	// runs.
 	Digest [8]byte
 }
 
-// Checking is how the health of a service becomes known.
+// Checking configures the health check of a service.
 type Checking struct {
 	// HasCheck tells that check results will come while the service runs.
 	HasCheck      bool
@@ -55,9 +53,9 @@ type Checking struct {
 	Rise int
 	// Leader: the check runs on every node, and the service only where it says up.
 	Leader bool
-	// Promotable: the same, and `activate` starts something that the check looks at meanwhile.
+	// Promotable is like Leader, and `activate` starts a process that the check monitors meanwhile.
 	Promotable bool
-	// Weighted: the core is told what the weights of the service add to its preference.
+	// Weighted is set if weights adjust the service's preference.
 	Weighted bool
 	// UnknownTimeout is how long checks may be Unknown before that counts as Down. 0: for ever.
 	UnknownTimeout time.Duration
@@ -76,7 +74,7 @@ type StandbyCheck struct {
 	Required bool
 }
 
-// Recovery is what follows when a service goes down.
+// Recovery configures the response to a failure of the service.
 type Recovery struct {
 	Restarts       int // recoveries in place within RestartWindow before the instance fails
 	RestartWindow  time.Duration
@@ -84,7 +82,7 @@ type Recovery struct {
 	FailureMax     time.Duration
 }
 
-// Handover is how a service gets from one node that works to another one.
+// Handover configures how a service moves away from a healthy node.
 type Handover struct {
 	Release Release
 	// Overlap: in a planned move the next node starts and announces it before this one stops it,
@@ -107,7 +105,7 @@ func (s *Spec) Unit() Unit {
 	return Unit{Name: s.Name}
 }
 
-// Unit is what selection places: a group, or a service without one.
+// Unit is the unit of placement: a group, or a service without one.
 type Unit struct {
 	Name  string
 	Group bool

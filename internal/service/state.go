@@ -1,20 +1,19 @@
-// Package service holds what one service on one node is: its definition, its
-// state and the table of transitions. It is pure: no clock, no socket, no log.
+// Package service defines a service on one node: its specification, its states and the transition table. It is pure,
+// with no clock, socket or log.
 package service
 
 import "fmt"
 
-// State is the state of an instance: a configuration state and a run state
-// that belong together. Pairs that the machine does not know have no value.
+// State is the state of an instance: a valid pair of a configuration state and a run state.
 type State uint8
 
-// The states, in the order of a healthy life.
+// The states, in lifecycle order.
 const (
 	Disabled       State = iota // disabled/stopped: switched off by the operator
 	Inactive                    // inactive/stopped: configured, not offered
 	Injected                    // injected/stopped: handed to the medium, own echo not heard
 	Refused                     // failed/stopped: the medium or `activate` refused
-	Stopped                     // active/stopped: I watch you all, and start when I rank first
+	Stopped                     // active/stopped: on standby; starts when this node ranks first
 	Starting                    // active/starting: claimed; waits for release, then starts
 	Started                     // active/started
 	Stopping                    // active/stopping
@@ -46,7 +45,7 @@ func (s State) String() string {
 	return stateWords[s]
 }
 
-// stateWords are made once: pictures of a cluster name thousands of states.
+// stateWords are precomputed, since a cluster snapshot formats thousands of states.
 var stateWords = func() (words [numStates]string) {
 	for s, halves := range stateNames {
 		words[s] = halves[0] + "/" + halves[1]
@@ -60,8 +59,7 @@ func (s State) Valid() bool { return s < numStates }
 // Active reports whether s is one of the active states; only these are flooded.
 func (s State) Active() bool { return s >= Stopped && s <= FailedHeld }
 
-// Held reports whether an instance in s blocks every other starter of its
-// unit: something of it runs, or may run.
+// Held reports whether an instance in s may be running, and so blocks all other nodes from starting its unit.
 func (s State) Held() bool {
 	return s == Starting || s == Started || s == Stopping || s == FailedHeld
 }

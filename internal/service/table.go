@@ -2,10 +2,10 @@ package service
 
 import "fmt"
 
-// Event is what makes an instance change its state.
+// Event triggers a state transition.
 type Event uint8
 
-// The events, in the order of a healthy life.
+// The events, in lifecycle order.
 const (
 	EvEnable         Event = iota // operator
 	EvDisable                     // operator
@@ -46,15 +46,14 @@ func (e Event) String() string {
 	return eventNames[e]
 }
 
-// Transition is one row of the machine.
+// Transition is one row of the state machine.
 type Transition struct {
 	From State
 	On   Event
 	To   State
 }
 
-// Table is the machine, in the order of a healthy life. What is not
-// here cannot happen.
+// Table lists all permitted transitions, in lifecycle order.
 var Table = []Transition{
 	{Disabled, EvEnable, Inactive},
 	{Inactive, EvDisable, Disabled},
@@ -66,7 +65,7 @@ var Table = []Transition{
 	{Injected, EvDeactivate, Deactivated},
 	{Refused, EvReactivate, Inactive},
 
-	// A daemon that starts finds what its predecessor left.
+	// At startup, the daemon finds services that its predecessor left.
 	{Inactive, EvAdopt, Started},
 	{Inactive, EvStray, Stopping},
 	{Disabled, EvStray, Stopping},

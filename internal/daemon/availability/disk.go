@@ -16,13 +16,13 @@ import (
 
 const (
 	suffix = ".json"
-	// maxFile bounds what is read of one day.
+	// maxFile limits the bytes read from one day's file.
 	maxFile = 4 << 20
-	// maxDays is how many files are kept: a year, and some that a wrong clock has made.
+	// maxDays is how many files are kept: a year's, plus some created by a wrong clock.
 	maxDays = 400
 )
 
-// disk keeps each day in a file of its name.
+// disk stores each day in a file named after its date.
 type disk struct{ root *os.Root }
 
 func openDisk(dir string) (*disk, error) {
@@ -48,7 +48,7 @@ func (d *disk) write(day string, sums map[string]*Sum) error {
 	return nil
 }
 
-// read reads a day; one that is not there is empty.
+// read returns the sums of a day, which are empty if it has no file.
 func (d *disk) read(day string) (map[string]*Sum, error) {
 	f, err := d.root.Open(day + suffix)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -70,8 +70,8 @@ func (d *disk) read(day string) (map[string]*Sum, error) {
 	return sums, nil
 }
 
-// sensible sums are of a year at most: a day has more than 24 hours when the clock is set back,
-// and every start of a host without one of its own falls on the same day.
+// sensible reports whether the sums are non-negative and total at most a year. A day can exceed 24 hours if the clock
+// is set back, or if a host without a hardware clock boots into the same date each time.
 func (s *Sum) sensible() bool {
 	const year = 366 * 24 * 3600
 	all := 0.0
@@ -87,7 +87,7 @@ func (s *Sum) sensible() bool {
 	return all <= year
 }
 
-// days are those that are there.
+// days lists the days that have a file.
 func (d *disk) days() ([]string, error) {
 	f, err := d.root.Open(".")
 	if err != nil {
@@ -108,8 +108,8 @@ func (d *disk) days() ([]string, error) {
 	return out, nil
 }
 
-// forget removes the oldest days. It counts them, and does not look at the clock: one
-// that was wrong for a moment would cost a year.
+// forget removes the oldest days by count rather than by age, since a briefly wrong clock would otherwise erase a
+// year.
 func (d *disk) forget(days []string) error {
 	slices.Sort(days)
 	var errs []error

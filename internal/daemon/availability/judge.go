@@ -1,6 +1,5 @@
-// Package availability counts for how long each service was served, as one node sees
-// it: from its snapshots, in sums of a day, which it keeps for a year. The journal does
-// not reach back so far, and holds only what its own node did.
+// Package availability measures how long each service was served, as seen in one node's snapshots. It keeps daily
+// sums for a year. The journal cannot provide this: it is shorter, and covers only its own node.
 package availability
 
 import (
@@ -9,7 +8,7 @@ import (
 	"srr/internal/base/routerid"
 )
 
-// Kind is what a service is at a moment.
+// Kind is the availability state of a service.
 type Kind uint8
 
 // The kinds.
@@ -17,11 +16,11 @@ const (
 	Unknown Kind = iota // this node cannot tell
 	Up                  // it is served, by its verdict
 	Down
-	Planned // not up, and an operator wants it so, or works on all nodes that offer it
+	Planned // not up, because an operator stopped it or is servicing all nodes that offer it
 	numKinds
 )
 
-// judge says what each service is. A node that is cut off or joining sees nothing.
+// judge returns the Kind of each service. All are Unknown on a node that is cut off or joining.
 func judge(s *api.Snapshot) map[string]Kind {
 	out := make(map[string]Kind, len(s.Services))
 	blind := s.Gate.State != api.GateOpen || s.Medium.State != api.MediumUp
@@ -38,8 +37,8 @@ func judge(s *api.Snapshot) map[string]Kind {
 	return out
 }
 
-// kindOf judges one service. What only nodes have that are not heard is not served, whether
-// it runs there or not.
+// kindOf classifies one service. A service that exists only on silent nodes counts as not served, even if it runs
+// there.
 func kindOf(svc *api.Service, w *diagnosis.Where, nodes map[routerid.ID]*api.Node) Kind {
 	switch {
 	case w.Runs == api.Running && svc.Served.Yes():
@@ -54,8 +53,8 @@ func kindOf(svc *api.Service, w *diagnosis.Where, nodes map[routerid.ID]*api.Nod
 	return Down
 }
 
-// worked reports whether an operator works on all nodes that offer the service. Work on some
-// of them is no excuse if others could have run it and failed.
+// worked reports whether all nodes that offer the service are drained or in maintenance. If only some are, the outage
+// is not planned, since the others could have run it.
 func worked(svc *api.Service, nodes map[routerid.ID]*api.Node) bool {
 	for i := range svc.Instances {
 		inst := &svc.Instances[i]

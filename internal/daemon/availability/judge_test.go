@@ -18,7 +18,7 @@ func two() api.Snapshot {
 	}
 }
 
-// TestJudge: what counts as served, as down, as planned, and as not known.
+// TestClassify covers the kinds up, down, planned and unknown.
 func TestJudge(t *testing.T) {
 	first := func(state, hold string) func(*api.Snapshot) {
 		return func(s *api.Snapshot) { s.Services[0].Instances[0].State, s.Services[0].Instances[0].Hold = state, hold }

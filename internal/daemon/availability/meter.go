@@ -13,31 +13,30 @@ import (
 )
 
 const (
-	// lookEvery is the least time between two looks.
+	// lookEvery is the minimum interval between two samples.
 	lookEvery = 50 * time.Millisecond
-	// writeEvery is how much a crash may lose.
+	// writeEvery bounds the data that a crash loses.
 	writeEvery = 5 * time.Minute
 )
 
-// spans are those that are asked about, in days, today included.
+// spans are the reporting periods in days, including today.
 var spans = [2]int{30, 365}
 
-// Meter follows the snapshots of one node beside everything else: nothing waits for
-// it. Its methods may be called from any goroutine.
+// Meter samples one node's snapshots in the background, without blocking the node. It is safe for concurrent use.
 type Meter struct {
 	disk     *disk
 	log      *slog.Logger
 	snapshot func() api.Snapshot
 	changed  chan struct{}
-	failed   bool // the last write; used by Run alone
+	failed   bool // the last write failed; used only by Run
 
 	mu    sync.Mutex
 	today *tally
 	past  [len(spans)]map[string]*Sum // without today
 }
 
-// Open makes a meter that keeps its sums in dir; Run must run. snapshot returns the
-// present state and does not block. A day that cannot be read is told and left out.
+// Open returns a meter that keeps its sums in dir. The caller must call Run. snapshot returns the current state and
+// must not block. A day that cannot be read is logged and skipped.
 func Open(dir string, snapshot func() api.Snapshot, log *slog.Logger) (*Meter, error) {
 	d, err := openDisk(dir)
 	if err != nil {
@@ -54,7 +53,7 @@ func (m *Meter) Changed() {
 	}
 }
 
-// Run counts until ctx ends, and writes what it has then.
+// Run samples until ctx ends, and then writes the sums.
 func (m *Meter) Run(ctx context.Context) {
 	defer m.disk.root.Close()
 	begin := time.Now()
@@ -77,7 +76,7 @@ func (m *Meter) Run(ctx context.Context) {
 	m.write()
 }
 
-// look counts, and goes to another day when the clock says so.
+// look accounts for the time since the last sample, and begins a new day when the date changes.
 func (m *Meter) look(now time.Duration) {
 	s := m.snapshot()
 	m.mu.Lock()
@@ -90,8 +89,7 @@ func (m *Meter) look(now time.Duration) {
 	}
 }
 
-// begin reads what there is of a day, which may have been begun by a predecessor, and
-// of those before it.
+// begin loads the sums of a day, which a previous process may have begun, and of the days before it.
 func (m *Meter) begin(day string) {
 	sums, err := m.disk.read(day)
 	m.complain(err)
@@ -138,7 +136,7 @@ func addAll(to, from map[string]*Sum) {
 	}
 }
 
-// write puts today on the disk. A failure is told when it begins.
+// write saves today's sums. Only the first of consecutive failures is logged.
 func (m *Meter) write() {
 	m.mu.Lock()
 	day, sums := m.today.day, map[string]*Sum{}
@@ -157,7 +155,7 @@ func (m *Meter) complain(err error) {
 	}
 }
 
-// Served is for how long each service was served, by name.
+// Served returns the availability of each service, sorted by name.
 func (m *Meter) Served() []api.Served {
 	m.mu.Lock()
 	defer m.mu.Unlock()

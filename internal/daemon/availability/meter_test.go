@@ -17,8 +17,7 @@ import (
 	"srr/internal/api"
 )
 
-// TestTally: what a service was at one look it was until the next, but for gaps in
-// which nobody looked.
+// TestTally: a service keeps its kind between samples, except across long gaps.
 func TestTally(t *testing.T) {
 	s, down := two(), two()
 	down.Services[0].Instances[0].State = "active/failed"
@@ -55,10 +54,9 @@ func TestNamesAreBounded(t *testing.T) {
 	}
 }
 
-// TestMeter over days and a restart, with damaged files and days that a wrong clock has
-// made.
+// TestMeter runs over several days and a restart, with damaged files and days created by a wrong clock.
 func TestMeter(t *testing.T) {
-	nearly := cmpopts.EquateApprox(1e-4, 2) // it writes meanwhile, and its end counts, too
+	nearly := cmpopts.EquateApprox(1e-4, 2) // allow for periodic writes and the final sample
 	dir := filepath.Join(t.TempDir(), "sums")
 	var log strings.Builder
 	got := run(t, dir, &log, 0, 25*time.Hour)["web"]
@@ -120,8 +118,7 @@ func TestOldDaysAreForgotten(t *testing.T) {
 	}
 }
 
-// run counts for a while that begins so long after the beginning of 2000, where the
-// clocks of synctest begin.
+// run runs a meter for span, beginning at the given offset from the synctest epoch, 2000-01-01.
 func run(t *testing.T, dir string, log *strings.Builder, after, span time.Duration) map[string]api.Served {
 	t.Helper()
 	out := map[string]api.Served{}

@@ -7,7 +7,7 @@ import (
 	"srr/internal/api"
 )
 
-// Sum is for how long a service was what. As JSON it is four numbers, in seconds.
+// Sum is the time that a service spent in each Kind. In JSON it is four numbers, in seconds.
 type Sum [numKinds]float64
 
 func (s *Sum) add(o Sum) {
@@ -16,7 +16,7 @@ func (s *Sum) add(o Sum) {
 	}
 }
 
-// share is a sum in the words of the API.
+// share converts a sum to its API form.
 func (s *Sum) share(days int) api.ServedShare {
 	out := api.ServedShare{
 		Days: days, UpSeconds: s[Up], DownSeconds: s[Down], PlannedSeconds: s[Planned], UnknownSeconds: s[Unknown],
@@ -29,16 +29,15 @@ func (s *Sum) share(days int) api.ServedShare {
 	return out
 }
 
-// maxClass is the highest of the thesis, 3 s in a year.
+// maxClass is the highest availability class of the thesis: 3 s of downtime a year.
 const maxClass = 7
 
-// Class is how many nines the part of the time has in which a service was there, by
-// the part in which it was not: the thesis, table D.
+// Class returns the availability class (number of nines) for a fraction of downtime; see table D of the thesis.
 func Class(unavailable float64) int {
 	if unavailable <= 0 {
 		return maxClass
 	}
-	// A part of exactly 0.001 is class 3, whatever the last bit of its logarithm says.
+	// The epsilon makes exactly 0.001 class 3, despite rounding in the logarithm.
 	return int(min(max(math.Floor(-math.Log10(unavailable)+1e-9), 0), maxClass))
 }
 

@@ -7,15 +7,14 @@ import (
 )
 
 const (
-	// maxGap is how long nobody may have looked: snapshots come every two seconds at
-	// least. After a longer one, the host was suspended or hung, and nothing is counted.
+	// maxGap is the longest interval between samples that is counted. Snapshots come at least every two seconds, so a
+	// longer gap means that the host was suspended or hung.
 	maxGap = 10 * time.Second
-	// maxServices bounds what is counted, because names come from other nodes.
+	// maxServices bounds the number of counted services, because their names come from other nodes.
 	maxServices = 5000
 )
 
-// tally is the sums of one day. What a service was at one look it was until the next.
-// It has no clock.
+// tally holds the sums of one day. A service keeps its Kind from one sample to the next. It reads no clock.
 type tally struct {
 	day  string
 	sums map[string]*Sum
@@ -23,12 +22,12 @@ type tally struct {
 	looked bool
 	last   time.Duration
 	now    map[string]Kind
-	judged *api.Service // the first of the snapshot then: one that has nothing new shares them with the last
+	judged *api.Service // first service of the last classified snapshot; an unchanged snapshot shares the slice
 }
 
 func newTally(day string) *tally { return &tally{day: day, sums: map[string]*Sum{}} }
 
-// look counts up to now, which is any time that does not jump.
+// look counts the time up to now, which must be monotonic.
 func (t *tally) look(now time.Duration, s *api.Snapshot) {
 	if span := now - t.last; t.looked && span > 0 && span <= maxGap {
 		for name, k := range t.now {

@@ -10,8 +10,8 @@ import (
 	"srr/sim/property"
 )
 
-// Display is the status of a simulated node, made by the same code as that of srrd. The simulator links only
-// pure packages, so it is handed this function.
+// Display computes the status of a simulated node with the same code as srrd. The simulator links only pure packages,
+// so it receives this function as a parameter.
 func Display() property.Screen {
 	var view status.View
 	return func(h *host.Host) *property.Status {

@@ -1,6 +1,5 @@
-// Package simulation answers what-if and survives in a process of its own: srrd takes a
-// picture of the cluster and hands it over, and what plays there takes neither memory nor time
-// from what decides.
+// Package simulation runs what-if and survives queries in a helper process. srrd passes it a picture of the cluster,
+// so that the simulation takes neither memory nor time from the daemon.
 package simulation
 
 import (
@@ -19,20 +18,20 @@ import (
 	"srr/sim/whatif"
 )
 
-// Command is the name of the helper's command; Serve is what it does.
+// Command is the hidden subcommand of the helper process, which runs Serve.
 const Command = "simulation-helper"
 
-// Request is what is asked about a picture: a line, other services on the node that asks, or
-// with neither what each single failure would do.
+// Request is a query about a picture: a what-if line, a different set of services on the local node, or, with
+// neither, the effect of each single failure. It is sent with gob.
 type Request struct {
 	Picture  *whatif.Snapshot
 	Line     string
 	Services []service.Spec
-	Changed  bool          // Services count
-	Within   time.Duration // the answer is of no use later
+	Changed  bool          // Services is set
+	Within   time.Duration // time limit; 0: none
 }
 
-// answer is what comes back: one of these.
+// answer is the helper's reply, with one field set.
 type answer struct {
 	WhatIf   *api.WhatIf   `json:"what_if,omitempty"`
 	Survives *api.Survives `json:"survives,omitempty"`
@@ -41,13 +40,13 @@ type answer struct {
 	Error    string        `json:"error,omitempty"`
 }
 
-// Bounds of the helper: of what it may need, and of what is believed of its answer.
+// Limits on the helper's memory and on the size of its response.
 const (
 	memory    = 1 << 30 // 64 nodes with 1,000 services need a tenth
 	maxAnswer = 16 << 20
 )
 
-// WhatIf says what would happen.
+// WhatIf simulates a what-if request.
 func WhatIf(ctx context.Context, q Request) (api.WhatIf, error) {
 	a, err := ask(ctx, &q)
 	if err != nil || a.WhatIf == nil {
@@ -56,7 +55,7 @@ func WhatIf(ctx context.Context, q Request) (api.WhatIf, error) {
 	return *a.WhatIf, nil
 }
 
-// Survives says what each single failure would do.
+// Survives simulates each single failure.
 func Survives(ctx context.Context, p *whatif.Snapshot) (api.Survives, error) {
 	a, err := ask(ctx, &Request{Picture: p})
 	if err != nil || a.Survives == nil {
@@ -65,7 +64,7 @@ func Survives(ctx context.Context, p *whatif.Snapshot) (api.Survives, error) {
 	return *a.Survives, nil
 }
 
-// toAnswer is what is left of the time for the way back.
+// toAnswer is the time reserved for returning the response.
 const toAnswer = time.Second
 
 func ask(ctx context.Context, q *Request) (a answer, err error) {
@@ -95,7 +94,7 @@ func ask(ctx context.Context, q *Request) (a answer, err error) {
 	return a, err
 }
 
-// simulationError words for operators why there is no answer.
+// simulationError returns the error for a request without a result.
 func simulationError(a answer, err error) error {
 	switch {
 	case err != nil:
@@ -109,7 +108,7 @@ func simulationError(a answer, err error) error {
 	return fmt.Errorf("simulate: %w", err)
 }
 
-// Serve is the helper: it reads a question, plays, and writes the answer.
+// Serve is the helper's main function: it reads a request, simulates it, and writes the response.
 func Serve(in io.Reader, out io.Writer) error {
 	if err := subprocess.Confine(memory); err != nil {
 		return err

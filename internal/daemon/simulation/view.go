@@ -5,7 +5,7 @@ import (
 	"srr/sim/whatif"
 )
 
-// whatIfView is an answer of the simulator in the API's words.
+// whatIfView converts a what-if result to its API form.
 func whatIfView(a *whatif.Answer) api.WhatIf {
 	v := api.WhatIf{
 		Differences: some(a.Differences), Assumptions: some(a.Assumptions), Replies: a.Replies,
@@ -27,7 +27,7 @@ func whatIfView(a *whatif.Answer) api.WhatIf {
 	return v
 }
 
-// some makes no list an empty one.
+// some replaces a nil list by an empty one.
 func some(list []string) []string {
 	if list == nil {
 		return []string{}
@@ -35,7 +35,7 @@ func some(list []string) []string {
 	return list
 }
 
-// survivesView is a score in the API's words.
+// survivesView converts a score to its API form.
 func survivesView(s *whatif.Score) api.Survives {
 	v := api.Survives{
 		Differences: some(s.Differences), Assumptions: some(s.Assumptions), Total: len(s.Failures), Survived: s.Survived(),

@@ -8,8 +8,8 @@ import (
 	"srr/internal/service"
 )
 
-// candidates are the nodes that have a unit. The core ranks only the units that are configured here;
-// the others are judged from the records in the same way.
+// candidates returns the nodes that have a unit. The core ranks only locally configured units; the others are
+// evaluated from the records in the same way.
 func (c *catalog) candidates(u service.Unit) []selection.Candidate {
 	if ranked, here := c.src.Core.Rankings[u]; here {
 		return ranked

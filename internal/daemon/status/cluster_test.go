@@ -16,7 +16,7 @@ import (
 	"srr/sim/script"
 )
 
-// cluster is a simulated one, as its nodes show it to people.
+// cluster is a simulated cluster with a status view for each node.
 type cluster struct {
 	*testing.T
 	world *script.World
@@ -105,7 +105,7 @@ func (c *cluster) wantTroubles(at string, want ...string) {
 	}
 }
 
-// TestConfiguredElsewhere: a node that does not have a service says of it what the others do.
+// TestConfiguredElsewhere: a node without a service shows the same status for it as the others.
 func TestConfiguredElsewhere(t *testing.T) {
 	c := newCluster(t, 30*time.Second, "service web on=n1", "service ftp on=n1,n2", "service dns on=n3")
 	for _, at := range []string{"n1", "n2", "n3"} {
@@ -118,7 +118,7 @@ func TestConfiguredElsewhere(t *testing.T) {
 	c.wantTroubles("n3")
 }
 
-// TestFirstSeconds: nobody misses what is about to start.
+// TestFirstSeconds: a service that is about to start is not reported as a problem.
 func TestFirstSeconds(t *testing.T) {
 	c := newCluster(t, 0, "service web", "service db on=n1,n2")
 	for range 100 {
@@ -137,7 +137,7 @@ func TestFirstSeconds(t *testing.T) {
 	c.wantTroubles("n3")
 }
 
-// TestNotActivated: what nobody has activated is not missed.
+// TestNotActivated: a service that was never activated is not reported as a problem.
 func TestNotActivated(t *testing.T) {
 	c := newCluster(t, 30*time.Second, "service web")
 	c.do("do n1 deactivate web", "do n2 deactivate web", "do n3 deactivate web")
@@ -146,8 +146,7 @@ func TestNotActivated(t *testing.T) {
 	c.wantTroubles("n1")
 }
 
-// TestDetached: an upgrade of srrd is no trouble, and its services are not missed. If no srrd
-// comes back, they are.
+// TestDetached: an upgrade of srrd causes no problem reports, unless srrd does not come back.
 func TestDetached(t *testing.T) {
 	c := newCluster(t, 30*time.Second, "service web on=n1,n2 pref=n1:200,n2:100", "service ftp on=n1", "service dns on=n3", "service disk resource on=n1,n2 pref=n1:200,n2:100")
 	c.do("do n1 detach")
@@ -170,7 +169,7 @@ func TestDetached(t *testing.T) {
 		"web: not protected: no other node could take it over", "node n1: detached: services run without a daemon")
 }
 
-// TestLastKnown: of a node that cannot be reached everything is as it was, and said to be.
+// TestLastKnown: an unreachable node is shown with its last known state, marked as such.
 func TestLastKnown(t *testing.T) {
 	c := newCluster(t, 30*time.Second, "service web on=n1,n2 pref=n1:200,n2:100", "service ftp on=n2", "service dns on=n3")
 	c.do("power-off n2")
@@ -187,7 +186,7 @@ func TestLastKnown(t *testing.T) {
 	c.wantTroubles("n1", "ftp: not known whether it runs: no node that has it is heard; it ran on n2", "web: not protected: no other node could take it over (n2: cannot be reached)", "node n2: cannot be reached")
 }
 
-// TestAlone: a node without network says so, and nothing of the others but what it heard last.
+// TestAlone: a node without network reports that, and shows only the last known state of the others.
 func TestAlone(t *testing.T) {
 	for _, cut := range []string{"link-down n1 lan1", "kill n1 ospfd never"} {
 		c := newCluster(t, 30*time.Second, "service web pref=n2:200", "service db on=n2,n3 pref=n3:200", "service ftp on=n1")
@@ -211,7 +210,7 @@ func TestAlone(t *testing.T) {
 	}
 }
 
-// TestNames: people read names, whatever has happened to the nodes.
+// TestNames: texts use node names, whatever the state of the nodes.
 func TestNames(t *testing.T) {
 	id := regexp.MustCompile(`\b10\.0\.0\.\d+\b`)
 	texts := 0
@@ -259,7 +258,7 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// said is all that a node says in words.
+// said returns all texts that a node displays.
 func said(s *api.Snapshot, h *host.Host) (texts []string) {
 	texts = append(texts, s.Gate.Reasons...)
 	for _, p := range diagnosis.Problems(s) {
@@ -307,8 +306,7 @@ func TestExclusionDiffers(t *testing.T) {
 	}
 }
 
-// TestExplainTellsAllObjections: what is behind the first one has a field of its own, and the
-// others say what they said without it.
+// TestExplainTellsAllObjections: the further objections have their own field, and do not change the other fields.
 func TestExplainTellsAllObjections(t *testing.T) {
 	c := newCluster(t, 30*time.Second, "service web")
 	c.do("do n1 stop web")

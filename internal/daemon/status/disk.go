@@ -13,10 +13,10 @@ import (
 	"srr/internal/service"
 )
 
-// Disk is what a node knows of a mirrored disk.
+// Disk is a node's view of a mirrored disk.
 type Disk struct {
-	Data    string                // what the voters have
-	Heard   bool                  // they have said so
+	Data    string                // the record that the voters store
+	Heard   bool                  // the voters have responded
 	Copies  []mirror.ReplicaState // how the primary sees them; nil: that is unknown
 	Verify  mirror.VerifyState    // only with Copies
 	Primary string                // the node from which these were polled; empty: this node is the primary
@@ -36,8 +36,8 @@ func (d *Disk) Record() (mirror.Record, error) {
 	return r, err
 }
 
-// copies: on a node other than the primary the voters say which replicas are good, and a poll only adds the
-// progress of the others.
+// copies returns the state of the replicas. On a node other than the primary, the voters determine which are good,
+// and a poll only adds the progress of the others.
 func (d *Disk) copies(r *mirror.Record) (copies []mirror.ReplicaState) {
 	if d.Copies != nil && d.Primary == "" {
 		return d.Copies
@@ -65,7 +65,7 @@ func (d *Disk) verify(r *mirror.Record) mirror.VerifyState {
 	return d.Verify
 }
 
-// View is the mirror as that node shows it.
+// View returns the mirror in its API form, as the given node shows it.
 func (d *Disk) View(node string) *api.Mirror {
 	if d == nil {
 		return nil
@@ -98,7 +98,7 @@ func (d *Disk) View(node string) *api.Mirror {
 	return m
 }
 
-// Verification is one for people; nil: there was none.
+// Verification converts a verification state to its API form, or returns nil if there was none.
 func Verification(s *mirror.VerifyState) *api.Verification {
 	if s.To == 0 && s.Differing == 0 { // One that was stopped at its start may carry earlier differences.
 		return nil
@@ -123,7 +123,7 @@ func Verification(s *mirror.VerifyState) *api.Verification {
 	return v
 }
 
-// pauseVerifications marks those of disks that have no primary.
+// pauseVerifications marks the verifications of disks without a primary as paused.
 func pauseVerifications(s *api.Snapshot) {
 	for i := range s.Services {
 		svc := &s.Services[i]
@@ -155,7 +155,7 @@ func copyView(c *mirror.ReplicaState) api.MirrorCopy {
 	return v
 }
 
-// copyChanges are what an operator can do about copies that keep a unit from running.
+// copyChanges lists the commands that resolve replica problems which keep a unit from running.
 func copyChanges(s *api.Snapshot, u service.Unit) (out []string) {
 	for i := range s.Services {
 		svc := &s.Services[i]
@@ -183,7 +183,7 @@ func copyChanges(s *api.Snapshot, u service.Unit) (out []string) {
 	return out
 }
 
-// goodOnes names the nodes with good copies, and reports whether one of them can be reached.
+// goodOnes names the nodes with good replicas, and reports whether one of them is reachable.
 func goodOnes(s *api.Snapshot, m *api.Mirror) (names string, there bool) {
 	var all []string
 	for i := range m.Copies {
@@ -195,8 +195,8 @@ func goodOnes(s *api.Snapshot, m *api.Mirror) (names string, there bool) {
 	return strings.Join(all, " and "), there
 }
 
-// unreachable marks the replicas on nodes that are not heard. The primary drops a replica only when it misses
-// a write, so that of an idle disk stays good. The mirror process outlives a restart of srrd.
+// unreachable marks the replicas on silent or unreachable nodes. The primary drops a replica only when it misses a
+// write, so that of an idle disk stays good. The mirror process outlives a restart of srrd.
 func unreachable(s *api.Snapshot) {
 	for i := range s.Services {
 		m := s.Services[i].Mirror

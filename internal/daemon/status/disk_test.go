@@ -14,8 +14,7 @@ import (
 	"srr/internal/service"
 )
 
-// TestDisk: the node that has a disk tells how each copy is now, another one what the voters have
-// written down, and neither more than it knows.
+// TestDisk: the primary shows the live state of each replica, and other nodes show the voters' record.
 func TestDisk(t *testing.T) {
 	r := mirror.Record{Mirror: "m", Size: 1 << 30, Copies: []mirror.Replica{
 		{Node: "n1", Good: true, Since: 5}, {Node: "n2", Since: 1000}, {Node: "n3", New: true}, {Node: "n4", Since: 7, Aside: true},
@@ -63,8 +62,7 @@ func wordsOf(m *api.Mirror) string {
 	return strings.TrimSpace(out + " " + strings.Join(copies, ", "))
 }
 
-// TestExplainOldCopy: a node that waits for a lost one says so first, and what can be done if that one
-// never comes back.
+// TestExplainOldCopy: a node that waits for a lost one reports that first, with the remedy for a permanent loss.
 func TestExplainOldCopy(t *testing.T) {
 	const waits = "waits for n1: the replica of n2 has been outdated since 14:02"
 	disk := service.Unit{Name: "disk"}

@@ -12,8 +12,8 @@ import (
 	"srr/internal/node/selection"
 )
 
-// Explain words an explanation: where the unit is and why, why not on each
-// other node, and what would change that.
+// Explain converts an explanation to its API form: where the unit is and why, why it is not on each other node, and
+// which commands would change that.
 func Explain(s api.Snapshot, e node.Explanation) api.Explain {
 	v := api.Explain{Unit: e.Unit.Name, Group: e.Unit.Group, Node: s.Node, Alone: diagnosis.Isolation(&s), Verdict: Named(&s, verdict(&s, &e))}
 	for k := range e.Candidates {
@@ -34,7 +34,7 @@ func Explain(s api.Snapshot, e node.Explanation) api.Explain {
 	return v
 }
 
-// verdict says where the unit runs as all screens do, and adds why it is there.
+// verdict describes where the unit runs, consistently with the other views, and why.
 func verdict(s *api.Snapshot, e *node.Explanation) string {
 	u, w := s.Unit(e.Unit), diagnosis.Where{Runs: api.NotRunning, Why: api.WhyNowhere}
 	if u != nil {
@@ -95,7 +95,7 @@ func candidateView(s *api.Snapshot, e *node.Explanation, k int) api.Candidate {
 	}
 	here := c.Node == s.RouterID && e.Here != ""
 	switch _, old := s.OldCopy(e.Unit, v.Node); {
-	case c.Eligible(), here && (c.Bar == selection.BarOutOfDate || c.Bar == selection.BarStandby): // which says more
+	case c.Eligible(), here && (c.Bar == selection.BarOutOfDate || c.Bar == selection.BarStandby): // e.Here gives more detail
 	case old != nil && c.Bar == selection.BarOutOfDate:
 		v.WhyNot = append(v.WhyNot, "its copy of the disk is "+old.Summary())
 	default:
@@ -147,7 +147,7 @@ func facts(c *node.RankedCandidate) []string {
 	return fs
 }
 
-// changes lists what an operator could do. Each ends with its command, to be typed as it is.
+// changes lists an operator's options. Each ends with a command that can be typed verbatim.
 func changes(s *api.Snapshot, e *node.Explanation) (out []string) {
 	unit := (&api.Unit{Name: e.Unit.Name, Group: e.Unit.Group}).Word()
 	if e.Intent.Kind == discovery.IntentStopped {
@@ -197,7 +197,7 @@ func changes(s *api.Snapshot, e *node.Explanation) (out []string) {
 	return append(out, copyChanges(s, e.Unit)...)
 }
 
-// membersOn are the members of a unit of whose instance on a node something is true.
+// membersOn returns the members of a unit whose instance on a node satisfies a predicate.
 func membersOn(s *api.Snapshot, e *node.Explanation, on routerid.ID, is func(*api.Instance) bool) (names []string) {
 	for i := range s.Services {
 		svc := &s.Services[i]

@@ -10,12 +10,12 @@ import (
 	"srr/internal/node/membership"
 )
 
-// heard is what is known of another node, and what it said last. The core forgets the records
-// of a node that has fallen silent: they decide nothing any more. People want to know.
+// heard is the current and the last known state of another node. The core drops the records of a silent node, which
+// no longer affect decisions, but operators still want to see them.
 type heard struct {
 	*membership.NodeView
 	state     since
-	source    string // who says so
+	source    string // the origin of state
 	gate      since
 	report    report
 	node      *discovery.Record // the last one; nil: there was none
@@ -27,13 +27,13 @@ type heard struct {
 	known    Member // from the roster, or the configuration
 	expected string // see api.Node
 	awaited  bool
-	talked   bool // in the last snapshot
+	talked   bool // it was alive in the previous snapshot
 }
 
-// talks reports whether srrd on that node is heard.
+// talks reports whether the node is reachable and has a node record.
 func (h *heard) talks() bool { return h.Node != nil && h.Reach.State != discovery.ReachDown }
 
-// absent is a node that the core does not know, with what it said last; h may be nil.
+// absent returns the entry of a node that the core does not know, keeping its last known state h, which may be nil.
 func absent(h *heard, id routerid.ID, src *Source) *heard {
 	if h == nil {
 		h = &heard{}
@@ -42,7 +42,7 @@ func absent(h *heard, id routerid.ID, src *Source) *heard {
 	return h
 }
 
-// hear takes what the core knows of the others now.
+// hear refreshes the peers from the core's snapshot.
 func (v *View) hear(src *Source) {
 	before := v.peers
 	v.peers = make(map[routerid.ID]*heard, len(src.Core.Peers))
@@ -79,7 +79,7 @@ func (h *heard) take(p *membership.NodeView, src *Source) {
 		joining = api.GateJoining
 	}
 	if h.node == nil && joining == api.GateOpen {
-		h.gate.state = joining // since when, nobody has seen
+		h.gate.state = joining // leaves the time unknown
 	}
 	h.gate.is(joining, src.Now)
 	if e := p.Node.Node.Evidence; e.Report != 0 {
@@ -87,7 +87,7 @@ func (h *heard) take(p *membership.NodeView, src *Source) {
 	} else {
 		h.report = report{}
 	}
-	// What it may still hold goes missing before its node record does.
+	// Keep the last records of services that it may still hold; they vanish before its node record does.
 	instances := slices.Clip(p.Instances)
 	for i := range h.instances {
 		name := h.instances[i].Instance.Service
@@ -114,7 +114,7 @@ func hasRecord(records []discovery.Record, service string) bool {
 	return found
 }
 
-// name is what the node called itself last, or what the configuration calls it; "" if neither did.
+// name returns the node's last reported name, or else its remembered or configured one, or "".
 func (h *heard) name() string {
 	if h.node == nil {
 		return h.known.Name

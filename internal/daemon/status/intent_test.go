@@ -7,7 +7,7 @@ import (
 	"srr/internal/api"
 )
 
-// wish is what operators want of a service, as a node shows it; "": nothing that has an effect.
+// wish returns the effective intent of a service as a node shows it, or "".
 func (c *cluster) wish(at, service string) string {
 	for _, u := range c.see(at).Units {
 		if u.Name == service && u.Intent != nil && !u.Intent.Spent && u.Intent.Kind != api.IntentRun {
@@ -17,8 +17,8 @@ func (c *cluster) wish(at, service string) string {
 	return ""
 }
 
-// TestMoveThatIsOver: between equal nodes a move is over when the service runs there. Nobody
-// shows it any more when that node dies, nor when it returns.
+// TestMoveThatIsOver: between equal nodes, a move ends when the service runs on its target. No node shows it again
+// when the target dies or returns.
 func TestMoveThatIsOver(t *testing.T) {
 	c := newCluster(t, 30*time.Second, "service web on=n1,n2")
 	c.do("do n1 move web n1")
@@ -43,7 +43,7 @@ func TestMoveThatIsOver(t *testing.T) {
 	}
 }
 
-// TestMoveWhoseTimeIsUp: its target decides that; one that is dead does not say so.
+// TestMoveWhoseTimeIsUp: a move expires even if its target is dead and cannot report that.
 func TestMoveWhoseTimeIsUp(t *testing.T) {
 	c := newCluster(t, 30*time.Second, "service web pref=n1:200")
 	c.do("do n1 move web n2")

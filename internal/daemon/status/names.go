@@ -12,22 +12,22 @@ import (
 	"srr/internal/service"
 )
 
-// The core knows nodes by their router IDs, and so do its texts. People know them by name.
+// The core's texts identify nodes by router ID; operators know them by name.
 
-// Named puts the names of nodes into a text of the core, and into the command that ends some of
-// them what it is about: it can be typed then.
+// Named replaces router IDs in a text of the core by node names, and completes a suggested confirm-stopped command
+// with its arguments.
 func Named(s *api.Snapshot, text string) string {
 	text = routerid.Name(text, s.NodeTitle)
-	if !strings.Contains(text, " is unknown on ") { // as in most texts, for which the expression is too slow
+	if !strings.Contains(text, " is unknown on ") { // fast path, since the regular expression is slow
 		return text
 	}
 	return unclear.ReplaceAllString(text, "$1 is unknown on $2: $3 (srrctl confirm-stopped $2 $1)")
 }
 
-// unclear is what the core says of a service on a node that does not tell whether it runs there.
+// unclear matches the core's text for a service whose state on a node is unknown.
 var unclear = regexp.MustCompile(`(\S+) is unknown on (\S+): ([^()]*) \(srrctl confirm-stopped\)`)
 
-// outside are the reasons whose detail was said by a program or a person: it stays as it is.
+// outside are the reasons whose detail comes from a program or a person, and is left unchanged.
 var outside = map[string]bool{
 	string(service.PrimitiveFailed): true, string(service.ProcessDied): true, string(service.CheckDown): true,
 	string(service.CheckUnknownLong): true, string(service.AddressFailed): true, string(service.StrayFound): true,
@@ -42,7 +42,7 @@ func Event(s *api.Snapshot, e api.Event) api.Event {
 	return e
 }
 
-// Refused is what the core answers to a command that it refuses, with the names of nodes.
+// Refused converts the core's error for a command to an API error, with node names.
 func Refused(s *api.Snapshot, err error) error {
 	switch {
 	case errors.Is(err, node.ErrRefused):
@@ -53,9 +53,9 @@ func Refused(s *api.Snapshot, err error) error {
 	return err
 }
 
-// name puts the names of nodes into all that the core has said.
+// name replaces router IDs by node names in all texts from the core.
 func name(s *api.Snapshot) {
-	done := map[string]string{} // many services are where they are for the same reason
+	done := map[string]string{} // cache, since many services have the same text
 	named := func(text string) string {
 		if text != "" && done[text] == "" {
 			done[text] = Named(s, text)
@@ -69,7 +69,7 @@ func name(s *api.Snapshot) {
 		for k := range s.Services[i].Instances {
 			inst := &s.Services[i].Instances[k]
 			inst.Stays = named(inst.Stays)
-			if inst.HoldReason != "" { // where it is and what to type is said beside it
+			if inst.HoldReason != "" { // the node and the command are displayed separately
 				inst.HoldReason = strings.TrimPrefix(named(inst.HoldReason), "unknown on "+inst.Title()+": ")
 				inst.HoldReason = strings.TrimSuffix(inst.HoldReason, " (srrctl confirm-stopped)")
 			}
@@ -83,7 +83,7 @@ func name(s *api.Snapshot) {
 	}
 	for i := range s.Alarms {
 		switch a := &s.Alarms[i]; a.Code {
-		case "failed", "refused", "check", "address": // as a program said it
+		case "failed", "refused", "check", "address": // these quote a program
 		default:
 			a.Text = named(a.Text)
 		}

@@ -31,8 +31,8 @@ func (v *View) nodeViews(src *Source) []api.Node {
 	return out
 }
 
-// view is another node in the API's words. Of one that is silent, name and software are those
-// that it told last, and of its flags those that say why it is silent.
+// view converts a peer to its API form. A silent one keeps its last name and software, and the flags that explain its
+// silence.
 func (h *heard) view() api.Node {
 	n := api.Node{RouterID: h.ID, State: h.state.state, Source: h.source, Since: h.state.at, GateSince: h.gate.at, ConfirmedAt: h.report.at}
 	n.Evidence = h.report.NodeEvidence
@@ -64,8 +64,7 @@ func (h *heard) view() api.Node {
 
 func offered(s service.State) bool { return (&api.Instance{State: s.String()}).Offered() }
 
-// suspectedBy names, of each node that another one believes to be down although the
-// network reaches it, the lowest one that says so.
+// suspectedBy maps each suspected node to the lowest router ID of the reachable peers that suspect it.
 func suspectedBy(peers []membership.NodeView) map[routerid.ID]routerid.ID {
 	by := map[routerid.ID]routerid.ID{}
 	for i := range peers {

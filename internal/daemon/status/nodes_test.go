@@ -23,7 +23,7 @@ func TestSuspectedBy(t *testing.T) {
 	}
 }
 
-// TestConfirmCanBeTyped: the core's text says which command helps, people want all of it.
+// TestConfirmCanBeTyped: the command that the core suggests is completed with its arguments.
 func TestConfirmCanBeTyped(t *testing.T) {
 	s := api.Snapshot{Nodes: []api.Node{{RouterID: 2, Name: "n2"}}}
 	got := Named(&s, "could not start: disk is unknown on 0.0.0.2: srrd there is silent (srrctl confirm-stopped)")

@@ -40,7 +40,7 @@ func TestOverlapIsNoFault(t *testing.T) {
 	}
 }
 
-// TestOverlapCalledOff: nobody takes the next node for a second holder meanwhile.
+// TestOverlapCalledOff: no node mistakes the successor for a second holder meanwhile.
 func TestOverlapCalledOff(t *testing.T) {
 	c := newCluster(t, 20*time.Second, "service web overlap=2s pref=n1:200")
 	c.do("do n1 move web n2")

@@ -10,7 +10,7 @@ import (
 	"srr/internal/base/routerid"
 )
 
-// Expected is a node that the configuration names. A witness is none.
+// Expected is a node that the configuration names, other than a witness.
 type Expected struct {
 	Name string
 	By   string // api.ExpectedPeer or api.ExpectedVoter
@@ -20,13 +20,13 @@ type Expected struct {
 	Exact bool
 }
 
-// Member is what is remembered of another node across restarts. It only informs: holds and
-// placement do not depend on it.
+// Member is the state of another node that is kept across restarts. It is for display only: holds and placement do
+// not depend on it.
 type Member struct {
 	RouterID routerid.ID `json:"router_id"`
 	Name     string      `json:"name,omitempty"`
 	LastSeen time.Time   `json:"last_seen,omitzero"`
-	// Forgotten hides what routers and the core still have of the node, until it is heard again.
+	// Forgotten hides the node's remaining records and state, until it is heard again.
 	Forgotten bool `json:"forgotten,omitempty"`
 }
 
@@ -54,7 +54,7 @@ type roster struct {
 	awaitUntil time.Duration
 }
 
-// Restore takes what Unsaved returned in an earlier run. It skips damaged entries.
+// Restore loads the members that Unsaved returned in an earlier run. It skips damaged entries.
 func (v *View) Restore(saved []Member) {
 	for _, m := range saved {
 		if m.RouterID != 0 && api.Printable(m.Name) {
@@ -72,7 +72,7 @@ func (v *View) Unsaved() (all []Member, changed bool) {
 	return v.Members(), true
 }
 
-// Members returns what is remembered, by router ID.
+// Members returns the roster, sorted by router ID.
 func (v *View) Members() []Member {
 	all := make([]Member, 0, len(v.roster.members))
 	for _, id := range slices.Sorted(maps.Keys(v.roster.members)) {
@@ -203,7 +203,8 @@ func (v *View) complete(before map[routerid.ID]*heard, src *Source) {
 			add(id)
 		}
 	}
-	// The core remembers who had a service. Among peers, one that is in no list was removed before there was a roster.
+	// The core remembers the nodes that had a service. With the direct medium, one that is in no list was removed
+	// before rosters existed.
 	for _, ids := range src.Core.Missing {
 		for _, id := range ids {
 			if !src.Core.Self.Direct && !r.forgotten(id) {

@@ -26,7 +26,7 @@ type catalog struct {
 	critical   map[service.Unit][]string
 	isCritical map[groupMember]bool
 	members    map[string][]*api.Service              // by group
-	foreign    map[service.Unit][]selection.Candidate // of the units that are not configured here; nil: not judged yet
+	foreign    map[service.Unit][]selection.Candidate // for units that are not configured here; nil: not evaluated yet
 }
 
 type groupMember struct{ group, name string }
@@ -64,8 +64,8 @@ func newCatalog(src *Source, peers map[routerid.ID]*heard) *catalog {
 	return c
 }
 
-// usualInstances is for how many nodes a service has room at first. An instance is large, and a
-// list that grows one by one leaves as much garbage as it holds.
+// usualInstances is the initial capacity of a service's instance list. Instances are large, and growing the list one
+// by one would leave as much garbage as it holds.
 const usualInstances = 3
 
 func (c *catalog) service(name, group string, deps []string, addrs []netip.Addr, critical bool, scope service.Scope) *api.Service {
@@ -129,20 +129,20 @@ func (c *catalog) addPeer(h *heard) {
 	}
 }
 
-// learn keeps the newest intent of a unit that is not configured here: of the others the core
-// knows it.
+// learn keeps the newest intent of a unit. It matters only for units that are not configured here, since the core
+// knows the others.
 func (c *catalog) learn(u service.Unit, in discovery.Intent) {
 	if old := c.intents[u]; old.Version.Less(in.Version) {
 		c.intents[u] = in
 	}
 }
 
-// unclear is an instance of which nobody knows what it is.
+// unclear returns an instance whose state is unknown.
 func (h *heard) unclear(why membership.Unclear) api.Instance {
 	return api.Instance{RouterID: h.ID, Node: h.name(), State: "unknown", Hold: api.Unknown, HoldReason: why.Why, NeedsWord: why.NeedsWord}
 }
 
-// instance is a record of another node in the API's words.
+// instance converts a peer's instance record to its API form.
 func (h *heard) instance(r *discovery.Record) api.Instance {
 	b := r.Instance
 	v := api.Instance{
@@ -250,7 +250,7 @@ func (c *catalog) units(services []api.Service) []api.Unit {
 	return out
 }
 
-// intent is what operators want of a unit; nil: nobody has said anything.
+// intent returns the intent of a unit, or nil if it has none.
 func (c *catalog) intent(u service.Unit) *api.Intent {
 	in, known := c.src.Core.Intents[u]
 	if _, here := c.src.Core.Rankings[u]; !here {
@@ -264,8 +264,7 @@ func (c *catalog) intent(u service.Unit) *api.Intent {
 	return v
 }
 
-// spent reports whether a move is over, which its target decides. One that is silent has not
-// said so when the time was up.
+// spent reports whether a move is over. Its target decides that, but a silent target cannot report the expiry.
 func (c *catalog) spent(u service.Unit, in discovery.Intent) bool {
 	if c.src.Core.MovesOver[u] || !in.Until.IsZero() && !c.src.Now.Before(in.Until) {
 		return true
@@ -281,7 +280,8 @@ func (c *catalog) spent(u service.Unit, in discovery.Intent) bool {
 	return selection.Spent(in, members)
 }
 
-// ranking counts those that stand by, too, while some node is elected: any of them may be next.
+// ranking returns the ranking and the number of eligible nodes. Standbys count while some node is elected, since any
+// of them may be next.
 func (c *catalog) ranking(u service.Unit) (ids []routerid.ID, eligible int) {
 	for _, r := range c.src.Core.Rankings[u] {
 		ids = append(ids, r.Node)

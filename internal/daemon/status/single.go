@@ -7,8 +7,8 @@ import (
 	"srr/internal/api/diagnosis"
 )
 
-// withoutStandby judges a service of which only the holder has an instance. It is on one node by
-// design only if none of the nodes that are not heard has it, and no node lists it as inactive.
+// withoutStandby assesses a service that has an instance only on its holder. It counts as single-node by design only
+// if no silent node has it, and no node lists it as inactive.
 func (a *assessor) withoutStandby(svc *api.Service, holder *api.Instance) api.Verdict {
 	v := api.Verdict{Answer: api.AnswerNotApplicable, Cause: api.CauseSingleNode, Node: holder.Title(), Reason: "configured on " + holder.Title() + " only"}
 	if name := a.roster.unidentified; name != "" {

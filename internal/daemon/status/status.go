@@ -1,6 +1,5 @@
-// Package status turns what the core of a node knows into the API's words. It looks at no
-// clock and at nothing outside, so that the states of the simulator go through it as those of
-// srrd do.
+// Package status converts the core's snapshot to the API's types. It reads no clock and does no I/O, so it serves the
+// simulator as well as srrd.
 package status
 
 import (
@@ -13,7 +12,7 @@ import (
 	"srr/internal/routing"
 )
 
-// Source is what a snapshot is made of.
+// Source is the input for a snapshot.
 type Source struct {
 	Core      node.Snapshot
 	Cluster   string
@@ -24,17 +23,17 @@ type Source struct {
 	Now       time.Time
 	Boot      time.Duration // the same moment on the core's clock
 	Addresses map[netip.Addr]routing.State
-	Agent     func(service string) string // what carries out its primitives; nil: not known
+	Agent     func(service string) string // the kind of a service's agent; nil: unknown
 	// File is where a service is configured, and whether it has the file for itself; nil: not known.
 	File func(service string) (place string, own bool)
-	// Disk is what the node knows of a service that is a mirrored disk; nil: the service is none.
+	// Disk returns the state of a mirrored disk, or nil if the service is not one.
 	Disk func(service string) *Disk
 	// Expected are the nodes that the configuration names, whether they are heard or not.
 	Expected []Expected
 }
 
-// View makes one snapshot after the other. It remembers since when things are as they are, and
-// what was heard last of nodes that are silent now. The zero value is ready.
+// View builds successive snapshots. It remembers when each state began, and the last known state of silent nodes. The
+// zero value is ready to use.
 type View struct {
 	alarms map[string]time.Time // since when, by key
 	gate   since                // of this node
@@ -43,7 +42,7 @@ type View struct {
 	roster roster
 }
 
-// since is a state, and when it began; zero: before anybody watched.
+// since is a state and the time at which it began, which is zero if that was not observed.
 type since struct {
 	state string
 	at    time.Time

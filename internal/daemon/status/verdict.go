@@ -70,8 +70,7 @@ func notRunning(w *diagnosis.Where, intent *api.Intent) api.Verdict {
 	return v
 }
 
-// served judges the instance that runs. A node without evidence is taken at its record, which is all
-// that its version has.
+// served assesses the running instance. For an older version without evidence, it relies on the record alone.
 func (a *assessor) served(i *api.Instance) api.Verdict {
 	on := i.Title()
 	var v api.Verdict
@@ -110,7 +109,7 @@ func announced(i *api.Instance) bool {
 	return !i.Has(api.FlagUnreached) && !slices.ContainsFunc(i.Addresses, func(a api.Address) bool { return !a.Announced })
 }
 
-// protected judges what would happen if the holder's node died now.
+// protected assesses whether the service would fail over if the holder's node died now.
 func (a *assessor) protected(svc *api.Service, holder *api.Instance) api.Verdict {
 	if own := svc.On(a.src.RouterID); len(svc.Instances) == 1 || len(svc.Instances) == 2 && own != nil && own.State == service.Disabled.String() {
 		return a.withoutStandby(svc, holder)
@@ -123,8 +122,8 @@ func (a *assessor) protected(svc *api.Service, holder *api.Instance) api.Verdict
 	return v
 }
 
-// failover is where a unit would go. The members of a group share it, and what it has judged: a group
-// may have thousands.
+// failover is the node that would take over a unit, with cached verdicts. The members of a group share it, since
+// there may be thousands.
 type failover struct {
 	holder *api.Instance
 	next   selection.Candidate
@@ -132,7 +131,7 @@ type failover struct {
 	name   string // of next
 
 	starts   map[*api.Service]api.Verdict // see startable; nil: the unit is no group
-	critical api.Verdict                  // the worst of starts among the critical members; zero: not judged yet
+	critical api.Verdict                  // the worst of starts among the critical members; zero: not assessed yet
 }
 
 type heldGroup struct {
@@ -161,7 +160,7 @@ func (a *assessor) successor(svc *api.Service, holder routerid.ID) (best selecti
 		if c.Node == holder {
 			continue
 		}
-		c.SameConfig = true // the reference goes with the holder
+		c.SameConfig = true // the reference configuration disappears with the holder
 		if c.Bar == selection.BarStandby && !c.Unhealthy && !a.unfit(svc, c.Node) {
 			c.Bar = selection.NoBar // it may be elected then
 		}
@@ -184,7 +183,7 @@ func (a *assessor) unfit(svc *api.Service, id routerid.ID) bool {
 	return slices.ContainsFunc(a.members[svc.Group], fails)
 }
 
-// takeover judges the successor. A definite no comes before missing evidence.
+// takeover assesses the successor. A definite no takes precedence over missing evidence.
 func (a *assessor) takeover(svc *api.Service, holder *api.Instance, f *failover) api.Verdict {
 	next, name, r := &f.next, f.name, a.report(f.next.Node)
 	switch {
@@ -228,7 +227,7 @@ func (a *assessor) noStandby(svc *api.Service, best *selection.Candidate, found 
 	return no(api.CauseNoStandby, text+" ("+name+": "+best.Bar.String()+")")
 }
 
-// startable judges a service on the successor, with what it depends on.
+// startable assesses a service and its dependencies on the successor.
 func (a *assessor) startable(svc *api.Service, f *failover) api.Verdict {
 	v, judged := f.starts[svc]
 	if judged {
@@ -247,7 +246,7 @@ func (a *assessor) startable(svc *api.Service, f *failover) api.Verdict {
 	return v
 }
 
-// criticalStartable judges the critical members of the group, without which no other one starts.
+// criticalStartable assesses the critical members of the group, without which no other member starts.
 func (a *assessor) criticalStartable(svc *api.Service, f *failover) api.Verdict {
 	if f.critical.Answer == "" {
 		f.critical.Answer = api.AnswerYes
@@ -266,7 +265,7 @@ func worse(first, second api.Verdict) api.Verdict {
 	return first
 }
 
-// member judges one service on the successor.
+// member assesses one service on the successor.
 func (a *assessor) member(svc *api.Service, holder *api.Instance, id routerid.ID, name string) api.Verdict {
 	i, running := svc.On(id), svc.On(holder.RouterID)
 	of := " of " + svc.Name + " on the standby " + name

@@ -29,7 +29,7 @@ var nodeFlagNames = []struct {
 	{discovery.NoQuorum, api.FlagNoQuorum},
 }
 
-// NodeFlags are the flags of a node in words.
+// NodeFlags returns the names of a node's flags.
 func NodeFlags(f discovery.NodeFlags) (words []string) {
 	for _, n := range nodeFlagNames {
 		if f.Has(n.flag) {
@@ -66,7 +66,7 @@ func flagsOf(f discovery.InstanceFlags, health service.Health) []string {
 	return InstanceFlags(f)
 }
 
-// InstanceFlags are the flags of an instance in words.
+// InstanceFlags returns the names of an instance's flags.
 func InstanceFlags(f discovery.InstanceFlags) (words []string) {
 	for _, n := range instanceFlagNames {
 		if f.Has(n.flag) {
@@ -106,7 +106,7 @@ func Intent(in discovery.Intent) string {
 	return fmt.Sprintf("%s, by %q because %q, counter %d of %s", text, in.Author, in.Reason, in.Version.Counter, in.Version.Author)
 }
 
-// Confirmed are operators' words that something does not run.
+// Confirmed formats confirmations that services are stopped.
 func Confirmed(cs []discovery.Confirmation) (lines []string) {
 	for _, c := range cs {
 		lines = append(lines, fmt.Sprintf("confirmed: %s does not run on %s, incarnation %d", c.Service, c.Node, c.Incarnation))

@@ -1,14 +1,13 @@
-// Package apply makes the world as the core wants it, in the one order that keeps a service from
-// running twice and an address from being announced too early. srrd and the simulator run it.
+// Package apply applies the core's output to the host, in the order that keeps a service from running twice and an
+// address from being announced too early. Both srrd and the simulator use it.
 //
-//  1. What must survive goes to the disk. Two things wait for that, but not for long: the first
-//     records of an incarnation, or the next life would use it again, and each start.
-//  2. Addresses are withdrawn, disowned, owned, announced. What becomes of them goes back into the
-//     core, until it wants nothing else: a release is flooded after the withdrawal, and start is
-//     called after the address is owned.
-//  3. The voters are asked for leases.
+//  1. Persistent state is written. Two things wait for the write, with a timeout: each start, and the first
+//     records of an incarnation, whose number a restart would otherwise reuse.
+//  2. Addresses are withdrawn, disowned, owned and announced. The results are fed back into the core until its
+//     output is stable: a release is flooded after the withdrawal, and start is called once the address is owned.
+//  3. Leases are requested from the voters.
 //  4. Records are flooded.
-//  5. Calls that vanished are killed, new ones begin.
+//  5. Cancelled calls are killed, and new ones begin.
 //  6. Processes are watched, and services checked.
 package apply
 
@@ -21,36 +20,36 @@ import (
 	"srr/internal/service"
 )
 
-// World is what the core's output changes. All but Save take levels: the same again is nothing new.
+// World is the host that the output is applied to. All methods except Save take a desired state and are idempotent.
 type World interface {
-	// Save hands over what must survive; there may be nothing. It returns who tells whether all
-	// of it is on the disk; nil: it is.
+	// Save persists the entries, which may be empty. It returns a function that reports whether all of them are on
+	// disk, or nil if they already are.
 	Save(map[string]node.Saved) (durable func() bool)
-	// Wake has Apply called again after so long, if not before.
+	// Wake schedules a call of Apply after at most the given delay.
 	Wake(after time.Duration)
-	// Route makes the addresses as wanted and tells the core what became of them; it reports
-	// whether that was news. With again, somebody else may have changed them.
+	// Route applies the desired routes, passes the results to the core, and reports whether they changed. If again is
+	// set, another program may have modified the addresses.
 	Route(o *node.Output, again bool) (news bool)
-	// Lease asks the voters.
+	// Lease requests leases from the voters.
 	Lease(map[service.Unit]node.WantLease)
-	// Flood tells the other nodes.
+	// Flood publishes the records to the other nodes.
 	Flood([]discovery.Record)
-	// Call has these primitives run, and no others.
+	// Call runs these primitives and cancels all others.
 	Call(map[string]node.Call)
 	// Check runs the checks and watches the processes of the output.
 	Check(*node.Output)
 }
 
-// rounds is how often the core may want something else because of what became of the addresses.
+// rounds limits how often routing results may change the core's output within one Apply.
 const rounds = 16
 
-// Applier remembers what the world was told.
+// Applier tracks the output that was last applied.
 type Applier struct {
 	core  *node.Node
 	world World
 
-	version uint64 // of the output that was applied last
-	again   bool   // the addresses are to be looked at, whatever the core wants
+	version uint64 // of the last applied output
+	again   bool   // reapply the routes even if the output is unchanged
 
 	leases     map[service.Unit]node.WantLease
 	leasesSaid bool
@@ -58,24 +57,24 @@ type Applier struct {
 	incarnation uint64
 	flooded     []discovery.Record
 
-	called uint64 // of the output whose calls these are
+	called uint64 // Output.Called of the applied calls
 	calls  map[string]node.Call
 
-	durable func() bool        // of what was saved last; nil: there is nothing to wait for
-	records awaited            // what the first records of an incarnation wait for
-	starts  map[uint64]awaited // what calls wait for, by their ID
+	durable func() bool        // reports whether the last save is on disk; nil if none is pending
+	records awaited            // delays the first records of an incarnation
+	starts  map[uint64]awaited // delays start calls, by call ID
 }
 
-// New returns who applies the output of a core to a world that was told nothing yet.
+// New returns an Applier for a world to which nothing has been applied yet.
 func New(core *node.Node, world World) *Applier {
 	return &Applier{core: core, world: world, starts: map[uint64]awaited{}}
 }
 
-// RouteAgain: the addresses may not be as they were left.
+// RouteAgain makes the next Apply reapply the routes, which may have been modified externally.
 func (a *Applier) RouteAgain() { a.again = true }
 
-// Apply makes the world as the core wants it, and returns how that is. Now is a time that never
-// jumps. If the addresses do not settle, ok is false, and the rest is left as it is.
+// Apply applies the core's output and returns it. Now is a monotonic time. If the routes do not converge, ok is false
+// and the remaining steps are skipped.
 func (a *Applier) Apply(now time.Duration) (o node.Output, ok bool) {
 	for range rounds {
 		if durable := a.world.Save(a.core.TakeSaves()); durable != nil {
@@ -100,9 +99,8 @@ func (a *Applier) Apply(now time.Duration) (o node.Output, ok bool) {
 	return o, false
 }
 
-// lease has the voters asked when the core wants something else than before: it makes a new map
-// then. What the last srrd has held goes on until the core has said for the first time what it
-// wants, if that is nothing, too.
+// lease passes the wanted leases on when they change, which the core signals with a new map. The first call always
+// passes them on, even if empty, because the previous srrd's leases continue until then.
 func (a *Applier) lease(wanted map[service.Unit]node.WantLease) {
 	if a.leasesSaid && reflect.ValueOf(wanted).Pointer() == reflect.ValueOf(a.leases).Pointer() {
 		return
@@ -111,8 +109,7 @@ func (a *Applier) lease(wanted map[service.Unit]node.WantLease) {
 	a.world.Lease(wanted)
 }
 
-// flood tells the others. What was flooded before stays until the first records of a new
-// incarnation may go.
+// flood publishes the records. The previous ones remain until the first records of a new incarnation may be sent.
 func (a *Applier) flood(records []discovery.Record, now time.Duration) {
 	if same(records, a.flooded) {
 		return
@@ -129,14 +126,14 @@ func (a *Applier) flood(records []discovery.Record, now time.Duration) {
 	a.world.Flood(records)
 }
 
-// same reports whether two lists have the same records: of one node, a version names one.
+// same reports whether two lists hold the same records. A version identifies a record within one node.
 func same(a, b []discovery.Record) bool {
 	if len(a) != len(b) {
 		return false
 	}
 	for i := range a {
 		if &a[i] == &b[i] {
-			return true // one list
+			return true // same backing array
 		}
 		if a[i].Version != b[i].Version {
 			return false
@@ -145,7 +142,7 @@ func same(a, b []discovery.Record) bool {
 	return true
 }
 
-// call has primitives run. What start begins should be on the disk before.
+// call runs the primitives. A start waits briefly for its state to reach the disk.
 func (a *Applier) call(o *node.Output, now time.Duration) {
 	if o.Called == a.called && len(a.starts) == 0 {
 		return

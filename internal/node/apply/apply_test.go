@@ -16,13 +16,13 @@ import (
 	"srr/internal/service"
 )
 
-// journal is a world that writes down what is done to it, and does what it is asked for at once.
+// journal is a World that logs each call and completes it immediately.
 type journal struct {
 	core    *node.Node
 	now     time.Duration
 	lines   []string // of this turn
 	turns   []string
-	hangs   bool // the disk
+	hangs   bool // disk writes do not complete
 	route   node.Route
 	calls   map[string]node.Call
 	records []discovery.Record
@@ -122,8 +122,8 @@ func (j *journal) turn(t *testing.T, a *Applier) {
 	j.turns, j.lines = append(j.turns, strings.Join(j.lines, "; ")), nil
 }
 
-// TestOrder is the life of a service. A line is one turn. That no lease is wanted is said once: the
-// last srrd may have left one.
+// TestOrder follows a service's lifecycle, one line per turn. The empty lease set is applied once, since the previous
+// srrd may have left a lease.
 func TestOrder(t *testing.T) {
 	j, a := alone()
 	j.core.Step(j.time(), node.Medium{Event: discovery.Up{}})
@@ -153,8 +153,7 @@ route: owned false, announced false; save instance/web; flood active/stopped
 	}
 }
 
-// TestSlowDisk: what the next life has to know waits for the disk, but not for long; the rest
-// does not wait.
+// TestSlowDisk: actions that depend on persistent state wait for the disk, with a timeout; others do not wait.
 func TestSlowDisk(t *testing.T) {
 	j, a := alone()
 	j.hangs = true
@@ -195,7 +194,7 @@ func TestSlowDisk(t *testing.T) {
 	}
 }
 
-// TestForgottenStart: a start that nobody wants any more waits for nothing.
+// TestForgottenStart: a cancelled start no longer waits for the disk.
 func TestForgottenStart(t *testing.T) {
 	j, a := alone()
 	j.core.Step(j.time(), node.Medium{Event: discovery.Up{}})

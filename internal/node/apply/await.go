@@ -6,26 +6,26 @@ import (
 	"srr/internal/node"
 )
 
-// Bounds on waiting for the disk: it must never hold up a failover for longer,
-// nor forever a first record whose incarnation should have been saved before.
+// Timeouts for disk writes. A slow disk must not delay a failover, nor block the first record of an incarnation
+// indefinitely.
 const (
 	incarnationWait = 2 * time.Second
 	startWait       = 50 * time.Millisecond
 )
 
-// awaited is what must be on the disk before something is done, but not for long.
-// The rest goes on meanwhile. The zero value is nothing.
+// awaited is a wait for a disk write, with a timeout. Other work continues meanwhile. The zero value waits for
+// nothing.
 type awaited struct {
 	durable func() bool
 	until   time.Duration
 }
 
-// over reports whether there is nothing to wait for any more.
+// over reports whether the write has completed or timed out.
 func (w awaited) over(now time.Duration) bool {
 	return w.durable == nil || now >= w.until || w.durable()
 }
 
-// await is for all that was saved before now.
+// await begins a wait for all earlier saves.
 func (a *Applier) await(limit, now time.Duration) awaited {
 	w := awaited{a.durable, now + limit}
 	if w.over(now) {
@@ -35,7 +35,7 @@ func (a *Applier) await(limit, now time.Duration) awaited {
 	return w
 }
 
-// mayStart reports whether a call of start need not wait any more.
+// mayStart reports whether the disk wait of a start call is over.
 func (a *Applier) mayStart(id uint64, now time.Duration) bool {
 	w, known := a.starts[id]
 	if !known {
@@ -58,7 +58,7 @@ func isWanted(id uint64, calls map[string]node.Call) bool {
 	return false
 }
 
-// Due reports whether something has waited for the disk that does not have to any more.
+// Due reports whether a disk wait has ended, so that Apply has work to do.
 func (a *Applier) Due(now time.Duration) bool {
 	due := a.records.durable != nil && a.records.over(now)
 	for _, w := range a.starts {

@@ -9,24 +9,24 @@ import (
 	"srr/internal/service"
 )
 
-// absence is why an instance without a record may still hold something.
+// absence describes a service that a node may still hold although it has no record of it.
 type absence struct {
 	since     time.Duration
-	deadAfter time.Duration // 0: never by itself
-	announced time.Duration // dead_after as its record said; deadAfter can be longer, or shorter
-	forever   bool          // maintenance: what can be reached is not touched
-	returned  bool          // it had let go of it, and could then not be reached for a while
-	uncounted bool          // of link scope: the node record does not tell whether it is among the others
-	released  bool          // its last word was that it does not hold it
-	held      bool          // its last word was that it does, and it could be reached ever since
-	watched   bool          // the node was heard all the time before
-	strict    bool          // the voters know whether it runs there
+	deadAfter time.Duration // 0: never expires
+	announced time.Duration // dead_after from the record; deadAfter may be longer or shorter
+	forever   bool          // the node was in maintenance, so the hold lasts while it is reachable
+	returned  bool          // it had released the service, and was then unreachable for a while
+	uncounted bool          // link scope: the node record's instance set does not cover it
+	released  bool          // its last record did not hold the service
+	held      bool          // its last record held the service, and the node has been reachable since
+	watched   bool          // the node was observed continuously until then
+	strict    bool          // the service is protected by a lease
 	boot      discovery.BootID
 	version   discovery.Version // of the last record; zero: none was ever seen
-	addresses []netip.Addr      // that it announced
+	addresses []netip.Addr      // the addresses that it announced
 }
 
-// absenceOf is that of a record which said last that the node holds the service.
+// absenceOf returns the absence that follows a record which holds the service.
 func (v *View) absenceOf(p *Node, r *discovery.Record) absence {
 	b := r.Instance
 	a := absence{
@@ -39,7 +39,7 @@ func (v *View) absenceOf(p *Node, r *discovery.Record) absence {
 	return a
 }
 
-// vanish: the record of an instance is no more. What it held, it may still hold.
+// vanish handles the disappearance of an instance record. The node may still hold the service.
 func (v *View) vanish(p *Node, name string) {
 	r := p.Of(name).Record
 	b := r.Instance
@@ -48,7 +48,7 @@ func (v *View) vanish(p *Node, name string) {
 	fresh := v.inSight(p, name)
 	leaving := (p.Flags.Has(discovery.NodeLeaving) || b.Flags.Has(discovery.Leaving)) && fresh
 	a := v.absenceOf(p, r)
-	if v.now < p.UpSince+lateBy { // of before; it may have been detached since
+	if v.now < p.UpSince+lateBy { // the record may be stale, and the node detached since
 		a.deadAfter = v.Silence(b.DeadAfter)
 	}
 	a.watched, a.held = fresh, b.Holds() && v.Up(p.ID) && p.Of(name).heardAt >= p.UpSince
@@ -69,8 +69,7 @@ func (v *View) vanish(p *Node, name string) {
 	}
 }
 
-// dropEarly: a record that waited for its node record is no more, or nobody will count it any more.
-// What it said last that the node holds, it may still hold.
+// dropEarly drops a record that was waiting for its node record. If it held the service, the node may still do so.
 func (v *View) dropEarly(p *Node, name string) {
 	s := p.Of(name)
 	r, gone := s.early, s.gone
@@ -82,17 +81,16 @@ func (v *View) dropEarly(p *Node, name string) {
 	v.touchConcerned(r.Instance)
 }
 
-// inSight reports whether the last word of a node about a service is the last one indeed. What it
-// said before it could not be reached for a while may be out of date: it may have started something
-// since, and died. A database that joins the others still holds that for a moment.
+// inSight reports whether a node's last record of a service is known to be current. One from before an unreachable
+// period may be stale: the node may have started the service since, and died. A link-state database still holds such
+// records briefly after it rejoins.
 func (v *View) inSight(p *Node, name string) bool {
 	return v.Up(p.ID) && p.Of(name).heardAt >= p.UpSince && v.now >= p.UpSince+lateBy
 }
 
-// mayConcern: a node that can be reached held a service that is not configured here.
-// That counts if a reload configures it. What it never releases by itself counts also if
-// the node could be reached before, or can be within a minute: routers exchange what they
-// hold before there is a way (10 s, measured).
+// mayConcern reports whether to remember a hold on a service that is not configured here, in case a reload adds it.
+// Holds of reachable nodes are kept. A hold that never expires is also kept if the node was reachable before or
+// becomes so within a minute, since routers exchange records before they have a route (measured: 10 s).
 func (v *View) mayConcern(p *Node, b *discovery.Instance) bool {
 	if !v.Up(p.ID) && !p.wasUp {
 		v.lookAt(unseen, v.now+unseenFor)
@@ -106,16 +104,15 @@ func (p *Node) FellSilent(name string) bool {
 	return a != nil && !a.returned && !a.released
 }
 
-// unexpect: the node holds nothing of a service of which it has no record.
+// unexpect records that the node does not hold a service for which it has no record.
 func (v *View) unexpect(p *Node, name string) {
 	p.change(name, func(s *Instance) { s.gone = nil })
 	v.touchPart(p, name)
 	v.unindex(p, name)
 }
 
-// believeSettled: the node says that every instance that it holds has a record. That counts when
-// all records are here that it flooded; until then, the one that tells of a started service may
-// still be on its way.
+// believeSettled applies a node's Settled flag, which states that every instance it holds has a record. The flag
+// counts only once all of its records have arrived; until then, that of a started service may be in transit.
 func (v *View) believeSettled(p *Node) {
 	if p.tally.gone == 0 || !p.complete() {
 		return
@@ -131,8 +128,8 @@ func (v *View) believeSettled(p *Node) {
 	}
 }
 
-// fallSilent begins the time of silence anew when the last record is gone: until now srrd there
-// lived, and may have renewed what it holds.
+// fallSilent restarts the dead_after timers when a node's last record is gone, because its srrd was alive until now
+// and may have renewed its addresses.
 func (v *View) fallSilent(p *Node) {
 	if p.talks() {
 		return
@@ -145,16 +142,15 @@ func (v *View) fallSilent(p *Node) {
 	v.touchNode(p)
 }
 
-// expectFrom: from now on a node may hold a service that is configured here, and does not say so.
+// expectFrom records that a node may hold a locally configured service without a record, starting now.
 func (v *View) expectFrom(p *Node, name string, a absence) {
 	a.since = v.now
 	p.change(name, func(s *Instance) { s.gone = &a })
 	v.touch(v.local[name])
 }
 
-// Silence is how long a member may hold what was once announced with deadAfter: unheard by this
-// node, it may have been detached from it since. What it announces itself when it is detached is the
-// same.
+// Silence returns how long a silent member may hold a service that it announced with deadAfter, allowing for a detach
+// that this node missed. A detached node announces the same value.
 func (v *View) Silence(deadAfter time.Duration) time.Duration {
 	if deadAfter == 0 {
 		return 0
@@ -162,18 +158,18 @@ func (v *View) Silence(deadAfter time.Duration) time.Duration {
 	return max(deadAfter, v.DetachFor+deadMargin)
 }
 
-// deadMargin is how much longer than its addresses live a silent node counts as a holder.
+// deadMargin is how long a silent node remains a holder after its addresses expire.
 const deadMargin = 2 * time.Second
 
-// expectMembers: a member of before that can be reached may hold what it was known to run, until it
-// says otherwise or its dead_after has passed.
+// expectMembers assumes that a previously known, reachable member holds its services, until it reports otherwise or
+// its dead_after has passed.
 func (v *View) expectMembers(p *Node) {
 	for _, m := range v.members {
 		if m.Node == p.ID && v.local[m.Service] != nil {
 			p.who.boot = m.Boot
 			p.change(m.Service, func(s *Instance) { s.oldest = m.Version })
-			// Nor does a node record of an earlier life count: it would say that
-			// the node has settled, and holds nothing.
+			// Also ignore node records of earlier incarnations, which would claim that the node has settled and holds
+			// nothing.
 			p.newest.Incarnation = max(p.newest.Incarnation, m.Version.Incarnation)
 			p.expect = max(p.expect, m.DeadAfter)
 			v.expectFrom(p, m.Service, absence{deadAfter: v.Silence(m.DeadAfter), announced: m.DeadAfter, boot: m.Boot, strict: m.Strict, held: m.Held})
@@ -181,8 +177,8 @@ func (v *View) expectMembers(p *Node) {
 	}
 }
 
-// expectReturned: a member can be reached again. What it had let go of it may have started since,
-// and fallen silent, or been detached from.
+// expectReturned handles a member that is reachable again. It may have started a released service meanwhile, and then
+// gone silent or been detached.
 func (v *View) expectReturned(p *Node) {
 	for _, m := range v.members {
 		s := p.Of(m.Service)
@@ -196,8 +192,8 @@ func (v *View) expectReturned(p *Node) {
 	}
 }
 
-// Member is what must survive of a service on another node: that it has it, for how long it may
-// hold it, and below which version nothing counts.
+// Member is the persistent state about a service on another node: that the node has it, how long it may hold it, and
+// the oldest valid record version.
 type Member struct {
 	Service   string
 	Node      routerid.ID
@@ -213,17 +209,17 @@ func memberOf(r *discovery.Record) Member {
 	return Member{Service: b.Service, Node: r.Author, DeadAfter: b.DeadAfter, Held: b.State.Held(), Version: r.Version, Boot: r.Boot, Strict: b.Flags.Has(discovery.Strict)}
 }
 
-// forever: the member held the service, and never releases it by itself.
+// forever reports whether the member held the service with a hold that never expires.
 func (m *Member) forever() bool { return m.Held && m.DeadAfter == 0 }
 
-// Member returns what must survive of a service on another node; false if nothing must.
+// Member returns the persistent state about a service on another node, if there is any.
 func (v *View) Member(id routerid.ID, name string) (Member, bool) {
 	m, ok := v.members[discovery.Key{Author: id, Service: name}]
 	return m, ok
 }
 
-// remember keeps who else has a service, and for how long it may hold it. Of one that is not
-// configured here any more only what Prune left is brought up to date.
+// remember records that a node has a service, and how long it may hold it. For a service that is no longer configured
+// here, it updates only the entries that Prune kept.
 func (v *View) remember(p *Node, r *discovery.Record) {
 	m, key := memberOf(r), discovery.Key{Author: p.ID, Service: r.Instance.Service}
 	if v.local[m.Service] != nil {
@@ -236,8 +232,8 @@ func (v *View) remember(p *Node, r *discovery.Record) {
 	}
 }
 
-// keepMember: the version is saved when an instance begins or ceases to hold the service: what is
-// older can come back from the database of a node that was cut off.
+// keepMember saves a member, with its version, when it begins or ceases to hold the service, because older records
+// can return from the database of a node that was cut off.
 func (v *View) keepMember(m Member) {
 	key := discovery.Key{Author: m.Node, Service: m.Service}
 	if old := v.members[key]; old.Held == m.Held && old.DeadAfter == m.DeadAfter && old.Strict == m.Strict && old.Version.Incarnation == m.Version.Incarnation {

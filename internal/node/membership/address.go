@@ -12,16 +12,16 @@ import (
 	"srr/internal/service"
 )
 
-// naming is who names which address.
+// naming maps each address to the remote instances that list it.
 type naming struct {
 	by      map[netip.Addr][]discovery.Key // sorted
 	changes uint64
 }
 
-// Namings rises whenever Naming or Shares may answer differently.
+// Namings increases whenever the results of WithAddress or Shares may change.
 func (v *View) Namings() uint64 { return v.addresses.changes }
 
-// Naming are the instances on other nodes that name an address, sorted; nobody changes them.
+// Naming returns the remote instances that list an address, sorted. The slice is read-only.
 func (v *View) Naming(a netip.Addr) []discovery.Key { return v.addresses.by[a] }
 
 // Shares reports whether an instance of another service names one of the addresses of a service.
@@ -36,14 +36,13 @@ func (v *View) Shares(service string, addresses []netip.Addr) bool {
 	return false
 }
 
-// Announces returns the record of an instance, and whether that says that its addresses are
-// announced, on a node that can be reached.
+// Announces returns the record of an instance, and whether it announces its addresses on a reachable node.
 func (v *View) Announces(k discovery.Key) (r *discovery.Record, is bool) {
 	r = v.nodes[k.Author].Of(k.Service).Record
 	return r, v.Up(k.Author) && r.Instance.Flags.Has(discovery.Announced)
 }
 
-// ToldAll reports whether Naming is up to date for a service on a node: the node is reachable with all its
+// ToldAll reports whether WithAddress is up to date for a service on a node: the node is reachable with all its
 // records, and has no unverified remains of the service, whose record may lack the addresses.
 func (v *View) ToldAll(id routerid.ID, name string) bool {
 	p := v.nodes[id]
@@ -66,8 +65,8 @@ func (v *View) AnnouncedBy(service string, a netip.Addr) string {
 	return by
 }
 
-// NamedBy names another service that has an address on a node in reach, also where it does not
-// run: it may run there in a moment. What waits for the address waits for that to end.
+// NamedBy names another service that has an address on a reachable node, even if it does not run there, since it may
+// start at any time. A service that waits for the address waits until there is none.
 func (v *View) NamedBy(service string, a netip.Addr) string {
 	for _, k := range v.addresses.by[a] {
 		if k.Service != service && v.Up(k.Author) {
@@ -78,8 +77,8 @@ func (v *View) NamedBy(service string, a netip.Addr) string {
 	return by
 }
 
-// LeftBehind names another service whose address a silent srrd has left, for as long as that
-// lives at most, and says until when.
+// LeftBehind names another service whose address may still be announced on a node with a silent srrd, and returns the
+// latest time at which that address expires.
 func (v *View) LeftBehind(service string, a netip.Addr) (by string, until time.Duration) {
 	for _, p := range v.all {
 		if p.tally.gone == 0 {

@@ -5,7 +5,7 @@ import (
 	"srr/internal/service"
 )
 
-// Configure tells that a service is configured on this node from now on, and returns its unit.
+// Configure registers a service as configured on this node, and returns its unit.
 func (v *View) Configure(name string, key service.Unit) *Unit {
 	u := v.units[key]
 	if u == nil {
@@ -24,7 +24,7 @@ func (v *View) Configure(name string, key service.Unit) *Unit {
 	return u
 }
 
-// Remove tells that a service is not configured on this node any more.
+// Remove unregisters a service that is no longer configured on this node.
 func (v *View) Remove(name string) {
 	u := v.local[name]
 	delete(v.local, name)
@@ -34,8 +34,8 @@ func (v *View) Remove(name string) {
 	}
 }
 
-// rememberAll keeps who else has a service that is configured here since now: who may hold it counts
-// also after srrd is started again.
+// rememberAll saves the other nodes that have a newly configured service, so that their holds survive a restart of
+// srrd.
 func (v *View) rememberAll(name string) {
 	for _, p := range v.all {
 		s := p.Of(name)
@@ -49,9 +49,9 @@ func (v *View) rememberAll(name string) {
 	}
 }
 
-// ExpectAgain: a reload has configured a service of which is kept that another node holds it and
-// never releases it by itself, and meanwhile nobody noted what became of that. If all records of
-// the node are here, it does not. Nor was heard what anybody confirmed of it.
+// ExpectAgain restores the non-expiring holds on a service that a reload has configured again, since they were not
+// tracked meanwhile. Nodes whose records are complete hold nothing. Relayed confirmations were ignored meanwhile,
+// too, and are read again.
 func (v *View) ExpectAgain(name string) {
 	for _, p := range v.all {
 		m, known := v.members[discovery.Key{Author: p.ID, Service: name}]
@@ -67,8 +67,8 @@ func (v *View) ExpectAgain(name string) {
 	}
 }
 
-// Prune drops what was kept of services that are not configured here any more, but for who holds
-// one and never releases it by himself: it may be configured again.
+// Prune drops the members of services that are no longer configured here. Holds that never expire are kept, since the
+// service may be configured again.
 func (v *View) Prune() {
 	for key, m := range v.members {
 		if v.local[m.Service] == nil && !m.forever() {
@@ -77,10 +77,10 @@ func (v *View) Prune() {
 	}
 }
 
-// Restore takes what the last process has kept.
+// Restore loads a member that the previous process saved.
 func (v *View) Restore(m Member) { v.members[discovery.Key{Author: m.Node, Service: m.Service}] = m }
 
-// RestoreConfirmation does the same for a confirmation.
+// RestoreConfirmation loads a confirmation that the previous process saved.
 func (v *View) RestoreConfirmation(c discovery.Confirmation) {
 	v.confirmed[discovery.Key{Author: c.Node, Service: c.Service}] = c
 }

@@ -11,9 +11,9 @@ import (
 	"srr/internal/service"
 )
 
-// Confirm keeps the word of an operator, or of a node that heard another one all the time, that a
-// service does not run there: the newest incarnation covers the older ones. It reports whether that
-// is news. Whether one about this node counts, its caller knows.
+// Confirm records that a service is stopped on a node, according to an operator or to a peer that observed the node
+// continuously. A confirmation also covers older incarnations. Confirm reports whether it is new. The caller
+// validates confirmations about this node.
 func (v *View) Confirm(c discovery.Confirmation, why service.Reason) bool {
 	key := discovery.Key{Author: c.Node, Service: c.Service}
 	if v.IsConfirmed(c.Node, c.Service, c.Boot, c.Incarnation) || !v.mayConfirm(c) {
@@ -27,8 +27,8 @@ func (v *View) Confirm(c discovery.Confirmation, why service.Reason) bool {
 	return true
 }
 
-// mayConfirm: a confirmation of a boot or incarnation that is over says nothing, nor does one of
-// what its node calls anything else than failed and held.
+// mayConfirm rejects a confirmation of a past boot or incarnation, or of a service that its node reports in any state
+// other than FailedHeld.
 func (v *View) mayConfirm(c discovery.Confirmation) bool {
 	p := v.nodes[c.Node]
 	if p == nil {
@@ -40,8 +40,8 @@ func (v *View) mayConfirm(c discovery.Confirmation) bool {
 	return p.Record == nil || c.Boot == p.who.boot && c.Incarnation >= p.Record.Version.Incarnation
 }
 
-// Reports: srrd itself tells what becomes of a service on the node, and no operator has to. That it
-// is stopped counts for nothing where another node may run it under the same router ID.
+// Reports returns the state that the node itself reports for a service, in which case no confirmation is needed. A
+// report of not holding it is ignored while another machine may run it under the same router ID.
 func (p *Node) Reports(name string) (service.State, bool) {
 	r := p.Of(name).Record
 	if r == nil || r.Instance.State == service.FailedHeld || p.who.until != 0 && !r.Instance.Holds() {
@@ -50,9 +50,9 @@ func (p *Node) Reports(name string) (service.State, bool) {
 	return r.Instance.State, true
 }
 
-// hearConfirmations takes what a node passes on: of services that this node does not have, only
-// their operators' own node speaks. Nor does it count what is left of a node that cannot be reached,
-// or could not a moment ago: it did not watch.
+// hearConfirmations handles the confirmations that a peer relays. Those of services that are not configured here are
+// ignored; only the node where the operator gave them relays them. So are those of a peer that is or recently was
+// unreachable, since it may have missed a restart of the service.
 func (v *View) hearConfirmations(p *Node, cs []discovery.Confirmation) {
 	if !p.watches {
 		return
@@ -74,14 +74,13 @@ func (v *View) hearConfirmations(p *Node, cs []discovery.Confirmation) {
 	}
 }
 
-// beginWatch notes that a node can be reached since now, or cannot any more.
+// beginWatch restarts the observation of a node whose reachability has changed.
 func (v *View) beginWatch(p *Node) {
 	p.UpSince, p.watches = v.now, false
 	v.lookAt(reporters, v.now+lateBy)
 }
 
-// HearReporters hears the confirmations that a node passes on when it can be reached for long
-// enough.
+// HearReporters handles the confirmations of peers that have been reachable for long enough.
 func (v *View) HearReporters() {
 	for _, p := range v.all {
 		if p.watches || !v.Up(p.ID) {
@@ -103,8 +102,7 @@ func (v *View) HearReporters() {
 	}
 }
 
-// Unconfirm ends what was said of a state that is over: what starts afterwards, in the same
-// incarnation, it does not cover.
+// Unconfirm drops a confirmation, so that it does not cover a later start in the same incarnation.
 func (v *View) Unconfirm(id routerid.ID, name string) {
 	key := discovery.Key{Author: id, Service: name}
 	if _, ok := v.confirmed[key]; ok {
@@ -113,7 +111,7 @@ func (v *View) Unconfirm(id routerid.ID, name string) {
 	}
 }
 
-// unconfirmAll: out of sight, a node may start again what somebody vouched for.
+// unconfirmAll drops the confirmations about an unreachable node, which may restart those services unobserved.
 func (v *View) unconfirmAll(id routerid.ID) {
 	for key := range v.confirmed {
 		if key.Author == id {
@@ -122,8 +120,8 @@ func (v *View) unconfirmAll(id routerid.ID) {
 	}
 }
 
-// UnconfirmOthers ends what was said of services on other nodes when this one has not heard them
-// for a while: they may have started again what was vouched for.
+// UnconfirmOthers drops the matching confirmations about other nodes after a gap in observation, during which they
+// may have restarted the services.
 func (v *View) UnconfirmOthers(of func(service string) bool) {
 	for key := range v.confirmed {
 		if key.Author != v.self && of(key.Service) {
@@ -132,13 +130,13 @@ func (v *View) UnconfirmOthers(of func(service string) bool) {
 	}
 }
 
-// Confirmation returns what somebody has confirmed of a service on a node.
+// Confirmation returns the confirmation for a service on a node.
 func (v *View) Confirmation(id routerid.ID, name string) (discovery.Confirmation, bool) {
 	c, ok := v.confirmed[discovery.Key{Author: id, Service: name}]
 	return c, ok
 }
 
-// Confirmations lists those of some services, sorted, as many as a record takes.
+// Confirmations lists the confirmations of the matching services, sorted, up to the capacity of a record.
 func (v *View) Confirmations(of func(service string) bool) (cs []discovery.Confirmation) {
 	if len(v.confirmed) == 0 {
 		return nil
@@ -154,12 +152,12 @@ func (v *View) Confirmations(of func(service string) bool) (cs []discovery.Confi
 	return cs[:min(len(cs), discovery.MaxConfirmed)]
 }
 
-// ToConfirm is what somebody confirms who says now that a service does not run on another node: of
-// every life of that node which may hold it.
+// ToConfirm returns a confirmation that a service is stopped on another node, covering every incarnation that may
+// hold it.
 func (v *View) ToConfirm(p *Node, name string) discovery.Confirmation {
 	c := discovery.Confirmation{Service: name, Node: p.ID, Boot: p.who.boot, Incarnation: p.newest.Incarnation}
 	if p.who.until != 0 {
-		return c // about the router ID, whoever speaks under it
+		return c // covers the router ID, whichever machine uses it
 	}
 	if s := p.Of(name); v.earlyHolds(p, s) {
 		c.Boot, c.Incarnation = s.early.Boot, max(s.early.Version.Incarnation, c.Incarnation)
@@ -169,8 +167,8 @@ func (v *View) ToConfirm(p *Node, name string) discovery.Confirmation {
 	return c
 }
 
-// Released is what this node can confirm of a service on a silent one, and from when on: that its
-// dead_after is over. Only who heard it all the time knows that.
+// Released returns the confirmation that this node may issue for a silent node once its dead_after has passed, and
+// that time. It requires that this node observed the other continuously.
 func (v *View) Released(p *Node, name string) (c discovery.Confirmation, from time.Duration, knows bool) {
 	a := p.Of(name).gone
 	if a == nil || !a.watched || a.since < p.UpSince || a.forever || a.deadAfter == 0 || p.talks() || !v.Up(p.ID) || p.who.until != 0 || p.tally.silenced > 0 ||
@@ -180,8 +178,8 @@ func (v *View) Released(p *Node, name string) (c discovery.Confirmation, from ti
 	return discovery.Confirmation{Service: name, Node: p.ID, Boot: a.boot, Incarnation: a.version.Incarnation}, a.since + a.deadAfter, true
 }
 
-// ReportedUnknown names a node of which a record says that it fell silent while it held the
-// service. Who heard it itself knows better.
+// ReportedUnknown returns a node that, according to the record, went silent while holding the service. Direct
+// knowledge of that node takes precedence.
 func (v *View) ReportedUnknown(r *discovery.Record) (who routerid.ID, unknown bool) {
 	name := r.Instance.Service
 	for _, id := range r.Instance.Unknown {
@@ -196,13 +194,13 @@ func (v *View) ReportedUnknown(r *discovery.Record) (who routerid.ID, unknown bo
 	return 0, false
 }
 
-// knows reports whether this node has its own idea of what the other one holds.
+// knows reports whether there is direct knowledge of whether the node holds the service.
 func (p *Node) knows(name string) bool {
 	s := p.Of(name)
 	return s.gone != nil || s.tells() || p.complete()
 }
 
-// Reporter names who says of another node what this one did not hear itself.
+// Reporter returns a peer that reports a hold of another node which this node did not observe, or 0.
 func (v *View) Reporter(name string, of routerid.ID) routerid.ID {
 	for _, p := range v.all {
 		r := p.Of(name).Record
@@ -216,9 +214,8 @@ func (v *View) Reporter(name string, of routerid.ID) routerid.ID {
 	return 0
 }
 
-// Reporters are the nodes that say of another one that it fell silent while it held the
-// service. They may have heard more of it than this node, which a word given here does
-// not cover: the records do not tell.
+// Reporters lists the peers that report that a node went silent while holding the service. They may have seen a later
+// incarnation, which a confirmation given here does not cover; the records do not show that.
 func (v *View) Reporters(name string, of routerid.ID) string {
 	var ids []string
 	for _, p := range v.all {

@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// unseenFor is how long it is kept what a node held that could not be reached yet.
+// unseenFor is how long the holds of a node that has never been reachable are kept.
 const unseenFor = time.Minute
 
-// checkUnseen forgets who has not come within reach.
+// checkUnseen forgets the nodes that have not become reachable in time.
 func (v *View) checkUnseen() {
 	for _, p := range slices.Clone(v.all) {
 		v.expire(p)
@@ -20,7 +20,7 @@ func (v *View) checkUnseen() {
 	}
 }
 
-// expire forgets a node of which nothing is left that counts.
+// expire forgets a node that has no relevant state left.
 func (v *View) expire(p *Node) {
 	if p.Record != nil || p.tally.records+p.tally.early > 0 || v.Up(p.ID) {
 		return
@@ -36,7 +36,7 @@ func (v *View) expire(p *Node) {
 	}
 }
 
-// Remembers counts everything that is kept of others: nobody may make that grow without end.
+// Remembers counts all entries about other nodes, a number that must stay bounded whatever they flood.
 func (v *View) Remembers() int {
 	sum := len(v.nodes) + len(v.services) + len(v.members) + len(v.confirmed)
 	for _, p := range v.nodes {
@@ -50,7 +50,7 @@ func (v *View) Remembers() int {
 
 var checks = [...]func(*View){identities: (*View).checkIdentities, reporters: (*View).HearReporters, unseen: (*View).checkUnseen}
 
-// Look does what is due by now.
+// Look runs the checks that are due.
 func (v *View) Look() {
 	var due [len(checks)]bool
 	for c, some := v.timers.Take(v.now); some; c, some = v.timers.Take(v.now) {

@@ -9,18 +9,17 @@ import (
 	"srr/internal/service"
 )
 
-// Hold is why a service is not free on a node; the zero value: it is.
+// Hold is why a node may be holding a service. The zero value means that it is not.
 type Hold struct {
 	Node  routerid.ID
 	why   reason
-	state service.State // of saysSo, handsOver and noNodeRecord
-	Until time.Duration // when it may change by itself; Never if it does not
+	state service.State // for reportedHeld, handsOver and noNodeRecord
+	Until time.Duration // when it may expire; Never if it does not
 }
 
 // reason is why a service is not free.
 type reason uint8
 
-// The reasons.
 const (
 	free reason = iota
 	saysSo
@@ -50,17 +49,17 @@ var texts = [...]string{
 	untrusted:     "srrd runs there and last held the service, but the TLS connection fails (alarm peer-link): repair it, or stop srrd there",
 }
 
-// Says is the hold of a node that says itself in which state a service is there.
+// Says returns the hold of a node that itself reports the service in state s.
 func Says(node routerid.ID, s service.State) Hold { return Hold{node, saysSo, s, Never} }
 
 // Blocked reports whether the service is not free.
 func (h Hold) Blocked() bool { return h.why != free }
 
-// HandsOver reports whether the node runs it only until the next one does, which may start beside it.
+// HandsOver reports whether the node runs the service only until a successor does, which may start alongside it.
 func (h Hold) HandsOver() bool { return h.why == handsOver }
 
-// Passes reports whether it ends by itself: in a known time, with a transition, or
-// when records come that are on their way.
+// Passes reports whether the hold ends without intervention: by a timeout, a state transition, or the arrival of
+// records in transit.
 func (h Hold) Passes() bool {
 	switch h.why {
 	case saysSo:
@@ -71,7 +70,7 @@ func (h Hold) Passes() bool {
 	return h.Until != Never
 }
 
-// String says why, to be read by people; "" if it is free.
+// String describes the hold, or returns "" if the service is free.
 func (h Hold) String() string {
 	switch h.why {
 	case free:
@@ -84,34 +83,34 @@ func (h Hold) String() string {
 	return fmt.Sprintf("unknown on %s: %s", h.Node, texts[h.why])
 }
 
-// Hold says whether a node may hold a service, and until when. Nobody else may start what is
-// held. The first of these rows counts that is true:
+// Hold determines whether a node may hold a service, and until when. No other node may start a held service. The
+// first matching row applies:
 //
-//	known of the service on the node                      it is held until
-//	----------------------------------------------------  ---------------------------------------------
-//	the node cannot be reached                            free
-//	its group is strict here and there, and no record     free: nobody starts it without a lease, and
-//	says that the node holds it                           the voters know who has that
-//	its router ID is used twice, or it rebooted a moment  it is clear who speaks; what the other one
-//	ago, and nobody confirmed that the service stopped    held: its dead-after, 0: that is confirmed
-//	a record says that it holds it, the node record of    that arrives, or it is confirmed as stopped
-//	which is missing
-//	its record says that it runs it and hands it over     the record changes; who may overlap with it
-//	                                                      starts meanwhile
-//	its record says that it holds it                      the record changes; if it could not be
-//	                                                      stopped: that is confirmed
-//	its record says that it does not, or somebody         free
-//	confirmed that
-//	no record, the last word was that it does not, and    free
-//	all records of the node are here
-//	no record, it held it, and TLS with the node fails    that ends
-//	no record, all records of the node are here           6 s after the last sign or the way to it
-//	no record, it never releases the service by itself    somebody confirms that it is stopped
-//	(dead-after is 0, or it fell silent in maintenance)
-//	no record, srrd there talks, some records are missing they are here
-//	no record, srrd there is silent                       dead-after since its last sign
+//	state of the service on the node                       held until
+//	----------------------------------------------------   ---------------------------------------------
+//	the node is unreachable                                free
+//	its group is strict on both nodes, and no record       free: a start needs a lease, and the voters
+//	reports it held                                        know the leaseholder
+//	duplicate router ID or recent reboot, and no           the identity is resolved; holds of the other
+//	confirmation of the stop                               boot: its dead-after, or if 0, a confirmation
+//	a record reports it held, but the node record is       the node record or a confirmation arrives
+//	missing
+//	its record reports it running and handing over         the record changes; a node that may overlap
+//	                                                       starts meanwhile
+//	its record reports it held                             the record changes; after a failed stop: a
+//	                                                       confirmation
+//	its record reports it not held, or the stop is         free
+//	confirmed
+//	no record, the last one reported it not held, and      free
+//	the node's records are complete
+//	no record, it was held, and TLS with the node fails    TLS no longer fails
+//	no record, the node's records are complete             6 s after its last record or its return
+//	no record, the hold never expires (dead-after is 0,    a confirmation
+//	or the node went silent in maintenance)
+//	no record, srrd there is alive, records are missing    they arrive
+//	no record, srrd there is silent                        dead-after since its last record
 //
-// It is asked for each partner of each service in each look, and makes no text.
+// It is called for each peer of each service in each evaluation, so it formats no text.
 func (v *View) Hold(p *Node, name string) Hold {
 	if !v.Up(p.ID) {
 		return Hold{} // unreachable: released, in convergent mode
@@ -142,10 +141,10 @@ func (v *View) Hold(p *Node, name string) Hold {
 	return h
 }
 
-// votersKnow: where nobody starts a service without a lease, silence need not be interpreted.
+// votersKnow reports whether a lease protects the service, so that a node's silence need not be interpreted.
 func (v *View) votersKnow(name string, s *Instance) bool {
 	if s.Record != nil && !s.Record.Instance.Flags.Has(discovery.Strict) {
-		return false // as a rule, and without looking anything up
+		return false // fast path without a map lookup
 	}
 	u := v.local[name]
 	switch {
@@ -159,7 +158,7 @@ func (v *View) votersKnow(name string, s *Instance) bool {
 	return s.gone == nil || s.gone.strict
 }
 
-// holdSaid is about a service of which the node has a record.
+// holdSaid returns the hold for a service of which the node has a record.
 func (v *View) holdSaid(p *Node, r *discovery.Record) Hold {
 	b := r.Instance
 	switch {
@@ -173,15 +172,14 @@ func (v *View) holdSaid(p *Node, r *discovery.Record) Hold {
 	return Says(p.ID, b.State)
 }
 
-// earlyHolds reports whether a record says that the node holds the service, and its node
-// record is not here. That may be late (a lost update is sent again after 5 s, and may be lost
-// again) while the holder runs.
+// earlyHolds reports whether a record holds the service while its node record is missing. The node record may be late
+// while the holder runs: a lost update is retransmitted after 5 s, and may be lost again.
 func (v *View) earlyHolds(p *Node, s *Instance) bool {
 	r := s.early
 	return r != nil && r.Instance.Holds() && !r.Version.Less(s.oldest) && !v.IsConfirmed(p.ID, r.Instance.Service, r.Boot, r.Version.Incarnation)
 }
 
-// holdGone is about a service of which the node has no record any more.
+// holdGone returns the hold for a service whose record has disappeared.
 func (v *View) holdGone(p *Node, a *absence) Hold {
 	if a.released && p.complete() {
 		return Hold{}
@@ -213,13 +211,12 @@ func (v *View) holdGone(p *Node, a *absence) Hold {
 	return Hold{}
 }
 
-// lateBy is how much later than the flush of its predecessor a record may
-// arrive, or than the way to its author: a lost update is sent again after
-// RxmtInterval, 5 s (RFC 2328, appendix C.3).
+// lateBy is how long a record may lag behind the flush of its predecessor, or behind the route to its author. A lost
+// update is retransmitted after RxmtInterval, 5 s (RFC 2328, appendix C.3).
 const lateBy = 6 * time.Second
 
-// holdReturned: a node that talks, and whose records are all here, has not
-// started again what it had let go of before it could not be reached.
+// holdReturned reports whether a node that is reachable again may have restarted a service that it had released. It
+// has not if its records are complete and lateBy has passed.
 func (v *View) holdReturned(p *Node, a *absence) (blocked bool, until time.Duration) {
 	if !p.complete() {
 		return true, Never
@@ -228,18 +225,16 @@ func (v *View) holdReturned(p *Node, a *absence) (blocked bool, until time.Durat
 	return end > v.now, end
 }
 
-// namedUntil: a node that talks, and whose records are all here, has let go of what is not
-// among them, though nobody here heard it say so. Its node record may be older than a record
-// that is late.
+// namedUntil returns when a service that is missing from a node's complete records counts as released, although no
+// release was seen. The delay allows for a record that is newer than the node record but late.
 func (v *View) namedUntil(p *Node, a *absence) time.Duration {
 	return max(a.since, p.UpSince, p.who.spokeAt) + lateBy
 }
 
-// Unclear reports whether it is not clear who speaks under the router ID of a node that holds a
-// service.
+// Unclear reports whether it is ambiguous which machine uses the router ID of a holder.
 func (v *View) Unclear(p *Node, h Hold) bool { return p.who.shared || h.why == rebootedNow }
 
-// Leased reports whether a node that says nothing of a service may have its lease.
+// Leased reports whether a node without a current record of a service may have its lease.
 func (v *View) Leased(p *Node, name string) bool {
 	s, u := p.Of(name), v.local[name]
 	if v.Up(p.ID) && s.Record != nil {
@@ -248,15 +243,13 @@ func (v *View) Leased(p *Node, name string) bool {
 	return u != nil && u.Strict || s.Record != nil && s.Record.Instance.Flags.Has(discovery.Strict) || s.gone != nil && s.gone.strict
 }
 
-// IsConfirmed reports whether somebody has confirmed that a service does not run on a node, of this
-// boot and incarnation.
+// IsConfirmed reports whether a service is confirmed as stopped on a node, for the given boot and incarnation.
 func (v *View) IsConfirmed(id routerid.ID, name string, boot discovery.BootID, incarnation uint64) bool {
 	c, ok := v.confirmed[discovery.Key{Author: id, Service: name}]
 	return ok && c.Boot == boot && c.Incarnation >= incarnation
 }
 
-// holdUnclear says whether a node may hold a service because it is not clear who
-// speaks under its router ID.
+// holdUnclear returns the hold that results from an ambiguous router ID.
 func (v *View) holdUnclear(p *Node, s *Instance) Hold {
 	w := &p.who
 	why := rebootedNow
@@ -270,9 +263,9 @@ func (v *View) holdUnclear(p *Node, s *Instance) Hold {
 	}
 	r := s.Record
 	if r == nil || !w.shared || r.Instance.Holds() {
-		return Hold{} // its record tells, or what became of that
+		return Hold{} // its record, or the absence of it, decides
 	}
-	// The one that is not heard may hold it, until what it announced has run out.
+	// The machine whose records are hidden may hold the service until its dead_after has passed.
 	if r.Instance.DeadAfter == 0 {
 		return Hold{Node: p.ID, why: why, Until: w.until}
 	}

@@ -14,13 +14,13 @@ const (
 	deadAfter = 7 * time.Second
 )
 
-// watched is the view of a node that has service web, and what another one has said to it last.
+// watched is the view of a node with the service web, and the latest record of its peer.
 type watched struct {
 	*View
 	said discovery.Record // without a body
 }
 
-// watch has heard for a minute from another node that runs web.
+// watch returns a view that has observed a peer running web for a minute.
 func watch() *watched {
 	w := &watched{
 		New(1, time.Hour, Options{DetachFor: time.Minute}),
@@ -76,7 +76,7 @@ func (w *watched) confirm() {
 	w.Confirm(w.ToConfirm(w.Node(other), "web"), service.ConfirmedStopped)
 }
 
-// TestHold walks the table at Hold, in its order. What ends by itself is free when its time is over.
+// TestHold follows the table at View.Hold, in order. A hold with a timeout is free afterwards.
 func TestHold(t *testing.T) {
 	for _, c := range []struct {
 		name    string

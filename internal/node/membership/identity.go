@@ -12,7 +12,7 @@ const maxPast = 8
 
 func (w *identity) returns(boot discovery.BootID) bool { return slices.Contains(w.past, boot) }
 
-// supersede notes that another boot speaks from now on.
+// supersede records that another boot now uses the router ID.
 func (w *identity) supersede(by discovery.BootID) {
 	if w.boot == by {
 		return
@@ -24,9 +24,8 @@ func (w *identity) supersede(by discovery.BootID) {
 	w.boot = by
 }
 
-// identify takes a node record for what it tells of its author's identity. A new
-// boot of a node that was in sight all the time may be a clone that has just come:
-// the one that was there needs a moment to say so.
+// identify updates a node's identity from its node record. A new boot ID from a continuously reachable node may be a
+// clone, and the original machine needs a moment to report the conflict.
 func (v *View) identify(p *Node, r *discovery.Record, fresh bool) {
 	w := &p.who
 	other := w.boot != r.Boot
@@ -47,13 +46,13 @@ func (v *View) identify(p *Node, r *discovery.Record, fresh bool) {
 	w.spokeAt = v.now
 }
 
-// share: two nodes use the router ID.
+// share records that two machines use the router ID.
 func (v *View) share(p *Node, until time.Duration) {
 	w := &p.who
 	v.doubt(p, until)
 	for _, s := range p.instances {
 		for boot, h := range s.silenced {
-			s.silenced[boot] = silenced{until: h.until} // who has not the last word is not heard any more
+			s.silenced[boot] = silenced{until: h.until} // a hidden machine's silence proves nothing
 		}
 	}
 	if !w.shared {
@@ -62,13 +61,13 @@ func (v *View) share(p *Node, until time.Duration) {
 	}
 }
 
-// doubt: it is not clear who speaks.
+// doubt marks the node's identity as ambiguous until the given time.
 func (v *View) doubt(p *Node, until time.Duration) {
 	p.who.until = until
 	v.lookAt(identities, until)
 }
 
-// keepHeld notes what those hold who spoke until an incarnation.
+// keepHeld preserves the holds of the boots that used the router ID before the given incarnation.
 func (v *View) keepHeld(p *Node, until uint64) {
 	for name, s := range p.instances {
 		if s.Record != nil {
@@ -89,8 +88,7 @@ func (v *View) keepIfHeld(p *Node, r *discovery.Record) {
 	}
 }
 
-// keep: what has a dead_after is let go of so long after the last word, if its
-// daemon has died at this moment.
+// keep preserves the hold of a superseded boot for its dead_after, as if its daemon had died just now.
 func (p *Node) keep(name string, boot discovery.BootID, deadAfter, now time.Duration, talked bool) {
 	end := now + max(deadAfter, lateBy)
 	if deadAfter == 0 {
@@ -109,7 +107,7 @@ func (p *Node) keep(name string, boot discovery.BootID, deadAfter, now time.Dura
 	})
 }
 
-// checkIdentities ends the doubts whose time is over: nobody else has spoken.
+// checkIdentities resolves the ambiguities that have timed out without a conflicting record.
 func (v *View) checkIdentities() {
 	for _, p := range v.all {
 		w := &p.who
@@ -122,8 +120,8 @@ func (v *View) checkIdentities() {
 	}
 }
 
-// endDoubt: one alone has spoken for long enough. What it holds itself, its records tell, and
-// that of a boot which talked before nothing is left. Of the others nobody knows better.
+// endDoubt resolves an identity after one boot alone has used the ID for long enough. Its own holds follow from its
+// records, and a boot that was alive until it was superseded holds nothing. The holds of other boots remain.
 func (v *View) endDoubt(p *Node) {
 	w := &p.who
 	v.touchNode(p)
@@ -144,8 +142,7 @@ func (v *View) endDoubt(p *Node) {
 	}
 }
 
-// outOfSight: whoever spoke cannot be reached any more, and holds nothing
-// (convergent mode).
+// outOfSight clears the ambiguity of a node that has become unreachable, and thus holds nothing (convergent mode).
 func (v *View) outOfSight(p *Node) {
 	if w := &p.who; !w.shared {
 		w.until = 0
@@ -159,7 +156,7 @@ func (v *View) outOfSight(p *Node) {
 	}
 }
 
-// releaseSilenced takes somebody's word that nobody holds a service under the router ID.
+// releaseSilenced applies a confirmation that no machine with this router ID holds the service.
 func (p *Node) releaseSilenced(name string) {
 	p.change(name, func(s *Instance) { s.silenced = nil })
 	if w := &p.who; !w.shared && w.until == Never && p.tally.silenced == 0 {

@@ -8,28 +8,27 @@ import (
 	"srr/internal/discovery"
 )
 
-// network is what the medium says of the routers around this node, and of what changes there.
+// network is the topology that the medium reports, and its recent changes.
 type network struct {
 	reach map[routerid.ID]discovery.Reach
 	links discovery.Links
-	// known: the links were told. Before that, nobody is cut off.
+	// known is set once the links were reported. Until then the node does not count as cut off.
 	known bool
 	// fullSince is when the first neighbor became Full.
 	fullSince time.Duration
-	// lost is when routers could not be reached any more, as far as that is not longer ago than
-	// reconvergeHere.
+	// lost is when each router became unreachable, within the last reconvergeHere.
 	lost map[routerid.ID]time.Duration
-	// parted is when neighbors ceased to be Full, likewise. A neighbor is often lost a little earlier
-	// than its router.
+	// parted is when each neighbor ceased to be Full, within the same time. An adjacency is often lost slightly
+	// before the route.
 	parted map[routerid.ID]time.Duration
-	// blindSince is since when there is a Full neighbor, but not even that can be reached: paths are
-	// about to be there, or the neighbor is about to be lost, too. Never: it is not so.
+	// blindSince is since when a neighbor has been Full without a route to any neighbor, or Never. Either routes are
+	// about to appear, or the neighbor is about to be lost.
 	blindSince time.Duration
 }
 
-// reconverge is how long the loss of several routers at once is not believed: longer than neighbors
-// of a designated router differ in noticing its death and elect and announce the next one (measured:
-// 50–70 ms; FRR computes paths again at most 50 ms later).
+// reconverge is how long the simultaneous loss of several routers is ignored. It exceeds the time in which the
+// neighbors of a dead designated router all notice that, and elect and announce the next one (measured: 50–70 ms; FRR
+// recomputes paths at most 50 ms later).
 const reconverge = 500 * time.Millisecond
 
 // reconvergeHere is the same if one of them was a neighbor of this node. An LSA that is flooded while a LAN
@@ -37,7 +36,7 @@ const reconverge = 500 * time.Millisecond
 // of a second ospfd 8.4 sends that after one to two: its timer passes over what is younger than the interval.
 const reconvergeHere = 2500 * time.Millisecond
 
-// Reachable returns all routers that can be reached; nobody changes the map.
+// Reachable returns the reachability of all routers. The map is read-only.
 func (v *View) Reachable() map[routerid.ID]discovery.Reach { return v.net.reach }
 
 // Links returns the state of the adjacencies, and when the first neighbor became Full.
@@ -45,7 +44,7 @@ func (v *View) Links() (l discovery.Links, fullSince time.Duration) {
 	return v.net.links, v.net.fullSince
 }
 
-// SetLinks takes the level of the adjacencies.
+// SetLinks sets the current state of the adjacencies.
 func (v *View) SetLinks(l discovery.Links) {
 	w := &v.net
 	before := w.links.Full
@@ -63,14 +62,14 @@ func (v *View) SetLinks(l discovery.Links) {
 	v.noteBlind()
 }
 
-// Alone: without any Full neighbor this node cannot know who else is alive.
+// Alone reports whether this node has no Full neighbor, and so cannot know which nodes are alive.
 func (v *View) Alone() bool {
 	return v.net.known && len(v.net.links.Full) == 0 && !v.StartCutOff
 }
 
-// noteLosses notes which routers cannot be reached any more. The death of one node is one loss.
-// Several at once are more likely a network that changes its mind: the death of a designated router
-// takes everybody behind it away until another one has announced the LAN.
+// noteLosses records the routers that have become unreachable. A node failure is a single loss. Several at once more
+// likely mean reconvergence: when a designated router dies, all routers behind it are unreachable until another one
+// has announced the LAN.
 func (v *View) noteLosses(before map[routerid.ID]discovery.Reach) {
 	v.forgetLosses(v.net.lost, v.Up)
 	for id, was := range before {
@@ -81,7 +80,7 @@ func (v *View) noteLosses(before map[routerid.ID]discovery.Reach) {
 	v.noteBlind()
 }
 
-// forgetLosses forgets those that are back, and those of a while ago.
+// forgetLosses drops the losses that are old or whose router is back.
 func (v *View) forgetLosses(lost map[routerid.ID]time.Duration, back func(routerid.ID) bool) {
 	for id, at := range lost {
 		if back(id) || v.now >= at+reconvergeHere {
@@ -101,7 +100,7 @@ func (v *View) noteBlind() {
 	}
 }
 
-// Converging says why the loss of others is not believed yet, and until when.
+// Converging returns why, and until when, the loss of other nodes is attributed to reconvergence.
 func (v *View) Converging() (why string, until time.Duration) {
 	w := &v.net
 	if at := w.blindSince; at != Never && v.now < at+v.AloneAfter {

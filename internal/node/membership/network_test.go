@@ -8,7 +8,7 @@ import (
 	"srr/internal/discovery"
 )
 
-// TestTwoNeighborsLost: only OSPF may have to send something again before they are found.
+// TestTwoNeighborsLost: only OSPF needs time for a retransmission before lost neighbors return.
 func TestTwoNeighborsLost(t *testing.T) {
 	for direct, want := range map[bool]time.Duration{false: reconvergeHere, true: reconverge} {
 		v := New(1, time.Hour, Options{Direct: direct})

@@ -9,13 +9,13 @@ import (
 	"srr/internal/discovery"
 )
 
-// Details of the events that the network has lost a node, and that it has it again.
+// Details of the events for a node that becomes unreachable or reachable.
 const (
 	NodeLost  = "cannot be reached any more"
 	NodeFound = "can be reached"
 )
 
-// Reach takes the level of all routers that can be reached.
+// Reach sets the current reachability of all routers.
 func (v *View) Reach(routers map[routerid.ID]discovery.Reach) {
 	before := v.net.reach
 	v.net.reach, v.Suspects = routers, suspects(routers)
@@ -77,7 +77,7 @@ func (v *View) reachChanged(id routerid.ID, up bool) {
 	v.expire(p)
 }
 
-// returned: a node can be reached again, and nobody watched it meanwhile.
+// returned handles a node that is reachable again after a period without observation.
 func (v *View) returned(p *Node) {
 	p.wasUp = true
 	v.beginWatch(p)
@@ -93,8 +93,7 @@ func (v *View) returned(p *Node) {
 	v.expectReturned(p)
 }
 
-// LoseMedium: nothing is heard of anybody any more. What was said stays as the oldest that counts,
-// and what others may hold is unknown.
+// LoseMedium drops all records. Their versions remain as the oldest valid ones, and the peers' holds become unknown.
 func (v *View) LoseMedium() {
 	v.Suspects, v.net.reach, v.net.links, v.net.known = nil, map[routerid.ID]discovery.Reach{}, discovery.Links{}, false
 	v.noteBlind()
@@ -126,8 +125,8 @@ func suspects(routers map[routerid.ID]discovery.Reach) (ids []routerid.ID) {
 	return ids[:min(len(ids), discovery.MaxSuspects)]
 }
 
-// Lost are, for each service that is configured here, the other nodes that had it, are not
-// heard, and of whose record nothing is left: routers keep those of who is gone for an hour.
+// Lost lists, for each configured service, the silent nodes that had it and have no record left. Routers keep the
+// records of a dead node for an hour.
 func (v *View) Lost() map[string][]routerid.ID {
 	out := map[string][]routerid.ID{}
 	for _, m := range v.members {
@@ -160,8 +159,8 @@ func (v *View) LostHolder(u *Unit) bool {
 	return false
 }
 
-// Expected names a node that can be reached and has said nothing: it may run what it is known for,
-// for as long as it once announced, since a time or since there is a way to it. 0: there is none.
+// Expected returns a reachable node without a node record that may still run its known services, or 0. That lasts for
+// its announced dead_after, counted from since or from when it became reachable.
 func (v *View) Expected(since time.Duration) (who routerid.ID, until time.Duration) {
 	for _, p := range v.all {
 		if p.Record != nil || !v.Up(p.ID) || p.expect == 0 {

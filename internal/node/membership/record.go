@@ -9,7 +9,7 @@ import (
 	"srr/internal/service"
 )
 
-// Seen takes a record of another node.
+// Seen handles a record of another node.
 func (v *View) Seen(r discovery.Record) {
 	if v.exceeds(&r) {
 		return
@@ -26,7 +26,7 @@ func (v *View) Seen(r discovery.Record) {
 	}
 }
 
-// exceeds reports whether a record is one more than is kept.
+// exceeds reports whether a record would exceed the limits.
 func (v *View) exceeds(r *discovery.Record) bool {
 	p := v.nodes[r.Author]
 	switch {
@@ -40,15 +40,14 @@ func (v *View) exceeds(r *discovery.Record) bool {
 	return true
 }
 
-// Bounds of what others can make this node remember: anybody who can flood LSAs can do so in any
-// name.
+// Limits on the state about other nodes, since any router can flood LSAs under any author.
 const (
 	maxNodes     = 1024
-	maxInstances = discovery.MaxInstances // and what its earlier boots may hold
-	maxConfirmed = 4096                   // words of operators that others pass on
+	maxInstances = discovery.MaxInstances // also bounds the holds of a node's earlier boots
+	maxConfirmed = 4096                   // confirmations relayed by peers
 )
 
-// meet returns what is known of a node, and begins to know it.
+// meet returns the entry of a node, and creates it if necessary.
 func (v *View) meet(id routerid.ID) *Node {
 	p := v.nodes[id]
 	if p == nil {
@@ -68,7 +67,7 @@ func (v *View) seenNode(p *Node, r discovery.Record) {
 	}
 	fresh := p.Record == nil || p.Record.Version.Incarnation != r.Version.Incarnation
 	if p.Record == nil {
-		v.ChangedAt = v.now // one author more; news of known ones must not keep a join gate closed
+		v.ChangedAt = v.now // only a new author counts; updates from known ones must not keep the join gate closed
 	}
 	p.newest = r.Version
 	v.identify(p, &r, fresh)
@@ -85,8 +84,8 @@ func (v *View) seenNode(p *Node, r discovery.Record) {
 	}
 }
 
-// newIncarnation drops what an earlier life of the node said. It may still hold that, or, if its
-// host was rebooted, hold it again, until all its records are here.
+// newIncarnation drops the records of a node's earlier incarnations. It may still hold those services, or hold them
+// again after a reboot, until its records are complete.
 func (v *View) newIncarnation(p *Node, r discovery.Record) {
 	for _, name := range p.names() {
 		if s := p.Of(name); s.Record != nil && s.Record.Version.Incarnation != r.Version.Incarnation {
@@ -144,17 +143,17 @@ func (v *View) seenInstance(p *Node, r discovery.Record) {
 	}
 }
 
-// mayHaveEnded reports whether a node may have called `stop` between two of its records, of which
-// the first may be older than its absence.
+// mayHaveEnded reports whether a node may have called `stop` between two of its records. If absent is set, it was
+// unreachable in between.
 func mayHaveEnded(was, is *discovery.Instance, absent bool) bool {
 	switch is.State {
 	case service.Starting, service.Started, service.Stopping:
-		return false // it will tell when it has
+		return false // a later record will show the stop
 	}
 	return absent || was.State.Held() && was.State != is.State
 }
 
-// Gone takes the flush of a record of another node.
+// Gone handles the flush of another node's record.
 func (v *View) Gone(e discovery.Gone) {
 	p := v.nodes[e.Key.Author]
 	if p == nil {

@@ -23,7 +23,7 @@ type NodeView struct {
 // Unclear is why it is not known whether a node holds a service.
 type Unclear struct {
 	Why string
-	// NeedsWord: that does not end by itself, somebody has to say that it does not run there.
+	// NeedsWord is set if the hold does not end without an operator's confirmation.
 	NeedsWord bool
 }
 
@@ -59,8 +59,7 @@ func (v *View) Show() []NodeView {
 	return vs
 }
 
-// Counted yields what counts of the others: each instance record with the node record that it
-// belongs to; by node, in no order of services.
+// Counted yields each valid instance record of the peers with its node record, ordered by node only.
 func (v *View) Counted() iter.Seq2[*discovery.Record, *discovery.Record] {
 	return func(yield func(node, instance *discovery.Record) bool) {
 		for _, p := range v.all {
@@ -88,7 +87,7 @@ func (v *View) Partners(name string) (ids []routerid.ID) {
 	return ids
 }
 
-// NameOf is what a node calls itself, or its router ID.
+// NameOf returns a node's name, or its router ID if the name is unknown.
 func (v *View) NameOf(id routerid.ID) string {
 	if p := v.nodes[id]; p != nil && p.Record != nil && p.Record.Node.Name != "" {
 		return p.Record.Node.Name
@@ -96,7 +95,7 @@ func (v *View) NameOf(id routerid.ID) string {
 	return id.String()
 }
 
-// Intents are those that are flooded of a unit.
+// Intents returns the intents that the peers flood for a unit.
 func (v *View) Intents(u service.Unit) (all []discovery.Intent) {
 	for _, p := range v.all {
 		for _, name := range p.names() {

@@ -12,7 +12,7 @@ import (
 // Unit is a group, or a service without one, that is configured on this node.
 type Unit struct {
 	Key      service.Unit
-	Services []string // that any node has in it, sorted
+	Services []string // its members on any node, sorted
 	// Strict: it runs here only with a lease of the voters.
 	Strict  bool
 	members int // services that are configured here
@@ -33,8 +33,8 @@ func (u *Unit) add(name string) {
 	}
 }
 
-// leaveUnit takes a service from a unit that nobody has in it any more: it would be a critical
-// member that is active nowhere.
+// leaveUnit removes a service from a unit once no node has it there. It would otherwise be a critical member that is
+// active nowhere.
 func (v *View) leaveUnit(key service.Unit, name string) {
 	u, k := v.units[key], v.services[name]
 	if u == nil || v.local[name] == u || k != nil && k.in(key) {
@@ -44,7 +44,7 @@ func (v *View) leaveUnit(key service.Unit, name string) {
 	v.touch(u)
 }
 
-// touch has this node look at a unit again; nil: at none.
+// touch marks a unit for reevaluation. It ignores nil.
 func (v *View) touch(u *Unit) {
 	if u != nil && !u.touched {
 		u.touched = true
@@ -52,8 +52,7 @@ func (v *View) touch(u *Unit) {
 	}
 }
 
-// Touched returns the units of this node about which anything has changed since the last call. The
-// next change writes over them.
+// Touched returns the local units affected by changes since the last call. The next change overwrites the slice.
 func (v *View) Touched() []*Unit {
 	us := v.touched
 	v.touched = us[:0]
@@ -68,15 +67,14 @@ func (v *View) touchNode(p *Node) {
 	for name, s := range p.instances {
 		switch own := v.local[name]; {
 		case s.Record != nil && own != nil && UnitOf(s.Record.Instance) == own.Key:
-			v.touch(own) // as good as always, and a failover waits for it
+			v.touch(own) // fast path for the common case, on which a failover waits
 		case s.Record != nil || s.gone != nil || len(s.silenced) > 0:
 			v.touchPart(p, name)
 		}
 	}
 }
 
-// touchPart touches the unit in which a service is here, and that in which the node has it, where
-// this one may have other members.
+// touchPart touches a service's local unit, and the unit in which the node has it, which may have other members here.
 func (v *View) touchPart(p *Node, name string) {
 	v.touch(v.local[name])
 	if k := v.services[name]; k != nil {
@@ -84,19 +82,19 @@ func (v *View) touchPart(p *Node, name string) {
 	}
 }
 
-// known is a service that some record names.
+// known is a service that appears in a peer's record.
 type known struct {
 	authors []routerid.ID // sorted
 	part    map[routerid.ID]part
 }
 
-// part is what an author says of a service in its unit: units differ where groups do.
+// part is how one author has configured a service. Units differ between authors if groups do.
 type part struct {
 	unit     service.Unit
 	critical bool
 }
 
-// in reports whether anybody has the service in a unit.
+// in reports whether any author has the service in the unit.
 func (k *known) in(u service.Unit) bool {
 	for _, m := range k.part {
 		if m.unit == u {
@@ -106,8 +104,8 @@ func (k *known) in(u service.Unit) bool {
 	return false
 }
 
-// index keeps who has which service in which unit, with which addresses, when a record takes the
-// place of another; nil for none. It touches the units that the record is about.
+// index updates the service and address indexes when record b replaces old, which may be nil, and touches the
+// affected units.
 func (v *View) index(p *Node, old, b *discovery.Instance) {
 	if old == nil || !slices.Equal(old.Addresses, b.Addresses) {
 		v.unindexAddresses(p.ID, old)
@@ -133,7 +131,7 @@ func (v *View) index(p *Node, old, b *discovery.Instance) {
 	v.touch(v.local[b.Service])
 }
 
-// unindex ends a node's part in a service of which it has no record any more, and holds nothing.
+// unindex removes a node from a service's index once it has neither a record nor a hold.
 func (v *View) unindex(p *Node, name string) {
 	k := v.services[name]
 	if s := p.Of(name); k == nil || s.Record != nil || s.gone != nil {
@@ -146,7 +144,7 @@ func (v *View) unindex(p *Node, name string) {
 	delete(k.part, p.ID)
 	v.leaveUnit(was, name)
 	if v.local[name] != nil {
-		return // what is older than oldest does not count, whatever comes back
+		return // keep oldest, to reject older records that return
 	}
 	p.change(name, func(s *Instance) { s.oldest = discovery.Version{} })
 	if len(k.authors) == 0 {
@@ -187,7 +185,7 @@ func (v *View) concerns(b *discovery.Instance) bool {
 	return v.local[b.Service] != nil || v.units[UnitOf(b)] != nil
 }
 
-// counts is the same of a service of which a node has no record any more.
+// counts is like concerns, for a service of which the node no longer has a record.
 func (v *View) counts(p *Node, name string) bool {
 	k := v.services[name]
 	return v.local[name] != nil || k != nil && v.units[k.part[p.ID].unit] != nil
@@ -199,8 +197,7 @@ func (v *View) touchConcerned(b *discovery.Instance) {
 	v.touch(v.local[b.Service])
 }
 
-// Parts are the nodes that have, or may have, a part in a unit, sorted. The next call writes over
-// them.
+// Parts returns the nodes that have, or may hold, a member of a unit, sorted. The next call overwrites the slice.
 func (v *View) Parts(u *Unit) []routerid.ID {
 	ids := v.ids[:0]
 	for _, name := range u.Services {

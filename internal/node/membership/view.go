@@ -1,6 +1,6 @@
-// Package membership is what this node knows of the others: who can be reached, what they say, and
-// what they may run without saying so. It is pure, and decides nothing for this node: that reads
-// the view, and finds in Touched and News what it has to look at again.
+// Package membership tracks the other nodes: which are reachable, what their records report, and which services they
+// may hold without a record. It is pure and makes no placement decisions. Package node reads the view, and learns of
+// changes through Touched and TakeEvents.
 package membership
 
 import (
@@ -19,27 +19,27 @@ import (
 // Never is later than every deadline.
 const Never = time.Duration(1<<63 - 1)
 
-// Options are what a view depends on.
+// Options configure a View.
 type Options struct {
 	// DetachFor is for how long the addresses of a detached srrd live on.
 	DetachFor time.Duration
-	// AloneAfter is how long it is believed that others are there of whom nothing is heard.
+	// AloneAfter is how long to wait for other nodes from which nothing is received.
 	AloneAfter time.Duration
 	// StartCutOff: no neighbor is needed to know who is alive, as on a LAN without a router.
 	StartCutOff bool
-	// Direct: nodes talk to each other, and no LSA has to be sent again before one is found.
+	// Direct is set if nodes communicate directly, so that discovery never waits for an LSA retransmission.
 	Direct bool
 }
 
-// View is what one node knows of all others. Not safe for concurrent use.
+// View is one node's knowledge of all others. It is not safe for concurrent use.
 type View struct {
 	Options
-	// TooMany says whose records were more than are kept; "" if none were.
+	// TooMany describes a limit that the peers' records exceeded, or is "".
 	TooMany string
 	// Suspects are the nodes that the medium suspects to be down, sorted, as many as a record
 	// holds. Replaced, never changed.
 	Suspects []routerid.ID
-	// ChangedAt is when a node came, went, or began to speak last.
+	// ChangedAt is when the adjacencies, the reachable nodes or the set of authors last changed.
 	ChangedAt time.Duration
 
 	self  routerid.ID
@@ -59,11 +59,11 @@ type View struct {
 	timers  *timerheap.Heap[check, time.Duration]
 	touched []*Unit
 	news    []News
-	taken   []News        // by the last call of News
-	ids     []routerid.ID // memory of Parts
+	taken   []News        // result of the last TakeEvents
+	ids     []routerid.ID // buffer for Parts
 }
 
-// New returns the view of a node that has heard nobody yet.
+// New returns an empty view.
 func New(self routerid.ID, now time.Duration, opt Options) *View {
 	return &View{
 		Options: opt, self: self, now: now,
@@ -82,72 +82,71 @@ func New(self routerid.ID, now time.Duration, opt Options) *View {
 	}
 }
 
-// At sets the time, since boot, of all that is said and asked from now on.
+// At sets the current time, measured since boot.
 func (v *View) At(now time.Duration) { v.now = now }
 
-// Node returns what is known of another node; nil: nothing is.
+// Node returns the state of another node, or nil if it is unknown.
 func (v *View) Node(id routerid.ID) *Node { return v.nodes[id] }
 
-// Nodes are all of which anything is known, sorted; nobody changes them.
+// Nodes returns all known nodes, sorted. The slice is read-only.
 func (v *View) Nodes() []*Node { return v.all }
 
 // Up reports whether a node can be reached.
 func (v *View) Up(id routerid.ID) bool { return v.net.reach[id].State != discovery.ReachDown }
 
-// News is what this node may have to react to.
+// News is a change that this node may have to react to.
 type News struct {
 	What    What
-	Node    routerid.ID // that it is about
+	Node    routerid.ID // the affected node
 	Service string
-	Record  *discovery.Record       // of Counts
-	Word    *discovery.Confirmation // of AboutThisNode
-	Reason  service.Reason          // of Confirmed
-	Text    string                  // of Noted
+	Record  *discovery.Record       // for RecordAccepted
+	Word    *discovery.Confirmation // for AboutThisNode
+	Reason  service.Reason          // for Confirmed
+	Text    string                  // for Noted
 }
 
-// What is a kind of News.
+// What classifies an Event.
 type What uint8
 
 // The kinds.
 const (
 	Noted         What = iota // for the journal: Text says what happened to Node
-	Counts                    // Record counts from now on
+	Counts                    // Record is valid from now on
 	Joined                    // Service is active on Node, which can be reached
-	Left                      // it is not any more
+	Left                      // Service is no longer active on Node, or Node is unreachable
 	MayHaveEnded              // Node may have called `stop` of Service since the last time
-	Confirmed                 // Service does not run on Node, says somebody, and is believed
-	Unconfirmed               // that does not count any more
-	AboutThisNode             // somebody says so of a service on this node
-	Remembered                // what Member says of Service on Node has changed, and must survive
+	Confirmed                 // Service is confirmed as stopped on Node
+	Unconfirmed               // that confirmation no longer applies
+	AboutThisNode             // a peer relays a confirmation about a service on this node
+	Remembered                // the Member for Service on Node has changed, and must be persisted
 )
 
 func (v *View) tell(n News) { v.news = append(v.news, n) }
 
-// News returns what has happened since the last call, in that order. The call after the next one
-// writes over it.
+// News returns the events since the last call, in order. The slice is reused after the next call.
 func (v *View) News() []News {
 	v.news, v.taken = v.taken[:0], v.news
 	return v.taken
 }
 
-// check is a look at all nodes that is due at some time.
+// check identifies a timer-driven scan of all nodes.
 type check uint8
 
-// Node is what is known of another node. Only this package changes it.
+// Node is the known state of another node. Only this package modifies it.
 type Node struct {
 	ID      routerid.ID
 	Record  *discovery.Record   // its node record, of its present incarnation; nil: srrd there is silent
 	Flags   discovery.NodeFlags // of its last node record
-	UpSince time.Duration       // when it could be reached, or not any more
+	UpSince time.Duration       // when it last became reachable
 
 	who       identity
 	newest    discovery.Version // of the node record
 	instances map[string]*Instance
 	tally     tally         // of instances
-	here      Set           // of their records: asked for at each look at each service
-	watches   bool          // it can be reached for lateBy, see hearConfirmations
-	wasUp     bool          // it could be reached at any time since it is known
-	expect    time.Duration // longest dead_after of what it is known to run, but for never
+	here      Set           // its valid instance records; kept incrementally, since every evaluation needs it
+	watches   bool          // it has been reachable for lateBy; see handleConfirmations
+	wasUp     bool          // it has been reachable at some time since it became known
+	expect    time.Duration // longest finite dead_after of its known services
 }
 
 // The checks, in the order in which they are done.
@@ -157,14 +156,14 @@ const (
 	unseen
 )
 
-// lookAt has a check done at t, if that is still to come.
+// lookAt schedules a check at t, if that is in the future.
 func (v *View) lookAt(c check, t time.Duration) {
 	if v.now < t && t < Never {
 		v.timers.SetIfEarlier(c, t)
 	}
 }
 
-// Deadline is when Look has something to do next; Never if it has not.
+// Deadline returns when RunTimers next has work, or Never.
 func (v *View) Deadline() time.Duration {
 	if _, at, some := v.timers.Next(); some {
 		return at
@@ -172,8 +171,8 @@ func (v *View) Deadline() time.Duration {
 	return Never
 }
 
-// Set tells which instance records a node floods, those not counted that take their leave, or are
-// of link scope and so not for everybody.
+// Set is a digest of the instance records that a node floods. It excludes those that are leaving, and those of link
+// scope, which not all nodes receive.
 type Set struct {
 	Count int
 	Sum   uint32 // of discovery.AddToSet
@@ -211,25 +210,24 @@ func (p *Node) complete() bool {
 	return p.here == Set{p.Record.Node.Instances, p.Record.Node.InstanceSet}
 }
 
-// talks reports whether any record of the node is there: ospfd flushes all of them when srrd ends,
-// so until the last one is gone it lives (docs/decisions/holds.md).
+// talks reports whether any record of the node exists. ospfd flushes all of them when srrd exits, so srrd counts as
+// alive until the last one is gone (docs/decisions/holds.md).
 func (p *Node) talks() bool { return p.Record != nil || p.tally.early > 0 }
 
-// Instance is all that is known of one service on one other node. Whether that node may hold the
-// service, only View.Hold tells.
+// Instance is the known state of one service on another node. Only View.Hold determines whether that node may hold
+// the service.
 type Instance struct {
-	Record  *discovery.Record // the newest that counts; nil: none does
-	heardAt time.Duration     // when it came
-	// early is newer, but says nothing yet beyond that the service is not free: the node record
-	// of its incarnation is not here. Nobody ranks by it.
+	Record  *discovery.Record // the newest valid record, or nil
+	heardAt time.Duration     // when it arrived
+	// early is a newer record whose node record has not arrived. It can block a start, but is not used for ranking.
 	early  *discovery.Record
-	oldest discovery.Version // what is older never counts
+	oldest discovery.Version // older records are ignored
 	gone   *absence          // why it may be held without a record; nil: it is not
-	// silenced are the boots that held it, and under whose router ID another one speaks now.
+	// silenced are the superseded boots of this router ID that held the service.
 	silenced map[discovery.BootID]silenced
 }
 
-// tally counts what is known of all instances of a node.
+// tally counts a node's instances by kind.
 type tally struct{ records, early, gone, silenced int }
 
 func (t *tally) add(s *Instance, by int) {
@@ -245,9 +243,9 @@ func (t *tally) add(s *Instance, by int) {
 	t.silenced += by * len(s.silenced)
 }
 
-var nothing Instance // is known, see Of
+var nothing Instance // returned by Of for unknown services
 
-// Of returns what is known of a service on the node, to be read only.
+// Of returns the state of a service on the node. It is read-only.
 func (p *Node) Of(name string) *Instance {
 	if s := p.instances[name]; s != nil {
 		return s
@@ -255,7 +253,7 @@ func (p *Node) Of(name string) *Instance {
 	return &nothing
 }
 
-// change changes what is known of a service, and forgets it when nothing is left.
+// change modifies the state of a service, and deletes it if it becomes empty.
 func (p *Node) change(name string, do func(*Instance)) {
 	s := p.instances[name]
 	if s == nil {
@@ -270,40 +268,38 @@ func (p *Node) change(name string, do func(*Instance)) {
 	}
 }
 
-// names are the services of which anything is known, sorted.
+// names returns the node's known services, sorted.
 func (p *Node) names() []string { return slices.Sorted(maps.Keys(p.instances)) }
 
 // tells reports whether there is any record of the instance.
 func (s *Instance) tells() bool { return s.Record != nil || s.early != nil }
 
-// identity is what is known of who speaks under a node's router ID: one machine, or two that share
-// it (docs/decisions/holds.md). A boot ID never comes back: who was superseded by another boot, and
-// speaks again, is a second machine.
+// identity tracks whether one machine or two use a router ID (docs/decisions/holds.md). Boot IDs are never reused, so
+// a superseded boot that reappears is a second machine.
 type identity struct {
-	boot    discovery.BootID   // who spoke last
-	past    []discovery.BootID // who was superseded, newest last, at most maxPast
+	boot    discovery.BootID   // of the latest node record
+	past    []discovery.BootID // superseded boots, newest last, at most maxPast
 	spokeAt time.Duration      // when the last node record came
-	// shared: two nodes use the ID, as far as is known since sharedAt. Neither
-	// counts.
+	// shared is set if two machines have been known to use the ID since sharedAt. Both are ignored.
 	shared   bool
 	sharedAt time.Duration
-	// until is how long it is not clear who speaks; 0: it is clear; Never: until
-	// a record, the network or an operator tells.
+	// until is when the ambiguity ends, or 0 if there is none. With Never, it takes a record, a change of
+	// reachability or an operator.
 	until time.Duration
 }
 
-// silenced is for how long a boot that does not speak now may hold a service.
+// silenced is the hold of a superseded boot on a service.
 type silenced struct {
-	until time.Duration // at least; Never: not by itself
-	// talked: the boot spoke until another one did. If it lived, and were another machine, it
-	// would answer that.
+	until time.Duration // earliest expiry; Never: it does not expire
+	// talked is set if the boot was alive until it was superseded. If it were another, living machine, it would
+	// respond.
 	talked bool
 }
 
 // Shared reports whether two nodes use the router ID. Then neither counts.
 func (p *Node) Shared() bool { return p.who.shared }
 
-// silencedUntil is until when a service may be held by a boot that does not speak now; 0: it is not.
+// silencedUntil returns until when a superseded boot may hold a service, or 0.
 func (p *Node) silencedUntil(s *Instance) (until time.Duration) {
 	for _, h := range s.silenced {
 		if h.until == Never && h.talked {
@@ -318,7 +314,7 @@ func (p *Node) silencedUntil(s *Instance) (until time.Duration) {
 // mayHold reports whether the node may hold the service though no record says so.
 func (p *Node) mayHold(name string) bool { return p.untold(p.Of(name)) }
 
-// untold is the same of what is known of a service.
+// untold is like mayHold, for an Instance.
 func (p *Node) untold(s *Instance) bool {
 	return s.gone != nil || s.early != nil || p.silencedUntil(s) > 0
 }

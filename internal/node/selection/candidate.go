@@ -8,7 +8,7 @@ import (
 	"srr/internal/service"
 )
 
-// Facts is what one node said of a unit, and of itself.
+// Facts is the information that one node floods about itself and a unit.
 type Facts struct {
 	Node      routerid.ID
 	Reachable bool
@@ -17,21 +17,21 @@ type Facts struct {
 	Flags     discovery.NodeFlags
 	// Members are its current records of the unit's services; nil: none.
 	Members []*discovery.Instance
-	// Unknown: the state of a member that it held is unknown.
+	// Unknown is set if the node may hold a member whose state is unknown.
 	Unknown bool
 }
 
-// Unit is what all candidates are measured by.
+// Unit holds the criteria that are common to all candidates.
 type Unit struct {
 	// Critical are the members that are critical anywhere; of a service that
 	// is a unit of its own, the service.
 	Critical  []string
 	Intent    discovery.Intent
-	Reference []*discovery.Instance // whose digests are compared with, see Reference
+	Reference []*discovery.Instance // the instances to compare digests with; see Reference
 	Elsewhere []Elsewhere           // the unit's services in units of other names
 }
 
-// Evaluate makes a candidate of a node's facts.
+// Evaluate derives a candidate from a node's facts.
 func Evaluate(u *Unit, f *Facts) Candidate {
 	c := Candidate{Node: f.Node, SameConfig: true, Drained: f.Flags.Has(discovery.Drained), Bar: f.bar(u)}
 	for _, m := range f.Members {
@@ -50,12 +50,11 @@ func Evaluate(u *Unit, f *Facts) Candidate {
 	if f.Unknown {
 		c.Hold = HoldsUnit
 	}
-	// A node in maintenance takes over only what nobody else can, and keeps only what works.
+	// A node in maintenance takes over only as a last resort, and keeps only a working unit.
 	maintenance, broken := f.Flags.Has(discovery.Maintenance), f.broken(u)
 	c.Maintained = maintenance && (c.Hold != HoldsUnit || broken)
 	if holdsStarted(f.Members) {
-		// What can be reached is not touched in maintenance, so whoever started
-		// elsewhere meanwhile gives way.
+		// Maintenance leaves a working unit untouched, so a node that started it meanwhile yields.
 		c.Pinned = maintenance && !broken
 		switch c.Bar {
 		case BarCutOff, BarJoinGate, BarNoQuorum:
@@ -150,10 +149,9 @@ func (f *Facts) strict() bool {
 	return slices.ContainsFunc(f.Members, func(m *discovery.Instance) bool { return m.Flags.Has(discovery.Strict) })
 }
 
-// memberBar looks at the members: each critical one must be active and not
-// failed; where none is critical, one such member is enough, with what it depends on. One
-// that is not active where the unit is started has been added since: what runs goes on
-// (docs/decisions/placement.md).
+// memberBar checks the members. Each critical one must be active and not failed; if none is critical, one usable
+// member with its dependencies suffices. A member that is inactive where the unit runs was added later, and does not
+// stop it (docs/decisions/placement.md).
 func (f *Facts) memberBar(u *Unit) Bar {
 	failed, standby, runs := false, false, holdsStarted(f.Members)
 	for _, m := range f.Members {
@@ -163,7 +161,7 @@ func (f *Facts) memberBar(u *Unit) Bar {
 		if m.Flags.Has(discovery.OutOfDate) && !runs {
 			return BarOutOfDate
 		}
-		// Where the unit runs, a member that does not may only be waiting for its check: its node decides.
+		// Where the unit runs, a stopped member may only be waiting for its check, so its node decides.
 		standby = standby || m.Flags.Has(discovery.Standby) && !m.Flags.Has(discovery.Leaving) && (!runs || m.State.Held())
 		failed = failed || m.State == service.FailedReleased || m.State == service.FailedHeld
 	}
@@ -186,8 +184,7 @@ func (f *Facts) memberBar(u *Unit) Bar {
 	return BarInactive
 }
 
-// state is that of one member: deactivated if it takes its leave, inactive if there
-// is none.
+// state returns the state of a member: Deactivated if it is leaving, and Inactive if it has no record.
 func (f *Facts) state(name string) service.State {
 	for _, m := range f.Members {
 		switch {
@@ -201,10 +198,9 @@ func (f *Facts) state(name string) service.State {
 	return service.Inactive
 }
 
-// Reference returns the instances of the node that holds the unit, of several the one with
-// the newest claim, ties by router ID: their digests are what others are compared with.
-// Nothing without a holder. Who only starts is none: whoever retreats for another one would
-// change what he is compared with by that (docs/decisions/placement.md).
+// Reference returns the instances of the unit's holder, whose digests the other nodes are compared with, or nil if
+// there is no holder. Among several, the newest claim wins, then the router ID. A node that is only starting does not
+// count, since yielding would change the reference that made it yield (docs/decisions/placement.md).
 func Reference(all []Facts) []*discovery.Instance {
 	var best *Facts
 	var claim uint64

@@ -8,10 +8,9 @@ import (
 	"srr/internal/service"
 )
 
-// Elsewhere is what a node that can be reached says of a service of the unit that it has
-// in another unit: nodes disagree about the group of the service. Neither is a candidate
-// of the other's unit, so the ranking says nothing about the two, and who may run the
-// service is decided by what is equal on both sides, the service itself (docs/decisions/placement.md).
+// Elsewhere is a reachable node's record of a service that it has in a different unit, because the nodes disagree
+// about its group. Neither node is a candidate for the other's unit, so they are compared by the service alone
+// (docs/decisions/placement.md).
 type Elsewhere struct {
 	Node     routerid.ID
 	Flags    discovery.NodeFlags
@@ -19,15 +18,15 @@ type Elsewhere struct {
 	Failed   bool // a critical member of that unit has failed there, so it does not start the others
 }
 
-// wants reports whether the node holds the service, or might start it: after a word of an
-// operator, at any moment.
+// wants reports whether the node holds the service or could start it, which an operator's command may trigger at any
+// time.
 func (e *Elsewhere) wants() bool {
 	return holdOf(e.Instance) != HoldsNothing || e.Instance.State == service.Stopped && !e.Failed &&
 		!e.Instance.Flags.Has(discovery.Leaving) &&
 		e.Flags&(discovery.CutOff|discovery.JoinGate|discovery.DrainHard|discovery.NodeLeaving) == 0
 }
 
-// Bars reports whether a node with these facts has to leave the service to that one.
+// Bars reports whether the node with facts f must leave the service to e.Node.
 func (e *Elsewhere) Bars(f *Facts) bool {
 	if e.Node == f.Node || !e.wants() {
 		return false
@@ -41,7 +40,7 @@ func (e *Elsewhere) Bars(f *Facts) bool {
 	return mine.Instance != nil && e.before(&mine)
 }
 
-// before: who runs it in maintenance, who holds more of it, the newest claim, the router ID.
+// before orders two nodes: by running it in maintenance, then by hold, newest claim and router ID.
 func (e *Elsewhere) before(other *Elsewhere) bool {
 	switch {
 	case e.pinned() != other.pinned():
@@ -58,8 +57,7 @@ func (e *Elsewhere) pinned() bool {
 	return e.Flags.Has(discovery.Maintenance) && e.Instance.State == service.Started && e.Instance.Health != service.Down
 }
 
-// barsElsewhere reports whether a node with these facts has to leave a service of the
-// unit to one of them.
+// barsElsewhere reports whether the node with facts f must leave a service to a node that has it in a different unit.
 func (u *Unit) barsElsewhere(f *Facts) bool {
 	return slices.ContainsFunc(u.Elsewhere, func(e Elsewhere) bool { return e.Bars(f) })
 }

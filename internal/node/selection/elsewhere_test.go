@@ -8,8 +8,8 @@ import (
 	"srr/internal/service"
 )
 
-// TestElsewhere: of two nodes that disagree about the group of a service, and that both
-// might run it, one has to leave it to the other; whatever they hold.
+// TestElsewhere: if two nodes disagree about a service's group and both could run it, one must yield, whatever their
+// holds.
 func TestElsewhere(t *testing.T) {
 	states := []service.State{service.Stopped, service.Starting, service.Started, service.Stopping, service.FailedHeld}
 	flags := []discovery.NodeFlags{0, discovery.Drained}
@@ -44,7 +44,7 @@ func (e *Elsewhere) facts() *Facts {
 	return &Facts{Node: e.Node, Flags: e.Flags, Members: []*discovery.Instance{e.Instance}}
 }
 
-// TestElsewhereIdle: who would not start the service keeps nobody from it.
+// TestElsewhereIdle: a node that would not start the service blocks no other node.
 func TestElsewhereIdle(t *testing.T) {
 	mine := &Facts{Node: 1, Members: []*discovery.Instance{{Service: "web", State: service.Stopped}}}
 	theirs := func(change func(*Elsewhere)) *Elsewhere {

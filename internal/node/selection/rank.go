@@ -1,21 +1,21 @@
-// Package selection decides who should run a unit. It is pure, and a function
-// of flooded facts alone: nodes with equal facts choose alike.
+// Package selection ranks the nodes for a unit. It is a pure function of flooded facts, so nodes with the same facts
+// make the same choice.
 package selection
 
 import (
 	"srr/internal/base/routerid"
 )
 
-// Candidate is what is known of one node as a runner of one unit.
+// Candidate is one node's ranking data for one unit.
 type Candidate struct {
 	Node       routerid.ID
 	Bar        Bar  // why it may not run the unit; NoBar if it may
-	Pinned     bool // started there, and in maintenance: nobody touches it
+	Pinned     bool // started there and in maintenance, so it must not be displaced
 	HeldOff    bool
 	Unreached  bool // clients would not reach one of its addresses there
-	Unhealthy  bool // with Unreached: since its check is down
+	Unhealthy  bool // with Unreached: the cause is a check that is down
 	Drained    bool
-	Maintained bool // in maintenance, and does not hold it, or holds what has died there
+	Maintained bool // in maintenance, and not holding a working unit
 	MoveTarget bool // of a move that is in force
 	SameConfig bool // as the reference, see Reference
 	Preference int
@@ -95,8 +95,8 @@ var ruleNames = [...]string{
 
 func (r Rule) String() string { return ruleNames[r] }
 
-// Compare tells which of two different nodes ranks better, and by which rule:
-// negative if a does, positive if b does.
+// Compare compares two different nodes and returns the deciding rule. The result is negative if a ranks better, and
+// positive if b does.
 func Compare(a, b *Candidate) (int, Rule) {
 	switch {
 	case a.Eligible() != b.Eligible():
@@ -111,7 +111,7 @@ func Compare(a, b *Candidate) (int, Rule) {
 		return first(a.stays()), RuleNotDrained
 	case a.Unreached != b.Unreached && (a.Unhealthy || b.Unhealthy):
 		return first(b.Unreached), RuleHealthy
-	case a.Unreached != b.Unreached: // after that: a node that can announce nothing at all counts as drained
+	case a.Unreached != b.Unreached: // after stays: a node that can announce nothing at all counts as drained
 		return first(b.Unreached), RuleReached
 	case a.MoveTarget != b.MoveTarget:
 		return first(a.MoveTarget), RuleMove
@@ -129,7 +129,7 @@ func Compare(a, b *Candidate) (int, Rule) {
 	return first(a.Node > b.Node), RuleRouterID
 }
 
-// first is what Compare says if a ranks first, or not.
+// first converts "a ranks first" to a result of Compare.
 func first(a bool) int {
 	if a {
 		return -1
@@ -137,19 +137,19 @@ func first(a bool) int {
 	return 1
 }
 
-// idleInMaintenance: a node in maintenance begins to start nothing while anybody else can be asked, not
-// even one that is held off (docs/decisions/placement.md).
+// idleInMaintenance reports whether the node is in maintenance and does not hold the unit. It then ranks below all
+// other eligible nodes, even those that are held off (docs/decisions/placement.md).
 func (c *Candidate) idleInMaintenance() bool { return c.Maintained && c.Hold != HoldsUnit }
 
-// notHeldOff: it holds the unit, or no failure that timed out keeps it from asking for it.
+// notHeldOff reports whether the node holds the unit or is not held off by an expired failure.
 func (c *Candidate) notHeldOff() bool { return c.Hold == HoldsUnit || !c.HeldOff }
 
-// stays: neither drain nor maintenance asks the node to leave units to others.
+// stays reports whether neither drain nor maintenance makes the node yield.
 func (c *Candidate) stays() bool { return !c.Drained && !c.Maintained }
 
 // Rank sorts the candidates, best first. It is total: router IDs differ.
 func Rank(cs []Candidate) {
-	// By insertion: there are few, mostly in order.
+	// Insertion sort: there are few candidates, and they are mostly in order.
 	for i := range cs {
 		k := i
 		for k > 0 && better(&cs[i], &cs[k-1]) {

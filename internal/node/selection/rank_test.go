@@ -63,7 +63,7 @@ func TestHolderIsNotHeldOff(t *testing.T) {
 	}
 }
 
-// Who is held off tries again rather than a node in maintenance, which would not.
+// A held-off node ranks above a node in maintenance, which would not start the unit.
 func TestMaintenanceIsBehindHeldOff(t *testing.T) {
 	waits := Candidate{Node: 1, Maintained: true, SameConfig: true, Preference: 9}
 	other := Candidate{Node: 2, HeldOff: true, Drained: true, SameConfig: true}
@@ -106,7 +106,7 @@ func rec(name string, s service.State) *discovery.Instance {
 	return &discovery.Instance{Service: name, State: s}
 }
 
-// TestJudge: who is barred, and why.
+// TestEvaluate covers the reasons for ineligibility.
 func TestJudge(t *testing.T) {
 	group := Unit{Critical: []string{"disk", "db"}}
 	ok := []*discovery.Instance{rec("disk", service.Stopped), rec("db", service.Stopped), rec("stats", service.FailedReleased)}

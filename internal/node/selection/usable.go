@@ -16,8 +16,7 @@ func (f *Facts) usable() bool {
 	return false
 }
 
-// dependencies looks at each member once, however they depend on each other: groups of
-// others may have thousands.
+// dependencies memoizes the dependency walk, since a peer's group may have thousands of members.
 type dependencies struct {
 	members []*discovery.Instance
 	index   map[string]int
@@ -28,7 +27,7 @@ type outcome uint8
 
 const (
 	unseen outcome = iota
-	met            // also while it is looked at: a circle is refused where it is configured
+	met            // also while it is being visited; the configuration rejects cycles
 	unmet
 )
 

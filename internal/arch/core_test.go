@@ -22,17 +22,17 @@ import (
 // one.
 var layers = map[string]string{
 	"node/membership": `
-		show configure reach record forget
+		snapshot configure reach record expiry
 		confirmation identity absence hold network address unit view`,
 	"node": `
 		adopt snapshot explain command output node input confirm
 		last_resort move
 		activate starting started stopping configure restore
-		rules estranged failback overlap handover judge standing differs view
-		duplicate medium others inform
-		records evidence intent gate lease renamed orphan superseded copy announce
+		rules peer_link failback overlap handover ranking position config_mismatch view
+		duplicate medium peer_events notify
+		records evidence intent gate lease alias orphan superseded replica announce
 		instance standby alarms probe weight unit calls check
-		saved flood members complaint schedule journal words`,
+		saved flood members rejection schedule journal medium_texts`,
 }
 
 // foundation are the packages that the core builds on. Their files are not layered.
@@ -157,7 +157,7 @@ func TestSmallStructs(t *testing.T) {
 // which begins at Node.handlePeerEvents, is not counted.
 func TestRecordPath(t *testing.T) {
 	functions, _ := core(t)
-	const start = "(*" + module + "node.Node).seen"
+	const start = "(*" + module + "node.Node).handlePeerRecord"
 	reached, next := map[string]bool{}, []string{start}
 	files := map[string]bool{}
 	for len(next) > 0 {

@@ -19,7 +19,7 @@ func (n *Node) advanceInactive(i *instance) {
 		n.set(i, service.EvDisable, service.ByOperator, "")
 		return
 	}
-	if !i.want.active || i.call.id != 0 || n.orders.leaving || n.opt.Awaited[i.spec.Name] {
+	if !i.want.active || i.call.id != 0 || n.admin.leaving || n.opt.Awaited[i.spec.Name] {
 		return
 	}
 	switch i.state {
@@ -68,7 +68,7 @@ func (n *Node) advanceDeactivated(i *instance) {
 	}
 	if i.leaving.deactivateAt == 0 {
 		i.leaving.deactivateAt = n.now.Boot + n.opt.LeaveGrace
-		if !n.medium.up || n.orders.leaving || !i.spec.Primitives[service.Deactivate] {
+		if !n.medium.up || n.admin.leaving || !i.spec.Primitives[service.Deactivate] {
 			i.leaving.deactivateAt = n.now.Boot
 		}
 	}
@@ -129,7 +129,7 @@ func (n *Node) advanceInjected(i *instance) {
 	switch {
 	case i.want.inactive:
 		n.set(i, service.EvDeactivate, i.want.why, "")
-	case n.medium.up && n.heard(i):
+	case n.medium.up && n.echoed(i):
 		n.set(i, service.EvEcho, service.OwnEcho, "")
 		i.unit.rankMoved = n.now.Boot
 	}

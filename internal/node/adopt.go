@@ -10,15 +10,15 @@ func (n *Node) Adopt(now Now, services []service.Spec, from string) {
 	var added []*instance
 	for _, s := range services {
 		added = append(added, n.add(s))
-		n.others.ExpectAgain(s.Name)
+		n.peers.ExpectAgain(s.Name)
 	}
 	n.sortInstances()
-	n.others.Look()
+	n.peers.RunTimers()
 	for _, i := range added {
 		if i.state != service.Inactive {
 			continue
 		}
-		n.judge(i.unit)
+		n.rankNodes(i.unit)
 		n.claim(i.unit)
 		i.want.active = false
 		n.set(i, service.EvAdopt, service.Adopted, "its addresses were set by "+from)

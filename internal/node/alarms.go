@@ -50,7 +50,7 @@ func kindOf(text string) string {
 
 // faults are the alarm conditions of an instance, other than its failure and its health check.
 type faults struct {
-	told           []Alarm // the alarms last reported for the instance
+	reported       []Alarm // the alarms last reported for the instance
 	refusal        string  // why the medium rejects the record
 	stray          string  // set if it was running at startup although srrd had not started it
 	clash          string  // names the service that already announces one of its addresses
@@ -111,9 +111,9 @@ func (n *Node) ownAlarms() []Alarm {
 	add(alarm.Notices, n.medium.polling)
 	add(alarm.Routing, n.announcer.fault)
 	add(alarm.NotDurable, n.condition.notDurable)
-	add(alarm.TooMany, n.others.TooMany)
+	add(alarm.TooMany, n.peers.TooMany)
 	if n.gate.cutOff {
-		add(alarm.CutOff, n.opt.words().alone+": this node withdrew its announcements and starts nothing")
+		add(alarm.CutOff, n.opt.texts().alone+": this node withdrew its announcements and starts nothing")
 	}
 	if n.duplicate.here {
 		add(alarm.DuplicateID, "another node uses router ID "+n.opt.RouterID.String()+": this node starts nothing until one of them is changed and srrd is restarted")
@@ -123,17 +123,17 @@ func (n *Node) ownAlarms() []Alarm {
 			"please report it with the output of srrctl events)")
 	}
 	for name, a := range n.orphans {
-		if !a.seen {
+		if !a.confirmed {
 			as = append(as, Alarm{Code: alarm.Stray, Service: name, Text: a.stray})
 		}
 	}
-	for _, p := range n.others.Nodes() {
+	for _, p := range n.peers.Nodes() {
 		if p.Shared() {
 			as = append(as, Alarm{Code: alarm.DuplicateID, Node: p.ID, Text: "two nodes use router ID " + p.ID.String() + ": both are ignored until one of the IDs is changed"})
 		}
 	}
-	for about, c := range n.journal.complaints {
-		if c.stands(about.code) {
+	for about, c := range n.journal.rejections {
+		if c.raisesAlarm(about.code) {
 			as = append(as, Alarm{Code: about.code, Node: about.author, Text: c.text})
 		}
 	}
@@ -146,18 +146,18 @@ func (n *Node) ownAlarms() []Alarm {
 func (n *Node) Alarms() []Alarm {
 	as := slices.Clone(n.journal.alarms)
 	for _, i := range n.order {
-		as = append(as, i.faults.told...)
+		as = append(as, i.faults.reported...)
 	}
 	slices.SortFunc(as, func(a, b Alarm) int { return cmp.Compare(a.Name(), b.Name()) })
 	return as
 }
 
-// tellAlarms emits events for the alarms of a service that were raised, cleared or changed. Code that changes an
+// updateAlarms emits events for the alarms of a service that were raised, cleared or changed. Code that changes an
 // alarm condition must call it or mark the unit.
-func (n *Node) tellAlarms(i *instance) { n.tell(&i.faults.told, n.alarmsOf(i)) }
+func (n *Node) updateAlarms(i *instance) { n.emitAlarmChanges(&i.faults.reported, n.alarmsOf(i)) }
 
-// tell emits an event for each difference between the reported and the current alarms, and stores the current ones.
-func (n *Node) tell(told *[]Alarm, now []Alarm) {
+// emitAlarmChanges emits an event for each difference between the reported and the current alarms, and stores the current ones.
+func (n *Node) emitAlarmChanges(told *[]Alarm, now []Alarm) {
 	if slices.Equal(*told, now) {
 		return
 	}

@@ -14,10 +14,10 @@ import (
 // announcer tracks whether this node can announce addresses.
 type announcer struct {
 	// fault is why it cannot, or "" if no fault is known. It stays set while the router is queried again.
-	fault  string
-	since  time.Duration // when the fault began
-	asking bool
-	lost   bool // addresses that are already announced are unreachable, too
+	fault   string
+	since   time.Duration // when the fault began
+	pending bool
+	lost    bool // addresses that are already announced are unreachable, too
 }
 
 // stepReady records whether this node can announce. If not, its services would be unreachable, so it starts none and
@@ -25,14 +25,14 @@ type announcer struct {
 func (n *Node) stepReady(in Ready) {
 	a := &n.announcer
 	if in.Pending {
-		a.asking = true // a previous fault remains until the router responds
+		a.pending = true // a previous fault remains until the router responds
 		return
 	}
 	why := ""
 	if in.Err != nil {
 		why = in.Err.Error()
 	}
-	if why == a.fault && !a.asking && in.Lost == a.lost {
+	if why == a.fault && !a.pending && in.Lost == a.lost {
 		return
 	}
 	if why == "" && a.fault != "" {
@@ -43,30 +43,30 @@ func (n *Node) stepReady(in Ready) {
 	if a.fault == "" {
 		a.since = n.now.Boot
 	}
-	a.fault, a.asking, a.lost, n.stale = why, false, in.Lost, true
+	a.fault, a.pending, a.lost, n.stale = why, false, in.Lost, true
 	n.markAll()
 }
 
-// cannot returns why a newly started address would not be announced, or "".
-func (a *announcer) cannot() string {
+// whyUnable returns why a newly started address would not be announced, or "".
+func (a *announcer) whyUnable() string {
 	switch {
 	case a.fault != "":
 		return "addresses cannot be announced: " + a.fault
-	case a.asking:
+	case a.pending:
 		return "addresses cannot be announced yet: srrd is still configuring ospfd"
 	}
 	return ""
 }
 
-// startsSomething reports whether a start is in progress. A brief inability to announce does not abort it.
-func (n *Node) startsSomething() bool {
+// startInProgress reports whether a start is in progress. A brief inability to announce does not abort it.
+func (n *Node) startInProgress() bool {
 	return slices.ContainsFunc(n.order, func(i *instance) bool { return i.state == service.Starting && i.starting.called })
 }
 
 // address is the routing state of an instance's addresses.
 type address struct {
 	Route
-	told bool // the routing driver has reported at least once
+	reported bool // the routing driver has reported at least once
 	// withheld are the addresses that another service announces, or that have not been checked for a conflict since
 	// they were added or last withheld.
 	withheld []netip.Addr
@@ -81,22 +81,22 @@ func (n *Node) mayAnnounce(i *instance) bool {
 		return false
 	}
 	if !n.medium.up {
-		return n.doesWithout(i) || n.firstMedium(i)
+		return n.inMediumGrace(i) || n.awaitsFirstMedium(i)
 	}
-	if n.kept(i) {
+	if n.keptWhileJoining(i) {
 		return !i.allWithheld()
 	}
 	return !n.cutOff() && (n.gate.open || n.gate.first && i.reason == service.Adopted) && !i.allWithheld()
 }
 
 // cutOff reports whether this node has had no neighbor for longer than a designated router election explains.
-func (n *Node) cutOff() bool { return n.others.Alone() && !n.gate.goesOn }
+func (n *Node) cutOff() bool { return n.peers.Alone() && !n.gate.goesOn }
 
 // offLAN reports whether this node is cut off for the unit although it serves addresses on a LAN. Either the unit has
 // no LAN address, or it lost one of its LANs together with the path to the peers. The peers then take it over, but
 // cannot take its other addresses while this node answers for them.
 func (n *Node) offLAN(u *unit) bool {
-	if links, _ := n.others.Links(); links.Unplugged && slices.ContainsFunc(u.members, func(i *instance) bool { return i.spec.OnLAN && i.address.Unreached }) {
+	if links, _ := n.peers.Links(); links.Unplugged && slices.ContainsFunc(u.members, func(i *instance) bool { return i.spec.OnLAN && i.address.Unreached }) {
 		return true
 	}
 	return n.carrierOnly() && !slices.ContainsFunc(u.members, func(i *instance) bool { return i.spec.OnLAN })
@@ -116,17 +116,17 @@ func (u *unit) mustHaveStopped() bool {
 	})
 }
 
-// kept reports whether a service stays announced while the join gate is closed. After the medium returns, it does so
+// keptWhileJoining reports whether a service stays announced while the join gate is closed. After the medium returns, it does so
 // for the rest of its OnMediumLoss time, unless another node has taken over: records arrive before routers have a
 // path to this node again. After a brief loss of all neighbors, it does so until it is outranked, because the peers
 // have seen its announcement and yield to it.
-func (n *Node) kept(i *instance) bool {
-	return !n.gate.open && (n.gate.goesOn || i.unit.view.holder == 0 && n.doesWithout(i))
+func (n *Node) keptWhileJoining(i *instance) bool {
+	return !n.gate.open && (n.gate.goesOn || i.unit.view.holder == 0 && n.inMediumGrace(i))
 }
 
-// doesWithout reports whether the address may still be announced without the medium. The time runs from the first
+// inMediumGrace reports whether the address may still be announced without the medium. The time runs from the first
 // loss until the view has converged again. The service itself gets that time anew after each loss.
-func (n *Node) doesWithout(i *instance) bool {
+func (n *Node) inMediumGrace(i *instance) bool {
 	return i.serving.lostAt != 0 && n.now.Boot < i.serving.lostAt+i.spec.OnMediumLoss
 }
 
@@ -135,7 +135,7 @@ func (n *Node) doesWithout(i *instance) bool {
 // last record. Otherwise a crash loop could renew it forever (docs/decisions/holds.md). An address that this node
 // withdrew, when cut off or in a conflict, has not expired.
 func (n *Node) addressExpired(i *instance) bool {
-	return i.serving.inherited && i.address.told && !i.address.Announced && n.mayAnnounce(i)
+	return i.serving.inherited && i.address.reported && !i.address.Announced && n.mayAnnounce(i)
 }
 
 // checkClashes rechecks the addresses of local services for conflicts.
@@ -165,7 +165,7 @@ func (n *Node) withhold(i *instance) (changed bool) {
 	}
 	if clash != i.faults.clash {
 		i.faults.clash = clash
-		n.tellAlarms(i)
+		n.updateAlarms(i)
 	}
 	if slices.Equal(taken, i.address.withheld) {
 		return false
@@ -194,15 +194,15 @@ func without(all, some []netip.Addr) []netip.Addr {
 // announcedFirst describes another service that announces the address. It returns "" if there is none or if this node
 // announced it first, since the earlier announcer keeps it.
 func (n *Node) announcedFirst(i *instance, a netip.Addr) string {
-	for _, k := range n.others.Naming(a) {
-		if r, announces := n.others.Announces(k); announces && k.Service != i.spec.Name && !n.older(i, a, r) {
+	for _, k := range n.peers.WithAddress(a) {
+		if r, announces := n.peers.Announces(k); announces && k.Service != i.spec.Name && !n.older(i, a, r) {
 			return fmt.Sprintf("%s on %s already announces %s", k.Service, k.Author, a)
 		}
 	}
 	if !slices.Contains(i.address.withheld, a) {
 		return ""
 	}
-	by, until := n.others.LeftBehind(i.spec.Name, a)
+	by, until := n.peers.LeftBehind(i.spec.Name, a)
 	if by != "" {
 		n.wakeAt(i.unit, until)
 	}
@@ -218,8 +218,8 @@ func (n *Node) older(i *instance, a netip.Addr, r *discovery.Record) bool {
 	return i.unit.claim < theirs || i.unit.claim == theirs && n.opt.RouterID > r.Author
 }
 
-// firstMedium reports whether the service was just adopted and the daemon is still waiting for its first connection
+// awaitsFirstMedium reports whether the service was just adopted and the daemon is still waiting for its first connection
 // to the medium.
-func (n *Node) firstMedium(i *instance) bool {
+func (n *Node) awaitsFirstMedium(i *instance) bool {
 	return i.reason == service.Adopted && !n.medium.ever && n.now.Boot < n.medium.awaitedUntil
 }

@@ -44,9 +44,9 @@ func (n *Node) dequeue(k int) {
 	c.queue = c.queue[k:]
 }
 
-// offerPlace marks all queued units if a start slot is still free after evaluation, which happens when the dequeued
+// offerStartSlot marks all queued units if a start slot is still free after evaluation, which happens when the dequeued
 // unit did not use it.
-func (n *Node) offerPlace() {
+func (n *Node) offerStartSlot() {
 	if len(n.schedule.due) == 0 && n.calls.starts < n.opt.ParallelStarts {
 		n.dequeue(len(n.calls.queue))
 	}
@@ -59,15 +59,15 @@ func (n *Node) request(i *instance, p service.Primitive, reason service.Reason) 
 		n.mark(i.unit)
 		return true
 	}
-	n.ask(i, Call{Primitive: p, Timeout: i.spec.Timeout[p], Reason: reason})
+	n.issueCall(i, Call{Primitive: p, Timeout: i.spec.Timeout[p], Reason: reason})
 	return false
 }
 
 // done is the result of a primitive that the agent does not implement.
 var done = service.Result{Outcome: service.OK, Verified: true}
 
-// ask adds a call to the output.
-func (n *Node) ask(i *instance, c Call) {
+// issueCall adds a call to the output.
+func (n *Node) issueCall(i *instance, c Call) {
 	n.postpone(i)
 	n.calls.lastID++
 	c.ID, c.Service = n.calls.lastID, i.spec.Name
@@ -135,17 +135,17 @@ func (n *Node) noteResult(i *instance, p service.Primitive, r service.Result) {
 // postpone requeues a notification primitive that another call interrupts.
 func (n *Node) postpone(i *instance) {
 	if c, ok := n.calls.all[i.spec.Name]; ok && c.Primitive.Informs() {
-		n.informAgain(i, c, n.now.Boot)
+		n.requeueNotification(i, c, n.now.Boot)
 	}
 }
 
-// informAgain requeues a notification, unless a newer one is queued for the same peer.
-func (n *Node) informAgain(i *instance, c Call, at time.Duration) {
+// requeueNotification requeues a notification, unless a newer one is queued for the same peer.
+func (n *Node) requeueNotification(i *instance, c Call, at time.Duration) {
 	if c.Primitive == service.Publish {
 		i.serving.publish.due, i.serving.publish.at = true, at
 		return
 	}
-	if !slices.ContainsFunc(i.info, func(x infoCall) bool { return x.peer == c.Peer }) {
-		i.info = append(i.info, infoCall{c.Primitive, c.Peer, at})
+	if !slices.ContainsFunc(i.notifications, func(x notification) bool { return x.peer == c.Peer }) {
+		i.notifications = append(i.notifications, notification{c.Primitive, c.Peer, at})
 	}
 }

@@ -43,21 +43,21 @@ func (n *Node) awaitCheck(i *instance, after service.Primitive) {
 		return
 	}
 	i.check.every, i.check.since = firstCheck, n.now.Boot
-	i.check.startupDeadline = n.now.Boot + i.mayTake(after)
+	i.check.startupDeadline = n.now.Boot + i.gracePeriod(after)
 }
 
-// unknownUp is the grace period after a restart in place if the startup time is unknown, as for an adopted service.
-const unknownUp = 10 * time.Second
+// defaultRestartGrace is the grace period after a restart in place if the startup time is unknown, as for an adopted service.
+const defaultRestartGrace = 10 * time.Second
 
-// mayTake returns how long a service may be down after a primitive. After `restart` that is twice its last startup
+// gracePeriod returns how long a service may be down after a primitive. After `restart` that is twice its last startup
 // time, because clients are waiting and another node may do better.
-func (i *instance) mayTake(after service.Primitive) time.Duration {
+func (i *instance) gracePeriod(after service.Primitive) time.Duration {
 	most := max(i.spec.Timeout[after], time.Second)
 	switch {
 	case after == service.Start:
 		return most
 	case i.checked.startupTook == 0:
-		return min(most, unknownUp)
+		return min(most, defaultRestartGrace)
 	}
 	return min(most, max(2*i.checked.startupTook, time.Second))
 }
@@ -74,8 +74,8 @@ func (n *Node) firstCheckMax() time.Duration {
 	return min(max(firstCheckMax, time.Duration(waiting)*firstCheckShare), time.Second)
 }
 
-// uncheck discards the check state of a service whose check was removed, so that nothing waits for a result.
-func (n *Node) uncheck(i *instance) {
+// resetCheck discards the check state of a service whose check was removed, so that nothing waits for a result.
+func (n *Node) resetCheck(i *instance) {
 	i.serving.ready = i.serving.ready || i.state == service.Started
 	i.check.every, i.check.startupDeadline, i.check.health, i.check.unknownAt, i.checked.text = 0, 0, service.Unknown, 0, ""
 	i.check.fault, i.check.overruled = "", false

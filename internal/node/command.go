@@ -205,13 +205,13 @@ func (n *Node) nodeVerb(c Command) (string, error) {
 	case Drain:
 		return n.drain(c)
 	case Undrain:
-		n.orders.flags &^= discovery.Drained | discovery.DrainHard
+		n.admin.flags &^= discovery.Drained | discovery.DrainHard
 		is = "not drained"
 	case MaintenanceOn:
-		n.orders.flags |= discovery.Maintenance
+		n.admin.flags |= discovery.Maintenance
 		is = "in maintenance"
 	case MaintenanceOff:
-		n.orders.flags &^= discovery.Maintenance
+		n.admin.flags &^= discovery.Maintenance
 		is = "out of maintenance"
 	case Shutdown:
 		if unmovable := n.cannotMove(); len(unmovable) > 0 && !c.Stop {
@@ -220,7 +220,7 @@ func (n *Node) nodeVerb(c Command) (string, error) {
 		n.leave()
 		return "the services of this node move to other nodes, then srrd exits", nil
 	case Detach:
-		n.orders.flags |= discovery.Detached
+		n.admin.flags |= discovery.Detached
 		for _, i := range n.instances {
 			i.changed = true
 		}
@@ -245,9 +245,9 @@ func (n *Node) drain(c Command) (string, error) {
 	if unmovable := n.cannotMove(); len(unmovable) > 0 && !c.Stop {
 		return "", refuse("no other node could take %s; --stop stops them instead", strings.Join(unmovable, ", "))
 	}
-	n.orders.flags |= discovery.Drained
+	n.admin.flags |= discovery.Drained
 	if c.Stop {
-		n.orders.flags |= discovery.DrainHard
+		n.admin.flags |= discovery.DrainHard
 	}
 	n.saveNode()
 	n.markAll()

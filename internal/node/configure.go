@@ -34,16 +34,16 @@ func (n *Node) add(s service.Spec) *instance {
 		}
 		n.units[key] = u
 	}
-	u.Unit = n.others.Configure(s.Name, key)
+	u.Unit = n.peers.Configure(s.Name, key)
 	u.members = append(u.members, i)
 	u.Strict = u.strict()
 	i.unit = u
 	n.instances[s.Name] = i
-	for _, in := range n.others.Intents(key) {
+	for _, in := range n.peers.Intents(key) {
 		n.learnIntent(key, in)
 	}
 	// Partners from before a reload replaced the instance can still leave (simulator, seed 1559).
-	for _, id := range n.others.Partners(s.Name) {
+	for _, id := range n.peers.Partners(s.Name) {
 		if i.partners == nil {
 			i.partners = map[routerid.ID]bool{}
 		}
@@ -122,10 +122,10 @@ func (n *Node) changeLive(i *instance, s service.Spec) {
 	n.republish(i) // the addresses or the publish program may have changed
 	i.changed = true
 	if i.state == service.Stopped && s.Leader && !keep.Leader {
-		n.forgetTurn(i)
+		n.forgetRole(i)
 	}
 	if keep.HasCheck && !s.HasCheck || keep.Ranked != s.Ranked {
-		n.uncheck(i)
+		n.resetCheck(i)
 	}
 	if keep.StandbyCheck != s.StandbyCheck {
 		i.probe = probe{}
@@ -139,7 +139,7 @@ func (n *Node) remove(i *instance) {
 	u.members = slices.DeleteFunc(u.members, func(m *instance) bool { return m == i })
 	delete(n.instances, i.spec.Name)
 	n.output.Routes, n.flood.records = nil, nil // both may include the instance
-	n.others.Remove(i.spec.Name)
+	n.peers.Remove(i.spec.Name)
 	u.Strict = u.strict()
 	if len(u.members) == 0 {
 		delete(n.units, u.Key)

@@ -15,11 +15,11 @@ func (n *Node) confirm(c Command) (string, error) {
 	if err != nil || conf.Node == 0 {
 		return "", err
 	}
-	if _, known := n.others.Confirmation(c.Node, c.Subject); !known && !n.roomToConfirm(c.Subject) {
+	if _, known := n.peers.Confirmation(c.Node, c.Subject); !known && !n.roomToConfirm(c.Subject) {
 		return "", refuse("this node already distributes the maximum of %d confirmations; run the command on another node, "+
 			"preferably one where %s is configured", discovery.MaxConfirmed, c.Subject)
 	}
-	learn := n.others.Confirm
+	learn := n.peers.Confirm
 	if c.Node == n.opt.RouterID {
 		learn = n.confirmHere
 	}
@@ -27,7 +27,7 @@ func (n *Node) confirm(c Command) (string, error) {
 		return "", refuse("%s on %s is already confirmed as stopped", c.Subject, c.Node)
 	}
 	text := fmt.Sprintf("%s on %s is now considered stopped; if it is in fact running there, it may now run twice", c.Subject, c.Node)
-	if others := n.others.Reporters(c.Subject, c.Node); others != "" {
+	if others := n.peers.Reporters(c.Subject, c.Node); others != "" {
 		text += fmt.Sprintf("; if srrctl explain on %s still waits for %s, confirm it there, too", others, c.Node)
 	}
 	return text, nil
@@ -42,48 +42,48 @@ func (n *Node) toConfirm(c Command) (conf discovery.Confirmation, err error) {
 		}
 		return discovery.Confirmation{Service: c.Subject, Node: c.Node, Boot: n.opt.Boot, Incarnation: n.flood.incarnation}, nil
 	}
-	if who := n.others.Reporter(c.Subject, c.Node); who != 0 {
+	if who := n.peers.Reporter(c.Subject, c.Node); who != 0 {
 		return conf, refuse("this node has no record of %s running on %s; confirm it on %s, which has one", c.Subject, c.Node, who)
 	}
-	p := n.others.Node(c.Node)
+	p := n.peers.Node(c.Node)
 	if p == nil {
 		return conf, fmt.Errorf("%w node %s", ErrUnknown, c.Node)
 	}
-	held := n.others.Hold(p, c.Subject).Blocked()
+	held := n.peers.Hold(p, c.Subject).Blocked()
 	state, reported := p.Reports(c.Subject)
 	switch {
-	case !held && n.others.Leased(p, c.Subject):
+	case !held && n.peers.Leased(p, c.Subject):
 		return conf, nil
 	case !held:
 		return conf, refuse("%s is not known to run on %s: there is nothing to confirm", c.Subject, c.Node)
 	case reported:
 		return conf, refuse("srrd on %s reports that %s is %s; stop it on that node", c.Node, c.Subject, state)
 	}
-	return n.others.ToConfirm(p, c.Subject), nil
+	return n.peers.ToConfirm(p, c.Subject), nil
 }
 
-// vouchAfter is how long a better node gets to take over from a silent holder before this node confirms the release.
+// confirmAfter is how long a better node gets to take over from a silent holder before this node confirms the release.
 // Usually the better node needs no confirmation.
-const vouchAfter = 500 * time.Millisecond
+const confirmAfter = 500 * time.Millisecond
 
-// vouch unblocks a better node that does not start the unit. A node that has just rejoined cannot know whether a
+// confirmExpiredHolds unblocks a better node that does not start the unit. A node that has just rejoined cannot know whether a
 // silent holder was detached meanwhile, and thus how long it may hold the unit. This node observed the holder
 // throughout, so it floods a confirmation, like an operator's, when the hold expires.
-func (n *Node) vouch(u *unit) {
+func (n *Node) confirmExpiredHolds(u *unit) {
 	v := &u.view
 	if v.self <= 0 || !n.gate.open || !v.order[0].Eligible() || v.holder != 0 {
 		return
 	}
-	for _, id := range slices.Clone(n.others.Parts(u.Unit)) {
+	for _, id := range slices.Clone(n.peers.Parts(u.Unit)) {
 		for _, name := range u.Services {
-			c, from, knows := n.others.Released(n.others.Node(id), name)
-			switch due := from + vouchAfter; {
+			c, from, knows := n.peers.Released(n.peers.Node(id), name)
+			switch due := from + confirmAfter; {
 			case !knows:
 			case due > n.now.Boot:
 				n.wakeAt(u, due)
 			case n.roomToConfirm(name):
-				n.others.Confirm(c, service.SilenceOver)
-				n.react()
+				n.peers.Confirm(c, service.SilenceOver)
+				n.handlePeerEvents()
 			}
 		}
 	}
@@ -96,5 +96,5 @@ func (n *Node) roomToConfirm(name string) bool {
 	if n.uncarried(name) {
 		same = n.uncarried
 	}
-	return len(n.others.Confirmations(same)) < discovery.MaxConfirmed
+	return len(n.peers.Confirmations(same)) < discovery.MaxConfirmed
 }

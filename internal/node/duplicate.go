@@ -76,7 +76,7 @@ func (n *Node) echo(r discovery.Record) {
 	if o.echo.Less(r.Version) {
 		o.echo = r.Version
 		if i != nil {
-			i.serving.inherited = i.serving.inherited && !n.heard(i)
+			i.serving.inherited = i.serving.inherited && !n.echoed(i)
 			i.faults.refusal = ""
 			n.mark(i.unit)
 		} else if n.medium.up {

@@ -58,7 +58,7 @@ func checkOverdueAfter(s *service.Spec) time.Duration {
 
 // checksRun reports whether the health check runs in the current state.
 func (i *instance) checksRun() bool {
-	return i.spec.HasCheck && (i.state == service.Started || i.state == service.Stopped && (i.checksTurn() || i.runsRanked()))
+	return i.spec.HasCheck && (i.state == service.Started || i.state == service.Stopped && (i.checksRole() || i.runsRanked()))
 }
 
 func (n *Node) stepPreflight(in Preflight) {
@@ -106,7 +106,7 @@ func (n *Node) instanceEvidence(i *instance) discovery.InstanceEvidence {
 	return discovery.InstanceEvidence{
 		Preflight: max(i.evidence.preflight, discovery.PreflightPending), Fault: i.evidence.fault, Check: i.checkAge(),
 		NeedsNeighbor: n.needsNeighbor(i.unit), CheckDigest: i.spec.CheckDigest,
-		Unfit: i.state == service.Stopped && i.checksTurn() && i.standby.why != "" && i.evidence.failing,
+		Unfit: i.state == service.Stopped && i.checksRole() && i.standby.why != "" && i.evidence.failing,
 	}
 }
 
@@ -121,7 +121,7 @@ func (n *Node) nodeEvidence() discovery.NodeEvidence {
 		return discovery.NodeEvidence{}
 	}
 	e := n.condition.evidence
-	if links, _ := n.others.Links(); len(links.Full) == 1 {
+	if links, _ := n.peers.Links(); len(links.Full) == 1 {
 		e.SoleNeighbor = links.Full[0]
 	}
 	for _, i := range n.order {

@@ -58,7 +58,7 @@ func (n *Node) Explain(now Now, key service.Unit) (Explanation, bool) {
 		e.Candidates = append(e.Candidates, s)
 	}
 	if !holdsAny(u) {
-		e.Here = objects(n, claimRules, u).detail
+		e.Here = firstObjection(n, claimRules, u).detail
 		e.object(key.String()+" is not claimed", allObjections(n, claimRules, u))
 	}
 	for _, i := range u.members {
@@ -88,7 +88,7 @@ func (n *Node) explainMember(e *Explanation, i *instance) {
 		}
 		e.object(name+" is not claimed", allObjections(n, []rule[*instance]{dependencyDown}, i))
 	case service.Starting, service.Started:
-		if n.spared(i) {
+		if n.exemptByMaintenance(i) {
 			e.object(name+" would be stopped without the maintenance", allObjections(n, stopRules, i))
 		} else if i.state == service.Starting && !i.starting.called {
 			e.object(name+" waits to be started", allObjections(n, startRules, i))
@@ -110,9 +110,9 @@ func (n *Node) waits(i *instance) string {
 		if !n.medium.up {
 			return cmp.Or(n.medium.why(), "ospfd")
 		}
-		return n.opt.words().flooding
+		return n.opt.texts().flooding
 	case service.Stopped:
-		return cmp.Or(objects(n, claimRules, i.unit).detail, dependencyDown(n, i).detail)
+		return cmp.Or(firstObjection(n, claimRules, i.unit).detail, dependencyDown(n, i).detail)
 	case service.Starting:
 		return n.startWaits(i)
 	case service.Started:
@@ -144,7 +144,7 @@ func (n *Node) waits(i *instance) string {
 
 // startWaits describes the condition that a starting instance is waiting for.
 func (n *Node) startWaits(i *instance) string {
-	why := objects(n, startRules, i).detail
+	why := firstObjection(n, startRules, i).detail
 	switch {
 	case i.starting.called:
 		return "its start to finish"
@@ -152,7 +152,7 @@ func (n *Node) startWaits(i *instance) string {
 		return why
 	case !i.spec.Resource() && !i.address.Owned:
 		return "its addresses to be set"
-	case n.noPlace(i):
+	case n.noStartSlot(i):
 		return fmt.Sprintf("one of the %d starts in progress to finish (limit: node.parallel-starts)", n.calls.starts)
 	}
 	return ""
@@ -184,7 +184,7 @@ func (n *Node) Health(name string) service.Health {
 }
 
 // Others returns the membership view, which the caller must not modify.
-func (n *Node) Others() *membership.View { return n.others }
+func (n *Node) Others() *membership.View { return n.peers }
 
 // AllHeard reports whether the medium holds the newest version of every record.
 func (n *Node) AllHeard() bool {
@@ -236,7 +236,7 @@ func (n *Node) Configured(name string) bool { return n.instances[name] != nil }
 
 // Partners are the router IDs of the other nodes on which a service is active.
 func (n *Node) Partners(name string) (ids []string) {
-	for _, id := range n.others.Partners(name) {
+	for _, id := range n.peers.Partners(name) {
 		ids = append(ids, id.String())
 	}
 	slices.Sort(ids)

@@ -9,7 +9,7 @@ import (
 
 // Remembers counts this node's entries about other nodes.
 func (n *Node) Remembers() int {
-	sum := len(n.journal.alarms) + n.others.Remembers()
+	sum := len(n.journal.alarms) + n.peers.Size()
 	for _, u := range n.units {
 		sum += len(u.answered)
 	}
@@ -46,8 +46,8 @@ func (n *Node) Untold() string {
 		return fmt.Sprintf("%v, not %v", n.journal.alarms, now)
 	}
 	for _, i := range n.order {
-		if now := n.alarmsOf(i); !slices.Equal(i.faults.told, now) {
-			return fmt.Sprintf("%v, not %v", i.faults.told, now)
+		if now := n.alarmsOf(i); !slices.Equal(i.faults.reported, now) {
+			return fmt.Sprintf("%v, not %v", i.faults.reported, now)
 		}
 	}
 	return ""
@@ -56,8 +56,8 @@ func (n *Node) Untold() string {
 // DueAfter takes facts, and counts the units that would be evaluated because of them.
 func (n *Node) DueAfter(facts ...Input) int {
 	for _, in := range facts {
-		n.take(in)
-		n.react()
+		n.handleInput(in)
+		n.handlePeerEvents()
 	}
 	return len(n.schedule.due)
 }

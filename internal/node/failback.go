@@ -11,7 +11,7 @@ import (
 
 // The rules under which a node that ranks first still leaves a unit to its holder; see probe.go.
 
-func because(so bool, detail string) objection {
+func objectIf(so bool, detail string) objection {
 	if so {
 		return objection{detail: detail}
 	}
@@ -42,7 +42,7 @@ func noHealthier(n *Node, u *unit) objection {
 	if v.holder == 0 || !slices.ContainsFunc(u.members, (*instance).unhealthy) {
 		return objection{}
 	}
-	return because(!v.holderUnreached() || n.byPreference(u), "its health check is down on this node, so it stays on "+v.holder.String())
+	return objectIf(!v.holderUnreached() || n.byPreference(u), "its health check is down on this node, so it stays on "+v.holder.String())
 }
 
 // noteAhead records since when this node has ranked above the holder.
@@ -76,7 +76,7 @@ func returnsEarly(n *Node, i *instance) objection {
 	u := i.unit
 	v := &u.view
 	if n.gate.open || v.holder == 0 || i.state != service.Started || u.failbackDelay() == 0 || !n.byPreference(u) ||
-		!anySays(v.of(v.holder), discovery.Announced) ||
+		!anyHasFlag(v.of(v.holder), discovery.Announced) ||
 		slices.ContainsFunc(u.members, func(m *instance) bool { return m.address.Announced || m.spec.Release != service.ReleaseAddress }) {
 		return objection{}
 	}
@@ -86,7 +86,7 @@ func returnsEarly(n *Node, i *instance) objection {
 const awaitsTrial = "its health check must first succeed on this node"
 
 func notTried(n *Node, u *unit) objection {
-	return because(u.view.first() && slices.ContainsFunc(u.members, n.needsTrial), awaitsTrial)
+	return objectIf(u.view.first() && slices.ContainsFunc(u.members, n.needsTrial), awaitsTrial)
 }
 
 // advanceTrial begins a trial if the unit waits for one, or if an unhealthy standby needs one to detect its recovery.

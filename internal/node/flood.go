@@ -34,8 +34,8 @@ type instanceRecord struct {
 	unknown []routerid.ID      // nodes that went silent while holding the service
 }
 
-// heard reports whether the medium holds a record of i that was written after its current state was entered.
-func (n *Node) heard(i *instance) bool {
+// echoed reports whether the medium holds a record of i that was written after its current state was entered.
+func (n *Node) echoed(i *instance) bool {
 	return i.record.echo.Incarnation == n.flood.incarnation && i.record.echo.Counter > i.entry.counter
 }
 

@@ -45,11 +45,11 @@ func (n *Node) closeGate(why string) {
 }
 
 func (n *Node) linksChanged(l discovery.Links) {
-	was := n.others.Alone()
-	before, _ := n.others.Links()
-	n.others.SetLinks(l)
+	was := n.peers.Alone()
+	before, _ := n.peers.Links()
+	n.peers.SetLinks(l)
 	n.markAll()
-	g, alone := &n.gate, n.others.Alone()
+	g, alone := &n.gate, n.peers.Alone()
 	serves := g.open || g.first && len(before.Full) > 0
 	g.first = g.first && !alone
 	switch {
@@ -67,7 +67,7 @@ func (n *Node) linksChanged(l discovery.Links) {
 // router election, and so no grace period.
 func (n *Node) checkCutOff() {
 	g := &n.gate
-	if !g.goesOn || !n.others.Alone() {
+	if !g.goesOn || !n.peers.Alone() {
 		return
 	}
 	if at := g.since + cutOffAfter; n.now.Boot < at && !n.opt.Direct {
@@ -75,7 +75,7 @@ func (n *Node) checkCutOff() {
 		return
 	}
 	g.goesOn, g.cutOff, n.stale = false, true, true
-	n.event(Event{Kind: EventNode, Subject: n.opt.Name, Detail: "cut off: " + n.opt.words().alone + "; this node announces nothing, " +
+	n.event(Event{Kind: EventNode, Subject: n.opt.Name, Detail: "cut off: " + n.opt.texts().alone + "; this node announces nothing, " +
 		"keeps its running services, and starts nothing"})
 	n.markAll()
 }
@@ -112,33 +112,33 @@ func (n *Node) shutOut() bool {
 // gateClosedBecause returns why the gate stays closed, and when to check again.
 func (n *Node) gateClosedBecause() (string, time.Duration) {
 	g := &n.gate
-	links, fullSince := n.others.Links()
+	links, fullSince := n.peers.Links()
 	alone := g.since + n.opt.AloneAfter
 	if !n.opt.StartCutOff {
 		// A node that was cut off receives the records that it missed only after the first neighbor is Full
 		// (docs/decisions/placement.md).
 		alone = max(g.since, fullSince) + n.opt.AloneAfter
 	}
-	if why := n.announcer.cannot(); why != "" {
+	if why := n.announcer.whyUnable(); why != "" {
 		return why, max(g.since, n.announcer.since) + shutOutAfter
 	}
-	if who, until := n.others.Expected(g.since); who != 0 {
+	if who, until := n.peers.Expected(g.since); who != 0 {
 		return "no record received yet from srrd on " + who.String(), until
 	}
 	if n.now.Boot >= alone && (len(links.Full) > 0 || n.opt.StartCutOff) {
 		return "", never
 	}
-	still := max(g.since, n.others.ChangedAt) + gateQuiet
+	still := max(g.since, n.peers.ChangedAt) + gateQuiet
 	switch {
 	case links.Waiting > 0:
 		return "an OSPF interface is in Waiting", alone
 	case links.Exchanging > 0:
-		return n.opt.words().exchanging, alone
+		return n.opt.texts().exchanging, alone
 	case len(links.Full) == 0:
-		return n.opt.words().alone, alone
+		return n.opt.texts().alone, alone
 	}
 	for _, id := range links.Full {
-		if !n.others.Up(id) {
+		if !n.peers.Up(id) {
 			return "OSPF neighbor " + id.String() + " is Full, but there is no route to it yet", alone
 		}
 	}
@@ -174,7 +174,7 @@ func mix(x uint64) uint64 {
 // returnedAt is when this node and a holder began to see each other.
 func (n *Node) returnedAt(holder routerid.ID) time.Duration {
 	at := n.gate.openedAt
-	if p := n.others.Node(holder); p != nil {
+	if p := n.peers.Node(holder); p != nil {
 		at = max(at, p.UpSince)
 	}
 	return at

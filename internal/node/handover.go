@@ -13,7 +13,7 @@ import (
 // cannotMove lists the local units that no other node can take, each with the reason, sorted.
 func (n *Node) cannotMove() (names []string) {
 	for _, u := range n.units {
-		if n.judge(u); !holdsAny(u) {
+		if n.rankNodes(u); !holdsAny(u) {
 			continue
 		}
 		if why := n.whyStays(u); why != "" {
@@ -47,10 +47,10 @@ func (n *Node) whyStays(u *unit) string {
 // whyNotDrained says why an instance runs on although the node is drained; "" if another node may
 // take it any moment, or if it need not leave.
 func (n *Node) whyNotDrained(i *instance) string {
-	if !n.orders.flags.Has(discovery.Drained) || i.state != service.Starting && i.state != service.Started {
+	if !n.admin.flags.Has(discovery.Drained) || i.state != service.Starting && i.state != service.Started {
 		return ""
 	}
-	if n.maintenance() && !n.givesWay(i.unit) {
+	if n.maintenance() && !n.yieldsInMaintenance(i.unit) {
 		return "this node is in maintenance"
 	}
 	if why := n.whyStays(i.unit); why != "" {
@@ -74,10 +74,10 @@ func (n *Node) cannotTake(u *unit, c *selection.Candidate) string {
 		return "in maintenance"
 	case c.HeldOff:
 		return "held off after a failure"
-	case n.orders.flags.Has(discovery.DrainHard) && c.Node == u.view.awaited:
+	case n.admin.flags.Has(discovery.DrainHard) && c.Node == u.view.awaited:
 		return "still joining"
 	}
-	if b := n.hinders(u, c.Node); b != nil && !b.passes() {
+	if b := n.blockerFor(u, c.Node); b != nil && !b.transient() {
 		return b.String()
 	}
 	return ""
@@ -85,9 +85,9 @@ func (n *Node) cannotTake(u *unit, c *selection.Candidate) string {
 
 const unreachedThere = "its addresses cannot be announced there"
 
-// givesWay reports whether a unit yields despite maintenance. Maintenance protects only working services: a dead one
+// yieldsInMaintenance reports whether a unit yields despite maintenance. Maintenance protects only working services: a dead one
 // yields to a node that has run it since a network partition (docs/decisions/placement.md).
-func (n *Node) givesWay(u *unit) bool {
+func (n *Node) yieldsInMaintenance(u *unit) bool {
 	v := &u.view
 	return v.outranks != 0 && v.self >= 0 && holdsStarted(u) && v.order[v.self].Maintained
 }
@@ -95,7 +95,7 @@ func (n *Node) givesWay(u *unit) bool {
 // handOver reports whether an exiting daemon should stop the unit now, because no node can take it or none has
 // claimed it in time. A claim stops it earlier, as Outranked.
 func (n *Node) handOver(u *unit) bool {
-	return !n.couldLeave(u) || n.now.Boot >= n.orders.leaveAt+handOverFor
+	return !n.couldLeave(u) || n.now.Boot >= n.admin.leaveAt+handOverFor
 }
 
 // handOverFor is how long a leaving node waits for a better one to claim.
@@ -104,17 +104,17 @@ const handOverFor = 3 * time.Second
 // leave begins the daemon's shutdown. The node counts as drained and claims nothing. Better nodes claim its units,
 // and unclaimed ones are stopped.
 func (n *Node) leave() {
-	if n.orders.leaving {
+	if n.admin.leaving {
 		return
 	}
-	n.orders.leaving, n.orders.leaveAt = true, n.now.Boot
+	n.admin.leaving, n.admin.leaveAt = true, n.now.Boot
 	n.event(Event{Kind: EventNode, Subject: n.opt.Name, Reason: service.DaemonStops})
 	n.markAll()
 }
 
 // checkDaemonStop moves instances that have stopped on to inactive.
 func (n *Node) checkDaemonStop() {
-	if !n.orders.leaving {
+	if !n.admin.leaving {
 		return
 	}
 	for _, i := range n.order {
@@ -126,7 +126,7 @@ func (n *Node) checkDaemonStop() {
 				n.mark(i.unit)
 			}
 		case service.Starting, service.Started:
-			n.wakeAt(i.unit, n.orders.leaveAt+handOverFor)
+			n.wakeAt(i.unit, n.admin.leaveAt+handOverFor)
 		}
 	}
 }

@@ -71,8 +71,8 @@ type Ready struct {
 	Lost    bool // with Err: addresses that are already announced are unreachable, too
 }
 
-// doubtFor is how long a node sets the SelfDoubt flag after a pause.
-const doubtFor = 10 * time.Second
+// selfDoubtFor is how long a node sets the SelfDoubt flag after a pause.
+const selfDoubtFor = 10 * time.Second
 
 // Paused reports that this process was not scheduled for the given time.
 type Paused struct{ For time.Duration }
@@ -88,7 +88,7 @@ func (Durable) isInput() {}
 func (Paused) isInput()  {}
 func (Ready) isInput()   {}
 
-func (n *Node) take(in Input) {
+func (n *Node) handleInput(in Input) {
 	switch in := in.(type) {
 	case Medium:
 		n.stale = true
@@ -109,7 +109,7 @@ func (n *Node) take(in Input) {
 	case Durable:
 		n.stepDurable(in.Err)
 	case Paused:
-		n.condition.doubtUntil, n.stale = n.now.Boot+doubtFor, true
+		n.condition.selfDoubtUntil, n.stale = n.now.Boot+selfDoubtFor, true
 	case Ready:
 		n.stepReady(in)
 	case Leased:
@@ -123,7 +123,7 @@ func (n *Node) take(in Input) {
 	case Attributes:
 		n.stepAttributes(in)
 	case ReplicaStatus:
-		n.stepCopy(in)
+		n.stepReplicaStatus(in)
 	case Weight:
 		n.stepWeight(in)
 	case Report:
@@ -146,22 +146,22 @@ func (n *Node) stepMedium(e discovery.Event) {
 		if e.Record.Author == n.opt.RouterID {
 			n.echo(e.Record)
 		} else {
-			n.seen(e.Record)
+			n.handlePeerRecord(e.Record)
 		}
 	case discovery.Gone:
 		if e.Key.Author != n.opt.RouterID {
-			n.others.Gone(e)
+			n.peers.Gone(e)
 			if n.instances[e.Key.Service] == nil {
 				n.markAliased(nil)
 			}
 		}
 	case discovery.Reachable:
-		n.others.Reach(e.Routers)
+		n.peers.Reach(e.Routers)
 		n.markAll()
 	case discovery.Links:
 		n.linksChanged(e)
 	case discovery.Rejected:
-		n.journal.complaints.take(e, n.now)
+		n.journal.rejections.record(e, n.now)
 	case discovery.Refused:
 		n.refused(e)
 	case discovery.Polled:
@@ -172,8 +172,8 @@ func (n *Node) stepMedium(e discovery.Event) {
 	}
 }
 
-// seen handles a record of another node.
-func (n *Node) seen(r discovery.Record) { n.others.Seen(r) }
+// handlePeerRecord handles a record of another node.
+func (n *Node) handlePeerRecord(r discovery.Record) { n.peers.Seen(r) }
 
 func (n *Node) stepDurable(err error) {
 	n.condition.notDurable, n.stale = "", true
@@ -190,9 +190,9 @@ func (n *Node) stepRouted(in Routed) {
 	if in.Route.Unreached != i.address.Unreached {
 		i.unit.rankMoved = n.now.Boot
 	}
-	i.address.Route, i.address.told = in.Route, true
+	i.address.Route, i.address.reported = in.Route, true
 	i.changed = true // the record carries the Announced flag
-	n.tellAlarms(i)
+	n.updateAlarms(i)
 	n.mark(i.unit)
 }
 
@@ -215,7 +215,7 @@ func (n *Node) stepDone(in Done) {
 		return
 	}
 	if c.Primitive.Informs() {
-		n.informed(i, c, in.Result)
+		n.notificationDone(i, c, in.Result)
 		return
 	}
 	n.result(i, c.Primitive, in.Result)

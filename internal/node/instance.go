@@ -17,22 +17,22 @@ type instance struct {
 	entry
 	phase
 
-	want      wishes
-	wasActive bool // since it was last configured, or since srrd started
-	failure   failure
-	restarts  []time.Duration // times of recent restarts in place
-	checked   checked
-	call      outstanding
-	info      []infoCall           // queued `join`, `leave` and `failed` calls
-	partners  map[routerid.ID]bool // the peers that it was notified of
-	lease     epochs
+	want          activationRequests
+	wasActive     bool // since it was last configured, or since srrd started
+	failure       failure
+	restarts      []time.Duration // times of recent restarts in place
+	checked       checked
+	call          outstanding
+	notifications []notification       // queued `join`, `leave` and `failed` calls
+	partners      map[routerid.ID]bool // the peers that it was notified of
+	lease         epochs
 	readiness
 
-	record  instanceRecord
-	changed bool // the record must be refreshed
-	shown   shown
-	address address
-	faults  faults
+	record     instanceRecord
+	changed    bool // the record must be refreshed
+	lastOutput hostState
+	address    address
+	faults     faults
 }
 
 // entry describes how the current state was entered.
@@ -79,8 +79,8 @@ type phase struct {
 	}
 }
 
-// wishes are the pending activation requests of an instance, from its configuration, an operator or srrd.
-type wishes struct {
+// activationRequests are the pending activation requests of an instance, from its configuration, an operator or srrd.
+type activationRequests struct {
 	active   bool // activate it as soon as possible
 	inactive bool // stop and deactivate it
 	why      service.Reason
@@ -112,7 +112,7 @@ type outstanding struct {
 	primitive service.Primitive // the primitive to repeat
 }
 
-type infoCall struct {
+type notification struct {
 	primitive service.Primitive
 	peer      string
 	at        time.Duration // earliest time of a requested repetition
@@ -130,7 +130,7 @@ func (n *Node) set(i *instance, on service.Event, reason service.Reason, detail 
 	}
 	n.event(Event{Kind: EventState, Subject: i.spec.Name, From: i.state, To: to, Reason: reason, Detail: detail})
 	if to == service.Injected || to == service.Stopped && i.state != service.Starting {
-		n.forgetTurn(i)
+		n.forgetRole(i)
 	}
 	i.state, i.entry, i.phase = to, entry{n.now.Boot, n.now.Wall, reason, detail, n.flood.counter}, phase{}
 	i.call.deadline, i.call.again = 0, 0
@@ -150,7 +150,7 @@ func (n *Node) set(i *instance, on service.Event, reason service.Reason, detail 
 		i.faults.refusal = ""
 	}
 	if to != service.FailedHeld {
-		n.others.Unconfirm(n.opt.RouterID, i.spec.Name)
+		n.peers.Unconfirm(n.opt.RouterID, i.spec.Name)
 	}
 	n.saveInstance(i)
 	n.mark(i.unit)

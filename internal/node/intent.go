@@ -42,8 +42,8 @@ func (n *Node) setIntent(u *unit, in discovery.Intent) {
 	n.mark(u)
 }
 
-// byWhom formats the author of an intent, and its reason if there is one.
-func byWhom(in *discovery.Intent) string {
+// intentAuthor formats the author of an intent, and its reason if there is one.
+func intentAuthor(in *discovery.Intent) string {
 	if in.Reason == "" {
 		return in.Author
 	}

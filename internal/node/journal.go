@@ -11,7 +11,7 @@ type journal struct {
 	events     []Event
 	alarms     []Alarm // reported alarms, except those of configured services
 	now        []Alarm // buffer for alarmsOf and ownAlarms
-	complaints complaints
+	rejections rejections
 }
 
 // EventKind classifies an Event.

@@ -17,7 +17,7 @@ const (
 // lastResort retries the node with the oldest failure (lowest claim), with backoff, when every node that could run
 // the unit has failed or is in maintenance.
 func (n *Node) lastResort(u *unit) {
-	if !n.medium.up || !n.gate.open || n.others.Alone() || n.needsWitness(u) || u.intent.Kind == discovery.IntentStopped || n.maintenance() ||
+	if !n.medium.up || !n.gate.open || n.peers.Alone() || n.needsWitness(u) || u.intent.Kind == discovery.IntentStopped || n.maintenance() ||
 		len(u.view.blockers) > 0 { // a possible holder has not failed, even if its srrd is silent
 		return
 	}
@@ -36,7 +36,7 @@ func (n *Node) lastResort(u *unit) {
 	u.lastTry = n.now.Boot
 	u.tries++
 	for _, i := range u.members {
-		if i.state == service.FailedReleased && u.vital(i) {
+		if i.state == service.FailedReleased && u.essential(i) {
 			n.expire(i, service.LastResort)
 		}
 	}
@@ -50,7 +50,7 @@ func (n *Node) oldestFailure(u *unit) (who routerid.ID, all bool) {
 		if c.Bar == selection.NoBar && !c.Maintained {
 			return 0, false
 		}
-		if c.Bar != selection.BarFailed || u.view.resting(c.Node) {
+		if c.Bar != selection.BarFailed || u.view.unavailable(c.Node) {
 			continue
 		}
 		if f := failureClaim(u.view.of(c.Node)); f < low || f == low && c.Node > who {
@@ -60,8 +60,8 @@ func (n *Node) oldestFailure(u *unit) (who routerid.ID, all bool) {
 	return who, who != 0
 }
 
-// resting reports whether a node starts nothing for a reason other than its failure.
-func (v *view) resting(id routerid.ID) bool {
+// unavailable reports whether a node starts nothing for a reason other than its failure.
+func (v *view) unavailable(id routerid.ID) bool {
 	const rest = discovery.CutOff | discovery.JoinGate | discovery.Maintenance | discovery.DrainHard | discovery.NodeLeaving
 	return v.of(id).Flags&rest != 0
 }

@@ -62,7 +62,7 @@ func (u *unit) ranBefore() bool {
 // forgetLease resets the lease state of a unit that is no longer strict, since it may become strict again while it
 // runs.
 func (u *unit) forgetLease() {
-	u.lease, u.leaseTold, u.adopted = Lease{}, false, false
+	u.lease, u.leaseKnown, u.adopted = Lease{}, false, false
 	for _, i := range u.members {
 		i.changed = i.changed || i.lease.epoch != 0
 		i.lease = epochs{}
@@ -74,7 +74,7 @@ func (n *Node) stepLeased(in Leased) {
 	if u == nil {
 		return
 	}
-	u.lease, u.leaseTold = in.Lease, u.leaseTold || in.Lease.Held || in.Lease.Holder != "" || !u.ranBefore()
+	u.lease, u.leaseKnown = in.Lease, u.leaseKnown || in.Lease.Held || in.Lease.Holder != "" || !u.ranBefore()
 	for _, i := range u.members {
 		if e := in.Lease.Epochs[i.spec.Name]; e != i.lease.epoch {
 			i.lease.epoch, i.changed = e, true
@@ -120,7 +120,7 @@ func (n *Node) wantLeases(last map[service.Unit]WantLease) map[service.Unit]Want
 		next[key] = w
 	}
 	for name, a := range n.orphans {
-		if !a.strict || a.seen {
+		if !a.strict || a.confirmed {
 			continue
 		}
 		if next == nil {
@@ -178,7 +178,7 @@ func (l *Lease) waits(now time.Duration) string {
 // node may have run it in between.
 func leaseEnds(n *Node, i *instance) objection {
 	u := i.unit
-	if !u.Strict || !u.leaseTold || i.state == service.Starting && !i.starting.called {
+	if !u.Strict || !u.leaseKnown || i.state == service.Starting && !i.starting.called {
 		return objection{}
 	}
 	switch lost := n.leaseLost(i); {
@@ -196,7 +196,7 @@ func leaseEnds(n *Node, i *instance) objection {
 // node.
 func exclusionDiffers(n *Node, u *unit) objection {
 	if id, name := u.view.otherExclusion, u.view.otherExclusionOf; id != 0 {
-		return objection{detail: fmt.Sprintf("%s has a different exclusion on %s: make the configuration files match", name, n.others.NameOf(id))}
+		return objection{detail: fmt.Sprintf("%s has a different exclusion on %s: make the configuration files match", name, n.peers.NameOf(id))}
 	}
 	return objection{}
 }

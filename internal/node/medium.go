@@ -46,7 +46,7 @@ func (n *Node) overtake(incarnation uint64) {
 func (n *Node) begin(highest uint64) {
 	n.renumber(highest)
 	n.duplicate = duplicate{}
-	n.event(Event{Kind: EventNode, Subject: n.opt.Name, Detail: fmt.Sprintf("%s, incarnation %d", n.opt.words().connected, n.flood.incarnation)})
+	n.event(Event{Kind: EventNode, Subject: n.opt.Name, Detail: fmt.Sprintf("%s, incarnation %d", n.opt.texts().connected, n.flood.incarnation)})
 	n.medium.refusal = ""
 	n.closeGate("joining")
 }
@@ -74,7 +74,7 @@ func (m *medium) why() string {
 // mediumDown handles the loss of the medium, after which no records are sent or received.
 func (n *Node) mediumDown(e discovery.Down) {
 	m := &n.medium
-	m.fault, m.cause = n.opt.words().lost, ""
+	m.fault, m.cause = n.opt.texts().lost, ""
 	if e.Err != nil {
 		m.cause = e.Err.Error()
 		m.fault += ": " + m.cause
@@ -84,14 +84,14 @@ func (n *Node) mediumDown(e discovery.Down) {
 		n.event(Event{Kind: EventNode, Subject: n.opt.Name, Detail: m.fault})
 	}
 	m.up, m.refusal, m.polling = false, "", ""
-	n.others.LoseMedium()
-	n.react()
+	n.peers.LoseMedium()
+	n.handlePeerEvents()
 	for _, i := range n.instances {
 		i.partners = nil
 	}
 	for _, u := range n.units {
 		u.answered = map[routerid.ID]uint64{}
 	}
-	n.gate.close(n.opt.words().lost, 0)
+	n.gate.close(n.opt.texts().lost, 0)
 	n.markAll()
 }

@@ -41,8 +41,8 @@ func holdsAny(u *unit) bool {
 	return slices.ContainsFunc(u.members, func(i *instance) bool { return i.state.Held() })
 }
 
-// collapsing names a critical member that is stopping or has failed, which stops the whole unit here.
-func (n *Node) collapsing(u *unit) string {
+// stoppingCritical names a critical member that is stopping or has failed, which stops the whole unit here.
+func (n *Node) stoppingCritical(u *unit) string {
 	for _, i := range u.members {
 		if (i.spec.Critical || !u.Key.Group) && failedOrStopping(i.state) {
 			return i.spec.Name
@@ -143,15 +143,15 @@ func usedByUnstopped(i *instance) bool {
 // another's failure.
 func (u *unit) runs() bool {
 	for _, i := range u.members {
-		if u.vital(i) && i.state != service.Started {
+		if u.essential(i) && i.state != service.Started {
 			return false
 		}
 	}
 	return true
 }
 
-// vital reports whether the member is critical, or the unit has no critical members.
-func (u *unit) vital(i *instance) bool {
+// essential reports whether the member is critical, or the unit has no critical members.
+func (u *unit) essential(i *instance) bool {
 	return i.spec.Critical || !u.Key.Group || len(u.view.unit.Critical) == 0
 }
 

@@ -11,10 +11,10 @@ import (
 	"srr/internal/node/selection"
 )
 
-// spendMove ends a move. Only the target decides this: when it runs the unit and all preferences are equal, when the
+// finishMove ends a move. Only the target decides this: when it runs the unit and all preferences are equal, when the
 // move expires, or when the unit has failed there. It does not know the peers' preferences until its view has
 // converged. The peers persist its decision, so that it outlasts the target.
-func (n *Node) spendMove(u *unit) {
+func (n *Node) finishMove(u *unit) {
 	in := &u.intent
 	if in.Kind != discovery.IntentPrefer || u.spent == in.Version {
 		return
@@ -32,7 +32,7 @@ func (n *Node) spendMove(u *unit) {
 	}
 	switch {
 	case !in.Until.IsZero() && !n.now.Wall.Before(in.Until):
-	case n.collapsing(u) != "" && anyFailing(u), allFailed(u):
+	case n.stoppingCritical(u) != "" && anyFailing(u), allFailed(u):
 	case holdsStarted(u) && !u.onTwo() && n.gate.open && u.uneven != in.Version:
 	default:
 		if !in.Until.IsZero() {
@@ -45,7 +45,7 @@ func (n *Node) spendMove(u *unit) {
 	for _, i := range u.members {
 		i.changed = true
 	}
-	n.judge(u)
+	n.rankNodes(u)
 }
 
 // onTwo reports whether a unit that may overlap also runs on another node. A move stays in force until that node has
@@ -68,7 +68,7 @@ func equalPreferences(order []selection.Candidate) bool {
 }
 
 func (n *Node) unitVerb(u *unit, c Command) (string, error) {
-	n.judge(u)
+	n.rankNodes(u)
 	if !n.canFlood(u) {
 		return "", refuse("no member of %s is active on this node, which cannot distribute any more commands; run the command on a node where it is active", u.Key)
 	}
@@ -135,7 +135,7 @@ func (n *Node) movable(u *unit, id routerid.ID) (when string, err error) {
 		if c.Node != id {
 			continue
 		}
-		b := n.hinders(u, id)
+		b := n.blockerFor(u, id)
 		switch {
 		case c.Bar == selection.BarJoinGate:
 			return "; it waits until that node has joined, and can announce addresses", nil
@@ -153,13 +153,13 @@ func (n *Node) movable(u *unit, id routerid.ID) (when string, err error) {
 			return "", refuse("%s is drained; `srrctl undrain` there first", id)
 		case c.Maintained:
 			return "", refuse("%s is in maintenance; `srrctl maintenance off` there first", id)
-		case n.keeper(u) != 0 && n.keeper(u) != id:
-			return fmt.Sprintf("; it waits: the service is held by %s, which is in maintenance", n.keeper(u)), nil
+		case n.maintenanceHolder(u) != 0 && n.maintenanceHolder(u) != id:
+			return fmt.Sprintf("; it waits: the service is held by %s, which is in maintenance", n.maintenanceHolder(u)), nil
 		case id != u.view.holder && u.view.otherExclusion != 0:
 			return "", refuse("no node starts %s: %s", u.Key, exclusionDiffers(n, u).detail)
 		case b == nil || id == u.view.holder:
 			return "", nil
-		case !b.passes():
+		case !b.transient():
 			return "", refuse("%s could not start on %s: %s", u.Key, id, b)
 		case b.hold.Until != never:
 			return fmt.Sprintf("; it waits for %s at most: %s", (b.hold.Until - n.now.Boot).Round(time.Second), b), nil
@@ -190,12 +190,12 @@ func (u *unit) missingOn(id routerid.ID) string {
 	return u.Services[0]
 }
 
-// keeper returns the node that runs the unit and keeps it because of maintenance, or 0.
-func (n *Node) keeper(u *unit) routerid.ID {
+// maintenanceHolder returns the node that runs the unit and keeps it because of maintenance, or 0.
+func (n *Node) maintenanceHolder(u *unit) routerid.ID {
 	if n.maintenance() && holdsStarted(u) {
 		return n.opt.RouterID
 	}
-	if p := n.others.Node(u.view.holder); p != nil && p.Flags.Has(discovery.Maintenance) {
+	if p := n.peers.Node(u.view.holder); p != nil && p.Flags.Has(discovery.Maintenance) {
 		return p.ID
 	}
 	return 0

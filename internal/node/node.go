@@ -69,7 +69,7 @@ type Node struct {
 	now Now
 
 	// The peers, the connection to them, and the records published to them.
-	others    *membership.View
+	peers     *membership.View
 	medium    medium
 	gate      gate
 	flood     flood
@@ -83,7 +83,7 @@ type Node struct {
 	calls     calls
 
 	// Operator requests, and conditions that restrict this node.
-	orders    orders
+	admin     adminState
 	announcer announcer
 	condition condition
 
@@ -94,8 +94,8 @@ type Node struct {
 	journal  journal
 }
 
-// orders is the administrative state of this node, as set by operators.
-type orders struct {
+// adminState is the administrative state of this node, as set by operators.
+type adminState struct {
 	flags   discovery.NodeFlags // Drained, DrainHard, Maintenance, Detached
 	leaving bool                // srrd has been shutting down since leaveAt
 	leaveAt time.Duration
@@ -103,10 +103,10 @@ type orders struct {
 
 // condition holds the degraded states that this node reports to its peers.
 type condition struct {
-	doubtUntil time.Duration // end of the SelfDoubt flag after a pause
-	notDurable string        // why the state file cannot be written, or ""
-	noQuorum   bool          // it reaches no majority of the voters
-	evidence   discovery.NodeEvidence
+	selfDoubtUntil time.Duration // end of the SelfDoubt flag after a pause
+	notDurable     string        // why the state file cannot be written, or ""
+	noQuorum       bool          // it reaches no majority of the voters
+	evidence       discovery.NodeEvidence
 }
 
 func (o *Options) defaults() {
@@ -116,7 +116,7 @@ func (o *Options) defaults() {
 	o.ParallelStarts = cmp.Or(o.ParallelStarts, 16)
 }
 
-func (o *Options) others() membership.Options {
+func (o *Options) membershipOptions() membership.Options {
 	return membership.Options{DetachFor: o.DetachFor, AloneAfter: o.AloneAfter, StartCutOff: o.StartCutOff, Direct: o.Direct}
 }
 
@@ -125,7 +125,7 @@ func New(now Now, opt Options) *Node {
 	opt.defaults()
 	n := &Node{
 		opt: opt, now: now, stale: true,
-		others:    membership.New(opt.RouterID, now.Boot, opt.others()),
+		peers:     membership.New(opt.RouterID, now.Boot, opt.membershipOptions()),
 		medium:    medium{awaitedUntil: now.Boot + firstMediumWait},
 		gate:      gate{first: true},
 		instances: map[string]*instance{},
@@ -134,13 +134,13 @@ func New(now Now, opt Options) *Node {
 		calls:     calls{all: map[string]Call{}, version: 1},
 		schedule:  newSchedule(),
 		store:     store{entries: map[string]*stored{}},
-		journal:   journal{complaints: complaints{}},
+		journal:   journal{rejections: rejections{}},
 	}
 	n.load()
 	for _, s := range opt.Services {
 		n.add(s)
 	}
-	n.others.Prune()
+	n.peers.Prune()
 	n.sortInstances()
 	for _, i := range n.order {
 		n.startUp(i)
@@ -148,7 +148,7 @@ func New(now Now, opt Options) *Node {
 	n.findOrphans()
 	// These can take megabytes, and are needed only at startup.
 	n.opt.Services, n.opt.Saved, n.opt.Found = nil, nil, nil
-	n.others.UnconfirmOthers(func(name string) bool { // except for services that kept running here without srrd
+	n.peers.UnconfirmOthers(func(name string) bool { // except for services that kept running here without srrd
 		i := n.instances[name]
 		return i == nil || i.state != service.Started
 	})
@@ -158,39 +158,39 @@ func New(now Now, opt Options) *Node {
 
 // settle evaluates units until nothing changes any more.
 func (n *Node) settle() {
-	n.react()
+	n.handlePeerEvents()
 	n.runTimers()
-	n.lookAtNode()
-	n.others.Look()
-	n.react()
+	n.checkNode()
+	n.peers.RunTimers()
+	n.handlePeerEvents()
 	n.checkDaemonStop()
 	for round := 0; len(n.schedule.due) > 0; round++ {
 		if round > maxRounds {
-			n.giveUp()
+			n.suspendUnsettled()
 			break
 		}
 		for _, u := range n.schedule.take() {
 			n.evaluate(u)
 		}
-		n.react()
+		n.handlePeerEvents()
 		n.checkDaemonStop()
-		n.offerPlace()
+		n.offerStartSlot()
 	}
 	n.checkClashes()
-	n.tell(&n.journal.alarms, n.ownAlarms())
+	n.emitAlarmChanges(&n.journal.alarms, n.ownAlarms())
 }
 
-// lookAtNode reevaluates the node-wide state.
-func (n *Node) lookAtNode() {
+// checkNode reevaluates the node-wide state.
+func (n *Node) checkNode() {
 	n.checkCutOff()
 	n.checkGate()
 	n.checkDuplicate()
 	n.checkOrphans()
-	if c := &n.condition; c.doubtUntil != 0 && c.doubtUntil <= n.now.Boot {
-		c.doubtUntil, n.stale = 0, true
+	if c := &n.condition; c.selfDoubtUntil != 0 && c.selfDoubtUntil <= n.now.Boot {
+		c.selfDoubtUntil, n.stale = 0, true
 	}
-	n.wakeAt(nil, n.condition.doubtUntil)
-	n.wakeAt(nil, n.journal.complaints.expire(n.now.Boot))
+	n.wakeAt(nil, n.condition.selfDoubtUntil)
+	n.wakeAt(nil, n.journal.rejections.expire(n.now.Boot))
 }
 
 // Step processes a batch of inputs in order and then decides once, because a later input may forbid an action that an
@@ -198,8 +198,8 @@ func (n *Node) lookAtNode() {
 func (n *Node) Step(now Now, facts ...Input) {
 	n.at(now)
 	for _, in := range facts {
-		n.take(in)
-		n.react()
+		n.handleInput(in)
+		n.handlePeerEvents()
 		if m, ok := in.(Medium); ok {
 			if _, lost := m.Event.(discovery.Down); lost {
 				n.settle() // the resulting stops must happen even if the medium is back in this batch
@@ -212,7 +212,7 @@ func (n *Node) Step(now Now, facts ...Input) {
 // at sets the current time.
 func (n *Node) at(now Now) {
 	n.now = now
-	n.others.At(now.Boot)
+	n.peers.At(now.Boot)
 }
 
 // evaluate ranks a unit and advances each of its instances by one step. Any change marks the unit again.
@@ -220,19 +220,19 @@ func (n *Node) evaluate(u *unit) {
 	n.schedule.timers.Clear(u)
 	n.stale = true
 	n.noteAliases(u)
-	n.judge(u)
+	n.rankNodes(u)
 	n.stepOverlap(u)
 	n.noteAhead(u)
-	n.noteEstranged(u)
-	n.spendMove(u)
+	n.notePeerLinkFailure(u)
+	n.finishMove(u)
 	n.answerRival(u)
 	n.claimLate(u)
 	n.drawLot(u)
-	n.vouch(u)
+	n.confirmExpiredHolds(u)
 	n.lastResort(u)
 	for _, i := range u.members {
 		n.advance(i)
-		n.tellAlarms(i)
+		n.updateAlarms(i)
 	}
 	u.onTrial = slices.ContainsFunc(u.members, (*instance).triesAddresses)
 }
@@ -257,7 +257,7 @@ func (n *Node) advance(i *instance) {
 	case service.Deactivated:
 		n.advanceDeactivated(i)
 	}
-	n.nextInfo(i)
+	n.nextNotification(i)
 	n.nextPublish(i)
 }
 
@@ -270,7 +270,7 @@ func (n *Node) Reconfigure(now Now, opt Options) {
 	n.opt.AloneAfter, n.opt.StartCutOff = opt.AloneAfter, opt.StartCutOff
 	n.opt.Awaited = opt.Awaited
 	n.opt.ParallelStarts, n.opt.LeaveGrace, n.opt.DetachFor = opt.ParallelStarts, opt.LeaveGrace, opt.DetachFor
-	n.others.Options = opt.others()
+	n.peers.Options = opt.membershipOptions()
 	want := map[string]bool{}
 	for _, s := range opt.Services {
 		want[s.Name] = true
@@ -278,15 +278,15 @@ func (n *Node) Reconfigure(now Now, opt Options) {
 		switch {
 		case i == nil:
 			n.adoptOrphan(n.add(s))
-			n.others.ExpectAgain(s.Name)
+			n.peers.ExpectAgain(s.Name)
 		case idle(i):
 			n.remove(i)
 			fresh := n.add(s)
 			fresh.state, fresh.want.active = i.state, i.want.active
-			fresh.failure, fresh.lacks, fresh.attributes = i.failure, i.lacks, i.attributes
+			fresh.failure, fresh.staleReplica, fresh.attributes = i.failure, i.staleReplica, i.attributes
 			fresh.address.Unreached, fresh.weight = i.address.Unreached, i.weight
 			fresh.evidence.preflight, fresh.evidence.fault = i.evidence.preflight, i.evidence.fault
-			fresh.faults.told, fresh.faults.refusal = i.faults.told, i.faults.refusal
+			fresh.faults.reported, fresh.faults.refusal = i.faults.reported, i.faults.refusal
 		default:
 			n.changeLive(i, s)
 		}
@@ -294,7 +294,7 @@ func (n *Node) Reconfigure(now Now, opt Options) {
 	for name, i := range n.instances {
 		if !want[name] && idle(i) {
 			n.remove(i)
-			n.tell(&i.faults.told, nil)
+			n.emitAlarmChanges(&i.faults.reported, nil)
 		}
 	}
 	for _, u := range n.units {
@@ -307,10 +307,10 @@ func (n *Node) Reconfigure(now Now, opt Options) {
 			}
 		}
 	}
-	n.others.Prune()
+	n.peers.Prune()
 	n.sortInstances()
 	n.schedule.disputed = nil
 	n.markAll()
-	n.others.HearReporters()
+	n.peers.CheckReporters()
 	n.settle()
 }

@@ -17,10 +17,10 @@ type orphan struct {
 	body   discovery.Instance
 	record ownRecord
 	// until is when flooding ends: never if it needs a confirmation, and 0 if it is not flooded.
-	until  time.Duration
-	seen   bool   // an operator has confirmed that it is stopped
-	strict bool   // its lease is kept until it is confirmed
-	stray  string // the alarm text, until it is confirmed
+	until     time.Duration
+	confirmed bool   // an operator has confirmed that it is stopped
+	strict    bool   // its lease is kept until it is confirmed
+	stray     string // the alarm text, until it is confirmed
 }
 
 // findOrphans finds the orphans in the saved state at startup.
@@ -39,7 +39,7 @@ func (n *Node) findOrphans() {
 		case s.DeadAfter == 0:
 			a.until = never
 		case s.Release != service.ReleaseAddress:
-			a.until = n.now.Boot + n.others.Silence(s.DeadAfter)
+			a.until = n.now.Boot + n.peers.Silence(s.DeadAfter)
 		}
 		if s.Unit.Group {
 			a.body.Group = s.Unit.Name
@@ -64,7 +64,7 @@ func (n *Node) orphansHeld() bool {
 
 func (n *Node) isOrphan(name string) bool {
 	a := n.orphans[name]
-	return a != nil && !a.seen
+	return a != nil && !a.confirmed
 }
 
 // orphansIn returns the current records of a unit's flooded orphans, sorted.
@@ -99,7 +99,7 @@ func (n *Node) orphanBody(a *orphan) *discovery.Instance {
 // confirmOrphan handles an operator's confirmation that an orphan is stopped.
 func (n *Node) confirmOrphan(name string) {
 	a := n.orphans[name]
-	a.seen = true
+	a.confirmed = true
 	n.withdrawOrphan(a)
 	n.store.forget(instanceKey(name))
 	n.markAll() // it may be the alias of any unit

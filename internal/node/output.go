@@ -88,31 +88,31 @@ func (n *Node) Output() Output {
 		Checks:  n.output.Checks,
 		Watch:   n.output.Watch,
 		Drains:  n.output.Drains,
-		Exit:    n.orders.leaving && n.allGone(),
+		Exit:    n.admin.leaving && n.allGone(),
 		Shown:   n.output.Shown,
 		Called:  n.calls.version,
 	}
 	o.Leases = n.wantLeases(n.output.Leases)
-	n.show(&o)
+	n.buildHostState(&o)
 	o.Records = n.records() // after buildHostState, since they reflect withheld addresses
 	n.output = o
 	return o
 }
 
-// shown is an instance's part of the last output, apart from its record and call.
-type shown struct {
+// hostState is an instance's part of the last output, apart from its record and call.
+type hostState struct {
 	own, announce, inherited, watch, check, drains bool
 	want                                           CheckWant
 	successor                                      routerid.ID
 }
 
-// show updates Routes, Checks, Watch and Drains. The maps of an output are immutable, so they are rebuilt, but only
+// buildHostState updates Routes, Checks, Watch and Drains. The maps of an output are immutable, so they are rebuilt, but only
 // if an entry changed: most outputs differ only in a record.
-func (n *Node) show(o *Output) {
+func (n *Node) buildHostState(o *Output) {
 	changed := o.Routes == nil
 	for _, i := range n.order {
 		runs := i.state == service.Started && !i.restart.due // checks begin anew after a restart
-		s := shown{watch: runs, check: i.spec.HasCheck && runs || i.state == service.Stopped && i.checksTurn()}
+		s := hostState{watch: runs, check: i.spec.HasCheck && runs || i.state == service.Stopped && i.checksRole()}
 		if i.spec.Ranked {
 			s.check = i.runsRanked()
 		}
@@ -125,8 +125,8 @@ func (n *Node) show(o *Output) {
 		if s.check {
 			s.want = CheckWant{Now: i.checked.now, Every: i.check.every}
 		}
-		if s != i.shown {
-			i.shown, changed = s, true
+		if s != i.lastOutput {
+			i.lastOutput, changed = s, true
 		}
 	}
 	if !changed {
@@ -136,7 +136,7 @@ func (n *Node) show(o *Output) {
 	o.Routes, o.Checks, o.Watch = map[string]WantRoute{}, map[string]CheckWant{}, map[string]bool{}
 	o.Drains = map[service.Unit][]netip.Addr{}
 	for _, i := range n.order {
-		name, s := i.spec.Name, &i.shown
+		name, s := i.spec.Name, &i.lastOutput
 		if s.own {
 			o.Routes[name] = WantRoute{
 				Addresses: i.spec.Addresses, Announce: s.announce, Withheld: i.address.withheld, Inherited: s.inherited, Successor: s.successor,

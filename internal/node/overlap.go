@@ -88,7 +88,7 @@ func (n *Node) stepOverlap(u *unit) {
 		i.changed = true
 	}
 	if o.to != 0 && o.to != was.to {
-		n.tellOverlap(u, service.HandsOver, o.to.String()+" takes it over")
+		n.emitOverlapEvent(u, service.HandsOver, o.to.String()+" takes it over")
 	}
 }
 
@@ -107,7 +107,7 @@ func (n *Node) mayHandOver(u *unit) bool {
 // reports Unreached.
 func (v *view) betterServes() bool {
 	return slices.ContainsFunc(v.order[:max(v.self, 0)], func(c selection.Candidate) bool {
-		return c.Eligible() && (c.Node == v.outranks || !c.Unreached) && anySays(v.of(c.Node), discovery.Announced)
+		return c.Eligible() && (c.Node == v.outranks || !c.Unreached) && anyHasFlag(v.of(c.Node), discovery.Announced)
 	})
 }
 
@@ -121,10 +121,10 @@ func (n *Node) followSuccessor(u *unit) {
 	// The timers do not run while its route is missing, since a stop would leave the clients unserved.
 	o.unrouted = u.routeAwaited(v.of(o.to))
 	n.noteSince(&o.servesAt, serves && !o.unrouted)
-	n.noteSince(&o.preparedAt, (serves || anySays(v.of(o.to), discovery.Prepared)) && !o.unrouted)
+	n.noteSince(&o.preparedAt, (serves || anyHasFlag(v.of(o.to), discovery.Prepared)) && !o.unrouted)
 	o.idle = o.idle && o.preparedAt != 0
 	// An exiting daemon has no time to drain (see handOverFor), and unreachable connections never close.
-	o.draining = u.drainFor() > 0 && !o.idle && !serves && !n.orders.leaving && !v.unreached() && !n.announcer.lost
+	o.draining = u.drainFor() > 0 && !o.idle && !serves && !n.admin.leaving && !v.unreached() && !n.announcer.lost
 	if !o.draining || o.preparedAt == 0 {
 		return
 	}
@@ -137,7 +137,7 @@ func (n *Node) followSuccessor(u *unit) {
 		return
 	}
 	o.draining, o.idle = false, true
-	n.tellOverlap(u, service.DrainEnded, "connections are still open after "+u.drainFor().String())
+	n.emitOverlapEvent(u, service.DrainEnded, "connections are still open after "+u.drainFor().String())
 }
 
 // routeAwaited reports whether the successor reports a member's addresses as announced but the network lacks the
@@ -155,7 +155,7 @@ func (u *unit) routeAwaited(successor *selection.Facts) bool {
 func (n *Node) stepIdle(in Idle) {
 	if u := n.units[in.Unit]; u != nil && u.overlap.awaitsIdle() {
 		u.overlap.idle = true
-		n.tellOverlap(u, service.DrainEnded, "no connection is open")
+		n.emitOverlapEvent(u, service.DrainEnded, "no connection is open")
 		n.mark(u)
 	}
 }
@@ -188,8 +188,8 @@ func (n *Node) followHolder(u *unit, was routerid.ID) {
 	}
 	if f := v.handsOver(); f != nil {
 		o.from, o.prepared = f.Node, u.works()
-		o.waits = !o.prepared || anySays(f, discovery.Draining)
-	} else if was != 0 && (!n.gate.open || v.of(was).Reachable && anySays(v.of(was), discovery.Announced)) {
+		o.waits = !o.prepared || anyHasFlag(f, discovery.Draining)
+	} else if was != 0 && (!n.gate.open || v.of(was).Reachable && anyHasFlag(v.of(was), discovery.Announced)) {
 		o.from, o.prepared, o.waits, o.paused = was, u.works(), true, true
 	}
 }
@@ -197,7 +197,7 @@ func (n *Node) followHolder(u *unit, was routerid.ID) {
 // handsOver returns the facts of a reachable peer that reports HandsOver, or nil.
 func (v *view) handsOver() *selection.Facts {
 	for k := 1; k < len(v.facts); k++ {
-		if f := &v.facts[k]; f.Reachable && anySays(f, discovery.HandsOver) {
+		if f := &v.facts[k]; f.Reachable && anyHasFlag(f, discovery.HandsOver) {
 			return f
 		}
 	}
@@ -230,7 +230,7 @@ func (u *unit) mayStartBeside(b *blocker) bool {
 		!slices.ContainsFunc(u.view.unit.Elsewhere, func(e selection.Elsewhere) bool { return e.Node == b.node && e.Instance.Holds() })
 }
 
-func (n *Node) tellOverlap(u *unit, reason service.Reason, detail string) {
+func (n *Node) emitOverlapEvent(u *unit, reason service.Reason, detail string) {
 	for _, i := range u.members {
 		if i.state == service.Started {
 			n.event(Event{Kind: EventCall, Subject: i.spec.Name, From: i.state, To: i.state, Reason: reason, Detail: detail})

@@ -64,7 +64,7 @@ func (i *instance) runsRanked() bool {
 // unfit says why the instance must not be started here; "" if it may, if only as a last resort.
 func (i *instance) unfit() string {
 	switch {
-	case i.spec.Weighted && !i.weight.told:
+	case i.spec.Weighted && !i.weight.known:
 		return "its weights have not been evaluated yet"
 	case i.spec.OnStandby && i.probe.health == service.Unknown:
 		return unanswered

@@ -27,7 +27,7 @@ func (n *Node) records() []discovery.Record {
 			continue
 		}
 		fresh = n.update(i) || fresh
-		if membership.Stays(i.record.rec.Instance) {
+		if membership.InSet(i.record.rec.Instance) {
 			stay.Count++
 			stay.Sum += i.record.hash
 		}
@@ -66,9 +66,9 @@ func (n *Node) collect() []discovery.Record {
 	return append(out, n.flood.node.rec)
 }
 
-// mustTell returns the lowest counter of a record that reflects the current state. Starting and stopping wait for an
+// minCounter returns the lowest counter of a record that reflects the current state. Starting and stopping wait for an
 // echo, so they need a new record even if its content is unchanged.
-func (i *instance) mustTell() uint64 {
+func (i *instance) minCounter() uint64 {
 	if i.state == service.Starting || i.state == service.Stopping {
 		return i.entry.counter + 1
 	}
@@ -79,7 +79,7 @@ func (i *instance) mustTell() uint64 {
 // changed, or if it was written before the present state, and reports whether it did.
 func (n *Node) refreshInstance(i *instance) (fresh bool) {
 	now, was := n.instanceBody(i), &i.record.rec
-	if was.Version.Incarnation == n.flood.incarnation && was.Version.Counter >= i.mustTell() && was.Instance != nil && was.Instance.Same(now) {
+	if was.Version.Incarnation == n.flood.incarnation && was.Version.Counter >= i.minCounter() && was.Instance != nil && was.Instance.Same(now) {
 		return false
 	}
 	b := *now // instanceBody reuses its buffer
@@ -109,7 +109,7 @@ func (n *Node) instanceBody(i *instance) *discovery.Instance {
 		DeadAfter: n.deadAfter(i), CheckInterval: s.CheckInterval, Health: i.floodedHealth(),
 		CheckedAt: i.checked.at.Truncate(time.Second),
 		Unknown:   i.record.unknown,
-		Confirmed: n.others.Confirmations(func(name string) bool { return name == s.Name }),
+		Confirmed: n.peers.Confirmations(func(name string) bool { return name == s.Name }),
 	}
 	if i.state == service.Injected || i.state == service.Deactivated {
 		b.State = service.Stopped
@@ -135,8 +135,8 @@ func (i *instance) floodedHealth() service.Health {
 // deadAfter returns the dead_after of an instance record. It is 0 (never) for a service that could not be stopped,
 // unless the expiry of its addresses releases it.
 func (n *Node) deadAfter(i *instance) time.Duration {
-	if n.orders.flags.Has(discovery.Detached) {
-		return n.others.Silence(i.guarantee())
+	if n.admin.flags.Has(discovery.Detached) {
+		return n.peers.Silence(i.guarantee())
 	}
 	return i.guarantee()
 }
@@ -153,7 +153,7 @@ func (n *Node) instanceFlags(i *instance) (f discovery.InstanceFlags) {
 	set(i.state == service.Deactivated, discovery.Leaving)
 	set(i.unit.lacking, discovery.Lacking)
 	set(i.unit.Strict, discovery.Strict)
-	set(i.lacks != "", discovery.OutOfDate)
+	set(i.staleReplica != "", discovery.OutOfDate)
 	set(i.standby.why != "" || !i.state.Held() && i.unfit() != "", discovery.Standby)
 	set(i.address.Unreached || i.unhealthy(), discovery.Unreached) // so versions without standby checks rank alike
 	set(i.spec.OnLAN, discovery.OnLAN)
@@ -168,29 +168,29 @@ func (n *Node) instanceFlags(i *instance) (f discovery.InstanceFlags) {
 
 // nodeFlags are the flags of the node record as they are now.
 func (n *Node) nodeFlags() discovery.NodeFlags {
-	f := n.standingFlags()
+	f := n.baseFlags()
 	if n.settled() {
 		f |= discovery.Settled
 	}
-	if n.orders.leaving && n.allGone() && !n.heldAny() && !n.orphansHeld() {
+	if n.admin.leaving && n.allGone() && !n.heldAny() && !n.orphansHeld() {
 		f |= discovery.NodeLeaving
 	}
 	return f
 }
 
-// standingFlags returns the node flags that need no scan of all instances.
-func (n *Node) standingFlags() discovery.NodeFlags {
-	f := n.orders.flags
+// baseFlags returns the node flags that need no scan of all instances.
+func (n *Node) baseFlags() discovery.NodeFlags {
+	f := n.admin.flags
 	set := func(on bool, g discovery.NodeFlags) {
 		if on {
 			f |= g
 		}
 	}
 	set(n.cutOff(), discovery.CutOff)
-	set(!n.gate.open || n.announcer.fault != "" && !n.startsSomething(), discovery.JoinGate)
-	set(n.condition.doubtUntil > n.now.Boot, discovery.SelfDoubt)
+	set(!n.gate.open || n.announcer.fault != "" && !n.startInProgress(), discovery.JoinGate)
+	set(n.condition.selfDoubtUntil > n.now.Boot, discovery.SelfDoubt)
 	set(n.condition.notDurable != "", discovery.NotDurable)
-	set(n.orders.leaving || n.gate.refused, discovery.Drained)
+	set(n.admin.leaving || n.gate.refused, discovery.Drained)
 	set(n.duplicate.here, discovery.Duplicate)
 	set(n.condition.noQuorum, discovery.NoQuorum)
 	return f
@@ -212,9 +212,9 @@ func (n *Node) settled() bool {
 }
 
 func (n *Node) nodeBody(stay membership.Set) discovery.Node {
-	b := discovery.Node{Name: n.opt.Name, Software: n.opt.Software, Console: n.opt.Console, Flags: n.nodeFlags(), Confirmed: n.others.Confirmations(n.uncarried)}
+	b := discovery.Node{Name: n.opt.Name, Software: n.opt.Software, Console: n.opt.Console, Flags: n.nodeFlags(), Confirmed: n.peers.Confirmations(n.uncarried)}
 	b.Instances, b.InstanceSet = stay.Count, stay.Sum
-	b.Suspects, b.Evidence = n.others.Suspects, n.nodeEvidence()
+	b.Suspects, b.Evidence = n.peers.Suspects, n.nodeEvidence()
 	b.Intents = n.uncarriedIntents()
 	return b
 }

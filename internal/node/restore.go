@@ -10,15 +10,15 @@ func (n *Node) load() {
 	n.flood.incarnation = n.firstIncarnation()
 	for key, s := range n.opt.Saved {
 		s = s.bounded()
-		n.store.entries[key] = &stored{key: key, value: s, there: true}
+		n.store.entries[key] = &stored{key: key, value: s, exists: true}
 		switch {
 		case key == nodeKey:
 			n.flood.incarnation = max(s.Incarnation, n.flood.incarnation)
-			n.orders.flags = s.Flags
+			n.admin.flags = s.Flags
 		case s.Service != "":
-			n.others.Restore(s.member())
+			n.peers.Restore(s.member())
 		case s.Confirmed.Node != 0:
-			n.others.RestoreConfirmation(s.Confirmed)
+			n.peers.RestoreConfirmation(s.Confirmed)
 		}
 	}
 }

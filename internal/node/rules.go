@@ -20,7 +20,7 @@ type objection struct {
 	until  time.Duration  // when to reevaluate, even if the objection is empty; 0: on the next input
 }
 
-func (o *objection) stands() bool { return o.reason != "" || o.detail != "" }
+func (o *objection) applies() bool { return o.reason != "" || o.detail != "" }
 
 func (o *objection) String() string {
 	if o.reason != "" && o.detail != "" {
@@ -32,10 +32,10 @@ func (o *objection) String() string {
 // rule must have no side effects, since Explain evaluates the same rules as the core.
 type rule[T any] func(*Node, T) objection
 
-// objects returns the first objection of a list.
-func objects[T any](n *Node, rules []rule[T], to T) objection {
+// firstObjection returns the first objection of a list.
+func firstObjection[T any](n *Node, rules []rule[T], to T) objection {
 	for _, r := range rules {
-		if o := r(n, to); o.stands() {
+		if o := r(n, to); o.applies() {
 			return o
 		}
 	}
@@ -45,7 +45,7 @@ func objects[T any](n *Node, rules []rule[T], to T) objection {
 // allObjections returns every objection of a list, in its order.
 func allObjections[T any](n *Node, rules []rule[T], to T) (all []objection) {
 	for _, r := range rules {
-		if o := r(n, to); o.stands() {
+		if o := r(n, to); o.applies() {
 			all = append(all, o)
 		}
 	}
@@ -57,7 +57,7 @@ func decide[T any](n *Node, rules []rule[T], to T, u *unit) objection {
 	for _, r := range rules {
 		o := r(n, to)
 		n.wakeAt(u, o.until)
-		if o.stands() {
+		if o.applies() {
 			return o
 		}
 	}
@@ -66,8 +66,8 @@ func decide[T any](n *Node, rules []rule[T], to T, u *unit) objection {
 
 // claimRules say why this node does not claim a unit.
 var claimRules = []rule[*unit]{
-	nodeLeaves, stoppedByOperator, routerIDShared, joinGateClosed, notAnnounced, isCutOff, isEstranged, memberFailed, memberMissing,
-	copyOutOfDate, notItsTurn, memberUnfit, ineligible, alsoDrained, alsoWithoutMajority, notFirst, ifNew(exclusionDiffers), aliasHere,
+	nodeLeaves, stoppedByOperator, routerIDShared, joinGateClosed, notAnnounced, isCutOff, peerLinksFailed, memberFailed, memberMissing,
+	replicaOutOfDate, onStandby, memberUnfit, ineligible, alsoDrained, alsoWithoutMajority, notFirst, ifNew(exclusionDiffers), aliasHere,
 	ifNew(inMaintenance), ifNew(rankJustChanged), ifNew(holderUnclear), ifNew(networkChanges), ifNew(holderInMaintenance),
 	ifNew(couldNotTakeOver), ifNew(justReturned), ifNew(noHealthier), ifNew(failbackDelayed), ifNew(notTried),
 }
@@ -80,7 +80,7 @@ var startRules = []rule[*instance]{
 
 // stopRules say why a service does not go on starting or running here.
 var stopRules = []rule[*instance]{
-	leaseEnds, deactivated, mediumGone, addressRanOut, handedOver, mustStop, ofUnit(turnIsOver), outranked, returnsEarly, otherMemberFailed,
+	leaseEnds, deactivated, mediumGone, addressRanOut, handedOver, mustStop, ofUnit(becameStandby), outranked, returnsEarly, otherMemberFailed,
 	ineligibleToStart, unfitToStart, mustDrain, outrankedBeforeStart, memberGone, dependencyLost,
 }
 
@@ -99,17 +99,17 @@ func ifNew(r rule[*unit]) rule[*unit] {
 	}
 }
 
-func nodeLeaves(n *Node, _ *unit) objection { return because(n.orders.leaving, "srrd stops") }
+func nodeLeaves(n *Node, _ *unit) objection { return objectIf(n.admin.leaving, "srrd stops") }
 
 func stoppedByOperator(_ *Node, u *unit) objection {
 	if u.intent.Kind != discovery.IntentStopped {
 		return objection{}
 	}
-	return objection{detail: "an operator stopped it (" + byWhom(&u.intent) + ")"}
+	return objection{detail: "an operator stopped it (" + intentAuthor(&u.intent) + ")"}
 }
 
 func routerIDShared(n *Node, _ *unit) objection {
-	return because(n.duplicate.here, "another node uses this router ID")
+	return objectIf(n.duplicate.here, "another node uses this router ID")
 }
 
 func joinGateClosed(n *Node, _ *unit) objection {
@@ -119,14 +119,14 @@ func joinGateClosed(n *Node, _ *unit) objection {
 	return objection{detail: "this node is still joining: " + n.gate.why}
 }
 
-func notAnnounced(n *Node, _ *unit) objection { return objection{detail: n.announcer.cannot()} }
+func notAnnounced(n *Node, _ *unit) objection { return objection{detail: n.announcer.whyUnable()} }
 
 func isCutOff(n *Node, u *unit) objection {
-	return because(n.others.Alone() || n.needsWitness(u), "this node is cut off")
+	return objectIf(n.peers.Alone() || n.needsWitness(u), "this node is cut off")
 }
 
 func memberFailed(n *Node, u *unit) objection {
-	m := n.collapsing(u)
+	m := n.stoppingCritical(u)
 	if m == "" {
 		return objection{}
 	}
@@ -149,22 +149,22 @@ func ineligible(n *Node, u *unit) objection { return objection{detail: n.whyInel
 // alsoDrained and alsoWithoutMajority never decide. They exist for Explain, because the ranking keeps only the first
 // reason why a node is ineligible.
 func alsoDrained(n *Node, u *unit) objection {
-	return because(n.orders.flags.Has(discovery.DrainHard) && n.whyIneligible(u) != "", isDrained)
+	return objectIf(n.admin.flags.Has(discovery.DrainHard) && n.whyIneligible(u) != "", isDrained)
 }
 
 func alsoWithoutMajority(n *Node, u *unit) objection {
-	return because(n.condition.noQuorum && u.Strict && n.whyIneligible(u) != "", selection.BarNoQuorum.String())
+	return objectIf(n.condition.noQuorum && u.Strict && n.whyIneligible(u) != "", selection.BarNoQuorum.String())
 }
 
 const isDrained = "this node is drained"
 
 // notFirst does not object if this node ranks first but is ineligible; ineligible and ineligibleToStart do.
 func notFirst(_ *Node, u *unit) objection {
-	return because(u.view.self != 0, "another node ranks better")
+	return objectIf(u.view.self != 0, "another node ranks better")
 }
 
 func inMaintenance(n *Node, u *unit) objection {
-	return because(n.maintenance() && !n.others.LostHolder(u.Unit), "this node is in maintenance")
+	return objectIf(n.maintenance() && !n.peers.LostHolder(u.Unit), "this node is in maintenance")
 }
 
 func rankJustChanged(n *Node, u *unit) objection {
@@ -184,12 +184,12 @@ func holderUnclear(_ *Node, u *unit) objection {
 }
 
 func networkChanges(n *Node, _ *unit) objection {
-	why, until := n.others.Converging()
+	why, until := n.peers.Converging()
 	return objection{detail: why, until: until}
 }
 
 func holderInMaintenance(n *Node, u *unit) objection {
-	if p := n.others.Node(u.view.holder); p != nil && p.Flags.Has(discovery.Maintenance) {
+	if p := n.peers.Node(u.view.holder); p != nil && p.Flags.Has(discovery.Maintenance) {
 		return objection{detail: "it is held by " + p.ID.String() + ", which is in maintenance"}
 	}
 	return objection{}
@@ -228,11 +228,11 @@ func dependencyDown(n *Node, i *instance) objection {
 }
 
 func withoutMedium(n *Node, _ *instance) objection {
-	return because(!n.medium.up, n.opt.words().lost)
+	return objectIf(!n.medium.up, n.opt.texts().lost)
 }
 
 func notEchoed(n *Node, i *instance) objection {
-	return because(!n.heard(i) && !replacesLostAddress(n, i), n.opt.words().unflooded)
+	return objectIf(!n.echoed(i) && !replacesLostAddress(n, i), n.opt.texts().unflooded)
 }
 
 // replacesLostAddress reports whether an address-only service is failing over, and need not wait for its echo. It has
@@ -240,7 +240,7 @@ func notEchoed(n *Node, i *instance) objection {
 // than the routes do.
 func replacesLostAddress(n *Node, i *instance) bool {
 	u := i.unit
-	return !i.spec.Primitives[service.Start] && len(u.members) == 1 && u.mayOverlap() && n.others.LostHolder(u.Unit)
+	return !i.spec.Primitives[service.Start] && len(u.members) == 1 && u.mayOverlap() && n.peers.LostHolder(u.Unit)
 }
 
 func heldElsewhere(_ *Node, i *instance) objection { return objection{detail: i.unit.startBlocked()} }
@@ -273,7 +273,7 @@ func mediumGone(n *Node, i *instance) objection {
 	if n.medium.up {
 		return objection{}
 	}
-	if n.firstMedium(i) {
+	if n.awaitsFirstMedium(i) {
 		return objection{until: n.medium.awaitedUntil}
 	}
 	if i.mayOutliveMedium() {
@@ -281,7 +281,7 @@ func mediumGone(n *Node, i *instance) objection {
 			return objection{until: end}
 		}
 	}
-	return objection{reason: n.opt.words().lostReason(), detail: n.medium.cause}
+	return objection{reason: n.opt.texts().lostReason(), detail: n.medium.cause}
 }
 
 func addressRanOut(n *Node, i *instance) objection {
@@ -292,7 +292,7 @@ func addressRanOut(n *Node, i *instance) objection {
 }
 
 func handedOver(n *Node, i *instance) objection {
-	if n.orders.leaving && n.handOver(i.unit) {
+	if n.admin.leaving && n.handOver(i.unit) {
 		return objection{reason: service.DaemonStops}
 	}
 	return objection{}
@@ -300,7 +300,7 @@ func handedOver(n *Node, i *instance) objection {
 
 func mustStop(_ *Node, i *instance) objection {
 	if in := &i.unit.intent; in.Kind == discovery.IntentStopped {
-		return objection{reason: service.IntentIsStop, detail: byWhom(in)}
+		return objection{reason: service.IntentIsStop, detail: intentAuthor(in)}
 	}
 	return objection{}
 }
@@ -316,7 +316,7 @@ func outranked(n *Node, i *instance) objection {
 }
 
 func otherMemberFailed(n *Node, i *instance) objection {
-	if m := n.collapsing(i.unit); m != "" && m != i.spec.Name {
+	if m := n.stoppingCritical(i.unit); m != "" && m != i.spec.Name {
 		return objection{reason: service.CriticalLost, detail: m}
 	}
 	return objection{}
@@ -333,7 +333,7 @@ func ineligibleToStart(n *Node, i *instance) objection {
 }
 
 func mustDrain(n *Node, i *instance) objection {
-	if n.orders.flags.Has(discovery.DrainHard) && !n.couldLeave(i.unit) {
+	if n.admin.flags.Has(discovery.DrainHard) && !n.couldLeave(i.unit) {
 		return objection{reason: service.NotEligible, detail: "drained"}
 	}
 	return objection{}
@@ -370,19 +370,19 @@ func dependencyLost(n *Node, i *instance) objection {
 
 // mustEnd says why an instance may not go on starting or running here.
 func (n *Node) mustEnd(i *instance) objection {
-	if n.spared(i) {
+	if n.exemptByMaintenance(i) {
 		return leaseEnds(n, i) // another node may hold the lease, regardless of maintenance
 	}
-	if !n.medium.up && !n.firstMedium(i) && i.mayOutliveMedium() && i.serving.lostAt == 0 {
+	if !n.medium.up && !n.awaitsFirstMedium(i) && i.mayOutliveMedium() && i.serving.lostAt == 0 {
 		i.serving.lostAt = n.now.Boot
 	}
 	return decide(n, stopRules, i, i.unit)
 }
 
-// spared reports whether maintenance exempts an instance from all stop rules except leaseEnds.
-func (n *Node) spared(i *instance) bool {
-	if n.maintenance() && !i.want.inactive && !n.orders.leaving && (i.state == service.Started || i.starting.called) {
-		return !n.givesWay(i.unit)
+// exemptByMaintenance reports whether maintenance exempts an instance from all stop rules except leaseEnds.
+func (n *Node) exemptByMaintenance(i *instance) bool {
+	if n.maintenance() && !i.want.inactive && !n.admin.leaving && (i.state == service.Started || i.starting.called) {
+		return !n.yieldsInMaintenance(i.unit)
 	}
 	return false
 }
@@ -414,7 +414,7 @@ func (n *Node) whyIneligible(u *unit) string {
 		return ""
 	}
 	switch bar := v.order[v.self].Bar; bar {
-	case selection.NoBar, selection.BarStandby: // notItsTurn gives more detail
+	case selection.NoBar, selection.BarStandby: // onStandby gives more detail
 		return ""
 	case selection.BarFailed:
 		return "it failed here"

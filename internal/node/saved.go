@@ -85,9 +85,9 @@ type store struct {
 
 // stored is one entry. A deleted one remains until TakeSaves has returned the deletion.
 type stored struct {
-	key            string
-	value          Saved
-	there, changed bool
+	key             string
+	value           Saved
+	exists, changed bool
 }
 
 func (s *store) entry(key string) *stored {
@@ -101,14 +101,14 @@ func (s *store) entry(key string) *stored {
 
 func (s *store) get(key string) (Saved, bool) {
 	if e := s.entries[key]; e != nil {
-		return e.value, e.there
+		return e.value, e.exists
 	}
 	return Saved{}, false
 }
 
 func (s *store) save(key string, v Saved) {
-	if e := s.entry(key); !e.there || e.value != v {
-		e.value, e.there = v, true
+	if e := s.entry(key); !e.exists || e.value != v {
+		e.value, e.exists = v, true
 		s.note(e)
 	}
 }
@@ -116,7 +116,7 @@ func (s *store) save(key string, v Saved) {
 // forget deletes an entry.
 func (s *store) forget(key string) {
 	e := s.entry(key)
-	e.value, e.there = Saved{}, false
+	e.value, e.exists = Saved{}, false
 	s.note(e)
 }
 
@@ -135,7 +135,7 @@ func (n *Node) TakeSaves() map[string]Saved {
 	}
 	out := make(map[string]Saved, len(s.changed))
 	for _, e := range s.changed {
-		if out[e.key], e.changed = e.value, false; !e.there {
+		if out[e.key], e.changed = e.value, false; !e.exists {
 			delete(s.entries, e.key)
 		}
 	}
@@ -148,7 +148,7 @@ func savedNode(incarnation uint64, f discovery.NodeFlags) Saved {
 }
 
 func (n *Node) saveNode() {
-	n.store.save(nodeKey, savedNode(n.flood.incarnation, n.orders.flags))
+	n.store.save(nodeKey, savedNode(n.flood.incarnation, n.admin.flags))
 }
 
 func (n *Node) saveInstance(i *instance) {

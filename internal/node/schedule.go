@@ -62,12 +62,12 @@ func (n *Node) markAll() {
 // cached, because looking up every address in each step would make a mass failover quadratic.
 func (n *Node) disputed() []*instance {
 	s := &n.schedule
-	if s.disputed != nil && s.disputedAt == n.others.Namings() {
+	if s.disputed != nil && s.disputedAt == n.peers.AddressVersion() {
 		return s.disputed
 	}
-	s.disputed, s.disputedAt = []*instance{}, n.others.Namings()
+	s.disputed, s.disputedAt = []*instance{}, n.peers.AddressVersion()
 	for _, i := range n.order {
-		if len(i.address.withheld) > 0 || i.faults.clash != "" || n.others.Shares(i.spec.Name, i.spec.Addresses) {
+		if len(i.address.withheld) > 0 || i.faults.clash != "" || n.peers.Shares(i.spec.Name, i.spec.Addresses) {
 			s.disputed = append(s.disputed, i)
 		}
 	}
@@ -84,9 +84,9 @@ func (n *Node) wakeAt(u *unit, t time.Duration) {
 // Deadline returns the boot time at which Step must be called even without an input, or never.
 func (n *Node) Deadline() time.Duration {
 	if _, at, some := n.schedule.timers.Next(); some {
-		return min(at, n.others.Deadline())
+		return min(at, n.peers.Deadline())
 	}
-	return n.others.Deadline()
+	return n.peers.Deadline()
 }
 
 // runTimers marks the units whose timers have expired. The node itself is evaluated in every step.
@@ -100,9 +100,9 @@ func (n *Node) runTimers() {
 // maxRounds is far more than a chain of dependencies needs.
 const maxRounds = 1000
 
-// giveUp suspends the units that do not converge, for a minute or until an input affects them, so that the daemon
+// suspendUnsettled suspends the units that do not converge, for a minute or until an input affects them, so that the daemon
 // keeps serving the other units.
-func (n *Node) giveUp() {
+func (n *Node) suspendUnsettled() {
 	s := &n.schedule
 	s.unsettledUntil = n.now.Boot + time.Minute
 	var names []string

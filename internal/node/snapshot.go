@@ -30,8 +30,8 @@ type Snapshot struct {
 // Snapshot returns the present state.
 func (n *Node) Snapshot() Snapshot {
 	s := Snapshot{
-		Self: n.Self(), Alarms: n.Alarms(), Instances: n.instanceViews(), Peers: n.others.Show(),
-		Intents: n.intents(), Missing: n.others.Lost(), Rankings: make(map[service.Unit][]selection.Candidate, len(n.units)),
+		Self: n.Self(), Alarms: n.Alarms(), Instances: n.instanceViews(), Peers: n.peers.Show(),
+		Intents: n.intents(), Missing: n.peers.Lost(), Rankings: make(map[service.Unit][]selection.Candidate, len(n.units)),
 		MovesOver: map[service.Unit]bool{},
 	}
 	for key, u := range n.units {
@@ -77,7 +77,7 @@ func (n *Node) instanceViews() []InstanceView {
 			Spec: &spec, State: i.state, Since: i.wall, Reason: i.reason, Detail: i.detail,
 			Failure: i.failure.Failure, Claim: i.unit.claim, Epoch: i.lease.epoch, Health: i.floodedHealth(),
 			CheckText: i.checked.text, CheckedAt: i.checked.at, Route: i.address.Route,
-			Flags: n.instanceFlags(i), Waits: n.waits(i), Lacks: i.lacks, Stays: n.whyNotDrained(i), Restarts: len(i.restarts), Preference: i.preference(),
+			Flags: n.instanceFlags(i), Waits: n.waits(i), Lacks: i.staleReplica, Stays: n.whyNotDrained(i), Restarts: len(i.restarts), Preference: i.preference(),
 			Evidence: n.instanceEvidence(i),
 		}
 		if c, ok := n.calls.all[name]; ok {
@@ -106,10 +106,10 @@ type SelfView struct {
 
 // Self returns the state of this node.
 func (n *Node) Self() SelfView {
-	links, _ := n.others.Links()
+	links, _ := n.peers.Links()
 	return SelfView{
 		Flags: n.nodeFlags(), Incarnation: n.flood.incarnation, Medium: n.medium.up, MediumSince: n.medium.since, MediumWhy: n.medium.why(), Neighbors: links.Full,
-		GateOpen: n.gate.open, GateWhy: n.gate.why, CutOff: n.cutOff(), CutOffWhy: n.opt.words().alone, Direct: n.opt.Direct,
+		GateOpen: n.gate.open, GateWhy: n.gate.why, CutOff: n.cutOff(), CutOffWhy: n.opt.texts().alone, Direct: n.opt.Direct,
 		Evidence: n.nodeEvidence(),
 	}
 }

@@ -16,11 +16,11 @@ import (
 
 // readiness holds the conditions, other than failures, that can keep an instance from running here.
 type readiness struct {
-	lacks    string // why the local replica of a mirrored disk is out of date, or ""
-	standby  standby
-	probe    probe
-	weight   weight
-	evidence evidence
+	staleReplica string // why the local replica of a mirrored disk is out of date, or ""
+	standby      standby
+	probe        probe
+	weight       weight
+	evidence     evidence
 	// attributes is the data that its agent shares with those of other nodes. The core only floods it.
 	attributes string
 }
@@ -43,8 +43,8 @@ func (n *Node) stepAttributes(in Attributes) {
 	}
 }
 
-// checksTurn reports whether the check determines the node's role. It then also runs while the service is stopped.
-func (i *instance) checksTurn() bool { return i.spec.HasCheck && (i.spec.Leader || i.standby.byCheck) }
+// checksRole reports whether the check determines the node's role. It then also runs while the service is stopped.
+func (i *instance) checksRole() bool { return i.spec.HasCheck && (i.spec.Leader || i.standby.byCheck) }
 
 // standBy puts the instance on standby for the given reason, or ends the standby if that is empty.
 func (n *Node) standBy(i *instance, why string) {
@@ -57,16 +57,16 @@ func (n *Node) standBy(i *instance, why string) {
 
 const unanswered = "its health check has not returned a result yet"
 
-// forgetTurn discards an outdated role, so that the instance waits for its next check.
-func (n *Node) forgetTurn(i *instance) {
-	if i.checksTurn() && i.standby.why == "" {
+// forgetRole discards an outdated role, so that the instance waits for its next check.
+func (n *Node) forgetRole(i *instance) {
+	if i.checksRole() && i.standby.why == "" {
 		n.standBy(i, unanswered)
 	}
 }
 
-// turnChecked applies the role that a check reports, and returns true if the result needs no further handling.
-func (n *Node) turnChecked(i *instance, in Checked) bool {
-	stopped := i.state == service.Stopped && i.checksTurn()
+// roleChecked applies the role that a check reports, and returns true if the result needs no further handling.
+func (n *Node) roleChecked(i *instance, in Checked) bool {
+	stopped := i.state == service.Stopped && i.checksRole()
 	if !stopped && i.state != service.Started {
 		return false
 	}
@@ -94,12 +94,12 @@ func (n *Node) turnChecked(i *instance, in Checked) bool {
 	return stopped
 }
 
-// retryTurn ends the standby of an instance whose check cannot report the role, so that `start` is retried. It waits
+// retryStandby ends the standby of an instance whose check cannot report the role, so that `start` is retried. It waits
 // while another node runs the unit and would have to stop, unless that node's check reports down: such a node keeps
 // the unit until another one is eligible.
-func (n *Node) retryTurn(i *instance) {
+func (n *Node) retryStandby(i *instance) {
 	switch {
-	case i.standby.why == "" || i.checksTurn() || i.unit.view.worksElsewhere():
+	case i.standby.why == "" || i.checksRole() || i.unit.view.worksElsewhere():
 	case n.now.Boot < i.standby.retryAt:
 		n.wakeAt(i.unit, i.standby.retryAt)
 	default:
@@ -117,12 +117,12 @@ func (v *view) worksElsewhere() bool {
 	})
 }
 
-// notItsTurn blocks the whole unit if any member is on standby.
-func notItsTurn(_ *Node, u *unit) objection { return u.standsBy(true) }
+// onStandby blocks the whole unit if any member is on standby.
+func onStandby(_ *Node, u *unit) objection { return u.standsBy(true) }
 
-// turnIsOver stops a unit with a member on standby. A member that rejoins a running group waits for its check without
+// becameStandby stops a unit with a member on standby. A member that rejoins a running group waits for its check without
 // stopping the others.
-func turnIsOver(_ *Node, u *unit) objection { return u.standsBy(!holdsStarted(u)) }
+func becameStandby(_ *Node, u *unit) objection { return u.standsBy(!holdsStarted(u)) }
 
 func (u *unit) standsBy(alsoUnanswered bool) objection {
 	for _, i := range u.members {

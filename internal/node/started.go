@@ -17,14 +17,14 @@ type restart struct {
 }
 
 func (n *Node) advanceStarted(i *instance) {
-	if o := n.mustEnd(i); o.stands() {
+	if o := n.mustEnd(i); o.applies() {
 		n.stop(i, o.reason, o.detail)
 		return
 	}
 	if n.medium.up && n.gate.open {
 		i.serving.lostAt = 0
 	}
-	if !n.medium.up && n.doesWithout(i) || n.kept(i) {
+	if !n.medium.up && n.inMediumGrace(i) || n.keptWhileJoining(i) {
 		n.wakeAt(i.unit, i.serving.lostAt+i.spec.OnMediumLoss)
 	}
 	n.checkUnknown(i)
@@ -56,7 +56,7 @@ func (n *Node) stepDied(in Died) {
 	}
 	n.handleFailure(i, service.FailDied, service.ProcessDied, in.Text)
 	if in.Expired {
-		n.excuse(i)
+		n.discardFailure(i)
 	}
 	n.mark(i.unit)
 }
@@ -66,10 +66,10 @@ func (n *Node) stepChecked(in Checked) {
 	i := n.instances[in.Service]
 	if i != nil && i.spec.Ranked {
 		n.probed(i, in, i.unit.view.served())
-		n.tellAlarms(i)
+		n.updateAlarms(i)
 		return
 	}
-	if i == nil || n.turnChecked(i, in) || i.state != service.Started || i.restart.due {
+	if i == nil || n.roleChecked(i, in) || i.state != service.Started || i.restart.due {
 		return
 	}
 	i.checked.at, i.checked.text = n.now.Wall, in.Text
@@ -83,7 +83,7 @@ func (n *Node) stepChecked(in Checked) {
 	case !comesUp:
 		i.check.fault = "check says " + in.Health.String() + ": " + in.Text
 	}
-	n.tellAlarms(i)
+	n.updateAlarms(i)
 	if i.check.health != in.Health || in.Health == service.Unknown && i.check.unknownAt == 0 {
 		i.check.health, i.changed = in.Health, true
 		i.check.unknownAt = n.now.Boot
@@ -144,7 +144,7 @@ func (n *Node) handleFailure(i *instance, code service.FailureCode, reason servi
 		}
 		return
 	}
-	if u := i.unit; u.overlap.from != 0 && u.vital(i) { // abort the move, so that the holder does not wait for a recovery here
+	if u := i.unit; u.overlap.from != 0 && u.essential(i) { // abort the move, so that the holder does not wait for a recovery here
 		n.fail(i, code, service.Result{Text: text}, reason)
 		return
 	}
@@ -177,7 +177,7 @@ func (n *Node) lastHolder(i *instance) bool {
 	}
 	v := &i.unit.view
 	for k := range v.order {
-		if c := &v.order[k]; c.Node != n.opt.RouterID && c.Eligible() && !c.Maintained && c.Node != v.awaited && v.usable(c.Node, i.spec.Name) && n.hinders(i.unit, c.Node) == nil {
+		if c := &v.order[k]; c.Node != n.opt.RouterID && c.Eligible() && !c.Maintained && c.Node != v.awaited && v.usable(c.Node, i.spec.Name) && n.blockerFor(i.unit, c.Node) == nil {
 			return false
 		}
 	}

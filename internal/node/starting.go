@@ -9,7 +9,7 @@ import (
 // advanceStarting waits for everything that a start needs, in the order
 // release, echo, dependencies, address; then calls `start`.
 func (n *Node) advanceStarting(i *instance) {
-	if o := n.mustEnd(i); o.stands() {
+	if o := n.mustEnd(i); o.applies() {
 		n.cancelStart(i, o.reason, o.detail)
 		return
 	}
@@ -17,7 +17,7 @@ func (n *Node) advanceStarting(i *instance) {
 		n.awaitStart(i)
 		return
 	}
-	if o := objects(n, startRules, i); o.stands() {
+	if o := firstObjection(n, startRules, i); o.applies() {
 		n.wakeAt(i.unit, networkChanges(n, i.unit).until)
 		n.wakeAt(i.unit, dependencyNotStarted(n, i).until)
 		return
@@ -35,7 +35,7 @@ func (n *Node) advanceStarting(i *instance) {
 			return // wait for Routed
 		}
 	}
-	if n.noPlace(i) {
+	if n.noStartSlot(i) {
 		if !slices.Contains(n.calls.queue, i.unit) {
 			n.calls.queue = append(n.calls.queue, i.unit)
 		}
@@ -48,8 +48,8 @@ func (n *Node) advanceStarting(i *instance) {
 	}
 }
 
-// noPlace reports whether the limit of parallel starts is reached.
-func (n *Node) noPlace(i *instance) bool {
+// noStartSlot reports whether the limit of parallel starts is reached.
+func (n *Node) noStartSlot(i *instance) bool {
 	return i.spec.Primitives[service.Start] && n.calls.starts >= n.opt.ParallelStarts
 }
 
@@ -81,7 +81,7 @@ func (n *Node) cancelStart(i *instance, reason service.Reason, detail string) {
 }
 
 func (n *Node) advanceStopped(i *instance) {
-	n.retryTurn(i)
+	n.retryStandby(i)
 	if i.failedByRankingCheck() {
 		i.failure, i.changed = failure{}, true
 		n.saveInstance(i)
@@ -89,7 +89,7 @@ func (n *Node) advanceStopped(i *instance) {
 	}
 	switch {
 	case !n.medium.up:
-		n.set(i, service.EvMediumLost, n.opt.words().lostReason(), "")
+		n.set(i, service.EvMediumLost, n.opt.texts().lostReason(), "")
 	case i.want.inactive:
 		n.set(i, service.EvDeactivate, i.want.why, "")
 	case i.failure.before:

@@ -112,7 +112,7 @@ func (n *Node) withdrawn(i *instance) {
 // stopMayBegin reports whether `stop` may be called: the record was echoed (or echoWait has passed, or there is no
 // medium), the addresses are withdrawn, and every dependent has stopped.
 func (n *Node) stopMayBegin(i *instance) bool {
-	if n.medium.up && !n.others.Alone() && !n.heard(i) {
+	if n.medium.up && !n.peers.Alone() && !n.echoed(i) {
 		if end := i.since + echoWait; n.now.Boot < end {
 			n.wakeAt(i.unit, end)
 			return false
@@ -232,7 +232,7 @@ func (n *Node) verifyAgain(i *instance) {
 	if i.call.id != 0 {
 		return
 	}
-	if n.others.IsConfirmed(n.opt.RouterID, i.spec.Name, n.opt.Boot, n.flood.incarnation) {
+	if n.peers.IsConfirmed(n.opt.RouterID, i.spec.Name, n.opt.Boot, n.flood.incarnation) {
 		n.set(i, service.EvVerified, service.ConfirmedStopped, "")
 		return
 	}
@@ -249,5 +249,5 @@ func (n *Node) verifyAgain(i *instance) {
 	// it is gone. The same can apply to other services that must not run twice, such as a database in a container, so
 	// those alternate between a kill and `stop`.
 	i.verify.killed = !i.spec.Resource() && (i.spec.Release == service.ReleaseAddress || !i.verify.killed)
-	n.ask(i, Call{Kill: i.verify.killed, Primitive: service.Stop, Timeout: i.spec.Timeout[service.Stop], Reason: service.StopUnverified})
+	n.issueCall(i, Call{Kill: i.verify.killed, Primitive: service.Stop, Timeout: i.spec.Timeout[service.Stop], Reason: service.StopUnverified})
 }

@@ -18,14 +18,14 @@ type Superseded struct{ Unit service.Unit }
 
 func (Superseded) isInput() {}
 
-// excuseWithin is how long before the news of a lost lease a failure counts as its consequence. A
+// discardFailureWithin is how long before the news of a lost lease a failure counts as its consequence. A
 // replica may reject the old primary before the connections to the voters are up again.
-const excuseWithin = 15 * time.Second
+const discardFailureWithin = 15 * time.Second
 
 func (n *Node) stepSuperseded(in Superseded) {
 	if u := n.units[in.Unit]; u != nil {
 		for _, i := range u.members {
-			n.excuse(i)
+			n.discardFailure(i)
 		}
 	}
 }
@@ -39,7 +39,7 @@ func (n *Node) newerEpoch(i *instance) (routerid.ID, uint64) {
 		if f.Node == n.opt.RouterID || !f.Reachable {
 			continue
 		}
-		r := n.others.Node(f.Node).Of(i.spec.Name).Record
+		r := n.peers.Node(f.Node).Of(i.spec.Name).Record
 		if r != nil && r.Instance.Epoch > max(i.lease.epoch, i.lease.ranUnder) {
 			return f.Node, r.Instance.Epoch
 		}
@@ -51,11 +51,11 @@ func (n *Node) newerEpoch(i *instance) (routerid.ID, uint64) {
 // that never ran under a lease, such as a stray, has lost nothing until another node has the lease.
 func (n *Node) leaseLost(i *instance) string {
 	u := i.unit
-	if !u.Strict || !u.leaseTold {
+	if !u.Strict || !u.leaseKnown {
 		return ""
 	}
 	if id, epoch := n.newerEpoch(i); id != 0 {
-		return fmt.Sprintf("%s holds it with the newer epoch %d", n.others.NameOf(id), epoch)
+		return fmt.Sprintf("%s holds it with the newer epoch %d", n.peers.NameOf(id), epoch)
 	}
 	leased := i.lease.ranUnder != 0 || i.lease.inherited
 	switch l := &u.lease; {
@@ -72,7 +72,7 @@ func (n *Node) leaseLost(i *instance) string {
 func (n *Node) killIfLeaseLost(i *instance) {
 	why := n.leaseLost(i)
 	if why != "" || i.unit.lease.Ending {
-		n.excuse(i)
+		n.discardFailure(i)
 	}
 	if why == "" || i.stopping.stopped || i.stopping.killed || !hasProcesses(&i.spec) {
 		return
@@ -80,15 +80,15 @@ func (n *Node) killIfLeaseLost(i *instance) {
 	n.cancel(i)
 	i.stopping.killed, i.stopping.called = true, false
 	n.event(Event{Kind: EventCall, Subject: i.spec.Name, From: i.state, To: i.state, Reason: service.KilledUnleased, Detail: string(service.LeaseEnds) + ": " + why})
-	n.ask(i, Call{Kill: true, Primitive: service.Stop, Timeout: i.spec.Timeout[service.Stop], Reason: service.LeaseEnds})
+	n.issueCall(i, Call{Kill: true, Primitive: service.Stop, Timeout: i.spec.Timeout[service.Stop], Reason: service.LeaseEnds})
 }
 
-// excuse withdraws a recent failure of an instance that has lost its lease: the enforcer has killed it, or its
+// discardFailure withdraws a recent failure of an instance that has lost its lease: the enforcer has killed it, or its
 // storage has rejected the old epoch. A stop that was not verified remains a failure.
-func (n *Node) excuse(i *instance) {
+func (n *Node) discardFailure(i *instance) {
 	f := &i.failure
 	failed := i.stopping.failing || i.state == service.FailedReleased
-	if !failed || f.Count == 0 || f.Code == service.FailNotVerified || n.now.Boot > f.at+excuseWithin {
+	if !failed || f.Count == 0 || f.Code == service.FailNotVerified || n.now.Boot > f.at+discardFailureWithin {
 		return
 	}
 	if f.Count--; f.Count == 0 {

@@ -25,10 +25,10 @@ type unit struct {
 	lease   Lease                   // of a strict unit
 	// leaseKnown is set once the lease state is reported. Until then, an adopted service continues under the previous
 	// srrd's lease.
-	leaseTold bool
-	adopted   bool // a member was adopted while the unit was strict
-	aliases   aliases
-	weighted  bool // a member has weights
+	leaseKnown bool
+	adopted    bool // a member was adopted while the unit was strict
+	aliases    aliases
+	weighted   bool // a member has weights
 
 	view      view
 	overlap   overlap
@@ -43,10 +43,10 @@ type waiting struct {
 	onTrial    bool          // a member is in a trial, for which all members own their addresses
 	aheadSince time.Duration // since when this node has ranked above the holder; 0: it does not
 
-	keptEstranged bool // see peer_link.go
-	drain         drain
-	lastTry       time.Duration // last resort
-	tries         int
+	heldSinceLinkFailure bool // see peer_link.go
+	drain                drain
+	lastTry              time.Duration // last resort
+	tries                int
 }
 
 func (u *unit) priority() int {
@@ -71,11 +71,11 @@ func bit(b bool) int {
 	return 0
 }
 
-func (n *Node) maintenance() bool { return n.orders.flags.Has(discovery.Maintenance) }
+func (n *Node) maintenance() bool { return n.admin.flags.Has(discovery.Maintenance) }
 
 // carrierOnly reports whether a LAN has a carrier, but neither a peer nor the gateway responds.
 func (n *Node) carrierOnly() bool {
-	links, _ := n.others.Links()
+	links, _ := n.peers.Links()
 	return links.LANOnly && !n.opt.StartCutOff
 }
 
@@ -88,7 +88,7 @@ func (n *Node) answerRival(u *unit) {
 	}
 	for i := range v.facts {
 		f := &v.facts[i]
-		p := n.others.Node(f.Node)
+		p := n.peers.Node(f.Node)
 		if p == nil || !f.Reachable || p.Record == nil || !startedIn(f.Members) {
 			continue
 		}

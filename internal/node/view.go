@@ -60,22 +60,22 @@ func (v *view) usable(node routerid.ID, name string) bool {
 
 // blocker is a node that may hold a service.
 type blocker struct {
-	node    routerid.ID
-	service string
-	hold    membership.Hold
-	says    routerid.ID // the node that reported the hold; 0: observed directly
+	node       routerid.ID
+	service    string
+	hold       membership.Hold
+	reportedBy routerid.ID // the node that reported the hold; 0: observed directly
 }
 
 func (b *blocker) String() string {
-	if b.says != 0 {
-		return b.service + " is unknown on " + b.node.String() + ", according to " + b.says.String() + " (srrctl status there)"
+	if b.reportedBy != 0 {
+		return b.service + " is unknown on " + b.node.String() + ", according to " + b.reportedBy.String() + " (srrctl status there)"
 	}
 	return b.service + " is " + b.hold.String()
 }
 
-// passes reports whether the hold ends without intervention. A secondhand one does not, since peers report only holds
+// transient reports whether the hold ends without intervention. A secondhand one does not, since peers report only holds
 // that never expire.
-func (b *blocker) passes() bool { return b.says == 0 && b.hold.Passes() }
+func (b *blocker) transient() bool { return b.reportedBy == 0 && b.hold.Transient() }
 
 // block keeps one blocker per node, preferring one that is not transient.
 func (v *view) block(b blocker) {
@@ -83,7 +83,7 @@ func (v *view) block(b blocker) {
 	switch {
 	case k < 0:
 		v.blockers = append(v.blockers, b)
-	case v.blockers[k].passes() && !b.passes():
+	case v.blockers[k].transient() && !b.transient():
 		v.blockers[k] = b
 	}
 }
@@ -96,48 +96,48 @@ func (v *view) blocked() string {
 	return v.blockers[0].String()
 }
 
-func anySays(f *selection.Facts, flag discovery.InstanceFlags) bool {
+func anyHasFlag(f *selection.Facts, flag discovery.InstanceFlags) bool {
 	return slices.ContainsFunc(f.Members, func(m *discovery.Instance) bool { return m.Flags.Has(flag) })
 }
 
 // inTheWay describes a hold that would keep a node from starting even if the holder stopped. The holder must then not
 // be displaced.
 func (v *view) inTheWay(node routerid.ID) string {
-	if b := v.hinders(node); b != nil {
+	if b := v.blockerFor(node); b != nil {
 		return b.String()
 	}
 	return ""
 }
 
-// hinders returns the blocker that inTheWay describes, preferring one that is not transient, or nil. The holder's
+// blockerFor returns the blocker that inTheWay describes, preferring one that is not transient, or nil. The holder's
 // running members do not count, since it stops them for a better node; one that it failed to stop does.
-func (v *view) hinders(node routerid.ID) (first *blocker) {
+func (v *view) blockerFor(node routerid.ID) (first *blocker) {
 	for k := range v.blockers {
 		b := &v.blockers[k]
 		unclear := b.node == v.unclear
 		switch {
-		case b.node == v.holder && !unclear && b.passes() || b.node == node:
-		case b.hold.HandsOver() && v.holder != 0 && anySays(v.of(v.holder), discovery.Unreached): // that move will not end
-		case first == nil, first.passes() && !b.passes(), first.passes() == b.passes() && b.node < first.node:
+		case b.node == v.holder && !unclear && b.transient() || b.node == node:
+		case b.hold.HandsOver() && v.holder != 0 && anyHasFlag(v.of(v.holder), discovery.Unreached): // that move will not end
+		case first == nil, first.transient() && !b.transient(), first.transient() == b.transient() && b.node < first.node:
 			first = b
 		}
 	}
 	return first
 }
 
-// hinders is like view.blockerFor, but also counts services that could not be stopped on this node.
-func (n *Node) hinders(u *unit, node routerid.ID) *blocker {
+// blockerFor is like view.blockerFor, but also counts services that could not be stopped on this node.
+func (n *Node) blockerFor(u *unit, node routerid.ID) *blocker {
 	for _, i := range u.members {
 		if i.state == service.FailedHeld && node != n.opt.RouterID {
-			return &blocker{n.opt.RouterID, i.spec.Name, membership.Says(n.opt.RouterID, i.state), 0}
+			return &blocker{n.opt.RouterID, i.spec.Name, membership.Reported(n.opt.RouterID, i.state), 0}
 		}
 	}
 	for _, b := range n.orphansIn(u) {
 		if b.State == service.FailedHeld && node != n.opt.RouterID {
-			return &blocker{n.opt.RouterID, b.Service, membership.Says(n.opt.RouterID, b.State), 0}
+			return &blocker{n.opt.RouterID, b.Service, membership.Reported(n.opt.RouterID, b.State), 0}
 		}
 	}
-	return u.view.hinders(node)
+	return u.view.blockerFor(node)
 }
 
 // unreached reports whether this node cannot announce all addresses of the unit, or a ranking check is down.

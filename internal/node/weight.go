@@ -12,7 +12,7 @@ func (Weight) isInput() {}
 
 type weight struct {
 	offset int
-	told   bool
+	known  bool
 }
 
 func (n *Node) stepWeight(in Weight) {
@@ -37,7 +37,7 @@ func (i *instance) preference() int {
 	for _, m := range i.unit.members {
 		switch {
 		case !m.spec.Weighted:
-		case m.weight.told:
+		case m.weight.known:
 			p += m.weight.offset
 		case m.state.Held():
 			return math.MaxUint16

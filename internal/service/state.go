@@ -42,11 +42,11 @@ func (s State) String() string {
 	if s >= numStates {
 		return fmt.Sprintf("state(%d)", uint8(s))
 	}
-	return stateWords[s]
+	return stateStrings[s]
 }
 
-// stateWords are precomputed, since a cluster snapshot formats thousands of states.
-var stateWords = func() (words [numStates]string) {
+// stateStrings are precomputed, since a cluster snapshot formats thousands of states.
+var stateStrings = func() (words [numStates]string) {
 	for s, halves := range stateNames {
 		words[s] = halves[0] + "/" + halves[1]
 	}

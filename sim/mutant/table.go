@@ -97,7 +97,7 @@ var mutants = []mutant{
 	bug("adopt what has no address any more", "node/restore.go",
 		"return i.spec.Resource() || len(f.Announced) > 0", "return true"),
 
-	bug("let others have the last word outside", "node/inform.go",
+	bug("let others have the last word outside", "node/notify.go",
 		"if i.state == service.Started && i.spec.Primitives[service.Publish] {", "if false {"),
 
 	// Who runs it.
@@ -111,12 +111,12 @@ var mutants = []mutant{
 		"for _, name := range u.Critical {", "for _, name := range u.Critical[:0] {"),
 	bug("go on although a better node starts", "node/rules.go",
 		"if i.unit.view.outranks == 0 {", "if i != nil {"),
-	bug("rank oneself before equals", "node/judge.go",
+	bug("rank oneself before equals", "node/ranking.go",
 		"selection.Rank(v.order)", "selection.Rank(v.order[1:])"),
 	bug("let a check take the last holder away", "node/started.go",
 		"&& n.lastHolder(i) {", "&& false {"),
 	bug("touch what runs in maintenance", "node/rules.go",
-		"if n.maintenance() && !i.want.inactive && !n.orders.leaving &&", "if n == nil &&"),
+		"if n.maintenance() && !i.want.inactive && !n.admin.leaving &&", "if n == nil &&"),
 
 	// In which order.
 	bug("start before the dependencies run", "node/rules.go",
@@ -145,9 +145,9 @@ var mutants = []mutant{
 	bug("never free a place for a start", "node/calls.go",
 		"n.calls.starts--", "n.calls.starts += 0"),
 	bug("forget a deadline", "node/schedule.go",
-		"{\n\t\tn.schedule.timers.Sooner(u, t)", "&& n.schedule.timers.Len() == 0 {\n\t\tn.schedule.timers.Sooner(u, t)"),
+		"{\n\t\tn.schedule.timers.SetIfEarlier(u, t)", "&& n.schedule.timers.Len() == 0 {\n\t\tn.schedule.timers.SetIfEarlier(u, t)"),
 	bug("do not look when a node is gone", "node/membership/reach.go",
-		"v.tell(News{What: Noted, Node: id, Text: text})", "if _ = text; !up {\n\t\treturn\n\t}"),
+		"v.emit(Event{Kind: Noted, Node: id, Text: text})", "if _ = text; !up {\n\t\treturn\n\t}"),
 	bug("leave an expired failure failed", "node/stopping.go",
 		"n.expire(i, service.FailureExpired)", "_ = service.FailureExpired"),
 

@@ -63,16 +63,16 @@ func (d *disk) read(day string) (map[string]*Sum, error) {
 		return map[string]*Sum{}, fmt.Errorf("read the availability of %s: %w", day, err)
 	}
 	for name, s := range sums {
-		if !s.sensible() {
+		if !s.plausible() {
 			delete(sums, name)
 		}
 	}
 	return sums, nil
 }
 
-// sensible reports whether the sums are non-negative and total at most a year. A day can exceed 24 hours if the clock
+// plausible reports whether the sums are non-negative and total at most a year. A day can exceed 24 hours if the clock
 // is set back, or if a host without a hardware clock boots into the same date each time.
-func (s *Sum) sensible() bool {
+func (s *Sum) plausible() bool {
 	const year = 366 * 24 * 3600
 	all := 0.0
 	if s == nil {
@@ -108,9 +108,9 @@ func (d *disk) days() ([]string, error) {
 	return out, nil
 }
 
-// forget removes the oldest days by count rather than by age, since a briefly wrong clock would otherwise erase a
+// prune removes the oldest days by count rather than by age, since a briefly wrong clock would otherwise erase a
 // year.
-func (d *disk) forget(days []string) error {
+func (d *disk) prune(days []string) error {
 	slices.Sort(days)
 	var errs []error
 	for _, day := range days[:max(len(days)-maxDays, 0)] {

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// lookEvery is the minimum interval between two samples.
-	lookEvery = 50 * time.Millisecond
+	// sampleEvery is the minimum interval between two samples.
+	sampleEvery = 50 * time.Millisecond
 	// writeEvery bounds the data that a crash loses.
 	writeEvery = 5 * time.Minute
 )
@@ -58,29 +58,29 @@ func (m *Meter) Run(ctx context.Context) {
 	defer m.disk.root.Close()
 	begin := time.Now()
 	m.begin(dayOf(begin))
-	m.look(0)
+	m.sample(0)
 	write := time.NewTicker(writeEvery)
 	defer write.Stop()
 	for rested := begin; ctx.Err() == nil; {
 		select {
 		case <-m.changed:
 			clock.Pause(ctx, time.Until(rested))
-			rested = time.Now().Add(lookEvery)
-			m.look(time.Since(begin))
+			rested = time.Now().Add(sampleEvery)
+			m.sample(time.Since(begin))
 		case <-write.C:
 			m.write()
 		case <-ctx.Done():
 		}
 	}
-	m.look(time.Since(begin))
+	m.sample(time.Since(begin))
 	m.write()
 }
 
-// look accounts for the time since the last sample, and begins a new day when the date changes.
-func (m *Meter) look(now time.Duration) {
+// sample accounts for the time since the last sample, and begins a new day when the date changes.
+func (m *Meter) sample(now time.Duration) {
 	s := m.snapshot()
 	m.mu.Lock()
-	m.today.look(now, &s)
+	m.today.sample(now, &s)
 	ended := dayOf(s.At) != m.today.day
 	m.mu.Unlock()
 	if ended {
@@ -92,17 +92,17 @@ func (m *Meter) look(now time.Duration) {
 // begin loads the sums of a day, which a previous process may have begun, and of the days before it.
 func (m *Meter) begin(day string) {
 	sums, err := m.disk.read(day)
-	m.complain(err)
+	m.warn(err)
 	days, err := m.disk.days()
-	m.complain(err)
-	m.complain(m.disk.forget(days))
+	m.warn(err)
+	m.warn(m.disk.prune(days))
 	past := [len(spans)]map[string]*Sum{{}, {}}
 	for _, d := range days {
 		if d >= day {
 			continue
 		}
 		of, err := m.disk.read(d)
-		m.complain(err)
+		m.warn(err)
 		for i, n := range spans {
 			if d >= daysBefore(day, n-1) {
 				addAll(past[i], of)
@@ -144,12 +144,12 @@ func (m *Meter) write() {
 	m.mu.Unlock()
 	err := m.disk.write(day, sums)
 	if err != nil && !m.failed {
-		m.complain(err)
+		m.warn(err)
 	}
 	m.failed = err != nil
 }
 
-func (m *Meter) complain(err error) {
+func (m *Meter) warn(err error) {
 	if err != nil {
 		m.log.Warn("the availability of services", "err", err)
 	}

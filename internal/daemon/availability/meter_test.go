@@ -22,18 +22,18 @@ func TestTally(t *testing.T) {
 	s, down := two(), two()
 	down.Services[0].Instances[0].State = "active/failed"
 	tally := newTally("2026-11-26")
-	tally.look(time.Second, &s)
-	tally.look(3*time.Second, &s)
-	tally.look(5*time.Second, &down)
-	tally.look(5*time.Second+250*time.Millisecond, &s)
-	tally.look(5*time.Second+250*time.Millisecond, &s)
-	tally.look(time.Minute, &s) // it was suspended
-	tally.look(time.Minute+time.Second, &s)
+	tally.sample(time.Second, &s)
+	tally.sample(3*time.Second, &s)
+	tally.sample(5*time.Second, &down)
+	tally.sample(5*time.Second+250*time.Millisecond, &s)
+	tally.sample(5*time.Second+250*time.Millisecond, &s)
+	tally.sample(time.Minute, &s) // it was suspended
+	tally.sample(time.Minute+time.Second, &s)
 	if got := *tally.sums["web"]; got != (Sum{Up: 5, Down: 0.25}) {
 		t.Errorf("%v", got)
 	}
 	next := tally.next("2026-11-27")
-	next.look(time.Minute+3*time.Second, &s)
+	next.sample(time.Minute+3*time.Second, &s)
 	if got := *next.sums["web"]; got != (Sum{Up: 2}) {
 		t.Errorf("the next day: %v", got)
 	}
@@ -46,8 +46,8 @@ func TestNamesAreBounded(t *testing.T) {
 		for i := range maxServices - 1 {
 			s.Services = append(s.Services, api.Service{Name: fmt.Sprint(round, i)})
 		}
-		tally.look(time.Duration(2*round)*time.Second, &s)
-		tally.look(time.Duration(2*round+1)*time.Second, &s)
+		tally.sample(time.Duration(2*round)*time.Second, &s)
+		tally.sample(time.Duration(2*round+1)*time.Second, &s)
 	}
 	if len(tally.sums) > 2*maxServices {
 		t.Errorf("%d names", len(tally.sums))

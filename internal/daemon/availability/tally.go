@@ -19,28 +19,28 @@ type tally struct {
 	day  string
 	sums map[string]*Sum
 
-	looked bool
-	last   time.Duration
-	now    map[string]Kind
-	judged *api.Service // first service of the last classified snapshot; an unchanged snapshot shares the slice
+	sampled    bool
+	last       time.Duration
+	now        map[string]Kind
+	classified *api.Service // first service of the last classified snapshot; an unchanged snapshot shares the slice
 }
 
 func newTally(day string) *tally { return &tally{day: day, sums: map[string]*Sum{}} }
 
-// look counts the time up to now, which must be monotonic.
-func (t *tally) look(now time.Duration, s *api.Snapshot) {
-	if span := now - t.last; t.looked && span > 0 && span <= maxGap {
+// sample counts the time up to now, which must be monotonic.
+func (t *tally) sample(now time.Duration, s *api.Snapshot) {
+	if span := now - t.last; t.sampled && span > 0 && span <= maxGap {
 		for name, k := range t.now {
 			t.of(name)[k] += span.Seconds()
 		}
 	}
-	t.looked, t.last = true, now
-	if len(s.Services) > 0 && &s.Services[0] == t.judged {
+	t.sampled, t.last = true, now
+	if len(s.Services) > 0 && &s.Services[0] == t.classified {
 		return
 	}
-	t.now, t.judged = judge(s), nil
+	t.now, t.classified = classify(s), nil
 	if len(s.Services) > 0 {
-		t.judged = &s.Services[0]
+		t.classified = &s.Services[0]
 	}
 	if len(t.now) > maxServices {
 		t.now = nil
@@ -60,6 +60,6 @@ func (t *tally) of(name string) *Sum {
 // next begins another day where this one ends.
 func (t *tally) next(day string) *tally {
 	n := newTally(day)
-	n.looked, n.last, n.now = t.looked, t.last, t.now
+	n.sampled, n.last, n.now = t.sampled, t.last, t.now
 	return n
 }

@@ -31,8 +31,8 @@ type Request struct {
 	Within   time.Duration // time limit; 0: none
 }
 
-// answer is the helper's reply, with one field set.
-type answer struct {
+// response is the helper's reply, with one field set.
+type response struct {
 	WhatIf   *api.WhatIf   `json:"what_if,omitempty"`
 	Survives *api.Survives `json:"survives,omitempty"`
 	Refusal  *api.Refusal  `json:"refusal,omitempty"`
@@ -42,13 +42,13 @@ type answer struct {
 
 // Limits on the helper's memory and on the size of its response.
 const (
-	memory    = 1 << 30 // 64 nodes with 1,000 services need a tenth
-	maxAnswer = 16 << 20
+	memory      = 1 << 30 // 64 nodes with 1,000 services need a tenth
+	maxResponse = 16 << 20
 )
 
 // WhatIf simulates a what-if request.
 func WhatIf(ctx context.Context, q Request) (api.WhatIf, error) {
-	a, err := ask(ctx, &q)
+	a, err := callHelper(ctx, &q)
 	if err != nil || a.WhatIf == nil {
 		return api.WhatIf{}, simulationError(a, err)
 	}
@@ -57,19 +57,19 @@ func WhatIf(ctx context.Context, q Request) (api.WhatIf, error) {
 
 // Survives simulates each single failure.
 func Survives(ctx context.Context, p *whatif.Snapshot) (api.Survives, error) {
-	a, err := ask(ctx, &Request{Picture: p})
+	a, err := callHelper(ctx, &Request{Picture: p})
 	if err != nil || a.Survives == nil {
 		return api.Survives{}, simulationError(a, err)
 	}
 	return *a.Survives, nil
 }
 
-// toAnswer is the time reserved for returning the response.
-const toAnswer = time.Second
+// responseMargin is the time reserved for returning the response.
+const responseMargin = time.Second
 
-func ask(ctx context.Context, q *Request) (a answer, err error) {
+func callHelper(ctx context.Context, q *Request) (a response, err error) {
 	if end, ok := ctx.Deadline(); ok {
-		q.Within = time.Until(end) - toAnswer
+		q.Within = time.Until(end) - responseMargin
 	}
 	cmd := subprocess.Command(ctx, Command)
 	in, err := cmd.StdinPipe()
@@ -83,7 +83,7 @@ func ask(ctx context.Context, q *Request) (a answer, err error) {
 	err = subprocess.Run(cmd, func() error {
 		w := bufio.NewWriter(in)
 		sent := errors.Join(gob.NewEncoder(w).Encode(q), w.Flush(), in.Close())
-		if err := json.NewDecoder(io.LimitReader(out, maxAnswer)).Decode(&a); err != nil {
+		if err := json.NewDecoder(io.LimitReader(out, maxResponse)).Decode(&a); err != nil {
 			return errors.Join(sent, fmt.Errorf("read the answer: %w", err))
 		}
 		return nil
@@ -95,7 +95,7 @@ func ask(ctx context.Context, q *Request) (a answer, err error) {
 }
 
 // simulationError returns the error for a request without a result.
-func simulationError(a answer, err error) error {
+func simulationError(a response, err error) error {
 	switch {
 	case err != nil:
 	case a.Refusal != nil:
@@ -117,10 +117,10 @@ func Serve(in io.Reader, out io.Writer) error {
 	if err := gob.NewDecoder(bufio.NewReader(in)).Decode(&q); err != nil {
 		return fmt.Errorf("read the question: %w", err)
 	}
-	return json.NewEncoder(out).Encode(play(&q))
+	return json.NewEncoder(out).Encode(simulate(&q))
 }
 
-func play(q *Request) (a answer) {
+func simulate(q *Request) (a response) {
 	stop := func() bool { return false }
 	if q.Within != 0 {
 		end := time.Now().Add(q.Within)
@@ -133,7 +133,7 @@ func play(q *Request) (a answer) {
 	if q.Line == "" && !q.Changed {
 		v := survivesView(m.Survives(stop))
 		v.Node, v.At = q.Picture.Name, q.Picture.At
-		return answer{Survives: &v}
+		return response{Survives: &v}
 	}
 	var got *whatif.Answer
 	if q.Changed {
@@ -146,16 +146,16 @@ func play(q *Request) (a answer) {
 	}
 	v := whatIfView(got)
 	v.Line, v.Node, v.At = q.Line, q.Picture.Name, q.Picture.At
-	return answer{WhatIf: &v}
+	return response{WhatIf: &v}
 }
 
-func failed(err error) answer {
+func failed(err error) response {
 	var word *whatif.WordError
 	switch {
 	case errors.As(err, &word):
-		return answer{Refusal: &api.Refusal{Rule: "words", Text: word.Text}}
+		return response{Refusal: &api.Refusal{Rule: "words", Text: word.Text}}
 	case errors.Is(err, whatif.ErrStopped):
-		return answer{Late: true}
+		return response{Late: true}
 	}
-	return answer{Error: err.Error()}
+	return response{Error: err.Error()}
 }

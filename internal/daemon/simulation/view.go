@@ -8,14 +8,14 @@ import (
 // whatIfView converts a what-if result to its API form.
 func whatIfView(a *whatif.Answer) api.WhatIf {
 	v := api.WhatIf{
-		Differences: some(a.Differences), Assumptions: some(a.Assumptions), Replies: a.Replies,
+		Differences: nonNil(a.Differences), Assumptions: nonNil(a.Assumptions), Replies: a.Replies,
 		Units: []api.WhatIfUnit{}, Timeline: []api.WhatIfChange{},
 		Unchanged: a.Same, TookSeconds: a.Took.Seconds(), Restless: a.Restless,
 	}
 	for k := range a.Units {
 		c := &a.Units[k]
 		v.Units = append(v.Units, api.WhatIfUnit{
-			Unit: c.Unit.Name, Group: c.Unit.Group, Before: some(c.Before), After: some(c.After), Apart: c.Apart,
+			Unit: c.Unit.Name, Group: c.Unit.Group, Before: nonNil(c.Before), After: nonNil(c.After), Apart: c.Apart,
 			GapSeconds: c.Gap.Seconds(), Lost: c.Lost(), Why: c.Why,
 		})
 	}
@@ -27,8 +27,8 @@ func whatIfView(a *whatif.Answer) api.WhatIf {
 	return v
 }
 
-// some replaces a nil list by an empty one.
-func some(list []string) []string {
+// nonNil replaces a nil list by an empty one.
+func nonNil(list []string) []string {
 	if list == nil {
 		return []string{}
 	}
@@ -38,7 +38,7 @@ func some(list []string) []string {
 // survivesView converts a score to its API form.
 func survivesView(s *whatif.Score) api.Survives {
 	v := api.Survives{
-		Differences: some(s.Differences), Assumptions: some(s.Assumptions), Total: len(s.Failures), Survived: s.Survived(),
+		Differences: nonNil(s.Differences), Assumptions: nonNil(s.Assumptions), Total: len(s.Failures), Survived: s.Survived(),
 		Only: []api.OnlyNode{}, Failures: []api.Failed{}, Incomplete: s.Incomplete,
 	}
 	for _, o := range s.Only {

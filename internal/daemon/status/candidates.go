@@ -15,12 +15,12 @@ func (c *catalog) candidates(u service.Unit) []selection.Candidate {
 		return ranked
 	}
 	if c.foreign == nil {
-		c.judgeForeign()
+		c.evaluateForeign()
 	}
 	return c.foreign[u]
 }
 
-func (c *catalog) judgeForeign() {
+func (c *catalog) evaluateForeign() {
 	c.foreign = map[service.Unit][]selection.Candidate{}
 	for id, h := range c.peers {
 		members := map[service.Unit][]*discovery.Instance{}

@@ -168,7 +168,7 @@ func copyChanges(s *api.Snapshot, u service.Unit) (out []string) {
 		} else if len(m.Copies) == 0 {
 			out = append(out, "srrctl mirror create "+svc.Name)
 		}
-		good, there := goodOnes(s, m)
+		good, there := goodReplicas(s, m)
 		for k := range m.Copies {
 			switch c := &m.Copies[k]; {
 			case good == "":
@@ -183,8 +183,8 @@ func copyChanges(s *api.Snapshot, u service.Unit) (out []string) {
 	return out
 }
 
-// goodOnes names the nodes with good replicas, and reports whether one of them is reachable.
-func goodOnes(s *api.Snapshot, m *api.Mirror) (names string, there bool) {
+// goodReplicas names the nodes with good replicas, and reports whether one of them is reachable.
+func goodReplicas(s *api.Snapshot, m *api.Mirror) (names string, there bool) {
 	var all []string
 	for i := range m.Copies {
 		if c := &m.Copies[i]; c.State == api.CopyGood {
@@ -195,9 +195,9 @@ func goodOnes(s *api.Snapshot, m *api.Mirror) (names string, there bool) {
 	return strings.Join(all, " and "), there
 }
 
-// unreachable marks the replicas on silent or unreachable nodes. The primary drops a replica only when it misses a
+// markUnreachableReplicas marks the replicas on silent or unreachable nodes. The primary drops a replica only when it misses a
 // write, so that of an idle disk stays good. The mirror process outlives a restart of srrd.
-func unreachable(s *api.Snapshot) {
+func markUnreachableReplicas(s *api.Snapshot) {
 	for i := range s.Services {
 		m := s.Services[i].Mirror
 		for k := 0; m != nil && k < len(m.Copies); k++ {

@@ -45,7 +45,7 @@ func verdict(s *api.Snapshot, e *node.Explanation) string {
 	case w.Runs == api.Running && len(w.On) > 1:
 		return fmt.Sprintf("%s is on %s", e.Unit, w.Titles())
 	case w.Runs == api.Running:
-		return fmt.Sprintf("%s is on %s%s", e.Unit, w.Titles(), before(s, e, w.On[0].RouterID))
+		return fmt.Sprintf("%s is on %s%s", e.Unit, w.Titles(), placementReason(s, e, w.On[0].RouterID))
 	case w.Runs == api.NotKnown && len(w.On) > 0:
 		return fmt.Sprintf("%s may run on %s: %s", e.Unit, w.Titles(), w.Why)
 	case w.Runs == api.NotKnown:
@@ -66,8 +66,8 @@ func verdict(s *api.Snapshot, e *node.Explanation) string {
 	return fmt.Sprintf("%s yet; %s ranks first", nowhere, s.NodeTitle(e.Candidates[0].Node))
 }
 
-// before says why the unit is on a node and not on another one.
-func before(s *api.Snapshot, e *node.Explanation, on routerid.ID) string {
+// placementReason says why the unit is on a node and not on another one.
+func placementReason(s *api.Snapshot, e *node.Explanation, on routerid.ID) string {
 	k := slices.IndexFunc(e.Candidates, func(c node.RankedCandidate) bool { return c.Node == on })
 	switch {
 	case k < 0:

@@ -27,8 +27,8 @@ func Named(s *api.Snapshot, text string) string {
 // unclear matches the core's text for a service whose state on a node is unknown.
 var unclear = regexp.MustCompile(`(\S+) is unknown on (\S+): ([^()]*) \(srrctl confirm-stopped\)`)
 
-// outside are the reasons whose detail comes from a program or a person, and is left unchanged.
-var outside = map[string]bool{
+// verbatimReasons are the reasons whose detail comes from a program or a person, and is left unchanged.
+var verbatimReasons = map[string]bool{
 	string(service.PrimitiveFailed): true, string(service.ProcessDied): true, string(service.CheckDown): true,
 	string(service.CheckUnknownLong): true, string(service.AddressFailed): true, string(service.StrayFound): true,
 	string(service.Adopted): true, "command": true,
@@ -36,7 +36,7 @@ var outside = map[string]bool{
 
 // Event puts the names of nodes into an entry of the journal.
 func Event(s *api.Snapshot, e api.Event) api.Event {
-	if !outside[e.Reason] {
+	if !verbatimReasons[e.Reason] {
 		e.Reason, e.Detail = Named(s, e.Reason), Named(s, e.Detail)
 	}
 	return e
@@ -53,8 +53,8 @@ func Refused(s *api.Snapshot, err error) error {
 	return err
 }
 
-// name replaces router IDs by node names in all texts from the core.
-func name(s *api.Snapshot) {
+// nameNodes replaces router IDs by node names in all texts from the core.
+func nameNodes(s *api.Snapshot) {
 	done := map[string]string{} // cache, since many services have the same text
 	named := func(text string) string {
 		if text != "" && done[text] == "" {
@@ -73,7 +73,7 @@ func name(s *api.Snapshot) {
 				inst.HoldReason = strings.TrimPrefix(named(inst.HoldReason), "unknown on "+inst.Title()+": ")
 				inst.HoldReason = strings.TrimSuffix(inst.HoldReason, " (srrctl confirm-stopped)")
 			}
-			if !outside[inst.Reason] {
+			if !verbatimReasons[inst.Reason] {
 				inst.Detail = named(inst.Detail)
 			}
 			if inst.Pending != nil {

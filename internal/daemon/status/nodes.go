@@ -33,11 +33,11 @@ func (v *View) nodeViews(src *Source) []api.Node {
 
 // view converts a peer to its API form. A silent one keeps its last name and software, and the flags that explain its
 // silence.
-func (h *heard) view() api.Node {
+func (h *peer) view() api.Node {
 	n := api.Node{RouterID: h.ID, State: h.state.state, Source: h.source, Since: h.state.at, GateSince: h.gate.at, ConfirmedAt: h.report.at}
 	n.Evidence = h.report.NodeEvidence
 	n.Name, n.Expected, n.Awaited = h.name(), h.expected, h.awaited && n.State == api.NodeDown
-	if !h.talks() {
+	if !h.alive() {
 		n.LastSeen = h.known.LastSeen
 	}
 	if h.node == nil {
@@ -52,9 +52,9 @@ func (h *heard) view() api.Node {
 	} else {
 		n.Suspects = b.Suspects
 	}
-	n.NoServices = h.talks() && atRest(b.Flags) && len(h.Instances) >= b.Instances &&
+	n.NoServices = h.alive() && atRest(b.Flags) && len(h.Instances) >= b.Instances &&
 		!slices.ContainsFunc(h.Instances, func(r discovery.Record) bool { return offered(r.Instance.State) })
-	n.ActivationFailed = h.talks() && n.Evidence.ActivationFailed
+	n.ActivationFailed = h.alive() && n.Evidence.ActivationFailed
 	n.Software, n.Flags, n.Incarnation = b.Software, NodeFlags(flags), h.node.Version.Incarnation
 	if b.Console.IsValid() {
 		n.Console = b.Console.String()

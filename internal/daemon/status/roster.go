@@ -134,14 +134,14 @@ func (r *roster) tick(src *Source) {
 }
 
 // note remembers the nodes that are heard now.
-func (r *roster) note(peers map[routerid.ID]*heard, src *Source) {
+func (r *roster) note(peers map[routerid.ID]*peer, src *Source) {
 	due := src.Boot-r.savedAt >= saveSeenEvery
 	if due {
 		r.savedAt = src.Boot
 	}
 	for id, h := range peers {
-		talked := h.talked
-		if h.talked = h.talks(); !h.talked {
+		talked := h.wasAlive
+		if h.wasAlive = h.alive(); !h.wasAlive {
 			r.unsaved = r.unsaved || talked
 			continue
 		}
@@ -153,7 +153,7 @@ func (r *roster) note(peers map[routerid.ID]*heard, src *Source) {
 		m.Name, m.LastSeen, m.Forgotten = h.name(), src.Now, false
 	}
 	for id, h := range peers {
-		if r.members[id] == nil && !h.talks() && inUse(h.name(), peers, src) {
+		if r.members[id] == nil && !h.alive() && inUse(h.name(), peers, src) {
 			r.forget(id) // only routers have kept its records
 		}
 	}
@@ -161,18 +161,18 @@ func (r *roster) note(peers map[routerid.ID]*heard, src *Source) {
 
 // supersede forgets the former router IDs of a name that appears with a new one. Nodes that merely
 // share a name were remembered side by side, and stay.
-func (r *roster) supersede(name string, peers map[routerid.ID]*heard) {
+func (r *roster) supersede(name string, peers map[routerid.ID]*peer) {
 	for id, m := range r.members {
-		if h := peers[id]; name != "" && m.Name == name && (h == nil || !h.talks()) {
+		if h := peers[id]; name != "" && m.Name == name && (h == nil || !h.alive()) {
 			r.forget(id)
 		}
 	}
 }
 
 // inUse reports whether this node, or one that is heard, has the name.
-func inUse(name string, peers map[routerid.ID]*heard, src *Source) bool {
+func inUse(name string, peers map[routerid.ID]*peer, src *Source) bool {
 	for _, h := range peers {
-		if name != "" && h.talks() && h.name() == name {
+		if name != "" && h.alive() && h.name() == name {
 			return true
 		}
 	}
@@ -181,11 +181,11 @@ func inUse(name string, peers map[routerid.ID]*heard, src *Source) bool {
 
 // complete makes the peers those that are expected: it adds the nodes that the core does not know,
 // and removes the forgotten ones. A node that may hold a service always stays.
-func (v *View) complete(before map[routerid.ID]*heard, src *Source) {
+func (v *View) complete(before map[routerid.ID]*peer, src *Source) {
 	r := &v.roster
 	r.tick(src)
 	r.note(v.peers, src)
-	add := func(id routerid.ID) *heard {
+	add := func(id routerid.ID) *peer {
 		if v.peers[id] == nil {
 			v.peers[id] = absent(before[id], id, src)
 		}
@@ -217,7 +217,7 @@ func (v *View) complete(before map[routerid.ID]*heard, src *Source) {
 		if m := r.members[id]; m != nil {
 			h.known = *m
 		}
-		if h.known.Forgotten && !h.talks() && len(h.Unknown) == 0 {
+		if h.known.Forgotten && !h.alive() && len(h.Unknown) == 0 {
 			delete(v.peers, id)
 		}
 	}
@@ -228,7 +228,7 @@ func (v *View) complete(before map[routerid.ID]*heard, src *Source) {
 }
 
 // expect adds the nodes that the configuration names.
-func (v *View) expect(src *Source, add func(routerid.ID) *heard) {
+func (v *View) expect(src *Source, add func(routerid.ID) *peer) {
 	v.roster.unidentified = ""
 	for _, e := range src.Expected {
 		h := v.named(e.Name)
@@ -248,9 +248,9 @@ func (v *View) expect(src *Source, add func(routerid.ID) *heard) {
 }
 
 // named finds a node by its name, preferably one that is heard.
-func (v *View) named(name string) (found *heard) {
+func (v *View) named(name string) (found *peer) {
 	for _, h := range v.peers {
-		if h.name() == name && (found == nil || h.talks() && !found.talks() || h.talks() == found.talks() && h.ID < found.ID) {
+		if h.name() == name && (found == nil || h.alive() && !found.alive() || h.alive() == found.alive() && h.ID < found.ID) {
 			found = h
 		}
 	}

@@ -18,7 +18,7 @@ import (
 // catalog collects the services of all nodes for a snapshot.
 type catalog struct {
 	src     *Source
-	peers   map[routerid.ID]*heard
+	peers   map[routerid.ID]*peer
 	local   map[string]*node.InstanceView
 	byName  map[string]*api.Service
 	intents map[service.Unit]discovery.Intent // the newest of each unit that is not configured here
@@ -31,7 +31,7 @@ type catalog struct {
 
 type groupMember struct{ group, name string }
 
-func newCatalog(src *Source, peers map[routerid.ID]*heard) *catalog {
+func newCatalog(src *Source, peers map[routerid.ID]*peer) *catalog {
 	c := &catalog{
 		src: src, peers: peers, intents: map[service.Unit]discovery.Intent{},
 		critical: map[service.Unit][]string{}, isCritical: map[groupMember]bool{}, members: map[string][]*api.Service{},
@@ -76,7 +76,7 @@ func (c *catalog) service(name, group string, deps []string, addrs []netip.Addr,
 	if s != nil {
 		return s
 	}
-	s = &api.Service{Name: name, Kind: "network", Group: group, DependsOn: deps, Critical: critical, Scope: scopeWord(scope)}
+	s = &api.Service{Name: name, Kind: "network", Group: group, DependsOn: deps, Critical: critical, Scope: scopeString(scope)}
 	s.Instances = make([]api.Instance, 0, min(1+len(c.peers), usualInstances))
 	if len(addrs) == 0 {
 		s.Kind = "resource"
@@ -90,7 +90,7 @@ func (c *catalog) service(name, group string, deps []string, addrs []netip.Addr,
 	return s
 }
 
-func (c *catalog) addPeer(h *heard) {
+func (c *catalog) addPeer(h *peer) {
 	for k := range h.instances {
 		r := &h.instances[k]
 		b := r.Instance
@@ -138,12 +138,12 @@ func (c *catalog) learn(u service.Unit, in discovery.Intent) {
 }
 
 // unclear returns an instance whose state is unknown.
-func (h *heard) unclear(why membership.Unclear) api.Instance {
+func (h *peer) unclear(why membership.Unclear) api.Instance {
 	return api.Instance{RouterID: h.ID, Node: h.name(), State: "unknown", Hold: api.Unknown, HoldReason: why.Why, NeedsWord: why.NeedsWord}
 }
 
 // instance converts a peer's instance record to its API form.
-func (h *heard) instance(r *discovery.Record) api.Instance {
+func (h *peer) instance(r *discovery.Record) api.Instance {
 	b := r.Instance
 	v := api.Instance{
 		RouterID: h.ID, Node: h.name(), State: b.State.String(), Claim: b.Claim, Epoch: b.Epoch, Failure: failureView(b.Failure),

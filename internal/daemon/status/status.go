@@ -38,7 +38,7 @@ type View struct {
 	alarms map[string]time.Time // since when, by key
 	gate   since                // of this node
 	report report               // of this node
-	peers  map[routerid.ID]*heard
+	peers  map[routerid.ID]*peer
 	roster roster
 }
 
@@ -48,8 +48,8 @@ type since struct {
 	at    time.Time
 }
 
-// is notes the present state.
-func (s *since) is(state string, now time.Time) {
+// set notes the present state.
+func (s *since) set(state string, now time.Time) {
 	if s.state != state {
 		s.state, s.at = state, now
 	}
@@ -61,16 +61,16 @@ func (v *View) Snapshot(src *Source) api.Snapshot {
 		Cluster: src.Cluster, RouterID: src.RouterID, Node: src.Name, Software: src.Software, At: src.Now,
 		Medium: mediumView(src), Gate: gateView(&src.Core.Self), Alarms: v.alarmViews(src),
 	}
-	v.gate.is(s.Gate.State, src.Now)
+	v.gate.set(s.Gate.State, src.Now)
 	s.Gate.Since = v.gate.at
-	v.report.take(src.Core.Self.Evidence, src.Core.Self.Incarnation, src)
-	v.hear(src)
+	v.report.update(src.Core.Self.Evidence, src.Core.Self.Incarnation, src)
+	v.updatePeers(src)
 	s.Nodes = v.nodeViews(src)
 	c := newCatalog(src, v.peers)
 	s.Services = c.services()
 	s.Units = c.units(s.Services)
-	name(&s)
-	unreachable(&s)
+	nameNodes(&s)
+	markUnreachableReplicas(&s)
 	dropOldReasons(&s)
 	pauseVerifications(&s)
 	(&assessor{c, &s, &v.report, &v.roster, map[heldGroup]*failover{}}).assess()

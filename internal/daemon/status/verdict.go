@@ -22,7 +22,7 @@ type report struct {
 	at          time.Time
 }
 
-func (r *report) take(e discovery.NodeEvidence, incarnation uint64, src *Source) {
+func (r *report) update(e discovery.NodeEvidence, incarnation uint64, src *Source) {
 	if e.Report != r.Report || incarnation != r.incarnation {
 		r.boot, r.at = src.Boot, src.Now
 	}

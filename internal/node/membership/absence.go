@@ -39,25 +39,25 @@ func (v *View) absenceOf(p *Node, r *discovery.Record) absence {
 	return a
 }
 
-// vanish handles the disappearance of an instance record. The node may still hold the service.
-func (v *View) vanish(p *Node, name string) {
+// dropRecord handles the disappearance of an instance record. The node may still hold the service.
+func (v *View) dropRecord(p *Node, name string) {
 	r := p.Of(name).Record
 	b := r.Instance
 	p.here.remove(b)
 	v.unindexAddresses(p.ID, b)
-	fresh := v.inSight(p, name)
+	fresh := v.recordIsCurrent(p, name)
 	leaving := (p.Flags.Has(discovery.NodeLeaving) || b.Flags.Has(discovery.Leaving)) && fresh
 	a := v.absenceOf(p, r)
 	if v.now < p.UpSince+lateBy { // the record may be stale, and the node detached since
 		a.deadAfter = v.Silence(b.DeadAfter)
 	}
-	a.watched, a.held = fresh, b.Holds() && v.Up(p.ID) && p.Of(name).heardAt >= p.UpSince
+	a.watched, a.held = fresh, b.Holds() && v.Up(p.ID) && p.Of(name).receivedAt >= p.UpSince
 	if fresh && !b.Holds() {
 		a.released, a.deadAfter, a.forever = true, lateBy, false
 	}
 	free := leaving || !v.concerns(b) && !v.mayConcern(p, b)
 	p.change(name, func(s *Instance) {
-		s.Record, s.heardAt, s.gone = nil, 0, &a
+		s.Record, s.receivedAt, s.gone = nil, 0, &a
 		if free {
 			s.gone = nil
 		}
@@ -65,7 +65,7 @@ func (v *View) vanish(p *Node, name string) {
 	v.touchConcerned(b)
 	v.unindex(p, name)
 	if v.local[name] != nil {
-		v.tell(News{What: Left, Node: p.ID, Service: name})
+		v.emit(Event{Kind: Left, Node: p.ID, Service: name})
 	}
 }
 
@@ -81,11 +81,11 @@ func (v *View) dropEarly(p *Node, name string) {
 	v.touchConcerned(r.Instance)
 }
 
-// inSight reports whether a node's last record of a service is known to be current. One from before an unreachable
+// recordIsCurrent reports whether a node's last record of a service is known to be current. One from before an unreachable
 // period may be stale: the node may have started the service since, and died. A link-state database still holds such
 // records briefly after it rejoins.
-func (v *View) inSight(p *Node, name string) bool {
-	return v.Up(p.ID) && p.Of(name).heardAt >= p.UpSince && v.now >= p.UpSince+lateBy
+func (v *View) recordIsCurrent(p *Node, name string) bool {
+	return v.Up(p.ID) && p.Of(name).receivedAt >= p.UpSince && v.now >= p.UpSince+lateBy
 }
 
 // mayConcern reports whether to remember a hold on a service that is not configured here, in case a reload adds it.
@@ -93,7 +93,7 @@ func (v *View) inSight(p *Node, name string) bool {
 // becomes so within a minute, since routers exchange records before they have a route (measured: 10 s).
 func (v *View) mayConcern(p *Node, b *discovery.Instance) bool {
 	if !v.Up(p.ID) && !p.wasUp {
-		v.lookAt(unseen, v.now+unseenFor)
+		v.schedule(unseen, v.now+unseenFor)
 	}
 	return (v.Up(p.ID) || b.DeadAfter == 0) && b.Holds() && p.tally.gone < maxInstances
 }
@@ -104,16 +104,16 @@ func (p *Node) FellSilent(name string) bool {
 	return a != nil && !a.returned && !a.released
 }
 
-// unexpect records that the node does not hold a service for which it has no record.
-func (v *View) unexpect(p *Node, name string) {
+// clearAbsence records that the node does not hold a service for which it has no record.
+func (v *View) clearAbsence(p *Node, name string) {
 	p.change(name, func(s *Instance) { s.gone = nil })
 	v.touchPart(p, name)
 	v.unindex(p, name)
 }
 
-// believeSettled applies a node's Settled flag, which states that every instance it holds has a record. The flag
+// applySettled applies a node's Settled flag, which states that every instance it holds has a record. The flag
 // counts only once all of its records have arrived; until then, that of a started service may be in transit.
-func (v *View) believeSettled(p *Node) {
+func (v *View) applySettled(p *Node) {
 	if p.tally.gone == 0 || !p.complete() {
 		return
 	}
@@ -121,7 +121,7 @@ func (v *View) believeSettled(p *Node) {
 		switch {
 		case s.gone == nil:
 		case s.gone.version.Incarnation < p.Record.Version.Incarnation:
-			v.unexpect(p, name)
+			v.clearAbsence(p, name)
 		default:
 			v.touchPart(p, name) // see holdGone
 		}
@@ -131,7 +131,7 @@ func (v *View) believeSettled(p *Node) {
 // fallSilent restarts the dead_after timers when a node's last record is gone, because its srrd was alive until now
 // and may have renewed its addresses.
 func (v *View) fallSilent(p *Node) {
-	if p.talks() {
+	if p.alive() {
 		return
 	}
 	for _, s := range p.instances {
@@ -166,7 +166,7 @@ const deadMargin = 2 * time.Second
 func (v *View) expectMembers(p *Node) {
 	for _, m := range v.members {
 		if m.Node == p.ID && v.local[m.Service] != nil {
-			p.who.boot = m.Boot
+			p.identity.boot = m.Boot
 			p.change(m.Service, func(s *Instance) { s.oldest = m.Version })
 			// Also ignore node records of earlier incarnations, which would claim that the node has settled and holds
 			// nothing.
@@ -187,7 +187,7 @@ func (v *View) expectReturned(p *Node) {
 		}
 		p.expect = max(p.expect, m.DeadAfter)
 		v.expectFrom(p, m.Service, absence{
-			deadAfter: v.Silence(m.DeadAfter), announced: m.DeadAfter, returned: true, boot: p.who.boot, version: s.oldest, strict: m.Strict,
+			deadAfter: v.Silence(m.DeadAfter), announced: m.DeadAfter, returned: true, boot: p.identity.boot, version: s.oldest, strict: m.Strict,
 		})
 	}
 }
@@ -240,12 +240,12 @@ func (v *View) keepMember(m Member) {
 		return
 	}
 	v.members[key] = m
-	v.tell(News{What: Remembered, Node: m.Node, Service: m.Service})
+	v.emit(Event{Kind: MemberChanged, Node: m.Node, Service: m.Service})
 }
 
 func (v *View) forgetMember(key discovery.Key) {
 	delete(v.members, key)
-	v.tell(News{What: Remembered, Node: key.Author, Service: key.Service})
+	v.emit(Event{Kind: MemberChanged, Node: key.Author, Service: key.Service})
 }
 
 // isMember reports whether a node was known to have a service that is configured here.

@@ -12,17 +12,17 @@ import (
 	"srr/internal/service"
 )
 
-// naming maps each address to the remote instances that list it.
-type naming struct {
+// addressIndex maps each address to the remote instances that list it.
+type addressIndex struct {
 	by      map[netip.Addr][]discovery.Key // sorted
 	changes uint64
 }
 
-// Namings increases whenever the results of WithAddress or Shares may change.
-func (v *View) Namings() uint64 { return v.addresses.changes }
+// AddressVersion increases whenever the results of WithAddress or Shares may change.
+func (v *View) AddressVersion() uint64 { return v.addresses.changes }
 
-// Naming returns the remote instances that list an address, sorted. The slice is read-only.
-func (v *View) Naming(a netip.Addr) []discovery.Key { return v.addresses.by[a] }
+// WithAddress returns the remote instances that list an address, sorted. The slice is read-only.
+func (v *View) WithAddress(a netip.Addr) []discovery.Key { return v.addresses.by[a] }
 
 // Shares reports whether an instance of another service names one of the addresses of a service.
 func (v *View) Shares(service string, addresses []netip.Addr) bool {
@@ -42,9 +42,9 @@ func (v *View) Announces(k discovery.Key) (r *discovery.Record, is bool) {
 	return r, v.Up(k.Author) && r.Instance.Flags.Has(discovery.Announced)
 }
 
-// ToldAll reports whether WithAddress is up to date for a service on a node: the node is reachable with all its
+// AddressesKnown reports whether WithAddress is up to date for a service on a node: the node is reachable with all its
 // records, and has no unverified remains of the service, whose record may lack the addresses.
-func (v *View) ToldAll(id routerid.ID, name string) bool {
+func (v *View) AddressesKnown(id routerid.ID, name string) bool {
 	p := v.nodes[id]
 	if p == nil || !v.Up(id) || !p.complete() {
 		return false

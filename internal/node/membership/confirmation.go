@@ -23,7 +23,7 @@ func (v *View) Confirm(c discovery.Confirmation, why service.Reason) bool {
 	if p := v.nodes[c.Node]; p != nil {
 		p.releaseSilenced(c.Service)
 	}
-	v.tell(News{What: Confirmed, Node: c.Node, Service: c.Service, Reason: why})
+	v.emit(Event{Kind: Confirmed, Node: c.Node, Service: c.Service, Reason: why})
 	return true
 }
 
@@ -37,23 +37,23 @@ func (v *View) mayConfirm(c discovery.Confirmation) bool {
 	if _, reported := p.Reports(c.Service); reported {
 		return false
 	}
-	return p.Record == nil || c.Boot == p.who.boot && c.Incarnation >= p.Record.Version.Incarnation
+	return p.Record == nil || c.Boot == p.identity.boot && c.Incarnation >= p.Record.Version.Incarnation
 }
 
 // Reports returns the state that the node itself reports for a service, in which case no confirmation is needed. A
 // report of not holding it is ignored while another machine may run it under the same router ID.
 func (p *Node) Reports(name string) (service.State, bool) {
 	r := p.Of(name).Record
-	if r == nil || r.Instance.State == service.FailedHeld || p.who.until != 0 && !r.Instance.Holds() {
+	if r == nil || r.Instance.State == service.FailedHeld || p.identity.until != 0 && !r.Instance.Holds() {
 		return 0, false
 	}
 	return r.Instance.State, true
 }
 
-// hearConfirmations handles the confirmations that a peer relays. Those of services that are not configured here are
+// handleConfirmations handles the confirmations that a peer relays. Those of services that are not configured here are
 // ignored; only the node where the operator gave them relays them. So are those of a peer that is or recently was
 // unreachable, since it may have missed a restart of the service.
-func (v *View) hearConfirmations(p *Node, cs []discovery.Confirmation) {
+func (v *View) handleConfirmations(p *Node, cs []discovery.Confirmation) {
 	if !p.watches {
 		return
 	}
@@ -63,7 +63,7 @@ func (v *View) hearConfirmations(p *Node, cs []discovery.Confirmation) {
 		switch {
 		case !known && len(v.confirmed) >= maxConfirmed:
 		case c.Node == v.self:
-			v.tell(News{What: AboutThisNode, Node: p.ID, Service: c.Service, Word: c})
+			v.emit(Event{Kind: AboutThisNode, Node: p.ID, Service: c.Service, Confirmation: c})
 		case v.local[c.Service] != nil:
 			why := service.ConfirmedStopped
 			if p := v.nodes[c.Node]; p != nil && p.Of(c.Service).gone != nil && p.Of(c.Service).gone.deadAfter > 0 {
@@ -77,26 +77,26 @@ func (v *View) hearConfirmations(p *Node, cs []discovery.Confirmation) {
 // beginWatch restarts the observation of a node whose reachability has changed.
 func (v *View) beginWatch(p *Node) {
 	p.UpSince, p.watches = v.now, false
-	v.lookAt(reporters, v.now+lateBy)
+	v.schedule(reporters, v.now+lateBy)
 }
 
-// HearReporters handles the confirmations of peers that have been reachable for long enough.
-func (v *View) HearReporters() {
+// CheckReporters handles the confirmations of peers that have been reachable for long enough.
+func (v *View) CheckReporters() {
 	for _, p := range v.all {
 		if p.watches || !v.Up(p.ID) {
 			continue
 		}
 		if due := p.UpSince + lateBy; v.now < due {
-			v.lookAt(reporters, due)
+			v.schedule(reporters, due)
 			continue
 		}
 		p.watches = true
 		if p.Record != nil {
-			v.hearConfirmations(p, p.Record.Node.Confirmed)
+			v.handleConfirmations(p, p.Record.Node.Confirmed)
 		}
 		for _, name := range p.names() {
 			if r := p.Of(name).Record; r != nil {
-				v.hearConfirmations(p, r.Instance.Confirmed)
+				v.handleConfirmations(p, r.Instance.Confirmed)
 			}
 		}
 	}
@@ -107,7 +107,7 @@ func (v *View) Unconfirm(id routerid.ID, name string) {
 	key := discovery.Key{Author: id, Service: name}
 	if _, ok := v.confirmed[key]; ok {
 		delete(v.confirmed, key)
-		v.tell(News{What: Unconfirmed, Node: id, Service: name})
+		v.emit(Event{Kind: Unconfirmed, Node: id, Service: name})
 	}
 }
 
@@ -155,8 +155,8 @@ func (v *View) Confirmations(of func(service string) bool) (cs []discovery.Confi
 // ToConfirm returns a confirmation that a service is stopped on another node, covering every incarnation that may
 // hold it.
 func (v *View) ToConfirm(p *Node, name string) discovery.Confirmation {
-	c := discovery.Confirmation{Service: name, Node: p.ID, Boot: p.who.boot, Incarnation: p.newest.Incarnation}
-	if p.who.until != 0 {
+	c := discovery.Confirmation{Service: name, Node: p.ID, Boot: p.identity.boot, Incarnation: p.newest.Incarnation}
+	if p.identity.until != 0 {
 		return c // covers the router ID, whichever machine uses it
 	}
 	if s := p.Of(name); v.earlyHolds(p, s) {
@@ -171,7 +171,7 @@ func (v *View) ToConfirm(p *Node, name string) discovery.Confirmation {
 // that time. It requires that this node observed the other continuously.
 func (v *View) Released(p *Node, name string) (c discovery.Confirmation, from time.Duration, knows bool) {
 	a := p.Of(name).gone
-	if a == nil || !a.watched || a.since < p.UpSince || a.forever || a.deadAfter == 0 || p.talks() || !v.Up(p.ID) || p.who.until != 0 || p.tally.silenced > 0 ||
+	if a == nil || !a.watched || a.since < p.UpSince || a.forever || a.deadAfter == 0 || p.alive() || !v.Up(p.ID) || p.identity.until != 0 || p.tally.silenced > 0 ||
 		v.net.reach[p.ID].Untrusted {
 		return c, 0, false
 	}
@@ -197,7 +197,7 @@ func (v *View) ReportedUnknown(r *discovery.Record) (who routerid.ID, unknown bo
 // knows reports whether there is direct knowledge of whether the node holds the service.
 func (p *Node) knows(name string) bool {
 	s := p.Of(name)
-	return s.gone != nil || s.tells() || p.complete()
+	return s.gone != nil || s.hasRecord() || p.complete()
 }
 
 // Reporter returns a peer that reports a hold of another node which this node did not observe, or 0.

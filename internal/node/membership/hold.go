@@ -22,35 +22,35 @@ type reason uint8
 
 const (
 	free reason = iota
-	saysSo
+	reportedHeld
 	handsOver
 	noNodeRecord
 	sharedID
 	rebootedNow
 	returnedNow
-	namesNoMore
+	noLongerListed
 	silentForever
-	wordTooOld
+	confirmationTooOld
 	incomplete
 	silent
 	untrusted
 )
 
 var texts = [...]string{
-	noNodeRecord:  "it reports %s, but some of its records are missing",
-	sharedID:      "two machines use its router ID (srrctl confirm-stopped)",
-	rebootedNow:   "its host was rebooted, or another machine uses its router ID (srrctl confirm-stopped)",
-	returnedNow:   "it has only just become reachable again, and its srrd may still report the service",
-	namesNoMore:   "srrd there stopped reporting it a moment ago",
-	silentForever: "srrd there is silent, so an operator must confirm that the service has stopped (srrctl confirm-stopped)",
-	wordTooOld:    "srrd there is silent, and was restarted after the service had been confirmed as stopped: confirm it on this node, too (srrctl confirm-stopped)",
-	incomplete:    "srrd there runs, but some of its records are missing",
-	silent:        "srrd there is silent",
-	untrusted:     "srrd runs there and last held the service, but the TLS connection fails (alarm peer-link): repair it, or stop srrd there",
+	noNodeRecord:       "it reports %s, but some of its records are missing",
+	sharedID:           "two machines use its router ID (srrctl confirm-stopped)",
+	rebootedNow:        "its host was rebooted, or another machine uses its router ID (srrctl confirm-stopped)",
+	returnedNow:        "it has only just become reachable again, and its srrd may still report the service",
+	noLongerListed:     "srrd there stopped reporting it a moment ago",
+	silentForever:      "srrd there is silent, so an operator must confirm that the service has stopped (srrctl confirm-stopped)",
+	confirmationTooOld: "srrd there is silent, and was restarted after the service had been confirmed as stopped: confirm it on this node, too (srrctl confirm-stopped)",
+	incomplete:         "srrd there runs, but some of its records are missing",
+	silent:             "srrd there is silent",
+	untrusted:          "srrd runs there and last held the service, but the TLS connection fails (alarm peer-link): repair it, or stop srrd there",
 }
 
-// Says returns the hold of a node that itself reports the service in state s.
-func Says(node routerid.ID, s service.State) Hold { return Hold{node, saysSo, s, Never} }
+// Reported returns the hold of a node that itself reports the service in state s.
+func Reported(node routerid.ID, s service.State) Hold { return Hold{node, reportedHeld, s, Never} }
 
 // Blocked reports whether the service is not free.
 func (h Hold) Blocked() bool { return h.why != free }
@@ -58,11 +58,11 @@ func (h Hold) Blocked() bool { return h.why != free }
 // HandsOver reports whether the node runs the service only until a successor does, which may start alongside it.
 func (h Hold) HandsOver() bool { return h.why == handsOver }
 
-// Passes reports whether the hold ends without intervention: by a timeout, a state transition, or the arrival of
+// Transient reports whether the hold ends without intervention: by a timeout, a state transition, or the arrival of
 // records in transit.
-func (h Hold) Passes() bool {
+func (h Hold) Transient() bool {
 	switch h.why {
-	case saysSo:
+	case reportedHeld:
 		return h.state == service.Starting || h.state == service.Started || h.state == service.Stopping
 	case handsOver, noNodeRecord, incomplete:
 		return true
@@ -75,7 +75,7 @@ func (h Hold) String() string {
 	switch h.why {
 	case free:
 		return ""
-	case saysSo, handsOver:
+	case reportedHeld, handsOver:
 		return fmt.Sprintf("%s on %s", h.state, h.Node)
 	case noNodeRecord:
 		return fmt.Sprintf("unknown on %s: "+texts[h.why], h.Node, h.state)
@@ -116,11 +116,11 @@ func (v *View) Hold(p *Node, name string) Hold {
 		return Hold{} // unreachable: released, in convergent mode
 	}
 	s := p.Of(name)
-	if v.votersKnow(name, s) {
+	if v.leaseProtected(name, s) {
 		return Hold{}
 	}
-	confirmed := p.who.until != 0 && v.IsConfirmed(p.ID, name, p.who.boot, p.newest.Incarnation)
-	if p.who.until != 0 && !confirmed {
+	confirmed := p.identity.until != 0 && v.IsConfirmed(p.ID, name, p.identity.boot, p.newest.Incarnation)
+	if p.identity.until != 0 && !confirmed {
 		if h := v.holdUnclear(p, s); h.Blocked() {
 			return h
 		}
@@ -130,19 +130,19 @@ func (v *View) Hold(p *Node, name string) Hold {
 	case v.earlyHolds(p, s):
 		return Hold{p.ID, noNodeRecord, s.early.Instance.State, Never}
 	case s.Record != nil:
-		return v.holdSaid(p, s.Record)
+		return v.holdReported(p, s.Record)
 	case confirmed, a == nil, v.IsConfirmed(p.ID, name, a.boot, a.version.Incarnation):
 		return Hold{}
 	}
 	h := v.holdGone(p, a)
 	if _, word := v.confirmed[discovery.Key{Author: p.ID, Service: name}]; word && h.why == silentForever {
-		h.why = wordTooOld
+		h.why = confirmationTooOld
 	}
 	return h
 }
 
-// votersKnow reports whether a lease protects the service, so that a node's silence need not be interpreted.
-func (v *View) votersKnow(name string, s *Instance) bool {
+// leaseProtected reports whether a lease protects the service, so that a node's silence need not be interpreted.
+func (v *View) leaseProtected(name string, s *Instance) bool {
 	if s.Record != nil && !s.Record.Instance.Flags.Has(discovery.Strict) {
 		return false // fast path without a map lookup
 	}
@@ -158,8 +158,8 @@ func (v *View) votersKnow(name string, s *Instance) bool {
 	return s.gone == nil || s.gone.strict
 }
 
-// holdSaid returns the hold for a service of which the node has a record.
-func (v *View) holdSaid(p *Node, r *discovery.Record) Hold {
+// holdReported returns the hold for a service of which the node has a record.
+func (v *View) holdReported(p *Node, r *discovery.Record) Hold {
 	b := r.Instance
 	switch {
 	case !b.Holds():
@@ -169,7 +169,7 @@ func (v *View) holdSaid(p *Node, r *discovery.Record) Hold {
 	case b.State == service.Started && b.Flags.Has(discovery.HandsOver):
 		return Hold{p.ID, handsOver, b.State, Never}
 	}
-	return Says(p.ID, b.State)
+	return Reported(p.ID, b.State)
 }
 
 // earlyHolds reports whether a record holds the service while its node record is missing. The node record may be late
@@ -194,15 +194,15 @@ func (v *View) holdGone(p *Node, a *absence) Hold {
 			return Hold{Node: p.ID, why: returnedNow, Until: end}
 		}
 	} else if !a.uncounted && p.complete() {
-		if end := v.namedUntil(p, a); end > v.now {
-			return Hold{Node: p.ID, why: namesNoMore, Until: end}
+		if end := v.unlistedUntil(p, a); end > v.now {
+			return Hold{Node: p.ID, why: noLongerListed, Until: end}
 		}
 		return Hold{}
 	}
 	if a.forever || a.deadAfter == 0 {
 		return Hold{Node: p.ID, why: silentForever, Until: Never}
 	}
-	if p.talks() && !p.complete() {
+	if p.alive() && !p.complete() {
 		return Hold{Node: p.ID, why: incomplete, Until: Never}
 	}
 	if end := a.since + a.deadAfter; end > v.now {
@@ -225,14 +225,14 @@ func (v *View) holdReturned(p *Node, a *absence) (blocked bool, until time.Durat
 	return end > v.now, end
 }
 
-// namedUntil returns when a service that is missing from a node's complete records counts as released, although no
+// unlistedUntil returns when a service that is missing from a node's complete records counts as released, although no
 // release was seen. The delay allows for a record that is newer than the node record but late.
-func (v *View) namedUntil(p *Node, a *absence) time.Duration {
-	return max(a.since, p.UpSince, p.who.spokeAt) + lateBy
+func (v *View) unlistedUntil(p *Node, a *absence) time.Duration {
+	return max(a.since, p.UpSince, p.identity.lastRecordAt) + lateBy
 }
 
 // Unclear reports whether it is ambiguous which machine uses the router ID of a holder.
-func (v *View) Unclear(p *Node, h Hold) bool { return p.who.shared || h.why == rebootedNow }
+func (v *View) Unclear(p *Node, h Hold) bool { return p.identity.shared || h.why == rebootedNow }
 
 // Leased reports whether a node without a current record of a service may have its lease.
 func (v *View) Leased(p *Node, name string) bool {
@@ -251,7 +251,7 @@ func (v *View) IsConfirmed(id routerid.ID, name string, boot discovery.BootID, i
 
 // holdUnclear returns the hold that results from an ambiguous router ID.
 func (v *View) holdUnclear(p *Node, s *Instance) Hold {
-	w := &p.who
+	w := &p.identity
 	why := rebootedNow
 	if w.shared {
 		why = sharedID

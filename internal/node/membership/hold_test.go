@@ -36,7 +36,7 @@ func watch() *watched {
 
 func (w *watched) wait(d time.Duration) {
 	w.At(w.now + d)
-	w.Look()
+	w.RunTimers()
 }
 
 func (w *watched) reach(s discovery.ReachState) {
@@ -98,8 +98,8 @@ func TestHold(t *testing.T) {
 			w.said.Version.Incarnation = 2
 			w.says(service.Started, deadAfter, 0)
 		}, noNodeRecord, 0},
-		{"it runs it", func(*watched) {}, saysSo, 0},
-		{"it could not stop it", func(w *watched) { w.says(service.FailedHeld, 0, 0) }, saysSo, 0},
+		{"it runs it", func(*watched) {}, reportedHeld, 0},
+		{"it could not stop it", func(w *watched) { w.says(service.FailedHeld, 0, 0) }, reportedHeld, 0},
 		{"it could not stop it, but somebody has", func(w *watched) {
 			w.says(service.FailedHeld, 0, 0)
 			w.confirm()
@@ -113,7 +113,7 @@ func TestHold(t *testing.T) {
 		{"it ran it, and names it no more", func(w *watched) {
 			w.flush("web")
 			w.saysOfItself(0)
-		}, namesNoMore, lateBy},
+		}, noLongerListed, lateBy},
 		{"silent with a resource", func(w *watched) {
 			w.says(service.Started, 0, 0)
 			w.fallsSilent()

@@ -27,29 +27,29 @@ func (w *identity) supersede(by discovery.BootID) {
 // identify updates a node's identity from its node record. A new boot ID from a continuously reachable node may be a
 // clone, and the original machine needs a moment to report the conflict.
 func (v *View) identify(p *Node, r *discovery.Record, fresh bool) {
-	w := &p.who
+	w := &p.identity
 	other := w.boot != r.Boot
-	inSight := w.spokeAt > 0 && w.spokeAt >= p.UpSince && v.Up(p.ID)
+	inSight := w.lastRecordAt > 0 && w.lastRecordAt >= p.UpSince && v.Up(p.ID)
 	if other && (inSight || w.until != 0) {
 		v.keepHeld(p, r.Version.Incarnation)
 	}
 	switch {
 	case r.Node.Flags.Has(discovery.Duplicate):
-		v.share(p, Never)
+		v.markDuplicate(p, Never)
 	case !fresh:
 	case other && w.returns(r.Boot), w.shared:
-		v.share(p, v.now+lateBy)
+		v.markDuplicate(p, v.now+lateBy)
 	case other && inSight:
-		v.doubt(p, v.now+lateBy)
+		v.markAmbiguous(p, v.now+lateBy)
 	}
 	w.supersede(r.Boot)
-	w.spokeAt = v.now
+	w.lastRecordAt = v.now
 }
 
-// share records that two machines use the router ID.
-func (v *View) share(p *Node, until time.Duration) {
-	w := &p.who
-	v.doubt(p, until)
+// markDuplicate records that two machines use the router ID.
+func (v *View) markDuplicate(p *Node, until time.Duration) {
+	w := &p.identity
+	v.markAmbiguous(p, until)
 	for _, s := range p.instances {
 		for boot, h := range s.silenced {
 			s.silenced[boot] = silenced{until: h.until} // a hidden machine's silence proves nothing
@@ -61,10 +61,10 @@ func (v *View) share(p *Node, until time.Duration) {
 	}
 }
 
-// doubt marks the node's identity as ambiguous until the given time.
-func (v *View) doubt(p *Node, until time.Duration) {
-	p.who.until = until
-	v.lookAt(identities, until)
+// markAmbiguous marks the node's identity as ambiguous until the given time.
+func (v *View) markAmbiguous(p *Node, until time.Duration) {
+	p.identity.until = until
+	v.schedule(identities, until)
 }
 
 // keepHeld preserves the holds of the boots that used the router ID before the given incarnation.
@@ -110,20 +110,20 @@ func (p *Node) keep(name string, boot discovery.BootID, deadAfter, now time.Dura
 // checkIdentities resolves the ambiguities that have timed out without a conflicting record.
 func (v *View) checkIdentities() {
 	for _, p := range v.all {
-		w := &p.who
+		w := &p.identity
 		if w.until != 0 && w.until <= v.now {
-			v.endDoubt(p)
+			v.resolveIdentity(p)
 		}
 		if w.until != 0 {
-			v.lookAt(identities, w.until)
+			v.schedule(identities, w.until)
 		}
 	}
 }
 
-// endDoubt resolves an identity after one boot alone has used the ID for long enough. Its own holds follow from its
+// resolveIdentity resolves an identity after one boot alone has used the ID for long enough. Its own holds follow from its
 // records, and a boot that was alive until it was superseded holds nothing. The holds of other boots remain.
-func (v *View) endDoubt(p *Node) {
-	w := &p.who
+func (v *View) resolveIdentity(p *Node) {
+	w := &p.identity
 	v.touchNode(p)
 	w.shared, w.until = false, 0
 	for name := range p.instances {
@@ -138,13 +138,13 @@ func (v *View) endDoubt(p *Node) {
 		})
 	}
 	if p.Record != nil {
-		v.believeSettled(p)
+		v.applySettled(p)
 	}
 }
 
-// outOfSight clears the ambiguity of a node that has become unreachable, and thus holds nothing (convergent mode).
-func (v *View) outOfSight(p *Node) {
-	if w := &p.who; !w.shared {
+// clearIdentity clears the ambiguity of a node that has become unreachable, and thus holds nothing (convergent mode).
+func (v *View) clearIdentity(p *Node) {
+	if w := &p.identity; !w.shared {
 		w.until = 0
 		if p.tally.silenced == 0 {
 			return
@@ -159,7 +159,7 @@ func (v *View) outOfSight(p *Node) {
 // releaseSilenced applies a confirmation that no machine with this router ID holds the service.
 func (p *Node) releaseSilenced(name string) {
 	p.change(name, func(s *Instance) { s.silenced = nil })
-	if w := &p.who; !w.shared && w.until == Never && p.tally.silenced == 0 {
+	if w := &p.identity; !w.shared && w.until == Never && p.tally.silenced == 0 {
 		w.until = 0
 	}
 }

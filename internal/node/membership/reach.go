@@ -25,7 +25,7 @@ func (v *View) Reach(routers map[routerid.ID]discovery.Reach) {
 			continue
 		}
 		if v.nodes[id] != nil || v.isMember(id) {
-			v.meet(id)
+			v.ensureNode(id)
 		}
 		if up := v.Up(id); up != (before[id].State != discovery.ReachDown) {
 			v.reachChanged(id, up)
@@ -55,14 +55,14 @@ func (v *View) reachChanged(id routerid.ID, up bool) {
 		v.returned(p)
 	} else {
 		p.watches = false
-		v.outOfSight(p)
+		v.clearIdentity(p)
 		for _, s := range p.instances {
 			if s.gone != nil {
 				s.gone.held = false
 			}
 		}
 	}
-	v.tell(News{What: Noted, Node: id, Text: text})
+	v.emit(Event{Kind: Noted, Node: id, Text: text})
 	var shared []string
 	for name, s := range p.instances {
 		if s.Record != nil && v.local[name] != nil {
@@ -71,7 +71,7 @@ func (v *View) reachChanged(id routerid.ID, up bool) {
 	}
 	slices.Sort(shared)
 	for _, name := range shared {
-		v.tell(News{What: what, Node: id, Service: name})
+		v.emit(Event{Kind: what, Node: id, Service: name})
 	}
 	v.touchNode(p)
 	v.expire(p)
@@ -85,7 +85,7 @@ func (v *View) returned(p *Node) {
 		switch a := s.gone; {
 		case a == nil:
 		case a.released:
-			v.unexpect(p, name) // it may have started that since: see expectReturned
+			v.clearAbsence(p, name) // it may have started that since: see expectReturned
 		default:
 			a.since, a.deadAfter = v.now, v.Silence(a.deadAfter)
 		}
@@ -100,7 +100,7 @@ func (v *View) LoseMedium() {
 	for _, p := range v.all {
 		for _, name := range p.names() {
 			if p.Of(name).Record != nil {
-				v.vanish(p, name)
+				v.dropRecord(p, name)
 			}
 		}
 		for _, name := range p.names() {

@@ -14,11 +14,11 @@ func (v *View) Seen(r discovery.Record) {
 	if v.exceeds(&r) {
 		return
 	}
-	p := v.meet(r.Author)
+	p := v.ensureNode(r.Author)
 	switch {
 	case p.Record != nil && r.Version.Incarnation == p.Record.Version.Incarnation && r.Nonce != p.Record.Nonce:
 		v.keepIfHeld(p, &r)
-		v.share(p, Never)
+		v.markDuplicate(p, Never)
 	case r.Node != nil:
 		v.seenNode(p, r)
 	case r.Instance != nil:
@@ -32,7 +32,7 @@ func (v *View) exceeds(r *discovery.Record) bool {
 	switch {
 	case p == nil && len(v.nodes) >= maxNodes:
 		v.TooMany = fmt.Sprintf("more than %d nodes send records for this cluster; the rest are ignored", maxNodes)
-	case p != nil && r.Instance != nil && p.tally.records+p.tally.early >= maxInstances && !p.Of(r.Instance.Service).tells():
+	case p != nil && r.Instance != nil && p.tally.records+p.tally.early >= maxInstances && !p.Of(r.Instance.Service).hasRecord():
 		v.TooMany = fmt.Sprintf("%s floods records of more than %d services; the rest are ignored", p.ID, maxInstances)
 	default:
 		return false
@@ -47,8 +47,8 @@ const (
 	maxConfirmed = 4096                   // confirmations relayed by peers
 )
 
-// meet returns the entry of a node, and creates it if necessary.
-func (v *View) meet(id routerid.ID) *Node {
+// ensureNode returns the entry of a node, and creates it if necessary.
+func (v *View) ensureNode(id routerid.ID) *Node {
 	p := v.nodes[id]
 	if p == nil {
 		p = &Node{ID: id, instances: map[string]*Instance{}, wasUp: v.Up(id)}
@@ -76,9 +76,9 @@ func (v *View) seenNode(p *Node, r discovery.Record) {
 	if fresh {
 		v.newIncarnation(p, r)
 	}
-	v.believeSettled(p)
-	v.hearConfirmations(p, r.Node.Confirmed)
-	v.tell(News{What: Counts, Node: p.ID, Record: &r})
+	v.applySettled(p)
+	v.handleConfirmations(p, r.Node.Confirmed)
+	v.emit(Event{Kind: RecordAccepted, Node: p.ID, Record: &r})
 	if fresh || old != r.Node.Flags {
 		v.touchNode(p)
 	}
@@ -89,7 +89,7 @@ func (v *View) seenNode(p *Node, r discovery.Record) {
 func (v *View) newIncarnation(p *Node, r discovery.Record) {
 	for _, name := range p.names() {
 		if s := p.Of(name); s.Record != nil && s.Record.Version.Incarnation != r.Version.Incarnation {
-			v.vanish(p, name)
+			v.dropRecord(p, name)
 		}
 	}
 	for _, name := range p.names() {
@@ -102,7 +102,7 @@ func (v *View) newIncarnation(p *Node, r discovery.Record) {
 			v.dropEarly(p, name)
 		}
 	}
-	v.tell(News{What: Noted, Node: p.ID, Text: fmt.Sprintf("%s runs srrd, incarnation %d", r.Node.Name, r.Version.Incarnation)})
+	v.emit(Event{Kind: Noted, Node: p.ID, Text: fmt.Sprintf("%s runs srrd, incarnation %d", r.Node.Name, r.Version.Incarnation)})
 }
 
 func (v *View) seenInstance(p *Node, r discovery.Record) {
@@ -115,7 +115,7 @@ func (v *View) seenInstance(p *Node, r discovery.Record) {
 		}
 		return
 	}
-	old, absent := known.Record, known.heardAt < p.UpSince
+	old, absent := known.Record, known.receivedAt < p.UpSince
 	if r.Version.Less(known.oldest) || old != nil && !old.Version.Less(r.Version) {
 		return
 	}
@@ -125,21 +125,21 @@ func (v *View) seenInstance(p *Node, r discovery.Record) {
 		p.here.remove(before)
 	}
 	p.here.Add(r.Instance)
-	p.change(name, func(s *Instance) { s.Record, s.heardAt, s.oldest, s.gone = &r, v.now, r.Version, nil })
+	p.change(name, func(s *Instance) { s.Record, s.receivedAt, s.oldest, s.gone = &r, v.now, r.Version, nil })
 	if _, reported := p.Reports(name); reported {
 		v.Unconfirm(p.ID, name)
 	}
-	v.believeSettled(p)
+	v.applySettled(p)
 	v.index(p, before, r.Instance)
-	v.tell(News{What: Counts, Node: p.ID, Record: &r})
-	v.hearConfirmations(p, r.Instance.Confirmed)
+	v.emit(Event{Kind: RecordAccepted, Node: p.ID, Record: &r})
+	v.handleConfirmations(p, r.Instance.Confirmed)
 	v.remember(p, &r)
 	switch {
 	case v.local[name] == nil:
 	case before == nil:
-		v.tell(News{What: Joined, Node: p.ID, Service: name})
+		v.emit(Event{Kind: Joined, Node: p.ID, Service: name})
 	case mayHaveEnded(before, r.Instance, absent):
-		v.tell(News{What: MayHaveEnded, Node: p.ID, Service: name})
+		v.emit(Event{Kind: MayHaveEnded, Node: p.ID, Service: name})
 	}
 }
 
@@ -167,13 +167,13 @@ func (v *View) Gone(e discovery.Gone) {
 	if p.Record == nil || e.Version.Less(p.Record.Version) {
 		return
 	}
-	v.tell(News{What: Noted, Node: p.ID, Text: "srrd there is not heard any more"})
+	v.emit(Event{Kind: Noted, Node: p.ID, Text: "srrd there is not heard any more"})
 	for _, name := range p.names() {
 		r := p.Of(name).Record
 		if r == nil {
 			continue
 		}
-		v.vanish(p, name)
+		v.dropRecord(p, name)
 		if next := p.Of(name).early; next == nil || next.Version.Less(r.Version) {
 			p.change(name, func(s *Instance) { s.early = r }) // counts again if the node record comes back
 		}
@@ -186,7 +186,7 @@ func (v *View) Gone(e discovery.Gone) {
 
 func (v *View) goneInstance(p *Node, e discovery.Gone) {
 	if r := p.Of(e.Key.Service).Record; r != nil && !e.Version.Less(r.Version) {
-		v.vanish(p, e.Key.Service)
+		v.dropRecord(p, e.Key.Service)
 	}
 	if r := p.Of(e.Key.Service).early; r != nil && !e.Version.Less(r.Version) {
 		v.dropEarly(p, e.Key.Service)

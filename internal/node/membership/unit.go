@@ -220,7 +220,7 @@ func (v *View) Parts(u *Unit) []routerid.ID {
 func (v *View) Critical(u *Unit, name string) bool {
 	if k := v.services[name]; k != nil {
 		for id, m := range k.part {
-			if p := v.nodes[id]; m.critical && m.unit == u.Key && v.Up(id) && p != nil && p.Of(name).tells() {
+			if p := v.nodes[id]; m.critical && m.unit == u.Key && v.Up(id) && p != nil && p.Of(name).hasRecord() {
 				return true
 			}
 		}

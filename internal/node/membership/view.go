@@ -49,7 +49,7 @@ type View struct {
 	all   []*Node // the same, sorted
 
 	services  map[string]*known // that any record names
-	addresses naming
+	addresses addressIndex
 	units     map[service.Unit]*Unit // that are configured here
 	local     map[string]*Unit       // the unit of each service that is configured here
 
@@ -58,8 +58,8 @@ type View struct {
 
 	timers  *timerheap.Heap[check, time.Duration]
 	touched []*Unit
-	news    []News
-	taken   []News        // result of the last TakeEvents
+	events  []Event
+	taken   []Event       // result of the last TakeEvents
 	ids     []routerid.ID // buffer for Parts
 }
 
@@ -73,7 +73,7 @@ func New(self routerid.ID, now time.Duration, opt Options) *View {
 		},
 		nodes:     map[routerid.ID]*Node{},
 		services:  map[string]*known{},
-		addresses: naming{by: map[netip.Addr][]discovery.Key{}},
+		addresses: addressIndex{by: map[netip.Addr][]discovery.Key{}},
 		units:     map[service.Unit]*Unit{},
 		local:     map[string]*Unit{},
 		members:   map[discovery.Key]Member{},
@@ -94,38 +94,38 @@ func (v *View) Nodes() []*Node { return v.all }
 // Up reports whether a node can be reached.
 func (v *View) Up(id routerid.ID) bool { return v.net.reach[id].State != discovery.ReachDown }
 
-// News is a change that this node may have to react to.
-type News struct {
-	What    What
-	Node    routerid.ID // the affected node
-	Service string
-	Record  *discovery.Record       // for RecordAccepted
-	Word    *discovery.Confirmation // for AboutThisNode
-	Reason  service.Reason          // for Confirmed
-	Text    string                  // for Noted
+// Event is a change that this node may have to react to.
+type Event struct {
+	Kind         EventKind
+	Node         routerid.ID // the affected node
+	Service      string
+	Record       *discovery.Record       // for RecordAccepted
+	Confirmation *discovery.Confirmation // for AboutThisNode
+	Reason       service.Reason          // for Confirmed
+	Text         string                  // for Noted
 }
 
-// What classifies an Event.
-type What uint8
+// EventKind classifies an Event.
+type EventKind uint8
 
 // The kinds.
 const (
-	Noted         What = iota // for the journal: Text says what happened to Node
-	Counts                    // Record is valid from now on
-	Joined                    // Service is active on Node, which can be reached
-	Left                      // Service is no longer active on Node, or Node is unreachable
-	MayHaveEnded              // Node may have called `stop` of Service since the last time
-	Confirmed                 // Service is confirmed as stopped on Node
-	Unconfirmed               // that confirmation no longer applies
-	AboutThisNode             // a peer relays a confirmation about a service on this node
-	Remembered                // the Member for Service on Node has changed, and must be persisted
+	Noted          EventKind = iota // for the journal: Text says what happened to Node
+	RecordAccepted                  // Record is valid from now on
+	Joined                          // Service is active on Node, which can be reached
+	Left                            // Service is no longer active on Node, or Node is unreachable
+	MayHaveEnded                    // Node may have called `stop` of Service since the last time
+	Confirmed                       // Service is confirmed as stopped on Node
+	Unconfirmed                     // that confirmation no longer applies
+	AboutThisNode                   // a peer relays a confirmation about a service on this node
+	MemberChanged                   // the Member for Service on Node has changed, and must be persisted
 )
 
-func (v *View) tell(n News) { v.news = append(v.news, n) }
+func (v *View) emit(n Event) { v.events = append(v.events, n) }
 
-// News returns the events since the last call, in order. The slice is reused after the next call.
-func (v *View) News() []News {
-	v.news, v.taken = v.taken[:0], v.news
+// TakeEvents returns the events since the last call, in order. The slice is reused after the next call.
+func (v *View) TakeEvents() []Event {
+	v.events, v.taken = v.taken[:0], v.events
 	return v.taken
 }
 
@@ -139,7 +139,7 @@ type Node struct {
 	Flags   discovery.NodeFlags // of its last node record
 	UpSince time.Duration       // when it last became reachable
 
-	who       identity
+	identity  identity
 	newest    discovery.Version // of the node record
 	instances map[string]*Instance
 	tally     tally         // of instances
@@ -156,8 +156,8 @@ const (
 	unseen
 )
 
-// lookAt schedules a check at t, if that is in the future.
-func (v *View) lookAt(c check, t time.Duration) {
+// schedule schedules a check at t, if that is in the future.
+func (v *View) schedule(c check, t time.Duration) {
 	if v.now < t && t < Never {
 		v.timers.SetIfEarlier(c, t)
 	}
@@ -180,7 +180,7 @@ type Set struct {
 
 // Add adds an instance that counts.
 func (s *Set) Add(b *discovery.Instance) {
-	if Stays(b) {
+	if InSet(b) {
 		s.Count++
 		s.Sum = discovery.AddToSet(s.Sum, b.Service)
 	}
@@ -188,14 +188,14 @@ func (s *Set) Add(b *discovery.Instance) {
 
 // remove undoes Add: the set is a sum.
 func (s *Set) remove(b *discovery.Instance) {
-	if Stays(b) {
+	if InSet(b) {
 		s.Count--
 		s.Sum -= discovery.AddToSet(0, b.Service)
 	}
 }
 
-// Stays reports whether an instance is counted in a Set.
-func Stays(b *discovery.Instance) bool {
+// InSet reports whether an instance is counted in a Set.
+func InSet(b *discovery.Instance) bool {
 	return !b.Flags.Has(discovery.Leaving) && b.Scope.Kind != service.ScopeLink
 }
 
@@ -210,15 +210,15 @@ func (p *Node) complete() bool {
 	return p.here == Set{p.Record.Node.Instances, p.Record.Node.InstanceSet}
 }
 
-// talks reports whether any record of the node exists. ospfd flushes all of them when srrd exits, so srrd counts as
+// alive reports whether any record of the node exists. ospfd flushes all of them when srrd exits, so srrd counts as
 // alive until the last one is gone (docs/decisions/holds.md).
-func (p *Node) talks() bool { return p.Record != nil || p.tally.early > 0 }
+func (p *Node) alive() bool { return p.Record != nil || p.tally.early > 0 }
 
 // Instance is the known state of one service on another node. Only View.Hold determines whether that node may hold
 // the service.
 type Instance struct {
-	Record  *discovery.Record // the newest valid record, or nil
-	heardAt time.Duration     // when it arrived
+	Record     *discovery.Record // the newest valid record, or nil
+	receivedAt time.Duration     // when it arrived
 	// early is a newer record whose node record has not arrived. It can block a start, but is not used for ranking.
 	early  *discovery.Record
 	oldest discovery.Version // older records are ignored
@@ -271,15 +271,15 @@ func (p *Node) change(name string, do func(*Instance)) {
 // names returns the node's known services, sorted.
 func (p *Node) names() []string { return slices.Sorted(maps.Keys(p.instances)) }
 
-// tells reports whether there is any record of the instance.
-func (s *Instance) tells() bool { return s.Record != nil || s.early != nil }
+// hasRecord reports whether there is any record of the instance.
+func (s *Instance) hasRecord() bool { return s.Record != nil || s.early != nil }
 
 // identity tracks whether one machine or two use a router ID (docs/decisions/holds.md). Boot IDs are never reused, so
 // a superseded boot that reappears is a second machine.
 type identity struct {
-	boot    discovery.BootID   // of the latest node record
-	past    []discovery.BootID // superseded boots, newest last, at most maxPast
-	spokeAt time.Duration      // when the last node record came
+	boot         discovery.BootID   // of the latest node record
+	past         []discovery.BootID // superseded boots, newest last, at most maxPast
+	lastRecordAt time.Duration      // when the last node record came
 	// shared is set if two machines have been known to use the ID since sharedAt. Both are ignored.
 	shared   bool
 	sharedAt time.Duration
@@ -297,13 +297,13 @@ type silenced struct {
 }
 
 // Shared reports whether two nodes use the router ID. Then neither counts.
-func (p *Node) Shared() bool { return p.who.shared }
+func (p *Node) Shared() bool { return p.identity.shared }
 
 // silencedUntil returns until when a superseded boot may hold a service, or 0.
 func (p *Node) silencedUntil(s *Instance) (until time.Duration) {
 	for _, h := range s.silenced {
 		if h.until == Never && h.talked {
-			until = max(until, p.who.until)
+			until = max(until, p.identity.until)
 		} else {
 			until = max(until, h.until)
 		}
@@ -312,9 +312,9 @@ func (p *Node) silencedUntil(s *Instance) (until time.Duration) {
 }
 
 // mayHold reports whether the node may hold the service though no record says so.
-func (p *Node) mayHold(name string) bool { return p.untold(p.Of(name)) }
+func (p *Node) mayHold(name string) bool { return p.mayHoldInstance(p.Of(name)) }
 
-// untold is like mayHold, for an Instance.
-func (p *Node) untold(s *Instance) bool {
+// mayHoldInstance is like mayHold, for an Instance.
+func (p *Node) mayHoldInstance(s *Instance) bool {
 	return s.gone != nil || s.early != nil || p.silencedUntil(s) > 0
 }

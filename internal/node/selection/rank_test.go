@@ -107,7 +107,7 @@ func rec(name string, s service.State) *discovery.Instance {
 }
 
 // TestEvaluate covers the reasons for ineligibility.
-func TestJudge(t *testing.T) {
+func TestEvaluate(t *testing.T) {
 	group := Unit{Critical: []string{"disk", "db"}}
 	ok := []*discovery.Instance{rec("disk", service.Stopped), rec("db", service.Stopped), rec("stats", service.FailedReleased)}
 	started := []*discovery.Instance{rec("disk", service.Started), rec("db", service.Started)}

@@ -42,11 +42,11 @@ func (v *View) Show() []NodeView {
 			if s.Record != nil {
 				said = append(said, named{name, s.Record})
 			}
-			if !p.untold(s) {
+			if !p.mayHoldInstance(s) {
 				continue
 			}
 			if h := v.Hold(p, name); h.Blocked() {
-				w.Unknown[name] = Unclear{h.String(), !h.Passes()}
+				w.Unknown[name] = Unclear{h.String(), !h.Transient()}
 			}
 		}
 		slices.SortFunc(said, func(a, b named) int { return strings.Compare(a.name, b.name) })

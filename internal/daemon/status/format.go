@@ -78,7 +78,7 @@ func InstanceFlags(f discovery.InstanceFlags) (words []string) {
 
 func hexDigest(d [8]byte) string { return hex.EncodeToString(d[:]) }
 
-func scopeWord(s service.Scope) string {
+func scopeString(s service.Scope) string {
 	switch s.Kind {
 	case service.ScopeAS:
 		return "as"

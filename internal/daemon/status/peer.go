@@ -10,9 +10,9 @@ import (
 	"srr/internal/node/membership"
 )
 
-// heard is the current and the last known state of another node. The core drops the records of a silent node, which
+// peer is the current and the last known state of another node. The core drops the records of a silent node, which
 // no longer affect decisions, but operators still want to see them.
-type heard struct {
+type peer struct {
 	*membership.NodeView
 	state     since
 	source    string // the origin of state
@@ -27,34 +27,34 @@ type heard struct {
 	known    Member // from the roster, or the configuration
 	expected string // see api.Node
 	awaited  bool
-	talked   bool // it was alive in the previous snapshot
+	wasAlive bool // it was alive in the previous snapshot
 }
 
-// talks reports whether the node is reachable and has a node record.
-func (h *heard) talks() bool { return h.Node != nil && h.Reach.State != discovery.ReachDown }
+// alive reports whether the node is reachable and has a node record.
+func (h *peer) alive() bool { return h.Node != nil && h.Reach.State != discovery.ReachDown }
 
 // absent returns the entry of a node that the core does not know, keeping its last known state h, which may be nil.
-func absent(h *heard, id routerid.ID, src *Source) *heard {
+func absent(h *peer, id routerid.ID, src *Source) *peer {
 	if h == nil {
-		h = &heard{}
+		h = &peer{}
 	}
-	h.take(&membership.NodeView{ID: id}, src)
+	h.update(&membership.NodeView{ID: id}, src)
 	return h
 }
 
-// hear refreshes the peers from the core's snapshot.
-func (v *View) hear(src *Source) {
+// updatePeers refreshes the peers from the core's snapshot.
+func (v *View) updatePeers(src *Source) {
 	before := v.peers
-	v.peers = make(map[routerid.ID]*heard, len(src.Core.Peers))
+	v.peers = make(map[routerid.ID]*peer, len(src.Core.Peers))
 	witnesses := suspectedBy(src.Core.Peers)
 	for i := range src.Core.Peers {
 		p := &src.Core.Peers[i]
 		h := before[p.ID]
 		if h == nil {
-			h = &heard{}
+			h = &peer{}
 		}
 		v.peers[p.ID] = h
-		h.take(p, src)
+		h.update(p, src)
 	}
 	v.complete(before, src)
 	for id, h := range v.peers {
@@ -63,13 +63,13 @@ func (v *View) hear(src *Source) {
 		if by, suspected := witnesses[id]; suspected && state == api.NodeUp {
 			state, h.source = api.NodeSuspect, "not a neighbor of "+v.title(by)+" any more"
 		}
-		if h.state.is(state, src.Now); state == api.NodeDown && h.node == nil {
+		if h.state.set(state, src.Now); state == api.NodeDown && h.node == nil {
 			h.source = api.SourceNotHeard
 		}
 	}
 }
 
-func (h *heard) take(p *membership.NodeView, src *Source) {
+func (h *peer) update(p *membership.NodeView, src *Source) {
 	h.NodeView = p
 	if p.Node == nil {
 		return
@@ -81,9 +81,9 @@ func (h *heard) take(p *membership.NodeView, src *Source) {
 	if h.node == nil && joining == api.GateOpen {
 		h.gate.state = joining // leaves the time unknown
 	}
-	h.gate.is(joining, src.Now)
+	h.gate.set(joining, src.Now)
 	if e := p.Node.Node.Evidence; e.Report != 0 {
-		h.report.take(e, p.Node.Version.Incarnation, src)
+		h.report.update(e, p.Node.Version.Incarnation, src)
 	} else {
 		h.report = report{}
 	}
@@ -115,7 +115,7 @@ func hasRecord(records []discovery.Record, service string) bool {
 }
 
 // name returns the node's last reported name, or else its remembered or configured one, or "".
-func (h *heard) name() string {
+func (h *peer) name() string {
 	if h.node == nil {
 		return h.known.Name
 	}

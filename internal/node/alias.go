@@ -55,7 +55,7 @@ func (n *Node) stepAgents(in Agents) {
 	former := map[[8]byte][]string{}
 	for key, e := range n.store.entries {
 		name, is := strings.CutPrefix(key, agentKey(""))
-		if _, inFile := in.Digests[name]; is && e.there && !inFile {
+		if _, inFile := in.Digests[name]; is && e.exists && !inFile {
 			former[e.value.Digest] = append(former[e.value.Digest], name)
 		}
 	}
@@ -78,12 +78,12 @@ func (n *Node) noteAliases(u *unit) {
 		return
 	}
 	maps.DeleteFunc(u.aliases.byAddress, func(name string, id routerid.ID) bool {
-		return n.instances[name] != nil || n.others.ToldAll(id, name)
+		return n.instances[name] != nil || n.peers.AddressesKnown(id, name)
 	})
 	for _, i := range u.members {
 		for _, a := range i.spec.Addresses {
-			for _, k := range n.others.Naming(a) {
-				if r, _ := n.others.Announces(k); r.Instance.Flags.Has(discovery.Strict) && n.instances[k.Service] == nil {
+			for _, k := range n.peers.WithAddress(a) {
+				if r, _ := n.peers.Announces(k); r.Instance.Flags.Has(discovery.Strict) && n.instances[k.Service] == nil {
 					if u.aliases.byAddress == nil {
 						u.aliases.byAddress = map[string]routerid.ID{}
 					}

@@ -6,41 +6,41 @@ import (
 	"srr/internal/service"
 )
 
-// react handles the pending events of the membership view, and marks the affected units.
-func (n *Node) react() {
-	for news := n.others.News(); len(news) > 0; news = n.others.News() {
+// handlePeerEvents handles the pending events of the membership view, and marks the affected units.
+func (n *Node) handlePeerEvents() {
+	for news := n.peers.TakeEvents(); len(news) > 0; news = n.peers.TakeEvents() {
 		for k := range news {
-			n.reactTo(&news[k])
+			n.handlePeerEvent(&news[k])
 		}
 	}
-	for _, u := range n.others.Touched() {
+	for _, u := range n.peers.Touched() {
 		n.mark(n.units[u.Key])
 	}
 }
 
-func (n *Node) reactTo(e *membership.News) {
+func (n *Node) handlePeerEvent(e *membership.Event) {
 	i := n.instances[e.Service]
-	switch e.What {
+	switch e.Kind {
 	case membership.Noted:
 		n.event(Event{Kind: EventPeer, Subject: e.Node.String(), Detail: e.Text})
-	case membership.Counts:
+	case membership.RecordAccepted:
 		n.learnIntents(e.Record)
 		n.markAliased(e.Record.Instance)
 	case membership.Joined:
-		n.partner(i, e.Node, service.Join)
+		n.notifyPartner(i, e.Node, service.Join)
 	case membership.Left:
-		n.partner(i, e.Node, service.Leave)
+		n.notifyPartner(i, e.Node, service.Leave)
 	case membership.MayHaveEnded:
 		n.republish(i)
 	case membership.AboutThisNode:
-		n.confirmHere(*e.Word, service.ConfirmedStopped)
+		n.confirmHere(*e.Confirmation, service.ConfirmedStopped)
 	case membership.Confirmed:
 		n.confirmChanged(e)
 		n.event(Event{Kind: EventIntent, Subject: e.Service, Reason: e.Reason, Detail: "on " + e.Node.String()})
 	case membership.Unconfirmed:
 		n.confirmChanged(e)
-	case membership.Remembered:
-		if m, kept := n.others.Member(e.Node, e.Service); kept {
+	case membership.MemberChanged:
+		if m, kept := n.peers.Member(e.Node, e.Service); kept {
 			n.store.save(memberKey(e.Service, e.Node), savedMember(m))
 		} else {
 			n.store.forget(memberKey(e.Service, e.Node))
@@ -49,8 +49,8 @@ func (n *Node) reactTo(e *membership.News) {
 }
 
 // confirmChanged persists a changed confirmation and refreshes the instance or node record that carries it.
-func (n *Node) confirmChanged(e *membership.News) {
-	if c, ok := n.others.Confirmation(e.Node, e.Service); ok {
+func (n *Node) confirmChanged(e *membership.Event) {
+	if c, ok := n.peers.Confirmation(e.Node, e.Service); ok {
 		n.store.save(confirmedKey(e.Service, e.Node), Saved{Confirmed: c})
 	} else {
 		n.store.forget(confirmedKey(e.Service, e.Node))
@@ -67,7 +67,7 @@ func (n *Node) confirmChanged(e *membership.News) {
 func (n *Node) confirmHere(c discovery.Confirmation, why service.Reason) bool {
 	i, orphan := n.instances[c.Service], n.isOrphan(c.Service)
 	switch {
-	case n.others.IsConfirmed(c.Node, c.Service, c.Boot, c.Incarnation):
+	case n.peers.IsConfirmed(c.Node, c.Service, c.Boot, c.Incarnation):
 		return false
 	case c.Boot != n.opt.Boot || c.Incarnation < n.flood.incarnation:
 		return false
@@ -77,5 +77,5 @@ func (n *Node) confirmHere(c discovery.Confirmation, why service.Reason) bool {
 	case i == nil || i.state != service.FailedHeld:
 		return false
 	}
-	return n.others.Confirm(c, why)
+	return n.peers.Confirm(c, why)
 }

@@ -22,9 +22,9 @@ func (a *assessor) withoutStandby(svc *api.Service, holder *api.Instance) api.Ve
 		n := &a.snapshot.Nodes[k]
 		h := a.peers[n.RouterID]
 		switch {
-		case h == nil, n.RouterID == holder.RouterID, h.talks() && !h.report.IsInactive(svc.Name):
+		case h == nil, n.RouterID == holder.RouterID, h.alive() && !h.report.IsInactive(svc.Name):
 			continue
-		case h.talks():
+		case h.alive():
 			v = no(api.CauseNoStandby, "no other node could take it over ("+n.Title()+": not activated)")
 			v.Node, v.ConfirmedAt = n.Title(), h.report.at
 			return v
@@ -52,7 +52,7 @@ func (a *assessor) withoutStandby(svc *api.Service, holder *api.Instance) api.Ve
 
 // had reports whether a node that is not heard had the service, and whether that is known. Across a restart
 // of srrd, the core remembers it for the services that are configured here.
-func (a *assessor) had(h *heard, svc *api.Service) (has, known bool) {
+func (a *assessor) had(h *peer, svc *api.Service) (has, known bool) {
 	if h.settled {
 		return hasRecord(h.offered, svc.Name), true
 	}

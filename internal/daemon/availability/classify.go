@@ -20,8 +20,8 @@ const (
 	numKinds
 )
 
-// judge returns the Kind of each service. All are Unknown on a node that is cut off or joining.
-func judge(s *api.Snapshot) map[string]Kind {
+// classify returns the Kind of each service. All are Unknown on a node that is cut off or joining.
+func classify(s *api.Snapshot) map[string]Kind {
 	out := make(map[string]Kind, len(s.Services))
 	blind := s.Gate.State != api.GateOpen || s.Medium.State != api.MediumUp
 	nodes := make(map[routerid.ID]*api.Node, len(s.Nodes))
@@ -43,7 +43,7 @@ func kindOf(svc *api.Service, w *diagnosis.Where, nodes map[routerid.ID]*api.Nod
 	switch {
 	case w.Runs == api.Running && svc.Served.Yes():
 		return Up
-	case w.Why == api.WhyStopped, w.Why == api.WhyNotOffered, worked(svc, nodes):
+	case w.Why == api.WhyStopped, w.Why == api.WhyNotOffered, allNodesServiced(svc, nodes):
 		return Planned
 	case w.Runs == api.NotKnown && w.Why != api.WhyNotHeard:
 		return Unknown
@@ -53,9 +53,9 @@ func kindOf(svc *api.Service, w *diagnosis.Where, nodes map[routerid.ID]*api.Nod
 	return Down
 }
 
-// worked reports whether all nodes that offer the service are drained or in maintenance. If only some are, the outage
+// allNodesServiced reports whether all nodes that offer the service are drained or in maintenance. If only some are, the outage
 // is not planned, since the others could have run it.
-func worked(svc *api.Service, nodes map[routerid.ID]*api.Node) bool {
+func allNodesServiced(svc *api.Service, nodes map[routerid.ID]*api.Node) bool {
 	for i := range svc.Instances {
 		inst := &svc.Instances[i]
 		n := nodes[inst.RouterID]

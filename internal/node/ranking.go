@@ -10,15 +10,15 @@ import (
 	"srr/internal/service"
 )
 
-// judge ranks the nodes for the unit and finds the holds that block a start.
-func (n *Node) judge(u *unit) {
+// rankNodes ranks the nodes for the unit and finds the holds that block a start.
+func (n *Node) rankNodes(u *unit) {
 	v := &u.view
 	*v = view{self: -1, unit: v.unit, facts: v.facts[:0], members: v.members[:0], order: v.order[:0], unknown: v.unknown[:0], blockers: v.blockers[:0]}
 	v.unit.Elsewhere = v.unit.Elsewhere[:0]
 	u.noteLacking()
 	v.facts = append(v.facts, n.ownFacts(u))
-	for _, id := range n.others.Parts(u.Unit) {
-		n.judgeOther(u, n.others.Node(id))
+	for _, id := range n.peers.Parts(u.Unit) {
+		n.collectPeerFacts(u, n.peers.Node(id))
 	}
 	v.unit.Critical, v.unit.Intent, v.unit.Reference = n.critical(u, v.unit.Critical[:0]), u.intent, selection.Reference(v.facts)
 	for i := range v.facts {
@@ -40,7 +40,7 @@ func (n *Node) judge(u *unit) {
 		}
 	}
 	n.noteDiffering(u)
-	n.differs(u)
+	n.noteConfigMismatch(u)
 	for _, i := range u.members {
 		n.noteUnknown(i)
 	}
@@ -48,11 +48,11 @@ func (n *Node) judge(u *unit) {
 	n.findRank(u)
 }
 
-// judgeOther adds a peer's facts and holds for a unit to the view.
-func (n *Node) judgeOther(u *unit, p *membership.Node) {
+// collectPeerFacts adds a peer's facts and holds for a unit to the view.
+func (n *Node) collectPeerFacts(u *unit, p *membership.Node) {
 	v := &u.view
 	f := selection.Facts{
-		Node: p.ID, Reachable: n.others.Up(p.ID), Known: p.Record != nil,
+		Node: p.ID, Reachable: n.peers.Up(p.ID), Known: p.Record != nil,
 		Duplicate: p.Shared(), Flags: p.Flags,
 	}
 	from := len(v.members)
@@ -62,7 +62,7 @@ func (n *Node) judgeOther(u *unit, p *membership.Node) {
 		if told && f.Reachable && n.strictDiffers(u, r.Instance) {
 			v.otherExclusion, v.otherExclusionOf = p.ID, name
 		}
-		h := n.others.Hold(p, name)
+		h := n.peers.Hold(p, name)
 		switch {
 		case told && membership.UnitOf(r.Instance) == u.Key:
 			v.members = append(v.members, r.Instance)
@@ -75,14 +75,14 @@ func (n *Node) judgeOther(u *unit, p *membership.Node) {
 			})
 		}
 		if told && f.Reachable {
-			if who, unknown := n.others.ReportedUnknown(r); unknown {
+			if who, unknown := n.peers.ReportedUnknown(r); unknown {
 				v.block(blocker{who, name, membership.Hold{}, p.ID})
 			}
 		}
 		if !h.Blocked() {
 			continue
 		}
-		if n.others.Unclear(p, h) {
+		if n.peers.Unclear(p, h) {
 			v.unclear = p.ID
 		}
 		n.wakeAt(u, h.Until)
@@ -142,7 +142,7 @@ func (n *Node) critical(u *unit, names []string) []string {
 	for _, name := range u.Services {
 		i := n.instances[name]
 		own := i != nil && i.unit == u && i.spec.Critical && n.flooded(i)
-		if own || n.others.Critical(u.Unit, name) {
+		if own || n.peers.Critical(u.Unit, name) {
 			names = append(names, name)
 		}
 	}
@@ -153,7 +153,7 @@ func (n *Node) critical(u *unit, names []string) []string {
 func (n *Node) ownFacts(u *unit) selection.Facts {
 	f := selection.Facts{
 		Node: n.opt.RouterID, Reachable: true, Known: true,
-		Duplicate: n.duplicate.here, Flags: n.standingFlags(),
+		Duplicate: n.duplicate.here, Flags: n.baseFlags(),
 	}
 	v := &u.view
 	for _, i := range u.members {

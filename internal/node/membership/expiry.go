@@ -14,7 +14,7 @@ func (v *View) checkUnseen() {
 		v.expire(p)
 		for _, s := range p.instances {
 			if s.gone != nil && !p.wasUp {
-				v.lookAt(unseen, s.gone.since+unseenFor)
+				v.schedule(unseen, s.gone.since+unseenFor)
 			}
 		}
 	}
@@ -27,7 +27,7 @@ func (v *View) expire(p *Node) {
 	}
 	for name, s := range p.instances {
 		if a := s.gone; a != nil && !v.counts(p, name) && (a.deadAfter > 0 || !p.wasUp && v.now >= a.since+unseenFor) {
-			v.unexpect(p, name)
+			v.clearAbsence(p, name)
 		}
 	}
 	if p.tally.gone == 0 && !v.isMember(p.ID) {
@@ -36,8 +36,8 @@ func (v *View) expire(p *Node) {
 	}
 }
 
-// Remembers counts all entries about other nodes, a number that must stay bounded whatever they flood.
-func (v *View) Remembers() int {
+// Size counts all entries about other nodes, a number that must stay bounded whatever they flood.
+func (v *View) Size() int {
 	sum := len(v.nodes) + len(v.services) + len(v.members) + len(v.confirmed)
 	for _, p := range v.nodes {
 		sum += len(p.instances) + p.tally.records + p.tally.early + p.tally.gone + p.tally.silenced
@@ -48,10 +48,10 @@ func (v *View) Remembers() int {
 	return sum
 }
 
-var checks = [...]func(*View){identities: (*View).checkIdentities, reporters: (*View).HearReporters, unseen: (*View).checkUnseen}
+var checks = [...]func(*View){identities: (*View).checkIdentities, reporters: (*View).CheckReporters, unseen: (*View).checkUnseen}
 
-// Look runs the checks that are due.
-func (v *View) Look() {
+// RunTimers runs the checks that are due.
+func (v *View) RunTimers() {
 	var due [len(checks)]bool
 	for c, some := v.timers.Take(v.now); some; c, some = v.timers.Take(v.now) {
 		due[c] = true

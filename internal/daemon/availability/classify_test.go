@@ -19,7 +19,7 @@ func two() api.Snapshot {
 }
 
 // TestClassify covers the kinds up, down, planned and unknown.
-func TestJudge(t *testing.T) {
+func TestClassify(t *testing.T) {
 	first := func(state, hold string) func(*api.Snapshot) {
 		return func(s *api.Snapshot) { s.Services[0].Instances[0].State, s.Services[0].Instances[0].Hold = state, hold }
 	}
@@ -56,7 +56,7 @@ func TestJudge(t *testing.T) {
 		for _, change := range c.change {
 			change(&s)
 		}
-		if got := judge(&s)["web"]; got != c.want {
+		if got := classify(&s)["web"]; got != c.want {
 			t.Errorf("%s: %d, want %d", name, got, c.want)
 		}
 	}

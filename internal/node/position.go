@@ -19,7 +19,7 @@ func (n *Node) findRank(u *unit) {
 			continue
 		}
 		switch {
-		case i > v.self || v.outranks != 0 || !c.Eligible() || holdsStarted(u) && v.guessed(c.Node):
+		case i > v.self || v.outranks != 0 || !c.Eligible() || holdsStarted(u) && v.partlyKnown(c.Node):
 		case n.serves(u) && v.joins(c.Node):
 			v.awaited = c.Node
 		default:
@@ -37,9 +37,9 @@ func (n *Node) findRank(u *unit) {
 	}
 }
 
-// guessed reports whether some of a node's records for the unit are missing and none of the others is started. The
+// partlyKnown reports whether some of a node's records for the unit are missing and none of the others is started. The
 // local unit keeps running until the missing records show whether that node holds it.
-func (v *view) guessed(id routerid.ID) bool {
+func (v *view) partlyKnown(id routerid.ID) bool {
 	f := v.of(id)
 	return f.Unknown && !startedIn(f.Members)
 }

@@ -2,28 +2,28 @@ package node
 
 import "srr/internal/service"
 
-// mediumWords are the medium-specific texts of reasons and events. The core treats all media alike, but an operator
+// mediumTexts are the medium-specific texts of reasons and events. The core treats all media alike, but an operator
 // diagnoses them differently.
-type mediumWords struct{ connected, lost, alone, exchanging, unflooded, flooding string }
+type mediumTexts struct{ connected, lost, alone, exchanging, unflooded, flooding string }
 
 var (
-	ospfWords = mediumWords{
+	ospfTexts = mediumTexts{
 		connected: "connected to ospfd", lost: string(service.MediumLost),
 		alone: "no OSPF neighbor is Full", exchanging: "an OSPF neighbor is still exchanging its database",
 		unflooded: "ospfd has not flooded its record yet", flooding: "ospfd to flood its record",
 	}
-	peerWords = mediumWords{
+	peerTexts = mediumTexts{
 		connected: "listening for peers", lost: string(service.PeersLost),
 		alone: "neither a peer nor the gateway answers", exchanging: "not all peers have responded yet",
 		unflooded: "its record has not been sent to the peers yet", flooding: "its record to be sent to the peers",
 	}
 )
 
-func (w *mediumWords) lostReason() service.Reason { return service.Reason(w.lost) }
+func (w *mediumTexts) lostReason() service.Reason { return service.Reason(w.lost) }
 
-func (o *Options) words() *mediumWords {
+func (o *Options) texts() *mediumTexts {
 	if o.Direct {
-		return &peerWords
+		return &peerTexts
 	}
-	return &ospfWords
+	return &ospfTexts
 }

@@ -36,7 +36,7 @@ func (n *Node) nextPublish(i *instance) {
 		return
 	}
 	// Another node may be taking over, and its `publish` must come last.
-	if (n.gate.goesOn || n.others.Alone() || n.offLAN(i.unit)) && !i.spec.Resource() {
+	if (n.gate.goesOn || n.peers.Alone() || n.offLAN(i.unit)) && !i.spec.Resource() {
 		return
 	}
 	if n.now.Boot < i.serving.publish.at {
@@ -44,7 +44,7 @@ func (n *Node) nextPublish(i *instance) {
 		return
 	}
 	i.serving.publish.due = false
-	n.ask(i, Call{Primitive: service.Publish, Timeout: i.spec.Timeout[service.Publish], Reason: i.reason})
+	n.issueCall(i, Call{Primitive: service.Publish, Timeout: i.spec.Timeout[service.Publish], Reason: i.reason})
 }
 
 // published handles the result of `publish`.
@@ -56,31 +56,31 @@ func (n *Node) published(i *instance, r service.Result) {
 	}
 }
 
-// nextInfo runs the queued `join`, `leave` and `failed` calls, serialized with the other primitives. Their results
+// nextNotification runs the queued `join`, `leave` and `failed` calls, serialized with the other primitives. Their results
 // never change the state. A stop takes precedence.
-func (n *Node) nextInfo(i *instance) {
-	if len(i.info) == 0 || i.call.id != 0 || i.call.again != 0 || i.state == service.Stopping {
+func (n *Node) nextNotification(i *instance) {
+	if len(i.notifications) == 0 || i.call.id != 0 || i.call.again != 0 || i.state == service.Stopping {
 		return
 	}
 	if !i.state.Active() {
-		i.info = nil
+		i.notifications = nil
 		return
 	}
-	for k, c := range i.info {
+	for k, c := range i.notifications {
 		if c.at > n.now.Boot {
 			n.wakeAt(i.unit, c.at)
 			continue
 		}
-		i.info = slices.Delete(i.info, k, k+1)
-		n.ask(i, Call{Primitive: c.primitive, Timeout: i.spec.Timeout[c.primitive], Reason: i.reason, Peer: c.peer})
+		i.notifications = slices.Delete(i.notifications, k, k+1)
+		n.issueCall(i, Call{Primitive: c.primitive, Timeout: i.spec.Timeout[c.primitive], Reason: i.reason, Peer: c.peer})
 		return
 	}
 }
 
-// informed handles the result of a notification primitive. An unfinished one is requeued, so it blocks no other call.
-func (n *Node) informed(i *instance, c Call, r service.Result) {
+// notificationDone handles the result of a notification primitive. An unfinished one is requeued, so it blocks no other call.
+func (n *Node) notificationDone(i *instance, c Call, r service.Result) {
 	if r.Outcome == service.NotFinished {
-		n.informAgain(i, c, n.now.Boot+max(r.Recall, 10*time.Millisecond))
+		n.requeueNotification(i, c, n.now.Boot+max(r.Recall, 10*time.Millisecond))
 		return
 	}
 	if c.Primitive == service.Publish {
@@ -90,8 +90,8 @@ func (n *Node) informed(i *instance, c Call, r service.Result) {
 	n.noteResult(i, c.Primitive, r)
 }
 
-// partner notifies an active instance that another node with the same service has joined or left.
-func (n *Node) partner(i *instance, id routerid.ID, p service.Primitive) {
+// notifyPartner notifies an active instance that another node with the same service has joined or left.
+func (n *Node) notifyPartner(i *instance, id routerid.ID, p service.Primitive) {
 	if here := p == service.Join; i.partners[id] == here {
 		return
 	} else if i.partners == nil {
@@ -103,20 +103,20 @@ func (n *Node) partner(i *instance, id routerid.ID, p service.Primitive) {
 	if !i.state.Active() || !i.spec.Primitives[p] {
 		return
 	}
-	c := infoCall{primitive: p, peer: id.String()}
-	if len(i.info) >= manyInfo { // a call hangs: keep only the latest notification per peer
-		i.info = slices.DeleteFunc(i.info, func(x infoCall) bool { return x.peer == c.peer })
+	c := notification{primitive: p, peer: id.String()}
+	if len(i.notifications) >= coalesceAt { // a call hangs: keep only the latest notification per peer
+		i.notifications = slices.DeleteFunc(i.notifications, func(x notification) bool { return x.peer == c.peer })
 	}
-	i.info = append(i.info, c)
+	i.notifications = append(i.notifications, c)
 	n.mark(i.unit)
 }
 
-// manyInfo is the queue length from which notifications about the same peer are coalesced.
-const manyInfo = 64
+// coalesceAt is the queue length from which notifications about the same peer are coalesced.
+const coalesceAt = 64
 
 // failed calls primitive `failed`.
 func (n *Node) failed(i *instance) {
 	if i.spec.Primitives[service.Failed] {
-		i.info = append(i.info, infoCall{primitive: service.Failed})
+		i.notifications = append(i.notifications, notification{primitive: service.Failed})
 	}
 }

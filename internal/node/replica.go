@@ -9,20 +9,20 @@ type ReplicaStatus struct {
 
 func (ReplicaStatus) isInput() {}
 
-func (n *Node) stepCopy(in ReplicaStatus) {
+func (n *Node) stepReplicaStatus(in ReplicaStatus) {
 	i := n.instances[in.Service]
-	if i == nil || i.lacks == in.Lacks {
+	if i == nil || i.staleReplica == in.Lacks {
 		return
 	}
-	i.lacks, i.changed, i.unit.rankMoved = in.Lacks, true, n.now.Boot
+	i.staleReplica, i.changed, i.unit.rankMoved = in.Lacks, true, n.now.Boot
 	n.mark(i.unit)
 }
 
-// copyOutOfDate blocks a start from a stale replica, which would lose the later writes.
-func copyOutOfDate(_ *Node, u *unit) objection {
+// replicaOutOfDate blocks a start from a stale replica, which would lose the later writes.
+func replicaOutOfDate(_ *Node, u *unit) objection {
 	for _, i := range u.members {
-		if i.lacks != "" {
-			return objection{detail: i.spec.Name + " " + i.lacks}
+		if i.staleReplica != "" {
+			return objection{detail: i.spec.Name + " " + i.staleReplica}
 		}
 	}
 	return objection{}

@@ -10,8 +10,8 @@ import (
 	"srr/internal/service"
 )
 
-// differs notes the services that are configured differently on other nodes.
-func (n *Node) differs(u *unit) {
+// noteConfigMismatch notes the services that are configured differently on other nodes.
+func (n *Node) noteConfigMismatch(u *unit) {
 	for _, i := range u.members {
 		i.faults.differs, i.faults.otherAddresses = u.view.difference(i)
 	}

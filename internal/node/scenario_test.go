@@ -131,7 +131,7 @@ func (w *world) command(line string) {
 		w.hosts[f[1]].killOSPF(back)
 	case "refuse": // refuse HOST: its ospfd would not serve it, as with another router ID
 		w.hosts[f[1]].step(node.Medium{Event: discovery.Refused{Err: errors.New("ospfd has router ID 10.0.0.9")}})
-	case "ready": // ready HOST [asking|no|lost]: whether its router announces what it is told
+	case "ready": // ready HOST [asking|no|lost]: whether its router can announce addresses
 		r := map[string]node.Ready{"asking": {Pending: true}, "no": {Err: errors.New("the operator's route-map does not permit them")}}
 		r["lost"] = node.Ready{Err: r["no"].Err, Lost: true}
 		w.hosts[f[1]].step(r[strings.Join(f[2:], "")])
@@ -160,7 +160,7 @@ func (w *world) command(line string) {
 	case "carrier-only": // carrier-only HOST: neither a peer nor the gateway answers, and its LAN has carrier
 		w.part[f[1]] = carrierOnly
 		w.topology(detect)
-	case "blind": // blind HOST…: the router is still a neighbor, but nobody can be reached
+	case "blind": // blind HOST…: the router is still a neighbor, but no node is reachable
 		for _, n := range w.which(f[1:]) {
 			w.part[n] = 8
 		}

@@ -51,7 +51,7 @@ type world struct {
 	objected func([]string)
 	// registry is outside of all hosts: `publish` writes the host into it, `stop` clears it.
 	registry map[string]string
-	// routed is told which addresses of a service a host announces from now on, and what it wants.
+	// routed is called with the addresses of a service that a host now announces, and the desired routes.
 	routed func(h *host, name string, now []netip.Addr, r node.WantRoute)
 }
 
@@ -93,23 +93,23 @@ type host struct {
 	told      map[routerid.ID]discovery.Reach // the reachability last reported to its daemon
 	full      bool                            // its router has exchanged databases with it
 	unreached map[string]bool                 // services with an address that cannot be announced from here
-	unrouted  bool                            // no router has what it announces
+	unrouted  bool                            // its routes reach no router
 	medium    bool
 	saved     map[string]json.RawMessage         // the state file
 	lsdb      map[discovery.Key]discovery.Record // flooded by others and itself
-	flood     map[discovery.Key]discovery.Record // what this host floods
+	flood     map[discovery.Key]discovery.Record // own records
 	// refused are the versions that its medium did not take.
 	refused map[discovery.Key]discovery.Version
 	routes  map[string]node.Route
 	known   map[string]node.Route // the routes last reported to the daemon
 	// announced are the addresses of a service that are on lo, if any are.
 	announced map[string][]netip.Addr
-	expires   map[string]time.Duration // of what is announced; none: the daemon renews it
+	expires   map[string]time.Duration // of announced addresses; none: the daemon renews it
 	calls     map[string]uint64
 	procs     map[string]bool   // really running
 	behave    map[string]string // "web start" → ok | fail | hang | recall | unverified; "web flood" → refuse
 	wake      time.Duration
-	health    map[string]service.Health // what checks find; up where nothing is said
+	health    map[string]service.Health // check results; default: up
 	wants     map[string]node.CheckWant
 	rounds    map[string]int         // of checks: an older one ends
 	heard     map[discovery.Key]bool // the holds last reported to this daemon
@@ -240,7 +240,7 @@ func (h *host) startDaemon() {
 	})
 }
 
-// options are what is configured on the host now.
+// options returns the current configuration of the host.
 func (h *host) options() node.Options {
 	return node.Options{
 		Cluster: "test", Name: h.name, RouterID: h.id, Boot: h.bootID(), Seed: uint64(h.id)*7919 + uint64(h.clone),
@@ -320,7 +320,7 @@ func (h *host) detached() bool {
 	return ok && r.Node.Flags.Has(discovery.Detached)
 }
 
-// powerOff ends everything on the host; what it flooded stays in the others' databases.
+// powerOff ends everything on the host; its records stay in the others' databases.
 func (h *host) powerOff() {
 	h.life++
 	h.on, h.ospf, h.core, h.medium = false, false, nil, false

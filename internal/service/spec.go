@@ -122,7 +122,7 @@ func (u Unit) String() string {
 type Release uint8
 
 // ReleaseAddress: as soon as its addresses are withdrawn. ReleaseVerified:
-// when its stop was verified; always so for resources and what depends on one.
+// when its stop was verified; always so for resources and their dependents.
 const (
 	ReleaseAddress Release = iota
 	ReleaseVerified

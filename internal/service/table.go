@@ -87,7 +87,7 @@ var Table = []Transition{
 	{FailedReleased, EvDeactivate, Deactivated},
 	{Deactivated, EvDeactivated, Inactive},
 
-	// A lost medium: what has stopped waits for the echo of a fresh incarnation.
+	// Without the medium, a stopped instance waits for the echo of a fresh incarnation.
 	{Stopped, EvMediumLost, Injected},
 }
 

@@ -19,7 +19,7 @@ import (
 	"srr/internal/service"
 )
 
-// watcher is n1, which runs web, and is told what its core knows of the others.
+// watcher is the status view of n1, which runs web; tests supply its peers.
 type watcher struct {
 	*testing.T
 	view status.View

@@ -26,7 +26,7 @@ type ServiceAddress struct {
 
 func (a *ServiceAddress) decodeYAML(d *decoder, n ast.Node) {
 	if _, text := stringOf(n); !text {
-		d.scalar(n, &a.Addr) // which says what it is instead
+		d.scalar(n, &a.Addr) // reports the type error
 		return
 	}
 	var text, hint string
@@ -41,7 +41,8 @@ func (a *ServiceAddress) decodeYAML(d *decoder, n ast.Node) {
 	}
 }
 
-// hintSingleIPs corrects the hint about addresses such as 192.0.2.80/32 where nothing could announce a host route.
+// hintSingleIPs corrects the hint for addresses such as 192.0.2.80/32 if no routing protocol could announce a host
+// route.
 func (l *loading) hintSingleIPs(f *File) {
 	for i := range l.problems {
 		p := &l.problems[i]
@@ -56,7 +57,7 @@ const longestLabel = 15
 
 var labelSuffix = regexp.MustCompile(`^[A-Za-z0-9._:-]+$`)
 
-// ParseServiceAddress returns a hint if it cannot.
+// ParseServiceAddress parses a service address. On failure it returns a hint.
 func ParseServiceAddress(text string) (a ServiceAddress, hint string) {
 	text, label, hasName := strings.Cut(text, "@")
 	named, suffix, hasLabel := strings.Cut(label, ":")
@@ -86,7 +87,7 @@ func ParseServiceAddress(text string) (a ServiceAddress, hint string) {
 	return ServiceAddress{ip, routing.LAN{Bits: bits, Interface: named, Label: label}}, ""
 }
 
-// String is what all nodes must agree on; interfaces have other names on other nodes.
+// String returns the form that all nodes must agree on. It omits the interface, whose name may differ between nodes.
 func (a ServiceAddress) String() string {
 	if !a.LAN.Is() {
 		return a.Addr.String()
@@ -94,7 +95,7 @@ func (a ServiceAddress) String() string {
 	return fmt.Sprintf("%s/%d", a.Addr, a.LAN.Bits)
 }
 
-// written are the addresses of a service as the file has them.
+// configuredAddresses returns the addresses of a service with their LAN settings.
 func (s *Service) written() []ServiceAddress {
 	all := make([]ServiceAddress, len(s.Addresses))
 	for i, a := range s.Addresses {
@@ -103,7 +104,7 @@ func (s *Service) written() []ServiceAddress {
 	return all
 }
 
-// interfaces are those that the addresses of a service name.
+// interfaces returns ADDRESS@INTERFACE for each address that names an interface.
 func (s *Service) interfaces() (named []string) {
 	for _, a := range s.written() {
 		if a.LAN.Interface != "" {
@@ -113,7 +114,7 @@ func (s *Service) interfaces() (named []string) {
 	return named
 }
 
-// setAddresses translates those of a section.
+// setAddresses copies the addresses from a service section.
 func (s *Service) setAddresses(all []ServiceAddress) {
 	for _, a := range all {
 		s.Addresses = append(s.Addresses, a.Addr)
@@ -127,7 +128,7 @@ func (s *Service) setAddresses(all []ServiceAddress) {
 	slices.SortFunc(s.Addresses, netip.Addr.Compare)
 }
 
-// addresses refuses what cannot be a service's own.
+// addresses rejects addresses that are unusable or already belong to a service.
 func (v *validator) addresses(name string, s *ServiceSection, owner map[addr]string, self routerid.ID) {
 	if len(s.Addresses) > discovery.MaxAddresses {
 		v.failAt(v.where(&s.Addresses), "", "%d addresses, at most %d fit into a record", len(s.Addresses), discovery.MaxAddresses)
@@ -154,7 +155,7 @@ func (v *validator) addressAt(name string, a addr) Position {
 	return v.where(&s.Addresses[slices.IndexFunc(s.Addresses, func(x ServiceAddress) bool { return x.Addr == a })], s)
 }
 
-// AddressRefusal says what is wrong with an address, if anything is. Direct: ospfd is not the medium.
+// AddressRefusal returns why an address is invalid, or "". Direct means that ospfd is not the medium.
 func AddressRefusal(a ServiceAddress, self routerid.ID, direct bool, protocol string) (why, hint string) {
 	switch {
 	case a.Zone() != "":
@@ -182,7 +183,8 @@ func AddressRefusal(a ServiceAddress, self routerid.ID, direct bool, protocol st
 	return "", ""
 }
 
-// edge reports whether it names the subnet, or is its broadcast address. Two addresses are both hosts' (RFC 3021).
+// isSubnetBoundary reports whether a is the network or broadcast address. In a subnet of two addresses, both are host
+// addresses (RFC 3021).
 func (a ServiceAddress) edge() bool {
 	p := netip.PrefixFrom(a.Addr, a.LAN.Bits).Masked()
 	return a.LAN.Bits < a.BitLen()-1 && (p.Addr() == a.Addr || a.Is4() && !p.Contains(a.Next()))
@@ -195,8 +197,8 @@ func (a ServiceAddress) usualBits() int {
 	return 64
 }
 
-// examineAddresses holds addresses against the interfaces of this host: a host route must be in none of
-// their subnets, an address of a LAN in one. What cannot be read says nothing.
+// validateHostAddresses compares the addresses with the interfaces of this host: a host route must be in none of their
+// subnets, a LAN address in one. It reports nothing if the interfaces cannot be read.
 func (l *loading) examineAddresses(f *File) {
 	host, err := subnet.Read()
 	if err != nil {
@@ -219,7 +221,7 @@ func (l *loading) examineAddresses(f *File) {
 		}
 	}
 	for i, err := range lan.Check(onLAN) {
-		if err != nil { // srrd starts all the same: at boot an interface may come later than it
+		if err != nil { // srrd starts anyway: at boot an interface may appear later
 			l.problems = append(l.problems, Problem{Position: places[i], Message: err.Error(), Unvalidated: true, Awaits: onLAN[i].Addr})
 		}
 	}

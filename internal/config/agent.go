@@ -15,7 +15,7 @@ import (
 	"srr/internal/service"
 )
 
-// agents are the kinds whose keys are given, and the last of these.
+// agents returns the kinds whose keys are set, and the field of the last one.
 func (v *validator) agents(s *ServiceSection) (given []*kinds.Kind, last any) {
 	for _, k := range kinds.All {
 		if field := k.Value(&s.Keys); v.has(field) {
@@ -25,8 +25,7 @@ func (v *validator) agents(s *ServiceSection) (given []*kinds.Kind, last any) {
 	return given, last
 }
 
-// checkAgentKeys reports what is wrong with the keys; whether the things they
-// name exist is the Prober's to find out.
+// checkAgentKeys validates the agent keys. The Prober checks whether the files and units that they name exist.
 func (v *validator) checkAgentKeys(s *ServiceSection) {
 	given, last := v.agents(s)
 	switch {
@@ -54,7 +53,7 @@ func (v *validator) checkAgentKeys(s *ServiceSection) {
 	}
 }
 
-// agentValue reports what is wrong with the value of the key of a kind.
+// agentValue validates the value of an agent's key.
 func (v *validator) agentValue(field any, k *kinds.Kind, s *ServiceSection) {
 	if command, ok := field.(*[]string); ok {
 		v.program(command, *command)
@@ -65,7 +64,7 @@ func (v *validator) agentValue(field any, k *kinds.Kind, s *ServiceSection) {
 	if what, hint := k.Refuse(&s.Keys); what != "" {
 		if text, ok := field.(*string); ok {
 			shown := *text
-			if name, _, more := strings.Cut(shown, " "); more && k.Parameters { // as crm has them
+			if name, _, more := strings.Cut(shown, " "); more && k.Parameters { // parameters in crm syntax
 				shown, hint = name+" …", "write parameters: {name: value} on a separate line"
 				v.concealed[Position{File: v.where(field).File, Line: v.where(field).Line}] = true
 			}
@@ -75,7 +74,7 @@ func (v *validator) agentValue(field any, k *kinds.Kind, s *ServiceSection) {
 	}
 }
 
-// program wants an absolute path as the first word of a command.
+// program requires the first word of a command to be an absolute path.
 func (v *validator) program(field *[]string, words []string) {
 	switch {
 	case len(words) == 0 && v.partial[field]: // reported already
@@ -88,7 +87,7 @@ func (v *validator) program(field *[]string, words []string) {
 	}
 }
 
-// ProgramRefusal returns what is wrong with the first word of a command and how to mend it; "" if nothing is.
+// ProgramRefusal returns why the first word of a command is invalid, and a hint; "" if it is valid.
 func ProgramRefusal(word string) (what, hint string) {
 	if filepath.IsAbs(word) && filepath.Clean(word) == word {
 		return "", ""
@@ -107,13 +106,13 @@ func ProgramRefusal(word string) (what, hint string) {
 	return fmt.Sprintf("%q is not an absolute path", Clip(word)), hint
 }
 
-// elements says how to write a command that was written as one word.
+// elements returns the hint for a command that was written as a single string.
 func elements(list []string) string {
 	return "write each argument as a separate list element: " + sketch.List(list)
 }
 
-// inOneText are the elements of a list that was written as one text: a command, or names or
-// addresses with commas, as templates join them.
+// splitListString splits a list that was written as one string: a command, or comma-separated names or addresses, as
+// templates produce them.
 func inOneText(text string) []string {
 	if !strings.HasPrefix(text, "/") {
 		text = strings.ReplaceAll(text, ",", " ")
@@ -124,7 +123,7 @@ func inOneText(text string) []string {
 	return []string{text}
 }
 
-// missingHint is what may be wrong with a command whose program is not there.
+// missingHint returns the hint for a command whose program does not exist.
 func missingHint(command []string) string {
 	if len(command) != 1 || !strings.Contains(command[0], " ") {
 		return "create it, or correct the path"
@@ -155,7 +154,7 @@ func (v *validator) agent(name string, s *ServiceSection) kinds.Spec {
 	return spec
 }
 
-// byEngine reports whether somebody else runs the service, who may not answer.
+// byEngine reports whether the service is run by an external engine, which may be unresponsive.
 func (v *validator) byEngine(s *ServiceSection) bool {
 	given, _ := v.agents(s)
 	return len(given) > 0 && given[0].Engine
@@ -177,7 +176,7 @@ func (s *ServiceSection) timeouts() (t [service.NumPrimitives]time.Duration) {
 	return t
 }
 
-// agentQuestions are about every agent, and about the programs of checks.
+// agentChecks returns the host checks for all agents, health check commands and publish programs.
 func (l *loading) agentQuestions(c *Config, f *File, prober Prober) (out []question) {
 	for i := range c.Services {
 		s := &c.Services[i]
@@ -200,7 +199,7 @@ func (l *loading) agentQuestions(c *Config, f *File, prober Prober) (out []quest
 				mayLack:    !section.mirrored(),
 				service:    s.Name,
 				parameters: &section.Parameters,
-				doubt:      section.mirrored(), // A node with a dead disk still votes, and one without nbd keeps its copy.
+				doubt:      section.mirrored(), // A node with a dead disk still votes, and one without nbd keeps its replica.
 			})
 		}
 		program := func(at Position, command []string) {

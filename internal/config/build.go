@@ -17,8 +17,8 @@ import (
 
 var cgroupName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$`)
 
-// build turns the file into a Config and reports everything that the types
-// alone cannot tell. The result is of use only if there are no problems.
+// build converts the file into a Config and reports the errors that decoding cannot detect. The result is valid only if
+// there are no problems.
 func (l *loading) build(f *File, files []string, host string) *Config {
 	c := &Config{
 		Path:           files[0],
@@ -40,7 +40,7 @@ func (l *loading) build(f *File, files []string, host string) *Config {
 	l.peers(f, c)
 	l.quorum(f, c)
 	c.Medium = l.medium(cmp.Or(f.Medium, Fresh(&MediumSection{})))
-	c.Medium.Filter = c.Medium.Filter && !c.Direct // there is no API to close
+	c.Medium.Filter = c.Medium.Filter && !c.Direct // there is no API to filter
 	if f.Console != nil {
 		self, _ := c.Peer(c.Name)
 		c.Console = l.console(f.Console, cmp.Or(self.Address.Addr(), c.RouterID.Addr()))
@@ -98,8 +98,7 @@ func (l *loading) medium(m *MediumSection) Medium {
 
 var signatures = map[string]signed.Mode{"off": signed.Off, "warn": signed.Warn, "require": signed.Require}
 
-// access translates the lists of people, those who may least first: who is in two
-// of them is a mistake.
+// access converts the user lists, lowest role first. A user in two lists is an error.
 func (l *loading) access(a *AccessSection) (rules []identity.Rule) {
 	seen := map[string]bool{}
 	for _, list := range []struct {
@@ -122,7 +121,7 @@ func (l *loading) access(a *AccessSection) (rules []identity.Rule) {
 	return rules
 }
 
-// console finds out where others reach it.
+// console validates the section and derives the advertised address.
 func (l *loading) console(s *ConsoleSection, self netip.Addr) Console {
 	if !s.Listen.IsValid() {
 		return Console{} // reported already
@@ -206,9 +205,8 @@ var activations = map[string]service.Activation{
 	"auto": service.ActivateAuto, "manual": service.ActivateManual, "disabled": service.ActivateDisabled,
 }
 
-// spec: without a word of the operator, everybody shall hear it. A node cannot
-// know whether the others are in its area, too, and who is not heard of counts
-// as free (docs/decisions/ospf.md).
+// spec defaults to AS scope: a node cannot know whether the others are in its area, and a service whose records do not
+// reach it counts as free (docs/decisions/ospf.md).
 func (s ScopeValue) spec() service.Scope {
 	switch {
 	case s.Area != nil:

@@ -10,8 +10,7 @@ import (
 	"srr/internal/service"
 )
 
-// TestReleaseAndDeadAfter: what is a resource, or depends on one, is free only
-// when its stop was verified, and never by itself.
+// TestReleaseAndDeadAfter: a resource and its dependents are released only by a verified stop, never by a timeout.
 func TestReleaseAndDeadAfter(t *testing.T) {
 	inDir(t, head+`groups: {g: {}}
 services:
@@ -46,7 +45,7 @@ services:
 	}
 }
 
-// TestEveryKeyArrives sets what the other tests leave at its default.
+// TestEveryKeyArrives sets the keys that the other tests leave at their defaults.
 func TestEveryKeyArrives(t *testing.T) {
 	inDir(t, `cluster: shop
 node: {name: n1, router-id: 10.0.0.1, parallel-starts: 3, leave-grace: 6s, detach-for: 2m}

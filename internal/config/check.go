@@ -11,7 +11,7 @@ import (
 	"srr/internal/service"
 )
 
-// CheckKind says what looks at a service.
+// CheckKind is the type of a health check.
 type CheckKind string
 
 // The kinds.
@@ -36,12 +36,12 @@ type CheckSpec struct {
 	Command  []string
 	Interval time.Duration // from the end of one to the beginning of the next
 	Timeout  time.Duration
-	Fall     int  // so many downs in a row are down, ≥ 1
-	Rise     int  // so many ups in a row are up, ≥ 1
-	Leader   bool // it asks whether this node has been elected
+	Fall     int  // consecutive failures that mean down, ≥ 1
+	Rise     int  // consecutive successes that mean up, ≥ 1
+	Leader   bool // the check tests whether this node has been elected
 }
 
-// HTTPSpec is what an HTTP check asks and wants to hear.
+// HTTPSpec is the request and expected response of an HTTP check.
 type HTTPSpec struct {
 	TLS                  bool
 	SkipVerify           bool
@@ -52,7 +52,7 @@ type HTTPSpec struct {
 	Body                 string // a regular expression that compiles; empty: anything
 }
 
-// DNSSpec is what a DNS check asks and wants to hear.
+// DNSSpec is the query and expected response of a DNS check.
 type DNSSpec struct {
 	Name   string   // in full; the final dot may be missing
 	Type   string   // "A", "AAAA", …
@@ -92,7 +92,7 @@ func (v *validator) check(s *ServiceSection, a kinds.Spec) CheckSpec {
 	return c
 }
 
-// leader refuses a check that could not tell a node that it is elected.
+// leader rejects a check that cannot detect whether this node is the leader.
 func (v *validator) leader(s *ServiceSection, c *CheckSpec) {
 	at := v.where(&s.Check.Leader)
 	if c.Kind == CheckNone {

@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// checkDigest lets nodes tell when their health checks of a service differ; 0: there is none. It leaves out
-// IP addresses but for whether a target is the service's own: each node may check itself, or its gateway.
+// checkDigest lets nodes detect that their health checks of a service differ; 0: no check. It omits IP addresses,
+// except for whether a target is a service address: each node may check itself or its gateway.
 func checkDigest(s *Service) uint32 {
 	c := s.Check
 	if c.Kind == CheckNone {

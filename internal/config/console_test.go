@@ -7,7 +7,7 @@ import (
 	"srr/internal/base/routerid"
 )
 
-// TestConsoleIsToldAsOthersReachIt: not as it listens.
+// TestConsoleIsToldAsOthersReachIt: the advertised address may differ from the listen address.
 func TestConsoleIsToldAsOthersReachIt(t *testing.T) {
 	self := routerid.ID(0x0a000001)
 	for listen, told := range map[string]string{

@@ -17,7 +17,8 @@ const withContainer = head + `services:
     container: {image: nginx, options: [-e, PASSWORD=hidden1], command: [web, hidden2]}
 `
 
-// TestContainerDefaults: the others wait for the engine's word, and its silence is no failure.
+// TestContainerDefaults: other nodes wait for the engine to confirm a stop, and an unresponsive engine is not a
+// failure.
 func TestContainerDefaults(t *testing.T) {
 	inDir(t, withContainer)
 	s := mustLoad(t).Services[0]
@@ -62,7 +63,7 @@ func TestContainerIsRefusedDiscreetly(t *testing.T) {
 	}
 }
 
-// TestContainerInStrictGroup: the fence has to end all members of the group.
+// TestContainerInStrictGroup: the enforcer must be able to kill all members of the group.
 func TestContainerInStrictGroup(t *testing.T) {
 	inDir(t, withContainer+`    group: shop
   ledger: {group: shop, addresses: [10.71.100.2], exclusion: strict}

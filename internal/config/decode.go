@@ -13,20 +13,19 @@ import (
 	"srr/internal/config/sketch"
 )
 
-// decoder fills Go values from the syntax tree of one file. Unlike the
-// library's decoder it reports every mistake and not only the first, and it
-// remembers where each value stood, by the address of the Go value.
+// decoder fills Go values from the syntax tree of one file. Unlike the library's decoder it reports all errors, not
+// only the first, and records the position of each value, keyed by the address of the Go value.
 type decoder struct {
 	l    *loading
 	file string
 }
 
-// decodes is implemented by values that can be written in more than one way.
+// customDecoder is implemented by values that have more than one syntax.
 type decodes interface {
 	decodeYAML(d *decoder, n ast.Node)
 }
 
-// defaults is implemented by values of mappings that do not start as zero.
+// defaulter is implemented by sections with non-zero defaults.
 type defaults interface{ setDefaults() }
 
 func (d *decoder) position(n ast.Node) Position {
@@ -89,7 +88,7 @@ func (d *decoder) into(n ast.Node, target any, tag reflect.StructTag) {
 	}
 }
 
-// unsupported refuses what makes YAML hard to read for people.
+// unsupported rejects YAML features that make a file hard to read.
 func (d *decoder) unsupported(n ast.Node) bool {
 	switch n.(type) {
 	case *ast.AnchorNode, *ast.AliasNode, *ast.MergeKeyNode:
@@ -144,7 +143,7 @@ func (d *decoder) pairs(n ast.Node, hint string) ([]pair, bool) {
 	return out, true
 }
 
-// gluedKey finds "key:value", which is one text, and no URL.
+// gluedKey matches "key:value" without a space, which YAML reads as one string. It does not match URLs.
 var gluedKey = regexp.MustCompile(`^[a-z-]+:[^/ ]`)
 
 // mapping decodes into the fields of the struct that target points to.
@@ -184,7 +183,7 @@ func (d *decoder) ownerPosition(target any, n ast.Node) Position {
 	return d.position(n)
 }
 
-// remember notes where a value stands: a scalar itself, anything else by its key.
+// remember records the position of a value: its own for a scalar, else the key's.
 func (d *decoder) remember(target any, p pair) {
 	at := p.at
 	switch p.value.(type) {
@@ -222,13 +221,13 @@ func (d *decoder) named(n ast.Node, v reflect.Value) {
 	}
 }
 
-// sequence decodes a list. An element that is wrong is left out.
+// sequence decodes a list. Invalid elements are omitted.
 func (d *decoder) sequence(n ast.Node, v reflect.Value, tag reflect.StructTag) {
 	if _, null := n.(*ast.NullNode); null {
 		return
 	}
 	seq, ok := n.(*ast.SequenceNode)
-	if tag.Get("secret") != "" { // neither a message nor an excerpt may show it: they reach the journal
+	if tag.Get("secret") != "" { // keep it out of messages and excerpts, which reach the journal
 		d.conceal(n)
 		if !ok {
 			d.fail(n, "write each word as a separate list element: [one, two]", "want a list")

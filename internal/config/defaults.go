@@ -9,18 +9,17 @@ import (
 
 // All defaults are in this file.
 
-// AddressLifetime is the kernel lifetime of an announced address:
-// a daemon that is gone announces nothing after it.
+// AddressLifetime is the kernel lifetime of an announced address: the addresses of a dead daemon expire after it.
 const AddressLifetime = 5 * time.Second
 
-// leastDeadAfter of a service with addresses: the last renewal may have come up to a
-// second after the last sign of the daemon.
+// leastDeadAfter is the minimum dead-after of a service with addresses: the last renewal may come up to a second after
+// the daemon's last sign of life.
 const leastDeadAfter = AddressLifetime + time.Second
 
 // defaultDeadAfter leaves room for the kernel's timer and for flooding.
 const defaultDeadAfter = AddressLifetime + 2*time.Second
 
-// defaultFailureMax ends the doubling of failure-timeout.
+// defaultFailureMax caps the doubling of failure-timeout.
 const defaultFailureMax = 2 * time.Hour
 
 // DefaultFile returns a file with the defaults of all sections that are not
@@ -88,8 +87,7 @@ func (s *ServiceSection) setDefaults() {
 	s.Keys = kinds.Defaults()
 }
 
-// Fresh fills a section of the file, given by its address, with its defaults
-// and returns it. Sections without any stay as they are.
+// Fresh fills a section, given as a pointer, with its defaults and returns it. Sections without defaults are unchanged.
 func Fresh[T any](section T) T {
 	if x, ok := any(section).(defaults); ok {
 		x.setDefaults()

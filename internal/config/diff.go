@@ -18,8 +18,8 @@ type Change struct {
 	Service  string // "" for the node itself
 	Property string // the key, such as "check.interval"; "added" and "removed" for whole services
 	From, To string
-	Why      string     // of a blocked change: what it waits for
-	Taken    netip.Addr // of one that waits for another node: the address that a service has there
+	Why      string     // why the change is blocked; empty: it is not
+	Taken    netip.Addr // the address, in use on another node, that blocks the change
 	Where    Position   // in the new configuration; of a removed service in the old one
 }
 
@@ -48,8 +48,8 @@ const (
 	atStart       = "only when srrd starts"
 )
 
-// Diff compares two configurations for a reload (docs/configuration.md, Reload). live may be
-// applied at once, blocked not now; what goes together is for PlanReload to say.
+// Diff compares two configurations for a reload (docs/configuration.md, Reload). The live changes may be applied at
+// once, the blocked ones not yet. PlanReload decides which must be applied together.
 func Diff(old, next *Config, now Running) (live, blocked []Change) {
 	d := diff{now: now, leases: len(old.Quorum.Voters) > 0}
 	d.properties(nil, nodeIdentity(old), nodeIdentity(next), atStart)
@@ -80,17 +80,17 @@ func (c *Config) byName() map[string]*Service {
 	return m
 }
 
-// Running is what is there to be left alone.
+// Running is the runtime state that a reload must not disturb.
 type Running struct {
-	// Inactive tells which services of the old configuration are inactive or disabled.
+	// Inactive reports whether a service of the old configuration is inactive or disabled.
 	Inactive func(service string) bool
-	// Taken names who else has an address, on another node; "": nobody. nil: it is not known.
+	// Taken describes the other service that has an address on another node; "": none. If nil, this is unknown.
 	Taken func(service string, a netip.Addr) string
 }
 
 type diff struct {
 	now           Running
-	leases        bool // there are voters, in force
+	leases        bool // the running configuration has voters
 	live, blocked []Change
 }
 
@@ -109,7 +109,7 @@ func (d *diff) unlessInactive(name string) string {
 	return whileInactive
 }
 
-// unlessLeased: voters come with the next start of srrd, and a strict service not before them.
+// unlessLeased blocks a strict service until there are voters, which take effect only when srrd restarts.
 func (d *diff) unlessLeased(s *Service) string {
 	if s.Strict && !d.leases {
 		return atStart
@@ -134,7 +134,7 @@ func (d *diff) service(old, next *Service) {
 	d.properties(next, live(old), live(next), "")
 }
 
-// taken says which new address of a service somebody else has; "": none.
+// taken returns the first new address of a service that is in use elsewhere, and its user; "": none.
 func (d *diff) taken(old, next *Service) (by string, a netip.Addr) {
 	for _, a := range next.Addresses {
 		if d.now.Taken == nil || slices.Contains(old.Addresses, a) {
@@ -161,12 +161,11 @@ func (d *diff) properties(s *Service, old, next []property, why string) {
 	}
 }
 
-// arguments follow the program of a command line, each in quotes (quoted).
+// arguments matches the program and arguments of a command line as formatted by quoted.
 var arguments = regexp.MustCompile(`("(?:[^"\\]|\\.)*")((?: "(?:[^"\\]|\\.)*")+)`)
 
-// withoutArguments is the value of a property without the arguments of its command: there may be a
-// password among them, and differences are shown to operators and in the journal. A checksum
-// tells others apart.
+// withoutArguments replaces the command arguments in a property value by a checksum: they may contain a password, and
+// changes are shown to operators and logged.
 func withoutArguments(value string) string {
 	return arguments.ReplaceAllStringFunc(value, func(line string) string {
 		m := arguments.FindStringSubmatch(line)
@@ -174,7 +173,7 @@ func withoutArguments(value string) string {
 	})
 }
 
-// nodeIdentity says whose configuration it is.
+// nodeIdentity returns the properties that identify the node and its cluster.
 func nodeIdentity(c *Config) []property {
 	return []property{
 		{"cluster", c.Cluster},

@@ -116,8 +116,7 @@ func lines(changes []Change) string {
 	return strings.Join(out, "|")
 }
 
-// TestPlanReload: what has to wait holds up no stranger, and what is in force is a
-// configuration that a file may hold.
+// TestPlanReload: a blocked change delays no unrelated service, and the applied configuration is always a valid one.
 func TestPlanReload(t *testing.T) {
 	const text = head + `groups: {shop: {preference: 100}}
 services:
@@ -129,7 +128,7 @@ services:
 	for name, c := range map[string]struct {
 		replace       []string
 		inactive      string
-		now           string // which services are as the file says
+		now           string // the services that match the new file
 		live, blocked int
 	}{
 		"stranger":             {[]string{"a.service", "x.service", "10.1.0.3", "10.1.0.33"}, "", "b c d", 1, 1},
@@ -188,7 +187,7 @@ services:
 	}
 }
 
-// TestDigest: nodes agree on a service exactly if what cannot be changed live is equal.
+// TestDigest: nodes agree on a service exactly if the properties that cannot be changed live are equal.
 func TestDigest(t *testing.T) {
 	for name, c := range map[string]struct {
 		replace []string
@@ -231,8 +230,7 @@ func TestDigestIsStable(t *testing.T) {
 	}
 }
 
-// TestHalfWrittenFile: whatever part of a file is there, the answer is a valid
-// configuration or problems, and never both.
+// TestHalfWrittenFile: any prefix of a file yields a valid configuration or problems, never both.
 func TestHalfWrittenFile(t *testing.T) {
 	inDir(t, base)
 	for n := range len(base) {
@@ -247,8 +245,7 @@ func TestHalfWrittenFile(t *testing.T) {
 	}
 }
 
-// TestDifferencesTellNoArguments: operators and the journal get to see differences, and command
-// lines may hold passwords.
+// TestDifferencesTellNoArguments: changes are shown to operators and logged, and command lines may hold passwords.
 func TestDifferencesTellNoArguments(t *testing.T) {
 	const text = head + `notify:
   - command: [/usr/bin/true, --token=SECRET1]

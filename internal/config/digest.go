@@ -26,7 +26,7 @@ func addresses(s *Service) []property { return []property{{"addresses", list(s.w
 // fixed are the shared properties that a running instance cannot change.
 func fixed(s *Service) []property {
 	scope := s.Scope
-	scope.Link = "" // interfaces have other names on other nodes
+	scope.Link = "" // interface names differ between nodes
 	return []property{
 		{"agent", s.Agent.String()},
 		{"group", s.Group},
@@ -54,8 +54,7 @@ func digest(s *Service) (d [8]byte) {
 	return d
 }
 
-// local are the properties that a running instance cannot change, but that
-// are this node's own affair.
+// local are the properties that a running instance cannot change, but that may differ between nodes.
 func local(s *Service) []property {
 	return []property{{"scope.link", s.Scope.Link}, {"mirror.device", s.Agent.Mirror.Device}}
 }
@@ -101,7 +100,7 @@ func live(s *Service) []property {
 	return out
 }
 
-// checkText says what is checked.
+// checkText is the canonical text form of a health check.
 func checkText(c *CheckSpec) string {
 	text := string(c.Kind)
 	switch c.Kind {
@@ -131,7 +130,7 @@ func list[T any](items []T) string {
 	return strings.Join(texts, ", ")
 }
 
-// quoted keeps the borders between arguments.
+// quoted quotes each argument, to preserve their boundaries.
 func quoted(words []string) string {
 	texts := make([]string, len(words))
 	for i, w := range words {

@@ -1,7 +1,6 @@
-// Package config reads a node's configuration: one YAML file and the conf.d
-// directory beside it. It knows every default, finds every mistake with file,
-// line, column and a hint, compares two configurations for a reload, and
-// persists what the console changes.
+// Package config reads a node's configuration: one YAML file and the conf.d directory beside it. It applies the
+// defaults, reports every error with file, line, column and a hint, compares two configurations for a reload, and
+// persists changes made in the console.
 //
 // The shape of the file is the type File: its fields' comments are the
 // reference in docs/configuration.md and the descriptions in the JSON Schema
@@ -33,7 +32,7 @@ type Config struct {
 	Name     string      // of this node
 	RouterID routerid.ID // 0: a witness
 	Peers    []Peer      // sorted by name, this node among them
-	// Direct: nodes talk to their peers, and there is no ospfd. Medium says nothing then.
+	// Direct means that nodes communicate with their peers without ospfd. Medium is unused then.
 	Direct    bool
 	Heartbeat time.Duration
 	Medium    Medium
@@ -43,7 +42,7 @@ type Config struct {
 	Console   Console
 	Notify    []Notify
 	Join      Join
-	Quorum    Quorum // the zero value: there is none, and no strict service
+	Quorum    Quorum // zero: no quorum, and so no strict service
 	// ParallelStarts is how many units may start at once on this node, ≥ 1.
 	ParallelStarts int
 	LeaveGrace     time.Duration // between the flush of a record and primitive `deactivate`
@@ -51,14 +50,14 @@ type Config struct {
 	ResyncRate     Rate
 	Services       []Service // sorted by name
 	Unvalidated    Problems  // see LoadAtStart
-	Warnings       Problems  // what is in force, and probably not meant so
+	Warnings       Problems  // settings that are accepted but probably unintended
 }
 
 // Medium is FRR's ospfd, reached through its OSPF API.
 type Medium struct {
 	OSPFAPI    netip.AddrPort // always a loopback address
 	OpaqueType uint8          // 128–255, RFC 5250, section 7
-	Filter     bool           // close the API to other hosts
+	Filter     bool           // block the API for other hosts
 	Signatures signed.Mode
 }
 
@@ -66,23 +65,23 @@ type Medium struct {
 type Routing struct {
 	BGP bool   // bgpd announces host routes, and not ospfd and ospf6d
 	VTY string // directory of the vty sockets
-	// MinArrival of every router of the domain: how old an LSA must be at least
-	// before its successor is accepted (RFC 2328, MinLSArrival).
+	// MinArrival of every router of the domain: the minimum age of an LSA before its successor is accepted (RFC 2328,
+	// MinLSArrival).
 	MinArrival time.Duration
 }
 
-// Paths is where the daemon keeps its things.
+// Paths are the daemon's directories.
 type Paths struct {
-	State  string // what survives reboots
-	Run    string // sockets, what does not
+	State  string // state that survives reboots
+	Run    string // sockets and volatile state
 	PKI    string // certificates and keys
 	Cgroup string // the slice of services' scopes; without systemd a cgroup, relative to the root
 }
 
-// Console is where the console is; the zero value: nowhere.
+// Console configures the web console; zero: disabled.
 type Console struct {
 	Listen netip.AddrPort
-	// Advertised is what the other nodes are told of it; the zero value: nothing.
+	// Advertised is the address announced to the other nodes; zero: none.
 	Advertised netip.AddrPort
 	Edit       bool // services may be changed through it
 }
@@ -93,14 +92,14 @@ type Join struct {
 	StartWhenCutOff bool
 }
 
-// Quorum is who grants leases on strict services, and for how long. The voters of the file found
-// the first set of voters, and change no later one.
+// Quorum configures the voters that grant leases on strict services, and the lease duration. The voters in the file
+// only bootstrap the first voter set; they do not change a later one.
 type Quorum struct {
 	Voters []Voter // sorted by name
 	Lease  time.Duration
 }
 
-// Voter is a node that votes, and where it listens.
+// Voter is a voting node and its listen address.
 type Voter struct {
 	Name    string
 	Address netip.AddrPort
@@ -116,14 +115,13 @@ func (q *Quorum) Voter(name string) (Voter, bool) {
 	return Voter{}, false
 }
 
-// Witness reports whether this node votes, and does nothing else.
+// Witness reports whether this node only votes.
 func (c *Config) Witness() bool { return c.RouterID == 0 }
 
-// Service is one service of this node: what the core sees, how its primitives
-// are carried out, and how it is checked.
+// Service is one service of this node: its spec for the core, its agent and its health check.
 type Service struct {
 	service.Spec
-	LAN   map[netip.Addr]routing.LAN // those of its addresses that are no host routes
+	LAN   map[netip.Addr]routing.LAN // the addresses that are not host routes
 	Agent kinds.Spec
 	Check CheckSpec
 	// Publish is the program of primitive publish, absolute, and its arguments.
@@ -132,10 +130,10 @@ type Service struct {
 	Weights []Weight
 	Routes  []routing.Route
 	Where   Position // of its definition
-	Own     bool     // SaveService can replace it: it has conf.d/NAME.yaml for itself
+	Own     bool     // it has its own conf.d/NAME.yaml, so SaveService can replace it
 }
 
-// Address is an address of a service, and how it is announced.
+// Address describes how an address of a service is announced.
 func (c *Config) Address(s *Service, a netip.Addr) routing.Want {
 	w := routing.Want{Addr: a, Service: s.Name, LAN: s.LAN[a], BGP: c.Routing.BGP}
 	if len(s.Routes) > 0 {
@@ -144,7 +142,7 @@ func (c *Config) Address(s *Service, a netip.Addr) routing.Want {
 	return w
 }
 
-// ByOSPFd are those addresses of a service that ospfd announces.
+// ByOSPFd returns the addresses of a service that ospfd announces.
 func (c *Config) ByOSPFd(s *Service) []netip.Addr {
 	return slices.DeleteFunc(slices.Clone(s.Addresses), func(a netip.Addr) bool { return c.Address(s, a).By() != routing.OSPF })
 }
@@ -159,19 +157,16 @@ func (c *Config) Service(name string) *Service {
 	return nil
 }
 
-// Prober looks at what the configuration names, at several things at once: whether
-// an agent can do what its spec says: whether the Makefile exists and has the
-// targets, the executable may be executed, the unit is known. An error may join
-// several (errors.Join): each is reported by itself. One that holds an
-// *agent.Unvalidated says that it could not look.
+// Prober validates the configuration against the host: whether a Makefile exists and has the targets, a program is
+// executable, a unit is known. It is called concurrently. Joined errors (errors.Join) are reported separately. An
+// *agent.Unvalidated means that validation was not possible.
 type Prober interface {
 	CheckAgent(context.Context, kinds.Spec) error
-	// OwnTimeouts is how long a service says itself that its primitives may take.
+	// OwnTimeouts returns the timeouts that a service declares for its primitives.
 	OwnTimeouts(context.Context, kinds.Spec) (kinds.Timeouts, error)
-	// CheckSecret looks whether a secret can be read from a file, and by nobody
-	// but root.
+	// CheckSecret checks that a secret file is readable, and only by root.
 	CheckSecret(path string) error
-	// CheckAuthority looks whether nobody but root says whose certificates are believed:
-	// whoever does gets the secret that is sent there.
+	// CheckAuthority checks that only root can change a CA file: a user who could would obtain the secret sent to the
+	// server.
 	CheckAuthority(path string) error
 }

@@ -8,8 +8,7 @@ import (
 	"testing"
 )
 
-// TestDocumentsAreValid: what the README has a newcomer write, and the examples of the
-// documents, srrd takes.
+// TestDocumentsAreValid: srrd accepts the examples in the README and in the documentation.
 func TestDocumentsAreValid(t *testing.T) {
 	const main = "cluster: shop\nnode: {router-id: 10.0.0.1}\n"
 	pages, err := filepath.Glob("../../docs/*.md")

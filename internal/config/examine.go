@@ -12,21 +12,19 @@ import (
 	"srr/internal/agent/ocf"
 )
 
-// examineAtOnce is how many things are looked at at a time: each can be a process.
+// maxParallelChecks limits concurrent host checks: each may spawn a process.
 const examineAtOnce = 8
 
-// examineAtStart bounds the look at everything when a daemon starts: the
-// addresses that its predecessor left live for AddressLifetime, and it has to find
-// what goes with them, too.
+// startValidationTimeout bounds all host checks at daemon start: the addresses left by the previous daemon expire after
+// AddressLifetime, and the new one must also find their services by then.
 const examineAtStart = time.Second
 
-// examineGrace is for those who noticed that their time is over to say why.
+// validationGrace lets checks that have noticed the timeout report their own error.
 const examineGrace = 100 * time.Millisecond
 
-// LoadAtStart is Load for a daemon that has to come up. What could not be looked
-// at, or not in time, is not known to be wrong: it is in Unexamined of the Config
-// and no mistake. If it cannot run, it fails by itself later, and no other service
-// waits for it. What the host lacks is there too, see Missing.
+// LoadAtStart is Load for daemon startup. A check that was impossible or timed out is not an error, but is listed in
+// Config.Unvalidated: if the service cannot run, it fails later without delaying other services. Files, units and
+// images that the host lacks are listed there too, see Missing.
 func LoadAtStart(path string, prober Prober) (*Config, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), examineAtStart)
 	defer cancel()
@@ -42,23 +40,23 @@ func LoadAtStart(path string, prober Prober) (*Config, error) {
 	return nil, err
 }
 
-// question is one look at something that the configuration names.
+// hostCheck validates one file, unit or image that the configuration names.
 type question struct {
 	at  Position // of the name
 	ask func(context.Context) error
-	// missing is how to mend it if it is not there.
+	// missing is the hint to show if the file does not exist.
 	missing string
-	// mayLack: srrd starts although the file does not exist, and waits for it.
+	// mayBeMissing lets srrd start although the file does not exist, and wait for it.
 	mayLack bool
-	// service cannot start without it; empty: none.
+	// service is the service that cannot start without it; empty: none.
 	service string
-	// doubt: srrd starts all the same, as it always did.
+	// warnOnly makes a failure a warning, since srrd has always started despite it.
 	doubt bool
-	// parameters are those of the agent, if it is about one.
+	// parameters are the agent's, if the check concerns an agent.
 	parameters *ocf.Parameters
 }
 
-// examine asks the prober about everything that is sound by itself.
+// validateHost runs the host checks of all sections that are otherwise valid.
 func (l *loading) examine(ctx context.Context, c *Config, f *File, prober Prober) {
 	questions := slices.Concat(l.agentQuestions(c, f, prober), l.deviceQuestions(f), l.notifyQuestions(f, prober), l.hookQuestions(f, prober))
 	for i, err := range askAll(ctx, questions) {
@@ -69,8 +67,8 @@ func (l *loading) examine(ctx context.Context, c *Config, f *File, prober Prober
 	}
 }
 
-// askAll returns the answers in the order of the questions. Who has not answered
-// when ctx ends may never do: a file can be on a disk that hangs.
+// runChecks returns the results in the order of the checks. It does not wait for checks that outlast ctx: a file may be
+// on a hung disk.
 func askAll(ctx context.Context, questions []question) []error {
 	slots := make(chan struct{}, examineAtOnce)
 	answered := make([]chan error, len(questions))
@@ -81,7 +79,7 @@ func askAll(ctx context.Context, questions []question) []error {
 			case slots <- struct{}{}:
 				err := q.ask(ctx)
 				if q.doubt && ctx.Err() != nil {
-					err = nil // it was cut short, as a modprobe on a busy host
+					err = nil // interrupted, such as a modprobe on a busy host
 				}
 				answered[i] <- err
 				<-slots

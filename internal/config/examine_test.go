@@ -15,7 +15,7 @@ import (
 	"srr/internal/agent/kinds"
 )
 
-// services are those of a file with a service for each path.
+// services returns a configuration with one service for each path.
 func services(paths ...string) string {
 	var b strings.Builder
 	b.WriteString(head + "services:\n")
@@ -25,7 +25,7 @@ func services(paths ...string) string {
 	return b.String()
 }
 
-// sleepy answers by what the path says.
+// sleepy is a prober whose behaviour is selected by the path.
 func sleepy(ctx context.Context, a kinds.Spec) error {
 	switch a.Exec {
 	case "/hangs": // as on a dead file server
@@ -41,8 +41,8 @@ func sleepy(ctx context.Context, a kinds.Spec) error {
 	return nil
 }
 
-// TestLoadAtStart: what could not be looked at keeps no daemon from its start, nor
-// for longer than a second; what is wrong does. To anybody else both are mistakes.
+// TestLoadAtStart: a check that is impossible or hangs delays the start by at most a second, whereas an error prevents
+// it. For all other callers both are errors.
 func TestLoadAtStart(t *testing.T) {
 	for name, c := range map[string]struct {
 		paths      []string
@@ -73,7 +73,7 @@ func TestLoadAtStart(t *testing.T) {
 				if took := time.Since(start); took != c.takes {
 					t.Errorf("it took %s, want %s", took, c.takes)
 				}
-				time.Sleep(2 * time.Hour) // until what hangs has ended
+				time.Sleep(2 * time.Hour) // until the hung checks have ended
 			})
 			if c.mistake != "" {
 				if err == nil || !strings.Contains(err.Error(), c.mistake) {
@@ -95,7 +95,7 @@ func TestLoadAtStart(t *testing.T) {
 	}
 }
 
-// TestCheckRefusesWhatCouldNotBeExamined: whoever asks wants to know.
+// TestCheckRefusesWhatCouldNotBeValidated: check-config must not report success without validating.
 func TestCheckRefusesWhatCouldNotBeExamined(t *testing.T) {
 	inDir(t, services("/a"))
 	busy := prober(func(context.Context, kinds.Spec) error { return &agent.Unvalidated{Why: "no answer"} })
@@ -108,8 +108,7 @@ func TestCheckRefusesWhatCouldNotBeExamined(t *testing.T) {
 	}
 }
 
-// TestAskAll: at most examineAtOnce at a time, and the answers in the order of the
-// questions.
+// TestRunChecks: at most maxParallelChecks run at a time, and results keep the order of the checks.
 func TestAskAll(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var now, most atomic.Int32
@@ -133,7 +132,7 @@ func TestAskAll(t *testing.T) {
 	})
 }
 
-// TestLateDoubt: a look that could only give a warning gives none if its time was over. It has found nothing.
+// TestLateWarning: a warn-only check that times out gives no warning.
 func TestLateDoubt(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	killed := func(context.Context) error { cancel(); return errors.New("signal: killed") }

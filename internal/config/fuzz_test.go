@@ -12,8 +12,7 @@ import (
 	"srr/internal/discovery"
 )
 
-// FuzzLoad: no text makes the loader panic, hang, or accept something without
-// a name, and every problem has a place in the file.
+// FuzzLoad: no input makes the loader panic, hang, or accept a nameless entry, and every problem has a position.
 func FuzzLoad(f *testing.F) {
 	archives, _ := filepath.Glob("testdata/load/*.txtar")
 	for _, name := range archives {

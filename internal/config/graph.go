@@ -7,8 +7,8 @@ import (
 	"srr/internal/discovery"
 )
 
-// dependencies checks that the services of each group can be put in an order,
-// and that what a critical member needs is critical, too.
+// dependencies checks that the dependencies in each group are acyclic, and that those of a critical member are
+// critical.
 func (v *validator) dependencies() {
 	for _, name := range v.names {
 		s := v.file.Services[name]
@@ -50,7 +50,7 @@ func inGroup(group string) string {
 	return "in group " + group
 }
 
-// cycles reports every dependency that closes a circle, with the circle.
+// cycles reports every dependency that closes a cycle, with the cycle.
 func (v *validator) cycles() {
 	const onPath, done = 1, 2
 	state := map[string]int{}

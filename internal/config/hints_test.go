@@ -14,10 +14,10 @@ import (
 	"srr/internal/agent/kinds"
 )
 
-// proposal is what a hint says to write.
+// proposal matches the replacement that a hint suggests.
 var proposal = regexp.MustCompile(`(?:write (?:a unit: )?|own: |mean ")(\[.*\]|\{.*?\}|[^ ,";]+|"[^"]+")`)
 
-// TestHintsTypedBack: what a message proposes is right when it is typed.
+// TestHintsTypedBack: the replacement that a hint suggests is valid.
 func TestHintsTypedBack(t *testing.T) {
 	looks := prober(func(_ context.Context, a kinds.Spec) error {
 		if a.Kind == "run" {
@@ -77,7 +77,7 @@ func TestHintsTypedBack(t *testing.T) {
 	}
 }
 
-// TestUTF16: editors on Windows save so. Without medium, it is the ospfd of this host.
+// TestUTF16: Windows editors may save as UTF-16. Without medium, the local ospfd is used.
 func TestUTF16(t *testing.T) {
 	inDir(t, head)
 	want := mustLoad(t)

@@ -15,7 +15,7 @@ type HookSection struct {
 	Command []string `yaml:"command" need:"required"`
 }
 
-// Hook is a program that is told when a service changes its state on this node.
+// Hook is a program that runs when a service changes its state on this node.
 type Hook struct {
 	On      []string // empty: all states
 	Command []string
@@ -32,7 +32,8 @@ func (v *validator) hooks(s *ServiceSection, out *Service) {
 
 func (s *Service) hooksText() string { return fmt.Sprintf("%q", s.Hooks) }
 
-// hookQuestions look at the programs of hooks and weights. They only warn: a service runs without them.
+// hookChecks returns the host checks for the programs of hooks and weights. They only warn: a service runs without
+// them.
 func (l *loading) hookQuestions(f *File, prober Prober) (out []question) {
 	for name, s := range f.Services {
 		program := func(command *[]string) {

@@ -10,17 +10,16 @@ import (
 	"srr/internal/service"
 )
 
-// Endless is the time-out of who has none.
+// Endless is the value of an unlimited timeout.
 const Endless time.Duration = math.MaxInt64
 
-// ShortTimeout is a time-out of the operator that is shorter than what the service says it needs:
-// a database that takes long to write everything down is killed, and the next node has to
-// recover it.
+// ShortTimeout is a configured timeout that is shorter than the service's own: a database that is slow to flush would
+// be killed, and the next node would have to recover it.
 type ShortTimeout struct {
 	Primitive service.Primitive
 	Agent     string        // such as "unit mariadb.service"
-	Given     time.Duration // by the operator
-	Needed    time.Duration // says the service
+	Given     time.Duration // configured by the operator
+	Needed    time.Duration // declared by the service
 	at        Position
 }
 
@@ -37,12 +36,12 @@ func (h *ShortTimeout) kind() string {
 	return kind
 }
 
-// Hint is the way out.
+// Hint suggests a fix.
 func (h *ShortTimeout) Hint() string {
 	return fmt.Sprintf("remove timeouts.%s to use the %s's own timeout", h.Primitive, h.kind())
 }
 
-// ShortTimeouts looks for such time-outs. What cannot be asked says nothing.
+// ShortTimeouts returns the configured timeouts that are too short; none if the service cannot be queried.
 func (s *Service) ShortTimeouts(ctx context.Context, prober Prober) (all []*ShortTimeout) {
 	own := s.Agent.Traits().Timeouts != nil
 	var given []service.Primitive

@@ -8,7 +8,7 @@ import (
 	"srr/internal/agent/kinds"
 )
 
-// TestHurried: who gives a database less time than its unit does is told both.
+// TestShortTimeout: the warning names both the configured timeout and the unit's.
 func TestHurried(t *testing.T) {
 	fine := prober(func(context.Context, kinds.Spec) error { return nil })
 	for timeouts, want := range map[string][]string{

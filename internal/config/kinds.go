@@ -45,7 +45,7 @@ func wantOf(target any) string {
 	return "a text"
 }
 
-// kindOf names what the operator wrote.
+// kindOf describes a YAML node for an error message.
 func kindOf(n ast.Node) string {
 	switch n := n.(type) {
 	case *ast.MappingNode, *ast.MappingValueNode:
@@ -113,7 +113,7 @@ func (d *decoder) constrain(n ast.Node, v reflect.Value, tag reflect.StructTag) 
 	d.bounds(n, v, tag)
 }
 
-// PathRefusal returns what is wrong with a path and how to mend it; "" if nothing is.
+// PathRefusal returns why a path is invalid, and a hint; "" if it is valid.
 func PathRefusal(path string) (what, hint string) {
 	switch {
 	case !filepath.IsAbs(path):
@@ -136,7 +136,7 @@ func (d *decoder) bounds(n ast.Node, v reflect.Value, tag reflect.StructTag) {
 	}
 }
 
-// boundOf reads a bound from a tag of our own: a mistake in it is a bug.
+// boundOf parses a bound from a struct tag. An invalid tag is a bug.
 func boundOf(text string, t reflect.Type) int64 {
 	if t == reflect.TypeFor[time.Duration]() {
 		d, err := parseDuration(text)

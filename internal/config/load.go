@@ -10,14 +10,13 @@ import (
 	"github.com/goccy/go-yaml/ast"
 )
 
-// Load reads the main file at path and the conf.d directory beside it. The
-// error is of type Problems and holds everything that is wrong; there is no
-// Config then. prober may be nil: agents are not looked at then.
+// Load reads the main file at path and the conf.d directory beside it. The error is of type Problems and holds all
+// errors; there is no Config then. With a nil prober, nothing is validated against the host.
 func Load(path string, prober Prober) (*Config, error) {
 	return LoadContext(context.Background(), path, prober)
 }
 
-// LoadContext is Load, and ends soon after ctx: what was not looked at by then is an error.
+// LoadContext is Load, but returns soon after ctx ends. Unfinished host checks are errors.
 func LoadContext(ctx context.Context, path string, prober Prober) (*Config, error) {
 	return load(ctx, path, prober, nil)
 }
@@ -35,8 +34,7 @@ func load(ctx context.Context, path string, prober Prober, over Overlay) (*Confi
 	return c, nil
 }
 
-// loadUntil looks at agents until ctx ends. It returns what it has built together
-// with the error.
+// loadUntil runs host checks until ctx ends. It may return a Config together with an error.
 func loadUntil(ctx context.Context, path string, prober Prober, over Overlay) (*Config, error) {
 	l := newLoading()
 	files, problems, doubts := listFiles(path, over)
@@ -55,7 +53,7 @@ func loadUntil(ctx context.Context, path string, prober Prober, over Overlay) (*
 		}
 		whole = l.read(name, string(text), f, i == 0) && whole
 	}
-	if !whole { // what a file that cannot be read defines would be missed everywhere
+	if !whole { // the definitions of an unreadable file would cause follow-up errors
 		return nil, l.result(files)
 	}
 	host, _ := os.Hostname()
@@ -70,17 +68,17 @@ func loadUntil(ctx context.Context, path string, prober Prober, over Overlay) (*
 	return c, l.result(files)
 }
 
-// loading is what is known while files are read.
+// loader holds the state of one load.
 type loading struct {
 	texts     map[string]string // by file
 	at        map[any]Position  // by the address of the value
-	partial   map[any]bool      // lists of which something was left out, by their address
+	partial   map[any]bool      // lists with omitted elements, by their address
 	broken    map[any]bool      // services and sinks with a problem of their own, by their address
 	concealed map[Position]bool // lines that may hold a password, without a column
 	// singleIPs are the service addresses that were refused for their prefix length of 32 or 128.
 	singleIPs map[Position]ServiceAddress
 	problems  Problems
-	doubts    Problems // what is accepted, because it always was, and is probably not meant so
+	doubts    Problems // settings that have always been accepted, but are probably unintended
 }
 
 func newLoading() *loading {
@@ -90,7 +88,7 @@ func newLoading() *loading {
 	}
 }
 
-// judge notes whether f finds anything wrong with a section.
+// markIfInvalid runs f, and marks the section as broken if f reports a problem.
 func (l *loading) judge(section any, f func()) {
 	before := len(l.problems)
 	f()
@@ -177,7 +175,7 @@ func (l *loading) failAt(p Position, hint, format string, args ...any) {
 	})
 }
 
-// doubtAt notes what srrd takes, and what is written anew should not hold.
+// warnAt records a warning: srrd accepts the setting, but new configurations should not use it.
 func (l *loading) doubtAt(p Position, hint, format string, args ...any) {
 	l.doubts = append(l.doubts, Problem{Position: p, Message: fmt.Sprintf(format, args...), Hint: hint})
 }
@@ -190,7 +188,7 @@ func (l *loading) missing(p Position, key string) {
 	l.failAt(p, hints[key], "%q is missing", key)
 }
 
-// result sorts what was found and adds the excerpts.
+// result returns the sorted problems with their excerpts, or nil.
 func (l *loading) result(files []string) error {
 	if len(l.problems) == 0 {
 		return nil

@@ -148,8 +148,7 @@ func TestProberErrorsHavePositions(t *testing.T) {
 	}
 }
 
-// TestProbesWhatIsSound: everything is said at once, but of what is wrong by itself
-// nothing more than that.
+// TestProbesWhatIsSound: all errors are reported at once, but an invalid section gets no host checks.
 func TestProbesWhatIsSound(t *testing.T) {
 	inDir(t, `cluster: shop
 node: {name: n1, router-id: 10.0.0.1, parallel-starts: 0}
@@ -181,8 +180,8 @@ notify:
 	}
 }
 
-// TestAuthorities: who may write the CAs of a webhook gets the token that is sent there. Files
-// with which srrd has always started go on to work.
+// TestAuthorities: a user who can write the CA file of a webhook could obtain its token. That is only a warning, so
+// that existing configurations keep working.
 func TestAuthorities(t *testing.T) {
 	inDir(t, `cluster: shop
 node: {name: n1, router-id: 10.0.0.1}

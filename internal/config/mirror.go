@@ -9,13 +9,13 @@ import (
 	"syscall"
 )
 
-// mirrored reports whether the service is a disk that follows it, which no two nodes may ever use.
+// mirrored reports whether the service is a mirrored disk, which two nodes must never use at once.
 func (s *ServiceSection) mirrored() bool { return s.Mirror.Device != "" }
 
-// strictly reports whether the service may never run twice.
+// isStrict reports whether the service must never run twice.
 func (s *ServiceSection) strictly() bool { return s.Exclusion == "strict" || s.mirrored() }
 
-// mirror checks what a mirrored disk needs besides a lease, and what contradicts it.
+// mirror checks the requirements of a mirrored disk other than the lease, and rejects conflicting keys.
 func (v *validator) mirror(name string, s *ServiceSection) {
 	if !s.mirrored() {
 		return
@@ -45,14 +45,15 @@ func (v *validator) mirror(name string, s *ServiceSection) {
 	}
 }
 
-// twice refuses a path that another mirror has.
+// uniquePath rejects a path that another mirror uses.
 func (v *validator) twice(own *string, other, service string) {
 	if *own != "" && *own == other {
 		v.failAt(v.where(own), "use a different one for each mirror", "%s is already used by the mirror %s", *own, service)
 	}
 }
 
-// deviceQuestions look for what the paths of the mirrors' devices do not show. The agent reports a missing one.
+// deviceChecks returns host checks for mirror devices that are directories or aliases of each other. The agent reports
+// a missing device.
 func (l *loading) deviceQuestions(f *File) (out []question) {
 	var mirrors []string
 	for _, name := range slices.Sorted(maps.Keys(f.Services)) {

@@ -9,8 +9,8 @@ import (
 	"srr/internal/agent/kinds"
 )
 
-// TestDeviceChanges: another device costs the node its copy, so it waits until the service is inactive.
-// Other nodes have other devices, so the digest stays.
+// TestDeviceChanges: a new device costs the node its replica, so the change waits until the service is inactive.
+// Devices differ between nodes, so the digest stays.
 func TestDeviceChanges(t *testing.T) {
 	const text = head + `quorum: {voters: {n1: 10.0.0.1, n2: 10.0.0.2, n3: 10.0.0.3}}
 services:

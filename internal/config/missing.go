@@ -17,7 +17,7 @@ type Missing struct {
 	question question
 }
 
-// missingBy returns nil unless err says that the subject of the question is not on this host.
+// missingBy returns nil unless err means that the subject of the check is not on this host.
 func missingBy(q *question, err error) *Missing {
 	if _, absent := errors.AsType[*agent.Absent](err); absent || q.mayLack && errors.Is(err, fs.ErrNotExist) {
 		return &Missing{Service: q.service, question: *q}
@@ -40,7 +40,7 @@ func (ps Problems) PreventStart() bool {
 	return slices.ContainsFunc(ps, func(p Problem) bool { return !p.Unvalidated })
 }
 
-// Missing returns the problems that are about something that this host lacks.
+// Missing returns the problems about files, units and images that this host lacks.
 func (ps Problems) Missing() Problems {
 	return slices.DeleteFunc(slices.Clone(ps), func(p Problem) bool { return p.Missing == nil })
 }

@@ -22,12 +22,12 @@ func didYouMean(got string, candidates []string) string {
 	return fmt.Sprintf("did you mean %q?", best)
 }
 
-// spell removes differences that are no typing errors: Depends_On, dependsOn.
+// normalize removes differences in case and separators: Depends_On, dependsOn.
 func spell(s string) string { return separators.Replace(strings.ToLower(s)) }
 
 var separators = strings.NewReplacer("_", "", "-", "")
 
-// editDistance is Levenshtein's.
+// editDistance is the Levenshtein distance.
 func editDistance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {

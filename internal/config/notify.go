@@ -15,8 +15,7 @@ import (
 	"srr/internal/base/redact"
 )
 
-// Notify is one way to tell people what happened: exactly one of Command, Webhook
-// and Mail is set.
+// Notify is one notification sink: exactly one of Command, Webhook and Mail is set.
 type Notify struct {
 	On      []string // of failure, failover, degraded, return; empty: all
 	Command []string // the program, absolute, and its arguments
@@ -42,11 +41,11 @@ type Mail struct {
 	PasswordFile string
 }
 
-// String is the sink in a few words, without anything that could be a secret.
+// String describes the sink briefly, without secrets.
 func (n *Notify) String() string {
 	switch {
 	case n.Webhook != nil:
-		u, _ := url.Parse(n.Webhook.URL) // it passed
+		u, _ := url.Parse(n.Webhook.URL) // validated already
 		return "webhook " + u.Scheme + "://" + u.Host
 	case n.Mail != nil:
 		return "mail to " + strings.Join(n.Mail.To, ", ") + " by " + n.Mail.Server
@@ -194,7 +193,7 @@ func (v *validator) mail(m *MailSection) *Mail {
 	}
 }
 
-// mailbox wants what can be put into a header and an SMTP command as it is.
+// mailbox requires an address that can be used verbatim in a header and an SMTP command.
 func (v *validator) mailbox(text string, fields ...any) {
 	a, err := mail.ParseAddress(text)
 	ascii := !strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' })
@@ -214,7 +213,7 @@ func validPort(port string) bool {
 	return err == nil && n > 0
 }
 
-// notifyQuestions are about programs and secrets.
+// notifyChecks returns the host checks for the programs, secrets and CA files of the sinks.
 func (l *loading) notifyQuestions(f *File, prober Prober) (out []question) {
 	secret := func(at Position, path string) {
 		out = append(out, question{at: at, ask: func(context.Context) error { return prober.CheckSecret(path) }, missing: missingHint(nil), mayLack: true})
@@ -247,8 +246,7 @@ func (l *loading) notifyQuestions(f *File, prober Prober) (out []question) {
 	return out
 }
 
-// notifyWords are the sinks in the words of a difference. Of a URL, which may be a
-// secret, no more is shown than that it is another one.
+// formatSinks formats the sinks for a Change. A URL may be a secret, so only its host and a checksum are shown.
 func notifyWords(sinks []Notify) string {
 	words := make([]string, len(sinks))
 	for i := range sinks {

@@ -13,13 +13,13 @@ import (
 	"srr/internal/service"
 )
 
-// parameter stands for one of them in loading.at: entries of a map have no address.
+// parameter is the key of an OCF parameter in loader.at: map entries have no address.
 type parameter struct {
 	of   *ocf.Parameters
 	name string
 }
 
-// parameters decodes them. No message and no excerpt shows a value: they reach the journal.
+// parameters decodes OCF parameters. Values are kept out of messages and excerpts, which reach the journal.
 func (d *decoder) parameters(n ast.Node, into *ocf.Parameters) {
 	d.conceal(n)
 	switch n.(type) {
@@ -39,7 +39,7 @@ func (d *decoder) parameters(n ast.Node, into *ocf.Parameters) {
 	}
 }
 
-// parameterValue takes numbers and truth values as they are written: a mode of 0640 stays one.
+// parameterValue keeps numbers and booleans as written, so that a mode of 0640 is preserved.
 func (d *decoder) parameterValue(p pair) (string, bool) {
 	switch p.value.(type) {
 	case *ast.IntegerNode, *ast.FloatNode, *ast.BoolNode, *ast.InfinityNode, *ast.NanNode:
@@ -68,7 +68,7 @@ func (c concealer) Visit(n ast.Node) ast.Visitor {
 	return c
 }
 
-// ocf checks what needs no look at the agent.
+// ocf checks the OCF keys as far as possible without the agent's metadata.
 func (v *validator) ocf(s *ServiceSection, kind *kinds.Kind) {
 	if v.has(&s.Parameters) && !kind.Parameters {
 		v.failAt(v.where(&s.Parameters), "remove the key", "only %s has parameters", kinds.List("and", func(k *kinds.Kind) bool { return k.Parameters }))
@@ -82,7 +82,7 @@ func (v *validator) ocf(s *ServiceSection, kind *kinds.Kind) {
 	}
 }
 
-// promotable checks what goes with that key.
+// promotable checks the requirements of the key promotable.
 func (v *validator) promotable(s *ServiceSection) {
 	switch at := v.where(&s.Promotable); {
 	case s.OCF == "":
@@ -95,7 +95,7 @@ func (v *validator) promotable(s *ServiceSection) {
 	}
 }
 
-// mistake reports one that the look at an agent has found.
+// reportOCF reports an error that was found with the agent's metadata.
 func (l *loading) mistake(q *question, m *ocf.ConfigError) {
 	at := q.at
 	if p, ok := l.at[parameter{q.parameters, m.Parameter}]; ok {
@@ -104,8 +104,8 @@ func (l *loading) mistake(q *question, m *ocf.ConfigError) {
 	l.failAt(at, cmp.Or(didYouMean(m.Written, m.Known), m.Hint), "%s", m.What)
 }
 
-// advise fills in what the operator has left to the agent, once that was looked at. None of it is
-// in the digest: nodes may have other versions of an agent.
+// applyAdvice fills unset keys with the values that the validated agent advises. They are not in the digest: nodes may
+// have different versions of an agent.
 func (l *loading) advise(s *Service, section *ServiceSection) {
 	advice := s.Agent.Traits().Advice
 	if advice == nil {
@@ -122,7 +122,7 @@ func (l *loading) advise(s *Service, section *ServiceSection) {
 	take(&s.Timeout[service.Start], &t.Start, a.Timeout[service.Start])
 	take(&s.Timeout[service.Stop], &t.Stop, a.Timeout[service.Stop])
 	take(&s.Timeout[service.Reload], &t.Reload, a.Timeout[service.Reload])
-	// A restart is a stop and a start, each of which is sure of half of the time.
+	// A restart is a stop and a start, each of which is guaranteed half of the time.
 	take(&s.Timeout[service.Restart], &t.Restart, 2*max(s.Timeout[service.Start], s.Timeout[service.Stop]))
 	s.Primitives[service.Reload] = s.Primitives[service.Reload] && !a.NoReload
 	if s.Check.Kind == CheckPrimitive {

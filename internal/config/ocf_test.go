@@ -110,7 +110,7 @@ func TestOCFTimes(t *testing.T) {
 	}
 }
 
-// TestOCFDigest: it follows the parameters, and not what a node could find out about the agent.
+// TestOCFDigest: the digest depends on the parameters, not on the agent's metadata.
 func TestOCFDigest(t *testing.T) {
 	installOCF(t)
 	old := mustLoadOCF(t, webWith(thing, "parameters: {device: x, password: hidden1}"))

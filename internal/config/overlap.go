@@ -2,8 +2,8 @@ package config
 
 import "slices"
 
-// overlaps reports whether a planned move starts the service before it is stopped. An address that
-// stands alone does so by itself: nothing of it could run twice.
+// overlaps reports whether a planned move starts the service before it is stopped. That is the default for a bare
+// address, which has nothing that could run twice.
 func (v *validator) overlaps(name string) bool {
 	s := v.file.Services[name]
 	if v.has(&s.Overlap) {
@@ -14,7 +14,7 @@ func (v *validator) overlaps(name string) bool {
 	return len(agents) == 0 && s.Group == "" && len(s.Publish) == 0 && why == ""
 }
 
-// overlap refuses an overlap that cannot hold, and a time to drain without one.
+// overlap rejects an unsafe overlap, and drain-for without overlap.
 func (v *validator) overlap(name string, s *ServiceSection) {
 	if s.DrainFor != 0 && !v.overlaps(name) {
 		wayOut := "write overlap: true, or remove the key"
@@ -42,8 +42,7 @@ func (v *validator) overlap(name string, s *ServiceSection) {
 	}
 }
 
-// againstOverlap says why the service must not be on two nodes for a moment, and what to do about
-// it; "" if it may.
+// overlapConflict returns why the service must not run on two nodes even briefly, and a hint; "" if it may.
 func (v *validator) againstOverlap(name string, s *ServiceSection) (why, wayOut string) {
 	const remove = "remove the key"
 	switch {

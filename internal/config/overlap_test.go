@@ -2,8 +2,8 @@ package config
 
 import "testing"
 
-// TestWhatOverlaps: an address that stands alone does by itself. The digest never says so, since older
-// versions must find the same one.
+// TestWhatOverlaps: a bare address overlaps by default. The digest omits overlap, since older versions must compute the
+// same one.
 func TestWhatOverlaps(t *testing.T) {
 	for keys, want := range map[string]bool{
 		"":                                  true,

@@ -15,17 +15,15 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// maxNesting bounds what the library's recursive parser is given; the deepest
-// path of a valid file has 6 levels.
+// maxNesting bounds the recursion of the library's parser; the deepest path of a valid file has 6 levels.
 const maxNesting = 64
 
 // maxLine bounds the length of a line, and with it how deep block style can
 // nest.
 const maxLine = 4096
 
-// parse returns the body of the only document in text; nil for an empty one.
-// The library has panicked on strange input before: that is a problem of the
-// file, not the end of the daemon.
+// parse returns the body of the only document in text; nil for an empty one. The library has panicked on unusual input
+// before, so a panic is reported as a problem of the file.
 func parse(file, text string) (body ast.Node, problem *Problem) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -62,8 +60,7 @@ func parse(file, text string) (body ast.Node, problem *Problem) {
 	return body, nil
 }
 
-// decodeText returns the text of a file without its byte-order mark. With that of UTF-16,
-// as editors on Windows save, it is read as that.
+// decodeText strips the byte-order mark. If it is that of UTF-16, as saved by Windows editors, the text is converted.
 func decodeText(text string) string {
 	var order binary.ByteOrder
 	switch {
@@ -75,7 +72,7 @@ func decodeText(text string) string {
 		return strings.TrimPrefix(text, "\ufeff")
 	}
 	if len(text)%2 != 0 {
-		return text // cut off; it is no UTF-8 either
+		return text // truncated; not valid UTF-8 either
 	}
 	units := make([]uint16, len(text)/2-1)
 	for i := range units {
@@ -154,7 +151,7 @@ func syntaxProblem(file string, err error) *Problem {
 	return p
 }
 
-// slips are ways out of what the parser says in words for those who know YAML by heart.
+// syntaxHints maps cryptic parser messages to hints.
 var slips = []struct{ words, hint string }{
 	{"'}'", bracketHint},
 	{"']'", bracketHint},

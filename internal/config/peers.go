@@ -15,17 +15,17 @@ import (
 	"srr/internal/routing/subnet"
 )
 
-// PeersPort is where peers listen unless the file says another port: next to those of votes and mirrors.
+// PeersPort is the default port of peers, next to the ports for votes and mirrors.
 const PeersPort = 8446
 
-// Peer is a node that talks to the others directly, and where it listens.
+// Peer is a node that communicates with the others directly, and its listen address.
 type Peer struct {
 	Name    string
 	Address netip.AddrPort
 }
 
-// RouterID is the identity of a peer: its address. One that has only IPv6 gets a number out of its
-// name that looks like no address.
+// RouterID is the identity of a peer: its IPv4 address. An IPv6 peer gets a hash of its name in 0.0.0.0/8, which cannot
+// be mistaken for an address.
 func (p Peer) RouterID() routerid.ID {
 	if p.Address.Addr().Is4() {
 		return routerid.FromAddr(p.Address.Addr())
@@ -49,7 +49,7 @@ func (a *PeerAddress) decodeYAML(d *decoder, n ast.Node) {
 	}
 }
 
-// ParseNodeAddress reads where a node listens.
+// ParseNodeAddress parses the listen address of a node; port is the default port.
 func ParseNodeAddress(text string, port uint16) (netip.AddrPort, error) {
 	a, err := netip.ParseAddrPort(text)
 	if ip, plain := netip.ParseAddr(text); plain == nil {
@@ -75,7 +75,7 @@ func (c *Config) Peer(name string) (Peer, bool) {
 	return Peer{}, false
 }
 
-// peers translates the section. Where it is the medium, it also says who this node is.
+// peers translates the section. If peers are the medium, it also sets this node's router ID.
 func (l *loading) peers(f *File, c *Config) {
 	if f.Peers == nil {
 		return
@@ -103,7 +103,7 @@ func (l *loading) peers(f *File, c *Config) {
 	}
 }
 
-// peer adds one, unless it cannot be told from another.
+// peer adds a peer, and reports conflicts with earlier ones.
 func (l *loading) peer(p Peer, at Position, c *Config) {
 	for _, other := range c.Peers {
 		switch {
@@ -121,7 +121,7 @@ func (l *loading) peer(p Peer, at Position, c *Config) {
 	c.Peers = append(c.Peers, p)
 }
 
-// peerAddresses refuses a peer at an address that moves. Owner is the service of each address.
+// peerAddresses rejects a peer at a service address. Owner maps each address to its service.
 func (v *validator) peerAddresses(owner map[addr]string) {
 	for _, name := range slices.Sorted(maps.Keys(v.file.Peers)) {
 		if a := v.file.Peers[name]; owner[a.Addr()] != "" {
@@ -130,7 +130,7 @@ func (v *validator) peerAddresses(owner map[addr]string) {
 	}
 }
 
-// memberAddresses warns of peers and voters that the others would look for on the wrong host.
+// memberAddresses warns of peer and voter addresses that would lead other nodes to the wrong host.
 func (v *validator) memberAddresses() {
 	f := v.file
 	var loopback []Problem
@@ -165,7 +165,8 @@ func (v *validator) memberAddresses() {
 	}
 }
 
-// examinePeers looks whether this host is who its file says: that is often a copy of another node's.
+// validateLocalPeer checks that this host has the address of its peer entry: the file is often copied from another
+// node.
 func (l *loading) examinePeers(f *File, c *Config) {
 	self, listed := c.Peer(c.Name)
 	host, err := subnet.Read()
@@ -189,7 +190,7 @@ func (l *loading) examinePeers(f *File, c *Config) {
 	}
 }
 
-// LocalPeer names the peer whose address a host has; "": none.
+// LocalPeer returns the name of the peer whose address is on this host; "": none.
 func LocalPeer(all []Peer, host []subnet.Connected) string {
 	for _, p := range all {
 		if slices.ContainsFunc(host, func(h subnet.Connected) bool { return h.Addr == p.Address.Addr() }) {
@@ -207,7 +208,7 @@ func peerWords(all []Peer) string {
 	return strings.Join(words, ", ")
 }
 
-// Where is the address of a peer as people write it.
+// Where formats the address of a peer, omitting the default port.
 func (p Peer) Where() string {
 	if p.Address.Port() == PeersPort {
 		return p.Address.Addr().String()

@@ -8,12 +8,12 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// atOnce is how many entries of a section are parsed at a time.
+// chunkSize is how many entries of a section are parsed at a time.
 const atOnce = 500
 
-// parseTokens is parser.Parse for files of any size. The library's time grows with the square
-// of the entries of a mapping (goccy/go-yaml#889), so a long section, such as services, is
-// parsed in pieces, each under the key of the section, and put together again.
+// parseTokens is parser.Parse for files of any size. The library's time is quadratic in the entries of a mapping
+// (goccy/go-yaml#889), so a long section, such as services, is parsed in chunks, each under the key of the section, and
+// reassembled.
 func parseTokens(tokens token.Tokens, atOnce int) (*ast.File, error) {
 	var whole *ast.File
 	for _, piece := range pieces(tokens, atOnce) {
@@ -30,11 +30,11 @@ func parseTokens(tokens token.Tokens, atOnce int) (*ast.File, error) {
 	return whole, nil
 }
 
-// pieces cuts between the entries of sections: keys in block style right below those of the
-// file. Where it does not recognize one it does not cut, which costs time only.
+// splitChunks splits between the entries of sections: block-style keys directly below the top-level keys. An entry that
+// it does not recognize is not split off, which only costs time.
 func pieces(tokens token.Tokens, atOnce int) (all []token.Tokens) {
 	tokens = slices.DeleteFunc(slices.Clone(tokens), func(t *token.Token) bool { return t.Type == token.CommentType })
-	var section, piece token.Tokens // the key and its colon; what is not cut off yet
+	var section, piece token.Tokens // the key and its colon; the current chunk
 	column, entries, flow := 0, 0, 0
 	for i, t := range tokens {
 		switch t.Type {
@@ -61,8 +61,7 @@ func pieces(tokens token.Tokens, atOnce int) (all []token.Tokens) {
 	return append(all, piece)
 }
 
-// join adds to a file a piece that begins with the section with which the file ends, and
-// reports whether they fit.
+// join appends a chunk that continues the last section of the file, and reports whether they fit.
 func join(whole, piece *ast.File) bool {
 	to, from := mappingOf(whole), mappingOf(piece)
 	if to == nil || from == nil {

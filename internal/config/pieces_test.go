@@ -13,8 +13,7 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 )
 
-// TestPieces: a file that is parsed in pieces is the same as one that is not, and so are its
-// mistakes.
+// TestChunks: parsing in chunks yields the same file and the same errors as parsing at once.
 func TestPieces(t *testing.T) {
 	texts := []string{
 		"", "# nothing\n", "services:\n", "a: 1\n", "services:\n- a: 1\n- b: 2\n",

@@ -5,16 +5,16 @@ import (
 	"slices"
 )
 
-// Plan is what a reload can do now.
+// Plan is the part of a reload that can be applied now.
 type Plan struct {
-	// Now is the new configuration, but for what is blocked: that is as it was. nil: it is
-	// that of another node or cluster, and nothing of it may be used.
+	// Now is the new configuration with the blocked parts unchanged. It is nil if the new one belongs to another node
+	// or cluster, and must not be used at all.
 	Now     *Config
-	Live    []Change // in force with Now
-	Blocked []Change // not in force with Now
+	Live    []Change // applied by Now
+	Blocked []Change // not applied by Now
 }
 
-// Of returns what is blocked of a service.
+// Of returns the blocked changes of a service.
 func (p *Plan) Of(service string) (blocked []Change) {
 	for _, c := range p.Blocked {
 		if c.Service == service {
@@ -24,9 +24,8 @@ func (p *Plan) Of(service string) (blocked []Change) {
 	return blocked
 }
 
-// PlanReload compares two configurations as Diff does. What has to wait holds up no
-// stranger: a service, or the group that it is in, is taken over as a whole or not at all,
-// together with whoever gives it an address or takes one from it.
+// PlanReload compares two configurations as Diff does. A blocked change delays no unrelated service: a service or its
+// group is updated atomically, together with the services that it exchanges an address with.
 func PlanReload(old, next *Config, now Running) Plan {
 	p := Plan{}
 	p.Live, p.Blocked = Diff(old, next, now)
@@ -61,8 +60,7 @@ func (p *Plan) awaitRouting(old, next *Config) {
 	})
 }
 
-// mix is next with the services that are held up, and what only a start of srrd
-// changes, as in old.
+// mix returns next, with the held services and the restart-only settings taken from old.
 func mix(old, next *Config, held map[string]string) *Config {
 	c := *next
 	c.Routing.VTY, c.Console, c.Paths, c.Quorum = old.Routing.VTY, old.Console, old.Paths, old.Quorum
@@ -87,13 +85,12 @@ func mix(old, next *Config, held map[string]string) *Config {
 	return &c
 }
 
-// heldUp maps each service that stays as it was to the one with a blocked change that it
-// belongs to: a configuration in which one is new and the other old could be one that no
-// file may hold.
+// heldBack maps each service that must stay unchanged to the related service with a blocked change: combining the new
+// version of one with the old version of the other could be invalid.
 func heldUp(old, next *Config, blocked []Change) map[string]string {
 	held := map[string]string{}
 	before, after := old.byName(), next.byName()
-	byTie := map[string][]string{} // services by what ties them
+	byTie := map[string][]string{} // services by group and address
 	for _, services := range []map[string]*Service{before, after} {
 		for name, s := range services {
 			for _, t := range s.ties() {
@@ -128,7 +125,7 @@ func heldUp(old, next *Config, blocked []Change) map[string]string {
 	return held
 }
 
-// ties are what a service shares with others, now or in the other configuration.
+// ties returns the group and addresses, which relate a service to others in either configuration.
 func (s *Service) ties() []string {
 	var ties []string
 	if s.Group != "" {

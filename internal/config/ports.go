@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// MirrorAddress is where a voter serves its replicas: at the port after that of its votes.
+// MirrorAddress is where a voter serves its replicas: its voting port plus one.
 func (v Voter) MirrorAddress() netip.AddrPort {
 	return netip.AddrPortFrom(v.Address.Addr(), v.Address.Port()+1)
 }

@@ -9,8 +9,7 @@ import (
 	"unicode/utf8"
 )
 
-// Position is a place in a configuration file; Line and Column count from 1.
-// Column counts characters.
+// Position is a location in a configuration file; Line and Column count from 1. Column counts characters.
 type Position struct {
 	File         string
 	Line, Column int
@@ -23,7 +22,7 @@ func (p Position) String() string {
 	return fmt.Sprintf("%s:%d:%d", p.File, p.Line, p.Column)
 }
 
-// before orders positions by file, as the files were read, then by place.
+// before compares positions in one file by line, then column.
 func (p Position) before(q Position) int {
 	if p.Line != q.Line {
 		return p.Line - q.Line
@@ -31,21 +30,21 @@ func (p Position) before(q Position) int {
 	return p.Column - q.Column
 }
 
-// Problem is one mistake in the configuration.
+// Problem is one error or warning in the configuration.
 type Problem struct {
 	Position
 	Message string
-	Hint    string // how to mend it; may be empty
+	Hint    string // how to fix it; may be empty
 	Excerpt string // the line, shortened, and a mark; may be empty
-	// Unvalidated: it is not known whether there is a mistake, see LoadAtStart.
+	// Unvalidated means that it is unknown whether there is an error, see LoadAtStart.
 	Unvalidated bool
-	// Awaits is the address of this node, or of a service, whose interface is missing; invalid: it is another problem.
+	// Awaits is the node or service address whose interface is missing; zero for other problems.
 	Awaits netip.Addr
 	// Missing is set if the problem is that a file, unit or image is not on this host.
 	Missing *Missing
 }
 
-// Error returns the position, what is wrong, and how to mend it, in one line.
+// Error returns the position, message and hint in one line.
 func (p Problem) Error() string {
 	s := p.Message
 	if p.File != "" {
@@ -57,7 +56,7 @@ func (p Problem) Error() string {
 	return s
 }
 
-// Problems are all mistakes of one configuration, in the order of the files.
+// Problems are the problems of one configuration, in file order.
 type Problems []Problem
 
 // maxShown bounds what an error prints; all problems remain in the slice.

@@ -12,7 +12,7 @@ import (
 	"srr/internal/lease"
 )
 
-// VotesPort is where voters listen unless the file says another port: next to that of the console.
+// VotesPort is the default port of voters, next to the console's.
 const VotesPort = 8444
 
 // Voters is a mapping from names to addresses, or a list of names of peers.
@@ -38,7 +38,7 @@ func (v *Voters) decodeYAML(d *decoder, n ast.Node) {
 // VoterAddress is an address, or an address and a port.
 type VoterAddress struct {
 	netip.AddrPort
-	ofPeer bool // it is that of the peer with this name
+	ofPeer bool // the address is taken from the peer of the same name
 }
 
 func (a *VoterAddress) decodeYAML(d *decoder, n ast.Node) {
@@ -55,7 +55,7 @@ func (a *VoterAddress) decodeYAML(d *decoder, n ast.Node) {
 // ParseVoter reads the address of a voter.
 func ParseVoter(text string) (netip.AddrPort, error) { return ParseNodeAddress(text, VotesPort) }
 
-// Members are the voters as package lease knows them; nobody knows their states yet.
+// Members converts the voters for package lease. Their storage IDs are not known yet.
 func (q *Quorum) Members() []lease.Member {
 	members := make([]lease.Member, len(q.Voters))
 	for i, v := range q.Voters {
@@ -75,7 +75,7 @@ func (l *loading) quorum(f *File, c *Config) {
 	}
 	at := l.where(&f.Node, f)
 	if slices.ContainsFunc(l.problems, func(p Problem) bool { return p.Position == at }) {
-		return // the section is none
+		return // the section is malformed
 	}
 	switch _, votes := c.Quorum.Voter(c.Name); {
 	case q == nil:
@@ -90,14 +90,14 @@ func (l *loading) quorum(f *File, c *Config) {
 	}
 }
 
-// only reports whether nothing is in the file that a witness would not heed.
+// onlyWitnessKeys reports whether the file has no section that a witness would ignore.
 func (l *loading) only(f *File) bool {
 	return !slices.ContainsFunc([]any{
 		&f.Medium, &f.Routing, &f.Access, &f.Console, &f.Notify, &f.Join, &f.Groups, &f.Services,
 	}, l.has)
 }
 
-// voters are those of the file, sorted.
+// voters returns the voters of the file, sorted.
 func (l *loading) voters(q *QuorumSection, f *File) (voters []Voter) {
 	before := len(l.problems)
 	var members []lease.Member
@@ -129,8 +129,8 @@ func (l *loading) voters(q *QuorumSection, f *File) (voters []Voter) {
 	return voters
 }
 
-// voterAddresses refuses a voter at an address that moves, and doubts one that is this node under
-// another name. Owner is the service of each address.
+// voterAddresses rejects a voter at a service address, and warns of one that is this node under another name. Owner
+// maps each address to its service.
 func (v *validator) voterAddresses(owner map[addr]string, self routerid.ID) {
 	if v.file.Quorum == nil {
 		return
@@ -147,7 +147,7 @@ func (v *validator) voterAddresses(owner map[addr]string, self routerid.ID) {
 	}
 }
 
-// strict checks what a service that must never run twice needs, and what contradicts it.
+// strict checks the requirements of a strict service, and rejects conflicting keys.
 func (v *validator) strict(s *ServiceSection) {
 	if !s.strictly() {
 		return
@@ -169,7 +169,7 @@ func (v *validator) strict(s *ServiceSection) {
 	}
 }
 
-// leased reports whether a lease keeps the service from running twice: that of its group counts.
+// leased reports whether the service is protected by a lease, its own or its group's.
 func (v *validator) leased(s *ServiceSection) bool {
 	if s.strictly() || s.Group == "" {
 		return s.strictly()

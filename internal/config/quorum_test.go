@@ -26,8 +26,8 @@ func TestQuorum(t *testing.T) {
 	}
 }
 
-// TestStrict: what never runs twice is free when nothing of it is left, and may stay when the
-// medium is lost, since its lease decides.
+// TestStrict: a strict service is released by a verified stop, and may survive the loss of the medium, since its lease
+// decides.
 func TestStrict(t *testing.T) {
 	inDir(t, head+voters+`groups: {g: {}}
 services:
@@ -75,7 +75,7 @@ func TestStrictRefused(t *testing.T) {
 	}
 }
 
-// TestQuorumReload: voters come with the next start, and what needs them not before.
+// TestQuorumReload: new voters, and the services that need them, wait for a restart.
 func TestQuorumReload(t *testing.T) {
 	idle := Running{Inactive: func(string) bool { return true }}
 	inDir(t, head+"services: {a: {addresses: [10.1.0.1]}}\n")

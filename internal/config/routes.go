@@ -37,7 +37,7 @@ func (v *validator) routes(s *ServiceSection, out *Service) {
 		v.failAt(v.where(&s.Routes, s), "give the service an address, or use the agent ocf:heartbeat:Route", "routes follow the addresses of a service, and this one has none")
 	}
 	for _, section := range s.Routes {
-		if section == nil || section.To == "" { // the decoder has objected
+		if section == nil || section.To == "" { // reported already
 			continue
 		}
 		before := len(v.problems)

@@ -35,7 +35,7 @@ func SaveService(path, name string, text []byte, prober Prober) (*Config, error)
 	return c, err
 }
 
-// CheckService is SaveService without writing anything. It looks at agents until ctx ends.
+// CheckService is SaveService without writing anything. It validates agents until ctx ends.
 func CheckService(ctx context.Context, path, name string, text []byte, prober Prober) (*Config, error) {
 	c, _, err := checkService(ctx, path, name, text, prober)
 	return c, err
@@ -96,7 +96,7 @@ func DeleteService(path, name string, prober Prober) (*Config, error) {
 	return c, err
 }
 
-// CheckDelete is DeleteService without removing anything. It looks at agents until ctx ends.
+// CheckDelete is DeleteService without removing anything. It validates agents until ctx ends.
 func CheckDelete(ctx context.Context, path, name string, prober Prober) (*Config, error) {
 	c, _, err := checkDelete(ctx, path, name, prober)
 	return c, err
@@ -113,11 +113,11 @@ func checkDelete(ctx context.Context, path, name string, prober Prober) (c *Conf
 	return c, file, err
 }
 
-// ValidName reports whether a service, group, node or cluster may be called so.
+// ValidName reports whether name is valid for a service, group, node or cluster.
 func ValidName(name string) bool { return validName.MatchString(name) }
 
-// ServiceFile returns the file of a service's own. It refuses a file that is
-// not ours to replace: one that defines other services as well, or a link.
+// ServiceFile returns the path of a service's own file. It rejects a file that must not be replaced: one that also
+// defines other services, or a link.
 func ServiceFile(path, name string) (string, error) {
 	if err := ValidateName(name); err != nil {
 		return "", err
@@ -156,13 +156,12 @@ func (c *Config) findOwn(path string) {
 		s := &c.Services[i]
 		if file := filepath.Join(ConfDir(path), s.Name+".yaml"); s.Where.File == file && in[file] == 1 {
 			st, err := os.Lstat(file)
-			s.Own = err != nil || st.Mode().IsRegular() // not there yet, or no link
+			s.Own = err != nil || st.Mode().IsRegular() // not written yet, or not a link
 		}
 	}
 }
 
-// openConfDir opens conf.d, which must be a directory of its own that nobody
-// else can write to.
+// openConfDir opens conf.d, which must be a real directory that other users cannot write to.
 func openConfDir(path string) (*os.Root, error) {
 	dir := ConfDir(path)
 	if err := os.Mkdir(dir, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -181,8 +180,8 @@ func openConfDir(path string) (*os.Root, error) {
 	return os.OpenRoot(dir)
 }
 
-// WithConfDirLocked runs f, which checks and then writes, while nobody else does so: to look at
-// agents takes time, and meanwhile another one may have saved what does not go with it.
+// WithConfDirLocked runs f, which validates and then writes, under an exclusive lock on conf.d. Validating agents takes
+// time, and another process may have saved a conflicting file meanwhile.
 func WithConfDirLocked(path string, f func(conf *os.Root) error) error {
 	root, err := openConfDir(path)
 	if err != nil {
@@ -200,7 +199,7 @@ func WithConfDirLocked(path string, f func(conf *os.Root) error) error {
 	return f(root)
 }
 
-// modeBeside: a file of conf.d may be read by whoever may read the main file.
+// confFileMode gives a file in conf.d the same readers as the main file.
 func modeBeside(path string) fs.FileMode {
 	if st, err := os.Stat(path); err == nil {
 		return st.Mode().Perm() & 0o644

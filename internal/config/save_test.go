@@ -45,7 +45,7 @@ func TestSaveAndDelete(t *testing.T) {
 	}
 }
 
-// TestOwnFile: only what SaveService takes counts as changeable.
+// TestOwnFile: only services that SaveService accepts count as editable.
 func TestOwnFile(t *testing.T) {
 	inDir(t, commented)
 	write(t, "conf.d/dns.yaml", string(dns("10.1.0.53")))
@@ -140,8 +140,8 @@ func TestDeleteRefuses(t *testing.T) {
 	}
 }
 
-// TestReadRefusesWhatOthersMayPutThere: who can put files into conf.d, or replace
-// what is on the way there, says what runs as root.
+// TestReadRefusesWhatOthersMayPutThere: a user who can write to conf.d, or replace a directory above it, controls what
+// runs as root.
 func TestReadRefusesWhatOthersMayPutThere(t *testing.T) {
 	const open, sticky = 0o777, 0o777 | os.ModeSticky
 	for name, c := range map[string]struct {
@@ -155,7 +155,7 @@ func TestReadRefusesWhatOthersMayPutThere(t *testing.T) {
 		"conf.d, sticky":       {"conf.d", sticky, []string{"conf.d: ", "chmod go-w "}},
 		"its directory":        {".", open, []string{"srr.yaml: ", "chmod go-w "}},
 		"one above":            {"..", open, []string{"srr.yaml: ", "chmod go-w "}},
-		"one above, sticky":    {"..", sticky, nil}, // as /tmp: nobody removes what belongs to root
+		"one above, sticky":    {"..", sticky, nil}, // like /tmp: other users cannot remove root's files
 		"that of a link":       {"../elsewhere", open, []string{"conf.d/b.yaml: ", "/elsewhere is writable"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -181,7 +181,7 @@ func TestReadRefusesWhatOthersMayPutThere(t *testing.T) {
 	}
 }
 
-// TestDanglingLinks: srrd init is no way out of them.
+// TestDanglingLinks: the hint must not suggest srrd init.
 func TestDanglingLinks(t *testing.T) {
 	for _, name := range []string{"conf.d/gone.yaml", "conf.d"} {
 		inDir(t, commented)

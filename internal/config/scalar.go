@@ -80,7 +80,7 @@ func (d *decoder) number(n ast.Node, t *int) bool {
 	return true
 }
 
-// decimal is a number that has one reading.
+// decimal matches a number that cannot be mistaken for octal.
 var decimal = regexp.MustCompile(`^(0|[1-9][0-9]*)$`)
 
 func (d *decoder) text(n ast.Node, t *string) bool {
@@ -111,7 +111,7 @@ func parseDuration(text string) (time.Duration, error) {
 	return time.ParseDuration(text)
 }
 
-// fitUnit corrects the hint about a number without a unit, which was refused last, if seconds would be out of range.
+// fitUnit corrects the hint of the last problem, a number without a unit, if seconds would be out of range.
 func (d *decoder) fitUnit(n ast.Node, tag reflect.StructTag) {
 	number, duration := n.GetToken().Value, reflect.TypeFor[time.Duration]()
 	if _, err := strconv.ParseFloat(number, 64); err != nil || tag.Get("min") == "" {

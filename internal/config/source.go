@@ -24,8 +24,7 @@ const maxFiles = 10_000
 // ConfDir is the directory of further files beside the main file at path.
 func ConfDir(path string) string { return filepath.Join(filepath.Dir(path), "conf.d") }
 
-// Overlay replaces files while they are read: what a file would hold, or nil
-// where it would be gone.
+// Overlay substitutes file contents during a load, by path. A nil value hides the file.
 type Overlay map[string][]byte
 
 // listFiles returns the main file and the files of conf.d, sorted by name.
@@ -72,7 +71,7 @@ func listFiles(path string, over Overlay) (files []string, problems, doubts Prob
 	return append([]string{path}, more...), problems, doubts
 }
 
-// meantToBeRead recognizes names that Windows gives: WEB.YAML, and web.yaml.txt of an editor.
+// meantToBeRead recognizes names produced on Windows: WEB.YAML, and an editor's web.yaml.txt.
 func meantToBeRead(name string) bool {
 	name = strings.TrimSuffix(strings.ToLower(name), ".txt")
 	return strings.HasSuffix(name, ".yaml") || strings.HasSuffix(name, ".yml")
@@ -90,7 +89,7 @@ func readDir(dir string) ([]fs.DirEntry, error) {
 	return os.ReadDir(dir)
 }
 
-// trusted judges a path that need not be absolute.
+// trusted applies a safepath check to a path that may be relative.
 func trusted(judge func(string) error, path string) error {
 	path, err := filepath.Abs(path)
 	if err != nil {
@@ -105,7 +104,7 @@ func readFile(name string) ([]byte, *Problem) {
 	bad := func(message, hint string) *Problem {
 		return &Problem{Position: Position{File: name}, Message: message, Hint: hint}
 	}
-	// Without O_NONBLOCK a fifo would keep us waiting.
+	// Without O_NONBLOCK, opening a FIFO would block.
 	f, err := os.OpenFile(name, os.O_RDONLY|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
 	switch _, lerr := os.Lstat(name); {
 	case err == nil:
@@ -142,7 +141,7 @@ func readFile(name string) ([]byte, *Problem) {
 	return text, nil
 }
 
-// causeOf drops the operation and the path, which the position says already.
+// causeOf strips the operation and the path, which the position already shows.
 func causeOf(err error) string {
 	var pe *fs.PathError
 	if errors.As(err, &pe) {

@@ -18,7 +18,7 @@ func (v *validator) standby(s *ServiceSection, out *Service) {
 	case why != "" && asked:
 		v.failAt(v.where(&k.Standby, &k.Required), "remove standby and required", "the check cannot run on standbys: %s", why)
 	case why == "" && (asked || !v.has(&k.Standby)):
-		// What a program asks is not known, unless the file says that it works on a standby.
+		// The target of a command is unknown, unless the file says that it works on a standby.
 		addresses := v.unitAddresses(s, out)
 		named := namesAddress(&out.Check, addresses)
 		out.StandbyCheck = service.StandbyCheck{
@@ -29,7 +29,7 @@ func (v *validator) standby(s *ServiceSection, out *Service) {
 	}
 }
 
-// againstStandby says why a check that fails must count as a failure; "" if it may only rank the node.
+// standbyConflict returns why a failed check must count as a service failure; "" if it may merely rank the node.
 func (v *validator) againstStandby(s *ServiceSection, out *Service, asked bool) string {
 	agents, _ := v.agents(s)
 	switch {
@@ -54,7 +54,7 @@ func (v *validator) againstStandby(s *ServiceSection, out *Service, asked bool) 
 	return ""
 }
 
-// unitMembers are the services that move with one, and that one itself.
+// unitMembers returns the service and all services that move with it.
 func (v *validator) unitMembers(s *ServiceSection, out *Service) []string {
 	if s.Group == "" {
 		return []string{out.Name}

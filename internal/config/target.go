@@ -13,12 +13,11 @@ import (
 // placeholder stands for an address of the service.
 const placeholder = "{address}"
 
-// icmpPort says that a target has no port.
+// icmpPort marks a target without a port.
 const icmpPort = -1
 
-// targets replaces {address} in text, ADDRESS or ADDRESS:PORT, and reads it.
-// The port is the one to take if there is none in the text; 0: there must be
-// one.
+// targets substitutes {address} in text, which is ADDRESS or ADDRESS:PORT, and parses it. Port is the default port; 0:
+// the text must have one.
 func (v *validator) targets(s *ServiceSection, field any, text string, port int) []netip.AddrPort {
 	if text == "" {
 		return nil // reported already

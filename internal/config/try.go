@@ -9,9 +9,8 @@ import (
 	"strings"
 )
 
-// Try reads the configuration at path as it would be with text in the place of
-// one file: that of the name in conf.d, if there is one, else the main file.
-// Nothing is written, and agents are not looked at. Errors are those of Load.
+// Try loads the configuration at path with text in place of one file: the file of that name in conf.d if it exists,
+// else the main file. Nothing is written, and agents are not validated. Errors are those of Load.
 func Try(path, name string, text []byte) (*Config, error) {
 	return load(context.Background(), path, nil, Overlay{replaced(path, name): text})
 }

@@ -13,7 +13,7 @@ import (
 
 type addr = netip.Addr
 
-// validator holds the rules between values.
+// validator checks the constraints between values.
 type validator struct {
 	*loading
 	file      *File
@@ -42,7 +42,7 @@ func (v *validator) all(self routerid.ID) {
 	v.dependencies()
 }
 
-// scope refuses what ends in a crash of ospfd.
+// scope rejects link scope, which crashes ospfd.
 func (v *validator) scope(s *ServiceSection) {
 	if s.Scope.Link != "" {
 		v.failAt(v.where(&s.Scope.Link, &s.Scope), "remove it for the area of this node, or write {area: 0.0.0.1} or as",
@@ -50,7 +50,7 @@ func (v *validator) scope(s *ServiceSection) {
 	}
 }
 
-// membership checks what belongs to a group and what to a service alone.
+// membership checks which keys belong to the group and which to a standalone service.
 func (v *validator) membership(s *ServiceSection) {
 	if s.Group == "" {
 		if v.has(&s.Critical) && !s.Critical {
@@ -98,8 +98,8 @@ func (v *validator) failureMax(s *ServiceSection) time.Duration {
 	return max(s.FailureTimeoutMax, s.FailureTimeout)
 }
 
-// release resolves release and dead-after: what is strict, a resource, or depends on
-// one, is free only when its stop was verified.
+// release resolves release and dead-after. Strict services, resources and their dependents are released only by a
+// verified stop.
 func (v *validator) release(name string, s *ServiceSection) (service.Release, time.Duration) {
 	verified := s.Release == "verified" || s.Exclusion == "strict" || s.Promotable || s.Release == "" && v.byEngine(s)
 	if why := v.needsResource(name); why != "" {
@@ -122,7 +122,7 @@ func (v *validator) release(name string, s *ServiceSection) (service.Release, ti
 	return service.ReleaseVerified, 0
 }
 
-// needsResource says why the service must not run twice; "" if it may.
+// needsResource returns why the service must not run twice; "" if it may.
 func (v *validator) needsResource(name string) string {
 	switch r := v.resourceOf(name); r {
 	case "":
@@ -140,7 +140,7 @@ func (v *validator) resourceOf(name string) string {
 	if r, known := v.resources[name]; known || s == nil {
 		return r
 	}
-	v.resources[name] = "" // in a cycle, which is a mistake of its own
+	v.resources[name] = "" // breaks cycles, which are reported separately
 	if len(s.Addresses) == 0 && !v.partial[&s.Addresses] {
 		v.resources[name] = name
 	}

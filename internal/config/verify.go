@@ -12,9 +12,8 @@ import (
 // ErrInvalid is what Check returns after it has printed every problem.
 var ErrInvalid = errors.New("the configuration is not valid")
 
-// Check is the verb check-config: it prints a summary of the configuration at
-// path to out, or every problem, and then returns an ErrInvalid. Others say what the host
-// has against a configuration that is right by itself; their errors are returned.
+// Check implements check-config: it prints a summary of the configuration at path to out, or prints every problem and
+// returns ErrInvalid. Others are further checks of a valid configuration against the host; their errors are returned.
 func Check(path string, prober Prober, out io.Writer, others ...func() error) error {
 	c, err := Load(path, prober)
 	if err != nil {
@@ -57,7 +56,7 @@ func (s *Service) summary() string {
 		parts = append(parts, list(s.written())+",")
 	}
 	parts = append(parts, s.Unit().String()+",", "preference", fmt.Sprint(s.Preference)+",")
-	if s.Priority != 0 { // who comes from keepalived may mean the preference
+	if s.Priority != 0 { // keepalived users may mean the preference
 		parts = append(parts, "priority", fmt.Sprint(s.Priority), "(sets the start order, not the node),")
 	}
 	if s.Agent.Kind != "" {
@@ -76,7 +75,7 @@ func count(n int, what string) string {
 	return fmt.Sprintf("%d %s", n, what)
 }
 
-// HowToCheck is what to type to have a configuration looked at.
+// HowToCheck returns the command that validates a configuration file.
 func HowToCheck(file string) string {
 	if file == DefaultPath {
 		return "srrd check-config"

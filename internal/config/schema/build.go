@@ -56,7 +56,7 @@ func leaf(t reflect.Type) *jsonschema.Schema {
 	return nil
 }
 
-// short is the second form of values that have two.
+// short is the schema of the short form of values that have two forms.
 var short = map[reflect.Type]*jsonschema.Schema{
 	reflect.TypeFor[config.MediumLoss]():   {Const: "stop"},
 	reflect.TypeFor[config.ScopeValue]():   {Const: "as"},
@@ -69,7 +69,7 @@ var short = map[reflect.Type]*jsonschema.Schema{
 	reflect.TypeFor[config.StatusText]():   {Type: "integer", Minimum: "100", Maximum: "599"},
 }
 
-// annotate adds what our tags and defaults say to the schema of type t.
+// annotate adds the constraints and defaults from the struct tags and from value to the schema of type t.
 func annotate(s *jsonschema.Schema, t reflect.Type, value reflect.Value) {
 	switch {
 	case t.Kind() == reflect.Pointer:
@@ -94,7 +94,7 @@ func annotate(s *jsonschema.Schema, t reflect.Type, value reflect.Value) {
 	}
 }
 
-// fresh returns the value with which the loader begins a section.
+// fresh returns the loader's initial value of a section.
 func fresh(t reflect.Type, value reflect.Value) reflect.Value {
 	if !value.IsNil() {
 		return value.Elem()
@@ -178,8 +178,8 @@ func confD(main *jsonschema.Schema) *jsonschema.Schema {
 	return &s
 }
 
-// allowEmpty lets sections and lists be empty, as the loader does, where nothing in them is
-// required: people leave a key there when they turn what is below it into comments.
+// allowEmpty permits null for sections and lists without required keys, as the loader does: users leave a key in place
+// when they comment out its contents.
 func allowEmpty(s *jsonschema.Schema) {
 	if (s.Type == "object" || s.Type == "array") && len(s.Required) == 0 && s.MinProperties == nil {
 		s.Extras = map[string]any{"type": []string{s.Type, "null"}}
@@ -198,7 +198,7 @@ func allowEmptyIn(s *jsonschema.Schema) {
 	if s.AdditionalProperties != nil {
 		allowEmpty(s.AdditionalProperties)
 	}
-	for _, form := range s.AnyOf { // what has several forms has no empty one
+	for _, form := range s.AnyOf { // a value with several forms cannot be null
 		allowEmptyIn(form)
 	}
 }

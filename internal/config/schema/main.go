@@ -14,7 +14,7 @@ import (
 //go:embed introduction.md
 var introduction string
 
-// output is what is generated, by path from the root of the repository.
+// output returns the generated files, by path from the root of the repository.
 func output() (map[string][]byte, error) {
 	s, err := build()
 	if err != nil {

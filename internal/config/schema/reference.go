@@ -75,7 +75,7 @@ func row(b *strings.Builder, key, path string, s *jsonschema.Schema, required bo
 		strings.ReplaceAll(strings.ReplaceAll(s.Description, "\n", " "), "|", `\|`))
 }
 
-// kind names what is to be written.
+// kind describes the type of a value.
 func kind(s *jsonschema.Schema) string {
 	switch {
 	case len(s.Enum) > 0:
@@ -118,7 +118,7 @@ func kind(s *jsonschema.Schema) string {
 	return "string"
 }
 
-// object returns the schema, or that of its forms, that has keys; nil if none has.
+// object returns the schema, or the one of its alternatives, that has properties; nil if none has.
 func object(s *jsonschema.Schema) *jsonschema.Schema {
 	if s.Properties != nil && s.Properties.Len() > 0 {
 		return s

@@ -14,7 +14,7 @@ import (
 	"srr/internal/config"
 )
 
-// TestUpToDate: the generated files are those that the types say.
+// TestUpToDate: the generated files match the types.
 func TestUpToDate(t *testing.T) {
 	t.Chdir("../../..")
 	files, err := output()
@@ -87,7 +87,7 @@ func TestExamplesFit(t *testing.T) {
 	}
 }
 
-// TestAgreesWithTheLoader: what the schema says of a file's shape is what srrd says.
+// TestAgreesWithTheLoader: the schema and srrd accept the same file structures.
 func TestAgreesWithTheLoader(t *testing.T) {
 	const head = "cluster: c\nnode: {router-id: 10.0.0.1, name: n}\n"
 	const service = head + "medium: {}\nservices: {w: {addresses: [10.71.100.1], "

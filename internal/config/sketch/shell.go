@@ -7,8 +7,8 @@ import (
 	"unicode"
 )
 
-// SplitCommand splits a command as a shell does: at white space, outside of quotes. Nothing is
-// expanded, and operators of a shell are words like others: none will read them.
+// SplitCommand splits a command as a shell does: at white space outside of quotes. Nothing is expanded, and shell
+// operators are ordinary words, since no shell will run the command.
 func SplitCommand(command string) ([]string, error) {
 	var out []string
 	var word strings.Builder
@@ -58,5 +58,5 @@ func ShellQuote(word string) string {
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
-// shellWord is what a shell takes as it is.
+// shellWord matches words that need no quotes.
 var shellWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)

@@ -1,6 +1,5 @@
-// Package sketch writes the file of a service from plain answers: those that srrd init asks for,
-// and those of the form of the console. It judges nothing: what is wrong in an answer stands in the
-// text, where the configuration is checked.
+// Package sketch generates the file of a service from the answers to srrd init or to the console's form. It does not
+// validate: an invalid answer ends up in the text, where the loader reports it.
 package sketch
 
 import (
@@ -14,7 +13,7 @@ import (
 	"srr/internal/service"
 )
 
-// Service is what the text is written from. What is empty is left out.
+// Service is the input for Text. Empty fields are omitted.
 type Service struct {
 	Name       string
 	Addresses  []string
@@ -26,7 +25,7 @@ type Service struct {
 	Check, Target string
 }
 
-// Text is the file.
+// Text returns the content of the file.
 func (s *Service) Text() string {
 	var b strings.Builder
 	b.WriteString("services:\n  " + Name(s.Name) + ":\n")
@@ -92,8 +91,7 @@ func (s *Service) checksItself() bool {
 	return k != nil && slices.Contains(k.Implemented, service.Check)
 }
 
-// agentValue writes a value as the kind of the agent wants it. A mapping that is not asked for
-// was written by hand.
+// agentValue formats a value for the kind of the agent. A mapping that has no form is taken as hand-written YAML.
 func agentValue(key, value string) string {
 	if k := kinds.Of(key); k != nil {
 		switch k.Value(new(kinds.Keys)).(type) {
@@ -110,7 +108,7 @@ func agentValue(key, value string) string {
 	return text(value)
 }
 
-// checkValue writes a value as the check wants it.
+// checkValue formats the value of a health check.
 func checkValue(key, value string) string {
 	switch key {
 	case "command":
@@ -121,7 +119,7 @@ func checkValue(key, value string) string {
 	return text(value)
 }
 
-// command writes words as a list, if they can be told apart.
+// command formats a command as a list, or as a string if it cannot be split.
 func command(value string) string {
 	if list, err := SplitCommand(value); err == nil {
 		return List(list)
@@ -129,7 +127,7 @@ func command(value string) string {
 	return text(value)
 }
 
-// number leaves a number as it is.
+// number leaves a number unquoted.
 func number(s string) string {
 	if _, err := strconv.ParseUint(s, 10, 32); err == nil || s == "" {
 		return s
@@ -146,7 +144,7 @@ func List(list []string) string {
 	return "[" + strings.Join(out, ", ") + "]"
 }
 
-// plain is a text of YAML without quotes, whatever is around it.
+// plain matches strings that need no YAML quotes in any context.
 var plain = regexp.MustCompile(`^([-/]*[A-Za-z_][A-Za-z0-9_./=-]{2,}|\d+(\.\d+){3})$`)
 
 func text(s string) string {
@@ -156,8 +154,8 @@ func text(s string) string {
 	return strconv.Quote(s)
 }
 
-// Name writes a name, of letters, digits, - and _: in quotes where YAML would read a number, a
-// truth value or null, be it in editors only (1e3, 08).
+// Name formats a name of letters, digits, - and _. It is quoted if YAML would read a number, a boolean or null, even if
+// only editors would (1e3, 08).
 func Name(s string) string {
 	_, noInteger := strconv.ParseInt(s, 0, 64)
 	_, noNumber := strconv.ParseFloat(s, 64)
@@ -169,7 +167,7 @@ func Name(s string) string {
 
 var name = regexp.MustCompile(`^[A-Za-z0-9][\w-]*$`)
 
-// isWord reports whether YAML has a meaning for a word.
+// isWord reports whether s is a YAML keyword.
 func isWord(s string) bool {
 	return slices.Contains([]string{"true", "false", "null"}, strings.ToLower(s))
 }

@@ -15,28 +15,28 @@ import (
 	"srr/internal/routing/subnet"
 )
 
-// draft is what the main file is written from. What is empty is still to be asked.
+// draft holds the settings for the main file. Empty fields have not been prompted for yet.
 type draft struct {
 	file string
 
 	Cluster, Name, RouterID, OSPFAPI, VTY string
 
-	Peers []config.Peer // nil: nodes hear of each other through ospfd
+	Peers []config.Peer // nil: nodes communicate through ospfd
 
 	Service, Address string
-	Kind             string // its key; "none"
-	Command          string // its value, with words quoted as for a shell
-	serviceFile      string // where it is described; empty: there is none
+	Kind             string // key of the agent kind, or "none"
+	Command          string // value of that key, with shell quoting
+	serviceFile      string // path of the service's file; empty: none
 
 	subnets           []subnet.Connected
-	Areas, Interfaces []string    // found, for a comment
-	found             routerid.ID // of ospfd; zero: unknown
+	Areas, Interfaces []string    // reported by ospfd, for a comment
+	found             routerid.ID // ospfd's router ID; zero: unknown
 
 	caCluster string          // of the CA whose certificates are on this host; empty: none
-	node      identity.Holder // which this host is by them
+	node      identity.Holder // this host's identity according to its certificates
 }
 
-// lookForCA: a new cluster that has a CA begins with signed records.
+// detectCA reads the certificates of this host: a new cluster that has a CA starts with signed records.
 func (d *draft) lookForCA(env Env) (err error) {
 	if env.PKI == "" {
 		return nil
@@ -55,7 +55,7 @@ func (d *draft) lookForCA(env Env) (err error) {
 	return nil
 }
 
-// Signed: the records of the cluster must be signed.
+// Signed reports whether the records of the cluster must be signed.
 func (d *draft) Signed() bool { return d.caCluster != "" && d.caCluster == d.Cluster }
 
 func newDraft(o Options) *draft {
@@ -65,7 +65,7 @@ func newDraft(o Options) *draft {
 	}
 }
 
-// look finds out what the host can tell, and tells the operator.
+// inspectRouter queries ospfd and prints the findings.
 func (d *draft) look(env Env) {
 	say := func(format string, args ...any) { fmt.Fprintf(env.Out, format+"\n", args...) }
 	if env.Router == nil {
@@ -79,7 +79,7 @@ func (d *draft) look(env Env) {
 	} else {
 		d.found = id
 	}
-	d.Areas, _ = env.Router.Areas() // only told to the operator
+	d.Areas, _ = env.Router.Areas() // informational only
 	d.Interfaces, _ = env.Router.Interfaces()
 	say("Found ospfd: router ID %s, areas %s, interfaces %s.",
 		d.found, orNone(d.Areas), orNone(d.Interfaces))
@@ -156,18 +156,17 @@ func (d *draft) reportAPI(env Env) {
 	}
 }
 
-// questions asks on a terminal, or takes every proposal.
+// prompter prompts on a terminal, or accepts every default.
 type questions struct {
 	in  *bufio.Reader
 	out io.Writer
 	yes bool
 }
 
-// maxTries ends a dialogue with a script that answers nonsense.
+// maxTries ends a dialogue with a script that keeps giving invalid answers.
 const maxTries = 5
 
-// ask fills *value with a valid answer. A value that is there already, from a
-// flag, is only checked; without a terminal the proposal is taken.
+// ask fills *value with a valid answer. A value from a flag is only validated; with yes set, the proposal is taken.
 func (q *questions) ask(value *string, question, proposal string, valid func(string) error) error {
 	if *value != "" || q.yes {
 		if *value == "" && proposal == "" {

@@ -19,11 +19,11 @@ import (
 	"srr/internal/routing/subnet"
 )
 
-// nothing is the answer for "none".
+// nothing is the answer that means "none".
 const nothing = "-"
 
-// askService completes the first service, if there is to be one. A service
-// that a flag names is not asked for, apart from a command that is missing.
+// askService completes the first service, if there is one. For a service named by a flag, it prompts only for a missing
+// command.
 func (d *draft) askService(q *questions) error {
 	if d.Service == "" {
 		if err := d.askNew(q); err != nil || d.Service == "" {
@@ -48,10 +48,10 @@ func (d *draft) askNew(q *questions) error {
 	return q.ask(&d.Kind, "What runs it: "+kinds.List("or", kinds.HasForm, noKind), d.likelyKind(), d.kindProblem)
 }
 
-// noKind is the answer for an address alone.
+// noKind is the kind of a service that is only an address.
 const noKind = "none"
 
-// likelyKind follows from the command, if anything does; empty: one must be named.
+// likelyKind infers the kind from the command; empty: it must be given.
 func (d *draft) likelyKind() string {
 	for _, k := range kinds.All {
 		if !kinds.HasForm(k) || k.Form.Within != "" { // almost any word could be an image
@@ -64,7 +64,7 @@ func (d *draft) likelyKind() string {
 	return ""
 }
 
-// serviceProblem settles what was left open and checks what came from flags.
+// serviceProblem fills in defaults and validates the values from flags.
 func (d *draft) serviceProblem() error {
 	if d.Address == nothing {
 		d.Address = ""
@@ -77,7 +77,7 @@ func (d *draft) serviceProblem() error {
 	return errors.Join(config.ValidateName(d.Service), d.kindProblem(d.Kind), optional(d.addressProblem)(cmp.Or(d.Address, nothing)))
 }
 
-// askCommand asks what the agent shall run; a Makefile may be a new one.
+// askCommand prompts for the agent's value. A Makefile need not exist yet.
 func (d *draft) askCommand(q *questions) error {
 	if d.Kind == noKind {
 		d.Kind = ""
@@ -93,7 +93,7 @@ func (d *draft) askCommand(q *questions) error {
 	return q.ask(&d.Command, k.Form.Question, proposal, func(s string) error { return d.valueProblem(k, s) })
 }
 
-// valueProblem finds what the loader would refuse, while it can be asked again.
+// valueProblem detects values that the loader would reject, while the prompt can still be repeated.
 func (d *draft) valueProblem(k *kinds.Kind, s string) error {
 	switch {
 	case strings.TrimSpace(s) == "":
@@ -138,7 +138,7 @@ func commandProblem(s string) error {
 	return refusal(what, hint)
 }
 
-// refusal is an error of what is wrong and how to mend it; nil if nothing is.
+// refusal combines a message and a hint into an error; nil if the message is empty.
 func refusal(what, hint string) error {
 	switch {
 	case what == "":
@@ -149,7 +149,7 @@ func refusal(what, hint string) error {
 	return errors.New(what + "; " + hint)
 }
 
-// skeletonPath is where srrd init writes the file that an agent begins with.
+// skeletonPath is where srrd init writes the agent's skeleton file.
 func (d *draft) skeletonPath(k *kinds.Kind) string {
 	return filepath.Join(filepath.Dir(d.file), d.Service, filepath.Base(k.Form.Example))
 }
@@ -168,7 +168,7 @@ func (d *draft) addressProblem(s string) error {
 	if hint != "" {
 		return refusal(fmt.Sprintf("%q is not an IP address", config.Clip(s)), hint)
 	}
-	id, _ := routerid.Parse(d.RouterID) // zero is nobody's
+	id, _ := routerid.Parse(d.RouterID) // zero matches no address
 	if why, hint := config.AddressRefusal(a, id, d.Peers != nil, ""); why != "" {
 		return refusal(fmt.Sprintf("%s %s", a, why), hint)
 	}

@@ -45,8 +45,8 @@ func caNode(p config.Peer) ca.Node {
 	return ca.Node{Name: p.Name, RouterID: p.RouterID(), IPs: []netip.Addr{p.Address.Addr()}}
 }
 
-// initPeers is Run for nodes that talk to each other directly. A file that has these peers already,
-// as one from srrd import, stays as it is, and only certificates are seen to.
+// initPeers is Run for nodes that communicate directly. A file that already has these peers, such as one from srrd
+// import, is kept, and only the certificates are set up.
 func initPeers(ctx context.Context, o Options, env Env) (err error) {
 	d := newDraft(o)
 	if d.Peers, err = parsePeers(o.Peers); err != nil {
@@ -65,7 +65,7 @@ func initPeers(ctx context.Context, o Options, env Env) (err error) {
 	}
 	var files config.Overlay
 	c, err := config.LoadOverlay(ctx, o.File, nil)
-	if err != nil && unlessThere(o.File, o.Force) != nil { // whether it has these peers cannot be told
+	if err != nil && unlessThere(o.File, o.Force) != nil { // the peers of an invalid file are unknown
 		return fmt.Errorf("%s has errors; fix them, or replace it with --force:\n%w", o.File, err)
 	}
 	if err == nil && c.Direct && slices.Equal(c.Peers, d.Peers) && !o.Force {
@@ -163,7 +163,7 @@ func readToken(env Env) (string, error) {
 	return token, nil
 }
 
-// vacant refuses a second CA for a cluster of which a peer answers: the nodes would reject each other.
+// checkNoExistingCA refuses to create a CA if a peer of the cluster responds: the nodes would reject each other.
 func vacant(ctx context.Context, c *config.Config, env Env) error {
 	if env.ClusterAt == nil {
 		return nil
@@ -214,7 +214,7 @@ func enrolHere(ctx context.Context, c *config.Config, t enrol.Token) error {
 	return ca.WriteNode(c.Paths.PKI, e.CA, e.List, e.Certificates, &e.Keys)
 }
 
-// invite prints what to type on each node that has no certificate yet.
+// invite prints the command to run on each node that has no certificate yet.
 func (d *draft) invite(c *config.Config, tokens map[string]enrol.Token, out io.Writer) {
 	if len(tokens) == 0 {
 		return

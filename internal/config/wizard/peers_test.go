@@ -46,7 +46,7 @@ func TestInitPeers(t *testing.T) {
 	}
 }
 
-// TestInitPeersBesideAMistake: who has written the file is told what is wrong with it, and not only to replace it.
+// TestInitPeersBesideAMistake: the errors of an existing file are reported, not only the advice to replace it.
 func TestInitPeersBesideAMistake(t *testing.T) {
 	freshDir(t)
 	if err := os.WriteFile("srr.yaml", []byte("cluster: shop\nnode: {name: n1}\npeers: {n1: 192.0.2.1}\nservises: {}\n"), 0o600); err != nil {

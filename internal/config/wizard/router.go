@@ -17,12 +17,12 @@ import (
 // showTimeout bounds a query of FRR.
 const showTimeout = 3 * time.Second
 
-// router is the routing daemon of this host, for init.
+// router implements Router through FRR's vty sockets.
 type router struct {
 	v *vty.Client
 }
 
-// FindRouter returns what can be asked of this host's ospfd; nil if there is none.
+// FindRouter returns this host's ospfd, whose vty socket is in dir; nil if there is none.
 func FindRouter(ctx context.Context, dir string) Router {
 	r := &router{v: vty.New(vty.Options{RunDir: dir})}
 	if _, err := r.v.Show(ctx, vty.OSPFd, "show ip ospf"); err != nil {
@@ -46,7 +46,7 @@ type ospfSummary struct {
 	Areas    map[string]json.RawMessage `json:"areas"`
 }
 
-// RouterID is ospfd's own.
+// RouterID returns ospfd's router ID, and whether it is configured explicitly.
 func (r *router) RouterID() (id routerid.ID, fixed bool, err error) {
 	var s ospfSummary
 	if err := r.show("show ip ospf json", &s); err != nil {
@@ -64,14 +64,14 @@ func (r *router) RouterID() (id routerid.ID, fixed bool, err error) {
 	return id, doctor.FixedRouterID(s.RouterID, configured...), err
 }
 
-// Areas are those that ospfd is attached to.
+// Areas returns the areas that ospfd is attached to.
 func (r *router) Areas() ([]string, error) {
 	var s ospfSummary
 	err := r.show("show ip ospf json", &s)
 	return slices.Sorted(maps.Keys(s.Areas)), err
 }
 
-// Interfaces are those on which OSPF runs.
+// Interfaces returns the interfaces on which OSPF runs.
 func (r *router) Interfaces() ([]string, error) {
 	var s struct {
 		Interfaces map[string]struct {

@@ -14,7 +14,7 @@ import (
 //go:embed srr.yaml.tmpl
 var mainTemplate string
 
-// text is the main file. Everything that goes into it was checked, and is quoted where it must be.
+// text renders the main file. All values have been validated, and are quoted where necessary.
 func (d *draft) text() ([]byte, error) {
 	t := template.Must(template.New("srr.yaml").Funcs(template.FuncMap{
 		"join":  func(items []string) string { return comment(strings.Join(items, ", ")) },
@@ -28,10 +28,10 @@ func (d *draft) text() ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// comment keeps foreign words from ending a comment.
+// comment keeps external text on one line, so that it cannot escape a YAML comment.
 func comment(s string) string { return config.Clip(strings.Join(strings.Fields(s), " ")) }
 
-// serviceText is the file of the first service.
+// serviceText renders the file of the first service.
 func (d *draft) serviceText() []byte {
 	s := sketch.Service{Name: d.Service, Agent: d.Kind, Command: d.Command}
 	if d.Address != "" {

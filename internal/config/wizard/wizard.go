@@ -22,12 +22,11 @@ import (
 	"srr/internal/routing/subnet"
 )
 
-// Options are the flags of srrd init. What is empty is proposed, and asked
-// for unless Yes is set.
+// Options are the flags of srrd init. Empty ones get a default, and are prompted for unless Yes is set.
 type Options struct {
-	File     string // the main file; default DefaultPath
+	File     string // the main file; default config.DefaultPath
 	Force    bool   // replace the main file, and that of the first service
-	Yes      bool   // take every proposal, ask nothing
+	Yes      bool   // accept all defaults without prompting
 	Cluster  string
 	Name     string
 	RouterID string
@@ -38,15 +37,15 @@ type Options struct {
 	Service  FirstService
 }
 
-// FirstService is a service to begin with; none if Name is empty.
+// FirstService is the initial service; none if Name is empty.
 type FirstService struct {
 	Name    string
 	Address string // empty: a resource
-	Kind    string // of package kinds, or none; default: one with a skeleton, or the one whose value Command can only be
-	Command string // its value; of run with words quoted as for a shell
+	Kind    string // a key of package kinds, or none; default: inferred from Command
+	Command string // the value of that key; for run with shell quoting
 }
 
-// Env is what init talks to.
+// Env is the wizard's terminal and its view of the host.
 type Env struct {
 	In       io.Reader
 	Out      io.Writer
@@ -54,14 +53,14 @@ type Env struct {
 	Router   Router // the routing daemon of this host; nil: none was found
 	Subnets  []subnet.Connected
 	PKI      string // directory of certificates that srrctl ca or srrctl join made; empty: none
-	// ClusterAt names the cluster whose member answers at HOST:PORT; "": none does. If nil, no peer is asked.
+	// ClusterAt returns the name of the cluster whose member responds at HOST:PORT, or "". If nil, no peer is
+	// contacted.
 	ClusterAt func(ctx context.Context, address string) string
 }
 
-// Router is what init asks the routing daemon of this host.
+// Router queries the routing daemon of this host.
 type Router interface {
-	// RouterID also tells whether its configuration says so: otherwise the next start may
-	// bring another one.
+	// RouterID also reports whether the ID is configured explicitly; otherwise it may change at the next start.
 	RouterID() (id routerid.ID, fixed bool, err error)
 	Areas() ([]string, error)
 	Interfaces() ([]string, error)
@@ -69,10 +68,9 @@ type Router interface {
 	APIOpen(api netip.AddrPort) error
 }
 
-// Run is the verb init: it finds out what it can, asks for the rest, and
-// writes a main file that passes Check, and for the first service the file
-// conf.d/NAME.yaml, which the console can change, and the skeleton of a Makefile.
-// It replaces the first two only with Force, and a Makefile never.
+// Run inspects the host, prompts for the remaining settings, and writes a main file that passes config.Check. For the
+// first service it writes conf.d/NAME.yaml, which the console can edit, and a skeleton Makefile. It replaces the first
+// two only with Force, and never a Makefile.
 func Run(ctx context.Context, o Options, env Env) error {
 	var err error
 	if o.File, err = filepath.Abs(cmp.Or(o.File, config.DefaultPath)); err != nil {
@@ -95,7 +93,7 @@ func Run(ctx context.Context, o Options, env Env) error {
 	return d.write(files, env.Out)
 }
 
-// compose completes the draft, and returns the files and what they say.
+// compose completes the draft, and returns the loaded configuration and the contents of its files.
 func (d *draft) compose(ctx context.Context, o Options, env Env) (*config.Config, config.Overlay, error) {
 	if err := unlessThere(o.File, o.Force); err != nil {
 		return nil, nil, err
@@ -160,8 +158,7 @@ func replace(root *os.Root, path string, text []byte, out io.Writer) error {
 	return atomicfile.WriteFile(root, name, text, 0o644)
 }
 
-// write puts the files in place and says what comes next. Each step leaves a configuration
-// that is valid.
+// write installs the files and prints the next steps. The configuration is valid after each step.
 func (d *draft) write(files config.Overlay, out io.Writer) error {
 	dir := filepath.Dir(d.file)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -219,7 +216,7 @@ func (d *draft) writeSkeleton(root *os.Root, out io.Writer) error {
 	return nil
 }
 
-// begins reports whether the agent is to have a skeleton: not one that the operator named.
+// needsSkeleton reports whether to write a skeleton, which is not done for a file that the operator named.
 func (d *draft) begins(k *kinds.Kind) bool {
 	return k != nil && k.Form.Skeleton != nil && d.Command == d.skeletonPath(k)
 }

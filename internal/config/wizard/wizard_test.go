@@ -146,8 +146,7 @@ func TestInit(t *testing.T) {
 	}
 }
 
-// TestInitNames: a name that YAML would read as something else is one all the same, and a
-// usual one is written as people would.
+// TestInitNames: a name that YAML would read as another type is quoted, and an ordinary one is not.
 func TestInitNames(t *testing.T) {
 	for name, quoted := range map[string]bool{
 		"1001": true, "007": true, "08": true, "1e3": true, "0x1f": true, "1_000": true, "true": true, "null": true,
@@ -198,8 +197,8 @@ func checkInitialised(t *testing.T, want kinds.Spec) {
 	}
 }
 
-// TestInitSigns: where the cluster has a CA, its records are signed from the
-// beginning, and the node is who its certificates say.
+// TestInitSigns: a cluster with a CA signs its records from the start, and the node's identity comes from its
+// certificates.
 func TestInitSigns(t *testing.T) {
 	p := identitytest.New(t, "shop")
 	node := p.Node("n5", 5)

@@ -16,23 +16,23 @@ type Request struct {
 	ID        uint64 // chosen by the caller, unique per daemon run
 	Service   string
 	Primitive service.Primitive
-	// Kill asks for no primitive: end what is left of the service, and verify.
+	// Kill runs no primitive: it kills the remains of the service, and verifies that they are gone.
 	Kill    bool
 	Timeout time.Duration // then TERM, 2 s later KILL; a Stop is also verified
-	// OwnTimeout: the operator gave no Timeout. An agent that knows what the service needs
-	// goes by that.
+	// OwnTimeout means that the operator configured no Timeout. An agent that knows the service's own timeout uses
+	// that.
 	OwnTimeout bool
-	// Interval is that at which a check is repeated.
+	// Interval is the period of a check.
 	Interval time.Duration
-	// Lease is called right before a strict service is started, and returns when it may run here, or
-	// why not: its lease may have ended while this process stood still. nil: it needs none.
+	// Lease is called right before a strict service is started. It blocks until the service may run here, or returns
+	// why it may not: the lease may have expired while this process was stalled. nil: no lease is needed.
 	Lease func(ctx context.Context) error
 	// Env is added to the environment, see docs/agents.md: SRR_SERVICE,
 	// SRR_ADDRESSES, SRR_NODE, SRR_PEERS, SRR_GROUP, SRR_REASON, …
 	Env Env
 }
 
-// Leased waits until what the request starts may run here.
+// Leased blocks until the request may start the service on this node.
 func (r *Request) Leased(ctx context.Context) error {
 	if r.Lease == nil {
 		return nil
@@ -40,7 +40,7 @@ func (r *Request) Leased(ctx context.Context) error {
 	return r.Lease(ctx)
 }
 
-// Env is what a primitive is told.
+// Env is the context that is passed to a primitive.
 type Env struct {
 	Addresses []netip.Addr
 	Node      string   // name of this node
@@ -48,18 +48,18 @@ type Env struct {
 	Peers     []string // router IDs of the other active instances
 	Group     string
 	Reason    string // why the primitive is called
-	Peer      string // of join and leave: who came or went
-	// Epoch is that of the lease of a strict service, which only rises; 0: it is not strict.
+	Peer      string // for join and leave: the node that joined or left
+	// Epoch is the monotonically increasing epoch of a strict service's lease; 0: not strict.
 	Epoch uint64
 }
 
-// Event is what an agent reports.
+// Event is the result of a call, or the death of a service.
 type Event struct {
 	Service string
 	// Done is set when the call with this ID has ended.
 	ID   uint64
 	Done bool
-	// Primitive is what the call was.
+	// Primitive is the primitive that was called.
 	Primitive service.Primitive
 	Result    service.Result
 	Took      time.Duration
@@ -69,29 +69,28 @@ type Event struct {
 	Text string
 }
 
-// Found is what was found of a service when the daemon started.
+// Found is the state of a service as probed at daemon start.
 type Found struct {
 	Running bool   // processes of the service live in its cgroup, or its unit is active
-	Text    string // what, for the operator
+	Text    string // details for the operator
 }
 
-// Agent answers the primitives of one service.
+// Agent implements the primitives of one service.
 type Agent interface {
 	// Call runs one primitive and returns its result. It obeys req.Timeout and
 	// ctx: when ctx ends, the primitive's process group is killed and Call
 	// returns soon. A Stop verifies, see service.Result.
 	Call(ctx context.Context, req Request) service.Result
-	// Probe tells what runs, without changing anything.
+	// Probe reports whether the service runs, without side effects.
 	Probe(ctx context.Context) (Found, error)
-	// Kill ends whatever is left of the service, by force, and reports whether
-	// nothing is left afterwards.
+	// Kill forcibly ends the remains of the service, and reports whether nothing is left.
 	Kill(ctx context.Context) bool
-	// Watch blocks until the service's main process or unit, running now, ends
-	// by itself; it returns how. It returns "" when ctx ends.
+	// Watch blocks until the service's current main process or unit ends by itself, and returns the cause. It returns
+	// "" when ctx ends.
 	Watch(ctx context.Context) string
 }
 
-// Advice is what an agent proposes for the keys that the operator has left out; 0: nothing.
+// Advice holds an agent's defaults for keys that the operator has not set; 0: no advice.
 type Advice struct {
 	Timeout       [service.NumPrimitives]time.Duration
 	CheckInterval time.Duration

@@ -1,18 +1,19 @@
 package agent
 
-// Cluster is how the agents of one service on several nodes know of each other.
+// Cluster connects the agents of one service on different nodes.
 type Cluster interface {
-	// Peers returns the name of this node, and the instances on the others. Until heard there may be more.
+	// Peers returns the name of this node and the instances on the others. The list may be incomplete until heard is
+	// true.
 	Peers(service string) (self string, peers []Peer, heard bool)
-	// Share floods a text with the record of this node, in place of the last one.
+	// Share floods the attributes with this node's record, replacing the previous ones.
 	Share(service, attributes string) error
 }
 
 // Peer is the instance of a service on another node.
 type Peer struct {
 	Node       string
-	Online     bool   // else the rest is what was heard last
+	Online     bool   // if false, the other fields are the last known state
 	Holds      bool   // the service runs there, or has not been stopped yet
 	Ready      bool   // it is stopped there, has not failed, and its node would take it
-	Attributes string // what its agent shares; it comes from the network
+	Attributes string // shared by its agent; untrusted network input
 }

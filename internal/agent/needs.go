@@ -8,26 +8,26 @@ import (
 	"strings"
 )
 
-// Preflighter is an agent whose start needs something of the host.
+// Preflighter is an agent whose start has preconditions on the host.
 type Preflighter interface {
-	// Needs lists that. It examines nothing, and does not block.
+	// Needs lists the preconditions. It validates nothing, and does not block.
 	Needs() []Need
 }
 
 // Need is one precondition of a start, which the preflight verifies periodically.
 type Need struct {
-	// Source names what is examined, for operators: a file, or systemd. All needs with the same source
-	// are examined by one call of Examine, and time out together.
+	// Source names the subject of the validation, for operators: a file, or systemd. All needs with the same source are
+	// handled by one call of Validate, and time out together.
 	Source string
-	// Item is what is asked of the source, such as a unit; empty if there is only one question.
+	// Item is the object to query in the source, such as a unit; empty if the source has only one.
 	Item string
 	// Path is the file or directory in question, if any. It may be on storage that the service's group mounts.
 	Path string
-	// Validate returns one error for each item, nil if the need is met, and an *Unexamined if that
-	// cannot be determined. It has no side effects, and may block even after ctx has ended.
+	// Validate returns one error for each item: nil if the need is met, and an *Unvalidated if that cannot be
+	// determined. It has no side effects, and may block even after ctx has ended.
 	Validate func(ctx context.Context, items []string) []error
-	// Except is set by a need that learns its paths only when it is examined. It returns an Examine that
-	// skips those on the given storage.
+	// Except is set by a need that discovers its paths only during validation. It returns a Validate function that
+	// skips paths on the given storage.
 	Except func(Mounts) func(ctx context.Context, items []string) []error
 }
 
@@ -37,7 +37,7 @@ type Mounter interface {
 	MountPoint() string
 }
 
-// Mounts are the mount points of storage that a start brings with it, and that a standby therefore lacks.
+// Mounts are the mount points of storage that is mounted by a start, and that a standby therefore lacks.
 type Mounts []string
 
 // Contain reports whether the path, as written, is below one of them.
@@ -76,12 +76,12 @@ func followFirstLink(path string) string {
 	return path
 }
 
-// NeedOf is a need whose source has only one question.
+// NeedOf returns a need whose source has only one item.
 func NeedOf(source, path string, examine func(context.Context) error) Need {
 	return Need{Source: source, Path: path, Validate: func(ctx context.Context, _ []string) []error { return []error{examine(ctx)} }}
 }
 
-// NeedFile is the need for a file that passes a test, such as trust.Program. Role says what the file is for.
+// NeedFile is the need for a file that passes a test, such as safepath.Program. Role says what the file is for.
 func NeedFile(role, path string, test func(path string) error) Need {
 	return NeedOf(role+" "+path, path, func(context.Context) error { return test(path) })
 }

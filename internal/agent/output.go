@@ -6,8 +6,8 @@ import (
 	"srr/internal/service"
 )
 
-// Output is what the last call of a primitive printed: bytes, as they came,
-// the last 64 KiB of each stream. Whoever shows them must escape them.
+// Output is the last 64 KiB of each stream of a primitive's last call. The bytes are raw, and must be escaped for
+// display.
 type Output struct {
 	Primitive service.Primitive
 	At        time.Time // of the last byte

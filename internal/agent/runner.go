@@ -9,11 +9,9 @@ import (
 	"srr/internal/service"
 )
 
-// Runner carries out the calls that the core wants. It is declarative: Set
-// tells all wanted calls, Watch all services whose death matters, and both may
-// be repeated. Calls of one service run one after the other, those of
-// different services never wait for each other. At rest it holds one blocked
-// goroutine per watched service and nothing else.
+// Runner executes the calls that the core wants. It is declarative: Set lists all wanted calls, Watch all services
+// whose death matters, and both are idempotent. Calls of one service are serialized; different services never wait for
+// each other. At rest it holds only one blocked goroutine per watched service.
 type Runner struct {
 	agents func(service string) Agent
 	sink   func(Event)
@@ -27,7 +25,7 @@ type Runner struct {
 	detached bool
 }
 
-// lane is what goes on for one service. It lives while something is wanted.
+// lane is the state of one service. It exists while a call or a watch is wanted or running.
 type lane struct {
 	want     Request // ID 0: nothing
 	running  Request // the call that runs, ID 0: none
@@ -50,11 +48,9 @@ func NewRunner(agents func(service string) Agent, sink func(Event)) *Runner {
 	return &Runner{agents: agents, sink: sink, ctx: ctx, cancel: cancel, lanes: make(map[string]*lane)}
 }
 
-// Set tells the wanted call of each service. A call is known by its ID (> 0):
-// one that runs or has ended is not run again. A call that is no longer wanted
-// is cancelled (its processes are killed), and only then the next one starts.
-// Each call that was started reports exactly one event with Done, a cancelled
-// one with outcome CannotRun as a rule.
+// Set declares the wanted call of each service. A call is identified by its ID (> 0): one that runs or has ended is not
+// run again. A call that is no longer wanted is cancelled (its processes are killed) before the next one starts. Each
+// call that was started reports exactly one event with Done, a cancelled one usually with outcome CannotRun.
 func (r *Runner) Set(calls map[string]Request) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -71,10 +67,9 @@ func (r *Runner) Set(calls map[string]Request) {
 	}
 }
 
-// Watch tells the services that run: the death of one of them is reported, once
-// per start. While start, restart, stop or deactivate runs, nothing is
-// reported: what dies then, the call's result tells. Nor is it while reload runs, which
-// may end the old processes before there are new ones: what counts is left afterwards.
+// Watch declares the running services, whose death is reported once per start. Nothing is reported during start,
+// restart, stop or deactivate, whose result covers a death. Nor during reload, which may end the old processes before
+// there are new ones: only the state afterwards counts.
 func (r *Runner) Watch(wanted map[string]bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -99,7 +94,7 @@ func (r *Runner) Outputs(name string) []Output {
 	return nil
 }
 
-// Close cancels every call and waits until they have ended. The services go on.
+// Close cancels every call and waits until they have ended. The services keep running.
 func (r *Runner) Close() {
 	r.mu.Lock()
 	r.cancel()
@@ -107,8 +102,8 @@ func (r *Runner) Close() {
 	r.wg.Wait()
 }
 
-// Detach lets the calls that run go on, for whoever adopts the services; no other
-// begins. Those of agents that need this process have until the limit to end.
+// Detach leaves the running calls to the srrd that adopts the services, and starts no others. Calls of agents that need
+// this process have until the limit to finish.
 func (r *Runner) Detach(limit time.Duration) {
 	r.mu.Lock()
 	r.detached = true
@@ -136,7 +131,7 @@ func (r *Runner) lane(name string) *lane {
 	return l
 }
 
-// advance brings what runs for a service closer to what is wanted.
+// advance reconciles the running call and watch of a service with the wanted ones.
 func (r *Runner) advance(name string, l *lane) {
 	if r.ctx.Err() != nil || r.detached {
 		return
@@ -188,7 +183,7 @@ func (r *Runner) call(ctx context.Context, req Request) service.Result {
 	return a.Call(ctx, req)
 }
 
-// killAll ends what is left of a service by force.
+// killAll forcibly ends the remains of a service.
 func killAll(ctx context.Context, a Agent, limit time.Duration) service.Result {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -204,7 +199,7 @@ func endsProcesses(req Request) bool {
 	return req.Kill || p == service.Start || p == service.Restart || p == service.Stop || p == service.Deactivate
 }
 
-// pausesWatch reports whether a death is no news while the call runs.
+// pausesWatch reports whether process exits are expected while the call runs.
 func pausesWatch(req Request) bool { return endsProcesses(req) || req.Primitive == service.Reload }
 
 // arm starts or stops watching, as wanted.

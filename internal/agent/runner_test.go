@@ -13,8 +13,8 @@ import (
 	"srr/internal/service"
 )
 
-// script is an agent whose calls take a second of bubble time, but for those
-// that hang until they are cancelled, and whose death is told by a channel.
+// script is an agent whose calls take a second of bubble time, or hang until they are cancelled. A channel triggers its
+// death.
 type script struct {
 	name  string
 	hang  map[service.Primitive]bool

@@ -1,4 +1,4 @@
-// Package agenttest is what every agent that runs programs must pass.
+// Package agenttest is the conformance suite for agents that run programs.
 package agenttest
 
 import (
@@ -79,7 +79,7 @@ func results(t *testing.T, k Kind) {
 			res.Text = want.Text
 		}
 		if want.Code == 0 {
-			res.Code = 0 // make knows only 2
+			res.Code = 0 // make always exits with 2
 		}
 		if res != want {
 			t.Errorf("%s: %+v, want %+v", script, res, want)
@@ -118,7 +118,7 @@ func environment(t *testing.T, k Kind) {
 func timeOut(t *testing.T, k Kind) {
 	a := k.New(t, host(t), `echo waiting >&2; sleep 60`)
 	req := Request(service.Check)
-	// On a busy machine the shell may get to its first word later.
+	// On a busy machine the shell may need longer to print its first line.
 	for _, req.Timeout = range []time.Duration{200 * time.Millisecond, 2 * time.Second, 20 * time.Second} {
 		at := time.Now()
 		res := a.Call(t.Context(), req)
@@ -175,7 +175,7 @@ func preflight(t *testing.T, k Kind) {
 	}
 }
 
-// Program tests the preflight of an agent whose first need is a file of the test's own, which it removes.
+// Program tests the preflight of an agent whose first need is a temporary file, which it removes.
 func Program(t *testing.T, a agent.Agent) {
 	t.Helper()
 	if err := Preflight(t, a); err != nil {
@@ -201,7 +201,7 @@ func Program(t *testing.T, a agent.Agent) {
 	}
 }
 
-// Preflight examines all needs of an agent.
+// Preflight validates all needs of an agent.
 func Preflight(t *testing.T, a agent.Agent) error {
 	t.Helper()
 	p, ok := a.(agent.Preflighter)

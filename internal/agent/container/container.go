@@ -1,9 +1,9 @@
-// Package container is the agent of a service that is one container of Podman or Docker. Each start
-// makes a new container, each stop removes it. It counts as stopped only when the engine has said
-// that it is gone; while the engine does not answer nothing is known, and nobody is dead.
+// Package container is the agent of a service that is one Podman or Docker container. Each start creates a container,
+// and each stop removes it. It counts as stopped only when the engine confirms that it is gone; while the engine is
+// unresponsive its state is unknown, and no death is reported.
 //
-// Podman keeps the container in the control group of the service, where the fence finds it. That of
-// Docker is a child of Docker's daemon, and out of reach.
+// Podman keeps the container in the service's cgroup, where the enforcer can kill it. A Docker container is a child of
+// the Docker daemon, and out of the enforcer's reach.
 package container
 
 import (
@@ -22,17 +22,17 @@ import (
 	"srr/internal/service"
 )
 
-// The labels by which a container is known to be that of a service.
+// The labels that identify the container of a service.
 const (
 	clusterLabel = "srr.cluster"
 	serviceLabel = "srr.service"
 )
 
-// Options of New and Look.
+// Options of New and Validate.
 type Options struct {
 	Spec
 	Cluster  string
-	Strict   bool // it must end with a lease
+	Strict   bool // it must be killed when the lease expires
 	Resource bool // the service has no address
 }
 
@@ -40,15 +40,15 @@ type Options struct {
 type Agent struct {
 	*process.Service
 	opts Options
-	path string // where the engine is searched
+	path string // search path for the engine
 	name string // of the container
 
-	// gone: the engine has said so, and nothing was started since. A node whose engine dies while
-	// it has no container would else keep the service from all others, by one start that fails.
+	// gone means that the engine has confirmed the container's absence, and nothing was started since. Without it, one
+	// failed start on a node whose engine has died would block the service on all other nodes.
 	gone atomic.Bool
 }
 
-// New makes the agent. It asks the engine nothing yet.
+// New returns the agent. It does not contact the engine.
 func New(host *process.Host, name string, o Options) (*Agent, error) {
 	s, err := process.New(host, name, "")
 	if err != nil {
@@ -57,18 +57,18 @@ func New(host *process.Host, name string, o Options) (*Agent, error) {
 	return &Agent{Service: s, opts: o, path: host.Path, name: "srr-" + o.Cluster + "-" + name}, nil
 }
 
-// engineNote names the engine that was told to start the container: another one that has been
-// installed or configured since would say that there is none.
+// engineFile records which engine started the container: an engine installed or configured since would report that
+// there is none.
 func (a *Agent) engineNote() string { return filepath.Join(a.Dir(), "engine") }
 
-// found is the engine, and what it has under the name of the container.
+// lookup is the engine and the container that it has under the service's name.
 type found struct {
 	engine
 	own     *inspected // nil: none, or a foreign one
 	foreign bool
 }
 
-// find asks the engine. An error: nothing is known.
+// find queries the engine. An error means that the state is unknown.
 func (a *Agent) find(ctx context.Context) (f found, err error) {
 	noted, _ := os.ReadFile(a.engineNote())
 	if f.engine, err = findEngine(cmp.Or(string(noted), a.opts.Engine), a.path); err != nil {
@@ -96,7 +96,7 @@ func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
 	case service.Start:
 		return a.start(ctx, req, 0)
 	case service.Restart:
-		return a.start(ctx, req, req.Timeout/2) // one that does not end by itself must leave time for the next
+		return a.start(ctx, req, req.Timeout/2) // a container that ignores the stop must leave time for the start
 	case service.Check:
 		return a.check(ctx, req.Timeout)
 	case service.Status:
@@ -105,7 +105,7 @@ func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
 	return service.Result{}
 }
 
-// start makes a new container, after an old one had so long to end. A start keeps one that runs.
+// start creates a container, after giving an old one the grace period to exit. Primitive start keeps a running one.
 func (a *Agent) start(ctx context.Context, req agent.Request, grace time.Duration) service.Result {
 	f, err := a.find(ctx)
 	switch {
@@ -132,19 +132,18 @@ func (a *Agent) start(ctx context.Context, req agent.Request, grace time.Duratio
 	return a.started(ctx)
 }
 
-// launch is the engine's run in two steps. A daemon that hangs may carry out a command long after
-// it was given up: then the first step makes a container that nobody starts, and the second one
-// finds none with its ID.
+// launch is the engine's run command, split into create and start. A hung daemon may execute a command long after it
+// timed out: a late create then leaves a container that is never started, and a late start finds none with its ID.
 func (a *Agent) launch(ctx context.Context, e engine, req agent.Request) service.Result {
 	id, err := e.run(ctx, a.creation(e, req.Env)...)
 	if err != nil {
 		return a.refused(err.Error(), req.Env)
 	}
-	// An option that lacks its value takes the next one for it, which is the name. No stop would find that container.
+	// An option that lacks its value consumes the next one, which is the name. No stop would find that container.
 	if f, err := a.find(ctx); err != nil {
 		return process.CannotRun(err)
 	} else if f.own == nil {
-		_ = e.forceRemove(ctx, id) // if it stays, nobody starts it
+		_ = e.forceRemove(ctx, id) // if it remains, it is never started
 		return process.Failure(1, "the container did not get its name or labels; check whether its last option lacks a value")
 	}
 	if err := os.WriteFile(a.engineNote(), []byte(e.name), 0o600); err != nil {
@@ -162,7 +161,8 @@ func (a *Agent) launch(ctx context.Context, e engine, req agent.Request) service
 	return res
 }
 
-// refused is the failure for a complaint of the engine. Of a long one the end is kept, which has the cause.
+// engineFailure converts an error message of the engine into a failure. A long message keeps its end, which has the
+// cause.
 func (a *Agent) refused(complaint string, env agent.Env) service.Result {
 	const most = 190
 	text := a.opts.discreetly(complaint, env.Addresses)
@@ -172,7 +172,7 @@ func (a *Agent) refused(complaint string, env agent.Env) service.Result {
 	return process.Failure(1, text)
 }
 
-// complaint is that of the last start in full: in one that is cut, half a password is not found.
+// startError is the untruncated error message of the last start: a truncated password could not be redacted.
 func (a *Agent) complaint() string {
 	for _, o := range a.Service.Outputs() {
 		if o.Primitive == service.Start {
@@ -182,7 +182,7 @@ func (a *Agent) complaint() string {
 	return ""
 }
 
-// Outputs are read by viewers, so what the engine has complained of is without the values of options.
+// Outputs redacts option values from the engine's error messages, because viewers can read them.
 func (a *Agent) Outputs() []agent.Output {
 	all := a.Service.Outputs()
 	for i := range all {
@@ -191,14 +191,14 @@ func (a *Agent) Outputs() []agent.Output {
 	return all
 }
 
-// creation are the arguments that make the container. Ours come last, and so prevail.
+// createArgs returns the arguments that create the container. Ours come last, so they take precedence.
 func (a *Agent) creation(e engine, env agent.Env) []string {
 	own := []string{
 		"--name=" + a.name, "--pull=never", "--restart=no",
 		"--label=" + clusterLabel + "=" + a.opts.Cluster, "--label=" + serviceLabel + "=" + a.Name(),
 	}
 	if e.name == podman {
-		own = append(own, "--cgroups=split") // below the group of who starts it
+		own = append(own, "--cgroups=split") // below the caller's cgroup
 	}
 	for _, v := range a.Identity(env) {
 		own = append(own, "--env="+v)
@@ -206,7 +206,7 @@ func (a *Agent) creation(e engine, env agent.Env) []string {
 	return slices.Concat([]string{"create"}, a.opts.options(env.Addresses), own, []string{a.opts.Image}, at(a.opts.Command, env.Addresses))
 }
 
-// started demands that the container runs, and a strict one where the fence can end it.
+// started verifies that the container runs, and that a strict one is in the cgroup that the enforcer kills.
 func (a *Agent) started(ctx context.Context) service.Result {
 	f, err := a.find(ctx)
 	switch {
@@ -221,7 +221,7 @@ func (a *Agent) started(ctx context.Context) service.Result {
 	return service.Result{}
 }
 
-// Probe tells whether the container runs. It fails if the engine does not answer.
+// Probe reports whether the container runs. It fails if the engine does not respond.
 func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
 	f, err := a.find(ctx)
 	if err != nil {

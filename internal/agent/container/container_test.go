@@ -17,8 +17,8 @@ import (
 	"srr/internal/service"
 )
 
-// standIn is an engine that gives the answers which a real one does not give on demand; lab/containers has
-// the real ones. Its container is the file "is". A file named as a command, or "all", runs before that.
+// standIn is a fake engine for the responses that a real one cannot be made to give; lab/containers tests the real
+// ones. Its container is the file "is". A file named after a command, or "all", runs before that command.
 const standIn = `#!/bin/sh
 cd "${0%/*}"; PATH=/usr/bin:/bin
 echo "${0##*/} $*" >>calls
@@ -60,7 +60,7 @@ func newBench(t *testing.T, o Options) *bench {
 	return b
 }
 
-// install has another process write the program: one that this one has open while it forks cannot be run.
+// install has another process write the program: a file that this process has open while it forks cannot be executed.
 func (b *bench) install(name string) {
 	b.write("text", standIn)
 	if out, err := exec.Command("install", filepath.Join(b.dir, "text"), filepath.Join(b.dir, name)).CombinedOutput(); err != nil {
@@ -83,7 +83,7 @@ func (b *bench) calls() string {
 	return string(text)
 }
 
-// want calls a primitive. A stop gets no time to ask again.
+// want calls a primitive. A stop gets no time to retry.
 func (b *bench) want(p service.Primitive, outcome service.Outcome, text string) service.Result {
 	b.Helper()
 	req := agenttest.Request(p)
@@ -169,7 +169,7 @@ func TestRemovalThatLies(t *testing.T) {
 	b.want(service.Stop, service.CannotRun, "is running, and is not removed")
 }
 
-// TestEngineDiesWithoutContainer: the other nodes need not wait, unless the engine was told to start.
+// TestEngineDiesWithoutContainer: the other nodes need not wait, unless a start was sent to the engine.
 func TestEngineDiesWithoutContainer(t *testing.T) {
 	for dies, stop := range map[string]service.Outcome{"create": service.OK, "start": service.CannotRun} {
 		t.Run(dies, func(t *testing.T) {
@@ -194,7 +194,7 @@ func TestForeignContainer(t *testing.T) {
 	}
 }
 
-// TestOptionWithoutValue: what would run under another name is not started.
+// TestOptionWithoutValue: a container that would run under another name is not started.
 func TestOptionWithoutValue(t *testing.T) {
 	b := newBench(t, Options{Spec: Spec{Options: []string{"--hostname"}}})
 	b.write("create", "echo c2; exit 0")
@@ -257,7 +257,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// TestWatch: the end is known although the engine has gone after its first answer.
+// TestWatch: the exit is detected even if the engine dies after its first response.
 func TestWatch(t *testing.T) {
 	b := newBench(t, Options{})
 	first := exec.Command("sleep", "60")

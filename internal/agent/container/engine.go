@@ -22,8 +22,8 @@ const (
 	docker = "docker"
 )
 
-// engine is the program podman or docker. Both take the same few commands; the socket of Podman
-// is not there as a rule.
+// engine is the program podman or docker. Both accept the same few commands, whereas Podman's API socket is usually
+// absent.
 type engine struct {
 	name    string
 	program string
@@ -50,7 +50,7 @@ func findEngine(name, path string) (engine, error) {
 	return engine{}, errors.New("no container engine is installed; install the package podman, or docker.io")
 }
 
-// run returns what a command prints, and as the error what it complains of.
+// run returns the stdout of a command, or its error message as the error.
 func (e engine) run(ctx context.Context, args ...string) (string, error) {
 	var out, complaint tail
 	err := e.runTo(ctx, &out, &complaint, args...)
@@ -78,12 +78,12 @@ func (e engine) runTo(ctx context.Context, out, complaint *tail, args ...string)
 			return nil
 		}
 		return err
-	case <-ctx.Done(): // one that waits for a disk cannot be killed
+	case <-ctx.Done(): // a process blocked on disk I/O cannot be killed
 		return ctx.Err()
 	}
 }
 
-// tail keeps the end of what is written: a container decides how much that is.
+// tail keeps only the end of its input, whose size the container controls.
 type tail []byte
 
 const keep = 1 << 20
@@ -94,7 +94,7 @@ func (t *tail) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// cause is the last line but for those that tell where help is.
+// cause returns the last line that is not a usage hint.
 func (t tail) cause() (last string) {
 	for line := range bytes.Lines(t) {
 		if text := strings.TrimSpace(string(line)); !noise(text) {
@@ -109,7 +109,7 @@ func noise(line string) bool {
 		strings.HasPrefix(line, "Error: failed to start containers")
 }
 
-// inspected is what both engines tell of a container.
+// inspected is the part of the inspect output that both engines have.
 type inspected struct {
 	ID    string
 	State struct {
@@ -130,8 +130,8 @@ type inspected struct {
 func (e engine) inspect(ctx context.Context, name string) (*inspected, error) {
 	out, err := e.run(ctx, "container", "inspect", name)
 	if err != nil {
-		// That fails alike where there is no container and where there is no engine. Only a
-		// list that was made, and is empty, says that it is gone.
+		// Inspect fails in the same way for a missing container and for a dead engine. Only a successful, empty listing
+		// proves that the container is gone.
 		ids, listErr := e.run(ctx, "ps", "--all", "--quiet", "--filter", "name=^"+name+"$")
 		if listErr == nil && ids == "" {
 			return nil, nil
@@ -145,10 +145,10 @@ func (e engine) inspect(ctx context.Context, name string) (*inspected, error) {
 	return all[0], nil
 }
 
-// lives: of Podman a container that is paused, or being stopped, is not Running.
+// alive also tests the PID: in Podman, a paused or stopping container is not Running.
 func (c *inspected) lives() bool { return c != nil && (c.State.Running || c.State.Pid != 0) }
 
-// how says what has become of the container.
+// describe returns the state of the container, for the operator.
 func (c *inspected) how() string {
 	switch {
 	case c == nil:

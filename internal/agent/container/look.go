@@ -9,11 +9,11 @@ import (
 	"srr/internal/agent"
 )
 
-// noImage is how Docker and Podman say so.
+// noImage matches the errors of Docker and Podman for a missing image.
 var noImage = regexp.MustCompile(`(?i)no such image|image not known`)
 
-// Validate says what this host lacks for the container; an *agent.Unvalidated if the engine does not
-// answer. Path is where the engine is searched; empty: the PATH of primitives.
+// Validate reports what this host lacks for the container; an *agent.Unvalidated if the engine does not respond. Path
+// is the search path for the engine; empty: the PATH of primitives.
 func Validate(ctx context.Context, o Options, path string) error {
 	if o.Resource && (needsAddress(o.Options) || needsAddress(o.Command)) {
 		return errors.New("the container uses " + placeholder + ", and the service has no address; give it addresses")

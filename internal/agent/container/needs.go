@@ -22,8 +22,8 @@ func (a *Agent) examineImages(ctx context.Context, images []string) []error {
 	return e.hasImages(ctx, images)
 }
 
-// hasImages returns an error for each image. The engines word their complaints differently, so the missing
-// ones are found by bisection. An engine that fails otherwise, as Docker does without its daemon, starts nothing.
+// hasImages returns an error for each image. The engines word their errors differently, so missing images are found by
+// bisection. Any other error, such as Docker's without its daemon, applies to all images.
 func (e engine) hasImages(ctx context.Context, images []string) []error {
 	_, err := e.run(ctx, append([]string{"image", "inspect", "--format", "{{.Id}}"}, images...)...)
 	switch half := len(images) / 2; {

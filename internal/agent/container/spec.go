@@ -20,8 +20,8 @@ type Spec struct {
 	Command []string `yaml:"command" secret:"yes"`
 }
 
-// String is the same on each node. All that follows the image is in quotes, as the arguments of a
-// command are: so differences leave it out.
+// String is the same on each node. Everything after the image is quoted like command arguments, so that configuration
+// diffs redact it.
 func (s Spec) String() string {
 	words := slices.Concat([]string{s.Image}, s.Options)
 	if len(s.Command) > 0 {
@@ -34,16 +34,16 @@ func (s Spec) String() string {
 	return text
 }
 
-// Short is for people: options and arguments may hold a password.
+// Short is for display: it omits options and arguments, which may hold a password.
 func (s Spec) Short() string { return s.Image }
 
-// imageName is wider than what engines take. It keeps out what they would read as an option, or as
-// a place to fetch from (docker://…, oci-archive:/…).
+// imageName is more permissive than the engines. It rejects only names that they would read as an option or as a
+// transport (docker://…, oci-archive:/…).
 var imageName = regexp.MustCompile(`^[A-Za-z0-9][\w.-]*(:\d+)?(/[\w.-]+)*(:[\w.-]+)?(@\w+:[0-9a-f]+)?$`)
 
-// Refuse says what is wrong with a container whose form is right. It repeats no value of an option.
+// Refuse returns why a well-formed Spec is invalid, and a hint. It never repeats the value of an option.
 func (s Spec) Refuse() (what, hint string) {
-	if s.Image != "" && !imageName.MatchString(s.Image) { // that it is missing has been said
+	if s.Image != "" && !imageName.MatchString(s.Image) { // a missing image was reported already
 		return "the image has no valid name", "such as docker.io/library/nginx:1.27"
 	}
 	for i, o := range split(s.Options) {
@@ -57,7 +57,7 @@ func (s Spec) Refuse() (what, hint string) {
 	return "", ""
 }
 
-// taken are the options that would take the container out of srrd's hands.
+// reservedOptions would take the container out of srrd's control.
 var taken = map[string]string{
 	"--restart": "srrd restarts it, and the engine would start it while another node runs it",
 	"--name":    "srrd finds it by its name",
@@ -116,8 +116,8 @@ func needsAddress(words []string) bool {
 	return slices.ContainsFunc(words, func(w string) bool { return strings.Contains(w, placeholder) })
 }
 
-// options are those of the operator with the addresses put in: a port is published at each of
-// them, all else gets the first.
+// options substitutes the addresses in the configured options: a port is published on each address, and other options
+// get the first.
 func (s Spec) options(addresses []netip.Addr) (words []string) {
 	for _, o := range split(s.Options) {
 		words = append(words, at(o, addresses)...)
@@ -130,7 +130,7 @@ func (s Spec) options(addresses []netip.Addr) (words []string) {
 	return words
 }
 
-// at puts the first address in; one of IPv6 in brackets if a port follows.
+// withAddress substitutes the first address; an IPv6 address gets brackets if a port follows.
 func at(words []string, addresses []netip.Addr) []string {
 	if len(addresses) == 0 {
 		return words
@@ -148,11 +148,11 @@ func at(words []string, addresses []netip.Addr) []string {
 	return out
 }
 
-// shortestSecret: to leave out every "1" or "80" would leave nothing to read.
+// shortestSecret is the minimum length to redact: removing every "1" or "80" would make messages unreadable.
 const shortestSecret = 4
 
-// discreetly is a complaint of the engine without the values of options and the arguments of the
-// command. Engines repeat what they do not like, and the complaint goes into the journal.
+// redact removes option values and command arguments from an error message of the engine. Engines echo invalid input,
+// and the message goes into the journal.
 func (s Spec) discreetly(text string, addresses []netip.Addr) string {
 	values := slices.Clone(at(s.Command[min(1, len(s.Command)):], addresses))
 	for _, o := range split(s.options(addresses)) {

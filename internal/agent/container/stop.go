@@ -15,13 +15,13 @@ import (
 )
 
 const (
-	removeTime = 10 * time.Second       // for the engine to kill and remove, after the time-out of a stop
-	logTime    = 2 * time.Second        // of that, for the last output
-	askAgain   = 500 * time.Millisecond // an engine that has not answered
+	removeTime = 10 * time.Second       // for the engine to kill and remove, after the timeout of a stop
+	logTime    = 2 * time.Second        // part of removeTime, for the last output
+	askAgain   = 500 * time.Millisecond // for an engine that has not responded
 )
 
-// stop is verified when the engine has said that the container is gone, and no process is left:
-// Podman believes that a container has ended when its conmon was killed.
+// stop is verified when the engine confirms that the container is gone and no process is left: Podman considers a
+// container ended once its conmon was killed.
 func (a *Agent) stop(ctx context.Context, req agent.Request) service.Result {
 	deadline := time.Now().Add(req.Timeout)
 	var res service.Result
@@ -34,7 +34,7 @@ func (a *Agent) stop(ctx context.Context, req agent.Request) service.Result {
 	return res
 }
 
-// insist tries to remove the container until the deadline: the engine may be restarting.
+// removeUntil retries the removal until the deadline: the engine may be restarting.
 func (a *Agent) insist(ctx context.Context, deadline time.Time) error {
 	ctx, cancel := context.WithDeadline(ctx, deadline.Add(removeTime))
 	defer cancel()
@@ -49,9 +49,8 @@ func (a *Agent) insist(ctx context.Context, deadline time.Time) error {
 	}
 }
 
-// remove gives the container until the deadline to end, keeps its output as that of the primitive,
-// and returns nil when the engine says that it is gone. Commands name its ID, which no foreign
-// container can get meanwhile.
+// remove gives the container until the deadline to exit, saves its output as the primitive's, and returns nil when the
+// engine confirms that it is gone. Commands use its ID, which no foreign container can acquire meanwhile.
 func (a *Agent) remove(ctx context.Context, p service.Primitive, deadline time.Time) error {
 	f, err := a.find(ctx)
 	if f.own.lives() {
@@ -59,7 +58,7 @@ func (a *Agent) remove(ctx context.Context, p service.Primitive, deadline time.T
 	}
 	if f.own != nil {
 		if seconds := int(time.Until(deadline).Round(time.Second).Seconds()); f.own.lives() && seconds > 0 {
-			_, _ = f.run(ctx, "stop", "-t", strconv.Itoa(seconds), f.own.ID) // what counts is what is left
+			_, _ = f.run(ctx, "stop", "-t", strconv.Itoa(seconds), f.own.ID) // only the resulting state matters
 		}
 		a.keepOutput(ctx, f, p)
 		why := f.forceRemove(ctx, f.own.ID)
@@ -107,11 +106,11 @@ func (a *Agent) Kill(ctx context.Context) bool {
 		return false
 	}
 	_ = a.remove(ctx, service.Stop, time.Now())
-	return a.sweep(context.WithoutCancel(ctx)) && a.gone.Load() // also if the engine has used all the time
+	return a.sweep(context.WithoutCancel(ctx)) && a.gone.Load() // even if the engine has used up the time
 }
 
-// sweep kills what is left in the control group of the service, and removes the group: Podman
-// has made others below it, after which it takes no process.
+// sweep kills the processes left in the service's cgroup, and removes it: once Podman has created child cgroups, it
+// accepts no process.
 func (a *Agent) sweep(ctx context.Context) bool {
 	if a.Group() == nil {
 		return true

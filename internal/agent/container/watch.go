@@ -11,12 +11,12 @@ import (
 )
 
 const (
-	askTime = 10 * time.Second       // for one question of Watch
-	howTime = 500 * time.Millisecond // for the engine to tell how a container has ended
+	askTime = 10 * time.Second       // for one query of Watch
+	howTime = 500 * time.Millisecond // for the engine to report how a container has exited
 )
 
-// Watch blocks until the container has ended. The kernel tells that of its first process, at once
-// and whether the engine lives or not; the engine is only asked which process that is.
+// Watch blocks until the container has exited. The kernel reports the exit of its first process at once, even if the
+// engine is dead; the engine only supplies the PID.
 func (a *Agent) Watch(ctx context.Context) string {
 	for {
 		asked, cancel := context.WithTimeout(ctx, askTime)
@@ -49,7 +49,7 @@ func (a *Agent) howEnded(ctx context.Context) string {
 	}
 }
 
-// check goes by the state of the container, and by its health check if it has one.
+// check uses the state of the container, and its health check if it has one.
 func (a *Agent) check(ctx context.Context, limit time.Duration) service.Result {
 	f, err := a.find(ctx)
 	switch {
@@ -67,8 +67,8 @@ func (a *Agent) check(ctx context.Context, limit time.Duration) service.Result {
 	return service.Result{Text: "the container is healthy"}
 }
 
-// checkHealth runs the health check while the engine has no verdict. Docker has its first one after
-// 30 s as a rule, for which no failover should wait; Podman without systemd never has one.
+// checkHealth runs the health check while the engine has no result yet. Docker usually has its first after 30 s, too
+// late for a failover; Podman without systemd never has one.
 func (a *Agent) checkHealth(ctx context.Context, f found, limit time.Duration) service.Result {
 	asked, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -81,7 +81,7 @@ func (a *Agent) checkHealth(ctx context.Context, f found, limit time.Duration) s
 	if err == nil {
 		return service.Result{Text: "the container is healthy"}
 	}
-	if _, silent := a.find(ctx); silent != nil { // exec fails alike when the engine does
+	if _, silent := a.find(ctx); silent != nil { // exec also fails if the engine does
 		return process.CannotRun(silent)
 	}
 	if late {
@@ -90,7 +90,7 @@ func (a *Agent) checkHealth(ctx context.Context, f found, limit time.Duration) s
 	return process.Failure(1, "the health check of the container fails: "+err.Error())
 }
 
-// status is read by viewers: it has neither arguments nor what the container prints.
+// status omits arguments and container output, because viewers can read it.
 func (a *Agent) status(ctx context.Context) service.Result {
 	f, err := a.find(ctx)
 	if err != nil {

@@ -24,11 +24,10 @@ type Agent struct {
 type Options struct {
 	Path        string              // of the program, absolute
 	PidFile     string              // may be empty, see process.New
-	Implemented []service.Primitive // which primitives the program knows; empty: all
+	Implemented []service.Primitive // the primitives that the program implements; empty: all
 }
 
-// New makes the agent of a service. It does not look at the program, see Validate:
-// a disk that hangs concerns who calls.
+// New returns the agent of a service. It does not access the program (see Validate), so a hung disk blocks only calls.
 func New(host *process.Host, name string, o Options) (*Agent, error) {
 	s, err := process.New(host, name, o.PidFile)
 	if err != nil {
@@ -37,8 +36,8 @@ func New(host *process.Host, name string, o Options) (*Agent, error) {
 	return &Agent{Service: s, path: o.Path, look: safepath.NewChecker(safepath.Program, o.Path), answers: o.Implemented}, nil
 }
 
-// Call runs the program, if nobody but root can change it. A primitive that it does not know succeeds without;
-// a stop ends the processes all the same.
+// Call runs the program, provided that only root can change it. An unimplemented primitive succeeds without running it;
+// a stop still ends the processes.
 func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
 	if len(a.answers) > 0 && !slices.Contains(a.answers, req.Primitive) {
 		return a.Nothing(ctx, req)

@@ -2,6 +2,5 @@ package executable
 
 import "srr/internal/base/safepath"
 
-// Validate returns an error unless the path is a program that nobody but root
-// can change.
+// Validate returns an error unless the path is a program that only root can change.
 func Validate(path string) error { return safepath.Program(path) }

@@ -17,7 +17,7 @@ import (
 	"srr/internal/base/cgroup"
 )
 
-// Host is where the answers come from. The zero value is this host.
+// Host locates the sources of information. The zero value is this host.
 type Host struct {
 	Registered string // the list of the kernel's file systems; empty: /proc/filesystems
 	Path       string // where programs are searched; empty: the PATH of primitives

@@ -15,7 +15,7 @@ func TestSupported(t *testing.T) {
 	if h.Supported(t.Context(), "xfs") == nil {
 		t.Error("xfs is supported without modprobe")
 	}
-	// Another process writes the program: one that this one has open while it forks cannot be run.
+	// Another process writes the program: a file that this process has open while it forks cannot be executed.
 	write(t, filepath.Join(dir, "text"), "#!/bin/sh\n[ \"$*\" = '--dry-run --quiet fs-xfs' ]\n")
 	run(t, "install", filepath.Join(dir, "text"), filepath.Join(dir, "modprobe"))
 	for kind, want := range map[string]bool{"ext4": true, "fuse.sshfs": true, "glusterfs": true, "xfs": true, "btrfs": false} {

@@ -1,6 +1,5 @@
-// Package foreground is the agent of a service that is one process in the
-// foreground: srrd starts it, knows of its death at once, and finds it again
-// after a restart of its own.
+// Package foreground is the agent of a service that is one foreground process: srrd starts it, detects its exit at
+// once, and adopts it after a restart of srrd.
 package foreground
 
 import (
@@ -32,7 +31,7 @@ type Options struct {
 	// Settle is how long the process must live to count as started; 0: 100 ms. A start ends sooner
 	// if the process listens on all addresses of the service.
 	Settle time.Duration
-	// Ready is asked after that, until it returns nil; nil: no question.
+	// Ready is then polled until it returns nil. It may be nil.
 	Ready func(context.Context) error
 }
 
@@ -102,7 +101,7 @@ func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
 	return a.Settle(ctx, req, res, deadline)
 }
 
-// Probe tells whether the process runs, or anything that it left.
+// Probe reports whether the process or any of its descendants runs.
 func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
 	if m := a.living(); m != nil {
 		return agent.Found{Running: true, Text: fmt.Sprintf("main process %d", m.PID)}, nil
@@ -110,7 +109,7 @@ func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
 	return a.Service.Probe(ctx)
 }
 
-// Kill ends the process and what it left, by force.
+// Kill forcibly ends the process and its descendants.
 func (a *Agent) Kill(ctx context.Context) bool {
 	m := a.living()
 	if m != nil {
@@ -135,13 +134,13 @@ func (a *Agent) Watch(ctx context.Context) string {
 		return ""
 	}
 	if err := m.Wait(ctx); err != nil {
-		<-ctx.Done() // not to be watched is not to be dead
+		<-ctx.Done() // a failure to watch is not a death
 		return ""
 	}
 	return m.How()
 }
 
-// living returns the main process if it lives.
+// aliveMain returns the main process if it is alive.
 func (a *Agent) living() *process.Main {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -175,7 +174,7 @@ func (a *Agent) start(ctx context.Context, req agent.Request, deadline time.Time
 	wait, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	var addresses []netip.Addr
-	if req.Primitive == service.Start { // during a restart they stay announced, so no client waits for its end
+	if req.Primitive == service.Start { // during a restart they stay announced, so finishing early helps no client
 		addresses = req.Env.Addresses
 	}
 	err = a.ready(wait, m, addresses)
@@ -196,7 +195,7 @@ func (a *Agent) start(ctx context.Context, req agent.Request, deadline time.Time
 	return process.Failure(1, err.Error())
 }
 
-// ready returns nil when the process has settled and says that it is ready.
+// ready returns nil when the process has settled and reports that it is ready.
 func (a *Agent) ready(ctx context.Context, m *process.Main, addresses []netip.Addr) error {
 	died, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -252,8 +251,8 @@ func (a *Agent) stop(ctx context.Context, deadline time.Time) service.Result {
 	return res
 }
 
-// endWithin ends the process, by force after the deadline, and reports whether
-// it went by itself. When ctx ends it does nothing more.
+// endWithin stops the process, kills it after the deadline, and reports whether it exited by itself. It gives up when
+// ctx ends.
 func (a *Agent) endWithin(ctx context.Context, m *process.Main, deadline time.Time) bool {
 	soft, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()

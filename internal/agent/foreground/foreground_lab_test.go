@@ -44,7 +44,7 @@ func TestStopAndRestartTakeChildrenToo(t *testing.T) {
 	}
 }
 
-// The service was run by a Makefile, say, when srrd died and was configured anew.
+// srrd died while another agent, such as a Makefile, ran the service, and was then reconfigured.
 func TestEarlierCallOfAnotherAgentIsEnded(t *testing.T) {
 	h := labHost(t)
 	earlier := h.Groups.Group("web", "start.7")

@@ -57,7 +57,7 @@ func eventually(t *testing.T, what string, holds func() bool) {
 	}
 }
 
-// says waits for the first words of the service, which it has when it has set its traps.
+// says waits for the service's first output, which it prints after setting its traps.
 func says(t *testing.T, a *Agent, text string) {
 	t.Helper()
 	eventually(t, "the service does not say "+text, func() bool {
@@ -67,8 +67,7 @@ func says(t *testing.T, a *Agent, text string) {
 }
 
 func TestLife(t *testing.T) {
-	// As srrd does. What nohup ignores, its children ignore, and a shell among them
-	// cannot trap it.
+	// As srrd does. Children inherit the signals that nohup ignores, and a shell cannot trap those.
 	hup := make(chan os.Signal, 1)
 	signal.Notify(hup, syscall.SIGHUP)
 	defer signal.Stop(hup)
@@ -78,7 +77,7 @@ func TestLife(t *testing.T) {
 		t.Errorf("check before start: %+v", res)
 	}
 	mustCall(t, a, service.Start)
-	mustCall(t, a, service.Start) // twice is once
+	mustCall(t, a, service.Start) // idempotent
 	mustCall(t, a, service.Check)
 	mustCall(t, a, service.Join)
 	says(t, a, "up web start\n")
@@ -226,7 +225,7 @@ func TestWatchEndsWithContext(t *testing.T) {
 	}
 }
 
-// TestOutputIsBounded: what a service prints is in memory, and it prints for months.
+// TestOutputIsBounded: a service's output is kept in memory, and it may print for months.
 func TestOutputIsBounded(t *testing.T) {
 	h := host(t)
 	a := shell(t, h, `head -c 8000000 /dev/zero; head -c 8000000 /dev/zero >&2; exec sleep 60`, Options{})

@@ -13,11 +13,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// listenPoll is the pause between two looks at the sockets of a starting process.
+// listenPoll is the interval for polling the sockets of a starting process.
 const listenPoll = time.Millisecond
 
-// whenListening sends one value as soon as the process itself accepts TCP connections on all addresses.
-// It sends nothing without addresses, after the limit, or if the kernel does not tell.
+// whenListening sends one value as soon as the process itself accepts TCP connections on all addresses. It sends
+// nothing without addresses, after the limit, or if the kernel cannot be queried.
 func whenListening(ctx context.Context, pid int, addresses []netip.Addr, limit time.Duration) <-chan struct{} {
 	if len(addresses) == 0 {
 		return nil

@@ -11,7 +11,7 @@ import (
 	"srr/internal/service"
 )
 
-// TestServer is the service of TestStartEndsWhenListening, when that runs it.
+// TestServer is the helper process of TestStartEndsWhenListening.
 func TestServer(t *testing.T) {
 	address := os.Getenv("SRR_TEST_LISTEN")
 	if address == "" {

@@ -15,7 +15,7 @@ import (
 	"srr/internal/service"
 )
 
-// This program plays processes that are not as usual.
+// The test binary also plays the unusual processes.
 func init() {
 	switch os.Getenv("ODD") {
 	case "first thread ends":
@@ -56,7 +56,7 @@ func TestFirstThreadHasEnded(t *testing.T) {
 	}
 }
 
-// Whoever debugs a service is told of its end first, and may keep us from reaping it.
+// A debugger is notified of the exit first, and may prevent us from reaping the process.
 func TestDeathUnderADebugger(t *testing.T) {
 	a := shell(t, labHost(t), `exec sleep 1000`, Options{})
 	mustCall(t, a, service.Start)

@@ -13,81 +13,81 @@ import (
 	"srr/internal/service"
 )
 
-// Kind is one kind of agent. What may be nil or zero says so.
+// Kind is one kind of agent. Fields that may be nil or zero say so.
 type Kind struct {
-	// Key is that of the configuration, and the name of the kind.
+	// Key is the configuration key, and the name of the kind.
 	Key string
-	// Value is where its value is among the keys: a text, a list (a program and its arguments), or
-	// a struct, which is written as a mapping and has a String that is the same on every node,
-	// and a Short if that may hold a password.
+	// Value returns a pointer to the kind's field in Keys: a string, a list (a program and its arguments), or a struct.
+	// A struct is written as a mapping; it has a String method that is the same on every node, and a Short method if
+	// String may reveal a password.
 	Value func(*Keys) any
-	// Refuse says what is wrong with a value whose form is right, and how to mend it. Of a text,
-	// "not a unit name" stands for "… is not a unit name". nil: nothing ever is.
+	// Refuse returns why a well-formed value is invalid, and a hint. For a string, "not a unit name" is reported as "…
+	// is not a unit name". nil: every value is valid.
 	Refuse func(*Keys) (what, hint string)
 
-	// Implemented are the primitives that it carries out; the others count as done.
+	// Implemented are the primitives that the kind runs; the others succeed at once.
 	Implemented []service.Primitive
-	// Selectable: the key primitives may leave some of them out.
+	// Selectable means that the key primitives may select a subset of them.
 	Selectable bool
-	// Scripts: somebody has written the primitives for this service. They may leave a pid-file;
-	// and that no process is left does not prove that the service has stopped.
+	// Scripts means that the primitives are user-written. They may write a PID file, and the absence of processes does
+	// not prove that the service has stopped.
 	Scripts bool
-	// PIDFile: it may have one although it has no Scripts.
+	// PIDFile means that the kind accepts a PID file even without Scripts.
 	PIDFile bool
-	// Parameters: it takes that key. In a form they follow its value, as NAME=VALUE.
+	// Parameters means that the kind accepts the key parameters. In a form they follow its value, as NAME=VALUE.
 	Parameters bool
-	// Groups: srrd starts its processes, in control groups of the service.
+	// Groups means that srrd starts the processes, in the service's cgroups.
 	Groups bool
-	// Engine: somebody else runs it, and may not answer. Unless the operator says otherwise, other
-	// nodes wait for the verified stop, and a check that cannot be carried out never counts as down.
+	// Engine means that an external engine runs the service, and may be unresponsive. By default, other nodes wait for
+	// the verified stop, and a check that cannot be run never counts as down.
 	Engine bool
 
 	// Validate reports what would keep the agent from working, without changing anything.
 	Validate func(context.Context, *Spec) error
-	// Timeouts are what the service says itself. nil: nothing.
+	// Timeouts returns the timeouts that the service declares. It may be nil.
 	Timeouts func(context.Context, *Spec) (Timeouts, error)
-	// Advice is what Look has found out about keys that were left out. It does not wait. nil: nothing.
+	// Advice returns the defaults that Validate has found for unset keys. It does not block, and may be nil.
 	Advice func(*Spec) agent.Advice
-	// Open makes the agent. It must not wait for a disk, nor for the service.
+	// Open creates the agent. It must not block on a disk or on the service.
 	Open func(*Host, *Spec) (agent.Agent, error)
 
 	Form Form
 }
 
-// Timeouts is how long each primitive may take; 0: nobody has said anything.
+// Timeouts is how long each primitive may take; 0: unspecified.
 type Timeouts = [service.NumPrimitives]time.Duration
 
-// HasForm reports whether srrd init and the console ask for agents of the kind.
+// HasForm reports whether srrd init and the console offer the kind.
 func HasForm(k *Kind) bool { return k.Form.Order > 0 }
 
-// Form is how srrd init and the console ask for an agent; the zero value: they do not, since it
-// takes more than one text. In texts NAME stands for the service.
+// Form describes how srrd init and the console prompt for an agent. It is zero for kinds that need more than one input.
+// In its texts, NAME stands for the service.
 type Form struct {
-	Order       int    // among the kinds that the console offers: the most usual is 1
-	Title, Note string // what it is
+	Order       int    // position in the console's list; the most common kind is 1
+	Title, Note string // describe the kind
 	Field       string // the label of its value in the console
-	Question    string // the same in srrd init
+	Question    string // the prompt in srrd init
 	Example     string // of a value
-	Propose     bool   // the example is likely to be right
-	// Within is, of a mapping, the key that is asked for. It is the first field of the struct.
+	Propose     bool   // the example serves as the default
+	// Within is the key to prompt for if the value is a mapping. It is the first field of the struct.
 	Within string
-	// Skeleton is the file to begin with, which srrd init writes; nil: there is none.
+	// Skeleton returns the initial file that srrd init writes; nil: there is none.
 	Skeleton func(service string) string
-	// Next is what is left to do on the host; VALUE is what was answered. Empty: nothing.
+	// Next is the remaining manual step on the host; VALUE stands for the answer. Empty: none.
 	Next string
 }
 
-// Host is what srrd lends to agents.
+// Host holds the resources that srrd provides to agents.
 type Host struct {
 	Processes *process.Host
 	Systemd   func() (*systemd.Bus, error) // connects with the first call
 	Fence     systemd.Fence
 	Mirrors   *server.Client
 	Cluster   agent.Cluster
-	StateDir  string // for what must outlive a boot
+	StateDir  string // for state that must survive a reboot
 }
 
-// Of finds a kind by its key; nil if there is none, which is also what a service without an agent has.
+// Of finds a kind by its key; nil if there is none, as for a service without an agent.
 func Of(key string) *Kind {
 	for _, k := range All {
 		if k.Key == key {
@@ -97,7 +97,7 @@ func Of(key string) *Kind {
 	return nil
 }
 
-// List names the kinds that are asked for (all if which is nil), and then more, as in "make, exec and unit".
+// List joins the keys of the kinds that match which (all if nil), followed by more, as in "make, exec and unit".
 func List(conjunction string, which func(*Kind) bool, more ...string) string {
 	var names []string
 	for _, k := range All {

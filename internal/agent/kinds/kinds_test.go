@@ -7,7 +7,7 @@ import (
 	"srr/internal/service"
 )
 
-// TestTable: a row that forgets something would be found by who uses the kind.
+// TestTable: an incomplete row would otherwise be noticed only by users of the kind.
 func TestTable(t *testing.T) {
 	places := map[int]string{}
 	for _, k := range All {

@@ -17,7 +17,7 @@ type Spec struct {
 	Service string
 	Kind    string // its key; empty: an address without processes
 	Keys
-	// Has are the primitives that the agent answers.
+	// Has marks the primitives that the agent implements.
 	Has [service.NumPrimitives]bool
 
 	// The rest is set for kinds with an Engine; Fenced also for units.
@@ -26,10 +26,10 @@ type Spec struct {
 	Resource bool // it has no address
 }
 
-// Defaults are the keys of a service that gives none.
+// Defaults returns the default values of the keys.
 func Defaults() Keys { return Keys{Mirror: mirrored.Defaults()} }
 
-// NewSpec takes the keys of a service over. They are sound: one kind at most is given.
+// NewSpec builds a Spec from validated keys, which set at most one kind.
 func NewSpec(name string, kind *Kind, keys Keys) Spec {
 	s := Spec{Service: name, Keys: keys}
 	if keys.Mirror.Device == "" {
@@ -42,18 +42,18 @@ func NewSpec(name string, kind *Kind, keys Keys) Spec {
 	for _, p := range kind.Implemented {
 		s.Has[p] = len(keys.Primitives) == 0 || slices.Contains(keys.Primitives, p.String())
 	}
-	if keys.Promotable { // what fails in its role is not mended in place: another node is promoted
+	if keys.Promotable { // a failed promoted instance is not recovered in place: another node is promoted
 		s.Has[service.Deactivate], s.Has[service.Restart], s.Has[service.Reload] = true, false, false
 	}
 	return s
 }
 
-// Program is one that is called for itself, as that of a check.
+// Program returns the Spec of a standalone program, such as a check command.
 func Program(service string, command []string) Spec {
 	return Spec{Service: service, Kind: "run", Keys: Keys{Run: command}}
 }
 
-// Traits are those of its kind; none without an agent.
+// Traits returns the Kind; zero without an agent.
 func (s *Spec) Traits() Kind {
 	if k := Of(s.Kind); k != nil {
 		return *k
@@ -86,7 +86,7 @@ func (s *Spec) answered() (ps []service.Primitive) {
 	return ps
 }
 
-// String tells the agent from others, on every node alike: the digest of the service covers it.
+// String identifies the agent, identically on every node: the digest of the service covers it.
 func (s *Spec) String() string {
 	k := s.Traits()
 	if k.Value == nil {
@@ -96,7 +96,7 @@ func (s *Spec) String() string {
 	switch v := k.Value(&s.Keys).(type) {
 	case *string:
 		text += *v
-		if len(s.Parameters) > 0 { // as the arguments of a command, which differences do not show
+		if len(s.Parameters) > 0 { // quoted like command arguments, which configuration diffs redact
 			text = k.Key + " " + strings.Trim(fmt.Sprintf("%q", append([]string{*v}, s.Parameters.Pairs()...)), "[]")
 		}
 	case *[]string:
@@ -115,7 +115,7 @@ func (s *Spec) String() string {
 	return text
 }
 
-// Short is for people: without the arguments of a command, which may hold a password.
+// Short is for display: it omits command arguments, which may hold a password.
 func (s *Spec) Short() string {
 	k := s.Traits()
 	if k.Value == nil {

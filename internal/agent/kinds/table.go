@@ -1,5 +1,5 @@
-// Package kinds is the table of the kinds of agents. The configuration and its schema, srrd init,
-// the form of the console and srrd itself ask it: a new kind is a package and a row here.
+// Package kinds is the table of agent kinds. The configuration and its schema, srrd init, the console's form and srrd
+// itself use it, so a new kind needs only a package and a row here.
 package kinds
 
 import (
@@ -17,8 +17,8 @@ import (
 	"srr/internal/service"
 )
 
-// Keys are the keys of a service that say what carries out its primitives: that of one kind at
-// most, and what goes with it. Comments and tags are those of package config, which reads them.
+// Keys are the keys of a service that select and configure its agent; at most one kind may be set. Comments and tags
+// follow the conventions of package config, which decodes them.
 type Keys struct {
 	// Makefile whose targets are the actions (start, stop, check and so on). To list the targets, make runs as user nobody, who must be able to read all included files.
 	Make string `yaml:"make" is:"path"`

@@ -23,8 +23,8 @@ type Agent struct {
 	look *safepath.Checker
 }
 
-// New makes the agent of a service. It does not look at the Makefile, see
-// Validate: a disk that hangs concerns who calls. PidFile may be empty, see process.New.
+// New returns the agent of a service. It does not access the Makefile (see Validate), so a hung disk blocks only calls.
+// PidFile may be empty, see process.New.
 func New(host *process.Host, name, path, pidFile string) (*Agent, error) {
 	s, err := process.New(host, name, pidFile)
 	if err != nil {
@@ -33,8 +33,8 @@ func New(host *process.Host, name, path, pidFile string) (*Agent, error) {
 	return &Agent{Service: s, path: path, look: safepath.NewChecker(safepath.File, path)}, nil
 }
 
-// Call runs the target. The Makefile's owner and mode are looked at each time:
-// they may have changed since the configuration was read.
+// Call runs the target. The Makefile's owner and mode are checked each time: they may have changed since the
+// configuration was read.
 func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
 	if err := a.look.Check(ctx, req.Timeout); err != nil {
 		return process.CannotRun(err)
@@ -49,13 +49,12 @@ func (a *Agent) Needs() []agent.Need {
 	return []agent.Need{agent.NeedFile("Makefile", a.path, safepath.File), agent.NeedFile("program", makeProgram, safepath.Program)}
 }
 
-// argv is without a shell. Option -r drops the built-in rules: with them, an
-// empty target `start` next to a file start.sh would make a copy of the file.
+// argv returns the command line of make. Option -r drops the built-in rules: with them, an empty target `start` next to
+// a file start.sh would make a copy of the file.
 func argv(path string, p service.Primitive) []string {
 	dir, file := filepath.Split(path)
 	return []string{makeProgram, "-r", "-C", dir, "-f", file, "--no-print-directory", "--", p.String()}
 }
 
-// noise matches what make itself says about a recipe that failed; the recipe's
-// own last line is the cause.
+// noise matches make's own messages about a failed recipe; the recipe's last line is the cause.
 var noise = regexp.MustCompile(`^make(\[\d+\])?: (\*\*\*|Target .* not remade)`)

@@ -112,7 +112,7 @@ func TestRefusesWhatOthersMayWrite(t *testing.T) {
 	}
 }
 
-// TestIncludeOfRootOnly: make, as nobody, takes it for missing. The error says why.
+// TestIncludeOfRootOnly: make, running as user nobody, considers the file missing. The error explains why.
 func TestIncludeOfRootOnly(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("only root reads as somebody else")

@@ -25,15 +25,13 @@ const (
 	validateTime = 5 * time.Second
 	maxMakefile  = 1 << 20
 	maxDatabase  = 8 << 20
-	// goal is a target of our own without a recipe: make reads everything and
-	// makes nothing, and fails only if it could not read.
+	// goal is our own target without a recipe: make parses everything, builds nothing, and fails only on a read error.
 	goal = "srr-validate"
 )
 
-// Validate returns an error unless every primitive is a target of the Makefile
-// and nobody but root can change it or what it includes. An empty target is
-// one. Make reads the file as user nobody: to read a Makefile can mean to run
-// what is written in it, and check-config must be harmless.
+// Validate returns an error unless every primitive is a target of the Makefile, and only root can change it and its
+// includes. An empty target counts. Make reads the file as user nobody: parsing a Makefile can run commands in it, and
+// check-config must be harmless.
 func Validate(ctx context.Context, path string) error {
 	if err := safepath.File(path); err != nil {
 		return err
@@ -56,7 +54,7 @@ func Validate(ctx context.Context, path string) error {
 	return judge(path, targets(db))
 }
 
-// judge compares the targets found with those that must be there.
+// checkTargets compares the targets found with the required ones.
 func judge(path string, found map[string]target) error {
 	var missing, files []string
 	for p := range service.NumOfAgent {
@@ -85,7 +83,7 @@ func matchAnything(found map[string]target) bool {
 	return one
 }
 
-// target is what make knows of one.
+// target is an entry of make's database.
 type target struct{ phony bool }
 
 var targetLine = regexp.MustCompile(`^([^\s#:=][^:=]*)::?(\s.*)?$`)
@@ -124,9 +122,8 @@ func includes(db []byte) []string {
 	return nil
 }
 
-// database runs `make -pnq` as nobody, with an empty environment, in its own
-// session. The Makefile comes on standard input: it need not be readable by
-// nobody, though what it includes must.
+// database runs `make -pnq` as user nobody, with an empty environment, in its own session. The Makefile is passed on
+// standard input, so only its includes must be readable by that user.
 func database(ctx context.Context, path string) ([]byte, error) {
 	text, err := readLimited(path)
 	if err != nil {
@@ -147,7 +144,7 @@ func database(ctx context.Context, path string) ([]byte, error) {
 	switch {
 	case ctx.Err() != nil:
 		return nil, &agent.Unvalidated{Why: "no answer from make in time"}
-	case errors.As(err, &exit) && exit.ExitCode() == 1: // -q: something is to be done
+	case errors.As(err, &exit) && exit.ExitCode() == 1: // -q: the target is not up to date
 	case errors.As(err, &exit) && exit.Exited():
 		if file := unreadable(errs.String(), filepath.Dir(path)); file != "" {
 			return nil, fmt.Errorf("make reads it as user nobody, who cannot read %s (chmod o+r %s, and o+x the directories on the way)", file, file)
@@ -155,7 +152,7 @@ func database(ctx context.Context, path string) ([]byte, error) {
 		return nil, fmt.Errorf("%w: %s", err, cause(errs.String(), path))
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, &agent.Absent{Why: "there is no " + makeProgram}
-	case err != nil: // killed, or not even begun: no memory, too many processes
+	case err != nil: // killed, or not started: no memory, too many processes
 		return nil, &agent.Unvalidated{Why: err.Error()}
 	}
 	return []byte(out.String()), nil
@@ -163,7 +160,7 @@ func database(ctx context.Context, path string) ([]byte, error) {
 
 var ownCopy = regexp.MustCompile(`/tmp/Gm\w+`)
 
-// cause finds the line that says why make gave up, in terms of the real file.
+// cause finds the line that says why make failed, and substitutes the real file name.
 func cause(stderr, path string) string {
 	lines := strings.Split(strings.TrimSpace(stderr), "\n")
 	why := lines[0]
@@ -177,10 +174,10 @@ func cause(stderr, path string) string {
 
 var noRule = regexp.MustCompile(`No rule to make target '([^']+)'`)
 
-// unreadable is the file that make took for missing although it is there.
+// unreadable returns the file that make considered missing although it exists.
 func unreadable(stderr, dir string) string {
 	m := noRule.FindStringSubmatch(stderr)
-	if m == nil || os.Geteuid() != 0 { // then make is run as who we are
+	if m == nil || os.Geteuid() != 0 { // then make runs as the current user
 		return ""
 	}
 	file := m[1]
@@ -206,8 +203,8 @@ func readLimited(path string) ([]byte, error) {
 	return b, err
 }
 
-// enterable returns dir if nobody may enter it, else a directory where relative
-// includes are not found, which make then reports.
+// enterable returns dir if user nobody may enter it. Otherwise it returns /, where relative includes are not found,
+// which make then reports.
 func enterable(dir string) string {
 	for d := dir; ; d = filepath.Dir(d) {
 		info, err := os.Stat(d)
@@ -220,8 +217,7 @@ func enterable(dir string) string {
 	}
 }
 
-// limited keeps the first max bytes. A bytes.Buffer would bring its ReadFrom, by which io.Copy
-// goes round Write.
+// limited keeps the first max bytes. It does not embed bytes.Buffer, whose ReadFrom would let io.Copy bypass Write.
 type limited struct {
 	strings.Builder
 	max int

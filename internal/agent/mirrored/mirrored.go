@@ -1,5 +1,5 @@
-// Package mirrored is the agent of a disk that follows its service: its start lets programs on this
-// node use the disk, its stop takes it from them.
+// Package mirrored is the agent of a mirrored disk: start makes the disk available to programs on this node, and stop
+// revokes it.
 package mirrored
 
 import (
@@ -33,8 +33,8 @@ type Spec struct {
 // Defaults is a Spec in which no key is given.
 func Defaults() Spec { return Spec{Timeout: mirror.DefaultTimeout, VerifyEvery: 30 * 24 * time.Hour} }
 
-// String is the same on each node, whose devices may have other names. It enters the digest of the service, so it
-// leaves out what a reload changes at once.
+// String is the same on each node, so it omits the device. It is part of the service's digest, so it also omits the
+// settings that a reload changes live.
 func (s Spec) String() string {
 	text := "as a device"
 	if at := s.Mount + s.Socket; at != "" {
@@ -46,7 +46,7 @@ func (s Spec) String() string {
 	return text
 }
 
-// Refuse says what is wrong with a mirror whose form is right.
+// Refuse returns why a well-formed Spec is invalid, and a hint.
 func (s Spec) Refuse() (what, hint string) {
 	if s.Mount != "" && s.Socket != "" {
 		return "both mount and socket are set", "remove one of them"
@@ -57,7 +57,7 @@ func (s Spec) Refuse() (what, hint string) {
 	return "", ""
 }
 
-// Validate says what this host lacks for the mirror.
+// Validate reports what this host lacks for the mirror.
 func (s Spec) Validate(ctx context.Context) error {
 	return server.CheckHost(ctx, s.Device, server.Use{Mount: s.Mount, Socket: s.Socket})
 }
@@ -92,7 +92,7 @@ func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
 	return service.Result{}
 }
 
-// Probe tells whether programs can use the disk.
+// Probe reports whether programs can use the disk.
 func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTime)
 	defer cancel()
@@ -105,14 +105,14 @@ func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
 	return agent.Found{Text: "the disk is not used here"}, nil
 }
 
-// probeTime is long enough for the process of the mirrors to be started.
+// probeTime is long enough for the mirror process to start.
 const probeTime = 15 * time.Second
 
-// Kill takes the disk from whoever still uses it.
+// Kill revokes the disk even if programs still use it.
 func (a *Agent) Kill(ctx context.Context) bool { return a.mirrors.Release(ctx, a.name, true) == nil }
 
-// Watch returns when programs cannot use the disk any more, also if one of them still keeps it from being
-// released. While the mirror process is replaced, they only wait.
+// Watch returns when programs can no longer use the disk, even if one of them still prevents its release. While the
+// mirror process is replaced, their I/O only blocks.
 func (a *Agent) Watch(ctx context.Context) string {
 	why := ""
 	if a.mirrors.Wait(ctx, a.name, func(s *server.State) bool {

@@ -35,7 +35,7 @@ func examineNBD(ctx context.Context) error {
 	return nil
 }
 
-// examineReplica does not open the device, which srrd's unit forbids.
+// validateReplica does not open the device, which srrd's unit forbids.
 func (a *Agent) examineReplica(context.Context) error {
 	if _, err := os.Stat(a.spec.Device); err != nil {
 		return fmt.Errorf("the replica device is missing: %w", err)

@@ -12,7 +12,7 @@ import (
 // Agent implements agent.Agent.
 type Agent struct{}
 
-// Call succeeds; a stop is verified by there being nothing.
+// Call succeeds; a stop is trivially verified.
 func (Agent) Call(ctx context.Context, req agent.Request) service.Result {
 	if ctx.Err() != nil {
 		return service.Result{Outcome: service.CannotRun, Text: "cancelled"}
@@ -20,7 +20,7 @@ func (Agent) Call(ctx context.Context, req agent.Request) service.Result {
 	return service.Result{Verified: req.Primitive == service.Stop}
 }
 
-// Probe finds nothing: whether the address is there is the router's business.
+// Probe finds nothing: addresses are managed by package routing.
 func (Agent) Probe(context.Context) (agent.Found, error) {
 	return agent.Found{Text: "no processes"}, nil
 }

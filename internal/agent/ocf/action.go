@@ -17,7 +17,7 @@ type Code int
 
 // The codes.
 const (
-	NoCode           Code = -1 // the action did not run, or not to its end
+	NoCode           Code = -1 // the action did not run, or did not finish
 	Success          Code = 0
 	ErrGeneric       Code = 1
 	ErrArgs          Code = 2
@@ -45,7 +45,7 @@ func (c Code) String() string {
 	return fmt.Sprintf("exit code %d", int(c))
 }
 
-// running reports whether monitor says so.
+// running reports whether this exit code of monitor means that the resource runs.
 func (c Code) running() bool {
 	return c == Success || c == RunningPromoted || c == Degraded || c == DegradedPromoted
 }
@@ -53,16 +53,16 @@ func (c Code) running() bool {
 // hard reports whether trying again on this node cannot help.
 func (c Code) hard() bool { return c >= ErrArgs && c <= ErrConfigured }
 
-// Answer is what an action has come to.
+// ActionResult is the outcome of an action.
 type Answer struct {
 	Action string
 	Code   Code
-	// Raw is as of any program. Its Text is the exit reason, else the last line of stderr, without
-	// the values of parameters.
+	// Raw is the result of the process. Its Text is the exit reason, else the last line of stderr, with parameter
+	// values redacted.
 	Raw service.Result
 }
 
-// result is the answer for the core; good: the code is one that the action should give.
+// result converts the outcome for the core. Good means that the code is an expected one for the action.
 func (a Answer) result(good bool) service.Result {
 	res := a.Raw
 	switch {
@@ -77,7 +77,7 @@ func (a Answer) result(good bool) service.Result {
 	return res
 }
 
-// text is the answer in one line.
+// text describes the outcome in one line.
 func (a Answer) text() string {
 	if a.Code == NoCode {
 		return process.OneLine(a.Action + ": " + a.Raw.Text)
@@ -89,9 +89,9 @@ func (a Answer) text() string {
 	return process.OneLine(text)
 }
 
-// act calls one action, with more variables (NAME=VALUE) if there are any. Its caller has the turn.
-// The primitive of the request says where its output is kept and what becomes of processes that it
-// leaves: those of Start are the service's, and Stop ends them.
+// runAction calls one action, with optional extra variables (NAME=VALUE). The caller holds the lock. The request's
+// primitive determines where the output is kept and what happens to leftover processes: those of Start belong to the
+// service, and Stop ends them.
 func (a *Agent) act(ctx context.Context, action string, req agent.Request, more ...string) Answer {
 	answer := Answer{Action: action, Code: NoCode}
 	err := a.look.Check(ctx, req.Timeout)
@@ -113,7 +113,7 @@ func (a *Agent) act(ctx context.Context, action string, req agent.Request, more 
 
 const reasonPrefix = "ocf-exit-reason:"
 
-// reason is the last exit reason, if the agent has given one, else all that it has said.
+// reason returns the agent's last exit reason, or else all of stderr.
 func (a *Agent) reason(stderr string) string {
 	if i := strings.LastIndex("\n"+stderr, "\n"+reasonPrefix); i >= 0 {
 		line, _, _ := strings.Cut(a.hide.Replace(stderr[i+len(reasonPrefix):]), "\n")
@@ -122,7 +122,8 @@ func (a *Agent) reason(stderr string) string {
 	return a.hide.Replace(stderr)
 }
 
-// environment is what the standard demands. Without HA_LOGFACILITY and HA_LOGFILE, agents log to stderr.
+// environment returns the variables that the standard requires. Without HA_LOGFACILITY and HA_LOGFILE, agents log to
+// stderr.
 func (n Name) environment(instance string) []string {
 	provider, kind := n.parts()
 	return []string{
@@ -132,8 +133,8 @@ func (n Name) environment(instance string) []string {
 	}
 }
 
-// environment adds the parameters, and those of Pacemaker that agents rely on: a monitor with
-// the interval 0 is a probe, and a stop turns to force shortly before its time-out.
+// environment adds the parameters, and the Pacemaker variables that agents rely on: a monitor with interval 0 is a
+// probe, and a stop escalates shortly before its timeout.
 func (a *Agent) environment(action string, req agent.Request) []string {
 	env := a.name.environment(a.Name())
 	for _, pair := range a.parameters.Pairs() {

@@ -24,10 +24,10 @@ const maxMetadata = 1 << 20
 // describeTime bounds the action meta-data; tests shorten it.
 var describeTime = 10 * time.Second
 
-// description is one call of meta-data. It serves all services of the agent until its file changes.
+// description caches one call of meta-data. It serves all services of the agent until its file changes.
 type description struct {
 	file     fs.FileInfo
-	done     chan struct{} // then the rest is set
+	done     chan struct{} // closed when the other fields are set
 	metadata *Metadata
 	err      error
 }
@@ -35,11 +35,11 @@ type description struct {
 var described = struct {
 	sync.Mutex
 	last  map[string]*description // by path
-	known map[string]*Metadata    // what was read last
+	known map[string]*Metadata    // the last metadata that was read successfully
 }{last: map[string]*description{}, known: map[string]*Metadata{}}
 
-// Describe returns the metadata of an agent that nobody but root can change. When ctx ends the
-// agent goes on, for whoever asks next.
+// Describe returns the metadata of an agent that only root can change. If ctx ends, the agent keeps running, and the
+// next caller gets its result.
 func Describe(ctx context.Context, n Name) (*Metadata, error) {
 	err := safepath.Program(n.path())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -61,7 +61,7 @@ func Describe(ctx context.Context, n Name) (*Metadata, error) {
 	}
 }
 
-// Known is what Describe has found last, without a look at any disk; nil: nothing yet.
+// Known returns the last result of Describe, without disk access; nil: none yet.
 func Known(n Name) *Metadata {
 	described.Lock()
 	defer described.Unlock()
@@ -85,7 +85,7 @@ func describing(n Name, file fs.FileInfo) *description {
 		if d.err == nil {
 			described.known[path] = d.metadata
 		} else if described.last[path] == d {
-			delete(described.last, path) // what it lacked may be there next time
+			delete(described.last, path) // do not cache errors: a missing dependency may be installed later
 		}
 	}()
 	return d
@@ -108,7 +108,7 @@ func readMetadata(n Name, path string) (*Metadata, error) {
 	switch {
 	case len(out.text) > maxMetadata:
 		err = fmt.Errorf("it is longer than %d bytes", maxMetadata)
-	case unreadable == nil: // some agents print it, and go on to fail
+	case unreadable == nil: // some agents print the metadata and then fail
 		return m, nil
 	case ctx.Err() != nil:
 		return nil, &agent.Unvalidated{Why: "no metadata from " + string(n) + " in time"}
@@ -117,7 +117,7 @@ func readMetadata(n Name, path string) (*Metadata, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		err = errors.New("the interpreter in its first line is not installed")
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.ENOEXEC), exit != nil && exit.Exited():
-	default: // killed, or not even begun: no memory, too many processes
+	default: // killed, or not started: no memory, too many processes
 		return nil, &agent.Unvalidated{Why: err.Error()}
 	}
 	return nil, &ConfigError{
@@ -126,7 +126,7 @@ func readMetadata(n Name, path string) (*Metadata, error) {
 	}
 }
 
-// bounded keeps what is written, and gives up when that is too much.
+// bounded buffers its input, and aborts when that exceeds maxMetadata.
 type bounded struct {
 	text []byte
 	full func()

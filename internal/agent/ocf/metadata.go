@@ -15,14 +15,14 @@ import (
 	"srr/internal/service"
 )
 
-// Metadata is what an agent says of itself (OCF 1.1, "Resource Agent Meta-Data").
+// Metadata is an agent's self-description (OCF 1.1, "Resource Agent Meta-Data").
 type Metadata struct {
 	XMLName    xml.Name    `xml:"resource-agent"`
 	Parameters []Parameter `xml:"parameters>parameter"`
 	Actions    []Action    `xml:"actions>action"`
 }
 
-// Parameter is one that the agent knows.
+// Parameter is a parameter that the agent accepts.
 type Parameter struct {
 	Name       string    `xml:"name,attr"`
 	Required   string    `xml:"required,attr"`
@@ -38,7 +38,7 @@ type Parameter struct {
 	} `xml:"content"`
 }
 
-// Action is one that the agent advertises.
+// Action is an action that the agent advertises.
 type Action struct {
 	Name     string `xml:"name,attr"`
 	Role     string `xml:"role,attr"`
@@ -51,7 +51,7 @@ type Action struct {
 func parseMetadata(text []byte) (*Metadata, error) {
 	d := xml.NewDecoder(bytes.NewReader(bytes.ToValidUTF8(text, []byte("?"))))
 	d.Strict = false
-	d.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil } // all that counts is ASCII
+	d.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil } // the relevant parts are ASCII
 	m := new(Metadata)
 	if err := d.Decode(m); err != nil {
 		return nil, fmt.Errorf("it is not the XML of a resource agent: %w", err)
@@ -59,8 +59,8 @@ func parseMetadata(text []byte) (*Metadata, error) {
 	return m, nil
 }
 
-// Action finds one by its name. Of several monitors it is the plainest: not that of a
-// promoted instance, nor a deep one. m may be nil.
+// Action finds an action by name. Of several monitors it prefers the one with depth 0 that is not for the promoted
+// role. m may be nil.
 func (m *Metadata) Action(name string) (a Action, advertised bool) {
 	if m == nil {
 		return a, false
@@ -77,9 +77,9 @@ func (a Action) plain() bool {
 }
 
 const (
-	// usualTimeout is Pacemaker's, for an action that advises none.
+	// defaultTimeout is Pacemaker's default, for an action that advises none.
 	usualTimeout = 20 * time.Second
-	// blindTimeout is for an agent whose metadata is not known yet. Few advise more.
+	// fallbackTimeout is for an agent whose metadata is not known yet. Few agents advise more.
 	blindTimeout = 2 * time.Minute
 )
 
@@ -92,7 +92,7 @@ func (m *Metadata) Timeout(action string) time.Duration {
 	return cmp.Or(a.Timeout.Duration(), usualTimeout)
 }
 
-// Span is a time as metadata has it: 20, 20s, 2min.
+// Span is a duration in metadata syntax: 20, 20s, 2min.
 type Span string
 
 var units = map[string]time.Duration{
@@ -112,7 +112,7 @@ func (s Span) Duration() time.Duration {
 	return max(min(time.Duration(n), 24*time.Hour/one)*one, 100*time.Millisecond)
 }
 
-// Advice is what the metadata says of times, as far as Describe has found it.
+// Advice returns the timeouts and the interval from the metadata that Describe has cached.
 func Advice(n Name, promotable bool) agent.Advice {
 	m := Known(n)
 	monitor, _ := m.Action("monitor")

@@ -144,7 +144,7 @@ func FuzzParseMetadata(f *testing.F) {
 			t.Errorf("time-out %v", d)
 		}
 		for _, p := range m.Parameters {
-			const value = "\x00hidden" // no XML has it
+			const value = "\x00hidden" // cannot occur in XML
 			if m, _ := errors.AsType[*ConfigError](p.judge(testName, Parameters{p.Name: value})); m != nil && strings.Contains(m.What+m.Hint, value) {
 				t.Errorf("%+v shows the value", m)
 			}

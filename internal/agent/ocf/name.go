@@ -7,20 +7,20 @@ import (
 	"strings"
 )
 
-// Places on the host; tests have their own.
+// Paths on the host; tests override them.
 var (
 	// Root is OCF_ROOT.
 	Root = "/usr/lib/ocf"
-	// StateDir is HA_RSCTMP, where agents note what they have started. It must not outlive a boot.
+	// StateDir is HA_RSCTMP, where agents record what they have started. It must not survive a reboot.
 	StateDir = "/run/resource-agents"
 )
 
-// Name is that of an agent, as Pacemaker writes it: ocf:PROVIDER:TYPE.
+// Name is the name of an agent in Pacemaker syntax: ocf:PROVIDER:TYPE.
 type Name string
 
 var validName = regexp.MustCompile(`^ocf:\w[\w.+-]{0,63}:\w[\w.+-]{0,63}$`)
 
-// Refuse says what is wrong with a name, and how to mend it; "" if nothing is.
+// Refuse returns why a name is invalid, and a hint; "" if it is valid.
 func (n Name) Refuse() (what, hint string) {
 	if validName.MatchString(string(n)) {
 		return "", ""
@@ -48,7 +48,7 @@ func (n Name) path() string {
 	return filepath.Join(Root, "resource.d", provider, kind)
 }
 
-// storage are the agents that mount or activate it, in lower case. Metadata does not tell.
+// storage lists, in lower case, the agents that mount or activate storage. Metadata does not reveal that.
 var storage = []string{
 	"filesystem", "lvm", "lvm-activate", "raid1", "mdraid", "manageraid", "serveraid", "zfs", "crypt", "drbd", "rbd",
 	"iscsi", "iscsitarget", "iscsilogicalunit", "aoetarget", "nvmet-namespace", "nvmet-subsystem", "evmsscc",
@@ -61,7 +61,7 @@ func (n Name) Storage() bool {
 	return slices.Contains(storage, strings.ToLower(kind))
 }
 
-// packages are those of Debian that bring the agents of a provider.
+// packages maps providers to their Debian packages.
 var packages = map[string]string{
 	"heartbeat": "resource-agents", "pacemaker": "pacemaker-resource-agents", "linbit": "drbd-utils", "rabbitmq": "rabbitmq-server",
 }

@@ -13,7 +13,8 @@ import (
 	"srr/internal/service"
 )
 
-// nodes is a variable of notifications. Pacemaker writes an empty list as a space, and agents test for that.
+// nodes formats a node list variable for notifications. Pacemaker writes an empty list as a space, and agents test for
+// that.
 func nodes(what string, names []string) string { return list(what+"_uname", names) }
 
 func list(what string, items []string) string {
@@ -51,7 +52,7 @@ func instances(c *crm.Cluster, before crm.Notified, e crm.Event) (env []string) 
 // a replica start over from the position of that promotion.
 func (s *session) notifiedFile() string { return filepath.Join(s.agent.Dir(), "notified.json") }
 
-// notified takes an instance without a file to be up to date: an older srrd has started it.
+// notified assumes that an instance without the file is up to date: an older srrd has started it.
 func (s *session) notified() crm.Notified {
 	if s.known == nil {
 		b, err := os.ReadFile(s.notifiedFile())
@@ -68,7 +69,7 @@ func (s *session) remember(known crm.Notified) {
 	_ = os.WriteFile(s.notifiedFile(), b, 0o600) // only the next srrd reads it, and can do without
 }
 
-// notify calls the action, and reports whether it ran to its end. As in Pacemaker, its exit code does not count.
+// notify calls the action, and reports whether it finished. As in Pacemaker, its exit code is ignored.
 func (s *session) notify(ctx context.Context, req agent.Request, when string, e crm.Event, before crm.Notified) bool {
 	m := Known(s.agent.name) // nil: it could not be read in time, and the agent may depend on notifications
 	if _, advertised := m.Action("notify"); !advertised && m != nil {
@@ -79,8 +80,8 @@ func (s *session) notify(ctx context.Context, req agent.Request, when string, e 
 	return s.agent.act(ctx, "notify", req, env...).Code != NoCode
 }
 
-// catchUp sends the post notifications of what other nodes have done, in order. It stops at a demotion or
-// promotion whose notification has not finished on a replica, which is repeated the next time.
+// catchUp sends the post notifications for the operations of other nodes, in order. On a replica it stops at a demotion
+// or promotion whose notification did not finish, and repeats that the next time.
 func (s *session) catchUp(ctx context.Context, req agent.Request, takeover bool) error {
 	c, known := s.now.Load(), s.notified()
 	for e, due := c.Next(known, takeover); due; e, due = c.Next(known, takeover) {
@@ -94,7 +95,7 @@ func (s *session) catchUp(ctx context.Context, req agent.Request, takeover bool)
 	return nil
 }
 
-// behind reports whether a replica has a notification coming. It touches no file.
+// behind reports whether a notification is pending for a replica. It accesses no file.
 func (s *session) behind() bool {
 	self, peers, heard := s.cluster.Peers(s.agent.Name())
 	_, due := crm.Join(s.agent.Name(), crm.Attributes{Term: s.now.Load().Attributes.Term}, crm.Node{Name: self}, peers).Next(s.known, false)

@@ -1,7 +1,7 @@
 // Package ocf runs a resource agent of the Open Cluster Framework (OCF 1.1) as Pacemaker does.
 //
-// The agent, not its processes, says whether the service runs: a mount has none, and some
-// starts leave one that soon ends. Processes only tell when to ask it.
+// The agent, not its processes, determines whether the service runs: a mount has none, and some starts leave one that
+// soon exits. The exit of the processes only triggers a monitor action.
 package ocf
 
 import (
@@ -26,11 +26,11 @@ type Agent struct {
 	hide       *strings.Replacer
 	look       *safepath.Checker
 
-	// turn is held while an action runs. Pacemaker never calls two of a resource at once, and
-	// agents rely on it. It guards the rest, too.
+	// sem is the lock held while an action runs. Pacemaker never runs two actions of a resource at once, and agents
+	// rely on that. It also guards the fields below.
 	turn  chan struct{}
 	last  Answer   // of the latest start or check
-	roles []string // more variables, of a promotable one
+	roles []string // extra variables of a promotable agent
 }
 
 // Options of New.
@@ -40,7 +40,7 @@ type Options struct {
 	PidFile    string // may be empty, see process.New
 }
 
-// New makes the agent of a service. It does not look at the program, see Validate.
+// New returns the agent of a service. It does not access the program, see Validate.
 func New(host *process.Host, name string, o Options) (*Agent, error) {
 	s, err := process.New(host, name, o.PidFile)
 	if err != nil {
@@ -52,9 +52,9 @@ func New(host *process.Host, name string, o Options) (*Agent, error) {
 	}, nil
 }
 
-// Call carries out a primitive by the actions that stand for it.
+// Call maps a primitive to OCF actions.
 func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
-	if req.Primitive == service.Status { // what viewers ask for must not hold up a stop
+	if req.Primitive == service.Status { // a viewer's request must not delay a stop
 		a.Print(service.Status, a.Table())
 		return service.Result{}
 	}
@@ -80,7 +80,7 @@ func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
 	return a.Nothing(ctx, req)
 }
 
-// await takes the turn. Only a check gives up: every action before it has a time-out.
+// lock acquires sem. Only a check gives up waiting, since every action ahead of it has a timeout.
 func (a *Agent) await(ctx context.Context, req agent.Request) error {
 	var late <-chan time.Time
 	if req.Primitive == service.Check {
@@ -98,7 +98,7 @@ func (a *Agent) await(ctx context.Context, req agent.Request) error {
 
 func (a *Agent) pass() { <-a.turn }
 
-// activate keeps a node from offering what it cannot run, as Pacemaker does after its probe. Were it
+// activate keeps a node from offering a service that it cannot run, as Pacemaker does after its probe. If it were
 // started there, no monitor could verify the stop, and no other node would take over.
 func (a *Agent) activate(ctx context.Context, req agent.Request) service.Result {
 	if found := a.probe(ctx, req); found.Code.hard() {
@@ -112,9 +112,9 @@ func (a *Agent) start(ctx context.Context, req agent.Request) service.Result {
 	return a.last.result(a.last.Code == Success)
 }
 
-// stop is verified by monitor. Of a resource a stop that has failed is not, whatever monitor says:
-// half of a volume group may still be active. A daemon that was killed may leave a file of which monitor
-// complains for ever; as in Pacemaker, that keeps no other node from starting it once its stop was ok.
+// stop is verified by monitor. A failed stop of a resource is never verified, whatever monitor says: half of a volume
+// group may still be active. A killed daemon may leave a file that makes monitor fail forever; as in Pacemaker, that
+// does not block other nodes once its stop has succeeded.
 func (a *Agent) stop(ctx context.Context, req agent.Request) service.Result {
 	said := a.act(ctx, "stop", req)
 	res := said.result(said.Code == Success || said.Code == NotRunning)
@@ -156,8 +156,8 @@ func (a *Agent) reload(ctx context.Context, req agent.Request) service.Result {
 	return said.result(said.Code == Success)
 }
 
-// probe is a monitor that does not expect the service to run: agents then forgive that their files
-// are on a disk which is not mounted.
+// probe is a monitor that does not expect the service to run: agents then tolerate that their files are on an unmounted
+// disk.
 func (a *Agent) probe(ctx context.Context, req agent.Request) Answer {
 	req.Primitive, req.Interval, req.Lease = service.Check, 0, nil
 	return a.act(ctx, "monitor", req)
@@ -165,7 +165,7 @@ func (a *Agent) probe(ctx context.Context, req agent.Request) Answer {
 
 func (a *Agent) monitorTimeout() time.Duration { return Known(a.name).Timeout("monitor") }
 
-// ask is a probe outside of any call.
+// probeNow runs a probe outside of any call.
 func (a *Agent) ask(ctx context.Context) Answer {
 	req := agent.Request{Service: a.Name(), Timeout: a.monitorTimeout()}
 	if err := a.await(ctx, req); err != nil {
@@ -175,8 +175,8 @@ func (a *Agent) ask(ctx context.Context) Answer {
 	return a.probe(ctx, req)
 }
 
-// Probe tells what runs. What has failed needs a stop, so it counts as running; what is not
-// installed or configured cannot have been started.
+// Probe reports whether the service runs. A failed one needs a stop, so it counts as running; one that is not installed
+// or configured cannot have been started.
 func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
 	if running, text := a.Running(); running {
 		return agent.Found{Running: true, Text: text}, nil
@@ -188,17 +188,17 @@ func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
 	return agent.Found{Running: found.Code != NotRunning && !found.Code.hard(), Text: found.text()}, nil
 }
 
-// Kill ends the processes, and asks whether that was all.
+// Kill ends the processes, and confirms with monitor that the service has stopped.
 func (a *Agent) Kill(ctx context.Context) bool {
 	return a.Service.Kill(ctx) && a.ask(ctx).Code == NotRunning
 }
 
-// askAfter are the pauses before each question whether a service has ended with its processes. One
-// is not enough: to `kill -0`, by which most agents look, a daemon lives until it is reaped.
+// probeDelays are the delays before each probe of a service whose processes have exited. One probe is not enough: most
+// agents test with `kill -0`, for which a daemon is alive until it is reaped.
 var askAfter = []time.Duration{0, 250 * time.Millisecond, time.Second, 4 * time.Second}
 
-// Watch returns when the processes have ended and monitor agrees that this is the end. If it does
-// not, they were not the service, and only checks can tell from now on.
+// Watch returns when the processes have exited and monitor confirms that the service is down. Otherwise they were not
+// the service, and only health checks can detect a failure from then on.
 func (a *Agent) Watch(ctx context.Context) string {
 	how := a.Service.Watch(ctx)
 	if how == "" {
@@ -216,7 +216,7 @@ func (a *Agent) Watch(ctx context.Context) string {
 	return ""
 }
 
-// Outputs are without the values of parameters: viewers read them.
+// Outputs redacts parameter values, because viewers can read them.
 func (a *Agent) Outputs() []agent.Output {
 	all := a.Service.Outputs()
 	for i := range all {

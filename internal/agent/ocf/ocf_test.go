@@ -44,7 +44,7 @@ func newAgent(t *testing.T, script string, ps Parameters) *Agent {
 	return a
 }
 
-// answering is an agent that notes each action, and ends it with the code that is given for it.
+// answering returns an agent that logs each action, and exits with the code given for it.
 func answering(t *testing.T, codes string) (a *Agent, called func() string) {
 	t.Helper()
 	a = newAgent(t, codes+`; echo "$1/$OCF_RESKEY_CRM_meta_interval" >>"$HA_RSCTMP/calls"; eval "exit \${$1:-0}"`, nil)
@@ -64,7 +64,7 @@ func call(t *testing.T, a *Agent, p service.Primitive) service.Result {
 	return a.Call(t.Context(), req)
 }
 
-// plainly calls an action for every primitive, and leaves its answer as it is.
+// plainly calls an action for every primitive, and returns its raw result.
 type plainly struct{ *Agent }
 
 func (p plainly) Call(ctx context.Context, req agent.Request) service.Result {
@@ -190,7 +190,8 @@ func TestOneActionAtATime(t *testing.T) {
 	}
 }
 
-// TestResourceThatFailsAfterStop: only "not running" verifies the stop of what has no address, such as a mount.
+// TestResourceThatFailsAfterStop: only "not running" verifies the stop of a service without an address, such as a
+// mount.
 func TestResourceThatFailsAfterStop(t *testing.T) {
 	a, _ := answering(t, "monitor=1")
 	req := agenttest.Request(service.Stop)

@@ -15,7 +15,7 @@ import (
 // Parameters are those of one service, by name. Any value may be a password.
 type Parameters map[string]string
 
-// ParameterName is what can be part of the name of a variable.
+// ParameterName matches names that can be part of a variable name.
 var ParameterName = regexp.MustCompile(`^\w[\w.-]{0,63}$`)
 
 // checkLevel is the depth of monitor. Every agent may be given it, and it has no prefix.
@@ -29,9 +29,9 @@ func (ps Parameters) Pairs() (all []string) {
 	return all
 }
 
-// ConfigError is one in the configuration of a service. It never holds the value of a parameter.
+// ConfigError is an error in the configuration of a service. It never holds the value of a parameter.
 type ConfigError struct {
-	Parameter  string // where it is; "": at the agent
+	Parameter  string // the parameter at fault; "": the agent
 	What, Hint string
 	// Written may be a typing error for one of Known, which is then the better hint.
 	Written string
@@ -40,8 +40,8 @@ type ConfigError struct {
 
 func (m *ConfigError) Error() string { return m.What }
 
-// Validate reports what would keep the agent from working with these parameters. It does not call
-// validate-all: that wants root, and files that may be on a disk which another node has mounted.
+// Validate reports what would keep the agent from working with these parameters. It does not call validate-all, which
+// needs root, and files that may be on a disk mounted by another node.
 func Validate(ctx context.Context, n Name, given Parameters) error {
 	m, err := Describe(ctx, n)
 	if err != nil {
@@ -79,7 +79,8 @@ func (p *Parameter) judge(n Name, given Parameters) error {
 	return nil
 }
 
-// needed: some agents call a parameter required and have a default for it.
+// needed reports whether the parameter must be set. Some agents mark a parameter as required, but have a default for
+// it.
 func (p *Parameter) needed() bool {
 	return (p.Required == "1" || p.Required == "true") && p.Content.Default == "" && p.Deprecated == nil
 }
@@ -90,7 +91,7 @@ var (
 	boolean = regexp.MustCompile(`^(true|True|TRUE|yes|YES|on|ON|1|(?i:false|no|off)|0)$`)
 )
 
-// wants says what the type demands, if the value is something else.
+// wants describes the expected type if the value does not match it.
 func (p *Parameter) wants(value string) string {
 	var options []string
 	for _, o := range p.Content.Options {
@@ -114,15 +115,15 @@ func (p *Parameter) contradicts(value string) bool {
 	return p.Content.Default != "" && p.wants(p.Content.Default) != "" || slices.Contains(words, value)
 }
 
-// shortestHidden: to replace every 1 and 80 would leave nothing to read.
+// shortestHidden is the minimum length to redact: replacing every 1 and 80 would make messages unreadable.
 const shortestHidden = 4
 
 var secretName = regexp.MustCompile(`(?i)pass|pwd|secret|token|key`)
 
-// path is a value that is left readable: a typing error in it is the usual reason why a start fails.
+// path matches values that are not redacted: a typo in a path is the usual reason why a start fails.
 var path = regexp.MustCompile(`^/[\w./-]*$`)
 
-// hider replaces values by <NAME> in what an agent prints: many log their command lines.
+// newRedactor replaces values by <NAME> in an agent's output: many agents log their command lines.
 func (ps Parameters) hider() *strings.Replacer {
 	longestFirst := func(a, b string) int { return cmp.Or(len(ps[b])-len(ps[a]), cmp.Compare(a, b)) }
 	var pairs []string

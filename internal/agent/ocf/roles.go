@@ -24,15 +24,15 @@ import (
 //	stop        demote
 //	deactivate  stop
 //
-// The check is monitor. Where the instance is not promoted it says up if the node is the one to be
-// promoted next, and else standby.
+// The check is monitor. On an unpromoted instance it reports up if the node is the next to be promoted, and else
+// standby.
 type Promotable struct {
 	*Agent
 	crm    *session
-	checks atomic.Uint64 // counts the calls of check, see listen
+	checks atomic.Uint64 // counts the calls of check, see pollNotifications
 }
 
-// NewPromotable gives an agent its roles.
+// NewPromotable wraps an agent that has roles.
 func NewPromotable(a *Agent, cluster agent.Cluster, stateDir string) *Promotable {
 	return &Promotable{Agent: a, crm: &session{agent: a, cluster: cluster, stateDir: stateDir}}
 }
@@ -45,7 +45,7 @@ func HasRoles(n Name) error {
 	return nil
 }
 
-// Call carries out a primitive by the actions that stand for it.
+// Call maps a primitive to OCF actions.
 func (p *Promotable) Call(ctx context.Context, req agent.Request) service.Result {
 	if req.Primitive == service.Status {
 		p.Print(service.Status, p.Table()+p.crm.table())
@@ -84,7 +84,7 @@ func (p *Promotable) call(ctx context.Context, req agent.Request) service.Result
 	return service.Result{}
 }
 
-// mark is a file that is there from before promote until the instance is known not to be promoted.
+// markerFile exists from before promote until the instance is known not to be promoted.
 func (p *Promotable) mark() string { return filepath.Join(p.Dir(), "promoted") }
 
 func (p *Promotable) promoted() bool {
@@ -92,7 +92,7 @@ func (p *Promotable) promoted() bool {
 	return !errors.Is(err, os.ErrNotExist)
 }
 
-// startUnpromoted leaves alone what runs so already, as after a restart of srrd.
+// startUnpromoted leaves an instance alone that already runs unpromoted, as after a restart of srrd.
 func (p *Promotable) startUnpromoted(ctx context.Context, req agent.Request) service.Result {
 	found := p.probe(ctx, req)
 	if found.Code.unpromoted() || found.Code == NoCode || found.Code.hard() {
@@ -106,18 +106,18 @@ func (p *Promotable) startUnpromoted(ctx context.Context, req agent.Request) ser
 	if err := p.crm.update(func(c *crm.Cluster) { c.NewLife(time.Now()) }); err != nil {
 		return process.CannotRun(err)
 	}
-	req.Primitive = service.Start // so that its processes are those of the service, which the fence ends
+	req.Primitive = service.Start // so that its processes belong to the service, and the enforcer kills them
 	var res service.Result
 	p.crm.perform(ctx, req, crm.Start, func() bool {
 		res = p.start(ctx, req)
-		if res.Outcome == service.OK { // else each check would have it started again, and nobody would be told
+		if res.Outcome == service.OK { // otherwise each check would start it again, without an alarm
 			found = p.probe(ctx, req)
 			res = found.result(found.Code.unpromoted())
 		}
 		return res.Outcome == service.OK
 	})
 	if res.Outcome != service.OK && ctx.Err() == nil {
-		p.stopAll(ctx, req) // the failure of start is the one to tell
+		p.stopAll(ctx, req) // report the failure of start, not of stop
 	}
 	return res
 }
@@ -136,8 +136,8 @@ func (p *Promotable) stopAll(ctx context.Context, req agent.Request) service.Res
 	return res
 }
 
-// promote looks at the score once more: the last check may be older than the last words of a primary that
-// went on alone. A higher score of another node does not count now, for the former holder may have it.
+// promote checks the score again: the last check may predate the last update from a primary that continued alone. A
+// higher score of another node is ignored now, since it may be the former primary's.
 func (p *Promotable) promote(ctx context.Context, req agent.Request) service.Result {
 	if why := p.crm.now.Load().Barred(); why != "" {
 		return service.Result{Outcome: service.Declined, Text: why}
@@ -169,14 +169,14 @@ func (p *Promotable) promote(ctx context.Context, req agent.Request) service.Res
 	return said.result(said.Code == Success)
 }
 
-// demote is verified by monitor. What does not run unpromoted then is stopped, and started again when the
-// next check has found that.
+// demote is verified by monitor. An instance that does not run unpromoted afterwards is stopped, and started again
+// after the next check.
 func (p *Promotable) demote(ctx context.Context, req agent.Request) service.Result {
 	req.Timeout /= 2
 	if !p.promoted() && p.probe(ctx, req).Code.unpromoted() { // promote was not called
 		return service.Result{Verified: true}
 	}
-	req.Primitive = service.Restart // its processes go on
+	req.Primitive = service.Restart // its processes keep running
 	var said Answer
 	p.crm.perform(ctx, req, crm.Demote, func() bool {
 		said = p.act(ctx, "demote", req)
@@ -191,11 +191,11 @@ func (p *Promotable) demote(ctx context.Context, req agent.Request) service.Resu
 
 func (p *Promotable) check(ctx context.Context, req agent.Request) service.Result {
 	promoted := p.promoted()
-	if !promoted && !p.crm.heard { // the agent would take this node for the only one, and offer it
+	if !promoted && !p.crm.heard { // the agent would consider this the only node, and offer it for promotion
 		return service.Result{Outcome: service.Declined, Text: "the state of the other nodes is not known yet"}
 	}
 	if p.crm.heard {
-		_ = p.crm.catchUp(ctx, req, false) // it is repeated, and promote insists on it
+		_ = p.crm.catchUp(ctx, req, false) // retried later; promote requires it to succeed
 	}
 	found := p.act(ctx, "monitor", req)
 	if promoted {
@@ -217,7 +217,8 @@ const (
 	hearTime    = 10 * time.Second
 )
 
-// awaitPeers delays a start until the other nodes are heard: agents set up replication in start if there is a primary.
+// awaitPeers delays a start until the state of the other nodes is known: agents set up replication in start if there is
+// a primary.
 func (p *Promotable) awaitPeers(ctx context.Context, limit time.Duration) {
 	for end := time.Now().Add(limit); time.Now().Before(end); {
 		if _, _, heard := p.crm.cluster.Peers(p.Name()); heard || !clock.Pause(ctx, 50*time.Millisecond) {
@@ -226,8 +227,8 @@ func (p *Promotable) awaitPeers(ctx context.Context, limit time.Duration) {
 	}
 }
 
-// listen notifies a replica between two checks, so that it follows a new primary at once. It ends with the
-// next check or stop, or when that check is due: an agent is never closed.
+// pollNotifications notifies a replica between two checks, so that it follows a new primary at once. It ends with the
+// next check or stop, or when that check is due, because an agent is never closed.
 func (p *Promotable) listen(req agent.Request, check uint64) {
 	ctx := context.Background()
 	for end := time.Now().Add(req.Interval); time.Until(end) > listenEvery && p.checks.Load() == check; {
@@ -243,8 +244,8 @@ func (p *Promotable) listen(req agent.Request, check uint64) {
 	}
 }
 
-// Probe tells whether it was promoted. It does not ask the agent, which would keep a new srrd from adopting
-// anything for that long: activate stops an instance that somebody else has promoted.
+// Probe reports whether the instance was promoted. It does not call the agent, which would delay all adoptions by a new
+// srrd; activate stops an instance that was promoted externally.
 func (p *Promotable) Probe(context.Context) (agent.Found, error) {
 	if p.promoted() {
 		return agent.Found{Running: true, Text: "it was promoted"}, nil
@@ -252,5 +253,5 @@ func (p *Promotable) Probe(context.Context) (agent.Found, error) {
 	return agent.Found{Text: "it was not promoted"}, nil
 }
 
-// unpromoted reports whether monitor says that it runs so.
+// unpromoted reports whether this exit code of monitor means that the instance runs unpromoted.
 func (c Code) unpromoted() bool { return c == Success || c == Degraded }

@@ -15,7 +15,7 @@ import (
 	"srr/internal/service"
 )
 
-// TestMain lets this program be the tools, as srrd is.
+// TestMain makes the test binary act as the crm tools, as srrd does.
 func TestMain(m *testing.M) {
 	if code, is := crm.Main(os.Args, os.Stdout, os.Stderr); is {
 		syscall.Exit(code) // With the race detector os.Exit sleeps for a second, and an agent does not inherit GORACE.
@@ -43,7 +43,7 @@ notify) [ ! -e $state.slow ] || sleep 60;;
 monitor) [ "$role" != 8 ] || crm_attribute -l reboot -N n2 -n master-db -v $(cat $state.gives 2>/dev/null || echo 5); exit ${role:-7};;
 esac`
 
-// member is a node of a cluster in which all hear each other at once.
+// member is a node of a cluster with instant delivery.
 type member struct {
 	*Promotable
 	t     *testing.T
@@ -186,8 +186,8 @@ func TestUnfinishedPostDemote(t *testing.T) {
 	n2.told("post demote n1, pre promote n2, promote, post promote n2")
 }
 
-// TestFallenBehind: the primary goes on alone after the last check of the replica, and dies. That one is not
-// promoted, and the stop that follows leaves it alone.
+// TestFallenBehind: the primary continues alone after the replica's last check, and dies. The replica is not promoted,
+// and the following stop leaves it running.
 func TestFallenBehind(t *testing.T) {
 	n1, n2 := newPair(t)
 	n1.promote()
@@ -202,7 +202,7 @@ func TestFallenBehind(t *testing.T) {
 	}
 }
 
-// TestDemote: a stop is verified when monitor agrees, and what stays promoted is stopped.
+// TestDemote: a stop is verified when monitor agrees, and an instance that stays promoted is stopped.
 func TestDemote(t *testing.T) {
 	n1, _ := newPair(t)
 	for _, stubborn := range []bool{false, true} {
@@ -221,7 +221,7 @@ func TestDemote(t *testing.T) {
 	}
 }
 
-// TestWrongRole: a check wants the role that was asked for.
+// TestWrongRole: a check expects the requested role.
 func TestWrongRole(t *testing.T) {
 	n1, _ := newPair(t)
 	must(t, os.WriteFile(n1.state, []byte("8"), 0o600))
@@ -232,7 +232,7 @@ func TestWrongRole(t *testing.T) {
 	n1.says(service.Check, service.Failure, "OCF_SUCCESS")
 }
 
-// TestStartThatDoesNotWork: activate fails, which is an alarm, if monitor does not find what start has started.
+// TestStartThatDoesNotWork: activate fails, which raises an alarm, if monitor does not find the started instance.
 func TestStartThatDoesNotWork(t *testing.T) {
 	_, n2 := newPair(t)
 	must(t, os.Remove(n2.state))

@@ -14,16 +14,15 @@ import (
 	"srr/internal/base/atomicfile"
 )
 
-// session is what a promotable agent learns of the cluster with each call, and tells it. The agent's turn
-// guards it.
+// session exchanges cluster state with a promotable agent at each call. The agent's lock guards it.
 type session struct {
 	agent    *Agent
 	cluster  agent.Cluster
 	stateDir string
 
-	heard bool                        // this node knows what the others run
-	kept  string                      // the attributes as they are on the disk
-	now   atomic.Pointer[crm.Cluster] // status reads it without the turn
+	heard bool                        // this node knows the state of the others
+	kept  string                      // the attributes as stored on disk
+	now   atomic.Pointer[crm.Cluster] // status reads it without the lock
 	known crm.Notified                // nil: not read yet, see notified
 }
 
@@ -68,7 +67,7 @@ func (s *session) update(change func(*crm.Cluster)) error {
 	return s.use(c)
 }
 
-// end keeps what the actions have written, and then tells the others.
+// end stores the attributes that the actions have written, and then floods them.
 func (s *session) end() error {
 	c, err := crm.Read(s.file())
 	if err != nil {
@@ -85,7 +84,7 @@ func (s *session) end() error {
 	if s.cluster.Share(s.agent.Name(), text) == nil {
 		return nil
 	}
-	short := c.Attributes // the agent's attributes come first, where the record is full
+	short := c.Attributes // if the record is full, the agent's attributes take precedence over the term
 	short.Term = 0
 	return s.cluster.Share(s.agent.Name(), short.Encode())
 }
@@ -99,7 +98,7 @@ func (s *session) keep(text string) error {
 	return atomicfile.WriteFile(dir, s.state(), []byte(text), 0o600)
 }
 
-// whyNot is crm.Cluster.WhyNot, after what the actions have written.
+// whyNot is crm.Cluster.WhyNot, including the writes of the actions.
 func (s *session) whyNot() string {
 	c, err := crm.Read(s.file())
 	if err != nil {
@@ -119,7 +118,7 @@ func online(n crm.Node) bool { return n.Online }
 
 const meta = "OCF_RESKEY_CRM_meta_"
 
-// environment is what Pacemaker adds for a promotable clone.
+// environment returns the variables that Pacemaker adds for a promotable clone.
 func (s *session) environment(c *crm.Cluster) []string {
 	return append([]string{
 		crm.File + "=" + s.file(), "HA_SBIN_DIR=" + s.tools(), "PATH=" + s.tools() + ":" + process.DefaultPath,

@@ -14,11 +14,11 @@ import (
 	"srr/internal/service"
 )
 
-// TestLabWatch: the end of what a start has left is that of the service only if monitor agrees.
+// TestLabWatch: the exit of the started processes is the service's death only if monitor agrees.
 func TestLabWatch(t *testing.T) {
 	const dead = "no process of it is left, and monitor says OCF_NOT_RUNNING"
 	for code, want := range map[string]string{"0": "", "7": dead} {
-		// Its first answer is that of a daemon which is not reaped yet.
+		// The first monitor responds as for a daemon that is not reaped yet.
 		install(t, `cd "$HA_RSCTMP"; case $1 in start) sleep 600 & ;; monitor) mkdir asked 2>&- || exit `+code+`;; esac`)
 		a, err := New(&process.Host{RunDir: t.TempDir(), Groups: cgrouptest.Root(t)}, "web", Options{Name: testName})
 		must(t, err)

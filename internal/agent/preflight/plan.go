@@ -7,17 +7,17 @@ import (
 	"srr/internal/service"
 )
 
-// Service is what Plan has to know of one.
+// Service is the input of Plan for one service.
 type Service struct {
 	Name  string
 	Unit  service.Unit
 	Agent agent.Agent
-	// Needs are those that are not the agent's: programs of the health check and of publish, interfaces.
+	// Needs are the needs other than the agent's: programs of the health check and of publish, interfaces.
 	Needs []agent.Need
 }
 
-// Plan returns the needs of each service, for Runner.Set. It leaves out what lies below a mount point
-// of the same group: a standby does not have that, and gets it with the start.
+// Plan returns the needs of each service, for Runner.Set. It omits paths below a mount point of the same group: a
+// standby lacks them until the start.
 func Plan(services []Service) map[string][]agent.Need {
 	mounts := map[service.Unit]agent.Mounts{}
 	for _, s := range services {

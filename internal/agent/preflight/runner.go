@@ -17,20 +17,20 @@ import (
 )
 
 const (
-	// Every is the interval at which a source is examined while all its needs are met.
+	// Every is the interval at which a source is validated while all its needs are met.
 	Every = 30 * time.Second
-	// Retry is the interval otherwise. It is longer, up to Every, if examining would take more than
-	// one part in retryShare of the time.
+	// Retry is the interval otherwise. It is longer, up to Every, if validation would take more than one part in
+	// retryShare of the time.
 	Retry      = 3 * time.Second
 	retryShare = 20
-	// Timeout is the time after which an examination is overdue.
+	// Timeout is the time after which a validation is overdue.
 	Timeout = 10 * time.Second
-	// minGap separates two examinations of a source, however many services ask for one.
+	// minGap separates two validations of a source, however many services request one.
 	minGap = time.Second
 )
 
-// Runner examines the needs of all services. Each source has a timer and at most one goroutine, so one
-// that hangs delays no other and is not examined again until it returns.
+// Runner validates the needs of all services. Each source has a timer and at most one goroutine, so one that hangs
+// delays no other and is not validated again until it returns.
 type Runner struct {
 	log     *slog.Logger
 	ctx     context.Context
@@ -51,9 +51,9 @@ type source struct {
 	results map[string]result
 
 	timer   *time.Timer
-	began   time.Time // of the last examination
+	began   time.Time // of the last validation
 	running bool
-	again   bool // another examination was requested while this one was running
+	again   bool // another validation was requested while this one was running
 }
 
 // New returns a runner without services.
@@ -65,14 +65,14 @@ func New(log *slog.Logger) *Runner {
 	}
 }
 
-// Close cancels the examinations. It does not wait for them, since one may never return.
+// Close cancels the validations. It does not wait for them, since one may never return.
 func (r *Runner) Close() error {
 	r.cancel()
 	r.Set(nil)
 	return nil
 }
 
-// Set replaces the needs of all services, and has them examined. Earlier results stand meanwhile.
+// Set replaces the needs of all services, and schedules their validation. Earlier results stand meanwhile.
 func (r *Runner) Set(needs map[string][]agent.Need) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -107,7 +107,7 @@ func (s *source) has(item string) bool {
 	return found
 }
 
-// Repeat has the needs of a service examined before their time.
+// Repeat validates the needs of a service ahead of schedule.
 func (r *Runner) Repeat(service string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -116,14 +116,14 @@ func (r *Runner) Repeat(service string) {
 	}
 }
 
-// request schedules an examination for as soon as possible.
+// request schedules a validation for as soon as possible.
 func (r *Runner) request(s *source) {
 	if s.again = s.running; !s.running {
 		r.schedule(s, time.Until(s.began.Add(minGap)))
 	}
 }
 
-// schedule sets the time of the next examination of a source that is idle, or drops one that nobody needs.
+// schedule sets the time of the next validation of an idle source, or drops a source that no service needs.
 func (r *Runner) schedule(s *source, after time.Duration) {
 	if s.timer != nil {
 		s.timer.Stop()
@@ -135,7 +135,7 @@ func (r *Runner) schedule(s *source, after time.Duration) {
 	s.timer = time.AfterFunc(after, func() { r.run(s) })
 }
 
-// run examines a source once.
+// run validates a source once.
 func (r *Runner) run(s *source) {
 	r.mu.Lock()
 	examine, items := s.examine, s.items
@@ -173,7 +173,7 @@ func (r *Runner) run(s *source) {
 	}
 }
 
-// expire marks a source as overdue if the examination that began then has not returned.
+// expire marks a source as overdue if the validation that started at began has not returned.
 func (r *Runner) expire(s *source, began time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -199,7 +199,7 @@ func (r *Runner) record(s *source, item string, res result) {
 	}
 }
 
-// Changed receives when Levels may have changed by an examination.
+// Changed receives when a validation may have changed Levels.
 func (r *Runner) Changed() <-chan struct{} { return r.changed }
 
 // Await waits until every need has a result, for limit at most. It consumes Changed.

@@ -125,7 +125,7 @@ func TestHungSource(t *testing.T) {
 		b.after(0, "a pending", "b passed")
 		b.after(Timeout, "a"+overdue, "b passed")
 
-		b.Set(nil) // neither reloads nor activations begin a second examination
+		b.Set(nil) // neither reloads nor activations begin a second validation
 		b.fail("b", errors.New("gone"))
 		b.Set(map[string][]agent.Need{"a": {b.need("/nfs/a", "new")}, "b": {b.need("/nfs/a", "a"), b.need("/bin/b", "b")}})
 		b.Repeat("a")

@@ -14,19 +14,19 @@ import (
 	"srr/internal/service"
 )
 
-// Command is what a call runs.
+// Command is the program that a call runs.
 type Command struct {
 	Argv     []string // Argv[0] is an absolute path
 	Dir      string
 	Recall75 bool                // exit status 75 means: call again
-	Noise    func(string) bool   // lines of stderr that do not tell the cause; may be nil
-	User     *syscall.Credential // whose the process is; nil: root's
+	Noise    func(string) bool   // matches lines of stderr that are not the cause; may be nil
+	User     *syscall.Credential // user of the process; nil: root
 	Env      []string            // is added to the environment
-	// Digest rewrites stderr before its last line is taken for the cause; may be nil.
+	// RewriteStderr rewrites stderr before its last line is taken as the cause; may be nil.
 	Digest func(stderr string) string
 }
 
-// Call runs one primitive and judges what it did and what it left behind.
+// Call runs one primitive, and evaluates its result and its leftover processes.
 func (s *Service) Call(ctx context.Context, cmd Command, req agent.Request) service.Result {
 	if err := s.EndEarlier(ctx, req.Primitive); err != nil {
 		return CannotRun(err)
@@ -36,14 +36,13 @@ func (s *Service) Call(ctx context.Context, cmd Command, req agent.Request) serv
 		s.expect(false)
 	}
 	if leaves(req.Primitive) {
-		s.Forget() // another main process may take over, and be in no hurry to tell
+		s.Forget() // another main process may take over, and write the PID file late
 	}
 	res := s.run(ctx, cmd, req)
 	return s.Settle(ctx, req, res, deadline)
 }
 
-// Nothing is the call of a primitive that has nothing to run. A stop ends the
-// processes all the same.
+// NoOp is the call of a primitive that has nothing to run. A stop still ends the processes.
 func (s *Service) Nothing(ctx context.Context, req agent.Request) service.Result {
 	if err := s.EndEarlier(ctx, req.Primitive); err != nil {
 		return CannotRun(err)
@@ -54,9 +53,8 @@ func (s *Service) Nothing(ctx context.Context, req agent.Request) service.Result
 	return s.Settle(ctx, req, service.Result{}, time.Now().Add(req.Timeout))
 }
 
-// Settle ends what a primitive of that result must not leave behind. Agents
-// whose primitives are no programs call it by themselves. Until the deadline
-// what remains of a stopped service has time to end.
+// Settle ends the processes that a primitive with this result must not leave behind. Agents whose primitives are not
+// programs call it directly. The remains of a stopped service have until the deadline to exit.
 func (s *Service) Settle(ctx context.Context, req agent.Request, res service.Result, deadline time.Time) service.Result {
 	switch {
 	case res.Outcome == service.NotFinished:
@@ -72,7 +70,7 @@ func (s *Service) Settle(ctx context.Context, req agent.Request, res service.Res
 	return res
 }
 
-// started looks for what a start has left behind that began then.
+// started looks for the processes left by a start that began at begin.
 func (s *Service) started(res service.Result, begin time.Time) service.Result {
 	ok := res.Outcome == service.OK
 	if ok && s.Group() != nil {
@@ -86,8 +84,8 @@ func (s *Service) started(res service.Result, begin time.Time) service.Result {
 	return res
 }
 
-// verify ends what `stop` has left, by TERM, and by KILL when the deadline has
-// passed, and looks whether anything lives.
+// verify ends the processes that `stop` has left, by TERM and after the deadline by KILL, and checks that none
+// survives.
 func (s *Service) verify(ctx context.Context, req agent.Request, res service.Result, deadline time.Time) service.Result {
 	ok := res.Outcome == service.OK
 	g := s.Group()
@@ -96,7 +94,7 @@ func (s *Service) verify(ctx context.Context, req agent.Request, res service.Res
 		return res
 	}
 	if ctx.Err() != nil {
-		return res // cancelled: whoever did wants no stop any more
+		return res // cancelled: the stop is no longer wanted
 	}
 	left := len(g.Processes())
 	empty := end(ctx, g, deadline)
@@ -122,7 +120,7 @@ func end(ctx context.Context, g *cgroup.Group, deadline time.Time) bool {
 	return true
 }
 
-// run starts the command and waits for its end, for the time-out or for ctx.
+// run starts the command and waits for its exit, the timeout or ctx.
 func (s *Service) run(ctx context.Context, command Command, req agent.Request) service.Result {
 	if g := s.stuck[req.Primitive].Load(); g != nil && !g.Empty() {
 		return cannotRun(fmt.Sprintf("the last %s has not finished: processes %v may be blocked on disk I/O", req.Primitive, first(g.Processes(), 8)))
@@ -171,7 +169,7 @@ func (s *Service) run(ctx context.Context, command Command, req agent.Request) s
 	return fromExit(cmd.ProcessState, command.Recall75, files.lastLine(command.Noise))
 }
 
-// sweep ends or keeps what a call has left behind, and removes its cgroup.
+// sweep kills or keeps the leftover processes of a call, and removes its cgroup.
 func (s *Service) sweep(c *call, p service.Primitive) {
 	if c.group == nil {
 		return
@@ -187,8 +185,8 @@ func (s *Service) sweep(c *call, p service.Primitive) {
 	if c.group.Remove() == nil {
 		return
 	}
-	// Something cannot be killed: the operator sees it there. A check that looks at a disk
-	// that hangs would add another one with each interval.
+	// A process cannot be killed; its cgroup stays visible to the operator. Record it, or a check that accesses a hung
+	// disk would add another one at each interval.
 	s.stuck[p].Store(c.group)
 	go func() {
 		if c.group.WaitEmpty(context.Background()) == nil {
@@ -202,7 +200,7 @@ type call struct {
 	cmd    *exec.Cmd
 	files  streams
 	group  *cgroup.Group
-	note   note // while it runs, if it is not alone in its group
+	note   note // exists while the call runs, unless it has its own cgroup
 	user   *syscall.Credential
 	ended  chan struct{} // closed when the process was reaped
 	killed bool
@@ -268,8 +266,7 @@ func (c *call) kill() {
 	}
 }
 
-// Bound is a service with the one command that its every call runs: a command
-// used as a check.
+// Bound is a service whose every call runs the same command, as for a check command.
 type Bound struct {
 	*Service
 	Command Command

@@ -18,15 +18,12 @@ import (
 	"srr/internal/service"
 )
 
-// EndEarlier is called before every call. It ends the calls that were begun
-// earlier and still run: those of a srrd that died, and of our own those that
-// could not be killed. A `start` that goes on would mount what `stop` has
-// unmounted. An error tells that one is left: the next must not begin, and
-// nothing is verified.
+// EndEarlier is called before every call. It ends earlier calls that still run: those of a dead srrd, and our own that
+// could not be killed. A `start` that continued would mount what `stop` has unmounted. An error means that one is left:
+// the next call must not begin, and nothing is verified.
 //
-// But for check and status, the calls of a service run one after the other, so
-// that none of ours is under way. Those two change nothing of the service: they
-// run beside others, and end none of them.
+// Except for check and status, the calls of a service are serialized, so none of ours is in progress. Those two do not
+// change the service: they run concurrently with other calls, and end none of them.
 func (s *Service) EndEarlier(ctx context.Context, p service.Primitive) error {
 	if ctx.Err() != nil {
 		return errors.New("cancelled")
@@ -39,13 +36,13 @@ func (s *Service) EndEarlier(ctx context.Context, p service.Primitive) error {
 	return s.endEarlier(ctx, termGrace)
 }
 
-// beside reports whether the primitive may run beside others.
+// concurrent reports whether the primitive may run concurrently with others.
 func beside(primitive string) bool {
 	return primitive == service.Check.String() || primitive == service.Status.String()
 }
 
-// informs reports whether what is left of the primitive changes nothing of the
-// service: it is ended, too, but one that cannot be keeps nobody from a stop.
+// informational reports whether the primitive does not change the service. Its leftovers are ended too, but unkillable
+// ones do not block a stop.
 func informs(primitive string) bool {
 	p, err := service.ParsePrimitive(primitive)
 	return err == nil && p.Informs()
@@ -76,8 +73,8 @@ func (s *Service) endEarlier(ctx context.Context, grace time.Duration) error {
 	return errors.Join(err, cerr, errors.Join(left...))
 }
 
-// endChecks ends the check and status calls of a srrd that died, by force:
-// nobody waits for them. There are none of our own yet.
+// endChecks kills the check and status calls of a dead srrd, whose results are no longer needed. There are none of our
+// own yet.
 func (s *Service) endChecks() {
 	ctx, cancel := context.WithTimeout(context.Background(), killGrace)
 	defer cancel()
@@ -108,13 +105,12 @@ func (s *Service) callGroups() (calls []callGroup, err error) {
 	return calls, err
 }
 
-// note is the path of a file, PRIMITIVE.N.call, that tells of a call which runs
-// without a cgroup of its own. "" is none.
+// callRecord is the path of a file, PRIMITIVE.N.call, that records a running call without its own cgroup. "" is none.
 type note string
 
 const noteEnd = ".call"
 
-// begin leaves the note before there is a process, so that no moment is without.
+// begin creates the file before the process exists, so that no call ever runs unrecorded.
 func (n note) begin() error {
 	if n == "" {
 		return nil
@@ -135,9 +131,8 @@ func (n note) remove() {
 	}
 }
 
-// endNoted ends a call that has left a note, or moves it to a cgroup of its own,
-// where it is found until it has ended. What it has started in other sessions is
-// the service's.
+// endRecorded ends a recorded call, or moves it to its own cgroup, where it can be found until it has ended. Processes
+// that it has started in other sessions belong to the service.
 func (s *Service) endNoted(ctx context.Context, n note, grace time.Duration) error {
 	text, err := os.ReadFile(string(n))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -156,8 +151,8 @@ func (s *Service) endNoted(ctx context.Context, n note, grace time.Duration) err
 	case g == nil && runs && !endSession(ctx, pid, start, grace):
 		return fmt.Errorf("an earlier call %s cannot be killed: process %d", id, pid)
 	case g != nil && (runs || !known):
-		// Whoever died before it could tell the process may have begun any of
-		// them: then all end, and the service is found dead.
+		// If srrd died before recording the PID, any process may belong to the call: then all are ended, and the
+		// service is found dead.
 		if !g.Adopt(s.Group(), func(p int) bool { return !known || session(p) == pid }) {
 			return fmt.Errorf("an earlier call %s cannot be distinguished from the service: process %d", id, pid)
 		}

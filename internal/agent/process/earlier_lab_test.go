@@ -25,8 +25,7 @@ func successor(t *testing.T, s *Service) *Service {
 	return next
 }
 
-// dies lets a srrd begin a call, and kills it. When the call is told to go on, it
-// makes a file.
+// dies lets a srrd begin a call, and kills it. If the call is signalled to continue, it creates a file.
 func dies(t *testing.T, s *Service, p service.Primitive) (goOn, made string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -45,7 +44,7 @@ func dies(t *testing.T, s *Service, p service.Primitive) (goOn, made string) {
 	return goOn, made
 }
 
-// TestDaemonThatDies is what dies kills.
+// TestDaemonThatDies is the helper process that dies kills.
 func TestDaemonThatDies(t *testing.T) {
 	if os.Getenv("DIES_IN") == "" {
 		return
@@ -70,8 +69,7 @@ func exists(path string) bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// A start that goes on would mount again what the successor's stop unmounts, and
-// the stop would be verified.
+// A start that continues would remount what the successor's stop unmounts, and the stop would be verified.
 func TestWhatADeadDaemonCalledIsEnded(t *testing.T) {
 	host := labHost(t)
 	for _, p := range []service.Primitive{service.Activate, service.Start, service.Restart, service.Reload, service.Stop, service.Join} {
@@ -117,7 +115,7 @@ func TestChecksOfADeadDaemonAreEnded(t *testing.T) {
 	}
 }
 
-// What a start that ended has left is the service, whatever its session.
+// The processes left by a finished start are the service, whatever their session.
 func TestTheServiceOutlivesTheDaemon(t *testing.T) {
 	old := labService(t, "")
 	do(t, old, service.Start, 10*time.Second, daemon)
@@ -129,7 +127,7 @@ func TestTheServiceOutlivesTheDaemon(t *testing.T) {
 	}
 }
 
-// Of a call that left no word which process it is, none may go on.
+// If a call's PID was not recorded, no process may survive.
 func TestCallOfWhichOnlyItsBeginIsKnown(t *testing.T) {
 	old := labService(t, "")
 	dies(t, old, service.Start)

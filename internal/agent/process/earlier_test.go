@@ -12,8 +12,7 @@ import (
 	"srr/internal/service"
 )
 
-// files is a tree of cgroups that is made of files, so that nothing in it can be
-// killed.
+// files is a fake cgroup tree of regular files, so that nothing in it can be killed.
 type files string
 
 func (f files) Dir(service string) string { return filepath.Join(string(f), service) }
@@ -48,7 +47,7 @@ func TestCallThatCannotBeEnded(t *testing.T) {
 	}
 }
 
-// Without cgroups, what is known of a call is its process.
+// Without cgroups, only the process of a call is known.
 func TestCallOfADeadDaemonWithoutGroups(t *testing.T) {
 	run := t.TempDir()
 	script := func(host *Host, p service.Primitive, text string) service.Result {

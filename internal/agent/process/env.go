@@ -9,12 +9,12 @@ import (
 	"srr/internal/agent"
 )
 
-// BaseEnv is what every program is told, with DefaultPath if path is empty.
+// BaseEnv is the environment of every program, with DefaultPath if path is empty.
 func BaseEnv(path string) []string {
 	return []string{"PATH=" + cmp.Or(path, DefaultPath), "LANG=C.UTF-8", "HOME=/"}
 }
 
-// environment is all that a primitive is told; nothing of the daemon's own.
+// environment is the complete environment of a primitive; it inherits nothing from the daemon.
 func (s *Service) environment(req agent.Request, result string) []string {
 	return slices.Concat(BaseEnv(s.host.Path), []string{
 		"SRR_PRIMITIVE=" + req.Primitive.String(),
@@ -27,7 +27,7 @@ func (s *Service) environment(req agent.Request, result string) []string {
 	}, s.Identity(req.Env))
 }
 
-// Identity is the part of the environment that says what runs, and where.
+// Identity is the part of the environment that identifies the service and the node.
 func (s *Service) Identity(env agent.Env) []string {
 	addresses := make([]string, len(env.Addresses))
 	for i, a := range env.Addresses {
@@ -41,7 +41,7 @@ func (s *Service) Identity(env agent.Env) []string {
 	}
 }
 
-// epoch is empty for what has none.
+// epoch formats an epoch; empty for 0.
 func epoch(e uint64) string {
 	if e == 0 {
 		return ""
@@ -49,9 +49,8 @@ func epoch(e uint64) string {
 	return strconv.FormatUint(e, 10)
 }
 
-// harmless replaces what make or a shell could take for syntax: a Makefile
-// that writes $(SRR_REASON) pastes the value into a shell's command line, and
-// make itself expands a `$` in it.
+// sanitize replaces metacharacters of make and of the shell: a Makefile that writes $(SRR_REASON) pastes the value into
+// a shell's command line, and make itself expands a `$` in it.
 func harmless(s string) string {
 	return strings.Map(func(r rune) rune {
 		switch {

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Lives reports whether the process that began at start has not ended. Its state in /proc
-// does not tell: that is of its first thread, and the others may go on without it.
+// Lives reports whether the process with this start time is alive. Its state in /proc is not reliable: that is the
+// first thread's, and other threads may outlive it.
 func Lives(pid int, start uint64) bool {
 	if pid < 1 {
 		return false
@@ -33,8 +33,8 @@ func ended(fd int) bool {
 	return err == nil && n > 0
 }
 
-// WaitExit blocks until the process, no child perhaps, has ended (pidfd_open(2)).
-// If start is not 0, a process with another start time is another process.
+// WaitExit blocks until the process, which need not be a child, has exited (pidfd_open(2)). If start is not 0, a
+// different start time means that the PID was reused.
 func WaitExit(ctx context.Context, pid int, start uint64) error {
 	fd, err := unix.PidfdOpen(pid, unix.PIDFD_NONBLOCK)
 	if errors.Is(err, unix.ESRCH) {
@@ -61,8 +61,8 @@ func WaitExit(ctx context.Context, pid int, start uint64) error {
 	return err
 }
 
-// StartTime returns when a process started, in clock ticks since boot: with the
-// process ID it names a process for ever (proc(5), field 22 of stat).
+// StartTime returns when a process started, in clock ticks since boot. Together with the PID it identifies a process
+// uniquely (proc(5), field 22 of stat).
 func StartTime(pid int) (uint64, error) {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestHostilePidFile: whoever may write where the pid file is, as the user of a service may,
-// makes srrd neither follow a link, nor wait, nor grow.
+// TestHostilePidFile: a user who can write the PID file, such as the service's, cannot make srrd follow a link, block,
+// or use unbounded memory.
 func TestHostilePidFile(t *testing.T) {
 	dir := t.TempDir()
 	path := func(name string) string { return filepath.Join(dir, name) }
@@ -38,7 +38,7 @@ func TestHostilePidFile(t *testing.T) {
 	}
 }
 
-// TestPidFileThatWasSwapped after it was read lends the ID no other file's owner.
+// TestPidFileThatWasSwapped: a PID is never attributed to the owner of a file that was swapped in after the read.
 func TestPidFileThatWasSwapped(t *testing.T) {
 	dir := t.TempDir()
 	for name, pid := range map[string]int{"same": os.Getpid(), "other": os.Getpid() + 1} {

@@ -14,11 +14,11 @@ import (
 	"srr/internal/service"
 )
 
-// reapWait is how long we wait for how a process has ended.
+// reapWait is how long to wait for the exit status of a process.
 const reapWait = 100 * time.Millisecond
 
-// Main is the main process of a service that srrd itself has started. It lives
-// on when srrd dies, and is found again by its ID and start time.
+// Main is the main process of a service that srrd itself has started. It survives srrd, and is found again by its PID
+// and start time.
 type Main struct {
 	PID   int
 	start uint64
@@ -28,8 +28,8 @@ type Main struct {
 	errs  *Service
 }
 
-// Spawn starts the command as main process, in the service's cgroup and a
-// session of its own. What it prints goes into the files of `start`.
+// Spawn starts the command as the main process, in the service's cgroup and its own session. Its output goes into the
+// files of `start`.
 func (s *Service) Spawn(command Command, req agent.Request) (*Main, error) {
 	files, err := s.openStreams(service.Start)
 	if err != nil {
@@ -59,11 +59,11 @@ func (s *Service) Spawn(command Command, req agent.Request) (*Main, error) {
 
 func (s *Service) mainFile() string { return filepath.Join(s.dir, "main") }
 
-// Forget removes the note of the main process: it was stopped on purpose.
+// Forget removes the record of the main process, which was stopped on purpose.
 func (s *Service) Forget() { _ = os.Remove(s.mainFile()) }
 
-// Remembered finds the main process that an earlier srrd has started. Noted
-// tells that there was one; it is nil if it has ended since.
+// FindMain finds the main process that an earlier srrd has started. Noted reports whether there was one; m is nil if it
+// has exited since.
 func (s *Service) Remembered() (m *Main, noted bool) {
 	m, noted = s.notedMain()
 	if m == nil || !m.Alive() {
@@ -76,13 +76,13 @@ func (s *Service) Remembered() (m *Main, noted bool) {
 	return m, noted
 }
 
-// noteMain keeps which process is the main one, for the next srrd.
+// noteMain records the main process for the next srrd.
 func (s *Service) noteMain(m *Main) error {
 	m.start, _ = StartTime(m.PID) // 0 if it has ended already
 	return os.WriteFile(s.mainFile(), fmt.Appendf(nil, "%d %d\n", m.PID, m.start), 0o600)
 }
 
-// notedMain returns the main process that was noted last, nil if the note says none.
+// notedMain returns the recorded main process; nil if the record is missing or invalid.
 func (s *Service) notedMain() (m *Main, noted bool) {
 	b, err := os.ReadFile(s.mainFile())
 	if err != nil {
@@ -106,11 +106,11 @@ func (m *Main) Signal(sig syscall.Signal) error {
 	return nil
 }
 
-// Wait blocks until the process has ended. That of our own child is not its being
-// reaped: a debugger may keep us from that for as long as it likes.
+// Wait blocks until the process has exited. It does not wait for our own child to be reaped, which a debugger can delay
+// indefinitely.
 func (m *Main) Wait(ctx context.Context) error { return WaitExit(ctx, m.PID, m.start) }
 
-// How tells how the process ended, with the last line of its stderr.
+// ExitReason describes how the process ended, with the last line of its stderr.
 func (m *Main) How() string {
 	text := fmt.Sprintf("main process %d ended", m.PID)
 	if m.ended != nil {

@@ -15,7 +15,7 @@ import (
 
 const (
 	keepOutput = 64 << 10 // bytes of each stream that are kept
-	maxOutput  = 4 << 20  // bytes that a stream may grow to before it is cut
+	maxOutput  = 4 << 20  // bytes that a stream may grow to before it is trimmed
 )
 
 // Outputs returns what the last call of each primitive printed. Outputs are in
@@ -61,8 +61,8 @@ func (s *Service) openStreams(p service.Primitive) (streams, error) {
 	return streams{out: out, err: errs}, nil
 }
 
-// openStream appends, so that a cut file begins at 0 again for every writer.
-// Its directory may have been removed since srrd has started.
+// openStream opens in append mode, so that all writers continue at the start of a truncated file. Its directory may
+// have been removed since srrd started.
 func openStream(path string) (*os.File, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return nil, err
@@ -117,7 +117,7 @@ func (f streams) lastLine(noise func(string) bool) string {
 	return ""
 }
 
-// guard cuts the streams while a call runs, until done is closed.
+// guard trims the streams while a call runs, until done is closed.
 func (f streams) guard(done <-chan struct{}) {
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()

@@ -14,7 +14,7 @@ const (
 	// successorWait is how long a new main process may take to write the pid file, when
 	// the old one has ended and the file does not name it any more.
 	successorWait = 5 * time.Second
-	// How often we look for a main process: soon again, then half as often each time.
+	// Polling for a main process backs off exponentially between these bounds.
 	pidFilePoll   = 50 * time.Millisecond
 	pidFileAtLast = 5 * time.Second
 )
@@ -22,10 +22,9 @@ const (
 // mainEnds blocks until the service's main process has ended and no other has taken
 // its place; it returns its ID, and 0 when ctx ends.
 //
-// A pid file is no truth for ever. A daemon may write it long after its start, and until
-// then an old one is there; and a new main process takes over from the old one (haproxy
-// -sf, the upgrade of nginx, unicorn). So only a process that was seen alive is ever
-// missed, and not before the file was read again.
+// A PID file can be stale. A daemon may write it long after its start, and until then an old one is there; and a new
+// main process takes over from the old one (haproxy -sf, the upgrade of nginx, unicorn). So a death is reported only
+// for a process that was seen alive, and only after rereading the file.
 func (s *Service) mainEnds(ctx context.Context) int {
 	main, _ := s.notedMain() // nil until one was seen
 	ended, wait := time.Now(), pidFilePoll
@@ -40,7 +39,7 @@ func (s *Service) mainEnds(ctx context.Context) int {
 		case main == nil:
 		case main.Alive():
 			if err := main.Wait(ctx); err != nil {
-				<-ctx.Done() // not to be watched is not to be dead
+				<-ctx.Done() // a failure to watch is not a death
 				return 0
 			}
 			ended, wait = time.Now(), pidFilePoll
@@ -73,20 +72,20 @@ func (s *Service) awaitPidFile(ctx context.Context) {
 	}
 }
 
-// namedMain reads the process ID in the first line of the pid file; 0: there is none. It
-// is the service's word: only a process in the service's cgroup is believed.
+// namedMain reads the PID in the first line of the PID file; 0: there is none. The service controls the file, so only a
+// process in the service's cgroup is trusted.
 func (s *Service) namedMain() int {
 	pid, _ := s.readPidFile()
 	return pid
 }
 
-// readPidFile also says of which file the ID is: its path may lead to another one by now.
+// readPidFile also returns the file that was read: its path may lead to another one by now.
 func (s *Service) readPidFile() (int, os.FileInfo) {
 	b, info, err := readForeign(s.pidFile, 32)
 	if err != nil {
 		return 0, nil
 	}
-	line, _, _ := strings.Cut(string(b), "\n") // PostgreSQL writes more of them
+	line, _, _ := strings.Cut(string(b), "\n") // PostgreSQL writes more lines
 	pid, _ := strconv.Atoi(strings.TrimSpace(line))
 	return max(pid, 0), info
 }

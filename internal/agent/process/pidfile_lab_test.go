@@ -21,7 +21,7 @@ import (
 func TestGracefulReloadIsNoDeath(t *testing.T) {
 	for name, reload := range map[string]string{
 		"haproxy": `haproxy -D -f CONFIG -p PID -sf $(cat PID)`,
-		// nginx writes its pid file before it looks at signals, which it does once it has a worker.
+		// nginx writes its PID file before it handles signals, which it does once it has a worker.
 		"nginx": `old=$(cat PID); until grep -qs "^PPid:.$old\$" /proc/[0-9]*/status; do sleep 0.01; done; ` +
 			`kill -USR2 $old; until [ -s PID ] && [ $(cat PID) != $old ]; do sleep 0.01; done; kill -QUIT $old`,
 	} {
@@ -74,8 +74,7 @@ func (s *Service) awaitMain(t *testing.T) int {
 	return 0
 }
 
-// A daemon may write its pid file late, and what a killed one has left there until then
-// says nothing.
+// A daemon may write its PID file late; until then the stale file of a killed one is ignored.
 func TestPidFileThatComesLate(t *testing.T) {
 	for what, stale := range map[string]string{"none": "", "of a process that was killed": "4000000\n", "a stranger's": "1\n"} {
 		t.Run(what, func(t *testing.T) {
@@ -99,7 +98,7 @@ func TestPidFileThatComesLate(t *testing.T) {
 	}
 }
 
-// What ended while no srrd ran is known to the next one.
+// An exit while no srrd ran is detected by the next one.
 func TestMainProcessEndsUnwatched(t *testing.T) {
 	pidFile := filepath.Join(t.TempDir(), "pid")
 	s := labService(t, pidFile)

@@ -1,8 +1,8 @@
-// Package process runs the calls of services as processes and keeps account
-// of what they leave behind. Agents that call programs are built on it.
+// Package process runs the calls of services as processes and tracks the processes that they leave behind. Agents that
+// call programs are built on it.
 //
-// A service has up to three kinds of cgroup below srr/NAME, so that "nothing
-// of the service is left" is one question to the kernel:
+// A service has up to three kinds of cgroup below srr/NAME, so that one query of the kernel shows whether anything of
+// the service is left:
 //
 //	service  what `start`, `restart` and `reload` run and leave behind
 //	base     what the other calls leave behind on purpose: the export of a
@@ -30,24 +30,24 @@ import (
 
 const (
 	termGrace = 2 * time.Second // between TERM and KILL
-	killGrace = 2 * time.Second // after KILL; what is left then cannot be killed
+	killGrace = 2 * time.Second // after KILL; a process that survives it is unkillable
 )
 
 // DefaultPath is the PATH of primitives.
 const DefaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-// Host is what the services of one daemon share.
+// Host holds the state that the services of one daemon share.
 type Host struct {
 	// RunDir holds a directory for each service: results, outputs, process
 	// IDs. It must not outlive a boot: /run/srr/services.
 	RunDir string
-	// Groups is where the cgroups are. Without it only process groups are
-	// known: a stop is then verified by its own answer alone.
+	// Groups is the root of the cgroups. Without it only process groups are known, and a stop is verified by its own
+	// result alone.
 	Groups *cgroup.Root
 	// Path is the PATH of primitives; empty: DefaultPath.
 	Path string
 
-	calls atomic.Uint64 // numbers the calls: a service's checks are not its agent's, but share its cgroup
+	calls atomic.Uint64 // numbers the calls: a service's checks use another Service than its agent, but the same cgroup
 
 	prints atomic.Bool // some service has a directory for its outputs
 
@@ -87,8 +87,7 @@ func New(host *Host, name, pidFile string) (*Service, error) {
 // Name is the service's name.
 func (s *Service) Name() string { return s.name }
 
-// Dir is the service's directory below Host.RunDir, for what an agent must
-// find again after a restart of the daemon.
+// Dir is the service's directory below Host.RunDir, for agent state that must survive a restart of the daemon.
 func (s *Service) Dir() string { return s.dir }
 
 // Group returns the cgroup of the service's own processes, or nil if the
@@ -102,13 +101,12 @@ func (s *Service) group(part string) *cgroup.Group {
 	return s.host.Groups.Group(s.name, part)
 }
 
-// leaves reports whether the primitive may leave processes of the service
-// itself behind.
+// startsService reports whether the primitive may leave processes of the service itself behind.
 func leaves(p service.Primitive) bool {
 	return p == service.Start || p == service.Restart || p == service.Reload
 }
 
-// keeps reports whether what the primitive leaves behind lives on in base.
+// keepsLeftovers reports whether the primitive's leftover processes are kept in the cgroup base.
 func keeps(p service.Primitive) bool {
 	return p != service.Check && p != service.Status && p != service.Deactivate && p != service.Publish
 }
@@ -122,7 +120,7 @@ func (s *Service) Running() (bool, string) {
 	return true, fmt.Sprintf("processes %v in %s", first(g.Processes(), 8), g.Dir())
 }
 
-// Probe tells what runs.
+// Probe reports whether the service has processes.
 func (s *Service) Probe(context.Context) (agent.Found, error) {
 	running, text := s.Running()
 	return agent.Found{Running: running, Text: text}, nil
@@ -142,9 +140,8 @@ func (s *Service) Kill(ctx context.Context) bool {
 	return g.Kill(ctx)
 }
 
-// expect notes whether processes are to be there from now on, so that Watch
-// can tell a service that died from one that has none, also after a restart
-// of the daemon.
+// expect records whether the service should have processes from now on, so that Watch can distinguish a dead service
+// from one without processes, even after a restart of the daemon.
 func (s *Service) expect(processes bool) {
 	path := filepath.Join(s.dir, "expected")
 	if processes {

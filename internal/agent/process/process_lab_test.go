@@ -117,7 +117,7 @@ func TestHungCheckDiesAloneAndWholly(t *testing.T) { // F58
 	}
 }
 
-// A command as check has a Service of its own; neither ends what the other runs.
+// A check command has its own Service; neither ends the calls of the other.
 func TestCheckBesideACall(t *testing.T) {
 	own := labService(t, "")
 	check, err := New(own.host, "web", "")

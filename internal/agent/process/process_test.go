@@ -68,7 +68,7 @@ func TestCannotRun(t *testing.T) {
 	}
 }
 
-// Somebody cleans up /run.
+// A cleanup job empties /run.
 func TestRemovedDirectoryComesBack(t *testing.T) {
 	s, err := New(&Host{RunDir: filepath.Join(t.TempDir(), "services")}, "web", "")
 	if err != nil {

@@ -8,19 +8,19 @@ import (
 	"time"
 )
 
-// Query prepares a program that is only asked something, and is no call of a service. It gets a session
-// of its own, which is killed as a whole when ctx ends. Start it with cgroup.Start.
+// Query prepares a read-only command that is not a call of a service. It gets its own session, which is killed as a
+// whole when ctx ends. Start it with cgroup.Start.
 func Query(ctx context.Context, program string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Dir, cmd.SysProcAttr = "/", &syscall.SysProcAttr{Setsid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	cmd.WaitDelay = time.Second // what it leaves behind may have its output open
+	cmd.WaitDelay = time.Second // its children may keep its output open
 	return cmd
 }
 
 const nobody = 65534
 
-// QueryAsNobody is the same without the rights of root, for what check-config runs: that must be harmless.
+// QueryAsNobody is Query as user nobody, for programs that check-config runs, which must be harmless.
 func QueryAsNobody(ctx context.Context, program string, args ...string) *exec.Cmd {
 	cmd := Query(ctx, program, args...)
 	if os.Geteuid() == 0 {

@@ -25,8 +25,8 @@ const (
 	exitRecall = 75 // EX_TEMPFAIL of sysexits.h
 )
 
-// readResult reads the file that a primitive wrote. ok is false if there is
-// none. What cannot be understood is a failure: it must not pass for success.
+// readResult reads the file that a primitive wrote. ok is false if there is none. Malformed content is a failure: it
+// must not pass for success.
 func readResult(path string) (res service.Result, ok bool) {
 	b, _, err := readForeign(path, maxResult)
 	if errors.Is(err, os.ErrNotExist) {
@@ -41,8 +41,8 @@ func readResult(path string) (res service.Result, ok bool) {
 	return parseResult(string(b)), true
 }
 
-// readForeign reads the beginning of a file that a service may write. Its user could have put
-// anything there: a link, a FIFO that nobody writes, a file without an end.
+// readUntrusted reads the beginning of a file that a service may write. Its user could have put anything there: a link,
+// a FIFO without a writer, an endless file.
 func readForeign(path string, most int64) ([]byte, os.FileInfo, error) {
 	f, err := os.OpenFile(path, os.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
 	if err != nil {
@@ -108,8 +108,7 @@ func TimedOut(text string) service.Result {
 	return service.Result{Outcome: service.TimedOut, Text: OneLine(text)}
 }
 
-// fromExit judges a primitive that wrote no result. Text is the last line of
-// its stderr.
+// fromExit derives the result of a primitive that wrote no result file. Text is the last line of its stderr.
 func fromExit(state *os.ProcessState, recall75 bool, text string) service.Result {
 	code := state.ExitCode()
 	if status, ok := state.Sys().(syscall.WaitStatus); ok && status.Signaled() {
@@ -126,7 +125,7 @@ func fromExit(state *os.ProcessState, recall75 bool, text string) service.Result
 	return failure(min(max(code, 1), 255), text)
 }
 
-// OneLine makes hostile bytes fit for a terminal, a log and Result.Text.
+// OneLine sanitizes untrusted bytes for a terminal, a log and Result.Text.
 func OneLine(s string) string {
 	s = strings.Map(func(r rune) rune {
 		if r == utf8.RuneError || !unicode.IsPrint(r) {

@@ -15,13 +15,12 @@ import (
 	"srr/internal/base/cgroup"
 )
 
-// loginScope is the cgroup of a login. PAM (pam_systemd) moves there what `su` and `sudo` run,
-// in a `start` as anywhere; then srrd sees nothing of the service, neither its death nor
-// what a stop has left.
+// loginScope matches the cgroup of a login session. PAM (pam_systemd) moves the commands of `su` and `sudo` there, even
+// in a `start`; srrd then sees neither the death of the service nor the leftovers of a stop.
 var loginScope = regexp.MustCompile(`^/user\.slice/user-\d+\.slice/session-\w+\.scope$`)
 
-// fetch brings the main process that the pid file names back from there, with all that it
-// has started. Nothing else is taken from anywhere: what a unit runs is systemd's.
+// reclaim moves the main process that the PID file names, with its descendants, back from a login scope. It takes no
+// other process: those of a unit belong to systemd.
 func (s *Service) fetch() {
 	if s.pidFile == "" {
 		return
@@ -36,8 +35,8 @@ func (s *Service) fetch() {
 	}
 }
 
-// mayName: who can write the pid file shall have us end nobody's process but his own. One that
-// has begun since the file was written is another one with the same ID.
+// trustsPidFile ensures that a non-root owner of the PID file can make srrd kill only that user's processes. A process
+// that started after the file was written has merely reused the PID.
 func (s *Service) mayName(pid int) bool {
 	named, info := s.readPidFile()
 	if named == 0 || named != pid || startedSince(pid, info.ModTime().Add(time.Second)) {
@@ -60,8 +59,7 @@ func cgroupOf(pid int) string {
 	return ""
 }
 
-// descends reports whether a process is the other one or was started by it, at however many
-// removes.
+// descends reports whether pid is from or one of its descendants.
 func descends(pid, from int) bool {
 	for pid > 1 && pid != from {
 		pid = parent(pid)
@@ -75,8 +73,8 @@ func parent(pid int) int {
 	return id
 }
 
-// strayed tells the operator where the processes of a start may be that has left none here:
-// a daemon that has begun since, in a session. "": there is none.
+// escapeHint tells the operator where the processes of a start that left none may be: a daemon that has started since
+// in a login session. "": there is none.
 func strayed(begin time.Time) string {
 	mount, err := cgroup.Mount()
 	if err != nil {

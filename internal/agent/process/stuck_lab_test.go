@@ -14,8 +14,8 @@ import (
 	"srr/internal/service"
 )
 
-// A check that writes to a disk that hangs cannot be killed. One of them is enough, and when
-// the disk is back nothing of it is left.
+// A check that writes to a hung disk cannot be killed. No second one is started, and nothing is left when the disk
+// recovers.
 func TestHungChecksDoNotPileUp(t *testing.T) {
 	dir := t.TempDir()
 	run := func(script string) {

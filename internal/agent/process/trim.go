@@ -15,19 +15,19 @@ import (
 )
 
 const (
-	trimEvery = time.Minute            // how often outputs are cut, whatever happens
-	trimLook  = 250 * time.Millisecond // how often it is looked whether one grows fast
+	trimEvery = time.Minute            // how often outputs are trimmed in any case
+	trimLook  = 250 * time.Millisecond // how often free space is polled, to detect fast growth
 )
 
-// cutting is held while an output is cut: two who cut at once would leave nothing.
+// trimMu is held while an output is trimmed: two concurrent trims would leave nothing.
 var cutting sync.Mutex
 
-// TrimWhile cuts what services print, until ctx ends. RunDir is in memory as a rule, and a
-// service that prints 30 MB a second fills it before a minute is over; a full one keeps
-// services and srrd from starting. How much room is left is one question for all of them.
+// TrimWhile trims the outputs of services until ctx ends. RunDir is usually in memory, and a service that prints 30 MB
+// a second fills it within a minute, which keeps services and srrd from starting. One query of the free space covers
+// all services.
 func (h *Host) TrimWhile(ctx context.Context) {
 	var last time.Time
-	var room uint64 // after the last cut, or more
+	var room uint64 // the maximum since the last trim
 	for {
 		if now := roomIn(h.RunDir); now+maxOutput < room || time.Since(last) > trimEvery {
 			h.Trim()
@@ -37,7 +37,7 @@ func (h *Host) TrimWhile(ctx context.Context) {
 		}
 		look := trimLook
 		if !h.prints.Load() {
-			look = time.Second // then srrd is awake anyway
+			look = time.Second // srrd wakes up at that rate anyway
 		}
 		select {
 		case <-clock.Next(look):
@@ -47,7 +47,7 @@ func (h *Host) TrimWhile(ctx context.Context) {
 	}
 }
 
-// roomIn is how many bytes can still be written there.
+// freeSpace returns the bytes available in dir.
 func roomIn(dir string) uint64 {
 	var st unix.Statfs_t
 	if unix.Statfs(dir, &st) != nil {
@@ -56,7 +56,7 @@ func roomIn(dir string) uint64 {
 	return st.Bavail * uint64(st.Bsize)
 }
 
-// Trim cuts the outputs that have grown too long.
+// Trim trims the outputs that have grown too long.
 func (h *Host) Trim() {
 	for _, stream := range []string{"out", "err"} {
 		paths, _ := filepath.Glob(filepath.Join(h.RunDir, "*", "*."+stream))
@@ -68,17 +68,17 @@ func (h *Host) Trim() {
 		return
 	}
 	for _, pid := range h.Groups.Group("").Processes() {
-		for fd := 1; fd <= 2; fd++ { // somebody may have deleted the file: the service writes on
+		for fd := 1; fd <= 2; fd++ { // the service keeps writing to a file that was deleted
 			h.trimDeleted(fmt.Sprintf("/proc/%d/fd/%d", pid, fd))
 		}
 	}
 }
 
-// trimDeleted cuts what a descriptor in /proc stands for, if that is a deleted output. The file is
-// held before it is judged: the service could put in its place any that it may only read.
+// trimDeleted trims the file behind a descriptor in /proc if it is a deleted output. The file is pinned before it is
+// checked: the service could otherwise swap in a file that it may only read.
 func (h *Host) trimDeleted(descriptor string) {
 	if to, _ := os.Readlink(descriptor); !strings.HasSuffix(to, " (deleted)") {
-		return // and no disk is asked that may hang
+		return // without accessing a disk that may hang
 	}
 	fd, err := unix.Open(descriptor, unix.O_PATH|unix.O_CLOEXEC, 0)
 	if err != nil {

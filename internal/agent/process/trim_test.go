@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// What a service prints is cut as soon as it takes much room, and not a minute later.
+// A service's output is trimmed as soon as it takes much space, not a minute later.
 func TestOutputIsCutByItsSize(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "web", "start.out")
@@ -39,7 +39,7 @@ func TestOutputIsCutByItsSize(t *testing.T) {
 	}
 }
 
-// A service chooses what its standard output is: of all that, only a deleted output is cut.
+// A service controls its standard output, so only a deleted output file is trimmed through the descriptor.
 func TestOnlyDeletedOutputIsCutByItsDescriptor(t *testing.T) {
 	h := &Host{RunDir: t.TempDir()}
 	for _, c := range []struct {

@@ -5,9 +5,8 @@ import (
 	"fmt"
 )
 
-// Watch blocks until the processes of a started service are gone, or the main
-// one that the pid file names; it tells how. A service that runs without
-// processes (a mount) is never found dead. It returns "" when ctx ends.
+// Watch blocks until the processes of a started service, or the main one that the PID file names, have exited, and
+// returns the cause. A service without processes (a mount) is never found dead. It returns "" when ctx ends.
 func (s *Service) Watch(ctx context.Context) string {
 	g := s.Group()
 	if g == nil || !s.expected() {

@@ -26,8 +26,8 @@ const (
 	dialTimeout = 5 * time.Second
 	redialAfter = time.Second
 
-	// A systemd that executes itself anew, as at an update, drops its
-	// connections and takes new ones within some 100 ms.
+	// A systemd that re-executes itself, as after an update, drops its connections and accepts new ones within some 100
+	// ms.
 	lostAgain = 20 * time.Millisecond
 	lostFor   = 2 * time.Second
 )
@@ -36,13 +36,13 @@ const (
 // with the name of each unit whose state may have changed.
 type Dial func(changed func(unit string)) (*dbus.Conn, error)
 
-// Bus is the connection to systemd that all units share. It is made again when
-// it is lost, as when systemd is updated.
+// Bus is the connection to systemd that all units share. It reconnects when the connection is lost, as when systemd is
+// updated.
 type Bus struct {
 	dial   Dial
 	cgroup string // where systemd's root cgroup is mounted
 
-	turn chan struct{} // holds a token while nobody dials
+	turn chan struct{} // holds a token while no dial is in progress
 
 	mu      sync.Mutex
 	conn    *sd.Conn
@@ -52,8 +52,8 @@ type Bus struct {
 // Connect connects to the systemd of this host.
 func Connect() (*Bus, error) { return ConnectTo(DialHost, "") }
 
-// ConnectTo connects to another one. Cgroup is where its root cgroup is found;
-// empty: where cgroup2 is mounted.
+// ConnectTo connects to systemd through dial. Cgroup is the directory of its root cgroup; empty: the cgroup2 mount
+// point.
 func ConnectTo(dial Dial, cgroup string) (*Bus, error) {
 	b := &Bus{dial: dial, cgroup: cgroup, turn: make(chan struct{}, 1), waiters: make(map[string]map[chan struct{}]bool)}
 	b.turn <- struct{}{}
@@ -76,14 +76,14 @@ func DialHost(changed func(unit string)) (*dbus.Conn, error) {
 	return nil, fmt.Errorf("%w; %w", err, err2)
 }
 
-// DialSocket connects to a socket; a message bus wants to be greeted.
+// DialSocket connects to a socket. Greet sends the Hello that a message bus requires.
 func DialSocket(path string, greet bool, changed func(unit string)) (*dbus.Conn, error) {
 	c, err := net.DialTimeout("unix", path, dialTimeout)
 	if err != nil {
 		return nil, fmt.Errorf("connect to systemd at %s: %w", path, err)
 	}
 	deadline := time.Now().Add(dialTimeout)
-	_ = c.SetDeadline(deadline) // a hung process 1 accepts, and says nothing
+	_ = c.SetDeadline(deadline) // a hung process 1 accepts connections, but never responds
 	conn, err := dbus.NewConn(newSignalFilter(c, changed))
 	if err == nil {
 		err = conn.Auth([]dbus.Auth{dbus.AuthExternal(strconv.Itoa(os.Getuid()))})
@@ -130,7 +130,7 @@ func (b *Bus) Close() {
 	}
 }
 
-// connection returns the connection, made anew if it is lost.
+// connection returns the connection, and reconnects if it is lost.
 func (b *Bus) connection(ctx context.Context) (*sd.Conn, error) {
 	select {
 	case <-b.turn:
@@ -147,9 +147,8 @@ func (b *Bus) connection(ctx context.Context) (*sd.Conn, error) {
 	return b.open()
 }
 
-// ask puts a question that may be put twice. If the connection breaks before
-// the answer, it is put again on a new one, for lostFor at most. What systemd
-// answers is never asked again, be it a refusal.
+// query sends an idempotent request. If the connection breaks before the response, it retries on a new one, for at most
+// reconnectTimeout. A response from systemd is never retried, even if it is an error.
 func (b *Bus) ask(ctx context.Context, question func(*sd.Conn) error) error {
 	until := time.Now().Add(lostFor)
 	for {
@@ -171,15 +170,14 @@ func (b *Bus) ask(ctx context.Context, question func(*sd.Conn) error) error {
 	}
 }
 
-// refused tells systemd's own answer from a failure to ask it.
+// refused distinguishes an error response from systemd from a transport error.
 func refused(err error) bool {
 	var answer dbus.Error
 	return errors.As(err, &answer)
 }
 
-// open connects and subscribes. What the library asks for that has no time-out, and a
-// message bus takes it although process 1 hangs: who waits would wait for ever, and so
-// would whoever wants a connection next.
+// open connects and subscribes. The library's requests for that have no timeout, and a message bus accepts them even if
+// process 1 hangs, so without the timers this caller and all later ones would block forever.
 func (b *Bus) open() (*sd.Conn, error) {
 	var made []*dbus.Conn
 	var late []*time.Timer

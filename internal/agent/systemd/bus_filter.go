@@ -27,7 +27,7 @@ var (
 	jobRemoved        = []byte("JobRemoved\x00")
 )
 
-// signalFilter is a connection to systemd that keeps signals from the D-Bus library, except JobRemoved.
+// signalFilter is a connection to systemd that hides all signals except JobRemoved from the D-Bus library.
 //
 // systemd sends all signals to every client of its private socket: at a daemon-reload, several for each
 // unit of the host. The library decodes each in full, with dozens of system calls. On a slow host that
@@ -39,7 +39,7 @@ type signalFilter struct {
 
 	in      *bufio.Reader
 	message []byte // reused
-	unread  []byte // what the library has yet to read
+	unread  []byte // the bytes that the library has yet to read
 }
 
 func newSignalFilter(c net.Conn, changed func(unit string)) *signalFilter {
@@ -69,7 +69,7 @@ func (f *signalFilter) next() ([]byte, error) {
 		order = binary.LittleEndian
 	case 'B':
 		order = binary.BigEndian
-	default: // no line of a server begins with those
+	default: // no authentication line of a server begins with l or B
 		return f.in.ReadSlice('\n')
 	}
 	fixed, err := f.in.Peek(fixedHeader)

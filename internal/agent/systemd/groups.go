@@ -8,10 +8,9 @@ import (
 	"srr/internal/base/cgroup"
 )
 
-// Groups returns the directories of the control groups of units, as far as they are there now. It
-// asks nobody: systemd may hang, and what it says of a unit that does not run is nothing. A unit
-// has its name as group, in that of its slice, which is in that of the slice above
-// (systemd.slice(5)). What is below another unit, as those of users, is not looked at.
+// Groups returns the existing cgroup directories of units. It does not query systemd, which may hang, and reports no
+// cgroup for an inactive unit. A unit's cgroup has its name, and is nested in those of its slices (systemd.slice(5)).
+// Cgroups below another unit, such as those of user units, are not searched.
 func Groups(units []string) map[string][]string {
 	found := make(map[string][]string, len(units))
 	if len(units) == 0 {
@@ -36,7 +35,7 @@ func findGroups(dir string, found map[string][]string) {
 		}
 		path, name := filepath.Join(dir, e.Name()), e.Name()
 		if _, wanted := found[name]; !wanted {
-			name = strings.TrimPrefix(name, "_") // in front of what the kernel has a file for: memory.service
+			name = strings.TrimPrefix(name, "_") // systemd escapes names that clash with kernel files: memory.service
 		}
 		if _, wanted := found[name]; wanted {
 			found[name] = append(found[name], path)
@@ -46,7 +45,7 @@ func findGroups(dir string, found map[string][]string) {
 	}
 }
 
-// top is the group below which systemd has all others: that of the host, but in some containers.
+// top is systemd's root cgroup: the root of the hierarchy, except in some containers.
 func top() string {
 	b, _ := os.ReadFile("/proc/1/cgroup")
 	for line := range strings.Lines(string(b)) {

@@ -13,16 +13,15 @@ import (
 	"srr/internal/base/cgroup"
 )
 
-// HolderGroup is the cgroup of the holder, below the scope: nothing of the service is there.
+// HolderGroup is the cgroup of the holder, below the scope. It has no process of the service.
 const HolderGroup = "hold"
 
-// holderCommand waits for the end of its standard input. The comment is for
-// people who see it in `systemctl status` or ps.
+// holderCommand waits for the end of its standard input. The comment is for operators who see it in `systemctl status`
+// or ps.
 const holderCommand = "read end # keeps this scope ready while srrd runs"
 
-// lifeline is the standard input of all holders. Nothing is ever written to
-// it. The kernel closes it with srrd, however that ends, and with it go the
-// holders: no scope without a service outlives the daemon.
+// lifeline is the standard input of all holders. Nothing is ever written to it. The kernel closes it however srrd ends,
+// and the holders then exit: no scope without a service outlives the daemon.
 type lifeline struct{ theirs, ours *os.File }
 
 func newLifeline() (l lifeline, err error) {
@@ -32,15 +31,14 @@ func newLifeline() (l lifeline, err error) {
 
 func (l lifeline) Close() error { return errors.Join(l.ours.Close(), l.theirs.Close()) }
 
-// holder is a process that does nothing but live, because a scope ends with
-// its last process. It costs as much as a shell that waits: 0.2 MB of memory of its own.
+// holder is an idle process that keeps a scope alive, because a scope ends with its last process. It is a waiting
+// shell, with 0.2 MB of private memory.
 type holder struct {
 	cmd   *exec.Cmd
 	ended chan struct{}
 }
 
-// spawn starts a holder in a cgroup, which is made if its parent is there;
-// "": in our own.
+// spawn starts a holder in a cgroup, which is created if its parent exists; "": in our own.
 func (l lifeline) spawn(group string) (*holder, error) {
 	cmd := &exec.Cmd{
 		Path: "/bin/sh", Args: []string{"sh", "-c", holderCommand}, Env: []string{}, Dir: "/", Stdin: l.theirs,
@@ -75,7 +73,7 @@ func openGroup(dir string) (*os.File, error) {
 
 func (h *holder) pid() int { return h.cmd.Process.Pid }
 
-// lives reports whether there is a holder and it has not ended.
+// alive reports whether there is a holder and it has not exited.
 func (h *holder) lives() bool {
 	if h == nil {
 		return false
@@ -88,8 +86,7 @@ func (h *holder) lives() bool {
 	}
 }
 
-// move puts the holder into another cgroup, which is made if its parent is
-// there.
+// move puts the holder into another cgroup, which is created if its parent exists.
 func (h *holder) move(group string) error {
 	dir, err := openGroup(group)
 	if err != nil {

@@ -15,15 +15,14 @@ import (
 
 const (
 	killGrace  = 2 * time.Second        // after KILL
-	lookEvery  = 50 * time.Millisecond  // at the cgroup of a unit that was killed
-	awaitEvery = 100 * time.Millisecond // at members that are stopping
+	lookEvery  = 50 * time.Millisecond  // for the cgroup of a unit that was killed
+	awaitEvery = 100 * time.Millisecond // for members that are stopping
 )
 
 type jobMethod func(c *sd.Conn, ctx context.Context, unit, mode string, done chan<- string) (int, error)
 
-// job asks for a job of the unit and waits for its end. Asked for twice, it is
-// the same job if the first still runs, and nothing to do if it is done; only
-// a restart or a reload may then happen twice.
+// job queues a job for the unit and waits for its end. A retry joins the first job if that still runs, and is a no-op
+// if it is done; only a restart or a reload may then happen twice.
 func (a *Agent) job(ctx context.Context, method jobMethod) service.Result {
 	var result string
 	err := a.bus.ask(ctx, func(conn *sd.Conn) (err error) {
@@ -42,8 +41,7 @@ func (a *Agent) job(ctx context.Context, method jobMethod) service.Result {
 	return service.Result{}
 }
 
-// await asks for a job and waits for its result. A job that is not waited for
-// any more goes on, until the next one replaces it.
+// await queues a job and waits for its result. An abandoned job continues until the next one replaces it.
 func (b *Bus) await(ctx context.Context, conn *sd.Conn, unit string, ask func(chan<- string) error) (result string, err error) {
 	changed, cancel := b.subscribe(unit)
 	defer cancel()
@@ -80,7 +78,7 @@ func (b *Bus) startTransient(ctx context.Context, unit string, properties []sd.P
 	return err
 }
 
-// judge tells what systemd refused from what could not be asked.
+// errorResult maps an error response from systemd to a failure, and a transport error to CannotRun.
 func judge(err error) service.Result {
 	if refused(err) {
 		return failure(err.Error())
@@ -95,7 +93,7 @@ func (a *Agent) failed(ctx context.Context, what string) service.Result {
 	return failure(what + "; see journalctl -u " + a.unit)
 }
 
-// stop stops the unit, waits for its members, kills what is left when the time is over, and verifies.
+// stop stops the unit, waits for its members, kills the remaining processes after the timeout, and verifies.
 func (a *Agent) stop(ctx, limit context.Context, req agent.Request) service.Result {
 	_, _ = a.members(limit) // a wrapper that is down may be unloaded; an error shows again below
 	res := a.job(limit, (*sd.Conn).StopUnitContext)
@@ -109,7 +107,7 @@ func (a *Agent) stop(ctx, limit context.Context, req agent.Request) service.Resu
 	m, err := a.members(look)
 	gone := err == nil && len(a.bus.running(m)) == 0
 	if err == nil && m[0].load == "not-found" {
-		res = service.Result{} // nothing can be stopped that does not exist
+		res = service.Result{} // a unit that does not exist needs no stop
 	}
 	if !gone {
 		gone = a.Kill(ctx)
@@ -147,7 +145,7 @@ func (a *Agent) awaitMembers(ctx context.Context) {
 	}
 }
 
-// askToStop does not wait for the jobs. What counts is the state of the units afterwards.
+// requestStop does not wait for the jobs. Only the resulting state of the units matters.
 func (a *Agent) askToStop(ctx context.Context, m members) {
 	for _, unit := range m.names() {
 		_ = a.bus.ask(ctx, func(conn *sd.Conn) error {

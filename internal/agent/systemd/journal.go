@@ -17,7 +17,7 @@ import (
 const (
 	journalLines = 30
 	journalTime  = 3 * time.Second
-	maxJournal   = 64 << 10 // as of any output
+	maxJournal   = 64 << 10 // the same as for any output
 )
 
 // noteCall notes a call that the unit's journal explains: one that has failed, and any restart, which is a
@@ -29,7 +29,7 @@ func (a *Agent) noteCall(p service.Primitive, res service.Result) {
 	}
 }
 
-// noteTrouble has the journal shown as the output of a primitive.
+// markFailure makes Outputs show the journal as the output of a primitive.
 func (a *Agent) noteTrouble(p service.Primitive) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -31,7 +31,7 @@ func dependencies(properties map[string]any) (pulls, parts []string) {
 	return pulls, append(list("ConsistsOf", "BoundBy", "PropagatesStopTo"), requiring...)
 }
 
-// members asks systemd for units and, transitively, for their parts.
+// members queries systemd for units and, transitively, for their parts.
 func (b *Bus) members(ctx context.Context, units ...string) (all members, err error) {
 	seen := map[string]bool{}
 	for queue := slices.Clone(units); len(queue) > 0; queue = queue[1:] {
@@ -61,7 +61,7 @@ func (m members) names() (names []string) {
 // busy reports whether systemd has a job for any of them.
 func (m members) busy() bool { return slices.ContainsFunc(m, func(s state) bool { return s.job != 0 }) }
 
-// running are those that are not down, or have processes left.
+// running returns the members that are not down, or have processes left.
 func (b *Bus) running(m members) members {
 	return slices.DeleteFunc(slices.Clone(m), func(s state) bool { return s.down() && b.empty(s) })
 }
@@ -77,7 +77,7 @@ func (s state) wrapper() bool {
 	return !s.daemon() && slices.Contains([]string{".service", ".target", ".socket", ".timer", ".path"}, path.Ext(s.id))
 }
 
-// unfenced says why a stop or a fence may miss processes of the service; nil if there is no such reason.
+// checkKillable warns if a stop or the enforcer may miss processes of the service.
 func (b *Bus) unfenced(ctx context.Context, m members) error {
 	const remedy = "name the unit that runs the processes (such as postgresql@15-main.service), or give that unit PartOf="
 	root := m[0]
@@ -142,7 +142,7 @@ func (a *Agent) members(ctx context.Context) (members, error) {
 	units := append([]string{a.unit}, a.known...)
 	a.mu.Unlock()
 	m, err := a.bus.members(ctx, units...)
-	if err == nil && len(units) == 1 && m[0].load != "loaded" { // systemd no longer knows what it consisted of
+	if err == nil && len(units) == 1 && m[0].load != "loaded" { // systemd no longer knows the unit's parts
 		m, err = a.bus.members(ctx, append(units, a.savedMembers()...)...)
 	}
 	if err == nil {
@@ -160,7 +160,7 @@ func (a *Agent) remember(names []string) {
 	a.known = names
 }
 
-// report tells the fence the members.
+// report registers the members with the enforcer.
 func (a *Agent) report(ctx context.Context) (members, error) {
 	m, err := a.members(ctx)
 	if err == nil && a.Fence != nil {
@@ -172,8 +172,8 @@ func (a *Agent) report(ctx context.Context) (members, error) {
 // followPause is the least time between two reports, however many units of the host change.
 const followPause = 500 * time.Millisecond
 
-// follow reports the members whenever a unit of the host changes, until ctx ends: a new instance of a
-// template joins its wrapper without a signal from that. A daemon without parts is reported once.
+// follow reports the members whenever a unit of the host changes, until ctx ends: a new instance of a template joins
+// its wrapper without a signal from the wrapper. A daemon without parts is reported once.
 func (a *Agent) follow(ctx context.Context) {
 	changed, cancel := a.bus.subscribe(anyUnit)
 	defer cancel()

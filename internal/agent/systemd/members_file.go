@@ -19,7 +19,7 @@ func (a *Agent) saveMembers(names []string) {
 	}
 }
 
-// savedMembers are those that an earlier srrd knew of the same configured unit.
+// savedMembers returns the members that an earlier srrd saved for the same configured unit.
 func (a *Agent) savedMembers() []string {
 	text, _ := os.ReadFile(a.MembersFile)
 	if names, same := strings.CutPrefix(string(text), a.unit+"\n"); same {

@@ -18,7 +18,7 @@ import (
 
 const (
 	wrapperUnit = "[Service]\nType=oneshot\nExecStart=true\nRemainAfterExit=on\n"
-	// deafUnit ignores TERM from the moment that it is active.
+	// deafUnit ignores TERM as soon as it is active.
 	deafUnit = "[Service]\nType=forking\nTimeoutStopSec=1h\nExecStart=sh -c 'trap \"\" TERM; sleep 1000 &'\n"
 )
 
@@ -55,7 +55,7 @@ func TestMembers(t *testing.T) {
 	}
 }
 
-// TestLateMember: an instance that is started later is reported to the fence, and gets its own time to stop.
+// TestLateMember: an instance that is started later is reported to the enforcer, and gets its own time to stop.
 func TestLateMember(t *testing.T) {
 	b := newBench(t)
 	b.write("late@a.service", "[Unit]\nPartOf=late.service\n[Service]\n"+sleeps+"\nExecStop=sh -c 'sleep 1; touch /run/late-stopped'\n")

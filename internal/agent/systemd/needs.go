@@ -37,7 +37,7 @@ func mountPoint(unit string) string {
 	return dir
 }
 
-// examineUnits returns an error for each unit that is not loaded: missing, masked or invalid.
+// validateUnits returns an error for each unit that is not loaded: missing, masked or invalid.
 func (b *Bus) examineUnits(ctx context.Context, units []string) []error {
 	listed, err := b.list(ctx, units)
 	switch half := len(units) / 2; {

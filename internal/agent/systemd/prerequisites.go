@@ -23,8 +23,8 @@ const rereadAfter = 5 * time.Minute
 // searchPath is where systemd looks for a program that is given by its name alone (systemd.service(5)).
 var searchPath = []string{"/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"}
 
-// prerequisites examines what the start of a unit needs besides the unit itself: its programs and
-// environment files, and the units that it requires, with theirs. It is not for concurrent use.
+// prerequisites validates what the start of a unit needs besides the unit itself: its programs and environment files,
+// and the units that it requires, with theirs. It is not for concurrent use.
 type prerequisites struct {
 	bus    *Bus
 	unit   string

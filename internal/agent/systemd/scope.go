@@ -18,19 +18,18 @@ import (
 )
 
 const (
-	holdTimeout = 5 * time.Second       // for a scope to be there
-	holdAgain   = 20 * time.Millisecond // after an attempt that failed, then twice as long each time, up to
+	holdTimeout = 5 * time.Second       // for a scope to be created
+	holdAgain   = 20 * time.Millisecond // after a failed attempt; doubles up to maxHoldBackoff
 	holdAtLast  = 8 * holdAgain
-	holdAtOnce  = 4 // scopes that Keep has made at a time; process 1 makes one after the other
+	holdAtOnce  = 4 // scopes that Keep creates concurrently; process 1 handles them serially
 )
 
-// scopes keeps the processes of services in transient scopes, NAME/…-SERVICE.scope
-// below the slice NAME.slice (systemd.scope(5)). systemd knows of the processes,
-// shows them, and leaves what is below a scope to us (Delegate=).
+// scopes keeps the processes of services in transient scopes, NAME/…-SERVICE.scope below the slice NAME.slice
+// (systemd.scope(5)). systemd tracks and shows the processes, and delegates the cgroups below a scope to us
+// (Delegate=).
 //
-// A scope lives as long as a process is in it, and is made around one. So each
-// has a holder, see there: the processes of services are put straight into a
-// scope that is there already, and no start waits for process 1.
+// A scope is created around a process, and lives as long as it has one. Each therefore has a holder: the processes of
+// services are placed directly into an existing scope, and no start waits for process 1.
 type scopes struct {
 	bus   *Bus
 	slice string // name without .slice
@@ -42,11 +41,11 @@ type scopes struct {
 
 	mu     sync.Mutex
 	byName map[string]*scope
-	wanted map[string]bool // what Keep was told
+	wanted map[string]bool // the last argument of Keep
 	closed bool
 }
 
-// scope is that of one service.
+// scope is the scope of one service.
 type scope struct {
 	mu     sync.Mutex
 	holder *holder
@@ -57,12 +56,11 @@ var sliceName = regexp.MustCompile(`^[A-Za-z0-9_]+$`)
 // unified is where systemd mounts cgroup2 when it uses nothing else.
 const unified = "/sys/fs/cgroup"
 
-// bootedMark is there while systemd runs (sd_booted(3)).
+// bootedMark exists while systemd runs (sd_booted(3)).
 const bootedMark = "/run/systemd/system"
 
-// Booted reports whether process 1 is systemd and keeps processes in cgroup2
-// alone (sd_booted(3)). It does not ask process 1, so that a daemon looks for
-// its services in the same place whatever state that is in.
+// Booted reports whether process 1 is systemd and uses only cgroup2 (sd_booted(3)). It does not query process 1, so
+// that the daemon looks for its services in the same place even if systemd hangs.
 func Booted() bool {
 	info, err := os.Lstat(bootedMark)
 	if err != nil || !info.IsDir() {
@@ -94,8 +92,7 @@ func OpenScopes(bus *Bus, slice string) (*cgroup.Root, error) {
 	return cgroup.New(s), nil
 }
 
-// ownUnit is the service that this process is the main one of, as its cgroup
-// tells; empty if it is none.
+// ownUnit returns the systemd service that this process runs in, according to its cgroup; empty: none.
 func ownUnit() string {
 	b, _ := os.ReadFile("/proc/self/cgroup")
 	for line := range strings.Lines(string(b)) {
@@ -117,7 +114,7 @@ func (s *scopes) Dir(service string) string {
 
 func (s *scopes) unit(service string) string { return s.slice + "-" + service + ".scope" }
 
-// Hold sees that the scope of a service is there and stays.
+// Hold ensures that the scope of a service exists and stays.
 func (s *scopes) Hold(service string) error {
 	sc, err := s.scope(service)
 	if err != nil {
@@ -158,8 +155,7 @@ func (s *scopes) scope(service string) (*scope, error) {
 	return sc, nil
 }
 
-// hold puts a holder into the scope: into that which a predecessor has left,
-// or into a new one.
+// hold puts a holder into the scope that a previous srrd has left, or into a new one.
 func (s *scopes) hold(ctx context.Context, service string) (*holder, error) {
 	if _, err := os.Stat(s.Dir(service)); err != nil {
 		return s.start(ctx, service)
@@ -207,16 +203,16 @@ func (s *scopes) start(ctx context.Context, service string) (*holder, error) {
 	return h, nil
 }
 
-// properties of a scope. Its processes are ended all together, by TERM and then
-// by KILL (KillMode=control-group), after systemd's own default time-out: srrd
-// has stopped what it wanted to stop before.
+// properties returns the properties of a scope. Its processes are ended together, by TERM and then by KILL
+// (KillMode=control-group) after systemd's default timeout: by then srrd has stopped the services that it meant to
+// stop.
 func (s *scopes) properties(service string, pid int) []sd.Property {
 	ps := []sd.Property{
 		sd.PropDescription(fmt.Sprintf("%s, a service of SRR (srrctl show %s)", service, service)),
 		sd.PropSlice(s.slice + ".slice"),
 		property("PIDs", []uint32{uint32(pid)}),
-		property("CollectMode", "inactive-or-failed"), // a failed one would be in the way of the next
-		property("DelegateControllers", []string{}),   // below it is ours; no controller is switched on for that
+		property("CollectMode", "inactive-or-failed"), // a failed scope would block the next one
+		property("DelegateControllers", []string{}),   // delegates the subtree without enabling a controller
 	}
 	if s.before != "" {
 		ps = append(ps, sd.PropBefore(s.before))
@@ -228,8 +224,8 @@ func property(name string, value any) sd.Property {
 	return sd.Property{Name: name, Value: dbus.MakeVariant(value)}
 }
 
-// Keep lets go of the scopes of services that are not named, and makes those of
-// the others ahead. What fails, the first call tells.
+// Keep releases the scopes of services that are not listed, and creates those of the others in advance. A failure is
+// reported by the service's first call.
 func (s *scopes) Keep(services []string) {
 	wanted := make(map[string]bool, len(services))
 	for _, name := range services {

@@ -116,7 +116,7 @@ func TestScopeIsForPeople(t *testing.T) {
 func TestProcessesAreInTheirScopeFromTheBeginning(t *testing.T) {
 	g := openScopes(t, "born").Group("web", "service")
 	out := t.TempDir() + "/cgroup"
-	// cat has no more time to be moved than any other program.
+	// cat gets no extra time to be moved into the cgroup.
 	cmd := run(t, g, "sh", "-c", "cat /proc/self/cgroup >"+out+"; exec sleep 1000")
 	eventually(t, "the process did not say where it is", func() bool { b, _ := os.ReadFile(out); return len(b) > 0 })
 	b, _ := os.ReadFile(out)
@@ -168,7 +168,7 @@ func TestWhatIsNotKeptGoes(t *testing.T) {
 	}
 }
 
-// A scope or the slice that is stopped by hand is the death of the services.
+// Stopping a scope or the slice by hand is the death of the services.
 func TestStopByHandIsDeath(t *testing.T) {
 	root := openScopes(t, "hand")
 	for _, unit := range []string{"hand-web.scope", "hand.slice"} {
@@ -223,8 +223,7 @@ func TestScopesSurviveANewSystemd(t *testing.T) {
 	}
 }
 
-// The agents' own tests of verification run in plain cgroups; these are the
-// same questions to scopes.
+// The agents' own tests of verification run in plain cgroups; these repeat them in scopes.
 func TestPrimitivesInScopes(t *testing.T) {
 	host := &process.Host{RunDir: t.TempDir(), Groups: openScopes(t, "calls")}
 	s, err := process.New(host, "web", "")
@@ -282,7 +281,7 @@ func BenchmarkStart(b *testing.B) {
 	for _, c := range []struct {
 		name string
 		root *cgroup.Root
-	}{{"cgroup", plain}, {"new-scope", scopes}, {"scope", scopes}} { // the third meets what the second has made
+	}{{"cgroup", plain}, {"new-scope", scopes}, {"scope", scopes}} { // the third reuses the scopes of the second
 		all := make([]time.Duration, n)
 		for i := range all {
 			all[i] = once(c.root, i)

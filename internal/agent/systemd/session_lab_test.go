@@ -17,7 +17,7 @@ import (
 	"srr/internal/service"
 )
 
-// PostgreSQL as countless scripts start it. PAM moves it out of srrd's sight.
+// PostgreSQL as many scripts start it. PAM moves it out of the service's cgroup.
 func TestStartThroughSu(t *testing.T) {
 	systemctl(t, "start", "dbus", "systemd-logind")
 	programs, err := filepath.Glob("/usr/lib/postgresql/*/bin")
@@ -93,7 +93,7 @@ func TestStartThroughSu(t *testing.T) {
 	}
 }
 
-// An operator reloads a service by hand: the new main process is one of his session.
+// An operator reloads a service by hand: the new main process is in the operator's session.
 func TestReloadFromASession(t *testing.T) {
 	systemctl(t, "start", "dbus", "systemd-logind")
 	dir := t.TempDir()

@@ -9,18 +9,18 @@ import (
 	"github.com/coreos/go-systemd/v22/login1"
 )
 
-// seats is there while logind runs (sd_seat_get_active(3)).
+// seats exists while logind runs (sd_seat_get_active(3)).
 const seats = "/run/systemd/seats"
 
-// BeforeShutdown calls begin when this host is about to go down, and holds that up until
-// ctx ends: for 5 s at most (InhibitDelayMaxSec=, logind.conf(5)). At once systemd ends all
-// units together, and those that are services would be gone before their addresses.
+// BeforeShutdown calls begin when this host is about to shut down, and delays the shutdown until ctx ends, for at most
+// 5 s (InhibitDelayMaxSec=, logind.conf(5)). Otherwise systemd stops all units at once, and the units of services would
+// be gone before their addresses.
 //
 // An order between units (Before=srrd.service) does not help: systemd would carry out the
 // stop that srrd asks for only when srrd has ended, and srrd waits for it.
 func BeforeShutdown(ctx context.Context, begin func()) error {
 	if _, err := os.Lstat(seats); errors.Is(err, fs.ErrNotExist) {
-		return nil // and nobody is asked to start it
+		return nil // do not activate logind
 	}
 	conn, err := login1.New()
 	if err != nil {

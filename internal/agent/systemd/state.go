@@ -12,7 +12,7 @@ import (
 	sd "github.com/coreos/go-systemd/v22/dbus"
 )
 
-// state is what systemd says of a unit (org.freedesktop.systemd1(5)).
+// state is the state of a unit according to systemd (org.freedesktop.systemd1(5)).
 type state struct {
 	id                      string // Id: the name that an alias stands for
 	load, active, sub, file string // LoadState, ActiveState, SubState, UnitFileState
@@ -56,22 +56,21 @@ func (b *Bus) state(ctx context.Context, unit string) (s state, err error) {
 	return s, nil
 }
 
-// controlGroup is the cgroup that all units are below, relative to the root of
-// the hierarchy: empty, but in some containers.
+// controlGroup returns systemd's root cgroup, relative to the root of the hierarchy: empty, except in some containers.
 func (b *Bus) controlGroup(ctx context.Context) (string, error) {
 	text, err := b.property(ctx, "ControlGroup")
 	return strings.Trim(text, `"`), err
 }
 
-// up reports whether the unit does its work.
+// up reports whether the unit is active.
 func (s state) up() bool {
 	return s.active == "active" || s.active == "reloading" || s.active == "refreshing"
 }
 
-// down reports whether systemd is done with the unit.
+// down reports whether the unit is inactive or has failed.
 func (s state) down() bool { return s.active == "inactive" || s.active == "failed" }
 
-// repairs reports whether systemd may be about to start the unit again by itself.
+// autoRestarts reports whether systemd may be about to restart the unit by itself.
 func (s state) repairs() bool { return s.restart != "" && s.restart != "no" && !s.down() }
 
 // why tells the operator how a unit came to its state.

@@ -11,8 +11,8 @@ import (
 // noSuchUnit is systemd's answer for a unit that it has not loaded, and so does not run.
 const noSuchUnit = "org.freedesktop.systemd1.NoSuchUnit"
 
-// Stop asks systemd to stop units, all at once, on a connection of its own, and waits until it
-// has taken that, and not for their ends. From then on it restarts none of them by itself.
+// Stop requests the stop of all units at once, on its own connection. It waits until systemd has queued the jobs, not
+// until they finish. From then on systemd restarts none of them by itself.
 func Stop(ctx context.Context, units []string) error {
 	if len(units) == 0 {
 		return nil

@@ -1,6 +1,5 @@
-// Package systemd speaks with process 1. It is the agent of a systemd unit, whose
-// primitives are systemd's jobs and whose death is known by systemd's signals;
-// and it makes the scopes in which the processes of other agents live.
+// Package systemd is the client of process 1. It is the agent of a systemd unit, whose primitives are systemd jobs and
+// whose death is detected by systemd's signals. It also creates the scopes for the processes of other agents.
 package systemd
 
 import (
@@ -22,8 +21,8 @@ import (
 
 // Agent implements agent.Agent.
 type Agent struct {
-	// Fence is told the real names of the units that make up the configured one, before a start and
-	// while it runs. It returns when the fence has them. nil: there is no fence.
+	// Register receives the real names of the units that make up the configured one, before a start and while it runs.
+	// It returns when the enforcer has them. nil: there is no enforcer.
 	Fence Fence
 	// MembersFile keeps the members for the next srrd, until the host reboots. Empty: they are not kept.
 	MembersFile string
@@ -34,16 +33,16 @@ type Agent struct {
 
 	mu      sync.Mutex
 	status  agent.Output
-	trouble agent.Output // see noteTrouble
+	trouble agent.Output // see markFailure
 	known   []string     // see members
 }
 
-// Fence is Agent.Fence.
+// RegisterFunc registers the members of a unit with the enforcer, see Agent.Register.
 type Fence func(ctx context.Context, unit string, members []string) error
 
 var unitName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9:_.\\@-]{0,200}\.(service|socket|mount|target|timer|path|swap|device|slice)$`)
 
-// Refuse says why a text cannot be the name of a unit, and how to mend it; "" if it can.
+// Refuse returns why a string is not a valid unit name, and a hint; "" if it is valid.
 func Refuse(unit string) (what, hint string) {
 	switch {
 	case unitName.MatchString(unit):
@@ -64,9 +63,9 @@ func New(bus *Bus, name, unit string) (*Agent, error) {
 	return &Agent{bus: bus, name: name, unit: unit}, nil
 }
 
-// Validate returns an error unless systemd runs here; an *agent.Absent if it cannot load the unit; an
-// *agent.Unvalidated if it runs, but does not answer; an *agent.Warning if the unit is to be
-// fenced and its processes cannot be found.
+// Validate returns an error unless systemd runs here: an *agent.Absent if it cannot load the unit, an
+// *agent.Unvalidated if it does not respond, and an *agent.Warning if the service is strict and the enforcer could not
+// stop it reliably.
 func Validate(ctx context.Context, unit string, fenced bool) error {
 	if !unitName.MatchString(unit) {
 		return fmt.Errorf("%q is not a unit name", unit)
@@ -142,14 +141,13 @@ func (a *Agent) call(ctx context.Context, req agent.Request) service.Result {
 	return a.cut(ctx, limit, req, res)
 }
 
-// silentAtMost is how many questions in a row systemd may leave without an answer before
-// nobody waits for its job any more: half a minute, or a few.
+// maxUnanswered is how many consecutive queries may fail before the job is abandoned: between half a minute and a few
+// minutes.
 const silentAtMost = 30
 
-// within bounds a call by its time-out. Where the operator gave none, the unit's own
-// count (TimeoutStartSec=, TimeoutStopSec=): a database may have an hour to end. systemd
-// keeps them; we only look whether it is still at it. That nobody can be asked for a while
-// does not end it. A oneshot that says nothing of its start has no time-out but ours.
+// within bounds a call by its timeout. If the operator configured none, the unit's own apply (TimeoutStartSec=,
+// TimeoutStopSec=): a database may have an hour to stop. systemd enforces them; we only poll whether the job still
+// runs, and tolerate a temporarily unresponsive systemd. A oneshot without a start timeout is bounded only by ours.
 func (a *Agent) within(ctx context.Context, req agent.Request) (context.Context, context.CancelFunc) {
 	if !req.OwnTimeout {
 		return context.WithTimeout(ctx, req.Timeout)
@@ -157,7 +155,7 @@ func (a *Agent) within(ctx context.Context, req agent.Request) (context.Context,
 	limit, cancel := context.WithCancel(ctx)
 	go func() {
 		defer cancel()
-		silent := 0 // times in a row that nobody has answered
+		silent := 0 // consecutive failed queries
 		for wait := req.Timeout; ; wait = time.Second {
 			select {
 			case <-time.After(wait):
@@ -180,7 +178,7 @@ func (a *Agent) within(ctx context.Context, req agent.Request) (context.Context,
 	return limit, cancel
 }
 
-// cut says how a call ended that had no time left.
+// timeoutResult adjusts the result of a call that was cancelled or timed out.
 func (a *Agent) cut(ctx, limit context.Context, req agent.Request, res service.Result) service.Result {
 	switch {
 	case res.Outcome == service.OK:
@@ -195,8 +193,7 @@ func (a *Agent) cut(ctx, limit context.Context, req agent.Request, res service.R
 	return res
 }
 
-// started demands that a unit is up after its job: a condition that does not
-// hold skips the start, and the job succeeds.
+// started verifies that a unit is up after its job: an unmet condition skips the start, and the job succeeds.
 func (a *Agent) started(ctx context.Context, res service.Result) service.Result {
 	if res.Outcome != service.OK {
 		return res
@@ -222,7 +219,7 @@ func (a *Agent) check(ctx context.Context) service.Result {
 	return service.Result{Text: s.why()}
 }
 
-// look keeps the unit's state for the operator.
+// showStatus saves the unit's state for the operator.
 func (a *Agent) look(ctx context.Context) service.Result {
 	s, err := a.bus.state(ctx, a.unit)
 	if err != nil {
@@ -245,13 +242,12 @@ func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
 	return agent.Found{Running: len(running) > 0, Text: "unit " + s.id + " is " + s.why()}, nil
 }
 
-// repairTime is how long systemd may try to bring a unit up again by itself (Restart=),
-// and how long it must stay up for the next time to be another one.
+// autoRestartWindow is how long systemd may try to restart a unit by itself (Restart=), and how long the unit must stay
+// up for the next failure to count as a new one.
 const repairTime = 5 * time.Second
 
-// Watch blocks until the unit has ended. While somebody restarts it (an operator, the
-// upgrade of its package, systemd itself), it has not; and while systemd cannot be
-// asked, nothing is known, and nobody is dead.
+// Watch blocks until the unit has ended. A restart (by an operator, a package upgrade or systemd itself) is not an end.
+// While systemd is unresponsive the state is unknown, and no death is reported.
 func (a *Agent) Watch(ctx context.Context) string {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
@@ -276,7 +272,7 @@ func (a *Agent) Watch(ctx context.Context) string {
 func (a *Agent) watch(ctx context.Context, unit string) string {
 	changed, cancel := a.bus.subscribe(unit)
 	defer cancel()
-	var fell, rose time.Time // when systemd began to repair it, and when it was up again
+	var fell, rose time.Time // when systemd began to restart the unit, and when it was up again
 	for {
 		var again <-chan time.Time
 		asked, done := context.WithTimeout(ctx, dialTimeout)
@@ -291,7 +287,7 @@ func (a *Agent) watch(ctx context.Context, unit string) string {
 				rose = now
 			}
 		case s.job != 0 && s.sub != "auto-restart":
-			again = time.After(redialAfter) // its end may change nothing else
+			again = time.After(redialAfter) // the end of the job may cause no signal
 		case s.repairs():
 			if fell.IsZero() || !rose.IsZero() && now.Sub(rose) > repairTime {
 				fell = now

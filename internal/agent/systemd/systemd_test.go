@@ -33,7 +33,7 @@ func TestNoSystemd(t *testing.T) {
 	}
 }
 
-// TestValidateUnanswered: of a unit that nobody could ask for, nothing is known.
+// TestValidateUnanswered: the state of a unit that cannot be queried is unknown.
 func TestValidateUnanswered(t *testing.T) {
 	dial := func(func(string)) (*dbus.Conn, error) { return nil, errors.New("connection refused") }
 	err := validate(t.Context(), dial, "nginx.service", false)
@@ -47,7 +47,7 @@ func TestValidateUnanswered(t *testing.T) {
 	}
 }
 
-// silentBus greets clients, and answers nothing, as a message bus does while process 1 hangs.
+// silentBus accepts clients but never responds, as a message bus does while process 1 hangs.
 func silentBus(t *testing.T) (path string) {
 	path = filepath.Join(t.TempDir(), "bus")
 	l, err := net.Listen("unix", path)
@@ -87,7 +87,7 @@ func silentBus(t *testing.T) (path string) {
 	return path
 }
 
-// TestSystemdThatSaysNothing: who connects does not wait for ever.
+// TestSystemdThatSaysNothing: connecting does not block forever.
 func TestSystemdThatSaysNothing(t *testing.T) {
 	t.Parallel()
 	path := silentBus(t)

@@ -13,9 +13,8 @@ import (
 	sd "github.com/coreos/go-systemd/v22/dbus"
 )
 
-// Timeouts returns how long a unit says that its primitives may take (TimeoutStartSec=,
-// TimeoutStopSec=); 0 where nobody has said anything: systemd's default says nothing about
-// the unit.
+// Timeouts returns the timeouts that a unit declares for its primitives (TimeoutStartSec=, TimeoutStopSec=); 0 where it
+// has systemd's default, which says nothing about the unit.
 func Timeouts(ctx context.Context, unit string) ([service.NumPrimitives]time.Duration, error) {
 	bus, err := ConnectTo(DialHost, "")
 	if err != nil {
@@ -48,11 +47,11 @@ func (b *Bus) timeouts(ctx context.Context, unit string) (all [service.NumPrimit
 	return all, nil
 }
 
-// unbounded reports whether a start has no time-out because it is a oneshot: that is their
-// default, and nobody's word.
+// unbounded reports whether a start has no timeout because the unit is a oneshot. That is their default, not an
+// explicit setting.
 func (s state) unbounded() bool { return s.kind == "oneshot" && s.starts == math.MaxUint64 }
 
-// duration of so many microseconds; all bits set are no limit.
+// duration converts microseconds; all bits set means no limit.
 func duration(usec uint64) time.Duration {
 	if usec > math.MaxInt64/uint64(time.Microsecond) {
 		return math.MaxInt64
@@ -60,7 +59,7 @@ func duration(usec uint64) time.Duration {
 	return time.Duration(usec) * time.Microsecond
 }
 
-// usual asks for a property of systemd itself that is a time in microseconds.
+// managerUSec queries a manager property that is a time in microseconds.
 func (b *Bus) usual(ctx context.Context, property string) (usec uint64, err error) {
 	text, err := b.property(ctx, property)
 	if err != nil {
@@ -73,7 +72,7 @@ func (b *Bus) usual(ctx context.Context, property string) (usec uint64, err erro
 	return usec, nil
 }
 
-// property asks for one of systemd itself, as D-Bus writes it.
+// property queries a manager property, in D-Bus text format.
 func (b *Bus) property(ctx context.Context, name string) (text string, err error) {
 	err = b.ask(ctx, func(conn *sd.Conn) (err error) {
 		defer context.AfterFunc(ctx, conn.Close)() // it takes no context

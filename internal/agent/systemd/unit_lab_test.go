@@ -15,7 +15,7 @@ import (
 	"srr/internal/service"
 )
 
-// bench is an agent's surroundings.
+// bench is the fixture for an agent.
 type bench struct {
 	t       *testing.T
 	bus     *Bus
@@ -73,7 +73,7 @@ func (b *bench) watch(a *Agent) <-chan string {
 	return how
 }
 
-// ended demands that a watch ends, and says so.
+// ended requires that a watch returns the wanted text.
 func (b *bench) ended(how <-chan string, want string) {
 	b.t.Helper()
 	select {
@@ -139,7 +139,7 @@ func TestStopIsVerified(t *testing.T) { // faults F54–F56
 func TestDeathIsSeenInMilliseconds(t *testing.T) {
 	b := newBench(t)
 	a := b.unit("death.service", sleeps)
-	for try := 1; ; try++ { // one of a few: the machine does other things, too
+	for try := 1; ; try++ { // a few attempts, since the machine may be busy
 		b.call(a, service.Start, service.OK, false, "")
 		how := b.watch(a)
 		at := time.Now()
@@ -173,7 +173,7 @@ func TestLostConnectionIsNoDeath(t *testing.T) {
 	b.ended(how, "unit lost.service is") // deactivating, or inactive by now
 }
 
-// notDead demands that a watch goes on until the unit is up again with another process.
+// notDead requires that a watch continues until the unit is up again with another process.
 func (b *bench) notDead(a *Agent, how <-chan string, restart func()) {
 	b.t.Helper()
 	before, err := b.bus.state(b.t.Context(), a.unit)
@@ -192,7 +192,7 @@ func (b *bench) notDead(a *Agent, how <-chan string, restart func()) {
 	}
 }
 
-// An operator restarts the unit, or the upgrade of its package does; systemd repairs it.
+// An operator, a package upgrade or systemd itself restarts the unit.
 func TestRestartIsNoDeath(t *testing.T) {
 	b := newBench(t)
 	a := b.unit("again.service", "ExecStart=sleep 1000", "ExecStop=sleep 0.3", "ExecStartPre=sleep 0.3", "Restart=on-failure", "RestartSec=300ms")
@@ -206,7 +206,7 @@ func TestRestartIsNoDeath(t *testing.T) {
 	t.Logf("a stop is seen after %v", time.Since(at))
 }
 
-// What systemd restarts in vain is dead: here it ends soon after each start.
+// A unit that systemd restarts in vain is dead: here it exits soon after each start.
 func TestRepairInVainIsDeath(t *testing.T) {
 	b := newBench(t)
 	a := b.unit("vain.service", "ExecStart=sleep 1", "Restart=always", "RestartSec=1s")
@@ -214,7 +214,7 @@ func TestRepairInVainIsDeath(t *testing.T) {
 	b.ended(b.watch(a), "keeps restarting it")
 }
 
-// A unit knows how long it needs; the operator knows better.
+// The unit's own timeout applies, unless the operator configures one.
 func TestTimeOutOfTheUnit(t *testing.T) {
 	b := newBench(t)
 	slow := `ExecStart=sh -c 'trap "sleep 3; echo clean >/run/FILE; exit 0" TERM; touch /run/FILE.trapped; while :; do sleep 0.1; done'`
@@ -231,8 +231,7 @@ func TestTimeOutOfTheUnit(t *testing.T) {
 	}
 }
 
-// A oneshot has no time-out by itself, which is nobody's word: it may not hang for ever, and
-// keep the service from every other node.
+// A oneshot has no timeout by default. It must not hang forever, and keep the service from every other node.
 func TestStartThatHangs(t *testing.T) {
 	b := newBench(t)
 	a := b.unit("hung.service", "Type=oneshot", "ExecStart=sleep 1000")
@@ -245,7 +244,7 @@ func TestStartThatHangs(t *testing.T) {
 	}
 }
 
-// What a unit says of its time-outs, and systemd's defaults do not.
+// Only timeouts that differ from systemd's defaults count as the unit's own.
 func TestTimeouts(t *testing.T) {
 	b := newBench(t)
 	for name, c := range map[string]struct {

@@ -1,8 +1,8 @@
-// Package crm stands in for what promotable resource agents need of Pacemaker: node attributes, which
-// all nodes read and write, and the command line tools for them.
+// Package crm emulates the parts of Pacemaker that promotable resource agents need: node attributes, which all nodes
+// read and write, and the command line tools for them.
 //
-// Each node floods all attributes that it knows with its record, and the later write wins. An action
-// of an agent gets them in a file, which the tools change; the others hear of it when the action ends.
+// Each node floods all attributes that it knows with its record, and the last write wins. An action gets them in a
+// file, which the tools modify; the changes are flooded when the action ends.
 package crm
 
 import (
@@ -20,32 +20,34 @@ import (
 
 // Attribute is one value of one node.
 type Attribute struct {
-	Node  string `json:"n"` // empty: of the cluster
+	Node  string `json:"n"` // empty: a cluster attribute
 	Name  string `json:"k"`
 	Value string `json:"v"` // empty: it was deleted
-	// Life is that of the node, if the attribute is to end with it ("reboot"); 0: "forever".
+	// Life is the node's incarnation (Attributes.Life) if the attribute expires with it (lifetime "reboot"); 0:
+	// "forever".
 	Life int64 `json:"l"`
 	// Version is the time of the write in milliseconds, and higher than that of the value it replaces.
 	Version int64 `json:"t"`
 }
 
-// Attributes are those that one node knows.
+// Attributes is the set of attributes that one node knows.
 type Attributes struct {
-	// Life changes whenever the agent is started on this node. So what others have written about the
-	// instance before, such as that it may be promoted, does not count for the new one.
+	// Life is the incarnation of the instance: it changes whenever the agent is started on this node. Attributes that
+	// other nodes wrote about the previous instance, such as its promotion score, therefore do not apply to the new
+	// one.
 	Life int64 `json:"l"`
 	// Term numbers the latest promotion of this node among those of all nodes; 0: none, or an older srrd.
 	Term int64       `json:"p,omitempty"`
 	All  []Attribute `json:"a"` // in the order of compare
 }
 
-// What comes from the network ends up in the shell scripts of root.
+// Names and values come from the network, and end up in shell scripts that run as root.
 var (
 	validName  = regexp.MustCompile(`^\w[\w.:#-]{0,79}$`)
 	validValue = regexp.MustCompile(`^[\w.,:/|+=@ -]{0,128}$`)
 )
 
-// maxVersion is the highest that is read, and so the highest that is written.
+// maxVersion is the highest version that is accepted, and therefore the highest that is written.
 const maxVersion = 1 << 53
 
 func (a *Attribute) check() error {
@@ -60,7 +62,7 @@ func (a *Attribute) check() error {
 	return nil
 }
 
-// compare orders attributes; those of different lifetimes are different ones.
+// compare orders attributes by key; the lifetime is part of the key.
 func compare(a, b Attribute) int {
 	return cmp.Or(strings.Compare(a.Node, b.Node), strings.Compare(a.Name, b.Name), cmp.Compare(a.Life, b.Life))
 }
@@ -73,7 +75,7 @@ func (as *Attributes) get(key Attribute) string {
 	return ""
 }
 
-// set writes a value. One that is there already keeps its version, so that nothing is flooded.
+// set writes a value. An unchanged value keeps its version, so that nothing is flooded.
 func (as *Attributes) set(a Attribute, now time.Time) error {
 	if err := a.check(); err != nil || as.get(a) == a.Value {
 		return err
@@ -96,11 +98,11 @@ func (as *Attributes) merge(a Attribute) {
 	}
 }
 
-// Encode returns them as they are flooded and kept: JSON, deflated.
+// Encode returns the format that is flooded and stored: deflated JSON.
 func (as *Attributes) Encode() string {
 	var b bytes.Buffer
 	w, _ := flate.NewWriter(&b, flate.BestCompression) // the level is a valid one
-	_ = json.NewEncoder(w).Encode(as)                  // neither texts and numbers nor a buffer can fail
+	_ = json.NewEncoder(w).Encode(as)                  // strings and numbers into a buffer cannot fail
 	_ = w.Close()
 	return b.String()
 }

@@ -12,7 +12,7 @@ import (
 	"srr/internal/agent"
 )
 
-// Cluster is what an action is told about one resource.
+// Cluster is an action's view of one resource on all nodes.
 type Cluster struct {
 	Resource   string
 	Self       string
@@ -20,20 +20,20 @@ type Cluster struct {
 	Attributes Attributes
 }
 
-// Node is one that has the resource, or had it.
+// Node is a node that has or had the resource.
 type Node struct {
 	Name     string
 	Online   bool
 	Promoted bool
 	Ready    bool  // it runs unpromoted, and has not failed
-	Life     int64 // 0: it is not online
+	Life     int64 // incarnation, see Attributes; 0: offline
 	Term     int64 // see Attributes
 }
 
-// Join puts together what this node knows and what the others say. What is garbled is left out, as if that node
-// were not online.
+// Join merges this node's attributes with those of its peers. A peer whose attributes cannot be decoded is treated as
+// offline.
 func Join(resource string, own Attributes, self Node, peers []agent.Peer) *Cluster {
-	own.Life = max(own.Life, 1) // an instance that ran before srrd has one, too
+	own.Life = max(own.Life, 1) // also for an instance that was started before srrd
 	self.Life, self.Term, own.All = own.Life, own.Term, slices.Clone(own.All)
 	c := &Cluster{Resource: resource, Self: self.Name, Nodes: []Node{self}, Attributes: own}
 	for _, p := range peers {
@@ -47,7 +47,7 @@ func Join(resource string, own Attributes, self Node, peers []agent.Peer) *Clust
 			c.add(Node{Name: p.Node, Term: theirs.Term})
 		}
 	}
-	for _, a := range c.Attributes.All { // an agent must be able to note that an absent node falls behind
+	for _, a := range c.Attributes.All { // an agent must be able to record that an absent node falls behind
 		c.add(Node{Name: a.Node})
 	}
 	c.Attributes.All = slices.DeleteFunc(c.Attributes.All, func(a Attribute) bool { return a.Life != 0 && a.Life != c.node(a.Node).Life })
@@ -55,7 +55,7 @@ func Join(resource string, own Attributes, self Node, peers []agent.Peer) *Clust
 	return c
 }
 
-// NewLife ends the attributes of this node that are not for ever.
+// NewLife starts a new incarnation, which expires this node's attributes with lifetime "reboot".
 func (c *Cluster) NewLife(now time.Time) {
 	c.Attributes.Life = max(now.UnixMilli(), c.Attributes.Life+1)
 	c.Attributes.All = slices.DeleteFunc(c.Attributes.All, func(a Attribute) bool { return a.Node == c.Self && a.Life != 0 })
@@ -80,7 +80,7 @@ func (c *Cluster) node(name string) Node {
 	return Node{}
 }
 
-// Names are those of the nodes that fit.
+// Names returns the names of the matching nodes.
 func (c *Cluster) Names(fits func(Node) bool) (names []string) {
 	for _, n := range c.Nodes {
 		if fits(n) {
@@ -92,7 +92,7 @@ func (c *Cluster) Names(fits func(Node) bool) (names []string) {
 
 func scoreName(resource string) string { return "master-" + resource }
 
-// score is how well the agent likes to promote a node; it does not, below 0.
+// score returns the promotion score of a node. A negative score forbids promotion.
 func (c *Cluster) score(n Node) (score int, text string) {
 	text = c.Attributes.get(Attribute{Node: n.Name, Name: scoreName(c.Resource), Life: n.Life})
 	if text == "" {
@@ -108,7 +108,7 @@ func (c *Cluster) score(n Node) (score int, text string) {
 	return score, text
 }
 
-// Barred says why this node must not be promoted, whatever the others are; empty: it may be.
+// Barred returns why this node must not be promoted, regardless of the others; empty: it may be.
 func (c *Cluster) Barred() string {
 	switch own, text := c.score(c.node(c.Self)); {
 	case text == "":
@@ -119,7 +119,7 @@ func (c *Cluster) Barred() string {
 	return ""
 }
 
-// WhyNot says why this node is not the one to be promoted next; empty: it is, or one of equals.
+// WhyNot returns why this node is not the next to be promoted; empty: it has the highest score, possibly tied.
 func (c *Cluster) WhyNot() string {
 	if why := c.Barred(); why != "" {
 		return why
@@ -133,7 +133,7 @@ func (c *Cluster) WhyNot() string {
 	return ""
 }
 
-// Table lists the attributes for people.
+// Table lists the attributes for display.
 func (c *Cluster) Table() string {
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 8, 2, ' ', 0)
@@ -143,6 +143,6 @@ func (c *Cluster) Table() string {
 			fmt.Fprintf(w, "%s\t%s\t%s\n", a.Node, a.Name, a.Value)
 		}
 	}
-	_ = w.Flush() // a builder takes all
+	_ = w.Flush() // writing to a builder cannot fail
 	return b.String()
 }

@@ -53,7 +53,7 @@ func TestTools(t *testing.T) {
 	}
 }
 
-// TestLaterWriteWins: also if the clock of its author is behind, and in whatever order nodes are heard.
+// TestLaterWriteWins: even if the writer's clock is behind, and in any order of delivery.
 func TestLaterWriteWins(t *testing.T) {
 	now, key := time.Now(), Attribute{Node: "n3", Name: "status"}
 	write := func(as *Attributes, value string, at time.Time) agent.Peer {
@@ -87,7 +87,7 @@ func TestHighestVersion(t *testing.T) {
 	}
 }
 
-// TestRoom: what pgsql writes about five nodes fits into a record.
+// TestRoom: the attributes that pgsql writes for five nodes fit into a record.
 func TestRoom(t *testing.T) {
 	now := time.Now()
 	as := Attributes{Life: now.UnixMilli()}
@@ -105,7 +105,7 @@ func TestRoom(t *testing.T) {
 	}
 }
 
-// FuzzDecode: nothing of a record reaches an agent that a shell could take for syntax.
+// FuzzDecode: no shell metacharacter from a record reaches an agent.
 func FuzzDecode(f *testing.F) {
 	for _, value := range []string{"1000", "`reboot`"} {
 		f.Add((&Attributes{Life: 1, All: []Attribute{{Node: "n1", Name: "a", Value: value, Version: 1}}}).Encode())

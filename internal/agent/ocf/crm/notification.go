@@ -19,7 +19,7 @@ type Event struct {
 // Notified is the cluster as far as an agent has been notified of it.
 type Notified map[string]Node
 
-// Baseline is what an instance knows when it starts: it is not notified of earlier operations.
+// Baseline is the state that an instance starts with: it is not notified of earlier operations.
 func (c *Cluster) Baseline() Notified {
 	known := Notified{}
 	for _, n := range c.Nodes {
@@ -28,7 +28,7 @@ func (c *Cluster) Baseline() Notified {
 	return known
 }
 
-// Term is that of the latest promotion.
+// Term returns the term of the latest promotion.
 func (c *Cluster) Term() (term int64) {
 	for _, n := range c.Nodes {
 		term = max(term, n.Term)

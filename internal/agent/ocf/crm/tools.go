@@ -13,21 +13,21 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// FeatureSet is that of the Pacemaker whose tools these are like, 2.1.5.
+// FeatureSet is the feature set of Pacemaker 2.1.5, whose tools are emulated.
 const FeatureSet = "3.16.2"
 
 // File is the variable that names the file with the Cluster.
 const File = "SRR_CRM"
 
-// tools are links to srrd. Those without a function refuse, so that no Pacemaker that is still
-// installed is asked.
+// tools are symbolic links to srrd. Those without a function fail, so that a Pacemaker that is still installed is never
+// queried.
 var tools = map[string]func(*call) error{
 	"crm_attribute": (*call).attribute, "crm_master": (*call).attribute, "attrd_updater": (*call).updater,
 	"crm_mon": (*call).monitor, "crm_node": (*call).nodeName, "pacemakerd": (*call).version,
 	"crm_resource": nil, "crm_failcount": nil, "cibadmin": nil,
 }
 
-// Install makes the tools in a directory.
+// Install creates the links in a directory.
 func Install(dir string) error {
 	program, err := os.Executable()
 	if err == nil {
@@ -42,7 +42,7 @@ func Install(dir string) error {
 	return nil
 }
 
-// Write leaves it for the tools. One that is killed meanwhile leaves no half of a file.
+// Write saves the cluster for the tools. It is atomic, in case the writer is killed.
 func (c *Cluster) Write(path string) error {
 	b, err := json.Marshal(c)
 	if err != nil {
@@ -55,7 +55,7 @@ func (c *Cluster) Write(path string) error {
 	return os.Rename(next, path)
 }
 
-// Read takes what the tools have made of it.
+// Read loads the cluster as the tools have modified it.
 func Read(path string) (*Cluster, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
@@ -99,7 +99,7 @@ func Main(args []string, out, errs io.Writer) (code int, is bool) {
 	return exitUsage, true
 }
 
-// call is one of a tool.
+// call is one invocation of a tool.
 type call struct {
 	*Cluster
 	tool string
@@ -107,10 +107,10 @@ type call struct {
 	out  io.Writer
 }
 
-// order is what a tool is to do with an attribute.
+// attributeOp is the operation that a tool performs on an attribute.
 type order struct {
 	node, name, value string
-	reboot            bool // it ends with the life of the node
+	reboot            bool // the attribute expires with the node's incarnation
 	remove            bool
 }
 
@@ -184,7 +184,7 @@ func (c *call) updater() error {
 	return nil
 }
 
-// key names the attribute of an order. One that ends with a node which is not online is not there.
+// key returns the attribute that an operation refers to. An offline node has no attributes with lifetime "reboot".
 func (c *call) key(o *order) (a Attribute, there bool) {
 	n := c.node(o.node)
 	a = Attribute{Node: cmp.Or(n.Name, o.node), Name: o.name}
@@ -215,7 +215,7 @@ func (c *call) write(o *order) error {
 	return c.Write(os.Getenv(File))
 }
 
-// monitor is crm_mon with XML, as far as agents search it by grep. Names need no escaping.
+// monitor emulates the XML output of crm_mon, as far as agents grep it. Names need no escaping.
 func (c *call) monitor() error {
 	fmt.Fprintln(c.out, "<pacemaker-result>\n  <nodes>")
 	for _, n := range c.Nodes {
@@ -241,7 +241,7 @@ func (c *call) nodeName() error {
 	return nil
 }
 
-// version is pacemakerd: without it, agents take the host's name for that of the node.
+// version is pacemakerd: without it, agents use the host name as the node name.
 func (c *call) version() error {
 	fmt.Fprintln(c.out, "Pacemaker 2.1.5")
 	return nil

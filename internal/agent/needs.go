@@ -77,8 +77,8 @@ func followFirstLink(path string) string {
 }
 
 // NeedOf returns a need whose source has only one item.
-func NeedOf(source, path string, examine func(context.Context) error) Need {
-	return Need{Source: source, Path: path, Validate: func(ctx context.Context, _ []string) []error { return []error{examine(ctx)} }}
+func NeedOf(source, path string, validate func(context.Context) error) Need {
+	return Need{Source: source, Path: path, Validate: func(ctx context.Context, _ []string) []error { return []error{validate(ctx)} }}
 }
 
 // NeedFile is the need for a file that passes a test, such as safepath.Program. Role says what the file is for.

@@ -43,7 +43,7 @@ func (a *ServiceAddress) decodeYAML(d *decoder, n ast.Node) {
 
 // hintSingleIPs corrects the hint for addresses such as 192.0.2.80/32 if no routing protocol could announce a host
 // route.
-func (l *loading) hintSingleIPs(f *File) {
+func (l *loader) hintSingleIPs(f *File) {
 	for i := range l.problems {
 		p := &l.problems[i]
 		if a, single := l.singleIPs[p.Position]; single && f.direct() && f.Routing.FRR.Protocol == "" {
@@ -96,7 +96,7 @@ func (a ServiceAddress) String() string {
 }
 
 // configuredAddresses returns the addresses of a service with their LAN settings.
-func (s *Service) written() []ServiceAddress {
+func (s *Service) configuredAddresses() []ServiceAddress {
 	all := make([]ServiceAddress, len(s.Addresses))
 	for i, a := range s.Addresses {
 		all[i] = ServiceAddress{a, s.LAN[a]}
@@ -106,7 +106,7 @@ func (s *Service) written() []ServiceAddress {
 
 // interfaces returns ADDRESS@INTERFACE for each address that names an interface.
 func (s *Service) interfaces() (named []string) {
-	for _, a := range s.written() {
+	for _, a := range s.configuredAddresses() {
 		if a.LAN.Interface != "" {
 			named = append(named, a.Addr.String()+"@"+cmp.Or(a.LAN.Label, a.LAN.Interface))
 		}
@@ -170,7 +170,7 @@ func AddressRefusal(a ServiceAddress, self routerid.ID, direct bool, protocol st
 		return "is reserved", ""
 	case a.Is4() && routerid.FromAddr(a.Addr) == self:
 		return "is the router ID of this node", ""
-	case a.LAN.Is() && a.edge():
+	case a.LAN.Is() && a.isSubnetBoundary():
 		return "is the first or the last address of its subnet, which no host may have", "use an address between them"
 	case a.LAN.Is() || !direct:
 	case protocol == "":
@@ -185,7 +185,7 @@ func AddressRefusal(a ServiceAddress, self routerid.ID, direct bool, protocol st
 
 // isSubnetBoundary reports whether a is the network or broadcast address. In a subnet of two addresses, both are host
 // addresses (RFC 3021).
-func (a ServiceAddress) edge() bool {
+func (a ServiceAddress) isSubnetBoundary() bool {
 	p := netip.PrefixFrom(a.Addr, a.LAN.Bits).Masked()
 	return a.LAN.Bits < a.BitLen()-1 && (p.Addr() == a.Addr || a.Is4() && !p.Contains(a.Next()))
 }
@@ -199,7 +199,7 @@ func (a ServiceAddress) usualBits() int {
 
 // validateHostAddresses compares the addresses with the interfaces of this host: a host route must be in none of their
 // subnets, a LAN address in one. It reports nothing if the interfaces cannot be read.
-func (l *loading) examineAddresses(f *File) {
+func (l *loader) validateHostAddresses(f *File) {
 	host, err := subnet.Read()
 	if err != nil {
 		return
@@ -216,7 +216,7 @@ func (l *loading) examineAddresses(f *File) {
 					Position: at, Message: fmt.Sprintf("IPv6 is disabled, so %s cannot be assigned", a), Hint: "see sysctl -a -r disable_ipv6", Unvalidated: true,
 				})
 			} else if err := subnet.Check(a.Addr, host); err != nil && (!f.direct() || f.Routing.FRR.Protocol != "") {
-				l.doubtAt(at, "", "%s", err)
+				l.warnAt(at, "", "%s", err)
 			}
 		}
 	}

@@ -113,7 +113,7 @@ func elements(list []string) string {
 
 // splitListString splits a list that was written as one string: a command, or comma-separated names or addresses, as
 // templates produce them.
-func inOneText(text string) []string {
+func splitListString(text string) []string {
 	if !strings.HasPrefix(text, "/") {
 		text = strings.ReplaceAll(text, ",", " ")
 	}
@@ -177,7 +177,7 @@ func (s *ServiceSection) timeouts() (t [service.NumPrimitives]time.Duration) {
 }
 
 // agentChecks returns the host checks for all agents, health check commands and publish programs.
-func (l *loading) agentQuestions(c *Config, f *File, prober Prober) (out []question) {
+func (l *loader) agentChecks(c *Config, f *File, prober Prober) (out []hostCheck) {
 	for i := range c.Services {
 		s := &c.Services[i]
 		section := f.Services[s.Name]
@@ -186,27 +186,27 @@ func (l *loading) agentQuestions(c *Config, f *File, prober Prober) (out []quest
 		}
 		if s.Agent.Kind != "" {
 			timeouts := l.where(&section.Timeouts, section)
-			out = append(out, question{
+			out = append(out, hostCheck{
 				at: l.where(s.Agent.Traits().Value(&section.Keys), section),
-				ask: func(ctx context.Context) error {
+				run: func(ctx context.Context) error {
 					err := prober.CheckAgent(ctx, s.Agent)
 					for _, h := range s.ShortTimeouts(ctx, prober) {
 						h.at, err = timeouts, errors.Join(err, h)
 					}
 					return err
 				},
-				missing:    missingHint(s.Agent.Run),
-				mayLack:    !section.mirrored(),
-				service:    s.Name,
-				parameters: &section.Parameters,
-				doubt:      section.mirrored(), // A node with a dead disk still votes, and one without nbd keeps its replica.
+				missing:      missingHint(s.Agent.Run),
+				mayBeMissing: !section.mirrored(),
+				service:      s.Name,
+				parameters:   &section.Parameters,
+				warnOnly:     section.mirrored(), // A node with a dead disk still votes, and one without nbd keeps its replica.
 			})
 		}
 		program := func(at Position, command []string) {
 			spec := kinds.Program(s.Name, command)
-			out = append(out, question{
-				at: at, ask: func(ctx context.Context) error { return prober.CheckAgent(ctx, spec) },
-				missing: missingHint(command), mayLack: true, service: s.Name,
+			out = append(out, hostCheck{
+				at: at, run: func(ctx context.Context) error { return prober.CheckAgent(ctx, spec) },
+				missing: missingHint(command), mayBeMissing: true, service: s.Name,
 			})
 		}
 		if s.Check.Kind == CheckCommand {

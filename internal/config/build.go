@@ -19,7 +19,7 @@ var cgroupName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-
 
 // build converts the file into a Config and reports the errors that decoding cannot detect. The result is valid only if
 // there are no problems.
-func (l *loading) build(f *File, files []string, host string) *Config {
+func (l *loader) build(f *File, files []string, host string) *Config {
 	c := &Config{
 		Path:           files[0],
 		Files:          files,
@@ -49,21 +49,21 @@ func (l *loading) build(f *File, files []string, host string) *Config {
 		l.failAt(l.where(&f.Paths.Cgroup), "such as srr, relative and without ..",
 			"%q is not a control group name", Clip(f.Paths.Cgroup))
 	}
-	v := validator{loading: l, file: f, names: slices.Sorted(maps.Keys(f.Services)), resources: map[string]string{}}
+	v := validator{loader: l, file: f, names: slices.Sorted(maps.Keys(f.Services)), resources: map[string]string{}}
 	v.all(c.RouterID)
 	if len(f.Services) > discovery.MaxInstances {
-		l.doubtAt(l.where(&f.Services), "spread them over more nodes",
+		l.warnAt(l.where(&f.Services), "spread them over more nodes",
 			"%d services: other nodes store at most %d records per node, and ignore the rest", len(f.Services), discovery.MaxInstances)
 	}
 	c.Notify = v.notify()
 	for _, name := range v.names {
-		v.judge(f.Services[name], func() { c.Services = append(c.Services, v.service(name)) })
+		v.markIfInvalid(f.Services[name], func() { c.Services = append(c.Services, v.service(name)) })
 	}
 	l.ports(f, c)
 	return c
 }
 
-func (l *loading) nodeName(f *File, host string) string {
+func (l *loader) nodeName(f *File, host string) string {
 	if f.Node.Name != "" {
 		return f.Node.Name
 	}
@@ -74,7 +74,7 @@ func (l *loading) nodeName(f *File, host string) string {
 	return name
 }
 
-func (l *loading) routerID(f *File) routerid.ID {
+func (l *loader) routerID(f *File) routerid.ID {
 	if f.Node.RouterID == "" {
 		return 0
 	}
@@ -85,7 +85,7 @@ func (l *loading) routerID(f *File) routerid.ID {
 	return id
 }
 
-func (l *loading) medium(m *MediumSection) Medium {
+func (l *loader) medium(m *MediumSection) Medium {
 	if a := m.OSPFAPI; !a.Addr().IsLoopback() || a.Port() == 0 {
 		l.failAt(l.where(&m.OSPFAPI), "such as 127.0.0.1:2607",
 			"%s is not a port on a loopback address: the OSPF API has no authentication", a)
@@ -99,7 +99,7 @@ func (l *loading) medium(m *MediumSection) Medium {
 var signatures = map[string]signed.Mode{"off": signed.Off, "warn": signed.Warn, "require": signed.Require}
 
 // access converts the user lists, lowest role first. A user in two lists is an error.
-func (l *loading) access(a *AccessSection) (rules []identity.Rule) {
+func (l *loader) access(a *AccessSection) (rules []identity.Rule) {
 	seen := map[string]bool{}
 	for _, list := range []struct {
 		role    identity.Role
@@ -122,7 +122,7 @@ func (l *loading) access(a *AccessSection) (rules []identity.Rule) {
 }
 
 // console validates the section and derives the advertised address.
-func (l *loading) console(s *ConsoleSection, self netip.Addr) Console {
+func (l *loader) console(s *ConsoleSection, self netip.Addr) Console {
 	if !s.Listen.IsValid() {
 		return Console{} // reported already
 	}
@@ -163,7 +163,7 @@ func (v *validator) service(name string) Service {
 				FailureTimeout: s.FailureTimeout, FailureMax: v.failureMax(s),
 			},
 			OnMediumLoss: s.OnMediumLoss.Keep,
-			Strict:       s.strictly(),
+			Strict:       s.isStrict(),
 		},
 		Agent:   v.agent(name, s),
 		Publish: s.Publish,

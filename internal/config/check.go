@@ -127,17 +127,17 @@ func (v *validator) checkKind(s *ServiceSection, a kinds.Spec) CheckKind {
 			kinds = append(kinds, x.kind)
 		}
 	}
-	answers := a.Has[service.Check]
+	hasPrimitive := a.Has[service.Check]
 	switch {
 	case len(kinds) > 1:
 		v.failAt(v.where(k, s), "keep one", "a service has one check, not both %s and %s", kinds[0], kinds[1])
-	case len(kinds) == 0 && answers:
+	case len(kinds) == 0 && hasPrimitive:
 		return CheckPrimitive
 	case len(kinds) == 0 && v.has(k):
 		v.failAt(v.where(k), "one of tcp, http, dns, icmp and command", "the check does not say what to check")
 	case len(kinds) == 1 && kinds[0] != CheckPrimitive:
 		return kinds[0]
-	case len(kinds) == 1 && k.Primitive && !answers:
+	case len(kinds) == 1 && k.Primitive && !hasPrimitive:
 		v.failAt(v.where(&k.Primitive), "one of tcp, http, dns, icmp and command",
 			"the service has no check action")
 	case len(kinds) == 1 && k.Primitive:

@@ -14,7 +14,7 @@ func TestConsoleIsToldAsOthersReachIt(t *testing.T) {
 		"192.0.2.7:8443": "192.0.2.7:8443", "0.0.0.0:8443": "10.0.0.1:8443", "[::]:443": "10.0.0.1:443",
 		"127.0.0.1:8443": "invalid AddrPort", "[::1]:8443": "invalid AddrPort",
 	} {
-		l := newLoading()
+		l := newLoader()
 		c := l.console(&ConsoleSection{Listen: netip.MustParseAddrPort(listen)}, self.Addr())
 		if c.Advertised.String() != told || c.Listen.String() != listen || len(l.problems) > 0 {
 			t.Errorf("%s is told as %s: %v", listen, c.Advertised, l.problems)

@@ -16,17 +16,17 @@ import (
 // decoder fills Go values from the syntax tree of one file. Unlike the library's decoder it reports all errors, not
 // only the first, and records the position of each value, keyed by the address of the Go value.
 type decoder struct {
-	l    *loading
+	l    *loader
 	file string
 }
 
 // customDecoder is implemented by values that have more than one syntax.
-type decodes interface {
+type customDecoder interface {
 	decodeYAML(d *decoder, n ast.Node)
 }
 
 // defaulter is implemented by sections with non-zero defaults.
-type defaults interface{ setDefaults() }
+type defaulter interface{ setDefaults() }
 
 func (d *decoder) position(n ast.Node) Position {
 	p := Position{File: d.file, Line: 1, Column: 1}
@@ -50,7 +50,7 @@ func (d *decoder) into(n ast.Node, target any, tag reflect.StructTag) {
 		d.l.partial[target] = true
 		return
 	}
-	if v, ok := target.(decodes); ok {
+	if v, ok := target.(customDecoder); ok {
 		if _, null := n.(*ast.NullNode); null {
 			d.fail(n, "give it a value, or remove the key", "the value is empty")
 			return
@@ -72,7 +72,7 @@ func (d *decoder) into(n ast.Node, target any, tag reflect.StructTag) {
 		}
 	case v.Kind() == reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
-		if x, ok := v.Interface().(defaults); ok {
+		if x, ok := v.Interface().(defaulter); ok {
 			x.setDefaults()
 		}
 		d.l.at[v.Interface()] = d.l.at[target]
@@ -212,12 +212,12 @@ func (d *decoder) named(n ast.Node, v reflect.Value) {
 			continue
 		}
 		element := reflect.New(v.Type().Elem().Elem())
-		if x, ok := element.Interface().(defaults); ok {
+		if x, ok := element.Interface().(defaulter); ok {
 			x.setDefaults()
 		}
 		d.l.at[element.Interface()] = d.position(p.at)
 		v.SetMapIndex(key, element)
-		d.l.judge(element.Interface(), func() { d.into(p.value, element.Interface(), "") })
+		d.l.markIfInvalid(element.Interface(), func() { d.into(p.value, element.Interface(), "") })
 	}
 }
 
@@ -240,7 +240,7 @@ func (d *decoder) sequence(n ast.Node, v reflect.Value, tag reflect.StructTag) {
 		if text, ok := stringOf(n); ok && strings.HasPrefix(text, "-") {
 			hint = "put a space after the dash"
 		} else if ok {
-			hint = "write " + sketch.List(inOneText(text))
+			hint = "write " + sketch.List(splitListString(text))
 		}
 		d.fail(n, hint, "want a list, got %s", kindOf(n))
 		d.l.partial[v.Addr().Interface()] = true

@@ -89,7 +89,7 @@ func (s *ServiceSection) setDefaults() {
 
 // Fresh fills a section, given as a pointer, with its defaults and returns it. Sections without defaults are unchanged.
 func Fresh[T any](section T) T {
-	if x, ok := any(section).(defaults); ok {
+	if x, ok := any(section).(defaulter); ok {
 		x.setDefaults()
 	}
 	return section

@@ -184,17 +184,17 @@ func nodeIdentity(c *Config) []property {
 
 func nodeFixed(c *Config) []property {
 	return []property{
-		{"peers", peerWords(c.Peers)},
+		{"peers", formatPeers(c.Peers)},
 		{"medium", map[bool]string{true: "peers", false: "ospfd"}[c.Direct]},
 		{"node.heartbeat", c.Heartbeat.String()},
-		{"quorum.voters", voterWords(c.Quorum.Voters)},
+		{"quorum.voters", formatVoters(c.Quorum.Voters)},
 		{"quorum.lease", c.Quorum.Lease.String()},
 		{"medium.ospf-api", c.Medium.OSPFAPI.String()},
 		{"medium.opaque-type", fmt.Sprint(c.Medium.OpaqueType)},
 		{"medium.api-filter", map[bool]string{true: "nftables", false: "none"}[c.Medium.Filter]},
 		{"routing.frr.protocol", map[bool]string{true: "bgp", false: "ospf"}[c.Routing.BGP]},
 		{"routing.frr.vty", c.Routing.VTY},
-		{"console.listen", consoleWord(c.Console)},
+		{"console.listen", formatConsole(c.Console)},
 		{"console.edit", fmt.Sprint(c.Console.Edit)},
 		{"paths.state", c.Paths.State},
 		{"paths.run", c.Paths.Run},
@@ -203,7 +203,7 @@ func nodeFixed(c *Config) []property {
 	}
 }
 
-func consoleWord(c Console) string {
+func formatConsole(c Console) string {
 	if !c.Listen.IsValid() {
 		return ""
 	}
@@ -212,9 +212,9 @@ func consoleWord(c Console) string {
 
 func nodeLive(c *Config) []property {
 	return []property{
-		{"medium.signatures", signatureWord(c.Medium.Signatures)},
-		{"access", accessWords(c.Access)},
-		{"notify", notifyWords(c.Notify)},
+		{"medium.signatures", formatSignatures(c.Medium.Signatures)},
+		{"access", formatAccess(c.Access)},
+		{"notify", formatSinks(c.Notify)},
 		{"node.parallel-starts", fmt.Sprint(c.ParallelStarts)},
 		{"node.leave-grace", c.LeaveGrace.String()},
 		{"node.detach-for", c.DetachFor.String()},
@@ -225,7 +225,7 @@ func nodeLive(c *Config) []property {
 	}
 }
 
-func voterWords(voters []Voter) string {
+func formatVoters(voters []Voter) string {
 	words := make([]string, len(voters))
 	for i, v := range voters {
 		words[i] = v.Name + " " + v.Address.String()
@@ -233,7 +233,7 @@ func voterWords(voters []Voter) string {
 	return strings.Join(words, ", ")
 }
 
-func signatureWord(m signed.Mode) string {
+func formatSignatures(m signed.Mode) string {
 	for word, mode := range signatures {
 		if mode == m {
 			return word
@@ -242,7 +242,7 @@ func signatureWord(m signed.Mode) string {
 	return ""
 }
 
-func accessWords(rules []identity.Rule) string {
+func formatAccess(rules []identity.Rule) string {
 	words := make([]string, len(rules))
 	for i, r := range rules {
 		words[i] = fmt.Sprintf("%s %s:%s", r.Role, r.Field, r.Value)

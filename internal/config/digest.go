@@ -21,7 +21,9 @@ func shared(s *Service) []property {
 }
 
 // addresses may change while an instance runs, as long as there are any.
-func addresses(s *Service) []property { return []property{{"addresses", list(s.written())}} }
+func addresses(s *Service) []property {
+	return []property{{"addresses", list(s.configuredAddresses())}}
+}
 
 // fixed are the shared properties that a running instance cannot change.
 func fixed(s *Service) []property {

@@ -166,7 +166,7 @@ type Prober interface {
 	OwnTimeouts(context.Context, kinds.Spec) (kinds.Timeouts, error)
 	// CheckSecret checks that a secret file is readable, and only by root.
 	CheckSecret(path string) error
-	// CheckAuthority checks that only root can change a CA file: a user who could would obtain the secret sent to the
+	// CheckAuthority checks that only root can change a CA file, since any other writer could obtain the secret sent to the
 	// server.
 	CheckAuthority(path string) error
 }

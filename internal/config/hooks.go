@@ -34,14 +34,14 @@ func (s *Service) hooksText() string { return fmt.Sprintf("%q", s.Hooks) }
 
 // hookChecks returns the host checks for the programs of hooks and weights. They only warn: a service runs without
 // them.
-func (l *loading) hookQuestions(f *File, prober Prober) (out []question) {
+func (l *loader) hookChecks(f *File, prober Prober) (out []hostCheck) {
 	for name, s := range f.Services {
 		program := func(command *[]string) {
 			if len(*command) > 0 && !l.broken[s] {
 				spec := kinds.Program(name, *command)
-				out = append(out, question{
-					at: l.where(command, s), doubt: true, mayLack: true,
-					ask: func(ctx context.Context) error { return prober.CheckAgent(ctx, spec) },
+				out = append(out, hostCheck{
+					at: l.where(command, s), warnOnly: true, mayBeMissing: true,
+					run: func(ctx context.Context) error { return prober.CheckAgent(ctx, spec) },
 				})
 			}
 		}

@@ -36,9 +36,9 @@ func load(ctx context.Context, path string, prober Prober, over Overlay) (*Confi
 
 // loadUntil runs host checks until ctx ends. It may return a Config together with an error.
 func loadUntil(ctx context.Context, path string, prober Prober, over Overlay) (*Config, error) {
-	l := newLoading()
-	files, problems, doubts := listFiles(path, over)
-	l.problems, l.doubts = problems, doubts
+	l := newLoader()
+	files, problems, warnings := listFiles(path, over)
+	l.problems, l.warnings = problems, warnings
 	f := defaultFile()
 	whole := len(problems) == 0
 	for i, name := range files {
@@ -60,16 +60,16 @@ func loadUntil(ctx context.Context, path string, prober Prober, over Overlay) (*
 	c := l.build(f, files, host)
 	c.findOwn(path)
 	if prober != nil {
-		l.examine(ctx, c, f, prober)
-		l.examineAddresses(f)
-		l.examinePeers(f, c)
+		l.validateHost(ctx, c, f, prober)
+		l.validateHostAddresses(f)
+		l.validateLocalPeer(f, c)
 	}
-	c.Warnings = l.sorted(l.doubts, files)
+	c.Warnings = l.sorted(l.warnings, files)
 	return c, l.result(files)
 }
 
 // loader holds the state of one load.
-type loading struct {
+type loader struct {
 	texts     map[string]string // by file
 	at        map[any]Position  // by the address of the value
 	partial   map[any]bool      // lists with omitted elements, by their address
@@ -78,18 +78,18 @@ type loading struct {
 	// singleIPs are the service addresses that were refused for their prefix length of 32 or 128.
 	singleIPs map[Position]ServiceAddress
 	problems  Problems
-	doubts    Problems // settings that have always been accepted, but are probably unintended
+	warnings  Problems // settings that have always been accepted, but are probably unintended
 }
 
-func newLoading() *loading {
-	return &loading{
+func newLoader() *loader {
+	return &loader{
 		texts: map[string]string{}, at: map[any]Position{}, partial: map[any]bool{}, broken: map[any]bool{}, concealed: map[Position]bool{},
 		singleIPs: map[Position]ServiceAddress{},
 	}
 }
 
 // markIfInvalid runs f, and marks the section as broken if f reports a problem.
-func (l *loading) judge(section any, f func()) {
+func (l *loader) markIfInvalid(section any, f func()) {
 	before := len(l.problems)
 	f()
 	if len(l.problems) > before {
@@ -99,7 +99,7 @@ func (l *loading) judge(section any, f func()) {
 
 // read decodes one file into f and reports whether it is YAML at all. Only the
 // main file may have all sections.
-func (l *loading) read(name, text string, f *File, main bool) bool {
+func (l *loader) read(name, text string, f *File, main bool) bool {
 	text = strings.ReplaceAll(decodeText(text), "\r\n", "\n")
 	l.texts[name] = text
 	body, problem := parse(name, text)
@@ -154,13 +154,13 @@ func fieldIn(t reflect.Type, key string) bool {
 }
 
 // has reports whether a value is in a file.
-func (l *loading) has(value any) bool {
+func (l *loader) has(value any) bool {
 	_, ok := l.at[value]
 	return ok
 }
 
 // where returns the position of the first of values that is in a file.
-func (l *loading) where(values ...any) Position {
+func (l *loader) where(values ...any) Position {
 	for _, v := range values {
 		if p, ok := l.at[v]; ok {
 			return p
@@ -169,18 +169,18 @@ func (l *loading) where(values ...any) Position {
 	return Position{}
 }
 
-func (l *loading) failAt(p Position, hint, format string, args ...any) {
+func (l *loader) failAt(p Position, hint, format string, args ...any) {
 	l.problems = append(l.problems, Problem{
 		Position: p, Message: fmt.Sprintf(format, args...), Hint: hint,
 	})
 }
 
 // warnAt records a warning: srrd accepts the setting, but new configurations should not use it.
-func (l *loading) doubtAt(p Position, hint, format string, args ...any) {
-	l.doubts = append(l.doubts, Problem{Position: p, Message: fmt.Sprintf(format, args...), Hint: hint})
+func (l *loader) warnAt(p Position, hint, format string, args ...any) {
+	l.warnings = append(l.warnings, Problem{Position: p, Message: fmt.Sprintf(format, args...), Hint: hint})
 }
 
-func (l *loading) missing(p Position, key string) {
+func (l *loader) missing(p Position, key string) {
 	hints := map[string]string{
 		"router-id": "the router ID of ospfd, such as 10.0.0.1",
 		"cluster":   "any name that all nodes share",
@@ -189,7 +189,7 @@ func (l *loading) missing(p Position, key string) {
 }
 
 // result returns the sorted problems with their excerpts, or nil.
-func (l *loading) result(files []string) error {
+func (l *loader) result(files []string) error {
 	if len(l.problems) == 0 {
 		return nil
 	}
@@ -198,7 +198,7 @@ func (l *loading) result(files []string) error {
 
 // sorted brings problems into the order of the files, and adds excerpts to those that are
 // printed.
-func (l *loading) sorted(ps Problems, files []string) Problems {
+func (l *loader) sorted(ps Problems, files []string) Problems {
 	ps.sort(files)
 	for i := range ps[:min(len(ps), maxShown)] {
 		if p := &ps[i]; !l.concealed[Position{File: p.File, Line: p.Line}] {

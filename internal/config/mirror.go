@@ -13,7 +13,7 @@ import (
 func (s *ServiceSection) mirrored() bool { return s.Mirror.Device != "" }
 
 // isStrict reports whether the service must never run twice.
-func (s *ServiceSection) strictly() bool { return s.Exclusion == "strict" || s.mirrored() }
+func (s *ServiceSection) isStrict() bool { return s.Exclusion == "strict" || s.mirrored() }
 
 // mirror checks the requirements of a mirrored disk other than the lease, and rejects conflicting keys.
 func (v *validator) mirror(name string, s *ServiceSection) {
@@ -38,15 +38,15 @@ func (v *validator) mirror(name string, s *ServiceSection) {
 	}
 	for _, other := range v.names {
 		if o := v.file.Services[other]; other < name {
-			v.twice(&s.Mirror.Device, o.Mirror.Device, other)
-			v.twice(&s.Mirror.Mount, o.Mirror.Mount, other)
-			v.twice(&s.Mirror.Socket, o.Mirror.Socket, other)
+			v.uniquePath(&s.Mirror.Device, o.Mirror.Device, other)
+			v.uniquePath(&s.Mirror.Mount, o.Mirror.Mount, other)
+			v.uniquePath(&s.Mirror.Socket, o.Mirror.Socket, other)
 		}
 	}
 }
 
 // uniquePath rejects a path that another mirror uses.
-func (v *validator) twice(own *string, other, service string) {
+func (v *validator) uniquePath(own *string, other, service string) {
 	if *own != "" && *own == other {
 		v.failAt(v.where(own), "use a different one for each mirror", "%s is already used by the mirror %s", *own, service)
 	}
@@ -54,7 +54,7 @@ func (v *validator) twice(own *string, other, service string) {
 
 // deviceChecks returns host checks for mirror devices that are directories or aliases of each other. The agent reports
 // a missing device.
-func (l *loading) deviceQuestions(f *File) (out []question) {
+func (l *loader) deviceChecks(f *File) (out []hostCheck) {
 	var mirrors []string
 	for _, name := range slices.Sorted(maps.Keys(f.Services)) {
 		s, earlier := f.Services[name], mirrors
@@ -62,7 +62,7 @@ func (l *loading) deviceQuestions(f *File) (out []question) {
 			continue
 		}
 		mirrors = append(mirrors, name)
-		out = append(out, question{at: l.where(&s.Mirror.Device), doubt: true, ask: func(context.Context) error {
+		out = append(out, hostCheck{at: l.where(&s.Mirror.Device), warnOnly: true, run: func(context.Context) error {
 			own, _ := os.Stat(s.Mirror.Device)
 			if own != nil && own.IsDir() {
 				return fmt.Errorf("%s is a directory: a replica needs a block device or a regular file", s.Mirror.Device)

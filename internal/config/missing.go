@@ -14,23 +14,23 @@ type Missing struct {
 	// Service cannot start without it. Empty: only a hook, a weight or a notification needs it.
 	Service string
 
-	question question
+	check hostCheck
 }
 
 // missingBy returns nil unless err means that the subject of the check is not on this host.
-func missingBy(q *question, err error) *Missing {
-	if _, absent := errors.AsType[*agent.Absent](err); absent || q.mayLack && errors.Is(err, fs.ErrNotExist) {
-		return &Missing{Service: q.service, question: *q}
+func missingBy(q *hostCheck, err error) *Missing {
+	if _, absent := errors.AsType[*agent.Absent](err); absent || q.mayBeMissing && errors.Is(err, fs.ErrNotExist) {
+		return &Missing{Service: q.service, check: *q}
 	}
 	return nil
 }
 
 // Validate repeats the validation, and returns the problems that remain. It may block even after ctx has ended.
 func (m *Missing) Validate(ctx context.Context) Problems {
-	l := newLoading()
-	l.report(&m.question, m.question.ask(ctx))
-	if m.question.doubt {
-		return l.doubts
+	l := newLoader()
+	l.report(&m.check, m.check.run(ctx))
+	if m.check.warnOnly {
+		return l.warnings
 	}
 	return l.problems
 }

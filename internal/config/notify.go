@@ -119,7 +119,7 @@ func (v *validator) notify() []Notify {
 	}
 	var out []Notify
 	for _, s := range v.file.Notify {
-		v.judge(s, func() { out = append(out, v.sink(s)) })
+		v.markIfInvalid(s, func() { out = append(out, v.sink(s)) })
 	}
 	return out
 }
@@ -214,13 +214,13 @@ func validPort(port string) bool {
 }
 
 // notifyChecks returns the host checks for the programs, secrets and CA files of the sinks.
-func (l *loading) notifyQuestions(f *File, prober Prober) (out []question) {
+func (l *loader) notifyChecks(f *File, prober Prober) (out []hostCheck) {
 	secret := func(at Position, path string) {
-		out = append(out, question{at: at, ask: func(context.Context) error { return prober.CheckSecret(path) }, missing: missingHint(nil), mayLack: true})
+		out = append(out, hostCheck{at: at, run: func(context.Context) error { return prober.CheckSecret(path) }, missing: missingHint(nil), mayBeMissing: true})
 	}
 	authority := func(at Position, path string) {
 		if path != "" {
-			out = append(out, question{at: at, ask: func(context.Context) error { return prober.CheckAuthority(path) }, doubt: true, mayLack: true})
+			out = append(out, hostCheck{at: at, run: func(context.Context) error { return prober.CheckAuthority(path) }, warnOnly: true, mayBeMissing: true})
 		}
 	}
 	for _, s := range f.Notify {
@@ -228,7 +228,7 @@ func (l *loading) notifyQuestions(f *File, prober Prober) (out []question) {
 			continue
 		}
 		if s.Command != nil {
-			out = append(out, question{at: l.where(&s.Command, s), missing: missingHint(s.Command), mayLack: true, ask: func(ctx context.Context) error {
+			out = append(out, hostCheck{at: l.where(&s.Command, s), missing: missingHint(s.Command), mayBeMissing: true, run: func(ctx context.Context) error {
 				return prober.CheckAgent(ctx, kinds.Program("", s.Command))
 			}})
 		}
@@ -247,7 +247,7 @@ func (l *loading) notifyQuestions(f *File, prober Prober) (out []question) {
 }
 
 // formatSinks formats the sinks for a Change. A URL may be a secret, so only its host and a checksum are shown.
-func notifyWords(sinks []Notify) string {
+func formatSinks(sinks []Notify) string {
 	words := make([]string, len(sinks))
 	for i := range sinks {
 		n := &sinks[i]

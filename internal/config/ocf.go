@@ -96,7 +96,7 @@ func (v *validator) promotable(s *ServiceSection) {
 }
 
 // reportOCF reports an error that was found with the agent's metadata.
-func (l *loading) mistake(q *question, m *ocf.ConfigError) {
+func (l *loader) reportOCF(q *hostCheck, m *ocf.ConfigError) {
 	at := q.at
 	if p, ok := l.at[parameter{q.parameters, m.Parameter}]; ok {
 		at = p
@@ -106,7 +106,7 @@ func (l *loading) mistake(q *question, m *ocf.ConfigError) {
 
 // applyAdvice fills unset keys with the values that the validated agent advises. They are not in the digest: nodes may
 // have different versions of an agent.
-func (l *loading) advise(s *Service, section *ServiceSection) {
+func (l *loader) applyAdvice(s *Service, section *ServiceSection) {
 	advice := s.Agent.Traits().Advice
 	if advice == nil {
 		return

@@ -10,45 +10,45 @@ func (v *validator) overlaps(name string) bool {
 		return s.Overlap
 	}
 	agents, _ := v.agents(s)
-	why, _ := v.againstOverlap(name, s)
+	why, _ := v.overlapConflict(name, s)
 	return len(agents) == 0 && s.Group == "" && len(s.Publish) == 0 && why == ""
 }
 
 // overlap rejects an unsafe overlap, and drain-for without overlap.
 func (v *validator) overlap(name string, s *ServiceSection) {
 	if s.DrainFor != 0 && !v.overlaps(name) {
-		wayOut := "write overlap: true, or remove the key"
-		if why, _ := v.againstOverlap(name, s); why != "" {
-			wayOut = "remove the key: " + why
+		hint := "write overlap: true, or remove the key"
+		if why, _ := v.overlapConflict(name, s); why != "" {
+			hint = "remove the key: " + why
 		}
-		v.failAt(v.where(&s.DrainFor), wayOut, "connections drain only while the service runs on both nodes")
+		v.failAt(v.where(&s.DrainFor), hint, "connections drain only while the service runs on both nodes")
 	}
 	if !s.Overlap {
 		return
 	}
-	if why, wayOut := v.againstOverlap(name, s); why != "" {
-		v.failAt(v.where(&s.Overlap), wayOut, "it cannot overlap: %s", why)
+	if why, hint := v.overlapConflict(name, s); why != "" {
+		v.failAt(v.where(&s.Overlap), hint, "it cannot overlap: %s", why)
 		return
 	}
 	for _, other := range v.names {
 		if o := v.file.Services[other]; s.Group != "" && o.Group == s.Group && !o.Overlap {
-			wayOut := "write overlap: true for " + other + ", too, or remove the key"
-			if why, _ := v.againstOverlap(other, o); why != "" {
-				wayOut = "take " + other + " out of the group, or remove the key"
+			hint := "write overlap: true for " + other + ", too, or remove the key"
+			if why, _ := v.overlapConflict(other, o); why != "" {
+				hint = "take " + other + " out of the group, or remove the key"
 			}
-			v.failAt(v.where(&s.Overlap), wayOut, "it cannot overlap: group %s moves as a whole, and its member %s does not overlap", s.Group, other)
+			v.failAt(v.where(&s.Overlap), hint, "it cannot overlap: group %s moves as a whole, and its member %s does not overlap", s.Group, other)
 			return
 		}
 	}
 }
 
 // overlapConflict returns why the service must not run on two nodes even briefly, and a hint; "" if it may.
-func (v *validator) againstOverlap(name string, s *ServiceSection) (why, wayOut string) {
+func (v *validator) overlapConflict(name string, s *ServiceSection) (why, hint string) {
 	const remove = "remove the key"
 	switch {
 	case s.mirrored():
 		return "writes from two nodes would corrupt a mirrored disk", remove
-	case s.strictly():
+	case s.isStrict():
 		return "a strict service never runs twice", "remove exclusion: strict, or this key"
 	case v.needsResource(name) != "":
 		return v.needsResource(name) + ", which must not run twice", remove

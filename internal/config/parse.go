@@ -40,7 +40,7 @@ func parse(file, text string) (body ast.Node, problem *Problem) {
 	if problem := refuseNesting(file, tokens); problem != nil {
 		return nil, problem
 	}
-	f, err := parseTokens(tokens, atOnce)
+	f, err := parseTokens(tokens, chunkSize)
 	if err != nil {
 		return nil, syntaxProblem(file, err)
 	}
@@ -142,7 +142,7 @@ func syntaxProblem(file string, err error) *Problem {
 		p.Message, p.Hint = "not YAML: a tab", "indent with spaces"
 		return p
 	}
-	for _, slip := range slips {
+	for _, slip := range syntaxHints {
 		if strings.Contains(p.Message, slip.words) {
 			p.Hint = slip.hint
 			break
@@ -152,7 +152,7 @@ func syntaxProblem(file string, err error) *Problem {
 }
 
 // syntaxHints maps cryptic parser messages to hints.
-var slips = []struct{ words, hint string }{
+var syntaxHints = []struct{ words, hint string }{
 	{"'}'", bracketHint},
 	{"']'", bracketHint},
 	{"invalid key for this map", bracketHint},

@@ -76,7 +76,7 @@ func (c *Config) Peer(name string) (Peer, bool) {
 }
 
 // peers translates the section. If peers are the medium, it also sets this node's router ID.
-func (l *loading) peers(f *File, c *Config) {
+func (l *loader) peers(f *File, c *Config) {
 	if f.Peers == nil {
 		return
 	}
@@ -104,7 +104,7 @@ func (l *loading) peers(f *File, c *Config) {
 }
 
 // peer adds a peer, and reports conflicts with earlier ones.
-func (l *loading) peer(p Peer, at Position, c *Config) {
+func (l *loader) peer(p Peer, at Position, c *Config) {
 	for _, other := range c.Peers {
 		switch {
 		case other.Address.Addr() == p.Address.Addr():
@@ -154,20 +154,20 @@ func (v *validator) memberAddresses() {
 		for _, name := range slices.Sorted(maps.Keys(q.Voters)) {
 			a := q.Voters[name]
 			if other := peerAt[a.Addr()]; other != "" && other != name {
-				v.doubtAt(v.where(a), "give each voter the name and the address of its own node", "voter %s is at %s, which is the address of peer %s", name, a.Addr(), other)
+				v.warnAt(v.where(a), "give each voter the name and the address of its own node", "voter %s is at %s, which is the address of peer %s", name, a.Addr(), other)
 			} else if !a.ofPeer {
 				note("voter", name, a.Addr(), v.where(a))
 			}
 		}
 	}
 	if remote { // otherwise the whole cluster is on one host, as in a trial
-		v.doubts = append(v.doubts, loopback...)
+		v.warnings = append(v.warnings, loopback...)
 	}
 }
 
 // validateLocalPeer checks that this host has the address of its peer entry: the file is often copied from another
 // node.
-func (l *loading) examinePeers(f *File, c *Config) {
+func (l *loader) validateLocalPeer(f *File, c *Config) {
 	self, listed := c.Peer(c.Name)
 	host, err := subnet.Read()
 	if !listed || !c.Direct || err != nil {
@@ -175,7 +175,7 @@ func (l *loading) examinePeers(f *File, c *Config) {
 	}
 	at := slices.IndexFunc(host, func(h subnet.Connected) bool { return h.Addr == self.Address.Addr() })
 	if at >= 0 && subnet.MasterKind(host[at].Interface) == "vrf" {
-		l.doubtAt(l.where(f.Peers[c.Name]), "give the peers addresses in the default VRF",
+		l.warnAt(l.where(f.Peers[c.Name]), "give the peers addresses in the default VRF",
 			"%s is on %s, which is in a VRF: the peers cannot reach each other, and services will run twice", self.Address.Addr(), host[at].Interface)
 	}
 	if here := LocalPeer(c.Peers, host); at < 0 {
@@ -200,7 +200,7 @@ func LocalPeer(all []Peer, host []subnet.Connected) string {
 	return ""
 }
 
-func peerWords(all []Peer) string {
+func formatPeers(all []Peer) string {
 	words := make([]string, len(all))
 	for i, p := range all {
 		words[i] = p.Name + " " + p.Address.String()

@@ -33,7 +33,7 @@ func PlanReload(old, next *Config, now Running) Plan {
 		return p
 	}
 	p.awaitRouting(old, next)
-	held := heldUp(old, next, p.Blocked)
+	held := heldBack(old, next, p.Blocked)
 	var live []Change
 	for _, c := range p.Live {
 		if with := held[c.Service]; with != "" {
@@ -87,7 +87,7 @@ func mix(old, next *Config, held map[string]string) *Config {
 
 // heldBack maps each service that must stay unchanged to the related service with a blocked change: combining the new
 // version of one with the old version of the other could be invalid.
-func heldUp(old, next *Config, blocked []Change) map[string]string {
+func heldBack(old, next *Config, blocked []Change) map[string]string {
 	held := map[string]string{}
 	before, after := old.byName(), next.byName()
 	byTie := map[string][]string{} // services by group and address

@@ -24,18 +24,18 @@ func (a *listener) overlaps(b *listener) bool {
 }
 
 // ports warns of two listeners of this node on one port.
-func (l *loading) ports(f *File, c *Config) {
+func (l *loader) ports(f *File, c *Config) {
 	all := l.listeners(f, c)
 	for i := range all {
 		for k := range i {
 			if a, b := &all[i], &all[k]; a.overlaps(b) {
-				l.doubtAt(a.at, "give one of them another port", "%s and %s both use port %d: only one of them can listen", a.key, b.key, a.address.Port())
+				l.warnAt(a.at, "give one of them another port", "%s and %s both use port %d: only one of them can listen", a.key, b.key, a.address.Port())
 			}
 		}
 	}
 }
 
-func (l *loading) listeners(f *File, c *Config) (all []listener) {
+func (l *loader) listeners(f *File, c *Config) (all []listener) {
 	if v, votes := c.Quorum.Voter(c.Name); votes {
 		key, at := "quorum.voters."+c.Name, l.where(f.Quorum.Voters[c.Name])
 		all = append(all, listener{key, v.Address, at})

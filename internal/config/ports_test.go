@@ -19,9 +19,9 @@ func TestPortClash(t *testing.T) {
 		{"10.0.0.1", mirror + `console: {listen: "127.0.0.1:8444"}`, ""},
 	} {
 		inDir(t, head+fmt.Sprintf("peers: {n1: 10.0.0.1, n2: 10.0.0.2}\nquorum: {voters: {n1: %q, n2: 10.0.0.2, n3: 10.0.0.3}}\n%s\n", c.votes, c.more))
-		doubts := mustLoad(t).Warnings
-		if c.want == "" && len(doubts) > 0 || c.want != "" && (len(doubts) != 1 || !strings.Contains(doubts.Error(), c.want)) {
-			t.Errorf("%s, %s: %v, want %q", c.votes, c.more, doubts, c.want)
+		warnings := mustLoad(t).Warnings
+		if c.want == "" && len(warnings) > 0 || c.want != "" && (len(warnings) != 1 || !strings.Contains(warnings.Error(), c.want)) {
+			t.Errorf("%s, %s: %v, want %q", c.votes, c.more, warnings, c.want)
 		}
 	}
 }

@@ -65,7 +65,7 @@ func (q *Quorum) Members() []lease.Member {
 }
 
 // quorum translates the section, and finds out whether this node is a witness.
-func (l *loading) quorum(f *File, c *Config) {
+func (l *loader) quorum(f *File, c *Config) {
 	q := f.Quorum
 	if q != nil {
 		c.Quorum = Quorum{Voters: l.voters(q, f), Lease: q.Lease}
@@ -82,7 +82,7 @@ func (l *loading) quorum(f *File, c *Config) {
 		l.missing(at, "router-id")
 	case f.Node.Name == "":
 		l.failAt(at, "the router ID of ospfd, such as 10.0.0.1; a witness needs node.name instead", `"router-id" is missing`)
-	case !l.only(f):
+	case !l.onlyWitnessKeys(f):
 		l.failAt(at, "the router ID of ospfd, such as 10.0.0.1; a witness needs none, but its file may have only cluster, node, quorum and paths", `"router-id" is missing`)
 	case !votes && !l.partial[&q.Voters]:
 		l.failAt(l.where(&q.Voters, q), "add "+c.Name+" with its address, or give the node the router-id of its ospfd",
@@ -91,14 +91,14 @@ func (l *loading) quorum(f *File, c *Config) {
 }
 
 // onlyWitnessKeys reports whether the file has no section that a witness would ignore.
-func (l *loading) only(f *File) bool {
+func (l *loader) onlyWitnessKeys(f *File) bool {
 	return !slices.ContainsFunc([]any{
 		&f.Medium, &f.Routing, &f.Access, &f.Console, &f.Notify, &f.Join, &f.Groups, &f.Services,
 	}, l.has)
 }
 
 // voters returns the voters of the file, sorted.
-func (l *loading) voters(q *QuorumSection, f *File) (voters []Voter) {
+func (l *loader) voters(q *QuorumSection, f *File) (voters []Voter) {
 	before := len(l.problems)
 	var members []lease.Member
 	owner := map[netip.AddrPort]string{}
@@ -142,14 +142,14 @@ func (v *validator) voterAddresses(owner map[addr]string, self routerid.ID) {
 		case owner[a.Addr()] != "":
 			v.failAt(v.where(a), "use a fixed address of the host", "voter %s is at %s, which moves with service %s", name, a.Addr(), owner[a.Addr()])
 		case a.Addr().Is4() && routerid.FromAddr(a.Addr()) == self && node != "" && voters[node] == nil:
-			v.doubtAt(v.where(a), "name each voter after its node", "voter %s is at the router ID of this node, which is called %s", name, node)
+			v.warnAt(v.where(a), "name each voter after its node", "voter %s is at the router ID of this node, which is called %s", name, node)
 		}
 	}
 }
 
 // strict checks the requirements of a strict service, and rejects conflicting keys.
 func (v *validator) strict(s *ServiceSection) {
-	if !s.strictly() {
+	if !s.isStrict() {
 		return
 	}
 	at := v.where(&s.Exclusion, &s.Mirror, s)
@@ -171,11 +171,11 @@ func (v *validator) strict(s *ServiceSection) {
 
 // leased reports whether the service is protected by a lease, its own or its group's.
 func (v *validator) leased(s *ServiceSection) bool {
-	if s.strictly() || s.Group == "" {
-		return s.strictly()
+	if s.isStrict() || s.Group == "" {
+		return s.isStrict()
 	}
 	for _, other := range v.file.Services {
-		if other.Group == s.Group && other.strictly() {
+		if other.Group == s.Group && other.isStrict() {
 			return true
 		}
 	}

@@ -27,7 +27,7 @@ func SaveService(path, name string, text []byte, prober Prober) (*Config, error)
 		if c, file, err = checkService(context.Background(), path, name, text, nil); err != nil {
 			return err
 		}
-		if err := atomicfile.WriteFile(root, filepath.Base(file), text, modeBeside(path)); err != nil {
+		if err := atomicfile.WriteFile(root, filepath.Base(file), text, confFileMode(path)); err != nil {
 			return fmt.Errorf("save service %s: %w", name, err)
 		}
 		return nil
@@ -136,7 +136,7 @@ func ServiceFile(path, name string) (string, error) {
 	if problem != nil {
 		return "", problem
 	}
-	l, f := newLoading(), defaultFile()
+	l, f := newLoader(), defaultFile()
 	l.read(file, string(text), f, false)
 	for other := range f.Services {
 		if other != name {
@@ -200,7 +200,7 @@ func WithConfDirLocked(path string, f func(conf *os.Root) error) error {
 }
 
 // confFileMode gives a file in conf.d the same readers as the main file.
-func modeBeside(path string) fs.FileMode {
+func confFileMode(path string) fs.FileMode {
 	if st, err := os.Stat(path); err == nil {
 		return st.Mode().Perm() & 0o644
 	}

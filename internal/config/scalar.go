@@ -73,7 +73,7 @@ func (d *decoder) number(n ast.Node, t *int) bool {
 		return false
 	}
 	if plain := strings.TrimLeft(written, "0"); value != written && decimal.MatchString(plain) && plain != value {
-		d.l.doubtAt(d.position(n), fmt.Sprintf("write %s, or %s if that is meant", value, plain),
+		d.l.warnAt(d.position(n), fmt.Sprintf("write %s, or %s if that is meant", value, plain),
 			"%s is an octal number, because it begins with 0: it is read as %s", Clip(written), value)
 	}
 	*t = int(v)

@@ -30,7 +30,7 @@ type Overlay map[string][]byte
 // listFiles returns the main file and the files of conf.d, sorted by name.
 // Names that begin with a dot and files that do not end in .yaml are left
 // alone: editors and package managers leave such things behind.
-func listFiles(path string, over Overlay) (files []string, problems, doubts Problems) {
+func listFiles(path string, over Overlay) (files []string, problems, warnings Problems) {
 	dir := ConfDir(path)
 	entries, err := readDir(dir)
 	if err != nil {
@@ -49,7 +49,7 @@ func listFiles(path string, over Overlay) (files []string, problems, doubts Prob
 		case strings.HasSuffix(name, ".yaml"):
 			more = append(more, name)
 		case meantToBeRead(e.Name()):
-			doubts = append(doubts, Problem{
+			warnings = append(warnings, Problem{
 				Position: Position{File: name},
 				Message:  "the file is not read", Hint: "its name must end in .yaml, in lowercase",
 			})
@@ -68,7 +68,7 @@ func listFiles(path string, over Overlay) (files []string, problems, doubts Prob
 		})
 	}
 	slices.Sort(more)
-	return append([]string{path}, more...), problems, doubts
+	return append([]string{path}, more...), problems, warnings
 }
 
 // meantToBeRead recognizes names produced on Windows: WEB.YAML, and an editor's web.yaml.txt.
@@ -90,12 +90,12 @@ func readDir(dir string) ([]fs.DirEntry, error) {
 }
 
 // trusted applies a safepath check to a path that may be relative.
-func trusted(judge func(string) error, path string) error {
+func trusted(check func(string) error, path string) error {
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return err
 	}
-	return judge(path)
+	return check(path)
 }
 
 // readFile reads a regular file that only root or the user of this process

@@ -11,26 +11,26 @@ import (
 // standby decides whether the check of a service ranks its node, and where it runs then.
 func (v *validator) standby(s *ServiceSection, out *Service) {
 	k := &s.Check
-	asked := k.Standby || k.Required
-	switch why := v.againstStandby(s, out, asked); {
+	explicit := k.Standby || k.Required
+	switch why := v.standbyConflict(s, out, explicit); {
 	case k.Required && v.has(&k.Standby) && !k.Standby:
 		v.failAt(v.where(&k.Required), "remove one of the two keys", "a required check runs on standbys, and standby is false")
-	case why != "" && asked:
+	case why != "" && explicit:
 		v.failAt(v.where(&k.Standby, &k.Required), "remove standby and required", "the check cannot run on standbys: %s", why)
-	case why == "" && (asked || !v.has(&k.Standby)):
+	case why == "" && (explicit || !v.has(&k.Standby)):
 		// The target of a command is unknown, unless the file says that it works on a standby.
 		addresses := v.unitAddresses(s, out)
 		named := namesAddress(&out.Check, addresses)
 		out.StandbyCheck = service.StandbyCheck{
 			Ranked: true, Required: k.Required,
 			OnStandby:     !named,
-			WithAddresses: named || out.Check.Kind == CheckCommand && !asked && len(addresses) > 0,
+			WithAddresses: named || out.Check.Kind == CheckCommand && !explicit && len(addresses) > 0,
 		}
 	}
 }
 
 // standbyConflict returns why a failed check must count as a service failure; "" if it may merely rank the node.
-func (v *validator) againstStandby(s *ServiceSection, out *Service, asked bool) string {
+func (v *validator) standbyConflict(s *ServiceSection, out *Service, explicit bool) string {
 	agents, _ := v.agents(s)
 	switch {
 	case !out.HasCheck:
@@ -44,10 +44,10 @@ func (v *validator) againstStandby(s *ServiceSection, out *Service, asked bool) 
 	}
 	for _, name := range v.unitMembers(s, out) {
 		o := v.file.Services[name]
-		if agents, _ := v.agents(o); len(agents) > 0 && !asked {
+		if agents, _ := v.agents(o); len(agents) > 0 && !explicit {
 			return "it may need " + name
 		}
-		if o.strictly() {
+		if o.isStrict() {
 			return name + " is strict"
 		}
 	}

@@ -15,7 +15,7 @@ type addr = netip.Addr
 
 // validator checks the constraints between values.
 type validator struct {
-	*loading
+	*loader
 	file      *File
 	names     []string          // of the services, sorted
 	resources map[string]string // see resourceOf
@@ -25,7 +25,7 @@ func (v *validator) all(self routerid.ID) {
 	owner := map[addr]string{}
 	for _, name := range v.names {
 		s := v.file.Services[name]
-		v.judge(s, func() {
+		v.markIfInvalid(s, func() {
 			v.addresses(name, s, owner, self)
 			v.checkAgentKeys(s)
 			v.membership(s)
@@ -85,7 +85,7 @@ func (v *validator) times(s *ServiceSection) {
 		v.failAt(v.where(&s.DeadAfter), "at least 6s, or 0 to wait for an operator's confirmation",
 			"dead-after %s is too short: addresses remain for %s", s.DeadAfter, AddressLifetime)
 	} else if len(s.Addresses) > 0 && s.DeadAfter != 0 && s.DeadAfter < leastDeadAfter {
-		v.doubtAt(v.where(&s.DeadAfter), fmt.Sprintf("write %s", leastDeadAfter),
+		v.warnAt(v.where(&s.DeadAfter), fmt.Sprintf("write %s", leastDeadAfter),
 			"addresses can remain for almost %s: dead-after %s is raised to that", leastDeadAfter, s.DeadAfter)
 		s.DeadAfter = leastDeadAfter
 	}

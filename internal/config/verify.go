@@ -53,7 +53,7 @@ func (s *Service) summary() string {
 	if s.Resource() {
 		parts = append(parts, "resource,")
 	} else {
-		parts = append(parts, list(s.written())+",")
+		parts = append(parts, list(s.configuredAddresses())+",")
 	}
 	parts = append(parts, s.Unit().String()+",", "preference", fmt.Sprint(s.Preference)+",")
 	if s.Priority != 0 { // keepalived users may mean the preference

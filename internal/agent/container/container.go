@@ -59,18 +59,18 @@ func New(host *process.Host, name string, o Options) (*Agent, error) {
 
 // engineFile records which engine started the container: an engine installed or configured since would report that
 // there is none.
-func (a *Agent) engineNote() string { return filepath.Join(a.Dir(), "engine") }
+func (a *Agent) engineFile() string { return filepath.Join(a.Dir(), "engine") }
 
 // lookup is the engine and the container that it has under the service's name.
-type found struct {
+type lookup struct {
 	engine
 	own     *inspected // nil: none, or a foreign one
 	foreign bool
 }
 
 // find queries the engine. An error means that the state is unknown.
-func (a *Agent) find(ctx context.Context) (f found, err error) {
-	noted, _ := os.ReadFile(a.engineNote())
+func (a *Agent) find(ctx context.Context) (f lookup, err error) {
+	noted, _ := os.ReadFile(a.engineFile())
 	if f.engine, err = findEngine(cmp.Or(string(noted), a.opts.Engine), a.path); err != nil {
 		return f, err
 	}
@@ -113,7 +113,7 @@ func (a *Agent) start(ctx context.Context, req agent.Request, grace time.Duratio
 		return process.CannotRun(err)
 	case f.foreign:
 		return process.Failure(1, fmt.Sprintf("the container %s was not created by srrd; rename or remove it", a.name))
-	case f.own.lives() && req.Primitive == service.Start:
+	case f.own.alive() && req.Primitive == service.Start:
 		a.gone.Store(false)
 		return a.started(ctx)
 	case f.own != nil:
@@ -135,9 +135,9 @@ func (a *Agent) start(ctx context.Context, req agent.Request, grace time.Duratio
 // launch is the engine's run command, split into create and start. A hung daemon may execute a command long after it
 // timed out: a late create then leaves a container that is never started, and a late start finds none with its ID.
 func (a *Agent) launch(ctx context.Context, e engine, req agent.Request) service.Result {
-	id, err := e.run(ctx, a.creation(e, req.Env)...)
+	id, err := e.run(ctx, a.createArgs(e, req.Env)...)
 	if err != nil {
-		return a.refused(err.Error(), req.Env)
+		return a.engineFailure(err.Error(), req.Env)
 	}
 	// An option that lacks its value consumes the next one, which is the name. No stop would find that container.
 	if f, err := a.find(ctx); err != nil {
@@ -146,14 +146,14 @@ func (a *Agent) launch(ctx context.Context, e engine, req agent.Request) service
 		_ = e.forceRemove(ctx, id) // if it remains, it is never started
 		return process.Failure(1, "the container did not get its name or labels; check whether its last option lacks a value")
 	}
-	if err := os.WriteFile(a.engineNote(), []byte(e.name), 0o600); err != nil {
+	if err := os.WriteFile(a.engineFile(), []byte(e.name), 0o600); err != nil {
 		return process.CannotRun(err)
 	}
 	a.gone.Store(false)
 	req.Primitive = service.Start // its output must not replace that of the last container
 	res := a.Service.Call(ctx, process.Command{Argv: []string{e.program, "start", id}, Dir: "/", Noise: noise}, req)
 	if res.Outcome == service.Failure {
-		res = a.refused(cmp.Or(a.complaint(), res.Text), req.Env)
+		res = a.engineFailure(cmp.Or(a.startError(), res.Text), req.Env)
 	}
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return process.TimedOut(e.name + " start: no answer in time")
@@ -163,9 +163,9 @@ func (a *Agent) launch(ctx context.Context, e engine, req agent.Request) service
 
 // engineFailure converts an error message of the engine into a failure. A long message keeps its end, which has the
 // cause.
-func (a *Agent) refused(complaint string, env agent.Env) service.Result {
+func (a *Agent) engineFailure(message string, env agent.Env) service.Result {
 	const most = 190
-	text := a.opts.discreetly(complaint, env.Addresses)
+	text := a.opts.redact(message, env.Addresses)
 	if len(text) > most {
 		text = "…" + text[len(text)-most:]
 	}
@@ -173,7 +173,7 @@ func (a *Agent) refused(complaint string, env agent.Env) service.Result {
 }
 
 // startError is the untruncated error message of the last start: a truncated password could not be redacted.
-func (a *Agent) complaint() string {
+func (a *Agent) startError() string {
 	for _, o := range a.Service.Outputs() {
 		if o.Primitive == service.Start {
 			return tail(o.Stderr).cause()
@@ -186,13 +186,13 @@ func (a *Agent) complaint() string {
 func (a *Agent) Outputs() []agent.Output {
 	all := a.Service.Outputs()
 	for i := range all {
-		all[i].Stderr = []byte(a.opts.discreetly(string(all[i].Stderr), nil))
+		all[i].Stderr = []byte(a.opts.redact(string(all[i].Stderr), nil))
 	}
 	return all
 }
 
 // createArgs returns the arguments that create the container. Ours come last, so they take precedence.
-func (a *Agent) creation(e engine, env agent.Env) []string {
+func (a *Agent) createArgs(e engine, env agent.Env) []string {
 	own := []string{
 		"--name=" + a.name, "--pull=never", "--restart=no",
 		"--label=" + clusterLabel + "=" + a.opts.Cluster, "--label=" + serviceLabel + "=" + a.Name(),
@@ -203,7 +203,7 @@ func (a *Agent) creation(e engine, env agent.Env) []string {
 	for _, v := range a.Identity(env) {
 		own = append(own, "--env="+v)
 	}
-	return slices.Concat([]string{"create"}, a.opts.options(env.Addresses), own, []string{a.opts.Image}, at(a.opts.Command, env.Addresses))
+	return slices.Concat([]string{"create"}, a.opts.options(env.Addresses), own, []string{a.opts.Image}, withAddress(a.opts.Command, env.Addresses))
 }
 
 // started verifies that the container runs, and that a strict one is in the cgroup that the enforcer kills.
@@ -212,9 +212,9 @@ func (a *Agent) started(ctx context.Context) service.Result {
 	switch {
 	case err != nil:
 		return process.CannotRun(err)
-	case !f.own.lives():
+	case !f.own.alive():
 		a.keepOutput(ctx, f, service.Start)
-		return process.Failure(1, f.own.how())
+		return process.Failure(1, f.own.describe())
 	case a.opts.Strict && (a.Group() == nil || !a.Group().Contains(f.own.State.Pid)):
 		return process.Failure(1, "the container is outside the control group of the service, so it would not be killed when its lease expires")
 	}
@@ -228,8 +228,8 @@ func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
 		return agent.Found{}, err
 	}
 	a.gone.Store(f.own == nil)
-	if running, text := a.Running(); running && !f.own.lives() {
+	if running, text := a.Running(); running && !f.own.alive() {
 		return agent.Found{Running: true, Text: text}, nil
 	}
-	return agent.Found{Running: f.own.lives(), Text: f.own.how()}, nil
+	return agent.Found{Running: f.own.alive(), Text: f.own.describe()}, nil
 }

@@ -52,21 +52,21 @@ func findEngine(name, path string) (engine, error) {
 
 // run returns the stdout of a command, or its error message as the error.
 func (e engine) run(ctx context.Context, args ...string) (string, error) {
-	var out, complaint tail
-	err := e.runTo(ctx, &out, &complaint, args...)
+	var out, stderr tail
+	err := e.runTo(ctx, &out, &stderr, args...)
 	switch {
 	case err == nil:
 		return strings.TrimSpace(string(out)), nil
 	case ctx.Err() != nil:
 		return "", fmt.Errorf("%s %s: no answer in time", e.name, args[0])
 	}
-	return "", fmt.Errorf("%s %s: %s", e.name, args[0], cmp.Or(complaint.cause(), err.Error()))
+	return "", fmt.Errorf("%s %s: %s", e.name, args[0], cmp.Or(stderr.cause(), err.Error()))
 }
 
-// runTo runs a command. Once ctx has ended, out and complaint may still be written to.
-func (e engine) runTo(ctx context.Context, out, complaint *tail, args ...string) error {
+// runTo runs a command. Once ctx has ended, out and stderr may still be written to.
+func (e engine) runTo(ctx context.Context, out, stderr *tail, args ...string) error {
 	cmd := process.Query(ctx, e.program, args...)
-	cmd.Env, cmd.Stdout, cmd.Stderr = process.BaseEnv(e.path), out, complaint
+	cmd.Env, cmd.Stdout, cmd.Stderr = process.BaseEnv(e.path), out, stderr
 	if err := cgroup.Start(cmd); err != nil {
 		return err
 	}
@@ -146,14 +146,14 @@ func (e engine) inspect(ctx context.Context, name string) (*inspected, error) {
 }
 
 // alive also tests the PID: in Podman, a paused or stopping container is not Running.
-func (c *inspected) lives() bool { return c != nil && (c.State.Running || c.State.Pid != 0) }
+func (c *inspected) alive() bool { return c != nil && (c.State.Running || c.State.Pid != 0) }
 
 // describe returns the state of the container, for the operator.
-func (c *inspected) how() string {
+func (c *inspected) describe() string {
 	switch {
 	case c == nil:
 		return "the container is gone"
-	case c.lives() || c.State.Status == "created":
+	case c.alive() || c.State.Status == "created":
 		return "the container is " + c.State.Status
 	case c.State.OOMKilled:
 		return "the container was killed for lack of memory"

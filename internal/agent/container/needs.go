@@ -11,10 +11,10 @@ import (
 
 // Needs implements agent.Preflighter. All images of an engine are inspected by one command.
 func (a *Agent) Needs() []agent.Need {
-	return []agent.Need{{Source: cmp.Or(a.opts.Engine, "container engine"), Item: a.opts.Image, Validate: a.examineImages}}
+	return []agent.Need{{Source: cmp.Or(a.opts.Engine, "container engine"), Item: a.opts.Image, Validate: a.validateImages}}
 }
 
-func (a *Agent) examineImages(ctx context.Context, images []string) []error {
+func (a *Agent) validateImages(ctx context.Context, images []string) []error {
 	e, err := findEngine(a.opts.Engine, a.path)
 	if err != nil {
 		return slices.Repeat([]error{err}, len(images))

@@ -13,11 +13,11 @@ import (
 func TestPreflight(t *testing.T) {
 	b := newBench(t, Options{})
 	b.write("image", `case "$*" in *pruned*) echo "Error: No such image: pruned" >&2; exit 1; esac`)
-	examine := b.Needs()[0].Validate
-	if got := fmt.Sprint(examine(t.Context(), []string{"a", "b", "c"})); got != "[<nil> <nil> <nil>]" || strings.Count(b.calls(), "\n") != 1 {
+	validate := b.Needs()[0].Validate
+	if got := fmt.Sprint(validate(t.Context(), []string{"a", "b", "c"})); got != "[<nil> <nil> <nil>]" || strings.Count(b.calls(), "\n") != 1 {
 		t.Errorf("three images that are present: %s, by\n%s", got, b.calls())
 	}
-	errs := examine(t.Context(), []string{"a", "pruned", "z"})
+	errs := validate(t.Context(), []string{"a", "pruned", "z"})
 	if errs[0] != nil || errs[2] != nil || !strings.Contains(fmt.Sprint(errs[1]), "the image pruned is not on this node") {
 		t.Errorf("one image is missing: %v", errs)
 	}

@@ -50,7 +50,7 @@ func (s Spec) Refuse() (what, hint string) {
 		if !optionName.MatchString(o[0]) {
 			return fmt.Sprintf("option %d of the container is not an option", i+1), `each word must be a separate list element: [-v, "/srv/www:/www"]`
 		}
-		if why := taken[o.name()]; why != "" {
+		if why := reservedOptions[o.name()]; why != "" {
 			return fmt.Sprintf("the container cannot have the option %s: %s", o.name(), why), "remove it"
 		}
 	}
@@ -58,7 +58,7 @@ func (s Spec) Refuse() (what, hint string) {
 }
 
 // reservedOptions would take the container out of srrd's control.
-var taken = map[string]string{
+var reservedOptions = map[string]string{
 	"--restart": "srrd restarts it, and the engine would start it while another node runs it",
 	"--name":    "srrd finds it by its name",
 	"--replace": "srrd does not remove containers that it did not create",
@@ -120,10 +120,10 @@ func needsAddress(words []string) bool {
 // get the first.
 func (s Spec) options(addresses []netip.Addr) (words []string) {
 	for _, o := range split(s.Options) {
-		words = append(words, at(o, addresses)...)
+		words = append(words, withAddress(o, addresses)...)
 		if name := o.name(); needsAddress(o) && (name == "-p" || name == "--publish") {
 			for i := 1; i < len(addresses); i++ {
-				words = append(words, at(o, addresses[i:])...)
+				words = append(words, withAddress(o, addresses[i:])...)
 			}
 		}
 	}
@@ -131,7 +131,7 @@ func (s Spec) options(addresses []netip.Addr) (words []string) {
 }
 
 // withAddress substitutes the first address; an IPv6 address gets brackets if a port follows.
-func at(words []string, addresses []netip.Addr) []string {
+func withAddress(words []string, addresses []netip.Addr) []string {
 	if len(addresses) == 0 {
 		return words
 	}
@@ -153,8 +153,8 @@ const shortestSecret = 4
 
 // redact removes option values and command arguments from an error message of the engine. Engines echo invalid input,
 // and the message goes into the journal.
-func (s Spec) discreetly(text string, addresses []netip.Addr) string {
-	values := slices.Clone(at(s.Command[min(1, len(s.Command)):], addresses))
+func (s Spec) redact(text string, addresses []netip.Addr) string {
+	values := slices.Clone(withAddress(s.Command[min(1, len(s.Command)):], addresses))
 	for _, o := range split(s.options(addresses)) {
 		_, ofVariable, _ := strings.Cut(o.value(), "=")
 		values = append(values, o.value(), ofVariable)

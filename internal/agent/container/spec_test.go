@@ -46,7 +46,7 @@ func TestAddresses(t *testing.T) {
 
 func TestDiscreetly(t *testing.T) {
 	s := Spec{Options: []string{"-eA=hidden1", "--env", `B=hid"den2`, "--cpus=1"}, Command: []string{"/bin/web", "hidden3"}}
-	got := s.discreetly(`1: /bin/web: A=hidden1, hidden1, "B=hid\"den2", hidden3`, nil)
+	got := s.redact(`1: /bin/web: A=hidden1, hidden1, "B=hid\"den2", hidden3`, nil)
 	if want := `1: /bin/web: …, …, "…", …`; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

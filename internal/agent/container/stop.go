@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	removeTime = 10 * time.Second       // for the engine to kill and remove, after the timeout of a stop
-	logTime    = 2 * time.Second        // part of removeTime, for the last output
-	askAgain   = 500 * time.Millisecond // for an engine that has not responded
+	removeTime    = 10 * time.Second       // for the engine to kill and remove, after the timeout of a stop
+	logTime       = 2 * time.Second        // part of removeTime, for the last output
+	retryInterval = 500 * time.Millisecond // for an engine that has not responded
 )
 
 // stop is verified when the engine confirms that the container is gone and no process is left: Podman considers a
@@ -25,7 +25,7 @@ const (
 func (a *Agent) stop(ctx context.Context, req agent.Request) service.Result {
 	deadline := time.Now().Add(req.Timeout)
 	var res service.Result
-	err := a.insist(ctx, deadline)
+	err := a.removeUntil(ctx, deadline)
 	if err != nil {
 		res = process.CannotRun(errors.New("it is not known whether the container runs: " + err.Error()))
 	}
@@ -35,7 +35,7 @@ func (a *Agent) stop(ctx context.Context, req agent.Request) service.Result {
 }
 
 // removeUntil retries the removal until the deadline: the engine may be restarting.
-func (a *Agent) insist(ctx context.Context, deadline time.Time) error {
+func (a *Agent) removeUntil(ctx context.Context, deadline time.Time) error {
 	ctx, cancel := context.WithDeadline(ctx, deadline.Add(removeTime))
 	defer cancel()
 	for {
@@ -43,7 +43,7 @@ func (a *Agent) insist(ctx context.Context, deadline time.Time) error {
 		if a.gone.Load() {
 			return nil
 		}
-		if time.Until(deadline) < askAgain || !clock.Pause(ctx, askAgain) {
+		if time.Until(deadline) < retryInterval || !clock.Pause(ctx, retryInterval) {
 			return err
 		}
 	}
@@ -53,22 +53,22 @@ func (a *Agent) insist(ctx context.Context, deadline time.Time) error {
 // engine confirms that it is gone. Commands use its ID, which no foreign container can acquire meanwhile.
 func (a *Agent) remove(ctx context.Context, p service.Primitive, deadline time.Time) error {
 	f, err := a.find(ctx)
-	if f.own.lives() {
+	if f.own.alive() {
 		a.gone.Store(false)
 	}
 	if f.own != nil {
-		if seconds := int(time.Until(deadline).Round(time.Second).Seconds()); f.own.lives() && seconds > 0 {
+		if seconds := int(time.Until(deadline).Round(time.Second).Seconds()); f.own.alive() && seconds > 0 {
 			_, _ = f.run(ctx, "stop", "-t", strconv.Itoa(seconds), f.own.ID) // only the resulting state matters
 		}
 		a.keepOutput(ctx, f, p)
 		why := f.forceRemove(ctx, f.own.ID)
 		if f, err = a.find(ctx); f.own != nil {
-			err = errors.Join(why, errors.New(f.own.how()+", and is not removed"))
+			err = errors.Join(why, errors.New(f.own.describe()+", and is not removed"))
 		}
 	}
 	if err == nil {
 		a.gone.Store(true)
-		_ = os.Remove(a.engineNote())
+		_ = os.Remove(a.engineFile())
 	}
 	return err
 }
@@ -88,7 +88,7 @@ func (e engine) forceRemove(ctx context.Context, id string) error {
 }
 
 // keepOutput keeps the last lines of the container as the output of a primitive.
-func (a *Agent) keepOutput(ctx context.Context, f found, p service.Primitive) {
+func (a *Agent) keepOutput(ctx context.Context, f lookup, p service.Primitive) {
 	if f.own == nil {
 		return
 	}

@@ -11,39 +11,39 @@ import (
 )
 
 const (
-	askTime = 10 * time.Second       // for one query of Watch
-	howTime = 500 * time.Millisecond // for the engine to report how a container has exited
+	queryTimeout     = 10 * time.Second       // for one query of Watch
+	exitQueryTimeout = 500 * time.Millisecond // for the engine to report how a container has exited
 )
 
 // Watch blocks until the container has exited. The kernel reports the exit of its first process at once, even if the
 // engine is dead; the engine only supplies the PID.
 func (a *Agent) Watch(ctx context.Context) string {
 	for {
-		asked, cancel := context.WithTimeout(ctx, askTime)
-		f, err := a.find(asked)
+		queryCtx, cancel := context.WithTimeout(ctx, queryTimeout)
+		f, err := a.find(queryCtx)
 		cancel()
 		switch {
 		case err != nil:
-		case !f.own.lives():
-			return f.own.how()
+		case !f.own.alive():
+			return f.own.describe()
 		case f.own.State.Pid > 0 && process.WaitExit(ctx, f.own.State.Pid, 0) == nil:
-			return a.howEnded(ctx)
+			return a.exitReason(ctx)
 		}
-		if !clock.Pause(ctx, 4*askAgain) {
+		if !clock.Pause(ctx, 4*retryInterval) {
 			return ""
 		}
 	}
 }
 
-func (a *Agent) howEnded(ctx context.Context) string {
-	ctx, cancel := context.WithTimeout(ctx, howTime)
+func (a *Agent) exitReason(ctx context.Context) string {
+	ctx, cancel := context.WithTimeout(ctx, exitQueryTimeout)
 	defer cancel()
 	for {
 		f, err := a.find(ctx)
-		if err == nil && !f.own.lives() {
-			return f.own.how()
+		if err == nil && !f.own.alive() {
+			return f.own.describe()
 		}
-		if err != nil || !clock.Pause(ctx, howTime/10) {
+		if err != nil || !clock.Pause(ctx, exitQueryTimeout/10) {
 			return "the first process of the container ended"
 		}
 	}
@@ -55,10 +55,10 @@ func (a *Agent) check(ctx context.Context, limit time.Duration) service.Result {
 	switch {
 	case err != nil:
 		return process.CannotRun(err)
-	case !f.own.lives() || f.own.State.Status != "running":
-		return process.Failure(1, f.own.how())
+	case !f.own.alive() || f.own.State.Status != "running":
+		return process.Failure(1, f.own.describe())
 	case f.own.healthCommand() == nil:
-		return service.Result{Text: f.own.how()}
+		return service.Result{Text: f.own.describe()}
 	case f.own.State.Health.Status == "unhealthy":
 		return process.Failure(1, "the container is unhealthy")
 	case f.own.State.Health.Status != "healthy":
@@ -69,20 +69,20 @@ func (a *Agent) check(ctx context.Context, limit time.Duration) service.Result {
 
 // checkHealth runs the health check while the engine has no result yet. Docker usually has its first after 30 s, too
 // late for a failover; Podman without systemd never has one.
-func (a *Agent) checkHealth(ctx context.Context, f found, limit time.Duration) service.Result {
-	asked, cancel := context.WithTimeout(ctx, limit)
+func (a *Agent) checkHealth(ctx context.Context, f lookup, limit time.Duration) service.Result {
+	queryCtx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	var out tail
-	err := f.runTo(asked, &out, &out, append([]string{"exec", f.own.ID}, f.own.healthCommand()...)...)
-	late := asked.Err() != nil
+	err := f.runTo(queryCtx, &out, &out, append([]string{"exec", f.own.ID}, f.own.healthCommand()...)...)
+	late := queryCtx.Err() != nil
 	if !late {
 		a.Print(service.Check, string(out))
 	}
 	if err == nil {
 		return service.Result{Text: "the container is healthy"}
 	}
-	if _, silent := a.find(ctx); silent != nil { // exec also fails if the engine does
-		return process.CannotRun(silent)
+	if _, engineErr := a.find(ctx); engineErr != nil { // exec also fails if the engine does
+		return process.CannotRun(engineErr)
 	}
 	if late {
 		return process.TimedOut("the health check of the container does not finish")
@@ -96,10 +96,10 @@ func (a *Agent) status(ctx context.Context) service.Result {
 	if err != nil {
 		return process.CannotRun(err)
 	}
-	text := fmt.Sprintf("%s of %s, image %s: %s\n", a.name, f.name, a.opts.Image, f.own.how())
+	text := fmt.Sprintf("%s of %s, image %s: %s\n", a.name, f.name, a.opts.Image, f.own.describe())
 	if running, _ := a.Running(); running {
 		text += a.Table()
 	}
 	a.Print(service.Status, text)
-	return service.Result{Text: f.own.how()}
+	return service.Result{Text: f.own.describe()}
 }

@@ -15,9 +15,9 @@ import (
 // Agent implements agent.Agent.
 type Agent struct {
 	*process.Service
-	path    string
-	look    *safepath.Checker
-	answers []service.Primitive
+	path        string
+	checker     *safepath.Checker
+	implemented []service.Primitive
 }
 
 // Options of New.
@@ -33,16 +33,16 @@ func New(host *process.Host, name string, o Options) (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Agent{Service: s, path: o.Path, look: safepath.NewChecker(safepath.Program, o.Path), answers: o.Implemented}, nil
+	return &Agent{Service: s, path: o.Path, checker: safepath.NewChecker(safepath.Program, o.Path), implemented: o.Implemented}, nil
 }
 
 // Call runs the program, provided that only root can change it. An unimplemented primitive succeeds without running it;
 // a stop still ends the processes.
 func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
-	if len(a.answers) > 0 && !slices.Contains(a.answers, req.Primitive) {
-		return a.Nothing(ctx, req)
+	if len(a.implemented) > 0 && !slices.Contains(a.implemented, req.Primitive) {
+		return a.NoOp(ctx, req)
 	}
-	if err := a.look.Check(ctx, req.Timeout); err != nil {
+	if err := a.checker.Check(ctx, req.Timeout); err != nil {
 		return process.CannotRun(err)
 	}
 	return a.Service.Call(ctx, process.Command{

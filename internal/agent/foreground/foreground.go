@@ -38,8 +38,8 @@ type Options struct {
 // Agent implements agent.Agent.
 type Agent struct {
 	*process.Service
-	opts Options
-	look *safepath.Checker
+	opts    Options
+	checker *safepath.Checker
 
 	mu    sync.Mutex
 	main  *process.Main
@@ -67,8 +67,8 @@ func New(host *process.Host, name string, o Options) (*Agent, error) {
 	if o.Settle == 0 {
 		o.Settle = defaultSettle
 	}
-	a := &Agent{Service: s, opts: o, look: safepath.NewChecker(safepath.Program, o.Run[0])}
-	a.main, a.noted = s.Remembered()
+	a := &Agent{Service: s, opts: o, checker: safepath.NewChecker(safepath.Program, o.Run[0])}
+	a.main, a.noted = s.FindMain()
 	return a, nil
 }
 
@@ -94,7 +94,7 @@ func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
 	case service.Status:
 		a.Print(service.Status, a.Table())
 	case service.Check:
-		if m := a.living(); m == nil {
+		if m := a.aliveMain(); m == nil {
 			res = process.Failure(1, "the process does not run")
 		}
 	}
@@ -103,7 +103,7 @@ func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
 
 // Probe reports whether the process or any of its descendants runs.
 func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
-	if m := a.living(); m != nil {
+	if m := a.aliveMain(); m != nil {
 		return agent.Found{Running: true, Text: fmt.Sprintf("main process %d", m.PID)}, nil
 	}
 	return a.Service.Probe(ctx)
@@ -111,7 +111,7 @@ func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
 
 // Kill forcibly ends the process and its descendants.
 func (a *Agent) Kill(ctx context.Context) bool {
-	m := a.living()
+	m := a.aliveMain()
 	if m != nil {
 		_ = m.Signal(syscall.SIGKILL)
 	}
@@ -137,11 +137,11 @@ func (a *Agent) Watch(ctx context.Context) string {
 		<-ctx.Done() // a failure to watch is not a death
 		return ""
 	}
-	return m.How()
+	return m.ExitReason()
 }
 
 // aliveMain returns the main process if it is alive.
-func (a *Agent) living() *process.Main {
+func (a *Agent) aliveMain() *process.Main {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.main == nil || !a.main.Alive() {
@@ -157,13 +157,13 @@ func (a *Agent) set(m *process.Main) {
 }
 
 func (a *Agent) start(ctx context.Context, req agent.Request, deadline time.Time) service.Result {
-	if m := a.living(); m != nil {
+	if m := a.aliveMain(); m != nil {
 		return service.Result{Text: fmt.Sprintf("process %d runs already", m.PID)}
 	}
 	if running, text := a.Running(); running && !a.Service.Kill(ctx) {
 		return process.Failure(1, "a leftover process cannot be killed: "+text)
 	}
-	if err := a.look.Check(ctx, time.Until(deadline)); err != nil {
+	if err := a.checker.Check(ctx, time.Until(deadline)); err != nil {
 		return process.CannotRun(err)
 	}
 	m, err := a.Spawn(process.Command{Argv: a.opts.Run, Dir: a.opts.Dir, User: a.opts.User}, req)
@@ -210,7 +210,7 @@ func (a *Agent) ready(ctx context.Context, m *process.Main, addresses []netip.Ad
 		select {
 		case <-died.Done():
 			if ctx.Err() == nil {
-				return fmt.Errorf("%s", m.How())
+				return fmt.Errorf("%s", m.ExitReason())
 			}
 			if last == nil {
 				last = ctx.Err()
@@ -235,7 +235,7 @@ func (a *Agent) ready(ctx context.Context, m *process.Main, addresses []netip.Ad
 
 func (a *Agent) stop(ctx context.Context, deadline time.Time) service.Result {
 	var res service.Result
-	if m := a.living(); m != nil {
+	if m := a.aliveMain(); m != nil {
 		switch gone := a.endWithin(ctx, m, deadline); {
 		case ctx.Err() != nil && m.Alive():
 			return process.CannotRun(fmt.Errorf("cancelled"))
@@ -272,7 +272,7 @@ func (a *Agent) endWithin(ctx context.Context, m *process.Main, deadline time.Ti
 }
 
 func (a *Agent) reload() service.Result {
-	m := a.living()
+	m := a.aliveMain()
 	if m == nil {
 		return process.Failure(1, "the process does not run")
 	}

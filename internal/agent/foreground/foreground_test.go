@@ -132,7 +132,7 @@ func TestNeverReadyIsTimedOutAndEnded(t *testing.T) {
 	if res := a.Call(t.Context(), req); res.Outcome != service.TimedOut || !strings.Contains(res.Text, "refused") {
 		t.Errorf("%+v", res)
 	}
-	if a.living() != nil {
+	if a.aliveMain() != nil {
 		t.Error("the process lives on")
 	}
 }
@@ -155,7 +155,7 @@ func TestRestartOfWhatIgnoresTERM(t *testing.T) {
 	pid := a.main.PID
 	req := agenttest.Request(service.Restart)
 	req.Timeout = 4 * time.Second
-	if res := a.Call(t.Context(), req); res.Outcome != service.OK || a.living() == nil || a.main.PID == pid {
+	if res := a.Call(t.Context(), req); res.Outcome != service.OK || a.aliveMain() == nil || a.main.PID == pid {
 		t.Errorf("%+v", res)
 	}
 }
@@ -167,7 +167,7 @@ func TestCancelledStopKillsNobody(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	res := a.Call(ctx, agenttest.Request(service.Stop))
-	if res.Outcome != service.CannotRun || res.Verified || a.living() == nil {
+	if res.Outcome != service.CannotRun || res.Verified || a.aliveMain() == nil {
 		t.Errorf("%+v", res)
 	}
 }
@@ -205,7 +205,7 @@ func TestForeignProcessOfThatIDIsNotAdopted(t *testing.T) {
 	h := host(t)
 	os.MkdirAll(h.RunDir+"/web", 0o700)
 	os.WriteFile(h.RunDir+"/web/main", []byte(strconv.Itoa(os.Getpid())+" 1\n"), 0o600)
-	if a := shell(t, h, `exec sleep 60`, Options{}); a.living() != nil {
+	if a := shell(t, h, `exec sleep 60`, Options{}); a.aliveMain() != nil {
 		t.Error("adopted a process that we never started")
 	}
 }

@@ -81,7 +81,7 @@ type Form struct {
 type Host struct {
 	Processes *process.Host
 	Systemd   func() (*systemd.Bus, error) // connects with the first call
-	Fence     systemd.Fence
+	Fence     systemd.RegisterFunc
 	Mirrors   *server.Client
 	Cluster   agent.Cluster
 	StateDir  string // for state that must survive a reboot

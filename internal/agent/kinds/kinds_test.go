@@ -57,8 +57,8 @@ func TestText(t *testing.T) {
 		{Keys{Unit: "a.service"}, "unit", "unit a.service", "unit a.service", 5},
 	} {
 		s := NewSpec("web", Of(c.kind), c.keys)
-		if s.String() != c.text || s.Short() != c.short || len(s.answered()) != c.answers {
-			t.Errorf("%q, short %q, %d answers; want %q, %q, %d", &s, s.Short(), len(s.answered()), c.text, c.short, c.answers)
+		if s.String() != c.text || s.Short() != c.short || len(s.implemented()) != c.answers {
+			t.Errorf("%q, short %q, %d answers; want %q, %q, %d", &s, s.Short(), len(s.implemented()), c.text, c.short, c.answers)
 		}
 	}
 }

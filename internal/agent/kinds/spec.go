@@ -63,8 +63,8 @@ func (s *Spec) Traits() Kind {
 
 // Validate reports what would keep the agent from working.
 func (s *Spec) Validate(ctx context.Context) error {
-	if look := s.Traits().Validate; look != nil {
-		return look(ctx, s)
+	if validate := s.Traits().Validate; validate != nil {
+		return validate(ctx, s)
 	}
 	return nil
 }
@@ -77,7 +77,7 @@ func (s *Spec) Open(h *Host) (agent.Agent, error) {
 	return none.Agent{}, nil
 }
 
-func (s *Spec) answered() (ps []service.Primitive) {
+func (s *Spec) implemented() (ps []service.Primitive) {
 	for p, has := range s.Has {
 		if has {
 			ps = append(ps, service.Primitive(p))
@@ -106,8 +106,8 @@ func (s *Spec) String() string {
 	}
 	if s.Promotable {
 		text += " promotable"
-	} else if answers := s.answered(); len(answers) < len(k.Implemented) {
-		text += " answers " + strings.Trim(strings.ReplaceAll(fmt.Sprint(answers), " ", ", "), "[]")
+	} else if implemented := s.implemented(); len(implemented) < len(k.Implemented) {
+		text += " answers " + strings.Trim(strings.ReplaceAll(fmt.Sprint(implemented), " ", ", "), "[]")
 	}
 	if s.PIDFile != "" {
 		text += " pid-file " + s.PIDFile

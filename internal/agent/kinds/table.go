@@ -71,7 +71,7 @@ var All = []*Kind{
 		},
 		Validate: func(_ context.Context, s *Spec) error { return executable.Validate(s.Exec) },
 		Open: func(h *Host, s *Spec) (agent.Agent, error) {
-			return executable.New(h.Processes, s.Service, executable.Options{Path: s.Exec, PidFile: s.PIDFile, Implemented: s.answered()})
+			return executable.New(h.Processes, s.Service, executable.Options{Path: s.Exec, PidFile: s.PIDFile, Implemented: s.implemented()})
 		},
 	},
 	{
@@ -102,7 +102,7 @@ var All = []*Kind{
 			}
 			a, err := systemd.New(bus, s.Service, s.Unit)
 			if err == nil {
-				a.Fence, a.MembersFile = h.Fence, filepath.Join(h.Processes.RunDir, s.Service, "members")
+				a.Register, a.MembersFile = h.Fence, filepath.Join(h.Processes.RunDir, s.Service, "members")
 			}
 			return a, err
 		},

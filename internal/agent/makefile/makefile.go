@@ -19,8 +19,8 @@ const makeProgram = "/usr/bin/make"
 // Agent implements agent.Agent.
 type Agent struct {
 	*process.Service
-	path string
-	look *safepath.Checker
+	path    string
+	checker *safepath.Checker
 }
 
 // New returns the agent of a service. It does not access the Makefile (see Validate), so a hung disk blocks only calls.
@@ -30,13 +30,13 @@ func New(host *process.Host, name, path, pidFile string) (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Agent{Service: s, path: path, look: safepath.NewChecker(safepath.File, path)}, nil
+	return &Agent{Service: s, path: path, checker: safepath.NewChecker(safepath.File, path)}, nil
 }
 
 // Call runs the target. The Makefile's owner and mode are checked each time: they may have changed since the
 // configuration was read.
 func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
-	if err := a.look.Check(ctx, req.Timeout); err != nil {
+	if err := a.checker.Check(ctx, req.Timeout); err != nil {
 		return process.CannotRun(err)
 	}
 	return a.Service.Call(ctx, process.Command{

@@ -63,8 +63,8 @@ func TestValidate(t *testing.T) {
 				os.Chmod(filepath.Join(dir, c.file), 0o666)
 			}
 			err := Validate(t.Context(), path)
-			if _, unexamined := errors.AsType[*agent.Unvalidated](err); unexamined != (name == "hangs") {
-				t.Errorf("not examined: %t: %v", unexamined, err)
+			if _, unvalidated := errors.AsType[*agent.Unvalidated](err); unvalidated != (name == "hangs") {
+				t.Errorf("not examined: %t: %v", unvalidated, err)
 			}
 			if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
 				t.Errorf("error %v, want %q", err, c.want)

@@ -51,11 +51,11 @@ func Validate(ctx context.Context, path string) error {
 			return fmt.Errorf("%s: include: %w", path, err)
 		}
 	}
-	return judge(path, targets(db))
+	return checkTargets(path, targets(db))
 }
 
 // checkTargets compares the targets found with the required ones.
-func judge(path string, found map[string]target) error {
+func checkTargets(path string, found map[string]target) error {
 	var missing, files []string
 	for p := range service.NumOfAgent {
 		name := p.String()

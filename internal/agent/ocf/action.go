@@ -54,7 +54,7 @@ func (c Code) running() bool {
 func (c Code) hard() bool { return c >= ErrArgs && c <= ErrConfigured }
 
 // ActionResult is the outcome of an action.
-type Answer struct {
+type ActionResult struct {
 	Action string
 	Code   Code
 	// Raw is the result of the process. Its Text is the exit reason, else the last line of stderr, with parameter
@@ -63,7 +63,7 @@ type Answer struct {
 }
 
 // result converts the outcome for the core. Good means that the code is an expected one for the action.
-func (a Answer) result(good bool) service.Result {
+func (a ActionResult) result(good bool) service.Result {
 	res := a.Raw
 	switch {
 	case a.Code == NoCode:
@@ -78,7 +78,7 @@ func (a Answer) result(good bool) service.Result {
 }
 
 // text describes the outcome in one line.
-func (a Answer) text() string {
+func (a ActionResult) text() string {
 	if a.Code == NoCode {
 		return process.OneLine(a.Action + ": " + a.Raw.Text)
 	}
@@ -92,23 +92,23 @@ func (a Answer) text() string {
 // runAction calls one action, with optional extra variables (NAME=VALUE). The caller holds the lock. The request's
 // primitive determines where the output is kept and what happens to leftover processes: those of Start belong to the
 // service, and Stop ends them.
-func (a *Agent) act(ctx context.Context, action string, req agent.Request, more ...string) Answer {
-	answer := Answer{Action: action, Code: NoCode}
-	err := a.look.Check(ctx, req.Timeout)
+func (a *Agent) runAction(ctx context.Context, action string, req agent.Request, more ...string) ActionResult {
+	res := ActionResult{Action: action, Code: NoCode}
+	err := a.checker.Check(ctx, req.Timeout)
 	if err == nil {
 		err = os.MkdirAll(StateDir, 0o755)
 	}
 	if err != nil {
-		answer.Raw = process.CannotRun(err)
-		return answer
+		res.Raw = process.CannotRun(err)
+		return res
 	}
-	answer.Raw = a.Service.Call(ctx, process.Command{
-		Argv: []string{a.path, action}, Dir: "/", Env: slices.Concat(a.environment(action, req), a.roles, more), Digest: a.reason,
+	res.Raw = a.Service.Call(ctx, process.Command{
+		Argv: []string{a.path, action}, Dir: "/", Env: slices.Concat(a.environment(action, req), a.roles, more), RewriteStderr: a.reason,
 	}, req)
-	if o := answer.Raw.Outcome; o == service.OK || o == service.Failure {
-		answer.Code = Code(answer.Raw.Code)
+	if o := res.Raw.Outcome; o == service.OK || o == service.Failure {
+		res.Code = Code(res.Raw.Code)
 	}
-	return answer
+	return res
 }
 
 const reasonPrefix = "ocf-exit-reason:"
@@ -116,10 +116,10 @@ const reasonPrefix = "ocf-exit-reason:"
 // reason returns the agent's last exit reason, or else all of stderr.
 func (a *Agent) reason(stderr string) string {
 	if i := strings.LastIndex("\n"+stderr, "\n"+reasonPrefix); i >= 0 {
-		line, _, _ := strings.Cut(a.hide.Replace(stderr[i+len(reasonPrefix):]), "\n")
+		line, _, _ := strings.Cut(a.redactor.Replace(stderr[i+len(reasonPrefix):]), "\n")
 		return line
 	}
-	return a.hide.Replace(stderr)
+	return a.redactor.Replace(stderr)
 }
 
 // environment returns the variables that the standard requires. Without HA_LOGFACILITY and HA_LOGFILE, agents log to

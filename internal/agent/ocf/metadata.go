@@ -78,18 +78,18 @@ func (a Action) plain() bool {
 
 const (
 	// defaultTimeout is Pacemaker's default, for an action that advises none.
-	usualTimeout = 20 * time.Second
+	defaultTimeout = 20 * time.Second
 	// fallbackTimeout is for an agent whose metadata is not known yet. Few agents advise more.
-	blindTimeout = 2 * time.Minute
+	fallbackTimeout = 2 * time.Minute
 )
 
 // Timeout is how long an action may take. m may be nil.
 func (m *Metadata) Timeout(action string) time.Duration {
 	if m == nil {
-		return blindTimeout
+		return fallbackTimeout
 	}
 	a, _ := m.Action(action)
-	return cmp.Or(a.Timeout.Duration(), usualTimeout)
+	return cmp.Or(a.Timeout.Duration(), defaultTimeout)
 }
 
 // Span is a duration in metadata syntax: 20, 20s, 2min.

@@ -62,13 +62,13 @@ func TestValidate(t *testing.T) {
 
 func TestAdvice(t *testing.T) {
 	install(t, printMetadata)
-	if a := Advice(testName, false); a.Timeout[service.Check] != blindTimeout || a.NoReload {
+	if a := Advice(testName, false); a.Timeout[service.Check] != fallbackTimeout || a.NoReload {
 		t.Errorf("before the metadata is known: %+v", a)
 	}
 	_, err := Describe(t.Context(), testName)
 	must(t, err)
 	want := agent.Advice{CheckInterval: 15 * time.Second, NoReload: true, Timeout: [service.NumPrimitives]time.Duration{
-		service.Start: 2 * time.Minute, service.Stop: usualTimeout, service.Reload: usualTimeout, service.Check: 30 * time.Second,
+		service.Start: 2 * time.Minute, service.Stop: defaultTimeout, service.Reload: defaultTimeout, service.Check: 30 * time.Second,
 	}}
 	if got := Advice(testName, false); got != want {
 		t.Errorf("%+v, want %+v", got, want)
@@ -117,7 +117,7 @@ func TestMetadataThatHangs(t *testing.T) {
 	defer func(usual time.Duration) { describeTime = usual }(describeTime)
 	describeTime = 100 * time.Millisecond
 	_, err := Describe(t.Context(), testName)
-	if _, unexamined := errors.AsType[*agent.Unvalidated](err); !unexamined {
+	if _, unvalidated := errors.AsType[*agent.Unvalidated](err); !unvalidated {
 		t.Error(err)
 	}
 }
@@ -145,7 +145,7 @@ func FuzzParseMetadata(f *testing.F) {
 		}
 		for _, p := range m.Parameters {
 			const value = "\x00hidden" // cannot occur in XML
-			if m, _ := errors.AsType[*ConfigError](p.judge(testName, Parameters{p.Name: value})); m != nil && strings.Contains(m.What+m.Hint, value) {
+			if m, _ := errors.AsType[*ConfigError](p.validate(testName, Parameters{p.Name: value})); m != nil && strings.Contains(m.What+m.Hint, value) {
 				t.Errorf("%+v shows the value", m)
 			}
 		}

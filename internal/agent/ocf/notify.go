@@ -77,7 +77,7 @@ func (s *session) notify(ctx context.Context, req agent.Request, when string, e 
 	}
 	req.Primitive, req.Interval, req.Lease = service.Check, 0, nil
 	env := append(instances(s.now.Load(), before, e), meta+"notify_type="+when, meta+"notify_operation="+e.Operation)
-	return s.agent.act(ctx, "notify", req, env...).Code != NoCode
+	return s.agent.runAction(ctx, "notify", req, env...).Code != NoCode
 }
 
 // catchUp sends the post notifications for the operations of other nodes, in order. On a replica it stops at a demotion

@@ -23,14 +23,14 @@ type Agent struct {
 	name       Name
 	path       string
 	parameters Parameters
-	hide       *strings.Replacer
-	look       *safepath.Checker
+	redactor   *strings.Replacer
+	checker    *safepath.Checker
 
 	// sem is the lock held while an action runs. Pacemaker never runs two actions of a resource at once, and agents
 	// rely on that. It also guards the fields below.
-	turn  chan struct{}
-	last  Answer   // of the latest start or check
-	roles []string // extra variables of a promotable agent
+	sem   chan struct{}
+	last  ActionResult // of the latest start or check
+	roles []string     // extra variables of a promotable agent
 }
 
 // Options of New.
@@ -47,8 +47,8 @@ func New(host *process.Host, name string, o Options) (*Agent, error) {
 		return nil, err
 	}
 	return &Agent{
-		Service: s, name: o.Name, path: o.Name.path(), parameters: o.Parameters, hide: o.Parameters.hider(),
-		look: safepath.NewChecker(safepath.Program, o.Name.path()), turn: make(chan struct{}, 1),
+		Service: s, name: o.Name, path: o.Name.path(), parameters: o.Parameters, redactor: o.Parameters.newRedactor(),
+		checker: safepath.NewChecker(safepath.Program, o.Name.path()), sem: make(chan struct{}, 1),
 	}, nil
 }
 
@@ -58,10 +58,10 @@ func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
 		a.Print(service.Status, a.Table())
 		return service.Result{}
 	}
-	if err := a.await(ctx, req); err != nil {
+	if err := a.lock(ctx, req); err != nil {
 		return process.CannotRun(err)
 	}
-	defer a.pass()
+	defer a.unlock()
 	switch req.Primitive {
 	case service.Activate:
 		return a.activate(ctx, req)
@@ -74,20 +74,20 @@ func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
 	case service.Reload:
 		return a.reload(ctx, req)
 	case service.Check:
-		a.last = a.act(ctx, "monitor", req)
+		a.last = a.runAction(ctx, "monitor", req)
 		return a.last.result(a.last.Code.running())
 	}
-	return a.Nothing(ctx, req)
+	return a.NoOp(ctx, req)
 }
 
 // lock acquires sem. Only a check gives up waiting, since every action ahead of it has a timeout.
-func (a *Agent) await(ctx context.Context, req agent.Request) error {
+func (a *Agent) lock(ctx context.Context, req agent.Request) error {
 	var late <-chan time.Time
 	if req.Primitive == service.Check {
 		late = time.After(req.Timeout)
 	}
 	select {
-	case a.turn <- struct{}{}:
+	case a.sem <- struct{}{}:
 		return nil
 	case <-late:
 		return errors.New("another action of the agent is in progress")
@@ -96,7 +96,7 @@ func (a *Agent) await(ctx context.Context, req agent.Request) error {
 	}
 }
 
-func (a *Agent) pass() { <-a.turn }
+func (a *Agent) unlock() { <-a.sem }
 
 // activate keeps a node from offering a service that it cannot run, as Pacemaker does after its probe. If it were
 // started there, no monitor could verify the stop, and no other node would take over.
@@ -108,7 +108,7 @@ func (a *Agent) activate(ctx context.Context, req agent.Request) service.Result 
 }
 
 func (a *Agent) start(ctx context.Context, req agent.Request) service.Result {
-	a.last = a.act(ctx, "start", req)
+	a.last = a.runAction(ctx, "start", req)
 	return a.last.result(a.last.Code == Success)
 }
 
@@ -116,16 +116,16 @@ func (a *Agent) start(ctx context.Context, req agent.Request) service.Result {
 // group may still be active. A killed daemon may leave a file that makes monitor fail forever; as in Pacemaker, that
 // does not block other nodes once its stop has succeeded.
 func (a *Agent) stop(ctx context.Context, req agent.Request) service.Result {
-	said := a.act(ctx, "stop", req)
-	res := said.result(said.Code == Success || said.Code == NotRunning)
+	action := a.runAction(ctx, "stop", req)
+	res := action.result(action.Code == Success || action.Code == NotRunning)
 	left, _ := a.Running()
-	res.Verified = said.Raw.Verified || said.Code == NotRunning && !left
+	res.Verified = action.Raw.Verified || action.Code == NotRunning && !left
 	if !res.Verified {
 		return res
 	}
 	req.Timeout = max(req.Timeout, a.monitorTimeout())
 	found := a.probe(ctx, req)
-	if stale := found.Code == ErrGeneric && said.Code == Success && len(req.Env.Addresses) > 0; found.Code != NotRunning && !stale {
+	if stale := found.Code == ErrGeneric && action.Code == Success && len(req.Env.Addresses) > 0; found.Code != NotRunning && !stale {
 		res.Verified = false
 		if res.Outcome == service.OK {
 			res.Text = process.OneLine("after stop, " + found.text())
@@ -152,26 +152,26 @@ func (a *Agent) reload(ctx context.Context, req agent.Request) service.Result {
 	if _, advertised := Known(a.name).Action("reload"); !advertised {
 		return service.Result{Text: "nothing was done: the agent advertises no reload action"}
 	}
-	said := a.act(ctx, "reload", req)
-	return said.result(said.Code == Success)
+	action := a.runAction(ctx, "reload", req)
+	return action.result(action.Code == Success)
 }
 
 // probe is a monitor that does not expect the service to run: agents then tolerate that their files are on an unmounted
 // disk.
-func (a *Agent) probe(ctx context.Context, req agent.Request) Answer {
+func (a *Agent) probe(ctx context.Context, req agent.Request) ActionResult {
 	req.Primitive, req.Interval, req.Lease = service.Check, 0, nil
-	return a.act(ctx, "monitor", req)
+	return a.runAction(ctx, "monitor", req)
 }
 
 func (a *Agent) monitorTimeout() time.Duration { return Known(a.name).Timeout("monitor") }
 
 // probeNow runs a probe outside of any call.
-func (a *Agent) ask(ctx context.Context) Answer {
+func (a *Agent) probeNow(ctx context.Context) ActionResult {
 	req := agent.Request{Service: a.Name(), Timeout: a.monitorTimeout()}
-	if err := a.await(ctx, req); err != nil {
-		return Answer{Action: "monitor", Code: NoCode, Raw: process.CannotRun(err)}
+	if err := a.lock(ctx, req); err != nil {
+		return ActionResult{Action: "monitor", Code: NoCode, Raw: process.CannotRun(err)}
 	}
-	defer a.pass()
+	defer a.unlock()
 	return a.probe(ctx, req)
 }
 
@@ -181,7 +181,7 @@ func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
 	if running, text := a.Running(); running {
 		return agent.Found{Running: true, Text: text}, nil
 	}
-	found := a.ask(ctx)
+	found := a.probeNow(ctx)
 	if found.Code == NoCode {
 		return agent.Found{}, errors.New(found.text())
 	}
@@ -190,12 +190,12 @@ func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
 
 // Kill ends the processes, and confirms with monitor that the service has stopped.
 func (a *Agent) Kill(ctx context.Context) bool {
-	return a.Service.Kill(ctx) && a.ask(ctx).Code == NotRunning
+	return a.Service.Kill(ctx) && a.probeNow(ctx).Code == NotRunning
 }
 
 // probeDelays are the delays before each probe of a service whose processes have exited. One probe is not enough: most
 // agents test with `kill -0`, for which a daemon is alive until it is reaped.
-var askAfter = []time.Duration{0, 250 * time.Millisecond, time.Second, 4 * time.Second}
+var probeDelays = []time.Duration{0, 250 * time.Millisecond, time.Second, 4 * time.Second}
 
 // Watch returns when the processes have exited and monitor confirms that the service is down. Otherwise they were not
 // the service, and only health checks can detect a failure from then on.
@@ -204,11 +204,11 @@ func (a *Agent) Watch(ctx context.Context) string {
 	if how == "" {
 		return ""
 	}
-	for _, pause := range askAfter {
+	for _, pause := range probeDelays {
 		if !clock.Pause(ctx, pause) {
 			return ""
 		}
-		if found := a.ask(ctx); found.Code != NoCode && !found.Code.running() {
+		if found := a.probeNow(ctx); found.Code != NoCode && !found.Code.running() {
 			return process.OneLine(how + ", and " + found.text())
 		}
 	}
@@ -221,7 +221,7 @@ func (a *Agent) Outputs() []agent.Output {
 	all := a.Service.Outputs()
 	for i := range all {
 		o := &all[i]
-		o.Stdout, o.Stderr = []byte(a.hide.Replace(string(o.Stdout))), []byte(a.hide.Replace(string(o.Stderr)))
+		o.Stdout, o.Stderr = []byte(a.redactor.Replace(string(o.Stdout))), []byte(a.redactor.Replace(string(o.Stderr)))
 	}
 	return all
 }

@@ -68,7 +68,7 @@ func call(t *testing.T, a *Agent, p service.Primitive) service.Result {
 type plainly struct{ *Agent }
 
 func (p plainly) Call(ctx context.Context, req agent.Request) service.Result {
-	return p.act(ctx, req.Primitive.String(), req).Raw
+	return p.runAction(ctx, req.Primitive.String(), req).Raw
 }
 
 func TestConformance(t *testing.T) {
@@ -182,7 +182,7 @@ func TestExitReasonWithoutSecrets(t *testing.T) {
 
 func TestOneActionAtATime(t *testing.T) {
 	a, called := answering(t, "monitor=0")
-	a.turn <- struct{}{}
+	a.sem <- struct{}{}
 	req := agenttest.Request(service.Check)
 	req.Timeout = 200 * time.Millisecond
 	if res := a.Call(t.Context(), req); res.Outcome != service.CannotRun || called() != "" {
@@ -202,7 +202,7 @@ func TestResourceThatFailsAfterStop(t *testing.T) {
 }
 
 func TestPathsStayReadable(t *testing.T) {
-	hide := Parameters{"configfile": "/etc/ngnix.conf", "options": "/x --password=hidden", "secret": "/hidden"}.hider()
+	hide := Parameters{"configfile": "/etc/ngnix.conf", "options": "/x --password=hidden", "secret": "/hidden"}.newRedactor()
 	if got := hide.Replace("/etc/ngnix.conf, /x --password=hidden, /hidden"); got != "/etc/ngnix.conf, <options>, <secret>" {
 		t.Error(got)
 	}

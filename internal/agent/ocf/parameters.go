@@ -51,7 +51,7 @@ func Validate(ctx context.Context, n Name, given Parameters) error {
 	var known []string
 	for _, p := range m.Parameters {
 		known = append(known, p.Name)
-		errs = append(errs, p.judge(n, given))
+		errs = append(errs, p.validate(n, given))
 	}
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		if name != checkLevel && !slices.Contains(known, name) {
@@ -64,7 +64,7 @@ func Validate(ctx context.Context, n Name, given Parameters) error {
 	return errors.Join(errs...)
 }
 
-func (p *Parameter) judge(n Name, given Parameters) error {
+func (p *Parameter) validate(n Name, given Parameters) error {
 	value := given[p.Name]
 	switch want := p.wants(value); {
 	case value == "" && p.needed():
@@ -124,7 +124,7 @@ var secretName = regexp.MustCompile(`(?i)pass|pwd|secret|token|key`)
 var path = regexp.MustCompile(`^/[\w./-]*$`)
 
 // newRedactor replaces values by <NAME> in an agent's output: many agents log their command lines.
-func (ps Parameters) hider() *strings.Replacer {
+func (ps Parameters) newRedactor() *strings.Replacer {
 	longestFirst := func(a, b string) int { return cmp.Or(len(ps[b])-len(ps[a]), cmp.Compare(a, b)) }
 	var pairs []string
 	for _, name := range slices.SortedFunc(maps.Keys(ps), longestFirst) {

@@ -51,12 +51,12 @@ func (p *Promotable) Call(ctx context.Context, req agent.Request) service.Result
 		p.Print(service.Status, p.Table()+p.crm.table())
 		return service.Result{}
 	}
-	if err := p.await(ctx, req); err != nil {
+	if err := p.lock(ctx, req); err != nil {
 		return process.CannotRun(err)
 	}
-	defer p.pass()
+	defer p.unlock()
 	if req.Primitive == service.Activate {
-		p.awaitPeers(ctx, min(req.Timeout/2, hearTime))
+		p.awaitPeers(ctx, min(req.Timeout/2, peerWait))
 	}
 	if err := p.crm.begin(p.promoted()); err != nil {
 		return process.CannotRun(err)
@@ -85,10 +85,10 @@ func (p *Promotable) call(ctx context.Context, req agent.Request) service.Result
 }
 
 // markerFile exists from before promote until the instance is known not to be promoted.
-func (p *Promotable) mark() string { return filepath.Join(p.Dir(), "promoted") }
+func (p *Promotable) markerFile() string { return filepath.Join(p.Dir(), "promoted") }
 
 func (p *Promotable) promoted() bool {
-	_, err := os.Lstat(p.mark())
+	_, err := os.Lstat(p.markerFile())
 	return !errors.Is(err, os.ErrNotExist)
 }
 
@@ -131,7 +131,7 @@ func (p *Promotable) stopAll(ctx context.Context, req agent.Request) service.Res
 		return res.Verified
 	})
 	if res.Verified {
-		_ = os.Remove(p.mark()) // if it stays, the next srrd demotes once more
+		_ = os.Remove(p.markerFile()) // if it stays, the next srrd demotes once more
 	}
 	return res
 }
@@ -153,20 +153,20 @@ func (p *Promotable) promote(ctx context.Context, req agent.Request) service.Res
 	if err := p.crm.catchUp(ctx, req, true); err != nil { // a replica applies its backlog in "post demote"
 		return service.Result{Outcome: service.Declined, Text: err.Error()}
 	}
-	if err := os.WriteFile(p.mark(), nil, 0o600); err != nil {
+	if err := os.WriteFile(p.markerFile(), nil, 0o600); err != nil {
 		return process.CannotRun(err)
 	}
-	var said Answer
+	var action ActionResult
 	p.crm.perform(ctx, req, crm.Promote, func() bool {
-		said = p.act(ctx, "promote", req)
-		return said.Code == Success
+		action = p.runAction(ctx, "promote", req)
+		return action.Code == Success
 	})
-	if said.Code == Success {
+	if action.Code == Success {
 		if err := p.crm.update(func(c *crm.Cluster) { c.Attributes.Term = c.Term() + 1 }); err != nil {
 			return process.CannotRun(err)
 		}
 	}
-	return said.result(said.Code == Success)
+	return action.result(action.Code == Success)
 }
 
 // demote is verified by monitor. An instance that does not run unpromoted afterwards is stopped, and started again
@@ -177,27 +177,27 @@ func (p *Promotable) demote(ctx context.Context, req agent.Request) service.Resu
 		return service.Result{Verified: true}
 	}
 	req.Primitive = service.Restart // its processes keep running
-	var said Answer
+	var action ActionResult
 	p.crm.perform(ctx, req, crm.Demote, func() bool {
-		said = p.act(ctx, "demote", req)
-		return said.Code == Success
+		action = p.runAction(ctx, "demote", req)
+		return action.Code == Success
 	})
-	if said.Code != Success || !p.probe(ctx, req).Code.unpromoted() {
+	if action.Code != Success || !p.probe(ctx, req).Code.unpromoted() {
 		return p.stopAll(ctx, req)
 	}
-	_ = os.Remove(p.mark()) // as above
+	_ = os.Remove(p.markerFile()) // as above
 	return service.Result{Verified: true}
 }
 
 func (p *Promotable) check(ctx context.Context, req agent.Request) service.Result {
 	promoted := p.promoted()
-	if !promoted && !p.crm.heard { // the agent would consider this the only node, and offer it for promotion
+	if !promoted && !p.crm.peersKnown { // the agent would consider this the only node, and offer it for promotion
 		return service.Result{Outcome: service.Declined, Text: "the state of the other nodes is not known yet"}
 	}
-	if p.crm.heard {
+	if p.crm.peersKnown {
 		_ = p.crm.catchUp(ctx, req, false) // retried later; promote requires it to succeed
 	}
-	found := p.act(ctx, "monitor", req)
+	found := p.runAction(ctx, "monitor", req)
 	if promoted {
 		return found.result(found.Code == RunningPromoted || found.Code == DegradedPromoted)
 	}
@@ -205,7 +205,7 @@ func (p *Promotable) check(ctx context.Context, req agent.Request) service.Resul
 		return found.result(false)
 	}
 	req.Timeout = Known(p.name).Timeout("notify")
-	go p.listen(req, p.checks.Add(1))
+	go p.pollNotifications(req, p.checks.Add(1))
 	if why := p.crm.whyNot(); why != "" {
 		return service.Result{Outcome: service.Declined, Text: why}
 	}
@@ -213,8 +213,8 @@ func (p *Promotable) check(ctx context.Context, req agent.Request) service.Resul
 }
 
 const (
-	listenEvery = 500 * time.Millisecond
-	hearTime    = 10 * time.Second
+	notifyPoll = 500 * time.Millisecond
+	peerWait   = 10 * time.Second
 )
 
 // awaitPeers delays a start until the state of the other nodes is known: agents set up replication in start if there is
@@ -229,18 +229,18 @@ func (p *Promotable) awaitPeers(ctx context.Context, limit time.Duration) {
 
 // pollNotifications notifies a replica between two checks, so that it follows a new primary at once. It ends with the
 // next check or stop, or when that check is due, because an agent is never closed.
-func (p *Promotable) listen(req agent.Request, check uint64) {
+func (p *Promotable) pollNotifications(req agent.Request, check uint64) {
 	ctx := context.Background()
-	for end := time.Now().Add(req.Interval); time.Until(end) > listenEvery && p.checks.Load() == check; {
-		time.Sleep(listenEvery)
-		if p.await(ctx, req) != nil {
+	for end := time.Now().Add(req.Interval); time.Until(end) > notifyPoll && p.checks.Load() == check; {
+		time.Sleep(notifyPoll)
+		if p.lock(ctx, req) != nil {
 			continue
 		}
 		if p.checks.Load() == check && !p.promoted() && p.crm.behind() && p.crm.begin(false) == nil {
 			_ = p.crm.catchUp(ctx, req, false) // the next check repeats both, and reports errors
 			_ = p.crm.end()
 		}
-		p.pass()
+		p.unlock()
 	}
 }
 

@@ -20,10 +20,10 @@ type session struct {
 	cluster  agent.Cluster
 	stateDir string
 
-	heard bool                        // this node knows the state of the others
-	kept  string                      // the attributes as stored on disk
-	now   atomic.Pointer[crm.Cluster] // status reads it without the lock
-	known crm.Notified                // nil: not read yet, see notified
+	peersKnown bool                        // this node knows the state of the others
+	saved      string                      // the attributes as stored on disk
+	now        atomic.Pointer[crm.Cluster] // status reads it without the lock
+	known      crm.Notified                // nil: not read yet, see notified
 }
 
 func (s *session) file() string  { return filepath.Join(s.agent.Dir(), "crm.json") }
@@ -40,14 +40,14 @@ func (s *session) begin(promoted bool) error {
 		if err := crm.Install(s.tools()); err != nil {
 			return err
 		}
-		s.kept = string(b)
+		s.saved = string(b)
 	}
-	own, err := crm.Decode(s.kept)
+	own, err := crm.Decode(s.saved)
 	if err != nil {
 		return fmt.Errorf("%s: %w; remove it if another node has them", filepath.Join(s.stateDir, s.state()), err)
 	}
 	self, peers, heard := s.cluster.Peers(s.agent.Name())
-	s.heard = heard
+	s.peersKnown = heard
 	return s.use(crm.Join(s.agent.Name(), own, crm.Node{Name: self, Online: true, Promoted: promoted, Ready: !promoted}, peers))
 }
 
@@ -75,11 +75,11 @@ func (s *session) end() error {
 	}
 	s.now.Store(c)
 	text := c.Attributes.Encode()
-	if text != s.kept {
-		if err := s.keep(text); err != nil {
+	if text != s.saved {
+		if err := s.save(text); err != nil {
 			return fmt.Errorf("keep the attributes: %w", err)
 		}
-		s.kept = text
+		s.saved = text
 	}
 	if s.cluster.Share(s.agent.Name(), text) == nil {
 		return nil
@@ -89,7 +89,7 @@ func (s *session) end() error {
 	return s.cluster.Share(s.agent.Name(), short.Encode())
 }
 
-func (s *session) keep(text string) error {
+func (s *session) save(text string) error {
 	dir, err := os.OpenRoot(s.stateDir)
 	if err != nil {
 		return err

@@ -45,10 +45,10 @@ type Runner struct {
 
 // source is the state of one agent.Need.Source.
 type source struct {
-	name    string
-	examine func(context.Context, []string) []error
-	items   []string // sorted; none: no service needs it any more
-	results map[string]result
+	name     string
+	validate func(context.Context, []string) []error
+	items    []string // sorted; none: no service needs it any more
+	results  map[string]result
 
 	timer   *time.Timer
 	began   time.Time // of the last validation
@@ -87,7 +87,7 @@ func (r *Runner) Set(needs map[string][]agent.Need) {
 				s = &source{name: n.Source, results: map[string]result{}}
 				r.sources[n.Source] = s
 			}
-			s.examine, s.items = n.Validate, append(s.items, n.Item)
+			s.validate, s.items = n.Validate, append(s.items, n.Item)
 		}
 	}
 	for _, s := range r.sources {
@@ -138,7 +138,7 @@ func (r *Runner) schedule(s *source, after time.Duration) {
 // run validates a source once.
 func (r *Runner) run(s *source) {
 	r.mu.Lock()
-	examine, items := s.examine, s.items
+	validate, items := s.validate, s.items
 	if s.running || len(items) == 0 { // the timer had fired before it was stopped
 		r.mu.Unlock()
 		return
@@ -150,7 +150,7 @@ func (r *Runner) run(s *source) {
 	ctx, cancel := context.WithCancel(r.ctx)
 	defer cancel()
 	overdue := time.AfterFunc(Timeout, func() { r.expire(s, began); cancel() })
-	errs := examine(ctx, items)
+	errs := validate(ctx, items)
 	overdue.Stop()
 
 	r.mu.Lock()

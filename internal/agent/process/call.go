@@ -23,7 +23,7 @@ type Command struct {
 	User     *syscall.Credential // user of the process; nil: root
 	Env      []string            // is added to the environment
 	// RewriteStderr rewrites stderr before its last line is taken as the cause; may be nil.
-	Digest func(stderr string) string
+	RewriteStderr func(stderr string) string
 }
 
 // Call runs one primitive, and evaluates its result and its leftover processes.
@@ -35,7 +35,7 @@ func (s *Service) Call(ctx context.Context, cmd Command, req agent.Request) serv
 	if req.Primitive == service.Stop {
 		s.expect(false)
 	}
-	if leaves(req.Primitive) {
+	if startsService(req.Primitive) {
 		s.Forget() // another main process may take over, and write the PID file late
 	}
 	res := s.run(ctx, cmd, req)
@@ -43,7 +43,7 @@ func (s *Service) Call(ctx context.Context, cmd Command, req agent.Request) serv
 }
 
 // NoOp is the call of a primitive that has nothing to run. A stop still ends the processes.
-func (s *Service) Nothing(ctx context.Context, req agent.Request) service.Result {
+func (s *Service) NoOp(ctx context.Context, req agent.Request) service.Result {
 	if err := s.EndEarlier(ctx, req.Primitive); err != nil {
 		return CannotRun(err)
 	}
@@ -74,11 +74,11 @@ func (s *Service) Settle(ctx context.Context, req agent.Request, res service.Res
 func (s *Service) started(res service.Result, begin time.Time) service.Result {
 	ok := res.Outcome == service.OK
 	if ok && s.Group() != nil {
-		s.fetch()
+		s.reclaim()
 	}
 	running, _ := s.Running()
 	if ok && !running && res.Text == "" {
-		res.Text = strayed(begin)
+		res.Text = escapeHint(begin)
 	}
 	s.expect(ok && running)
 	return res
@@ -130,7 +130,7 @@ func (s *Service) run(ctx context.Context, command Command, req agent.Request) s
 		return cannotRun(err.Error())
 	}
 	defer files.Close()
-	files.digest = command.Digest
+	files.rewrite = command.RewriteStderr
 	id := fmt.Sprintf("%s.%d", req.Primitive, s.host.calls.Add(1))
 	result := filepath.Join(s.dir, id+".result")
 	_ = os.Remove(result)
@@ -141,14 +141,14 @@ func (s *Service) run(ctx context.Context, command Command, req agent.Request) s
 		Env: append(s.environment(req, result), command.Env...), Stdout: files.out, Stderr: files.err,
 	}
 	part := "service"
-	if !leaves(req.Primitive) {
+	if !startsService(req.Primitive) {
 		part = id
 	}
 	c := &call{cmd: cmd, files: files, group: s.group(part), user: command.User, ended: make(chan struct{})}
-	if leaves(req.Primitive) || c.group == nil && !beside(req.Primitive.String()) {
-		c.note = note(filepath.Join(s.dir, id+noteEnd))
+	if startsService(req.Primitive) || c.group == nil && !concurrent(req.Primitive.String()) {
+		c.record = callRecord(filepath.Join(s.dir, id+recordSuffix))
 	}
-	if !leaves(req.Primitive) {
+	if !startsService(req.Primitive) {
 		defer s.sweep(c, req.Primitive)
 	}
 	err = req.Leased(ctx)
@@ -175,7 +175,7 @@ func (s *Service) sweep(c *call, p service.Primitive) {
 		return
 	}
 	if !c.group.Empty() {
-		if keeps(p) && !c.killed {
+		if keepsLeftovers(p) && !c.killed {
 			s.group("base").Adopt(c.group, cgroup.All)
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), killGrace)
@@ -200,7 +200,7 @@ type call struct {
 	cmd    *exec.Cmd
 	files  streams
 	group  *cgroup.Group
-	note   note // exists while the call runs, unless it has its own cgroup
+	record callRecord // exists while the call runs, unless it has its own cgroup
 	user   *syscall.Credential
 	ended  chan struct{} // closed when the process was reaped
 	killed bool
@@ -213,18 +213,18 @@ func (c *call) start() error {
 	if c.group != nil {
 		start = func() error { return c.group.Start(c.cmd) }
 	}
-	err := c.note.begin()
+	err := c.record.begin()
 	if err == nil {
 		err = start()
 	}
 	if err != nil {
-		c.note.remove()
+		c.record.remove()
 		return fmt.Errorf("run %s: %w", c.cmd.Path, err)
 	}
-	c.note.is(c.cmd.Process.Pid)
+	c.record.setPID(c.cmd.Process.Pid)
 	go func() {
 		_ = c.cmd.Wait()
-		c.note.remove()
+		c.record.remove()
 		close(c.ended)
 	}()
 	if c.files.out != nil {

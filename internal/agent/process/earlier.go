@@ -30,20 +30,20 @@ func (s *Service) EndEarlier(ctx context.Context, p service.Primitive) error {
 	}
 	once, _ := s.host.checksEnded.LoadOrStore(s.name, new(sync.Once))
 	once.(*sync.Once).Do(s.endChecks)
-	if beside(p.String()) {
+	if concurrent(p.String()) {
 		return nil
 	}
 	return s.endEarlier(ctx, termGrace)
 }
 
 // concurrent reports whether the primitive may run concurrently with others.
-func beside(primitive string) bool {
+func concurrent(primitive string) bool {
 	return primitive == service.Check.String() || primitive == service.Status.String()
 }
 
 // informational reports whether the primitive does not change the service. Its leftovers are ended too, but unkillable
 // ones do not block a stop.
-func informs(primitive string) bool {
+func informational(primitive string) bool {
 	p, err := service.ParsePrimitive(primitive)
 	return err == nil && p.Informs()
 }
@@ -51,19 +51,19 @@ func informs(primitive string) bool {
 func (s *Service) endEarlier(ctx context.Context, grace time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, grace+killGrace)
 	defer cancel()
-	notes, err := filepath.Glob(filepath.Join(s.dir, "*"+noteEnd))
+	notes, err := filepath.Glob(filepath.Join(s.dir, "*"+recordSuffix))
 	for _, n := range notes {
-		err = errors.Join(err, s.endNoted(ctx, note(n), grace))
+		err = errors.Join(err, s.endRecorded(ctx, callRecord(n), grace))
 	}
 	calls, cerr := s.callGroups()
 	left := make([]error, len(calls))
 	var all sync.WaitGroup
 	for i, c := range calls {
-		if beside(c.primitive) {
+		if concurrent(c.primitive) {
 			continue
 		}
 		all.Go(func() {
-			if !c.Terminate(ctx, grace) && !informs(c.primitive) {
+			if !c.Terminate(ctx, grace) && !informational(c.primitive) {
 				left[i] = fmt.Errorf("an earlier %s cannot be killed: processes %v", c.primitive, first(c.Processes(), 8))
 			}
 			_ = c.Remove()
@@ -80,7 +80,7 @@ func (s *Service) endChecks() {
 	defer cancel()
 	calls, _ := s.callGroups()
 	for _, c := range calls {
-		if beside(c.primitive) {
+		if concurrent(c.primitive) {
 			c.Kill(ctx)
 		}
 	}
@@ -106,26 +106,26 @@ func (s *Service) callGroups() (calls []callGroup, err error) {
 }
 
 // callRecord is the path of a file, PRIMITIVE.N.call, that records a running call without its own cgroup. "" is none.
-type note string
+type callRecord string
 
-const noteEnd = ".call"
+const recordSuffix = ".call"
 
 // begin creates the file before the process exists, so that no call ever runs unrecorded.
-func (n note) begin() error {
+func (n callRecord) begin() error {
 	if n == "" {
 		return nil
 	}
 	return os.WriteFile(string(n), nil, 0o600)
 }
 
-func (n note) is(pid int) {
+func (n callRecord) setPID(pid int) {
 	if n != "" {
 		start, _ := StartTime(pid) // 0 if it has ended already
 		_ = os.WriteFile(string(n), fmt.Appendf(nil, "%d %d\n", pid, start), 0o600)
 	}
 }
 
-func (n note) remove() {
+func (n callRecord) remove() {
 	if n != "" {
 		_ = os.Remove(string(n))
 	}
@@ -133,7 +133,7 @@ func (n note) remove() {
 
 // endRecorded ends a recorded call, or moves it to its own cgroup, where it can be found until it has ended. Processes
 // that it has started in other sessions belong to the service.
-func (s *Service) endNoted(ctx context.Context, n note, grace time.Duration) error {
+func (s *Service) endRecorded(ctx context.Context, n callRecord, grace time.Duration) error {
 	text, err := os.ReadFile(string(n))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // it has ended by now
@@ -146,7 +146,7 @@ func (s *Service) endNoted(ctx context.Context, n note, grace time.Duration) err
 	_, err = fmt.Sscan(string(text), &pid, &start)
 	known := err == nil && pid > 1
 	runs := known && Lives(pid, start)
-	id := strings.TrimSuffix(filepath.Base(string(n)), noteEnd)
+	id := strings.TrimSuffix(filepath.Base(string(n)), recordSuffix)
 	switch g := s.group(id); {
 	case g == nil && runs && !endSession(ctx, pid, start, grace):
 		return fmt.Errorf("an earlier call %s cannot be killed: process %d", id, pid)

@@ -131,11 +131,11 @@ func TestTheServiceOutlivesTheDaemon(t *testing.T) {
 func TestCallOfWhichOnlyItsBeginIsKnown(t *testing.T) {
 	old := labService(t, "")
 	dies(t, old, service.Start)
-	notes, _ := filepath.Glob(filepath.Join(old.dir, "*"+noteEnd))
+	notes, _ := filepath.Glob(filepath.Join(old.dir, "*"+recordSuffix))
 	if len(notes) != 1 {
 		t.Fatalf("notes %v", notes)
 	}
-	if err := note(notes[0]).begin(); err != nil {
+	if err := callRecord(notes[0]).begin(); err != nil {
 		t.Fatal(err)
 	}
 	next := successor(t, old)

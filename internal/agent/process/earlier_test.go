@@ -61,7 +61,7 @@ func TestCallOfADeadDaemonWithoutGroups(t *testing.T) {
 	ended := make(chan service.Result, 1)
 	go func() { ended <- script(&Host{RunDir: run}, service.Stop, `sleep 1000`) }()
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(time.Millisecond) {
-		if process, _ := os.ReadFile(filepath.Join(run, "web", "stop.1"+noteEnd)); len(process) > 0 {
+		if process, _ := os.ReadFile(filepath.Join(run, "web", "stop.1"+recordSuffix)); len(process) > 0 {
 			break
 		}
 		if time.Now().After(deadline) {
@@ -74,7 +74,7 @@ func TestCallOfADeadDaemonWithoutGroups(t *testing.T) {
 	if res := <-ended; res.Outcome != service.Failure {
 		t.Errorf("the earlier one: %+v", res)
 	}
-	if notes, _ := filepath.Glob(filepath.Join(run, "web", "*"+noteEnd)); len(notes) > 0 {
+	if notes, _ := filepath.Glob(filepath.Join(run, "web", "*"+recordSuffix)); len(notes) > 0 {
 		t.Errorf("notes %v", notes)
 	}
 }

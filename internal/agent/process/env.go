@@ -18,11 +18,11 @@ func BaseEnv(path string) []string {
 func (s *Service) environment(req agent.Request, result string) []string {
 	return slices.Concat(BaseEnv(s.host.Path), []string{
 		"SRR_PRIMITIVE=" + req.Primitive.String(),
-		"SRR_ROUTER_ID=" + harmless(req.Env.RouterID),
-		"SRR_PEERS=" + harmless(strings.Join(req.Env.Peers, " ")),
-		"SRR_GROUP=" + harmless(req.Env.Group),
-		"SRR_REASON=" + harmless(req.Env.Reason),
-		"SRR_PEER=" + harmless(req.Env.Peer),
+		"SRR_ROUTER_ID=" + sanitize(req.Env.RouterID),
+		"SRR_PEERS=" + sanitize(strings.Join(req.Env.Peers, " ")),
+		"SRR_GROUP=" + sanitize(req.Env.Group),
+		"SRR_REASON=" + sanitize(req.Env.Reason),
+		"SRR_PEER=" + sanitize(req.Env.Peer),
 		"SRR_RESULT=" + result,
 	}, s.Identity(req.Env))
 }
@@ -36,7 +36,7 @@ func (s *Service) Identity(env agent.Env) []string {
 	return []string{
 		"SRR_SERVICE=" + s.name,
 		"SRR_ADDRESSES=" + strings.Join(addresses, " "),
-		"SRR_NODE=" + harmless(env.Node),
+		"SRR_NODE=" + sanitize(env.Node),
 		"SRR_EPOCH=" + epoch(env.Epoch),
 	}
 }
@@ -51,7 +51,7 @@ func epoch(e uint64) string {
 
 // sanitize replaces metacharacters of make and of the shell: a Makefile that writes $(SRR_REASON) pastes the value into
 // a shell's command line, and make itself expands a `$` in it.
-func harmless(s string) string {
+func sanitize(s string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
 		case r >= 'a' && r <= 'z', r >= 'A' && r <= 'Z', r >= '0' && r <= '9',

@@ -51,7 +51,7 @@ func TestPidFileThatWasSwapped(t *testing.T) {
 	}
 	for name, want := range map[string]bool{"same": true, "other": false, "link": false} {
 		s := &Service{pidFile: filepath.Join(dir, name)}
-		if got := s.mayName(os.Getpid()); got != want {
+		if got := s.trustsPidFile(os.Getpid()); got != want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}

@@ -64,7 +64,7 @@ func (s *Service) Forget() { _ = os.Remove(s.mainFile()) }
 
 // FindMain finds the main process that an earlier srrd has started. Noted reports whether there was one; m is nil if it
 // has exited since.
-func (s *Service) Remembered() (m *Main, noted bool) {
+func (s *Service) FindMain() (m *Main, noted bool) {
 	m, noted = s.notedMain()
 	if m == nil || !m.Alive() {
 		return nil, noted
@@ -111,7 +111,7 @@ func (m *Main) Signal(sig syscall.Signal) error {
 func (m *Main) Wait(ctx context.Context) error { return WaitExit(ctx, m.PID, m.start) }
 
 // ExitReason describes how the process ended, with the last line of its stderr.
-func (m *Main) How() string {
+func (m *Main) ExitReason() string {
 	text := fmt.Sprintf("main process %d ended", m.PID)
 	if m.ended != nil {
 		select {

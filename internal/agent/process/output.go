@@ -45,7 +45,7 @@ func (s *Service) outPath(p service.Primitive, stream string) string {
 // streams are the two output files of a call.
 type streams struct {
 	out, err *os.File
-	digest   func(string) string // see Command
+	rewrite  func(string) string // see Command
 }
 
 func (s *Service) openStreams(p service.Primitive) (streams, error) {
@@ -104,8 +104,8 @@ func (f streams) lastLine(noise func(string) bool) string {
 		return ""
 	}
 	text := string(readTail(f.err, info.Size()))
-	if f.digest != nil {
-		text = f.digest(text)
+	if f.rewrite != nil {
+		text = f.rewrite(text)
 	}
 	lines := strings.Split(text, "\n")
 	for i := len(lines) - 1; i >= 0; i-- {

@@ -15,8 +15,8 @@ const (
 	// the old one has ended and the file does not name it any more.
 	successorWait = 5 * time.Second
 	// Polling for a main process backs off exponentially between these bounds.
-	pidFilePoll   = 50 * time.Millisecond
-	pidFileAtLast = 5 * time.Second
+	pidFilePoll    = 50 * time.Millisecond
+	maxPidFilePoll = 5 * time.Second
 )
 
 // mainEnds blocks until the service's main process has ended and no other has taken
@@ -29,7 +29,7 @@ func (s *Service) mainEnds(ctx context.Context) int {
 	main, _ := s.notedMain() // nil until one was seen
 	ended, wait := time.Now(), pidFilePoll
 	for ctx.Err() == nil {
-		s.fetch() // an operator may have reloaded it by hand
+		s.reclaim() // an operator may have reloaded it by hand
 		named := s.namedMain()
 		if named > 0 && s.Group().Contains(named) {
 			main = &Main{PID: named}
@@ -49,7 +49,7 @@ func (s *Service) mainEnds(ctx context.Context) int {
 		}
 		select {
 		case <-time.After(wait):
-			wait = min(2*wait, pidFileAtLast)
+			wait = min(2*wait, maxPidFilePoll)
 		case <-ctx.Done():
 		}
 	}
@@ -81,7 +81,7 @@ func (s *Service) namedMain() int {
 
 // readPidFile also returns the file that was read: its path may lead to another one by now.
 func (s *Service) readPidFile() (int, os.FileInfo) {
-	b, info, err := readForeign(s.pidFile, 32)
+	b, info, err := readUntrusted(s.pidFile, 32)
 	if err != nil {
 		return 0, nil
 	}

@@ -102,12 +102,12 @@ func (s *Service) group(part string) *cgroup.Group {
 }
 
 // startsService reports whether the primitive may leave processes of the service itself behind.
-func leaves(p service.Primitive) bool {
+func startsService(p service.Primitive) bool {
 	return p == service.Start || p == service.Restart || p == service.Reload
 }
 
 // keepsLeftovers reports whether the primitive's leftover processes are kept in the cgroup base.
-func keeps(p service.Primitive) bool {
+func keepsLeftovers(p service.Primitive) bool {
 	return p != service.Check && p != service.Status && p != service.Deactivate && p != service.Publish
 }
 

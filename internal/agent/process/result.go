@@ -28,7 +28,7 @@ const (
 // readResult reads the file that a primitive wrote. ok is false if there is none. Malformed content is a failure: it
 // must not pass for success.
 func readResult(path string) (res service.Result, ok bool) {
-	b, _, err := readForeign(path, maxResult)
+	b, _, err := readUntrusted(path, maxResult)
 	if errors.Is(err, os.ErrNotExist) {
 		return res, false
 	}
@@ -43,7 +43,7 @@ func readResult(path string) (res service.Result, ok bool) {
 
 // readUntrusted reads the beginning of a file that a service may write. Its user could have put anything there: a link,
 // a FIFO without a writer, an endless file.
-func readForeign(path string, most int64) ([]byte, os.FileInfo, error) {
+func readUntrusted(path string, most int64) ([]byte, os.FileInfo, error) {
 	f, err := os.OpenFile(path, os.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
 	if err != nil {
 		return nil, nil, err

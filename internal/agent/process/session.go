@@ -21,13 +21,13 @@ var loginScope = regexp.MustCompile(`^/user\.slice/user-\d+\.slice/session-\w+\.
 
 // reclaim moves the main process that the PID file names, with its descendants, back from a login scope. It takes no
 // other process: those of a unit belong to systemd.
-func (s *Service) fetch() {
+func (s *Service) reclaim() {
 	if s.pidFile == "" {
 		return
 	}
 	main := s.namedMain()
 	dir := cgroupOf(main)
-	if !loginScope.MatchString(dir) || !s.mayName(main) {
+	if !loginScope.MatchString(dir) || !s.trustsPidFile(main) {
 		return
 	}
 	if mount, err := cgroup.Mount(); err == nil {
@@ -37,7 +37,7 @@ func (s *Service) fetch() {
 
 // trustsPidFile ensures that a non-root owner of the PID file can make srrd kill only that user's processes. A process
 // that started after the file was written has merely reused the PID.
-func (s *Service) mayName(pid int) bool {
+func (s *Service) trustsPidFile(pid int) bool {
 	named, info := s.readPidFile()
 	if named == 0 || named != pid || startedSince(pid, info.ModTime().Add(time.Second)) {
 		return false
@@ -75,7 +75,7 @@ func parent(pid int) int {
 
 // escapeHint tells the operator where the processes of a start that left none may be: a daemon that has started since
 // in a login session. "": there is none.
-func strayed(begin time.Time) string {
+func escapeHint(begin time.Time) string {
 	mount, err := cgroup.Mount()
 	if err != nil {
 		return ""

@@ -16,31 +16,31 @@ import (
 
 const (
 	trimEvery = time.Minute            // how often outputs are trimmed in any case
-	trimLook  = 250 * time.Millisecond // how often free space is polled, to detect fast growth
+	trimPoll  = 250 * time.Millisecond // how often free space is polled, to detect fast growth
 )
 
 // trimMu is held while an output is trimmed: two concurrent trims would leave nothing.
-var cutting sync.Mutex
+var trimMu sync.Mutex
 
 // TrimWhile trims the outputs of services until ctx ends. RunDir is usually in memory, and a service that prints 30 MB
 // a second fills it within a minute, which keeps services and srrd from starting. One query of the free space covers
 // all services.
 func (h *Host) TrimWhile(ctx context.Context) {
 	var last time.Time
-	var room uint64 // the maximum since the last trim
+	var free uint64 // the maximum since the last trim
 	for {
-		if now := roomIn(h.RunDir); now+maxOutput < room || time.Since(last) > trimEvery {
+		if now := freeSpace(h.RunDir); now+maxOutput < free || time.Since(last) > trimEvery {
 			h.Trim()
-			last, room = time.Now(), roomIn(h.RunDir)
+			last, free = time.Now(), freeSpace(h.RunDir)
 		} else {
-			room = max(room, now)
+			free = max(free, now)
 		}
-		look := trimLook
+		interval := trimPoll
 		if !h.prints.Load() {
-			look = time.Second // srrd wakes up at that rate anyway
+			interval = time.Second // srrd wakes up at that rate anyway
 		}
 		select {
-		case <-clock.Next(look):
+		case <-clock.Next(interval):
 		case <-ctx.Done():
 			return
 		}
@@ -48,7 +48,7 @@ func (h *Host) TrimWhile(ctx context.Context) {
 }
 
 // freeSpace returns the bytes available in dir.
-func roomIn(dir string) uint64 {
+func freeSpace(dir string) uint64 {
 	var st unix.Statfs_t
 	if unix.Statfs(dir, &st) != nil {
 		return 0
@@ -105,8 +105,8 @@ func trim(path string, flags int) {
 
 // trimFile leaves the end of an output that has grown beyond the limit.
 func trimFile(f *os.File, limit int64) {
-	cutting.Lock()
-	defer cutting.Unlock()
+	trimMu.Lock()
+	defer trimMu.Unlock()
 	info, err := f.Stat()
 	if err != nil || info.Size() <= limit {
 		return

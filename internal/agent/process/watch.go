@@ -19,7 +19,7 @@ func (s *Service) Watch(ctx context.Context) string {
 	go func() {
 		for g.WaitEmpty(ctx) == nil {
 			s.awaitPidFile(ctx)
-			if s.fetch(); g.Empty() {
+			if s.reclaim(); g.Empty() {
 				how <- "no process of it is left"
 				return
 			}

@@ -28,8 +28,8 @@ const (
 
 	// A systemd that re-executes itself, as after an update, drops its connections and accepts new ones within some 100
 	// ms.
-	lostAgain = 20 * time.Millisecond
-	lostFor   = 2 * time.Second
+	reconnectInterval = 20 * time.Millisecond
+	reconnectTimeout  = 2 * time.Second
 )
 
 // Dial opens one connection to systemd's D-Bus interface. It calls changed, unless that is nil,
@@ -42,7 +42,7 @@ type Bus struct {
 	dial   Dial
 	cgroup string // where systemd's root cgroup is mounted
 
-	turn chan struct{} // holds a token while no dial is in progress
+	dialSem chan struct{} // holds a token while no dial is in progress
 
 	mu      sync.Mutex
 	conn    *sd.Conn
@@ -55,8 +55,8 @@ func Connect() (*Bus, error) { return ConnectTo(DialHost, "") }
 // ConnectTo connects to systemd through dial. Cgroup is the directory of its root cgroup; empty: the cgroup2 mount
 // point.
 func ConnectTo(dial Dial, cgroup string) (*Bus, error) {
-	b := &Bus{dial: dial, cgroup: cgroup, turn: make(chan struct{}, 1), waiters: make(map[string]map[chan struct{}]bool)}
-	b.turn <- struct{}{}
+	b := &Bus{dial: dial, cgroup: cgroup, dialSem: make(chan struct{}, 1), waiters: make(map[string]map[chan struct{}]bool)}
+	b.dialSem <- struct{}{}
 	ctx, cancel := context.WithTimeout(context.Background(), dialTimeout)
 	defer cancel()
 	_, err := b.connection(ctx)
@@ -133,8 +133,8 @@ func (b *Bus) Close() {
 // connection returns the connection, and reconnects if it is lost.
 func (b *Bus) connection(ctx context.Context) (*sd.Conn, error) {
 	select {
-	case <-b.turn:
-		defer func() { b.turn <- struct{}{} }()
+	case <-b.dialSem:
+		defer func() { b.dialSem <- struct{}{} }()
 	case <-ctx.Done():
 		return nil, fmt.Errorf("connect to systemd: %w", ctx.Err())
 	}
@@ -149,12 +149,12 @@ func (b *Bus) connection(ctx context.Context) (*sd.Conn, error) {
 
 // query sends an idempotent request. If the connection breaks before the response, it retries on a new one, for at most
 // reconnectTimeout. A response from systemd is never retried, even if it is an error.
-func (b *Bus) ask(ctx context.Context, question func(*sd.Conn) error) error {
-	until := time.Now().Add(lostFor)
+func (b *Bus) query(ctx context.Context, request func(*sd.Conn) error) error {
+	until := time.Now().Add(reconnectTimeout)
 	for {
 		conn, err := b.connection(ctx)
 		if err == nil {
-			if err = question(conn); err == nil || refused(err) || ctx.Err() != nil {
+			if err = request(conn); err == nil || refused(err) || ctx.Err() != nil {
 				return err
 			}
 			conn.Close() // a request that could not be written does not close it
@@ -163,7 +163,7 @@ func (b *Bus) ask(ctx context.Context, question func(*sd.Conn) error) error {
 			return err
 		}
 		select {
-		case <-time.After(lostAgain):
+		case <-time.After(reconnectInterval):
 		case <-ctx.Done():
 			return err
 		}
@@ -172,8 +172,8 @@ func (b *Bus) ask(ctx context.Context, question func(*sd.Conn) error) error {
 
 // refused distinguishes an error response from systemd from a transport error.
 func refused(err error) bool {
-	var answer dbus.Error
-	return errors.As(err, &answer)
+	var response dbus.Error
+	return errors.As(err, &response)
 }
 
 // open connects and subscribes. The library's requests for that have no timeout, and a message bus accepts them even if

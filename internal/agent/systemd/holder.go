@@ -74,7 +74,7 @@ func openGroup(dir string) (*os.File, error) {
 func (h *holder) pid() int { return h.cmd.Process.Pid }
 
 // alive reports whether there is a holder and it has not exited.
-func (h *holder) lives() bool {
+func (h *holder) alive() bool {
 	if h == nil {
 		return false
 	}

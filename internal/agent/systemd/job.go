@@ -15,7 +15,7 @@ import (
 
 const (
 	killGrace  = 2 * time.Second        // after KILL
-	lookEvery  = 50 * time.Millisecond  // for the cgroup of a unit that was killed
+	killPoll   = 50 * time.Millisecond  // for the cgroup of a unit that was killed
 	awaitEvery = 100 * time.Millisecond // for members that are stopping
 )
 
@@ -25,7 +25,7 @@ type jobMethod func(c *sd.Conn, ctx context.Context, unit, mode string, done cha
 // if it is done; only a restart or a reload may then happen twice.
 func (a *Agent) job(ctx context.Context, method jobMethod) service.Result {
 	var result string
-	err := a.bus.ask(ctx, func(conn *sd.Conn) (err error) {
+	err := a.bus.query(ctx, func(conn *sd.Conn) (err error) {
 		result, err = a.bus.await(ctx, conn, a.unit, func(done chan<- string) error {
 			_, err := method(conn, ctx, a.unit, "replace", done)
 			return err
@@ -34,7 +34,7 @@ func (a *Agent) job(ctx context.Context, method jobMethod) service.Result {
 	})
 	switch {
 	case err != nil:
-		return judge(err)
+		return errorResult(err)
 	case result != "done":
 		return a.failed(ctx, "job "+result)
 	}
@@ -42,11 +42,11 @@ func (a *Agent) job(ctx context.Context, method jobMethod) service.Result {
 }
 
 // await queues a job and waits for its result. An abandoned job continues until the next one replaces it.
-func (b *Bus) await(ctx context.Context, conn *sd.Conn, unit string, ask func(chan<- string) error) (result string, err error) {
+func (b *Bus) await(ctx context.Context, conn *sd.Conn, unit string, enqueue func(chan<- string) error) (result string, err error) {
 	changed, cancel := b.subscribe(unit)
 	defer cancel()
 	done := make(chan string, 1)
-	if err := ask(done); err != nil {
+	if err := enqueue(done); err != nil {
 		return "", err
 	}
 	for conn.Connected() {
@@ -79,7 +79,7 @@ func (b *Bus) startTransient(ctx context.Context, unit string, properties []sd.P
 }
 
 // errorResult maps an error response from systemd to a failure, and a transport error to CannotRun.
-func judge(err error) service.Result {
+func errorResult(err error) service.Result {
 	if refused(err) {
 		return failure(err.Error())
 	}
@@ -102,9 +102,9 @@ func (a *Agent) stop(ctx, limit context.Context, req agent.Request) service.Resu
 		return cannotRun(errors.New("cancelled"))
 	}
 	late := limit.Err() != nil
-	look, cancel := context.WithTimeout(ctx, killGrace)
+	verifyCtx, cancel := context.WithTimeout(ctx, killGrace)
 	defer cancel()
-	m, err := a.members(look)
+	m, err := a.members(verifyCtx)
 	gone := err == nil && len(a.bus.running(m)) == 0
 	if err == nil && m[0].load == "not-found" {
 		res = service.Result{} // a unit that does not exist needs no stop
@@ -136,7 +136,7 @@ func (a *Agent) awaitMembers(ctx context.Context) {
 				return
 			}
 			if first {
-				a.askToStop(ctx, m)
+				a.requestStop(ctx, m)
 			}
 		}
 		if first && err != nil || !pause(ctx, awaitEvery) {
@@ -146,9 +146,9 @@ func (a *Agent) awaitMembers(ctx context.Context) {
 }
 
 // requestStop does not wait for the jobs. Only the resulting state of the units matters.
-func (a *Agent) askToStop(ctx context.Context, m members) {
+func (a *Agent) requestStop(ctx context.Context, m members) {
 	for _, unit := range m.names() {
-		_ = a.bus.ask(ctx, func(conn *sd.Conn) error {
+		_ = a.bus.query(ctx, func(conn *sd.Conn) error {
 			_, err := conn.StopUnitContext(ctx, unit, "replace", nil)
 			return err
 		})
@@ -166,13 +166,13 @@ func (a *Agent) Kill(ctx context.Context) bool {
 		if err == nil && len(running) == 0 && !(first && m.busy()) { // a start may be queued
 			return true
 		}
-		a.askToStop(ctx, m)
+		a.requestStop(ctx, m)
 		for _, unit := range running.names() {
-			_ = a.bus.ask(ctx, func(conn *sd.Conn) error { // refused if there is none
+			_ = a.bus.query(ctx, func(conn *sd.Conn) error { // refused if there is none
 				return conn.KillUnitWithTarget(ctx, unit, sd.All, int32(syscall.SIGKILL))
 			})
 		}
-		if !pause(ctx, lookEvery) {
+		if !pause(ctx, killPoll) {
 			return false
 		}
 	}

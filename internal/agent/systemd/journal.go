@@ -25,29 +25,29 @@ const (
 func (a *Agent) noteCall(p service.Primitive, res service.Result) {
 	job := p == service.Start || p == service.Reload || p == service.Stop
 	if p == service.Restart || job && res.Outcome != service.OK {
-		a.noteTrouble(p)
+		a.markFailure(p)
 	}
 }
 
 // markFailure makes Outputs show the journal as the output of a primitive.
-func (a *Agent) noteTrouble(p service.Primitive) {
+func (a *Agent) markFailure(p service.Primitive) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.trouble = agent.Output{Primitive: p, At: time.Now()}
+	a.lastFailure = agent.Output{Primitive: p, At: time.Now()}
 }
 
 // Outputs returns the last status and, after a failure, the end of the unit's journal. That is read only
 // now, so that no failover waits for it.
 func (a *Agent) Outputs() (all []agent.Output) {
 	a.mu.Lock()
-	status, trouble, units := a.status, a.trouble, append([]string{a.unit}, a.known...)
+	status, lastFailure, units := a.status, a.lastFailure, append([]string{a.unit}, a.known...)
 	a.mu.Unlock()
 	if status.Stdout != nil {
 		all = append(all, status)
 	}
-	if !trouble.At.IsZero() {
-		trouble.Stdout = journal(units)
-		all = append(all, trouble)
+	if !lastFailure.At.IsZero() {
+		lastFailure.Stdout = journal(units)
+		all = append(all, lastFailure)
 	}
 	slices.SortFunc(all, func(a, b agent.Output) int { return b.At.Compare(a.At) })
 	return all

@@ -78,7 +78,7 @@ func (s state) wrapper() bool {
 }
 
 // checkKillable warns if a stop or the enforcer may miss processes of the service.
-func (b *Bus) unfenced(ctx context.Context, m members) error {
+func (b *Bus) checkKillable(ctx context.Context, m members) error {
 	const remedy = "name the unit that runs the processes (such as postgresql@15-main.service), or give that unit PartOf="
 	root := m[0]
 	if !root.wrapper() {
@@ -163,8 +163,8 @@ func (a *Agent) remember(names []string) {
 // report registers the members with the enforcer.
 func (a *Agent) report(ctx context.Context) (members, error) {
 	m, err := a.members(ctx)
-	if err == nil && a.Fence != nil {
-		err = a.Fence(ctx, a.unit, m.names())
+	if err == nil && a.Register != nil {
+		err = a.Register(ctx, a.unit, m.names())
 	}
 	return m, err
 }

@@ -62,7 +62,7 @@ func TestLateMember(t *testing.T) {
 	b.write("late.service", wrapperUnit)
 	a := b.agent("late.service")
 	var fenced atomic.Bool
-	a.Fence = func(_ context.Context, _ string, members []string) error {
+	a.Register = func(_ context.Context, _ string, members []string) error {
 		fenced.Store(slices.Contains(members, "late@a.service"))
 		return nil
 	}

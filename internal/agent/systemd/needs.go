@@ -16,10 +16,10 @@ import (
 func (a *Agent) Needs() []agent.Need {
 	except := func(mounts agent.Mounts) func(context.Context, []string) []error {
 		p := &prerequisites{bus: a.bus, unit: a.unit, mounts: mounts}
-		return func(ctx context.Context, _ []string) []error { return []error{p.examine(ctx)} }
+		return func(ctx context.Context, _ []string) []error { return []error{p.validate(ctx)} }
 	}
 	return []agent.Need{
-		{Source: "systemd", Item: a.unit, Validate: a.bus.examineUnits},
+		{Source: "systemd", Item: a.unit, Validate: a.bus.validateUnits},
 		{Source: "files of unit " + a.unit, Validate: except(nil), Except: except},
 	}
 }
@@ -38,7 +38,7 @@ func mountPoint(unit string) string {
 }
 
 // validateUnits returns an error for each unit that is not loaded: missing, masked or invalid.
-func (b *Bus) examineUnits(ctx context.Context, units []string) []error {
+func (b *Bus) validateUnits(ctx context.Context, units []string) []error {
 	listed, err := b.list(ctx, units)
 	switch half := len(units) / 2; {
 	case err != nil && !refused(err):
@@ -50,13 +50,13 @@ func (b *Bus) examineUnits(ctx context.Context, units []string) []error {
 		}
 		return errs
 	case half > 0: // one name that systemd rejects spoils the response
-		return append(b.examineUnits(ctx, units[:half]), b.examineUnits(ctx, units[half:])...)
+		return append(b.validateUnits(ctx, units[:half]), b.validateUnits(ctx, units[half:])...)
 	}
 	return []error{state{load: "rejected by systemd"}.loaded(units[0])}
 }
 
 func (b *Bus) list(ctx context.Context, units []string) (listed []sd.UnitStatus, err error) {
-	err = b.ask(ctx, func(conn *sd.Conn) (err error) {
+	err = b.query(ctx, func(conn *sd.Conn) (err error) {
 		listed, err = conn.ListUnitsByNamesContext(ctx, units)
 		return err
 	})

@@ -84,23 +84,23 @@ func TestPreflightOfPrerequisites(t *testing.T) {
 		t.Cleanup(func() { _ = os.Remove("/etc/systemd/system/" + name) })
 	}
 	systemctl(t, "daemon-reload")
-	examiner := func(unit string) func(want string) {
-		examine := b.agent(unit).Needs()[1].Except(agent.Mounts{"/srv/data"})
+	validator := func(unit string) func(want string) {
+		validateFiles := b.agent(unit).Needs()[1].Except(agent.Mounts{"/srv/data"})
 		return func(want string) {
 			t.Helper()
-			if err := examine(t.Context(), []string{""})[0]; err == nil && want != "" || err != nil && err.Error() != want {
+			if err := validateFiles(t.Context(), []string{""})[0]; err == nil && want != "" || err != nil && err.Error() != want {
 				t.Errorf("%s: got %v, want %q", unit, err, want)
 			}
 		}
 	}
 	for name, unit := range units {
 		if !strings.HasSuffix(name, ".mount") {
-			examiner(name)(unit[1])
+			validator(name)(unit[1])
 		}
 	}
 
 	// A definition that is reused hides neither a removed program nor an edited unit.
-	expect := examiner("changing.service")
+	expect := validator("changing.service")
 	must(os.WriteFile(program, nil, 0o755))
 	expect("")
 	must(os.Remove(program))

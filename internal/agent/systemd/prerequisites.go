@@ -51,7 +51,7 @@ type startFile struct {
 
 const environmentFile = "EnvironmentFile"
 
-func (p *prerequisites) examine(ctx context.Context) error {
+func (p *prerequisites) validate(ctx context.Context) error {
 	if d := p.known; d != nil && d.current() && d.verify() == nil {
 		return nil
 	}
@@ -94,7 +94,7 @@ func (d *definition) watch(unit string, paths ...string) {
 // add reads a unit, and then the units without which its start fails or achieves nothing.
 func (d *definition) add(ctx context.Context, b *Bus, unit string, seen map[string]bool) error {
 	var p map[string]any
-	err := b.ask(ctx, func(conn *sd.Conn) (err error) {
+	err := b.query(ctx, func(conn *sd.Conn) (err error) {
 		p, err = conn.GetAllPropertiesContext(ctx, unit)
 		return err
 	})

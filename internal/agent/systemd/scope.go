@@ -18,10 +18,10 @@ import (
 )
 
 const (
-	holdTimeout = 5 * time.Second       // for a scope to be created
-	holdAgain   = 20 * time.Millisecond // after a failed attempt; doubles up to maxHoldBackoff
-	holdAtLast  = 8 * holdAgain
-	holdAtOnce  = 4 // scopes that Keep creates concurrently; process 1 handles them serially
+	holdTimeout      = 5 * time.Second       // for a scope to be created
+	holdBackoff      = 20 * time.Millisecond // after a failed attempt; doubles up to maxHoldBackoff
+	maxHoldBackoff   = 8 * holdBackoff
+	maxParallelHolds = 4 // scopes that Keep creates concurrently; process 1 handles them serially
 )
 
 // scopes keeps the processes of services in transient scopes, NAME/…-SERVICE.scope below the slice NAME.slice
@@ -122,12 +122,12 @@ func (s *scopes) Hold(service string) error {
 	}
 	sc.mu.Lock()
 	defer sc.mu.Unlock()
-	if sc.holder.lives() {
+	if sc.holder.alive() {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), holdTimeout)
 	defer cancel()
-	for wait := holdAgain; ; wait = min(2*wait, holdAtLast) {
+	for wait := holdBackoff; ; wait = min(2*wait, maxHoldBackoff) {
 		h, err := s.hold(ctx, service)
 		if err == nil {
 			sc.holder = h
@@ -247,7 +247,7 @@ func (s *scopes) Keep(services []string) {
 			queue <- name
 		}
 	}()
-	for range holdAtOnce {
+	for range maxParallelHolds {
 		go func() {
 			for name := range queue {
 				if s.wants(name) {

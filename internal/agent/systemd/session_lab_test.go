@@ -67,7 +67,7 @@ func TestStartThroughSu(t *testing.T) {
 		go func() { how <- s.Watch(t.Context()) }()
 		// A Watch that begins after the stop has no process to expect, and reports nothing.
 		eventually(t, "Watch does not note the main process", func() bool {
-			_, noted := s.Remembered()
+			_, noted := s.FindMain()
 			return noted
 		})
 		pid, _ := strconv.Atoi(run("head -n 1 DATA/postmaster.pid"))

@@ -30,7 +30,7 @@ type state struct {
 
 func (b *Bus) state(ctx context.Context, unit string) (s state, err error) {
 	var p map[string]any
-	err = b.ask(ctx, func(conn *sd.Conn) (err error) {
+	err = b.query(ctx, func(conn *sd.Conn) (err error) {
 		p, err = conn.GetAllPropertiesContext(ctx, unit)
 		return err
 	})
@@ -71,7 +71,7 @@ func (s state) up() bool {
 func (s state) down() bool { return s.active == "inactive" || s.active == "failed" }
 
 // autoRestarts reports whether systemd may be about to restart the unit by itself.
-func (s state) repairs() bool { return s.restart != "" && s.restart != "no" && !s.down() }
+func (s state) autoRestarts() bool { return s.restart != "" && s.restart != "no" && !s.down() }
 
 // why tells the operator how a unit came to its state.
 func (s state) why() string {

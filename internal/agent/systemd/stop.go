@@ -30,8 +30,8 @@ func Stop(ctx context.Context, units []string) error {
 	var errs []error
 	for i, call := range calls {
 		<-call.Done
-		var answer dbus.Error
-		if err := call.Err; err != nil && !(errors.As(err, &answer) && answer.Name == noSuchUnit) {
+		var response dbus.Error
+		if err := call.Err; err != nil && !(errors.As(err, &response) && response.Name == noSuchUnit) {
 			errs = append(errs, fmt.Errorf("stop unit %s: %w", units[i], err))
 		}
 	}

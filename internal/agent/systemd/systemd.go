@@ -23,7 +23,7 @@ import (
 type Agent struct {
 	// Register receives the real names of the units that make up the configured one, before a start and while it runs.
 	// It returns when the enforcer has them. nil: there is no enforcer.
-	Fence Fence
+	Register RegisterFunc
 	// MembersFile keeps the members for the next srrd, until the host reboots. Empty: they are not kept.
 	MembersFile string
 
@@ -31,14 +31,14 @@ type Agent struct {
 	name string
 	unit string
 
-	mu      sync.Mutex
-	status  agent.Output
-	trouble agent.Output // see markFailure
-	known   []string     // see members
+	mu          sync.Mutex
+	status      agent.Output
+	lastFailure agent.Output // see markFailure
+	known       []string     // see members
 }
 
 // RegisterFunc registers the members of a unit with the enforcer, see Agent.Register.
-type Fence func(ctx context.Context, unit string, members []string) error
+type RegisterFunc func(ctx context.Context, unit string, members []string) error
 
 var unitName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9:_.\\@-]{0,200}\.(service|socket|mount|target|timer|path|swap|device|slice)$`)
 
@@ -92,7 +92,7 @@ func validate(ctx context.Context, dial Dial, unit string, fenced bool) error {
 	if !fenced {
 		return nil
 	}
-	if err := bus.unfenced(ctx, m); err != nil {
+	if err := bus.checkKillable(ctx, m); err != nil {
 		return err
 	}
 	return bus.triggered(ctx, m)
@@ -110,9 +110,9 @@ func (a *Agent) call(ctx context.Context, req agent.Request) service.Result {
 		return cannotRun(errors.New("cancelled"))
 	}
 	if req.Primitive == service.Start || req.Primitive == service.Restart {
-		asked, done := context.WithTimeout(ctx, req.Timeout)
+		queryCtx, done := context.WithTimeout(ctx, req.Timeout)
 		defer done()
-		if _, err := a.report(asked); err != nil {
+		if _, err := a.report(queryCtx); err != nil {
 			return cannotRun(err)
 		}
 	}
@@ -134,16 +134,16 @@ func (a *Agent) call(ctx context.Context, req agent.Request) service.Result {
 	case service.Stop:
 		return a.stop(ctx, limit, req)
 	case service.Status:
-		res = a.look(limit)
+		res = a.showStatus(limit)
 	case service.Check:
 		res = a.check(limit)
 	}
-	return a.cut(ctx, limit, req, res)
+	return a.timeoutResult(ctx, limit, req, res)
 }
 
 // maxUnanswered is how many consecutive queries may fail before the job is abandoned: between half a minute and a few
 // minutes.
-const silentAtMost = 30
+const maxUnanswered = 30
 
 // within bounds a call by its timeout. If the operator configured none, the unit's own apply (TimeoutStartSec=,
 // TimeoutStopSec=): a database may have an hour to stop. systemd enforces them; we only poll whether the job still
@@ -155,21 +155,21 @@ func (a *Agent) within(ctx context.Context, req agent.Request) (context.Context,
 	limit, cancel := context.WithCancel(ctx)
 	go func() {
 		defer cancel()
-		silent := 0 // consecutive failed queries
+		unanswered := 0 // consecutive failed queries
 		for wait := req.Timeout; ; wait = time.Second {
 			select {
 			case <-time.After(wait):
 			case <-limit.Done():
 				return
 			}
-			asked, done := context.WithTimeout(limit, dialTimeout)
-			m, err := a.members(asked)
+			queryCtx, done := context.WithTimeout(limit, dialTimeout)
+			m, err := a.members(queryCtx)
 			done()
 			switch {
-			case err != nil && silent < silentAtMost:
-				silent++
+			case err != nil && unanswered < maxUnanswered:
+				unanswered++
 			case err == nil && (req.Primitive == service.Stop && m.busy() || m[0].job != 0 && !m[0].unbounded()):
-				silent = 0
+				unanswered = 0
 			default:
 				return
 			}
@@ -179,7 +179,7 @@ func (a *Agent) within(ctx context.Context, req agent.Request) (context.Context,
 }
 
 // timeoutResult adjusts the result of a call that was cancelled or timed out.
-func (a *Agent) cut(ctx, limit context.Context, req agent.Request, res service.Result) service.Result {
+func (a *Agent) timeoutResult(ctx, limit context.Context, req agent.Request, res service.Result) service.Result {
 	switch {
 	case res.Outcome == service.OK:
 	case ctx.Err() != nil:
@@ -220,7 +220,7 @@ func (a *Agent) check(ctx context.Context) service.Result {
 }
 
 // showStatus saves the unit's state for the operator.
-func (a *Agent) look(ctx context.Context) service.Result {
+func (a *Agent) showStatus(ctx context.Context) service.Result {
 	s, err := a.bus.state(ctx, a.unit)
 	if err != nil {
 		return cannotRun(err)
@@ -244,7 +244,7 @@ func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
 
 // autoRestartWindow is how long systemd may try to restart a unit by itself (Restart=), and how long the unit must stay
 // up for the next failure to count as a new one.
-const repairTime = 5 * time.Second
+const autoRestartWindow = 5 * time.Second
 
 // Watch blocks until the unit has ended. A restart (by an operator, a package upgrade or systemd itself) is not an end.
 // While systemd is unresponsive the state is unknown, and no death is reported.
@@ -253,13 +253,13 @@ func (a *Agent) Watch(ctx context.Context) string {
 	defer stop()
 	go a.follow(ctx)
 	for { // signals carry the real name of an alias
-		asked, done := context.WithTimeout(ctx, dialTimeout)
-		s, err := a.bus.state(asked, a.unit)
+		queryCtx, done := context.WithTimeout(ctx, dialTimeout)
+		s, err := a.bus.state(queryCtx, a.unit)
 		done()
 		if err == nil {
 			how := a.watch(ctx, s.id)
 			if how != "" { // it may have failed right after a start that succeeded
-				a.noteTrouble(service.Start)
+				a.markFailure(service.Start)
 			}
 			return how
 		}
@@ -275,8 +275,8 @@ func (a *Agent) watch(ctx context.Context, unit string) string {
 	var fell, rose time.Time // when systemd began to restart the unit, and when it was up again
 	for {
 		var again <-chan time.Time
-		asked, done := context.WithTimeout(ctx, dialTimeout)
-		s, err := a.bus.state(asked, unit)
+		queryCtx, done := context.WithTimeout(ctx, dialTimeout)
+		s, err := a.bus.state(queryCtx, unit)
 		done()
 		now := time.Now()
 		switch {
@@ -288,11 +288,11 @@ func (a *Agent) watch(ctx context.Context, unit string) string {
 			}
 		case s.job != 0 && s.sub != "auto-restart":
 			again = time.After(redialAfter) // the end of the job may cause no signal
-		case s.repairs():
-			if fell.IsZero() || !rose.IsZero() && now.Sub(rose) > repairTime {
+		case s.autoRestarts():
+			if fell.IsZero() || !rose.IsZero() && now.Sub(rose) > autoRestartWindow {
 				fell = now
 			}
-			if now.Sub(fell) > repairTime {
+			if now.Sub(fell) > autoRestartWindow {
 				return "unit " + a.unit + " is " + s.why() + ", and systemd keeps restarting it"
 			}
 			rose, again = time.Time{}, time.After(redialAfter)

@@ -37,7 +37,7 @@ func TestNoSystemd(t *testing.T) {
 func TestValidateUnanswered(t *testing.T) {
 	dial := func(func(string)) (*dbus.Conn, error) { return nil, errors.New("connection refused") }
 	err := validate(t.Context(), dial, "nginx.service", false)
-	if _, unexamined := errors.AsType[*agent.Unvalidated](err); !unexamined || !strings.Contains(err.Error(), "connection refused") {
+	if _, unvalidated := errors.AsType[*agent.Unvalidated](err); !unvalidated || !strings.Contains(err.Error(), "connection refused") {
 		t.Errorf("got %v", err)
 	}
 	for load, want := range map[string]bool{"loaded": true, "not-found": false, "masked": false, "error": false} {

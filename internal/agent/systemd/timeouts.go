@@ -29,11 +29,11 @@ func (b *Bus) timeouts(ctx context.Context, unit string) (all [service.NumPrimit
 	if err != nil {
 		return all, err
 	}
-	start, err := b.usual(ctx, "DefaultTimeoutStartUSec")
+	start, err := b.managerUSec(ctx, "DefaultTimeoutStartUSec")
 	if err != nil {
 		return all, err
 	}
-	stop, err := b.usual(ctx, "DefaultTimeoutStopUSec")
+	stop, err := b.managerUSec(ctx, "DefaultTimeoutStopUSec")
 	if err != nil {
 		return all, err
 	}
@@ -60,7 +60,7 @@ func duration(usec uint64) time.Duration {
 }
 
 // managerUSec queries a manager property that is a time in microseconds.
-func (b *Bus) usual(ctx context.Context, property string) (usec uint64, err error) {
+func (b *Bus) managerUSec(ctx context.Context, property string) (usec uint64, err error) {
 	text, err := b.property(ctx, property)
 	if err != nil {
 		return 0, err
@@ -74,7 +74,7 @@ func (b *Bus) usual(ctx context.Context, property string) (usec uint64, err erro
 
 // property queries a manager property, in D-Bus text format.
 func (b *Bus) property(ctx context.Context, name string) (text string, err error) {
-	err = b.ask(ctx, func(conn *sd.Conn) (err error) {
+	err = b.query(ctx, func(conn *sd.Conn) (err error) {
 		defer context.AfterFunc(ctx, conn.Close)() // it takes no context
 		text, err = conn.GetManagerProperty(name)
 		return err

@@ -37,7 +37,7 @@ type draft struct {
 }
 
 // detectCA reads the certificates of this host: a new cluster that has a CA starts with signed records.
-func (d *draft) lookForCA(env Env) (err error) {
+func (d *draft) detectCA(env Env) (err error) {
 	if env.PKI == "" {
 		return nil
 	}
@@ -66,7 +66,7 @@ func newDraft(o Options) *draft {
 }
 
 // inspectRouter queries ospfd and prints the findings.
-func (d *draft) look(env Env) {
+func (d *draft) inspectRouter(env Env) {
 	say := func(format string, args ...any) { fmt.Fprintf(env.Out, format+"\n", args...) }
 	if env.Router == nil {
 		say("No ospfd was found on this host. An OSPF cluster needs FRR's ospfd, running with option -a,\n" +
@@ -96,7 +96,7 @@ func (d *draft) look(env Env) {
 func orNone(items []string) string { return cmp.Or(strings.Join(items, ", "), "none") }
 
 // ask completes the draft.
-func (d *draft) ask(ctx context.Context, q *questions, env Env) error {
+func (d *draft) ask(ctx context.Context, q *prompter, env Env) error {
 	all := []struct {
 		value          *string
 		text, proposal string
@@ -157,7 +157,7 @@ func (d *draft) reportAPI(env Env) {
 }
 
 // prompter prompts on a terminal, or accepts every default.
-type questions struct {
+type prompter struct {
 	in  *bufio.Reader
 	out io.Writer
 	yes bool
@@ -167,7 +167,7 @@ type questions struct {
 const maxTries = 5
 
 // ask fills *value with a valid answer. A value from a flag is only validated; with yes set, the proposal is taken.
-func (q *questions) ask(value *string, question, proposal string, valid func(string) error) error {
+func (q *prompter) ask(value *string, question, proposal string, valid func(string) error) error {
 	if *value != "" || q.yes {
 		if *value == "" && proposal == "" {
 			return fmt.Errorf("%s: there is no default; set it with a flag, see srrd init --help", lowerFirst(question))
@@ -194,7 +194,7 @@ func (q *questions) ask(value *string, question, proposal string, valid func(str
 }
 
 // line asks once; an empty answer is the proposal.
-func (q *questions) line(question, proposal string) (string, error) {
+func (q *prompter) line(question, proposal string) (string, error) {
 	fmt.Fprint(q.out, question)
 	if proposal != "" {
 		fmt.Fprintf(q.out, " [%s]", proposal)

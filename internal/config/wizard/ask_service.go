@@ -24,7 +24,7 @@ const nothing = "-"
 
 // askService completes the first service, if there is one. For a service named by a flag, it prompts only for a missing
 // command.
-func (d *draft) askService(q *questions) error {
+func (d *draft) askService(q *prompter) error {
 	if d.Service == "" {
 		if err := d.askNew(q); err != nil || d.Service == "" {
 			return err
@@ -36,7 +36,7 @@ func (d *draft) askService(q *questions) error {
 	return d.askCommand(q)
 }
 
-func (d *draft) askNew(q *questions) error {
+func (d *draft) askNew(q *prompter) error {
 	err := q.ask(&d.Service, "Name of a first service, - for none", nothing, optional(config.ValidateName))
 	if err != nil || d.Service == nothing {
 		d.Service = ""
@@ -78,7 +78,7 @@ func (d *draft) serviceProblem() error {
 }
 
 // askCommand prompts for the agent's value. A Makefile need not exist yet.
-func (d *draft) askCommand(q *questions) error {
+func (d *draft) askCommand(q *prompter) error {
 	if d.Kind == noKind {
 		d.Kind = ""
 		return nil

@@ -65,7 +65,7 @@ func initPeers(ctx context.Context, o Options, env Env) (err error) {
 	}
 	var files config.Overlay
 	c, err := config.LoadOverlay(ctx, o.File, nil)
-	if err != nil && unlessThere(o.File, o.Force) != nil { // the peers of an invalid file are unknown
+	if err != nil && checkOverwrite(o.File, o.Force) != nil { // the peers of an invalid file are unknown
 		return fmt.Errorf("%s has errors; fix them, or replace it with --force:\n%w", o.File, err)
 	}
 	if err == nil && c.Direct && slices.Equal(c.Peers, d.Peers) && !o.Force {
@@ -85,7 +85,7 @@ func initPeers(ctx context.Context, o Options, env Env) (err error) {
 	if o.Join != "" {
 		err = enrolHere(ctx, c, token)
 	} else {
-		tokens, err = enrol.Bootstrap(founding(ctx, c, self, env), time.Now())
+		tokens, err = enrol.Bootstrap(bootstrapOptions(ctx, c, self, env), time.Now())
 	}
 	if err == nil && files != nil {
 		err = d.write(files, env.Out)
@@ -113,7 +113,7 @@ func (d *draft) keep(ctx context.Context, c *config.Config, o Options, env Env) 
 		return nil, nil
 	}
 	d.subnets = env.Subnets
-	if err := d.askService(&questions{in: bufio.NewReader(env.In), out: env.Out, yes: o.Yes}); err != nil {
+	if err := d.askService(&prompter{in: bufio.NewReader(env.In), out: env.Out, yes: o.Yes}); err != nil {
 		return nil, err
 	}
 	if s := c.Service(d.Service); s != nil {
@@ -122,7 +122,7 @@ func (d *draft) keep(ctx context.Context, c *config.Config, o Options, env Env) 
 	}
 	file, err := config.ServiceFile(d.file, d.Service)
 	if err == nil {
-		err = unlessThere(file, false)
+		err = checkOverwrite(file, false)
 	}
 	if err != nil {
 		return nil, err
@@ -137,10 +137,10 @@ func (d *draft) keep(ctx context.Context, c *config.Config, o Options, env Env) 
 
 // askPeers offers a cluster without OSPF if the host has no ospfd and no flag says which kind is wanted.
 func askPeers(o *Options, env *Env) error {
-	if o.Yes || env.Router != nil || cmp.Or(o.Peers, o.Join, o.RouterID, o.OSPFAPI, o.VTY) != "" || unlessThere(o.File, o.Force) != nil {
+	if o.Yes || env.Router != nil || cmp.Or(o.Peers, o.Join, o.RouterID, o.OSPFAPI, o.VTY) != "" || checkOverwrite(o.File, o.Force) != nil {
 		return nil
 	}
-	q := &questions{in: bufio.NewReader(env.In), out: env.Out}
+	q := &prompter{in: bufio.NewReader(env.In), out: env.Out}
 	env.In = q.in // it may have buffered later answers
 	fmt.Fprintln(env.Out, "This host runs no ospfd. For a cluster on a LAN, list all nodes, as in n1=192.0.2.1,n2=192.0.2.2.")
 	err := q.ask(&o.Peers, "Nodes of the cluster, - to use OSPF", nothing, optional(func(s string) error {
@@ -164,7 +164,7 @@ func readToken(env Env) (string, error) {
 }
 
 // checkNoExistingCA refuses to create a CA if a peer of the cluster responds: the nodes would reject each other.
-func vacant(ctx context.Context, c *config.Config, env Env) error {
+func checkNoExistingCA(ctx context.Context, c *config.Config, env Env) error {
 	if env.ClusterAt == nil {
 		return nil
 	}
@@ -182,9 +182,9 @@ func vacant(ctx context.Context, c *config.Config, env Env) error {
 	return nil
 }
 
-func founding(ctx context.Context, c *config.Config, self config.Peer, env Env) enrol.BootstrapOptions {
+func bootstrapOptions(ctx context.Context, c *config.Config, self config.Peer, env Env) enrol.BootstrapOptions {
 	f := enrol.BootstrapOptions{Dir: c.Paths.PKI, Cluster: c.Cluster, Self: caNode(self), Server: self.Address.String()}
-	f.Vacant = func() error { return vacant(ctx, c, env) }
+	f.Vacant = func() error { return checkNoExistingCA(ctx, c, env) }
 	for _, p := range c.Peers {
 		if p != self {
 			f.Others = append(f.Others, caNode(p))

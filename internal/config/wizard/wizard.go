@@ -95,19 +95,19 @@ func Run(ctx context.Context, o Options, env Env) error {
 
 // compose completes the draft, and returns the loaded configuration and the contents of its files.
 func (d *draft) compose(ctx context.Context, o Options, env Env) (*config.Config, config.Overlay, error) {
-	if err := unlessThere(o.File, o.Force); err != nil {
+	if err := checkOverwrite(o.File, o.Force); err != nil {
 		return nil, nil, err
 	}
 	if o.Yes && o.Service.Name == "" && o.Service != (FirstService{}) {
 		return nil, nil, errors.New("--address, --kind and --command describe an initial service: name it with --service")
 	}
 	if d.subnets = env.Subnets; d.Peers == nil {
-		d.look(env)
+		d.inspectRouter(env)
 	}
-	if err := d.lookForCA(env); err != nil {
+	if err := d.detectCA(env); err != nil {
 		return nil, nil, err
 	}
-	q := &questions{in: bufio.NewReader(env.In), out: env.Out, yes: o.Yes}
+	q := &prompter{in: bufio.NewReader(env.In), out: env.Out, yes: o.Yes}
 	if err := d.ask(ctx, q, env); err != nil {
 		return nil, nil, err
 	}
@@ -122,7 +122,7 @@ func (d *draft) compose(ctx context.Context, o Options, env Env) (*config.Config
 	return c, files, nil
 }
 
-func unlessThere(file string, force bool) error {
+func checkOverwrite(file string, force bool) error {
 	if _, err := os.Lstat(file); err == nil && !force {
 		return fmt.Errorf("write %s: it exists already; --force replaces it, and keeps a copy as %s.old", file, filepath.Base(file))
 	}
@@ -137,7 +137,7 @@ func (d *draft) files(force bool) (config.Overlay, error) {
 	}
 	file, err := config.ServiceFile(d.file, d.Service)
 	if err == nil {
-		err = unlessThere(file, force)
+		err = checkOverwrite(file, force)
 	}
 	if err != nil {
 		return nil, err
@@ -193,7 +193,7 @@ func (d *draft) write(files config.Overlay, out io.Writer) error {
 
 func (d *draft) writeSkeleton(root *os.Root, out io.Writer) error {
 	k := kinds.Of(d.Kind)
-	if !d.begins(k) {
+	if !d.needsSkeleton(k) {
 		return nil
 	}
 	if err := root.Mkdir(d.Service, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -217,7 +217,7 @@ func (d *draft) writeSkeleton(root *os.Root, out io.Writer) error {
 }
 
 // needsSkeleton reports whether to write a skeleton, which is not done for a file that the operator named.
-func (d *draft) begins(k *kinds.Kind) bool {
+func (d *draft) needsSkeleton(k *kinds.Kind) bool {
 	return k != nil && k.Form.Skeleton != nil && d.Command == d.skeletonPath(k)
 }
 
@@ -229,7 +229,7 @@ func (d *draft) next(out io.Writer) {
 	switch k := kinds.Of(d.Kind); {
 	case d.Service == "":
 		fmt.Fprintf(out, "  describe a service in %s\n", filepath.Join(config.ConfDir(d.file), "NAME.yaml"))
-	case d.begins(k):
+	case d.needsSkeleton(k):
 		fmt.Fprintf(out, "  fill in the targets of %s\n", d.Command)
 	case k != nil && k.Form.Next != "":
 		fmt.Fprintln(out, "  "+strings.ReplaceAll(k.Form.Next, "VALUE", d.Command))

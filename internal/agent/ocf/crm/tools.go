@@ -108,13 +108,13 @@ type call struct {
 }
 
 // attributeOp is the operation that a tool performs on an attribute.
-type order struct {
+type attributeOp struct {
 	node, name, value string
 	reboot            bool // the attribute expires with the node's incarnation
 	remove            bool
 }
 
-func (c *call) flags(o *order) *pflag.FlagSet {
+func (c *call) flags(o *attributeOp) *pflag.FlagSet {
 	f := pflag.NewFlagSet(c.tool, pflag.ContinueOnError)
 	f.SetOutput(io.Discard)
 	f.StringVarP(&o.node, "node", "N", "", "")
@@ -125,7 +125,7 @@ func (c *call) flags(o *order) *pflag.FlagSet {
 
 // attribute is crm_attribute, and crm_master, which is the same with --promotion.
 func (c *call) attribute() error {
-	var o order
+	var o attributeOp
 	var quiet bool
 	f := c.flags(&o)
 	f.StringVarP(&o.value, "update", "v", "", "")
@@ -163,7 +163,7 @@ func (c *call) attribute() error {
 
 // updater is attrd_updater.
 func (c *call) updater() error {
-	o := order{reboot: true}
+	o := attributeOp{reboot: true}
 	f := c.flags(&o)
 	f.StringVarP(&o.value, "update", "U", "", "")
 	f.StringVarP(&o.value, "value", "v", "", "")
@@ -185,7 +185,7 @@ func (c *call) updater() error {
 }
 
 // key returns the attribute that an operation refers to. An offline node has no attributes with lifetime "reboot".
-func (c *call) key(o *order) (a Attribute, there bool) {
+func (c *call) key(o *attributeOp) (a Attribute, there bool) {
 	n := c.node(o.node)
 	a = Attribute{Node: cmp.Or(n.Name, o.node), Name: o.name}
 	if o.reboot {
@@ -194,14 +194,14 @@ func (c *call) key(o *order) (a Attribute, there bool) {
 	return a, !o.reboot || a.Life != 0
 }
 
-func (c *call) read(o *order) string {
+func (c *call) read(o *attributeOp) string {
 	if a, there := c.key(o); there {
 		return c.Attributes.get(a)
 	}
 	return ""
 }
 
-func (c *call) write(o *order) error {
+func (c *call) write(o *attributeOp) error {
 	a, there := c.key(o)
 	if !there {
 		return nil

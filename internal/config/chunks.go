@@ -9,15 +9,15 @@ import (
 )
 
 // chunkSize is how many entries of a section are parsed at a time.
-const atOnce = 500
+const chunkSize = 500
 
 // parseTokens is parser.Parse for files of any size. The library's time is quadratic in the entries of a mapping
 // (goccy/go-yaml#889), so a long section, such as services, is parsed in chunks, each under the key of the section, and
 // reassembled.
-func parseTokens(tokens token.Tokens, atOnce int) (*ast.File, error) {
+func parseTokens(tokens token.Tokens, size int) (*ast.File, error) {
 	var whole *ast.File
-	for _, piece := range pieces(tokens, atOnce) {
-		f, err := parser.Parse(piece, 0, parser.AllowDuplicateMapKey())
+	for _, chunk := range splitChunks(tokens, size) {
+		f, err := parser.Parse(chunk, 0, parser.AllowDuplicateMapKey())
 		if err != nil {
 			return nil, err
 		}
@@ -32,9 +32,9 @@ func parseTokens(tokens token.Tokens, atOnce int) (*ast.File, error) {
 
 // splitChunks splits between the entries of sections: block-style keys directly below the top-level keys. An entry that
 // it does not recognize is not split off, which only costs time.
-func pieces(tokens token.Tokens, atOnce int) (all []token.Tokens) {
+func splitChunks(tokens token.Tokens, size int) (all []token.Tokens) {
 	tokens = slices.DeleteFunc(slices.Clone(tokens), func(t *token.Token) bool { return t.Type == token.CommentType })
-	var section, piece token.Tokens // the key and its colon; the current chunk
+	var section, chunk token.Tokens // the key and its colon; the current chunk
 	column, entries, flow := 0, 0, 0
 	for i, t := range tokens {
 		switch t.Type {
@@ -52,18 +52,18 @@ func pieces(tokens token.Tokens, atOnce int) (all []token.Tokens) {
 			if t.Position.Column == column {
 				entries++
 			}
-			if entries > atOnce {
-				all, piece, entries = append(all, piece), slices.Clone(section), 1
+			if entries > size {
+				all, chunk, entries = append(all, chunk), slices.Clone(section), 1
 			}
 		}
-		piece = append(piece, t)
+		chunk = append(chunk, t)
 	}
-	return append(all, piece)
+	return append(all, chunk)
 }
 
 // join appends a chunk that continues the last section of the file, and reports whether they fit.
-func join(whole, piece *ast.File) bool {
-	to, from := mappingOf(whole), mappingOf(piece)
+func join(whole, chunk *ast.File) bool {
+	to, from := mappingOf(whole), mappingOf(chunk)
 	if to == nil || from == nil {
 		return false
 	}

@@ -45,23 +45,23 @@ func sleepy(ctx context.Context, a kinds.Spec) error {
 // it. For all other callers both are errors.
 func TestLoadAtStart(t *testing.T) {
 	for name, c := range map[string]struct {
-		paths      []string
-		unexamined string // in order of their lines
-		mistake    string
-		takes      time.Duration
+		paths       []string
+		unvalidated string // in order of their lines
+		wantErr     string
+		takes       time.Duration
 	}{
 		"sound": {paths: []string{"/a", "/b"}},
 		"slow": {
-			paths: []string{"/a", "/slow", "/b", "/slow"}, takes: examineAtStart,
-			unexamined: "srr.yaml:6:37: run make: could not be examined: too slow, srr.yaml:8:37: run make: could not be examined: too slow",
+			paths: []string{"/a", "/slow", "/b", "/slow"}, takes: startValidationTimeout,
+			unvalidated: "srr.yaml:6:37: run make: could not be examined: too slow, srr.yaml:8:37: run make: could not be examined: too slow",
 		},
 		"hangs": {
-			paths: []string{"/hangs", "/a"}, takes: examineAtStart + examineGrace,
-			unexamined: "srr.yaml:5:37: could not be examined: timed out",
+			paths: []string{"/hangs", "/a"}, takes: startValidationTimeout + validationGrace,
+			unvalidated: "srr.yaml:5:37: could not be examined: timed out",
 		},
-		"pruned":         {paths: []string{"/pruned"}, unexamined: "srr.yaml:5:37: no image"},
-		"wrong":          {paths: []string{"/a", "/wrong"}, mistake: "srr.yaml:6:37: no target start"},
-		"wrong and slow": {paths: []string{"/slow", "/wrong"}, mistake: "srr.yaml:6:37: no target start", takes: examineAtStart},
+		"pruned":         {paths: []string{"/pruned"}, unvalidated: "srr.yaml:5:37: no image"},
+		"wrong":          {paths: []string{"/a", "/wrong"}, wantErr: "srr.yaml:6:37: no target start"},
+		"wrong and slow": {paths: []string{"/slow", "/wrong"}, wantErr: "srr.yaml:6:37: no target start", takes: startValidationTimeout},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inDir(t, services(c.paths...))
@@ -75,9 +75,9 @@ func TestLoadAtStart(t *testing.T) {
 				}
 				time.Sleep(2 * time.Hour) // until the hung checks have ended
 			})
-			if c.mistake != "" {
-				if err == nil || !strings.Contains(err.Error(), c.mistake) {
-					t.Errorf("%v, want %q", err, c.mistake)
+			if c.wantErr != "" {
+				if err == nil || !strings.Contains(err.Error(), c.wantErr) {
+					t.Errorf("%v, want %q", err, c.wantErr)
 				}
 				return
 			}
@@ -88,15 +88,15 @@ func TestLoadAtStart(t *testing.T) {
 			for _, p := range got.Unvalidated {
 				words = append(words, p.Position.String()+": "+p.Message)
 			}
-			if s := strings.Join(words, ", "); s != c.unexamined {
-				t.Errorf("not examined: %s, want %s", s, c.unexamined)
+			if s := strings.Join(words, ", "); s != c.unvalidated {
+				t.Errorf("not examined: %s, want %s", s, c.unvalidated)
 			}
 		})
 	}
 }
 
 // TestCheckRefusesWhatCouldNotBeValidated: check-config must not report success without validating.
-func TestCheckRefusesWhatCouldNotBeExamined(t *testing.T) {
+func TestCheckRefusesWhatCouldNotBeValidated(t *testing.T) {
 	inDir(t, services("/a"))
 	busy := prober(func(context.Context, kinds.Spec) error { return &agent.Unvalidated{Why: "no answer"} })
 	var out strings.Builder
@@ -109,35 +109,35 @@ func TestCheckRefusesWhatCouldNotBeExamined(t *testing.T) {
 }
 
 // TestRunChecks: at most maxParallelChecks run at a time, and results keep the order of the checks.
-func TestAskAll(t *testing.T) {
+func TestRunChecks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var now, most atomic.Int32
-		var questions []question
+		var checks []hostCheck
 		var want, got []string
-		for i := range 3 * examineAtOnce {
+		for i := range 3 * maxParallelChecks {
 			want = append(want, fmt.Sprint(i))
-			questions = append(questions, question{ask: func(context.Context) error {
+			checks = append(checks, hostCheck{run: func(context.Context) error {
 				most.Store(max(most.Load(), now.Add(1)))
 				time.Sleep(time.Duration(100-i) * time.Millisecond)
 				now.Add(-1)
 				return errors.New(fmt.Sprint(i))
 			}})
 		}
-		for _, err := range askAll(t.Context(), questions) {
+		for _, err := range runChecks(t.Context(), checks) {
 			got = append(got, err.Error())
 		}
-		if !slices.Equal(got, want) || most.Load() != examineAtOnce {
+		if !slices.Equal(got, want) || most.Load() != maxParallelChecks {
 			t.Errorf("%d at once, got %q", most.Load(), got)
 		}
 	})
 }
 
 // TestLateWarning: a warn-only check that times out gives no warning.
-func TestLateDoubt(t *testing.T) {
+func TestLateWarning(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	killed := func(context.Context) error { cancel(); return errors.New("signal: killed") }
 	hangs := func(context.Context) error { <-t.Context().Done(); return nil }
-	for i, err := range askAll(ctx, []question{{ask: killed, doubt: true}, {ask: hangs, doubt: true}}) {
+	for i, err := range runChecks(ctx, []hostCheck{{run: killed, warnOnly: true}, {run: hangs, warnOnly: true}}) {
 		if err != nil {
 			t.Errorf("question %d: %v", i, err)
 		}

@@ -12,7 +12,7 @@ func didYouMean(got string, candidates []string) string {
 		if len(got) > 2*len(c)+4 { // also bounds the work on hostile keys
 			continue
 		}
-		if d := editDistance(spell(got), spell(c)); d < distance && d < len(c) {
+		if d := editDistance(normalize(got), normalize(c)); d < distance && d < len(c) {
 			best, distance = c, d
 		}
 	}
@@ -23,7 +23,7 @@ func didYouMean(got string, candidates []string) string {
 }
 
 // normalize removes differences in case and separators: Depends_On, dependsOn.
-func spell(s string) string { return separators.Replace(strings.ToLower(s)) }
+func normalize(s string) string { return separators.Replace(strings.ToLower(s)) }
 
 var separators = strings.NewReplacer("_", "", "-", "")
 

@@ -9,7 +9,7 @@ import (
 )
 
 // TestShortTimeout: the warning names both the configured timeout and the unit's.
-func TestHurried(t *testing.T) {
+func TestShortTimeout(t *testing.T) {
 	fine := prober(func(context.Context, kinds.Spec) error { return nil })
 	for timeouts, want := range map[string][]string{
 		"":                          nil,

@@ -14,7 +14,7 @@ import (
 )
 
 // TestChunks: parsing in chunks yields the same file and the same errors as parsing at once.
-func TestPieces(t *testing.T) {
+func TestChunks(t *testing.T) {
 	texts := []string{
 		"", "# nothing\n", "services:\n", "a: 1\n", "services:\n- a: 1\n- b: 2\n",
 		"a:\n  # of b\n  b: 1\n  c: {d: 1,\n   e: 2}\n\n  f: |\n    x: 1\n    y: 2\n  # the end\ng:\n    h: 1\n    i: [1,\n  2]\n    \"j\": 1\n",
@@ -34,14 +34,14 @@ func TestPieces(t *testing.T) {
 		}
 	}
 	for _, text := range texts {
-		for _, atOnce := range []int{1, 2, 3} {
+		for _, size := range []int{1, 2, 3} {
 			want, wantErr := parser.Parse(lexer.Tokenize(text), 0, parser.AllowDuplicateMapKey())
-			got, err := parseTokens(lexer.Tokenize(text), atOnce)
+			got, err := parseTokens(lexer.Tokenize(text), size)
 			if fmt.Sprint(err) != fmt.Sprint(wantErr) {
-				t.Errorf("%d at once: %v\nwant: %v\n%s", atOnce, err, wantErr, text)
+				t.Errorf("%d at once: %v\nwant: %v\n%s", size, err, wantErr, text)
 			} else if err == nil {
 				if diff := cmp.Diff(want.String(), got.String()); diff != "" {
-					t.Errorf("%d at once: %s", atOnce, diff)
+					t.Errorf("%d at once: %s", size, diff)
 				}
 			}
 		}

@@ -6,9 +6,8 @@ LAB_SUDO := $(if $(filter 0,$(shell id -u)),,sudo)
 
 .PHONY: lab-build demo demo-lan demo-strict lab-strict lab-containers bench numbers lab-test lab-faults lab-agents lab-frr lab-soak lab-busy lab-down guests demo-disk bench-disk bench-drbd bench-takeover test-guests journey-postgres journey-faults journey-certificates journey-files journey-system journey-packages versus-keepalived lab-keepalived
 
-lab-build:
-	@mkdir -p build
-	$(GO) build -o build/ ./cmd/srrd ./cmd/srrctl ./cmd/srr-lab
+# The lab runs the programs of `make build`, so that they are compiled once.
+lab-build: build
 
 # What a client sees while the parts below its service die: three minutes.
 demo: lab-build

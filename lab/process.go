@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -8,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"srr/lab/poll"
 )
 
 // Process identifies a process beyond the reuse of its number.
@@ -85,12 +88,5 @@ func cutLast(s, sep string) (before, after string, found bool) {
 
 // waitFor polls until the condition holds.
 func waitFor(limit time.Duration, what string, cond func() bool) error {
-	deadline := time.Now().Add(limit)
-	for !cond() {
-		if time.Now().After(deadline) {
-			return fmt.Errorf("wait for %s: not within %v", what, limit)
-		}
-		time.Sleep(5 * time.Millisecond)
-	}
-	return nil
+	return poll.Policy{Timeout: limit, Interval: 5 * time.Millisecond}.WaitTrue(context.Background(), what, cond)
 }

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/vishvananda/netlink"
+
+	"srr/lab/poll"
 )
 
 // WaitReady waits until the client has a route to the loopback of every node
@@ -153,16 +155,10 @@ func (l *Lab) WaitNeighbors(ctx context.Context, node string, want int) error {
 // WaitRoute waits until a node has a route to an address.
 func (l *Lab) WaitRoute(ctx context.Context, node string, to netip.Addr) error {
 	return l.withHandle(l.nodeName(node), func(h *netlink.Handle) error {
-		for {
-			if _, err := h.RouteGet(net.IP(to.AsSlice())); err == nil {
-				return nil
-			}
-			select {
-			case <-ctx.Done():
-				return fmt.Errorf("wait for a route of %s to %s: %w", node, to, ctx.Err())
-			case <-time.After(20 * time.Millisecond):
-			}
-		}
+		return poll.Policy{Interval: 20 * time.Millisecond}.Wait(ctx, fmt.Sprintf("a route of %s to %s", node, to), func() error {
+			_, err := h.RouteGet(net.IP(to.AsSlice()))
+			return err
+		})
 	})
 }
 

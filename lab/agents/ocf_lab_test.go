@@ -19,12 +19,11 @@ import (
 	"srr/internal/service"
 	"srr/lab"
 	"srr/lab/cluster"
+	"srr/lab/labtest"
+	"srr/lab/poll"
 )
 
-func TestMain(m *testing.M) {
-	lab.RunHelper()
-	os.Exit(m.Run())
-}
+func TestMain(m *testing.M) { labtest.Main(m) }
 
 // password is a parameter that nothing may show.
 const password = "hidden-from-all"
@@ -46,36 +45,35 @@ func TestMetadata(t *testing.T) {
 // TestAgents leads each of them through a life, all in one cluster.
 func TestAgents(t *testing.T) {
 	all := upAgents(t)
-	all = each(t, "started", all, (*instance).started)
-	if all = each(t, "broken", all, (*instance).broken); len(all) == 0 {
+	all = each("started", all, (*instance).started)
+	if all = each("broken", all, (*instance).broken); len(all) == 0 {
 		return
 	}
-	p, _ := all[0].lab.DaemonProcess("n1")
-	all[0].must(p.Signal(syscall.SIGKILL))
-	all = each(t, "adopted", all, (*instance).adopted)
-	all = each(t, "moved", all, (*instance).moved)
-	all = each(t, "stopped", all, (*instance).stopped)
-	each(t, "ocf-tester", all, (*instance).tested)
+	p, _ := all[0].Lab.DaemonProcess("n1")
+	all[0].Must(p.Signal(syscall.SIGKILL))
+	all = each("adopted", all, (*instance).adopted)
+	all = each("moved", all, (*instance).moved)
+	all = each("stopped", all, (*instance).stopped)
+	each("ocf-tester", all, (*instance).tested)
 }
 
 // instance is a resource in the cluster.
 type instance struct {
-	*testing.T
+	labtest.Fixture
 	resource
 	*cluster.Cluster
-	lab    *lab.Lab
 	name   string
 	expand func(string) string // $D and $IP
 }
 
 // each runs a step for all at once, which t.Parallel would not: most of it is waiting. It returns
 // those that have passed.
-func each(t *testing.T, step string, all []instance, f func(*instance)) (passed []instance) {
+func each(step string, all []instance, f func(*instance)) (passed []instance) {
 	var wg sync.WaitGroup
 	var mu sync.Mutex
 	for _, i := range all {
 		wg.Go(func() {
-			if t.Run(step+"/"+i.agent, func(t *testing.T) { own := i; own.T = t; f(&own) }) {
+			if labtest.Run(&i, step+"/"+i.agent, f) {
 				mu.Lock()
 				defer mu.Unlock()
 				passed = append(passed, i)
@@ -86,44 +84,35 @@ func each(t *testing.T, step string, all []instance, f func(*instance)) (passed 
 	return passed
 }
 
+func upLAN(t *testing.T) labtest.Fixture {
+	return labtest.Up(t, labtest.Options{Topology: "lan", Timers: "hello", Poll: poll.Policy{Timeout: time.Minute, Interval: time.Second}})
+}
+
 // upAgents starts a cluster in which n1 runs everything and n2 could. n3 is the third voter.
 func upAgents(t *testing.T) (all []instance) {
-	bin, err := filepath.Abs("../../build")
-	if err != nil || os.Geteuid() != 0 {
-		t.Fatal("this test makes network namespaces: run it by `make lab-agents`", err)
-	}
-	l, err := lab.Up(t.Context(), lab.Options{Topology: "lan", Timers: "hello"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if t.Failed() {
-			_ = l.SaveLogs(filepath.Join(bin, "failed-agents-test"))
-		}
-		_ = l.Close()
-	})
+	f := upLAN(t)
+	l := f.Lab
 	c := cluster.Config{
-		Binary: filepath.Join(bin, "srrd"), Restart: 100 * time.Millisecond,
+		Binary: labtest.Built("srrd"), Restart: 100 * time.Millisecond,
 		Heartbeat: 2 * time.Second, Quorum: "{voters: [n1, n2, n3], lease: 30s}", // twenty agents keep the processors busy
 		Services: []cluster.Service{{Name: "spare", On: cluster.Equal("n3"), Settings: []string{"addresses: [10.71.1.99/24]"}}},
 	}
 	for _, host := range []string{"n1", "n2"} { // agents look for interfaces in /sys, which is still the machine's
-		if _, err := l.Exec(t.Context(), host, "sh", "-ec", "mount -t sysfs none /sys; mount -t cgroup2 none /sys/fs/cgroup"); err != nil {
-			t.Fatal(err)
-		}
+		f.Exec(host, "sh", "-ec", "mount -t sysfs none /sys; mount -t cgroup2 none /sys/fs/cgroup")
 	}
 	for k, r := range resources {
 		ip, _ := lab.OnPlain(byte(100 + k))
-		i := instance{T: t, resource: r, lab: l, name: strings.ToLower(r.agent)}
+		i := instance{Fixture: f, resource: r, name: strings.ToLower(r.agent)}
 		i.expand = strings.NewReplacer("$D", "/run/"+l.Prefix()+"-"+i.name, "$IP", ip.Addr().String()).Replace
 		i.install("n1")
 		i.install("n2")
 		all, c.Services = append(all, i), append(c.Services, i.service())
 	}
+	var err error
 	c.PKI, err = cluster.Certify(l, "n1", "n2", "n3")
-	all[0].must(err)
+	all[0].Must(err)
 	k, err := cluster.Start(l, c)
-	all[0].must(err)
+	all[0].Must(err)
 	for i := range all {
 		all[i].Cluster = k
 	}
@@ -133,7 +122,7 @@ func upAgents(t *testing.T) (all []instance) {
 func (i *instance) install(host string) {
 	i.run(host, "mkdir -m 755 $D")
 	for name, text := range i.files {
-		i.must(os.WriteFile(i.lab.Path(host, i.expand("$D"), name), []byte(i.expand(text)+"\n"), 0o644))
+		i.Must(os.WriteFile(i.Lab.Path(host, i.expand("$D"), name), []byte(i.expand(text)+"\n"), 0o644))
 	}
 	i.run(host, "cd $D; "+i.prepare)
 }
@@ -166,7 +155,7 @@ func (i *instance) broken() {
 			signal = syscall.SIGTERM
 		}
 		for _, p := range i.processes("n1") {
-			i.must(p.Signal(signal))
+			i.Must(p.Signal(signal))
 		}
 	} else {
 		i.run("n1", i.breaks)
@@ -184,7 +173,7 @@ func (i *instance) adopted() {
 }
 
 func (i *instance) moved() {
-	i.must(i.Move(i.Context(), i.name, "n2"))
+	i.Must(i.Move(i.Context(), i.name, "n2"))
 	i.serves("n2")
 	i.isGone("n1")
 	i.answered("n1", service.Stop)
@@ -206,8 +195,8 @@ func (i *instance) tested() {
 	}
 	ctx, cancel := context.WithTimeout(i.Context(), 2*time.Minute)
 	defer cancel()
-	cmd, err := i.lab.Command(ctx, "n2", append(argv, i.withoutRoles())...)
-	i.must(err)
+	cmd, err := i.Lab.Command(ctx, "n2", append(argv, i.withoutRoles())...)
+	i.Must(err)
 	cmd.Dir, cmd.WaitDelay = "/", time.Second
 	out, _ := cmd.CombinedOutput()
 	if !strings.Contains(string(out), "passed all tests") {
@@ -219,17 +208,17 @@ func (i *instance) tested() {
 // whatever does not answer 3, srrd calls none of them here.
 func (i *instance) withoutRoles() string {
 	dir := i.TempDir()
-	i.must(os.Chmod(filepath.Dir(dir), 0o755)) // for user nobody
+	i.Must(os.Chmod(filepath.Dir(dir), 0o755)) // for user nobody
 	path := filepath.Join(dir, i.agent)
 	script := "#!/bin/sh\ncase $1 in promote|demote|notify) exit 3;; esac\nexec " + ocf.Root + "/resource.d/heartbeat/" + i.agent + " \"$1\"\n"
-	i.must(os.WriteFile(path, []byte(script), 0o755))
+	i.Must(os.WriteFile(path, []byte(script), 0o755))
 	return path
 }
 
 // serves waits until srrd says that it is up, and until that can be seen without srrd.
 func (i *instance) serves(host string) {
 	i.Helper()
-	i.until(func() error {
+	i.Retry(i.agent, func() error {
 		if is := i.Instance(i.Context(), host, i.name); is == nil || is.State != "active/started" || is.Health != "up" {
 			return fmt.Errorf("on %s: %+v", host, is)
 		}
@@ -243,7 +232,7 @@ func (i *instance) serves(host string) {
 // isGone waits until a host lets others start it: by then nothing of it may be there.
 func (i *instance) isGone(host string) {
 	i.Helper()
-	i.until(func() error {
+	i.Retry(i.agent, func() error {
 		if is := i.Instance(i.Context(), host, i.name); is == nil || is.State != "active/stopped" || is.Hold != api.Released {
 			return fmt.Errorf("on %s: %+v", host, is)
 		}
@@ -256,7 +245,7 @@ func (i *instance) isGone(host string) {
 
 // processes are those in the control group of the service.
 func (i *instance) processes(host string) []lab.Process {
-	return slices.DeleteFunc(i.lab.PIDs(host), func(p lab.Process) bool {
+	return slices.DeleteFunc(i.Lab.PIDs(host), func(p lab.Process) bool {
 		groups, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", p.PID))
 		return !strings.Contains(string(groups), "/srr/"+i.name+"/service\n")
 	})
@@ -268,7 +257,7 @@ func (i *instance) answered(host string, p service.Primitive) {
 	c := i.Client(host)
 	defer c.Close()
 	var outputs []api.Output
-	i.until(func() (err error) { // srrd answers only so many at once
+	i.Retry(i.agent, func() (err error) { // srrd answers only so many at once
 		outputs, err = c.Outputs(i.Context(), i.name, "")
 		return err
 	})
@@ -283,7 +272,7 @@ func (i *instance) journal(host string, reason service.Reason, detail string) {
 	i.Helper()
 	c := i.Client(host)
 	defer c.Close()
-	i.until(func() error {
+	i.Retry(i.agent, func() error {
 		var seen []string
 		for e, err := range c.Events(i.Context(), api.EventQuery{Service: i.name}) {
 			if err != nil || e.Node == host && e.Reason == string(reason) && strings.Contains(e.Detail, detail) {
@@ -300,34 +289,17 @@ func (i *instance) do(host string, r api.Request) {
 	c := i.Client(host)
 	defer c.Close()
 	_, err := c.Do(i.Context(), r)
-	i.must(err)
-}
-
-func (i *instance) until(good func() error) {
-	i.Helper()
-	for end := time.Now().Add(time.Minute); ; <-time.After(time.Second) {
-		if err := good(); err == nil || time.Now().After(end) {
-			i.must(err)
-			return
-		}
-	}
+	i.Must(err)
 }
 
 func (i *instance) shell(host, script string) error {
 	ctx, cancel := context.WithTimeout(i.Context(), time.Minute)
 	defer cancel()
-	_, err := i.lab.Exec(ctx, host, "sh", "-ec", i.expand(script))
+	_, err := i.Lab.Exec(ctx, host, "sh", "-ec", i.expand(script))
 	return err
 }
 
 func (i *instance) run(host, script string) {
 	i.Helper()
-	i.must(i.shell(host, script))
-}
-
-func (i *instance) must(err error) {
-	i.Helper()
-	if err != nil {
-		i.Fatalf("%s: %v", i.agent, err)
-	}
+	i.Must(i.shell(host, script))
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -17,8 +16,8 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/diagnosis"
-	"srr/lab"
 	"srr/lab/cluster"
+	"srr/lab/labtest"
 )
 
 // Where a node of the lab has what the examples name. Only /run is its own.
@@ -43,17 +42,7 @@ func example(t *testing.T, name string) cluster.Service {
 
 // upDatabase is a LAN on which n1 and n2 can keep a database.
 func upDatabase(t *testing.T, name string) *instance {
-	l, err := lab.Up(t.Context(), lab.Options{Topology: "lan", Timers: "hello"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if t.Failed() {
-			_ = l.SaveLogs("../../build/failed-" + name + "-test")
-		}
-		_ = l.Close()
-	})
-	i := &instance{T: t, resource: resource{agent: name}, lab: l, name: name, expand: func(s string) string { return s }}
+	i := &instance{Fixture: upLAN(t), resource: resource{agent: name}, name: name, expand: func(s string) string { return s }}
 	for _, host := range []string{"n1", "n2"} {
 		i.run(host, "install -d -o postgres -g postgres /run/pg /run/postgresql")
 	}
@@ -64,30 +53,28 @@ func upDatabase(t *testing.T, name string) *instance {
 func (i *instance) runExample() { i.runService(example(i.T, i.name)) }
 
 func (i *instance) runService(s cluster.Service) {
-	srrd, err := filepath.Abs("../../build/srrd")
-	i.must(err)
-	pki, err := cluster.Certify(i.lab, "n1", "n2", "n3")
-	i.must(err)
+	pki, err := cluster.Certify(i.Lab, "n1", "n2", "n3")
+	i.Must(err)
 	spare := cluster.Service{Name: "spare", On: cluster.Equal("n3"), Settings: []string{"addresses: [10.71.1.99/24]"}}
-	i.Cluster, err = cluster.Start(i.lab, cluster.Config{
-		Binary: srrd, PKI: pki, Restart: 100 * time.Millisecond, Quorum: "{voters: [n1, n2, n3]}",
+	i.Cluster, err = cluster.Start(i.Lab, cluster.Config{
+		Binary: labtest.Built("srrd"), PKI: pki, Restart: 100 * time.Millisecond, Quorum: "{voters: [n1, n2, n3]}",
 		Services: []cluster.Service{s, spare},
 	})
-	i.must(err)
+	i.Must(err)
 }
 
 // sql is asked by the client, at the address of the service.
 func (i *instance) sql(query string) (string, error) {
 	ctx, cancel := context.WithTimeout(i.Context(), 10*time.Second)
 	defer cancel()
-	out, err := i.lab.Exec(ctx, "cl", pgBin+"/psql", "host="+pgAddress+" user=postgres connect_timeout=2", "-qAtc", query)
+	out, err := i.Lab.Exec(ctx, "cl", pgBin+"/psql", "host="+pgAddress+" user=postgres connect_timeout=2", "-qAtc", query)
 	return strings.TrimSpace(out), err
 }
 
 // answers waits until a query has a result.
 func (i *instance) answers(query, want string) {
 	i.Helper()
-	i.until(func() error {
+	i.Retry(i.agent, func() error {
 		if got, err := i.sql(query); err != nil || got != want {
 			return fmt.Errorf("%s: %q, want %q: %w", query, got, want, err)
 		}
@@ -99,12 +86,12 @@ func (i *instance) answers(query, want string) {
 func (i *instance) survives() {
 	i.answers("select sync_state from pg_stat_replication", "sync")
 	i.answers("create table t (n int primary key); insert into t values (1)", "")
-	i.until(func() error { // the agent, or Patroni, looks a moment later
+	i.Retry(i.agent, func() error { // the agent, or Patroni, looks a moment later
 		return i.shell(i.other(), i.works)
 	})
 	i.quiet()
 	old, cut := i.holder(), time.Now()
-	i.must(i.lab.PowerOff(old))
+	i.Must(i.Lab.PowerOff(old))
 	i.answers("insert into t values (2) on conflict do nothing; select sum(n) from t", "3")
 	i.Logf("%s lost its power; the client wrote again after %.1f s", old, time.Since(cut).Seconds())
 }
@@ -112,7 +99,7 @@ func (i *instance) survives() {
 // holder waits until a server says that it has the address: clients may be answered a moment earlier.
 func (i *instance) holder() (host string) {
 	i.Helper()
-	i.until(func() error {
+	i.Retry(i.agent, func() error {
 		if host = i.Holder(i.Context(), i.name); host == "" {
 			return errors.New("no node has it")
 		}
@@ -127,15 +114,15 @@ func (i *instance) other() string { return map[string]string{"n1": "n2", "n2": "
 // quiet: no node has anything to complain of, and none has raised an alarm about the service.
 func (i *instance) quiet() {
 	for _, host := range []string{"n1", "n2"} {
-		i.until(func() error { // a new srrd has to check first
+		i.Retry(i.agent, func() error { // a new srrd has to check first
 			s, err := i.Snapshot(i.Context(), host)
 			if bad := slices.DeleteFunc(diagnosis.Problems(&s), func(p api.Problem) bool { return p.Severity == api.Notice }); len(bad) > 0 {
 				return fmt.Errorf("%s says: %+v", host, bad)
 			}
 			return err
 		})
-		log, err := os.ReadFile(i.lab.Path(host, "log", "supervisor.out"))
-		i.must(err)
+		log, err := os.ReadFile(i.Lab.Path(host, "log", "supervisor.out"))
+		i.Must(err)
 		for line := range strings.Lines(string(log)) {
 			if strings.Contains(line, "msg=alarm") && strings.Contains(line, i.name) {
 				i.Errorf("%s: %s", host, line)
@@ -150,7 +137,7 @@ func TestPgsql(t *testing.T) {
 	i.run("n1", "runuser -u postgres -- "+pgBin+"/initdb --no-sync -A trust "+pgData+"; cd "+pgData+`
 		printf 'host all all 10.71.0.0/16 trust\nhost replication all 10.71.0.0/16 trust\n' >>pg_hba.conf
 		echo "listen_addresses = '*'" >>postgresql.conf`)
-	i.run("n2", "cp -a "+i.lab.Path("n1", pgData)+" "+pgData) // of a stopped server that is a base backup
+	i.run("n2", "cp -a "+i.Lab.Path("n1", pgData)+" "+pgData) // of a stopped server that is a base backup
 	i.works = `grep -q '"master-pgsql","v":"100"' /run/srr/services/pgsql/crm.json`
 	i.runExample()
 	i.answers("select pg_is_in_recovery()", "f")
@@ -158,11 +145,11 @@ func TestPgsql(t *testing.T) {
 	// A new srrd takes both over as they are.
 	for _, host := range []string{"n1", "n2"} {
 		const started = "head -n 3 " + pgData + "/postmaster.pid"
-		i.until(func() error { return i.shell(host, started+" >/run/before") })
-		p, _ := i.lab.DaemonProcess(host)
-		i.must(p.Signal(syscall.SIGKILL))
-		i.until(func() error {
-			if next, _ := i.lab.DaemonProcess(host); next.PID == p.PID {
+		i.Retry(i.agent, func() error { return i.shell(host, started+" >/run/before") })
+		p, _ := i.Lab.DaemonProcess(host)
+		i.Must(p.Signal(syscall.SIGKILL))
+		i.Retry(i.agent, func() error {
+			if next, _ := i.Lab.DaemonProcess(host); next.PID == p.PID {
 				return errors.New("no new srrd")
 			}
 			return i.Settled(i.Context())
@@ -192,21 +179,21 @@ postgresql:
 // TestPatroni: the address follows whom Patroni elects, ten times, and after a loss of power.
 func TestPatroni(t *testing.T) {
 	i := upDatabase(t, "patroni")
-	_, err := i.lab.Start("n3", "etcd", "etcd", "--data-dir", "/run/etcd",
+	_, err := i.Lab.Start("n3", "etcd", "etcd", "--data-dir", "/run/etcd",
 		"--listen-client-urls", "http://10.71.1.3:2379", "--advertise-client-urls", "http://10.71.1.3:2379")
-	i.must(err)
+	i.Must(err)
 	addresses := map[string]string{"n1": "10.71.1.1", "n2": "10.71.1.2"}
 	for host, address := range addresses {
-		i.must(os.WriteFile(i.lab.Path(host, "run/pg/patroni.yaml"), fmt.Appendf(nil, patroni, host, address), 0o644))
-		_, err := i.lab.Start(host, "patroni", "runuser", "-u", "postgres", "--", "env", "-C", "/", "patroni", "/run/pg/patroni.yaml")
-		i.must(err)
+		i.Must(os.WriteFile(i.Lab.Path(host, "run/pg/patroni.yaml"), fmt.Appendf(nil, patroni, host, address), 0o644))
+		_, err := i.Lab.Start(host, "patroni", "runuser", "-u", "postgres", "--", "env", "-C", "/", "patroni", "/run/pg/patroni.yaml")
+		i.Must(err)
 	}
 	i.works = `python3 -c 'import urllib.request as u; u.urlopen("http://127.0.0.1:8008/synchronous")'`
 	i.runExample()
 	i.answers("select pg_is_in_recovery()", "f")
 	for range 10 {
 		next := i.other()
-		i.until(func() error { return i.shell(next, i.works) })
+		i.Retry(i.agent, func() error { return i.shell(next, i.works) })
 		i.Logf("%s has the address %v after it was elected", next, i.switchOver(next, addresses[next]).Round(time.Millisecond))
 		i.answers("select pg_is_in_recovery()", "f")
 	}
@@ -215,7 +202,7 @@ func TestPatroni(t *testing.T) {
 
 // switchOver has Patroni elect a node, and returns how long after that the node has the address.
 func (i *instance) switchOver(next, address string) time.Duration {
-	client := http.Client{Transport: &http.Transport{DialContext: i.lab.Dial("cl"), DisableKeepAlives: true}, Timeout: time.Minute}
+	client := http.Client{Transport: &http.Transport{DialContext: i.Lab.Dial("cl"), DisableKeepAlives: true}, Timeout: time.Minute}
 	order := fmt.Sprintf(`{"leader": %q, "candidate": %q}`, i.holder(), next)
 	go func() { // it is answered when all is over
 		if resp, err := client.Post("http://"+address+":8008/switchover", "application/json", strings.NewReader(order)); err == nil {
@@ -224,10 +211,10 @@ func (i *instance) switchOver(next, address string) time.Duration {
 	}()
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); <-time.After(50 * time.Millisecond) {
 		resp, err := client.Get("http://" + address + ":8008/primary")
-		i.must(err)
+		i.Must(err)
 		if resp.Body.Close(); resp.StatusCode == http.StatusOK {
 			elected := time.Now()
-			i.must(i.WaitOn(i.Context(), i.name, next))
+			i.Must(i.WaitOn(i.Context(), i.name, next))
 			return time.Since(elected)
 		}
 	}

@@ -20,16 +20,16 @@ func (i *instance) runPromotable(parameters string) {
 	}})
 }
 
-func (i *instance) eventually(host, script string) {
+func (i *instance) retryScript(host, script string) {
 	i.Helper()
-	i.until(func() error { return i.shell(host, script) })
+	i.Retry(i.agent, func() error { return i.shell(host, script) })
 }
 
 // moveToReplica moves the service as soon as the replica is eligible.
 func (i *instance) moveToReplica(replica string) {
 	i.Helper()
-	i.until(func() error { return i.Move(i.Context(), i.name, replica) })
-	i.must(i.WaitOn(i.Context(), i.name, replica))
+	i.Retry(i.agent, func() error { return i.Move(i.Context(), i.name, replica) })
+	i.Must(i.WaitOn(i.Context(), i.name, replica))
 }
 
 // TestMariaDBMove: a replica that is late in applying its relay log has every row when it is promoted.
@@ -47,17 +47,17 @@ func TestMariaDBMove(t *testing.T) {
 		"socket: /run/db/socket, user: nobody, group: nogroup, replication_user: repl, replication_passwd: lab")
 	primary, replica := i.holder(), i.other()
 	i.run(primary, sql+"'insert into shop.t values (0)'")
-	i.eventually(replica, rows(1))
+	i.retryScript(replica, rows(1))
 
 	i.run(replica, sql+"'lock tables shop.t read; select sleep(8)' >/dev/null 2>&1 &") // as a dump does
-	i.eventually(replica, sql+"'show processlist' | grep -q 'User sleep'")
+	i.retryScript(replica, sql+"'show processlist' | grep -q 'User sleep'")
 	i.run(primary, "for n in $(seq 20); do "+sql+`"insert into shop.t values ($n)"; done`)
 	i.moveToReplica(replica)
 	i.run(replica, rows(21))
 	i.run(primary, `test "$(`+sql+`'select @@read_only')" = 1`)
 
 	i.run(replica, sql+"'insert into shop.t values (21)'")
-	i.eventually(primary, rows(22))
+	i.retryScript(primary, rows(22))
 }
 
 // TestRedisMove: the former primary replicates from the new one.
@@ -69,8 +69,8 @@ func TestRedisMove(t *testing.T) {
 	i.runPromotable("config: /run/db/redis.conf, rundir: /run/db")
 	primary, replica := i.holder(), i.other()
 	i.run(primary, "redis-cli set a 1 | grep OK")
-	i.eventually(replica, "redis-cli get a | grep -x 1")
+	i.retryScript(replica, "redis-cli get a | grep -x 1")
 	i.moveToReplica(replica)
 	i.run(replica, "redis-cli incr a | grep -x 2")
-	i.eventually(primary, "redis-cli get a | grep -x 2")
+	i.retryScript(primary, "redis-cli get a | grep -x 2")
 }

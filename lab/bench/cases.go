@@ -9,6 +9,7 @@ import (
 
 	"srr/lab"
 	"srr/lab/echo"
+	"srr/lab/poll"
 	"srr/lab/trial"
 )
 
@@ -211,7 +212,7 @@ func (e *env) forgetFlushed(ctx context.Context, addresses int) error {
 				return err
 			}
 		}
-		if err := wait(ctx, 3*time.Second); err != nil {
+		if err := poll.Sleep(ctx, 3*time.Second); err != nil {
 			return err
 		}
 	}
@@ -259,7 +260,7 @@ func usedLink(e *env, to netip.Addr) (*lab.Link, error) {
 const undamped = 12 * time.Second
 
 func linkDown(ctx context.Context, e *env) (trial.Trial, error) {
-	if err := wait(ctx, undamped); err != nil {
+	if err := poll.Sleep(ctx, undamped); err != nil {
 		return trial.Trial{}, err
 	}
 	// n1 is preferred, but displaces nobody before it has been back for 5 s.
@@ -296,7 +297,7 @@ func linkUp(ctx context.Context, e *env) error {
 }
 
 func routerOff(ctx context.Context, e *env) (trial.Trial, error) {
-	return e.routerOff(vip), wait(ctx, undamped)
+	return e.routerOff(vip), poll.Sleep(ctx, undamped)
 }
 
 // routerOff takes the power from the router by which the client reaches an address.
@@ -381,7 +382,7 @@ const unwatched = 7 * time.Second
 // srrdEnd ends or freezes srrd, which nobody starts again.
 func srrdEnd(sig syscall.Signal) func(ctx context.Context, e *env) (trial.Trial, error) {
 	return func(ctx context.Context, e *env) (trial.Trial, error) {
-		if err := wait(ctx, unwatched); err != nil {
+		if err := poll.Sleep(ctx, unwatched); err != nil {
 			return trial.Trial{}, err
 		}
 		host, err := e.holder(ctx, "vip")

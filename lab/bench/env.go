@@ -10,6 +10,7 @@ import (
 
 	"srr/lab"
 	"srr/lab/cluster"
+	"srr/lab/poll"
 )
 
 // restart is what systemd does with srrd's unit: it starts it again at once,
@@ -107,7 +108,7 @@ func (e *env) settle(ctx context.Context) error {
 // arrives waits until a service runs on a host. It leaves srrd alone for as long as that usually takes:
 // the questions would take the processors from it, and nobody asks the floor.
 func (e *env) arrives(ctx context.Context, service, host string) error {
-	if err := wait(ctx, min(e.lab.Timers().Detect, time.Second)+100*time.Millisecond); err != nil {
+	if err := poll.Sleep(ctx, min(e.lab.Timers().Detect, time.Second)+100*time.Millisecond); err != nil {
 		return err
 	}
 	return e.cluster.WaitOn(ctx, service, host)

@@ -9,6 +9,7 @@ import (
 
 	"srr/lab"
 	"srr/lab/echo"
+	"srr/lab/poll"
 	"srr/lab/trial"
 )
 
@@ -33,7 +34,7 @@ func floorPowerOff(n int) func(context.Context, *env) (trial.Trial, error) {
 		if err := e.serve(ctx, "n2", addrs); err != nil {
 			return t, err
 		}
-		if err := errors.Join(wait(ctx, spfRests), e.forgetFlushed(ctx, n)); err != nil {
+		if err := errors.Join(poll.Sleep(ctx, spfRests), e.forgetFlushed(ctx, n)); err != nil {
 			return t, err
 		}
 		moved := make(chan error, 1)

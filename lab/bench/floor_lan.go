@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"srr/lab"
+	"srr/lab/poll"
 	"srr/lab/trial"
 )
 
@@ -88,7 +89,7 @@ func heartbeats(ctx context.Context, l *lab.Lab, from, to string) (heard *net.UD
 		defer sender.Close()
 		for ctx.Err() == nil {
 			_, _ = sender.Write([]byte{0}) // without power nothing passes its link
-			_ = wait(ctx, quickHeartbeat)
+			_ = poll.Sleep(ctx, quickHeartbeat)
 		}
 	}()
 	return heard, nil

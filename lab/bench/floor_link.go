@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"srr/internal/frr/vty"
+	"srr/lab/poll"
 	"srr/lab/trial"
 )
 
@@ -15,18 +16,18 @@ import (
 // and waits for no external LSA.
 
 func floorLinkDown(ctx context.Context, e *env) (trial.Trial, error) {
-	return e.linkDown(e.routerID("n1")), wait(ctx, spfRests)
+	return e.linkDown(e.routerID("n1")), poll.Sleep(ctx, spfRests)
 }
 
 func floorRouterOff(ctx context.Context, e *env) (trial.Trial, error) {
-	return e.routerOff(e.routerID("n2")), wait(ctx, spfRests)
+	return e.routerOff(e.routerID("n2")), poll.Sleep(ctx, spfRests)
 }
 
 // floorLinkDownExternal asks an address that is announced as a service's is. Routers would take a second
 // for that, so it gets other tags as soon as the kernel of n1 has a way round the link, in a
 // session with ospfd that is open already.
 func floorLinkDownExternal(ctx context.Context, e *env) (t trial.Trial, err error) {
-	if err := errors.Join(e.serve(ctx, "n1", []netip.Addr{dual}), wait(ctx, spfRests)); err != nil {
+	if err := errors.Join(e.serve(ctx, "n1", []netip.Addr{dual}), poll.Sleep(ctx, spfRests)); err != nil {
 		return t, err
 	}
 	e.afterwards(func() error { return e.lab.SetAddresses("n1", []netip.Addr{dual}, false) })

@@ -12,6 +12,7 @@ import (
 
 	"srr/lab"
 	"srr/lab/demo/install"
+	"srr/lab/poll"
 	"srr/lab/trial"
 )
 
@@ -132,12 +133,6 @@ func waitOwner(ctx context.Context, l *lab.Lab, owner, not string) error {
 		out, err := l.Exec(ctx, node, "ip", "-o", "addr", "show", "dev", "eth0")
 		return err == nil && strings.Contains(out, peerAddr.String()+"/")
 	}
-	for !has(owner) || has(not) {
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("wait for %s on %s: %w", peerAddr, owner, ctx.Err())
-		case <-time.After(100 * time.Millisecond):
-		}
-	}
-	return nil
+	p := poll.Policy{Interval: 100 * time.Millisecond}
+	return p.WaitTrue(ctx, peerAddr.String()+" on "+owner, func() bool { return has(owner) && !has(not) })
 }

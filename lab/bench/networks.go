@@ -10,6 +10,7 @@ import (
 
 	"srr/lab"
 	"srr/lab/cluster"
+	"srr/lab/poll"
 	"srr/lab/trial"
 )
 
@@ -97,7 +98,7 @@ func (n *network) prepare(asked []netip.Addr) func(context.Context, *env) (trial
 	return func(ctx context.Context, e *env) (trial.Trial, error) {
 		host, err := e.gather(ctx)
 		if err == nil && n.topology != "lan" { // BGP and OSPFv3 gather the first routes of a neighbor for a second
-			err = wait(ctx, 1500*time.Millisecond)
+			err = poll.Sleep(ctx, 1500*time.Millisecond)
 		}
 		t := trial.Trial{
 			ICMP: asked, Window: 300 * time.Millisecond,

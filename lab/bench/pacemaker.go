@@ -14,6 +14,7 @@ import (
 	"srr/lab"
 	"srr/lab/demo/install"
 	"srr/lab/echo"
+	"srr/lab/poll"
 	"srr/lab/trial"
 )
 
@@ -140,17 +141,13 @@ func (p *pacemakerCluster) exec(ctx context.Context, node, command string) (stri
 func (p *pacemakerCluster) waitFor(ctx context.Context, node, text string) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
-	for {
+	return poll.Policy{Interval: 500 * time.Millisecond}.Wait(ctx, fmt.Sprintf("pacemaker to say %q", text), func() error {
 		out, err := p.exec(ctx, node, "crm_mon -1")
-		if err == nil && strings.Contains(out, text) {
-			return nil
+		if err == nil && !strings.Contains(out, text) {
+			err = errors.New(out)
 		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("wait for pacemaker to say %q: %w\n%s", text, ctx.Err(), out)
-		case <-time.After(500 * time.Millisecond):
-		}
-	}
+		return err
+	})
 }
 
 // trial takes the power from n2 once and gives it back.

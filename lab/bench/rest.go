@@ -17,6 +17,7 @@ import (
 	"srr/internal/enforcer"
 	"srr/lab"
 	"srr/lab/cluster"
+	"srr/lab/poll"
 )
 
 // Rest is what a cluster costs while nothing happens.
@@ -182,20 +183,11 @@ func measureRest(ctx context.Context, o RestOptions, of restKey) (r Rest, err er
 		return r, err
 	}
 	r = Rest{Services: of.services, Check: of.check, Seconds: of.seconds, Strict: of.strict, LAN: of.lan, SettleSeconds: time.Since(began).Seconds()}
-	if err := wait(ctx, settling); err != nil {
+	if err := poll.Sleep(ctx, settling); err != nil {
 		return r, err
 	}
 	err = r.measure(ctx, l, k, time.Duration(of.seconds)*time.Second)
 	return r, err
-}
-
-func wait(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }
 
 // measure watches the daemons and the wire.
@@ -211,7 +203,7 @@ func (r *Rest) measure(ctx context.Context, l *lab.Lab, k *cluster.Cluster, d ti
 		}
 	}
 	sentBefore, began := sent(l, k.Live()), time.Now()
-	if err := wait(ctx, d); err != nil {
+	if err := poll.Sleep(ctx, d); err != nil {
 		return err
 	}
 	took := time.Since(began).Seconds()

@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -14,34 +13,35 @@ import (
 
 	"srr/internal/api"
 	"srr/lab"
+	"srr/lab/labtest"
 	"srr/lab/trial"
 )
 
 // newAreas starts a service on the hosts of three areas. n2 is in the NSSA alone,
 // where records of AS scope do not get: it must not take part.
 func newAreas(t *testing.T) *fixture {
-	f := newLab(t, lab.Options{Topology: "areas", Timers: "hello"})
+	f := newLab(t, "areas", "hello")
 	f.start(Config{Services: []Service{
 		{Name: "vip", On: Preferences{"n1": 300, "n2": 200, "n3": 100}, Settings: []string{fmt.Sprintf("addresses: [%s]", lab.ServiceAddr(0))}},
 	}})
-	f.must(f.k.WaitOn(f.ctx, "vip", "n1"))
+	f.Must(f.k.WaitOn(f.Ctx, "vip", "n1"))
 	return f
 }
 
 // TestAreas runs a cluster over the borders of areas, with routers 20 ms apart.
 func TestAreas(t *testing.T) {
 	f := newAreas(t)
-	t.Run("nodes of other areas", f.sub(testOtherAreas))
-	t.Run("a node in the NSSA", f.sub(testNSSA))
-	t.Run("planned move", f.sub(testAreaMove))
-	t.Run("power-off", f.sub(testAreaPower))
-	t.Run("a router of the path dies", f.sub(testAreaRouter))
-	t.Run("area cut off", f.sub(testAreaPartition))
+	labtest.Run(f, "nodes of other areas", testOtherAreas)
+	labtest.Run(f, "a node in the NSSA", testNSSA)
+	labtest.Run(f, "planned move", testAreaMove)
+	labtest.Run(f, "power-off", testAreaPower)
+	labtest.Run(f, "a router of the path dies", testAreaRouter)
+	labtest.Run(f, "area cut off", testAreaPartition)
 }
 
 // sees reports how a host sees another.
 func (f *fixture) sees(host, other string) (state string) {
-	s, err := f.k.Snapshot(f.ctx, host)
+	s, err := f.k.Snapshot(f.Ctx, host)
 	if err != nil {
 		return ""
 	}
@@ -55,8 +55,8 @@ func (f *fixture) sees(host, other string) (state string) {
 
 func testOtherAreas(f *fixture) {
 	for _, pair := range [][2]string{{"n1", "n3"}, {"n3", "n1"}} {
-		f.eventually(pair[0]+" to see "+pair[1], func() bool { return f.sees(pair[0], pair[1]) == api.NodeUp })
-		if out, _ := f.srrctl(pair[0], "doctor"); !strings.Contains(out, "ospfd and its database agree on") {
+		f.Eventually(pair[0]+" to see "+pair[1], func() bool { return f.sees(pair[0], pair[1]) == api.NodeUp })
+		if out, _ := f.Srrctl(pair[0], "doctor"); !strings.Contains(out, "ospfd and its database agree on") {
 			f.Errorf("doctor on %s has no second opinion, or another one:\n%s", pair[0], out)
 		}
 	}
@@ -66,22 +66,22 @@ func testOtherAreas(f *fixture) {
 // starting everything.
 func testNSSA(f *fixture) {
 	const said = "AS-scope records neither enter nor leave area 0.0.0.2 (NSSA)"
-	f.eventually("n2 to say why it starts nothing", func() bool {
-		s, err := f.k.Snapshot(f.ctx, "n2")
+	f.Eventually("n2 to say why it starts nothing", func() bool {
+		s, err := f.k.Snapshot(f.Ctx, "n2")
 		return err == nil && s.Gate.State == api.GateJoining && strings.Contains(strings.Join(s.Gate.Reasons, "; "), said)
 	})
-	f.eventually("its alarm", func() bool {
-		s, err := f.k.Snapshot(f.ctx, "n2")
+	f.Eventually("its alarm", func() bool {
+		s, err := f.k.Snapshot(f.Ctx, "n2")
 		return err == nil && slices.ContainsFunc(s.Alarms, func(a api.Alarm) bool { return strings.Contains(a.Text, said) })
 	})
-	if out, code := f.srrctl("n2", "doctor"); code == 0 || !strings.Contains(out, said) {
+	if out, code := f.Srrctl("n2", "doctor"); code == 0 || !strings.Contains(out, said) {
 		f.Errorf("doctor: exit %d:\n%s", code, out)
 	}
-	check := []string{filepath.Join(f.bin, "srrd"), "check-config", "--config", f.l.Path("n2", "srr.yaml")}
-	if out, err := f.l.Exec(f.ctx, "n2", check...); err == nil || !strings.Contains(err.Error(), said) {
+	check := []string{labtest.Built("srrd"), "check-config", "--config", f.Lab.Path("n2", "srr.yaml")}
+	if out, err := f.Lab.Exec(f.Ctx, "n2", check...); err == nil || !strings.Contains(err.Error(), said) {
 		f.Errorf("check-config: %v\n%s", err, out)
 	}
-	if out, err := f.l.Exec(f.ctx, "n1", append(check[:3:3], f.l.Path("n1", "srr.yaml"))...); err != nil {
+	if out, err := f.Lab.Exec(f.Ctx, "n1", append(check[:3:3], f.Lab.Path("n1", "srr.yaml"))...); err != nil {
 		f.Errorf("check-config on n1: %v\n%s", err, out)
 	}
 }
@@ -90,14 +90,14 @@ func testNSSA(f *fixture) {
 func (f *fixture) watch(what string, limit time.Duration, t trial.Trial) time.Duration {
 	f.Helper()
 	t.ICMP, t.Grace = []netip.Addr{lab.ServiceAddr(0)}, 500*time.Millisecond // four wires there and back take 160
-	got, err := t.Run(f.ctx, f.l, time.Minute)
-	f.must(err)
+	got, err := t.Run(f.Ctx, f.Lab, time.Minute)
+	f.Must(err)
 	s := got["icmp"]
 	f.Logf("%s: gap %s, %d lost", what, s.Gap, s.Lost)
 	if s.Gap > limit {
 		f.Errorf("%s: gap %s, want %s at most", what, s.Gap, limit)
 	}
-	if out, err := f.l.Vtysh(f.ctx, "cl", "show ip route "+lab.ServiceAddr(0).String()); err != nil || !strings.Contains(out, "ospf") {
+	if out, err := f.Lab.Vtysh(f.Ctx, "cl", "show ip route "+lab.ServiceAddr(0).String()); err != nil || !strings.Contains(out, "ospf") {
 		f.Errorf("the client has no route: %v\n%s", err, out)
 	}
 	if state := f.state("n2", "vip"); state != "active/stopped" {
@@ -122,22 +122,22 @@ func testAreaPower(f *fixture) {
 		f.Errorf("n3 foresees %+v", w.Units)
 	}
 	f.watch("power-off", 15*time.Second, trial.Trial{
-		Fault: func(context.Context) error { return f.l.PowerOff("n1") },
+		Fault: func(context.Context) error { return f.Lab.PowerOff("n1") },
 		Done:  func(ctx context.Context) error { return f.k.WaitOn(ctx, "vip", "n3") },
 	})
-	f.must(f.l.PowerOn("n1"))
-	f.must(f.k.WaitOn(f.ctx, "vip", "n1"))
+	f.Must(f.Lab.PowerOn("n1"))
+	f.Must(f.k.WaitOn(f.Ctx, "vip", "n1"))
 }
 
 // testAreaRouter: m2 is between the client and n1; the way over m1 is left.
 func testAreaRouter(f *fixture) {
 	f.watch("router off", 15*time.Second, trial.Trial{
-		Fault:  func(context.Context) error { return f.l.PowerOff("m2") },
+		Fault:  func(context.Context) error { return f.Lab.PowerOff("m2") },
 		Window: 2 * time.Second,
 	})
-	f.must(f.l.PowerOn("m2"))
-	f.must(f.l.WaitReady(f.ctx))
-	if on := f.k.Holder(f.ctx, "vip"); on != "n1" {
+	f.Must(f.Lab.PowerOn("m2"))
+	f.Must(f.Lab.WaitReady(f.Ctx))
+	if on := f.k.Holder(f.Ctx, "vip"); on != "n1" {
 		f.Errorf("vip is on %q", on)
 	}
 }
@@ -148,11 +148,11 @@ func testAreaPartition(f *fixture) {
 	border := map[string]string{"m1": "b1m1", "m2": "b2m2"}
 	cut := func(heal bool) {
 		for node, lan := range border {
-			f.must(f.l.Partition(lan, heal, node))
+			f.Must(f.Lab.Partition(lan, heal, node))
 		}
 	}
 	cut(false)
-	f.eventually("both parts to run it", func() bool {
+	f.Eventually("both parts to run it", func() bool {
 		return f.state("n1", "vip") == "active/started" && f.state("n3", "vip") == "active/started"
 	})
 	for _, host := range []string{"n1", "n3"} {
@@ -162,7 +162,7 @@ func testAreaPartition(f *fixture) {
 		}
 	}
 	cut(true)
-	f.eventually("one to be left", func() bool {
+	f.Eventually("one to be left", func() bool {
 		return f.state("n1", "vip") == "active/started" && f.state("n3", "vip") == "active/stopped" &&
 			f.sees("n3", "n1") == api.NodeUp && f.sees("n1", "n3") == api.NodeUp
 	})

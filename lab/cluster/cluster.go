@@ -13,7 +13,10 @@ import (
 	"srr/internal/api"
 	"srr/internal/api/client"
 	"srr/lab"
+	"srr/lab/poll"
 )
+
+const pollInterval = 25 * time.Millisecond
 
 // Cluster is srrd on the hosts of a lab.
 type Cluster struct {
@@ -200,17 +203,10 @@ func (k *Cluster) MoveAndWait(ctx context.Context, unit, service, host string) e
 func (k *Cluster) wait(ctx context.Context, what string, missing func(context.Context) string) error {
 	ctx, cancel := context.WithTimeout(ctx, k.patience())
 	defer cancel()
-	for {
-		text := missing(ctx)
-		if text == "" {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("wait for %s: %s: %w (see %s)", what, text, context.Cause(ctx), k.logs())
-		case <-time.After(25 * time.Millisecond):
-		}
+	if err := (poll.Policy{Interval: pollInterval}).WaitClear(ctx, what, func() string { return missing(ctx) }); err != nil {
+		return fmt.Errorf("%w (see %s)", err, k.logs())
 	}
+	return nil
 }
 
 // patience is longer than any wait of srrd: 62 s for a node that fell silent just after it could

@@ -14,6 +14,7 @@ import (
 
 	"srr/internal/api"
 	"srr/lab"
+	"srr/lab/labtest"
 	"srr/lab/trial"
 )
 
@@ -27,33 +28,33 @@ type layer struct {
 func onNode(node string, argv ...string) func(f *fixture) {
 	return func(f *fixture) {
 		f.Helper()
-		_, err := f.l.Exec(f.ctx, node, argv...)
-		f.must(err)
+		_, err := f.Lab.Exec(f.Ctx, node, argv...)
+		f.Must(err)
 	}
 }
 
 func inVtysh(node string, lines ...string) func(f *fixture) {
 	return func(f *fixture) {
 		f.Helper()
-		_, err := f.l.Vtysh(f.ctx, node, append([]string{"configure terminal"}, lines...)...)
-		f.must(err)
+		_, err := f.Lab.Vtysh(f.Ctx, node, append([]string{"configure terminal"}, lines...)...)
+		f.Must(err)
 	}
 }
 
 func toZebra(sig syscall.Signal) func(f *fixture) {
-	return func(f *fixture) { f.must(f.l.Signal("n1", "zebra", sig)) }
+	return func(f *fixture) { f.Must(f.Lab.Signal("n1", "zebra", sig)) }
 }
 
 // newDark starts an address on n1, which n3 may take over, after a change of the network.
 func newDark(t *testing.T, before func(f *fixture)) (f *fixture, vip string) {
-	f = newLab(t, lab.Options{Topology: "two", Timers: "hello"})
+	f = newLab(t, "two", "hello")
 	before(f)
 	vip = lab.ServiceAddr(0).String()
 	f.start(Config{Services: []Service{
 		{Name: "vip", On: Preferences{"n1": 300, "n3": 100}, Settings: []string{fmt.Sprintf("addresses: [%s]", vip)}},
 	}})
-	f.must(f.k.Settled(f.ctx))
-	f.must(f.k.WaitOn(f.ctx, "vip", "n1"))
+	f.Must(f.k.Settled(f.Ctx))
+	f.Must(f.k.WaitOn(f.Ctx, "vip", "n1"))
 	return f, vip
 }
 
@@ -99,12 +100,12 @@ func TestDark(t *testing.T) {
 			map[string]string{"n3": "n1 announces 10.71.100.1, which no longer responds to pings from this node"},
 		},
 		{
-			"ospfd", func(f *fixture) { f.must(f.l.Signal("n1", "ospfd", syscall.SIGKILL)) },
-			func(f *fixture) { f.must(f.l.Restart("n1", "ospfd")) },
+			"ospfd", func(f *fixture) { f.Must(f.Lab.Signal("n1", "ospfd", syscall.SIGKILL)) },
+			func(f *fixture) { f.Must(f.Lab.Restart("n1", "ospfd")) },
 			map[string]string{"n1": "no connection to ospfd", "n3": "cannot be reached any more"},
 		},
 	} {
-		if !t.Run(l.name, f.sub(func(f *fixture) { f.dark(l); f.allWell(vip) })) {
+		if !labtest.Run(f, l.name, func(f *fixture) { f.dark(l); f.allWell(vip) }) {
 			return // what was taken away may still be, so the others would fail for nothing
 		}
 	}
@@ -114,7 +115,7 @@ func (f *fixture) dark(l layer) {
 	since := time.Now()
 	l.take(f)
 	for host, text := range l.said {
-		f.eventually("an event on "+host, func() bool {
+		f.Eventually("an event on "+host, func() bool {
 			events := f.events(host, "", since)
 			at := slices.IndexFunc(events, func(e api.Event) bool { return strings.Contains(e.Detail, text) })
 			if at >= 0 {
@@ -123,8 +124,8 @@ func (f *fixture) dark(l layer) {
 			return at >= 0
 		})
 		if l.mend != nil {
-			f.eventually("status on "+host+" to say it", func() bool {
-				out, _ := f.srrctl(host, "status")
+			f.Eventually("status on "+host+" to say it", func() bool {
+				out, _ := f.Srrctl(host, "status")
 				return strings.Contains(strings.Join(strings.Fields(out), " "), text) || l.name == "ospfd" && host != "n1"
 			})
 		}
@@ -137,21 +138,21 @@ func (f *fixture) dark(l layer) {
 // allWell waits until n1 alone serves the address, and nobody has an alarm. A fault may have moved it to n3, which
 // serves on until the route of n1 is back, and would hide the next fault.
 func (f *fixture) allWell(vip string) {
-	f.eventually("all to be well", func() bool {
+	f.Eventually("all to be well", func() bool {
 		if f.state("n1", "vip") != "active/started" || f.state("n3", "vip") != "active/stopped" {
 			return false
 		}
 		// Routes are compared once a second. After answers for so long, no alarm is still on its way.
-		if _, err := f.l.Exec(f.ctx, "n3", "ping", "-c", "3", "-i", "0.5", "-w", "2", vip); err != nil {
+		if _, err := f.Lab.Exec(f.Ctx, "n3", "ping", "-c", "3", "-i", "0.5", "-w", "2", vip); err != nil {
 			return false
 		}
 		for _, host := range []string{"n1", "n3"} {
-			s, err := f.k.Snapshot(f.ctx, host)
+			s, err := f.k.Snapshot(f.Ctx, host)
 			if err != nil || slices.ContainsFunc(s.Alarms, func(a api.Alarm) bool { return a.Code != "redistribution" }) {
 				return false
 			}
 		}
-		return f.k.Holder(f.ctx, "vip") == "n1"
+		return f.k.Holder(f.Ctx, "vip") == "n1"
 	})
 }
 
@@ -159,7 +160,7 @@ func (f *fixture) allWell(vip string) {
 // within a second after it has withdrawn it, and hear of it again 5 s later.
 func TestWithdrawnForAMoment(t *testing.T) {
 	f, _ := newDark(t, func(f *fixture) {
-		for _, n := range f.l.Topology().Nodes {
+		for _, n := range f.Lab.Topology().Nodes {
 			lines := []string{"router ospf", "timers lsa min-arrival 1000", "exit"}
 			for _, l := range n.Links {
 				lines = append(lines, "interface "+l.Name, "ip ospf retransmit-interval 5", "exit")
@@ -175,8 +176,8 @@ func TestWithdrawnForAMoment(t *testing.T) {
 		for range 4 { // the machine does other things, too
 			got, err := (&trial.Trial{
 				ICMP: []netip.Addr{lab.ServiceAddr(0)}, Fault: func(context.Context) error { fault(f); return nil }, Window: 2 * time.Second,
-			}).Run(f.ctx, f.l, time.Minute)
-			f.must(err)
+			}).Run(f.Ctx, f.Lab, time.Minute)
+			f.Must(err)
 			f.Logf("%s: dark for %s", name, got["icmp"].Gap)
 			if shortest = min(shortest, got["icmp"].Gap); shortest < 1500*time.Millisecond {
 				break

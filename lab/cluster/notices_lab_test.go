@@ -25,38 +25,39 @@ import (
 
 	"srr/internal/api"
 	"srr/lab"
+	"srr/lab/labtest"
 )
 
 // TestNotices mails what happens to a real mail server (Debian's aiosmtpd, with
 // STARTTLS) on the client: the node that spoke dies, with a service on it.
 func TestNotices(t *testing.T) {
-	f := newLab(t, lab.Options{Topology: "two", Timers: "bfd20"})
+	f := newLab(t, "two", "bfd20")
 	office := f.postOffice("cl", net.IPv4(10, 71, 9, 10))
-	told := filepath.Join(filepath.Dir(f.l.EchoProgram()), "told")
-	f.must(os.WriteFile(told, []byte("#!/bin/sh\ncat >>\"$1/$SRR_NODE\"\n"), 0o755))
+	told := filepath.Join(filepath.Dir(f.Lab.EchoProgram()), "told")
+	f.Must(os.WriteFile(told, []byte("#!/bin/sh\ncat >>\"$1/$SRR_NODE\"\n"), 0o755))
 	f.start(Config{
 		Notify: []string{
 			fmt.Sprintf("mail: {server: \"10.71.9.10:25\", ca-file: %s, from: srr@lab.example, to: [ops@lab.example]}", office.ca),
 			fmt.Sprintf("{command: [%s, %s], on: [failover]}", told, office.dir),
 		},
 		Services: []Service{{Name: "web", On: Preferences{"n1": 100, "n2": 200, "n3": 300}, Settings: []string{
-			fmt.Sprintf("addresses: [%s]", lab.ServiceAddr(0)), fmt.Sprintf("run: [%s, %q]", f.l.EchoProgram(), lab.ServiceAddr(0)),
+			fmt.Sprintf("addresses: [%s]", lab.ServiceAddr(0)), fmt.Sprintf("run: [%s, %q]", f.Lab.EchoProgram(), lab.ServiceAddr(0)),
 		}}},
 	})
-	f.must(f.k.Settled(f.ctx))
-	f.must(f.k.WaitOn(f.ctx, "web", "n3"))
+	f.Must(f.k.Settled(f.Ctx))
+	f.Must(f.k.WaitOn(f.Ctx, "web", "n3"))
 
-	out, err := f.l.Exec(f.ctx, "n1", filepath.Join(f.bin, "srrd"), "notify-test", "--config", f.l.Path("n1", "srr.yaml"))
+	out, err := f.Lab.Exec(f.Ctx, "n1", labtest.Built("srrd"), "notify-test", "--config", f.Lab.Path("n1", "srr.yaml"))
 	if err != nil || !strings.Contains(out, "accepted for ops@lab.example") || !strings.Contains(out, "exit status 0") {
 		t.Errorf("notify-test: %v\n%s", err, out)
 	}
-	f.eventually("the test mail", func() bool { return office.got("[lab] test: node n1", "by node n1 (10.0.0.1) of cluster lab") })
+	f.Eventually("the test mail", func() bool { return office.got("[lab] test: node n1", "by node n1 (10.0.0.1) of cluster lab") })
 
 	// What is told of the next minutes begins with what n2 has seen for a while: it
 	// publishes every two seconds, and looks at each.
 	var seen time.Time
-	f.eventually("n2 to see web on n3", func() bool {
-		s, err := f.k.Snapshot(f.ctx, "n2")
+	f.Eventually("n2 to see web on n3", func() bool {
+		s, err := f.k.Snapshot(f.Ctx, "n2")
 		if err != nil || len(s.Services) == 0 || len(s.Services[0].Running()) != 1 || s.Services[0].Running()[0].Node != "n3" {
 			return false
 		}
@@ -65,23 +66,23 @@ func TestNotices(t *testing.T) {
 		}
 		return s.At.Sub(seen) > 3*time.Second
 	})
-	f.must(f.l.PowerOff("n3"))
-	f.eventually("the mail about the failover", func() bool {
+	f.Must(f.Lab.PowerOff("n3"))
+	f.Eventually("the mail about the failover", func() bool {
 		return office.got("by node n2", "failover: web: now runs on n2, previously on n3: n3 cannot be reached")
 	})
-	f.eventually("the mail about the node", func() bool { return office.got("by node n2", "degraded: node n3: cannot be reached") })
-	f.must(f.l.PowerOn("n3"))
-	f.eventually("the mail about its return", func() bool { return office.got("return: node n3: resolved") })
-	f.eventually("the mail about the way back", func() bool {
+	f.Eventually("the mail about the node", func() bool { return office.got("by node n2", "degraded: node n3: cannot be reached") })
+	f.Must(f.Lab.PowerOn("n3"))
+	f.Eventually("the mail about its return", func() bool { return office.got("return: node n3: resolved") })
+	f.Eventually("the mail about the way back", func() bool {
 		return office.got("by node n3", "failover: web: now runs on n3, previously on n2: n3 ranks better")
 	})
 
 	// An operator's move is no news; that a node is gone comes from the node that speaks.
-	f.must(f.do("n2", api.Request{Verb: api.Move, Unit: "web", Node: "n2", Until: time.Now().Add(time.Hour)}))
-	f.must(f.k.WaitOn(f.ctx, "web", "n2"))
-	f.must(f.l.PowerOff("n1"))
-	f.eventually("the mail about n1", func() bool { return office.got("by node n3", "degraded: node n1: cannot be reached") })
-	log, err := os.ReadFile(f.l.Path("n2", "log", "supervisor.out"))
+	f.Must(f.do("n2", api.Request{Verb: api.Move, Unit: "web", Node: "n2", Until: time.Now().Add(time.Hour)}))
+	f.Must(f.k.WaitOn(f.Ctx, "web", "n2"))
+	f.Must(f.Lab.PowerOff("n1"))
+	f.Eventually("the mail about n1", func() bool { return office.got("by node n3", "degraded: node n1: cannot be reached") })
+	log, err := os.ReadFile(f.Lab.Path("n2", "log", "supervisor.out"))
 	if n := strings.Count(string(log), "event=failover"); err != nil || n != 1 {
 		t.Errorf("n2 told of %d failovers, %v", n, err)
 	}
@@ -95,13 +96,13 @@ type postOffice struct{ dir, ca string }
 
 func (f *fixture) postOffice(host string, ip net.IP) *postOffice {
 	f.Helper()
-	dir := filepath.Join(filepath.Dir(f.l.EchoProgram()), "mail")
+	dir := filepath.Join(filepath.Dir(f.Lab.EchoProgram()), "mail")
 	o := &postOffice{dir: dir, ca: filepath.Join(dir, "ca.crt")}
 	key := filepath.Join(dir, "key")
-	f.must(errors.Join(os.MkdirAll(dir, 0o755), selfSigned(ip, o.ca, key)))
-	_, err := f.l.Start(host, "aiosmtpd", "/usr/bin/aiosmtpd", "--nosetuid", "--listen", ip.String()+":25",
+	f.Must(errors.Join(os.MkdirAll(dir, 0o755), selfSigned(ip, o.ca, key)))
+	_, err := f.Lab.Start(host, "aiosmtpd", "/usr/bin/aiosmtpd", "--nosetuid", "--listen", ip.String()+":25",
 		"--tlscert", o.ca, "--tlskey", key, "--class", "aiosmtpd.handlers.Mailbox", filepath.Join(dir, "box"))
-	f.must(err)
+	f.Must(err)
 	return o
 }
 

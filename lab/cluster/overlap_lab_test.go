@@ -17,6 +17,7 @@ import (
 
 	"srr/lab"
 	"srr/lab/echo"
+	"srr/lab/labtest"
 	"srr/lab/probe"
 )
 
@@ -26,20 +27,20 @@ const drainFor = 3 * time.Second
 // TestOverlap moves real servers that may run twice for a moment, between a LAN and a node behind
 // another router.
 func TestOverlap(t *testing.T) {
-	f := newLab(t, lab.Options{Topology: "two", Timers: "hello"})
+	f := newLab(t, "two", "hello")
 	server := func(name string, addr netip.Addr, more ...string) Service {
 		return Service{Name: name, On: Equal("n1", "n2", "n3"), Settings: append(more,
-			fmt.Sprintf("addresses: [%s]", addr), fmt.Sprintf("run: [%s, %q]", f.l.EchoProgram(), addr), "check: {tcp: 80}", "overlap: true")}
+			fmt.Sprintf("addresses: [%s]", addr), fmt.Sprintf("run: [%s, %q]", f.Lab.EchoProgram(), addr), "check: {tcp: 80}", "overlap: true")}
 	}
 	f.start(Config{Services: []Service{
 		server("echo", lab.ServiceAddr(0)), server("web", lab.ServiceAddr(1), "drain-for: "+drainFor.String()),
 	}})
-	f.must(f.k.Settled(f.ctx))
-	t.Run("no packet is lost", f.sub((*fixture).losesNothing))
-	t.Run("the next node's zebra hangs", f.sub((*fixture).awaitsRoute))
-	t.Run("the holder's zebra hangs", f.sub((*fixture).awaitsBetterRoute))
-	t.Run("a connection drains", f.sub((*fixture).drains))
-	t.Run("a connection stays too long", f.sub((*fixture).drainEnds))
+	f.Must(f.k.Settled(f.Ctx))
+	labtest.Run(f, "no packet is lost", (*fixture).losesNothing)
+	labtest.Run(f, "the next node's zebra hangs", (*fixture).awaitsRoute)
+	labtest.Run(f, "the holder's zebra hangs", (*fixture).awaitsBetterRoute)
+	labtest.Run(f, "a connection drains", (*fixture).drains)
+	labtest.Run(f, "a connection stays too long", (*fixture).drainEnds)
 }
 
 // after is the host that a service is moved to next.
@@ -48,17 +49,17 @@ var after = map[string]string{"n1": "n2", "n2": "n3", "n3": "n1"}
 // left waits until a host has withdrawn a service for another one.
 func (f *fixture) left(service, from, to string) {
 	f.Helper()
-	f.eventually(service+" to leave "+from+" for "+to, func() bool {
-		return f.state(from, service) != "active/started" && f.k.Holder(f.ctx, service) == to
+	f.Eventually(service+" to leave "+from+" for "+to, func() bool {
+		return f.state(from, service) != "active/started" && f.k.Holder(f.Ctx, service) == to
 	})
 }
 
 func (f *fixture) losesNothing() {
 	const moves = 50
-	on := f.k.Holder(f.ctx, "echo")
+	on := f.k.Holder(f.Ctx, "echo")
 	f.withoutLoss(func() {
 		for range moves {
-			f.must(f.k.Move(f.ctx, "echo", after[on]))
+			f.Must(f.k.Move(f.Ctx, "echo", after[on]))
 			f.left("echo", on, after[on])
 			on = after[on]
 		}
@@ -68,38 +69,38 @@ func (f *fixture) losesNothing() {
 // awaitsRoute: the holder goes by the route of the next node, and not by its word. A node that has
 // noticed the fault gives up what has no route, and starts nothing until zebra is back.
 func (f *fixture) awaitsRoute() {
-	on := f.k.Holder(f.ctx, "echo")
+	on := f.k.Holder(f.Ctx, "echo")
 	next := after[on]
 	shows := func(host, text string, command ...string) {
-		f.eventually(host+" to say "+text, func() bool {
-			out, _ := f.srrctl(host, command...)
+		f.Eventually(host+" to say "+text, func() bool {
+			out, _ := f.Srrctl(host, command...)
 			return strings.Contains(out, text)
 		})
 	}
 	f.withoutLoss(func() {
-		f.must(f.l.Signal(next, "zebra", syscall.SIGSTOP))
-		f.must(f.k.Move(f.ctx, "echo", next))
+		f.Must(f.Lab.Signal(next, "zebra", syscall.SIGSTOP))
+		f.Must(f.k.Move(f.Ctx, "echo", next))
 		shows(next, "ospfd receives nothing from zebra", "status")
 		f.left("echo", next, on)
 	})
 	// zebra catches up with an address that came and went, so routers may have that route for a moment.
-	f.must(f.l.Signal(next, "zebra", syscall.SIGCONT))
+	f.Must(f.Lab.Signal(next, "zebra", syscall.SIGCONT))
 	f.left("echo", on, next)
 }
 
 // awaitsBetterRoute: a holder that cannot withdraw its route serves until routers prefer the next node's.
 func (f *fixture) awaitsBetterRoute() {
-	on := f.k.Holder(f.ctx, "echo")
-	f.must(f.l.Signal(on, "zebra", syscall.SIGSTOP))
-	f.eventually("the alarm", func() bool {
-		out, _ := f.srrctl(on, "status")
+	on := f.k.Holder(f.Ctx, "echo")
+	f.Must(f.Lab.Signal(on, "zebra", syscall.SIGSTOP))
+	f.Eventually("the alarm", func() bool {
+		out, _ := f.Srrctl(on, "status")
 		return strings.Contains(out, "ospfd receives nothing from zebra")
 	})
 	f.withoutLoss(func() {
-		f.must(f.k.Move(f.ctx, "echo", after[on]))
+		f.Must(f.k.Move(f.Ctx, "echo", after[on]))
 		f.left("echo", on, after[on])
 		<-time.After(time.Second) // the old route is still there
-		f.must(f.l.Signal(on, "zebra", syscall.SIGCONT))
+		f.Must(f.Lab.Signal(on, "zebra", syscall.SIGCONT))
 	})
 }
 
@@ -107,17 +108,17 @@ func (f *fixture) awaitsBetterRoute() {
 func (f *fixture) withoutLoss(do func()) {
 	// UDP is answered by the process, and not by the kernel. An answer that is late is not lost.
 	p, err := probe.Start(probe.Config{
-		Namespace: f.l.NodeNamespace("cl"), Targets: []netip.Addr{lab.ServiceAddr(0)},
+		Namespace: f.Lab.NodeNamespace("cl"), Targets: []netip.Addr{lab.ServiceAddr(0)},
 		Interval: time.Millisecond, Grace: 2 * time.Second, UDPPort: echo.UDPPort,
 	})
-	f.must(err)
+	f.Must(err)
 	// The first announcement may still be on its way to the routers. What is lost until then, no move has lost.
-	f.eventually("answers", func() bool { return p.Answered(0) })
+	f.Eventually("answers", func() bool { return p.Answered(0) })
 	began := time.Now()
 	do()
-	f.must(f.k.Settled(f.ctx))
+	f.Must(f.k.Settled(f.Ctx))
 	results, err := p.Stop()
-	f.must(err)
+	f.Must(err)
 	r := results[0]
 	f.Logf("%d packets: no answer for %s", r.Sent, r.Dark(began))
 	if r.Dark(began) > 0 {
@@ -133,8 +134,8 @@ type connection struct {
 
 func (f *fixture) connect() connection {
 	f.Helper()
-	c, err := f.l.Dial("cl")(f.ctx, "tcp", netip.AddrPortFrom(lab.ServiceAddr(1), echo.HTTPPort).String())
-	f.must(err)
+	c, err := f.Lab.Dial("cl")(f.Ctx, "tcp", netip.AddrPortFrom(lab.ServiceAddr(1), echo.HTTPPort).String())
+	f.Must(err)
 	f.Cleanup(func() { _ = c.Close() })
 	return connection{c, bufio.NewReader(c)}
 }
@@ -157,12 +158,12 @@ func (c connection) ask() (string, error) {
 // moveUnder opens a connection, and moves its server away until the next host is prepared.
 func (f *fixture) moveUnder() (c connection, from string, asked time.Time) {
 	f.Helper()
-	from, c = f.k.Holder(f.ctx, "web"), f.connect()
+	from, c = f.k.Holder(f.Ctx, "web"), f.connect()
 	_, err := c.ask()
-	f.must(err)
+	f.Must(err)
 	asked = time.Now()
-	f.must(f.k.Move(f.ctx, "web", after[from]))
-	f.eventually("the next host to start it", func() bool { return f.state(after[from], "web") == "active/started" })
+	f.Must(f.k.Move(f.Ctx, "web", after[from]))
+	f.Eventually("the next host to start it", func() bool { return f.state(after[from], "web") == "active/started" })
 	return c, from, asked
 }
 
@@ -175,12 +176,12 @@ func (f *fixture) drains() {
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
-	f.must(c.Close())
+	f.Must(c.Close())
 	f.left("web", from, after[from])
 	if !f.said(from, asked, "no connection is open") {
 		f.Errorf("%s has not noticed that the connection was closed", from)
 	}
-	f.eventually(from+" to stop it", func() bool { return f.state(from, "web") == "active/stopped" })
+	f.Eventually(from+" to stop it", func() bool { return f.state(from, "web") == "active/stopped" })
 	if host, err := f.connect().ask(); err != nil || host != after[from] {
 		f.Errorf("a new connection is answered by %q: %v", host, err)
 	}
@@ -190,7 +191,7 @@ func (f *fixture) drains() {
 func (f *fixture) drainEnds() {
 	c, from, asked := f.moveUnder()
 	var err error
-	f.eventually("the end of the connection", func() bool {
+	f.Eventually("the end of the connection", func() bool {
 		_, err = c.ask()
 		return err != nil
 	})

@@ -15,7 +15,7 @@ import (
 // simulated cluster must have come to the state of the real one first.
 func (f *fixture) foresee(host, other string) api.WhatIf {
 	f.Helper()
-	out, code := f.srrctl(other, "what-if", "power-off "+host, "-o", "json")
+	out, code := f.Srrctl(other, "what-if", "power-off "+host, "-o", "json")
 	var w api.WhatIf
 	if err := json.Unmarshal([]byte(out), &w); err != nil || code != 0 {
 		f.Fatalf("what-if on %s: exit %d, %v: %s", other, code, err, out)
@@ -23,7 +23,7 @@ func (f *fixture) foresee(host, other string) api.WhatIf {
 	if len(w.Differences) > 0 || w.Restless || len(w.Units) == 0 {
 		f.Fatalf("what-if on %s does not know the cluster: %s", other, out)
 	}
-	text, _ := f.srrctl(other, "what-if", "power-off", host)
+	text, _ := f.Srrctl(other, "what-if", "power-off", host)
 	f.Logf("%s says:\n%s", other, text)
 	return w
 }
@@ -37,7 +37,7 @@ func (f *fixture) cameTrue(w api.WhatIf, since time.Time) {
 			f.Fatalf("%s would run on %q", u.Unit, u.After)
 		}
 		for _, member := range f.members(u.Unit) {
-			f.must(f.k.WaitOn(f.ctx, member, u.After[0]))
+			f.Must(f.k.WaitOn(f.Ctx, member, u.After[0]))
 			for _, h := range f.k.Live() {
 				at, started := f.startedAt(h, member, since)
 				if started != (h == u.After[0]) {
@@ -82,10 +82,10 @@ func (f *fixture) members(unit string) []string {
 func (f *fixture) startedAt(host, service string, since time.Time) (at time.Time, ever bool) {
 	c := f.k.Client(host)
 	defer c.Close()
-	ctx, cancel := context.WithTimeout(f.ctx, 10*time.Second)
+	ctx, cancel := context.WithTimeout(f.Ctx, 10*time.Second)
 	defer cancel()
 	for e, err := range c.Events(ctx, api.EventQuery{Service: service, Since: since}) {
-		f.must(err)
+		f.Must(err)
 		if e.To == "active/started" && e.From == "active/starting" {
 			return e.Time, true
 		}

@@ -25,7 +25,7 @@ const screenshots = "../../build/screenshots"
 // the certificate of a user, or without one: browsers choose it by asking a person.
 func (f *fixture) browse(host string, role identity.Role) *browsertest.Tab {
 	to, err := url.Parse(f.console(host))
-	f.must(err)
+	f.Must(err)
 	proxy := httptest.NewTLSServer(&httputil.ReverseProxy{
 		Transport: f.as("anna", role).Transport, FlushInterval: -1,
 		Rewrite: func(p *httputil.ProxyRequest) { p.SetURL(to); p.Out.Host = p.In.Host },
@@ -58,7 +58,7 @@ func TestBrowserOnARealCluster(t *testing.T) {
 		chromedp.Click(`section.unit a[href*="verb=move"][href*="shop"]`), chromedp.WaitVisible(`form[action="/act"]`),
 		chromedp.Click(`input[name=node][value="10.0.0.2"]`), chromedp.Click(`form[action="/act"] button`), chromedp.WaitVisible(".done"),
 	)
-	f.must(f.k.WaitOn(f.ctx, "web", "n2"))
+	f.Must(f.k.WaitOn(f.Ctx, "web", "n2"))
 	b.Goto("/map?from=10.0.0.251&to=" + lab.ServiceAddr(0).String())
 	b.Wait(`document.getElementById("way").textContent.includes("→ n2")`)
 	b.Picture("lab-map")
@@ -73,12 +73,12 @@ func TestBrowserOnARealCluster(t *testing.T) {
 	b.Run(chromedp.Evaluate[chromedp.Void](`window.row = () => document.querySelector('#service-web [data-l="runs on"] .chip.ok')?.textContent;
 		new MutationObserver(() => { if (!window.shown && row()?.includes("n1")) window.shown = Date.now(); })
 			.observe(document.getElementById("main"), { subtree: true, childList: true, characterData: true, attributes: true }); undefined`))
-	f.must(f.k.Move(f.ctx, "shop", "n1"))
+	f.Must(f.k.Move(f.Ctx, "shop", "n1"))
 	known := f.knows("n2", "web", "n1")
 	b.Wait(`window.shown > 0`)
 	shown := browsertest.Do(b, chromedp.Evaluate[float64](`window.shown`))
 	t.Logf("the browser showed it %s after n2 knew it", time.UnixMilli(int64(shown)).Sub(known))
-	f.must(f.l.PowerOff("n1"))
+	f.Must(f.Lab.PowerOff("n1"))
 	b.Wait(`!document.querySelector('#service-web [data-l="runs on"]').textContent.includes("n1") && document.querySelector('#service-web .chip.ok') !== null`)
 	b.Picture("lab-after-power-off")
 	b.Goto("/events")
@@ -88,8 +88,8 @@ func TestBrowserOnARealCluster(t *testing.T) {
 // lookAround logs in without a certificate on n2, by keyboard, and looks at what n2 has
 // to ask other nodes for.
 func (f *fixture) lookAround() {
-	token, err := f.k.Client("n2").NewLogin(f.ctx, api.LoginRequest{Name: "olga", Role: "viewer", ValidSeconds: 600, SessionSeconds: 600})
-	f.must(err)
+	token, err := f.k.Client("n2").NewLogin(f.Ctx, api.LoginRequest{Name: "olga", Role: "viewer", ValidSeconds: 600, SessionSeconds: 600})
+	f.Must(err)
 	b := f.browse("n2", identity.Nobody)
 	b.Run(chromedp.Navigate(b.URL+"/login?to=/past"), chromedp.WaitVisible("form"), chromedp.KeyEvent(token.Token+"\r"), chromedp.WaitVisible("footer"))
 	b.Wait(`location.pathname === "/past" && document.body.textContent.includes("olga") && document.body.textContent.includes("3 of 3 nodes")`)
@@ -100,6 +100,6 @@ func (f *fixture) lookAround() {
 	}
 	b.Picture("lab-outputs")
 	b.Run(chromedp.Navigate("about:blank")) // a page that is watched would ask on, and be refused
-	_, err = f.k.Client("n2").EndLogins(f.ctx, api.LoginEnd{Name: "olga"})
-	f.must(err)
+	_, err = f.k.Client("n2").EndLogins(f.Ctx, api.LoginEnd{Name: "olga"})
+	f.Must(err)
 }

@@ -15,8 +15,6 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -30,88 +28,71 @@ import (
 	"srr/internal/web/watchertest"
 	"srr/lab"
 	"srr/lab/cluster"
+	"srr/lab/labtest"
+	"srr/lab/poll"
 )
 
 func TestMain(m *testing.M) {
-	lab.RunHelper()
 	watchertest.Main()
-	os.Exit(m.Run())
+	labtest.Main(m)
 }
 
 const port = 8443
 
 // fixture is a cluster with consoles, and a CA.
 type fixture struct {
-	*testing.T
-	ctx context.Context
-	l   *lab.Lab
+	labtest.Fixture
 	k   *cluster.Cluster
 	pki *identitytest.PKI
 	// dirs have the certificates of each host.
 	dirs map[string]string
 }
 
+// newLab starts a network and issues a certificate to each host. It does not start srrd.
+func newLab(t *testing.T, topology, timers string, timeout time.Duration) *fixture {
+	f := &fixture{pki: identitytest.New(t, "lab"), dirs: map[string]string{}, Fixture: labtest.Up(t, labtest.Options{
+		Topology: topology, Timers: timers, Timeout: timeout, Poll: poll.Policy{Timeout: time.Minute, Interval: 5 * time.Millisecond},
+	})}
+	for _, n := range f.Lab.Topology().Hosts() {
+		f.dirs[n.Name] = f.pki.Node(n.Name, routerid.FromAddr(n.RouterID))
+	}
+	return f
+}
+
+// start runs srrd with a console on each host, and waits until the cluster has settled.
+func (f *fixture) start(c cluster.Config) {
+	f.Helper()
+	c.Binary, c.ConsolePort, c.PKI = labtest.Built("srrd"), port, func(host string) string { return f.dirs[host] }
+	k, err := cluster.Start(f.Lab, c)
+	f.Must(err)
+	f.k = k
+	f.Cleanup(func() { _ = k.Stop() })
+	f.Must(k.Settled(f.Ctx))
+}
+
 func newFixture(t *testing.T) *fixture { return newFixtureFor(t, 4*time.Minute, "bfd20") }
 
 func newFixtureFor(t *testing.T, length time.Duration, timers string) *fixture {
-	if os.Geteuid() != 0 {
-		t.Fatal("this test makes network namespaces: run it as root, or by `make lab`")
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), length)
-	t.Cleanup(cancel)
-	l, err := lab.Up(ctx, lab.Options{Topology: "two", Timers: timers})
-	if err != nil {
-		t.Fatal(err)
-	}
-	f := &fixture{T: t, ctx: ctx, l: l, pki: identitytest.New(t, "lab")}
-	t.Cleanup(func() { _ = l.Close() })
-	dirs := map[string]string{}
-	f.dirs = dirs
-	for i, host := range []string{"n1", "n2", "n3"} {
-		dirs[host] = f.pki.Node(host, routerid.ID(0x0a000001+i))
-	}
+	f := newLab(t, "two", timers, length)
 	all := cluster.Equal("n1", "n2", "n3")
-	f.k, err = cluster.Start(l, cluster.Config{
-		Binary: binary(t), Restart: 100 * time.Millisecond, ConsolePort: port, PKI: func(host string) string { return dirs[host] },
-		Groups: []cluster.Group{{Name: "shop", On: cluster.Preferences{"n1": 300, "n2": 200, "n3": 100}}},
+	f.start(cluster.Config{
+		Restart: 100 * time.Millisecond,
+		Groups:  []cluster.Group{{Name: "shop", On: cluster.Preferences{"n1": 300, "n2": 200, "n3": 100}}},
 		Services: []cluster.Service{
 			{Name: "web", On: all, Settings: []string{
-				"group: shop", fmt.Sprintf("addresses: [%s]", lab.ServiceAddr(0)), fmt.Sprintf("run: [%s, %q]", l.EchoProgram(), lab.ServiceAddr(0)),
+				"group: shop", fmt.Sprintf("addresses: [%s]", lab.ServiceAddr(0)), fmt.Sprintf("run: [%s, %q]", f.Lab.EchoProgram(), lab.ServiceAddr(0)),
 				fmt.Sprintf("check: {tcp: %d, interval: 1s}", 80),
 			}},
 			{Name: "vip", On: all, Settings: []string{fmt.Sprintf("addresses: [%s]", lab.ServiceAddr(1))}},
 		},
 	})
-	f.must(err)
-	t.Cleanup(func() {
-		if t.Failed() {
-			_ = l.SaveLogs(filepath.Join(filepath.Dir(binary(t)), "failed-console-test"))
-		}
-		_ = f.k.Stop()
-	})
-	f.must(f.k.Settled(ctx))
-	f.must(f.k.WaitOn(ctx, "web", "n1")) // with the highest preference
+	f.Must(f.k.WaitOn(f.Ctx, "web", "n1")) // with the highest preference
 	return f
-}
-
-func binary(t *testing.T) string {
-	path, err := filepath.Abs("../../build/srrd")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return path
-}
-
-func (f *fixture) must(err error) {
-	f.Helper()
-	if err != nil {
-		f.Fatal(err)
-	}
 }
 
 // dial opens a connection from the client's machine in the lab.
 func (f *fixture) dial(ctx context.Context, _, address string) (c net.Conn, err error) {
-	err = lab.InNamespace(f.l.NodeNamespace("cl"), func() error {
+	err = lab.InNamespace(f.Lab.NodeNamespace("cl"), func() error {
 		var d net.Dialer
 		c, err = d.DialContext(ctx, "tcp", address)
 		return err
@@ -132,34 +113,34 @@ func (f *fixture) as(name string, role identity.Role) *http.Client {
 }
 
 func (f *fixture) console(host string) string {
-	n, err := f.l.Topology().Node(host)
-	f.must(err)
+	n, err := f.Lab.Topology().Node(host)
+	f.Must(err)
 	return fmt.Sprintf("https://%s:%d", n.RouterID, port)
 }
 
 func (f *fixture) get(c *http.Client, url string) (int, string) {
 	f.Helper()
-	r, err := http.NewRequestWithContext(f.ctx, http.MethodGet, url, nil)
-	f.must(err)
+	r, err := http.NewRequestWithContext(f.Ctx, http.MethodGet, url, nil)
+	f.Must(err)
 	return f.do(c, r)
 }
 
 func (f *fixture) do(c *http.Client, r *http.Request) (int, string) {
 	f.Helper()
 	resp, err := c.Do(r)
-	f.must(err)
+	f.Must(err)
 	defer resp.Body.Close()
 	b, err := io.ReadAll(resp.Body)
-	f.must(err)
+	f.Must(err)
 	return resp.StatusCode, string(b)
 }
 
 func (f *fixture) command(c *http.Client, url string, cmd api.Request) (int, string) {
 	f.Helper()
 	body, err := json.Marshal(cmd)
-	f.must(err)
-	r, err := http.NewRequestWithContext(f.ctx, http.MethodPost, url, bytes.NewReader(body))
-	f.must(err)
+	f.Must(err)
+	r, err := http.NewRequestWithContext(f.Ctx, http.MethodPost, url, bytes.NewReader(body))
+	f.Must(err)
 	r.Header.Set("Content-Type", "application/json")
 	r.Header.Set("Srr-Request", "1")
 	return f.do(c, r)
@@ -168,25 +149,17 @@ func (f *fixture) command(c *http.Client, url string, cmd api.Request) (int, str
 // TestConsole shows and steers a real cluster from one page.
 func TestConsole(t *testing.T) {
 	f := newFixture(t)
-	f.sub("who may do what", (*fixture).testRoles)
-	f.sub("pages", (*fixture).testPages)
-	f.sub("a verb is carried to another node", (*fixture).testCarry)
-	f.sub("srrctl from elsewhere", (*fixture).testRemote)
-	f.sub("a login by token", (*fixture).testLogin)
-	f.sub("a service is defined and changed", (*fixture).testConfigure)
-	f.sub("a certificate is revoked", (*fixture).testRevoked)
-	f.sub("the console is killed", (*fixture).testKilled)
-	f.sub("srrd detaches", (*fixture).testDetached)
-	f.sub("hostile clients", (*fixture).testHostile)
-	f.sub("a page follows a failover", (*fixture).testFailover)
-}
-
-func (f *fixture) sub(name string, test func(*fixture)) {
-	f.Run(name, func(t *testing.T) {
-		g := *f
-		g.T = t
-		test(&g)
-	})
+	labtest.Run(f, "who may do what", (*fixture).testRoles)
+	labtest.Run(f, "pages", (*fixture).testPages)
+	labtest.Run(f, "a verb is carried to another node", (*fixture).testCarry)
+	labtest.Run(f, "srrctl from elsewhere", (*fixture).testRemote)
+	labtest.Run(f, "a login by token", (*fixture).testLogin)
+	labtest.Run(f, "a service is defined and changed", (*fixture).testConfigure)
+	labtest.Run(f, "a certificate is revoked", (*fixture).testRevoked)
+	labtest.Run(f, "the console is killed", (*fixture).testKilled)
+	labtest.Run(f, "srrd detaches", (*fixture).testDetached)
+	labtest.Run(f, "hostile clients", (*fixture).testHostile)
+	labtest.Run(f, "a page follows a failover", (*fixture).testFailover)
 }
 
 func (f *fixture) testRoles() {
@@ -213,7 +186,7 @@ func (f *fixture) testRoles() {
 // testPages looks at every page for what only a real cluster can put there.
 func (f *fixture) testPages() {
 	c := f.as("anna", identity.Administrator)
-	f.eventually("the overview is green", func() bool {
+	f.Eventually("the overview is green", func() bool {
 		_, text := f.get(c, f.console("n1")+"/")
 		return strings.Contains(text, "Nothing is wrong")
 	})
@@ -275,8 +248,8 @@ func (f *fixture) form(c *http.Client, host, path, page string, v url.Values) (i
 		f.Fatalf("the page has no form: %s", page)
 	}
 	v.Set("token", m[1])
-	r, err := http.NewRequestWithContext(f.ctx, http.MethodPost, f.console(host)+path, strings.NewReader(v.Encode()))
-	f.must(err)
+	r, err := http.NewRequestWithContext(f.Ctx, http.MethodPost, f.console(host)+path, strings.NewReader(v.Encode()))
+	f.Must(err)
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	return f.do(c, r)
 }
@@ -288,7 +261,7 @@ func (f *fixture) testCarry() {
 	if code, text := f.form(c, "n1", "/act", page, url.Values{"verb": {"drain"}, "at": {"n2"}, "reason": {"new kernel"}}); code != http.StatusOK || !strings.Contains(text, "Accepted") {
 		f.Fatalf("%d %s", code, text)
 	}
-	f.eventually("n2 is drained", func() bool {
+	f.Eventually("n2 is drained", func() bool {
 		_, text := f.get(c, f.console("n1")+"/nodes/n2")
 		return strings.Contains(text, `class="flag">drained`)
 	})
@@ -326,8 +299,8 @@ func (f *fixture) testConfigure() {
 	if code, text := save("services:\n  extra: {addresses: [" + address + "]}\n"); code != http.StatusOK || !strings.Contains(text, "in force") {
 		f.Fatalf("%d %s", code, text)
 	}
-	f.eventually("extra runs on n3", func() bool {
-		i := f.k.Instance(f.ctx, "n3", "extra")
+	f.Eventually("extra runs on n3", func() bool {
+		i := f.k.Instance(f.Ctx, "n3", "extra")
 		return i != nil && i.State == "active/started"
 	})
 	if _, text := save("services:\n  extra: {addresses: [" + address + "], release: verified}\n"); !strings.Contains(text, "cannot be saved while the service is active") {
@@ -336,8 +309,8 @@ func (f *fixture) testConfigure() {
 	if code, text := f.command(c, f.console("n3")+"/v1/commands", api.Request{Verb: api.Deactivate, Service: "extra", Confirmed: true}); code != http.StatusOK {
 		f.Fatalf("deactivate: %d %s", code, text)
 	}
-	f.eventually("extra is inactive", func() bool {
-		i := f.k.Instance(f.ctx, "n3", "extra")
+	f.Eventually("extra is inactive", func() bool {
+		i := f.k.Instance(f.Ctx, "n3", "extra")
 		return i != nil && i.State == "inactive/stopped"
 	})
 	if code, text := save("", "delete"); code != http.StatusOK || !strings.Contains(text, "in force") {
@@ -357,11 +330,11 @@ func (f *fixture) testConfigure() {
 // another one shows the new place.
 func (f *fixture) testFailover() {
 	c := f.as("anna", identity.Viewer)
-	r, err := http.NewRequestWithContext(f.ctx, http.MethodGet, f.console("n2")+"/live?view=/", nil)
-	f.must(err)
+	r, err := http.NewRequestWithContext(f.Ctx, http.MethodGet, f.console("n2")+"/live?view=/", nil)
+	f.Must(err)
 	r.Header.Set("Accept", "text/event-stream")
 	resp, err := c.Do(r)
-	f.must(err)
+	f.Must(err)
 	defer resp.Body.Close()
 	shown := make(chan time.Time, 1)
 	go func() {
@@ -377,9 +350,9 @@ func (f *fixture) testFailover() {
 			}
 		}
 	}()
-	f.must(f.l.PowerOff("n1"))
-	f.must(f.k.WaitOn(f.ctx, "web", "n2"))
-	ran := f.k.Instance(f.ctx, "n2", "web").Since
+	f.Must(f.Lab.PowerOff("n1"))
+	f.Must(f.k.WaitOn(f.Ctx, "web", "n2"))
+	ran := f.k.Instance(f.Ctx, "n2", "web").Since
 	select {
 	case at := <-shown:
 		f.Logf("shown %s after the service ran", at.Sub(ran))
@@ -410,23 +383,12 @@ func runsOn(message, service, node string) bool {
 // that was.
 func (f *fixture) knows(host, service, node string) time.Time {
 	f.Helper()
-	f.eventually(host+" knows that "+service+" runs on "+node, func() bool {
-		s, err := f.k.Snapshot(f.ctx, host)
-		f.must(err)
+	f.Eventually(host+" knows that "+service+" runs on "+node, func() bool {
+		s, err := f.k.Snapshot(f.Ctx, host)
+		f.Must(err)
 		svc, err := s.FindService(service)
-		f.must(err)
+		f.Must(err)
 		return slices.ContainsFunc(svc.Running(), func(i *api.Instance) bool { return i.Title() == node })
 	})
 	return time.Now()
-}
-
-func (f *fixture) eventually(what string, cond func() bool) {
-	f.Helper()
-	deadline := time.Now().Add(time.Minute)
-	for !cond() {
-		if time.Now().After(deadline) {
-			f.Fatalf("%s: not within a minute", what)
-		}
-		time.Sleep(5 * time.Millisecond)
-	}
 }

@@ -6,15 +6,12 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
-	"srr/internal/base/routerid"
 	"srr/internal/identity"
-	"srr/internal/identity/identitytest"
 	"srr/internal/web/watchertest"
 	"srr/lab"
 	"srr/lab/cluster"
@@ -32,22 +29,8 @@ const (
 // newCrowd is a cluster of three nodes with many services, which are addresses only, all
 // on n1 at the beginning, and a web service for the questions to the loop.
 func newCrowd(t *testing.T) *fixture {
-	ctx, cancel := context.WithTimeout(t.Context(), 9*time.Minute)
-	t.Cleanup(cancel)
-	l, err := lab.Up(ctx, lab.Options{Topology: "two", Timers: "bfd20"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = l.Close() })
-	f := &fixture{T: t, ctx: ctx, l: l, pki: identitytest.New(t, "lab")}
-	dirs := map[string]string{}
-	for i, host := range []string{"n1", "n2", "n3"} {
-		dirs[host] = f.pki.Node(host, routerid.ID(0x0a000001+i))
-	}
-	c := cluster.Config{
-		Binary: binary(t), Restart: 100 * time.Millisecond, ConsolePort: port,
-		PKI: func(host string) string { return dirs[host] }, Signatures: "require",
-	}
+	f := newLab(t, "two", "bfd20", 9*time.Minute)
+	c := cluster.Config{Restart: 100 * time.Millisecond, Signatures: "require"}
 	on := cluster.Preferences{"n1": 300, "n2": 200, "n3": 100}
 	for i := range crowdServices {
 		name := "vip" + strconv.Itoa(i)
@@ -56,16 +39,8 @@ func newCrowd(t *testing.T) *fixture {
 		}
 		c.Services = append(c.Services, cluster.Service{Name: name, On: on, Settings: []string{fmt.Sprintf("addresses: [%s]", lab.ServiceAddr(i))}})
 	}
-	f.k, err = cluster.Start(l, c)
-	f.must(err)
-	t.Cleanup(func() {
-		if t.Failed() {
-			_ = l.SaveLogs(filepath.Join(filepath.Dir(binary(t)), "failed-crowd-test"))
-		}
-		_ = f.k.Stop()
-	})
-	f.must(f.k.Settled(ctx))
-	f.must(f.k.WaitOn(ctx, "web", "n1"))
+	f.start(c)
+	f.Must(f.k.WaitOn(f.Ctx, "web", "n1"))
 	return f
 }
 
@@ -77,8 +52,8 @@ func (f *fixture) watch(host string) *watchertest.Watchers {
 	for i := range 4 {
 		o.From = append(o.From, source(i))
 	}
-	f.must(o.As(f.pki.CA.Certificate, f.pki.User("anna", identity.Viewer)))
-	all := watchertest.Start(f, o, "nsenter", "--net="+f.l.NodeNamespace("cl"), "nice", "-n", "19")
+	f.Must(o.As(f.pki.CA.Certificate, f.pki.User("anna", identity.Viewer)))
+	all := watchertest.Start(f, o, "nsenter", "--net="+f.Lab.NodeNamespace("cl"), "nice", "-n", "19")
 	all.Wait()
 	return all
 }
@@ -86,17 +61,17 @@ func (f *fixture) watch(host string) *watchertest.Watchers {
 // used is the processor time that srrd on a host has used so far.
 func (f *fixture) used(host string) time.Duration {
 	f.Helper()
-	p, ok := f.l.DaemonProcess(host)
+	p, ok := f.Lab.DaemonProcess(host)
 	if !ok {
 		f.Fatalf("srrd does not run on %s", host)
 	}
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.PID))
-	f.must(err)
+	f.Must(err)
 	fields := strings.Fields(string(text[strings.LastIndexByte(string(text), ')')+2:]))
 	user, err := strconv.Atoi(fields[11])
-	f.must(err)
+	f.Must(err)
 	system, err := strconv.Atoi(fields[12])
-	f.must(err)
+	f.Must(err)
 	return time.Duration(user+system) * 10 * time.Millisecond // USER_HZ
 }
 
@@ -105,8 +80,8 @@ func (f *fixture) share(host string, length time.Duration) float64 {
 	f.Helper()
 	before, began := f.used(host), time.Now()
 	select {
-	case <-f.ctx.Done():
-		f.Fatal(f.ctx.Err())
+	case <-f.Ctx.Done():
+		f.Fatal(f.Ctx.Err())
 	case <-time.After(length):
 	}
 	return 100 * float64(f.used(host)-before) / float64(time.Since(began))
@@ -116,20 +91,20 @@ func (f *fixture) share(host string, length time.Duration) float64 {
 // with everything on it.
 func (f *fixture) failover() (got failover) {
 	f.Helper()
-	ctx, cancel := context.WithCancel(f.ctx)
+	ctx, cancel := context.WithCancel(f.Ctx)
 	measured := make(chan lag, 1)
 	go func() { measured <- f.loopLagUntil(ctx, "n2") }()
 	began, before := time.Now(), f.used("n2")
-	f.must(f.l.PowerOff("n1"))
+	f.Must(f.Lab.PowerOff("n1"))
 	last := "vip" + strconv.Itoa(crowdServices-1)
-	f.must(f.k.WaitOn(f.ctx, last, "n2"))
-	f.must(f.k.WaitOn(f.ctx, "web", "n2"))
+	f.Must(f.k.WaitOn(f.Ctx, last, "n2"))
+	f.Must(f.k.WaitOn(f.Ctx, "web", "n2"))
 	got.took, got.used = time.Since(began), f.used("n2")-before
 	cancel()
 	got.loop = <-measured
-	f.must(f.l.PowerOn("n1"))
-	f.must(f.k.WaitOn(f.ctx, "web", "n1"))
-	f.must(f.k.Settled(f.ctx))
+	f.Must(f.Lab.PowerOn("n1"))
+	f.Must(f.k.WaitOn(f.Ctx, "web", "n1"))
+	f.Must(f.k.Settled(f.Ctx))
 	return got
 }
 
@@ -148,8 +123,8 @@ func (o failover) String() string {
 func TestCrowd(t *testing.T) {
 	f := newCrowd(t)
 	for i := range 4 {
-		_, err := f.l.Exec(f.ctx, "cl", "ip", "addr", "add", source(i).String()+"/32", "dev", "eth0")
-		f.must(err)
+		_, err := f.Lab.Exec(f.Ctx, "cl", "ip", "addr", "add", source(i).String()+"/32", "dev", "eth0")
+		f.Must(err)
 	}
 	for range crowdRounds {
 		alone := f.share("n2", 5*time.Second)

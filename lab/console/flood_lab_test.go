@@ -19,6 +19,7 @@ import (
 	"srr/internal/identity"
 	"srr/internal/web"
 	"srr/internal/web/watchertest"
+	"srr/lab/labtest"
 )
 
 const (
@@ -45,16 +46,16 @@ func TestFlood(t *testing.T) {
 	// Without BFD: at real-time priority the six bfdd of the lab would make the pauses.
 	f := newFixtureFor(t, 4*time.Minute+time.Duration(2*len(routes))*(length+10*time.Second), "hello")
 	f.addSources(floodOfMany / 64)
-	before := f.k.Instance(f.ctx, "n1", "web")
+	before := f.k.Instance(f.Ctx, "n1", "web")
 	calm := f.loopLag("n1", max(length, 5*time.Second))
 	f.Logf("the loop at rest: %s", calm)
 	for _, route := range routes {
 		for _, n := range []int{1, floodOfMany} {
 			name := fmt.Sprintf("%s from %d", strings.ReplaceAll(route, "/", "."), n) // a slash would mean a level to -run
-			f.sub(name, func(f *fixture) { f.flooded(filled(route), n, length, calm) })
+			labtest.Run(f, name, func(f *fixture) { f.flooded(filled(route), n, length, calm) })
 		}
 	}
-	if now := f.k.Instance(f.ctx, "n1", "web"); now.Claim != before.Claim || !now.Since.Equal(before.Since) {
+	if now := f.k.Instance(f.Ctx, "n1", "web"); now.Claim != before.Claim || !now.Since.Equal(before.Since) {
 		f.Errorf("web was %+v, and is %+v", before, now)
 	}
 }
@@ -92,12 +93,12 @@ func (f *fixture) flooded(r watchertest.Request, connections int, length time.Du
 		o.From = append(o.From, source(i))
 	}
 	// With a new certificate each flood begins at full speed, before the console slows it down.
-	f.must(o.As(f.pki.CA.Certificate, f.pki.User("vera", identity.Viewer)))
+	f.Must(o.As(f.pki.CA.Certificate, f.pki.User("vera", identity.Viewer)))
 	size := f.resident()
-	ctx, cancel := context.WithTimeout(f.ctx, length)
+	ctx, cancel := context.WithTimeout(f.Ctx, length)
 	defer cancel()
 	measured, most := make(chan lag, 1), make(chan int, 1)
-	all := watchertest.Start(f, o, "nsenter", "--net="+f.l.NodeNamespace("cl"), "nice", "-n", "19")
+	all := watchertest.Start(f, o, "nsenter", "--net="+f.Lab.NodeNamespace("cl"), "nice", "-n", "19")
 	defer all.Leave()
 	go func() { measured <- f.loopLagUntil(ctx, "n1") }()
 	go func() { most <- f.largest(ctx) }()
@@ -107,7 +108,7 @@ func (f *fixture) flooded(r watchertest.Request, connections int, length time.Du
 		f.Errorf("an operator's command: %d %s", code, text)
 	}
 	took := time.Since(began)
-	if _, err := f.k.Client("n1").Doctor(f.ctx); err != nil {
+	if _, err := f.k.Client("n1").Doctor(f.Ctx); err != nil {
 		f.Errorf("doctor: %v", err)
 	}
 	under, grown := <-measured, <-most-size
@@ -132,7 +133,7 @@ func (f *fixture) largest(ctx context.Context) (most int) {
 
 // resident is the memory of srrd on n1.
 func (f *fixture) resident() int {
-	p, err := f.l.FindProcess("n1", binary(f.T))
+	p, err := f.Lab.FindProcess("n1", labtest.Built("srrd"))
 	if err != nil {
 		f.Errorf("srrd: %v", err)
 		return 0

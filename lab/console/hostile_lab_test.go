@@ -30,10 +30,10 @@ const (
 // testHostile: many connections that nobody speaks on, from many addresses, streams
 // that nobody reads, and bodies without end change nothing for the cluster.
 func (f *fixture) testHostile() {
-	before := f.k.Instance(f.ctx, "n1", "web").Claim
+	before := f.k.Instance(f.Ctx, "n1", "web").Claim
 	calm := f.loopLag("n1", 3*time.Second)
 	f.Logf("the loop of n1 at rest: %s", calm)
-	ctx, cancel := context.WithCancel(f.ctx)
+	ctx, cancel := context.WithCancel(f.Ctx)
 	defer cancel()
 	measured := make(chan lag)
 	go func() { measured <- f.loopLagUntil(ctx, "n1") }()
@@ -52,7 +52,7 @@ func (f *fixture) testHostile() {
 			f.Errorf("%d bytes of a body were taken", taken)
 		}
 	}
-	if now := f.k.Instance(f.ctx, "n1", "web"); now.State != "active/started" || now.Claim != before {
+	if now := f.k.Instance(f.Ctx, "n1", "web"); now.State != "active/started" || now.Claim != before {
 		f.Errorf("web on n1 is %s, claim %d instead of %d", now.State, now.Claim, before)
 	}
 	if code, _ := f.get(f.as("anna", identity.Viewer), f.console("n2")+"/nodes/n1"); code != http.StatusOK {
@@ -64,10 +64,10 @@ func (f *fixture) testHostile() {
 func (f *fixture) neverRead(n int) {
 	slow := f.as("anna", identity.Viewer)
 	for range n {
-		r, err := http.NewRequestWithContext(f.ctx, http.MethodGet, f.console("n1")+"/v1/watch", nil)
-		f.must(err)
+		r, err := http.NewRequestWithContext(f.Ctx, http.MethodGet, f.console("n1")+"/v1/watch", nil)
+		f.Must(err)
 		resp, err := slow.Do(r)
-		f.must(err)
+		f.Must(err)
 		f.Cleanup(func() { resp.Body.Close() })
 	}
 }
@@ -75,7 +75,7 @@ func (f *fixture) neverRead(n int) {
 // halfOpen opens connections and says nothing; what it returns closes them.
 func (f *fixture) halfOpen() (end func()) {
 	var limit unix.Rlimit // Go has raised it as far as it goes
-	f.must(unix.Getrlimit(unix.RLIMIT_NOFILE, &limit))
+	f.Must(unix.Getrlimit(unix.RLIMIT_NOFILE, &limit))
 	if limit.Cur < silent+1000 {
 		f.Fatalf("this test opens %d files, the limit is %d: ulimit -Hn %d", silent, limit.Cur, silent+1000)
 	}
@@ -83,10 +83,10 @@ func (f *fixture) halfOpen() (end func()) {
 	address := strings.TrimPrefix(f.console("n1"), "https://")
 	var all []net.Conn
 	failed := 0
-	f.must(lab.InNamespace(f.l.NodeNamespace("cl"), func() error {
+	f.Must(lab.InNamespace(f.Lab.NodeNamespace("cl"), func() error {
 		for i := range silent {
 			d := net.Dialer{LocalAddr: &net.TCPAddr{IP: source(i % sources)}, Timeout: 2 * time.Second}
-			c, err := d.DialContext(f.ctx, "tcp", address)
+			c, err := d.DialContext(f.Ctx, "tcp", address)
 			if err != nil {
 				failed++
 				continue
@@ -110,8 +110,8 @@ func (f *fixture) halfOpen() (end func()) {
 func (f *fixture) addSources(n int) {
 	f.Helper()
 	for i := range n {
-		_, err := f.l.Exec(f.ctx, "cl", "ip", "addr", "add", source(i).String()+"/32", "dev", "eth0")
-		f.must(err)
+		_, err := f.Lab.Exec(f.Ctx, "cl", "ip", "addr", "add", source(i).String()+"/32", "dev", "eth0")
+		f.Must(err)
 	}
 }
 
@@ -153,14 +153,14 @@ func (f *fixture) livesOn(host string) {
 	f.Helper()
 	var last uint64
 	for range 4 {
-		s, err := f.k.Snapshot(f.ctx, host)
-		f.must(err)
+		s, err := f.k.Snapshot(f.Ctx, host)
+		f.Must(err)
 		if s.Sequence <= last || time.Since(s.At) > 3*time.Second || len(s.Alarms) > 0 || s.Nodes[0].Has(api.FlagSelfDoubt) {
 			f.Errorf("sequence %d after %d, of %s, alarms %v, flags %v", s.Sequence, last, time.Since(s.At), s.Alarms, s.Nodes[0].Flags)
 		}
 		last = s.Sequence
-		f.eventually(host+" publishes", func() bool {
-			s, err := f.k.Snapshot(f.ctx, host)
+		f.Eventually(host+" publishes", func() bool {
+			s, err := f.k.Snapshot(f.Ctx, host)
 			return err == nil && s.Sequence > last
 		})
 	}
@@ -176,7 +176,7 @@ func (l lag) String() string {
 // loopLag asks a node, over its socket, what only its loop can answer, every 10 ms.
 func (f *fixture) loopLag(host string, length time.Duration) lag {
 	f.Helper()
-	ctx, cancel := context.WithTimeout(f.ctx, length)
+	ctx, cancel := context.WithTimeout(f.Ctx, length)
 	defer cancel()
 	return f.loopLagUntil(ctx, host)
 }
@@ -197,7 +197,7 @@ func (f *fixture) loopLagUntil(ctx context.Context, host string) lag {
 		case <-tick.C:
 		}
 		began := time.Now()
-		if _, err := c.Explain(f.ctx, "web"); err != nil {
+		if _, err := c.Explain(f.Ctx, "web"); err != nil {
 			f.Errorf("the loop of %s does not answer: %v", host, err)
 			return lag{}
 		}

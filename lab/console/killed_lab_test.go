@@ -18,42 +18,43 @@ import (
 	"srr/internal/base/clock"
 	"srr/internal/identity"
 	"srr/lab"
+	"srr/lab/labtest"
 )
 
 // testKilled ends the console of n1 again and again, in the end by taking its memory away, and
 // once with the run-time directory removed. Each time the next one answers soon, users are still
 // logged in, forms are still good, and the services of the node notice nothing.
 func (f *fixture) testKilled() {
-	token, err := f.k.Client("n1").NewLogin(f.ctx, api.LoginRequest{Name: "olga", Role: "operator", ValidSeconds: 600, SessionSeconds: 600})
-	f.must(err)
+	token, err := f.k.Client("n1").NewLogin(f.Ctx, api.LoginRequest{Name: "olga", Role: "operator", ValidSeconds: 600, SessionSeconds: 600})
+	f.Must(err)
 	c := f.withCookies()
 	resp, err := c.PostForm(f.console("n1")+"/login", url.Values{"token": {token.Token}})
-	f.must(err)
+	f.Must(err)
 	resp.Body.Close()
 	_, page := f.get(c, f.console("n1")+"/act?verb=check&service=web&at=n1")
-	before := f.k.Instance(f.ctx, "n1", "web")
-	ctx, cancel := context.WithCancel(f.ctx)
+	before := f.k.Instance(f.Ctx, "n1", "web")
+	ctx, cancel := context.WithCancel(f.Ctx)
 	defer cancel()
 	lost := make(chan int)
 	go func() { lost <- f.unanswered(ctx) }()
 
 	slowest := time.Duration(0)
 	for i := range 21 {
-		old, err := f.l.FindProcess("n1", "/proc/self/exe console-helper")
-		f.must(err)
+		old, err := f.Lab.FindProcess("n1", "/proc/self/exe console-helper")
+		f.Must(err)
 		if i == 10 {
-			_, err := f.l.Exec(f.ctx, "n1", "mv", "/run/srr", "/run/srr.removed") // rm -r fails if srrd adds a file meanwhile
-			f.must(err)
+			_, err := f.Lab.Exec(f.Ctx, "n1", "mv", "/run/srr", "/run/srr.removed") // rm -r fails if srrd adds a file meanwhile
+			f.Must(err)
 		}
 		if i < 20 {
-			f.must(syscall.Kill(old.PID, syscall.SIGKILL))
+			f.Must(syscall.Kill(old.PID, syscall.SIGKILL))
 		} else {
 			f.starve(old.PID)
 		}
 		began := time.Now()
-		f.eventually("another console answers", func() bool {
+		f.Eventually("another console answers", func() bool {
 			code := f.status(c, "/services")
-			now, err := f.l.FindProcess("n1", "/proc/self/exe console-helper")
+			now, err := f.Lab.FindProcess("n1", "/proc/self/exe console-helper")
 			return code == http.StatusOK && err == nil && now.PID != old.PID
 		})
 		slowest = max(slowest, time.Since(began))
@@ -62,15 +63,15 @@ func (f *fixture) testKilled() {
 	if code, text := f.form(c, "n1", "/act", page, url.Values{"verb": {"check"}, "service": {"web"}, "at": {"n1"}}); code != http.StatusOK || !strings.Contains(text, "Accepted") {
 		f.Errorf("a form of before: %d %s", code, text)
 	}
-	f.eventually("srrd has its socket again", func() bool {
-		_, err := f.l.Exec(f.ctx, "n1", "test", "-S", "/run/srr/srrd.sock")
+	f.Eventually("srrd has its socket again", func() bool {
+		_, err := f.Lab.Exec(f.Ctx, "n1", "test", "-S", "/run/srr/srrd.sock")
 		return err == nil
 	})
 	cancel()
 	if n := <-lost; n > 0 {
 		f.Errorf("web did not answer %d times", n)
 	}
-	if now := f.k.Instance(f.ctx, "n1", "web"); now.Claim != before.Claim || !now.Since.Equal(before.Since) {
+	if now := f.k.Instance(f.Ctx, "n1", "web"); now.Claim != before.Claim || !now.Since.Equal(before.Since) {
 		f.Errorf("web was %+v, and is %+v", before, now)
 	}
 }
@@ -79,21 +80,21 @@ func (f *fixture) testKilled() {
 // the next srrd has the console again.
 func (f *fixture) testDetached() {
 	c := f.as("otto", identity.Operator)
-	before := f.k.Instance(f.ctx, "n1", "web")
-	old, err := f.l.FindProcess("n1", binary(f.T))
-	f.must(err)
+	before := f.k.Instance(f.Ctx, "n1", "web")
+	old, err := f.Lab.FindProcess("n1", labtest.Built("srrd"))
+	f.Must(err)
 	if code, text := f.command(c, f.console("n1")+"/v1/commands", api.Request{Verb: api.Detach}); code != http.StatusOK {
 		f.Fatalf("%d %s", code, text)
 	}
-	f.eventually("another srrd runs", func() bool {
-		now, err := f.l.FindProcess("n1", binary(f.T))
+	f.Eventually("another srrd runs", func() bool {
+		now, err := f.Lab.FindProcess("n1", labtest.Built("srrd"))
 		return err == nil && now.PID != old.PID
 	})
 	began := time.Now()
-	f.eventually("its console answers", func() bool { return f.status(c, "/services") == http.StatusOK })
+	f.Eventually("its console answers", func() bool { return f.status(c, "/services") == http.StatusOK })
 	f.Logf("the console of the next srrd answered within %s", time.Since(began))
-	f.must(f.k.Settled(f.ctx))
-	if now := f.k.Instance(f.ctx, "n1", "web"); now.Claim != before.Claim {
+	f.Must(f.k.Settled(f.Ctx))
+	if now := f.k.Instance(f.Ctx, "n1", "web"); now.Claim != before.Claim {
 		f.Errorf("web was %+v, and is %+v", before, now)
 	}
 }
@@ -101,7 +102,7 @@ func (f *fixture) testDetached() {
 // starve leaves a console no memory. Only its own user may.
 func (f *fixture) starve(pid int) {
 	f.Helper()
-	cmd := exec.CommandContext(f.ctx, "prlimit", "--pid", strconv.Itoa(pid), "--data=1048576")
+	cmd := exec.CommandContext(f.Ctx, "prlimit", "--pid", strconv.Itoa(pid), "--data=1048576")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
 	out, err := cmd.CombinedOutput()
 	if err != nil {
@@ -112,10 +113,10 @@ func (f *fixture) starve(pid int) {
 // status is that of a page; 0: nobody has answered.
 func (f *fixture) status(c *http.Client, path string) int {
 	c.CloseIdleConnections() // those of a console that has ended
-	ctx, cancel := context.WithTimeout(f.ctx, time.Second)
+	ctx, cancel := context.WithTimeout(f.Ctx, time.Second)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, f.console("n1")+path, nil)
-	f.must(err)
+	f.Must(err)
 	resp, err := c.Do(r)
 	if err != nil {
 		return 0
@@ -127,7 +128,7 @@ func (f *fixture) status(c *http.Client, path string) int {
 // unanswered is how often web let a client down until ctx ended.
 func (f *fixture) unanswered(ctx context.Context) (n int) {
 	for range clock.Every(ctx, 20*time.Millisecond) {
-		one, cancel := context.WithTimeout(f.ctx, time.Second)
+		one, cancel := context.WithTimeout(f.Ctx, time.Second)
 		conn, err := f.dial(one, "tcp", net.JoinHostPort(lab.ServiceAddr(0).String(), fmt.Sprint(80)))
 		cancel()
 		if err != nil {

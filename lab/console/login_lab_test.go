@@ -18,22 +18,22 @@ func (f *fixture) withCookies() *http.Client {
 	c := f.as("", identity.Nobody)
 	var err error
 	c.Jar, err = cookiejar.New(nil)
-	f.must(err)
+	f.Must(err)
 	return c
 }
 
 // testLogin lets somebody in who has no certificate, by a token that root made on n1,
 // and has n2 do what they ask for.
 func (f *fixture) testLogin() {
-	token, err := f.k.Client("n1").NewLogin(f.ctx, api.LoginRequest{Name: "olga", Role: "operator", ValidSeconds: 600, SessionSeconds: 600})
-	f.must(err)
+	token, err := f.k.Client("n1").NewLogin(f.Ctx, api.LoginRequest{Name: "olga", Role: "operator", ValidSeconds: 600, SessionSeconds: 600})
+	f.Must(err)
 	if token.Page != f.console("n1")+"/login" {
 		f.Error(token.Page)
 	}
 	c := f.withCookies()
 	login := url.Values{"token": {token.Token}, "to": {"/nodes"}}
 	resp, err := c.PostForm(f.console("n1")+"/login", login)
-	f.must(err)
+	f.Must(err)
 	resp.Body.Close()
 	if resp.StatusCode != http.StatusOK || resp.Request.URL.Path != "/nodes" {
 		f.Fatalf("%s at %s", resp.Status, resp.Request.URL)
@@ -49,22 +49,22 @@ func (f *fixture) testLogin() {
 		f.Errorf("n2 has not written down who it was: %s", text)
 	}
 	first, err := url.Parse(f.console("n1"))
-	f.must(err)
+	f.Must(err)
 	other := f.withCookies()
 	onN2 := func() int {
-		r, err := http.NewRequestWithContext(f.ctx, http.MethodGet, f.console("n2")+"/nodes", nil)
-		f.must(err)
+		r, err := http.NewRequestWithContext(f.Ctx, http.MethodGet, f.console("n2")+"/nodes", nil)
+		f.Must(err)
 		r.AddCookie(c.Jar.Cookies(first)[0])
 		resp, err := other.Do(r)
-		f.must(err)
+		f.Must(err)
 		resp.Body.Close()
 		return resp.StatusCode
 	}
-	f.eventually("the session holds on n2", func() bool { return onN2() == http.StatusOK })
-	_, err = f.k.Client("n1").EndLogins(f.ctx, api.LoginEnd{Name: "olga"})
-	f.must(err)
+	f.Eventually("the session holds on n2", func() bool { return onN2() == http.StatusOK })
+	_, err = f.k.Client("n1").EndLogins(f.Ctx, api.LoginEnd{Name: "olga"})
+	f.Must(err)
 	if code, _ := f.get(c, f.console("n1")+"/nodes"); code != http.StatusUnauthorized {
 		f.Errorf("after its end: %d", code)
 	}
-	f.eventually("it ends on n2", func() bool { return onN2() == http.StatusUnauthorized })
+	f.Eventually("it ends on n2", func() bool { return onN2() == http.StatusUnauthorized })
 }

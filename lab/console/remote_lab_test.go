@@ -9,6 +9,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/identity"
+	"srr/lab/labtest"
 )
 
 // testRemote moves a service and drains a node with srrctl on the client's machine,
@@ -16,9 +17,9 @@ import (
 func (f *fixture) testRemote() {
 	ca := f.file("ca.crt", identity.EncodeCertificates(f.pki.CA.Certificate))
 	srrctl := func(cert string, args ...string) (string, error) {
-		program := filepath.Join(filepath.Dir(binary(f.T)), "srrctl")
+		program := labtest.Built("srrctl")
 		server := strings.TrimPrefix(f.console("n1"), "https://")
-		return f.l.Exec(f.ctx, "cl", append([]string{program, "--server", server, "--ca", ca, "--cert", cert}, args...)...)
+		return f.Lab.Exec(f.Ctx, "cl", append([]string{program, "--server", server, "--ca", ca, "--cert", cert}, args...)...)
 	}
 	operator := f.file("anna.pem", f.pki.PEM(f.pki.User("anna", identity.Operator)))
 	viewer := f.file("bert.pem", f.pki.PEM(f.pki.User("bert", identity.Viewer)))
@@ -29,20 +30,20 @@ func (f *fixture) testRemote() {
 		f.Errorf("status: %s %v", out, err)
 	}
 	to := "n2"
-	if i := f.k.Instance(f.ctx, "n2", "vip"); i != nil && i.State == "active/started" {
+	if i := f.k.Instance(f.Ctx, "n2", "vip"); i != nil && i.State == "active/started" {
 		to = "n3"
 	}
 	if out, err := srrctl(operator, "move", "vip", to); err != nil {
 		f.Fatalf("move: %s %v", out, err)
 	}
-	f.must(f.k.WaitOn(f.ctx, "vip", to))
+	f.Must(f.k.WaitOn(f.Ctx, "vip", to))
 	if out, err := srrctl(operator, "unmove", "vip"); err != nil {
 		f.Errorf("unmove: %s %v", out, err)
 	}
 	if out, err := srrctl(operator, "--on", "n3", "maintenance", "on"); err != nil {
 		f.Fatalf("maintenance of n3: %s %v", out, err)
 	}
-	f.eventually("n3 is in maintenance", func() bool {
+	f.Eventually("n3 is in maintenance", func() bool {
 		out, err := srrctl(viewer, "nodes")
 		return err == nil && strings.Contains(out, string(api.Maintenance))
 	})
@@ -55,6 +56,6 @@ func (f *fixture) testRemote() {
 func (f *fixture) file(name string, content []byte) string {
 	f.Helper()
 	path := filepath.Join(f.TempDir(), name)
-	f.must(os.WriteFile(path, content, 0o600))
+	f.Must(os.WriteFile(path, content, 0o600))
 	return path
 }

@@ -5,7 +5,6 @@ package containers
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -18,12 +17,11 @@ import (
 
 	"srr/lab"
 	"srr/lab/cluster"
+	"srr/lab/labtest"
+	"srr/lab/poll"
 )
 
-func TestMain(m *testing.M) {
-	lab.RunHelper()
-	os.Exit(m.Run())
-}
+func TestMain(m *testing.M) { labtest.Main(m) }
 
 const (
 	image  = "localhost/writer:1"
@@ -63,33 +61,20 @@ tar -C /run/image -cf /run/image.tar .`
 var address, _ = lab.OnPlain(80)
 
 type bed struct {
-	*testing.T
+	labtest.Fixture
 	*cluster.Cluster
-	lab    *lab.Lab
-	ctx    context.Context
-	bin    string
 	logs   string // where the containers write
 	engine string
 }
 
 // newBed gives n1 and n2 an engine and the image, and starts web on n1.
 func newBed(t *testing.T, engine string, more ...func(*bed) cluster.Service) *bed {
-	if os.Geteuid() != 0 {
-		t.Fatal("this test makes network namespaces: run it by `make lab-containers`")
-	}
-	bin, err := filepath.Abs("../../build")
-	b := &bed{T: t, bin: bin, ctx: context.Background(), engine: engine}
-	b.must(err)
-	b.lab, err = lab.Up(b.ctx, lab.Options{Topology: "lan", Timers: "hello"})
-	b.must(err)
-	t.Cleanup(func() {
-		if t.Failed() {
-			_ = b.lab.SaveLogs(filepath.Join(bin, "failed-containers-test", t.Name()))
-		}
-		b.must(b.lab.Close())
-	})
-	b.logs = filepath.Join(filepath.Dir(b.lab.LedgerProgram()), "written")
-	b.must(os.Mkdir(b.logs, 0o755))
+	b := &bed{engine: engine, Fixture: labtest.Up(t, labtest.Options{
+		Topology: "lan", Timers: "hello", CheckClose: true, Poll: poll.Policy{Timeout: 45 * time.Second, Interval: 250 * time.Millisecond},
+	})}
+	b.Diagnose = func(f *labtest.Fixture) string { return f.NodeSrrctl("n1", "events") + f.NodeSrrctl("n2", "events") }
+	b.logs = filepath.Join(filepath.Dir(b.Lab.LedgerProgram()), "written")
+	b.Must(os.Mkdir(b.logs, 0o755))
 	for _, host := range []string{"n1", "n2"} {
 		b.run(host, "sh", "-c", ownStorage, "sh", writer)
 		b.startEngine(host)
@@ -99,23 +84,24 @@ func newBed(t *testing.T, engine string, more ...func(*bed) cluster.Service) *be
 	for _, service := range more {
 		c.Services = append(c.Services, service(b))
 	}
-	b.Cluster, err = cluster.Start(b.lab, c)
-	b.must(err)
+	var err error
+	b.Cluster, err = cluster.Start(b.Lab, c)
+	b.Must(err)
 	b.settled()
 	b.bring("web", "n1")
 	return b
 }
 
 func (b *bed) config() cluster.Config {
-	pki, err := cluster.Certify(b.lab, "n1", "n2", "n3")
-	b.must(err)
+	pki, err := cluster.Certify(b.Lab, "n1", "n2", "n3")
+	b.Must(err)
 	var voters []string
-	for _, n := range b.lab.Topology().Hosts() {
+	for _, n := range b.Lab.Topology().Hosts() {
 		voters = append(voters, fmt.Sprintf("%s: %s", n.Name, n.RouterID))
 	}
 	third, _ := lab.OnPlain(81)
 	return cluster.Config{
-		Binary: filepath.Join(b.bin, "srrd"), Restart: 100 * time.Millisecond, PKI: pki,
+		Binary: labtest.Built("srrd"), Restart: 100 * time.Millisecond, PKI: pki,
 		Quorum: "{lease: 6s, voters: {" + strings.Join(voters, ", ") + "}}",
 		Services: []cluster.Service{
 			b.service("web", `-p, "{address}:8080:80", --health-cmd, "test ! -e /tmp/sick"`,
@@ -140,27 +126,27 @@ func (b *bed) startEngine(host string) {
 	if b.engine == "docker" {
 		argv = []string{"dockerd", "--live-restore"}
 	}
-	_, err := b.lab.Start(host, "engine", argv...)
-	b.must(err)
-	b.eventually("an engine that answers", func() bool {
-		_, err := b.lab.Exec(b.ctx, host, b.engine, "ps")
+	_, err := b.Lab.Start(host, "engine", argv...)
+	b.Must(err)
+	b.Eventually("an engine that answers", func() bool {
+		_, err := b.Lab.Exec(b.Ctx, host, b.engine, "ps")
 		return err == nil
 	})
 }
 
 // killEngine kills the service of the engine on a node, and nothing else.
 func (b *bed) killEngine(host string) {
-	p, _ := b.lab.Running(host, "engine")
-	b.must(p.Signal(syscall.SIGKILL))
-	b.eventually("the end of the engine", func() bool { return !p.Alive() })
+	p, _ := b.Lab.Running(host, "engine")
+	b.Must(p.Signal(syscall.SIGKILL))
+	b.Eventually("the end of the engine", func() bool { return !p.Alive() })
 }
 
 // process is one that the engine names of the container of a service.
 func (b *bed) process(host, service, field string) lab.Process {
 	b.Helper()
 	pid, err := strconv.Atoi(b.run(host, b.engine, "inspect", "--format", "{{.State."+field+"}}", "srr-lab-"+service))
-	b.must(err)
-	all := b.lab.PIDs(host)
+	b.Must(err)
+	all := b.Lab.PIDs(host)
 	i := slices.IndexFunc(all, func(p lab.Process) bool { return p.PID == pid })
 	if i < 0 {
 		b.Fatalf("process %d is none of %s", pid, host)
@@ -168,60 +154,25 @@ func (b *bed) process(host, service, field string) lab.Process {
 	return all[i]
 }
 
-func (b *bed) must(errs ...error) {
-	b.Helper()
-	if err := errors.Join(errs...); err != nil {
-		b.Fatal(err)
-	}
-}
-
 func (b *bed) run(host string, argv ...string) string {
 	b.Helper()
-	out, err := b.lab.Exec(b.ctx, host, argv...)
-	b.must(err)
-	return strings.TrimSpace(out)
-}
-
-// said is what one of our programs prints on a host, whatever its exit code.
-func (b *bed) said(host, program string, args ...string) string {
-	b.Helper()
-	cmd, err := b.lab.Command(b.ctx, host, append([]string{filepath.Join(b.bin, program)}, args...)...)
-	b.must(err)
-	out, _ := cmd.CombinedOutput()
-	return string(out)
-}
-
-// says waits until srrctl on a host prints something.
-func (b *bed) says(host, command, want string) {
-	b.Helper()
-	b.eventually(fmt.Sprintf("%q in srrctl %s on %s", want, command, host), func() bool {
-		return strings.Contains(b.said(host, "srrctl", strings.Fields(command)...), want)
-	})
-}
-
-func (b *bed) eventually(what string, holds func() bool) {
-	b.Helper()
-	for end := time.Now().Add(45 * time.Second); !holds(); <-time.After(250 * time.Millisecond) {
-		if time.Now().After(end) {
-			b.Fatalf("waited in vain for %s\n%s%s", what, b.said("n1", "srrctl", "events"), b.said("n2", "srrctl", "events"))
-		}
-	}
+	return strings.TrimSpace(b.Exec(host, argv...))
 }
 
 func (b *bed) settled() {
 	b.Helper()
-	ctx, cancel := context.WithTimeout(b.ctx, 45*time.Second)
+	ctx, cancel := context.WithTimeout(b.Ctx, 45*time.Second)
 	defer cancel()
 	if err := b.Settled(ctx); err != nil {
-		b.Fatalf("%v\n%s", err, b.said("n1", "srrctl", "events"))
+		b.Fatalf("%v\n%s", err, b.NodeOutput("n1", "srrctl", "events"))
 	}
 }
 
 // bring moves a service to a host, unless it is there.
 func (b *bed) bring(service, host string) {
 	b.Helper()
-	if b.Holder(b.ctx, service) != host {
-		b.eventually("a move that is taken", func() bool { return b.Move(b.ctx, service, host) == nil })
+	if b.Holder(b.Ctx, service) != host {
+		b.Eventually("a move that is taken", func() bool { return b.Move(b.Ctx, service, host) == nil })
 	}
 	b.runsOn(service, host)
 }
@@ -230,9 +181,9 @@ func (b *bed) bring(service, host string) {
 func (b *bed) runsOn(service, host string) {
 	b.Helper()
 	lines := len(b.written(service))
-	b.eventually(service+" on "+host, func() bool {
+	b.Eventually(service+" on "+host, func() bool {
 		all := b.written(service)
-		return len(all) > lines && strings.HasPrefix(all[len(all)-1], host+" ") && b.Holder(b.ctx, service) == host
+		return len(all) > lines && strings.HasPrefix(all[len(all)-1], host+" ") && b.Holder(b.Ctx, service) == host
 	})
 }
 
@@ -256,15 +207,15 @@ func (b *bed) replaced(do func()) {
 	b.Helper()
 	before := b.containers("web")
 	do()
-	b.eventually("a new container", func() bool { return b.containers("web") > before })
+	b.Eventually("a new container", func() bool { return b.containers("web") > before })
 	b.runsOn("web", "n1")
 }
 
 // served waits until the client gets its page from a host.
 func (b *bed) served(host string) {
 	b.Helper()
-	b.eventually("the page of "+host, func() bool {
-		page, _ := b.lab.Exec(b.ctx, "cl", "timeout", "2", "busybox", "wget", "-Y", "off", "-qO-", fmt.Sprintf("http://%s:8080/", address.Addr()))
+	b.Eventually("the page of "+host, func() bool {
+		page, _ := b.Lab.Exec(b.Ctx, "cl", "timeout", "2", "busybox", "wget", "-Y", "off", "-qO-", fmt.Sprintf("http://%s:8080/", address.Addr()))
 		return page == host+"\n"
 	})
 }

@@ -32,7 +32,7 @@ func (b *bed) steps(all ...func(*bed)) {
 		begin := time.Now()
 		step(b)
 		b.Logf("step %d: %v, %d containers so far", i+1, time.Since(begin).Round(time.Second), b.containers("web"))
-		if shown := b.said("n1", "srrctl", "events") + b.said("n2", "srrctl", "events") + b.said("n2", "srrctl", "show", "web"); strings.Contains(shown, secret) {
+		if shown := b.NodeOutput("n1", "srrctl", "events") + b.NodeOutput("n2", "srrctl", "events") + b.NodeOutput("n2", "srrctl", "show", "web"); strings.Contains(shown, secret) {
 			b.Errorf("the password is shown:\n%s", shown)
 		}
 	}
@@ -41,16 +41,16 @@ func (b *bed) steps(all ...func(*bed)) {
 // life: the container is killed, falls sick, outlives srrd, and moves.
 func life(b *bed) {
 	b.served("n1")
-	b.replaced(func() { b.must(b.process("n1", "web", "Pid").Signal(syscall.SIGKILL)) })
-	b.says("n1", "output web", "last words on n1")
+	b.replaced(func() { b.Must(b.process("n1", "web", "Pid").Signal(syscall.SIGKILL)) })
+	b.AwaitNodeSrrctl("n1", "output web", "last words on n1")
 
 	b.replaced(func() { b.run("n1", b.engine, "exec", "srr-lab-web", "/bin/sh", "-c", ": >/tmp/sick") })
-	b.says("n1", "events", "the health check of the container fails")
+	b.AwaitNodeSrrctl("n1", "events", "the health check of the container fails")
 
 	before := b.containers("web")
-	srrd, _ := b.lab.DaemonProcess("n1")
-	b.must(srrd.Signal(syscall.SIGKILL))
-	b.eventually("the end of srrd", func() bool { return !srrd.Alive() })
+	srrd, _ := b.Lab.DaemonProcess("n1")
+	b.Must(srrd.Signal(syscall.SIGKILL))
+	b.Eventually("the end of srrd", func() bool { return !srrd.Alive() })
 	b.settled()
 	b.runsOn("web", "n1")
 	if b.containers("web") != before {
@@ -65,11 +65,11 @@ func life(b *bed) {
 }
 
 func badInput(b *bed) {
-	text, err := os.ReadFile(b.lab.Path("n1", "srr.yaml"))
-	b.must(err)
-	file := b.lab.Path("n1", "bad.yaml")
-	b.must(os.WriteFile(file, []byte(strings.Replace(string(text), image, "localhost/missing:1", 1)), 0o600))
-	got := b.said("n1", "srrd", "check-config", "--config", file)
+	text, err := os.ReadFile(b.Lab.Path("n1", "srr.yaml"))
+	b.Must(err)
+	file := b.Lab.Path("n1", "bad.yaml")
+	b.Must(os.WriteFile(file, []byte(strings.Replace(string(text), image, "localhost/missing:1", 1)), 0o600))
+	got := b.NodeOutput("n1", "srrd", "check-config", "--config", file)
 	if !strings.Contains(got, "bad.yaml:") || !strings.Contains(got, b.engine+" pull localhost/missing:1") {
 		b.Errorf("an image that is not there: %s", got)
 	}
@@ -79,28 +79,28 @@ func badInput(b *bed) {
 func podmanKilled(b *bed) {
 	first := b.process("n2", "web", "Pid")
 	b.killEngine("n2")
-	b.must(b.process("n2", "web", "ConmonPid").Signal(syscall.SIGKILL))
+	b.Must(b.process("n2", "web", "ConmonPid").Signal(syscall.SIGKILL))
 	b.bring("web", "n1")
 	if first.Alive() {
 		b.Error("the container still runs on n2")
 	}
-	b.said("n2", "srrctl", "clear", "web")
+	b.NodeOutput("n2", "srrctl", "clear", "web")
 }
 
 // dockerKilled: the container runs on, and nobody else starts it until dockerd is back.
 func dockerKilled(b *bed) {
 	before := b.containers("web")
 	b.killEngine("n2")
-	b.says("n2", "show web", "could not check")
+	b.AwaitNodeSrrctl("n2", "show web", "could not check")
 	b.runsOn("web", "n2")
 
-	b.must(b.Move(b.ctx, "web", "n1"))
-	b.says("n2", "events", "it is not known whether the container runs")
-	srrd, _ := b.lab.DaemonProcess("n2")
-	b.must(srrd.Signal(syscall.SIGKILL)) // the next one knows no more
+	b.Must(b.Move(b.Ctx, "web", "n1"))
+	b.AwaitNodeSrrctl("n2", "events", "it is not known whether the container runs")
+	srrd, _ := b.Lab.DaemonProcess("n2")
+	b.Must(srrd.Signal(syscall.SIGKILL)) // the next one knows no more
 	lines := len(b.written("web"))
-	b.eventually("ten more seconds of the container", func() bool { return len(b.written("web")) > lines+180 })
-	if b.containers("web") != before || b.Holder(b.ctx, "web") != "" {
+	b.Eventually("ten more seconds of the container", func() bool { return len(b.written("web")) > lines+180 })
+	if b.containers("web") != before || b.Holder(b.Ctx, "web") != "" {
 		b.Fatal("web was started while nobody knew whether it runs")
 	}
 	b.startEngine("n2")
@@ -110,22 +110,22 @@ func dockerKilled(b *bed) {
 // deaf: a container that ignores TERM has the time-out of stop, and not the engine's ten seconds.
 func deaf(b *bed) {
 	file := filepath.Join(b.logs, "deaf")
-	b.must(os.WriteFile(file, nil, 0o600))
+	b.Must(os.WriteFile(file, nil, 0o600))
 	first, begin := b.process("n1", "web", "Pid"), time.Now()
-	b.must(b.Move(b.ctx, "web", "n2"))
-	b.eventually("the end of the container", func() bool { return !first.Alive() })
+	b.Must(b.Move(b.Ctx, "web", "n2"))
+	b.Eventually("the end of the container", func() bool { return !first.Alive() })
 	if took := time.Since(begin); took < 3*time.Second || took > 9*time.Second {
 		b.Errorf("it was killed after %v, want 4s", took)
 	}
-	b.must(os.Remove(file))
+	b.Must(os.Remove(file))
 	b.runsOn("web", "n2")
 }
 
 // foreign: a container that only has the name makes the start fail, and stays.
 func foreign(b *bed) {
 	id := b.run("n1", b.engine, "create", "--name", "srr-lab-web", image, "/bin/sh")
-	b.must(b.Move(b.ctx, "web", "n1"))
-	b.says("n1", "events", "the stop is verified: the container srr-lab-web was not created by srrd")
+	b.Must(b.Move(b.Ctx, "web", "n1"))
+	b.AwaitNodeSrrctl("n1", "events", "the stop is verified: the container srr-lab-web was not created by srrd")
 	b.run("n1", b.engine, "container", "inspect", id)
 }
 
@@ -133,7 +133,7 @@ func foreign(b *bed) {
 func fenced(b *bed) {
 	b.bring("ledger", "n1")
 	first := b.process("n1", "ledger", "Pid")
-	b.must(b.lab.KillDaemon("n1"))
+	b.Must(b.Lab.KillDaemon("n1"))
 	b.runsOn("ledger", "n2")
 	if b.containers("ledger"); first.Alive() {
 		b.Error("the container has outlived its lease")

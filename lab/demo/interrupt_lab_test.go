@@ -18,6 +18,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"srr/lab"
+	"srr/lab/labtest"
+	"srr/lab/poll"
 )
 
 // terminal is a pseudo-terminal whose foreground process group runs the
@@ -73,10 +75,7 @@ func (term *terminal) text() string {
 // TestInterrupt types Ctrl-C at several moments, or ends the demonstration with
 // TERM, and looks for anything that it has left.
 func TestInterrupt(t *testing.T) {
-	program, err := filepath.Abs("../../build/srr-lab")
-	if err != nil {
-		t.Fatal(err)
-	}
+	program := labtest.Built("srr-lab")
 	for _, c := range []struct {
 		name  string
 		after string // what the screen shows
@@ -115,11 +114,9 @@ func TestInterrupt(t *testing.T) {
 			if exit := (*exec.ExitError)(nil); !errors.As(err, &exit) {
 				t.Errorf("a demonstration that was interrupted ended with %v", err)
 			}
-			for until := time.Now().Add(30 * time.Second); !strings.Contains(term.text(), "interrupted"); {
-				if time.Now().After(until) {
-					t.Fatalf("it does not say why it ended:\n%s", term.text())
-				}
-				<-time.After(5 * time.Millisecond) // the last lines are on their way through the terminal
+			p := poll.Policy{Timeout: 30 * time.Second, Interval: 5 * time.Millisecond} // the last lines are still in the terminal
+			if p.WaitTrue(t.Context(), "the reason", func() bool { return strings.Contains(term.text(), "interrupted") }) != nil {
+				t.Fatalf("it does not say why it ended:\n%s", term.text())
 			}
 			for _, left := range lab.Left(prefix) {
 				t.Errorf("left: %s", left)

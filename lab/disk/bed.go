@@ -16,6 +16,7 @@ import (
 	"srr/lab"
 	"srr/lab/cluster"
 	"srr/lab/guest"
+	"srr/lab/poll"
 )
 
 // The services of the bed: a mirrored disk, and a web server that keeps its pages on it.
@@ -27,6 +28,8 @@ const (
 
 // serverAddr is where the web server is, wherever it runs.
 var serverAddr = lab.ServiceAddr(0)
+
+var polling = poll.Policy{Interval: 200 * time.Millisecond}
 
 // dataSize is that of a copy, with its header, where nothing else is asked for.
 const dataSize = 64 << 20
@@ -145,7 +148,7 @@ func (b *bed) power(ctx context.Context, on bool, names ...string) error {
 func (b *bed) make(ctx context.Context, copies int) error {
 	c := b.Client(nodes[0])
 	defer c.Close()
-	err := poll(ctx, "the mirror to be created", func() error {
+	err := polling.Wait(ctx, "the mirror to be created", func() error {
 		if err := b.known(ctx, copies); err != nil {
 			return err
 		}
@@ -195,7 +198,7 @@ func (b *bed) known(ctx context.Context, copies int) error {
 
 // equal waits until so many copies are good, by the word of the node that has the disk.
 func (b *bed) equal(ctx context.Context, copies int) error {
-	return poll(ctx, "all copies to be good", func() error {
+	return polling.Wait(ctx, "all copies to be good", func() error {
 		for _, host := range b.Live() {
 			s, err := b.Snapshot(ctx, host)
 			if err != nil {
@@ -207,19 +210,4 @@ func (b *bed) equal(ctx context.Context, copies int) error {
 		}
 		return errors.New("no node says that they are")
 	})
-}
-
-// poll waits until something does not fail any more.
-func poll(ctx context.Context, what string, try func() error) error {
-	for {
-		err := try()
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("wait for %s: %w: %w", what, context.Cause(ctx), err)
-		case <-time.After(200 * time.Millisecond):
-		}
-	}
 }

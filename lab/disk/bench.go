@@ -133,7 +133,7 @@ func (b *bed) useDRBD(ctx context.Context) error {
 		}
 	}
 	g := b.guests[first]
-	err := poll(ctx, "DRBD to be connected", func() error {
+	err := polling.Wait(ctx, "DRBD to be connected", func() error {
 		state, err := g.Run(ctx, "/lib/drbd/drbdsetup-84", "cstate", "0")
 		if err == nil && !strings.Contains(state, "Connected") {
 			err = errors.New(strings.TrimSpace(state))

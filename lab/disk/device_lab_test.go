@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"srr/lab/guest"
+	"srr/lab/labtest"
 )
 
 // TestDevice runs the tests of package device on a guest.
@@ -19,7 +20,7 @@ func TestDevice(t *testing.T) {
 	if err := g.Bring(ctx, guest.Extra{Module: "dm_thin_pool"}); err != nil {
 		t.Fatal(err)
 	}
-	tests, err := os.Open("../../build/guest/device.test")
+	tests, err := os.Open(labtest.Built("guest", "device.test"))
 	if err != nil {
 		t.Fatal(err)
 	}

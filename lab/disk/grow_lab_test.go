@@ -3,7 +3,6 @@
 package disk
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -15,6 +14,7 @@ import (
 
 	"srr/lab/cluster"
 	"srr/lab/guest"
+	"srr/lab/labtest"
 )
 
 // growVerbs are shell functions for the guest. $fs is the type of a file system, and the name of its disk.
@@ -33,17 +33,17 @@ unharmed() { touch /tmp/enough; wait; [ ! -e /tmp/failed ]; ! dmesg | grep -iE '
 // growBed has an ext4 and an XFS disk. Their replicas are sparse files, on the guest n1 and on n2.
 type growBed struct {
 	*bed
-	t   *testing.T
-	ctx context.Context
+	labtest.Fixture
 }
 
 func newGrowBed(t *testing.T) *growBed {
-	ctx, l, build := up(t, "guest")
-	g := &growBed{&bed{lab: l}, t, ctx}
+	f := up(t, "guest")
+	ctx, l := f.Ctx, f.Lab
+	g := &growBed{&bed{lab: l}, f}
 	pki, err := cluster.Certify(l, nodes...)
-	g.must(err)
+	g.Must(err)
 	c := cluster.Config{
-		Binary: build + "/srrd", Restart: time.Second, PKI: pki, Quorum: strings.TrimSuffix(cluster.ThreeVoters, "}") + ", lease: 1m}",
+		Binary: labtest.Built("srrd"), Restart: time.Second, PKI: pki, Quorum: strings.TrimSuffix(cluster.ThreeVoters, "}") + ", lease: 1m}",
 		Services: []cluster.Service{{Name: "other", On: cluster.Equal("n3"), Settings: []string{fmt.Sprintf("addresses: [%s]", serverAddr)}}}, // it votes, too
 	}
 	for _, fs := range []string{"ext4", "xfs"} {
@@ -56,53 +56,46 @@ func newGrowBed(t *testing.T) *growBed {
 				Name: fs, On: cluster.Equal(node), Settings: []string{fmt.Sprintf("mirror: {device: %s, mount: %s, timeout: 30s}", file, mount)},
 			})
 		}
-		g.must(makeFile(l.Path("n2", fs), 0))
+		g.Must(makeFile(l.Path("n2", fs), 0))
 	}
 	g.Cluster, err = cluster.Start(l, c)
-	g.must(err)
-	g.guests, err = guest.Install(ctx, l, guest.Options{Files: build + "/guest", Data: 256 << 20, Seed: 1})
-	g.must(err)
-	g.must(errors.Join(g.power(ctx, true, "n1"), l.WaitReady(ctx)))
-	g.must(g.guests["n1"].Bring(ctx, guest.Extra{Module: "xfs", Programs: []string{"sbin/mkfs.xfs", "sbin/resize2fs"}}))
+	g.Must(err)
+	g.guests, err = guest.Install(ctx, l, guest.Options{Files: labtest.Built("guest"), Data: 256 << 20, Seed: 1})
+	g.Must(err)
+	g.Must(errors.Join(g.power(ctx, true, "n1"), l.WaitReady(ctx)))
+	g.Must(g.guests["n1"].Bring(ctx, guest.Extra{Module: "xfs", Programs: []string{"sbin/mkfs.xfs", "sbin/resize2fs"}}))
 	g.run("", "mkfs.ext4 -q /dev/vdb; mkdir /replicas; mount /dev/vdb /replicas")
 	return g
 }
 
-func (g *growBed) must(err error) {
-	g.t.Helper()
-	if err != nil {
-		g.t.Fatal(err)
-	}
-}
-
 func (g *growBed) run(fs, script string) string {
-	g.t.Helper()
-	out, err := g.guests["n1"].Run(g.ctx, "sh", "-c", "fs="+fs+"\n"+growVerbs+script)
-	if g.t.Log(out); err != nil {
-		g.t.Fatalf("%s: %s\n%v", fs, script, err)
+	g.Helper()
+	out, err := g.guests["n1"].Run(g.Ctx, "sh", "-c", "fs="+fs+"\n"+growVerbs+script)
+	if g.Log(out); err != nil {
+		g.Fatalf("%s: %s\n%v", fs, script, err)
 	}
 	return out
 }
 
 // enlarge gives both devices room for so many MiB.
 func (g *growBed) enlarge(fs string, mib int64) {
-	g.t.Helper()
-	g.must(os.Truncate(g.lab.Path("n2", fs), mib<<20+header))
+	g.Helper()
+	g.Must(os.Truncate(g.lab.Path("n2", fs), mib<<20+header))
 	g.run(fs, fmt.Sprintf("truncate -s %d /replicas/$fs", mib<<20+header))
 }
 
 // allocated is how many KiB the replicas of n1 and n2 take.
 func (g *growBed) allocated(fs string) (kib [2]int64) {
-	g.t.Helper()
+	g.Helper()
 	var s syscall.Stat_t
 	_, err := fmt.Sscan(g.run(fs, "du -k /replicas/$fs"), &kib[0])
-	g.must(errors.Join(err, syscall.Stat(g.lab.Path("n2", fs), &s)))
+	g.Must(errors.Join(err, syscall.Stat(g.lab.Path("n2", fs), &s)))
 	kib[1] = s.Blocks / 2
 	return kib
 }
 
 func (g *growBed) create(fs string, mib int64) {
-	g.t.Helper()
+	g.Helper()
 	g.enlarge(fs, mib)
 	g.run(fs, `
 await 'srrctl mirror create $fs --$fs --overwrite'
@@ -113,14 +106,14 @@ cp /bin/busybox /srv/$fs/precious`)
 
 // trim expects fstrim to free the space of a deleted file on both replicas.
 func (g *growBed) trim(fs string) {
-	g.t.Helper()
+	g.Helper()
 	g.run(fs, `
 [ "$(queue max_sectors_kb) $(queue nr_requests) $(queue discard_max_bytes)" = "128 32 67108864" ]
 for i in 1 2 3 4; do cat /bin/busybox; done >/srv/$fs/large; sync`)
 	before := g.allocated(fs)
 	g.run(fs, "rm /srv/$fs/large; sync; sleep 1; sync; fstrim /srv/$fs")
 	if after := g.allocated(fs); before[0]-after[0] < 6<<10 || before[1]-after[1] < 6<<10 {
-		g.t.Errorf("%s: the replicas took %v KiB, and take %v after fstrim", fs, before, after)
+		g.Errorf("%s: the replicas took %v KiB, and take %v after fstrim", fs, before, after)
 	}
 }
 
@@ -149,7 +142,7 @@ srrctl mirror grow $fs | grep 'install the package xfsprogs'
 await 'srrctl status | grep xfs_growfs'
 [ $(mib) -lt 304 ]
 unharmed`)
-	g.must(g.guests["n1"].Bring(g.ctx, guest.Extra{Programs: []string{"usr/sbin/xfs_growfs"}}))
+	g.Must(g.guests["n1"].Bring(g.Ctx, guest.Extra{Programs: []string{"usr/sbin/xfs_growfs"}}))
 	g.run("xfs", `load
 await '[ $(mib) -gt 304 ]'
 await '! srrctl status | grep xfs_growfs'
@@ -158,7 +151,7 @@ unharmed`)
 
 	// A replica is silent for longer than the kernel waits by default, but within its timeout.
 	g.run("ext4", "dmesg -c >/dev/null")
-	g.must(g.lab.Drop("n2", "eth0", true))
+	g.Must(g.lab.Drop("n2", "eth0", true))
 	defer time.AfterFunc(8*time.Second, func() { _ = g.lab.Drop("n2", "eth0", false) }).Stop()
 	g.run("ext4", "load; sleep 2; unharmed; ! dmesg | grep 'timed out'")
 

@@ -42,7 +42,7 @@ func (b *bed) judge(ctx context.Context, log io.Writer) (out Outcome, err error)
 	if _, err := c.Do(ctx, api.Request{Verb: api.Stop, Unit: group}); err != nil {
 		return out, err
 	}
-	err = poll(ctx, "the disk to be unmounted", func() error {
+	err = polling.Wait(ctx, "the disk to be unmounted", func() error {
 		for _, name := range nodes { // a node that is stopping it still writes
 			if i := b.Instance(ctx, name, disk); i == nil || !strings.HasSuffix(i.State, "/stopped") {
 				return fmt.Errorf("%s does not say that it has stopped", name)

@@ -6,13 +6,12 @@ import (
 	"context"
 	"errors"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"srr/lab"
 	"srr/lab/guest"
+	"srr/lab/labtest"
 )
 
 // startOne starts a bed in which only n1 is a guest. It has the disk.
@@ -21,40 +20,21 @@ func startOne(t *testing.T, o guest.Options) (context.Context, *bed) {
 	return start(t, "guest", bedOptions{Options: o})
 }
 
-// up starts a network of the lab, which ends with the test. It also returns the directory of the programs.
-func up(t *testing.T, topology string) (context.Context, *lab.Lab, string) {
+// up starts a topology with guests.
+func up(t *testing.T, topology string) labtest.Fixture {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Minute)
-	t.Cleanup(cancel)
-	build, err := filepath.Abs("../../build")
-	if err != nil {
-		t.Fatal(err)
-	}
-	l, err := lab.Up(ctx, lab.Options{Topology: topology, Timers: "emulated"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { l.Close() })
-	t.Cleanup(func() {
-		if t.Failed() {
-			logs := filepath.Join(build, "failed-disk-test")
-			t.Logf("what all nodes wrote is in %s: %v", logs, l.SaveLogs(logs))
-		}
-	})
-	return ctx, l, build
+	return labtest.Up(t, labtest.Options{Topology: topology, Timers: "emulated", Timeout: 20 * time.Minute})
 }
 
 // start starts a bed on a network of the lab. It ends with the test.
 func start(t *testing.T, topology string, o bedOptions) (context.Context, *bed) {
 	t.Helper()
-	ctx, l, build := up(t, topology)
-	o.Files, o.Seed, o.srrd = filepath.Join(build, "guest"), 1, filepath.Join(build, "srrd")
-	b, err := newBed(ctx, l, o)
-	if err != nil {
-		t.Fatal(err)
-	}
+	f := up(t, topology)
+	o.Files, o.Seed, o.srrd = labtest.Built("guest"), 1, labtest.Built("srrd")
+	b, err := newBed(f.Ctx, f.Lab, o)
+	f.Must(err)
 	t.Cleanup(b.writer.Stop)
-	return ctx, b
+	return f.Ctx, b
 }
 
 // TestKernel: a real kernel mounts a mirrored disk, loses its power while records are written, and goes
@@ -96,7 +76,7 @@ func TestCutOff(t *testing.T) {
 		t.Fatal(err)
 	}
 	began := time.Now()
-	err = poll(ctx, "the disk to be given back", func() error {
+	err = polling.Wait(ctx, "the disk to be given back", func() error {
 		left, err := g.Run(ctx, "sh", "-c", "grep /srv/web /proc/mounts; ls /sys/block/nbd*/pid 2>/dev/null; ps | grep ' D ' | grep -v grep; true")
 		if err == nil && left != "" {
 			err = errors.New(strings.TrimSpace(left))

@@ -5,19 +5,15 @@ package disk
 import (
 	"context"
 	"errors"
-	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
 	"srr/lab"
 	"srr/lab/guest"
+	"srr/lab/labtest"
 )
 
-func TestMain(m *testing.M) {
-	lab.RunHelper()
-	os.Exit(m.Run())
-}
+func TestMain(m *testing.M) { labtest.Main(m) }
 
 // TestPowerCut: a file system of one guest keeps what was flushed over a loss of power. Without the
 // flush it does not, so that this lab would notice a disk that forgets to pass it on.
@@ -45,29 +41,12 @@ func TestPowerCut(t *testing.T) {
 // powerOn boots a guest whose second disk has the given size. It ends with the test.
 func powerOn(ctx context.Context, t *testing.T, size int64) (*lab.Lab, *guest.Guest) {
 	t.Helper()
-	l, err := lab.Up(ctx, lab.Options{Topology: "guests", Timers: "emulated"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if t.Failed() {
-			_ = l.SaveLogs("../../build/failed-disk-test")
-		}
-		l.Close()
-	})
-	files, err := filepath.Abs("../../build/guest")
-	if err != nil {
-		t.Fatal(err)
-	}
-	guests, err := guest.Install(ctx, l, guest.Options{Files: files, Data: size, Seed: 1})
-	if err != nil {
-		t.Fatal(err)
-	}
+	f := up(t, "guests")
+	guests, err := guest.Install(ctx, f.Lab, guest.Options{Files: labtest.Built("guest"), Data: size, Seed: 1})
+	f.Must(err)
 	g := guests["n1"]
-	if err := g.PowerOn(ctx); err != nil {
-		t.Fatal(err)
-	}
-	return l, g
+	f.Must(g.PowerOn(ctx))
+	return f.Lab, g
 }
 
 // address of the guest, and of its web server.

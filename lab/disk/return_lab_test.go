@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"srr/lab/guest"
+	"srr/lab/labtest"
 )
 
 // TestReturn: a copy was away for a minute while a database was busy. It gets little more than what was
@@ -20,31 +21,25 @@ import (
 func TestReturn(t *testing.T) {
 	ctx, b := startOne(t, guest.Options{Data: 192 << 20})
 	b.writer.Stop()
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	must(b.equal(ctx, len(nodes)))
-	must(b.startPostgres(ctx))
-	must(errors.Join(b.equal(ctx, len(nodes)), b.power(ctx, false, "n2")))
+	labtest.Must(t, b.equal(ctx, len(nodes)))
+	labtest.Must(t, b.startPostgres(ctx))
+	labtest.Must(t, errors.Join(b.equal(ctx, len(nodes)), b.power(ctx, false, "n2")))
 	select { // the absence that is measured
 	case <-time.After(time.Minute):
 	case <-ctx.Done():
 	}
-	must(errors.Join(b.power(ctx, true, "n2"), b.equal(ctx, len(nodes))))
+	labtest.Must(t, errors.Join(b.power(ctx, true, "n2"), b.equal(ctx, len(nodes))))
 	s, err := b.Snapshot(ctx, "n1")
-	must(err)
+	labtest.Must(t, err)
 	svc, err := s.FindService(disk)
-	must(err)
+	labtest.Must(t, err)
 	c := svc.Mirror.Of("n2")
 	t.Logf("%.1f MB were copied, of regions with %.1f MB that were written to", float64(c.CopiedBytes)/1e6, float64(c.MissedBytes)/1e6)
 	if c.MissedBytes == 0 || c.CopiedBytes > 2*c.MissedBytes {
 		t.Errorf("%+v", c)
 	}
 	done, err := b.guests["n1"].Run(ctx, "sh", "-c", "kill $(pidof pgbench); sleep 1; cat /tmp/pgbench; kill -INT $(head -n 1 /srv/web/pg/postmaster.pid)")
-	if must(err); !strings.Contains(done, "progress") {
+	if labtest.Must(t, err); !strings.Contains(done, "progress") {
 		t.Errorf("the database was not busy: %s", done)
 	}
 }

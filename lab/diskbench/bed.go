@@ -11,10 +11,13 @@ import (
 	"srr/internal/api"
 	"srr/lab"
 	"srr/lab/cluster"
+	"srr/lab/poll"
 )
 
 // The nodes. Each disk is served on the primary.
 const primary, standby, witness = "n1", "n2", "n3"
+
+var polling = poll.Policy{Timeout: time.Minute, Interval: 25 * time.Millisecond}
 
 // bed is a lab in which all subjects serve both disks.
 type bed struct {
@@ -113,7 +116,7 @@ func (b *bed) startMirrors(ctx context.Context) error {
 func (b *bed) change(ctx context.Context, change api.MirrorChange) error {
 	c := b.cluster.Client(primary)
 	defer c.Close()
-	return poll(ctx, "mirror "+change.Do, func() error {
+	return polling.Wait(ctx, "mirror "+change.Do, func() error {
 		_, err := c.ChangeMirror(ctx, change)
 		return err
 	})
@@ -141,22 +144,5 @@ func (b *bed) expect(ctx context.Context, d disk, state string) error {
 }
 
 func (b *bed) await(ctx context.Context, d disk, state string) error {
-	return poll(ctx, "the standby", func() error { return b.expect(ctx, d, state) })
-}
-
-// poll tries for a minute.
-func poll(ctx context.Context, what string, try func() error) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	for {
-		err := try()
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("wait for %s: %w: %w", what, context.Cause(ctx), err)
-		case <-time.After(25 * time.Millisecond):
-		}
-	}
+	return polling.Wait(ctx, "the standby", func() error { return b.expect(ctx, d, state) })
 }

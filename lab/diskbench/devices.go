@@ -94,7 +94,7 @@ func (b *bed) makeSlowDisk(ctx context.Context, d device) error {
 	if _, err := b.lab.Start(d.node, "slow-"+d.subject.String(), slices.Concat(b.SlowDisk, []string{store, mount})...); err != nil {
 		return err
 	}
-	if err := poll(ctx, "a FUSE mount", func() error { return b.run(ctx, d.node, "test", "-s", mount) }); err != nil {
+	if err := polling.Wait(ctx, "a FUSE mount", func() error { return b.run(ctx, d.node, "test", "-s", mount) }); err != nil {
 		return err
 	}
 	out, err := b.lab.Exec(ctx, d.node, "losetup", "--find", "--show", "--direct-io=on", mount)

@@ -16,6 +16,7 @@ import (
 	"srr/internal/api"
 	"srr/lab"
 	"srr/lab/cluster"
+	"srr/lab/labtest"
 )
 
 var hosts = []string{"n1", "n2", "n3"}
@@ -38,7 +39,6 @@ type bed struct {
 	topology string
 	k        *cluster.Cluster
 	config   cluster.Config
-	bin      string   // directory of the programs under test
 	shared   string   // directory that is the same on all hosts
 	history  *history // what the services themselves say
 }
@@ -46,19 +46,15 @@ type bed struct {
 // newBed starts three hosts with the group shop (the resource disk, the web
 // server on it, and log, which is not critical), the address vip, and app, whose
 // primitives do what scripts tell them.
-func newBed(ctx context.Context, topology string) (*bed, error) {
-	bin, err := filepath.Abs("../../build")
-	if err != nil {
-		return nil, err
-	}
+func newBed(ctx context.Context, topology, logDir string) (*bed, error) {
 	l, err := lab.Up(ctx, lab.Options{Topology: topology, Timers: "bfd50"})
 	if err != nil {
 		return nil, err
 	}
-	b := &bed{l: l, topology: topology, bin: bin, shared: filepath.Join(filepath.Dir(l.EchoProgram()), "test")}
+	b := &bed{l: l, topology: topology, shared: filepath.Join(filepath.Dir(l.EchoProgram()), "test")}
 	b.history = &history{file: filepath.Join(b.shared, "history")}
 	if err := b.start(ctx); err != nil {
-		b.save("../../build/failed-faults/start")
+		b.save(logDir)
 		b.down()
 		return nil, err
 	}
@@ -102,7 +98,7 @@ func (b *bed) configuration() cluster.Config {
 	makefile := func(service string) string { return "make: " + filepath.Join(b.shared, service+".mk") }
 	address := func(service string) string { return fmt.Sprintf("addresses: [%s]", addresses[service]) }
 	return cluster.Config{
-		Binary: filepath.Join(b.bin, "srrd"), Restart: 100 * time.Millisecond,
+		Binary: labtest.Built("srrd"), Restart: 100 * time.Millisecond,
 		Groups: []cluster.Group{{Name: "shop", On: all}},
 		Services: []cluster.Service{
 			{Name: "disk", On: all, Settings: []string{"group: shop", makefile("disk"), "check: {primitive: true, interval: 2s}"}},

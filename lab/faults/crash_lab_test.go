@@ -11,6 +11,7 @@ import (
 
 	"srr/internal/api"
 	"srr/lab"
+	"srr/lab/poll"
 )
 
 // flap takes a link down and up again, ten times a second.
@@ -23,20 +24,11 @@ func (r *run) flap(ctx context.Context, args []string, _ string) error {
 		if err := r.b.l.SetLink(args[0], args[1], i%2 == 1); err != nil {
 			return err
 		}
-		if err := pause(ctx, 50*time.Millisecond); err != nil {
+		if err := poll.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-time.After(d):
-		return nil
-	}
 }
 
 // crashLoop kills srrd again and again, each time as soon as it is back.
@@ -54,7 +46,7 @@ func (r *run) crashLoop(ctx context.Context, args []string, _ string) error {
 		if err := r.crash(ctx, args[0]); err != nil {
 			return err
 		}
-		if err := pause(ctx, between); err != nil {
+		if err := poll.Sleep(ctx, between); err != nil {
 			return err
 		}
 	}
@@ -118,7 +110,7 @@ func (r *run) crashSweep(ctx context.Context, args []string, _ string) error {
 			if err != nil {
 				return err
 			}
-			if err := pause(ctx, after); err != nil {
+			if err := poll.Sleep(ctx, after); err != nil {
 				return err
 			}
 			if err := r.crash(ctx, []string{from, to}[k]); err != nil {

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"srr/lab/poll"
 )
 
 // limitFiles lets srrd open only so many files more than it has open.
@@ -176,5 +178,5 @@ func (r *run) thawDisk(ctx context.Context, _ []string, _ string) error {
 		undo()
 	}
 	r.undo = nil
-	return pause(ctx, 10*time.Millisecond)
+	return poll.Sleep(ctx, 10*time.Millisecond)
 }

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"srr/lab/poll"
 )
 
 // patience for what must happen, on a machine that does other things too.
@@ -82,7 +84,7 @@ func (r *run) last(ctx context.Context, args []string, _ string) error {
 	if err != nil {
 		return err
 	}
-	return pause(ctx, d)
+	return poll.Sleep(ctx, d)
 }
 
 // stays watches that nothing starts for a while.

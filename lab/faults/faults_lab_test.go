@@ -6,29 +6,23 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"srr/lab"
+	"srr/lab/labtest"
 	"srr/lab/statuscheck"
 )
 
 var slow = flag.Bool("slow", true, "also run the scripts that take minutes")
 
-func TestMain(m *testing.M) {
-	lab.RunHelper()
-	os.Exit(m.Run())
-}
+func TestMain(m *testing.M) { labtest.Main(m) }
 
 // TestFaults plays testdata/*.txt on one running cluster. After a script that
 // failed or does not end green, the next one gets a new cluster.
 func TestFaults(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Fatal("this test makes network namespaces: run it as root, or by `make lab-faults`")
-	}
+	labtest.RequireRoot(t)
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no scripts: %v", err)
@@ -52,13 +46,13 @@ func TestFaults(t *testing.T) {
 				b = nil
 			}
 			if b == nil {
-				if b, err = newBed(ctx, s.topology); err != nil {
+				if b, err = newBed(ctx, s.topology, labtest.LogDir(t)); err != nil {
 					t.Fatal(err)
 				}
 			}
 			reusable := play(ctx, t, b, s)
 			if t.Failed() {
-				b.save("../../build/failed-faults/" + name)
+				b.save(labtest.LogDir(t))
 			}
 			if !reusable {
 				b.down()

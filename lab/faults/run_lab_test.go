@@ -14,6 +14,7 @@ import (
 	"srr/internal/api"
 	"srr/lab"
 	"srr/lab/echo"
+	"srr/lab/poll"
 	"srr/lab/probe"
 	"srr/lab/statuscheck"
 )
@@ -188,21 +189,7 @@ func ends(word string, args []string) bool {
 
 // wait polls until nothing is missing.
 func wait(ctx context.Context, limit time.Duration, what string, missing func() string) error {
-	deadline := time.Now().Add(limit)
-	for {
-		text := missing()
-		if text == "" {
-			return nil
-		}
-		if time.Now().After(deadline) {
-			return fmt.Errorf("wait for %s: %s after %v", what, text, limit)
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("wait for %s: %s: %w", what, text, context.Cause(ctx))
-		case <-time.After(20 * time.Millisecond):
-		}
-	}
+	return poll.Policy{Timeout: limit, Interval: 20 * time.Millisecond}.WaitClear(ctx, what, missing)
 }
 
 // events are the changes of state in a host's journal since the beginning.

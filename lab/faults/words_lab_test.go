@@ -13,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"srr/lab/labtest"
 )
 
 // word is what scripts say besides the faults of the lab.
@@ -90,8 +92,7 @@ func init() {
 func (b *bed) srrctl(ctx context.Context, host string, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, filepath.Join(b.bin, "srrctl"), append([]string{"--socket", b.l.Path(host, "run/srr/srrd.sock")}, args...)...)
-	out, err := cmd.CombinedOutput()
+	out, err := labtest.SrrctlCommand(ctx, b.l, host, args...).CombinedOutput()
 	return string(out), err
 }
 

@@ -29,6 +29,7 @@ import (
 	"srr/internal/api/client"
 	"srr/internal/mirror/nbd"
 	"srr/lab"
+	"srr/lab/poll"
 )
 
 // Guest is one machine.
@@ -123,12 +124,9 @@ func (g *Guest) PowerOff() error {
 // AwaitReboot waits until a guest that was told to reboot has shut down, and boots it.
 func (g *Guest) AwaitReboot(ctx context.Context) error {
 	g.booted.Store(false)
-	for g.emulator.Alive() {
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("wait for %s to shut down: %w", g.Name, context.Cause(ctx))
-		case <-time.After(50 * time.Millisecond):
-		}
+	p := poll.Policy{Interval: 50 * time.Millisecond}
+	if err := p.WaitTrue(ctx, g.Name+" to shut down", func() bool { return !g.emulator.Alive() }); err != nil {
+		return err
 	}
 	if err := g.PowerOff(); err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/lab/poll"
 )
 
 // The members of the cluster. The primary has the CA and the strict service, the standby the virtual IP.
@@ -175,7 +176,7 @@ func (c *certificates) copy(from, source, to, target string) task {
 func (c *certificates) each(names []string, check func(ctx context.Context, name string) error) task {
 	return func(ctx context.Context) error {
 		for _, name := range names {
-			if err := poll(ctx, 300*time.Millisecond, func() error { return check(ctx, name) }); err != nil {
+			if err := poll.Until(ctx, 300*time.Millisecond, func() error { return check(ctx, name) }); err != nil {
 				return fmt.Errorf("on %s: %w", name, err)
 			}
 		}

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -25,13 +24,12 @@ import (
 	"srr/internal/mirror/nbd/nbdtest"
 	"srr/lab"
 	"srr/lab/cluster"
+	"srr/lab/labtest"
 	"srr/lab/ledger"
+	"srr/lab/poll"
 )
 
-func TestMain(m *testing.M) {
-	lab.RunHelper()
-	os.Exit(m.Run())
-}
+func TestMain(m *testing.M) { labtest.Main(m) }
 
 const (
 	// lifeLeft is that of the first certificates. The members only have to meet once in that time.
@@ -44,9 +42,6 @@ const (
 // TestCertificates is journey-certificates in namespaces, and so without the wrong clocks. The strict service
 // is a ledger, and the test itself writes to the mirror.
 func TestCertificates(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Fatal("this test makes network namespaces: run it as root, or by `make lab`")
-	}
 	b := newBed(t)
 	start := stage{"Start the cluster", []task{
 		b.loseCA, b.start, b.createMirror, b.connect,
@@ -54,11 +49,11 @@ func TestCertificates(t *testing.T) {
 	}}
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
-	b.must(b.run(ctx, slices.Concat([]stage{start}, b.expiry(), b.recovery())))
-	b.must(b.concludeStatus(ctx))
+	b.Must(b.run(ctx, slices.Concat([]stage{start}, b.expiry(), b.recovery())))
+	b.Must(b.concludeStatus(ctx))
 	b.stopWriting()
-	b.must(b.prints(primary, "srrctl show pgdisk", "[UU]")(ctx))
-	b.must(b.undisturbed())
+	b.Must(b.prints(primary, "srrctl show pgdisk", "[UU]")(ctx))
+	b.Must(b.undisturbed())
 	for _, name := range servers {
 		if lost := b.lost(name); lost > 0 {
 			t.Errorf("the replica on %s lacks %d of %d acknowledged writes", name, lost, b.written.Load())
@@ -68,8 +63,7 @@ func TestCertificates(t *testing.T) {
 
 type bed struct {
 	certificates
-	t       *testing.T
-	bin     string
+	labtest.Fixture
 	cluster *cluster.Cluster
 
 	written     atomic.Uint64 // the last acknowledged write; they count from 1
@@ -78,68 +72,57 @@ type bed struct {
 }
 
 func newBed(t *testing.T) *bed {
-	b := &bed{t: t, stopWriting: func() {}}
+	b := &bed{Fixture: labtest.New(t, labtest.Options{}), stopWriting: func() {}}
 	var err error
-	b.bin, err = filepath.Abs("../../build")
-	b.must(err)
 	b.procedures, err = readProcedures("../../docs/security.md")
-	b.must(err)
+	b.Must(err)
 	network := topology("certificates", nil, members)
 	network.Nodes[slices.Index(members, witness)].Kind = lab.Client // hosts become peers
-	logs := filepath.Join(b.bin, "certificates-test")
+	logs := labtest.Built("certificates-test")
 	b.site, err = newSite(t.Context(), Options{Logs: logs, Out: t.Output()}, network)
-	b.must(err)
+	b.Must(err)
 	t.Cleanup(func() {
-		if t.Failed() {
-			t.Logf("see %s (%v)", logs, b.lab.SaveLogs(logs))
-		}
-		b.must(b.close())
+		labtest.SaveLogsIfFailed(t, b.lab)
+		b.Must(b.close())
 	})
 	b.restartDaemon, b.writes, b.undisturbed = b.signalRestart, b.moreWrites, b.oneRun
 	for _, name := range members {
-		b.hosts[name] = node{b.lab, name, b.bin}
-		b.must(os.MkdirAll(b.lab.Path(name, "home"), 0o700))
+		b.hosts[name] = node{b.lab, name, labtest.Built()}
+		b.Must(os.MkdirAll(b.lab.Path(name, "home"), 0o700))
 	}
 	for _, name := range servers {
-		b.must(os.WriteFile(b.lab.Path(name, "run/replica"), make([]byte, header+blocks*block), 0o600))
+		b.Must(os.WriteFile(b.lab.Path(name, "run/replica"), make([]byte, header+blocks*block), 0o600))
 	}
 	b.certify(time.Now().Add(lifeLeft - ca.ValidNode))
 	return b
 }
 
-func (b *bed) must(err error) {
-	b.t.Helper()
-	if err != nil {
-		b.t.Fatal(err)
-	}
-}
-
 // certify creates the CA, its CRL and the certificates as of a past date.
 func (b *bed) certify(then time.Time) {
-	b.must(os.MkdirAll(b.lab.Path(primary, "pki"), 0o755))
+	b.Must(os.MkdirAll(b.lab.Path(primary, "pki"), 0o755))
 	authority, err := ca.Create(b.lab.Path(primary, "pki", identity.DirCA), "lab", then)
-	b.must(err)
+	b.Must(err)
 	defer authority.Close()
 	for i, name := range members {
 		n := ca.Node{Name: name}
 		if name != witness {
 			n.RouterID, err = routerid.Parse(b.lab.Topology().Nodes[i].RouterID.String())
-			b.must(err)
+			b.Must(err)
 		}
 		keys, err := ca.NewPrivateKeys()
-		b.must(err)
+		b.Must(err)
 		certs, err := authority.IssueNode(n, keys.Public(), ca.ValidNode, then)
-		b.must(err)
+		b.Must(err)
 		list, err := authority.CRL(then)
-		b.must(err)
-		b.must(ca.WriteNode(b.lab.Path(name, "pki"), authority.Certificate, list, certs, &keys))
+		b.Must(err)
+		b.Must(ca.WriteNode(b.lab.Path(name, "pki"), authority.Certificate, list, certs, &keys))
 	}
 }
 
 func (b *bed) start(context.Context) (err error) {
 	both := cluster.Preferences{primary: 200, standby: 100}
 	b.cluster, err = cluster.Start(b.lab, cluster.Config{
-		Binary: filepath.Join(b.bin, "srrd"), Restart: 100 * time.Millisecond, Witness: witness,
+		Binary: labtest.Built("srrd"), Restart: 100 * time.Millisecond, Witness: witness,
 		PKI:    func(name string) string { return b.lab.Path(name, "pki") },
 		Quorum: "{voters: {db1: 192.0.2.1, db2: 192.0.2.2, witness: 192.0.2.3}}",
 		Groups: []cluster.Group{{Name: "pg", On: both}},
@@ -161,7 +144,7 @@ func (b *bed) ledger() string { return b.lab.Path(primary, "ledger") }
 // createMirror repeats the command, which is refused until the other server and the voters are known.
 func (b *bed) createMirror(ctx context.Context) error {
 	return inOrder(ctx, b.prints(primary, "srrctl explain pgdisk", "srrctl mirror create pgdisk"), func(ctx context.Context) error {
-		return poll(ctx, 300*time.Millisecond, func() error { return b.on(primary, "srrctl mirror create pgdisk")(ctx) })
+		return poll.Until(ctx, 300*time.Millisecond, func() error { return b.on(primary, "srrctl mirror create pgdisk")(ctx) })
 	})
 }
 
@@ -178,7 +161,7 @@ func (b *bed) signalRestart(ctx context.Context, name string) error {
 	if err := old.Signal(signal); err != nil {
 		return err
 	}
-	return poll(ctx, 20*time.Millisecond, func() error {
+	return poll.Until(ctx, 20*time.Millisecond, func() error {
 		if p, running := b.lab.DaemonProcess(name); !running || p.PID == old.PID {
 			return fmt.Errorf("srrd has not restarted on %s", name)
 		}
@@ -189,7 +172,7 @@ func (b *bed) signalRestart(ctx context.Context, name string) error {
 // connect starts the client of the mirror. It never reconnects, and puts write n into block n modulo their number.
 func (b *bed) connect(ctx context.Context) error {
 	var disk *nbdtest.Client
-	err := poll(ctx, 100*time.Millisecond, func() (err error) {
+	err := poll.Until(ctx, 100*time.Millisecond, func() (err error) {
 		disk, err = nbdtest.Dial(b.lab.Path(primary, "run/nbd"), "pgdisk")
 		return err
 	})
@@ -197,9 +180,9 @@ func (b *bed) connect(ctx context.Context) error {
 		return err
 	}
 	var client sync.WaitGroup
-	running, stop := context.WithCancel(b.t.Context())
+	running, stop := context.WithCancel(b.Context())
 	b.stopWriting = func() { stop(); client.Wait() }
-	b.t.Cleanup(disk.Cut)
+	b.Cleanup(disk.Cut)
 	client.Go(func() {
 		for n := uint64(1); running.Err() == nil; n++ {
 			if err := disk.WriteAt(content(n), int64(n%blocks)*block, true); err != nil {
@@ -208,7 +191,7 @@ func (b *bed) connect(ctx context.Context) error {
 			}
 			b.written.Store(n)
 			b.responses.Answered(time.Now())
-			sleep(running, 20*time.Millisecond)
+			_ = poll.Sleep(running, 20*time.Millisecond)
 		}
 	})
 	return nil
@@ -218,7 +201,7 @@ func content(n uint64) []byte { return bytes.Repeat(binary.BigEndian.AppendUint6
 
 func (b *bed) moreWrites(ctx context.Context) error {
 	want := b.written.Load() + 10
-	err := poll(ctx, 20*time.Millisecond, func() error {
+	err := poll.Until(ctx, 20*time.Millisecond, func() error {
 		if b.written.Load() < want && b.writeError.Load() == nil {
 			return errors.New("the mirror acknowledges no writes")
 		}
@@ -236,10 +219,10 @@ func (b *bed) interrupted() error {
 
 // oneRun fails unless a single process has written the ledger, and still does.
 func (b *bed) oneRun() error {
-	ctx, cancel := context.WithTimeout(b.t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(b.Context(), 20*time.Second)
 	defer cancel()
 	since := ledger.Now()
-	return errors.Join(b.interrupted(), poll(ctx, 50*time.Millisecond, func() error {
+	return errors.Join(b.interrupted(), poll.Until(ctx, 50*time.Millisecond, func() error {
 		text, err := os.ReadFile(b.ledger())
 		if err != nil {
 			return err
@@ -255,7 +238,7 @@ func (b *bed) oneRun() error {
 // lost counts the blocks of a replica that lack their last acknowledged write.
 func (b *bed) lost(name string) (lost int) {
 	replica, err := os.ReadFile(b.lab.Path(name, "run/replica"))
-	b.must(err)
+	b.Must(err)
 	last := b.written.Load()
 	for n := last; n > 0 && n+blocks > last; n-- {
 		if !bytes.HasPrefix(replica[header+n%blocks*block:], content(n)) {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/lab/poll"
 )
 
 // fault returns when its cause has gone, without waiting for the cluster to recover.
@@ -139,7 +140,7 @@ func (s *storm) partitioned(ctx context.Context, during task, others ...string) 
 // pause lasts between so many seconds.
 func (s *storm) pause(least, most int) task {
 	d := time.Duration(least+s.rand.IntN(most-least+1)) * time.Second
-	return func(ctx context.Context) error { sleep(ctx, d); return ctx.Err() }
+	return func(ctx context.Context) error { return poll.Sleep(ctx, d) }
 }
 
 func (s *storm) separateServers(ctx context.Context) error {

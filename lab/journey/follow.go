@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"srr/lab/manual"
+	"srr/lab/poll"
 )
 
 // phaseLimit is for a section with its hooks. The slowest takes under a minute on two idle cores.
@@ -157,35 +158,13 @@ func (s *site) on(name, script string) task {
 
 // await repeats a command until it prints a text, whatever its exit status.
 func (s *site) await(ctx context.Context, name, command, text string) error {
-	return poll(ctx, time.Second, func() error {
+	return poll.Until(ctx, time.Second, func() error {
 		out, err := s.query(ctx, name, command+" || true")
 		if err == nil && !strings.Contains(out, text) {
 			err = fmt.Errorf("%s does not print %q, but:\n%s", command, text, out)
 		}
 		return err
 	})
-}
-
-// poll tries until it succeeds. When the context ends, it returns the last error from before that.
-func poll(ctx context.Context, pause time.Duration, try func() error) (last error) {
-	for ctx.Err() == nil {
-		err := try()
-		if err == nil {
-			return nil
-		}
-		if last == nil || ctx.Err() == nil {
-			last = err
-		}
-		sleep(ctx, pause)
-	}
-	return errors.Join(context.Cause(ctx), last)
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }
 
 // dump prints what explains a failure: the state of each host that responds, and its journal.

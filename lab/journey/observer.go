@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"srr/lab/ledger"
+	"srr/lab/poll"
 )
 
 // observer records when PostgreSQL runs on which server, by asking each at its own address: a
@@ -32,7 +33,7 @@ func (o *observer) watch(ctx context.Context, node, addr string) {
 		}
 		run.Last = asked
 	}
-	for ; ctx.Err() == nil; sleep(ctx, 200*time.Millisecond) {
+	for ; ctx.Err() == nil; _ = poll.Sleep(ctx, 200*time.Millisecond) {
 		if !o.visit(ctx, addr, seen) {
 			run = nil
 		}
@@ -51,7 +52,7 @@ func (o *observer) visit(ctx context.Context, addr string, seen func(asked time.
 		return false
 	}
 	seen(asked)
-	for err = s.login(); err == nil; sleep(ctx, 100*time.Millisecond) {
+	for err = s.login(); err == nil; _ = poll.Sleep(ctx, 100*time.Millisecond) {
 		asked = o.now()
 		if err = s.ping(); err == nil {
 			seen(asked)

@@ -12,6 +12,7 @@ import (
 
 	"srr/lab/ledger"
 	"srr/lab/manual"
+	"srr/lab/poll"
 )
 
 // serviceAddr is where the tutorial has clients connect.
@@ -148,7 +149,7 @@ func (p *postgres) servedBy(name string) func(context.Context) error {
 		if err := p.writer.more(ctx, 30); err != nil {
 			return err
 		}
-		return poll(ctx, 100*time.Millisecond, func() error {
+		return poll.Until(ctx, 100*time.Millisecond, func() error {
 			h := p.observer.history()
 			if !slices.ContainsFunc(h, func(run ledger.Holding) bool { return run.Node == name && run.Last > since }) {
 				return fmt.Errorf("PostgreSQL does not run on %s: %s", name, h)

@@ -12,6 +12,7 @@ import (
 
 	"srr/internal/api"
 	"srr/lab/manual"
+	"srr/lab/poll"
 )
 
 // The mirrors of a storm: the tutorial's with ext4, and one with XFS for a tablespace.
@@ -130,9 +131,9 @@ sync`, xfsMount, psql)
 // rewrite keeps rewriting the existing rows, and forces checkpoints. Without those the tablespace would hardly be
 // written to, and recovery would restore a lost page from the WAL.
 func (s *storm) rewrite(ctx context.Context) {
-	for n := 0; ctx.Err() == nil; sleep(ctx, time.Second) {
+	for n := 0; ctx.Err() == nil; _ = poll.Sleep(ctx, time.Second) {
 		_ = s.writer.inSession(ctx, func(c *session) (err error) {
-			for ; err == nil; sleep(ctx, 2*time.Second) {
+			for ; err == nil; _ = poll.Sleep(ctx, 2*time.Second) {
 				n++
 				_, err = c.query(fmt.Sprintf("update orders set note = note where id <= %d and id %% 50 = %d; checkpoint", existingRows, n%50))
 			}
@@ -147,7 +148,7 @@ func (s *storm) findPrimary(ctx context.Context) error {
 		return err
 	}
 	since := s.observer.now()
-	return poll(ctx, 100*time.Millisecond, func() error {
+	return poll.Until(ctx, 100*time.Millisecond, func() error {
 		h := s.observer.history()
 		for _, run := range h {
 			if run.Last > since {
@@ -184,7 +185,7 @@ func (s *storm) mirrors(ctx context.Context) (all []*api.Mirror, err error) {
 
 // awaitMirrors returns the mirrors once a condition holds for them. It follows a failover.
 func (s *storm) awaitMirrors(ctx context.Context, what string, holds func([]*api.Mirror) bool) (all []*api.Mirror, err error) {
-	err = poll(ctx, 200*time.Millisecond, func() (err error) {
+	err = poll.Until(ctx, 200*time.Millisecond, func() (err error) {
 		if all, err = s.mirrors(ctx); err != nil {
 			return errors.Join(err, s.findPrimary(ctx))
 		}
@@ -252,6 +253,6 @@ func (s *storm) onServers(script string) task {
 // insist repeats a script until it succeeds: a cluster that is recovering may refuse a command.
 func (s *storm) insist(name, script string) task {
 	return func(ctx context.Context) error {
-		return poll(ctx, time.Second, func() error { return s.on(name, script)(ctx) })
+		return poll.Until(ctx, time.Second, func() error { return s.on(name, script)(ctx) })
 	}
 }

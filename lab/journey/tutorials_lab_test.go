@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/lab/labtest"
 	"srr/lab/machine"
 	"srr/lab/manual"
 )
@@ -53,20 +54,17 @@ type cable struct{ host, link, lan, addr, gateway string }
 // rack is the hosts of a tutorial: machines with their own systemd and the programs of this host.
 type rack struct {
 	*site
-	t *testing.T
+	labtest.Fixture
 }
 
 func newRack(t *testing.T, page string, cables []cable) *rack {
-	if os.Geteuid() != 0 {
-		t.Fatal("this test boots machines made of namespaces: run it as root, or by `make lab`")
-	}
-	r := &rack{t: t, site: &site{
+	r := &rack{Fixture: labtest.New(t, labtest.Options{}), site: &site{
 		Options: Options{Page: "../../docs/" + page + ".md", Out: t.Output()},
 		hosts:   map[string]host{}, containers: map[string]container{},
 	}}
 	var err error
-	r.transcript, err = os.Create("../../build/" + page + ".transcript")
-	r.must(err)
+	r.transcript, err = os.Create(labtest.Built(page + ".transcript"))
+	r.Must(err)
 	t.Cleanup(func() {
 		if t.Failed() {
 			r.dump()
@@ -76,7 +74,7 @@ func newRack(t *testing.T, page string, cables []cable) *rack {
 		for _, c := range r.containers {
 			err = errors.Join(err, c.Close())
 		}
-		r.must(err)
+		r.Must(err)
 	})
 	r.switchOn(switches)
 	for _, c := range cables {
@@ -89,22 +87,15 @@ func newRack(t *testing.T, page string, cables []cable) *rack {
 	return r
 }
 
-func (r *rack) must(err error) {
-	r.t.Helper()
-	if err != nil {
-		r.t.Fatal(err)
-	}
-}
-
 func (r *rack) sh(name, format string, args ...any) {
-	r.t.Helper()
-	_, err := r.shell(r.t.Context(), name, fmt.Sprintf(format, args...))
-	r.must(err)
+	r.Helper()
+	_, err := r.shell(r.Context(), name, fmt.Sprintf(format, args...))
+	r.Must(err)
 }
 
 func (r *rack) switchOn(name string) {
-	m, err := machine.Boot(r.t.Context())
-	r.must(err)
+	m, err := machine.Boot(r.Context())
+	r.Must(err)
 	r.containers[name], r.hosts[name] = container{m}, optHost{container{m}}
 	r.sh(name, "hostname %s", name)
 }
@@ -117,7 +108,7 @@ func (r *rack) offerPackages(name string) {
 		{"make", "-C", "../..", "install-files", "DESTDIR=" + m.Path("/opt/package"), "PREFIX=/opt/srr", "UNITDIR=/etc/systemd/system"},
 	} {
 		if out, err := exec.Command(argv[0], argv[1:]...).CombinedOutput(); err != nil {
-			r.t.Fatalf("%s: %v (make lab-build comes first)\n%s", argv, err, out)
+			r.Fatalf("%s: %v (make lab-build comes first)\n%s", argv, err, out)
 		}
 	}
 }
@@ -126,7 +117,7 @@ func (r *rack) plug(c cable) {
 	port := c.host + "-" + c.link
 	add := exec.Command("ip", "link", "add", c.link, "netns", r.pid(c.host), "type", "veth", "peer", "name", port, "netns", r.pid(switches))
 	if out, err := add.CombinedOutput(); err != nil {
-		r.t.Fatalf("%s: %v: %s", add, err, out)
+		r.Fatalf("%s: %v: %s", add, err, out)
 	}
 	r.sh(switches, "ip link show %[1]s &>/dev/null || ip link add %[1]s up type bridge; ip link set %[2]s master %[1]s up", c.lan, port)
 	r.sh(c.host, "ip addr add %s dev %s; ip link set %[2]s up", c.addr, c.link)
@@ -143,11 +134,11 @@ func (r *rack) pid(name string) string {
 // read follows the page.
 func (r *rack) read(hooks map[string]hook) {
 	sections, err := manual.Read(r.Page)
-	r.must(err)
-	r.must(unmatched(sections, hooks))
-	ctx, cancel := context.WithTimeout(r.t.Context(), 2*time.Minute)
+	r.Must(err)
+	r.Must(unmatched(sections, hooks))
+	ctx, cancel := context.WithTimeout(r.Context(), 2*time.Minute)
 	defer cancel()
-	r.must(r.follow(ctx, sections, hooks))
+	r.Must(r.follow(ctx, sections, hooks))
 }
 
 // pasteJoinCommand runs on n2 what srrd init has printed for it on n1.

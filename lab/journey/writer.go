@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"sync"
 	"time"
+
+	"srr/lab/poll"
 )
 
 // existingRows are in the table before SRR is installed, with the IDs from 1.
@@ -37,9 +39,9 @@ type writer struct {
 // run writes until the context ends. It does not repeat a row whose outcome is unknown.
 func (w *writer) run(ctx context.Context) {
 	id := existingRows
-	for ; ctx.Err() == nil; sleep(ctx, 500*time.Millisecond) {
+	for ; ctx.Err() == nil; _ = poll.Sleep(ctx, 500*time.Millisecond) {
 		err := w.inSession(ctx, func(s *session) error {
-			for ; ; sleep(ctx, 50*time.Millisecond) {
+			for ; ; _ = poll.Sleep(ctx, 50*time.Millisecond) {
 				id++
 				if _, err := s.query(fmt.Sprintf("insert into orders values (%d, '%s')", id, note(id))); err != nil {
 					return err
@@ -79,7 +81,7 @@ func (w *writer) progress() (committed []int, failures int, last error) {
 // more waits for n further commits.
 func (w *writer) more(ctx context.Context, n int) error {
 	before, _, _ := w.progress()
-	return poll(ctx, 50*time.Millisecond, func() error {
+	return poll.Until(ctx, 50*time.Millisecond, func() error {
 		if now, _, err := w.progress(); len(now) < len(before)+n {
 			return fmt.Errorf("the client committed %d of %d rows; its last error: %v", len(now)-len(before), n, err)
 		}
@@ -89,7 +91,7 @@ func (w *writer) more(ctx context.Context, n int) error {
 
 // read returns all rows, each as its ID and its note.
 func (w *writer) read(ctx context.Context) (rows []string, err error) {
-	err = poll(ctx, time.Second, func() error {
+	err = poll.Until(ctx, time.Second, func() error {
 		return w.inSession(ctx, func(s *session) (err error) {
 			rows, err = s.query("select id || ' ' || note from orders")
 			return err

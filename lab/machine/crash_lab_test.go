@@ -10,6 +10,9 @@ import (
 	"os/exec"
 	"testing"
 	"time"
+
+	"srr/lab/labtest"
+	"srr/lab/poll"
 )
 
 // ownerEnv makes the test program boot a machine and wait.
@@ -51,11 +54,8 @@ func TestOwnerIsKilled(t *testing.T) {
 	}
 	_ = owner.Wait()
 	gone := func() bool { _, err := os.Stat(fmt.Sprintf("/proc/%d/root/usr", pid)); return err != nil }
-	for deadline := time.Now().Add(60 * time.Second); !gone(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("the machine outlived its owner")
-		}
-	}
+	p := poll.Policy{Timeout: time.Minute, Interval: 5 * time.Millisecond}
+	labtest.Must(t, p.WaitTrue(t.Context(), "the machine to end with its owner", gone))
 	if err := sweep(); err != nil {
 		t.Fatal(err)
 	}

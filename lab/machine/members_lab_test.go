@@ -50,9 +50,9 @@ func TestFenceKillsMembers(t *testing.T) {
 			return len(strings.Fields(out)) == want
 		}
 	}
-	n.eventually("the services did not start", workers(2))
+	n.Eventually("the services did not start", workers(2))
 	n.run("systemctl", "kill", "--kill-who=main", "-s", "KILL", "srrd")
-	n.eventually("the fence has left processes", workers(0))
+	n.Eventually("the fence has left processes", workers(0))
 }
 
 // bootWithWitnesses returns n1, with srrd installed, on a LAN with two running witnesses.

@@ -36,10 +36,10 @@ func TestMissingOnTheHolder(t *testing.T) {
 		out, _ := n.m.Run(t.Context(), "sh", "-c", "/opt/srr/bin/srrctl "+command)
 		return strings.Contains(out, text)
 	}
-	n.eventually("a missing unit is offered", func() bool { return says("services | grep ^late", "n1 inactive") })
+	n.Eventually("a missing unit is offered", func() bool { return says("services | grep ^late", "n1 inactive") })
 	n.write("/etc/systemd/system/late.service", "[Service]\nExecStart=sleep 4900\n")
 	n.run("systemctl", "daemon-reload")
-	n.eventually("the services did not start", func() bool { return says("status", "6 of 6 services run") })
+	n.Eventually("the services did not start", func() bool { return says("status", "6 of 6 services run") })
 	before := pid("471[13]")
 
 	n.run("sh", "-ec", "rm /opt/sleep /opt/script /etc/systemd/system/alias.service; systemctl mask masked.service")
@@ -47,27 +47,27 @@ func TestMissingOnTheHolder(t *testing.T) {
 		t.Errorf("check-config accepts it: %s", out)
 	}
 	n.run("sh", "-ec", "kill -STOP $0; kill -KILL $1 $0", n.property("srrd", "MainPID"), pid("4800"))
-	n.eventually("srrd raises no alarm", func() bool { return says("status -o json", `"unexamined"`) })
-	n.eventually("the unit behind the removed alias still runs", func() bool { return pid("4712") == "" })
-	n.eventually("the services were not adopted", func() bool { return says("status", "4 of 6 services run") })
+	n.Eventually("srrd raises no alarm", func() bool { return says("status -o json", `"unexamined"`) })
+	n.Eventually("the unit behind the removed alias still runs", func() bool { return pid("4712") == "" })
+	n.Eventually("the services were not adopted", func() bool { return says("status", "4 of 6 services run") })
 	if now := pid("471[13]"); now != before {
 		t.Errorf("the processes are %q, and were %q", now, before)
 	}
-	n.eventually("a service that cannot start is offered", func() bool { return says("services | grep ^died", "n1 inactive") })
+	n.Eventually("a service that cannot start is offered", func() bool { return says("services | grep ^died", "n1 inactive") })
 	if !says("reload-config", "masked") || says("status", "a restart would fail") {
 		t.Error("a reload is accepted, or status says that a restart would fail")
 	}
 	n.run("/opt/srr/bin/srrctl", "stop", "masked")
 	n.run("/opt/srr/bin/srrctl", "stop", "program")
-	n.eventually("the services were not stopped", func() bool { return pid("471") == "" })
+	n.Eventually("the services were not stopped", func() bool { return pid("471") == "" })
 
 	n.run("sh", "-ec", restore)
-	n.eventually("the alarms do not end", func() bool {
+	n.Eventually("the alarms do not end", func() bool {
 		return says("status", "Cluster") && !says("status -o json", `"unexamined"`) && !says("status -o json", `"not-in-force"`)
 	})
 	n.run("/opt/srr/bin/srrctl", "start", "masked")
 	n.run("/opt/srr/bin/srrctl", "start", "program")
-	n.eventually("the services did not start again", func() bool { return pid("4711") != "" && pid("4713") != "" && pid("4800") != "" })
+	n.Eventually("the services did not start again", func() bool { return pid("4711") != "" && pid("4713") != "" && pid("4800") != "" })
 	if calls := n.run("cat", "/run/script.log"); strings.Count(calls, "start\n") != 1 || strings.Contains(calls, "stop") {
 		t.Errorf("the script was not adopted: %q", calls)
 	}

@@ -23,7 +23,7 @@ func TestSlowDaemonReload(t *testing.T) {
 	n.write("/etc/systemd/system/many.target", "[Unit]\n"+many.String())
 	n.write("/etc/systemd/system/srrd.service.d/slow.conf", "[Service]\nExecStartPre=sh -c '! test -e /run/slow || sleep 5.6'\n")
 	n.run("sh", "-ec", "systemctl daemon-reload; systemctl start many.target srrd")
-	n.eventually("the service did not start", func() bool { return n.property("db", "ActiveState") == "active" })
+	n.Eventually("the service did not start", func() bool { return n.property("db", "ActiveState") == "active" })
 	srrd, db := n.property("srrd", "MainPID"), n.property("db", "MainPID")
 
 	const generator = "/run/systemd/system-generators/slow"

@@ -12,6 +12,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"srr/lab/labtest"
+	"srr/lab/poll"
 )
 
 // frrConfig is that of the node's own ospfd. There is no router on its LAN.
@@ -67,27 +70,24 @@ activate deactivate reload join leave failed status:
 
 // node is a machine with srrd, installed as a person would.
 type node struct {
-	*testing.T
+	labtest.Fixture
 	m      *Machine
 	shared string // a directory of this host that the machine sees
 }
 
 func bootNode(t *testing.T) *node {
 	t.Helper()
+	f := labtest.New(t, labtest.Options{Poll: poll.Policy{Timeout: time.Minute, Interval: 10 * time.Millisecond}})
 	shared := t.TempDir()
-	m, err := Boot(t.Context(), shared)
-	if err != nil {
-		t.Fatal(err)
+	m, err := Boot(f.Ctx, shared)
+	f.Must(err)
+	f.CleanupMachine("the machine", m)
+	f.Diagnose = func(*labtest.Fixture) string {
+		out, _ := m.Run(context.Background(), "/opt/srr/bin/srrctl", "status")
+		log, _ := m.Run(context.Background(), "systemctl", "status", "--no-pager", "-n", "50", "srrd")
+		return out + "\n" + log
 	}
-	t.Cleanup(func() {
-		if t.Failed() {
-			t.Logf("what the machine said:\n%s", m.Journal())
-		}
-		if err := m.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	return &node{T: t, m: m, shared: shared}
+	return &node{Fixture: f, m: m, shared: shared}
 }
 
 // stopped is where the stop of the Makefile leaves its word.
@@ -124,18 +124,6 @@ func (n *node) write(path, text string) {
 func (n *node) property(unit, name string) string {
 	n.Helper()
 	return n.run("systemctl", "show", "--value", "-P", name, unit)
-}
-
-// eventually polls until the condition holds.
-func (n *node) eventually(what string, holds func() bool) {
-	n.Helper()
-	for deadline := time.Now().Add(60 * time.Second); !holds(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			out, _ := n.m.Run(context.Background(), "/opt/srr/bin/srrctl", "status")
-			log, _ := n.m.Run(context.Background(), "systemctl", "status", "--no-pager", "-n", "50", "srrd")
-			n.Fatalf("%s\n%s\n%s", what, out, log)
-		}
-	}
 }
 
 // started reports whether srrd says that both services run.
@@ -203,7 +191,7 @@ func TestSRRDUnderSystemd(t *testing.T) {
 	n.install()
 	n.refusals()
 	n.run("systemctl", "start", "srrd") // returns when it is ready
-	n.eventually("the services did not start", n.started)
+	n.Eventually("the services did not start", n.started)
 	for name, want := range map[string]string{"Type": "notify", "WatchdogUSec": "5s", "NRestarts": "0"} {
 		if got := n.property("srrd", name); got != want {
 			t.Errorf("%s of srrd is %s, want %s", name, got, want)
@@ -259,7 +247,7 @@ func TestShutdown(t *testing.T) {
 	n.routing()
 	n.install()
 	n.run("systemctl", "start", "dbus", "systemd-logind", "srrd")
-	n.eventually("the services did not start", n.started)
+	n.Eventually("the services did not start", n.started)
 	_, _ = n.m.Run(n.Context(), "systemctl", "poweroff")
 	select {
 	case <-n.m.ended:
@@ -377,12 +365,12 @@ func (n *node) daemonDies() {
 		before := n.property("srrd", "MainPID")
 		n.run(end.argv...)
 		if end.what != "a new systemd" {
-			n.eventually("systemd did not start srrd again after "+end.what, func() bool {
+			n.Eventually("systemd did not start srrd again after "+end.what, func() bool {
 				now := n.property("srrd", "MainPID")
 				return now != before && now != "0" && n.property("srrd", "ActiveState") == "active"
 			})
 		}
-		n.eventually("services were not adopted after "+end.what, n.started)
+		n.Eventually("services were not adopted after "+end.what, n.started)
 		if got := n.pids(); got != pids {
 			n.Errorf("after %s the processes are %q, before they were %q", end.what, got, pids)
 		}
@@ -402,14 +390,14 @@ func (n *node) detachInside() {
 	if err := restart.Start(); err != nil {
 		n.Fatal(err)
 	}
-	n.eventually("the restart does not begin", func() bool { _, err := os.Stat(n.m.Path("/run/stopped")); return err == nil })
+	n.Eventually("the restart does not begin", func() bool { _, err := os.Stat(n.m.Path("/run/stopped")); return err == nil })
 	n.run("/opt/srr/bin/srrctl", "detach")
 	_ = restart.Wait() // nobody is left to answer
-	n.eventually("the restart was broken off", func() bool {
+	n.Eventually("the restart was broken off", func() bool {
 		_, err := n.m.Run(n.Context(), "sh", "-c", "kill -0 $(cat /run/mail.pid)")
 		return err == nil
 	})
-	n.eventually("the services were not adopted", n.started)
+	n.Eventually("the services were not adopted", n.started)
 	if now := n.pids(); now == before {
 		n.Errorf("nothing was restarted: %s", now)
 	}
@@ -436,7 +424,7 @@ func (n *node) servicesDie() {
 		before := n.pids()
 		at := time.Now()
 		n.run(end.argv...)
-		n.eventually("srrd did not start its service again after the end of "+end.what, func() bool {
+		n.Eventually("srrd did not start its service again after the end of "+end.what, func() bool {
 			now := n.pids()
 			return now != "" && now != before && n.started()
 		})
@@ -450,7 +438,7 @@ func (n *node) mistake() {
 	n.Helper()
 	n.write("/etc/srr/srr.yaml", "cluster: [")
 	n.run("systemctl", "kill", "-s", "KILL", "--kill-whom=main", "srrd")
-	n.eventually("srrd did not end for its configuration", func() bool {
+	n.Eventually("srrd did not end for its configuration", func() bool {
 		return n.property("srrd", "ActiveState") == "failed" && n.property("srrd", "ExecMainStatus") == "78"
 	})
 	if left := n.run("ip", "route", "show", "table", "local", "proto", "222"); left != "" {
@@ -458,7 +446,7 @@ func (n *node) mistake() {
 	}
 	n.write("/etc/srr/srr.yaml", srrConfig)
 	n.run("systemctl", "start", "srrd")
-	n.eventually("the services did not start after a mistake was mended", n.started)
+	n.Eventually("the services did not start after a mistake was mended", n.started)
 }
 
 // stops: srrd's own stop is the services', and leaves nothing.
@@ -468,7 +456,7 @@ func (n *node) stops() {
 	if state := n.property("web.service", "ActiveState"); state != "inactive" {
 		n.Errorf("web.service is %s", state)
 	}
-	n.eventually("scopes are left", func() bool {
+	n.Eventually("scopes are left", func() bool {
 		return n.run("systemctl", "list-units", "--no-legend", "--plain", "--all", "srr-*.scope") == ""
 	})
 	if left := n.run("ip", "-o", "addr", "show", "to", "10.71.100.0/24"); left != "" {

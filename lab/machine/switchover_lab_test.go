@@ -94,10 +94,10 @@ func TestSwitchOverUnderSystemd(t *testing.T) {
 		t.Fatalf("a switch-over without the peer: %v: %s", err, out)
 	}
 	standby.run("sh", "-ec", srrd+" "+join[1]+"; systemctl start srrd")
-	master.eventually("keepalived did not settle", func() bool {
+	master.Eventually("keepalived did not settle", func() bool {
 		return strings.HasSuffix(notified(master), "MASTER /root") && strings.HasSuffix(notified(standby), "BACKUP /root")
 	})
-	standby.eventually("srrd did not join", func() bool {
+	standby.Eventually("srrd did not join", func() bool {
 		out, _ := standby.m.Run(t.Context(), "/opt/srr/bin/srrctl", "status")
 		return strings.Contains(out, "2 of 2 nodes up") && strings.Contains(out, "may start services")
 	})
@@ -114,7 +114,7 @@ func TestSwitchOverUnderSystemd(t *testing.T) {
 	}
 
 	standby.run(srrd, "switch-over", "/root/import/n2")
-	standby.eventually("the standby did not find the master's virtual MAC address", func() bool {
+	standby.Eventually("the standby did not find the master's virtual MAC address", func() bool {
 		out, _ := standby.m.Run(t.Context(), "/opt/srr/bin/srrctl", "status")
 		return strings.Contains(out, "00:00:5e:00:01:33 on lan answers") || strings.Contains(notified(standby), "MASTER")
 	})
@@ -134,6 +134,6 @@ func TestSwitchOverUnderSystemd(t *testing.T) {
 	}
 	const daemonRuns = "grep -q sleep /proc/$(cat /run/daemon.pid)/cmdline"
 	master.run("sh", "-ec", daemonRuns+"; touch /run/sick")
-	standby.eventually("the standby did not take over", func() bool { _, err := standby.m.Run(t.Context(), "sh", "-c", daemonRuns); return err == nil })
+	standby.Eventually("the standby did not take over", func() bool { _, err := standby.m.Run(t.Context(), "sh", "-c", daemonRuns); return err == nil })
 	standby.run("sh", "-ec", "systemctl restart srrd; "+daemonRuns)
 }

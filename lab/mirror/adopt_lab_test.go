@@ -7,12 +7,12 @@ import (
 	"errors"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"srr/internal/mirror/disk"
+	"srr/lab/labtest"
 )
 
 // TestAdopt: all voters lose their state. The data can be read without a cluster, and the disk continues
@@ -22,10 +22,10 @@ func TestAdopt(t *testing.T) {
 	p := b.start()
 	hosts := []string{first, second, witness}
 	for _, host := range hosts {
-		b.must(b.lab.PowerOff(host))
+		b.Must(b.Lab.PowerOff(host))
 	}
-	device := b.lab.Path(second, "disk", "copy")
-	b.eventually("the epoch is raised", func() bool { // once the killed process has closed the device
+	device := b.Lab.Path(second, "disk", "copy")
+	b.Eventually("the epoch is raised", func() bool { // once the killed process has closed the device
 		d, err := disk.Open(device)
 		if err != nil {
 			return false
@@ -36,20 +36,20 @@ func TestAdopt(t *testing.T) {
 	})
 	b.checkExposed(device)
 	for _, host := range hosts {
-		state := b.lab.Path(host, "state")
-		b.must(errors.Join(os.RemoveAll(state), os.Mkdir(state, 0o700), b.lab.PowerOn(host)))
+		state := b.Lab.Path(host, "state")
+		b.Must(errors.Join(os.RemoveAll(state), os.Mkdir(state, 0o700), b.Lab.PowerOn(host)))
 	}
-	b.eventually("it points to accept only", func() bool {
-		out, _ := b.srrctl(second, "explain", service)
-		status, _ := b.srrctl(second, "status")
+	b.Eventually("it points to accept only", func() bool {
+		out, _ := b.Srrctl(second, "explain", service)
+		status, _ := b.Srrctl(second, "status")
 		return strings.Contains(out, "srrctl mirror accept disk n2") && strings.Contains(status, "srrctl mirror accept disk n2") && !strings.Contains(out, "mirror create")
 	})
-	b.eventually("accept shows the replicas", func() bool {
-		out, code := b.srrctl(first, "mirror", "accept", service, second)
+	b.Eventually("accept shows the replicas", func() bool {
+		out, code := b.Srrctl(first, "mirror", "accept", service, second)
 		return code == 4 && strings.Contains(out, "n1: generation") && strings.Contains(out, "epoch 1000") && strings.Contains(out, "pi: its mirror process is unreachable")
 	})
 	for _, c := range []string{"status", "show disk", "explain disk", "mirror create disk", "mirror accept disk n2"} {
-		out, _ := b.srrctl(first, strings.Fields(c)...)
+		out, _ := b.Srrctl(first, strings.Fields(c)...)
 		if t.Logf("srrctl %s\n%s", c, out); strings.Contains(out, "--overwrite") || strings.Contains(out, "mirror create") {
 			t.Errorf("srrctl %s leads away from the data", c)
 		}
@@ -58,7 +58,7 @@ func TestAdopt(t *testing.T) {
 	p.check()
 	p.write(50)
 	b.copies("set aside")
-	b.eventually("n1 is discarded", func() bool { _, code := b.srrctl(second, "mirror", "discard", service, first); return code == 0 })
+	b.Eventually("n1 is discarded", func() bool { _, code := b.Srrctl(second, "mirror", "discard", service, first); return code == 0 })
 	b.copies("[UU]")
 	p.check()
 	b.same()
@@ -68,19 +68,19 @@ func TestAdopt(t *testing.T) {
 func (b *bed) checkExposed(device string) {
 	b.Helper()
 	var warnings strings.Builder
-	cmd := exec.CommandContext(b.ctx, filepath.Join(b.bin, "srrd"), "expose-replica", device)
+	cmd := exec.CommandContext(b.Ctx, labtest.Built("srrd"), "expose-replica", device)
 	cmd.Stderr = &warnings
 	out, err := cmd.Output()
-	b.must(err)
+	b.Must(err)
 	if !strings.Contains(warnings.String(), "this replica is inconsistent") {
 		b.Errorf("no warning of the interrupted resync: %s", &warnings)
 	}
 	loop := strings.TrimSpace(string(out))
-	defer func() { b.must(exec.Command("losetup", "--detach", loop).Run()) }()
+	defer func() { b.Must(exec.Command("losetup", "--detach", loop).Run()) }()
 	exposed, err := os.ReadFile(loop)
-	b.must(err)
+	b.Must(err)
 	whole, err := os.ReadFile(device)
-	b.must(err)
+	b.Must(err)
 	if !bytes.Equal(exposed, whole[1<<20:]) {
 		b.Errorf("%s does not have the data of the replica", loop)
 	}
@@ -95,23 +95,23 @@ func TestAdoptRenamed(t *testing.T) {
 	b.start()
 	b.same()
 	rename := func(host string) {
-		path := b.lab.Path(host, "srr.yaml")
+		path := b.Lab.Path(host, "srr.yaml")
 		text, err := os.ReadFile(path)
-		b.must(err)
-		b.must(os.WriteFile(path, bytes.Replace(text, []byte(" disk:"), []byte(" store:"), 1), 0o600))
+		b.Must(err)
+		b.Must(os.WriteFile(path, bytes.Replace(text, []byte(" disk:"), []byte(" store:"), 1), 0o600))
 		b.command(host, "deactivate", service, "--yes")
-		b.eventually("it is renamed", func() bool { _, code := b.srrctl(host, "reload-config"); return code == 0 })
+		b.Eventually("it is renamed", func() bool { _, code := b.Srrctl(host, "reload-config"); return code == 0 })
 	}
 	rename(first)
-	b.eventually("the old name is in the way", func() bool {
-		out, _ := b.srrctl(first, "mirror", "accept", "store", first)
+	b.Eventually("the old name is in the way", func() bool {
+		out, _ := b.Srrctl(first, "mirror", "accept", "store", first)
 		return strings.Contains(out, "n2 has this mirror as the service disk")
 	})
 	rename(second)
-	b.eventually("it is accepted", func() bool {
-		out, _ := b.srrctl(first, "mirror", "accept", "store", first)
+	b.Eventually("it is accepted", func() bool {
+		out, _ := b.Srrctl(first, "mirror", "accept", "store", first)
 		return strings.Contains(out, "n2: generation") && strings.Contains(out, "--yes")
 	})
 	b.command(first, "mirror", "accept", "store", first, "--yes")
-	b.eventually("it runs", func() bool { return b.Holder(b.ctx, "store") == first })
+	b.Eventually("it runs", func() bool { return b.Holder(b.Ctx, "store") == first })
 }

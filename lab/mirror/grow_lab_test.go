@@ -13,14 +13,14 @@ import (
 
 func (b *bed) grow(host, want string, refused bool, flags ...string) {
 	b.Helper()
-	out, code := b.srrctl(host, append([]string{"mirror", "grow", service}, flags...)...)
+	out, code := b.Srrctl(host, append([]string{"mirror", "grow", service}, flags...)...)
 	if b.Log(out); (code != 0) != refused || !strings.Contains(out, want) {
 		b.Fatalf("exit %d, want %q", code, want)
 	}
 }
 
 func (b *bed) hasSize(host string, size int64) bool {
-	h, err := disk.ReadHead(b.lab.Path(host, "disk", "copy"))
+	h, err := disk.ReadHead(b.Lab.Path(host, "disk", "copy"))
 	return err == nil && h.Size == size
 }
 
@@ -30,9 +30,9 @@ func TestGrow(t *testing.T) {
 	const room = 96 << 20
 	b := newBed(t, 10*time.Second, "")
 	p := b.start()
-	b.must(os.Truncate(b.lab.Path(first, "disk", "copy"), disk.Offset(2*room)))
+	b.Must(os.Truncate(b.Lab.Path(first, "disk", "copy"), disk.Offset(2*room)))
 	b.grow(first, "the device of n2 has room for 64 MiB", true)
-	b.must(os.Truncate(b.lab.Path(second, "disk", "copy"), disk.Offset(room)))
+	b.Must(os.Truncate(b.Lab.Path(second, "disk", "copy"), disk.Offset(room)))
 	b.grow(first, "the device of n2 has room for 96 MiB", true, "--size", "97M")
 	b.grow(second, "give the command on n1", true)
 
@@ -45,7 +45,7 @@ func TestGrow(t *testing.T) {
 	killed := make(chan struct{})
 	go func() {
 		defer close(killed)
-		for b.ctx.Err() == nil && !b.hasSize(first, 80<<20) {
+		for b.Ctx.Err() == nil && !b.hasSize(first, 80<<20) {
 			time.Sleep(time.Millisecond)
 		}
 		b.killServer(first)
@@ -53,20 +53,20 @@ func TestGrow(t *testing.T) {
 	b.grow(first, "disk has 80 MiB", false, "--size", "80M")
 	<-killed
 	p.write(50)
-	b.eventually("both replicas have grown", func() bool { return b.hasSize(second, 80<<20) })
+	b.Eventually("both replicas have grown", func() bool { return b.hasSize(second, 80<<20) })
 	b.copies("[UU]")
 	b.same()
 
-	b.eventually("the stopped disk is grown", func() bool {
-		out, _ := b.srrctl(second, "mirror", "grow", service)
+	b.Eventually("the stopped disk is grown", func() bool {
+		out, _ := b.Srrctl(second, "mirror", "grow", service)
 		return strings.Contains(out, "recorded as 96 MiB")
 	})
-	if out, code := b.srrctl(first, "start", service); code != 0 {
+	if out, code := b.Srrctl(first, "start", service); code != 0 {
 		t.Fatalf("exit %d: %s", code, out)
 	}
 	if p.check(); p.client.Size() != room {
 		t.Errorf("the client sees %d bytes", p.client.Size())
 	}
-	b.must(p.client.WriteAt(make([]byte, block), room-block, true))
-	b.eventually("both replicas have grown", func() bool { return b.hasSize(first, room) && b.hasSize(second, room) })
+	b.Must(p.client.WriteAt(make([]byte, block), room-block, true))
+	b.Eventually("both replicas have grown", func() bool { return b.hasSize(first, room) && b.hasSize(second, room) })
 }

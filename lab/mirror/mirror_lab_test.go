@@ -7,14 +7,11 @@ package mirror
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -23,14 +20,12 @@ import (
 	"srr/internal/base/subprocess"
 	"srr/internal/mirror/nbd/nbdtest"
 	"srr/internal/mirror/server"
-	"srr/lab"
 	"srr/lab/cluster"
+	"srr/lab/labtest"
+	"srr/lab/poll"
 )
 
-func TestMain(m *testing.M) {
-	lab.RunHelper()
-	os.Exit(m.Run())
-}
+func TestMain(m *testing.M) { labtest.Main(m) }
 
 const (
 	first, second, witness = "n1", "n2", "pi"
@@ -41,11 +36,8 @@ const (
 )
 
 type bed struct {
-	*testing.T
+	labtest.Fixture
 	*cluster.Cluster
-	lab *lab.Lab
-	ctx context.Context
-	bin string
 }
 
 // newBed has more keys of the mirror, such as ", takeover: fast".
@@ -63,82 +55,48 @@ func newBedOfThree(t *testing.T) *bed {
 
 func startBed(t *testing.T, topology, more string, on cluster.Preferences, c cluster.Config) *bed {
 	t.Helper()
-	if os.Geteuid() != 0 {
-		t.Fatal("this test makes network namespaces: run it as root, or by `make lab`")
-	}
-	bin, err := filepath.Abs("../../build")
-	b := &bed{T: t, bin: bin}
-	b.must(err)
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
-	t.Cleanup(cancel)
-	b.ctx = ctx
-	b.lab, err = lab.Up(ctx, lab.Options{Topology: topology, Timers: "hello"})
-	b.must(err)
-	t.Cleanup(func() {
-		if t.Failed() {
-			_ = b.lab.SaveLogs(filepath.Join(bin, "failed-mirror-test"))
-		}
-		_ = b.lab.Close()
-	})
-	c.PKI, err = cluster.Certify(b.lab, first, second, cmp.Or(c.Witness, third))
-	b.must(err)
+	b := &bed{Fixture: labtest.Up(t, labtest.Options{
+		Topology: topology, Timers: "hello", Timeout: 10 * time.Minute, Poll: poll.Policy{Timeout: time.Minute, Interval: 20 * time.Millisecond},
+	})}
+	b.Diagnose = diagnose
+	var err error
+	c.PKI, err = cluster.Certify(b.Lab, first, second, cmp.Or(c.Witness, third))
+	b.Must(err)
 	for host := range on {
-		b.must(os.MkdirAll(b.lab.Path(host, "disk"), 0o755))
+		b.Must(os.MkdirAll(b.Lab.Path(host, "disk"), 0o755))
 		b.blank(host)
 	}
-	dir := b.lab.Path("{host}", "disk")
-	c.Binary, c.Restart = filepath.Join(bin, "srrd"), 100*time.Millisecond
+	dir := b.Lab.Path("{host}", "disk")
+	c.Binary, c.Restart = labtest.Built("srrd"), 100*time.Millisecond
 	c.Services = []cluster.Service{{Name: service, On: on, Settings: []string{
 		fmt.Sprintf("mirror: {device: %s/copy, socket: %s/disk.sock%s}", dir, dir, more),
 	}}}
-	b.Cluster, err = cluster.Start(b.lab, c)
-	b.must(err)
-	b.must(b.lab.WaitReady(ctx))
+	b.Cluster, err = cluster.Start(b.Lab, c)
+	b.Must(err)
+	b.Must(b.Lab.WaitReady(b.Ctx))
 	return b
 }
 
-func (b *bed) must(err error) {
-	b.Helper()
-	if err != nil {
-		b.Fatal(err)
+// diagnose shows the state of the mirror on both servers.
+func diagnose(f *labtest.Fixture) string {
+	var text strings.Builder
+	for _, host := range []string{first, second} {
+		for _, c := range []string{"status", "explain " + service, "show " + service} {
+			out, _ := f.Srrctl(host, strings.Fields(c)...)
+			fmt.Fprintf(&text, "%s: %s\n%s\n", host, c, out)
+		}
 	}
+	return text.String()
 }
 
 // blank puts an empty disk into a host.
 func (b *bed) blank(host string) {
 	b.Helper()
-	path := b.lab.Path(host, "disk", "copy")
+	path := b.Lab.Path(host, "disk", "copy")
 	_ = os.Remove(path)
 	f, err := os.Create(path)
-	b.must(err)
-	b.must(errors.Join(f.Truncate(size+1<<20), f.Close()))
-}
-
-func (b *bed) srrctl(host string, args ...string) (string, int) {
-	b.Helper()
-	cmd := exec.CommandContext(b.ctx, filepath.Join(b.bin, "srrctl"), append([]string{"--socket", b.lab.Path(host, "run/srr/srrd.sock")}, args...)...)
-	out, err := cmd.CombinedOutput()
-	if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited {
-		b.Fatal(err)
-	}
-	return string(out), cmd.ProcessState.ExitCode()
-}
-
-func (b *bed) eventually(what string, is func() bool) time.Duration {
-	b.Helper()
-	began := time.Now()
-	for ; !is(); time.Sleep(20 * time.Millisecond) {
-		if time.Since(began) > 60*time.Second {
-			for _, host := range []string{first, second} {
-				for _, c := range []string{"status", "explain " + service, "show " + service} {
-					out, _ := b.srrctl(host, strings.Fields(c)...)
-					b.Logf("%s: %s\n%s", host, c, out)
-				}
-			}
-			b.Fatalf("%s: not after 60 s", what)
-		}
-	}
-	return time.Since(began)
+	b.Must(err)
+	b.Must(errors.Join(f.Truncate(size+1<<20), f.Close()))
 }
 
 // program writes numbers into blocks of the disk, one after the other, wherever it is.
@@ -186,7 +144,7 @@ func (p *program) connect() {
 	}
 	p.client = nil
 	for _, host := range []string{first, second} {
-		if c, err := nbdtest.Dial(p.bed.lab.Path(host, "disk", "disk.sock"), service); err == nil {
+		if c, err := nbdtest.Dial(p.bed.Lab.Path(host, "disk", "disk.sock"), service); err == nil {
 			p.client, p.host = c, host
 			return
 		}
@@ -211,13 +169,13 @@ func (p *program) check() {
 
 // server is the process that serves the mirrors of a host, at the other end of its socket; 0: none does.
 func (b *bed) server(host string) int {
-	c, err := net.Dial("unix", b.lab.Path(host, "run/srr", server.Socket))
+	c, err := net.Dial("unix", b.Lab.Path(host, "run/srr", server.Socket))
 	if err != nil {
 		return 0
 	}
 	defer c.Close()
 	peer, err := subprocess.Peer(c.(*net.UnixConn))
-	b.must(err)
+	b.Must(err)
 	return int(peer.Pid)
 }
 
@@ -228,15 +186,15 @@ func (b *bed) killServer(host string) {
 	if old == 0 { // which kill would take for this process group
 		b.Fatal("no process serves the mirrors")
 	}
-	b.must(syscall.Kill(old, syscall.SIGKILL))
-	b.eventually("there is another process", func() bool { now := b.server(host); return now != 0 && now != old })
+	b.Must(syscall.Kill(old, syscall.SIGKILL))
+	b.Eventually("there is another process", func() bool { now := b.server(host); return now != 0 && now != old })
 }
 
 func (b *bed) copies(want string) time.Duration {
 	b.Helper()
-	return b.eventually("the copies are "+want, func() bool {
+	return b.Eventually("the copies are "+want, func() bool {
 		for _, host := range []string{first, second} {
-			if out, _ := b.srrctl(host, "show", service); strings.Contains(out, want) {
+			if out, _ := b.Srrctl(host, "show", service); strings.Contains(out, want) {
 				return true
 			}
 		}
@@ -247,21 +205,21 @@ func (b *bed) copies(want string) time.Duration {
 // start creates the mirror, and waits until all copies are good.
 func (b *bed) start() *program {
 	b.Helper()
-	b.eventually("it says that the mirror is missing", func() bool {
-		out, _ := b.srrctl(first, "explain", service)
+	b.Eventually("it says that the mirror is missing", func() bool {
+		out, _ := b.Srrctl(first, "explain", service)
 		return strings.Contains(out, "srrctl mirror create disk")
 	})
 	// The voters answer before OSPF has flooded the offer of a node that has just started.
 	var out string
 	var code int
-	b.eventually("n1 knows that n2 offers the disk", func() bool {
-		out, code = b.srrctl(first, "mirror", "create", service)
+	b.Eventually("n1 knows that n2 offers the disk", func() bool {
+		out, code = b.Srrctl(first, "mirror", "create", service)
 		return !strings.Contains(out, "needs a second node")
 	})
 	if code != 0 {
 		b.Fatalf("exit %d: %s", code, out)
 	}
-	b.Logf("%sit runs after %v", out, b.eventually("it runs", func() bool { return b.Holder(b.ctx, service) == first }))
+	b.Logf("%sit runs after %v", out, b.Eventually("it runs", func() bool { return b.Holder(b.Ctx, service) == first }))
 	p := b.program()
 	p.write(200)
 	b.Logf("both copies are good after %v", b.copies("[UU]"))
@@ -271,14 +229,14 @@ func (b *bed) start() *program {
 // same stops the disk, and compares the copies.
 func (b *bed) same() {
 	b.Helper()
-	if out, code := b.srrctl(first, "stop", service); code != 0 {
+	if out, code := b.Srrctl(first, "stop", service); code != 0 {
 		b.Fatalf("exit %d: %s", code, out)
 	}
-	b.eventually("it has stopped", func() bool { return b.Holder(b.ctx, service) == "" })
+	b.Eventually("it has stopped", func() bool { return b.Holder(b.Ctx, service) == "" })
 	var copies [2][]byte
 	for i, host := range []string{first, second} {
-		text, err := os.ReadFile(b.lab.Path(host, "disk", "copy"))
-		b.must(err)
+		text, err := os.ReadFile(b.Lab.Path(host, "disk", "copy"))
+		b.Must(err)
 		copies[i] = text[1<<20:]
 	}
 	for i := 0; i < size; i += block {
@@ -296,11 +254,11 @@ func TestDisk(t *testing.T) {
 	p.longest = 0
 	p.write(500)
 	t.Logf("the longest of 500 writes took %v", p.longest)
-	b.must(b.lab.PowerOff(first))
+	b.Must(b.Lab.PowerOff(first))
 	p.write(200)
 	t.Logf("after a loss of power a write took %v, and the disk is on %s", p.longest, p.host)
 	p.check()
-	b.must(b.lab.PowerOn(first))
+	b.Must(b.Lab.PowerOn(first))
 	t.Logf("both copies are good again after %v", b.copies("[UU]"))
 	p.check()
 	b.same()
@@ -312,7 +270,7 @@ func TestFaults(t *testing.T) {
 	p := b.start()
 	during := func(what string, most time.Duration, fault func()) {
 		t.Helper()
-		holder := b.Holder(b.ctx, service)
+		holder := b.Holder(b.Ctx, service)
 		p.longest = 0
 		ended := make(chan struct{})
 		go func() { defer close(ended); fault() }()
@@ -330,9 +288,9 @@ func TestFaults(t *testing.T) {
 		}
 	}
 	during("the other copy falls silent", 6*time.Second, func() {
-		b.must(b.lab.Drop(second, "eth0", true))
+		b.Must(b.Lab.Drop(second, "eth0", true))
 		b.copies("[U_]")
-		b.must(b.lab.Drop(second, "eth0", false))
+		b.Must(b.Lab.Drop(second, "eth0", false))
 	})
 	b.copies("[UU]")
 	for range 3 {
@@ -342,8 +300,8 @@ func TestFaults(t *testing.T) {
 	}
 	b.copies("[UU]")
 	during("srrd is killed", 5*time.Second, func() {
-		b.must(b.lab.Signal(first, "srrd", syscall.SIGKILL))
-		b.eventually("srrd is back", func() bool { _, code := b.srrctl(first, "status"); return code <= 5 })
+		b.Must(b.Lab.Signal(first, "srrd", syscall.SIGKILL))
+		b.Eventually("srrd is back", func() bool { _, code := b.Srrctl(first, "status"); return code <= 5 })
 	})
 	p.check()
 }
@@ -353,23 +311,23 @@ func TestFaults(t *testing.T) {
 func TestOrder(t *testing.T) {
 	b := newBed(t, 4*time.Second, "")
 	p := b.start()
-	b.must(b.lab.PowerOff(second))
+	b.Must(b.Lab.PowerOff(second))
 	p.write(200) // of which only the first host knows
-	b.must(b.lab.PowerOff(first))
-	b.must(b.lab.PowerOn(second))
-	b.eventually("it says for whom it waits", func() bool {
-		out, _ := b.srrctl(second, "explain", service)
+	b.Must(b.Lab.PowerOff(first))
+	b.Must(b.Lab.PowerOn(second))
+	b.Eventually("it says for whom it waits", func() bool {
+		out, _ := b.Srrctl(second, "explain", service)
 		return strings.Contains(out, "disk waits for n1: the replica of n2 has been outdated since")
 	})
-	b.must(b.lab.PowerOn(first))
-	b.eventually("it runs again", func() bool { return b.Holder(b.ctx, service) == first })
+	b.Must(b.Lab.PowerOn(first))
+	b.Eventually("it runs again", func() bool { return b.Holder(b.Ctx, service) == first })
 	p.check()
 	b.copies("[UU]")
-	b.eventually("it can move", func() bool { // as soon as the other node has said that its copy is good
-		_, code := b.srrctl(first, "move", service, second)
+	b.Eventually("it can move", func() bool { // as soon as the other node has said that its copy is good
+		_, code := b.Srrctl(first, "move", service, second)
 		return code == 0
 	})
-	b.eventually("it has moved", func() bool { return b.Holder(b.ctx, service) == second })
+	b.Eventually("it has moved", func() bool { return b.Holder(b.Ctx, service) == second })
 	p.check()
 	p.write(50)
 }
@@ -381,14 +339,14 @@ func TestFast(t *testing.T) {
 	b.copies("[UU]")
 	p.write(100)
 	p.longest = 0
-	b.must(b.lab.PowerOff(first))
+	b.Must(b.Lab.PowerOff(first))
 	p.write(100)
 	t.Logf("after a loss of power a write took %v", p.longest)
 	if p.longest > 10*time.Second || p.host != second { // of which the network takes one second to notice
 		t.Errorf("it took %v, and the disk is on %s", p.longest, p.host)
 	}
 	p.check()
-	b.must(b.lab.PowerOn(first))
+	b.Must(b.Lab.PowerOn(first))
 	b.copies("[UU]")
 }
 
@@ -398,25 +356,25 @@ func TestNewDisk(t *testing.T) {
 	b := newBed(t, 4*time.Second, "")
 	p := b.start()
 	b.copies("[UU]")
-	b.must(b.lab.PowerOff(second))
+	b.Must(b.Lab.PowerOff(second))
 	p.write(50)
 	b.blank(second)
-	b.must(b.lab.PowerOn(second))
-	b.eventually("it says that there is no copy on the new disk", func() bool {
-		out, _ := b.srrctl(second, "status")
+	b.Must(b.Lab.PowerOn(second))
+	b.Eventually("it says that there is no copy on the new disk", func() bool {
+		out, _ := b.Srrctl(second, "status")
 		return strings.Contains(out, "srrctl mirror add disk n2")
 	})
-	if out, code := b.srrctl(second, "mirror", "add", service, second); code == 0 || !strings.Contains(out, "n1 is the primary") {
+	if out, code := b.Srrctl(second, "mirror", "add", service, second); code == 0 || !strings.Contains(out, "n1 is the primary") {
 		t.Errorf("on a node that does not have the disk: exit %d: %s", code, out)
 	}
-	device := b.lab.Path(second, "disk", "copy")
-	b.must(os.Truncate(device, size))
-	if out, code := b.srrctl(first, "mirror", "add", service, second); code == 0 || !strings.Contains(out, "take a larger device") {
+	device := b.Lab.Path(second, "disk", "copy")
+	b.Must(os.Truncate(device, size))
+	if out, code := b.Srrctl(first, "mirror", "add", service, second); code == 0 || !strings.Contains(out, "take a larger device") {
 		t.Errorf("with a device that is too small: exit %d: %s", code, out)
 	}
-	b.must(os.Truncate(device, size+1<<20))
+	b.Must(os.Truncate(device, size+1<<20))
 	client := p.client
-	if out, code := b.srrctl(first, "mirror", "add", service, second); code != 0 || !strings.Contains(out, "while the disk is in use") {
+	if out, code := b.Srrctl(first, "mirror", "add", service, second); code != 0 || !strings.Contains(out, "while the disk is in use") {
 		t.Fatalf("exit %d: %s", code, out)
 	}
 	p.write(50)
@@ -431,7 +389,7 @@ func TestNewDisk(t *testing.T) {
 // command runs srrctl, which has to work.
 func (b *bed) command(host string, args ...string) {
 	b.Helper()
-	if out, code := b.srrctl(host, args...); code != 0 {
+	if out, code := b.Srrctl(host, args...); code != 0 {
 		b.Fatalf("srrctl %s on %s: exit %d: %s", strings.Join(args, " "), host, code, out)
 	}
 }
@@ -443,12 +401,12 @@ func TestOldCopy(t *testing.T) {
 	p := b.start()
 	b.copies("[UU]")
 	old := append([]uint64(nil), p.acked...)
-	b.must(b.lab.PowerOff(second))
+	b.Must(b.Lab.PowerOff(second))
 	p.write(50)
-	b.must(b.lab.PowerOff(first))
-	b.must(b.lab.PowerOn(second))
-	b.eventually("it is said how old the copy is", func() bool {
-		out, code := b.srrctl(second, "mirror", "accept", service, second)
+	b.Must(b.Lab.PowerOff(first))
+	b.Must(b.Lab.PowerOn(second))
+	b.Eventually("it is said how old the copy is", func() bool {
+		out, code := b.Srrctl(second, "mirror", "accept", service, second)
 		return code == 4 && strings.Contains(out, "Later writes exist only on n1")
 	})
 	b.command(second, "mirror", "accept", service, second, "--yes")
@@ -456,13 +414,13 @@ func TestOldCopy(t *testing.T) {
 	p.check()
 	p.write(50)
 
-	b.must(b.lab.PowerOn(first))
-	b.eventually("the good copy is set aside", func() bool {
-		out, _ := b.srrctl(first, "explain", service)
+	b.Must(b.Lab.PowerOn(first))
+	b.Eventually("the good copy is set aside", func() bool {
+		out, _ := b.Srrctl(first, "explain", service)
 		return strings.Contains(out, "srrctl mirror discard disk n1")
 	})
 	client := p.client
-	b.expect(second, 0, "the replica of n1 is up to date [UU]", "mirror", "discard", service, first, "--wait")
+	b.ExpectSrrctl(second, 0, "the replica of n1 is up to date [UU]", "mirror", "discard", service, first, "--wait")
 	b.command(second, "mirror", "remove", service, first)
 	b.copies("[U]")
 	p.write(50)
@@ -470,7 +428,7 @@ func TestOldCopy(t *testing.T) {
 		t.Error("the disk was taken from its program")
 	}
 	p.check()
-	if out, _ := b.srrctl(second, "status"); strings.Contains(out, "replicas are up to date") {
+	if out, _ := b.Srrctl(second, "status"); strings.Contains(out, "replicas are up to date") {
 		t.Errorf("a copy is missed that was removed:\n%s", out)
 	}
 }
@@ -480,17 +438,17 @@ func TestLostVoters(t *testing.T) {
 	b := newBed(t, 4*time.Second, "")
 	p := b.start()
 	b.copies("[UU]")
-	b.must(errors.Join(b.lab.PowerOff(second), b.lab.PowerOff(witness)))
-	b.eventually("the others are taken for lost", func() bool {
-		_, code := b.srrctl(first, "quorum", "recover", "--longest-lease", "4s", "--confirm", "n2, pi are lost for ever")
+	b.Must(errors.Join(b.Lab.PowerOff(second), b.Lab.PowerOff(witness)))
+	b.Eventually("the others are taken for lost", func() bool {
+		_, code := b.Srrctl(first, "quorum", "recover", "--longest-lease", "4s", "--confirm", "n2, pi are lost for ever")
 		return code == 0
 	})
-	b.eventually("it says what it waits for", func() bool {
-		out, _ := b.srrctl(first, "explain", service)
+	b.Eventually("it says what it waits for", func() bool {
+		out, _ := b.Srrctl(first, "explain", service)
 		return strings.Contains(out, "which replica is the newest") && strings.Contains(out, "srrctl mirror accept disk n1")
 	})
-	b.eventually("it can be accepted", func() bool { // as soon as no lost voter can have granted a lease
-		_, code := b.srrctl(first, "mirror", "accept", service, first, "--yes")
+	b.Eventually("it can be accepted", func() bool { // as soon as no lost voter can have granted a lease
+		_, code := b.Srrctl(first, "mirror", "accept", service, first, "--yes")
 		return code == 0
 	})
 	p.check()

@@ -14,20 +14,20 @@ import (
 func TestFailedTakeover(t *testing.T) {
 	b := newBed(t, 4*time.Second, "")
 	p := b.start()
-	b.must(b.lab.PowerOff(first))
+	b.Must(b.Lab.PowerOff(first))
 	p.write(50) // only the second host has these
 	b.command(second, "stop", service)
-	b.eventually("it has stopped", func() bool { return b.Holder(b.ctx, service) == "" })
-	socket := b.lab.Path(second, "disk", "disk.sock")
+	b.Eventually("it has stopped", func() bool { return b.Holder(b.Ctx, service) == "" })
+	socket := b.Lab.Path(second, "disk", "disk.sock")
 	_ = os.Remove(socket)
-	b.must(os.WriteFile(socket, nil, 0o600))
+	b.Must(os.WriteFile(socket, nil, 0o600))
 	b.command(second, "start", service)
-	b.eventually("the second host cannot serve it", func() bool {
-		out, _ := b.srrctl(second, "explain", service)
+	b.Eventually("the second host cannot serve it", func() bool {
+		out, _ := b.Srrctl(second, "explain", service)
 		return strings.Contains(out, "is not a socket")
 	})
-	b.must(b.lab.PowerOn(first))
-	t.Logf("it runs after %v", b.eventually("it runs on the first host", func() bool { return b.Holder(b.ctx, service) == first }))
+	b.Must(b.Lab.PowerOn(first))
+	t.Logf("it runs after %v", b.Eventually("it runs on the first host", func() bool { return b.Holder(b.Ctx, service) == first }))
 	p.check()
 	p.write(50)
 	b.copies("[UU]")

@@ -17,38 +17,39 @@ import (
 
 	"srr/internal/base/subprocess"
 	"srr/lab"
+	"srr/lab/labtest"
 )
 
 // otherBuild is srrd with the same version and another content.
 func (b *bed) otherBuild() string {
 	b.Helper()
-	content, err := os.ReadFile(filepath.Join(b.bin, "srrd"))
-	b.must(err)
+	content, err := os.ReadFile(labtest.Built("srrd"))
+	b.Must(err)
 	program, err := elf.NewFile(bytes.NewReader(content))
-	b.must(err)
+	b.Must(err)
 	const noteHeader = 16
 	copy(content[program.Section(".note.go.buildid").Offset+noteHeader:], "other")
 	path := filepath.Join(b.TempDir(), "srrd")
-	b.must(os.WriteFile(path, content, 0o755))
+	b.Must(os.WriteFile(path, content, 0o755))
 	return path
 }
 
 // install restarts srrd as another program.
 func (b *bed) install(host, program string) {
 	b.Helper()
-	b.must(b.lab.KillDaemon(host))
-	b.must(b.lab.StartDaemon(host, lab.Daemon{Argv: []string{program, "--config", b.lab.Path(host, "srr.yaml")}, Restart: 100 * time.Millisecond}))
+	b.Must(b.Lab.KillDaemon(host))
+	b.Must(b.Lab.StartDaemon(host, lab.Daemon{Argv: []string{program, "--config", b.Lab.Path(host, "srr.yaml")}, Restart: 100 * time.Millisecond}))
 }
 
 // qemuWhile has qemu-io write to the disk during a fault and after it. Every write has to succeed.
 func (b *bed) qemuWhile(options string, fault func()) {
 	b.Helper()
-	cmd := exec.CommandContext(b.ctx, "qemu-io", "--image-opts",
-		"driver=raw,file.driver=nbd,file.server.type=unix,file.server.path="+b.lab.Path(first, "disk", "disk.sock")+options)
+	cmd := exec.CommandContext(b.Ctx, "qemu-io", "--image-opts",
+		"driver=raw,file.driver=nbd,file.server.type=unix,file.server.path="+b.Lab.Path(first, "disk", "disk.sock")+options)
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
 	commands, err := cmd.StdinPipe()
-	b.must(err)
+	b.Must(err)
 	if err := cmd.Start(); err != nil {
 		b.Fatalf("%v: apt-get install qemu-utils", err)
 	}
@@ -78,26 +79,26 @@ func (b *bed) qemuWhile(options string, fault func()) {
 
 func (b *bed) awaitSuccessor(host string, old int) {
 	b.Helper()
-	b.eventually("the mirror process is replaced", func() bool { now := b.server(host); return now != 0 && now != old })
+	b.Eventually("the mirror process is replaced", func() bool { now := b.server(host); return now != 0 && now != old })
 }
 
 // fenceProgram is the file that the fence of a host was started from; empty: there is no fence.
 func (b *bed) fenceProgram(host string) string {
-	c, err := net.Dial("unix", b.lab.Path(host, "run/srr/fence.sock"))
+	c, err := net.Dial("unix", b.Lab.Path(host, "run/srr/fence.sock"))
 	if err != nil {
 		return ""
 	}
 	defer c.Close()
 	peer, err := subprocess.Peer(c.(*net.UnixConn))
-	b.must(err)
+	b.Must(err)
 	path, _ := os.Readlink(fmt.Sprintf("/proc/%d/exe", peer.Pid))
 	return path
 }
 
 func (b *bed) awaitStatus(text string, want bool) {
 	b.Helper()
-	b.eventually(fmt.Sprintf("status has %q: %t", text, want), func() bool {
-		out, code := b.srrctl(first, "status")
+	b.Eventually(fmt.Sprintf("status has %q: %t", text, want), func() bool {
+		out, code := b.Srrctl(first, "status")
 		return code <= 5 && strings.Contains(out, text) == want
 	})
 }
@@ -105,8 +106,8 @@ func (b *bed) awaitStatus(text string, want bool) {
 // outdatings counts how often the primary has gone on without the standby.
 func (b *bed) outdatings() int {
 	b.Helper()
-	log, err := os.ReadFile(b.lab.Path(first, "log", "supervisor.out"))
-	b.must(err)
+	log, err := os.ReadFile(b.Lab.Path(first, "log", "supervisor.out"))
+	b.Must(err)
 	return strings.Count(string(log), "lacking=")
 }
 
@@ -114,14 +115,14 @@ func (b *bed) outdatings() int {
 // standby needs no resync. With the manual's option it also outlasts a process that is killed or hangs.
 func TestUpgrade(t *testing.T) {
 	b := newBed(t, 10*time.Second, "")
-	b.must(b.start().client.Close())
+	b.Must(b.start().client.Close())
 	other, before := b.otherBuild(), b.outdatings()
 	b.qemuWhile("", func() {
 		for _, host := range []string{first, second} {
 			old := b.server(host)
 			b.install(host, other)
 			b.awaitSuccessor(host, old)
-			b.eventually("the fence is replaced", func() bool { return b.fenceProgram(host) == other })
+			b.Eventually("the fence is replaced", func() bool { return b.fenceProgram(host) == other })
 			time.Sleep(3 * time.Second) // after which a standby that is missing would be outdated
 		}
 	})
@@ -132,7 +133,7 @@ func TestUpgrade(t *testing.T) {
 		b.killServer(first)
 		b.copies("[UU]")
 		old := b.server(first)
-		b.must(syscall.Kill(old, syscall.SIGSTOP))
+		b.Must(syscall.Kill(old, syscall.SIGSTOP))
 		b.awaitSuccessor(first, old)
 	})
 	b.awaitStatus("did not answer and was replaced", true)
@@ -144,11 +145,11 @@ func TestUpgrade(t *testing.T) {
 func (b *bed) released() string {
 	b.Helper()
 	const commit = "1593725"
-	dir := filepath.Join(b.bin, "released-"+commit)
+	dir := labtest.Built("released-" + commit)
 	program := filepath.Join(dir, "build", "srrd")
 	if _, err := os.Stat(program); err != nil {
 		const script = `mkdir -p "$0" && git -c safe.directory='*' -C ../.. archive "$1" | tar -x -C "$0" && cd "$0" && go build -buildvcs=false -trimpath -o build/ ./cmd/srrd`
-		if out, err := exec.CommandContext(b.ctx, "sh", "-c", script, dir, commit).CombinedOutput(); err != nil {
+		if out, err := exec.CommandContext(b.Ctx, "sh", "-c", script, dir, commit).CombinedOutput(); err != nil {
 			b.Fatalf("build %s: %v: %s", commit, err, out)
 		}
 	}
@@ -161,12 +162,12 @@ func TestUpgradeFromRelease(t *testing.T) {
 	for _, host := range []string{first, second} {
 		b.replace(host, b.released())
 	}
-	b.must(b.start().client.Close())
+	b.Must(b.start().client.Close())
 	old := b.server(first)
 	b.qemuWhile("", func() {
-		b.install(first, filepath.Join(b.bin, "srrd"))
+		b.install(first, labtest.Built("srrd"))
 		b.awaitStatus("stays until that disconnects", true)
-		b.must(b.lab.PowerOff(second)) // which the old process can only record through the new srrd
+		b.Must(b.Lab.PowerOff(second)) // which the old process can only record through the new srrd
 		b.copies("[U_]")
 		if b.server(first) != old {
 			t.Error("the process was replaced under its client")

@@ -15,51 +15,33 @@ import (
 	"srr/internal/mirror/nbd/nbdtest"
 )
 
-// expect runs srrctl, and demands an exit code and a text.
-func (b *bed) expect(host string, code int, text string, args ...string) string {
-	b.Helper()
-	out, got := b.srrctl(host, args...)
-	if got != code || !strings.Contains(out, text) {
-		b.Fatalf("srrctl %s on %s: exit %d, want %d and %q:\n%s", strings.Join(args, " "), host, got, code, text, out)
-	}
-	return out
-}
-
-func (b *bed) awaitOutput(host, text string, args ...string) {
-	b.Helper()
-	b.eventually(fmt.Sprintf("%s on %s has %q", args[0], host, text), func() bool {
-		out, _ := b.srrctl(host, args...)
-		return strings.Contains(out, text)
-	})
-}
-
 // mirrorOn is the mirror as a host shows it.
 func (b *bed) mirrorOn(host string) *api.Mirror {
 	b.Helper()
 	var svc api.Service
-	b.must(json.Unmarshal([]byte(b.expect(host, 0, `"mirror"`, "show", service, "-o", "json")), &svc))
+	b.Must(json.Unmarshal([]byte(b.ExpectSrrctl(host, 0, `"mirror"`, "show", service, "-o", "json")), &svc))
 	return svc.Mirror
 }
 
 // corrupt changes a block on the device of a host, past the mirror.
 func (b *bed) corrupt(host string, number int64) {
 	b.Helper()
-	f, err := os.OpenFile(b.lab.Path(host, "disk", "copy"), os.O_WRONLY, 0)
-	b.must(err)
+	f, err := os.OpenFile(b.Lab.Path(host, "disk", "copy"), os.O_WRONLY, 0)
+	b.Must(err)
 	_, err = f.WriteAt([]byte("corrupt"), 1<<20+number*block+100)
-	b.must(errors.Join(err, f.Sync(), f.Close()))
+	b.Must(errors.Join(err, f.Sync(), f.Close()))
 }
 
 // reconfigure replaces a text in the configuration of a host, and reloads.
 func (b *bed) reconfigure(host, old, next string) {
 	b.Helper()
-	path := b.lab.Path(host, "srr.yaml")
+	path := b.Lab.Path(host, "srr.yaml")
 	text, err := os.ReadFile(path)
-	b.must(err)
+	b.Must(err)
 	if !bytes.Contains(text, []byte(old)) {
 		b.Fatalf("no %q in\n%s", old, text)
 	}
-	b.must(os.WriteFile(path, bytes.Replace(text, []byte(old), []byte(next), 1), 0o644))
+	b.Must(os.WriteFile(path, bytes.Replace(text, []byte(old), []byte(next), 1), 0o644))
 	b.command(host, "reload-config")
 }
 
@@ -85,17 +67,17 @@ func (b *bed) whileWriting(c *nbdtest.Client, do func()) {
 		}
 	}()
 	func() { defer close(enough); do() }()
-	b.must(<-failed)
+	b.Must(<-failed)
 }
 
 // TestVerifyAndResync goes from three replicas to two and back. Its parts share one cluster, to save time.
 func TestVerifyAndResync(t *testing.T) {
 	b := newBedOfThree(t)
-	b.eventually("all nodes offer the disk, and the voters answer", func() bool {
-		s, err := b.Snapshot(b.ctx, first)
+	b.Eventually("all nodes offer the disk, and the voters answer", func() bool {
+		s, err := b.Snapshot(b.Ctx, first)
 		return err == nil && len(s.Services) == 1 && len(s.Services[0].Instances) == 3 && !s.Services[0].Mirror.Unheard
 	})
-	b.expect(first, 0, "all replicas of disk are up to date [UUU]", "mirror", "create", service, "--wait")
+	b.ExpectSrrctl(first, 0, "all replicas of disk are up to date [UUU]", "mirror", "create", service, "--wait")
 	p, data := b.program(), bytes.Repeat([]byte{0xa5}, 1<<20)
 	for off := int64(0); off < filled; off += 1 << 20 {
 		p.insist("write", func() error { return p.client.WriteAt(data, off, true) })
@@ -106,7 +88,7 @@ func TestVerifyAndResync(t *testing.T) {
 		b.keepOneOfTwo()
 	})
 	b.resumeResync()
-	b.expect(third, 0, "no differences", "mirror", "verify", service, "--wait")
+	b.ExpectSrrctl(third, 0, "no differences", "mirror", "verify", service, "--wait")
 	for off := int64(1 << 20); off < filled; off += 1 << 20 {
 		got := make([]byte, len(data))
 		p.insist("read", func() error { _, err := p.client.ReadAt(got, off); return err })
@@ -115,26 +97,26 @@ func TestVerifyAndResync(t *testing.T) {
 		}
 	}
 	b.same()
-	b.expect(first, 4, "disk does not run", "mirror", "verify", service)
+	b.ExpectSrrctl(first, 4, "disk does not run", "mirror", "verify", service)
 }
 
 func (b *bed) repairFromMajority() {
 	b.corrupt(first, 1000)
 	b.corrupt(third, 2000)
-	b.expect(first, 0, "complete, 64 MiB compared: 8 KiB repaired\n", "mirror", "verify", service, "--wait")
-	b.awaitOutput(first, "8 KiB repaired", "events")
+	b.ExpectSrrctl(first, 0, "complete, 64 MiB compared: 8 KiB repaired\n", "mirror", "verify", service, "--wait")
+	b.AwaitSrrctl(first, "8 KiB repaired", "events")
 }
 
 func (b *bed) keepOneOfTwo() {
 	b.corrupt(second, 3000)
-	out := b.expect(second, 5, "srrctl mirror verify disk --keep n1 --wait", "mirror", "verify", service, "--wait")
+	out := b.ExpectSrrctl(second, 5, "srrctl mirror verify disk --keep n1 --wait", "mirror", "verify", service, "--wait")
 	if !strings.Contains(out, "4 KiB differ") || !strings.Contains(out, fmt.Sprint(3000*block, "  4096")) {
 		b.Errorf("the range is not listed:\n%s", out)
 	}
 	for _, host := range []string{first, second} {
-		b.awaitOutput(host, "the replicas differ in 4 KiB", "status")
+		b.AwaitSrrctl(host, "the replicas differ in 4 KiB", "status")
 	}
-	b.expect(second, 0, "4 KiB repaired\n", "mirror", "verify", service, "--keep", first, "--wait")
+	b.ExpectSrrctl(second, 0, "4 KiB repaired\n", "mirror", "verify", service, "--keep", first, "--wait")
 	b.awaitStatus("the replicas differ", false)
 }
 
@@ -152,7 +134,7 @@ func (b *bed) resumeResync() {
 	var seen api.MirrorCopy
 	progresses := func(host string, beyond int64) {
 		b.Helper()
-		b.eventually(host+" shows the progress", func() bool {
+		b.Eventually(host+" shows the progress", func() bool {
 			c := b.mirrorOn(host).Of(third)
 			if c == nil || c.State != api.CopyCatchingUp {
 				return false
@@ -165,15 +147,15 @@ func (b *bed) resumeResync() {
 		})
 	}
 	progresses(second, 2<<20)
-	b.expect(second, 4, " left; until it is up to date", "move", service, third)
-	b.expect(second, 4, "the replica of n3 is not up to date", "mirror", "verify", service)
-	b.expect(second, 5, "resync n3  ", "mirror", "wait", service, "--timeout", "200ms")
+	b.ExpectSrrctl(second, 4, " left; until it is up to date", "move", service, third)
+	b.ExpectSrrctl(second, 4, "the replica of n3 is not up to date", "mirror", "verify", service)
+	b.ExpectSrrctl(second, 5, "resync n3  ", "mirror", "wait", service, "--timeout", "200ms")
 	b.killServer(third)
 	progresses(first, seen.SentBytes+2<<20)
 	b.killServer(first)
 	b.reconfigure(first, limit, "")
-	b.eventually("the new process is the primary", func() bool { return b.mirrorOn(first).Holder })
-	b.expect(first, 0, "[UUU]", "mirror", "wait", service)
+	b.Eventually("the new process is the primary", func() bool { return b.mirrorOn(first).Holder })
+	b.ExpectSrrctl(first, 0, "[UUU]", "mirror", "wait", service)
 	if sent := b.mirrorOn(first).Of(third).SentBytes; sent > filled-seen.SentBytes/2 {
 		b.Errorf("%d bytes were sent before the primary was killed, and %d of %d after it", seen.SentBytes, sent, filled)
 	}
@@ -182,6 +164,6 @@ func (b *bed) resumeResync() {
 // blankInPlace erases the data of a replica that its process may still have open.
 func (b *bed) blankInPlace(host string) {
 	b.Helper()
-	path := b.lab.Path(host, "disk", "copy")
-	b.must(errors.Join(os.Truncate(path, 1<<20), os.Truncate(path, size+1<<20)))
+	path := b.Lab.Path(host, "disk", "copy")
+	b.Must(errors.Join(os.Truncate(path, 1<<20), os.Truncate(path, size+1<<20)))
 }

@@ -4,24 +4,19 @@
 package networks
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"net/netip"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"srr/lab"
 	"srr/lab/cluster"
+	"srr/lab/labtest"
+	"srr/lab/poll"
 )
 
-func TestMain(m *testing.M) {
-	lab.RunHelper()
-	os.Exit(m.Run())
-}
+func TestMain(m *testing.M) { labtest.Main(m) }
 
 const web = "web"
 
@@ -31,11 +26,8 @@ var (
 )
 
 type bed struct {
-	*testing.T
+	labtest.Fixture
 	*cluster.Cluster
-	lab *lab.Lab
-	ctx context.Context
-	bin string
 	// served waits until a host alone has the addresses of web, and the client reaches them there.
 	served func(host string)
 }
@@ -51,85 +43,31 @@ func newBed(t *testing.T, change func(*bed, *cluster.Config)) *bed {
 // newBedOn starts web, which prefers n1 and then n2.
 func newBedOn(t *testing.T, topology string, change func(*bed, *cluster.Config)) *bed {
 	t.Helper()
-	if os.Geteuid() != 0 {
-		t.Fatal("this test makes network namespaces: run it as root, or by `make lab`")
-	}
-	bin, err := filepath.Abs("../../build")
-	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Minute+*busyFor)
-	t.Cleanup(cancel)
-	b := &bed{T: t, bin: bin, ctx: ctx}
-	b.must(err)
-	b.lab, err = lab.Up(ctx, lab.Options{Topology: topology, Timers: "hello"})
-	b.must(err)
-	t.Cleanup(func() {
-		if t.Failed() {
-			_ = b.lab.SaveLogs(filepath.Join(bin, "failed-networks-test", t.Name()))
-		}
-		_ = b.lab.Close()
-	})
-	b.must(b.lab.WaitReady(ctx))
-	c := cluster.Config{Binary: filepath.Join(bin, "srrd"), Restart: 100 * time.Millisecond, Services: []cluster.Service{
+	b := &bed{Fixture: labtest.Up(t, labtest.Options{
+		Topology: topology, Timers: "hello", Timeout: 15*time.Minute + *busyFor,
+		Poll: poll.Policy{Timeout: 90 * time.Second, Interval: 50 * time.Millisecond},
+	})}
+	b.Must(b.Lab.WaitReady(b.Ctx))
+	c := cluster.Config{Binary: labtest.Built("srrd"), Restart: 100 * time.Millisecond, Services: []cluster.Service{
 		{Name: web, On: cluster.Preferences{"n1": 200, "n2": 150, "n3": 100}, Settings: []string{fmt.Sprintf(`addresses: [%s, "%s"]`, v4, v6)}},
 	}}
 	if change != nil {
 		change(b, &c)
 	}
+	var err error
 	if c.PKI == nil {
-		c.PKI, err = cluster.Certify(b.lab, hosts...)
-		b.must(err)
+		c.PKI, err = cluster.Certify(b.Lab, hosts...)
+		b.Must(err)
 	}
-	b.Cluster, err = cluster.Start(b.lab, c)
-	b.must(err)
+	b.Cluster, err = cluster.Start(b.Lab, c)
+	b.Must(err)
 	return b
-}
-
-func (b *bed) must(errs ...error) {
-	b.Helper()
-	if err := errors.Join(errs...); err != nil {
-		b.Fatal(err)
-	}
 }
 
 // run runs a command on a node, and returns what it has printed.
 func (b *bed) run(node, command string) string {
 	b.Helper()
-	out, err := b.lab.Exec(b.ctx, node, strings.Fields(command)...)
-	b.must(err)
-	return out
-}
-
-// srrctl returns what it prints on a host, whatever its exit code.
-func (b *bed) srrctl(host, command string) string {
-	b.Helper()
-	cmd, err := b.lab.Command(b.ctx, host, append([]string{filepath.Join(b.bin, "srrctl")}, strings.Fields(command)...)...)
-	b.must(err)
-	out, _ := cmd.CombinedOutput()
-	return string(out)
-}
-
-// eventually waits until nothing is wrong any more.
-func (b *bed) eventually(wrong func() string) {
-	b.Helper()
-	for end := time.Now().Add(90 * time.Second); ; <-time.After(50 * time.Millisecond) {
-		what := wrong()
-		if what == "" {
-			return
-		}
-		if time.Now().After(end) {
-			b.Fatal(what)
-		}
-	}
-}
-
-// says waits until srrctl on a host prints something.
-func (b *bed) says(host, command, want string) {
-	b.Helper()
-	b.eventually(func() string {
-		if out := b.srrctl(host, command); !strings.Contains(out, want) {
-			return fmt.Sprintf("srrctl %s on %s does not say %q:\n%s", command, host, want, out)
-		}
-		return ""
-	})
+	return b.Exec(node, strings.Fields(command)...)
 }
 
 // has reports whether an address is on an interface of a node.
@@ -141,14 +79,14 @@ func (b *bed) has(node string, a netip.Prefix) bool {
 func (b *bed) onLAN(host string) {
 	b.Helper()
 	mac := strings.Fields(b.run(host, "ip -br link show eth0"))[2]
-	b.eventually(func() string {
+	b.EventuallyClear("web on "+host, func() string {
 		for _, a := range []netip.Prefix{v4, v6} {
 			for _, h := range b.Live() {
 				if b.has(h, a) != (h == host) {
-					return fmt.Sprintf("%s is to be on %s; %s has:\n%s%s", a, host, h, b.run(h, "ip -br addr"), b.srrctl(h, "status"))
+					return fmt.Sprintf("%s is to be on %s; %s has:\n%s%s", a, host, h, b.run(h, "ip -br addr"), b.NodeSrrctl(h, "status"))
 				}
 			}
-			_, err := b.lab.Exec(b.ctx, "cl", "ping", "-c1", "-W1", a.Addr().String())
+			_, err := b.Lab.Exec(b.Ctx, "cl", "ping", "-c1", "-W1", a.Addr().String())
 			if known := b.run("cl", "ip neigh show "+a.Addr().String()); err != nil || !strings.Contains(known, mac) {
 				return fmt.Sprintf("the client does not reach %s at %s: %v; it knows %s", a, mac, err, known)
 			}
@@ -167,10 +105,10 @@ func (b *bed) told() {
 // whole waits until nothing is wrong, and web is where it prefers to be.
 func (b *bed) whole() {
 	b.Helper()
-	b.must(b.Settled(b.ctx))
+	b.Must(b.Settled(b.Ctx))
 	b.served("n1")
 	for _, h := range hosts {
-		b.says(h, "status", "Nothing is wrong")
+		b.AwaitNodeSrrctl(h, "status", "Nothing is wrong")
 	}
 }
 
@@ -199,5 +137,5 @@ func (b *bed) play(faults []fault) {
 // starts is how often a host has started web.
 func (b *bed) starts(host string) int {
 	b.Helper()
-	return strings.Count(b.srrctl(host, "events"), "web on "+host+"  starting -> started")
+	return strings.Count(b.NodeSrrctl(host, "events"), "web on "+host+"  starting -> started")
 }

@@ -36,15 +36,15 @@ func newRoutedBed(t *testing.T, topology string) *bed {
 // routedTo waits until a host alone has both addresses of web, and the client reaches them.
 func (b *bed) routedTo(host string) {
 	b.Helper()
-	b.eventually(func() string {
+	b.EventuallyClear("routes to "+host, func() string {
 		for _, a := range []netip.Addr{routed4, routed6} {
 			for _, h := range b.Live() {
 				if b.has(h, netip.PrefixFrom(a, a.BitLen())) != (h == host) {
-					return fmt.Sprintf("%s is to be on %s; %s has:\n%s%s", a, host, h, b.run(h, "ip -br addr"), b.srrctl(h, "status"))
+					return fmt.Sprintf("%s is to be on %s; %s has:\n%s%s", a, host, h, b.run(h, "ip -br addr"), b.NodeSrrctl(h, "status"))
 				}
 			}
-			if _, err := b.lab.Exec(b.ctx, "cl", "ping", "-c1", "-W1", a.String()); err != nil {
-				return fmt.Sprintf("the client does not reach %s: %v\n%s", a, err, b.srrctl(host, "doctor"))
+			if _, err := b.Lab.Exec(b.Ctx, "cl", "ping", "-c1", "-W1", a.String()); err != nil {
+				return fmt.Sprintf("the client does not reach %s: %v\n%s", a, err, b.NodeSrrctl(host, "doctor"))
 			}
 		}
 		return ""
@@ -53,8 +53,8 @@ func (b *bed) routedTo(host string) {
 
 func (b *bed) vtysh(node string, commands ...string) string {
 	b.Helper()
-	out, err := b.lab.Vtysh(b.ctx, node, commands...)
-	b.must(err)
+	out, err := b.Lab.Vtysh(b.Ctx, node, commands...)
+	b.Must(err)
 	return out
 }
 
@@ -68,24 +68,24 @@ func (b *bed) obey(host, finding string) {
 	b.Helper()
 	c := b.Client(host)
 	defer c.Close()
-	checks, err := c.Doctor(b.ctx)
-	b.must(err)
+	checks, err := c.Doctor(b.Ctx)
+	b.Must(err)
 	for _, check := range checks {
 		if check.Name == finding && check.Fix != "" {
 			b.vtysh(host, strings.Split(check.Fix, "\n")...)
 			return
 		}
 	}
-	b.Fatalf("the doctor has no lines for %s:\n%s", finding, b.srrctl(host, "doctor"))
+	b.Fatalf("the doctor has no lines for %s:\n%s", finding, b.NodeSrrctl(host, "doctor"))
 }
 
 // onlyWebLeaves: n1 cannot announce IPv6, and says why.
 func (b *bed) onlyWebLeaves(why string) {
 	b.Helper()
 	b.served("n2")
-	b.says("n1", "status", why)
-	b.says("n3", "explain web", "cannot announce its addresses")
-	b.must(b.Settled(b.ctx), b.WaitOn(b.ctx, "old", "n1")) // it has no address of IPv6
+	b.AwaitNodeSrrctl("n1", "status", why)
+	b.AwaitNodeSrrctl("n3", "explain web", "cannot announce its addresses")
+	b.Must(b.Settled(b.Ctx), b.WaitOn(b.Ctx, "old", "n1")) // it has no address of IPv6
 }
 
 // staysAway: a service does not come back to a node only because that no longer sees its address fail.
@@ -99,9 +99,9 @@ func (b *bed) staysAway(host string) {
 }
 
 var powerOff = fault{"power off", func(b *bed) {
-	b.must(b.lab.PowerOff("n1"))
+	b.Must(b.Lab.PowerOff("n1"))
 	b.served("n2")
-	b.must(b.lab.PowerOn("n1"))
+	b.Must(b.Lab.PowerOn("n1"))
 }}
 
 // quietly: a client loses nothing while something happens.
@@ -111,16 +111,16 @@ func (b *bed) quietly(a netip.Addr, happen func()) {
 		ICMP: []netip.Addr{a}, Grace: time.Second, Window: 2 * time.Second,
 		Fault: func(context.Context) error { happen(); return nil },
 	}
-	seen, err := watch.Run(b.ctx, b.lab, 2*time.Minute)
-	if b.must(err); seen["icmp"].Lost > 0 {
+	seen, err := watch.Run(b.Ctx, b.Lab, 2*time.Minute)
+	if b.Must(err); seen["icmp"].Lost > 0 {
 		b.Errorf("%d probes of %s were lost", seen["icmp"].Lost, a)
 	}
 }
 
 var restart = fault{"srrd is killed, and no probe is lost", func(b *bed) {
 	b.quietly(routed6, func() {
-		b.must(b.lab.Signal("n1", "srrd", syscall.SIGKILL))
-		b.says("n1", "events", "taken over from the last srrd")
+		b.Must(b.Lab.Signal("n1", "srrd", syscall.SIGKILL))
+		b.AwaitNodeSrrctl("n1", "events", "taken over from the last srrd")
 	})
 }}
 
@@ -129,17 +129,17 @@ func TestBGP(t *testing.T) {
 	const router, family6 = "router bgp 65001", "address-family ipv6 unicast"
 	b := newRoutedBed(t, "bgp")
 	b.whole()
-	b.says("n3", "show web", routed6.String()+", announced by bgpd")
+	b.AwaitNodeSrrctl("n3", "show web", routed6.String()+", announced by bgpd")
 	b.play([]fault{
 		{"a move loses nothing, and the new route has the better metric", func(b *bed) {
 			metric := func() (m int) {
 				_, rest, _ := strings.Cut(b.vtysh("r1", fmt.Sprintf("show bgp ipv4 unicast %s/32 bestpath json", routed4)), `"metric":`)
 				_, err := fmt.Sscanf(rest, "%d", &m)
-				b.must(err)
+				b.Must(err)
 				return m
 			}
 			before := metric()
-			b.quietly(routed4, func() { b.must(b.MoveAndWait(b.ctx, web, web, "n3")) })
+			b.quietly(routed4, func() { b.Must(b.MoveAndWait(b.Ctx, web, web, "n3")) })
 			if now := metric(); now >= before {
 				b.Errorf("the metric was %d, and is %d", before, now)
 			}
@@ -147,25 +147,25 @@ func TestBGP(t *testing.T) {
 				b.Errorf("n1 keeps a line for web:\n%s", left)
 			}
 			b.run("n1", "ping -c1 -w30 "+routed6.String()) // nothing is left that leads to its own lo
-			b.quietly(routed6, func() { b.srrctl("n3", "unmove web"); b.must(b.WaitOn(b.ctx, web, "n1")) })
+			b.quietly(routed6, func() { b.NodeSrrctl("n3", "unmove web"); b.Must(b.WaitOn(b.Ctx, web, "n1")) })
 		}},
 		powerOff,
 		restart,
 		{"srrd stays dead, and its routes end with its addresses", func(b *bed) {
-			daemon, err := b.lab.Daemon("n1")
-			b.must(err, b.lab.KillDaemon("n1"))
+			daemon, err := b.Lab.Daemon("n1")
+			b.Must(err, b.Lab.KillDaemon("n1"))
 			b.served("n2")
 			if paths := b.vtysh("r1", fmt.Sprintf("show bgp ipv4 unicast %s/32", routed4)); strings.Contains(paths, "(10.0.0.1)") {
 				b.Errorf("r1 still has a route to n1:\n%s", paths)
 			}
-			b.must(b.lab.StartDaemon("n1", daemon))
+			b.Must(b.Lab.StartDaemon("n1", daemon))
 		}},
 		{"bgpd dies", func(b *bed) {
-			b.must(b.lab.Signal("n1", "bgpd", syscall.SIGKILL))
+			b.Must(b.Lab.Signal("n1", "bgpd", syscall.SIGKILL))
 			b.served("n2")
-			b.says("n1", "doctor", "bgpd cannot be used")
-			b.says("n1", "status", "neither a peer nor the gateway answers")
-			b.must(b.lab.Restart("n1", "bgpd"))
+			b.AwaitNodeSrrctl("n1", "doctor", "bgpd cannot be used")
+			b.AwaitNodeSrrctl("n1", "status", "neither a peer nor the gateway answers")
+			b.Must(b.Lab.Restart("n1", "bgpd"))
 		}},
 		{"our line is taken away", func(b *bed) {
 			b.configure("n1", router, family6, fmt.Sprintf("no network %s/128", routed6))
@@ -192,21 +192,21 @@ func TestBGP(t *testing.T) {
 		}},
 		{"a policy is required", func(b *bed) {
 			b.configure("n3", router, "bgp ebgp-requires-policy")
-			b.says("n3", "doctor", "without a policy")
+			b.AwaitNodeSrrctl("n3", "doctor", "without a policy")
 			b.obey("n3", "bgp-session IPv4")
 			b.obey("n3", "bgp-session IPv6")
 			b.vtysh("n3", "clear bgp *")
-			b.says("n3", "doctor", "established with")
+			b.AwaitNodeSrrctl("n3", "doctor", "established with")
 			b.whole()
-			b.must(b.Move(b.ctx, web, "n3"))
+			b.Must(b.Move(b.Ctx, web, "n3"))
 			b.served("n3")
-			b.srrctl("n3", "unmove web")
+			b.NodeSrrctl("n3", "unmove web")
 		}},
 		{"the operator redistributes the address, too", func(b *bed) {
 			b.configure("n1", router, "address-family ipv4 unicast", "redistribute connected")
-			b.must(b.Move(b.ctx, web, "n2"))
+			b.Must(b.Move(b.Ctx, web, "n2"))
 			seen := "" // by the router, while it has both routes
-			b.eventually(func() string {
+			b.EventuallyClear("the routes", func() string {
 				paths := b.vtysh("r1", fmt.Sprintf("show bgp ipv4 unicast %s/32", routed4))
 				if strings.Contains(paths, "(10.0.0.1)") {
 					seen += paths
@@ -217,22 +217,22 @@ func TestBGP(t *testing.T) {
 			if strings.Contains(seen, "Origin incomplete") {
 				b.Errorf("the old route was not ours:\n%s", seen)
 			}
-			b.srrctl("n2", "unmove web")
+			b.NodeSrrctl("n2", "unmove web")
 		}},
 	})
 
 	// The last node goes on where its only session is unnumbered.
-	r1, _ := b.lab.Running("r1", "bgpd")
+	r1, _ := b.Lab.Running("r1", "bgpd")
 	b.run("n3", fmt.Sprint("ip link add up0 type veth peer name down3 netns ", r1.PID))
 	b.run("n3", "ip link set up0 up")
 	b.run("r1", "ip link set down3 up")
 	b.configure("r1", "router bgp 65000", "neighbor down3 interface remote-as external", family6, "neighbor down3 activate")
 	b.configure("n3", router, "no bgp ebgp-requires-policy", "neighbor up0 interface remote-as external", family6, "neighbor up0 activate")
 	b.run("n3", "ip link set eth0 down")
-	b.must(b.lab.PowerOff("n1"), b.lab.PowerOff("n2"))
+	b.Must(b.Lab.PowerOff("n1"), b.Lab.PowerOff("n2"))
 	b.served("n3")
 
-	b.must(b.lab.StopDaemon("n3"))
+	b.Must(b.Lab.StopDaemon("n3"))
 	if left := b.vtysh("n3", "show running-config"); strings.Contains(left, "SRR") {
 		t.Errorf("srrd has ended, and has left:\n%s", left)
 	}
@@ -242,15 +242,15 @@ func TestOSPF6(t *testing.T) {
 	t.Parallel() // it mostly waits
 	b := newRoutedBed(t, "dual")
 	b.whole()
-	b.says("n1", "show web", routed4.String()+", owned and announced by ospfd")
-	b.says("n1", "show web", routed6.String()+", owned and announced by ospf6d")
+	b.AwaitNodeSrrctl("n1", "show web", routed4.String()+", owned and announced by ospfd")
+	b.AwaitNodeSrrctl("n1", "show web", routed6.String()+", owned and announced by ospf6d")
 	b.play([]fault{
 		powerOff,
 		restart,
 		{"ospf6d dies", func(b *bed) {
-			b.must(b.lab.Signal("n1", "ospf6d", syscall.SIGKILL))
+			b.Must(b.Lab.Signal("n1", "ospf6d", syscall.SIGKILL))
 			b.onlyWebLeaves("ospf6d cannot be used")
-			b.must(b.lab.Restart("n1", "ospf6d"))
+			b.Must(b.Lab.Restart("n1", "ospf6d"))
 		}},
 		{"our lines are taken away", func(b *bed) {
 			b.configure("n1", "no route-map SRR6", "no ipv6 prefix-list SRR6")
@@ -261,7 +261,7 @@ func TestOSPF6(t *testing.T) {
 			b.configure("n1", "route-map OPS permit 10", "match ipv6 address prefix-list SRR6")
 		}},
 	})
-	b.must(b.lab.StopDaemon("n2"))
+	b.Must(b.Lab.StopDaemon("n2"))
 	if left := b.vtysh("n2", "show running-config"); strings.Contains(left, "SRR6") {
 		t.Errorf("srrd has ended, and has left:\n%s", left)
 	}

@@ -16,8 +16,8 @@ import (
 func TestCheckOfTheVirtualIP(t *testing.T) {
 	t.Parallel() // it mostly waits
 	serve := func(b *bed, host string) {
-		_, err := b.lab.Start(host, "server", b.lab.EchoProgram(), "0.0.0.0")
-		b.must(err)
+		_, err := b.Lab.Start(host, "server", b.Lab.EchoProgram(), "0.0.0.0")
+		b.Must(err)
 	}
 	b := newBed(t, func(b *bed, c *cluster.Config) {
 		c.Services[0].Settings = []string{
@@ -28,16 +28,16 @@ func TestCheckOfTheVirtualIP(t *testing.T) {
 	})
 	on := func(host string) {
 		b.Helper()
-		b.must(b.WaitOn(b.ctx, web, host))
+		b.Must(b.WaitOn(b.Ctx, web, host))
 		b.run("cl", "ping -c1 -w30 "+v4.Addr().String())
 	}
 	on("n2")
-	b.says("n2", "status", "n1 unhealthy")
+	b.AwaitNodeSrrctl("n2", "status", "n1 unhealthy")
 	keepsOff := func(host string, during func()) {
 		b.Helper()
 		before := b.starts(host)
 		if during(); b.starts(host) != before {
-			t.Errorf("%s took the address:\n%s", host, b.srrctl(host, "events"))
+			t.Errorf("%s took the address:\n%s", host, b.NodeSrrctl(host, "events"))
 		}
 	}
 	keepsOff("n1", func() { b.quietly(v4.Addr(), func() {}) }) // while n1 repeats its check
@@ -47,14 +47,14 @@ func TestCheckOfTheVirtualIP(t *testing.T) {
 
 	// The broken standby is skipped, although nobody knew that it is broken.
 	keepsOff("n2", func() {
-		b.must(b.lab.Signal("n2", "server", syscall.SIGKILL), b.lab.Signal("n1", "server", syscall.SIGKILL))
+		b.Must(b.Lab.Signal("n2", "server", syscall.SIGKILL), b.Lab.Signal("n1", "server", syscall.SIGKILL))
 		on("n3")
 	})
 
 	// When all checks fail, the holder keeps the address.
 	b.quietly(v4.Addr(), func() {
-		b.must(b.lab.Signal("n3", "server", syscall.SIGKILL))
-		b.says("n3", "status", "on n3: health is down")
+		b.Must(b.Lab.Signal("n3", "server", syscall.SIGKILL))
+		b.AwaitNodeSrrctl("n3", "status", "on n3: health is down")
 	})
 	on("n3")
 }

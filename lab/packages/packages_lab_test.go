@@ -22,7 +22,9 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/mirror/nbd/nbdtest"
+	"srr/lab/labtest"
 	"srr/lab/machine"
+	"srr/lab/poll"
 	"srr/lab/probe"
 )
 
@@ -36,8 +38,7 @@ const released = "4c35378"
 
 // network is some nodes and a router, which is the client as well, on one LAN.
 type network struct {
-	*testing.T
-	build  string
+	labtest.Fixture
 	router *machine.Machine
 	nodes  []*machine.Machine
 }
@@ -100,27 +101,11 @@ var quick = []string{"ip ospf hello-interval 1", "ip ospf dead-interval 4"}
 func boot(t *testing.T, nodes int) *network {
 	t.Helper()
 	t.Parallel()
-	if os.Geteuid() != 0 {
-		t.Fatal("this test boots machines made of namespaces: run it as root, or by `make test-packages`")
-	}
-	build, err := filepath.Abs("../../build")
-	if err != nil {
-		t.Fatal(err)
-	}
-	n := &network{T: t, build: build}
+	n := &network{Fixture: labtest.New(t, labtest.Options{})}
 	for i := range 1 + nodes {
-		m, err := machine.BootFrom(t.Context(), filepath.Join(build, "system-"+*suite), build)
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() {
-			if t.Failed() {
-				t.Logf("what machine %d said:\n%s", i, m.Journal())
-			}
-			if err := m.Close(); err != nil {
-				t.Error(err)
-			}
-		})
+		m, err := machine.BootFrom(t.Context(), labtest.Built("system-"+*suite), labtest.Built())
+		n.Must(err)
+		n.CleanupMachine(fmt.Sprint("machine ", i), m)
 		if i == 0 {
 			n.router = m
 			n.sh(m, "ip link add eth0 type bridge && ip addr add 10.71.1.251/24 dev eth0 && ip link set eth0 up")
@@ -161,14 +146,19 @@ func (n *network) routing(m *machine.Machine, id string, more ...string) {
 // until runs a line of shell again and again, until it succeeds.
 func (n *network) until(m *machine.Machine, what, line string) {
 	n.Helper()
-	for deadline := time.Now().Add(3 * time.Minute); ; time.Sleep(500 * time.Millisecond) {
-		out, err := m.Run(n.Context(), "sh", "-c", line)
-		if err == nil {
-			return
+	n.await(m, poll.Policy{Timeout: 3 * time.Minute, Interval: 500 * time.Millisecond}, what, func() string {
+		if out, err := m.Run(n.Context(), "sh", "-c", line); err != nil {
+			return fmt.Sprintf("%v\n%s", err, out)
 		}
-		if time.Now().After(deadline) {
-			n.Fatalf("it does not come true that %s: %v\n%s\n%s", what, err, out, n.sh(m, "srrctl status | head -n 40"))
-		}
+		return ""
+	})
+}
+
+// await waits until problem returns "". On a timeout it shows the status of a machine.
+func (n *network) await(m *machine.Machine, p poll.Policy, what string, problem func() string) {
+	n.Helper()
+	if err := p.WaitClear(n.Ctx, what, problem); err != nil {
+		n.Fatalf("%v\n%s", err, n.sh(m, "srrctl status | head -n 40"))
 	}
 }
 
@@ -224,17 +214,15 @@ func (n *network) settled(version string) {
 	n.Helper()
 	for i, m := range n.nodes {
 		want := (addresses + len(n.nodes) - 1 - i) / len(n.nodes)
-		var out string
-		for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
-			out, _ = m.Run(n.Context(), "sh", "-c", "srrctl version; ip -o addr show to 10.71.100.0/24 | wc -l")
+		what := fmt.Sprintf("%d addresses and version %q on n%d", want, version, i+1)
+		n.await(m, poll.Policy{Timeout: 2 * time.Minute, Interval: 100 * time.Millisecond}, what, func() string {
+			out, _ := m.Run(n.Context(), "sh", "-c", "srrctl version; ip -o addr show to 10.71.100.0/24 | wc -l")
 			lines := strings.Fields(out)
 			if len(lines) > 0 && lines[len(lines)-1] == fmt.Sprint(want) && strings.Contains(out, version) {
-				break
+				return ""
 			}
-			if time.Now().After(deadline) {
-				n.Fatalf("n%d has not %d addresses with version %q: %s\n%s", i+1, want, version, out, n.sh(m, "srrctl status | head -n 40"))
-			}
-		}
+			return "got " + out
+		})
 	}
 }
 
@@ -279,7 +267,7 @@ const old = `for p in /proc/[0-9]*; do case $(readlink $p/exe) in *srr*deleted*)
 func TestUpgrade(t *testing.T) {
 	n := start(t, 3)
 	n.configure()
-	from := filepath.Join(n.build, "released-"+released)
+	from := labtest.Built("released-" + released)
 	n.all(func(m *machine.Machine) {
 		n.sh(m, "make -s -C %s -f contrib/systemd/install.mk install >/dev/null && systemctl daemon-reload && systemctl disable --now nginx", from)
 	})
@@ -297,7 +285,7 @@ func TestUpgrade(t *testing.T) {
 		}
 	}
 	install := func(version string) func(m *machine.Machine) {
-		return func(m *machine.Machine) { n.sh(m, "dpkg -i %s/packages-%s/srr_*_amd64.deb", n.build, version) }
+		return func(m *machine.Machine) { n.sh(m, "dpkg -i %s/packages-%s/srr_*_amd64.deb", labtest.Built(), version) }
 	}
 	n.watch("from the checkout to the package, one node", func() { install("1")(n.nodes[0]) })
 	n.watch("the other nodes at once", func() {
@@ -331,7 +319,7 @@ func TestUpgrade(t *testing.T) {
 // certify makes certificates for all nodes as the manual says it.
 func (n *network) certify() {
 	n.Helper()
-	carried := filepath.Join(n.build, "pki-"+*suite+"-"+n.Name()) // all machines see it
+	carried := labtest.Built("pki-" + *suite + "-" + n.Name()) // all machines see it
 	n.Cleanup(func() { _ = os.RemoveAll(carried) })
 	ca := n.nodes[0]
 	n.sh(ca, "srrctl ca init --cluster shop && srrctl ca issue node n1 --router-id 10.0.0.1 --here && mkdir -p %s", carried)
@@ -406,7 +394,7 @@ func (n *network) noOtherHolder(ctx context.Context) {
 func TestDisk(t *testing.T) {
 	n := start(t, 3)
 	install := func(version string) {
-		n.all(func(m *machine.Machine) { n.sh(m, "dpkg -i %s/packages-%s/srr_*_amd64.deb", n.build, version) })
+		n.all(func(m *machine.Machine) { n.sh(m, "dpkg -i %s/packages-%s/srr_*_amd64.deb", labtest.Built(), version) })
 	}
 	install("1")
 	n.certify()
@@ -438,15 +426,9 @@ func TestDisk(t *testing.T) {
 		}
 	}
 	for i, m := range n.nodes {
-		for deadline := time.Now().Add(time.Minute); ; time.Sleep(time.Second) {
-			left := n.sh(m, old)
-			if left == "" {
-				break
-			}
-			if time.Now().After(deadline) {
-				t.Errorf("of the old version there is left on n%d:\n%s", i+1, left)
-				break
-			}
+		p := poll.Policy{Timeout: time.Minute, Interval: time.Second}
+		if err := p.WaitClear(n.Ctx, "the old version to end", func() string { return n.sh(m, old) }); err != nil {
+			t.Errorf("n%d: %v", i+1, err)
 		}
 	}
 }
@@ -455,21 +437,20 @@ func TestDisk(t *testing.T) {
 func TestLife(t *testing.T) {
 	n := start(t, 1)
 	m := n.nodes[0]
-	n.sh(m, "dpkg -i %s/packages-1/srr_*_amd64.deb", n.build)
+	n.sh(m, "dpkg -i %s/packages-1/srr_*_amd64.deb", labtest.Built())
 	if state := n.sh(m, "systemctl is-active srrd || true"); state != "inactive" {
 		t.Errorf("without a configuration srrd is %s", state)
 	}
 	n.sh(m, "cp /usr/share/doc/srr/examples/srr.yaml /etc/srr/ && srrd check-config && systemctl enable --now srrd")
 	running := func() string { return n.sh(m, "ip -o addr show to 10.71.100.0/24 | wc -l") }
-	for deadline := time.Now().Add(3 * time.Minute); running() != "1"; time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("the service of the example does not run:\n%s", n.sh(m, "srrctl status"))
-		}
+	p := poll.Policy{Timeout: 3 * time.Minute, Interval: 100 * time.Millisecond}
+	if err := p.WaitTrue(n.Ctx, "the service of the example", func() bool { return running() == "1" }); err != nil {
+		t.Fatalf("%v\n%s", err, n.sh(m, "srrctl status"))
 	}
 	n.sh(m, "dpkg -r srr")
 	if left := n.sh(m, "test -e /etc/srr/srr.yaml && test -d /var/lib/srr && ip -o addr show to 10.71.100.0/24; pgrep -a srr || true"); left != "" {
 		t.Errorf("after its removal there is left: %s", left)
 	}
-	n.sh(m, "dpkg -i %s/packages-1/srr_*_amd64.deb && systemctl start srrd && dpkg -P srr && test ! -e /etc/srr && test ! -e /var/lib/srr", n.build)
-	n.sh(m, "dpkg -i %s/packages-1/srr_*_amd64.deb", n.build)
+	n.sh(m, "dpkg -i %s/packages-1/srr_*_amd64.deb && systemctl start srrd && dpkg -P srr && test ! -e /etc/srr && test ! -e /var/lib/srr", labtest.Built())
+	n.sh(m, "dpkg -i %s/packages-1/srr_*_amd64.deb", labtest.Built())
 }

@@ -6,6 +6,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"srr/lab/labtest"
 )
 
 // firstService returns the first block of commands in that section of the README.
@@ -33,7 +35,7 @@ func TestFirstService(t *testing.T) {
 	n.routing(n.router, "10.0.0.251")
 	m := n.nodes[0]
 	for _, command := range commands {
-		t.Logf("# %s\n%s", command, n.sh(m, "cd %s/packages-1 && %s", n.build, command))
+		t.Logf("# %s\n%s", command, n.sh(m, "cd %s/packages-1 && %s", labtest.Built(), command))
 	}
 	n.until(m, "the service is announced", "ip -o addr show to 10.71.100.1 | grep .")
 	const ask = `bash -c 'exec 3<>/dev/tcp/10.71.100.1/80 && printf "GET / HTTP/1.0\r\n\r\n" >&3 && grep "Welcome to nginx" <&3'`

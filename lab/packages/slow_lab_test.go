@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"srr/internal/api"
+	"srr/lab/labtest"
 	"srr/lab/machine"
 )
 
@@ -35,7 +36,7 @@ func TestSlowStop(t *testing.T) {
 		n.write(m, "/etc/srr/srr.yaml", fmt.Sprintf(slowConfig, i+1, 200-100*i))
 	}
 	n.all(func(m *machine.Machine) {
-		n.sh(m, "dpkg -i %s/packages-1/srr_*_amd64.deb", n.build)
+		n.sh(m, "dpkg -i %s/packages-1/srr_*_amd64.deb", labtest.Built())
 	})
 	first, second := n.nodes[0], n.nodes[1]
 	n.run(first, "systemctl", "start", "srrd")

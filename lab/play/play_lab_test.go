@@ -3,27 +3,19 @@
 package play
 
 import (
-	"os"
 	"strings"
 	"testing"
 	"time"
 
-	"srr/lab"
+	"srr/lab/labtest"
 )
 
-func TestMain(m *testing.M) {
-	lab.RunHelper()
-	os.Exit(m.Run())
-}
+func TestMain(m *testing.M) { labtest.Main(m) }
 
 // TestPlayed: a schedule is carried out on a real network, at its times, and one act
 // that fails does not end it.
 func TestPlayed(t *testing.T) {
-	l, err := lab.Up(t.Context(), lab.Options{Topology: "two", Timers: "bfd20"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
+	l := labtest.Up(t, labtest.Options{Topology: "two", Timers: "bfd20"}).Lab
 	p, err := Parse("@50ms mute n1 eth0\n@100ms drop n3 eth0\n@200ms kill n2 ospfd 2s\n@300ms kill n2 ospfd\n@700ms undrop n1 eth0\n@800ms undrop n3 eth0", l.Topology())
 	if err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/lab/poll"
 )
 
 // Config of a monitor.
@@ -45,7 +46,7 @@ func (m *Monitor) Start(ctx context.Context) {
 	ctx, m.stop = context.WithCancel(context.WithoutCancel(ctx))
 	for _, node := range m.c.Nodes {
 		m.samplers.Go(func() {
-			for pause(ctx, m.c.Interval) {
+			for poll.Sleep(ctx, m.c.Interval) == nil {
 				m.sample(ctx, node)
 			}
 		})
@@ -79,7 +80,7 @@ func (m *Monitor) AwaitGreen(ctx context.Context) error {
 		if last == nil || ctx.Err() == nil {
 			last = err
 		}
-		if !pause(ctx, m.c.Interval/4) {
+		if poll.Sleep(ctx, m.c.Interval/4) != nil {
 			return Violation{Green, fmt.Sprintf("the healthy cluster did not become green: %v", last)}
 		}
 	}
@@ -144,14 +145,4 @@ func (m *Monitor) record(change func(*History)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	change(&m.history)
-}
-
-// pause reports whether the context has outlasted it.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
 }

@@ -45,7 +45,7 @@ const timers = "hello"
 // Bed is a cluster on a lab of the topology witness.
 type Bed struct {
 	*cluster.Cluster
-	Lab *lab.Lab
+	lab *lab.Lab
 	dir string // of what the services write, outside of all nodes
 }
 
@@ -59,7 +59,7 @@ type Options struct {
 
 // Start runs srrd on both servers and the witness, and waits until the services run on n1.
 func Start(ctx context.Context, l *lab.Lab, o Options) (*Bed, error) {
-	b := &Bed{Lab: l, dir: filepath.Join(filepath.Dir(l.LedgerProgram()), "written")}
+	b := &Bed{lab: l, dir: filepath.Join(filepath.Dir(l.LedgerProgram()), "written")}
 	if err := os.MkdirAll(b.dir, 0o755); err != nil {
 		return nil, fmt.Errorf("start strict service: %w", err)
 	}
@@ -90,7 +90,7 @@ func (b *Bed) file(service string) string { return filepath.Join(b.dir, service)
 
 // Gather waits until the cluster is whole, and brings both services to a host.
 func (b *Bed) Gather(ctx context.Context, host string) error {
-	if err := errors.Join(b.Lab.WaitReady(ctx), b.Settled(ctx)); err != nil {
+	if err := errors.Join(b.lab.WaitReady(ctx), b.Settled(ctx)); err != nil {
 		return err
 	}
 	for _, service := range []string{Strict, Convergent} {
@@ -152,7 +152,7 @@ func (b *Bed) Elsewhere(ctx context.Context, service, host string) (ledger.Histo
 }
 
 // Cut takes a server from the network, silently, or joins it again.
-func (b *Bed) Cut(host string, off bool) error { return b.Lab.Drop(host, "eth0", off) }
+func (b *Bed) Cut(host string, off bool) error { return b.lab.Drop(host, "eth0", off) }
 
 // other is the server that takes over.
 func other(host string) string {

@@ -10,6 +10,7 @@ import (
 	"srr/lab"
 	"srr/lab/demo/install"
 	"srr/lab/ledger"
+	"srr/lab/poll"
 )
 
 // DemoOptions are those of the demonstration.
@@ -109,16 +110,16 @@ var steps = []step{
 	},
 	{
 		title: "power off %s",
-		fault: func(_ context.Context, b *Bed, holder string) error { return b.Lab.PowerOff(holder) },
+		fault: func(_ context.Context, b *Bed, holder string) error { return b.lab.PowerOff(holder) },
 		done:  elsewhere,
-		mend:  func(b *Bed, holder string) error { return b.Lab.PowerOn(holder) },
+		mend:  func(b *Bed, holder string) error { return b.lab.PowerOn(holder) },
 		limit: patient,
 	},
 	{
 		title: "power off the witness for 12 s, runs on %s",
-		fault: func(_ context.Context, b *Bed, _ string) error { return b.Lab.PowerOff(witness) },
-		done:  func(ctx context.Context, _ *Bed, _ string) error { return pause(ctx, 12*time.Second) },
-		mend:  func(b *Bed, _ string) error { return b.Lab.PowerOn(witness) },
+		fault: func(_ context.Context, b *Bed, _ string) error { return b.lab.PowerOff(witness) },
+		done:  func(ctx context.Context, _ *Bed, _ string) error { return poll.Sleep(ctx, 12*time.Second) },
+		mend:  func(b *Bed, _ string) error { return b.lab.PowerOn(witness) },
 	},
 	{
 		title: "cut %s off the network",
@@ -129,19 +130,10 @@ var steps = []step{
 	},
 }
 
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
-}
-
 // show does a step, prints its line and mends what it broke.
 func (b *Bed) show(ctx context.Context, out io.Writer, i int) error {
 	st := &steps[i]
-	if err := errors.Join(b.Lab.WaitReady(ctx), b.Settled(ctx)); err != nil {
+	if err := errors.Join(b.lab.WaitReady(ctx), b.Settled(ctx)); err != nil {
 		return err
 	}
 	holder := b.Holder(ctx, Strict)

@@ -44,15 +44,15 @@ func TestStorm(t *testing.T) {
 			err = next.begin(f, host)
 			broken[host] = &next
 		}
-		f.must(err)
+		f.Must(err)
 		time.Sleep(pause)
 	}
 	for host, now := range broken {
-		f.must(now.mend(f, host))
+		f.Must(now.mend(f, host))
 	}
-	f.must(errors.Join(f.Lab.WaitReady(f.ctx), f.Settled(f.ctx)))
+	f.Must(errors.Join(f.Lab.WaitReady(f.Ctx), f.Settled(f.Ctx)))
 	h, err := f.History(Strict)
-	f.must(err)
+	f.Must(err)
 	if h.Twice() > 0 {
 		t.Errorf("it ran twice %d times", h.Twice())
 	}

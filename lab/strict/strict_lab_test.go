@@ -4,79 +4,42 @@ package strict
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/netip"
 	"os"
-	"path/filepath"
 	"syscall"
 	"testing"
 	"time"
 
 	"srr/internal/api"
 	"srr/lab"
+	"srr/lab/labtest"
 	"srr/lab/ledger"
+	"srr/lab/poll"
 	"srr/lab/trial"
 )
 
-func TestMain(m *testing.M) {
-	lab.RunHelper()
-	os.Exit(m.Run())
-}
+func TestMain(m *testing.M) { labtest.Main(m) }
 
 // fixture is a bed with what the tests ask of it.
 type fixture struct {
-	*testing.T
+	labtest.Fixture
 	*Bed
-	ctx    context.Context
 	daemon lab.Daemon // what killDaemon has killed
 }
 
 func newFixture(t *testing.T, o Options) *fixture {
 	t.Helper()
-	if os.Geteuid() != 0 {
-		t.Fatal("this test makes network namespaces: run it as root, or by `make lab`")
-	}
-	bin, err := filepath.Abs("../../build")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if o.SRRD == "" {
-		o.SRRD = filepath.Join(bin, "srrd")
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), 14*time.Minute)
-	t.Cleanup(cancel)
-	l, err := lab.Up(ctx, lab.Options{Topology: "witness", Timers: timers})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if t.Failed() {
-			_ = l.SaveLogs(filepath.Join(bin, "failed-strict-test"))
-		}
-		_ = l.Close()
+	o.SRRD = cmp.Or(o.SRRD, labtest.Built("srrd"))
+	f := labtest.Up(t, labtest.Options{
+		Topology: "witness", Timers: timers, Timeout: 14 * time.Minute, Poll: poll.Policy{Timeout: 20 * time.Second, Interval: 50 * time.Millisecond},
 	})
-	b, err := Start(ctx, l, o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return &fixture{T: t, Bed: b, ctx: ctx}
-}
-
-func (f *fixture) must(err error) {
-	f.Helper()
-	if err != nil {
-		f.Fatal(err)
-	}
-}
-
-func (f *fixture) sub(name string, test func(*fixture)) {
-	f.Run(name, func(t *testing.T) {
-		g := *f
-		g.T = t
-		test(&g)
-	})
+	b, err := Start(f.Ctx, f.Lab, o)
+	f.Must(err)
+	return &fixture{Fixture: f, Bed: b}
 }
 
 // lease of these tests.
@@ -95,18 +58,18 @@ func TestHolderStops(t *testing.T) {
 		{"srrd killed, and not started again", (*fixture).killDaemon, (*fixture).startDaemon},
 		{"srrd frozen", (*fixture).freeze, (*fixture).thaw},
 	} {
-		f.sub(c.name, func(f *fixture) {
-			f.must(errors.Join(f.Lab.WaitReady(f.ctx), f.Settled(f.ctx)))
-			holder := f.Holder(f.ctx, Strict)
+		labtest.Run(f, c.name, func(f *fixture) {
+			f.Must(errors.Join(f.Lab.WaitReady(f.Ctx), f.Settled(f.Ctx)))
+			holder := f.Holder(f.Ctx, Strict)
 			since := ledger.Now()
-			f.must(c.fault(f, holder))
-			h, err := f.Elsewhere(f.ctx, Strict, holder)
+			f.Must(c.fault(f, holder))
+			h, err := f.Elsewhere(f.Ctx, Strict, holder)
 			h = h.Since(since)
 			f.Logf("after the fault %s went on for %v, and %s began after %v: %s", holder, h[0].Last-since, other(holder), h.Last().First-since, h)
-			f.must(errors.Join(err, c.mend(f, holder)))
-			f.must(f.Settled(f.ctx))
+			f.Must(errors.Join(err, c.mend(f, holder)))
+			f.Must(f.Settled(f.Ctx))
 			h, err = f.History(Strict)
-			f.must(err)
+			f.Must(err)
 			if h.Twice() > 0 {
 				f.Errorf("it ran twice: %s", h)
 			}
@@ -125,11 +88,8 @@ func (f *fixture) thaw(host string) error     { return f.signal(host, syscall.SI
 
 // signal waits for the next srrd if there is none just now: the kernel ends one that was frozen.
 func (f *fixture) signal(host string, sig syscall.Signal) error {
-	for end := time.Now().Add(30 * time.Second); ; <-time.After(20 * time.Millisecond) {
-		if err := f.Lab.Signal(host, "srrd", sig); err == nil || time.Now().After(end) {
-			return err
-		}
-	}
+	p := poll.Policy{Timeout: 30 * time.Second, Interval: 20 * time.Millisecond}
+	return p.Wait(f.Ctx, "srrd on "+host, func() error { return f.Lab.Signal(host, "srrd", sig) })
 }
 
 // killDaemon leaves srrd dead, as systemd does with a unit that is masked.
@@ -167,7 +127,7 @@ func TestGoesOn(t *testing.T) {
 		{"srrctl detach", func(f *fixture, holder string) error {
 			c := f.Client(holder)
 			defer c.Close()
-			_, err := c.Do(f.ctx, api.Request{Verb: api.Detach})
+			_, err := c.Do(f.Ctx, api.Request{Verb: api.Detach})
 			return err
 		}},
 		{"ospfd killed and started again", func(f *fixture, holder string) error {
@@ -178,11 +138,11 @@ func TestGoesOn(t *testing.T) {
 			return f.Lab.Restart(holder, "ospfd")
 		}},
 	} {
-		f.sub(c.name, func(f *fixture) {
+		labtest.Run(f, c.name, func(f *fixture) {
 			since := ledger.Now()
-			f.must(c.do(f, f.Holder(f.ctx, Strict)))
+			f.Must(c.do(f, f.Holder(f.Ctx, Strict)))
 			time.Sleep(7 * time.Second) // a lease that was lost half a lease ago has been noticed
-			f.must(errors.Join(f.Lab.WaitReady(f.ctx), f.Settled(f.ctx)))
+			f.Must(errors.Join(f.Lab.WaitReady(f.Ctx), f.Settled(f.Ctx)))
 			h, err := f.History(Strict)
 			if h = h.Since(since); err != nil || len(h) != 1 {
 				f.Errorf("it was interrupted: %v %s", err, h)
@@ -211,8 +171,8 @@ func TestRestartEverywhere(t *testing.T) {
 		},
 		Window: 12 * time.Second, // longer than a lease
 	}
-	seen, err := watched.Run(f.ctx, f.Lab, time.Minute)
-	f.must(errors.Join(err, f.Settled(f.ctx)))
+	seen, err := watched.Run(f.Ctx, f.Lab, time.Minute)
+	f.Must(errors.Join(err, f.Settled(f.Ctx)))
 	for _, host := range hosts {
 		if p, ok := f.Lab.DaemonProcess(host); !ok || p.PID == old[host] {
 			f.Errorf("srrd on %s was not restarted", host)
@@ -232,7 +192,7 @@ func TestRestartEverywhere(t *testing.T) {
 // client of a convergent one on the same node notices nothing.
 func TestMinority(t *testing.T) {
 	f := newFixture(t, Options{Lease: lease})
-	holder := f.Holder(f.ctx, Strict)
+	holder := f.Holder(f.Ctx, Strict)
 	since := ledger.Now()
 	watched := trial.Trial{
 		ICMP: []netip.Addr{ConvergentAddr},
@@ -242,10 +202,10 @@ func TestMinority(t *testing.T) {
 		},
 		Window: 2 * lease,
 	}
-	seen, err := watched.Run(f.ctx, f.Lab, time.Minute)
-	f.must(err)
+	seen, err := watched.Run(f.Ctx, f.Lab, time.Minute)
+	f.Must(err)
 	h, err := f.History(Strict)
-	f.must(err)
+	f.Must(err)
 	stopped := h.Last().Last - since
 	f.Logf("it stopped after %v; the client of the other one lost %d probes", stopped, seen["icmp"].Lost)
 	if len(h.Since(since)) != 1 || stopped > lease {
@@ -254,18 +214,18 @@ func TestMinority(t *testing.T) {
 	if h, err := f.History(Convergent); err != nil || len(h.Since(since)) != 1 || seen["icmp"].Lost > 0 {
 		f.Errorf("the convergent service did not go on: %v %s; %+v", err, h, seen["icmp"])
 	}
-	f.must(f.Lab.PowerOn(witness))
+	f.Must(f.Lab.PowerOn(witness))
 	_, err = f.again(holder, h.Last().PID)
-	f.must(err)
+	f.Must(err)
 }
 
 // again waits for another process of the strict service on a host.
 func (f *fixture) again(host string, pid int) (h ledger.History, err error) {
-	for f.ctx.Err() == nil {
+	for f.Ctx.Err() == nil {
 		if h, err = f.History(Strict); err != nil || h.Last().Node == host && h.Last().PID != pid {
 			return h, err
 		}
 		time.Sleep(100 * time.Millisecond)
 	}
-	return h, f.ctx.Err()
+	return h, f.Ctx.Err()
 }

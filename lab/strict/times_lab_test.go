@@ -33,12 +33,12 @@ func TestPowerOff(t *testing.T) {
 			f := newFixture(t, Options{Lease: c.lease})
 			var took []time.Duration
 			for range *times {
-				f.must(errors.Join(f.Lab.WaitReady(f.ctx), f.Settled(f.ctx)))
-				holder := f.Holder(f.ctx, Strict)
+				f.Must(errors.Join(f.Lab.WaitReady(f.Ctx), f.Settled(f.Ctx)))
+				holder := f.Holder(f.Ctx, Strict)
 				since := ledger.Now()
-				f.must(f.Lab.PowerOff(holder))
-				h, err := f.Elsewhere(f.ctx, Strict, holder)
-				f.must(errors.Join(err, f.Lab.PowerOn(holder)))
+				f.Must(f.Lab.PowerOff(holder))
+				h, err := f.Elsewhere(f.Ctx, Strict, holder)
+				f.Must(errors.Join(err, f.Lab.PowerOn(holder)))
 				took = append(took, h.Last().First-since)
 				if h.Twice() > 0 {
 					t.Fatalf("it ran twice: %s", h)
@@ -62,9 +62,9 @@ func TestMove(t *testing.T) {
 		for _, service := range []string{Strict, Convergent} {
 			holder := []string{first, second}[i%2]
 			since := ledger.Now()
-			f.must(f.Move(f.ctx, service, other(holder)))
-			h, err := f.Elsewhere(f.ctx, service, holder)
-			f.must(errors.Join(err, f.Settled(f.ctx)))
+			f.Must(f.Move(f.Ctx, service, other(holder)))
+			h, err := f.Elsewhere(f.Ctx, service, holder)
+			f.Must(errors.Join(err, f.Settled(f.Ctx)))
 			took[service] = append(took[service], h.Last().First-since)
 			time.Sleep(1200 * time.Millisecond) // what was just withdrawn is not announced again at once
 		}

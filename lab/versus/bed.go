@@ -15,6 +15,7 @@ import (
 
 	"srr/lab"
 	"srr/lab/cluster"
+	"srr/lab/poll"
 )
 
 // The two daemons that are compared, by their process names in the lab.
@@ -201,21 +202,9 @@ func (b *bed) start(ctx context.Context) error {
 	return nil
 }
 
+const pollInterval = 100 * time.Millisecond
+
 // until polls a condition, and reports whether it came true within the limit.
 func until(ctx context.Context, limit time.Duration, cond func() bool) bool {
-	for end := time.Now().Add(limit); !cond(); {
-		if time.Now().After(end) || pause(ctx, 100*time.Millisecond) != nil {
-			return false
-		}
-	}
-	return true
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-time.After(d):
-		return nil
-	}
+	return poll.Policy{Timeout: limit, Interval: pollInterval}.WaitTrue(ctx, "a condition", cond) == nil
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"srr/lab"
+	"srr/lab/poll"
 	"srr/lab/probe"
 )
 
@@ -69,7 +70,7 @@ func (b *bed) play(ctx context.Context) (o outcome) {
 		return o
 	}
 	o.outages, o.err = b.measure(ctx)
-	_ = pause(ctx, time.Second) // the last step can end with a takeover, whose scripts have yet to run
+	_ = poll.Sleep(ctx, time.Second) // the last step can end with a takeover, whose scripts have yet to run
 	o.notified = notifications{}
 	for _, host := range b.hosts() {
 		for line := range strings.Lines(b.recorded(host)) {
@@ -114,12 +115,12 @@ func (b *bed) playSteps(ctx context.Context, serves func(master string) bool) (b
 	}
 	until(ctx, overtime, func() bool { return !slices.ContainsFunc(b.hosts(), func(h string) bool { return !b.hasNotified(h) }) })
 	// The first fault comes at any phase of checks and advertisements.
-	if err := pause(ctx, rand.N(b.tolerance())); err != nil {
+	if err := poll.Sleep(ctx, rand.N(b.tolerance())); err != nil {
 		return nil, err
 	}
 	bounds = append(bounds, time.Now())
 	for _, s := range b.steps {
-		if err := errors.Join(b.act(ctx, s.actions), pause(ctx, time.Duration(s.seconds)*time.Second)); err != nil {
+		if err := errors.Join(b.act(ctx, s.actions), poll.Sleep(ctx, time.Duration(s.seconds)*time.Second)); err != nil {
 			return bounds, err
 		}
 		served := s.master == unserved || until(ctx, overtime, func() bool { return serves(s.master) })

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"srr/lab/labtest"
+	"srr/lab/poll"
 	"srr/lab/probe"
 )
 
@@ -22,68 +24,52 @@ func TestSwitchOver(t *testing.T) {
 			t.Fatalf("%v; make lab-keepalived installs it", err)
 		}
 	}
-	ctx := t.Context()
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
+	f := labtest.New(t, labtest.Options{Poll: poll.Policy{Timeout: startLimit, Interval: pollInterval}})
+	ctx := f.Ctx
 	conf := "vrrp_script proxy { script /etc/keepalived/check; interval 1; timeout 3 }; " +
 		instance("vip", 51, "eth0", virtualIP+"/24; 10.71.2.80/24 dev eth1 label eth1:vip", "nopreempt; track_script { proxy }; "+
 			"virtual_ipaddress_excluded { fd71:1::50/64 }; virtual_routes { 10.71.9.0/24 via 10.71.1.251 dev eth0 }")
-	program, err := filepath.Abs("../../build/srrd") // of make lab-build
-	must(err)
-	b := &bed{scenario: &scenario{conf: conf, network: "ip -4 address flush dev eth1"}, daemon: keepalived, srrd: program, dir: t.TempDir()}
-	must(b.up(ctx))
+	b := &bed{scenario: &scenario{conf: conf, network: "ip -4 address flush dev eth1"}, daemon: keepalived, srrd: labtest.Built("srrd"), dir: t.TempDir()}
+	f.Must(b.up(ctx))
 	defer func() {
-		if t.Failed() {
-			out, _ := exec.Command("sh", "-c", `tail -n 40 "$0"/srrd.out "$1"/srrd.out`, b.lab.Path("n1", "log"), b.lab.Path("n2", "log")).Output()
-			t.Logf("%s", out)
-		}
-		must(b.close())
+		labtest.SaveLogsIfFailed(t, b.lab)
+		f.Must(b.close())
 	}()
-	must(b.install(ctx))
-	must(b.installImport(ctx))
-	must(b.start(ctx))
+	f.Must(b.install(ctx))
+	f.Must(b.installImport(ctx))
+	f.Must(b.start(ctx))
 	b.daemon = srrd
 	for _, host := range b.hosts() {
-		must(b.shell(ctx, host, "rm -r /etc/srr/conf.d"))
-		must(b.startDaemon(host))
+		f.Must(b.shell(ctx, host, "rm -r /etc/srr/conf.d"))
+		f.Must(b.startDaemon(host))
 	}
-	await := func(what string, cond func() bool) {
-		t.Helper()
-		if !until(ctx, startLimit, cond) {
-			t.Fatalf("%s: not within %v", what, startLimit)
-		}
-	}
-	await("keepalived is master on n1", func() bool { return strings.Contains(b.recorded("n1"), "MASTER") })
+	f.Eventually("keepalived is master on n1", func() bool { return strings.Contains(b.recorded("n1"), "MASTER") })
 
 	var pingers []*probe.Pinger
 	for _, c := range []client{from("cl", virtualIP), from("cl", "fd71:1::50"), from("r2", "10.71.2.80")} {
 		p, err := probe.Start(probe.Config{
 			Namespace: b.lab.NodeNamespace(c.node), Targets: []netip.Addr{c.address}, Interval: 5 * time.Millisecond, Grace: probeTimeout,
 		})
-		must(err)
+		f.Must(err)
 		defer func() { _, _ = p.Stop() }()
-		await(c.address.String()+" responds", func() bool { return p.Quiet(probeTimeout) })
+		f.Eventually(c.address.String()+" responds", func() bool { return p.Quiet(probeTimeout) })
 		pingers = append(pingers, p)
 	}
 	began := time.Now()
 
-	await("n2 reaches srrd on n1", func() bool {
-		out, _ := b.lab.Exec(ctx, "n2", filepath.Join(filepath.Dir(program), "srrctl"), "status")
+	f.Eventually("n2 reaches srrd on n1", func() bool {
+		out, _ := b.lab.Exec(ctx, "n2", filepath.Join(filepath.Dir(b.srrd), "srrctl"), "status")
 		return strings.Contains(string(out), "2 of 2 nodes up")
 	})
 	b.refuses(ctx, t, "n1", "n1", "switch the standbys over first")
 	b.refuses(ctx, t, "n2", "n1", "is the import for node n1")
-	must(b.shell(ctx, "n2", "cp /etc/srr/srr.yaml /run/srr.yaml && sed -i 's/^cluster: .*/cluster: other/' /etc/srr/srr.yaml"))
+	f.Must(b.shell(ctx, "n2", "cp /etc/srr/srr.yaml /run/srr.yaml && sed -i 's/^cluster: .*/cluster: other/' /etc/srr/srr.yaml"))
 	b.refuses(ctx, t, "n2", "n2", "a reload cannot apply") // keepalived is frozen by then
-	must(b.shell(ctx, "n2", "cp /run/srr.yaml /etc/srr/srr.yaml"))
-	must(b.switchOver(ctx, "n2", "n2"))
-	must(pause(ctx, 2*time.Second)) // n2 claims the service, and finds that n1 answers
-	must(b.switchOver(ctx, "n1", "n1"))
-	must(pause(ctx, 6*time.Second)) // longer than the lifetime of an address that is not renewed
+	f.Must(b.shell(ctx, "n2", "cp /run/srr.yaml /etc/srr/srr.yaml"))
+	f.Must(b.switchOver(ctx, "n2", "n2"))
+	f.Must(poll.Sleep(ctx, 2*time.Second)) // n2 claims the service, and finds that n1 answers
+	f.Must(b.switchOver(ctx, "n1", "n1"))
+	f.Must(poll.Sleep(ctx, 6*time.Second)) // longer than the lifetime of an address that is not renewed
 
 	for _, p := range pingers {
 		outage := outageBetween(p.Results()[0].Gaps, began, time.Now())
@@ -96,10 +82,10 @@ func TestSwitchOver(t *testing.T) {
 	if !b.holds("n1") || b.holds("n2") {
 		t.Fatal("n1 is not the only node with the address")
 	}
-	must(b.shell(ctx, "n1", `[ ! -e /run/keepalived.pid ] && [ "$(ip route show 10.71.9.0/24 | wc -l)" = 1 ]`))
+	f.Must(b.shell(ctx, "n1", `[ ! -e /run/keepalived.pid ] && [ "$(ip route show 10.71.9.0/24 | wc -l)" = 1 ]`))
 
-	must(b.act(ctx, "kill n1 haproxy"))
-	await("n2 takes over", func() bool {
+	f.Must(b.act(ctx, "kill n1 haproxy"))
+	f.Eventually("n2 takes over", func() bool {
 		return strings.Contains(b.recorded("n2"), "MASTER") && strings.Contains(b.recorded("n1"), "FAULT")
 	})
 	b.wantNotified(t, "n1", "BACKUP MASTER FAULT")

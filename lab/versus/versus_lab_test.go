@@ -3,17 +3,13 @@
 package versus
 
 import (
-	"os"
 	"path/filepath"
 	"testing"
 
-	"srr/lab"
+	"srr/lab/labtest"
 )
 
-func TestMain(m *testing.M) {
-	lab.RunHelper()
-	os.Exit(m.Run())
-}
+func TestMain(m *testing.M) { labtest.Main(m) }
 
 // TestVersusKeepalived plays scenarios in which SRR's margin is wide enough for a loaded machine.
 // make versus-keepalived plays all.

@@ -22,6 +22,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"srr/internal/mirror/nbd"
+	"srr/lab/labtest"
+	"srr/lab/poll"
 )
 
 func TestMain(m *testing.M) {
@@ -194,11 +196,8 @@ func mount(t *testing.T, device, dir string) {
 func progress(t *testing.T, written []atomic.Int64) {
 	t.Helper()
 	for i := range written {
-		for before, began := written[i].Load(), time.Now(); written[i].Load() == before; time.Sleep(10 * time.Millisecond) {
-			if time.Since(began) > 2*time.Minute {
-				t.Fatalf("writer %d stands still", i)
-			}
-		}
+		p, before := poll.Policy{Timeout: 2 * time.Minute, Interval: 10 * time.Millisecond}, written[i].Load()
+		labtest.Must(t, p.WaitTrue(t.Context(), fmt.Sprint("writer ", i), func() bool { return written[i].Load() != before }))
 	}
 }
 

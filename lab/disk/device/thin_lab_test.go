@@ -15,6 +15,7 @@ import (
 
 	"srr/internal/mirror"
 	replica "srr/internal/mirror/disk"
+	"srr/lab/labtest"
 )
 
 // mapped is a device of device-mapper with one target. A guest has no dmsetup.
@@ -35,19 +36,12 @@ func (m *mapped) ask(command uintptr, payload []byte) (device uint64, text strin
 	copy(message.Name[:], m.name)
 	copy(message.payload[:], payload)
 	control, err := os.Open("/dev/mapper/control")
-	must(m.t, err)
+	labtest.Must(m.t, err)
 	defer control.Close()
 	if _, _, errno := unix.Syscall(unix.SYS_IOCTL, control.Fd(), command, uintptr(unsafe.Pointer(&message))); errno != 0 {
 		m.t.Fatalf("command %#x to %s: %v", command, m.name, errno)
 	}
 	return message.Dev, unix.ByteSliceToString(message.payload[unix.SizeofDmTargetSpec:])
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func newMapped(t *testing.T, name string, size uint64, kind, table string) *mapped {
@@ -66,7 +60,7 @@ func newMapped(t *testing.T, name string, size uint64, kind, table string) *mapp
 func (m *mapped) takes() (bytes int64) {
 	_, status := m.ask(unix.DM_TABLE_STATUS, nil)
 	_, err := fmt.Sscan(status, &bytes)
-	must(m.t, err)
+	labtest.Must(m.t, err)
 	return bytes * 512
 }
 
@@ -74,18 +68,18 @@ func (m *mapped) takes() (bytes int64) {
 func thinReplica(t *testing.T, features string) (*mapped, *replica.Disk) {
 	const size = 16 << 40
 	f, err := os.OpenFile(disk, os.O_WRONLY, 0)
-	must(t, err)
+	labtest.Must(t, err)
 	_, err = f.Write(append(make([]byte, 4<<20), bytes.Repeat([]byte{'x'}, 4<<20)...))
-	must(t, errors.Join(err, f.Sync(), f.Close()))
+	labtest.Must(t, errors.Join(err, f.Sync(), f.Close()))
 	metadata, data := newMapped(t, "metadata", 4<<20, "linear", disk+" 0"), newMapped(t, "data", 32<<20, "linear", disk+" 8192")
 	pool := newMapped(t, "pool", 32<<20, "thin-pool", strings.Join([]string{metadata.path, data.path, "128 0", features}, " "))
 	pool.ask(unix.DM_TARGET_MSG, append(make([]byte, 8), "create_thin 0"...))
 	volume := newMapped(t, "volume", size+1<<20, "thin", pool.path+" 0")
 	g, err := replica.Plan(size)
-	must(t, err)
-	must(t, replica.Create(volume.path, mirror.Head{Mirror: "m", ID: "c", Geometry: g, Blank: true}, false))
+	labtest.Must(t, err)
+	labtest.Must(t, replica.Create(volume.path, mirror.Head{Mirror: "m", ID: "c", Geometry: g, Blank: true}, false))
 	d, err := replica.Open(volume.path)
-	must(t, err)
+	labtest.Must(t, err)
 	t.Cleanup(func() { d.Close() })
 	return volume, d
 }
@@ -95,11 +89,11 @@ func zeroBetween(t *testing.T, d *replica.Disk) {
 	const block, length = mirror.BlockSize, 1 << 20
 	want, got := replica.Aligned(length), replica.Aligned(length)
 	copy(want, bytes.Repeat([]byte{'A'}, length))
-	must(t, d.WriteAt(want, 0, false))
-	must(t, d.Zero(block, length-2*block, false))
+	labtest.Must(t, d.WriteAt(want, 0, false))
+	labtest.Must(t, d.Zero(block, length-2*block, false))
 	clear(want[block : length-block])
 	want[length/2] = 'B'
-	must(t, d.WriteAt(want[length/2:][:block], length/2, true))
+	labtest.Must(t, d.WriteAt(want[length/2:][:block], length/2, true))
 	if _, err := d.ReadAt(got, 0); err != nil || !bytes.Equal(got, want) {
 		t.Errorf("the range has %d bytes that are not zero: %v", length-bytes.Count(got, []byte{0}), err)
 	}

@@ -55,7 +55,7 @@ func (l *Lab) makeGroup(name string) error {
 
 func (l *Lab) buildSwitch(lan *LAN) error {
 	ns := l.switchName(lan.Name)
-	if err := InNamespace(namespacePath(ns), quiet); err != nil {
+	if err := InNamespace(namespacePath(ns), disableIPv6); err != nil {
 		return err
 	}
 	return l.withHandle(ns, func(h *netlink.Handle) error {
@@ -68,8 +68,8 @@ func (l *Lab) buildSwitch(lan *LAN) error {
 	})
 }
 
-// quiet turns off IPv6, whose chatter the labs do not need.
-func quiet() error {
+// disableIPv6 turns off IPv6, whose chatter the labs do not need.
+func disableIPv6() error {
 	return sysctl(map[string]string{
 		"net.ipv6.conf.all.disable_ipv6": "1", "net.ipv6.conf.default.disable_ipv6": "1",
 	})
@@ -84,7 +84,7 @@ func (l *Lab) buildNode(n *Node) error {
 		forward = "1"
 	}
 	err := InNamespace(l.NodeNamespace(n.Name), func() error {
-		if err := quiet(); err != nil {
+		if err := disableIPv6(); err != nil {
 			return err
 		}
 		// Loose about source addresses, strict about who answers ARP: n1 has

@@ -50,7 +50,7 @@ func TestCleanUp(t *testing.T) {
 			must(t, cmd.Process.Kill())
 			_ = cmd.Wait()
 			must(t, CleanUp())
-			for _, left := range Left(prefix) {
+			for _, left := range Leftovers(prefix) {
 				t.Errorf("left: %s", left)
 			}
 		})
@@ -64,7 +64,7 @@ func TestCloseLeavesNothing(t *testing.T) {
 		t.Error("two labs of one prefix are up")
 	}
 	must(t, l.Close())
-	for _, left := range Left("srlclose") {
+	for _, left := range Leftovers("srlclose") {
 		t.Errorf("left: %s", left)
 	}
 	must(t, l.Close())

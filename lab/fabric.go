@@ -119,8 +119,8 @@ func (l *Lab) bgpConfig(b *strings.Builder, n *Node) {
 	fmt.Fprintf(b, "address-family ipv6 unicast\n network %s/128\n%sexit-address-family\nexit\n", IPv6(n.RouterID), &v6)
 }
 
-// opening matches the states of a BGP session, or of its BFD, that is not up yet.
-var opening = regexp.MustCompile(`BGP state = (Idle|Connect|Active|Open)|Status: (Down|Unknown|Init)`)
+// sessionPending matches the states of a BGP session, or of its BFD, that is not up yet.
+var sessionPending = regexp.MustCompile(`BGP state = (Idle|Connect|Active|Open)|Status: (Down|Unknown|Init)`)
 
 // waitSessions waits until a node has BGP sessions to all that have power, and BFD watches them.
 func (l *Lab) waitSessions(ctx context.Context, n *Node) error {
@@ -132,5 +132,5 @@ func (l *Lab) waitSessions(ctx context.Context, n *Node) error {
 			}
 		}
 	}
-	return l.waitUntilGone(ctx, n.Name, opening, commands)
+	return l.waitUntilGone(ctx, n.Name, sessionPending, commands)
 }

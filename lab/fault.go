@@ -27,7 +27,7 @@ func (l *Lab) PowerOff(node string) error {
 	if err != nil || n.Kind == Guest {
 		return err
 	}
-	return l.forget(n)
+	return l.resetKernelState(n)
 }
 
 // Unplug is PowerOff for a measurement: what the kernel of the node knew is removed only when the power
@@ -59,7 +59,7 @@ func (l *Lab) PowerOn(node string) error {
 	if !l.Off(node) || n.Kind == Guest {
 		return fmt.Errorf("power on %s: it has power, or is a guest, which only its owner can switch on", node)
 	}
-	if err := errors.Join(l.forget(n), l.newBootID(n), l.makeRunDir(n), l.cut(n, false)); err != nil {
+	if err := errors.Join(l.resetKernelState(n), l.newBootID(n), l.makeRunDir(n), l.cut(n, false)); err != nil {
 		return err
 	}
 	if err := l.update(func(st *State) { delete(st.Off, node) }); err != nil {
@@ -131,7 +131,7 @@ func (l *Lab) Drop(node, name string, drop bool) error {
 	if err := l.cut(&one, drop); err != nil || drop || n.Kind != Voter {
 		return err
 	}
-	return l.routeAll(n) // its link was down, and took the route with it
+	return l.addDefaultRoute(n) // its link was down, and took the route with it
 }
 
 func (l *Lab) setLink(ns, name string, up bool) error {
@@ -214,9 +214,9 @@ func (l *Lab) Restart(node, name string) error {
 	return fmt.Errorf("start %s on %s: not a daemon of this lab", name, node)
 }
 
-// forget removes what the kernel of a machine without power would not have:
+// resetKernelState removes what the kernel of a machine without power would not have:
 // addresses and routes that were added later, and packet filters.
-func (l *Lab) forget(n *Node) error {
+func (l *Lab) resetKernelState(n *Node) error {
 	err := l.withHandle(l.nodeName(n.Name), func(h *netlink.Handle) error {
 		lo, err := h.LinkByName("lo")
 		if err != nil {
@@ -231,16 +231,16 @@ func (l *Lab) forget(n *Node) error {
 				_ = h.AddrDel(lo, &addrs[i]) // it may expire meanwhile
 			}
 		}
-		return errors.Join(l.forgetAddresses(h, n), forgetRoutes(h))
+		return errors.Join(l.flushAddresses(h, n), flushRoutes(h))
 	})
 	if err != nil {
 		return fmt.Errorf("forget what %s knew: %w", n.Name, err)
 	}
-	return l.forgetFiles(n)
+	return l.resetVolatileFiles(n)
 }
 
-// forgetRoutes removes every route that neither the kernel nor the topology made.
-func forgetRoutes(h *netlink.Handle) error {
+// flushRoutes removes every route that neither the kernel nor the topology made.
+func flushRoutes(h *netlink.Handle) error {
 	routes, err := h.RouteListFiltered(netlink.FAMILY_ALL, &netlink.Route{Table: unix.RT_TABLE_UNSPEC}, netlink.RT_FILTER_TABLE)
 	if err != nil {
 		return err

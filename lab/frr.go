@@ -32,7 +32,7 @@ func (l *Lab) startRouting(n *Node) error {
 		return l.bootPlain(n)
 	}
 	if n.Kind == Voter {
-		return l.routeAll(n)
+		return l.addDefaultRoute(n)
 	}
 	if l.topo.IPv6 {
 		if err := l.enableIPv6(n); err != nil {
@@ -73,7 +73,7 @@ func (l *Lab) startDaemon(n *Node, daemon string) error {
 		return err
 	}
 	if daemon == "bfdd" {
-		if err := l.hurry(p); err != nil {
+		if err := l.prioritizeBFD(p); err != nil {
 			l.log.Warn("bfdd does not go before other processes", "node", n.Name, "err", err)
 		}
 	}

@@ -73,9 +73,9 @@ func (l *Lab) bootPlain(n *Node) error {
 	})
 }
 
-// forgetAddresses removes from the links of a node the addresses with a lifetime, and on a plain LAN
+// flushAddresses removes from the links of a node the addresses with a lifetime, and on a plain LAN
 // all that were added to its own: keepalived's are permanent.
-func (l *Lab) forgetAddresses(h *netlink.Handle, n *Node) error {
+func (l *Lab) flushAddresses(h *netlink.Handle, n *Node) error {
 	for _, link := range n.Links {
 		dev, err := h.LinkByName(link.Name)
 		if err != nil {

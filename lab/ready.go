@@ -23,13 +23,13 @@ func (l *Lab) WaitReady(ctx context.Context) error {
 	}
 	err := l.waitReady(ctx)
 	if err != nil {
-		return fmt.Errorf("%w\n%s", err, l.routing())
+		return fmt.Errorf("%w\n%s", err, l.routingState())
 	}
 	return nil
 }
 
-// routing is what the routers know of each other, for whoever has to find out why a route is missing.
-func (l *Lab) routing() string {
+// routingState is what the routers know of each other, for whoever has to find out why a route is missing.
+func (l *Lab) routingState() string {
 	var b strings.Builder
 	for i := range l.topo.Nodes {
 		n := &l.topo.Nodes[i]

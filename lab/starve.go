@@ -30,8 +30,8 @@ func (l *Lab) Starve(node string) error {
 	return l.schedule(node, unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_IDLE})
 }
 
-// Feed ends Starve.
-func (l *Lab) Feed(node string) error {
+// StopStarving ends Starve.
+func (l *Lab) StopStarving(node string) error {
 	err := l.schedule(node, unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_NORMAL})
 	for i := range runtime.NumCPU() {
 		if p, ok := l.process(fmt.Sprintf("lab/hog-%s-%d", node, i)); ok {
@@ -39,7 +39,7 @@ func (l *Lab) Feed(node string) error {
 		}
 	}
 	if p, ok := l.process(node + "/bfdd"); ok {
-		err = errors.Join(err, l.hurry(p))
+		err = errors.Join(err, l.prioritizeBFD(p))
 	}
 	return err
 }
@@ -62,12 +62,12 @@ func (l *Lab) schedule(node string, attr unix.SchedAttr) error {
 	return nil
 }
 
-// hurry lets bfdd go before all others: six machines share the processors of one, and each had its own.
+// prioritizeBFD lets bfdd go before all others: six machines share the processors of one, and each had its own.
 //
 // FRR sleeps for whole milliseconds, and spins for the rest of the time until a timer: with 3 × 20 ms and
 // real-time priority the six take a whole processor. So for a measurement they may sleep a millisecond too
 // long, which the kernel allows only without that priority.
-func (l *Lab) hurry(p Process) error {
+func (l *Lab) prioritizeBFD(p Process) error {
 	if !l.state.Measure {
 		return unix.SchedSetAttr(p.PID, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_FIFO, Priority: 5}, 0)
 	}

@@ -60,7 +60,7 @@ var Verbs = []Verb{
 		func(l *Lab, a []string) error { return l.Restart(a[0], a[1]) },
 	},
 	{"starve NODE", "Leave a node the processor time that nobody else wants", one((*Lab).Starve)},
-	{"feed NODE", "End starve", one((*Lab).Feed)},
+	{"feed NODE", "End starve", one((*Lab).StopStarving)},
 }
 
 func one(f func(*Lab, string) error) func(*Lab, []string) error {

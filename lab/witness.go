@@ -27,8 +27,8 @@ func Witness() Topology {
 	return t
 }
 
-// routeAll sends everything that a node has for others to the router at the other end of its link.
-func (l *Lab) routeAll(n *Node) error {
+// addDefaultRoute sends everything that a node has for others to the router at the other end of its link.
+func (l *Lab) addDefaultRoute(n *Node) error {
 	for _, e := range l.ends(n.Links[0].LAN) {
 		if e.node != n {
 			return l.withHandle(l.nodeName(n.Name), func(h *netlink.Handle) error {

@@ -142,7 +142,7 @@ func (i *instance) service() cluster.Service {
 func (i *instance) started() {
 	i.serves("n1")
 	i.isGone("n2")
-	i.answered("n1", service.Start)
+	i.expectSuccess("n1", service.Start)
 }
 
 func (i *instance) broken() {
@@ -176,13 +176,13 @@ func (i *instance) moved() {
 	i.Must(i.Move(i.Context(), i.name, "n2"))
 	i.serves("n2")
 	i.isGone("n1")
-	i.answered("n1", service.Stop)
+	i.expectSuccess("n1", service.Stop)
 }
 
 func (i *instance) stopped() {
 	i.do("n2", api.Request{Verb: api.Stop, Unit: i.name})
 	i.isGone("n2")
-	i.answered("n2", service.Stop)
+	i.expectSuccess("n2", service.Stop)
 }
 
 // tested: ocf-tester demands what srrd has seen in the steps before, 0 of start and stop, and of
@@ -251,8 +251,8 @@ func (i *instance) processes(host string) []lab.Process {
 	})
 }
 
-// answered: the last call of the primitive was ok, and no output has the password.
-func (i *instance) answered(host string, p service.Primitive) {
+// expectSuccess: the last call of the primitive was ok, and no output has the password.
+func (i *instance) expectSuccess(host string, p service.Primitive) {
 	i.Helper()
 	c := i.Client(host)
 	defer c.Close()

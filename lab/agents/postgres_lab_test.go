@@ -71,8 +71,8 @@ func (i *instance) sql(query string) (string, error) {
 	return strings.TrimSpace(out), err
 }
 
-// answers waits until a query has a result.
-func (i *instance) answers(query, want string) {
+// awaitResult waits until a query has a result.
+func (i *instance) awaitResult(query, want string) {
 	i.Helper()
 	i.Retry(i.agent, func() error {
 		if got, err := i.sql(query); err != nil || got != want {
@@ -84,15 +84,15 @@ func (i *instance) answers(query, want string) {
 
 // survives cuts the power of the primary when the replica is synchronous, and finds what was committed.
 func (i *instance) survives() {
-	i.answers("select sync_state from pg_stat_replication", "sync")
-	i.answers("create table t (n int primary key); insert into t values (1)", "")
+	i.awaitResult("select sync_state from pg_stat_replication", "sync")
+	i.awaitResult("create table t (n int primary key); insert into t values (1)", "")
 	i.Retry(i.agent, func() error { // the agent, or Patroni, looks a moment later
 		return i.shell(i.other(), i.works)
 	})
-	i.quiet()
+	i.expectNoAlarms()
 	old, cut := i.holder(), time.Now()
 	i.Must(i.Lab.PowerOff(old))
-	i.answers("insert into t values (2) on conflict do nothing; select sum(n) from t", "3")
+	i.awaitResult("insert into t values (2) on conflict do nothing; select sum(n) from t", "3")
 	i.Logf("%s lost its power; the client wrote again after %.1f s", old, time.Since(cut).Seconds())
 }
 
@@ -111,8 +111,8 @@ func (i *instance) holder() (host string) {
 // other is the server that does not have the address.
 func (i *instance) other() string { return map[string]string{"n1": "n2", "n2": "n1"}[i.holder()] }
 
-// quiet: no node has anything to complain of, and none has raised an alarm about the service.
-func (i *instance) quiet() {
+// expectNoAlarms: no node has anything to complain of, and none has raised an alarm about the service.
+func (i *instance) expectNoAlarms() {
 	for _, host := range []string{"n1", "n2"} {
 		i.Retry(i.agent, func() error { // a new srrd has to check first
 			s, err := i.Snapshot(i.Context(), host)
@@ -140,7 +140,7 @@ func TestPgsql(t *testing.T) {
 	i.run("n2", "cp -a "+i.Lab.Path("n1", pgData)+" "+pgData) // of a stopped server that is a base backup
 	i.works = `grep -q '"master-pgsql","v":"100"' /run/srr/services/pgsql/crm.json`
 	i.runExample()
-	i.answers("select pg_is_in_recovery()", "f")
+	i.awaitResult("select pg_is_in_recovery()", "f")
 
 	// A new srrd takes both over as they are.
 	for _, host := range []string{"n1", "n2"} {
@@ -190,12 +190,12 @@ func TestPatroni(t *testing.T) {
 	}
 	i.works = `python3 -c 'import urllib.request as u; u.urlopen("http://127.0.0.1:8008/synchronous")'`
 	i.runExample()
-	i.answers("select pg_is_in_recovery()", "f")
+	i.awaitResult("select pg_is_in_recovery()", "f")
 	for range 10 {
 		next := i.other()
 		i.Retry(i.agent, func() error { return i.shell(next, i.works) })
 		i.Logf("%s has the address %v after it was elected", next, i.switchOver(next, addresses[next]).Round(time.Millisecond))
-		i.answers("select pg_is_in_recovery()", "f")
+		i.awaitResult("select pg_is_in_recovery()", "f")
 	}
 	i.survives()
 }

@@ -86,7 +86,7 @@ func plannedMove(ctx context.Context, e *env) (trial.Trial, error) {
 	return trial.Trial{
 		ICMP:   []netip.Addr{vip},
 		Fault:  func(ctx context.Context) error { return e.cluster.Move(ctx, "vip", to) },
-		Done:   func(ctx context.Context) error { return e.arrives(ctx, "vip", to) },
+		Done:   func(ctx context.Context) error { return e.awaitOn(ctx, "vip", to) },
 		Window: 500 * time.Millisecond,
 	}, nil
 }
@@ -102,7 +102,7 @@ func plannedMoveServer(ctx context.Context, e *env) (trial.Trial, error) {
 	return trial.Trial{
 		UDP:    netip.AddrPortFrom(web, echo.UDPPort),
 		Fault:  func(ctx context.Context) error { return e.cluster.Move(ctx, "echo", to) },
-		Done:   func(ctx context.Context) error { return e.arrives(ctx, "echo", to) },
+		Done:   func(ctx context.Context) error { return e.awaitOn(ctx, "echo", to) },
 		Window: 500 * time.Millisecond,
 	}, nil
 }
@@ -116,7 +116,7 @@ func powerOffServer(ctx context.Context, e *env) (trial.Trial, error) {
 	return trial.Trial{
 		UDP:   netip.AddrPortFrom(web, echo.UDPPort),
 		Fault: func(context.Context) error { return e.lab.Unplug(host) },
-		Done:  func(ctx context.Context) error { return e.arrives(ctx, "echo", other(host)) },
+		Done:  func(ctx context.Context) error { return e.awaitOn(ctx, "echo", other(host)) },
 	}, nil
 }
 
@@ -140,7 +140,7 @@ func busy(prepare func(context.Context, *env) (trial.Trial, error)) func(context
 		if err != nil {
 			return trial.Trial{}, err
 		}
-		e.afterwards(func() error { return hog.Signal(syscall.SIGKILL) })
+		e.deferUndo(func() error { return hog.Signal(syscall.SIGKILL) })
 		return prepare(ctx, e)
 	}
 }
@@ -151,18 +151,18 @@ func powerOff(service string) func(ctx context.Context, e *env) (trial.Trial, er
 		if err != nil {
 			return trial.Trial{}, err
 		}
-		if err := e.bring(ctx, "echo", host); err != nil {
+		if err := e.moveTo(ctx, "echo", host); err != nil {
 			return trial.Trial{}, err
 		}
-		declared, err := awaitDeclaration(ctx, e.lab, other(host), host)
+		declared, err := watchUnreachable(ctx, e.lab, other(host), host)
 		if err != nil {
 			return trial.Trial{}, err
 		}
-		e.afterwards(func() error { declared.close(); return nil })
+		e.deferUndo(func() error { declared.close(); return nil })
 		return trial.Trial{
 			ICMP: []netip.Addr{vip}, HTTP: netip.AddrPortFrom(web, echo.HTTPPort),
 			Fault: func(context.Context) error { return e.lab.Unplug(host) },
-			Done:  func(ctx context.Context) error { return e.arrives(ctx, service, other(host)) },
+			Done:  func(ctx context.Context) error { return e.awaitOn(ctx, service, other(host)) },
 			Known: declared.at,
 		}, nil
 	}
@@ -176,8 +176,8 @@ func (e *env) awaitHold() {
 	}
 }
 
-// bring moves a service to a host if it is not there.
-func (e *env) bring(ctx context.Context, service, host string) error {
+// moveTo moves a service to a host if it is not there.
+func (e *env) moveTo(ctx context.Context, service, host string) error {
 	at, err := e.holder(ctx, service)
 	if err != nil || at == host {
 		return err
@@ -221,7 +221,7 @@ func (e *env) forgetFlushed(ctx context.Context, addresses int) error {
 
 func powerOffMany(n int) func(ctx context.Context, e *env) (trial.Trial, error) {
 	return func(ctx context.Context, e *env) (trial.Trial, error) {
-		host, err := e.gather(ctx)
+		host, err := e.consolidate(ctx)
 		if err == nil {
 			err = e.forgetFlushed(ctx, n)
 		}
@@ -364,7 +364,7 @@ func srrdKill(ctx context.Context, e *env) (trial.Trial, error) {
 }
 
 func srrdKillMany(ctx context.Context, e *env) (trial.Trial, error) {
-	host, err := e.gather(ctx)
+	host, err := e.consolidate(ctx)
 	if err != nil {
 		return trial.Trial{}, err
 	}

@@ -30,8 +30,8 @@ type env struct {
 	gathered bool           // see gather
 }
 
-// afterwards has something done at the end of the trial, before the repair.
-func (e *env) afterwards(undo func() error) { e.undo = append(e.undo, undo) }
+// deferUndo has something done at the end of the trial, before the repair.
+func (e *env) deferUndo(undo func() error) { e.undo = append(e.undo, undo) }
 
 // routerID is the address of one of the lab's hosts.
 func (e *env) routerID(host string) netip.Addr {
@@ -77,9 +77,9 @@ func (e *env) startMany(c cluster.Config, n int) (err error) {
 	return err
 }
 
-// gather returns the host that runs all of the services of startMany: the survivor of the last
+// consolidate returns the host that runs all of the services of startMany: the survivor of the last
 // trial. Before the first one both hosts share them, and the other one is without power for a while.
-func (e *env) gather(ctx context.Context) (string, error) {
+func (e *env) consolidate(ctx context.Context) (string, error) {
 	host, err := e.holder(ctx, "vip0")
 	if err != nil || e.gathered {
 		return host, err
@@ -105,9 +105,9 @@ func (e *env) settle(ctx context.Context) error {
 	return e.cluster.Settled(ctx)
 }
 
-// arrives waits until a service runs on a host. It leaves srrd alone for as long as that usually takes:
+// awaitOn waits until a service runs on a host. It leaves srrd alone for as long as that usually takes:
 // the questions would take the processors from it, and nobody asks the floor.
-func (e *env) arrives(ctx context.Context, service, host string) error {
+func (e *env) awaitOn(ctx context.Context, service, host string) error {
 	if err := poll.Sleep(ctx, min(e.lab.Timers().Detect, time.Second)+100*time.Millisecond); err != nil {
 		return err
 	}

@@ -22,9 +22,9 @@ func manyAddresses(n int) (addrs []netip.Addr) {
 	return addrs
 }
 
-// spfRests is how long after the return of a node the routers compute their paths at once again. A
+// spfHoldTime is how long after the return of a node the routers compute their paths at once again. A
 // cluster takes longer than that to settle.
-const spfRests = 2500 * time.Millisecond
+const spfHoldTime = 2500 * time.Millisecond
 
 // floorPowerOff takes the power from n2, whose addresses n3 is given in one go when its kernel loses the
 // route to n2. What is left is detection and routing.
@@ -34,7 +34,7 @@ func floorPowerOff(n int) func(context.Context, *env) (trial.Trial, error) {
 		if err := e.serve(ctx, "n2", addrs); err != nil {
 			return t, err
 		}
-		if err := errors.Join(poll.Sleep(ctx, spfRests), e.forgetFlushed(ctx, n)); err != nil {
+		if err := errors.Join(poll.Sleep(ctx, spfHoldTime), e.forgetFlushed(ctx, n)); err != nil {
 			return t, err
 		}
 		moved := make(chan error, 1)
@@ -42,7 +42,7 @@ func floorPowerOff(n int) func(context.Context, *env) (trial.Trial, error) {
 		if err != nil {
 			return t, err
 		}
-		e.afterwards(func() error { watch.Close(); return l.SetAddresses("n3", addrs, false) })
+		e.deferUndo(func() error { watch.Close(); return l.SetAddresses("n3", addrs, false) })
 		return trial.Trial{
 			ICMP:   addrs,
 			Window: time.Second, // the addresses are there before the client knows that a probe was lost
@@ -93,8 +93,8 @@ func floorCrash(ctx context.Context, e *env) (t trial.Trial, err error) {
 	if err := e.serve(ctx, "n2", []netip.Addr{web}); err != nil {
 		return t, err
 	}
-	e.afterwards(func() error { return e.lab.SetAddresses("n2", []netip.Addr{web}, false) })
-	e.afterwards(kill)
+	e.deferUndo(func() error { return e.lab.SetAddresses("n2", []netip.Addr{web}, false) })
+	e.deferUndo(kill)
 	return trial.Trial{
 		UDP:    netip.AddrPortFrom(web, echo.UDPPort),
 		Fault:  func(context.Context) error { return errors.Join(kill(), start()) },

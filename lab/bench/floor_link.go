@@ -16,21 +16,21 @@ import (
 // and waits for no external LSA.
 
 func floorLinkDown(ctx context.Context, e *env) (trial.Trial, error) {
-	return e.linkDown(e.routerID("n1")), poll.Sleep(ctx, spfRests)
+	return e.linkDown(e.routerID("n1")), poll.Sleep(ctx, spfHoldTime)
 }
 
 func floorRouterOff(ctx context.Context, e *env) (trial.Trial, error) {
-	return e.routerOff(e.routerID("n2")), poll.Sleep(ctx, spfRests)
+	return e.routerOff(e.routerID("n2")), poll.Sleep(ctx, spfHoldTime)
 }
 
 // floorLinkDownExternal asks an address that is announced as a service's is. Routers would take a second
 // for that, so it gets other tags as soon as the kernel of n1 has a way round the link, in a
 // session with ospfd that is open already.
 func floorLinkDownExternal(ctx context.Context, e *env) (t trial.Trial, err error) {
-	if err := errors.Join(e.serve(ctx, "n1", []netip.Addr{dual}), poll.Sleep(ctx, spfRests)); err != nil {
+	if err := errors.Join(e.serve(ctx, "n1", []netip.Addr{dual}), poll.Sleep(ctx, spfHoldTime)); err != nil {
 		return t, err
 	}
-	e.afterwards(func() error { return e.lab.SetAddresses("n1", []netip.Addr{dual}, false) })
+	e.deferUndo(func() error { return e.lab.SetAddresses("n1", []netip.Addr{dual}, false) })
 	link, err := usedLink(e, dual)
 	if err != nil {
 		return t, err
@@ -39,7 +39,7 @@ func floorLinkDownExternal(ctx context.Context, e *env) (t trial.Trial, err erro
 	if err != nil {
 		return t, err
 	}
-	e.afterwards(func() error { entry.Close(); return nil })
+	e.deferUndo(func() error { entry.Close(); return nil })
 	if err := entry.Configure(ctx, "set tag 1"); err != nil {
 		return t, err
 	}
@@ -48,7 +48,7 @@ func floorLinkDownExternal(ctx context.Context, e *env) (t trial.Trial, err erro
 	if err != nil {
 		return t, err
 	}
-	e.afterwards(func() error { watch.Close(); return nil })
+	e.deferUndo(func() error { watch.Close(); return nil })
 	t = e.linkDown(dual)
 	t.Done = result(tagged)
 	return t, nil

@@ -96,14 +96,14 @@ func (n *network) start(e *env) (asked []netip.Addr, err error) {
 // prepare returns how one trial is made.
 func (n *network) prepare(asked []netip.Addr) func(context.Context, *env) (trial.Trial, error) {
 	return func(ctx context.Context, e *env) (trial.Trial, error) {
-		host, err := e.gather(ctx)
+		host, err := e.consolidate(ctx)
 		if err == nil && n.topology != "lan" { // BGP and OSPFv3 gather the first routes of a neighbor for a second
 			err = poll.Sleep(ctx, 1500*time.Millisecond)
 		}
 		t := trial.Trial{
 			ICMP: asked, Window: 300 * time.Millisecond,
 			Fault: func(context.Context) error { return e.lab.Unplug(host) },
-			Done:  func(ctx context.Context) error { return e.arrives(ctx, "vip0", other(host)) },
+			Done:  func(ctx context.Context) error { return e.awaitOn(ctx, "vip0", other(host)) },
 		}
 		if n.move {
 			t.Fault = func(ctx context.Context) error { return e.cluster.Move(ctx, "vip0", other(host)) }

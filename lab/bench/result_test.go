@@ -74,7 +74,7 @@ func TestJudge(t *testing.T) {
 		{"power-off", "default", 40000, ""},
 	} {
 		e := Entry{Case: c.name, Timers: c.timers, MedianMS: c.median}
-		if got := e.judge(); got != c.want {
+		if got := e.verdict(); got != c.want {
 			t.Errorf("%s %s %v: %q, want %q", c.name, c.timers, c.median, got, c.want)
 		}
 	}

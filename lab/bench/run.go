@@ -130,15 +130,15 @@ func (r *runner) measured(name, timers string) bool {
 	return !r.o.Again && r.file.Has(name, timers, r.n(name, timers))
 }
 
-// few are the cases that take long, and that nothing is promised of.
-var few = []string{"srrd-kill-1000", "power-off-1000-signed"}
+// slowCases are the cases that take long, and that nothing is promised of.
+var slowCases = []string{"srrd-kill-1000", "power-off-1000-signed"}
 
 // n is how often a case is measured.
 func (r *runner) n(name, timers string) int {
 	switch {
 	case r.o.N > 0:
 		return r.o.N
-	case timers == "default" || slices.Contains(few, name):
+	case timers == "default" || slices.Contains(slowCases, name):
 		return 6
 	}
 	return 20
@@ -253,9 +253,9 @@ func (e *env) trial(ctx context.Context, c *testCase) (out map[string]trial.Samp
 	}
 	t, err := c.prepare(ctx, e)
 	if err == nil {
-		before, errBefore := readProcessorTimes()
+		before, errBefore := readCPUTimes()
 		out, err = t.Run(ctx, e.lab, e.limit)
-		after, errAfter := readProcessorTimes()
+		after, errAfter := readCPUTimes()
 		steal, err = after.stealSince(before), errors.Join(err, errBefore, errAfter)
 	}
 	for _, undo := range e.undo {

@@ -8,15 +8,15 @@ import (
 	"srr/lab/trial"
 )
 
-// disturbedMost trials in a row outlast a burst of steal time, which takes minutes. A machine that
+// maxDisturbed trials in a row outlast a burst of steal time, which takes minutes. A machine that
 // has more all the time would never finish.
-const disturbedMost = 50
+const maxDisturbed = 50
 
 var errDisturbed = errors.New("one trial after the other had too much steal time")
 
 // undisturbed repeats a trial until it has no more steal time than is allowed.
 func (r *runner) undisturbed(once func() (map[string]trial.Sample, float64, error)) (map[string]trial.Sample, error) {
-	for range disturbedMost {
+	for range maxDisturbed {
 		one, steal, err := once()
 		if err != nil || r.o.MaxSteal <= 0 || steal <= r.o.MaxSteal {
 			return one, err
@@ -26,30 +26,30 @@ func (r *runner) undisturbed(once func() (map[string]trial.Sample, float64, erro
 	return nil, errDisturbed
 }
 
-// processorTimes are the ticks of all processors since the boot, and those of them in which the
+// cpuTimes are the ticks of all processors since the boot, and those of them in which the
 // hypervisor ran something else although this machine had work to do.
-type processorTimes struct{ all, stolen uint64 }
+type cpuTimes struct{ all, stolen uint64 }
 
-func readProcessorTimes() (processorTimes, error) {
+func readCPUTimes() (cpuTimes, error) {
 	stat, err := os.ReadFile("/proc/stat")
 	if err != nil {
-		return processorTimes{}, fmt.Errorf("read processor times: %w", err)
+		return cpuTimes{}, fmt.Errorf("read processor times: %w", err)
 	}
-	return parseProcessorTimes(string(stat))
+	return parseCPUTimes(string(stat))
 }
 
-// parseProcessorTimes reads the first line of /proc/stat. The times of guests, which follow, are
+// parseCPUTimes reads the first line of /proc/stat. The times of guests, which follow, are
 // part of user and nice already (proc_stat(5)).
-func parseProcessorTimes(stat string) (processorTimes, error) {
+func parseCPUTimes(stat string) (cpuTimes, error) {
 	var user, nice, system, idle, iowait, irq, softirq, steal uint64
 	if _, err := fmt.Sscanf(stat, "cpu %d %d %d %d %d %d %d %d",
 		&user, &nice, &system, &idle, &iowait, &irq, &softirq, &steal); err != nil {
-		return processorTimes{}, fmt.Errorf("read processor times from /proc/stat: %w", err)
+		return cpuTimes{}, fmt.Errorf("read processor times from /proc/stat: %w", err)
 	}
-	return processorTimes{all: user + nice + system + idle + iowait + irq + softirq + steal, stolen: steal}, nil
+	return cpuTimes{all: user + nice + system + idle + iowait + irq + softirq + steal, stolen: steal}, nil
 }
 
 // stealSince is in percent, as vmstat shows it.
-func (p processorTimes) stealSince(before processorTimes) float64 {
+func (p cpuTimes) stealSince(before cpuTimes) float64 {
 	return 100 * float64(p.stolen-before.stolen) / float64(max(p.all-before.all, 1))
 }

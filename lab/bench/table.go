@@ -45,14 +45,14 @@ func (f *File) Print(w io.Writer) {
 	fmt.Fprintln(t, "case\ttimers\tmedium\tn\tmin\tmedian\tp95\tmax\tlost\ttarget\t")
 	for _, e := range f.sorted() {
 		fmt.Fprintf(t, "%s\t%s\t%s\t%d\t%.0f\t%.1f\t%.0f\t%.0f\t%d\t%s\t\n",
-			e.Case, e.Timers, e.Medium, e.N, e.MinMS, e.MedianMS, e.P95MS, e.MaxMS, e.Lost, e.judge())
+			e.Case, e.Timers, e.Medium, e.N, e.MinMS, e.MedianMS, e.P95MS, e.MaxMS, e.Lost, e.verdict())
 	}
 	_ = t.Flush()
 	fmt.Fprint(w, thesis)
 }
 
-// judge compares with the target.
-func (e *Entry) judge() string {
+// verdict compares with the target.
+func (e *Entry) verdict() string {
 	limit, ok := targets[e.Case+" "+e.Timers]
 	if !ok {
 		limit, ok = targets[e.Case]

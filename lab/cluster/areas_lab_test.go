@@ -118,7 +118,7 @@ func testAreaMove(f *fixture) {
 
 func testAreaPower(f *fixture) {
 	// n3 sees n1 only as an AS border router that another one tells of.
-	if w := f.foresee("n1", "n3"); len(w.Units) != 1 || !slices.Equal(w.Units[0].After, []string{"n3"}) {
+	if w := f.predict("n1", "n3"); len(w.Units) != 1 || !slices.Equal(w.Units[0].After, []string{"n3"}) {
 		f.Errorf("n3 foresees %+v", w.Units)
 	}
 	f.watch("power-off", 15*time.Second, trial.Trial{

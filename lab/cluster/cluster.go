@@ -201,7 +201,7 @@ func (k *Cluster) MoveAndWait(ctx context.Context, unit, service, host string) e
 // wait polls until nothing is missing. The error tells what was, at last, and
 // what the daemons wrote.
 func (k *Cluster) wait(ctx context.Context, what string, missing func(context.Context) string) error {
-	ctx, cancel := context.WithTimeout(ctx, k.patience())
+	ctx, cancel := context.WithTimeout(ctx, k.waitTimeout())
 	defer cancel()
 	if err := (poll.Policy{Interval: pollInterval}).WaitClear(ctx, what, func() string { return missing(ctx) }); err != nil {
 		return fmt.Errorf("%w (see %s)", err, k.logs())
@@ -209,9 +209,9 @@ func (k *Cluster) wait(ctx context.Context, what string, missing func(context.Co
 	return nil
 }
 
-// patience is longer than any wait of srrd: 62 s for a node that fell silent just after it could
+// waitTimeout is longer than any wait of srrd: 62 s for a node that fell silent just after it could
 // be reached again, as on a busy machine whose BFD missed a beat.
-func (k *Cluster) patience() time.Duration {
+func (k *Cluster) waitTimeout() time.Duration {
 	return 90*time.Second + 3*k.lab.Timers().Detect
 }
 

@@ -57,7 +57,7 @@ func (f *fixture) start(c Config) {
 	c.Binary, c.Restart = labtest.Built("srrd"), 100*time.Millisecond
 	k, err := Start(f.Lab, c)
 	f.Must(err)
-	f.k, f.Poll = k, poll.Policy{Timeout: k.patience(), Interval: pollInterval}
+	f.k, f.Poll = k, poll.Policy{Timeout: k.waitTimeout(), Interval: pollInterval}
 	f.Cleanup(func() { _ = k.Stop() })
 }
 
@@ -363,11 +363,11 @@ func testOSPFd(f *fixture) {
 func testPower(f *fixture) {
 	host := f.k.Holder(f.Ctx, "web")
 	live := f.k.Live()
-	said := f.foresee(host, live[slices.IndexFunc(live, func(h string) bool { return h != host })])
+	said := f.predict(host, live[slices.IndexFunc(live, func(h string) bool { return h != host })])
 	since := time.Now()
 	f.Must(f.Lab.PowerOff(host))
 	f.Must(f.k.WaitElsewhere(f.Ctx, "web", host))
-	f.cameTrue(said, since)
+	f.checkPrediction(said, since)
 	f.Must(f.Lab.PowerOn(host))
 	f.Must(f.k.Settled(f.Ctx))
 	if f.k.Holder(f.Ctx, "web") == host {

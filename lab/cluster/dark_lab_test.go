@@ -62,7 +62,7 @@ func newDark(t *testing.T, before func(f *fixture)) (f *fixture, vip string) {
 // service on n1, and looks for the alarm there and on n3, which is behind a router.
 func TestDark(t *testing.T) {
 	f, vip := newDark(t, func(*fixture) {})
-	f.allWell(vip)
+	f.awaitHealthy(vip)
 	const noWay = "no router has a route to 10.71.100.1, which n1 runs"
 	filter := func(rules string) func(f *fixture) {
 		return func(f *fixture) {
@@ -105,7 +105,7 @@ func TestDark(t *testing.T) {
 			map[string]string{"n1": "no connection to ospfd", "n3": "cannot be reached any more"},
 		},
 	} {
-		if !labtest.Run(f, l.name, func(f *fixture) { f.dark(l); f.allWell(vip) }) {
+		if !labtest.Run(f, l.name, func(f *fixture) { f.dark(l); f.awaitHealthy(vip) }) {
 			return // what was taken away may still be, so the others would fail for nothing
 		}
 	}
@@ -135,9 +135,9 @@ func (f *fixture) dark(l layer) {
 	}
 }
 
-// allWell waits until n1 alone serves the address, and nobody has an alarm. A fault may have moved it to n3, which
+// awaitHealthy waits until n1 alone serves the address, and nobody has an alarm. A fault may have moved it to n3, which
 // serves on until the route of n1 is back, and would hide the next fault.
-func (f *fixture) allWell(vip string) {
+func (f *fixture) awaitHealthy(vip string) {
 	f.Eventually("all to be well", func() bool {
 		if f.state("n1", "vip") != "active/started" || f.state("n3", "vip") != "active/stopped" {
 			return false

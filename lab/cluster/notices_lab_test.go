@@ -32,7 +32,7 @@ import (
 // STARTTLS) on the client: the node that spoke dies, with a service on it.
 func TestNotices(t *testing.T) {
 	f := newLab(t, "two", "bfd20")
-	office := f.postOffice("cl", net.IPv4(10, 71, 9, 10))
+	office := f.startMailServer("cl", net.IPv4(10, 71, 9, 10))
 	told := filepath.Join(filepath.Dir(f.Lab.EchoProgram()), "told")
 	f.Must(os.WriteFile(told, []byte("#!/bin/sh\ncat >>\"$1/$SRR_NODE\"\n"), 0o755))
 	f.start(Config{
@@ -91,13 +91,13 @@ func TestNotices(t *testing.T) {
 	}
 }
 
-// postOffice is a mail server with a directory of what it got.
-type postOffice struct{ dir, ca string }
+// startMailServer is a mail server with a directory of what it got.
+type mailServer struct{ dir, ca string }
 
-func (f *fixture) postOffice(host string, ip net.IP) *postOffice {
+func (f *fixture) startMailServer(host string, ip net.IP) *mailServer {
 	f.Helper()
 	dir := filepath.Join(filepath.Dir(f.Lab.EchoProgram()), "mail")
-	o := &postOffice{dir: dir, ca: filepath.Join(dir, "ca.crt")}
+	o := &mailServer{dir: dir, ca: filepath.Join(dir, "ca.crt")}
 	key := filepath.Join(dir, "key")
 	f.Must(errors.Join(os.MkdirAll(dir, 0o755), selfSigned(ip, o.ca, key)))
 	_, err := f.Lab.Start(host, "aiosmtpd", "/usr/bin/aiosmtpd", "--nosetuid", "--listen", ip.String()+":25",
@@ -107,16 +107,16 @@ func (f *fixture) postOffice(host string, ip net.IP) *postOffice {
 }
 
 // got reports whether one mail holds all the texts, in its subject or its body.
-func (o *postOffice) got(texts ...string) bool {
+func (o *mailServer) got(texts ...string) bool {
 	letters, _ := filepath.Glob(filepath.Join(o.dir, "box/new/*"))
 	return slices.ContainsFunc(letters, func(path string) bool {
-		text := readLetter(path)
+		text := readMail(path)
 		return !slices.ContainsFunc(texts, func(s string) bool { return !strings.Contains(text, s) })
 	})
 }
 
-// readLetter is the subject and the body; "" for what is no mail.
-func readLetter(path string) string {
+// readMail is the subject and the body; "" for what is no mail.
+func readMail(path string) string {
 	file, err := os.Open(path)
 	if err != nil {
 		return ""

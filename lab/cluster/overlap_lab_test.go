@@ -140,8 +140,8 @@ func (f *fixture) connect() connection {
 	return connection{c, bufio.NewReader(c)}
 }
 
-// ask returns the host that answers.
-func (c connection) ask() (string, error) {
+// request returns the host that answers.
+func (c connection) request() (string, error) {
 	_ = c.SetDeadline(time.Now().Add(30 * time.Second))
 	if _, err := io.WriteString(c, "GET / HTTP/1.1\r\nHost: web\r\n\r\n"); err != nil {
 		return "", err
@@ -159,7 +159,7 @@ func (c connection) ask() (string, error) {
 func (f *fixture) moveUnder() (c connection, from string, asked time.Time) {
 	f.Helper()
 	from, c = f.k.Holder(f.Ctx, "web"), f.connect()
-	_, err := c.ask()
+	_, err := c.request()
 	f.Must(err)
 	asked = time.Now()
 	f.Must(f.k.Move(f.Ctx, "web", after[from]))
@@ -171,18 +171,18 @@ func (f *fixture) moveUnder() (c connection, from string, asked time.Time) {
 func (f *fixture) drains() {
 	c, from, asked := f.moveUnder()
 	for time.Since(asked) < drainFor/3 {
-		if host, err := c.ask(); err != nil || host != from {
+		if host, err := c.request(); err != nil || host != from {
 			f.Fatalf("%s after the move, %q answers instead of %s: %v", time.Since(asked), host, from, err)
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
 	f.Must(c.Close())
 	f.left("web", from, after[from])
-	if !f.said(from, asked, "no connection is open") {
+	if !f.hasEvent(from, asked, "no connection is open") {
 		f.Errorf("%s has not noticed that the connection was closed", from)
 	}
 	f.Eventually(from+" to stop it", func() bool { return f.state(from, "web") == "active/stopped" })
-	if host, err := f.connect().ask(); err != nil || host != after[from] {
+	if host, err := f.connect().request(); err != nil || host != after[from] {
 		f.Errorf("a new connection is answered by %q: %v", host, err)
 	}
 }
@@ -192,7 +192,7 @@ func (f *fixture) drainEnds() {
 	c, from, asked := f.moveUnder()
 	var err error
 	f.Eventually("the end of the connection", func() bool {
-		_, err = c.ask()
+		_, err = c.request()
 		return err != nil
 	})
 	f.Logf("after %s: %v", time.Since(asked).Round(time.Millisecond), err)
@@ -202,7 +202,7 @@ func (f *fixture) drainEnds() {
 	f.left("web", from, after[from])
 }
 
-func (f *fixture) said(host string, since time.Time, detail string) bool {
+func (f *fixture) hasEvent(host string, since time.Time, detail string) bool {
 	for _, e := range f.events(host, "web", since) {
 		if strings.Contains(e.Detail, detail) {
 			return true

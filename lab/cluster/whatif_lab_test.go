@@ -11,9 +11,9 @@ import (
 	"srr/internal/api"
 )
 
-// foresee asks another host what would happen if one lost its power. The
+// predict asks another host what would happen if one lost its power. The
 // simulated cluster must have come to the state of the real one first.
-func (f *fixture) foresee(host, other string) api.WhatIf {
+func (f *fixture) predict(host, other string) api.WhatIf {
 	f.Helper()
 	out, code := f.Srrctl(other, "what-if", "power-off "+host, "-o", "json")
 	var w api.WhatIf
@@ -28,9 +28,9 @@ func (f *fixture) foresee(host, other string) api.WhatIf {
 	return w
 }
 
-// cameTrue compares what was foreseen with what the hosts did: each unit that was
+// checkPrediction compares what was foreseen with what the hosts did: each unit that was
 // to move is where it was to be, and no other host has started it.
-func (f *fixture) cameTrue(w api.WhatIf, since time.Time) {
+func (f *fixture) checkPrediction(w api.WhatIf, since time.Time) {
 	f.Helper()
 	for _, u := range w.Units {
 		if len(u.After) != 1 || u.Lost {

@@ -45,7 +45,7 @@ func (f *fixture) browse(host string, role identity.Role) *browsertest.Tab {
 // TestBrowserOnARealCluster moves a group with the mouse and watches a failover.
 func TestBrowserOnARealCluster(t *testing.T) {
 	f := newFixtureFor(t, 8*time.Minute, "bfd20")
-	f.lookAround()
+	f.browseOtherNodes()
 	b := f.browse("n2", identity.Operator)
 	b.Goto("/")
 	b.Wait(`document.getElementById("live").dataset.state === "on"`)
@@ -74,7 +74,7 @@ func TestBrowserOnARealCluster(t *testing.T) {
 		new MutationObserver(() => { if (!window.shown && row()?.includes("n1")) window.shown = Date.now(); })
 			.observe(document.getElementById("main"), { subtree: true, childList: true, characterData: true, attributes: true }); undefined`))
 	f.Must(f.k.Move(f.Ctx, "shop", "n1"))
-	known := f.knows("n2", "web", "n1")
+	known := f.awaitReported("n2", "web", "n1")
 	b.Wait(`window.shown > 0`)
 	shown := browsertest.Do(b, chromedp.Evaluate[float64](`window.shown`))
 	t.Logf("the browser showed it %s after n2 knew it", time.UnixMilli(int64(shown)).Sub(known))
@@ -85,9 +85,9 @@ func TestBrowserOnARealCluster(t *testing.T) {
 	b.Picture("lab-timeline")
 }
 
-// lookAround logs in without a certificate on n2, by keyboard, and looks at what n2 has
+// browseOtherNodes logs in without a certificate on n2, by keyboard, and looks at what n2 has
 // to ask other nodes for.
-func (f *fixture) lookAround() {
+func (f *fixture) browseOtherNodes() {
 	token, err := f.k.Client("n2").NewLogin(f.Ctx, api.LoginRequest{Name: "olga", Role: "viewer", ValidSeconds: 600, SessionSeconds: 600})
 	f.Must(err)
 	b := f.browse("n2", identity.Nobody)

@@ -151,7 +151,7 @@ func TestConsole(t *testing.T) {
 	f := newFixture(t)
 	labtest.Run(f, "who may do what", (*fixture).testRoles)
 	labtest.Run(f, "pages", (*fixture).testPages)
-	labtest.Run(f, "a verb is carried to another node", (*fixture).testCarry)
+	labtest.Run(f, "a verb is carried to another node", (*fixture).testForward)
 	labtest.Run(f, "srrctl from elsewhere", (*fixture).testRemote)
 	labtest.Run(f, "a login by token", (*fixture).testLogin)
 	labtest.Run(f, "a service is defined and changed", (*fixture).testConfigure)
@@ -254,8 +254,8 @@ func (f *fixture) form(c *http.Client, host, path, page string, v url.Values) (i
 	return f.do(c, r)
 }
 
-// testCarry drains n2 on a page of n1.
-func (f *fixture) testCarry() {
+// testForward drains n2 on a page of n1.
+func (f *fixture) testForward() {
 	c := f.as("anna", identity.Operator)
 	_, page := f.get(c, f.console("n1")+"/act?verb=drain&at=n2")
 	if code, text := f.form(c, "n1", "/act", page, url.Values{"verb": {"drain"}, "at": {"n2"}, "reason": {"new kernel"}}); code != http.StatusOK || !strings.Contains(text, "Accepted") {
@@ -379,9 +379,9 @@ func runsOn(message, service, node string) bool {
 	return strings.Contains(cell, ">"+node+"<")
 }
 
-// knows waits until a host says that a service runs on a node, and returns when
+// awaitReported waits until a host says that a service runs on a node, and returns when
 // that was.
-func (f *fixture) knows(host, service, node string) time.Time {
+func (f *fixture) awaitReported(host, service, node string) time.Time {
 	f.Helper()
 	f.Eventually(host+" knows that "+service+" runs on "+node, func() bool {
 		s, err := f.k.Snapshot(f.Ctx, host)

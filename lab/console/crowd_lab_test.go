@@ -58,8 +58,8 @@ func (f *fixture) watch(host string) *watchertest.Watchers {
 	return all
 }
 
-// used is the processor time that srrd on a host has used so far.
-func (f *fixture) used(host string) time.Duration {
+// cpuTime is the processor time that srrd on a host has used so far.
+func (f *fixture) cpuTime(host string) time.Duration {
 	f.Helper()
 	p, ok := f.Lab.DaemonProcess(host)
 	if !ok {
@@ -75,16 +75,16 @@ func (f *fixture) used(host string) time.Duration {
 	return time.Duration(user+system) * 10 * time.Millisecond // USER_HZ
 }
 
-// share is what part of a processor srrd on a host takes for some time.
-func (f *fixture) share(host string, length time.Duration) float64 {
+// cpuShare is what part of a processor srrd on a host takes for some time.
+func (f *fixture) cpuShare(host string, length time.Duration) float64 {
 	f.Helper()
-	before, began := f.used(host), time.Now()
+	before, began := f.cpuTime(host), time.Now()
 	select {
 	case <-f.Ctx.Done():
 		f.Fatal(f.Ctx.Err())
 	case <-time.After(length):
 	}
-	return 100 * float64(f.used(host)-before) / float64(time.Since(began))
+	return 100 * float64(f.cpuTime(host)-before) / float64(time.Since(began))
 }
 
 // failover turns n1 off, measures n2 until everything runs there, and brings n1 back
@@ -94,12 +94,12 @@ func (f *fixture) failover() (got failover) {
 	ctx, cancel := context.WithCancel(f.Ctx)
 	measured := make(chan lag, 1)
 	go func() { measured <- f.loopLagUntil(ctx, "n2") }()
-	began, before := time.Now(), f.used("n2")
+	began, before := time.Now(), f.cpuTime("n2")
 	f.Must(f.Lab.PowerOff("n1"))
 	last := "vip" + strconv.Itoa(crowdServices-1)
 	f.Must(f.k.WaitOn(f.Ctx, last, "n2"))
 	f.Must(f.k.WaitOn(f.Ctx, "web", "n2"))
-	got.took, got.used = time.Since(began), f.used("n2")-before
+	got.took, got.used = time.Since(began), f.cpuTime("n2")-before
 	cancel()
 	got.loop = <-measured
 	f.Must(f.Lab.PowerOn("n1"))
@@ -127,15 +127,15 @@ func TestCrowd(t *testing.T) {
 		f.Must(err)
 	}
 	for range crowdRounds {
-		alone := f.share("n2", 5*time.Second)
+		alone := f.cpuShare("n2", 5*time.Second)
 		t.Logf("alone: %.1f %% of a processor at rest; %s", alone, f.failover())
 		// All nodes of the lab share its processors. What remains beyond those who
 		// watch another node is what n2 does for its own.
 		c := f.watch("n3")
-		t.Logf("%d watch n3: %.1f %%; %s", crowdWatchers, f.share("n2", 5*time.Second), f.failover())
+		t.Logf("%d watch n3: %.1f %%; %s", crowdWatchers, f.cpuShare("n2", 5*time.Second), f.failover())
 		c.Leave()
 		c = f.watch("n2")
-		watched := f.share("n2", 5*time.Second)
+		watched := f.cpuShare("n2", 5*time.Second)
 		loud := f.failover()
 		t.Logf("watched by %d: %.1f %%; %s; the page changed %d times for everybody", crowdWatchers, watched, loud, c.Rounds())
 		c.Leave()

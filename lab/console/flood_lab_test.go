@@ -101,7 +101,7 @@ func (f *fixture) flooded(r watchertest.Request, connections int, length time.Du
 	all := watchertest.Start(f, o, "nsenter", "--net="+f.Lab.NodeNamespace("cl"), "nice", "-n", "19")
 	defer all.Leave()
 	go func() { measured <- f.loopLagUntil(ctx, "n1") }()
-	go func() { most <- f.largest(ctx) }()
+	go func() { most <- f.peakMemory(ctx) }()
 	<-time.After(length / 2) // the flood is there by then
 	began := time.Now()
 	if code, text := f.command(f.as("otto", identity.Operator), f.console("n1")+"/v1/commands", api.Request{Verb: api.CheckNow, Service: "web"}); code != http.StatusOK {
@@ -122,8 +122,8 @@ func (f *fixture) flooded(r watchertest.Request, connections int, length time.Du
 	}
 }
 
-// largest is the most memory that srrd on n1 has until ctx ends, in bytes.
-func (f *fixture) largest(ctx context.Context) (most int) {
+// peakMemory is the most memory that srrd on n1 has until ctx ends, in bytes.
+func (f *fixture) peakMemory(ctx context.Context) (most int) {
 	for ctx.Err() == nil {
 		most = max(most, f.resident())
 		time.Sleep(50 * time.Millisecond)

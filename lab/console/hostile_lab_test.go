@@ -43,7 +43,7 @@ func (f *fixture) testHostile() {
 	for i := range 8 {
 		go func() { ended <- f.endless(ctx, i%2 == 0) }()
 	}
-	f.livesOn("n1")
+	f.expectHealthy("n1")
 	cancel()
 	under := <-measured
 	f.Logf("the loop of n1 under attack: %s", under)
@@ -148,8 +148,8 @@ func (f *fixture) endless(ctx context.Context, known bool) (most int64) {
 	return most
 }
 
-// livesOn: a node goes on publishing, without an alarm or doubts about itself.
-func (f *fixture) livesOn(host string) {
+// expectHealthy: a node goes on publishing, without an alarm or doubts about itself.
+func (f *fixture) expectHealthy(host string) {
 	f.Helper()
 	var last uint64
 	for range 4 {

@@ -88,7 +88,7 @@ func newBed(t *testing.T, engine string, more ...func(*bed) cluster.Service) *be
 	b.Cluster, err = cluster.Start(b.Lab, c)
 	b.Must(err)
 	b.settled()
-	b.bring("web", "n1")
+	b.moveTo("web", "n1")
 	return b
 }
 
@@ -168,8 +168,8 @@ func (b *bed) settled() {
 	}
 }
 
-// bring moves a service to a host, unless it is there.
-func (b *bed) bring(service, host string) {
+// moveTo moves a service to a host, unless it is there.
+func (b *bed) moveTo(service, host string) {
 	b.Helper()
 	if b.Holder(b.Ctx, service) != host {
 		b.Eventually("a move that is taken", func() bool { return b.Move(b.Ctx, service, host) == nil })

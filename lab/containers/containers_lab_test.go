@@ -16,7 +16,7 @@ import (
 
 func TestPodman(t *testing.T) {
 	b := newBed(t, "podman", func(b *bed) cluster.Service { return b.service("ledger", "--network=none", "exclusion: strict") })
-	b.steps(life, badInput, podmanKilled, deaf, foreign, fenced)
+	b.steps(life, badInput, podmanKilled, ignoresTERM, foreign, selfFenced)
 }
 
 func TestDocker(t *testing.T) {
@@ -57,7 +57,7 @@ func life(b *bed) {
 		b.Error("the container was not adopted")
 	}
 
-	b.bring("web", "n2")
+	b.moveTo("web", "n2")
 	b.served("n2")
 	if left := b.run("n1", b.engine, "ps", "-aq", "--filter", "label=srr.service=web"); left != "" {
 		b.Errorf("n1 still has the container %s", left)
@@ -80,7 +80,7 @@ func podmanKilled(b *bed) {
 	first := b.process("n2", "web", "Pid")
 	b.killEngine("n2")
 	b.Must(b.process("n2", "web", "ConmonPid").Signal(syscall.SIGKILL))
-	b.bring("web", "n1")
+	b.moveTo("web", "n1")
 	if first.Alive() {
 		b.Error("the container still runs on n2")
 	}
@@ -107,8 +107,8 @@ func dockerKilled(b *bed) {
 	b.runsOn("web", "n1")
 }
 
-// deaf: a container that ignores TERM has the time-out of stop, and not the engine's ten seconds.
-func deaf(b *bed) {
+// ignoresTERM: a container that ignores TERM has the time-out of stop, and not the engine's ten seconds.
+func ignoresTERM(b *bed) {
 	file := filepath.Join(b.logs, "deaf")
 	b.Must(os.WriteFile(file, nil, 0o600))
 	first, begin := b.process("n1", "web", "Pid"), time.Now()
@@ -129,9 +129,9 @@ func foreign(b *bed) {
 	b.run("n1", b.engine, "container", "inspect", id)
 }
 
-// fenced: a strict container ends with its lease while srrd is dead.
-func fenced(b *bed) {
-	b.bring("ledger", "n1")
+// selfFenced: a strict container ends with its lease while srrd is dead.
+func selfFenced(b *bed) {
+	b.moveTo("ledger", "n1")
 	first := b.process("n1", "ledger", "Pid")
 	b.Must(b.Lab.KillDaemon("n1"))
 	b.runsOn("ledger", "n2")

@@ -118,7 +118,7 @@ func TestInterrupt(t *testing.T) {
 			if p.WaitTrue(t.Context(), "the reason", func() bool { return strings.Contains(term.text(), "interrupted") }) != nil {
 				t.Fatalf("it does not say why it ended:\n%s", term.text())
 			}
-			for _, left := range lab.Left(prefix) {
+			for _, left := range lab.Leftovers(prefix) {
 				t.Errorf("left: %s", left)
 			}
 		})

@@ -149,7 +149,7 @@ func (b *bed) make(ctx context.Context, copies int) error {
 	c := b.Client(nodes[0])
 	defer c.Close()
 	err := polling.Wait(ctx, "the mirror to be created", func() error {
-		if err := b.known(ctx, copies); err != nil {
+		if err := b.awaitKnown(ctx, copies); err != nil {
 			return err
 		}
 		_, err := c.ChangeMirror(ctx, api.MirrorChange{Service: disk, Do: api.MirrorCreate, Node: nodes[0], Make: "ext4"})
@@ -183,8 +183,8 @@ func (b *bed) create(ctx context.Context) error {
 	return nil
 }
 
-// known waits for the first node to know that all have the disk: who is not known then gets no copy.
-func (b *bed) known(ctx context.Context, copies int) error {
+// awaitKnown waits for the first node to know that all have the disk: who is not known then gets no copy.
+func (b *bed) awaitKnown(ctx context.Context, copies int) error {
 	s, err := b.Snapshot(ctx, nodes[0])
 	if err != nil {
 		return err
@@ -196,8 +196,8 @@ func (b *bed) known(ctx context.Context, copies int) error {
 	return err
 }
 
-// equal waits until so many copies are good, by the word of the node that has the disk.
-func (b *bed) equal(ctx context.Context, copies int) error {
+// awaitInSync waits until so many copies are good, by the word of the node that has the disk.
+func (b *bed) awaitInSync(ctx context.Context, copies int) error {
 	return polling.Wait(ctx, "all copies to be good", func() error {
 		for _, host := range b.Live() {
 			s, err := b.Snapshot(ctx, host)

@@ -37,7 +37,7 @@ func Bench(ctx context.Context, o BenchOptions) error {
 	if o.Times < 1 {
 		return fmt.Errorf("measure %d times: once at least", o.Times)
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, longest, fmt.Errorf("not within %v", longest))
+	ctx, cancel := context.WithTimeoutCause(ctx, demoTimeout, fmt.Errorf("not within %v", demoTimeout))
 	defer cancel()
 	l, err := lab.Up(ctx, lab.Options{Topology: "pair", Timers: "emulated"})
 	if err != nil {
@@ -85,7 +85,7 @@ func newPair(ctx context.Context, l *lab.Lab, o BenchOptions) (*bed, error) {
 	if b.guests, err = guest.Install(ctx, l, guest.Options{Files: o.Files, Data: 2 * dataSize}); err != nil {
 		return nil, err
 	}
-	if err := errors.Join(b.power(ctx, true, first, second), l.WaitReady(ctx), b.make(ctx, 2), b.equal(ctx, 2)); err != nil {
+	if err := errors.Join(b.power(ctx, true, first, second), l.WaitReady(ctx), b.make(ctx, 2), b.awaitInSync(ctx, 2)); err != nil {
 		return nil, err
 	}
 	return b, nil
@@ -114,7 +114,7 @@ func (b *bed) useDRBD(ctx context.Context) error {
 	}
 	for name, other := range map[string]string{first: second, second: first} {
 		g := b.guests[name]
-		if err := g.Bring(ctx, guest.Extra{Module: "drbd", Programs: []string{"sbin/drbdmeta", "lib/drbd/drbdsetup-84"}}); err != nil {
+		if err := g.InstallExtra(ctx, guest.Extra{Module: "drbd", Programs: []string{"sbin/drbdmeta", "lib/drbd/drbdsetup-84"}}); err != nil {
 			return err
 		}
 		for _, command := range []string{
@@ -154,7 +154,7 @@ func (b *bed) useDRBD(ctx context.Context) error {
 func (b *bed) measure(ctx context.Context, times int) (float64, error) {
 	const commits = 200
 	g := b.guests[first]
-	if err := g.Bring(ctx, guest.Extra{Programs: []string{"bin/dd"}}); err != nil { // that of busybox, which its shell prefers, cannot flush after each block
+	if err := g.InstallExtra(ctx, guest.Extra{Programs: []string{"bin/dd"}}); err != nil { // that of busybox, which its shell prefers, cannot flush after each block
 		return 0, err
 	}
 	// The file exists beforehand, so that a commit changes no more than its block. It has no zeros, which a mirror does not send.

@@ -21,11 +21,11 @@ type DemoOptions struct {
 	Seed   uint64 // of what disks forget
 }
 
-// enough is how many records are written at least.
-const enough = 1000
+// minRecords is how many records are written at least.
+const minRecords = 1000
 
-// longest is how long it may take on a slow machine.
-const longest = 15 * time.Minute
+// demoTimeout is how long it may take on a slow machine.
+const demoTimeout = 15 * time.Minute
 
 const picture = `
    client --- r1 --- n1
@@ -42,7 +42,7 @@ power also loses what its disks had not flushed.
 // Demo builds the network, takes the power from one guest and from all, and takes everything down
 // again. It fails if a record is lost that was acknowledged.
 func Demo(ctx context.Context, o DemoOptions) (out Outcome, err error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, longest, fmt.Errorf("not within %v", longest))
+	ctx, cancel := context.WithTimeoutCause(ctx, demoTimeout, fmt.Errorf("not within %v", demoTimeout))
 	defer cancel()
 	began := time.Now()
 	fmt.Fprintf(o.Out, "%sStarting router, client and guests ... ", picture)
@@ -72,7 +72,7 @@ func Demo(ctx context.Context, o DemoOptions) (out Outcome, err error) {
 		}
 		fmt.Fprintln(o.Out, result)
 	}
-	if out, err = b.judge(ctx, o.Out); err != nil {
+	if out, err = b.verify(ctx, o.Out); err != nil {
 		return out, err
 	}
 	fmt.Fprintf(o.Out, "\n%.0f s in all\n%s\n", time.Since(began).Seconds(), out)
@@ -92,27 +92,27 @@ var steps = []step{
 	{"power off the node that has the disk", loseHolder},
 	{"power on that node again", func(ctx context.Context, b *bed) (string, error) {
 		began := time.Now()
-		err := errors.Join(b.power(ctx, true, slices.DeleteFunc(slices.Clone(nodes), func(name string) bool { return !b.lab.Off(name) })...), b.equal(ctx, len(nodes)))
+		err := errors.Join(b.power(ctx, true, slices.DeleteFunc(slices.Clone(nodes), func(name string) bool { return !b.lab.Off(name) })...), b.awaitInSync(ctx, len(nodes)))
 		return fmt.Sprintf("its copy is good after %.0f s", time.Since(began).Seconds()), err
 	}},
 	{"power off all, and on again in a wrong order", loseAll},
 }
 
 func loseHolder(ctx context.Context, b *bed) (string, error) {
-	if err := b.equal(ctx, len(nodes)); err != nil {
+	if err := b.awaitInSync(ctx, len(nodes)); err != nil {
 		return "", err
 	}
-	if err := b.writer.More(ctx, enough/4); err != nil {
+	if err := b.writer.More(ctx, minRecords/4); err != nil {
 		return "", err
 	}
 	if err := b.power(ctx, false, b.Holder(ctx, disk)); err != nil {
 		return "", err
 	}
-	return b.again(ctx)
+	return b.awaitWrites(ctx)
 }
 
-// again waits until records are acknowledged again.
-func (b *bed) again(ctx context.Context) (string, error) {
+// awaitWrites waits until records are acknowledged again.
+func (b *bed) awaitWrites(ctx context.Context) (string, error) {
 	began := time.Now()
 	err := b.writer.More(ctx, 1)
 	return fmt.Sprintf("%.0f s until a record is written, on %s", time.Since(began).Seconds(), b.Holder(ctx, disk)), err
@@ -126,7 +126,7 @@ func loseAll(ctx context.Context, b *bed) (string, error) {
 	oldest, other := others[0], others[1]
 	err := b.power(ctx, false, oldest)
 	if err == nil {
-		err = b.writer.More(ctx, max(enough/4, enough-b.writer.Acknowledged()))
+		err = b.writer.More(ctx, max(minRecords/4, minRecords-b.writer.Acknowledged()))
 	}
 	if err == nil {
 		err = errors.Join(b.power(ctx, false, holder, other), b.power(ctx, true, oldest), b.power(ctx, true, other))
@@ -134,6 +134,6 @@ func loseAll(ctx context.Context, b *bed) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	result, err := b.again(ctx)
-	return result, errors.Join(err, b.power(ctx, true, holder), b.equal(ctx, len(nodes)))
+	result, err := b.awaitWrites(ctx)
+	return result, errors.Join(err, b.power(ctx, true, holder), b.awaitInSync(ctx, len(nodes)))
 }

@@ -17,7 +17,7 @@ func TestDevice(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 15*time.Minute)
 	defer cancel()
 	_, g := powerOn(ctx, t, 128<<20)
-	if err := g.Bring(ctx, guest.Extra{Module: "dm_thin_pool"}); err != nil {
+	if err := g.InstallExtra(ctx, guest.Extra{Module: "dm_thin_pool"}); err != nil {
 		t.Fatal(err)
 	}
 	tests, err := os.Open(labtest.Built("guest", "device.test"))

@@ -63,7 +63,7 @@ func newGrowBed(t *testing.T) *growBed {
 	g.guests, err = guest.Install(ctx, l, guest.Options{Files: labtest.Built("guest"), Data: 256 << 20, Seed: 1})
 	g.Must(err)
 	g.Must(errors.Join(g.power(ctx, true, "n1"), l.WaitReady(ctx)))
-	g.Must(g.guests["n1"].Bring(ctx, guest.Extra{Module: "xfs", Programs: []string{"sbin/mkfs.xfs", "sbin/resize2fs"}}))
+	g.Must(g.guests["n1"].InstallExtra(ctx, guest.Extra{Module: "xfs", Programs: []string{"sbin/mkfs.xfs", "sbin/resize2fs"}}))
 	g.run("", "mkfs.ext4 -q /dev/vdb; mkdir /replicas; mount /dev/vdb /replicas")
 	return g
 }
@@ -142,7 +142,7 @@ srrctl mirror grow $fs | grep 'install the package xfsprogs'
 await 'srrctl status | grep xfs_growfs'
 [ $(mib) -lt 304 ]
 unharmed`)
-	g.Must(g.guests["n1"].Bring(g.Ctx, guest.Extra{Programs: []string{"usr/sbin/xfs_growfs"}}))
+	g.Must(g.guests["n1"].InstallExtra(g.Ctx, guest.Extra{Programs: []string{"usr/sbin/xfs_growfs"}}))
 	g.run("xfs", `load
 await '[ $(mib) -gt 304 ]'
 await '! srrctl status | grep xfs_growfs'

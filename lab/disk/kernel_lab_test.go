@@ -41,17 +41,17 @@ func start(t *testing.T, topology string, o bedOptions) (context.Context, *bed) 
 // on. Only one node is a guest.
 func TestKernel(t *testing.T) {
 	ctx, b := startOne(t, guest.Options{})
-	err := errors.Join(b.equal(ctx, len(nodes)), b.writer.More(ctx, 50), b.power(ctx, false, "n1"), b.power(ctx, true, "n1"), b.writer.More(ctx, 50), b.equal(ctx, len(nodes)))
+	err := errors.Join(b.awaitInSync(ctx, len(nodes)), b.writer.More(ctx, 50), b.power(ctx, false, "n1"), b.power(ctx, true, "n1"), b.writer.More(ctx, 50), b.awaitInSync(ctx, len(nodes)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.unharmed(ctx, t)
+	b.expectNoLoss(ctx, t)
 }
 
-// unharmed checks that nothing was lost.
-func (b *bed) unharmed(ctx context.Context, t *testing.T) {
+// expectNoLoss checks that nothing was lost.
+func (b *bed) expectNoLoss(ctx context.Context, t *testing.T) {
 	t.Helper()
-	out, err := b.judge(ctx, t.Output())
+	out, err := b.verify(ctx, t.Output())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,7 +67,7 @@ func TestCutOff(t *testing.T) {
 	g := b.guests["n1"]
 	boot, err := g.ReadFile(ctx, "/proc/sys/kernel/random/boot_id")
 	if err == nil {
-		err = b.equal(ctx, len(nodes))
+		err = b.awaitInSync(ctx, len(nodes))
 	}
 	if err == nil {
 		_, err = g.Run(ctx, "dd", "if=/dev/zero", "of=/srv/web/dirty", "bs=1M", "count=20")
@@ -84,13 +84,13 @@ func TestCutOff(t *testing.T) {
 		return err
 	})
 	t.Logf("given back after %.1f s; the lease is 10 s long", time.Since(began).Seconds())
-	if err := errors.Join(err, b.lab.Drop("n1", "eth0", false), b.writer.More(ctx, 20), b.equal(ctx, len(nodes))); err != nil {
+	if err := errors.Join(err, b.lab.Drop("n1", "eth0", false), b.writer.More(ctx, 20), b.awaitInSync(ctx, len(nodes))); err != nil {
 		t.Fatal(err)
 	}
 	if now, err := g.ReadFile(ctx, "/proc/sys/kernel/random/boot_id"); err != nil || now != boot {
 		t.Errorf("the guest has booted again: %v", err)
 	}
-	b.unharmed(ctx, t)
+	b.expectNoLoss(ctx, t)
 }
 
 // TestSlowLink: a large file is written over a link of 25 Mbit/s for each of the other copies. They answer
@@ -105,7 +105,7 @@ func TestSlowLink(t *testing.T) {
 		}
 		return strings.Count(string(log), "not all replicas of the disk are up to date")
 	}
-	if err := errors.Join(b.equal(ctx, len(nodes)), g.Bring(ctx, guest.Extra{Module: "sch_tbf", Host: []string{"sbin/tc"}})); err != nil {
+	if err := errors.Join(b.awaitInSync(ctx, len(nodes)), g.InstallExtra(ctx, guest.Extra{Module: "sch_tbf", Host: []string{"sbin/tc"}})); err != nil {
 		t.Fatal(err)
 	}
 	before := losses()
@@ -117,7 +117,7 @@ func TestSlowLink(t *testing.T) {
 	if losses() > before {
 		t.Error("a copy was left out")
 	}
-	b.unharmed(ctx, t)
+	b.expectNoLoss(ctx, t)
 }
 
 // TestMemory: the host has no memory left. Something is killed, and not what serves the disk.
@@ -149,5 +149,5 @@ func TestMemory(t *testing.T) {
 	if now := serving(); now != before {
 		t.Errorf("%q served the disk, now %q does", before, now)
 	}
-	b.unharmed(ctx, t)
+	b.expectNoLoss(ctx, t)
 }

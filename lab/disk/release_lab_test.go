@@ -19,7 +19,7 @@ server() { ps -o pid,args | awk '/[m]irror-helper \/run/ { print $1; exit }'; }
 // TestRelease: how a mounted disk changes hands, with a real kernel. The cases share one boot.
 func TestRelease(t *testing.T) {
 	ctx, b := start(t, "guest", bedOptions{lease: time.Minute}) // an emulated srrd restarts slowly
-	if err := b.equal(ctx, len(nodes)); err != nil {
+	if err := b.awaitInSync(ctx, len(nodes)); err != nil {
 		t.Fatal(err)
 	}
 	b.writer.Stop()

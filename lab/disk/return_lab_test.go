@@ -21,14 +21,14 @@ import (
 func TestReturn(t *testing.T) {
 	ctx, b := startOne(t, guest.Options{Data: 192 << 20})
 	b.writer.Stop()
-	labtest.Must(t, b.equal(ctx, len(nodes)))
+	labtest.Must(t, b.awaitInSync(ctx, len(nodes)))
 	labtest.Must(t, b.startPostgres(ctx))
-	labtest.Must(t, errors.Join(b.equal(ctx, len(nodes)), b.power(ctx, false, "n2")))
+	labtest.Must(t, errors.Join(b.awaitInSync(ctx, len(nodes)), b.power(ctx, false, "n2")))
 	select { // the absence that is measured
 	case <-time.After(time.Minute):
 	case <-ctx.Done():
 	}
-	labtest.Must(t, errors.Join(b.power(ctx, true, "n2"), b.equal(ctx, len(nodes))))
+	labtest.Must(t, errors.Join(b.power(ctx, true, "n2"), b.awaitInSync(ctx, len(nodes))))
 	s, err := b.Snapshot(ctx, "n1")
 	labtest.Must(t, err)
 	svc, err := s.FindService(disk)
@@ -60,7 +60,7 @@ func (b *bed) startPostgres(ctx context.Context) error {
 		extra.Host = append(extra.Host, strings.TrimPrefix(filepath.Join(root, name), "/"))
 	}
 	g := b.guests["n1"]
-	if err := g.Bring(ctx, extra); err != nil {
+	if err := g.InstallExtra(ctx, extra); err != nil {
 		return err
 	}
 	for _, command := range []string{

@@ -45,7 +45,7 @@ func TestTakeover(t *testing.T) {
 			if t.Logf("median %.2f s", median.Seconds()); *times >= 5 && median > c.limit {
 				t.Errorf("want %v at most", c.limit)
 			}
-			b.unharmed(ctx, t)
+			b.expectNoLoss(ctx, t)
 		})
 	}
 }
@@ -60,7 +60,7 @@ func (o takeover) String() string {
 
 // takeOver cuts the power of the node with the disk, and gives it back when another one serves.
 func (b *bed) takeOver(ctx context.Context) (o takeover, err error) {
-	if err := errors.Join(b.equal(ctx, len(nodes)), b.Settled(ctx), b.writer.More(ctx, 20)); err != nil {
+	if err := errors.Join(b.awaitInSync(ctx, len(nodes)), b.Settled(ctx), b.writer.More(ctx, 20)); err != nil {
 		return o, err
 	}
 	old := b.Holder(ctx, disk)
@@ -76,7 +76,7 @@ func (b *bed) takeOver(ctx context.Context) (o takeover, err error) {
 	if next == "" {
 		return o, errors.New("records are written, but no node says that it runs the web server")
 	}
-	ahead, err := b.guests[next].Ahead(ctx)
+	ahead, err := b.guests[next].ClockOffset(ctx)
 	if err != nil {
 		return o, err
 	}
@@ -91,5 +91,5 @@ func (b *bed) takeOver(ctx context.Context) (o takeover, err error) {
 	}
 	o.server = serving.Since.Sub(mounted.Since)
 	o.sinceCut, o.sinceNoticed = mounted.Since.Sub(cut)-ahead, mounted.Since.Sub(s.Nodes[lost].Since)
-	return o, errors.Join(b.power(ctx, true, old), b.equal(ctx, len(nodes)))
+	return o, errors.Join(b.power(ctx, true, old), b.awaitInSync(ctx, len(nodes)))
 }

@@ -19,8 +19,8 @@ import (
 const (
 	// writers is how many records are under way at once.
 	writers = 4
-	// patience is how long one may take. Processors are emulated.
-	patience = 15 * time.Second
+	// writeTimeout is how long one may take. Processors are emulated.
+	writeTimeout = 15 * time.Second
 )
 
 // Writer is a client that writes numbered records through a web server, as long as it runs, and
@@ -69,7 +69,7 @@ func (w *Writer) run(ctx context.Context) {
 }
 
 func (w *Writer) get(ctx context.Context, path string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, w.url+path, nil)
 	if err != nil {

@@ -29,7 +29,7 @@ func Serve(ctx context.Context, addr netip.Addr, udpPort, httpPort uint16) error
 			return fmt.Errorf("listen for echo: %w", err)
 		}
 		defer func() { _ = conn.Close() }()
-		enlarge(conn)
+		enlargeBuffer(conn)
 		go func() { failed <- echo(conn) }()
 	}
 	if httpPort != 0 {
@@ -53,9 +53,9 @@ func Serve(ctx context.Context, addr netip.Addr, udpPort, httpPort uint16) error
 	}
 }
 
-// enlarge makes room for seconds of probes, where that is allowed. The usual buffer has room for 256,
+// enlargeBuffer makes room for seconds of probes, where that is allowed. The usual buffer has room for 256,
 // and what a busy machine drops there would count as lost by a move.
-func enlarge(conn *net.UDPConn) {
+func enlargeBuffer(conn *net.UDPConn) {
 	if raw, err := conn.SyscallConn(); err == nil {
 		_ = raw.Control(func(fd uintptr) {
 			_ = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_RCVBUFFORCE, 4<<20)

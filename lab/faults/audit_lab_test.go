@@ -44,9 +44,9 @@ func drop(errs []error) (out []error) {
 	return out
 }
 
-// growth is how many file descriptors srrd may have more than at the beginning:
+// maxFDGrowth is how many file descriptors srrd may have more than at the beginning:
 // clients that are just there, a check under way.
-const growth = 25
+const maxFDGrowth = 25
 
 // auditDaemons: srrd runs everywhere, is the same process unless the script
 // ended it, and has not lost count of its files.
@@ -62,7 +62,7 @@ func (r *run) auditDaemons() []error {
 			errs = append(errs, fmt.Errorf("srrd on %s ended by itself", host))
 		}
 		err := wait(context.Background(), 10*time.Second, "files of srrd on "+host, func() string {
-			if n := descriptors(p); n > r.open[host]+growth {
+			if n := descriptors(p); n > r.open[host]+maxFDGrowth {
 				return fmt.Sprintf("%d are open, were %d", n, r.open[host])
 			}
 			return ""

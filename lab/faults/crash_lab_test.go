@@ -101,7 +101,7 @@ func (r *run) crashSweep(ctx context.Context, args []string, _ string) error {
 				to = hosts[1]
 			}
 			r.b.history.note(fmt.Sprintf("sweep %d %d: %s from %s to %s, crash after %v", i, k, unit, from, to, after))
-			err := wait(ctx, patience, "a move to be accepted", func() string {
+			err := wait(ctx, waitTimeout, "a move to be accepted", func() string {
 				if err := r.b.request(ctx, from, api.Request{Verb: api.Move, Unit: unit, Node: to}); err != nil {
 					return err.Error() // the target has just joined
 				}
@@ -131,7 +131,7 @@ func (r *run) moveIsOver(ctx context.Context, unit, service string) error {
 	if err := r.b.k.Settled(ctx); err != nil {
 		return err
 	}
-	err := wait(ctx, patience, "the move to be over", func() string {
+	err := wait(ctx, waitTimeout, "the move to be over", func() string {
 		holder := r.b.k.Holder(ctx, service)
 		if holder == "" {
 			return "nobody runs it"

@@ -100,10 +100,10 @@ func (r *run) replace(ctx context.Context, host string, change func(argv []strin
 	return r.b.l.StartDaemon(host, d)
 }
 
-// thawer makes a file system at /run/frozen, freezes it at a line of its input, and
+// freezeScript makes a file system at /run/frozen, freezes it at a line of its input, and
 // thaws it when that ends, so that nothing hangs for ever whatever becomes of this
 // process. Until then the directory $1 is on it.
-const thawer = `dd if=/dev/zero of=/run/frozen.img bs=1M count=16 2>/dev/null && mkfs.ext4 -q /run/frozen.img && mkdir -p /run/frozen &&
+const freezeScript = `dd if=/dev/zero of=/run/frozen.img bs=1M count=16 2>/dev/null && mkfs.ext4 -q /run/frozen.img && mkdir -p /run/frozen &&
 mount -o loop /run/frozen.img /run/frozen || exit
 if [ "$1" ]; then cp -a "$1"/. /run/frozen && mount --bind /run/frozen "$1"; fi
 echo made && read line && fsfreeze -f /run/frozen && echo frozen && read line
@@ -118,7 +118,7 @@ type frozen struct {
 }
 
 func (r *run) makeDisk(ctx context.Context, host, dir string) (err error) {
-	cmd, err := r.b.l.Command(context.WithoutCancel(ctx), host, "sh", "-c", thawer, "thawer", dir)
+	cmd, err := r.b.l.Command(context.WithoutCancel(ctx), host, "sh", "-c", freezeScript, "thawer", dir)
 	if err != nil {
 		return err
 	}
@@ -137,10 +137,10 @@ func (r *run) makeDisk(ctx context.Context, host, dir string) (err error) {
 	r.undo = append(r.undo, func() { _ = in.Close(); _ = cmd.Wait(); _ = out.Close() })
 	_ = said.Close()
 	r.frozen = &frozen{in, bufio.NewScanner(out)}
-	return r.frozen.hear("made")
+	return r.frozen.expectLine("made")
 }
 
-func (f *frozen) hear(word string) error {
+func (f *frozen) expectLine(word string) error {
 	if !f.said.Scan() || f.said.Text() != word {
 		return fmt.Errorf("the file system is not %s; apt-get install e2fsprogs util-linux", word)
 	}
@@ -151,7 +151,7 @@ func (f *frozen) freeze() error {
 	if _, err := io.WriteString(f.in, "\n"); err != nil {
 		return err
 	}
-	return f.hear("frozen")
+	return f.expectLine("frozen")
 }
 
 // freezeDisk makes a file system on which every change hangs, in a way that no

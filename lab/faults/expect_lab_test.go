@@ -14,11 +14,11 @@ import (
 	"srr/lab/poll"
 )
 
-// patience for what must happen, on a machine that does other things too.
-const patience = 60 * time.Second
+// waitTimeout for what must happen, on a machine that does other things too.
+const waitTimeout = 60 * time.Second
 
 func (r *run) on(ctx context.Context, args []string, _ string) error {
-	return wait(ctx, patience, args[0]+" on "+args[1], func() string {
+	return wait(ctx, waitTimeout, args[0]+" on "+args[1], func() string {
 		if on := r.b.k.Holder(ctx, args[0]); on != args[1] {
 			return fmt.Sprintf("it is on %q", on)
 		}
@@ -27,13 +27,13 @@ func (r *run) on(ctx context.Context, args []string, _ string) error {
 }
 
 func (r *run) elsewhere(ctx context.Context, args []string, _ string) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	return r.b.k.WaitElsewhere(ctx, args[0], args[1])
 }
 
 func (r *run) published(ctx context.Context, args []string, _ string) error {
-	return wait(ctx, patience, args[0]+" to be published", func() string {
+	return wait(ctx, waitTimeout, args[0]+" to be published", func() string {
 		by, _ := os.ReadFile(filepath.Join(r.b.registry(), args[0]))
 		if on := r.b.k.Holder(ctx, args[0]); on == "" || strings.TrimSpace(string(by)) != on {
 			return fmt.Sprintf("it is on %q, and published by %q", on, by)
@@ -43,7 +43,7 @@ func (r *run) published(ctx context.Context, args []string, _ string) error {
 }
 
 func (r *run) nowhere(ctx context.Context, args []string, _ string) error {
-	return wait(ctx, patience, args[0]+" to be nowhere", func() string {
+	return wait(ctx, waitTimeout, args[0]+" to be nowhere", func() string {
 		if on := r.b.k.Holder(ctx, args[0]); on != "" {
 			return "it is on " + on
 		}
@@ -53,7 +53,7 @@ func (r *run) nowhere(ctx context.Context, args []string, _ string) error {
 
 func (r *run) state(ctx context.Context, args []string, _ string) error {
 	want := strings.Join(args[2:], " ")
-	return wait(ctx, patience, args[1]+" on "+args[0]+" to be "+want, func() string {
+	return wait(ctx, waitTimeout, args[1]+" on "+args[0]+" to be "+want, func() string {
 		i := r.b.k.Instance(ctx, args[0], args[1])
 		switch {
 		case i == nil:

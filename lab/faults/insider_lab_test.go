@@ -39,9 +39,9 @@ type watched struct {
 	seen  map[uint32]time.Time
 }
 
-// lately is for longer than it takes ospfd to give an LSA out again. Whoever went on with
+// retention is for longer than it takes ospfd to give an LSA out again. Whoever went on with
 // what has gone for good would have thousands after minutes, which is a storm (T8).
-const lately = 15 * time.Second
+const retention = 15 * time.Second
 
 func (w *watched) note(author routerid.ID) func(ospfapi.Notification) {
 	return func(n ospfapi.Notification) {
@@ -107,7 +107,7 @@ func (w *watched) updates(router [4]byte, change func(raw []byte)) (updates [][]
 		body, count = nil, 0
 	}
 	for id, l := range w.lsas {
-		if w.keeps && time.Since(w.seen[id]) > lately {
+		if w.keeps && time.Since(w.seen[id]) > retention {
 			delete(w.lsas, id)
 			continue
 		}

@@ -163,7 +163,7 @@ func (r *run) do(ctx context.Context, c command) error {
 		}
 		return v.Run(r.b.l, args)
 	}
-	return words[c.words[0]].run(r, ctx, args, c.want)
+	return verbs[c.words[0]].run(r, ctx, args, c.want)
 }
 
 // fault finds a word of srr-lab fault.

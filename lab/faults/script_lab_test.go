@@ -72,7 +72,7 @@ func (c *command) check() error {
 	if v := fault(c.words[0]); v != nil {
 		known = true
 		least, most = v.Args()
-	} else if v, ok := words[c.words[0]]; ok {
+	} else if v, ok := verbs[c.words[0]]; ok {
 		known = true
 		least, most = v.least, v.most
 	}

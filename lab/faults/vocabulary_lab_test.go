@@ -10,8 +10,8 @@ import (
 	vocabulary "srr/sim/script"
 )
 
-// labWords are words of these scripts that the simulator does not have, and why.
-var labWords = map[string]string{
+// labOnlyVerbs are words of these scripts that the simulator does not have, and why.
+var labOnlyVerbs = map[string]string{
 	"refused": "an expectation: sim/property has its own, for every moment", "see": "as refused", "unseen": "as refused",
 	"on": "as refused", "elsewhere": "as refused", "nowhere": "as refused", "published": "as refused", "state": "as refused", "settled": "as refused",
 	"stays": "as refused", "starts": "as refused", "dark": "as refused", "memory": "as refused", "overlap": "as refused",
@@ -39,13 +39,13 @@ func TestOneVocabulary(t *testing.T) {
 			t.Errorf("srr-lab fault %s: the simulator understands it: %v; listed as of the lab only: %v", name, vocabulary.Understands(name), only)
 		}
 	}
-	for name := range words {
-		if why, only := labWords[name]; vocabulary.Understands(name) == only || only && why == "" {
+	for name := range verbs {
+		if why, only := labOnlyVerbs[name]; vocabulary.Understands(name) == only || only && why == "" {
 			t.Errorf("%s: the simulator understands it: %v; listed as of the lab only: %v", name, vocabulary.Understands(name), only)
 		}
 	}
-	for name := range labWords {
-		if _, known := words[name]; !known {
+	for name := range labOnlyVerbs {
+		if _, known := verbs[name]; !known {
 			t.Errorf("%s is listed, and no word", name)
 		}
 	}

@@ -90,8 +90,8 @@ func (d *Disk) Flush() error {
 	return nil
 }
 
-// Safe is what a loss of power would leave for certain.
-func (d *Disk) Safe() []byte {
+// Durable is what a loss of power would leave for certain.
+func (d *Disk) Durable() []byte {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return slices.Clone(d.stable)

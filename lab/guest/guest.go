@@ -54,8 +54,8 @@ type Guest struct {
 // nothing else.
 const bootWait = 5 * time.Minute
 
-// wrongClock is more than the clock of a guest differs from this one after a boot, unless it has another pace.
-const wrongClock = 5 * time.Second
+// maxClockOffset is more than the clock of a guest differs from this one after a boot, unless it has another pace.
+const maxClockOffset = 5 * time.Second
 
 // PowerOn boots a guest and waits until it answers. A kernel that has to wait for a processor while it
 // measures the pace of its clock may get that wrong by a factor of five, and then no timer is of any use:
@@ -65,8 +65,8 @@ func (g *Guest) PowerOn(ctx context.Context) error {
 		if err := g.boot(ctx); err != nil {
 			return err
 		}
-		ahead, err := g.Ahead(ctx)
-		if err != nil || ahead.Abs() < wrongClock {
+		ahead, err := g.ClockOffset(ctx)
+		if err != nil || ahead.Abs() < maxClockOffset {
 			return err
 		}
 		if tries == 3 {
@@ -79,7 +79,7 @@ func (g *Guest) PowerOn(ctx context.Context) error {
 }
 
 func (g *Guest) boot(ctx context.Context) error {
-	if err := g.plug(); err != nil {
+	if err := g.serveDisks(); err != nil {
 		return fmt.Errorf("power on %s: %w", g.Name, err)
 	}
 	p, err := g.lab.StartGuest(g.Name, g.command()...)
@@ -134,8 +134,8 @@ func (g *Guest) AwaitReboot(ctx context.Context) error {
 	return g.PowerOn(ctx)
 }
 
-// plug serves the disks to the emulator that is about to start.
-func (g *Guest) plug() error {
+// serveDisks serves the disks to the emulator that is about to start.
+func (g *Guest) serveDisks() error {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	g.unplug = func() { cancel(); running.Wait() }
@@ -151,12 +151,12 @@ func (g *Guest) plug() error {
 }
 
 // Pause stops a guest as a whole, its clock included: it does not know of it.
-func (g *Guest) Pause() error { return g.tell("stop") }
+func (g *Guest) Pause() error { return g.sendQMP("stop") }
 
 // Continue lets a paused guest go on.
-func (g *Guest) Continue() error { return g.tell("cont") }
+func (g *Guest) Continue() error { return g.sendQMP("cont") }
 
-func (g *Guest) tell(command string) error {
+func (g *Guest) sendQMP(command string) error {
 	if err := qmp(g.socket("qmp"), command); err != nil {
 		return fmt.Errorf("tell the emulator of %s to %s: %w", g.Name, command, err)
 	}
@@ -208,9 +208,9 @@ func (t toAgent) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.RoundTripper.RoundTrip(r)
 }
 
-// Ahead is by how much the clock of a guest is ahead of this one at least. It may be more by the
+// ClockOffset is by how much the clock of a guest is ahead of this one at least. It may be more by the
 // time that an answer takes, so the fastest of several counts.
-func (g *Guest) Ahead(ctx context.Context) (time.Duration, error) {
+func (g *Guest) ClockOffset(ctx context.Context) (time.Duration, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://guest/time", nil)
 	if err != nil {
 		return 0, err

@@ -134,8 +134,8 @@ type Extra struct {
 	Trees    []string // directories of this host
 }
 
-// Bring gives it to a guest that runs.
-func (g *Guest) Bring(ctx context.Context, e Extra) error {
+// InstallExtra gives it to a guest that runs.
+func (g *Guest) InstallExtra(ctx context.Context, e Extra) error {
 	var b bytes.Buffer
 	a, t := newArchive(&b), tree(filepath.Join(g.files, "root"))
 	err := errors.Join(a.addPrograms(t, e.Programs...), a.addPrograms("/", e.Host...))

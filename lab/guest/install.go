@@ -71,7 +71,7 @@ func (g *Guest) install(ctx context.Context, data int64) error {
 	if err := g.attach(system, data); err != nil {
 		return err
 	}
-	return g.offerAPI(ctx, g.line.Transport)
+	return g.proxyAPI(ctx, g.line.Transport)
 }
 
 // attach gives a guest its disks, those after the first of these sizes unless that is 0, and the line to its agent.
@@ -113,8 +113,8 @@ func (g *Guest) systemDisk() (*Disk, error) {
 	return NewDisk(content, 0), err
 }
 
-// offerAPI passes on what the API of srrd is asked.
-func (g *Guest) offerAPI(ctx context.Context, t http.RoundTripper) error {
+// proxyAPI passes on what the API of srrd is asked.
+func (g *Guest) proxyAPI(ctx context.Context, t http.RoundTripper) error {
 	l, err := listen(g.lab.Path(g.Name, "run/srr/srrd.sock"))
 	if err != nil {
 		return err

@@ -68,7 +68,7 @@ func schedule(r *rand.Rand, count int) (drawn []fault) {
 }
 
 func script(where role, text string) func(*storm, context.Context) error {
-	return func(s *storm, ctx context.Context) error { return s.insist(where(s), text)(ctx) }
+	return func(s *storm, ctx context.Context) error { return s.retryScript(where(s), text)(ctx) }
 }
 
 // powerCut switches the server on again at once: the other one may have no good replica.
@@ -111,7 +111,7 @@ func (s *storm) startVerification(ctx context.Context) error {
 		if err := inOrder(ctx, s.redundant, s.verified); err != nil {
 			return err
 		}
-		if err := s.insist(s.primary, "for m in "+strings.Join(mirrors, " ")+"; do srrctl mirror verify $m; done")(ctx); err != nil {
+		if err := s.retryScript(s.primary, "for m in "+strings.Join(mirrors, " ")+"; do srrctl mirror verify $m; done")(ctx); err != nil {
 			return err
 		}
 		if all, err := s.mirrors(ctx); err != nil || !none(verifying)(all) {
@@ -162,7 +162,7 @@ func (s *storm) move(ctx context.Context) error {
 	if err := s.redundant(ctx); err != nil {
 		return err
 	}
-	return inOrder(ctx, s.insist(s.primary, "srrctl move pg "+s.standby+" --timeout 5m"), s.servedBy(s.standby))
+	return inOrder(ctx, s.retryScript(s.primary, "srrctl move pg "+s.standby+" --timeout 5m"), s.servedBy(s.standby))
 }
 
 // grow enlarges the partitions while they are in use, and then the mirror. The file system must follow.
@@ -173,6 +173,6 @@ func (s *storm) grow(ctx context.Context) error {
 	}
 	grown := "test $(df --output=size -B1 " + xfsMount + " | tail -n 1) -gt $(cat size)"
 	return inOrder(ctx, s.on(s.primary, "df --output=size -B1 "+xfsMount+" | tail -n 1 >size"),
-		s.insist(s.primary, "srrctl mirror grow "+xfsMirror+" || test $? = 5"), // it goes on in the background
-		s.insist(s.primary, grown))
+		s.retryScript(s.primary, "srrctl mirror grow "+xfsMirror+" || test $? = 5"), // it goes on in the background
+		s.retryScript(s.primary, grown))
 }

@@ -215,14 +215,14 @@ type result struct {
 }
 
 func (r result) String() string {
-	return fmt.Sprintf("committed %d, lost %d, ran twice %d", r.committed, len(r.lost), r.runs.Twice())
+	return fmt.Sprintf("committed %d, lost %d, ran twice %d", r.committed, len(r.lost), r.runs.Overlaps())
 }
 
 func (r result) err() (err error) {
 	if len(r.lost) > 0 {
 		err = fmt.Errorf("rows are lost, beginning with %v", r.lost[:min(10, len(r.lost))])
 	}
-	if r.runs.Twice() > 0 {
+	if r.runs.Overlaps() > 0 {
 		err = errors.Join(err, fmt.Errorf("PostgreSQL ran on both servers: %s", r.runs))
 	}
 	return err

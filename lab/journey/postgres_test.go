@@ -88,7 +88,7 @@ func TestObserver(t *testing.T) {
 				time.Sleep(time.Second)
 			}
 			r := result{runs: o.history()}
-			if r.String() != want || (r.err() != nil) != (r.runs.Twice() > 0) || len(r.runs) < 2 {
+			if r.String() != want || (r.err() != nil) != (r.runs.Overlaps() > 0) || len(r.runs) < 2 {
 				t.Errorf("%q: %s with error %v, want %s; runs: %s", states, r, r.err(), want, r.runs)
 			}
 		})

@@ -81,7 +81,7 @@ func (s *storm) hooks() map[string]hook {
 		}},
 		"Start the cluster": {
 			before: s.onServers(fmt.Sprintf("echo ,%dKiB | sfdisk -q /dev/vdc; udevadm settle", xfsSize>>10)),
-			after:  s.insist("db1", "srrctl mirror create "+xfsMirror+" --xfs"),
+			after:  s.retryScript("db1", "srrctl mirror create "+xfsMirror+" --xfs"),
 		},
 		lastSetup: {after: s.startLoad},
 	}
@@ -230,7 +230,7 @@ e2fsck -fn $ext4
 xfs_repair -n $xfs
 unshare --mount sh -ec "mount -o ro $ext4 %s; mount -o ro $xfs %s; %s --check %[3]s/15/main"
 cat $ext4 $xfs | cksum >/root/cksum`, ext4Device, xfsDevice, ext4Mount, xfsMount, pgChecksums)
-	err := inOrder(ctx, s.redundant, s.on(s.primary, "srrctl stop pg"), s.insist(s.primary, "! findmnt "+xfsMount), s.onServers(script))
+	err := inOrder(ctx, s.redundant, s.on(s.primary, "srrctl stop pg"), s.retryScript(s.primary, "! findmnt "+xfsMount), s.onServers(script))
 	if err != nil {
 		return err
 	}
@@ -250,8 +250,8 @@ func (s *storm) onServers(script string) task {
 	return func(ctx context.Context) error { return s.step(ctx, manual.Step{Hosts: servers, Text: script}) }
 }
 
-// insist repeats a script until it succeeds: a cluster that is recovering may refuse a command.
-func (s *storm) insist(name, script string) task {
+// retryScript repeats a script until it succeeds: a cluster that is recovering may refuse a command.
+func (s *storm) retryScript(name, script string) task {
 	return func(ctx context.Context) error {
 		return poll.Until(ctx, time.Second, func() error { return s.on(name, script)(ctx) })
 	}

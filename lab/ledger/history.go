@@ -12,9 +12,9 @@ func (h History) sort() {
 	slices.SortStableFunc(h, func(a, b Holding) int { return cmp.Compare(a.First, b.First) })
 }
 
-// Twice counts how often a process began to write before all others had written for the last
+// Overlaps counts how often a process began to write before all others had written for the last
 // time. Two that overlap by less than the time between two lines are not seen.
-func (h History) Twice() (n int) {
+func (h History) Overlaps() (n int) {
 	until := time.Duration(-1)
 	for _, one := range h {
 		if one.First <= until {
@@ -27,11 +27,11 @@ func (h History) Twice() (n int) {
 
 // Since leaves out what was over well before a moment.
 func (h History) Since(t time.Duration) History {
-	return slices.DeleteFunc(slices.Clone(h), func(one Holding) bool { return one.Last < t-10*every })
+	return slices.DeleteFunc(slices.Clone(h), func(one Holding) bool { return one.Last < t-10*writeInterval })
 }
 
-// Without is the longest time in which nobody wrote, between the first line and the last.
-func (h History) Without() (longest time.Duration) {
+// LongestGap is the longest time in which nobody wrote, between the first line and the last.
+func (h History) LongestGap() (longest time.Duration) {
 	for i := 1; i < len(h); i++ {
 		until := slices.MaxFunc(h[:i], func(a, b Holding) int { return cmp.Compare(a.Last, b.Last) }).Last
 		longest = max(longest, h[i].First-until)

@@ -17,8 +17,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// every is how often a running service writes.
-const every = 4 * time.Millisecond
+// writeInterval is how often a running service writes.
+const writeInterval = 4 * time.Millisecond
 
 // Writer is who writes.
 type Writer struct {
@@ -39,7 +39,7 @@ func Run(ctx context.Context, file string, w Writer) error {
 	if _, err := f.WriteString(strconv.FormatInt(int64(w.Born), 10) + who); err != nil {
 		return err
 	}
-	tick := time.NewTicker(every)
+	tick := time.NewTicker(writeInterval)
 	defer tick.Stop()
 	for {
 		over := ctx.Err() != nil

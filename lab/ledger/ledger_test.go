@@ -31,8 +31,8 @@ func TestHistory(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if h.Twice() != tt.twice || h.Without() != tt.without {
-				t.Errorf("%s: held twice %d times, %v without a holder; want %d, %v", h, h.Twice(), h.Without(), tt.twice, tt.without)
+			if h.Overlaps() != tt.twice || h.LongestGap() != tt.without {
+				t.Errorf("%s: held twice %d times, %v without a holder; want %d, %v", h, h.Overlaps(), h.LongestGap(), tt.twice, tt.without)
 			}
 		})
 	}

@@ -213,7 +213,7 @@ func TestSRRDUnderSystemd(t *testing.T) {
 	n.daemonDies()
 	n.detachInside()
 	n.servicesDie()
-	n.mistake()
+	n.invalidConfig()
 	n.stops()
 }
 
@@ -432,9 +432,9 @@ func (n *node) servicesDie() {
 	}
 }
 
-// mistake: srrd dies, and by then its configuration has one. What this host announced
+// invalidConfig: srrd dies, and by then its configuration has one. What this host announced
 // ends, and no local route keeps it from reaching the service elsewhere.
-func (n *node) mistake() {
+func (n *node) invalidConfig() {
 	n.Helper()
 	n.write("/etc/srr/srr.yaml", "cluster: [")
 	n.run("systemctl", "kill", "-s", "KILL", "--kill-whom=main", "srrd")

@@ -57,11 +57,11 @@ func TestAdopt(t *testing.T) {
 	b.command(first, "mirror", "accept", service, second, "--yes")
 	p.check()
 	p.write(50)
-	b.copies("set aside")
+	b.awaitReplicas("set aside")
 	b.Eventually("n1 is discarded", func() bool { _, code := b.Srrctl(second, "mirror", "discard", service, first); return code == 0 })
-	b.copies("[UU]")
+	b.awaitReplicas("[UU]")
 	p.check()
-	b.same()
+	b.compareReplicas()
 }
 
 // checkExposed compares the loop device of srrd expose-replica with the data of a replica whose resync was interrupted.
@@ -93,7 +93,7 @@ func (b *bed) checkExposed(device string) {
 func TestAdoptRenamed(t *testing.T) {
 	b := newBed(t, 4*time.Second, "")
 	b.start()
-	b.same()
+	b.compareReplicas()
 	rename := func(host string) {
 		path := b.Lab.Path(host, "srr.yaml")
 		text, err := os.ReadFile(path)

@@ -64,7 +64,7 @@ func TestFormat(t *testing.T) {
 	b.awaitOlder() // add would accept a node that does not answer yet
 	b.ExpectSrrctl(first, 4, "cannot use format 2", "mirror", "add", service, second)
 	b.replace(second, labtest.Built("srrd"))
-	b.copies("[UU]")
+	b.awaitReplicas("[UU]")
 
 	b.Must(b.Lab.PowerOff(second))
 	b.Must(os.WriteFile(device, snapshot, 0))
@@ -74,7 +74,7 @@ func TestFormat(t *testing.T) {
 		return strings.Contains(string(log), "a header from before the upgrade")
 	})
 	b.awaitFormat(second, mirror.LatestFormat)
-	b.copies("[UU]")
+	b.awaitReplicas("[UU]")
 	p.check()
-	b.same()
+	b.compareReplicas()
 }

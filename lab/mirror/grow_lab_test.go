@@ -54,8 +54,8 @@ func TestGrow(t *testing.T) {
 	<-killed
 	p.write(50)
 	b.Eventually("both replicas have grown", func() bool { return b.hasSize(second, 80<<20) })
-	b.copies("[UU]")
-	b.same()
+	b.awaitReplicas("[UU]")
+	b.compareReplicas()
 
 	b.Eventually("the stopped disk is grown", func() bool {
 		out, _ := b.Srrctl(second, "mirror", "grow", service)

@@ -119,13 +119,13 @@ func (p *program) write(count int) {
 		p.number++
 		at := p.number * 7 % uint64(len(p.acked))
 		binary.LittleEndian.PutUint64(data, p.number)
-		took := p.insist("write", func() error { return p.client.WriteAt(data, int64(at)*block, true) })
+		took := p.retry("write", func() error { return p.client.WriteAt(data, int64(at)*block, true) })
 		p.acked[at], p.longest = p.number, max(p.longest, took)
 	}
 }
 
-// insist does something with the disk, wherever that is by then.
-func (p *program) insist(what string, do func() error) time.Duration {
+// retry does something with the disk, wherever that is by then.
+func (p *program) retry(what string, do func() error) time.Duration {
 	p.bed.Helper()
 	began := time.Now()
 	for p.client == nil || do() != nil {
@@ -157,7 +157,7 @@ func (p *program) check() {
 	p.bed.Helper()
 	data, lost := make([]byte, block), 0
 	for at, want := range p.acked {
-		p.insist("read", func() error { _, err := p.client.ReadAt(data, int64(at)*block); return err })
+		p.retry("read", func() error { _, err := p.client.ReadAt(data, int64(at)*block); return err })
 		if got := binary.LittleEndian.Uint64(data); got < want {
 			lost++
 		}
@@ -190,7 +190,7 @@ func (b *bed) killServer(host string) {
 	b.Eventually("there is another process", func() bool { now := b.server(host); return now != 0 && now != old })
 }
 
-func (b *bed) copies(want string) time.Duration {
+func (b *bed) awaitReplicas(want string) time.Duration {
 	b.Helper()
 	return b.Eventually("the copies are "+want, func() bool {
 		for _, host := range []string{first, second} {
@@ -222,12 +222,12 @@ func (b *bed) start() *program {
 	b.Logf("%sit runs after %v", out, b.Eventually("it runs", func() bool { return b.Holder(b.Ctx, service) == first }))
 	p := b.program()
 	p.write(200)
-	b.Logf("both copies are good after %v", b.copies("[UU]"))
+	b.Logf("both copies are good after %v", b.awaitReplicas("[UU]"))
 	return p
 }
 
-// same stops the disk, and compares the copies.
-func (b *bed) same() {
+// compareReplicas stops the disk, and compares the copies.
+func (b *bed) compareReplicas() {
 	b.Helper()
 	if out, code := b.Srrctl(first, "stop", service); code != 0 {
 		b.Fatalf("exit %d: %s", code, out)
@@ -259,9 +259,9 @@ func TestDisk(t *testing.T) {
 	t.Logf("after a loss of power a write took %v, and the disk is on %s", p.longest, p.host)
 	p.check()
 	b.Must(b.Lab.PowerOn(first))
-	t.Logf("both copies are good again after %v", b.copies("[UU]"))
+	t.Logf("both copies are good again after %v", b.awaitReplicas("[UU]"))
 	p.check()
-	b.same()
+	b.compareReplicas()
 }
 
 // TestFaults: what is around the disk fails, and the program that writes to it notices little.
@@ -289,16 +289,16 @@ func TestFaults(t *testing.T) {
 	}
 	during("the other copy falls silent", 6*time.Second, func() {
 		b.Must(b.Lab.Drop(second, "eth0", true))
-		b.copies("[U_]")
+		b.awaitReplicas("[U_]")
 		b.Must(b.Lab.Drop(second, "eth0", false))
 	})
-	b.copies("[UU]")
+	b.awaitReplicas("[UU]")
 	for range 3 {
 		during("the process is killed", 11*time.Second, func() {
 			b.killServer(first)
 		})
 	}
-	b.copies("[UU]")
+	b.awaitReplicas("[UU]")
 	during("srrd is killed", 5*time.Second, func() {
 		b.Must(b.Lab.Signal(first, "srrd", syscall.SIGKILL))
 		b.Eventually("srrd is back", func() bool { _, code := b.Srrctl(first, "status"); return code <= 5 })
@@ -322,7 +322,7 @@ func TestOrder(t *testing.T) {
 	b.Must(b.Lab.PowerOn(first))
 	b.Eventually("it runs again", func() bool { return b.Holder(b.Ctx, service) == first })
 	p.check()
-	b.copies("[UU]")
+	b.awaitReplicas("[UU]")
 	b.Eventually("it can move", func() bool { // as soon as the other node has said that its copy is good
 		_, code := b.Srrctl(first, "move", service, second)
 		return code == 0
@@ -336,7 +336,7 @@ func TestOrder(t *testing.T) {
 func TestFast(t *testing.T) {
 	b := newBed(t, 30*time.Second, ", takeover: fast")
 	p := b.start()
-	b.copies("[UU]")
+	b.awaitReplicas("[UU]")
 	p.write(100)
 	p.longest = 0
 	b.Must(b.Lab.PowerOff(first))
@@ -347,7 +347,7 @@ func TestFast(t *testing.T) {
 	}
 	p.check()
 	b.Must(b.Lab.PowerOn(first))
-	b.copies("[UU]")
+	b.awaitReplicas("[UU]")
 }
 
 // TestNewDisk: a copy on a disk that was replaced is rebuilt while the disk is in use, and nothing that
@@ -355,7 +355,7 @@ func TestFast(t *testing.T) {
 func TestNewDisk(t *testing.T) {
 	b := newBed(t, 4*time.Second, "")
 	p := b.start()
-	b.copies("[UU]")
+	b.awaitReplicas("[UU]")
 	b.Must(b.Lab.PowerOff(second))
 	p.write(50)
 	b.blank(second)
@@ -378,7 +378,7 @@ func TestNewDisk(t *testing.T) {
 		t.Fatalf("exit %d: %s", code, out)
 	}
 	p.write(50)
-	t.Logf("both copies are good after %v", b.copies("[UU]"))
+	t.Logf("both copies are good after %v", b.awaitReplicas("[UU]"))
 	p.write(50)
 	if p.client != client {
 		t.Error("the disk was taken from its program")
@@ -399,7 +399,7 @@ func (b *bed) command(host string, args ...string) {
 func TestOldCopy(t *testing.T) {
 	b := newBed(t, 4*time.Second, "")
 	p := b.start()
-	b.copies("[UU]")
+	b.awaitReplicas("[UU]")
 	old := append([]uint64(nil), p.acked...)
 	b.Must(b.Lab.PowerOff(second))
 	p.write(50)
@@ -422,7 +422,7 @@ func TestOldCopy(t *testing.T) {
 	client := p.client
 	b.ExpectSrrctl(second, 0, "the replica of n1 is up to date [UU]", "mirror", "discard", service, first, "--wait")
 	b.command(second, "mirror", "remove", service, first)
-	b.copies("[U]")
+	b.awaitReplicas("[U]")
 	p.write(50)
 	if p.client != client {
 		t.Error("the disk was taken from its program")
@@ -437,7 +437,7 @@ func TestOldCopy(t *testing.T) {
 func TestLostVoters(t *testing.T) {
 	b := newBed(t, 4*time.Second, "")
 	p := b.start()
-	b.copies("[UU]")
+	b.awaitReplicas("[UU]")
 	b.Must(errors.Join(b.Lab.PowerOff(second), b.Lab.PowerOff(witness)))
 	b.Eventually("the others are taken for lost", func() bool {
 		_, code := b.Srrctl(first, "quorum", "recover", "--longest-lease", "4s", "--confirm", "n2, pi are lost for ever")

@@ -30,6 +30,6 @@ func TestFailedTakeover(t *testing.T) {
 	t.Logf("it runs after %v", b.Eventually("it runs on the first host", func() bool { return b.Holder(b.Ctx, service) == first }))
 	p.check()
 	p.write(50)
-	b.copies("[UU]")
-	b.same()
+	b.awaitReplicas("[UU]")
+	b.compareReplicas()
 }

@@ -82,8 +82,8 @@ func (b *bed) awaitSuccessor(host string, old int) {
 	b.Eventually("the mirror process is replaced", func() bool { now := b.server(host); return now != 0 && now != old })
 }
 
-// fenceProgram is the file that the fence of a host was started from; empty: there is no fence.
-func (b *bed) fenceProgram(host string) string {
+// enforcerProgram is the file that the fence of a host was started from; empty: there is no fence.
+func (b *bed) enforcerProgram(host string) string {
 	c, err := net.Dial("unix", b.Lab.Path(host, "run/srr/fence.sock"))
 	if err != nil {
 		return ""
@@ -122,7 +122,7 @@ func TestUpgrade(t *testing.T) {
 			old := b.server(host)
 			b.install(host, other)
 			b.awaitSuccessor(host, old)
-			b.Eventually("the fence is replaced", func() bool { return b.fenceProgram(host) == other })
+			b.Eventually("the fence is replaced", func() bool { return b.enforcerProgram(host) == other })
 			time.Sleep(3 * time.Second) // after which a standby that is missing would be outdated
 		}
 	})
@@ -131,14 +131,14 @@ func TestUpgrade(t *testing.T) {
 	}
 	b.qemuWhile(",file.reconnect-delay=60", func() {
 		b.killServer(first)
-		b.copies("[UU]")
+		b.awaitReplicas("[UU]")
 		old := b.server(first)
 		b.Must(syscall.Kill(old, syscall.SIGSTOP))
 		b.awaitSuccessor(first, old)
 	})
 	b.awaitStatus("did not answer and was replaced", true)
-	b.copies("[UU]")
-	b.same()
+	b.awaitReplicas("[UU]")
+	b.compareReplicas()
 }
 
 // released builds srrd of the last release whose mirror process cannot hand over.
@@ -168,7 +168,7 @@ func TestUpgradeFromRelease(t *testing.T) {
 		b.install(first, labtest.Built("srrd"))
 		b.awaitStatus("stays until that disconnects", true)
 		b.Must(b.Lab.PowerOff(second)) // which the old process can only record through the new srrd
-		b.copies("[U_]")
+		b.awaitReplicas("[U_]")
 		if b.server(first) != old {
 			t.Error("the process was replaced under its client")
 		}

@@ -80,7 +80,7 @@ func TestVerifyAndResync(t *testing.T) {
 	b.ExpectSrrctl(first, 0, "all replicas of disk are up to date [UUU]", "mirror", "create", service, "--wait")
 	p, data := b.program(), bytes.Repeat([]byte{0xa5}, 1<<20)
 	for off := int64(0); off < filled; off += 1 << 20 {
-		p.insist("write", func() error { return p.client.WriteAt(data, off, true) })
+		p.retry("write", func() error { return p.client.WriteAt(data, off, true) })
 	}
 	b.whileWriting(p.client, func() {
 		b.repairFromMajority()
@@ -91,12 +91,12 @@ func TestVerifyAndResync(t *testing.T) {
 	b.ExpectSrrctl(third, 0, "no differences", "mirror", "verify", service, "--wait")
 	for off := int64(1 << 20); off < filled; off += 1 << 20 {
 		got := make([]byte, len(data))
-		p.insist("read", func() error { _, err := p.client.ReadAt(got, off); return err })
+		p.retry("read", func() error { _, err := p.client.ReadAt(got, off); return err })
 		if !bytes.Equal(got, data) {
 			t.Errorf("the MiB at %d has other data than were written", off)
 		}
 	}
-	b.same()
+	b.compareReplicas()
 	b.ExpectSrrctl(first, 4, "disk does not run", "mirror", "verify", service)
 }
 

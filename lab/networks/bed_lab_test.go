@@ -95,15 +95,15 @@ func (b *bed) onLAN(host string) {
 	})
 }
 
-// told has the client trust its cache for an hour: then only an announcement tells it of a move.
-func (b *bed) told() {
+// pinNeighborCache has the client trust its cache for an hour: then only an announcement tells it of a move.
+func (b *bed) pinNeighborCache() {
 	for _, family := range []string{"ipv4", "ipv6"} {
 		b.run("cl", "sysctl net."+family+".neigh.eth0.base_reachable_time_ms=3600000")
 	}
 }
 
-// whole waits until nothing is wrong, and web is where it prefers to be.
-func (b *bed) whole() {
+// awaitHealthy waits until nothing is wrong, and web is where it prefers to be.
+func (b *bed) awaitHealthy() {
 	b.Helper()
 	b.Must(b.Settled(b.Ctx))
 	b.served("n1")
@@ -126,7 +126,7 @@ func (b *bed) play(faults []fault) {
 		passed := whole.Run(f.name, func(t *testing.T) {
 			b.T = t
 			f.play(b)
-			b.whole()
+			b.awaitHealthy()
 		})
 		if !passed {
 			whole.FailNow()

@@ -33,7 +33,7 @@ func TestReplaceFirstNode(t *testing.T) {
 		b.AwaitNodeSrrctl(host, "ca replace "+step+" --dir "+b.Lab.Path(host, "pki"), want)
 	}
 	enrol("n1")
-	b.whole()
+	b.awaitHealthy()
 
 	daemon, err := b.Lab.Daemon("n1")
 	b.Must(err)

@@ -24,7 +24,7 @@ var faults = []fault{
 		before := b.starts("n2")
 		b.Must(b.Lab.Signal("n1", "srrd", syscall.SIGKILL))
 		b.AwaitNodeSrrctl("n1", "events", "taken over from the last srrd")
-		b.whole()
+		b.awaitHealthy()
 		if now := b.starts("n2"); now != before || before == 0 {
 			b.Errorf("n2 had started web %d times, and now %d", before, now)
 		}
@@ -122,8 +122,8 @@ func oneWay(hook string) func(*bed) {
 func TestFaults(t *testing.T) {
 	t.Parallel() // it mostly waits
 	b := newBed(t, nil)
-	b.told()
-	b.whole()
+	b.pinNeighborCache()
+	b.awaitHealthy()
 	b.play(faults)
 }
 
@@ -132,7 +132,7 @@ var busyFor = flag.Duration("busy", 5*time.Second, "how long TestBusy keeps all 
 // TestBusy: nobody is taken for dead because programs want all processors.
 func TestBusy(t *testing.T) {
 	b := newBed(t, nil)
-	b.whole()
+	b.awaitHealthy()
 	lost := func() (n int) {
 		for _, h := range hosts {
 			n += strings.Count(b.NodeSrrctl(h, "events"), "cannot be reached")
@@ -160,7 +160,7 @@ func TestStrangerFirst(t *testing.T) {
 		t.Errorf("n1 has %s", b.run("n1", "ip -br addr"))
 	}
 	b.run("r1", fmt.Sprintf("ip addr del %s dev eth0", v6))
-	b.whole()
+	b.awaitHealthy()
 }
 
 // TestOwnedIsSilent: a node whose service still stops does not answer for its address.
@@ -168,7 +168,7 @@ func TestOwnedIsSilent(t *testing.T) {
 	b := newBed(t, func(_ *bed, c *cluster.Config) {
 		c.Services[0].Settings = append(c.Services[0].Settings, `run: [/bin/sh, -c, "trap '' TERM; while sleep 1; do :; done"]`, "timeouts: {stop: 1h}")
 	})
-	b.whole()
+	b.awaitHealthy()
 	b.Must(b.Move(b.Ctx, web, "n2"))
 	b.served("n2")
 	if routes := b.run("n1", "ip route show table local proto 222"); !strings.Contains(routes, v4.Addr().String()) {
@@ -211,7 +211,7 @@ func TestInit(t *testing.T) {
 	for _, line := range lines {
 		init(line[1], line[2])
 	}
-	b.whole()
+	b.awaitHealthy()
 	if again := init("n1", first); strings.Contains(again, "--join") {
 		t.Errorf("all have certificates, and it says:\n%s", again)
 	}

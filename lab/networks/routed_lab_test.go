@@ -63,8 +63,8 @@ func (b *bed) configure(node string, lines ...string) {
 	b.vtysh(node, append([]string{"configure terminal"}, lines...)...)
 }
 
-// obey types the lines that the doctor has for a finding.
-func (b *bed) obey(host, finding string) {
+// applyDoctorAdvice types the lines that the doctor has for a finding.
+func (b *bed) applyDoctorAdvice(host, finding string) {
 	b.Helper()
 	c := b.Client(host)
 	defer c.Close()
@@ -104,8 +104,8 @@ var powerOff = fault{"power off", func(b *bed) {
 	b.Must(b.Lab.PowerOn("n1"))
 }}
 
-// quietly: a client loses nothing while something happens.
-func (b *bed) quietly(a netip.Addr, happen func()) {
+// withoutLoss: a client loses nothing while something happens.
+func (b *bed) withoutLoss(a netip.Addr, happen func()) {
 	b.Helper()
 	watch := trial.Trial{
 		ICMP: []netip.Addr{a}, Grace: time.Second, Window: 2 * time.Second,
@@ -118,7 +118,7 @@ func (b *bed) quietly(a netip.Addr, happen func()) {
 }
 
 var restart = fault{"srrd is killed, and no probe is lost", func(b *bed) {
-	b.quietly(routed6, func() {
+	b.withoutLoss(routed6, func() {
 		b.Must(b.Lab.Signal("n1", "srrd", syscall.SIGKILL))
 		b.AwaitNodeSrrctl("n1", "events", "taken over from the last srrd")
 	})
@@ -128,7 +128,7 @@ func TestBGP(t *testing.T) {
 	t.Parallel() // it mostly waits
 	const router, family6 = "router bgp 65001", "address-family ipv6 unicast"
 	b := newRoutedBed(t, "bgp")
-	b.whole()
+	b.awaitHealthy()
 	b.AwaitNodeSrrctl("n3", "show web", routed6.String()+", announced by bgpd")
 	b.play([]fault{
 		{"a move loses nothing, and the new route has the better metric", func(b *bed) {
@@ -139,7 +139,7 @@ func TestBGP(t *testing.T) {
 				return m
 			}
 			before := metric()
-			b.quietly(routed4, func() { b.Must(b.MoveAndWait(b.Ctx, web, web, "n3")) })
+			b.withoutLoss(routed4, func() { b.Must(b.MoveAndWait(b.Ctx, web, web, "n3")) })
 			if now := metric(); now >= before {
 				b.Errorf("the metric was %d, and is %d", before, now)
 			}
@@ -147,7 +147,7 @@ func TestBGP(t *testing.T) {
 				b.Errorf("n1 keeps a line for web:\n%s", left)
 			}
 			b.run("n1", "ping -c1 -w30 "+routed6.String()) // nothing is left that leads to its own lo
-			b.quietly(routed6, func() { b.NodeSrrctl("n3", "unmove web"); b.Must(b.WaitOn(b.Ctx, web, "n1")) })
+			b.withoutLoss(routed6, func() { b.NodeSrrctl("n3", "unmove web"); b.Must(b.WaitOn(b.Ctx, web, "n1")) })
 		}},
 		powerOff,
 		restart,
@@ -175,7 +175,7 @@ func TestBGP(t *testing.T) {
 				b.configure("n1", router, family6, "no neighbor "+neighbor+" activate")
 			}
 			b.onlyWebLeaves("no BGP session carries IPv6")
-			b.obey("n1", "bgp-session IPv6")
+			b.applyDoctorAdvice("n1", "bgp-session IPv6")
 		}},
 		{"a filter keeps the address from going out", func(b *bed) {
 			b.configure("n1", fmt.Sprintf("ipv6 prefix-list OUT seq 5 deny %s/128", routed6), "ipv6 prefix-list OUT seq 10 permit any")
@@ -188,16 +188,16 @@ func TestBGP(t *testing.T) {
 		}},
 		{"routes would outlive srrd", func(b *bed) {
 			b.configure("n1", router, "no bgp network import-check")
-			b.obey("n1", "bgp-import-check")
+			b.applyDoctorAdvice("n1", "bgp-import-check")
 		}},
 		{"a policy is required", func(b *bed) {
 			b.configure("n3", router, "bgp ebgp-requires-policy")
 			b.AwaitNodeSrrctl("n3", "doctor", "without a policy")
-			b.obey("n3", "bgp-session IPv4")
-			b.obey("n3", "bgp-session IPv6")
+			b.applyDoctorAdvice("n3", "bgp-session IPv4")
+			b.applyDoctorAdvice("n3", "bgp-session IPv6")
 			b.vtysh("n3", "clear bgp *")
 			b.AwaitNodeSrrctl("n3", "doctor", "established with")
-			b.whole()
+			b.awaitHealthy()
 			b.Must(b.Move(b.Ctx, web, "n3"))
 			b.served("n3")
 			b.NodeSrrctl("n3", "unmove web")
@@ -241,7 +241,7 @@ func TestBGP(t *testing.T) {
 func TestOSPF6(t *testing.T) {
 	t.Parallel() // it mostly waits
 	b := newRoutedBed(t, "dual")
-	b.whole()
+	b.awaitHealthy()
 	b.AwaitNodeSrrctl("n1", "show web", routed4.String()+", owned and announced by ospfd")
 	b.AwaitNodeSrrctl("n1", "show web", routed6.String()+", owned and announced by ospf6d")
 	b.play([]fault{

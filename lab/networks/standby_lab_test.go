@@ -40,7 +40,7 @@ func TestCheckOfTheVirtualIP(t *testing.T) {
 			t.Errorf("%s took the address:\n%s", host, b.NodeSrrctl(host, "events"))
 		}
 	}
-	keepsOff("n1", func() { b.quietly(v4.Addr(), func() {}) }) // while n1 repeats its check
+	keepsOff("n1", func() { b.withoutLoss(v4.Addr(), func() {}) }) // while n1 repeats its check
 
 	serve(b, "n1")
 	on("n1")
@@ -52,7 +52,7 @@ func TestCheckOfTheVirtualIP(t *testing.T) {
 	})
 
 	// When all checks fail, the holder keeps the address.
-	b.quietly(v4.Addr(), func() {
+	b.withoutLoss(v4.Addr(), func() {
 		b.Must(b.Lab.Signal("n3", "server", syscall.SIGKILL))
 		b.AwaitNodeSrrctl("n3", "status", "on n3: health is down")
 	})

@@ -94,7 +94,7 @@ func (h *HTTP) worker(ready chan<- error) {
 		return
 	}
 	for r := range h.ticks {
-		if h.ask(r.sent.Add(h.c.Timeout)) {
+		if h.get(r.sent.Add(h.c.Timeout)) {
 			h.mu.Lock()
 			h.record.answer(r.seq, time.Now())
 			h.mu.Unlock()
@@ -114,9 +114,9 @@ func enter(namespace string) error {
 	return netns.Set(ns)
 }
 
-// ask makes one request. The connection is made on the calling thread, since
+// get makes one request. The connection is made on the calling thread, since
 // the address is no name.
-func (h *HTTP) ask(deadline time.Time) bool {
+func (h *HTTP) get(deadline time.Time) bool {
 	d := net.Dialer{Deadline: deadline, FallbackDelay: -1, KeepAlive: -1}
 	conn, err := d.Dial("tcp4", h.c.Target.String())
 	if err != nil {

@@ -154,10 +154,10 @@ func (p *Pinger) open() (int, error) {
 // for each of 10,000 probes and 10,000 answers a second.
 const burstTick = 2 * time.Millisecond
 
-// backRest is how many turns are left out of a target that has come back, where probes are
+// recoveredSkip is how many turns are left out of a target that has come back, where probes are
 // sent in bursts: 10,000 probes a second take a tenth of all processors, and all of them
 // are needed by what brings back the others.
-const backRest = 4
+const recoveredSkip = 4
 
 // loop sends one probe per tick, or a burst of them, to all targets in turn, and
 // takes answers in between.
@@ -198,7 +198,7 @@ func (p *Pinger) loop(fd int) error {
 func (p *Pinger) turn(target int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.records[target].turn(time.Now(), (backRest+1)*p.c.Interval)
+	return p.records[target].turn(time.Now(), (recoveredSkip+1)*p.c.Interval)
 }
 
 // send counts a probe that cannot be sent, for want of a route, as lost.

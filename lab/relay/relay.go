@@ -61,8 +61,8 @@ type frame struct {
 	data []byte
 }
 
-// spoil is what a frame becomes on its way: none, one or two, with a time each.
-func (p *Params) spoil(dice *rand.Rand, data []byte, now time.Time) []frame {
+// impair is what a frame becomes on its way: none, one or two, with a time each.
+func (p *Params) impair(dice *rand.Rand, data []byte, now time.Time) []frame {
 	copies := 1
 	if dice.Float64() < p.Loss {
 		copies = 0
@@ -111,7 +111,7 @@ func forward(from, to Port, p Params, direction uint64) error {
 		now := time.Now()
 		switch {
 		case err == nil:
-			for _, f := range p.spoil(dice, buf[:n], now) {
+			for _, f := range p.impair(dice, buf[:n], now) {
 				if len(queue) < p.Queue {
 					queue = insert(queue, f)
 				}

@@ -70,13 +70,13 @@ func SampleOf(s *api.Snapshot, node string, during Span) Sample {
 		}
 		sample.Services[svc.Name] = claim
 		if sample.Complaint == "" && !(svc.Served.Green() && svc.Protected.Green()) {
-			sample.Complaint = fmt.Sprintf("%s: served: %s, protected: %s", svc.Name, words(svc.Served), words(svc.Protected))
+			sample.Complaint = fmt.Sprintf("%s: served: %s, protected: %s", svc.Name, describeVerdict(svc.Served), describeVerdict(svc.Protected))
 		}
 	}
 	return sample
 }
 
-func words(v *api.Verdict) string {
+func describeVerdict(v *api.Verdict) string {
 	switch {
 	case v == nil:
 		return "no verdict"

@@ -104,15 +104,15 @@ func (b *Bed) Gather(ctx context.Context, host string) error {
 		if b.Holder(ctx, service) == host {
 			continue
 		}
-		if err := b.insist(ctx, service, host); err != nil {
+		if err := b.retryMove(ctx, service, host); err != nil {
 			return err
 		}
 	}
 	return b.Settled(ctx)
 }
 
-// insist moves a service to a host, also if that has not heard of most voters yet.
-func (b *Bed) insist(ctx context.Context, service, host string) error {
+// retryMove moves a service to a host, also if that has not heard of most voters yet.
+func (b *Bed) retryMove(ctx context.Context, service, host string) error {
 	for {
 		err := b.MoveAndWait(ctx, service, service, host)
 		if _, refused := errors.AsType[*api.Refusal](err); !refused || ctx.Err() != nil {

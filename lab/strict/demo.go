@@ -69,7 +69,7 @@ func Demo(ctx context.Context, o DemoOptions) (out Outcome, err error) {
 	}
 	err = errors.Join(err, l.WaitReady(ctx), b.Settled(ctx)) // who was cut off may still do something wrong
 	h, readErr := b.History(Strict)
-	if out = (Outcome{h.Twice(), h.Without()}); out.Twice > 0 {
+	if out = (Outcome{h.Overlaps(), h.LongestGap()}); out.Twice > 0 {
 		err = errors.Join(err, errors.New("a strict service ran twice"))
 	}
 	if err = errors.Join(err, readErr); err != nil && o.Logs != "" {
@@ -94,8 +94,8 @@ type step struct {
 	limit time.Duration
 }
 
-// patient is more than a lease and what comes after it, on a machine that does much else.
-const patient = 15 * time.Second
+// takeoverLimit is more than a lease and what comes after it, on a machine that does much else.
+const takeoverLimit = 15 * time.Second
 
 func elsewhere(ctx context.Context, b *Bed, holder string) error {
 	_, err := b.Elsewhere(ctx, Strict, holder)
@@ -113,7 +113,7 @@ var steps = []step{
 		fault: func(_ context.Context, b *Bed, holder string) error { return b.lab.PowerOff(holder) },
 		done:  elsewhere,
 		mend:  func(b *Bed, holder string) error { return b.lab.PowerOn(holder) },
-		limit: patient,
+		limit: takeoverLimit,
 	},
 	{
 		title: "power off the witness for 12 s, runs on %s",
@@ -126,7 +126,7 @@ var steps = []step{
 		fault: func(_ context.Context, b *Bed, holder string) error { return b.Cut(holder, true) },
 		done:  elsewhere,
 		mend:  func(b *Bed, holder string) error { return b.Cut(holder, false) },
-		limit: patient,
+		limit: takeoverLimit,
 	},
 }
 
@@ -146,7 +146,7 @@ func (b *Bed) show(ctx context.Context, out io.Writer, i int) error {
 	}
 	h, readErr := b.History(Strict)
 	h = h.Since(since)
-	if err = errors.Join(err, readErr); err == nil && (h.Without() > st.limit || st.limit == 0 && len(h) != 1) {
+	if err = errors.Join(err, readErr); err == nil && (h.LongestGap() > st.limit || st.limit == 0 && len(h) != 1) {
 		err = fmt.Errorf("%s: that is too long without a holder", h)
 	}
 	if ctx.Err() != nil {
@@ -156,7 +156,7 @@ func (b *Bed) show(ctx context.Context, out io.Writer, i int) error {
 		fmt.Fprintf(out, "FAILED: %v\n", err)
 		err = fmt.Errorf("%s: %w", title, err)
 	} else {
-		fmt.Fprintf(out, "%5.2f s without a holder, now on %s\n", h.Without().Seconds(), h.Last().Node)
+		fmt.Fprintf(out, "%5.2f s without a holder, now on %s\n", h.LongestGap().Seconds(), h.Last().Node)
 	}
 	if st.mend != nil {
 		err = errors.Join(err, st.mend(b, holder))

@@ -102,7 +102,7 @@ func testRecover(f *fixture) {
 	f.Eventually("three vote again", func() bool { q := f.quorum(first); return q.Healthy() == 3 })
 	h, err := f.History(Strict)
 	f.Must(err)
-	if h.Twice() > 0 || h.Last().Node != first {
+	if h.Overlaps() > 0 || h.Last().Node != first {
 		f.Errorf("it ran twice, or was interrupted: %s", h)
 	}
 }

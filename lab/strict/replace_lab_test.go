@@ -63,7 +63,7 @@ func TestReplace(t *testing.T) {
 	f.Eventually("n2 runs it", func() bool { return f.Holder(f.Ctx, Strict) == second })
 	h, err = f.Elsewhere(f.Ctx, Strict, first)
 	f.Must(err)
-	if h.Twice() > 0 {
+	if h.Overlaps() > 0 {
 		f.Errorf("it ran twice: %s", h)
 	}
 	f.Logf("all of this took %s", time.Since(began).Round(time.Second))

@@ -28,7 +28,7 @@ func TestStorm(t *testing.T) {
 		begin, mend func(f *fixture, host string) error
 	}
 	off := fault{"power off", (*fixture).powerOff, (*fixture).powerOn}
-	faults := []fault{off, {"cut", (*fixture).cut, (*fixture).join}, {"deaf", (*fixture).deafen, (*fixture).hear}, {"srrd frozen", (*fixture).freeze, (*fixture).thaw}}
+	faults := []fault{off, {"cut", (*fixture).cut, (*fixture).join}, {"deaf", (*fixture).dropIngress, (*fixture).passIngress}, {"srrd frozen", (*fixture).freeze, (*fixture).thaw}}
 	broken := map[string]*fault{}
 	for range 10 * *times {
 		host := []string{first, second, witness}[dice.IntN(3)]
@@ -53,8 +53,8 @@ func TestStorm(t *testing.T) {
 	f.Must(errors.Join(f.Lab.WaitReady(f.Ctx), f.Settled(f.Ctx)))
 	h, err := f.History(Strict)
 	f.Must(err)
-	if h.Twice() > 0 {
-		t.Errorf("it ran twice %d times", h.Twice())
+	if h.Overlaps() > 0 {
+		t.Errorf("it ran twice %d times", h.Overlaps())
 	}
-	t.Logf("%d times without a holder, for %v at most: %s", len(h)-1, h.Without(), h)
+	t.Logf("%d times without a holder, for %v at most: %s", len(h)-1, h.LongestGap(), h)
 }

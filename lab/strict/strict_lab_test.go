@@ -54,7 +54,7 @@ func TestHolderStops(t *testing.T) {
 	}{
 		{"power off", (*fixture).powerOff, (*fixture).powerOn},
 		{"cut off", (*fixture).cut, (*fixture).join},
-		{"cut off, but heard", (*fixture).deafen, (*fixture).hear},
+		{"cut off, but heard", (*fixture).dropIngress, (*fixture).passIngress},
 		{"srrd killed, and not started again", (*fixture).killDaemon, (*fixture).startDaemon},
 		{"srrd frozen", (*fixture).freeze, (*fixture).thaw},
 	} {
@@ -70,7 +70,7 @@ func TestHolderStops(t *testing.T) {
 			f.Must(f.Settled(f.Ctx))
 			h, err = f.History(Strict)
 			f.Must(err)
-			if h.Twice() > 0 {
+			if h.Overlaps() > 0 {
 				f.Errorf("it ran twice: %s", h)
 			}
 		})
@@ -81,10 +81,11 @@ func (f *fixture) powerOff(host string) error { return f.Lab.PowerOff(host) }
 func (f *fixture) powerOn(host string) error  { return f.Lab.PowerOn(host) }
 func (f *fixture) cut(host string) error      { return f.Cut(host, true) }
 func (f *fixture) join(host string) error     { return f.Cut(host, false) }
-func (f *fixture) deafen(host string) error   { return f.Lab.Filter(host, "eth0", "ingress", 100) }
-func (f *fixture) hear(host string) error     { return f.Lab.Filter(host, "eth0", "ingress", 0) }
-func (f *fixture) freeze(host string) error   { return f.signal(host, syscall.SIGSTOP) }
-func (f *fixture) thaw(host string) error     { return f.signal(host, syscall.SIGCONT) }
+func (f *fixture) dropIngress(host string) error { return f.Lab.Filter(host, "eth0", "ingress", 100) }
+
+func (f *fixture) passIngress(host string) error { return f.Lab.Filter(host, "eth0", "ingress", 0) }
+func (f *fixture) freeze(host string) error      { return f.signal(host, syscall.SIGSTOP) }
+func (f *fixture) thaw(host string) error        { return f.signal(host, syscall.SIGCONT) }
 
 // signal waits for the next srrd if there is none just now: the kernel ends one that was frozen.
 func (f *fixture) signal(host string, sig syscall.Signal) error {
@@ -100,7 +101,7 @@ func (f *fixture) killDaemon(host string) (err error) {
 	return f.Lab.KillDaemon(host)
 }
 
-func (f *fixture) killFence(host string) error {
+func (f *fixture) killEnforcer(host string) error {
 	for _, p := range f.Lab.PIDs(host) {
 		if argv, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", p.PID)); bytes.Contains(argv, []byte("\x00fence-helper\x00")) {
 			return p.Signal(syscall.SIGKILL)
@@ -122,7 +123,7 @@ func TestGoesOn(t *testing.T) {
 	}{
 		{"srrd killed and started again", func(f *fixture, holder string) error { return f.Lab.Signal(holder, "srrd", syscall.SIGKILL) }},
 		{"srrd and its fence killed, and srrd started again", func(f *fixture, holder string) error {
-			return errors.Join(f.killDaemon(holder), f.killFence(holder), f.startDaemon(holder))
+			return errors.Join(f.killDaemon(holder), f.killEnforcer(holder), f.startDaemon(holder))
 		}},
 		{"srrctl detach", func(f *fixture, holder string) error {
 			c := f.Client(holder)
@@ -215,12 +216,12 @@ func TestMinority(t *testing.T) {
 		f.Errorf("the convergent service did not go on: %v %s; %+v", err, h, seen["icmp"])
 	}
 	f.Must(f.Lab.PowerOn(witness))
-	_, err = f.again(holder, h.Last().PID)
+	_, err = f.awaitNewProcess(holder, h.Last().PID)
 	f.Must(err)
 }
 
-// again waits for another process of the strict service on a host.
-func (f *fixture) again(host string, pid int) (h ledger.History, err error) {
+// awaitNewProcess waits for another process of the strict service on a host.
+func (f *fixture) awaitNewProcess(host string, pid int) (h ledger.History, err error) {
 	for f.Ctx.Err() == nil {
 		if h, err = f.History(Strict); err != nil || h.Last().Node == host && h.Last().PID != pid {
 			return h, err

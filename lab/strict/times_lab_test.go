@@ -40,7 +40,7 @@ func TestPowerOff(t *testing.T) {
 				h, err := f.Elsewhere(f.Ctx, Strict, holder)
 				f.Must(errors.Join(err, f.Lab.PowerOn(holder)))
 				took = append(took, h.Last().First-since)
-				if h.Twice() > 0 {
+				if h.Overlaps() > 0 {
 					t.Fatalf("it ran twice: %s", h)
 				}
 			}

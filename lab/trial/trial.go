@@ -161,17 +161,17 @@ func (w *watch) stop(since time.Time) (map[string]Sample, error) {
 		if err != nil {
 			return nil, err
 		}
-		out[kind] = toTheLast(res, since)
+		out[kind] = summarize(res, since)
 	}
 	if w.http != nil {
-		out["http"] = toTheLast([]probe.Result{w.http.Stop()}, since)
+		out["http"] = summarize([]probe.Result{w.http.Stop()}, since)
 	}
 	return out, nil
 }
 
-// toTheLast sums up what happened to one address, or is the time from the
+// summarize sums up what happened to one address, or is the time from the
 // first lost probe to the answer of the last of many.
-func toTheLast(results []probe.Result, since time.Time) Sample {
+func summarize(results []probe.Result, since time.Time) Sample {
 	var s Sample
 	var first time.Time
 	for _, r := range results {

@@ -31,7 +31,7 @@ func TestToTheLast(t *testing.T) {
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if got := toTheLast(c.results, base); got.Gap != c.want.Gap || got.Lost != c.want.Lost {
+			if got := summarize(c.results, base); got.Gap != c.want.Gap || got.Lost != c.want.Lost {
 				t.Errorf("got %+v, want %+v", got, c.want)
 			}
 		})
@@ -48,7 +48,7 @@ func TestIntervalBoundsTheRate(t *testing.T) {
 
 func TestSinceKnown(t *testing.T) {
 	base := time.Now()
-	icmp := toTheLast([]probe.Result{{Gaps: []probe.Gap{{Start: base, Took: 50 * time.Millisecond, Lost: 25}, {Start: base.Add(90 * time.Millisecond), Took: 10 * time.Millisecond, Lost: 5}}}}, base)
+	icmp := summarize([]probe.Result{{Gaps: []probe.Gap{{Start: base, Took: 50 * time.Millisecond, Lost: 25}, {Start: base.Add(90 * time.Millisecond), Took: 10 * time.Millisecond, Lost: 5}}}}, base)
 	for _, c := range []struct {
 		name string
 		at   time.Time

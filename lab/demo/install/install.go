@@ -74,13 +74,13 @@ func aptGet(ctx context.Context, args ...string) error {
 	return nil
 }
 
-// ours is what our policy begins with. It holds only while its process lives:
+// policyHeader is what our policy begins with. It holds only while its process lives:
 // what a killed one has left keeps no daemon from starting.
-const ours = "#!/bin/sh\n# Made by srr-lab while it installs packages; may be removed when it does not run.\n"
+const policyHeader = "#!/bin/sh\n# Made by srr-lab while it installs packages; may be removed when it does not run.\n"
 
 // holdDaemons makes a policy that starts nothing, unless the machine has one.
 func holdDaemons() (done func(), err error) {
-	if b, err := os.ReadFile(policy); err == nil && strings.HasPrefix(string(b), ours) {
+	if b, err := os.ReadFile(policy); err == nil && strings.HasPrefix(string(b), policyHeader) {
 		_ = os.Remove(policy)
 	}
 	f, err := os.OpenFile(policy, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o755)
@@ -90,7 +90,7 @@ func holdDaemons() (done func(), err error) {
 	if err != nil {
 		return nil, fmt.Errorf("keep packages from starting daemons: %w", err)
 	}
-	_, err = fmt.Fprintf(f, "%s[ ! -e /proc/%d ] || exit 101\n", ours, os.Getpid())
+	_, err = fmt.Fprintf(f, "%s[ ! -e /proc/%d ] || exit 101\n", policyHeader, os.Getpid())
 	if err = errors.Join(err, f.Close()); err != nil {
 		return nil, fmt.Errorf("keep packages from starting daemons: %w", err)
 	}

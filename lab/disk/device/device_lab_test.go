@@ -331,10 +331,10 @@ func TestSlow(t *testing.T) {
 	}
 }
 
-// sluggish is a disk on which every write takes longer than the kernel waits at first.
-type sluggish struct{ partition }
+// slowDisk is a disk on which every write takes longer than the kernel waits at first.
+type slowDisk struct{ partition }
 
-func (s sluggish) WriteAt(b []byte, off int64, fua bool) error {
+func (s slowDisk) WriteAt(b []byte, off int64, fua bool) error {
 	time.Sleep(6 * time.Second)
 	return s.partition.WriteAt(b, off, fua)
 }
@@ -345,7 +345,7 @@ func TestAlwaysSlow(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server, err := nbd.NewServer(sluggish{p})
+	server, err := nbd.NewServer(slowDisk{p})
 	if err != nil {
 		t.Fatal(err)
 	}

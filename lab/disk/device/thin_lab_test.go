@@ -25,8 +25,8 @@ type mapped struct {
 	path string
 }
 
-// ask sends a command, and returns the number of the device and the text of its answer.
-func (m *mapped) ask(command uintptr, payload []byte) (device uint64, text string) {
+// ioctl sends a command, and returns the number of the device and the text of its answer.
+func (m *mapped) ioctl(command uintptr, payload []byte) (device uint64, text string) {
 	m.t.Helper()
 	var message struct {
 		unix.DmIoctl
@@ -46,19 +46,19 @@ func (m *mapped) ask(command uintptr, payload []byte) (device uint64, text strin
 
 func newMapped(t *testing.T, name string, size uint64, kind, table string) *mapped {
 	m := &mapped{t: t, name: name}
-	device, _ := m.ask(unix.DM_DEV_CREATE, nil)
-	t.Cleanup(func() { m.ask(unix.DM_DEV_REMOVE, nil) })
+	device, _ := m.ioctl(unix.DM_DEV_CREATE, nil)
+	t.Cleanup(func() { m.ioctl(unix.DM_DEV_REMOVE, nil) })
 	spec := unix.DmTargetSpec{Length: size / 512}
 	copy(spec.Target_type[:], kind)
-	m.ask(unix.DM_TABLE_LOAD, append(bytes.Clone((*[unix.SizeofDmTargetSpec]byte)(unsafe.Pointer(&spec))[:]), table...))
-	m.ask(unix.DM_DEV_SUSPEND, nil) // which resumes it
+	m.ioctl(unix.DM_TABLE_LOAD, append(bytes.Clone((*[unix.SizeofDmTargetSpec]byte)(unsafe.Pointer(&spec))[:]), table...))
+	m.ioctl(unix.DM_DEV_SUSPEND, nil) // which resumes it
 	m.path = fmt.Sprint("/dev/dm-", unix.Minor(device))
 	return m
 }
 
-// takes is how many bytes of the pool a thin volume has.
-func (m *mapped) takes() (bytes int64) {
-	_, status := m.ask(unix.DM_TABLE_STATUS, nil)
+// allocated is how many bytes of the pool a thin volume has.
+func (m *mapped) allocated() (bytes int64) {
+	_, status := m.ioctl(unix.DM_TABLE_STATUS, nil)
 	_, err := fmt.Sscan(status, &bytes)
 	labtest.Must(m.t, err)
 	return bytes * 512
@@ -73,7 +73,7 @@ func thinReplica(t *testing.T, features string) (*mapped, *replica.Disk) {
 	labtest.Must(t, errors.Join(err, f.Sync(), f.Close()))
 	metadata, data := newMapped(t, "metadata", 4<<20, "linear", disk+" 0"), newMapped(t, "data", 32<<20, "linear", disk+" 8192")
 	pool := newMapped(t, "pool", 32<<20, "thin-pool", strings.Join([]string{metadata.path, data.path, "128 0", features}, " "))
-	pool.ask(unix.DM_TARGET_MSG, append(make([]byte, 8), "create_thin 0"...))
+	pool.ioctl(unix.DM_TARGET_MSG, append(make([]byte, 8), "create_thin 0"...))
 	volume := newMapped(t, "volume", size+1<<20, "thin", pool.path+" 0")
 	g, err := replica.Plan(size)
 	labtest.Must(t, err)
@@ -102,11 +102,11 @@ func zeroBetween(t *testing.T, d *replica.Disk) {
 // TestThinVolume: a new replica is blank and takes only its header, and zeroing frees whole chunks.
 func TestThinVolume(t *testing.T) {
 	volume, d := thinReplica(t, "0")
-	if !d.Head().Blank || !d.Frees() || d.Exposes() || volume.takes() != 1<<20 {
-		t.Errorf("%+v, frees %v, takes %d bytes", d.Head(), d.Frees(), volume.takes())
+	if !d.Head().Blank || !d.Frees() || d.Exposes() || volume.allocated() != 1<<20 {
+		t.Errorf("%+v, frees %v, takes %d bytes", d.Head(), d.Frees(), volume.allocated())
 	}
-	if zeroBetween(t, d); volume.takes() != 1<<20+3*64<<10 {
-		t.Errorf("it takes %d bytes", volume.takes())
+	if zeroBetween(t, d); volume.allocated() != 1<<20+3*64<<10 {
+		t.Errorf("it takes %d bytes", volume.allocated())
 	}
 }
 

@@ -29,7 +29,7 @@ func main() {
 	server := http.Server{Handler: mux, Protocols: new(http.Protocols)}
 	server.Protocols.SetUnencryptedHTTP2(true)
 	lines := make(listener, 1)
-	lines <- line{port}
+	lines <- serialConn{port}
 	log.Fatal(server.Serve(lines))
 }
 
@@ -60,14 +60,14 @@ func srrd() http.Handler {
 	}
 }
 
-// line is the port as a connection.
-type line struct{ *os.File }
+// serialConn is the port as a connection.
+type serialConn struct{ *os.File }
 
-func (line) LocalAddr() net.Addr  { return &net.UnixAddr{Name: "guest"} }
-func (line) RemoteAddr() net.Addr { return &net.UnixAddr{Name: "lab"} }
+func (serialConn) LocalAddr() net.Addr  { return &net.UnixAddr{Name: "guest"} }
+func (serialConn) RemoteAddr() net.Addr { return &net.UnixAddr{Name: "lab"} }
 
 // Close ends the agent: init starts it anew, for the next connection.
-func (line) Close() error {
+func (serialConn) Close() error {
 	os.Exit(0)
 	return nil
 }

@@ -17,21 +17,21 @@ import (
 	"srr/lab/labtest"
 )
 
-// word is what scripts say besides the faults of the lab.
-type word struct {
+// verb is what scripts say besides the faults of the lab.
+type verb struct {
 	least, most int // arguments; most -1: any number
 	run         func(r *run, ctx context.Context, args []string, want string) error
 }
 
-var words map[string]word
+var verbs map[string]verb
 
 func init() {
-	words = map[string]word{
+	verbs = map[string]verb{
 		// What an operator does. do HOST VERB…: srrctl on that host.
 		"do":      {2, -1, (*run).operate},
 		"refused": {2, -1, (*run).refused}, // refused HOST VERB… : TEXT
-		"see":     {2, -1, (*run).see},     // see HOST VERB… : TEXT, within lookFor
-		"unseen":  {2, -1, (*run).unseen},  // unseen HOST VERB… : TEXT, that it goes within lookFor
+		"see":     {2, -1, (*run).see},     // see HOST VERB… : TEXT, within outputTimeout
+		"unseen":  {2, -1, (*run).unseen},  // unseen HOST VERB… : TEXT, that it goes within outputTimeout
 		"exec":    {2, -1, (*run).exec},    // exec NODE SHELL…
 		// What happens to services.
 		"behave": {4, 4, (*run).behave}, // behave HOST SERVICE PRIMITIVE fail|hang|slow|recall|lie|unknown|ok
@@ -123,19 +123,19 @@ func (r *run) refused(ctx context.Context, args []string, want string) error {
 }
 
 func (r *run) see(ctx context.Context, args []string, want string) error {
-	return r.look(ctx, args, want, true)
+	return r.awaitOutput(ctx, args, want, true)
 }
 
 func (r *run) unseen(ctx context.Context, args []string, want string) error {
-	return r.look(ctx, args, want, false)
+	return r.awaitOutput(ctx, args, want, false)
 }
 
-// lookFor is how long words may take to appear. Two machines with one router ID need
+// outputTimeout is how long words may take to appear. Two machines with one router ID need
 // up to four records to tell each other, and ospfd sends again after 5 s what was lost.
-const lookFor = 30 * time.Second
+const outputTimeout = 30 * time.Second
 
-func (r *run) look(ctx context.Context, args []string, want string, present bool) error {
-	return wait(ctx, lookFor, strconv.Quote(want), func() string {
+func (r *run) awaitOutput(ctx context.Context, args []string, want string, present bool) error {
+	return wait(ctx, outputTimeout, strconv.Quote(want), func() string {
 		out, err := r.b.srrctl(ctx, args[0], args[1:]...)
 		var exit *exec.ExitError
 		if err != nil && !errors.As(err, &exit) {

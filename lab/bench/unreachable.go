@@ -12,19 +12,19 @@ import (
 	"srr/lab"
 )
 
-// declaration waits for the ospfd of a host to say that it has no way to a router
+// unreachableWatch waits for the ospfd of a host to say that it has no way to a router
 // any more.
-type declaration struct {
+type unreachableWatch struct {
 	client *ospfapi.Client
 	ns     atomic.Int64 // since 1970; 0: not yet
 }
 
-func awaitDeclaration(ctx context.Context, l *lab.Lab, host, router string) (*declaration, error) {
+func watchUnreachable(ctx context.Context, l *lab.Lab, host, router string) (*unreachableWatch, error) {
 	n, err := l.Topology().Node(router)
 	if err != nil {
 		return nil, err
 	}
-	id, d := routerid.FromAddr(n.RouterID), &declaration{}
+	id, d := routerid.FromAddr(n.RouterID), &unreachableWatch{}
 	heard := func(n ospfapi.Notification) {
 		if r, ok := n.(ospfapi.ReachableChange); ok && slices.Contains(r.Remove, id) {
 			d.ns.CompareAndSwap(0, time.Now().UnixNano())
@@ -41,14 +41,14 @@ func awaitDeclaration(ctx context.Context, l *lab.Lab, host, router string) (*de
 }
 
 // at is when it was said; zero: not yet.
-func (d *declaration) at() time.Time {
+func (d *unreachableWatch) at() time.Time {
 	if ns := d.ns.Load(); ns != 0 {
 		return time.Unix(0, ns)
 	}
 	return time.Time{}
 }
 
-func (d *declaration) close() {
+func (d *unreachableWatch) close() {
 	if d != nil {
 		_ = d.client.Close()
 	}

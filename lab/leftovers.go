@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// Left lists everything on the machine that carries the prefix: for tests that
+// Leftovers lists everything on the machine that carries the prefix: for tests that
 // nothing is left.
-func Left(prefix string) []string {
+func Leftovers(prefix string) []string {
 	var left []string
 	for _, dir := range []string{"/run/netns", StateRoot} {
 		found, _ := filepath.Glob(filepath.Join(dir, prefix+"*"))

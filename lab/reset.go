@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 )
 
-// forgetFiles empties what is kept in memory on a real machine: /run, and the
+// resetVolatileFiles empties what is kept in memory on a real machine: /run, and the
 // packet filter.
-func (l *Lab) forgetFiles(n *Node) error {
+func (l *Lab) resetVolatileFiles(n *Node) error {
 	run := l.Path(n.Name, "run")
 	entries, err := os.ReadDir(run)
 	if err != nil {

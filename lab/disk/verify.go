@@ -30,8 +30,8 @@ func (o Outcome) String() string {
 	return fmt.Sprintf("acknowledged %d, lost %d, file system %s, copies %s", o.Acknowledged, o.Lost, state, copies)
 }
 
-// judge reads all records, stops the web server, and looks at the disks themselves.
-func (b *bed) judge(ctx context.Context, log io.Writer) (out Outcome, err error) {
+// verify reads all records, stops the web server, and looks at the disks themselves.
+func (b *bed) verify(ctx context.Context, log io.Writer) (out Outcome, err error) {
 	b.writer.Stop()
 	lost, err := b.writer.Lost(ctx)
 	if err != nil {
@@ -54,9 +54,9 @@ func (b *bed) judge(ctx context.Context, log io.Writer) (out Outcome, err error)
 		return out, err
 	}
 	out = Outcome{Acknowledged: b.writer.Acknowledged(), Lost: len(lost), Equal: true}
-	first, err := b.copyOf(nodes[0])
+	first, err := b.replicaData(nodes[0])
 	for _, name := range nodes[1:] {
-		data, readErr := b.copyOf(name)
+		data, readErr := b.replicaData(name)
 		out.Equal, err = out.Equal && bytes.Equal(data, first), errors.Join(err, readErr)
 	}
 	if err != nil {
@@ -69,10 +69,10 @@ func (b *bed) judge(ctx context.Context, log io.Writer) (out Outcome, err error)
 // header is what a copy has in front of its data.
 const header = 1 << 20
 
-// copyOf is the data of a node's copy that a loss of power would leave.
-func (b *bed) copyOf(name string) ([]byte, error) {
+// replicaData is the data of a node's copy that a loss of power would leave.
+func (b *bed) replicaData(name string) ([]byte, error) {
 	if g := b.guests[name]; g != nil {
-		return g.Disks[1].Safe()[header:], nil
+		return g.Disks[1].Durable()[header:], nil
 	}
 	data, err := os.ReadFile(b.file(name))
 	return data[min(header, len(data)):], err

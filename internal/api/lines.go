@@ -17,7 +17,7 @@ const MaxLine = 128 << 20
 // last thing that it yields: the *Error that the other side has sent, or what is wrong with
 // the answer of whom. Alive is called for each line, also for those that only show that the
 // other side lives.
-func Lines[T any](r io.Reader, whom string, alive func()) iter.Seq2[T, error] {
+func Lines[T any](r io.Reader, source string, alive func()) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		lines := bufio.NewScanner(r)
 		lines.Buffer(make([]byte, 0, 64<<10), MaxLine)
@@ -26,26 +26,26 @@ func Lines[T any](r io.Reader, whom string, alive func()) iter.Seq2[T, error] {
 			if len(lines.Bytes()) == 0 {
 				continue
 			}
-			v, err := decodeLine[T](lines.Bytes(), whom)
+			v, err := decodeLine[T](lines.Bytes(), source)
 			if !yield(v, err) || err != nil {
 				return
 			}
 		}
 		if err := lines.Err(); err != nil {
 			var none T
-			yield(none, fmt.Errorf("read the response of %s: %w", whom, err))
+			yield(none, fmt.Errorf("read the response of %s: %w", source, err))
 		}
 	}
 }
 
 // decodeLine takes a message. One that was cut off is no JSON.
-func decodeLine[T any](line []byte, whom string) (v T, err error) {
+func decodeLine[T any](line []byte, source string) (v T, err error) {
 	var failed ErrorBody
 	if bytes.HasPrefix(line, []byte(`{"error":{`)) && json.Unmarshal(line, &failed) == nil {
 		return v, &failed.Error
 	}
 	if err = json.Unmarshal(line, &v); err != nil {
-		err = fmt.Errorf("read the response of %s: %w", whom, err)
+		err = fmt.Errorf("read the response of %s: %w", source, err)
 	}
 	return v, err
 }

@@ -101,7 +101,7 @@ secret as a password.`,
 
 // certify makes the keys of a node and writes them with their certificates.
 func (a *app) certify(n ca.Node, dir string) error {
-	if err := vacant(dir); err != nil {
+	if err := checkNoKeys(dir); err != nil {
 		return err
 	}
 	return a.issuing(func(c *ca.CA) error {
@@ -145,9 +145,9 @@ func (a *app) nodeDir(out string, here bool, name string) string {
 	return name
 }
 
-// vacant refuses to replace keys: records that an old one signed are flooded
+// checkNoKeys refuses to replace keys: records that an old one signed are flooded
 // still, and others may know it.
-func vacant(dir string) error {
+func checkNoKeys(dir string) error {
 	for _, f := range []string{identity.FileNodeKey, identity.FileRecordsKey} {
 		if _, err := os.Lstat(filepath.Join(dir, f)); err == nil {
 			return fmt.Errorf("%s: keys already exist; renew their certificates with srrctl ca renew node/NAME, or move them away", dir)

@@ -24,8 +24,8 @@ Nodes do not configure each other: this command contacts each node directly, wit
 certificate. It requires the administrator role, and edit: true in the console section
 of each node's srr.yaml.`
 
-// told is what a node says of a text.
-type told struct {
+// configureResult is what a node says of a text.
+type configureResult struct {
 	Node string `json:"node"`
 	*api.Draft
 	Problems []string   `json:"problems,omitempty"`
@@ -100,7 +100,7 @@ func (a *app) readText(file string) (string, error) {
 
 // consoles are the nodes of these names, each with a connection of its own; without a name, the
 // one that is asked.
-func (a *app) consoles(ctx context.Context, names []string) ([]*told, error) {
+func (a *app) consoles(ctx context.Context, names []string) ([]*configureResult, error) {
 	snap, err := a.client.Snapshot(ctx)
 	if err != nil {
 		return nil, err
@@ -108,14 +108,14 @@ func (a *app) consoles(ctx context.Context, names []string) ([]*told, error) {
 	if len(names) == 0 {
 		names = []string{snap.RouterID.String()}
 	}
-	var all []*told
+	var all []*configureResult
 	for _, name := range names {
 		n, err := snap.FindNode(name)
 		switch {
 		case err != nil:
 			return nil, err
 		case n.Self:
-			all = append(all, &told{Node: n.Title(), client: a.client})
+			all = append(all, &configureResult{Node: n.Title(), client: a.client})
 			continue
 		case n.Console == "":
 			return nil, fmt.Errorf("%s has no web console to contact; on that node, run: srrctl configure SERVICE", n.Title())
@@ -126,20 +126,20 @@ func (a *app) consoles(ctx context.Context, names []string) ([]*told, error) {
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, &told{Node: n.Title(), client: c})
+		all = append(all, &configureResult{Node: n.Title(), client: c})
 	}
 	return all, nil
 }
 
 // configureOn asks each node, and has the text saved if all of them would take it.
-func (a *app) configureOn(ctx context.Context, nodes []*told, f api.File, save bool) (err error) {
+func (a *app) configureOn(ctx context.Context, nodes []*configureResult, f api.File, save bool) (err error) {
 	for _, n := range nodes {
 		d, failed := n.client.Check(ctx, f)
 		if n.Draft = &d; failed != nil {
 			n.Draft, n.Problems = nil, problemsOf(failed)
 		}
 		if failed != nil || len(d.Blocked) > 0 {
-			err = errNotTaken
+			err = errNotAccepted
 		}
 	}
 	for _, n := range nodes {
@@ -148,14 +148,14 @@ func (a *app) configureOn(ctx context.Context, nodes []*told, f api.File, save b
 		}
 		reply, failed := n.client.Save(ctx, f)
 		if n.Saved = &reply; failed != nil { // it has changed its mind, or is gone
-			n.Saved, n.Problems, err = nil, problemsOf(failed), errNotTaken
+			n.Saved, n.Problems, err = nil, problemsOf(failed), errNotAccepted
 		}
 	}
 	if a.format == formatJSON {
 		return cmp.Or(writeJSON(a.Out, nodes, "  "), err)
 	}
 	for _, n := range nodes {
-		a.printTold(n)
+		a.printConfigureResult(n)
 	}
 	if err == nil && !save {
 		a.print.line(text("Nothing was changed yet; --yes saves it."))
@@ -163,7 +163,7 @@ func (a *app) configureOn(ctx context.Context, nodes []*told, f api.File, save b
 	return err
 }
 
-var errNotTaken = &api.Refusal{Rule: "configuration", Text: "not every node accepts the definition; nothing was changed, except where reported"}
+var errNotAccepted = &api.Refusal{Rule: "configuration", Text: "not every node accepts the definition; nothing was changed, except where reported"}
 
 func problemsOf(err error) []string {
 	if r, ok := errors.AsType[*api.Refusal](err); ok {
@@ -177,7 +177,7 @@ func problemsOf(err error) []string {
 	return []string{err.Error()}
 }
 
-func (a *app) printTold(n *told) {
+func (a *app) printConfigureResult(n *configureResult) {
 	switch {
 	case len(n.Problems) > 0:
 		a.print.line(in(red, n.Node+": "), text("no"))

@@ -6,8 +6,8 @@ import (
 	"srr/internal/api"
 )
 
-// printCopies shows the copies of a mirrored disk.
-func (p *printer) printCopies(s *api.Snapshot, svc *api.Service) {
+// printReplicas shows the copies of a mirrored disk.
+func (p *printer) printReplicas(s *api.Snapshot, svc *api.Service) {
 	m := svc.Mirror
 	if m == nil {
 		return

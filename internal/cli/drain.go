@@ -22,59 +22,59 @@ func (a *app) drainWaits(drain *cobra.Command) {
 	var noWait bool
 	drain.Flags().BoolVar(&noWait, "no-wait", false, "return immediately, without waiting for the services to move")
 	timeout := timeoutFlag(drain)
-	give := drain.RunE
+	send := drain.RunE
 	drain.RunE = func(cmd *cobra.Command, given []string) error {
 		limit, err := parseSpan(*timeout)
 		if err != nil {
 			return a.usage(err)
 		}
 		if noWait {
-			return give(cmd, given)
+			return send(cmd, given)
 		}
 		before, _ := a.client.Snapshot(cmd.Context()) // if it fails, so does the command
-		if err := give(cmd, given); err != nil {
+		if err := send(cmd, given); err != nil {
 			return err
 		}
-		ctx, cancel := limited(cmd.Context(), limit)
+		ctx, cancel := withLimit(cmd.Context(), limit)
 		defer cancel()
-		w := leaving{a: a, limit: limit, here: occupied(&before)}
+		w := drainWait{a: a, limit: limit, here: occupied(&before)}
 		return w.wait(ctx, a.client.Watch(ctx))
 	}
 }
 
-// leaving is the wait for the services of a node to leave it.
-type leaving struct {
+// drainWait is the wait for the services of a node to leave it.
+type drainWait struct {
 	a     *app
 	limit time.Duration // 0: none
-	here  []stay        // what has not left yet
+	here  []remaining        // what has not left yet
 	begun bool          // the node has been seen drained
 }
 
-// stay is a service that is still on the node.
-type stay struct {
+// remaining is a service that is still on the node.
+type remaining struct {
 	service string
 	state   string // and what it waits for
 	why     string // it does not leave; "": it is about to
 }
 
 // wait follows the snapshots until nothing is left. However it ends, the drain goes on.
-func (w *leaving) wait(ctx context.Context, snapshots iter.Seq2[api.Snapshot, error]) error {
-	over, err := follow(snapshots, w.see)
+func (w *drainWait) wait(ctx context.Context, snapshots iter.Seq2[api.Snapshot, error]) error {
+	over, err := follow(snapshots, w.observe)
 	if over {
 		return err
 	}
 	switch ctx.Err() {
 	case context.DeadlineExceeded:
-		return w.late()
+		return w.timedOut()
 	case nil:
 		return fmt.Errorf("the drain continues, but its progress can no longer be followed: %w", err)
 	}
 	return errors.New("interrupted; the drain continues until srrctl undrain") // as a failure, so that no reboot follows
 }
 
-// see tells what has left since the last snapshot. One without the drain is older
+// observe tells what has left since the last snapshot. One without the drain is older
 // than that, or of a node where somebody has ended it.
-func (w *leaving) see(s *api.Snapshot) (over bool, err error) {
+func (w *drainWait) observe(s *api.Snapshot) (over bool, err error) {
 	if n, err := s.FindNode(s.RouterID.String()); err != nil || !n.Has(api.FlagDrained) {
 		if w.begun {
 			return true, errors.New("the node was undrained before all services had left")
@@ -84,14 +84,14 @@ func (w *leaving) see(s *api.Snapshot) (over bool, err error) {
 	first, was := !w.begun, w.here
 	w.begun, w.here = true, occupied(s)
 	if w.a.format != formatJSON {
-		w.tell(s, was, first)
+		w.printProgress(s, was, first)
 	}
 	return len(w.here) == 0, nil
 }
 
-func (w *leaving) tell(s *api.Snapshot, was []stay, first bool) {
+func (w *drainWait) printProgress(s *api.Snapshot, was []remaining, first bool) {
 	for _, old := range was {
-		if !slices.ContainsFunc(w.here, func(x stay) bool { return x.service == old.service }) {
+		if !slices.ContainsFunc(w.here, func(x remaining) bool { return x.service == old.service }) {
 			w.a.print.line(text(old.service + " left, " + elsewhere(s, old.service)))
 		}
 	}
@@ -110,8 +110,8 @@ func (w *leaving) tell(s *api.Snapshot, was []stay, first bool) {
 }
 
 // byReason are those that do not leave.
-func byReason(here []stay) map[string][]stay {
-	all := map[string][]stay{}
+func byReason(here []remaining) map[string][]remaining {
+	all := map[string][]remaining{}
 	for _, x := range here {
 		if x.why != "" {
 			all[x.why] = append(all[x.why], x)
@@ -121,7 +121,7 @@ func byReason(here []stay) map[string][]stay {
 }
 
 // names are those of some, if that is not too much for a line.
-func names(of []stay) string {
+func names(of []remaining) string {
 	const most = 5
 	var names []string
 	for _, x := range of[:min(len(of), most)] {
@@ -134,21 +134,21 @@ func names(of []stay) string {
 	return text
 }
 
-// late says what has not left in time.
-func (w *leaving) late() error {
-	w.a.complain("not all services left within %v; the drain continues until srrctl undrain", w.limit)
+// timedOut says what has not left in time.
+func (w *drainWait) timedOut() error {
+	w.a.printError("not all services left within %v; the drain continues until srrctl undrain", w.limit)
 	for _, x := range w.here {
 		fmt.Fprintf(w.a.Err, "  - %s\n", escape(x.service+": "+x.state))
 	}
 	if len(w.here) > 0 {
-		w.a.complainMore("srrctl explain " + w.here[0].service)
+		w.a.printAdvice("srrctl explain " + w.here[0].service)
 	}
 	return errDegraded
 }
 
 // occupied is what there is of services on the answering node, in their order.
-func occupied(s *api.Snapshot) []stay {
-	var here []stay
+func occupied(s *api.Snapshot) []remaining {
+	var here []remaining
 	for i := range s.Services {
 		for j := range s.Services[i].Instances {
 			inst := &s.Services[i].Instances[j]
@@ -164,7 +164,7 @@ func occupied(s *api.Snapshot) []stay {
 			case inst.Failure != nil:
 				state += ": " + inst.Failure.Text
 			}
-			here = append(here, stay{s.Services[i].Name, state, inst.Stays})
+			here = append(here, remaining{s.Services[i].Name, state, inst.Stays})
 		}
 	}
 	return here

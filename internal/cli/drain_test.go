@@ -102,7 +102,7 @@ func TestDrainEnds(t *testing.T) {
 				defer interrupt()
 				ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 				defer cancel()
-				w := leaving{a: a, limit: 5 * time.Minute, here: occupied(&both)}
+				w := drainWait{a: a, limit: 5 * time.Minute, here: occupied(&both)}
 				code := a.report(nil, w.wait(ctx, func(yield func(api.Snapshot, error) bool) {
 					for _, s := range c.frames {
 						if !yield(s, nil) {

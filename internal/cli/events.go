@@ -11,8 +11,8 @@ import (
 	"srr/internal/api"
 )
 
-// usualEvents is how many are shown if nobody says how many.
-const usualEvents = 50
+// defaultEventLimit is how many are shown if nobody says how many.
+const defaultEventLimit = 50
 
 func (a *app) events() *cobra.Command {
 	var q api.EventQuery
@@ -55,9 +55,9 @@ RFC 3339 timestamp.`,
 			}
 			q.Since = t
 		} else if q.Limit == 0 {
-			q.Limit = usualEvents
+			q.Limit = defaultEventLimit
 		}
-		if err := a.askOwner(cmd.Context(), &q); err != nil {
+		if err := a.redirectToNode(cmd.Context(), &q); err != nil {
 			return err
 		}
 		return a.printEvents(cmd.Context(), q)
@@ -65,8 +65,8 @@ RFC 3339 timestamp.`,
 	return cmd
 }
 
-// askOwner has the node asked whose journal is wanted: each holds what happened there.
-func (a *app) askOwner(ctx context.Context, q *api.EventQuery) error {
+// redirectToNode has the node asked whose journal is wanted: each holds what happened there.
+func (a *app) redirectToNode(ctx context.Context, q *api.EventQuery) error {
 	if q.Node == "" {
 		return nil
 	}

@@ -40,7 +40,7 @@ func (p *printer) printExplain(e *api.Explain) {
 	if e.Group {
 		name = "group " + name
 	}
-	p.printAlone(e.Node, e.Alone)
+	p.printIsolation(e.Node, e.Alone)
 	p.line(in(bold, name), text(" "+strings.TrimPrefix(e.Verdict, name+" ")))
 	p.heading("Candidates, best first, as " + e.Node + " ranks them")
 	for i := range e.Candidates {

@@ -18,8 +18,8 @@ func timeoutFlag(cmd *cobra.Command) *string {
 	return timeout
 }
 
-// limited is context.WithTimeout, where 0 means no limit.
-func limited(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
+// withLimit is context.WithTimeout, where 0 means no limit.
+func withLimit(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
 	if limit == 0 {
 		return context.WithCancel(ctx)
 	}
@@ -28,12 +28,12 @@ func limited(ctx context.Context, limit time.Duration) (context.Context, context
 
 // follow shows each snapshot to see until that says that the wait is over, and returns its error. If the
 // stream ends first, over is false and the error says why it has ended.
-func follow(snapshots iter.Seq2[api.Snapshot, error], see func(*api.Snapshot) (over bool, err error)) (over bool, err error) {
+func follow(snapshots iter.Seq2[api.Snapshot, error], observe func(*api.Snapshot) (over bool, err error)) (over bool, err error) {
 	for s, err := range snapshots {
 		if err != nil {
 			return false, err
 		}
-		if over, err := see(&s); over {
+		if over, err := observe(&s); over {
 			return true, err
 		}
 	}

@@ -41,14 +41,14 @@ func (p *printer) printGroups(s *api.Snapshot, groups []api.Unit) {
 		u := &groups[i]
 		w := diagnosis.LocateUnit(s, u)
 		rows = append(rows, []cell{
-			text(u.Name), text(strings.Join(weighed(s, u), " ")), placeCell(&w), text(candidates(u)), text(wanted(s, u.Intent, p)),
+			text(u.Name), text(strings.Join(memberLabels(s, u), " ")), placeCell(&w), text(candidates(u)), text(describeIntent(s, u.Intent, p)),
 		})
 	}
 	p.table(rows...)
 }
 
-// weighed names the members of a unit, and marks the critical ones.
-func weighed(s *api.Snapshot, u *api.Unit) (members []string) {
+// memberLabels names the members of a unit, and marks the critical ones.
+func memberLabels(s *api.Snapshot, u *api.Unit) (members []string) {
 	for _, name := range u.Members {
 		if svc, err := s.FindService(name); err == nil && svc.Critical {
 			name += "!"
@@ -66,8 +66,8 @@ func candidates(u *api.Unit) string {
 	return strconv.Itoa(u.Eligible)
 }
 
-// wanted is an intent in words, as long as it has an effect.
-func wanted(s *api.Snapshot, i *api.Intent, p *printer) string {
+// describeIntent is an intent in words, as long as it has an effect.
+func describeIntent(s *api.Snapshot, i *api.Intent, p *printer) string {
 	if i == nil || i.Spent || i.Kind == api.IntentRun {
 		return ""
 	}

@@ -80,7 +80,7 @@ command line is visible to all users of the host and is saved in the shell histo
 		Example: "  srrctl join\n  srrctl join <token.txt",
 		Args:    args("[TOKEN]"),
 		RunE: func(cmd *cobra.Command, given []string) error {
-			word, err := a.tokenGiven(given)
+			word, err := a.readToken(given)
 			if err != nil {
 				return err
 			}
@@ -88,7 +88,7 @@ command line is visible to all users of the host and is saved in the shell histo
 			if err != nil {
 				return a.usage(err)
 			}
-			if err := vacant(a.pki); err != nil {
+			if err := checkNoKeys(a.pki); err != nil {
 				return err
 			}
 			e, err := enrol.Join(cmd.Context(), t)
@@ -118,9 +118,9 @@ command line is visible to all users of the host and is saved in the shell histo
 // maxTokenLine is more than a token has, in bytes.
 const maxTokenLine = 4 << 10
 
-// tokenGiven is the token of the command line, or of standard input: that may be all that
+// readToken is the token of the command line, or of standard input: that may be all that
 // `srrctl token` has printed.
-func (a *app) tokenGiven(given []string) (string, error) {
+func (a *app) readToken(given []string) (string, error) {
 	if len(given) == 1 && given[0] != "-" {
 		return given[0], nil
 	}

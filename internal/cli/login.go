@@ -140,7 +140,7 @@ this takes up to ten seconds. To revoke certificates, use srrctl ca revoke user/
 			if err != nil {
 				return err
 			}
-			return a.answer(reply)
+			return a.printReply(reply)
 		},
 	}
 }

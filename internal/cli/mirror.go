@@ -31,7 +31,7 @@ func (a *app) changeMirror(cmd *cobra.Command, c api.MirrorChange) error {
 	if err != nil {
 		return err
 	}
-	if err = a.answer(reply); err == nil && reply.Pending {
+	if err = a.printReply(reply); err == nil && reply.Pending {
 		return errDegraded
 	}
 	return err

@@ -103,7 +103,7 @@ func pendingVerification() func(*api.Service) ([]progress, error) {
 		}
 		if v.Active() {
 			began = v.Began
-		} else if v == nil || svc.Mirror.Holder || listed(v) == v.DifferingBytes || !polling.lasts() {
+		} else if v == nil || svc.Mirror.Holder || listedBytes(v) == v.DifferingBytes || !polling.active() {
 			return nil, nil
 		}
 		p := progress{what: "verify " + svc.Name, done: v.CheckedBytes, total: v.ToCheckBytes, left: v.LeftSeconds}
@@ -114,8 +114,8 @@ func pendingVerification() func(*api.Service) ([]progress, error) {
 	}
 }
 
-// listed is how many of the differing bytes are in the ranges.
-func listed(v *api.Verification) (bytes int64) {
+// listedBytes is how many of the differing bytes are in the ranges.
+func listedBytes(v *api.Verification) (bytes int64) {
 	for _, r := range v.Ranges {
 		bytes += r.Length
 	}
@@ -154,7 +154,7 @@ func (p *printer) printDifferences(v *api.Verification) {
 		}
 		p.table(rows...)
 	}
-	if rest := v.DifferingBytes - listed(v); rest > 0 {
+	if rest := v.DifferingBytes - listedBytes(v); rest > 0 {
 		p.line(textf("%s are not listed. All differences are between the offsets %d and %d.", api.ByteSize(rest), v.Span.Offset, v.Span.Offset+v.Span.Length))
 	}
 }

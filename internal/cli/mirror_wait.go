@@ -41,7 +41,7 @@ type mirrorWait struct {
 // grace is a short wait for news that may never come. Nodes poll the voters and the primary every 2 s.
 type grace struct{ began time.Time }
 
-func (g *grace) lasts() bool {
+func (g *grace) active() bool {
 	if g.began.IsZero() {
 		g.began = time.Now()
 	}
@@ -50,7 +50,7 @@ func (g *grace) lasts() bool {
 
 // awaitMirror returns the mirror as it is when the wait is over. However the wait ends, the work goes on.
 func (a *app) awaitMirror(ctx context.Context, w mirrorWait) (m *api.Mirror, err error) {
-	ctx, cancel := limited(ctx, w.limit)
+	ctx, cancel := withLimit(ctx, w.limit)
 	defer cancel()
 	view, seen := progressView{app: a}, false
 	over, err := follow(a.client.Watch(ctx), func(s *api.Snapshot) (bool, error) {
@@ -76,8 +76,8 @@ func (a *app) awaitMirror(ctx context.Context, w mirrorWait) (m *api.Mirror, err
 	case over:
 		return m, err
 	case ctx.Err() == context.DeadlineExceeded:
-		a.complain("the %s of %s has not completed in time; it goes on", w.what, w.service)
-		a.complainMore("srrctl show " + w.service)
+		a.printError("the %s of %s has not completed in time; it goes on", w.what, w.service)
+		a.printAdvice("srrctl show " + w.service)
 		return nil, errDegraded
 	case ctx.Err() == nil && !seen:
 		return nil, err
@@ -97,10 +97,10 @@ func (a *app) changeBeforeWait(cmd *cobra.Command, c api.MirrorChange) error {
 	case err != nil:
 		return err
 	case a.format != formatJSON:
-		return a.answer(reply)
+		return a.printReply(reply)
 	}
 	for _, w := range reply.Warnings {
-		a.complain("warning: %s", w)
+		a.printError("warning: %s", w)
 	}
 	return nil
 }
@@ -138,7 +138,7 @@ func (a *app) awaitResync(ctx context.Context, w resyncWait) error {
 			w.current = true
 			return all, err
 		}
-		if !w.current && !svc.Mirror.Holder && hearing.lasts() || unannounced(svc, node) && announcing.lasts() {
+		if !w.current && !svc.Mirror.Holder && hearing.active() || unannounced(svc, node) && announcing.active() {
 			all = []progress{}
 		}
 		return all, nil

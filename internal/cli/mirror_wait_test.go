@@ -13,8 +13,8 @@ import (
 	"srr/internal/api/apitest"
 )
 
-// mirroring is a daemon whose mirror goes through some states after each change.
-type mirroring struct {
+// fakeMirror is a daemon whose mirror goes through some states after each change.
+type fakeMirror struct {
 	*apitest.Fake
 	server *apiserver.Server
 	after  func(api.MirrorChange) []*api.Mirror
@@ -25,7 +25,7 @@ type mirroring struct {
 }
 
 // printed goes on to the next state when the command has shown the progress of the present one.
-func (m *mirroring) printed(text string) {
+func (m *fakeMirror) printed(text string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if len(m.next) > 0 && (strings.Contains(text, " %") || strings.Contains(text, api.CopyOutOfDate)) {
@@ -34,11 +34,11 @@ func (m *mirroring) printed(text string) {
 	}
 }
 
-func (m *mirroring) ChangeVoters(context.Context, api.VoterChange) (api.Reply, error) {
+func (m *fakeMirror) ChangeVoters(context.Context, api.VoterChange) (api.Reply, error) {
 	return api.Reply{}, nil
 }
 
-func (m *mirroring) set(mirror *api.Mirror) {
+func (m *fakeMirror) set(mirror *api.Mirror) {
 	s := apitest.Shop()
 	svc, _ := s.FindService("disk")
 	svc.Mirror = mirror
@@ -46,7 +46,7 @@ func (m *mirroring) set(mirror *api.Mirror) {
 	m.server.Changed()
 }
 
-func (m *mirroring) ChangeMirror(_ context.Context, c api.MirrorChange) (api.Reply, error) {
+func (m *fakeMirror) ChangeMirror(_ context.Context, c api.MirrorChange) (api.Reply, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.changes = append(m.changes, c)
@@ -56,8 +56,8 @@ func (m *mirroring) ChangeMirror(_ context.Context, c api.MirrorChange) (api.Rep
 	return api.Reply{Text: "accepted", Warnings: []string{"careful"}}, nil
 }
 
-func newMirroring(t *testing.T, after func(api.MirrorChange) []*api.Mirror) (*mirroring, *shell) {
-	m := &mirroring{Fake: apitest.NewFake(), after: after}
+func newMirroring(t *testing.T, after func(api.MirrorChange) []*api.Mirror) (*fakeMirror, *shell) {
+	m := &fakeMirror{Fake: apitest.NewFake(), after: after}
 	var path string
 	m.server, path = apitest.Serve(t, m, m)
 	return m, &shell{fake: m.Fake, socket: path, env: map[string]string{"SRR_SOCKET": path, "NO_COLOR": "1"}, printed: m.printed}

@@ -22,32 +22,32 @@ func (a *app) moveWaits(move *cobra.Command) {
 	var wait bool
 	move.Flags().BoolVar(&wait, "wait", false, "wait until the service runs on that node, or the move has failed")
 	timeout := timeoutFlag(move)
-	give := move.RunE
+	send := move.RunE
 	move.RunE = func(cmd *cobra.Command, given []string) error {
 		limit, err := parseSpan(*timeout)
 		if err != nil {
 			return a.usage(err)
 		}
-		if err := give(cmd, given); err != nil || !wait && !cmd.Flags().Changed("timeout") {
+		if err := send(cmd, given); err != nil || !wait && !cmd.Flags().Changed("timeout") {
 			return err
 		}
-		var m *moving
+		var m *moveWait
 		now, err := a.client.Snapshot(cmd.Context())
 		if err == nil {
-			m, err = newMoving(&now, given[0], given[1])
+			m, err = newMoveWait(&now, given[0], given[1])
 		}
 		if err != nil {
 			return fmt.Errorf("the move continues, but cannot be followed: %v", err) // not wrapped: an interrupt must count as a failure
 		}
-		ctx, cancel := limited(cmd.Context(), limit)
+		ctx, cancel := withLimit(cmd.Context(), limit)
 		defer cancel()
 		return a.awaitMove(ctx, m, a.client.Watch(ctx))
 	}
 }
 
 // awaitMove follows the snapshots until the move is over. However the wait ends, the move goes on.
-func (a *app) awaitMove(ctx context.Context, m *moving, snapshots iter.Seq2[api.Snapshot, error]) error {
-	over, err := follow(snapshots, m.see)
+func (a *app) awaitMove(ctx context.Context, m *moveWait, snapshots iter.Seq2[api.Snapshot, error]) error {
+	over, err := follow(snapshots, m.observe)
 	switch {
 	case over && err == nil && a.format != formatJSON:
 		a.print.line(textf("%s runs on %s", m.unit, m.title))
@@ -55,8 +55,8 @@ func (a *app) awaitMove(ctx context.Context, m *moving, snapshots iter.Seq2[api.
 	case over:
 		return err
 	case ctx.Err() == context.DeadlineExceeded:
-		a.complain("%s; the move continues", joinFact(fmt.Sprintf("%s has not moved to %s in time", m.unit, m.title), m.waits))
-		a.complainMore("srrctl explain " + m.word)
+		a.printError("%s; the move continues", joinFact(fmt.Sprintf("%s has not moved to %s in time", m.unit, m.title), m.waits))
+		a.printAdvice("srrctl explain " + m.word)
 		return errDegraded
 	case ctx.Err() == nil:
 		return fmt.Errorf("the move continues, but its progress can no longer be followed: %w", err)
@@ -64,8 +64,8 @@ func (a *app) awaitMove(ctx context.Context, m *moving, snapshots iter.Seq2[api.
 	return errors.New("interrupted; the move continues")
 }
 
-// moving is a move that is waited for.
-type moving struct {
+// moveWait is a move that is waited for.
+type moveWait struct {
 	unit    service.Unit
 	word    string // names the unit in a command
 	target  routerid.ID
@@ -75,8 +75,8 @@ type moving struct {
 	blindAt time.Time // since when the answering node sees nobody; zero: it does
 }
 
-// newMoving takes the newest snapshot after the command was accepted, and the command's arguments.
-func newMoving(now *api.Snapshot, unit, node string) (*moving, error) {
+// newMoveWait takes the newest snapshot after the command was accepted, and the command's arguments.
+func newMoveWait(now *api.Snapshot, unit, node string) (*moveWait, error) {
 	key, err := now.FindUnit(unit)
 	if err != nil {
 		return nil, err
@@ -85,7 +85,7 @@ func newMoving(now *api.Snapshot, unit, node string) (*moving, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &moving{unit: key, word: unit, target: target.RouterID, title: target.Title(), after: now.Sequence}, nil
+	return &moveWait{unit: key, word: unit, target: target.RouterID, title: target.Title(), after: now.Sequence}, nil
 }
 
 // member is a service of the unit on one node.
@@ -94,8 +94,8 @@ type member struct {
 	*api.Instance
 }
 
-// see reports whether the move is over, and with an error that it has failed.
-func (m *moving) see(s *api.Snapshot) (over bool, err error) {
+// observe reports whether the move is over, and with an error that it has failed.
+func (m *moveWait) observe(s *api.Snapshot) (over bool, err error) {
 	u := s.Unit(m.unit)
 	switch {
 	case s.Sequence <= m.after:
@@ -106,7 +106,7 @@ func (m *moving) see(s *api.Snapshot) (over bool, err error) {
 		if m.blindAt.IsZero() {
 			m.blindAt = s.At
 		}
-		if s.At.Sub(m.blindAt) < restartTakes {
+		if s.At.Sub(m.blindAt) < restartGrace {
 			m.waits = s.Node + " cannot reach the other nodes"
 			return false, nil
 		}
@@ -114,7 +114,7 @@ func (m *moving) see(s *api.Snapshot) (over bool, err error) {
 	}
 	m.blindAt = time.Time{}
 	there, elsewhere := m.members(s)
-	if diagnosis.LocateUnit(s, u).Runs == api.Running && !slices.ContainsFunc(elsewhere, member.Occupies) && !slices.ContainsFunc(there, member.comesUp) {
+	if diagnosis.LocateUnit(s, u).Runs == api.Running && !slices.ContainsFunc(elsewhere, member.Occupies) && !slices.ContainsFunc(there, member.comingUp) {
 		if why := failure(there); why != "" {
 			return true, fmt.Errorf("%s has moved to %s, but %s", m.unit, m.title, why)
 		}
@@ -131,7 +131,7 @@ func (m *moving) see(s *api.Snapshot) (over bool, err error) {
 }
 
 // step says how far a move has come that still may end.
-func (m *moving) step(s *api.Snapshot, there, elsewhere []member) string {
+func (m *moveWait) step(s *api.Snapshot, there, elsewhere []member) string {
 	target, err := s.FindNode(m.target.String())
 	switch {
 	case err != nil || target.State != api.NodeUp:
@@ -149,13 +149,13 @@ func (m *moving) step(s *api.Snapshot, there, elsewhere []member) string {
 		switch {
 		case x.Runs() && x.Health != "" && x.Health != service.Up.String():
 			return "the check of " + x.name + " has not succeeded there"
-		case x.Runs() && x.comesUp():
+		case x.Runs() && x.comingUp():
 			return x.name + " is not announced there"
 		}
 	}
 	for _, x := range elsewhere {
 		switch {
-		case x.Has(api.FlagHandsOver) && !slices.ContainsFunc(there, member.comesUp) && slices.ContainsFunc(there, member.Runs):
+		case x.Has(api.FlagHandsOver) && !slices.ContainsFunc(there, member.comingUp) && slices.ContainsFunc(there, member.Runs):
 			return x.Title() + " waits for the new route"
 		case x.Occupies() && !x.Has(api.FlagHandsOver):
 			return x.name + " has not stopped on " + x.Title()
@@ -164,14 +164,14 @@ func (m *moving) step(s *api.Snapshot, there, elsewhere []member) string {
 	return "it has not started there"
 }
 
-func (m *moving) inForce(u *api.Unit) bool { return u.Moved() != nil && u.Moved().Node == m.target }
+func (m *moveWait) inForce(u *api.Unit) bool { return u.Moved() != nil && u.Moved().Node == m.target }
 
-// restartTakes is how long the target may be silent or away, or the answering node blind: a move goes
+// restartGrace is how long the target may be silent or away, or the answering node blind: a move goes
 // on after a restart of srrd or FRR.
-const restartTakes = 5 * time.Second
+const restartGrace = 5 * time.Second
 
 // obstacle says why the move does not end without an operator; "" while it still may.
-func (m *moving) obstacle(s *api.Snapshot, u *api.Unit, there, elsewhere []member) string {
+func (m *moveWait) obstacle(s *api.Snapshot, u *api.Unit, there, elsewhere []member) string {
 	for _, x := range elsewhere {
 		if x.NeedsWord || x.State == service.FailedHeld.String() {
 			return fmt.Sprintf("%s may still run on %s; see srrctl explain %s", x.name, x.Title(), m.word)
@@ -183,7 +183,7 @@ func (m *moving) obstacle(s *api.Snapshot, u *api.Unit, there, elsewhere []membe
 	}
 	down, silent := target.State == api.NodeDown, target.State == api.NodeSilent && !target.Has(api.FlagDetached)
 	switch {
-	case (down || silent) && s.At.Sub(target.Since) < restartTakes:
+	case (down || silent) && s.At.Sub(target.Since) < restartGrace:
 		return ""
 	case down:
 		return m.title + " is unreachable"
@@ -202,7 +202,7 @@ func (m *moving) obstacle(s *api.Snapshot, u *api.Unit, there, elsewhere []membe
 }
 
 // members are those on the target, and those on the other nodes that can be reached.
-func (m *moving) members(s *api.Snapshot) (there, elsewhere []member) {
+func (m *moveWait) members(s *api.Snapshot) (there, elsewhere []member) {
 	for k := range s.Services {
 		svc := &s.Services[k]
 		if svc.Unit() != m.unit {
@@ -220,9 +220,9 @@ func (m *moving) members(s *api.Snapshot) (there, elsewhere []member) {
 	return there, elsewhere
 }
 
-// comesUp reports whether a member is still starting, or waits for its first good check. Addresses are
+// comingUp reports whether a member is still starting, or waits for its first good check. Addresses are
 // announced after that.
-func (x member) comesUp() bool {
+func (x member) comingUp() bool {
 	switch {
 	case !x.Runs():
 		return x.Occupies() && !x.failed()

@@ -71,7 +71,7 @@ func TestMoveEndsInACluster(t *testing.T) {
 			run("timers hello=1s dead=4s bfd=350ms; router r1; host n1 n2 n3; lan lan1 r1 n1 n2 n3; "+c.services+"; boot", 20*time.Second)
 			run(c.before, 2*time.Second)
 			run("do n3 move web n2", 0)
-			m, err := newMoving(see(), "web", "n2")
+			m, err := newMoveWait(see(), "web", "n2")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -82,7 +82,7 @@ func TestMoveEndsInACluster(t *testing.T) {
 					run(c.after, 0)
 					step = time.Second
 				}
-				if over, err := m.see(see()); over {
+				if over, err := m.observe(see()); over {
 					if (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
 						t.Errorf("it ends with %v, want %q", err, c.want)
 					}

@@ -129,7 +129,7 @@ func TestMoveIsAwaited(t *testing.T) {
 				a := &app{Env: Env{Out: &out, Err: &errOut}, print: printer{w: &out}, format: formatTable, began: true}
 				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 				defer cancel()
-				m, err := newMoving(&before, "web", "n2")
+				m, err := newMoveWait(&before, "web", "n2")
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -18,7 +18,7 @@ type progress struct {
 
 const barWidth = 20
 
-func (p *progress) words(bar bool) string {
+func (p *progress) format(bar bool) string {
 	parts := []string{p.what}
 	if p.total > 0 {
 		percent := api.Percent(p.done, p.total)
@@ -54,7 +54,7 @@ func (v *progressView) show(all []progress) {
 		v.clear()
 		fmt.Fprint(v.Out, "\x1b[?7l") // A line that wraps could not be erased.
 		for i := range all {
-			v.print.line(text(all[i].words(true)))
+			v.print.line(text(all[i].format(true)))
 		}
 		fmt.Fprint(v.Out, "\x1b[?7h")
 		v.drawn = len(all)
@@ -68,7 +68,7 @@ func (v *progressView) show(all []progress) {
 		}
 		v.states, v.at = states, v.Now()
 		for i := range all {
-			v.print.line(text(all[i].words(false)))
+			v.print.line(text(all[i].format(false)))
 		}
 	}
 }

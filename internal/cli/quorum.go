@@ -139,7 +139,7 @@ func (a *app) changeVoters(cmd *cobra.Command, c api.VoterChange) error {
 	if err != nil {
 		return err
 	}
-	return a.answer(reply)
+	return a.printReply(reply)
 }
 
 // idleWitness reports whether the answer is that of a witness which is not one of the voters.

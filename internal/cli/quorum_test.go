@@ -10,15 +10,15 @@ import (
 	"srr/internal/api/diagnosis"
 )
 
-// bereft is a node that has lost most voters.
-type bereft struct {
+// quorumLost is a node that has lost most voters.
+type quorumLost struct {
 	*apitest.Fake
 	done []api.VoterChange
 }
 
 const loss = "n2, pi are lost for ever"
 
-func (b *bereft) ChangeVoters(_ context.Context, c api.VoterChange) (api.Reply, error) {
+func (b *quorumLost) ChangeVoters(_ context.Context, c api.VoterChange) (api.Reply, error) {
 	if c.Confirmed != loss {
 		return api.Reply{}, &api.Refusal{Rule: "recovery", Text: "nobody can check it", List: []string{"it may run twice"}, Phrase: loss, Advice: "--confirm"}
 	}
@@ -29,7 +29,7 @@ func (b *bereft) ChangeVoters(_ context.Context, c api.VoterChange) (api.Reply, 
 // TestRecover: who gives voters up has to type who they are; a script says so at once.
 func TestRecover(t *testing.T) {
 	s := newShell(t)
-	b := &bereft{Fake: s.fake}
+	b := &quorumLost{Fake: s.fake}
 	_, s.env["SRR_SOCKET"] = apitest.Serve(t, b, b)
 	for _, c := range []struct {
 		tty   bool
@@ -60,13 +60,13 @@ func TestRecover(t *testing.T) {
 	}
 }
 
-// onlyVotes is a node that answers as a witness does.
-type onlyVotes struct {
+// fakeWitness is a node that answers as a witness does.
+type fakeWitness struct {
 	*apitest.Fake
 	quorum api.Quorum
 }
 
-func (w *onlyVotes) Snapshot() api.Snapshot { return api.Snapshot{Quorum: &w.quorum} }
+func (w *fakeWitness) Snapshot() api.Snapshot { return api.Snapshot{Quorum: &w.quorum} }
 
 // TestQuorumOnWitness: a witness says that it does not vote, and its table agrees with its headline.
 func TestQuorumOnWitness(t *testing.T) {
@@ -80,7 +80,7 @@ func TestQuorumOnWitness(t *testing.T) {
 		{"n1", exitDegraded, "the loss of n1 stops strict services", "nothing"},
 	} {
 		s := newShell(t)
-		w := &onlyVotes{s.fake, api.Quorum{Node: "pi", Witness: true, Set: 2}}
+		w := &fakeWitness{s.fake, api.Quorum{Node: "pi", Witness: true, Set: 2}}
 		for name := range strings.FieldsSeq(c.voters) {
 			w.quorum.Voters = append(w.quorum.Voters, api.Voter{Name: name, Self: name == "pi"})
 		}

@@ -36,27 +36,27 @@ func (r *remote) add(f *pflag.FlagSet) {
 	f.StringVar(&r.on, "on", "", "have the web console forward the command to this `NODE`")
 }
 
-// asksNobody marks commands that need no daemon: they work on files of this host.
-const asksNobody = "asks-nobody"
+// offlineAnnotation marks commands that need no daemon: they work on files of this host.
+const offlineAnnotation = "asks-nobody"
 
 // offline marks a command and those below it.
 func offline(c *cobra.Command) *cobra.Command {
-	c.Annotations = map[string]string{asksNobody: "yes"}
+	c.Annotations = map[string]string{offlineAnnotation: "yes"}
 	return c
 }
 
 func isOffline(c *cobra.Command) bool {
 	for ; c != nil; c = c.Parent() {
 		// Words are completed by whoever parses the line that is completed.
-		if c.Annotations[asksNobody] != "" || c.Name() == cobra.ShellCompRequestCmd {
+		if c.Annotations[offlineAnnotation] != "" || c.Name() == cobra.ShellCompRequestCmd {
 			return true
 		}
 	}
 	return false
 }
 
-// reach makes the client for a command that asks somebody.
-func (a *app) reach(cmd *cobra.Command) (err error) {
+// initClient makes the client for a command that asks somebody.
+func (a *app) initClient(cmd *cobra.Command) (err error) {
 	if !isOffline(cmd) {
 		a.client, err = a.connect()
 		return err
@@ -90,15 +90,15 @@ func (a *app) server() string {
 	return a.remote.server
 }
 
-// aNode is what may be in the path of a request.
-var aNode = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
+// nodePattern is what may be in the path of a request.
+var nodePattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 
 func (a *app) connectRemote(r remote) (*client.Client, error) {
 	address := strings.TrimSuffix(strings.TrimPrefix(r.server, "https://"), "/")
 	if err := enrol.CheckServer(address); err != nil {
 		return nil, a.usage(fmt.Errorf("%w: want https://HOST:PORT, such as https://n1.example.org:8443", err))
 	}
-	if r.on != "" && !aNode.MatchString(r.on) {
+	if r.on != "" && !nodePattern.MatchString(r.on) {
 		return nil, a.usage(fmt.Errorf("--on %.80q: want the name or the router ID of a node", r.on))
 	}
 	if err := a.findFiles(&r); err != nil {
@@ -119,10 +119,10 @@ func (a *app) connectRemote(r remote) (*client.Client, error) {
 		return nil, err
 	}
 	if c := user.Leaf; identity.ExpiresSoon(c, a.Now()) {
-		a.complain("your certificate expires at %s; get a new one on the CA host with srrctl ca issue user NAME", c.NotAfter.In(a.Zone).Format(time.DateTime))
+		a.printError("your certificate expires at %s; get a new one on the CA host with srrctl ca issue user NAME", c.NotAfter.In(a.Zone).Format(time.DateTime))
 	}
 	host, _, _ := net.SplitHostPort(address) // it was checked
-	lists, err := r.lists()
+	lists, err := r.readCRLs()
 	if err != nil {
 		return nil, err
 	}
@@ -133,8 +133,8 @@ func (a *app) connectRemote(r remote) (*client.Client, error) {
 	return client.Remote(address, r.on, config), nil
 }
 
-// lists are what the user knows to be revoked; nothing, where there is no file.
-func (r *remote) lists() ([]*x509.RevocationList, error) {
+// readCRLs are what the user knows to be revoked; nothing, where there is no file.
+func (r *remote) readCRLs() ([]*x509.RevocationList, error) {
 	if r.crl == "" {
 		return nil, nil
 	}
@@ -148,14 +148,14 @@ func (r *remote) lists() ([]*x509.RevocationList, error) {
 // findFiles fills in what no flag says: from the environment, or else from the user's
 // own directory. A certificate without a key beside it has the key in its own file.
 func (a *app) findFiles(r *remote) error {
-	r.ca = cmp.Or(r.ca, a.Getenv("SRR_CA"), a.ownFile("ca.crt"))
-	r.crl = cmp.Or(r.crl, a.Getenv("SRR_CRL"), beside(r.ca, identity.FileCRLs))
+	r.ca = cmp.Or(r.ca, a.Getenv("SRR_CA"), a.userFile("ca.crt"))
+	r.crl = cmp.Or(r.crl, a.Getenv("SRR_CRL"), siblingFile(r.ca, identity.FileCRLs))
 	switch env := a.Getenv("SRR_CERT"); {
 	case r.cert != "":
 	case env != "":
 		r.cert, r.key = env, cmp.Or(r.key, a.Getenv("SRR_KEY"))
 	default:
-		r.cert, r.key = a.ownFile("user.crt"), cmp.Or(r.key, a.Getenv("SRR_KEY"), a.ownFile("user.key"))
+		r.cert, r.key = a.userFile("user.crt"), cmp.Or(r.key, a.Getenv("SRR_KEY"), a.userFile("user.key"))
 	}
 	r.key = cmp.Or(r.key, r.cert)
 	for _, f := range []*string{&r.ca, &r.crl, &r.cert, &r.key} {
@@ -170,8 +170,8 @@ func (a *app) findFiles(r *remote) error {
 	return nil
 }
 
-// beside is a file in the directory of another, if it is there.
-func beside(path, name string) string {
+// siblingFile is a file in the directory of another, if it is there.
+func siblingFile(path, name string) string {
 	other := filepath.Join(filepath.Dir(path), name)
 	if _, err := os.Stat(other); path == "" || err != nil {
 		return ""
@@ -179,8 +179,8 @@ func beside(path, name string) string {
 	return other
 }
 
-// ownFile is a file in the user's own directory for srrctl, if it is there.
-func (a *app) ownFile(name string) string {
+// userFile is a file in the user's own directory for srrctl, if it is there.
+func (a *app) userFile(name string) string {
 	dir := a.Getenv("XDG_CONFIG_HOME")
 	if home := a.Getenv("HOME"); dir == "" && home != "" {
 		dir = filepath.Join(home, ".config")

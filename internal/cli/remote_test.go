@@ -21,18 +21,18 @@ import (
 	"srr/internal/web"
 )
 
-// afar is somebody who runs srrctl on a host without srrd, against real consoles.
-type afar struct {
+// remoteUser is somebody who runs srrctl on a host without srrd, against real consoles.
+type remoteUser struct {
 	*shell // what runs, as an operator called anna; its fake is n1
 	t      *testing.T
 	pki    *identitytest.PKI
 	n1     string // HOST:PORT
 }
 
-func newAfar(t *testing.T) afar {
+func newAfar(t *testing.T) remoteUser {
 	p := identitytest.New(t, "prod")
 	f := apitest.NewFake()
-	a := afar{&shell{fake: f}, t, p, serveConsole(t, p, "n1", apitest.N1, f, "127.0.0.1:0")}
+	a := remoteUser{&shell{fake: f}, t, p, serveConsole(t, p, "n1", apitest.N1, f, "127.0.0.1:0")}
 	a.env = map[string]string{"SRR_SERVER": a.n1, "SRR_CA": a.file("ca.crt", identity.EncodeCertificates(p.CA.Certificate)), "SRR_CERT": a.as("anna", identity.Operator)}
 	return a
 }
@@ -58,7 +58,7 @@ func serveEditable(t *testing.T, p *identitytest.PKI, name string, id routerid.I
 }
 
 // file writes a file for its owner alone.
-func (a afar) file(name string, content []byte) string {
+func (a remoteUser) file(name string, content []byte) string {
 	a.t.Helper()
 	path := filepath.Join(a.t.TempDir(), name)
 	if err := os.WriteFile(path, content, 0o600); err != nil {
@@ -68,9 +68,9 @@ func (a afar) file(name string, content []byte) string {
 }
 
 // pem writes a certificate and its key into one file.
-func (a afar) pem(c tls.Certificate) string { return a.file("user.pem", a.pki.PEM(c)) }
+func (a remoteUser) pem(c tls.Certificate) string { return a.file("user.pem", a.pki.PEM(c)) }
 
-func (a afar) as(name string, role identity.Role) string {
+func (a remoteUser) as(name string, role identity.Role) string {
 	return a.pem(a.pki.User(name, role))
 }
 

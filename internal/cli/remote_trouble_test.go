@@ -83,7 +83,7 @@ func TestRefusalIsHeard(t *testing.T) {
 }
 
 // node is the certificate of a node, with its key.
-func (a afar) node() string {
+func (a remoteUser) node() string {
 	a.t.Helper()
 	dir := a.pki.Node("n3", apitest.N3)
 	var all []byte

@@ -48,7 +48,7 @@ const rootExample = `  srrctl status                       what is wrong, and wh
 
 // The groups of commands in the help.
 const (
-	groupLook    = "look"
+	groupInspect    = "look"
 	groupService = "service"
 	groupNode    = "node"
 	groupCluster = "cluster"
@@ -72,7 +72,7 @@ func (a *app) root() *cobra.Command {
 	root.PersistentFlags().VarP(&a.format, "output", "o", "output `FORMAT`: table or json")
 	root.CompletionOptions.DisableDefaultCmd = true
 	root.AddGroup(
-		&cobra.Group{ID: groupLook, Title: "Look:"},
+		&cobra.Group{ID: groupInspect, Title: "Look:"},
 		&cobra.Group{ID: groupService, Title: "Services and groups:"},
 		&cobra.Group{ID: groupNode, Title: "This node:"},
 		&cobra.Group{ID: groupCluster, Title: "Certificates and access:"},
@@ -85,7 +85,7 @@ func (a *app) root() *cobra.Command {
 			root.AddCommand(c)
 		}
 	}
-	add(groupLook, a.status(), a.nodes(), a.services(), a.groups(), a.show(), a.explain(), a.whatIf(), a.survives(), a.watch(), a.events(), a.availability(), a.output(), a.lsdb(), a.doctor(), a.quorum(), a.mirror())
+	add(groupInspect, a.status(), a.nodes(), a.services(), a.groups(), a.show(), a.explain(), a.whatIf(), a.survives(), a.watch(), a.events(), a.availability(), a.output(), a.lsdb(), a.doctor(), a.quorum(), a.mirror())
 	add(groupService, a.unitVerbs()...)
 	add(groupService, a.serviceVerbs()...)
 	add(groupService, a.configure())

@@ -116,40 +116,40 @@ func (a *app) report(cmd *cobra.Command, err error) int {
 	if refused && a.remote.on != "" {
 		text = a.remote.on + ": " + text // which speaks of "this node"
 	}
-	a.complain("%s", text)
+	a.printError("%s", text)
 	if u, ok := errors.AsType[*client.Unreachable](err); ok {
-		a.complainMore(u.Advice())
+		a.printAdvice(u.Advice())
 		return exitUnreachable
 	}
 	if n, ok := errors.AsType[*client.NoConsole](err); ok {
-		a.complainMore(n.Advice())
+		a.printAdvice(n.Advice())
 		return exitUnreachable
 	}
 	if refused {
 		for _, l := range r.List {
 			fmt.Fprintf(a.Err, "  - %s\n", escape(l))
 		}
-		a.complainMore(r.Advice)
+		a.printAdvice(r.Advice)
 		return exitRefused
 	}
 	e, ok := errors.AsType[*api.Error](err)
 	if ok && e.Kind == api.KindForbidden {
-		a.complainMore("use --cert with a certificate that has this role; on the CA host, srrctl ca issue user NAME --role " + cmp.Or(e.Needs, "operator") + " --pem FILE creates one")
+		a.printAdvice("use --cert with a certificate that has this role; on the CA host, srrctl ca issue user NAME --role " + cmp.Or(e.Needs, "operator") + " --pem FILE creates one")
 		return exitRefused
 	}
 	if ok && e.Kind == api.KindUnreachable {
-		a.complainMore("srrctl nodes, without --on; if the node is up, check there that srrd is running and its web console is listening")
+		a.printAdvice("srrctl nodes, without --on; if the node is up, check there that srrd is running and its web console is listening")
 		return exitUnreachable
 	}
 	if !a.began || ok && e.Kind == api.KindInvalid {
-		a.complainMore(howTo(cmd, strings.Fields(near)))
+		a.printAdvice(usageHint(cmd, strings.Fields(near)))
 		return exitUsage
 	}
 	return exitFailed
 }
 
-// howTo leads on from a command that was misunderstood, or to those whose names are near.
-func howTo(cmd *cobra.Command, near []string) string {
+// usageHint leads on from a command that was misunderstood, or to those whose names are near.
+func usageHint(cmd *cobra.Command, near []string) string {
 	if len(near) == 0 {
 		if cmd.Name() == "help" {
 			cmd = cmd.Parent() // which lists what there is
@@ -162,11 +162,11 @@ func howTo(cmd *cobra.Command, near []string) string {
 	return strings.Join(near, ", ")
 }
 
-func (a *app) complain(format string, args ...any) {
+func (a *app) printError(format string, args ...any) {
 	fmt.Fprintf(a.Err, "srrctl: %s\n", escape(fmt.Sprintf(format, args...)))
 }
 
-func (a *app) complainMore(advice string) {
+func (a *app) printAdvice(advice string) {
 	if advice != "" {
 		fmt.Fprintf(a.Err, "  try: %s\n", escape(advice))
 	}
@@ -179,7 +179,7 @@ func (a *app) begin(cmd *cobra.Command, _ []string) error {
 	}
 	a.began = true
 	a.print = printer{w: a.Out, color: a.OutTerminal && a.Getenv("NO_COLOR") == "" && a.Getenv("TERM") != "dumb", zone: a.Zone}
-	if err := a.reach(cmd); err != nil {
+	if err := a.initClient(cmd); err != nil {
 		return err
 	}
 	if a.pki == "" {

@@ -27,7 +27,7 @@ protects it.`,
 			if a.format == formatJSON {
 				return writeJSON(a.Out, s.Services, "  ")
 			}
-			a.print.printAlone(s.Node, diagnosis.Isolation(&s))
+			a.print.printIsolation(s.Node, diagnosis.Isolation(&s))
 			a.print.printServices(&s)
 			return nil
 		},

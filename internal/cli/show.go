@@ -92,10 +92,10 @@ func (p *printer) printService(s *api.Snapshot, svc *api.Service) {
 		"checked", interval, "actions", strings.Join(svc.Primitives, " "))
 	for i := range s.Units {
 		if u := &s.Units[i]; slices.Contains(u.Members, svc.Name) {
-			p.facts("wanted", wanted(s, u.Intent, p))
+			p.facts("wanted", describeIntent(s, u.Intent, p))
 		}
 	}
-	p.printCopies(s, svc)
+	p.printReplicas(s, svc)
 	p.heading("Instances")
 	rows := [][]cell{head("NODE", "STATE", "FOR", "HOLD", "PREFERENCE", "CLAIM", "HEALTH", "FLAGS")}
 	for i := range svc.Instances {

@@ -70,7 +70,7 @@ func (a *app) printStatus(s *api.Snapshot, problems []api.Problem) error {
 }
 
 func (p *printer) printStatus(s *api.Snapshot, problems []api.Problem) {
-	p.printAlone(s.Node, diagnosis.Isolation(s))
+	p.printIsolation(s.Node, diagnosis.Isolation(s))
 	p.printHead(s)
 	fmt.Fprintln(p.w)
 	p.printProblems(s, problems)
@@ -81,8 +81,8 @@ func (p *printer) printStatus(s *api.Snapshot, problems []api.Problem) {
 	p.printServices(s)
 }
 
-// printAlone says first what makes everything else on the screen doubtful.
-func (p *printer) printAlone(node, why string) {
+// printIsolation says first what makes everything else on the screen doubtful.
+func (p *printer) printIsolation(node, why string) {
 	if why != "" {
 		p.line(in(red, node+" is alone: "+why+"."), text(" Other nodes are shown in their last known state."))
 	}

@@ -41,7 +41,7 @@ works when srrd is not running.`,
 			if err != nil {
 				return err
 			}
-			r := &report{now: a.Now(), out: gzip.NewWriter(f)}
+			r := &supportArchive{now: a.Now(), out: gzip.NewWriter(f)}
 			r.tar = tar.NewWriter(r.out)
 			a.collect(cmd.Context(), r, path)
 			if err := errors.Join(r.err, r.tar.Close(), r.out.Close(), f.Close()); err != nil {
@@ -55,15 +55,15 @@ works when srrd is not running.`,
 	return cmd
 }
 
-// report is the archive. What cannot be had is a file that says why.
-type report struct {
+// supportArchive is the archive. What cannot be had is a file that says why.
+type supportArchive struct {
 	now time.Time
 	out *gzip.Writer
 	tar *tar.Writer
 	err error
 }
 
-func (r *report) add(name string, data []byte, err error) {
+func (r *supportArchive) add(name string, data []byte, err error) {
 	if err != nil {
 		name, data = name+".missing", append(data, "\n"+err.Error()+"\n"...)
 	}
@@ -76,7 +76,7 @@ func (r *report) add(name string, data []byte, err error) {
 }
 
 // json adds what srrd answers.
-func (r *report) json(name string, value any, err error) {
+func (r *supportArchive) json(name string, value any, err error) {
 	var b bytes.Buffer
 	if err == nil {
 		err = writeJSON(&b, value, "  ")
@@ -84,12 +84,12 @@ func (r *report) json(name string, value any, err error) {
 	r.add(name+".json", b.Bytes(), err)
 }
 
-// collectTime is for each of the things that are asked.
-const collectTime = 20 * time.Second
+// collectTimeout is for each of the things that are asked.
+const collectTimeout = 20 * time.Second
 
-func (a *app) collect(ctx context.Context, r *report, path string) {
+func (a *app) collect(ctx context.Context, r *supportArchive, path string) {
 	ask := func(name string, get func(ctx context.Context) (any, error)) {
-		ctx, cancel := context.WithTimeout(ctx, collectTime)
+		ctx, cancel := context.WithTimeout(ctx, collectTimeout)
 		defer cancel()
 		value, err := get(ctx)
 		r.json(name, value, err)
@@ -122,8 +122,8 @@ func (a *app) collect(ctx context.Context, r *report, path string) {
 		}
 		r.add("config/"+filepath.Base(file), text, err)
 	}
-	for name, argv := range facts {
-		ctx, cancel := context.WithTimeout(ctx, collectTime)
+	for name, argv := range hostCommands {
+		ctx, cancel := context.WithTimeout(ctx, collectTimeout)
 		out, err := exec.CommandContext(ctx, argv[0], argv[1:]...).CombinedOutput()
 		cancel()
 		r.add(name, secretLine.ReplaceAll(out, []byte("$1 …")), err)
@@ -132,7 +132,7 @@ func (a *app) collect(ctx context.Context, r *report, path string) {
 
 // statusText is what srrctl status prints.
 func (a *app) statusText(ctx context.Context) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, collectTime)
+	ctx, cancel := context.WithTimeout(ctx, collectTimeout)
 	defer cancel()
 	s, err := a.client.Snapshot(ctx)
 	if err != nil {
@@ -162,8 +162,8 @@ func (a *app) allCheckRuns(ctx context.Context) (map[string][]api.CheckRun, erro
 	return all, nil
 }
 
-// facts are what other programs know.
-var facts = map[string][]string{
+// hostCommands are what other programs know.
+var hostCommands = map[string][]string{
 	"host/system.txt":    {"cat", "/etc/os-release", "/proc/version", "/proc/loadavg", "/proc/meminfo"},
 	"host/addresses.txt": {"ip", "-d", "address"},
 	"host/routes.txt":    {"ip", "route", "show", "table", "all"},

@@ -59,7 +59,7 @@ func (p *printer) printSurvives(s *api.Survives, all bool) {
 	if s.Survived+s.Unknown < s.Total {
 		score.style = red
 	}
-	p.line(append([]cell{score}, text(onlies(s.Only)))...)
+	p.line(append([]cell{score}, text(describeOnlyNodes(s.Only)))...)
 	if s.EvidenceOnly {
 		p.line(text("These are the losses of nodes and voters. Routers and links are simulated only with OSPF."))
 	}
@@ -74,8 +74,8 @@ func (p *printer) printSurvives(s *api.Survives, all bool) {
 	p.list("Assumed", s.Assumptions)
 }
 
-// onlies tells which units a single node can run: the first ones of them.
-func onlies(list []api.OnlyNode) string {
+// describeOnlyNodes tells which units a single node can run: the first ones of them.
+func describeOnlyNodes(list []api.OnlyNode) string {
 	const some = 3
 	var b strings.Builder
 	for _, o := range list[:min(some, len(list))] {

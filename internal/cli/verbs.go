@@ -90,7 +90,7 @@ func (a *app) do(ctx context.Context, r api.Request) error {
 	if err != nil {
 		return err
 	}
-	return a.answer(reply)
+	return a.printReply(reply)
 }
 
 // onBehalf is who became root to ask.
@@ -101,8 +101,8 @@ func (a *app) onBehalf() string {
 	return ""
 }
 
-// answer prints what was accepted.
-func (a *app) answer(reply api.Reply) error {
+// printReply prints what was accepted.
+func (a *app) printReply(reply api.Reply) error {
 	if a.format == formatJSON {
 		return writeJSON(a.Out, reply, "  ")
 	}

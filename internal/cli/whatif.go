@@ -52,7 +52,7 @@ func (a *app) whatIf() *cobra.Command {
 		},
 		ValidArgsFunction: a.completeWhatIf,
 		RunE: func(cmd *cobra.Command, given []string) error {
-			q, err := question(given)
+			q, err := whatIfQuery(given)
 			if err != nil {
 				return err
 			}
@@ -69,16 +69,16 @@ func (a *app) whatIf() *cobra.Command {
 	}
 }
 
-// question turns the arguments into what is asked about. The words may come as
+// whatIfQuery turns the arguments into what is asked about. The words may come as
 // one argument, or as many.
-func question(given []string) (q api.WhatIfQuery, err error) {
+func whatIfQuery(given []string) (q api.WhatIfQuery, err error) {
 	if len(given) == 2 && given[0] == "config" {
 		q.ConfigFile = filepath.Base(given[1])
 		q.Config, err = readConfig(given[1])
 		return q, err
 	}
 	if q.Line = strings.Join(given, " "); strings.HasPrefix(q.Line, "config ") {
-		return question([]string{"config", strings.TrimSpace(strings.TrimPrefix(q.Line, "config"))})
+		return whatIfQuery([]string{"config", strings.TrimSpace(strings.TrimPrefix(q.Line, "config"))})
 	}
 	return q, nil
 }
@@ -126,18 +126,18 @@ func (p *printer) printOutcomes(w *api.WhatIf) {
 	rows := [][]cell{head("UNIT", "RUNS ON", "THEN ON", "GAP", "WHY")}
 	for i := range w.Units {
 		u := &w.Units[i]
-		then := text(places(u.After))
+		then := text(nodeList(u.After))
 		if u.Lost {
 			then = in(red, "nowhere")
 		}
 		if len(u.Apart) > 0 {
-			then.text += ", and cut off on " + places(u.Apart)
+			then.text += ", and cut off on " + nodeList(u.Apart)
 		}
 		gap := took(u.GapSeconds)
 		if u.Lost {
 			gap = "no end"
 		}
-		rows = append(rows, []cell{in(bold, unitTitle(u.Unit, u.Group)), text(places(u.Before)), then, text(gap), text(u.Why)})
+		rows = append(rows, []cell{in(bold, unitTitle(u.Unit, u.Group)), text(nodeList(u.Before)), then, text(gap), text(u.Why)})
 	}
 	p.table(rows...)
 	if w.Unchanged > 0 {
@@ -159,7 +159,7 @@ func unitTitle(name string, group bool) string {
 	return name
 }
 
-func places(nodes []string) string {
+func nodeList(nodes []string) string {
 	if len(nodes) == 0 {
 		return "nowhere"
 	}

@@ -201,11 +201,11 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if !q.Follow { // who follows is counted as a stream
-		leave := s.acquire(w, r, s.readings)
-		if leave == nil {
+		release := s.acquire(w, r, s.journalReads)
+		if release == nil {
 			return
 		}
-		defer leave()
+		defer release()
 	}
 	out := NewStream(w, r)
 	defer out.Close()

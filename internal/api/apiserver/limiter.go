@@ -16,33 +16,33 @@ const (
 // Limiter bound how much of something slow, or long, goes on at once. Each rank has as many as
 // the others, and one user leaves some to the rest of their rank.
 type Limiter struct {
-	each int
+	perPriority int
 
 	mu    sync.Mutex
-	taken [numPriorities]int
-	of    map[Caller]int // by rank and name
+	inUse [numPriorities]int
+	byCaller    map[Caller]int // by rank and name
 }
 
 // NewLimiter makes so many for each rank.
-func NewLimiter(each int) *Limiter { return &Limiter{each: each, of: map[Caller]int{}} }
+func NewLimiter(perPriority int) *Limiter { return &Limiter{perPriority: perPriority, byCaller: map[Caller]int{}} }
 
 // Acquire takes one, and leave gives it back; nil: there is none left for this caller.
-func (p *Limiter) Acquire(c Caller) (leave func()) {
-	who := Caller{Name: c.Name, Rank: c.Rank}
+func (p *Limiter) Acquire(c Caller) (release func()) {
+	key := Caller{Name: c.Name, Rank: c.Rank}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	rest := max(p.each/8, 1)
-	if p.taken[c.Rank] >= p.each || p.of[who] >= max(p.each-rest, 1) {
+	rest := max(p.perPriority/8, 1)
+	if p.inUse[c.Rank] >= p.perPriority || p.byCaller[key] >= max(p.perPriority-rest, 1) {
 		return nil
 	}
-	p.taken[c.Rank]++
-	p.of[who]++
+	p.inUse[c.Rank]++
+	p.byCaller[key]++
 	return sync.OnceFunc(func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.taken[c.Rank]--
-		if p.of[who]--; p.of[who] == 0 {
-			delete(p.of, who)
+		p.inUse[c.Rank]--
+		if p.byCaller[key]--; p.byCaller[key] == 0 {
+			delete(p.byCaller, key)
 		}
 	})
 }
@@ -51,7 +51,7 @@ func (p *Limiter) Acquire(c Caller) (leave func()) {
 func (p *Limiter) InUse() (n int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, t := range p.taken {
+	for _, t := range p.inUse {
 		n += t
 	}
 	return n

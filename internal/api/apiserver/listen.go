@@ -39,7 +39,7 @@ func Listen(path string) (net.Listener, error) {
 		lock.Close()
 		return nil, err
 	}
-	k := &rebindingListener{path: path, lock: lock, now: l, closed: make(chan struct{})}
+	k := &rebindingListener{path: path, lock: lock, active: l, closed: make(chan struct{})}
 	go k.monitor()
 	return k, nil
 }

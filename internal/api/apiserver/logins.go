@@ -21,7 +21,7 @@ type SessionStore interface {
 }
 
 // SetSessionStore lets the server make tokens. To be called before Serve.
-func (s *Server) SetSessionStore(d SessionStore) { s.desk = d }
+func (s *Server) SetSessionStore(d SessionStore) { s.sessions = d }
 
 var errNoConsole = &api.Refusal{Rule: "no-console", Text: "this node has no console to log in to", Advice: "set console.listen in srr.yaml, or use another node"}
 
@@ -37,8 +37,8 @@ func (s *Server) grant(w http.ResponseWriter, r *http.Request) {
 
 func (s *Server) grantTo(ctx context.Context, req *api.LoginRequest) (t api.LoginToken, err error) {
 	err = errNoConsole
-	if s.desk != nil {
-		t, err = s.desk.Grant(ctx, callerOf(ctx).author(req.OnBehalf), *req)
+	if s.sessions != nil {
+		t, err = s.sessions.Grant(ctx, callerOf(ctx).author(req.OnBehalf), *req)
 	}
 	what := fmt.Sprintf("login new %s --role %s --valid %.0fs --session %.0fs", api.Truncate(req.Name, api.MaxReason), api.Truncate(req.Role, api.MaxReason), req.ValidSeconds, req.SessionSeconds)
 	s.auditChange(ctx, what, req.OnBehalf, "a token until "+t.Expires.UTC().Format(time.RFC3339), err)
@@ -51,8 +51,8 @@ func (s *Server) logins(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	list := []api.Login{}
-	if s.desk != nil {
-		list = append(list, s.desk.Logins()...)
+	if s.sessions != nil {
+		list = append(list, s.sessions.Logins()...)
 	}
 	s.respond(w, http.StatusOK, list)
 }
@@ -64,8 +64,8 @@ func (s *Server) endLogins(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	n := 0
-	if s.desk != nil {
-		n = s.desk.EndLogins(req.Name)
+	if s.sessions != nil {
+		n = s.sessions.EndLogins(req.Name)
 	}
 	text, err := fmt.Sprintf("%d tokens and sessions of %s have ended", n, api.Truncate(req.Name, api.MaxReason)), error(nil)
 	if n == 0 {

@@ -22,7 +22,7 @@ func (s *Server) changeMirror(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	var reply api.Reply
-	m, able := s.council.(MirrorAdmin)
+	m, able := s.quorumAdmin.(MirrorAdmin)
 	switch {
 	case !slices.Contains([]string{api.MirrorCreate, api.MirrorAdd, api.MirrorAccept, api.MirrorDiscard, api.MirrorRemove, api.MirrorUpgrade, api.MirrorGrow, api.MirrorVerify, api.MirrorStopVerify}, c.Do):
 		err = invalidf("do is create, add, accept, discard, remove, upgrade, grow, verify or stop-verify")

@@ -34,7 +34,7 @@ type VoterProber interface {
 }
 
 // SetQuorumAdmin lets callers change the voters. To be called before Serve.
-func (s *Server) SetQuorumAdmin(c QuorumAdmin) { s.council = c }
+func (s *Server) SetQuorumAdmin(c QuorumAdmin) { s.quorumAdmin = c }
 
 // errNoQuorum is the answer where no file says who votes.
 var errNoQuorum = &api.Refusal{
@@ -47,7 +47,7 @@ func (s *Server) quorum(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
-	if c, able := s.council.(VoterProber); able {
+	if c, able := s.quorumAdmin.(VoterProber); able {
 		if err := c.CallVoters(r.Context()); err != nil {
 			s.fail(w, r, err)
 			return
@@ -71,10 +71,10 @@ func (s *Server) changeVoters(w http.ResponseWriter, r *http.Request) {
 	var reply api.Reply
 	switch err = validateVoterChange(&c); {
 	case err != nil:
-	case s.council == nil || s.backend.Snapshot().Quorum == nil:
+	case s.quorumAdmin == nil || s.backend.Snapshot().Quorum == nil:
 		err = errNoQuorum
 	default:
-		reply, err = s.council.ChangeVoters(r.Context(), c)
+		reply, err = s.quorumAdmin.ChangeVoters(r.Context(), c)
 	}
 	s.auditChange(r.Context(), c.CommandLine(), c.OnBehalf, reply.Text, err)
 	s.Respond(w, r, reply, err)

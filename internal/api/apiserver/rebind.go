@@ -22,7 +22,7 @@ type rebindingListener struct {
 	lock *os.File
 
 	mu     sync.Mutex
-	now    *net.UnixListener
+	active    *net.UnixListener
 	closed chan struct{}
 }
 
@@ -50,9 +50,9 @@ func (l *rebindingListener) rebindIfRemoved() {
 	if err != nil {
 		return // the directory is full: perhaps next time
 	}
-	l.now.SetUnlinkOnClose(false) // that would be the new one
-	_ = l.now.Close()
-	l.now = next
+	l.active.SetUnlinkOnClose(false) // that would be the new one
+	_ = l.active.Close()
+	l.active = next
 }
 
 func (l *rebindingListener) isClosed() bool {
@@ -67,7 +67,7 @@ func (l *rebindingListener) isClosed() bool {
 func (l *rebindingListener) current() *net.UnixListener {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.now
+	return l.active
 }
 
 // Accept implements net.Listener.
@@ -92,5 +92,5 @@ func (l *rebindingListener) Close() error {
 		return net.ErrClosed
 	}
 	close(l.closed)
-	return errors.Join(l.now.Close(), l.lock.Close())
+	return errors.Join(l.active.Close(), l.lock.Close())
 }

@@ -18,10 +18,10 @@ func TestSocketDirectory(t *testing.T) {
 	first, err := bind(filepath.Join(t.TempDir(), "s"))
 	must(err)
 	dir := t.TempDir()
-	l := &rebindingListener{path: filepath.Join(dir, "s"), now: first}
-	defer func() { l.now.Close() }()
+	l := &rebindingListener{path: filepath.Join(dir, "s"), active: first}
+	defer func() { l.active.Close() }()
 	must(os.Chmod(dir, 0o777))
-	if l.rebindIfRemoved(); l.now != first {
+	if l.rebindIfRemoved(); l.active != first {
 		t.Error("it listens in a directory that is open to all")
 	}
 	must(os.RemoveAll(dir))

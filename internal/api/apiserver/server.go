@@ -40,16 +40,16 @@ type Server struct {
 	log         *slog.Logger
 	watch       *watch
 	inspections *Limiter
-	readings    *Limiter // of the journal
+	journalReads    *Limiter // of the journal
 	encoded     atomic.Pointer[frame]
 	simulator   Simulator // nil: none
 	simulating  chan struct{}
-	desk        SessionStore // nil: nobody logs in here
+	sessions        SessionStore // nil: nobody logs in here
 	editor      Editor       // nil: services are not changed here
 	drafts      *Limiter
 	meter       Meter // nil: nothing is known
 	host        Host  // nil: nothing is known
-	council     QuorumAdmin
+	quorumAdmin     QuorumAdmin
 }
 
 // New makes a server. Serve must run for Handler's watch to send changes.
@@ -58,7 +58,7 @@ func New(b Backend, i Inspector, log *slog.Logger) *Server {
 		backend: b, inspector: i, log: log,
 		watch:       newWatch(b.Snapshot),
 		inspections: NewLimiter(maxInspections),
-		readings:    NewLimiter(maxJournalReads),
+		journalReads:    NewLimiter(maxJournalReads),
 		simulating:  make(chan struct{}, 1),
 		drafts:      NewLimiter(maxDrafts),
 	}
@@ -189,25 +189,25 @@ func (s *Server) inspect(answer func(*http.Request) (any, error)) http.HandlerFu
 }
 
 // Limit answers who finds a place.
-func (s *Server) Limit(places *Limiter, answer func(*http.Request) (any, error)) http.HandlerFunc {
+func (s *Server) Limit(limiter *Limiter, answer func(*http.Request) (any, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		leave := s.acquire(w, r, places)
-		if leave == nil {
+		release := s.acquire(w, r, limiter)
+		if release == nil {
 			return
 		}
-		defer leave()
+		defer release()
 		v, err := answer(r)
 		s.Respond(w, r, v, err)
 	}
 }
 
 // acquire takes one, or says that there is none.
-func (s *Server) acquire(w http.ResponseWriter, r *http.Request, of *Limiter) (leave func()) {
-	if leave = of.Acquire(callerOf(r.Context())); leave == nil {
+func (s *Server) acquire(w http.ResponseWriter, r *http.Request, limiter *Limiter) (release func()) {
+	if release = limiter.Acquire(callerOf(r.Context())); release == nil {
 		w.Header().Set("Retry-After", "1")
 		s.respondError(w, http.StatusServiceUnavailable, api.Error{Kind: api.KindBusy, Text: "too many requests at once, try again"})
 	}
-	return leave
+	return release
 }
 
 // The kinds of answers.

@@ -49,7 +49,7 @@ func Shop() api.Snapshot {
 		Services: shopServices(), Quorum: ShopQuorum(),
 	}
 	s.Nodes[0].ConfirmedAt, s.Nodes[1].ConfirmedAt, s.Nodes[2].ConfirmedAt = ago(12*time.Second), ago(40*time.Second), ago(10*time.Minute)
-	judge(&s)
+	addEvidence(&s)
 	s.Services[1].Protected = &api.Verdict{
 		Answer: api.AnswerNo, Cause: api.CauseNoStandby, Node: "n1", Reason: "no other node could take it over (n1: failed)", ConfirmedAt: s.Nodes[0].ConfirmedAt,
 	}
@@ -75,12 +75,12 @@ func Healthy() api.Snapshot {
 		s.Quorum.Voters[i].Stops = nil
 	}
 	diagnosis.AssessLoss(s.Quorum)
-	judge(&s)
+	addEvidence(&s)
 	return s
 }
 
-// judge adds the evidence of a cluster in which n1 and n2 pass every preflight and protect each other.
-func judge(s *api.Snapshot) {
+// addEvidence adds the evidence of a cluster in which n1 and n2 pass every preflight and protect each other.
+func addEvidence(s *api.Snapshot) {
 	yes := func(n *api.Node) *api.Verdict {
 		return &api.Verdict{Answer: api.AnswerYes, Node: n.Name, ConfirmedAt: n.ConfirmedAt}
 	}

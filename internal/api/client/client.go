@@ -24,8 +24,8 @@ type Client struct {
 	http   *http.Client
 }
 
-// answerWait is how long a daemon may take to begin an answer.
-const answerWait = 65 * time.Second
+// responseHeaderTimeout is how long a daemon may take to begin an answer.
+const responseHeaderTimeout = 65 * time.Second
 
 // New makes a client of the daemon behind a socket. It does not connect yet.
 func New(socket string) *Client {
@@ -36,7 +36,7 @@ func New(socket string) *Client {
 	base := url.URL{Scheme: "http", Host: "srrd", Path: "/" + api.Version}
 	return &Client{socket: socket, base: base, http: &http.Client{Transport: &http.Transport{
 		DialContext:           dial,
-		ResponseHeaderTimeout: answerWait,
+		ResponseHeaderTimeout: responseHeaderTimeout,
 		MaxIdleConns:          2,
 		DisableCompression:    true,
 	}}}
@@ -152,7 +152,7 @@ func (c *Client) send(ctx context.Context, method, path string, q url.Values, bo
 		return resp, nil
 	}
 	defer resp.Body.Close()
-	return nil, answerError(resp)
+	return nil, responseError(resp)
 }
 
 // cause strips the made-up URL from an error.
@@ -163,7 +163,7 @@ func cause(err error) error {
 	return err
 }
 
-func answerError(resp *http.Response) error {
+func responseError(resp *http.Response) error {
 	var body api.ErrorBody
 	b, _ := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
 	if err := json.Unmarshal(b, &body); err != nil || body.Error.Text == "" {

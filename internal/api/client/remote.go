@@ -32,7 +32,7 @@ func Remote(address, on string, config *tls.Config) *Client {
 			DialContext:           dialer.DialContext,
 			TLSClientConfig:       config,
 			TLSHandshakeTimeout:   10 * time.Second,
-			ResponseHeaderTimeout: answerWait,
+			ResponseHeaderTimeout: responseHeaderTimeout,
 			MaxIdleConns:          2,
 			DisableCompression:    true,
 		}),
@@ -47,14 +47,14 @@ type NoConsole struct {
 	Cause   error
 }
 
-func (e *NoConsole) Error() string { return e.words().what }
+func (e *NoConsole) Error() string { return e.explain().what }
 
 // Advice is the way out.
-func (e *NoConsole) Advice() string { return e.words().advice }
+func (e *NoConsole) Advice() string { return e.explain().advice }
 
 func (e *NoConsole) Unwrap() error { return e.Cause }
 
-type words struct{ what, advice string }
+type explanation struct{ what, advice string }
 
 // adviser is an error that knows the way out.
 type adviser interface {
@@ -62,25 +62,25 @@ type adviser interface {
 	Advice() string
 }
 
-func (e *NoConsole) words() words {
+func (e *NoConsole) explain() explanation {
 	if errors.Is(e.Cause, syscall.ECONNREFUSED) {
-		return words{"nothing is listening at " + e.Address, "check that srrd is running on that node and that console.listen is set in its srr.yaml, " +
+		return explanation{"nothing is listening at " + e.Address, "check that srrd is running on that node and that console.listen is set in its srr.yaml, " +
 			"or use another node: --server HOST:PORT"}
 	}
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](e.Cause); ok {
-		return words{"the server at " + e.Address + " does not belong to the cluster whose CA was given", "use --ca FILE with that cluster's ca.crt, " +
+		return explanation{"the server at " + e.Address + " does not belong to the cluster whose CA was given", "use --ca FILE with that cluster's ca.crt, " +
 			"from /etc/srr/pki on one of its nodes; if you already did, the connection is being intercepted"}
 	}
 	if c, ok := errors.AsType[x509.CertificateInvalidError](e.Cause); ok && c.Reason == x509.Expired {
-		return words{"the certificate of the node at " + e.Address + " is not valid now: " + c.Error(), "run srrctl ca renew node/NAME on the CA host, and check the clocks of both hosts"}
+		return explanation{"the certificate of the node at " + e.Address + " is not valid now: " + c.Error(), "run srrctl ca renew node/NAME on the CA host, and check the clocks of both hosts"}
 	}
 	if _, ok := errors.AsType[tls.RecordHeaderError](e.Cause); ok || errors.Is(e.Cause, http.ErrSchemeMismatch) {
-		return words{"the server at " + e.Address + " does not speak TLS", "--server with the port of console.listen in srr.yaml"}
+		return explanation{"the server at " + e.Address + " does not speak TLS", "--server with the port of console.listen in srr.yaml"}
 	}
 	if a, ok := errors.AsType[adviser](e.Cause); ok {
-		return words{a.Error(), a.Advice()}
+		return explanation{a.Error(), a.Advice()}
 	}
-	return words{"no console answers at " + e.Address + ": " + e.Cause.Error(), "check that this is the address in console.listen of that node, " +
+	return explanation{"no console answers at " + e.Address + ": " + e.Cause.Error(), "check that this is the address in console.listen of that node, " +
 		"and that no packet filter blocks it"}
 }
 

@@ -11,9 +11,9 @@ import (
 	"srr/internal/api"
 )
 
-// silence is how long a stream may say nothing at all before the daemon
+// streamIdleTimeout is how long a stream may say nothing at all before the daemon
 // counts as gone; it shows a sign of life three times as often.
-const silence = 50 * time.Second
+const streamIdleTimeout = 50 * time.Second
 
 // Watch yields the newest snapshot, and again after each change, until ctx
 // ends or the connection does. An error is the last thing that it yields.
@@ -40,10 +40,10 @@ func Stream[T any](ctx context.Context, c *Client, path string, q url.Values) it
 			return
 		}
 		defer resp.Body.Close()
-		gone := c.unreachable(fmt.Errorf("no answer for %v", silence))
-		quiet := time.AfterFunc(silence, func() { cancel(gone) })
+		gone := c.unreachable(fmt.Errorf("no answer for %v", streamIdleTimeout))
+		quiet := time.AfterFunc(streamIdleTimeout, func() { cancel(gone) })
 		defer quiet.Stop()
-		for v, err := range api.Lines[T](resp.Body, "the daemon", func() { quiet.Reset(silence) }) {
+		for v, err := range api.Lines[T](resp.Body, "the daemon", func() { quiet.Reset(streamIdleTimeout) }) {
 			if err != nil && context.Cause(ctx) == gone {
 				err = gone
 			}

@@ -1,8 +1,7 @@
-// Package alarm names the lasting conditions of a node that a person should look at.
+// Package alarm defines the persistent conditions of a node that need an operator's attention.
 package alarm
 
-// Code is the word for an alarm in the API, in metrics and in the documentation: it never
-// changes.
+// Code identifies an alarm in the API, in metrics and in the documentation. It never changes.
 type Code string
 
 // Alarms about this node.
@@ -29,7 +28,7 @@ const (
 	Unexamined     Code = "unexamined"
 	TooMany        Code = "peers"
 	Quorum         Code = "quorum"
-	Voter          Code = "voter" // about one of them
+	Voter          Code = "voter" // about one voter
 	Voters         Code = "voters"
 	Fence          Code = "fence"
 	Mirrors        Code = "mirrors"
@@ -55,11 +54,11 @@ const (
 	Publish Code = "publish"
 	Clash   Code = "clash"
 	Differs Code = "differs"
-	// Addresses: only these differ, as while nodes reload one after the other.
+	// Addresses: only the addresses differ, as during a rolling reload.
 	Addresses    Code = "addresses"
 	Lease        Code = "lease"
 	Copies       Code = "copies"
-	Copy         Code = "copy" // of this node
+	Copy         Code = "copy" // this node's replica
 	BadSector    Code = "bad-sector"
 	MirrorFormat Code = "mirror-format"
 
@@ -68,7 +67,7 @@ const (
 	SlowReplica    Code = "slow-replica"
 )
 
-// LogName is what log and journal call the alarm.
+// LogName returns the alarm's name in log and journal.
 func (c Code) LogName() string {
 	switch c {
 	case DuplicateID:

@@ -2,28 +2,27 @@ package alarm
 
 import "strings"
 
-// Severity orders what is wrong, worst first.
+// Severity orders alarms and problems, worst first.
 type Severity string
 
-// The severities: something is not served; something is degraded and needs a
-// person; worth knowing.
+// The severities: an outage, a degradation that needs an operator, and information.
 const (
 	Critical Severity = "critical"
 	Warning  Severity = "warning"
 	Notice   Severity = "notice"
 )
 
-// Kind is what is the same for all alarms with one code.
+// Kind holds the properties that all alarms with one code share.
 type Kind struct {
 	Code     Code
 	Severity Severity
-	About    string // what log and journal name behind the code: "SERVICE", "ROUTER-ID"; "": nothing
-	Advice   string // what to do, in one line; about SERVICE or ROUTER-ID. "": each alarm has its own
+	About    string // placeholder for the subject that follows the code in log and journal: "SERVICE", "ROUTER-ID" or ""
+	Advice   string // one-line remedy, may contain SERVICE or ROUTER-ID; "": each alarm has its own
 	Means    string // the cause, for the documentation, in Markdown
-	Do       string // the way out, the same
+	Do       string // the remedy, for the documentation, in Markdown
 }
 
-// Of returns what is known of a code.
+// Of returns the Kind of a code.
 func Of(c Code) Kind {
 	for _, k := range Kinds {
 		if k.Code == c {
@@ -33,12 +32,12 @@ func Of(c Code) Kind {
 	return Kind{Code: c, Severity: Warning}
 }
 
-// AdviceFor is what to do about the alarm of a service or a node.
+// AdviceFor returns Advice with the service and the node filled in.
 func (k *Kind) AdviceFor(service, node string) string {
 	return strings.NewReplacer("SERVICE", service, "ROUTER-ID", node).Replace(k.Advice)
 }
 
-// Kinds are all of them, in the order of docs/alarms.md, which is made of them: go generate ./internal/alarm.
+// Kinds lists all alarms in the order of docs/alarms.md, which go generate ./internal/alarm writes from it.
 var Kinds = []Kind{
 	{
 		Code: Medium, Severity: Critical,

@@ -8,8 +8,8 @@ import (
 // Action is a command that remedies a problem. Exactly one of Request, Mirror and Voters is set. It is
 // never confirmed in advance: a command that needs a confirmation is refused at first, as usual.
 type Action struct {
-	Title string `json:"title"` // for a button: "Clear"
-	// On is the node to which it is sent; missing: the answering node.
+	Title string `json:"title"` // button label: "Clear"
+	// On is the node to send the command to; missing: the responding node.
 	On      routerid.ID   `json:"on,omitzero"`
 	Request *Request      `json:"request,omitempty"`
 	Mirror  *MirrorChange `json:"mirror,omitempty"`
@@ -35,7 +35,7 @@ func ClearAction(on routerid.ID, name string) *Action {
 	return RequestAction("Clear", on, Request{Verb: Clear, Service: name})
 }
 
-// ReloadAction reloads the configuration of the answering node.
+// ReloadAction reloads the configuration of the responding node.
 func ReloadAction() *Action {
 	return RequestAction("Reload configuration", 0, Request{Verb: ReloadConfig})
 }
@@ -45,8 +45,7 @@ func ReadmitAction(voter string) *Action {
 	return &Action{Title: "Readmit voter", Voters: &VoterChange{Old: voter, New: voter}}
 }
 
-// alarmAction is the action of all alarms with a code; nil: there is none. Its command is part of
-// their advice.
+// alarmAction returns the default action for an alarm code, or nil. Its command is part of the default advice.
 func alarmAction(code alarm.Code, name string) *Action {
 	switch code {
 	case alarm.Failed:

@@ -6,8 +6,8 @@ import (
 	"srr/internal/alarm"
 )
 
-// NewAlarm completes an alarm with its code and what is the same for all that have it: the
-// severity, the advice and the action, unless this one has its own.
+// NewAlarm sets an alarm's code, and fills in that code's default severity, advice and action unless the alarm has its
+// own.
 func NewAlarm(code alarm.Code, a Alarm) Alarm {
 	k := alarm.Of(code)
 	a.Code = string(code)

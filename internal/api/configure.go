@@ -1,13 +1,13 @@
 package api
 
-// File is the text of a service, or "" to delete it.
+// File is a service definition; an empty text deletes the service.
 type File struct {
 	Service string `json:"service"`
 	Text    string `json:"text"`
 }
 
-// Draft is what a new text would change.
+// Draft lists the changes that a new service definition would make.
 type Draft struct {
-	Live    []string `json:"live"`    // at once
-	Blocked []string `json:"blocked"` // not while the service is active
+	Live    []string `json:"live"`    // applied immediately
+	Blocked []string `json:"blocked"` // impossible while the service is active
 }

@@ -11,5 +11,5 @@ package api
 // incompatible change of a type.
 const Version = "v1"
 
-// DefaultSocket is where the daemon listens unless it is told otherwise.
+// DefaultSocket is the default path of the daemon's control socket.
 const DefaultSocket = "/run/srr/srrd.sock"

@@ -9,8 +9,7 @@ import (
 	"srr/internal/service"
 )
 
-// FindService returns the service of that name. The error wraps ErrNotFound
-// and names what was probably meant.
+// FindService returns the named service. The error wraps ErrNotFound and suggests a similar name.
 func (s *Snapshot) FindService(name string) (*Service, error) {
 	for i := range s.Services {
 		if s.Services[i].Name == name {
@@ -29,8 +28,7 @@ func (s *Service) On(node routerid.ID) *Instance {
 	return &s.Instances[i]
 }
 
-// FindUnit returns the unit that an operator's word names: the unit of a
-// service, or a group. Where both exist and differ, "service/NAME" or
+// FindUnit resolves a name to a group, or to the unit of a service. Where both exist and differ, "service/NAME" or
 // "group/NAME" is needed.
 func (s *Snapshot) FindUnit(word string) (service.Unit, error) {
 	kind, name, qualified := strings.Cut(word, "/")
@@ -87,7 +85,7 @@ func (s *Snapshot) FindNode(word string) (*Node, error) {
 	return nil, fmt.Errorf("find node %q: several nodes have this name; use the router ID: %w", word, ErrNotFound)
 }
 
-// Title is the node's name, or its router ID where it has told none.
+// Title is the node's name, or its router ID if it has not advertised a name.
 func (n *Node) Title() string {
 	if n.Name != "" {
 		return n.Name
@@ -106,7 +104,7 @@ func (i *Instance) Title() string {
 // Has reports whether the instance carries a flag.
 func (i *Instance) Has(flag string) bool { return slices.Contains(i.Flags, flag) }
 
-// Word is the state of an instance in a word or two. What is unknown may be running.
+// Word returns a short label for the instance's state. An "unknown" instance may be running.
 func (i *Instance) Word() string {
 	config, run, _ := strings.Cut(i.State, "/")
 	switch {
@@ -177,7 +175,7 @@ func (s *Snapshot) groupNames() []string {
 	return names
 }
 
-// notFound says what does not exist, and what was probably meant.
+// notFound returns an ErrNotFound that suggests a similar known name, if there is one.
 func notFound(kind, name string, known []string) error {
 	for _, k := range known {
 		if nearlyEqual(k, name) {
@@ -190,8 +188,8 @@ func notFound(kind, name string, known []string) error {
 	return fmt.Errorf("no %s %q: %w", kind, name, ErrNotFound)
 }
 
-// nearlyEqual: one letter more, less or other, two neighbors swapped, or one
-// is the beginning of the other.
+// nearlyEqual reports whether a and b differ by one insertion, deletion, substitution or transposition, or one is a
+// prefix of the other.
 func nearlyEqual(a, b string) bool {
 	a, b = strings.ToLower(a), strings.ToLower(b)
 	if len(a) < 2 || len(b) < 2 {
@@ -213,7 +211,7 @@ func nearlyEqual(a, b string) bool {
 	return len(ra) <= 1 && len(rb) <= 1 || swapped
 }
 
-// Unit is the group or lone service with that key; nil: there is none.
+// Unit returns the group or ungrouped service with that key, or nil.
 func (s *Snapshot) Unit(key service.Unit) *Unit {
 	for i := range s.Units {
 		if s.Units[i].Key() == key {

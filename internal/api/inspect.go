@@ -9,9 +9,9 @@ import (
 	"srr/internal/base/routerid"
 )
 
-// Event is one thing that happened, and why.
+// Event is an entry of a node's journal.
 type Event struct {
-	Sequence    uint64    `json:"sequence"` // grows with each event of the answering node, across restarts
+	Sequence    uint64    `json:"sequence"` // increases with each event of the responding node, across restarts
 	Time        time.Time `json:"time"`
 	Node        string    `json:"node"`
 	Service     string    `json:"service,omitempty"`
@@ -22,35 +22,35 @@ type Event struct {
 	TookSeconds float64   `json:"took_seconds,omitempty"`
 }
 
-// EventQuery selects events. The zero value selects all that is kept.
+// EventQuery selects events. The zero value selects all retained events.
 type EventQuery struct {
 	After   uint64    // only with a higher sequence
 	Since   time.Time // only at or after
 	Node    string    // router ID or name; "": all
 	Service string    // "": all
-	Limit   int       // the newest so many of the past; 0: all
-	Follow  bool      // go on with new events
-	// Commands: only what users asked for, which is kept for a year; By: only what this user did.
+	Limit   int       // maximum number of past events, keeping the newest; 0: all
+	Follow  bool      // keep streaming new events
+	// Commands selects only user commands, which are retained for a year. By selects those of one user.
 	Commands bool
 	By       string
 }
 
-// Explain is why a unit is where it is.
+// Explain gives the reasons for a unit's placement.
 type Explain struct {
 	Unit       string      `json:"unit"`
 	Group      bool        `json:"group,omitempty"`
-	Node       string      `json:"node"`            // who explains
-	Alone      string      `json:"alone,omitempty"` // why that node sees none of the others
+	Node       string      `json:"node"`            // the responding node
+	Alone      string      `json:"alone,omitempty"` // why the responding node sees no other node
 	Verdict    string      `json:"verdict"`         // one sentence
 	Candidates []Candidate `json:"candidates"`
 	Blocking   []string    `json:"blocking,omitempty"` // facts that keep it from running now
-	Changes    []string    `json:"changes,omitempty"`  // what would change it, each with the command
-	// Objections are all rules that speak against running it on Node now, one sentence each. Of the
-	// group, and of each service, the one that decides comes first.
+	Changes    []string    `json:"changes,omitempty"`  // measures that would change the placement, each with its command
+	// Objections are all rules against running the unit on Node now, one sentence each. For the group and for each
+	// service, the deciding rule comes first.
 	Objections []string `json:"objections,omitempty"`
 }
 
-// BlockingTitle is the heading of Blocking. What runs on a node may still wait for something there.
+// BlockingTitle is the heading of Blocking. A unit that the node already holds may still be waiting there.
 func (e *Explain) BlockingTitle() string {
 	if slices.ContainsFunc(e.Candidates, func(c Candidate) bool { return c.Node == e.Node && c.Holds }) {
 		return "What it waits for on " + e.Node
@@ -65,12 +65,11 @@ type Candidate struct {
 	State    string      `json:"state,omitempty"`
 	Holds    bool        `json:"holds,omitempty"`
 	Eligible bool        `json:"eligible"`
-	WhyNot   []string    `json:"why_not,omitempty"` // what makes it not eligible
-	// Rule decided between this candidate and the next one: "preference", …
-	// "" for the last.
+	WhyNot   []string    `json:"why_not,omitempty"` // reasons why it is not eligible
+	// Rule is the rule that ranked this candidate above the next one, such as "preference"; "" for the last.
 	Rule       string   `json:"rule,omitempty"`
 	Comparison string   `json:"comparison,omitempty"` // "200 > 100"
-	Facts      []string `json:"facts,omitempty"`      // what entered its rank, in the rules' order
+	Facts      []string `json:"facts,omitempty"`      // inputs to its rank, in the order of the rules
 }
 
 // LSA is one entry of the link-state database.
@@ -78,17 +77,17 @@ type LSA struct {
 	Type          string      `json:"type"` // "router", "network", …, "opaque AS"
 	TypeCode      int         `json:"type_code"`
 	Area          string      `json:"area,omitempty"` // "" for AS scope
-	Link          string      `json:"link,omitempty"` // of link scope
+	Link          string      `json:"link,omitempty"` // set for link scope
 	ID            string      `json:"id"`
 	Advertiser    routerid.ID `json:"advertiser"`
 	AgeSeconds    int         `json:"age_seconds"`
-	Originated    time.Time   `json:"originated,omitzero"` // as its age tells, to the second
+	Originated    time.Time   `json:"originated,omitzero"` // derived from its age, to the second
 	Sequence      uint32      `json:"sequence"`            // as on the wire
 	LengthBytes   int         `json:"length_bytes"`
 	Checksum      uint16      `json:"checksum"`
 	Self          bool        `json:"self,omitempty"`
-	Decoded       []string    `json:"decoded,omitempty"`        // lines
-	DecodeFailure string      `json:"decode_failure,omitempty"` // why not
+	Decoded       []string    `json:"decoded,omitempty"`        // the content, line by line
+	DecodeFailure string      `json:"decode_failure,omitempty"` // why it could not be decoded
 	Raw           string      `json:"raw,omitempty"`            // the whole LSA in hex
 }
 
@@ -107,8 +106,8 @@ type Check struct {
 	Result string `json:"result"` // CheckOK, CheckAdvice, CheckBad, CheckUnknown
 	Found  string `json:"found,omitempty"`
 	Want   string `json:"want,omitempty"`
-	Gain   string `json:"gain,omitempty"` // what the change gains
-	Fix    string `json:"fix,omitempty"`  // the lines to enter
+	Gain   string `json:"gain,omitempty"` // the benefit of the change
+	Fix    string `json:"fix,omitempty"`  // the commands to enter
 }
 
 // The results of the doctor's checks.
@@ -119,7 +118,7 @@ const (
 	CheckUnknown = "unknown"
 )
 
-// Output is what one call of a primitive printed.
+// Output is the result and the output of one call of a primitive.
 type Output struct {
 	Service     string    `json:"service"`
 	Primitive   string    `json:"primitive"`
@@ -132,7 +131,7 @@ type Output struct {
 	Truncated   bool      `json:"truncated,omitempty"`
 }
 
-// Values is the query of a request that asks for it.
+// Values encodes the query as URL parameters.
 func (q EventQuery) Values() url.Values {
 	v := url.Values{}
 	if q.Node != "" {

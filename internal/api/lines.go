@@ -9,14 +9,13 @@ import (
 	"iter"
 )
 
-// MaxLine bounds one answer, or one message of a stream, in bytes. A snapshot of 100 nodes
-// and 1,000 services on each is below 64 MB.
+// MaxLine bounds one response, or one message of a stream, in bytes. A snapshot of 100 nodes with 1,000 services each
+// is below 64 MB.
 const MaxLine = 128 << 20
 
-// Lines yields the messages of a Stream of lines of JSON, until it ends. An error is the
-// last thing that it yields: the *Error that the other side has sent, or what is wrong with
-// the answer of whom. Alive is called for each line, also for those that only show that the
-// other side lives.
+// Lines yields the messages of a newline-delimited JSON stream until it ends. An error ends the sequence: either the
+// *Error that the server sent, or a read error that names the source. alive is called for each line, including
+// keep-alives.
 func Lines[T any](r io.Reader, source string, alive func()) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		lines := bufio.NewScanner(r)
@@ -38,7 +37,7 @@ func Lines[T any](r io.Reader, source string, alive func()) iter.Seq2[T, error] 
 	}
 }
 
-// decodeLine takes a message. One that was cut off is no JSON.
+// decodeLine decodes one message. A truncated one fails as invalid JSON.
 func decodeLine[T any](line []byte, source string) (v T, err error) {
 	var failed ErrorBody
 	if bytes.HasPrefix(line, []byte(`{"error":{`)) && json.Unmarshal(line, &failed) == nil {

@@ -5,43 +5,42 @@ import (
 	"strings"
 )
 
-// What can be done with a mirrored disk.
+// The operations on a mirrored disk.
 const (
-	MirrorCreate  = "create"  // once: the copy of a node counts, and the others are made equal to it
-	MirrorAdd     = "add"     // a new copy on a node, as after its disk was replaced
+	MirrorCreate  = "create"  // once: one node's replica is the source of the initial resync
+	MirrorAdd     = "add"     // add a replica on a node, for example after its device was replaced
 	MirrorAccept  = "accept"  // continue from a replica that is out of date, or of which the voters have no record
-	MirrorDiscard = "discard" // give up what only a copy has that was set aside by that
-	MirrorRemove  = "remove"  // a node is to have no copy any more
+	MirrorDiscard = "discard" // discard the data of a replica that accept has set aside
+	MirrorRemove  = "remove"  // remove a node's replica
 	MirrorUpgrade = "upgrade" // change to the latest on-disk format
 	MirrorGrow    = "grow"    // enlarge the disk, and its file system
 
 	MirrorVerify     = "verify"      // compare the replicas, and repair differences
-	MirrorStopVerify = "stop-verify" // cancel that
+	MirrorStopVerify = "stop-verify" // cancel the verification
 )
 
-// MirrorChange is what an operator wants of a mirrored disk.
+// MirrorChange requests an operation on a mirrored disk.
 type MirrorChange struct {
 	Service string `json:"service"`
 	// Do is one of create, add, accept, discard, remove, upgrade, grow, verify and stop-verify.
 	Do string `json:"do"`
-	// Node whose copy is meant.
+	// Node is the node whose replica is affected.
 	Node string `json:"node"`
 	// Make is the type of the file system that create makes; missing: none.
 	Make string `json:"make,omitempty"`
-	// Overwrite has create and add take devices with something on them.
+	// Overwrite lets create and add use devices that contain data.
 	Overwrite bool `json:"overwrite,omitempty"`
-	// Accepted: whoever wants accept knows what is lost by it. Without it the answer says that.
+	// Accepted confirms the data loss that accept causes. Without it, the response only describes that loss.
 	Accepted bool `json:"accepted,omitempty"`
 	// Keep is the node whose data verify keeps where no majority decides; missing: it only reports those ranges.
 	Keep string `json:"keep,omitempty"`
 	// SizeBytes is the new size for grow; missing: as much as fits on the smallest device.
 	SizeBytes int64 `json:"size_bytes,omitempty"`
-	// OnBehalf is who asked the local user, for example SUDO_USER. It is only
-	// recorded, and grants nothing.
+	// OnBehalf names the user behind the local account, for example SUDO_USER. It is only recorded and grants nothing.
 	OnBehalf string `json:"on_behalf,omitempty"`
 }
 
-// CommandLine has the flags by which data may be lost, too.
+// CommandLine returns the change as srrctl arguments, including the flags that permit data loss.
 func (c *MirrorChange) CommandLine() string {
 	text := strings.TrimSpace("mirror " + c.Do + " " + Truncate(c.Service, MaxReason) + " " + Truncate(c.Node, MaxReason))
 	if c.Overwrite {

@@ -2,7 +2,7 @@ package api
 
 import "testing"
 
-// TestMirrorChangeInWords: the journal shows whether a command was one that may lose data.
+// TestMirrorChangeInWords: the journal shows whether a command permitted data loss.
 func TestMirrorChangeInWords(t *testing.T) {
 	for want, c := range map[string]MirrorChange{
 		"mirror create disk":             {Do: MirrorCreate, Service: "disk"},

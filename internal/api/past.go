@@ -6,25 +6,23 @@ import (
 	"srr/internal/base/routerid"
 )
 
-// Past is a moment as the journal of one node tells it: what was with its own
-// instances, and what it had heard of others.
+// Past is the state at an earlier time according to one node's journal: its own instances, and its last news of other
+// nodes.
 type Past struct {
 	Node     string      `json:"node"`
 	RouterID routerid.ID `json:"router_id"`
 	At       time.Time   `json:"at"`
-	// Begins is the first entry that is kept; nothing is known of what was before
-	// it. Zero: the journal is empty.
+	// Begins is the time of the oldest retained entry; nothing earlier is known. Zero: the journal is empty.
 	Begins time.Time   `json:"begins,omitzero"`
 	States []PastState `json:"states"` // by service
-	Heard  []Event     `json:"heard"`  // the last word on each other node, in the day before
-	// Before and After are the nearest entries on both sides; Now are those of the
-	// moment itself.
+	Heard  []Event     `json:"heard"`  // the last entry about each other node in the preceding day
+	// Before and After are the nearest entries on either side of At; Now are the entries at exactly that time.
 	Before *Event  `json:"before,omitempty"`
 	Now    []Event `json:"now"`
 	After  *Event  `json:"after,omitempty"`
 }
 
-// PastState is one service of the node at a moment.
+// PastState is the state of one local service at an earlier time.
 type PastState struct {
 	Service string    `json:"service"`
 	State   string    `json:"state"`

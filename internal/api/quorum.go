@@ -9,60 +9,58 @@ import (
 // Quorum describes the voters for strict services, as the responding node sees them.
 type Quorum struct {
 	Node string `json:"node"`
-	// Witness: the node votes, and does nothing else.
+	// Witness: the node only votes.
 	Witness bool `json:"witness"`
-	// Set counts the sets of voters, each of which has decided on the next one. 0: none was
-	// founded yet, and the voters are those of the node's file.
+	// Set numbers the voter configurations, each of which has decided on its successor. 0: the quorum has not formed
+	// yet, and the voters are those of the node's configuration file.
 	Set    uint64  `json:"set"`
 	Voters []Voter `json:"voters"`
-	// Reached: a majority of them answers the node. Without one no strict service runs there for
-	// longer than its lease.
+	// Reached: a majority of the voters responds to the node. Otherwise no strict service runs there beyond its lease.
 	Reached bool `json:"reached"`
-	// Loss says what the loss of voters would stop.
+	// Loss describes the effect of losing voters.
 	Loss string `json:"loss,omitempty"`
-	// Differs is where the node's file names other voters; they do not count.
+	// Differs lists the differences between the configuration file and the actual voters. The file has no effect.
 	Differs []string `json:"differs,omitempty"`
-	// Changing is what a change of the voters that was begun on this node waits for.
+	// Changing is the condition that a voter change begun on this node is waiting for.
 	Changing string `json:"changing,omitempty"`
-	// LeaseSeconds is how long a lease lasts that this node takes.
+	// LeaseSeconds is the duration of the leases that this node acquires.
 	LeaseSeconds float64 `json:"lease_seconds,omitempty"`
 	Leases       []Lease `json:"leases,omitempty"` // of strict services and groups, by name
-	// Alarms are those of a witness, which has no other status. A server has them in its snapshot.
+	// Alarms is set only by a witness, which has no snapshot. A server reports its alarms in its snapshot.
 	Alarms []Alarm `json:"alarms,omitempty"`
 }
 
-// Voter is one of them.
+// Voter is a member of the quorum.
 type Voter struct {
 	Name    string `json:"name"`
 	Address string `json:"address"`
 	Self    bool   `json:"self,omitempty"`
-	// Fault is why it does not count; missing: it votes.
+	// Fault is the reason why the voter does not count; missing: it votes.
 	Fault string    `json:"fault,omitempty"`
-	Since time.Time `json:"since,omitzero"` // since when that is so; missing: since srrd asks it
-	// RoundTripSeconds is how long its answer took, with a new connection if a witness asks;
-	// missing: there is none.
+	Since time.Time `json:"since,omitzero"` // start of the current condition; missing: unchanged since srrd first contacted it
+	// RoundTripSeconds is the response time, including connection setup if measured by a witness; missing: no response.
 	RoundTripSeconds float64 `json:"round_trip_seconds,omitempty"`
 	// Stops are the strict services and groups that stop if this voter is lost as well.
 	Stops []string `json:"stops,omitempty"`
-	// Unwritable: the fault is that it cannot write. It answers and renews leases, but grants no new one.
+	// Unwritable: the fault is a write failure. The voter responds and renews leases, but grants no new one.
 	Unwritable bool `json:"unwritable,omitempty"`
 }
 
-// NoteWriteFault makes it the fault of a voter that answers, unless it is empty.
+// NoteWriteFault records the write fault of a responding voter. An empty fault is ignored.
 func (v *Voter) NoteWriteFault(fault string) {
 	if fault != "" {
 		v.Fault, v.Unwritable = "cannot write: "+fault, true
 	}
 }
 
-// Lease is the right to run a strict service, or all of a group.
+// Lease is the right to run a strict service or group.
 type Lease struct {
 	Unit string `json:"unit"`
-	// Holder is the node that has it; missing: none, or it is not known here.
+	// Holder is the node that holds the lease; missing: none, or unknown to the responding node.
 	Holder string `json:"holder,omitempty"`
-	// Until is when it ends unless it is renewed. Only the holder knows, and who waits for it.
+	// Until is when the lease expires unless renewed. Only the holder and nodes waiting for the lease know it.
 	Until time.Time `json:"until,omitzero"`
-	// Waits is what the answering node waits for that is to start it.
+	// Waits is the condition that the responding node is waiting for before it can start the unit.
 	Waits string `json:"waits,omitempty"`
 }
 
@@ -85,7 +83,7 @@ func (s *Service) Strict() bool {
 // IsWitness reports whether a voter is none of the cluster's nodes.
 func (s *Snapshot) IsWitness(v *Voter) bool { return s.NodeNamed(v.Name) == nil }
 
-// LeaseOf is that of the unit of a service; nil: it is not strict.
+// LeaseOf returns the lease of a service's unit, or nil if the unit is not strict.
 func (s *Snapshot) LeaseOf(svc *Service) *Lease {
 	if s.Quorum == nil {
 		return nil
@@ -118,28 +116,27 @@ func (q *Quorum) Healthy() (n int) {
 	return n
 }
 
-// VoterChange asks for other voters. Each is NODE, if it votes already or the node's file has its
-// address, or NODE=ADDRESS.
+// VoterChange requests a change of the voters. Each voter is NODE=ADDRESS, or NODE if it already votes or its address
+// is in the configuration file.
 type VoterChange struct {
-	// Voters are all that are to vote from now on.
+	// Voters is the complete new list.
 	Voters []string `json:"voters,omitempty"`
-	// Old leaves and New takes its place; the same node if it has lost what it promised.
+	// Old is replaced by New. Both name the same node if it has lost its voting state.
 	Old string `json:"old,omitempty"`
 	New string `json:"new,omitempty"`
-	// Recover: a majority of the present voters is lost for ever and cannot agree. Without Voters, the
-	// answering node votes alone.
+	// Recover: a majority of the current voters is permanently lost and cannot agree. Without Voters, the responding
+	// node becomes the only voter.
 	Recover bool `json:"recover,omitempty"`
-	// Confirmed is the phrase with which such a change was refused at first: who is lost.
+	// Confirmed repeats the phrase from the initial refusal of a recovery, which names the lost voters.
 	Confirmed string `json:"confirmed,omitempty"`
-	// LongestLeaseSeconds is the longest quorum.lease in the files of all nodes, lost ones included.
-	// Nothing strict starts before such a lease must have ended. Missing: 300, the longest there is.
+	// LongestLeaseSeconds is the longest quorum.lease configured on any node, including lost ones. No strict service
+	// starts until such a lease must have expired. Missing: 300, the maximum.
 	LongestLeaseSeconds float64 `json:"longest_lease_seconds,omitempty"`
-	// OnBehalf is who asked the local user, for example SUDO_USER. It is only
-	// recorded, and grants nothing.
+	// OnBehalf names the user behind the local account, for example SUDO_USER. It is only recorded and grants nothing.
 	OnBehalf string `json:"on_behalf,omitempty"`
 }
 
-// CommandLine are those of srrctl.
+// CommandLine returns the change as srrctl arguments.
 func (c *VoterChange) CommandLine() string {
 	switch voters := Truncate(strings.Join(c.Voters, " "), MaxAuditText); {
 	case c.Recover:

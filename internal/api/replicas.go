@@ -10,32 +10,33 @@ import (
 	"srr/internal/service"
 )
 
-// Mirror is a disk that follows its service, and of which several nodes have a copy.
+// Mirror is a disk that is replicated on several nodes and moves with its service.
 type Mirror struct {
-	// Holder: the answering node has the disk, and says how each copy is now. Another one
-	// knows from the voters which copies are good, and since when others are not.
+	// Holder: the responding node is the primary and reports the current state of each replica. Other nodes know from
+	// the voters which replicas are good, and since when the others are not.
 	Holder bool `json:"holder"`
-	// ProgressFrom is the primary from which another node has polled the progress; missing: it has none.
+	// ProgressFrom is the primary from which a non-primary has polled the progress; missing: it has no progress data.
 	ProgressFrom string `json:"progress_from,omitempty"`
 	SizeBytes    int64  `json:"size_bytes,omitempty"`
 	// Format is the on-disk format: 1, or 2 after srrctl mirror upgrade; missing: there is no record.
 	Format int `json:"format,omitempty"`
-	// Unheard: the voters have not told the answering node anything about it yet.
+	// Unheard: the responding node has no information about the mirror from the voters yet.
 	Unheard bool `json:"unheard,omitempty"`
-	// Unrecorded: the voters have no record of it, but the device of the answering node holds a replica.
+	// Unrecorded: the voters have no record of the mirror, but the responding node's device holds a replica.
 	Unrecorded bool         `json:"unrecorded,omitempty"`
-	Copies     []MirrorCopy `json:"copies"` // none, and neither Unheard nor Unrecorded: the mirror was never created
-	// Verification is the running or the last one; missing: there was none.
+	Copies     []MirrorCopy `json:"copies"` // the replicas; empty without Unheard or Unrecorded: the mirror was never created
+	// Verification is the running or the last verification; missing: there was none.
 	Verification *Verification `json:"verification,omitempty"`
-	// NextVerification is when the next one is due, by the interval of the answering node; missing: none is scheduled.
+	// NextVerification is when the next verification is due, by the responding node's interval; missing: none is
+	// scheduled.
 	NextVerification time.Time `json:"next_verification,omitzero"`
 }
 
-// MirrorCopy is the copy of one node.
+// MirrorCopy is the replica of one node.
 type MirrorCopy struct {
 	Node  string `json:"node"`
 	State string `json:"state"` // good, catching up, out of date, incomplete, set aside
-	// Since is when a copy that is not good had everything for the last time; missing: never.
+	// Since is when a replica that is not good was last up to date; missing: never.
 	Since   time.Time `json:"since,omitzero"`
 	Problem string    `json:"problem,omitempty"` // why it is not good
 	// CopiedBytes of ToCopyBytes have been compared or copied by the running or the last resync, which has
@@ -45,24 +46,26 @@ type MirrorCopy struct {
 	ToCopyBytes int64 `json:"to_copy_bytes,omitempty"`
 	SentBytes   int64 `json:"sent_bytes,omitempty"`
 	MissedBytes int64 `json:"missed_bytes,omitempty"`
-	// LeftSeconds is how long it still takes, at the recent rate; missing: nobody knows.
+	// LeftSeconds is the remaining time at the recent rate; missing: unknown.
 	LeftSeconds float64 `json:"left_seconds,omitempty"`
-	// SlowSeconds is how much later than the others it answers, if writes keep waiting for it. Only the primary knows.
+	// SlowSeconds is how far the replica's responses lag behind the others, if writes keep waiting for it. Only the
+	// primary reports it.
 	SlowSeconds float64 `json:"slow_seconds,omitempty"`
-	// Unconfirmed: it has missed no write, so its state is good, but its node is not heard. It is no redundancy.
+	// Unconfirmed: the replica has missed no write, so its state is good, but its node is not heard. It provides no
+	// redundancy.
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
 }
 
 // UpToDate reports whether the replica has every write, and its node is heard.
 func (c *MirrorCopy) UpToDate() bool { return c.State == CopyGood && !c.Unconfirmed }
 
-// The states of a copy.
+// The states of a replica.
 const (
 	CopyGood       = "good"        // it has every acknowledged write
-	CopyCatchingUp = "catching up" // it gets what it lacks
+	CopyCatchingUp = "catching up" // a resync is running
 	CopyOutOfDate  = "out of date"
-	CopyIncomplete = "incomplete" // it never had everything
-	CopySetAside   = "set aside"  // it has what no other copy has, and nobody writes to it
+	CopyIncomplete = "incomplete" // its initial resync never completed
+	CopySetAside   = "set aside"  // it has writes that no other replica has, and receives no more
 )
 
 // Good counts the replicas that are up to date.
@@ -75,7 +78,7 @@ func (m *Mirror) Good() (n int) {
 	return n
 }
 
-// Marks has a letter for each copy, such as [U?_]: up to date, unconfirmed, neither.
+// Marks returns one character per replica, such as [U?_]: up to date, unconfirmed, neither.
 func (m *Mirror) Marks() string {
 	var b strings.Builder
 	for i := range m.Copies {
@@ -91,7 +94,7 @@ func (m *Mirror) Marks() string {
 	return "[" + b.String() + "]"
 }
 
-// Of is the copy of a node; nil: it has none.
+// Of returns the replica of a node, or nil.
 func (m *Mirror) Of(node string) *MirrorCopy {
 	if i := slices.IndexFunc(m.Copies, func(c MirrorCopy) bool { return c.Node == node }); i >= 0 {
 		return &m.Copies[i]
@@ -99,7 +102,7 @@ func (m *Mirror) Of(node string) *MirrorCopy {
 	return nil
 }
 
-// Summary are its state, and how far it is.
+// Summary returns the replica's state with the progress of its resync.
 func (c *MirrorCopy) Summary() string {
 	if c.Unconfirmed {
 		return "unconfirmed"
@@ -114,7 +117,7 @@ func (c *MirrorCopy) Summary() string {
 	return words
 }
 
-// Estimate words a time that was only estimated.
+// Estimate formats an approximate duration, rounded up.
 func Estimate(seconds float64) string {
 	switch {
 	case seconds <= 59:
@@ -125,7 +128,7 @@ func Estimate(seconds float64) string {
 	return fmt.Sprintf("%.0f h", math.Ceil(seconds/3600))
 }
 
-// Lacks says what a mirrored disk of the unit waits for on the answering node; empty: nothing.
+// Lacks returns the condition that a mirrored disk of the unit waits for on the responding node, or "".
 func (s *Snapshot) Lacks(u service.Unit) string {
 	for i := range s.Services {
 		svc := &s.Services[i]
@@ -136,8 +139,8 @@ func (s *Snapshot) Lacks(u service.Unit) string {
 	return ""
 }
 
-// OldCopy is the copy on a node without which the unit cannot run there, and whose disk that is; nil:
-// as far as the answering node knows, none lacks anything.
+// OldCopy returns a stale replica that keeps the unit from running on a node, and the service it belongs to. Both are
+// nil if the responding node knows of none.
 func (s *Snapshot) OldCopy(u service.Unit, node string) (*Service, *MirrorCopy) {
 	for i := range s.Services {
 		if svc := &s.Services[i]; svc.Mirror != nil && svc.Unit() == u {

@@ -5,34 +5,34 @@ import (
 	"strings"
 )
 
-// Served is for how long a service was served, as the answering node has seen it.
+// Served is the availability of a service as observed by the responding node.
 type Served struct {
 	Service string      `json:"service"`
 	Month   ServedShare `json:"month"`
 	Year    ServedShare `json:"year"`
 }
 
-// ServedShare is what is known of some days, today included. What the node did not
-// see, because srrd did not run there, is in none of the sums.
+// ServedShare is the availability over a number of days, including today. Time during which srrd did not run on the
+// node is in none of the sums.
 type ServedShare struct {
 	Days           int     `json:"days"`
 	UpSeconds      float64 `json:"up_seconds"`
 	DownSeconds    float64 `json:"down_seconds"`
-	PlannedSeconds float64 `json:"planned_seconds"` // down as an operator wanted it, or in maintenance
+	PlannedSeconds float64 `json:"planned_seconds"` // stopped by an operator, or in maintenance
 	UnknownSeconds float64 `json:"unknown_seconds"` // the node was cut off, or could not tell
-	// Percent of up and down together, and the number of nines, 0 to 7. Missing if
-	// there was neither.
+	// Percent is the uptime as a share of uptime plus downtime, and Class its number of nines, 0 to 7. Both are missing
+	// if that sum is zero.
 	Percent *float64 `json:"percent,omitempty"`
 	Class   *int     `json:"class,omitempty"`
 }
 
-// SeenSeconds is how long anything is known of.
+// SeenSeconds is the total observed time.
 func (s *ServedShare) SeenSeconds() float64 {
 	return s.UpSeconds + s.DownSeconds + s.PlannedSeconds + s.UnknownSeconds
 }
 
-// FormatPercent is Percent in as many digits as its nines need; it is rounded down, so
-// that only what was never down is 100 %. "": there is none.
+// FormatPercent formats Percent with as many digits as its nines need, or returns "" if it is missing. It rounds down,
+// so that 100 % means no downtime.
 func (s *ServedShare) FormatPercent() string {
 	switch {
 	case s.Percent == nil:

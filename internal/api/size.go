@@ -9,7 +9,8 @@ import (
 
 var sizeText = regexp.MustCompile(`^([0-9]+(?:\.[0-9]+)?) ?(?:([KMGTP])(?:iB)?|([kmgtp])|B)?$`)
 
-// ParseSize takes bytes, or a binary unit. G and g are GiB, as for lvextend; GB could mean either, and is refused.
+// ParseSize parses a size in bytes or with a binary unit. G and g are GiB, as for lvextend; GB is ambiguous and
+// rejected.
 func ParseSize(text string) (int64, error) {
 	if m := sizeText.FindStringSubmatch(text); m != nil {
 		size, _ := strconv.ParseFloat(m[1], 64) // It is infinite if it is too large.

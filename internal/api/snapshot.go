@@ -11,20 +11,18 @@ import (
 	"srr/internal/service"
 )
 
-// Snapshot is the whole cluster as one node sees it. It is a value that is
-// published once and read by many: nobody changes it.
+// Snapshot is the whole cluster as one node sees it. It is immutable once published.
 type Snapshot struct {
 	Cluster  string      `json:"cluster"`
-	RouterID routerid.ID `json:"router_id"` // of the node that answers
-	Node     string      `json:"node"`      // its name
+	RouterID routerid.ID `json:"router_id"` // of the responding node
+	Node     string      `json:"node"`      // name of the responding node
 	Software string      `json:"software"`
-	At       time.Time   `json:"at"` // when it was true
-	// Sequence grows with every change of anything but At, within one run of
-	// the daemon.
+	At       time.Time   `json:"at"` // when the snapshot was taken
+	// Sequence increases with every change of a field other than At, within one run of the daemon.
 	Sequence uint64    `json:"sequence"`
 	Medium   Medium    `json:"medium"`
 	Gate     Gate      `json:"gate"`
-	Alarms   []Alarm   `json:"alarms"`   // of the answering node
+	Alarms   []Alarm   `json:"alarms"`   // of the responding node
 	Nodes    []Node    `json:"nodes"`    // by router ID, this one included
 	Units    []Unit    `json:"units"`    // by name
 	Services []Service `json:"services"` // by name
@@ -32,20 +30,20 @@ type Snapshot struct {
 	Quorum *Quorum `json:"quorum,omitempty"`
 }
 
-// Medium is the state of the signalling medium at the answering node.
+// Medium is the state of the signalling medium at the responding node.
 type Medium struct {
 	Kind  string    `json:"kind"`            // "ospf (frr)", or MediumPeers
 	State string    `json:"state"`           // MediumUp, MediumDown, MediumConnecting
-	Since time.Time `json:"since,omitzero"`  // in this state
+	Since time.Time `json:"since,omitzero"`  // start of this state
 	Error string    `json:"error,omitempty"` // why it is not up
-	// Neighbors are the adjacencies that are Full; or the peers that answer, and the gateway.
+	// Neighbors are the Full adjacencies or, with peers, the responding peers and the gateway.
 	Neighbors []routerid.ID `json:"neighbors,omitempty"`
 }
 
 // MediumPeers is the kind of medium in which nodes talk to each other directly.
 const MediumPeers = "peers"
 
-// Heard says for people how many neighbors or peers respond. The gateway is not counted.
+// Heard returns the number of responding neighbors or peers as text. The gateway is not counted.
 func (s *Snapshot) Heard() string {
 	count, text := len(s.Medium.Neighbors), "Full neighbor"
 	if s.Medium.Kind == MediumPeers {
@@ -69,12 +67,12 @@ const (
 	MediumConnecting = "connecting"
 )
 
-// Gate says whether the answering node may start services.
+// Gate says whether the responding node may start services.
 type Gate struct {
 	State   string    `json:"state"` // GateOpen, GateJoining, GateCutOff
 	Since   time.Time `json:"since,omitzero"`
-	Reasons []string  `json:"reasons,omitempty"` // what it waits for, if it is not open
-	OpensAt time.Time `json:"opens_at,omitzero"` // at the latest, if that is known
+	Reasons []string  `json:"reasons,omitempty"` // unmet conditions, if it is not open
+	OpensAt time.Time `json:"opens_at,omitzero"` // latest time at which it opens, if known
 }
 
 // The states of the gate.
@@ -87,56 +85,53 @@ const (
 // Severity orders alarms and problems, worst first.
 type Severity = alarm.Severity
 
-// The severities: something is not served; something is degraded and needs a
-// person; worth knowing.
+// The severities: an outage, a degradation that needs an operator, and information.
 const (
 	Critical = alarm.Critical
 	Warning  = alarm.Warning
 	Notice   = alarm.Notice
 )
 
-// Alarm is something that a person has to look at. It stands as long as its
-// cause.
+// Alarm is a condition that needs an operator's attention. It lasts as long as its cause.
 type Alarm struct {
 	Severity Severity    `json:"severity"`
-	Code     string      `json:"code"` // stable word for filters: "duplicate-router-id", "stray", …
+	Code     string      `json:"code"` // stable identifier for filters: "duplicate-router-id", "stray", …
 	Since    time.Time   `json:"since,omitzero"`
 	Service  string      `json:"service,omitempty"`
 	RouterID routerid.ID `json:"router_id,omitzero"` // of the node concerned
 	Text     string      `json:"text"`
-	Advice   string      `json:"advice,omitempty"` // what to do
-	Action   *Action     `json:"action,omitempty"` // the same as a command, if one remedies it
+	Advice   string      `json:"advice,omitempty"` // the remedy
+	Action   *Action     `json:"action,omitempty"` // the remedy in structured form, if it is a command
 }
 
-// Node is one node as the answering node knows it.
+// Node is one node as the responding node knows it.
 type Node struct {
 	RouterID routerid.ID `json:"router_id"`
-	Name     string      `json:"name,omitempty"` // "" if it never told
+	Name     string      `json:"name,omitempty"` // "" if it has never advertised one
 	Self     bool        `json:"self,omitempty"`
 	State    string      `json:"state"`            // NodeUp, …
-	Source   string      `json:"source,omitempty"` // who says so: "spf", "bfd", …
+	Source   string      `json:"source,omitempty"` // origin of the state: "spf", "bfd", …
 	Since    time.Time   `json:"since,omitzero"`
 	Software string      `json:"software,omitempty"`
 	Console  string      `json:"console,omitempty"` // address and port of its API
 	// Flags: drained, maintenance, cut off, join gate, settled, self-doubt,
 	// not durable, leaving, detached, duplicate router ID, no quorum.
 	Flags    []string      `json:"flags,omitempty"`
-	Suspects []routerid.ID `json:"suspects,omitempty"` // whom it believes to be down
-	// GateSince is since when it is joining, or has joined; zero: longer than the answering
-	// node watches.
+	Suspects []routerid.ID `json:"suspects,omitempty"` // nodes that it believes to be down
+	// GateSince is when the node began or finished joining; zero: before the responding node began to observe it.
 	GateSince time.Time `json:"gate_since,omitzero"`
-	// ConfirmedAt is when it last confirmed that its state is current, which it does once a minute;
-	// missing: its version does not.
+	// ConfirmedAt is when the node last confirmed that its state is current, which it does once a minute; missing: its
+	// version sends no confirmations.
 	ConfirmedAt time.Time `json:"confirmed_at,omitzero"`
 	Boot        string    `json:"boot,omitempty"`
 	Incarnation uint64    `json:"incarnation,omitempty"`
-	// Evidence is what it has confirmed then.
+	// Evidence is the content of that confirmation.
 	Evidence discovery.NodeEvidence `json:"-"`
-	// Expected is the key of the configuration that names it: peers or voters. Missing: it was only seen.
+	// Expected is the configuration key that names the node: peers or voters. Missing: it was only discovered.
 	Expected string `json:"expected,omitempty"`
 	// LastSeen is when its srrd was last heard, also before a restart; missing: it is heard now, or never was.
 	LastSeen time.Time `json:"last_seen,omitzero"`
-	// Awaited: it is down only in that the answering node has just started, and has not heard it yet.
+	// Awaited: the node counts as down only because the responding node has just started and has not heard it yet.
 	Awaited bool `json:"awaited,omitempty"`
 	// NoServices: it is heard, and no service is activated there.
 	NoServices bool `json:"no_services,omitempty"`
@@ -155,7 +150,7 @@ const (
 	NodeSilent  = "silent"  // can be reached, but srrd there is silent
 )
 
-// Flags of nodes and instances that this package looks at.
+// Flags of nodes and instances.
 const (
 	FlagDrained     = "drained"
 	FlagDrainedHard = "stops what cannot leave"
@@ -172,44 +167,43 @@ const (
 	FlagReleased    = "released"
 	FlagAnnounced   = "announced"
 	FlagLacking     = "lacking"         // a critical member of its group is not active there
-	FlagStrict      = "strict"          // it runs only with a lease of the voters
-	FlagOutOfDate   = "out of date"     // of a mirrored disk: the copy there lacks something
-	FlagStandby     = "standby"         // somebody else elects who runs it, and it is not the turn of this node
+	FlagStrict      = "strict"          // runs only with a lease from the voters
+	FlagOutOfDate   = "out of date"     // the node's replica of a mirrored disk is stale
+	FlagStandby     = "standby"         // the service elects its own leader, and has not elected this node
 	FlagUnhealthy   = "unhealthy"       // its check is down, so the node ranks below the healthy ones
-	FlagUnreached   = "cannot announce" // the network would not hear of one of its addresses from there
-	FlagHandsOver   = "hands over"      // it serves only until a better node does, which starts meanwhile
-	FlagDraining    = "draining"        // it hands over when its open connections have ended
-	FlagPrepared    = "prepared"        // it works beside one that hands over, and is not announced yet
+	FlagUnreached   = "cannot announce" // the node cannot announce one of the service's addresses
+	FlagHandsOver   = "hands over"      // serves only until its successor, which is starting, takes over
+	FlagDraining    = "draining"        // hands over when its open connections have closed
+	FlagPrepared    = "prepared"        // runs beside the instance that hands over, and is not announced yet
 	FlagNoQuorum    = "no quorum"
 )
 
-// Unit is what selection places: a group, or a service without one.
+// Unit is the object of placement: a group, or an ungrouped service.
 type Unit struct {
 	Name    string   `json:"name"`
 	Group   bool     `json:"group,omitempty"`
 	Members []string `json:"members"` // services in start order
 	Intent  *Intent  `json:"intent,omitempty"`
-	// Ranking are the candidates, best first, as the answering node ranks them.
+	// Ranking lists the candidates, best first, as the responding node ranks them.
 	Ranking []routerid.ID `json:"ranking,omitempty"`
-	// Eligible is how many of them may run it now, or stand by for the one that is elected.
+	// Eligible is the number of candidates that may run the unit now, or are standbys of the elected leader.
 	Eligible int `json:"eligible"`
-	// Missing are nodes that had it, cannot be reached, and have been gone for so
-	// long that they are no instances any more.
+	// Missing lists former candidates that have been unreachable for so long that their instances were dropped.
 	Missing []routerid.ID `json:"missing,omitempty"`
 }
 
-// Intent is what operators want of a unit; none: that it runs.
+// Intent is an operator's standing instruction for a unit; without one, the unit runs.
 type Intent struct {
 	Kind   string      `json:"kind"`           // IntentRun, IntentStopped, IntentPrefer
-	Node   routerid.ID `json:"node,omitzero"`  // of IntentPrefer
-	Until  time.Time   `json:"until,omitzero"` // of IntentPrefer; zero: no expiry
+	Node   routerid.ID `json:"node,omitzero"`  // set for IntentPrefer
+	Until  time.Time   `json:"until,omitzero"` // expiry of IntentPrefer; zero: none
 	Author string      `json:"author,omitempty"`
 	Reason string      `json:"reason,omitempty"`
-	// Spent: a move that is over. It changes nothing any more.
+	// Spent: the move is over and has no further effect.
 	Spent bool `json:"spent,omitempty"`
 }
 
-// Moved is the move that is in force; nil: there is none.
+// Moved returns the move that is in force, or nil.
 func (u *Unit) Moved() *Intent {
 	if u.Intent == nil || u.Intent.Kind != IntentPrefer || u.Intent.Spent {
 		return nil
@@ -224,7 +218,7 @@ const (
 	IntentPrefer  = "prefer"
 )
 
-// Why the configuration expects a node.
+// The values of Node.Expected.
 const (
 	ExpectedPeer  = "peers"
 	ExpectedVoter = "voters"
@@ -233,7 +227,7 @@ const (
 // Stopped reports whether an operator stopped the unit.
 func (u *Unit) Stopped() bool { return u.Intent != nil && u.Intent.Kind == IntentStopped }
 
-// Title is the unit in words.
+// Title returns the unit's display name.
 func (u *Unit) Title() string {
 	if u.Group {
 		return "group " + u.Name
@@ -241,7 +235,7 @@ func (u *Unit) Title() string {
 	return u.Name
 }
 
-// Word is what to type for the unit.
+// Word returns the unit's name as a command argument.
 func (u *Unit) Word() string {
 	if u.Group {
 		return "group/" + u.Name
@@ -249,5 +243,5 @@ func (u *Unit) Word() string {
 	return u.Name
 }
 
-// Key names the unit.
+// Key returns the unit's identifier.
 func (u *Unit) Key() service.Unit { return service.Unit{Name: u.Name, Group: u.Group} }

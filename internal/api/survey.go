@@ -2,30 +2,30 @@ package api
 
 import "srr/internal/base/routerid"
 
-// Survey is the network as the link-state database of the answering node has it.
+// Survey is the network topology according to the responding node's link-state database.
 type Survey struct {
 	Points []Point `json:"points"`
 	Lines  []Line  `json:"lines"`
-	Ways   []Way   `json:"ways,omitempty"` // to each address that was asked for
+	Ways   []Way   `json:"ways,omitempty"` // one for each requested address
 }
 
-// Way is what packets take to an address.
+// Way is the path that packets take to an address.
 type Way struct {
-	Path []int  `json:"path"` // indices of the points that they pass
-	End  string `json:"end"`  // how it ends: "delivered", "no route", …
+	Path []int  `json:"path"` // indices into Points
+	End  string `json:"end"`  // outcome: "delivered", "no route", …
 }
 
-// Point is a router, or a network that several routers are on.
+// Point is a vertex of the topology: a router or a transit network.
 type Point struct {
-	RouterID routerid.ID `json:"router_id,omitzero"` // none: a network
+	RouterID routerid.ID `json:"router_id,omitzero"` // missing for a network
 	Network  string      `json:"network,omitempty"`  // prefix
 	ID       string      `json:"id"`                 // router ID, or area and link-state ID
 	Areas    []string    `json:"areas"`
 	Border   bool        `json:"border,omitempty"`   // area border router
-	External bool        `json:"external,omitempty"` // announces what is not OSPF's
+	External bool        `json:"external,omitempty"` // AS boundary router
 }
 
-// Line joins two points, by their indices.
+// Line is an edge between two points, given by their indices.
 type Line struct {
 	From int    `json:"from"`
 	To   int    `json:"to"`

@@ -11,11 +11,11 @@ import "time"
 type Verdict struct {
 	// Answer is yes only with recent, positive evidence; else no, unknown or not applicable.
 	Answer Answer `json:"answer"`
-	// Node serves it, or would take over. With another answer than yes, it is the node that the reason is about.
+	// Node serves the service, or would take over. If the answer is not yes, it is the node that the reason refers to.
 	Node string `json:"node,omitempty"`
-	// Cause is a stable word for why the answer is not yes.
+	// Cause is a stable identifier of the reason why the answer is not yes.
 	Cause  Cause  `json:"cause,omitempty"`
-	Reason string `json:"reason,omitempty"` // the same for people
+	Reason string `json:"reason,omitempty"` // human-readable form of Cause
 	// ConfirmedAt is when the oldest evidence was last confirmed; missing: there is none.
 	ConfirmedAt time.Time `json:"confirmed_at,omitzero"`
 }
@@ -28,7 +28,7 @@ const (
 	AnswerYes           Answer = "yes"
 	AnswerNo            Answer = "no"
 	AnswerUnknown       Answer = "unknown"        // evidence is missing or stale
-	AnswerNotApplicable Answer = "not applicable" // an operator wants it so
+	AnswerNotApplicable Answer = "not applicable" // intended by an operator
 )
 
 // Cause is why a verdict is not yes.
@@ -40,7 +40,7 @@ const (
 	CauseNotAnnounced Cause = "not-announced" // an address is, or would be, missing
 	CauseUnhealthy    Cause = "unhealthy"     // the health check does not pass
 	CauseNoStandby    Cause = "no-standby"    // no other node is eligible
-	CauseRestarting   Cause = "restarting"    // the same, because srrd is detached there for a restart
+	CauseRestarting   Cause = "restarting"    // no other node is eligible because srrd is detached there for a restart
 	CauseDiffers      Cause = "differs"       // the standby has another definition
 	CausePreflight    Cause = "preflight"
 	CauseQuorum       Cause = "quorum"    // the standby would have no majority of voters that can write
@@ -49,7 +49,7 @@ const (
 
 // The causes of AnswerUnknown.
 const (
-	CauseNotSeen    Cause = "not-seen"    // the answering node cannot tell where the service runs
+	CauseNotSeen    Cause = "not-seen"    // the responding node cannot tell where the service runs
 	CausePending    Cause = "pending"     // the first check or preflight has not finished
 	CauseCheckError Cause = "check-error" // the health check cannot run
 	CauseStale      Cause = "stale"
@@ -69,8 +69,8 @@ func (v *Verdict) Yes() bool { return v != nil && v.Answer == AnswerYes }
 // Green reports whether the verdict leaves nothing to report.
 func (v *Verdict) Green() bool { return v.Yes() || v != nil && v.Answer == AnswerNotApplicable }
 
-// Severity is that of the problem which a verdict that is not green stands for. What passes by itself, or
-// belongs to a rolling upgrade, is a notice.
+// Severity returns the severity of the problem for a verdict that is not green. Transient causes and those of a rolling
+// upgrade are notices.
 func (v *Verdict) Severity() Severity {
 	switch v.Cause {
 	case CausePending, CauseRestarting, CauseOldVersion:

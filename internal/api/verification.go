@@ -10,7 +10,7 @@ import (
 type Verification struct {
 	State string    `json:"state"` // running, paused, complete, stopped
 	Began time.Time `json:"began"`
-	Ended time.Time `json:"ended,omitzero"` // of a complete one
+	Ended time.Time `json:"ended,omitzero"` // set when complete
 	// Paused is why it makes no progress.
 	Paused string `json:"paused,omitempty"`
 	// Keep is the node whose data are kept where no majority decides.
@@ -18,14 +18,14 @@ type Verification struct {
 	// CheckedBytes of ToCheckBytes have been compared. With Keep that may be a part of the disk.
 	CheckedBytes int64 `json:"checked_bytes"`
 	ToCheckBytes int64 `json:"to_check_bytes"`
-	// LeftSeconds is how long it still takes at the recent rate; missing: it is unknown.
+	// LeftSeconds is the remaining time at the recent rate; missing: unknown.
 	LeftSeconds   float64 `json:"left_seconds,omitempty"`
 	RepairedBytes int64   `json:"repaired_bytes"`
 	// DifferingBytes differ between the replicas, and were not repaired.
 	DifferingBytes int64 `json:"differing_bytes"`
 	// EarlierBytes differed before a running or paused verification began.
 	EarlierBytes int64 `json:"earlier_bytes,omitempty"`
-	// Span reaches from the first of them to the last.
+	// Span extends from the first differing byte to the last.
 	Span DiskRange `json:"span,omitzero"`
 	// Ranges are the first 100 differing ranges. Only the primary that has found them can supply them.
 	Ranges []DiskRange `json:"ranges,omitempty"`
@@ -53,7 +53,7 @@ func (v *Verification) Active() bool {
 	return v != nil && (v.State == VerifyRunning || v.State == VerifyPaused)
 }
 
-// Words are its state and its findings.
+// Words returns the state and the findings as text.
 func (v *Verification) Words() string {
 	words := v.State
 	switch v.State {
@@ -83,8 +83,8 @@ func (v *Verification) Words() string {
 	return words + ": no differences"
 }
 
-// Differences says what differs between the replicas; empty: nothing is known to. The last result stands until the
-// next verification is over.
+// Differences describes the known differences between the replicas, or returns "". The last result stands until the
+// next verification has ended.
 func (m *Mirror) Differences() string {
 	v := m.Verification
 	if v == nil {
@@ -122,7 +122,7 @@ func Percent(done, total int64) int {
 	return min(int(100*float64(done)/float64(total)), 99)
 }
 
-// ByteSize is a number of bytes for people.
+// ByteSize formats a number of bytes with a binary unit.
 func ByteSize(bytes int64) string {
 	units := []string{"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"}
 	size, i := float64(bytes), 0

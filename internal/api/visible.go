@@ -7,13 +7,11 @@ import (
 	"unicode/utf8"
 )
 
-// Visible makes text from elsewhere harmless to whoever looks at it: whatever is not
-// printable (control characters of both sets, formatting characters such as
-// the direction overrides, broken UTF-8) becomes visible as \xNN or \uNNNN.
+// Visible makes untrusted text safe to display. Everything unprintable (C0 and C1 controls, formatting characters such
+// as direction overrides, invalid UTF-8) is escaped as \xNN or \uNNNN.
 func Visible(s string) string { return escapeExcept(s, "") }
 
-// VisibleLines is Visible for text of several lines: line feeds and tabs stay,
-// and the carriage return of a CR LF vanishes.
+// VisibleLines is Visible for multi-line text: line feeds and tabs are kept, and CR LF becomes LF.
 func VisibleLines(s string) string {
 	return escapeExcept(strings.ReplaceAll(s, "\r\n", "\n"), "\n\t")
 }

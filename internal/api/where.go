@@ -9,17 +9,17 @@ import (
 // Runs says whether a service runs.
 type Runs string
 
-// The answers.
+// The values of Runs.
 const (
 	Running    Runs = "running"
 	NotRunning Runs = "not running"
 	NotKnown   Runs = "not known"
 )
 
-// Why is the reason why a service does not run, or why nobody can tell.
+// Why is the reason why a service is not running, or why that is unknown.
 type Why string
 
-// The reasons for NotRunning; all but the last three are no outage.
+// The reasons for NotRunning. Only the last three are outages.
 const (
 	WhyStopped    Why = "stopped by an operator"
 	WhyNotOffered Why = "not activated on any node"
@@ -38,7 +38,7 @@ const (
 	WhyNoQuorum Why = "this node has no quorum, and does not hear all nodes that have it"
 )
 
-// Select are the instances of which something is true.
+// Select returns the instances that match a predicate.
 func (s *Service) Select(is func(*Instance) bool) (list []*Instance) {
 	for i := range s.Instances {
 		if is(&s.Instances[i]) {
@@ -48,13 +48,12 @@ func (s *Service) Select(is func(*Instance) bool) (list []*Instance) {
 	return list
 }
 
-// Runs reports whether the instance is started, and not merely the last word
-// of a node that cannot be reached any more.
+// Runs reports whether the instance is started. The last known state of an unreachable node does not count.
 func (i *Instance) Runs() bool {
 	return i.State == service.Started.String() && i.Hold != Released && i.Hold != Unknown && i.LastKnown.IsZero()
 }
 
-// Offered reports whether the instance's node takes part, or tried to.
+// Offered reports whether the instance's node is a candidate for the service, or has tried to become one.
 func (i *Instance) Offered() bool {
 	switch i.State {
 	case service.Disabled.String(), service.Inactive.String(), service.Deactivated.String():
@@ -63,14 +62,14 @@ func (i *Instance) Offered() bool {
 	return true
 }
 
-// Running returns the instances that run. Of the two in a move that overlaps only one counts: the
-// holder until its successor is announced.
+// Running returns the running instances. Of the two in an overlapping move only one counts: the holder, until its
+// successor is announced.
 func (s *Service) Running() []*Instance {
 	on := s.Select((*Instance).Runs)
 	gives := func(i *Instance) bool { return i.Has(FlagHandsOver) }
 	prepared := func(i *Instance) bool { return i.Has(FlagPrepared) }
 	switch {
-	case len(on) == 2 && prepared(on[0]) != prepared(on[1]): // also when the move rests, or was called off
+	case len(on) == 2 && prepared(on[0]) != prepared(on[1]): // also if the move is stalled or was canceled
 		return slices.DeleteFunc(on, prepared)
 	case !slices.ContainsFunc(on, gives):
 		return on
@@ -87,8 +86,8 @@ func (s *Service) InTransition() []*Instance {
 	})
 }
 
-// Occupies reports whether something of the service is on the instance's node, or
-// may be: also what holds nobody up any more, while it is still being stopped.
+// Occupies reports whether the service is or may be present on the instance's node. That includes an instance that no
+// longer blocks other nodes but is still being stopped.
 func (i *Instance) Occupies() bool {
 	var s service.State
 	return i.Hold != Released || s.UnmarshalText([]byte(i.State)) == nil && s.Held()

@@ -24,7 +24,6 @@ it up: without it, no certificate can be issued, renewed or revoked.
 
 These commands work on local files and need no daemon.`
 
-// authority is srrctl ca.
 func (a *app) authority() *cobra.Command {
 	c := &cobra.Command{
 		Use: "ca COMMAND", Short: "Manage the CA and the certificates of nodes and users", Long: caLong,
@@ -49,8 +48,7 @@ func (a *app) authority() *cobra.Command {
 
 func (a *app) caDir() string { return filepath.Join(a.pki, identity.DirCA) }
 
-// withCA opens the CA for one command. Without cleanup, whoever waits would wait
-// until srrctl ends.
+// withCA opens the CA for the duration of f, so that other processes need not wait for its lock until srrctl exits.
 func (a *app) withCA(f func(*ca.CA) error) error {
 	c, err := ca.OpenActive(a.caDir())
 	if err != nil {
@@ -115,7 +113,7 @@ func (a *app) publish(c *ca.CA) error {
 		return err
 	}
 	defer dir.Close()
-	if _, err := dir.Lstat(identity.FileCA); err != nil { // one with several CAs is kept
+	if _, err := dir.Lstat(identity.FileCA); err != nil { // an existing file, which may list several CAs, is kept
 		if err := atomicfile.WriteFile(dir, identity.FileCA, identity.EncodeCertificates(c.Certificate), 0o644); err != nil {
 			return fmt.Errorf("write %s: %w", identity.FileCA, err)
 		}
@@ -263,5 +261,5 @@ func stateOf(e *ca.Entry, now time.Time) string {
 	return "good"
 }
 
-// ofKind takes KIND/NAME apart.
+// ofKind returns NAME from KIND/NAME if the kind matches.
 func ofKind(s, kind string) (name string, ok bool) { return strings.CutPrefix(s, kind+"/") }

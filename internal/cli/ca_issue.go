@@ -36,7 +36,7 @@ srrctl join, because the node's keys then never leave it.`,
 	return c
 }
 
-// nodeFlags say what a node's certificates will say.
+// nodeFlags are the flags for the content of a node's certificates.
 type nodeFlags struct {
 	id  string
 	dns []string
@@ -49,7 +49,7 @@ func (f *nodeFlags) add(c *cobra.Command) {
 	c.Flags().StringArrayVar(&f.ips, "ip", nil, "`ADDRESS` under which browsers reach the node; may be repeated")
 }
 
-// node is what they say. Without a router ID it is a witness.
+// node converts the flags. Without a router ID the result is a witness.
 func (f *nodeFlags) node(name string) (ca.Node, error) {
 	n := ca.Node{Name: name, DNS: f.dns}
 	if f.id != "" {
@@ -99,7 +99,7 @@ secret as a password.`,
 	return c
 }
 
-// certify makes the keys of a node and writes them with their certificates.
+// certify generates a node's keys and writes them with their certificates.
 func (a *app) certify(n ca.Node, dir string) error {
 	if err := checkNoKeys(dir); err != nil {
 		return err
@@ -145,8 +145,8 @@ func (a *app) nodeDir(out string, here bool, name string) string {
 	return name
 }
 
-// checkNoKeys refuses to replace keys: records that an old one signed are flooded
-// still, and others may know it.
+// checkNoKeys refuses to replace keys: records signed with the old key may still be in the network, and peers may have
+// cached it.
 func checkNoKeys(dir string) error {
 	for _, f := range []string{identity.FileNodeKey, identity.FileRecordsKey} {
 		if _, err := os.Lstat(filepath.Join(dir, f)); err == nil {
@@ -156,7 +156,7 @@ func checkNoKeys(dir string) error {
 	return nil
 }
 
-// deliver writes the directory of a node and says what it is.
+// deliver writes a node's certificate directory and prints a summary.
 func (a *app) deliver(c *ca.CA, dir string, certs ca.NodeCertificates, keys *ca.PrivateKeys) error {
 	list, err := c.CRL(a.Now())
 	if err != nil {
@@ -281,7 +281,7 @@ func (a *app) writeUser(c *ca.CA, name string, role identity.Role, p12, pem stri
 	return nil
 }
 
-// writeSecret writes a file for its owner alone.
+// writeSecret writes a file that only its owner can read.
 func writeSecret(path string, b []byte) error {
 	dir, err := os.OpenRoot(filepath.Dir(path))
 	if err != nil {

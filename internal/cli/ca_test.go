@@ -26,7 +26,7 @@ type files struct {
 	*shell
 	t      *testing.T
 	dir    string
-	golden string // directory of what must be printed
+	golden string // directory of the expected outputs
 }
 
 func newFiles(t *testing.T) files {
@@ -35,7 +35,7 @@ func newFiles(t *testing.T) files {
 	return files{&shell{env: map[string]string{"SRR_SOCKET": "/nonexistent"}}, t, filepath.Join(t.TempDir(), "pki"), golden}
 }
 
-// do runs one command line that must work, or with an error that must not and says why.
+// do runs one command line. It must succeed or, if wrong is set, fail with that text.
 func (f files) do(line, wrong string) string {
 	f.t.Helper()
 	code, out, errOut := f.run(f.t.Context(), append(strings.Fields(line), "--dir", f.dir)...)
@@ -65,7 +65,7 @@ func TestCA(t *testing.T) {
 	f.do("ca init --cluster shop", "belongs to cluster shop")
 	os.Remove(filepath.Join(f.dir, identity.FileCA))
 	f.do("ca init --cluster shop", "a CA already exists")
-	f.do("ca crl", "") // which puts the CA's certificate back
+	f.do("ca crl", "") // restores the CA's certificate
 
 	f.do("ca issue node n1", "--router-id")
 	f.do("ca issue node n1 --router-id 10.0.0.1 --ip n1", "want an address")
@@ -142,16 +142,16 @@ func checkP12(t *testing.T, out, file string) {
 	if err != nil || cert.Subject.CommonName != "bob" || len(cas) != 1 || len(password) != 19 {
 		t.Errorf("%v, password %q", err, password)
 	}
-	// Keychain takes a file with PBES2 (RFC 8018, appendix A.4) for one with a wrong password.
+	// Keychain reports a wrong password for a file that uses PBES2 (RFC 8018, appendix A.4).
 	if bytes.Contains(b, []byte("\x2a\x86\x48\x86\xf7\x0d\x01\x05\x0d")) {
 		t.Error("macOS does not read it")
 	}
 }
 
-// A token on the host of the CA, and join on another one.
+// TestTokenAndJoin creates a token on the CA host and joins with it on another host.
 func TestTokenAndJoin(t *testing.T) {
 	here, there := newFiles(t), newFiles(t)
-	here.now, there.now = time.Now, time.Now // TLS looks at the clock
+	here.now, there.now = time.Now, time.Now // TLS uses the real clock
 	here.do("ca init --cluster shop", "")
 	here.do("ca issue node n1 --router-id 10.0.0.1 --here", "")
 	s := httptest.NewUnstartedServer(&enrol.Handler{Dir: filepath.Join(here.dir, identity.DirCA), Log: slog.New(slog.DiscardHandler), Now: here.now})
@@ -167,7 +167,7 @@ func TestTokenAndJoin(t *testing.T) {
 	there.do("join", "join needs a token")
 	there.do("join x", "not an enrollment token")
 	there.do("join "+token[:len(token)-1]+"!", "damaged")
-	there.stdin = out // where no other user of the host reads it
+	there.stdin = out // unlike an argument, invisible to other users of the host
 	if out := there.do("join", ""); !strings.Contains(out, "node n2 (10.0.0.2) of cluster shop") {
 		t.Errorf("%s", out)
 	}
@@ -179,7 +179,7 @@ func TestTokenAndJoin(t *testing.T) {
 	there.do("join "+token, "was used")
 }
 
-// TestWitness: a token without a router ID is that of a node that only votes.
+// TestWitness: a token without a router ID enrolls a witness.
 func TestWitness(t *testing.T) {
 	here, pi := newFiles(t), newFiles(t)
 	here.now, pi.now = time.Now, time.Now
@@ -279,7 +279,7 @@ func TestReplaceStepsOnTheWrongHost(t *testing.T) {
 	n2.do("ca replace trust "+filepath.Join(pi.dir, identity.FileCA), "already in use")
 }
 
-// TestInvalidCAIssuesNothing, but still lists and revokes.
+// TestInvalidCAIssuesNothing: an invalid CA still lists and revokes certificates.
 func TestInvalidCAIssuesNothing(t *testing.T) {
 	for _, year := range []int{1970, 2200} {
 		f := newFiles(t)

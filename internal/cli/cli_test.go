@@ -32,7 +32,7 @@ type shell struct {
 	printed func(text string)
 }
 
-// screen is an output of a shell.
+// screen captures the output of a shell.
 type screen struct {
 	text    strings.Builder
 	printed func(string)
@@ -66,8 +66,7 @@ func (s *shell) run(ctx context.Context, args ...string) (code int, out, errOut 
 	return code, o.text.String(), e.text.String()
 }
 
-// TestGolden compares what each command prints with testdata/NAME.txt, written
-// by go test -update.
+// TestGolden compares each command's output with testdata/NAME.txt, which go test -update writes.
 func TestGolden(t *testing.T) {
 	s := newShell(t)
 	for name, c := range map[string]struct {
@@ -127,7 +126,7 @@ func golden(t *testing.T, path, got string) {
 	}
 }
 
-// assertHarmless fails on every character that a terminal could obey.
+// assertHarmless fails on any character that a terminal would interpret.
 func assertHarmless(t *testing.T, out string) {
 	t.Helper()
 	for i, r := range out {
@@ -221,7 +220,7 @@ func TestVerbs(t *testing.T) {
 	}
 }
 
-// words writes down what a command asks for.
+// words formats a command for comparison.
 func words(c api.Command) string {
 	w := []string{string(c.Verb)}
 	add := func(is bool, format string, v ...any) {

@@ -11,14 +11,13 @@ import (
 	"srr/internal/api"
 )
 
-// completionTimeout is how long a shell waits for words.
+// completionTimeout is how long shell completion waits for the daemon.
 const completionTimeout = time.Second
 
-// completable is what may be put on a command line; names come from other nodes.
+// completable matches names that are safe on a command line. Names come from other nodes and are untrusted.
 var completable = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._/-]*$`)
 
-// complete offers the words that pick finds in the snapshot; none if the
-// daemon does not answer.
+// complete returns the candidates that pick finds in the snapshot, or none if the daemon does not respond.
 func (a *app) complete(pick func(*api.Snapshot) []string) ([]string, cobra.ShellCompDirective) {
 	ctx, cancel := context.WithTimeout(context.Background(), completionTimeout)
 	defer cancel()

@@ -8,14 +8,14 @@ import (
 	"srr/internal/api"
 )
 
-// whatIfWords are what what-if can be asked about.
+// whatIfWords are the first words of what-if scenarios.
 var whatIfWords = []string{
 	"power-off", "power-on", "router-off", "link-down", "site-off", "partition", "fail", "kill", "pause", "suspend", "config", "do",
 	"move", "unmove", "start", "stop", "run", "activate", "deactivate", "enable", "disable", "restart", "reload",
 	"check", "clear", "confirm-stopped", "drain", "undrain", "maintenance", "shutdown", "detach",
 }
 
-// What each word takes, one after the other; the last goes on.
+// whatIfArguments has a completer for each argument of a scenario. The last one repeats; nil offers nothing.
 var whatIfArguments = map[string][]func(*api.Snapshot) []string{
 	"power-off": {nodeNames}, "power-on": {nodeNames}, "link-down": {nodeNames}, "partition": {nil, nodeNames},
 	"fail": {allServices, fixed("on"), nodeNames, nil}, "kill": {nodeNames, fixed("srrd", "ospfd"), fixed("never"), nil},

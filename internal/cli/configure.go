@@ -24,7 +24,7 @@ Nodes do not configure each other: this command contacts each node directly, wit
 certificate. It requires the administrator role, and edit: true in the console section
 of each node's srr.yaml.`
 
-// configureResult is what a node says of a text.
+// configureResult is one node's response to a service definition.
 type configureResult struct {
 	Node string `json:"node"`
 	*api.Draft
@@ -34,7 +34,6 @@ type configureResult struct {
 	client *client.Client
 }
 
-// configure is srrctl configure.
 func (a *app) configure() *cobra.Command {
 	file, remove, yes := "", false, false
 	c := &cobra.Command{
@@ -78,7 +77,7 @@ func (a *app) configure() *cobra.Command {
 	return c
 }
 
-// maxText is more than a node takes.
+// maxText exceeds the largest definition that a node accepts.
 const maxText = 512 << 10
 
 func (a *app) readText(file string) (string, error) {
@@ -98,8 +97,7 @@ func (a *app) readText(file string) (string, error) {
 	return string(b), err
 }
 
-// consoles are the nodes of these names, each with a connection of its own; without a name, the
-// one that is asked.
+// consoles returns a client for each named node or, without names, for the responding node.
 func (a *app) consoles(ctx context.Context, names []string) ([]*configureResult, error) {
 	snap, err := a.client.Snapshot(ctx)
 	if err != nil {
@@ -131,7 +129,7 @@ func (a *app) consoles(ctx context.Context, names []string) ([]*configureResult,
 	return all, nil
 }
 
-// configureOn asks each node, and has the text saved if all of them would take it.
+// configureOn validates the definition on each node and, with save, stores it if all of them accept it.
 func (a *app) configureOn(ctx context.Context, nodes []*configureResult, f api.File, save bool) (err error) {
 	for _, n := range nodes {
 		d, failed := n.client.Check(ctx, f)
@@ -147,7 +145,7 @@ func (a *app) configureOn(ctx context.Context, nodes []*configureResult, f api.F
 			break
 		}
 		reply, failed := n.client.Save(ctx, f)
-		if n.Saved = &reply; failed != nil { // it has changed its mind, or is gone
+		if n.Saved = &reply; failed != nil { // its state has changed since the check, or it is unreachable
 			n.Saved, n.Problems, err = nil, problemsOf(failed), errNotAccepted
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"srr/internal/identity"
 )
 
-// fakeFiles are those of one node, which refuses a text that it is told to.
+// fakeFiles is the editor of one node. It can be set to refuse a definition.
 type fakeFiles struct {
 	console.Configurator
 	refuses, text string
@@ -34,8 +34,8 @@ func (f *fakeFiles) Save(ctx context.Context, service, text string) (api.Reply, 
 	return api.Reply{Text: "1 change is in force"}, err
 }
 
-// TestConfigureNodes: each says what it would do, and either all of them do it or none. It is the
-// user who tells each one: an operator cannot, and no node does it for an administrator.
+// TestConfigureNodes: each node reports its changes, and either all nodes save or none does. The client contacts each
+// node itself: an operator is refused, and no node forwards the request for an administrator.
 func TestConfigureNodes(t *testing.T) {
 	a := newAfar(t)
 	f1, f2 := &fakeFiles{}, &fakeFiles{refuses: "irc.service"}

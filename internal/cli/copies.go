@@ -6,7 +6,7 @@ import (
 	"srr/internal/api"
 )
 
-// printReplicas shows the copies of a mirrored disk.
+// printReplicas prints the replicas of a mirrored disk.
 func (p *printer) printReplicas(s *api.Snapshot, svc *api.Service) {
 	m := svc.Mirror
 	if m == nil {

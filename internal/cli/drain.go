@@ -16,8 +16,7 @@ import (
 	"srr/internal/api/diagnosis"
 )
 
-// drainWaits makes the command drain return when nothing is left on the node, because
-// people type "drain && reboot".
+// drainWaits makes drain wait until no service is left on the node, because operators run "drain && reboot".
 func (a *app) drainWaits(drain *cobra.Command) {
 	var noWait bool
 	drain.Flags().BoolVar(&noWait, "no-wait", false, "return immediately, without waiting for the services to move")
@@ -42,22 +41,22 @@ func (a *app) drainWaits(drain *cobra.Command) {
 	}
 }
 
-// drainWait is the wait for the services of a node to leave it.
+// drainWait is the state of the wait for a drain.
 type drainWait struct {
 	a     *app
 	limit time.Duration // 0: none
-	here  []remaining        // what has not left yet
+	here  []remaining   // services that have not left yet
 	begun bool          // the node has been seen drained
 }
 
 // remaining is a service that is still on the node.
 type remaining struct {
 	service string
-	state   string // and what it waits for
-	why     string // it does not leave; "": it is about to
+	state   string // including the pending action
+	why     string // the reason why it stays; "": it is about to leave
 }
 
-// wait follows the snapshots until nothing is left. However it ends, the drain goes on.
+// wait follows the snapshots until no service is left. The drain continues however the wait ends.
 func (w *drainWait) wait(ctx context.Context, snapshots iter.Seq2[api.Snapshot, error]) error {
 	over, err := follow(snapshots, w.observe)
 	if over {
@@ -72,8 +71,8 @@ func (w *drainWait) wait(ctx context.Context, snapshots iter.Seq2[api.Snapshot, 
 	return errors.New("interrupted; the drain continues until srrctl undrain") // as a failure, so that no reboot follows
 }
 
-// observe tells what has left since the last snapshot. One without the drain is older
-// than that, or of a node where somebody has ended it.
+// observe reports the services that have left since the last snapshot. A snapshot without the drained flag either
+// predates the drain or follows an undrain.
 func (w *drainWait) observe(s *api.Snapshot) (over bool, err error) {
 	if n, err := s.FindNode(s.RouterID.String()); err != nil || !n.Has(api.FlagDrained) {
 		if w.begun {
@@ -109,7 +108,7 @@ func (w *drainWait) printProgress(s *api.Snapshot, was []remaining, first bool) 
 	}
 }
 
-// byReason are those that do not leave.
+// byReason groups the services that cannot leave by their reason.
 func byReason(here []remaining) map[string][]remaining {
 	all := map[string][]remaining{}
 	for _, x := range here {
@@ -120,7 +119,7 @@ func byReason(here []remaining) map[string][]remaining {
 	return all
 }
 
-// names are those of some, if that is not too much for a line.
+// names lists the services, abbreviated to fit on a line.
 func names(of []remaining) string {
 	const most = 5
 	var names []string
@@ -134,7 +133,7 @@ func names(of []remaining) string {
 	return text
 }
 
-// timedOut says what has not left in time.
+// timedOut reports the services that have not left in time.
 func (w *drainWait) timedOut() error {
 	w.a.printError("not all services left within %v; the drain continues until srrctl undrain", w.limit)
 	for _, x := range w.here {
@@ -146,7 +145,7 @@ func (w *drainWait) timedOut() error {
 	return errDegraded
 }
 
-// occupied is what there is of services on the answering node, in their order.
+// occupied returns the services that are still present on the responding node, in snapshot order.
 func occupied(s *api.Snapshot) []remaining {
 	var here []remaining
 	for i := range s.Services {
@@ -170,7 +169,7 @@ func occupied(s *api.Snapshot) []remaining {
 	return here
 }
 
-// elsewhere is where a service is that has left.
+// elsewhere describes where a service runs after it has left.
 func elsewhere(s *api.Snapshot, name string) string {
 	svc, err := s.FindService(name)
 	if err != nil {

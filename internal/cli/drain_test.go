@@ -16,8 +16,8 @@ import (
 	"srr/internal/base/routerid"
 )
 
-// drained is the Shop cluster as a drained node sees it; states are of its disk and web.
-// Where one is stopped, the other node runs it.
+// drained returns the Shop cluster as a drained node sees it, with the given states of its disk and web. A stopped
+// service runs on the other node.
 func drained(here, there routerid.ID, states ...string) api.Snapshot {
 	s := apitest.Shop()
 	s.RouterID = here
@@ -36,7 +36,7 @@ func drained(here, there routerid.ID, states ...string) api.Snapshot {
 		case "stopped":
 			mine.Hold = api.Released
 			other.State, other.Hold = "active/started", api.Held
-		case "stopping": // its address is gone already
+		case "stopping": // its address is already removed
 			mine.Hold, mine.Pending = api.Released, &api.Pending{Action: "primitive stop"}
 		}
 		s.Services[i].Instances = []api.Instance{mine, other}
@@ -62,10 +62,10 @@ func TestDrainEnds(t *testing.T) {
 	gone := errors.New("read: connection reset")
 	for name, c := range map[string]struct {
 		frames []api.Snapshot
-		end    error // of the stream; context.Canceled: of an operator's patience
+		end    error // how the stream ends; context.Canceled: the operator interrupts
 		json   bool
 		out    string
-		err    string // and what else is said of it
+		err    string // the expected error text
 		code   int
 	}{
 		"all leave": {
@@ -131,7 +131,7 @@ func TestDrainEnds(t *testing.T) {
 
 var errEnd = errors.New("the end")
 
-// TestDrainWaits on a real socket, and at the console of another node.
+// TestDrainWaits runs drain over a real socket, and through the console of another node.
 func TestDrainWaits(t *testing.T) {
 	local := newShell(t)
 	far := newAfar(t)
@@ -168,7 +168,7 @@ func TestDrainWaits(t *testing.T) {
 	}
 }
 
-// TestDrainInterrupted: who is stopped before the answer must not go on to reboot.
+// TestDrainInterrupted: a drain that is interrupted before the response must fail, so that no reboot follows.
 func TestDrainInterrupted(t *testing.T) {
 	s := newShell(t)
 	ctx, cancel := context.WithCancel(t.Context())

@@ -10,14 +10,13 @@ import (
 	"srr/internal/api"
 )
 
-// escape makes text from elsewhere harmless on a terminal.
+// escape makes untrusted text safe for a terminal.
 func escape(s string) string { return api.Visible(s) }
 
-// escapeLines is escape for text of several lines.
+// escapeLines is escape for multi-line text.
 func escapeLines(s string) string { return api.VisibleLines(s) }
 
-// writeJSON prints v with every character that is not printable as an escape
-// of JSON, because JSON may be printed on a terminal, too.
+// writeJSON prints v with all unprintable characters escaped, because JSON may be printed on a terminal too.
 func writeJSON(w io.Writer, v any, indent string) error {
 	var buf bytes.Buffer
 	e := json.NewEncoder(&buf)

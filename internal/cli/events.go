@@ -11,7 +11,7 @@ import (
 	"srr/internal/api"
 )
 
-// defaultEventLimit is how many are shown if nobody says how many.
+// defaultEventLimit applies if neither --limit nor --since is given.
 const defaultEventLimit = 50
 
 func (a *app) events() *cobra.Command {
@@ -65,7 +65,7 @@ RFC 3339 timestamp.`,
 	return cmd
 }
 
-// redirectToNode has the node asked whose journal is wanted: each holds what happened there.
+// redirectToNode switches the client to the node in q.Node, because each journal holds only its own node's events.
 func (a *app) redirectToNode(ctx context.Context, q *api.EventQuery) error {
 	if q.Node == "" {
 		return nil
@@ -89,7 +89,7 @@ func (a *app) redirectToNode(ctx context.Context, q *api.EventQuery) error {
 	return err
 }
 
-// usage marks an error that was found late as one of the arguments.
+// usage marks an error as a usage error, although it was found after the arguments were parsed.
 func (a *app) usage(err error) error {
 	a.began = false
 	return err
@@ -130,7 +130,7 @@ func (p *printer) printEvent(e *api.Event, now time.Time) {
 	p.line(cells...)
 }
 
-// transition is a change of state, or the state alone if something happened without one.
+// transition formats a state change, or only the state if it has not changed.
 func transition(from, to string) []cell {
 	state := in(stateStyle(to), strings.TrimPrefix(to, "active/"))
 	if from == to {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestExplainObjections: text and JSON have all of them, in their order.
+// TestExplainObjections: both text and JSON list all objections in order.
 func TestExplainObjections(t *testing.T) {
 	s := newShell(t)
 	want := []string{"group shop is not claimed: an operator stopped it (anna)", "group shop is not claimed: this node is drained"}

@@ -11,7 +11,7 @@ import (
 	"srr/internal/api"
 )
 
-// timeoutFlag gives a command that waits for its outcome the flag --timeout.
+// timeoutFlag adds --timeout to a command that waits for its outcome.
 func timeoutFlag(cmd *cobra.Command) *string {
 	timeout := cmd.Flags().String("timeout", "0s", "maximum `DURATION` to wait; 0s means no limit")
 	_ = cmd.RegisterFlagCompletionFunc("timeout", cobra.NoFileCompletions)
@@ -26,8 +26,8 @@ func withLimit(ctx context.Context, limit time.Duration) (context.Context, conte
 	return context.WithTimeout(ctx, limit)
 }
 
-// follow shows each snapshot to see until that says that the wait is over, and returns its error. If the
-// stream ends first, over is false and the error says why it has ended.
+// follow passes each snapshot to the callback until that reports the wait as over, and returns its error. If the stream
+// ends first, over is false and the error gives the reason.
 func follow(snapshots iter.Seq2[api.Snapshot, error], observe func(*api.Snapshot) (over bool, err error)) (over bool, err error) {
 	for s, err := range snapshots {
 		if err != nil {

@@ -47,7 +47,7 @@ func (p *printer) printGroups(s *api.Snapshot, groups []api.Unit) {
 	p.table(rows...)
 }
 
-// memberLabels names the members of a unit, and marks the critical ones.
+// memberLabels returns the members of a unit, with the critical ones marked.
 func memberLabels(s *api.Snapshot, u *api.Unit) (members []string) {
 	for _, name := range u.Members {
 		if svc, err := s.FindService(name); err == nil && svc.Critical {
@@ -58,7 +58,7 @@ func memberLabels(s *api.Snapshot, u *api.Unit) (members []string) {
 	return members
 }
 
-// candidates is how many nodes may run a unit; only nodes that have it know.
+// candidates formats the number of eligible nodes. Only nodes on which the unit is configured know it.
 func candidates(u *api.Unit) string {
 	if len(u.Ranking) == 0 {
 		return ""
@@ -66,7 +66,7 @@ func candidates(u *api.Unit) string {
 	return strconv.Itoa(u.Eligible)
 }
 
-// describeIntent is an intent in words, as long as it has an effect.
+// describeIntent formats an intent, or returns "" if it has no effect.
 func describeIntent(s *api.Snapshot, i *api.Intent, p *printer) string {
 	if i == nil || i.Spent || i.Kind == api.IntentRun {
 		return ""
@@ -87,7 +87,7 @@ func describeIntent(s *api.Snapshot, i *api.Intent, p *printer) string {
 	return w
 }
 
-// moment is a time with its age, for one line of facts.
+// moment formats a time with its distance from now.
 func (p *printer) moment(t, now time.Time) string {
 	if t.IsZero() {
 		return ""

@@ -115,11 +115,11 @@ command line is visible to all users of the host and is saved in the shell histo
 	return offline(c)
 }
 
-// maxTokenLine is more than a token has, in bytes.
+// maxTokenLine exceeds the length of any token, in bytes.
 const maxTokenLine = 4 << 10
 
-// readToken is the token of the command line, or of standard input: that may be all that
-// `srrctl token` has printed.
+// readToken returns the token from the command line or from standard input, which may be the complete output of `srrctl
+// token`.
 func (a *app) readToken(given []string) (string, error) {
 	if len(given) == 1 && given[0] != "-" {
 		return given[0], nil

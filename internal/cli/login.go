@@ -15,7 +15,6 @@ user logs in with a single-use token and gets a time-limited session. These comm
 require root on the node, or an administrator's certificate. Tokens and sessions are
 kept in memory, so a restart of srrd ends them.`
 
-// login is srrctl login.
 func (a *app) login() *cobra.Command {
 	c := &cobra.Command{
 		Use: "login COMMAND", Short: "Manage web console logins without a certificate", Long: loginLong,

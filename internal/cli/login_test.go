@@ -62,7 +62,7 @@ func TestLogin(t *testing.T) {
 	}
 }
 
-// TestLoginNeedsAConsole: there is nothing to log in to behind a socket alone.
+// TestLoginNeedsAConsole: a node with only a socket issues no tokens.
 func TestLoginNeedsAConsole(t *testing.T) {
 	s := newShell(t)
 	code, _, errOut := s.run(t.Context(), "login", "new", "olga", "--role", "viewer")

@@ -98,7 +98,7 @@ func pendingVerification() func(*api.Service) ([]progress, error) {
 	var polling grace
 	return func(svc *api.Service) ([]progress, error) {
 		v := svc.Mirror.Verification
-		if v != nil && v.Began.Before(began) { // The node has lost the primary before the voters have told it of this one.
+		if v != nil && v.Began.Before(began) { // The node lost the primary before it learned of this verification from the voters.
 			return []progress{{what: "verify " + svc.Name, waits: "the primary does not answer"}}, nil
 		}
 		if v.Active() {
@@ -114,7 +114,7 @@ func pendingVerification() func(*api.Service) ([]progress, error) {
 	}
 }
 
-// listedBytes is how many of the differing bytes are in the ranges.
+// listedBytes returns the total length of the listed ranges.
 func listedBytes(v *api.Verification) (bytes int64) {
 	for _, r := range v.Ranges {
 		bytes += r.Length
@@ -166,7 +166,7 @@ func (p *printer) printKeepCommands(service string, m *api.Mirror) {
 	}
 }
 
-// printVerification is the part of show.
+// printVerification prints the verification section of show.
 func (p *printer) printVerification(s *api.Snapshot, svc *api.Service) {
 	m := svc.Mirror
 	p.heading("Verification")

@@ -34,11 +34,11 @@ type mirrorWait struct {
 	service string
 	what    string // "resync" or "verification"
 	limit   time.Duration
-	// pending returns what is still waited for; nil: the wait is over.
+	// pending returns the unfinished operations; nil ends the wait.
 	pending func(*api.Service) ([]progress, error)
 }
 
-// grace is a short wait for news that may never come. Nodes poll the voters and the primary every 2 s.
+// grace is a short wait for an update that may never come. Nodes poll the voters and the primary every 2 s.
 type grace struct{ began time.Time }
 
 func (g *grace) active() bool {
@@ -48,7 +48,7 @@ func (g *grace) active() bool {
 	return time.Since(g.began) < 2500*time.Millisecond
 }
 
-// awaitMirror returns the mirror as it is when the wait is over. However the wait ends, the work goes on.
+// awaitMirror returns the mirror's state at the end of the wait. The operation continues however the wait ends.
 func (a *app) awaitMirror(ctx context.Context, w mirrorWait) (m *api.Mirror, err error) {
 	ctx, cancel := withLimit(ctx, w.limit)
 	defer cancel()
@@ -120,7 +120,7 @@ func (a *app) changeAndResync(cmd *cobra.Command, c api.MirrorChange, f *waitFla
 	return a.awaitResync(cmd.Context(), resyncWait{service: c.Service, node: node, limit: limit, current: true})
 }
 
-// resyncWait is what awaitResync waits for.
+// resyncWait holds the parameters of awaitResync.
 type resyncWait struct {
 	service, node string // without a node: all replicas
 	limit         time.Duration
@@ -157,8 +157,8 @@ func (a *app) awaitResync(ctx context.Context, w resyncWait) error {
 	return nil
 }
 
-// unannounced reports whether a node, or without it any, has not yet told the others that its replica is up to date.
-// Until it has, a move there is refused.
+// unannounced reports whether the node (or, if node is empty, any node) has yet to advertise that its replica is up to
+// date. Until then, a move there is refused.
 func unannounced(svc *api.Service, node string) bool {
 	for i := range svc.Instances {
 		if at := &svc.Instances[i]; at.Has(api.FlagOutOfDate) && svc.Mirror.Of(at.Title()) != nil && (node == "" || node == at.Title()) {
@@ -168,7 +168,8 @@ func unannounced(svc *api.Service, node string) bool {
 	return false
 }
 
-// pendingResyncs are those of one node, or without it of all. It fails if only an operator could end the wait.
+// pendingResyncs returns the unfinished resyncs of one node or, if node is empty, of all. It fails if only an operator
+// could end the wait.
 func pendingResyncs(svc *api.Service, node string) (pending []progress, _ error) {
 	m := svc.Mirror
 	switch {

@@ -13,7 +13,7 @@ import (
 	"srr/internal/api/apitest"
 )
 
-// fakeMirror is a daemon whose mirror goes through some states after each change.
+// fakeMirror is a daemon whose mirror steps through a list of states after each change.
 type fakeMirror struct {
 	*apitest.Fake
 	server *apiserver.Server
@@ -24,7 +24,7 @@ type fakeMirror struct {
 	next    []*api.Mirror
 }
 
-// printed goes on to the next state when the command has shown the progress of the present one.
+// printed advances to the next state once the command has shown the progress of the current one.
 func (m *fakeMirror) printed(text string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -130,7 +130,7 @@ func TestWaitOnStandby(t *testing.T) {
 	}
 }
 
-// TestInterruptedWait: a script must not take an interrupt for a complete resync, and nothing is stopped.
+// TestInterruptedWait: a script must not mistake an interrupt for a complete resync, and the resync continues.
 func TestInterruptedWait(t *testing.T) {
 	m, s := newMirroring(t, nil)
 	m.set(pair(resyncing, nil))
@@ -185,7 +185,7 @@ func TestVerifyWait(t *testing.T) {
 	}
 }
 
-// TestWaitWithoutDaemon: nothing is known of a resync then.
+// TestWaitWithoutDaemon: the error must not claim that a resync continues.
 func TestWaitWithoutDaemon(t *testing.T) {
 	_, s := newMirroring(t, nil)
 	if code, _, errOut := s.run(t.Context(), "--socket", s.socket+".missing", "mirror", "wait", "disk"); code == exitOK || strings.Contains(errOut, "goes on") {

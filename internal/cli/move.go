@@ -17,7 +17,7 @@ import (
 	"srr/internal/service"
 )
 
-// moveWaits gives the command move the flag --wait, for scripts that go on only after the move.
+// moveWaits adds --wait to move, for scripts that continue only after the move.
 func (a *app) moveWaits(move *cobra.Command) {
 	var wait bool
 	move.Flags().BoolVar(&wait, "wait", false, "wait until the service runs on that node, or the move has failed")
@@ -45,7 +45,7 @@ func (a *app) moveWaits(move *cobra.Command) {
 	}
 }
 
-// awaitMove follows the snapshots until the move is over. However the wait ends, the move goes on.
+// awaitMove follows the snapshots until the move is over. The move continues however the wait ends.
 func (a *app) awaitMove(ctx context.Context, m *moveWait, snapshots iter.Seq2[api.Snapshot, error]) error {
 	over, err := follow(snapshots, m.observe)
 	switch {
@@ -64,15 +64,15 @@ func (a *app) awaitMove(ctx context.Context, m *moveWait, snapshots iter.Seq2[ap
 	return errors.New("interrupted; the move continues")
 }
 
-// moveWait is a move that is waited for.
+// moveWait is the state of the wait for a move.
 type moveWait struct {
 	unit    service.Unit
-	word    string // names the unit in a command
+	word    string // the unit as a command argument
 	target  routerid.ID
-	title   string    // of the target
+	title   string    // name of the target
 	after   uint64    // snapshots up to this one may be older than the command
-	waits   string    // for what, in the last snapshot
-	blindAt time.Time // since when the answering node sees nobody; zero: it does
+	waits   string    // the pending step, as of the last snapshot
+	blindAt time.Time // when the responding node became isolated; zero: it is not
 }
 
 // newMoveWait takes the newest snapshot after the command was accepted, and the command's arguments.
@@ -94,7 +94,7 @@ type member struct {
 	*api.Instance
 }
 
-// observe reports whether the move is over, and with an error that it has failed.
+// observe reports whether the move is over; an error means that it has failed.
 func (m *moveWait) observe(s *api.Snapshot) (over bool, err error) {
 	u := s.Unit(m.unit)
 	switch {
@@ -130,7 +130,7 @@ func (m *moveWait) observe(s *api.Snapshot) (over bool, err error) {
 	return false, nil
 }
 
-// step says how far a move has come that still may end.
+// step describes the pending step of a move that may still complete.
 func (m *moveWait) step(s *api.Snapshot, there, elsewhere []member) string {
 	target, err := s.FindNode(m.target.String())
 	switch {
@@ -166,11 +166,11 @@ func (m *moveWait) step(s *api.Snapshot, there, elsewhere []member) string {
 
 func (m *moveWait) inForce(u *api.Unit) bool { return u.Moved() != nil && u.Moved().Node == m.target }
 
-// restartGrace is how long the target may be silent or away, or the answering node blind: a move goes
-// on after a restart of srrd or FRR.
+// restartGrace is how long the target may be silent or down, or the responding node isolated. A move continues after a
+// restart of srrd or FRR.
 const restartGrace = 5 * time.Second
 
-// obstacle says why the move does not end without an operator; "" while it still may.
+// obstacle returns the reason why the move cannot complete without an operator, or "" while it still can.
 func (m *moveWait) obstacle(s *api.Snapshot, u *api.Unit, there, elsewhere []member) string {
 	for _, x := range elsewhere {
 		if x.NeedsWord || x.State == service.FailedHeld.String() {
@@ -201,7 +201,7 @@ func (m *moveWait) obstacle(s *api.Snapshot, u *api.Unit, there, elsewhere []mem
 	return ""
 }
 
-// members are those on the target, and those on the other nodes that can be reached.
+// members returns the unit's instances on the target, and those on other reachable nodes.
 func (m *moveWait) members(s *api.Snapshot) (there, elsewhere []member) {
 	for k := range s.Services {
 		svc := &s.Services[k]
@@ -220,8 +220,8 @@ func (m *moveWait) members(s *api.Snapshot) (there, elsewhere []member) {
 	return there, elsewhere
 }
 
-// comingUp reports whether a member is still starting, or waits for its first good check. Addresses are
-// announced after that.
+// comingUp reports whether a member is still starting or waiting for its first successful check. Addresses are
+// announced after that check.
 func (x member) comingUp() bool {
 	switch {
 	case !x.Runs():
@@ -236,7 +236,7 @@ func (x member) failed() bool {
 	return x.Failure != nil && (x.State == service.FailedReleased.String() || x.State == service.FailedHeld.String())
 }
 
-// failure says how the first of some members on the target has failed; "" if none has.
+// failure describes the first failed member on the target, or returns "".
 func failure(there []member) string {
 	k := slices.IndexFunc(there, member.failed)
 	if k < 0 {

@@ -22,9 +22,9 @@ func TestMoveEndsInACluster(t *testing.T) {
 	)
 	for name, c := range map[string]struct {
 		services string
-		before   string // the command
-		after    string // half a second after it
-		want     string // in the error; "": it arrives
+		before   string // runs before the command
+		after    string // runs half a second after the command
+		want     string // expected in the error; "": the move succeeds
 	}{
 		"a service":                   {services: web},
 		"equal preferences":           {services: "service web", before: "do n1 move web n1"},
@@ -75,7 +75,7 @@ func TestMoveEndsInACluster(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			// It looks each millisecond while most happens, and then each second for ten minutes.
+			// Sample every millisecond while the cluster is busy, then every second for ten minutes.
 			step := time.Millisecond
 			for k := range 1100 {
 				if k == 500 {

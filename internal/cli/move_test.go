@@ -14,8 +14,8 @@ import (
 	"srr/internal/service"
 )
 
-// webOn is a cluster with the lone service web, in these states on n1 and n2. A state may have "+" behind
-// it: its address is announced.
+// webOn returns a cluster with the ungrouped service web in the given states on n1 and n2. The suffix "+" means that
+// the address is announced.
 func webOn(intent *api.Intent, n1, n2 string) api.Snapshot {
 	s := apitest.Shop()
 	s.Sequence = 2
@@ -72,7 +72,7 @@ func TestMoveIsAwaited(t *testing.T) {
 		}
 		return []api.Snapshot{s}
 	}
-	// With drain-for the holder says so from the claim on; connections count when the target is prepared.
+	// With drain-for, the holder has the flag from the claim on; connections count once the target is prepared.
 	toDrain := func(_ *api.Snapshot, on []api.Instance) { on[0].Flags = append(on[0].Flags, api.FlagDraining) }
 	drains := func(s *api.Snapshot, on []api.Instance) { toDrain(s, on); on[1].Flags = []string{api.FlagPrepared} }
 	sick := func(_ *api.Snapshot, on []api.Instance) { on[1].Health = service.Down.String() }
@@ -91,7 +91,7 @@ func TestMoveIsAwaited(t *testing.T) {
 	const arrived, late = "web runs on n2\n", "web has not moved to n2 in time; the move continues\n  try: srrctl explain web\n"
 	for name, c := range map[string]struct {
 		frames []api.Snapshot
-		broken bool // the stream fails after them
+		broken bool // the stream fails after the snapshots
 		out    string
 		err    string
 		code   int

@@ -64,7 +64,7 @@ func runningOn(s *api.Snapshot, n *api.Node) int {
 	return count
 }
 
-// visibleFlags leaves out what is the normal case.
+// visibleFlags omits the flags of normal operation.
 func visibleFlags(flags []string) []string {
 	var v []string
 	for _, f := range flags {

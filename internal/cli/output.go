@@ -60,7 +60,7 @@ var primitives = []string{
 	"activate", "deactivate", "start", "stop", "reload", "restart", "join", "leave", "failed", "status", "check", "publish",
 }
 
-// lastOfEach keeps the newest call of each primitive; they come newest first.
+// lastOfEach keeps the newest call of each primitive. outputs is sorted newest first.
 func lastOfEach(outputs []api.Output) []api.Output {
 	seen := map[string]bool{}
 	var last []api.Output

@@ -39,8 +39,7 @@ func (s *syncBuffer) await(t *testing.T, text string) {
 	}
 }
 
-// Whatever the input is, nothing that a terminal obeys comes out, and JSON
-// still means the same.
+// FuzzEscape: for any input, the output has no terminal control characters, and JSON keeps its meaning.
 func FuzzEscape(f *testing.F) {
 	for _, s := range []string{"", "plain ä 漢", "\x1b[2J", "\x9b1m", "\u009b1m", "a\u202eb", "\r\n\t", "\xff\xfe", "\U000e0001", "\ufffd"} {
 		f.Add(s)

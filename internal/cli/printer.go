@@ -30,7 +30,7 @@ func text(s string) cell            { return cell{s, plain} }
 func in(st style, s string) cell    { return cell{s, st} }
 func textf(f string, v ...any) cell { return cell{fmt.Sprintf(f, v...), plain} }
 
-// printer writes for people. Everything that it is given is escaped.
+// printer writes human-readable output. It escapes all text.
 type printer struct {
 	w     io.Writer
 	color bool
@@ -53,14 +53,13 @@ func (p *printer) line(cells ...cell) {
 	fmt.Fprintln(p.w, strings.TrimRight(b.String(), " "))
 }
 
-// heading begins a part, after an empty line.
+// heading begins a section after an empty line.
 func (p *printer) heading(s string) {
 	fmt.Fprintln(p.w)
 	p.line(in(bold, s))
 }
 
-// table prints rows in columns as wide as their widest cell. The first row is
-// the head.
+// table prints rows in columns as wide as their widest cell. The first row is the header.
 func (p *printer) table(rows ...[]cell) {
 	width := map[int]int{}
 	for _, r := range rows {
@@ -87,7 +86,7 @@ func (p *printer) table(rows ...[]cell) {
 	}
 }
 
-// head makes the first row of a table.
+// head returns the header row of a table.
 func head(names ...string) []cell {
 	r := make([]cell, len(names))
 	for i, n := range names {
@@ -96,7 +95,7 @@ func head(names ...string) []cell {
 	return r
 }
 
-// clock prints a time of day, with the date if it is not that of now.
+// clock formats a time of day, with the date unless it is today.
 func (p *printer) clock(t, now time.Time) string {
 	if t.IsZero() {
 		return ""
@@ -108,7 +107,7 @@ func (p *printer) clock(t, now time.Time) string {
 	return t.Format(time.DateTime)
 }
 
-// age is how long something lasts, in its two largest units.
+// age formats the time between from and to in its two largest units.
 func age(from, to time.Time) string {
 	if from.IsZero() {
 		return ""
@@ -135,7 +134,7 @@ func short(d time.Duration) string {
 	return fmt.Sprintf("%ds", seconds)
 }
 
-// took prints seconds with a sensible unit.
+// took formats seconds with a suitable unit.
 func took(seconds float64) string {
 	switch {
 	case seconds <= 0:

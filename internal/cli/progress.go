@@ -8,7 +8,7 @@ import (
 	"srr/internal/api"
 )
 
-// progress is how far a resync or a verification is.
+// progress is the state of a resync or a verification.
 type progress struct {
 	what        string
 	done, total int64   // bytes; without a total it is unknown
@@ -36,10 +36,11 @@ func (p *progress) format(bar bool) string {
 	return strings.Join(parts, "  ")
 }
 
-// progressEvery is the least time between two plain lines, unless a state changes.
+// progressEvery is the minimum time between two plain lines, unless a state changes.
 const progressEvery = 10 * time.Second
 
-// progressView draws bars in place on a terminal, prints plain lines elsewhere, and nothing beside JSON.
+// progressView redraws bars in place on a terminal and prints plain lines elsewhere. With JSON output it prints
+// nothing.
 type progressView struct {
 	*app
 	drawn  int // lines on the terminal

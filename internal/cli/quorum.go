@@ -142,7 +142,7 @@ func (a *app) changeVoters(cmd *cobra.Command, c api.VoterChange) error {
 	return a.printReply(reply)
 }
 
-// idleWitness reports whether the answer is that of a witness which is not one of the voters.
+// idleWitness reports whether the response comes from a witness that is not one of the voters.
 func idleWitness(q *api.Quorum) bool {
 	return q.Witness && !slices.ContainsFunc(q.Voters, func(v api.Voter) bool { return v.Self })
 }
@@ -207,7 +207,7 @@ func (p *printer) printQuorum(q *api.Quorum, now time.Time) {
 	p.table(rows...)
 }
 
-// voterRow says stops of a voter that names no service.
+// voterRow returns the table row of a voter. stops is shown if the voter lists no services.
 func voterRow(v *api.Voter, stops string, now time.Time) []cell {
 	name, answers := v.Name, in(green, "yes")
 	if v.Self {

@@ -10,7 +10,7 @@ import (
 	"srr/internal/api/diagnosis"
 )
 
-// quorumLost is a node that has lost most voters.
+// quorumLost is a node that has lost a majority of the voters.
 type quorumLost struct {
 	*apitest.Fake
 	done []api.VoterChange
@@ -26,7 +26,7 @@ func (b *quorumLost) ChangeVoters(_ context.Context, c api.VoterChange) (api.Rep
 	return api.Reply{Text: "the voters are now: n1"}, nil
 }
 
-// TestRecover: who gives voters up has to type who they are; a script says so at once.
+// TestRecover: the operator must type the names of the lost voters; a script passes them with --confirm.
 func TestRecover(t *testing.T) {
 	s := newShell(t)
 	b := &quorumLost{Fake: s.fake}
@@ -60,7 +60,7 @@ func TestRecover(t *testing.T) {
 	}
 }
 
-// fakeWitness is a node that answers as a witness does.
+// fakeWitness is a node that responds like a witness.
 type fakeWitness struct {
 	*apitest.Fake
 	quorum api.Quorum

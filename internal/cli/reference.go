@@ -13,7 +13,7 @@ import (
 //go:generate go run ./gen ../../docs/cli.md
 func Reference(w io.Writer) { manual.Write(w, Command(), "go generate ./internal/cli") }
 
-// Command is srrctl with all that it can be told, to be looked at.
+// Command returns the command tree of srrctl for inspection.
 func Command() *cobra.Command { return (&app{format: formatTable}).root() }
 
 func (a *app) genDocs() *cobra.Command {

@@ -20,11 +20,11 @@ import (
 	"srr/internal/identity/enrol"
 )
 
-// remote says which console is asked instead of the daemon of this host, and as whom.
+// remote holds the address of a console to use instead of the local daemon, and the credentials for it.
 type remote struct {
 	server, ca, crl, cert, key string
-	on                         string // the node to which it carries requests
-	as                         string // who must answer, by a name of the certificate or a router ID; "": whom server names
+	on                         string // node to which the console forwards requests
+	as                         string // expected server identity, a certificate name or a router ID; "": the host in server
 }
 
 func (r *remote) add(f *pflag.FlagSet) {
@@ -36,10 +36,10 @@ func (r *remote) add(f *pflag.FlagSet) {
 	f.StringVar(&r.on, "on", "", "have the web console forward the command to this `NODE`")
 }
 
-// offlineAnnotation marks commands that need no daemon: they work on files of this host.
+// offlineAnnotation marks commands that work on local files and need no daemon.
 const offlineAnnotation = "asks-nobody"
 
-// offline marks a command and those below it.
+// offline marks a command and its subcommands as needing no daemon.
 func offline(c *cobra.Command) *cobra.Command {
 	c.Annotations = map[string]string{offlineAnnotation: "yes"}
 	return c
@@ -47,7 +47,7 @@ func offline(c *cobra.Command) *cobra.Command {
 
 func isOffline(c *cobra.Command) bool {
 	for ; c != nil; c = c.Parent() {
-		// Words are completed by whoever parses the line that is completed.
+		// Completion functions connect by themselves, after the line being completed has been parsed.
 		if c.Annotations[offlineAnnotation] != "" || c.Name() == cobra.ShellCompRequestCmd {
 			return true
 		}
@@ -55,7 +55,7 @@ func isOffline(c *cobra.Command) bool {
 	return false
 }
 
-// initClient makes the client for a command that asks somebody.
+// initClient creates the client, unless the command is offline.
 func (a *app) initClient(cmd *cobra.Command) (err error) {
 	if !isOffline(cmd) {
 		a.client, err = a.connect()
@@ -67,7 +67,7 @@ func (a *app) initClient(cmd *cobra.Command) (err error) {
 	return nil
 }
 
-// connect makes a client of the daemon, or of the console that was named.
+// connect returns a client of the local daemon or of the selected console.
 func (a *app) connect() (*client.Client, error) {
 	r := a.remote
 	if a.socket != "" && r.server != "" {
@@ -82,7 +82,7 @@ func (a *app) connect() (*client.Client, error) {
 	return a.connectRemote(r)
 }
 
-// server is the console that is asked; "": the daemon of this host is.
+// server returns the address of the selected console, or "" for the local daemon.
 func (a *app) server() string {
 	if a.remote.server == "" && a.socket == "" {
 		return a.Getenv("SRR_SERVER")
@@ -90,7 +90,7 @@ func (a *app) server() string {
 	return a.remote.server
 }
 
-// nodePattern is what may be in the path of a request.
+// nodePattern matches the node names that are safe in a request path.
 var nodePattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 
 func (a *app) connectRemote(r remote) (*client.Client, error) {
@@ -121,7 +121,7 @@ func (a *app) connectRemote(r remote) (*client.Client, error) {
 	if c := user.Leaf; identity.ExpiresSoon(c, a.Now()) {
 		a.printError("your certificate expires at %s; get a new one on the CA host with srrctl ca issue user NAME", c.NotAfter.In(a.Zone).Format(time.DateTime))
 	}
-	host, _, _ := net.SplitHostPort(address) // it was checked
+	host, _, _ := net.SplitHostPort(address) // validated above
 	lists, err := r.readCRLs()
 	if err != nil {
 		return nil, err
@@ -133,7 +133,7 @@ func (a *app) connectRemote(r remote) (*client.Client, error) {
 	return client.Remote(address, r.on, config), nil
 }
 
-// readCRLs are what the user knows to be revoked; nothing, where there is no file.
+// readCRLs returns the user's CRLs, or nil if there is no file.
 func (r *remote) readCRLs() ([]*x509.RevocationList, error) {
 	if r.crl == "" {
 		return nil, nil
@@ -145,8 +145,8 @@ func (r *remote) readCRLs() ([]*x509.RevocationList, error) {
 	return lists, nil
 }
 
-// findFiles fills in what no flag says: from the environment, or else from the user's
-// own directory. A certificate without a key beside it has the key in its own file.
+// findFiles fills in the files that no flag names, from the environment or else from the user's configuration
+// directory. Without a key file, the key is read from the certificate's file.
 func (a *app) findFiles(r *remote) error {
 	r.ca = cmp.Or(r.ca, a.Getenv("SRR_CA"), a.userFile("ca.crt"))
 	r.crl = cmp.Or(r.crl, a.Getenv("SRR_CRL"), siblingFile(r.ca, identity.FileCRLs))
@@ -170,7 +170,7 @@ func (a *app) findFiles(r *remote) error {
 	return nil
 }
 
-// siblingFile is a file in the directory of another, if it is there.
+// siblingFile returns the path of name in the directory of path, or "" if it does not exist.
 func siblingFile(path, name string) string {
 	other := filepath.Join(filepath.Dir(path), name)
 	if _, err := os.Stat(other); path == "" || err != nil {
@@ -179,7 +179,7 @@ func siblingFile(path, name string) string {
 	return other
 }
 
-// userFile is a file in the user's own directory for srrctl, if it is there.
+// userFile returns the path of name in the user's configuration directory, or "" if it does not exist.
 func (a *app) userFile(name string) string {
 	dir := a.Getenv("XDG_CONFIG_HOME")
 	if home := a.Getenv("HOME"); dir == "" && home != "" {

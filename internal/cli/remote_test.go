@@ -21,9 +21,9 @@ import (
 	"srr/internal/web"
 )
 
-// remoteUser is somebody who runs srrctl on a host without srrd, against real consoles.
+// remoteUser runs srrctl against real consoles from a host without srrd.
 type remoteUser struct {
-	*shell // what runs, as an operator called anna; its fake is n1
+	*shell // runs commands as the operator anna; its fake is n1
 	t      *testing.T
 	pki    *identitytest.PKI
 	n1     string // HOST:PORT
@@ -37,7 +37,7 @@ func newAfar(t *testing.T) remoteUser {
 	return a
 }
 
-// serveConsole serves the console of a node until the test ends, and returns where.
+// serveConsole serves a node's console until the test ends, and returns its address.
 func serveConsole(t *testing.T, p *identitytest.PKI, name string, id routerid.ID, f *apitest.Fake, address string) string {
 	t.Helper()
 	return serveEditable(t, p, name, id, f, address, nil)
@@ -57,7 +57,7 @@ func serveEditable(t *testing.T, p *identitytest.PKI, name string, id routerid.I
 	return l.Addr().String()
 }
 
-// file writes a file for its owner alone.
+// file writes a file that only its owner can read.
 func (a remoteUser) file(name string, content []byte) string {
 	a.t.Helper()
 	path := filepath.Join(a.t.TempDir(), name)
@@ -74,7 +74,7 @@ func (a remoteUser) as(name string, role identity.Role) string {
 	return a.pem(a.pki.User(name, role))
 }
 
-// TestRemoteSaysTheSame as the socket: what is printed is compared with the same files.
+// TestRemoteSaysTheSame compares the output over the console with the golden files of the socket.
 func TestRemoteSaysTheSame(t *testing.T) {
 	a := newAfar(t)
 	for name, c := range map[string]struct {
@@ -100,7 +100,7 @@ func TestRemoteSaysTheSame(t *testing.T) {
 	}
 }
 
-// TestRemoteIsSomebody: a command is the user's, and a role that is too small is told.
+// TestRemoteIsSomebody: a command is attributed to the user, and an insufficient role is reported.
 func TestRemoteIsSomebody(t *testing.T) {
 	a := newAfar(t)
 	a.env["SUDO_USER"] = "root-of-some-host"
@@ -125,7 +125,7 @@ func TestRemoteIsSomebody(t *testing.T) {
 	}
 }
 
-// TestRemoteOn: the console carries commands and streams to the node that --on names.
+// TestRemoteOn: the console forwards commands and streams to the node that --on names.
 func TestRemoteOn(t *testing.T) {
 	a := newAfar(t)
 	n2 := apitest.NewFake()
@@ -172,7 +172,7 @@ func TestRemoteOn(t *testing.T) {
 	}
 }
 
-// TestRemoteFollows: streams go on until they are ended.
+// TestRemoteFollows: streams continue until they are canceled.
 func TestRemoteFollows(t *testing.T) {
 	a := newAfar(t)
 	for _, c := range []struct {

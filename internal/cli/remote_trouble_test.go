@@ -15,8 +15,7 @@ import (
 	"srr/internal/identity/identitytest"
 )
 
-// TestRemoteTrouble: each that can go wrong before anybody answers is told in its own
-// words, with the way out.
+// TestRemoteTrouble: each kind of connection failure has its own message and remedy.
 func TestRemoteTrouble(t *testing.T) {
 	a := newAfar(t)
 	other := identitytest.New(t, "prod")
@@ -70,8 +69,8 @@ func TestRemoteTrouble(t *testing.T) {
 	}
 }
 
-// TestRefusalIsHeard: the alert of a node that does not take a certificate comes after
-// the client's handshake, and may come while the request is being written.
+// TestRefusalIsHeard: the TLS alert for a rejected certificate arrives after the client's handshake, possibly while the
+// request is being written.
 func TestRefusalIsHeard(t *testing.T) {
 	a := newAfar(t)
 	eve := a.pem(identitytest.New(t, "prod").User("eve", identity.Administrator))
@@ -103,8 +102,8 @@ func noTLS(t *testing.T) string {
 	return strings.TrimPrefix(s.URL, "http://")
 }
 
-// TestRemoteFindsItsFiles in the user's own directory, and asks the socket unless a
-// server was named.
+// TestRemoteFindsItsFiles: srrctl finds its files in the user's configuration directory, and uses the socket unless a
+// server is named.
 func TestRemoteFindsItsFiles(t *testing.T) {
 	a := newAfar(t)
 	home := t.TempDir()

@@ -48,7 +48,7 @@ const rootExample = `  srrctl status                       what is wrong, and wh
 
 // The groups of commands in the help.
 const (
-	groupInspect    = "look"
+	groupInspect = "look"
 	groupService = "service"
 	groupNode    = "node"
 	groupCluster = "cluster"
@@ -99,7 +99,7 @@ func (a *app) root() *cobra.Command {
 	return root
 }
 
-// args demands one argument per name; a name in brackets may be missing.
+// args requires one argument per name; a name in brackets is optional.
 func args(names ...string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, given []string) error {
 		for i, n := range names {
@@ -114,12 +114,12 @@ func args(names ...string) cobra.PositionalArgs {
 	}
 }
 
-// subcommand is args for a command that only groups others. What follows an unknown one does not matter.
+// subcommand is args for a command that only groups others. Arguments after an unknown subcommand are ignored.
 func subcommand(cmd *cobra.Command, given []string) error {
 	return args("COMMAND")(cmd, given[:min(len(given), 1)])
 }
 
-// format is how answers are printed.
+// format is the output format.
 type format string
 
 const (

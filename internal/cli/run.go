@@ -1,5 +1,5 @@
-// Package cli is srrctl: it shows what the daemon says and carries operators'
-// commands to it. It knows nothing of its own.
+// Package cli implements srrctl. It displays the daemon's responses, sends operators' commands to it, and manages local
+// certificate files.
 package cli
 
 import (
@@ -30,22 +30,22 @@ const (
 	exitDegraded    = 5
 )
 
-// Env is the world of one run.
+// Env is the process environment of one run.
 type Env struct {
 	Args     []string // without the program's name
 	In       io.Reader
 	Out, Err io.Writer
 	Getenv   func(string) string
 	Now      func() time.Time
-	// InTerminal and OutTerminal tell whether a person sits there.
+	// InTerminal and OutTerminal report whether In and Out are terminals.
 	InTerminal, OutTerminal bool
 	// Rows is the height of the terminal; 0: unknown.
 	Rows func() int
-	// Zone is that of printed times; nil: UTC.
+	// Zone is the time zone of printed times; nil: UTC.
 	Zone *time.Location
 }
 
-// System is the process's own world.
+// System returns the environment of this process.
 func System() Env {
 	return Env{
 		Args: os.Args[1:], In: os.Stdin, Out: os.Stdout, Err: os.Stderr,
@@ -75,11 +75,11 @@ type app struct {
 	format format
 	print  printer
 	client *client.Client
-	// began: the arguments were understood; errors from then on are not of usage.
+	// began: the arguments were parsed, so later errors are not usage errors.
 	began bool
 }
 
-// Run carries out one command line and returns the exit code.
+// Run executes one command line and returns the exit code.
 func Run(ctx context.Context, env Env) int {
 	a := &app{Env: env, format: formatTable}
 	if a.Zone == nil {
@@ -97,10 +97,10 @@ func Run(ctx context.Context, env Env) int {
 	return a.report(cmd, err)
 }
 
-// degraded ends a command whose answer is not good although it worked.
+// errDegraded ends a command that worked but found a problem.
 var errDegraded = errors.New("degraded")
 
-// report tells the operator what went wrong and the way out.
+// report prints the error with its remedy, and returns the exit code.
 func (a *app) report(cmd *cobra.Command, err error) int {
 	if err == nil {
 		return exitOK
@@ -111,10 +111,10 @@ func (a *app) report(cmd *cobra.Command, err error) int {
 	if errors.Is(err, context.Canceled) { // Ctrl-C
 		return exitOK
 	}
-	text, near, _ := strings.Cut(err.Error(), "\n\nDid you mean this?\n") // as cobra words it
+	text, near, _ := strings.Cut(err.Error(), "\n\nDid you mean this?\n") // cobra's wording
 	r, refused := errors.AsType[*api.Refusal](err)
 	if refused && a.remote.on != "" {
-		text = a.remote.on + ": " + text // which speaks of "this node"
+		text = a.remote.on + ": " + text // the text says "this node"
 	}
 	a.printError("%s", text)
 	if u, ok := errors.AsType[*client.Unreachable](err); ok {
@@ -148,11 +148,11 @@ func (a *app) report(cmd *cobra.Command, err error) int {
 	return exitFailed
 }
 
-// usageHint leads on from a command that was misunderstood, or to those whose names are near.
+// usageHint suggests the commands with similar names or, if there are none, the command's help.
 func usageHint(cmd *cobra.Command, near []string) string {
 	if len(near) == 0 {
 		if cmd.Name() == "help" {
-			cmd = cmd.Parent() // which lists what there is
+			cmd = cmd.Parent() // its help lists the commands
 		}
 		return cmd.CommandPath() + " --help"
 	}
@@ -172,7 +172,7 @@ func (a *app) printAdvice(advice string) {
 	}
 }
 
-// begin is called when the arguments are understood.
+// begin runs after the arguments have been parsed.
 func (a *app) begin(cmd *cobra.Command, _ []string) error {
 	if err := cmd.ValidateFlagGroups(); err != nil { // cobra checks them too late for a usage error.
 		return err

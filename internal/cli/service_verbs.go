@@ -6,7 +6,7 @@ import (
 	"srr/internal/api"
 )
 
-// serviceVerbs act on one instance: that of this node, but for confirm-stopped.
+// serviceVerbs returns the commands that act on one instance. Except for confirm-stopped, that is the local one.
 func (a *app) serviceVerbs() []*cobra.Command {
 	var commands []*cobra.Command
 	for _, v := range serviceVerbs {

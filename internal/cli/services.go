@@ -34,7 +34,7 @@ protects it.`,
 	}
 }
 
-// starting is the state of an instance that is to run soon.
+// starting is the state of an instance that is being started.
 const starting = "active/starting"
 
 func (p *printer) printServices(s *api.Snapshot) {
@@ -72,7 +72,7 @@ func (p *printer) printServices(s *api.Snapshot) {
 	p.table(rows...)
 }
 
-// placeCell is where a service or group runs.
+// placeCell shows where a service or group runs.
 func placeCell(w *diagnosis.Where) cell {
 	switch {
 	case w.Runs == api.Running && len(w.On) > 1:

@@ -54,7 +54,7 @@ this node and has a status action, that action is also run.`,
 	return cmd
 }
 
-// liveStatus calls the primitive; that it fails is part of the answer.
+// liveStatus runs the status primitive. A failure is returned as its output.
 func (a *app) liveStatus(ctx context.Context, name string) *api.Output {
 	out, err := a.client.Status(ctx, name)
 	if err != nil {

@@ -49,7 +49,7 @@ missing during a start or a rolling upgrade.`,
 	return cmd
 }
 
-// statusJSON is the answer of status as JSON.
+// statusJSON is the JSON output of status.
 type statusJSON struct {
 	Degraded bool          `json:"degraded"`
 	Verified bool          `json:"verified"`        // every service is served and protected, as far as that applies
@@ -81,7 +81,7 @@ func (p *printer) printStatus(s *api.Snapshot, problems []api.Problem) {
 	p.printServices(s)
 }
 
-// printIsolation says first what makes everything else on the screen doubtful.
+// printIsolation warns first that the node is isolated, which makes the rest of the output unreliable.
 func (p *printer) printIsolation(node, why string) {
 	if why != "" {
 		p.line(in(red, node+" is alone: "+why+"."), text(" Other nodes are shown in their last known state."))

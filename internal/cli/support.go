@@ -55,7 +55,7 @@ works when srrd is not running.`,
 	return cmd
 }
 
-// supportArchive is the archive. What cannot be had is a file that says why.
+// supportArchive is the archive being written. An item that cannot be collected becomes a file with the error.
 type supportArchive struct {
 	now time.Time
 	out *gzip.Writer
@@ -75,7 +75,7 @@ func (r *supportArchive) add(name string, data []byte, err error) {
 	}
 }
 
-// json adds what srrd answers.
+// json adds a response of srrd.
 func (r *supportArchive) json(name string, value any, err error) {
 	var b bytes.Buffer
 	if err == nil {
@@ -84,7 +84,7 @@ func (r *supportArchive) json(name string, value any, err error) {
 	r.add(name+".json", b.Bytes(), err)
 }
 
-// collectTimeout is for each of the things that are asked.
+// collectTimeout applies to each item separately.
 const collectTimeout = 20 * time.Second
 
 func (a *app) collect(ctx context.Context, r *supportArchive, path string) {
@@ -114,7 +114,7 @@ func (a *app) collect(ctx context.Context, r *supportArchive, path string) {
 		}
 		return all, nil
 	})
-	more, _ := filepath.Glob(filepath.Join(filepath.Dir(path), "conf.d", "*.yaml")) // the pattern is right
+	more, _ := filepath.Glob(filepath.Join(filepath.Dir(path), "conf.d", "*.yaml")) // the pattern is valid
 	for _, file := range append([]string{path}, more...) {
 		text, err := os.ReadFile(file)
 		if err == nil {
@@ -130,7 +130,7 @@ func (a *app) collect(ctx context.Context, r *supportArchive, path string) {
 	}
 }
 
-// statusText is what srrctl status prints.
+// statusText returns the output of srrctl status.
 func (a *app) statusText(ctx context.Context) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, collectTimeout)
 	defer cancel()
@@ -144,7 +144,7 @@ func (a *app) statusText(ctx context.Context) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// allCheckRuns are the last results of each service of this node, by its name.
+// allCheckRuns returns the recent check results of each local service, by name.
 func (a *app) allCheckRuns(ctx context.Context) (map[string][]api.CheckRun, error) {
 	now, err := a.client.Snapshot(ctx)
 	if err != nil {
@@ -162,7 +162,7 @@ func (a *app) allCheckRuns(ctx context.Context) (map[string][]api.CheckRun, erro
 	return all, nil
 }
 
-// hostCommands are what other programs know.
+// hostCommands maps archive files to the commands whose output they contain.
 var hostCommands = map[string][]string{
 	"host/system.txt":    {"cat", "/etc/os-release", "/proc/version", "/proc/loadavg", "/proc/meminfo"},
 	"host/addresses.txt": {"ip", "-d", "address"},
@@ -177,12 +177,12 @@ var hostCommands = map[string][]string{
 	"frr/bfd.txt": {"vtysh", "-c", "show bfd peers brief"}, // fails where bfdd does not run
 }
 
-// secretLine finds the lines that may hold a secret, and has what may be shown of each as its group.
-// The first sign counts: a password may have the word "password" in it.
+// secretLine matches lines that may contain a secret, and captures the prefix that is safe to show. The first keyword
+// counts, because a password may itself contain the word "password".
 var secretLine = regexp.MustCompile(`(?m)^(.*?(?:` +
 	// These are keys and passwords in a configuration of FRR.
 	`\b(?:message-digest-key \d+ md5|authentication[- ]key|authentication string|nhrp authentication|tcp-md5-auth|key-string|password|secret)\b` +
-	// srrd quotes a mistake in its configuration: behind the place, and in an excerpt of the file.
+	// srrd quotes configuration errors: after the position, and in an excerpt of the file.
 	`|\.yaml:\d+:\d+:| \d+ \|` +
 	// systemd shows the variables of a unit.
 	`|^Environment=)).*`)

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// printed is what the programs of a host print. Each secret has the word hidden in it.
+// printed is the output of the host's programs. Each secret contains the word "hidden".
 var printed = map[string]string{
 	"vtysh": `hostname n1
 password hidden1
@@ -38,7 +38,7 @@ key chain k
 	"systemctl": "MainPID=8\nEnvironment=API_TOKEN=hidden11",
 }
 
-// TestSupport: the archive has what is needed to find a fault, and no secret.
+// TestSupport: the archive contains the diagnostic data and no secret.
 func TestSupport(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("PATH", dir)

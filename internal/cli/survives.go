@@ -74,7 +74,7 @@ func (p *printer) printSurvives(s *api.Survives, all bool) {
 	p.list("Assumed", s.Assumptions)
 }
 
-// describeOnlyNodes tells which units a single node can run: the first ones of them.
+// describeOnlyNodes lists the first few units that only one node can run.
 func describeOnlyNodes(list []api.OnlyNode) string {
 	const some = 3
 	var b strings.Builder

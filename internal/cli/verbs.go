@@ -33,7 +33,7 @@ type verbOptions struct {
 	until   string
 }
 
-// command makes the command of a verb; fill puts the arguments into the request.
+// command builds the cobra command of a verb; fill copies the arguments into the request.
 func (a *app) command(v verb, complete cobra.CompletionFunc, fill func(r *api.Request, given []string) error) *cobra.Command {
 	o := &verbOptions{request: api.Request{Verb: v.verb}}
 	cmd := &cobra.Command{
@@ -73,7 +73,7 @@ func (a *app) command(v verb, complete cobra.CompletionFunc, fill func(r *api.Re
 	return cmd
 }
 
-// do gives a command and asks the operator if the daemon wants that.
+// do sends a command, and prompts for confirmation if the daemon requires it.
 func (a *app) do(ctx context.Context, r api.Request) error {
 	r.OnBehalf = a.onBehalf()
 	reply, err := a.client.Do(ctx, r)
@@ -93,7 +93,7 @@ func (a *app) do(ctx context.Context, r api.Request) error {
 	return a.printReply(reply)
 }
 
-// onBehalf is who became root to ask.
+// onBehalf returns the user who invoked sudo, if any.
 func (a *app) onBehalf() string {
 	if sudo := a.Getenv("SUDO_USER"); sudo != "root" {
 		return sudo
@@ -101,7 +101,7 @@ func (a *app) onBehalf() string {
 	return ""
 }
 
-// printReply prints what was accepted.
+// printReply prints the response to an accepted command.
 func (a *app) printReply(reply api.Reply) error {
 	if a.format == formatJSON {
 		return writeJSON(a.Out, reply, "  ")
@@ -117,7 +117,7 @@ func (a *app) printReply(reply api.Reply) error {
 	return nil
 }
 
-// confirm shows the risk and wants a whole word or more, because y is typed too easily.
+// confirm shows the risk and requires "yes" or the refusal's phrase, because "y" is typed too easily.
 func (a *app) confirm(r *api.Refusal) bool {
 	fmt.Fprintln(a.Err, escape(r.Text))
 	for _, l := range r.List {

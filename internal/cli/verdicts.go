@@ -28,7 +28,7 @@ func protectedCell(v *api.Verdict, now time.Time) cell {
 	return c
 }
 
-// verdictCell is an answer with its cause. v is nil if an older srrd has answered.
+// verdictCell shows an answer with its cause. v is nil in the response of an older srrd.
 func verdictCell(v *api.Verdict, now time.Time) cell {
 	if v == nil {
 		return in(yellow, string(api.AnswerUnknown))
@@ -46,7 +46,7 @@ func verdictCell(v *api.Verdict, now time.Time) cell {
 	return c
 }
 
-// printVerdict is the long form. by leads to the node in a yes.
+// printVerdict prints the long form. by is the preposition before the node of a positive verdict.
 func (p *printer) printVerdict(name, by string, v *api.Verdict, now time.Time) {
 	label := in(faint, fmt.Sprintf("%-12s", name))
 	if v == nil {

@@ -12,7 +12,7 @@ import (
 	"srr/internal/api/diagnosis"
 )
 
-// reconnectPause is between two attempts to reach a daemon that has gone.
+// reconnectPause is the delay between attempts to reconnect to the daemon.
 const reconnectPause = time.Second
 
 func (a *app) watch() *cobra.Command {
@@ -51,10 +51,10 @@ func (a *app) watchLines(ctx context.Context) error {
 	return nil
 }
 
-// view is what the screen shows: the last snapshot, and why there is no newer.
+// view is the content of the screen: the last snapshot, and the error that prevents a newer one.
 type view struct {
 	snapshot *api.Snapshot
-	at       time.Time // when it came
+	at       time.Time // when the snapshot arrived
 	err      error
 }
 
@@ -63,7 +63,7 @@ func (a *app) watchScreen(ctx context.Context) error {
 	defer fmt.Fprint(a.Out, "\x1b[?25h\x1b[?1049l")
 	views := make(chan view)
 	go a.receive(ctx, views)
-	second := time.NewTicker(time.Second) // ages grow
+	second := time.NewTicker(time.Second) // redraw so that the ages advance
 	defer second.Stop()
 	var v view
 	for {
@@ -125,7 +125,7 @@ func (a *app) draw(v view) {
 	fmt.Fprint(a.Out, "\x1b[H", fit(buf.String(), rows), "\x1b[J")
 }
 
-// fit cuts text to a number of rows and clears the rest of each; 0: all.
+// fit truncates text to a number of rows (0: no limit) and clears the rest of each line.
 func fit(s string, rows int) string {
 	var b bytes.Buffer
 	n := 0

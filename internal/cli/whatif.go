@@ -69,8 +69,7 @@ func (a *app) whatIf() *cobra.Command {
 	}
 }
 
-// whatIfQuery turns the arguments into what is asked about. The words may come as
-// one argument, or as many.
+// whatIfQuery converts the arguments to a query. The scenario may be one argument or several.
 func whatIfQuery(given []string) (q api.WhatIfQuery, err error) {
 	if len(given) == 2 && given[0] == "config" {
 		q.ConfigFile = filepath.Base(given[1])
@@ -83,7 +82,7 @@ func whatIfQuery(given []string) (q api.WhatIfQuery, err error) {
 	return q, nil
 }
 
-// maxConfig is what the daemon takes.
+// maxConfig is the daemon's limit for a what-if request.
 const maxConfig = 1 << 20
 
 func readConfig(path string) (string, error) {

@@ -12,8 +12,8 @@ import (
 	"srr/internal/api"
 )
 
-// TestWhatIfAsks: the words may come as one argument or as many; of a new
-// configuration the text is sent, and the name of the file.
+// TestWhatIfAsks: the scenario may be one argument or several. For a configuration, the text and the file name are
+// sent.
 func TestWhatIfAsks(t *testing.T) {
 	s := newShell(t)
 	file := filepath.Join(t.TempDir(), "web.yaml")

@@ -21,8 +21,8 @@ func parseSpan(s string) (time.Duration, error) {
 	return d, nil
 }
 
-// parseWhen reads a moment: a duration from now in the given direction, a time
-// of day (the next or the last one), or date and time.
+// parseWhen parses a point in time: a duration from now in the given direction, a time of day (the next or the last
+// one), or a date and time.
 func parseWhen(s string, now time.Time, zone *time.Location, direction int) (time.Time, error) {
 	if d, err := parseSpan(s); err == nil {
 		return now.Add(time.Duration(direction) * d), nil

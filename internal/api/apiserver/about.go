@@ -7,18 +7,17 @@ import (
 	"srr/internal/api"
 )
 
-// Host knows what a node is made of, and what its checks said. Its answers may take
-// seconds.
+// Host reports the node's versions, certificates, timers and check history. Its methods may take seconds.
 type Host interface {
 	About(ctx context.Context) (api.About, error)
-	// CheckRuns are the last ones of a local service, newest first.
+	// CheckRuns returns the recent check results of a local service, newest first.
 	CheckRuns(ctx context.Context, service string) ([]api.CheckRun, error)
 }
 
-// SetHost lets the server say what the node is made of. To be called before Serve.
+// SetHost enables About and CheckRuns. Call it before Serve.
 func (s *Server) SetHost(h Host) { s.host = h }
 
-// About is what this node is made of.
+// About returns the node's versions, certificates and timers.
 func (s *Server) About(ctx context.Context) (api.About, error) {
 	if s.host == nil {
 		return api.About{}, invalidf("this server has no information about its host")
@@ -28,7 +27,7 @@ func (s *Server) About(ctx context.Context) (api.About, error) {
 	return s.host.About(ctx)
 }
 
-// CheckRuns are what the checks of a service of this node said lately, newest first.
+// CheckRuns returns the recent check results of a local service, newest first.
 func (s *Server) CheckRuns(ctx context.Context, service string) ([]api.CheckRun, error) {
 	if s.host == nil {
 		return nil, invalidf("this server has no information about its host")

@@ -9,23 +9,23 @@ import (
 	"srr/internal/api"
 )
 
-// Caller is who asks.
+// Caller identifies the client of a request.
 type Caller struct {
 	Name string // as records and the audit trail show it
 	From string // address and port, or "socket"
-	Via  string // how they proved who they are: "certificate 4f2a", "socket", …
+	Via  string // authentication method: "certificate 4f2a", "socket", …
 	Rank Priority
-	Node string // on whose word the name is believed; "": it was proved here
+	Node string // node that vouches for the name; "": authenticated here
 }
 
-// fromSocket is the only place where a caller may name somebody else: whoever
-// may open the socket is the owner of the daemon.
+// fromSocket is the only origin from which a caller may act on behalf of another user, because only the daemon's owner
+// can open the socket.
 const fromSocket = "socket"
 
 type callerKey struct{}
 
-// WithCaller marks a request's context with who asks. A server on another
-// transport calls it after it has authenticated the user.
+// WithCaller attaches the caller to a request's context. A server on another transport calls it after authenticating
+// the user.
 func WithCaller(ctx context.Context, c Caller) context.Context {
 	return context.WithValue(ctx, callerKey{}, c)
 }
@@ -36,10 +36,10 @@ func callerOf(ctx context.Context) Caller {
 	return c
 }
 
-// maxAuthor is what fits in a record (discovery.Intent).
+// maxAuthor is the longest author that fits in a record (discovery.Intent), in bytes.
 const maxAuthor = 32
 
-// author is the caller in a record, and on whose behalf; at most maxAuthor bytes.
+// author returns the name to store in a record, including onBehalf if that is permitted; at most maxAuthor bytes.
 func (c Caller) author(onBehalf string) string {
 	name := c.Name
 	if c.From == fromSocket && onBehalf != "" && onBehalf != name && api.Printable(onBehalf) {
@@ -48,22 +48,21 @@ func (c Caller) author(onBehalf string) string {
 	return api.Truncate(name, maxAuthor)
 }
 
-// AuditEntry is a change that somebody asked for, and what came of it: one line of
-// the audit trail.
+// AuditEntry is one line of the audit trail: a requested change and its result.
 type AuditEntry struct {
 	Caller  Caller
-	What    string // in the words of srrctl, "move shop n2"
-	Service string // that it is about, if it is one
+	What    string // as srrctl arguments: "move shop n2"
+	Service string // the affected service, if any
 	Result  string // "accepted: …", "refused: …", "failed: …"
 }
 
-// accepted begins the result of what was carried out.
+// accepted is the prefix of a successful result.
 const accepted = "accepted: "
 
-// Accepted tells that it was not refused, and did not fail.
+// Accepted reports whether the change was neither refused nor failed.
 func (d *AuditEntry) Accepted() bool { return strings.HasPrefix(d.Result, accepted) }
 
-// String is the deed in one line.
+// String formats the entry as one line.
 func (d *AuditEntry) String() string {
 	return fmt.Sprintf("%s (%s) from %s: %s: %s", d.Caller.Name, d.Caller.Via, d.Caller.From, d.What, d.Result)
 }

@@ -9,30 +9,29 @@ import (
 	"srr/internal/api"
 )
 
-// Editor changes the services of this node. A text is the file of one service: what stands in
-// conf.d/NAME.yaml.
+// Editor changes the service definitions of this node. A text is the content of conf.d/NAME.yaml; an empty text deletes
+// the service.
 type Editor interface {
-	// Check says what the text would change, or with "" the deletion, and what of
-	// it is not possible now. A *Refusal lists the mistakes in it.
+	// Check returns the changes that the text would make, and which of them are blocked now. An *api.Refusal lists the
+	// errors in the text.
 	Check(ctx context.Context, service, text string) (api.Draft, error)
-	// Save makes the text, or with "" the deletion, durable and takes it over. A
-	// *Refusal says why not; nothing was changed then.
+	// Save stores the text durably and applies it. After an *api.Refusal, nothing has changed.
 	Save(ctx context.Context, service, text string) (api.Reply, error)
 }
 
-// SetEditor lets callers change services; nil: they may not. To be called before Serve.
+// SetEditor lets callers change services; nil forbids it. Call it before Serve.
 func (s *Server) SetEditor(e Editor) { s.editor = e }
 
-// ErrNoEdit is what is answered where services are not changed by the API.
+// ErrNoEdit is the refusal of a node on which editing is disabled.
 var ErrNoEdit = &api.Refusal{
 	Rule: "edit", Text: "editing services is disabled in the console of this node",
 	Advice: "set edit: true in the console section of srr.yaml and restart srrd; any administrator can then run any program on this node as root",
 }
 
-// maxFile bounds a text as JSON has it, which needs up to six bytes for one.
+// maxFile bounds a JSON-encoded definition, in which one byte may take up to six.
 const maxFile = 512 << 10
 
-// draftTimeout is how long the agents of a draft may be looked at.
+// draftTimeout bounds the examination of a draft's agents.
 const draftTimeout = 50 * time.Second
 
 func (s *Server) readFile(r *http.Request) (f api.File, err error) {
@@ -66,7 +65,7 @@ func (s *Server) save(r *http.Request) (any, error) {
 	return reply, err
 }
 
-// ResultOf is what came of a command, for the audit trail.
+// ResultOf formats the result of a command for the audit trail.
 func ResultOf(reply *api.Reply, err error) string {
 	if err != nil {
 		return "refused: " + api.Truncate(err.Error(), 300)

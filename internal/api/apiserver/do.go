@@ -8,8 +8,7 @@ import (
 	"srr/internal/api"
 )
 
-// Do carries out a request of the caller that ctx names (WithCaller), and
-// writes it down. It is the only door to Backend.Do, for all transports.
+// Do executes and audits a request of the caller in ctx (see WithCaller). All transports reach Backend.Do through it.
 func (s *Server) Do(ctx context.Context, req api.Request) (api.Reply, error) {
 	reply, err := s.do(ctx, req)
 	s.audit(ctx, &req, reply, err)
@@ -46,7 +45,7 @@ func (s *Server) emit(d AuditEntry) {
 	}
 }
 
-// auditChange writes down what the API did itself.
+// auditChange audits a change that did not go through Do.
 func (s *Server) auditChange(ctx context.Context, what, onBehalf, text string, err error) {
 	s.emit(newAuditEntry(ctx, what, onBehalf, text, err))
 }
@@ -63,8 +62,7 @@ func newAuditEntry(ctx context.Context, what, onBehalf, text string, err error) 
 	return d
 }
 
-// Record writes down something that another part of the daemon did for the
-// caller that ctx names.
+// Record audits a change that another part of the daemon made for the caller in ctx.
 func (s *Server) Record(ctx context.Context, d AuditEntry) {
 	d.Caller = callerOf(ctx)
 	s.emit(d)

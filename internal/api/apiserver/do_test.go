@@ -10,8 +10,7 @@ import (
 	"srr/internal/api/apitest"
 )
 
-// TestEveryChangeIsAudited: who, from where, what, and what came of it; also
-// of what was refused or makes no sense.
+// TestEveryChangeIsAudited: the entry has caller, origin, command and result, also for refused and invalid requests.
 func TestEveryChangeIsAudited(t *testing.T) {
 	f := apitest.NewFake()
 	s := apiserver.New(f, f, slog.New(slog.DiscardHandler))
@@ -47,7 +46,7 @@ func TestEveryChangeIsAudited(t *testing.T) {
 			t.Fatalf("got  %q\nwant %q", deeds, want)
 		}
 	}
-	// Who comes over the network speaks for nobody else.
+	// A remote caller cannot act on behalf of another user.
 	if got := f.Commands()[0].Author; got != "anna" {
 		t.Errorf("the author is %q", got)
 	}

@@ -8,7 +8,7 @@ import (
 	"srr/internal/api"
 )
 
-// fail answers a request that failed.
+// fail sends the error response for err.
 func (s *Server) fail(w http.ResponseWriter, r *http.Request, err error) {
 	status, e := classify(err)
 	if errors.Is(err, ErrBusy) {
@@ -20,7 +20,7 @@ func (s *Server) fail(w http.ResponseWriter, r *http.Request, err error) {
 	s.respondError(w, status, e)
 }
 
-// statusOf are the kinds of errors that are made elsewhere.
+// statusOf maps the kind of an existing *api.Error to its HTTP status.
 var statusOf = map[string]int{
 	api.KindInvalid: http.StatusBadRequest, api.KindNotFound: http.StatusNotFound, api.KindFailed: http.StatusInternalServerError,
 	api.KindBusy: http.StatusServiceUnavailable, api.KindForbidden: http.StatusForbidden, api.KindUnreachable: http.StatusBadGateway,

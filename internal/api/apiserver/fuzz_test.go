@@ -12,8 +12,7 @@ import (
 	"srr/internal/api/apitest"
 )
 
-// FuzzHandler: whatever a client asks and sends, the answer is JSON with a status
-// that blames the right side.
+// FuzzHandler: for any request, the response is JSON with a status that blames the right side.
 func FuzzHandler(f *testing.F) {
 	f.Add("POST", "/v1/commands", `{"verb":"move","service":"web","node":"n2"}`)
 	f.Add("POST", "/v1/commands", `{"verb":"start"}{}`)
@@ -24,7 +23,7 @@ func FuzzHandler(f *testing.F) {
 	f.Add("PUT", "//v1/../v1/snapshot;x?%zz", "")
 	f.Fuzz(func(t *testing.T, method, target, body string) {
 		if strings.Contains(target, "follow") || strings.Contains(target, "watch") {
-			return // ends when the client goes
+			return // a stream ends only when the client disconnects
 		}
 		r, err := http.NewRequestWithContext(t.Context(), method, "http://srrd", strings.NewReader(body))
 		if err != nil {

@@ -18,14 +18,13 @@ import (
 // doTimeout is how long a command may wait for the core.
 const doTimeout = 10 * time.Second
 
-// reloadTimeout is how long a command may take that looks at every agent first: 1,000
-// Makefiles take ten seconds.
+// reloadTimeout bounds the commands that first examine every agent: 1,000 Makefiles take ten seconds.
 const reloadTimeout = 50 * time.Second
 
-// inspectTimeout is how long an inspection may take. The doctor asks routers.
+// inspectTimeout bounds an inspection. It is long because the doctor queries the routing daemons.
 const inspectTimeout = 50 * time.Second
 
-// snapshot is encoded once for all who ask: who reads slowly holds no memory of their own.
+// snapshot shares one encoding among all clients, so that a slow reader holds no memory of its own.
 func (s *Server) snapshot(w http.ResponseWriter, _ *http.Request) {
 	snap := s.backend.Snapshot()
 	f := s.encoded.Load()
@@ -100,13 +99,13 @@ func (s *Server) command(w http.ResponseWriter, r *http.Request) {
 	s.respond(w, http.StatusOK, reply)
 }
 
-// readJSON reads one value and nothing behind it. The content type is
-// demanded because a browser cannot send it across sites unasked.
+// readJSON reads exactly one value. It requires the JSON content type, which a browser cannot send cross-site without a
+// CORS preflight.
 func readJSON(w http.ResponseWriter, r *http.Request, v any) error {
 	return ReadJSON(maxBodyBytes, w, r, v)
 }
 
-// ReadJSON is readJSON for values of up to so many bytes.
+// ReadJSON is readJSON with a limit in bytes.
 func ReadJSON(limit int64, w http.ResponseWriter, r *http.Request, v any) error {
 	if mt, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); mt != "application/json" {
 		return invalidf("the content type must be application/json")
@@ -125,8 +124,7 @@ func ReadJSON(limit int64, w http.ResponseWriter, r *http.Request, v any) error 
 	return nil
 }
 
-// query parses the query of a request; a parameter that is not among known is
-// an error, because a filter with a slip of the pen would show too much.
+// query parses a request's query. An unknown parameter is an error, because a mistyped filter would select too much.
 func query(r *http.Request, known ...string) (url.Values, error) {
 	v, err := url.ParseQuery(r.URL.RawQuery)
 	if err != nil {
@@ -186,7 +184,7 @@ func (s *Server) status(r *http.Request) (any, error) {
 	return s.inspector.Status(ctx, v.Get("service"))
 }
 
-// list makes nil an empty list.
+// list replaces a nil slice with an empty one.
 func list[T any](l []T, err error) (any, error) {
 	if l == nil {
 		l = []T{}
@@ -200,7 +198,7 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
-	if !q.Follow { // who follows is counted as a stream
+	if !q.Follow { // a follower is counted as a stream instead
 		release := s.acquire(w, r, s.journalReads)
 		if release == nil {
 			return

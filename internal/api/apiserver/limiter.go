@@ -2,31 +2,33 @@ package apiserver
 
 import "sync"
 
-// Priority is whose places a caller takes: who only looks shuts out nobody who has to act.
+// Priority selects the request pool, so that viewers cannot starve operators.
 type Priority uint8
 
-// The ranks.
+// The priorities.
 const (
-	PriorityViewer   Priority = iota // viewers, and whoever is not known
+	PriorityViewer   Priority = iota // viewers and unknown callers
 	PriorityOperator                 // operators and administrators
-	PriorityOwner                    // root, by the socket
+	PriorityOwner                    // root, on the socket
 	numPriorities
 )
 
-// Limiter bound how much of something slow, or long, goes on at once. Each rank has as many as
-// the others, and one user leaves some to the rest of their rank.
+// Limiter bounds the number of concurrent slow or long-lived requests. Each priority has its own pool of equal size,
+// and a single user cannot exhaust a pool of more than one slot.
 type Limiter struct {
 	perPriority int
 
-	mu    sync.Mutex
-	inUse [numPriorities]int
-	byCaller    map[Caller]int // by rank and name
+	mu       sync.Mutex
+	inUse    [numPriorities]int
+	byCaller map[Caller]int // slots in use by priority and name
 }
 
-// NewLimiter makes so many for each rank.
-func NewLimiter(perPriority int) *Limiter { return &Limiter{perPriority: perPriority, byCaller: map[Caller]int{}} }
+// NewLimiter returns a limiter with the given number of slots for each priority.
+func NewLimiter(perPriority int) *Limiter {
+	return &Limiter{perPriority: perPriority, byCaller: map[Caller]int{}}
+}
 
-// Acquire takes one, and leave gives it back; nil: there is none left for this caller.
+// Acquire takes a slot and returns the function that releases it, or nil if none is left for this caller.
 func (p *Limiter) Acquire(c Caller) (release func()) {
 	key := Caller{Name: c.Name, Rank: c.Rank}
 	p.mu.Lock()
@@ -47,7 +49,7 @@ func (p *Limiter) Acquire(c Caller) (release func()) {
 	})
 }
 
-// InUse is how many there are in use.
+// InUse returns the number of slots in use.
 func (p *Limiter) InUse() (n int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

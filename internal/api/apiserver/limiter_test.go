@@ -2,8 +2,7 @@ package apiserver
 
 import "testing"
 
-// TestLimiter: who looks takes nothing from who acts, one user leaves a place to others, and a
-// place that was given back twice counts once.
+// TestLimiter: viewers cannot starve operators, one user cannot exhaust a pool, and a double release counts once.
 func TestLimiter(t *testing.T) {
 	p := NewLimiter(4)
 	vera, viktor := Caller{Name: "vera", Via: "certificate 1"}, Caller{Name: "viktor"}

@@ -12,17 +12,15 @@ import (
 	"srr/internal/base/atomicfile"
 )
 
-// maxSocketPath is what fits in sockaddr_un (unix(7)), without its NUL.
+// maxSocketPath is the longest path that fits in sockaddr_un (unix(7)), without its NUL.
 const maxSocketPath = 107
 
-// ErrInUse is what Listen wraps when another daemon serves the path.
+// ErrInUse is wrapped by Listen if another daemon serves the path.
 var ErrInUse = errors.New("another srrd uses this socket")
 
-// Listen makes the socket for its owner only: the directory with mode 0700,
-// the socket with 0600. A directory that is there already must belong to the
-// caller and be closed to everybody else, because a socket in an open
-// directory could be replaced by a stranger's. A lock file beside the socket
-// tells a daemon that lives from a socket that a dead one left.
+// Listen creates an owner-only socket: the directory has mode 0700 and the socket 0600. An existing directory must
+// belong to this user and be closed to all others, because they could otherwise replace the socket. A lock file beside
+// the socket distinguishes a live daemon from a stale socket.
 func Listen(path string) (net.Listener, error) {
 	if len(path) > maxSocketPath {
 		return nil, fmt.Errorf("listen on %s: the path is %d bytes long, a socket's path may have %d", path, len(path), maxSocketPath)
@@ -66,7 +64,7 @@ func bind(path string) (*net.UnixListener, error) {
 	return l, nil
 }
 
-// ensurePrivateDir makes dir for this user alone, or makes sure that it is so.
+// ensurePrivateDir creates dir for this user only, or verifies that an existing one is private.
 func ensurePrivateDir(dir string) error {
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 		return err

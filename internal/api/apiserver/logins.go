@@ -9,18 +9,17 @@ import (
 	"srr/internal/api"
 )
 
-// SessionStore lets users in who can use no certificate.
+// SessionStore manages the tokens and sessions of users who log in without a certificate.
 type SessionStore interface {
-	// Grant makes a token in the name of by, for the request with this context. The error
-	// is a *Refusal.
+	// Grant issues a token with by as its creator; ctx is that of the request. The error is an *api.Refusal.
 	Grant(ctx context.Context, by string, r api.LoginRequest) (api.LoginToken, error)
-	// Logins are the tokens that wait and the sessions, oldest first.
+	// Logins returns the unused tokens and the sessions, oldest first.
 	Logins() []api.Login
-	// EndLogins ends all of a user; n is how many there were.
+	// EndLogins revokes all tokens and sessions of a user and returns their number.
 	EndLogins(name string) (n int)
 }
 
-// SetSessionStore lets the server make tokens. To be called before Serve.
+// SetSessionStore enables token logins. Call it before Serve.
 func (s *Server) SetSessionStore(d SessionStore) { s.sessions = d }
 
 var errNoConsole = &api.Refusal{Rule: "no-console", Text: "this node has no console to log in to", Advice: "set console.listen in srr.yaml, or use another node"}

@@ -10,7 +10,7 @@ import (
 
 // MirrorAdmin changes mirrored disks.
 type MirrorAdmin interface {
-	// ChangeMirror returns when the voters have it. A *Refusal says why they do not.
+	// ChangeMirror returns when the voters have stored the change. An *api.Refusal says why they have not.
 	ChangeMirror(ctx context.Context, c api.MirrorChange) (api.Reply, error)
 }
 

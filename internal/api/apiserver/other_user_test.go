@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// asNobody runs f on a thread of its own with the user and group of nobody: what the
-// kernel says of who connects is the thread's.
+// asNobody runs f on its own thread as the user and group "nobody". The kernel takes peer credentials from the
+// connecting thread.
 func asNobody(t *testing.T, f func() error) error {
 	t.Helper()
 	done := make(chan error)
@@ -34,11 +34,11 @@ func asNobody(t *testing.T, f func() error) error {
 	return <-done
 }
 
-// TestOtherUser: somebody else does not get to the socket; and if an operator opens
-// the way there, the kernel's word of who connects still counts.
+// TestOtherUser: another user cannot reach the socket. If an operator loosens the permissions, the peer credentials are
+// still checked.
 func TestOtherUser(t *testing.T) {
 	if os.Geteuid() != 0 {
-		return // only root can be somebody else
+		return // only root can switch users
 	}
 	_, _, c, path := serve(t)
 	ask := func() error {

@@ -6,22 +6,21 @@ import (
 	"encoding/json"
 )
 
-// Packer makes events that are compressed once for all streams that carry them: a
-// piece of a deflate stream (RFC 1951) that refers to nothing before itself, and ends
-// on a byte, so that any such pieces in a row are a stream. The zero value is ready; it
-// serves one goroutine at a time.
+// Packer compresses an event once for all streams that carry it. Each result is a byte-aligned deflate fragment (RFC
+// 1951) without references to earlier data, so any concatenation of them is a valid stream. The zero value is ready for
+// use. It is not safe for concurrent use.
 type Packer struct {
 	to bytes.Buffer
 	w  *flate.Writer
 }
 
-// Event packs one of that name, with v as JSON.
+// Event compresses a server-sent event with the given name and v as JSON data.
 func (p *Packer) Event(name string, v any) ([]byte, error) {
 	p.begin()
-	_, _ = p.w.Write([]byte("event: " + name + "\ndata: ")) // a buffer takes everything
+	_, _ = p.w.Write([]byte("event: " + name + "\ndata: ")) // writing to a buffer cannot fail
 	e := json.NewEncoder(p.w)
 	e.SetEscapeHTML(false)
-	if err := e.Encode(v); err != nil { // which ends the line
+	if err := e.Encode(v); err != nil { // Encode appends the newline
 		return nil, err
 	}
 	_, _ = p.w.Write([]byte("\n"))
@@ -31,7 +30,7 @@ func (p *Packer) Event(name string, v any) ([]byte, error) {
 func (p *Packer) begin() {
 	p.to.Reset()
 	if p.w == nil {
-		p.w, _ = flate.NewWriter(&p.to, flate.BestSpeed) // a level that there is
+		p.w, _ = flate.NewWriter(&p.to, flate.BestSpeed) // the level is valid
 	}
 	p.w.Reset(&p.to)
 }
@@ -41,7 +40,7 @@ func (p *Packer) end() []byte {
 	return bytes.Clone(p.to.Bytes())
 }
 
-// gzipHeader begins a compressed stream (RFC 1952), which has no end.
+// gzipHeader begins a compressed stream (RFC 1952). The stream never gets a trailer.
 var gzipHeader = []byte{0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff}
 
 // packedHeartbeat is a comment that keeps a packed stream alive.

@@ -11,8 +11,7 @@ import (
 	"srr/internal/api/apiserver"
 )
 
-// TestPackedStream: each piece arrives while the stream goes on, in whatever order
-// pieces that were packed apart are sent.
+// TestPackedStream: each event arrives while the stream is open, in whatever order separately packed events are sent.
 func TestPackedStream(t *testing.T) {
 	var p apiserver.Packer
 	pieces := map[string][]byte{}
@@ -38,7 +37,7 @@ func TestPackedStream(t *testing.T) {
 	}))
 	defer srv.Close()
 	defer close(next)
-	resp, err := http.Get(srv.URL) // unpacks by itself
+	resp, err := http.Get(srv.URL) // decompresses transparently
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,20 +59,19 @@ func TestPackedStream(t *testing.T) {
 	}
 }
 
-// deadlines is an answer that notes until when it may be written.
+// deadlines is a ResponseWriter that records its write deadlines.
 type deadlines struct {
 	*httptest.ResponseRecorder
 	until time.Time
 }
 
-// SetWriteDeadline implements what http.ResponseController looks for.
+// SetWriteDeadline is called by http.ResponseController.
 func (d *deadlines) SetWriteDeadline(t time.Time) error {
 	d.until = t
 	return nil
 }
 
-// TestSilentStreamHasNoDeadline: HTTP/2 ended streams ten seconds after their last
-// message.
+// TestSilentStreamHasNoDeadline: with a deadline, HTTP/2 would end a stream ten seconds after its last message.
 func TestSilentStreamHasNoDeadline(t *testing.T) {
 	for name, stream := range map[string]func(http.ResponseWriter) *apiserver.Stream{
 		"packed": apiserver.NewPackedStream,

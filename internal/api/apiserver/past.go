@@ -13,16 +13,16 @@ import (
 	"srr/internal/base/routerid"
 )
 
-// pastWindow is how far before the moment the journal is read.
+// pastWindow is how far before the requested time the journal is read.
 const pastWindow = 24 * time.Hour
 
 // maxNow bounds Past.Now.
 const maxNow = 64
 
-// peerReason begins the reason of an entry about another node.
+// peerReason is the prefix of Event.Reason in entries about another node.
 const peerReason = "node "
 
-// Past says what was at a moment, by this node's journal.
+// Past returns the state at an earlier time according to this node's journal.
 func (s *Server) Past(ctx context.Context, at time.Time) (api.Past, error) {
 	p, err := reconstruct(s.backend.Events(ctx, api.EventQuery{Since: at.Add(-pastWindow)}), at, s.backend.Snapshot())
 	if err != nil {
@@ -38,9 +38,8 @@ func (s *Server) Past(ctx context.Context, at time.Time) (api.Past, error) {
 	return p, nil
 }
 
-// reconstruct finds the state of each instance in what is known of it around a moment: the
-// last entry up to then, or else where the first one after it came from, or else what
-// it is now.
+// reconstruct determines the state of each instance at the given time: from the last entry up to then, or else from the
+// previous state in the first later entry, or else from the current state.
 func reconstruct(events iter.Seq2[api.Event, error], at time.Time, now api.Snapshot) (api.Past, error) {
 	m := pastBuilder{at: at, title: now.NodeTitle, states: map[string]api.PastState{}, later: map[string]api.PastState{}, heard: map[string]api.Event{}}
 	for e, err := range events {
@@ -73,7 +72,7 @@ func reconstruct(events iter.Seq2[api.Event, error], at time.Time, now api.Snaps
 	return p, nil
 }
 
-// pastBuilder gathers what entries say of a moment.
+// pastBuilder accumulates the journal entries around the time at.
 type pastBuilder struct {
 	at            time.Time
 	title         func(routerid.ID) string // older entries have router IDs
@@ -87,7 +86,7 @@ type pastBuilder struct {
 func (m *pastBuilder) addEvent(e api.Event) {
 	change := e.Service != "" && e.To != "" && e.From != e.To
 	if e.Time.After(m.at) {
-		if m.after == nil || e.Time.Before(m.after.Time) { // clocks are set, too
+		if m.after == nil || e.Time.Before(m.after.Time) { // the clock may have been stepped
 			m.after = &e
 		}
 		if _, known := m.later[e.Service]; change && !known {
@@ -111,13 +110,13 @@ func (m *pastBuilder) addEvent(e api.Event) {
 	}
 }
 
-// addCurrent takes what an instance is today. It was so then if nothing has changed since.
+// addCurrent adds an instance's current state, which also held at m.at unless it has changed since.
 func (m *pastBuilder) addCurrent(st api.PastState) {
 	if _, changed := m.later[st.Service]; changed {
 		return
 	}
 	if st.Since.After(m.at) {
-		st = api.PastState{Service: st.Service, State: ""} // it has changed, and the journal has lost it
+		st = api.PastState{Service: st.Service, State: ""} // the entry for the change is no longer in the journal
 	}
 	m.later[st.Service] = st
 }

@@ -22,8 +22,8 @@ func eventSeq(events []api.Event) iter.Seq2[api.Event, error] {
 	}
 }
 
-// TestReconstruct: at each moment the last entry before it counts, or where the next one
-// came from, or what is today.
+// TestReconstruct: the state comes from the last earlier entry, or else from the next entry, or else from the current
+// state.
 func TestReconstruct(t *testing.T) {
 	events := []api.Event{
 		{Sequence: 1, Time: at(1), Reason: "node 10.0.0.2", Detail: "cannot be reached"},

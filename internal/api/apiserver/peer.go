@@ -14,11 +14,10 @@ import (
 	"srr/internal/api"
 )
 
-// maxConnections is how many connections are served at once; what comes
-// beyond is closed.
+// maxConnections bounds the concurrent connections; further ones are closed.
 const maxConnections = 128
 
-// guard lets in root and the daemon's own user, at most maxConnections at once.
+// guard is a listener that accepts only root and the daemon's own user, with at most maxConnections at once.
 type guard struct {
 	net.Listener
 	log   *slog.Logger
@@ -45,7 +44,7 @@ func (g *guard) Accept() (net.Conn, error) {
 	}
 }
 
-// admit returns nil for a connection that is not wanted.
+// admit returns nil if the connection is rejected.
 func (g *guard) admit(c net.Conn) net.Conn {
 	uid, err := peerUID(c)
 	if err != nil || !g.allow(uid) {
@@ -60,7 +59,7 @@ func (g *guard) admit(c net.Conn) net.Conn {
 	}
 }
 
-// peerUID asks the kernel who opened the connection (SO_PEERCRED, unix(7)).
+// peerUID returns the user ID of the connecting process (SO_PEERCRED, unix(7)).
 func peerUID(c net.Conn) (uint32, error) {
 	uc, ok := c.(*net.UnixConn)
 	if !ok {
@@ -83,7 +82,7 @@ func peerUID(c net.Conn) (uint32, error) {
 	return cred.Uid, nil
 }
 
-// peerConn remembers who is at the other end, and gives its slot back.
+// peerConn carries the peer's user ID, and releases its slot on Close.
 type peerConn struct {
 	net.Conn
 	uid     uint32

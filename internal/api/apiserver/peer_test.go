@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// A stranger is turned away before a byte of his is read.
+// Another user is rejected before any byte is read.
 func TestGuardTurnsStrangersAway(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "run", "s")
 	l, err := Listen(path)

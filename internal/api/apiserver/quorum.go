@@ -8,7 +8,7 @@ import (
 	"srr/internal/api"
 )
 
-// validateVoterChange tells what makes no sense, whoever votes.
+// validateVoterChange checks the form of a change, regardless of the current voters.
 func validateVoterChange(c *api.VoterChange) error {
 	replaces, all := c.Old != "" && c.New != "", len(c.Voters) > 0
 	switch {
@@ -20,23 +20,23 @@ func validateVoterChange(c *api.VoterChange) error {
 	return nil
 }
 
-// QuorumAdmin changes who votes.
+// QuorumAdmin changes the set of voters.
 type QuorumAdmin interface {
-	// ChangeVoters returns when it is done, or when it was given up. A *Refusal says what is
-	// wrong with it, or what it has waited for in vain.
+	// ChangeVoters returns when the change has completed or was abandoned. An *api.Refusal says why it is invalid, or
+	// which condition timed out.
 	ChangeVoters(ctx context.Context, c api.VoterChange) (api.Reply, error)
 }
 
-// VoterProber is a Council that can find out who answers at this moment.
+// VoterProber is an optional interface of a QuorumAdmin that can probe the voters on demand.
 type VoterProber interface {
-	// CallVoters asks them, and returns when the snapshot has the result.
+	// CallVoters probes the voters and returns when the snapshot has the result.
 	CallVoters(ctx context.Context) error
 }
 
-// SetQuorumAdmin lets callers change the voters. To be called before Serve.
+// SetQuorumAdmin lets callers change the voters. Call it before Serve.
 func (s *Server) SetQuorumAdmin(c QuorumAdmin) { s.quorumAdmin = c }
 
-// errNoQuorum is the answer where no file says who votes.
+// errNoQuorum is the refusal of a node without configured voters.
 var errNoQuorum = &api.Refusal{
 	Rule: "no-quorum", Text: "no voters are configured, so no service can be strict",
 	Advice: "add quorum: {voters: {NODE: ADDRESS, …}} with three voters to srr.yaml on each node, then systemctl restart srrd",

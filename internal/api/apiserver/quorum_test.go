@@ -7,8 +7,8 @@ import (
 	"srr/internal/api"
 )
 
-// TestVoterChange: what makes no sense is refused before anybody is asked, and the journal has the
-// words of srrctl.
+// TestVoterChange: a malformed change is rejected before it reaches the voters, and the journal records srrctl's
+// syntax.
 func TestVoterChange(t *testing.T) {
 	for want, c := range map[string]api.VoterChange{
 		"quorum set n1 n2 x=10.0.0.9":          {Voters: []string{"n1", "n2", "x=10.0.0.9"}},

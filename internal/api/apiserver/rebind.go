@@ -12,17 +12,17 @@ import (
 	"srr/internal/base/clock"
 )
 
-// rebindInterval is how often it is looked whether the socket is still there.
+// rebindInterval is how often the existence of the socket is checked.
 const rebindInterval = time.Second
 
-// rebindingListener makes its socket anew when somebody has removed it, as whoever cleans up
-// /run does: nobody could speak with a daemon that runs. It gives its lock back in the end.
+// rebindingListener recreates its socket if that is removed, for example by a cleanup of /run, which would leave a
+// running daemon unreachable. Close releases the lock.
 type rebindingListener struct {
 	path string
 	lock *os.File
 
 	mu     sync.Mutex
-	active    *net.UnixListener
+	active *net.UnixListener
 	closed chan struct{}
 }
 
@@ -43,14 +43,14 @@ func (l *rebindingListener) rebindIfRemoved() {
 	if _, err := os.Lstat(l.path); !errors.Is(err, fs.ErrNotExist) || l.isClosed() {
 		return
 	}
-	if ensurePrivateDir(filepath.Dir(l.path)) != nil { // it may be gone, too, or somebody else's by now
+	if ensurePrivateDir(filepath.Dir(l.path)) != nil { // the directory may be gone too, or belong to another user by now
 		return
 	}
 	next, err := bind(l.path)
 	if err != nil {
-		return // the directory is full: perhaps next time
+		return // for example a full file system; retry at the next tick
 	}
-	l.active.SetUnlinkOnClose(false) // that would be the new one
+	l.active.SetUnlinkOnClose(false) // it would unlink the new socket
 	_ = l.active.Close()
 	l.active = next
 }

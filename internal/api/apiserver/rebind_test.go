@@ -6,8 +6,7 @@ import (
 	"testing"
 )
 
-// TestSocketDirectory: one that was removed is made anew, and one that others may
-// write to in its place is not used.
+// TestSocketDirectory: a removed directory is recreated, and a replacement that others can write to is rejected.
 func TestSocketDirectory(t *testing.T) {
 	must := func(err error) {
 		t.Helper()

@@ -10,7 +10,8 @@ import (
 	"srr/internal/service"
 )
 
-// diskSnapshot is the group web as n1 sees it, which runs it: a disk and what uses it. The copy on n2 catches up.
+// diskSnapshot is the view of n1, which runs the group web: a disk and a service that uses it. The replica on n2 is
+// resyncing.
 func diskSnapshot() *api.Snapshot {
 	instances := func() []api.Instance {
 		return []api.Instance{
@@ -32,8 +33,8 @@ func diskSnapshot() *api.Snapshot {
 	}
 }
 
-// TestMoveWaitsForCopy: nothing is moved to a node whose copy lacks something. Who knows says for how
-// long, and who does not says who knows.
+// TestMoveWaitsForCopy: a move to a node with a stale replica is refused. The refusal gives the remaining time, or
+// names the node that knows it.
 func TestMoveWaitsForCopy(t *testing.T) {
 	web := service.Unit{Name: "web", Group: true}
 	other := func(s *api.Snapshot) {

@@ -9,7 +9,7 @@ import (
 	"srr/internal/service"
 )
 
-// What a verb takes. What it does not take must be absent.
+// takes is the set of arguments that a verb accepts. All others must be absent.
 type takes uint16
 
 const (
@@ -21,10 +21,10 @@ const (
 	takesOn
 	takesPending
 	takesYes
-	onThisNode // the service or unit must be configured on the answering node
+	onThisNode // the service or unit must be configured on the responding node
 )
 
-// verbs is the table of all verbs.
+// verbs lists every verb with its arguments.
 var verbs = map[api.Verb]takes{
 	api.Activate:       takesService | onThisNode,
 	api.Deactivate:     takesService | onThisNode | takesYes,
@@ -49,15 +49,15 @@ var verbs = map[api.Verb]takes{
 	api.Shutdown:       takesStopRest | takesYes,
 }
 
-// invalid is a request that has no meaning, whatever the state.
+// invalid is the error for a request that is malformed regardless of the state.
 type invalid struct{ text string }
 
 func (e *invalid) Error() string { return e.text }
 
 func invalidf(format string, args ...any) error { return &invalid{fmt.Sprintf(format, args...)} }
 
-// resolve turns a request into a command by what the snapshot knows. Its
-// errors are *invalid, *Refusal or wrap ErrNotFound.
+// resolve validates a request and resolves its names in the snapshot. Its errors are *invalid or *api.Refusal, or wrap
+// api.ErrNotFound.
 func resolve(r *api.Request, s *api.Snapshot, now time.Time, author string) (api.Command, error) {
 	t, known := verbs[r.Verb]
 	if !known {
@@ -103,7 +103,7 @@ func resolve(r *api.Request, s *api.Snapshot, now time.Time, author string) (api
 	return c, nil
 }
 
-// confirmStoppedRisk says what a wrong confirmation does.
+// confirmStoppedRisk returns the refusal that explains the risk of a false confirmation.
 func confirmStoppedRisk(svc, node string) error {
 	return &api.Refusal{
 		Rule: "needs-confirmation",
@@ -114,7 +114,7 @@ func confirmStoppedRisk(svc, node string) error {
 	}
 }
 
-// checkForm finds what is missing, too much or malformed.
+// checkForm rejects missing, superfluous and malformed arguments.
 func checkForm(r *api.Request, t takes, now time.Time) error {
 	fields := []struct {
 		name     string
@@ -181,8 +181,8 @@ func notHere(s *api.Snapshot, v api.Verb, svc *api.Service) error {
 	return r
 }
 
-// refuseStaleReplica refuses a move to a node whose copy of a disk lacks something, and says how long that
-// still takes. The core would refuse it, too, and does not know that.
+// refuseStaleReplica refuses a move to a node with a stale replica, and reports the progress of its resync. The core
+// would refuse the move too, but does not know the progress.
 func refuseStaleReplica(s *api.Snapshot, c *api.Command) error {
 	to := s.NodeTitle(c.Node)
 	switch u := s.Unit(c.Unit); {

@@ -27,7 +27,7 @@ func TestResolve(t *testing.T) {
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	for _, c := range []struct {
 		req  api.Request
-		want string // of the error; "": none
+		want string // expected error text; "": none
 	}{
 		{api.Request{Verb: "explode"}, "unknown verb"},
 		{api.Request{Verb: api.Restart}, "restart needs a service"},

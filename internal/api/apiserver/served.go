@@ -6,16 +6,15 @@ import (
 	"srr/internal/api"
 )
 
-// Meter knows for how long services were served. It does not block.
+// Meter reports the availability of services. It does not block.
 type Meter interface {
 	Served() []api.Served
 }
 
-// SetMeter lets the server say for how long services were served. To be called before
-// Serve.
+// SetMeter enables availability reports. Call it before Serve.
 func (s *Server) SetMeter(m Meter) { s.meter = m }
 
-// Served is what the meter says, by name of the service.
+// Served returns the availability of each service, sorted by name, or nil without a Meter.
 func (s *Server) Served() []api.Served {
 	if s.meter == nil {
 		return nil

@@ -15,64 +15,62 @@ import (
 	"srr/internal/api"
 )
 
-// Limits of the server: against clients that send too much, too slowly or too often.
+// Limits against clients that send too much, too slowly or too often.
 const (
 	readHeaderTimeout = 5 * time.Second
 	readTimeout       = 10 * time.Second
-	responseTimeout   = 60 * time.Second // of one answer that is not a stream
+	responseTimeout   = 60 * time.Second // does not apply to streams
 	idleTimeout       = 60 * time.Second
 	maxHeaderBytes    = 16 << 10
 	maxBodyBytes      = 64 << 10
-	maxInspections    = 4 // of Inspector at once, for each rank
+	maxInspections    = 4 // concurrent calls of Inspector, per priority
 	maxJournalReads   = 16
-	maxDrafts         = 8 // of services, looked at or saved at once
+	maxDrafts         = 8 // concurrent checks and saves of service definitions
 	closeTimeout      = 2 * time.Second
 )
 
 // Server serves a Backend and an Inspector.
 type Server struct {
-	// Audit, unless nil, is told of each change that somebody asked for, also of
-	// those that were refused. It must not block. Set it before Serve.
+	// Audit, unless nil, is called for each requested change, including refused ones. It must not block. Set it before
+	// Serve.
 	Audit func(AuditEntry)
 
-	backend     Backend
-	inspector   Inspector
-	log         *slog.Logger
-	watch       *watch
-	inspections *Limiter
-	journalReads    *Limiter // of the journal
-	encoded     atomic.Pointer[frame]
-	simulator   Simulator // nil: none
-	simulating  chan struct{}
-	sessions        SessionStore // nil: nobody logs in here
-	editor      Editor       // nil: services are not changed here
-	drafts      *Limiter
-	meter       Meter // nil: nothing is known
-	host        Host  // nil: nothing is known
-	quorumAdmin     QuorumAdmin
+	backend      Backend
+	inspector    Inspector
+	log          *slog.Logger
+	watch        *watch
+	inspections  *Limiter
+	journalReads *Limiter // for reads of the journal
+	encoded      atomic.Pointer[frame]
+	simulator    Simulator // nil: none
+	simulating   chan struct{}
+	sessions     SessionStore // nil: no token logins
+	editor       Editor       // nil: editing is disabled
+	drafts       *Limiter
+	meter        Meter // may be nil
+	host         Host  // may be nil
+	quorumAdmin  QuorumAdmin
 }
 
-// New makes a server. Serve must run for Handler's watch to send changes.
+// New returns a server. Watch streams receive changes only while Serve or Run is running.
 func New(b Backend, i Inspector, log *slog.Logger) *Server {
 	return &Server{
 		backend: b, inspector: i, log: log,
-		watch:       newWatch(b.Snapshot),
-		inspections: NewLimiter(maxInspections),
-		journalReads:    NewLimiter(maxJournalReads),
-		simulating:  make(chan struct{}, 1),
-		drafts:      NewLimiter(maxDrafts),
+		watch:        newWatch(b.Snapshot),
+		inspections:  NewLimiter(maxInspections),
+		journalReads: NewLimiter(maxJournalReads),
+		simulating:   make(chan struct{}, 1),
+		drafts:       NewLimiter(maxDrafts),
 	}
 }
 
-// Changed tells the watchers that there is a new snapshot. It never blocks and
-// may be called as often as one likes: changes are sent together.
+// Changed notifies the watchers of a new snapshot. It never blocks, and calls are coalesced.
 func (s *Server) Changed() { s.watch.changed() }
 
-// Run sends changes to the watchers until ctx ends. Serve does it, too.
+// Run sends changes to the watchers until ctx ends. Serve calls it.
 func (s *Server) Run(ctx context.Context) { s.watch.run(ctx) }
 
-// Serve answers on a listener made by Listen until ctx ends, then closes it.
-// It returns nil after ctx ended.
+// Serve serves a listener from Listen until ctx ends, then closes it and returns nil.
 func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -90,9 +88,9 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	return ServeUntil(ctx, srv, "the API", func() error { return srv.Serve(newGuard(l, s.log)) })
 }
 
-// ServeUntil serves until ctx ends or serve fails. The contexts of GET requests, which may be
-// streams, end then. The others have two seconds: one of them may be the command that has ended
-// the server. It returns nil after ctx ended; an error names what was to be served.
+// ServeUntil serves until ctx ends or serve fails. The contexts of GET requests, which may be streams, are canceled at
+// that point. Other requests get two seconds, because one of them may be the command that stopped the server. It
+// returns nil after ctx has ended; what names the server in an error.
 func ServeUntil(ctx context.Context, srv *http.Server, what string, serve func() error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -138,8 +136,8 @@ type Route struct {
 	Handle  http.HandlerFunc
 }
 
-// Routes are all paths. Whoever serves them must have authenticated the caller,
-// named it by WithCaller, and have asked whether it may do that.
+// Routes returns all routes. A transport that serves them must authenticate and authorize the caller, and attach it
+// with WithCaller.
 func (s *Server) Routes() []Route {
 	return []Route{
 		{"GET /v1/snapshot", s.snapshot},
@@ -168,7 +166,7 @@ func (s *Server) Routes() []Route {
 	}
 }
 
-// Handler answers all paths for a caller who may do everything.
+// Handler serves all routes without authorization.
 func (s *Server) Handler() http.Handler {
 	mux := http.NewServeMux()
 	for _, r := range s.Routes() {
@@ -178,17 +176,17 @@ func (s *Server) Handler() http.Handler {
 	return mux
 }
 
-// NotFound answers a path that is none.
+// NotFound responds to a request for an unknown path.
 func (s *Server) NotFound(w http.ResponseWriter, r *http.Request) {
 	s.fail(w, r, fmt.Errorf("%s %q: no such path or method: %w", r.Method, api.Truncate(r.URL.Path, 64), api.ErrNotFound))
 }
 
-// inspect bounds how many of the slow questions are asked at once.
+// inspect limits the number of concurrent inspections.
 func (s *Server) inspect(answer func(*http.Request) (any, error)) http.HandlerFunc {
 	return s.Limit(s.inspections, answer)
 }
 
-// Limit answers who finds a place.
+// Limit returns a handler that holds a slot of the limiter while it computes the response, or responds with 503.
 func (s *Server) Limit(limiter *Limiter, answer func(*http.Request) (any, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		release := s.acquire(w, r, limiter)
@@ -201,7 +199,7 @@ func (s *Server) Limit(limiter *Limiter, answer func(*http.Request) (any, error)
 	}
 }
 
-// acquire takes one, or says that there is none.
+// acquire takes a slot, or responds with 503 and returns nil.
 func (s *Server) acquire(w http.ResponseWriter, r *http.Request, limiter *Limiter) (release func()) {
 	if release = limiter.Acquire(callerOf(r.Context())); release == nil {
 		w.Header().Set("Retry-After", "1")
@@ -210,14 +208,14 @@ func (s *Server) acquire(w http.ResponseWriter, r *http.Request, limiter *Limite
 	return release
 }
 
-// The kinds of answers.
+// The content types of responses.
 const (
 	typeJSON   = "application/json"
 	typeLines  = "application/x-ndjson"
 	typeEvents = "text/event-stream"
 )
 
-// ContentTypes are those of all answers of the API.
+// ContentTypes lists every content type that the API responds with.
 var ContentTypes = []string{typeJSON, typeLines, typeEvents}
 
 func (s *Server) respond(w http.ResponseWriter, status int, v any) {
@@ -236,7 +234,7 @@ func send(w http.ResponseWriter, status int, b []byte) {
 	h.Set("Cache-Control", "no-store")
 	h.Set("X-Content-Type-Options", "nosniff")
 	w.WriteHeader(status)
-	_, _ = w.Write(b) // a client that has gone has its reasons
+	_, _ = w.Write(b) // a write error only means that the client has gone
 	_, _ = io.WriteString(w, "\n")
 }
 

@@ -95,7 +95,7 @@ func TestListenTakesOverFromTheDeadOnly(t *testing.T) {
 	l.Close()
 }
 
-// Somebody cleans up /run.
+// A cleanup of /run removes the socket.
 func TestRemovedSocketComesBack(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "run", "s")
 	l, err := apiserver.Listen(path)
@@ -165,7 +165,7 @@ func TestQuestions(t *testing.T) {
 	}
 }
 
-// JSON replaces what is not UTF-8.
+// JSON replaces invalid UTF-8.
 var cmpSnapshot = cmp.Comparer(func(a, b string) bool {
 	return strings.ToValidUTF8(a, "\ufffd") == strings.ToValidUTF8(b, "\ufffd")
 })
@@ -264,7 +264,7 @@ func TestConnectionsAreBounded(t *testing.T) {
 		}
 		conns = append(conns, conn)
 	}
-	// The last ones are closed at once, although they never said a word.
+	// The excess connections are closed immediately, before they have sent anything.
 	last := conns[len(conns)-1]
 	_ = last.SetReadDeadline(time.Now().Add(30 * time.Second))
 	if _, err := last.Read(make([]byte, 1)); !errors.Is(err, io.EOF) && !strings.Contains(err.Error(), "reset") {

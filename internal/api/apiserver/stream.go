@@ -15,23 +15,22 @@ import (
 const (
 	// writeTimeout is how long a client may take to read one message.
 	writeTimeout = 10 * time.Second
-	// keepAliveInterval is how often a silent stream shows that it lives.
+	// keepAliveInterval is how often a stream sends a heartbeat.
 	keepAliveInterval = 15 * time.Second
 )
 
-// Stream writes messages one by one: as server-sent events (WHATWG HTML,
-// section 9.2) to those who ask for text/event-stream, as lines of JSON to all others.
+// Stream writes a sequence of messages: as server-sent events (WHATWG HTML, section 9.2) if the client accepts
+// text/event-stream, otherwise as newline-delimited JSON.
 type Stream struct {
-	mu     sync.Mutex // Send and KeepAlive
+	mu     sync.Mutex // serializes Send and KeepAlive
 	w      http.ResponseWriter
 	rc     *http.ResponseController
 	events bool
 	packed bool
-	closed bool // the handler has returned: w is no longer ours
+	closed bool // the handler has returned, so w must not be used
 }
 
-// NewStream answers a request with a stream. The handler must Close it before
-// it returns.
+// NewStream begins a streaming response. The handler must Close it before it returns.
 func NewStream(w http.ResponseWriter, r *http.Request) *Stream {
 	s := &Stream{w: w, rc: http.NewResponseController(w)}
 	s.events = strings.Contains(r.Header.Get("Accept"), "text/event-stream")
@@ -39,8 +38,7 @@ func NewStream(w http.ResponseWriter, r *http.Request) *Stream {
 	return s
 }
 
-// NewPackedStream answers with a stream of events that a Packer made: for browsers, all
-// of which understand it.
+// NewPackedStream begins a gzip-encoded stream of events from a Packer. It is for browsers, which all support gzip.
 func NewPackedStream(w http.ResponseWriter) *Stream {
 	s := &Stream{w: w, rc: http.NewResponseController(w), events: true, packed: true}
 	w.Header().Set("Content-Encoding", "gzip")
@@ -100,7 +98,7 @@ func (s *Stream) SendEncoded(event string, id uint64, line []byte) error {
 	return s.flush()
 }
 
-// SendPacked writes what a Packer made.
+// SendPacked writes an event from a Packer.
 func (s *Stream) SendPacked(event []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -111,8 +109,8 @@ func (s *Stream) SendPacked(event []byte) error {
 	return s.flush()
 }
 
-// flush ends a message. HTTP/2 ends a stream whose deadline passes, although nothing
-// is being written.
+// flush ends a message and clears the write deadline, because HTTP/2 resets a stream whose deadline passes even while
+// it is idle.
 func (s *Stream) flush() error {
 	_ = s.rc.SetWriteDeadline(time.Now().Add(writeTimeout))
 	err := s.rc.Flush()
@@ -127,8 +125,7 @@ func (s *Stream) Close() {
 	s.closed = true
 }
 
-// KeepAlive writes something harmless now and then until ctx ends, so that a
-// dead client is noticed.
+// KeepAlive sends heartbeats until ctx ends, so that a dead client is detected.
 func (s *Stream) KeepAlive(ctx context.Context) {
 	for range clock.Every(ctx, keepAliveInterval) {
 		if !s.heartbeat() {

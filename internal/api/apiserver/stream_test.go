@@ -28,7 +28,7 @@ func TestWatchSeesChanges(t *testing.T) {
 		}
 		f.SetSnapshot(snap)
 		if len(seen) == 1 {
-			s.Changed() // the other change is found without
+			s.Changed() // the other change is found by polling
 		}
 	}
 	if len(seen) != 3 || seen[0] != 41 || seen[2] != 43 {

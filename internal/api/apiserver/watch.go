@@ -10,10 +10,9 @@ import (
 )
 
 const (
-	// watchGap is the least time between two snapshots that are sent.
+	// watchGap is the minimum time between two published snapshots.
 	watchGap = 50 * time.Millisecond
-	// watchRefresh is how often the backend is asked unprompted, so that a
-	// lost notification strands nobody.
+	// watchRefresh is how often the backend is polled, in case a notification was lost.
 	watchRefresh = time.Second
 )
 
@@ -23,8 +22,8 @@ type frame struct {
 	encoded  []byte
 }
 
-// watch hands the newest snapshot to any number of watchers. A slow one skips
-// snapshots; it never makes anybody wait.
+// watch broadcasts the newest snapshot to any number of watchers. A slow watcher skips snapshots and never blocks the
+// others.
 type watch struct {
 	snapshot func() api.Snapshot
 	wake     chan struct{}
@@ -46,7 +45,7 @@ func (w *watch) changed() {
 	}
 }
 
-// run publishes frames until ctx ends, and encodes nothing while nobody watches.
+// run publishes frames until ctx ends. It encodes nothing while there are no watchers.
 func (w *watch) run(ctx context.Context) {
 	for {
 		select {
@@ -66,7 +65,7 @@ func (w *watch) run(ctx context.Context) {
 	}
 }
 
-// publish replaces the frame if there is a new snapshot and somebody to see it.
+// publish replaces the frame if there is a new snapshot and at least one watcher.
 func (w *watch) publish() bool {
 	w.mu.Lock()
 	watched := w.watchers > 0
@@ -90,9 +89,9 @@ func (w *watch) publish() bool {
 	return true
 }
 
-// each calls send with the newest frame and with every later one that it is
-// quick enough for, until ctx ends or send fails. No frame is older than the call, so a client
-// that watches after a command sees the command's effect.
+// each calls send with the newest frame and then with later ones, skipping those that it is too slow for, until ctx
+// ends or send fails. No frame is older than the call, so a client that watches after a command sees the command's
+// effect.
 func (w *watch) each(ctx context.Context, send func(frame) error) error {
 	first := w.snapshot().Sequence
 	w.mu.Lock()

@@ -9,9 +9,8 @@ import (
 	"srr/internal/api"
 )
 
-// Simulator says what would happen. It continues the cluster as this node knows
-// it in a simulation, on the core that decides, and touches nothing. Its methods
-// may be called from any goroutine, and end soon after ctx does.
+// Simulator predicts outcomes by running the real decision logic in a simulation that starts from this node's view of
+// the cluster. It has no side effects. Its methods may be called from any goroutine, and return soon after ctx ends.
 type Simulator interface {
 	WhatIf(ctx context.Context, q api.WhatIfQuery) (api.WhatIf, error)
 	Survives(ctx context.Context) (api.Survives, error)
@@ -20,19 +19,18 @@ type Simulator interface {
 const (
 	// simulateTimeout is how long a simulation may take.
 	simulateTimeout = 30 * time.Second
-	// maxConfigBytes is how long a configuration may be that is asked about.
+	// maxConfigBytes bounds a what-if request, which may contain a configuration.
 	maxConfigBytes = 1 << 20
 	maxLine        = 512
 )
 
-// SetSimulator lets the server answer what-if and survives. To be called before Serve.
+// SetSimulator enables what-if and survives. Call it before Serve.
 func (s *Server) SetSimulator(sim Simulator) { s.simulator = sim }
 
-// ErrBusy is what WhatIf and Survives return while another simulation runs.
+// ErrBusy is returned by WhatIf and Survives while another simulation runs.
 var ErrBusy = errors.New("another simulation is running, try again")
 
-// WhatIf says what would happen. One question is answered at a time: each takes a
-// processor for a while.
+// WhatIf simulates a scenario. Only one simulation runs at a time, because each occupies a CPU for a while.
 func (s *Server) WhatIf(ctx context.Context, q api.WhatIfQuery) (api.WhatIf, error) {
 	if (q.Line == "") == (q.Config == "") {
 		return api.WhatIf{}, invalidf("what-if needs a line or a configuration")
@@ -43,7 +41,7 @@ func (s *Server) WhatIf(ctx context.Context, q api.WhatIfQuery) (api.WhatIf, err
 	return simulate(ctx, s, func(ctx context.Context, sim Simulator) (api.WhatIf, error) { return sim.WhatIf(ctx, q) })
 }
 
-// Survives says what each single failure would do.
+// Survives returns the outcome of each single failure.
 func (s *Server) Survives(ctx context.Context) (api.Survives, error) {
 	return simulate(ctx, s, func(ctx context.Context, sim Simulator) (api.Survives, error) { return sim.Survives(ctx) })
 }
@@ -82,7 +80,7 @@ func (s *Server) survives(w http.ResponseWriter, r *http.Request) {
 	s.Respond(w, r, v, err)
 }
 
-// Respond sends a value, or says why there is none.
+// Respond sends v as JSON, or the error response if err is not nil.
 func (s *Server) Respond(w http.ResponseWriter, r *http.Request, v any, err error) {
 	if err != nil {
 		s.fail(w, r, err)

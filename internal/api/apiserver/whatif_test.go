@@ -36,8 +36,7 @@ func TestWhatIfForm(t *testing.T) {
 	}
 }
 
-// TestOneSimulation: while one is running, another is refused and the rest of the
-// API answers.
+// TestOneSimulation: while one simulation runs, a second is refused and the rest of the API responds.
 func TestOneSimulation(t *testing.T) {
 	f := apitest.NewFake()
 	f.Hold = make(chan struct{})
@@ -49,7 +48,7 @@ func TestOneSimulation(t *testing.T) {
 		_, err := c.WhatIf(t.Context(), api.WhatIfQuery{Line: "drain"})
 		first <- err
 	}()
-	for len(f.Asked()) == 0 { // until it has arrived
+	for len(f.Asked()) == 0 { // wait until the first request has arrived
 		if _, err := c.Snapshot(t.Context()); err != nil {
 			t.Fatal(err)
 		}

@@ -1,5 +1,5 @@
-// Package apitest has a Backend, an Inspector and a Simulator with fixed content, for tests
-// of what stands in front of them.
+// Package apitest provides a fake Backend, Inspector and Simulator with fixed content, for tests of the API's servers
+// and clients.
 package apitest
 
 import (
@@ -12,8 +12,8 @@ import (
 	"srr/internal/service"
 )
 
-// Fake answers from what it holds. Set its fields before it is served;
-// SetSnapshot and Append may be called at any time.
+// Fake responds with the content of its fields. Set them before it is served; SetSnapshot and Append may be called at
+// any time.
 type Fake struct {
 	Reply    api.Reply
 	DoErr    error
@@ -27,7 +27,7 @@ type Fake struct {
 	Sums     []api.Served
 	MadeOf   api.About
 	Checked  []api.CheckRun
-	Hold     chan struct{} // nil: WhatIf answers at once
+	Hold     chan struct{} // nil: WhatIf returns immediately
 
 	mu       sync.Mutex
 	snap     api.Snapshot
@@ -38,7 +38,7 @@ type Fake struct {
 	asked    []api.WhatIfQuery
 }
 
-// NewFake holds the Shop cluster.
+// NewFake returns a Fake with the Shop cluster.
 func NewFake() *Fake {
 	f := &Fake{snap: Shop(), arrived: make(chan struct{}), Reply: api.Reply{Text: "done"}}
 	f.Answer, f.LSAs, f.Checks, f.Kept = ShopExplain(), ShopLSDB(), ShopDoctor(), ShopOutputs()
@@ -56,7 +56,7 @@ func (f *Fake) Snapshot() api.Snapshot {
 	return f.snap
 }
 
-// SetSnapshot replaces the state and counts its sequence up.
+// SetSnapshot replaces the snapshot and increments its sequence.
 func (f *Fake) SetSnapshot(s api.Snapshot) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -72,7 +72,7 @@ func (f *Fake) Do(_ context.Context, cmd api.Command) (api.Reply, error) {
 	return f.Reply, f.DoErr
 }
 
-// Commands returns what was asked of Do.
+// Commands returns the commands passed to Do.
 func (f *Fake) Commands() []api.Command {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -86,7 +86,7 @@ func (f *Fake) Explain(_ context.Context, u service.Unit) (api.Explain, error) {
 	return e, nil
 }
 
-// Append makes an event happen.
+// Append adds an event.
 func (f *Fake) Append(e api.Event) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -36,7 +36,7 @@ func Serve(t testing.TB, b apiserver.Backend, i apiserver.Inspector) (*apiserver
 	if c, ok := b.(apiserver.QuorumAdmin); ok {
 		s.SetQuorumAdmin(c)
 	}
-	t.Cleanup(func() { // after the server has ended
+	t.Cleanup(func() { // runs after the server has stopped
 		if err := os.RemoveAll(base); err != nil {
 			t.Error(err)
 		}
@@ -45,7 +45,7 @@ func Serve(t testing.TB, b apiserver.Backend, i apiserver.Inspector) (*apiserver
 	return s, path
 }
 
-// Until runs a server until the test ends, which it must do without an error.
+// Until runs a server until the test ends, and fails the test if it returns an error.
 func Until(t testing.TB, serve func(context.Context) error) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())

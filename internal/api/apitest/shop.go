@@ -9,7 +9,7 @@ import (
 	"srr/internal/base/routerid"
 )
 
-// Now is when the fixtures are true.
+// Now is the time of the fixtures.
 var Now = time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)
 
 // The nodes of the Shop cluster.

@@ -7,7 +7,7 @@ import (
 	"srr/internal/api/diagnosis"
 )
 
-// ShopEvents is what happened in the Shop cluster.
+// ShopEvents returns the journal of the Shop cluster.
 func ShopEvents() []api.Event {
 	return []api.Event{
 		{Sequence: 1, Time: ago(9 * time.Minute), Node: "n1", Reason: "n3 cannot be reached", Detail: "bfd"},
@@ -18,7 +18,7 @@ func ShopEvents() []api.Event {
 	}
 }
 
-// ShopExplain is why the group shop is on n1.
+// ShopExplain explains why the group shop is on n1.
 func ShopExplain() api.Explain {
 	return api.Explain{
 		Node: "n1", Verdict: "group shop runs on n1, because anna moved it there",
@@ -51,7 +51,7 @@ func ShopDoctor() []api.Check {
 	}
 }
 
-// ShopOutputs is what primitives of dns printed.
+// ShopOutputs returns outputs of the primitives of dns.
 func ShopOutputs() []api.Output {
 	return []api.Output{
 		{Service: "dns", Primitive: "status", At: ago(time.Minute), TookSeconds: 0.02, Outcome: "ok", Output: "3 processes\n12 MB\n"},
@@ -59,7 +59,7 @@ func ShopOutputs() []api.Output {
 	}
 }
 
-// ShopServed is for how long services of the Shop cluster were served.
+// ShopServed returns the availability of the Shop cluster's services.
 func ShopServed() []api.Served {
 	some, all, three, seven := 99.97106, 100.0, 3, 7
 	return []api.Served{
@@ -77,7 +77,7 @@ func ShopServed() []api.Served {
 	}
 }
 
-// ShopAbout is what n1 of the Shop cluster is made of.
+// ShopAbout returns the versions, certificates and timers of n1.
 func ShopAbout() api.About {
 	return api.About{
 		Node: "n1", RouterID: N1,
@@ -91,7 +91,7 @@ func ShopAbout() api.About {
 	}
 }
 
-// ShopChecks is what the checks of dns said.
+// ShopChecks returns the check history of dns.
 func ShopChecks() []api.CheckRun {
 	return []api.CheckRun{
 		{Health: "down", Text: "no answer: " + Hostile, First: ago(8 * time.Minute), Last: ago(7 * time.Minute), Count: 3, SlowestSeconds: 2},
@@ -99,7 +99,7 @@ func ShopChecks() []api.CheckRun {
 	}
 }
 
-// ShopMirror are the copies of the disk of the Shop cluster, which n1 has.
+// ShopMirror returns the Shop cluster's mirrored disk, with n1 as primary.
 func ShopMirror() *api.Mirror {
 	return &api.Mirror{Holder: true, SizeBytes: 10 << 30, Copies: []api.MirrorCopy{
 		{Node: "n1", State: api.CopyGood},
@@ -108,7 +108,7 @@ func ShopMirror() *api.Mirror {
 	}}
 }
 
-// ShopQuorum is who votes in the Shop cluster: the small third machine is gone.
+// ShopQuorum returns the Shop cluster's voters, of which the third is unreachable.
 func ShopQuorum() *api.Quorum {
 	q := &api.Quorum{
 		Node: "n1", Set: 2, Reached: true, LeaseSeconds: 10,

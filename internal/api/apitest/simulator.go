@@ -6,7 +6,7 @@ import (
 	"srr/internal/api"
 )
 
-// WhatIf implements apiserver.Simulator. With Hold it waits for its end, or that of ctx.
+// WhatIf implements apiserver.Simulator. If Hold is set, it blocks until Hold is closed or ctx ends.
 func (f *Fake) WhatIf(ctx context.Context, q api.WhatIfQuery) (api.WhatIf, error) {
 	f.mu.Lock()
 	f.asked = append(f.asked, q)
@@ -21,7 +21,7 @@ func (f *Fake) WhatIf(ctx context.Context, q api.WhatIfQuery) (api.WhatIf, error
 	return f.Future, f.DoErr
 }
 
-// Asked returns what WhatIf was asked so far.
+// Asked returns the queries passed to WhatIf.
 func (f *Fake) Asked() []api.WhatIfQuery {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -31,7 +31,7 @@ func (f *Fake) Asked() []api.WhatIfQuery {
 // Survives implements apiserver.Simulator.
 func (f *Fake) Survives(context.Context) (api.Survives, error) { return f.Score, f.DoErr }
 
-// ShopWhatIf is what would happen if n1 lost its power.
+// ShopWhatIf returns the simulated outcome of a power loss of n1.
 func ShopWhatIf() api.WhatIf {
 	return api.WhatIf{
 		Line: "power-off n1", Node: "n1", At: Now,
@@ -50,7 +50,7 @@ func ShopWhatIf() api.WhatIf {
 	}
 }
 
-// ShopSurvives is which single failures the Shop cluster survives.
+// ShopSurvives returns the outcomes of single failures in the Shop cluster.
 func ShopSurvives() api.Survives {
 	return api.Survives{
 		Node: "n1", At: Now, Total: 3, Survived: 2,

@@ -17,17 +17,17 @@ import (
 	"srr/internal/api"
 )
 
-// Client asks one daemon. It is safe for concurrent use.
+// Client sends requests to one daemon. It is safe for concurrent use.
 type Client struct {
-	socket string  // "": a console is asked
-	base   url.URL // of all paths of the API
+	socket string  // "" for a remote console
+	base   url.URL // prefix of all API paths
 	http   *http.Client
 }
 
-// responseHeaderTimeout is how long a daemon may take to begin an answer.
+// answerWait is how long a daemon may take to send the response headers.
 const responseHeaderTimeout = 65 * time.Second
 
-// New makes a client of the daemon behind a socket. It does not connect yet.
+// New returns a client of the daemon at a unix socket. It does not connect yet.
 func New(socket string) *Client {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		d := net.Dialer{Timeout: 5 * time.Second}
@@ -42,31 +42,31 @@ func New(socket string) *Client {
 	}}}
 }
 
-// Over makes a client of the daemon at the other end of a transport.
+// Over returns a client that uses the given transport.
 func Over(t http.RoundTripper) *Client {
 	base := url.URL{Scheme: "http", Host: "srrd", Path: "/" + api.Version}
 	return &Client{socket: "its connection with the console", base: base, http: &http.Client{Transport: t}}
 }
 
-// Close gives idle connections back.
+// Close closes idle connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
-// Snapshot asks for the cluster as the daemon sees it.
+// Snapshot returns the cluster as the daemon sees it.
 func (c *Client) Snapshot(ctx context.Context) (api.Snapshot, error) {
 	return Get[api.Snapshot](ctx, c, "snapshot", nil)
 }
 
-// Served asks for how long each service was served.
+// Served returns the availability of each service.
 func (c *Client) Served(ctx context.Context) ([]api.Served, error) {
 	return Get[[]api.Served](ctx, c, "availability", nil)
 }
 
-// Explain asks why a unit is where it is.
+// Explain returns the reasons for a unit's placement.
 func (c *Client) Explain(ctx context.Context, unit string) (api.Explain, error) {
 	return Get[api.Explain](ctx, c, "explain", url.Values{"unit": {unit}})
 }
 
-// LSDB asks for entries of the link-state database.
+// LSDB returns entries of the link-state database.
 func (c *Client) LSDB(ctx context.Context, q api.LSDBQuery) ([]api.LSA, error) {
 	v := values("type", q.Type, "area", q.Area, "id", q.ID, "advertiser", q.Advertiser)
 	if q.Raw {
@@ -75,28 +75,27 @@ func (c *Client) LSDB(ctx context.Context, q api.LSDBQuery) ([]api.LSA, error) {
 	return Get[[]api.LSA](ctx, c, "lsdb", v)
 }
 
-// Doctor asks what the daemon finds around itself.
+// Doctor returns the findings of the daemon's checks of its environment.
 func (c *Client) Doctor(ctx context.Context) ([]api.Check, error) {
 	return Get[[]api.Check](ctx, c, "doctor", nil)
 }
 
-// Outputs asks for kept outputs of a service's primitives; "" is all primitives.
+// Outputs returns the retained outputs of a service. An empty primitive selects all.
 func (c *Client) Outputs(ctx context.Context, service, primitive string) ([]api.Output, error) {
 	return Get[[]api.Output](ctx, c, "outputs", values("service", service, "primitive", primitive))
 }
 
-// Status has the primitive `status` of a service called now.
+// Status runs the `status` primitive of a service.
 func (c *Client) Status(ctx context.Context, service string) (api.Output, error) {
 	return Get[api.Output](ctx, c, "status", values("service", service))
 }
 
-// Do gives a command. A rule's answer is an error in which errors.As finds an
-// *api.Refusal.
+// Do sends a command. If a rule forbids it, errors.As finds an *api.Refusal in the error.
 func (c *Client) Do(ctx context.Context, r api.Request) (api.Reply, error) {
 	return Post[api.Reply](ctx, c, "commands", r)
 }
 
-// Post sends a value to a path of the API and reads the answer.
+// Post sends a value to an API path and decodes the response.
 func Post[T any](ctx context.Context, c *Client, path string, what any) (T, error) {
 	var v T
 	body, err := json.Marshal(what)
@@ -111,7 +110,7 @@ func Post[T any](ctx context.Context, c *Client, path string, what any) (T, erro
 	return v, decode(resp.Body, &v)
 }
 
-// Get asks for a path of the API.
+// Get requests an API path and decodes the response.
 func Get[T any](ctx context.Context, c *Client, path string, q url.Values) (T, error) {
 	var v T
 	resp, err := c.send(ctx, http.MethodGet, path, q, nil)
@@ -129,7 +128,7 @@ func decode(r io.Reader, v any) error {
 	return nil
 }
 
-// send returns an answer of status 200, or the error that the daemon gave.
+// send returns a response with status 200, or the error that the daemon reported.
 func (c *Client) send(ctx context.Context, method, path string, q url.Values, body io.Reader) (*http.Response, error) {
 	u := c.base
 	u.Path, u.RawQuery = u.Path+"/"+path, q.Encode()
@@ -155,7 +154,7 @@ func (c *Client) send(ctx context.Context, method, path string, q url.Values, bo
 	return nil, responseError(resp)
 }
 
-// cause strips the made-up URL from an error.
+// cause strips the synthetic URL from an error.
 func cause(err error) error {
 	if ue, ok := errors.AsType[*url.Error](err); ok {
 		return ue.Err

@@ -6,12 +6,12 @@ import (
 	"srr/internal/api"
 )
 
-// Check asks what the text of a service would change on the node; nothing is changed.
+// Check returns the changes that a service definition would make on the node, without applying them.
 func (c *Client) Check(ctx context.Context, f api.File) (api.Draft, error) {
 	return Post[api.Draft](ctx, c, "drafts", f)
 }
 
-// Save makes it the file of the service there.
+// Save stores and applies a service definition on the node.
 func (c *Client) Save(ctx context.Context, f api.File) (api.Reply, error) {
 	return Post[api.Reply](ctx, c, "services", f)
 }

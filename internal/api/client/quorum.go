@@ -6,17 +6,17 @@ import (
 	"srr/internal/api"
 )
 
-// Quorum asks who votes on strict services.
+// Quorum returns the voters and the leases.
 func (c *Client) Quorum(ctx context.Context) (api.Quorum, error) {
 	return Get[api.Quorum](ctx, c, "quorum", nil)
 }
 
-// ChangeVoters has others vote, and returns when that is done or was given up.
+// ChangeVoters changes the voters, and returns when the change has completed or was abandoned.
 func (c *Client) ChangeVoters(ctx context.Context, v api.VoterChange) (api.Reply, error) {
 	return Post[api.Reply](ctx, c, "quorum", v)
 }
 
-// ChangeMirror changes a mirrored disk as an operator wants it.
+// ChangeMirror performs an operation on a mirrored disk.
 func (c *Client) ChangeMirror(ctx context.Context, m api.MirrorChange) (api.Reply, error) {
 	return Post[api.Reply](ctx, c, "mirrors", m)
 }

@@ -14,13 +14,12 @@ import (
 	"srr/internal/base/tlsalert"
 )
 
-// commandHeader must be in what changes something, so that no page of another site
-// makes a browser send it. The socket does not ask for it.
+// commandHeader is required by the console in modifying requests, as protection against CSRF. The socket does not
+// require it.
 const commandHeader = "Srr-Request"
 
-// Remote makes a client of the console at HOST:PORT. Config has the user's certificate
-// and says who may answer. On is the node to which requests are carried from there; "":
-// the node that was asked answers itself. It does not connect yet.
+// Remote returns a client of the console at HOST:PORT. config holds the user's certificate and verifies the server.
+// Unless on is empty, the console forwards requests to that node. It does not connect yet.
 func Remote(address, on string, config *tls.Config) *Client {
 	base := url.URL{Scheme: "https", Host: address, Path: "/" + api.Version}
 	if on != "" {
@@ -36,12 +35,12 @@ func Remote(address, on string, config *tls.Config) *Client {
 			MaxIdleConns:          2,
 			DisableCompression:    true,
 		}),
-		// The API has none, and the certificate is for nobody else.
+		// The API has no redirects, and the certificate must not be presented to another server.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
 }
 
-// NoConsole tells that no console that may be believed answers at an address.
+// NoConsole is the error if no trusted console responds at an address.
 type NoConsole struct {
 	Address string // HOST:PORT
 	Cause   error
@@ -49,14 +48,14 @@ type NoConsole struct {
 
 func (e *NoConsole) Error() string { return e.explain().what }
 
-// Advice is the way out.
+// Advice returns the remedy.
 func (e *NoConsole) Advice() string { return e.explain().advice }
 
 func (e *NoConsole) Unwrap() error { return e.Cause }
 
 type explanation struct{ what, advice string }
 
-// adviser is an error that knows the way out.
+// adviser is an error with a remedy.
 type adviser interface {
 	error
 	Advice() string
@@ -84,8 +83,8 @@ func (e *NoConsole) explain() explanation {
 		"and that no packet filter blocks it"}
 }
 
-// noConsole is why nobody answered at an address. A certificate that a node does not
-// take is an *api.Error of KindForbidden, like one that it takes and that may not.
+// noConsole wraps a connection error. A rejected client certificate becomes an *api.Error of KindForbidden, like an
+// accepted one with too low a role.
 func noConsole(address string, cause error) error {
 	if e, ok := errors.AsType[*tlsalert.Refused](cause); ok {
 		return &api.Error{Kind: api.KindForbidden, Text: "the node at " + address + " does not accept the certificate (" + e.Alert.Error() + "): it has expired, was revoked, or is from a CA that the cluster does not know"}

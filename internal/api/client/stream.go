@@ -11,24 +11,22 @@ import (
 	"srr/internal/api"
 )
 
-// streamIdleTimeout is how long a stream may say nothing at all before the daemon
-// counts as gone; it shows a sign of life three times as often.
+// streamIdleTimeout is how long a stream may be silent before the daemon is considered gone. It covers three
+// heartbeats.
 const streamIdleTimeout = 50 * time.Second
 
-// Watch yields the newest snapshot, and again after each change, until ctx
-// ends or the connection does. An error is the last thing that it yields.
+// Watch yields the current snapshot and a new one after each change, until ctx or the connection ends. An error ends
+// the sequence.
 func (c *Client) Watch(ctx context.Context) iter.Seq2[api.Snapshot, error] {
 	return Stream[api.Snapshot](ctx, c, "watch", nil)
 }
 
-// Events yields what happened, oldest first; with q.Follow it goes on until
-// ctx ends. An error is the last thing that it yields.
+// Events yields events, oldest first; with q.Follow it continues until ctx ends. An error ends the sequence.
 func (c *Client) Events(ctx context.Context, q api.EventQuery) iter.Seq2[api.Event, error] {
 	return Stream[api.Event](ctx, c, "events", q.Values())
 }
 
-// Stream yields what a path of the API sends, until ctx ends or the connection does. An error
-// is the last thing that it yields.
+// Stream yields the messages of a streaming API path until ctx or the connection ends. An error ends the sequence.
 func Stream[T any](ctx context.Context, c *Client, path string, q url.Values) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		ctx, cancel := context.WithCancelCause(ctx)

@@ -5,7 +5,7 @@ import (
 	"syscall"
 )
 
-// Unreachable tells that no daemon answers at the socket.
+// Unreachable is the error if no daemon responds at the socket.
 type Unreachable struct {
 	Socket string
 	Cause  error
@@ -21,7 +21,7 @@ func (e *Unreachable) Error() string {
 	return "srrd does not answer at " + e.Socket + ": " + e.Cause.Error()
 }
 
-// Advice is the way out.
+// Advice returns the remedy.
 func (e *Unreachable) Advice() string {
 	switch {
 	case errors.Is(e.Cause, syscall.ENOENT), errors.Is(e.Cause, syscall.ECONNREFUSED):
@@ -34,7 +34,7 @@ func (e *Unreachable) Advice() string {
 
 func (e *Unreachable) Unwrap() error { return e.Cause }
 
-// unreachable is why nobody answered.
+// unreachable wraps a connection error according to the kind of transport.
 func (c *Client) unreachable(cause error) error {
 	if c.socket == "" {
 		return noConsole(c.base.Host, cause)

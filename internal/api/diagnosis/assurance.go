@@ -7,8 +7,8 @@ import (
 	"srr/internal/api"
 )
 
-// Assurance states the evidence that all is well; "" unless every verdict is green. Having no problem is
-// not enough to show a cluster as healthy.
+// Assurance summarizes the evidence that the cluster is healthy; "" unless every verdict is green. The absence of
+// problems is not enough to show a cluster as healthy.
 func Assurance(s *api.Snapshot) string {
 	var oldest time.Time
 	for i := range s.Services {
@@ -32,7 +32,7 @@ func Assurance(s *api.Snapshot) string {
 	return text
 }
 
-// Verdicts sums up the verdicts in words.
+// Verdicts formats the counts of the verdicts.
 func (t *Tally) Verdicts() string {
 	text := fmt.Sprintf("%d of %d services served, %d protected", t.Served, t.Services, t.Protected)
 	if t.Single > 0 {

@@ -8,7 +8,7 @@ import (
 	"srr/internal/api"
 )
 
-// Condense merges the problems that say the same of several services, for a list that people read.
+// Condense merges equivalent problems of several services, to shorten a list for display.
 func Condense(problems []api.Problem) []api.Problem {
 	var out []api.Problem
 	for _, set := range Alike(problems) {
@@ -17,8 +17,8 @@ func Condense(problems []api.Problem) []api.Problem {
 	return out
 }
 
-// mergeThreshold is from how many services on one line replaces theirs. A loss of protection needs only two:
-// it is a consequence, which all members of a group share.
+// mergeThreshold is the minimum number of equivalent problems that are merged. A loss of protection needs only two,
+// because it is a consequence that all members of a group share.
 const mergeThreshold = 4
 
 // Alike divides the indexes of problems into the sets that Condense merges, in the order of their first members.
@@ -37,7 +37,7 @@ func Alike(problems []api.Problem) (sets [][]int) {
 		if keys[i] = (key{p.Severity, p.Text}); equal[keys[i]] == 1 {
 			keys[i].text = anyService(p.Text, p.Subject)
 		}
-		if strings.HasPrefix(p.Subject, "node ") { // each keeps its line
+		if strings.HasPrefix(p.Subject, "node ") { // the problems of different nodes are never merged
 			keys[i].text += "\n" + p.Subject
 		}
 		members[keys[i]] = append(members[keys[i]], i)
@@ -53,7 +53,7 @@ func Alike(problems []api.Problem) (sets [][]int) {
 	return sets
 }
 
-// Merge makes one problem of a set that Alike has returned.
+// Merge combines a set from Alike into one problem.
 func Merge(problems []api.Problem, set []int) api.Problem {
 	first := problems[set[0]]
 	if len(set) == 1 {

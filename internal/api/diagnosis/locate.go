@@ -11,18 +11,17 @@ import (
 	"srr/internal/service"
 )
 
-// Where is whether a service runs, and where, as far as the answering node can tell. All
-// screens, metrics and notices take it from Snapshot.Where or Snapshot.Everywhere, so that
-// no two of them contradict each other.
+// Where says whether and where a service runs, as far as the responding node can tell. All screens, metrics and
+// notifications get it from Locate or LocateAll, so that they cannot contradict each other.
 type Where struct {
 	Runs api.Runs
-	// On are the instances that run. If it is not known whether it runs, they are those that
-	// did when they were heard last, or may do.
+	// On lists the running instances. If Runs is NotKnown, it lists those that were last known to run or may be
+	// running.
 	On  []*api.Instance
 	Why api.Why // "" if it runs
 }
 
-// Outage reports whether somebody may miss the service: it does not run, and nobody wanted that.
+// Outage reports whether the service is, or must be presumed to be, down against the operators' intent.
 func (w *Where) Outage() bool {
 	switch w.Why {
 	case api.WhyChanging, api.WhyIneligible, api.WhyNowhere, api.WhyNotHeard, api.WhyNoQuorum:
@@ -34,10 +33,10 @@ func (w *Where) Outage() bool {
 // Titles names the nodes of On.
 func (w *Where) Titles() string { return titles(w.On, ", ") }
 
-// Locate says whether a service runs, and where.
+// Locate determines whether and where a service runs.
 func Locate(s *api.Snapshot, svc *api.Service) Where { return newView(s).locate(svc) }
 
-// LocateAll is Where for each of Services, in their order.
+// LocateAll returns the result of Locate for each of s.Services, in order.
 func LocateAll(s *api.Snapshot) []Where {
 	v := newView(s)
 	out := make([]Where, len(s.Services))
@@ -47,12 +46,12 @@ func LocateAll(s *api.Snapshot) []Where {
 	return out
 }
 
-// LocateUnit is the same for a unit. A group runs while its critical members do; if it has
-// none, while any of its members does.
+// LocateUnit is Locate for a unit. A group runs while all its critical members run or, if it has none, while any member
+// runs.
 func LocateUnit(s *api.Snapshot, u *api.Unit) Where { return newView(s).locateUnit(u) }
 
-// Isolation says why the answering node sees none of the others, whom it knows then only as they
-// were; "" if it sees somebody, or has never heard of another node.
+// Isolation returns the reason why the responding node sees no other node, and so knows only their last states. It
+// returns "" if the node sees another one or has never known any.
 func Isolation(s *api.Snapshot) string {
 	others, seen := 0, 0
 	for i := range s.Nodes {
@@ -77,15 +76,15 @@ func Isolation(s *api.Snapshot) string {
 }
 
 const (
-	// joinsWithin is how long a node that has started may not know what runs elsewhere. What
-	// keeps it from joining for longer is a fault, and does not make it blind.
+	// joinsWithin is how long a newly started node may be unaware of the services on other nodes. A join that takes
+	// longer is a fault, and the node no longer counts as blind.
 	joinsWithin = 10 * time.Second
-	// startsWithin is how soon after that it begins to start what nobody runs.
+	// startsWithin is how soon after joining a node begins to start services that run nowhere.
 	startsWithin = 2 * time.Second
 )
 
-// Blind reports whether the answering node cannot tell what runs elsewhere: it hears nobody,
-// or has begun to listen a moment ago.
+// Blind reports whether the responding node cannot tell which services run elsewhere, because it is isolated or has
+// only just started.
 func Blind(s *api.Snapshot) bool {
 	switch {
 	case s.Medium.State != api.MediumUp, s.Gate.State == api.GateCutOff:
@@ -96,13 +95,13 @@ func Blind(s *api.Snapshot) bool {
 	return false
 }
 
-// view is a snapshot with what Where looks up in it.
+// view is a snapshot with indexes.
 type view struct {
 	*api.Snapshot
 	blind    bool
 	nodes    map[routerid.ID]*api.Node
 	units    map[service.Unit]*api.Unit
-	local    map[service.Unit]bool // configured on the answering node, which ranks only those
+	local    map[service.Unit]bool // configured on the responding node, which ranks only these units
 	services map[string]*api.Service
 }
 
@@ -180,12 +179,11 @@ func (v *view) whyUnclear(on []*api.Instance) api.Why {
 	return api.WhyDetached
 }
 
-// detachedFor is how long a node may be without srrd on purpose: an upgrade takes seconds, and
-// as a rule addresses that nobody renews go after a minute (node.detach-for).
+// detachedFor is how long a node may deliberately be without srrd. An upgrade takes seconds, and by default addresses
+// that are not renewed expire after a minute (node.detach-for).
 const detachedFor = time.Minute
 
-// isDetached reports whether an operator has detached srrd from what runs on a node, and it is
-// not late: its services wait for it.
+// isDetached reports whether an operator has detached srrd on a node and its return is not overdue.
 func isDetached(s *api.Snapshot, n *api.Node) bool {
 	if !n.Has(api.FlagDetached) {
 		return false
@@ -211,7 +209,7 @@ func Joining(s *api.Snapshot, id routerid.ID) bool {
 	return i >= 0 && s.Nodes[i].Has(api.FlagJoinGate) && s.At.Sub(s.Nodes[i].GateSince) < joinsWithin
 }
 
-// justStarted reports whether the node of an instance has started a moment ago.
+// justStarted reports whether the node of an instance is still joining or has only just joined.
 func (v *view) justStarted(i *api.Instance) bool {
 	n := v.nodes[i.RouterID]
 	if n == nil || n.GateSince.IsZero() {
@@ -224,7 +222,7 @@ func (v *view) justStarted(i *api.Instance) bool {
 	return v.At.Sub(n.GateSince) < within
 }
 
-// locateUnit sums up the members: the worst of the critical ones, or the best if none is.
+// locateUnit combines the members: the worst state of the critical ones or, if there are none, the best of all.
 func (v *view) locateUnit(u *api.Unit) (all Where) {
 	members, critical := v.decidingMembers(u)
 	for _, svc := range members {
@@ -243,7 +241,7 @@ func (v *view) locateUnit(u *api.Unit) (all Where) {
 
 var runsOrder = map[api.Runs]int{api.Running: 0, api.NotKnown: 1, api.NotRunning: 2}
 
-// decidingMembers are the critical members of a unit, or all of one that has none.
+// decidingMembers returns the critical members of a unit, or all members if none is critical.
 func (v *view) decidingMembers(u *api.Unit) (members []*api.Service, critical bool) {
 	var all, vital []*api.Service
 	for _, name := range u.Members {
@@ -270,7 +268,7 @@ func titles(in []*api.Instance, sep string) string {
 	return strings.Join(names, sep)
 }
 
-// Tally counts what runs and what is up.
+// Tally counts nodes and services by state.
 type Tally struct {
 	Nodes, NodesUp              int
 	Services, Running, NotKnown int
@@ -278,7 +276,7 @@ type Tally struct {
 	Served, Protected, Single int
 }
 
-// Count sums the snapshot up.
+// Count tallies a snapshot.
 func Count(s *api.Snapshot) Tally {
 	t := Tally{Nodes: len(s.Nodes), Services: len(s.Services)}
 	for i := range s.Nodes {

@@ -2,7 +2,7 @@ package diagnosis
 
 import "srr/internal/api"
 
-// PreflightChecks are the doctor's findings on the preflights that fail on the answering node.
+// PreflightChecks returns a doctor's finding for each preflight that fails on the responding node.
 func PreflightChecks(s *api.Snapshot) (all []api.Check) {
 	for k := range s.Services {
 		svc := &s.Services[k]

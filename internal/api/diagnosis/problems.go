@@ -17,7 +17,7 @@ func newProblem(severity api.Severity, subject, text string, since time.Time, r 
 
 var severityOrder = map[api.Severity]int{api.Critical: 0, api.Warning: 1, api.Notice: 2}
 
-// Problems lists what is wrong, worst first.
+// Problems returns all problems, the most severe first.
 func Problems(s *api.Snapshot) []api.Problem {
 	own, cluster := ProblemsByOrigin(s)
 	p := slices.Concat(own, cluster)
@@ -27,8 +27,8 @@ func Problems(s *api.Snapshot) []api.Problem {
 	return p
 }
 
-// ProblemsByOrigin returns the problems that the answering node alone knows (its medium, its
-// gate, its alarms), and those of units, services and nodes that every node sees.
+// ProblemsByOrigin returns separately the problems that only the responding node knows (its medium, gate and alarms),
+// and those of units, services and nodes, which every node sees.
 func ProblemsByOrigin(s *api.Snapshot) (own, cluster []api.Problem) {
 	v := newView(s)
 	said := map[alarmKey]*api.Problem{}
@@ -60,7 +60,7 @@ func ProblemsByOrigin(s *api.Snapshot) (own, cluster []api.Problem) {
 	for i := range s.Alarms {
 		a := &s.Alarms[i]
 		key := alarmKey{a.Code, a.Service}
-		if a.Code == "last" { // that a check fails
+		if a.Code == "last" { // this alarm also reports a failing check
 			key.code = "check"
 		}
 		if said[key] == nil {
@@ -70,12 +70,11 @@ func ProblemsByOrigin(s *api.Snapshot) (own, cluster []api.Problem) {
 	return own, cluster
 }
 
-// problem is a problem with the alarm of the answering node that says the same: it is shown
-// once.
+// problem is an api.Problem with the key of the local alarm that it duplicates, so that only one of them is shown.
 type problem struct {
 	api.Problem
 	alarm alarmKey
-	// cause and node are those of the verdict on protection that says the same in less detail.
+	// cause and node identify the protection verdict that reports the same in less detail.
 	cause api.Cause
 	node  string
 }
@@ -120,7 +119,7 @@ func (v *view) unitProblems(u *api.Unit) []problem {
 		return single(newProblem(api.Notice, name, join(text, u.Intent.Reason), time.Time{}, v.actionOnNodeFor(u.Key(), run)))
 	}
 	if v.blind || !v.local[u.Key()] {
-		return nil // nothing is known of the candidates
+		return nil // the candidates are unknown
 	}
 	if u.Eligible == 0 && v.ineligible(u) {
 		why := cmp.Or(v.Lacks(u.Key()), v.noLeader(u), "no node may run it")
@@ -129,7 +128,8 @@ func (v *view) unitProblems(u *api.Unit) []problem {
 	return nil
 }
 
-// noLeader says so if a member of a unit that no node may run is on standby somewhere.
+// noLeader explains an ineligible unit if one of its members is on standby on a reachable node; otherwise it returns
+// "".
 func (v *view) noLeader(u *api.Unit) string {
 	for i := range v.Services {
 		if svc := &v.Services[i]; svc.Unit() == u.Key() && len(svc.Select(func(i *api.Instance) bool { return i.Has(api.FlagStandby) && v.reachable(i) })) > 0 {
@@ -149,7 +149,7 @@ func (v *view) ineligible(u *api.Unit) bool {
 	})
 }
 
-// adviceOnNodeFor is a command about a unit, which only nodes that have it take.
+// adviceOnNodeFor prefixes a command about a unit with the node to run it on, if the unit is not configured locally.
 func (v *view) adviceOnNodeFor(u service.Unit, command string) string {
 	if n := v.nodeFor(u); n != nil && !n.Self {
 		return "on " + n.Title() + ": " + command
@@ -157,8 +157,8 @@ func (v *view) adviceOnNodeFor(u service.Unit, command string) string {
 	return command
 }
 
-// NodeFor is a node that takes commands about a unit: the answering one if it has the unit;
-// nil if nobody has it who can be reached.
+// NodeFor returns a node that accepts commands about a unit, preferably the responding one. It returns nil if no node
+// with the unit is up.
 func NodeFor(s *api.Snapshot, u service.Unit) *api.Node { return newView(s).nodeFor(u) }
 
 func (v *view) nodeFor(u service.Unit) *api.Node {
@@ -179,7 +179,7 @@ func (v *view) nodeFor(u service.Unit) *api.Node {
 	return nil
 }
 
-// neighbors shows what OSPF says of the links of a node.
+// neighbors is the command that shows a node's OSPF adjacencies.
 const neighbors = "vtysh -c 'show ip ospf neighbor'"
 
 func (v *view) nodeProblems(n *api.Node) []problem {
@@ -207,7 +207,7 @@ func (v *view) nodeProblems(n *api.Node) []problem {
 		add(api.Warning, "is reachable, but srrd there is silent", n.Since, advise("there: systemctl status srrd"))
 	}
 	if n.State == api.NodeDown {
-		return p // what it said of itself may be long over
+		return p // its flags may be long outdated
 	}
 	for _, f := range []struct {
 		flag, text string
@@ -235,8 +235,8 @@ func (v *view) nodeProblems(n *api.Node) []problem {
 	return append(p, v.announceProblems(n)...)
 }
 
-// announceProblems is one problem for all services whose addresses a node cannot announce. Only that node
-// knows why.
+// announceProblems returns one problem for all services whose addresses a node cannot announce. Only that node knows
+// the reason.
 func (v *view) announceProblems(n *api.Node) []problem {
 	const code, shown = "cannot-announce", 5
 	found := api.Problem{Severity: api.Warning, Subject: "node " + n.Title(), Advice: "there: srrctl doctor"}
@@ -271,7 +271,7 @@ func (v *view) alarmText(code string) string {
 	return ""
 }
 
-// join puts a detail behind a text.
+// join appends an optional detail to a text.
 func join(text, detail string) string {
 	if detail == "" {
 		return text

@@ -7,7 +7,7 @@ import (
 	"srr/internal/api"
 )
 
-// MayForget returns a *Refusal if the answering node has to go on expecting n.
+// MayForget returns an *api.Refusal if the responding node must keep expecting n.
 func MayForget(s *api.Snapshot, n *api.Node) error {
 	name := n.Title()
 	refuse := func(rule, text, advice string) error { return &api.Refusal{Rule: rule, Text: text, Advice: advice} }
@@ -35,7 +35,7 @@ func MayForget(s *api.Snapshot, n *api.Node) error {
 	return nil
 }
 
-// memberProblems are those of a node, given why it is expected.
+// memberProblems returns the problems of a node, adjusted for the reason why it is expected.
 func (v *view) memberProblems(n *api.Node) []problem {
 	found := v.nodeProblems(n)
 	if n.ActivationFailed && !n.Self { // that node lists them itself
@@ -45,7 +45,7 @@ func (v *view) memberProblems(n *api.Node) []problem {
 	if n.State != api.NodeDown || len(found) == 0 {
 		return append(found, v.idleProblems(n)...)
 	}
-	p := &found[0] // that it cannot be reached
+	p := &found[0] // the "cannot be reached" problem
 	if n.Awaited {
 		p.Severity, p.Text, p.Advice = api.Notice, "not heard yet: srrd on this node has just started", ""
 		return found
@@ -64,7 +64,8 @@ func (v *view) memberProblems(n *api.Node) []problem {
 	return found
 }
 
-// idleProblems: a node without services cannot take any over. A voter may be there only to vote.
+// idleProblems reports a node without services, which cannot be a failover target. For a voter it is only a notice,
+// since voting may be its sole purpose.
 func (v *view) idleProblems(n *api.Node) []problem {
 	if !n.NoServices || v.blind {
 		return nil

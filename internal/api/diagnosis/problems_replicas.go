@@ -8,8 +8,8 @@ import (
 	"srr/internal/api"
 )
 
-// replicaProblems are those of the copies of a disk. One node tells the others of them, and that may be
-// one that has no copy: it knows what each node says of its own.
+// replicaProblems returns the problems of a mirrored disk's replicas. The node that sends notifications may have no
+// replica; it then relies on the flag that each node advertises for its own.
 func (v *view) replicaProblems(svc *api.Service) (p []problem) {
 	m := svc.Mirror
 	add := func(text string, r remedy) {
@@ -50,7 +50,7 @@ func (v *view) replicaProblems(svc *api.Service) (p []problem) {
 	return p
 }
 
-// staleReplicaProblem says which copies lack something; nil: none does.
+// staleReplicaProblem reports the replicas that are not up to date; nil if all are.
 func (v *view) staleReplicaProblem(svc *api.Service) *problem {
 	m := svc.Mirror
 	var which []string

@@ -8,7 +8,8 @@ import (
 	"srr/internal/api"
 )
 
-// diskSnapshot is the group web as n1 sees it, which runs it: a disk and what uses it. The copy on n2 catches up.
+// diskSnapshot is the view of n1, which runs the group web: a disk and a service that uses it. The replica on n2 is
+// resyncing.
 func diskSnapshot() *api.Snapshot {
 	instances := func() []api.Instance {
 		return []api.Instance{
@@ -30,7 +31,7 @@ func diskSnapshot() *api.Snapshot {
 	}
 }
 
-// TestCopyProblems: each node says what it knows of copies that are missing, old, or that nobody uses.
+// TestCopyProblems: each node reports the missing, stale and unused replicas that it knows of.
 func TestCopyProblems(t *testing.T) {
 	const progress = "disk: only one replica is up to date; that of n2 is catching up 42 %, 1 min left"
 	for name, c := range map[string]struct {

@@ -49,8 +49,8 @@ func (v *view) serviceProblems(svc *api.Service) []problem {
 	return mergeVerdictProblems(svc.Protected, p, v.verdictProblems(svc, p))
 }
 
-// mergeVerdictProblems appends the problems of the verdicts. If the problem of a standby is the very reason why the
-// service is not protected, it takes the place of the verdict's, since it has the details.
+// mergeVerdictProblems appends the problems of the verdicts to found. If a standby's problem is the reason why the
+// service is not protected, it replaces the verdict's problem, because it has the details.
 func mergeVerdictProblems(protected *api.Verdict, found, verdicts []problem) []problem {
 	told := slices.IndexFunc(verdicts, func(p problem) bool { return p.Protection })
 	if told >= 0 && !protected.Green() {
@@ -63,10 +63,10 @@ func mergeVerdictProblems(protected *api.Verdict, found, verdicts []problem) []p
 	return append(found, verdicts...)
 }
 
-// SameExclusion is the way out where ExclusionDiffers.
+// SameExclusion is the advice for a unit that ExclusionDiffers reports.
 const SameExclusion = "set the same exclusion on every node, and there: srrctl reload-config"
 
-// ExclusionDiffers names the nodes if a unit is strict on some of them only; "": it is not so.
+// ExclusionDiffers describes a unit that is strict on only some of its nodes; otherwise it returns "".
 func ExclusionDiffers(s *api.Snapshot, u service.Unit) (why string) {
 	v := newView(s)
 	for i := range s.Services {
@@ -87,7 +87,7 @@ func (v *view) exclusionDiffers(svc *api.Service) string {
 	return "strict on " + titles(with(true), " and ") + ", not on " + titles(with(false), " or ") + ": no node starts it until the configuration files match"
 }
 
-// lastOn says where the service ran when that was known last.
+// lastOn names the nodes on which the service was last known to run.
 func lastOn(w *Where) string {
 	if len(w.On) == 0 {
 		return ""
@@ -95,7 +95,7 @@ func lastOn(w *Where) string {
 	return "; it ran on " + titles(w.On, " and ")
 }
 
-// describeTransitions says who starts or stops the service, and what that waits for.
+// describeTransitions names the nodes that are starting or stopping the service, with their pending actions.
 func describeTransitions(between []*api.Instance) string {
 	var what []string
 	for _, i := range between {
@@ -124,7 +124,7 @@ func (v *view) instanceProblems(svc *api.Service, i *api.Instance, runs bool) []
 		return actionRemedy(confirmStoppedAction(i.Title(), svc.Name), "make sure that it does not run there, then: ")
 	}
 	var word remedy
-	if i.NeedsWord { // else it will be known in a moment
+	if i.NeedsWord { // otherwise the state will be known shortly
 		word = confirm()
 	}
 	started := i.Runs()
@@ -177,13 +177,12 @@ func (v *view) instanceProblems(svc *api.Service, i *api.Instance, runs bool) []
 	return p
 }
 
-// otherAddresses reports whether the instance has not the addresses that the service has on the
-// answering node.
+// otherAddresses reports whether the instance's addresses differ from those configured on the responding node.
 func otherAddresses(i *api.Instance, svc *api.Service) bool {
 	return !slices.EqualFunc(i.Addresses, svc.Addresses, func(a api.Address, b string) bool { return a.Address == b })
 }
 
-// addressProblems are those of the addresses on the answering node: no other one knows them.
+// addressProblems returns the address errors on the responding node, which no other node knows.
 func addressProblems(svc *api.Service) (p []problem) {
 	for k := range svc.Instances {
 		i := &svc.Instances[k]
@@ -204,7 +203,7 @@ func addressProblems(svc *api.Service) (p []problem) {
 	return p
 }
 
-// failureText is the failure in one line.
+// failureText formats a failure as one line.
 func failureText(f *api.Failure) string {
 	if f == nil {
 		return "failed"

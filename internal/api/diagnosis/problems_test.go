@@ -7,8 +7,8 @@ import (
 	"srr/internal/api"
 )
 
-// TestAlarmIsShownOnce: what a node says by an alarm, and of itself to the others, is one problem.
-// An alarm that says more than that stays.
+// TestAlarmIsShownOnce: an alarm and the equivalent advertised state are one problem. An alarm with more information is
+// kept.
 func TestAlarmIsShownOnce(t *testing.T) {
 	s := api.Snapshot{
 		RouterID: 1, Medium: api.Medium{State: api.MediumDown}, Gate: api.Gate{State: api.GateCutOff},

@@ -22,7 +22,7 @@ func (v *view) verdictProblems(svc *api.Service, found []problem) (p []problem) 
 		return p
 	}
 	switch s := svc.Served; {
-	case s.Green(), s.Cause == api.CauseNotRunning, s.Cause == api.CauseNotSeen: // Where has a problem for these
+	case s.Green(), s.Cause == api.CauseNotRunning, s.Cause == api.CauseNotSeen: // serviceProblems reports these
 	case s.Cause == api.CauseNotAnnounced:
 		add(outageSeverity(svc), "not served: "+s.Reason)
 	case s.Answer == api.AnswerNo && !degrades(found):
@@ -66,7 +66,7 @@ func degrades(found []problem) bool {
 	return false
 }
 
-// outageSeverity is the severity of the service not being served.
+// outageSeverity returns the severity of an outage of the service.
 func outageSeverity(s *api.Service) api.Severity {
 	if s.Group != "" && !s.Critical {
 		return api.Warning

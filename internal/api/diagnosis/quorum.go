@@ -7,8 +7,8 @@ import (
 	"srr/internal/api"
 )
 
-// leaseRemedy is what to do if the answering node waits for the lease of one that is off; empty: it
-// does not.
+// leaseRemedy returns the remedy if the responding node is waiting for another node's lease, which helps if that node
+// is powered off. Otherwise the remedy is empty.
 func leaseRemedy(s *api.Snapshot, svc *api.Service) remedy {
 	l := s.LeaseOf(svc)
 	if l == nil || l.Waits == "" || l.Holder == "" || l.Holder == s.Node {
@@ -17,7 +17,7 @@ func leaseRemedy(s *api.Snapshot, svc *api.Service) remedy {
 	return actionRemedy(confirmStoppedAction(l.Holder, svc.Name), "wait, or if "+l.Holder+" is powered off: ")
 }
 
-// AssessLoss says what the loss of each voter would stop.
+// AssessLoss sets q.Loss and each voter's Stops.
 func AssessLoss(q *api.Quorum) {
 	units := make([]string, len(q.Leases))
 	for i := range q.Leases {
@@ -71,7 +71,7 @@ func AssessLoss(q *api.Quorum) {
 	}
 }
 
-// joinNames lists names with a word before the last one.
+// joinNames lists names with a conjunction before the last one.
 func joinNames(names []string, word string) string {
 	if n := len(names) - 1; n > 0 {
 		return strings.Join(names[:n], ", ") + " " + word + " " + names[n]

@@ -6,10 +6,10 @@ import (
 	"srr/internal/api"
 )
 
-// TestLoss: what the loss of voters would stop, said for people.
+// TestLoss checks the text that describes the loss of voters.
 func TestLoss(t *testing.T) {
 	for _, c := range []struct {
-		voters string // a small letter is gone, w cannot write
+		voters string // lowercase: unreachable; w: cannot write
 		units  []string
 		want   string
 		stops  int // voters whose loss would stop something

@@ -12,10 +12,10 @@ type remedy struct {
 	action *api.Action
 }
 
-// advise is a remedy that a person has to carry out, or a command that only shows more.
+// advise returns a remedy without an action: a manual step, or a command that only shows details.
 func advise(text string) remedy { return remedy{advice: text} }
 
-// actionRemedy is the action as a remedy whose advice begins with the given text.
+// actionRemedy returns a remedy whose advice is text followed by the action's command.
 func actionRemedy(a *api.Action, text string) remedy { return remedy{text + a.Command(), a} }
 
 func activateAction(on routerid.ID, name string) *api.Action {

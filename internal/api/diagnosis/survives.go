@@ -8,8 +8,8 @@ import (
 	"srr/internal/discovery"
 )
 
-// Survives says from the verdicts and the voters what the loss of each node and each voter would do. It
-// simulates nothing, and so works with every medium.
+// Survives derives the outcome of the loss of each node and each voter from the verdicts and the quorum. It simulates
+// nothing, so it works with every medium.
 func Survives(s *api.Snapshot) api.Survives {
 	v := api.Survives{
 		Node: s.Node, At: s.At, EvidenceOnly: true, Differences: []string{}, Only: []api.OnlyNode{}, Failures: []api.Failed{},
@@ -24,7 +24,7 @@ func Survives(s *api.Snapshot) api.Survives {
 	if s.Quorum != nil {
 		for i := range s.Quorum.Voters {
 			voter := &s.Quorum.Voters[i]
-			// One that this node cannot use may still be needed by a holder.
+			// A voter that this node cannot use may still be needed by a lease holder.
 			if f := lossOf(s, api.FailedVoter, voter.Name, all); findFailure(&v, f.Line) == nil && (voter.Fault == "" || len(f.Lost) > 0) {
 				v.Failures = append(v.Failures, f)
 			}
@@ -49,7 +49,7 @@ func Amend(v *api.Survives, s *api.Snapshot) {
 	for i := range v.Failures {
 		f := &v.Failures[i]
 		for _, p := range all {
-			// These two follow from the loss of the holder's node, which the failure of a service is not.
+			// These two causes arise only from the loss of the holder's node, not from the failure of a service.
 			ofNode := p.protected.Cause == api.CauseQuorum || p.protected.Cause == api.CauseIsolation
 			if slices.Contains(f.Relocated, p.unit) && (f.Kind != api.FailedService || !ofNode) {
 				addVerdict(f, p.unit, p.protected)
@@ -103,8 +103,8 @@ func placements(s *api.Snapshot) (all []placement) {
 	return all
 }
 
-// lossOf judges the loss of a node or witness: what it holds must be protected, and the other holders of
-// strict services must keep their quorum.
+// lossOf evaluates the loss of a node or witness: its services must be protected, and the other holders of strict
+// services must keep their quorum.
 func lossOf(s *api.Snapshot, kind, name string, all []placement) api.Failed {
 	f := api.Failed{Kind: kind, Line: "power-off " + name}
 	votes := s.Quorum == nil || slices.ContainsFunc(s.Quorum.Voters, func(v api.Voter) bool { return v.Name == name })
@@ -131,7 +131,7 @@ func lossOf(s *api.Snapshot, kind, name string, all []placement) api.Failed {
 	return f
 }
 
-// quorumWithout judges by the holder's own report whether it keeps its leases without a voter.
+// quorumWithout determines from the holder's own report whether it keeps its leases without a voter.
 func quorumWithout(s *api.Snapshot, holder *api.Node, voter string) *api.Verdict {
 	unknown := func(cause api.Cause, format string) *api.Verdict {
 		return &api.Verdict{Answer: api.AnswerUnknown, Cause: cause, Reason: fmt.Sprintf(format, holder.Title())}

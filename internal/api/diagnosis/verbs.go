@@ -6,8 +6,7 @@ import (
 	"srr/internal/api"
 )
 
-// UnitVerbs are the verbs on a unit that have a meaning in its present state, in
-// the order in which a person looks for them.
+// UnitVerbs returns the verbs that apply to a unit in its current state, in display order.
 func UnitVerbs(s *api.Snapshot, u *api.Unit) []api.Verb {
 	var v []api.Verb
 	if u.Stopped() {
@@ -25,9 +24,8 @@ func UnitVerbs(s *api.Snapshot, u *api.Unit) []api.Verb {
 	return v
 }
 
-// InstanceVerbs are the verbs on one instance that have a meaning in its
-// present state. They are given on the node of the instance, but for
-// confirm-stopped, which others say of it.
+// InstanceVerbs returns the verbs that apply to an instance in its current state. They are sent to the instance's node,
+// except confirm-stopped, which is sent to another node.
 func InstanceVerbs(svc *api.Service, i *api.Instance) (v []api.Verb) {
 	if i.Hold == api.Unknown {
 		return []api.Verb{api.ConfirmStopped}
@@ -54,7 +52,7 @@ func InstanceVerbs(svc *api.Service, i *api.Instance) (v []api.Verb) {
 		if svc.CheckIntervalSeconds > 0 {
 			v = append(v, api.CheckNow)
 		}
-		if !slices.Contains(v, api.Clear) { // used restarts
+		if !slices.Contains(v, api.Clear) { // resets the restart count
 			v = append(v, api.Clear)
 		}
 		return append(v, api.Deactivate, api.Disable)
@@ -66,8 +64,7 @@ func InstanceVerbs(svc *api.Service, i *api.Instance) (v []api.Verb) {
 
 func supports(s *api.Service, primitive string) bool { return slices.Contains(s.Primitives, primitive) }
 
-// NodeVerbs are the verbs on a node that have a meaning in its present state.
-// They are given there.
+// NodeVerbs returns the verbs that apply to a node in its current state. They are sent to that node.
 func NodeVerbs(n *api.Node) []api.Verb {
 	if n.State != api.NodeUp {
 		return nil

@@ -10,9 +10,8 @@ import (
 	"srr/internal/service"
 )
 
-// TestVerbsOfEveryState: every state lets an operator do something; from each active one
-// an instance can be sent away, unless it could not be stopped; and a failure can be
-// forgotten wherever there is one.
+// TestVerbsOfEveryState: every state offers a verb, every active instance can be deactivated unless its stop has
+// failed, and every failure can be cleared.
 func TestVerbsOfEveryState(t *testing.T) {
 	svc := &api.Service{Name: "web", Primitives: []string{"reload"}, CheckIntervalSeconds: 1}
 	for s := service.State(0); s.Valid(); s++ {

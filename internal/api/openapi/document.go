@@ -15,7 +15,7 @@ import (
 
 type object = map[string]any
 
-// document makes the whole document, from the root of the repository.
+// document generates the OpenAPI document. The working directory must be the repository root.
 func document() ([]byte, error) {
 	r := &jsonschema.Reflector{Mapper: leaf, AllowAdditionalProperties: true}
 	if err := r.AddGoComments("srr", "./internal/api"); err != nil {
@@ -43,7 +43,7 @@ func document() ([]byte, error) {
 	return bytes.ReplaceAll(b.Bytes(), []byte("#/$defs/"), []byte("#/components/schemas/")), nil
 }
 
-// leaf maps what is written as text.
+// leaf returns the schema of a type that is marshaled as text, or nil.
 func leaf(t reflect.Type) *jsonschema.Schema {
 	if t == reflect.TypeFor[routerid.ID]() {
 		return &jsonschema.Schema{Type: "string", Format: "ipv4"}
@@ -57,7 +57,7 @@ type schemas struct {
 	all object
 }
 
-// of refers to a type.
+// of returns a reference to the schema of v's type.
 func (s *schemas) of(v any) any {
 	if t := reflect.TypeOf(v); t.Kind() == reflect.Slice {
 		return object{"type": "array", "items": s.of(reflect.Zero(t.Elem()).Interface())}

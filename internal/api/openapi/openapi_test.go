@@ -24,7 +24,7 @@ func TestDocumentIsUpToDate(t *testing.T) {
 	}
 }
 
-// TestEveryPathIsDescribed, and nothing that is not served.
+// TestEveryPathIsDescribed: the described paths are exactly the served ones.
 func TestEveryPathIsDescribed(t *testing.T) {
 	f := apitest.NewFake()
 	served := map[string]bool{}
@@ -41,7 +41,7 @@ func TestEveryPathIsDescribed(t *testing.T) {
 	}
 }
 
-// TestReferencesLeadSomewhere: every type that is named is defined, with words.
+// TestReferencesLeadSomewhere: every referenced schema is defined and has a description.
 func TestReferencesLeadSomewhere(t *testing.T) {
 	t.Chdir("../../..")
 	b, err := document()

@@ -7,7 +7,7 @@ type path struct {
 	summary string
 	query   []parameter
 	body    any // type of the request
-	answer  any // type of the answer
+	answer  any // type of the response
 	stream  any // type of each message, if it is a stream
 }
 
@@ -35,7 +35,7 @@ var (
 	}
 )
 
-// paths are described here; a test holds them against what is served.
+// paths describes the routes. A test compares it with the served ones.
 var paths = map[string]path{
 	"GET /v1/snapshot":     {summary: "The whole cluster as this node sees it", answer: api.Snapshot{}},
 	"GET /v1/watch":        {summary: "The cluster status, streamed now and on every change", stream: api.Snapshot{}},

@@ -1,4 +1,4 @@
-// Command gen writes the reference of srrctl into the file that it is given.
+// Command gen writes the srrctl reference to the named file.
 package main
 
 import (

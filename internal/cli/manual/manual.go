@@ -1,4 +1,4 @@
-// Package manual writes the reference of a program's commands, and keeps its help strict.
+// Package manual generates the reference and the manual page of a cobra program, and makes its help command strict.
 package manual
 
 import (
@@ -9,8 +9,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// Write writes every command of root with its help, in the order of the help. generator is
-// the command that makes the file anew.
+// Write writes the help of every command of root, in help order. generator is the command that regenerates the file.
 func Write(w io.Writer, root *cobra.Command, generator string) {
 	root.InitDefaultHelpCmd()
 	root.InitDefaultVersionFlag()
@@ -45,7 +44,7 @@ func writeSubcommands(w io.Writer, of *cobra.Command) {
 // writeHelp writes the help of a command in one block.
 func writeHelp(w io.Writer, c *cobra.Command) { fmt.Fprintf(w, "```\n%s\n```\n", help(c)) }
 
-// help is that of a command, as --help prints it.
+// help returns the help text of a command, as --help prints it.
 func help(c *cobra.Command) string {
 	var parts []string
 	add := func(title, s string) {
@@ -62,8 +61,8 @@ func help(c *cobra.Command) string {
 	return strings.Join(parts, "\n\n")
 }
 
-// StrictHelp makes help of what is no command an error; cobra's own prints something about
-// it and succeeds. Call it when root has all its commands.
+// StrictHelp makes help for an unknown command an error; by default cobra prints a message and succeeds. Call it after
+// all commands have been added.
 func StrictHelp(root *cobra.Command) {
 	root.InitDefaultHelpCmd()
 	help, _, err := root.Find([]string{"help"})

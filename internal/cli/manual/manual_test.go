@@ -42,7 +42,7 @@ func TestStrictHelp(t *testing.T) {
 		"help": "", "help one": "", "help one more": "", "help help": "",
 		"help bogus": `unknown command "bogus" for "p"`, "help one bogus": `unknown command "bogus" for "p one"`,
 	} {
-		for _, args := range []cobra.PositionalArgs{nil, cobra.NoArgs} { // cobra looks at them in Find
+		for _, args := range []cobra.PositionalArgs{nil, cobra.NoArgs} { // cobra's Find depends on Args
 			root := tree()
 			root.Args = args
 			StrictHelp(root)
@@ -64,7 +64,7 @@ func errorText(err error) string {
 	return err.Error()
 }
 
-// TestPage: a manual page has the same commands, and no line of text that a formatter takes for a request.
+// TestPage: the manual page has all commands, and no text line that roff would interpret as a request.
 func TestPage(t *testing.T) {
 	root := tree()
 	root.Long = "p is a program.\n.TH is no request here\nits 'name' is a\\b"

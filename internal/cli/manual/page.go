@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// Page adds a hidden command to root that prints its manual page, for packages. It has the same words as
-// the help.
+// Page adds a hidden command to root that prints the manual page, for packaging. The page has the same text as the
+// help.
 func Page(root *cobra.Command, section int) {
 	root.AddCommand(&cobra.Command{
 		Use: "manual-page", Short: "Print the manual page of all commands", Hidden: true, Args: cobra.NoArgs,
@@ -18,7 +18,7 @@ func Page(root *cobra.Command, section int) {
 	})
 }
 
-// writePage writes it in the language of man(7).
+// writePage writes the page in man(7) format.
 func writePage(out io.Writer, root *cobra.Command, section int) error {
 	root.InitDefaultHelpCmd()
 	root.InitDefaultVersionFlag()
@@ -41,7 +41,7 @@ func writeCommands(w io.Writer, of *cobra.Command) {
 	}
 }
 
-// writeBlock keeps the lines as they are.
+// writeBlock writes text without filling lines.
 func writeBlock(w io.Writer, text string) {
 	fmt.Fprint(w, ".nf\n")
 	for line := range strings.Lines(text) {
@@ -50,7 +50,7 @@ func writeBlock(w io.Writer, text string) {
 	fmt.Fprint(w, ".fi\n")
 }
 
-// roff has text mean itself. A line must not begin like a request.
+// roff escapes text, including a leading dot that would start a request.
 func roff(text string) string {
 	text = strings.NewReplacer(`\`, `\e`, "-", `\-`, "'", `\(aq`, "`", "\\(ga", "^", `\(ha`, "~", `\(ti`).Replace(text)
 	if strings.HasPrefix(text, ".") {

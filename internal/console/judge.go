@@ -105,7 +105,7 @@ func vouchedFor(said, node string) (identity.User, error) {
 func CallerOf(u identity.User, from string) apiserver.Caller {
 	c := apiserver.Caller{Name: u.Name, From: from, Via: fmt.Sprintf("%s, %s", u.Role, u.Via), Node: cmp.Or(u.Node, u.Teller)}
 	if u.Role >= identity.Operator {
-		c.Rank = apiserver.PriorityOperator
+		c.Priority = apiserver.PriorityOperator
 	}
 	return c
 }

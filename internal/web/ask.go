@@ -20,7 +20,7 @@ const (
 func ask[T any](s *Server, v *visit, question func(context.Context) (T, error)) (T, error) {
 	ctx, cancel := context.WithTimeout(v.ctx, questionTimeout)
 	defer cancel()
-	places := s.questions[console.CallerOf(v.user, "").Rank]
+	places := s.questions[console.CallerOf(v.user, "").Priority]
 	select {
 	case places <- struct{}{}:
 		defer func() { <-places }()

@@ -11,11 +11,11 @@ import (
 
 // Caller identifies the client of a request.
 type Caller struct {
-	Name string // as records and the audit trail show it
-	From string // address and port, or "socket"
-	Via  string // authentication method: "certificate 4f2a", "socket", …
-	Rank Priority
-	Node string // node that vouches for the name; "": authenticated here
+	Name     string // as records and the audit trail show it
+	From     string // address and port, or "socket"
+	Via      string // authentication method: "certificate 4f2a", "socket", …
+	Priority Priority
+	Node     string // node that vouches for the name; "": authenticated here
 }
 
 // fromSocket is the only origin from which a caller may act on behalf of another user, because only the daemon's owner

@@ -30,19 +30,19 @@ func NewLimiter(perPriority int) *Limiter {
 
 // Acquire takes a slot and returns the function that releases it, or nil if none is left for this caller.
 func (p *Limiter) Acquire(c Caller) (release func()) {
-	key := Caller{Name: c.Name, Rank: c.Rank}
+	key := Caller{Name: c.Name, Priority: c.Priority}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	rest := max(p.perPriority/8, 1)
-	if p.inUse[c.Rank] >= p.perPriority || p.byCaller[key] >= max(p.perPriority-rest, 1) {
+	if p.inUse[c.Priority] >= p.perPriority || p.byCaller[key] >= max(p.perPriority-rest, 1) {
 		return nil
 	}
-	p.inUse[c.Rank]++
+	p.inUse[c.Priority]++
 	p.byCaller[key]++
 	return sync.OnceFunc(func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.inUse[c.Rank]--
+		p.inUse[c.Priority]--
 		if p.byCaller[key]--; p.byCaller[key] == 0 {
 			delete(p.byCaller, key)
 		}

@@ -24,7 +24,7 @@ func TestLimiter(t *testing.T) {
 		t.Error("viktor must get the last place, and no more")
 	}
 	for _, r := range []Priority{PriorityOperator, PriorityOwner} {
-		if p.Acquire(Caller{Name: "vera", Rank: r}) == nil {
+		if p.Acquire(Caller{Name: "vera", Priority: r}) == nil {
 			t.Errorf("rank %d is shut out", r)
 		}
 	}

@@ -103,5 +103,5 @@ func withPeer(ctx context.Context, c net.Conn) context.Context {
 	if u, err := user.LookupId(strconv.Itoa(int(p.uid))); err == nil && api.Printable(u.Username) {
 		name = u.Username
 	}
-	return WithCaller(ctx, Caller{Name: name, From: fromSocket, Via: "socket", Rank: PriorityOwner})
+	return WithCaller(ctx, Caller{Name: name, From: fromSocket, Via: "socket", Priority: PriorityOwner})
 }

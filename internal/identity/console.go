@@ -38,8 +38,8 @@ type Console struct {
 	store *Store
 
 	mu       sync.Mutex
-	material *material // of the store, and
-	file     []byte    // the certificate, from which the next two were concluded
+	material *material // the store's material and
+	file     []byte // the certificate from which the next two fields were derived
 	cert     *x509.Certificate
 	err      error
 	shown    *x509.Certificate   // nil: the node's
@@ -147,7 +147,7 @@ func (c *Console) Due() bool {
 	return m.node != nil && !m.revokedOwn && (own == nil || own.NotAfter.Before(m.node.Leaf.NotAfter))
 }
 
-// TrustBundle are the store's, with the certificate that the console shows.
+// TrustBundle returns the store's bundle, with the certificate that the console presents.
 func (c *Console) TrustBundle() TrustBundle {
 	p := c.store.TrustBundle()
 	if m, own, _ := c.current(); own != nil {
@@ -156,9 +156,9 @@ func (c *Console) TrustBundle() TrustBundle {
 	return p
 }
 
-// Changes grows with each change of the papers.
+// Changes increases with each change of the trust bundle.
 func (c *Console) Changes() uint64 {
-	_, _, _ = c.current() // counts them
+	_, _, _ = c.current() // updates the counter
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if known := c.store.Members(); !slices.Equal(known, c.members) {

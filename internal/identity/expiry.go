@@ -10,32 +10,32 @@ import (
 	"time"
 )
 
-// Warning is something that will stop working, or did.
+// Warning describes a certificate or file that has stopped working, or soon will.
 type Warning struct {
 	Subject string    // the file, or the certificate of another member
-	Text    string    // what is wrong
+	Text    string // the problem
 	At      time.Time // when it stops working
-	Advice  string    // the way out
+	Advice  string // the remedy
 }
 
-// How long before the end warnings begin.
+// How long before expiry warnings begin.
 const (
 	warnNode = 30 * 24 * time.Hour
 	warnCA   = 180 * 24 * time.Hour // every certificate must be issued anew
 )
 
-// ExpiresSoon reports whether it is time for a user to have another certificate.
+// ExpiresSoon reports whether a user should replace a certificate.
 func ExpiresSoon(c *x509.Certificate, now time.Time) bool {
 	return !now.Before(c.NotAfter.Add(-warnBefore(c)))
 }
 
-// warnBefore is how long before its end a warning begins about a certificate of a
-// node or a user: well after it is due to be renewed, also if its life is short.
+// warnBefore is how long before expiry the warning about a node or user certificate begins: well after renewal is due,
+// even for a short lifetime.
 func warnBefore(c *x509.Certificate) time.Duration {
 	return min(warnNode, c.NotAfter.Sub(c.NotBefore)/6)
 }
 
-// Warnings lists what is damaged, ends soon or has ended, the files in order.
+// Warnings lists the damaged, expiring and expired files, in file order.
 func (s *Store) Warnings(now time.Time) []Warning {
 	m := s.current.Load()
 	var ws []Warning

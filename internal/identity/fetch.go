@@ -10,8 +10,8 @@ import (
 	"srr/internal/base/tlsalert"
 )
 
-// RequestNode makes a request to another node, at HOST:PORT of its console, in the name of this one. A
-// body is JSON. The context must end.
+// RequestNode sends a request to another node, at HOST:PORT of its console, authenticated as this node. A body is JSON.
+// The context must end.
 func (s *Store) RequestNode(ctx context.Context, node routerid.ID, address, method, path string, body []byte) (*http.Response, error) {
 	return Request(ctx, s.ClientTLS(node), address, method, path, body)
 }
@@ -26,5 +26,5 @@ func Request(ctx context.Context, config *tls.Config, address, method, path stri
 		r.Header.Set("Content-Type", "application/json")
 	}
 	transport := tlsalert.On(&http.Transport{TLSClientConfig: config, DisableKeepAlives: true})
-	return transport.RoundTrip(r) // and no redirect anywhere
+	return transport.RoundTrip(r) // follows no redirects
 }

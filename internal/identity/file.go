@@ -12,7 +12,7 @@ import (
 	"srr/internal/base/safepath"
 )
 
-// maxFile bounds what is read of one file, and so what may be written. Older versions read 1 MiB.
+// maxFile bounds the size of a file, for reading and so for writing. Older versions read 1 MiB.
 const maxFile = 8 << 20
 
 // The blocks of PEM files.
@@ -22,8 +22,7 @@ const (
 	pemList        = "X509 CRL"
 )
 
-// readFile reads what nobody but root could have written. A secret must be
-// readable by nobody else either.
+// readFile reads a file that only root can have written. A secret must also be unreadable for group and others.
 func readFile(path string, secret bool) ([]byte, error) {
 	if err := safepath.File(path); err != nil {
 		return nil, err

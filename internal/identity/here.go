@@ -16,8 +16,7 @@ func TrustsCA(dir string, hash [sha256.Size]byte) bool {
 	return slices.ContainsFunc(cas, func(c *x509.Certificate) bool { return sha256.Sum256(c.Raw) == hash })
 }
 
-// LocalNode reads in a directory of certificates of which cluster they are, and which
-// node this host is by them. All is empty where there is nothing.
+// LocalNode returns the cluster and the node that the certificates in a directory name; zero values if there are none.
 func LocalNode(dir string) (cluster string, node Holder, err error) {
 	cas, err := readAuthorities(filepath.Join(dir, FileCA))
 	if errors.Is(err, fs.ErrNotExist) {

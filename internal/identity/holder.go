@@ -13,21 +13,21 @@ import (
 	"srr/internal/base/routerid"
 )
 
-// Kind is what a certificate of the cluster's CA is for.
+// Kind is the purpose of a certificate of the cluster's CA.
 type Kind string
 
-// The kinds. A node has two certificates: browsers know no Ed25519, and what
-// signs records must never open a connection.
+// The kinds. A node has two certificates: browsers do not support Ed25519, and the record-signing key must never
+// authenticate a connection.
 const (
 	KindNode    Kind = "node"    // TLS of a node, as server and as client
-	KindRecords Kind = "records" // the key that signs what a node floods
+	KindRecords Kind = "records" // the key that signs a node's flooded records
 	KindUser    Kind = "user"    // a person's client certificate
 	KindWitness Kind = "witness" // TLS of a node that only votes: no ospfd, so no router ID
 	KindConsole Kind = "console" // TLS of a node's console, as server only
 )
 
-// Holder is who a certificate of the cluster's CA names. It stands in the
-// certificate as URIs (subject alternative names) whose host is the cluster:
+// Holder is the subject of a certificate of the cluster's CA. It is encoded as URIs (subject alternative names)
+// whose host is the cluster:
 //
 //	srr://CLUSTER/node/NAME      srr://CLUSTER/router/10.0.0.1
 //	srr://CLUSTER/records/NAME   srr://CLUSTER/router/10.0.0.1
@@ -36,10 +36,10 @@ const (
 //
 // A console's URIs are described at consoleURIs.
 //
-// What a witness shows counts only where votes are asked for. It is a kind of its own, so that a
-// node that knows no witnesses refuses it altogether.
+// A witness's certificate is valid only for voting. It has its own kind, so that a node without witness support
+// rejects it altogether.
 //
-// Nothing else of a certificate says who it is: a common name is for people.
+// No other field identifies the holder: the common name is for display.
 type Holder struct {
 	Kind     Kind
 	Name     string
@@ -47,7 +47,7 @@ type Holder struct {
 	Role     Role        // of users
 }
 
-// String is how people are told.
+// String describes the holder for messages.
 func (h Holder) String() string {
 	if h.RouterID == 0 {
 		return string(h.Kind) + " " + h.Name
@@ -69,7 +69,7 @@ var (
 	userName = regexp.MustCompile(`^[a-z0-9][a-z0-9._@-]{0,63}$`)
 )
 
-// ClusterURI is what the CA of a cluster carries itself.
+// ClusterURI returns the URI in the certificate of a cluster's CA.
 func ClusterURI(cluster string) *url.URL { return uri(cluster, "ca", cluster) }
 
 // URIs returns how h is written into a certificate.
@@ -97,7 +97,7 @@ func uri(cluster, key, value string) *url.URL {
 	return &url.URL{Scheme: scheme, Host: cluster, Path: "/" + key + "/" + value}
 }
 
-// CheckUser refuses what is no name of a user, or no role that can be given.
+// CheckUser validates a user name and an assignable role.
 func CheckUser(name string, role Role) error {
 	return Holder{Kind: KindUser, Name: name, Role: role}.check()
 }
@@ -118,11 +118,11 @@ func (h Holder) check() error {
 	return nil
 }
 
-// errNotNamed: a certificate that says nothing of SRR.
+// errNotNamed means that a certificate has no SRR URI.
 var errNotNamed = errors.New("it names no member or user of the cluster")
 
-// HolderOf reads what URIs wrote. Anything doubled, missing, of another cluster
-// or unknown under our scheme is an error: half an identity is none.
+// HolderOf is the inverse of Holder.URIs. Duplicate, missing or unknown URIs of our scheme, and those of another
+// cluster, are errors: a partial identity is never accepted.
 func HolderOf(cluster string, uris []*url.URL) (Holder, error) {
 	said := map[string]string{}
 	for _, u := range uris {

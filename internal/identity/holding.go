@@ -7,18 +7,18 @@ import (
 	"time"
 )
 
-// InventoryItem is a certificate, or a list of revoked ones, that this node has.
+// InventoryItem describes one of this node's certificates or CRLs.
 type InventoryItem struct {
 	File    string // within the directory, such as node.crt
-	Subject string // of a list: empty
+	Subject string // empty for a CRL
 	Issuer  string
-	Serial  string // in hexadecimal, as audit trails have it; of a list its number
+	Serial  string // hexadecimal, as in audit trails; for a CRL its number
 	Begins  time.Time
 	Ends    time.Time
-	Names   []string // who it is for, beside its subject: URIs, DNS names, addresses
+	Names   []string // subject alternative names: URIs, DNS names, addresses
 }
 
-// Inventory are all that this node has, its own first.
+// Inventory lists this node's certificates and CRLs, its own certificates first.
 func (s *Store) Inventory() []InventoryItem {
 	m := s.current.Load()
 	var out []InventoryItem

@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// Reachable is how browsers reach a node at HOST:PORT without a warning: by a name that its
-// certificate has. An address that it has needs no DNS; otherwise the first name that was given
-// for browsers counts, and not the node's own, which few resolvers know.
+// Reachable rewrites HOST:PORT to a name in the certificate, so that browsers show no warning. An address in the
+// certificate is kept, as it needs no DNS. Otherwise the first name given for browsers is preferred to the node's own,
+// which few resolvers know.
 func Reachable(c *x509.Certificate, at string) string {
 	host, port, err := net.SplitHostPort(at)
 	if err != nil || c.VerifyHostname(host) == nil {
@@ -24,7 +24,7 @@ func Reachable(c *x509.Certificate, at string) string {
 	return net.JoinHostPort(host, port)
 }
 
-// Reachable is how browsers reach this node at HOST:PORT.
+// Reachable applies the function Reachable to this node's certificate.
 func (p *TrustBundle) Reachable(at string) string {
 	if len(p.Own) > 0 {
 		if c, err := x509.ParseCertificate(p.Own[0]); err == nil {

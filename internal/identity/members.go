@@ -35,7 +35,7 @@ type members struct {
 
 type member struct {
 	cert *x509.Certificate
-	seen bool // it has shown this key lately, so the dates are worth a warning
+	seen bool // it has presented this key recently, so its expiry merits a warning
 	idle int  // intervals since then
 }
 
@@ -72,7 +72,7 @@ func (m member) supersededBy(c *x509.Certificate, now time.Time) bool {
 	}
 }
 
-// note records an accepted certificate. A zero time: whatever was known before.
+// note records an accepted certificate. With a zero time it replaces the known one unconditionally.
 func (ms *members) note(v *verified, now time.Time) {
 	ms.mu.Lock()
 	defer ms.mu.Unlock()
@@ -107,7 +107,7 @@ func (ms *members) age() {
 	}
 }
 
-// sorted returns the members that fit, by name.
+// sorted returns the members that match, sorted by name.
 func (ms *members) sorted(fits func(member) bool) (holders []Holder, certs []*x509.Certificate) {
 	ms.mu.Lock()
 	defer ms.mu.Unlock()
@@ -138,7 +138,7 @@ func (s *Store) Named(name string) (found Holder) {
 	return found
 }
 
-// readMembers adds what the file has, if that has changed. Only a store that writes the file knows better.
+// readMembers merges the file if it has changed. Only a store that writes the file prefers its own entries.
 func (s *Store) readMembers() {
 	ms := s.members
 	stamp := s.stamp(FileMembers)

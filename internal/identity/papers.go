@@ -14,20 +14,19 @@ import (
 	"time"
 )
 
-// TrustBundle are what a store knows and that is no secret. Who has them judges others as the store
-// does, and can show who this node is if somebody signs for them. Certificates and lists are
-// DER.
+// TrustBundle is the public state of a Store. With it another process verifies peers as the store does and, given a
+// Signer, presents this node's identity. Certificates and CRLs are DER.
 type TrustBundle struct {
 	Cluster     string   `json:"cluster"`
 	Authorities [][]byte `json:"authorities"`
-	Users       [][]byte `json:"users,omitempty"` // other CAs that users come from
+	Users       [][]byte `json:"users,omitempty"` // additional CAs for users
 	Lists       [][]byte `json:"lists,omitempty"`
-	Own         [][]byte `json:"own,omitempty"`     // of this node or its console, with what leads to its CA
+	Own         [][]byte `json:"own,omitempty"` // the chain of this node or its console
 	Members     [][]byte `json:"members,omitempty"` // see FileMembers
 	Rules       []Rule   `json:"rules,omitempty"`
 }
 
-// TrustBundle are those of this moment.
+// TrustBundle returns the current bundle.
 func (s *Store) TrustBundle() TrustBundle {
 	m := s.current.Load()
 	p := TrustBundle{Cluster: m.name, Authorities: raw(m.cluster), Users: raw(m.users), Members: raw(s.Members()), Rules: *s.rules.Load()}
@@ -47,10 +46,10 @@ func raw(certs []*x509.Certificate) (out [][]byte) {
 	return out
 }
 
-// Changes grows with each change of the papers.
+// Changes increases with each change of the trust bundle.
 func (s *Store) Changes() uint64 { return s.changes.Load() }
 
-// Handshake is what a node signs to prove in a TLS handshake who it is (RFC 8446, 4.4.3).
+// Handshake is a request to sign a TLS CertificateVerify message (RFC 8446, 4.4.3).
 type Handshake struct {
 	Message []byte      `json:"message"`
 	Hash    crypto.Hash `json:"hash"`
@@ -58,7 +57,7 @@ type Handshake struct {
 	Console bool        `json:"console,omitempty"` // with the console's key, not the node's
 }
 
-// serverContext begins what a server signs in a handshake, after the padding. A client's is another.
+// serverContext follows the padding in the message that a server signs. A client uses a different context.
 const serverContext = "TLS 1.3, server CertificateVerify\x00"
 
 // sign signs the handshake of a server, and nothing else.
@@ -80,11 +79,10 @@ func (h Handshake) sign(key crypto.Signer) ([]byte, error) {
 // maxHandshake is the padding, the context and the longest hash.
 const maxHandshake = 64 + 34 + 64
 
-// Signer is how somebody else signs, as Console.SignHandshake does.
+// Signer signs with a key held by another process, as Console.SignHandshake does.
 type Signer func(Handshake) ([]byte, error)
 
-// Adopt replaces what a store knows by the papers of another one, which signs for it. After an
-// error everything stays as it was.
+// Adopt replaces the store's state with the bundle of another store, which signs for it. An error changes nothing.
 func (s *Store) Adopt(p TrustBundle, sign Signer) error {
 	m, err := p.read(sign)
 	known, bad := parseCertificates(p.Members)
@@ -137,7 +135,7 @@ func parseCertificates(all [][]byte) (out []*x509.Certificate, err error) {
 	return out, nil
 }
 
-// elsewhere is a key that somebody else has.
+// elsewhere is a private key held by another process.
 type elsewhere struct {
 	public  crypto.PublicKey
 	console bool
@@ -147,7 +145,7 @@ type elsewhere struct {
 // Public implements crypto.Signer.
 func (e elsewhere) Public() crypto.PublicKey { return e.public }
 
-// Sign implements crypto.Signer. What has been hashed could be anything.
+// Sign implements crypto.Signer. It always fails: a digest could be that of any message.
 func (e elsewhere) Sign(io.Reader, []byte, crypto.SignerOpts) ([]byte, error) {
 	return nil, errors.New("this key signs whole messages only")
 }

@@ -13,13 +13,12 @@ import (
 	"srr/internal/discovery/signed"
 )
 
-// RecordsUse is the extended key usage of a key that signs records: what it
-// signs runs elsewhere. Above all, it is none of those of TLS.
+// RecordsUse is the extended key usage of a record-signing key. Above all, it differs from those of TLS.
 const RecordsUse = x509.ExtKeyUsageCodeSigning
 
 var _ signed.Authority = (*Store)(nil)
 
-// Certify implements signed.Authority: whose key for records it is, at any time.
+// Certify implements signed.Authority: it returns the owner and key of a record certificate, ignoring its dates.
 func (s *Store) Certify(der []byte) (routerid.ID, ed25519.PublicKey, error) {
 	c, err := x509.ParseCertificate(der)
 	if err != nil {
@@ -44,7 +43,7 @@ func (s *Store) Signer() *signed.Signer {
 	}
 	return &signed.Signer{
 		Certificate: r.Certificate.Raw,
-		Public:      r.Certificate.PublicKey.(ed25519.PublicKey), // own checked that
+		Public:      r.Certificate.PublicKey.(ed25519.PublicKey), // checked by verifyOwn
 		Sign:        func(m []byte) ([]byte, error) { return r.Key.Sign(rand.Reader, m, crypto.Hash(0)) },
 	}
 }

@@ -12,8 +12,7 @@ import (
 	"srr/internal/base/atomicfile"
 )
 
-// RenewPath is where a node asks another one, where the CA is, for new certificates
-// of its keys.
+// RenewPath is where a member asks the CA host for new certificates of its keys.
 const RenewPath = "/api/v1/renew"
 
 // Due reports whether a certificate should be renewed: a third of its lifetime is left, which of two years is
@@ -50,13 +49,12 @@ func (s *Store) RenewalDue(now time.Time) (due bool, left time.Duration) {
 	return due, left
 }
 
-// complete reports whether it has what it signs records with, which a witness does not need.
+// complete reports whether m has the record-signing key, or needs none because this is a witness.
 func (s *Store) complete(m *material) bool { return m.records != nil || s.o.RouterID == 0 }
 
-// Renew takes over new certificates of this node's keys: they are written, and in
-// force at once. Anything but a certificate of the same key and holder, by the
-// cluster's CA, that is valid now, is refused; so is one that ends earlier for no reason.
-// A witness has none to sign with.
+// Renew writes renewed certificates of this node's keys, which take effect at once. Each must have the same key and
+// holder, come from the cluster's CA, be valid now, and not expire earlier without reason. A witness has no record
+// certificate.
 func (s *Store) Renew(speak, sign *x509.Certificate) error {
 	m := s.current.Load()
 	if m.node == nil || !s.complete(m) {
@@ -76,8 +74,8 @@ func (s *Store) Renew(speak, sign *x509.Certificate) error {
 	return s.writeRenewed(speak, sign)
 }
 
-// succeed judges a certificate that is to be this node's. A node that enrolled
-// knows no CA but the cluster's, and that one signs directly.
+// succeed verifies a certificate that is to replace one of this node's. An enrolled node knows only the cluster's CA,
+// which signs without intermediates.
 func (m *material) succeed(o StoreOptions, kind Kind, use x509.ExtKeyUsage, old, next *x509.Certificate) error {
 	now := time.Now()
 	v, err := m.verify([]*x509.Certificate{next}, use, time.Time{})
@@ -100,8 +98,7 @@ func (m *material) succeed(o StoreOptions, kind Kind, use x509.ExtKeyUsage, old,
 	return nil
 }
 
-// writeRenewed replaces both files. What a crash leaves in between is as good: the
-// keys are the same.
+// writeRenewed replaces both files. A crash in between is harmless, because the keys are unchanged.
 func (s *Store) writeRenewed(speak, sign *x509.Certificate) error {
 	dir, err := os.OpenRoot(s.o.Dir)
 	if err != nil {

@@ -1,18 +1,18 @@
-// Package identity says who somebody is and what they may do: users, by a
-// client certificate or a token, and nodes, by certificates of the cluster's CA.
+// Package identity authenticates and authorizes users, by a client certificate or a token, and nodes, by certificates
+// of the cluster's CA.
 package identity
 
 import "fmt"
 
-// Role is what a user may do. Each includes the ones before it.
+// Role is a user's level of access. Each role includes the preceding ones.
 type Role uint8
 
 // Nobody is the zero value and may do nothing.
 const (
 	Nobody        Role = iota
 	Viewer             // sees everything but secrets
-	Operator           // and works with services and nodes: every verb of srrctl
-	Administrator      // and changes configuration, certificates and routing daemons
+	Operator // also controls services and nodes: every verb of srrctl
+	Administrator // also changes configuration, certificates and routing daemons
 )
 
 var roleNames = [...]string{Nobody: "nobody", Viewer: "viewer", Operator: "operator", Administrator: "administrator"}
@@ -24,7 +24,7 @@ func (r Role) String() string {
 	return fmt.Sprintf("role %d", uint8(r))
 }
 
-// ParseRole reads a role that may be given to somebody.
+// ParseRole parses an assignable role.
 func ParseRole(s string) (Role, error) {
 	for r := Viewer; int(r) < len(roleNames); r++ {
 		if roleNames[r] == s {
@@ -34,15 +34,15 @@ func ParseRole(s string) (Role, error) {
 	return Nobody, fmt.Errorf("%q is not a role: viewer, operator or administrator", s)
 }
 
-// User is somebody whose identity was verified.
+// User is an authenticated user.
 type User struct {
 	Name string // from the certificate or the token, as logs and the audit trail show it
 	Role Role
-	Via  string // how: "certificate SERIAL", "session ID, token by NAME", or "node NAME" in front of those for a request carried here
-	// Token: by a session that began with a one-time token, not by a certificate.
+	Via  string // "certificate SERIAL" or "session ID, token by NAME", after "node NAME" if the request was forwarded
+	// Token is set if the user has a session from a one-time token instead of a certificate.
 	Token bool
-	// Node brought the request in the user's name; "": they came themselves.
+	// Node has forwarded the request on the user's behalf; "": the user connected directly.
 	Node string
-	// Teller is the node that has told of the session; "": it began here, or there is none.
+	// Teller is the node that has replicated the session here; "": it began here, or there is none.
 	Teller string
 }

@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// Rule lets the holder of one certificate in. There are no patterns: users are
-// a closed group, and a CA that issues more certificates lets nobody else in.
+// Rule admits the holder of one certificate. There are no patterns: users are a closed group, which a CA cannot extend
+// by issuing more certificates.
 type Rule struct {
 	Field string // email, dns, uri: a subject alternative name; subject: the whole name, as in RFC 2253
 	Value string
@@ -35,7 +35,7 @@ func ParseRule(match string, role Role) (Rule, error) {
 	return Rule{field, value, role}, nil
 }
 
-// matches compares exactly, but for host and domain names, which know no case.
+// matches compares exactly, except that email addresses and DNS names are case-insensitive.
 func (r Rule) matches(c *x509.Certificate) bool {
 	fold := func(s string) bool { return strings.EqualFold(s, r.Value) }
 	switch r.Field {
@@ -55,9 +55,9 @@ func (r Rule) matches(c *x509.Certificate) bool {
 	return false
 }
 
-// subjectIs compares the whole name. Name.String sorts its parts, and of two common names or
-// serial numbers it keeps the last: a CA that lets people choose one of them would let them
-// choose who they are. Such a name is compared as it stands.
+// subjectIs compares the whole subject. Name.String sorts the attributes and keeps only the last of several common
+// names or serial numbers, which would allow impersonation if a CA lets applicants choose one of them. Such a subject
+// is compared in its raw form.
 func subjectIs(c *x509.Certificate, want string) bool {
 	single := map[string]int{}
 	for _, part := range c.Subject.Names {

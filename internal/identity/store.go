@@ -31,15 +31,14 @@ const (
 	FileCA         = "ca.crt"      // the cluster's CA; several while it is replaced
 	FileNode       = "node.crt"    // this node's certificate for TLS
 	FileNodeKey    = "node.key"    // its key
-	FileRecords    = "records.crt" // what signs this node's records
+	FileRecords    = "records.crt" // certifies the key that signs this node's records
 	FileRecordsKey = "records.key"
-	FileCRLs       = "crl.pem" // what was revoked, by any accepted CA; optional
-	DirUsers       = "users"   // *.crt and *.pem: other CAs that users may come from; optional
-	DirCA          = "ca"      // of the node where srrctl ca runs, and of no other
+	FileCRLs       = "crl.pem" // CRLs of all accepted CAs; optional
+	DirUsers       = "users" // *.crt and *.pem: additional CAs for users; optional
+	DirCA          = "ca" // only on the CA host
 )
 
-// interval is how often the files are looked at. Nobody waits for them, and a
-// look is a few calls.
+// interval is how often the files are polled. A poll costs a few system calls, and latency is not critical.
 const interval = time.Second
 
 // StoreOptions of Open.
@@ -48,35 +47,34 @@ type StoreOptions struct {
 	Cluster  string      // required
 	Node     string      // required: name of this node
 	RouterID routerid.ID // 0: of a witness
-	Rules    []Rule      // who comes in with a certificate of another CA; the first that fits counts
+	Rules    []Rule // admit users of other CAs; the first match applies
 	Remember bool        // Run writes FileMembers; otherwise the store only reads it
 	Log      *slog.Logger
 }
 
-// Store holds the certificates of this node and judges those of others. It is
-// safe for concurrent use.
+// Store holds this node's certificates and verifies those of peers. It is safe for concurrent use.
 type Store struct {
 	o       StoreOptions
 	rules   atomic.Pointer[[]Rule]
 	current atomic.Pointer[material]
 	version atomic.Uint64
 	changes atomic.Uint64          // of files and rules
-	print   atomic.Pointer[string] // fingerprint of what was read last, good or bad
+	print   atomic.Pointer[string] // fingerprint of the files at the last load, successful or not
 	damage  atomic.Pointer[error]  // why the last Reload failed; nil: it did not, or there never were files
 	unsaved atomic.Pointer[error]  // why FileMembers cannot be written; nil: it can
 	members *members
 
-	replacing    sync.Mutex                   // held by whoever derives the next material from the current one
+	replacing    sync.Mutex // held while the next material is derived from the current one
 	saving       sync.Mutex                   // held by SaveCRLs, before the lock of the directory and replacing
 	unsavedLists atomic.Pointer[unsavedLists] // nil: FileCRLs is not known to lack any
 }
 
-// material is everything that was read, at one moment. It never changes.
+// material is an immutable snapshot of the loaded files.
 type material struct {
 	authorities
 	node       *tls.Certificate // nil: none
 	records    *RecordKey       // nil: none
-	revokedOwn bool             // one of them
+	revokedOwn bool // one of these two was revoked
 }
 
 // RecordKey signs records.
@@ -93,7 +91,7 @@ func (o *StoreOptions) speaker() Kind {
 	return KindNode
 }
 
-// howToIssue is how this node gets its certificates where the CA is.
+// howToIssue returns the command that issues this node's certificates on the CA host.
 func (o *StoreOptions) howToIssue() string {
 	if o.RouterID == 0 {
 		return "srrctl ca issue witness " + o.Node
@@ -101,11 +99,10 @@ func (o *StoreOptions) howToIssue() string {
 	return fmt.Sprintf("srrctl ca issue node %s --router-id %s", o.Node, o.RouterID)
 }
 
-// ErrNoPKI: there is no directory, or no CA in it: this cluster has no certificates.
+// ErrNoPKI means that the directory or its CA certificate is missing.
 var ErrNoPKI = errors.New("no certificates: srrctl ca init creates a CA, srrctl join enrolls this node")
 
-// New returns a store that knows nobody until Reload or Run has read the
-// directory.
+// New returns a store that trusts no peer until Reload or Run has read the directory.
 func New(o StoreOptions) *Store {
 	if o.Dir == "" {
 		o.Dir = DefaultDir
@@ -136,9 +133,8 @@ func (s *Store) SetRules(rules []Rule) {
 	s.changes.Add(1)
 }
 
-// Reload reads the directory again. After an error everything stays as it was, except for new revocations.
-// It is or wraps ErrNoPKI if there is nothing to read; anything else says which
-// file must be mended, and how.
+// Reload reads the directory again. An error changes nothing, except for new revocations. It is or wraps ErrNoPKI if
+// there is nothing to read; any other error names the file to repair, and how.
 func (s *Store) Reload() error {
 	s.replacing.Lock()
 	defer s.replacing.Unlock()
@@ -174,19 +170,17 @@ func (s *Store) refresh() {
 	}
 }
 
-// Version grows each time that the files were read: what was concluded from an
-// older one may not hold any more.
+// Version increases with each reload, which invalidates cached verification results.
 func (s *Store) Version() uint64 { return s.version.Load() }
 
 // HasNodeCertificate reports whether this node has a certificate for TLS by now.
 func (s *Store) HasNodeCertificate() bool { return s.current.Load().node != nil }
 
-// Revoked reports whether a certificate of this node was.
+// Revoked reports whether one of this node's certificates was revoked.
 func (s *Store) Revoked() bool { return s.current.Load().revokedOwn }
 
-// Run reads the files again when they have changed, and says what will expire,
-// until ctx ends. A change counts once it is complete: when nothing moved
-// between two looks.
+// Run reloads changed files and logs expiry warnings until ctx ends. A change is loaded once the files are the same in
+// two consecutive polls.
 func (s *Store) Run(ctx context.Context) {
 	last, told := "", map[string]time.Time{}
 	for {
@@ -303,8 +297,7 @@ func (m *material) readAuthorities(s *Store) (err error) {
 	return nil
 }
 
-// ofCluster refuses the CA of another cluster. One that srrctl did not make
-// says nothing.
+// ofCluster rejects the CA of another cluster. A CA not created by srrctl names no cluster, and is accepted.
 func ofCluster(ca *x509.Certificate, cluster string) error {
 	for _, u := range ca.URIs {
 		if u.Scheme == scheme && *u != *ClusterURI(cluster) {
@@ -314,8 +307,8 @@ func ofCluster(ca *x509.Certificate, cluster string) error {
 	return nil
 }
 
-// readOwn reads this node's certificates, which may both be missing: this host
-// then knows others and cannot be known.
+// readOwn reads this node's certificates. Both may be missing; the host can then verify peers but not authenticate
+// itself.
 func (m *material) readOwn(s *Store) error {
 	chain, key, err := s.readPair(FileNode, FileNodeKey)
 	if err != nil {
@@ -346,7 +339,7 @@ func (m *material) readOwn(s *Store) error {
 	return nil
 }
 
-// readPair reads a certificate, with what leads to its CA, and its key.
+// readPair reads a certificate chain and its key.
 func (s *Store) readPair(certFile, keyFile string) ([]*x509.Certificate, crypto.Signer, error) {
 	chain, err := ReadCertificates(s.path(certFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -366,14 +359,13 @@ func (s *Store) readPair(certFile, keyFile string) ([]*x509.Certificate, crypto.
 	return chain, key, nil
 }
 
-// own checks a certificate of this node. That it has expired is told, but is no
-// reason to have none.
+// own verifies a certificate of this node. An expired one causes a warning, but is still used.
 func (m *material) own(s *Store, kind Kind, chain []*x509.Certificate, use x509.ExtKeyUsage) error {
 	v, err := m.verify(chain, use, time.Time{})
 	want := Holder{Kind: kind, Name: s.o.Node, RouterID: s.o.RouterID}
 	switch {
 	case errors.Is(err, ErrRevoked):
-		m.revokedOwn = true // told by Warnings
+		m.revokedOwn = true // reported by Warnings
 	case err != nil:
 		return err
 	case v.holder != want:
@@ -382,7 +374,7 @@ func (m *material) own(s *Store, kind Kind, chain []*x509.Certificate, use x509.
 	return nil
 }
 
-// withRoot appends the CA itself: who enrols knows only its hash.
+// withRoot appends the CA's certificate, because an enrolling node knows only its hash.
 func (m *material) withRoot(chain []*x509.Certificate) []*x509.Certificate {
 	chain = slices.Clone(chain)
 	for _, ca := range m.cluster {

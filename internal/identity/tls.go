@@ -14,19 +14,18 @@ import (
 
 // Sentinels of User.
 var (
-	// ErrNoCertificate: nobody said who they are.
+	// ErrNoCertificate means that the client is anonymous.
 	ErrNoCertificate = errors.New("no certificate was presented")
-	// ErrNotAdmitted: a valid certificate of somebody who is not one of the users.
+	// ErrNotAdmitted means that the certificate is valid, but not that of an authorized user.
 	ErrNotAdmitted = errors.New("the holder of this certificate is not authorized: issue a certificate with srrctl ca issue user NAME --role ROLE, " +
 		"or add a rule under access.users")
 )
 
-// ServerTLS is for the server of this node: TLS 1.3, and a client certificate
-// is asked for; one that is shown must be good. Protocols are those of ALPN, in
-// order; none: HTTP/1.1. New connections see new files at once.
+// ServerTLS returns this node's server configuration: TLS 1.3 with an optional client certificate, which must be valid
+// if presented. Protocols are ALPN names in order of preference; the default is HTTP/1.1. New connections use reloaded
+// files at once.
 //
-// Sessions are not resumed: a resumed one would skip the client's certificate,
-// and a revoked one must not live on in a ticket.
+// Session resumption is disabled: it would skip the client's certificate, so a revoked one could survive in a ticket.
 func (s *Store) ServerTLS(protocols ...string) *tls.Config {
 	if len(protocols) == 0 {
 		protocols = []string{"http/1.1"}
@@ -39,7 +38,7 @@ func (s *Store) ServerTLS(protocols ...string) *tls.Config {
 		c := s.tls()
 		c.NextProtos = protocols
 		c.Certificates = []tls.Certificate{*m.node}
-		c.ClientAuth = tls.RequestClientCert // and judged by us, like everywhere
+		c.ClientAuth = tls.RequestClientCert // verified by this package, not by crypto/tls
 		c.ClientCAs = pool(append(m.cluster[:len(m.cluster):len(m.cluster)], m.users...))
 		c.VerifyConnection = s.acceptClient
 		return c, nil
@@ -63,9 +62,9 @@ func (s *Store) acceptClient(state tls.ConnectionState) error {
 	return err
 }
 
-// ClientTLS is for a connection to another node: TLS 1.3, with this node's
-// certificate, and nobody but the node of this cluster with that router ID, or its console, may answer.
-// Names are no help here: they come from records, where a node may call itself anything.
+// ClientTLS returns the configuration for a connection to another node: TLS 1.3 with this node's certificate. The
+// server must be this cluster's node with that router ID, or its console. Names cannot be trusted here: they come from
+// records, in which a node may claim any name.
 func (s *Store) ClientTLS(node routerid.ID) *tls.Config {
 	return s.clientTLS(node.String(), func(h *Holder) error {
 		switch {
@@ -92,8 +91,7 @@ func (s *Store) ClientTLSByName(node string) *tls.Config {
 func (s *Store) clientTLS(node string, check func(*Holder) error) *tls.Config {
 	c := s.tls()
 	c.ServerName = node
-	// The name to be checked is a URI, which crypto/tls does not look for; so is
-	// the list of what was revoked. VerifyConnection does both.
+	// crypto/tls checks neither URI names nor CRLs. VerifyConnection does both.
 	c.InsecureSkipVerify = true
 	c.VerifyConnection = func(state tls.ConnectionState) error {
 		v, err := s.current.Load().verify(s.Renewed(state).PeerCertificates, x509.ExtKeyUsageServerAuth, time.Now())
@@ -111,13 +109,12 @@ func (s *Store) clientTLS(node string, check func(*Holder) error) *tls.Config {
 	return c
 }
 
-// EnrolTLS is for a node that enrols: it knows nothing but the SHA-256 of the CA's
-// certificate, which the server shows. A node of that CA's cluster must answer.
+// EnrolTLS returns the configuration for an enrolling node, which knows only the SHA-256 of the CA's certificate. The
+// server must present that certificate, and be a node of its cluster.
 func EnrolTLS(hash [sha256.Size]byte) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
-		// No name is known, and the CA comes with the answer: VerifyConnection
-		// takes it by its hash and nothing else.
+		// No name is known, and the server supplies the CA: VerifyConnection pins it by its hash.
 		InsecureSkipVerify: true,
 		VerifyConnection: func(state tls.ConnectionState) error {
 			i := slices.IndexFunc(state.PeerCertificates, func(c *x509.Certificate) bool { return sha256.Sum256(c.Raw) == hash })
@@ -139,10 +136,9 @@ func EnrolTLS(hash [sha256.Size]byte) *tls.Config {
 	}
 }
 
-// User says who is at the other end. It judges the certificate anew, so that one
-// that was revoked or has expired ends in the middle of a connection. The error is
-// ErrNoCertificate, wraps ErrNotAdmitted, or says what is wrong; the user is
-// Nobody then.
+// User authenticates the client as a user. It verifies the certificate on each call, so that revocation and expiry
+// affect open connections. The error is ErrNoCertificate, wraps ErrNotAdmitted, or describes the defect; the user is
+// then Nobody.
 func (s *Store) User(state tls.ConnectionState) (User, error) {
 	v, err := s.client(state)
 	if err != nil {
@@ -163,7 +159,7 @@ func (s *Store) User(state tls.ConnectionState) (User, error) {
 	return User{}, fmt.Errorf("%.100q: %w", v.leaf.Subject, ErrNotAdmitted)
 }
 
-// Member says which node of the cluster is at the other end, be it one that only votes.
+// Member authenticates the client as a node or witness of the cluster.
 func (s *Store) Member(state tls.ConnectionState) (name string, ok bool) {
 	v, err := s.client(state)
 	if err != nil || v.holder.Kind != KindNode && v.holder.Kind != KindWitness {
@@ -172,8 +168,8 @@ func (s *Store) Member(state tls.ConnectionState) (name string, ok bool) {
 	return v.holder.Name, true
 }
 
-// Node says which node of the cluster is at the other end. A witness is none: it may speak for
-// no user, and has nothing to tell about services.
+// Node authenticates the client as a node of the cluster. Witnesses are excluded: they may neither act for users nor
+// report on services.
 func (s *Store) Node(state tls.ConnectionState) (name string, ok bool) {
 	v, err := s.client(state)
 	if err != nil || v.holder.Kind != KindNode {
@@ -182,7 +178,7 @@ func (s *Store) Node(state tls.ConnectionState) (name string, ok bool) {
 	return v.holder.Name, true
 }
 
-// client judges what a client showed.
+// client verifies the client's certificate.
 func (s *Store) client(state tls.ConnectionState) (verified, error) {
 	if !state.HandshakeComplete {
 		return verified{}, errors.New("the handshake is not complete")

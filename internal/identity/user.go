@@ -10,10 +10,8 @@ import (
 	"time"
 )
 
-// ReadUser reads a user's certificate, with what leads to its CA if more follow, and
-// the key to it, in PEM. Both may be in one file, as srrctl ca issue user --pem writes
-// it. The file of the key must be readable by nobody else. One that has ended at now
-// is an error.
+// ReadUser reads a user's certificate chain and key in PEM. Both may be in one file, as srrctl ca issue user --pem
+// writes it. The key file must be readable only by its owner. An expired certificate is an error.
 func ReadUser(certFile, keyFile string, now time.Time) (tls.Certificate, error) {
 	key, err := readFile(keyFile, true)
 	if err != nil {
@@ -36,11 +34,10 @@ func ReadUser(certFile, keyFile string, now time.Time) (tls.Certificate, error) 
 // ReadAuthorities reads the certificates of CAs in PEM.
 func ReadAuthorities(path string) ([]*x509.Certificate, error) { return readAuthorities(path) }
 
-// UserTLS is for a user's connection to a node of the cluster of these CAs: TLS 1.3,
-// with the user's certificate, and a node must answer that host names: by a host name
-// or address of its certificate (the node's own name is one), or by its router ID. The error of
-// another one is a *OtherNode, that of one whom a list has revoked a *RevokedNode. The
-// lists are of these CAs; a user may have none.
+// UserTLS returns the configuration for a user's connection to a node of these CAs' cluster: TLS 1.3 with the user's
+// certificate. Host must be a host name or address in the server's certificate (the node's name is one), or its router
+// ID. Otherwise the handshake fails with *OtherNode, and for a revoked server with *RevokedNode. The CRLs are optional,
+// and must be of these CAs.
 func UserTLS(cas []*x509.Certificate, lists []*x509.RevocationList, user tls.Certificate, host string) (*tls.Config, error) {
 	if len(cas) == 0 {
 		return nil, errors.New("there is no CA")
@@ -60,8 +57,7 @@ func UserTLS(cas []*x509.Certificate, lists []*x509.RevocationList, user tls.Cer
 	}
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, ServerName: host,
-		// Names to be checked may be URIs, which crypto/tls does not look for:
-		// VerifyConnection does.
+		// The names may be URIs, which crypto/tls does not check. VerifyConnection does.
 		InsecureSkipVerify: true,
 		VerifyConnection: func(state tls.ConnectionState) error {
 			v, err := a.verify(state.PeerCertificates, x509.ExtKeyUsageServerAuth, time.Now())
@@ -75,7 +71,7 @@ func UserTLS(cas []*x509.Certificate, lists []*x509.RevocationList, user tls.Cer
 			}
 			return nil
 		},
-		// Shown whatever the server asks for: its answer says more than silence.
+		// Sent whichever CAs the server asks for: its rejection is more informative than one for a missing certificate.
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &user, nil },
 	}, nil
 }
@@ -100,7 +96,7 @@ func addresses(c *x509.Certificate) []string {
 	return out
 }
 
-// OtherNode is somebody of the cluster who answers where another was asked for.
+// OtherNode is the error when the server belongs to the cluster, but is not the requested node.
 type OtherNode struct {
 	Host   string
 	Holder Holder
@@ -115,7 +111,7 @@ func (e *OtherNode) Error() string {
 	return fmt.Sprintf("%s %s answers at %s, which its certificate does not name", kind, e.Holder.Name, e.Host)
 }
 
-// Advice is the way out.
+// Advice returns the remedy.
 func (e *OtherNode) Advice() string {
 	known := e.Also
 	if id := e.Holder.RouterID.String(); !slices.Contains(known, id) {
@@ -124,14 +120,14 @@ func (e *OtherNode) Advice() string {
 	return "--server with a name of its certificate (" + strings.Join(known, ", ") + "), or srrctl ca issue node with --dns or --ip"
 }
 
-// RevokedNode is who answers with a certificate that was taken back.
+// RevokedNode is the error when the server's certificate was revoked.
 type RevokedNode struct{ Host string }
 
 func (e *RevokedNode) Error() string {
 	return "the certificate of the server at " + e.Host + " was revoked"
 }
 
-// Advice is the way out.
+// Advice returns the remedy.
 func (e *RevokedNode) Advice() string {
 	return "use --server with another node; the key of this one may be compromised"
 }

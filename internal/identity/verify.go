@@ -10,11 +10,10 @@ import (
 	"time"
 )
 
-// mostCertificates is how many a peer may show; the chains of real CAs have two
-// or three.
+// mostCertificates bounds the length of a peer's chain; real ones have two or three certificates.
 const mostCertificates = 5
 
-// authorities are the CAs whose word counts here, and what they took back.
+// authorities are the trusted CAs and their revocations.
 type authorities struct {
 	name    string // of the cluster
 	cluster []*x509.Certificate
@@ -24,25 +23,23 @@ type authorities struct {
 	members *members // nil: dates always count
 }
 
-// revocation is a certificate that was taken back: the key that signed it and
-// its number. Names of CAs may be equal, their keys are not.
+// revocation identifies a revoked certificate by its issuer's key and its serial number. CAs may share a name, but not
+// a key.
 type revocation struct{ issuer, serial string }
 
 func revocationOf(issuer *x509.Certificate, serial *big.Int) revocation {
 	return revocation{string(issuer.RawSubjectPublicKeyInfo), string(serial.Bytes())}
 }
 
-// verified is a certificate that a CA vouches for, at some time and for some use.
+// verified is a certificate that was verified for a given time and key usage.
 type verified struct {
 	leaf    *x509.Certificate
 	cluster bool   // by the cluster's own CA
-	holder  Holder // if cluster, and if it names somebody
+	holder  Holder // set if cluster, and if the certificate names a holder
 }
 
-// verify is the only judge of certificates, of every listener, of connections
-// to other nodes and of the keys of records. The chain begins with the
-// certificate itself; the others may help. Dates are ignored with a zero time,
-// and for the known key of a member.
+// verify is the single point of certificate verification, for listeners, outgoing connections and record keys. The
+// chain is the leaf followed by optional intermediates. Dates are ignored if now is zero, and for a member's known key.
 func (a *authorities) verify(chain []*x509.Certificate, use x509.ExtKeyUsage, now time.Time) (verified, error) {
 	v, err := a.verifyAt(chain, use, now)
 	if now.IsZero() || a.members == nil || errors.Is(err, ErrRevoked) {
@@ -113,7 +110,7 @@ func (a *authorities) verifyAt(chain []*x509.Certificate, use x509.ExtKeyUsage, 
 	return v, nil
 }
 
-// chain looks for a way to one of the roots on which nothing was revoked.
+// chain looks for a path to one of the roots that contains no revoked certificate.
 func (a *authorities) chain(roots, chain []*x509.Certificate, use x509.ExtKeyUsage, now time.Time) error {
 	if now.IsZero() {
 		roots, chain, now = undated(roots), undated(chain), time.Unix(0, 0)

@@ -9,7 +9,7 @@ import (
 	"syscall"
 )
 
-// disk is what the Store needs of a file system.
+// disk is the file system interface of the Store.
 type disk interface {
 	// Append opens an existing file for appending.
 	Append(path string) (file, error)
@@ -20,10 +20,10 @@ type disk interface {
 	tidier
 }
 
-// tidier does what may fail without harm.
+// tidier has the best-effort operations.
 type tidier interface {
 	Remove(path string)
-	Keep(path, as string) // a second name for a file
+	Keep(path, as string) // creates a hard link
 }
 
 type file interface {
@@ -31,7 +31,7 @@ type file interface {
 	Sync() error
 }
 
-// osDisk is the real one.
+// osDisk is the real file system.
 type osDisk struct{}
 
 func (osDisk) Append(path string) (file, error) {

@@ -1,8 +1,7 @@
-// Package journal keeps two things on disk: the state that the core needs
-// after a restart (Store), and what happened and why (Log).
+// Package journal persists the state that the core needs after a restart (Store), the event log (Log) and the audit
+// trail of commands (Trail).
 //
-// Both are written by goroutines of their own, so that a full or hanging disk
-// never delays a decision. The Store is precious: nothing that it acknowledged
-// is lost, and what it could not write yet it writes as soon as it can. The
-// Log is a convenience: it drops events and counts them before it grows or waits.
+// Each has its own writer goroutine, so that a full or hanging disk never delays a decision. The Store loses nothing
+// that it has acknowledged, and retries failed writes. The Log is best-effort: it drops and counts events rather than
+// grow or block.
 package journal

@@ -9,12 +9,12 @@ import (
 	"unicode/utf8"
 )
 
-// Event is one thing that happened, and why. Texts may come from services and
-// other nodes: they are cut to maxText, and not trusted.
+// Event is one entry of the event log. Its texts may come from services and other nodes: they are untrusted, and cut to
+// maxText.
 type Event struct {
 	// Sequence is given by Append. It grows with each event, across restarts.
 	Sequence    uint64    `json:"sequence"`
-	Time        time.Time `json:"time"` // wall clock, for people; order is by Sequence
+	Time        time.Time `json:"time"` // wall clock, for display; order is by Sequence
 	Node        string    `json:"node"`
 	Service     string    `json:"service,omitempty"`
 	From        string    `json:"from,omitempty"`
@@ -52,8 +52,8 @@ func (e *Event) line() []byte {
 	return seal(b)
 }
 
-// seal ends a line with the CRC-32C of what stands before it, as the last
-// member of the object, so that the files stay lines of JSON for other tools.
+// seal appends the CRC-32C of the preceding bytes as the object's last member, so that the files remain JSON lines for
+// other tools.
 func seal(object []byte) []byte {
 	body := object[:len(object)-1]
 	sum := crc32.Checksum(body, castagnoli)
@@ -88,8 +88,8 @@ type Query struct {
 	Since   time.Time // only at or after
 	Node    string    // "": all
 	Service string    // "": all
-	Limit   int       // the newest so many of the past, at most MaxLimit; 0: all
-	Follow  bool      // go on with new events
+	Limit   int // only this many of the newest past events, at most MaxLimit; 0: all
+	Follow  bool // continue with new events
 }
 
 // MaxLimit bounds Query.Limit, because so many events may be held in memory.

@@ -59,7 +59,7 @@ func decodeLine(line []byte) (batchLine, error) {
 	return b, nil
 }
 
-// foundState is what the file held.
+// foundState is the content of the state file.
 type foundState struct {
 	State
 	size  int64
@@ -87,11 +87,9 @@ func readState(path string) (foundState, error) {
 	return f, nil
 }
 
-// replay applies the lines of b in order. Lines are written and synced one at
-// a time, so that a crash can spoil only the last one: that is torn, whatever
-// it looks like (file systems may leave zeros in its middle). Any other line
-// that cannot be read, or is missing, is damage. So is the first one: it was
-// whole before the file had its name.
+// replay applies the lines of b in order. Lines are written and synced one at a time, so a crash can corrupt only the
+// last one, which counts as torn whatever its content (file systems may leave zeros in it). Any other unreadable or
+// missing line is damage. So is an unreadable first line: it was complete before the file was renamed into place.
 func (f *foundState) replay(b []byte) {
 	if len(b) == 0 {
 		f.Damaged++

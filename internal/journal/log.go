@@ -19,8 +19,7 @@ type LogOptions struct {
 // the disk.
 const ringSize = 4096
 
-// Log keeps what happened and why in rotating files of JSON lines. It is safe
-// for concurrent use; Append never waits for the disk.
+// Log stores events in rotating files of JSON lines. It is safe for concurrent use; Append never waits for the disk.
 type Log struct {
 	dir  string
 	opts LogOptions
@@ -36,22 +35,21 @@ type Log struct {
 
 	wake     chan struct{}
 	finished chan struct{}
-	turns    chan struct{} // of those who read files
+	turns    chan struct{} // semaphore for file readers
 }
 
-// maxReaders is how many read files at the same time. Each takes a processor for a second to
-// read all, and what decides shares the processors with them.
+// maxReaders bounds concurrent file readers. A full scan takes a second of CPU, which competes with the decision loop.
 const maxReaders = 2
 
-// LogStatus is how the log does.
+// LogStatus is the health of a Log.
 type LogStatus struct {
 	Err     error  // why the last attempt to write failed; nil after a success
 	Lost    uint64 // events that never reached the disk, since OpenLog
 	Damaged int    // lines of the files that could not be read by OpenLog
 }
 
-// OpenLog opens the log in dir, which it makes with mode 0700 if need be, and
-// starts its writer. It reads the newest file to go on with its numbers.
+// OpenLog opens the log in dir, which it creates with mode 0700 if needed, and starts the writer. It reads the newest
+// file to continue the sequence.
 func OpenLog(dir string, opts LogOptions) (*Log, error) {
 	if opts.SegmentBytes <= 0 {
 		opts.SegmentBytes = 4 << 20
@@ -79,7 +77,7 @@ func OpenLog(dir string, opts LogOptions) (*Log, error) {
 	return l, nil
 }
 
-// findEnd sets the next sequence behind everything that the files hold.
+// findEnd sets the next sequence above all those in the files.
 func (l *Log) findEnd() error {
 	list, err := segments(l.dir)
 	if err != nil {
@@ -125,15 +123,14 @@ func (l *Log) Append(e Event) uint64 {
 	return e.Sequence
 }
 
-// Status tells how the log does.
+// Status returns the health of the log.
 func (l *Log) Status() LogStatus {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.status
 }
 
-// Close writes what is in memory, tries so once, and ends the writer, or gives
-// up when ctx ends.
+// Close makes one attempt to flush pending events and stops the writer. It gives up when ctx ends.
 func (l *Log) Close(ctx context.Context) error {
 	l.mu.Lock()
 	l.closing = true

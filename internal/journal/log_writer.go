@@ -107,8 +107,7 @@ func (w *logWriter) rotate(first uint64) error {
 	return syncDir(w.dir)
 }
 
-// reopen goes on with the newest file if it has room, so that a daemon that
-// restarts again and again does not rotate its history away.
+// reopen continues the newest file if it has room, so that a restart loop does not rotate the history away.
 func (w *logWriter) reopen(path string) bool {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|syscall.O_NOFOLLOW, 0)
 	if err != nil {
@@ -130,9 +129,8 @@ func (w *logWriter) closeFile() {
 	}
 }
 
-// report moves on after a success. After a failure the events stay in memory,
-// as long as there is room for them, and are written again; readers skip what
-// is there twice by its sequence.
+// report records the result of a write. After a failure the events stay in memory while there is room, and are written
+// again; readers skip duplicates by their sequence.
 func (w *logWriter) report(events []Event, err error) {
 	l := w.log
 	l.mu.Lock()

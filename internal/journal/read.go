@@ -10,18 +10,15 @@ import (
 // readChunk is how many events a reader takes from memory at once.
 const readChunk = 256
 
-// Events yields the events that q selects, oldest first, from the disk and
-// then from memory; with q.Follow it goes on until ctx ends. An error is the
-// last thing that it yields. A reader holds nothing but its place (and up to
-// readChunk events), so that a slow one costs nothing: what it missed
-// in memory it reads from the disk.
+// Events yields the events that q selects, oldest first, from the disk and then from memory; with q.Follow it continues
+// until ctx ends. It stops after an error. A reader holds only its position and up to readChunk events, so a slow one
+// is cheap: it reads from the disk the events that it missed in memory.
 func (l *Log) Events(ctx context.Context, q Query) iter.Seq2[Event, error] {
 	return func(yield func(Event, error) bool) {
 		r := reader{log: l, q: q, next: q.After + 1}
 		switch n := min(q.Limit, MaxLimit); {
 		case n > 0 && q.Node == "" && q.Service == "" && q.Since.IsZero():
-			// Sequences are consecutive, but for what a full disk has lost: what is
-			// older need not be read.
+			// Sequences are consecutive, except for losses to a full disk, so older events need not be read.
 			r.next = max(r.next, l.before(uint64(n)))
 		case n > readChunk:
 			if r.seekNewest(ctx, n, yield) {
@@ -44,8 +41,8 @@ type reader struct {
 	next uint64 // sequence of the next event to look at
 }
 
-// seekNewest goes to the first of the last n events of the past, and reports whether to go on.
-// They are read twice, because so many would take megabytes for each who reads slowly.
+// seekNewest moves to the first of the last n past events, and reports whether to continue. They are read twice,
+// because buffering them would take megabytes per slow reader.
 func (r *reader) seekNewest(ctx context.Context, n int, yield func(Event, error) bool) (ok bool) {
 	var last []uint64
 	ok = true
@@ -116,7 +113,7 @@ func (r *reader) read(ctx context.Context, follow bool, yield func(Event, error)
 	}
 }
 
-// fromDisk yields what the files hold below sequence end.
+// fromDisk yields the events in the files with a sequence below end.
 func (r *reader) fromDisk(ctx context.Context, end uint64, yield func(Event, error) bool) bool {
 	list, err := segments(r.log.dir)
 	if err != nil {
@@ -140,7 +137,7 @@ func (r *reader) fromDisk(ctx context.Context, end uint64, yield func(Event, err
 			if !r.q.matches(&e) {
 				return true
 			}
-			<-r.log.turns // whoever takes the event may be slow
+			<-r.log.turns // the consumer may be slow
 			stopped = !yield(e, nil)
 			r.log.turns <- struct{}{}
 			return !stopped
@@ -159,7 +156,7 @@ func (r *reader) fromDisk(ctx context.Context, end uint64, yield func(Event, err
 	return true
 }
 
-// turn waits until this reader may read files, and reports whether ctx lasted so long.
+// turn waits for a file reader slot. It returns false if ctx ends first.
 func (l *Log) turn(ctx context.Context) bool {
 	select {
 	case l.turns <- struct{}{}:
@@ -169,7 +166,7 @@ func (l *Log) turn(ctx context.Context) bool {
 	}
 }
 
-// beforeSince reports whether a file was last written before all that is asked for.
+// beforeSince reports whether a file was last written before Query.Since.
 func (r *reader) beforeSince(path string) bool {
 	if r.q.Since.IsZero() {
 		return false

@@ -18,16 +18,14 @@ import (
 // ErrInUse is what Open wraps when another process holds the directory.
 var ErrInUse = errors.New("another srrd uses this directory")
 
-// State is what Open found.
+// State is the content that Open has read.
 type State struct {
 	Values map[string]json.RawMessage // never nil
-	// Damaged is how many batches could not be read. It is 0 after any crash;
-	// otherwise the disk or somebody changed the file, an old value may have
-	// come back, and the caller should trust nothing that it cannot verify. The
-	// file is kept beside the new one, with the suffix ".damaged".
+	// Damaged counts unreadable batches. A crash never causes any: the file was corrupted or edited, an old value may
+	// have reappeared, and the caller should trust only values that it can verify. The file is kept beside the new one,
+	// with the suffix ".damaged".
 	Damaged int
-	// Torn tells that the last batch was never finished, which is normal
-	// after a crash: nobody was told that it is durable.
+	// Torn means that the last batch is incomplete. That is normal after a crash; the batch was never acknowledged.
 	Torn bool
 }
 
@@ -40,7 +38,7 @@ type Store struct {
 	log  *slog.Logger
 
 	mu      sync.Mutex
-	values  map[string]json.RawMessage // all of it, what is not durable yet included
+	values  map[string]json.RawMessage // all values, including those not yet durable
 	dirty   map[string]json.RawMessage // not yet handed to the disk; nil value: deleted
 	pending *generation                // of dirty
 	newest  *generation                // pending, or taken by the writer, or durable
@@ -54,18 +52,18 @@ type Store struct {
 	writer    writer        // owned by the writer's goroutine
 }
 
-// generation is everything that was Put since the writer last looked.
+// generation is the set of batches Put since the writer last took one.
 type generation struct {
 	durable chan struct{}
 	since   time.Time
 }
 
-// Status is how the store does.
+// Status is the health of a Store.
 type Status struct {
 	// Err is why the last attempt to write failed; nil after a success.
 	Err error
-	// PendingSince is since when something waits to become durable; zero:
-	// nothing does. Long ago and no Err: the disk hangs.
+	// PendingSince is the time of the oldest write that is not durable yet; zero: there is none. If it is old and Err
+	// is nil, the disk hangs.
 	PendingSince time.Time
 	Failures     uint64 // attempts that failed, since Open
 	Bytes        int64  // of the file
@@ -175,7 +173,7 @@ func (s *Store) begin() {
 	}
 }
 
-// Status tells how the store does.
+// Status returns the health of the store.
 func (s *Store) Status() Status {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -186,8 +184,8 @@ func (s *Store) Status() Status {
 // signals are merged. It is for one reader.
 func (s *Store) Notify() <-chan struct{} { return s.notify }
 
-// Close writes what is pending, tries so once, and ends the writer. If that takes longer than
-// ctx allows, it returns an error and the rest is lost with the process.
+// Close makes one attempt to write pending batches and stops the writer. If ctx ends first, it returns an error, and
+// they are lost when the process exits.
 func (s *Store) Close(ctx context.Context) error {
 	s.mu.Lock()
 	if !s.closing {

@@ -17,23 +17,23 @@ const (
 	trailFor    = 366 * 24 * time.Hour
 	trailBytes  = 64 << 20
 	trailQueue  = 4096
-	trailRepeat = time.Minute // what is repeated for so long is one entry, with a number
+	trailRepeat = time.Minute // repetitions within this time are merged into one entry with a count
 )
 
-// Trail keeps what was done by whom for a year, apart from what happened. Each user has files of
-// their own, and where room is short, the oldest file of who has the most goes: nobody pushes out
-// what somebody else did. It is safe for concurrent use; Add never waits for the disk.
+// Trail is the audit trail of commands, kept for a year and separately from the event log. Each user has separate
+// files. When space is short, the oldest file of the user with the most data is deleted, so that one user cannot evict
+// another's entries. It is safe for concurrent use; Add never waits for the disk.
 type Trail struct {
 	dir      string
-	bytes    int64 // of all files at most; a 256th of that for each
+	bytes    int64 // limit for all files; a 256th of it for each
 	log      *slog.Logger
 	deeds    chan deed
 	closing  chan struct{}
 	finished chan struct{}
-	reading  chan struct{} // whoever reads the files
-	long     chan struct{} // whoever holds a long list of entries
+	reading  chan struct{} // held while reading the files
+	long     chan struct{} // held while a long list of entries is in memory
 
-	// What follows belongs to the writer's goroutine.
+	// The remaining fields belong to the writer's goroutine.
 	shares  map[string]*share // by user
 	repeats map[string]*repeat
 	total   int64 // bytes of all files
@@ -54,7 +54,7 @@ type share struct {
 	torn bool   // its end may be half a line
 }
 
-// repeat is an entry that was written, and what has come since that says the same.
+// repeat counts the duplicates of an entry since it was written.
 type repeat struct {
 	user  string
 	since time.Time
@@ -62,8 +62,8 @@ type repeat struct {
 	last  Event
 }
 
-// OpenTrail starts the writer of the trail in dir. A disk that is full or hangs keeps nothing from
-// starting: dir is made, with mode 0700, when there is something to write.
+// OpenTrail starts the writer of the trail in dir. A full or hanging disk does not block startup: dir is created, with
+// mode 0700, on the first write.
 func OpenTrail(dir string, log *slog.Logger) *Trail { return openTrail(dir, trailBytes, log) }
 
 func openTrail(dir string, size int64, log *slog.Logger) *Trail {
@@ -79,7 +79,7 @@ func openTrail(dir string, size int64, log *slog.Logger) *Trail {
 	return t
 }
 
-// Add writes down what a user did. What says the same again and again within a minute is merged.
+// Add records a user's command. Duplicates within a minute are merged.
 func (t *Trail) Add(user, what string, e Event) {
 	e.bound()
 	select {
@@ -141,7 +141,7 @@ func (t *Trail) take(d deed) {
 	t.write(d.user, d.event)
 }
 
-// settle writes how often entries were repeated, and begins anew.
+// settle writes the counts of duplicates, and resets them.
 func (t *Trail) settle() {
 	var again []*repeat
 	for _, r := range t.repeats {
@@ -165,8 +165,8 @@ func (t *Trail) write(user string, e Event) {
 	}
 }
 
-// fail forgets a file of which nothing is known any more. What was to be written is lost, and
-// stands in the log of the daemon.
+// fail drops a file whose state is unknown after an error. The entry is lost from the trail, but remains in the
+// daemon's log.
 func (t *Trail) fail(user string, err error) {
 	_ = t.shares[user].flush()
 	delete(t.shares, user)
@@ -176,7 +176,7 @@ func (t *Trail) fail(user string, err error) {
 	t.failed = true
 }
 
-// sync makes durable what was written since the last time.
+// sync flushes all open files.
 func (t *Trail) sync() {
 	for user, s := range t.shares {
 		if s.file == nil {
@@ -192,7 +192,7 @@ func (t *Trail) sync() {
 	}
 }
 
-// flush makes durable what was written, and closes the file.
+// flush syncs and closes the file.
 func (s *share) flush() error {
 	if s == nil || s.file == nil {
 		return nil
@@ -211,7 +211,7 @@ func (t *Trail) append(user string, e Event) error {
 		}
 		t.shares[user] = s
 	}
-	// Entries of all users are in order by their times; where a clock is set back, by what came first.
+	// The sequence orders the entries of all users by time, and stays monotonic per user if the clock is set back.
 	e.Sequence = max(uint64(max(e.Time.UnixMicro(), 0)), s.last+1)
 	line := e.line()
 	if s.torn {

@@ -15,13 +15,13 @@ import (
 	"time"
 )
 
-// filesOf begins the names of a user's files: whatever a name has in it, a hash is one for a file.
+// filesOf returns the prefix of a user's file names. It is a hash, so any user name is safe.
 func filesOf(user string) string {
 	sum := sha256.Sum256([]byte(user))
 	return fmt.Sprintf("%x-", sum[:8])
 }
 
-// find goes on with the newest file of a user.
+// find continues the newest file of a user.
 func (t *Trail) find(user string) (*share, error) {
 	files, err := t.files()
 	if err != nil {
@@ -62,8 +62,8 @@ func (t *Trail) files() ([]trailPart, error) {
 	return list, nil
 }
 
-// tidy deletes files that are older than a year, and until so many bytes more fit, the oldest of
-// whoever has the most.
+// tidy deletes files older than a year and then, until n more bytes fit, the oldest file of the user with the most
+// data.
 func (t *Trail) tidy(n int64) error {
 	files, err := t.files()
 	if err != nil {
@@ -101,8 +101,8 @@ func (t *Trail) tidy(n int64) error {
 	return nil
 }
 
-// Events yields Commands to a reader who may be slow. Only one at a time gets a long list, which
-// takes megabytes until it is read; short ones do not wait for that.
+// Events yields the result of Commands to a possibly slow reader. A long list takes megabytes, so only one is held at a
+// time; short ones do not wait for it.
 func (t *Trail) Events(ctx context.Context, q Query, by string) iter.Seq2[Event, error] {
 	return func(yield func(Event, error) bool) {
 		if q.Limit == 0 || q.Limit > readChunk {
@@ -126,8 +126,8 @@ func (t *Trail) Events(ctx context.Context, q Query, by string) iter.Seq2[Event,
 	}
 }
 
-// Commands are the newest entries that q selects, at most MaxLimit, oldest first; by: only those of
-// this user, also where they came by sudo. One reader has the files at a time.
+// Commands returns the newest entries that q selects, at most MaxLimit, oldest first. If by is set, only that user's
+// are returned, including commands run through sudo. File access is serialized.
 func (t *Trail) Commands(ctx context.Context, q Query, by string) ([]Event, error) {
 	select {
 	case t.reading <- struct{}{}:

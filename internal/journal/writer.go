@@ -19,10 +19,9 @@ const (
 
 // writer writes the file of a Store. It is used by one goroutine.
 //
-// After any error nothing is known of the file any more (a failed fsync drops
-// the pages and reports success the next time), so the next attempt writes the
-// whole state to a new file and renames it over the old one. Until the rename,
-// the old file stands with everything that was acknowledged.
+// After any error the file's state is unknown (a failed fsync drops the pages and reports success the next time), so
+// the next attempt writes the whole state to a new file and renames it over the old one. Until the rename, the old file
+// holds everything that was acknowledged.
 type writer struct {
 	store   *Store
 	file    file // open for appending; nil: not yet
@@ -57,7 +56,7 @@ func (w *writer) run() {
 	}
 }
 
-// step writes what there is, and reports whether the store closes.
+// step writes the pending batches, and reports whether the store is closing.
 func (w *writer) step() bool {
 	set, all, closing := w.take()
 	if len(w.waiting) == 0 {
@@ -151,7 +150,7 @@ func (w *writer) closeFile() {
 	}
 }
 
-// report publishes how an attempt went, and acknowledges what is durable.
+// report publishes the result of an attempt, and acknowledges the durable batches.
 func (w *writer) report(err error) {
 	s := w.store
 	began, ended := err != nil && !w.failed, err == nil && w.failed
@@ -174,7 +173,7 @@ func (w *writer) report(err error) {
 			close(g.durable)
 		}
 		w.waiting = nil
-		signal(s.wake) // for what has gathered meanwhile
+		signal(s.wake) // for batches that arrived meanwhile
 	}
 	signal(s.notify)
 	switch {

@@ -13,8 +13,8 @@ import (
 // maxGathered is how much one system call carries at most.
 const maxGathered = 256 << 10
 
-// Bulk prepares a connection for many requests: it reads ahead by up to size bytes, and uses a batchio.Socket.
-// Nobody may read or write during the call.
+// Bulk prepares a connection for many requests: it reads ahead by up to size bytes, and uses a batchio.Socket. It must
+// not run concurrently with reads or writes.
 func (c *Conn) Bulk(size int) {
 	g := c.NetConn().(*gathering)
 	socket := batchio.NewSocket(g.Conn)

@@ -30,7 +30,7 @@ func serveHTTP(ctx context.Context, conn net.Conn, h http.Handler) error {
 	return nil
 }
 
-// single is a listener to which one connection comes.
+// single is a listener that yields one connection.
 type single struct {
 	address net.Addr
 	conn    chan net.Conn

@@ -16,7 +16,7 @@ import (
 	"srr/internal/base/clock"
 )
 
-// Identity is what the transport needs of identity.Store, which alone verifies certificates.
+// Identity is the subset of identity.Store that the transport uses. Only the store verifies certificates.
 type Identity interface {
 	ServerTLS(protocols ...string) *tls.Config
 	ClientTLSByName(node string) *tls.Config
@@ -25,7 +25,7 @@ type Identity interface {
 	Renewed(tls.ConnectionState) tls.ConnectionState
 }
 
-// Role is what a client's certificate makes it. Roles combine to sets with |.
+// Role classifies a client by its certificate. Roles combine to sets with |.
 type Role uint8
 
 // The roles.

@@ -1,6 +1,5 @@
-// Package ca is the cluster's certificate authority: a directory with its key
-// and the list of what it issued. It is used by srrctl where an operator keeps
-// it, and by srrd on that host to enrol members, renew their certificates and sign the CRL.
+// Package ca is the cluster's certificate authority: a directory with its key and a register of issued certificates.
+// srrctl uses it on the CA host, and so does srrd, to enrol members, renew their certificates and sign the CRL.
 package ca
 
 import (
@@ -34,17 +33,17 @@ const (
 	fileLock   = "lock"
 )
 
-// How long what is issued is good for.
+// Validity periods.
 const (
 	validCA   = 20 * 365 * 24 * time.Hour
 	ValidNode = 2 * 365 * 24 * time.Hour
 	ValidUser = 365 * 24 * time.Hour
-	validList = 365 * 24 * time.Hour // each use of the CA makes a new one
-	// backdate: clocks of a cluster's hosts differ.
+	validList = 365 * 24 * time.Hour // each use of the CA signs a new CRL
+	// backdate allows for clock skew between hosts.
 	backdate = time.Hour
 )
 
-// CA is an open certificate authority. Only one at a time has the directory.
+// CA is an open certificate authority. It holds an exclusive lock on its directory.
 type CA struct {
 	Cluster     string
 	Certificate *x509.Certificate
@@ -102,7 +101,7 @@ func (c *CA) create(cluster string, now time.Time) error {
 	if err := atomicfile.WriteFile(c.dir, fileCert, identity.EncodeCertificates(c.Certificate), 0o644); err != nil {
 		return err
 	}
-	// The key last: with it, the CA is there.
+	// The key is written last: its presence marks the CA as complete.
 	return atomicfile.WriteFile(c.dir, fileKey, text, 0o600)
 }
 
@@ -164,8 +163,7 @@ func (c *CA) read(dir string) (err error) {
 	return c.recoverRegister()
 }
 
-// openDir opens a directory that nobody else can look into, and waits for a
-// while until nobody else uses it.
+// openDir opens a directory that only its owner can access, and waits up to lockWait for its lock.
 func openDir(dir string) (*CA, error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
@@ -202,13 +200,13 @@ func (c *CA) take() error {
 	}
 }
 
-// Nobody works with a CA for long.
+// The CA's lock is only held briefly.
 const (
 	lockWait = 3 * time.Second
 	lockPoll = 20 * time.Millisecond
 )
 
-// CheckDates refuses a time at which the CA is not valid. Nobody would accept what it issued then.
+// CheckDates returns an error if the CA is not valid at now: certificates issued then would be rejected.
 func (c *CA) CheckDates(now time.Time) error {
 	if now.Before(c.Certificate.NotBefore) || now.After(c.Certificate.NotAfter) {
 		return fmt.Errorf("the CA is valid from %s to %s: correct the clock of its host, or replace the CA",
@@ -217,10 +215,10 @@ func (c *CA) CheckDates(now time.Time) error {
 	return nil
 }
 
-// Hash is the SHA-256 of the CA's certificate, by which a new node knows it.
+// Hash returns the SHA-256 of the CA's certificate, which an enrolling node pins.
 func (c *CA) Hash() [sha256.Size]byte { return sha256.Sum256(c.Certificate.Raw) }
 
-// Close lets others use the CA.
+// Close releases the CA's lock.
 func (c *CA) Close() {
 	if c.lock != nil {
 		_ = c.lock.Close() // nothing was written
@@ -228,7 +226,7 @@ func (c *CA) Close() {
 	_ = c.dir.Close()
 }
 
-// sign fills in what every certificate has.
+// sign fills in the fields common to all certificates, and signs the template.
 func (c *CA) sign(t, parent *x509.Certificate, key crypto.PublicKey) (*x509.Certificate, error) {
 	serial := make([]byte, 8)
 	if _, err := rand.Read(serial); err != nil {

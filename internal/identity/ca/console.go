@@ -36,8 +36,8 @@ func (c *CA) IssueConsole(node *x509.Certificate, key crypto.PublicKey, now time
 	return cert, err == nil, err
 }
 
-// consoleOf reports whether e is a console certificate of the node whose TLS certificate has this
-// serial number. They are revoked together: whoever had that key could request one.
+// consoleOf reports whether e is a console certificate of the node whose TLS certificate has this serial number. They
+// are revoked together, because the node's key suffices to request a console certificate.
 func (c *CA) consoleOf(serial string, e Entry) bool {
 	return e.Kind == identity.KindConsole && slices.ContainsFunc(c.issued, func(n Entry) bool {
 		return n.Kind == identity.KindNode && n.Name == e.Name && n.Serial == serial

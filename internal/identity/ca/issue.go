@@ -18,12 +18,12 @@ import (
 	"srr/internal/identity"
 )
 
-// Node is what the certificates of a node say.
+// Node is the subject of a node's certificates.
 type Node struct {
 	Name     string       `json:"name"`
 	RouterID routerid.ID  `json:"router_id"`     // 0: a witness
-	DNS      []string     `json:"dns,omitempty"` // names that browsers call it, beside its own
-	IPs      []netip.Addr `json:"ips,omitempty"` // addresses that browsers call it
+	DNS      []string     `json:"dns,omitempty"` // host names for browsers, in addition to Name
+	IPs      []netip.Addr `json:"ips,omitempty"` // addresses for browsers
 }
 
 func holderOf(n Node) identity.Holder {
@@ -33,13 +33,12 @@ func holderOf(n Node) identity.Holder {
 	return identity.Holder{Kind: identity.KindNode, Name: n.Name, RouterID: n.RouterID}
 }
 
-// NodeCertificates are what a node needs: one to speak with and one to sign
-// records with, which a witness has not.
+// NodeCertificates are a node's certificates for TLS and for signing records. A witness has only the first.
 type NodeCertificates struct {
 	TLS, Records *x509.Certificate
 }
 
-// NodeKeys are the keys that they certify; only the node has the private ones.
+// NodeKeys are a node's public keys. The private keys stay on the node.
 type NodeKeys struct {
 	TLS     crypto.PublicKey // ECDSA P-256, or browsers refuse it
 	Records ed25519.PublicKey
@@ -71,8 +70,7 @@ func (c *CA) IssueNode(n Node, keys NodeKeys, valid time.Duration, now time.Time
 	return out, err
 }
 
-// issueRecords certifies a key for records. The certificate is flooded, so
-// nothing is in it that is not needed.
+// issueRecords certifies a record-signing key. The certificate is flooded, so it is kept minimal.
 func (c *CA) issueRecords(n Node, key ed25519.PublicKey, valid time.Duration, now time.Time) (*x509.Certificate, error) {
 	holder := identity.Holder{Kind: identity.KindRecords, Name: n.Name, RouterID: n.RouterID}
 	t, err := c.template(holder, valid, now)
@@ -102,7 +100,7 @@ func (c *CA) template(h identity.Holder, valid time.Duration, now time.Time) (*x
 	}
 	end := now.Add(valid)
 	if end.After(c.Certificate.NotAfter) {
-		end = c.Certificate.NotAfter // nothing outlives who vouches for it
+		end = c.Certificate.NotAfter // a certificate never outlives its issuer
 	}
 	return &x509.Certificate{
 		Subject:   pkix.Name{CommonName: h.Name, Organization: []string{c.Cluster}},
@@ -111,7 +109,7 @@ func (c *CA) template(h identity.Holder, valid time.Duration, now time.Time) (*x
 	}, nil
 }
 
-// issue signs a certificate and writes it down.
+// issue signs a certificate and adds it to the register.
 func (c *CA) issue(t *x509.Certificate, h identity.Holder, key crypto.PublicKey, now time.Time) (*x509.Certificate, error) {
 	if err := CheckKey(key); err != nil {
 		return nil, fmt.Errorf("issue a certificate for %s: %w", h.Name, err)
@@ -169,8 +167,7 @@ func (c *CA) reissue(speak, records *x509.Certificate, valid time.Duration, now 
 	return c.IssueNode(n, NodeKeys{speak.PublicKey, key}, valid, now)
 }
 
-// latest are the certificates of a node that count: a witness has one, others have both or are
-// nobody.
+// latest returns a member's newest unrevoked certificates. A witness has one; a node has both, or nil is returned.
 func (c *CA) latest(name string) (speak, records *x509.Certificate) {
 	speak = c.last(name, identity.KindNode, identity.KindWitness)
 	if speak == nil {
@@ -185,7 +182,7 @@ func (c *CA) latest(name string) (speak, records *x509.Certificate) {
 	return speak, records
 }
 
-// last returns the newest certificate of somebody that was not revoked.
+// last returns the newest unrevoked certificate with that name and one of the kinds.
 func (c *CA) last(name string, kinds ...identity.Kind) *x509.Certificate {
 	for _, e := range slices.Backward(c.issued) {
 		if slices.Contains(kinds, e.Kind) && e.Name == name && e.Revoked.IsZero() {
@@ -197,5 +194,5 @@ func (c *CA) last(name string, kinds ...identity.Kind) *x509.Certificate {
 	return nil
 }
 
-// NewKey makes a key for TLS. Browsers know no Ed25519.
+// NewKey generates a TLS key. It is ECDSA, because browsers do not support Ed25519.
 func NewKey() (*ecdsa.PrivateKey, error) { return ecdsa.GenerateKey(elliptic.P256(), rand.Reader) }

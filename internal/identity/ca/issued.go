@@ -56,7 +56,7 @@ func entryOf(c *x509.Certificate, h identity.Holder, now time.Time) Entry {
 // Issued returns every certificate, the oldest first.
 func (c *CA) Issued() []Entry { return append([]Entry(nil), c.issued...) }
 
-// note appends entries to the register, before anybody gets the certificates.
+// note appends entries to the register. It must succeed before the certificates are handed out.
 func (c *CA) note(entries ...Entry) error {
 	if len(entries) == 0 {
 		return nil
@@ -83,7 +83,7 @@ func (c *CA) note(entries ...Entry) error {
 	return atomicfile.Sync(c.dir)
 }
 
-// add takes a line over: a new certificate, or the revocation of an older one.
+// add applies a line of the register: a new certificate, or the revocation of an earlier one.
 func (c *CA) add(e Entry) {
 	for i := range c.issued {
 		if c.issued[i].Serial == e.Serial {
@@ -94,8 +94,8 @@ func (c *CA) add(e Entry) {
 	c.issued = append(c.issued, e)
 }
 
-// readIssued reads what note wrote. A crash may have cut the last line short:
-// that certificate was handed to nobody, and the line must not run into the next.
+// readIssued reads the register. It truncates a last line torn by a crash, which would corrupt the next append; that
+// certificate was never handed out.
 func readIssued(dir *os.Root) ([]Entry, error) {
 	f, err := dir.OpenFile(fileIssued, os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrNotExist) {

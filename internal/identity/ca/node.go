@@ -14,7 +14,7 @@ import (
 	"srr/internal/identity"
 )
 
-// PrivateKeys are the keys of a node, where they are made.
+// PrivateKeys are a node's private keys.
 type PrivateKeys struct {
 	TLS     crypto.Signer
 	Records ed25519.PrivateKey
@@ -33,7 +33,7 @@ func NewPrivateKeys() (PrivateKeys, error) {
 	return PrivateKeys{key, records}, nil
 }
 
-// Public returns what is to be certified.
+// Public returns the public keys.
 func (p PrivateKeys) Public() NodeKeys {
 	return NodeKeys{p.TLS.Public(), p.Records.Public().(ed25519.PublicKey)}
 }

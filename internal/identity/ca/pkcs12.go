@@ -11,10 +11,9 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 )
 
-// PKCS12 returns key, certificate and CA as browsers and the stores of macOS, Windows and
-// Android import them (RFC 7292), and the password: 80 random bits, in words that can be typed.
-// They, not the old ciphers, are the protection: Keychain knows no newer ones, and calls the
-// password wrong.
+// PKCS12 encodes key, certificate and CA for import into browsers and the stores of macOS, Windows and Android (RFC
+// 7292). It also returns the password: 80 random bits in a typable form. The password provides the protection, not the
+// legacy ciphers: Keychain supports no newer ones, and reports them as a wrong password.
 func PKCS12(key crypto.PrivateKey, cert, root *x509.Certificate) (file []byte, password string, err error) {
 	var b [10]byte
 	if _, err := rand.Read(b[:]); err != nil {

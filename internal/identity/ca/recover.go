@@ -8,8 +8,8 @@ import (
 	"srr/internal/identity"
 )
 
-// recoverRegister adds to the register what this host's files prove that the CA has issued or revoked.
-// A register from a backup lacks everything that came later.
+// recoverRegister adds to the register the certificates and revocations found in this host's files. A register restored
+// from a backup lacks all later entries.
 func (c *CA) recoverRegister() error {
 	for _, name := range []string{identity.FileMembers, identity.FileNode, identity.FileRecords} {
 		certs, _ := identity.ReadCertificates(filepath.Join(c.pki, name)) // a host need not have them

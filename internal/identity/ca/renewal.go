@@ -12,7 +12,7 @@ import (
 	"srr/internal/identity"
 )
 
-// ErrRefused is wrapped by those errors of Renewal that the member may be told.
+// ErrRefused is wrapped by the errors of Renewal that may be disclosed to the member.
 var ErrRefused = errors.New("the CA refuses the renewal")
 
 // Renewal returns current certificates for the keys of those that a member presents, and issues new ones only

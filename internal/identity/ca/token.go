@@ -14,17 +14,17 @@ import (
 	"srr/internal/base/atomicfile"
 )
 
-// dirTokens holds one file per token that nobody has used.
+// dirTokens holds one file per unused token.
 const dirTokens = "tokens"
 
-// maxTokens bounds the tokens that wait.
+// maxTokens bounds the unused tokens.
 const maxTokens = 100
 
-// Token lets one node enrol itself, once. Who holds the secret is that node.
+// Token lets one node enrol, once. Possession of the secret authenticates the node.
 type Token struct {
 	ID      TokenID   `json:"id"`
 	Secret  []byte    `json:"secret"` // 32 bytes; the key of an HMAC, never sent
-	Node    Node      `json:"node"`   // what the certificates will say: nothing of it is the node's own word
+	Node    Node      `json:"node"` // the subject of the certificates; the enrolling node cannot influence it
 	Expires time.Time `json:"expires"`
 }
 
@@ -51,7 +51,7 @@ func (id TokenID) file() string { return dirTokens + "/" + id.String() + ".json"
 func (c *CA) NewToken(n Node, valid time.Duration, now time.Time) (Token, error) {
 	t := Token{Secret: make([]byte, 32), Node: n, Expires: now.Add(valid).UTC().Truncate(time.Second)}
 	if _, err := c.template(holderOf(n), valid, now); err != nil {
-		return Token{}, err // before anybody carries it to the node
+		return Token{}, err // fail now rather than at enrolment
 	}
 	_, err := rand.Read(t.ID[:])
 	if _, err2 := rand.Read(t.Secret); err != nil || err2 != nil {
@@ -81,8 +81,7 @@ func (c *CA) NewToken(n Node, valid time.Duration, now time.Time) (Token, error)
 	return t, nil
 }
 
-// Expects reports whether the CA in a directory has a token that may be used still. It does not wait for
-// who has the CA open.
+// Expects reports whether the CA in a directory has a usable token. It does not wait for the CA's lock.
 func Expects(dir string, now time.Time) bool {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
@@ -96,7 +95,7 @@ func Expects(dir string, now time.Time) bool {
 	})
 }
 
-// pruneTokens removes those that have expired.
+// pruneTokens removes expired tokens, and fails if maxTokens remain.
 func (c *CA) pruneTokens(now time.Time) error {
 	entries, err := fs.ReadDir(c.dir.FS(), dirTokens)
 	if err != nil {
@@ -158,10 +157,10 @@ func (c *CA) readToken(name string) (Token, error) {
 	return t, err
 }
 
-// ErrToken: there is no such token. Whether there was one is not said.
+// ErrToken does not disclose whether the token was used, has expired or never existed.
 var ErrToken = errors.New("this token was used, has expired, or never existed: make a new one (srrctl token NAME --router-id ID --server HOST:PORT)")
 
-// Token returns a token that may be used still.
+// Token returns an unused, unexpired token.
 func (c *CA) Token(id TokenID, now time.Time) (Token, error) {
 	t, err := c.readToken(id.file())
 	if errors.Is(err, fs.ErrNotExist) || err == nil && !now.Before(t.Expires) {

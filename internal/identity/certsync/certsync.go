@@ -35,8 +35,8 @@ type Options struct {
 	Identity *identity.Store
 	Dir      string // of this member's certificates
 	Node     string // this member's name
-	// Directory lists the endpoints of all members, reachable or not. If it has none of this member, nobody can
-	// push CRLs here, and they are polled for instead. It is called concurrently.
+	// Directory lists the endpoints of all members, reachable or not. If this member has none, it cannot receive pushed
+	// CRLs and polls instead. It is called concurrently.
 	Directory func() []Endpoint
 	// Alarm reports each change of a fault; an empty text ends it. It is called concurrently.
 	Alarm func(subject, text string)

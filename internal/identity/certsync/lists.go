@@ -199,7 +199,7 @@ func (s *Syncer) push(ctx context.Context, e Endpoint, lists []byte) error {
 	return err
 }
 
-// lenientTLS also accepts a revoked server, which must learn of its revocation and cannot connect to anybody.
+// lenientTLS also accepts a revoked server, which must learn of its revocation and can no longer connect as a client.
 // That is safe for CRLs only: they are public, and verified by their signatures.
 func (s *Syncer) lenientTLS(e Endpoint) *tls.Config {
 	config := s.clientTLS(e)

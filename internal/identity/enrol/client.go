@@ -21,17 +21,17 @@ import (
 	"srr/internal/identity/ca"
 )
 
-// Enrolled is what a node got.
+// Enrolled is the result of an enrolment.
 type Enrolled struct {
 	Keys         ca.PrivateKeys
 	Certificates ca.NodeCertificates
 	CA           *x509.Certificate
 	List         []byte // PEM
 	Cluster      string
-	Holder       identity.Holder // who this node is from now on
+	Holder       identity.Holder // the node's new identity
 }
 
-// maxAnswer bounds what is read of a server.
+// maxAnswer bounds the server's response, in bytes.
 const maxAnswer = 256 << 10
 
 // timeout bounds an enrolment: one small request.
@@ -61,7 +61,7 @@ func Join(ctx context.Context, t Token) (Enrolled, error) {
 	return e, nil
 }
 
-// over enrols over one connection, which the proofs are bound to.
+// over enrols over one connection, to which the HMACs are bound.
 func over(ctx context.Context, conn *tls.Conn, t Token, keys ca.PrivateKeys) (Enrolled, error) {
 	state := conn.ConnectionState()
 	binding, err := Binding(&state)
@@ -112,7 +112,7 @@ func post(ctx context.Context, conn net.Conn, server string, q *request) (*answe
 		DialTLSContext:    func(context.Context, string, string) (net.Conn, error) { return conn, nil },
 		DisableKeepAlives: true,
 	}
-	response, err := only.RoundTrip(r) // and no redirect anywhere
+	response, err := only.RoundTrip(r) // follows no redirects
 	if err != nil {
 		return nil, err
 	}
@@ -135,8 +135,7 @@ func post(ctx context.Context, conn net.Conn, server string, q *request) (*answe
 	return a, nil
 }
 
-// open checks that the answer is what was asked for: certificates of these keys
-// by the CA of the token.
+// open verifies that the response holds certificates for these keys, issued by the token's CA.
 func (a *answer) open(t Token, keys ca.PrivateKeys) (Enrolled, error) {
 	e := Enrolled{Keys: keys, List: a.List}
 	for _, c := range []struct {

@@ -18,11 +18,10 @@ import (
 	"srr/internal/identity/ca"
 )
 
-// ConsoleIssuer answers POST identity.ConsolePath where the CA is in the directory: a node gets a
-// certificate for its console.
+// ConsoleIssuer answers POST identity.ConsolePath on the CA host: a node gets a certificate for its console.
 type ConsoleIssuer struct {
 	Dir  string                                   // of the CA
-	Node func(tls.ConnectionState) (string, bool) // who asks
+	Node func(tls.ConnectionState) (string, bool) // authenticates the client
 	Log  *slog.Logger
 
 	mu sync.Mutex // one request at a time waits for the CA's lock

@@ -11,7 +11,7 @@ import (
 	"srr/internal/identity/ca"
 )
 
-// BootstrapOptions is a cluster as its first node knows it.
+// BootstrapOptions describes a new cluster to its first node.
 type BootstrapOptions struct {
 	Dir     string // of that node's certificates
 	Cluster string
@@ -22,12 +22,12 @@ type BootstrapOptions struct {
 	Vacant func() error
 }
 
-// BootstrapTokenValidity is how long the tokens of a founding may be used.
+// BootstrapTokenValidity is the lifetime of the tokens that Bootstrap creates.
 const BootstrapTokenValidity = 24 * time.Hour
 
-// Bootstrap makes what is missing of the CA and of this node's certificates, and returns a token for each
-// other node that has none, by name. So it may be repeated when a node is added. On a node that has its
-// certificates from a CA elsewhere it does nothing, and the map is nil.
+// Bootstrap creates the CA and this node's certificates where missing, and returns a token, by name, for each other
+// node that has no certificates. It may be repeated when a node is added. If this node's certificates come from a CA on
+// another host, it does nothing and returns a nil map.
 func Bootstrap(f BootstrapOptions, now time.Time) (map[string]Token, error) {
 	of, holder, err := identity.LocalNode(f.Dir)
 	if err != nil {

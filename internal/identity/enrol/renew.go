@@ -22,7 +22,7 @@ import (
 // of those that it presents.
 type Renewer struct {
 	Dir  string                                   // of the CA
-	Node func(tls.ConnectionState) (string, bool) // who asks
+	Node func(tls.ConnectionState) (string, bool) // authenticates the client
 	Log  *slog.Logger
 	Now  func() time.Time // nil: time.Now
 
@@ -34,7 +34,7 @@ type renewalRequest struct {
 	Records []byte `json:"records"` // DER
 }
 
-// renewed is what a node gets, in PEM.
+// renewed is the response to a renewal, in PEM.
 type renewed struct {
 	TLS     []byte `json:"tls"`
 	Records []byte `json:"records"`
@@ -118,7 +118,7 @@ func recordsOf(certs ca.NodeCertificates) []byte {
 	return identity.EncodeCertificates(certs.Records)
 }
 
-// errElsewhere: this node cannot issue anything.
+// errElsewhere is the response of a node that is not the CA host.
 var errElsewhere = &fault{http.StatusNotFound, "the CA is not on this node"}
 
 // ErrNotCAHost is the error of RequestRenewal at a member without the CA.
@@ -169,7 +169,7 @@ func RequestRenewal(ctx context.Context, s *identity.Store, config *tls.Config, 
 	return ca.NodeCertificates{TLS: speak, Records: sign}, err
 }
 
-// certificateIn reads the one certificate of a text.
+// certificateIn parses the first certificate of a PEM text.
 func certificateIn(text []byte) (*x509.Certificate, error) {
 	block, _ := pem.Decode(text)
 	if block == nil {

@@ -16,27 +16,26 @@ import (
 	"srr/internal/identity/ca"
 )
 
-// Path is where the handler is mounted. It needs no role: the token is one.
+// Path is where the handler is mounted. It needs no role: the token authorizes the request.
 const Path = "/api/v1/enrol"
 
-// maxBody bounds a request: two of about 250 bytes, in base64.
+// maxBody bounds a request, which holds two CSRs of about 250 bytes in base64.
 const maxBody = 16 << 10
 
-// Handler answers POST Path where the CA is in the directory; elsewhere it says
-// that it is not. The server must speak TLS by identity.Store.ServerTLS.
+// Handler answers POST Path. It refuses unless Dir holds the CA. The server must use identity.Store.ServerTLS.
 type Handler struct {
 	Dir string // of the CA, for example /etc/srr/pki/ca
 	Log *slog.Logger
 	Now func() time.Time // nil: time.Now
 
-	// refused bounds the lines in the log that strangers can write.
+	// refused rate-limits the log lines that unauthenticated clients can cause.
 	refused clock.Quota
-	// one at a time: nobody enrols often, and the CA is locked anyway.
+	// turn serializes enrolments: they are rare, and the CA is locked anyway.
 	turn chan struct{}
 	once sync.Once
 }
 
-// fault is what the other end is told.
+// fault is an error that may be disclosed to the client.
 type fault struct {
 	code int
 	text string
@@ -44,7 +43,7 @@ type fault struct {
 
 func (f *fault) Error() string { return f.text }
 
-// errDenied says the same whatever was wrong: what a stranger learns is nothing.
+// errDenied is the same for every cause, so that an unauthenticated client learns nothing.
 var errDenied = &fault{http.StatusForbidden, ca.ErrToken.Error()}
 
 // ServeHTTP enrols one node.
@@ -64,13 +63,12 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	reply(w, out, err)
 }
 
-// reply tells the other end what it gets, or why it gets nothing. What is wrong with
-// the CA is no business of others.
+// reply writes the result or the error. Internal errors of the CA are not disclosed.
 func reply(w http.ResponseWriter, out any, err error) {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	if err == nil {
-		_ = json.NewEncoder(w).Encode(out) // the other end is gone, and a token spent
+		_ = json.NewEncoder(w).Encode(out) // the client is gone, and its token is spent
 		return
 	}
 	f := &fault{}
@@ -78,7 +76,7 @@ func reply(w http.ResponseWriter, out any, err error) {
 		f = &fault{http.StatusInternalServerError, "the CA is not usable; see the log of srrd on the CA host"}
 	}
 	w.WriteHeader(f.code)
-	_ = json.NewEncoder(w).Encode(map[string]string{"error": f.text}) // the same
+	_ = json.NewEncoder(w).Encode(map[string]string{"error": f.text}) // the client is gone
 }
 
 func (h *Handler) serve(w http.ResponseWriter, r *http.Request) (*answer, ca.Node, error) {
@@ -97,7 +95,7 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request) (*answer, ca.Nod
 		return nil, none, &fault{http.StatusBadRequest, "the request cannot be read"}
 	}
 	h.once.Do(func() { h.turn = make(chan struct{}, 1) })
-	select { // who has the turn may be any stranger: a node waits, and is not refused
+	select { // wait rather than refuse: an unauthenticated client may hold the slot
 	case h.turn <- struct{}{}:
 		defer func() { <-h.turn }()
 		return h.enrol(&q, binding)
@@ -145,8 +143,7 @@ func (h *Handler) enrol(q *request, binding []byte) (*answer, ca.Node, error) {
 	return out, t.Node, err
 }
 
-// keys checks the requests: whoever sent them has the private keys. Their names
-// do not matter.
+// keys verifies the CSRs, which prove possession of the private keys. Their subjects are ignored.
 func (q *request) keys() (ca.NodeKeys, error) {
 	speak, err := publicOf(q.TLS)
 	if err != nil {

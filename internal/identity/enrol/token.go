@@ -1,11 +1,9 @@
-// Package enrol gives a new node its certificates for a token that is good once.
+// Package enrol issues a new node's certificates in exchange for a one-time token.
 //
-// The token carries the address of a node where the CA is, the SHA-256 of the
-// CA's certificate, and a secret. The node connects by TLS and takes only a
-// server that this CA vouches for. It sends requests for certificates of keys
-// that never leave it, and proves the secret by an HMAC over them that is bound to the
-// connection; so does the server. What the certificates say stands in the token
-// at the server: the node has no word in it.
+// The token carries the address of the CA host, the SHA-256 of the CA's certificate, and a secret. The node connects by
+// TLS and accepts only a server certified by that CA. It sends CSRs for keys that never leave it, and proves knowledge
+// of the secret by an HMAC over them that is bound to the connection; so does the server. The subject of the
+// certificates is stored with the token on the server, so the node cannot influence it.
 package enrol
 
 import (
@@ -24,7 +22,7 @@ import (
 	"srr/internal/identity/ca"
 )
 
-// Token is what an operator carries to the new node.
+// Token is the enrolment token that an operator copies to the new node.
 type Token struct {
 	Server string // HOST:PORT of the HTTPS server of the node where the CA is
 	CA     [sha256.Size]byte
@@ -37,23 +35,23 @@ const TokenPrefix = "srr-join-1."
 
 var encoding = base64.RawURLEncoding.Strict()
 
-// fixed is the length of all but the server.
+// fixed is the length of a token's fields other than Server.
 const fixed = len(ca.TokenID{}) + 32 + sha256.Size
 
-// String is the token in one word.
+// String encodes the token without white space.
 func (t Token) String() string {
 	b := append(t.ID[:], t.Secret[:]...)
 	b = append(append(b, t.CA[:]...), t.Server...)
 	return TokenPrefix + encoding.EncodeToString(append(b, check(b)...))
 }
 
-// check tells a token that was copied in part, or by hand, from a whole one.
+// check returns a checksum that detects truncated or mistyped tokens.
 func check(b []byte) []byte {
 	sum := sha256.Sum256(b)
 	return sum[:4]
 }
 
-// ParseToken reads what String wrote.
+// ParseToken is the inverse of Token.String.
 func ParseToken(s string) (Token, error) {
 	text, ok := strings.CutPrefix(strings.TrimSpace(s), TokenPrefix)
 	if !ok || len(text) > 1000 {
@@ -69,7 +67,7 @@ func ParseToken(s string) (Token, error) {
 	return t, CheckServer(t.Server)
 }
 
-// CheckServer refuses what is not HOST:PORT.
+// CheckServer returns an error unless s is HOST:PORT.
 func CheckServer(s string) error {
 	host, port, err := net.SplitHostPort(s)
 	if err == nil && (host == "" || port == "" || strings.ContainsAny(s, "/@? \t\n")) {
@@ -81,7 +79,7 @@ func CheckServer(s string) error {
 	return nil
 }
 
-// request is what a node sends.
+// request is the body of an enrolment request.
 type request struct {
 	ID      ca.TokenID `json:"id"`
 	TLS     []byte     `json:"tls"`     // PKCS #10, DER
@@ -89,7 +87,7 @@ type request struct {
 	MAC     []byte     `json:"mac"`
 }
 
-// answer is what it gets, in PEM.
+// answer is the body of an enrolment response, in PEM.
 type answer struct {
 	CA      []byte `json:"ca"`
 	TLS     []byte `json:"tls"`
@@ -106,7 +104,7 @@ func (a *answer) mac(secret []byte, binding []byte) []byte {
 	return mac(secret, "answer", binding, a.CA, a.TLS, a.Records, a.List)
 }
 
-// mac is the HMAC of parts, each by its own hash, so that none runs into the next.
+// mac is the HMAC of parts. Each is hashed separately, so that their boundaries are unambiguous.
 func mac(secret []byte, what string, parts ...[]byte) []byte {
 	h := hmac.New(sha256.New, secret)
 	for _, p := range append([][]byte{[]byte("SRR enrolment, " + what)}, parts...) {
@@ -116,7 +114,7 @@ func mac(secret []byte, what string, parts ...[]byte) []byte {
 	return h.Sum(nil)
 }
 
-// Binding is known to the two ends of one TLS connection only (RFC 9266).
+// Binding returns the channel binding, which only the two ends of the TLS connection know (RFC 9266).
 func Binding(state *tls.ConnectionState) ([]byte, error) {
 	if state == nil || !state.HandshakeComplete {
 		return nil, errors.New("enrollment requires TLS")
@@ -126,8 +124,7 @@ func Binding(state *tls.ConnectionState) ([]byte, error) {
 
 type bindingKey struct{}
 
-// WithBinding marks the context of a request whose connection ends in another process, which
-// has told its binding.
+// WithBinding attaches the channel binding to a request whose TLS connection is terminated by another process.
 func WithBinding(ctx context.Context, binding []byte) context.Context {
 	return context.WithValue(ctx, bindingKey{}, binding)
 }

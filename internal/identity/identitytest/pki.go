@@ -29,8 +29,7 @@ type PKI struct {
 	dir     string
 }
 
-// New makes the CA of a cluster. The directory of the test must belong to nobody
-// else, as everywhere.
+// New creates the CA of a cluster. As in production, the test's directory must not be writable by other users.
 func New(t testing.TB, cluster string) *PKI {
 	t.Helper()
 	dir := t.TempDir()
@@ -46,13 +45,13 @@ func New(t testing.TB, cluster string) *PKI {
 // router ID is, and returns its directory.
 func (p *PKI) Node(name string, id routerid.ID) string { return p.NodeFor(name, id, ca.ValidNode) }
 
-// NodeFor is Node with certificates that end after a time.
+// NodeFor is Node with a given validity period.
 func (p *PKI) NodeFor(name string, id routerid.ID, valid time.Duration) string {
 	p.t.Helper()
 	return p.Issue(ca.Node{Name: name, RouterID: id, DNS: []string{"localhost"}, IPs: []netip.Addr{netip.MustParseAddr("127.0.0.1"), id.Addr()}}, valid)
 }
 
-// Issue makes the directory of a node that browsers know by other names.
+// Issue creates the directory of a node with arbitrary host names and addresses.
 func (p *PKI) Issue(n ca.Node, valid time.Duration) string {
 	p.t.Helper()
 	keys, err := ca.NewPrivateKeys()
@@ -105,14 +104,14 @@ func (p *PKI) PEM(c tls.Certificate) []byte {
 	return append(identity.EncodeCertificates(c.Leaf), key...)
 }
 
-// Client is how somebody with a certificate, or with none, speaks to a node.
+// Client returns the TLS configuration of a client, with or without a certificate.
 func (p *PKI) Client(certs ...tls.Certificate) *tls.Config {
 	roots := x509.NewCertPool()
 	roots.AddCert(p.CA.Certificate)
 	return &tls.Config{RootCAs: roots, Certificates: certs, MinVersion: tls.VersionTLS13}
 }
 
-// Revoke takes certificates back and gives the list to the nodes named.
+// Revoke revokes certificates and writes the CRL into the nodes' directories.
 func (p *PKI) Revoke(what string, dirs ...string) {
 	p.t.Helper()
 	_, err := p.CA.Revoke(what, time.Now())
@@ -144,8 +143,8 @@ func (p *PKI) Release() string {
 	return filepath.Join(p.dir, identity.DirCA)
 }
 
-// Sign signs what the CA never would by itself, whatever it says, with its key: the
-// certificate of a client or server, for an hour, unless change says otherwise.
+// Sign signs an arbitrary certificate with the CA's key, bypassing its checks. By default it is valid for an hour, for
+// clients and servers; change modifies the template.
 func (p *PKI) Sign(change func(*x509.Certificate)) tls.Certificate {
 	p.t.Helper()
 	by, err := identity.ReadKey(p.KeyFile())

@@ -1,8 +1,8 @@
-// Package login lets users in who can use no certificate: each by a token that
-// somebody made for them, once, for a session that ends. The other nodes are told of sessions,
-// and let their users in as operators at most (elsewhere.go).
+// Package login authenticates users who cannot use a certificate: a one-time token is exchanged for a session with a
+// limited lifetime. Sessions are replicated to the other nodes, where they grant at most the operator role
+// (replication.go).
 //
-// Everything is in memory. Who restarts srrd ends all of it on that node.
+// All state is in memory, so a restart of srrd discards it on that node.
 package login
 
 import (
@@ -21,7 +21,7 @@ import (
 	"srr/internal/identity"
 )
 
-// Bounds of what a desk holds, and for how long.
+// Limits of a SessionStore.
 const (
 	MaxTokens   = 64
 	MaxSessions = 256
@@ -38,50 +38,50 @@ var (
 	ErrNoSession = errors.New("there is no such session: it has ended")
 )
 
-// Grant is what a token gives to whoever has it.
+// Grant is the access that a token gives to its bearer.
 type Grant struct {
 	Name  string // of the user, as a user certificate would have it
 	Role  identity.Role
-	By    string        // who made it, for the audit trail
+	By    string // the issuer, for the audit trail
 	Valid time.Duration // how long the token may be used, up to MaxValid
 	Lasts time.Duration // how long the session lasts from then on, up to MaxLasts
-	Maker string        // their certificates, for other nodes to judge; "": root on this host
-	// StillValid reports whether who made it may still do so: their certificate may have been
-	// revoked, and what they made ends with it. nil: it was root on this host.
+	Maker string // the issuer's certificates, for other nodes to verify; "": root on this host
+	// StillValid reports whether the issuer is still authorized. Revoking the issuer's certificate ends the tokens and
+	// sessions derived from it. nil: the issuer was root on this host.
 	StillValid func() bool
 }
 
-// Pass is a token that waits to be used, or a session.
+// Pass is an unused token or a session.
 type Pass struct {
 	Grant
-	ID      string // of a session, for people; "": a token
+	ID      string // of a session, for display; "": a token
 	Node    string // where the session began; "": here
-	From    string // from which address
+	From    string // the client's address
 	Since   time.Time
 	Expires time.Time
 
 	secret digest   // of a session that began here
-	key    string   // the same
-	seal   []byte   // of another one: of tickets for this node
+	key    string // likewise
+	seal   []byte // of a replicated session: the encryption key of tickets for this node
 	spent  []digest // its tickets that were used here
 }
 
-// digest stands for a secret: the desk keeps none that gives more than an operator may.
+// digest is the hash of a secret. The store keeps no plaintext that grants more than the operator role.
 type digest [sha256.Size]byte
 
-// SessionStore gives tokens out and takes them back for sessions. The zero value is empty.
-// It is safe for concurrent use; now is what time.Now says, and need not be exact.
+// SessionStore issues tokens and exchanges them for sessions. The zero value is empty. It is safe for concurrent use.
+// The parameter now is wall-clock time, and need not be exact.
 type SessionStore struct {
 	mu       sync.Mutex
 	tokens   map[digest]Pass
 	sessions map[digest]Pass      // by the digests of their keys, of all nodes
-	ended    map[digest]time.Time // those that were ended, until they would have by themselves
-	changes  uint64               // of what other nodes are told
+	ended    map[digest]time.Time // tombstones of ended sessions, kept until their expiry
+	changes  uint64 // counts changes of the replicated state
 	tries    tries
 }
 
-// Issue makes a token of 128 random bits, for a person to copy or to type. The error
-// says what of the grant is out of bounds, or is ErrFull.
+// Issue creates a token of 128 random bits, in a form that can be typed. The error is ErrFull, or names the invalid
+// part of the grant.
 func (d *SessionStore) Issue(now time.Time, g Grant) (token string, expires time.Time, err error) {
 	if err := identity.CheckUser(g.Name, g.Role); err != nil {
 		return "", time.Time{}, err
@@ -102,7 +102,7 @@ func (d *SessionStore) Issue(now time.Time, g Grant) (token string, expires time
 	return grouped(secret), p.Expires, nil
 }
 
-// grouped is easier to copy by eye.
+// grouped inserts hyphens for legibility.
 func grouped(secret string) string {
 	var parts []string
 	for c := range slices.Chunk([]byte(secret), 5) {
@@ -111,7 +111,7 @@ func grouped(secret string) string {
 	return strings.Join(parts, "-")
 }
 
-// plain undoes grouped, and what people do to a text that they type.
+// plain normalizes a typed token: it removes hyphens and blanks, and converts to upper case.
 func plain(token string) string {
 	return strings.Map(func(r rune) rune {
 		if r == '-' || r == ' ' || r == '\t' {
@@ -121,13 +121,12 @@ func plain(token string) string {
 	}, strings.ToUpper(token))
 }
 
-// maxToken bounds what is looked at of a token, in bytes.
+// maxToken bounds the examined part of a token, in bytes.
 const maxToken = 64
 
-// Redeem takes a token, which is spent then, and begins a session: secret is what the
-// browser shows from now on. From is where the request comes from, and origin what of
-// it counts as one when tries are counted. The error is ErrNoToken, ErrTooOften, or
-// wraps ErrFull; the token is not spent then.
+// Redeem consumes a token and starts a session; secret is the browser's cookie. From is the client's address, and
+// origin its prefix for rate limiting. The error is ErrNoToken, ErrTooOften, or wraps ErrFull; the token is then not
+// consumed.
 func (d *SessionStore) Redeem(now time.Time, origin netip.Prefix, from, token string) (secret string, s Pass, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -154,7 +153,7 @@ func (d *SessionStore) Redeem(now time.Time, origin netip.Prefix, from, token st
 	return secret, s, nil
 }
 
-// of is how many sessions of a node are known.
+// of counts the known sessions that began on a node.
 func (d *SessionStore) of(node string) (n int) {
 	for _, s := range d.sessions {
 		if s.Node == node {
@@ -164,7 +163,7 @@ func (d *SessionStore) of(node string) (n int) {
 	return n
 }
 
-// User says whose session it is. The error is ErrNoSession, and the user Nobody then.
+// User returns the user of a session, or Nobody and ErrNoSession.
 func (d *SessionStore) User(now time.Time, secret string) (identity.User, error) {
 	d.mu.Lock()
 	s, ok := d.sessions[digestOf(SessionKey(secret))]
@@ -190,7 +189,7 @@ func (p *Pass) User() identity.User {
 	return identity.User{Name: p.Name, Role: p.Role, Via: via + ", token by " + p.By, Token: true, Teller: p.Node}
 }
 
-// End ends a session, if there is such a one, on all nodes.
+// End ends a session on all nodes, if it exists.
 func (d *SessionStore) End(secret string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -200,8 +199,7 @@ func (d *SessionStore) End(secret string) {
 	}
 }
 
-// Revoke ends all sessions of a user and takes back all tokens that were made for
-// them. It returns how many there were.
+// Revoke ends all sessions and tokens of a user, and returns their number.
 func (d *SessionStore) Revoke(now time.Time, name string) int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -216,7 +214,7 @@ func (d *SessionStore) Revoke(now time.Time, name string) int {
 	return before - len(d.tokens) - len(d.sessions)
 }
 
-// Passes are all tokens that wait and all sessions, oldest first.
+// Passes returns all unused tokens and all sessions, oldest first.
 func (d *SessionStore) Passes(now time.Time) []Pass {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -232,7 +230,7 @@ func (d *SessionStore) Passes(now time.Time) []Pass {
 	return out
 }
 
-// sweep forgets what has ended.
+// sweep removes expired entries.
 func (d *SessionStore) sweep(now time.Time) {
 	if d.tokens == nil {
 		d.tokens, d.sessions = map[digest]Pass{}, map[digest]Pass{}

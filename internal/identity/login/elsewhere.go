@@ -16,27 +16,25 @@ import (
 	"srr/internal/identity"
 )
 
-// A session is good on every node, so that its user has a console when the one where they logged
-// in has died. All nodes are told of it while that one lives. What its browser shows there, the
-// key, is made of its secret, and does not give it away: a node that was taken over cannot be an
-// administrator by it where the session began. Nor is it told of keys, but how to know them.
+// A session is replicated to all nodes, so that its user still has a console after the node of the login has failed. On
+// other nodes the browser presents the session key, a one-way hash of the secret, so a compromised node cannot act as
+// administrator where the session began. Only digests of keys are replicated.
 //
-// A browser shows a cookie to the host that has set it. So a page that leads to another node has a
-// ticket in the link, which is the key, sealed for that node. It is good once: addresses of pages
-// are kept and passed on.
+// A browser sends a cookie only to the host that set it. So a link to another node carries a ticket: the session key,
+// encrypted for that node. A ticket is single-use, because URLs are stored and shared.
 
 const (
-	keyPrefix = "e-" // which no secret has
+	keyPrefix = "e-" // no secret has this prefix
 	maxSpent  = 64   // tickets of one session; a browser needs one
-	maxEnded  = 4096 // that others tell of; a hostile node could tell of any number
+	maxEnded  = 4096 // tombstones from other nodes; a hostile node could send any number
 	maxTicket = 512
-	skew      = time.Minute // by which the clock of another node may be ahead
+	skew      = time.Minute // how far another node's clock may be ahead
 )
 
-// letters can stand in a URL and in a cookie.
+// letters is safe in URLs and cookies.
 var letters = base32.StdEncoding.WithPadding(base32.NoPadding)
 
-// SessionKey is the key of a session, of its secret or of the key itself.
+// SessionKey derives a session's key from its secret. A key is returned unchanged.
 func SessionKey(secret string) string {
 	if strings.HasPrefix(secret, keyPrefix) {
 		return secret
@@ -45,7 +43,7 @@ func SessionKey(secret string) string {
 	return keyPrefix + letters.EncodeToString(sum[:])
 }
 
-// sealFor is what tickets for a node are sealed with. That node is told.
+// sealFor derives the encryption key of tickets for a node. It is replicated to that node.
 func sealFor(key, node string) []byte {
 	m := hmac.New(sha256.New, []byte(key))
 	m.Write([]byte(node))
@@ -60,17 +58,17 @@ func sealer(seal []byte) (cipher.AEAD, error) {
 	return cipher.NewGCMWithRandomNonce(block)
 }
 
-// Ticket lets the browser that has a session, or its key, go on with it at another node.
+// Ticket lets a browser continue a session at another node. Secret may also be the session key.
 func Ticket(secret, name, node string) string {
 	key := SessionKey(secret)
 	c, err := sealer(sealFor(key, node))
 	if err != nil {
-		panic(err) // the size is right
+		panic(err) // the key size is valid
 	}
 	return letters.EncodeToString(c.Seal(nil, nil, []byte(key), []byte(name))) + "." + name
 }
 
-// TicketOf is whose session a ticket claims to be for; "": it is none. Enter says whether it is so.
+// TicketOf returns the unverified user name in a ticket; "": it is malformed. Enter verifies it.
 func TicketOf(text string) (name string) {
 	_, name, _ = strings.Cut(text, ".")
 	if len(text) > maxTicket || identity.CheckUser(name, identity.Viewer) != nil {
@@ -79,8 +77,7 @@ func TicketOf(text string) (name string) {
 	return name
 }
 
-// Enter takes a ticket at this node, which is spent then, and returns the key. The error is one of
-// those of Redeem.
+// Enter consumes a ticket for this node and returns the session key. The errors are those of Redeem.
 func (d *SessionStore) Enter(now time.Time, origin netip.Prefix, node, ticket string) (key string, s Pass, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -105,7 +102,7 @@ func (d *SessionStore) Enter(now time.Time, origin netip.Prefix, node, ticket st
 func (d *SessionStore) open(node, ticket string) (key string, s Pass) {
 	text, name, _ := strings.Cut(ticket, ".")
 	sealed, err := letters.DecodeString(text)
-	if err != nil || len(ticket) > maxTicket || letters.EncodeToString(sealed) != text { // another spelling would be good once more
+	if err != nil || len(ticket) > maxTicket || letters.EncodeToString(sealed) != text { // a non-canonical encoding would allow a replay
 		return "", Pass{}
 	}
 	for id, s := range d.sessions {
@@ -127,13 +124,13 @@ func (d *SessionStore) open(node, ticket string) (key string, s Pass) {
 	return "", Pass{}
 }
 
-// Ended is a session that was ended before its time.
+// Ended is the tombstone of a session that was ended before its expiry.
 type Ended struct {
 	ID    []byte    `json:"id"`
-	Until time.Time `json:"until"` // when it would have ended
+	Until time.Time `json:"until"` // the session's expiry
 }
 
-// end ends a session here, and has the others do so.
+// end deletes a session and records a tombstone for the other nodes.
 func (d *SessionStore) end(id digest, until time.Time) {
 	delete(d.sessions, id)
 	if _, known := d.ended[id]; !known {
@@ -142,17 +139,17 @@ func (d *SessionStore) end(id digest, until time.Time) {
 	}
 }
 
-// Changes grows with each change of Told.
+// Changes increases with each change of the result of Export.
 func (d *SessionStore) Changes() uint64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.changes
 }
 
-// SharedSession is a session as another node is told of it.
+// SharedSession is a session as it is replicated to another node.
 type SharedSession struct {
 	ID      []byte    `json:"id"`
-	Seal    []byte    `json:"seal"` // of tickets for the node that is told
+	Seal    []byte    `json:"seal"` // the encryption key of tickets for the receiving node
 	Name    string    `json:"name"`
 	Role    string    `json:"role"`
 	By      string    `json:"by"`
@@ -162,8 +159,7 @@ type SharedSession struct {
 	Expires time.Time `json:"expires"`
 }
 
-// Export is what another node has to know: the sessions that began here, and those of any node that
-// were ended.
+// Export returns the state to replicate to a node: the sessions that began here, and all tombstones.
 func (d *SessionStore) Export(now time.Time, node string) (sessions []SharedSession, ended []Ended) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -179,7 +175,7 @@ func (d *SessionStore) Export(now time.Time, node string) (sessions []SharedSess
 	return sessions, ended
 }
 
-// ImportEnded ends sessions that another node has ended. Any may end any.
+// ImportEnded applies another node's tombstones. Any node may end any session.
 func (d *SessionStore) ImportEnded(now time.Time, ended []Ended) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -194,8 +190,8 @@ func (d *SessionStore) ImportEnded(now time.Time, ended []Ended) {
 	}
 }
 
-// Import takes a session that began at another node, which counts as an operator's at most. Stands
-// is as in Grant.
+// Import adds a session that began on another node, with at most the operator role. The callback becomes
+// Grant.StillValid.
 func (d *SessionStore) Import(now time.Time, node string, t *SharedSession, stands func() bool) error {
 	role, err := identity.ParseRole(t.Role)
 	if err == nil {

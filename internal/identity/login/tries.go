@@ -7,21 +7,21 @@ import (
 
 const (
 	tryWindow = time.Minute
-	// maxTries is how many wrong tokens one origin may show in a window. A token has
-	// 128 bits, so nobody finds one; whoever tries need not be answered either.
+	// maxTries is how many invalid tokens one origin may present per window. A token has 128 bits and cannot be
+	// guessed; the limit only sheds load.
 	maxTries = 10
-	// maxOrigins bounds the memory. What comes from further ones is not counted: who has many
-	// addresses must not keep everybody else from logging in.
+	// maxOrigins bounds memory. Further origins are not counted, so that an attacker with many addresses cannot lock
+	// out all users.
 	maxOrigins = 1024
 )
 
-// tries counts wrong tokens. Right ones of the same origin wait, too.
+// tries counts invalid tokens by origin. At the limit, valid tokens from that origin are refused too.
 type tries struct {
 	began time.Time
 	wrong map[netip.Prefix]int
 }
 
-// may reports whether one more may be tried.
+// may reports whether the origin has an attempt left.
 func (t *tries) may(now time.Time, origin netip.Prefix) bool {
 	if t.wrong == nil || now.Sub(t.began) >= tryWindow {
 		t.began, t.wrong = now, map[netip.Prefix]int{}

@@ -10,20 +10,18 @@ import (
 	"strings"
 )
 
-// The headers by which the console says who has made it ask: what they have shown, and where
-// they are. The others are those that a node sends that brings a user (judge.go), and the
-// cookie of their session.
+// The headers in which the console passes a client's credentials and address to srrd. It also passes on the headers of
+// a forwarded request (auth.go) and the session cookie.
 const (
 	shownHeader = "Srr-Shown" // certificates, as in UserHeader
 	peerHeader  = "Srr-Peer"  // address and port
 )
 
-// SessionCookie: browsers send one of this name over TLS alone, and take it from
-// nobody but this host (RFC 6265bis, cookie name prefixes). They send it to all ports
-// of the host, which cannot be helped.
+// SessionCookie has the __Host- prefix: browsers send it only over TLS, and accept it only from this host (RFC
+// 6265bis). They unavoidably send it to all ports of the host.
 const SessionCookie = "__Host-srr-session"
 
-// BearerOf is who has made the console ask, in the headers of a question to srrd.
+// BearerOf returns the headers that identify the console's client in a request to srrd.
 func BearerOf(r *http.Request) http.Header {
 	h := http.Header{peerHeader: {r.RemoteAddr}}
 	if r.TLS != nil && len(r.TLS.PeerCertificates) > 0 {
@@ -40,8 +38,8 @@ func BearerOf(r *http.Request) http.Header {
 	return h
 }
 
-// restore makes a request what it would be if its bearer had come here. Without one the
-// console asks for itself, and there is no remote address.
+// restore rebuilds the client's address and TLS state from the headers of BearerOf. A request that the console makes
+// for itself has no remote address.
 func restore(r *http.Request) (err error) {
 	r.RemoteAddr = r.Header.Get(peerHeader)
 	r.TLS = &tls.ConnectionState{HandshakeComplete: true, Version: tls.VersionTLS13}
@@ -51,10 +49,10 @@ func restore(r *http.Request) (err error) {
 	return err
 }
 
-// maxChain is how many certificates may be carried.
+// maxChain bounds the certificates in a header.
 const maxChain = 5
 
-// ChainOf are certificates in a header.
+// ChainOf encodes certificates for a header.
 func ChainOf(certs []*x509.Certificate) string {
 	var out []string
 	for _, c := range certs[:min(len(certs), maxChain)] {

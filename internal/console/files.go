@@ -10,7 +10,7 @@ import (
 	"srr/internal/api/apiserver"
 )
 
-// Configurator changes the services of this node, and knows what their files hold.
+// Configurator edits the services of this node and reads their files.
 type Configurator interface {
 	apiserver.Editor
 	// Text is the file of a service. ErrNotFound: it has none of its own.
@@ -19,7 +19,7 @@ type Configurator interface {
 	Versions(ctx context.Context, service string) ([]Version, error)
 }
 
-// Version is an earlier text of a service: what stood there until it was replaced.
+// Version is an earlier text of a service's file.
 type Version struct {
 	At   time.Time `json:"at"`
 	Text string    `json:"text"`

@@ -32,7 +32,7 @@ const (
 	// connectTimeout bounds the TCP connection, and again the handshake.
 	connectTimeout = 5 * time.Second
 	forwardTimeout = 60 * time.Second // until the response begins
-	// maxForwarded is per rank, and more than a console has streams and slow requests.
+	// maxForwarded is per priority, and exceeds a console's streams and slow requests.
 	maxForwarded     = 512
 	maxForwardedBody = 64 << 10
 	maxForwardedHead = 16 << 10

@@ -15,8 +15,7 @@ import (
 	"srr/internal/identity/login"
 )
 
-// srrd lends the node's client certificate to no request but a user's for the API, whatever the
-// console asks for.
+// srrd uses the node's client certificate only for users' API requests, whatever the console asks for.
 func TestOnlyUsersRequestsAreForwarded(t *testing.T) {
 	p := identitytest.New(t, "prod")
 	n1, n2 := p.Store("n1", apitest.N1), p.Store("n2", apitest.N2)

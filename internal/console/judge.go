@@ -15,44 +15,40 @@ import (
 	"srr/internal/identity"
 )
 
-// A request that another node has to answer is carried there by srrd (forward.go), over
-// mutual TLS, with the certificate that the user has shown here. The other node
-// judges that certificate itself, so that its own rules say what the user may do.
-// It believes this node that it was shown, and a certificate is no secret: whoever has
-// a node's key can name any user whose certificate that node has seen. So whoever is
-// carried counts as an operator at most, and what is for administrators is asked of the
-// node itself.
+// A request for another node is forwarded by srrd (forward.go), over mutual TLS, with the certificate that the user has
+// presented here. The other node verifies that certificate and applies its own rules. It has to trust this node that
+// the user holds the key, so a stolen node key can impersonate any user whose certificate that node has seen. Forwarded
+// users therefore have at most the operator role; administrators must connect to the node itself.
 //
-// Of a user who has logged in by a token there is nothing to be judged there: the
-// other node takes this one's word for who it is.
+// A user who has logged in with a token has no certificate: the other node trusts the identity that this node asserts.
 const (
 	UserHeader = "Srr-User" // certificates, base64 of DER, separated by commas
-	// LoginHeader is ROLE NAME VIA of a user who has shown none.
+	// LoginHeader is ROLE NAME VIA of a user without a certificate.
 	LoginHeader = "Srr-Login"
-	FromHeader  = "Srr-From" // where the user came from
-	// RequestHeader marks a request as that of a program, which a foreign page cannot send.
+	FromHeader  = "Srr-From" // the user's address
+	// RequestHeader marks an API request. A cross-site page cannot set it.
 	RequestHeader = "Srr-Request"
 )
 
-// Identity judges certificates.
+// Identity verifies certificates.
 type Identity interface {
-	// User is who the certificate of a connection belongs to. An error: nobody.
+	// User authenticates the client of a connection as a user.
 	User(tls.ConnectionState) (identity.User, error)
-	// Node is which node of the cluster it belongs to, if it does.
+	// Node authenticates the client as a node of the cluster.
 	Node(tls.ConnectionState) (name string, ok bool)
-	// ClientTLS is the configuration of a connection to a node's console: nobody else may answer.
+	// ClientTLS returns the configuration for a connection that only that node's console may answer.
 	ClientTLS(node routerid.ID) *tls.Config
 }
 
-// Authenticator says who makes a request: the console judges by it what it shows to whom, and srrd
-// once more what it does for whom.
+// Authenticator identifies the user of a request. The console uses it to decide what to show, and srrd again to
+// authorize each request.
 type Authenticator struct {
 	Identity Identity
-	// Session is whose session this is.
+	// Session returns the user of a session.
 	Session func(ctx context.Context, secret string) (identity.User, error)
 }
 
-// User is who is at the other end, or whose request a node brings from there.
+// User returns the client's user or, if the client is a node, the user whose request it forwards.
 func (j *Authenticator) User(r *http.Request) (identity.User, error) {
 	if node, ok := j.Identity.Node(*r.TLS); ok {
 		return j.brought(r, node)
@@ -64,7 +60,7 @@ func (j *Authenticator) User(r *http.Request) (identity.User, error) {
 	return user, err
 }
 
-// brought is the user whose request a node brings.
+// brought returns the user of a request that a node forwards.
 func (j *Authenticator) brought(r *http.Request, node string) (identity.User, error) {
 	shown, said := r.Header.Get(UserHeader), r.Header.Get(LoginHeader)
 	isAPI := strings.HasPrefix(r.URL.Path, "/"+api.Version+"/")
@@ -86,7 +82,7 @@ func (j *Authenticator) brought(r *http.Request, node string) (identity.User, er
 	return user, nil
 }
 
-// vouchedFor is a user of whom only the node that brings them knows anything.
+// vouchedFor parses a user without a certificate, whose identity only the forwarding node asserts.
 func vouchedFor(said, node string) (identity.User, error) {
 	words := strings.SplitN(said, " ", 3)
 	words = append(words, "", "")
@@ -101,7 +97,7 @@ func vouchedFor(said, node string) (identity.User, error) {
 	return identity.User{Name: words[1], Role: min(role, identity.Operator), Via: via, Token: true, Node: node}, nil
 }
 
-// CallerOf is a user in the words of the API.
+// CallerOf converts a user to the API's caller.
 func CallerOf(u identity.User, from string) apiserver.Caller {
 	c := apiserver.Caller{Name: u.Name, From: from, Via: fmt.Sprintf("%s, %s", u.Role, u.Via), Node: cmp.Or(u.Node, u.Teller)}
 	if u.Role >= identity.Operator {
@@ -110,7 +106,7 @@ func CallerOf(u identity.User, from string) apiserver.Caller {
 	return c
 }
 
-// originOf is where a request comes from, also if a node brings it.
+// originOf describes the client's address, including the one that a forwarding node reports.
 func originOf(r *http.Request, user identity.User) string {
 	if told := r.Header.Get(FromHeader); told != "" && user.Node != "" {
 		return r.RemoteAddr + ", which says " + api.Truncate(api.Visible(told), 64)
@@ -118,7 +114,7 @@ func originOf(r *http.Request, user identity.User) string {
 	return r.RemoteAddr
 }
 
-// asker is whose question srrd answers.
+// asker is the authenticated user of a request to srrd.
 type asker struct {
 	identity.User
 	// shown is the connection with the user's certificate.
@@ -132,11 +128,10 @@ func askerOf(ctx context.Context) *asker {
 	return a
 }
 
-// itself is the console when it asks for nobody: for pages that many watch, which are made
-// once for all of them. It may see what every viewer sees.
+// itself is the identity of the console's own requests, for live pages that are rendered once for many viewers.
 var itself = identity.User{Name: "console", Role: identity.Viewer, Via: "the console itself"}
 
-// guard lets in whose bearer may do what a route is for; without a role it is for nobody.
+// guard admits users with at least the role. A route without a role admits no user.
 func (s *Server) guard(role identity.Role, next http.HandlerFunc) http.HandlerFunc {
 	return s.open(func(w http.ResponseWriter, r *http.Request) {
 		user, err := itself, error(nil)
@@ -155,14 +150,14 @@ func (s *Server) guard(role identity.Role, next http.HandlerFunc) http.HandlerFu
 	})
 }
 
-// bearer judges who has made the console ask.
+// bearer authenticates the console's client.
 func (s *Server) bearer(r *http.Request) (identity.User, error) {
 	s.judging <- struct{}{}
 	defer func() { <-s.judging }()
 	return s.judge.User(r)
 }
 
-// open lets everybody in.
+// open admits every client.
 func (s *Server) open(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if err := restore(r); err != nil {
@@ -173,7 +168,7 @@ func (s *Server) open(next http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
-// user says whose session it is that the bearer has.
+// user responds with the authenticated user.
 func (s *Server) user(w http.ResponseWriter, r *http.Request) {
 	s.opt.API.Respond(w, r, askerOf(r.Context()).User, nil)
 }

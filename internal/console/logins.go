@@ -14,22 +14,21 @@ import (
 	"srr/internal/identity/login"
 )
 
-// Who can show no certificate logs in by a token that somebody made for them
-// (srrctl login new). Their browser then has a cookie instead. Tokens and sessions are here, so
-// that they outlive a console that has ended.
+// A user without a certificate logs in with a one-time token (srrctl login new) and gets a session cookie. Tokens and
+// sessions are kept in srrd, so that they survive a restart of the console process.
 
-// LogIn is a token that somebody has typed.
+// LogIn is the body of a login request.
 type LogIn struct {
 	Token string `json:"token"`
 }
 
-// Session is what their browser shows from then on.
+// Session is the response to a login: the cookie's value and lifetime.
 type Session struct {
 	Secret string        `json:"secret"`
 	Lasts  time.Duration `json:"lasts"`
 }
 
-// logIn takes a token and begins a session. One that the browser had ends.
+// logIn exchanges a token for a session, and ends the browser's previous session.
 func (s *Server) logIn(w http.ResponseWriter, r *http.Request) {
 	var in LogIn
 	if err := apiserver.ReadJSON(maxLogIn, w, r, &in); err != nil {
@@ -72,8 +71,7 @@ func (s *Server) logOut(w http.ResponseWriter, r *http.Request) {
 	s.opt.API.Respond(w, r, struct{}{}, nil)
 }
 
-// byCertificate refuses who has logged in by a token: they could make tokens for
-// themselves for ever.
+// byCertificate refuses users who have logged in with a token: they could extend their access indefinitely.
 func (s *Server) byCertificate(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if askerOf(r.Context()).Token {
@@ -84,7 +82,7 @@ func (s *Server) byCertificate(next http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
-// granter makes tokens for the API, in its words.
+// granter adapts the session store to the API.
 type granter struct{ s *Server }
 
 // Grant implements apiserver.SessionStore.
@@ -94,7 +92,7 @@ func (g granter) Grant(ctx context.Context, by string, r api.LoginRequest) (api.
 		return api.LoginToken{}, &api.Refusal{Rule: "login", Text: err.Error()}
 	}
 	maker := ""
-	if a := askerOf(ctx); a != nil { // and not root, by the socket
+	if a := askerOf(ctx); a != nil { // nil for root on the Unix socket
 		maker = ChainOf(a.shown.PeerCertificates)
 	}
 	token, expires, err := g.s.opt.Sessions.Issue(time.Now(), login.Grant{
@@ -114,7 +112,7 @@ func (g granter) Grant(ctx context.Context, by string, r api.LoginRequest) (api.
 	return t, nil
 }
 
-// reachable is how browsers reach this console.
+// reachable returns the address at which browsers reach this console.
 func (s *Server) reachable(at string) string {
 	if s.opt.Credentials == nil {
 		return at
@@ -123,7 +121,7 @@ func (s *Server) reachable(at string) string {
 	return p.Reachable(at)
 }
 
-// mayGrant reports whether who made a token could do so now.
+// mayGrant reports whether the issuer of a token is still an administrator.
 func (s *Server) mayGrant(maker string) bool {
 	if maker == "" {
 		return true
@@ -136,7 +134,7 @@ func (s *Server) mayGrant(maker string) bool {
 	return err == nil && u.Role >= identity.Administrator
 }
 
-// span is so many seconds; what is no sensible number is out of bounds.
+// span converts seconds to a duration. An implausible value yields 0, which a grant rejects.
 func span(seconds float64) time.Duration {
 	if seconds > 0 && seconds < 1e6 {
 		return time.Duration(seconds * float64(time.Second))
@@ -156,8 +154,8 @@ func (g granter) Logins() []api.Login {
 // EndLogins implements apiserver.SessionStore.
 func (g granter) EndLogins(name string) int { return g.s.opt.Sessions.Revoke(time.Now(), name) }
 
-// Origin is what counts as one of an address and port: of IPv6 a /64. What is none counts as
-// one, too.
+// Origin returns the rate-limiting key of an address and port: the address, or for IPv6 its /64. All unparsable
+// addresses share one key.
 func Origin(address string) netip.Prefix {
 	at, err := netip.ParseAddrPort(address)
 	if err != nil {

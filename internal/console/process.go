@@ -10,7 +10,7 @@ import (
 
 var startedAt = time.Now()
 
-// Metric is a number about a process.
+// Metric is a process metric.
 type Metric struct {
 	Name  string  `json:"name"`
 	Kind  string  `json:"kind"` // gauge or counter
@@ -18,7 +18,7 @@ type Metric struct {
 	Value float64 `json:"value"`
 }
 
-// Process is about this one, under the names that everybody uses.
+// Process returns the metrics of this process, under the standard Prometheus names.
 func Process() []Metric {
 	all := []Metric{
 		{"process_start_time_seconds", "gauge", "Start time of the process.", float64(startedAt.UnixMilli()) / 1000},

@@ -9,10 +9,9 @@ import (
 	"srr/internal/identity/enrol"
 )
 
-// Who may ask srrd for what is in this file and nowhere else. A route that is not here does
-// not exist.
+// This file is the complete list of the routes that srrd serves to the console, with their roles.
 
-// Roles says who may use which path of the API.
+// Roles is the minimum role for each route of the API.
 var Roles = map[string]identity.Role{
 	"GET /v1/snapshot":     identity.Viewer,
 	"GET /v1/watch":        identity.Viewer,
@@ -28,7 +27,7 @@ var Roles = map[string]identity.Role{
 	"GET /v1/status":       identity.Viewer,
 	"GET /v1/quorum":       identity.Viewer,
 	"POST /v1/commands":    identity.Operator,
-	"POST /v1/what-if":     identity.Operator, // each takes a processor for a while
+	"POST /v1/what-if":     identity.Operator, // each occupies a CPU for a while
 	"GET /v1/survives":     identity.Operator,
 
 	"GET /v1/logins":      identity.Administrator,
@@ -40,14 +39,14 @@ var Roles = map[string]identity.Role{
 	"POST /v1/mirrors":    identity.Administrator,
 }
 
-// route is any path with who may use it.
+// route is a handler with its minimum role.
 type route struct {
 	pattern string
 	role    identity.Role
 	handle  http.HandlerFunc
 }
 
-// routes are for users, who may ask by the console.
+// routes are the routes for authenticated users.
 func (s *Server) routes() []route {
 	within := func(answer func(*http.Request) (any, error)) http.HandlerFunc {
 		return s.opt.API.Limit(s.places, answer)
@@ -74,8 +73,8 @@ func (s *Server) routes() []route {
 	return rs
 }
 
-// openRoutes are for the console itself, and for strangers, whose token or certificate says
-// there what they may.
+// openRoutes need no role. They serve the console itself, and clients whose token or node certificate the handler
+// checks.
 func (s *Server) openRoutes() []apiserver.Route {
 	return []apiserver.Route{
 		{Pattern: "GET /v1/console/terms", Handle: s.terms},
@@ -104,7 +103,7 @@ func (s *Server) handler() http.Handler {
 	return mux
 }
 
-// forNodes is for what nodes ask each other, and nobody else.
+// forNodes admits only nodes of the cluster.
 func (s *Server) forNodes(next http.Handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if next == nil {

@@ -15,9 +15,8 @@ import (
 	"srr/internal/identity/login"
 )
 
-// TestEveryQuestionIsJudged: whatever the console thinks of who has made it ask, srrd answers
-// nobody what is for more than they are. The console itself is a viewer, and no role can be
-// claimed.
+// TestEveryQuestionIsJudged: srrd enforces the role of every route, whatever the console has decided. The console
+// itself is a viewer, and no role can be claimed.
 func TestEveryQuestionIsJudged(t *testing.T) {
 	p := identitytest.New(t, "prod")
 	fake, log := apitest.NewFake(), slog.New(slog.DiscardHandler)

@@ -27,13 +27,13 @@ type Router interface {
 // Daemons are the routing daemons that can be asked.
 var Daemons = []string{"ospfd", "zebra", "bfdd"}
 
-// Show asks for what a daemon prints.
+// Show is a request to run a show command.
 type Show struct {
 	Daemon  string `json:"daemon"`
 	Command string `json:"command"`
 }
 
-// Shown is what it has printed, or the beginning of that.
+// Shown is the output of a show command, possibly truncated.
 type Shown struct {
 	Output []byte `json:"output"`
 	Cut    bool   `json:"cut,omitempty"`
@@ -79,17 +79,15 @@ func (s *Server) run(ctx context.Context, q *Show) ([]byte, error) {
 	return s.opt.Router.Show(ctx, q.Daemon, q.Command)
 }
 
-// operatorsShow are the words after `show` whose answers hold no password and no key, in any
-// release of FRR. They must stand there in full: the daemons take any beginning of a word for
-// the word, and other words print the configuration (running-config, yang).
+// operatorsShow are the words after `show` whose output holds no password or key, in any release of FRR. They must be
+// spelled out: the daemons accept abbreviations, and other words print the configuration (running-config, yang).
 var operatorsShow = []string{
 	"access-list", "bfd", "debugging", "event", "interface", "ip", "ipv6", "memory", "modules", "mpls", "nexthop-group",
 	"prefix-list", "pseudowire", "route-map", "router-id", "thread", "version", "vrf", "work-queues", "zebra",
 }
 
-// checkShow refuses what is not one show command. The command goes to the
-// daemon's socket as it is, and no shell ever sees it; a pipe would be a second
-// program, in the daemon.
+// checkShow accepts only a single show command. It goes to the daemon's socket verbatim, without a shell; a pipe would
+// start a second program in the daemon.
 func checkShow(command string, role identity.Role) error {
 	if err := checkLine(command); err != nil {
 		return err
@@ -107,7 +105,7 @@ func checkShow(command string, role identity.Role) error {
 	return nil
 }
 
-// checkLine refuses what is not one line for a daemon.
+// checkLine accepts only one short line of printable ASCII.
 func checkLine(line string) error {
 	switch {
 	case len(line) > maxCommand:
@@ -118,22 +116,22 @@ func checkLine(line string) error {
 	return nil
 }
 
-// Setting is one line, for one place of a daemon's configuration.
+// Setting is one configuration line for a daemon. Place is its configuration context.
 type Setting struct {
 	Daemon string `json:"daemon"`
 	Place  string `json:"place"`
 	Line   string `json:"line"`
 }
 
-// Anywhere is the place of a line that stands in none.
+// Anywhere is the context of a top-level line.
 const Anywhere = "top level"
 
-// Places are where a line can go: what opens them is sent to the daemon before it.
+// Places lists the configuration contexts. The command that enters one is sent before the line.
 func Places() []string {
 	out := []string{Anywhere, "router ospf", "bfd"}
 	all, err := net.Interfaces()
 	if err != nil {
-		return out // they are of use without them
+		return out // still useful without the interfaces
 	}
 	for i := range all {
 		if name := all[i].Name; checkLine(name) == nil && !strings.ContainsAny(name, " |>;") {
@@ -143,7 +141,7 @@ func Places() []string {
 	return out
 }
 
-// set gives a line to a daemon. What is in force changes, and no file.
+// set applies a line to a daemon's running configuration. No file changes.
 func (s *Server) set(r *http.Request) (any, error) {
 	var q Setting
 	if err := apiserver.ReadJSON(maxLogIn, nil, r, &q); err != nil {
@@ -184,11 +182,11 @@ func (s *Server) configure(ctx context.Context, q *Setting) error {
 	return s.opt.Router.Configure(ctx, q.Daemon, lines...)
 }
 
-// leaving are words that do not configure, but leave the place or run something else
-// in the middle of it. The daemons take any beginning of a word for the word.
+// leaving are the commands that leave the configuration context or run something else. The daemons accept
+// abbreviations.
 var leaving = []string{"do", "end", "exit", "quit", "configure", "write", "copy"}
 
-// checkSetting refuses what is not one line of a configuration.
+// checkSetting accepts only a single configuration line.
 func checkSetting(line string) error {
 	if err := checkLine(line); err != nil {
 		return err
@@ -208,11 +206,10 @@ func checkSetting(line string) error {
 	return nil
 }
 
-// keyWords are those behind which keys and passwords stand.
+// keyWords precede keys and passwords.
 var keyWords = []string{"authentication-key", "message-digest-key", "key", "key-string", "md5", "password", "secret"}
 
-// discreet is a line as others may read it, in the audit trail: without keys and
-// passwords. A beginning of such a word counts, as the daemons take it.
+// discreet removes keys and passwords from a line, for the audit trail. Abbreviated keywords match, as in the daemons.
 func discreet(line string) string {
 	words := strings.Fields(line)
 	for i, w := range words[:max(len(words)-1, 0)] {

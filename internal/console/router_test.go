@@ -47,7 +47,7 @@ func TestOnlyOneConfigurationLine(t *testing.T) {
 	}
 }
 
-// TestKeysAreNotWrittenDown, however they are abbreviated.
+// TestKeysAreNotWrittenDown: keys are redacted from the audit trail, however their keywords are abbreviated.
 func TestKeysAreNotWrittenDown(t *testing.T) {
 	for line, want := range map[string]string{
 		"ip ospf cost 20": "ip ospf cost 20", "area 0 authentication": "area 0 authentication", "passive-interface eth0": "passive-interface eth0",

@@ -19,39 +19,38 @@ import (
 )
 
 const (
-	// maxQuestions is how many slow questions of one rank are answered at once. The console
-	// asks half as many.
+	// maxQuestions bounds the concurrent slow requests per priority. The console sends half as many.
 	maxQuestions = 8
-	// questionTimeout is how long one may take.
+	// questionTimeout bounds one slow request.
 	questionTimeout = 50 * time.Second
 )
 
-// Surveyor draws the network.
+// Surveyor reports the network topology.
 type Surveyor interface {
-	// Survey is the network, and the ways from a router to addresses.
+	// Survey returns the topology, and the paths from a router to addresses.
 	Survey(ctx context.Context, from routerid.ID, to ...netip.Addr) (api.Survey, error)
 }
 
-// Credentials has the certificate that the console shows, and its key.
+// Credentials provides the console's trust bundle, and signs with its key.
 type Credentials interface {
 	TrustBundle() identity.TrustBundle
-	Changes() uint64 // of the papers
+	Changes() uint64 // counts changes of the trust bundle
 	SignHandshake(identity.Handshake) ([]byte, error)
 }
 
-// Options are what the console can ask for.
+// Options are the backends of a Server.
 type Options struct {
 	API         *apiserver.Server
 	Snapshot    func() api.Snapshot
 	Surveyor    Surveyor
 	Identity    Identity
-	Credentials Credentials         // nil: the console is no process of its own
+	Credentials Credentials // nil: the console is not a separate process
 	Sessions    *login.SessionStore // of users without a certificate
-	Enrol       http.Handler        // answers nodes that have a token and no certificate yet
-	ServeCRLs   http.Handler        // shows other nodes what was revoked
-	ReceiveCRLs http.Handler        // hears from them that there is more
-	Renew       http.Handler        // gives other nodes new certificates
-	Certify     http.Handler        // gives them certificates for their consoles
+	Enrol       http.Handler // enrols nodes that have a token and no certificate yet
+	ServeCRLs   http.Handler // serves CRLs to other nodes
+	ReceiveCRLs http.Handler // accepts their CRLs
+	Renew       http.Handler // renews their certificates
+	Certify     http.Handler // issues their console certificates
 	// Configurator changes the services of this node; nil: it is not allowed to.
 	Configurator Configurator
 	Router       Router // nil: there are no routing daemons to talk to
@@ -63,17 +62,17 @@ type Options struct {
 type Server struct {
 	opt        Options
 	judge      Authenticator
-	secret     [32]byte // of the tokens in forms
+	secret     [32]byte // HMAC key of the CSRF tokens
 	places     *apiserver.Limiter
 	forwarding *apiserver.Limiter
 	judging    chan struct{}
 }
 
-// maxJudging is how many certificates are looked at together. srrd's loop would wait behind more,
-// and a console that somebody has broken into may send any number.
+// maxJudging bounds concurrent certificate verifications. More would take CPU from srrd's event loop, and a compromised
+// console may request any number.
 const maxJudging = 2
 
-// New makes a server, and lets the API make tokens for the login, and change services.
+// New returns a server, and enables login tokens and service editing in the API.
 func New(o Options) *Server {
 	s := &Server{opt: o, places: apiserver.NewLimiter(maxQuestions), forwarding: apiserver.NewLimiter(maxForwarded), judging: make(chan struct{}, maxJudging)}
 	s.judge = Authenticator{Identity: o.Identity, Session: func(_ context.Context, secret string) (identity.User, error) {
@@ -85,15 +84,15 @@ func New(o Options) *Server {
 	return s
 }
 
-// Settings are what the console must know before it can begin, and what changes of that.
+// Settings are streamed to the console, which needs them before it can serve. Papers is the trust bundle.
 type Settings struct {
 	Papers identity.TrustBundle `json:"papers"`
-	Secret []byte               `json:"secret"` // of the tokens in forms: they stay good when the console ends
+	Secret []byte               `json:"secret"` // HMAC key of the CSRF tokens, which survive a restart of the console
 	Edit   bool                 `json:"edit"`   // services may be changed here
 	BGP    bool                 `json:"bgp"`    // host routes are announced by BGP
 }
 
-// Settings are those of now.
+// Settings returns the current settings.
 func (s *Server) Settings() Settings {
 	t := Settings{Secret: s.secret[:], Edit: s.opt.Configurator != nil, BGP: s.opt.BGP}
 	if s.opt.Credentials != nil {
@@ -102,10 +101,10 @@ func (s *Server) Settings() Settings {
 	return t
 }
 
-// changesEvery is how often it is looked whether there are new papers.
+// changesEvery is how often the trust bundle is polled for changes.
 const changesEvery = time.Second
 
-// terms sends them, and again when they change.
+// terms streams the Settings, again after each change.
 func (s *Server) terms(w http.ResponseWriter, r *http.Request) {
 	out := apiserver.NewStream(w, r)
 	defer out.Close()
@@ -125,7 +124,7 @@ func (s *Server) terms(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// Signature is an answer to an identity.Handshake.
+// Signature is the response to an identity.Handshake.
 type Signature struct {
 	Signature []byte `json:"signature"`
 }
@@ -140,8 +139,7 @@ func (s *Server) sign(w http.ResponseWriter, r *http.Request) {
 	s.opt.API.Respond(w, r, out, err)
 }
 
-// BindingHeader has what binds an enrolment to the connection that the console has with the
-// node, as base64.
+// BindingHeader carries, in base64, the channel binding of the enrolling node's connection to the console.
 const BindingHeader = "Srr-Binding"
 
 func (s *Server) enrol(w http.ResponseWriter, r *http.Request) {
@@ -153,13 +151,13 @@ func (s *Server) enrol(w http.ResponseWriter, r *http.Request) {
 	s.opt.Enrol.ServeHTTP(w, r.WithContext(enrol.WithBinding(r.Context(), binding)))
 }
 
-// Ways are those to be drawn into a survey: from a router to addresses.
+// Ways selects the paths that a survey includes: from a router to addresses.
 type Ways struct {
 	From routerid.ID  `json:"from,omitzero"`
 	To   []netip.Addr `json:"to,omitempty"`
 }
 
-// maxWays bounds a question for ways: some 10,000 addresses.
+// maxWays bounds the body of a survey request: some 10,000 addresses.
 const maxWays = 512 << 10
 
 func (s *Server) survey(r *http.Request) (any, error) {
@@ -172,7 +170,7 @@ func (s *Server) survey(r *http.Request) (any, error) {
 	return s.opt.Surveyor.Survey(ctx, q.From, q.To...)
 }
 
-// ForwardedCommand is a command that the console has carried to another node.
+// ForwardedCommand is a command that the console has forwarded to another node.
 type ForwardedCommand struct {
 	Node    string `json:"node"`
 	What    string `json:"what"`
@@ -180,7 +178,7 @@ type ForwardedCommand struct {
 	Result  string `json:"result"`
 }
 
-// carried writes it down.
+// carried adds a ForwardedCommand to the audit trail.
 func (s *Server) carried(w http.ResponseWriter, r *http.Request) {
 	var c ForwardedCommand
 	err := apiserver.ReadJSON(maxLogIn, w, r, &c)

@@ -13,27 +13,26 @@ import (
 	"srr/internal/identity/login"
 )
 
-// SessionsPath is where nodes tell each other who has logged in by a token, and whose session was
-// ended, so that it is good, or ended, on all of them (package login).
+// SessionsPath is where nodes replicate login sessions and their ends to each other (package login).
 const SessionsPath = "/api/v1/sessions"
 
-// told is a part of what a node tells.
+// told is the body of one request to SessionsPath.
 type told struct {
 	Sessions []login.SharedSession `json:"sessions,omitempty"`
 	Ended    []login.Ended         `json:"ended,omitempty"`
 }
 
-// What fits into one request: a session has up to five certificates.
+// Limits of one request. A session has up to five certificates.
 const (
 	maxTold  = 64 << 10
 	perTold  = 5
 	endsTold = 500
 )
 
-// SessionsState grows with each change of Sessions. It is 0 before somebody has logged in.
+// SessionsState increases with each change of Sessions. It is 0 before the first login.
 func (s *Server) SessionsState() uint64 { return s.opt.Sessions.Changes() }
 
-// Sessions are what another node has to be told, in parts.
+// Sessions returns the request bodies that replicate the sessions to a node.
 func (s *Server) Sessions(node routerid.ID) (parts [][]byte) {
 	sessions, ended := s.opt.Sessions.Export(time.Now(), node.String())
 	for part := range slices.Chunk(sessions, perTold) {
@@ -46,16 +45,16 @@ func (s *Server) Sessions(node routerid.ID) (parts [][]byte) {
 }
 
 func encode(t told) []byte {
-	b, _ := json.Marshal(t) // it has nothing that cannot be
+	b, _ := json.Marshal(t) // cannot fail for these types
 	return b
 }
 
-// hearSessions takes what another node tells. Its sessions end with its certificate, and with that
-// of who made the token.
+// hearSessions imports another node's sessions. They stay valid only as long as that node's certificate and that of the
+// token's issuer.
 func (s *Server) hearSessions(w http.ResponseWriter, r *http.Request) {
 	var in told
 	err := apiserver.ReadJSON(maxTold, w, r, &in)
-	node, _ := s.opt.Identity.Node(*r.TLS) // forNodes has looked
+	node, _ := s.opt.Identity.Node(*r.TLS) // checked by forNodes
 	by := *r.TLS
 	s.opt.Sessions.ImportEnded(time.Now(), in.Ended)
 	for i := range in.Sessions {

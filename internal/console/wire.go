@@ -11,16 +11,15 @@ import (
 	"srr/internal/api/apiserver"
 )
 
-// The console and srrd have one connection, which has no name that anybody else could find:
-// both ends are inherited. It speaks HTTP/2, so that many ask at once and nobody waits behind
-// who does not read.
+// The console and srrd share one unnamed connection, whose ends are inherited. It carries HTTP/2, so that requests are
+// concurrent and a stalled reader blocks no other.
 
 const (
-	// maxStreams is more than the console lets in (package web, limits_conn.go).
+	// maxStreams exceeds the number of requests that the console admits (package web).
 	maxStreams = 2048
-	// streamBuffer is how much of an answer waits in the console for who reads it slowly.
+	// streamBuffer is how much of a response the console buffers for a slow client.
 	streamBuffer = 64 << 10
-	// frozenAfter is how long the console may be silent before it is asked whether it lives.
+	// frozenAfter is how long the console may be silent before it is pinged.
 	frozenAfter = 10 * time.Second
 	maxHeader   = 64 << 10 // two chains of certificates
 )
@@ -31,7 +30,7 @@ func unencrypted() *http.Protocols {
 	return p
 }
 
-// Connect is how the console asks by its end of the connection.
+// Connect returns the console's transport over its end of the connection.
 func Connect(ctx context.Context, c net.Conn) (http.RoundTripper, error) {
 	t := http.Transport{
 		Protocols: unencrypted(), DisableCompression: true,
@@ -41,7 +40,7 @@ func Connect(ctx context.Context, c net.Conn) (http.RoundTripper, error) {
 	return t.NewClientConn(ctx, "http", "srrd:80")
 }
 
-// Serve answers at the other end until ctx or the connection ends.
+// Serve serves srrd's end until ctx or the connection ends.
 func (s *Server) Serve(ctx context.Context, c net.Conn) error {
 	l := newSingle(c)
 	srv := &http.Server{

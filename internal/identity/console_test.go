@@ -21,7 +21,7 @@ func serving(c tls.Certificate) *tls.Config {
 	return &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{c}, SessionTicketsDisabled: true}
 }
 
-// A console certificate is no node's, neither for a client nor for a server.
+// A console certificate does not authenticate a node, as client or as server.
 func TestConsoleIsNoNode(t *testing.T) {
 	p := identitytest.New(t, "prod")
 	console, n2 := p.Console(p.Node("n1", 1)), p.Store("n2", 2)
@@ -82,7 +82,7 @@ func (h *consoleHost) certify() {
 	h.must(h.Install(cert))
 }
 
-// process is the store of a console process that has the papers of this moment.
+// process returns the store of a console process with the current trust bundle.
 func (h *consoleHost) process() *identity.Store {
 	s := identity.New(identity.StoreOptions{})
 	h.must(s.Adopt(h.TrustBundle(), h.SignHandshake))
@@ -96,8 +96,7 @@ func (h *consoleHost) lendsNodeKey() bool {
 	return err == nil
 }
 
-// With its own certificate a console is a console for everybody, a node for nobody, and is revoked
-// with its node.
+// A console with its own certificate is accepted as a console, never as a node, and is revoked with its node.
 func TestConsoleWithItsOwnCertificate(t *testing.T) {
 	h := newConsoleHost(t, ca.ValidNode)
 	dir2 := h.pki.Node("n2", 2)

@@ -15,8 +15,8 @@ import (
 	"srr/internal/identity/identitytest"
 )
 
-// TestAskHearsARefusal: a node that others no longer take is told that, whenever their
-// word comes, and not that a connection was closed.
+// TestAskHearsARefusal: a rejected node gets the TLS alert as its error, whenever that arrives, rather than a closed
+// connection.
 func TestAskHearsARefusal(t *testing.T) {
 	p := identitytest.New(t, "main")
 	dir, n2 := p.Node("n1", 1), p.Store("n2", 2)

@@ -60,7 +60,7 @@ func TestHolders(t *testing.T) {
 	}
 }
 
-// Whatever a CA signed: what is read is what would have been written.
+// Whatever HolderOf accepts is exactly what Holder.URIs would write.
 func FuzzHolderOf(f *testing.F) {
 	f.Add("srr://main/node/n1 srr://main/router/10.0.0.1")
 	f.Add("srr://main/user/a.b@example.org srr://main/role/operator x:y")

@@ -8,7 +8,7 @@ import (
 	"srr/internal/identity/identitytest"
 )
 
-// TestHoldings: what a node has, its own first, with who it is for and until when.
+// TestHoldings: the node's own certificates come first, with their names and expiry.
 func TestHoldings(t *testing.T) {
 	p := identitytest.New(t, "shop")
 	all := p.Store("n1", 0x0a000001).Inventory()

@@ -38,7 +38,7 @@ func runFor(t *testing.T, s *identity.Store, d time.Duration) {
 	s.Run(ctx)
 }
 
-// shown is the state of a connection with the owner of a directory.
+// shown returns the state of a connection with the owner of a directory.
 func shown(t *testing.T, dir string) tls.ConnectionState {
 	t.Helper()
 	chain, err := identity.ReadCertificates(filepath.Join(dir, identity.FileNode))

@@ -11,8 +11,8 @@ import (
 	"srr/internal/identity/identitytest"
 )
 
-// TestPapers: who has them, and no key, is a server while srrd signs, never a client, and
-// judges others as the store does.
+// TestPapers: a process with the bundle and no key acts as a server while srrd signs, never as a client, and verifies
+// peers as the store does.
 func TestPapers(t *testing.T) {
 	p := identitytest.New(t, "prod")
 	dir := p.Node("n1", 1)

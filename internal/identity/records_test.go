@@ -21,7 +21,7 @@ import (
 	"srr/internal/identity/identitytest"
 )
 
-// The keys of records, from the CA's files to the verdict.
+// Record keys work end to end, from the CA's files to verification.
 func TestRecordKeys(t *testing.T) {
 	p := identitytest.New(t, "main")
 	a, b := p.Store("n1", 1), p.Store("n2", 2)
@@ -68,7 +68,7 @@ func block(t *testing.T, path string) []byte {
 	return b.Bytes
 }
 
-// A revoked key is none, for everybody who has the list.
+// Every node with the CRL rejects a revoked key.
 func TestRevokedRecordKey(t *testing.T) {
 	p := identitytest.New(t, "main")
 	dir := p.Node("n1", 1)
@@ -90,8 +90,8 @@ func TestRevokedRecordKey(t *testing.T) {
 	}
 }
 
-// The files may come after srrd; then they must not vanish again: a node that
-// signs no more is none for the others.
+// The files may appear after srrd has started. If they then vanish, the keys are kept: the other nodes ignore a node
+// that stops signing.
 func TestFilesComeAndGo(t *testing.T) {
 	p := identitytest.New(t, "main")
 	dir := filepath.Join(t.TempDir(), "pki")
@@ -114,7 +114,7 @@ func TestFilesComeAndGo(t *testing.T) {
 	}
 }
 
-// What was revoked spreads from node to node, and nobody can take it back.
+// Revocations spread from node to node, and cannot be undone.
 func TestListsSpread(t *testing.T) {
 	p := identitytest.New(t, "main")
 	dir := p.Node("n1", 1)
@@ -166,7 +166,7 @@ func TestListsSpread(t *testing.T) {
 	}
 }
 
-// Ask reaches the node that it means, over TLS, and follows nobody elsewhere.
+// RequestNode reaches only the intended node, over TLS, and follows no redirect.
 func TestFetchLists(t *testing.T) {
 	p := identitytest.New(t, "main")
 	dir := p.Node("n1", 1)

@@ -17,8 +17,8 @@ import (
 	"srr/internal/identity/identitytest"
 )
 
-// Files that change are read again by themselves; what does not fit together is
-// told once and changes nothing; what ends soon is told once a day.
+// Changed files are reloaded. Inconsistent ones are reported once and change nothing. An approaching expiry is reported
+// once a day.
 func TestRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := identitytest.New(t, "main")

@@ -22,7 +22,7 @@ import (
 	"srr/internal/identity/identitytest"
 )
 
-// shake connects a client to a server and returns what the server knows then.
+// shake connects a client to a server and returns the server's connection state.
 func shake(t *testing.T, server, client *tls.Config) (tls.ConnectionState, error) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -128,7 +128,7 @@ func pair(t *testing.T, dir, cert, key string) tls.Certificate {
 	return c
 }
 
-// Whom the certificates of several CAs let in, and as whom.
+// Certificates of several CAs map to the expected users and roles.
 func TestWhoIsWho(t *testing.T) {
 	p, other := identitytest.New(t, "main"), identitytest.New(t, "main")
 	accepted, unknown := newForeign(t, "Example"), newForeign(t, "Example")
@@ -157,7 +157,7 @@ func TestWhoIsWho(t *testing.T) {
 	nothing := func(*x509.Certificate) {}
 	for name, c := range map[string]struct {
 		certs []tls.Certificate
-		user  string // as ROLE NAME; empty: nobody
+		user  string // as ROLE NAME; empty: rejected
 		node  string
 		err   string // of the handshake, or of User
 	}{
@@ -240,7 +240,7 @@ func caKey(t *testing.T, p *identitytest.PKI) any {
 	return key
 }
 
-// Nodes speak to the node that they mean, and to nobody else.
+// A node connects only to the intended node.
 func TestNodeToNode(t *testing.T) {
 	p := identitytest.New(t, "main")
 	a, b := p.Store("n1", 1), p.Store("n2", 2)
@@ -267,7 +267,7 @@ func TestNodeToNode(t *testing.T) {
 	}
 }
 
-// A ticket would let somebody in again without looking at the certificate.
+// A session ticket would bypass certificate verification.
 func TestNoResumption(t *testing.T) {
 	p := identitytest.New(t, "main")
 	s := p.Store("n1", 1)
@@ -280,7 +280,7 @@ func TestNoResumption(t *testing.T) {
 	}
 }
 
-// A user who is revoked is nobody on a connection that is open already.
+// A revocation takes effect on an open connection.
 func TestRevokedInTheMiddle(t *testing.T) {
 	p := identitytest.New(t, "main")
 	dir := p.Node("n1", 1)
@@ -302,7 +302,7 @@ func TestRevokedInTheMiddle(t *testing.T) {
 	}
 }
 
-// What cannot be used is refused with the way out, and what was read stays.
+// Unusable files are refused with advice, and the loaded state is kept.
 func TestBadFiles(t *testing.T) {
 	p, other := identitytest.New(t, "main"), identitytest.New(t, "main")
 	for name, c := range map[string]struct {

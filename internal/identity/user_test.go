@@ -14,7 +14,7 @@ import (
 	"srr/internal/identity/identitytest"
 )
 
-// TestUserTLS: a user believes the node that they asked for, and nobody else.
+// TestUserTLS: a user's client accepts only the requested node.
 func TestUserTLS(t *testing.T) {
 	p := identitytest.New(t, "shop")
 	n2 := p.Store("n2", 0x0a000002).ServerTLS()
@@ -73,7 +73,7 @@ func TestUserTLS(t *testing.T) {
 	}
 }
 
-// shakeHands returns what the client thinks of the server.
+// shakeHands returns the client's handshake error.
 func shakeHands(t *testing.T, server, client *tls.Config) error {
 	t.Helper()
 	l, err := tls.Listen("tcp", "127.0.0.1:0", server)
@@ -83,7 +83,7 @@ func shakeHands(t *testing.T, server, client *tls.Config) error {
 	defer l.Close()
 	go func() {
 		if c, err := l.Accept(); err == nil {
-			_ = c.(*tls.Conn).Handshake() // a refusal is the client's
+			_ = c.(*tls.Conn).Handshake() // the client reports any failure
 			c.Close()
 		}
 	}()

@@ -11,7 +11,7 @@ import (
 	"srr/internal/identity/identitytest"
 )
 
-// TestWitness: a witness is believed where votes are asked for, and is nobody everywhere else.
+// TestWitness: a witness is accepted for voting, and nowhere else.
 func TestWitness(t *testing.T) {
 	p := identitytest.New(t, "main")
 	n1, pi := p.Store("n1", 1), p.Store("pi", 0)
@@ -48,7 +48,7 @@ func TestWitness(t *testing.T) {
 	}
 }
 
-// TestWitnessOrNode: the file says what a node is, and its certificate must say the same.
+// TestWitnessOrNode: the certificate's kind must match the configuration.
 func TestWitnessOrNode(t *testing.T) {
 	p := identitytest.New(t, "main")
 	for name, c := range map[string]struct {

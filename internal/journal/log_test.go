@@ -172,8 +172,8 @@ func TestFollow(t *testing.T) {
 	}
 }
 
-// TestFewReadFiles at the same time: the others wait for their turn, but for what is in memory,
-// and whoever takes events slowly keeps nobody waiting.
+// TestFewReadFiles concurrently. Other readers wait unless their events are in memory, and a slow consumer blocks no
+// other.
 func TestFewReadFiles(t *testing.T) {
 	l := mustOpenLog(t, t.TempDir(), LogOptions{})
 	defer closeLog(t, l)

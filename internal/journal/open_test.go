@@ -60,7 +60,7 @@ func (d *slowRewrite) Create(path string) (file, error) {
 	return d.osDisk.Create(path)
 }
 
-// TestEmptyBatchWaitsForTheWriter: a voter learns by an empty batch when what it has found is durable.
+// TestEmptyBatchWaitsForTheWriter: a voter uses an empty batch to learn when the state that it has read is durable.
 func TestEmptyBatchWaitsForTheWriter(t *testing.T) {
 	dir := t.TempDir()
 	s, _ := mustOpen(t, dir)

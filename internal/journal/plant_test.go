@@ -9,8 +9,7 @@ import (
 	"time"
 )
 
-// TestPlantedLinks: whatever somebody has put in the way of what is written, nothing
-// is written through it to elsewhere.
+// TestPlantedLinks: no write follows a link planted at the path of a file.
 func TestPlantedLinks(t *testing.T) {
 	const precious = "precious\n"
 	elsewhere := filepath.Join(t.TempDir(), "shadow")
@@ -34,7 +33,7 @@ func TestPlantedLinks(t *testing.T) {
 		plant(filepath.Join(dir, name))
 		s, _, err := Open(dir, slog.New(slog.DiscardHandler))
 		if err == nil {
-			select { // it is kept, or it is told that it is not
+			select { // either it becomes durable, or an error is reported
 			case <-s.Put(batch("a", "1")):
 			case <-s.Notify():
 			case <-time.After(30 * time.Second):

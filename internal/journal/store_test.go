@@ -141,7 +141,7 @@ func TestEveryTornTail(t *testing.T) {
 	}
 }
 
-// TestNothingLeft: a file system can lose everything that was in a file. That is no new node.
+// TestNothingLeft: a file system can lose a file's whole content. That must not look like a new node.
 func TestNothingLeft(t *testing.T) {
 	for _, left := range []string{"", "\x00", strings.Repeat("\x00", 4096)} {
 		dir := t.TempDir()
@@ -307,8 +307,7 @@ func (f badFile) Sync() error {
 	return f.file.Sync()
 }
 
-// Whatever fails, and however often: what was acknowledged is in the file at
-// every moment, and everything is in it soon after the fault is gone.
+// Under any fault, acknowledged batches are in the file at all times, and all batches soon after the fault ends.
 func TestStoreSurvivesEveryFault(t *testing.T) {
 	for _, op := range []string{"write", "sync", "create", "replace", "open"} {
 		t.Run(op, func(t *testing.T) {

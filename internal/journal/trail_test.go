@@ -35,7 +35,7 @@ func command(user, what string, at time.Duration) (string, string, Event) {
 	return user, what, Event{Time: time.Now().Add(at), Node: "n1", Reason: "command", Detail: user + " (certificate) from 10.0.0.9: " + what}
 }
 
-// TestTrailOfEach: who gives commands again and again pushes out only their own.
+// TestTrailOfEach: a user who floods the trail evicts only their own entries.
 func TestTrailOfEach(t *testing.T) {
 	const size = 512 << 10
 	dir := filepath.Join(t.TempDir(), "commands")
@@ -70,7 +70,7 @@ func TestTrailOfEach(t *testing.T) {
 	}
 }
 
-// TestTrailMerges what one user repeats, and goes on with a file that a crash left torn.
+// TestTrailMerges a user's duplicates, and continues a file that a crash left torn.
 func TestTrailMerges(t *testing.T) {
 	dir := t.TempDir()
 	for life := range 2 {
@@ -124,7 +124,7 @@ func TestTrailEnds(t *testing.T) {
 	}
 }
 
-// TestOneLongListAtATime: slow readers do not hold the whole trail each, and keep nobody from its end.
+// TestOneLongListAtATime: slow readers do not each hold the whole trail, and do not block short queries.
 func TestOneLongListAtATime(t *testing.T) {
 	tr := OpenTrail(t.TempDir(), slog.New(slog.DiscardHandler))
 	tr.Add("anna", "stop", Event{Time: time.Now(), Detail: "anna stop"})

@@ -17,9 +17,9 @@ import (
 	"srr/internal/base/safepath"
 )
 
-// Command is a program that gets the message as JSON on its standard input and in
-// short in its environment. No shell reads its words. It runs as root in a process
-// group of its own, which is killed when its time is over, or when it has ended.
+// Command is a sink that runs a program, without a shell. The program gets the message as JSON on its standard input,
+// and a summary in its environment. It runs as root in its own process group, which is killed on timeout or when the
+// program exits.
 type Command struct {
 	Argv []string // Argv[0] is an absolute path of a program that only root can change
 }
@@ -27,7 +27,7 @@ type Command struct {
 // commandPath is the PATH of the program.
 const commandPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-// maxSaid bounds what is kept of answers, in bytes.
+// maxSaid bounds the retained output or response of a sink, in bytes.
 const maxSaid = 4 << 10
 
 // Send runs the program and waits for its end.
@@ -48,12 +48,12 @@ func (c *Command) Send(ctx context.Context, m Message) (string, error) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	kill := func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.Cancel = kill
-	cmd.WaitDelay = time.Second // for what the program has left behind and holds its streams open
+	cmd.WaitDelay = time.Second // for leftover children that hold the streams open
 	if err := cgroup.Start(cmd); err != nil {
 		return "", fmt.Errorf("run %s: %w", c.Argv[0], err)
 	}
 	err = cmd.Wait()
-	_ = kill() // the group is gone already, unless it has left something
+	_ = kill() // the group is already gone, unless children are left
 	switch {
 	case ctx.Err() != nil:
 		return "", fmt.Errorf("run %s: it was killed: %w", c.Argv[0], ctx.Err())
@@ -63,8 +63,8 @@ func (c *Command) Send(ctx context.Context, m Message) (string, error) {
 	return strings.TrimSpace("exit status 0 " + clean(out.String())), nil
 }
 
-// environment is all that the program finds there. Texts of others are not in it
-// but for the summary, in which what a shell could take for syntax is replaced.
+// environment returns the program's whole environment. The summary is the only untrusted text, and its shell
+// metacharacters are replaced.
 func environment(m *Message) []string {
 	return []string{
 		"PATH=" + commandPath, "LANG=C.UTF-8", "HOME=/",
@@ -86,8 +86,8 @@ func harmless(s string) string {
 	}, s)
 }
 
-// head keeps the first maxSaid bytes of what is written to it.
-// A bytes.Buffer would bring its ReadFrom, by which io.Copy goes round Write.
+// head keeps the first maxResponse bytes written to it. It embeds no bytes.Buffer, whose ReadFrom would let io.Copy
+// bypass Write.
 type head struct{ strings.Builder }
 
 func (h *head) Write(p []byte) (int, error) {

@@ -9,8 +9,7 @@ import (
 	"time"
 )
 
-// compose writes the mail (RFC 5322): everything but the body's text is ASCII, and
-// no text of anybody else ends a header.
+// compose formats the mail (RFC 5322). All but the body is ASCII, and untrusted text cannot inject headers.
 func (x *Mail) compose(m Message) []byte {
 	var b bytes.Buffer
 	_, domain, _ := strings.Cut(x.From, "@")
@@ -29,7 +28,7 @@ func (x *Mail) compose(m Message) []byte {
 	}
 	b.WriteString("\r\n")
 	q := quotedprintable.NewWriter(&b)
-	_, _ = q.Write([]byte(body(m))) // a buffer takes everything
+	_, _ = q.Write([]byte(body(m))) // writes to a buffer cannot fail
 	_ = q.Close()
 	return b.Bytes()
 }
@@ -37,7 +36,7 @@ func (x *Mail) compose(m Message) []byte {
 // folded begins a line for each encoded word (RFC 2047, section 2).
 func folded(s string) string { return strings.ReplaceAll(s, "?= =?", "?=\r\n =?") }
 
-// body is the message for people.
+// body formats the message as plain text.
 func body(m Message) string {
 	var b strings.Builder
 	for i := range m.Notices {

@@ -1,5 +1,3 @@
-// Package notify tells people outside the cluster what happened to it: by a
-// command, a webhook or mail. What is worth telling is decided by the Watcher,
-// which looks at the snapshots that a node publishes; the rest is delivery, which
-// nothing else ever waits for.
+// Package notify sends notifications about the cluster by command, webhook or mail. The Watcher derives them from the
+// snapshots that a node publishes. Delivery is asynchronous and never blocks the daemon.
 package notify

@@ -9,15 +9,14 @@ import (
 	"srr/internal/service"
 )
 
-// holder is who ran a unit when it was last seen to run.
+// holder is the node that last ran a unit.
 type holder struct {
 	node   routerid.ID
-	intent api.Intent // the operators' last word when that began
+	intent api.Intent // the operators' intent when it began to run there
 }
 
-// failovers returns what this node runs now and another one ran before. Whoever
-// runs a unit tells that. Units that are gone are forgotten; those that this node
-// may run are always there.
+// failovers reports the units that this node has taken over from another; the new holder reports a failover. Units that
+// have disappeared are forgotten; those that this node may run are always present.
 func (w *Watcher) failovers(s *api.Snapshot) (out []Notice) {
 	members := decisive(s)
 	before := w.holders
@@ -27,7 +26,7 @@ func (w *Watcher) failovers(s *api.Snapshot) (out []Notice) {
 		was, known := before[u.Word()]
 		now, ok := holderOf(members[service.Unit{Name: u.Name, Group: u.Group}])
 		switch {
-		case known && (!ok || was.node == now): // in between, or not at all: remember who had it
+		case known && (!ok || was.node == now): // unchanged, in transition or stopped: remember the last holder
 			w.holders[u.Word()] = was
 			continue
 		case !ok:
@@ -42,7 +41,7 @@ func (w *Watcher) failovers(s *api.Snapshot) (out []Notice) {
 	return out
 }
 
-// intentOf is what operators want of a unit. That a move is over is no new word.
+// intentOf returns the operators' intent for a unit. The completion of a move does not count as a change.
 func intentOf(u *api.Unit) api.Intent {
 	if u.Intent == nil {
 		return api.Intent{}
@@ -68,8 +67,7 @@ func decisive(s *api.Snapshot) map[service.Unit][]*api.Service {
 	return all
 }
 
-// holderOf is the one node that runs all that runs of a unit's decisive members,
-// while none of them starts or stops.
+// holderOf returns the single node on which a unit's decisive members run, provided that none is starting or stopping.
 func holderOf(members []*api.Service) (on routerid.ID, ok bool) {
 	for _, svc := range members {
 		if slices.ContainsFunc(svc.InTransition(), func(i *api.Instance) bool { return i.Hold != api.Released }) {
@@ -93,7 +91,7 @@ type move struct {
 	was     holder
 }
 
-// notices tells of the move unless it was planned.
+// notices reports the move unless it was planned.
 func (m *move) notices() []Notice {
 	why, planned := m.cause()
 	if planned {
@@ -135,7 +133,7 @@ func (m *move) cause() (why string, planned bool) {
 	return s.NodeTitle(s.RouterID) + " ranks better", false
 }
 
-// failure is that of a member on the old node; "" for none.
+// failure describes the failure of a member on the old node; "" if there is none.
 func (m *move) failure() string {
 	for _, svc := range m.members {
 		for i := range svc.Instances {
@@ -159,8 +157,7 @@ func (m *move) failure() string {
 	return ""
 }
 
-// gone reports whether the old node takes no part any more with some member: it was
-// deactivated or disabled there.
+// gone reports whether a member is absent, deactivated or disabled on the old node.
 func (m *move) gone() bool {
 	for _, svc := range m.members {
 		inst := svc.On(m.was.node)

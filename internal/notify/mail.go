@@ -13,33 +13,32 @@ import (
 	"time"
 )
 
-// How a mail server is spoken to.
+// The TLS modes of a connection to a mail server.
 const (
 	TLSStart = "starttls" // STARTTLS is demanded
 	TLSFirst = "tls"      // TLS from the first byte
 	TLSNone  = "none"     // in the clear; no password is sent then
 )
 
-// How long a server may take. Some let strangers wait before they greet them. One that has
-// the whole mail may look at it for long before it says so; who hangs up earlier sends it
-// again (RFC 5321, section 4.5.3.2.6).
+// SMTP timeouts. Some servers delay their greeting. A server may also scan a complete mail for a long time before it
+// accepts it, and a client that gives up earlier sends a duplicate (RFC 5321, section 4.5.3.2.6).
 const (
 	talkFor = 30 * time.Second
 	takeFor = 5 * time.Minute
 )
 
-// Mail sends each message as one mail to one recipient, so that who is refused or has to
-// wait does not hold up the others.
+// Mail sends each message as one mail to one recipient, so that a rejected or deferred recipient does not delay the
+// others.
 type Mail struct {
-	Server       string // HOST:PORT; the host is whom the certificate must name
+	Server       string // HOST:PORT; the certificate must name the host
 	TLS          string
-	CAFile       string   // PEM, in place of the host's CAs; "": these
+	CAFile       string // PEM; "": the system's CAs
 	From         string   // an address without a name
-	For          string   // who gets it
-	To           []string // all who get it, as the mail says
+	For          string // the envelope recipient
+	To           []string // all recipients, for the To header
 	User         string   // "": no authentication
 	PasswordFile string
-	Hello        string // by which name this host says hello
+	Hello        string // the host name in EHLO
 }
 
 // Send hands the mail to the server.
@@ -91,7 +90,7 @@ func (x *Mail) greet(conn net.Conn, host string) (*smtp.Client, error) {
 	return client, client.StartTLS(config)
 }
 
-// send returns nil once the server has taken the mail, whatever happens then.
+// send returns nil once the server has accepted the mail, regardless of later errors.
 func (x *Mail) send(client *smtp.Client, conn net.Conn, host string, m Message) error {
 	if x.User != "" {
 		password, err := readSecret(x.PasswordFile)
@@ -134,10 +133,10 @@ func (x *Mail) auth(client *smtp.Client, password, host string) smtp.Auth {
 	return &login{Auth: plain, answers: []string{x.User, password}}
 }
 
-// login is AUTH LOGIN, which no RFC describes: the server asks for the user and then for the
-// password, in words of its own.
+// login is AUTH LOGIN, which no RFC describes: the server prompts for the user and then the password, with arbitrary
+// texts.
 type login struct {
-	smtp.Auth // PLAIN, which knows where a password may be sent
+	smtp.Auth // PLAIN, which checks that the connection is safe for a password
 	answers   []string
 }
 
@@ -160,7 +159,7 @@ func (l *login) Next(_ []byte, more bool) ([]byte, error) {
 	return []byte(answer), nil
 }
 
-// asPermanent marks errors that the server calls so (RFC 5321, section 4.2.1).
+// asPermanent marks 5xx replies as permanent (RFC 5321, section 4.2.1).
 func asPermanent(err error) error {
 	var reply *textproto.Error
 	if errors.As(err, &reply) && reply.Code >= 500 {

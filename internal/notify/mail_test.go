@@ -25,7 +25,7 @@ import (
 	"github.com/emersion/go-smtp"
 )
 
-// letter is a mail as the server got it.
+// letter is a mail as the server has received it.
 type letter struct {
 	from string
 	to   []string
@@ -38,7 +38,7 @@ type letter struct {
 type postOffice struct {
 	addr, ca string
 	refuse   error // of recipients at refused.example
-	busy     error // of everybody's DATA
+	busy     error // returned for every DATA
 	login    bool  // AUTH LOGIN in place of PLAIN
 
 	mu      sync.Mutex
@@ -121,7 +121,7 @@ func (l *loginServer) Next(response []byte) (challenge []byte, done bool, err er
 	return nil, true, l.know(l.answers[0], l.answers[1])
 }
 
-// open starts a server; mode is what a sink has to say of TLS.
+// open starts a server; mode is the sink's TLS mode.
 func open(t *testing.T, mode string) *postOffice {
 	return openOn(t, mode, func(l net.Listener) net.Listener { return l })
 }
@@ -257,7 +257,7 @@ func TestLogin(t *testing.T) {
 	}
 }
 
-// silent is a connection on which a server says no goodbye, and does not hang up.
+// silent is a connection on which the server neither answers QUIT nor closes.
 type silent struct{ net.Conn }
 
 func (c silent) Close() error { return nil }
@@ -278,8 +278,8 @@ func (l silentListener) Accept() (net.Conn, error) {
 	return silent{c}, nil
 }
 
-// TestDeliveredIsDelivered whatever the server does once it has taken the mail. Who gets it
-// twice all the same, because the answer was lost, can tell by its ID.
+// TestDeliveredIsDelivered whatever the server does after it has accepted the mail. If the reply is lost, the recipient
+// can detect the duplicate by its ID.
 func TestDeliveredIsDelivered(t *testing.T) {
 	o := openOn(t, TLSNone, func(l net.Listener) net.Listener { return silentListener{l} })
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
@@ -296,8 +296,8 @@ func TestDeliveredIsDelivered(t *testing.T) {
 	}
 }
 
-// TestHostileTextsStayTextInMail: nothing that a service or node says becomes a
-// header, ends the mail, or is anything but ASCII on the wire.
+// TestHostileTextsStayTextInMail: text from a service or node cannot inject a header or end the mail, and is ASCII on
+// the wire.
 func TestHostileTextsStayTextInMail(t *testing.T) {
 	o := open(t, TLSNone)
 	evil := cleaned(Notice{
@@ -371,9 +371,9 @@ func TestMailIsRefused(t *testing.T) {
 	}
 }
 
-// TestHangingMailServer: one that greets nobody costs no more than was given.
+// TestHangingMailServer: a server that never greets does not delay Send beyond its deadline.
 func TestHangingMailServer(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0") // the kernel accepts, and nobody answers
+	l, err := net.Listen("tcp", "127.0.0.1:0") // the kernel accepts, but no server answers
 	if err != nil {
 		t.Fatal(err)
 	}

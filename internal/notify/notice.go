@@ -10,33 +10,32 @@ import (
 	"unicode"
 )
 
-// Event is what happened to the subject of a notice.
+// Event is the kind of a notice.
 type Event string
 
-// The events: a critical problem began; a unit runs on another node than before,
-// and no operator moved it there; what is served is less safe than it should be;
-// the subject is fine again.
+// The events: a critical problem began; a unit moved to another node without an operator's command; a service is less
+// protected than it should be; the subject has recovered.
 const (
 	Failure  Event = "failure"
 	Failover Event = "failover"
 	Degraded Event = "degraded"
 	Return   Event = "return"
-	// Test is what an operator sends to see whether it arrives. No sink asks for it.
+	// Test is sent by an operator to check delivery. Sinks do not subscribe to it.
 	Test Event = "test"
 )
 
-// Events are those that a sink may ask for, worst first.
+// Events returns the events that a sink may subscribe to, worst first.
 func Events() []Event { return []Event{Failure, Failover, Degraded, Return} }
 
-// Notice is one thing to tell. Its texts hold no control characters; what they
-// say may come from a service's output or from another node.
+// Notice is one notification. Its texts hold no control characters, but may come from a service's output or from
+// another node.
 type Notice struct {
 	Event   Event     `json:"event"`
 	Subject string    `json:"subject"` // "web", "group shop", "node n2"
-	At      time.Time `json:"at"`      // when it began, as the telling node saw it
+	At      time.Time `json:"at"` // when it began, as seen by the reporting node
 	Text    string    `json:"text"`
 	Advice  string    `json:"advice,omitempty"` // what to do, often a command
-	// Subjects are all that Subject stands for, if the same is told of many at once.
+	// Subjects lists the individual subjects if identical notices were merged.
 	Subjects []string `json:"subjects,omitempty"`
 	// Of a failover: the names of the nodes, and what made it necessary.
 	From string `json:"from,omitempty"`
@@ -47,34 +46,33 @@ type Notice struct {
 // String is the notice in one line.
 func (n *Notice) String() string { return fmt.Sprintf("%s: %s: %s", n.Event, n.Subject, n.Text) }
 
-// messageVersion is that of the JSON form; it grows with a change that readers
-// must know of. New fields are none.
+// messageVersion is the version of the JSON form. It increases with incompatible changes, but not with new fields.
 const messageVersion = 1
 
-// Message is what a sink sends at once: everything that has come together.
+// Message is a batch of notices that a sink sends at once.
 type Message struct {
 	Version int       `json:"version"`
 	Cluster string    `json:"cluster"`
-	Node    string    `json:"node"`      // who tells
+	Node    string    `json:"node"` // the reporting node
 	ID      string    `json:"router_id"` // of that node
 	At      time.Time `json:"at"`
 	Notices []Notice  `json:"notices"`        // 1 to 100, oldest first
-	Lost    int       `json:"lost,omitempty"` // so many older ones had no room in the queue
+	Lost    int       `json:"lost,omitempty"` // older notices dropped from the full queue
 }
 
-// identity is the same each time that the message is sent, so that who gets it twice can tell.
+// identity is stable across retries, so that a receiver can detect duplicates.
 func (m *Message) identity() string {
 	text, _ := json.Marshal(m) // strings and numbers
 	return fmt.Sprintf("%x", sha256.Sum224(text))
 }
 
-// TestMessage is one that says nothing but that it arrived.
+// TestMessage returns a message that only checks delivery.
 func TestMessage(cluster, node, id string, at time.Time) Message {
 	n := Notice{Event: Test, Subject: "node " + node, At: at, Text: "this is a test of the notifications; nothing has happened"}
 	return Message{Version: messageVersion, Cluster: cluster, Node: node, ID: id, At: at, Notices: []Notice{n}}
 }
 
-// Worst is the event of the message that matters most.
+// Worst returns the most severe event of the message.
 func (m *Message) Worst() Event {
 	for _, e := range Events() {
 		if slices.ContainsFunc(m.Notices, func(n Notice) bool { return n.Event == e }) {
@@ -101,7 +99,7 @@ func (m *Message) Summary() string {
 // maxText bounds each text of a notice, in characters.
 const maxText = 300
 
-// clean makes a text of whatever origin one line.
+// clean turns untrusted text into one bounded line.
 func clean(s string) string {
 	s = strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) || unicode.In(r, unicode.Zl, unicode.Zp, unicode.Cf) {

@@ -12,36 +12,33 @@ import (
 )
 
 const (
-	// lookEvery is the least time between two looks at the cluster: during a
-	// failover snapshots come ten times a second.
+	// lookEvery is the minimum time between two evaluations: during a failover, snapshots arrive ten times a second.
 	lookEvery = 250 * time.Millisecond
-	// lastWords is how long what is queued may take when a sink is closed.
+	// lastWords bounds the delivery of queued notices when a sink is closed.
 	lastWords = 2 * time.Second
 )
 
-// Sink carries messages to people.
+// Sink delivers messages.
 type Sink interface {
-	// Send delivers the message and returns what the other side said, in one line.
-	// It gives up when ctx ends, or when the other side takes too long. Errors that trying again does not mend are
-	// wrapped by permanent.
+	// Send delivers the message and returns the receiver's response, in one line. It gives up when ctx ends or the
+	// receiver times out. Errors that a retry cannot fix are wrapped by permanent.
 	Send(ctx context.Context, m Message) (said string, err error)
 }
 
-// Route is a sink with its name in the log and what it is told.
+// Route is a sink with its name for the log and its subscribed events.
 type Route struct {
 	Name string // "mail to ops@example.org"
 	Sink Sink
 	On   []Event // empty: all of Events
 }
 
-// Notifier watches the snapshots of one node and delivers what is to be told. It
-// works beside everything else: nothing waits for it.
+// Notifier watches the snapshots of one node and delivers notices. It is asynchronous and blocks no caller.
 type Notifier struct {
 	log      *slog.Logger
 	snapshot func() api.Snapshot
 	changed  chan struct{}
 	watcher  Watcher
-	closing  sync.WaitGroup // workers that say their last words
+	closing  sync.WaitGroup // workers that are draining their queues
 
 	mu      sync.Mutex
 	workers []*worker
@@ -53,7 +50,7 @@ func New(snapshot func() api.Snapshot, log *slog.Logger) *Notifier {
 	return &Notifier{log: log, snapshot: snapshot, changed: make(chan struct{}, 1)}
 }
 
-// Changed says that there is a new snapshot. It never blocks.
+// Changed signals a new snapshot. It never blocks.
 func (n *Notifier) Changed() {
 	select {
 	case n.changed <- struct{}{}:
@@ -61,8 +58,7 @@ func (n *Notifier) Changed() {
 	}
 }
 
-// Set replaces all routes. What the old ones have queued they still deliver, if
-// that takes no longer than two seconds. It does not block.
+// Set replaces all routes. The old ones get two seconds to drain their queues. It does not block.
 func (n *Notifier) Set(routes []Route) {
 	var workers []*worker
 	for _, r := range routes {
@@ -77,8 +73,7 @@ func (n *Notifier) Set(routes []Route) {
 	}
 }
 
-// Run looks at the cluster until ctx ends, and waits then for what is queued, two
-// seconds at most.
+// Run evaluates snapshots until ctx ends, then waits up to two seconds for the queues to drain.
 func (n *Notifier) Run(ctx context.Context) {
 	begin := time.Now()
 	timer := time.NewTimer(0)
@@ -101,7 +96,7 @@ func (n *Notifier) Run(ctx context.Context) {
 	n.closing.Wait()
 }
 
-// look tells what has happened. Nodes without sinks follow nothing.
+// look queues the notices for the current snapshot. A node without sinks tracks nothing.
 func (n *Notifier) look(now time.Duration) {
 	if !n.told() {
 		return
@@ -113,7 +108,7 @@ func (n *Notifier) look(now time.Duration) {
 	}
 }
 
-// told reports whether anybody is.
+// told reports whether any route is configured.
 func (n *Notifier) told() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -11,8 +11,8 @@ import (
 
 const maxSecret = 4 << 10 // bytes
 
-// CheckSecret returns nil if a secret can be read from the file at an absolute
-// path, and nobody but root can read or change it.
+// CheckSecret returns nil if a secret can be read from the file at an absolute path, and only root can read or change
+// it.
 func CheckSecret(path string) error {
 	_, err := readSecret(path)
 	return err

@@ -136,8 +136,7 @@ func TestCommandFails(t *testing.T) {
 	}
 }
 
-// TestCommandIsKilled with all that it has begun: a child that held the FIFO open
-// has ended when reading it comes to an end.
+// TestCommandIsKilled with its children: reading the FIFO reaches EOF only when the child that holds it has exited.
 func TestCommandIsKilled(t *testing.T) {
 	path, dir := script(t, `mkfifo "$1/p"; sleep 600 >"$1/p" & exec sleep 600`)
 	ctx, cancel := context.WithCancel(t.Context())

@@ -12,21 +12,20 @@ import (
 )
 
 const (
-	// settle is how long a level must last before it is told: a failover is over
-	// by then, and is told as such.
+	// settle is how long a level must last before it is reported. A failover is over by then, and is reported as such.
 	settle = 2 * time.Second
-	// settleJoined is the least age of a node's view of the cluster before it tells
-	// levels: services start when their nodes have joined.
+	// settleJoined is the minimum time after joining before a node reports levels: services start when their nodes have
+	// joined.
 	settleJoined = 10 * time.Second
-	// settleProtection is how long a service must lack protection before that is told. It
-	// outlasts a planned move, and the time in which a restarted srrd joins.
+	// settleProtection is how long a service must lack protection before that is reported. It outlasts a planned move,
+	// and the time in which a restarted srrd joins.
 	settleProtection = 15 * time.Second
-	// doubt is how long another node's word may never have been said: that it is
-	// dead is noticed late, with OSPF's default timers after 40 s.
+	// doubt is how long a notice may have been lost with its speaker: a node's failure is detected late, with OSPF's
+	// default timers after 40 s.
 	doubt = 40 * time.Second
 )
 
-// level is how bad it is.
+// level is the severity of a subject's state.
 type level int
 
 const (
@@ -37,22 +36,20 @@ const (
 
 var levels = map[api.Severity]level{api.Warning: degraded, api.Critical: failed}
 
-// Watcher finds out what is to be told from one node's snapshots. Of each subject
-// it follows the level; a change that lasts is told by one node, the speaker: the
-// one with the highest router ID of those that can be reached and joined a while
-// ago. Who has just joined has not seen what is over now.
-// What only this node knows, it tells itself. All nodes follow all levels, so that
-// another one can go on when the speaker is gone.
+// Watcher derives notices from one node's snapshots. It tracks the level of each subject. A lasting change is reported
+// by one node, the speaker: the reachable node with the highest router ID among those that joined a while ago, since a
+// new node has missed problems that are ending now. Each node reports its local problems itself. All nodes track all
+// levels, so that another can take over from a failed speaker.
 //
-// It has no clock: now is any time that does not jump.
+// It has no clock: now is any monotonic time.
 type Watcher struct {
 	subjects map[key]*subject
-	holders  map[string]holder // by the word of the unit
+	holders  map[string]holder // by api.Unit.Word
 	joined   bool
 	joinedAt time.Duration
 	speaker  routerid.ID
-	speaks   map[routerid.ID]time.Duration // nodes that could speak, and since when they are seen to
-	unsure   []unsure                      // what another speaker had to tell lately, oldest first
+	speaks   map[routerid.ID]time.Duration // candidates for speaker, and since when
+	unsure   []unsure // recent notices that another speaker was to send, oldest first
 	exposed  map[string]time.Duration      // services that lack protection, and from when that counts
 	now      time.Duration                 // of the last step
 }
@@ -65,9 +62,9 @@ type key struct {
 type subject struct {
 	told  level
 	now   level
-	since time.Duration // when now began
-	at    time.Time     // the same for people
-	worst api.Problem   // of now; if that is fine, the last one
+	since time.Duration // when the current level began
+	at    time.Time // the same as wall-clock time
+	worst api.Problem // of the current level; if that is fine, the previous one
 }
 
 type unsure struct {
@@ -75,7 +72,7 @@ type unsure struct {
 	at     time.Duration
 }
 
-// Step looks at a snapshot and returns what is to be told.
+// Step evaluates a snapshot and returns the notices to send.
 func (w *Watcher) Step(now time.Duration, s *api.Snapshot) []Notice {
 	if !w.join(now, s) {
 		return nil
@@ -107,7 +104,7 @@ func (w *Watcher) Step(now time.Duration, s *api.Snapshot) []Notice {
 	return condense(out)
 }
 
-// condense makes one notice of those that say the same of many services.
+// condense merges identical notices about many services into one.
 func condense(all []Notice) (out []Notice) {
 	problems := make([]api.Problem, len(all))
 	for i := range all {
@@ -144,8 +141,8 @@ func (w *Watcher) due(x *subject) time.Duration {
 	return max(x.since+settle, w.joinedAt+settleJoined)
 }
 
-// join reports whether the node has ever joined: what it sees before that says
-// nothing. Cut off later, it goes on.
+// join reports whether the node has ever joined; earlier snapshots are meaningless. A later partition does not reset
+// it.
 func (w *Watcher) join(now time.Duration, s *api.Snapshot) bool {
 	if !w.joined && s.Gate.State == api.GateOpen {
 		w.joined, w.joinedAt = true, now
@@ -154,7 +151,7 @@ func (w *Watcher) join(now time.Duration, s *api.Snapshot) bool {
 	return w.joined
 }
 
-// follow takes the levels over.
+// follow updates the level of each subject.
 func (w *Watcher) follow(now time.Duration, s *api.Snapshot) {
 	worst := map[key]api.Problem{}
 	note := func(k key, p api.Problem) {
@@ -180,7 +177,7 @@ func (w *Watcher) follow(now time.Duration, s *api.Snapshot) {
 	}
 	for k, x := range w.subjects {
 		p, bad := worst[k]
-		if !bad && !k.own && (diagnosis.Blind(s) || unknown[k.name] || unsettled[k.name] && x.now == degraded) { // it may be as it was
+		if !bad && !k.own && (diagnosis.Blind(s) || unknown[k.name] || unsettled[k.name] && x.now == degraded) { // the problem may persist
 			if x.now != x.told {
 				x.since = now
 			}
@@ -195,8 +192,8 @@ func (w *Watcher) follow(now time.Duration, s *api.Snapshot) {
 	}
 }
 
-// expose notes from when on the lack of protection of each service counts. It returns the services for which
-// it counted, and whose evidence is now awaited: their protection is not back yet.
+// expose records from when each service's lack of protection counts. It returns the services for which it did count and
+// whose evidence is still awaited: their protection is not restored yet.
 func (w *Watcher) expose(now time.Duration, s *api.Snapshot, problems []api.Problem) (unsettled map[string]bool) {
 	before := w.exposed
 	w.exposed, unsettled = map[string]time.Duration{}, map[string]bool{}
@@ -256,10 +253,10 @@ func compareKeys(a, b key) int {
 	return cmp.Compare(a.name, b.name)
 }
 
-// elect finds the speaker. If the last one was lost, and this node is the next, it
-// tells what that one may not have told any more.
+// elect selects the speaker. If the previous one has failed and this node succeeds it, it repeats the notices that may
+// have been lost.
 func (w *Watcher) elect(now time.Duration, s *api.Snapshot) (out []Notice) {
-	// Of those that know the cluster for a while, if there are any; and of all.
+	// The best of the nodes that joined a while ago, and the best of all as a fallback.
 	var next, young routerid.ID
 	lost := true
 	for i := range s.Nodes {
@@ -273,8 +270,8 @@ func (w *Watcher) elect(now time.Duration, s *api.Snapshot) (out []Notice) {
 			continue
 		case !known:
 			w.speaks[n.RouterID] = now
-		// A node takes itself for the speaker a little before the others do: for a
-		// moment two may tell the same, but not nobody.
+		// A node considers itself the speaker slightly before the others do, so a notice may be duplicated but is not
+		// lost.
 		case now >= since+settleJoined && (n.Self || now >= since+settleJoined+settle):
 			next = max(next, n.RouterID)
 		}
@@ -295,7 +292,7 @@ func (w *Watcher) elect(now time.Duration, s *api.Snapshot) (out []Notice) {
 	return out
 }
 
-// quiet nodes do not speak: they have not joined, or will be gone in a moment.
+// quiet reports whether a node is ineligible as speaker: it has not joined, or is about to leave.
 func quiet(n *api.Node) bool {
 	return n.Has(api.FlagJoinGate) || n.Has(api.FlagCutOff) || n.Has(api.FlagLeaving) || n.Has(api.FlagDetached)
 }

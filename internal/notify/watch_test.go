@@ -67,7 +67,7 @@ const unprotected = "web: not protected: no other node could take it over"
 
 func (x *world) node(id routerid.ID) *api.Node { return &x.s.Nodes[id-n1] }
 
-// after lets time pass as the shell does it, by deadlines, and returns what was told.
+// after advances time by deadlines, as the Notifier does, and returns the notices.
 func (x *world) after(d time.Duration) (told []string) {
 	end := x.now + d
 	for {
@@ -158,7 +158,7 @@ func TestFlappingIsNotTold(t *testing.T) {
 	}
 }
 
-// TestNothingBeforeTheNodeHasJoined: what is still wrong ten seconds later is told.
+// TestNothingBeforeTheNodeHasJoined: problems that persist ten seconds after the join are reported.
 func TestNothingBeforeTheNodeHasJoined(t *testing.T) {
 	x := newWorld(t, n3)
 	x.s.Gate.State = api.GateJoining
@@ -187,7 +187,7 @@ func TestOneSpeaks(t *testing.T) {
 	low.want(time.Minute)
 	high.want(time.Minute, "failure: web: runs nowhere")
 
-	// The speaker leaves in good order: nothing is told twice.
+	// The speaker leaves gracefully: no notice is duplicated.
 	low.node(n3).Flags = []string{api.FlagLeaving}
 	low.want(time.Second)
 	low.node(n3).State = api.NodeDown
@@ -197,15 +197,14 @@ func TestOneSpeaks(t *testing.T) {
 	low.want(3*time.Second, "return: web: resolved: runs nowhere")
 }
 
-// TestNextSpeaker: what the speaker may not have told any more is told by the next,
-// and what it has told long ago is not.
+// TestNextSpeaker: the next speaker repeats recent notices that may have been lost, but not old ones.
 func TestNextSpeaker(t *testing.T) {
 	x := newWorld(t, n2)
 	x.after(time.Minute)
 	x.protect(api.AnswerNo, api.CauseNoStandby)
-	x.want(time.Minute) // told by n3
+	x.want(time.Minute) // reported by n3
 	x.run(0)
-	x.want(10 * time.Second) // n3 is dead already, and nobody knows
+	x.want(10 * time.Second) // n3 has failed, still undetected
 	x.node(n3).State = api.NodeDown
 	x.want(3*time.Second, "failure: web: runs nowhere", "degraded: node n3: cannot be reached")
 	x.node(n3).State = api.NodeUp
@@ -217,10 +216,10 @@ func TestNextSpeaker(t *testing.T) {
 	x.want(3*time.Second, "degraded: "+unprotected) // n3 has just joined
 	x.want(10 * time.Second)
 	x.run(0)
-	x.want(time.Minute) // n3's to tell
+	x.want(time.Minute) // n3 reports it
 }
 
-// TestOwnAlarms: what only one node knows, that one tells.
+// TestOwnAlarms: each node reports its local alarms itself.
 func TestOwnAlarms(t *testing.T) {
 	x := newWorld(t, n1)
 	x.after(time.Minute)
@@ -234,7 +233,7 @@ func TestOwnAlarms(t *testing.T) {
 	x.want(3*time.Second, "return: node n1: resolved: ospfd does not answer", "return: web on node n1: resolved: it ran")
 }
 
-// TestCutOff: a node that cannot reach anybody speaks for itself.
+// TestCutOff: an isolated node is its own speaker.
 func TestCutOff(t *testing.T) {
 	x := newWorld(t, n1)
 	x.after(time.Minute)
@@ -294,7 +293,7 @@ func TestFailover(t *testing.T) {
 	}
 }
 
-// TestOthersFailovers are told by the others; so is a move that is over long ago.
+// TestOthersFailovers are not reported by this node, nor is a move that ended long ago.
 func TestOthersFailovers(t *testing.T) {
 	x := newWorld(t, n2)
 	x.s.Units[0].Intent = &api.Intent{Kind: api.IntentPrefer, Node: n2}
@@ -305,7 +304,7 @@ func TestOthersFailovers(t *testing.T) {
 	x.want(0, "failover: web: now runs on n2, previously on n3: n2 ranks better")
 }
 
-// TestGroupMovesOnce: one notice for a group, when all of it runs that is critical.
+// TestGroupMovesOnce: a group gets one notice, when all its critical members run.
 func TestGroupMovesOnce(t *testing.T) {
 	x := newWorld(t, n2)
 	data := x.s.Services[0]
@@ -328,7 +327,7 @@ func TestGroupMovesOnce(t *testing.T) {
 	x.want(0, "failover: group shop: now runs on n2, previously on n1: n1 cannot be reached")
 }
 
-// BenchmarkStep is one look at 32 nodes with 500 services on three nodes each.
+// BenchmarkStep is one evaluation of 32 nodes with 500 services on three nodes each.
 func BenchmarkStep(b *testing.B) {
 	s := api.Snapshot{RouterID: 1, Medium: api.Medium{State: api.MediumUp}, Gate: api.Gate{State: api.GateOpen}}
 	for i := range 32 {
@@ -350,8 +349,7 @@ func BenchmarkStep(b *testing.B) {
 	}
 }
 
-// TestNotKnownIsNoReturn: that nobody can tell any more whether a group runs is no reason to
-// say that it is fine again.
+// TestNotKnownIsNoReturn: a group whose state becomes unknown is not reported as recovered.
 func TestNotKnownIsNoReturn(t *testing.T) {
 	x := newWorld(t, n3)
 	x.s.Units[0] = api.Unit{Name: "shop", Group: true, Members: []string{"web"}, Eligible: 3}

@@ -21,7 +21,7 @@ import (
 type Webhook struct {
 	URL       string // http or https
 	TokenFile string // of a bearer token; "": none
-	CAFile    string // PEM, in place of the host's CAs; "": these
+	CAFile    string // PEM; "": the system's CAs
 }
 
 // Send posts the message. Any status but 2xx is an error.
@@ -58,7 +58,7 @@ func (h *Webhook) Send(ctx context.Context, m Message) (string, error) {
 		return "", fmt.Errorf("post to %s: %w", shown(h.URL), err)
 	}
 	defer response.Body.Close()
-	body, _ := io.ReadAll(io.LimitReader(response.Body, maxSaid)) // what it says decides nothing
+	body, _ := io.ReadAll(io.LimitReader(response.Body, maxSaid)) // the body is informational only
 	said := clean(response.Status + " " + string(body))
 	switch code := response.StatusCode; {
 	case code >= 200 && code < 300:
@@ -71,8 +71,7 @@ func (h *Webhook) Send(ctx context.Context, m Message) (string, error) {
 	}
 }
 
-// retryAfter is what a server asks for in seconds or as a date (RFC 9110, section 10.2.3);
-// 0 if it asks for nothing that can be understood.
+// retryAfter parses Retry-After, in seconds or as a date (RFC 9110, section 10.2.3); 0 if it is absent or invalid.
 func retryAfter(text string, now time.Time) time.Duration {
 	if seconds, err := strconv.ParseUint(text, 10, 32); err == nil {
 		return time.Duration(seconds) * time.Second
@@ -83,7 +82,7 @@ func retryAfter(text string, now time.Time) time.Duration {
 	return 0
 }
 
-// shown is a URL without what may be a secret of its path and query.
+// shown removes a URL's path and query, which may hold secrets.
 func shown(text string) string {
 	u, err := url.Parse(text)
 	if err != nil {
@@ -92,7 +91,7 @@ func shown(text string) string {
 	return u.Scheme + "://" + u.Host + "/…"
 }
 
-// readRoots returns nil, the CAs of the host, for no file.
+// readRoots returns nil, meaning the system's CAs, for an empty path.
 func readRoots(path string) (*x509.CertPool, error) {
 	if path == "" {
 		return nil, nil

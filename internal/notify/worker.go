@@ -16,21 +16,20 @@ const (
 	retryFirst = time.Second
 	retryMax   = time.Minute
 	retryFor   = 10 * time.Minute
-	obeyFor    = time.Hour // the longest pause that another side may ask for
-	// pause lies between two messages to one sink: however much happens, people
-	// get six messages a minute, which say everything.
+	obeyFor    = time.Hour // the longest delay that a receiver may request
+	// pause separates two messages to one sink, so that any burst of notices is batched into six messages a minute.
 	pause = 10 * time.Second
 )
 
-// permanentError is one that trying again does not mend.
+// permanentError is an error that a retry cannot fix.
 type permanentError struct{ error }
 
 func (e permanentError) Unwrap() error { return e.error }
 
-// permanent marks an error as one that trying again does not mend.
+// permanent marks an error as not retryable.
 func permanent(err error) error { return permanentError{err} }
 
-// laterError is one of a side that says how long to wait before the next attempt.
+// laterError is an error with the delay that the receiver has requested before a retry.
 type laterError struct {
 	error
 	wait time.Duration
@@ -43,10 +42,10 @@ type worker struct {
 	route  Route
 	log    *slog.Logger
 	wake   chan struct{}
-	ctx    context.Context // ends what is under way when the worker is closed
+	ctx    context.Context // cancels the current attempt when the worker is closed
 	cancel context.CancelFunc
 	ended  chan struct{}
-	broken bool // the last attempt failed; of the goroutine alone
+	broken bool // the last attempt failed; owned by the goroutine
 
 	mu      sync.Mutex
 	waiting Message // Notices and Lost grow until they are taken
@@ -87,7 +86,7 @@ func (w *worker) take() Message {
 	return m
 }
 
-// close ends the worker; what waits is tried once, for lastWords in all.
+// close stops the worker. Queued notices get one attempt, within drainTimeout in total.
 func (w *worker) close() {
 	w.cancel()
 	<-w.ended
@@ -139,7 +138,7 @@ func (w *worker) deliver(m Message) bool {
 	}
 }
 
-// last gives what is left one chance.
+// last makes one attempt to deliver the remaining notices.
 func (w *worker) last(m Message) {
 	ctx, cancel := context.WithTimeout(context.Background(), lastWords)
 	defer cancel()

@@ -16,7 +16,7 @@ import (
 	"srr/internal/base/routerid"
 )
 
-// box is a sink of which the test says how it does.
+// box is a sink whose behaviour the test controls.
 type box struct {
 	mu   sync.Mutex
 	err  error
@@ -40,14 +40,14 @@ func (b *box) Send(ctx context.Context, m Message) (string, error) {
 	return "ok", nil
 }
 
-// set changes how it does.
+// set changes the error that Send returns.
 func (b *box) set(err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.err, b.at = err, nil
 }
 
-// pass lets time pass, and everything that is due then happen.
+// pass advances time and waits for all due work.
 func pass(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
@@ -114,7 +114,7 @@ func TestRetryWithGrowingPauses(t *testing.T) {
 	})
 }
 
-// TestWaitsAsTold: who says when to come back is not asked earlier, and not given up for it.
+// TestWaitsAsTold: a requested retry delay is honoured, and does not drop the message.
 func TestWaitsAsTold(t *testing.T) {
 	for _, c := range []struct{ told, want time.Duration }{
 		{0, time.Second}, {-time.Hour, time.Second}, {30 * time.Second, 30 * time.Second}, {20 * time.Minute, 20 * time.Minute}, {24 * time.Hour, obeyFor},
@@ -222,7 +222,7 @@ func TestNotifier(t *testing.T) {
 		}
 		pass(time.Minute)
 		run(0)
-		pass(settle + lookEvery + gather) // no change tells that time has passed
+		pass(settle + lookEvery + gather) // only the timer triggers this evaluation
 		if len(all.got) != 1 || all.got[0].Summary() != "failure: web: runs nowhere" || all.got[0].Version != 1 || all.got[0].Node != "n3" {
 			t.Fatalf("%+v", all.got)
 		}

@@ -38,7 +38,7 @@ import (
 	"srr/internal/transport/porttest"
 )
 
-// kind is a kind of certificate, and what it is good for: + served, - refused or closed.
+// kind is a kind of certificate with the expected outcomes: + served, - refused or closed.
 type kind struct {
 	name  string
 	issue func(n *node, name string) []tls.Certificate

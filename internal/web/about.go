@@ -6,13 +6,13 @@ import (
 	"srr/internal/api"
 )
 
-// aboutData is what a node is made of.
+// aboutData is the page with a node's versions and certificates.
 type aboutData struct {
 	Node *api.Node
 	Path string // of the node
 	api.About
 	Certificates []certificateRow
-	Trouble      string // why it is not known
+	Trouble      string // why the data is missing
 }
 
 type certificateRow struct {
@@ -20,7 +20,7 @@ type certificateRow struct {
 	Class, Word string
 }
 
-// soon is how long before its end a certificate is colored, whatever warnings say.
+// soon is how long before its expiry a certificate is highlighted, regardless of warnings.
 const soon = 30 * 24 * time.Hour
 
 func (s *Server) about(v *visit) (page, error) {

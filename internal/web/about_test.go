@@ -9,7 +9,7 @@ import (
 	"srr/internal/api/apitest"
 )
 
-// TestAboutANode: what a node is made of, also of another one, in the user's name.
+// TestAboutANode: the page shows a node's details, also for another node, on the user's behalf.
 func TestAboutANode(t *testing.T) {
 	n1, n2 := pair(t)
 	n2.fake.MadeOf.Versions[0].Value = "1.0 of n2"

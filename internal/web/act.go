@@ -13,27 +13,26 @@ import (
 	"srr/internal/service"
 )
 
-// actData is the page that asks before something is done, and the one that says
-// that it is.
+// actData is the confirmation page of a command, and its result page.
 type actData struct {
 	Verb                                                 verbText
 	Request                                              api.Request
-	At                                                   *api.Node // where it is to be done, if that matters
-	AtOther                                              bool      // and it is not the node that answers: the request is forwarded there
+	At                                                   *api.Node // the node that must run it, if that matters
+	AtOther                                              bool // At is not this node, so the request is forwarded
 	Subject                                              string
-	Command                                              string // what srrctl would take
+	Command                                              string // the equivalent srrctl command
 	Token                                                string
 	Targets                                              []target
 	TakesReason, TakesUntil, TakesStopRest, TakesPending bool
-	Foreseeable                                          bool   // what-if can answer
-	Warning                                              string // why it was not done without a confirmation
+	Foreseeable                                          bool // what-if can predict the outcome
+	Warning                                              string // why a confirmation is required
 	List                                                 []string
 	Advice                                               string
 	Members                                              []memberView
 	Group                                                *groupMark
-	Reply                                                *api.Reply  // it is done
-	Future                                               *api.WhatIf // what would happen
-	Unforeseen                                           string      // why that is not known
+	Reply                                                *api.Reply // set once the command has run
+	Future                                               *api.WhatIf // the predicted outcome
+	Unforeseen                                           string // why there is no prediction
 	Hours                                                string
 	Back                                                 string
 }
@@ -44,8 +43,7 @@ type target struct {
 	Chosen           bool
 }
 
-// readRequest reads a request from a query or a form. What the API knows better
-// (form, existence) it decides.
+// readRequest parses a request from a query or a form. Validation is left to the API.
 func readRequest(q url.Values) (api.Request, string, error) {
 	r := api.Request{
 		Verb: api.Verb(q.Get("verb")), Service: q.Get("service"), Unit: q.Get("unit"), Node: q.Get("node"),
@@ -65,7 +63,7 @@ func readRequest(q url.Values) (api.Request, string, error) {
 	return r, q.Get("at"), nil
 }
 
-// confirm asks before anything is done.
+// confirm shows the confirmation page; it changes nothing.
 func (s *Server) confirm(v *visit) (page, error) {
 	r, at, err := readRequest(v.r.URL.Query())
 	if err != nil {
@@ -78,7 +76,7 @@ func (s *Server) confirm(v *visit) (page, error) {
 	return page{Title: d.Verb.Title + " " + d.Subject, Name: "confirm", Data: d, Help: "verbs"}, nil
 }
 
-// act does it.
+// act runs or previews the submitted command.
 func (s *Server) act(v *visit) (page, error) {
 	if err := s.readForm(v); err != nil {
 		return page{}, err
@@ -108,7 +106,7 @@ func (s *Server) act(v *visit) (page, error) {
 	return page{Title: "Accepted", Name: "accepted", Data: d, Help: "verbs"}, nil
 }
 
-// doAt does it here, or has it done where it has to be.
+// doAt runs the command here, or forwards it to the node that must run it.
 func (s *Server) doAt(v *visit, d *actData, r api.Request) (api.Reply, error) {
 	switch {
 	case !d.AtOther:

@@ -10,8 +10,8 @@ import (
 	"srr/internal/api/apitest"
 )
 
-// TestVerbIsAskedThenDone: the page that asks changes nothing; the form does, and
-// it is written down who, from where, what, and what came of it.
+// TestVerbIsAskedThenDone: the confirmation page changes nothing. The form does, and the user, address, command and
+// result are audited.
 func TestVerbIsAskedThenDone(t *testing.T) {
 	s := newSite(t)
 	c := s.as("operator")
@@ -41,8 +41,7 @@ func TestVerbIsAskedThenDone(t *testing.T) {
 	}
 }
 
-// TestRiskIsConfirmed: what a rule wants confirmed is asked a second time, with
-// the risk in words.
+// TestRiskIsConfirmed: a command that a rule finds risky needs a second confirmation, which states the risk.
 func TestRiskIsConfirmed(t *testing.T) {
 	s := newSite(t)
 	c := s.as("operator")
@@ -57,7 +56,7 @@ func TestRiskIsConfirmed(t *testing.T) {
 	}
 }
 
-// TestRefusalSaysWhatToDo: a rule's answer has its words and the way out.
+// TestRefusalSaysWhatToDo: a refusal shows the rule's text and advice.
 func TestRefusalSaysWhatToDo(t *testing.T) {
 	s := newSite(t)
 	s.fake.DoErr = &api.Refusal{Rule: "last-node", Text: "nobody else can run it", List: []string{"web"}, Advice: "activate it on n2"}

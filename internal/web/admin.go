@@ -14,8 +14,8 @@ import (
 	"srr/internal/identity"
 )
 
-// The commands of adminCommands need an administrator, and so are never forwarded (console/judge.go): with a
-// stolen node key they could destroy the data on other nodes. The form links to the console that takes them.
+// The commands of adminCommands need an administrator, and so are never forwarded (console/auth.go): with a stolen node
+// key they could destroy the data on other nodes. The form links to the console that takes them.
 
 // adminData is the form of an adminCommand, or its result.
 type adminData struct {

@@ -16,7 +16,7 @@ type adminCommand struct {
 	fields []adminField
 	// onPrimary: while the disk runs, only its node takes the command.
 	onPrimary bool
-	// applies reports whether the state of a disk gives it a meaning.
+	// applies reports whether the command is meaningful in the disk's state.
 	applies func(m *api.Mirror, running bool) bool
 }
 

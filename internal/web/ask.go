@@ -9,14 +9,13 @@ import (
 )
 
 const (
-	// maxQuestions is how many slow questions viewers ask at once, and as many operators.
+	// maxQuestions bounds the concurrent slow requests of viewers, and separately those of operators.
 	maxQuestions = 4
-	// questionTimeout is how long one may take.
+	// questionTimeout bounds one slow request.
 	questionTimeout = 50 * time.Second
 )
 
-// ask bounds how many of the slow questions are asked at once. Who comes too
-// late waits in line for a while.
+// ask runs a slow request within the concurrency limit. Excess requests queue for a limited time.
 func ask[T any](s *Server, v *visit, question func(context.Context) (T, error)) (T, error) {
 	ctx, cancel := context.WithTimeout(v.ctx, questionTimeout)
 	defer cancel()

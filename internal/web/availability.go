@@ -8,19 +8,19 @@ import (
 	"srr/internal/api"
 )
 
-// availabilityRow is one service, and how it was served.
+// availabilityRow is the availability of one service.
 type availabilityRow struct {
 	Service, Path string
 	Group         *groupMark
 	Shares        [2]shareView // 30 and 365 days
 }
 
-// shareView is a share in words.
+// shareView is an availability figure, formatted for display.
 type shareView struct {
 	Percent, Class string
 	Down, Planned  string
 	Unknown, Seen  string
-	Whole          bool // all of the days were seen
+	Whole          bool // observations cover the whole period
 	Severity       string
 }
 
@@ -48,7 +48,7 @@ func shareOf(s *api.ServedShare) shareView {
 	seen := time.Duration(s.SeenSeconds() * float64(time.Second))
 	w := shareView{
 		Down: spanWord(s.DownSeconds), Planned: spanWord(s.PlannedSeconds), Unknown: spanWord(s.UnknownSeconds),
-		// The day that is not over is one of them.
+		// The period includes the current, incomplete day.
 		Whole: seen > time.Duration(s.Days-1)*24*time.Hour, Seen: spanWord(s.SeenSeconds()), Severity: "off",
 	}
 	if s.Percent != nil && s.Class != nil {
@@ -60,7 +60,7 @@ func shareOf(s *api.ServedShare) shareView {
 	return w
 }
 
-// spanWord is a span in its two largest units.
+// spanWord formats a duration in its two largest units.
 func spanWord(seconds float64) string {
 	d := time.Duration(seconds * float64(time.Second))
 	switch {

@@ -24,12 +24,11 @@ import (
 	"srr/internal/web/browsertest"
 )
 
-// screenshots is where pictures of the pages are left for people to look at.
+// screenshots is the directory for screenshots, for manual review.
 const screenshots = "../../build/screenshots"
 
-// anybody takes every connection for an administrator: what the tests of this file
-// are about is what a browser does with the pages. Who may see them is tested with
-// real certificates beside it.
+// anybody treats every connection as an administrator's. The tests of this file cover browser behaviour; others cover
+// authorization, with real certificates.
 type anybody struct{ *authority }
 
 func (a anybody) ServerTLS(...string) *tls.Config {
@@ -76,8 +75,7 @@ func newStageOf(t *testing.T, snap api.Snapshot, who Identity) *stage {
 	return s
 }
 
-// quiet demands that the browser has nothing to complain about. What it says of
-// its own accord comes before a mark that is made here.
+// quiet requires that the browser has logged no messages. It logs a marker, which follows all earlier ones.
 func (s *stage) quiet(where string) {
 	s.Helper()
 	s.marks++

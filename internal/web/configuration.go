@@ -27,7 +27,7 @@ type configurationData struct {
 	Here, There []configurationRow // configured on this node; on others only
 	Edit        bool               // services may be changed here, by this user
 	OSPF        bool               // scopes and areas have a meaning
-	Closed      bool               // this user might, if the node allowed it
+	Closed      bool // the user's role would allow editing, but the node does not
 }
 
 func (s *Server) configuration(v *visit) (page, error) {
@@ -64,7 +64,7 @@ func (r configurationRow) Place() string {
 	return file + " line " + line
 }
 
-// editableRows are rows with or without links to change them.
+// editableRows are rows with optional edit links.
 type editableRows struct {
 	Rows       []configurationRow
 	Edit, OSPF bool

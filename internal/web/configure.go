@@ -19,23 +19,23 @@ type configureData struct {
 	New      bool
 	Delete   bool
 	Text     string
-	Form     *sketchForm // beside the text; nil: there is the text alone
+	Form     *sketchForm // beside the text; nil: only the text is shown
 	Problems []string
 	Checked  bool
 	Draft    api.Draft
 	Lines    []diffLine
-	Shown    string // digest of what Lines lead from and to
-	Anew     bool   // it is not what the user has seen, and wanted to be saved
+	Shown    string // digest of the old and new text of the diff in Lines
+	Anew     bool // the diff has changed since the user reviewed it
 	Token    string
 	Versions []console.Version
-	Chosen   string // of them
+	Chosen   string // the selected version
 	Reply    *api.Reply
 	Path     string // of the page of its instance here
-	Undo     string // path of the page that takes what was saved back
-	Command  string // of srrctl, which tells other nodes the same; "": there are none
+	Undo     string // path of the page that reverts the change
+	Command  string // the srrctl command that applies the change to the other nodes; "": there are none
 }
 
-// configure shows the file of a service, or a first one.
+// configure shows the file of a service, or a draft for a new one.
 func (s *Server) configure(v *visit) (page, error) {
 	if !s.opt.Terms.Edit {
 		return page{}, apiserver.ErrNoEdit
@@ -67,8 +67,7 @@ func (s *Server) configure(v *visit) (page, error) {
 	return d.page(), nil
 }
 
-// earlier adds the versions, and takes the text of one if it was chosen: it is then
-// checked and saved like any other.
+// earlier adds the earlier versions. The text of a selected one is checked and saved like any other.
 func (s *Server) earlier(v *visit, d *configureData) (err error) {
 	if d.Service == "" || d.Delete {
 		return nil
@@ -106,7 +105,7 @@ func (d *configureData) known(v *visit) bool {
 	return err == nil && svc.Local
 }
 
-// configureAnswer checks a text, and saves it when it was checked and is to be saved.
+// configureAnswer checks a submitted text, and saves it if the user has reviewed and confirmed it.
 func (s *Server) configureAnswer(v *visit) (page, error) {
 	if !s.opt.Terms.Edit {
 		return page{}, apiserver.ErrNoEdit
@@ -152,7 +151,7 @@ func (s *Server) configureAnswer(v *visit) (page, error) {
 	return d.page(), err
 }
 
-// undo leads to what stood there before: a deletion, if that was nothing.
+// undo returns the path that restores the previous version, or that deletes a new service.
 func (s *Server) undo(v *visit, service string, wasNew bool) (path string, err error) {
 	q := url.Values{"service": {service}}
 	if wasNew {
@@ -167,7 +166,7 @@ func (s *Server) undo(v *visit, service string, wasNew bool) (path string, err e
 	return "/configure?" + q.Encode(), nil
 }
 
-// checkDraft asks what the text would do. Mistakes in it are no error of the page.
+// checkDraft asks srrd for the effects of the text. Errors in the text are shown, and do not fail the page.
 func (s *Server) checkDraft(v *visit, d *configureData, next string) error {
 	draft, err := ask(s, v, func(ctx context.Context) (api.Draft, error) {
 		return client.Post[api.Draft](ctx, s.srrd, "drafts", api.File{Service: d.Service, Text: next})

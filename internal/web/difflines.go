@@ -2,26 +2,24 @@ package web
 
 import "strings"
 
-// diffLine is a line of a text that was changed: "+" new, "-" gone, " " both.
+// diffLine is a line of a diff: "+" added, "-" removed, " " unchanged.
 type diffLine struct {
 	Sign, Text string
 }
 
-// Class colors it.
+// Class returns the CSS class.
 func (l diffLine) Class() string { return map[string]string{"+": "added", "-": "gone"}[l.Sign] }
 
-// maxDiffLines bounds the work, which grows with the square; longer texts are
-// shown as gone and new.
+// maxDiffLines bounds the quadratic work; longer texts are shown as wholly replaced.
 const maxDiffLines = 1000
 
-// diffLines is the least change between two texts, by lines (longest common
-// subsequence).
+// diffLines returns a minimal line diff (longest common subsequence).
 func diffLines(old, next string) []diffLine {
 	a, b := splitLines(old), splitLines(next)
 	if len(a) > maxDiffLines || len(b) > maxDiffLines {
 		return append(signed("-", a), signed("+", b)...)
 	}
-	// common[i][j]: of what follows a[i] and b[j].
+	// common[i][j] is the length of the longest common subsequence of a[i:] and b[j:].
 	common := make([][]int, len(a)+1)
 	for i := range common {
 		common[i] = make([]int, len(b)+1)

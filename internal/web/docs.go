@@ -24,7 +24,7 @@ import (
 // documents are the files of the manual, sorted by name, which puts the index README.md first.
 var documents, _ = fs.Glob(docs.Files, "*") // the pattern is valid
 
-// licence are the files about what one may do with the program.
+// licence lists the licence files.
 var licence = []string{"LICENSE", "NOTICE"}
 
 // manual has the Markdown pages by file name. Each is rendered when it is first requested.
@@ -67,7 +67,7 @@ func (s *Server) document(w http.ResponseWriter, r *http.Request) {
 	if strings.HasSuffix(name, ".json") {
 		w.Header().Set("Content-Type", "application/json")
 	}
-	_, _ = w.Write(content) // a browser that has gone has its reasons
+	_, _ = w.Write(content) // fails only if the client is gone
 }
 
 func (s *Server) manualPage(v *visit) (page, error) {

@@ -24,7 +24,7 @@ func (s *Server) eventsThere(v *visit, n *api.Node, q api.EventQuery) ([]api.Eve
 			if err != nil || len(out) == q.Limit {
 				return out, err
 			}
-			e.Node = n.Title() // whatever it says
+			e.Node = n.Title() // the response is not trusted to name its node
 			out = append(out, e)
 		}
 		return out, nil

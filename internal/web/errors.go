@@ -13,14 +13,14 @@ import (
 
 var errNoPage = errors.New("there is no such page")
 
-// invalidError is a request that has no meaning.
+// invalidError is the error of a malformed request.
 type invalidError struct{ text string }
 
 func (e *invalidError) Error() string { return e.text }
 
 func invalid(text string) error { return &invalidError{text} }
 
-// failure is what an error page says.
+// failure is the content of an error page.
 type failure struct {
 	Title  string
 	Text   string
@@ -29,7 +29,7 @@ type failure struct {
 	Back   string // path
 }
 
-// failPage says what went wrong and what to do.
+// failPage sends an error page with advice.
 func (s *Server) failPage(w http.ResponseWriter, r *http.Request, err error) {
 	status := http.StatusInternalServerError
 	var refusal *api.Refusal
@@ -76,7 +76,7 @@ func (s *Server) errorPage(w http.ResponseWriter, r *http.Request, user identity
 	s.sendPage(w, v, status, pg, main, time.Now())
 }
 
-// describe words an error for a person.
+// describe converts an error to the content of an error page.
 func describe(status int, err error) failure {
 	f := failure{Text: err.Error(), Back: "/"}
 	var refusal *api.Refusal
@@ -118,5 +118,5 @@ func writeAPIError(w http.ResponseWriter, status int, e api.Error) {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	_, _ = w.Write(append(b, '\n')) // who has gone has their reasons
+	_, _ = w.Write(append(b, '\n')) // fails only if the client is gone
 }

@@ -8,14 +8,14 @@ import (
 	"srr/internal/api"
 )
 
-// No node configures another in the name of a user: whoever had taken it over could do the same.
-// srrctl tells each one itself, with the certificate of who types this.
+// No node configures another on a user's behalf, because a compromised node could do the same. Instead srrctl contacts
+// each node, with the user's own certificate.
 
-// word is what a shell takes as it is.
+// word matches strings that need no shell quoting.
 var word = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 
-// commandFor is what to type so that other nodes, and this one if it has not heard it yet, are
-// asked what they say of the text of a service; "": there are no others. A text "" deletes it.
+// commandFor returns the srrctl command that submits a service's text to the other nodes, and to this one if here is
+// set; "": there are no others. An empty text deletes the service.
 func commandFor(snap *api.Snapshot, service, text string, here bool) string {
 	server, others := "", 0
 	var nodes []string
@@ -45,7 +45,7 @@ func commandFor(snap *api.Snapshot, service, text string, here bool) string {
 	if !strings.HasSuffix(text, "\n") {
 		text += "\n"
 	}
-	end := "END" // no line of the text may end it
+	end := "END" // the here-document's delimiter, which must not occur in the text
 	for k := 2; strings.Contains("\n"+text, "\n"+end+"\n"); k++ {
 		end = "END" + strconv.Itoa(k)
 	}

@@ -11,22 +11,19 @@ import (
 	"srr/internal/identity"
 )
 
-// A browser shows the user's certificate to us whoever made it ask: a page of
-// another site, too. So what another site made it ask is not answered.
+// CSRF protection. A browser presents the user's certificate with cross-site requests too, so they are refused.
 //
-//   - Browsers say where a request comes from (Sec-Fetch-Site, W3C Fetch
-//     Metadata; older ones Origin). What is changed by POST is refused to all but
-//     this console itself and programs that are no browsers.
-//   - A GET of another site may only be a person that follows a link.
-//   - Forms carry a token that no other site can know, and the API a header
-//     that none can send without being asked first.
+//   - Browsers report a request's origin (Sec-Fetch-Site, W3C Fetch Metadata; older ones Origin). A POST is
+//     accepted only from this console's pages and from clients that are not browsers.
+//   - A cross-site GET must be a navigation by a link.
+//   - Forms carry a secret token, and API requests a header that needs a CORS preflight.
 
-// apiHeader must be in each request to the API that changes something.
+// apiHeader is required in every API request that changes state.
 const apiHeader = console.RequestHeader
 
 var crossOrigin = http.NewCrossOriginProtection()
 
-// foreign reports whether another site made a browser send this.
+// foreign reports whether a request is a forbidden cross-site one.
 func foreign(r *http.Request) bool {
 	if crossOrigin.Check(r) != nil {
 		return true
@@ -42,7 +39,7 @@ func foreign(r *http.Request) bool {
 	return !followed || isAPI(r)
 }
 
-// token is what a form of this user must carry.
+// token returns the CSRF token for a user's forms.
 func (s *Server) token(u identity.User) string {
 	m := hmac.New(sha256.New, s.opt.Terms.Secret)
 	m.Write([]byte(u.Name + "\x00" + u.Via))
@@ -51,7 +48,7 @@ func (s *Server) token(u identity.User) string {
 
 var errToken = errors.New("the form was loaded before srrd restarted, or comes from another console")
 
-// readForm reads a form of ours.
+// readForm parses a form and verifies its CSRF token.
 func (s *Server) readForm(v *visit) error {
 	if err := v.r.ParseForm(); err != nil {
 		return invalid("read the form: " + err.Error())
@@ -62,16 +59,14 @@ func (s *Server) readForm(v *visit) error {
 	return nil
 }
 
-// pagePolicy is what a page of the console may do. An answer of the API is none, whatever a
-// browser takes it for (dataPolicy).
+// The content security policies of pages, and of API responses, which must never act as a page.
 const (
 	pagePolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 	dataPolicy = "default-src 'none'; frame-ancestors 'none'; sandbox"
 )
 
-// setHeaders tells browsers what pages of the console may do: nearly nothing.
-// There is no Strict-Transport-Security: it would bind all ports of the host's
-// name, and other programs may speak plain HTTP there.
+// setHeaders sets restrictive security headers. There is no Strict-Transport-Security: it would apply to all ports of
+// the host name, where other programs may serve plain HTTP.
 func setHeaders(h http.Header) {
 	h.Set("Content-Security-Policy", pagePolicy)
 	h.Set("X-Content-Type-Options", "nosniff")

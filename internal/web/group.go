@@ -5,12 +5,12 @@ import (
 	"srr/internal/api/diagnosis"
 )
 
-// groupMark is a group with its overall state, wherever it is named.
+// groupMark is the badge of a group with its overall state.
 type groupMark struct {
 	Name, Class, Word, Path string
 }
 
-// groupMarks are those of all groups, by name.
+// groupMarks returns the badges of all groups, by name.
 func groupMarks(s *api.Snapshot) map[string]*groupMark {
 	members := map[string][]serviceRow{}
 	for i, w := range diagnosis.LocateAll(s) {

@@ -12,28 +12,28 @@ import (
 	"srr/internal/identity"
 )
 
-// visit is one request of somebody who is known.
+// visit is one request of an authenticated user.
 type visit struct {
 	ctx  context.Context
 	r    *http.Request
 	user identity.User
 	snap api.Snapshot
-	// as names the user to srrd; nil: a page is made for all who watch it.
+	// as identifies the user to srrd; nil: the page is rendered for all its watchers.
 	as http.Header
-	// bearer is whose page this is, if it is watched and another node is asked for it.
+	// bearer identifies the user of a live page whose data comes from another node.
 	bearer string
 }
 
 type visitKey struct{}
 
-// visitOf is what guard, or the live part, put into a request.
+// visitOf returns the visit that guard or the live renderer has attached to a request.
 func visitOf(r *http.Request) *visit {
 	v := *r.Context().Value(visitKey{}).(*visit)
 	v.ctx, v.r = r.Context(), r
 	return &v
 }
 
-// guard lets in who may do what a route is for. It is in front of every route.
+// guard admits users with at least the role. It wraps every route that needs one.
 func (s *Server) guard(role identity.Role, next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		setHeaders(w.Header())
@@ -58,7 +58,7 @@ var (
 	errForeign  = errors.New("the request comes from another site, or from a program without the header " + apiHeader + ": 1")
 )
 
-// admit says who asks, or why they may not.
+// admit authenticates and authorizes a request.
 func (s *Server) admit(r *http.Request, role identity.Role) (identity.User, error) {
 	if r.TLS == nil {
 		return identity.User{}, errStranger
@@ -75,7 +75,7 @@ func (s *Server) admit(r *http.Request, role identity.Role) (identity.User, erro
 	return user, nil
 }
 
-// forbidden is somebody who is known and may not.
+// forbidden is the error for an authenticated user with an insufficient role.
 type forbidden struct {
 	user  identity.User
 	needs identity.Role
@@ -85,7 +85,7 @@ func (f *forbidden) Error() string {
 	return fmt.Sprintf("%s is %s, and this needs %s", f.user.Name, article(f.user.Role.String()), article(f.needs.String()))
 }
 
-// turnAway says why, and writes it down.
+// turnAway sends and logs a refusal.
 func (s *Server) turnAway(w http.ResponseWriter, r *http.Request, user identity.User, err error) {
 	if tell, untold := s.refusals.Take(time.Now()); tell {
 		s.log.Warn("refused a request to the console", "from", r.RemoteAddr, "to", r.Method+" "+api.Truncate(r.URL.Path, 64), "why", api.Truncate(err.Error(), 300), "untold", untold)

@@ -18,17 +18,17 @@ import (
 	"srr/internal/identity"
 )
 
-// Command is the name of the helper's command that is the console; Run is what it does.
+// Command is the hidden subcommand that calls Run.
 const Command = "console-helper"
 
 const (
-	// memory is what a console may have: twice what 200 browsers need that watch 500 services.
+	// memory is the console's memory limit: twice the need of 200 browsers that watch 500 services.
 	memory = 512 << 20
-	// signTimeout is how long srrd may take for a handshake.
+	// signTimeout is how long srrd may take to sign a handshake.
 	signTimeout = 5 * time.Second
 )
 
-// What the helper inherits behind standard input, output and error.
+// The inherited file descriptors, after standard input, output and error.
 const (
 	listenerFile = 3 // srrd has opened it, and keeps it for the next console
 	srrdFile     = 4
@@ -47,7 +47,7 @@ func Run(ctx context.Context, log *slog.Logger) error {
 	if err != nil {
 		return fmt.Errorf("take over the connection to srrd: %w", err)
 	}
-	asked := ctx // to end
+	asked := ctx // ends only on a requested shutdown
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
 	srrd, err := console.Connect(ctx, conn)
@@ -93,8 +93,7 @@ type latest[T any] struct {
 	first chan struct{} // closed when there is one
 }
 
-// follow keeps the last value, and tells take of each. What ends the stream, or take, ends
-// everything.
+// follow keeps the last value of a stream, and calls take for each. An error of the stream or of take calls end.
 func follow[T any](ctx context.Context, end context.CancelCauseFunc, values iter.Seq2[T, error], take func(*T) error) *latest[T] {
 	l := &latest[T]{first: make(chan struct{})}
 	go func() {

@@ -28,9 +28,9 @@ type instanceData struct {
 	Outputs []api.Output
 	Checks  []api.CheckRun
 	Events  []api.Event
-	Status  *api.Output // called now
-	Live    *liveStatus // called again and again, while somebody looks
-	CanAsk  bool        // its node answers here, or by its console
+	Status  *api.Output // from a one-time call
+	Live    *liveStatus // polled while the page has watchers
+	CanAsk  bool // its node is this one, or has a reachable console
 	Asked   bool        // another node was asked
 	Trouble string      // why it did not answer
 	Edit    bool        // this user may change its configuration here
@@ -66,7 +66,7 @@ func (s *Server) instance(v *visit) (page, error) {
 	if v.user.Role >= identity.Operator {
 		for _, verb := range diagnosis.InstanceVerbs(svc, inst) {
 			if n.State == api.NodeDown && verb != api.ConfirmStopped {
-				continue // nobody is there who could do it
+				continue // no node could run it
 			}
 			r := api.Request{Verb: verb, Service: svc.Name}
 			link := linkTo(r)
@@ -81,7 +81,7 @@ func (s *Server) instance(v *visit) (page, error) {
 	}
 	live := onChange
 	if d.CanAsk {
-		live = everySecond // for what `status` says
+		live = everySecond // for the output of `status`
 	}
 	if err := s.fillInstance(v, &d); err != nil {
 		return page{}, err
@@ -92,8 +92,7 @@ func (s *Server) instance(v *visit) (page, error) {
 	return page{Title: svc.Name + " on " + n.Title(), Name: "instance", Data: d, Live: live, Help: "instance"}, nil
 }
 
-// fillInstance asks for what is in no snapshot. What this node does not have,
-// another one does: that is no error.
+// fillInstance requests the data that snapshots lack. Data that only another node has is no error.
 func (s *Server) fillInstance(v *visit, d *instanceData) (err error) {
 	if d.Service.Local {
 		e, err := ask(s, v, func(ctx context.Context) (api.Explain, error) { return s.srrd.Explain(ctx, unitWord(d.Service.Unit())) })
@@ -106,7 +105,7 @@ func (s *Server) fillInstance(v *visit, d *instanceData) (err error) {
 	asked := v.r.URL.Query().Get("status") != ""
 	if !asked {
 		bearer := v.bearer
-		if v.r.TLS != nil { // a browser, and no page that is made again for who watches
+		if v.r.TLS != nil { // a browser's request, not a live re-render
 			bearer = bearerOf(v.r)
 		}
 		d.Live = s.statuses.last(keyOfStatus(d.Service.Name, d.Node, bearer), time.Now())
@@ -125,7 +124,7 @@ func (s *Server) fillInstance(v *visit, d *instanceData) (err error) {
 	if err != nil && !errors.Is(err, api.ErrNotFound) {
 		return err
 	}
-	if asked || d.Live != nil { // it has a place of its own
+	if asked || d.Live != nil { // shown in its own section
 		d.Outputs = slices.DeleteFunc(slices.Clone(d.Outputs), func(o api.Output) bool { return o.Primitive == "status" })
 	}
 	d.Checks, err = ask(s, v, func(ctx context.Context) ([]api.CheckRun, error) { return s.srrd.CheckRuns(ctx, d.Service.Name) })
@@ -142,8 +141,8 @@ func (s *Server) fillInstance(v *visit, d *instanceData) (err error) {
 	return err
 }
 
-// askThere has the node of the instance say what its primitives printed, and what else
-// only that node knows, when it was asked for.
+// askThere requests the primitives' output and other local data from the instance's node, if the user has asked for
+// them.
 func (s *Server) askThere(v *visit, d *instanceData) {
 	q := v.r.URL.Query()
 	d.Asked = d.CanAsk && (q.Get("outputs") != "" || q.Get("status") != "")

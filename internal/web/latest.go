@@ -9,11 +9,10 @@ import (
 	"srr/internal/api"
 )
 
-// latestEvents is the newest part of the time line, in memory, since pages that are
-// watched look at it often, and reading the journal from its beginning takes
-// seconds when it is long. It also counts.
+// latestEvents caches the newest events, because live pages read them often and scanning a long journal takes seconds.
+// It also counts events for the metrics.
 type latestEvents struct {
-	ready chan struct{} // closed when the past is there
+	ready chan struct{} // closed when past events are loaded
 
 	mu          sync.Mutex
 	kept        []api.Event // oldest first, at most 2*maxKept
@@ -35,17 +34,17 @@ func newLatestEvents() *latestEvents {
 	return &latestEvents{ready: make(chan struct{}), transitions: map[transition]uint64{}}
 }
 
-// journal is where events come from.
+// journal is the source of events.
 type journal interface {
 	Events(ctx context.Context, q api.EventQuery) iter.Seq2[api.Event, error]
 }
 
-// follow reads what was, then what happens until ctx ends.
+// follow loads past events, then follows new ones until ctx ends.
 func (c *latestEvents) follow(ctx context.Context, b journal) {
 	var last uint64
 	for e, err := range b.Events(ctx, api.EventQuery{Limit: maxKept}) {
 		if err != nil {
-			break // a damaged past is told by the journal
+			break // the journal reports its own damage
 		}
 		c.keep(e)
 		last = e.Sequence
@@ -75,7 +74,7 @@ func (c *latestEvents) keep(e api.Event) {
 	}
 }
 
-// add keeps and counts what happens now.
+// add caches and counts a new event.
 func (c *latestEvents) add(e api.Event) {
 	c.keep(e)
 	c.mu.Lock()
@@ -91,7 +90,7 @@ func (c *latestEvents) add(e api.Event) {
 	c.transitions[t]++
 }
 
-// newest returns the newest events that are wanted, newest first, at most so many.
+// newest returns up to limit matching events, newest first.
 func (c *latestEvents) newest(ctx context.Context, limit int, wanted func(*api.Event) bool) ([]api.Event, error) {
 	select {
 	case <-c.ready:

@@ -2,29 +2,28 @@ package web
 
 import "math"
 
-// spot is a place on the map.
+// spot is a position on the map.
 type spot struct{ X, Y float64 }
 
 const (
-	// cellWidth and cellHeight are what a point needs with its words, and about how long a line is.
+	// cellWidth and cellHeight are the space for a point with its labels, and about the length of a line.
 	cellWidth, cellHeight = 132.0, 100.0
-	// besideLine is how far a point stays away from lines of others, in cells: whoever sees a line
-	// pass through it takes it for a station of the way.
+	// besideLine is a point's minimum distance from unrelated lines, in cells. A line through a point would look like a
+	// hop.
 	besideLine = 0.45
-	// layoutSteps are enough for 300 points; with most places known, they only settle.
+	// layoutSteps are enough for 300 points; settleSteps suffice when most positions are known.
 	layoutSteps, settleSteps = 60, 25
-	// clearSteps are how often points are moved apart at most, and clearWork how many pairs are
-	// looked at for it: a map of 300 points takes about a second, once.
+	// clearSteps bounds the iterations of overlap removal, and clearWork the pairs examined: a map of 300 points takes
+	// about a second, once.
 	clearSteps, clearWork = 150, 5_000_000
-	// Of small networks, which most are, so many beginnings and turns of each are tried.
+	// For small networks, the usual case, several initial layouts and rotations of each are tried.
 	smallNetwork, beginnings, turns = 30, 16, 6
 )
 
-// layout finds places for points: how far two are apart on the map follows from how many lines
-// are between them (stress majorization, Gansner, Koren and North, 2004), so that two routers on
-// the same networks are as far from each other as from anything else that is two lines away. Then
-// points are moved apart, and out of the way of lines that do not end there. It is the same each
-// time. Places that are known already are where it begins; if all are, they stay.
+// layout positions points so that their distance on the map follows their hop count (stress majorization; Gansner,
+// Koren and North, 2004). Two routers on the same networks are thus as far apart as any points two lines apart. It then
+// moves points off each other and off unrelated lines. The result is deterministic. Known positions are the initial
+// layout; if all are known, they are kept.
 func layout(n int, lines [][2]int, known map[int]spot) []spot {
 	if n == 0 {
 		return nil
@@ -66,8 +65,7 @@ func layout(n int, lines [][2]int, known map[int]spot) []spot {
 	return best
 }
 
-// begin puts points where they are known to be, and the others on a spiral, each try in another
-// order.
+// begin puts points at their known positions, and the others on a spiral, in a different order for each try.
 func begin(n, try int, known map[int]spot) []spot {
 	at := make([]spot, n)
 	for i := range at {
@@ -82,8 +80,7 @@ func begin(n, try int, known map[int]spot) []spot {
 	return at
 }
 
-// clutter is how hard a map is to read: lines that cross each other, and width, which phones do
-// not have. Pages are scrolled down.
+// clutter scores how hard a map is to read: it penalizes crossings, and width more than height, for the sake of phones.
 func clutter(at []spot, lines [][2]int) float64 {
 	low, high := bounds(at)
 	sum := 2*(high.X-low.X) + (high.Y - low.Y)
@@ -107,8 +104,7 @@ func cross(a, b, c, d spot) bool {
 	return turnsLeft(a, b, c) != turnsLeft(a, b, d) && turnsLeft(c, d, a) != turnsLeft(c, d, b)
 }
 
-// distances are how many lines are between any two points; parts that are not joined are
-// beside each other.
+// distances returns the hop counts between all points. Disconnected components are placed side by side.
 func distances(n int, lines [][2]int) [][]float64 {
 	next := make([][]int, n)
 	for _, l := range lines {
@@ -140,8 +136,7 @@ func distances(n int, lines [][2]int) [][]float64 {
 	return apart
 }
 
-// majorize moves each point to where the others want it, near ones more than far ones, so many
-// times.
+// majorize runs steps iterations of stress majorization, in which near points weigh more than distant ones.
 func majorize(at []spot, apart [][]float64, steps int) {
 	for k := range steps * len(at) {
 		i := k % len(at)
@@ -165,7 +160,7 @@ func majorize(at []spot, apart [][]float64, steps int) {
 	}
 }
 
-// turn turns the whole by an angle.
+// turn rotates all points by an angle.
 func turn(at []spot, angle float64) []spot {
 	out := make([]spot, len(at))
 	sin, cos := math.Sincos(angle)
@@ -175,8 +170,7 @@ func turn(at []spot, angle float64) []spot {
 	return out
 }
 
-// makeRoom moves points off each other, and off lines that do not end there, until nothing is left
-// to be moved, or it does not help.
+// makeRoom moves points off each other and off unrelated lines, until none overlaps or the work limit is reached.
 func makeRoom(at []spot, lines [][2]int) {
 	for range min(clearSteps, clearWork/(len(at)*(len(at)+len(lines)))) {
 		apart, aside := moveApart(at), moveAside(at, lines)
@@ -229,15 +223,14 @@ func moveAside(at []spot, lines [][2]int) (moved bool) {
 	return moved
 }
 
-// fromLine is the way to p from the nearest place of the line between a and b; false: that is an
-// end of it.
+// fromLine returns the vector to p from the nearest point of the line from a to b; false: that is an endpoint.
 func fromLine(p, a, b spot) (spot, bool) {
 	dx, dy := b.X-a.X, b.Y-a.Y
 	along := ((p.X-a.X)*dx + (p.Y-a.Y)*dy) / max(dx*dx+dy*dy, 1e-9)
 	return spot{p.X - a.X - along*dx, p.Y - a.Y - along*dy}, along > 0 && along < 1
 }
 
-// bounds are the corners of what is drawn.
+// bounds returns the bounding box.
 func bounds(at []spot) (low, high spot) {
 	low, high = at[0], at[0]
 	for _, p := range at {

@@ -8,18 +8,16 @@ import (
 )
 
 const (
-	// maxConnections is how many connections are served at once; what comes
-	// beyond is closed.
+	// maxConnections bounds concurrent connections; further ones are closed.
 	maxConnections = 512
-	// maxOfOne is how many of them one address may have, so that one host that
-	// opens them all locks out nobody else. Of IPv6 a /64 counts as one.
+	// maxOfOne bounds the connections of one address (for IPv6 a /64), so that one host cannot lock out the others.
 	maxOfOne = 128
-	// modest is what one browser needs. For clients that have less, a tally has a quarter more
-	// places: else three or four who take their whole share would lock out everybody.
+	// modest is the need of one browser. A quota admits a quarter more for clients below it; otherwise three or four
+	// clients at their limit would lock out all others.
 	modest = 8
 )
 
-// tally counts what goes on, and how much of it is of each client.
+// tally limits concurrent use, in total and per client.
 type tally struct {
 	max, maxOfOne int
 
@@ -80,7 +78,7 @@ func (d *connLimit) Accept() (net.Conn, error) {
 	}
 }
 
-// counted gives its place back.
+// counted is a connection that releases its slot on Close.
 type counted struct {
 	net.Conn
 	leave func()

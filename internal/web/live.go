@@ -9,60 +9,55 @@ import (
 	"srr/internal/identity"
 )
 
-// pace is when a page that is watched is made again.
+// pace selects when a live page is rendered again.
 type pace uint8
 
 const (
-	still       pace = iota // never: it is an answer to a question
+	still       pace = iota // never: it is the result of a one-time request
 	onChange                // when the cluster changes
-	everySecond             // also when something changes that is in no snapshot
+	everySecond // also periodically, for data outside the snapshot
 )
 
 const (
-	// liveGap is the least time between two rounds, and liveEach so much more for each who
-	// watches, 0.45 s for 200: what changes is encrypted and sent for each of them, and
-	// while services move something changes all the time.
+	// liveGap is the minimum time between two rounds, and liveEach is added per watcher, 0.45 s for 200: each update is
+	// encrypted and sent per watcher, and updates are continuous while services move.
 	liveGap  = 50 * time.Millisecond
 	liveEach = 2 * time.Millisecond
-	// liveShare: a round is followed by a rest of so many times its length, so that
-	// pages take a tenth of a processor at most, whatever is watched.
+	// liveShare is the pause after a round, as a multiple of its duration, so that rendering takes at most a tenth of a
+	// CPU.
 	liveShare = 9
-	// liveRate is how many bytes a second are sent to all watchers together. They would
-	// all be sent to at once otherwise: a failover of 500 services is 5 MB for 200
-	// watchers, and what moves the services would wait behind those who look at it. It
-	// must also leave room on the network.
+	// liveRate limits the bytes per second to all watchers together. A failover of 500 services is 5 MB for 200
+	// watchers; as one burst, that would compete with the failover itself for CPU and network.
 	liveRate = 10 << 20
-	// liveTick is how often pages are made again that nothing announces.
+	// liveTick is how often pages with the pace everySecond are rendered.
 	liveTick = time.Second
 )
 
-// liveKey is what pages of one look have in common: all who may do the same and
-// look at the same.
+// liveKey identifies a live page that is shared by all watchers with the same role and URL.
 type liveKey struct {
 	role   identity.Role
 	view   string // path and query
-	bearer string // in whose name another node is asked for it; "": none is
+	bearer string // the user on whose behalf another node is queried; "": none
 }
 
-// live makes pages again for those who watch them: each page once, however many
-// they are.
+// live renders the live pages, each once for all its watchers.
 type live struct {
 	render func(context.Context, liveKey) (mainResult, error)
 	wake   chan struct{}
 
 	mu    sync.Mutex
 	views map[liveKey]*liveView
-	free  time.Time // when all that was promised so far has been sent
+	free  time.Time // when all reserved bytes will have been sent
 	pack  apiserver.Packer
 }
 
-// liveView is one page that is watched.
+// liveView is one live page.
 type liveView struct {
 	watchers int
 	pace     pace
 	now      cutParts
-	whole    []byte        // now as a message; nil: not yet made
-	step     []byte        // from before to now, as a message; nil: only the whole will do
+	whole    []byte // the current page as a message; nil: not encoded yet
+	step     []byte // the delta from before, as a message; nil: only whole applies
 	before   string        // hash
 	next     chan struct{} // closed when now is replaced
 }
@@ -78,7 +73,7 @@ func (l *live) changed() {
 	}
 }
 
-// run makes pages until ctx ends.
+// run renders pages until ctx ends.
 func (l *live) run(ctx context.Context) {
 	tick := time.NewTicker(liveTick)
 	defer tick.Stop()
@@ -93,7 +88,7 @@ func (l *live) run(ctx context.Context) {
 		}
 		began := time.Now()
 		if !l.round(ctx, changed) {
-			continue // a tick of no page's must not put a change off
+			continue // an idle tick must not delay the next change
 		}
 		select {
 		case <-ctx.Done():
@@ -103,13 +98,13 @@ func (l *live) run(ctx context.Context) {
 	}
 }
 
-// round makes again what is watched and may have changed, and reports whether that is any.
+// round renders the live pages that may have changed, and reports whether there were any.
 func (l *live) round(ctx context.Context, changed bool) bool {
 	due := l.due(changed)
 	for _, k := range due {
 		got, err := l.render(ctx, k)
 		if err != nil {
-			continue // an error is no news: the watcher keeps what it has
+			continue // watchers keep the previous content
 		}
 		l.publish(k, got)
 	}
@@ -145,16 +140,15 @@ func (l *live) publish(k liveKey, got mainResult) {
 	v.next = make(chan struct{})
 }
 
-// liveMessage is what a browser gets: a whole main part, or some of its parts.
+// liveMessage is an update for a browser: the whole main content, or some of its parts.
 type liveMessage struct {
 	Hash  string            `json:"hash"`
 	Main  string            `json:"main,omitempty"`
 	Parts map[string]string `json:"parts,omitempty"`
 }
 
-// message is compressed once for all, to a tenth: what each watcher costs is what is
-// encrypted and sent. There is no secret in what is watched that the length could tell:
-// it is made for a role, not for somebody.
+// message encodes an update and compresses it once for all watchers, to a tenth, since each watcher costs encryption
+// and bandwidth. The length leaks no secret: a live page is rendered for a role, not for a user.
 func (l *live) message(m liveMessage) []byte {
 	b, err := l.pack.Event("page", m)
 	if err != nil {
@@ -163,9 +157,8 @@ func (l *live) message(m liveMessage) []byte {
 	return b
 }
 
-// each calls send with what a watcher needs that has seen the page with the hash
-// seen, now and whenever it changes, until ctx ends or send fails. A slow watcher
-// misses steps and gets the whole; it makes nobody wait.
+// each calls send with the updates for a watcher whose page has the hash seen, until ctx ends or send fails. A slow
+// watcher skips deltas and gets the whole page; it delays no other.
 func (l *live) each(ctx context.Context, k liveKey, seen string, send func([]byte) error) error {
 	v := l.enter(k)
 	defer l.leave(k)
@@ -173,7 +166,7 @@ func (l *live) each(ctx context.Context, k liveKey, seen string, send func([]byt
 		msg, hash, next := l.news(v, seen)
 		if msg != nil {
 			if err := l.turn(ctx, len(msg)); err != nil {
-				return nil // it has gone
+				return nil // the watcher is gone
 			}
 			if err := send(msg); err != nil {
 				return err
@@ -188,7 +181,7 @@ func (l *live) each(ctx context.Context, k liveKey, seen string, send func([]byt
 	}
 }
 
-// turn waits until so many bytes may be sent.
+// turn waits until size bytes may be sent.
 func (l *live) turn(ctx context.Context, size int) error {
 	wait := l.reserve(time.Now(), size)
 	if wait <= 0 {
@@ -202,7 +195,7 @@ func (l *live) turn(ctx context.Context, size int) error {
 	}
 }
 
-// reserve returns when so many bytes may be sent: after what was reserved before.
+// reserve reserves size bytes after all earlier reservations, and returns the delay.
 func (l *live) reserve(now time.Time, size int) (wait time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -214,14 +207,14 @@ func (l *live) reserve(now time.Time, size int) (wait time.Duration) {
 	return wait
 }
 
-// busy is how long it takes until everybody has what was made last.
+// busy returns how long the reserved bytes still take to send.
 func (l *live) busy(now time.Time) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.free.Sub(now)
 }
 
-// gap is the least time between two rounds, for those who watch now.
+// gap returns the minimum time between two rounds for the current watchers.
 func (l *live) gap() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -232,7 +225,7 @@ func (l *live) gap() time.Duration {
 	return gap
 }
 
-// news is what is new for a watcher that has seen hash.
+// news returns the update for a watcher whose page has the hash seen.
 func (l *live) news(v *liveView, seen string) (msg []byte, hash string, next <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -251,7 +244,7 @@ func (l *live) news(v *liveView, seen string) (msg []byte, hash string, next <-c
 	return msg, v.now.hash, v.next
 }
 
-// watched reports whether somebody looks at a page, so that it is one.
+// watched reports whether a page has watchers, which implies that it exists.
 func (l *live) watched(k liveKey) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

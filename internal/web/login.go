@@ -15,21 +15,19 @@ import (
 	"srr/internal/identity/login"
 )
 
-// Who can show no certificate logs in by a token that somebody made for them
-// (srrctl login new). Their browser then has a cookie instead, and what is refused
-// because another site asks for it is refused for them, too (foreign.go). The session is
-// srrd's.
+// A user without a certificate logs in with a one-time token (srrctl login new) and gets a session cookie. The same
+// CSRF protection applies (csrf.go). srrd keeps the session.
 
-// maxLoginBytes is how long the form of somebody may be whom nobody knows.
+// maxLoginBytes bounds the form of an unauthenticated client.
 const maxLoginBytes = 4 << 10
 
-// loginData is the login page. It says nothing of the cluster.
+// loginData is the login page. It reveals nothing about the cluster.
 type loginData struct {
-	To       string // where they wanted to go
-	Ticket   string // from a page of another node, where they have logged in
-	Name     string // as whom
-	Stranger bool   // they wanted to go there and may not
-	Out      bool   // they have just logged out
+	To       string // the path to return to
+	Ticket   string // from a page of another node, where the user is logged in
+	Name     string // the user name in the ticket
+	Stranger bool // the page replaces one that needs authentication
+	Out      bool // the user has just logged out
 	Refused  string
 	Style    string
 }
@@ -44,10 +42,9 @@ func (s *Server) loginPage(w http.ResponseWriter, r *http.Request) {
 	s.sendLogin(w, http.StatusOK, d)
 }
 
-// arrive is for who comes from the page of another node, where they have logged in. Browsers keep
-// our cookie to themselves when another site sends them, so they have to come once more. Who
-// has a session here goes on with it. The others are asked: nobody is to be logged in as
-// somebody else because they have followed a link.
+// arrive handles a link with a ticket from another node's page. Browsers withhold our cookie on cross-site navigation,
+// so the page is reloaded first. An existing session continues. Otherwise the user must confirm, so that following a
+// link never logs a user in under another name.
 func (s *Server) arrive(w http.ResponseWriter, r *http.Request, d loginData) {
 	switch r.Header.Get("Sec-Fetch-Site") {
 	case "cross-site", "same-site":
@@ -67,7 +64,7 @@ func (s *Server) sendLogin(w http.ResponseWriter, status int, d loginData) {
 	s.sendTemplate(w, status, "login", d)
 }
 
-// logIn takes a token and begins a session. One that the browser had ends.
+// logIn exchanges a token for a session, and ends the browser's previous session.
 func (s *Server) logIn(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, maxLoginBytes)
 	if err := r.ParseForm(); err != nil {
@@ -120,7 +117,7 @@ func setSession(w http.ResponseWriter, secret string, maxAge int) {
 	})
 }
 
-// wayBack is where somebody wanted to go.
+// wayBack returns the path to redirect to after the login.
 func wayBack(r *http.Request) string {
 	if r.Method != http.MethodGet {
 		return "/"
@@ -128,11 +125,11 @@ func wayBack(r *http.Request) string {
 	return local(r.URL.RequestURI())
 }
 
-// local is a path of this console, whatever the text is.
+// local sanitizes a redirect target to a path of this console.
 func local(to string) string {
 	u, err := url.Parse(to)
 	if err == nil && strings.HasPrefix(path.Clean(u.Path)+"/", "/"+api.Version+"/") {
-		return "/" // data is nothing to read in a browser, and another node's may be anything
+		return "/" // API responses are not for browsers, and those of another node are untrusted
 	}
 	if err != nil || len(to) > maxView || u.Scheme != "" || u.Host != "" || !strings.HasPrefix(to, "/") ||
 		strings.HasPrefix(to, "//") || strings.ContainsAny(to, "\\\r\n\t") || u.Path == "/login" || u.Path == "/logout" {

@@ -10,7 +10,7 @@ import (
 	"srr/internal/api"
 )
 
-// lsdbData is the link-state database, or what a filter leaves of it.
+// lsdbData is the filtered link-state database.
 type lsdbData struct {
 	Query   api.LSDBQuery
 	Types   []lsaType
@@ -32,7 +32,7 @@ type lsaView struct {
 	Hex   []string
 }
 
-// lsaTypes are what the filter offers, as package packet names them.
+// lsaTypes are the filter's choices, as package packet names them.
 var lsaTypes = []string{
 	"router", "network", "summary", "ASBR summary", "AS external", "NSSA external", "opaque link", "opaque area", "opaque AS",
 }

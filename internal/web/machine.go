@@ -7,8 +7,7 @@ import (
 	"srr/internal/service"
 )
 
-// machine is the picture of the states and their transitions, from
-// service.Table, with the present one marked.
+// machine is the state diagram from service.Table, with the current state marked.
 type machine struct {
 	Boxes  []machineBox
 	Arrows []machineArrow
@@ -18,7 +17,7 @@ type machine struct {
 
 type machineBox struct {
 	X, Y, W, H  int
-	CX, CY1     int // where the words are
+	CX, CY1     int // position of the label
 	CY2         int
 	Config, Run string
 	Here        bool
@@ -28,7 +27,7 @@ type machineArrow struct {
 	Path  string
 	Event string
 	Here  bool // leads away from the present state
-	Rare  bool // happens when a daemon starts, only
+	Rare  bool // occurs only when a daemon starts
 }
 
 const (
@@ -37,7 +36,7 @@ const (
 	margin              = 14
 )
 
-// places are columns and rows, in the order of a healthy life from the left.
+// places are the column and row of each state; the normal life cycle runs from left to right.
 var places = map[service.State][2]float64{
 	service.Disabled: {0, 0}, service.Inactive: {1, 0}, service.Injected: {2, 0},
 	service.Stopped: {3, 0}, service.Starting: {4, 0}, service.Started: {5, 0},
@@ -86,8 +85,7 @@ func arrow(from, to service.State) string {
 	return fmt.Sprintf("M%.1f %.1fQ%.1f %.1f %.1f %.1f", sx, sy, mx, my, ex, ey)
 }
 
-// border is where the line from the middle of a box towards a point leaves it,
-// and gap beyond that.
+// border returns the point at which the line from a box's centre towards a target is gap beyond the box's edge.
 func border(x, y, tx, ty, gap float64) (float64, float64) {
 	dx, dy := tx-x, ty-y
 	scale := math.Min((boxWidth/2+gap)/math.Max(math.Abs(dx), 1e-9), (boxHeight/2+gap)/math.Max(math.Abs(dy), 1e-9))

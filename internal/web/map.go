@@ -12,16 +12,16 @@ import (
 	"srr/internal/console"
 )
 
-// Surveyor knows the network.
+// Surveyor reports the network topology.
 type Surveyor interface {
-	// Survey draws it, with the way from a router to each of the addresses.
+	// Survey returns the topology, with the path from a router to each of the addresses.
 	Survey(ctx context.Context, from routerid.ID, to ...netip.Addr) (api.Survey, error)
 }
 
-// mapData is the network with what runs where.
+// mapData is the network map with the placement of services.
 type mapData struct {
 	From, To string
-	Ways     []mapWay // from there: to one address, or to each
+	Ways     []mapWay // paths from there to one address, or to each
 	Routers  []target
 	Targets  []mapTarget
 	Width    int
@@ -37,7 +37,7 @@ type mapTarget struct {
 	Chosen           bool
 }
 
-// mapWay is what packets take to an address.
+// mapWay is the path of packets to an address.
 type mapWay struct {
 	mapTarget
 	Hops []string
@@ -51,7 +51,7 @@ type wire struct {
 	Path                   bool
 }
 
-// Class colors it.
+// Class returns the CSS class.
 func (w wire) Class() string {
 	if w.Path {
 		return "wire path"
@@ -82,14 +82,14 @@ type placeService struct {
 }
 
 const (
-	// maxPoints is how many points are drawn: more than that nobody can read.
+	// maxPoints bounds the points that are drawn; more would be illegible.
 	maxPoints = 300
 	// maxOnNode is how many services are named on a node.
 	maxOnNode = 6
 	nodeWidth = 116
 	// nameLength and serviceLength are how many letters fit into a node.
 	nameLength, serviceLength = 13, 15
-	// mapMargin is around the middles of the outermost points.
+	// mapMargin surrounds the centres of the outermost points.
 	mapMargin, mapRise = 74, 86
 )
 
@@ -115,7 +115,7 @@ func (s *Server) networkMap(v *visit) (page, error) {
 	return page{Title: "Map", Name: "map", Data: d, Live: everySecond, Help: "map"}, nil
 }
 
-// asked are the ways that are wanted: from a router to one address, or to each.
+// asked parses the requested paths: from a router to one address, or to each.
 func (d *mapData) asked(v *visit) (from routerid.ID, to []netip.Addr, err error) {
 	for i := range v.snap.Services {
 		svc := &v.snap.Services[i]
@@ -174,7 +174,7 @@ func (d *mapData) choices(v *visit, survey *api.Survey) {
 	}
 }
 
-// draw makes wires and places.
+// draw computes the links and points of the map.
 func (d *mapData) draw(s *Server, v *visit, survey api.Survey) {
 	keys := make([]string, len(survey.Points))
 	for i, p := range survey.Points {
@@ -186,20 +186,20 @@ func (d *mapData) draw(s *Server, v *visit, survey api.Survey) {
 	at := s.mapLayout.places(keys, survey.Lines)
 	at, d.Width, d.Height = onCanvas(at)
 	d.Regions = regions(survey.Points, at)
-	var path []int // that is drawn
+	var path []int // the highlighted path
 	if d.To != "" && len(d.Ways) > 0 {
 		path = d.Ways[0].path
 	}
 	for _, l := range survey.Lines {
 		d.Wires = append(d.Wires, wireOf(at[l.From], at[l.To], l, path))
 	}
-	slices.SortStableFunc(d.Wires, func(a, b wire) int { return len(a.Class()) - len(b.Class()) }) // the way is on top
+	slices.SortStableFunc(d.Wires, func(a, b wire) int { return len(a.Class()) - len(b.Class()) }) // the path is drawn on top
 	for i := range survey.Points {
 		d.Places = append(d.Places, placeOf(v, &survey.Points[i], at[i], slices.Contains(path, i)))
 	}
 }
 
-// onCanvas moves everything to where it is seen.
+// onCanvas translates the points into the visible area.
 func onCanvas(at []spot) (moved []spot, width, height int) {
 	if len(at) == 0 {
 		return nil, 200, 80
@@ -263,7 +263,7 @@ func placeOf(v *visit, p *api.Point, at spot, onPath bool) place {
 	return out
 }
 
-// shorten leaves so many letters of a name.
+// shorten truncates a name to most characters.
 func shorten(name string, most int) string {
 	letters := []rune(name)
 	if len(letters) <= most {

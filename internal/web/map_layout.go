@@ -9,19 +9,18 @@ import (
 	"srr/internal/api"
 )
 
-// mapLayout remembers where things are on the map, so that what stays does not move
-// when something else comes or goes.
+// mapLayout caches positions, so that points stay in place when others appear or disappear.
 type mapLayout struct {
 	mu    sync.Mutex
-	drawn string // what the places were made for
+	drawn string // the topology for which they were computed
 	at    map[string]spot
 }
 
 // maxPlaces bounds the memory of a layout.
 const maxPlaces = 4096
 
-// places finds a place for every point. What is joined to nothing, as a node that is cut off,
-// stands in rows below, and finds its old place again.
+// places returns a position for every point. Isolated points, such as a partitioned node, go in rows below, and later
+// return to their old positions.
 func (a *mapLayout) places(keys []string, lines []api.Line) []spot {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -57,8 +56,7 @@ func (a *mapLayout) places(keys []string, lines []api.Line) []spot {
 	return out
 }
 
-// joinedPoints are the points that a line ends at, and the lines between them by their places in
-// that list, without costs.
+// joinedPoints returns the points that have a line, and the lines as index pairs into that list.
 func joinedPoints(n int, lines []api.Line) (joined []int, between [][2]int) {
 	place := make([]int, n)
 	for _, l := range lines {
@@ -75,7 +73,7 @@ func joinedPoints(n int, lines []api.Line) (joined []int, between [][2]int) {
 	return joined, between
 }
 
-// rowsBelow are so many places under a network, no wider than it is, or than a phone.
+// rowsBelow returns n positions in rows under a network, no wider than the network or a phone's screen.
 func rowsBelow(network []spot, n int) (out []spot) {
 	var low, high spot
 	if len(network) > 0 {

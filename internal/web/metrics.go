@@ -18,9 +18,8 @@ import (
 	"srr/internal/version"
 )
 
-// metrics answers a scrape. Every node is scraped by itself: what is about
-// instances is about those of this node; what is about nodes and services is the
-// whole cluster as this node sees it.
+// metrics answers a scrape. Each node is scraped separately: instance metrics cover this node, while node and service
+// metrics cover the cluster as this node sees it.
 func (s *Server) metrics(w http.ResponseWriter, r *http.Request) {
 	snap := visitOf(r).snap
 	var e exposition
@@ -38,10 +37,10 @@ func (s *Server) metrics(w http.ResponseWriter, r *http.Request) {
 	e.one("srr_console_watchers", "gauge", "Streams of the console and the API that are open.", float64(s.watchers.InUse()))
 	s.processMetrics(r.Context(), &e)
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
-	_, _ = w.Write(e.b.Bytes()) // a scraper that has gone has its reasons
+	_, _ = w.Write(e.b.Bytes()) // fails only if the client is gone
 }
 
-// processMetrics are those of srrd, under the names that everybody uses, and of this process.
+// processMetrics writes the metrics of srrd, under the standard Prometheus names, and those of this process.
 func (s *Server) processMetrics(ctx context.Context, e *exposition) {
 	all, err := client.Get[[]console.Metric](ctx, s.srrd, "console/process", nil)
 	if err != nil {
@@ -106,7 +105,7 @@ func quorumMetrics(e *exposition, q *api.Quorum, now time.Time) {
 	e.one("srr_lease_left_seconds", "gauge", "Time until the first lease of this node expires unless renewed; NaN if it holds none.", least)
 }
 
-// mirrorMetrics are about mirrored disks, of which only nodes with a copy know.
+// mirrorMetrics covers mirrored disks. Only nodes with a replica have them.
 func mirrorMetrics(e *exposition, s *api.Snapshot) {
 	type disk struct {
 		name string

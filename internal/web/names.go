@@ -12,9 +12,9 @@ import (
 	"srr/internal/identity"
 )
 
-// names are how browsers reach the other consoles. Records have addresses, which a certificate
-// need not name. And were names in them, any router of the area could lead users to a page of its
-// own. So each console is asked for its certificate, which nobody but that node can show.
+// names resolves the host names by which browsers reach the other consoles. Records carry addresses, which a
+// certificate need not name; and names in records would let any router of the area redirect users. So each name is
+// taken from the certificate that the console presents.
 type names struct {
 	config func(routerid.ID) *tls.Config
 
@@ -24,24 +24,24 @@ type names struct {
 
 type named struct {
 	at, as string    // as in the record, and as in the certificate
-	sure   bool      // it has answered
-	until  time.Time // when it is looked at again: certificates are renewed
+	sure   bool // the console has answered
+	until  time.Time // when to query again, since certificates are renewed
 }
 
 const (
-	namesEvery   = time.Second // it is looked who is to be asked
+	namesEvery   = time.Second // how often due queries are looked for
 	namesHold    = time.Hour
 	namesRetry   = time.Minute // after no answer
 	namesTimeout = 5 * time.Second
 )
 
-// anonymous shows no certificate: the console has none for clients.
+// anonymous removes the client certificate: the console has none.
 func anonymous(c *tls.Config) *tls.Config {
 	c.Certificates, c.GetClientCertificate = nil, nil
 	return c
 }
 
-// follow asks one after the other until ctx ends.
+// follow queries the consoles in turn until ctx ends.
 func (n *names) follow(ctx context.Context, snapshot func() api.Snapshot) {
 	n.look(ctx, snapshot())
 	for range clock.Every(ctx, namesEvery) {
@@ -50,7 +50,7 @@ func (n *names) follow(ctx context.Context, snapshot func() api.Snapshot) {
 }
 
 func (n *names) look(ctx context.Context, snap api.Snapshot) {
-	known := map[routerid.ID]named{} // who has gone is forgotten
+	known := map[routerid.ID]named{} // drops nodes that have left
 	for i := range snap.Nodes {
 		o := &snap.Nodes[i]
 		if o.Self || o.Console == "" {
@@ -73,7 +73,7 @@ func (n *names) known(id routerid.ID) named {
 	return n.of[id]
 }
 
-// ask has a console show its certificate. While it does not, what it was called before stays.
+// ask fetches a console's certificate. On failure the previous name is kept.
 func (n *names) ask(ctx context.Context, o *api.Node, before named, now time.Time) named {
 	ctx, cancel := context.WithTimeout(ctx, namesTimeout)
 	defer cancel()
@@ -90,7 +90,7 @@ func (n *names) ask(ctx context.Context, o *api.Node, before named, now time.Tim
 	return named{at: o.Console, as: identity.Reachable(leaf, o.Console), sure: true, until: now.Add(namesHold)}
 }
 
-// page is the address of a console for a browser. It is sure if that node has answered there.
+// page returns the URL of a console for a browser, and whether that node has authenticated itself there.
 func (n *names) page(o *api.Node) (address string, sure bool) {
 	k := n.known(o.RouterID)
 	if k.at != o.Console {

@@ -9,7 +9,7 @@ import (
 	"srr/internal/identity/login"
 )
 
-// navigation are the pages that are always at hand.
+// navigation returns the items of the main menu.
 func navigation(v *visit) []navItem {
 	items := []struct {
 		title, path string
@@ -37,10 +37,10 @@ func navigation(v *visit) []navItem {
 
 func hasOSPF(s *api.Snapshot) bool { return s.Medium.Kind != api.MediumPeers }
 
-// needOSPF are the pages that have nothing to show where nodes talk to each other directly.
+// needOSPF are the pages that are empty when nodes use direct peering.
 var needOSPF = map[string]bool{"/map": true, "/lsdb": true, "/routing": true}
 
-// below are pages that another one leads to.
+// below maps subpages to their menu item.
 var below = map[string]string{"/past": "/events", "/availability": "/events"}
 
 // nodeLinks lead to the consoles of the other nodes.
@@ -61,7 +61,7 @@ func (s *Server) nodeLinks(v *visit) []nodeLink {
 	return out
 }
 
-// pageOf leads to a page of another node. Who has logged in by a token takes a ticket along.
+// pageOf returns the URL of a page on another node. For a user with a login session it includes a ticket.
 func (s *Server) pageOf(v *visit, n *api.Node, path string) string {
 	address, sure := s.names.page(n)
 	c, err := v.r.Cookie(console.SessionCookie)

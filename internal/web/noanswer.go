@@ -7,17 +7,16 @@ import (
 	"srr/internal/console"
 )
 
-// noAnswer is the error of a request to another node that came back with nothing.
+// noAnswer is the error of a request to another node that got no response.
 type noAnswer struct {
 	node string // title
-	// sent: it was to change something, and somebody was there to whom it was sent. What
-	// became of it is not known.
+	// sent means that a state-changing request may have been delivered, so its outcome is unknown.
 	sent    bool
-	refused bool // this node's certificate
+	refused bool // the node has rejected this node's certificate
 	cause   error
 }
 
-// unanswered takes a request that changes something for sent, unless srrd says otherwise.
+// unanswered assumes that a state-changing request was delivered, unless srrd reports otherwise.
 func unanswered(n *api.Node, changes bool, cause error) *noAnswer {
 	u, told := errors.AsType[*console.NoResponseError](cause)
 	return &noAnswer{n.Title(), changes && (!told || u.Sent && !u.Refused), told && u.Refused, cause}

@@ -54,7 +54,7 @@ func (s *Server) nodes(v *visit) (page, error) {
 
 type nodesData struct {
 	Nodes  []nodeRow
-	Quorum *quorumView // nil: nobody votes
+	Quorum *quorumView // nil: no voters are configured
 }
 
 // nodeData is one node with everything on it.

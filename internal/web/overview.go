@@ -50,7 +50,7 @@ func countUp(s *api.Snapshot, problems []api.Problem) banner {
 	return b
 }
 
-// overviewData is what is wrong first, then what runs where.
+// overviewData is the overview page: problems first, then the placement of services.
 type overviewData struct {
 	Banner   banner
 	Snap     *api.Snapshot
@@ -64,18 +64,18 @@ type overviewData struct {
 type problemRow struct {
 	api.Problem
 	ID, Class, Link string
-	Do              *verbLink  // what is advised, if the console can do it
+	Do              *verbLink // the advised action, if the console offers it
 	Group           *groupMark // if it is about one
 }
 
 var severityClass = map[api.Severity]string{api.Critical: "bad", api.Warning: "warn", api.Notice: "note"}
 
-// serviceRow is one service where it runs.
+// serviceRow is one service with its placement.
 type serviceRow struct {
 	ID        string
 	Service   *api.Service
 	Group     *groupMark // nil: it is in none
-	Unit      string     // word
+	Unit      string // as api.Unit.Word returns it
 	Running   []*api.Instance
 	Moving    []*api.Instance // starting or stopping
 	Elsewhere []chip
@@ -83,7 +83,7 @@ type serviceRow struct {
 	Place     string // instead of Running, in words
 }
 
-// chip is an instance in a word.
+// chip is the badge of an instance.
 type chip struct {
 	Title, Word, Class, Path string
 }
@@ -112,7 +112,7 @@ func (s *Server) overview(v *visit) (page, error) {
 			d.Disks = append(d.Disks, disk)
 		}
 	}
-	// What does not run first, then groups together.
+	// Services that do not run come first; groups stay together.
 	slices.SortStableFunc(d.Services, func(a, b serviceRow) int {
 		return cmp.Or(cmp.Compare(rowOrder[a.Class], rowOrder[b.Class]), cmp.Compare(a.Unit, b.Unit))
 	})
@@ -158,12 +158,12 @@ func instancePath(service string, i *api.Instance) string {
 	return "/services/" + url.PathEscape(service) + "/" + i.RouterID.String()
 }
 
-// unitID is where the page of services has the unit of a service.
+// unitID is the anchor of a service's unit on the services page.
 func unitID(svc *api.Service) string { return partID("unit", unitWord(svc.Unit())) }
 
 func unitPath(word string) string { return "/services#" + partID("unit", word) }
 
-// subjectPath is the page about what a problem is about; "" if there is none.
+// subjectPath returns the page of a problem's subject; "" if there is none.
 func subjectPath(s *api.Snapshot, subject string) string {
 	if _, name, ok := strings.Cut(subject, "node "); ok {
 		if n, err := s.FindNode(name); err == nil {

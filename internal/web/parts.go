@@ -24,7 +24,7 @@ func beginPart(id string) template.HTML { return template.HTML(partBegin + id + 
 
 func endPart() template.HTML { return partEnd }
 
-// partID makes an identifier from a kind and names, whatever is in them.
+// partID builds an HTML id from a kind and arbitrary names.
 func partID(words ...string) string {
 	var b strings.Builder
 	for i, w := range words {
@@ -42,10 +42,10 @@ func partID(words ...string) string {
 	return b.String()
 }
 
-// cutParts is the main part of a page, cut into its parts and what is between.
+// cutParts is the main content of a page, split into its parts.
 type cutParts struct {
 	whole []byte
-	frame string            // digest of what is between the parts, and of their order
+	frame string // digest of the text between the parts, and of their order
 	parts map[string]string // by id
 	hash  string            // of everything
 }
@@ -77,8 +77,7 @@ func digest(b []byte) string {
 	return hex.EncodeToString(sum[:12])
 }
 
-// changed are the parts of c that differ from those of old. false: that is not
-// all that differs.
+// changed returns the parts of c that differ from those of old; false: the frame differs too.
 func (c *cutParts) changed(old *cutParts) (map[string]string, bool) {
 	if c.frame != old.frame {
 		return nil, false

@@ -13,16 +13,16 @@ import (
 	"srr/internal/api"
 )
 
-// pastData is the cluster at a moment, as the journals of its nodes tell it.
+// pastData is the cluster's state at a past moment, reconstructed from the nodes' journals.
 type pastData struct {
 	At                 time.Time
 	Field              string // the moment as the form has it, in UTC
-	Before, After      string // paths of the nearest moments at which something happened
+	Before, After      string // paths of the nearest moments with events
 	BeforeAt, AfterAt  time.Time
 	Units              []pastUnit
-	Now                []api.Event // what happened at the moment itself
+	Now                []api.Event // the events at the moment itself
 	Heard              []pastHeard
-	Unknown            []string // nodes of which nothing is known, and why
+	Unknown            []string // nodes without data, and why
 	Asked, Nodes, Runs int
 }
 
@@ -34,17 +34,17 @@ type pastUnit struct {
 type pastService struct {
 	Name  string
 	Chips []chip
-	Since time.Time // when the instance began that runs
-	Why   string    // what made it run
+	Since time.Time // when the running instance started
+	Why   string // the cause of that start
 	Class string
 }
 
 type pastHeard struct {
-	Node, Of string // who heard it, and of whom
+	Node, Of string // the observing node and the observed one
 	api.Event
 }
 
-// pastLayouts are how a moment may be written, in UTC: forms of browsers have no zone.
+// pastLayouts are the accepted time formats, in UTC: browser forms have no time zone.
 var pastLayouts = []string{time.RFC3339Nano, "2006-01-02T15:04:05.999999999", "2006-01-02T15:04"}
 
 func (s *Server) past(v *visit) (page, error) {
@@ -64,7 +64,7 @@ func (s *Server) past(v *visit) (page, error) {
 	return page{Title: "Time line at " + timestamp(at), Name: "past", Data: d, Help: "timeline"}, nil
 }
 
-// pasts asks all nodes at once.
+// pasts queries all nodes concurrently.
 func (s *Server) pasts(v *visit, d *pastData) []api.Past {
 	answers, errs := make([]api.Past, len(v.snap.Nodes)), make([]error, len(v.snap.Nodes))
 	var all sync.WaitGroup
@@ -85,7 +85,7 @@ func (s *Server) pasts(v *visit, d *pastData) []api.Past {
 			fallthrough // its first entry is one to step to
 		default:
 			d.Asked++
-			answers[i].RouterID = n.RouterID // whatever it says
+			answers[i].RouterID = n.RouterID // the response is not trusted to name its node
 			out = append(out, answers[i])
 		}
 	}
@@ -102,7 +102,7 @@ func (s *Server) pastOf(v *visit, n *api.Node, at time.Time) (api.Past, error) {
 	return fetch[api.Past](s, v, n, "past", url.Values{"at": {at.Format(time.RFC3339Nano)}})
 }
 
-// step finds the moments to step to.
+// step finds the previous and the next moment with an event.
 func (d *pastData) step(snap *api.Snapshot, pasts []api.Past) {
 	for i := range pasts {
 		if e := pasts[i].Before; e != nil && e.Time.After(d.BeforeAt) {
@@ -126,8 +126,7 @@ func pastPath(t time.Time) string {
 	return "/past?at=" + url.QueryEscape(t.UTC().Format(time.RFC3339Nano))
 }
 
-// fill puts the instances into the units of today; what is of none today is a unit of
-// its own.
+// fill groups the instances by the current units. A service that is in none becomes its own unit.
 func (d *pastData) fill(snap *api.Snapshot, pasts []api.Past) {
 	services := map[string]*pastService{}
 	for i := range pasts {

@@ -22,15 +22,13 @@ import (
 	"srr/internal/identity"
 )
 
-// A request that another node has to answer is carried there in the name of the user, as
-// package console says.
+// A request for another node is forwarded on the user's behalf, as package console describes.
 //
-// The answer of another node is data. It may have been taken over, and a page of its own
-// would be one of this console's for the browser: so nothing but the API's own kinds of
-// answers comes through, and no header.
+// That node may be compromised, and a browser would give its HTML this console's origin. So only the API's content
+// types are passed through, and none of its other headers.
 
 const (
-	// carryTimeout is more than another node takes for a command.
+	// carryTimeout exceeds the time that another node takes for a command.
 	carryTimeout = 15 * time.Second
 	maxReply     = 1 << 20
 )
@@ -43,7 +41,7 @@ func (s *Server) client(n *api.Node) http.RoundTripper {
 // mark tells srrd on whose behalf a request is.
 func mark(out *http.Request, r *http.Request) { maps.Copy(out.Header, console.BearerOf(r)) }
 
-// bearerOf tells apart in whose name requests are.
+// bearerOf returns a key that identifies the user of a request.
 func bearerOf(r *http.Request) string {
 	if u := visitOf(r).user; u.Token {
 		return digest([]byte(u.Role.String() + " " + u.Name + " " + u.Via))
@@ -59,7 +57,7 @@ func commandTimeout(verb api.Verb) time.Duration {
 	return carryTimeout
 }
 
-// carry gives a command to another node.
+// carry forwards a command to another node.
 func (s *Server) carry(v *visit, n *api.Node, req api.Request) (api.Reply, error) {
 	var reply api.Reply
 	body, err := json.Marshal(req)
@@ -83,15 +81,15 @@ func (s *Server) carry(v *visit, n *api.Node, req api.Request) (api.Reply, error
 	return reply, readReply(resp, n, &reply)
 }
 
-// fetch asks another node, in the name of the user. What it answers is for them alone:
-// it judges whom it tells.
+// fetch queries another node on the user's behalf. The response is for that user only, since that node has authorized
+// it.
 func fetch[T any](s *Server, v *visit, n *api.Node, path string, q url.Values) (T, error) {
 	return fetchBy(s, v, n, path, q, func(resp *http.Response) (answer T, err error) {
 		return answer, readReply(resp, n, &answer)
 	})
 }
 
-// fetchBy reads the answer in its own way.
+// fetchBy is fetch with a custom decoder.
 func fetchBy[T any](s *Server, v *visit, n *api.Node, path string, q url.Values, read func(*http.Response) (T, error)) (T, error) {
 	var answer T
 	if n.Console == "" {
@@ -130,7 +128,7 @@ func readReply(resp *http.Response, n *api.Node, reply any) error {
 	return &failed.Error
 }
 
-// forward hands a request of the API to another node, and its answer back.
+// forward proxies an API request to another node.
 func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
 	v := visitOf(r)
 	path := r.PathValue("path")
@@ -166,16 +164,16 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// relay is where a request goes on to.
+// relay is the destination of a proxied request.
 type relay struct {
 	to     *url.URL
 	by     http.RoundTripper
-	mark   func(out, in *http.Request) // says on whose behalf it is
+	mark   func(out, in *http.Request) // adds the user's identity
 	check  func(*http.Response) error
 	failed func(error) string
 }
 
-// relay hands a request on, without its headers, and the answer back.
+// relay proxies a request, dropping all but console.ForwardedHeaders.
 func (s *Server) relay(w http.ResponseWriter, r *http.Request, on relay) {
 	proxy := httputil.ReverseProxy{
 		Transport: on.by, FlushInterval: -1,
@@ -189,7 +187,7 @@ func (s *Server) relay(w http.ResponseWriter, r *http.Request, on relay) {
 			on.mark(p.Out, p.In)
 		},
 		ModifyResponse: on.check,
-		ErrorLog:       slog.NewLogLogger(s.log.Handler(), slog.LevelDebug), // who has gone has their reasons
+		ErrorLog:       slog.NewLogLogger(s.log.Handler(), slog.LevelDebug), // clients may disconnect at any time
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
 			writeAPIError(w, http.StatusBadGateway, api.Error{Kind: api.KindUnreachable, Text: on.failed(err)})
 		},
@@ -202,8 +200,8 @@ func (s *Server) relay(w http.ResponseWriter, r *http.Request, on relay) {
 	proxy.ServeHTTP(&piecewise{w, rc, http.Header{}}, r)
 }
 
-// dataOnly lets through what the API answers with, and none of the headers with which
-// another node could act in this one's name.
+// dataOnly accepts only the API's content types, and strips the headers with which another node could act in this one's
+// name.
 func dataOnly(resp *http.Response) error {
 	kind, _, err := mime.ParseMediaType(resp.Header.Get("Content-Type"))
 	if err != nil || !slices.Contains(apiserver.ContentTypes, kind) {
@@ -213,7 +211,7 @@ func dataOnly(resp *http.Response) error {
 	return bare(resp)
 }
 
-// bare leaves no headers but those that say what an answer is.
+// bare strips all headers but Content-Type and Retry-After.
 func bare(resp *http.Response) error {
 	header := http.Header{"Content-Type": resp.Header["Content-Type"]}
 	if wait := resp.Header.Get("Retry-After"); wait != "" {
@@ -223,20 +221,19 @@ func bare(resp *http.Response) error {
 	return nil
 }
 
-// piecewise gives each piece of an answer its own time, and not the whole of it: what is
-// carried may be a stream.
+// piecewise applies a deadline to each write instead of the whole response, which may be a stream.
 type piecewise struct {
 	http.ResponseWriter
 	rc *http.ResponseController
-	// header is the proxy's own. Past any check it puts there those of interim answers (1xx) and
-	// trailers, and after an interim answer it clears all, which would take our policy away.
+	// header is a separate map for the proxy. It copies the headers of interim (1xx) responses and trailers there
+	// unchecked, and clears the map after an interim response, which would remove our security policy.
 	header http.Header
 }
 
 // Header implements http.ResponseWriter.
 func (p *piecewise) Header() http.Header { return p.header }
 
-// WriteHeader sends that of the final answer alone.
+// WriteHeader sends only the final response's header.
 func (p *piecewise) WriteHeader(status int) {
 	if status >= http.StatusOK {
 		maps.Copy(p.ResponseWriter.Header(), p.header)
@@ -244,7 +241,7 @@ func (p *piecewise) WriteHeader(status int) {
 	}
 }
 
-// pieceTimeout is how long somebody may take to read one.
+// pieceTimeout is how long a client may take to read one write.
 const pieceTimeout = 10 * time.Second
 
 func (p *piecewise) timed(write func() error) error {
@@ -263,5 +260,5 @@ func (p *piecewise) Write(b []byte) (n int, err error) {
 	return n, err
 }
 
-// FlushError is what http.ResponseController looks for.
+// FlushError is called by http.ResponseController.
 func (p *piecewise) FlushError() error { return p.timed(p.rc.Flush) }

@@ -9,8 +9,7 @@ import (
 	"srr/internal/api"
 )
 
-// region is the ground of an OSPF area on the map: what the link-state database knows
-// of sites.
+// region is the background of an OSPF area on the map. Areas are the link-state database's only notion of sites.
 type region struct {
 	Title  string
 	Points string // of a polygon, which a wide border rounds
@@ -55,7 +54,7 @@ func regions(points []api.Point, at []spot) []region {
 	return out
 }
 
-// hull is the least convex polygon around points (Andrew's monotone chain).
+// hull returns the convex hull (Andrew's monotone chain).
 func hull(points []spot) []spot {
 	p := slices.Clone(points)
 	slices.SortFunc(p, func(a, b spot) int { return cmp.Or(cmp.Compare(a.X, b.X), cmp.Compare(a.Y, b.Y)) })

@@ -30,7 +30,7 @@ var templates = template.Must(template.New("").Funcs(template.FuncMap{
 	"moreAt": func(p place) int { return 34 + 15*len(p.Services) }, "editable": func(rows []configurationRow, edit, ospf bool) editableRows { return editableRows{rows, edit, ospf} }, "kindOf": func(name string, k sketchKind) namedKind { return namedKind{name, k} }, "lsaTypes": func() []string { return lsaTypes },
 }).ParseFS(templateFiles, "templates/*.html"))
 
-// maxRenders is how many pages are made at once. Others wait in line.
+// maxRenders bounds concurrent page renders; further ones queue.
 var maxRenders = max(1, runtime.GOMAXPROCS(0)/2)
 
 // page is one page of the console.
@@ -42,7 +42,7 @@ type page struct {
 	Help  string // where the information page explains it
 }
 
-// frame is what is around the main part of every page.
+// frame is the layout around the main content of every page.
 type frame struct {
 	page
 	Cluster, Node string
@@ -51,13 +51,13 @@ type frame struct {
 	Nav           []navItem
 	Nodes         []nodeLink
 	Main          template.HTML
-	Hash, View    string // for the script that keeps the page live; View "": it is not
+	Hash, View    string // for the live update script; View "": the page is static
 	At            time.Time
 	Took          time.Duration
 	Version       string
-	Style, Script string    // where they are
+	Style, Script string // asset paths
 	LogOut        string    // token of the form that ends the session; "": there is none
-	Ends          time.Time // when the user's certificate ends, if that is soon
+	Ends          time.Time // the expiry of the user's certificate, if that is soon
 }
 
 type navItem struct {
@@ -78,7 +78,7 @@ type mainResult struct {
 	pace pace
 }
 
-// servePage makes a page and sends it.
+// servePage renders a page and sends it.
 func (s *Server) servePage(p pageRoute) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		began := time.Now()
@@ -107,8 +107,8 @@ func (s *Server) makePage(p pageRoute, v *visit) (page, []byte, error) {
 	return pg, main, err
 }
 
-// renderMain makes the main part. What cannot be printed, wherever it came from,
-// is visible in it. The state of the whole cluster is on every page.
+// renderMain renders the main content, with unprintable characters made visible. Every page shows the cluster's overall
+// state.
 func renderMain(pg page, snap *api.Snapshot) ([]byte, error) {
 	var b bytes.Buffer
 	if pg.Name != "overview" && pg.Name != "failure" {
@@ -142,7 +142,7 @@ func (s *Server) sendPage(w http.ResponseWriter, v *visit, status int, pg page, 
 	s.sendTemplate(w, status, "layout", f)
 }
 
-// sendTemplate sends a whole document, or that it could not be made.
+// sendTemplate sends a whole document, or an error if rendering fails.
 func (s *Server) sendTemplate(w http.ResponseWriter, status int, name string, data any) {
 	var b bytes.Buffer
 	if err := templates.ExecuteTemplate(&b, name, data); err != nil {
@@ -152,13 +152,12 @@ func (s *Server) sendTemplate(w http.ResponseWriter, status int, name string, da
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(status)
-	_, _ = w.Write(b.Bytes()) // a browser that has gone has its reasons
+	_, _ = w.Write(b.Bytes()) // fails only if the client is gone
 }
 
 type mainKey struct{}
 
-// pageMux finds pages for those who watch them. What it answers goes nowhere
-// but into the mainResult of the request's context.
+// pageMux routes the renders of live pages. The result goes into the mainResult of the request's context.
 func (s *Server) pageMux() *http.ServeMux {
 	mux := http.NewServeMux()
 	for _, p := range pageRoutes {
@@ -176,7 +175,7 @@ func (s *Server) pageMux() *http.ServeMux {
 	return mux
 }
 
-// mainPart makes the main part of a page that is watched.
+// mainPart renders the main content of a live page.
 func (s *Server) mainPart(ctx context.Context, k liveKey) (mainResult, error) {
 	var out mainResult
 	v := &visit{user: identity.User{Role: k.role}, bearer: k.bearer, snap: s.opt.Snapshot()}
@@ -195,7 +194,7 @@ func (s *Server) mainPart(ctx context.Context, k liveKey) (mainResult, error) {
 	return out, nil
 }
 
-// discardAnswer is where the mux says that there is no such page.
+// discardAnswer discards the mux's own responses, such as 404.
 type discardAnswer struct{}
 
 func (discardAnswer) Header() http.Header         { return http.Header{} }

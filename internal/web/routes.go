@@ -12,10 +12,10 @@ import (
 	"srr/internal/identity/enrol"
 )
 
-// Who may see and use what of the console is in this file and nowhere else; for the API, and
-// for what srrd is asked, it is in package console. A route that is not here does not exist.
+// This file is the complete list of the console's routes, with their roles. Those of the API and of requests to srrd
+// are in package console.
 
-// pageRoute is a page: its path, who may see it, and what makes it.
+// pageRoute is a page: its pattern, minimum role and handler.
 type pageRoute struct {
 	pattern string
 	role    identity.Role
@@ -50,14 +50,14 @@ var pageRoutes = []pageRoute{
 	{"POST /admin", identity.Administrator, (*Server).adminAnswer},
 }
 
-// route is any path with who may use it.
+// route is a handler with its minimum role.
 type route struct {
 	pattern string
 	role    identity.Role
 	handle  http.HandlerFunc
 }
 
-// routes are all paths that are served.
+// routes are the routes for authenticated users.
 func (s *Server) routes() []route {
 	rs := []route{
 		{"GET /live", identity.Viewer, s.watching(s.serveLive)},
@@ -84,7 +84,7 @@ func (s *Server) routes() []route {
 	return rs
 }
 
-// Routes are the patterns of all that anybody can ask a console for.
+// Routes returns the patterns of all routes.
 func Routes() (all []string) {
 	s := New(Options{})
 	for _, r := range append(s.openRoutes(), s.routes()...) {
@@ -93,7 +93,7 @@ func Routes() (all []string) {
 	return all
 }
 
-// handler answers everything that comes in by the network.
+// handler serves all requests from the network.
 func (s *Server) handler() http.Handler {
 	mux := http.NewServeMux()
 	for _, r := range s.routes() {
@@ -106,8 +106,7 @@ func (s *Server) handler() http.Handler {
 	return mux
 }
 
-// openRoutes are the paths that are there for who is nobody yet: people who log in,
-// nodes that enrol, and nodes that ask each other.
+// openRoutes need no role: they serve the login, enrolment and requests between nodes.
 func (s *Server) openRoutes() []route {
 	return []route{
 		{"GET /login", identity.Nobody, s.loginPage},
@@ -123,8 +122,7 @@ func (s *Server) openRoutes() []route {
 	}
 }
 
-// open lets everybody in: whoever asks there has no certificate yet, and their token
-// says what they may. It gets little to read.
+// open admits clients without a certificate, and limits the request body. The handler checks their token.
 func open(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		setHeaders(w.Header())
@@ -137,7 +135,7 @@ func open(next http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
-// readBody reads it before anything is done for who sends it, or says why it cannot.
+// readBody buffers the body before any work is done for the client, or responds with an error.
 func readBody(w http.ResponseWriter, r *http.Request) bool {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
@@ -148,10 +146,11 @@ func readBody(w http.ResponseWriter, r *http.Request) bool {
 	return true
 }
 
-// maxOpenBody is more than nodes send that enrol, in bytes: 1 kB.
+// maxOpenBody bounds an enrolment request, which has about 1 kB.
 const maxOpenBody = 4 << 10
 
-// few has srrd answer few strangers at once. Who sends or reads slowly takes no place meanwhile.
+// few passes requests of unauthenticated clients to srrd, a few at a time. A slow client holds no slot while it sends
+// or reads.
 func (s *Server) few(maxBody int64) http.HandlerFunc {
 	srrd := inTurn{s.opt.Srrd, make(chan struct{}, maxQuestions)}
 	return func(w http.ResponseWriter, r *http.Request) {
@@ -162,8 +161,8 @@ func (s *Server) few(maxBody int64) http.HandlerFunc {
 	}
 }
 
-// inTurn has requests wait for a place, which they keep until their answer begins. If they were
-// refused, whoever asks most often would have all places. The shares bound how many wait.
+// inTurn queues requests for a slot, which they hold until their response begins. Refusing them would give all slots to
+// the most frequent client. The per-client quotas bound the queue.
 type inTurn struct {
 	next   http.RoundTripper
 	places chan struct{}
@@ -180,7 +179,7 @@ func (t inTurn) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 }
 
-// forNodes refuses others before anything of theirs is read. srrd judges it again.
+// forNodes refuses other clients before their body is read. srrd checks again.
 func (s *Server) forNodes(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if !s.fromNode(r) {
@@ -199,5 +198,5 @@ func (s *Server) noSuchPath(w http.ResponseWriter, r *http.Request) {
 	s.failPage(w, r, errNoPage)
 }
 
-// isAPI reports whether a program asks, and not a person.
+// isAPI reports whether a request is for the API rather than a page.
 func isAPI(r *http.Request) bool { return strings.HasPrefix(r.URL.Path, "/"+api.Version+"/") }

@@ -21,7 +21,7 @@ type routingData struct {
 	Refused string
 	Token   string
 	Ideas   []routingIdea
-	Setting *settingData // nil: they may not
+	Setting *settingData // nil: the user is no administrator
 }
 
 type routingIdea struct{ Daemon, Command string }
@@ -36,7 +36,7 @@ var routingIdeas = []routingIdea{
 	{"bfdd", "show bfd peers"},
 }
 
-const maxCommand = 200 // bytes that are taken over from a link
+const maxCommand = 200 // bytes accepted from a link
 
 func (s *Server) routing(v *visit) (page, error) {
 	d := routingData{Daemons: console.Daemons, Daemon: "ospfd", Token: s.token(v.user), Ideas: routingIdeas}
@@ -47,8 +47,7 @@ func (s *Server) routing(v *visit) (page, error) {
 	return page{Title: "Routing daemons", Name: "routing", Data: d, Help: "routing"}, nil
 }
 
-// routingAnswer carries a command out. It is a POST, so that it is asked for on
-// purpose and by nobody else.
+// routingAnswer runs a show command. It is a POST, so that a link cannot trigger it.
 func (s *Server) routingAnswer(v *visit) (page, error) {
 	if err := s.readForm(v); err != nil {
 		return page{}, err

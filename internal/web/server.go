@@ -18,7 +18,7 @@ import (
 	"srr/internal/identity"
 )
 
-// Limits. Go has none of its own for most of them.
+// Limits. net/http has no default for most of them.
 const (
 	readHeaderTimeout = 5 * time.Second // of the handshake, too
 	readTimeout       = 10 * time.Second
@@ -29,19 +29,19 @@ const (
 	maxStreams        = 64 // of one HTTP/2 connection
 )
 
-// Identity says who is at the other end of a connection, and who this node is.
+// Identity authenticates clients and provides this node's certificate.
 type Identity interface {
 	console.Identity
 	// ServerTLS is the configuration of a listener for these protocols (ALPN).
 	ServerTLS(protocols ...string) *tls.Config
 }
 
-// Options are what a console is made of.
+// Options are the dependencies of a console.
 type Options struct {
-	Srrd     http.RoundTripper   // answers what is in package console
+	Srrd     http.RoundTripper // the transport to package console
 	Snapshot func() api.Snapshot // the newest one
 	Identity Identity
-	Terms    console.Settings // of which the papers do not matter here
+	Terms    console.Settings // its trust bundle is not used here
 	Log      *slog.Logger
 }
 
@@ -52,20 +52,20 @@ type Server struct {
 	log          *slog.Logger
 	srrd         *client.Client
 	judge        console.Authenticator
-	api          *apiserver.Server // of snapshots alone
+	api          *apiserver.Server // serves snapshots only
 	pages        *http.ServeMux
 	live         *live
 	latestEvents *latestEvents
 	names        names
 	statuses     statuses
-	refusals     clock.Quota   // lines in the log about requests that were refused
-	slots        chan struct{} // for what may be made at the same time
+	refusals     clock.Quota // rate-limits log lines about refused requests
+	slots        chan struct{} // semaphore for page renders
 	watchers     *apiserver.Limiter
-	passing      *apiserver.Limiter // questions of the API, to srrd
+	passing      *apiserver.Limiter // API requests passed to srrd
 	requests     *tally
 	strangers    *tally
 	rates        rates
-	questions    map[apiserver.Priority]chan struct{} // of the slow ones
+	questions    map[apiserver.Priority]chan struct{} // semaphores for slow requests
 }
 
 // New makes a console. Serve must run for live pages to go on.
@@ -84,7 +84,7 @@ func New(o Options) *Server {
 	return s
 }
 
-// Changed tells that there is a new snapshot. It never blocks.
+// Changed signals a new snapshot. It never blocks.
 func (s *Server) Changed() {
 	s.live.changed()
 	s.api.Changed()
@@ -127,7 +127,7 @@ func (s *Server) httpServer() *http.Server {
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    maxHeaderBytes,
 		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: maxStreams},
-		// Whoever knocks without a certificate would fill the log.
+		// Failed handshakes of unauthenticated clients would flood the log.
 		ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),
 	}
 }

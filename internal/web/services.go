@@ -32,7 +32,7 @@ type unitView struct {
 type memberView struct {
 	Service   *api.Service
 	Class     string
-	Depth     int // how many others are below it, one on the other
+	Depth     int // depth in the dependency tree
 	Running   []*api.Instance
 	Instances []instanceView
 }
@@ -43,7 +43,7 @@ type instanceView struct {
 	Stale             bool
 }
 
-// verbLink leads to the page that asks before a verb is done.
+// verbLink links to the confirmation page of a verb.
 type verbLink struct {
 	Verb  api.Verb
 	Title string
@@ -118,8 +118,7 @@ func unitViewOf(v *visit, u *api.Unit, where map[string]diagnosis.Where) unitVie
 // maxDepth is how deep a tree is drawn.
 const maxDepth = 4
 
-// depthOf is how deep a service is in the tree of what needs what, of which depths are
-// those that were drawn before it.
+// depthOf returns a service's depth in the dependency tree. depths holds those of the services drawn before it.
 func depthOf(svc *api.Service, depths map[string]int) int {
 	d := 0
 	for _, name := range svc.DependsOn {
@@ -131,8 +130,8 @@ func depthOf(svc *api.Service, depths map[string]int) int {
 	return depths[svc.Name]
 }
 
-// inStartOrder puts what others depend on first. A circle, which no srrd would
-// accept but another node may claim, ends it.
+// inStartOrder sorts dependencies first. It terminates on a cycle, which no srrd would accept but another node may
+// advertise.
 func inStartOrder(s *api.Snapshot, members []string) []string {
 	var out []string
 	var add func(name string, depth int)
@@ -155,7 +154,7 @@ func inStartOrder(s *api.Snapshot, members []string) []string {
 	return out
 }
 
-// linkTo is the way to ask for a verb.
+// linkTo returns the link to a request's confirmation page.
 func linkTo(r api.Request) verbLink {
 	q := url.Values{"verb": {string(r.Verb)}}
 	for k, val := range map[string]string{"service": r.Service, "unit": r.Unit, "node": r.Node} {

@@ -9,8 +9,7 @@ import (
 	"srr/internal/identity"
 )
 
-// settingData is the form in which an administrator configures a routing daemon: one
-// line, in one place of its configuration.
+// settingData is the form in which an administrator applies one configuration line to a routing daemon.
 type settingData struct {
 	Places []string
 	console.Setting
@@ -18,7 +17,7 @@ type settingData struct {
 	Refused string
 }
 
-// settingOf is the empty form, for who may use it.
+// settingOf returns the empty form; nil unless the user is an administrator.
 func settingOf(v *visit) *settingData {
 	if v.user.Role < identity.Administrator {
 		return nil
@@ -26,7 +25,7 @@ func settingOf(v *visit) *settingData {
 	return &settingData{Places: console.Places(), Setting: console.Setting{Daemon: "ospfd"}}
 }
 
-// routingSet gives a line to a daemon. What is in force changes, and no file.
+// routingSet applies a line to a daemon's running configuration. No file changes.
 func (s *Server) routingSet(v *visit) (page, error) {
 	if err := s.readForm(v); err != nil {
 		return page{}, err

@@ -13,28 +13,26 @@ import (
 	"srr/internal/console"
 )
 
-// Requests that are being answered, live pages too. HTTP/2 puts many on one connection, and
-// whoever does not read the answers has this process keep them. Many browsers may share one
-// certificate.
+// Limits of concurrent requests, including live pages. HTTP/2 multiplexes many on one connection, and unread responses
+// occupy memory here. Many browsers may share one certificate.
 const (
 	maxRequests          = 1024
 	maxRequestsOfOne     = 384
 	maxStrangers         = 512 // without a certificate; some have a session
-	maxStrangersRequests = 64  // of one of them
+	maxStrangersRequests = 64 // per address
 )
 
-// A client that has used up its burst waits for its turn, so that a flood leaves the processor to
-// other users. It is not refused: a script would fail, and a flood would only ask again at once.
+// A client that has used up its burst is delayed, so that a flood leaves CPU for other users. It is not refused: a
+// script would fail, and a flood would only retry at once.
 const (
 	requestBurst      = 1000 // 200 browsers that load a page at once
 	requestsPerSecond = 100
-	// maxWait is above maxRequestsOfOne / requestsPerSecond, and well below readTimeout. Only
-	// requests that were given up make the line longer: the limiter keeps their turns.
+	// maxWait is above maxRequestsOfOne / requestsPerSecond, and well below readTimeout. Only cancelled requests
+	// lengthen the queue, because the limiter keeps their reservations.
 	maxWait = 4 * time.Second
 )
 
-// sharing gives each client its share of the console. A client is a certificate, from however
-// many addresses it comes, or else an address.
+// sharing applies the per-client limits. A client is a certificate, from any number of addresses, or else an address.
 func (s *Server) sharing(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		origin := console.Origin(r.RemoteAddr)
@@ -54,7 +52,8 @@ func (s *Server) sharing(next http.Handler) http.Handler {
 	})
 }
 
-// awaitTurn reports whether it has come. What a node carries has waited there, user by user.
+// awaitTurn waits for the client's rate limit, and reports whether to proceed. Requests from nodes are exempt: they
+// were limited per user before forwarding.
 func (s *Server) awaitTurn(r *http.Request, client string) bool {
 	turn := s.rates.of(client)
 	if turn.Allow() || s.fromNode(r) {

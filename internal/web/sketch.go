@@ -10,14 +10,14 @@ import (
 	"srr/internal/config/sketch"
 )
 
-// sketchForm is the form beside the text of a new service. The text is what is checked and saved;
-// the form writes it until somebody changes it by hand.
+// sketchForm is the form beside the text of a new service. Only the text is checked and saved; the form generates it
+// until the user edits it by hand.
 type sketchForm struct {
 	Name, Addresses, Group, Preference string
 	Address                            addressHint
 	Agents, Checks                     []sketchKind
 	Made                               string // digest of the text that the form has written
-	ByHand                             bool   // the text is another one by now
+	ByHand                             bool // the user has edited the text
 }
 
 // addressHint is an address that this node's configuration accepts.
@@ -39,12 +39,12 @@ type sketchKind struct {
 	Key         string // as in the configuration
 	Title, Note string
 	Field       string // of its value; "": it has none
-	Example     string // stands for a value that is not given; NAME is the service
+	Example     string // placeholder for a missing value; NAME is the service
 	Value       string
 	Chosen      bool
 }
 
-// namedKind is one with the name of its choice in the form.
+// namedKind is a sketchKind with the name of its form field.
 type namedKind struct {
 	Name string
 	sketchKind
@@ -74,7 +74,7 @@ func newSketch(q url.Values, hint addressHint) *sketchForm {
 	return f
 }
 
-// chosen is the list with what was typed; the first one is chosen if none was.
+// chosen returns the kinds with the submitted values. The first is selected by default.
 func chosen(kinds []sketchKind, q url.Values, name string) []sketchKind {
 	out := make([]sketchKind, len(kinds))
 	for i, k := range kinds {

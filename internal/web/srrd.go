@@ -14,15 +14,15 @@ import (
 	"srr/internal/identity/enrol"
 )
 
-// What is in no snapshot, and whatever changes something, is asked of srrd in the name of who
-// has made the console ask. srrd judges them itself.
+// All changes, and all data outside the snapshot, are requested from srrd on the user's behalf. srrd authorizes the
+// user itself.
 
-// asking names them, and waits for a place where the context says so.
+// asking adds the user's identity to requests, and retries when srrd is busy if the context asks for that.
 type asking struct{ http.RoundTripper }
 
 type patientKey struct{}
 
-// busyPause is the time until srrd is asked again that has had no place for a question.
+// busyPause is the delay before a retry when srrd is busy.
 const busyPause = 100 * time.Millisecond
 
 // RoundTrip implements http.RoundTripper.
@@ -46,7 +46,7 @@ func (a asking) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 }
 
-// newest is the backend of what needs nothing but snapshots.
+// newest is the backend of the routes that need only snapshots.
 type newest struct {
 	apiserver.Backend
 	snapshot func() api.Snapshot
@@ -55,17 +55,16 @@ type newest struct {
 // Snapshot implements apiserver.Backend.
 func (n newest) Snapshot() api.Snapshot { return n.snapshot() }
 
-// here are the paths of the API that are answered without srrd, however many ask.
+// here are the API routes that are served without srrd, for any number of clients.
 var here = map[string]bool{"GET /v1/snapshot": true, "GET /v1/watch": true}
 
-// maxPassing is how many questions of viewers, and of operators, are with srrd at once. The rest
-// of a flood ends here.
+// maxPassing bounds the concurrent requests to srrd of viewers, and separately those of operators. The excess is
+// refused here.
 const maxPassing = 16
 
-// pass hands a request of the API to srrd, and its answer back. srrd waits for nobody who sends
-// slowly.
+// pass proxies an API request to srrd, which is shielded from slow senders.
 func (s *Server) pass(w http.ResponseWriter, r *http.Request) {
-	stream := r.Pattern == "GET /v1/events" && r.URL.Query().Get("follow") == "true" // and counted as one
+	stream := r.Pattern == "GET /v1/events" && r.URL.Query().Get("follow") == "true" // counted as a stream
 	if r.Method != http.MethodPost && !stream {
 		leave := s.passing.Acquire(console.CallerOf(visitOf(r).user, ""))
 		if leave == nil {
@@ -81,7 +80,7 @@ func (s *Server) pass(w http.ResponseWriter, r *http.Request) {
 	s.relay(w, r, relay{to: atSrrd(r), by: s.opt.Srrd, mark: func(out, _ *http.Request) { maps.Copy(out.Header, visitOf(r).as) }, check: dataOnly, failed: srrdGone})
 }
 
-// passOpen does so for nodes that ask each other, or enrol.
+// passOpen proxies enrolments and requests between nodes to srrd.
 func (s *Server) passOpen(w http.ResponseWriter, r *http.Request, by http.RoundTripper) {
 	bearer := console.BearerOf(r)
 	if r.URL.Path == enrol.Path {
@@ -101,7 +100,7 @@ func atSrrd(r *http.Request) *url.URL {
 
 func srrdGone(err error) string { return "srrd does not answer: " + err.Error() }
 
-// patient is a context for questions that wait in line.
+// patient returns a context whose requests are retried while srrd is busy.
 func patient(ctx context.Context) context.Context {
 	return context.WithValue(ctx, patientKey{}, true)
 }

@@ -9,8 +9,7 @@ import (
 //go:embed static
 var staticFiles embed.FS
 
-// asset is a file that pages refer to. Its path has a digest of its content, so
-// that a browser may keep it for ever and never has an old one.
+// asset is a static file. Its path contains a digest of its content, so that browsers may cache it indefinitely.
 type asset struct {
 	content []byte
 	mime    string
@@ -36,7 +35,7 @@ func init() {
 
 func assetPath(name string) string { return assetPaths[name] }
 
-// static serves one of the files above, and no path of any file system.
+// static serves an embedded asset; it never accesses the file system.
 func (s *Server) static(w http.ResponseWriter, r *http.Request) {
 	a, ok := assets[r.PathValue("file")]
 	if !ok {
@@ -46,7 +45,7 @@ func (s *Server) static(w http.ResponseWriter, r *http.Request) {
 	a.send(w)
 }
 
-// serveAsset serves one of them.
+// serveAsset serves one asset by name.
 func serveAsset(name string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) { assets[path.Base(assetPath(name))].send(w) }
 }
@@ -54,5 +53,5 @@ func serveAsset(name string) http.HandlerFunc {
 func (a asset) send(w http.ResponseWriter) {
 	w.Header().Set("Content-Type", a.mime)
 	w.Header().Set("Cache-Control", "private, max-age=31536000, immutable")
-	_, _ = w.Write(a.content) // a browser that has gone has its reasons
+	_, _ = w.Write(a.content) // fails only if the client is gone
 }

@@ -15,40 +15,39 @@ import (
 )
 
 const (
-	// statusEvery is how often `status` is called of an instance that somebody looks at.
+	// statusEvery is how often `status` is polled for an instance whose page has watchers.
 	statusEvery = 5 * time.Second
-	// statusTimeout is how long it may take then: who wants to wait for longer asks.
+	// statusTimeout bounds such a poll. An explicit request may take longer.
 	statusTimeout = 10 * time.Second
-	// statusesAtOnce leaves places for other questions, should they all hang.
+	// statusesAtOnce leaves slots for other requests even if all polls hang.
 	statusesAtOnce = maxQuestions / 2
 )
 
-// statuses are what `status` last said of the instances whose pages somebody looks at.
-// It is called once, however many look, and for nobody if nobody does. Of an instance
-// elsewhere it is called once for each who looks: its node judges whom it tells.
+// statuses caches the output of `status` for the instances whose pages have watchers. A local instance is polled once
+// for all of them. A remote one is polled per user, because its node authorizes each user.
 type statuses struct {
 	mu   sync.Mutex
 	of   map[statusKey]*liveStatus
 	busy int
 }
 
-// statusKey is an instance, and in whose name another node is asked of it.
+// statusKey is an instance and, for a remote one, the user on whose behalf it is polled.
 type statusKey struct {
 	service string
 	node    routerid.ID
-	bearer  string // "": it is here
+	bearer  string // "": the instance is local
 }
 
-// liveStatus is one answer.
+// liveStatus is the result of one poll.
 type liveStatus struct {
 	Output  api.Output
-	Trouble string // instead of it
+	Trouble string // the error, if there is no output
 	asked   time.Time
 	asking  bool
 	known   bool
 }
 
-// last is the last answer, if there is one that is not old.
+// last returns the last result, unless it is stale.
 func (s *statuses) last(k statusKey, now time.Time) *liveStatus {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -60,7 +59,7 @@ func (s *statuses) last(k statusKey, now time.Time) *liveStatus {
 	return &copied
 }
 
-// begin reports whether it should be called now. What begin allows must end.
+// begin reports whether a poll is due. If so, the caller must call end.
 func (s *statuses) begin(k statusKey, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -68,7 +67,7 @@ func (s *statuses) begin(k statusKey, now time.Time) bool {
 	if l == nil {
 		l = &liveStatus{}
 	}
-	// Ticks of those who look may be a little early.
+	// The watchers' ticks may be slightly early.
 	if l.asking || s.busy == statusesAtOnce || now.Sub(l.asked) < statusEvery-statusEvery/10 {
 		return false
 	}
@@ -93,8 +92,7 @@ func (s *statuses) end(k statusKey, out api.Output, err error) {
 	}
 }
 
-// keepStatus has `status` called for a page, if it is that of an instance, as long as
-// somebody looks at it.
+// keepStatus polls `status` while the page of an instance is being watched.
 func (s *Server) keepStatus(r *http.Request, view string) {
 	s.callStatus(r, view)
 	for range clock.Every(r.Context(), statusEvery) {
@@ -102,7 +100,7 @@ func (s *Server) keepStatus(r *http.Request, view string) {
 	}
 }
 
-// callStatus goes on if they leave: others may look.
+// callStatus polls once. It continues if this watcher leaves, since others may need the result.
 func (s *Server) callStatus(r *http.Request, view string) {
 	service, n := s.instanceOf(view)
 	if n == nil || !answers(n) {
@@ -133,7 +131,7 @@ func keyOfStatus(service string, n *api.Node, bearer string) statusKey {
 	return statusKey{service, n.RouterID, bearer}
 }
 
-// instanceOf is the instance that a page shows; no node: another page.
+// instanceOf returns the instance that a page shows; a nil node for other pages.
 func (s *Server) instanceOf(view string) (service string, on *api.Node) {
 	u, err := url.Parse(view)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"srr/internal/api"
 )
 
-// timeLineData is what happened, newest first.
+// timeLineData is the timeline page, newest event first.
 type timeLineData struct {
 	Node, Service, Cause string   // Node "": this one; everyNode: all
 	Elsewhere            bool     // events may be of other nodes
@@ -30,12 +30,11 @@ type eventDay struct {
 type eventView struct {
 	api.Event
 	ID, Class string
-	// After is how long after the previous event of the service it happened, if that
-	// belongs to it: the parts of a failover.
+	// After is the time since the service's previous event, if they are related, as the steps of a failover are.
 	After time.Duration
 }
 
-// everyNode is what the filter says for all of them.
+// everyNode is the filter value for all nodes.
 const everyNode = "*"
 
 // maxLeg is how far apart two events of a service may be and still belong together.
@@ -44,7 +43,7 @@ const maxLeg = time.Minute
 const (
 	// maxEvents is how many events one page shows.
 	maxEvents = 500
-	// maxRead is how many are read from the journal, since the cause is looked for here.
+	// maxRead is how many events are read from the journal, since the cause filter is applied here.
 	maxRead = 5000
 )
 
@@ -73,8 +72,8 @@ func (s *Server) timeLine(v *visit) (page, error) {
 	return page{Title: "Timeline", Name: "timeline", Data: d, Live: live, Help: "timeline"}, nil
 }
 
-// eventsOf are those that the filter leaves, newest first, one more than are shown
-// if there are more. Every node has its own journal: others are asked for theirs.
+// eventsOf returns the events that match the filter, newest first, with one extra if there are more than are shown.
+// Other nodes are queried for their own journals.
 func (s *Server) eventsOf(v *visit, d *timeLineData) ([]api.Event, error) {
 	var since time.Time
 	if d.Hours != "" {
@@ -110,7 +109,7 @@ func (s *Server) eventsOf(v *visit, d *timeLineData) ([]api.Event, error) {
 	return events, nil
 }
 
-// nodes are those whose events are wanted.
+// nodes returns the nodes that the filter selects.
 func (d *timeLineData) nodes(snap *api.Snapshot) (out []*api.Node, err error) {
 	for i := range snap.Nodes {
 		if n := &snap.Nodes[i]; d.Node == everyNode || d.Node == "" && n.Self {
@@ -128,8 +127,8 @@ func (d *timeLineData) nodes(snap *api.Snapshot) (out []*api.Node, err error) {
 	return out, nil
 }
 
-// eventsOn are those of one node, newest first. Without a time, those in memory are
-// looked through, or on another node as many: a page that is watched must cost little.
+// eventsOn returns one node's events, newest first. Without a start time it searches only the cache, or as many events
+// on another node, because a live page must be cheap.
 func (s *Server) eventsOn(v *visit, d *timeLineData, n *api.Node, since time.Time) (events []api.Event, err error) {
 	wanted := func(e *api.Event) bool { return (d.Service == "" || e.Service == d.Service) && mentions(e, d.Cause) }
 	q := api.EventQuery{Service: d.Service, Since: since, Limit: maxRead}
@@ -158,8 +157,7 @@ func (d *timeLineData) add(e api.Event) {
 	d.Shown++
 }
 
-// measure tells for each event how long after the one before it happened, of the
-// same service on the same node.
+// measure sets each event's delay after the previous one of the same service and node.
 func (d *timeLineData) measure() {
 	later := map[[2]string]*eventView{} // the next one that was seen, of each service
 	for i := range d.Days {
@@ -179,7 +177,7 @@ func (d *timeLineData) measure() {
 	}
 }
 
-// mentions reports whether the cause of an event has the text, in any case.
+// mentions reports whether an event's cause contains the text, ignoring case.
 func mentions(e *api.Event, text string) bool {
 	return text == "" || strings.Contains(strings.ToLower(e.Reason+" "+e.Detail), strings.ToLower(text))
 }

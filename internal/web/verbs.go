@@ -2,11 +2,11 @@ package web
 
 import "srr/internal/api"
 
-// verbText is what the console says of a verb.
+// verbText is the console's description of a verb.
 type verbText struct {
 	Title string // of the button
-	Does  string // what will happen
-	Risky bool   // clients may notice, or worse
+	Does  string // its effect
+	Risky bool // it may disrupt clients
 }
 
 var verbTexts = map[api.Verb]verbText{

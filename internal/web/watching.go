@@ -13,16 +13,15 @@ import (
 )
 
 const (
-	// maxWatching is how many streams there may be at once of viewers, and of operators, of
-	// pages and of the API together.
+	// maxWatching bounds the concurrent streams of viewers, and separately those of operators, for pages and the API
+	// together.
 	maxWatching = 256
-	// recheckEvery is how often somebody who watches is asked again who they are: a
-	// certificate may have been revoked.
+	// recheckEvery is how often the user of a stream is authenticated again, since a certificate may have been revoked.
 	recheckEvery = 3 * time.Second
 )
 
-// watching bounds a stream: their number, and how long a user is believed. What changes
-// something is none, and never waits for who watches.
+// watching limits the number of streams, and authenticates their users periodically. A POST is no stream, and never
+// waits for one.
 func (s *Server) watching(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPost {
@@ -43,7 +42,7 @@ func (s *Server) watching(next http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
-// recheck ends a stream of somebody who may do less than when it began.
+// recheck ends a stream when its user's role is reduced or lost.
 func (s *Server) recheck(ctx context.Context, end func(), r *http.Request) {
 	was := visitOf(r).user
 	for range clock.Every(ctx, recheckEvery) {
@@ -55,8 +54,8 @@ func (s *Server) recheck(ctx context.Context, end func(), r *http.Request) {
 	}
 }
 
-// serveLive sends what changes in a page, as server-sent events, to whoever has
-// it: `view` is its path and query, `hash` what they have.
+// serveLive streams a page's updates as server-sent events. The parameter `view` is the page's path and query, and
+// `hash` the version that the client has.
 func (s *Server) serveLive(w http.ResponseWriter, r *http.Request) {
 	view := r.URL.Query().Get("view")
 	if !strings.HasPrefix(view, "/") || len(view) > maxView {
@@ -67,8 +66,7 @@ func (s *Server) serveLive(w http.ResponseWriter, r *http.Request) {
 	if _, n := s.instanceOf(view); n != nil && !n.Self {
 		k.bearer = bearerOf(r)
 	}
-	// Whoever comes when others watch costs nothing: after a restart of srrd they all
-	// come at once.
+	// Joining a page that has watchers costs no render: after a restart of srrd all clients reconnect at once.
 	if !s.live.watched(k) {
 		first, err := s.mainPart(r.Context(), k)
 		if err != nil || first.pace == still {
@@ -80,7 +78,7 @@ func (s *Server) serveLive(w http.ResponseWriter, r *http.Request) {
 	defer out.Close()
 	go out.KeepAlive(r.Context())
 	go s.keepStatus(r, view)
-	_ = s.live.each(r.Context(), k, r.URL.Query().Get("hash"), out.SendPacked) // a browser that has gone has its reasons
+	_ = s.live.each(r.Context(), k, r.URL.Query().Get("hash"), out.SendPacked) // fails only if the client is gone
 }
 
 // maxView bounds the path and query of a page that is watched, in bytes.

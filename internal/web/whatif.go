@@ -7,7 +7,7 @@ import (
 	"srr/internal/api"
 )
 
-// futureData is the page that asks what would happen.
+// futureData is the what-if page.
 type futureData struct {
 	Line      string
 	Future    *api.WhatIf
@@ -32,8 +32,7 @@ func (s *Server) futureForm(v *visit, line string) futureData {
 	return d
 }
 
-// futureAnswer simulates. It changes nothing, but takes a processor for a while, so
-// nobody is made to ask by following a link.
+// futureAnswer runs a simulation. It changes nothing but occupies a CPU for a while, so a link must not trigger it.
 func (s *Server) futureAnswer(v *visit) (page, error) {
 	if err := s.readForm(v); err != nil {
 		return page{}, err
@@ -51,7 +50,7 @@ func (s *Server) futureAnswer(v *visit) (page, error) {
 	return page{Title: "What if", Name: "future", Data: d, Help: "future"}, nil
 }
 
-// foresee asks the simulator; without an answer it says why.
+// foresee runs the simulator, and returns its result or the reason for none.
 func (s *Server) foresee(v *visit, line string) (*api.WhatIf, string) {
 	future, err := s.srrd.WhatIf(v.ctx, api.WhatIfQuery{Line: line})
 	if err != nil {
@@ -70,7 +69,7 @@ func reason(err error) string {
 	return err.Error()
 }
 
-// whatIfLine is a verb in the words of what-if, given to a node.
+// whatIfLine formats a request, given to a node, as a what-if command.
 func whatIfLine(r *api.Request, at *api.Node) string {
 	words := []string{string(r.Verb)}
 	if at != nil {

@@ -10,7 +10,7 @@ import (
 	"srr/internal/api"
 )
 
-// when is a moment: the script of the page makes "9 min ago" of it, and keeps it true.
+// when renders a time, which the page's script shows and updates as "9 min ago".
 func when(t time.Time) template.HTML {
 	if t.IsZero() {
 		return `<span class="faint">unknown</span>`
@@ -36,7 +36,7 @@ func took(d time.Duration) string {
 
 func timestamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") }
 
-// secondsText is a duration for people.
+// secondsText formats a duration for display.
 func secondsText(s float64) string {
 	d := time.Duration(s * float64(time.Second))
 	if d == 0 {
@@ -90,7 +90,7 @@ func flagLabels(flags []string) (labels []string) {
 	return labels
 }
 
-// activity words what an instance is busy with, or waits for.
+// activity describes an instance's pending action.
 func activity(p *api.Pending) string {
 	if action, ok := strings.CutPrefix(p.Action, "primitive "); ok {
 		return action + " in progress"

@@ -1,4 +1,4 @@
-// Package consoletest joins a console with srrd's side of it, in one process.
+// Package consoletest connects a console to srrd's side of it, in one process.
 package consoletest
 
 import (
@@ -10,7 +10,7 @@ import (
 	"srr/internal/console"
 )
 
-// Connect answers a console until the test ends, and returns how it asks.
+// Connect serves a console until the test ends, and returns the console's transport.
 func Connect(t testing.TB, s *console.Server) http.RoundTripper {
 	t.Helper()
 	here, there := net.Pipe()

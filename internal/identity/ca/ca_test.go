@@ -86,7 +86,7 @@ func TestCA(t *testing.T) {
 	}
 }
 
-// Two at a time would give one number to two lists.
+// Concurrent use would give two CRLs the same number.
 func TestOneAtATime(t *testing.T) {
 	c, dir := create(t)
 	opened := make(chan error)
@@ -211,7 +211,7 @@ func TestOpenRefuses(t *testing.T) {
 	}
 }
 
-// What must not get a certificate.
+// Invalid requests get no certificate.
 func TestIssueRefuses(t *testing.T) {
 	c, _ := create(t)
 	good, err := NewPrivateKeys()
@@ -249,7 +249,7 @@ func TestIssueRefuses(t *testing.T) {
 	}
 }
 
-// Nothing outlives the CA.
+// No certificate outlives the CA.
 func TestValidity(t *testing.T) {
 	c, _ := create(t)
 	cert, err := c.IssueUser("anna", identity.Viewer, mustKey(t), 2*validCA, start)

@@ -22,7 +22,7 @@ import (
 	"srr/internal/identity/identitytest"
 )
 
-// office is the node where the CA is.
+// office is the CA host.
 type office struct {
 	pki    *identitytest.PKI
 	anna   tls.Certificate // a user's, with the CA's
@@ -98,8 +98,8 @@ func TestEnrol(t *testing.T) {
 	}
 }
 
-// Whoever lacks the secret, the connection or the time gets nothing, and
-// learns nothing; the token stays good for its node.
+// A request with a wrong secret or binding, or an expired token, gets the same refusal; the token stays valid for its
+// node.
 func TestEnrolRefuses(t *testing.T) {
 	o := newOffice(t)
 	token := o.token(t, ca.Node{Name: "n2", RouterID: 2})
@@ -145,8 +145,7 @@ func TestEnrolPinsTheCA(t *testing.T) {
 	}
 }
 
-// Another node of the cluster, which somebody took over, answers in the place of
-// the one that made the token: it does not know the secret.
+// A compromised node of the cluster answers instead of the CA host. It does not know the secret.
 func TestEnrolProvesTheServer(t *testing.T) {
 	pki := identitytest.New(t, "main")
 	store := pki.Store("n9", 9)
@@ -180,8 +179,7 @@ func TestEnrolProvesTheServer(t *testing.T) {
 	}
 }
 
-// A request that is relayed over another connection is none: the proof is bound
-// to the first.
+// A request relayed over another connection is refused: the HMAC is bound to the first.
 func TestEnrolIsBoundToTheConnection(t *testing.T) {
 	o := newOffice(t)
 	token := o.token(t, ca.Node{Name: "n2", RouterID: 2})
@@ -223,7 +221,7 @@ func TestEnrolIsBoundToTheConnection(t *testing.T) {
 	}
 }
 
-// What strangers may send to the door.
+// Malformed requests of unauthenticated clients are refused.
 func TestHostileRequests(t *testing.T) {
 	o := newOffice(t)
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: o.pki.Client(), DisableKeepAlives: true}}
@@ -280,7 +278,7 @@ func port(t *testing.T, address string) string {
 	return p
 }
 
-// Where the CA is not, the handler says so.
+// A node without the CA reports that.
 func TestNoCAHere(t *testing.T) {
 	h := &Handler{Dir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
 	var f *fault

@@ -20,7 +20,7 @@ import (
 	"srr/internal/identity/identitytest"
 )
 
-// bureau is the node n1 where the CA is, which renews.
+// bureau is the CA host n1, which serves renewals.
 type bureau struct {
 	*testing.T
 	pki    *identitytest.PKI
@@ -59,7 +59,7 @@ func (b *bureau) renew(s *identity.Store, id routerid.ID) error {
 	return s.Renew(certs.TLS, certs.Records)
 }
 
-// node is one whose certificates last for so long from now; they began an hour ago.
+// node returns a node whose certificates were issued an hour ago, and expire after left.
 func (b *bureau) node(name string, id routerid.ID, left time.Duration) *identity.Store {
 	b.Helper()
 	keys, err := ca.NewPrivateKeys()
@@ -85,7 +85,7 @@ func (b *bureau) node(name string, id routerid.ID, left time.Duration) *identity
 	return s
 }
 
-// leaf is what a node shows to others.
+// leaf returns the certificate that a node presents.
 func leaf(t *testing.T, s *identity.Store) *x509.Certificate {
 	t.Helper()
 	config, err := s.ServerTLS().GetConfigForClient(nil)
@@ -95,8 +95,8 @@ func leaf(t *testing.T, s *identity.Store) *x509.Certificate {
 	return config.Certificates[0].Leaf
 }
 
-// A node whose certificates are due gets new ones of its keys, with its names, and
-// shows them at once; asking again makes nothing.
+// A node whose certificates are due gets new ones with the same keys and names, and presents them at once. A repeated
+// request issues none.
 func TestRenew(t *testing.T) {
 	b := newBureau(t)
 	fresh, due := b.node("n2", 2, 55*time.Minute), b.node("n3", 3, 10*time.Minute)
@@ -132,7 +132,7 @@ func TestRenew(t *testing.T) {
 	}
 }
 
-// Nobody gets another's certificates, and nothing is issued for who was revoked.
+// A member gets neither another's certificates, nor any after its revocation.
 func TestRenewRefuses(t *testing.T) {
 	b := newBureau(t)
 	n2, n3 := b.node("n2", 2, 10*time.Minute), b.node("n3", 3, 10*time.Minute)
@@ -167,7 +167,7 @@ func TestRenewRefuses(t *testing.T) {
 	}
 }
 
-// What a node with bad intent answers is not taken over.
+// Invalid certificates from a hostile node are not installed.
 func TestRenewIsJudged(t *testing.T) {
 	b := newBureau(t)
 	n2, n3 := b.node("n2", 2, 10*time.Minute), b.node("n3", 3, 10*time.Minute)
@@ -204,8 +204,8 @@ func TestRenewIsJudged(t *testing.T) {
 	}
 }
 
-// TestWhoComesTooLateIsToldSo: an expired certificate of an unknown key cannot be renewed over the
-// network, and the words that say why are those of the refusal, whenever it comes.
+// TestWhoComesTooLateIsToldSo: an expired certificate of an unknown key cannot be renewed over the network, and the
+// error gives the reason regardless of when the TLS alert arrives.
 func TestWhoComesTooLateIsToldSo(t *testing.T) {
 	b := newBureau(t)
 	late := b.node("n3", 3, -time.Minute)

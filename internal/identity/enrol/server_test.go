@@ -21,7 +21,7 @@ func statusOf(ctx context.Context, h *Handler, body []byte) int {
 	return w.Code
 }
 
-// TestRequestsTakeTurns: a node is not refused because a stranger's request is being looked at.
+// TestRequestsTakeTurns: a node is not refused while an unauthenticated request is being processed.
 func TestRequestsTakeTurns(t *testing.T) {
 	dir := identitytest.New(t, "main").Release()
 	synctest.Test(t, func(t *testing.T) {
@@ -38,7 +38,7 @@ func TestRequestsTakeTurns(t *testing.T) {
 	})
 }
 
-// FuzzRequest: without a token everything is refused, and with one no key ends srrd.
+// FuzzRequest: every request without a token is refused, and with a token no key crashes srrd.
 func FuzzRequest(f *testing.F) {
 	h := &Handler{Dir: identitytest.New(f, "main").Release(), Log: slog.New(slog.DiscardHandler)}
 	keys, err := ca.NewPrivateKeys()

@@ -26,7 +26,7 @@ func issue(t *testing.T, d *SessionStore, g Grant) string {
 	return token
 }
 
-// TestTokenIsGoodOnce: for one session, which is its user's until it ends.
+// TestTokenIsGoodOnce: it starts one session, which authenticates its user until it ends.
 func TestTokenIsGoodOnce(t *testing.T) {
 	var d SessionStore
 	token := issue(t, &d, anna)
@@ -64,7 +64,7 @@ func TestTokenEnds(t *testing.T) {
 	}
 }
 
-// TestRevoke ends what a user has, and nothing of others.
+// TestRevoke ends one user's tokens and sessions, and no others.
 func TestRevoke(t *testing.T) {
 	var d SessionStore
 	bert := anna
@@ -91,8 +91,8 @@ func TestRevoke(t *testing.T) {
 	}
 }
 
-// TestBounds: no name, role or time that is out of bounds, and no end of tokens and
-// sessions. What is full spends no token.
+// TestBounds: invalid names, roles and durations are refused, and tokens and sessions are limited. A full store
+// consumes no token.
 func TestBounds(t *testing.T) {
 	var d SessionStore
 	for _, change := range []func(*Grant){
@@ -136,7 +136,7 @@ func TestBounds(t *testing.T) {
 	}
 }
 
-// TestWrongTokensAreCounted for each origin. Who has many keeps nobody else out.
+// TestWrongTokensAreCounted per origin. An attacker with many origins locks out no other user.
 func TestWrongTokensAreCounted(t *testing.T) {
 	var d SessionStore
 	token := issue(t, &d, anna)

@@ -9,7 +9,7 @@ import (
 	"srr/internal/identity"
 )
 
-// tell has one node hear what another one says.
+// tell replicates the sessions of one node to another.
 func tell(t *testing.T, from, to *SessionStore, name, there string) {
 	t.Helper()
 	sessions, ended := from.Export(noon, there)
@@ -21,7 +21,7 @@ func tell(t *testing.T, from, to *SessionStore, name, there string) {
 	}
 }
 
-// begin logs anna in as an administrator at n1, and tells n2.
+// begin logs anna in as an administrator at n1, and replicates the session to n2.
 func begin(t *testing.T) (n1, n2 *SessionStore, secret string) {
 	t.Helper()
 	n1, n2 = new(SessionStore), new(SessionStore)
@@ -35,8 +35,8 @@ func begin(t *testing.T) (n1, n2 *SessionStore, secret string) {
 	return n1, n2, secret
 }
 
-// TestSessionElsewhere: it is an operator's at most, also by the cookie of the first node, and
-// what stands for it there gives no more at the first node itself.
+// TestSessionElsewhere: on another node a session has at most the operator role, even with the original cookie. So has
+// its session key on the first node.
 func TestSessionElsewhere(t *testing.T) {
 	n1, n2, secret := begin(t)
 	for _, c := range []struct {
@@ -64,7 +64,7 @@ func TestSessionElsewhere(t *testing.T) {
 	}
 }
 
-// TestEndsEverywhere: whoever ends it, and also if the news of its end come first.
+// TestEndsEverywhere: any node can end a session, even if the tombstone arrives before the session.
 func TestEndsEverywhere(t *testing.T) {
 	for name, end := range map[string]func(n1, n2 *SessionStore, secret string){
 		"logged out where it began": func(n1, _ *SessionStore, secret string) { n1.End(secret) },
@@ -125,7 +125,7 @@ func TestTicket(t *testing.T) {
 	}
 }
 
-// TestHostileNode: it makes nobody an administrator, nobody stay for ever, and fills no memory.
+// TestHostileNode: it cannot create an administrator or an endless session, nor exhaust memory.
 func TestHostileNode(t *testing.T) {
 	var d SessionStore
 	said := func(change func(*SharedSession)) *SharedSession {
@@ -180,7 +180,7 @@ func TestTicketIsSpentInAnySpelling(t *testing.T) {
 	}
 }
 
-// TestTicketsOfOneSession, which its user can make at will, keep no other from going on here.
+// TestTicketsOfOneSession, which its user can create at will, do not block those of other sessions.
 func TestTicketsOfOneSession(t *testing.T) {
 	n1, n2, secret := begin(t)
 	for i := range maxSpent + 1 {

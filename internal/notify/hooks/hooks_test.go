@@ -54,7 +54,7 @@ func TestStates(t *testing.T) {
 	}
 }
 
-// TestOrder: the hook of the next state waits for a slow one, and Tell waits for neither.
+// TestOrder: the hook of the next state waits for a slow one, and Notify waits for neither.
 func TestOrder(t *testing.T) {
 	dir := t.TempDir()
 	log := filepath.Join(dir, "log")

@@ -22,7 +22,7 @@ import (
 // begins; srrd may pass through it in a millisecond.
 const headStart = 3 * time.Second
 
-// lookLimit bounds the look at a program, whose disk may hang.
+// lookLimit bounds the check of a program file, whose disk may hang.
 const lookLimit = 3 * time.Second
 
 // Notice is one change of state.
@@ -34,11 +34,11 @@ type Notice struct {
 	Env        []string
 }
 
-// Runner starts hooks, for each service in the order of its states. It never ends one.
+// Runner starts hooks, for each service in the order of its states. It never kills one.
 type Runner struct {
 	// Dir remembers the last state of each service for the next srrd.
 	Dir string
-	// Boot identifies this boot: what was told in another one does not count.
+	// Boot identifies this boot; states recorded in another boot are ignored.
 	Boot string
 	// Groups gives hooks a control group beside that of the service's own processes; nil: they stay in srrd's.
 	Groups *cgroup.Root
@@ -49,7 +49,7 @@ type Runner struct {
 	last    map[string]*turn
 }
 
-// turn is the hooks of one notice.
+// turn tracks the hooks of one notice.
 type turn struct {
 	started chan struct{} // all of them were started
 	over    chan struct{} // they have ended, or had their head start
@@ -59,7 +59,7 @@ func (r *Runner) init() {
 	r.once.Do(func() { r.closing, r.last = make(chan struct{}), map[string]*turn{} })
 }
 
-// LastState returns the last state that was told of a service in this boot.
+// LastState returns the last state notified for a service in this boot.
 func (r *Runner) LastState(service string) State {
 	text, _ := os.ReadFile(filepath.Join(r.Dir, service))
 	if boot, state, _ := strings.Cut(string(text), " "); boot == r.Boot {
@@ -68,7 +68,7 @@ func (r *Runner) LastState(service string) State {
 	return None
 }
 
-// Notify returns at once. It and Close are for one goroutine.
+// Notify queues the hooks and returns at once. It and Close must be called from one goroutine.
 func (r *Runner) Notify(n Notice) {
 	r.init()
 	before, t := r.last[n.Service], &turn{make(chan struct{}), make(chan struct{})}
@@ -92,7 +92,7 @@ func (r *Runner) Notify(n Notice) {
 	}()
 }
 
-// Close starts the hooks that still wait for their turn.
+// Close starts the hooks that are still queued.
 func (r *Runner) Close(ctx context.Context) error {
 	r.init()
 	close(r.closing)
@@ -106,7 +106,7 @@ func (r *Runner) Close(ctx context.Context) error {
 	return nil
 }
 
-// Remember records a state as told, without running a hook.
+// Remember records a state as notified, without running a hook.
 func (r *Runner) Remember(service string, state State) {
 	err := os.MkdirAll(r.Dir, 0o700)
 	if err == nil {

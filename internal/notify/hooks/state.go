@@ -1,6 +1,5 @@
-// Package hooks runs the programs that are told when this node becomes master or backup of a
-// service, as keepalived runs its notify scripts. The state is derived from what the core
-// publishes, and nothing that a hook does goes back into the core.
+// Package hooks runs programs when this node becomes master or backup of a service, as keepalived runs its notify
+// scripts. The state is derived from the core's published state, and hooks have no effect on the core.
 package hooks
 
 import "srr/internal/service"
@@ -8,7 +7,7 @@ import "srr/internal/service"
 // State is the role of this node for a service, in the terms of VRRP.
 type State string
 
-// The states. None is that of a service of which nothing was told since the host has booted.
+// The states. None means that no state was notified for the service since boot.
 const (
 	None   State = ""
 	Master State = "master"
@@ -17,7 +16,7 @@ const (
 	Stop   State = "stop"
 )
 
-// Facts are what is known of a service on this node.
+// Facts describe a service on this node.
 type Facts struct {
 	State service.State
 	// Serves: it is started, and its addresses are on their interfaces.
@@ -32,15 +31,15 @@ type Facts struct {
 	Leaving bool
 }
 
-// Tracker turns facts into the states that hooks are told. It is plain data.
+// Tracker derives from Facts the states to notify. It is plain data.
 type Tracker struct {
-	// Told is the last state, which may be from before a restart of srrd.
+	// Told is the last state notified, possibly before a restart of srrd.
 	Told State
 	// The service was seen active, and was seen not serving, by this srrd.
 	wasActive, wasIdle bool
 }
 
-// Step returns the states that are to be told, in their order.
+// Step returns the states to notify, in order.
 func (t *Tracker) Step(f Facts) (news []State) {
 	next := t.next(f)
 	// keepalived passes through BACKUP on its way to MASTER, and scripts rely on that.

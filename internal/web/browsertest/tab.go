@@ -22,19 +22,17 @@ const (
 	pollInterval = 5 * time.Millisecond
 )
 
-// Tab is a browser of its own, without anything that was kept before. What is not as
-// it should be ends the test.
+// Tab is a browser with a fresh profile. Any failed action ends the test.
 type Tab struct {
 	testing.TB
-	Heard chan chromedp.ConsoleMessage // what the browser says of the pages
+	Heard chan chromedp.ConsoleMessage // the browser's console messages
 	Ctx   context.Context
 	URL   string // of the console
 
 	pictures string // directory
 }
 
-// Open starts a browser in front of a console, and leaves pictures in a directory. It
-// ends with the test.
+// Open starts a browser for a console, until the test ends. Screenshots go to the directory pictures.
 func Open(t testing.TB, url, pictures string) *Tab {
 	t.Helper()
 	options := append(chromedp.DefaultExecAllocatorOptions[:],
@@ -91,8 +89,8 @@ func (tab *Tab) Wait(condition string) {
 	defer cancel()
 	poll := chromedp.Poll[bool](condition, chromedp.WithPollingInterval(pollInterval))
 	_, err := chromedp.Run(ctx, poll)
-	// Chromium has several errors for a page that has gone, and on the next one the condition
-	// throws until its elements are there. So only the time ends the wait.
+	// Chromium has several errors for an unloaded page, and on the next page the condition throws until its elements
+	// exist. So only the timeout ends the wait.
 	for err != nil && ctx.Err() == nil {
 		time.Sleep(pollInterval)
 		_, err = chromedp.Run(ctx, poll)
@@ -111,13 +109,13 @@ func (tab *Tab) Is(condition string) bool {
 	return Do(tab, chromedp.Evaluate[bool](condition))
 }
 
-// Picture leaves a picture of the whole page.
+// Picture saves a screenshot of the whole page.
 func (tab *Tab) Picture(name string) {
 	tab.Helper()
 	tab.Keep(name, Do(tab, chromedp.FullScreenshot(100)))
 }
 
-// Keep leaves a picture.
+// Keep saves an image.
 func (tab *Tab) Keep(name string, png []byte) {
 	tab.Helper()
 	if err := os.MkdirAll(tab.pictures, 0o755); err != nil {

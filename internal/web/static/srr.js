@@ -1,5 +1,5 @@
-// Keeps a page live: times become "9 min ago", and what the server sends
-// replaces parts of the page. Pages work without this.
+// Keeps a page live: times become "9 min ago", and updates from the server
+// replace parts of the page. Pages work without this.
 
 const main = document.getElementById("main");
 const mark = document.getElementById("live");
@@ -13,7 +13,7 @@ function span(seconds) {
   return Math.floor(s / size) + " " + unit;
 }
 
-// The clock of the server, as far as the page tells it.
+// The server's clock, as estimated from the page.
 const skew = new Date(at.dateTime) - Date.now();
 
 function tell(time) {
@@ -34,7 +34,7 @@ function tellAll(root) {
   for (const t of root.querySelectorAll("time")) tell(t);
 }
 
-// The markup comes from this server, which escapes all that is not its own.
+// The markup comes from this server, which escapes all untrusted text.
 function parse(html) {
   const t = document.createElement("template");
   t.innerHTML = html;
@@ -45,7 +45,7 @@ function sameKind(a, b) {
   return a.nodeType === b.nodeType && a.nodeName === b.nodeName && (a.id || "") === (b.id || "");
 }
 
-// Makes an element like another one and touches only what differs, so that
+// Patches an element to match another, changing only the differences, so that
 // focus, selection, scrolling and opened details stay.
 function morph(from, to) {
   if (from.nodeType !== Node.ELEMENT_NODE) {
@@ -124,7 +124,7 @@ function watch() {
   source.addEventListener("page", (e) => apply(JSON.parse(e.data)));
   source.onerror = () => {
     state("lost", "not live: " + document.querySelector("header .menu summary b").textContent + " does not answer; this is how it was");
-    // A new one, because it must say what the page shows by now.
+    // A new stream, because its URL must have the page's current hash.
     leave();
     setTimeout(watch, 1000 + Math.random() * 1000);
   };
@@ -135,14 +135,14 @@ function leave() {
   source = null;
 }
 
-// Nobody looks at a hidden page: the node makes nothing for it, and calls nothing.
+// A hidden page is not watched, so the node neither renders nor polls for it.
 document.addEventListener("visibilitychange", () => {
   if (document.hidden) leave();
   else if (main.dataset.view) watch();
 });
 addEventListener("pagehide", leave);
 
-// The form of a new service writes its text while somebody types.
+// The form of a new service writes its text while the user types.
 const made = document.getElementById("made");
 const text = document.getElementById("text");
 let later;

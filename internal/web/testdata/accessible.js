@@ -1,5 +1,5 @@
-// What of a page some people cannot use, as far as a program can tell (WCAG 2.2,
-// level AA: 1.1.1, 1.3.1, 1.4.3, 2.4.2, 2.4.3, 3.1.1, 4.1.2). A list of texts.
+// Finds a page's automatically detectable accessibility violations (WCAG 2.2,
+// level AA: 1.1.1, 1.3.1, 1.4.3, 2.4.2, 2.4.3, 3.1.1, 4.1.2). Returns a list of messages.
 (() => {
   const bad = [];
   const say = (what, e) => bad.push(what + (e ? ": " + e.outerHTML.slice(0, 140) : ""));

@@ -1,5 +1,5 @@
-// Package watchertest is many browsers that look at the console, in a process of their
-// own: what they cost is not what they cost the node, and in truth they are elsewhere.
+// Package watchertest simulates many browsers that watch the console. They run in a separate process, so that their
+// cost is not attributed to the node.
 package watchertest
 
 import (
@@ -21,7 +21,7 @@ import (
 	"time"
 )
 
-// asked, in the environment, makes a test's program the browsers.
+// asked is the environment variable that makes a test binary act as the browsers.
 const asked = "SRR_TEST_WATCHERS"
 
 // Main does not return if the program is to be the browsers. TestMain must call it.
@@ -36,16 +36,16 @@ func Main() {
 	os.Exit(0)
 }
 
-// Order is what the browsers are told.
+// Order configures the browsers.
 type Order struct {
 	URL, View string
 	Server    string // name in the server's certificate; "": that of the URL
 	Count     int
 	From      []net.IP // the addresses that they come from, in turn
-	// Flood is what each asks for again and again, without reading the answers, in place
-	// of looking at View. Rounds counts answers then, in the same way.
+	// Flood is a request that each browser repeats without reading the responses, instead of watching View. Rounds then
+	// counts responses.
 	Flood *Request
-	// CA, Cert and Key are what they trust and who they are, DER.
+	// CA, Cert and Key are the trusted CA and the client's credentials, in DER.
 	CA, Cert, Key []byte
 }
 
@@ -55,14 +55,14 @@ type Request struct {
 	Type, Body   string
 }
 
-// As fills in who they are.
+// As sets the credentials.
 func (o *Order) As(ca *x509.Certificate, user tls.Certificate) error {
 	key, err := x509.MarshalPKCS8PrivateKey(user.PrivateKey)
 	o.CA, o.Cert, o.Key = ca.Raw, user.Certificate[0], key
 	return err
 }
 
-// Watchers are browsers that look.
+// Watchers are the running browsers.
 type Watchers struct {
 	t      testing.TB
 	end    func()
@@ -71,8 +71,7 @@ type Watchers struct {
 	failed atomic.Pointer[string]
 }
 
-// Start has them look until the test ends or they Leave. The command line before is
-// what runs their program; it may be empty.
+// Start runs the browsers until the test ends or Leave is called. before is an optional command prefix.
 func Start(t testing.TB, o Order, before ...string) *Watchers {
 	t.Helper()
 	order, err := json.Marshal(o)
@@ -109,7 +108,7 @@ func Start(t testing.TB, o Order, before ...string) *Watchers {
 	return w
 }
 
-// Wait returns when as many messages have come as there are browsers, once more.
+// Wait waits for the next round: as many messages as there are browsers.
 func (w *Watchers) Wait() {
 	w.t.Helper()
 	select {
@@ -130,8 +129,7 @@ func (w *Watchers) Leave() {
 	<-w.gone
 }
 
-// watch is the other process: it writes a byte for as many messages as there are
-// browsers.
+// watch runs in the child process. It writes one byte per round.
 func watch(from io.Reader, to io.Writer) error {
 	var o Order
 	if err := json.NewDecoder(from).Decode(&o); err != nil {
@@ -176,7 +174,7 @@ func (o *Order) config() (*tls.Config, error) {
 	return &tls.Config{RootCAs: pool, ServerName: o.Server, Certificates: []tls.Certificate{{Certificate: [][]byte{o.Cert}, PrivateKey: key}}}, nil
 }
 
-// open is a connection of its own, as each browser has one.
+// open opens the stream on a separate connection, as each browser would.
 func (o *Order) open(config *tls.Config, i int) (*http.Response, error) {
 	dial := &net.Dialer{LocalAddr: &net.TCPAddr{IP: o.From[i%len(o.From)]}}
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: config, DialContext: dial.DialContext}}
@@ -186,7 +184,7 @@ func (o *Order) open(config *tls.Config, i int) (*http.Response, error) {
 	}
 	r.Header.Set("Accept", "text/event-stream")
 	var resp *http.Response
-	for range 3 { // a handshake may last longer than it may, where tests take every processor
+	for range 3 { // a handshake may time out when tests occupy all CPUs
 		if resp, err = client.Do(r); err == nil {
 			break
 		}
@@ -203,7 +201,7 @@ func (o *Order) open(config *tls.Config, i int) (*http.Response, error) {
 // unread is how many answers are left open on one connection of a flood.
 const unread = 16
 
-// pour floods by one connection until the process is ended.
+// pour floods over one connection until the process is killed.
 func (o *Order) pour(config *tls.Config, i int, tell func()) error {
 	dial := &net.Dialer{LocalAddr: &net.TCPAddr{IP: o.From[i%len(o.From)]}}
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: config, DialContext: dial.DialContext, ForceAttemptHTTP2: true}}
@@ -216,7 +214,7 @@ func (o *Order) pour(config *tls.Config, i int, tell func()) error {
 		r.Header = http.Header{"Content-Type": {o.Flood.Type}, "Srr-Request": {"1"}}
 		resp, err := client.Do(r)
 		if err != nil {
-			continue // all places are taken
+			continue // all slots are taken
 		}
 		tell()
 		if open[k] != nil {
@@ -226,7 +224,7 @@ func (o *Order) pour(config *tls.Config, i int, tell func()) error {
 	}
 }
 
-// each tells of each message of a stream.
+// each calls back for each message of a stream.
 func each(from io.Reader, tell func()) error {
 	lines := bufio.NewReaderSize(from, 1<<16)
 	for {

@@ -80,7 +80,7 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
 		s.opt.API.Respond(w, r, nil, err)
 		return
 	}
-	leave := s.forwarding.Acquire(CallerOf(askerOf(r.Context()).User, ""))
+	leave := s.forwarding.Acquire(CallerOf(requesterOf(r.Context()).User, ""))
 	if leave == nil {
 		s.opt.API.Respond(w, r, nil, apiserver.ErrBusy)
 		return
@@ -109,7 +109,7 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
 
 // forwarded makes the request for the other node. That node decides on the user's role there.
 func (s *Server) forwarded(w http.ResponseWriter, r *http.Request) (*http.Request, routerid.ID, error) {
-	user, path := askerOf(r.Context()), "/"+api.Version+"/"+r.PathValue("path")
+	user, path := requesterOf(r.Context()), "/"+api.Version+"/"+r.PathValue("path")
 	nodes := s.opt.Snapshot().Nodes
 	i := slices.IndexFunc(nodes, func(n api.Node) bool { return n.RouterID.String() == r.PathValue("node") && n.Console != "" })
 	switch needs := Roles[r.Method+" "+path]; {

@@ -74,7 +74,7 @@ func (s *Server) logOut(w http.ResponseWriter, r *http.Request) {
 // byCertificate refuses users who have logged in with a token: they could extend their access indefinitely.
 func (s *Server) byCertificate(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		if askerOf(r.Context()).Token {
+		if requesterOf(r.Context()).Token {
 			s.opt.API.Respond(w, r, nil, forbidden("a user who logged in with a token cannot create tokens: that requires a certificate, or root on the node"))
 			return
 		}
@@ -92,7 +92,7 @@ func (g granter) Grant(ctx context.Context, by string, r api.LoginRequest) (api.
 		return api.LoginToken{}, &api.Refusal{Rule: "login", Text: err.Error()}
 	}
 	maker := ""
-	if a := askerOf(ctx); a != nil { // nil for root on the Unix socket
+	if a := requesterOf(ctx); a != nil { // nil for root on the Unix socket
 		maker = ChainOf(a.shown.PeerCertificates)
 	}
 	token, expires, err := g.s.opt.Sessions.Issue(time.Now(), login.Grant{

@@ -49,7 +49,7 @@ type route struct {
 // routes are the routes for authenticated users.
 func (s *Server) routes() []route {
 	within := func(answer func(*http.Request) (any, error)) http.HandlerFunc {
-		return s.opt.API.Limit(s.places, answer)
+		return s.opt.API.Limit(s.limiter, answer)
 	}
 	rs := []route{
 		{"GET /v1/console/user", identity.Viewer, s.user},
@@ -57,7 +57,7 @@ func (s *Server) routes() []route {
 		{"POST /v1/console/survey", identity.Viewer, within(s.survey)},
 		{"GET " + forwardPath + "{node}/{path...}", identity.Viewer, s.forward},
 		{"POST " + forwardPath + "{node}/{path...}", identity.Operator, s.forward},
-		{"POST /v1/console/carried", identity.Operator, s.carried},
+		{"POST /v1/console/carried", identity.Operator, s.auditForwarded},
 		{"POST /v1/console/show", identity.Operator, within(s.show)},
 		{"POST /v1/console/set", identity.Administrator, within(s.set)},
 		{"GET /v1/console/text", identity.Administrator, within(s.text)},
@@ -77,7 +77,7 @@ func (s *Server) routes() []route {
 // checks.
 func (s *Server) openRoutes() []apiserver.Route {
 	return []apiserver.Route{
-		{Pattern: "GET /v1/console/terms", Handle: s.terms},
+		{Pattern: "GET /v1/console/terms", Handle: s.streamSettings},
 		{Pattern: "GET /v1/console/process", Handle: s.process},
 		{Pattern: "POST /v1/console/sign", Handle: s.sign},
 		{Pattern: "POST /v1/console/login", Handle: s.logIn},
@@ -86,7 +86,7 @@ func (s *Server) openRoutes() []apiserver.Route {
 		{Pattern: "POST " + identity.CRLPath, Handle: s.forNodes(s.opt.ReceiveCRLs)},
 		{Pattern: "POST " + identity.RenewPath, Handle: s.forNodes(s.opt.Renew)},
 		{Pattern: "POST " + identity.ConsolePath, Handle: s.forNodes(s.opt.Certify)},
-		{Pattern: "POST " + SessionsPath, Handle: s.forNodes(http.HandlerFunc(s.hearSessions))},
+		{Pattern: "POST " + SessionsPath, Handle: s.forNodes(http.HandlerFunc(s.importSessions))},
 	}
 }
 

@@ -71,10 +71,10 @@ func (s *Server) run(ctx context.Context, q *Show) ([]byte, error) {
 	if !slices.Contains(Daemons, q.Daemon) {
 		return nil, errNoDaemon
 	}
-	if err := checkShow(q.Command, askerOf(ctx).Role); err != nil {
+	if err := checkShow(q.Command, requesterOf(ctx).Role); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, questionTimeout)
+	ctx, cancel := context.WithTimeout(ctx, slowRequestTimeout)
 	defer cancel()
 	return s.opt.Router.Show(ctx, q.Daemon, q.Command)
 }
@@ -148,7 +148,7 @@ func (s *Server) set(r *http.Request) (any, error) {
 		return nil, err
 	}
 	err := s.configure(r.Context(), &q)
-	shown, result := discreet(q.Line), "accepted"
+	shown, result := redactSecrets(q.Line), "accepted"
 	if err != nil {
 		result = "refused"
 		if shown == q.Line {
@@ -177,14 +177,14 @@ func (s *Server) configure(ctx context.Context, q *Setting) error {
 	if q.Place != Anywhere {
 		lines = []string{q.Place, q.Line}
 	}
-	ctx, cancel := context.WithTimeout(ctx, questionTimeout)
+	ctx, cancel := context.WithTimeout(ctx, slowRequestTimeout)
 	defer cancel()
 	return s.opt.Router.Configure(ctx, q.Daemon, lines...)
 }
 
-// leaving are the commands that leave the configuration context or run something else. The daemons accept
+// escapeCommands are the commands that leave the configuration context or run something else. The daemons accept
 // abbreviations.
-var leaving = []string{"do", "end", "exit", "quit", "configure", "write", "copy"}
+var escapeCommands = []string{"do", "end", "exit", "quit", "configure", "write", "copy"}
 
 // checkSetting accepts only a single configuration line.
 func checkSetting(line string) error {
@@ -198,7 +198,7 @@ func checkSetting(line string) error {
 	case strings.ContainsAny(line, "|;"):
 		return errors.New("that is more than one command")
 	}
-	for _, l := range leaving {
+	for _, l := range escapeCommands {
 		if strings.HasPrefix(l, words[0]) || strings.HasPrefix(words[0], l+"-") {
 			return errors.New("that is not a line of the configuration")
 		}
@@ -209,8 +209,8 @@ func checkSetting(line string) error {
 // keyWords precede keys and passwords.
 var keyWords = []string{"authentication-key", "message-digest-key", "key", "key-string", "md5", "password", "secret"}
 
-// discreet removes keys and passwords from a line, for the audit trail. Abbreviated keywords match, as in the daemons.
-func discreet(line string) string {
+// redactSecrets removes keys and passwords from a line, for the audit trail. Abbreviated keywords match, as in the daemons.
+func redactSecrets(line string) string {
 	words := strings.Fields(line)
 	for i, w := range words[:max(len(words)-1, 0)] {
 		w = strings.ToLower(w)

@@ -56,7 +56,7 @@ func TestKeysAreNotWrittenDown(t *testing.T) {
 		"no ip ospf Message-Digest-Key 1 md5 geheim": "no ip ospf Message-Digest-Key …", "enable password 8 geheim": "enable password …",
 		"key-string geheim": "key-string …", "key chain geheim": "key …",
 	} {
-		if got := discreet(line); got != want {
+		if got := redactSecrets(line); got != want {
 			t.Errorf("%q is written down as %q", line, got)
 		}
 	}

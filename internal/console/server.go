@@ -19,10 +19,10 @@ import (
 )
 
 const (
-	// maxQuestions bounds the concurrent slow requests per priority. The console sends half as many.
-	maxQuestions = 8
-	// questionTimeout bounds one slow request.
-	questionTimeout = 50 * time.Second
+	// maxSlowRequests bounds the concurrent slow requests per priority. The console sends half as many.
+	maxSlowRequests = 8
+	// slowRequestTimeout bounds one slow request.
+	slowRequestTimeout = 50 * time.Second
 )
 
 // Surveyor reports the network topology.
@@ -44,13 +44,13 @@ type Options struct {
 	Snapshot    func() api.Snapshot
 	Surveyor    Surveyor
 	Identity    Identity
-	Credentials Credentials // nil: the console is not a separate process
+	Credentials Credentials         // nil: the console is not a separate process
 	Sessions    *login.SessionStore // of users without a certificate
-	Enrol       http.Handler // enrols nodes that have a token and no certificate yet
-	ServeCRLs   http.Handler // serves CRLs to other nodes
-	ReceiveCRLs http.Handler // accepts their CRLs
-	Renew       http.Handler // renews their certificates
-	Certify     http.Handler // issues their console certificates
+	Enrol       http.Handler        // enrols nodes that have a token and no certificate yet
+	ServeCRLs   http.Handler        // serves CRLs to other nodes
+	ReceiveCRLs http.Handler        // accepts their CRLs
+	Renew       http.Handler        // renews their certificates
+	Certify     http.Handler        // issues their console certificates
 	// Configurator changes the services of this node; nil: it is not allowed to.
 	Configurator Configurator
 	Router       Router // nil: there are no routing daemons to talk to
@@ -61,21 +61,21 @@ type Options struct {
 // Server answers the console.
 type Server struct {
 	opt        Options
-	judge      Authenticator
+	auth       Authenticator
 	secret     [32]byte // HMAC key of the CSRF tokens
-	places     *apiserver.Limiter
+	limiter    *apiserver.Limiter
 	forwarding *apiserver.Limiter
-	judging    chan struct{}
+	verifying  chan struct{}
 }
 
-// maxJudging bounds concurrent certificate verifications. More would take CPU from srrd's event loop, and a compromised
+// maxVerifying bounds concurrent certificate verifications. More would take CPU from srrd's event loop, and a compromised
 // console may request any number.
-const maxJudging = 2
+const maxVerifying = 2
 
 // New returns a server, and enables login tokens and service editing in the API.
 func New(o Options) *Server {
-	s := &Server{opt: o, places: apiserver.NewLimiter(maxQuestions), forwarding: apiserver.NewLimiter(maxForwarded), judging: make(chan struct{}, maxJudging)}
-	s.judge = Authenticator{Identity: o.Identity, Session: func(_ context.Context, secret string) (identity.User, error) {
+	s := &Server{opt: o, limiter: apiserver.NewLimiter(maxSlowRequests), forwarding: apiserver.NewLimiter(maxForwarded), verifying: make(chan struct{}, maxVerifying)}
+	s.auth = Authenticator{Identity: o.Identity, Session: func(_ context.Context, secret string) (identity.User, error) {
 		return o.Sessions.User(time.Now(), secret)
 	}}
 	_, _ = rand.Read(s.secret[:])
@@ -104,8 +104,8 @@ func (s *Server) Settings() Settings {
 // changesEvery is how often the trust bundle is polled for changes.
 const changesEvery = time.Second
 
-// terms streams the Settings, again after each change.
-func (s *Server) terms(w http.ResponseWriter, r *http.Request) {
+// streamSettings streams the Settings, again after each change.
+func (s *Server) streamSettings(w http.ResponseWriter, r *http.Request) {
 	out := apiserver.NewStream(w, r)
 	defer out.Close()
 	go out.KeepAlive(r.Context())
@@ -165,7 +165,7 @@ func (s *Server) survey(r *http.Request) (any, error) {
 	if err := apiserver.ReadJSON(maxWays, nil, r, &q); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), questionTimeout)
+	ctx, cancel := context.WithTimeout(r.Context(), slowRequestTimeout)
 	defer cancel()
 	return s.opt.Surveyor.Survey(ctx, q.From, q.To...)
 }
@@ -178,8 +178,8 @@ type ForwardedCommand struct {
 	Result  string `json:"result"`
 }
 
-// carried adds a ForwardedCommand to the audit trail.
-func (s *Server) carried(w http.ResponseWriter, r *http.Request) {
+// auditForwarded adds a ForwardedCommand to the audit trail.
+func (s *Server) auditForwarded(w http.ResponseWriter, r *http.Request) {
 	var c ForwardedCommand
 	err := apiserver.ReadJSON(maxLogIn, w, r, &c)
 	if err == nil {

@@ -16,17 +16,17 @@ import (
 // SessionsPath is where nodes replicate login sessions and their ends to each other (package login).
 const SessionsPath = "/api/v1/sessions"
 
-// told is the body of one request to SessionsPath.
-type told struct {
+// sessionBatch is the body of one request to SessionsPath.
+type sessionBatch struct {
 	Sessions []login.SharedSession `json:"sessions,omitempty"`
 	Ended    []login.Ended         `json:"ended,omitempty"`
 }
 
 // Limits of one request. A session has up to five certificates.
 const (
-	maxTold  = 64 << 10
-	perTold  = 5
-	endsTold = 500
+	maxBatchBytes    = 64 << 10
+	sessionsPerBatch = 5
+	endedPerBatch    = 500
 )
 
 // SessionsState increases with each change of Sessions. It is 0 before the first login.
@@ -35,25 +35,25 @@ func (s *Server) SessionsState() uint64 { return s.opt.Sessions.Changes() }
 // Sessions returns the request bodies that replicate the sessions to a node.
 func (s *Server) Sessions(node routerid.ID) (parts [][]byte) {
 	sessions, ended := s.opt.Sessions.Export(time.Now(), node.String())
-	for part := range slices.Chunk(sessions, perTold) {
-		parts = append(parts, encode(told{Sessions: part}))
+	for part := range slices.Chunk(sessions, sessionsPerBatch) {
+		parts = append(parts, encode(sessionBatch{Sessions: part}))
 	}
-	for part := range slices.Chunk(ended, endsTold) {
-		parts = append(parts, encode(told{Ended: part}))
+	for part := range slices.Chunk(ended, endedPerBatch) {
+		parts = append(parts, encode(sessionBatch{Ended: part}))
 	}
 	return parts
 }
 
-func encode(t told) []byte {
+func encode(t sessionBatch) []byte {
 	b, _ := json.Marshal(t) // cannot fail for these types
 	return b
 }
 
-// hearSessions imports another node's sessions. They stay valid only as long as that node's certificate and that of the
+// importSessions imports another node's sessions. They stay valid only as long as that node's certificate and that of the
 // token's issuer.
-func (s *Server) hearSessions(w http.ResponseWriter, r *http.Request) {
-	var in told
-	err := apiserver.ReadJSON(maxTold, w, r, &in)
+func (s *Server) importSessions(w http.ResponseWriter, r *http.Request) {
+	var in sessionBatch
+	err := apiserver.ReadJSON(maxBatchBytes, w, r, &in)
 	node, _ := s.opt.Identity.Node(*r.TLS) // checked by forNodes
 	by := *r.TLS
 	s.opt.Sessions.ImportEnded(time.Now(), in.Ended)
@@ -73,5 +73,5 @@ func (s *Server) hearSessions(w http.ResponseWriter, r *http.Request) {
 
 // ReceiveSessions answers POST SessionsPath on the peer port, where nodes with peers send their sessions.
 func (s *Server) ReceiveSessions(w http.ResponseWriter, r *http.Request) {
-	s.forNodes(http.HandlerFunc(s.hearSessions))(w, r)
+	s.forNodes(http.HandlerFunc(s.importSessions))(w, r)
 }

@@ -19,9 +19,9 @@ const (
 	maxStreams = 2048
 	// streamBuffer is how much of a response the console buffers for a slow client.
 	streamBuffer = 64 << 10
-	// frozenAfter is how long the console may be silent before it is pinged.
-	frozenAfter = 10 * time.Second
-	maxHeader   = 64 << 10 // two chains of certificates
+	// pingAfter is how long the console may be silent before it is pinged.
+	pingAfter = 10 * time.Second
+	maxHeader = 64 << 10 // two chains of certificates
 )
 
 func unencrypted() *http.Protocols {
@@ -42,31 +42,31 @@ func Connect(ctx context.Context, c net.Conn) (http.RoundTripper, error) {
 
 // Serve serves srrd's end until ctx or the connection ends.
 func (s *Server) Serve(ctx context.Context, c net.Conn) error {
-	l := newSingle(c)
+	l := newSingleConnListener(c)
 	srv := &http.Server{
 		Handler: s.handler(), Protocols: unencrypted(), MaxHeaderBytes: maxHeader,
-		HTTP2:    &http.HTTP2Config{MaxConcurrentStreams: maxStreams, SendPingTimeout: frozenAfter},
+		HTTP2:    &http.HTTP2Config{MaxConcurrentStreams: maxStreams, SendPingTimeout: pingAfter},
 		ErrorLog: slog.NewLogLogger(s.opt.Log.Handler(), slog.LevelDebug),
 	}
 	return apiserver.ServeUntil(ctx, srv, "what the console asks for", func() error { return srv.Serve(l) })
 }
 
-// single is a listener that has one connection, and ends with it.
-type single struct {
+// singleConnListener is a listener that has one connection, and ends with it.
+type singleConnListener struct {
 	addr  net.Addr
 	conns chan net.Conn
 	end   func()
 }
 
-func newSingle(c net.Conn) *single {
-	l := &single{addr: c.LocalAddr(), conns: make(chan net.Conn, 1)}
+func newSingleConnListener(c net.Conn) *singleConnListener {
+	l := &singleConnListener{addr: c.LocalAddr(), conns: make(chan net.Conn, 1)}
 	l.end = sync.OnceFunc(func() { close(l.conns) })
 	l.conns <- &closing{c, l.end}
 	return l
 }
 
 // Accept implements net.Listener.
-func (l *single) Accept() (net.Conn, error) {
+func (l *singleConnListener) Accept() (net.Conn, error) {
 	if c, ok := <-l.conns; ok {
 		return c, nil
 	}
@@ -74,13 +74,13 @@ func (l *single) Accept() (net.Conn, error) {
 }
 
 // Close implements net.Listener.
-func (l *single) Close() error {
+func (l *singleConnListener) Close() error {
 	l.end()
 	return nil
 }
 
 // Addr implements net.Listener.
-func (l *single) Addr() net.Addr { return l.addr }
+func (l *singleConnListener) Addr() net.Addr { return l.addr }
 
 type closing struct {
 	net.Conn

@@ -39,7 +39,7 @@ type Console struct {
 
 	mu       sync.Mutex
 	material *material // the store's material and
-	file     []byte // the certificate from which the next two fields were derived
+	file     []byte    // the certificate from which the next two fields were derived
 	cert     *x509.Certificate
 	err      error
 	shown    *x509.Certificate   // nil: the node's

@@ -13,9 +13,9 @@ import (
 // Warning describes a certificate or file that has stopped working, or soon will.
 type Warning struct {
 	Subject string    // the file, or the certificate of another member
-	Text    string // the problem
+	Text    string    // the problem
 	At      time.Time // when it stops working
-	Advice  string // the remedy
+	Advice  string    // the remedy
 }
 
 // How long before expiry warnings begin.
@@ -49,10 +49,10 @@ func (s *Store) Warnings(now time.Time) []Warning {
 	if err := s.unsaved.Load(); err != nil {
 		ws = append(ws, Warning{
 			s.o.Dir, "is not writable, so an expiry or a wrong clock can split the cluster after a restart: " + pathless(*err),
-			m.lastsUntil(now), "make the directory writable for root, and free some space",
+			m.validUntil(now), "make the directory writable for root, and free some space",
 		})
 	}
-	if u := s.unsavedLists.Load(); u != nil {
+	if u := s.unsavedCRLs.Load(); u != nil {
 		ws = append(ws, Warning{
 			s.path(FileCRLs), "cannot be written, so a restart can undo revocations: " + pathless(u.err),
 			now, "make the directory writable for root, and free some space",
@@ -108,8 +108,8 @@ func pathless(err error) string {
 	return err.Error()
 }
 
-// lastsUntil is when the certificate of this node expires; now, if it has.
-func (m *material) lastsUntil(now time.Time) time.Time {
+// validUntil is when the certificate of this node expires; now, if it has.
+func (m *material) validUntil(now time.Time) time.Time {
 	if m.node != nil && m.node.Leaf.NotAfter.After(now) {
 		return m.node.Leaf.NotAfter
 	}
@@ -121,8 +121,8 @@ func outlasts(a, b *x509.RevocationList) bool {
 	return bytes.Equal(a.RawIssuer, b.RawIssuer) && bytes.Equal(a.AuthorityKeyId, b.AuthorityKeyId) && a.NextUpdate.After(b.NextUpdate)
 }
 
-// tellWarnings logs each warning when it begins and once a day.
-func (s *Store) tellWarnings(now time.Time, told map[string]time.Time) {
+// logWarnings logs each warning when it begins and once a day.
+func (s *Store) logWarnings(now time.Time, told map[string]time.Time) {
 	for _, w := range s.Warnings(now) {
 		key := w.Subject + w.Text
 		if last := told[key]; !last.IsZero() && now.Sub(last) < 24*time.Hour {

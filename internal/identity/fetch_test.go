@@ -15,9 +15,9 @@ import (
 	"srr/internal/identity/identitytest"
 )
 
-// TestAskHearsARefusal: a rejected node gets the TLS alert as its error, whenever that arrives, rather than a closed
+// TestRequestNodeReportsRefusal: a rejected node gets the TLS alert as its error, whenever that arrives, rather than a closed
 // connection.
-func TestAskHearsARefusal(t *testing.T) {
+func TestRequestNodeReportsRefusal(t *testing.T) {
 	p := identitytest.New(t, "main")
 	dir, n2 := p.Node("n1", 1), p.Store("n2", 2)
 	p.Revoke("node/n2", dir)

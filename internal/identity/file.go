@@ -19,7 +19,7 @@ const maxFile = 8 << 20
 const (
 	pemCertificate = "CERTIFICATE"
 	pemKey         = "PRIVATE KEY" // PKCS #8
-	pemList        = "X509 CRL"
+	pemCRL         = "X509 CRL"
 )
 
 // readFile reads a file that only root can have written. A secret must also be unreadable for group and others.
@@ -84,7 +84,7 @@ func ReadCertificates(path string) ([]*x509.Certificate, error) {
 
 // ReadCRLs reads a PEM file of revocation lists.
 func ReadCRLs(path string) ([]*x509.RevocationList, error) {
-	return parseAll(path, pemList, x509.ParseRevocationList)
+	return parseAll(path, pemCRL, x509.ParseRevocationList)
 }
 
 func parseAll[T any](path, typ string, parse func([]byte) (T, error)) ([]T, error) {
@@ -152,5 +152,5 @@ func EncodeCertificates(certs ...*x509.Certificate) []byte {
 
 // EncodeCRL returns a revocation list as ReadCRLs reads it.
 func EncodeCRL(der []byte) []byte {
-	return pem.EncodeToMemory(&pem.Block{Type: pemList, Bytes: der})
+	return pem.EncodeToMemory(&pem.Block{Type: pemCRL, Bytes: der})
 }

@@ -72,8 +72,8 @@ func (m member) supersededBy(c *x509.Certificate, now time.Time) bool {
 	}
 }
 
-// note records an accepted certificate. With a zero time it replaces the known one unconditionally.
-func (ms *members) note(v *verified, now time.Time) {
+// record records an accepted certificate. With a zero time it replaces the known one unconditionally.
+func (ms *members) record(v *verified, now time.Time) {
 	ms.mu.Lock()
 	defer ms.mu.Unlock()
 	m, known := ms.known[v.holder]

@@ -12,14 +12,14 @@ import (
 // number always stays: the CA must exceed it, because older versions compare nothing else.
 // Signatures are not checked.
 func MergeCRLs(have, add []*x509.RevocationList) (all []*x509.RevocationList, changed bool) {
-	return mergeLists(have, add, func(*x509.RevocationList) bool { return true })
+	return mergeCRLs(have, add, func(*x509.RevocationList) bool { return true })
 }
 
-// mergeLists is MergeCRLs, but of CRLs that are not permanent it takes only the newest.
-func mergeLists(have, add []*x509.RevocationList, permanent func(*x509.RevocationList) bool) (all []*x509.RevocationList, changed bool) {
+// mergeCRLs is MergeCRLs, but of CRLs that are not permanent it takes only the newest.
+func mergeCRLs(have, add []*x509.RevocationList, permanent func(*x509.RevocationList) bool) (all []*x509.RevocationList, changed bool) {
 	all = slices.Clone(have)
 	for _, l := range add {
-		if containsList(all, l) {
+		if containsCRL(all, l) {
 			continue
 		}
 		s := series{}
@@ -40,7 +40,7 @@ func mergeLists(have, add []*x509.RevocationList, permanent func(*x509.Revocatio
 	return all, changed
 }
 
-func containsList(all []*x509.RevocationList, l *x509.RevocationList) bool {
+func containsCRL(all []*x509.RevocationList, l *x509.RevocationList) bool {
 	return slices.ContainsFunc(all, func(have *x509.RevocationList) bool { return bytes.Equal(have.Raw, l.Raw) })
 }
 

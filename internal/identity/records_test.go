@@ -115,7 +115,7 @@ func TestFilesComeAndGo(t *testing.T) {
 }
 
 // Revocations spread from node to node, and cannot be undone.
-func TestListsSpread(t *testing.T) {
+func TestCRLsSpread(t *testing.T) {
 	p := identitytest.New(t, "main")
 	dir := p.Node("n1", 1)
 	open := func(dir, name string, id routerid.ID) *identity.Store {
@@ -167,7 +167,7 @@ func TestListsSpread(t *testing.T) {
 }
 
 // RequestNode reaches only the intended node, over TLS, and follows no redirect.
-func TestFetchLists(t *testing.T) {
+func TestFetchCRLs(t *testing.T) {
 	p := identitytest.New(t, "main")
 	dir := p.Node("n1", 1)
 	n2 := p.Store("n2", 2)

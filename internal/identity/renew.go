@@ -63,20 +63,20 @@ func (s *Store) Renew(speak, sign *x509.Certificate) error {
 	if speak == nil || (sign == nil) != (m.records == nil) {
 		return errors.New("renew certificates: they are those of another kind of node")
 	}
-	if err := m.succeed(s.o, s.o.speaker(), x509.ExtKeyUsageServerAuth, m.node.Leaf, speak); err != nil {
+	if err := m.verifySuccessor(s.o, s.o.tlsKind(), x509.ExtKeyUsageServerAuth, m.node.Leaf, speak); err != nil {
 		return err
 	}
 	if sign != nil {
-		if err := m.succeed(s.o, KindRecords, RecordsUse, m.records.Certificate, sign); err != nil {
+		if err := m.verifySuccessor(s.o, KindRecords, RecordsUse, m.records.Certificate, sign); err != nil {
 			return err
 		}
 	}
 	return s.writeRenewed(speak, sign)
 }
 
-// succeed verifies a certificate that is to replace one of this node's. An enrolled node knows only the cluster's CA,
+// verifySuccessor verifies a certificate that is to replace one of this node's. An enrolled node knows only the cluster's CA,
 // which signs without intermediates.
-func (m *material) succeed(o StoreOptions, kind Kind, use x509.ExtKeyUsage, old, next *x509.Certificate) error {
+func (m *material) verifySuccessor(o StoreOptions, kind Kind, use x509.ExtKeyUsage, old, next *x509.Certificate) error {
 	now := time.Now()
 	v, err := m.verify([]*x509.Certificate{next}, use, time.Time{})
 	same, ok := old.PublicKey.(interface{ Equal(crypto.PublicKey) bool })

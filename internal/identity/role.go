@@ -11,8 +11,8 @@ type Role uint8
 const (
 	Nobody        Role = iota
 	Viewer             // sees everything but secrets
-	Operator // also controls services and nodes: every verb of srrctl
-	Administrator // also changes configuration, certificates and routing daemons
+	Operator           // also controls services and nodes: every verb of srrctl
+	Administrator      // also changes configuration, certificates and routing daemons
 )
 
 var roleNames = [...]string{Nobody: "nobody", Viewer: "viewer", Operator: "operator", Administrator: "administrator"}

@@ -34,8 +34,8 @@ const (
 	FileRecords    = "records.crt" // certifies the key that signs this node's records
 	FileRecordsKey = "records.key"
 	FileCRLs       = "crl.pem" // CRLs of all accepted CAs; optional
-	DirUsers       = "users" // *.crt and *.pem: additional CAs for users; optional
-	DirCA          = "ca" // only on the CA host
+	DirUsers       = "users"   // *.crt and *.pem: additional CAs for users; optional
+	DirCA          = "ca"      // only on the CA host
 )
 
 // interval is how often the files are polled. A poll costs a few system calls, and latency is not critical.
@@ -47,26 +47,26 @@ type StoreOptions struct {
 	Cluster  string      // required
 	Node     string      // required: name of this node
 	RouterID routerid.ID // 0: of a witness
-	Rules    []Rule // admit users of other CAs; the first match applies
+	Rules    []Rule      // admit users of other CAs; the first match applies
 	Remember bool        // Run writes FileMembers; otherwise the store only reads it
 	Log      *slog.Logger
 }
 
 // Store holds this node's certificates and verifies those of peers. It is safe for concurrent use.
 type Store struct {
-	o       StoreOptions
-	rules   atomic.Pointer[[]Rule]
-	current atomic.Pointer[material]
-	version atomic.Uint64
-	changes atomic.Uint64          // of files and rules
-	print   atomic.Pointer[string] // fingerprint of the files at the last load, successful or not
-	damage  atomic.Pointer[error]  // why the last Reload failed; nil: it did not, or there never were files
-	unsaved atomic.Pointer[error]  // why FileMembers cannot be written; nil: it can
-	members *members
+	o                 StoreOptions
+	rules             atomic.Pointer[[]Rule]
+	current           atomic.Pointer[material]
+	version           atomic.Uint64
+	changes           atomic.Uint64          // of files and rules
+	loadedFingerprint atomic.Pointer[string] // fingerprint of the files at the last load, successful or not
+	damage            atomic.Pointer[error]  // why the last Reload failed; nil: it did not, or there never were files
+	unsaved           atomic.Pointer[error]  // why FileMembers cannot be written; nil: it can
+	members           *members
 
-	replacing    sync.Mutex // held while the next material is derived from the current one
-	saving       sync.Mutex                   // held by SaveCRLs, before the lock of the directory and replacing
-	unsavedLists atomic.Pointer[unsavedLists] // nil: FileCRLs is not known to lack any
+	replacing   sync.Mutex                  // held while the next material is derived from the current one
+	saving      sync.Mutex                  // held by SaveCRLs, before the lock of the directory and replacing
+	unsavedCRLs atomic.Pointer[unsavedCRLs] // nil: FileCRLs is not known to lack any
 }
 
 // material is an immutable snapshot of the loaded files.
@@ -74,7 +74,7 @@ type material struct {
 	authorities
 	node       *tls.Certificate // nil: none
 	records    *RecordKey       // nil: none
-	revokedOwn bool // one of these two was revoked
+	revokedOwn bool             // one of these two was revoked
 }
 
 // RecordKey signs records.
@@ -83,8 +83,8 @@ type RecordKey struct {
 	Key         crypto.Signer // Ed25519
 }
 
-// speaker is the kind of this node's certificate for TLS.
-func (o *StoreOptions) speaker() Kind {
+// tlsKind is the kind of this node's certificate for TLS.
+func (o *StoreOptions) tlsKind() Kind {
 	if o.RouterID == 0 {
 		return KindWitness
 	}
@@ -112,7 +112,7 @@ func New(o StoreOptions) *Store {
 	}
 	s := &Store{o: o, members: &members{known: map[Holder]member{}}}
 	s.rules.Store(&o.Rules)
-	s.print.Store(new(string))
+	s.loadedFingerprint.Store(new(string))
 	s.current.Store(&material{authorities: authorities{name: o.Cluster}})
 	return s
 }
@@ -139,7 +139,7 @@ func (s *Store) Reload() error {
 	s.replacing.Lock()
 	defer s.replacing.Unlock()
 	fingerprint := s.fingerprint()
-	s.print.Store(&fingerprint)
+	s.loadedFingerprint.Store(&fingerprint)
 	old := s.current.Load()
 	m, err := s.read(old)
 	if err == nil && (old.node != nil && m.node == nil || old.records != nil && m.records == nil) {
@@ -155,7 +155,7 @@ func (s *Store) Reload() error {
 	s.damage.Store(nil)
 	s.readMembers()
 	if m.node != nil { // a node also connects to itself, and to its mirror process
-		s.members.note(&verified{leaf: m.node.Leaf, holder: Holder{Kind: s.o.speaker(), Name: s.o.Node, RouterID: s.o.RouterID}}, time.Time{})
+		s.members.record(&verified{leaf: m.node.Leaf, holder: Holder{Kind: s.o.tlsKind(), Name: s.o.Node, RouterID: s.o.RouterID}}, time.Time{})
 	}
 	s.current.Store(m)
 	s.version.Add(1)
@@ -165,7 +165,7 @@ func (s *Store) Reload() error {
 
 // refresh reloads the files if they have changed. Warnings reports damage.
 func (s *Store) refresh() {
-	if s.fingerprint() != *s.print.Load() {
+	if s.fingerprint() != *s.loadedFingerprint.Load() {
 		_ = s.Reload()
 	}
 }
@@ -184,14 +184,14 @@ func (s *Store) Revoked() bool { return s.current.Load().revokedOwn }
 func (s *Store) Run(ctx context.Context) {
 	last, told := "", map[string]time.Time{}
 	for {
-		s.tellWarnings(time.Now(), told)
+		s.logWarnings(time.Now(), told)
 		select {
 		case <-ctx.Done():
 			return
 		case <-clock.Next(interval):
 		}
 		now := s.fingerprint()
-		if now == last && now != *s.print.Load() {
+		if now == last && now != *s.loadedFingerprint.Load() {
 			if err := s.Reload(); err != nil {
 				s.o.Log.Error("the certificates have changed and cannot be used; the old ones are kept", "err", err)
 			} else {
@@ -199,14 +199,14 @@ func (s *Store) Run(ctx context.Context) {
 			}
 		}
 		last = now
-		s.tendMembers()
-		if s.unsavedLists.Load() != nil {
+		s.maintainMembers()
+		if s.unsavedCRLs.Load() != nil {
 			_ = s.SaveCRLs() // Warnings reports it
 		}
 	}
 }
 
-func (s *Store) tendMembers() {
+func (s *Store) maintainMembers() {
 	s.members.age()
 	if s.current.Load().cluster == nil || s.damage.Load() != nil {
 		return
@@ -315,7 +315,7 @@ func (m *material) readOwn(s *Store) error {
 		return err
 	}
 	if chain != nil {
-		if err := m.own(s, s.o.speaker(), chain, x509.ExtKeyUsageServerAuth); err != nil {
+		if err := m.verifyOwn(s, s.o.tlsKind(), chain, x509.ExtKeyUsageServerAuth); err != nil {
 			return fmt.Errorf("%s: %w", s.path(FileNode), err)
 		}
 		m.node = &tls.Certificate{PrivateKey: key, Leaf: chain[0]}
@@ -329,7 +329,7 @@ func (m *material) readOwn(s *Store) error {
 	if chain, key, err = s.readPair(FileRecords, FileRecordsKey); err != nil || chain == nil {
 		return err
 	}
-	if err := m.own(s, KindRecords, chain, RecordsUse); err != nil {
+	if err := m.verifyOwn(s, KindRecords, chain, RecordsUse); err != nil {
 		return fmt.Errorf("%s: %w", s.path(FileRecords), err)
 	}
 	if _, ok := chain[0].PublicKey.(ed25519.PublicKey); !ok || len(chain[0].Raw) > discovery.MaxCertificate {
@@ -359,8 +359,8 @@ func (s *Store) readPair(certFile, keyFile string) ([]*x509.Certificate, crypto.
 	return chain, key, nil
 }
 
-// own verifies a certificate of this node. An expired one causes a warning, but is still used.
-func (m *material) own(s *Store, kind Kind, chain []*x509.Certificate, use x509.ExtKeyUsage) error {
+// verifyOwn verifies a certificate of this node. An expired one causes a warning, but is still used.
+func (m *material) verifyOwn(s *Store, kind Kind, chain []*x509.Certificate, use x509.ExtKeyUsage) error {
 	v, err := m.verify(chain, use, time.Time{})
 	want := Holder{Kind: kind, Name: s.o.Node, RouterID: s.o.RouterID}
 	switch {

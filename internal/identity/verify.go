@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// mostCertificates bounds the length of a peer's chain; real ones have two or three certificates.
-const mostCertificates = 5
+// maxChainLength bounds the length of a peer's chain; real ones have two or three certificates.
+const maxChainLength = 5
 
 // authorities are the trusted CAs and their revocations.
 type authorities struct {
@@ -57,7 +57,7 @@ func (a *authorities) verify(chain []*x509.Certificate, use x509.ExtKeyUsage, no
 		if a.outlives(&v, use) {
 			now = time.Time{}
 		}
-		a.members.note(&v, now)
+		a.members.record(&v, now)
 	}
 	return v, nil
 }
@@ -90,8 +90,8 @@ func (a *authorities) verifyAt(chain []*x509.Certificate, use x509.ExtKeyUsage, 
 	switch {
 	case len(chain) == 0:
 		return verified{}, ErrNoCertificate
-	case len(chain) > mostCertificates:
-		return verified{}, fmt.Errorf("%d certificates at once, at most %d", len(chain), mostCertificates)
+	case len(chain) > maxChainLength:
+		return verified{}, fmt.Errorf("%d certificates at once, at most %d", len(chain), maxChainLength)
 	}
 	v := verified{leaf: chain[0], cluster: true}
 	err := a.chain(a.cluster, chain, use, now)
@@ -195,8 +195,8 @@ func (a *authorities) permanent(list *x509.RevocationList) bool {
 // add merges those CRLs that an accepted CA has signed into the ones in force, and reports whether any was new.
 // It leaves a copy of the earlier value intact.
 func (a *authorities) add(lists []*x509.RevocationList) bool {
-	all, news := mergeLists(a.lists, slices.DeleteFunc(slices.Clone(lists), func(l *x509.RevocationList) bool {
-		return containsList(a.lists, l) || a.issuer(l) == nil
+	all, news := mergeCRLs(a.lists, slices.DeleteFunc(slices.Clone(lists), func(l *x509.RevocationList) bool {
+		return containsCRL(a.lists, l) || a.issuer(l) == nil
 	}), a.permanent)
 	if news {
 		a.lists, a.revoked = nil, map[revocation]bool{}

@@ -17,11 +17,11 @@ type disk interface {
 	Create(path string) (file, error)
 	// Replace renames a file over another, durably.
 	Replace(from, to string) error
-	tidier
+	bestEffortDisk
 }
 
-// tidier has the best-effort operations.
-type tidier interface {
+// bestEffortDisk has the best-effort operations.
+type bestEffortDisk interface {
 	Remove(path string)
 	Keep(path, as string) // creates a hard link
 }

@@ -88,8 +88,8 @@ type Query struct {
 	Since   time.Time // only at or after
 	Node    string    // "": all
 	Service string    // "": all
-	Limit   int // only this many of the newest past events, at most MaxLimit; 0: all
-	Follow  bool // continue with new events
+	Limit   int       // only this many of the newest past events, at most MaxLimit; 0: all
+	Follow  bool      // continue with new events
 }
 
 // MaxLimit bounds Query.Limit, because so many events may be held in memory.

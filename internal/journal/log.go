@@ -35,7 +35,7 @@ type Log struct {
 
 	wake     chan struct{}
 	finished chan struct{}
-	turns    chan struct{} // semaphore for file readers
+	readers  chan struct{} // semaphore for file readers
 }
 
 // maxReaders bounds concurrent file readers. A full scan takes a second of CPU, which competes with the decision loop.
@@ -68,7 +68,7 @@ func OpenLog(dir string, opts LogOptions) (*Log, error) {
 		arrived:  make(chan struct{}),
 		wake:     make(chan struct{}, 1),
 		finished: make(chan struct{}),
-		turns:    make(chan struct{}, maxReaders),
+		readers:  make(chan struct{}, maxReaders),
 	}
 	if err := l.findEnd(); err != nil {
 		return nil, fmt.Errorf("open the event log: %w", err)

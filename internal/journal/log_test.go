@@ -198,7 +198,7 @@ func TestFewReadFiles(t *testing.T) {
 		}
 	}
 	for range maxReaders {
-		l.turns <- struct{}{}
+		l.readers <- struct{}{}
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -209,7 +209,7 @@ func TestFewReadFiles(t *testing.T) {
 		t.Errorf("what is in memory: %+v %v", e, err)
 	}
 	for range maxReaders {
-		<-l.turns
+		<-l.readers
 	}
 	if e, err := first(t.Context(), Query{}); err != nil || e.Sequence != 1 {
 		t.Errorf("after that: %+v %v", e, err)

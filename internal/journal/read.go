@@ -125,7 +125,7 @@ func (r *reader) fromDisk(ctx context.Context, end uint64, yield func(Event, err
 		if s.first >= end || older || r.beforeSince(s.path) {
 			continue
 		}
-		if !r.log.turn(ctx) {
+		if !r.log.acquireReader(ctx) {
 			return false
 		}
 		stopped := false
@@ -137,12 +137,12 @@ func (r *reader) fromDisk(ctx context.Context, end uint64, yield func(Event, err
 			if !r.q.matches(&e) {
 				return true
 			}
-			<-r.log.turns // the consumer may be slow
+			<-r.log.readers // the consumer may be slow
 			stopped = !yield(e, nil)
-			r.log.turns <- struct{}{}
+			r.log.readers <- struct{}{}
 			return !stopped
 		})
-		<-r.log.turns
+		<-r.log.readers
 		switch {
 		case err != nil:
 			yield(Event{}, fmt.Errorf("read the event log: %w", err))
@@ -156,10 +156,10 @@ func (r *reader) fromDisk(ctx context.Context, end uint64, yield func(Event, err
 	return true
 }
 
-// turn waits for a file reader slot. It returns false if ctx ends first.
-func (l *Log) turn(ctx context.Context) bool {
+// acquireReader waits for a file reader slot. It returns false if ctx ends first.
+func (l *Log) acquireReader(ctx context.Context) bool {
 	select {
-	case l.turns <- struct{}{}:
+	case l.readers <- struct{}{}:
 		return true
 	case <-ctx.Done():
 		return false

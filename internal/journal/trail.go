@@ -27,26 +27,26 @@ type Trail struct {
 	dir      string
 	bytes    int64 // limit for all files; a 256th of it for each
 	log      *slog.Logger
-	deeds    chan deed
+	entries  chan trailEntry
 	closing  chan struct{}
 	finished chan struct{}
 	reading  chan struct{} // held while reading the files
 	long     chan struct{} // held while a long list of entries is in memory
 
 	// The remaining fields belong to the writer's goroutine.
-	shares  map[string]*share // by user
-	repeats map[string]*repeat
-	total   int64 // bytes of all files
-	failed  bool
+	userFiles map[string]*userFile // by user
+	repeats   map[string]*repeat
+	total     int64 // bytes of all files
+	failed    bool
 }
 
-type deed struct {
+type trailEntry struct {
 	user, what string
 	event      Event
 }
 
-// share is the file to which the entries of one user go.
-type share struct {
+// userFile is the file to which the entries of one user go.
+type userFile struct {
 	file *os.File // nil: nothing was written since the last sync
 	path string
 	size int64
@@ -68,11 +68,11 @@ func OpenTrail(dir string, log *slog.Logger) *Trail { return openTrail(dir, trai
 
 func openTrail(dir string, size int64, log *slog.Logger) *Trail {
 	t := &Trail{
-		dir: dir, bytes: size, log: log, deeds: make(chan deed, trailQueue),
+		dir: dir, bytes: size, log: log, entries: make(chan trailEntry, trailQueue),
 		closing: make(chan struct{}), finished: make(chan struct{}), reading: make(chan struct{}, 1), long: make(chan struct{}, 1),
-		shares: map[string]*share{}, repeats: map[string]*repeat{},
+		userFiles: map[string]*userFile{}, repeats: map[string]*repeat{},
 	}
-	if err := t.tidy(0); err != nil {
+	if err := t.prune(0); err != nil {
 		log.Warn("the command audit trail cannot be read", "err", err)
 	}
 	go t.run()
@@ -83,7 +83,7 @@ func openTrail(dir string, size int64, log *slog.Logger) *Trail {
 func (t *Trail) Add(user, what string, e Event) {
 	e.bound()
 	select {
-	case t.deeds <- deed{user, what, e}:
+	case t.entries <- trailEntry{user, what, e}:
 	default:
 		t.log.Warn("the command audit trail has lost an entry: the disk does not answer")
 	}
@@ -106,14 +106,14 @@ func (t *Trail) run() {
 	defer tick.Stop()
 	for {
 		select {
-		case d := <-t.deeds:
+		case d := <-t.entries:
 			t.take(d)
 			t.takeAll()
 		case <-tick.C:
-			t.settle()
+			t.flushRepeats()
 		case <-t.closing:
 			t.takeAll()
-			t.settle()
+			t.flushRepeats()
 			t.sync()
 			return
 		}
@@ -122,12 +122,12 @@ func (t *Trail) run() {
 }
 
 func (t *Trail) takeAll() {
-	for range len(t.deeds) {
-		t.take(<-t.deeds)
+	for range len(t.entries) {
+		t.take(<-t.entries)
 	}
 }
 
-func (t *Trail) take(d deed) {
+func (t *Trail) take(d trailEntry) {
 	key := d.user + "\x00" + d.what
 	if r := t.repeats[key]; r != nil {
 		r.n++
@@ -135,14 +135,14 @@ func (t *Trail) take(d deed) {
 		return
 	}
 	if len(t.repeats) >= trailQueue {
-		t.settle()
+		t.flushRepeats()
 	}
 	t.repeats[key] = &repeat{user: d.user, since: d.event.Time, last: d.event}
 	t.write(d.user, d.event)
 }
 
-// settle writes the counts of duplicates, and resets them.
-func (t *Trail) settle() {
+// flushRepeats writes the counts of duplicates, and resets them.
+func (t *Trail) flushRepeats() {
 	var again []*repeat
 	for _, r := range t.repeats {
 		if r.n > 0 {
@@ -168,8 +168,8 @@ func (t *Trail) write(user string, e Event) {
 // fail drops a file whose state is unknown after an error. The entry is lost from the trail, but remains in the
 // daemon's log.
 func (t *Trail) fail(user string, err error) {
-	_ = t.shares[user].flush()
-	delete(t.shares, user)
+	_ = t.userFiles[user].flush()
+	delete(t.userFiles, user)
 	if !t.failed {
 		t.log.Warn("the command audit trail cannot be written", "err", err)
 	}
@@ -178,7 +178,7 @@ func (t *Trail) fail(user string, err error) {
 
 // sync flushes all open files.
 func (t *Trail) sync() {
-	for user, s := range t.shares {
+	for user, s := range t.userFiles {
 		if s.file == nil {
 			continue
 		}
@@ -193,7 +193,7 @@ func (t *Trail) sync() {
 }
 
 // flush syncs and closes the file.
-func (s *share) flush() error {
+func (s *userFile) flush() error {
 	if s == nil || s.file == nil {
 		return nil
 	}
@@ -203,13 +203,13 @@ func (s *share) flush() error {
 }
 
 func (t *Trail) append(user string, e Event) error {
-	s := t.shares[user]
+	s := t.userFiles[user]
 	if s == nil {
 		var err error
 		if s, err = t.find(user); err != nil {
 			return err
 		}
-		t.shares[user] = s
+		t.userFiles[user] = s
 	}
 	// The sequence orders the entries of all users by time, and stays monotonic per user if the clock is set back.
 	e.Sequence = max(uint64(max(e.Time.UnixMicro(), 0)), s.last+1)
@@ -218,7 +218,7 @@ func (t *Trail) append(user string, e Event) error {
 		line = append([]byte{'\n'}, line...)
 	}
 	if t.total+int64(len(line)) > t.bytes {
-		if err := t.tidy(int64(len(line))); err != nil {
+		if err := t.prune(int64(len(line))); err != nil {
 			return err
 		}
 	}

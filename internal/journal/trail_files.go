@@ -22,12 +22,12 @@ func filesOf(user string) string {
 }
 
 // find continues the newest file of a user.
-func (t *Trail) find(user string) (*share, error) {
+func (t *Trail) find(user string) (*userFile, error) {
 	files, err := t.files()
 	if err != nil {
 		return nil, err
 	}
-	s := &share{}
+	s := &userFile{}
 	for _, f := range files {
 		if f.user == filesOf(user) {
 			s.path, s.size, s.torn = f.path, f.size, f.size > 0
@@ -62,9 +62,9 @@ func (t *Trail) files() ([]trailPart, error) {
 	return list, nil
 }
 
-// tidy deletes files older than a year and then, until n more bytes fit, the oldest file of the user with the most
+// prune deletes files older than a year and then, until n more bytes fit, the oldest file of the user with the most
 // data.
-func (t *Trail) tidy(n int64) error {
+func (t *Trail) prune(n int64) error {
 	files, err := t.files()
 	if err != nil {
 		return err
@@ -91,7 +91,7 @@ func (t *Trail) tidy(n int64) error {
 		t.total -= gone.size
 		has[gone.user] -= gone.size
 		files = slices.Delete(files, i, i+1)
-		for _, s := range t.shares {
+		for _, s := range t.userFiles {
 			if s.path == gone.path {
 				_ = s.flush()
 				s.path, s.size = "", 0

@@ -27,12 +27,12 @@ type Command struct {
 // commandPath is the PATH of the program.
 const commandPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-// maxSaid bounds the retained output or response of a sink, in bytes.
-const maxSaid = 4 << 10
+// maxResponse bounds the retained output or response of a sink, in bytes.
+const maxResponse = 4 << 10
 
 // Send runs the program and waits for its end.
 func (c *Command) Send(ctx context.Context, m Message) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, attemptFor)
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	if err := safepath.Program(c.Argv[0]); err != nil {
 		return "", err
@@ -69,15 +69,15 @@ func environment(m *Message) []string {
 	return []string{
 		"PATH=" + commandPath, "LANG=C.UTF-8", "HOME=/",
 		"SRR_EVENT=" + string(m.Worst()),
-		"SRR_SUMMARY=" + harmless(m.Summary()),
+		"SRR_SUMMARY=" + shellSafe(m.Summary()),
 		"SRR_NOTICES=" + strconv.Itoa(len(m.Notices)),
-		"SRR_CLUSTER=" + harmless(m.Cluster),
-		"SRR_NODE=" + harmless(m.Node),
+		"SRR_CLUSTER=" + shellSafe(m.Cluster),
+		"SRR_NODE=" + shellSafe(m.Node),
 		"SRR_ROUTER_ID=" + m.ID,
 	}
 }
 
-func harmless(s string) string {
+func shellSafe(s string) string {
 	return strings.Map(func(r rune) rune {
 		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune(" .,:/_-+@=", r) {
 			return r
@@ -91,7 +91,7 @@ func harmless(s string) string {
 type head struct{ strings.Builder }
 
 func (h *head) Write(p []byte) (int, error) {
-	if room := maxSaid - h.Len(); room > 0 {
+	if room := maxResponse - h.Len(); room > 0 {
 		h.Builder.Write(p[:min(room, len(p))])
 	}
 	return len(p), nil

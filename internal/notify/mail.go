@@ -23,8 +23,8 @@ const (
 // SMTP timeouts. Some servers delay their greeting. A server may also scan a complete mail for a long time before it
 // accepts it, and a client that gives up earlier sends a duplicate (RFC 5321, section 4.5.3.2.6).
 const (
-	talkFor = 30 * time.Second
-	takeFor = 5 * time.Minute
+	smtpTimeout     = 30 * time.Second
+	smtpDataTimeout = 5 * time.Minute
 )
 
 // Mail sends each message as one mail to one recipient, so that a rejected or deferred recipient does not delay the
@@ -32,9 +32,9 @@ const (
 type Mail struct {
 	Server       string // HOST:PORT; the certificate must name the host
 	TLS          string
-	CAFile       string // PEM; "": the system's CAs
+	CAFile       string   // PEM; "": the system's CAs
 	From         string   // an address without a name
-	For          string // the envelope recipient
+	For          string   // the envelope recipient
 	To           []string // all recipients, for the To header
 	User         string   // "": no authentication
 	PasswordFile string
@@ -47,14 +47,14 @@ func (x *Mail) Send(ctx context.Context, m Message) (string, error) {
 	if err != nil {
 		return "", permanent(fmt.Errorf("send mail: %w", err))
 	}
-	conn, err := (&net.Dialer{Timeout: talkFor}).DialContext(ctx, "tcp", x.Server)
+	conn, err := (&net.Dialer{Timeout: smtpTimeout}).DialContext(ctx, "tcp", x.Server)
 	if err != nil {
 		return "", fmt.Errorf("send mail by %s: %w", x.Server, err)
 	}
 	defer conn.Close()
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
 	defer stop()
-	_ = conn.SetDeadline(time.Now().Add(talkFor))
+	_ = conn.SetDeadline(time.Now().Add(smtpTimeout))
 	client, err := x.greet(conn, host)
 	if err == nil {
 		err = asPermanent(x.send(client, conn, host, m))
@@ -114,7 +114,7 @@ func (x *Mail) send(client *smtp.Client, conn net.Conn, host string, m Message) 
 	if _, err := body.Write(x.compose(m)); err != nil {
 		return err
 	}
-	_ = conn.SetDeadline(time.Now().Add(takeFor))
+	_ = conn.SetDeadline(time.Now().Add(smtpDataTimeout))
 	if err := body.Close(); err != nil {
 		return err
 	}

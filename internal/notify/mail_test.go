@@ -25,8 +25,8 @@ import (
 	"github.com/emersion/go-smtp"
 )
 
-// letter is a mail as the server has received it.
-type letter struct {
+// receivedMail is a mail as the server has received it.
+type receivedMail struct {
 	from string
 	to   []string
 	user string
@@ -34,21 +34,21 @@ type letter struct {
 	text []byte
 }
 
-// postOffice is a real SMTP server on loopback.
-type postOffice struct {
+// smtpServer is a real SMTP server on loopback.
+type smtpServer struct {
 	addr, ca string
 	refuse   error // of recipients at refused.example
 	busy     error // returned for every DATA
 	login    bool  // AUTH LOGIN in place of PLAIN
 
 	mu      sync.Mutex
-	letters []letter
+	letters []receivedMail
 }
 
 type session struct {
-	office *postOffice
+	office *smtpServer
 	conn   *smtp.Conn
-	letter letter
+	letter receivedMail
 }
 
 func (s *session) Mail(from string, _ *smtp.MailOptions) error {
@@ -78,7 +78,7 @@ func (s *session) Data(r io.Reader) (err error) {
 	return nil
 }
 
-func (s *session) Reset()        { s.letter = letter{user: s.letter.user} }
+func (s *session) Reset()        { s.letter = receivedMail{user: s.letter.user} }
 func (s *session) Logout() error { return nil }
 func (s *session) AuthMechanisms() []string {
 	if s.office.login {
@@ -122,13 +122,13 @@ func (l *loginServer) Next(response []byte) (challenge []byte, done bool, err er
 }
 
 // open starts a server; mode is the sink's TLS mode.
-func open(t *testing.T, mode string) *postOffice {
+func open(t *testing.T, mode string) *smtpServer {
 	return openOn(t, mode, func(l net.Listener) net.Listener { return l })
 }
 
-func openOn(t *testing.T, mode string, as func(net.Listener) net.Listener) *postOffice {
+func openOn(t *testing.T, mode string, as func(net.Listener) net.Listener) *smtpServer {
 	t.Helper()
-	o := &postOffice{refuse: &smtp.SMTPError{Code: 550, Message: "no such user"}}
+	o := &smtpServer{refuse: &smtp.SMTPError{Code: 550, Message: "no such user"}}
 	server := smtp.NewServer(smtp.BackendFunc(func(c *smtp.Conn) (smtp.Session, error) {
 		return &session{office: o, conn: c}, nil
 	}))
@@ -180,11 +180,11 @@ func file(t *testing.T, name, text string, mode os.FileMode) string {
 	return path
 }
 
-func (o *postOffice) sink(mode string) *Mail {
+func (o *smtpServer) sink(mode string) *Mail {
 	return &Mail{Server: o.addr, TLS: mode, CAFile: o.ca, From: "srr@shop.example", For: "ops@shop.example", To: []string{"ops@shop.example"}, Hello: "n1"}
 }
 
-func (o *postOffice) only(t *testing.T) letter {
+func (o *smtpServer) only(t *testing.T) receivedMail {
 	t.Helper()
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -337,21 +337,21 @@ func TestMailIsRefused(t *testing.T) {
 	seen := file(t, "seen", "geheim", 0o644)
 	for name, c := range map[string]struct {
 		server, mode string
-		change       func(*Mail, *postOffice)
+		change       func(*Mail, *smtpServer)
 		want         string
 		permanent    bool
 	}{
-		"recipient": {TLSNone, TLSNone, func(x *Mail, _ *postOffice) { x.For = "a@refused.example" }, "no such user", true},
-		"greylisted": {TLSNone, TLSNone, func(x *Mail, o *postOffice) {
+		"recipient": {TLSNone, TLSNone, func(x *Mail, _ *smtpServer) { x.For = "a@refused.example" }, "no such user", true},
+		"greylisted": {TLSNone, TLSNone, func(x *Mail, o *smtpServer) {
 			x.For, o.refuse = "a@refused.example", &smtp.SMTPError{Code: 451, Message: "try again"}
 		}, "try again", false},
-		"later":            {TLSNone, TLSNone, func(_ *Mail, o *postOffice) { o.busy = &smtp.SMTPError{Code: 451, Message: "busy"} }, "busy", false},
-		"password":         {TLSStart, TLSStart, func(x *Mail, _ *postOffice) { x.User, x.PasswordFile = "srr", wrong }, "log in as srr", true},
-		"password is seen": {TLSStart, TLSStart, func(x *Mail, _ *postOffice) { x.User, x.PasswordFile = "srr", seen }, "chmod 600", false},
-		"no STARTTLS":      {TLSNone, TLSStart, func(x *Mail, _ *postOffice) { x.User, x.PasswordFile = "srr", secret }, "does not offer STARTTLS", false},
-		"foreign CA":       {TLSStart, TLSStart, func(x *Mail, _ *postOffice) { x.CAFile = "" }, "certificate", false},
-		"foreign CA, TLS":  {TLSFirst, TLSFirst, func(x *Mail, _ *postOffice) { x.CAFile = "" }, "certificate", false},
-		"no server":        {TLSNone, TLSNone, func(x *Mail, _ *postOffice) { x.Server = "127.0.0.1:1" }, "refused", false},
+		"later":            {TLSNone, TLSNone, func(_ *Mail, o *smtpServer) { o.busy = &smtp.SMTPError{Code: 451, Message: "busy"} }, "busy", false},
+		"password":         {TLSStart, TLSStart, func(x *Mail, _ *smtpServer) { x.User, x.PasswordFile = "srr", wrong }, "log in as srr", true},
+		"password is seen": {TLSStart, TLSStart, func(x *Mail, _ *smtpServer) { x.User, x.PasswordFile = "srr", seen }, "chmod 600", false},
+		"no STARTTLS":      {TLSNone, TLSStart, func(x *Mail, _ *smtpServer) { x.User, x.PasswordFile = "srr", secret }, "does not offer STARTTLS", false},
+		"foreign CA":       {TLSStart, TLSStart, func(x *Mail, _ *smtpServer) { x.CAFile = "" }, "certificate", false},
+		"foreign CA, TLS":  {TLSFirst, TLSFirst, func(x *Mail, _ *smtpServer) { x.CAFile = "" }, "certificate", false},
+		"no server":        {TLSNone, TLSNone, func(x *Mail, _ *smtpServer) { x.Server = "127.0.0.1:1" }, "refused", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := open(t, c.server)

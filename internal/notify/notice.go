@@ -32,7 +32,7 @@ func Events() []Event { return []Event{Failure, Failover, Degraded, Return} }
 type Notice struct {
 	Event   Event     `json:"event"`
 	Subject string    `json:"subject"` // "web", "group shop", "node n2"
-	At      time.Time `json:"at"` // when it began, as seen by the reporting node
+	At      time.Time `json:"at"`      // when it began, as seen by the reporting node
 	Text    string    `json:"text"`
 	Advice  string    `json:"advice,omitempty"` // what to do, often a command
 	// Subjects lists the individual subjects if identical notices were merged.
@@ -53,7 +53,7 @@ const messageVersion = 1
 type Message struct {
 	Version int       `json:"version"`
 	Cluster string    `json:"cluster"`
-	Node    string    `json:"node"` // the reporting node
+	Node    string    `json:"node"`      // the reporting node
 	ID      string    `json:"router_id"` // of that node
 	At      time.Time `json:"at"`
 	Notices []Notice  `json:"notices"`        // 1 to 100, oldest first

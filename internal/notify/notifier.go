@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	// lookEvery is the minimum time between two evaluations: during a failover, snapshots arrive ten times a second.
-	lookEvery = 250 * time.Millisecond
-	// lastWords bounds the delivery of queued notices when a sink is closed.
-	lastWords = 2 * time.Second
+	// evaluateInterval is the minimum time between two evaluations: during a failover, snapshots arrive ten times a second.
+	evaluateInterval = 250 * time.Millisecond
+	// drainTimeout bounds the delivery of queued notices when a sink is closed.
+	drainTimeout = 2 * time.Second
 )
 
 // Sink delivers messages.
@@ -85,8 +85,8 @@ func (n *Notifier) Run(ctx context.Context) {
 		case <-ctx.Done():
 		}
 		clock.Pause(ctx, time.Until(rested))
-		rested = time.Now().Add(lookEvery)
-		n.look(time.Since(begin))
+		rested = time.Now().Add(evaluateInterval)
+		n.evaluate(time.Since(begin))
 		timer.Reset(time.Hour)
 		if next := n.watcher.Deadline(); next > 0 {
 			timer.Reset(next - time.Since(begin))
@@ -96,26 +96,26 @@ func (n *Notifier) Run(ctx context.Context) {
 	n.closing.Wait()
 }
 
-// look queues the notices for the current snapshot. A node without sinks tracks nothing.
-func (n *Notifier) look(now time.Duration) {
-	if !n.told() {
+// evaluate queues the notices for the current snapshot. A node without sinks tracks nothing.
+func (n *Notifier) evaluate(now time.Duration) {
+	if !n.hasRoutes() {
 		return
 	}
 	s := n.snapshot()
 	for _, notice := range n.watcher.Step(now, &s) {
 		n.log.Info("notice", "event", notice.Event, "subject", notice.Subject, "text", notice.Text)
-		n.tell(notice, &s)
+		n.enqueue(notice, &s)
 	}
 }
 
-// told reports whether any route is configured.
-func (n *Notifier) told() bool {
+// hasRoutes reports whether any route is configured.
+func (n *Notifier) hasRoutes() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return len(n.workers) > 0
 }
 
-func (n *Notifier) tell(notice Notice, s *api.Snapshot) {
+func (n *Notifier) enqueue(notice Notice, s *api.Snapshot) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, w := range n.workers {

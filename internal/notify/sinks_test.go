@@ -84,7 +84,7 @@ func TestRetryAfter(t *testing.T) {
 	}))
 	defer server.Close()
 	_, err := (&Webhook{URL: server.URL}).Send(t.Context(), message())
-	if later := (laterError{}); !errors.As(err, &later) || later.wait != 42*time.Second {
+	if later := (retryAfterError{}); !errors.As(err, &later) || later.wait != 42*time.Second {
 		t.Errorf("got %v", err)
 	}
 }
@@ -169,7 +169,7 @@ func TestCommandIsKilled(t *testing.T) {
 // TestHeadIsBounded also when it is filled as os/exec does it.
 func TestHeadIsBounded(t *testing.T) {
 	var h head
-	if _, err := io.CopyN(&h, strings.NewReader(strings.Repeat("x", 2*maxSaid)), 2*maxSaid); err != nil || len(h.String()) != maxSaid {
+	if _, err := io.CopyN(&h, strings.NewReader(strings.Repeat("x", 2*maxResponse)), 2*maxResponse); err != nil || len(h.String()) != maxResponse {
 		t.Errorf("%d bytes, %v", len(h.String()), err)
 	}
 }

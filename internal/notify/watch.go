@@ -20,9 +20,9 @@ const (
 	// settleProtection is how long a service must lack protection before that is reported. It outlasts a planned move,
 	// and the time in which a restarted srrd joins.
 	settleProtection = 15 * time.Second
-	// doubt is how long a notice may have been lost with its speaker: a node's failure is detected late, with OSPF's
+	// detectionDelay is how long a notice may have been lost with its speaker: a node's failure is detected late, with OSPF's
 	// default timers after 40 s.
-	doubt = 40 * time.Second
+	detectionDelay = 40 * time.Second
 )
 
 // level is the severity of a subject's state.
@@ -49,7 +49,7 @@ type Watcher struct {
 	joinedAt time.Duration
 	speaker  routerid.ID
 	speaks   map[routerid.ID]time.Duration // candidates for speaker, and since when
-	unsure   []unsure // recent notices that another speaker was to send, oldest first
+	unsure   []unsure                      // recent notices that another speaker was to send, oldest first
 	exposed  map[string]time.Duration      // services that lack protection, and from when that counts
 	now      time.Duration                 // of the last step
 }
@@ -60,11 +60,11 @@ type key struct {
 }
 
 type subject struct {
-	told  level
-	now   level
-	since time.Duration // when the current level began
-	at    time.Time // the same as wall-clock time
-	worst api.Problem // of the current level; if that is fine, the previous one
+	reported level
+	now      level
+	since    time.Duration // when the current level began
+	at       time.Time     // the same as wall-clock time
+	worst    api.Problem   // of the current level; if that is fine, the previous one
 }
 
 type unsure struct {
@@ -80,11 +80,11 @@ func (w *Watcher) Step(now time.Duration, s *api.Snapshot) []Notice {
 	w.now = now
 	out := w.failovers(s)
 	w.follow(now, s)
-	w.unsure = slices.DeleteFunc(w.unsure, func(u unsure) bool { return now-u.at > doubt })
+	w.unsure = slices.DeleteFunc(w.unsure, func(u unsure) bool { return now-u.at > detectionDelay })
 	out = append(out, w.elect(now, s)...)
 	for _, k := range slices.SortedFunc(maps.Keys(w.subjects), compareKeys) {
 		x := w.subjects[k]
-		if x.now == x.told {
+		if x.now == x.reported {
 			if x.now == fine {
 				delete(w.subjects, k)
 			}
@@ -94,7 +94,7 @@ func (w *Watcher) Step(now time.Duration, s *api.Snapshot) []Notice {
 			continue
 		}
 		n := x.notice()
-		x.told = x.now
+		x.reported = x.now
 		if k.own || w.speaker == s.RouterID {
 			out = append(out, n)
 		} else {
@@ -124,7 +124,7 @@ func condense(all []Notice) (out []Notice) {
 func (w *Watcher) Deadline() time.Duration {
 	first := time.Duration(0)
 	for _, x := range w.subjects {
-		if t := w.due(x); x.now != x.told && (first == 0 || t < first) {
+		if t := w.due(x); x.now != x.reported && (first == 0 || t < first) {
 			first = t
 		}
 	}
@@ -178,7 +178,7 @@ func (w *Watcher) follow(now time.Duration, s *api.Snapshot) {
 	for k, x := range w.subjects {
 		p, bad := worst[k]
 		if !bad && !k.own && (diagnosis.Blind(s) || unknown[k.name] || unsettled[k.name] && x.now == degraded) { // the problem may persist
-			if x.now != x.told {
+			if x.now != x.reported {
 				x.since = now
 			}
 			continue
@@ -265,7 +265,7 @@ func (w *Watcher) elect(now time.Duration, s *api.Snapshot) (out []Notice) {
 			lost = n.State != api.NodeUp && !n.Has(api.FlagLeaving)
 		}
 		switch since, known := w.speaks[n.RouterID]; {
-		case !n.Self && (n.State != api.NodeUp || quiet(n)):
+		case !n.Self && (n.State != api.NodeUp || ineligible(n)):
 			delete(w.speaks, n.RouterID)
 			continue
 		case !known:
@@ -292,7 +292,7 @@ func (w *Watcher) elect(now time.Duration, s *api.Snapshot) (out []Notice) {
 	return out
 }
 
-// quiet reports whether a node is ineligible as speaker: it has not joined, or is about to leave.
-func quiet(n *api.Node) bool {
+// ineligible reports whether a node is ineligible as speaker: it has not joined, or is about to leave.
+func ineligible(n *api.Node) bool {
 	return n.Has(api.FlagJoinGate) || n.Has(api.FlagCutOff) || n.Has(api.FlagLeaving) || n.Has(api.FlagDetached)
 }

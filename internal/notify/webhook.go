@@ -26,7 +26,7 @@ type Webhook struct {
 
 // Send posts the message. Any status but 2xx is an error.
 func (h *Webhook) Send(ctx context.Context, m Message) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, attemptFor)
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	text, err := json.Marshal(m)
 	if err != nil {
@@ -55,19 +55,19 @@ func (h *Webhook) Send(ctx context.Context, m Message) (string, error) {
 	}
 	response, err := transport.RoundTrip(r)
 	if err != nil {
-		return "", fmt.Errorf("post to %s: %w", shown(h.URL), err)
+		return "", fmt.Errorf("post to %s: %w", redactURL(h.URL), err)
 	}
 	defer response.Body.Close()
-	body, _ := io.ReadAll(io.LimitReader(response.Body, maxSaid)) // the body is informational only
+	body, _ := io.ReadAll(io.LimitReader(response.Body, maxResponse)) // the body is informational only
 	said := clean(response.Status + " " + string(body))
 	switch code := response.StatusCode; {
 	case code >= 200 && code < 300:
 		return said, nil
 	case code >= 500, code == http.StatusRequestTimeout, code == http.StatusTooManyRequests:
-		err := fmt.Errorf("post to %s: %s", shown(h.URL), said)
-		return "", laterError{err, retryAfter(response.Header.Get("Retry-After"), time.Now())}
+		err := fmt.Errorf("post to %s: %s", redactURL(h.URL), said)
+		return "", retryAfterError{err, retryAfter(response.Header.Get("Retry-After"), time.Now())}
 	default:
-		return "", permanent(fmt.Errorf("post to %s: %s", shown(h.URL), said))
+		return "", permanent(fmt.Errorf("post to %s: %s", redactURL(h.URL), said))
 	}
 }
 
@@ -82,8 +82,8 @@ func retryAfter(text string, now time.Time) time.Duration {
 	return 0
 }
 
-// shown removes a URL's path and query, which may hold secrets.
-func shown(text string) string {
+// redactURL removes a URL's path and query, which may hold secrets.
+func redactURL(text string) string {
 	u, err := url.Parse(text)
 	if err != nil {
 		return "the address is not a URL"

@@ -9,14 +9,14 @@ import (
 )
 
 const (
-	maxQueue   = 1000 // notices; the oldest is dropped for a new one
-	maxBatch   = 100  // notices of one message
-	gather     = 500 * time.Millisecond
-	attemptFor = 10 * time.Second // of a webhook and a command; Mail has its own times
-	retryFirst = time.Second
-	retryMax   = time.Minute
-	retryFor   = 10 * time.Minute
-	obeyFor    = time.Hour // the longest delay that a receiver may request
+	maxQueue       = 1000 // notices; the oldest is dropped for a new one
+	maxBatch       = 100  // notices of one message
+	gather         = 500 * time.Millisecond
+	attemptTimeout = 10 * time.Second // of a webhook and a command; Mail has its own times
+	retryFirst     = time.Second
+	retryMax       = time.Minute
+	retryFor       = 10 * time.Minute
+	maxRetryAfter  = time.Hour // the longest delay that a receiver may request
 	// pause separates two messages to one sink, so that any burst of notices is batched into six messages a minute.
 	pause = 10 * time.Second
 )
@@ -29,13 +29,13 @@ func (e permanentError) Unwrap() error { return e.error }
 // permanent marks an error as not retryable.
 func permanent(err error) error { return permanentError{err} }
 
-// laterError is an error with the delay that the receiver has requested before a retry.
-type laterError struct {
+// retryAfterError is an error with the delay that the receiver has requested before a retry.
+type retryAfterError struct {
 	error
 	wait time.Duration
 }
 
-func (e laterError) Unwrap() error { return e.error }
+func (e retryAfterError) Unwrap() error { return e.error }
 
 // worker delivers to one sink, one message after the other.
 type worker struct {
@@ -112,7 +112,7 @@ func (w *worker) run() {
 			w.sleep(pause)
 		}
 	}
-	w.last(under)
+	w.drain(under)
 }
 
 // deliver tries until the message is delivered or given up, and reports whether
@@ -130,17 +130,17 @@ func (w *worker) deliver(m Message) bool {
 			w.log.Error("notices were dropped", "to", w.route.Name, "notices", len(m.Notices), "first", m.Notices[0].String(), "err", err)
 			return true
 		}
-		var later laterError
+		var later retryAfterError
 		errors.As(err, &later)
-		if !w.sleep(max(wait, min(later.wait, obeyFor))) {
+		if !w.sleep(max(wait, min(later.wait, maxRetryAfter))) {
 			return false
 		}
 	}
 }
 
-// last makes one attempt to deliver the remaining notices.
-func (w *worker) last(m Message) {
-	ctx, cancel := context.WithTimeout(context.Background(), lastWords)
+// drain makes one attempt to deliver the remaining notices.
+func (w *worker) drain(m Message) {
+	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
 	defer cancel()
 	if len(m.Notices) == 0 {
 		m = w.take()

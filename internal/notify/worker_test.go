@@ -16,8 +16,8 @@ import (
 	"srr/internal/base/routerid"
 )
 
-// box is a sink whose behaviour the test controls.
-type box struct {
+// fakeSink is a sink whose behaviour the test controls.
+type fakeSink struct {
 	mu   sync.Mutex
 	err  error
 	hang bool
@@ -25,7 +25,7 @@ type box struct {
 	at   []time.Time
 }
 
-func (b *box) Send(ctx context.Context, m Message) (string, error) {
+func (b *fakeSink) Send(ctx context.Context, m Message) (string, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.at = append(b.at, time.Now())
@@ -41,7 +41,7 @@ func (b *box) Send(ctx context.Context, m Message) (string, error) {
 }
 
 // set changes the error that Send returns.
-func (b *box) set(err error) {
+func (b *fakeSink) set(err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.err, b.at = err, nil
@@ -53,10 +53,10 @@ func pass(d time.Duration) {
 	synctest.Wait()
 }
 
-type book struct{ bytes.Buffer }
+type logBuffer struct{ bytes.Buffer }
 
-func (b *book) log() *slog.Logger { return slog.New(slog.NewTextHandler(b, nil)) }
-func (b *book) count(text string) int {
+func (b *logBuffer) log() *slog.Logger { return slog.New(slog.NewTextHandler(b, nil)) }
+func (b *logBuffer) count(text string) int {
 	return strings.Count(b.String(), text)
 }
 
@@ -69,7 +69,7 @@ func (w *worker) say(n int) {
 // TestWhatComesTogetherIsOneMessage, and there are six messages a minute at most.
 func TestWhatComesTogetherIsOneMessage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b, log := &box{}, &book{}
+		b, log := &fakeSink{}, &logBuffer{}
 		w := startWorker(Route{Name: "box", Sink: b}, log.log())
 		w.say(250)
 		pass(gather)
@@ -96,7 +96,7 @@ func TestWhatComesTogetherIsOneMessage(t *testing.T) {
 
 func TestRetryWithGrowingPauses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b, log := &box{err: errors.New("busy")}, &book{}
+		b, log := &fakeSink{err: errors.New("busy")}, &logBuffer{}
 		w := startWorker(Route{Name: "box", Sink: b}, log.log())
 		w.say(1)
 		pass(5 * time.Minute)
@@ -117,10 +117,10 @@ func TestRetryWithGrowingPauses(t *testing.T) {
 // TestWaitsAsTold: a requested retry delay is honoured, and does not drop the message.
 func TestWaitsAsTold(t *testing.T) {
 	for _, c := range []struct{ told, want time.Duration }{
-		{0, time.Second}, {-time.Hour, time.Second}, {30 * time.Second, 30 * time.Second}, {20 * time.Minute, 20 * time.Minute}, {24 * time.Hour, obeyFor},
+		{0, time.Second}, {-time.Hour, time.Second}, {30 * time.Second, 30 * time.Second}, {20 * time.Minute, 20 * time.Minute}, {24 * time.Hour, maxRetryAfter},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			b, log := &box{err: laterError{errors.New("too many"), c.told}}, &book{}
+			b, log := &fakeSink{err: retryAfterError{errors.New("too many"), c.told}}, &logBuffer{}
 			w := startWorker(Route{Name: "box", Sink: b}, log.log())
 			w.say(1)
 			pass(gather + c.want - time.Millisecond)
@@ -137,7 +137,7 @@ func TestWaitsAsTold(t *testing.T) {
 
 func TestGivenUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b, log := &box{err: errors.New("busy")}, &book{}
+		b, log := &fakeSink{err: errors.New("busy")}, &logBuffer{}
 		w := startWorker(Route{Name: "box", Sink: b}, log.log())
 		w.say(1)
 		pass(11 * time.Minute)
@@ -160,7 +160,7 @@ func TestGivenUp(t *testing.T) {
 // TestQueueIsBounded: the oldest are dropped, and counted.
 func TestQueueIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b, log := &box{err: errors.New("busy")}, &book{}
+		b, log := &fakeSink{err: errors.New("busy")}, &logBuffer{}
 		w := startWorker(Route{Name: "box", Sink: b}, log.log())
 		w.say(1)
 		pass(time.Second) // under way
@@ -177,13 +177,13 @@ func TestQueueIsBounded(t *testing.T) {
 // TestEndIsShort: a sink that hangs delays the end by two seconds.
 func TestEndIsShort(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b, log := &box{hang: true}, &book{}
+		b, log := &fakeSink{hang: true}, &logBuffer{}
 		w := startWorker(Route{Name: "box", Sink: b}, log.log())
 		w.say(3)
 		pass(5 * time.Second)
 		begin := time.Now()
 		w.close()
-		if took := time.Since(begin); took != lastWords {
+		if took := time.Since(begin); took != drainTimeout {
 			t.Errorf("the end took %v", took)
 		}
 		if log.count("the deadline has passed") != 1 {
@@ -197,7 +197,7 @@ func TestEndIsShort(t *testing.T) {
 func TestNotifier(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		x := newWorld(t, n3)
-		log, all, returns, later := &book{}, &box{}, &box{}, &box{}
+		log, all, returns, later := &logBuffer{}, &fakeSink{}, &fakeSink{}, &fakeSink{}
 		var mu sync.Mutex
 		n := New(func() api.Snapshot {
 			mu.Lock()
@@ -222,7 +222,7 @@ func TestNotifier(t *testing.T) {
 		}
 		pass(time.Minute)
 		run(0)
-		pass(settle + lookEvery + gather) // only the timer triggers this evaluation
+		pass(settle + evaluateInterval + gather) // only the timer triggers this evaluation
 		if len(all.got) != 1 || all.got[0].Summary() != "failure: web: runs nowhere" || all.got[0].Version != 1 || all.got[0].Node != "n3" {
 			t.Fatalf("%+v", all.got)
 		}
@@ -233,7 +233,7 @@ func TestNotifier(t *testing.T) {
 		}
 		n.Set([]Route{{Name: "later", Sink: later}})
 		run(0)
-		pass(settle + lookEvery) // queued, and not sent yet
+		pass(settle + evaluateInterval) // queued, and not sent yet
 		cancel()
 		<-ended
 		if len(later.got) != 1 || len(all.got) != 2 {

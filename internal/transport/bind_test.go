@@ -37,7 +37,7 @@ func TestBind(t *testing.T) {
 					err = nil
 				}
 				if err == nil || err == syscall.EADDRINUSE && freed.Load() {
-					return &single{ended: make(chan struct{})}, nil
+					return &singleConnListener{ended: make(chan struct{})}, nil
 				}
 				return nil, err
 			}

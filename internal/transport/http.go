@@ -13,7 +13,7 @@ const httpTime = 30 * time.Second
 
 // serveHTTP serves one connection until it ends.
 func serveHTTP(ctx context.Context, conn net.Conn, h http.Handler) error {
-	l := &single{address: conn.LocalAddr(), conn: make(chan net.Conn, 1), ended: make(chan struct{})}
+	l := &singleConnListener{address: conn.LocalAddr(), conn: make(chan net.Conn, 1), ended: make(chan struct{})}
 	l.conn <- conn
 	server := &http.Server{
 		Handler: h, ReadTimeout: httpTime, WriteTimeout: httpTime, IdleTimeout: httpTime, MaxHeaderBytes: 8 << 10,
@@ -30,8 +30,8 @@ func serveHTTP(ctx context.Context, conn net.Conn, h http.Handler) error {
 	return nil
 }
 
-// single is a listener that yields one connection.
-type single struct {
+// singleConnListener is a listener that yields one connection.
+type singleConnListener struct {
 	address net.Addr
 	conn    chan net.Conn
 	once    sync.Once
@@ -39,7 +39,7 @@ type single struct {
 }
 
 // Accept implements net.Listener.
-func (l *single) Accept() (net.Conn, error) {
+func (l *singleConnListener) Accept() (net.Conn, error) {
 	select {
 	case c := <-l.conn:
 		return c, nil
@@ -49,10 +49,10 @@ func (l *single) Accept() (net.Conn, error) {
 }
 
 // Close implements net.Listener.
-func (l *single) Close() error {
+func (l *singleConnListener) Close() error {
 	l.once.Do(func() { close(l.ended) })
 	return nil
 }
 
 // Addr implements net.Listener.
-func (l *single) Addr() net.Addr { return l.address }
+func (l *singleConnListener) Addr() net.Addr { return l.address }

@@ -30,7 +30,7 @@ func (s *Server) about(v *visit) (page, error) {
 	}
 	d := aboutData{Node: n, Path: "/nodes/" + n.RouterID.String()}
 	if n.Self {
-		d.About, err = ask(s, v, s.srrd.About)
+		d.About, err = limited(s, v, s.srrd.About)
 	} else {
 		d.About, err = fetch[api.About](s, v, n, "about", nil)
 	}

@@ -18,21 +18,21 @@ type actData struct {
 	Verb                                                 verbText
 	Request                                              api.Request
 	At                                                   *api.Node // the node that must run it, if that matters
-	AtOther                                              bool // At is not this node, so the request is forwarded
+	AtOther                                              bool      // At is not this node, so the request is forwarded
 	Subject                                              string
 	Command                                              string // the equivalent srrctl command
 	Token                                                string
 	Targets                                              []target
 	TakesReason, TakesUntil, TakesStopRest, TakesPending bool
-	Foreseeable                                          bool // what-if can predict the outcome
+	Foreseeable                                          bool   // what-if can predict the outcome
 	Warning                                              string // why a confirmation is required
 	List                                                 []string
 	Advice                                               string
 	Members                                              []memberView
 	Group                                                *groupMark
-	Reply                                                *api.Reply // set once the command has run
+	Reply                                                *api.Reply  // set once the command has run
 	Future                                               *api.WhatIf // the predicted outcome
-	Unforeseen                                           string // why there is no prediction
+	Unforeseen                                           string      // why there is no prediction
 	Hours                                                string
 	Back                                                 string
 }
@@ -90,7 +90,7 @@ func (s *Server) act(v *visit) (page, error) {
 		return page{}, err
 	}
 	if v.r.PostForm.Get("preview") != "" {
-		d.Future, d.Unforeseen = s.foresee(v, whatIfLine(&r, d.At))
+		d.Future, d.Unforeseen = s.predict(v, whatIfLine(&r, d.At))
 		return page{Title: d.Verb.Title + " " + d.Subject, Name: "confirm", Data: d, Help: "verbs"}, nil
 	}
 	reply, err := s.doAt(v, d, r)
@@ -114,7 +114,7 @@ func (s *Server) doAt(v *visit, d *actData, r api.Request) (api.Reply, error) {
 	case d.At.Console == "":
 		return api.Reply{}, &api.Refusal{Rule: "no-console", Text: "this command must be run on " + d.At.Title() + ", which has no console", Advice: "there: " + d.Command}
 	}
-	reply, err := s.carry(v, d.At, r)
+	reply, err := s.forwardCommand(v, d.At, r)
 	_, untold := client.Post[struct{}](v.ctx, s.srrd, "console/carried", console.ForwardedCommand{Node: d.At.Title(), What: r.CommandLine(), Service: r.Service, Result: apiserver.ResultOf(&reply, err)})
 	if untold != nil {
 		s.log.Error("a request to another node could not be recorded", "node", d.At.Title(), "what", r.CommandLine(), "err", untold)

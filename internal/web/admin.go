@@ -94,8 +94,8 @@ func (s *Server) adminForm(v *visit) (page, error) {
 	return d.page(), nil
 }
 
-// adminAnswer gives the command to srrd, which authorizes and audits it.
-func (s *Server) adminAnswer(v *visit) (page, error) {
+// adminSubmit gives the command to srrd, which authorizes and audits it.
+func (s *Server) adminSubmit(v *visit) (page, error) {
 	if err := s.readForm(v); err != nil {
 		return page{}, err
 	}

@@ -20,13 +20,13 @@ import (
 
 const lostVoters = "n2, pi are lost for ever"
 
-// fakeCouncil asks for confirmations as srrd does, and records the changes that it accepts.
-type fakeCouncil struct {
+// fakeQuorumAdmin asks for confirmations as srrd does, and records the changes that it accepts.
+type fakeQuorumAdmin struct {
 	mu   sync.Mutex
 	done []any
 }
 
-func (f *fakeCouncil) accept(change any) (api.Reply, error) {
+func (f *fakeQuorumAdmin) accept(change any) (api.Reply, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.done = append(f.done, change)
@@ -34,14 +34,14 @@ func (f *fakeCouncil) accept(change any) (api.Reply, error) {
 }
 
 // take returns the changes since the last call.
-func (f *fakeCouncil) take() (done []any) {
+func (f *fakeQuorumAdmin) take() (done []any) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	done, f.done = f.done, nil
 	return done
 }
 
-func (f *fakeCouncil) ChangeMirror(_ context.Context, c api.MirrorChange) (api.Reply, error) {
+func (f *fakeQuorumAdmin) ChangeMirror(_ context.Context, c api.MirrorChange) (api.Reply, error) {
 	switch {
 	case c.Do == api.MirrorAccept && !c.Accepted:
 		return api.Reply{}, &api.Refusal{Rule: "accept", Text: "the writes of the last 9 min are lost", List: []string{"n1: generation 7", "n3: generation 6"}, Advice: "bring n1 back, and nothing is lost"}
@@ -51,7 +51,7 @@ func (f *fakeCouncil) ChangeMirror(_ context.Context, c api.MirrorChange) (api.R
 	return f.accept(c)
 }
 
-func (f *fakeCouncil) ChangeVoters(_ context.Context, c api.VoterChange) (api.Reply, error) {
+func (f *fakeQuorumAdmin) ChangeVoters(_ context.Context, c api.VoterChange) (api.Reply, error) {
 	if c.Recover && c.Confirmed != lostVoters {
 		return api.Reply{}, &api.Refusal{Rule: "recovery", Phrase: lostVoters, Text: "this removes the voters that do not respond", List: []string{"the voters will be: n1"}}
 	}
@@ -61,12 +61,12 @@ func (f *fakeCouncil) ChangeVoters(_ context.Context, c api.VoterChange) (api.Re
 // adminSite is a console with an administrator in front of it.
 type adminSite struct {
 	*site
-	council *fakeCouncil
+	council *fakeQuorumAdmin
 	client  *http.Client
 }
 
 func newAdminSite(t *testing.T) *adminSite {
-	s := &adminSite{site: newSite(t), council: &fakeCouncil{}}
+	s := &adminSite{site: newSite(t), council: &fakeQuorumAdmin{}}
 	s.back.API.SetQuorumAdmin(s.council)
 	s.client = s.as("administrator")
 	return s
@@ -103,7 +103,7 @@ func TestAdminCommandsEqualSrrctl(t *testing.T) {
 	s := newAdminSite(t)
 	_, socket := apitest.Serve(t, struct {
 		*apitest.Fake
-		*fakeCouncil
+		*fakeQuorumAdmin
 	}{s.fake, s.council}, s.fake)
 	cases := map[string]struct{ entered, confirmed, srrctl string }{
 		"mirror-create":  {"make=xfs&overwrite=true", "", "mirror create disk --xfs --overwrite"},

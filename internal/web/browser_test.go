@@ -47,7 +47,7 @@ type stage struct {
 	server  *Server
 	desk    *login.SessionStore
 	router  *fakeRouter
-	council *fakeCouncil
+	council *fakeQuorumAdmin
 	marks   int
 }
 
@@ -58,7 +58,7 @@ func newStage(t *testing.T, snap api.Snapshot) *stage {
 
 func newStageOf(t *testing.T, snap api.Snapshot, who Identity) *stage {
 	t.Helper()
-	s := &stage{fake: apitest.NewFake(), router: &fakeRouter{}, council: &fakeCouncil{}}
+	s := &stage{fake: apitest.NewFake(), router: &fakeRouter{}, council: &fakeQuorumAdmin{}}
 	s.fake.SetSnapshot(snap)
 	log := slog.New(slog.DiscardHandler)
 	a := apiserver.New(s.fake, s.fake, log)

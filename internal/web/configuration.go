@@ -27,11 +27,11 @@ type configurationData struct {
 	Here, There []configurationRow // configured on this node; on others only
 	Edit        bool               // services may be changed here, by this user
 	OSPF        bool               // scopes and areas have a meaning
-	Closed      bool // the user's role would allow editing, but the node does not
+	Closed      bool               // the user's role would allow editing, but the node does not
 }
 
 func (s *Server) configuration(v *visit) (page, error) {
-	d := configurationData{Snap: &v.snap, OSPF: hasOSPF(&v.snap), Edit: s.mayEdit(v), Closed: v.user.Role >= identity.Administrator && !s.opt.Terms.Edit}
+	d := configurationData{Snap: &v.snap, OSPF: hasOSPF(&v.snap), Edit: s.mayEdit(v), Closed: v.user.Role >= identity.Administrator && !s.opt.Settings.Edit}
 	groups := groupMarks(&v.snap)
 	for i := range v.snap.Services {
 		svc := &v.snap.Services[i]
@@ -54,7 +54,7 @@ func (s *Server) configuration(v *visit) (page, error) {
 
 // mayEdit reports whether the user may change services here.
 func (s *Server) mayEdit(v *visit) bool {
-	return v.user.Role >= identity.Administrator && s.opt.Terms.Edit
+	return v.user.Role >= identity.Administrator && s.opt.Settings.Edit
 }
 
 // Place is where the service is configured on this node, in short.

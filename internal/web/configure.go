@@ -25,7 +25,7 @@ type configureData struct {
 	Draft    api.Draft
 	Lines    []diffLine
 	Shown    string // digest of the old and new text of the diff in Lines
-	Anew     bool // the diff has changed since the user reviewed it
+	Anew     bool   // the diff has changed since the user reviewed it
 	Token    string
 	Versions []console.Version
 	Chosen   string // the selected version
@@ -37,7 +37,7 @@ type configureData struct {
 
 // configure shows the file of a service, or a draft for a new one.
 func (s *Server) configure(v *visit) (page, error) {
-	if !s.opt.Terms.Edit {
+	if !s.opt.Settings.Edit {
 		return page{}, apiserver.ErrNoEdit
 	}
 	d := configureData{Service: v.r.URL.Query().Get("service"), Delete: v.r.URL.Query().Get("delete") != "", Token: s.token(v.user)}
@@ -105,9 +105,9 @@ func (d *configureData) known(v *visit) bool {
 	return err == nil && svc.Local
 }
 
-// configureAnswer checks a submitted text, and saves it if the user has reviewed and confirmed it.
-func (s *Server) configureAnswer(v *visit) (page, error) {
-	if !s.opt.Terms.Edit {
+// configureSubmit checks a submitted text, and saves it if the user has reviewed and confirmed it.
+func (s *Server) configureSubmit(v *visit) (page, error) {
+	if !s.opt.Settings.Edit {
 		return page{}, apiserver.ErrNoEdit
 	}
 	if err := s.readForm(v); err != nil {
@@ -168,7 +168,7 @@ func (s *Server) undo(v *visit, service string, wasNew bool) (path string, err e
 
 // checkDraft asks srrd for the effects of the text. Errors in the text are shown, and do not fail the page.
 func (s *Server) checkDraft(v *visit, d *configureData, next string) error {
-	draft, err := ask(s, v, func(ctx context.Context) (api.Draft, error) {
+	draft, err := limited(s, v, func(ctx context.Context) (api.Draft, error) {
 		return client.Post[api.Draft](ctx, s.srrd, "drafts", api.File{Service: d.Service, Text: next})
 	})
 	var refusal *api.Refusal

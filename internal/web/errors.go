@@ -34,7 +34,7 @@ func (s *Server) failPage(w http.ResponseWriter, r *http.Request, err error) {
 	status := http.StatusInternalServerError
 	var refusal *api.Refusal
 	var tooLarge *http.MaxBytesError
-	var none *noAnswer
+	var none *noResponseError
 	var bad *invalidError
 	var known *api.Error // of srrd
 	switch {
@@ -87,7 +87,7 @@ func describe(status int, err error) failure {
 	case http.StatusForbidden:
 		f.Title = "Not allowed"
 		f.Advice = "If you need it, ask an administrator for that role. The request was written to the log."
-		if errors.Is(err, errForeign) {
+		if errors.Is(err, errCrossSite) {
 			f.Advice = "Open the console in its own tab and repeat the action there. If you did not intend this action, tell an administrator which site you were visiting."
 		}
 		if errors.Is(err, errToken) {
@@ -100,7 +100,7 @@ func describe(status int, err error) failure {
 	case http.StatusBadGateway:
 		f.Title, f.Advice = "Another node does not answer", "Nothing was done. The node's page shows its last known state. If the node is up, "+
 			"check that srrd is running there and that its console is reachable: journalctl -u srrd."
-		if none := (*noAnswer)(nil); errors.As(err, &none) && none.sent {
+		if none := (*noResponseError)(nil); errors.As(err, &none) && none.sent {
 			f.Advice = "Check whether the command took effect before you repeat it."
 		}
 	case http.StatusServiceUnavailable:

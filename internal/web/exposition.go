@@ -42,7 +42,7 @@ func (e *exposition) one(name, kind, help string, value float64, labels ...strin
 
 var labelEscaper = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 
-func truth(b bool) float64 {
+func boolValue(b bool) float64 {
 	if b {
 		return 1
 	}

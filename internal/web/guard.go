@@ -44,7 +44,7 @@ func (s *Server) guard(role identity.Role, next http.HandlerFunc) http.HandlerFu
 		r = r.WithContext(context.WithValue(r.Context(), visitKey{}, v))
 		user, err := s.admit(r, role)
 		if err != nil {
-			s.turnAway(w, r, user, err)
+			s.refuse(w, r, user, err)
 			return
 		}
 		r.Body = http.MaxBytesReader(w, r.Body, maxBodyBytes)
@@ -54,21 +54,21 @@ func (s *Server) guard(role identity.Role, next http.HandlerFunc) http.HandlerFu
 }
 
 var (
-	errStranger = errors.New("your browser presented neither a valid certificate of this cluster nor a session")
-	errForeign  = errors.New("the request comes from another site, or from a program without the header " + apiHeader + ": 1")
+	errUnauthenticated = errors.New("your browser presented neither a valid certificate of this cluster nor a session")
+	errCrossSite       = errors.New("the request comes from another site, or from a program without the header " + apiHeader + ": 1")
 )
 
 // admit authenticates and authorizes a request.
 func (s *Server) admit(r *http.Request, role identity.Role) (identity.User, error) {
 	if r.TLS == nil {
-		return identity.User{}, errStranger
+		return identity.User{}, errUnauthenticated
 	}
-	user, err := s.judge.User(r)
+	user, err := s.auth.User(r)
 	switch {
 	case err != nil:
-		return identity.User{}, fmt.Errorf("%w: %w", errStranger, err)
-	case foreign(r):
-		return user, errForeign
+		return identity.User{}, fmt.Errorf("%w: %w", errUnauthenticated, err)
+	case isCrossSite(r):
+		return user, errCrossSite
 	case role == identity.Nobody || user.Role < role:
 		return user, &forbidden{user, role}
 	}
@@ -85,15 +85,15 @@ func (f *forbidden) Error() string {
 	return fmt.Sprintf("%s is %s, and this needs %s", f.user.Name, article(f.user.Role.String()), article(f.needs.String()))
 }
 
-// turnAway sends and logs a refusal.
-func (s *Server) turnAway(w http.ResponseWriter, r *http.Request, user identity.User, err error) {
+// refuse sends and logs a refusal.
+func (s *Server) refuse(w http.ResponseWriter, r *http.Request, user identity.User, err error) {
 	if tell, untold := s.refusals.Take(time.Now()); tell {
 		s.log.Warn("refused a request to the console", "from", r.RemoteAddr, "to", r.Method+" "+api.Truncate(r.URL.Path, 64), "why", api.Truncate(err.Error(), 300), "untold", untold)
 	}
 	status := http.StatusForbidden
-	if errors.Is(err, errStranger) {
+	if errors.Is(err, errUnauthenticated) {
 		status = http.StatusUnauthorized
-		err = errStranger
+		err = errUnauthenticated
 	}
 	switch {
 	case isAPI(r):
@@ -106,7 +106,7 @@ func (s *Server) turnAway(w http.ResponseWriter, r *http.Request, user identity.
 		}
 		writeAPIError(w, status, e)
 	case status == http.StatusUnauthorized:
-		s.sendLogin(w, status, loginData{To: wayBack(r), Stranger: true})
+		s.sendLogin(w, status, loginData{To: returnPath(r), Stranger: true})
 	default:
 		s.errorPage(w, r, user, status, err)
 	}

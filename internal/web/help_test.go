@@ -270,7 +270,7 @@ func (s *site) begin(o console.Options) {
 func before(t testing.TB, o console.Options, who Identity) *Server {
 	t.Helper()
 	back := console.New(o)
-	return New(Options{Srrd: consoletest.Connect(t, back), Snapshot: o.Snapshot, Identity: who, Terms: back.Settings(), Log: o.Log})
+	return New(Options{Srrd: consoletest.Connect(t, back), Snapshot: o.Snapshot, Identity: who, Settings: back.Settings(), Log: o.Log})
 }
 
 // serve serves until the test ends.

@@ -74,7 +74,7 @@ func Run(ctx context.Context, log *slog.Logger) error {
 	if !terms.wait(ctx) || !newest.wait(ctx) {
 		return context.Cause(ctx)
 	}
-	s := New(Options{Srrd: srrd, Snapshot: func() api.Snapshot { return *newest.Load() }, Identity: store, Terms: *terms.Load(), Log: log})
+	s := New(Options{Srrd: srrd, Snapshot: func() api.Snapshot { return *newest.Load() }, Identity: store, Settings: *terms.Load(), Log: log})
 	go func() {
 		for range changed {
 			s.Changed()

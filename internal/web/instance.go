@@ -30,7 +30,7 @@ type instanceData struct {
 	Events  []api.Event
 	Status  *api.Output // from a one-time call
 	Live    *liveStatus // polled while the page has watchers
-	CanAsk  bool // its node is this one, or has a reachable console
+	CanAsk  bool        // its node is this one, or has a reachable console
 	Asked   bool        // another node was asked
 	Trouble string      // why it did not answer
 	Edit    bool        // this user may change its configuration here
@@ -54,7 +54,7 @@ func (s *Server) instance(v *visit) (page, error) {
 	}
 	d := instanceData{
 		instanceView: viewOf(svc, inst), Disk: diskOf(v, svc),
-		Service: svc, Node: n, Here: n.Self, Machine: machineOf(inst.State), CanAsk: answers(n),
+		Service: svc, Node: n, Here: n.Self, Machine: machineOf(inst.State), CanAsk: isQueryable(n),
 		Edit: svc.OwnFile && s.mayEdit(v),
 	}
 	d.Group = groupMarks(&v.snap)[svc.Group]
@@ -95,7 +95,7 @@ func (s *Server) instance(v *visit) (page, error) {
 // fillInstance requests the data that snapshots lack. Data that only another node has is no error.
 func (s *Server) fillInstance(v *visit, d *instanceData) (err error) {
 	if d.Service.Local {
-		e, err := ask(s, v, func(ctx context.Context) (api.Explain, error) { return s.srrd.Explain(ctx, unitWord(d.Service.Unit())) })
+		e, err := limited(s, v, func(ctx context.Context) (api.Explain, error) { return s.srrd.Explain(ctx, unitWord(d.Service.Unit())) })
 		if err == nil {
 			d.Explain = &e
 		} else if !errors.Is(err, api.ErrNotFound) {
@@ -111,14 +111,14 @@ func (s *Server) fillInstance(v *visit, d *instanceData) (err error) {
 		d.Live = s.statuses.last(keyOfStatus(d.Service.Name, d.Node, bearer), time.Now())
 	}
 	if !d.Here {
-		s.askThere(v, d)
+		s.queryRemote(v, d)
 		return nil
 	}
 	ofService := func(e *api.Event) bool { return e.Service == d.Service.Name }
 	if d.Events, err = s.latestEvents.newest(v.ctx, recentEvents, ofService); err != nil {
 		return err
 	}
-	d.Outputs, err = ask(s, v, func(ctx context.Context) ([]api.Output, error) {
+	d.Outputs, err = limited(s, v, func(ctx context.Context) ([]api.Output, error) {
 		return s.srrd.Outputs(ctx, d.Service.Name, "")
 	})
 	if err != nil && !errors.Is(err, api.ErrNotFound) {
@@ -127,23 +127,23 @@ func (s *Server) fillInstance(v *visit, d *instanceData) (err error) {
 	if asked || d.Live != nil { // shown in its own section
 		d.Outputs = slices.DeleteFunc(slices.Clone(d.Outputs), func(o api.Output) bool { return o.Primitive == "status" })
 	}
-	d.Checks, err = ask(s, v, func(ctx context.Context) ([]api.CheckRun, error) { return s.srrd.CheckRuns(ctx, d.Service.Name) })
+	d.Checks, err = limited(s, v, func(ctx context.Context) ([]api.CheckRun, error) { return s.srrd.CheckRuns(ctx, d.Service.Name) })
 	if err != nil && !errors.Is(err, api.ErrNotFound) {
 		return err
 	}
 	if !asked {
 		return nil
 	}
-	out, err := ask(s, v, func(ctx context.Context) (api.Output, error) { return s.srrd.Status(ctx, d.Service.Name) })
+	out, err := limited(s, v, func(ctx context.Context) (api.Output, error) { return s.srrd.Status(ctx, d.Service.Name) })
 	if err == nil {
 		d.Status = &out
 	}
 	return err
 }
 
-// askThere requests the primitives' output and other local data from the instance's node, if the user has asked for
+// queryRemote requests the primitives' output and other local data from the instance's node, if the user has asked for
 // them.
-func (s *Server) askThere(v *visit, d *instanceData) {
+func (s *Server) queryRemote(v *visit, d *instanceData) {
 	q := v.r.URL.Query()
 	d.Asked = d.CanAsk && (q.Get("outputs") != "" || q.Get("status") != "")
 	if !d.Asked {
@@ -159,7 +159,7 @@ func (s *Server) askThere(v *visit, d *instanceData) {
 	}
 	outputs, failed := fetch[[]api.Output](s, v, d.Node, "outputs", of)
 	checks, unchecked := fetch[[]api.CheckRun](s, v, d.Node, "checks", of)
-	events, unheard := s.eventsThere(v, d.Node, api.EventQuery{Service: d.Service.Name, Limit: recentEvents})
+	events, unheard := s.remoteEvents(v, d.Node, api.EventQuery{Service: d.Service.Name, Limit: recentEvents})
 	slices.Reverse(events)
 	d.Outputs, d.Checks, d.Events = outputs, checks, events
 	if err = cmp.Or(err, failed, unchecked, unheard); err != nil {

@@ -10,34 +10,34 @@ import (
 const (
 	// maxConnections bounds concurrent connections; further ones are closed.
 	maxConnections = 512
-	// maxOfOne bounds the connections of one address (for IPv6 a /64), so that one host cannot lock out the others.
-	maxOfOne = 128
-	// modest is the need of one browser. A quota admits a quarter more for clients below it; otherwise three or four
+	// maxPerClient bounds the connections of one address (for IPv6 a /64), so that one host cannot lock out the others.
+	maxConnectionsPerClient = 128
+	// browserNeed is the need of one browser. A quota admits a quarter more for clients below it; otherwise three or four
 	// clients at their limit would lock out all others.
-	modest = 8
+	browserNeed = 8
 )
 
-// tally limits concurrent use, in total and per client.
-type tally struct {
-	max, maxOfOne int
+// quota limits concurrent use, in total and per client.
+type quota struct {
+	max, maxPerClient int
 
 	mu  sync.Mutex
 	all int
 	of  map[string]int
 }
 
-func newTally(most, ofOne int) *tally {
-	return &tally{max: most, maxOfOne: ofOne, of: map[string]int{}}
+func newQuota(most, ofOne int) *quota {
+	return &quota{max: most, maxPerClient: ofOne, of: map[string]int{}}
 }
 
-func (t *tally) enter(who string) bool {
+func (t *quota) enter(who string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	most := t.max
-	if t.of[who] < modest {
+	if t.of[who] < browserNeed {
 		most += t.max / 4
 	}
-	if t.all >= most || t.of[who] >= t.maxOfOne {
+	if t.all >= most || t.of[who] >= t.maxPerClient {
 		return false
 	}
 	t.all++
@@ -45,7 +45,7 @@ func (t *tally) enter(who string) bool {
 	return true
 }
 
-func (t *tally) leave(who string) {
+func (t *quota) leave(who string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.all--
@@ -57,11 +57,11 @@ func (t *tally) leave(who string) {
 // connLimit counts connections.
 type connLimit struct {
 	net.Listener
-	*tally
+	*quota
 }
 
 func newConnLimit(l net.Listener) *connLimit {
-	return &connLimit{l, newTally(maxConnections, maxOfOne)}
+	return &connLimit{l, newQuota(maxConnections, maxConnectionsPerClient)}
 }
 
 func (d *connLimit) Accept() (net.Conn, error) {

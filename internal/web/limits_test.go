@@ -22,7 +22,7 @@ import (
 func TestOneHostLocksOutNobodyElse(t *testing.T) {
 	s := newSite(t)
 	address := strings.TrimPrefix(s.url, "https://")
-	for range 3 * maxOfOne {
+	for range 3 * maxConnectionsPerClient {
 		c, err := (&net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 66)}}).DialContext(t.Context(), "tcp", address)
 		if err != nil {
 			t.Fatal(err)
@@ -39,7 +39,7 @@ func TestOneHostLocksOutNobodyElse(t *testing.T) {
 // TestDoorCounts: who goes leaves a place, and all of a /64 are one.
 func TestDoorCounts(t *testing.T) {
 	d := newConnLimit(nil)
-	for range maxOfOne {
+	for range maxConnectionsPerClient {
 		if !d.enter(console.Origin("[2001:db8::1]:9").String()) {
 			t.Fatal("refused too early")
 		}
@@ -173,7 +173,7 @@ func TestSlowStrangersTakeNoPlace(t *testing.T) {
 	o := s.back
 	o.Enrol = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = io.Copy(w, r.Body) })
 	s.begin(o)
-	for range maxQuestions {
+	for range maxSlowRequests {
 		if _, err := io.WriteString(s.raw("viewer"), "POST /api/v1/enrol HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\n{"); err != nil {
 			t.Fatal(err)
 		}
@@ -191,9 +191,9 @@ func TestSlowStrangersTakeNoPlace(t *testing.T) {
 // TestFullSharesLeaveRoom: a few clients that take all that they get lock out nobody else.
 func TestFullSharesLeaveRoom(t *testing.T) {
 	s := New(Options{})
-	for what, places := range map[string]*tally{"connection": newConnLimit(nil).tally, "request": s.requests, "request without a certificate": s.strangers} {
+	for what, places := range map[string]*quota{"connection": newConnLimit(nil).quota, "request": s.requests, "request without a certificate": s.anonymous} {
 		for client := range 12 {
-			for range places.maxOfOne {
+			for range places.maxPerClient {
 				places.enter(fmt.Sprint(client))
 			}
 		}

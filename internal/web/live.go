@@ -15,7 +15,7 @@ type pace uint8
 const (
 	still       pace = iota // never: it is the result of a one-time request
 	onChange                // when the cluster changes
-	everySecond // also periodically, for data outside the snapshot
+	everySecond             // also periodically, for data outside the snapshot
 )
 
 const (
@@ -56,8 +56,8 @@ type liveView struct {
 	watchers int
 	pace     pace
 	now      cutParts
-	whole    []byte // the current page as a message; nil: not encoded yet
-	step     []byte // the delta from before, as a message; nil: only whole applies
+	whole    []byte        // the current page as a message; nil: not encoded yet
+	step     []byte        // the delta from before, as a message; nil: only whole applies
 	before   string        // hash
 	next     chan struct{} // closed when now is replaced
 }
@@ -163,9 +163,9 @@ func (l *live) each(ctx context.Context, k liveKey, seen string, send func([]byt
 	v := l.enter(k)
 	defer l.leave(k)
 	for {
-		msg, hash, next := l.news(v, seen)
+		msg, hash, next := l.update(v, seen)
 		if msg != nil {
-			if err := l.turn(ctx, len(msg)); err != nil {
+			if err := l.throttle(ctx, len(msg)); err != nil {
 				return nil // the watcher is gone
 			}
 			if err := send(msg); err != nil {
@@ -181,8 +181,8 @@ func (l *live) each(ctx context.Context, k liveKey, seen string, send func([]byt
 	}
 }
 
-// turn waits until size bytes may be sent.
-func (l *live) turn(ctx context.Context, size int) error {
+// throttle waits until size bytes may be sent.
+func (l *live) throttle(ctx context.Context, size int) error {
 	wait := l.reserve(time.Now(), size)
 	if wait <= 0 {
 		return ctx.Err()
@@ -225,8 +225,8 @@ func (l *live) gap() time.Duration {
 	return gap
 }
 
-// news returns the update for a watcher whose page has the hash seen.
-func (l *live) news(v *liveView, seen string) (msg []byte, hash string, next <-chan struct{}) {
+// update returns the update for a watcher whose page has the hash seen.
+func (l *live) update(v *liveView, seen string) (msg []byte, hash string, next <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch {

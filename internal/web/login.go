@@ -26,8 +26,8 @@ type loginData struct {
 	To       string // the path to return to
 	Ticket   string // from a page of another node, where the user is logged in
 	Name     string // the user name in the ticket
-	Stranger bool // the page replaces one that needs authentication
-	Out      bool // the user has just logged out
+	Stranger bool   // the page replaces one that needs authentication
+	Out      bool   // the user has just logged out
 	Refused  string
 	Style    string
 }
@@ -36,22 +36,22 @@ func (s *Server) loginPage(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	d := loginData{To: local(q.Get("to")), Out: q.Get("out") != "", Ticket: q.Get("ticket")}
 	if d.Name = login.TicketOf(d.Ticket); d.Name != "" {
-		s.arrive(w, r, d)
+		s.handleTicket(w, r, d)
 		return
 	}
 	s.sendLogin(w, http.StatusOK, d)
 }
 
-// arrive handles a link with a ticket from another node's page. Browsers withhold our cookie on cross-site navigation,
+// handleTicket handles a link with a ticket from another node's page. Browsers withhold our cookie on cross-site navigation,
 // so the page is reloaded first. An existing session continues. Otherwise the user must confirm, so that following a
 // link never logs a user in under another name.
-func (s *Server) arrive(w http.ResponseWriter, r *http.Request, d loginData) {
+func (s *Server) handleTicket(w http.ResponseWriter, r *http.Request, d loginData) {
 	switch r.Header.Get("Sec-Fetch-Site") {
 	case "cross-site", "same-site":
 		w.Header().Set("Refresh", "0")
 	default:
 		ctx := context.WithValue(r.Context(), visitKey{}, &visit{as: console.BearerOf(r)})
-		if _, err := s.judge.User(r.WithContext(ctx)); err == nil {
+		if _, err := s.auth.User(r.WithContext(ctx)); err == nil {
 			http.Redirect(w, r, d.To, http.StatusSeeOther)
 			return
 		}
@@ -117,8 +117,8 @@ func setSession(w http.ResponseWriter, secret string, maxAge int) {
 	})
 }
 
-// wayBack returns the path to redirect to after the login.
-func wayBack(r *http.Request) string {
+// returnPath returns the path to redirect to after the login.
+func returnPath(r *http.Request) string {
 	if r.Method != http.MethodGet {
 		return "/"
 	}

@@ -48,7 +48,7 @@ func (s *Server) lsdb(v *visit) (page, error) {
 	if n, err := v.snap.FindNode(d.Query.Advertiser); err == nil {
 		d.Query.Advertiser = n.RouterID.String()
 	}
-	all, err := ask(s, v, func(ctx context.Context) ([]api.LSA, error) { return s.srrd.LSDB(ctx, d.Query) })
+	all, err := limited(s, v, func(ctx context.Context) ([]api.LSA, error) { return s.srrd.LSDB(ctx, d.Query) })
 	if err != nil {
 		return page{}, err
 	}

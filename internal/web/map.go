@@ -100,7 +100,7 @@ func (s *Server) networkMap(v *visit) (page, error) {
 	if err != nil {
 		return page{}, err
 	}
-	survey, err := ask(s, v, func(ctx context.Context) (api.Survey, error) {
+	survey, err := limited(s, v, func(ctx context.Context) (api.Survey, error) {
 		return client.Post[api.Survey](ctx, s.srrd, "console/survey", console.Ways{From: from, To: to})
 	})
 	if err != nil {

@@ -56,13 +56,13 @@ func (s *Server) processMetrics(ctx context.Context, e *exposition) {
 
 func nodeMetrics(e *exposition, s *api.Snapshot) {
 	e.one("srr_snapshot_timestamp_seconds", "gauge", "Time of the state snapshot from which these metrics are taken.", seconds(s.At))
-	e.one("srr_medium_up", "gauge", "Whether this node receives the state of other nodes.", truth(s.Medium.State == api.MediumUp), "kind", s.Medium.Kind)
+	e.one("srr_medium_up", "gauge", "Whether this node receives the state of other nodes.", boolValue(s.Medium.State == api.MediumUp), "kind", s.Medium.Kind)
 	e.one("srr_full_neighbors", "gauge", "OSPF neighbors of this node that are Full.", float64(len(s.Medium.Neighbors)))
-	e.one("srr_gate_open", "gauge", "Whether this node may start services.", truth(s.Gate.State == api.GateOpen))
+	e.one("srr_gate_open", "gauge", "Whether this node may start services.", boolValue(s.Gate.State == api.GateOpen))
 	e.family("srr_node_up", "gauge", "Whether a node is reachable and its daemon responds, as seen from this node.")
 	for i := range s.Nodes {
 		n := &s.Nodes[i]
-		e.sample("srr_node_up", truth(n.State == api.NodeUp), "router_id", n.RouterID.String(), "peer", n.Title())
+		e.sample("srr_node_up", boolValue(n.State == api.NodeUp), "router_id", n.RouterID.String(), "peer", n.Title())
 	}
 	e.family("srr_node_flag", "gauge", "Flags that a node reports: drained, maintenance, cut off, …; 1 for each.")
 	for i := range s.Nodes {
@@ -78,13 +78,13 @@ func quorumMetrics(e *exposition, q *api.Quorum, now time.Time) {
 	if q == nil {
 		return
 	}
-	e.one("srr_quorum_reached", "gauge", "Whether this node has quorum; strict services cannot run here without it.", truth(q.Reached))
+	e.one("srr_quorum_reached", "gauge", "Whether this node has quorum; strict services cannot run here without it.", boolValue(q.Reached))
 	e.one("srr_voters", "gauge", "Voters in the voter set.", float64(len(q.Voters)))
 	e.one("srr_voters_needed", "gauge", "Voters that make a majority.", float64(len(q.Voters)/2+1))
 	e.one("srr_voters_usable", "gauge", "Voters that respond to this node and whose votes count.", float64(q.Healthy()))
 	e.family("srr_voter_answers", "gauge", "Whether a voter responds to this node and its vote counts.")
 	for i := range q.Voters {
-		e.sample("srr_voter_answers", truth(q.Voters[i].Fault == ""), "voter", q.Voters[i].Name)
+		e.sample("srr_voter_answers", boolValue(q.Voters[i].Fault == ""), "voter", q.Voters[i].Name)
 	}
 	e.family("srr_voter_round_trip_seconds", "gauge", "Round-trip time of a voter's last response.")
 	for i := range q.Voters {
@@ -212,7 +212,7 @@ func serviceMetrics(e *exposition, s *api.Snapshot) {
 	e.family("srr_service_stopped", "gauge", "Whether an operator stopped a service, or its group.")
 	for i := range s.Units {
 		for _, name := range s.Units[i].Members {
-			e.sample("srr_service_stopped", truth(s.Units[i].Stopped()), "service", name)
+			e.sample("srr_service_stopped", boolValue(s.Units[i].Stopped()), "service", name)
 		}
 	}
 	e.family("srr_unit_eligible", "gauge", "Nodes eligible to run a service or group; with 1, no failover is possible; NaN if not configured on this node.")
@@ -226,7 +226,7 @@ func serviceMetrics(e *exposition, s *api.Snapshot) {
 	}
 	e.family("srr_unit_stopped", "gauge", "Whether an operator stopped a service or group.")
 	for i := range s.Units {
-		e.sample("srr_unit_stopped", truth(s.Units[i].Stopped()), "unit", s.Units[i].Word())
+		e.sample("srr_unit_stopped", boolValue(s.Units[i].Stopped()), "unit", s.Units[i].Word())
 	}
 }
 
@@ -282,7 +282,7 @@ func instanceMetrics(e *exposition, s *api.Snapshot) {
 	e.family("srr_address_announced", "gauge", "Whether this node announces an address of a service.")
 	for _, i := range all {
 		for _, a := range i.Addresses {
-			e.sample("srr_address_announced", truth(a.Announced), "service", i.svc.Name, "address", a.Address)
+			e.sample("srr_address_announced", boolValue(a.Announced), "service", i.svc.Name, "address", a.Address)
 		}
 	}
 }

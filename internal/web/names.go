@@ -24,7 +24,7 @@ type names struct {
 
 type named struct {
 	at, as string    // as in the record, and as in the certificate
-	sure   bool // the console has answered
+	sure   bool      // the console has answered
 	until  time.Time // when to query again, since certificates are renewed
 }
 
@@ -43,13 +43,13 @@ func anonymous(c *tls.Config) *tls.Config {
 
 // follow queries the consoles in turn until ctx ends.
 func (n *names) follow(ctx context.Context, snapshot func() api.Snapshot) {
-	n.look(ctx, snapshot())
+	n.refresh(ctx, snapshot())
 	for range clock.Every(ctx, namesEvery) {
-		n.look(ctx, snapshot())
+		n.refresh(ctx, snapshot())
 	}
 }
 
-func (n *names) look(ctx context.Context, snap api.Snapshot) {
+func (n *names) refresh(ctx context.Context, snap api.Snapshot) {
 	known := map[routerid.ID]named{} // drops nodes that have left
 	for i := range snap.Nodes {
 		o := &snap.Nodes[i]
@@ -58,7 +58,7 @@ func (n *names) look(ctx context.Context, snap api.Snapshot) {
 		}
 		k := n.known(o.RouterID)
 		if now := time.Now(); o.State == api.NodeUp && (k.at != o.Console || now.After(k.until)) {
-			k = n.ask(ctx, o, k, now)
+			k = n.query(ctx, o, k, now)
 		}
 		known[o.RouterID] = k
 	}
@@ -73,8 +73,8 @@ func (n *names) known(id routerid.ID) named {
 	return n.of[id]
 }
 
-// ask fetches a console's certificate. On failure the previous name is kept.
-func (n *names) ask(ctx context.Context, o *api.Node, before named, now time.Time) named {
+// query fetches a console's certificate. On failure the previous name is kept.
+func (n *names) query(ctx context.Context, o *api.Node, before named, now time.Time) named {
 	ctx, cancel := context.WithTimeout(ctx, namesTimeout)
 	defer cancel()
 	c, err := (&tls.Dialer{Config: n.config(o.RouterID)}).DialContext(ctx, "tcp", o.Console)

@@ -13,7 +13,7 @@ import (
 func TestConsolesAreCalledByTheirCertificates(t *testing.T) {
 	p := identitytest.New(t, "prod")
 	n1, n2 := members(t, p)
-	d := doors{site: n1.site, T: t, pki: p}
+	d := entryPoints{site: n1.site, T: t, pki: p}
 	admin := d.client(p.User("anna", identity.Administrator))
 	name := func(m *member) string {
 		return strings.Replace(m.url, "127.0.0.1", m.fake.Snapshot().Node+".localhost", 1)

@@ -112,7 +112,7 @@ func (s *Server) node(v *visit) (page, error) {
 	live := onChange
 	if n.Self && v.r.URL.Query().Get("doctor") != "" {
 		d.Asked, live = true, still
-		if d.Checks, err = ask(s, v, s.srrd.Doctor); err != nil {
+		if d.Checks, err = limited(s, v, s.srrd.Doctor); err != nil {
 			return page{}, err
 		}
 	}

@@ -10,7 +10,7 @@ import (
 
 // unread is the answer to a client that reads nothing until the end.
 type unread struct {
-	discardAnswer
+	discardResponse
 	status chan<- int
 	end    <-chan struct{}
 }
@@ -24,7 +24,7 @@ func (u unread) WriteHeader(status int) {
 // revoked, or from enrolling.
 func TestUnreadAnswersTakeNoPlace(t *testing.T) {
 	h, status := newSite(t).server.handler(), make(chan int)
-	for i := range maxQuestions + 1 {
+	for i := range maxSlowRequests + 1 {
 		go h.ServeHTTP(unread{status: status, end: t.Context().Done()}, httptest.NewRequestWithContext(t.Context(), http.MethodGet, identity.CRLPath, nil))
 		if got := <-status; got != http.StatusNotFound { // this srrd has no lists
 			t.Errorf("request %d: %d", i, got)

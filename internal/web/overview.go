@@ -64,7 +64,7 @@ type overviewData struct {
 type problemRow struct {
 	api.Problem
 	ID, Class, Link string
-	Do              *verbLink // the advised action, if the console offers it
+	Do              *verbLink  // the advised action, if the console offers it
 	Group           *groupMark // if it is about one
 }
 
@@ -75,7 +75,7 @@ type serviceRow struct {
 	ID        string
 	Service   *api.Service
 	Group     *groupMark // nil: it is in none
-	Unit      string // as api.Unit.Word returns it
+	Unit      string     // as api.Unit.Word returns it
 	Running   []*api.Instance
 	Moving    []*api.Instance // starting or stopping
 	Elsewhere []chip

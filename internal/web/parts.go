@@ -45,7 +45,7 @@ func partID(words ...string) string {
 // cutParts is the main content of a page, split into its parts.
 type cutParts struct {
 	whole []byte
-	frame string // digest of the text between the parts, and of their order
+	frame string            // digest of the text between the parts, and of their order
 	parts map[string]string // by id
 	hash  string            // of everything
 }

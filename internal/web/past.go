@@ -35,7 +35,7 @@ type pastService struct {
 	Name  string
 	Chips []chip
 	Since time.Time // when the running instance started
-	Why   string // the cause of that start
+	Why   string    // the cause of that start
 	Class string
 }
 
@@ -95,7 +95,7 @@ func (s *Server) pasts(v *visit, d *pastData) []api.Past {
 func (s *Server) pastOf(v *visit, n *api.Node, at time.Time) (api.Past, error) {
 	switch {
 	case n.Self:
-		return ask(s, v, func(ctx context.Context) (api.Past, error) { return s.srrd.Past(ctx, at) })
+		return limited(s, v, func(ctx context.Context) (api.Past, error) { return s.srrd.Past(ctx, at) })
 	case n.State == api.NodeDown:
 		return api.Past{}, errors.New("it cannot be reached now")
 	}

@@ -28,9 +28,9 @@ import (
 // types are passed through, and none of its other headers.
 
 const (
-	// carryTimeout exceeds the time that another node takes for a command.
-	carryTimeout = 15 * time.Second
-	maxReply     = 1 << 20
+	// forwardTimeout exceeds the time that another node takes for a command.
+	forwardTimeout = 15 * time.Second
+	maxReply       = 1 << 20
 )
 
 // client has srrd forward requests to another node.
@@ -52,13 +52,13 @@ func bearerOf(r *http.Request) string {
 // commandTimeout is how long another node may take to respond to a command.
 func commandTimeout(verb api.Verb) time.Duration {
 	if verb == api.ReloadConfig {
-		return carryTimeout + api.DeactivationWait
+		return forwardTimeout + api.DeactivationWait
 	}
-	return carryTimeout
+	return forwardTimeout
 }
 
-// carry forwards a command to another node.
-func (s *Server) carry(v *visit, n *api.Node, req api.Request) (api.Reply, error) {
+// forwardCommand forwards a command to another node.
+func (s *Server) forwardCommand(v *visit, n *api.Node, req api.Request) (api.Reply, error) {
 	var reply api.Reply
 	body, err := json.Marshal(req)
 	if err != nil {
@@ -95,8 +95,8 @@ func fetchBy[T any](s *Server, v *visit, n *api.Node, path string, q url.Values,
 	if n.Console == "" {
 		return answer, errors.New("it has no console to query")
 	}
-	return ask(s, v, func(ctx context.Context) (T, error) {
-		ctx, cancel := context.WithTimeout(ctx, carryTimeout)
+	return limited(s, v, func(ctx context.Context) (T, error) {
+		ctx, cancel := context.WithTimeout(ctx, forwardTimeout)
 		defer cancel()
 		to := url.URL{Scheme: "https", Host: n.Console, Path: "/" + api.Version + "/" + path, RawQuery: q.Encode()}
 		out, err := http.NewRequestWithContext(ctx, http.MethodGet, to.String(), nil)
@@ -140,7 +140,7 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
 	case needs == identity.Nobody:
 		err = fmt.Errorf("no path %q of the API: %w", api.Truncate(path, 64), api.ErrNotFound)
 	case v.user.Role < needs:
-		s.turnAway(w, r, v.user, &forbidden{v.user, needs})
+		s.refuse(w, r, v.user, &forbidden{v.user, needs})
 		return
 	case needs > identity.Operator:
 		writeAPIError(w, http.StatusForbidden, api.Error{
@@ -197,7 +197,7 @@ func (s *Server) relay(w http.ResponseWriter, r *http.Request, on relay) {
 		_ = rc.SetReadDeadline(time.Time{})
 		_ = rc.SetWriteDeadline(time.Time{})
 	}
-	proxy.ServeHTTP(&piecewise{w, rc, http.Header{}}, r)
+	proxy.ServeHTTP(&deadlineWriter{w, rc, http.Header{}}, r)
 }
 
 // dataOnly accepts only the API's content types, and strips the headers with which another node could act in this one's
@@ -208,11 +208,11 @@ func dataOnly(resp *http.Response) error {
 		return fmt.Errorf("the response (%s, %.80q) is not an API response", resp.Status, resp.Header.Get("Content-Type"))
 	}
 	resp.Header.Set("Content-Type", kind)
-	return bare(resp)
+	return stripHeaders(resp)
 }
 
-// bare strips all headers but Content-Type and Retry-After.
-func bare(resp *http.Response) error {
+// stripHeaders strips all headers but Content-Type and Retry-After.
+func stripHeaders(resp *http.Response) error {
 	header := http.Header{"Content-Type": resp.Header["Content-Type"]}
 	if wait := resp.Header.Get("Retry-After"); wait != "" {
 		header.Set("Retry-After", wait)
@@ -221,8 +221,8 @@ func bare(resp *http.Response) error {
 	return nil
 }
 
-// piecewise applies a deadline to each write instead of the whole response, which may be a stream.
-type piecewise struct {
+// deadlineWriter applies a deadline to each write instead of the whole response, which may be a stream.
+type deadlineWriter struct {
 	http.ResponseWriter
 	rc *http.ResponseController
 	// header is a separate map for the proxy. It copies the headers of interim (1xx) responses and trailers there
@@ -231,28 +231,28 @@ type piecewise struct {
 }
 
 // Header implements http.ResponseWriter.
-func (p *piecewise) Header() http.Header { return p.header }
+func (p *deadlineWriter) Header() http.Header { return p.header }
 
 // WriteHeader sends only the final response's header.
-func (p *piecewise) WriteHeader(status int) {
+func (p *deadlineWriter) WriteHeader(status int) {
 	if status >= http.StatusOK {
 		maps.Copy(p.ResponseWriter.Header(), p.header)
 		p.ResponseWriter.WriteHeader(status)
 	}
 }
 
-// pieceTimeout is how long a client may take to read one write.
-const pieceTimeout = 10 * time.Second
+// writeTimeout is how long a client may take to read one write.
+const writeTimeout = 10 * time.Second
 
-func (p *piecewise) timed(write func() error) error {
-	_ = p.rc.SetWriteDeadline(time.Now().Add(pieceTimeout))
+func (p *deadlineWriter) timed(write func() error) error {
+	_ = p.rc.SetWriteDeadline(time.Now().Add(writeTimeout))
 	err := write()
 	_ = p.rc.SetWriteDeadline(time.Time{}) // HTTP/2 would end a silent stream
 	return err
 }
 
 // Write implements io.Writer.
-func (p *piecewise) Write(b []byte) (n int, err error) {
+func (p *deadlineWriter) Write(b []byte) (n int, err error) {
 	err = p.timed(func() error {
 		n, err = p.ResponseWriter.Write(b)
 		return err
@@ -261,4 +261,4 @@ func (p *piecewise) Write(b []byte) (n int, err error) {
 }
 
 // FlushError is called by http.ResponseController.
-func (p *piecewise) FlushError() error { return p.timed(p.rc.Flush) }
+func (p *deadlineWriter) FlushError() error { return p.timed(p.rc.Flush) }

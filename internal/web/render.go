@@ -55,7 +55,7 @@ type frame struct {
 	At            time.Time
 	Took          time.Duration
 	Version       string
-	Style, Script string // asset paths
+	Style, Script string    // asset paths
 	LogOut        string    // token of the form that ends the session; "": there is none
 	Ends          time.Time // the expiry of the user's certificate, if that is soon
 }
@@ -187,16 +187,16 @@ func (s *Server) mainPart(ctx context.Context, k liveKey) (mainResult, error) {
 	if r.URL.Host != "" {
 		return out, errNoPage
 	}
-	s.pages.ServeHTTP(discardAnswer{}, r)
+	s.pages.ServeHTTP(discardResponse{}, r)
 	if out.main == nil {
 		return out, errNoPage
 	}
 	return out, nil
 }
 
-// discardAnswer discards the mux's own responses, such as 404.
-type discardAnswer struct{}
+// discardResponse discards the mux's own responses, such as 404.
+type discardResponse struct{}
 
-func (discardAnswer) Header() http.Header         { return http.Header{} }
-func (discardAnswer) Write(b []byte) (int, error) { return len(b), nil }
-func (discardAnswer) WriteHeader(int)             {}
+func (discardResponse) Header() http.Header         { return http.Header{} }
+func (discardResponse) Write(b []byte) (int, error) { return len(b), nil }
+func (discardResponse) WriteHeader(int)             {}

@@ -37,17 +37,17 @@ var pageRoutes = []pageRoute{
 	{"GET /availability", identity.Viewer, (*Server).availability},
 	{"GET /configuration", identity.Viewer, (*Server).configuration},
 	{"GET /configure", identity.Administrator, (*Server).configure},
-	{"POST /configure", identity.Administrator, (*Server).configureAnswer},
+	{"POST /configure", identity.Administrator, (*Server).configureSubmit},
 	{"GET /information", identity.Viewer, (*Server).information},
 	{"GET /routing", identity.Operator, (*Server).routing},
-	{"POST /routing", identity.Operator, (*Server).routingAnswer},
+	{"POST /routing", identity.Operator, (*Server).routingSubmit},
 	{"POST /routing/set", identity.Administrator, (*Server).routingSet},
 	{"GET /what-if", identity.Operator, (*Server).future},
-	{"POST /what-if", identity.Operator, (*Server).futureAnswer},
+	{"POST /what-if", identity.Operator, (*Server).whatIfSubmit},
 	{"GET /act", identity.Operator, (*Server).confirm},
 	{"POST /act", identity.Operator, (*Server).act},
 	{"GET /admin", identity.Administrator, (*Server).adminForm},
-	{"POST /admin", identity.Administrator, (*Server).adminAnswer},
+	{"POST /admin", identity.Administrator, (*Server).adminSubmit},
 }
 
 // route is a handler with its minimum role.
@@ -73,7 +73,7 @@ func (s *Server) routes() []route {
 	}
 	for _, a := range s.api.Routes() {
 		handle := a.Handle
-		if !here[a.Pattern] {
+		if !localRoutes[a.Pattern] {
 			handle = s.pass
 		}
 		if a.Pattern == "GET /v1/watch" || a.Pattern == "GET /v1/events" {
@@ -113,12 +113,12 @@ func (s *Server) openRoutes() []route {
 		{"POST /login", identity.Nobody, s.logIn},
 		{"GET " + assetPath("srr.css"), identity.Nobody, serveAsset("srr.css")},
 		{"GET " + assetPath("srr.svg"), identity.Nobody, serveAsset("srr.svg")},
-		{"POST " + enrol.Path, identity.Nobody, s.few(maxOpenBody)},
-		{"GET " + identity.CRLPath, identity.Nobody, s.few(maxOpenBody)},
-		{"POST " + identity.CRLPath, identity.Nobody, s.few(maxOpenBody)},
-		{"POST " + identity.RenewPath, identity.Nobody, s.few(maxOpenBody)},
-		{"POST " + identity.ConsolePath, identity.Nobody, s.forNodes(s.few(maxOpenBody))},
-		{"POST " + console.SessionsPath, identity.Nobody, s.forNodes(s.few(maxBodyBytes))},
+		{"POST " + enrol.Path, identity.Nobody, s.limitAnonymous(maxOpenBody)},
+		{"GET " + identity.CRLPath, identity.Nobody, s.limitAnonymous(maxOpenBody)},
+		{"POST " + identity.CRLPath, identity.Nobody, s.limitAnonymous(maxOpenBody)},
+		{"POST " + identity.RenewPath, identity.Nobody, s.limitAnonymous(maxOpenBody)},
+		{"POST " + identity.ConsolePath, identity.Nobody, s.forNodes(s.limitAnonymous(maxOpenBody))},
+		{"POST " + console.SessionsPath, identity.Nobody, s.forNodes(s.limitAnonymous(maxBodyBytes))},
 	}
 }
 
@@ -126,8 +126,8 @@ func (s *Server) openRoutes() []route {
 func open(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		setHeaders(w.Header())
-		if foreign(r) {
-			writeAPIError(w, http.StatusForbidden, api.Error{Kind: api.KindForbidden, Text: errForeign.Error()})
+		if isCrossSite(r) {
+			writeAPIError(w, http.StatusForbidden, api.Error{Kind: api.KindForbidden, Text: errCrossSite.Error()})
 			return
 		}
 		r.Body = http.MaxBytesReader(w, r.Body, maxBodyBytes)
@@ -149,10 +149,10 @@ func readBody(w http.ResponseWriter, r *http.Request) bool {
 // maxOpenBody bounds an enrolment request, which has about 1 kB.
 const maxOpenBody = 4 << 10
 
-// few passes requests of unauthenticated clients to srrd, a few at a time. A slow client holds no slot while it sends
+// limitAnonymous passes requests of unauthenticated clients to srrd, a few at a time. A slow client holds no slot while it sends
 // or reads.
-func (s *Server) few(maxBody int64) http.HandlerFunc {
-	srrd := inTurn{s.opt.Srrd, make(chan struct{}, maxQuestions)}
+func (s *Server) limitAnonymous(maxBody int64) http.HandlerFunc {
+	srrd := queuedTransport{s.opt.Srrd, make(chan struct{}, maxSlowRequests)}
 	return func(w http.ResponseWriter, r *http.Request) {
 		r.Body = http.MaxBytesReader(w, r.Body, maxBody)
 		if readBody(w, r) {
@@ -161,15 +161,15 @@ func (s *Server) few(maxBody int64) http.HandlerFunc {
 	}
 }
 
-// inTurn queues requests for a slot, which they hold until their response begins. Refusing them would give all slots to
+// queuedTransport queues requests for a slot, which they hold until their response begins. Refusing them would give all slots to
 // the most frequent client. The per-client quotas bound the queue.
-type inTurn struct {
+type queuedTransport struct {
 	next   http.RoundTripper
 	places chan struct{}
 }
 
 // RoundTrip implements http.RoundTripper.
-func (t inTurn) RoundTrip(r *http.Request) (*http.Response, error) {
+func (t queuedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	select {
 	case t.places <- struct{}{}:
 		defer func() { <-t.places }()

@@ -47,8 +47,8 @@ func (s *Server) routing(v *visit) (page, error) {
 	return page{Title: "Routing daemons", Name: "routing", Data: d, Help: "routing"}, nil
 }
 
-// routingAnswer runs a show command. It is a POST, so that a link cannot trigger it.
-func (s *Server) routingAnswer(v *visit) (page, error) {
+// routingSubmit runs a show command. It is a POST, so that a link cannot trigger it.
+func (s *Server) routingSubmit(v *visit) (page, error) {
 	if err := s.readForm(v); err != nil {
 		return page{}, err
 	}
@@ -56,7 +56,7 @@ func (s *Server) routingAnswer(v *visit) (page, error) {
 		Daemons: console.Daemons, Daemon: v.r.PostForm.Get("daemon"), Command: strings.TrimSpace(v.r.PostForm.Get("command")),
 		Asked: true, Token: s.token(v.user), Ideas: routingIdeas, Setting: settingOf(v),
 	}
-	out, err := ask(s, v, func(ctx context.Context) (console.Shown, error) {
+	out, err := limited(s, v, func(ctx context.Context) (console.Shown, error) {
 		return client.Post[console.Shown](ctx, s.srrd, "console/show", console.Show{Daemon: d.Daemon, Command: d.Command})
 	})
 	d.Refused, d.Output, d.Cut = reason(err), string(out.Output), out.Cut

@@ -22,7 +22,7 @@ import (
 const (
 	readHeaderTimeout = 5 * time.Second // of the handshake, too
 	readTimeout       = 10 * time.Second
-	answerTimeout     = 60 * time.Second // of one answer that is not a stream
+	responseTimeout   = 60 * time.Second // of one answer that is not a stream
 	idleTimeout       = 60 * time.Second
 	maxHeaderBytes    = 16 << 10
 	maxBodyBytes      = 64 << 10
@@ -38,10 +38,10 @@ type Identity interface {
 
 // Options are the dependencies of a console.
 type Options struct {
-	Srrd     http.RoundTripper // the transport to package console
+	Srrd     http.RoundTripper   // the transport to package console
 	Snapshot func() api.Snapshot // the newest one
 	Identity Identity
-	Terms    console.Settings // its trust bundle is not used here
+	Settings console.Settings // its trust bundle is not used here
 	Log      *slog.Logger
 }
 
@@ -51,32 +51,32 @@ type Server struct {
 	mapLayout    mapLayout
 	log          *slog.Logger
 	srrd         *client.Client
-	judge        console.Authenticator
+	auth         console.Authenticator
 	api          *apiserver.Server // serves snapshots only
 	pages        *http.ServeMux
 	live         *live
 	latestEvents *latestEvents
 	names        names
 	statuses     statuses
-	refusals     clock.Quota // rate-limits log lines about refused requests
+	refusals     clock.Quota   // rate-limits log lines about refused requests
 	slots        chan struct{} // semaphore for page renders
 	watchers     *apiserver.Limiter
 	passing      *apiserver.Limiter // API requests passed to srrd
-	requests     *tally
-	strangers    *tally
+	requests     *quota
+	anonymous    *quota
 	rates        rates
-	questions    map[apiserver.Priority]chan struct{} // semaphores for slow requests
+	slowRequests map[apiserver.Priority]chan struct{} // semaphores for slow requests
 }
 
 // New makes a console. Serve must run for live pages to go on.
 func New(o Options) *Server {
-	s := &Server{opt: o, log: o.Log, slots: make(chan struct{}, maxRenders), watchers: apiserver.NewLimiter(maxWatching), passing: apiserver.NewLimiter(maxPassing), requests: newTally(maxRequests, maxRequestsOfOne), strangers: newTally(maxStrangers, maxStrangersRequests)}
-	s.questions = map[apiserver.Priority]chan struct{}{apiserver.PriorityViewer: make(chan struct{}, maxQuestions), apiserver.PriorityOperator: make(chan struct{}, maxQuestions)}
-	s.srrd = client.Over(asking{o.Srrd})
-	s.judge = console.Authenticator{Identity: o.Identity, Session: func(ctx context.Context, _ string) (identity.User, error) {
+	s := &Server{opt: o, log: o.Log, slots: make(chan struct{}, maxRenders), watchers: apiserver.NewLimiter(maxWatching), passing: apiserver.NewLimiter(maxPassing), requests: newQuota(maxRequests, maxRequestsPerClient), anonymous: newQuota(maxAnonymous, maxAnonymousPerClient)}
+	s.slowRequests = map[apiserver.Priority]chan struct{}{apiserver.PriorityViewer: make(chan struct{}, maxSlowRequests), apiserver.PriorityOperator: make(chan struct{}, maxSlowRequests)}
+	s.srrd = client.Over(userTransport{o.Srrd})
+	s.auth = console.Authenticator{Identity: o.Identity, Session: func(ctx context.Context, _ string) (identity.User, error) {
 		return client.Get[identity.User](ctx, s.srrd, "console/user", nil)
 	}}
-	s.api = apiserver.New(newest{snapshot: o.Snapshot}, nil, o.Log)
+	s.api = apiserver.New(snapshotBackend{snapshot: o.Snapshot}, nil, o.Log)
 	s.live = newLive(s.mainPart)
 	s.latestEvents = newLatestEvents()
 	s.names = names{config: func(node routerid.ID) *tls.Config { return anonymous(o.Identity.ClientTLS(node)) }}
@@ -119,11 +119,11 @@ func (s *Server) httpServer() *http.Server {
 	config := s.opt.Identity.ServerTLS("h2", "http/1.1").Clone()
 	config.MinVersion = tls.VersionTLS13
 	return &http.Server{
-		Handler:           s.sharing(s.handler()),
+		Handler:           s.limitClients(s.handler()),
 		TLSConfig:         config,
 		ReadHeaderTimeout: readHeaderTimeout,
 		ReadTimeout:       readTimeout,
-		WriteTimeout:      answerTimeout,
+		WriteTimeout:      responseTimeout,
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    maxHeaderBytes,
 		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: maxStreams},

@@ -17,7 +17,7 @@ import (
 func TestNodesInABrowser(t *testing.T) {
 	p := identitytest.New(t, "prod")
 	n1, n2 := members(t, p)
-	admin := (&doors{site: n1.site, T: t, pki: p}).client(p.User("ada", 3))
+	admin := (&entryPoints{site: n1.site, T: t, pki: p}).client(p.User("ada", 3))
 	token := n1.makeToken(admin, `{"name":"olga","role":"administrator","valid_seconds":60,"session_seconds":3600}`)
 	at1, _ := n2.server.names.page(&n1.fake.Snapshot().Nodes[0])
 	s := &stage{Tab: browsertest.Open(t, at1, screenshots)}

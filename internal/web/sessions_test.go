@@ -76,7 +76,7 @@ func (m *member) tell(to *member, id routerid.ID) {
 // logIn has somebody log in by a token that an administrator with a certificate has made.
 func (m *member) logIn(p *identitytest.PKI, by, role string) (cookie string) {
 	m.Helper()
-	d := doors{site: m.site, T: m.T, pki: p}
+	d := entryPoints{site: m.site, T: m.T, pki: p}
 	token := m.makeToken(d.client(p.User(by, identity.Administrator)), `{"name":"olga","role":"`+role+`","valid_seconds":60,"session_seconds":3600}`)
 	got := m.send(m.browser(p), "POST", "/login", url.Values{"token": {token}})
 	cookie, _, _ = strings.Cut(got.header.Get("Set-Cookie"), ";")

@@ -33,7 +33,7 @@ func (s *Server) routingSet(v *visit) (page, error) {
 	f := v.r.PostForm
 	set := settingOf(v)
 	set.Setting = console.Setting{Daemon: f.Get("daemon"), Place: f.Get("place"), Line: strings.TrimSpace(f.Get("line"))}
-	_, err := ask(s, v, func(ctx context.Context) (struct{}, error) {
+	_, err := limited(s, v, func(ctx context.Context) (struct{}, error) {
 		return client.Post[struct{}](ctx, s.srrd, "console/set", set.Setting)
 	})
 	set.Done, set.Refused = err == nil, reason(err)

@@ -17,7 +17,7 @@ type sketchForm struct {
 	Address                            addressHint
 	Agents, Checks                     []sketchKind
 	Made                               string // digest of the text that the form has written
-	ByHand                             bool // the user has edited the text
+	ByHand                             bool   // the user has edited the text
 }
 
 // addressHint is an address that this node's configuration accepts.
@@ -26,7 +26,7 @@ type addressHint struct{ Example, Text string }
 func (s *Server) addressHint(v *visit) addressHint {
 	const onLAN = "a free address of the LAN with its prefix length"
 	switch {
-	case s.opt.Terms.BGP:
+	case s.opt.Settings.BGP:
 		return addressHint{"10.71.100.1", "A host route that BGP announces, from a prefix that no LAN uses; or " + onLAN}
 	case hasOSPF(&v.snap):
 		return addressHint{"10.71.100.1", "A host route that OSPF announces, from a prefix that no LAN uses; or " + onLAN}

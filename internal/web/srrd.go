@@ -17,16 +17,16 @@ import (
 // All changes, and all data outside the snapshot, are requested from srrd on the user's behalf. srrd authorizes the
 // user itself.
 
-// asking adds the user's identity to requests, and retries when srrd is busy if the context asks for that.
-type asking struct{ http.RoundTripper }
+// userTransport adds the user's identity to requests, and retries when srrd is busy if the context asks for that.
+type userTransport struct{ http.RoundTripper }
 
-type patientKey struct{}
+type retryKey struct{}
 
 // busyPause is the delay before a retry when srrd is busy.
 const busyPause = 100 * time.Millisecond
 
 // RoundTrip implements http.RoundTripper.
-func (a asking) RoundTrip(r *http.Request) (*http.Response, error) {
+func (a userTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	ctx := r.Context()
 	r = r.Clone(ctx)
 	if v, ok := ctx.Value(visitKey{}).(*visit); ok {
@@ -34,7 +34,7 @@ func (a asking) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	for {
 		resp, err := a.RoundTripper.RoundTrip(r)
-		if err != nil || ctx.Value(patientKey{}) == nil || r.Method != http.MethodGet || resp.Header.Get("Retry-After") == "" {
+		if err != nil || ctx.Value(retryKey{}) == nil || r.Method != http.MethodGet || resp.Header.Get("Retry-After") == "" {
 			return resp, err
 		}
 		resp.Body.Close()
@@ -46,17 +46,17 @@ func (a asking) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 }
 
-// newest is the backend of the routes that need only snapshots.
-type newest struct {
+// snapshotBackend is the backend of the routes that need only snapshots.
+type snapshotBackend struct {
 	apiserver.Backend
 	snapshot func() api.Snapshot
 }
 
 // Snapshot implements apiserver.Backend.
-func (n newest) Snapshot() api.Snapshot { return n.snapshot() }
+func (n snapshotBackend) Snapshot() api.Snapshot { return n.snapshot() }
 
-// here are the API routes that are served without srrd, for any number of clients.
-var here = map[string]bool{"GET /v1/snapshot": true, "GET /v1/watch": true}
+// localRoutes are the API routes that are served without srrd, for any number of clients.
+var localRoutes = map[string]bool{"GET /v1/snapshot": true, "GET /v1/watch": true}
 
 // maxPassing bounds the concurrent requests to srrd of viewers, and separately those of operators. The excess is
 // refused here.
@@ -91,7 +91,7 @@ func (s *Server) passOpen(w http.ResponseWriter, r *http.Request, by http.RoundT
 		}
 		bearer.Set(console.BindingHeader, base64.StdEncoding.EncodeToString(binding))
 	}
-	s.relay(w, r, relay{to: atSrrd(r), by: by, mark: func(out, _ *http.Request) { maps.Copy(out.Header, bearer) }, check: bare, failed: srrdGone})
+	s.relay(w, r, relay{to: atSrrd(r), by: by, mark: func(out, _ *http.Request) { maps.Copy(out.Header, bearer) }, check: stripHeaders, failed: srrdGone})
 }
 
 func atSrrd(r *http.Request) *url.URL {
@@ -100,7 +100,7 @@ func atSrrd(r *http.Request) *url.URL {
 
 func srrdGone(err error) string { return "srrd does not answer: " + err.Error() }
 
-// patient returns a context whose requests are retried while srrd is busy.
-func patient(ctx context.Context) context.Context {
-	return context.WithValue(ctx, patientKey{}, true)
+// withRetry returns a context whose requests are retried while srrd is busy.
+func withRetry(ctx context.Context) context.Context {
+	return context.WithValue(ctx, retryKey{}, true)
 }

@@ -20,7 +20,7 @@ const (
 	// statusTimeout bounds such a poll. An explicit request may take longer.
 	statusTimeout = 10 * time.Second
 	// statusesAtOnce leaves slots for other requests even if all polls hang.
-	statusesAtOnce = maxQuestions / 2
+	statusesAtOnce = maxSlowRequests / 2
 )
 
 // statuses caches the output of `status` for the instances whose pages have watchers. A local instance is polled once
@@ -103,7 +103,7 @@ func (s *Server) keepStatus(r *http.Request, view string) {
 // callStatus polls once. It continues if this watcher leaves, since others may need the result.
 func (s *Server) callStatus(r *http.Request, view string) {
 	service, n := s.instanceOf(view)
-	if n == nil || !answers(n) {
+	if n == nil || !isQueryable(n) {
 		return
 	}
 	k := keyOfStatus(service, n, bearerOf(r))
@@ -117,7 +117,7 @@ func (s *Server) callStatus(r *http.Request, view string) {
 	var out api.Output
 	var err error
 	if n.Self {
-		out, err = ask(s, v, func(ctx context.Context) (api.Output, error) { return s.srrd.Status(ctx, service) })
+		out, err = limited(s, v, func(ctx context.Context) (api.Output, error) { return s.srrd.Status(ctx, service) })
 	} else {
 		out, err = fetch[api.Output](s, v, n, "status", url.Values{"service": {service}})
 	}
@@ -153,5 +153,5 @@ func (s *Server) instanceOf(view string) (service string, on *api.Node) {
 	return svc.Name, n
 }
 
-// answers reports whether a node can be asked from here.
-func answers(n *api.Node) bool { return n.Self || n.Console != "" && n.State != api.NodeDown }
+// isQueryable reports whether a node can be asked from here.
+func isQueryable(n *api.Node) bool { return n.Self || n.Console != "" && n.State != api.NodeDown }

@@ -134,9 +134,9 @@ func (s *Server) eventsOn(v *visit, d *timeLineData, n *api.Node, since time.Tim
 	q := api.EventQuery{Service: d.Service, Since: since, Limit: maxRead}
 	switch {
 	case !n.Self && since.IsZero():
-		events, err = s.eventsThere(v, n, api.EventQuery{Limit: maxKept})
+		events, err = s.remoteEvents(v, n, api.EventQuery{Limit: maxKept})
 	case !n.Self:
-		events, err = s.eventsThere(v, n, q)
+		events, err = s.remoteEvents(v, n, q)
 	case since.IsZero():
 		return s.latestEvents.newest(v.ctx, maxEvents+1, wanted)
 	default:

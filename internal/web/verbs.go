@@ -6,7 +6,7 @@ import "srr/internal/api"
 type verbText struct {
 	Title string // of the button
 	Does  string // its effect
-	Risky bool // it may disrupt clients
+	Risky bool   // it may disrupt clients
 }
 
 var verbTexts = map[api.Verb]verbText{

@@ -32,8 +32,8 @@ func (s *Server) futureForm(v *visit, line string) futureData {
 	return d
 }
 
-// futureAnswer runs a simulation. It changes nothing but occupies a CPU for a while, so a link must not trigger it.
-func (s *Server) futureAnswer(v *visit) (page, error) {
+// whatIfSubmit runs a simulation. It changes nothing but occupies a CPU for a while, so a link must not trigger it.
+func (s *Server) whatIfSubmit(v *visit) (page, error) {
 	if err := s.readForm(v); err != nil {
 		return page{}, err
 	}
@@ -45,13 +45,13 @@ func (s *Server) futureAnswer(v *visit) (page, error) {
 			d.Score = nil
 		}
 	} else {
-		d.Future, d.Unknown = s.foresee(v, d.Line)
+		d.Future, d.Unknown = s.predict(v, d.Line)
 	}
 	return page{Title: "What if", Name: "future", Data: d, Help: "future"}, nil
 }
 
-// foresee runs the simulator, and returns its result or the reason for none.
-func (s *Server) foresee(v *visit, line string) (*api.WhatIf, string) {
+// predict runs the simulator, and returns its result or the reason for none.
+func (s *Server) predict(v *visit, line string) (*api.WhatIf, string) {
 	future, err := s.srrd.WhatIf(v.ctx, api.WhatIfQuery{Line: line})
 	if err != nil {
 		return nil, reason(err)

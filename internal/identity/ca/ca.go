@@ -38,7 +38,7 @@ const (
 	validCA   = 20 * 365 * 24 * time.Hour
 	ValidNode = 2 * 365 * 24 * time.Hour
 	ValidUser = 365 * 24 * time.Hour
-	validList = 365 * 24 * time.Hour // each use of the CA signs a new CRL
+	validCRL  = 365 * 24 * time.Hour // each use of the CA signs a new CRL
 	// backdate allows for clock skew between hosts.
 	backdate = time.Hour
 )
@@ -170,14 +170,14 @@ func openDir(dir string) (*CA, error) {
 		return nil, fmt.Errorf("open the CA: %w", err)
 	}
 	c := &CA{dir: root, pki: filepath.Dir(filepath.Clean(dir)), number: new(big.Int)}
-	if err := c.take(); err != nil {
+	if err := c.acquireLock(); err != nil {
 		c.Close()
 		return nil, fmt.Errorf("open the CA: %w", err)
 	}
 	return c, nil
 }
 
-func (c *CA) take() error {
+func (c *CA) acquireLock() error {
 	info, err := c.dir.Stat(".")
 	if err != nil {
 		return err

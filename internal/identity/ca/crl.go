@@ -17,7 +17,7 @@ func (c *CA) CRL(now time.Time) ([]byte, error) {
 	if c.number.Add(c.number, big.NewInt(1)); c.number.Cmp(big.NewInt(now.UnixNano())) < 0 {
 		c.number.SetInt64(now.UnixNano())
 	}
-	t := &x509.RevocationList{Number: c.number, ThisUpdate: now.Add(-backdate), NextUpdate: now.Add(validList)}
+	t := &x509.RevocationList{Number: c.number, ThisUpdate: now.Add(-backdate), NextUpdate: now.Add(validCRL)}
 	for _, e := range c.issued {
 		if e.Revoked.IsZero() {
 			continue
@@ -47,7 +47,7 @@ func (c *CA) Publish(now time.Time) error {
 // PublishBy returns when Publish is due: after half the lifetime of this host's CRL. It is zero unless the host
 // has exactly one CRL of this CA, with all revocations.
 func (c *CA) PublishBy() time.Time {
-	own, revoked := c.storedLists(), 0
+	own, revoked := c.storedCRLs(), 0
 	for _, e := range c.issued {
 		if !e.Revoked.IsZero() {
 			revoked++
@@ -56,11 +56,11 @@ func (c *CA) PublishBy() time.Time {
 	if len(own) != 1 || len(own[0].RevokedCertificateEntries) < revoked { // the register has all entries of own
 		return time.Time{}
 	}
-	return own[0].NextUpdate.Add(-validList / 2)
+	return own[0].NextUpdate.Add(-validCRL / 2)
 }
 
-// storedLists returns this host's CRLs that this CA has signed.
-func (c *CA) storedLists() []*x509.RevocationList {
+// storedCRLs returns this host's CRLs that this CA has signed.
+func (c *CA) storedCRLs() []*x509.RevocationList {
 	return slices.DeleteFunc(identity.StoredCRLs(c.pki), func(l *x509.RevocationList) bool { return l.CheckSignatureFrom(c.Certificate) != nil })
 }
 

@@ -118,7 +118,7 @@ func (c *CA) issue(t *x509.Certificate, h identity.Holder, key crypto.PublicKey,
 	if err != nil {
 		return nil, fmt.Errorf("issue a certificate for %s: %w", h.Name, err)
 	}
-	return cert, c.note(entryOf(cert, h, now))
+	return cert, c.register(entryOf(cert, h, now))
 }
 
 // CheckKey refuses keys that are not of the two kinds that srrctl makes.

@@ -56,8 +56,8 @@ func entryOf(c *x509.Certificate, h identity.Holder, now time.Time) Entry {
 // Issued returns every certificate, the oldest first.
 func (c *CA) Issued() []Entry { return append([]Entry(nil), c.issued...) }
 
-// note appends entries to the register. It must succeed before the certificates are handed out.
-func (c *CA) note(entries ...Entry) error {
+// register appends entries to the register. It must succeed before the certificates are handed out.
+func (c *CA) register(entries ...Entry) error {
 	if len(entries) == 0 {
 		return nil
 	}
@@ -152,7 +152,7 @@ func (c *CA) Revoke(what string, now time.Time) ([]Entry, error) {
 	for i := range matches {
 		matches[i].Revoked = now.UTC().Truncate(time.Second)
 	}
-	return matches, c.note(matches...)
+	return matches, c.register(matches...)
 }
 
 // unregistered is the entry of a certificate of which only the serial number is known.

@@ -22,7 +22,7 @@ func (c *CA) recoverRegister() error {
 		known[e.Serial] = e
 	}
 	var missing []Entry
-	for _, l := range c.storedLists() {
+	for _, l := range c.storedCRLs() {
 		if l.Number != nil && l.Number.Cmp(c.number) > 0 {
 			c.number.Set(l.Number)
 		}
@@ -37,7 +37,7 @@ func (c *CA) recoverRegister() error {
 			}
 		}
 	}
-	return c.note(missing...)
+	return c.register(missing...)
 }
 
 // adopt registers those certificates that this CA has signed and the register lacks.
@@ -57,7 +57,7 @@ func (c *CA) adopt(certs ...*x509.Certificate) error {
 			missing = append(missing, e)
 		}
 	}
-	return c.note(missing...)
+	return c.register(missing...)
 }
 
 // entry returns the register's entry of a certificate, or a zero one.

@@ -24,7 +24,7 @@ const maxTokens = 100
 type Token struct {
 	ID      TokenID   `json:"id"`
 	Secret  []byte    `json:"secret"` // 32 bytes; the key of an HMAC, never sent
-	Node    Node      `json:"node"` // the subject of the certificates; the enrolling node cannot influence it
+	Node    Node      `json:"node"`   // the subject of the certificates; the enrolling node cannot influence it
 	Expires time.Time `json:"expires"`
 }
 

@@ -55,9 +55,9 @@ func New(o Options) *Syncer { return &Syncer{Options: o, notified: make(chan str
 // Run works until ctx ends. The three jobs are independent, so that no slow renewal delays a revocation.
 func (s *Syncer) Run(ctx context.Context) {
 	var jobs sync.WaitGroup
-	jobs.Go(func() { s.spreadLists(ctx) })
+	jobs.Go(func() { s.syncCRLs(ctx) })
 	jobs.Go(func() { s.keepRenewed(ctx) })
-	jobs.Go(func() { s.keepListSigned(ctx) })
+	jobs.Go(func() { s.keepCRLSigned(ctx) })
 	jobs.Wait()
 }
 

@@ -13,9 +13,9 @@ import (
 // signRetry is the pause after the CA could not be used.
 const signRetry = 10 * time.Second
 
-// keepListSigned has the CA, if it is on this host, sign its CRL before that expires, and whenever the CRLs
+// keepCRLSigned has the CA, if it is on this host, sign its CRL before that expires, and whenever the CRLs
 // and the register differ, as after a restore.
-func (s *Syncer) keepListSigned(ctx context.Context) {
+func (s *Syncer) keepCRLSigned(ctx context.Context) {
 	report := s.reporter("crl")
 	var (
 		stamp   string
@@ -34,7 +34,7 @@ func (s *Syncer) keepListSigned(ctx context.Context) {
 		}
 		stamp, version = current, s.Identity.Version()
 		var err error
-		if next, err = s.signList(now); err != nil {
+		if next, err = s.signCRL(now); err != nil {
 			next, err = now.Add(signRetry), fmt.Errorf("the CA on this host cannot sign its CRL: %w", err)
 		}
 		if !errors.Is(err, ca.ErrBusy) {
@@ -43,8 +43,8 @@ func (s *Syncer) keepListSigned(ctx context.Context) {
 	}
 }
 
-// signList signs the CRL if that is due, and returns when it is due next.
-func (s *Syncer) signList(now time.Time) (time.Time, error) {
+// signCRL signs the CRL if that is due, and returns when it is due next.
+func (s *Syncer) signCRL(now time.Time) (time.Time, error) {
 	c, err := ca.OpenAccepted(s.caDir())
 	if err != nil {
 		return time.Time{}, err

@@ -31,8 +31,8 @@ type Enrolled struct {
 	Holder       identity.Holder // the node's new identity
 }
 
-// maxAnswer bounds the server's response, in bytes.
-const maxAnswer = 256 << 10
+// maxResponse bounds the server's response, in bytes.
+const maxResponse = 256 << 10
 
 // timeout bounds an enrolment: one small request.
 const timeout = 30 * time.Second
@@ -54,15 +54,15 @@ func Join(ctx context.Context, t Token) (Enrolled, error) {
 		return Enrolled{}, fmt.Errorf("enrol at %s: %w", t.Server, err)
 	}
 	defer conn.Close()
-	e, err := over(ctx, conn.(*tls.Conn), t, keys)
+	e, err := enrolOver(ctx, conn.(*tls.Conn), t, keys)
 	if err != nil {
 		return Enrolled{}, fmt.Errorf("enrol at %s: %w", t.Server, err)
 	}
 	return e, nil
 }
 
-// over enrols over one connection, to which the HMACs are bound.
-func over(ctx context.Context, conn *tls.Conn, t Token, keys ca.PrivateKeys) (Enrolled, error) {
+// enrolOver enrols over one connection, to which the HMACs are bound.
+func enrolOver(ctx context.Context, conn *tls.Conn, t Token, keys ca.PrivateKeys) (Enrolled, error) {
 	state := conn.ConnectionState()
 	binding, err := Binding(&state)
 	if err != nil {
@@ -98,7 +98,7 @@ func newRequest(t Token, keys ca.PrivateKeys, binding []byte) (*request, error) 
 	return q, nil
 }
 
-func post(ctx context.Context, conn net.Conn, server string, q *request) (*answer, error) {
+func post(ctx context.Context, conn net.Conn, server string, q *request) (*enrolResponse, error) {
 	body, err := json.Marshal(q)
 	if err != nil {
 		return nil, err
@@ -117,7 +117,7 @@ func post(ctx context.Context, conn net.Conn, server string, q *request) (*answe
 		return nil, err
 	}
 	defer response.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(response.Body, maxAnswer))
+	text, err := io.ReadAll(io.LimitReader(response.Body, maxResponse))
 	if err != nil {
 		return nil, err
 	}
@@ -128,7 +128,7 @@ func post(ctx context.Context, conn net.Conn, server string, q *request) (*answe
 		}
 		return nil, errors.New(said.Error)
 	}
-	a := &answer{}
+	a := &enrolResponse{}
 	if err := json.Unmarshal(text, a); err != nil {
 		return nil, fmt.Errorf("read the response: %w", err)
 	}
@@ -136,7 +136,7 @@ func post(ctx context.Context, conn net.Conn, server string, q *request) (*answe
 }
 
 // open verifies that the response holds certificates for these keys, issued by the token's CA.
-func (a *answer) open(t Token, keys ca.PrivateKeys) (Enrolled, error) {
+func (a *enrolResponse) open(t Token, keys ca.PrivateKeys) (Enrolled, error) {
 	e := Enrolled{Keys: keys, List: a.List}
 	for _, c := range []struct {
 		text []byte

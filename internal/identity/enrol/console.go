@@ -74,7 +74,7 @@ func (h *ConsoleIssuer) issue(q *identity.ConsoleRequest, node *x509.Certificate
 	defer h.mu.Unlock()
 	c, err := ca.OpenActive(h.Dir)
 	if ca.Absent(err) {
-		return nil, errElsewhere
+		return nil, errNoCAHere
 	}
 	if err != nil {
 		return nil, err
@@ -97,7 +97,7 @@ func (h *ConsoleIssuer) CertifyOwn(c *identity.Console) error {
 		return err
 	}
 	cert, err := h.issue(&q, node)
-	if errors.Is(err, errElsewhere) {
+	if errors.Is(err, errNoCAHere) {
 		return ErrNotCAHost
 	}
 	if err != nil {
@@ -128,7 +128,7 @@ func CertifyConsole(ctx context.Context, s *identity.Store, c *identity.Console,
 		consoleIssued
 		Error any `json:"error"`
 	}
-	err = json.NewDecoder(io.LimitReader(response.Body, maxAnswer)).Decode(&got)
+	err = json.NewDecoder(io.LimitReader(response.Body, maxResponse)).Decode(&got)
 	switch {
 	case response.StatusCode == http.StatusNotFound || response.StatusCode == http.StatusUnauthorized:
 		return ErrNotCAHost

@@ -22,8 +22,8 @@ import (
 	"srr/internal/identity/identitytest"
 )
 
-// office is the CA host.
-type office struct {
+// caHost is the CA host.
+type caHost struct {
 	pki    *identitytest.PKI
 	anna   tls.Certificate // a user's, with the CA's
 	dir    string
@@ -32,8 +32,8 @@ type office struct {
 	log    bytes.Buffer
 }
 
-func newOffice(t *testing.T) *office {
-	o := &office{pki: identitytest.New(t, "main"), now: time.Now()}
+func newCAHost(t *testing.T) *caHost {
+	o := &caHost{pki: identitytest.New(t, "main"), now: time.Now()}
 	store := o.pki.Store("n1", 1)
 	o.anna = o.pki.User("anna", identity.Viewer)
 	o.anna.Certificate = append(o.anna.Certificate, o.pki.CA.Certificate.Raw)
@@ -47,9 +47,9 @@ func newOffice(t *testing.T) *office {
 	return o
 }
 
-func (o *office) address() string { return o.server.Listener.Addr().String() }
+func (o *caHost) address() string { return o.server.Listener.Addr().String() }
 
-func (o *office) token(t *testing.T, n ca.Node) Token {
+func (o *caHost) token(t *testing.T, n ca.Node) Token {
 	t.Helper()
 	c, err := ca.Open(o.dir)
 	if err != nil {
@@ -64,7 +64,7 @@ func (o *office) token(t *testing.T, n ca.Node) Token {
 }
 
 func TestEnrol(t *testing.T) {
-	o := newOffice(t)
+	o := newCAHost(t)
 	token := o.token(t, ca.Node{Name: "n2", RouterID: 2, DNS: []string{"n2.example.org"}})
 	carried, err := ParseToken(" " + token.String() + "\n")
 	if err != nil || carried != token {
@@ -101,7 +101,7 @@ func TestEnrol(t *testing.T) {
 // A request with a wrong secret or binding, or an expired token, gets the same refusal; the token stays valid for its
 // node.
 func TestEnrolRefuses(t *testing.T) {
-	o := newOffice(t)
+	o := newCAHost(t)
 	token := o.token(t, ca.Node{Name: "n2", RouterID: 2})
 	wrong := token
 	wrong.Secret[0] ^= 1
@@ -125,7 +125,7 @@ func TestEnrolRefuses(t *testing.T) {
 
 // The node takes no other server than that of the token's CA.
 func TestEnrolPinsTheCA(t *testing.T) {
-	o := newOffice(t)
+	o := newCAHost(t)
 	token := o.token(t, ca.Node{Name: "n2", RouterID: 2})
 	other := identitytest.New(t, "main")
 	for name, certs := range map[string]tls.Certificate{
@@ -181,7 +181,7 @@ func TestEnrolProvesTheServer(t *testing.T) {
 
 // A request relayed over another connection is refused: the HMAC is bound to the first.
 func TestEnrolIsBoundToTheConnection(t *testing.T) {
-	o := newOffice(t)
+	o := newCAHost(t)
 	token := o.token(t, ca.Node{Name: "n2", RouterID: 2})
 	keys, err := ca.NewPrivateKeys()
 	if err != nil {
@@ -223,7 +223,7 @@ func TestEnrolIsBoundToTheConnection(t *testing.T) {
 
 // Malformed requests of unauthenticated clients are refused.
 func TestHostileRequests(t *testing.T) {
-	o := newOffice(t)
+	o := newCAHost(t)
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: o.pki.Client(), DisableKeepAlives: true}}
 	send := func(method, body string) int {
 		r, err := http.NewRequestWithContext(t.Context(), method, "https://localhost:"+port(t, o.address())+Path, strings.NewReader(body))
@@ -318,7 +318,7 @@ func FuzzParseToken(f *testing.F) {
 
 // TestJoinWithWrongClock: to the new member, the server's certificate is not valid yet.
 func TestJoinWithWrongClock(t *testing.T) {
-	o := newOffice(t)
+	o := newCAHost(t)
 	token := o.token(t, ca.Node{Name: "pi"})
 	c, err := ca.Open(o.dir)
 	if err != nil {

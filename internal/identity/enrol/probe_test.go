@@ -3,7 +3,7 @@ package enrol
 import "testing"
 
 func TestClusterAt(t *testing.T) {
-	b := newBureau(t)
+	b := newRenewalHost(t)
 	if got := ClusterAt(t.Context(), b.address()); got != "main" {
 		t.Errorf("a node of cluster main is of %q", got)
 	}

@@ -43,7 +43,7 @@ type renewed struct {
 // ServeHTTP renews the certificates of the node at the other end.
 func (h *Renewer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	out, node, err := h.serve(r)
-	if errors.Is(err, errElsewhere) {
+	if errors.Is(err, errNoCAHere) {
 		h.Log.Debug("a member looks for the CA", "node", node)
 	} else if f := (*fault)(nil); errors.As(err, &f) {
 		h.Log.Info("a renewal was refused", "node", node, "from", r.RemoteAddr, "why", err)
@@ -76,7 +76,7 @@ func (h *Renewer) serve(r *http.Request) (out *renewed, node string, err error) 
 	}
 	c, err := ca.OpenActive(h.Dir)
 	if ca.Absent(err) {
-		return nil, node, errElsewhere
+		return nil, node, errNoCAHere
 	}
 	if err != nil {
 		return nil, node, err
@@ -118,8 +118,8 @@ func recordsOf(certs ca.NodeCertificates) []byte {
 	return identity.EncodeCertificates(certs.Records)
 }
 
-// errElsewhere is the response of a node that is not the CA host.
-var errElsewhere = &fault{http.StatusNotFound, "the CA is not on this node"}
+// errNoCAHere is the response of a node that is not the CA host.
+var errNoCAHere = &fault{http.StatusNotFound, "the CA is not on this node"}
 
 // ErrNotCAHost is the error of RequestRenewal at a member without the CA.
 var ErrNotCAHost = errors.New("the CA is not there")
@@ -146,7 +146,7 @@ func RequestRenewal(ctx context.Context, s *identity.Store, config *tls.Config, 
 		return none, err
 	}
 	defer response.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(response.Body, maxAnswer))
+	text, err := io.ReadAll(io.LimitReader(response.Body, maxResponse))
 	switch {
 	case err != nil:
 		return none, err

@@ -20,8 +20,8 @@ import (
 	"srr/internal/identity/identitytest"
 )
 
-// bureau is the CA host n1, which serves renewals.
-type bureau struct {
+// renewalHost is the CA host n1, which serves renewals.
+type renewalHost struct {
 	*testing.T
 	pki    *identitytest.PKI
 	own    *identity.Store
@@ -31,8 +31,8 @@ type bureau struct {
 	now    time.Time
 }
 
-func newBureau(t *testing.T) *bureau {
-	b := &bureau{T: t, pki: identitytest.New(t, "main"), now: time.Now()}
+func newRenewalHost(t *testing.T) *renewalHost {
+	b := &renewalHost{T: t, pki: identitytest.New(t, "main"), now: time.Now()}
 	own := b.pki.Node("n1", 1)
 	var err error
 	if b.own, err = identity.Open(identity.StoreOptions{Dir: own, Cluster: "main", Node: "n1", RouterID: 1}); err != nil {
@@ -48,10 +48,10 @@ func newBureau(t *testing.T) *bureau {
 	return b
 }
 
-func (b *bureau) address() string { return b.server.Listener.Addr().String() }
+func (b *renewalHost) address() string { return b.server.Listener.Addr().String() }
 
 // renew has a member ask the node with a router ID, and installs the result.
-func (b *bureau) renew(s *identity.Store, id routerid.ID) error {
+func (b *renewalHost) renew(s *identity.Store, id routerid.ID) error {
 	certs, err := RequestRenewal(b.Context(), s, s.ClientTLS(id), b.address())
 	if err != nil {
 		return err
@@ -60,7 +60,7 @@ func (b *bureau) renew(s *identity.Store, id routerid.ID) error {
 }
 
 // node returns a node whose certificates were issued an hour ago, and expire after left.
-func (b *bureau) node(name string, id routerid.ID, left time.Duration) *identity.Store {
+func (b *renewalHost) node(name string, id routerid.ID, left time.Duration) *identity.Store {
 	b.Helper()
 	keys, err := ca.NewPrivateKeys()
 	if err != nil {
@@ -98,7 +98,7 @@ func leaf(t *testing.T, s *identity.Store) *x509.Certificate {
 // A node whose certificates are due gets new ones with the same keys and names, and presents them at once. A repeated
 // request issues none.
 func TestRenew(t *testing.T) {
-	b := newBureau(t)
+	b := newRenewalHost(t)
 	fresh, due := b.node("n2", 2, 55*time.Minute), b.node("n3", 3, 10*time.Minute)
 	if is, _ := fresh.RenewalDue(b.now); is {
 		t.Error("it is due from the beginning")
@@ -134,7 +134,7 @@ func TestRenew(t *testing.T) {
 
 // A member gets neither another's certificates, nor any after its revocation.
 func TestRenewRefuses(t *testing.T) {
-	b := newBureau(t)
+	b := newRenewalHost(t)
 	n2, n3 := b.node("n2", 2, 10*time.Minute), b.node("n3", 3, 10*time.Minute)
 	user := b.pki.User("anna", identity.Administrator)
 	if _, err := b.pki.CA.Revoke("node/n3", b.now); err != nil { // and n1 does not know yet
@@ -169,7 +169,7 @@ func TestRenewRefuses(t *testing.T) {
 
 // Invalid certificates from a hostile node are not installed.
 func TestRenewIsJudged(t *testing.T) {
-	b := newBureau(t)
+	b := newRenewalHost(t)
 	n2, n3 := b.node("n2", 2, 10*time.Minute), b.node("n3", 3, 10*time.Minute)
 	b.node("n3", 3, 50*time.Minute) // of other keys
 	theirs, err := b.pki.CA.RenewNode("n3", ca.ValidNode, b.now)
@@ -207,7 +207,7 @@ func TestRenewIsJudged(t *testing.T) {
 // TestWhoComesTooLateIsToldSo: an expired certificate of an unknown key cannot be renewed over the network, and the
 // error gives the reason regardless of when the TLS alert arrives.
 func TestWhoComesTooLateIsToldSo(t *testing.T) {
-	b := newBureau(t)
+	b := newRenewalHost(t)
 	late := b.node("n3", 3, -time.Minute)
 	for range 20 {
 		if err := b.renew(late, 1); !errors.As(err, new(*tlsalert.Refused)) {

@@ -79,7 +79,7 @@ func reply(w http.ResponseWriter, out any, err error) {
 	_ = json.NewEncoder(w).Encode(map[string]string{"error": f.text}) // the client is gone
 }
 
-func (h *Handler) serve(w http.ResponseWriter, r *http.Request) (*answer, ca.Node, error) {
+func (h *Handler) serve(w http.ResponseWriter, r *http.Request) (*enrolResponse, ca.Node, error) {
 	none := ca.Node{}
 	if r.Method != http.MethodPost {
 		return nil, none, &fault{http.StatusMethodNotAllowed, "want POST"}
@@ -106,14 +106,14 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request) (*answer, ca.Nod
 
 const busy = "another node is being enrolled"
 
-func (h *Handler) enrol(q *request, binding []byte) (*answer, ca.Node, error) {
+func (h *Handler) enrol(q *request, binding []byte) (*enrolResponse, ca.Node, error) {
 	now := time.Now()
 	if h.Now != nil {
 		now = h.Now()
 	}
 	c, err := ca.OpenActive(h.Dir)
 	if ca.Absent(err) {
-		return nil, ca.Node{}, errElsewhere
+		return nil, ca.Node{}, errNoCAHere
 	}
 	if err != nil {
 		return nil, ca.Node{}, err
@@ -171,7 +171,7 @@ func publicOf(der []byte) (any, error) {
 	return c.PublicKey, ca.CheckKey(c.PublicKey)
 }
 
-func issue(c *ca.CA, n ca.Node, keys ca.NodeKeys, now time.Time) (*answer, error) {
+func issue(c *ca.CA, n ca.Node, keys ca.NodeKeys, now time.Time) (*enrolResponse, error) {
 	certs, err := c.IssueNode(n, keys, ca.ValidNode, now)
 	if err != nil {
 		return nil, err
@@ -180,7 +180,7 @@ func issue(c *ca.CA, n ca.Node, keys ca.NodeKeys, now time.Time) (*answer, error
 	if err != nil {
 		return nil, err
 	}
-	return &answer{
+	return &enrolResponse{
 		CA: identity.EncodeCertificates(c.Certificate), TLS: identity.EncodeCertificates(certs.TLS),
 		Records: recordsOf(certs), List: list,
 	}, nil

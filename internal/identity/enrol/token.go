@@ -35,18 +35,18 @@ const TokenPrefix = "srr-join-1."
 
 var encoding = base64.RawURLEncoding.Strict()
 
-// fixed is the length of a token's fields other than Server.
-const fixed = len(ca.TokenID{}) + 32 + sha256.Size
+// fixedLength is the length of a token's fields other than Server.
+const fixedLength = len(ca.TokenID{}) + 32 + sha256.Size
 
 // String encodes the token without white space.
 func (t Token) String() string {
 	b := append(t.ID[:], t.Secret[:]...)
 	b = append(append(b, t.CA[:]...), t.Server...)
-	return TokenPrefix + encoding.EncodeToString(append(b, check(b)...))
+	return TokenPrefix + encoding.EncodeToString(append(b, checksum(b)...))
 }
 
-// check returns a checksum that detects truncated or mistyped tokens.
-func check(b []byte) []byte {
+// checksum returns a checksum that detects truncated or mistyped tokens.
+func checksum(b []byte) []byte {
 	sum := sha256.Sum256(b)
 	return sum[:4]
 }
@@ -59,7 +59,7 @@ func ParseToken(s string) (Token, error) {
 	}
 	b, err := encoding.DecodeString(text)
 	end := len(b) - 4
-	if err != nil || end <= fixed || !bytes.Equal(b[end:], check(b[:end])) {
+	if err != nil || end <= fixedLength || !bytes.Equal(b[end:], checksum(b[:end])) {
 		return Token{}, errors.New("the token is damaged: check that it was copied completely")
 	}
 	b = b[:end]
@@ -87,8 +87,8 @@ type request struct {
 	MAC     []byte     `json:"mac"`
 }
 
-// answer is the body of an enrolment response, in PEM.
-type answer struct {
+// enrolResponse is the body of an enrolment response, in PEM.
+type enrolResponse struct {
 	CA      []byte `json:"ca"`
 	TLS     []byte `json:"tls"`
 	Records []byte `json:"records"`
@@ -100,7 +100,7 @@ func (r *request) mac(secret []byte, binding []byte) []byte {
 	return mac(secret, "request", binding, r.ID[:], r.TLS, r.Records)
 }
 
-func (a *answer) mac(secret []byte, binding []byte) []byte {
+func (a *enrolResponse) mac(secret []byte, binding []byte) []byte {
 	return mac(secret, "answer", binding, a.CA, a.TLS, a.Records, a.List)
 }
 

@@ -9,7 +9,7 @@ import (
 )
 
 func TestEnrolWitness(t *testing.T) {
-	o := newOffice(t)
+	o := newCAHost(t)
 	e, err := Join(t.Context(), o.token(t, ca.Node{Name: "pi"}))
 	if err != nil {
 		t.Fatal(err)

@@ -22,8 +22,8 @@ import (
 // begins; srrd may pass through it in a millisecond.
 const headStart = 3 * time.Second
 
-// lookLimit bounds the check of a program file, whose disk may hang.
-const lookLimit = 3 * time.Second
+// checkTimeout bounds the check of a program file, whose disk may hang.
+const checkTimeout = 3 * time.Second
 
 // Notice is one change of state.
 type Notice struct {
@@ -142,7 +142,7 @@ func (r *Runner) startAll(n Notice) (ended chan struct{}) {
 }
 
 func (r *Runner) start(n Notice, command []string) (*exec.Cmd, error) {
-	if err := safepath.NewChecker(safepath.Program, command[0]).Check(context.Background(), lookLimit); err != nil {
+	if err := safepath.NewChecker(safepath.Program, command[0]).Check(context.Background(), checkTimeout); err != nil {
 		return nil, err
 	}
 	if r.Groups != nil {

@@ -21,12 +21,12 @@ import (
 	"time"
 )
 
-// asked is the environment variable that makes a test binary act as the browsers.
-const asked = "SRR_TEST_WATCHERS"
+// envWatchers is the environment variable that makes a test binary act as the browsers.
+const envWatchers = "SRR_TEST_WATCHERS"
 
 // Main does not return if the program is to be the browsers. TestMain must call it.
 func Main() {
-	if os.Getenv(asked) == "" {
+	if os.Getenv(envWatchers) == "" {
 		return
 	}
 	if err := watch(os.Stdin, os.Stdout); err != nil {
@@ -80,7 +80,7 @@ func Start(t testing.TB, o Order, before ...string) *Watchers {
 	}
 	argv := append(before, os.Args[0])
 	c := exec.CommandContext(t.Context(), argv[0], argv[1:]...)
-	c.Env = append(os.Environ(), asked+"=1")
+	c.Env = append(os.Environ(), envWatchers+"=1")
 	c.Stdin = strings.NewReader(string(order))
 	var stderr strings.Builder
 	c.Stderr = &stderr
@@ -148,7 +148,7 @@ func watch(from io.Reader, to io.Writer) error {
 	ended := make(chan error)
 	for i := range o.Count {
 		if o.Flood != nil {
-			go func() { ended <- o.pour(config, i, tell) }()
+			go func() { ended <- o.flood(config, i, tell) }()
 			continue
 		}
 		resp, err := o.open(config, i)
@@ -201,8 +201,8 @@ func (o *Order) open(config *tls.Config, i int) (*http.Response, error) {
 // unread is how many answers are left open on one connection of a flood.
 const unread = 16
 
-// pour floods over one connection until the process is killed.
-func (o *Order) pour(config *tls.Config, i int, tell func()) error {
+// flood floods over one connection until the process is killed.
+func (o *Order) flood(config *tls.Config, i int, tell func()) error {
 	dial := &net.Dialer{LocalAddr: &net.TCPAddr{IP: o.From[i%len(o.From)]}}
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: config, DialContext: dial.DialContext, ForceAttemptHTTP2: true}}
 	var open [unread]io.Closer

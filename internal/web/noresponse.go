@@ -7,8 +7,8 @@ import (
 	"srr/internal/console"
 )
 
-// noAnswer is the error of a request to another node that got no response.
-type noAnswer struct {
+// noResponseError is the error of a request to another node that got no response.
+type noResponseError struct {
 	node string // title
 	// sent means that a state-changing request may have been delivered, so its outcome is unknown.
 	sent    bool
@@ -17,12 +17,12 @@ type noAnswer struct {
 }
 
 // unanswered assumes that a state-changing request was delivered, unless srrd reports otherwise.
-func unanswered(n *api.Node, changes bool, cause error) *noAnswer {
+func unanswered(n *api.Node, changes bool, cause error) *noResponseError {
 	u, told := errors.AsType[*console.NoResponseError](cause)
-	return &noAnswer{n.Title(), changes && (!told || u.Sent && !u.Refused), told && u.Refused, cause}
+	return &noResponseError{n.Title(), changes && (!told || u.Sent && !u.Refused), told && u.Refused, cause}
 }
 
-func (e *noAnswer) Error() string {
+func (e *noResponseError) Error() string {
 	switch {
 	case e.refused:
 		return e.node + " rejects the connection from this node: " + e.cause.Error()
@@ -32,4 +32,4 @@ func (e *noAnswer) Error() string {
 	return e.node + " does not answer: " + e.cause.Error()
 }
 
-func (e *noAnswer) Unwrap() error { return e.cause }
+func (e *noResponseError) Unwrap() error { return e.cause }

@@ -16,10 +16,10 @@ import (
 // Limits of concurrent requests, including live pages. HTTP/2 multiplexes many on one connection, and unread responses
 // occupy memory here. Many browsers may share one certificate.
 const (
-	maxRequests          = 1024
-	maxRequestsOfOne     = 384
-	maxStrangers         = 512 // without a certificate; some have a session
-	maxStrangersRequests = 64 // per address
+	maxRequests           = 1024
+	maxRequestsPerClient  = 384
+	maxAnonymous          = 512 // without a certificate; some have a session
+	maxAnonymousPerClient = 64  // per address
 )
 
 // A client that has used up its burst is delayed, so that a flood leaves CPU for other users. It is not refused: a
@@ -27,16 +27,16 @@ const (
 const (
 	requestBurst      = 1000 // 200 browsers that load a page at once
 	requestsPerSecond = 100
-	// maxWait is above maxRequestsOfOne / requestsPerSecond, and well below readTimeout. Only cancelled requests
+	// maxWait is above maxRequestsPerClient / requestsPerSecond, and well below readTimeout. Only cancelled requests
 	// lengthen the queue, because the limiter keeps their reservations.
 	maxWait = 4 * time.Second
 )
 
-// sharing applies the per-client limits. A client is a certificate, from any number of addresses, or else an address.
-func (s *Server) sharing(next http.Handler) http.Handler {
+// limitClients applies the per-client limits. A client is a certificate, from any number of addresses, or else an address.
+func (s *Server) limitClients(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		origin := console.Origin(r.RemoteAddr)
-		t, client, whose := s.strangers, origin.String(), "from "+origin.Addr().String()
+		t, client, whose := s.anonymous, origin.String(), "from "+origin.Addr().String()
 		if r.TLS != nil && len(r.TLS.PeerCertificates) > 0 {
 			t, client, whose = s.requests, string(r.TLS.PeerCertificates[0].RawTBSCertificate), "with this certificate"
 		}

@@ -11,8 +11,8 @@ import (
 // maxEventBytes is how much of the journal of another node is read.
 const maxEventBytes = 4 << 20
 
-// eventsThere asks another node for events of its journal, oldest first.
-func (s *Server) eventsThere(v *visit, n *api.Node, q api.EventQuery) ([]api.Event, error) {
+// remoteEvents asks another node for events of its journal, oldest first.
+func (s *Server) remoteEvents(v *visit, n *api.Node, q api.EventQuery) ([]api.Event, error) {
 	if n.State == api.NodeDown {
 		return nil, errors.New("it cannot be reached now")
 	}

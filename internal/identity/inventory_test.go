@@ -8,8 +8,8 @@ import (
 	"srr/internal/identity/identitytest"
 )
 
-// TestHoldings: the node's own certificates come first, with their names and expiry.
-func TestHoldings(t *testing.T) {
+// TestInventory: the node's own certificates come first, with their names and expiry.
+func TestInventory(t *testing.T) {
 	p := identitytest.New(t, "shop")
 	all := p.Store("n1", 0x0a000001).Inventory()
 	var files []string

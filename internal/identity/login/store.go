@@ -42,10 +42,10 @@ var (
 type Grant struct {
 	Name  string // of the user, as a user certificate would have it
 	Role  identity.Role
-	By    string // the issuer, for the audit trail
+	By    string        // the issuer, for the audit trail
 	Valid time.Duration // how long the token may be used, up to MaxValid
 	Lasts time.Duration // how long the session lasts from then on, up to MaxLasts
-	Maker string // the issuer's certificates, for other nodes to verify; "": root on this host
+	Maker string        // the issuer's certificates, for other nodes to verify; "": root on this host
 	// StillValid reports whether the issuer is still authorized. Revoking the issuer's certificate ends the tokens and
 	// sessions derived from it. nil: the issuer was root on this host.
 	StillValid func() bool
@@ -61,8 +61,8 @@ type Pass struct {
 	Expires time.Time
 
 	secret digest   // of a session that began here
-	key    string // likewise
-	seal   []byte // of a replicated session: the encryption key of tickets for this node
+	key    string   // likewise
+	seal   []byte   // of a replicated session: the encryption key of tickets for this node
 	spent  []digest // its tickets that were used here
 }
 
@@ -76,8 +76,8 @@ type SessionStore struct {
 	tokens   map[digest]Pass
 	sessions map[digest]Pass      // by the digests of their keys, of all nodes
 	ended    map[digest]time.Time // tombstones of ended sessions, kept until their expiry
-	changes  uint64 // counts changes of the replicated state
-	tries    tries
+	changes  uint64               // counts changes of the replicated state
+	tries    attemptLimiter
 }
 
 // Issue creates a token of 128 random bits, in a form that can be typed. The error is ErrFull, or names the invalid
@@ -111,8 +111,8 @@ func grouped(secret string) string {
 	return strings.Join(parts, "-")
 }
 
-// plain normalizes a typed token: it removes hyphens and blanks, and converts to upper case.
-func plain(token string) string {
+// normalize normalizes a typed token: it removes hyphens and blanks, and converts to upper case.
+func normalize(token string) string {
 	return strings.Map(func(r rune) rune {
 		if r == '-' || r == ' ' || r == '\t' {
 			return -1
@@ -131,16 +131,16 @@ func (d *SessionStore) Redeem(now time.Time, origin netip.Prefix, from, token st
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.sweep(now)
-	if !d.tries.may(now, origin) {
+	if !d.tries.allow(now, origin) {
 		return "", Pass{}, ErrTooOften
 	}
-	key := digestOf(plain(token[:min(len(token), maxToken)]))
+	key := digestOf(normalize(token[:min(len(token), maxToken)]))
 	t, ok := d.tokens[key]
 	switch {
-	case !ok || !t.stands():
+	case !ok || !t.isValid():
 		d.tries.failed(origin)
 		return "", Pass{}, ErrNoToken
-	case d.of("") >= MaxSessions:
+	case d.countSessions("") >= MaxSessions:
 		return "", Pass{}, fmt.Errorf("begin a session: %w", ErrFull)
 	}
 	delete(d.tokens, key)
@@ -153,8 +153,8 @@ func (d *SessionStore) Redeem(now time.Time, origin netip.Prefix, from, token st
 	return secret, s, nil
 }
 
-// of counts the known sessions that began on a node.
-func (d *SessionStore) of(node string) (n int) {
+// countSessions counts the known sessions that began on a node.
+func (d *SessionStore) countSessions(node string) (n int) {
 	for _, s := range d.sessions {
 		if s.Node == node {
 			n++
@@ -168,7 +168,7 @@ func (d *SessionStore) User(now time.Time, secret string) (identity.User, error)
 	d.mu.Lock()
 	s, ok := d.sessions[digestOf(SessionKey(secret))]
 	d.mu.Unlock()
-	if !ok || !now.Before(s.Expires) || !s.stands() {
+	if !ok || !now.Before(s.Expires) || !s.isValid() {
 		return identity.User{}, ErrNoSession
 	}
 	u := s.User()
@@ -178,7 +178,7 @@ func (d *SessionStore) User(now time.Time, secret string) (identity.User, error)
 	return u, nil
 }
 
-func (g *Grant) stands() bool { return g.StillValid == nil || g.StillValid() }
+func (g *Grant) isValid() bool { return g.StillValid == nil || g.StillValid() }
 
 // User is the user of a session.
 func (p *Pass) User() identity.User {
@@ -219,7 +219,7 @@ func (d *SessionStore) Passes(now time.Time) []Pass {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.sweep(now)
-	d.drop(func(p Pass) bool { return !p.stands() })
+	d.drop(func(p Pass) bool { return !p.isValid() })
 	var out []Pass
 	for _, m := range []map[digest]Pass{d.tokens, d.sessions} {
 		for _, p := range m {

@@ -11,9 +11,9 @@ import (
 	"srr/internal/identity/identitytest"
 )
 
-// TestPapers: a process with the bundle and no key acts as a server while srrd signs, never as a client, and verifies
+// TestTrustBundle: a process with the bundle and no key acts as a server while srrd signs, never as a client, and verifies
 // peers as the store does.
-func TestPapers(t *testing.T) {
+func TestTrustBundle(t *testing.T) {
 	p := identitytest.New(t, "prod")
 	dir := p.Node("n1", 1)
 	own, err := identity.Open(identity.StoreOptions{Dir: dir, Cluster: "prod", Node: "n1", RouterID: 1})

@@ -15,21 +15,21 @@ const (
 	maxOrigins = 1024
 )
 
-// tries counts invalid tokens by origin. At the limit, valid tokens from that origin are refused too.
-type tries struct {
+// attemptLimiter counts invalid tokens by origin. At the limit, valid tokens from that origin are refused too.
+type attemptLimiter struct {
 	began time.Time
 	wrong map[netip.Prefix]int
 }
 
-// may reports whether the origin has an attempt left.
-func (t *tries) may(now time.Time, origin netip.Prefix) bool {
+// allow reports whether the origin has an attempt left.
+func (t *attemptLimiter) allow(now time.Time, origin netip.Prefix) bool {
 	if t.wrong == nil || now.Sub(t.began) >= tryWindow {
 		t.began, t.wrong = now, map[netip.Prefix]int{}
 	}
 	return t.wrong[origin] < maxTries
 }
 
-func (t *tries) failed(origin netip.Prefix) {
+func (t *attemptLimiter) failed(origin netip.Prefix) {
 	if t.wrong[origin] > 0 || len(t.wrong) < maxOrigins {
 		t.wrong[origin]++
 	}

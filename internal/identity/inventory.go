@@ -23,16 +23,16 @@ func (s *Store) Inventory() []InventoryItem {
 	m := s.current.Load()
 	var out []InventoryItem
 	if m.node != nil {
-		out = append(out, holdingOf(FileNode, m.node.Leaf))
+		out = append(out, inventoryItemOf(FileNode, m.node.Leaf))
 	}
 	if m.records != nil {
-		out = append(out, holdingOf(FileRecords, m.records.Certificate))
+		out = append(out, inventoryItemOf(FileRecords, m.records.Certificate))
 	}
 	for _, c := range m.cluster {
-		out = append(out, holdingOf(FileCA, c))
+		out = append(out, inventoryItemOf(FileCA, c))
 	}
 	for _, c := range m.users {
-		out = append(out, holdingOf(DirUsers, c))
+		out = append(out, inventoryItemOf(DirUsers, c))
 	}
 	for _, l := range m.lists {
 		out = append(out, InventoryItem{File: FileCRLs, Issuer: l.Issuer.String(), Serial: fmt.Sprintf("%x", l.Number), Begins: l.ThisUpdate, Ends: l.NextUpdate})
@@ -40,7 +40,7 @@ func (s *Store) Inventory() []InventoryItem {
 	return out
 }
 
-func holdingOf(file string, c *x509.Certificate) InventoryItem {
+func inventoryItemOf(file string, c *x509.Certificate) InventoryItem {
 	h := InventoryItem{
 		File: file, Subject: c.Subject.String(), Issuer: c.Issuer.String(), Serial: fmt.Sprintf("%x", c.SerialNumber),
 		Begins: c.NotBefore, Ends: c.NotAfter, Names: slices.Concat(c.DNSNames, addresses(c)),

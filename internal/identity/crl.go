@@ -97,8 +97,8 @@ func (s *Store) enforceLocked(offered []*x509.RevocationList) bool {
 	return true
 }
 
-// unsavedLists are CRLs that are in force, and could not be written.
-type unsavedLists struct {
+// unsavedCRLs are CRLs that are in force, and could not be written.
+type unsavedCRLs struct {
 	text []byte
 	err  error
 }
@@ -106,7 +106,7 @@ type unsavedLists struct {
 // UnsavedCRLs returns the CRLs in force, in PEM, while they cannot be written; otherwise nil. Other processes
 // then cannot learn them from the file. The caller must not modify them.
 func (s *Store) UnsavedCRLs() []byte {
-	if u := s.unsavedLists.Load(); u != nil {
+	if u := s.unsavedCRLs.Load(); u != nil {
 		return u.text
 	}
 	return nil
@@ -118,28 +118,28 @@ func (s *Store) SaveCRLs() error {
 	s.saving.Lock()
 	defer s.saving.Unlock()
 	var err error
-	if s.completedLists() != nil {
+	if s.completedCRLs() != nil {
 		err = ReplaceCRLs(s.o.Dir, func() ([]byte, error) {
 			s.refresh() // a CA may just have been removed
-			return s.completedLists(), nil
+			return s.completedCRLs(), nil
 		})
 		if err == nil {
 			_ = s.Reload() // Warnings reports damage
 		}
 	}
 	if err != nil {
-		s.unsavedLists.Store(&unsavedLists{EncodeCRLs(s.CRLs()), err})
+		s.unsavedCRLs.Store(&unsavedCRLs{EncodeCRLs(s.CRLs()), err})
 	} else {
-		s.unsavedLists.Store(nil)
+		s.unsavedCRLs.Store(nil)
 	}
 	return err
 }
 
-// completedLists returns the intact CRLs of the file, merged with those in force; nil: it lacks none.
-func (s *Store) completedLists() []byte {
+// completedCRLs returns the intact CRLs of the file, merged with those in force; nil: it lacks none.
+func (s *Store) completedCRLs() []byte {
 	m := s.current.Load()
 	stored := slices.DeleteFunc(StoredCRLs(s.o.Dir), func(l *x509.RevocationList) bool { return m.named(l) && m.issuer(l) == nil })
-	if all, lacks := mergeLists(stored, m.lists, m.permanent); lacks {
+	if all, lacks := mergeCRLs(stored, m.lists, m.permanent); lacks {
 		return EncodeCRLs(all)
 	}
 	return nil

@@ -90,8 +90,8 @@ func (s *schedule) repeat(node string) {
 	}
 }
 
-// spreadLists owns the schedule.
-func (s *Syncer) spreadLists(ctx context.Context) {
+// syncCRLs owns the schedule.
+func (s *Syncer) syncCRLs(ctx context.Context) {
 	type result struct {
 		Endpoint
 		err error

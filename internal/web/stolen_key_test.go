@@ -44,7 +44,7 @@ func TestKeyOfOneNode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := doors{site: s, T: t, pki: p}
+	d := entryPoints{site: s, T: t, pki: p}
 	thief := d.client(stolen)
 	for _, c := range []struct {
 		how    string
@@ -84,7 +84,7 @@ func TestKeyOfOneNode(t *testing.T) {
 
 // madeUpSession has the thief tell of a login that never was, and use it in a browser: it is an
 // operator's, whatever was told.
-func (d *doors) madeUpSession(thief *http.Client) {
+func (d *entryPoints) madeUpSession(thief *http.Client) {
 	d.Helper()
 	desk, out := new(login.SessionStore), login.Grant{Name: "ada", Role: identity.Administrator, Valid: time.Minute, Lasts: time.Hour}
 	token, _, err := desk.Issue(time.Now(), out)

@@ -14,7 +14,7 @@ import (
 // anybody else at the same address.
 func TestRequestsOfOneUser(t *testing.T) {
 	s := newSite(t)
-	s.server.requests = newTally(100, 10)
+	s.server.requests = newQuota(100, 10)
 	viewer := s.as("viewer")
 	if in := s.hold(viewer, "/v1/watch", 20); in != 10 {
 		t.Errorf("%d requests were let in", in)
@@ -34,7 +34,7 @@ func TestRequestsOfOneUser(t *testing.T) {
 func TestRate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := New(Options{})
-		h := s.sharing(http.NotFoundHandler())
+		h := s.limitClients(http.NotFoundHandler())
 		ask := func(from string, times int, want time.Duration) {
 			t.Helper()
 			began := time.Now()
@@ -62,7 +62,7 @@ func TestRate(t *testing.T) {
 // is not carried out is never answered with 200.
 func TestWaitIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h := New(Options{}).sharing(http.NotFoundHandler())
+		h := New(Options{}).limitClients(http.NotFoundHandler())
 		var ok atomic.Int64
 		ask := func(ctx context.Context) {
 			w := httptest.NewRecorder()

@@ -31,8 +31,8 @@ const (
 	skew      = time.Minute // how far another node's clock may be ahead
 )
 
-// letters is safe in URLs and cookies.
-var letters = base32.StdEncoding.WithPadding(base32.NoPadding)
+// urlEncoding is safe in URLs and cookies.
+var urlEncoding = base32.StdEncoding.WithPadding(base32.NoPadding)
 
 // SessionKey derives a session's key from its secret. A key is returned unchanged.
 func SessionKey(secret string) string {
@@ -40,7 +40,7 @@ func SessionKey(secret string) string {
 		return secret
 	}
 	sum := sha256.Sum256([]byte("SRR session elsewhere\x00" + secret))
-	return keyPrefix + letters.EncodeToString(sum[:])
+	return keyPrefix + urlEncoding.EncodeToString(sum[:])
 }
 
 // sealFor derives the encryption key of tickets for a node. It is replicated to that node.
@@ -65,7 +65,7 @@ func Ticket(secret, name, node string) string {
 	if err != nil {
 		panic(err) // the key size is valid
 	}
-	return letters.EncodeToString(c.Seal(nil, nil, []byte(key), []byte(name))) + "." + name
+	return urlEncoding.EncodeToString(c.Seal(nil, nil, []byte(key), []byte(name))) + "." + name
 }
 
 // TicketOf returns the unverified user name in a ticket; "": it is malformed. Enter verifies it.
@@ -82,12 +82,12 @@ func (d *SessionStore) Enter(now time.Time, origin netip.Prefix, node, ticket st
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.sweep(now)
-	if !d.tries.may(now, origin) {
+	if !d.tries.allow(now, origin) {
 		return "", Pass{}, ErrTooOften
 	}
 	key, s = d.open(node, ticket)
 	switch {
-	case key == "" || slices.Contains(s.spent, digestOf(ticket)) || !s.stands():
+	case key == "" || slices.Contains(s.spent, digestOf(ticket)) || !s.isValid():
 		d.tries.failed(origin)
 		return "", Pass{}, ErrNoToken
 	case len(s.spent) >= maxSpent:
@@ -101,8 +101,8 @@ func (d *SessionStore) Enter(now time.Time, origin netip.Prefix, node, ticket st
 // open finds the session of a ticket; "": there is none.
 func (d *SessionStore) open(node, ticket string) (key string, s Pass) {
 	text, name, _ := strings.Cut(ticket, ".")
-	sealed, err := letters.DecodeString(text)
-	if err != nil || len(ticket) > maxTicket || letters.EncodeToString(sealed) != text { // a non-canonical encoding would allow a replay
+	sealed, err := urlEncoding.DecodeString(text)
+	if err != nil || len(ticket) > maxTicket || urlEncoding.EncodeToString(sealed) != text { // a non-canonical encoding would allow a replay
 		return "", Pass{}
 	}
 	for id, s := range d.sessions {
@@ -212,7 +212,7 @@ func (d *SessionStore) Import(now time.Time, node string, t *SharedSession, stan
 	switch {
 	case known || over:
 		return nil
-	case d.of(node) >= MaxSessions:
+	case d.countSessions(node) >= MaxSessions:
 		return fmt.Errorf("import a session: %w", ErrFull)
 	}
 	d.sessions[id] = Pass{

@@ -169,7 +169,7 @@ func TestEveryDoor(t *testing.T) {
 	bearer := all["a node"].cert
 	for name, who := range all {
 		t.Run(name, func(t *testing.T) {
-			d := doors{site: s, T: t, pki: p, who: who, revoked: filepath.Join(dirs["n1"], identity.FileCRLs)}
+			d := entryPoints{site: s, T: t, pki: p, who: who, revoked: filepath.Join(dirs["n1"], identity.FileCRLs)}
 			d.routes("directly", d.client(who.cert), nil)
 			d.routes("brought by a node", d.client(bearer), func(r *http.Request) {
 				r.Header.Set(console.UserHeader, console.ChainOf([]*x509.Certificate{mustParse(t, who.cert.Certificate[0])}))
@@ -187,8 +187,8 @@ func TestEveryDoor(t *testing.T) {
 	}
 }
 
-// doors are all of a node, for one who stands before them.
-type doors struct {
+// entryPoints are all of a node, for one who stands before them.
+type entryPoints struct {
 	*testing.T
 	site    *site
 	pki     *identitytest.PKI
@@ -196,7 +196,7 @@ type doors struct {
 	revoked string // the list of n1
 }
 
-func (d *doors) client(cert tls.Certificate) *http.Client {
+func (d *entryPoints) client(cert tls.Certificate) *http.Client {
 	config := d.pki.Client()
 	config.ServerName = "n1"
 	config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &cert, nil }
@@ -207,7 +207,7 @@ func (d *doors) client(cert tls.Certificate) *http.Client {
 
 // ask returns the status; 401 also stands for a handshake that the node refuses, and
 // 400 for a form without its token.
-func (d *doors) ask(c *http.Client, method, path string, change func(*http.Request)) int {
+func (d *entryPoints) ask(c *http.Client, method, path string, change func(*http.Request)) int {
 	d.Helper()
 	r, err := http.NewRequestWithContext(d.Context(), method, d.site.url+path, strings.NewReader(""))
 	if err != nil {
@@ -239,7 +239,7 @@ func (d *doors) ask(c *http.Client, method, path string, change func(*http.Reque
 }
 
 // routes tries each. Nodes bring requests to the API only, and of an operator at most.
-func (d *doors) routes(how string, c *http.Client, change func(*http.Request)) {
+func (d *entryPoints) routes(how string, c *http.Client, change func(*http.Request)) {
 	d.Helper()
 	for _, r := range d.site.server.routes() {
 		method, path := example(r.pattern)
@@ -258,7 +258,7 @@ func (d *doors) routes(how string, c *http.Client, change func(*http.Request)) {
 }
 
 // lists is what a user knows to be revoked.
-func (d *doors) lists() []*x509.RevocationList {
+func (d *entryPoints) lists() []*x509.RevocationList {
 	d.Helper()
 	lists, err := identity.ReadCRLs(d.revoked)
 	if err != nil {
@@ -269,7 +269,7 @@ func (d *doors) lists() []*x509.RevocationList {
 
 // asServer lets the holder answer where a node, and where a user, asks for n2. Who was
 // revoked is asked for by its own name.
-func (d *doors) asServer(store *identity.Store) {
+func (d *entryPoints) asServer(store *identity.Store) {
 	d.Helper()
 	node, id := routerid.ID(2), "0.0.0.2"
 	if h, err := identity.HolderOf("prod", d.who.cert.Leaf.URIs); err == nil && h.Name == "n3" {

@@ -23,8 +23,8 @@ const apiHeader = console.RequestHeader
 
 var crossOrigin = http.NewCrossOriginProtection()
 
-// foreign reports whether a request is a forbidden cross-site one.
-func foreign(r *http.Request) bool {
+// isCrossSite reports whether a request is a forbidden cross-site one.
+func isCrossSite(r *http.Request) bool {
 	if crossOrigin.Check(r) != nil {
 		return true
 	}
@@ -41,7 +41,7 @@ func foreign(r *http.Request) bool {
 
 // token returns the CSRF token for a user's forms.
 func (s *Server) token(u identity.User) string {
-	m := hmac.New(sha256.New, s.opt.Terms.Secret)
+	m := hmac.New(sha256.New, s.opt.Settings.Secret)
 	m.Write([]byte(u.Name + "\x00" + u.Via))
 	return hex.EncodeToString(m.Sum(nil))
 }

@@ -21,7 +21,7 @@ type TrustBundle struct {
 	Authorities [][]byte `json:"authorities"`
 	Users       [][]byte `json:"users,omitempty"` // additional CAs for users
 	Lists       [][]byte `json:"lists,omitempty"`
-	Own         [][]byte `json:"own,omitempty"` // the chain of this node or its console
+	Own         [][]byte `json:"own,omitempty"`     // the chain of this node or its console
 	Members     [][]byte `json:"members,omitempty"` // see FileMembers
 	Rules       []Rule   `json:"rules,omitempty"`
 }
@@ -92,7 +92,7 @@ func (s *Store) Adopt(p TrustBundle, sign Signer) error {
 	m.members = s.members
 	for _, c := range known {
 		if h, err := HolderOf(p.Cluster, c.URIs); err == nil {
-			s.members.note(&verified{leaf: c, holder: h}, time.Time{})
+			s.members.record(&verified{leaf: c, holder: h}, time.Time{})
 		}
 	}
 	s.current.Store(m)
@@ -119,7 +119,7 @@ func (p *TrustBundle) read(sign Signer) (_ *material, err error) {
 	}
 	own, err := parseCertificates(p.Own)
 	if err == nil && len(own) > 0 {
-		m.node = &tls.Certificate{Certificate: p.Own, Leaf: own[0], PrivateKey: elsewhere{own[0].PublicKey, slices.ContainsFunc(own[0].URIs, isConsoleURI), sign}}
+		m.node = &tls.Certificate{Certificate: p.Own, Leaf: own[0], PrivateKey: remoteKey{own[0].PublicKey, slices.ContainsFunc(own[0].URIs, isConsoleURI), sign}}
 	}
 	return m, err
 }
@@ -135,23 +135,23 @@ func parseCertificates(all [][]byte) (out []*x509.Certificate, err error) {
 	return out, nil
 }
 
-// elsewhere is a private key held by another process.
-type elsewhere struct {
+// remoteKey is a private key held by another process.
+type remoteKey struct {
 	public  crypto.PublicKey
 	console bool
 	sign    Signer
 }
 
 // Public implements crypto.Signer.
-func (e elsewhere) Public() crypto.PublicKey { return e.public }
+func (e remoteKey) Public() crypto.PublicKey { return e.public }
 
 // Sign implements crypto.Signer. It always fails: a digest could be that of any message.
-func (e elsewhere) Sign(io.Reader, []byte, crypto.SignerOpts) ([]byte, error) {
+func (e remoteKey) Sign(io.Reader, []byte, crypto.SignerOpts) ([]byte, error) {
 	return nil, errors.New("this key signs whole messages only")
 }
 
 // SignMessage implements crypto.MessageSigner, which crypto/tls looks for.
-func (e elsewhere) SignMessage(_ io.Reader, message []byte, o crypto.SignerOpts) ([]byte, error) {
+func (e remoteKey) SignMessage(_ io.Reader, message []byte, o crypto.SignerOpts) ([]byte, error) {
 	_, pss := o.(*rsa.PSSOptions)
 	return e.sign(Handshake{Message: message, Hash: o.HashFunc(), PSS: pss, Console: e.console})
 }

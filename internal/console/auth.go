@@ -51,7 +51,7 @@ type Authenticator struct {
 // User returns the client's user or, if the client is a node, the user whose request it forwards.
 func (j *Authenticator) User(r *http.Request) (identity.User, error) {
 	if node, ok := j.Identity.Node(*r.TLS); ok {
-		return j.brought(r, node)
+		return j.forwardedUser(r, node)
 	}
 	user, err := j.Identity.User(*r.TLS)
 	if c, none := r.Cookie(SessionCookie); err != nil && none == nil {
@@ -60,13 +60,13 @@ func (j *Authenticator) User(r *http.Request) (identity.User, error) {
 	return user, err
 }
 
-// brought returns the user of a request that a node forwards.
-func (j *Authenticator) brought(r *http.Request, node string) (identity.User, error) {
+// forwardedUser returns the user of a request that a node forwards.
+func (j *Authenticator) forwardedUser(r *http.Request, node string) (identity.User, error) {
 	shown, said := r.Header.Get(UserHeader), r.Header.Get(LoginHeader)
 	isAPI := strings.HasPrefix(r.URL.Path, "/"+api.Version+"/")
 	switch {
 	case isAPI && shown == "" && said != "":
-		return vouchedFor(said, node)
+		return assertedUser(said, node)
 	case !isAPI || shown == "":
 		return identity.User{}, errors.New("node " + node + " is not a user, and its request names no user")
 	}
@@ -82,8 +82,8 @@ func (j *Authenticator) brought(r *http.Request, node string) (identity.User, er
 	return user, nil
 }
 
-// vouchedFor parses a user without a certificate, whose identity only the forwarding node asserts.
-func vouchedFor(said, node string) (identity.User, error) {
+// assertedUser parses a user without a certificate, whose identity only the forwarding node asserts.
+func assertedUser(said, node string) (identity.User, error) {
 	words := strings.SplitN(said, " ", 3)
 	words = append(words, "", "")
 	role, err := identity.ParseRole(words[0])
@@ -114,29 +114,29 @@ func originOf(r *http.Request, user identity.User) string {
 	return r.RemoteAddr
 }
 
-// asker is the authenticated user of a request to srrd.
-type asker struct {
+// requester is the authenticated user of a request to srrd.
+type requester struct {
 	identity.User
 	// shown is the connection with the user's certificate.
 	shown tls.ConnectionState
 }
 
-type askerKey struct{}
+type requesterKey struct{}
 
-func askerOf(ctx context.Context) *asker {
-	a, _ := ctx.Value(askerKey{}).(*asker)
+func requesterOf(ctx context.Context) *requester {
+	a, _ := ctx.Value(requesterKey{}).(*requester)
 	return a
 }
 
-// itself is the identity of the console's own requests, for live pages that are rendered once for many viewers.
-var itself = identity.User{Name: "console", Role: identity.Viewer, Via: "the console itself"}
+// consoleUser is the identity of the console's own requests, for live pages that are rendered once for many viewers.
+var consoleUser = identity.User{Name: "console", Role: identity.Viewer, Via: "the console itself"}
 
 // guard admits users with at least the role. A route without a role admits no user.
 func (s *Server) guard(role identity.Role, next http.HandlerFunc) http.HandlerFunc {
 	return s.open(func(w http.ResponseWriter, r *http.Request) {
-		user, err := itself, error(nil)
+		user, err := consoleUser, error(nil)
 		if r.RemoteAddr != "" {
-			user, err = s.bearer(r)
+			user, err = s.authenticate(r)
 		}
 		if err == nil && (role == identity.Nobody || user.Role < role) {
 			err = fmt.Errorf("%s is %s, and this needs %s", user.Name, user.Role, role)
@@ -146,15 +146,15 @@ func (s *Server) guard(role identity.Role, next http.HandlerFunc) http.HandlerFu
 			return
 		}
 		ctx := apiserver.WithCaller(r.Context(), CallerOf(user, originOf(r, user)))
-		next(w, r.WithContext(context.WithValue(ctx, askerKey{}, &asker{user, *r.TLS})))
+		next(w, r.WithContext(context.WithValue(ctx, requesterKey{}, &requester{user, *r.TLS})))
 	})
 }
 
-// bearer authenticates the console's client.
-func (s *Server) bearer(r *http.Request) (identity.User, error) {
-	s.judging <- struct{}{}
-	defer func() { <-s.judging }()
-	return s.judge.User(r)
+// authenticate authenticates the console's client.
+func (s *Server) authenticate(r *http.Request) (identity.User, error) {
+	s.verifying <- struct{}{}
+	defer func() { <-s.verifying }()
+	return s.auth.User(r)
 }
 
 // open admits every client.
@@ -170,5 +170,5 @@ func (s *Server) open(next http.HandlerFunc) http.HandlerFunc {
 
 // user responds with the authenticated user.
 func (s *Server) user(w http.ResponseWriter, r *http.Request) {
-	s.opt.API.Respond(w, r, askerOf(r.Context()).User, nil)
+	s.opt.API.Respond(w, r, requesterOf(r.Context()).User, nil)
 }

@@ -9,8 +9,8 @@ import (
 	"srr/internal/identity"
 )
 
-// tell replicates the sessions of one node to another.
-func tell(t *testing.T, from, to *SessionStore, name, there string) {
+// replicate replicates the sessions of one node to another.
+func replicate(t *testing.T, from, to *SessionStore, name, there string) {
 	t.Helper()
 	sessions, ended := from.Export(noon, there)
 	to.ImportEnded(noon, ended)
@@ -31,7 +31,7 @@ func begin(t *testing.T) (n1, n2 *SessionStore, secret string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tell(t, n1, n2, "n1", "10.0.0.2")
+	replicate(t, n1, n2, "n1", "10.0.0.2")
 	return n1, n2, secret
 }
 
@@ -79,9 +79,9 @@ func TestEndsEverywhere(t *testing.T) {
 		if n1.Changes()+n2.Changes() == before {
 			t.Errorf("%s: nobody is told", name)
 		}
-		tell(t, n1, n2, "n1", "10.0.0.2")
-		tell(t, n2, n1, "n2", "10.0.0.1")
-		tell(t, n2, n3, "n2", "10.0.0.3")
+		replicate(t, n1, n2, "n1", "10.0.0.2")
+		replicate(t, n2, n1, "n2", "10.0.0.1")
+		replicate(t, n2, n3, "n2", "10.0.0.3")
 		if err := n3.Import(noon, "n1", &old[0], nil); err != nil {
 			t.Error(err)
 		}
@@ -192,7 +192,7 @@ func TestTicketsOfOneSession(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tell(t, n1, n2, "n1", "10.0.0.2")
+	replicate(t, n1, n2, "n1", "10.0.0.2")
 	if _, _, err := n2.Enter(noon, here, "10.0.0.2", Ticket(other, "anna", "10.0.0.2")); err != nil {
 		t.Errorf("another session: %v", err)
 	}

@@ -125,7 +125,7 @@ var views = []struct{ name, path string }{
 	{"manual", "/docs/console.md"},
 }
 
-// accessible looks for what some people cannot use.
+// accessible is the accessibility checker.
 //
 //go:embed testdata/accessible.js
 var accessible string
@@ -163,7 +163,7 @@ func TestEveryPageLoads(t *testing.T) {
 	}
 }
 
-// look checks the page that is open, and leaves a picture.
+// look checks the open page, and saves a screenshot.
 func (s *stage) look(name string) {
 	s.Helper()
 	if s.Is("document.documentElement.scrollWidth > innerWidth") {
@@ -319,7 +319,7 @@ func TestEveryVerb(t *testing.T) {
 	s.quiet("every verb")
 }
 
-// TestFormWritesTheText of a new service while somebody types, until they change it by hand.
+// TestFormWritesTheText of a new service while the user types, until the user edits it by hand.
 func TestFormWritesTheText(t *testing.T) {
 	s := newStage(t, shopNow())
 	s.Goto("/configure")
@@ -383,8 +383,7 @@ func TestPageFollowsTheCluster(t *testing.T) {
 	s.quiet("live")
 }
 
-// TestHiddenPageIsNotWatched: who does not look costs nothing, and sees at once what
-// happened meanwhile.
+// TestHiddenPageIsNotWatched: a hidden page costs nothing, and catches up as soon as it is shown.
 func TestHiddenPageIsNotWatched(t *testing.T) {
 	s := newStage(t, shopNow())
 	s.Goto("/")
@@ -427,8 +426,7 @@ func TestCrowd(t *testing.T) {
 	s.quiet("crowd")
 }
 
-// TestAnswersAreAccessible: what forms answer, what is wrong, and pages as they look in
-// other cases.
+// TestAnswersAreAccessible: form results, error pages and other page variants pass the accessibility check.
 func TestAnswersAreAccessible(t *testing.T) {
 	s := newStage(t, shopNow())
 	look := func(name string) {
@@ -461,6 +459,6 @@ func TestAnswersAreAccessible(t *testing.T) {
 	s.Run(chromedp.Click(`button[name=survives]`), chromedp.WaitVisible("main section table"))
 	look("survives")
 	s.quiet("answers")
-	s.Goto("/no/such/page") // of which the browser says that it is none
+	s.Goto("/no/such/page") // the browser logs the 404
 	look("failure")
 }

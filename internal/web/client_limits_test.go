@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// TestRequestsOfOneUser are bounded, whatever they do with the answers, and take no place of
-// anybody else at the same address.
+// TestRequestsOfOneUser are bounded even if the responses are not read, and do not affect other users at the same
+// address.
 func TestRequestsOfOneUser(t *testing.T) {
 	s := newSite(t)
 	s.server.requests = newQuota(100, 10)
@@ -30,7 +30,7 @@ func TestRequestsOfOneUser(t *testing.T) {
 	}
 }
 
-// TestRate: who asks without a pause gets every answer, but slowly, and nobody else waits.
+// TestRate: a flooding client gets every response, but slowly, and delays no other.
 func TestRate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := New(Options{})
@@ -58,8 +58,8 @@ func TestRate(t *testing.T) {
 	})
 }
 
-// TestWaitIsBounded, also behind requests that were given up: the limiter keeps their turns. What
-// is not carried out is never answered with 200.
+// TestWaitIsBounded, even behind cancelled requests, whose reservations the limiter keeps. A request that is not served
+// never gets status 200.
 func TestWaitIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := New(Options{}).limitClients(http.NotFoundHandler())

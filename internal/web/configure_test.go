@@ -128,7 +128,7 @@ func TestServiceIsCheckedShownAndSaved(t *testing.T) {
 	}
 }
 
-// shownIn is what a page says of the differences that it shows.
+// shownIn returns the digest of the diff that a page shows.
 func shownIn(body string) string {
 	_, after, _ := strings.Cut(body, `name="shown" value="`)
 	shown, _, _ := strings.Cut(after, `"`)
@@ -147,7 +147,7 @@ func TestNewServiceIsTakenBack(t *testing.T) {
 	}
 }
 
-// TestFormWritesTextOfNewService without a script: as long as nobody changes it by hand.
+// TestFormWritesTextOfNewService without a script, until the user edits it by hand.
 func TestFormWritesTextOfNewService(t *testing.T) {
 	s := newSite(t)
 	c := s.as("administrator")
@@ -191,7 +191,7 @@ func textIn(body string) string {
 	return html.UnescapeString(text)
 }
 
-// TestCommandForOtherNodes is one that a shell takes as it is meant, whatever is in the text.
+// TestCommandForOtherNodes is quoted correctly for a shell, whatever the text contains.
 func TestCommandForOtherNodes(t *testing.T) {
 	snap := apitest.Shop()
 	if got := commandFor(&snap, "irc", "x", true); got != "" {
@@ -254,7 +254,7 @@ func TestLinksToChange(t *testing.T) {
 	}
 }
 
-// TestEditMustBeAllowed, and what stands elsewhere is not changed here.
+// TestEditMustBeAllowed, and a service defined in another file cannot be edited here.
 func TestEditMustBeAllowed(t *testing.T) {
 	s := newSite(t)
 	c := s.as("administrator")

@@ -119,7 +119,7 @@ func BenchmarkOverview(b *testing.B) {
 	}
 }
 
-// BenchmarkStep is what a page costs that is watched and did not change.
+// BenchmarkStep is the cost of a live page that has not changed.
 func BenchmarkStep(b *testing.B) {
 	snap := crowd(32, 500)
 	s := &Server{}

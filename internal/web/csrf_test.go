@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// token takes the token out of a form.
+// tokenIn extracts the CSRF token of a form.
 func tokenIn(body string) string {
 	_, after, _ := strings.Cut(body, `name="token" value="`)
 	token, _, _ := strings.Cut(after, `"`)
@@ -18,8 +18,7 @@ func move(token string) url.Values {
 	return url.Values{"token": {token}, "verb": {"move"}, "unit": {"group/shop"}, "node": {"n2"}}
 }
 
-// TestOtherSitesCannotAct: a browser sends the certificate of its user whoever
-// makes it ask.
+// TestOtherSitesCannotAct: a browser sends its user's certificate with cross-site requests too.
 func TestOtherSitesCannotAct(t *testing.T) {
 	s := newSite(t)
 	c := s.as("operator")
@@ -60,7 +59,7 @@ func TestOtherSitesCannotAct(t *testing.T) {
 	}
 }
 
-// TestTokenIsOfOneUser: what one user's page has is of no use to another.
+// TestTokenIsOfOneUser: one user's CSRF token is invalid for another.
 func TestTokenIsOfOneUser(t *testing.T) {
 	s := newSite(t)
 	token := tokenIn(s.get(s.as("administrator"), "/act?verb=move&unit=group/shop").body)
@@ -69,7 +68,7 @@ func TestTokenIsOfOneUser(t *testing.T) {
 	}
 }
 
-// TestHeaders: what browsers are told, on every kind of answer.
+// TestHeaders: every kind of response has the security headers.
 func TestHeaders(t *testing.T) {
 	s := newSite(t)
 	c := s.as("viewer")

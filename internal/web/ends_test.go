@@ -8,8 +8,7 @@ import (
 	"time"
 )
 
-// TestUserIsWarned before the certificate ends that the browser shows; who logs in by a
-// token, or has long to go, is not.
+// TestUserIsWarned before the browser's certificate expires. A user with a token or a long-lived certificate is not.
 func TestUserIsWarned(t *testing.T) {
 	s := newSite(t)
 	const warning = "Your certificate expires at"

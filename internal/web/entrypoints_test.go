@@ -23,7 +23,7 @@ import (
 	"srr/internal/identity/identitytest"
 )
 
-// shown is a certificate and what it opens. The zero values: nothing.
+// shown is a certificate and the access that it should get. The zero values mean none.
 type shown struct {
 	cert tls.Certificate
 	role identity.Role
@@ -47,7 +47,7 @@ func alternativeNames(t *testing.T, names map[int]string) pkix.Extension {
 	return pkix.Extension{Id: asn1.ObjectIdentifier{2, 5, 29, 17}, Value: der}
 }
 
-// everybody are holders of certificates of all sorts, most of them of nobody.
+// everybody returns certificates of all sorts, most of which must be rejected.
 func everybody(t *testing.T, p *identitytest.PKI, dirs map[string]string) map[string]shown {
 	t.Helper()
 	pair := func(dir, cert, key string) tls.Certificate {
@@ -141,17 +141,15 @@ func mustURIs(t *testing.T, names ...string) (out []*url.URL) {
 	return out
 }
 
-// gone is a user whose certificate was taken back, as n1 knows.
+// gone returns a user's certificate that n1 knows to be revoked.
 func gone(p *identitytest.PKI, dirs map[string]string) tls.Certificate {
 	c := p.User("gone", identity.Administrator)
 	p.Revoke("user/gone", dirs["n1"])
 	return c
 }
 
-// TestEveryDoor shows certificates of all sorts at every door of a node where one
-// counts: at each route, directly and brought by another node; at what is for nodes
-// only; in the place of a server; and as the key of records. What they open there is
-// the word of one judge.
+// TestEveryDoor presents certificates of all sorts wherever a node checks one: at each route, directly and forwarded by
+// another node; at the routes for nodes; as a server; and as a record key. All these checks must agree.
 func TestEveryDoor(t *testing.T) {
 	p := identitytest.New(t, "prod")
 	dirs := map[string]string{"n1": p.Node("n1", 1), "n2": p.Node("n2", 2), "n3": p.Node("n3", 3)}
@@ -187,13 +185,13 @@ func TestEveryDoor(t *testing.T) {
 	}
 }
 
-// entryPoints are all of a node, for one who stands before them.
+// entryPoints are the routes and ports of a node, as one client sees them.
 type entryPoints struct {
 	*testing.T
 	site    *site
 	pki     *identitytest.PKI
 	who     shown
-	revoked string // the list of n1
+	revoked string // n1's CRL file
 }
 
 func (d *entryPoints) client(cert tls.Certificate) *http.Client {
@@ -238,7 +236,7 @@ func (d *entryPoints) ask(c *http.Client, method, path string, change func(*http
 	return resp.StatusCode
 }
 
-// routes tries each. Nodes bring requests to the API only, and of an operator at most.
+// routes tries each route. Nodes forward only API requests, with at most the operator role.
 func (d *entryPoints) routes(how string, c *http.Client, change func(*http.Request)) {
 	d.Helper()
 	for _, r := range d.site.server.routes() {
@@ -257,7 +255,7 @@ func (d *entryPoints) routes(how string, c *http.Client, change func(*http.Reque
 	}
 }
 
-// lists is what a user knows to be revoked.
+// lists returns the CRLs that a user has.
 func (d *entryPoints) lists() []*x509.RevocationList {
 	d.Helper()
 	lists, err := identity.ReadCRLs(d.revoked)
@@ -267,8 +265,8 @@ func (d *entryPoints) lists() []*x509.RevocationList {
 	return lists
 }
 
-// asServer lets the holder answer where a node, and where a user, asks for n2. Who was
-// revoked is asked for by its own name.
+// asServer presents the certificate as a server, to a node and to a user that expect n2. A revoked node is expected
+// under its own name.
 func (d *entryPoints) asServer(store *identity.Store) {
 	d.Helper()
 	node, id := routerid.ID(2), "0.0.0.2"
@@ -286,7 +284,7 @@ func (d *entryPoints) asServer(store *identity.Store) {
 		}
 		go func() {
 			if c, err := l.Accept(); err == nil {
-				_ = c.(*tls.Conn).HandshakeContext(d.Context()) // the client judges
+				_ = c.(*tls.Conn).HandshakeContext(d.Context()) // the client verifies
 				c.Close()
 			}
 		}()

@@ -8,7 +8,7 @@ import (
 	"srr/internal/api/apitest"
 )
 
-// TestGroupsSayHowTheyAre, wherever one is named.
+// TestGroupsSayHowTheyAre: a group's state is shown wherever it is named.
 func TestGroupsSayHowTheyAre(t *testing.T) {
 	s := newSite(t)
 	snap := s.fake.Snapshot()
@@ -56,7 +56,7 @@ func TestGroupState(t *testing.T) {
 	}
 }
 
-// TestGroupInTrouble has its state where the trouble is told.
+// TestGroupInTrouble: a group's state is shown beside its problem.
 func TestGroupInTrouble(t *testing.T) {
 	s := newSite(t)
 	snap := apitest.Shop()

@@ -35,14 +35,13 @@ import (
 	"srr/internal/identity/login"
 )
 
-// authority is a CA made for one test. It says who somebody is by the common
-// name of the certificate, and what they may do by its organization.
+// authority is a CA for one test. A certificate's common name is the user, and its organization the role.
 type authority struct {
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
 	own  tls.Certificate
 
-	left   time.Duration // of what is issued; 0: an hour
+	left   time.Duration // validity of issued certificates; 0: an hour
 	refuse atomic.Bool   // every certificate, in the handshake
 
 	mu      sync.Mutex
@@ -195,7 +194,7 @@ func (f *fakeRouter) commands() []string {
 	return f.seen
 }
 
-// fakeSurvey is the network of the Shop cluster; each way passes r1.
+// fakeSurvey is the network of the Shop cluster; each path passes r1.
 type fakeSurvey struct{}
 
 func (fakeSurvey) Survey(_ context.Context, from routerid.ID, to ...netip.Addr) (api.Survey, error) {
@@ -259,7 +258,7 @@ func newSiteOf(t *testing.T, ca *authority) *site {
 	return s
 }
 
-// begin serves a console before such a srrd.
+// begin serves a console backed by a srrd with these options.
 func (s *site) begin(o console.Options) {
 	s.Helper()
 	s.back, s.server = o, before(s.T, o, o.Identity.(Identity))

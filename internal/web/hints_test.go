@@ -23,9 +23,8 @@ import (
 	"srr/sim/script"
 )
 
-// TestHintsCanBeTyped: what a screen advises works as it stands there, on the node that the
-// advice names: what status says to do, what explain says would change something, and the
-// command line that the console shows beside each of its forms.
+// TestHintsCanBeTyped: advised commands work verbatim, on the node that the advice names. It covers the advice of
+// status and explain, and the command line beside each form of the console.
 func TestHintsCanBeTyped(t *testing.T) {
 	site := newSite(t)
 	typist := &typist{site: site, backend: &strict{Fake: site.fake}, typed: map[string]bool{}}
@@ -90,7 +89,7 @@ var (
 	elseShown = regexp.MustCompile(`must be run on ([^,<]*), which has no console. Run there: <code>([^<]*)</code>`)
 )
 
-// commandLine is what a form says that srrctl would take, and on which other node.
+// commandLine returns the srrctl command that a form shows, and its node if that is another one.
 func commandLine(t *testing.T, body string) (at, command string) {
 	for _, shown := range []*regexp.Regexp{hereShown, elseShown} {
 		if found := shown.FindStringSubmatch(body); found != nil {

@@ -17,8 +17,7 @@ import (
 	"srr/internal/console"
 )
 
-// TestOneHostLocksOutNobodyElse: a host that opens more connections than it may
-// have, and says nothing on them, is alone with that.
+// TestOneHostLocksOutNobodyElse: a host that opens too many idle connections affects only itself.
 func TestOneHostLocksOutNobodyElse(t *testing.T) {
 	s := newSite(t)
 	address := strings.TrimPrefix(s.url, "https://")
@@ -36,7 +35,7 @@ func TestOneHostLocksOutNobodyElse(t *testing.T) {
 	t.Logf("somebody else was answered within %s", time.Since(began))
 }
 
-// TestDoorCounts: who goes leaves a place, and all of a /64 are one.
+// TestDoorCounts: a closed connection frees its slot, and a /64 counts as one client.
 func TestDoorCounts(t *testing.T) {
 	d := newConnLimit(nil)
 	for range maxConnectionsPerClient {
@@ -62,7 +61,7 @@ func TestDoorCounts(t *testing.T) {
 	}
 }
 
-// hold keeps so many requests open that are never read, and reports how many were let in.
+// hold opens n requests without reading the responses, and returns how many were admitted.
 func (s *site) hold(c *http.Client, path string, n int) (in int) {
 	s.Helper()
 	ctx, cancel := context.WithCancel(s.Context())
@@ -84,8 +83,8 @@ func (s *site) hold(c *http.Client, path string, n int) (in int) {
 	return in
 }
 
-// TestWhoWatchesStopsNobodyWhoActs: one viewer who takes all streams that there are leaves
-// some to other viewers, and all to operators, whose commands need none.
+// TestWhoWatchesStopsNobodyWhoActs: a viewer who opens all possible streams leaves some to other viewers, and all to
+// operators, whose commands need none.
 func TestWhoWatchesStopsNobodyWhoActs(t *testing.T) {
 	n1, n2 := pair(t)
 	n1.server.watchers = apiserver.NewLimiter(8)
@@ -167,7 +166,7 @@ func TestRevokedInTheMiddle(t *testing.T) {
 	}
 }
 
-// TestSlowStrangersTakeNoPlace: who sends a request piece by piece keeps no node from enrolling.
+// TestSlowStrangersTakeNoPlace: a slow sender does not keep a node from enrolling.
 func TestSlowStrangersTakeNoPlace(t *testing.T) {
 	s := newSite(t)
 	o := s.back
@@ -188,7 +187,7 @@ func TestSlowStrangersTakeNoPlace(t *testing.T) {
 	}
 }
 
-// TestFullSharesLeaveRoom: a few clients that take all that they get lock out nobody else.
+// TestFullSharesLeaveRoom: a few clients at their limits do not lock out the others.
 func TestFullSharesLeaveRoom(t *testing.T) {
 	s := New(Options{})
 	for what, places := range map[string]*quota{"connection": newConnLimit(nil).quota, "request": s.requests, "request without a certificate": s.anonymous} {

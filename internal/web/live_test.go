@@ -77,8 +77,8 @@ func hashIn(body string) string {
 	return hash
 }
 
-// TestLive: who has the page gets nothing until something changes, then only the
-// part that did; who has another one gets the whole.
+// TestLive: a client with the current page gets nothing until a change, and then only the changed part. One with a
+// stale page gets all of it.
 func TestLive(t *testing.T) {
 	s := newSite(t)
 	c := s.as("viewer")
@@ -116,7 +116,7 @@ func TestLiveShowsNoMoreThanThePage(t *testing.T) {
 	}
 }
 
-// TestWatchersAreBounded, and leave their place when they go.
+// TestWatchersAreBounded, and free their slot when they leave.
 func TestWatchersAreBounded(t *testing.T) {
 	s := newSite(t)
 	for k := range maxWatching {
@@ -130,7 +130,7 @@ func TestWatchersAreBounded(t *testing.T) {
 	}
 }
 
-// TestPartsAreCut: what is between parts is the frame.
+// TestPartsAreCut: the text between the parts is the frame.
 func TestPartsAreCut(t *testing.T) {
 	page := func(rows ...string) cutParts {
 		var b strings.Builder
@@ -174,8 +174,7 @@ func TestOneRenderForAll(t *testing.T) {
 	}
 }
 
-// TestMoreWatchersCostNothing: who comes when others look at the page gets what was
-// made for those, although nothing can be made now.
+// TestMoreWatchersCostNothing: a new watcher of a live page gets the cached version, even while rendering is blocked.
 func TestMoreWatchersCostNothing(t *testing.T) {
 	s := newSite(t)
 	first := s.watch(s.as("viewer"), "/", "")
@@ -191,10 +190,8 @@ func TestMoreWatchersCostNothing(t *testing.T) {
 	}
 }
 
-// TestWatchersTakeTurns: what is sent to all of them together is bounded, so that
-// nobody who has to decide waits behind them; one who watches alone waits for nothing.
-// TestManyAreToldLessOften: while something changes all the time, each change costs what all
-// who watch are sent, so that there are fewer for many.
+// TestManyAreToldLessOften: each update is sent to every watcher, so under continuous change the update rate falls with
+// their number.
 func TestManyAreToldLessOften(t *testing.T) {
 	for watchers, most := range map[int]int{1: 200, 200: 24} { // in ten seconds
 		synctest.Test(t, func(t *testing.T) {
@@ -242,8 +239,8 @@ func TestWatchersTakeTurns(t *testing.T) {
 	}
 }
 
-// TestStatusIsLive: while somebody looks at an instance here, its page says what its
-// primitive `status` says, and nobody else's does.
+// TestStatusIsLive: while a local instance's page is watched, it shows the output of `status`. No other instance is
+// polled.
 func TestStatusIsLive(t *testing.T) {
 	s := newSite(t)
 	s.fake.StatusIs.Output = "all is well <script>"
@@ -265,8 +262,8 @@ func TestStatusIsLive(t *testing.T) {
 	}
 }
 
-// TestStatusElsewhereIsLive: the node of the instance is asked in the name of who looks,
-// judges them, and what it says is shown to nobody else.
+// TestStatusElsewhereIsLive: the instance's node is queried on the watcher's behalf and authorizes that user. No other
+// user sees the result.
 func TestStatusElsewhereIsLive(t *testing.T) {
 	n1, n2 := pair(t)
 	n2.fake.StatusIs.Output = "all is well there"
@@ -298,7 +295,7 @@ func TestStatusElsewhereIsLive(t *testing.T) {
 	snap.Nodes = slices.Clone(snap.Nodes)
 	snap.Nodes[1].State = api.NodeDown
 	n1.fake.SetSnapshot(snap)
-	n1.next(n1.watch(first, "/services/dns/n2", "")) // it may come back while they look
+	n1.next(n1.watch(first, "/services/dns/n2", "")) // it may return while the page is watched
 	n1.server.live.mu.Lock()
 	defer n1.server.live.mu.Unlock()
 	for k := range n1.server.live.views {
@@ -308,7 +305,7 @@ func TestStatusElsewhereIsLive(t *testing.T) {
 	}
 }
 
-// TestStatusIsCalledOnce, however many look, and hanging ones leave place for others.
+// TestStatusIsCalledOnce for any number of watchers, and hanging calls leave slots for others.
 func TestStatusIsCalledOnce(t *testing.T) {
 	var s statuses
 	now := time.Unix(1000, 0)
@@ -347,8 +344,8 @@ func TestStatusIsCalledOnce(t *testing.T) {
 	}
 }
 
-// TestEveryQuestionTakesAPlace, also one by HEAD, which a route of GET takes, and one that only
-// says that it is a stream.
+// TestEveryQuestionTakesAPlace: every request takes a slot, including HEAD on a GET route, and one that only claims to
+// be a stream.
 func TestEveryQuestionTakesAPlace(t *testing.T) {
 	s := newSite(t)
 	s.server.watchers, s.server.passing = apiserver.NewLimiter(0), apiserver.NewLimiter(0)

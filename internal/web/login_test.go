@@ -12,9 +12,8 @@ import (
 	"srr/internal/identity/login"
 )
 
-// TestLoginByToken from the making of the token to the end of the session: who made it
-// and who used it is written down, the cookie is for this host alone, and the token is
-// good once.
+// TestLoginByToken covers a session's whole life: issuer and user are audited, the cookie is host-only, and the token
+// is single-use.
 func TestLoginByToken(t *testing.T) {
 	s := newSite(t)
 	made := s.send(s.as("administrator"), "POST", "/v1/logins", nil, apiHeader, "1", "Content-Type", "application/json")
@@ -79,8 +78,7 @@ func (s *site) sendJSON(c *http.Client, path, body string) answer {
 	return s.ask(c, r)
 }
 
-// TestSessionEnds by logging out, which takes the token of the form, and by the word
-// of an administrator.
+// TestSessionEnds by a logout, which needs the CSRF token, and by an administrator's command.
 func TestSessionEnds(t *testing.T) {
 	s := newSite(t)
 	c := s.loggedIn("viewer")
@@ -143,7 +141,7 @@ func TestCertificateGoesBeforeASession(t *testing.T) {
 	}
 }
 
-// TestSessionsMakeNoTokens: they could go on for ever.
+// TestSessionsMakeNoTokens: they could extend their access indefinitely.
 func TestSessionsMakeNoTokens(t *testing.T) {
 	s := newSite(t)
 	if got := s.sendJSON(s.loggedIn("administrator"), "/v1/logins", `{"name":"olga","role":"viewer","valid_seconds":60,"session_seconds":60}`); got.status != http.StatusForbidden {
@@ -151,8 +149,7 @@ func TestSessionsMakeNoTokens(t *testing.T) {
 	}
 }
 
-// TestTokenEndsWithItsMaker: an administrator who was revoked stays in by nothing that they
-// made, neither a token nor a session.
+// TestTokenEndsWithItsMaker: revoking an administrator invalidates the tokens and sessions that they have issued.
 func TestTokenEndsWithItsMaker(t *testing.T) {
 	s := newSite(t)
 	admin := s.as("administrator")
@@ -175,8 +172,8 @@ func TestTokenEndsWithItsMaker(t *testing.T) {
 	}
 }
 
-// TestOtherSitesCannotUseASession: what is refused with a certificate is refused with
-// a session, and the token of a form is of one session.
+// TestOtherSitesCannotUseASession: sessions have the same CSRF protection as certificates, and a CSRF token is bound to
+// one session.
 func TestOtherSitesCannotUseASession(t *testing.T) {
 	s := newSite(t)
 	c, other := s.loggedIn("operator"), s.loggedIn("operator")

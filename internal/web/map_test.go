@@ -42,8 +42,8 @@ func crossed(at []spot, lines [][2]int) (found [][3]int) {
 	return found
 }
 
-// TestLayoutIsReadable: nothing is on top of anything else, no line passes through what it does
-// not join, it is the same each time, and moves little when a point goes.
+// TestLayoutIsReadable: points do not overlap, lines avoid unrelated points, and the layout is deterministic and
+// changes little when a point is removed.
 func TestLayoutIsReadable(t *testing.T) {
 	for name, net := range networks {
 		at := layout(net.n, net.lines, nil)
@@ -74,7 +74,7 @@ func TestLayoutIsReadable(t *testing.T) {
 	}
 }
 
-// TestMapShowsWhatRunsWhere, the way, and nodes that are not in the network any more.
+// TestMapShowsWhatRunsWhere, the path, and nodes that have left the network.
 func TestMapShowsWhatRunsWhere(t *testing.T) {
 	s := newSite(t)
 	c := s.as("viewer")
@@ -100,8 +100,8 @@ func TestMapShowsWhatRunsWhere(t *testing.T) {
 	}
 }
 
-// TestMapLayoutRemembers: what is cut off stands below the others, no farther to the side than they
-// are, and is back in its place when it is joined again. Nothing else moves.
+// TestMapLayoutRemembers: an isolated point goes below the others, within their width, and returns to its position when
+// it is reconnected. No other point moves.
 func TestMapLayoutRemembers(t *testing.T) {
 	var a mapLayout
 	keys := []string{"r1", "r2", "lan1", "lan2", "n1", "n2", "n3"}
@@ -129,8 +129,7 @@ func TestMapLayoutRemembers(t *testing.T) {
 	}
 }
 
-// TestRegions: several areas have a ground each, which reaches around all that is in
-// them; one alone has none.
+// TestRegions: with several areas, each has a background that encloses its points. A single area has none.
 func TestRegions(t *testing.T) {
 	square := []spot{{0, 0}, {100, 0}, {100, 100}, {0, 100}, {50, 50}, {50, 0}}
 	if got := hull(square); len(got) != 4 || slices.Contains(got, spot{50, 50}) || slices.Contains(got, spot{50, 0}) {

@@ -134,8 +134,7 @@ func TestMetricsOfAnOlderDaemon(t *testing.T) {
 	}
 }
 
-// TestLatestEventsFollowsTheTimeLine: it counts what happens from now on, and not what
-// happened before, and keeps both.
+// TestLatestEventsFollowsTheTimeLine: it caches past and new events, but counts only new ones.
 func TestLatestEventsFollowsTheTimeLine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, c := apitest.NewFake(), newLatestEvents()

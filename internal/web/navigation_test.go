@@ -9,7 +9,7 @@ import (
 	"srr/internal/identity"
 )
 
-// TestNavigationOfPeers: nobody is led to pages that stay empty without OSPF.
+// TestNavigationOfPeers: the menu omits pages that are empty without OSPF.
 func TestNavigationOfPeers(t *testing.T) {
 	v := &visit{snap: apitest.Shop(), user: identity.User{Role: identity.Operator}, r: httptest.NewRequest("GET", "/", nil)}
 	all := len(navigation(v))

@@ -10,8 +10,7 @@ import (
 	"srr/internal/api/apitest"
 )
 
-// TestNodeThatDoesNotAnswer is named, with whether something may have been done there and
-// what to do, by pages and by the API.
+// TestNodeThatDoesNotAnswer is named by pages and the API, with advice and whether the command may have run.
 func TestNodeThatDoesNotAnswer(t *testing.T) {
 	n1, n2 := pair(t)
 	c := n1.as("operator")

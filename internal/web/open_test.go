@@ -8,7 +8,7 @@ import (
 	"srr/internal/identity"
 )
 
-// unread is the answer to a client that reads nothing until the end.
+// unread is a response writer whose client reads nothing until the end.
 type unread struct {
 	discardResponse
 	status chan<- int
@@ -20,13 +20,13 @@ func (u unread) WriteHeader(status int) {
 	<-u.end
 }
 
-// TestUnreadAnswersTakeNoPlace: strangers who read none keep no node from learning what was
-// revoked, or from enrolling.
+// TestUnreadAnswersTakeNoPlace: unauthenticated clients that read no responses do not keep a node from fetching CRLs or
+// enrolling.
 func TestUnreadAnswersTakeNoPlace(t *testing.T) {
 	h, status := newSite(t).server.handler(), make(chan int)
 	for i := range maxSlowRequests + 1 {
 		go h.ServeHTTP(unread{status: status, end: t.Context().Done()}, httptest.NewRequestWithContext(t.Context(), http.MethodGet, identity.CRLPath, nil))
-		if got := <-status; got != http.StatusNotFound { // this srrd has no lists
+		if got := <-status; got != http.StatusNotFound { // this srrd serves no CRLs
 			t.Errorf("request %d: %d", i, got)
 		}
 	}

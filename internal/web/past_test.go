@@ -10,9 +10,8 @@ import (
 	"srr/internal/api/apitest"
 )
 
-// TestPastOfTheCluster: each node says what was with its instances, also those that are
-// asked in the name of who has logged in; what is not known is said, and one can go on
-// to the next moment.
+// TestPastOfTheCluster: each node reports its instances' past states, also when queried for a user with a session.
+// Missing data is noted, and the page links to the next moment.
 func TestPastOfTheCluster(t *testing.T) {
 	n1, n2 := pair(t)
 	began := apitest.Now

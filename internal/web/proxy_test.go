@@ -36,8 +36,7 @@ func pair(t *testing.T) (n1, n2 *site) {
 	return n1, n2
 }
 
-// TestVerbIsCarriedToTheNode that it is about, in the name of the user, and both
-// nodes write it down.
+// TestVerbIsCarriedToTheNode that it concerns, on the user's behalf, and both nodes audit it.
 func TestVerbIsCarriedToTheNode(t *testing.T) {
 	n1, n2 := pair(t)
 	c := n1.as("operator")
@@ -64,7 +63,7 @@ func TestVerbIsCarriedToTheNode(t *testing.T) {
 	}
 }
 
-// TestRoleIsJudgedThere: what a user may do on this node is nothing to another one.
+// TestRoleIsJudgedThere: the other node applies its own rules, regardless of the user's role here.
 func TestRoleIsJudgedThere(t *testing.T) {
 	n1, n2 := pair(t)
 	c := n1.as("operator")
@@ -107,8 +106,8 @@ func TestAPIOfAnotherNode(t *testing.T) {
 	}
 }
 
-// TestSessionIsCarried in the name of who has logged in, as an operator at most: the
-// other node takes a node's word for it.
+// TestSessionIsCarried on its user's behalf, with at most the operator role: the other node trusts the asserted
+// identity.
 func TestSessionIsCarried(t *testing.T) {
 	n1, n2 := pair(t)
 	c := n1.loggedIn("administrator")
@@ -131,8 +130,8 @@ func TestSessionIsCarried(t *testing.T) {
 	}
 }
 
-// TestKeyOfANodeMakesNoAdministrator: a node that was taken over has seen certificates of
-// administrators, which are no secret, and may not use them for more than an operator's work.
+// TestKeyOfANodeMakesNoAdministrator: a compromised node has seen administrators' certificates, which are public, and
+// gets at most the operator role with them.
 func TestKeyOfANodeMakesNoAdministrator(t *testing.T) {
 	n1, n2 := pair(t)
 	seen := console.ChainOf([]*x509.Certificate{mustParse(t, n1.ca.issue(t, "anna", "administrator").Certificate[0])})
@@ -162,8 +161,8 @@ func TestKeyOfANodeMakesNoAdministrator(t *testing.T) {
 	}
 }
 
-// TestNodeUnderAnothersName: a node may call itself as it likes, and give the address of
-// another one. The verb that is meant for it reaches nobody else.
+// TestNodeUnderAnothersName: a node may advertise any name, and another node's address. A command meant for it reaches
+// no other node.
 func TestNodeUnderAnothersName(t *testing.T) {
 	n1, n2 := pair(t)
 	snap := apitest.Shop()
@@ -179,8 +178,7 @@ func TestNodeUnderAnothersName(t *testing.T) {
 	}
 }
 
-// TestAnswerOfAnotherNodeIsData: a node that was taken over cannot have its pages, scripts or
-// cookies taken for those of this console.
+// TestAnswerOfAnotherNodeIsData: a compromised node cannot serve pages, scripts or cookies under this console's origin.
 func TestAnswerOfAnotherNodeIsData(t *testing.T) {
 	n1, n2 := pair(t)
 	hostile := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -206,8 +204,7 @@ func TestAnswerOfAnotherNodeIsData(t *testing.T) {
 	}
 }
 
-// TestOnlyNodesVouch: what is said of a user who has logged in counts from a node of
-// the cluster, and half of it is nothing.
+// TestOnlyNodesVouch: an asserted identity is accepted only from a node of the cluster, and only if it is complete.
 func TestOnlyNodesVouch(t *testing.T) {
 	s := newSite(t)
 	node := &http.Client{Transport: &http.Transport{TLSClientConfig: s.ca.ClientTLS(apitest.N1)}}
@@ -229,8 +226,7 @@ func TestOnlyNodesVouch(t *testing.T) {
 	}
 }
 
-// TestNodesAreNoUsers: a node's certificate alone opens nothing, and what it brings
-// is judged.
+// TestNodesAreNoUsers: a node's certificate alone grants no access, and forwarded users are verified.
 func TestNodesAreNoUsers(t *testing.T) {
 	s := newSite(t)
 	node := &http.Client{Transport: &http.Transport{TLSClientConfig: s.ca.ClientTLS(apitest.N1)}}
@@ -261,7 +257,7 @@ func TestNodesAreNoUsers(t *testing.T) {
 			t.Errorf("%s: %d, want %d", name, got.status, c.want)
 		}
 	}
-	// Whoever is no node cannot bring somebody else, nor say where they are.
+	// A client that is not a node can forward neither a user nor an address.
 	undrain, err := http.NewRequestWithContext(t.Context(), http.MethodPost, s.url+"/v1/commands", strings.NewReader(`{"verb":"undrain"}`))
 	if err != nil {
 		t.Fatal(err)
@@ -277,7 +273,7 @@ func TestNodesAreNoUsers(t *testing.T) {
 	}
 }
 
-// deadlines is an answer that notes until when it may be read and written.
+// deadlines is a response writer that records its read and write deadlines.
 type deadlines struct {
 	*httptest.ResponseRecorder
 	read, write time.Time
@@ -301,8 +297,7 @@ func (d *deadlines) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// TestCarriedStreamGoesOn: a stream that is carried ended after a minute, when other
-// answers have to be over.
+// TestCarriedStreamGoesOn: a forwarded stream outlasts the one-minute timeout of other responses.
 func TestCarriedStreamGoesOn(t *testing.T) {
 	n1, _ := pair(t)
 	user := n1.ca.issue(t, "anna", "viewer")
@@ -325,8 +320,8 @@ func TestCarriedStreamGoesOn(t *testing.T) {
 	}
 }
 
-// TestRefusalOfAnotherNodeIsHeard: what another node has against the certificate of this
-// one is said, by the page and by the API, whenever its word comes.
+// TestRefusalOfAnotherNodeIsHeard: the page and the API report why another node rejects this node's certificate,
+// whenever the TLS alert arrives.
 func TestRefusalOfAnotherNodeIsHeard(t *testing.T) {
 	n1, n2 := pair(t)
 	c := n1.as("operator")
@@ -343,8 +338,8 @@ func TestRefusalOfAnotherNodeIsHeard(t *testing.T) {
 	}
 }
 
-// TestOnlyTheFinalAnswerIsCarried: another node gets no header through before or behind its
-// answer, takes none of ours away, and is not given the user's connection.
+// TestOnlyTheFinalAnswerIsCarried: another node cannot pass headers in interim responses or trailers, remove ours, or
+// hijack the user's connection.
 func TestOnlyTheFinalAnswerIsCarried(t *testing.T) {
 	n1, n2 := pair(t)
 	other := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -14,7 +14,7 @@ import (
 
 var update = flag.Bool("update", false, "write docs/routes.md anew")
 
-// reaches say what each route gives to who may use it, from the least to the most.
+// reaches describes the access that each route gives, from least to most.
 var reaches = []struct {
 	what   string
 	routes []string
@@ -58,8 +58,7 @@ Whoever reaches the console's port can ask for these paths and for nothing else.
 |---|---|---|
 `
 
-// TestRoutesAreDocumented: for each route there is said what it reaches, and the table for
-// operators is that of the code.
+// TestRoutesAreDocumented: each route's access is described, and the table in the manual matches the code.
 //
 //go:generate go test . -run TestRoutesAreDocumented -update
 func TestRoutesAreDocumented(t *testing.T) {
@@ -99,7 +98,7 @@ func TestRoutesAreDocumented(t *testing.T) {
 	}
 }
 
-// everyRoute is whatever is served, with the least role.
+// everyRoute returns all routes with their minimum roles.
 func everyRoute() map[string]identity.Role {
 	s, all := New(Options{}), map[string]identity.Role{}
 	for _, r := range append(s.routes(), s.openRoutes()...) {

@@ -8,8 +8,8 @@ import (
 	"srr/internal/api"
 )
 
-// TestTimeLineOfAnotherNode: each node has a journal of its own, and this one asks for it;
-// who does not answer is named, and the others are shown.
+// TestTimeLineOfAnotherNode: each node's own journal is queried. A node that does not answer is named, and the others
+// are shown.
 func TestTimeLineOfAnotherNode(t *testing.T) {
 	n1, n2 := pair(t)
 	c := n1.as("viewer")
@@ -43,7 +43,7 @@ func TestTimeLineOfAnotherNode(t *testing.T) {
 			if wrong == "" {
 				break
 			}
-			if time.Now().After(deadline) { // what happens gets into memory a moment later
+			if time.Now().After(deadline) { // events reach the cache asynchronously
 				t.Errorf("%s: %s: %s", query, wrong, body)
 				break
 			}
@@ -55,8 +55,8 @@ func TestTimeLineOfAnotherNode(t *testing.T) {
 	}
 }
 
-// TestLatelyIsOfItsNode: what happened to an instance on another node is not what this
-// node did with the same service.
+// TestLatelyIsOfItsNode: a remote instance's recent events come from its node, not from this node's instance of the
+// service.
 func TestLatelyIsOfItsNode(t *testing.T) {
 	n1, n2 := pair(t)
 	c := n1.as("viewer")

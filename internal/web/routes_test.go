@@ -28,7 +28,7 @@ var examples = map[string]string{
 	"GET /static/{file}":             assetPath("srr.css"),
 }
 
-// endless never end for those who may see them: TestLive.
+// endless are the streams, which TestLive covers.
 var endless = map[string]bool{"GET /live": true, "GET /v1/watch": true}
 
 func example(pattern string) (method, path string) {
@@ -39,9 +39,8 @@ func example(pattern string) (method, path string) {
 	return method, strings.TrimSuffix(path, "{$}")
 }
 
-// TestEveryRouteDemandsARole walks all routes as everybody, with certificates and
-// with sessions: each is refused to those below its role, and to those whom nobody
-// knows.
+// TestEveryRouteDemandsARole requests all routes in every role, with certificates and with sessions. Each refuses lower
+// roles and unauthenticated clients.
 func TestEveryRouteDemandsARole(t *testing.T) {
 	s := newSite(t)
 	for _, r := range s.server.routes() {
@@ -65,7 +64,7 @@ func TestEveryRouteDemandsARole(t *testing.T) {
 	}
 }
 
-// walk asks for every route as somebody with that role.
+// walk requests every route with a role.
 func (s *site) walk(role identity.Role, c *http.Client) {
 	s.Helper()
 	for _, r := range s.server.routes() {
@@ -78,8 +77,8 @@ func (s *site) walk(role identity.Role, c *http.Client) {
 			form = url.Values{}
 		}
 		got := s.send(c, method, path, form, apiHeader, "1")
-		// A form without its token is refused, too, but not for who sends it; and who has
-		// logged in by a token makes none.
+		// A form without its CSRF token is refused too, but not because of the role. A user with a session cannot issue
+		// tokens.
 		refused := got.status == http.StatusUnauthorized ||
 			got.status == http.StatusForbidden && !strings.Contains(got.body, "Please try again") && !strings.Contains(got.body, "cannot create tokens")
 		if refused == (role >= r.role) {
@@ -88,8 +87,7 @@ func (s *site) walk(role identity.Role, c *http.Client) {
 	}
 }
 
-// TestEveryPathOfTheAPIHasARole: one that is new is refused to everybody until
-// somebody has thought about it.
+// TestEveryPathOfTheAPIHasARole: a new route is refused to all users until it is given a role.
 func TestEveryPathOfTheAPIHasARole(t *testing.T) {
 	s := newSite(t)
 	served := map[string]bool{}
@@ -106,8 +104,8 @@ func TestEveryPathOfTheAPIHasARole(t *testing.T) {
 	}
 }
 
-// TestEveryPageIsComplete: who answers, the way to the others, when and how long
-// it took, and help; no script or style within it.
+// TestEveryPageIsComplete: it has the node's name, links to the other nodes, the render time and duration, and help,
+// but no inline script or style.
 func TestEveryPageIsComplete(t *testing.T) {
 	s := newSite(t)
 	c := s.as("administrator")
@@ -155,9 +153,8 @@ func duplicateIDs(body string) (twice []string) {
 	}
 }
 
-// TestWhatIsOpen: without a certificate and a session there are the login, what its
-// page is made of, and enrolment, for nodes with a token. Another site cannot make a
-// browser use them.
+// TestWhatIsOpen: only the login page, its assets and enrolment need no certificate or session. They refuse cross-site
+// requests.
 func TestWhatIsOpen(t *testing.T) {
 	s := newSite(t)
 	o := s.back
@@ -191,7 +188,7 @@ func TestWhatIsOpen(t *testing.T) {
 	}
 }
 
-// TestListsAreForNodes: what nodes ask each other, no person is told.
+// TestListsAreForNodes: routes between nodes refuse users.
 func TestListsAreForNodes(t *testing.T) {
 	s := newSite(t)
 	o := s.back
@@ -207,7 +204,7 @@ func TestListsAreForNodes(t *testing.T) {
 	}
 }
 
-// TestDocumentsAreServed: those for people, and the licence; nothing else that lies there.
+// TestDocumentsAreServed: the manual and the licence, and no other file of that directory.
 func TestDocumentsAreServed(t *testing.T) {
 	s := newSite(t)
 	c := s.as("viewer")

@@ -10,8 +10,7 @@ import (
 	"srr/internal/console"
 )
 
-// TestRoutingCommandPage: the command gets to the daemon as it is, the answer is
-// text, and both are written down.
+// TestRoutingCommandPage: the command reaches the daemon verbatim, the output is escaped, and both are audited.
 func TestRoutingCommandPage(t *testing.T) {
 	s := newSite(t)
 	c := s.as("operator")
@@ -38,8 +37,8 @@ func TestRoutingCommandPage(t *testing.T) {
 	}
 }
 
-// TestRoutingIsConfigured by administrators: a line goes to the daemon as it is, behind
-// what opens its place, and both are written down.
+// TestRoutingIsConfigured by administrators: a line reaches the daemon verbatim, after the command that enters its
+// context, and is audited.
 func TestRoutingIsConfigured(t *testing.T) {
 	s := newSite(t)
 	if got := s.get(s.as("operator"), "/routing"); strings.Contains(got.body, "/routing/set") {

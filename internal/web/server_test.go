@@ -25,8 +25,8 @@ func (e ending) Do(ctx context.Context, c api.Command) (api.Reply, error) {
 	return e.Fake.Do(ctx, c)
 }
 
-// TestCommandThatEndsTheConsoleIsAnswered: `detach` ends srrd and its console, which may hear of
-// its own end before it hears the answer. A stream ends at once.
+// TestCommandThatEndsTheConsoleIsAnswered: `detach` stops srrd and its console, which may get the shutdown before the
+// response. A stream ends at once.
 func TestCommandThatEndsTheConsoleIsAnswered(t *testing.T) {
 	s := newSite(t)
 	ctx, end := context.WithCancel(t.Context())

@@ -8,7 +8,7 @@ import (
 	"srr/internal/api/apitest"
 )
 
-// TestDependenciesAreDrawn: what needs something stands below it, further in.
+// TestDependenciesAreDrawn: a service is drawn below its dependency, indented.
 func TestDependenciesAreDrawn(t *testing.T) {
 	depths := map[string]int{}
 	for _, c := range []struct {
@@ -28,7 +28,7 @@ func TestDependenciesAreDrawn(t *testing.T) {
 	}
 }
 
-// TestCopiesAreShown: the page of a mirrored disk has how each copy is.
+// TestCopiesAreShown: the page of a mirrored disk shows the state of each replica.
 func TestCopiesAreShown(t *testing.T) {
 	s := newSite(t)
 	snap := apitest.Shop()

@@ -12,8 +12,7 @@ import (
 	"srr/internal/web/browsertest"
 )
 
-// TestNodesInABrowser: who has logged in by a token walks from node to node by the menu. They are
-// asked once at each, and never where they have been.
+// TestNodesInABrowser: a user with a session moves from node to node by the menu, and confirms once per node.
 func TestNodesInABrowser(t *testing.T) {
 	p := identitytest.New(t, "prod")
 	n1, n2 := members(t, p)

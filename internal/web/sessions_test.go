@@ -58,7 +58,7 @@ func members(t *testing.T, p *identitytest.PKI) (n1, n2 *member) {
 	return n1, n2
 }
 
-// tell has another node hear of the sessions here, as srrd does.
+// tell replicates this node's sessions to another, as srrd does.
 func (m *member) tell(to *member, id routerid.ID) {
 	m.Helper()
 	for _, p := range console.New(m.back).Sessions(id) {
@@ -73,7 +73,7 @@ func (m *member) tell(to *member, id routerid.ID) {
 	}
 }
 
-// logIn has somebody log in by a token that an administrator with a certificate has made.
+// logIn logs a user in with a token issued by an administrator with a certificate.
 func (m *member) logIn(p *identitytest.PKI, by, role string) (cookie string) {
 	m.Helper()
 	d := entryPoints{site: m.site, T: m.T, pki: p}
@@ -97,9 +97,9 @@ func (m *member) browser(p *identitytest.PKI) *http.Client {
 
 var toN2 = regexp.MustCompile(`href="https://n2\.localhost:\d+(/login\?[^"]*)"`)
 
-// TestSessionOnAnotherNode: who has logged in by a token goes on at another node, by a link of a
-// page that they have open while the first node dies, as an operator at most, until their session,
-// or a certificate that it hangs on, is ended anywhere.
+// TestSessionOnAnotherNode: after the first node has failed, a link on an open page continues the session on another
+// node, with at most the operator role. It lasts until the session is ended on any node, or a certificate that it
+// depends on is revoked.
 func TestSessionOnAnotherNode(t *testing.T) {
 	for name, end := range map[string]func(*identitytest.PKI, *member, *member, string){
 		"logged out there": func(p *identitytest.PKI, n1, n2 *member, cookie string) {
@@ -168,7 +168,7 @@ func TestSessionOnAnotherNode(t *testing.T) {
 	}
 }
 
-// TestOnlyNodesTellOfSessions, and nobody else is even read.
+// TestOnlyNodesTellOfSessions; the body of any other client is not even read.
 func TestOnlyNodesTellOfSessions(t *testing.T) {
 	s := newSite(t)
 	for _, role := range []string{"", "administrator"} {

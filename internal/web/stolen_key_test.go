@@ -24,9 +24,8 @@ import (
 	"srr/internal/identity/login"
 )
 
-// TestKeyOfOneNode tries all doors of n1, where the CA is, with the key of n2 and whatever
-// headers may help. What opens is what docs/security.md says: an operator's part of the API, and
-// n2's own certificate once more.
+// TestKeyOfOneNode tries all routes of the CA host n1 with the key of n2 and any helpful headers. As docs/security.md
+// says, it gets only an operator's part of the API, and a renewal of n2's own certificate.
 func TestKeyOfOneNode(t *testing.T) {
 	p := identitytest.New(t, "prod")
 	dirs := map[string]string{"n1": p.Node("n1", 1), "n2": p.Node("n2", 2)}
@@ -60,7 +59,7 @@ func TestKeyOfOneNode(t *testing.T) {
 			_, api := console.Roles[r.pattern]
 			opens := c.brings && api && r.role <= identity.Operator
 			if strings.HasSuffix(r.pattern, " /v1/on/{node}/{path...}") || opens && endless[r.pattern] {
-				continue // what is carried is not carried on: TestAPIOfAnotherNode
+				continue // a forwarded request is not forwarded again: TestAPIOfAnotherNode
 			}
 			method, path := example(r.pattern)
 			status := d.ask(thief, method, path, func(r *http.Request) { maps.Copy(r.Header, c.header) })
@@ -82,8 +81,8 @@ func TestKeyOfOneNode(t *testing.T) {
 	}
 }
 
-// madeUpSession has the thief tell of a login that never was, and use it in a browser: it is an
-// operator's, whatever was told.
+// madeUpSession replicates a forged session with the stolen key, and uses it in a browser. It has the operator role,
+// whatever was claimed.
 func (d *entryPoints) madeUpSession(thief *http.Client) {
 	d.Helper()
 	desk, out := new(login.SessionStore), login.Grant{Name: "ada", Role: identity.Administrator, Valid: time.Minute, Lasts: time.Hour}

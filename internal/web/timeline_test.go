@@ -63,7 +63,7 @@ func TestLegsAreMeasured(t *testing.T) {
 	}
 }
 
-// TestEventClass: what an event led to is seen by its color.
+// TestEventClass: an event's color shows the resulting state.
 func TestEventClass(t *testing.T) {
 	for want, e := range map[string]api.Event{
 		"ok": {To: "active/started"}, "busy": {To: "active/stopping"}, "bad": {Reason: "alarm failed web"}, "off": {Reason: "alarm failed web is over"},

@@ -115,7 +115,7 @@ func (m *mirror) compare(state string, h *host.Host, view *status.View) {
 	}
 }
 
-// brief is what each screen is brought to: "on n1", "no" or "?".
+// brief is the normal form to which each output is reduced: "on n1", "no" or "?".
 func brief(w *diagnosis.Where) string {
 	switch w.Runs {
 	case api.Running:
@@ -229,8 +229,8 @@ func metered(body string) map[string]string {
 	return out
 }
 
-// noticed reads what people are told of a state that lasts: that a service does not run, or that
-// nobody knows. Of what runs, and of what nobody misses, they are told nothing.
+// noticed reads the notices about a lasting state: that a service does not run, or that its state is unknown. Running
+// and intentionally stopped services cause none.
 func noticed(snap *api.Snapshot) map[string]string {
 	out := map[string]string{}
 	var w notify.Watcher

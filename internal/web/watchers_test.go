@@ -22,11 +22,9 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// BenchmarkWatchers is what 200 browsers cost a node that watch the overview of 32
-// nodes and 500 services. One operation at rest is what a node publishes every 2 s,
-// new times of the checks of its own 16 services that are checked every 10 s, made
-// known to all of them; in a failover everything changes. What they cost themselves is
-// not in it.
+// BenchmarkWatchers is a node's cost of 200 browsers that watch the overview of 32 nodes and 500 services. At rest, one
+// operation distributes the snapshot that a node publishes every 2 s, with new check times for its own 16 services,
+// which are checked every 10 s. In a failover everything changes. The browsers' own cost is excluded.
 func BenchmarkWatchers(b *testing.B) {
 	ca := newAuthority(b)
 	fake := apitest.NewFake()
@@ -34,7 +32,7 @@ func BenchmarkWatchers(b *testing.B) {
 	fake.SetSnapshot(snap)
 	log := slog.New(slog.DiscardHandler)
 	s := before(b, console.Options{API: apiserver.New(fake, fake, log), Snapshot: fake.Snapshot, Identity: ca, Sessions: new(login.SessionStore), Log: log}, ca)
-	// Of one address there may be fewer.
+	// The limit per address is lower.
 	o := watchertest.Order{URL: serve(b, s), View: "/", Count: 200, From: []net.IP{net.IPv4(127, 0, 0, 1), net.IPv4(127, 0, 0, 2)}}
 	if err := o.As(ca.cert, ca.issue(b, "anna", "viewer")); err != nil {
 		b.Fatal(err)

@@ -11,7 +11,7 @@ import (
 	"srr/internal/api/apitest"
 )
 
-// TestVerbIsForeseen: before it is done, on the page that asks, and nothing is done.
+// TestVerbIsForeseen: the confirmation page previews the outcome, and changes nothing.
 func TestVerbIsForeseen(t *testing.T) {
 	s := newSite(t)
 	c := s.as("operator")

@@ -89,8 +89,8 @@ func TestRevocationPassesDamagedFiles(t *testing.T) {
 	}
 }
 
-// signList returns a CRL of the serial numbers from first on.
-func signList(t *testing.T, p *identitytest.PKI, number, first, count int64, extensions ...pkix.Extension) []byte {
+// signCRL returns a CRL of the serial numbers from first on.
+func signCRL(t *testing.T, p *identitytest.PKI, number, first, count int64, extensions ...pkix.Extension) []byte {
 	t.Helper()
 	key, err := identity.ReadKey(p.KeyFile())
 	if err != nil {
@@ -131,12 +131,12 @@ func TestLargeLists(t *testing.T) {
 	p := identitytest.New(t, "main")
 	dir := p.Node("n1", 1)
 	s := open(t, dir, true)
-	offer(t, s, signList(t, p, 1, 0, 15_000))
-	offer(t, s, signList(t, p, 2, 1, 15_000))
+	offer(t, s, signCRL(t, p, 1, 0, 15_000))
+	offer(t, s, signCRL(t, p, 2, 1, 15_000))
 	if got := serials(open(t, dir, true).CRLs()); got != 15_001 {
 		t.Errorf("%d serial numbers", got)
 	}
-	offer(t, s, signList(t, p, 3, 0, 30_000))
+	offer(t, s, signCRL(t, p, 3, 0, 30_000))
 	if identity.ReplaceCRLs(dir, func() ([]byte, error) { return make([]byte, identity.MaxCRLBytes+1), nil }) == nil {
 		t.Error("a file was written that cannot be read")
 	}
@@ -151,9 +151,9 @@ func TestCAThatDropsEntries(t *testing.T) {
 	dir := p.Node("n1", 1)
 	s := open(t, dir, true)
 	for i := range int64(41) {
-		offer(t, s, signList(t, p, i, i, 20))
+		offer(t, s, signCRL(t, p, i, i, 20))
 	}
-	if news, err := s.Offer(signList(t, p, 7, 7, 20)); news || err != nil {
+	if news, err := s.Offer(signCRL(t, p, 7, 7, 20)); news || err != nil {
 		t.Errorf("a redundant CRL: news %t, %v", news, err)
 	}
 	if lists := open(t, dir, true).CRLs(); len(lists) != 3 || serials(lists) != 60 {
@@ -170,14 +170,14 @@ func TestListsOfUserCA(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := open(t, dir, true)
-	own, first := identity.EncodeCRLs(s.CRLs()), signList(t, company, 1, 0, 10)
+	own, first := identity.EncodeCRLs(s.CRLs()), signCRL(t, company, 1, 0, 10)
 	offer(t, s, first)
-	err := os.WriteFile(filepath.Join(dir, identity.FileCRLs), append(own, signList(t, company, 2, 10, 10)...), 0o644)
+	err := os.WriteFile(filepath.Join(dir, identity.FileCRLs), append(own, signCRL(t, company, 2, 10, 10)...), 0o644)
 	if err := errors.Join(err, s.Reload(), s.SaveCRLs()); err != nil || serials(s.CRLs()) != 10 {
 		t.Errorf("by hand: %d serial numbers, %v", serials(s.CRLs()), err)
 	}
-	offer(t, s, signList(t, company, 3, 20, 10))
-	offer(t, s, signList(t, company, 4, 30, 1, pkix.Extension{Id: []int{2, 5, 29, 27}, Critical: true, Value: []byte{2, 1, 3}}))
+	offer(t, s, signCRL(t, company, 3, 20, 10))
+	offer(t, s, signCRL(t, company, 4, 30, 1, pkix.Extension{Id: []int{2, 5, 29, 27}, Critical: true, Value: []byte{2, 1, 3}}))
 	if news, err := s.Offer(first); news || err != nil {
 		t.Errorf("an older CRL: news %t, %v", news, err)
 	}
@@ -209,7 +209,7 @@ func TestUnwritableLists(t *testing.T) {
 		if err := errors.Join(os.Remove(path), os.MkdirAll(filepath.Join(path, "obstacle"), 0o755)); err != nil {
 			t.Fatal(err)
 		}
-		if news, err := s.Offer(signList(t, p, 1, 0, 1)); !news || err == nil {
+		if news, err := s.Offer(signCRL(t, p, 1, 0, 1)); !news || err == nil {
 			t.Fatalf("news %t, %v", news, err)
 		}
 		version := s.Version()
@@ -230,7 +230,7 @@ func TestReloadUndoesNoRevocation(t *testing.T) {
 	p := identitytest.New(t, "main")
 	s := open(t, p.Node("n1", 1), true)
 	for i := range int64(20) {
-		lists, _ := identity.ParseCRLs(signList(t, p, i, 0, i+1))
+		lists, _ := identity.ParseCRLs(signCRL(t, p, i, 0, i+1))
 		var reloading sync.WaitGroup
 		reloading.Go(func() { _ = s.Reload() })
 		time.Sleep(time.Duration(i) * 20 * time.Microsecond)

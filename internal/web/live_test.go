@@ -221,6 +221,8 @@ func TestManyAreToldLessOften(t *testing.T) {
 	}
 }
 
+// TestWatchersTakeTurns: the total rate to all watchers is bounded, so that they cannot delay a failover. A single
+// watcher never waits.
 func TestWatchersTakeTurns(t *testing.T) {
 	l := newLive(nil)
 	now := time.Unix(1000, 0)

@@ -12,12 +12,11 @@ import (
 
 // lsdbData is the filtered link-state database.
 type lsdbData struct {
-	Query   api.LSDBQuery
-	Types   []lsaType
-	Shown   int
-	All     int
-	Capped  bool
-	HasMore bool
+	Query  api.LSDBQuery
+	Types  []lsaType
+	Shown  int
+	All    int
+	Capped bool
 }
 
 type lsaType struct {

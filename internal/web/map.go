@@ -12,12 +12,6 @@ import (
 	"srr/internal/console"
 )
 
-// Surveyor reports the network topology.
-type Surveyor interface {
-	// Survey returns the topology, with the path from a router to each of the addresses.
-	Survey(ctx context.Context, from routerid.ID, to ...netip.Addr) (api.Survey, error)
-}
-
 // mapData is the network map with the placement of services.
 type mapData struct {
 	From, To string

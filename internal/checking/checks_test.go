@@ -22,7 +22,7 @@ import (
 )
 
 // look runs a check and compares; one that is to find no answer in time gets little.
-func look(t *testing.T, c Check, health service.Health, text string) {
+func expectCheck(t *testing.T, c Check, health service.Health, text string) {
 	t.Helper()
 	limit := time.Minute
 	if text == "no answer in time" {
@@ -44,25 +44,25 @@ func TestTCP(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	look(t, &TCP{Target: l.Addr().String()}, service.Up, "connected")
-	look(t, &TCP{Target: closed}, service.Down, "refused")
-	look(t, &TCP{Target: "no port"}, service.Down, "missing port")
+	expectCheck(t, &TCP{Target: l.Addr().String()}, service.Up, "connected")
+	expectCheck(t, &TCP{Target: closed}, service.Down, "refused")
+	expectCheck(t, &TCP{Target: "no port"}, service.Down, "missing port")
 }
 
-// TestLate: what has never answered takes nothing down; what did, does.
-func TestLate(t *testing.T) {
+// TestNewAddress: what has never answered takes nothing down; what did, does.
+func TestNewAddress(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	heard := new(AddressHistory)
-	look(t, &NewAddress{&TCP{Target: closed}, heard}, service.Up, "new address: ")
+	expectCheck(t, &NewAddress{&TCP{Target: closed}, heard}, service.Up, "new address: ")
 	if heard.Failures() != 1 || heard.Answered() {
 		t.Error("nobody is told that it does not answer")
 	}
-	look(t, &NewAddress{&TCP{Target: l.Addr().String()}, heard}, service.Up, "connected")
+	expectCheck(t, &NewAddress{&TCP{Target: l.Addr().String()}, heard}, service.Up, "connected")
 	l.Close()
-	look(t, &NewAddress{&TCP{Target: l.Addr().String()}, heard}, service.Down, "refused")
+	expectCheck(t, &NewAddress{&TCP{Target: l.Addr().String()}, heard}, service.Down, "refused")
 	if !heard.Answered() {
 		t.Error("it is a new address for ever")
 	}
@@ -117,18 +117,18 @@ func TestHTTP(t *testing.T) {
 	server := httptest.NewServer(site())
 	defer server.Close()
 	hello := regexp.MustCompile(`^hello shop\.example$`)
-	look(t, &HTTP{URL: server.URL}, service.Up, "200")
-	look(t, &HTTP{URL: server.URL, Host: "shop.example", Body: hello}, service.Up, "body matches")
-	look(t, &HTTP{URL: server.URL, Body: hello}, service.Down, "does not match")
-	look(t, &HTTP{URL: server.URL + "/bad"}, service.Down, "503")
-	look(t, &HTTP{URL: server.URL + "/bad", Status: []StatusRange{{503, 503}}}, service.Up, "503")
-	look(t, &HTTP{URL: server.URL, Status: []StatusRange{{503, 503}}}, service.Down, "200")
-	look(t, &HTTP{URL: server.URL + "/moved"}, service.Up, "302")
-	look(t, &HTTP{URL: server.URL + "/moved", Follow: true}, service.Down, "503")
-	look(t, &HTTP{URL: server.URL + "/hang"}, service.Down, "no answer in time")
-	look(t, &HTTP{URL: server.URL + "/endless", Body: regexp.MustCompile("y")}, service.Down, "does not match")
-	look(t, &HTTP{URL: "http://" + closed}, service.Down, "refused")
-	look(t, &HTTP{URL: "gopher://x"}, service.Down, "unsupported")
+	expectCheck(t, &HTTP{URL: server.URL}, service.Up, "200")
+	expectCheck(t, &HTTP{URL: server.URL, Host: "shop.example", Body: hello}, service.Up, "body matches")
+	expectCheck(t, &HTTP{URL: server.URL, Body: hello}, service.Down, "does not match")
+	expectCheck(t, &HTTP{URL: server.URL + "/bad"}, service.Down, "503")
+	expectCheck(t, &HTTP{URL: server.URL + "/bad", Status: []StatusRange{{503, 503}}}, service.Up, "503")
+	expectCheck(t, &HTTP{URL: server.URL, Status: []StatusRange{{503, 503}}}, service.Down, "200")
+	expectCheck(t, &HTTP{URL: server.URL + "/moved"}, service.Up, "302")
+	expectCheck(t, &HTTP{URL: server.URL + "/moved", Follow: true}, service.Down, "503")
+	expectCheck(t, &HTTP{URL: server.URL + "/hang"}, service.Down, "no answer in time")
+	expectCheck(t, &HTTP{URL: server.URL + "/endless", Body: regexp.MustCompile("y")}, service.Down, "does not match")
+	expectCheck(t, &HTTP{URL: "http://" + closed}, service.Down, "refused")
+	expectCheck(t, &HTTP{URL: "gopher://x"}, service.Down, "unsupported")
 }
 
 func TestHTTPS(t *testing.T) {
@@ -136,11 +136,11 @@ func TestHTTPS(t *testing.T) {
 	defer server.Close()
 	roots := x509.NewCertPool()
 	roots.AddCert(server.Certificate())
-	look(t, &HTTP{URL: server.URL}, service.Down, "certificate")
-	look(t, &HTTP{URL: server.URL, Insecure: true}, service.Up, "200")
-	look(t, &HTTP{URL: server.URL, Roots: roots}, service.Up, "200")
-	look(t, &HTTP{URL: server.URL, Roots: roots, Host: "example.com"}, service.Up, "200") // in its certificate
-	look(t, &HTTP{URL: server.URL, Roots: roots, Host: "other.test"}, service.Down, "other.test")
+	expectCheck(t, &HTTP{URL: server.URL}, service.Down, "certificate")
+	expectCheck(t, &HTTP{URL: server.URL, Insecure: true}, service.Up, "200")
+	expectCheck(t, &HTTP{URL: server.URL, Roots: roots}, service.Up, "200")
+	expectCheck(t, &HTTP{URL: server.URL, Roots: roots, Host: "example.com"}, service.Up, "200") // in its certificate
+	expectCheck(t, &HTTP{URL: server.URL, Roots: roots, Host: "other.test"}, service.Down, "other.test")
 }
 
 // TestRedirectToHTTPS: from http to https means from one port to another. The name in the
@@ -157,12 +157,12 @@ func TestRedirectToHTTPS(t *testing.T) {
 	roots := x509.NewCertPool()
 	roots.AddCert(secure.Certificate())
 	hello := regexp.MustCompile("^hello example.com:" + port + "$")
-	look(t, &HTTP{URL: plain.URL, Roots: roots, Follow: true, Body: hello}, service.Up, "body matches")
-	look(t, &HTTP{URL: plain.URL, Roots: roots, Follow: true, Host: "shop.test", Body: hello}, service.Up, "body matches")
-	look(t, &HTTP{URL: plain.URL + "/bad", Roots: roots, Follow: true}, service.Down, "503")
-	look(t, &HTTP{URL: plain.URL, Follow: true}, service.Down, "certificate")
+	expectCheck(t, &HTTP{URL: plain.URL, Roots: roots, Follow: true, Body: hello}, service.Up, "body matches")
+	expectCheck(t, &HTTP{URL: plain.URL, Roots: roots, Follow: true, Host: "shop.test", Body: hello}, service.Up, "body matches")
+	expectCheck(t, &HTTP{URL: plain.URL + "/bad", Roots: roots, Follow: true}, service.Down, "503")
+	expectCheck(t, &HTTP{URL: plain.URL, Follow: true}, service.Down, "certificate")
 	to = "https://other.test:" + port
-	look(t, &HTTP{URL: plain.URL, Roots: roots, Follow: true}, service.Down, "other.test")
+	expectCheck(t, &HTTP{URL: plain.URL, Roots: roots, Follow: true}, service.Down, "other.test")
 }
 
 // TestPortOfARedirect has the ports that the test above cannot listen at.
@@ -176,7 +176,7 @@ func TestPortOfARedirect(t *testing.T) {
 	} {
 		first, _ := url.Parse(c.first)
 		to, _ := url.Parse(c.to)
-		if port := (&anchored{first: first}).port(to); port != c.want {
+		if port := (&pinnedTransport{first: first}).port(to); port != c.want {
 			t.Errorf("%s leads to %s: port %s, want %s", c.first, c.to, port, c.want)
 		}
 	}
@@ -187,10 +187,10 @@ func TestICMP(t *testing.T) {
 		c := &ICMP{Target: netip.MustParseAddr(a)}
 		if conn, err := openEchoSocket(c.Target.Is6()); err != nil {
 			t.Logf("this user may not send %s echo requests: %v", a, err)
-			look(t, c, service.Unknown, "could not check")
+			expectCheck(t, c, service.Unknown, "could not check")
 		} else {
 			conn.Close()
-			look(t, c, service.Up, "echo from "+a)
+			expectCheck(t, c, service.Up, "echo from "+a)
 		}
 	}
 }
@@ -205,8 +205,8 @@ func TestEchoSocketsAreKept(t *testing.T) {
 			continue
 		}
 		first := sockets.idle[0]
-		look(t, c, service.Up, "echo from "+a)
-		look(t, &ICMP{Target: c.Target}, service.Up, "echo from "+a)
+		expectCheck(t, c, service.Up, "echo from "+a)
+		expectCheck(t, &ICMP{Target: c.Target}, service.Up, "echo from "+a)
 		if len(sockets.idle) != 1 || sockets.idle[0] != first {
 			t.Fatalf("%s: %d sockets are kept", a, len(sockets.idle))
 		}
@@ -220,7 +220,7 @@ func TestEchoSocketsAreKept(t *testing.T) {
 			t.Errorf("%s: that of a check which was ended is kept", a)
 		}
 		sockets.Close()
-		if look(t, c, service.Up, "echo from "+a); len(sockets.idle) > 0 {
+		if expectCheck(t, c, service.Up, "echo from "+a); len(sockets.idle) > 0 {
 			t.Errorf("%s: one is kept after Close", a)
 		}
 	}
@@ -237,7 +237,7 @@ func TestAll(t *testing.T) {
 		{[]Check{fixed(service.Up), fixed(service.Unknown)}, service.Unknown},
 		{[]Check{fixed(service.Unknown), fixed(service.Down), fixed(service.Up)}, service.Down},
 	} {
-		look(t, &All{Checks: c.in}, c.want, "")
+		expectCheck(t, &All{Checks: c.in}, c.want, "")
 	}
 }
 
@@ -260,7 +260,7 @@ func TestPrimitive(t *testing.T) {
 		{service.Result{Outcome: service.CannotRun, Text: "fork: no memory"}, service.Unknown},
 		{service.Result{Outcome: service.NotFinished}, service.Unknown},
 	} {
-		look(t, &Primitive{
+		expectCheck(t, &Primitive{
 			Request: func() agent.Request { return agent.Request{Service: "web"} },
 			Caller: caller(func(_ context.Context, req agent.Request) service.Result {
 				if req.Primitive != service.Check || req.Service != "web" {
@@ -272,7 +272,7 @@ func TestPrimitive(t *testing.T) {
 	}
 	// Whoever could not ask when the time was over knows nothing of the service.
 	for outcome, want := range map[service.Outcome]service.Health{service.TimedOut: service.Down, service.CannotRun: service.Unknown} {
-		look(t, &Primitive{
+		expectCheck(t, &Primitive{
 			Request: func() agent.Request { return agent.Request{} },
 			Caller: caller(func(ctx context.Context, req agent.Request) service.Result {
 				select {

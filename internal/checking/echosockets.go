@@ -24,8 +24,8 @@ type EchoSockets struct {
 	closed bool
 }
 
-// idleMost bounds what is kept: the kernel offers each ICMP packet to every raw socket.
-const idleMost = 16
+// maxIdle bounds what is kept: the kernel offers each ICMP packet to every raw socket.
+const maxIdle = 16
 
 type echoSocket struct {
 	net.PacketConn
@@ -33,7 +33,7 @@ type echoSocket struct {
 	tag       uint32 // with which the data of its requests begin
 }
 
-func (e *EchoSockets) take(ipv6 bool) (*echoSocket, error) {
+func (e *EchoSockets) get(ipv6 bool) (*echoSocket, error) {
 	if s := e.takeIdle(ipv6); s != nil {
 		return s, nil
 	}
@@ -55,12 +55,12 @@ func (e *EchoSockets) takeIdle(ipv6 bool) *echoSocket {
 	return nil
 }
 
-// keep takes a socket back, or closes it.
-func (e *EchoSockets) keep(s *echoSocket) {
+// put takes a socket back, or closes it.
+func (e *EchoSockets) put(s *echoSocket) {
 	if e != nil && s.reset() == nil {
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		if !e.closed && len(e.idle) < idleMost {
+		if !e.closed && len(e.idle) < maxIdle {
 			e.idle = append(e.idle, s)
 			return
 		}

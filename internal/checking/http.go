@@ -42,7 +42,7 @@ func (c *HTTP) Check(ctx context.Context) Result {
 	}
 	req.Host = cmp.Or(c.Host, req.URL.Host)
 	req.Header.Set("User-Agent", "srr-check")
-	client := http.Client{Transport: &anchored{check: c, first: req.URL}}
+	client := http.Client{Transport: &pinnedTransport{check: c, first: req.URL}}
 	if !c.Follow {
 		client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	}
@@ -51,18 +51,18 @@ func (c *HTTP) Check(ctx context.Context) Result {
 		return FromError(ctx, errors.Unwrap(err)) // without the method and URL
 	}
 	defer resp.Body.Close()
-	return c.judge(ctx, resp)
+	return c.evaluate(ctx, resp)
 }
 
-// anchored sends every request to the host of the first one, whomever a redirect names:
+// pinnedTransport sends every request to the host of the first one, whomever a redirect names:
 // the check is about one service at one address.
-type anchored struct {
+type pinnedTransport struct {
 	check *HTTP
 	first *url.URL
 }
 
 // RoundTrip sends one request, on a connection of its own.
-func (a *anchored) RoundTrip(r *http.Request) (*http.Response, error) {
+func (a *pinnedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	to := net.JoinHostPort(a.first.Hostname(), a.port(r.URL))
 	name := url.URL{Host: cmp.Or(r.Host, r.URL.Host)} // whom the certificate must name
 	t := &http.Transport{
@@ -80,7 +80,7 @@ func (a *anchored) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // port is where a URL leads on the host that is checked. A server behind a proxy names the
 // proxy when it redirects, without a port: while the scheme stays, its own is meant.
-func (a *anchored) port(u *url.URL) string {
+func (a *pinnedTransport) port(u *url.URL) string {
 	switch {
 	case u.Port() != "":
 		return u.Port()
@@ -92,7 +92,7 @@ func (a *anchored) port(u *url.URL) string {
 	return "80"
 }
 
-func (c *HTTP) judge(ctx context.Context, resp *http.Response) Result {
+func (c *HTTP) evaluate(ctx context.Context, resp *http.Response) Result {
 	if !c.accepts(resp.StatusCode) {
 		return Downf("status %s", resp.Status)
 	}

@@ -33,21 +33,21 @@ const (
 
 // Check sends an echo request, and again each second, until one is answered.
 func (c *ICMP) Check(ctx context.Context) Result {
-	s, err := c.Sockets.take(c.Target.Is6())
+	s, err := c.Sockets.get(c.Target.Is6())
 	if err != nil {
 		return Unknownf("could not check: %v", err)
 	}
 	stop := context.AfterFunc(ctx, func() { _ = s.SetDeadline(time.Unix(1, 0)) })
-	r := c.ask(ctx, s)
+	r := c.ping(ctx, s)
 	if stop() && r.Health == service.Up {
-		c.Sockets.keep(s)
+		c.Sockets.put(s)
 	} else {
 		_ = s.Close() // what waits in it for a neighbor would take room from the next check
 	}
 	return r
 }
 
-func (c *ICMP) ask(ctx context.Context, s *echoSocket) Result {
+func (c *ICMP) ping(ctx context.Context, s *echoSocket) Result {
 	request, to := c.request(s.tag), s.address(c.Target)
 	at := time.Now()
 	for {

@@ -97,7 +97,7 @@ func (s *Scheduler) Set(configs map[string]Config) {
 		rearm := j.cfg.Interval != cfg.Interval && j.cancel == nil
 		j.cfg = cfg
 		if rearm {
-			j.place(s.seed)
+			j.setPhase(s.seed)
 			j.timer.Reset(j.next(time.Now()))
 		}
 	}
@@ -131,7 +131,7 @@ func (s *Scheduler) Close() {
 
 func (s *Scheduler) add(name string, cfg Config) {
 	j := &job{name: name, cfg: cfg}
-	j.place(s.seed)
+	j.setPhase(s.seed)
 	s.jobs[name] = j
 	j.timer = time.AfterFunc(0, func() { s.run(j) })
 }
@@ -168,8 +168,8 @@ func (c *Config) grid() time.Duration {
 	return 50 * time.Millisecond
 }
 
-// place computes the job's place in the interval from its name.
-func (j *job) place(seed uint64) {
+// setPhase computes the job's place in the interval from its name.
+func (j *job) setPhase(seed uint64) {
 	h := fnv.New64a()
 	fmt.Fprintf(h, "%d %s", seed, j.name)
 	step := j.cfg.grid()

@@ -30,8 +30,8 @@ func Unknownf(format string, args ...any) Result {
 	return Result{Health: service.Unknown, Text: oneLine(fmt.Sprintf(format, args...))}
 }
 
-// cannot are the errors that speak of this host, not of the service.
-var cannot = []error{
+// localErrors are the errors that speak of this host, not of the service.
+var localErrors = []error{
 	syscall.EMFILE, syscall.ENFILE, syscall.ENOBUFS, syscall.ENOMEM, syscall.EAGAIN,
 	syscall.EADDRNOTAVAIL, syscall.EAFNOSUPPORT, syscall.EPROTONOSUPPORT,
 	syscall.EPERM, syscall.EACCES, syscall.ENETUNREACH, syscall.ENETDOWN,
@@ -51,7 +51,7 @@ func FromError(ctx context.Context, err error) Result {
 	case errors.As(err, &name):
 		return Unknownf("could not check: %v", err)
 	}
-	for _, c := range cannot { // before Timeout: EAGAIN claims to be one
+	for _, c := range localErrors { // before Timeout: EAGAIN claims to be one
 		if errors.Is(err, c) {
 			return Unknownf("could not check: %v", err)
 		}

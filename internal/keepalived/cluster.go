@@ -81,7 +81,7 @@ func (c *cluster) plan() error {
 	}
 	c.services = slices.DeleteFunc(c.services, c.dropEmpty)
 	if len(c.services) == 0 {
-		return c.nothingLeft()
+		return c.noServicesError()
 	}
 	for _, s := range c.services {
 		s.names = []string{c.names.next(s.first.name)}
@@ -93,7 +93,7 @@ func (c *cluster) plan() error {
 		}
 	}
 	for _, s := range c.services {
-		c.makeRoom(s)
+		c.split(s)
 		c.compare(s)
 	}
 	for _, u := range c.units() {
@@ -102,8 +102,8 @@ func (c *cluster) plan() error {
 	return nil
 }
 
-// nothingLeft repeats why an address was left out, because no report is printed.
-func (c *cluster) nothingLeft() error {
+// noServicesError repeats why an address was left out, because no report is printed.
+func (c *cluster) noServicesError() error {
 	why := ""
 	for _, note := range *c.notes {
 		first, _, _ := strings.Cut(note.Text, " ")
@@ -174,8 +174,8 @@ func (c *cluster) join(n *node, g *syncGroup) {
 	}
 }
 
-// makeRoom spreads many addresses over several services of one group.
-func (c *cluster) makeRoom(s *service) {
+// split spreads many addresses over several services of one group.
+func (c *cluster) split(s *service) {
 	for _, i := range s.on {
 		if len(i.addresses) <= maxAddresses {
 			continue

@@ -44,7 +44,7 @@ func (n *node) command(s *Statement) (c *command, rest []string) {
 	case !path.IsAbs(w[0]) && !programName.MatchString(w[0]):
 		n.add(LeftOut, s.Place, "%s begins neither with an absolute path nor with the name of a program", s.keyword())
 	default:
-		n.doubt(s, w)
+		n.warnCommand(s, w)
 		if path.IsAbs(w[0]) {
 			w[0] = path.Clean(w[0])
 		}
@@ -53,8 +53,8 @@ func (n *node) command(s *Statement) (c *command, rest []string) {
 	return nil, nil
 }
 
-// doubt says what is taken over as it is, and probably does not do what it is meant to.
-func (n *node) doubt(s *Statement, w []string) {
+// warnCommand says what is taken over as it is, and probably does not do what it is meant to.
+func (n *node) warnCommand(s *Statement, w []string) {
 	if slices.ContainsFunc(w, operator.MatchString) && !slices.Contains(w, "-c") {
 		n.add(Changed, s.Place, "%s: as in keepalived 2, the command runs without a shell, so |, && and > are plain arguments: put it into a script if it needs a shell", s.keyword())
 	}

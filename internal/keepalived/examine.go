@@ -13,7 +13,7 @@ const maxScript = 256 << 10
 var (
 	systemProgram = whole(`(/usr)?/s?bin/[^/]+`)
 	scriptName    = whole(`.*\.(sh|bash|py|pl)`)
-	endsIt        = regexp.MustCompile(`\b(stop|restart|kill|killall|pkill)\b`)
+	stopsDaemon   = regexp.MustCompile(`\b(stop|restart|kill|killall|pkill)\b`)
 	// startsDaemon finds a line that runs a program in the background, or one of the usual daemons by itself.
 	startsDaemon = regexp.MustCompile(`[^&]&\s*$|\b(nohup|setsid)\b|/etc/init\.d/\S+\s+(re)?start\b|(^|;|\|\||&&|\bthen)\s*(\S*/)?(nginx|haproxy)\s*($|;|-[cfD]\b)`)
 	// usesHome finds ~/, and the usual programs that look for their credentials there also without HOME.
@@ -68,7 +68,7 @@ func (c *cluster) examineText(at Place, text string, isCheck bool) {
 		number++
 		line, _, _ = strings.Cut(" "+strings.TrimSpace(line), " #")
 		switch names := namesKeepalived(line); {
-		case names && endsIt.MatchString(line):
+		case names && stopsDaemon.MatchString(line):
 			c.add(Changed, at, "line %d of the script stops keepalived, which no longer moves the address: a check has to exit with 1 instead, and a notify script to run srrctl move SERVICE NODE", number)
 		case names && !message.MatchString(line):
 			c.add(Changed, at, "line %d of the script names keepalived, which no longer runs: make sure that the script neither needs nor starts it", number)

@@ -81,7 +81,7 @@ func Import(files Files, o Options) (*Result, error) {
 		}
 		*c.notes = append(*c.notes, said...)
 		n := &node{notes: c.notes, file: s.Path, name: nodeName(s.Name), probes: map[string]*probe{}}
-		if err := n.take(statements); err != nil {
+		if err := n.parse(statements); err != nil {
 			return nil, err
 		}
 		c.nodes = append(c.nodes, n)

@@ -37,8 +37,8 @@ type syncGroup struct {
 // maxInstances bounds the comparisons between the nodes. One LAN has room for 255.
 const maxInstances = 1000
 
-// take goes through the file in its order, because keepalived knows only what stands above.
-func (n *node) take(file []*Statement) error {
+// parse goes through the file in its order, because keepalived knows only what stands above.
+func (n *node) parse(file []*Statement) error {
 	for _, s := range file {
 		switch s.keyword() {
 		case "global_defs":
@@ -61,7 +61,7 @@ func (n *node) take(file []*Statement) error {
 		}
 	}
 	if len(n.instances) == 0 {
-		return n.nothingMoves()
+		return n.noInstancesError()
 	}
 	for _, g := range n.groups {
 		n.findMembers(g)
@@ -70,7 +70,7 @@ func (n *node) take(file []*Statement) error {
 	return nil
 }
 
-func (n *node) nothingMoves() error {
+func (n *node) noInstancesError() error {
 	why := ": it has no vrrp_instance"
 	if n.balanced > 0 {
 		why = ", " + count(n.balanced, "load-balancing service") + " left out"

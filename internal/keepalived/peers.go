@@ -16,10 +16,10 @@ func (c *cluster) findPeers(flags []string) error {
 	if err != nil {
 		return err
 	}
-	talk := c.firstUnicast()
+	unicast := c.firstUnicast()
 	var unknown []string
 	for _, n := range c.nodes {
-		n.address = talk.addressOf(n)
+		n.address = unicast.addressOf(n)
 		if i := slices.IndexFunc(given, func(p Peer) bool { return p.Name == n.name }); i >= 0 {
 			n.address = given[i].Address
 			given = slices.Delete(given, i, i+1)
@@ -33,10 +33,10 @@ func (c *cluster) findPeers(flags []string) error {
 	if len(unknown) > 0 {
 		return fmt.Errorf("the files do not contain the nodes' addresses, as is usual with multicast VRRP: add --peers %s", strings.Join(unknown, ","))
 	}
-	if err := refusePeers(c.peers); err != nil {
+	if err := validatePeers(c.peers); err != nil {
 		return err
 	}
-	if err := c.strangers(talk, len(flags) > 0); err != nil {
+	if err := c.checkUnknownPeers(unicast, len(flags) > 0); err != nil {
 		return err
 	}
 	if len(c.peers) < 2 {
@@ -61,7 +61,7 @@ func parsePeers(flags []string) (peers []Peer, err error) {
 	return peers, nil
 }
 
-func refusePeers(peers []Peer) error {
+func validatePeers(peers []Peer) error {
 	if len(peers) > maxPeers {
 		return fmt.Errorf("%d nodes, and a cluster of peers has at most %d", len(peers), maxPeers)
 	}
@@ -130,9 +130,9 @@ func (s *service) addressOf(n *node) netip.Addr {
 	return netip.Addr{}
 }
 
-// strangers looks for peers of keepalived that are no peers now. To forget a node is an
+// checkUnknownPeers looks for peers of keepalived that are no peers now. To forget a node is an
 // error, unless the user has said who the peers are.
-func (c *cluster) strangers(talk *service, told bool) error {
+func (c *cluster) checkUnknownPeers(unicast *service, explicit bool) error {
 	for _, n := range c.nodes {
 		for _, i := range n.instances {
 			if i.source.IsValid() && i.source != n.address {
@@ -141,7 +141,7 @@ func (c *cluster) strangers(talk *service, told bool) error {
 			for _, p := range i.peers {
 				switch {
 				case c.isPeer(p.Addr):
-				case i == talk.on[n] && !told:
+				case i == unicast.on[n] && !explicit:
 					return p.errorf("%s is not among the nodes whose files were given: give its file too, or add --peers NAME=%[1]s", p.Addr)
 				default:
 					c.add(LeftOut, p.Place, "unicast_peer %s is not among peers, which has one address for each node: add it if it is a further node", p.Addr)

@@ -10,7 +10,7 @@ import (
 // which is also so where only the better of two nodes says nopreempt.
 func (c *cluster) prefer(u *unit) {
 	u.preference, u.weights = map[*node]int{}, map[*node][]track{}
-	patient := map[*node]*Statement{}
+	nopreempt := map[*node]*Statement{}
 	for _, n := range c.nodes {
 		for k, i := range u.instances(n) {
 			if k == 0 {
@@ -19,16 +19,16 @@ func (c *cluster) prefer(u *unit) {
 				c.add(Changed, i.Place, "a group has one preference: priority %d of its first member is used, not %d, which may prefer another node", u.preference[n], i.priority)
 			}
 			if i.nopreempt != nil { // A group of keepalived waits for its last member.
-				patient[n] = i.nopreempt
+				nopreempt[n] = i.nopreempt
 			}
 		}
 		u.weights[n] = c.weighted(u.instances(n))
 	}
-	lowest, preempts := slices.Min(slices.Collect(maps.Values(u.preference))), len(patient) == 0
+	lowest, preempts := slices.Min(slices.Collect(maps.Values(u.preference))), len(nopreempt) == 0
 	for n, p := range u.preference {
-		preempts = preempts || patient[n] == nil && p > lowest
+		preempts = preempts || nopreempt[n] == nil && p > lowest
 	}
-	for n, s := range patient {
+	for n, s := range nopreempt {
 		switch {
 		case !preempts:
 			c.add(Changed, s.Place, "nopreempt: all nodes get preference %d, so the service stays where it is, and may begin on or fail over to any of them", defaultPriority)
@@ -40,7 +40,7 @@ func (c *cluster) prefer(u *unit) {
 		c.bounds(u)
 		return
 	}
-	c.weighWithoutPreemption(u, patient)
+	c.weighWithoutPreemption(u, nopreempt)
 	for n := range u.preference {
 		u.preference[n] = defaultPriority
 	}
@@ -68,13 +68,13 @@ func (c *cluster) weighted(members []*instance) (all []track) {
 
 // weighWithoutPreemption: between equal preferences every weight moves the service. That is right only
 // where a node without nopreempt could overtake another one.
-func (c *cluster) weighWithoutPreemption(u *unit, patient map[*node]*Statement) {
+func (c *cluster) weighWithoutPreemption(u *unit, nopreempt map[*node]*Statement) {
 	overtakes := false
 	for n := range u.preference {
 		for other := range u.preference {
 			_, most := u.priorities(n)
 			least, _ := u.priorities(other)
-			overtakes = overtakes || n != other && patient[n] == nil && most > least
+			overtakes = overtakes || n != other && nopreempt[n] == nil && most > least
 		}
 	}
 	for n, tracks := range u.weights {

@@ -40,12 +40,12 @@ type reader struct {
 	id    string // Lines that begin with @ are compared with it.
 	notes notes
 
-	open      []*Statement // The first one stands for the file, the others for blocks.
-	including []string
-	variables map[string]string
-	defining  string // This variable goes on in the next line.
-	asked     Place  // Here is the first line for a certain node.
-	answered  bool   // One of these lines names this node.
+	open           []*Statement // The first one stands for the file, the others for blocks.
+	including      []string
+	variables      map[string]string
+	defining       string // This variable goes on in the next line.
+	firstCondition Place  // Here is the first line for a certain node.
+	nodeNamed      bool   // One of these lines names this node.
 
 	size, work, lines, read int
 }
@@ -62,8 +62,8 @@ func Read(files Files, path, id string) ([]*Statement, []Note, error) {
 	if last := r.open[len(r.open)-1]; len(r.open) > 1 {
 		return nil, nil, last.errorf("the block that begins here is not closed: a } is missing in it")
 	}
-	if r.asked.Line != 0 && !r.answered {
-		r.notes.add(LeftOut, r.asked, "no line with @ names %s: is that keepalived's host name or --config-id on that node?", id)
+	if r.firstCondition.Line != 0 && !r.nodeNamed {
+		r.notes.add(LeftOut, r.firstCondition, "no line with @ names %s: is that keepalived's host name or --config-id on that node?", id)
 	}
 	return r.open[0].Block, r.notes, nil
 }
@@ -81,7 +81,7 @@ func (r *reader) text(file, text string) error {
 		case conflict.MatchString(line):
 			return at.errorf("a git conflict marker: finish the merge first")
 		case r.defining != "":
-			if err := r.goOnDefining(at, line); err != nil {
+			if err := r.continueDefinition(at, line); err != nil {
 				return err
 			}
 		default:

@@ -20,10 +20,10 @@ func (r *reader) condition(at Place, line string) (string, error) {
 		return "", nil
 	}
 	name, unless := strings.CutPrefix(line[1:i], "^")
-	if r.asked.Line == 0 {
-		r.asked = at
+	if r.firstCondition.Line == 0 {
+		r.firstCondition = at
 	}
-	r.answered = r.answered || name == r.id || unless
+	r.nodeNamed = r.nodeNamed || name == r.id || unless
 	if (name == r.id) == unless {
 		return "", nil
 	}
@@ -59,7 +59,7 @@ func (r *reader) define(line string) bool {
 // maxValue bounds a variable of several lines, and a line with its variables replaced.
 const maxValue = 64 << 10
 
-func (r *reader) goOnDefining(at Place, line string) error {
+func (r *reader) continueDefinition(at Place, line string) error {
 	text, goesOn := strings.CutSuffix(uncomment(line), `\`)
 	name := r.defining
 	if line == "" || text != "" && !goesOn { // A line with nothing but a comment does not end it.

@@ -85,8 +85,8 @@ func (b *backlog) runs(chunk int64) (runs []Range) {
 	return runs
 }
 
-// marks are all regions in which the replica lacks something.
-func (b *backlog) marks() DirtyBitmap {
+// bitmap are all regions in which the replica lacks something.
+func (b *backlog) bitmap() DirtyBitmap {
 	m := b.regions.Clone()
 	for chunk := range b.blocks {
 		for _, r := range b.runs(chunk) {

@@ -108,7 +108,7 @@ func (b *bed) hold(zeros mirror.DirtyBitmap) *bed {
 	b.hello = mirror.Hello{Mirror: "m", Epoch: b.hello.Epoch + 1}
 	w := b.open("n1")
 	h, err := mirror.NewPrimary(b.now, mirror.Options{
-		Node: "n1", Record: b.record, Geometry: b.geometry, Marks: w.Marks, Zeros: zeros, Generation: w.Generation,
+		Node: "n1", Record: b.record, Geometry: b.geometry, Bitmap: w.Bitmap, Zeros: zeros, Generation: w.Generation,
 		Settings: b.settings, Budget: &b.budget, Until: 1 << 62, Wall: time.Unix(1e9, 0).Add(b.now),
 	})
 	if err != nil {
@@ -211,9 +211,9 @@ func (b *bed) do(r *replica, op *mirror.Op) (sums []mirror.Sum) {
 	r.ops[op.Kind]++
 	switch op.Kind {
 	case mirror.Clear:
-		r.marks.Remove(op.Marks)
+		r.marks.Remove(op.Bitmap)
 	case mirror.Checkpoint, mirror.Advance, mirror.ResyncDone:
-		r.marks.Add(op.Marks)
+		r.marks.Add(op.Bitmap)
 		r.gate.Advance(op)
 	case mirror.Compare:
 		r.compared += op.Length

@@ -149,8 +149,8 @@ func (b *Budget) send(now time.Duration, bytes int64) {
 	}
 }
 
-// answered moves the window toward the size at which the latency would be the allowed one.
-func (b *Budget) answered(now, began time.Duration, s *stream, cost int64) {
+// completed moves the window toward the size at which the latency would be the allowed one.
+func (b *Budget) completed(now, began time.Duration, s *stream, cost int64) {
 	defer b.lock().unlock()
 	w, latency := b.window(now, s), max(now-began, time.Microsecond)
 	if began < w.since {
@@ -184,10 +184,10 @@ func (h *Primary) enqueuePaced(s *stream, p *pending, cost int64, then func()) {
 		h.budget.send(h.now, p.Length)
 	}
 	began := h.now
-	p.then = func() {
+	p.onDone = func() {
 		s.pieces, s.cost = s.pieces-1, s.cost-cost
 		if p.Kind != Zero && p.failed == nil {
-			h.budget.answered(h.now, began, s, cost)
+			h.budget.completed(h.now, began, s, cost)
 		}
 		then()
 	}

@@ -62,7 +62,7 @@ func (h *Primary) Flush(now time.Duration, request uint64) {
 
 func (h *Primary) flush(request uint64) {
 	if !h.commits.flush() {
-		h.answer(request, true)
+		h.respond(request, true)
 		return
 	}
 	h.enqueue(&pending{Op: Op{Kind: Flush, Request: request}, covers: h.commits.written})
@@ -71,8 +71,8 @@ func (h *Primary) flush(request uint64) {
 // admit fails the request of a program if the disk cannot be used any more.
 func (h *Primary) admit(now time.Duration, request uint64) bool {
 	h.clock(now)
-	if h.ended != nil || h.leaving > asking {
-		h.answer(request, false)
+	if h.ended != nil || h.phase > draining {
+		h.respond(request, false)
 		return false
 	}
 	h.budget.use(now)

@@ -79,7 +79,7 @@ func (g *Gate) Open(h Hello) error {
 
 // Welcome is the reply to the connection that Open has let in last, given the dirty bitmap.
 func (g *Gate) Welcome(m DirtyBitmap) Welcome {
-	return Welcome{Marks: m, Forgot: g.CacheLost(), Extended: true, Generation: g.head.Generation, Last: g.last, Blank: g.blank}
+	return Welcome{Bitmap: m, CacheLost: g.CacheLost(), Extended: true, Generation: g.head.Generation, Last: g.last, Blank: g.blank}
 }
 
 // Completed notes an op that has succeeded, before it is answered.

@@ -33,8 +33,8 @@ func (e *StaleError) Error() string {
 	return fmt.Sprintf("the replica has %s, but had reached generation %d: %s, and needs a full resync", has, e.Recorded, restored)
 }
 
-// stale judges the generation with which a replica connects.
-func (h *Primary) stale(p *peer, generation uint64) error {
+// checkGeneration judges the generation with which a replica connects.
+func (h *Primary) checkGeneration(p *peer, generation uint64) error {
 	known := Replica{Generation: p.generation}
 	if c := h.record.Of(p.node); c != nil {
 		known.Generation = max(known.Generation, c.Generation)
@@ -50,9 +50,9 @@ func (h *Primary) advance(then func()) {
 	h.generation++
 	h.changed, h.advanced = false, true
 	p := &pending{Op: Op{Kind: Advance, Generation: h.generation, Format: h.record.headFormat()}}
-	p.then = func() {
+	p.onDone = func() {
 		for _, c := range h.peers {
-			if p.advanced&^p.left&c.bit() != 0 {
+			if p.advanced&^p.awaiting&c.bit() != 0 {
 				c.generation = max(c.generation, p.Generation)
 			}
 		}
@@ -66,7 +66,7 @@ func (h *Primary) advance(then func()) {
 func (h *Primary) advanceOf(c *peer, p *pending) Op {
 	op := p.Op
 	switch p.advanced |= c.bit(); {
-	case c.extended && (c.good || c.equal()):
+	case c.extended && (c.good || c.resyncDone()):
 	case c.checkpoints():
 		op.Kind = Checkpoint
 	default:

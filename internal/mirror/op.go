@@ -36,7 +36,7 @@ type Op struct {
 	Request     uint64      // of Write: whose data it is; 0: zeros
 	Durable     bool        // of Write and Fill: it must survive the loss of power before it is answered
 	Allocate    bool        // of Zero: the range keeps its space on a thin device
-	Marks       DirtyBitmap // of Clear and Checkpoint
+	Bitmap      DirtyBitmap // of Clear and Checkpoint
 	Generation  uint64      // of Advance, Checkpoint and Equal
 	Format      int         // of the same: as in Head
 	Sources     []string    // of Repair: nodes whose replicas have the current data of the range
@@ -49,30 +49,30 @@ type Sum [16]byte
 // pending is an op that not all replicas have answered.
 type pending struct {
 	Op
-	only     copies          // its targets; 0: all that are needed
+	targets  replicaSet      // its targets; 0: all that are needed
 	resync   *resync         // it is part of that resync, and void when that ends
-	then     func()          // what follows, where no program waits for it
+	onDone   func()          // what follows, where no program waits for it
 	at       time.Duration   // when it was sent
 	first    time.Duration   // when the first replica answered; 0: none has
-	left     copies          // who has not answered
-	advanced copies          // of Advance: who was sent the generation
+	awaiting replicaSet      // who has not answered
+	advanced replicaSet      // of Advance: who was sent the generation
 	covers   uint64          // of Flush: as in commits.written
-	reading  copies          // of Fill: for whom it waits for a read of the primary's own replica
+	reading  replicaSet      // of Fill: for whom it waits for a read of the primary's own replica
 	failed   error           // of Fill and Repair: the primary's own replica could not be read
 	sums     map[*peer][]Sum // of Compare; a replica that cannot read the range has none
 }
 
-// copies is a set of replicas, by their places. A place stays taken when a replica is removed: there are enough
+// replicaSet is a set of replicas, by their places. A place stays taken when a replica is removed: there are enough
 // for every node of a cluster.
-type copies uint64
+type replicaSet uint64
 
-func (p *pending) forProgram() bool { return p.then == nil }
+func (p *pending) fromApplication() bool { return p.onDone == nil }
 
 // writes reports whether the op changes the data that programs see.
 func (p *pending) writes() bool { return p.Kind == Write || p.Kind == Zero && p.resync == nil }
 
-// void reports whether the op has lost its purpose.
-func (p *pending) void() bool { return p.resync != nil && p.resync.peer.resync != p.resync }
+// obsolete reports whether the op has lost its purpose.
+func (p *pending) obsolete() bool { return p.resync != nil && p.resync.peer.resync != p.resync }
 
 // overlaps reports whether two ops must not be done at the same time, since replicas could do them
 // in different orders.
@@ -88,7 +88,7 @@ func overlapsAny(p *pending, others []*pending) bool {
 func (h *Primary) enqueue(p *pending) {
 	h.last++
 	p.Number = h.last
-	if overlapsAny(p, h.open) || overlapsAny(p, h.queue) {
+	if overlapsAny(p, h.inFlight) || overlapsAny(p, h.queue) {
 		h.queue = append(h.queue, p)
 		return
 	}
@@ -97,42 +97,42 @@ func (h *Primary) enqueue(p *pending) {
 
 // begin sends an op to its targets.
 func (h *Primary) begin(p *pending) {
-	p.at, p.left = h.now, h.needed()
-	if p.only != 0 {
-		p.left &= p.only
+	p.at, p.awaiting = h.now, h.required()
+	if p.targets != 0 {
+		p.awaiting &= p.targets
 	}
 	switch {
 	case p.writes():
-		h.noteWrite(p)
+		h.recordWrite(p)
 	case p.Kind == Compare:
 		p.sums = map[*peer][]Sum{}
 	case p.Kind == Zero && !h.zeros.cover(h.geometry, p.Off, p.Length): // a write was queued before it
-		p.left, p.failed = 0, errWritten
+		p.awaiting, p.failed = 0, errWritten
 	case p.Kind == Repair:
 		p.Sources = h.sources(p.Sources)
 		h.zeros.remove(h.geometry, p.Off, p.Length)
 		fallthrough
 	case p.Kind == Resync && p.resync == nil:
-		h.mark(h.brought, p)
+		h.mark(h.peerDirty, p)
 		h.mark(h.written, p)
 	}
-	h.open = append(h.open, p)
+	h.inFlight = append(h.inFlight, p)
 	for _, c := range h.peers {
-		if p.left&c.bit() != 0 && c.connected && !c.gone {
+		if p.awaiting&c.bit() != 0 && c.connected && !c.evicting {
 			h.send(c, p)
 		}
 	}
 }
 
-// noteWrite keeps the books of a range that begins to change.
-func (h *Primary) noteWrite(p *pending) {
+// recordWrite keeps the books of a range that begins to change.
+func (h *Primary) recordWrite(p *pending) {
 	h.changed = true
 	h.donors.use(p.Off, p.Length)
 	h.zeros.remove(h.geometry, p.Off, p.Length)
-	h.mark(h.marks, p)
+	h.mark(h.dirty, p)
 	h.mark(h.written, p)
 	for _, c := range h.peers {
-		if p.left&c.bit() == 0 {
+		if p.awaiting&c.bit() == 0 {
 			c.backlog.add(p.Off, p.Length)
 		}
 	}
@@ -150,7 +150,7 @@ func (h *Primary) send(c *peer, p *pending) {
 	case p.writes() && op.Length <= MaxPiece:
 		op.Kind = Write
 	default: // The replica has reconnected with an older version.
-		h.giveUp(c, errOldVersion)
+		h.evict(c, errOldVersion)
 		return
 	}
 	h.out.Sends = append(h.out.Sends, Send{c.node, op})
@@ -159,9 +159,9 @@ func (h *Primary) send(c *peer, p *pending) {
 // settle ends the ops that every needed replica has answered, and begins what waited for them.
 func (h *Primary) settle() {
 	for {
-		needed, ended := h.needed(), h.ending[:0]
-		h.open = slices.DeleteFunc(h.open, func(p *pending) bool {
-			over := p.void() || p.left&needed == 0
+		needed, ended := h.required(), h.ending[:0]
+		h.inFlight = slices.DeleteFunc(h.inFlight, func(p *pending) bool {
+			over := p.obsolete() || p.awaiting&needed == 0
 			if over {
 				ended = append(ended, p)
 			}
@@ -173,10 +173,10 @@ func (h *Primary) settle() {
 		for _, p := range ended {
 			h.commits.ended(p)
 			switch {
-			case p.forProgram():
-				h.answer(p.Request, p.failed == nil)
-			case !p.void():
-				p.then()
+			case p.fromApplication():
+				h.respond(p.Request, p.failed == nil)
+			case !p.obsolete():
+				p.onDone()
 			}
 		}
 		clear(ended)
@@ -190,8 +190,8 @@ func (h *Primary) unqueue() {
 	h.queue = nil
 	for _, p := range waiting {
 		switch {
-		case p.void():
-		case overlapsAny(p, h.open) || overlapsAny(p, h.queue):
+		case p.obsolete():
+		case overlapsAny(p, h.inFlight) || overlapsAny(p, h.queue):
 			h.queue = append(h.queue, p)
 		default:
 			h.begin(p)
@@ -199,6 +199,6 @@ func (h *Primary) unqueue() {
 	}
 }
 
-func (h *Primary) answer(request uint64, ok bool) {
+func (h *Primary) respond(request uint64, ok bool) {
 	h.out.Responses = append(h.out.Responses, Response{request, ok})
 }

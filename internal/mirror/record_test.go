@@ -106,8 +106,8 @@ func TestFits(t *testing.T) {
 	}
 }
 
-// TestMarks: regions beyond a word, and none.
-func TestMarks(t *testing.T) {
+// TestDirtyBitmap: regions beyond a word, and none.
+func TestDirtyBitmap(t *testing.T) {
 	m := NewDirtyBitmap(130)
 	if m.Next(0) != -1 || m.Count() != 0 {
 		t.Error("an empty set has something")

@@ -13,7 +13,7 @@ import (
 // Repair begins to rewrite a range that a program could not read. It is ordered with the writes there.
 func (h *Primary) Repair(now time.Duration, request uint64, off, length int64) {
 	if h.admit(now, request) {
-		h.enqueue(&pending{Op: Op{Kind: Repair, Off: off, Length: length, Request: request}, only: h.own.bit()})
+		h.enqueue(&pending{Op: Op{Kind: Repair, Off: off, Length: length, Request: request}, targets: h.local.bit()})
 	}
 }
 
@@ -21,7 +21,7 @@ func (h *Primary) Repair(now time.Duration, request uint64, off, length int64) {
 // may differ in writes that were never flushed, so it gives single blocks only; see salvage.go.
 func (h *Primary) sources(among []string) (nodes []string) {
 	for _, c := range h.peers {
-		if c != h.own && c.connected && !c.gone && c.good && (among == nil || slices.Contains(among, c.node)) {
+		if c != h.local && c.connected && !c.evicting && c.good && (among == nil || slices.Contains(among, c.node)) {
 			nodes = append(nodes, c.node)
 		}
 	}
@@ -30,7 +30,7 @@ func (h *Primary) sources(among []string) (nodes []string) {
 
 // repaired takes the result of a Repair.
 func (h *Primary) repaired(p *pending, err error) {
-	if p.left, p.failed = 0, err; err != nil && !p.Mismatch {
+	if p.awaiting, p.failed = 0, err; err != nil && !p.Mismatch {
 		h.unreadable = err
 	}
 }
@@ -40,12 +40,12 @@ func (h *Primary) repaired(p *pending, err error) {
 func (h *Primary) ResyncRead(now time.Duration, node string, number uint64, sent int64, err error) {
 	h.clock(now)
 	c := h.peer(node)
-	for _, p := range h.open {
+	for _, p := range h.inFlight {
 		if p.Number != number || p.reading&c.bit() == 0 {
 			continue
 		}
 		if p.at, p.reading = now, p.reading&^c.bit(); err != nil {
-			p.left, p.failed = p.left&^c.bit(), err
+			p.awaiting, p.failed = p.awaiting&^c.bit(), err
 		}
 		if h.budget.send(now, sent-p.Length); p.resync != nil {
 			p.resync.sent += sent
@@ -57,7 +57,7 @@ func (h *Primary) ResyncRead(now time.Duration, node string, number uint64, sent
 // repairPiece repairs what a resync could not read. The Repair does not end with that resync: no write
 // may pass it.
 func (h *Primary) repairPiece(r *resync, p piece) {
-	op := &pending{Op: Op{Kind: Repair, Off: p.Off, Length: p.Length}, only: h.own.bit()}
+	op := &pending{Op: Op{Kind: Repair, Off: p.Off, Length: p.Length}, targets: h.local.bit()}
 	h.enqueuePaced(&r.copying, op, p.Length, func() {
 		if p.kind, p.repaired = Resync, true; op.failed == nil {
 			r.queue = slices.Insert(r.queue, 0, p)
@@ -70,12 +70,12 @@ func (h *Primary) repairPiece(r *resync, p piece) {
 // postpone leaves an unreadable piece in the backlog. The target does not become good without it: it would
 // return old data there, where the primary returns an error.
 func (r *resync) postpone(why error) {
-	r.peer.why = fmt.Errorf("the resync cannot complete: %w", why)
+	r.peer.cause = fmt.Errorf("the resync cannot complete: %w", why)
 }
 
 // retryUnreadable begins another pass over the postponed pieces. A program may have overwritten them meanwhile.
 func (r *resync) retryUnreadable() {
-	if !r.last && r.idle() && !r.more() {
+	if !r.finishing && r.idle() && !r.more() {
 		r.done = max(r.total-r.peer.backlog.bytes(), 0)
 		r.beginPass()
 	}
@@ -85,29 +85,29 @@ func (r *resync) retryUnreadable() {
 // fails over if another replica can take it. Otherwise it goes on with what is readable.
 func (h *Primary) ReadFailed(now time.Duration, err error) {
 	h.clock(now)
-	if h.ended == nil && h.others() {
-		h.giveUp(h.own, err)
+	if h.ended == nil && h.hasGoodPeer() {
+		h.evict(h.local, err)
 	}
 	h.step()
 }
 
-// ownFailed takes this node's replica out. The voters hear of that only when the others have answered
+// localFailed takes this node's replica out. The voters hear of that only when the others have answered
 // a flush: a replica that is switched off cannot take over, and then this one has to stay good.
-func (h *Primary) ownFailed(why error) {
-	if !h.others() {
+func (h *Primary) localFailed(why error) {
+	if !h.hasGoodPeer() {
 		h.end(fmt.Errorf("the device of this node: %w", why))
 		return
 	}
-	h.own.gone, h.own.why = true, why
-	probe := &pending{Op: Op{Kind: Flush}, then: func() { h.relieved = true }}
+	h.local.evicting, h.local.cause = true, why
+	probe := &pending{Op: Op{Kind: Flush}, onDone: func() { h.peersAlive = true }}
 	h.enqueue(probe)
-	probe.left &^= h.own.bit()
+	probe.awaiting &^= h.local.bit()
 }
 
-// others reports whether another copy is good, so that the service can go on elsewhere.
-func (h *Primary) others() bool {
+// hasGoodPeer reports whether another copy is good, so that the service can go on elsewhere.
+func (h *Primary) hasGoodPeer() bool {
 	for _, c := range h.peers {
-		if c != h.own && c.good && !c.gone {
+		if c != h.local && c.good && !c.evicting {
 			return true
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-var errForgot = errors.New("the node lost power, and with it the writes that were not flushed")
+var errCacheLost = errors.New("the node lost power, and with it the writes that were not flushed")
 
 // After minStreak bytes that have all differed, as on a new replica, only samples are compared, with up to
 // maxBlind bytes between them.
@@ -23,8 +23,8 @@ type resync struct {
 	peer *peer
 
 	checkpointed bool // the replica's dirty bitmap has its backlog, so that a new primary can continue
-	last         bool // nothing is left but to flush
-	equal        bool // it has everything, and the voters are to know
+	finishing    bool // nothing is left but to flush
+	complete     bool // it has everything, and the voters are to know
 
 	// One pass over the backlog: first its blocks, then its regions.
 	chunks []int64
@@ -52,20 +52,20 @@ type piece struct {
 // beginResync follows the record in which the voters have the replica as mixed.
 func (h *Primary) beginResync(p *peer) {
 	r := &resync{streams: *newStreams(p.node), peer: p, total: p.backlog.bytes(), missed: p.backlog.missed}
-	if was := p.last; was != nil && !was.equal {
+	if was := p.last; was != nil && !was.complete {
 		r.done, r.total, r.sent = was.done, was.done+r.total, was.sent
 	}
 	r.speed.begin(h.now, r.done)
-	p.waits, p.resync, p.last = false, r, r
+	p.resyncPending, p.resync, p.last = false, r, r
 	r.beginPass()
-	marks := p.backlog.marks()
-	h.brought.Add(marks)
+	dirty := p.backlog.bitmap()
+	h.peerDirty.Add(dirty)
 	if !p.extended {
 		return
 	}
 	h.generation++
-	op := Op{Kind: Checkpoint, Marks: marks, Generation: h.generation, Format: h.record.headFormat()}
-	h.enqueue(&pending{Op: op, only: p.bit(), resync: r, then: func() { r.checkpointed, p.generation = true, op.Generation }})
+	op := Op{Kind: Checkpoint, Bitmap: dirty, Generation: h.generation, Format: h.record.headFormat()}
+	h.enqueue(&pending{Op: op, targets: p.bit(), resync: r, onDone: func() { r.checkpointed, p.generation = true, op.Generation }})
 }
 
 func (r *resync) beginPass() {
@@ -135,17 +135,17 @@ func (p *peer) announced(c *Replica) bool { return c.Mixed && !c.New && (c.Full 
 // resync keeps the window of each resync full.
 func (h *Primary) resync() {
 	for _, p := range h.peers {
-		if p.waits && p.announced(h.record.Of(p.node)) {
+		if p.resyncPending && p.announced(h.record.Of(p.node)) {
 			h.beginResync(p)
 		}
 		r := p.resync
-		if r == nil || r.last || p.extended && !r.checkpointed {
+		if r == nil || r.finishing || p.extended && !r.checkpointed {
 			continue
 		}
 		for r.more() && h.nextPiece(r) {
 		}
 		if r.idle() && !r.more() && p.backlog.empty() {
-			r.last = true
+			r.finishing = true
 			h.finish(r)
 		}
 	}
@@ -174,13 +174,13 @@ func (h *Primary) nextPiece(r *resync) bool {
 		if unknown {
 			r.blind -= cost
 		}
-		h.fill(r, r.take(cost))
+		h.copyPiece(r, r.take(cost))
 	}
 	return true
 }
 
 func (h *Primary) zeroTarget(r *resync, p piece, cost int64) {
-	op := &pending{Op: Op{Kind: Zero, Off: p.Off, Length: p.Length}, only: r.peer.bit(), resync: r}
+	op := &pending{Op: Op{Kind: Zero, Off: p.Off, Length: p.Length}, targets: r.peer.bit(), resync: r}
 	h.enqueuePaced(&r.copying, op, max(cost, r.copying.cost), func() {
 		if op.failed != nil {
 			r.queue = slices.Insert(r.queue, 0, p)
@@ -193,14 +193,14 @@ func (h *Primary) zeroTarget(r *resync, p piece, cost int64) {
 
 // compare queues the blocks of a piece that differ, or that either replica cannot read.
 func (h *Primary) compare(r *resync, p piece) {
-	op := &pending{Op: Op{Kind: Compare, Off: p.Off, Length: p.Length}, only: h.own.bit() | r.peer.bit(), resync: r}
+	op := &pending{Op: Op{Kind: Compare, Off: p.Off, Length: p.Length}, targets: h.local.bit() | r.peer.bit(), resync: r}
 	h.enqueuePaced(&r.comparing, op, p.Length/compareDiscount, func() {
-		own, other := op.sums[h.own], op.sums[r.peer]
+		own, other := op.sums[h.local], op.sums[r.peer]
 		differs := func(i int) bool { return own == nil || other == nil || own[i] != other[i] }
-		var fills []piece
+		var copies []piece
 		for run, i := range runsOf(p.Range, differs) {
 			if differs(i) {
-				fills, r.streak = append(fills, piece{Range: run, kind: Resync}), r.streak+run.Length
+				copies, r.streak = append(copies, piece{Range: run, kind: Resync}), r.streak+run.Length
 				continue
 			}
 			r.resolve(piece{Range: run})
@@ -208,14 +208,14 @@ func (h *Primary) compare(r *resync, p piece) {
 				r.streak, r.blind = 0, 0
 			}
 		}
-		r.queue = slices.Insert(r.queue, 0, fills...)
+		r.queue = slices.Insert(r.queue, 0, copies...)
 	})
 }
 
-// fill copies a piece. If the primary cannot read it, it is repaired and copied again, or else left for the
+// copyPiece copies a piece. If the primary cannot read it, it is repaired and copied again, or else left for the
 // next pass: the resync goes on with the next piece, and so does the service.
-func (h *Primary) fill(r *resync, p piece) {
-	op := &pending{Op: Op{Kind: Resync, Off: p.Off, Length: p.Length}, only: r.peer.bit(), resync: r}
+func (h *Primary) copyPiece(r *resync, p piece) {
+	op := &pending{Op: Op{Kind: Resync, Off: p.Off, Length: p.Length}, targets: r.peer.bit(), resync: r}
 	h.enqueuePaced(&r.copying, op, p.Length, func() {
 		switch {
 		case op.failed == nil:
@@ -235,7 +235,7 @@ func (h *Primary) finish(r *resync) {
 		h.generation++
 		op.Generation, op.Format = h.generation, h.record.headFormat()
 	}
-	h.enqueue(&pending{Op: op, only: r.peer.bit(), resync: r, then: func() { r.equal, r.peer.generation = true, op.Generation }})
+	h.enqueue(&pending{Op: op, targets: r.peer.bit(), resync: r, onDone: func() { r.complete, r.peer.generation = true, op.Generation }})
 }
 
 // speed measures progress over the last one or two sweeps.

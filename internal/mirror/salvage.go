@@ -16,12 +16,12 @@ const maxUsed = 1 << 17
 
 // donors are the replicas that this holder has outdated when it began. The zero value has none.
 type donors struct {
-	copies []Replica
-	used   map[int64]uint64 // a bit for each block that a program has read or written, 64 to an entry
+	replicas []Replica
+	used     map[int64]uint64 // a bit for each block that a program has read or written, 64 to an entry
 }
 
 func (d *donors) use(off, length int64) {
-	if d.copies == nil {
+	if d.replicas == nil {
 		return
 	}
 	if d.used == nil {
@@ -35,7 +35,7 @@ func (d *donors) use(off, length int64) {
 
 // drop removes a donor that was restored from a snapshot. Its resync gives it a current generation.
 func (d *donors) drop(node string) {
-	d.copies = slices.DeleteFunc(d.copies, func(c Replica) bool { return c.Node == node })
+	d.replicas = slices.DeleteFunc(d.replicas, func(c Replica) bool { return c.Node == node })
 }
 
 // Read notes that a program gets the data of a range.
@@ -49,7 +49,7 @@ func (h *Primary) Donors(off int64) (nodes []string) {
 	if b := off / BlockSize; h.ended != nil || h.donors.used[b/64]&(1<<(b%64)) != 0 {
 		return nil
 	}
-	for _, was := range h.donors.copies {
+	for _, was := range h.donors.replicas {
 		if c := h.record.Of(was.Node); c != nil && c.ID == was.ID {
 			nodes = append(nodes, c.Node)
 		}
@@ -64,17 +64,17 @@ var errSalvaged = errors.New("a block was salvaged from another replica, which t
 func (h *Primary) Salvaged(now time.Duration, donor string, off int64) {
 	h.clock(now)
 	block := &pending{Op: Op{Off: off, Length: BlockSize}}
-	h.mark(h.marks, block)
+	h.mark(h.dirty, block)
 	h.mark(h.written, block)
 	for _, p := range h.peers {
-		if p == h.own || p.node == donor {
+		if p == h.local || p.node == donor {
 			continue
 		}
-		if p.backlog.add(off, BlockSize); h.needed()&p.bit() != 0 {
-			h.giveUp(p, errSalvaged)
+		if p.backlog.add(off, BlockSize); h.required()&p.bit() != 0 {
+			h.evict(p, errSalvaged)
 		}
 	}
-	all := h.donors.copies
+	all := h.donors.replicas
 	if i := slices.IndexFunc(all, func(c Replica) bool { return c.Node == donor }); i > 0 {
 		all[0], all[i] = all[i], all[0] // the next block does not wait for a node that is down
 	}

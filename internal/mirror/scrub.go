@@ -50,7 +50,7 @@ func (h *Primary) scrubWaits() string {
 	for _, p := range h.peers {
 		switch {
 		case h.record.Of(p.node) == nil:
-		case !p.good || p.gone:
+		case !p.good || p.evicting:
 			return "the replica of " + p.node + " is not up to date"
 		case !p.connected:
 			return p.node + " is not connected"
@@ -70,7 +70,7 @@ func (h *Primary) scrub() {
 	if !s.Running() {
 		return
 	}
-	if !h.began || h.leaving != staying || h.scrubWaits() != "" {
+	if !h.began || h.phase != serving || h.scrubWaits() != "" {
 		s.interrupt()
 		return
 	}
@@ -141,7 +141,7 @@ func (h *Primary) check(s *scrub, c *check) {
 		}
 		verdicts := make([]verdict, c.Length/BlockSize)
 		for i := range verdicts {
-			verdicts[i] = h.judge(s, op.sums, i)
+			verdicts[i] = h.vote(s, op.sums, i)
 		}
 		c.differing = nil
 		for run, i := range runsOf(c.Range, func(i int) verdict { return verdicts[i] }) {
@@ -152,7 +152,7 @@ func (h *Primary) check(s *scrub, c *check) {
 				c.found += run.Length / BlockSize
 			}
 			if verdicts[i].right != 0 && c.round < maxRounds {
-				c.repairs = append(c.repairs, h.repairOf(run, verdicts[i], op.sums[h.own] != nil))
+				c.repairs = append(c.repairs, h.repairOf(run, verdicts[i], op.sums[h.local] != nil))
 			}
 		}
 		c.round++
@@ -162,11 +162,11 @@ func (h *Primary) check(s *scrub, c *check) {
 
 // verdict says which replicas have the right data of a block, and which do not. Without a majority or a
 // replica to keep, none has.
-type verdict struct{ right, wrong copies }
+type verdict struct{ right, wrong replicaSet }
 
-// judge takes the checksums of a piece, and the number of a block in it. A replica that cannot read has no vote.
-func (h *Primary) judge(s *scrub, sums map[*peer][]Sum, block int) (v verdict) {
-	var all, kept copies
+// vote takes the checksums of a piece, and the number of a block in it. A replica that cannot read has no vote.
+func (h *Primary) vote(s *scrub, sums map[*peer][]Sum, block int) (v verdict) {
+	var all, kept replicaSet
 	for _, p := range h.peers {
 		c := h.record.Of(p.node)
 		if c == nil {
@@ -175,7 +175,7 @@ func (h *Primary) judge(s *scrub, sums map[*peer][]Sum, block int) (v verdict) {
 		if all |= p.bit(); sums[p] == nil {
 			continue
 		}
-		same, votes := copies(0), 0
+		same, votes := replicaSet(0), 0
 		for _, o := range h.peers {
 			if sums[o] != nil && sums[o][block] == sums[p][block] {
 				same, votes = same|o.bit(), votes+1
@@ -184,7 +184,7 @@ func (h *Primary) judge(s *scrub, sums map[*peer][]Sum, block int) (v verdict) {
 		if 2*votes > len(sums) {
 			v.right = same
 		}
-		if s.primary && (p == h.own || sums[h.own] == nil) || c.ID == s.Keep {
+		if s.primary && (p == h.local || sums[h.local] == nil) || c.ID == s.Keep {
 			kept = same
 		}
 	}
@@ -197,10 +197,10 @@ func (h *Primary) judge(s *scrub, sums map[*peer][]Sum, block int) (v verdict) {
 
 // repairOf rewrites a range on the primary if it is wrong there, and otherwise on the replicas where it is.
 func (h *Primary) repairOf(r Range, v verdict, readable bool) pending {
-	if v.wrong&h.own.bit() == 0 {
-		return pending{Op: Op{Kind: Resync, Off: r.Off, Length: r.Length, Durable: true}, only: v.wrong}
+	if v.wrong&h.local.bit() == 0 {
+		return pending{Op: Op{Kind: Resync, Off: r.Off, Length: r.Length, Durable: true}, targets: v.wrong}
 	}
-	p := pending{Op: Op{Kind: Repair, Off: r.Off, Length: r.Length, Mismatch: readable}, only: h.own.bit()}
+	p := pending{Op: Op{Kind: Repair, Off: r.Off, Length: r.Length, Mismatch: readable}, targets: h.local.bit()}
 	for _, c := range h.peers {
 		if v.right&c.bit() != 0 {
 			p.Sources = append(p.Sources, c.node)

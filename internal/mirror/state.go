@@ -28,10 +28,10 @@ func (h *Primary) Replicas(now time.Duration) []ReplicaState {
 			continue
 		}
 		s := ReplicaState{Copy: *c, Connected: p.connected}
-		if p.why != nil && !p.good {
-			s.Problem = p.why.Error()
+		if p.cause != nil && !p.good {
+			s.Problem = p.cause.Error()
 		}
-		if p == h.own && h.unreadable != nil {
+		if p == h.local && h.unreadable != nil {
 			s.Unreadable = h.unreadable.Error()
 		}
 		if r := p.last; r != nil {
@@ -44,7 +44,7 @@ func (h *Primary) Replicas(now time.Duration) []ReplicaState {
 				s.Left = r.speed.left(now, r.done, r.total)
 			}
 		}
-		if h.needed()&p.bit() != 0 {
+		if h.required()&p.bit() != 0 {
 			s.Slow = p.lag.slow()
 		}
 		states = append(states, s)

@@ -24,7 +24,7 @@ func newDisk(t *testing.T) *disk {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h, err := mirror.NewPrimary(0, mirror.Options{Node: "n1", Record: r, Geometry: g, Marks: mirror.NewDirtyBitmap(64), Until: time.Hour, Wall: time.Unix(1000, 0)})
+	h, err := mirror.NewPrimary(0, mirror.Options{Node: "n1", Record: r, Geometry: g, Bitmap: mirror.NewDirtyBitmap(64), Until: time.Hour, Wall: time.Unix(1000, 0)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,14 +82,14 @@ func (d *disk) other() mirror.ReplicaState { return d.Replicas(d.now)[1] }
 // again after each absence.
 func TestMarksOfOthersEnd(t *testing.T) {
 	d := newDisk(t)
-	d.Connected(d.now, "n2", mirror.Welcome{Marks: mirror.All(64)})
+	d.Connected(d.now, "n2", mirror.Welcome{Bitmap: mirror.All(64)})
 	d.now = d.Primary.Deadline()
 	d.Tick(d.now)
 	d.answer("n1", 1)
 	d.answer("n2", 1)
 	d.Recorded(d.now)
 	for _, s := range d.Effects().Sends {
-		if s.Node == "n2" && s.Op.Kind == mirror.Clear && s.Op.Marks.Count() == 64 {
+		if s.Node == "n2" && s.Op.Kind == mirror.Clear && s.Op.Bitmap.Count() == 64 {
 			return
 		}
 	}
@@ -100,10 +100,10 @@ func TestMarksOfOthersEnd(t *testing.T) {
 // does. With none on the list the disk would start nowhere, though both have everything.
 func TestLastGoodCopyStays(t *testing.T) {
 	d := newDisk(t)
-	d.Connected(d.now, "n2", mirror.Welcome{Marks: mirror.NewDirtyBitmap(64)})
+	d.Connected(d.now, "n2", mirror.Welcome{Bitmap: mirror.NewDirtyBitmap(64)})
 	d.Edit(d.now, func(r *mirror.Record) { _ = r.Add("n3", "c", false) })
 	d.ReadFailed(d.now, io.ErrUnexpectedEOF)
-	d.Connected(d.now, "n2", mirror.Welcome{Marks: mirror.NewDirtyBitmap(64), Forgot: true})
+	d.Connected(d.now, "n2", mirror.Welcome{Bitmap: mirror.NewDirtyBitmap(64), CacheLost: true})
 	d.Recorded(d.now)
 	d.Recorded(d.now)
 	if r := d.Record(); r.MayStart("n2") != nil || d.Ended() == nil {
@@ -120,7 +120,7 @@ func TestMarksBeyondTheEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.Recorded(0)
-	h.Connected(0, "n2", mirror.Welcome{Marks: mirror.DirtyBitmap{1 << 40}})
+	h.Connected(0, "n2", mirror.Welcome{Bitmap: mirror.DirtyBitmap{1 << 40}})
 	h.Recorded(0)
 	if sends := h.Effects().Sends; len(sends) != 1 || sends[0].Op.Kind != mirror.ResyncDone {
 		t.Errorf("nothing is to be copied, and it sends %+v", sends)
@@ -131,11 +131,11 @@ func TestMarksBeyondTheEnd(t *testing.T) {
 func TestMixedIsRecorded(t *testing.T) {
 	d := newDisk(t)
 	mixed := func() bool { return d.Record().Copies[1].Mixed }
-	d.Connected(d.now, "n2", mirror.Welcome{Marks: mirror.NewDirtyBitmap(64), Forgot: true})
+	d.Connected(d.now, "n2", mirror.Welcome{Bitmap: mirror.NewDirtyBitmap(64), CacheLost: true})
 	if d.Recorded(d.now); mixed() {
 		t.Error("a copy is mixed that is only out of date")
 	}
-	d.Connected(d.now, "n2", mirror.Welcome{Marks: mirror.NewDirtyBitmap(64), Forgot: true})
+	d.Connected(d.now, "n2", mirror.Welcome{Bitmap: mirror.NewDirtyBitmap(64), CacheLost: true})
 	if d.write(1); len(d.sent["n2"]) > 0 {
 		t.Fatalf("before the voters know, it gets %+v", d.sent["n2"])
 	}
@@ -146,7 +146,7 @@ func TestMixedIsRecorded(t *testing.T) {
 		t.Error("it was interrupted, and the voters do not know")
 	}
 	d.Effects()
-	d.Connected(d.now, "n2", mirror.Welcome{Marks: mirror.NewDirtyBitmap(64), Forgot: true})
+	d.Connected(d.now, "n2", mirror.Welcome{Bitmap: mirror.NewDirtyBitmap(64), CacheLost: true})
 	d.drain("n2")
 	if d.Recorded(d.now); mixed() || !d.other().Good {
 		t.Errorf("it has caught up: %+v", d.other())
@@ -156,7 +156,7 @@ func TestMixedIsRecorded(t *testing.T) {
 // TestGenerationBeforeClear: dirty bits stay until the voters have the generation that the sweep has raised.
 func TestGenerationBeforeClear(t *testing.T) {
 	d := newDisk(t)
-	d.Connected(d.now, "n2", mirror.Welcome{Marks: mirror.All(64), Extended: true, Generation: 7})
+	d.Connected(d.now, "n2", mirror.Welcome{Bitmap: mirror.All(64), Extended: true, Generation: 7})
 	d.now = d.Primary.Deadline()
 	d.Tick(d.now)
 	d.answer("n1", 1)
@@ -194,7 +194,7 @@ func TestOverwriteIsUsedUp(t *testing.T) {
 	d := newDisk(t)
 	d.Edit(d.now, func(r *mirror.Record) { _ = r.Add("n2", "c", true) })
 	d.Recorded(d.now)
-	d.Connected(d.now, "n2", mirror.Welcome{Marks: mirror.All(64)})
+	d.Connected(d.now, "n2", mirror.Welcome{Bitmap: mirror.All(64)})
 	d.Recorded(d.now)
 	if c := d.other(); !c.Joining || c.New || c.Overwrite {
 		t.Errorf("%+v", c)
@@ -206,9 +206,9 @@ func TestUnreadablePieceKeepsTargetOut(t *testing.T) {
 	d := newDisk(t)
 	marks := mirror.NewDirtyBitmap(64)
 	marks.Set(3)
-	d.Connected(d.now, "n2", mirror.Welcome{Forgot: true})
+	d.Connected(d.now, "n2", mirror.Welcome{CacheLost: true})
 	d.Recorded(d.now)
-	d.Connected(d.now, "n2", mirror.Welcome{Marks: marks})
+	d.Connected(d.now, "n2", mirror.Welcome{Bitmap: marks})
 	d.Recorded(d.now)
 	d.collect()
 	fill := d.sent["n2"][0]
@@ -252,7 +252,7 @@ func TestFullResyncIsRecorded(t *testing.T) {
 	d.answer("n1", 1)
 	d.answer("n2", 1)
 	d.Recorded(d.now)
-	if sends := d.Effects().Sends; len(sends) != 2 || sends[1].Op.Marks.Count() != 64 {
+	if sends := d.Effects().Sends; len(sends) != 2 || sends[1].Op.Bitmap.Count() != 64 {
 		t.Errorf("it sends %+v", sends)
 	}
 }

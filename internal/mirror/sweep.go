@@ -11,31 +11,31 @@ const sweepEvery = 20 * time.Second
 type sweep struct {
 	due      time.Duration
 	running  bool        // it waits for the replicas or the voters
-	flushed  copies      // that flush for it, and have stayed since
+	flushed  replicaSet  // that flush for it, and have stayed since
 	clearing DirtyBitmap // what it clears when the voters have the new generation; nil: it is not that far
 }
 
 // beginSweep finds the marks that can go once the replicas have flushed.
 func (h *Primary) beginSweep() {
-	if h.sweep.running || h.leaving != staying {
+	if h.sweep.running || h.phase != serving {
 		return
 	}
-	old := h.marks.Clone()
-	old.Add(h.brought)
+	old := h.dirty.Clone()
+	old.Add(h.peerDirty)
 	old.Remove(h.written)
 	clear(h.written)
-	for _, p := range h.open {
+	for _, p := range h.inFlight {
 		if p.Length > 0 && p.resync == nil && p.Kind != Compare {
 			h.mark(h.written, p)
 		}
 	}
 	h.sweep.flushed = 0
 	for _, p := range h.peers {
-		if p.good || p.equal() {
+		if p.good || p.resyncDone() {
 			h.sweep.flushed |= p.bit()
 		} else if p.checkpoints() {
 			h.sweep.flushed |= p.bit()
-			old.Remove(p.backlog.marks())
+			old.Remove(p.backlog.bitmap())
 		}
 	}
 	switch h.keepForAbsent(old); {
@@ -51,8 +51,8 @@ func (h *Primary) beginSweep() {
 // replica lacks is in its own dirty bitmap, which is all set while it is new.
 func (h *Primary) keepForAbsent(old DirtyBitmap) {
 	for _, p := range h.peers {
-		if c := h.record.Of(p.node); c != nil && !c.New && (h.sweep.flushed&p.bit() == 0 || p.gone) {
-			old.Remove(h.marks)
+		if c := h.record.Of(p.node); c != nil && !c.New && (h.sweep.flushed&p.bit() == 0 || p.evicting) {
+			old.Remove(h.dirty)
 		}
 	}
 }
@@ -60,7 +60,7 @@ func (h *Primary) keepForAbsent(old DirtyBitmap) {
 // endSweep clears the marks, as soon as the voters have the generation that the sweep has raised.
 func (h *Primary) endSweep() {
 	old := h.sweep.clearing
-	if old == nil || h.asked != nil || h.ended != nil {
+	if old == nil || h.proposed != nil || h.ended != nil {
 		return
 	}
 	h.sweep.running, h.sweep.clearing = false, nil
@@ -68,19 +68,19 @@ func (h *Primary) endSweep() {
 	if h.keepForAbsent(old); old.Count() == 0 {
 		return
 	}
-	h.marks.Remove(old)
+	h.dirty.Remove(old)
 	everywhere := true
 	for _, p := range h.peers {
 		switch {
-		case !p.connected || p.shut:
-		case h.sweep.flushed&p.bit() != 0 && !p.gone: // It is never sent again: by then the region may be marked anew.
-			h.out.Sends = append(h.out.Sends, Send{p.node, Op{Kind: Clear, Marks: old}})
+		case !p.connected || p.excluded:
+		case h.sweep.flushed&p.bit() != 0 && !p.evicting: // It is never sent again: by then the region may be marked anew.
+			h.out.Sends = append(h.out.Sends, Send{p.node, Op{Kind: Clear, Bitmap: old}})
 		default:
 			everywhere = false
 		}
 	}
 	if everywhere {
-		h.brought.Remove(old)
+		h.peerDirty.Remove(old)
 	}
 }
 

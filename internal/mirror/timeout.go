@@ -9,11 +9,11 @@ import (
 const (
 	// DefaultTimeout is how long a replica may take to answer, before writes go on without it.
 	DefaultTimeout = 2 * time.Second
-	// hanging is the same for the primary's own replica, without which its service has to move.
-	hanging = 10 * time.Second
-	// slept is a pause between two steps that only a process makes which stood still. Answers wait
+	// localTimeout is the same for the primary's own replica, without which its service has to move.
+	localTimeout = 10 * time.Second
+	// stallThreshold is a pause between two steps that only a process makes which stood still. Answers wait
 	// for it then, and nobody was silent.
-	slept = 500 * time.Millisecond
+	stallThreshold = 500 * time.Millisecond
 )
 
 // Settings are what operators configure. They may change while the disk is in use.
@@ -30,8 +30,8 @@ func (h *Primary) Configure(s Settings) {
 
 // clock sets the time. While this process stood still nobody was silent: their answers wait for it.
 func (h *Primary) clock(now time.Duration) {
-	if pause := now - h.now; pause >= slept {
-		for _, p := range h.open {
+	if pause := now - h.now; pause >= stallThreshold {
+		for _, p := range h.inFlight {
 			if p.at += pause; p.first != 0 {
 				p.first += pause
 			}
@@ -43,34 +43,34 @@ func (h *Primary) clock(now time.Duration) {
 // expire gives up the replicas that have not answered an op in time.
 func (h *Primary) expire(p *pending) {
 	for _, c := range h.peers {
-		if p.left&h.needed()&c.bit() == 0 || c.gone {
+		if p.awaiting&h.required()&c.bit() == 0 || c.evicting {
 			continue
 		}
-		switch limit := h.patience(c, p); {
-		case p.reading&c.bit() != 0 || c == h.own && (p.Kind == Repair || p.Kind == Compare):
+		switch limit := h.timeoutFor(c, p); {
+		case p.reading&c.bit() != 0 || c == h.local && (p.Kind == Repair || p.Kind == Compare):
 			// A disk may take many seconds to give up on a sector, which is no fault of the target.
-			if h.now >= p.at+hanging && h.others() {
-				h.giveUp(h.own, fmt.Errorf("a read has not returned for %v", hanging))
+			if h.now >= p.at+localTimeout && h.hasGoodPeer() {
+				h.evict(h.local, fmt.Errorf("a read has not returned for %v", localTimeout))
 			}
 		case h.now >= p.at+limit:
 			if p.Kind == Compare { // It may hang on a bad sector, which a write remaps.
 				c.backlog.add(p.Off, p.Length)
 			}
-			h.giveUp(c, fmt.Errorf("no answer for %v", limit))
+			h.evict(c, fmt.Errorf("no answer for %v", limit))
 		}
 	}
 }
 
-func (h *Primary) patience(c *peer, p *pending) time.Duration {
-	if c == h.own || c.connected && p.Kind == Zero && p.Length > MaxPiece {
-		return max(hanging, h.settings.Timeout)
+func (h *Primary) timeoutFor(c *peer, p *pending) time.Duration {
+	if c == h.local || c.connected && p.Kind == Zero && p.Length > MaxPiece {
+		return max(localTimeout, h.settings.Timeout)
 	}
 	return h.settings.Timeout
 }
 
 const (
-	// slowAnswer is how much later than the fastest replica a slow one answers.
-	slowAnswer = 400 * time.Millisecond
+	// slowResponse is how much later than the fastest replica a slow one answers.
+	slowResponse = 400 * time.Millisecond
 	// slowTotal is how long programs have to wait for such answers, within two sweeps, before it is reported.
 	slowTotal = 5 * time.Second
 )
@@ -82,8 +82,8 @@ type lag struct {
 	last   time.Duration
 }
 
-func (l *lag) answered(first, now time.Duration) {
-	if now-first >= slowAnswer {
+func (l *lag) observe(first, now time.Duration) {
+	if now-first >= slowResponse {
 		l.waited[1] += now - max(first, l.until)
 		l.until, l.last = now, now-first
 	}

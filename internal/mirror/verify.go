@@ -144,7 +144,7 @@ func (h *Primary) VerifyState(now time.Duration) VerifyState {
 func (h *Primary) schedule() {
 	now, every, s := h.wall.Add(h.now), h.settings.VerifyEvery, h.verify
 	switch began := time.Unix(s.Began, 0); {
-	case every == 0 || s.Running() || h.leaving != staying:
+	case every == 0 || s.Running() || h.phase != serving:
 	case s.Began == 0 || began.After(now.Add(every)): // or the clock was set back
 		s.Began, s.unsaved = now.Unix(), true
 	case now.Sub(began) >= every && len(h.record.Copies) > 1 && h.scrubWaits() == "":

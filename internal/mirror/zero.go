@@ -78,7 +78,7 @@ type zeroing struct {
 // zeroPace is the size of the pieces of one kind, and what is open of them.
 type zeroPace struct {
 	step     zeroStep
-	measured copies // the replicas with which step was found
+	measured replicaSet // the replicas with which step was found
 	pieces   int
 	bytes    int64
 }
@@ -113,7 +113,7 @@ func (h *Primary) zero() {
 		case !r.open && r.next == r.end && r.durable:
 			h.flush(r.id)
 		case !r.open && r.next == r.end:
-			h.answer(r.id, true)
+			h.respond(r.id, true)
 		case r.open || pace.pieces == maxZeroPieces || pace.bytes >= pace.step.size():
 			z.requests = append(z.requests, r)
 		default:
@@ -125,7 +125,7 @@ func (h *Primary) zero() {
 }
 
 func (h *Primary) zeroPiece(r *zeroRequest) {
-	z, needed := h.zeroing.pace(r.allocate), h.needed()
+	z, needed := h.zeroing.pace(r.allocate), h.required()
 	for _, c := range h.peers {
 		// An older version is sent the zeros as a write.
 		if needed&c.bit() != 0 && (!c.extended || z.measured&c.bit() == 0) {
@@ -136,7 +136,7 @@ func (h *Primary) zeroPiece(r *zeroRequest) {
 	p := &pending{Op: Op{Kind: Zero, Off: r.next, Length: min(r.end, z.step.end(r.next)) - r.next, Allocate: r.allocate}}
 	r.next += p.Length
 	r.open, z.pieces, z.bytes = true, z.pieces+1, z.bytes+p.Length
-	p.then = func() {
+	p.onDone = func() {
 		r.open, z.pieces, z.bytes = false, z.pieces-1, z.bytes-p.Length
 		z.step.took(p.Length, h.now-p.at)
 		h.zeros.of(r.allocate).SetRange(h.geometry.Covered(p.Off, p.Length))

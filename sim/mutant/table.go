@@ -261,7 +261,7 @@ var mutants = []mutant{
 	}),
 	mirrorBug("go on without a copy before the voters know", edit{
 		"peer.go",
-		"if p.good || p.asked || p.resync != nil {", "if !p.gone && (p.good || p.asked || p.resync != nil) {",
+		"if p.good || p.proposed || p.resync != nil {", "if !p.evicting && (p.good || p.proposed || p.resync != nil) {",
 	}),
 	mirrorBug("start from a copy that is out of date", edit{
 		"record.go",
@@ -272,11 +272,11 @@ var mutants = []mutant{
 		"if losses <= r.Losses {", "if true {",
 	}),
 	mirrorBug("take other copies for equal after a holder that has died", edit{
-		"holder.go",
+		"primary.go",
 		"} else if !o.Record.Clean && c.Good {", "} else if c.Good && c.Node == \"\" {",
 	}),
 	mirrorBug("call an end clean that was none", edit{
-		"holder.go",
+		"primary.go",
 		"next.Clean = false", "next.Clean = o.Record.Clean",
 	}),
 	mirrorBug("let a copy take writes of an older holder", edit{
@@ -292,11 +292,11 @@ var mutants = []mutant{
 	}),
 	mirrorBug("believe a copy that has lost power", edit{
 		"gate.go",
-		"Marks: m, Forgot: g.Forgot(),", "Marks: m,",
+		"Bitmap: m, CacheLost: g.CacheLost(),", "Bitmap: m,",
 	}),
 	mirrorBug("keep new writes from a copy that is made equal", edit{
 		"peer.go",
-		"if p.good || p.asked || p.resync != nil {", "if p.good || p.asked {",
+		"if p.good || p.proposed || p.resync != nil {", "if p.good || p.proposed {",
 	}),
 	mirrorBug("write and copy the same place at once", edit{
 		"op.go",
@@ -312,28 +312,28 @@ var mutants = []mutant{
 	}),
 	mirrorBug("repair from a replica that is out of date", edit{
 		"repair.go",
-		"c.connected && !c.gone && c.good &&", "c.connected && !c.gone &&",
+		"c.connected && !c.evicting && c.good &&", "c.connected && !c.evicting &&",
 	}),
 	mirrorBug("forget a copy that is made equal when another one is lost", edit{
-		"holder.go",
-		"		case was, opened, old != nil && c.ID != old.ID: // what is made equal begins with a connection\n			h.hangUp(p)", "		case was, opened, old != nil && c.ID != old.ID:\n			h.hangUp(p)\n			for _, o := range h.peers {\n				if o.resync != nil {\n					o.resync.equal = true\n				}\n			}",
+		"primary.go",
+		"		case was, opened, old != nil && c.ID != old.ID: // what is made equal begins with a connection\n			h.hangUp(p)", "		case was, opened, old != nil && c.ID != old.ID:\n			h.hangUp(p)\n			for _, o := range h.peers {\n				if o.resync != nil {\n					o.resync.complete = true\n				}\n			}",
 	}),
 
 	mirrorBug("record a copy as equal before it has flushed", edit{
 		"resync.go",
-		"\t\t\th.finish(r)", "\t\t\tr.equal = true",
+		"\t\t\th.finish(r)", "\t\t\tr.complete = true",
 	}),
 	mirrorBug("resync only what the primary has marked", edit{
 		"peer.go",
-		"\t\tregions.Add(w.Marks)\n", "",
+		"\t\tregions.Add(w.Bitmap)\n", "",
 	}),
 	mirrorBug("resync only what the replica has marked", edit{
 		"peer.go",
-		"\t\tregions.Add(p.unsure)\n", "",
+		"\t\tregions.Add(p.suspect)\n", "",
 	}),
 	mirrorBug("trust the backlog after a crash", edit{
 		"peer.go",
-		"if w.Forgot || p.acked == 0 || w.Last < p.acked {", "if p.acked == 0 {",
+		"if w.CacheLost || p.acked == 0 || w.Last < p.acked {", "if p.acked == 0 {",
 	}),
 	mirrorBug("forget the writes that a replica has not answered", edit{
 		"peer.go",
@@ -341,11 +341,11 @@ var mutants = []mutant{
 	}),
 	mirrorBug("remove marks while a replica is away", edit{
 		"sweep.go",
-		"\t\t\told.Remove(h.marks)\n", "",
+		"\t\t\told.Remove(h.dirty)\n", "",
 	}),
 	mirrorBug("remove marks that a resync has not reached", edit{
 		"sweep.go",
-		"\t\t\told.Remove(p.backlog.marks())\n", "",
+		"\t\t\told.Remove(p.backlog.bitmap())\n", "",
 	}),
 	mirrorBug("remove marks of what was not flushed", edit{
 		"sweep.go",
@@ -364,7 +364,7 @@ var mutants = []mutant{
 		"return p.Length > 0 && slices", "return p.Length > 0 && p.Kind != Compare && slices",
 	}),
 	mirrorBug("leave a grown range unequal", edit{
-		"holder.go",
+		"primary.go",
 		"= next.Fresh, o.Geometry.Size, true", "= next.Fresh, o.Geometry.Size, false",
 	}),
 }

@@ -23,9 +23,9 @@ import (
 type Root struct {
 	Log *slog.Logger // nil: nothing is logged; set before the first use
 
-	keeper Manager
-	events *notifier
-	polls  sync.Once // the log knows that inotify cannot be used
+	manager Manager
+	events  *notifier
+	polls   sync.Once // the log knows that inotify cannot be used
 }
 
 // Manager makes the cgroups of services, in the way of whoever owns the tree.
@@ -78,7 +78,7 @@ func Open(prefix string) (*Root, error) {
 }
 
 // New returns the root of what the keeper keeps, which it closes in the end.
-func New(k Manager) *Root { return &Root{keeper: k, events: newNotifier()} }
+func New(k Manager) *Root { return &Root{manager: k, events: newNotifier()} }
 
 // tree is a directory that nobody else takes care of.
 type tree string
@@ -95,10 +95,10 @@ func (t tree) Hold(service string) error {
 }
 
 // Keep tells all services. What is needed for their first calls is made ahead.
-func (r *Root) Keep(services []string) { r.keeper.Keep(services) }
+func (r *Root) Keep(services []string) { r.manager.Keep(services) }
 
 // Close ends every wait. It leaves processes and their cgroups alone.
-func (r *Root) Close() error { return errors.Join(r.events.Close(), r.keeper.Close()) }
+func (r *Root) Close() error { return errors.Join(r.events.Close(), r.manager.Close()) }
 
 // Remove removes the root's directory and what is empty below it.
 func (r *Root) Remove() error { return r.Group("").Remove() }
@@ -107,7 +107,7 @@ func (r *Root) Remove() error { return r.Group("").Remove() }
 // Names of services are checked by the configuration (no slash, no dot in
 // front). The service "" is all of them.
 func (r *Root) Group(service string, part ...string) *Group {
-	return &Group{root: r, service: service, dir: filepath.Join(append([]string{r.keeper.Dir(service)}, part...)...)}
+	return &Group{root: r, service: service, dir: filepath.Join(append([]string{r.manager.Dir(service)}, part...)...)}
 }
 
 // Group is one cgroup and everything below it.
@@ -159,7 +159,7 @@ func frozenBy(dir string) string {
 }
 
 func (g *Group) create() (*os.File, error) {
-	if err := g.root.keeper.Hold(g.service); err != nil {
+	if err := g.root.manager.Hold(g.service); err != nil {
 		return nil, err
 	}
 	// Not MkdirAll: what is above is its owner's to make.

@@ -28,8 +28,8 @@ type notifier struct {
 // How often it is looked at a cgroup of which the kernel tells nothing: soon again,
 // as most wait for what was just signalled, then twice as late each time.
 const (
-	pollFirst  = 5 * time.Millisecond
-	pollAtLast = 200 * time.Millisecond
+	pollFirst = 5 * time.Millisecond
+	pollMax   = 200 * time.Millisecond
 )
 
 var errClosed = errors.New("cgroup root is closed")
@@ -167,7 +167,7 @@ func (g *Group) WaitEmpty(ctx context.Context) error {
 	default:
 		defer cancel()
 	}
-	for wait := pollFirst; !g.Empty(); wait = min(2*wait, pollAtLast) {
+	for wait := pollFirst; !g.Empty(); wait = min(2*wait, pollMax) {
 		var again <-chan time.Time
 		if err != nil {
 			again = time.After(wait)

@@ -85,7 +85,7 @@ func TestWithoutInotifyADeathIsSeen(t *testing.T) {
 		if err := g.WaitEmpty(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if late := time.Since(start) - (life - 2*time.Second); late < 0 || late > pollAtLast {
+		if late := time.Since(start) - (life - 2*time.Second); late < 0 || late > pollMax {
 			t.Errorf("seen %v after it", late)
 		}
 		if n := strings.Count(log.String(), "polling"); n != 1 {

@@ -24,11 +24,11 @@ func File(text []byte) ([]byte, error) {
 	if err := yaml.UnmarshalWithOptions(text, &all, yaml.UseOrderedMap()); err != nil {
 		return nil, fmt.Errorf("it cannot be read, so it is left out: %s", yaml.FormatError(err, false, false))
 	}
-	return yaml.Marshal(discreetly("", all))
+	return yaml.Marshal(redactValue("", all))
 }
 
-// discreetly is the value of a key as others may see it.
-func discreetly(key string, value any) any {
+// redactValue is the value of a key as others may see it.
+func redactValue(key string, value any) any {
 	if key == "password" || key == "token" { // srrd takes them from files only, but people try
 		return "left out"
 	}
@@ -41,18 +41,18 @@ func discreetly(key string, value any) any {
 	switch v := value.(type) {
 	case yaml.MapSlice:
 		for i := range v {
-			v[i].Value = discreetly(fmt.Sprint(v[i].Key), v[i].Value)
+			v[i].Value = redactValue(fmt.Sprint(v[i].Key), v[i].Value)
 		}
 	case []any:
 		for i := range v {
-			v[i] = discreetly(key, v[i])
+			v[i] = redactValue(key, v[i])
 		}
 		command := key == "run" || key == "command" || key == "publish"
 		if len(v) > 1 && (command || strings.HasPrefix(fmt.Sprint(v[0]), "/")) {
 			return []any{v[0], "with arguments " + Sum(fmt.Sprint(v[1:]...))}
 		}
 	case string:
-		return beginning(key, v)
+		return redactString(key, v)
 	}
 	return value
 }
@@ -73,10 +73,10 @@ func withoutValues(parameters any) any {
 	return pairs
 }
 
-// beginning is the first word of a text, which may be a command line, and the host of a URL.
-func beginning(key, text string) string {
+// redactString is the first word of a text, which may be a command line, and the host of a URL.
+func redactString(key, text string) string {
 	if word, _, more := strings.Cut(text, " "); more && !strings.Contains(word, "://") {
-		return beginning(key, word) + " and more " + Sum(text)
+		return redactString(key, word) + " and more " + Sum(text)
 	}
 	scheme, rest, is := strings.Cut(text, "://")
 	switch {

@@ -138,10 +138,10 @@ func step(path string) (fs.FileInfo, error) {
 	if err != nil {
 		return nil, err
 	}
-	return info, judge(path, info, os.Geteuid())
+	return info, checkOwnership(path, info, os.Geteuid())
 }
 
-func judge(path string, info fs.FileInfo, self int) error {
+func checkOwnership(path string, info fs.FileInfo, self int) error {
 	mode := info.Mode()
 	stat, ok := info.Sys().(*syscall.Stat_t)
 	switch {

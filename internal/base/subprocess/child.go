@@ -16,7 +16,7 @@ import (
 func Child(ctx context.Context, args ...string) error {
 	runtime.LockOSThread() // Pdeathsig is bound to the thread that forks
 	defer runtime.UnlockOSThread()
-	cmd := again(exec.CommandContext(ctx, program, args...))
+	cmd := withCleanEnv(exec.CommandContext(ctx, program, args...))
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	out, err := cmd.CombinedOutput()
 	if err == nil {

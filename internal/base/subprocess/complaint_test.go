@@ -11,7 +11,7 @@ func TestComplaintIsBounded(t *testing.T) {
 	if err == nil {
 		t.Fatal("it has not failed")
 	}
-	if n := len(err.Error()); n > 2*maxComplaint {
+	if n := len(err.Error()); n > 2*maxStderr {
 		t.Errorf("%d bytes were kept", n)
 	}
 }

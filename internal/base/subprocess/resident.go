@@ -44,7 +44,7 @@ func (r *Resident) Start(ctx context.Context) error {
 		return fmt.Errorf("start the %s: %w", r.Name, err)
 	}
 	defer ready.Close()
-	cmd := again(exec.Command(program, r.Args...))
+	cmd := withCleanEnv(exec.Command(program, r.Args...))
 	cmd.SysProcAttr = &unix.SysProcAttr{Setsid: true}
 	cmd.ExtraFiles, cmd.Stderr = []*os.File{theirs}, os.Stderr
 	err = r.launch(ctx, cmd)
@@ -138,7 +138,7 @@ func Accept(l *net.UnixListener, serve func(*net.UnixConn)) {
 	}
 }
 
-var errStranger = errors.New("another user's process is at the other end")
+var errForeignUser = errors.New("another user's process is at the other end")
 
 // Peer returns whose process is at the other end, which must be root's or our own user's.
 func Peer(c *net.UnixConn) (cred *unix.Ucred, err error) {
@@ -150,7 +150,7 @@ func Peer(c *net.UnixConn) (cred *unix.Ucred, err error) {
 		return nil, cerr
 	}
 	if err == nil && cred.Uid != 0 && int(cred.Uid) != os.Geteuid() {
-		err = errStranger
+		err = errForeignUser
 	}
 	return cred, err
 }

@@ -26,7 +26,7 @@ const nobody = 65534
 // Command is this program once more, whatever has become of its file, with other
 // arguments. It ends with ctx, and with this process. Run starts it.
 func Command(ctx context.Context, args ...string) *exec.Cmd {
-	cmd := again(exec.CommandContext(ctx, program, args...))
+	cmd := withCleanEnv(exec.CommandContext(ctx, program, args...))
 	cmd.WaitDelay = time.Second
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	if os.Geteuid() == 0 {
@@ -41,13 +41,13 @@ const program = "/proc/self/exe"
 // path is where a helper finds programs of the host, such as mount.
 const path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-func again(cmd *exec.Cmd) *exec.Cmd {
+func withCleanEnv(cmd *exec.Cmd) *exec.Cmd {
 	cmd.Dir, cmd.Env = "/", []string{"LANG=C.UTF-8", "PATH=" + path}
 	return cmd
 }
 
-// maxComplaint is how much is kept of what a helper writes to standard error, in bytes.
-const maxComplaint = 4 << 10
+// maxStderr is how much is kept of what a helper writes to standard error, in bytes.
+const maxStderr = 4 << 10
 
 // Run starts a command and waits for its end; use talks to it meanwhile. The error is that
 // of use, or says how the command ended, with the first line that it wrote to standard error
@@ -99,7 +99,7 @@ func startWithoutPrivileges(cmd *exec.Cmd) error {
 type head struct{ strings.Builder }
 
 func (h *head) Write(b []byte) (int, error) {
-	h.Builder.Write(b[:min(len(b), maxComplaint-h.Len())])
+	h.Builder.Write(b[:min(len(b), maxStderr-h.Len())])
 	return len(b), nil
 }
 

@@ -9,15 +9,15 @@ type Heap[K comparable, T any] struct{ entries entries[K, T] }
 
 // New returns an empty agenda. The function compares two times, as time.Time.Compare does.
 func New[K comparable, T any](compare func(a, b T) int) *Heap[K, T] {
-	return &Heap[K, T]{entries[K, T]{place: map[K]int{}, compare: compare}}
+	return &Heap[K, T]{entries[K, T]{index: map[K]int{}, compare: compare}}
 }
 
 // Set has a thing looked at then, and at no other time.
-func (a *Heap[K, T]) Set(what K, at T) {
+func (a *Heap[K, T]) Set(key K, at T) {
 	e := &a.entries
-	k, here := e.place[what]
-	if !here {
-		heap.Push(e, entry[K, T]{what, at})
+	k, found := e.index[key]
+	if !found {
+		heap.Push(e, entry[K, T]{key, at})
 		return
 	}
 	if e.compare(e.list[k].at, at) != 0 {
@@ -27,33 +27,33 @@ func (a *Heap[K, T]) Set(what K, at T) {
 }
 
 // SetIfEarlier is Set, unless the thing is to be looked at before.
-func (a *Heap[K, T]) SetIfEarlier(what K, at T) {
-	if k, here := a.entries.place[what]; !here || a.entries.compare(at, a.entries.list[k].at) < 0 {
-		a.Set(what, at)
+func (a *Heap[K, T]) SetIfEarlier(key K, at T) {
+	if k, found := a.entries.index[key]; !found || a.entries.compare(at, a.entries.list[k].at) < 0 {
+		a.Set(key, at)
 	}
 }
 
 // Clear has a thing not looked at.
-func (a *Heap[K, T]) Clear(what K) {
-	if k, here := a.entries.place[what]; here {
+func (a *Heap[K, T]) Clear(key K) {
+	if k, found := a.entries.index[key]; found {
 		heap.Remove(&a.entries, k)
 	}
 }
 
 // Next returns what is to be looked at first, and when; false if there is nothing.
-func (a *Heap[K, T]) Next() (what K, at T, some bool) {
+func (a *Heap[K, T]) Next() (key K, at T, ok bool) {
 	if len(a.entries.list) == 0 {
-		return what, at, false
+		return key, at, false
 	}
 	first := a.entries.list[0]
-	return first.what, first.at, true
+	return first.key, first.at, true
 }
 
 // Take takes off what is to be looked at first, if its time has come.
-func (a *Heap[K, T]) Take(now T) (what K, some bool) {
-	first, at, some := a.Next()
-	if !some || a.entries.compare(now, at) < 0 {
-		return what, false
+func (a *Heap[K, T]) Take(now T) (key K, ok bool) {
+	first, at, ok := a.Next()
+	if !ok || a.entries.compare(now, at) < 0 {
+		return key, false
 	}
 	heap.Pop(&a.entries)
 	return first, true
@@ -63,14 +63,14 @@ func (a *Heap[K, T]) Take(now T) (what K, some bool) {
 func (a *Heap[K, T]) Len() int { return len(a.entries.list) }
 
 type entry[K comparable, T any] struct {
-	what K
-	at   T
+	key K
+	at  T
 }
 
 // entries is the heap, which also knows where each thing is.
 type entries[K comparable, T any] struct {
 	list    []entry[K, T]
-	place   map[K]int
+	index   map[K]int
 	compare func(a, b T) int
 }
 
@@ -78,12 +78,12 @@ func (e *entries[K, T]) Len() int           { return len(e.list) }
 func (e *entries[K, T]) Less(i, j int) bool { return e.compare(e.list[i].at, e.list[j].at) < 0 }
 func (e *entries[K, T]) Swap(i, j int) {
 	e.list[i], e.list[j] = e.list[j], e.list[i]
-	e.place[e.list[i].what], e.place[e.list[j].what] = i, j
+	e.index[e.list[i].key], e.index[e.list[j].key] = i, j
 }
 
 func (e *entries[K, T]) Push(x any) {
 	n := x.(entry[K, T])
-	e.place[n.what] = len(e.list)
+	e.index[n.key] = len(e.list)
 	e.list = append(e.list, n)
 }
 
@@ -92,6 +92,6 @@ func (e *entries[K, T]) Pop() any {
 	x := e.list[last]
 	clear(e.list[last:])
 	e.list = e.list[:last]
-	delete(e.place, x.what)
+	delete(e.index, x.key)
 	return x
 }

@@ -48,19 +48,19 @@ func On(t *http.Transport) Transport {
 			config.ServerName, _, _ = net.SplitHostPort(address)
 		}
 		c := tls.Client(raw, config)
-		if err := shake(ctx, c, limit); err != nil {
+		if err := handshakeWithin(ctx, c, limit); err != nil {
 			raw.Close()
 			return nil, err
 		}
-		return &conn{Conn: c, silent: make(chan struct{})}, nil
+		return &conn{Conn: c, readDone: make(chan struct{})}, nil
 	}
 	return Transport{t}
 }
 
 var errSlow = errors.New("the TLS handshake timed out")
 
-// shake has a limit of its own; 0: none.
-func shake(ctx context.Context, c *tls.Conn, limit time.Duration) error {
+// handshakeWithin has a limit of its own; 0: none.
+func handshakeWithin(ctx context.Context, c *tls.Conn, limit time.Duration) error {
 	if limit > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, limit, errSlow)
@@ -86,8 +86,8 @@ func (t Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 // reads, as those of http.Transport do from the beginning.
 type conn struct {
 	net.Conn
-	answered bool          // the other side has said something
-	silent   chan struct{} // closed when it says no more
+	received bool          // the other side has said something
+	readDone chan struct{} // closed when it says no more
 	refused  *Refused      // set before
 	ended    bool
 }
@@ -95,21 +95,21 @@ type conn struct {
 // Read implements net.Conn.
 func (c *conn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	c.answered = c.answered || n > 0
+	c.received = c.received || n > 0
 	if err == nil || c.ended {
 		return n, err
 	}
 	c.ended = true
-	if e, ok := errors.AsType[*net.OpError](err); ok && e.Op == "remote error" && !c.answered {
+	if e, ok := errors.AsType[*net.OpError](err); ok && e.Op == "remote error" && !c.received {
 		c.refused = &Refused{e.Err}
 		err = c.refused
 	}
-	close(c.silent)
+	close(c.readDone)
 	return n, err
 }
 
-// lastWord is how long a failed write waits for what the other side may have said.
-const lastWord = time.Second
+// alertWait is how long a failed write waits for what the other side may have said.
+const alertWait = time.Second
 
 // Write implements net.Conn.
 func (c *conn) Write(b []byte) (int, error) {
@@ -118,11 +118,11 @@ func (c *conn) Write(b []byte) (int, error) {
 		return n, nil
 	}
 	select {
-	case <-c.silent:
+	case <-c.readDone:
 		if c.refused != nil {
 			err = c.refused
 		}
-	case <-time.After(lastWord):
+	case <-time.After(alertWait):
 	}
 	return n, err
 }

@@ -21,8 +21,8 @@ import (
 	"time"
 )
 
-// doorkeeper is a server that takes no client's certificate, or everybody's.
-func doorkeeper(t *testing.T, refuses bool) (address string, asked *atomic.Int32) {
+// startServer is a server that takes no client's certificate, or everybody's.
+func startServer(t *testing.T, refuses bool) (address string, asked *atomic.Int32) {
 	t.Helper()
 	asked = &atomic.Int32{}
 	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -77,7 +77,7 @@ func ask(t *testing.T, tr http.RoundTripper, address string) (string, error) {
 
 // TestRefusalIsHeard early, late and in between, and nothing is asked twice.
 func TestRefusalIsHeard(t *testing.T) {
-	address, asked := doorkeeper(t, true)
+	address, asked := startServer(t, true)
 	config := &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{self(t)}}
 	dials := 0
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -96,7 +96,7 @@ func TestRefusalIsHeard(t *testing.T) {
 // TestWhoIsLetIn is answered, with a body that can be read once, and by the name of the
 // address that was asked.
 func TestWhoIsLetIn(t *testing.T) {
-	address, _ := doorkeeper(t, false)
+	address, _ := startServer(t, false)
 	var name string
 	config := &tls.Config{InsecureSkipVerify: true, VerifyConnection: func(s tls.ConnectionState) error {
 		name = s.ServerName
@@ -156,7 +156,7 @@ func TestOtherTrouble(t *testing.T) {
 // TestWriteSaysWhatWasHeard, and not that the connection was closed for that.
 func TestWriteSaysWhatWasHeard(t *testing.T) {
 	alert := &net.OpError{Op: "remote error", Err: errors.New("tls: bad certificate")}
-	c := &conn{Conn: said{bytes.NewReader(nil), alert}, silent: make(chan struct{})}
+	c := &conn{Conn: scriptedConn{bytes.NewReader(nil), alert}, readDone: make(chan struct{})}
 	go func() { _, _ = c.Read(make([]byte, 4)) }()
 	if _, err := c.Write([]byte("GET")); !errors.As(err, new(*Refused)) || !errors.Is(err, alert.Err) {
 		t.Error(err)
@@ -166,7 +166,7 @@ func TestWriteSaysWhatWasHeard(t *testing.T) {
 // TestAlertAfterAnAnswer is no refusal: what was taken is not refused any more.
 func TestAlertAfterAnAnswer(t *testing.T) {
 	alert := &net.OpError{Op: "remote error", Err: errors.New("tls: internal error")}
-	c := &conn{Conn: said{bytes.NewReader([]byte("HTTP")), alert}, silent: make(chan struct{})}
+	c := &conn{Conn: scriptedConn{bytes.NewReader([]byte("HTTP")), alert}, readDone: make(chan struct{})}
 	b := make([]byte, 4)
 	_, _ = c.Read(b)
 	if _, err := c.Read(b); !errors.Is(err, alert) {
@@ -177,23 +177,23 @@ func TestAlertAfterAnAnswer(t *testing.T) {
 	}
 }
 
-// said says something, and then fails.
-type said struct {
+// scriptedConn says something, and then fails.
+type scriptedConn struct {
 	*bytes.Reader
 	err error
 }
 
-func (s said) Read(b []byte) (int, error) {
+func (s scriptedConn) Read(b []byte) (int, error) {
 	if n, err := s.Reader.Read(b); err == nil {
 		return n, nil
 	}
 	return 0, s.err
 }
 
-func (said) Write([]byte) (int, error)        { return 0, net.ErrClosed }
-func (said) Close() error                     { return nil }
-func (said) LocalAddr() net.Addr              { return nil }
-func (said) RemoteAddr() net.Addr             { return nil }
-func (said) SetDeadline(time.Time) error      { return nil }
-func (said) SetReadDeadline(time.Time) error  { return nil }
-func (said) SetWriteDeadline(time.Time) error { return nil }
+func (scriptedConn) Write([]byte) (int, error)        { return 0, net.ErrClosed }
+func (scriptedConn) Close() error                     { return nil }
+func (scriptedConn) LocalAddr() net.Addr              { return nil }
+func (scriptedConn) RemoteAddr() net.Addr             { return nil }
+func (scriptedConn) SetDeadline(time.Time) error      { return nil }
+func (scriptedConn) SetReadDeadline(time.Time) error  { return nil }
+func (scriptedConn) SetWriteDeadline(time.Time) error { return nil }

@@ -37,21 +37,21 @@ func (c *Check) Check(ctx context.Context) checking.Result {
 	question := new(dns.Msg)
 	question.SetQuestion(dns.Fqdn(c.Name), kind)
 	question.SetEdns0(1232, false)
-	answer, err := c.ask(ctx, "udp", question)
+	answer, err := c.exchange(ctx, "udp", question)
 	if err == nil && (answer.Rcode == dns.RcodeFormatError || answer.Rcode == dns.RcodeNotImplemented) {
 		question.Extra = nil
-		answer, err = c.ask(ctx, "udp", question)
+		answer, err = c.exchange(ctx, "udp", question)
 	}
 	if err == nil && answer.Truncated {
-		answer, err = c.ask(ctx, "tcp", question)
+		answer, err = c.exchange(ctx, "tcp", question)
 	}
 	if err != nil {
 		return checking.FromError(ctx, err)
 	}
-	return c.judge(answer)
+	return c.evaluate(answer)
 }
 
-func (c *Check) ask(ctx context.Context, network string, question *dns.Msg) (*dns.Msg, error) {
+func (c *Check) exchange(ctx context.Context, network string, question *dns.Msg) (*dns.Msg, error) {
 	conn, err := checking.Dial(ctx, network, c.Server)
 	if err != nil {
 		return nil, err
@@ -73,7 +73,7 @@ func (c *Check) ask(ctx context.Context, network string, question *dns.Msg) (*dn
 	}
 }
 
-func (c *Check) judge(answer *dns.Msg) checking.Result {
+func (c *Check) evaluate(answer *dns.Msg) checking.Result {
 	if answer.Rcode != dns.RcodeSuccess {
 		return checking.Downf("answer %s", dns.RcodeToString[answer.Rcode])
 	}

@@ -27,10 +27,10 @@ func unitOf(p procEntry) unit {
 	return ""
 }
 
-// quietEnd makes the end of keepalived change nothing else: systemd does not restart it, runs no command
+// dropInText makes the end of keepalived change nothing else: systemd does not restart it, runs no command
 // that might remove the addresses, starts no OnFailure unit, and spares the daemons that notify scripts
 // have started.
-const quietEnd = `# Written by srrd switch-over, which removes it again.
+const dropInText = `# Written by srrd switch-over, which removes it again.
 [Service]
 Restart=no
 ExecStop=
@@ -44,7 +44,7 @@ func (u unit) dropIn() string {
 	return "/run/systemd/system/" + string(u) + ".d/zz-srr-switch-over.conf"
 }
 
-// override puts quietEnd in force.
+// override puts dropInText in force.
 func (u unit) override() error {
 	if u == "" {
 		return nil
@@ -52,7 +52,7 @@ func (u unit) override() error {
 	if err := os.MkdirAll(filepath.Dir(u.dropIn()), 0o755); err != nil {
 		return err
 	}
-	if err := os.WriteFile(u.dropIn(), []byte(quietEnd), 0o644); err != nil {
+	if err := os.WriteFile(u.dropIn(), []byte(dropInText), 0o644); err != nil {
 		return err
 	}
 	return run("systemctl", "daemon-reload")

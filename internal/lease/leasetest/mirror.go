@@ -163,7 +163,7 @@ func (u *user) checkSend(l *line, op *mirror.Op) {
 	w := u.storage.host.world
 	switch op.Kind {
 	case mirror.Clear:
-		u.checkClear(l.to, op.Marks)
+		u.checkClear(l.to, op.Bitmap)
 	case mirror.Zero:
 		w.reached.zeros++
 	case mirror.Compare:

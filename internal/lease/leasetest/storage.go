@@ -196,9 +196,9 @@ func (s *storage) do(hello mirror.Hello, op mirror.Op, data []int, done func(err
 	case s.gate == nil || !s.gate.Admits(hello):
 		return
 	case op.Kind == mirror.Clear:
-		s.marked.Remove(op.Marks)
+		s.marked.Remove(op.Bitmap)
 		s.work(func() {
-			old := op.Marks.Clone()
+			old := op.Bitmap.Clone()
 			if s.gate != nil {
 				old.Remove(s.marked)
 				s.marks.Remove(old)
@@ -211,10 +211,10 @@ func (s *storage) do(hello mirror.Hello, op mirror.Op, data []int, done func(err
 		})
 	case op.Length == 0:
 		now := s.cache
-		s.marked.Add(op.Marks)
+		s.marked.Add(op.Bitmap)
 		s.work(func() {
 			s.settle(now)
-			s.marks.Add(op.Marks)
+			s.marks.Add(op.Bitmap)
 			if op.Kind != mirror.Flush && s.gate != nil && s.gate.Admits(hello) {
 				s.gate.Advance(&op)
 				s.head = s.gate.Head()

@@ -132,7 +132,7 @@ func (u *user) start(now time.Duration) {
 		u.opening = false
 		if err == nil {
 			u.holder, err = mirror.NewPrimary(s.host.clock(), mirror.Options{
-				Node: s.host.name, Record: r, Geometry: s.head.Geometry, Marks: own.Marks, Zeros: s.holes(), Generation: own.Generation,
+				Node: s.host.name, Record: r, Geometry: s.head.Geometry, Bitmap: own.Bitmap, Zeros: s.holes(), Generation: own.Generation,
 				Budget: &s.budget, Until: u.claimEnd(), Wall: w.wall(),
 			})
 		}
@@ -244,7 +244,7 @@ func (u *user) connect() {
 		l.carry(l.to, &l.there, func() {
 			l.to.open(l.hello, func(welcome mirror.Welcome, err error) {
 				if l.old = l.to.old; l.old {
-					welcome = mirror.Welcome{Marks: welcome.Marks, Forgot: welcome.Forgot}
+					welcome = mirror.Welcome{Bitmap: welcome.Bitmap, CacheLost: welcome.CacheLost}
 				}
 				l.carry(l.from, &l.back, func() {
 					var newer *mirror.SupersededError

@@ -16,8 +16,8 @@ const wordsPerBlock = mirror.BlockSize / 8
 // bitmap is the dirty bitmap of an open replica.
 type bitmap struct {
 	marking sync.Mutex // held while it is written; guards marks
-	marks   mirror.DirtyBitmap
-	marked  []atomic.Uint64 // those of marks that are durable, for readers without the lock
+	dirty   mirror.DirtyBitmap
+	durable []atomic.Uint64 // those of marks that are durable, for readers without the lock
 
 	batching sync.Mutex
 	batch    *batch // that is written next; nil: none
@@ -34,7 +34,7 @@ type batch struct {
 func (d *Disk) Bitmap() mirror.DirtyBitmap {
 	d.marking.Lock()
 	defer d.marking.Unlock()
-	return d.marks.Clone()
+	return d.dirty.Clone()
 }
 
 // Mark returns when the regions of a range are durably marked. Mostly they are already.
@@ -73,7 +73,7 @@ func (d *Disk) commit(b *batch) error {
 			if block := i / 64 / wordsPerBlock; !d.allMarked(i, i+1) && !slices.Contains(blocks, block) {
 				blocks = append(blocks, block)
 			}
-			d.marks.Set(i)
+			d.dirty.Set(i)
 		}
 	}
 	slices.Sort(blocks)
@@ -82,7 +82,7 @@ func (d *Disk) commit(b *batch) error {
 
 func (d *Disk) allMarked(first, after int) bool {
 	for i := first; i < after; i++ {
-		if d.marked[i/64].Load()&(1<<(i%64)) == 0 {
+		if d.durable[i/64].Load()&(1<<(i%64)) == 0 {
 			return false
 		}
 	}
@@ -93,8 +93,8 @@ func (d *Disk) allMarked(first, after int) bool {
 func (d *Disk) MarkAll(m mirror.DirtyBitmap) error {
 	d.marking.Lock()
 	defer d.marking.Unlock()
-	d.marks.Add(m)
-	d.marks.Intersect(mirror.All(d.geometry.Regions()))
+	d.dirty.Add(m)
+	d.dirty.Intersect(mirror.All(d.geometry.Regions()))
 	return d.saveBlocks(d.changedBlocks())
 }
 
@@ -102,11 +102,11 @@ func (d *Disk) MarkAll(m mirror.DirtyBitmap) error {
 func (d *Disk) Clear(m mirror.DirtyBitmap) {
 	d.marking.Lock()
 	defer d.marking.Unlock()
-	d.marks.Remove(m)
+	d.dirty.Remove(m)
 	blocks := d.changedBlocks()
-	for i, w := range d.marks {
-		if was := d.marked[i].Load(); was&^w != 0 {
-			d.marked[i].Store(was & w)
+	for i, w := range d.dirty {
+		if was := d.durable[i].Load(); was&^w != 0 {
+			d.durable[i].Store(was & w)
 		}
 	}
 	_ = d.saveBlocks(blocks) // marks that stay only have more compared
@@ -114,8 +114,8 @@ func (d *Disk) Clear(m mirror.DirtyBitmap) {
 
 // changedBlocks are those in which the marks differ from the durable ones.
 func (d *Disk) changedBlocks() (blocks []int) {
-	for i, w := range d.marks {
-		if d.marked[i].Load() != w {
+	for i, w := range d.dirty {
+		if d.durable[i].Load() != w {
 			blocks = append(blocks, i/wordsPerBlock)
 		}
 	}
@@ -133,8 +133,8 @@ func (d *Disk) saveBlocks(blocks []int) error {
 		for last = first; last+1 < len(blocks) && blocks[last+1] <= blocks[last]+maxGap; {
 			last++
 		}
-		from, to, err := blocks[first]*wordsPerBlock, min((blocks[last]+1)*wordsPerBlock, len(d.marks)), &errs[first]
-		if save := func() { *err = d.saveMarks(from, to) }; last+1 < len(blocks) {
+		from, to, err := blocks[first]*wordsPerBlock, min((blocks[last]+1)*wordsPerBlock, len(d.dirty)), &errs[first]
+		if save := func() { *err = d.saveBitmap(from, to) }; last+1 < len(blocks) {
 			writing.Go(save)
 		} else {
 			save()
@@ -144,17 +144,17 @@ func (d *Disk) saveBlocks(blocks []int) error {
 	return errors.Join(errs...)
 }
 
-// saveMarks durably writes words of the bitmap, from the beginning of a block to the end of one or of the bitmap.
-func (d *Disk) saveMarks(first, after int) error {
+// saveBitmap durably writes words of the bitmap, from the beginning of a block to the end of one or of the bitmap.
+func (d *Disk) saveBitmap(first, after int) error {
 	blocks := Aligned((after - first + wordsPerBlock - 1) / wordsPerBlock * mirror.BlockSize)
-	for i, w := range d.marks[first:after] {
+	for i, w := range d.dirty[first:after] {
 		binary.LittleEndian.PutUint64(blocks[i*8:], w)
 	}
-	if err := d.store(blocks, marksAt+int64(first)*8); err != nil {
+	if err := d.store(blocks, bitmapAt+int64(first)*8); err != nil {
 		return err
 	}
 	for i := first; i < after; i++ {
-		d.marked[i].Store(d.marks[i])
+		d.durable[i].Store(d.dirty[i])
 	}
 	return nil
 }

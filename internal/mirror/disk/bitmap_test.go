@@ -46,14 +46,14 @@ func TestGroupCommit(t *testing.T) {
 	d := clean(t, 8<<20)
 	requests := intercept(t, d)
 	first := writeTo(d, 0)
-	update := next(t, requests, marksAt)
+	update := next(t, requests, bitmapAt)
 	shared := []<-chan error{writeTo(d, 1), writeTo(d, 2), writeTo(d, 2)}
 	awaitBatch(t, d, len(shared))
 	update.pass()
 	for range 2 { // the data of the first, and one update for the others
 		if r := <-requests; r.offset == header {
 			r.pass()
-		} else if r.fail(unix.EIO); r.offset != marksAt {
+		} else if r.fail(unix.EIO); r.offset != bitmapAt {
 			t.Errorf("data are written at %d before their mark", r.offset)
 		}
 	}
@@ -64,7 +64,7 @@ func TestGroupCommit(t *testing.T) {
 		}
 	}
 	again := writeTo(d, 2)
-	next(t, requests, marksAt).pass()
+	next(t, requests, bitmapAt).pass()
 	next(t, requests, Offset(2<<20)).pass()
 	check(t, <-again)
 }
@@ -76,11 +76,11 @@ func TestNothingOvertakesClear(t *testing.T) {
 		check(t, d.Mark(0, 2<<20))
 		requests := intercept(t, d)
 		go d.Clear(mirror.All(8))
-		clearing := next(t, requests, marksAt)
+		clearing := next(t, requests, bitmapAt)
 		written := writeTo(d, 1)
 		awaitBatch(t, d, 1)
 		clearing.fail(result)
-		next(t, requests, marksAt).pass()
+		next(t, requests, bitmapAt).pass()
 		next(t, requests, Offset(1<<20)).pass()
 		check(t, <-written)
 		check(t, d.file.Close())

@@ -64,7 +64,7 @@ func Examine(path string, overwrite bool) (int64, error) {
 		err = fmt.Errorf("%s has %d bytes: a replica needs at least %d", path, size, 2*header)
 	}
 	if err == nil && !overwrite {
-		err = refuse(f, path, size, device)
+		err = checkEmpty(f, path, size, device)
 	}
 	return size - header, err
 }
@@ -95,8 +95,8 @@ func (e *ReplicaError) Error() string {
 	return fmt.Sprintf("%s holds a replica of mirror %s, which can be read with srrd expose-replica %[1]s", e.Path, e.Mirror)
 }
 
-// refuse: somebody may need what is on the device.
-func refuse(f *os.File, path string, size int64, device bool) error {
+// checkEmpty: somebody may need what is on the device.
+func checkEmpty(f *os.File, path string, size int64, device bool) error {
 	used, err := hasLabels(f, size)
 	if err != nil || !used {
 		return err
@@ -131,17 +131,17 @@ func Create(path string, h mirror.Head, overwrite bool) error {
 		return err
 	}
 	if !overwrite {
-		if err := refuse(f, path, size, device); err != nil {
+		if err := checkEmpty(f, path, size, device); err != nil {
 			return err
 		}
 	}
-	d := &Disk{file: f, path: path, geometry: h.Geometry, bitmap: bitmap{marks: mirror.All(h.Regions())}}
+	d := &Disk{file: f, path: path, geometry: h.Geometry, bitmap: bitmap{dirty: mirror.All(h.Regions())}}
 	d.probe(f)
 	if err := d.wipe(size); err != nil {
 		return err
 	}
 	h.Blank = h.Blank && d.blank(blankTime)
-	if err := d.createMarks(); err != nil {
+	if err := d.createBitmap(); err != nil {
 		return err
 	}
 	return d.SaveHead(h)
@@ -164,9 +164,9 @@ func (d *Disk) wipe(size int64) error {
 	return d.Flush()
 }
 
-func (d *Disk) createMarks() error {
-	d.marked = newMarked(len(d.marks))
-	return d.saveMarks(0, len(d.marks))
+func (d *Disk) createBitmap() error {
+	d.durable = newMarked(len(d.dirty))
+	return d.saveBitmap(0, len(d.dirty))
 }
 
 // hasLabels tells whether anything is where a device has its labels.

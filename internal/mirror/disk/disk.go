@@ -24,8 +24,8 @@ import (
 
 const (
 	header     = 1 << 20
-	marksAt    = 64 << 10
-	maxRegions = (header - marksAt) * 8
+	bitmapAt   = 64 << 10
+	maxRegions = (header - bitmapAt) * 8
 )
 
 // Disk is an open copy. Several goroutines may use it at once.
@@ -61,7 +61,7 @@ func Open(path string) (*Disk, error) {
 		f.Close()
 		return nil, fmt.Errorf("read the replica on %s: %w", path, err)
 	}
-	if err := d.mend(); err != nil {
+	if err := d.repairHeader(); err != nil {
 		f.Close()
 		return nil, err
 	}
@@ -184,16 +184,16 @@ func (d *Disk) load(device io.ReaderAt) (err error) {
 		return errors.Join(fmt.Errorf("it has %d bytes, and needs %d", size, header+d.head.Size), err)
 	}
 	d.geometry = d.head.Geometry
-	d.marks = mirror.NewDirtyBitmap(d.geometry.Regions())
-	d.marked = newMarked(len(d.marks))
-	raw := Aligned((len(d.marks)*8 + mirror.BlockSize - 1) / mirror.BlockSize * mirror.BlockSize)
-	if err := readBlocks(device, raw, marksAt, 0xff); err != nil {
+	d.dirty = mirror.NewDirtyBitmap(d.geometry.Regions())
+	d.durable = newMarked(len(d.dirty))
+	raw := Aligned((len(d.dirty)*8 + mirror.BlockSize - 1) / mirror.BlockSize * mirror.BlockSize)
+	if err := readBlocks(device, raw, bitmapAt, 0xff); err != nil {
 		d.unreadable = errors.Join(d.unreadable, fmt.Errorf("read the dirty bitmap: %w", err))
 	}
 	all := mirror.All(d.geometry.Regions())
-	for i := range d.marks {
-		d.marks[i] = binary.LittleEndian.Uint64(raw[i*8:]) & all[i]
-		d.marked[i].Store(d.marks[i])
+	for i := range d.dirty {
+		d.dirty[i] = binary.LittleEndian.Uint64(raw[i*8:]) & all[i]
+		d.durable[i].Store(d.dirty[i])
 	}
 	return nil
 }

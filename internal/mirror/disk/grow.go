@@ -46,13 +46,13 @@ func (d *Disk) Grow(size int64) error {
 
 // growth returns the durable steps of Grow. Each may be torn: a bit that is set in vain only has more compared.
 func (d *Disk) growth(to mirror.Geometry) []func() error {
-	folded, words := mirror.NewDirtyBitmap(to.Regions()), len(d.marks)
-	for i := d.marks.Next(0); i >= 0; i = d.marks.Next(i + 1) {
+	folded, words := mirror.NewDirtyBitmap(to.Regions()), len(d.dirty)
+	for i := d.dirty.Next(0); i >= 0; i = d.dirty.Next(i + 1) {
 		folded.Set(i / int(to.Region/d.geometry.Region))
 	}
 	coverBoth := func() error {
-		d.marks.Add(folded)
-		return d.saveMarks(0, words)
+		d.dirty.Add(folded)
+		return d.saveBitmap(0, words)
 	}
 	saveHead := func() error {
 		h := d.Head()
@@ -60,11 +60,11 @@ func (d *Disk) growth(to mirror.Geometry) []func() error {
 		return d.SaveHead(h)
 	}
 	clearSurplus := func() error {
-		d.geometry, d.marks, d.marked = to, folded, newMarked(len(folded))
+		d.geometry, d.dirty, d.durable = to, folded, newMarked(len(folded))
 		for i, w := range folded {
-			d.marked[i].Store(w)
+			d.durable[i].Store(w)
 		}
-		_ = d.saveMarks(0, len(folded)) // as in Clear
+		_ = d.saveBitmap(0, len(folded)) // as in Clear
 		return nil
 	}
 	return []func() error{coverBoth, saveHead, clearSurplus}

@@ -27,10 +27,10 @@ func readBlocks(device io.ReaderAt, p []byte, off int64, fill byte) (failed erro
 	return failed
 }
 
-// mend writes again what load has found outdated or unreadable.
-func (d *Disk) mend() error {
+// repairHeader writes again what load has found outdated or unreadable.
+func (d *Disk) repairHeader() error {
 	if d.unreadable != nil {
-		if err := d.saveMarks(0, len(d.marks)); err != nil {
+		if err := d.saveBitmap(0, len(d.dirty)); err != nil {
 			return err
 		}
 	} else if !d.rewrite {

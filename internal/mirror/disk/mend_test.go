@@ -32,8 +32,8 @@ func TestBadSectorInHeader(t *testing.T) {
 	}{
 		"the first head":           {0, 0},
 		"the second head":          {mirror.BlockSize, 0},
-		"the bitmap":               {marksAt + mirror.BlockSize, perBlock},
-		"the bitmap's final block": {marksAt + regions/8, 3},
+		"the bitmap":               {bitmapAt + mirror.BlockSize, perBlock},
+		"the bitmap's final block": {bitmapAt + regions/8, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			path := file(t, header+regions<<20)
@@ -46,11 +46,11 @@ func TestBadSectorInHeader(t *testing.T) {
 			if err != nil || !errors.Is(d.Mended(), syscall.EIO) {
 				t.Fatalf("%v; mended: %v", err, d.Mended())
 			}
-			if err := errors.Join(d.mend(), d.Close()); err != nil {
+			if err := errors.Join(d.repairHeader(), d.Close()); err != nil {
 				t.Fatal(err)
 			}
 			d = open1(t, path)
-			if got := d.Head(); got.Epoch != h.Epoch || d.Bitmap().Count() != x.dirty || (got.Boot == "") != (x.bad < marksAt) {
+			if got := d.Head(); got.Epoch != h.Epoch || d.Bitmap().Count() != x.dirty || (got.Boot == "") != (x.bad < bitmapAt) {
 				t.Errorf("%+v with %d dirty regions", got, d.Bitmap().Count())
 			}
 		})

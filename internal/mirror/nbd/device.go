@@ -53,7 +53,7 @@ func Attach(s *Server, name string) (*Device, error) {
 		return nil, fmt.Errorf("attach the disk %s: %w", name, err)
 	}
 	d.conn = ours
-	go d.keep(ours)
+	go d.run(ours)
 	return d, nil
 }
 
@@ -82,7 +82,7 @@ func Reconnect(s *Server, name string, session *Session) (*Device, error) {
 	if err != nil {
 		return nil, err
 	}
-	go d.keep(d.conn)
+	go d.run(d.conn)
 	return d, nil
 }
 
@@ -122,9 +122,9 @@ func find(name string) (InUse, error) {
 	return InUse{}, fmt.Errorf("%w: %s", ErrUnattached, name)
 }
 
-// keep serves the device until it is detached. The kernel leaves a connection when an answer takes
+// run serves the device until it is detached. The kernel leaves a connection when an answer takes
 // longer than its timeout, and gets the next one when all that ran on it has ended.
-func (d *Device) keep(conn net.Conn) {
+func (d *Device) run(conn net.Conn) {
 	defer close(d.ended)
 	for {
 		err := d.server.Serve(conn)
@@ -156,8 +156,8 @@ func (d *Device) reconnect() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		d.timeout.told = d.timeout.wanted(time.Now())
-		err = reconfigure(d.Index, d.name, seconds(d.timeout.told), sockets(theirs.Fd()))
+		d.timeout.applied = d.timeout.wanted(time.Now())
+		err = reconfigure(d.Index, d.name, seconds(d.timeout.applied), sockets(theirs.Fd()))
 		theirs.Close()
 		if err == nil && connected(ours) {
 			return ours, nil

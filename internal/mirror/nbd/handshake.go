@@ -67,7 +67,7 @@ type handshake struct {
 	name  string      // of the only export; clients may leave it out
 	size  int64       // of the disk
 	flags uint16      // its transmissionFlags
-	take  func() bool // the disk, for this client; false: it is in use
+	claim func() bool // the disk, for this client; false: it is in use
 
 	noZeroes bool
 }
@@ -94,7 +94,7 @@ func (h *handshake) run() error {
 		if err != nil {
 			return err
 		}
-		if done, err := h.obey(o, data); done || err != nil {
+		if done, err := h.handleOption(o, data); done || err != nil {
 			return err
 		}
 	}
@@ -120,8 +120,8 @@ func (h *handshake) read() (option, []byte, error) {
 	return option(binary.BigEndian.Uint32(b[8:])), data, nil
 }
 
-// obey answers one option. It is done when the client has the disk.
-func (h *handshake) obey(o option, data []byte) (done bool, err error) {
+// handleOption answers one option. It is done when the client has the disk.
+func (h *handshake) handleOption(o option, data []byte) (done bool, err error) {
 	switch o {
 	case optionExportName:
 		return true, h.exportName(string(data))
@@ -138,7 +138,7 @@ func (h *handshake) obey(o option, data []byte) (done bool, err error) {
 		}
 		return false, h.answer(o, answerAck, nil)
 	case optionInfo, optionGo:
-		return h.inform(o, data)
+		return h.handleInfo(o, data)
 	default:
 		return false, h.answer(o, answerUnsupported, nil)
 	}
@@ -149,7 +149,7 @@ func (h *handshake) exportName(name string) error {
 	if !h.knows(name) {
 		return fmt.Errorf("the client wants the disk %q: there is only %q", name, h.name)
 	}
-	if !h.take() {
+	if !h.claim() {
 		return ErrBusy
 	}
 	b := h.export()
@@ -160,15 +160,15 @@ func (h *handshake) exportName(name string) error {
 	return err
 }
 
-// inform answers INFO and GO, which differ in what comes after them.
-func (h *handshake) inform(o option, data []byte) (done bool, err error) {
+// handleInfo answers INFO and GO, which differ in what comes after them.
+func (h *handshake) handleInfo(o option, data []byte) (done bool, err error) {
 	name, err := parseInfo(data)
 	switch {
 	case err != nil:
 		return false, h.answer(o, answerInvalid, []byte(err.Error()))
 	case !h.knows(name):
 		return false, h.answer(o, answerUnknown, fmt.Appendf(nil, "there is only %q", h.name))
-	case o == optionGo && !h.take():
+	case o == optionGo && !h.claim():
 		return false, h.answer(o, answerPolicy, []byte(ErrBusy.Error()))
 	}
 	export := binary.BigEndian.AppendUint16(nil, infoExport)

@@ -93,7 +93,7 @@ func TestHandshake(t *testing.T) {
 		h := handshake{
 			flags: 13,
 			r:     bufio.NewReader(bytes.NewReader(c.says)), w: &says, name: "web", size: 5 * BlockSize,
-			take: func() bool { taken = true; return true },
+			claim: func() bool { taken = true; return true },
 		}
 		err := h.run()
 		if err == nil && c.err != "" || err != nil && (c.err == "" || !strings.Contains(err.Error(), c.err)) {
@@ -173,7 +173,7 @@ func FuzzClient(f *testing.F) {
 	server := newServer(f, disk)
 	f.Fuzz(func(t *testing.T, says []byte) {
 		disk.t = t
-		_ = server.attend(scripted{says: bytes.NewReader(says)}, "web")
+		_ = server.serveClient(scripted{says: bytes.NewReader(says)}, "web")
 		if len(server.using) != 0 || len(server.memory.held) != 0 {
 			t.Error("the disk is still in use, or memory was not given back")
 		}

@@ -22,26 +22,26 @@ const (
 	kernelDisconnect  = 2
 	kernelReconfigure = 3
 
-	attributeIndex       = 1
-	attributeSize        = 2
-	attributeBlockSize   = 3
-	attributeTimeout     = 4
-	attributeServerFlags = 5
-	attributeSockets     = 7
-	attributePatience    = 8 // DEAD_CONN_TIMEOUT
-	attributeBackend     = 10
+	attributeIndex           = 1
+	attributeSize            = 2
+	attributeBlockSize       = 3
+	attributeTimeout         = 4
+	attributeServerFlags     = 5
+	attributeSockets         = 7
+	attributeDeadConnTimeout = 8 // DEAD_CONN_TIMEOUT
+	attributeBackend         = 10
 
 	attributeSocket = 1 // in SOCKETS, and in that the file descriptor
 )
 
 const (
-	// answerTimeout is after how many seconds without an answer the kernel gives a connection up, and
+	// requestTimeout is after how many seconds without an answer the kernel gives a connection up, and
 	// asks on the next one. After a crash of the server, what was on the way takes so long.
 	// SetTimeout raises it.
-	answerTimeout = 5
-	// patience is how many seconds a device without a server lets programs wait before they get
+	requestTimeout = 5
+	// deadConnTimeout is how many seconds a device without a server lets programs wait before they get
 	// errors: long enough for any restart.
-	patience = 600
+	deadConnTimeout = 600
 )
 
 // Load makes sure that the kernel has such devices.
@@ -118,8 +118,8 @@ func modprobe(ctx context.Context, args ...string) error {
 		"and kernel-modules-$(uname -r) on RHEL: %w", err)
 }
 
-// tell sends a command to the kernel, and returns what it answers.
-func tell(command uint8, attributes ...*nl.RtAttr) ([]byte, error) {
+// execute sends a command to the kernel, and returns what it answers.
+func execute(command uint8, attributes ...*nl.RtAttr) ([]byte, error) {
 	id, err := family()
 	if err != nil {
 		return nil, err
@@ -156,8 +156,8 @@ func backend(name string) *nl.RtAttr {
 
 // connect makes the kernel use a socket for a device that was free, and returns its number.
 func connect(fd uintptr, d Disk, name string) (index int, err error) {
-	answer, err := tell(kernelConnect, number64(attributeSize, uint64(d.Size())), number64(attributeBlockSize, BlockSize),
-		number64(attributeTimeout, answerTimeout), number64(attributePatience, patience),
+	answer, err := execute(kernelConnect, number64(attributeSize, uint64(d.Size())), number64(attributeBlockSize, BlockSize),
+		number64(attributeTimeout, requestTimeout), number64(attributeDeadConnTimeout, deadConnTimeout),
 		number64(attributeServerFlags, uint64(transmissionFlags(d))), sockets(fd), backend(name))
 	if err != nil {
 		return 0, err
@@ -176,7 +176,7 @@ func connect(fd uintptr, d Disk, name string) (index int, err error) {
 // reconfigure changes a device in use. A socket replaces one that is dead; the kernel also says yes when it
 // has none such.
 func reconfigure(index int, name string, changes ...*nl.RtAttr) error {
-	_, err := tell(kernelReconfigure, append(changes, number32(attributeIndex, uint32(index)), backend(name))...)
+	_, err := execute(kernelReconfigure, append(changes, number32(attributeIndex, uint32(index)), backend(name))...)
 	return err
 }
 
@@ -191,7 +191,7 @@ func attached(index int, name string) (bool, error) {
 }
 
 func disconnect(index int) error {
-	_, err := tell(kernelDisconnect, number32(attributeIndex, uint32(index)))
+	_, err := execute(kernelDisconnect, number32(attributeIndex, uint32(index)))
 	return err
 }
 

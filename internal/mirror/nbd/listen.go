@@ -48,7 +48,7 @@ func (s *Server) Listen(ctx context.Context, l net.Listener, name string, log *s
 		clients.Go(func() {
 			defer func() { <-places }()
 			defer context.AfterFunc(ctx, func() { conn.Close() })()
-			err := s.attend(conn, name)
+			err := s.serveClient(conn, name)
 			if err != nil && ctx.Err() == nil && !errors.Is(err, io.EOF) && !errors.Is(err, errAborted) && !errors.Is(err, ErrSuspended) {
 				log.Warn("a client of the disk was disconnected", "disk", name, "err", err)
 			}
@@ -56,8 +56,8 @@ func (s *Server) Listen(ctx context.Context, l net.Listener, name string, log *s
 	}
 }
 
-// attend serves one client from its greeting to its end.
-func (s *Server) attend(conn net.Conn, name string) error {
+// serveClient serves one client from its greeting to its end.
+func (s *Server) serveClient(conn net.Conn, name string) error {
 	defer conn.Close()
 	taken := false
 	take := func() bool { taken = s.claim(); return taken }
@@ -67,7 +67,7 @@ func (s *Server) attend(conn net.Conn, name string) error {
 		}
 	}()
 	r := bufio.NewReader(conn)
-	h := handshake{r: r, w: conn, name: name, size: s.disk.Size(), flags: transmissionFlags(s.disk), take: take}
+	h := handshake{r: r, w: conn, name: name, size: s.disk.Size(), flags: transmissionFlags(s.disk), claim: take}
 	_ = conn.SetDeadline(time.Now().Add(handshakeTime))
 	err := h.run()
 	_ = conn.SetDeadline(time.Time{})

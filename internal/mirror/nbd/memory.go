@@ -40,9 +40,9 @@ func newMemory() (*memory, error) {
 	return m, nil
 }
 
-// take waits until there are n bytes in one piece. Only one goroutine may call it, the one that
+// alloc waits until there are n bytes in one piece. Only one goroutine may call it, the one that
 // reads requests. Whoever holds a piece never waits for another one, so each comes back.
-func (m *memory) take(n int) []byte {
+func (m *memory) alloc(n int) []byte {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for {
@@ -65,8 +65,8 @@ func (m *memory) gap(n int) (from, i int, ok bool) {
 	return from, len(m.held), len(m.bytes)-from >= n
 }
 
-// give takes back what take has returned; nil is nothing.
-func (m *memory) give(b []byte) {
+// free takes back what take has returned; nil is nothing.
+func (m *memory) free(b []byte) {
 	if b == nil {
 		return
 	}

@@ -72,14 +72,14 @@ const (
 // timeout is how long the kernel waits for an answer. It doubles each time that it expires: the kernel repeats
 // the request, and one that always takes longer would never complete.
 type timeout struct {
-	least  time.Duration // 0: answerTimeout
-	raised time.Duration
-	until  time.Time     // when raised ends
-	told   time.Duration // what the kernel has; 0: it is unknown
+	least   time.Duration // 0: requestTimeout
+	raised  time.Duration
+	until   time.Time     // when raised ends
+	applied time.Duration // what the kernel has; 0: it is unknown
 }
 
 func (t *timeout) wanted(now time.Time) time.Duration {
-	least := cmp.Or(t.least, answerTimeout*time.Second)
+	least := cmp.Or(t.least, requestTimeout*time.Second)
 	if now.Before(t.until) {
 		return max(least, t.raised)
 	}
@@ -101,10 +101,10 @@ func (d *Device) SetTimeout(least time.Duration) error {
 	defer d.mu.Unlock()
 	d.timeout.least = least
 	wanted := d.timeout.wanted(time.Now())
-	if wanted == d.timeout.told || d.detached {
+	if wanted == d.timeout.applied || d.detached {
 		return nil
 	}
-	d.timeout.told = wanted
+	d.timeout.applied = wanted
 	if err := reconfigure(d.Index, d.name, seconds(wanted)); err != nil {
 		return fmt.Errorf("set the timeout of /dev/nbd%d: %w", d.Index, err)
 	}
@@ -115,5 +115,5 @@ func (d *Device) SetTimeout(least time.Duration) error {
 func (d *Device) ResendTimeout() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.timeout.told = 0
+	d.timeout.applied = 0
 }

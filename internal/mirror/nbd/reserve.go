@@ -17,15 +17,15 @@ func Reserve(path string, timeout time.Duration) (io.Closer, error) {
 		return nil, err
 	}
 	_ = conn.SetDeadline(time.Now().Add(timeout))
-	if err := askForDisk(conn); err != nil {
+	if err := selectExport(conn); err != nil {
 		conn.Close()
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return conn, nil
 }
 
-// askForDisk sends GO for the default export, and reads the answers up to the last.
-func askForDisk(conn io.ReadWriter) error {
+// selectExport sends GO for the default export, and reads the answers up to the last.
+func selectExport(conn io.ReadWriter) error {
 	be := binary.BigEndian
 	var greeting [18]byte
 	if _, err := io.ReadFull(conn, greeting[:]); err != nil {

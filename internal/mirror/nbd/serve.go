@@ -122,7 +122,7 @@ func (t *transmission) dispatch(r *bufio.Reader) (partial []byte, err error) {
 		}
 		t.slots <- struct{}{}
 		t.running.Add(1)
-		go t.answer(&reply{request: q, data: data, errno: errno})
+		go t.handle(&reply{request: q, data: data, errno: errno})
 	}
 }
 
@@ -170,19 +170,19 @@ func (t *transmission) receive(r *bufio.Reader, q *request, errno syscall.Errno)
 	case !q.hasData() || errno != 0:
 		return nil, nil
 	}
-	data := t.memory.take(int(q.length))
+	data := t.memory.alloc(int(q.length))
 	if q.command == commandRead {
 		return data, nil
 	}
 	if n, err := io.ReadFull(r, data); err != nil {
-		defer t.memory.give(data)
+		defer t.memory.free(data)
 		return slices.Clone(data[:n]), fmt.Errorf("read the data of a write: %w", err)
 	}
 	return data, nil
 }
 
-// answer lets the disk do what is asked, unless that was refused, and queues the reply.
-func (t *transmission) answer(r *reply) {
+// handle lets the disk do what is asked, unless that was refused, and queues the reply.
+func (t *transmission) handle(r *reply) {
 	if r.errno == 0 && t.do(&r.request, r.data) != nil {
 		r.errno = syscall.EIO
 	}
@@ -201,7 +201,7 @@ func (t *transmission) send(replies []*reply) {
 		t.conn.Close() // a part of it may have been sent
 	}
 	for _, r := range replies {
-		t.memory.give(r.data)
+		t.memory.free(r.data)
 		<-t.slots
 		t.running.Done()
 	}

@@ -206,7 +206,7 @@ func TestMemory(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	var users sync.WaitGroup
 	for i := range 1000 { // 0 is nobody
-		b := m.take((1 + random.IntN(memorySize/BlockSize/16)) * BlockSize)
+		b := m.alloc((1 + random.IntN(memorySize/BlockSize/16)) * BlockSize)
 		if uintptr(unsafe.Pointer(&b[0]))%BlockSize != 0 || cap(b) != len(b) {
 			t.Fatalf("%p, %d of %d bytes", b, len(b), cap(b))
 		}
@@ -220,9 +220,9 @@ func TestMemory(t *testing.T) {
 				}
 			}
 			clear(b)
-			m.give(b)
+			m.free(b)
 		})
 	}
 	users.Wait()
-	m.give(m.take(memorySize))
+	m.free(m.alloc(memorySize))
 }

@@ -24,7 +24,7 @@ func (p *process) inspect(service string) *Inspection {
 	for name, u := range p.units {
 		u.mu.Lock()
 		if name == service {
-			device = u.want.Device
+			device = u.desired.Device
 		} else if u.mirror != "" {
 			in.Others[u.mirror] = name
 		}
@@ -44,17 +44,17 @@ func (p *process) inspect(service string) *Inspection {
 // withoutRecord says why no replica is opened while there is no record. The caller holds u.opening.
 func (u *unit) withoutRecord(w *DesiredMirror) error {
 	if !w.Lease.Recorded {
-		return errUnheard
+		return errNoRecordYet
 	}
 	u.mu.Lock()
 	u.mirror = ""
 	node := u.node
 	u.mu.Unlock()
-	if u.copy != nil { // the voters have lost their state while this process ran
-		u.closeCopy()
+	if u.replica != nil { // the voters have lost their state while this process ran
+		u.closeReplica()
 	}
 	if _, err := disk.ReadHead(w.Device); err != nil {
-		return errUnheard
+		return errNoRecordYet
 	}
 	return fmt.Errorf("%s %w: srrctl mirror accept %s %s", w.Device, mirror.ErrUnrecorded, w.Service, node)
 }

@@ -17,16 +17,16 @@ func TestAdoption(t *testing.T) {
 	x.until("it is served", func(s *State) bool { return s.Serving == 5 })
 	x.stop()
 	p := &process{units: map[string]*unit{"disk": x.unit}}
-	if in := p.answer(&Request{Service: "renamed", Inspect: true}).Inspection; in.Head != nil || in.Others[x.c.record.Mirror] != "disk" {
+	if in := p.handleRequest(&Request{Service: "renamed", Inspect: true}).Inspection; in.Head != nil || in.Others[x.c.record.Mirror] != "disk" {
 		t.Errorf("under another name: %+v", in)
 	}
 
 	w.Data, w.Lease = "", Lease{Recorded: true}
 	x.until("it points to accept", func(s *State) bool { return s.Faulty() && strings.HasSuffix(s.Problem, "srrctl mirror accept disk n1") })
-	if got := p.answer(&Request{Service: "disk"}).Unfit; !strings.Contains(got, "mirror accept disk n1") || strings.Contains(got, "--overwrite") {
+	if got := p.handleRequest(&Request{Service: "disk"}).Unfit; !strings.Contains(got, "mirror accept disk n1") || strings.Contains(got, "--overwrite") {
 		t.Errorf("create is refused with %q", got)
 	}
-	h := p.answer(&Request{Service: "disk", Inspect: true}).Inspection.Head
+	h := p.handleRequest(&Request{Service: "disk", Inspect: true}).Inspection.Head
 	if h == nil || h.Epoch != 5 {
 		t.Fatalf("the header is %+v", h)
 	}

@@ -20,7 +20,7 @@ func sizeClass(n int) (class, size int) {
 	return class, mirror.BlockSize << class
 }
 
-func (p *pool) take(n int) []byte {
+func (p *pool) get(n int) []byte {
 	class, size := sizeClass(n)
 	if first, ok := p[class].Get().(*byte); ok {
 		return unsafe.Slice(first, size)[:n]
@@ -28,8 +28,8 @@ func (p *pool) take(n int) []byte {
 	return disk.Aligned(size)[:n]
 }
 
-// give takes back what take has returned; nil is nothing.
-func (p *pool) give(b []byte) {
+// put takes back what take has returned; nil is nothing.
+func (p *pool) put(b []byte) {
 	if class, size := sizeClass(cap(b)); size == cap(b) {
 		p[class].Put(unsafe.SliceData(b))
 	}
@@ -47,7 +47,7 @@ type quota struct {
 	used  int
 }
 
-func (q *quota) take(n int) {
+func (q *quota) acquire(n int) {
 	_, size := sizeClass(n)
 	q.turn.Lock()
 	defer q.turn.Unlock()
@@ -59,7 +59,7 @@ func (q *quota) take(n int) {
 	q.used += size
 }
 
-func (q *quota) give(n int) {
+func (q *quota) release(n int) {
 	_, size := sizeClass(n)
 	q.mu.Lock()
 	defer q.mu.Unlock()

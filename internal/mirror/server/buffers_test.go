@@ -13,11 +13,11 @@ import (
 func TestBufferSizes(t *testing.T) {
 	for _, n := range []int{8, mirror.BlockSize, mirror.BlockSize + 1, 132 << 10, maxData, maxGreeting} {
 		for range 2 {
-			b := buffers.take(n)
+			b := buffers.get(n)
 			if len(b) != n || cap(b) >= max(2*n, mirror.BlockSize+1) || uintptr(unsafe.Pointer(&b[0]))%mirror.BlockSize != 0 {
 				t.Errorf("for %d bytes: %d of %d at %p", n, len(b), cap(b), b)
 			}
-			buffers.give(b)
+			buffers.put(b)
 		}
 	}
 }
@@ -29,13 +29,13 @@ func TestQuota(t *testing.T) {
 	for i := range 200 {
 		users.Go(func() {
 			n := maxData >> (i % 3)
-			q.take(n)
+			q.acquire(n)
 			if now := used.Add(int64(n)); now > maxBuffered {
 				t.Errorf("%d bytes are in use", now)
 			}
 			time.Sleep(time.Millisecond)
 			used.Add(-int64(n))
-			q.give(n)
+			q.release(n)
 		})
 	}
 	users.Wait()

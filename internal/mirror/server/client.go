@@ -21,13 +21,13 @@ type Client struct {
 	o        ClientOptions
 	attempts atomic.Uint64 // no two lives of srrd have the same
 
-	mu       sync.Mutex // guards the following
-	order    Desired
-	states   map[string]State
-	process  ProcessState
-	heard    bool          // the process has said how everything is
-	changed  chan struct{} // closes with the next order
-	progress chan struct{} // and with the next news
+	mu        sync.Mutex // guards the following
+	desired   Desired
+	states    map[string]State
+	process   ProcessState
+	hasStatus bool          // the process has said how everything is
+	changed   chan struct{} // closes with the next order
+	progress  chan struct{} // and with the next news
 }
 
 // ClientOptions are what a Client needs.
@@ -66,7 +66,7 @@ func (c *Client) Set(o Desired) {
 func (c *Client) SetCRLs(text []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !bytes.Equal(text, c.order.Lists) {
+	if !bytes.Equal(text, c.desired.Lists) {
 		c.editLocked(func(o *Desired) { o.Lists = text })
 	}
 }
@@ -74,28 +74,28 @@ func (c *Client) SetCRLs(text []byte) {
 // SetRecord says what the voters have of a mirror, and whether this node has the lease. It returns what the
 // process asks them to have instead; empty: nothing. From that moment the data do not count as recorded:
 // the successor of a process that is killed would go on with them, while the voters get the others.
-func (c *Client) SetRecord(service, data string, l Lease) (asked string) {
+func (c *Client) SetRecord(service, data string, l Lease) (proposed string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if s := c.states[service]; l.Epoch != 0 && (s.Used == l.Epoch || s.Resyncing == l.Epoch) && s.Asked != "" && s.Asked != data {
-		asked, l.Recorded = s.Asked, false
+		proposed, l.Recorded = s.Asked, false
 	}
-	if w := c.order.of(service); w != nil && (w.Data != data || w.Lease != l) {
+	if w := c.desired.of(service); w != nil && (w.Data != data || w.Lease != l) {
 		c.editLocked(func(o *Desired) {
 			w := o.of(service)
 			w.Data, w.Lease = data, l
 		})
 	}
-	return asked
+	return proposed
 }
 
 // Change has a copy changed of a disk that this node has, and returns when the voters have that.
 func (c *Client) Change(ctx context.Context, service string, wanted mirror.Change) error {
-	c.want(service, func(w *DesiredMirror) { w.Change = wanted })
-	defer c.want(service, func(w *DesiredMirror) { w.Change = mirror.Change{} })
+	c.editMirror(service, func(w *DesiredMirror) { w.Change = wanted })
+	defer c.editMirror(service, func(w *DesiredMirror) { w.Change = mirror.Change{} })
 	for {
 		c.mu.Lock()
-		w, changed := c.order.of(service), c.changed
+		w, changed := c.desired.of(service), c.changed
 		c.mu.Unlock()
 		if w == nil {
 			return errors.New("it is not configured any more")
@@ -111,7 +111,7 @@ func (c *Client) Change(ctx context.Context, service string, wanted mirror.Chang
 	}
 }
 
-func (c *Client) want(service string, change func(*DesiredMirror)) {
+func (c *Client) editMirror(service string, change func(*DesiredMirror)) {
 	c.edit(func(o *Desired) {
 		if w := o.of(service); w != nil {
 			change(w)
@@ -126,8 +126,8 @@ func (c *Client) edit(change func(*Desired)) {
 }
 
 func (c *Client) editLocked(change func(*Desired)) {
-	c.order.Mirrors = slices.Clone(c.order.Mirrors) // the last one may still be on its way
-	change(&c.order)
+	c.desired.Mirrors = slices.Clone(c.desired.Mirrors) // the last one may still be on its way
+	change(&c.desired)
 	close(c.changed)
 	c.changed = make(chan struct{})
 }
@@ -150,7 +150,7 @@ func (c *Client) State(service string) State {
 func (c *Client) Record(service string) (data string, known bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	w := c.order.of(service)
+	w := c.desired.of(service)
 	if w == nil {
 		return "", false
 	}
@@ -161,15 +161,15 @@ func (c *Client) Record(service string) (data string, known bool) {
 func (c *Client) Wait(ctx context.Context, service string, wanted func(*State) bool) error {
 	for {
 		c.mu.Lock()
-		s, progress, heard := c.states[service], c.progress, c.heard
+		s, progress, received := c.states[service], c.progress, c.hasStatus
 		c.mu.Unlock()
-		if heard && wanted(&s) {
+		if received && wanted(&s) {
 			return nil
 		}
 		select {
 		case <-progress:
 		case <-ctx.Done():
-			if !heard {
+			if !received {
 				return errors.New("the mirror process does not answer")
 			}
 			return context.Cause(ctx)
@@ -180,7 +180,7 @@ func (c *Client) Wait(ctx context.Context, service string, wanted func(*State) b
 // Serve lets programs on this node use the disk, under the lease with that epoch.
 func (c *Client) Serve(ctx context.Context, service string, epoch uint64) (err error) {
 	attempt := c.attempts.Add(1)
-	c.want(service, func(w *DesiredMirror) { w.Serve, w.Force, w.Attempt = true, false, attempt })
+	c.editMirror(service, func(w *DesiredMirror) { w.Serve, w.Force, w.Attempt = true, false, attempt })
 	waited := c.Wait(ctx, service, func(s *State) bool {
 		if s.Ended != "" && s.Tried == attempt {
 			err = errors.New(s.Ended)
@@ -192,13 +192,13 @@ func (c *Client) Serve(ctx context.Context, service string, epoch uint64) (err e
 
 // Release takes the disk from programs, by force from those that do not let it go.
 func (c *Client) Release(ctx context.Context, service string, force bool) error {
-	c.want(service, func(w *DesiredMirror) { w.Serve, w.Force = false, force })
+	c.editMirror(service, func(w *DesiredMirror) { w.Serve, w.Force = false, force })
 	why := ""
 	err := c.Wait(ctx, service, func(s *State) bool {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		why = s.Ended
-		unseen := s.Service == "" && c.order.of(service) != nil // by a new process, before its first order
+		unseen := s.Service == "" && c.desired.of(service) != nil // by a new process, before its first order
 		return s.Used == 0 && !s.Busy && !unseen
 	})
 	if err != nil && why != "" {
@@ -207,18 +207,18 @@ func (c *Client) Release(ctx context.Context, service string, force bool) error 
 	return err
 }
 
-// hear takes news. What a former srrd has left in use stays so, until somebody releases it.
-func (c *Client) hear(n *Status) {
+// handleStatus takes news. What a former srrd has left in use stays so, until somebody releases it.
+func (c *Client) handleStatus(n *Status) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	states := map[string]State{}
 	for _, s := range n.States {
 		states[s.Service] = s
-		if w := c.order.of(s.Service); w != nil && !c.heard && s.Used != 0 {
+		if w := c.desired.of(s.Service); w != nil && !c.hasStatus && s.Used != 0 {
 			w.Serve, w.Attempt = true, c.attempts.Add(1)
 		}
 	}
-	c.states, c.heard, c.process.Binding = states, true, n.Binding
+	c.states, c.hasStatus, c.process.Binding = states, true, n.Binding
 	close(c.progress)
 	c.progress = make(chan struct{})
 	c.o.Changed()

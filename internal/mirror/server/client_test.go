@@ -10,9 +10,9 @@ import (
 func TestReloadKeepsUse(t *testing.T) {
 	c := NewClient(ClientOptions{})
 	c.Set(Desired{Mirrors: []DesiredMirror{{Service: "disk"}}})
-	c.want("disk", func(w *DesiredMirror) { w.Attempt, w.Force = 7, true })
+	c.editMirror("disk", func(w *DesiredMirror) { w.Attempt, w.Force = 7, true })
 	c.Set(Desired{Mirrors: []DesiredMirror{{Service: "disk", Device: "other"}}})
-	if w := c.order.of("disk"); w.Attempt != 7 || !w.Force || w.Device != "other" {
+	if w := c.desired.of("disk"); w.Attempt != 7 || !w.Force || w.Device != "other" {
 		t.Errorf("%+v", w)
 	}
 }
@@ -34,7 +34,7 @@ func TestReleaseIsVerified(t *testing.T) {
 		{"disk", []State{{Service: "disk"}}, true},
 		{"removed", nil, true},
 	} {
-		c.hear(&Status{States: x.states})
+		c.handleStatus(&Status{States: x.states})
 		if err := c.Release(ctx, x.service, false); (err == nil) != x.released {
 			t.Errorf("%+v: %v", x, err)
 		}
@@ -46,15 +46,15 @@ func TestReleaseIsVerified(t *testing.T) {
 func TestOldRecordIsNotRecorded(t *testing.T) {
 	c := NewClient(ClientOptions{Changed: func() {}})
 	c.Set(Desired{Mirrors: []DesiredMirror{{Service: "disk"}}})
-	c.hear(&Status{States: []State{{Service: "disk", Used: 5, Asked: "new"}}})
+	c.handleStatus(&Status{States: []State{{Service: "disk", Used: 5, Asked: "new"}}})
 	for _, x := range []struct {
-		data  string
-		epoch uint64
-		asked string
+		data     string
+		epoch    uint64
+		proposed string
 	}{{"old", 5, "new"}, {"new", 5, ""}, {"old", 6, ""}} {
-		asked := c.SetRecord("disk", x.data, Lease{Epoch: x.epoch, Recorded: true})
-		if w := c.order.of("disk"); asked != x.asked || w.Data != x.data || w.Lease.Recorded != (x.asked == "") {
-			t.Errorf("%+v: %q is asked, and the next process hears %+v", x, asked, w)
+		proposed := c.SetRecord("disk", x.data, Lease{Epoch: x.epoch, Recorded: true})
+		if w := c.desired.of("disk"); proposed != x.proposed || w.Data != x.data || w.Lease.Recorded != (x.proposed == "") {
+			t.Errorf("%+v: %q is asked, and the next process hears %+v", x, proposed, w)
 		}
 	}
 }

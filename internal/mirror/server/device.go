@@ -26,7 +26,7 @@ const Devices = "/dev/srr"
 // device is a block device of the kernel, which may be mounted.
 type device struct {
 	name, mount string
-	front       *Volume
+	volume      *Volume
 	settings    mirror.Settings // when it is opened
 	log         *slog.Logger
 	kernel      *nbd.Device
@@ -56,16 +56,16 @@ func (d *device) path() string { return filepath.Join(Devices, d.name) }
 
 // open goes on with what the previous process has left: its requests wait in the kernel.
 func (d *device) open(file string) error {
-	server, err := nbd.NewServer(d.front)
+	server, err := nbd.NewServer(d.volume)
 	if err != nil {
 		return err
 	}
-	from := d.suspended.take(d.name, d.front.epoch())
+	from := d.suspended.take(d.name, d.volume.epoch())
 	defer from.close()
-	if err := abandon(d.name, d.front.epoch()); err != nil {
+	if err := abandon(d.name, d.volume.epoch()); err != nil {
 		return err
 	}
-	name := deviceName(d.name, d.front.epoch())
+	name := deviceName(d.name, d.volume.epoch())
 	if d.kernel, err = nbd.Reconnect(server, name, from.client); errors.Is(err, nbd.ErrUnattached) {
 		d.kernel, err = d.attach(server, name)
 	}
@@ -163,7 +163,7 @@ func (d *device) tune(s mirror.Settings) {
 func (d *device) watch(wait func() error) {
 	if err := wait(); err != nil {
 		d.lost.Store(true)
-		d.front.with(func(h *mirror.Primary, now time.Duration) { h.End(now, err) })
+		d.volume.with(func(h *mirror.Primary, now time.Duration) { h.End(now, err) })
 	}
 }
 
@@ -227,7 +227,7 @@ func (d *device) detach(force bool) error {
 // evict saves what it can before a forced detach. A disk that has ended takes no writes.
 func (d *device) evict(block blockdev.Device) {
 	d.endChild()
-	if d.front.ended() != nil {
+	if d.volume.ended() != nil {
 		return
 	}
 	if err := d.await(block.Evict, evictTime); err != nil {

@@ -28,17 +28,17 @@ func TestDeviceIsLost(t *testing.T) {
 	x := newServed(t)
 	x.want.Serve, x.want.Attempt, x.want.Socket = true, 1, filepath.Join(t.TempDir(), "disk.sock")
 	x.until("it can be used", func(s *State) bool { return s.Serving != 0 })
-	d := &device{front: x.unit.front}
-	if d.watch(func() error { return nil }); d.front.ended() != nil || d.lost.Load() {
-		t.Errorf("an orderly end counts as a loss: %v", d.front.ended())
+	d := &device{volume: x.unit.volume}
+	if d.watch(func() error { return nil }); d.volume.ended() != nil || d.lost.Load() {
+		t.Errorf("an orderly end counts as a loss: %v", d.volume.ended())
 	}
 	lost := errors.New("somebody else has disconnected it")
 	d.watch(func() error { return lost })
 	x.until("it has failed", func(s *State) bool { return s.Ended == lost.Error() && s.Used == 0 && !s.Busy })
 }
 
-// TestLook: only a disk that becomes a device needs the kernel's module.
-func TestLook(t *testing.T) {
+// TestCheckHost: only a disk that becomes a device needs the kernel's module.
+func TestCheckHost(t *testing.T) {
 	missing, there := errors.New("no module"), t.TempDir()
 	loadable = func(context.Context) error { return missing }
 	defer func() { loadable = nbd.Loadable }()

@@ -45,8 +45,8 @@ func (n *node) spoil() { n.c.check(os.Truncate(n.path, disk.Offset(lastBlock))) 
 
 // stopCleanly releases the disk as a planned stop does.
 func (n *node) stopCleanly() {
-	n.front.leave()
-	n.front.Close()
+	n.volume.leave()
+	n.volume.Close()
 }
 
 // restore puts an image of the device back.
@@ -73,7 +73,7 @@ func TestRestoredSnapshot(t *testing.T) {
 	}
 	n2.restore(snapshot)
 
-	_, err = NewVolume(VolumeOptions{Node: "n2", Own: n2.copy, Log: n2.log(), Epoch: 3, Record: c.known(), Changed: func() {}})
+	_, err = NewVolume(VolumeOptions{Node: "n2", Local: n2.copy, Log: n2.log(), Epoch: 3, Record: c.known(), Changed: func() {}})
 	if _, stale := errors.AsType[*mirror.StaleError](err); !stale {
 		t.Fatalf("start from the snapshot: %v", err)
 	}
@@ -99,16 +99,16 @@ func TestStaleReplicaIsNoCandidate(t *testing.T) {
 	r := c.known()
 	r.Of("n1").Generation++
 	u := &unit{node: "n1", log: n.log()}
-	if err := u.openCopy(&DesiredMirror{Service: "disk", Device: n.path, Data: r.String()}); err == nil || !strings.Contains(err.Error(), "restored from a snapshot") {
+	if err := u.openReplica(&DesiredMirror{Service: "disk", Device: n.path, Data: r.String()}); err == nil || !strings.Contains(err.Error(), "restored from a snapshot") {
 		t.Errorf("the problem is: %v", err)
 	}
-	if u.copy == nil {
+	if u.replica == nil {
 		t.Fatal("it cannot be resynced")
 	}
 	if u.state().CanResync { // the lease of that resync would have accept refused
 		t.Error("it offers to resync other replicas")
 	}
-	u.closeCopy()
+	u.closeReplica()
 }
 
 // TestBadSectorIsRepaired: the program gets its data from another replica, and the sector is rewritten.
@@ -203,10 +203,10 @@ func TestHungDevice(t *testing.T) {
 	if r := c.known(); r.MayStart("n1") == nil || r.MayStart("n2") != nil {
 		t.Errorf("the voters have %s", r.String())
 	}
-	if err := (&unit{copy: n.copy}).openCopy(&DesiredMirror{}); err == nil || !strings.Contains(err.Error(), "hangs") {
+	if err := (&unit{replica: n.copy}).openReplica(&DesiredMirror{}); err == nil || !strings.Contains(err.Error(), "hangs") {
 		t.Errorf("the problem is: %v", err)
 	}
-	if s := (&unit{copy: n.copy}).state(); !s.Hangs {
+	if s := (&unit{replica: n.copy}).state(); !s.Hangs {
 		t.Error("an upgrade would replace the process")
 	}
 	n.copy.mu.Unlock()
@@ -237,7 +237,7 @@ func TestOverwriteAppliesOnce(t *testing.T) {
 	x.c.record.Size = size
 	x.c.check(x.c.record.Add("n1", "new", true))
 	x.want.Data = x.c.record.String()
-	x.until("the replica is created", func(*State) bool { c, _ := x.unit.copyOf("m", "n1"); return c != nil })
+	x.until("the replica is created", func(*State) bool { c, _ := x.unit.replicaFor("m", "n1"); return c != nil })
 	other := bytes.Repeat([]byte{'x'}, size+1<<20)
 	x.c.check(os.WriteFile(x.path+".other", other, 0o600))
 	x.c.check(os.Rename(x.path, x.path+".own"))

@@ -12,7 +12,7 @@ import (
 	"srr/internal/transport/wiretest"
 )
 
-var goldenMarks = mirror.DirtyBitmap{0x8000000000000001, 2}
+var goldenBitmap = mirror.DirtyBitmap{0x8000000000000001, 2}
 
 // goldenGreetings are pointers to the JSON messages, with every field that was released.
 func goldenGreetings() map[string]any {
@@ -21,7 +21,7 @@ func goldenGreetings() map[string]any {
 	return map[string]any{
 		"hello":            &greeting{Hello: mirror.Hello{Mirror: "m", ID: "c2", Epoch: 7, Number: 1 << 60}},
 		"question":         &greeting{Question: &Request{Service: "disk", Size: 1 << 40, Overwrite: true}},
-		"reply welcome":    &reply{Marks: encodeMarks(goldenMarks), Forgot: true},
+		"reply welcome":    &reply{Marks: encodeBitmap(goldenBitmap), Forgot: true},
 		"reply error":      &reply{Error: "its copy is being opened"},
 		"reply superseded": &reply{Error: "superseded", Epoch: 8},
 		"reply fit":        &reply{},
@@ -41,13 +41,13 @@ var goldenOps = map[string]mirror.Op{
 // goldenOp is the header of an op, and for Clear the bitmap behind it.
 func goldenOp(op mirror.Op) []byte {
 	if op.Kind == mirror.Clear {
-		marks := encodeMarks(goldenMarks)
-		return append(appendOp(nil, &op, len(marks), false), marks...)
+		bitmap := encodeBitmap(goldenBitmap)
+		return append(appendOp(nil, &op, len(bitmap), false), bitmap...)
 	}
 	return appendOp(nil, &op, int(op.Length), false)
 }
 
-var goldenAnswers = map[string]error{"answer": nil, "answer failed": errors.New("input/output error")}
+var goldenResults = map[string]error{"answer": nil, "answer failed": errors.New("input/output error")}
 
 // TestReleasedGreetings: JSON may gain fields, which the released version ignores, and must keep all others.
 func TestReleasedGreetings(t *testing.T) {
@@ -95,14 +95,14 @@ func TestReleasedOps(t *testing.T) {
 			t.Errorf("%s is decoded as %+v (%v), want %+v", name, got, err, want)
 		}
 	}
-	if got, err := decodeMarks(released["clear"][opLength:], 128); err != nil || !reflect.DeepEqual(got, goldenMarks) {
+	if got, err := decodeBitmap(released["clear"][opLength:], 128); err != nil || !reflect.DeepEqual(got, goldenBitmap) {
 		t.Errorf("the dirty bitmap is decoded as %x (%v)", got, err)
 	}
-	for name, want := range goldenAnswers {
-		if got := appendAnswer(nil, answer{number: 1 << 40, failed: want}); !bytes.Equal(got, released[name]) {
+	for name, want := range goldenResults {
+		if got := appendResult(nil, opResult{number: 1 << 40, failed: want}); !bytes.Equal(got, released[name]) {
 			t.Errorf("%s is encoded as %x, released as %x", name, got, released[name])
 		}
-		if got, err := readAnswer(bytes.NewReader(released[name])); err != nil || got.number != 1<<40 || fmt.Sprint(got.failed) != fmt.Sprint(want) {
+		if got, err := readResult(bytes.NewReader(released[name])); err != nil || got.number != 1<<40 || fmt.Sprint(got.failed) != fmt.Sprint(want) {
 			t.Errorf("%s is decoded as %+v (%v)", name, got, err)
 		}
 	}

@@ -26,8 +26,8 @@ type Growth struct {
 	Skipped  string // type of the mounted file system, if the last growth has left that to the operator
 }
 
-// follow grows the replica to the size in a hello. The caller holds c.mu, and no op runs.
-func (c *Replica) follow(size int64) error {
+// growTo grows the replica to the size in a hello. The caller holds c.mu, and no op runs.
+func (c *Replica) growTo(size int64) error {
 	has := c.disk.Head().Size
 	switch {
 	case size == 0 || size == has:
@@ -39,7 +39,7 @@ func (c *Replica) follow(size int64) error {
 		return err
 	}
 	if err := c.disk.Grow(size); err != nil {
-		c.forget() // which has the head written again
+		c.loseCache() // which has the head written again
 		return fmt.Errorf("grow the replica: %w", err)
 	}
 	c.gate.Grown(c.disk.Head().Geometry)
@@ -49,7 +49,7 @@ func (c *Replica) follow(size int64) error {
 // room answers the question that comes before a growth.
 func (u *unit) room(*Request) (int64, error) {
 	u.mu.Lock()
-	device := u.want.Device
+	device := u.desired.Device
 	u.mu.Unlock()
 	return disk.Room(device)
 }
@@ -57,13 +57,13 @@ func (u *unit) room(*Request) (int64, error) {
 // stepGrowth takes a disk that is in use one step towards the size in the record. A failure is only reported.
 func (u *unit) stepGrowth(f *Volume, w *DesiredMirror) {
 	r := f.record()
-	d, isDevice := u.outlet.(*device)
+	d, isDevice := u.frontend.(*device)
 	if isDevice && u.awaitResize(f, d.resize) {
 		return
 	}
 	switch {
 	case r.Size > f.Size():
-		err := u.copy.disk.Fits(r.Size)
+		err := u.replica.disk.Fits(r.Size)
 		if u.noteGrowth(err); err == nil && w.Lease.Recorded {
 			u.log.Info("the disk grows", "from", f.Size(), "to", r.Size)
 			u.suspend(f)
@@ -72,7 +72,7 @@ func (u *unit) stepGrowth(f *Volume, w *DesiredMirror) {
 	case !isDevice || d.resize.succeeded():
 		f.resized()
 	case d.resize == nil || time.Since(d.resize.ended) >= resizeRetry:
-		d.startResize(u.awake)
+		d.startResize(u.wakeUp)
 	}
 }
 
@@ -144,7 +144,7 @@ func (d *device) startResize(done func()) {
 	go func() {
 		defer done()
 		defer cancel()
-		err := block.Resize(ctx, d.front.Size())
+		err := block.Resize(ctx, d.volume.Size())
 		kernel.ResendTimeout()
 		r.inKernel.Store(false)
 		if done(); err == nil && dir != "" {

@@ -255,7 +255,7 @@ func TestNoGrowthBeforeMajority(t *testing.T) {
 	x.until("the replica is open", func(s *State) bool { return s.Device != "" })
 	for _, want := range []int64{size, grown} {
 		x.want.Lease.Recorded = want == grown
-		f, err := x.unit.newFront(&x.want, &r)
+		f, err := x.unit.newVolume(&x.want, &r)
 		if err != nil {
 			t.Fatal(err)
 		}

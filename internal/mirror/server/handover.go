@@ -146,7 +146,7 @@ func (s *suspensions) send(conn *net.UnixConn, suspended func() bool) error {
 
 // receive is the other side of send. After an error the process has to exit.
 func (s *suspensions) receive(conn *net.UnixConn) error {
-	_ = conn.SetReadDeadline(time.Now().Add(sayTime))
+	_ = conn.SetReadDeadline(time.Now().Add(sendTimeout))
 	var length uint64
 	var text bytes.Buffer
 	var list []transfer
@@ -200,8 +200,8 @@ func (p *process) inherit(path string) error {
 	return nil
 }
 
-// bequeath serves a successor. If all goes well, this process is killed in it.
-func (p *process) bequeath(conn *net.UnixConn) {
+// serveSuccessor serves a successor. If all goes well, this process is killed in it.
+func (p *process) serveSuccessor(conn *net.UnixConn) {
 	_, err := subprocess.Peer(conn)
 	if err == nil {
 		err = p.suspended.send(conn, p.isSuspended)

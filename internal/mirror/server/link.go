@@ -17,10 +17,10 @@ import (
 
 // link is the way of a holder to the copy of another node. It is opened again and again.
 type link struct {
-	node  string
-	front *Volume
-	end   context.CancelFunc
-	log   *slog.Logger
+	node   string
+	volume *Volume
+	end    context.CancelFunc
+	log    *slog.Logger
 	// extended is as in mirror.Welcome, of the last connection.
 	extended atomic.Bool
 	// writesZeros: the replica of the last connection cannot free ranges.
@@ -28,20 +28,20 @@ type link struct {
 
 	mu      sync.Mutex // guards the following
 	raw     net.Conn   // nil: none is open
-	trouble error      // why there is none
-	queue   []parcel
+	lastErr error      // why there is none
+	queue   []outgoingOp
 	more    chan struct{} // capacity 1
 }
 
-// parcel is an op with its data. Sent is called when nobody needs them any more.
-type parcel struct {
+// outgoingOp is an op with its data. Sent is called when nobody needs them any more.
+type outgoingOp struct {
 	op   mirror.Op
 	data []byte
 	sent func()
 }
 
 func newLink(f *Volume, node string) *link {
-	return &link{node: node, front: f, log: f.log, more: make(chan struct{}, 1)}
+	return &link{node: node, volume: f, log: f.log, more: make(chan struct{}, 1)}
 }
 
 // current is the connection that is open; nil: none is.
@@ -52,7 +52,7 @@ func (l *link) current() net.Conn {
 }
 
 // send never waits. If the connection has ended what it gets is lost, and the holder sends it again.
-func (l *link) send(over net.Conn, p parcel) {
+func (l *link) send(over net.Conn, p outgoingOp) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if over == nil || over != l.raw {
@@ -79,39 +79,39 @@ func (l *link) hangUp() {
 func (l *link) fault() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.raw != nil || l.trouble == nil {
+	if l.raw != nil || l.lastErr == nil {
 		return ""
 	}
-	return l.trouble.Error()
+	return l.lastErr.Error()
 }
 
 const (
-	// again is the pause before a copy that cannot be reached is tried again.
-	again = 200 * time.Millisecond
-	// maxAgain is the longest one, to a copy that ends each connection soon, such as one on a broken disk.
-	maxAgain = 10 * time.Second
+	// retryDelay is the pause before a copy that cannot be reached is tried again.
+	retryDelay = 200 * time.Millisecond
+	// maxRetryDelay is the longest one, to a copy that ends each connection soon, such as one on a broken disk.
+	maxRetryDelay = 10 * time.Second
 )
 
 func (l *link) run(ctx context.Context) {
-	told, pause := false, again
+	logged, pause := false, retryDelay
 	for ctx.Err() == nil {
 		began := time.Now()
-		err := l.talk(ctx)
+		err := l.runConnection(ctx)
 		l.mu.Lock()
-		l.trouble = err
+		l.lastErr = err
 		l.mu.Unlock()
-		if pause = min(2*pause, maxAgain); !errors.Is(err, errWorked) || time.Since(began) > maxAgain {
-			pause = again
+		if pause = min(2*pause, maxRetryDelay); !errors.Is(err, errDisconnected) || time.Since(began) > maxRetryDelay {
+			pause = retryDelay
 		}
 		var newer *mirror.SupersededError
 		if errors.As(err, &newer) {
-			l.front.superseded(newer.Epoch)
+			l.volume.superseded(newer.Epoch)
 			return
 		}
-		if ctx.Err() == nil && !told {
-			l.log.Warn("cannot write to the replica of another node; retrying", "node", l.node, "to", l.front.address(l.node), "err", err)
+		if ctx.Err() == nil && !logged {
+			l.log.Warn("cannot write to the replica of another node; retrying", "node", l.node, "to", l.volume.address(l.node), "err", err)
 		}
-		told = err != nil && !errors.Is(err, errWorked)
+		logged = err != nil && !errors.Is(err, errDisconnected)
 		select {
 		case <-ctx.Done():
 		case <-time.After(pause):
@@ -119,24 +119,24 @@ func (l *link) run(ctx context.Context) {
 	}
 }
 
-// errWorked: the connection was of use.
-var errWorked = errors.New("the connection has ended")
+// errDisconnected: the connection was of use.
+var errDisconnected = errors.New("the connection has ended")
 
 // errNoVoter: the file has no address for the node any more.
 var errNoVoter = errors.New("it is not in quorum.voters: if it is permanently gone, remove its replica with srrctl mirror remove SERVICE NODE")
 
-// talk connects, and carries ops and answers until the connection ends.
-func (l *link) talk(ctx context.Context) error {
-	to := l.front.address(l.node)
+// runConnection connects, and carries ops and answers until the connection ends.
+func (l *link) runConnection(ctx context.Context) error {
+	to := l.volume.address(l.node)
 	if !to.IsValid() {
 		return errNoVoter
 	}
-	conn, err := transport.Dial(ctx, to, transport.NodeTLS(l.front.identity, l.node), Protocol)
+	conn, err := transport.Dial(ctx, to, transport.NodeTLS(l.volume.identity, l.node), Protocol)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	h := l.front.hello(l.node)
+	h := l.volume.hello(l.node)
 	if err := writeGreeting(conn, h); err != nil {
 		return err
 	}
@@ -151,17 +151,17 @@ func (l *link) talk(ctx context.Context) error {
 	if w.Error != "" {
 		return errors.New(w.Error)
 	}
-	marks, err := decodeMarks(w.Marks, l.front.geometry.Regions())
+	bitmap, err := decodeBitmap(w.Marks, l.volume.geometry.Regions())
 	if err != nil {
 		return err
 	}
-	welcome := mirror.Welcome{Marks: marks, Forgot: w.Forgot, Extended: w.Generation != nil, Last: w.Last}
+	welcome := mirror.Welcome{Bitmap: bitmap, CacheLost: w.Forgot, Extended: w.Generation != nil, Last: w.Last}
 	if welcome.Extended {
 		if welcome.Generation = *w.Generation; welcome.Generation >= mirror.MaxGeneration/2 {
 			return errors.New("its header has a generation out of range: rebuild the replica")
 		}
 	}
-	conn.Bulk(answersAhead)
+	conn.Bulk(resultsAhead)
 	l.extended.Store(welcome.Extended)
 	l.writesZeros.Store(!w.Frees)
 	l.mu.Lock()
@@ -169,23 +169,23 @@ func (l *link) talk(ctx context.Context) error {
 	l.mu.Unlock()
 	ended, writing := make(chan struct{}), sync.WaitGroup{}
 	writing.Go(func() { l.write(conn, ended) })
-	l.front.connected(l, h.ID, welcome)
-	for told := false; ; {
-		a, err := readAnswer(r)
+	l.volume.connected(l, h.ID, welcome)
+	for logged := false; ; {
+		a, err := readResult(r)
 		if err != nil {
 			break
 		}
-		if a.failed != nil && !told {
-			told = true
+		if a.failed != nil && !logged {
+			logged = true
 			l.log.Warn("I/O error on the replica of another node", "node", l.node, "err", a.failed)
 		}
-		l.front.answered(l.node, a)
+		l.volume.handleResult(l.node, a)
 	}
 	conn.Close()
 	close(ended)
 	writing.Wait()
-	l.front.disconnected(l.node)
-	return errWorked
+	l.volume.disconnected(l.node)
+	return errDisconnected
 }
 
 // write sends what is queued, until the connection ends. Then nothing of the queue is left.
@@ -211,7 +211,7 @@ func (l *link) write(conn *transport.Conn, ended <-chan struct{}) {
 }
 
 // writeOps lets go of each parcel, also if the connection has ended.
-func writeOps(w *bufio.Writer, queue []parcel, extended bool) error {
+func writeOps(w *bufio.Writer, queue []outgoingOp, extended bool) error {
 	for i := range queue {
 		p := &queue[i]
 		writeOp(w, &p.op, p.data, extended)

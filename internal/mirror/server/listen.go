@@ -19,23 +19,23 @@ type Identity = transport.Identity
 const (
 	// maxRunning is how many ops of a connection are done at once.
 	maxRunning = 128
-	// opsAhead and answersAhead are how much one system call reads.
+	// opsAhead and resultsAhead are how much one system call reads.
 	opsAhead     = 256 << 10
-	answersAhead = 4 << 10
+	resultsAhead = 4 << 10
 )
 
 // Listener lets the holders of mirrors write to the copies of this node.
 type Listener struct {
 	*transport.Server
-	log    *slog.Logger
-	find   func(mirror, node string) (*Replica, error)
-	answer func(*Request) reply
+	log           *slog.Logger
+	find          func(mirror, node string) (*Replica, error)
+	handleRequest func(*Request) reply
 }
 
 // NewListener serves the replicas that find grants to a node. Its error is shown on that node.
 func NewListener(id Identity, find func(mirror, node string) (*Replica, error), log *slog.Logger) *Listener {
 	s := &Listener{Server: transport.NewServer("mirrors", id, log), log: log, find: find}
-	s.answer = func(*Request) reply { return reply{Error: "it answers no questions"} }
+	s.handleRequest = func(*Request) reply { return reply{Error: "it answers no questions"} }
 	s.Handle(Protocol, transport.Node, s.serve)
 	return s
 }
@@ -50,7 +50,7 @@ func (s *Listener) serve(_ context.Context, conn *transport.Conn) error {
 	_ = conn.SetDeadline(time.Time{})
 	if g.Question != nil {
 		g.Question.from = node
-		a := s.answer(g.Question)
+		a := s.handleRequest(g.Question)
 		a.Format = mirror.LatestFormat
 		return writeGreeting(conn, a)
 	}
@@ -72,19 +72,19 @@ func (s *Listener) serve(_ context.Context, conn *transport.Conn) error {
 		return errors.Join(err, writeGreeting(conn, refusal))
 	}
 	s.log.Info("the replica of this node receives writes from the primary", "mirror", h.Mirror, "from", node, "epoch", h.Epoch)
-	if err := writeGreeting(conn, reply{Marks: encodeMarks(w.Marks), Forgot: w.Forgot, Generation: &w.Generation, Last: w.Last, Frees: c.disk.Frees()}); err != nil {
+	if err := writeGreeting(conn, reply{Marks: encodeBitmap(w.Bitmap), Forgot: w.CacheLost, Generation: &w.Generation, Last: w.Last, Frees: c.disk.Frees()}); err != nil {
 		return err
 	}
-	return s.obey(conn, r, c, h)
+	return s.applyOps(conn, r, c, h)
 }
 
-// obey carries out ops until the connection ends.
-func (s *Listener) obey(conn *transport.Conn, r *bufio.Reader, c *Replica, h mirror.Hello) error {
+// applyOps carries out ops until the connection ends.
+func (s *Listener) applyOps(conn *transport.Conn, r *bufio.Reader, c *Replica, h mirror.Hello) error {
 	var running, answering sync.WaitGroup
 	var buffered quota
-	slots, answers := make(chan struct{}, maxRunning), make(chan answer, maxRunning)
+	slots, answers := make(chan struct{}, maxRunning), make(chan opResult, maxRunning)
 	conn.Bulk(opsAhead)
-	answering.Go(func() { s.sendAnswers(conn, answers, h.Mirror) })
+	answering.Go(func() { s.sendResults(conn, answers, h.Mirror) })
 	defer answering.Wait()
 	defer close(answers)
 	defer running.Wait()
@@ -99,31 +99,31 @@ func (s *Listener) obey(conn *transport.Conn, r *bufio.Reader, c *Replica, h mir
 			}
 			continue
 		}
-		memory := len(data) + 8*len(op.Marks)
+		memory := len(data) + 8*len(op.Bitmap)
 		slots <- struct{}{}
-		buffered.take(memory)
+		buffered.acquire(memory)
 		running.Go(func() {
 			sums, err := c.do(h, &op, data)
-			buffers.give(data)
-			buffered.give(memory)
-			if errors.Is(err, errOutdated) {
+			buffers.put(data)
+			buffered.release(memory)
+			if errors.Is(err, errStaleConnection) {
 				conn.Close()
 			} else {
-				answers <- answer{op.Number, err, sums}
+				answers <- opResult{op.Number, err, sums}
 			}
 			<-slots
 		})
 	}
 }
 
-// sendAnswers writes those together that are ready at the same time.
-func (s *Listener) sendAnswers(conn *transport.Conn, answers <-chan answer, name string) {
+// sendResults writes those together that are ready at the same time.
+func (s *Listener) sendResults(conn *transport.Conn, answers <-chan opResult, name string) {
 	var message []byte
 	failed := false
-	batchio.Drain(answers, func(batch []answer) {
+	batchio.Drain(answers, func(batch []opResult) {
 		message = message[:0]
 		for _, a := range batch {
-			if message = appendAnswer(message, a); a.failed != nil && !failed {
+			if message = appendResult(message, a); a.failed != nil && !failed {
 				failed = true
 				s.log.Warn("I/O error on the replica of this node", "mirror", name, "err", a.failed)
 			}

@@ -84,7 +84,7 @@ func TestOnlyNodesWithReplica(t *testing.T) {
 	}
 	n2, n4 := x.c.nodes["n2"].identity, x.c.pki.Store("n4", 4)
 	for i, w := range []DesiredMirror{x.want, {Service: "disk", Device: x.path}} {
-		x.unit.take(x.name, x.identity, &w)
+		x.unit.apply(x.name, x.identity, &w)
 		hello := greeting{Hello: mirror.Hello{Mirror: "m", ID: "n1", Epoch: 6, Number: uint64(i + 1)}}
 		later := greeting{Hello: mirror.Hello{Mirror: "m", ID: "n1", Epoch: 99, Number: 1}}
 		read := greeting{Fetch: &fetch{Mirror: "m", ID: "n1", Epoch: 6, Length: mirror.BlockSize}}
@@ -111,18 +111,18 @@ func TestPortInUse(t *testing.T) {
 	}
 	defer other.Close()
 	p := &process{log: slog.New(slog.DiscardHandler)}
-	p.obey(&Desired{Cluster: "shop", Node: "n1", PKI: t.TempDir(), Listen: at})
+	p.apply(&Desired{Cluster: "shop", Node: "n1", PKI: t.TempDir(), Listen: at})
 	defer p.unlisten()
 	srrd := NewClient(ClientOptions{Changed: func() {}})
-	heard := func() transport.Binding {
+	received := func() transport.Binding {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		srrd.hear(p.report())
+		srrd.handleStatus(p.status())
 		return srrd.Process().Binding
 	}
-	c.eventually("the fault", func() bool { return strings.Contains(heard().Fault, "address already in use") })
+	c.eventually("the fault", func() bool { return strings.Contains(received().Fault, "address already in use") })
 	other.Close()
-	c.eventually("the port is bound", func() bool { return heard() == transport.Binding{Address: at} })
+	c.eventually("the port is bound", func() bool { return received() == transport.Binding{Address: at} })
 }
 
 // TestRevocationWithoutTheFile: srrd cannot write the CRL, as on a full disk, and sends it with its orders.
@@ -131,7 +131,7 @@ func TestRevocationWithoutTheFile(t *testing.T) {
 	order := Desired{Cluster: "shop", Node: "n1", RouterID: 1, PKI: pki.Node("n1", 1), Listen: netip.MustParseAddrPort("127.0.0.1:0")}
 	n2, _ := pki.Store("n2", 2).Certificates()
 	p := &process{log: slog.New(slog.DiscardHandler)}
-	p.obey(&order)
+	p.apply(&order)
 	defer p.unlisten()
 	refused := func() bool {
 		_, ok := p.identity.Node(tls.ConnectionState{HandshakeComplete: true, PeerCertificates: []*x509.Certificate{n2}})
@@ -144,6 +144,6 @@ func TestRevocationWithoutTheFile(t *testing.T) {
 	srrd := NewClient(ClientOptions{})
 	srrd.SetCRLs(identity.EncodeCRLs(identity.StoredCRLs(elsewhere)))
 	srrd.Set(order)
-	p.obey(&srrd.order)
+	p.apply(&srrd.desired)
 	c.eventually("n2 is refused", refused)
 }

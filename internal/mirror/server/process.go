@@ -29,17 +29,17 @@ type process struct {
 	suspended suspensions
 	budget    mirror.Budget
 
-	mu       sync.Mutex // guards the following
-	clients  map[*channel]bool
-	units    map[string]*unit // by service
-	identity *identity.Store
-	listener *Listener
-	unlisten context.CancelFunc
-	order    Desired
-	orderer  *channel      // who has sent it
-	news     chan struct{} // capacity 1: there is some
-	alone    time.Time     // since when no srrd is connected
-	ending   bool          // as soon as no disk is in use
+	mu             sync.Mutex // guards the following
+	clients        map[*channel]bool
+	units          map[string]*unit // by service
+	identity       *identity.Store
+	listener       *Listener
+	unlisten       context.CancelFunc
+	desired        Desired
+	controller     *channel      // who has sent it
+	statusChanged  chan struct{} // capacity 1: there is some
+	disconnectedAt time.Time     // since when no srrd is connected
+	ending         bool          // as soon as no disk is in use
 }
 
 // linger is how long it waits for a srrd when no program uses a disk.
@@ -53,7 +53,7 @@ func Run(dir, software string, log *slog.Logger) error {
 	signal.Notify(end, syscall.SIGTERM)
 	harden(log)
 	go fitCores()
-	p := &process{software: subprocess.Build(software), log: log, clients: map[*channel]bool{}, units: map[string]*unit{}, news: make(chan struct{}, 1), alone: time.Now()}
+	p := &process{software: subprocess.Build(software), log: log, clients: map[*channel]bool{}, units: map[string]*unit{}, statusChanged: make(chan struct{}, 1), disconnectedAt: time.Now()}
 	p.budget.Guard = &sync.Mutex{}
 	path, handover := filepath.Join(dir, Socket), filepath.Join(dir, handoverSocket)
 	if err := p.inherit(handover); err != nil {
@@ -71,17 +71,17 @@ func Run(dir, software string, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	go subprocess.Accept(successors, p.bequeath)
+	go subprocess.Accept(successors, p.serveSuccessor)
 	go p.accept(l)
 	subprocess.Ready(log)
 	for {
 		select {
-		case <-p.news:
-			p.tell()
+		case <-p.statusChanged:
+			p.sendStatus()
 		case <-end:
 			p.ending = true
 		case <-time.After(time.Second):
-			p.tell()
+			p.sendStatus()
 		}
 		if p.idle() {
 			return nil
@@ -109,7 +109,7 @@ func (p *process) serve(c *channel) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		delete(p.clients, c)
-		if p.alone = time.Now(); p.orderer == c {
+		if p.disconnectedAt = time.Now(); p.controller == c {
 			p.resume()
 		}
 	}()
@@ -119,18 +119,18 @@ func (p *process) serve(c *channel) {
 			return // srrd has ended
 		}
 		p.mu.Lock()
-		p.orderer = c
+		p.controller = c
 		p.mu.Unlock()
-		p.obey(&o)
+		p.apply(&o)
 	}
 }
 
 // resume withdraws the suspension that a srrd has ordered before it exited. The caller holds mu.
 func (p *process) resume() {
-	for i := range p.order.Mirrors {
-		if w := &p.order.Mirrors[i]; w.Suspend {
+	for i := range p.desired.Mirrors {
+		if w := &p.desired.Mirrors[i]; w.Suspend {
 			w.Suspend = false
-			p.units[w.Service].take(p.order.Node, p.identity, w)
+			p.units[w.Service].apply(p.desired.Node, p.identity, w)
 		}
 	}
 }
@@ -149,18 +149,18 @@ func (p *process) isSuspended() bool {
 
 func (p *process) changed() {
 	select {
-	case p.news <- struct{}{}:
+	case p.statusChanged <- struct{}{}:
 	default:
 	}
 }
 
-// report says how everything is. The caller holds mu.
-func (p *process) report() *Status {
+// status says how everything is. The caller holds mu.
+func (p *process) status() *Status {
 	n := &Status{Software: p.software, HandsOver: true}
 	if p.listener != nil {
 		n.Binding = p.listener.Binding()
 	}
-	if p.order.Node == "" { // no order yet: a new srrd goes on with what it hears of first
+	if p.desired.Node == "" { // no order yet: a new srrd goes on with what it hears of first
 		n.States = leftInUse()
 		for service, epoch := range p.suspended.epochs() {
 			n.States = append(n.States, State{Service: service, Used: epoch})
@@ -172,17 +172,17 @@ func (p *process) report() *Status {
 	return n
 }
 
-// tell sends the report to each srrd.
-func (p *process) tell() {
+// sendStatus sends the report to each srrd.
+func (p *process) sendStatus() {
 	p.mu.Lock()
-	n := p.report()
+	n := p.status()
 	clients := make([]*channel, 0, len(p.clients))
 	for c := range p.clients {
 		clients = append(clients, c)
 	}
 	p.mu.Unlock()
 	for _, c := range clients {
-		if c.say(n) != nil {
+		if c.send(n) != nil {
 			c.conn.Close()
 		}
 	}
@@ -197,20 +197,20 @@ func (p *process) idle() bool {
 			return false
 		}
 	}
-	return p.ending || len(p.clients) == 0 && time.Since(p.alone) > linger
+	return p.ending || len(p.clients) == 0 && time.Since(p.disconnectedAt) > linger
 }
 
-// obey takes what srrd wants now.
-func (p *process) obey(o *Desired) {
+// apply takes what srrd wants now.
+func (p *process) apply(o *Desired) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if o.Listen != p.order.Listen || o.PKI != p.order.PKI || o.Cluster != p.order.Cluster || o.Node != p.order.Node || o.RouterID != p.order.RouterID {
+	if o.Listen != p.desired.Listen || o.PKI != p.desired.PKI || o.Cluster != p.desired.Cluster || o.Node != p.desired.Node || o.RouterID != p.desired.RouterID {
 		p.open(o)
 	}
-	if p.identity != nil && !bytes.Equal(o.Lists, p.order.Lists) {
+	if p.identity != nil && !bytes.Equal(o.Lists, p.desired.Lists) {
 		go enforce(p.identity, o.Lists) // it may wait for the disk, and leases must not
 	}
-	p.order = *o
+	p.desired = *o
 	p.budget.SetRate(o.ResyncRate)
 	named := map[string]bool{}
 	for i := range o.Mirrors {
@@ -221,7 +221,7 @@ func (p *process) obey(o *Desired) {
 			u = newUnit(p, w.Service)
 			p.units[w.Service] = u
 		}
-		u.take(o.Node, p.identity, w)
+		u.apply(o.Node, p.identity, w)
 	}
 	for name, u := range p.units {
 		if !named[name] && u.idle() {
@@ -246,7 +246,7 @@ func (p *process) open(o *Desired) {
 	if p.unlisten != nil {
 		p.unlisten()
 	}
-	if was := &p.order; p.identity == nil || o.PKI != was.PKI || o.Cluster != was.Cluster || o.Node != was.Node || o.RouterID != was.RouterID {
+	if was := &p.desired; p.identity == nil || o.PKI != was.PKI || o.Cluster != was.Cluster || o.Node != was.Node || o.RouterID != was.RouterID {
 		p.identity = identity.New(identity.StoreOptions{Dir: o.PKI, Cluster: o.Cluster, Node: o.Node, RouterID: o.RouterID, Log: p.log})
 		if err := p.identity.Reload(); err != nil && !errors.Is(err, identity.ErrNoPKI) {
 			p.log.Error("the certificates cannot be used; read again when they change", "err", err)
@@ -260,17 +260,17 @@ func (p *process) open(o *Desired) {
 }
 
 func (p *process) newListener(id Identity) *Listener {
-	l := NewListener(id, p.copyOf, p.log)
-	l.answer = p.answer
+	l := NewListener(id, p.replicaFor, p.log)
+	l.handleRequest = p.handleRequest
 	return l
 }
 
-// copyOf finds the copy of a mirror on this node, for another node.
-func (p *process) copyOf(mirror, node string) (*Replica, error) {
+// replicaFor finds the copy of a mirror on this node, for another node.
+func (p *process) replicaFor(mirror, node string) (*Replica, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, u := range p.units {
-		if c, err := u.copyOf(mirror, node); c != nil || err != nil {
+		if c, err := u.replicaFor(mirror, node); c != nil || err != nil {
 			return c, err
 		}
 	}

@@ -15,7 +15,7 @@ func TestHungUnitIsRemoved(t *testing.T) {
 		hung := &unit{ended: make(chan struct{}), closed: make(chan struct{})}
 		defer close(hung.closed)
 		p := &process{units: map[string]*unit{"disk": hung}}
-		go p.obey(&Desired{})
+		go p.apply(&Desired{})
 		synctest.Wait()
 		if len(p.units) != 0 {
 			t.Error("the order waits for it")
@@ -43,14 +43,14 @@ func TestBothKilled(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	(&process{clients: map[*channel]bool{newChannel(conn): true}}).tell()
+	(&process{clients: map[*channel]bool{newChannel(conn): true}}).sendStatus()
 	var first Status
 	if err := srrd.in.Decode(&first); err != nil {
 		t.Fatal(err)
 	}
 	c := NewClient(ClientOptions{Changed: func() {}})
 	c.Set(Desired{Mirrors: []DesiredMirror{{Service: "disk"}}})
-	if c.hear(&first); c.State("disk").Used != 5 || !c.order.of("disk").Serve {
+	if c.handleStatus(&first); c.State("disk").Used != 5 || !c.desired.of("disk").Serve {
 		t.Errorf("it hears %+v, and does not go on", first)
 	}
 }

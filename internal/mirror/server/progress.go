@@ -24,16 +24,16 @@ type Progress struct {
 	Verify mirror.VerifyState
 }
 
-// recordTime is how long a question waits for the voters. It is less than questionTime.
+// recordTime is how long a question waits for the voters. It is less than requestTimeout.
 const recordTime = 8 * time.Second
 
-// answerAsPrimary makes the change that a node asks for, and reports the progress after it.
-func (p *process) answerAsPrimary(q *PrimaryRequest, from string) reply {
+// handlePrimaryRequest makes the change that a node asks for, and reports the progress after it.
+func (p *process) handlePrimaryRequest(q *PrimaryRequest, from string) reply {
 	var f *Volume
 	p.mu.Lock()
 	if u := p.units[q.Service]; u != nil {
 		u.mu.Lock()
-		f = u.front
+		f = u.volume
 		u.mu.Unlock()
 	}
 	p.mu.Unlock()

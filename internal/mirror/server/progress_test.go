@@ -9,8 +9,8 @@ import (
 	"srr/internal/mirror"
 )
 
-// TestPrimaryQuestion: any node gets the progress, and only one with a replica changes a verification.
-func TestPrimaryQuestion(t *testing.T) {
+// TestPrimaryRequest: any node gets the progress, and only one with a replica changes a verification.
+func TestPrimaryRequest(t *testing.T) {
 	x := newServed(t)
 	x.c.record.Size = size
 	x.want.Data = x.c.record.String()
@@ -30,10 +30,10 @@ func TestPrimaryQuestion(t *testing.T) {
 	x.want.Serve, x.want.Attempt, x.want.Socket = true, 1, filepath.Join(t.TempDir(), "disk.sock")
 	x.until("it runs", func(s *State) bool { return s.Serving != 0 })
 	defer x.stop()
-	if r := p.answerAsPrimary(&PrimaryRequest{Service: "disk"}, "witness"); r.Progress == nil || len(r.Progress.Copies) != len(x.c.record.Copies) {
+	if r := p.handlePrimaryRequest(&PrimaryRequest{Service: "disk"}, "witness"); r.Progress == nil || len(r.Progress.Copies) != len(x.c.record.Copies) {
 		t.Errorf("the progress: %+v", r)
 	}
-	if r := p.answerAsPrimary(&PrimaryRequest{Service: "disk", Verify: 7}, "witness"); !strings.Contains(r.Error, "witness has no replica") {
+	if r := p.handlePrimaryRequest(&PrimaryRequest{Service: "disk", Verify: 7}, "witness"); !strings.Contains(r.Error, "witness has no replica") {
 		t.Errorf("a node without a replica: %+v", r)
 	}
 	if _, err := ask(PrimaryRequest{Service: "disk", Verify: 7, Keep: "n9"}); err == nil || !strings.Contains(err.Error(), "n9 has no up-to-date replica") {

@@ -26,31 +26,31 @@ const fetchTime = 2 * time.Second
 
 // repair rewrites a range of this node's replica from another one. Nobody else writes there meanwhile.
 func (f *Volume) repair(op *mirror.Op) error {
-	data := buffers.take(int(op.Length))
-	defer buffers.give(data)
+	data := buffers.get(int(op.Length))
+	defer buffers.put(data)
 	why := errors.New("no other replica has its current data")
 	for _, node := range op.Sources {
 		if err := f.fetch(node, data, op.Off, false); err != nil {
 			why = fmt.Errorf("fetch it from %s: %w", node, err)
 			continue
 		}
-		if _, why = f.own.do(f.first, &mirror.Op{Kind: mirror.Resync, Off: op.Off, Length: op.Length, Durable: true}, data); why == nil {
+		if _, why = f.local.do(f.first, &mirror.Op{Kind: mirror.Resync, Off: op.Off, Length: op.Length, Durable: true}, data); why == nil {
 			what := "an unreadable range"
 			if op.Mismatch {
 				what = "a range that differed from the other replicas"
 			}
 			f.log.Warn(what+" was rewritten from another replica; check the device",
-				"device", f.own.disk.Path(), "sector", disk.Offset(op.Off)/512, "bytes", op.Length, "from", node)
+				"device", f.local.disk.Path(), "sector", disk.Offset(op.Off)/512, "bytes", op.Length, "from", node)
 			return nil
 		}
 		break
 	}
-	if errors.Is(why, errOutdated) || op.Mismatch {
+	if errors.Is(why, errStaleConnection) || op.Mismatch {
 		return why
 	}
 	for off := op.Off; off < op.Off+op.Length; off += mirror.BlockSize {
-		if _, err := f.own.disk.ReadAt(data[:mirror.BlockSize], off); err != nil && !f.salvage(data[:mirror.BlockSize], off) {
-			err = fmt.Errorf("sector %d of %s (block %d of the disk) is unreadable: %w; %w", disk.Offset(off)/512, f.own.disk.Path(), off/mirror.BlockSize, err, why)
+		if _, err := f.local.disk.ReadAt(data[:mirror.BlockSize], off); err != nil && !f.salvage(data[:mirror.BlockSize], off) {
+			err = fmt.Errorf("sector %d of %s (block %d of the disk) is unreadable: %w; %w", disk.Offset(off)/512, f.local.disk.Path(), off/mirror.BlockSize, err, why)
 			f.log.Error("an unreadable block cannot be repaired", "err", err)
 			return err
 		}
@@ -67,7 +67,7 @@ func (f *Volume) salvage(block []byte, off int64) bool {
 		if !f.beginSalvage(off) {
 			return false
 		}
-		_, err := f.own.do(f.first, &mirror.Op{Kind: mirror.Resync, Off: off, Length: mirror.BlockSize, Durable: true}, block)
+		_, err := f.local.do(f.first, &mirror.Op{Kind: mirror.Resync, Off: off, Length: mirror.BlockSize, Durable: true}, block)
 		// A write that fails may have taken effect all the same.
 		f.with(func(h *mirror.Primary, now time.Duration) {
 			f.salvaging--
@@ -75,7 +75,7 @@ func (f *Volume) salvage(block []byte, off int64) bool {
 		})
 		if err == nil {
 			f.log.Warn("an unreadable block was rewritten from a replica that the failover had outdated; check the device",
-				"device", f.own.disk.Path(), "sector", disk.Offset(off)/512, "from", node)
+				"device", f.local.disk.Path(), "sector", disk.Offset(off)/512, "from", node)
 		}
 		return err == nil
 	}
@@ -87,7 +87,7 @@ func (f *Volume) salvage(block []byte, off int64) bool {
 func (f *Volume) beginSalvage(off int64) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.holder.Donors(off) == nil {
+	if f.primary.Donors(off) == nil {
 		return false
 	}
 	f.salvaging++
@@ -98,7 +98,7 @@ func (f *Volume) beginSalvage(off int64) bool {
 func (f *Volume) donors(off int64) []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.holder.Donors(off)
+	return f.primary.Donors(off)
 }
 
 // fetch reads from the replica of another node.

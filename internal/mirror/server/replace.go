@@ -99,8 +99,8 @@ func (c *Client) awaitAll(ctx context.Context, limit time.Duration, is func(*Des
 	for {
 		c.mu.Lock()
 		service = ""
-		for i := range c.order.Mirrors {
-			w := &c.order.Mirrors[i]
+		for i := range c.desired.Mirrors {
+			w := &c.desired.Mirrors[i]
 			if s := c.states[w.Service]; !is(w, &s) {
 				service = w.Service
 			}
@@ -125,7 +125,7 @@ func (c *Client) awaitAll(ctx context.Context, limit time.Duration, is func(*Des
 func (c *Client) replaceUnused(ctx context.Context, busy *string) error {
 	var sockets []DesiredMirror
 	c.mu.Lock()
-	for _, w := range c.order.Mirrors {
+	for _, w := range c.desired.Mirrors {
 		if w.Socket == "" || c.states[w.Service].Serving == 0 {
 			continue
 		}
@@ -142,7 +142,7 @@ func (c *Client) replaceUnused(ctx context.Context, busy *string) error {
 	}()
 	for i := range sockets {
 		w := &sockets[i]
-		r, err := nbd.Reserve(w.Socket, sayTime)
+		r, err := nbd.Reserve(w.Socket, sendTimeout)
 		if *busy = w.Service; errors.Is(err, nbd.ErrBusy) {
 			return notYet{fmt.Errorf("it cannot hand over the client of %s, and stays until that disconnects", w.Service)}
 		} else if err != nil {

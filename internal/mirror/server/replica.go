@@ -1,145 +1,171 @@
+// Package server carries out the rules of package mirror: it serves this node's copy of a mirror to
+// whoever holds it, and, while this node does, its disk to programs.
 package server
 
 import (
 	"errors"
-	"fmt"
-	"os"
-	"strings"
+	"sync"
 
 	"srr/internal/mirror"
 	"srr/internal/mirror/disk"
 )
 
-// How a unit opens, creates and closes the replica of this node.
+// Replica is this node's copy of a mirror. One connection at a time writes to it.
+type Replica struct {
+	disk *disk.Disk
+	// superseded hears of each newer epoch before its holder gets an answer: who holds the disk on
+	// this node must have ended by then.
+	superseded func(epoch uint64)
+	// stalled also counts the Fronts that have closed while requests of theirs are on the device.
+	stalled   stalls
+	comparing quota
 
-// errUnheard is no fault. After each boot the process runs before the voters have answered, and it cannot
-// tell that from a mirror that was never created; srrd can, and says so.
-var errUnheard = errors.New("the voters have not told of the mirror yet")
-
-// openCopy opens the replica of this node, and says why no service can start from it. One that is stale
-// stays open, for its resync.
-func (u *unit) openCopy(w *DesiredMirror) error {
-	if c := u.copy; c != nil && c.stalled.Load() > 0 {
-		return errHangs(c.disk.Path())
-	}
-	if err := u.openDevice(w); err != nil {
-		return err
-	}
-	u.mu.Lock()
-	node := u.node
-	u.mu.Unlock()
-	r, _ := mirror.Parse(w.Data) // openDevice has read it
-	stale, is := errors.AsType[*mirror.StaleError](r.MayStartFrom(node, u.copy.disk.Head().Generation))
-	var small error
-	if r.Size > u.copy.disk.Head().Size && u.left == 0 { // Programs that already use the disk go on at its old size.
-		small = u.copy.disk.Fits(r.Size)
-	}
-	u.mu.Lock()
-	u.unfit = is || small != nil
-	u.mu.Unlock()
-	if is {
-		return fmt.Errorf("%w. That starts when another node runs the disk; if none can: srrctl mirror accept %s NODE", stale, w.Service)
-	}
-	return small
+	mu      sync.Mutex // guards the following
+	idle    sync.Cond  // running has come to 0
+	gate    *mirror.Gate
+	running int
+	hangUp  func() // ends the connection that is let in
 }
 
-// openDevice opens the copy of this node, or makes it, if the voters say that it is a new one.
-func (u *unit) openDevice(w *DesiredMirror) error {
-	defer u.stalled.watch()()
-	u.opening.Lock()
-	defer u.opening.Unlock()
-	if w.Data == "" {
-		return u.withoutRecord(w)
+// NewReplica serves a disk. Boot is the identity of the host's boot.
+func NewReplica(d *disk.Disk, boot string, superseded func(epoch uint64)) *Replica {
+	c := &Replica{disk: d, superseded: superseded, gate: mirror.NewGate(d.Head(), boot), hangUp: func() {}}
+	c.idle.L = &c.mu
+	return c
+}
+
+var errStaleConnection = errors.New("a newer connection has replaced this one")
+
+// open lets a holder in, after everything of older ones has come to the disk. HangUp is called when
+// another one is let in.
+func (c *Replica) open(h mirror.Hello, hangUp func()) (mirror.Welcome, error) {
+	defer c.stalled.watch()()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err := c.gate.Open(h); err != nil {
+		return mirror.Welcome{}, err
 	}
-	r, err := mirror.Parse(w.Data)
-	if err != nil {
-		return err
+	c.hangUp()
+	c.hangUp = hangUp
+	if h.Epoch > c.disk.Head().Epoch {
+		c.mu.Unlock()
+		c.superseded(h.Epoch)
+		c.mu.Lock()
 	}
-	u.mu.Lock()
-	u.mirror = r.Mirror
-	node := u.node
-	u.mu.Unlock()
-	own := r.Of(node)
-	if c := u.copy; c != nil {
-		u.gone = c.disk.Gone()
-		if !u.gone && own != nil && c.disk.Path() == w.Device && c.disk.Head().ID == own.ID {
-			return nil
-		}
-		u.closeCopy()
+	for c.running > 0 {
+		c.idle.Wait()
 	}
-	if own == nil {
-		return fmt.Errorf("the mirror has no replica on %s yet: srrctl mirror add %s %s", node, w.Service, node)
+	if !c.gate.Admits(h) {
+		return mirror.Welcome{}, errStaleConnection
 	}
-	d, err := disk.Open(w.Device)
-	if own.New && (errors.Is(err, disk.ErrNoReplica) || err == nil && d.Head().ID != own.ID) {
-		if err == nil {
-			d.Close()
-		}
-		if err = create(w, &r, own); err == nil {
-			d, err = disk.Open(w.Device)
-		}
+	if err := c.disk.Flush(); err != nil {
+		c.loseCache()
+		return mirror.Welcome{}, err
 	}
+	if err := c.saveHead(); err != nil {
+		return mirror.Welcome{}, err
+	}
+	if err := c.growTo(h.Size); err != nil {
+		return mirror.Welcome{}, err
+	}
+	return c.gate.Welcome(c.disk.Bitmap()), nil
+}
+
+// close lets the device go, and ends the connection, so that its holder comes to the next copy.
+func (c *Replica) close() error {
+	err := c.disk.Close()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.hangUp()
+	return err
+}
+
+// do carries out an op of a holder that was let in. Only a Compare returns checksums.
+func (c *Replica) do(h mirror.Hello, op *mirror.Op, data []byte) (sums []mirror.Sum, err error) {
+	defer c.stalled.watch()()
+	c.mu.Lock()
+	if !c.gate.Admits(h) {
+		c.mu.Unlock()
+		return nil, errStaleConnection
+	}
+	c.running++
+	c.mu.Unlock()
+	switch {
+	case op.Kind == mirror.Write, op.Kind == mirror.Resync && op.Durable:
+		err = c.disk.WriteAt(data, op.Off, op.Durable)
+	case op.Kind == mirror.Resync:
+		err = c.disk.WriteSparse(data, op.Off)
+	case op.Kind == mirror.Zero:
+		err = c.disk.Zero(op.Off, op.Length, op.Allocate)
+	case op.Kind == mirror.Compare:
+		sums, err = c.compare(h, op)
+	case op.Kind == mirror.Clear:
+		c.disk.Clear(op.Bitmap)
+	case op.Kind == mirror.Flush:
+		err = c.flush()
+	default:
+		err = c.advance(op)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	if err == nil {
-		err = relabel(d, &r, node)
+		c.gate.Completed(h, op)
+	} else {
+		c.gate.Failed(h, op)
 	}
-	if err != nil {
-		return err
+	if c.running--; c.running == 0 {
+		c.idle.Broadcast()
 	}
-	if h := d.Head(); h.Mirror != r.Mirror || h.ID != own.ID {
-		d.Close()
-		return fmt.Errorf("%s has replica %s of mirror %s, not %s of %s: configure the right device. If the disk runs nowhere, srrctl mirror accept %[6]s %[7]s lists the replicas; otherwise srrctl mirror add %[6]s %[7]s",
-			w.Device, h.ID, h.Mirror, own.ID, r.Mirror, w.Service, node)
-	}
-	if err := d.Mended(); err != nil {
-		u.log.Warn("an unreadable sector of the replica's header was rewritten; check the device", "device", w.Device, "err", err)
-	}
-	if d.Exposes() {
-		u.log.Warn("the thin pool of the replica does not zero new chunks, so zeros can turn into old data after a resync; run lvchange --zero y on the pool", "device", w.Device)
-	}
-	c := NewReplica(d, bootID(), u.superseded)
-	if u.gone { // It may have lost its power, and with that what was not flushed.
-		c.forget()
-		u.gone = false
-	}
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	u.copy = c
-	return nil
+	return sums, err
 }
 
-// closeCopy: the disk is gone or was replaced, or another one is configured.
-func (u *unit) closeCopy() {
-	u.mu.Lock()
-	c := u.copy
-	u.copy = nil
-	u.mu.Unlock() // the device may hang, and all mirrors wait for who asks this one
-	if err := c.close(); err != nil {
-		u.log.Warn("cannot close the device of the replica", "err", err)
+func (c *Replica) compare(h mirror.Hello, op *mirror.Op) ([]mirror.Sum, error) {
+	c.comparing.acquire(int(op.Length))
+	defer c.comparing.release(int(op.Length))
+	data := buffers.get(int(op.Length))
+	defer buffers.put(data)
+	if _, err := c.disk.ReadAt(data, op.Off); err != nil {
+		return nil, err
 	}
+	return checksums(h.Key, data)
 }
 
-// create makes a copy where there is none.
-func create(w *DesiredMirror, r *mirror.Record, own *mirror.Replica) error {
-	g, err := disk.Plan(r.Size)
+func (c *Replica) flush() error {
+	err := c.disk.Flush()
 	if err != nil {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.loseCache()
+	}
+	return err
+}
+
+// loseCache follows a flush that has failed. The kernel says so only once, and the holder may never hear it.
+func (c *Replica) loseCache() {
+	c.gate.LoseCache()
+	_ = c.saveHead() // open tries again before it lets anybody in
+}
+
+// advance flushes, and then notes in the header how far the replica has come.
+func (c *Replica) advance(op *mirror.Op) error {
+	if err := c.flush(); err != nil {
 		return err
 	}
-	overwrite := false
-	if own.Overwrite {
-		if overwrite, err = mayOverwrite(w, r, own); err != nil {
+	if op.Bitmap != nil {
+		if err := c.disk.MarkAll(op.Bitmap); err != nil {
 			return err
 		}
 	}
-	h := r.NewHead(own, g)
-	h.Blank = own.Good // the first one, from which the others are zeroed without being read
-	return disk.Create(w.Device, h, overwrite)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.gate.Advance(op)
+	return c.saveHead()
 }
 
-// bootID is that of this boot of the host.
-func bootID() string {
-	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	if err != nil {
-		panic("read the identity of this boot: " + err.Error()) // without it a copy could not know what it forgot
+// saveHead goes by what is on the disk: whoever changed the head may have given up before it was there.
+func (c *Replica) saveHead() error {
+	if c.gate.Head() == c.disk.Head() {
+		return nil
 	}
-	return strings.TrimSpace(string(id))
+	return c.disk.SaveHead(c.gate.Head())
 }

@@ -1,116 +1,115 @@
 package server
 
 import (
+	"context"
 	"errors"
-	"sync"
+	"fmt"
+	"net/netip"
 	"time"
 
-	"srr/internal/mirror"
+	"srr/internal/mirror/disk"
+	"srr/internal/transport"
 )
 
-// request is what a program waits for.
-type request struct {
-	data   []byte
-	sent   sync.WaitGroup // its data are still needed
-	answer chan bool
+// Request asks a node whether it could make a new copy on its device. It changes nothing there. With
+// OfPrimary it is about the running disk instead.
+type Request struct {
+	Service   string
+	Size      int64 // of the mirror
+	Overwrite bool  // what is on the device may be lost
+	Primary   bool  // the node must also be able to serve the disk to programs
+	Inspect   bool  // only the Inspection is wanted
+	Grow      bool  // only the Room of the device is wanted, which may hold the replica
+
+	OfPrimary *PrimaryRequest `json:",omitempty"`
+
+	from string // the node that asks, as its certificate says
 }
 
-// Size implements nbd.Disk.
-func (f *Volume) Size() int64 { return f.geometry.Size }
+// Response is what the mirror process has found on its device.
+type Response struct {
+	Unfit string `json:"unfit,omitempty"` // why the device cannot be used; empty: it can
+	Room  int64  `json:"room,omitempty"`  // bytes of data that fit on it; older versions leave it 0
+	// Format is the latest on-disk format that the process supports; older versions leave it 0.
+	Format int `json:"format,omitempty"`
 
-// errEnded is for programs, which see EIO.
-var errEnded = errors.New("this node is no longer the primary")
+	Inspection *Inspection `json:"inspection,omitempty"` // older versions leave it nil
+	Progress   *Progress   `json:"progress,omitempty"`   // to a PrimaryRequest
+}
 
-// WriteAt implements nbd.Disk.
-func (f *Volume) WriteAt(p []byte, off int64, durable bool) error {
-	var waiting []*request
-	for len(p) > 0 {
-		part := p[:min(len(p), maxData)]
-		waiting = append(waiting, f.ask(part, func(h *mirror.Primary, now time.Duration, id uint64) {
-			h.Write(now, id, off, int64(len(part)), durable)
-		}))
-		p, off = p[len(part):], off+int64(len(part))
+// requestTimeout is how long a node may take to be reached, and to look at its device.
+const requestTimeout = 10 * time.Second
+
+// Send sends the question to the mirror process of a node, which may be the local one.
+func (q Request) Send(ctx context.Context, id Identity, node string, at netip.AddrPort) (Response, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, requestTimeout, fmt.Errorf("no answer within %v", requestTimeout))
+	defer cancel()
+	conn, err := transport.Dial(ctx, at, transport.NodeTLS(id, node), Protocol)
+	if err != nil {
+		return Response{}, err
 	}
-	return wait(waiting)
-}
-
-// Trim implements nbd.Zeroer. It does nothing where a replica would have to write the zeros: mkfs and fstrim
-// would take hours, and fill a thin volume.
-func (f *Volume) Trim(off, length int64, durable bool) error {
-	f.mu.Lock()
-	frees, over := f.own.disk.Frees(), f.over
-	for _, l := range f.links {
-		frees = frees && !l.writesZeros.Load()
+	defer conn.Close()
+	var r reply
+	if err = writeGreeting(conn, greeting{Question: &q}); err == nil {
+		err = readGreeting(conn, &r)
 	}
-	f.mu.Unlock()
-	if !frees && !over {
-		return nil
+	switch {
+	case err != nil && ctx.Err() != nil:
+		return Response{}, context.Cause(ctx)
+	case r.Error != "":
+		return Response{}, errors.New(r.Error)
 	}
-	return f.Zero(off, length, false, durable)
+	return r.Response, err
 }
 
-// Zero implements nbd.Zeroer.
-func (f *Volume) Zero(off, length int64, allocate, durable bool) error {
-	return wait([]*request{f.ask(nil, func(h *mirror.Primary, now time.Duration, id uint64) { h.Zero(now, id, off, length, allocate, durable) })})
-}
-
-// Flush implements nbd.Disk.
-func (f *Volume) Flush() error {
-	return wait([]*request{f.ask(nil, func(h *mirror.Primary, now time.Duration, id uint64) { h.Flush(now, id) })})
-}
-
-func (f *Volume) ask(data []byte, begin func(h *mirror.Primary, now time.Duration, id uint64)) *request {
-	r := &request{data: data, answer: make(chan bool, 1)}
-	if data != nil {
-		f.writing.take(len(data))
+// handleRequest looks at the device of a mirror on this node.
+func (p *process) handleRequest(q *Request) reply {
+	if q.OfPrimary != nil {
+		return p.handlePrimaryRequest(q.OfPrimary, q.from)
 	}
-	f.with(func(h *mirror.Primary, now time.Duration) {
-		f.last++
-		f.requests[f.last] = r
-		begin(h, now, f.last)
-	})
-	return r
+	if q.Inspect {
+		return reply{Response: Response{Inspection: p.inspect(q.Service)}}
+	}
+	p.mu.Lock()
+	u := p.units[q.Service]
+	p.mu.Unlock()
+	if u == nil {
+		return reply{Error: "it does not have the disk configured"}
+	}
+	examine := u.examine
+	if q.Grow {
+		examine = u.room
+	}
+	room, err := examine(q)
+	if err != nil {
+		return reply{Response: Response{Unfit: err.Error()}}
+	}
+	return reply{Response: Response{Room: room}}
 }
 
-// wait returns when nobody needs the data of requests any more.
-func wait(requests []*request) (err error) {
-	for _, r := range requests {
-		if !<-r.answer {
-			err = errEnded
+// examine returns the room on the device, or says why openReplica would not make a new copy.
+func (u *unit) examine(q *Request) (int64, error) {
+	u.opening.Lock()
+	defer u.opening.Unlock()
+	u.mu.Lock()
+	device, use, recorded, node := u.desired.Device, u.desired.Use, u.desired.Data != "", u.node
+	u.mu.Unlock()
+	s := u.state()
+	if s.Device == device && !q.Overwrite {
+		return 0, fmt.Errorf("%s already holds a replica of this disk: an out-of-date replica is resynced automatically, and --overwrite rebuilds it", device)
+	}
+	room, err := s.Examine(device, q.Overwrite)
+	if _, is := errors.AsType[*disk.ReplicaError](err); is {
+		err = fmt.Errorf("%w. To compare it with the others, or continue from it: srrctl mirror accept %s %s", err, q.Service, node)
+		if recorded { // The disk has other replicas, and nothing else gives this node one.
+			err = fmt.Errorf("%w. If nobody needs it, --overwrite erases it", err)
 		}
-		r.sent.Wait()
 	}
-	return err
-}
-
-// ReadAt implements nbd.Disk. What the replica of this node cannot read is repaired from another one.
-func (f *Volume) ReadAt(p []byte, off int64) (int, error) {
-	for done := 0; done < len(p); done += maxData {
-		part, at := p[done:min(len(p), done+maxData)], off+int64(done)
-		err := f.readOwn(part, at)
-		if err != nil && !errors.Is(err, errEnded) {
-			err = f.reread(part, at)
-		}
-		if err != nil {
-			return done, err
-		}
+	if err == nil && q.Primary {
+		err = use.Check()
 	}
-	return len(p), nil
-}
-
-// reread repairs a range and reads it again. If that fails, the service fails over, and the range stays
-// marked, so that the next resync of this replica rewrites it.
-func (f *Volume) reread(p []byte, off int64) error {
-	length := int64(len(p))
-	_ = wait([]*request{f.ask(nil, func(h *mirror.Primary, now time.Duration, id uint64) { h.Repair(now, id, off, length) })})
-	err := f.readOwn(p, off) // which tells whether that has helped
-	if err != nil && !errors.Is(err, errEnded) {
-		f.with(func(h *mirror.Primary, now time.Duration) {
-			if h.Ended() == nil {
-				f.io.Go(func() { _ = f.own.disk.Mark(off, length) }) // the device may be dead
-			}
-			h.ReadFailed(now, err)
-		})
+	if err != nil {
+		return 0, err
 	}
-	return err
+	return room, disk.Fit(device, room, q.Size)
 }

@@ -1,41 +1,56 @@
 package server
 
 import (
+	"log/slog"
+	"net"
 	"os"
-	"syscall"
+	"path/filepath"
+	"strings"
 	"testing"
-
-	"srr/internal/mirror"
 )
 
-func (n *node) allocated() int64 {
-	info, err := os.Stat(n.path)
-	n.c.check(err)
-	return info.Sys().(*syscall.Stat_t).Blocks * 512
-}
-
-// TestTrim: the range reads as zeros and takes no space on any replica, unless one would have to write it.
-func TestTrim(t *testing.T) {
-	c := newCluster(t)
-	f := c.nodes["n1"].hold(1)
-	defer f.Close()
-	for off := int64(0); off < 64*mirror.BlockSize; off += mirror.BlockSize {
-		c.check(f.WriteAt(blockOf('A'), off, false))
+// TestRequest: a node says beforehand what would keep it from making a copy.
+func TestRequest(t *testing.T) {
+	x := newServed(t)
+	x.until("it is open", func(s *State) bool { return s.Device != "" })
+	p := &process{log: slog.New(slog.DiscardHandler), units: map[string]*unit{"open": x.unit}}
+	dir, data := t.TempDir(), make([]byte, size+1<<20)
+	for _, name := range []string{"blank", "used", "missing"} {
+		p.units[name] = &unit{desired: DesiredMirror{Device: filepath.Join(dir, name), Use: Use{Mount: dir}}}
 	}
-	f.mu.Lock()
-	slow := &f.links["n2"].writesZeros
-	f.mu.Unlock()
-	slow.Store(true)
-	c.check(f.Trim(0, size, false))
-	c.expect("the disk", f, mirror.BlockSize, 'A')
-	slow.Store(false)
-	before := c.nodes["n1"].allocated()
-	c.check(f.Trim(mirror.BlockSize, size-mirror.BlockSize, true))
-	for name, n := range c.nodes {
-		c.expect(name, n.disk, 0, 'A')
-		c.expect(name, n.disk, mirror.BlockSize, 0)
-		if now := n.allocated(); now > before-60*mirror.BlockSize {
-			t.Errorf("%s takes %d bytes, and took %d", name, now, before)
+	for i, name := range []string{"blank", "used"} {
+		data[1080] = byte(i)
+		if err := os.WriteFile(filepath.Join(dir, name), data, 0o600); err != nil {
+			t.Fatal(err)
 		}
+	}
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	go func() { _ = p.newListener(x.identity).Serve(t.Context(), l) }()
+	ask := func(q Request) (Response, error) {
+		return q.Send(t.Context(), x.c.nodes["n2"].identity, "n1", l.Addr().(*net.TCPAddr).AddrPort())
+	}
+	for q, want := range map[Request]string{
+		{Service: "blank", Primary: true}:                   "is not empty",
+		{Service: "blank", Size: size}:                      "",
+		{Service: "blank", Size: size + 1, Overwrite: true}: "take a larger device",
+		{Service: "used", Size: size}:                       "--overwrite",
+		{Service: "used", Size: size, Overwrite: true}:      "",
+		{Service: "missing", Size: size, Overwrite: true}:   "no such file",
+		{Service: "open", Size: size}:                       "--overwrite",
+		{Service: "open", Size: size, Overwrite: true}:      "",
+	} {
+		if got, err := ask(q); err != nil || !strings.Contains(got.Unfit, want) || want == "" && (got.Unfit != "" || got.Room != size) {
+			t.Errorf("%+v: %+v, want %q: %v", q, got, want, err)
+		}
+	}
+	own := Request{Service: "blank"}
+	if got, err := own.Send(t.Context(), x.identity, "n1", l.Addr().(*net.TCPAddr).AddrPort()); err != nil || got.Room != size {
+		t.Errorf("a node asks its own process: %+v, %v", got, err)
+	}
+	if _, err := ask(Request{Service: "other"}); err == nil {
+		t.Error("a node that has not looked at a device calls it good")
 	}
 }

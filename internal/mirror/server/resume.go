@@ -13,7 +13,7 @@ const drainTime = 5 * time.Second
 func (u *unit) suspend(f *Volume) {
 	ctx, cancel := context.WithTimeout(context.Background(), drainTime)
 	defer cancel()
-	s, err := u.outlet.suspend(ctx)
+	s, err := u.frontend.suspend(ctx)
 	if err != nil {
 		u.log.Warn("the disk cannot be suspended; it is tried again", "err", err)
 		return
@@ -24,25 +24,25 @@ func (u *unit) suspend(f *Volume) {
 	f.Close()
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.front, u.outlet, u.serving, u.tried, u.left = nil, nil, 0, 0, s.epoch
-	u.awake()
+	u.volume, u.frontend, u.serving, u.tried, u.leftoverEpoch = nil, nil, 0, 0, s.epoch
+	u.wakeUp()
 }
 
 // noteSuspended follows each step. Only the goroutine that begins a use can tell that none is beginning.
 func (u *unit) noteSuspended() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.suspended = u.want.Suspend && u.front == nil
+	u.suspended = u.desired.Suspend && u.volume == nil
 }
 
 // releaseLeftover serves what the previous process has left just long enough to release it in order, so
 // that a stop loses nothing even if that process was killed in it. After an error the caller waits;
 // srrd uses force when the stop times out.
 func (u *unit) releaseLeftover(w DesiredMirror) error {
-	if w.Serve || w.Force || u.left == 0 || u.left != w.Lease.Epoch {
+	if w.Serve || w.Force || u.leftoverEpoch == 0 || u.leftoverEpoch != w.Lease.Epoch {
 		return nil
 	}
-	if err := u.openCopy(&w); err != nil {
+	if err := u.openReplica(&w); err != nil {
 		return err
 	}
 	w.Mount = "" // do not mount it again
@@ -50,6 +50,6 @@ func (u *unit) releaseLeftover(w DesiredMirror) error {
 		u.log.Warn("the disk cannot be synced before it is released", "err", err)
 		return nil
 	}
-	u.leave(u.front)
+	u.leave(u.volume)
 	return nil
 }

@@ -12,18 +12,18 @@ import (
 
 // resyncs reports whether the order asks for a front under that epoch, also without an outlet.
 func (u *unit) resyncs(w *DesiredMirror, epoch uint64) bool {
-	return epoch != 0 && w.Resync == epoch && w.Lease.Epoch == epoch && !w.Suspend && w.Device == u.copy.disk.Path()
+	return epoch != 0 && w.Resync == epoch && w.Lease.Epoch == epoch && !w.Suspend && w.Device == u.replica.disk.Path()
 }
 
 // beginResync starts a resync if one is ordered. After a failure the next one needs a new lease.
 func (u *unit) beginResync(w *DesiredMirror) {
-	if !u.resyncs(w, w.Resync) || !w.Lease.Recorded || w.Resync == u.failedResync || u.left != 0 {
+	if !u.resyncs(w, w.Resync) || !w.Lease.Recorded || w.Resync == u.failedResync || u.leftoverEpoch != 0 {
 		return
 	}
 	r, err := mirror.Parse(w.Data)
 	var f *Volume
 	if err == nil {
-		f, err = u.newFront(w, &r)
+		f, err = u.newVolume(w, &r)
 	}
 	if err != nil {
 		u.failResync(w.Resync, err)
@@ -32,20 +32,20 @@ func (u *unit) beginResync(w *DesiredMirror) {
 	f.open()
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.front = f
+	u.volume = f
 }
 
 // stepResync is step while the front has no outlet.
 func (u *unit) stepResync(f *Volume, w *DesiredMirror, tried uint64) {
 	switch {
 	case u.endResync(f, w):
-		u.awake() // a start may be waiting
+		u.wakeUp() // a start may be waiting
 	case !w.Serve:
 		u.bare.set(w.Mount, u.log)
-		u.complain(w.Check())
+		u.setProblem(w.Check())
 	case tried != w.Attempt && u.resyncs(w, f.epoch()):
 		u.setBusy(true)
-		u.complain(nil)
+		u.setProblem(nil)
 		u.finish(w.Attempt, u.begin(w))
 		u.setBusy(false)
 	}
@@ -55,9 +55,9 @@ func (u *unit) stepResync(f *Volume, w *DesiredMirror, tried uint64) {
 // written is flushed then, as after any stop.
 func (u *unit) keepsResyncing(f *Volume) bool {
 	u.mu.Lock()
-	w := u.want
+	w := u.desired
 	u.mu.Unlock()
-	return !w.Force && u.left == 0 && u.resyncs(&w, f.epoch()) && f.ended() == nil && f.Flush() == nil
+	return !w.Force && u.leftoverEpoch == 0 && u.resyncs(&w, f.epoch()) && f.ended() == nil && f.Flush() == nil
 }
 
 // endResync ends a resync that has failed or is not ordered any more, and reports whether it has. As long
@@ -77,7 +77,7 @@ func (u *unit) endResync(f *Volume, w *DesiredMirror) bool {
 	f.Close()
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.front = nil
+	u.volume = nil
 	return true
 }
 
@@ -94,5 +94,5 @@ func (u *unit) failResync(epoch uint64, err error) {
 
 // Resync orders a resync under the lease with that epoch; 0 ends it.
 func (c *Client) Resync(service string, epoch uint64) {
-	c.want(service, func(w *DesiredMirror) { w.Resync = epoch })
+	c.editMirror(service, func(w *DesiredMirror) { w.Resync = epoch })
 }

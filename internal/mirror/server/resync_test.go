@@ -37,15 +37,15 @@ func (x *served) untilResyncHasEnded() {
 	}
 }
 
-// TestResyncWithoutOutlet: a node that cannot serve the disk passes on what only its replica has, also
+// TestResyncWithoutFrontend: a node that cannot serve the disk passes on what only its replica has, also
 // across a suspension.
-func TestResyncWithoutOutlet(t *testing.T) {
+func TestResyncWithoutFrontend(t *testing.T) {
 	x := resyncing(t)
 	x.want.Socket = x.path // no socket can be made there
 	written := bytes.Repeat([]byte("only n1 "), 512)
 	x.want.Resync = 0
 	x.until("the replica is open", func(s *State) bool { return s.CanResync })
-	own, _ := x.unit.copyOf("m", "n1")
+	own, _ := x.unit.replicaFor("m", "n1")
 	hello := mirror.Hello{Mirror: "m", ID: "n1", Epoch: 4, Number: 1}
 	if _, err := own.open(hello, func() {}); err != nil {
 		t.Fatal(err)
@@ -83,14 +83,14 @@ func TestResyncOutlastsStarts(t *testing.T) {
 	peers := x.want.Peers
 	x.want.Peers = nil // so that it cannot finish yet
 	x.until("it resyncs", func(s *State) bool { return s.Resyncing == 5 })
-	front := x.unit.front
+	volume := x.unit.volume
 	x.want.Socket, x.want.Serve, x.want.Attempt = x.path, true, 1
 	x.until("the start has failed", func(s *State) bool { return s.Tried == 1 && s.Ended != "" && s.Used == 0 })
 	x.stop()
 	x.want.Socket, x.want.Serve, x.want.Attempt = filepath.Join(t.TempDir(), "disk.sock"), true, 2
 	x.until("it can be used", func(s *State) bool { return s.Serving == 5 && s.Used == 5 && !s.Busy })
 	x.stop()
-	if _, err := os.Stat(x.want.Socket); err == nil || x.unit.front != front {
+	if _, err := os.Stat(x.want.Socket); err == nil || x.unit.volume != volume {
 		t.Errorf("the socket stays, or the front was replaced: %v", err)
 	}
 	x.want.Peers = peers

@@ -41,7 +41,7 @@ type node struct {
 	disk     *disk.Disk
 	copy     *Replica
 	stop     func() // may be called again
-	front    *Volume
+	volume   *Volume
 }
 
 const size = 8 << 20
@@ -88,8 +88,8 @@ func (n *node) start() {
 	}
 	n.disk = d
 	n.copy = NewReplica(d, "boot", func(epoch uint64) {
-		if n.front != nil {
-			n.front.superseded(epoch)
+		if n.volume != nil {
+			n.volume.superseded(epoch)
 		}
 	})
 	ctx, cancel := context.WithCancel(context.Background())
@@ -131,7 +131,7 @@ func (n *node) take(epoch uint64) *Volume {
 		peers[name] = o.address
 	}
 	f, err := NewVolume(VolumeOptions{
-		Node: n.name, Own: n.copy, Peers: peers, Identity: n.identity, Log: n.log(), Epoch: epoch, Record: n.c.known(), Recorded: true,
+		Node: n.name, Local: n.copy, Peers: peers, Identity: n.identity, Log: n.log(), Epoch: epoch, Record: n.c.known(), Recorded: true,
 		Until: clock.SinceBoot() + time.Hour, Changed: func() {
 			select {
 			case news <- struct{}{}:
@@ -142,7 +142,7 @@ func (n *node) take(epoch uint64) *Volume {
 	if err != nil {
 		n.c.t.Fatal(err)
 	}
-	n.front = f
+	n.volume = f
 	go func() {
 		for range news {
 			f.with(func(h *mirror.Primary, now time.Duration) {
@@ -214,7 +214,7 @@ func TestFollows(t *testing.T) {
 			c.eventually("the end is clean", func() bool { return c.known().Clean })
 		}
 		f.Close()
-		n.front = nil
+		n.volume = nil
 	}
 	for name, n := range c.nodes {
 		got := disk.Aligned(size)

@@ -29,10 +29,10 @@ func errHangs(device string) error {
 	return fmt.Errorf("%s hangs: requests to it have not returned; repair the device, or reboot this node", device)
 }
 
-// openOwn is open for the primary itself, and also returns the regions that are known to be zeros. It gives up
+// openLocal is open for the primary itself, and also returns the regions that are known to be zeros. It gives up
 // on a hung device: otherwise the start could not be stopped, and this node would keep the lease from one
 // with a healthy replica.
-func (c *Replica) openOwn(h mirror.Hello) (w mirror.Welcome, zeros mirror.DirtyBitmap, err error) {
+func (c *Replica) openLocal(h mirror.Hello) (w mirror.Welcome, zeros mirror.DirtyBitmap, err error) {
 	type result struct {
 		mirror.Welcome
 		zeros mirror.DirtyBitmap

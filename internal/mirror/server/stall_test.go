@@ -9,10 +9,10 @@ import (
 )
 
 // openedCopy waits until the unit has opened its replica.
-func (x *served) openedCopy() (c *Replica) {
+func (x *served) openedReplica() (c *Replica) {
 	x.c.t.Helper()
 	x.want.Socket = filepath.Join(x.c.t.TempDir(), "disk.sock")
-	x.until("the replica is open", func(s *State) bool { c, _ = x.unit.copyOf("m", "n1"); return c != nil && s.Problem == "" })
+	x.until("the replica is open", func(s *State) bool { c, _ = x.unit.replicaFor("m", "n1"); return c != nil && s.Problem == "" })
 	return c
 }
 
@@ -34,7 +34,7 @@ func TestHungStandby(t *testing.T) {
 			t.Parallel()
 			x := newServed(t)
 			func() {
-				defer hang(x.unit, x.openedCopy())()
+				defer hang(x.unit, x.openedReplica())()
 				x.until("it is reported", func(s *State) bool { return s.Hangs && !s.CanResync && strings.Contains(s.Problem, "hangs") })
 			}()
 			x.until("it has recovered", func(s *State) bool { return !s.Hangs && s.Problem == "" })
@@ -48,7 +48,7 @@ func TestTakeoverOnHungDevice(t *testing.T) {
 	x := newServed(t)
 	x.c.record.Clean = false
 	x.want.Data = x.c.record.String()
-	c := x.openedCopy()
+	c := x.openedReplica()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	x.want.Serve, x.want.Attempt = true, 1

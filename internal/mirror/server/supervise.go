@@ -29,11 +29,11 @@ func (c *Client) Process() ProcessState {
 
 // Run keeps the process running until ctx ends. It goes on then, for the next srrd.
 func (c *Client) Run(ctx context.Context) {
-	subprocess.Supervise(ctx, "mirrors", c.o.Log, c.o.Trouble, c.life)
+	subprocess.Supervise(ctx, "mirrors", c.o.Log, c.o.Trouble, c.runOnce)
 }
 
-// life is that of one process, as far as this srrd sees it, and of its successor after an upgrade.
-func (c *Client) life(ctx context.Context) error {
+// runOnce is that of one process, as far as this srrd sees it, and of its successor after an upgrade.
+func (c *Client) runOnce(ctx context.Context) error {
 	for {
 		ch, err := dial(c.o.Path)
 		if err != nil {
@@ -44,37 +44,37 @@ func (c *Client) life(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if replaced, err := c.attend(ctx, ch); !replaced {
+		if replaced, err := c.runSession(ctx, ch); !replaced {
 			return err
 		}
 	}
 }
 
-// attend exchanges orders and news until the process ends. One of another build gets them, too, until it
+// runSession exchanges orders and news until the process ends. One of another build gets them, too, until it
 // is replaced.
-func (c *Client) attend(ctx context.Context, ch *channel) (replaced bool, err error) {
+func (c *Client) runSession(ctx context.Context, ch *channel) (replaced bool, err error) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	connected, end := context.WithCancelCause(ctx)
 	defer end(nil)
 	context.AfterFunc(connected, func() { ch.conn.Close() })
-	heard := make(chan struct{}, 1)
-	running.Go(func() { c.killIfHung(connected, ch, heard) })
+	received := make(chan struct{}, 1)
+	running.Go(func() { c.killIfHung(connected, ch, received) })
 	for first := true; ; first = false {
 		var n Status
 		if err := ch.in.Decode(&n); err != nil {
 			end(fmt.Errorf("the mirror process has ended: %w", err))
 			return false, context.Cause(connected)
 		}
-		c.hear(&n)
+		c.handleStatus(&n)
 		select {
-		case heard <- struct{}{}:
+		case received <- struct{}{}:
 		default:
 		}
 		if !first {
 			continue
 		}
-		running.Go(func() { end(c.sendOrders(connected, ch)) }) // not before it is known what is in use
+		running.Go(func() { end(c.sendDesired(connected, ch)) }) // not before it is known what is in use
 		if n.Software != subprocess.Build(c.o.Software) {
 			done := make(chan bool, 1)
 			go func() {
@@ -86,12 +86,12 @@ func (c *Client) attend(ctx context.Context, ch *channel) (replaced bool, err er
 	}
 }
 
-func (c *Client) sendOrders(ctx context.Context, ch *channel) error {
+func (c *Client) sendDesired(ctx context.Context, ch *channel) error {
 	for {
 		c.mu.Lock()
-		o, changed := c.order, c.changed
+		o, changed := c.desired, c.changed
 		c.mu.Unlock()
-		if err := ch.say(&o); err != nil {
+		if err := ch.send(&o); err != nil {
 			return fmt.Errorf("send an order to the mirror process: %w", err)
 		}
 		select {
@@ -120,7 +120,7 @@ func (s *silence) tick(runnable bool) (hung bool) {
 }
 
 // killIfHung kills a process that sends no news, which ends the connection.
-func (c *Client) killIfHung(ctx context.Context, ch *channel, heard <-chan struct{}) {
+func (c *Client) killIfHung(ctx context.Context, ch *channel, received <-chan struct{}) {
 	peer, err := subprocess.Peer(ch.conn)
 	if err != nil {
 		return // dial has checked it, so the connection is closed
@@ -129,7 +129,7 @@ func (c *Client) killIfHung(ctx context.Context, ch *channel, heard <-chan struc
 		select {
 		case <-ctx.Done():
 			return
-		case <-heard:
+		case <-received:
 			quiet = silence{}
 		case <-time.After(time.Second):
 			if !quiet.tick(runnable(peer.Pid)) {

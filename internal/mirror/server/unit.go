@@ -31,31 +31,31 @@ type unit struct {
 	opening sync.Mutex
 	stalled stalls // while it opens the device
 
-	mu        sync.Mutex // guards the following
-	node      string
-	identity  Identity
-	want      DesiredMirror
-	mirror    string // its identity, as the voters said last
-	record    string // the last Want.Data that was not empty: a new srrd orders before it has heard the voters
-	problem   string // with the copy
-	copy      *Replica
-	unfit     bool // the copy is open, but its generation is too low or its device too small
-	growth    Growth
-	front     *Volume
-	outlet    outlet // nil with a front: it only resyncs
-	serving   uint64
-	busy      bool
-	suspended bool   // as in State
-	left      uint64 // the epoch of a device that a process which was killed has left; 0: there is none
-	why       string // it has ended, or did not begin
-	tried     uint64 // the attempt that this was
+	mu            sync.Mutex // guards the following
+	node          string
+	identity      Identity
+	desired       DesiredMirror
+	mirror        string // its identity, as the voters said last
+	record        string // the last Want.Data that was not empty: a new srrd orders before it has heard the voters
+	problem       string // with the copy
+	replica       *Replica
+	unfit         bool // the copy is open, but its generation is too low or its device too small
+	growth        Growth
+	volume        *Volume
+	frontend      frontend // nil with a front: it only resyncs
+	serving       uint64
+	busy          bool
+	suspended     bool   // as in State
+	leftoverEpoch uint64 // the epoch of a device that a process which was killed has left; 0: there is none
+	endReason     string // it has ended, or did not begin
+	tried         uint64 // the attempt that this was
 }
 
 func newUnit(p *process, service string) *unit {
 	u := &unit{process: p, service: service, log: p.log.With("service", service), wake: make(chan struct{}, 1), ended: make(chan struct{}), closed: make(chan struct{})}
-	u.left = p.suspended.epochs()[service]
+	u.leftoverEpoch = p.suspended.epochs()[service]
 	for epoch := range leftovers(service) {
-		u.left = max(u.left, epoch)
+		u.leftoverEpoch = max(u.leftoverEpoch, epoch)
 	}
 	go u.run()
 	return u
@@ -67,23 +67,23 @@ func (u *unit) close() {
 	<-u.closed
 }
 
-// take hears what srrd wants. What a holder waits for it gets at once.
-func (u *unit) take(node string, id Identity, w *DesiredMirror) {
+// apply hears what srrd wants. What a holder waits for it gets at once.
+func (u *unit) apply(node string, id Identity, w *DesiredMirror) {
 	u.mu.Lock()
-	u.node, u.identity, u.want, u.record = node, id, *w, cmp.Or(w.Data, u.record)
+	u.node, u.identity, u.desired, u.record = node, id, *w, cmp.Or(w.Data, u.record)
 	u.suspended = u.suspended && w.Suspend
-	front := u.front
+	volume := u.volume
 	u.mu.Unlock()
-	if front != nil {
-		front.lease(&w.Lease, w.Data)
-		front.meet(w.Peers)
-		front.configure(w.Settings)
-		front.change(w.Change)
+	if volume != nil {
+		volume.lease(&w.Lease, w.Data)
+		volume.setPeers(w.Peers)
+		volume.configure(w.Settings)
+		volume.change(w.Change)
 	}
-	u.awake()
+	u.wakeUp()
 }
 
-func (u *unit) awake() {
+func (u *unit) wakeUp() {
 	select {
 	case u.wake <- struct{}{}:
 	default:
@@ -96,8 +96,8 @@ func (u *unit) run() {
 		case <-u.wake:
 		case <-time.After(time.Second):
 		case <-u.ended:
-			if u.copy != nil {
-				u.closeCopy()
+			if u.replica != nil {
+				u.closeReplica()
 			}
 			u.bare.set("", u.log)
 			close(u.closed)
@@ -113,49 +113,49 @@ func (u *unit) run() {
 func (u *unit) idle() bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	return u.front == nil && u.left == 0
+	return u.volume == nil && u.leftoverEpoch == 0
 }
 
-// copyOf returns the copy for another node, or why it gets none; neither: this is another mirror. It does
+// replicaFor returns the copy for another node, or why it gets none; neither: this is another mirror. It does
 // not ask the disk, which may hang while all mirrors of the process wait.
-func (u *unit) copyOf(id, node string) (*Replica, error) {
+func (u *unit) replicaFor(id, node string) (*Replica, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	r, _ := mirror.Parse(cmp.Or(u.want.Data, u.record)) // an unreadable record has no replicas
+	r, _ := mirror.Parse(cmp.Or(u.desired.Data, u.record)) // an unreadable record has no replicas
 	switch {
 	case u.mirror != id:
 		return nil, nil
 	case r.Of(node) == nil:
 		return nil, fmt.Errorf("it knows of no replica of this mirror on %s, and serves only nodes that have one", node)
-	case u.copy == nil:
+	case u.replica == nil:
 		return nil, errors.New(cmp.Or(u.problem, "its replica is being opened"))
 	}
-	return u.copy, nil
+	return u.replica, nil
 }
 
 func (u *unit) state() State {
 	u.mu.Lock()
-	s := State{Service: u.service, Serving: u.serving, Used: u.left, Busy: u.busy, Tried: u.tried, Ended: u.why, Problem: u.problem, Suspended: u.suspended}
-	s.Hangs = u.stalled.Load() > 0 || u.copy != nil && u.copy.stalled.Load() > 0
-	if u.copy != nil {
-		s.Device, s.CanResync = u.copy.disk.Path(), !s.Hangs && !u.unfit
+	s := State{Service: u.service, Serving: u.serving, Used: u.leftoverEpoch, Busy: u.busy, Tried: u.tried, Ended: u.endReason, Problem: u.problem, Suspended: u.suspended}
+	s.Hangs = u.stalled.Load() > 0 || u.replica != nil && u.replica.stalled.Load() > 0
+	if u.replica != nil {
+		s.Device, s.CanResync = u.replica.disk.Path(), !s.Hangs && !u.unfit
 	}
 	if u.serving != 0 {
 		s.Growth = u.growth
-		s.Growth.Size = u.front.Size()
+		s.Growth.Size = u.volume.Size()
 	}
-	if s.Hangs && u.front == nil { // step may be what hangs
-		s.Problem = errHangs(u.want.Device).Error()
+	if s.Hangs && u.volume == nil { // step may be what hangs
+		s.Problem = errHangs(u.desired.Device).Error()
 	}
-	front, epoch := u.front, &s.Used
-	if u.outlet == nil {
+	volume, epoch := u.volume, &s.Used
+	if u.frontend == nil {
 		epoch = &s.Resyncing
 	}
 	u.mu.Unlock()
-	if front != nil {
-		*epoch = front.epoch()
-		s.Asked, s.Copies = front.state()
-		s.Verify = front.verifyState()
+	if volume != nil {
+		*epoch = volume.epoch()
+		s.Asked, s.Copies = volume.state()
+		s.Verify = volume.verifyState()
 	}
 	return s
 }
@@ -167,20 +167,20 @@ const openTime = 10 * time.Second
 // step brings this node closer to what srrd wants.
 func (u *unit) step() {
 	u.mu.Lock()
-	w, front, tried := u.want, u.front, u.tried
+	w, volume, tried := u.desired, u.volume, u.tried
 	u.mu.Unlock()
-	if front != nil && u.outlet == nil {
-		u.stepResync(front, &w, tried)
+	if volume != nil && u.frontend == nil {
+		u.stepResync(volume, &w, tried)
 		return
 	}
 	serve := w.Serve && w.Lease.Epoch != 0
-	if front == nil {
+	if volume == nil {
 		err := u.releaseLeftover(w)
 		if err == nil {
-			err = u.tidy(&w)
+			err = u.removeLeftover(&w)
 		}
 		if err == nil {
-			err = u.openCopy(&w)
+			err = u.openReplica(&w)
 		}
 		if err == nil && !w.Serve { // a takeover would be too late to find that out
 			u.bare.set(w.Mount, u.log)
@@ -195,49 +195,49 @@ func (u *unit) step() {
 		case time.Since(u.stuck) >= openTime:
 			u.finish(w.Attempt, err)
 		}
-		if u.complain(err); err != nil {
+		if u.setProblem(err); err != nil {
 			return
 		}
 	}
 	switch {
-	case front == nil && serve && tried != w.Attempt && !w.Suspend:
+	case volume == nil && serve && tried != w.Attempt && !w.Suspend:
 		u.setBusy(true)
 		u.finish(w.Attempt, u.begin(&w))
 		u.setBusy(false)
-	case front != nil && (!w.Serve || w.Lease.Epoch != 0 && front.epoch() != w.Lease.Epoch):
-		u.leave(front)
-	case front != nil && front.ended() != nil:
-		err := front.ended()
-		u.leave(front)
+	case volume != nil && (!w.Serve || w.Lease.Epoch != 0 && volume.epoch() != w.Lease.Epoch):
+		u.leave(volume)
+	case volume != nil && volume.ended() != nil:
+		err := volume.ended()
+		u.leave(volume)
 		u.finish(w.Attempt, err)
-	case front != nil:
-		if err := u.outlet.fault(); err != nil {
+	case volume != nil:
+		if err := u.frontend.fault(); err != nil {
 			u.finish(w.Attempt, err) // at once: the release may wait for programs that only srrd can stop
-			u.leave(front)
+			u.leave(volume)
 			u.finish(w.Attempt, err)
 		} else if w.Suspend {
-			u.suspend(front)
+			u.suspend(volume)
 		} else {
-			u.stepServing(front, &w)
+			u.stepServing(volume, &w)
 		}
 	}
 }
 
 // stepServing is step while programs use the disk, and are to go on.
 func (u *unit) stepServing(f *Volume, w *DesiredMirror) {
-	if d, is := u.outlet.(*device); is {
+	if d, is := u.frontend.(*device); is {
 		d.tune(w.Settings)
 	}
 	u.stepGrowth(f, w)
 }
 
-// tidy removes the device of a process that was killed, unless it is still to be served under the same lease.
-func (u *unit) tidy(w *DesiredMirror) error {
+// removeLeftover removes the device of a process that was killed, unless it is still to be served under the same lease.
+func (u *unit) removeLeftover(w *DesiredMirror) error {
 	keep := w.Lease.Epoch
 	switch {
-	case u.left == 0 || w.Serve && keep == 0: // nobody knows yet whether it does
+	case u.leftoverEpoch == 0 || w.Serve && keep == 0: // nobody knows yet whether it does
 		return nil
-	case w.Serve && keep == u.left && u.tried != w.Attempt:
+	case w.Serve && keep == u.leftoverEpoch && u.tried != w.Attempt:
 		return nil
 	}
 	u.process.suspended.drop(u.service)
@@ -246,7 +246,7 @@ func (u *unit) tidy(w *DesiredMirror) error {
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.left = 0
+	u.leftoverEpoch = 0
 	return nil
 }
 
@@ -260,12 +260,12 @@ func (u *unit) setBusy(busy bool) {
 func (u *unit) finish(attempt uint64, err error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if u.tried, u.why = attempt, ""; err != nil {
-		u.why = err.Error()
+	if u.tried, u.endReason = attempt, ""; err != nil {
+		u.endReason = err.Error()
 	}
 }
 
-func (u *unit) complain(err error) {
+func (u *unit) setProblem(err error) {
 	text := ""
 	if err != nil {
 		text = err.Error()
@@ -274,7 +274,7 @@ func (u *unit) complain(err error) {
 	changed := u.problem != text
 	u.problem = text
 	u.mu.Unlock()
-	if changed && err != nil && !errors.Is(err, errUnheard) {
+	if changed && err != nil && !errors.Is(err, errNoRecordYet) {
 		u.log.Warn("the replica of this node cannot be used; it is tried again", "err", err)
 	}
 }
@@ -282,19 +282,19 @@ func (u *unit) complain(err error) {
 // superseded: another node takes the disk. Nothing here may use it then.
 func (u *unit) superseded(epoch uint64) {
 	u.mu.Lock()
-	front := u.front
+	volume := u.volume
 	u.mu.Unlock()
-	if front != nil && front.epoch() < epoch {
-		front.superseded(epoch)
-		u.awake()
+	if volume != nil && volume.epoch() < epoch {
+		volume.superseded(epoch)
+		u.wakeUp()
 	}
 }
 
-// newFront makes this node the primary.
-func (u *unit) newFront(w *DesiredMirror, r *mirror.Record) (*Volume, error) {
+// newVolume makes this node the primary.
+func (u *unit) newVolume(w *DesiredMirror, r *mirror.Record) (*Volume, error) {
 	u.mu.Lock()
 	o := VolumeOptions{
-		Node: u.node, Own: u.copy, Peers: w.Peers, Identity: u.identity, Log: u.log, Epoch: w.Lease.Epoch, Record: *r,
+		Node: u.node, Local: u.replica, Peers: w.Peers, Identity: u.identity, Log: u.log, Epoch: w.Lease.Epoch, Record: *r,
 		Recorded: w.Lease.Recorded, Until: w.Lease.Until, Settings: w.Settings, Budget: &u.process.budget, Changed: u.process.changed,
 	}
 	u.mu.Unlock()
@@ -307,15 +307,15 @@ func (u *unit) begin(w *DesiredMirror) error {
 	if err != nil {
 		return err
 	}
-	f := u.front // of a resync
+	f := u.volume // of a resync
 	if f == nil {
-		if f, err = u.newFront(w, &r); err != nil {
+		if f, err = u.newVolume(w, &r); err != nil {
 			return err
 		}
 	}
-	out := newOutlet(w, f, &u.process.suspended, u.log)
+	out := newFrontend(w, f, &u.process.suspended, u.log)
 	u.mu.Lock()
-	u.front, u.outlet = f, out
+	u.volume, u.frontend = f, out
 	u.mu.Unlock()
 	u.process.changed()
 	if err = f.ready(); err == nil {
@@ -331,7 +331,7 @@ func (u *unit) begin(w *DesiredMirror) error {
 	f.open()
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.serving, u.left, u.growth.Problem = w.Lease.Epoch, 0, ""
+	u.serving, u.leftoverEpoch, u.growth.Problem = w.Lease.Epoch, 0, ""
 	return nil
 }
 
@@ -339,22 +339,22 @@ func (u *unit) begin(w *DesiredMirror) error {
 func (u *unit) leave(f *Volume) {
 	u.mu.Lock()
 	u.serving = 0
-	out, fault := u.outlet, u.why
+	out, fault := u.frontend, u.endReason
 	u.mu.Unlock()
 	u.process.changed()
 	for {
 		u.mu.Lock()
-		force := u.want.Force || f.ended() != nil
+		force := u.desired.Force || f.ended() != nil
 		u.mu.Unlock()
 		err := out.close(force)
 		if err == nil {
 			break
 		}
 		u.mu.Lock()
-		u.why = strings.TrimPrefix(fault+"; "+err.Error(), "; ")
+		u.endReason = strings.TrimPrefix(fault+"; "+err.Error(), "; ")
 		u.mu.Unlock()
 		u.process.changed()
-		time.Sleep(again)
+		time.Sleep(retryDelay)
 	}
 	if !u.keepsResyncing(f) {
 		f.leave()
@@ -363,5 +363,5 @@ func (u *unit) leave(f *Volume) {
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.front, u.outlet, u.why = f, nil, ""
+	u.volume, u.frontend, u.endReason = f, nil, ""
 }

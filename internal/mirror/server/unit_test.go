@@ -27,7 +27,7 @@ func newServed(t *testing.T) *served {
 	c := newCluster(t)
 	n := c.nodes["n1"]
 	n.stop()
-	u := newUnit(&process{log: n.log(), news: make(chan struct{}, 1)}, "disk")
+	u := newUnit(&process{log: n.log(), statusChanged: make(chan struct{}, 1)}, "disk")
 	t.Cleanup(u.close)
 	return &served{n, u, DesiredMirror{Service: "disk", Device: n.path, State: t.TempDir(), Data: c.record.String(), Lease: Lease{Epoch: 5, Until: clock.SinceBoot() + time.Hour, Recorded: true}}}
 }
@@ -36,7 +36,7 @@ func newServed(t *testing.T) *served {
 func (x *served) until(what string, is func(*State) bool) {
 	x.c.t.Helper()
 	x.c.eventually(what, func() bool {
-		x.unit.take(x.name, x.identity, &x.want)
+		x.unit.apply(x.name, x.identity, &x.want)
 		s := x.unit.state()
 		reached := is(&s)
 		if !reached && s.Asked != "" {
@@ -127,20 +127,20 @@ func TestLeftoverIsGivenUp(t *testing.T) {
 		x := newServed(t)
 		spoil(x)
 		x.want.Data, x.want.Serve, x.want.Attempt = x.c.record.String(), true, 1
-		u := &unit{process: x.unit.process, service: t.Name(), log: x.log(), node: x.name, want: x.want, left: 5}
+		u := &unit{process: x.unit.process, service: t.Name(), log: x.log(), node: x.name, desired: x.want, leftoverEpoch: 5}
 		if u.step(); u.state().Used == 0 {
 			t.Errorf("%s: it is forgotten, and not removed", name)
 		}
 		u.step()
-		u.closeCopy()
+		u.closeReplica()
 		if s := u.state(); s.Used != 0 || s.Ended == "" {
 			t.Errorf("%s: %+v", name, s)
 		}
 	}
 }
 
-// TestHolderHearsWhy: who has the disk tells what is wrong with the device of another node.
-func TestHolderHearsWhy(t *testing.T) {
+// TestPrimaryReportsFault: who has the disk tells what is wrong with the device of another node.
+func TestPrimaryReportsFault(t *testing.T) {
 	x := newServed(t)
 	x.c.record.Size = 2 * size
 	*x.c.record.Of("n1") = mirror.Replica{Node: "n1", ID: "new", New: true}
@@ -154,7 +154,7 @@ func TestHolderHearsWhy(t *testing.T) {
 	defer func() { x.address = at }()
 	x.address = l.Addr().(*net.TCPAddr).AddrPort()
 	p := &process{units: map[string]*unit{"disk": x.unit}}
-	go func() { _ = NewListener(x.identity, p.copyOf, slog.New(slog.DiscardHandler)).Serve(t.Context(), l) }()
+	go func() { _ = NewListener(x.identity, p.replicaFor, slog.New(slog.DiscardHandler)).Serve(t.Context(), l) }()
 	f := x.c.nodes["n2"].hold(1)
 	defer f.Close()
 	x.c.eventually("the holder says why", func() bool {
@@ -174,8 +174,8 @@ func TestLatePeer(t *testing.T) {
 	x.want.Peers = map[string]netip.AddrPort{"n2": x.c.nodes["n2"].address}
 	x.until("n2 is good", func(s *State) bool { return s.Copies[1].Good })
 	x.want.Peers = nil
-	x.unit.take(x.name, x.identity, &x.want)
-	if err := newLink(x.unit.front, "n2").talk(t.Context()); !errors.Is(err, errNoVoter) {
+	x.unit.apply(x.name, x.identity, &x.want)
+	if err := newLink(x.unit.volume, "n2").runConnection(t.Context()); !errors.Is(err, errNoVoter) {
 		t.Errorf("to a node that the file names no more: %v", err)
 	}
 }
@@ -186,7 +186,7 @@ func TestCopyDoesNotOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := mirror.Record{Mirror: "m", Copies: []mirror.Replica{{Node: "n1", Good: true}}}
 		w := DesiredMirror{Device: filepath.Join(t.TempDir(), "gone"), Data: r.String(), Lease: Lease{Epoch: 5}, Serve: true, Attempt: 1}
-		u := &unit{process: &process{}, service: t.Name(), log: slog.New(slog.DiscardHandler), node: "n1", want: w, left: 5}
+		u := &unit{process: &process{}, service: t.Name(), log: slog.New(slog.DiscardHandler), node: "n1", desired: w, leftoverEpoch: 5}
 		for _, over := range []bool{false, true} {
 			u.step()
 			u.step()
@@ -202,7 +202,7 @@ func TestCopyDoesNotOpen(t *testing.T) {
 func TestCreateAnew(t *testing.T) {
 	x := newServed(t)
 	opened := func(id string) {
-		x.until("it is open", func(*State) bool { c, _ := x.unit.copyOf(id, "n1"); return c != nil && c.disk.Head().Mirror == id })
+		x.until("it is open", func(*State) bool { c, _ := x.unit.replicaFor(id, "n1"); return c != nil && c.disk.Head().Mirror == id })
 	}
 	opened("m")
 	s := x.unit.state()
@@ -230,7 +230,7 @@ func TestStandbyCannotMount(t *testing.T) {
 		t.Fatal(err)
 	}
 	x.until("it is told of", func(s *State) bool { return strings.Contains(s.Problem, "index.html") })
-	if c, err := x.unit.copyOf("m", "n1"); c == nil {
+	if c, err := x.unit.replicaFor("m", "n1"); c == nil {
 		t.Errorf("the holder cannot write to the copy: %v", err)
 	}
 	x.want.Mount = filepath.Join(x.want.Mount, "missing")
@@ -280,13 +280,13 @@ func TestDeviceReturns(t *testing.T) {
 	h, hungUp := mirror.Hello{Mirror: "m", ID: "n1", Epoch: 7}, make(chan struct{}, 2)
 	forgot := func() bool {
 		x.until("it is open", func(s *State) bool { return s.Device != "" && s.Problem == "" })
-		c, _ := x.unit.copyOf("m", "n1")
+		c, _ := x.unit.replicaFor("m", "n1")
 		h.Number++
 		w, err := c.open(h, func() { hungUp <- struct{}{} })
 		if err != nil {
 			t.Fatal(err)
 		}
-		return w.Forgot
+		return w.CacheLost
 	}
 	if forgot() {
 		t.Error("it has forgotten something before it was gone")

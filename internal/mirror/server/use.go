@@ -53,7 +53,7 @@ func usableSocket(path string) error {
 	if longest := len(unix.RawSockaddrUnix{}.Path) - 1; len(path) > longest {
 		return fmt.Errorf("the socket %s has a path of %d bytes, and the limit is %d: name a shorter one", path, len(path), longest)
 	}
-	if err := vacant(path); err != nil {
+	if err := checkSocketPath(path); err != nil {
 		return err
 	}
 	return writable(filepath.Dir(path), path)

@@ -35,7 +35,7 @@ func TestStandbyIsNoCandidate(t *testing.T) {
 	} {
 		x.want.Use = c.use
 		x.until(c.want, func(s *State) bool { return strings.Contains(s.Problem, c.want) })
-		if replica, err := x.unit.copyOf("m", "n1"); replica == nil {
+		if replica, err := x.unit.replicaFor("m", "n1"); replica == nil {
 			t.Errorf("%+v: the primary cannot write to the replica: %v", c.use, err)
 		}
 	}

@@ -22,19 +22,19 @@ const (
 	maxGreeting = 2 << 20
 	// maxData is the most that an op writes.
 	maxData = mirror.MaxPiece
-	// maxComplaint is how much of an error is sent.
-	maxComplaint = 200
+	// maxErrorText is how much of an error is sent.
+	maxErrorText = 200
 
 	// recordSize is that of TLS. A buffer above it that is no larger is passed by for large writes.
 	recordSize = 16 << 10
 
 	opLength     = 24
-	answerLength = 10
+	resultLength = 10
 
 	// Flags of an op, and of the length of an answer. Only Extended versions know them.
 	opAllocate = 1
 	opPacked   = 2
-	answerSums = 1 << 15
+	resultSums = 1 << 15
 )
 
 // greeting begins a connection. A version that knows no questions takes one for the hello of a mirror
@@ -87,7 +87,7 @@ func readGreeting(r io.Reader, v any) error {
 	return json.Unmarshal(text, v)
 }
 
-func encodeMarks(m mirror.DirtyBitmap) []byte {
+func encodeBitmap(m mirror.DirtyBitmap) []byte {
 	b := make([]byte, 0, len(m)*8)
 	for _, w := range m {
 		b = binary.LittleEndian.AppendUint64(b, w)
@@ -95,7 +95,7 @@ func encodeMarks(m mirror.DirtyBitmap) []byte {
 	return b
 }
 
-func decodeMarks(b []byte, regions int) (mirror.DirtyBitmap, error) {
+func decodeBitmap(b []byte, regions int) (mirror.DirtyBitmap, error) {
 	m := mirror.NewDirtyBitmap(regions)
 	if len(b) != len(m)*8 {
 		return nil, fmt.Errorf("marks of %d bytes for %d regions", len(b), regions)
@@ -177,56 +177,56 @@ func readOp(r io.Reader, g mirror.Geometry) (op mirror.Op, data []byte, err erro
 	if err != nil || length == 0 {
 		return op, nil, err
 	}
-	if data = buffers.take(length); packed {
+	if data = buffers.get(length); packed {
 		return op, data, readPacked(r, data)
 	}
 	if _, err = io.ReadFull(r, data); err != nil || op.Length > 0 {
 		return op, data, err
 	}
-	defer buffers.give(data)
-	op.Marks, err = decodeMarks(data, g.Regions())
+	defer buffers.put(data)
+	op.Bitmap, err = decodeBitmap(data, g.Regions())
 	return op, nil, err
 }
 
-// answer is the result of an op.
-type answer struct {
+// opResult is the result of an op.
+type opResult struct {
 	number uint64
 	failed error
 	sums   []mirror.Sum
 }
 
-// appendAnswer writes the number of an op, and then what went wrong with it, or its checksums.
-func appendAnswer(b []byte, a answer) []byte {
+// appendResult writes the number of an op, and then what went wrong with it, or its checksums.
+func appendResult(b []byte, a opResult) []byte {
 	b = binary.BigEndian.AppendUint64(b, a.number)
 	switch {
 	case a.failed != nil:
 		text := a.failed.Error()
-		text = text[:min(len(text), maxComplaint)]
+		text = text[:min(len(text), maxErrorText)]
 		return append(binary.BigEndian.AppendUint16(b, uint16(len(text))), text...)
 	case a.sums == nil:
 		return binary.BigEndian.AppendUint16(b, 0)
 	}
-	b = binary.BigEndian.AppendUint16(b, answerSums|uint16(len(a.sums)))
+	b = binary.BigEndian.AppendUint16(b, resultSums|uint16(len(a.sums)))
 	for i := range a.sums {
 		b = append(b, a.sums[i][:]...)
 	}
 	return b
 }
 
-func readAnswer(r io.Reader) (a answer, err error) {
-	var b [answerLength]byte
+func readResult(r io.Reader) (a opResult, err error) {
+	var b [resultLength]byte
 	if _, err := io.ReadFull(r, b[:]); err != nil {
 		return a, err
 	}
 	a.number = binary.BigEndian.Uint64(b[:])
 	switch length := int(binary.BigEndian.Uint16(b[8:])); {
 	case length == 0:
-	case length <= maxComplaint:
+	case length <= maxErrorText:
 		text := make([]byte, length)
 		_, err = io.ReadFull(r, text)
 		a.failed = errors.New(string(text))
-	case length > answerSums && length-answerSums <= maxData/mirror.BlockSize:
-		a.sums = make([]mirror.Sum, length-answerSums)
+	case length > resultSums && length-resultSums <= maxData/mirror.BlockSize:
+		a.sums = make([]mirror.Sum, length-resultSums)
 		for i := 0; i < len(a.sums) && err == nil; i++ {
 			_, err = io.ReadFull(r, a.sums[i][:])
 		}

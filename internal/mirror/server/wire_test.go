@@ -32,9 +32,9 @@ func randomOp(r *rand.Rand) (op mirror.Op, data []byte) {
 	case mirror.Zero:
 		op.Allocate, op.Length = r.IntN(2) == 0, op.Length<<r.IntN(11)
 	case mirror.Checkpoint, mirror.Clear:
-		op.Marks = mirror.NewDirtyBitmap(wireGeometry.Regions())
-		op.Marks.Set(r.IntN(wireGeometry.Regions()))
-		data = encodeMarks(op.Marks)
+		op.Bitmap = mirror.NewDirtyBitmap(wireGeometry.Regions())
+		op.Bitmap.Set(r.IntN(wireGeometry.Regions()))
+		data = encodeBitmap(op.Bitmap)
 	case mirror.ResyncDone, mirror.Advance:
 		op.Generation, op.Format = r.Uint64N(mirror.MaxGeneration), r.IntN(2)*mirror.LatestFormat
 	}
@@ -56,7 +56,7 @@ func TestOpRoundTrip(t *testing.T) {
 		op, data := randomOp(random)
 		extended := random.IntN(4) > 0
 		wire := encodeOp(&op, data, extended)
-		if op.Marks != nil {
+		if op.Bitmap != nil {
 			data = nil
 		} else if _, rest := findZeros(data); extended && len(wire) > opLength+len(zeroBlocks{})+rest || !extended && len(wire) != opLength+len(data) {
 			t.Fatalf("%+v, extended %v: %d bytes are sent, and %d are not zero", op, extended, len(wire), rest)
@@ -67,7 +67,7 @@ func TestOpRoundTrip(t *testing.T) {
 			t.Fatalf("%+v instead of %+v, or other data: %v", got, op, err)
 		}
 		copy(gotData, bytes.Repeat([]byte{0xff}, len(gotData)))
-		buffers.give(gotData)
+		buffers.put(gotData)
 		if _, _, err := readOp(bytes.NewReader(wire[:random.IntN(len(wire))]), wireGeometry); err == nil {
 			t.Fatalf("a part of %+v is accepted", op)
 		}
@@ -89,10 +89,10 @@ func TestDamagedOps(t *testing.T) {
 			case err != nil:
 			case op.Off < 0, op.Length < 0, op.Off+op.Length > wireGeometry.Size, (op.Off|op.Length)%mirror.BlockSize != 0,
 				carries && int64(len(data)) != op.Length, op.Kind != mirror.Zero && op.Length > maxData, op.Kind == mirror.Repair,
-				op.Marks != nil && len(op.Marks) != wireGeometry.Regions()/64:
+				op.Bitmap != nil && len(op.Bitmap) != wireGeometry.Regions()/64:
 				t.Fatalf("%x is accepted as %+v with %d bytes", wire[:opLength], op, len(data))
 			}
-			buffers.give(data)
+			buffers.put(data)
 		}
 	}
 }
@@ -100,24 +100,24 @@ func TestDamagedOps(t *testing.T) {
 func TestAnswerRoundTrip(t *testing.T) {
 	most := make([]mirror.Sum, maxData/mirror.BlockSize)
 	most[len(most)-1][15] = 1
-	long := strings.Repeat("x", maxComplaint)
-	for _, c := range [][2]answer{
+	long := strings.Repeat("x", maxErrorText)
+	for _, c := range [][2]opResult{
 		{{number: 1}, {number: 1}},
 		{{number: 2, sums: most}, {number: 2, sums: most}},
 		{{number: 3, failed: errors.New(long + "y"), sums: most}, {number: 3, failed: errors.New(long)}},
 	} {
-		wire := appendAnswer(nil, c[0])
-		if got, err := readAnswer(bytes.NewReader(wire)); err != nil || !reflect.DeepEqual(got, c[1]) {
+		wire := appendResult(nil, c[0])
+		if got, err := readResult(bytes.NewReader(wire)); err != nil || !reflect.DeepEqual(got, c[1]) {
 			t.Errorf("answer %d comes back as another one: %v", c[0].number, err)
 		}
-		if _, err := readAnswer(bytes.NewReader(wire[:len(wire)-1])); err == nil {
+		if _, err := readResult(bytes.NewReader(wire[:len(wire)-1])); err == nil {
 			t.Errorf("a part of answer %d is accepted", c[0].number)
 		}
 	}
-	for _, length := range []int{maxComplaint + 1, answerSums, answerSums + len(most) + 1, 1<<16 - 1} {
+	for _, length := range []int{maxErrorText + 1, resultSums, resultSums + len(most) + 1, 1<<16 - 1} {
 		wire := make([]byte, 1<<20)
 		wire[8], wire[9] = byte(length>>8), byte(length)
-		if _, err := readAnswer(bytes.NewReader(wire)); err == nil {
+		if _, err := readResult(bytes.NewReader(wire)); err == nil {
 			t.Errorf("an answer of length %d is accepted", length)
 		}
 	}

@@ -42,7 +42,7 @@ func New(conn net.Conn, size int64) *Client {
 
 func start(conn net.Conn, r *bufio.Reader, size int64) *Client {
 	c := &Client{conn: conn, r: r, size: size, waiting: map[uint64]*call{}, ended: make(chan struct{})}
-	go c.listen()
+	go c.readReplies()
 	return c
 }
 
@@ -110,7 +110,7 @@ func (c *Client) Size() int64 { return c.size }
 
 // ReadAt implements io.ReaderAt. An error of the server is a syscall.Errno.
 func (c *Client) ReadAt(p []byte, off int64) (int, error) {
-	if err := c.ask(0, 0, off, uint32(len(p)), nil, p); err != nil {
+	if err := c.roundTrip(0, 0, off, uint32(len(p)), nil, p); err != nil {
 		return 0, err
 	}
 	return len(p), nil
@@ -118,17 +118,17 @@ func (c *Client) ReadAt(p []byte, off int64) (int, error) {
 
 // WriteAt writes all of p.
 func (c *Client) WriteAt(p []byte, off int64, fua bool) error {
-	return c.ask(flag(fua, 1), 1, off, uint32(len(p)), p, nil)
+	return c.roundTrip(flag(fua, 1), 1, off, uint32(len(p)), p, nil)
 }
 
 // Trim sends TRIM.
 func (c *Client) Trim(off, length int64, fua bool) error {
-	return c.ask(flag(fua, 1), 4, off, uint32(length), nil, nil)
+	return c.roundTrip(flag(fua, 1), 4, off, uint32(length), nil, nil)
 }
 
 // Zero sends WRITE_ZEROES; allocate is NO_HOLE.
 func (c *Client) Zero(off, length int64, allocate, fua bool) error {
-	return c.ask(flag(fua, 1)|flag(allocate, 2), 6, off, uint32(length), nil, nil)
+	return c.roundTrip(flag(fua, 1)|flag(allocate, 2), 6, off, uint32(length), nil, nil)
 }
 
 func flag(set bool, bit uint16) uint16 {
@@ -139,7 +139,7 @@ func flag(set bool, bit uint16) uint16 {
 }
 
 // Flush makes durable what was written before.
-func (c *Client) Flush() error { return c.ask(0, 3, 0, 0, nil, nil) }
+func (c *Client) Flush() error { return c.roundTrip(0, 3, 0, 0, nil, nil) }
 
 // Close takes leave, and waits until the server has answered what still runs.
 func (c *Client) Close() error {
@@ -162,8 +162,8 @@ func encode(flags, command uint16, cookie uint64, off int64, length uint32) []by
 	return binary.BigEndian.AppendUint32(b, length)
 }
 
-// ask sends a request and waits for its reply.
-func (c *Client) ask(flags, command uint16, off int64, length uint32, send, receive []byte) error {
+// roundTrip sends a request and waits for its reply.
+func (c *Client) roundTrip(flags, command uint16, off int64, length uint32, send, receive []byte) error {
 	call := &call{data: receive, done: make(chan error, 1)}
 	c.mu.Lock()
 	if c.lost != nil {
@@ -185,11 +185,11 @@ func (c *Client) ask(flags, command uint16, off int64, length uint32, send, rece
 	return <-call.done
 }
 
-// listen brings replies to who waits for them.
-func (c *Client) listen() {
+// readReplies brings replies to who waits for them.
+func (c *Client) readReplies() {
 	var err error
 	for err == nil {
-		err = c.hear()
+		err = c.readReply()
 	}
 	c.conn.Close()
 	c.mu.Lock()
@@ -201,7 +201,7 @@ func (c *Client) listen() {
 	close(c.ended)
 }
 
-func (c *Client) hear() error {
+func (c *Client) readReply() error {
 	var b [16]byte
 	if _, err := io.ReadFull(c.r, b[:]); err != nil {
 		return err

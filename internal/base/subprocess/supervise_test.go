@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// TestKeep: the next one follows at once; who ends again and again costs little, is told of
+// TestSupervise: the next one follows at once; who ends again and again costs little, is told of
 // once, and is back soon all the same.
-func TestKeep(t *testing.T) {
+func TestSupervise(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log strings.Builder
 		ctx, cancel := context.WithCancel(t.Context())

@@ -18,7 +18,7 @@ import (
 
 // Volume is the disk that programs use on the node that holds the mirror. It is a disk of package nbd.
 type Volume struct {
-	own      *Replica
+	local    *Replica
 	node     string
 	identity Identity
 	log      *slog.Logger
@@ -35,14 +35,14 @@ type Volume struct {
 	reading, writing quota
 
 	mu       sync.Mutex // guards the following
-	holder   *mirror.Primary
+	primary  *mirror.Primary
 	peers    map[string]netip.AddrPort
 	links    map[string]*link
 	first    mirror.Hello // with which this holder came to its own copy
 	number   uint64       // of the last connection
-	requests map[uint64]*request
+	requests map[uint64]*ioRequest
 	last     uint64
-	told     string // what was asked of the voters when changed was called last
+	notified string // what was asked of the voters when changed was called last
 	over     bool
 	opened   bool      // programs can use the disk
 	good     []string  // nodes with good copies, as they were logged last
@@ -58,7 +58,7 @@ type Volume struct {
 // VolumeOptions are with what a Front begins.
 type VolumeOptions struct {
 	Node     string
-	Own      *Replica
+	Local    *Replica
 	Peers    map[string]netip.AddrPort // where other nodes serve their copies
 	Identity Identity
 	Log      *slog.Logger
@@ -75,32 +75,32 @@ type VolumeOptions struct {
 // NewVolume takes the disk for this node. It returns when nothing of an older holder is on its way to the
 // copy of this node any more.
 func NewVolume(o VolumeOptions) (*Volume, error) {
-	head := o.Own.disk.Head()
+	head := o.Local.disk.Head()
 	if err := o.Record.MayStartFrom(o.Node, head.Generation); err != nil {
 		return nil, err
 	}
 	now := clock.SinceBoot()
 	f := &Volume{
-		own: o.Own, node: o.Node, identity: o.Identity, log: o.Log, changed: o.Changed,
+		local: o.Local, node: o.Node, identity: o.Identity, log: o.Log, changed: o.Changed,
 		number: uint64(now), // a later process begins with a higher one
-		links:  map[string]*link{}, peers: o.Peers, requests: map[uint64]*request{}, failed: make(chan struct{}),
+		links:  map[string]*link{}, peers: o.Peers, requests: map[uint64]*ioRequest{}, failed: make(chan struct{}),
 	}
 	f.acted.L = &f.mu
 	f.first = mirror.Hello{Mirror: head.Mirror, ID: head.ID, Epoch: o.Epoch, Number: f.number, Size: head.Size}
-	if o.Recorded && o.Own.disk.Fits(o.Record.Size) == nil { // otherwise the unit follows up
+	if o.Recorded && o.Local.disk.Fits(o.Record.Size) == nil { // otherwise the unit follows up
 		f.first.Size = max(head.Size, o.Record.Size)
 	}
 	_, _ = rand.Read(f.first.Key[:]) // it never fails
-	w, zeros, err := o.Own.openOwn(f.first)
-	if err == nil && w.Forgot { // programs that go on would take their next flush for good
+	w, zeros, err := o.Local.openLocal(f.first)
+	if err == nil && w.CacheLost { // programs that go on would take their next flush for good
 		err = errors.New("a flush has failed under this lease, and what was written before may be gone")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("the replica of this node: %w", err)
 	}
-	f.geometry = o.Own.disk.Head().Geometry
-	f.holder, err = mirror.NewPrimary(clock.SinceBoot(), mirror.Options{
-		Node: o.Node, Record: o.Record, Geometry: f.geometry, Marks: w.Marks, Zeros: zeros, Generation: w.Generation,
+	f.geometry = o.Local.disk.Head().Geometry
+	f.primary, err = mirror.NewPrimary(clock.SinceBoot(), mirror.Options{
+		Node: o.Node, Record: o.Record, Geometry: f.geometry, Bitmap: w.Bitmap, Zeros: zeros, Generation: w.Generation,
 		Settings: o.Settings, Budget: o.Budget, Until: o.Until, Wall: time.Now(),
 	})
 	if err != nil {
@@ -130,8 +130,8 @@ func (f *Volume) end() {
 func (f *Volume) with(do func(h *mirror.Primary, now time.Duration)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	do(f.holder, clock.SinceBoot())
-	f.act()
+	do(f.primary, clock.SinceBoot())
+	f.applyEffects()
 	f.acted.Broadcast()
 }
 
@@ -139,14 +139,14 @@ func (f *Volume) with(do func(h *mirror.Primary, now time.Duration)) {
 func (f *Volume) await(is func(*mirror.Primary) bool) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for !is(f.holder) && f.holder.Ended() == nil {
+	for !is(f.primary) && f.primary.Ended() == nil {
 		f.acted.Wait()
 	}
-	return f.holder.Ended()
+	return f.primary.Ended()
 }
 
-func (f *Volume) act() {
-	out := f.holder.Effects()
+func (f *Volume) applyEffects() {
+	out := f.primary.Effects()
 	for _, node := range out.Hangups {
 		if l := f.links[node]; l != nil {
 			l.hangUp()
@@ -157,26 +157,26 @@ func (f *Volume) act() {
 	}
 	for _, a := range out.Responses {
 		if r := f.requests[a.Request]; r != nil {
-			if r.answer <- a.OK; r.data != nil {
-				f.writing.give(len(r.data))
+			if r.done <- a.OK; r.data != nil {
+				f.writing.release(len(r.data))
 			}
 			delete(f.requests, a.Request)
 		}
 	}
-	asked := ""
-	if r := f.holder.Proposed(); r != nil {
-		asked = r.String()
+	proposed := ""
+	if r := f.primary.Proposed(); r != nil {
+		proposed = r.String()
 	}
-	if over := f.holder.Ended() != nil; asked != f.told || over != f.over {
+	if over := f.primary.Ended() != nil; proposed != f.notified || over != f.over {
 		if over && !f.over {
 			close(f.failed)
 		}
-		f.told, f.over = asked, over
+		f.notified, f.over = proposed, over
 		f.logGood()
-		f.reach()
+		f.updateLinks()
 		f.changed()
 	}
-	if next := f.holder.Deadline(); next < f.wakes || f.wakes == 0 {
+	if next := f.primary.Deadline(); next < f.wakes || f.wakes == 0 {
 		f.wakes = next
 		f.timer.Reset(next - clock.SinceBoot())
 	}
@@ -184,7 +184,7 @@ func (f *Volume) act() {
 
 // logGood tells when other copies are good than before.
 func (f *Volume) logGood() {
-	r := f.holder.Record()
+	r := f.primary.Record()
 	var good, lacking []string
 	for _, c := range r.Copies {
 		if c.Good {
@@ -193,7 +193,7 @@ func (f *Volume) logGood() {
 			lacking = append(lacking, c.Node)
 		}
 	}
-	if slices.Equal(good, f.good) || f.holder.Proposed() != nil {
+	if slices.Equal(good, f.good) || f.primary.Proposed() != nil {
 		return
 	}
 	if f.good = good; lacking == nil {
@@ -208,16 +208,16 @@ func (f *Volume) open() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.opened = true
-	f.reach()
+	f.updateLinks()
 }
 
-// reach opens a way to each other copy, as soon as the voters know who has the disk. Those that have to
+// updateLinks opens a way to each other copy, as soon as the voters know who has the disk. Those that have to
 // catch up wait until it is mounted: each write of the journal's replay would wait behind what they get.
-func (f *Volume) reach() {
-	if !f.holder.Ready() {
+func (f *Volume) updateLinks() {
+	if !f.primary.Ready() {
 		return
 	}
-	r := f.holder.Record()
+	r := f.primary.Record()
 	for node, l := range f.links {
 		if r.Of(node) == nil {
 			l.end()
@@ -235,12 +235,12 @@ func (f *Volume) reach() {
 	}
 }
 
-// meet takes where other nodes serve their copies: there may be more than at the beginning.
-func (f *Volume) meet(peers map[string]netip.AddrPort) {
+// setPeers takes where other nodes serve their copies: there may be more than at the beginning.
+func (f *Volume) setPeers(peers map[string]netip.AddrPort) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.peers = peers
-	f.reach()
+	f.updateLinks()
 }
 
 // address is where a node serves its copies now.
@@ -262,7 +262,7 @@ var zeroData [maxData]byte
 
 // send brings an op to a copy, with its data.
 func (f *Volume) send(node string, op *mirror.Op) {
-	p := parcel{op: *op, sent: func() {}}
+	p := outgoingOp{op: *op, sent: func() {}}
 	switch {
 	case op.Kind == mirror.Write && op.Request == 0:
 		p.data = zeroData[:op.Length]
@@ -270,17 +270,17 @@ func (f *Volume) send(node string, op *mirror.Op) {
 		r := f.requests[op.Request]
 		r.sent.Add(1)
 		p.data, p.sent = r.data, r.sent.Done
-	case op.Marks != nil && node != f.node:
-		p.data = encodeMarks(op.Marks)
+	case op.Bitmap != nil && node != f.node:
+		p.data = encodeBitmap(op.Bitmap)
 	}
 	switch l := f.links[node]; {
 	case node == f.node:
-		f.sendOwn(p)
+		f.sendLocal(p)
 	case l == nil:
 		p.sent()
 	case op.Kind == mirror.Resync:
 		over := l.current()
-		f.io.Go(func() { f.fill(l, over, p) })
+		f.io.Go(func() { f.sendResync(l, over, p) })
 	default:
 		l.send(l.current(), p)
 	}
@@ -293,7 +293,7 @@ func (f *Volume) hello(node string) mirror.Hello {
 	f.number++
 	h := f.first
 	h.Number = f.number
-	r := f.holder.Record()
+	r := f.primary.Record()
 	if h.ID = ""; r.Of(node) != nil {
 		h.ID = r.Of(node).ID
 	}
@@ -320,7 +320,7 @@ func (f *Volume) superseded(epoch uint64) {
 	f.with(func(h *mirror.Primary, now time.Duration) { h.Superseded(now, epoch) })
 }
 
-func (f *Volume) answered(node string, a answer) {
+func (f *Volume) handleResult(node string, a opResult) {
 	f.with(func(h *mirror.Primary, now time.Duration) { h.Done(now, node, a.number, a.failed, a.sums...) })
 }
 
@@ -328,7 +328,7 @@ func (f *Volume) answered(node string, a answer) {
 func (f *Volume) record() mirror.Record {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.holder.Record()
+	return f.primary.Record()
 }
 
 func (f *Volume) isOver() bool { return f.ended() != nil }
@@ -337,7 +337,7 @@ func (f *Volume) isOver() bool { return f.ended() != nil }
 func (f *Volume) ended() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.holder.Ended()
+	return f.primary.Ended()
 }
 
 // ready waits until the voters know who has the disk, or it has ended.
@@ -387,25 +387,25 @@ func (f *Volume) configure(s mirror.Settings) {
 func (f *Volume) verifyState() mirror.VerifyState {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.holder.VerifyState(clock.SinceBoot())
+	return f.primary.VerifyState(clock.SinceBoot())
 }
 
-func (f *Volume) state() (asked string, copies []mirror.ReplicaState) {
+func (f *Volume) state() (proposed string, copies []mirror.ReplicaState) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if r := f.holder.Proposed(); r != nil {
-		asked = r.String()
+	if r := f.primary.Proposed(); r != nil {
+		proposed = r.String()
 	}
-	copies = f.holder.Replicas(clock.SinceBoot())
+	copies = f.primary.Replicas(clock.SinceBoot())
 	for i := range copies {
 		if c := &copies[i]; !c.Good && !c.Connected && f.links[c.Node] != nil {
 			// That a connection has ended says less than why the holder has ended it.
-			if fault := f.links[c.Node].fault(); fault != errWorked.Error() || c.Problem == "" {
+			if fault := f.links[c.Node].fault(); fault != errDisconnected.Error() || c.Problem == "" {
 				c.Problem = cmp.Or(fault, c.Problem)
 			}
 		}
 	}
-	return asked, copies
+	return proposed, copies
 }
 
 // leaveTime is how long the end of a use may take to be clean: a copy may fall silent just then.

@@ -19,14 +19,14 @@ type NewAddress struct {
 // AddressHistory is what is known of a new address.
 type AddressHistory struct {
 	answered atomic.Bool
-	silent   atomic.Int32
+	failures atomic.Int32
 }
 
 // Answered reports whether it ever did.
 func (h *AddressHistory) Answered() bool { return h.answered.Load() }
 
 // Failures is how often it was asked and did not answer, before it ever had.
-func (h *AddressHistory) Failures() int { return int(h.silent.Load()) }
+func (h *AddressHistory) Failures() int { return int(h.failures.Load()) }
 
 // Check implements Check.
 func (l *NewAddress) Check(ctx context.Context) Result {
@@ -35,7 +35,7 @@ func (l *NewAddress) Check(ctx context.Context) Result {
 	case r.Health == service.Up:
 		l.History.answered.Store(true)
 	case !l.History.Answered():
-		l.History.silent.Add(1)
+		l.History.failures.Add(1)
 		return Result{Health: service.Up, Text: "up, but for a new address: " + r.Text}
 	}
 	return r

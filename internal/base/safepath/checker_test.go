@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// TestLookThatHangs: who looks goes on, and does not leave one thread each time.
-func TestLookThatHangs(t *testing.T) {
+// TestCheckerTimesOut: who looks goes on, and does not leave one thread each time.
+func TestCheckerTimesOut(t *testing.T) {
 	answers, begun := make(chan error), atomic.Int32{}
 	l := NewChecker(func(string) error { begun.Add(1); return <-answers }, "/net/disk/run")
 	for range 3 {

@@ -24,7 +24,7 @@ func TestEpochIsDurable(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	if _, err := c.open(first, func() {}); !errors.Is(err, errOutdated) {
+	if _, err := c.open(first, func() {}); !errors.Is(err, errStaleConnection) {
 		t.Errorf("the first connection: %v", err)
 	}
 	if got := d.Head().Epoch; got != first.Epoch {
@@ -55,8 +55,8 @@ func TestFailedFlushIsRemembered(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, want := range []bool{true, false} {
-			if w, err := open(); err != nil || w.Forgot != want {
-				t.Errorf("opening %v: forgot %v, want %v: %v", opening, w.Forgot, want, err)
+			if w, err := open(); err != nil || w.CacheLost != want {
+				t.Errorf("opening %v: forgot %v, want %v: %v", opening, w.CacheLost, want, err)
 			}
 			if err := c.advance(&mirror.Op{Kind: mirror.ResyncDone}); err != nil {
 				t.Error(err)

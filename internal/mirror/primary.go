@@ -33,7 +33,7 @@ type Primary struct {
 	geometry Geometry
 	settings Settings
 	budget   *Budget
-	own      *peer
+	local    *peer
 	peers    []*peer // in the order of the record
 
 	now   time.Duration
@@ -41,14 +41,14 @@ type Primary struct {
 	wall  time.Time     // when now was 0
 	wake  time.Duration // when the budget allows the next piece; 0: nothing waits for that
 
-	record Record  // what a majority of the voters has
-	asked  *Record // what they are to have instead; nil: nothing else
+	record   Record  // what a majority of the voters has
+	proposed *Record // what they are to have instead; nil: nothing else
 
-	marks   DirtyBitmap // where anything was written since all copies were equal
-	written DirtyBitmap // and since the last sweep
-	brought DirtyBitmap // with which other copies have come: nobody else ends these
-	sweep   sweep
-	zeros   zeros
+	dirty     DirtyBitmap // where anything was written since all copies were equal
+	written   DirtyBitmap // and since the last sweep
+	peerDirty DirtyBitmap // with which other copies have come: nobody else ends these
+	sweep     sweep
+	zeros     zeros
 
 	generation uint64 // the highest that any replica is known to have
 	changed    bool   // the data have changed since the generation was last raised
@@ -56,23 +56,23 @@ type Primary struct {
 
 	unreadable error // the last read error of its own replica that could not be repaired
 	donors     donors
-	relieved   bool // its own replica has failed, and the others have answered since
+	peersAlive bool // its own replica has failed, and the others have answered since
 
-	open   []*pending // copies are doing them
-	queue  []*pending // something else is done in the same place
-	last   uint64     // number of an op. A later process begins with a higher one
-	ending []*pending // memory for settle
+	inFlight []*pending // copies are doing them
+	queue    []*pending // something else is done in the same place
+	last     uint64     // number of an op. A later process begins with a higher one
+	ending   []*pending // memory for settle
 
 	commits commits
 	zeroing zeroing
 	verify  *scrub
 	fresh   *scrub // of Record.Fresh
 
-	edits   []func(*Record) // of operators
-	began   bool            // the voters know that it has the disk
-	leaving leaving
-	ended   error // from then on everything fails
-	out     Effects
+	edits []func(*Record) // of operators
+	began bool            // the voters know that it has the disk
+	phase stopPhase
+	ended error // from then on everything fails
+	out   Effects
 }
 
 // Options are with what a holder begins.
@@ -80,7 +80,7 @@ type Options struct {
 	Node       string
 	Record     Record // what the voters have
 	Geometry   Geometry
-	Marks      DirtyBitmap // of its own copy
+	Bitmap     DirtyBitmap // of its own copy
 	Zeros      DirtyBitmap // regions of its own copy that are known to read as zeros, and to take no space
 	Generation uint64      // of its own header
 	Settings   Settings
@@ -98,11 +98,11 @@ func NewPrimary(now time.Duration, o Options) (*Primary, error) {
 	n := o.Geometry.Regions()
 	h := &Primary{
 		geometry: o.Geometry, budget: cmp.Or(o.Budget, &Budget{}), now: now, until: o.Until, wall: o.Wall.Add(-now), record: o.Record,
-		marks: NewDirtyBitmap(n), written: NewDirtyBitmap(n), brought: NewDirtyBitmap(n), zeros: zeros{NewDirtyBitmap(n), NewDirtyBitmap(n)},
+		dirty: NewDirtyBitmap(n), written: NewDirtyBitmap(n), peerDirty: NewDirtyBitmap(n), zeros: zeros{NewDirtyBitmap(n), NewDirtyBitmap(n)},
 		sweep: sweep{due: now + sweepEvery}, generation: o.Generation, last: uint64(now), commits: commits{written: 1},
 	}
 	h.Configure(o.Settings)
-	h.marks.Add(o.Marks)
+	h.dirty.Add(o.Bitmap)
 	next := h.record.clone()
 	next.Clean = false
 	if next.Size != 0 { // The voters that had recorded a growth may be lost.
@@ -117,20 +117,20 @@ func NewPrimary(now time.Duration, o Options) (*Primary, error) {
 	for i := range next.Copies {
 		c := &next.Copies[i]
 		p := h.addPeer(c.Node)
-		if p.shut, p.good = c.Aside, c.Good; !c.Good {
+		if p.excluded, p.good = c.Aside, c.Good; !c.Good {
 			h.outdate(p)
 		}
 		h.generation = max(h.generation, c.Generation)
 		if c.Node == o.Node {
-			h.own = p
+			h.local = p
 			p.connected, p.extended = true, true
 			c.New, c.Overwrite = false, false
 		} else if !o.Record.Clean && c.Good { // the last holder may have written to some only
 			c.Good, c.Since = false, o.Wall.Unix()
-			h.donors.copies = append(h.donors.copies, *c)
+			h.donors.replicas = append(h.donors.replicas, *c)
 		}
 	}
-	h.ask(&next)
+	h.setProposed(&next)
 	return h, nil
 }
 
@@ -148,7 +148,7 @@ func (h *Primary) Effects() Effects {
 }
 
 // Proposed is what the voters are to have; nil: they have it.
-func (h *Primary) Proposed() *Record { return h.asked }
+func (h *Primary) Proposed() *Record { return h.proposed }
 
 // Record is what a majority of the voters has.
 func (h *Primary) Record() Record { return h.record }
@@ -157,27 +157,27 @@ func (h *Primary) Record() Record { return h.record }
 func (h *Primary) Done(now time.Duration, node string, number uint64, err error, sums ...Sum) {
 	h.clock(now)
 	c := h.peer(node)
-	if c == nil || c.gone { // it is about to be left out, whatever it says
+	if c == nil || c.evicting { // it is about to be left out, whatever it says
 		return
 	}
 	defer h.step()
-	i := slices.IndexFunc(h.open, func(p *pending) bool { return p.Number == number })
-	if i < 0 || h.open[i].left&c.bit() == 0 {
+	i := slices.IndexFunc(h.inFlight, func(p *pending) bool { return p.Number == number })
+	if i < 0 || h.inFlight[i].awaiting&c.bit() == 0 {
 		return
 	}
-	switch p := h.open[i]; {
+	switch p := h.inFlight[i]; {
 	case p.Kind == Repair:
 		h.repaired(p, err)
 	case p.Kind == Compare && err != nil: // the range is rewritten there
-		p.left &^= c.bit()
+		p.awaiting &^= c.bit()
 	case err != nil:
-		h.giveUp(c, err)
+		h.evict(c, err)
 	case p.Kind == Compare && int64(len(sums)) != p.Length/BlockSize:
-		h.giveUp(c, fmt.Errorf("it has sent %d checksums for %d bytes", len(sums), p.Length))
+		h.evict(c, fmt.Errorf("it has sent %d checksums for %d bytes", len(sums), p.Length))
 	default:
-		p.left, p.first, c.acked = p.left&^c.bit(), cmp.Or(p.first, now), max(c.acked, number)
-		if p.forProgram() {
-			c.lag.answered(p.first, now)
+		p.awaiting, p.first, c.acked = p.awaiting&^c.bit(), cmp.Or(p.first, now), max(c.acked, number)
+		if p.fromApplication() {
+			c.lag.observe(p.first, now)
 		} else if p.Kind == Compare {
 			p.sums[c] = sums
 		}
@@ -212,7 +212,7 @@ func (h *Primary) Tick(now time.Duration) {
 		h.end(ErrLease)
 		return
 	}
-	for _, p := range h.open {
+	for _, p := range h.inFlight {
 		h.expire(p)
 	}
 	if h.ended != nil {
@@ -223,7 +223,7 @@ func (h *Primary) Tick(now time.Duration) {
 		h.review()
 		h.beginSweep()
 	}
-	if h.changed && !h.advanced && h.leaving == staying {
+	if h.changed && !h.advanced && h.phase == serving {
 		h.advance(func() {})
 	}
 	h.step()
@@ -248,8 +248,8 @@ func (h *Primary) Deadline() time.Duration {
 		return math.MaxInt64
 	}
 	next := min(h.until, h.sweep.due, cmp.Or(h.wake, h.until))
-	if len(h.open) > 0 || h.changed && !h.advanced {
-		next = min(next, h.now+slept/2)
+	if len(h.inFlight) > 0 || h.changed && !h.advanced {
+		next = min(next, h.now+stallThreshold/2)
 	}
 	return next
 }
@@ -268,23 +268,23 @@ func (h *Primary) step() {
 	h.endSweep()
 }
 
-// giveUp goes on without a copy, as soon as the voters know.
-func (h *Primary) giveUp(c *peer, why error) {
+// evict goes on without a copy, as soon as the voters know.
+func (h *Primary) evict(c *peer, why error) {
 	switch {
-	case c.gone:
-	case c == h.own:
-		h.ownFailed(why)
-	case c.good || c.asked:
-		c.gone, c.why = true, why
+	case c.evicting:
+	case c == h.local:
+		h.localFailed(why)
+	case c.good || c.proposed:
+		c.evicting, c.cause = true, why
 	default:
-		c.why = why
+		c.cause = why
 		h.hangUp(c)
 	}
 }
 
 // hangUp ends the connection to a replica. Its resync begins or continues over the next one.
 func (h *Primary) hangUp(c *peer) {
-	c.connected, c.gone = false, false
+	c.connected, c.evicting = false, false
 	h.outdate(c)
 	h.out.Hangups = append(h.out.Hangups, c.node)
 }
@@ -292,11 +292,11 @@ func (h *Primary) hangUp(c *peer) {
 // propose asks the voters to write down which copies are good, if that has changed. One thing after
 // the other: until they have it, every copy counts that either record names.
 func (h *Primary) propose() {
-	if h.asked != nil || h.ended != nil {
+	if h.proposed != nil || h.ended != nil {
 		return
 	}
-	if h.own.gone && !h.others() { // the record stays as it is: nobody can do better than this replica
-		h.end(fmt.Errorf("the device of this node: %w", h.own.why))
+	if h.local.evicting && !h.hasGoodPeer() { // the record stays as it is: nobody can do better than this replica
+		h.end(fmt.Errorf("the device of this node: %w", h.local.cause))
 		return
 	}
 	next, changed := h.record.clone(), len(h.edits) > 0
@@ -310,17 +310,17 @@ func (h *Primary) propose() {
 		if c == nil || was == nil { // it is removed, or comes back to where one was removed
 			continue
 		}
-		if p.waits && (!c.Mixed || c.New) && c.ID == was.ID { // It exists, so --overwrite has been used up.
+		if p.resyncPending && (!c.Mixed || c.New) && c.ID == was.ID { // It exists, so --overwrite has been used up.
 			c.Mixed, c.New, c.Overwrite, changed = true, false, false, true
 		}
-		if p.waits && p.full && !c.Full {
+		if p.resyncPending && p.full && !c.Full {
 			c.Full, changed = true, true
 		}
 		if p.generation > c.Generation && c.ID == was.ID { // After a checkpoint its dirty bitmap has what it lacks.
 			c.Generation, c.Full, changed = p.generation, c.Full && !p.checkpoints(), true
 		}
-		gone := p.gone && (p != h.own || h.relieved)
-		good := (p.good || p.equal()) && !gone && c.ID == was.ID // else it is on a new disk
+		gone := p.evicting && (p != h.local || h.peersAlive)
+		good := (p.good || p.resyncDone()) && !gone && c.ID == was.ID // else it is on a new disk
 		if c.Good == good {
 			continue
 		}
@@ -330,33 +330,33 @@ func (h *Primary) propose() {
 		}
 	}
 	if next.good() == nil { // the others have failed after this node's: all of them have everything
-		h.end(fmt.Errorf("the device of this node: %w", h.own.why))
+		h.end(fmt.Errorf("the device of this node: %w", h.local.cause))
 		return
 	}
-	if h.leaving == flushed && !h.own.gone {
+	if h.phase == flushed && !h.local.evicting {
 		next.Clean, changed = true, true
 	}
 	if changed {
-		h.ask(&next)
+		h.setProposed(&next)
 	}
 }
 
-func (h *Primary) ask(next *Record) {
-	h.asked = next
+func (h *Primary) setProposed(next *Record) {
+	h.proposed = next
 	for _, p := range h.peers {
 		c := next.Of(p.node)
-		p.asked = c != nil && c.Good
+		p.proposed = c != nil && c.Good
 	}
 }
 
 // Recorded: a majority of the voters has what Asked returned.
 func (h *Primary) Recorded(now time.Duration) {
 	h.clock(now)
-	if h.asked == nil || h.ended != nil {
+	if h.proposed == nil || h.ended != nil {
 		return
 	}
 	before, first := h.record, !h.began
-	h.record, h.asked, h.began = *h.asked, nil, true
+	h.record, h.proposed, h.began = *h.proposed, nil, true
 	if h.record.Upgraded != before.Upgraded || first && h.record.unconverted() {
 		h.convert()
 	}
@@ -370,8 +370,8 @@ func (h *Primary) Recorded(now time.Duration) {
 		if c == nil {
 			c = &Replica{Aside: true}
 		}
-		was, opened := p.good, p.shut && !c.Aside
-		p.good, p.asked, p.shut = c.Good, false, c.Aside
+		was, opened := p.good, p.excluded && !c.Aside
+		p.good, p.proposed, p.excluded = c.Good, false, c.Aside
 		if old == nil || c.ID != old.ID {
 			p.generation, p.acked, p.last, p.backlog.missed = 0, 0, nil, 0
 		}
@@ -381,15 +381,15 @@ func (h *Primary) Recorded(now time.Duration) {
 				h.unreadable, h.donors, p.backlog.missed = nil, donors{}, 0
 			}
 			p.resync = nil
-		case was && p == h.own:
-			h.end(fmt.Errorf("the device of this node: %w", p.why))
+		case was && p == h.local:
+			h.end(fmt.Errorf("the device of this node: %w", p.cause))
 			return
 		case was, opened, old != nil && c.ID != old.ID: // what is made equal begins with a connection
 			h.hangUp(p)
 		}
 	}
 	if h.record.Clean {
-		h.leaving = left
+		h.phase = stopped
 	}
 	h.step()
 }
@@ -400,39 +400,39 @@ func (h *Primary) end(why error) {
 		return
 	}
 	h.ended = why
-	for _, ps := range [][]*pending{h.open, h.queue} {
+	for _, ps := range [][]*pending{h.inFlight, h.queue} {
 		for _, p := range ps {
-			if p.forProgram() {
-				h.answer(p.Request, false)
+			if p.fromApplication() {
+				h.respond(p.Request, false)
 			}
 		}
 	}
 	for _, r := range h.zeroing.requests {
-		h.answer(r.id, false)
+		h.respond(r.id, false)
 	}
-	h.open, h.queue, h.zeroing.requests = nil, nil, nil
+	h.inFlight, h.queue, h.zeroing.requests = nil, nil, nil
 }
 
-// leaving is how far the end of the use is.
-type leaving uint8
+// stopPhase is how far the end of the use is.
+type stopPhase uint8
 
 const (
-	staying leaving = iota
-	asking          // it is to end as soon as nothing is open
+	serving  stopPhase = iota
+	draining           // it is to end as soon as nothing is open
 	flushing
 	flushed // the voters are to know that all good copies are equal
-	left
+	stopped
 )
 
 // Leave begins to give the disk back, when no program uses it any more. The end is clean when Left
 // says so; whoever does not wait for that only makes the next holder copy something.
 func (h *Primary) Leave(now time.Duration) {
 	h.clock(now)
-	if h.leaving == staying {
-		h.leaving = asking
+	if h.phase == serving {
+		h.phase = draining
 	}
 	for _, p := range h.peers {
-		if !p.asked && !p.good {
+		if !p.proposed && !p.good {
 			h.outdate(p)
 		}
 	}
@@ -441,7 +441,7 @@ func (h *Primary) Leave(now time.Duration) {
 }
 
 // Left reports whether the voters know that all good copies are equal.
-func (h *Primary) Left() bool { return h.leaving == left }
+func (h *Primary) Left() bool { return h.phase == stopped }
 
 // Edit changes what the voters have of the mirror, as an operator wants it: a copy on a new disk, which
 // comes last, or one that is not set aside any more.
@@ -452,9 +452,9 @@ func (h *Primary) Edit(now time.Duration, edit func(*Record)) {
 }
 
 func (h *Primary) leave() {
-	if h.leaving != asking || len(h.open)+len(h.queue)+len(h.zeroing.requests) > 0 {
+	if h.phase != draining || len(h.inFlight)+len(h.queue)+len(h.zeroing.requests) > 0 {
 		return
 	}
-	h.leaving = flushing
-	h.advance(func() { h.leaving = flushed })
+	h.phase = flushing
+	h.advance(func() { h.phase = flushed })
 }

@@ -15,8 +15,8 @@ import (
 	"srr/internal/mirror/nbd"
 )
 
-// outlet is how programs on this node get at the disk.
-type outlet interface {
+// frontend is how programs on this node get at the disk.
+type frontend interface {
 	// open lets programs use it. File is the type of a file system to be made first; mostly there is
 	// one already.
 	open(file string) error
@@ -29,17 +29,17 @@ type outlet interface {
 	suspend(context.Context) (suspension, error)
 }
 
-func newOutlet(w *DesiredMirror, f *Volume, s *suspensions, log *slog.Logger) outlet {
+func newFrontend(w *DesiredMirror, f *Volume, s *suspensions, log *slog.Logger) frontend {
 	if w.Socket != "" {
-		return &socket{path: w.Socket, name: w.Service, front: f, suspended: s, log: log}
+		return &socket{path: w.Socket, name: w.Service, volume: f, suspended: s, log: log}
 	}
-	return &device{name: w.Service, mount: w.Mount, front: f, settings: w.Settings, suspended: s, log: log}
+	return &device{name: w.Service, mount: w.Mount, volume: f, settings: w.Settings, suspended: s, log: log}
 }
 
 // socket is for programs that speak NBD themselves, such as qemu.
 type socket struct {
 	path, name string
-	front      *Volume
+	volume     *Volume
 	log        *slog.Logger
 	suspended  *suspensions
 
@@ -51,8 +51,8 @@ type socket struct {
 	failed   atomic.Pointer[error]
 }
 
-// vacant refuses a path at which there is anything but a socket.
-func vacant(path string) error {
+// checkSocketPath refuses a path at which there is anything but a socket.
+func checkSocketPath(path string) error {
 	info, err := os.Lstat(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -65,9 +65,9 @@ func vacant(path string) error {
 	return nil
 }
 
-// makeRoom removes the socket of a process that was killed, and nothing else.
-func (s *socket) makeRoom() error {
-	if err := vacant(s.path); err != nil {
+// removeStale removes the socket of a process that was killed, and nothing else.
+func (s *socket) removeStale() error {
+	if err := checkSocketPath(s.path); err != nil {
 		return err
 	}
 	if c, err := net.Dial("unix", s.path); err == nil {
@@ -81,9 +81,9 @@ func (s *socket) makeRoom() error {
 }
 
 func (s *socket) open(string) (err error) {
-	from := s.suspended.take(s.name, s.front.epoch())
+	from := s.suspended.take(s.name, s.volume.epoch())
 	defer from.close()
-	if s.server, err = nbd.NewServer(s.front); err != nil {
+	if s.server, err = nbd.NewServer(s.volume); err != nil {
 		return err
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
@@ -97,7 +97,7 @@ func (s *socket) open(string) (err error) {
 	if from.listener != nil {
 		return s.accept(net.FileListener(from.listener))
 	}
-	if err := s.makeRoom(); err != nil {
+	if err := s.removeStale(); err != nil {
 		return err
 	}
 	if err := s.accept(net.Listen("unix", s.path)); err != nil {

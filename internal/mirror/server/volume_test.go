@@ -12,9 +12,9 @@ import (
 	"srr/internal/mirror/disk"
 )
 
-// TestLateFill: a piece is read for a copy whose connection ends meanwhile. Over the next one it would
+// TestLateResyncPiece: a piece is read for a copy whose connection ends meanwhile. Over the next one it would
 // undo what was written there since.
-func TestLateFill(t *testing.T) {
+func TestLateResyncPiece(t *testing.T) {
 	old, next := net.Pipe()
 	l := &link{raw: old}
 	c := newCluster(t)
@@ -42,8 +42,8 @@ func TestMarkAfterClear(t *testing.T) {
 	c.record.Copies = []mirror.Replica{*c.record.Of("n1"), {Node: "away"}} // so no mark ends by itself
 	n := c.nodes["n1"]
 	f := n.hold(1)
-	err := wait([]*request{f.ask(disk.Aligned(mirror.BlockSize), func(h *mirror.Primary, now time.Duration, id uint64) {
-		f.send(n.name, &mirror.Op{Kind: mirror.Clear, Marks: mirror.All(f.geometry.Regions())})
+	err := wait([]*ioRequest{f.submit(disk.Aligned(mirror.BlockSize), func(h *mirror.Primary, now time.Duration, id uint64) {
+		f.send(n.name, &mirror.Op{Kind: mirror.Clear, Bitmap: mirror.All(f.geometry.Regions())})
 		h.Write(now, id, 0, mirror.BlockSize, false)
 	})})
 	f.Close()
@@ -83,8 +83,8 @@ func TestOwnCopyForgot(t *testing.T) {
 	c := newCluster(t)
 	n := c.nodes["n1"]
 	n.hold(1).Close()
-	n.copy.forget()
-	f, err := NewVolume(VolumeOptions{Node: n.name, Own: n.copy, Log: n.log(), Epoch: 1, Record: c.known(), Changed: func() {}})
+	n.copy.loseCache()
+	f, err := NewVolume(VolumeOptions{Node: n.name, Local: n.copy, Log: n.log(), Epoch: 1, Record: c.known(), Changed: func() {}})
 	if err == nil {
 		f.Close()
 		t.Error("it goes on under the same lease")
@@ -101,7 +101,7 @@ func TestOtherAddress(t *testing.T) {
 	f := c.nodes["n1"].hold(1)
 	defer f.Close()
 	c.eventually("n2 is good", func() bool { return c.good() == 2 })
-	f.meet(map[string]netip.AddrPort{"n2": c.nodes["n2"].address, "n3": moved})
+	f.setPeers(map[string]netip.AddrPort{"n2": c.nodes["n2"].address, "n3": moved})
 	c.eventually("n3 is good", func() bool { return c.good() == 3 })
 }
 

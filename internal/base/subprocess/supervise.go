@@ -20,7 +20,7 @@ const (
 // ends with the context that it gets; the next one follows at once, and after a growing pause
 // when it ends again and again. That is told when it begins, and when it is over. Trouble hears of it
 // once it is Lasting, at each end, and when it is over.
-func Supervise(ctx context.Context, name string, log *slog.Logger, trouble func(lasting bool), life func(context.Context) error) {
+func Supervise(ctx context.Context, name string, log *slog.Logger, trouble func(lasting bool), run func(context.Context) error) {
 	pause, troubled, since := time.Duration(0), false, time.Time{}
 	for {
 		began, had := time.Now(), troubled
@@ -31,7 +31,7 @@ func Supervise(ctx context.Context, name string, log *slog.Logger, trouble func(
 				trouble(false)
 			}
 		})
-		err := life(one)
+		err := run(one)
 		end()
 		recovered.Stop()
 		if ctx.Err() != nil {

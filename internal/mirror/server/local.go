@@ -20,10 +20,10 @@ const closeTime = time.Second
 // errReplaced: a salvage has begun during a read, and may replace what that has found.
 var errReplaced = errors.New("a block was salvaged meanwhile")
 
-// readOwn reads at most maxData bytes.
-func (f *Volume) readOwn(p []byte, off int64) error {
-	f.reading.take(len(p))
-	defer f.reading.give(len(p))
+// readLocal reads at most maxData bytes.
+func (f *Volume) readLocal(p []byte, off int64) error {
+	f.reading.acquire(len(p))
+	defer f.reading.release(len(p))
 	for {
 		if err := f.readOnce(p, off); !errors.Is(err, errReplaced) {
 			return err
@@ -32,7 +32,7 @@ func (f *Volume) readOwn(p []byte, off int64) error {
 }
 
 func (f *Volume) readOnce(p []byte, off int64) error {
-	data, result := buffers.take(len(p)), make(chan error, 1)
+	data, result := buffers.get(len(p)), make(chan error, 1)
 	f.mu.Lock()
 	for f.salvaging > 0 && !f.over {
 		f.acted.Wait()
@@ -40,11 +40,11 @@ func (f *Volume) readOnce(p []byte, off int64) error {
 	salvages := f.salvages
 	if f.over {
 		f.mu.Unlock()
-		buffers.give(data)
+		buffers.put(data)
 		return errEnded
 	}
 	f.io.Go(func() {
-		_, err := f.own.disk.ReadAt(data, off)
+		_, err := f.local.disk.ReadAt(data, off)
 		result <- err
 	})
 	f.mu.Unlock()
@@ -53,7 +53,7 @@ func (f *Volume) readOnce(p []byte, off int64) error {
 	for {
 		select {
 		case err := <-result:
-			defer buffers.give(data)
+			defer buffers.put(data)
 			if err = f.noteRead(off, int64(len(p)), salvages, err); err == nil {
 				copy(p, data)
 			}
@@ -61,7 +61,7 @@ func (f *Volume) readOnce(p []byte, off int64) error {
 		case <-f.failed:
 			return errEnded
 		case <-slow.C:
-			err := fmt.Errorf("a read from %s has not returned for %v", f.own.disk.Path(), hangTime)
+			err := fmt.Errorf("a read from %s has not returned for %v", f.local.disk.Path(), hangTime)
 			f.log.Error("the device hangs", "err", err)
 			f.with(func(h *mirror.Primary, now time.Duration) { h.ReadFailed(now, err) })
 		}
@@ -72,14 +72,14 @@ func (f *Volume) readOnce(p []byte, off int64) error {
 func (f *Volume) noteRead(off, length int64, salvages uint64, err error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.holder.Ended() != nil { // somebody else may have written there meanwhile
+	if f.primary.Ended() != nil { // somebody else may have written there meanwhile
 		return errEnded
 	}
 	if f.salvages != salvages {
 		return errReplaced
 	}
 	if err == nil {
-		f.holder.Read(clock.SinceBoot(), off, length)
+		f.primary.Read(clock.SinceBoot(), off, length)
 	}
 	return err
 }
@@ -87,10 +87,10 @@ func (f *Volume) noteRead(off, length int64, salvages uint64, err error) error {
 // abandonIO waits a moment for the requests to the device. While some hang, the replica cannot be used.
 func (f *Volume) abandonIO() {
 	returned := make(chan struct{})
-	f.own.stalled.Add(1)
+	f.local.stalled.Add(1)
 	go func() {
 		f.io.Wait()
-		f.own.stalled.Add(-1)
+		f.local.stalled.Add(-1)
 		close(returned)
 	}()
 	select {
@@ -99,47 +99,47 @@ func (f *Volume) abandonIO() {
 	}
 }
 
-// sendOwn lets no op overtake a Clear, which would take the mark of a later write away.
-func (f *Volume) sendOwn(p parcel) {
+// sendLocal lets no op overtake a Clear, which would take the mark of a later write away.
+func (f *Volume) sendLocal(p outgoingOp) {
 	before := f.cleared
 	switch p.op.Kind {
 	case mirror.Clear:
 		cleared := make(chan struct{})
 		f.cleared, p.sent = cleared, func() { close(cleared) }
 	case mirror.Write:
-		data := buffers.take(len(p.data))
+		data := buffers.get(len(p.data))
 		copy(data, p.data)
 		p.sent()
-		p.data, p.sent = data, func() { buffers.give(data) }
+		p.data, p.sent = data, func() { buffers.put(data) }
 	}
 	f.io.Go(func() {
 		if before != nil {
 			<-before
 		}
-		f.doOwn(p)
+		f.doLocal(p)
 	})
 }
 
-func (f *Volume) doOwn(p parcel) {
-	a := answer{number: p.op.Number}
+func (f *Volume) doLocal(p outgoingOp) {
+	a := opResult{number: p.op.Number}
 	if p.op.Kind == mirror.Repair {
 		a.failed = f.repair(&p.op)
 	} else {
-		a.sums, a.failed = f.own.do(f.first, &p.op, p.data)
+		a.sums, a.failed = f.local.do(f.first, &p.op, p.data)
 	}
 	p.sent()
-	if !errors.Is(a.failed, errOutdated) && p.op.Kind != mirror.Clear { // its successor says so
-		f.answered(f.node, a)
+	if !errors.Is(a.failed, errStaleConnection) && p.op.Kind != mirror.Clear { // its successor says so
+		f.handleResult(f.node, a)
 	}
 }
 
-// fill reads what another copy is to get from this node's. Nobody writes there while the connection
+// sendResync reads what another copy is to get from this node's. Nobody writes there while the connection
 // lasts; over a later one the piece could undo a write.
-func (f *Volume) fill(l *link, over net.Conn, p parcel) {
-	p.data = buffers.take(int(p.op.Length))
+func (f *Volume) sendResync(l *link, over net.Conn, p outgoingOp) {
+	p.data = buffers.get(int(p.op.Length))
 	data := p.data
-	p.sent = func() { buffers.give(data) }
-	_, err := f.own.disk.ReadAt(data, p.op.Off)
+	p.sent = func() { buffers.put(data) }
+	_, err := f.local.disk.ReadAt(data, p.op.Off)
 	_, sent := findZeros(data)
 	f.with(func(h *mirror.Primary, now time.Duration) {
 		if over == l.current() {

@@ -94,7 +94,7 @@ type State struct {
 }
 
 // Faulty reports whether the Problem is one for people. The process hears of the voters later than srrd.
-func (s *State) Faulty() bool { return s.Problem != "" && s.Problem != errUnheard.Error() }
+func (s *State) Faulty() bool { return s.Problem != "" && s.Problem != errNoRecordYet.Error() }
 
 // Examine is disk.Examine for a device that the process may have open for this very mirror.
 func (s *State) Examine(device string, overwrite bool) (int64, error) {
@@ -115,11 +115,11 @@ func newChannel(c *net.UnixConn) *channel {
 	return &channel{conn: c, out: gob.NewEncoder(c), in: gob.NewDecoder(c)}
 }
 
-// sayTime is how long either side may take to read what it is sent.
-const sayTime = 5 * time.Second
+// sendTimeout is how long either side may take to read what it is sent.
+const sendTimeout = 5 * time.Second
 
-func (c *channel) say(v any) error {
-	_ = c.conn.SetWriteDeadline(time.Now().Add(sayTime))
+func (c *channel) send(v any) error {
+	_ = c.conn.SetWriteDeadline(time.Now().Add(sendTimeout))
 	return c.out.Encode(v)
 }
 

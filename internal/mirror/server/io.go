@@ -1,0 +1,116 @@
+package server
+
+import (
+	"errors"
+	"sync"
+	"time"
+
+	"srr/internal/mirror"
+)
+
+// ioRequest is what a program waits for.
+type ioRequest struct {
+	data []byte
+	sent sync.WaitGroup // its data are still needed
+	done chan bool
+}
+
+// Size implements nbd.Disk.
+func (f *Volume) Size() int64 { return f.geometry.Size }
+
+// errEnded is for programs, which see EIO.
+var errEnded = errors.New("this node is no longer the primary")
+
+// WriteAt implements nbd.Disk.
+func (f *Volume) WriteAt(p []byte, off int64, durable bool) error {
+	var waiting []*ioRequest
+	for len(p) > 0 {
+		part := p[:min(len(p), maxData)]
+		waiting = append(waiting, f.submit(part, func(h *mirror.Primary, now time.Duration, id uint64) {
+			h.Write(now, id, off, int64(len(part)), durable)
+		}))
+		p, off = p[len(part):], off+int64(len(part))
+	}
+	return wait(waiting)
+}
+
+// Trim implements nbd.Zeroer. It does nothing where a replica would have to write the zeros: mkfs and fstrim
+// would take hours, and fill a thin volume.
+func (f *Volume) Trim(off, length int64, durable bool) error {
+	f.mu.Lock()
+	frees, over := f.local.disk.Frees(), f.over
+	for _, l := range f.links {
+		frees = frees && !l.writesZeros.Load()
+	}
+	f.mu.Unlock()
+	if !frees && !over {
+		return nil
+	}
+	return f.Zero(off, length, false, durable)
+}
+
+// Zero implements nbd.Zeroer.
+func (f *Volume) Zero(off, length int64, allocate, durable bool) error {
+	return wait([]*ioRequest{f.submit(nil, func(h *mirror.Primary, now time.Duration, id uint64) { h.Zero(now, id, off, length, allocate, durable) })})
+}
+
+// Flush implements nbd.Disk.
+func (f *Volume) Flush() error {
+	return wait([]*ioRequest{f.submit(nil, func(h *mirror.Primary, now time.Duration, id uint64) { h.Flush(now, id) })})
+}
+
+func (f *Volume) submit(data []byte, begin func(h *mirror.Primary, now time.Duration, id uint64)) *ioRequest {
+	r := &ioRequest{data: data, done: make(chan bool, 1)}
+	if data != nil {
+		f.writing.acquire(len(data))
+	}
+	f.with(func(h *mirror.Primary, now time.Duration) {
+		f.last++
+		f.requests[f.last] = r
+		begin(h, now, f.last)
+	})
+	return r
+}
+
+// wait returns when nobody needs the data of requests any more.
+func wait(requests []*ioRequest) (err error) {
+	for _, r := range requests {
+		if !<-r.done {
+			err = errEnded
+		}
+		r.sent.Wait()
+	}
+	return err
+}
+
+// ReadAt implements nbd.Disk. What the replica of this node cannot read is repaired from another one.
+func (f *Volume) ReadAt(p []byte, off int64) (int, error) {
+	for done := 0; done < len(p); done += maxData {
+		part, at := p[done:min(len(p), done+maxData)], off+int64(done)
+		err := f.readLocal(part, at)
+		if err != nil && !errors.Is(err, errEnded) {
+			err = f.reread(part, at)
+		}
+		if err != nil {
+			return done, err
+		}
+	}
+	return len(p), nil
+}
+
+// reread repairs a range and reads it again. If that fails, the service fails over, and the range stays
+// marked, so that the next resync of this replica rewrites it.
+func (f *Volume) reread(p []byte, off int64) error {
+	length := int64(len(p))
+	_ = wait([]*ioRequest{f.submit(nil, func(h *mirror.Primary, now time.Duration, id uint64) { h.Repair(now, id, off, length) })})
+	err := f.readLocal(p, off) // which tells whether that has helped
+	if err != nil && !errors.Is(err, errEnded) {
+		f.with(func(h *mirror.Primary, now time.Duration) {
+			if h.Ended() == nil {
+				f.io.Go(func() { _ = f.local.disk.Mark(off, length) }) // the device may be dead
+			}
+			h.ReadFailed(now, err)
+		})
+	}
+	return err
+}

@@ -1,0 +1,145 @@
+package server
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"srr/internal/mirror"
+	"srr/internal/mirror/disk"
+)
+
+// How a unit opens, creates and closes the replica of this node.
+
+// errNoRecordYet is no fault. After each boot the process runs before the voters have answered, and it cannot
+// tell that from a mirror that was never created; srrd can, and says so.
+var errNoRecordYet = errors.New("the voters have not told of the mirror yet")
+
+// openReplica opens the replica of this node, and says why no service can start from it. One that is stale
+// stays open, for its resync.
+func (u *unit) openReplica(w *DesiredMirror) error {
+	if c := u.replica; c != nil && c.stalled.Load() > 0 {
+		return errHangs(c.disk.Path())
+	}
+	if err := u.openDevice(w); err != nil {
+		return err
+	}
+	u.mu.Lock()
+	node := u.node
+	u.mu.Unlock()
+	r, _ := mirror.Parse(w.Data) // openDevice has read it
+	stale, is := errors.AsType[*mirror.StaleError](r.MayStartFrom(node, u.replica.disk.Head().Generation))
+	var small error
+	if r.Size > u.replica.disk.Head().Size && u.leftoverEpoch == 0 { // Programs that already use the disk go on at its old size.
+		small = u.replica.disk.Fits(r.Size)
+	}
+	u.mu.Lock()
+	u.unfit = is || small != nil
+	u.mu.Unlock()
+	if is {
+		return fmt.Errorf("%w. That starts when another node runs the disk; if none can: srrctl mirror accept %s NODE", stale, w.Service)
+	}
+	return small
+}
+
+// openDevice opens the copy of this node, or makes it, if the voters say that it is a new one.
+func (u *unit) openDevice(w *DesiredMirror) error {
+	defer u.stalled.watch()()
+	u.opening.Lock()
+	defer u.opening.Unlock()
+	if w.Data == "" {
+		return u.withoutRecord(w)
+	}
+	r, err := mirror.Parse(w.Data)
+	if err != nil {
+		return err
+	}
+	u.mu.Lock()
+	u.mirror = r.Mirror
+	node := u.node
+	u.mu.Unlock()
+	own := r.Of(node)
+	if c := u.replica; c != nil {
+		u.gone = c.disk.Gone()
+		if !u.gone && own != nil && c.disk.Path() == w.Device && c.disk.Head().ID == own.ID {
+			return nil
+		}
+		u.closeReplica()
+	}
+	if own == nil {
+		return fmt.Errorf("the mirror has no replica on %s yet: srrctl mirror add %s %s", node, w.Service, node)
+	}
+	d, err := disk.Open(w.Device)
+	if own.New && (errors.Is(err, disk.ErrNoReplica) || err == nil && d.Head().ID != own.ID) {
+		if err == nil {
+			d.Close()
+		}
+		if err = create(w, &r, own); err == nil {
+			d, err = disk.Open(w.Device)
+		}
+	}
+	if err == nil {
+		err = relabel(d, &r, node)
+	}
+	if err != nil {
+		return err
+	}
+	if h := d.Head(); h.Mirror != r.Mirror || h.ID != own.ID {
+		d.Close()
+		return fmt.Errorf("%s has replica %s of mirror %s, not %s of %s: configure the right device. If the disk runs nowhere, srrctl mirror accept %[6]s %[7]s lists the replicas; otherwise srrctl mirror add %[6]s %[7]s",
+			w.Device, h.ID, h.Mirror, own.ID, r.Mirror, w.Service, node)
+	}
+	if err := d.Mended(); err != nil {
+		u.log.Warn("an unreadable sector of the replica's header was rewritten; check the device", "device", w.Device, "err", err)
+	}
+	if d.Exposes() {
+		u.log.Warn("the thin pool of the replica does not zero new chunks, so zeros can turn into old data after a resync; run lvchange --zero y on the pool", "device", w.Device)
+	}
+	c := NewReplica(d, bootID(), u.superseded)
+	if u.gone { // It may have lost its power, and with that what was not flushed.
+		c.loseCache()
+		u.gone = false
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.replica = c
+	return nil
+}
+
+// closeReplica: the disk is gone or was replaced, or another one is configured.
+func (u *unit) closeReplica() {
+	u.mu.Lock()
+	c := u.replica
+	u.replica = nil
+	u.mu.Unlock() // the device may hang, and all mirrors wait for who asks this one
+	if err := c.close(); err != nil {
+		u.log.Warn("cannot close the device of the replica", "err", err)
+	}
+}
+
+// create makes a copy where there is none.
+func create(w *DesiredMirror, r *mirror.Record, own *mirror.Replica) error {
+	g, err := disk.Plan(r.Size)
+	if err != nil {
+		return err
+	}
+	overwrite := false
+	if own.Overwrite {
+		if overwrite, err = mayOverwrite(w, r, own); err != nil {
+			return err
+		}
+	}
+	h := r.NewHead(own, g)
+	h.Blank = own.Good // the first one, from which the others are zeroed without being read
+	return disk.Create(w.Device, h, overwrite)
+}
+
+// bootID is that of this boot of the host.
+func bootID() string {
+	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	if err != nil {
+		panic("read the identity of this boot: " + err.Error()) // without it a copy could not know what it forgot
+	}
+	return strings.TrimSpace(string(id))
+}

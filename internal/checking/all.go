@@ -6,8 +6,8 @@ import (
 	"srr/internal/service"
 )
 
-// All is several checks as one, such as one of each address of a service: down
-// if one is down, else unknown if one is unknown, else up. They run at once.
+// All combines several checks, such as one for each address of a service: down if any is down, else unknown if any is
+// unknown, else up. They run concurrently.
 type All struct {
 	Checks []Check
 }

@@ -8,14 +8,14 @@ import (
 	"srr/internal/service"
 )
 
-// Result is what one check found.
+// Result is the outcome of one check.
 type Result struct {
 	Health service.Health
 	Text   string // one line, at most 200 bytes
 }
 
-// Check looks at a service once. It must return soon after ctx ends; a check
-// that could not run at all is service.Unknown.
+// Check probes a service once. It must return soon after ctx ends; a check that could not run at all returns
+// service.Unknown.
 type Check interface {
 	Check(ctx context.Context) Result
 }

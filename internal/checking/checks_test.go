@@ -21,7 +21,7 @@ import (
 	"srr/internal/service"
 )
 
-// look runs a check and compares; one that is to find no answer in time gets little.
+// expectCheck runs a check and compares the result. A check that is expected to time out gets a short timeout.
 func expectCheck(t *testing.T, c Check, health service.Health, text string) {
 	t.Helper()
 	limit := time.Minute
@@ -35,7 +35,7 @@ func expectCheck(t *testing.T, c Check, health service.Health, text string) {
 	}
 }
 
-// closed is an address that refuses: no port that is given to whoever asks for any.
+// closed is an address that refuses connections: its port is not an ephemeral one.
 const closed = "127.0.0.1:1"
 
 func TestTCP(t *testing.T) {
@@ -49,7 +49,7 @@ func TestTCP(t *testing.T) {
 	expectCheck(t, &TCP{Target: "no port"}, service.Down, "missing port")
 }
 
-// TestNewAddress: what has never answered takes nothing down; what did, does.
+// TestNewAddress: a failing address makes the service down only if it has answered before.
 func TestNewAddress(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -143,8 +143,8 @@ func TestHTTPS(t *testing.T) {
 	expectCheck(t, &HTTP{URL: server.URL, Roots: roots, Host: "other.test"}, service.Down, "other.test")
 }
 
-// TestRedirectToHTTPS: from http to https means from one port to another. The name in the
-// location is whom the certificate must name; the connection goes to the checked address.
+// TestRedirectToHTTPS: a redirect from http to https changes the port. The certificate must have the name in the
+// location; the connection goes to the checked address.
 func TestRedirectToHTTPS(t *testing.T) {
 	secure := httptest.NewTLSServer(site())
 	defer secure.Close()
@@ -165,7 +165,7 @@ func TestRedirectToHTTPS(t *testing.T) {
 	expectCheck(t, &HTTP{URL: plain.URL, Roots: roots, Follow: true}, service.Down, "other.test")
 }
 
-// TestPortOfARedirect has the ports that the test above cannot listen at.
+// TestPortOfARedirect covers the ports that the test above cannot listen on.
 func TestPortOfARedirect(t *testing.T) {
 	for _, c := range []struct{ first, to, want string }{
 		{"http://10.1.0.1", "http://10.1.0.1/", "80"},
@@ -195,7 +195,7 @@ func TestICMP(t *testing.T) {
 	}
 }
 
-// TestEchoSocketsAreKept: one serves check after check, and holds none of the replies to the others.
+// TestEchoSocketsAreKept: one socket serves successive checks, and receives no replies meant for other sockets.
 func TestEchoSocketsAreKept(t *testing.T) {
 	for _, a := range []string{"127.0.0.1", "::1"} {
 		var sockets EchoSockets
@@ -270,7 +270,7 @@ func TestPrimitive(t *testing.T) {
 			}),
 		}, c.want, c.res.Text)
 	}
-	// Whoever could not ask when the time was over knows nothing of the service.
+	// A check that could not start before its timeout says nothing about the service.
 	for outcome, want := range map[service.Outcome]service.Health{service.TimedOut: service.Down, service.CannotRun: service.Unknown} {
 		expectCheck(t, &Primitive{
 			Request: func() agent.Request { return agent.Request{} },

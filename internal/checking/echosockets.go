@@ -15,22 +15,21 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// EchoSockets keeps sockets between checks by ICMP: to open and close one costs more than the echo.
-// A check has its socket to itself, so targets that are dead take nothing from the others.
-// The zero value is ready, and safe for concurrent use.
+// EchoSockets pools the sockets of ICMP checks: opening and closing one costs more than the echo. A check uses its
+// socket exclusively, so dead targets do not affect the others. The zero value is ready, and safe for concurrent use.
 type EchoSockets struct {
 	mu     sync.Mutex
 	idle   []*echoSocket
 	closed bool
 }
 
-// maxIdle bounds what is kept: the kernel offers each ICMP packet to every raw socket.
+// maxIdle bounds the pool: the kernel offers each ICMP packet to every raw socket.
 const maxIdle = 16
 
 type echoSocket struct {
 	net.PacketConn
 	ipv6, raw bool
-	tag       uint32 // with which the data of its requests begin
+	tag       uint32 // prefix of the data of its requests
 }
 
 func (e *EchoSockets) get(ipv6 bool) (*echoSocket, error) {
@@ -55,7 +54,7 @@ func (e *EchoSockets) takeIdle(ipv6 bool) *echoSocket {
 	return nil
 }
 
-// put takes a socket back, or closes it.
+// put returns a socket to the pool, or closes it.
 func (e *EchoSockets) put(s *echoSocket) {
 	if e != nil && s.reset() == nil {
 		e.mu.Lock()
@@ -68,7 +67,7 @@ func (e *EchoSockets) put(s *echoSocket) {
 	_ = s.Close()
 }
 
-// Close closes what is kept, and nothing is from now on.
+// Close closes the pooled sockets, and stops pooling.
 func (e *EchoSockets) Close() error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -87,7 +86,7 @@ func openEchoSocket(ipv6 bool) (*echoSocket, error) {
 	if ipv6 {
 		family, protocol = unix.AF_INET6, unix.IPPROTO_ICMPV6
 	}
-	// It blocks until package net has taken it, so that package os does not poll it for that moment.
+	// The socket stays blocking until package net takes it, so that package os does not register it with the poller.
 	fd, err := unix.Socket(family, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, protocol)
 	if s.raw = err != nil; s.raw {
 		fd, err = unix.Socket(family, unix.SOCK_RAW|unix.SOCK_CLOEXEC, protocol)
@@ -109,8 +108,8 @@ func openEchoSocket(ipv6 bool) (*echoSocket, error) {
 	return s, nil
 }
 
-// reset makes the next check a new flow. A firewall that keeps state knows one by its identifier, and would
-// let ours pass for ever while it stops all clients. A ping socket takes another after connect(2) to AF_UNSPEC.
+// reset makes the next check a new flow. A stateful firewall tracks a flow by its identifier, and would pass this one
+// forever while it blocks all clients. A ping socket gets a new identifier after connect(2) to AF_UNSPEC.
 func (s *echoSocket) reset() error {
 	if err := s.SetDeadline(time.Time{}); err != nil || s.raw {
 		return err
@@ -130,12 +129,12 @@ func (s *echoSocket) reset() error {
 	return err
 }
 
-// filter has a raw socket hear only the replies to its own requests, as a ping socket does. It would
-// fill up with all ICMP of the host while it is kept.
+// filter makes a raw socket receive only the replies to its own requests, as a ping socket does. Otherwise it would
+// fill up with all ICMP traffic of the host while it is pooled.
 func (s *echoSocket) filter(fd int) error {
 	skip, reply := unix.SockFilter{Code: unix.BPF_LDX | unix.BPF_B | unix.BPF_MSH}, uint32(echoReply) // the header of IPv4
 	if s.ipv6 {
-		skip, reply = unix.SockFilter{Code: unix.BPF_LDX | unix.BPF_IMM}, echo6Reply // that of IPv6 is not shown
+		skip, reply = unix.SockFilter{Code: unix.BPF_LDX | unix.BPF_IMM}, echo6Reply // the IPv6 header is not delivered
 	}
 	f := []unix.SockFilter{
 		skip,

@@ -21,7 +21,7 @@ type HTTP struct {
 	URL  string // http or https; its host is where to connect
 	Host string // header and, with https, server name; empty: the URL's
 
-	// Insecure takes any certificate.
+	// Insecure accepts any certificate.
 	Insecure bool
 	Roots    *x509.CertPool // nil: those of the host
 
@@ -34,7 +34,7 @@ type HTTP struct {
 // StatusRange is a range of status codes, inclusive.
 type StatusRange struct{ From, To int }
 
-// Check asks once, on a connection of its own.
+// Check sends one request, on a new connection.
 func (c *HTTP) Check(ctx context.Context) Result {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.URL, nil)
 	if err != nil {
@@ -54,8 +54,8 @@ func (c *HTTP) Check(ctx context.Context) Result {
 	return c.evaluate(ctx, resp)
 }
 
-// pinnedTransport sends every request to the host of the first one, whomever a redirect names:
-// the check is about one service at one address.
+// pinnedTransport sends every request to the host of the first one, whichever host a redirect names: the check is about
+// one service at one address.
 type pinnedTransport struct {
 	check *HTTP
 	first *url.URL
@@ -64,7 +64,7 @@ type pinnedTransport struct {
 // RoundTrip sends one request, on a connection of its own.
 func (a *pinnedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	to := net.JoinHostPort(a.first.Hostname(), a.port(r.URL))
-	name := url.URL{Host: cmp.Or(r.Host, r.URL.Host)} // whom the certificate must name
+	name := url.URL{Host: cmp.Or(r.Host, r.URL.Host)} // the name that the certificate must have
 	t := &http.Transport{
 		DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
 			return Dial(ctx, network, to)
@@ -78,8 +78,8 @@ func (a *pinnedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.RoundTrip(r)
 }
 
-// port is where a URL leads on the host that is checked. A server behind a proxy names the
-// proxy when it redirects, without a port: while the scheme stays, its own is meant.
+// port returns the port for a URL on the checked host. A server behind a proxy redirects to the proxy's name without a
+// port: if the scheme is unchanged, the original port is used.
 func (a *pinnedTransport) port(u *url.URL) string {
 	switch {
 	case u.Port() != "":

@@ -12,9 +12,8 @@ import (
 	"srr/internal/service"
 )
 
-// ICMP is up when an echo request is answered (RFC 792, RFC 4443 section 4).
-// Asked of an address of this host it says nothing about a service: it is for
-// targets elsewhere.
+// ICMP is up when an echo request is answered (RFC 792, RFC 4443 section 4). It is for remote targets: a local address
+// says nothing about a service.
 type ICMP struct {
 	Target  netip.Addr
 	Sockets *EchoSockets // nil: each check opens one
@@ -42,7 +41,7 @@ func (c *ICMP) Check(ctx context.Context) Result {
 	if stop() && r.Health == service.Up {
 		c.Sockets.put(s)
 	} else {
-		_ = s.Close() // what waits in it for a neighbor would take room from the next check
+		_ = s.Close() // packets queued for neighbor resolution would take buffer space from the next check
 	}
 	return r
 }
@@ -64,8 +63,7 @@ func (c *ICMP) ping(ctx context.Context, s *echoSocket) Result {
 	}
 }
 
-// request builds the message. The nonce tells our reply from everybody's; the
-// identifier would not: a ping socket sets its own.
+// request builds the message. The nonce identifies the reply; the identifier cannot, since a ping socket sets its own.
 func (c *ICMP) request(tag uint32) []byte {
 	b := make([]byte, echoHeader+echoNonce)
 	b[0] = echoRequest
@@ -76,13 +74,13 @@ func (c *ICMP) request(tag uint32) []byte {
 	_, _ = rand.Read(b[4:6])
 	_, _ = rand.Read(b[echoHeader:])
 	binary.BigEndian.PutUint32(b[echoHeader:], tag)
-	if c.Target.Is4() { // the kernel computes that of ICMPv6
+	if c.Target.Is4() { // the kernel computes the checksum of ICMPv6
 		binary.BigEndian.PutUint16(b[2:], checksum(b))
 	}
 	return b
 }
 
-// checksum is that of RFC 1071 over an even number of bytes.
+// checksum is the Internet checksum (RFC 1071) of an even number of bytes.
 func checksum(b []byte) uint16 {
 	var sum uint32
 	for i := 0; i < len(b); i += 2 {
@@ -92,9 +90,8 @@ func checksum(b []byte) uint16 {
 	return ^uint16(sum + sum>>16)
 }
 
-// await reads until the reply with the nonce comes, or the next request is due.
-// An error message about the request is not waited for: what is unreachable
-// does not answer.
+// await reads until the reply with the nonce arrives, or the next request is due. ICMP errors are ignored: an
+// unreachable target just times out.
 func (c *ICMP) await(ctx context.Context, conn net.PacketConn, nonce []byte) error {
 	if err := conn.SetReadDeadline(time.Now().Add(echoEvery)); err != nil {
 		return err

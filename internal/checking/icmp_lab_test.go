@@ -16,8 +16,7 @@ import (
 	"srr/internal/service"
 )
 
-// TestEchoBehindStatefulFilter: a firewall begins to drop what is new, and a socket that was kept does
-// not get through either.
+// TestEchoBehindStatefulFilter: when a firewall begins to drop new flows, a pooled socket does not get through either.
 func TestEchoBehindStatefulFilter(t *testing.T) {
 	for kind, groups := range map[string]string{"raw": "1 0", "ping": "0 0"} {
 		for _, target := range []string{"127.0.0.1", "::1"} {

@@ -7,25 +7,25 @@ import (
 	"srr/internal/service"
 )
 
-// NewAddress is the check of an address that a running service was given a moment ago. The
-// service may have to be told to listen there: until that address has answered once, its
-// silence is no reason to restart what serves the others.
+// NewAddress checks an address that was just added to a running service. The service may need reconfiguring to listen
+// there, so until that address has answered once, its failure is no reason to restart a service that serves its other
+// addresses.
 type NewAddress struct {
 	Of Check
-	// History outlives the check: another reload may make a new one.
+	// History outlives the check, which another reload may replace.
 	History *AddressHistory
 }
 
-// AddressHistory is what is known of a new address.
+// AddressHistory holds the check results of a new address.
 type AddressHistory struct {
 	answered atomic.Bool
 	failures atomic.Int32
 }
 
-// Answered reports whether it ever did.
+// Answered reports whether the address has ever answered.
 func (h *AddressHistory) Answered() bool { return h.answered.Load() }
 
-// Failures is how often it was asked and did not answer, before it ever had.
+// Failures counts the failed checks before its first answer.
 func (h *AddressHistory) Failures() int { return int(h.failures.Load()) }
 
 // Check implements Check.

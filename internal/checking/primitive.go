@@ -13,16 +13,15 @@ type Caller interface {
 	Call(ctx context.Context, req agent.Request) service.Result
 }
 
-// Primitive asks the service's own `check`, or a command. A command is up with
-// exit status 0, unknown with 75 or when it cannot be run, else down.
+// Primitive runs the service's own `check`, or a command. A command is up with exit status 0, unknown with 75 or when
+// it cannot be run, else down.
 type Primitive struct {
 	Caller  Caller
 	Request func() agent.Request // built for each call: peers come and go
 }
 
-// Check calls the primitive; it is killed when ctx ends. The time-out is the caller's to
-// keep: only he knows whether it was the service that did not answer, or whether it could
-// not even be asked.
+// Check calls the primitive, which is killed when ctx ends. The Caller enforces the timeout: only it knows whether the
+// service did not answer or the check could not even start.
 func (c *Primitive) Check(ctx context.Context) Result {
 	req := c.Request()
 	req.Primitive = service.Check

@@ -18,16 +18,16 @@ type Config struct {
 	// Fall and Rise are how many results in a row make the service Down and
 	// Up; 0 is 1. An Unknown in between neither counts nor resets.
 	Fall, Rise int
-	// Leader: the check asks whether this node has been elected, so down is standby. An answer counts
-	// at once, and silence after Fall times.
+	// Leader: the check tests whether this node has been elected, so down means standby. An answer counts at once, and
+	// a timeout after Fall times.
 	Leader bool
 }
 
-// Report is what is known after one check.
+// Report is the state of a service after one check.
 type Report struct {
 	Service string
 	// Health after counting: Down only after Fall results, Up after Rise.
-	// Unknown is told at once, and does not make forget what was before.
+	// Unknown is reported at once, and does not reset the previous state.
 	Health service.Health
 	Last   Result // of this check alone
 	Text   string // for the operator: Last.Text, with the count if it does not yet decide
@@ -35,8 +35,8 @@ type Report struct {
 	Took   time.Duration
 }
 
-// Scheduler runs the checks of all services, each on its own timer: a check
-// that hangs delays nobody, and there is one in flight per service.
+// Scheduler runs the checks of all services, each on its own timer: a hung check delays no other, and at most one is in
+// flight per service.
 type Scheduler struct {
 	seed uint64
 	sink func(Report)
@@ -47,7 +47,7 @@ type Scheduler struct {
 	wg     sync.WaitGroup
 }
 
-// job is the checking of one service. It is replaced never, only removed.
+// job schedules the checks of one service. It is never replaced, only removed.
 type job struct {
 	name  string
 	cfg   Config
@@ -55,24 +55,22 @@ type job struct {
 	phase time.Duration // within the interval, so that checks spread
 
 	cancel  context.CancelFunc // of the check in flight, else nil
-	dropped bool               // the check in flight is of no interest any more
+	dropped bool               // the result of the check in flight is to be ignored
 	again   bool               // run at once after the one in flight
 
 	verdict service.Health // Up or Down once enough results agreed
 	streak  int            // how many in a row contradict the verdict
 }
 
-// NewScheduler returns a scheduler. Seed spreads the checks of several daemons
-// differently. Sink gets every report; it is called from several goroutines,
-// in order for one service, and must not call Close.
+// NewScheduler returns a scheduler. seed gives different daemons different phases. sink receives every report; it is
+// called from several goroutines, in order for each service, and must not call Close.
 func NewScheduler(seed uint64, sink func(Report)) *Scheduler {
 	return &Scheduler{seed: seed, sink: sink, jobs: make(map[string]*job)}
 }
 
-// Set tells which services are to be checked, and how; it may be repeated. A
-// new service is checked at once, then at its place in the interval. A changed
-// configuration takes effect with the next check and keeps the counts. A
-// service that is missing is not reported any more.
+// Set replaces the set of checked services; it is idempotent. A new service is checked at once, then at its phase in
+// the interval. A changed configuration takes effect with the next check and keeps the counts. A service that is
+// missing is no longer reported.
 func (s *Scheduler) Set(configs map[string]Config) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -143,7 +141,7 @@ func (s *Scheduler) remove(j *job) {
 	j.drop()
 }
 
-// drop cancels the check in flight and what it will say.
+// drop cancels the check in flight and discards its result.
 func (j *job) drop() {
 	if j.cancel != nil {
 		j.cancel()
@@ -151,12 +149,12 @@ func (j *job) drop() {
 	}
 }
 
-// restTimes is how much longer than a check the pause behind it is, see rest.
+// restTimes is the ratio of the pause after a check to its duration; see rest.
 const restTimes = 3
 
-// grid is what places are multiples of: to wake the daemon up costs more than
-// a check, so some share one wake-up. A long interval has enough places on a wider grid, which
-// divides a second: other things recur at whole seconds. Programs would get in each other's way on the widest.
+// grid returns the granularity of phases. Waking the daemon costs more than a check, so several checks share a wake-up.
+// A long interval has enough phases on a coarser grid, which divides a second, since other work recurs at whole
+// seconds. Checks that run programs would contend on the coarsest.
 func (c *Config) grid() time.Duration {
 	_, program := c.Check.(*Primitive)
 	switch {
@@ -168,7 +166,7 @@ func (c *Config) grid() time.Duration {
 	return 50 * time.Millisecond
 }
 
-// setPhase computes the job's place in the interval from its name.
+// setPhase derives the job's phase in the interval from its name.
 func (j *job) setPhase(seed uint64) {
 	h := fnv.New64a()
 	fmt.Fprintf(h, "%d %s", seed, j.name)
@@ -176,8 +174,8 @@ func (j *job) setPhase(seed uint64) {
 	j.phase = time.Duration(h.Sum64()%uint64(max(1, j.cfg.Interval/step))) * step
 }
 
-// next returns how long to wait for the job's next place. Places do not drift,
-// and those that passed during a slow check are left out.
+// next returns the time until the job's next slot. Slots do not drift, and those missed during a slow check are
+// skipped.
 func (j *job) next(now time.Time) time.Duration {
 	interval := max(j.cfg.Interval, 10*time.Millisecond)
 	since := time.Duration(now.UnixNano()) - j.phase
@@ -230,8 +228,8 @@ func (s *Scheduler) run(j *job) {
 	}
 }
 
-// rest is the least pause behind a check: where they follow each other within a
-// second, as before the announcement, most of the time is left for others.
+// rest returns the minimum pause after a check. With intervals below a second, as before the announcement, it leaves
+// most of the time to other work.
 func (j *job) rest(took time.Duration) time.Duration {
 	if j.cfg.Interval >= time.Second {
 		return 0

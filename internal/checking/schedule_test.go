@@ -13,7 +13,7 @@ import (
 	"srr/internal/service"
 )
 
-// probe answers what it is told after a delay, and counts.
+// probe is a check that returns a preset result after a delay, and records its runs.
 type probe struct {
 	mu      sync.Mutex
 	health  service.Health
@@ -120,7 +120,7 @@ func TestScheduleKeepsItsPlace(t *testing.T) {
 		p := newProbe(service.Up)
 		s.Set(map[string]Config{"web": every(p)})
 		time.Sleep(65 * time.Second)
-		s.Set(map[string]Config{"web": every(p)}) // again is nothing
+		s.Set(map[string]Config{"web": every(p)}) // repeating it has no effect
 		synctest.Wait()
 		if n := len(p.runs); n < 7 || n > 8 || p.runs[0] != 0 {
 			t.Fatalf("runs at %v", p.runs)
@@ -133,8 +133,8 @@ func TestScheduleKeepsItsPlace(t *testing.T) {
 	})
 }
 
-// Checks within a second leave most of the time to others, whatever they cost; those
-// at longer intervals keep their places.
+// Checks with intervals below a second leave most of the time idle, however long they take; those with longer intervals
+// keep their phases.
 func TestScheduleRests(t *testing.T) {
 	for _, c := range []struct{ interval, takes, least, most time.Duration }{
 		{100 * time.Millisecond, 0, 100 * time.Millisecond, 100 * time.Millisecond},
@@ -245,7 +245,7 @@ func TestScheduleTakesAnotherCheckAtOnce(t *testing.T) {
 	})
 }
 
-// TestLeader: a "no" is standby at once, silence only when it lasts, and neither is ever down.
+// TestLeader: a "no" is standby at once, a timeout only when it persists, and neither is ever down.
 func TestLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out sink

@@ -29,7 +29,7 @@ func TestScheduleSpreads(t *testing.T) {
 		synctest.Wait()
 		perSecond := make([]int, 11)
 		for _, p := range probes {
-			perSecond[int((p.runs[1]-1)/time.Second)]++ // a second with its end
+			perSecond[int((p.runs[1]-1)/time.Second)]++ // each second includes its end
 		}
 		for sec, n := range perSecond[:10] {
 			if n < 50 || n > 150 {

@@ -15,31 +15,30 @@ import (
 
 const maxText = 200
 
-// Upf says that the service is up.
+// Upf returns an Up result with a formatted text.
 func Upf(format string, args ...any) Result {
 	return Result{Health: service.Up, Text: oneLine(fmt.Sprintf(format, args...))}
 }
 
-// Downf says that it is down.
+// Downf returns a Down result with a formatted text.
 func Downf(format string, args ...any) Result {
 	return Result{Health: service.Down, Text: oneLine(fmt.Sprintf(format, args...))}
 }
 
-// Unknownf says that the check could not be carried out.
+// Unknownf returns the result of a check that could not be carried out.
 func Unknownf(format string, args ...any) Result {
 	return Result{Health: service.Unknown, Text: oneLine(fmt.Sprintf(format, args...))}
 }
 
-// localErrors are the errors that speak of this host, not of the service.
+// localErrors indicate a problem of this host, not of the service.
 var localErrors = []error{
 	syscall.EMFILE, syscall.ENFILE, syscall.ENOBUFS, syscall.ENOMEM, syscall.EAGAIN,
 	syscall.EADDRNOTAVAIL, syscall.EAFNOSUPPORT, syscall.EPROTONOSUPPORT,
 	syscall.EPERM, syscall.EACCES, syscall.ENETUNREACH, syscall.ENETDOWN,
 }
 
-// FromError judges a network operation that failed. No answer in time is Down:
-// a service that nobody can use is not up. A check that was cancelled, or that
-// this host could not carry out, is Unknown.
+// FromError classifies a failed network operation. A timeout is Down, since an unresponsive service is unusable. A
+// check that was cancelled, or that this host could not carry out, is Unknown.
 func FromError(ctx context.Context, err error) Result {
 	var timeout net.Error
 	var name *net.DNSError
@@ -69,7 +68,7 @@ func Dial(ctx context.Context, network, to string) (net.Conn, error) {
 	return d.DialContext(ctx, network, to)
 }
 
-// oneLine makes hostile bytes fit for Result.Text.
+// oneLine sanitizes untrusted bytes for Result.Text.
 func oneLine(s string) string {
 	s = strings.Map(func(r rune) rune {
 		if r == utf8.RuneError || !unicode.IsPrint(r) {

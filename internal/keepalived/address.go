@@ -16,8 +16,8 @@ type address struct {
 	label  string
 }
 
-// String writes it for srr.yaml. The interface is always named, because keepalived does
-// not choose it by the subnet either.
+// String formats the address for srr.yaml. The interface is always named, because keepalived does not choose it by the
+// subnet either.
 func (a address) String() string {
 	switch {
 	case a.IsSingleIP():
@@ -109,7 +109,7 @@ var (
 	flagOption  = whole(`home|-nodad|mngtmpaddr|noprefixroute|autojoin|no_track|use_vmac`)
 )
 
-// prefix takes an address without a length for a single one, as keepalived does.
+// prefix parses an address with an optional length. Without one it is a single address, as in keepalived.
 func prefix(word string) (netip.Prefix, bool) {
 	if strings.Contains(word, "/") {
 		p, err := netip.ParsePrefix(word)
@@ -135,14 +135,14 @@ func (a address) unusable() string {
 	return ""
 }
 
-// isEdge reports whether it names its subnet, or is the broadcast address. In a subnet of
-// two, both addresses are hosts' (RFC 3021).
+// isEdge reports whether the address is the network or the broadcast address of its subnet. In a subnet of two, both
+// are host addresses (RFC 3021).
 func (a address) isEdge() bool {
 	ip := a.Addr()
 	return a.Bits() < ip.BitLen()-1 && (a.Masked().Addr() == ip || ip.Is4() && !a.Contains(ip.Next()))
 }
 
-// reachable reports whether srr.yaml takes the address for a service or a node.
+// reachable reports whether srr.yaml accepts the address for a service or a node.
 func reachable(a netip.Addr) bool {
 	reserved := a.Is4() && (a.As4()[0] == 0 || a.As4()[0] >= 240)
 	return a.IsGlobalUnicast() && !a.Is4In6() && a.Zone() == "" && !reserved

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// cluster is the nodes together. Much of srr.yaml has to be equal on all of them.
+// cluster holds all nodes of an import. Much of srr.yaml has to be identical on all of them.
 type cluster struct {
 	*notes
 	disk     Files
@@ -16,32 +16,32 @@ type cluster struct {
 	nodes    []*node
 	peers    []Peer
 	services []*service
-	names    namer // Services and groups share it.
+	names    namer // shared by services and groups
 }
 
 // service is one virtual router, which each node may call by another name.
 type service struct {
-	// The first is its own. It has more if its addresses do not fit into one service.
+	// The first is the service's own name. More follow if its addresses do not fit into one service.
 	names []string
 	first *instance
 	on    map[*node]*instance
 	unit  *unit
 }
 
-// unit is what moves together.
+// unit is a set of services that fail over together.
 type unit struct {
-	group      string // It is empty for a service by itself.
+	group      string // empty for a standalone service
 	services   []*service
 	preference map[*node]int
 	weights    map[*node][]track
 }
 
-// maxAddresses is how many one service can have.
+// maxAddresses is the limit for one service.
 const maxAddresses = 16
 
-// match finds the instances that are one virtual router. keepalived goes by the number and
-// the LAN, but the files do not say which interfaces are on one LAN. So the surest sign is
-// tried first for all instances of a node, and the number alone comes last.
+// match finds the instances that form one virtual router. keepalived identifies it by the VRID and the LAN, but the
+// files do not say which interfaces share a LAN. So the most reliable criterion is tried first for all instances of a
+// node, and the VRID without the name comes last.
 func (c *cluster) match() {
 	for _, n := range c.nodes {
 		left := slices.Clone(n.instances)
@@ -102,7 +102,7 @@ func (c *cluster) plan() error {
 	return nil
 }
 
-// noServicesError repeats why an address was left out, because no report is printed.
+// noServicesError includes why an address was left out, because no report is printed.
 func (c *cluster) noServicesError() error {
 	why := ""
 	for _, note := range *c.notes {
@@ -114,7 +114,7 @@ func (c *cluster) noServicesError() error {
 	return c.nodes[0].instances[0].errorf("no instance has an address that can be moved, or a notify script%s", why)
 }
 
-// ownAddresses leaves each address to one instance, and none that is a node's.
+// ownAddresses leaves each address to one instance, and removes the addresses of nodes.
 func (c *cluster) ownAddresses(n *node) {
 	seen := map[netip.Addr]Place{}
 	for _, i := range n.instances {
@@ -147,8 +147,8 @@ func (c *cluster) dropEmpty(s *service) bool {
 
 func (i *instance) hasWork() bool { return len(i.addresses) > 0 || len(i.notify) > 0 }
 
-// needs reports whether the group's scripts would not run without this member: one member runs them,
-// and that is the first if no other one stays for work of its own.
+// needs reports whether the group's scripts would not run without this member. One member runs them: the first, if no
+// member has addresses or scripts of its own.
 func (g *syncGroup) needs(i *instance) bool {
 	return g != nil && len(g.notify) > 0 && i == g.members[0] && !slices.ContainsFunc(g.members, (*instance).hasWork)
 }
@@ -174,7 +174,7 @@ func (c *cluster) join(n *node, g *syncGroup) {
 	}
 }
 
-// split spreads many addresses over several services of one group.
+// split spreads too many addresses over several services of one group.
 func (c *cluster) split(s *service) {
 	for _, i := range s.on {
 		if len(i.addresses) <= maxAddresses {
@@ -192,7 +192,7 @@ func (c *cluster) split(s *service) {
 	}
 }
 
-// compare says where the nodes disagree about a service.
+// compare adds a note for each difference between the nodes' instances of a service.
 func (c *cluster) compare(s *service) {
 	for _, n := range c.nodes {
 		i := s.on[n]
@@ -231,7 +231,7 @@ func (c *cluster) units() (all []*unit) {
 	return all
 }
 
-// instances are those of the unit that a node has.
+// instances returns the unit's instances on a node.
 func (u *unit) instances(n *node) (all []*instance) {
 	for _, s := range u.services {
 		if i := s.on[n]; i != nil {

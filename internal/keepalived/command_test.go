@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// commands are what follows the keyword, and the arguments that keepalived makes of it.
+// commands maps the text after the keyword to the arguments that keepalived makes of it.
 var commands = map[string][]string{
 	`/bin/p a b`:                         nil,
 	`"/bin/p 'a \\z"`:                    {"a z"},

@@ -22,7 +22,7 @@ var (
 
 const homeIsRoot = "seems to need files in /root, and checks run with HOME=/: set HOME=/root for it"
 
-// examine reads the scripts that a command names, for what depends on keepalived. It quotes nothing of them.
+// examine scans the scripts that a command names for dependencies on keepalived. Its notes never quote them.
 func (c *cluster) examine(cmd *command, isCheck bool) {
 	if len(cmd.user) == 0 {
 		c.add(Changed, Place{File: cmd.File}, "scripts without a user run as root; keepalived used the user keepalived_script if it existed")
@@ -52,7 +52,7 @@ func (c *cluster) examine(cmd *command, isCheck bool) {
 	}
 }
 
-// readScript reads what a node has at a path. Of a configuration that was copied, only the copy is known.
+// readScript reads a node's script. If the configuration was copied from the node, it reads from that copy.
 func (c *cluster) readScript(main, name string) (string, error) {
 	if !isUnder(home, main) {
 		rest, _ := strings.CutPrefix(path.Clean(name), home)

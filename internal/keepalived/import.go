@@ -13,8 +13,8 @@ import (
 
 // Source is the keepalived.conf of one node.
 type Source struct {
-	// Name is that of the node, and what lines that begin with @ are compared with. If it
-	// is empty, the node is called by its router_id, or else by its file.
+	// Name is the node's name, also for lines that begin with @. If it is empty, the node is named after its router_id,
+	// or else its file.
 	Name string
 	Path string
 }
@@ -31,8 +31,7 @@ func ParseSource(argument string) Source {
 type Options struct {
 	Cluster string
 	Sources []Source
-	// Peers are NAME=ADDRESS. They go before the addresses that the files hold, and may
-	// name nodes of which there is no file.
+	// Peers are NAME=ADDRESS. They override the addresses in the files, and may name nodes without a file.
 	Peers []string
 }
 
@@ -43,17 +42,17 @@ type Result struct {
 	Notes []Note
 }
 
-// Node is what one node gets.
+// Node is the output for one node.
 type Node struct {
 	Name     string
-	From     string // It is the path of its keepalived.conf.
+	From     string // path of its keepalived.conf
 	Services []string
 	Files    []File
 }
 
-// File belongs into /etc/srr of its node.
+// File is a file for /etc/srr of its node.
 type File struct {
-	Name    string // It is relative to that directory.
+	Name    string // relative to that directory
 	Text    string
 	Program bool
 }
@@ -64,8 +63,7 @@ type Peer struct {
 	Address netip.Addr
 }
 
-// Import translates the files of the nodes of one cluster. Bad input is an *Error if it
-// has a place.
+// Import translates the files of the nodes of one cluster. An input error with a known location is an *Error.
 func Import(files Files, o Options) (*Result, error) {
 	switch {
 	case !validName.MatchString(o.Cluster):
@@ -142,8 +140,8 @@ func (taken namer) next(text string) string {
 	return name
 }
 
-// nameNodes passes over a kind of name that two nodes share: many files have the
-// router_id of the example that they were copied from.
+// nameNodes names the nodes, skipping a candidate name that two nodes share: many files have the router_id of the
+// example that they were copied from.
 func (c *cluster) nameNodes() error {
 	for _, propose := range []func(*node) string{
 		func(n *node) string { return nodeName(n.routerID) },

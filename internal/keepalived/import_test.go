@@ -18,7 +18,7 @@ import (
 
 var update = flag.Bool("update", false, "write the goldens anew")
 
-// memory is files by their relative names.
+// memory is an in-memory file system, by relative name.
 type memory map[string]string
 
 func (m memory) Read(name string, limit int) ([]byte, error) {
@@ -49,7 +49,7 @@ func options(line string) Options {
 	return o
 }
 
-// load writes a result, and demands that srrd takes the file of every node without a doubt.
+// load writes a result, and requires that srrd loads the files of every node without a warning.
 func load(t *testing.T, r *Result) (dir string, all []*config.Config) {
 	t.Helper()
 	dir = t.TempDir()
@@ -202,8 +202,8 @@ func TestPreferences(t *testing.T) {
 	}
 }
 
-// TestMembersWithoutWork: one member runs the scripts of a sync group. The others are no services
-// for that alone: srrd would refuse a file in which they have neither an address nor an agent.
+// TestMembersWithoutWork: one member runs the scripts of a sync group. The others do not become services for that
+// alone: srrd would refuse a file in which they have neither an address nor an agent.
 func TestMembersWithoutWork(t *testing.T) {
 	const group = "vrrp_sync_group g {\ngroup {\nidle\nweb\n}\nnotify /bin/true\n}\nvrrp_instance idle { }\n"
 	for file, want := range map[string]string{group + vip(): "[web]", group + "vrrp_instance web { }\n": "[idle]"} {
@@ -254,7 +254,7 @@ func TestMainFileAlone(t *testing.T) {
 	}
 }
 
-// FuzzImport: whatever is imported, srrd loads.
+// FuzzImport: srrd loads the output of every successful import.
 func FuzzImport(f *testing.F) {
 	for _, seed := range seeds(f) {
 		f.Add(seed, vip())

@@ -12,7 +12,7 @@ import (
 	"syscall"
 )
 
-// Files is where Read finds files.
+// Files is the file system that Read uses.
 type Files interface {
 	// Read returns at most limit bytes of a regular file.
 	Read(name string, limit int) ([]byte, error)
@@ -20,12 +20,12 @@ type Files interface {
 	Glob(pattern string) ([]string, error)
 }
 
-// Disk is the files of this host.
+// Disk is the local file system.
 type Disk struct{}
 
 // Read implements Files.
 func (Disk) Read(name string, limit int) ([]byte, error) {
-	// Without O_NONBLOCK a fifo would keep us waiting.
+	// Without O_NONBLOCK, opening a FIFO would block.
 	f, err := os.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return nil, err
@@ -46,7 +46,7 @@ func (Disk) Glob(pattern string) ([]string, error) {
 	}), err
 }
 
-// file reads one file. at is where it is asked for.
+// file reads one file. at is the line that includes it.
 func (r *reader) file(at Place, name string) error {
 	switch r.read++; {
 	case slices.Contains(r.including, filepath.Clean(name)):
@@ -76,7 +76,7 @@ func (r *reader) file(at Place, name string) error {
 var (
 	includeLine  = regexp.MustCompile(`^include[rmwba]?\s+(.+)$`)
 	alternatives = regexp.MustCompile(`^(.*)\{([^{}]*)\}(.*)$`)
-	// A directory may have characters in its name that mean something in a pattern.
+	// A directory name may contain glob metacharacters.
 	literally = strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`)
 )
 
@@ -89,8 +89,8 @@ func (r *reader) include(at Place, pattern string) error {
 	}
 	dir := filepath.Dir(at.File)
 	if rest, ok := strings.CutPrefix(pattern, home); ok && !isUnder(home, r.main) {
-		// The file is a copy from another node. What this host has in that directory
-		// would give that node the priorities of this one.
+		// The file is a copy from another node. This host's own directory would give that node the priorities of this
+		// host.
 		dir, pattern = filepath.Dir(r.main), rest
 		r.notes.add(Changed, at, "include: read from %s, because the main file is not in %s", filepath.Join(dir, rest), home)
 	} else if filepath.IsAbs(pattern) {
@@ -114,7 +114,7 @@ func (r *reader) include(at Place, pattern string) error {
 	return nil
 }
 
-// glob adds what glob(3) does for keepalived: {a,b}, [!a], and no hidden files for a star.
+// glob adds the features of glob(3) that keepalived uses: {a,b}, [!a], and no hidden files for a star.
 func (r *reader) glob(at Place, dir, pattern string) (names []string, err error) {
 	if r.read++; r.read > maxFiles {
 		return nil, at.errorf("more than %d files are included", maxFiles)

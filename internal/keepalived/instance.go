@@ -13,7 +13,7 @@ type instance struct {
 	Place
 	hooks
 	name      string
-	id        int // It is the virtual_router_id, or 0.
+	id        int // virtual_router_id, or 0
 	device    string
 	priority  int
 	master    bool
@@ -23,8 +23,8 @@ type instance struct {
 	peers     []peerLine
 	addresses []address
 	routes    []route
-	delay     time.Duration // It is preempt_delay.
-	untracked bool          // Its interface may be down.
+	delay     time.Duration // preempt_delay
+	untracked bool          // dont_track_primary: its interface may be down
 	group     *syncGroup
 }
 
@@ -36,7 +36,7 @@ type peerLine struct {
 
 const (
 	defaultPriority = 100
-	ownerPriority   = 255 // VRRP reserves it for the host whose own address it is.
+	ownerPriority   = 255 // VRRP reserves it for the address owner
 )
 
 func (n *node) instance(block *Statement) error {
@@ -50,7 +50,7 @@ func (n *node) instance(block *Statement) error {
 		var err error
 		switch s.keyword() {
 		case "virtual_ipaddress", "virtual_ipaddress_excluded":
-			lists = append(lists, s) // The interface may stand below them.
+			lists = append(lists, s) // The interface may be set further down.
 		case "unicast_src_ip", "mcast_src_ip":
 			i.source, err = hostAddress(s, n.value(s))
 		case "unicast_peer":
@@ -154,7 +154,7 @@ func (n *node) unicastPeers(i *instance, block *Statement) error {
 	return nil
 }
 
-// entries are the lines of a list.
+// entries returns the lines of a list.
 func (n *node) entries(list *Statement) []*Statement {
 	if len(list.Words) > 1 {
 		n.add(Ignored, list.Place, "%s: only the text between braces is read", list.keyword())
@@ -176,7 +176,7 @@ func hostAddress(s *Statement, text string) (netip.Addr, error) {
 	return a, nil
 }
 
-// label is how notes and comments call an instance or group, whose name may be anything.
+// label names an instance or group in notes and comments. The name may be any text.
 func label(keyword, name string) string {
 	return printable(keyword + " " + cmp.Or(name[:min(len(name), 64)], `""`))
 }

@@ -9,19 +9,19 @@ import (
 	"time"
 )
 
-// node is what the files of one node say.
+// node is the parsed configuration of one node.
 type node struct {
 	*notes
 	file, name string
-	address    netip.Addr // The other nodes reach it there.
+	address    netip.Addr // at which the other nodes reach it
 
 	routerID  string
 	strict    bool
-	user      []string // Scripts run as this user, and perhaps group, unless they name another.
+	user      []string // default user, and optionally group, of scripts
 	instances []*instance
 	groups    []*syncGroup
-	probes    map[string]*probe // The key is the keyword that tracks it, a space, and the name.
-	balanced  int               // It counts the virtual servers.
+	probes    map[string]*probe // by tracking keyword, a space, and the name
+	balanced  int               // number of virtual servers
 }
 
 // syncGroup is a vrrp_sync_group.
@@ -31,13 +31,13 @@ type syncGroup struct {
 	name    string
 	listed  []*Statement
 	members []*instance
-	weights bool // Without sync_group_tracking_weight, keepalived drops what has a weight.
+	weights bool // sync_group_tracking_weight; without it keepalived ignores tracks with a weight
 }
 
 // maxInstances bounds the comparisons between the nodes. One LAN has room for 255.
 const maxInstances = 1000
 
-// parse goes through the file in its order, because keepalived knows only what stands above.
+// parse processes the statements in order, because keepalived knows only earlier definitions.
 func (n *node) parse(file []*Statement) error {
 	for _, s := range file {
 		switch s.keyword() {
@@ -75,7 +75,7 @@ func (n *node) noInstancesError() error {
 	if n.balanced > 0 {
 		why = ", " + count(n.balanced, "load-balancing service") + " left out"
 	}
-	// The report is not printed then, and what was not found may be the cause.
+	// No report is printed after an error, and a failed include may be the cause.
 	for _, note := range *n.notes {
 		if note.Kind != Changed && strings.HasPrefix(note.Text, "include:") {
 			why += "; " + note.Place.String() + ": " + note.Text
@@ -179,13 +179,13 @@ func (n *node) find(name string) *instance {
 	return nil
 }
 
-// value is the one value of a statement.
+// value returns the single value of a statement.
 func (n *node) value(s *Statement) string {
 	n.only(s, 2)
 	return s.word(1)
 }
 
-// only notes what follows the words that keepalived reads of a statement.
+// only adds a note if a statement has more words than keepalived reads.
 func (n *node) only(s *Statement, words int) {
 	if len(s.Words) > words || len(s.Block) > 0 {
 		n.add(Ignored, s.Place, "%s: the rest of the line is not read: each keyword needs a line of its own", s.keyword())

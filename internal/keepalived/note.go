@@ -1,12 +1,11 @@
 // Package keepalived reads the keepalived.conf of each node of a cluster, and
 // translates them into configurations of srrd.
 //
-// Read makes a tree of statements, as keepalived 2.2 would see them. Import finds
-// the instances in the trees, matches them between the nodes, and returns the files
-// to write and a note for every statement that is not in them.
+// Read builds a tree of statements, as keepalived 2.2 would see them. Import finds the instances in the trees, matches
+// them between the nodes, and returns the files to write and a note for every statement that is not in them.
 //
-// Neither an error nor a note quotes a line or the arguments of a command, because
-// passwords stand there. They name the place and the keyword.
+// Errors and notes never quote a line or the arguments of a command, because those may contain passwords. They name the
+// location and the keyword.
 package keepalived
 
 import (
@@ -52,7 +51,7 @@ const (
 	Needless             // It is not in the new files, and srrd does without it.
 )
 
-// Note is what the owner of a file has to know about one statement.
+// Note is a message for the user about one statement.
 type Note struct {
 	Place
 	Kind Kind
@@ -65,7 +64,7 @@ func (n *notes) add(kind Kind, at Place, format string, args ...any) {
 	*n = append(*n, Note{at, kind, printable(fmt.Sprintf(format, args...))})
 }
 
-// sorted also drops repetitions: two nodes may share a file, and two instances a script.
+// sorted also drops duplicates: two nodes may share a file, and two instances a script.
 func (n notes) sorted() []Note {
 	slices.SortFunc(n, func(a, b Note) int {
 		switch {
@@ -81,7 +80,7 @@ func (n notes) sorted() []Note {
 	return slices.Compact(n)
 }
 
-// printable keeps text of a file from steering a terminal, and from ending a comment.
+// printable replaces unprintable characters, so that input can neither control a terminal nor end a comment.
 func printable(s string) string {
 	return strings.Map(func(r rune) rune {
 		if strconv.IsPrint(r) {

@@ -60,7 +60,7 @@ var headings = map[Kind]string{
 	Needless: "Not needed with srrd:",
 }
 
-// Report says what was written into dir, what was not taken over, and what to do next.
+// Report prints the files written into dir, the statements that were not imported, and the next steps.
 func (r *Result) Report(w io.Writer, dir string) {
 	for _, n := range r.Nodes {
 		fmt.Fprintf(w, "%s, from %s: %s (%s)\n", n.Name, printable(n.From), count(len(n.Services), "service"), strings.Join(n.Services, ", "))

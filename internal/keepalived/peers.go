@@ -83,7 +83,7 @@ func validatePeers(peers []Peer) error {
 	return nil
 }
 
-// firstUnicast is the first service that tells the addresses of the most nodes.
+// firstUnicast returns the first service that gives the addresses of the most nodes.
 func (c *cluster) firstUnicast() *service {
 	best, most := c.services[0], 0
 	for _, s := range c.services {
@@ -130,8 +130,8 @@ func (s *service) addressOf(n *node) netip.Addr {
 	return netip.Addr{}
 }
 
-// checkUnknownPeers looks for peers of keepalived that are no peers now. To forget a node is an
-// error, unless the user has said who the peers are.
+// checkUnknownPeers finds unicast peers of keepalived that are not peers of the new cluster. Omitting a node is an
+// error, unless the user has listed the peers.
 func (c *cluster) checkUnknownPeers(unicast *service, explicit bool) error {
 	for _, n := range c.nodes {
 		for _, i := range n.instances {

@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// prefer turns priorities into preferences. srrd has no nopreempt: a service stays where
-// it is between nodes of equal preference. So all get one if none of them ever preempted,
-// which is also so where only the better of two nodes says nopreempt.
+// prefer turns priorities into preferences. srrd has no nopreempt, but a service does not move between nodes of equal
+// preference. So all nodes get the same preference if none of them ever preempted, which includes the case that only
+// the higher of two nodes has nopreempt.
 func (c *cluster) prefer(u *unit) {
 	u.preference, u.weights = map[*node]int{}, map[*node][]track{}
 	nopreempt := map[*node]*Statement{}
@@ -66,8 +66,8 @@ func (c *cluster) weighted(members []*instance) (all []track) {
 	return all
 }
 
-// weighWithoutPreemption: between equal preferences every weight moves the service. That is right only
-// where a node without nopreempt could overtake another one.
+// weighWithoutPreemption keeps the weights only if a node without nopreempt could overtake another one, since between
+// equal preferences every weight moves the service.
 func (c *cluster) weighWithoutPreemption(u *unit, nopreempt map[*node]*Statement) {
 	overtakes := false
 	for n := range u.preference {
@@ -91,7 +91,7 @@ func (c *cluster) weighWithoutPreemption(u *unit, nopreempt map[*node]*Statement
 	}
 }
 
-// priorities returns what the weights can make of a node's priority. A file can hold any number.
+// priorities returns the range of a node's priority under its weights. A tracked file can hold any number.
 func (u *unit) priorities(n *node) (least, most int) {
 	least, most = u.preference[n], u.preference[n]
 	for _, t := range u.weights[n] {
@@ -106,7 +106,7 @@ func (u *unit) priorities(n *node) (least, most int) {
 	return least, most
 }
 
-// bounds says where keepalived's limits of a priority, 1 and 254, could decide an election.
+// bounds adds a note where keepalived's limits of a priority, 1 and 254, could decide an election.
 func (c *cluster) bounds(u *unit) {
 	for n, tracks := range u.weights {
 		file := slices.IndexFunc(tracks, func(t track) bool { return t.probe.file != "" })

@@ -5,28 +5,27 @@ import (
 	"strings"
 )
 
-// The bounds are far above real files. They end what includes, defines or repeats
-// itself without end.
+// The limits are far above real files. They stop endless includes, definitions and repetitions.
 const (
-	maxSize  = 4 << 20  // This many bytes are read for one node, with all its includes.
-	maxWork  = 16 << 20 // This many bytes are looked at while variables are replaced.
-	maxLines = 200_000  // This many lines may come of that.
+	maxSize  = 4 << 20  // bytes read for one node, with all its includes
+	maxWork  = 16 << 20 // bytes processed while variables are expanded
+	maxLines = 200_000  // lines after expansion
 	maxFiles = 2000
-	maxDepth = 16   // It holds for blocks, for includes and for variables, each by itself.
+	maxDepth = 16   // separately for blocks, includes and variables
 	maxLine  = 1023 // keepalived cuts a longer line in two.
 )
 
 // Statement is a keyword with its values, or an entry of a list.
 type Statement struct {
 	Place
-	Words []string     // There is at least one.
-	Text  string       // Commands are split anew from this, by other rules than Words.
-	Block []*Statement // It is nil if no braces follow.
+	Words []string     // at least one
+	Text  string       // the raw text; commands are split from it by other rules than Words
+	Block []*Statement // nil if no braces follow
 }
 
 func (s *Statement) keyword() string { return s.Words[0] }
 
-// word is empty where the statement has no such word.
+// word returns word i, or "" if there is none.
 func (s *Statement) word(i int) string {
 	if i < len(s.Words) {
 		return s.Words[i]
@@ -37,22 +36,21 @@ func (s *Statement) word(i int) string {
 type reader struct {
 	files Files
 	main  string
-	id    string // Lines that begin with @ are compared with it.
+	id    string // compared with lines that begin with @
 	notes notes
 
-	open           []*Statement // The first one stands for the file, the others for blocks.
+	open           []*Statement // the file, then the enclosing blocks
 	including      []string
 	variables      map[string]string
-	defining       string // This variable goes on in the next line.
-	firstCondition Place  // Here is the first line for a certain node.
-	nodeNamed      bool   // One of these lines names this node.
+	defining       string // the variable whose definition continues on the next line
+	firstCondition Place  // the first line that begins with @
+	nodeNamed      bool   // one of those lines names this node
 
 	size, work, lines, read int
 }
 
-// Read returns the statements of a file and of what it includes. id is what keepalived
-// has as --config-id on that node; if it is empty, a file that depends on it is refused.
-// The error is an *Error. Passwords of VRRP are replaced by as many x.
+// Read returns the statements of a file and its includes. id is keepalived's --config-id on that node; if it is empty,
+// a file that depends on it is refused. The error is an *Error. Each character of a VRRP password is replaced by x.
 func Read(files Files, path, id string) ([]*Statement, []Note, error) {
 	r := &reader{files: files, main: path, id: id, open: []*Statement{{}}}
 	r.variables = map[string]string{"_HASH": "#", "_BANG": "!"}
@@ -93,7 +91,7 @@ func (r *reader) text(file, text string) error {
 	return nil
 }
 
-// line takes a line without its comment. depth counts the replacements that made it.
+// line processes a line without its comment. depth counts the expansions that produced it.
 func (r *reader) line(at Place, line string, depth int) (err error) {
 	r.lines++
 	r.work += len(line)
@@ -138,7 +136,7 @@ var (
 	password = regexp.MustCompile(`^((?:[^"']*[{}]\s*)?(?:auth_type\s+\w+\s+)?auth_pass\s+)("[^"]*"|\S*[^\s}])`)
 )
 
-// refuseTemplate does not look between quotes, where a command may have such text by right.
+// refuseTemplate rejects template placeholders, except between quotes, where a command may legitimately have such text.
 func refuseTemplate(at Place, line string) error {
 	if template.MatchString(inQuotes.ReplaceAllString(line, `""`)) {
 		return at.errorf("a placeholder of a template, or a variable that is not defined: import the file as it is on the node")
@@ -146,8 +144,8 @@ func refuseTemplate(at Place, line string) error {
 	return nil
 }
 
-// withoutPassword comes before a line is cut at braces: the rest of a password that
-// holds one would otherwise be reported as a keyword.
+// withoutPassword masks a password. It must run before a line is split at braces: the rest of a password that contains
+// one would otherwise be reported as a keyword.
 func withoutPassword(line string) string {
 	m := password.FindStringSubmatch(line)
 	if m == nil {

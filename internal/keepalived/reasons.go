@@ -13,7 +13,7 @@ type explanation struct {
 	why      string
 }
 
-// losses are about what worked, and no longer does. The first that matches counts.
+// losses are the features that no longer work after the import. The first match counts.
 var losses = []explanation{
 	{whole(`virtual_server.*|real_server|lvs_.*|checker_.*|no_checker_emails|rs_init_notifies|SSL`), noBalancing},
 	{whole(`notification_email.*|smtp_.*|no_email_faults`), "no mail is sent until it is set up under notify in srr.yaml (notifications.md)"},
@@ -33,7 +33,7 @@ var losses = []explanation{
 	{whole(`dont_track_primary|interface_up_down_delays`), "a service moves 2 s after the interface of one of its addresses has lost its carrier"},
 }
 
-// needless are about what srrd does without.
+// needless are the features that srrd does not need.
 var needless = []explanation{
 	{whole(`(vrrp_)?(garp|gna|min_garp).*`), "srrd repeats gratuitous ARPs on its own schedule"},
 	{whole(`enable_script_security`), "srrd never runs a program that users other than root can change"},
@@ -54,7 +54,7 @@ var needless = []explanation{
 
 func whole(pattern string) *regexp.Regexp { return regexp.MustCompile(`^(?:` + pattern + `)$`) }
 
-// reason is empty for a keyword that is not known.
+// reason returns why a keyword is not imported; empty for an unknown keyword.
 func reason(keyword string) (Kind, string) {
 	matches := func(e explanation) bool { return e.keywords.MatchString(keyword) }
 	if i := slices.IndexFunc(losses, matches); i >= 0 {
@@ -71,11 +71,10 @@ func isKnown(keyword string) bool {
 	return why != ""
 }
 
-// likeKeyword is what may be repeated of a line that is not understood. Anything else
-// may be a password that has slipped there.
+// likeKeyword matches the unknown words that a note may quote. Anything else may be a misplaced password.
 var likeKeyword = whole(`[a-z]{2,16}(_[a-z]{1,16}){1,5}`)
 
-// leaveOut is the end of every statement that nothing else has taken.
+// leaveOut adds the note for a statement that is not imported.
 func (n *node) leaveOut(s *Statement) {
 	what := s.keyword()
 	kind, why := reason(what)

@@ -32,7 +32,7 @@ func (n *node) virtualRoutes(i *instance, list *Statement) {
 	}
 }
 
-// parseRoute says why an entry cannot be taken over whole: a part of a route may send packets astray.
+// parseRoute parses an entry, or returns why it cannot be imported completely: a partial route may misroute packets.
 func parseRoute(s *Statement) (r route, why string) {
 	r.Place = s.Place
 	destination := ""
@@ -106,7 +106,7 @@ func (r *route) unusable() string {
 	return ""
 }
 
-// String writes it for srr.yaml.
+// String formats the route for srr.yaml.
 func (r route) String() string {
 	text := "{to: " + scalar(r.to.String())
 	if r.via.IsValid() {

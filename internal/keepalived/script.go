@@ -16,8 +16,8 @@ const (
 	scripts   = "scripts/"
 )
 
-// script is the shell script of a service, for what srr.yaml cannot say: several checks in one, a check
-// with the opposite result, and words that it does not take. Its first argument selects a branch.
+// script is a service's shell script for cases that srr.yaml cannot express: several checks in one, an inverted check,
+// and arguments that it does not accept. Its first argument selects a branch.
 type script struct {
 	service  string
 	from     string
@@ -32,7 +32,7 @@ func (s *script) add(name string, lines ...string) []string {
 	return []string{s.path(), name}
 }
 
-// call returns a command that srr.yaml takes, and that passes further arguments on.
+// call returns a command that srr.yaml accepts, and that passes further arguments on.
 func (s *script) call(c *command) []string {
 	if argv := c.argv(); fitsYAML(argv) {
 		return argv
@@ -40,7 +40,7 @@ func (s *script) call(c *command) []string {
 	return s.add("command-"+strconv.Itoa(len(s.branches)+1), "shift", "exec "+shell(c.argv()...)+` "$@"`)
 }
 
-// check returns a command that succeeds while all the tracks are well.
+// check returns a command that succeeds while all tracks are healthy.
 func (s *script) check(tracks []track) []string {
 	if t := tracks[0]; len(tracks) == 1 && !t.reverse && fitsYAML(t.probe.command.argv()) {
 		return t.probe.command.argv()
@@ -65,8 +65,8 @@ func (s *script) files() []File {
 	return []File{{Name: scripts + s.service, Text: text, Program: true}}
 }
 
-// fitsYAML reports whether a command can stand in the configuration, which takes neither an empty text,
-// nor a control character, nor a very long line, and replaces its placeholders.
+// fitsYAML reports whether a command can be written in the configuration, which accepts no empty word, control
+// character or very long line, and expands its own placeholders.
 func fitsYAML(argv []string) bool {
 	return len(sketch.List(argv)) < 2000 && !slices.ContainsFunc(argv, func(word string) bool {
 		return word == "" || word == "{state}" || word == "{preference}" || !fitsLine(word)

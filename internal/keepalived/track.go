@@ -10,18 +10,18 @@ import (
 	"time"
 )
 
-// hooks are what instances and sync groups both can have.
+// hooks holds the tracks and notify scripts of an instance or a sync group.
 type hooks struct {
 	tracks []track
-	notify map[string]*command // The key is the keyword.
+	notify map[string]*command // by keyword
 }
 
-// probe is something that can be tracked, as a command that succeeds while it is well.
+// probe is a trackable item, expressed as a command that succeeds while the item is healthy.
 type probe struct {
 	Place
 	label   string
-	command *command // It is nil if a note has said why.
-	file    string   // It is that of a track_file, whose command succeeds while it holds 0.
+	command *command // nil if it is unusable; a note says why
+	file    string   // of a track_file, whose command succeeds while the file holds 0
 	schedule
 	weighing
 	tracked bool
@@ -93,7 +93,7 @@ func (n *node) track(h *hooks, list string, s *Statement) {
 
 const maxTracks = 64
 
-// weigh takes what follows the word weight.
+// weigh parses the words after the keyword weight.
 func (n *node) weigh(w *weighing, at Place, words []string) {
 	for i, word := range words {
 		v, err := strconv.Atoi(word)
@@ -163,7 +163,7 @@ func (n *node) script(p *probe, block []*Statement) {
 	}
 }
 
-// process asks pgrep what keepalived has asked the kernel.
+// process translates a vrrp_track_process into a pgrep command.
 func (n *node) process(p *probe, block []*Statement) {
 	var name []string
 	full, match := false, ""
@@ -199,7 +199,8 @@ func (n *node) process(p *probe, block []*Statement) {
 	p.command = &command{Place: p.Place, words: w, user: []string{"root"}}
 }
 
-// trackedFile takes a file with a number: with a weight their product counts, without one any number but 0 is a fault.
+// trackedFile translates a track_file. With a weight, the product of weight and content counts; without one, any number
+// but 0 is a fault.
 func (n *node) trackedFile(p *probe, block []*Statement) {
 	for _, s := range block {
 		switch name := s.word(1); {
@@ -214,7 +215,7 @@ func (n *node) trackedFile(p *probe, block []*Statement) {
 	}
 }
 
-// settleTracks drops what keepalived does not use. That is known only at the end of the file.
+// settleTracks drops the tracks that keepalived does not use, which is known only at the end of the file.
 func (n *node) settleTracks() {
 	for _, i := range n.instances {
 		i.tracks = n.usable(i.tracks, i.priority != ownerPriority && (i.group == nil || i.group.weights))

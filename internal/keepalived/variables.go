@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// condition returns what is left for this node of a line that may begin with @NAME or @^NAME.
+// condition evaluates a leading @NAME or @^NAME, and returns the rest of the line if it applies to this node.
 func (r *reader) condition(at Place, line string) (string, error) {
 	if !strings.HasPrefix(line, "@") {
 		return line, nil
@@ -74,7 +74,7 @@ func (r *reader) continueDefinition(at Place, line string) error {
 	return nil
 }
 
-// replace puts the values of variables into a line, once. What is not defined stays.
+// replace expands the variables in a line, once. Undefined variables stay.
 func (r *reader) replace(at Place, line string) (out string, changed bool, err error) {
 	size := 0
 	out = variable.ReplaceAllStringFunc(line, func(use string) string {
@@ -105,7 +105,7 @@ func (r *reader) replace(at Place, line string) (out string, changed bool, err e
 	return out, changed, err
 }
 
-// repeat takes ~SEQ(NAME, [FIRST, [STEP,]] LAST) LINE.
+// repeat expands ~SEQ(NAME, [FIRST, [STEP,]] LAST) LINE.
 func (r *reader) repeat(at Place, line string, depth int) error {
 	m := sequence.FindStringSubmatch(line)
 	if m == nil {

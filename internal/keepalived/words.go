@@ -79,7 +79,7 @@ func arguments(text string) (all []string, err error) {
 		if word, text, err = argument(text); err != nil {
 			return nil, err
 		}
-		word, _, _ = strings.Cut(word, "\x00") // A string of C ends there.
+		word, _, _ = strings.Cut(word, "\x00") // A C string ends there.
 		all = append(all, word)
 	}
 }

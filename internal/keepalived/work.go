@@ -15,7 +15,7 @@ import (
 func (c *cluster) programs(b *strings.Builder, n *node, s *service) []File {
 	i := s.on[n]
 	sh := &script{service: s.names[0], from: i.File}
-	// A group of srrd runs nothing itself, so its first member does the work of the sync group.
+	// A group of srrd runs no programs itself, so its first member runs those of the sync group.
 	members, tracks, group := s.unit.instances(n), i.tracks, (*syncGroup)(nil)
 	if i.group != nil && i == members[slices.IndexFunc(members, func(o *instance) bool { return o.group == i.group })] {
 		tracks, group = distinct(slices.Concat(tracks, i.group.tracks)), i.group
@@ -116,7 +116,7 @@ type schedule struct {
 	fall, rise        int
 }
 
-// polled is the schedule of what the kernel told keepalived at once.
+// polled is the schedule for state that keepalived got from kernel events.
 var polled = schedule{500 * time.Millisecond, 3 * time.Second, 1, 1}
 
 func (s schedule) within(n *notes, at Place) schedule {

@@ -12,11 +12,11 @@ import (
 // Every text of a keepalived.conf that comes into the YAML goes through sketch.List or
 // sketch.Name, which quote it, or through printable if it is in a comment.
 
-// servicesFile is apart from srr.yaml, so that the nodes can become a cluster, which needs a
-// running srrd, while keepalived still has the addresses.
+// servicesFile is separate from srr.yaml, so that the nodes can form a cluster, which needs a running srrd, while
+// keepalived still has the addresses.
 const servicesFile = "conf.d/imported.yaml"
 
-// files are those of one node.
+// files generates the files of one node.
 func (c *cluster) files(n *node) Node {
 	out := Node{Name: n.name, From: n.file}
 	var b strings.Builder
@@ -49,7 +49,7 @@ func (c *cluster) files(n *node) Node {
 	return out
 }
 
-// scalar is a text as one value, also inside braces.
+// scalar formats a text as one YAML value, also valid inside braces.
 func scalar(text string) string {
 	list := sketch.List([]string{text})
 	return list[1 : len(list)-1]
@@ -58,7 +58,8 @@ func scalar(text string) string {
 // clip keeps a path in a comment far below the longest line that srrd reads.
 func clip(path string) string { return printable(path[max(0, len(path)-200):]) }
 
-// heartbeat is the shortest advert_int: whoever has raised that had a reason.
+// heartbeat returns the shortest advert_int rather than srrd's default, since a longer interval was probably chosen on
+// purpose.
 func (c *cluster) heartbeat() time.Duration {
 	shortest := time.Duration(1<<63 - 1)
 	var at Place
@@ -80,7 +81,7 @@ func (c *cluster) heartbeat() time.Duration {
 	return beat
 }
 
-// within brings a value into the range that srr.yaml has for it.
+// within clamps a value to the range that srr.yaml accepts.
 func within[T int | time.Duration](n *notes, at Place, what string, v T, bounds [2]T) T {
 	taken := min(max(v, bounds[0]), bounds[1])
 	if taken != v {

@@ -9,19 +9,19 @@ const (
 	maxChunks = 1 << 17
 )
 
-// backlog is what one replica lacks. It is in memory only: a new primary goes by the dirty bitmaps.
+// backlog is the data that one replica lacks. It is in memory only: a new primary relies on the dirty bitmaps.
 type backlog struct {
 	geometry Geometry
-	blocks   map[int64]uint64 // that it has missed, a bit for each, by chunk: they are copied
-	regions  DirtyBitmap      // that may differ: they are compared
-	missed   int64            // bytes that were written without it, for people
+	blocks   map[int64]uint64 // missed blocks, one bit each, by chunk; a resync copies them
+	regions  DirtyBitmap      // regions that may differ; a resync compares them
+	missed   int64            // bytes written without the replica, for display
 }
 
 func newBacklog(g Geometry) backlog {
 	return backlog{geometry: g, regions: NewDirtyBitmap(g.Regions())}
 }
 
-// chunks calls a function with each chunk of a range, and the bits of the range in it.
+// chunks calls each with every chunk of a range and the mask of the range's blocks in that chunk.
 func chunks(off, length int64, each func(chunk int64, mask uint64)) {
 	for end := off + length; off < end; {
 		n := min(end-off, chunkSize-off%chunkSize)
@@ -30,7 +30,7 @@ func chunks(off, length int64, each func(chunk int64, mask uint64)) {
 	}
 }
 
-// add notes a range that the replica has not got.
+// add records a range that the replica has missed.
 func (b *backlog) add(off, length int64) {
 	if length > MaxPiece {
 		b.addRegions(off, length)
@@ -55,7 +55,7 @@ func (b *backlog) addRegions(off, length int64) {
 	b.missed = min(b.missed+length, b.geometry.Size)
 }
 
-// copied removes blocks.
+// copied removes the blocks of a range from the backlog.
 func (b *backlog) copied(off, length int64) {
 	chunks(off, length, func(chunk int64, mask uint64) {
 		if b.blocks[chunk] &^= mask; b.blocks[chunk] == 0 {
@@ -85,7 +85,7 @@ func (b *backlog) runs(chunk int64) (runs []Range) {
 	return runs
 }
 
-// bitmap are all regions in which the replica lacks something.
+// bitmap returns all regions in which the replica lacks data.
 func (b *backlog) bitmap() DirtyBitmap {
 	m := b.regions.Clone()
 	for chunk := range b.blocks {

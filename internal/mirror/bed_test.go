@@ -24,7 +24,7 @@ type network struct {
 	events    []event
 	roundTrip time.Duration
 	rate      int64         // bytes a second
-	free      time.Duration // when the link has sent what it was given
+	free      time.Duration // when the link has sent its queue
 	budget    mirror.Budget
 }
 
@@ -42,7 +42,7 @@ func (n *network) at(at time.Duration, do func()) {
 	n.events = slices.Insert(n.events, i, event{at, do})
 }
 
-// until runs until something holds, and returns how long that took.
+// until runs until a condition holds, and returns how long that took.
 func (n *network) until(limit time.Duration, holds func() bool) time.Duration {
 	n.Helper()
 	began := n.now
@@ -71,7 +71,7 @@ type replica struct {
 	connection int // 0: there is none
 	up         bool
 	delay      time.Duration
-	// What it was asked for.
+	// The bytes that it has received and compared.
 	received, compared int64
 	ops                map[mirror.Kind]int
 }
@@ -139,7 +139,7 @@ func (b *bed) connect(node string) {
 	}
 }
 
-// stall makes a replica stop answering until it resumes. With a crash its process is another one then.
+// stall makes a replica stop responding until it resumes. With crash its process is restarted.
 func (b *bed) stall(node string, crash bool) {
 	r := b.replicas[node]
 	if r.up, r.connection = false, r.connection+1; crash {
@@ -242,7 +242,7 @@ func (b *bed) do(r *replica, op *mirror.Op) (sums []mirror.Sum) {
 	return nil
 }
 
-// ask begins a request of a program, and returns how long it takes.
+// ask runs an application request, and returns how long it takes.
 func (b *bed) ask(begin func(id uint64)) time.Duration {
 	b.Helper()
 	b.request++

@@ -2,13 +2,13 @@ package mirror
 
 import "math/bits"
 
-// DirtyBitmap is a set of regions.
+// DirtyBitmap is a set of regions, one bit each, like the write-intent bitmap of md.
 type DirtyBitmap []uint64
 
-// NewDirtyBitmap returns an empty set for so many regions.
+// NewDirtyBitmap returns an empty bitmap for the given number of regions.
 func NewDirtyBitmap(regions int) DirtyBitmap { return make(DirtyBitmap, (regions+63)/64) }
 
-// All returns the set of so many regions.
+// All returns a bitmap with the given number of regions, all set.
 func All(regions int) DirtyBitmap {
 	m := NewDirtyBitmap(regions)
 	for i := range m {
@@ -62,7 +62,7 @@ func (m DirtyBitmap) Count() (n int) {
 	return n
 }
 
-// Bytes is how much the regions of a set hold.
+// Bytes returns the total size of the regions in a set.
 func (g Geometry) Bytes(m DirtyBitmap) (n int64) {
 	n = int64(m.Count()) * g.Region
 	if last := g.Regions() - 1; m.Has(last) {
@@ -71,7 +71,7 @@ func (g Geometry) Bytes(m DirtyBitmap) (n int64) {
 	return n
 }
 
-// Next is the first region in the set from i on; -1: there is none.
+// Next returns the first region in the set from i on, or -1.
 func (m DirtyBitmap) Next(i int) int {
 	for w := i / 64; w < len(m); w++ {
 		word := m[w]
@@ -85,5 +85,5 @@ func (m DirtyBitmap) Next(i int) int {
 	return -1
 }
 
-// Clone returns a set of its own.
+// Clone returns an independent copy.
 func (m DirtyBitmap) Clone() DirtyBitmap { return append(DirtyBitmap(nil), m...) }

@@ -5,26 +5,26 @@ import (
 	"time"
 )
 
-// Resyncs and verification yield to programs by a window: so few bytes are in flight that they add little to
-// the latency of a request. The window follows the measured latency, so it fits a slow link as well as a
-// distant one.
+// Resync and verification yield to application I/O through a congestion window: few enough bytes are in flight that
+// they add little to the latency of a request. The window follows the measured latency, so it suits both slow and
+// distant links.
 
 const (
 	minPiece = 16 << 10
 	// MaxPiece is the most that an op carries or compares. Writes to its range wait for it.
 	MaxPiece = 1 << 20
-	// maxPieces is how many ops a resync or a verification has open.
+	// maxPieces limits the ops that a resync or a verification has in flight.
 	maxPieces = 32
 	maxWindow = 8 << 20
 	// compareDiscount is how much less a compared byte counts than a copied one, which also crosses the link.
 	compareDiscount = 4
 
-	// busyTime is how long after a request programs count as active.
+	// busyTime is how long applications count as active after a request.
 	busyTime = time.Second
-	// idleDelay is the queueing delay that is allowed without them. With them it is the base latency.
+	// idleDelay is the queueing delay allowed while applications are idle. Otherwise the base latency is allowed.
 	idleDelay = 30 * time.Millisecond
 	minDelay  = 300 * time.Microsecond
-	// leastRate, in bytes a second, is kept even if programs suffer, with a window of up to maxLeastWindow.
+	// leastRate, in bytes per second, is kept even if it slows applications, with a window of up to maxLeastWindow.
 	leastRate      = 4 << 20
 	maxLeastWindow = 256 << 10
 	// probeEvery is how often a window starts over, to measure the base latency without its own queue.
@@ -33,9 +33,9 @@ const (
 	burst = 50 * time.Millisecond
 )
 
-// Budget is what all mirrors of a node share for resync and verification. The zero value has no rate limit.
+// Budget paces the resyncs and verifications of all mirrors of a node. The zero value has no rate limit.
 type Budget struct {
-	// Guard is held during each use; nil: all holders run in one goroutine.
+	// Guard is held during each use; nil if all primaries run in one goroutine.
 	Guard interface {
 		Lock()
 		Unlock()
@@ -43,11 +43,11 @@ type Budget struct {
 
 	busyUntil time.Duration
 	rate      int64         // bytes a second; 0: no limit
-	paid      time.Duration // when all that was sent is within the rate
+	paid      time.Duration // when the bytes sent so far conform to the rate
 	windows   map[target]*window
 }
 
-// window is that of all streams with one target.
+// window is the congestion window shared by all streams with one target.
 type window struct {
 	streams map[*stream]time.Duration // with the time at which each was last active
 	size    int64
@@ -66,7 +66,7 @@ func newStreams(node string) *streams {
 
 func (s *streams) idle() bool { return s.comparing.pieces+s.copying.pieces == 0 }
 
-// target is what streams have in common that share a window.
+// target identifies the streams that share a window.
 type target struct {
 	node string // empty: all replicas
 	kind Kind
@@ -75,7 +75,7 @@ type target struct {
 type stream struct {
 	target target
 	pieces int
-	cost   int64 // of the open ones
+	cost   int64 // of the pieces in flight
 }
 
 // SetRate limits the bytes a second that resyncs send; 0 removes the limit.
@@ -99,14 +99,14 @@ func (b *Budget) unlock() {
 	}
 }
 
-// use notes a request of a program.
+// use records an application request.
 func (b *Budget) use(now time.Duration) {
 	defer b.lock().unlock()
 	b.busyUntil = now + busyTime
 }
 
-// grant returns the cost that the next piece of a stream may have. With 0 the stream has to wait: for an
-// answer, or else until a time.
+// grant returns the maximum cost of a stream's next piece. If that is 0, the stream has to wait until the returned time
+// or, without one, for a response.
 func (b *Budget) grant(now time.Duration, s *stream) (cost int64, until time.Duration) {
 	defer b.lock().unlock()
 	w := b.window(now, s)
@@ -149,7 +149,7 @@ func (b *Budget) send(now time.Duration, bytes int64) {
 	}
 }
 
-// completed moves the window toward the size at which the latency would be the allowed one.
+// completed moves the window toward the size at which the latency would equal the allowed latency.
 func (b *Budget) completed(now, began time.Duration, s *stream, cost int64) {
 	defer b.lock().unlock()
 	w, latency := b.window(now, s), max(now-began, time.Microsecond)

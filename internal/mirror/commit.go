@@ -2,13 +2,13 @@ package mirror
 
 import "time"
 
-// A commit is a write and a flush, which would be two round trips. While a program does nothing else, its
-// writes are sent as durable ones, and the flush that follows has nothing left to do.
+// A commit is a write and a flush, which would take two round trips. While an application issues nothing but commits,
+// its writes are sent as durable (FUA) writes, and the following flush has nothing left to do.
 
 const (
-	// commitStreak is after how many commits of a single write the next write is taken for one.
+	// commitStreak is the number of single-write commits after which the next write is assumed to be a commit too.
 	commitStreak = 3
-	// maxCommit is the longest write that is.
+	// maxCommit is the longest write that is treated as a commit.
 	maxCommit = 256 << 10
 )
 
@@ -17,7 +17,7 @@ type commits struct {
 	// written counts the acknowledged writes that were not durable. It begins at 1, for those of an earlier
 	// process under the same lease.
 	written uint64
-	flushed uint64 // what written was when the last successful flush began
+	flushed uint64 // the value of written when the last successful flush began
 	since   int    // writes that have begun since the last flush
 	streak  int
 }
@@ -46,14 +46,14 @@ func (c *commits) ended(p *pending) {
 	c.flushed = max(c.flushed, p.covers)
 }
 
-// Write begins a write of a program, which may have to be durable.
+// Write begins an application write. A durable write is acknowledged only once it would survive a power loss.
 func (h *Primary) Write(now time.Duration, request uint64, off, length int64, durable bool) {
 	if h.admit(now, request) {
 		h.enqueue(&pending{Op: Op{Kind: Write, Off: off, Length: length, Request: request, Durable: durable || h.commits.write(length)}})
 	}
 }
 
-// Flush begins a flush of a program.
+// Flush begins an application flush.
 func (h *Primary) Flush(now time.Duration, request uint64) {
 	if h.admit(now, request) {
 		h.flush(request)
@@ -68,7 +68,7 @@ func (h *Primary) flush(request uint64) {
 	h.enqueue(&pending{Op: Op{Kind: Flush, Request: request}, covers: h.commits.written})
 }
 
-// admit fails the request of a program if the disk cannot be used any more.
+// admit reports whether the disk can still be used, and fails the request if not.
 func (h *Primary) admit(now time.Duration, request uint64) bool {
 	h.clock(now)
 	if h.ended != nil || h.phase > draining {

@@ -58,7 +58,7 @@ func TestZero(t *testing.T) {
 	}
 }
 
-// TestZeroForOldVersion: it is sent writes of zeros that it can take.
+// TestZeroForOldVersion: an old replica is sent writes of zeros, in sizes that it accepts.
 func TestZeroForOldVersion(t *testing.T) {
 	d := newDisk(t)
 	d.Connected(d.now, "n2", mirror.Welcome{})

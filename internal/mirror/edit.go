@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// What operators change about a mirror.
+// Changes that operators make to the record of a mirror.
 
-// Create is the record of a new mirror: the copy of one node counts, whatever it has, and the others are
-// made equal to it. IDs are the mirror's, and one for each copy in the order of the nodes.
+// Create returns the record of a new mirror. The replica on node from is up to date, whatever it contains, and the
+// others are resynced from it. id is called for the mirror, then for each replica in the order of nodes.
 func Create(nodes []string, from string, size int64, make string, overwrite bool, id func() string) (Record, error) {
 	if len(nodes) > MaxReplicas {
 		return Record{}, fmt.Errorf("%d nodes have the disk configured: the limit is %d replicas", len(nodes), MaxReplicas)
@@ -22,7 +22,7 @@ func Create(nodes []string, from string, size int64, make string, overwrite bool
 	return r, nil
 }
 
-// Add has a node make a new copy, on a disk that has none. It replaces the one that the node had.
+// Add makes a node create a new replica on a device that has none. It replaces the node's previous replica.
 func (r *Record) Add(node, id string, overwrite bool) error {
 	c := r.Of(node)
 	switch {
@@ -41,8 +41,8 @@ func (r *Record) Add(node, id string, overwrite bool) error {
 	return nil
 }
 
-// Accept has the disk go on from a copy that is out of date, because all good ones are lost. These are
-// set aside: if one comes back, it has what no other copy has. So are those that are less out of date.
+// Accept promotes an outdated replica because all up-to-date ones are lost. The lost replicas are set aside: if one
+// returns, it holds data that no other replica has. Replicas less outdated than the accepted one are set aside too.
 func (r *Record) Accept(node string, now time.Time) error {
 	own := r.Of(node)
 	switch {
@@ -52,7 +52,7 @@ func (r *Record) Accept(node string, now time.Time) error {
 		return fmt.Errorf("the replica of %s is up to date: nothing has to be accepted", node)
 	}
 	for i := range r.Copies {
-		// The dirty bitmaps may not cover how they differ from this one. That of a new copy is all set.
+		// The dirty bitmaps may not cover the differences from the accepted replica. A new replica's is all set.
 		r.Copies[i].Full = !r.Copies[i].New
 		if c := &r.Copies[i]; c.Good {
 			c.Good, c.Aside, c.Since = false, true, now.Unix()
@@ -65,8 +65,8 @@ func (r *Record) Accept(node string, now time.Time) error {
 	return nil
 }
 
-// Demote marks a good copy as out of date if its header has a stale generation, so that it can be
-// accepted. It reports whether it did.
+// Demote marks an up-to-date replica as outdated if its header has a stale generation, so that it can be accepted. It
+// reports whether it did.
 func (r *Record) Demote(node string, header uint64) bool {
 	own := r.Of(node)
 	if own == nil || !own.Good || !r.Stale(own, header) {
@@ -76,7 +76,7 @@ func (r *Record) Demote(node string, header uint64) bool {
 	return true
 }
 
-// Discard gives up what only a copy has that was set aside. It is made equal then.
+// Discard gives up the data unique to a replica that was set aside. The replica is then resynced.
 func (r *Record) Discard(node string) error {
 	c := r.Of(node)
 	if c == nil || !c.Aside {
@@ -86,7 +86,7 @@ func (r *Record) Discard(node string) error {
 	return nil
 }
 
-// Remove ends a copy for good. What is on the disk of its node stays there, and is of no use any more.
+// Remove drops a replica permanently. Its data stay on the node's device, but cannot be used any more.
 func (r *Record) Remove(node string) error {
 	c := r.Of(node)
 	switch {
@@ -100,7 +100,7 @@ func (r *Record) Remove(node string) error {
 	return nil
 }
 
-// Loss says what is lost with Accept.
+// Loss describes the data that Accept would lose.
 func (r *Record) Loss(node string) string {
 	own, good := r.Of(node), r.good()
 	if own == nil {
@@ -126,14 +126,15 @@ func (r *Record) Loss(node string) string {
 	return loss + mixed
 }
 
-// Change is what an operator wants of one copy, or of the whole mirror. Who has the disk makes it while that is in use.
+// Change is an operator's change to one replica or to the whole mirror. While the disk is in use, the primary applies
+// it.
 type Change struct {
 	Upgrade bool   // as with Record.Upgrade; the other fields are empty
-	Node    string // empty: nothing is wanted of a copy
-	// ID is that of a new copy, as with Add. Empty: what only the old one has is given up, as with Discard.
+	Node    string // empty: no replica is affected
+	// ID identifies a new replica, as with Add. If empty, the existing replica's data are discarded, as with Discard.
 	ID        string
 	Overwrite bool
-	Remove    bool  // the copy ends for good
+	Remove    bool  // as with Record.Remove
 	Size      int64 // as with Record.Grow; the other fields are empty
 	// Verify is the time for Record.StartVerify, in seconds since 1970. It must differ from Verify.Began of
 	// the record.
@@ -162,7 +163,7 @@ func (c *Change) Made(r *Record) bool {
 	return now == nil || !now.Aside
 }
 
-// Make changes a record.
+// Make applies the change to a record.
 func (c *Change) Make(r *Record) error {
 	switch {
 	case c.Upgrade:

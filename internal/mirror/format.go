@@ -35,7 +35,7 @@ func (r *Record) Upgrade() {
 // converted reports whether the voters know that a replica has reached a generation after the upgrade.
 func (r *Record) converted(c *Replica) bool { return r.Upgraded != 0 && c.Generation >= r.Upgraded }
 
-// headFormat is Format as a header and an op have it, where format 1 is left out.
+// headFormat is Format as encoded in a header or an op, where 0 stands for format 1.
 func (r *Record) headFormat() int {
 	if r.Upgraded != 0 {
 		return LatestFormat

@@ -28,7 +28,7 @@ func TestMissingGeneration(t *testing.T) {
 	}
 }
 
-// TestUpgradeWithoutWrites: the headers convert although no program writes, and an older version is shut out.
+// TestUpgradeWithoutWrites: the headers convert although no application writes, and an older version is shut out.
 func TestUpgradeWithoutWrites(t *testing.T) {
 	d := newDisk(t)
 	d.Connected(d.now, "n2", mirror.Welcome{Extended: true})

@@ -2,14 +2,14 @@ package mirror
 
 import "fmt"
 
-// Head is what a copy keeps about itself in front of its data.
+// Head is the metadata that a replica stores in front of its data.
 type Head struct {
 	Mirror string // identity of the mirror
-	ID     string // and of the copy
+	ID     string // identity of the replica
 	Geometry
-	Epoch uint64 // the highest under which anybody has written here
-	// Boot is that of the host when it heard of the epoch, or was made equal since. After
-	// another one, what was not flushed is gone, though the holder has its acknowledgements.
+	Epoch uint64 // the highest lease epoch under which a primary has opened the replica
+	// Boot is the host's boot ID when the replica first saw the epoch, or was last resynced. After a reboot, unflushed
+	// writes are lost although the primary has received their acknowledgements.
 	Boot string
 	// Generation only rises; see generation.go. 0: it is unknown.
 	Generation uint64 `json:",omitempty"`
@@ -21,43 +21,43 @@ type Head struct {
 	Blank bool `json:",omitempty"`
 }
 
-// Hello is with what a holder begins a connection to a copy.
+// Hello is the first message of a primary on a connection to a replica. Its field names are a wire format.
 type Hello struct {
 	Mirror, ID string
-	Epoch      uint64 // of its lease
-	Number     uint64 // of the connection: a later one counts
-	// Size is that of the disk, to which a smaller replica grows; 0: it is unknown.
+	Epoch      uint64 // of the primary's lease
+	Number     uint64 // of the connection; a higher number supersedes a lower one
+	// Size is the size of the disk, to which a smaller replica grows; 0: unknown.
 	Size int64 `json:",omitempty"`
-	// Key is that of the checksums: random, and the same for all replicas.
+	// Key is the key of the block checksums: random, and the same for all replicas.
 	Key [16]byte `json:",omitzero"`
 }
 
-// SupersededError: somebody else has taken the disk since.
+// SupersededError reports that another node has become primary since.
 type SupersededError struct{ Epoch uint64 }
 
 func (e *SupersededError) Error() string {
 	return fmt.Sprintf("another node has since become primary, with epoch %d", e.Epoch)
 }
 
-// Gate lets one connection at a time write to a copy: the newest of the newest holder.
+// Gate lets one connection at a time write to a replica: the newest connection of the newest primary.
 type Gate struct {
 	head   Head
-	boot   string // of the host now
+	boot   string // the host's current boot ID
 	number uint64
 	last   uint64 // as in Welcome
-	blank  bool   // the same
+	blank  bool   // as in Welcome
 	erred  Hello  // the last connection on which the device has failed to change data
-	failed bool   // a flush has failed on this connection, and the holder may never hear of it
+	failed bool   // a flush has failed on this connection, and the primary may never learn of it
 }
 
-// NewGate is for a copy with that head.
+// NewGate returns the gate of a replica with header h, on a host with the given boot ID.
 func NewGate(h Head, boot string) *Gate { return &Gate{head: h, boot: boot} }
 
-// Head is what the copy says of itself now.
+// Head returns the replica's current header.
 func (g *Gate) Head() Head { return g.head }
 
-// Open lets a connection in. From now on the last one is refused. Before the holder gets an answer,
-// what that one still writes has to be finished, and the head has to be on the disk.
+// Open admits a connection and refuses the previous one from now on. Before the primary gets a reply, the previous
+// connection's writes must have finished and the header must be on disk.
 func (g *Gate) Open(h Hello) error {
 	switch {
 	case h.Mirror != g.head.Mirror:
@@ -77,12 +77,12 @@ func (g *Gate) Open(h Hello) error {
 	return nil
 }
 
-// Welcome is the reply to the connection that Open has let in last, given the dirty bitmap.
+// Welcome returns the reply to the connection that Open admitted last, given the dirty bitmap.
 func (g *Gate) Welcome(m DirtyBitmap) Welcome {
 	return Welcome{Bitmap: m, CacheLost: g.CacheLost(), Extended: true, Generation: g.head.Generation, Last: g.last, Blank: g.blank}
 }
 
-// Completed notes an op that has succeeded, before it is answered.
+// Completed records a successful op. Call it before acknowledging the op.
 func (g *Gate) Completed(h Hello, op *Op) {
 	if h.Epoch == g.head.Epoch && h != g.erred {
 		g.last = max(g.last, op.Number)
@@ -97,13 +97,13 @@ func (g *Gate) Failed(h Hello, op *Op) {
 	}
 }
 
-// Grown takes the geometry of a replica that has grown. The new range need not be zeros.
+// Grown sets the geometry of a replica that has grown. The new range need not be zeros.
 func (g *Gate) Grown(to Geometry) { g.head.Geometry, g.blank = to, false }
 
-// CacheLost reports whether the replica may have lost what it had acknowledged to this very holder.
+// CacheLost reports whether the replica may have lost writes that it acknowledged to the current primary.
 func (g *Gate) CacheLost() bool { return g.head.Boot != g.boot }
 
-// LoseCache notes that what was not flushed may be gone, as after a loss of power.
+// LoseCache records that unflushed writes may be lost, as after a power failure.
 func (g *Gate) LoseCache() { g.head.Boot, g.failed = "", true }
 
 // Admits reports whether the connection with that hello may still write.
@@ -113,17 +113,17 @@ func (g *Gate) Admits(h Hello) bool { return h.Epoch == g.head.Epoch && h.Number
 // that generation. A donor is as in salvage.go.
 func (g *Gate) Supplies(epoch, generation uint64, donor bool) bool {
 	h := g.head
-	// A new epoch does not count on writes that were never flushed, so a donor may have forgotten those.
+	// A new epoch does not rely on writes that were never flushed, so a donor may have lost them.
 	current := h.Epoch == epoch && !g.CacheLost() || donor && h.Epoch < epoch
-	// A good replica without a generation was judged when it connected.
+	// An up-to-date replica without a generation was checked when it connected.
 	restored := h.Generation < generation && (h.Generation != 0 || donor)
 	return current && !restored
 }
 
-// Advance takes the generation and the format of an Advance, a Checkpoint or an Equal. What was written before
-// has to be flushed, and the head has to be on the disk before the holder hears of it.
+// Advance stores the generation and the format of an Advance, Checkpoint or ResyncDone op. Earlier writes must be
+// flushed, and the header must be on disk, before the op is acknowledged.
 func (g *Gate) Advance(op *Op) {
-	if op.Kind != Advance && !g.failed { // The holder has taken account of what the replica had forgotten.
+	if op.Kind != Advance && !g.failed { // The primary has accounted for the writes that the replica lost.
 		g.head.Boot = g.boot
 	}
 	if op.Generation > g.head.Generation || op.Generation == 0 {

@@ -9,15 +9,15 @@ import (
 // in time, and generations prove that none did: each header has one, and the voters record the last one
 // that it has reached. A header with a lower one is that of a restored snapshot.
 //
-// The generation rises after the first write of an epoch, every sweepEvery while the disk is written to,
-// during and after a resync, and at a clean stop. A replica first flushes, then stores it, and only then
-// do the voters hear of it, so a crash never makes a replica look stale. Dirty bits are cleared only
-// after that: a snapshot with the recorded generation lacks nothing but marked regions.
+// The generation rises after the first write of an epoch, every sweepEvery while the disk is written to, during and
+// after a resync, and at a clean stop. A replica first flushes, then stores the generation, and only then do the voters
+// record it, so a crash never makes a replica look stale. Dirty bits are cleared only after that: a snapshot with the
+// recorded generation lacks nothing but dirty regions.
 
 // MaxGeneration is more than a mirror reaches in 5,000 years. A higher one would not fit into the record.
 const MaxGeneration = 1 << 33
 
-// StaleError: a replica is older than the voters know it.
+// StaleError reports a replica whose generation is older than the recorded one.
 type StaleError struct{ Header, Recorded uint64 }
 
 const restored = "its device was restored from a snapshot or backup"
@@ -33,7 +33,7 @@ func (e *StaleError) Error() string {
 	return fmt.Sprintf("the replica has %s, but had reached generation %d: %s, and needs a full resync", has, e.Recorded, restored)
 }
 
-// checkGeneration judges the generation with which a replica connects.
+// checkGeneration returns a StaleError if a replica connects with an older generation than it had reached.
 func (h *Primary) checkGeneration(p *peer, generation uint64) error {
 	known := Replica{Generation: p.generation}
 	if c := h.record.Of(p.node); c != nil {
@@ -45,7 +45,7 @@ func (h *Primary) checkGeneration(p *peer, generation uint64) error {
 	return nil
 }
 
-// advance flushes all replicas that count, and raises their generation.
+// advance flushes all required replicas and raises their generation.
 func (h *Primary) advance(then func()) {
 	h.generation++
 	h.changed, h.advanced = false, true

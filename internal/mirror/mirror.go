@@ -1,14 +1,13 @@
-// Package mirror has the rules of a disk that follows its service: which nodes have everything
-// that was acknowledged, what may be acknowledged, and what has to be copied to make others equal.
+// Package mirror is the synchronous replication protocol of a disk that follows its service. It decides which replicas
+// have every acknowledged write, when a write may be acknowledged, and which ranges a resync must copy.
 //
-// Each node has a copy. The one that runs the service is the holder; it reads from its own copy,
-// and sends each write to all that are good, which are those that the voters have written down
-// beside the lease. A copy that does not answer is first taken out of that list, and only then do
-// writes go on without it. So whoever starts next, and is on the list, has all of them. No rule
-// has a clock in it: a holder that has slept, and whose lease is over, is refused by the copy of
-// its successor, which was on its list.
+// Each node has a replica. The node that runs the service is the primary: it reads from its local replica and sends
+// each write to all up-to-date ("good") replicas, which the voters list in a record beside the lease. An unresponsive
+// replica is first removed from that list, and only then do writes complete without it. So any listed replica has all
+// acknowledged writes and can become the next primary. Safety does not depend on clocks: a primary that was paused
+// beyond its lease is refused by the replica of its successor, which was on its list.
 //
-// Nothing here does anything by itself. The holder's Effects say what is to be sent and answered.
+// The package does no I/O. The primary's Effects tell the caller which ops and responses to send.
 package mirror
 
 import (
@@ -17,23 +16,23 @@ import (
 )
 
 const (
-	// BlockSize is that of the disk: requests and copies are made of whole blocks.
+	// BlockSize is the block size of the disk: requests and resyncs consist of whole blocks.
 	BlockSize = 4096
-	// MaxReplicas is how many copies a mirror may have. Each write goes to all of them.
+	// MaxReplicas limits the replicas of a mirror. Each write goes to all of them.
 	MaxReplicas = 5
 )
 
-// Geometry is how a mirror is divided into regions, of which each copy knows whether anything was
-// written there since all copies were equal.
+// Geometry divides a mirror into regions. Each replica tracks per region whether it was written since all replicas were
+// in sync.
 type Geometry struct {
 	Size   int64 // of the disk, in bytes
 	Region int64 // in bytes
 }
 
-// Regions is how many there are.
+// Regions returns the number of regions.
 func (g Geometry) Regions() int { return int((g.Size + g.Region - 1) / g.Region) }
 
-// Touched are the first region of a range and the one after the last.
+// Touched returns the first region that a range overlaps and the one after the last.
 func (g Geometry) Touched(off, length int64) (first, after int) {
 	return int(off / g.Region), int((off + length + g.Region - 1) / g.Region)
 }
@@ -46,7 +45,7 @@ func (g Geometry) Covered(off, length int64) (first, after int) {
 	return first, after
 }
 
-// Range is that of a region.
+// Range returns the byte range of a region.
 func (g Geometry) Range(region int) Range {
 	off := int64(region) * g.Region
 	return Range{off, min(g.Region, g.Size-off)}
@@ -82,10 +81,10 @@ func runsOf[K comparable](r Range, key func(block int) K) iter.Seq2[Range, int] 
 	}
 }
 
-// minRegion is the region of small disks: finding one and copying it costs about the same.
+// minRegion is the region size of small disks: seeking to a region costs about as much as copying it.
 const minRegion = 1 << 20
 
-// NewGeometry divides a disk so that no more than so many regions result.
+// NewGeometry divides a disk into at most the given number of regions.
 func NewGeometry(size int64, most int) (Geometry, error) {
 	size -= size % BlockSize
 	if size <= 0 {

@@ -5,76 +5,76 @@ import (
 	"time"
 )
 
-// Kind is what a replica is to do. The numbers are a wire format.
+// Kind is the type of an Op. The numbers are a wire format.
 type Kind uint8
 
 // The kinds. Those from Advance on are sent only to replicas of an Extended version.
 const (
-	Write      Kind = iota // a range that a program has written
-	Flush                  // all that the replica has answered must survive the loss of power
+	Write      Kind = iota // a range that an application has written
+	Flush                  // makes all writes that the replica has acknowledged durable
 	Resync                 // a range of the primary's replica, for a resync or a repair
 	ResyncDone             // a Flush that ends a resync
-	Clear                  // removes Marks from the dirty bitmap. It is not answered
+	Clear                  // clears regions in the dirty bitmap. It has no response
 	// Advance is a Flush after which the header gets the op's Generation.
 	Advance
-	// Repair rewrites a range of the primary's own replica with the data of one of Sources.
+	// Repair rewrites a range of the primary's local replica with the data of one of Sources.
 	Repair
 	// Zero makes a range read as zeros.
 	Zero
 	// Compare is answered with a checksum for each block of a range.
 	Compare
-	// Checkpoint is the Advance of a replica in a resync. It first adds Marks to the dirty bitmap, and the
-	// header says that the replica is inconsistent.
+	// Checkpoint is the Advance of a replica in a resync. It first adds the op's regions to the dirty bitmap, and marks
+	// the header as inconsistent.
 	Checkpoint
 )
 
-// Op is something for replicas to do. It may reach a replica twice, over another connection.
+// Op is an operation on replicas. It may reach a replica twice, over different connections.
 type Op struct {
 	Number      uint64
 	Kind        Kind
 	Off, Length int64
-	Request     uint64      // of Write: whose data it is; 0: zeros
-	Durable     bool        // of Write and Fill: it must survive the loss of power before it is answered
+	Request     uint64      // of Write: the request that supplies the data; 0: zeros
+	Durable     bool        // of Write and Resync: the data must be durable before the response (FUA)
 	Allocate    bool        // of Zero: the range keeps its space on a thin device
 	Bitmap      DirtyBitmap // of Clear and Checkpoint
-	Generation  uint64      // of Advance, Checkpoint and Equal
-	Format      int         // of the same: as in Head
+	Generation  uint64      // of Advance, Checkpoint and ResyncDone
+	Format      int         // of the same kinds; as in Head
 	Sources     []string    // of Repair: nodes whose replicas have the current data of the range
 	Mismatch    bool        // of Repair: the range is readable, but has the wrong data
 }
 
-// Sum is the checksum of a block. That of a block of zeros is the zero value.
+// Sum is the checksum of a block. A block of zeros has the zero value.
 type Sum [16]byte
 
-// pending is an op that not all replicas have answered.
+// pending is an op that not all replicas have completed.
 type pending struct {
 	Op
-	targets  replicaSet      // its targets; 0: all that are needed
-	resync   *resync         // it is part of that resync, and void when that ends
-	onDone   func()          // what follows, where no program waits for it
+	targets  replicaSet      // 0: all required replicas
+	resync   *resync         // the resync that it belongs to; it is obsolete when that ends
+	onDone   func()          // completion callback; nil for an application request
 	at       time.Duration   // when it was sent
-	first    time.Duration   // when the first replica answered; 0: none has
-	awaiting replicaSet      // who has not answered
-	advanced replicaSet      // of Advance: who was sent the generation
+	first    time.Duration   // when the first replica responded; 0: none has
+	awaiting replicaSet      // replicas that have not responded
+	advanced replicaSet      // of Advance: replicas that were sent the generation
 	covers   uint64          // of Flush: as in commits.written
-	reading  replicaSet      // of Fill: for whom it waits for a read of the primary's own replica
-	failed   error           // of Fill and Repair: the primary's own replica could not be read
+	reading  replicaSet      // of Resync: replicas for which it waits for a read of the local replica
+	failed   error           // of Resync and Repair: the local replica could not be read
 	sums     map[*peer][]Sum // of Compare; a replica that cannot read the range has none
 }
 
-// replicaSet is a set of replicas, by their places. A place stays taken when a replica is removed: there are enough
-// for every node of a cluster.
+// replicaSet is a set of replicas, by peer index. The index of a removed replica is not reused: there are enough for
+// every node of a cluster.
 type replicaSet uint64
 
 func (p *pending) fromApplication() bool { return p.onDone == nil }
 
-// writes reports whether the op changes the data that programs see.
+// writes reports whether the op changes the data that applications see.
 func (p *pending) writes() bool { return p.Kind == Write || p.Kind == Zero && p.resync == nil }
 
-// obsolete reports whether the op has lost its purpose.
+// obsolete reports whether the op belongs to a resync that has ended.
 func (p *pending) obsolete() bool { return p.resync != nil && p.resync.peer.resync != p.resync }
 
-// overlaps reports whether two ops must not be done at the same time, since replicas could do them
+// overlaps reports whether two ops conflict. Such ops must not be in flight together, since replicas could apply them
 // in different orders.
 func (p *pending) overlaps(o *pending) bool {
 	return p.Off < o.Off+o.Length && o.Off < p.Off+p.Length
@@ -84,7 +84,7 @@ func overlapsAny(p *pending, others []*pending) bool {
 	return p.Length > 0 && slices.ContainsFunc(others, p.overlaps)
 }
 
-// enqueue begins an op, or keeps it until no other op is open in its range.
+// enqueue begins an op, or queues it until no earlier op overlaps it.
 func (h *Primary) enqueue(p *pending) {
 	h.last++
 	p.Number = h.last
@@ -124,7 +124,7 @@ func (h *Primary) begin(p *pending) {
 	}
 }
 
-// recordWrite keeps the books of a range that begins to change.
+// recordWrite updates the dirty bitmap, the backlogs and the other bookkeeping for a write that begins.
 func (h *Primary) recordWrite(p *pending) {
 	h.changed = true
 	h.donors.use(p.Off, p.Length)
@@ -138,7 +138,7 @@ func (h *Primary) recordWrite(p *pending) {
 	}
 }
 
-// send has an op brought to one replica, in a form that its version and its state allow.
+// send emits an op for one replica, in a form that its version and its state allow.
 func (h *Primary) send(c *peer, p *pending) {
 	op := p.Op
 	switch {
@@ -156,7 +156,7 @@ func (h *Primary) send(c *peer, p *pending) {
 	h.out.Sends = append(h.out.Sends, Send{c.node, op})
 }
 
-// settle ends the ops that every needed replica has answered, and begins what waited for them.
+// settle completes the ops that every required replica has acknowledged, and begins the ops that waited for them.
 func (h *Primary) settle() {
 	for {
 		needed, ended := h.required(), h.ending[:0]
@@ -184,7 +184,7 @@ func (h *Primary) settle() {
 	}
 }
 
-// unqueue begins the ops that no other one is in the way of any more, in the order in which they came.
+// unqueue begins the queued ops that no longer conflict with another one, in the order of their arrival.
 func (h *Primary) unqueue() {
 	waiting := h.queue
 	h.queue = nil

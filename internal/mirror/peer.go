@@ -11,25 +11,25 @@ type peer struct {
 	index int
 
 	connected     bool
-	good          bool // a majority of the voters has written that down
-	proposed      bool // they are to
-	excluded      bool // nobody may write to it: it is set aside, or no replica of the mirror any more
-	evicting      bool // it is to be taken out, and does not count any more
+	good          bool // up to date in the stored record
+	proposed      bool // up to date in the proposed record
+	excluded      bool // must not be written to: it is set aside, or was removed from the mirror
+	evicting      bool // has failed, and is to be recorded as outdated
 	cause         error
-	resyncPending bool    // its resync begins as soon as the voters know that it is mixed
+	resyncPending bool    // its resync begins once the voters have recorded it as Mixed
 	resync        *resync // nil: none runs
-	last          *resync // the same, or the last one
+	last          *resync // the running or the last resync
 
 	backlog backlog
-	// acked is the highest op that it has acknowledged; 0: none. A replica that does not remember that op has
-	// crashed, and may also lack what it had acknowledged in the regions of unsure.
+	// acked is the highest op that it has acknowledged; 0: none. A replica that does not remember that op has crashed,
+	// and may also have lost acknowledged writes in the suspect regions.
 	acked   uint64
 	suspect DirtyBitmap
-	away    bool // unsure is complete: it has not been written to since
+	away    bool // suspect is complete: the replica has not been written to since
 
 	extended   bool   // as in Welcome
 	full       bool   // it has connected with a stale generation
-	generation uint64 // that its header has reached under this holder
+	generation uint64 // reached by its header under this primary
 	lag        lag
 }
 
@@ -57,8 +57,8 @@ func (h *Primary) peer(node string) *peer {
 	return nil
 }
 
-// required are the replicas without which nothing is acknowledged: each that a holder may start from
-// next, whichever of its records the voters have, and those in a resync.
+// required returns the replicas that must complete a write before it is acknowledged: each that could become the next
+// primary under the stored or the proposed record, and each in a resync.
 func (h *Primary) required() (all replicaSet) {
 	for _, p := range h.peers {
 		if p.good || p.proposed || p.resync != nil {
@@ -68,10 +68,10 @@ func (h *Primary) required() (all replicaSet) {
 	return all
 }
 
-// Welcome is what a replica tells a holder that it lets in.
+// Welcome is a replica's reply to a primary that it admits.
 type Welcome struct {
-	Bitmap    DirtyBitmap // where it was written to since all replicas were equal
-	CacheLost bool        // it has lost power, and with that perhaps what it had acknowledged
+	Bitmap    DirtyBitmap // regions written since all replicas were in sync
+	CacheLost bool        // it has lost power, and perhaps acknowledged writes
 	// Extended: its version knows generations, checksums and zeroing, and sets the following.
 	Extended   bool
 	Generation uint64 // of its header
@@ -79,7 +79,7 @@ type Welcome struct {
 	Blank      bool   // it was created as all zeros, and has never been written to
 }
 
-// Connected: a replica has let this holder in.
+// Connected handles a replica's admission of this primary.
 func (h *Primary) Connected(now time.Duration, node string, w Welcome) {
 	h.clock(now)
 	p := h.peer(node)
@@ -105,7 +105,7 @@ func (h *Primary) Connected(now time.Duration, node string, w Welcome) {
 	h.generation = max(h.generation, w.Generation)
 	h.peerDirty.Add(w.Bitmap)
 	switch {
-	case counts: // what the last connection has lost
+	case counts: // resend the ops lost with the previous connection
 		for _, o := range h.inFlight {
 			if o.awaiting&p.bit() != 0 && !p.evicting {
 				h.send(p, o)
@@ -117,7 +117,7 @@ func (h *Primary) Connected(now time.Duration, node string, w Welcome) {
 	}
 }
 
-// assess adds to the backlog of a returning replica what it may lack besides the writes that it has missed.
+// assess adds to the backlog of a returning replica the regions that may differ besides the writes it has missed.
 func (h *Primary) assess(p *peer, w *Welcome) {
 	regions, all := p.backlog.regions, All(h.geometry.Regions())
 	if c := h.record.Of(p.node); p.full || c != nil && c.Full {
@@ -133,7 +133,7 @@ func (h *Primary) assess(p *peer, w *Welcome) {
 	p.away = false
 }
 
-// Disconnected: the connection to a replica has ended. One that is good may come back in time.
+// Disconnected handles the loss of a connection. An up-to-date replica may still reconnect before its timeout.
 func (h *Primary) Disconnected(now time.Duration, node string) {
 	h.clock(now)
 	if p := h.peer(node); p != nil && p != h.local {
@@ -147,7 +147,7 @@ func (h *Primary) Disconnected(now time.Duration, node string) {
 	}
 }
 
-// outdate goes on without a replica that no record has as good. What it has not answered joins its backlog.
+// outdate continues without a replica that is up to date in neither record. Its unacknowledged writes join its backlog.
 func (h *Primary) outdate(c *peer) {
 	for _, p := range h.inFlight {
 		if p.awaiting&c.bit() == 0 {

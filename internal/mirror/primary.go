@@ -9,26 +9,26 @@ import (
 	"time"
 )
 
-// Effects is what a Holder wants done, once.
+// Effects is the I/O that a Primary requests from its caller. Each effect is returned once.
 type Effects struct {
 	Sends     []Send
-	Responses []Response // to programs
-	Hangups   []string   // nodes to which the connection has to be closed, and opened again
+	Responses []Response // to applications
+	Hangups   []string   // nodes whose connection must be closed and reopened
 }
 
-// Send is an op for the copy of a node.
+// Send is an op for the replica of a node.
 type Send struct {
 	Node string
 	Op   Op
 }
 
-// Response is that to a request of a program. Without OK it was not done, or not everywhere.
+// Response completes an application request. Without OK the request failed on some or all replicas.
 type Response struct {
 	Request uint64
 	OK      bool
 }
 
-// Primary decides for the node that has the disk. It is not safe for concurrent use.
+// Primary is the replication state machine of the node that serves the disk. It is not safe for concurrent use.
 type Primary struct {
 	geometry Geometry
 	settings Settings
@@ -37,60 +37,60 @@ type Primary struct {
 	peers    []*peer // in the order of the record
 
 	now   time.Duration
-	until time.Duration // when everything has to fail, for the lease ends
+	until time.Duration // when all I/O must fail because the lease expires
 	wall  time.Time     // when now was 0
-	wake  time.Duration // when the budget allows the next piece; 0: nothing waits for that
+	wake  time.Duration // when the budget allows the next piece; 0: no piece is waiting
 
-	record   Record  // what a majority of the voters has
-	proposed *Record // what they are to have instead; nil: nothing else
+	record   Record  // the record that a majority of the voters has stored
+	proposed *Record // the record that is to replace it; nil: none
 
-	dirty     DirtyBitmap // where anything was written since all copies were equal
-	written   DirtyBitmap // and since the last sweep
-	peerDirty DirtyBitmap // with which other copies have come: nobody else ends these
+	dirty     DirtyBitmap // regions written since all replicas were in sync
+	written   DirtyBitmap // regions written since the last sweep
+	peerDirty DirtyBitmap // dirty regions reported by other replicas; only this primary's sweep clears them
 	sweep     sweep
 	zeros     zeros
 
 	generation uint64 // the highest that any replica is known to have
 	changed    bool   // the data have changed since the generation was last raised
-	advanced   bool   // it was raised under this holder
+	advanced   bool   // the generation was raised under this primary
 
-	unreadable error // the last read error of its own replica that could not be repaired
+	unreadable error // the last read error of the local replica that could not be repaired
 	donors     donors
-	peersAlive bool // its own replica has failed, and the others have answered since
+	peersAlive bool // the local replica has failed, and the others have responded since
 
-	inFlight []*pending // copies are doing them
-	queue    []*pending // something else is done in the same place
-	last     uint64     // number of an op. A later process begins with a higher one
-	ending   []*pending // memory for settle
+	inFlight []*pending // ops in flight
+	queue    []*pending // ops that wait for an overlapping op
+	last     uint64     // the last op number. A later process begins with a higher one
+	ending   []*pending // scratch space for settle
 
 	commits commits
 	zeroing zeroing
 	verify  *scrub
 	fresh   *scrub // of Record.Fresh
 
-	edits []func(*Record) // of operators
-	began bool            // the voters know that it has the disk
+	edits []func(*Record) // operators' changes that are not proposed yet
+	began bool            // the voters have stored this primary's first record
 	phase stopPhase
-	ended error // from then on everything fails
+	ended error // once set, all I/O fails
 	out   Effects
 }
 
-// Options are with what a holder begins.
+// Options is the initial state of a Primary.
 type Options struct {
 	Node       string
-	Record     Record // what the voters have
+	Record     Record // as stored by the voters
 	Geometry   Geometry
-	Bitmap     DirtyBitmap // of its own copy
-	Zeros      DirtyBitmap // regions of its own copy that are known to read as zeros, and to take no space
-	Generation uint64      // of its own header
+	Bitmap     DirtyBitmap // of the local replica
+	Zeros      DirtyBitmap // regions of the local replica that are known to read as zeros and take no space
+	Generation uint64      // in the local replica's header
 	Settings   Settings
-	Budget     *Budget       // nil: one of its own
+	Budget     *Budget       // nil: a private budget
 	Until      time.Duration // as in Renew
-	Wall       time.Time     // now, for people
+	Wall       time.Time     // the current wall-clock time, for the timestamps in the record
 }
 
-// NewPrimary begins to hold the disk under a new lease, or goes on after its process was killed. It is
-// not Ready before the voters have what it asks for.
+// NewPrimary takes over the disk under a new lease, or resumes after the process was killed. The primary is not Ready
+// until the voters have stored its first proposed record.
 func NewPrimary(now time.Duration, o Options) (*Primary, error) {
 	if err := o.Record.MayStartFrom(o.Node, o.Generation); err != nil {
 		return nil, err
@@ -125,7 +125,7 @@ func NewPrimary(now time.Duration, o Options) (*Primary, error) {
 			h.local = p
 			p.connected, p.extended = true, true
 			c.New, c.Overwrite = false, false
-		} else if !o.Record.Clean && c.Good { // the last holder may have written to some only
+		} else if !o.Record.Clean && c.Good { // the previous primary may have written to only some replicas
 			c.Good, c.Since = false, o.Wall.Unix()
 			h.donors.replicas = append(h.donors.replicas, *c)
 		}
@@ -134,30 +134,30 @@ func NewPrimary(now time.Duration, o Options) (*Primary, error) {
 	return h, nil
 }
 
-// Ready reports whether programs may use the disk.
+// Ready reports whether applications may use the disk.
 func (h *Primary) Ready() bool { return h.began && h.ended == nil }
 
-// Ended is why everything fails; nil: it does not.
+// Ended returns the reason why all I/O fails, or nil.
 func (h *Primary) Ended() error { return h.ended }
 
-// Effects returns what is to be done since the last call.
+// Effects returns the effects accumulated since the last call.
 func (h *Primary) Effects() Effects {
 	out := h.out
 	h.out = Effects{}
 	return out
 }
 
-// Proposed is what the voters are to have; nil: they have it.
+// Proposed returns the record that the voters have yet to store, or nil.
 func (h *Primary) Proposed() *Record { return h.proposed }
 
-// Record is what a majority of the voters has.
+// Record returns the record that a majority of the voters has stored.
 func (h *Primary) Record() Record { return h.record }
 
-// Done takes the answer of a replica to an op. Only that to a Compare has checksums.
+// Done handles a replica's response to an op. Only the response to a Compare has checksums.
 func (h *Primary) Done(now time.Duration, node string, number uint64, err error, sums ...Sum) {
 	h.clock(now)
 	c := h.peer(node)
-	if c == nil || c.evicting { // it is about to be left out, whatever it says
+	if c == nil || c.evicting { // it is being evicted, whatever it responds
 		return
 	}
 	defer h.step()
@@ -184,25 +184,25 @@ func (h *Primary) Done(now time.Duration, node string, number uint64, err error,
 	}
 }
 
-// Superseded: a copy has refused this holder for a newer one.
+// Superseded handles a replica's refusal of this primary in favour of a newer epoch.
 func (h *Primary) Superseded(now time.Duration, epoch uint64) {
 	h.clock(now)
 	h.end(&SupersededError{epoch})
 }
 
-// End has everything fail.
+// End fails all current and future I/O.
 func (h *Primary) End(now time.Duration, why error) {
 	h.clock(now)
 	h.end(why)
 }
 
-// Renew sets when everything has to fail, because nothing may run after the end of the lease.
+// Renew sets the time at which all I/O fails, since none may run after the lease has expired.
 func (h *Primary) Renew(until time.Duration) { h.until = until }
 
-// ErrLease: the lease was not renewed in time.
+// ErrLease reports that the lease was not renewed in time.
 var ErrLease = errors.New("the lease ends, and no majority of the voters has renewed it")
 
-// Tick does what is due.
+// Tick handles timeouts and periodic work.
 func (h *Primary) Tick(now time.Duration) {
 	h.clock(now)
 	switch {
@@ -242,7 +242,7 @@ func (h *Primary) review() {
 	h.verify.unsaved, h.fresh.unsaved = true, true
 }
 
-// Deadline is when Tick has something to do.
+// Deadline returns the time at which Tick must next be called.
 func (h *Primary) Deadline() time.Duration {
 	if h.ended != nil {
 		return math.MaxInt64
@@ -254,7 +254,7 @@ func (h *Primary) Deadline() time.Duration {
 	return next
 }
 
-// step does what has become possible.
+// step advances every activity as far as possible.
 func (h *Primary) step() {
 	if h.ended != nil {
 		return
@@ -268,7 +268,7 @@ func (h *Primary) step() {
 	h.endSweep()
 }
 
-// evict goes on without a copy, as soon as the voters know.
+// evict continues without a replica: at once if it is outdated, else when the voters have recorded it as outdated.
 func (h *Primary) evict(c *peer, why error) {
 	switch {
 	case c.evicting:
@@ -289,13 +289,13 @@ func (h *Primary) hangUp(c *peer) {
 	h.out.Hangups = append(h.out.Hangups, c.node)
 }
 
-// propose asks the voters to write down which copies are good, if that has changed. One thing after
-// the other: until they have it, every copy counts that either record names.
+// propose asks the voters to store a new record if the set of up-to-date replicas or any other state has changed. One
+// proposal is pending at a time: until it is stored, every replica that is up to date in either record is required.
 func (h *Primary) propose() {
 	if h.proposed != nil || h.ended != nil {
 		return
 	}
-	if h.local.evicting && !h.hasGoodPeer() { // the record stays as it is: nobody can do better than this replica
+	if h.local.evicting && !h.hasGoodPeer() { // the record stays unchanged: no other replica is better than this one
 		h.end(fmt.Errorf("the device of this node: %w", h.local.cause))
 		return
 	}
@@ -307,7 +307,7 @@ func (h *Primary) propose() {
 	changed = h.proposeScrubs(&next) || changed
 	for _, p := range h.peers {
 		c, was := next.Of(p.node), h.record.Of(p.node)
-		if c == nil || was == nil { // it is removed, or comes back to where one was removed
+		if c == nil || was == nil { // it is being removed, or added again after a removal
 			continue
 		}
 		if p.resyncPending && (!c.Mixed || c.New) && c.ID == was.ID { // It exists, so --overwrite has been used up.
@@ -316,11 +316,11 @@ func (h *Primary) propose() {
 		if p.resyncPending && p.full && !c.Full {
 			c.Full, changed = true, true
 		}
-		if p.generation > c.Generation && c.ID == was.ID { // After a checkpoint its dirty bitmap has what it lacks.
+		if p.generation > c.Generation && c.ID == was.ID { // After a checkpoint its dirty bitmap covers its backlog.
 			c.Generation, c.Full, changed = p.generation, c.Full && !p.checkpoints(), true
 		}
 		gone := p.evicting && (p != h.local || h.peersAlive)
-		good := (p.good || p.resyncDone()) && !gone && c.ID == was.ID // else it is on a new disk
+		good := (p.good || p.resyncDone()) && !gone && c.ID == was.ID // with another ID it is on a new device
 		if c.Good == good {
 			continue
 		}
@@ -329,7 +329,7 @@ func (h *Primary) propose() {
 			c.Since = h.wall.Add(h.now).Unix()
 		}
 	}
-	if next.good() == nil { // the others have failed after this node's: all of them have everything
+	if next.good() == nil { // the others failed after the local replica: all still have every write
 		h.end(fmt.Errorf("the device of this node: %w", h.local.cause))
 		return
 	}
@@ -349,7 +349,7 @@ func (h *Primary) setProposed(next *Record) {
 	}
 }
 
-// Recorded: a majority of the voters has what Asked returned.
+// Recorded reports to the primary that a majority of the voters has stored the record returned by Proposed.
 func (h *Primary) Recorded(now time.Duration) {
 	h.clock(now)
 	if h.proposed == nil || h.ended != nil {
@@ -377,14 +377,14 @@ func (h *Primary) Recorded(now time.Duration) {
 		}
 		switch {
 		case p.good:
-			if !was { // it has got every block
+			if !was { // its resync has copied every block
 				h.unreadable, h.donors, p.backlog.missed = nil, donors{}, 0
 			}
 			p.resync = nil
 		case was && p == h.local:
 			h.end(fmt.Errorf("the device of this node: %w", p.cause))
 			return
-		case was, opened, old != nil && c.ID != old.ID: // what is made equal begins with a connection
+		case was, opened, old != nil && c.ID != old.ID: // a resync begins with a new connection
 			h.hangUp(p)
 		}
 	}
@@ -394,7 +394,7 @@ func (h *Primary) Recorded(now time.Duration) {
 	h.step()
 }
 
-// end has everything fail, now and later.
+// end fails all current and future I/O.
 func (h *Primary) end(why error) {
 	if h.ended != nil {
 		return
@@ -413,19 +413,19 @@ func (h *Primary) end(why error) {
 	h.inFlight, h.queue, h.zeroing.requests = nil, nil, nil
 }
 
-// stopPhase is how far the end of the use is.
+// stopPhase is the progress of a clean stop.
 type stopPhase uint8
 
 const (
 	serving  stopPhase = iota
-	draining           // it is to end as soon as nothing is open
+	draining           // waiting for the ops in flight
 	flushing
-	flushed // the voters are to know that all good copies are equal
+	flushed // the voters have yet to record that all up-to-date replicas are identical
 	stopped
 )
 
-// Leave begins to give the disk back, when no program uses it any more. The end is clean when Left
-// says so; whoever does not wait for that only makes the next holder copy something.
+// Leave begins a clean stop, once no application uses the disk. The stop is complete when Left returns true; not
+// waiting for that only costs the next primary a resync.
 func (h *Primary) Leave(now time.Duration) {
 	h.clock(now)
 	if h.phase == serving {
@@ -440,11 +440,11 @@ func (h *Primary) Leave(now time.Duration) {
 	h.step()
 }
 
-// Left reports whether the voters know that all good copies are equal.
+// Left reports whether the voters have recorded that all up-to-date replicas are identical.
 func (h *Primary) Left() bool { return h.phase == stopped }
 
-// Edit changes what the voters have of the mirror, as an operator wants it: a copy on a new disk, which
-// comes last, or one that is not set aside any more.
+// Edit applies an operator's change to the next proposed record, such as a replica on a new device, which is appended,
+// or a replica that is no longer set aside.
 func (h *Primary) Edit(now time.Duration, edit func(*Record)) {
 	h.clock(now)
 	h.edits = append(h.edits, edit)

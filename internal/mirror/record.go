@@ -9,53 +9,53 @@ import (
 	"time"
 )
 
-// Record is what the voters keep of a mirror, beside the lease of its service. Only who has that
-// lease changes it.
+// Record is the state of a mirror that the voters store beside the lease of its service. Only the lease holder changes
+// it.
 type Record struct {
-	Mirror string    `json:"mirror"` // its identity, which each copy has in its header
+	Mirror string    `json:"mirror"` // identity of the mirror, also in each replica's header
 	Size   int64     `json:"size"`   // of the disk
-	Copies []Replica `json:"copies"` // new ones come last
-	// Clean: the last holder has given the disk back with nothing open, and all good copies were
-	// equal. Otherwise a write may have come to some of them only.
+	Copies []Replica `json:"copies"` // the replicas; new ones come last
+	// Clean: the last primary stopped with no op in flight, and all up-to-date replicas were identical. Otherwise a
+	// write may have reached only some of them.
 	Clean bool `json:"clean,omitempty"`
-	// Make is the file system that the first holder makes.
+	// Make is the type of file system that the first primary creates.
 	Make string `json:"make,omitempty"`
-	// Losses is how often most voters had been lost for ever when it was written, see After.
+	// Losses counts the permanent losses of a majority of the voters before this record was written; see After.
 	Losses uint64 `json:"losses,omitempty"`
 	// Upgraded is the first generation of format 2; 0: the mirror has format 1.
 	Upgraded uint64 `json:"v2,omitempty"`
-	// Fresh is where the range begins that the disk has grown by, and that is not equal on all replicas yet; 0:
-	// there is none. Only blocks that were never written differ there.
+	// Fresh is the start of the range added by a growth that is not yet in sync on all replicas; 0: none. Only blocks
+	// that were never written differ there.
 	Fresh int64 `json:"fresh,omitempty"`
 	// Resize: the file system has not followed the last growth yet.
 	Resize bool   `json:"resize,omitempty"`
 	Verify Verify `json:"verify,omitzero"`
 }
 
-// MaxRecord is the longest record that the voters take.
+// MaxRecord is the longest record that the voters accept, in bytes.
 const MaxRecord = 1024
 
 var errRecordSize = fmt.Errorf("the record of the mirror would exceed %d bytes, with so many replicas and such long node names: remove a replica", MaxRecord)
 
-// Replica is what is known of one copy.
+// Replica is the recorded state of one replica.
 type Replica struct {
 	Node string `json:"node"`
-	ID   string `json:"id"` // another one for each disk
-	// Good: it has every write that was acknowledged.
+	ID   string `json:"id"` // unique for each device
+	// Good: it is up to date, that is, it has every acknowledged write.
 	Good bool `json:"good,omitempty"`
-	// Since is when it had everything for the last time, in seconds since 1970; 0: never.
+	// Since is when it was last up to date, in seconds since 1970; 0: never.
 	Since int64 `json:"since,omitempty"`
-	// New: it is still to be made on the disk of its node, whatever is there with Overwrite.
+	// New: it has yet to be created on its node's device. With Overwrite, existing data there may be destroyed.
 	New       bool `json:"new,omitempty"`
 	Overwrite bool `json:"overwrite,omitempty"`
-	// Aside: it has what no other copy has. Nobody writes to it until an operator gives that up.
+	// Aside: it may hold data that no other replica has, and is not written to until an operator discards them.
 	Aside bool `json:"aside,omitempty"`
-	// Mixed: it may have begun to catch up since it was good. Then it has old and new blocks, as the
-	// disk never had them.
+	// Mixed: a resync may have begun since it was up to date. It is then inconsistent: a mix of old and new blocks that
+	// never existed on the disk.
 	Mixed bool `json:"mixed,omitempty"`
-	// Generation is one that its header has reached; 0: unknown.
+	// Generation is a generation that its header has reached; 0: unknown.
 	Generation uint64 `json:"gen,omitempty"`
-	// Full: the dirty bitmaps do not cover what it lacks, so its next resync is a full one.
+	// Full: the dirty bitmaps do not cover its differences, so its next resync is a full one.
 	Full bool `json:"full,omitempty"`
 }
 
@@ -79,10 +79,10 @@ func Parse(data string) (r Record, err error) {
 	return r, nil
 }
 
-// ErrNotCreated: nobody has created the mirror yet.
+// ErrNotCreated reports that the voters have no record of the mirror.
 var ErrNotCreated = errors.New("the mirror was never created")
 
-// String is what the voters keep. It leaves out a verification that does not fit.
+// String encodes the record for the voters. It leaves out a verification that does not fit.
 func (r *Record) String() string {
 	text := r.encode()
 	if len(text) > MaxRecord {
@@ -94,13 +94,13 @@ func (r *Record) String() string {
 }
 
 func (r *Record) encode() string {
-	b, _ := json.Marshal(r) // strings and numbers always have a form
+	b, _ := json.Marshal(r) // strings and numbers always encode
 	return string(b)
 }
 
-// After reads the record after so many losses of most voters. What they had written down last is gone
-// with them: any copy may be the one that has everything, so none counts as good, and none is written to,
-// before an operator has accepted one. It reports whether that is new.
+// After adjusts the record to the given number of losses of a majority of the voters. Their latest record is lost with
+// them, so any replica may be the newest: none counts as up to date, and none is written to, until an operator accepts
+// one. It reports whether the record changed.
 func (r *Record) After(losses uint64) bool {
 	if losses <= r.Losses {
 		return false
@@ -113,7 +113,7 @@ func (r *Record) After(losses uint64) bool {
 	return true
 }
 
-// Of returns the copy of a node; nil: it has none.
+// Of returns the replica of a node, or nil.
 func (r *Record) Of(node string) *Replica {
 	if i := slices.IndexFunc(r.Copies, func(c Replica) bool { return c.Node == node }); i >= 0 {
 		return &r.Copies[i]
@@ -121,7 +121,7 @@ func (r *Record) Of(node string) *Replica {
 	return nil
 }
 
-// good lists the nodes whose copies are good.
+// good lists the nodes whose replicas are up to date.
 func (r *Record) good() (nodes []string) {
 	for _, c := range r.Copies {
 		if c.Good {
@@ -131,15 +131,15 @@ func (r *Record) good() (nodes []string) {
 	return nodes
 }
 
-// clone returns a record that can be changed.
+// clone returns a deep copy.
 func (r *Record) clone() Record {
 	c := *r
 	c.Copies = slices.Clone(r.Copies)
 	return c
 }
 
-// MayStart is nil if the copy of a node has every acknowledged write. Otherwise it says what that
-// node waits for.
+// MayStart returns nil if the replica of a node has every acknowledged write, and otherwise the reason why the node
+// must wait.
 func (r *Record) MayStart(node string) error {
 	if lacks := r.Lacks(node, time.Time{}); lacks != "" {
 		return errors.New("it " + lacks)
@@ -158,8 +158,8 @@ func (r *Record) MayStartFrom(node string, generation uint64) error {
 	return nil
 }
 
-// Lacks says what the disk waits for on a node whose copy lacks something, as in "the disk waits for
-// n1"; empty: nothing. Now is for people, who need no date for today.
+// Lacks explains why a node cannot become primary, as a predicate such as "waits for n1"; empty: it can. now only
+// serves to omit today's date.
 func (r *Record) Lacks(node string, now time.Time) string {
 	own, good := r.Of(node), r.good()
 	from := "waits for " + strings.Join(good, " or ")

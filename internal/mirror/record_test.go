@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// letters shows copies: good (U), set aside (A), to be made (N), or out of date (_).
+// letters shows replicas: up to date (U), set aside (A), to be created (N), or outdated (_).
 func letters(r *Record) (s string) {
 	for _, c := range r.Copies {
 		switch {
@@ -24,7 +24,7 @@ func letters(r *Record) (s string) {
 	return s
 }
 
-// TestOperators: what may be done with copies, one thing after the other, and what n2 waits for then.
+// TestOperators applies a sequence of operator changes, and checks after each why n2 may not start.
 func TestOperators(t *testing.T) {
 	n := 0
 	id := func() string { n++; return fmt.Sprint("id", n) }
@@ -75,7 +75,7 @@ func TestOperators(t *testing.T) {
 	}
 }
 
-// TestFits: the voters take the record of the most copies, with the longest names.
+// TestFits: the voters accept the record with the most replicas and the longest names.
 func TestFits(t *testing.T) {
 	var nodes []string
 	for i := range MaxReplicas {
@@ -132,7 +132,7 @@ func TestDirtyBitmap(t *testing.T) {
 	}
 }
 
-// TestLostVoters: what they knew last of the copies nobody knows, so none is used before somebody says so.
+// TestLostVoters: their latest record is unknown, so no replica is used before an operator accepts one.
 func TestLostVoters(t *testing.T) {
 	id := func() string { return "id" }
 	r, err := Create([]string{"n1", "n2", "n3"}, "n1", 10<<20, "ext4", true, id)
@@ -158,8 +158,8 @@ func TestLostVoters(t *testing.T) {
 	}
 }
 
-// TestLossWarns: accept warns of a copy that may be inconsistent, and of no other one. Lost voters may have
-// known of that.
+// TestLossWarns: accept warns of a replica that may be inconsistent, and of no other one. Lost voters may have recorded
+// such a state.
 func TestLossWarns(t *testing.T) {
 	r := Record{Copies: []Replica{{Node: "n1", Good: true}, {Node: "n2", Since: 2e9}, {Node: "n3", Since: 2e9, Mixed: true}}}
 	warns := func(node string) bool { return strings.Contains(r.Loss(node), "inconsistent") }
@@ -174,7 +174,7 @@ func TestLossWarns(t *testing.T) {
 	}
 }
 
-// TestAcceptKeepsNewer: a copy that is out of date may still have more than the accepted one.
+// TestAcceptKeepsNewer: an outdated replica may still be newer than the accepted one.
 func TestAcceptKeepsNewer(t *testing.T) {
 	r := Record{Copies: []Replica{{Node: "n1", Good: true}, {Node: "n2", Since: 200}, {Node: "n3", Since: 300}, {Node: "n4", Since: 200}, {Node: "n5", Since: 100}}}
 	if loss := r.Loss("n2"); !strings.Contains(loss, "n3 is newer") || strings.Contains(loss, "n4") || strings.Contains(loss, "n5") {
@@ -185,7 +185,7 @@ func TestAcceptKeepsNewer(t *testing.T) {
 	}
 }
 
-// TestAddKeepsAside: what only one copy has is given up by Discard, and by nothing else.
+// TestAddKeepsAside: only Discard gives up the data of a replica that is set aside.
 func TestAddKeepsAside(t *testing.T) {
 	for _, overwrite := range []bool{false, true} {
 		r := Record{Copies: []Replica{{Node: "n1", ID: "old", Aside: true}, {Node: "n2", Good: true}}}

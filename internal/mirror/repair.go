@@ -6,19 +6,19 @@ import (
 	"time"
 )
 
-// What the primary does about errors of its own replica. An unreadable range is rewritten from another
-// replica, which makes a disk remap its bad sectors. A replica that cannot be written to, or hangs, has
-// the service fail over, if another replica answers.
+// Errors of the primary's local replica. An unreadable range is rewritten from another replica, which makes a drive
+// remap its bad sectors. If the local replica fails a write or hangs, the service fails over, provided that another
+// replica responds.
 
-// Repair begins to rewrite a range that a program could not read. It is ordered with the writes there.
+// Repair begins to rewrite a range that an application could not read. It is ordered with overlapping writes.
 func (h *Primary) Repair(now time.Duration, request uint64, off, length int64) {
 	if h.admit(now, request) {
 		h.enqueue(&pending{Op: Op{Kind: Repair, Off: off, Length: length, Request: request}, targets: h.local.bit()})
 	}
 }
 
-// sources are the other nodes whose replicas are good, among some or else all. One that a failover has outdated
-// may differ in writes that were never flushed, so it gives single blocks only; see salvage.go.
+// sources returns the other nodes with up-to-date replicas, limited to among unless that is nil. A replica outdated by
+// a failover may differ in writes that were never flushed, so it supplies single blocks only; see salvage.go.
 func (h *Primary) sources(among []string) (nodes []string) {
 	for _, c := range h.peers {
 		if c != h.local && c.connected && !c.evicting && c.good && (among == nil || slices.Contains(among, c.node)) {
@@ -28,15 +28,15 @@ func (h *Primary) sources(among []string) (nodes []string) {
 	return nodes
 }
 
-// repaired takes the result of a Repair.
+// repaired handles the result of a Repair.
 func (h *Primary) repaired(p *pending, err error) {
 	if p.awaiting, p.failed = 0, err; err != nil && !p.Mismatch {
 		h.unreadable = err
 	}
 }
 
-// ResyncRead: the primary has read the data of a Fill from its own replica and sends so many bytes, or has failed
-// to read. The target's time for its answer begins now. A read for a connection that has ended is not reported.
+// ResyncRead reports that the data of a Resync op were read from the local replica and sent bytes go out, or that the
+// read failed. The target's timeout starts now. A read for a closed connection must not be reported.
 func (h *Primary) ResyncRead(now time.Duration, node string, number uint64, sent int64, err error) {
 	h.clock(now)
 	c := h.peer(node)
@@ -54,8 +54,8 @@ func (h *Primary) ResyncRead(now time.Duration, node string, number uint64, sent
 	h.step()
 }
 
-// repairPiece repairs what a resync could not read. The Repair does not end with that resync: no write
-// may pass it.
+// repairPiece repairs a piece that a resync could not read. The Repair outlives that resync, since no write may
+// overtake it.
 func (h *Primary) repairPiece(r *resync, p piece) {
 	op := &pending{Op: Op{Kind: Repair, Off: p.Off, Length: p.Length}, targets: h.local.bit()}
 	h.enqueuePaced(&r.copying, op, p.Length, func() {
@@ -67,13 +67,13 @@ func (h *Primary) repairPiece(r *resync, p piece) {
 	})
 }
 
-// postpone leaves an unreadable piece in the backlog. The target does not become good without it: it would
+// postpone leaves an unreadable piece in the backlog. The target does not become up to date without it: it would
 // return old data there, where the primary returns an error.
 func (r *resync) postpone(why error) {
 	r.peer.cause = fmt.Errorf("the resync cannot complete: %w", why)
 }
 
-// retryUnreadable begins another pass over the postponed pieces. A program may have overwritten them meanwhile.
+// retryUnreadable begins another pass over the postponed pieces, which an application may have overwritten.
 func (r *resync) retryUnreadable() {
 	if !r.finishing && r.idle() && !r.more() {
 		r.done = max(r.total-r.peer.backlog.bytes(), 0)
@@ -81,8 +81,8 @@ func (r *resync) retryUnreadable() {
 	}
 }
 
-// ReadFailed: a program cannot read from this node's replica, and that could not be repaired. The service
-// fails over if another replica can take it. Otherwise it goes on with what is readable.
+// ReadFailed handles a failed application read from the local replica that could not be repaired. The service fails
+// over if another replica is up to date. Otherwise it continues with the readable data.
 func (h *Primary) ReadFailed(now time.Duration, err error) {
 	h.clock(now)
 	if h.ended == nil && h.hasGoodPeer() {
@@ -91,8 +91,8 @@ func (h *Primary) ReadFailed(now time.Duration, err error) {
 	h.step()
 }
 
-// localFailed takes this node's replica out. The voters hear of that only when the others have answered
-// a flush: a replica that is switched off cannot take over, and then this one has to stay good.
+// localFailed evicts the local replica. That is proposed only after the others have completed a flush: a replica that
+// is powered off cannot take over, and then the local one has to stay up to date in the record.
 func (h *Primary) localFailed(why error) {
 	if !h.hasGoodPeer() {
 		h.end(fmt.Errorf("the device of this node: %w", why))
@@ -104,7 +104,7 @@ func (h *Primary) localFailed(why error) {
 	probe.awaiting &^= h.local.bit()
 }
 
-// hasGoodPeer reports whether another copy is good, so that the service can go on elsewhere.
+// hasGoodPeer reports whether another replica is up to date, so that the service can fail over.
 func (h *Primary) hasGoodPeer() bool {
 	for _, c := range h.peers {
 		if c != h.local && c.good && !c.evicting {

@@ -16,15 +16,15 @@ const (
 	maxBlind  = 16 << 20
 )
 
-// resync works off the backlog of a replica while programs go on. From its beginning each new write goes to
-// that replica, too. It ends with the connection, and the next one continues with what is left.
+// resync works off the backlog of a replica while application I/O continues. From its start, each new write also goes
+// to that replica. It ends with the connection, and the next resync continues with the remaining backlog.
 type resync struct {
 	streams
 	peer *peer
 
 	checkpointed bool // the replica's dirty bitmap has its backlog, so that a new primary can continue
-	finishing    bool // nothing is left but to flush
-	complete     bool // it has everything, and the voters are to know
+	finishing    bool // only the final flush is left
+	complete     bool // the replica is in sync, which the voters have yet to record
 
 	// One pass over the backlog: first its blocks, then its regions.
 	chunks []int64
@@ -41,15 +41,15 @@ type resync struct {
 	speed       speed
 }
 
-// piece is a range that has to be made equal.
+// piece is a range to be brought in sync.
 type piece struct {
 	Range
-	kind     Kind // Fill or Compare
+	kind     Kind // Resync or Compare
 	blocks   bool // it is one of backlog.blocks
 	repaired bool // the primary could not read it, and has repaired it
 }
 
-// beginResync follows the record in which the voters have the replica as mixed.
+// beginResync starts a resync, once the voters have recorded the replica as Mixed.
 func (h *Primary) beginResync(p *peer) {
 	r := &resync{streams: *newStreams(p.node), peer: p, total: p.backlog.bytes(), missed: p.backlog.missed}
 	if was := p.last; was != nil && !was.complete {
@@ -105,7 +105,7 @@ func (r *resync) take(length int64) piece {
 	return p
 }
 
-// resolve takes a piece that is equal now out of the backlog.
+// resolve removes a piece that is now in sync from the backlog.
 func (r *resync) resolve(p piece) {
 	b := &r.peer.backlog
 	if r.done = min(r.done+p.Length, r.total); p.blocks {
@@ -128,8 +128,9 @@ func (r *resync) resolve(p piece) {
 	}
 }
 
-// announced reports whether a record allows the resync to begin. An operator, who may have nothing else left, has to
-// learn that the replica is mixed. A sweep must not take it for new, with all marks set, once they can be cleared.
+// announced reports whether a record allows the resync to begin. An operator, who may have no other replica left, must
+// be able to see that this one is inconsistent. And once its dirty bits can be cleared, a sweep must not treat it as
+// new, with all bits set.
 func (p *peer) announced(c *Replica) bool { return c.Mixed && !c.New && (c.Full || !p.full) }
 
 // resync keeps the window of each resync full.
@@ -212,8 +213,8 @@ func (h *Primary) compare(r *resync, p piece) {
 	})
 }
 
-// copyPiece copies a piece. If the primary cannot read it, it is repaired and copied again, or else left for the
-// next pass: the resync goes on with the next piece, and so does the service.
+// copyPiece copies a piece. If the primary cannot read it, it is repaired and copied again, or else left for the next
+// pass: the resync continues with the next piece, and the service keeps running.
 func (h *Primary) copyPiece(r *resync, p piece) {
 	op := &pending{Op: Op{Kind: Resync, Off: p.Off, Length: p.Length}, targets: r.peer.bit(), resync: r}
 	h.enqueuePaced(&r.copying, op, p.Length, func() {
@@ -228,7 +229,7 @@ func (h *Primary) copyPiece(r *resync, p piece) {
 	})
 }
 
-// finish has a replica flush what it has got, and take a generation that no earlier state of it had.
+// finish makes a replica flush the resynced data and take a generation that no earlier state of it had.
 func (h *Primary) finish(r *resync) {
 	op := Op{Kind: ResyncDone}
 	if r.peer.extended {

@@ -72,8 +72,8 @@ func TestResyncResumes(t *testing.T) {
 	}
 }
 
-// TestRestoredReplicaResumes: it takes a current generation at once, so only its dirty bitmap can tell the next
-// primary what it lacks.
+// TestRestoredReplicaResumes: it takes a current generation at once, so only its dirty bitmap can tell the next primary
+// which regions it lacks.
 func TestRestoredReplicaResumes(t *testing.T) {
 	n := newNetwork(t)
 	n.budget.SetRate(4 * mib)
@@ -100,7 +100,7 @@ func TestZerosBehindWrite(t *testing.T) {
 	b.resynced("n2", time.Minute)
 }
 
-// TestEmptyMirror: known zeros are neither read nor sent, while programs write.
+// TestEmptyMirror: known zeros are neither read nor sent, while applications write.
 func TestEmptyMirror(t *testing.T) {
 	b := newNetwork(t).mirror(16<<40, "n1", "n2")
 	r := b.replicas["n2"]
@@ -201,8 +201,8 @@ func TestTimeout(t *testing.T) {
 	}
 }
 
-// TestNewReplicaOfOldPrimary: 1593725 records a new replica as mixed, and leaves it new. Once its dirty bitmap is
-// being cleared, the primary has to keep its own marks for it.
+// TestNewReplicaOfOldPrimary: 1593725 records a new replica as mixed, and leaves it new. Once its dirty bitmap is being
+// cleared, the primary has to keep its own dirty bits for it.
 func TestNewReplicaOfOldPrimary(t *testing.T) {
 	n := newNetwork(t)
 	n.budget.SetRate(4 * mib)

@@ -6,18 +6,17 @@ import (
 	"time"
 )
 
-// After a failover no other replica is good, so an unreadable block has no source for a Repair, and no
-// resync can get past it. But the replicas that the failover has outdated have every write that was
-// acknowledged before it. Their version of a block is as valid as the primary's, until a program has read
-// or written that block on the primary.
+// After a failover no other replica is up to date, so an unreadable block has no source for a Repair, and no resync can
+// get past it. But the replicas that the failover outdated have every write acknowledged before it. Their version of a
+// block is as valid as the primary's, until an application reads or writes that block on the primary.
 
 // maxUsed limits the memory for the used blocks to a few MiB. Beyond it nothing is salvaged any more.
 const maxUsed = 1 << 17
 
-// donors are the replicas that this holder has outdated when it began. The zero value has none.
+// donors are the replicas that this primary outdated when it started. The zero value has none.
 type donors struct {
 	replicas []Replica
-	used     map[int64]uint64 // a bit for each block that a program has read or written, 64 to an entry
+	used     map[int64]uint64 // one bit for each block that an application has read or written, 64 per entry
 }
 
 func (d *donors) use(off, length int64) {
@@ -38,7 +37,7 @@ func (d *donors) drop(node string) {
 	d.replicas = slices.DeleteFunc(d.replicas, func(c Replica) bool { return c.Node == node })
 }
 
-// Read notes that a program gets the data of a range.
+// Read records that an application reads a range.
 func (h *Primary) Read(now time.Duration, off, length int64) {
 	h.budget.use(now)
 	h.donors.use(off, length)
@@ -59,8 +58,8 @@ func (h *Primary) Donors(off int64) (nodes []string) {
 
 var errSalvaged = errors.New("a block was salvaged from another replica, which this one has to get")
 
-// Salvaged: the primary has rewritten the block at an offset from a donor. Any other replica may have
-// another version of it.
+// Salvaged reports that the block at an offset was rewritten from a donor. Any other replica may have a different
+// version of it.
 func (h *Primary) Salvaged(now time.Duration, donor string, off int64) {
 	h.clock(now)
 	block := &pending{Op: Op{Off: off, Length: BlockSize}}

@@ -7,28 +7,28 @@ const (
 	maxRounds = 2
 )
 
-// scrub compares a range on all replicas while programs go on, and repairs the differences. A comparison is
-// ordered with the writes to its range, so those never look like differences. It pauses unless all replicas are
-// up to date.
+// scrub compares a range on all replicas while application I/O continues, and repairs the differences. A comparison is
+// ordered with the writes to its range, so writes never look like differences. It pauses unless all replicas are up to
+// date.
 type scrub struct {
 	Verify
 	streams *streams
 	primary bool     // the primary's data are kept, also against a majority
-	checks  []*check // open ones, by offset
+	checks  []*check // in progress, by offset
 	ranges  []Range
-	unsaved bool // the voters are to have its progress
+	unsaved bool // its progress has yet to be proposed to the voters
 	speed   speed
 }
 
 // check is the scrub of one piece.
 type check struct {
 	Range
-	streams   *streams // those of the scrub when it began
+	streams   *streams // the scrub's streams when the check began
 	round     int
-	found     int64     // blocks that differed at first
-	differing []Range   // and at last
-	repairs   []pending // that have not begun
-	open      int       // repairs that have
+	found     int64     // blocks that differed in the first round
+	differing []Range   // ranges that differed in the latest round
+	repairs   []pending // repairs not yet started
+	open      int       // repairs in flight
 	done      bool
 }
 
@@ -38,14 +38,14 @@ func (h *Primary) newScrub(v Verify) *scrub {
 	return s
 }
 
-// interrupt forgets the open checks. They are repeated.
+// interrupt abandons the checks in progress. They are repeated later.
 func (s *scrub) interrupt() {
 	if s.checks != nil {
 		s.checks, s.streams = nil, newStreams("")
 	}
 }
 
-// scrubWaits says why no scrub can run; empty: one can.
+// scrubWaits returns the reason why no scrub can run; empty: one can.
 func (h *Primary) scrubWaits() string {
 	for _, p := range h.peers {
 		switch {
@@ -160,11 +160,11 @@ func (h *Primary) check(s *scrub, c *check) {
 	})
 }
 
-// verdict says which replicas have the right data of a block, and which do not. Without a majority or a
-// replica to keep, none has.
+// verdict lists the replicas with correct and with wrong data for a block. Without a majority or a replica to keep,
+// none is correct.
 type verdict struct{ right, wrong replicaSet }
 
-// vote takes the checksums of a piece, and the number of a block in it. A replica that cannot read has no vote.
+// vote returns the verdict on one block from the checksums of its piece. A replica that cannot read has no vote.
 func (h *Primary) vote(s *scrub, sums map[*peer][]Sum, block int) (v verdict) {
 	var all, kept replicaSet
 	for _, p := range h.peers {
@@ -195,7 +195,7 @@ func (h *Primary) vote(s *scrub, sums map[*peer][]Sum, block int) (v verdict) {
 	return v
 }
 
-// repairOf rewrites a range on the primary if it is wrong there, and otherwise on the replicas where it is.
+// repairOf rewrites a range on the primary if it is wrong there, and otherwise on the replicas that have it wrong.
 func (h *Primary) repairOf(r Range, v verdict, readable bool) pending {
 	if v.wrong&h.local.bit() == 0 {
 		return pending{Op: Op{Kind: Resync, Off: r.Off, Length: r.Length, Durable: true}, targets: v.wrong}

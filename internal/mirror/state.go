@@ -10,16 +10,16 @@ type ReplicaState struct {
 	Copy
 	Connected bool
 	Joining   bool // it is in a resync
-	// Done and Total are the bytes that its running or last resync has compared or copied, and has to. Sent is
-	// how many it has copied. Missed is how many were written while the replica was away.
+	// Done and Total are the progress of its running or last resync, in bytes compared or copied. Sent counts the bytes
+	// copied, and Missed the bytes written while the replica was absent.
 	Done, Total, Sent, Missed int64
 	Left                      time.Duration // until it is up to date, at the recent speed; 0: it is unknown
-	Slow                      time.Duration // how much later than the others it answers, if programs keep waiting for it; else 0
-	Problem                   string        // why it is not good
-	Unreadable                string        // of the primary's own replica: the last read error that could not be repaired
+	Slow                      time.Duration // its lag behind the others, if applications keep waiting for it; else 0
+	Problem                   string        // why it is not up to date
+	Unreadable                string        // of the primary's local replica: the last read error that could not be repaired
 }
 
-// Replicas tells how each copy is.
+// Replicas returns the state of each replica.
 func (h *Primary) Replicas(now time.Duration) []ReplicaState {
 	states := make([]ReplicaState, 0, len(h.peers))
 	for _, p := range h.peers {

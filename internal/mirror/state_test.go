@@ -10,7 +10,7 @@ import (
 
 const region = 1 << 20
 
-// disk is one on n1 and n2, of which the copies answer when the test has them answer.
+// disk is a mirror on n1 and n2 whose replicas respond only when the test makes them.
 type disk struct {
 	*testing.T
 	*mirror.Primary
@@ -33,7 +33,7 @@ func newDisk(t *testing.T) *disk {
 	return d
 }
 
-// write writes to a region, and this node's copy answers.
+// write writes to regions, and the local replica responds.
 func (d *disk) write(regions ...int64) {
 	for _, r := range regions {
 		d.Write(d.now, uint64(r), r*region, mirror.BlockSize, false)
@@ -41,7 +41,7 @@ func (d *disk) write(regions ...int64) {
 	}
 }
 
-// answer has a copy answer so many ops.
+// answer makes a replica respond to count ops.
 func (d *disk) answer(node string, count int) {
 	for range count {
 		if d.collect(); len(d.sent[node]) == 0 {
@@ -53,7 +53,7 @@ func (d *disk) answer(node string, count int) {
 	}
 }
 
-// drain has a copy answer until nothing is left.
+// drain makes a replica respond until no op is left.
 func (d *disk) drain(node string) {
 	for d.answer(node, 1); ; d.answer(node, 1) {
 		if d.collect(); len(d.sent[node]) == 0 {
@@ -78,8 +78,8 @@ func (d *disk) wait(total time.Duration) {
 
 func (d *disk) other() mirror.ReplicaState { return d.Replicas(d.now)[1] }
 
-// TestMarksOfOthersEnd: a new copy is marked everywhere. If that stayed, it would get the whole disk
-// again after each absence.
+// TestMarksOfOthersEnd: a new replica is dirty everywhere. If that stayed, it would get the whole disk again after each
+// absence.
 func TestMarksOfOthersEnd(t *testing.T) {
 	d := newDisk(t)
 	d.Connected(d.now, "n2", mirror.Welcome{Bitmap: mirror.All(64)})
@@ -96,8 +96,8 @@ func TestMarksOfOthersEnd(t *testing.T) {
 	t.Error("all copies are good and have flushed, and n2 keeps its marks")
 }
 
-// TestLastGoodCopyStays: the holder's own disk fails while the voters are busy, and then the other copy
-// does. With none on the list the disk would start nowhere, though both have everything.
+// TestLastGoodCopyStays: the primary's own device fails while the voters are busy, and then the other replica does.
+// With none on the list the disk would start nowhere, though both have every write.
 func TestLastGoodCopyStays(t *testing.T) {
 	d := newDisk(t)
 	d.Connected(d.now, "n2", mirror.Welcome{Bitmap: mirror.NewDirtyBitmap(64)})
@@ -111,8 +111,8 @@ func TestLastGoodCopyStays(t *testing.T) {
 	}
 }
 
-// TestMarksBeyondTheEnd: the last word of the marks has room for regions that the disk does not have. A
-// damaged header, or another node, may set them.
+// TestMarksBeyondTheEnd: the last word of the bitmap has room for regions that the disk does not have. A damaged
+// header, or another node, may set them.
 func TestMarksBeyondTheEnd(t *testing.T) {
 	r := mirror.Record{Copies: []mirror.Replica{{Node: "n1", Good: true}, {Node: "n2"}}}
 	h, err := mirror.NewPrimary(0, mirror.Options{Node: "n1", Record: r, Geometry: mirror.Geometry{Size: 8 * region, Region: region}, Until: time.Hour})
@@ -127,7 +127,8 @@ func TestMarksBeyondTheEnd(t *testing.T) {
 	}
 }
 
-// TestMixedIsRecorded: the voters know that a copy catches up before it gets anything, and until it is good.
+// TestMixedIsRecorded: the voters record a replica as Mixed before its resync sends any data, and until it is up to
+// date.
 func TestMixedIsRecorded(t *testing.T) {
 	d := newDisk(t)
 	mixed := func() bool { return d.Record().Copies[1].Mixed }

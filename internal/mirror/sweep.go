@@ -2,20 +2,20 @@ package mirror
 
 import "time"
 
-// sweepEvery is how long a region must not have been written to before its mark can go. A mark costs
-// the next write there a second one, and without it less is compared after a crash.
+// sweepEvery is how long a region must go unwritten before its dirty bit is cleared. Clearing the bit costs the next
+// write to that region an extra bitmap write, but leaves less to compare after a crash.
 const sweepEvery = 20 * time.Second
 
-// sweep removes the marks of regions that no replica lacks. That also makes the progress of a resync durable:
-// a new primary continues with the marks that are left.
+// sweep clears the dirty bits of regions that are in sync on all replicas. That also makes the progress of a resync
+// durable: a new primary continues with the remaining bits.
 type sweep struct {
 	due      time.Duration
 	running  bool        // it waits for the replicas or the voters
-	flushed  replicaSet  // that flush for it, and have stayed since
-	clearing DirtyBitmap // what it clears when the voters have the new generation; nil: it is not that far
+	flushed  replicaSet  // replicas that flush for this sweep and have not been outdated since
+	clearing DirtyBitmap // bits to clear once the voters have stored the new generation; nil: still flushing
 }
 
-// beginSweep finds the marks that can go once the replicas have flushed.
+// beginSweep finds the dirty bits that can be cleared once the replicas have flushed.
 func (h *Primary) beginSweep() {
 	if h.sweep.running || h.phase != serving {
 		return
@@ -47,8 +47,8 @@ func (h *Primary) beginSweep() {
 	}
 }
 
-// keepForAbsent takes the primary's marks out of a set if a replica has no part in the sweep. Whatever else that
-// replica lacks is in its own dirty bitmap, which is all set while it is new.
+// keepForAbsent removes the primary's dirty regions from old if a replica takes no part in the sweep. Anything else
+// that replica lacks is in its own dirty bitmap, which is all set while it is new.
 func (h *Primary) keepForAbsent(old DirtyBitmap) {
 	for _, p := range h.peers {
 		if c := h.record.Of(p.node); c != nil && !c.New && (h.sweep.flushed&p.bit() == 0 || p.evicting) {
@@ -57,7 +57,7 @@ func (h *Primary) keepForAbsent(old DirtyBitmap) {
 	}
 }
 
-// endSweep clears the marks, as soon as the voters have the generation that the sweep has raised.
+// endSweep clears the dirty bits once the voters have stored the generation that the sweep raised.
 func (h *Primary) endSweep() {
 	old := h.sweep.clearing
 	if old == nil || h.proposed != nil || h.ended != nil {
@@ -73,7 +73,7 @@ func (h *Primary) endSweep() {
 	for _, p := range h.peers {
 		switch {
 		case !p.connected || p.excluded:
-		case h.sweep.flushed&p.bit() != 0 && !p.evicting: // It is never sent again: by then the region may be marked anew.
+		case h.sweep.flushed&p.bit() != 0 && !p.evicting: // Never resent: by then the region may be dirty again.
 			h.out.Sends = append(h.out.Sends, Send{p.node, Op{Kind: Clear, Bitmap: old}})
 		default:
 			everywhere = false

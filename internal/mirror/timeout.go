@@ -7,28 +7,28 @@ import (
 )
 
 const (
-	// DefaultTimeout is how long a replica may take to answer, before writes go on without it.
+	// DefaultTimeout is how long a replica may take to respond before writes continue without it.
 	DefaultTimeout = 2 * time.Second
-	// localTimeout is the same for the primary's own replica, without which its service has to move.
+	// localTimeout is the timeout of the primary's local replica, whose failure forces a failover.
 	localTimeout = 10 * time.Second
-	// stallThreshold is a pause between two steps that only a process makes which stood still. Answers wait
-	// for it then, and nobody was silent.
+	// stallThreshold is a gap between two steps that only occurs if this process was stalled. Responses may then be
+	// waiting for it, so the gap does not count against the replicas.
 	stallThreshold = 500 * time.Millisecond
 )
 
-// Settings are what operators configure. They may change while the disk is in use.
+// Settings are configured by operators, and may change while the disk is in use.
 type Settings struct {
 	Timeout     time.Duration // 0: DefaultTimeout
 	VerifyEvery time.Duration // 0: never
 }
 
-// Configure takes new settings.
+// Configure applies new settings.
 func (h *Primary) Configure(s Settings) {
 	s.Timeout = cmp.Or(s.Timeout, DefaultTimeout)
 	h.settings = s
 }
 
-// clock sets the time. While this process stood still nobody was silent: their answers wait for it.
+// clock sets the current time. A stall of this process does not count toward the replicas' timeouts.
 func (h *Primary) clock(now time.Duration) {
 	if pause := now - h.now; pause >= stallThreshold {
 		for _, p := range h.inFlight {
@@ -40,7 +40,7 @@ func (h *Primary) clock(now time.Duration) {
 	h.now = now
 }
 
-// expire gives up the replicas that have not answered an op in time.
+// expire evicts the replicas that have not responded to an op in time.
 func (h *Primary) expire(p *pending) {
 	for _, c := range h.peers {
 		if p.awaiting&h.required()&c.bit() == 0 || c.evicting {
@@ -69,16 +69,16 @@ func (h *Primary) timeoutFor(c *peer, p *pending) time.Duration {
 }
 
 const (
-	// slowResponse is how much later than the fastest replica a slow one answers.
+	// slowResponse is the lag behind the fastest replica from which a response counts as slow.
 	slowResponse = 400 * time.Millisecond
-	// slowTotal is how long programs have to wait for such answers, within two sweeps, before it is reported.
+	// slowTotal is how long applications must wait for slow responses, within two sweeps, before that is reported.
 	slowTotal = 5 * time.Second
 )
 
-// lag tracks how long programs wait for a replica that answers late, but in time.
+// lag tracks how long applications wait for a replica that responds late, but within the timeout.
 type lag struct {
 	waited [2]time.Duration // before and since the last sweep
-	until  time.Duration    // the end of what is counted
+	until  time.Duration    // the end of the period already counted
 	last   time.Duration
 }
 
@@ -91,7 +91,7 @@ func (l *lag) observe(first, now time.Duration) {
 
 func (l *lag) age() { l.waited = [2]time.Duration{l.waited[1]} }
 
-// slow is how late the replica answers; 0: it is not slow.
+// slow returns the replica's latest lag, or 0 if it is not slow.
 func (l *lag) slow() time.Duration {
 	if l.waited[0]+l.waited[1] < slowTotal {
 		return 0

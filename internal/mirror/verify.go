@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Verify is what the voters keep of the running or the last verification, so that it continues on the next
-// primary. The keys are short because a record is limited to MaxRecord.
+// Verify is the recorded state of the running or the last verification, so that it continues on the next primary. The
+// keys are short because a record is limited to MaxRecord.
 type Verify struct {
 	// Began is in seconds since 1970. Before the first verification the schedule counts from it.
 	Began int64 `json:"t,omitempty"`
@@ -23,11 +23,11 @@ type Verify struct {
 	Differing int64 `json:"d,omitempty"`
 	First     int64 `json:"f,omitempty"`
 	After     int64 `json:"l,omitempty"`
-	// Earlier is what Differing was before this verification, until it has ended.
+	// Earlier is the value of Differing before this verification, until it has ended.
 	Earlier int64 `json:"b,omitempty"`
 }
 
-// next is the verification that follows.
+// next returns the verification that follows v.
 func (v *Verify) next(now time.Time, size int64) Verify {
 	return Verify{Began: now.Unix(), To: size, Earlier: max(v.Differing, v.Earlier)}
 }
@@ -70,7 +70,7 @@ func (r *Record) StartVerify(now time.Time, keep string) error {
 	return nil
 }
 
-// StopVerify cancels a verification. What it has found stays on record.
+// StopVerify cancels a verification. Its findings stay on record.
 func (r *Record) StopVerify() { r.Verify.stop() }
 
 // forgetDifferences drops the last result if only one of the replicas that differed remains: all others are
@@ -87,8 +87,8 @@ func (r *Record) forgetDifferences() {
 	}
 }
 
-// Grow enlarges the disk. Each replica follows when a primary with this record opens it. The new range has
-// undefined content until it is written, and is made equal in the background.
+// Grow enlarges the disk. Each replica grows when a primary with this record opens it. The new range has undefined
+// content until it is written, and is resynced in the background.
 func (r *Record) Grow(size int64) error {
 	size -= size % BlockSize
 	switch {
@@ -115,16 +115,16 @@ func (r *Record) grow(size int64) {
 	r.Size, r.Resize = size, true
 }
 
-// VerifyState is how a verification is, for people.
+// VerifyState is the state of a verification, for display.
 type VerifyState struct {
 	Verify
 	Paused string        // why it makes no progress; empty: it does, or does not run
 	Left   time.Duration // 0: it is unknown
-	// Ranges are the first ones that differ, of those that this primary has found.
+	// Ranges are the first differing ranges that this primary has found.
 	Ranges []Range
 }
 
-// VerifyState tells how the running or the last verification is.
+// VerifyState returns the state of the running or the last verification.
 func (h *Primary) VerifyState(now time.Duration) VerifyState {
 	s := h.verify
 	state := VerifyState{Verify: s.Verify, Ranges: append([]Range(nil), s.ranges...)}

@@ -119,7 +119,7 @@ func TestDifferencesEndWithTheReplica(t *testing.T) {
 	}
 }
 
-// TestFreshRange: what the disk has grown by takes the primary's content, and is no finding.
+// TestFreshRange: the range added by a growth takes the primary's content, and is not reported as a difference.
 func TestFreshRange(t *testing.T) {
 	b := newNetwork(t).mirror(64*mib, "n1", "n2", "n3")
 	b.record.Size = 32 * mib

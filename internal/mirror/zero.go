@@ -13,7 +13,7 @@ const (
 	MaxZero = 1 << 30
 	// zeroTime is how long a piece should take at most.
 	zeroTime = 200 * time.Millisecond
-	// maxZeroPieces is how many are open at once, where they are small.
+	// maxZeroPieces limits the small pieces in flight.
 	maxZeroPieces = 16
 )
 
@@ -60,22 +60,22 @@ func (z *zeros) cover(g Geometry, off, length int64) bool {
 	return g.run(off, off+length, z.has) == off+length
 }
 
-// zeroRequest is that of a program.
+// zeroRequest is an application's request to zero a range.
 type zeroRequest struct {
 	id                uint64
 	next, end         int64 // the part that has not begun
-	open              bool  // a piece is
+	open              bool  // a piece is in flight
 	allocate, durable bool
 }
 
-// zeroing are the requests that have not been answered.
+// zeroing holds the zero requests in progress.
 type zeroing struct {
 	requests []*zeroRequest // in the order in which they get their next piece
 	// A device that frees a range at once may have to write all of one that it allocates.
 	freeing, allocating zeroPace
 }
 
-// zeroPace is the size of the pieces of one kind, and what is open of them.
+// zeroPace holds the piece size for one kind of request, and the pieces in flight.
 type zeroPace struct {
 	step     zeroStep
 	measured replicaSet // the replicas with which step was found
@@ -93,13 +93,13 @@ func (z *zeroing) pace(allocate bool) *zeroPace {
 // Zero begins to make a range read as zeros on every replica. Without allocate a thin device frees its space.
 func (h *Primary) Zero(now time.Duration, request uint64, off, length int64, allocate, durable bool) {
 	if h.admit(now, request) {
-		h.donors.use(off, length) // also where nothing is left to do
+		h.donors.use(off, length) // even if the range is already zero
 		h.zeroing.requests = append(h.zeroing.requests, &zeroRequest{id: request, next: off, end: off + length, allocate: allocate, durable: durable})
 		h.zero()
 	}
 }
 
-// zero begins the next pieces, and answers the requests that have none left.
+// zero begins the next pieces, and completes the requests that have none left.
 func (h *Primary) zero() {
 	z := &h.zeroing
 	var served []*zeroRequest

@@ -16,7 +16,7 @@ var file string
 var release string
 
 // Version returns the version number, at most 32 bytes long. Different builds can have the same
-// version; helper.Build tells them apart.
+// version; subprocess.Build tells them apart.
 func Version() string {
 	v := cmp.Or(release, strings.TrimSpace(file))
 	return v[:min(32, len(v))]

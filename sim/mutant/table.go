@@ -316,7 +316,7 @@ var mutants = []mutant{
 	}),
 	mirrorBug("forget a copy that is made equal when another one is lost", edit{
 		"primary.go",
-		"		case was, opened, old != nil && c.ID != old.ID: // what is made equal begins with a connection\n			h.hangUp(p)", "		case was, opened, old != nil && c.ID != old.ID:\n			h.hangUp(p)\n			for _, o := range h.peers {\n				if o.resync != nil {\n					o.resync.complete = true\n				}\n			}",
+		"		case was, opened, old != nil && c.ID != old.ID: // a resync begins with a new connection\n			h.hangUp(p)", "		case was, opened, old != nil && c.ID != old.ID:\n			h.hangUp(p)\n			for _, o := range h.peers {\n				if o.resync != nil {\n					o.resync.complete = true\n				}\n			}",
 	}),
 
 	mirrorBug("record a copy as equal before it has flushed", edit{

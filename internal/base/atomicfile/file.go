@@ -1,5 +1,4 @@
-// Package atomicfile replaces files at once and for good: nobody sees half of one,
-// also after a crash.
+// Package atomicfile replaces files atomically and durably: no reader sees a partial file, even after a crash.
 package atomicfile
 
 import (

@@ -14,7 +14,7 @@ func TestWriteFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer dir.Close()
-	// What a crash left, a link to elsewhere among it, is no obstacle.
+	// A temporary file left by a crash is no obstacle, even if it is a symbolic link.
 	elsewhere := filepath.Join(t.TempDir(), "elsewhere")
 	if err := os.Symlink(elsewhere, filepath.Join(path, ".key.new")); err != nil {
 		t.Fatal(err)

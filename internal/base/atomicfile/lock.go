@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// Lock holds path for the life of the process; the kernel gives it back. The error is
-// held if another process holds it.
+// Lock takes an exclusive lock on path, which the kernel releases when the file is closed or the process exits. It
+// returns the error held if another process has the lock.
 func Lock(path string, held error) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
 	if err != nil {

@@ -1,10 +1,10 @@
-// Package batchio lowers what a small request costs in system calls and thread switches.
+// Package batchio reduces the system calls and thread switches per small request.
 package batchio
 
 import "runtime"
 
-// Drain passes what a channel delivers to a function, in batches, until the channel is closed. It waits for no
-// clock: a batch has what the goroutines that are runnable at its beginning add.
+// Drain passes the items of a channel to handle in batches, until the channel is closed. It uses no timer: a batch has
+// the items added by the goroutines that are runnable when it begins.
 func Drain[T any](items <-chan T, handle func([]T)) {
 	var batch []T
 	for first := range items {

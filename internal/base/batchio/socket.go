@@ -18,7 +18,7 @@ const maxVectors = 1024
 // goroutine may read while another one writes. Deadlines and Close of the connection apply.
 type Socket struct {
 	conn    net.Conn
-	raw     syscall.RawConn // nil: it is no socket
+	raw     syscall.RawConn // nil: conn is not a socket
 	in, out transfer
 }
 

@@ -1,6 +1,6 @@
-// Package cgroup keeps account of the processes of services in cgroups of
-// version 2 (kernel: Documentation/admin-guide/cgroup-v2.rst). Only the core
-// files are used, no controller, so the hybrid hierarchy does as well.
+// Package cgroup tracks the processes of services in cgroups of version 2 (kernel:
+// Documentation/admin-guide/cgroup-v2.rst). It uses only the core files and no controller, so the hybrid hierarchy
+// works as well.
 package cgroup
 
 import (
@@ -25,18 +25,17 @@ type Root struct {
 
 	manager Manager
 	events  *notifier
-	polls   sync.Once // the log knows that inotify cannot be used
+	polls   sync.Once // logs that inotify cannot be used
 }
 
-// Manager makes the cgroups of services, in the way of whoever owns the tree.
+// Manager creates the cgroups of services, in the way that the owner of the tree requires.
 type Manager interface {
-	// Dir is the directory of a service's cgroup; of "", that of all. It need
-	// not exist.
+	// Dir returns the directory of a service's cgroup, or for "" the parent of all of them. It need not exist.
 	Dir(service string) string
-	// Hold sees that the cgroup is there, and stays while it is empty.
+	// Hold ensures that the cgroup exists, and stays while it is empty.
 	Hold(service string) error
-	// Keep tells all services: those that are not named are held no longer, the
-	// others may be made ahead. It does not wait.
+	// Keep sets the list of all services: the cgroups of other services are no longer held, and those listed may be
+	// created in advance. It does not block.
 	Keep(services []string)
 	Close() error
 }
@@ -62,9 +61,8 @@ func unescape(s string) string {
 	return strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace(s)
 }
 
-// Open returns the root <mount>/<prefix>, for hosts whose process 1 is not
-// systemd, and creates it. Prefix is "srr", but where several daemons share
-// a host.
+// Open creates and returns the root <mount>/<prefix>, for hosts whose process 1 is not systemd. The prefix is "srr",
+// except where several daemons share a host.
 func Open(prefix string) (*Root, error) {
 	mount, err := Mount()
 	if err != nil {
@@ -77,10 +75,10 @@ func Open(prefix string) (*Root, error) {
 	return New(t), nil
 }
 
-// New returns the root of what the keeper keeps, which it closes in the end.
+// New returns a root whose cgroups the Manager creates. Closing the root closes the Manager.
 func New(k Manager) *Root { return &Root{manager: k, events: newNotifier()} }
 
-// tree is a directory that nobody else takes care of.
+// tree is a Manager for a plain directory that no other program manages.
 type tree string
 
 func (t tree) Dir(service string) string { return filepath.Join(string(t), service) }
@@ -94,13 +92,13 @@ func (t tree) Hold(service string) error {
 	return nil
 }
 
-// Keep tells all services. What is needed for their first calls is made ahead.
+// Keep sets the list of all services, so that their cgroups can be prepared before their first calls.
 func (r *Root) Keep(services []string) { r.manager.Keep(services) }
 
 // Close ends every wait. It leaves processes and their cgroups alone.
 func (r *Root) Close() error { return errors.Join(r.events.Close(), r.manager.Close()) }
 
-// Remove removes the root's directory and what is empty below it.
+// Remove removes the root's directory and the empty cgroups below it.
 func (r *Root) Remove() error { return r.Group("").Remove() }
 
 // Group returns the cgroup of a service or of a part of it; it need not exist.
@@ -120,8 +118,8 @@ type Group struct {
 // Dir is the directory of the cgroup.
 func (g *Group) Dir() string { return g.dir }
 
-// Start starts a command that is in the cgroup, which is made if there is none,
-// from its first instruction (clone3(2), CLONE_INTO_CGROUP).
+// Start starts a command that is in the cgroup from its first instruction (clone3(2), CLONE_INTO_CGROUP). It creates
+// the cgroup if necessary.
 func (g *Group) Start(cmd *exec.Cmd) error {
 	dir, err := g.create()
 	if err != nil {
@@ -131,9 +129,8 @@ func (g *Group) Start(cmd *exec.Cmd) error {
 	return StartIn(dir, cmd)
 }
 
-// StartIn starts a command in the cgroup of an open directory, but not in one that is
-// frozen (`systemctl freeze`): who forks waits for the child to run its program, and
-// the whole of a Go process with it.
+// StartIn starts a command in the cgroup of an open directory. It refuses a frozen cgroup (`systemctl freeze`): the
+// forking thread waits for the child to exec, and blocks the whole Go process.
 func StartIn(dir *os.File, cmd *exec.Cmd) error {
 	if by := frozenBy(dir.Name()); by != "" {
 		return fmt.Errorf("control group %s is frozen: systemctl thaw %s", by, filepath.Base(by))
@@ -145,7 +142,7 @@ func StartIn(dir *os.File, cmd *exec.Cmd) error {
 	return Start(cmd)
 }
 
-// frozenBy returns which cgroup, this one or one above it, somebody has frozen; "": none.
+// frozenBy returns the frozen cgroup at or above dir; "": none.
 func frozenBy(dir string) string {
 	for ; ; dir = filepath.Dir(dir) {
 		b, err := os.ReadFile(filepath.Join(dir, "cgroup.freeze"))
@@ -162,7 +159,7 @@ func (g *Group) create() (*os.File, error) {
 	if err := g.root.manager.Hold(g.service); err != nil {
 		return nil, err
 	}
-	// Not MkdirAll: what is above is its owner's to make.
+	// Not MkdirAll: the Manager creates the parents.
 	if err := os.Mkdir(g.dir, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, fmt.Errorf("create cgroup %s: %w", g.dir, err)
 	}
@@ -228,21 +225,19 @@ func (g *Group) walk(visit func(dir string)) {
 		if err == nil && d.IsDir() {
 			visit(path)
 		}
-		return nil // what vanished meanwhile is empty
+		return nil // a cgroup that has vanished is empty
 	})
 }
 
-// Adopt moves the processes of other for which the function holds into g, until
-// none is left or a second has passed (they may fork meanwhile); it reports whether
-// none is left.
+// Adopt moves the processes of other that match which into g, until none is left or a second has passed (they may fork
+// meanwhile). It reports whether none is left.
 func (g *Group) Adopt(other *Group, which func(pid int) bool) bool {
 	dir, err := g.create()
 	if err != nil {
 		return false
 	}
 	defer dir.Close()
-	// The kernel leaves a process that is ending where it is, without an error, and on a busy
-	// host that takes a while.
+	// The kernel silently leaves an exiting process where it is, and on a busy host exiting takes a while.
 	for began := time.Now(); time.Since(began) < adoptFor; time.Sleep(time.Millisecond) {
 		moved := false
 		for _, pid := range other.Processes() {
@@ -258,13 +253,13 @@ func (g *Group) Adopt(other *Group, which func(pid int) bool) bool {
 	return false
 }
 
-// adoptFor is how long Adopt goes on.
+// adoptFor limits the duration of Adopt.
 const adoptFor = time.Second
 
-// All is every process, for Adopt.
+// All matches every process, for Adopt.
 func All(int) bool { return true }
 
-// Children lists the cgroups right below; of one that does not exist, none.
+// Children lists the cgroups directly below g; none if g does not exist.
 func (g *Group) Children() (groups []*Group, err error) {
 	entries, err := os.ReadDir(g.dir)
 	if gone(err) {
@@ -278,8 +273,7 @@ func (g *Group) Children() (groups []*Group, err error) {
 	return groups, err
 }
 
-// At returns the cgroup at a directory, which may be anybody's: to look at it, and to
-// adopt from it.
+// At returns the cgroup at any directory, for inspection and as the source of Adopt.
 func At(dir string) *Group { return &Group{dir: dir} }
 
 // Empty reports whether no process is in the cgroup at the directory.

@@ -50,7 +50,7 @@ func bound(t *testing.T) context.Context {
 
 func TestDeathIsSeenInMilliseconds(t *testing.T) {
 	g := testRoot(t).Group("web", "service")
-	for try := 1; ; try++ { // one of a few: the machine does other things, too
+	for try := 1; ; try++ { // several tries, since the machine has other load
 		cmd := run(t, g, "sleep", "60")
 		if g.Empty() || !g.Contains(cmd.Process.Pid) {
 			t.Fatal("the process is not in its cgroup")

@@ -36,8 +36,8 @@ func TestUnreadableGroupIsNotEmpty(t *testing.T) {
 	}
 }
 
-// TestFrozenGroup: a fork into a frozen cgroup does not return before it is thawed, and
-// nothing else of this process would go on (measured: 3.4 of 4 s).
+// TestFrozenGroup: a fork into a frozen cgroup does not return before it is thawed, and would block this whole process
+// (measured: 3.4 of 4 s).
 func TestFrozenGroup(t *testing.T) {
 	slice := t.TempDir()
 	service := filepath.Join(slice, "srr-web.scope", "service")

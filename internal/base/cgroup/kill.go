@@ -15,9 +15,8 @@ func (g *Group) Signal(sig syscall.Signal) {
 	}
 }
 
-// Terminate ends every process: TERM, after the grace KILL. It reports whether
-// the cgroup is empty before ctx ends. What the kernel cannot kill (state D)
-// stays, and the answer is false.
+// Terminate sends SIGTERM to every process, and SIGKILL after the grace period. It reports whether the cgroup is empty
+// before ctx ends. Processes that the kernel cannot kill (state D) stay, and the result is false.
 func (g *Group) Terminate(ctx context.Context, grace time.Duration) bool {
 	if g.Empty() {
 		return true
@@ -54,11 +53,10 @@ func (g *Group) Kill(ctx context.Context) bool {
 	return true
 }
 
-// SendKill sends KILL to every process, once, and waits for nothing; again: that has not helped.
+// SendKill sends SIGKILL to every process once, without waiting. Set again if an earlier call did not suffice.
 func (g *Group) SendKill(again bool) {
-	// cgroup.kill (Linux 5.14) leaves a fork bomb no way out; without it, repetition
-	// wins. It passes over a process whose first thread has ended, and says nothing
-	// (measured with Linux 6.18).
+	// cgroup.kill (Linux 5.14) also stops a fork bomb; without it, repeated signals do. It silently skips a process
+	// whose first thread has exited (measured with Linux 6.18).
 	if os.WriteFile(filepath.Join(g.dir, "cgroup.kill"), []byte("1"), 0) != nil || again {
 		g.Signal(syscall.SIGKILL)
 	}

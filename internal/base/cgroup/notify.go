@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// notifier shares one inotify instance between all waits: a user may have
-// only 128 of them. If there was none left, nothing can be subscribed to.
+// notifier shares one inotify instance between all waits, since a user may have only 128 of them. If none was
+// available, subscribe fails.
 type notifier struct {
 	file *os.File
 	fd   int
@@ -25,8 +25,8 @@ type notifier struct {
 	closed  bool
 }
 
-// How often it is looked at a cgroup of which the kernel tells nothing: soon again,
-// as most wait for what was just signalled, then twice as late each time.
+// The polling interval without inotify starts short, since most callers wait for processes that were just signalled,
+// and then doubles.
 const (
 	pollFirst = 5 * time.Millisecond
 	pollMax   = 200 * time.Millisecond
@@ -60,8 +60,7 @@ func (n *notifier) Close() error {
 	return n.file.Close()
 }
 
-// run wakes whoever waits for a changed file. A full queue (event with
-// descriptor −1) wakes everybody: they all look again.
+// run wakes the waiters of each changed file. A queue overflow (event with descriptor −1) wakes all waiters.
 func (n *notifier) run() {
 	buf := make([]byte, 4096)
 	for {
@@ -94,7 +93,7 @@ func wake(set map[chan struct{}]bool) {
 	}
 }
 
-// subscribe fills the channel when what is at the path changes.
+// subscribe signals the channel when the file at path changes.
 func (n *notifier) subscribe(c chan struct{}, path string, mask uint32) (cancel func(), err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -116,11 +115,9 @@ func (n *notifier) subscribe(c chan struct{}, path string, mask uint32) (cancel 
 	return func() { n.unsubscribe(d, c) }, nil
 }
 
-// subscribe returns a channel that is filled when the group may have become
-// empty, or went. Its own file does not tell all: the kernel holds a change
-// back that comes within 10 ms of another, and forgets it when the group is
-// removed meanwhile (cgroup_file_notify; measured with Linux 6.18). Its parent
-// tells that.
+// subscribe returns a channel that is signalled when the group may have become empty or was removed. Watching
+// cgroup.events is not enough: the kernel delays a change that comes within 10 ms of another, and drops it if the group
+// is removed meanwhile (cgroup_file_notify; measured with Linux 6.18). So the parent directory is watched, too.
 func (g *Group) subscribe() (c chan struct{}, cancel func(), err error) {
 	c = make(chan struct{}, 1)
 	events := g.root.events
@@ -149,9 +146,8 @@ func (n *notifier) unsubscribe(d int32, c chan struct{}) {
 	}
 }
 
-// WaitEmpty blocks until no process is left in the cgroup. It costs nothing
-// while it waits, but where the kernel has no inotify instance or watch left (all
-// containers of a host share them): there it looks again and again.
+// WaitEmpty blocks until no process is left in the cgroup. Waiting is free, unless the kernel has no inotify instance
+// or watch left (all containers of a host share them); then it polls.
 func (g *Group) WaitEmpty(ctx context.Context) error {
 	if g.Empty() {
 		return nil
@@ -185,7 +181,7 @@ func (g *Group) WaitEmpty(ctx context.Context) error {
 	return nil
 }
 
-// pollingBegins tells once that inotify cannot be used.
+// pollingBegins logs once that inotify cannot be used.
 func (r *Root) pollingBegins(err error) {
 	r.polls.Do(func() {
 		if r.Log != nil {

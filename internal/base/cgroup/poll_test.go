@@ -16,8 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// unwatched makes a cgroup of files of which inotify tells nothing, and which is
-// empty after a while.
+// unwatched creates a fake cgroup without inotify events, which becomes empty after a while.
 func unwatched(t *testing.T, emptyAfter time.Duration) (*Group, *bytes.Buffer) {
 	t.Helper()
 	var log bytes.Buffer
@@ -25,7 +24,7 @@ func unwatched(t *testing.T, emptyAfter time.Duration) (*Group, *bytes.Buffer) {
 	return populated(t, root, emptyAfter), &log
 }
 
-// populated is below a root of which inotify tells nothing.
+// populated creates such a cgroup below the given root.
 func populated(t *testing.T, root *Root, emptyAfter time.Duration) *Group {
 	t.Helper()
 	g := &Group{root: root, dir: t.TempDir()}
@@ -39,8 +38,8 @@ func populated(t *testing.T, root *Root, emptyAfter time.Duration) *Group {
 	return g
 }
 
-// TestWithoutInotifyInstance: a user may have 128 of them, and all containers of a host
-// share these. Here the kernel gives none as this process may open nothing for a moment.
+// TestWithoutInotifyInstance: a user may have 128 instances, shared by all containers of a host. Here the kernel
+// refuses one because this process briefly cannot open any file.
 func TestWithoutInotifyInstance(t *testing.T) {
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {

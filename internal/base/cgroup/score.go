@@ -8,20 +8,18 @@ import (
 	"sync"
 )
 
-// scoreFile is how willingly the kernel ends this process when memory runs out
-// (proc(5), oom_score_adj).
+// scoreFile holds this process's adjustment for the OOM killer (proc(5), oom_score_adj).
 const scoreFile = "/proc/self/oom_score_adj"
 
-// usualScore is what programs have that nobody thought of.
+// usualScore is the default adjustment of a process.
 const usualScore = 0
 
-// forking is held while this process has given its protection up.
+// forking is held while this process has given up its OOM protection.
 var forking sync.Mutex
 
-// Start starts a command with the usual score. What is below it is for the daemon
-// alone, and children inherit it: then the kernel would end everything else before
-// a service that eats all memory. There is no way to set a child's before it runs,
-// so this process gives its own up while it forks.
+// Start starts a command with the default OOM score. A lower score is meant for the daemon alone, but children inherit
+// it, and the kernel would then kill every other process before a service that exhausts memory. A child's score cannot
+// be set before it runs, so this process raises its own while it forks.
 func Start(cmd *exec.Cmd) error { return startWith(usualScore, cmd) }
 
 func startWith(score int, cmd *exec.Cmd) error {

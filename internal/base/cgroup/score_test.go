@@ -9,9 +9,8 @@ import (
 	"testing"
 )
 
-// TestScore: what is started has the score that it should, however many start at
-// once, and this process has its own again afterwards. To lower it takes a
-// privilege, so the usual one is taken to be higher here.
+// TestScore: children get the intended score, however many start at once, and this process has its own again
+// afterwards. Lowering a score needs a privilege, so the test uses a higher default.
 func TestScore(t *testing.T) {
 	before, err := os.ReadFile(scoreFile)
 	if err != nil {

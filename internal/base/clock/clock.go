@@ -1,5 +1,4 @@
-// Package clock is a clock that a loop can range over, and a bound for what may happen in a
-// span of time.
+// Package clock provides aligned tickers, the boot clock, and a rate limiter.
 package clock
 
 import (
@@ -8,7 +7,7 @@ import (
 	"time"
 )
 
-// Every comes each interval, at the times of Next, until ctx ends. Who is slow misses some.
+// Every yields a tick at the times of Next, until ctx ends. A slow consumer misses ticks.
 func Every(ctx context.Context, interval time.Duration) iter.Seq[time.Time] {
 	return func(yield func(time.Time) bool) {
 		for {
@@ -24,21 +23,21 @@ func Every(ctx context.Context, interval time.Duration) iter.Seq[time.Time] {
 	}
 }
 
-// Next is a channel that receives at the next whole multiple of an interval by the wall clock, or at the
-// one after that if it is near. What recurs by it wakes the process together with all else that does, and
-// with what other hosts send by it: at rest, waking up is most of what srrd costs.
+// Next returns a channel that receives at the next multiple of interval on the wall clock, or at the one after that if
+// the next is very near. Periodic work that uses it shares its wake-ups, also with the messages that other hosts send
+// on the same schedule: at rest, wake-ups are most of srrd's CPU cost.
 func Next(interval time.Duration) <-chan time.Time { return time.After(Until(interval)) }
 
-// Until is how long it takes until Next.
+// Until returns the time until Next would fire.
 func Until(interval time.Duration) time.Duration {
 	wait := interval - time.Duration(time.Now().UnixNano())%interval
-	if wait < interval/10 { // the last one came a little early by this clock
+	if wait < interval/10 { // the previous tick came slightly early by the wall clock
 		wait += interval
 	}
 	return wait
 }
 
-// Pause reports whether the time has passed before ctx has ended.
+// Pause sleeps for d, and returns false if ctx ends first.
 func Pause(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):

@@ -5,21 +5,21 @@ import (
 	"time"
 )
 
-// What a Quota lets happen.
+// The limit of a Quota.
 const (
 	QuotaWindow = 10 * time.Second
 	QuotaMax    = 10 // in each window
 )
 
-// Quota bounds what strangers can make happen, such as lines in the log. It is safe for
-// concurrent use.
+// Quota rate-limits events that unauthenticated peers can cause, such as log lines. It is safe for concurrent use.
 type Quota struct {
 	mu    sync.Mutex
 	began time.Time
 	n     int
 }
 
-// Take reports whether one more may happen now, and once how many could not before.
+// Take reports whether one more event is allowed now. The first call of a window also returns how many were refused
+// before.
 func (q *Quota) Take(now time.Time) (ok bool, missed int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

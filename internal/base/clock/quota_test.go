@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// TestQuota: strangers do not fill the log, and what was left out is counted.
+// TestQuota: events beyond the limit are refused and counted.
 func TestQuota(t *testing.T) {
 	var q Quota
 	now, told := time.Date(2026, 11, 26, 12, 0, 0, 0, time.UTC), 0

@@ -1,4 +1,4 @@
-// Package redact leaves out what could be a secret where others are shown what somebody has written.
+// Package redact removes possible secrets from configuration that is shown to other users.
 package redact
 
 import (
@@ -13,9 +13,8 @@ import (
 	"github.com/goccy/go-yaml"
 )
 
-// File returns a file of the configuration without what could be a secret, to be shown to others:
-// arguments of command lines, values of parameters, options of containers, and all of a URL but its
-// host. Comments go, too. The file need not be one that srrd takes.
+// File returns a configuration file without possible secrets: arguments of command lines, values of parameters, options
+// of containers, and all of a URL but its host. Comments are removed, too. The file need not be a valid configuration.
 func File(text []byte) ([]byte, error) {
 	if !utf8.Valid(text) {
 		return nil, errors.New("it is not UTF-8, so it is left out")
@@ -27,15 +26,15 @@ func File(text []byte) ([]byte, error) {
 	return yaml.Marshal(redactValue("", all))
 }
 
-// redactValue is the value of a key as others may see it.
+// redactValue returns the value of a key without secrets.
 func redactValue(key string, value any) any {
-	if key == "password" || key == "token" { // srrd takes them from files only, but people try
+	if key == "password" || key == "token" { // srrd reads these only from files, but users try anyway
 		return "left out"
 	}
 	if strings.HasPrefix(key, "param") { // parameters, or params as crm has it
 		return withoutValues(value)
 	}
-	if key == "options" { // of a container: the first is as secret as the others
+	if key == "options" { // of a container: unlike in a command, the first item may be secret too
 		return "left out " + Sum(fmt.Sprint(value))
 	}
 	switch v := value.(type) {
@@ -73,7 +72,7 @@ func withoutValues(parameters any) any {
 	return pairs
 }
 
-// redactString is the first word of a text, which may be a command line, and the host of a URL.
+// redactString keeps only the first word of a text, which may be a command line, and only the host of a URL.
 func redactString(key, text string) string {
 	if word, _, more := strings.Cut(text, " "); more && !strings.Contains(word, "://") {
 		return redactString(key, word) + " and more " + Sum(text)
@@ -94,10 +93,11 @@ func redactString(key, text string) string {
 	return scheme + host[strings.LastIndex(host, "@")+1:] + "/ and more " + Sum(text)
 }
 
-// sumKey is known to this process alone, so that nobody can try passwords against a sum.
+// sumKey is private to this process, so that a sum cannot be used to guess passwords.
 var sumKey = []byte(rand.Text())
 
-// Sum tells secrets apart that are not to be shown. Only sums of one process can be compared.
+// Sum returns a short keyed hash that distinguishes secrets without revealing them. Only sums from the same process are
+// comparable.
 func Sum(text string) string {
 	mac := hmac.New(sha256.New, sumKey)
 	mac.Write([]byte(text))

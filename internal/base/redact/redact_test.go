@@ -35,7 +35,7 @@ notify:
 	}
 }
 
-// TestFileWithMistakes: who asks for help often has a file that srrd refuses.
+// TestFileWithMistakes: a user who asks for help often has an invalid file.
 func TestFileWithMistakes(t *testing.T) {
 	for file, want := range map[string]string{
 		`webhook: "https://hooks.example?token=hidden"`:    "hooks.example",
@@ -68,7 +68,7 @@ func TestFileWithMistakes(t *testing.T) {
 	}
 }
 
-// TestSum: it tells texts apart, and whoever has another key cannot compute it.
+// TestSum: it distinguishes texts, and cannot be computed with another key.
 func TestSum(t *testing.T) {
 	sum := Sum("hidden")
 	if len(sum) != 8 || sum != Sum("hid"+"den") || sum == Sum("other") {

@@ -5,12 +5,10 @@ import (
 	"strings"
 )
 
-// quad is a router ID in a text, and what follows: a port or a prefix length makes an address
-// of it.
+// quad matches a dotted quad and any port or prefix length after it, which makes it an address rather than a router ID.
 var quad = regexp.MustCompile(`\b\d+\.\d+\.\d+\.\d+\b([:/]\d)?`)
 
-// Name puts the names of nodes in the place of their router IDs in a text. Title returns "" for
-// an ID that is nobody's.
+// Name replaces the router IDs in a text with the names of their nodes. title returns "" for an unknown ID.
 func Name(text string, title func(ID) string) string {
 	if !strings.Contains(text, ".") {
 		return text

@@ -6,21 +6,20 @@ import (
 	"time"
 )
 
-// Checker is a look at one file, before each use of it. The file may be on a disk that
-// hangs, and nothing ends a system call there: who looks waits no longer than he wants,
-// and one thread at most is left behind.
+// Checker checks one file before each use. The file may be on a hung disk, where a system call cannot be interrupted:
+// the caller's wait is bounded by a timeout, and at most one thread stays blocked.
 type Checker struct {
 	path  string
 	check func(path string) error
-	turn  chan struct{} // held while somebody looks
+	turn  chan struct{} // held while a check runs
 }
 
-// NewChecker returns a Look by File or Program. It does not look yet.
+// NewChecker returns a Checker that applies check, which is File or Program, to path.
 func NewChecker(check func(path string) error, path string) *Checker {
 	return &Checker{path: path, check: check, turn: make(chan struct{}, 1)}
 }
 
-// Check looks, for so long at most.
+// Check checks the file, and waits no longer than limit.
 func (c *Checker) Check(ctx context.Context, limit time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

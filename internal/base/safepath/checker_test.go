@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// TestCheckerTimesOut: who looks goes on, and does not leave one thread each time.
+// TestCheckerTimesOut: the caller continues, and repeated calls do not each leave a blocked thread.
 func TestCheckerTimesOut(t *testing.T) {
 	answers, begun := make(chan error), atomic.Int32{}
 	l := NewChecker(func(string) error { begun.Add(1); return <-answers }, "/net/disk/run")

@@ -1,5 +1,4 @@
-// Package safepath refuses programs that somebody else could change: what srrd
-// runs, it runs as root.
+// Package safepath refuses programs that an unprivileged user could modify, since srrd runs them as root.
 package safepath
 
 import (
@@ -15,11 +14,9 @@ import (
 
 const maxLinks = 20
 
-// File returns nil if the file at the absolute path can be changed by nobody
-// but root (and the daemon's own user): it and every directory and symbolic
-// link on the way to it belong to root, and none is writable by group or
-// others. A directory with the sticky bit may be: nobody can rename or remove
-// what belongs to root in there.
+// File returns nil if only root and the daemon's own user can modify the file at the absolute path: the file and every
+// directory and symbolic link on the way to it belong to one of them, and none is writable by group or others. A
+// directory with the sticky bit may be writable, since other users cannot rename or remove root's entries in it.
 func File(path string) error {
 	if !filepath.IsAbs(path) {
 		return fmt.Errorf("trust %s: not an absolute path", path)
@@ -34,9 +31,8 @@ func File(path string) error {
 	return nil
 }
 
-// Directory is File for a directory that only root, and the daemon's own user, may
-// put files into. A sticky bit is not enough there: what does not exist yet could be
-// put there by somebody else, as a link to anywhere.
+// Directory is File for a directory in which only root and the daemon's own user may create files. A sticky bit is not
+// enough there: another user could create a missing file as a link to anywhere.
 func Directory(path string) error {
 	if !filepath.IsAbs(path) {
 		return fmt.Errorf("trust %s: not an absolute path", path)
@@ -53,7 +49,7 @@ func Directory(path string) error {
 	return nil
 }
 
-// Program is File for something to be executed.
+// Program is File for an executable.
 func Program(path string) error {
 	if err := File(path); err != nil {
 		return err
@@ -68,8 +64,8 @@ func Program(path string) error {
 	return readable(path)
 }
 
-// readable reads what the kernel is about to: a disk that hangs shall have whoever looks
-// wait. In a fork, the whole process would.
+// readable reads from the file before exec does, so that a hung disk blocks only the caller. During a fork it would
+// block the whole process.
 func readable(path string) error {
 	f, err := os.Open(path)
 	if err != nil {
@@ -93,13 +89,13 @@ func refusal(path string, err error) error {
 	return missing("there is no " + path)
 }
 
-// missing is an fs.ErrNotExist in plain words.
+// missing is an fs.ErrNotExist with a custom message.
 type missing string
 
 func (m missing) Error() string      { return string(m) }
 func (missing) Is(target error) bool { return target == fs.ErrNotExist }
 
-// walk checks each element below dir, which is checked, and returns the last.
+// walk checks dir and each path element below it, and returns the last.
 func walk(dir string, elements []string, links int) (fs.FileInfo, error) {
 	info, err := step(dir)
 	if err != nil {

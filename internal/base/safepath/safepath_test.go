@@ -72,11 +72,10 @@ func TestFile(t *testing.T) {
 	}
 }
 
-// TestMatrix gives each component of the way to a program away in each way: to
-// another owner, or to be written by the group or by others. Each is refused, and
-// the error names it.
+// TestMatrix makes each component of a program's path unsafe in each way: owned by another user, or writable by the
+// group or by others. Each is refused, and the error names the component.
 func TestMatrix(t *testing.T) {
-	root := os.Geteuid() == 0 // who else cannot give files away
+	root := os.Geteuid() == 0 // only root can chown
 	top := t.TempDir()
 	program := write(t, top+"/srv/web/bin/run", 0o755)
 	if err := os.Symlink("web", top+"/srv/current"); err != nil {
@@ -125,7 +124,7 @@ func TestMatrix(t *testing.T) {
 			t.Fatal(err)
 		}
 		refused(part)
-		if err := os.Chown(part, 0, 65534); err != nil { // a group that may not write is none
+		if err := os.Chown(part, 0, 65534); err != nil { // a foreign group without write permission is harmless
 			t.Fatal(err)
 		}
 		trusted()
@@ -141,7 +140,7 @@ func TestMatrix(t *testing.T) {
 	}
 }
 
-// TestDirectory: nobody else may put anything into one, sticky or not.
+// TestDirectory: no other user may create files in it, sticky or not.
 func TestDirectory(t *testing.T) {
 	top := t.TempDir()
 	for name, mode := range map[string]os.FileMode{"closed": 0o700, "seen": 0o755, "group": 0o775, "open": 0o777, "sticky": 0o777 | os.ModeSticky} {

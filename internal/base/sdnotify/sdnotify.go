@@ -1,4 +1,4 @@
-// Package sdnotify tells systemd how a daemon does.
+// Package sdnotify reports a daemon's state to systemd.
 package sdnotify
 
 import (
@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Notify tells it, if it asked (sd_notify(3)). It never waits: a systemd that hangs reads nothing,
-// and whoever tells it would stop when its queue is full.
+// Notify sends a state to systemd, if NOTIFY_SOCKET is set (sd_notify(3)). It never blocks: a hung systemd reads
+// nothing, and its full queue would otherwise stall the caller.
 func Notify(state string) {
 	name := os.Getenv("NOTIFY_SOCKET")
 	if name == "" {

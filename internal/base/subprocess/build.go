@@ -16,7 +16,7 @@ func Build(version string) string { return version + " " + ownDigest() }
 var ownDigest = sync.OnceValue(func() string { return digest(program) })
 
 // digest prefers the Go build ID, which the linker derives from the content: hashing the whole file
-// would delay the start of the fence. It is empty for a file that cannot be read.
+// would delay the start of the enforcer. It is empty for a file that cannot be read.
 func digest(path string) string {
 	f, err := os.Open(path)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A helper has no unit of its own, so it does for itself what these lines of one would (systemd.exec(5)):
+// A helper has no systemd unit of its own, so it applies the equivalent of these settings itself (systemd.exec(5)):
 //
 //	SystemCallArchitectures=native
 //	SystemCallFilter=~@clock @cpu-emulation @debug @module @mount @obsolete @privileged @raw-io @reboot @swap
@@ -17,10 +17,10 @@ import (
 //	RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX AF_NETLINK
 //	LockPersonality=yes
 //
-// Who has broken into it then finds shut the parts of the kernel that have most often made nobody root.
-// The filter is written here because libseccomp needs cgo.
+// An attacker who compromises it then cannot reach the kernel interfaces most often used for privilege escalation. The
+// filter is written by hand because libseccomp needs cgo.
 
-// denied are the system calls of those lines that all architectures have, and some that are newer.
+// denied are the system calls of those settings that all architectures have, and some newer ones.
 var denied = []uint32{
 	unix.SYS_ADJTIMEX, unix.SYS_CLOCK_ADJTIME, unix.SYS_CLOCK_SETTIME, unix.SYS_SETTIMEOFDAY,
 	unix.SYS_LOOKUP_DCOOKIE, unix.SYS_PERF_EVENT_OPEN, unix.SYS_PIDFD_GETFD, unix.SYS_PTRACE,
@@ -35,7 +35,7 @@ var denied = []uint32{
 	unix.SYS_ADD_KEY, unix.SYS_KEYCTL, unix.SYS_REQUEST_KEY, unix.SYS_IO_URING_SETUP, unix.SYS_USERFAULTFD,
 }
 
-// architectures are those that packages are built for, each with the numbers of what only it has.
+// architectures are those that packages are built for, each with the denied system calls specific to it.
 var architectures = map[string]struct {
 	audit  uint32
 	denied []uint32
@@ -45,7 +45,7 @@ var architectures = map[string]struct {
 	"arm64": {unix.AUDIT_ARCH_AARCH64, []uint32{294}}, // kexec_file_load
 }
 
-// Where struct seccomp_data has what is looked at; the argument on a little-endian machine.
+// Offsets in struct seccomp_data; that of the first argument is for a little-endian machine.
 const (
 	atNumber       = 0
 	atArchitecture = 4
@@ -53,7 +53,7 @@ const (
 )
 
 const (
-	x32        = 0x40000000 // in the number of a system call: it is of that other interface of amd64
+	x32        = 0x40000000 // set in the system call numbers of amd64's x32 ABI
 	namespaces = unix.CLONE_NEWNS | unix.CLONE_NEWCGROUP | unix.CLONE_NEWUTS | unix.CLONE_NEWIPC | unix.CLONE_NEWUSER | unix.CLONE_NEWPID | unix.CLONE_NEWNET
 )
 
@@ -71,7 +71,7 @@ func filter(architecture uint32, denied []uint32) []unix.SockFilter {
 	f := []unix.SockFilter{
 		load(atArchitecture), skip(unix.BPF_JEQ, architecture, 1, 0), fail(unix.ENOSYS),
 		load(atNumber), skip(unix.BPF_JSET, x32, 0, 1), fail(unix.ENOSYS),
-		skip(unix.BPF_JEQ, unix.SYS_CLONE3, 0, 1), fail(unix.ENOSYS), // its flags cannot be seen, and callers fall back to clone
+		skip(unix.BPF_JEQ, unix.SYS_CLONE3, 0, 1), fail(unix.ENOSYS), // seccomp cannot inspect its flags, and callers fall back to clone
 	}
 	for _, number := range denied {
 		f = append(f, skip(unix.BPF_JEQ, number, 0, 1), fail(unix.EPERM))
@@ -85,8 +85,8 @@ func filter(architecture uint32, denied []uint32) []unix.SockFilter {
 	)
 }
 
-// filterSystemCalls does so for all threads. Where the kernel cannot, or the architecture is another one,
-// the helper runs without.
+// filterSystemCalls installs the filter on all threads. Without kernel support, or on another architecture, the helper
+// runs unfiltered.
 func filterSystemCalls() error {
 	a, known := architectures[runtime.GOARCH]
 	if !known {

@@ -17,27 +17,27 @@ import (
 	"srr/internal/base/cgroup"
 )
 
-// Resident is a part of srrd that outlives it. The next srrd finds it by its socket.
+// Resident is a helper process that outlives srrd. The next srrd finds it by its socket.
 type Resident struct {
-	Name    string   // as in "the fence"
-	Purpose string   // for people who meet its scope in systemd
-	Group   string   // name of srrd's control group, or slice: that of the part is called after it
+	Name    string   // for messages and the cgroup's name, such as "fence"
+	Purpose string   // description of its systemd scope
+	Group   string   // srrd's cgroup or slice, after which the helper's is named
 	Args    []string // of its command
 	Log     *slog.Logger
-	// Enclose puts a process into a scope of systemd; nil: process 1 is another program.
+	// Enclose puts a process into a systemd scope; nil if process 1 is not systemd.
 	Enclose func(ctx context.Context, pid int, scope, description string) error
 }
 
 const (
-	// startTime is how long one may take until it can be reached, on a busy host.
+	// startTime is how long a helper may take to become reachable on a busy host.
 	startTime = 10 * time.Second
 	// scopeTime is how long systemd may take to give it a control group.
 	scopeTime = 3 * time.Second
-	// readyFile is what it inherits behind standard input, output and error.
+	// readyFile is the descriptor that the helper inherits after standard input, output and error.
 	readyFile = 3
 )
 
-// Start starts one, and returns when it has called Ready.
+// Start starts the helper, and returns when it has called Ready.
 func (r *Resident) Start(ctx context.Context) error {
 	ready, theirs, err := os.Pipe()
 	if err != nil {
@@ -60,14 +60,14 @@ func (r *Resident) Start(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return ctx.Err() // it stays, for the next srrd
 	}
-	if err != nil { // nobody could find it later
+	if err != nil { // without its socket it could not be found later
 		_ = cmd.Process.Kill()
 		return fmt.Errorf("start the %s: %w, and then %w", r.Name, err, <-ended)
 	}
 	return nil
 }
 
-// launch starts the process in a control group of its own: who freezes srrd's does not mean it.
+// launch starts the process in a cgroup of its own, so that freezing srrd's cgroup does not freeze it.
 func (r *Resident) launch(ctx context.Context, cmd *exec.Cmd) error {
 	if r.Enclose == nil {
 		mount, err := cgroup.Mount()
@@ -97,7 +97,7 @@ func (r *Resident) launch(ctx context.Context, cmd *exec.Cmd) error {
 	return nil
 }
 
-// Ready tells whoever has started this process that it can be reached.
+// Ready notifies the parent process that this helper is reachable.
 func Ready(log *slog.Logger) {
 	ready := os.NewFile(readyFile, "ready")
 	_, err := ready.Write([]byte{0})
@@ -107,7 +107,7 @@ func Ready(log *slog.Logger) {
 	}
 }
 
-// Listen opens the socket of a helper, in place of that of a former one.
+// Listen opens the socket of a helper, replacing that of a previous one.
 func Listen(path string) (*net.UnixListener, error) {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("take over the socket of a helper: %w", err)
@@ -123,11 +123,11 @@ func Listen(path string) (*net.UnixListener, error) {
 	return l, nil
 }
 
-// Accept serves whoever connects, each in a goroutine of its own, for as long as the process lives.
+// Accept serves each connection in its own goroutine, for as long as the process lives.
 func Accept(l *net.UnixListener, serve func(*net.UnixConn)) {
 	for {
 		conn, err := l.AcceptUnix()
-		if err != nil { // no file is left, perhaps
+		if err != nil { // perhaps out of file descriptors
 			time.Sleep(100 * time.Millisecond)
 			continue
 		}
@@ -140,7 +140,7 @@ func Accept(l *net.UnixListener, serve func(*net.UnixConn)) {
 
 var errForeignUser = errors.New("another user's process is at the other end")
 
-// Peer returns whose process is at the other end, which must be root's or our own user's.
+// Peer returns the credentials of the process at the other end, which must run as root or as this process's user.
 func Peer(c *net.UnixConn) (cred *unix.Ucred, err error) {
 	raw, err := c.SyscallConn()
 	if err != nil {
@@ -155,7 +155,7 @@ func Peer(c *net.UnixConn) (cred *unix.Ucred, err error) {
 	return cred, err
 }
 
-// KillPeer ends the process at the other end, also one that is frozen.
+// KillPeer kills the process at the other end, even if it is frozen.
 func KillPeer(c *net.UnixConn, log *slog.Logger) {
 	cred, err := Peer(c)
 	if err != nil {
@@ -167,7 +167,7 @@ func KillPeer(c *net.UnixConn, log *slog.Logger) {
 	}
 	defer unix.Close(fd)
 	if broken(c) {
-		return // the process may be another one by now
+		return // the PID may have been reused
 	}
 	if err := unix.PidfdSendSignal(fd, unix.SIGKILL, nil, 0); err != nil {
 		log.Warn("an earlier helper process cannot be killed", "err", err)
@@ -176,7 +176,7 @@ func KillPeer(c *net.UnixConn, log *slog.Logger) {
 	_, _ = unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, int(time.Second.Milliseconds()))
 }
 
-// broken reports whether nobody is at the other end any more.
+// broken reports whether the other end has closed the connection.
 func broken(c *net.UnixConn) bool {
 	raw, err := c.SyscallConn()
 	gone := err != nil

@@ -1,6 +1,6 @@
-// Package subprocess runs parts of srrd as processes of their own, which may do little: they
-// are not root, have no capability, and step back behind everything else. What goes wrong
-// in one, a mistake or memory that grows, ends it, and neither srrd nor a service.
+// Package subprocess runs parts of srrd as separate helper processes. Confined helpers are not root, have no
+// capabilities, and run at low priority. A bug or a memory leak in one ends that helper, but neither srrd nor a
+// service.
 package subprocess
 
 import (
@@ -23,8 +23,8 @@ import (
 // nobody owns no file and runs no service that matters (LSB, user "nobody").
 const nobody = 65534
 
-// Command is this program once more, whatever has become of its file, with other
-// arguments. It ends with ctx, and with this process. Run starts it.
+// Command returns a command that re-executes this program with other arguments, even if its file was replaced. It is
+// killed when ctx ends or this process exits. Run starts it.
 func Command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := withCleanEnv(exec.CommandContext(ctx, program, args...))
 	cmd.WaitDelay = time.Second
@@ -35,7 +35,7 @@ func Command(ctx context.Context, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// program is this one, whatever has become of its file.
+// program is this executable, even if its file was replaced or removed.
 const program = "/proc/self/exe"
 
 // path is where a helper finds programs of the host, such as mount.
@@ -46,12 +46,11 @@ func withCleanEnv(cmd *exec.Cmd) *exec.Cmd {
 	return cmd
 }
 
-// maxStderr is how much is kept of what a helper writes to standard error, in bytes.
+// maxStderr is how many bytes of a helper's standard error are kept.
 const maxStderr = 4 << 10
 
-// Run starts a command and waits for its end; use talks to it meanwhile. The error is that
-// of use, or says how the command ended, with the first line that it wrote to standard error
-// if that goes nowhere else.
+// Run starts a command and waits for it to exit; use communicates with it meanwhile. The error is that of use, or says
+// how the command ended, with the first line of its standard error unless cmd.Stderr is set.
 func Run(cmd *exec.Cmd, use func() error) error {
 	complaint := &head{}
 	if cmd.Stderr == nil {
@@ -60,10 +59,10 @@ func Run(cmd *exec.Cmd, use func() error) error {
 	started, ended := make(chan error), make(chan struct{})
 	defer close(ended)
 	go func() {
-		// The thread is never given back: a service that it forked later could not call su.
+		// The thread is never unlocked: a service that it forked later could not call su.
 		runtime.LockOSThread()
 		started <- startWithoutPrivileges(cmd)
-		<-ended // the kernel takes the end of the thread that forked for the end of this process
+		<-ended // Pdeathsig fires when the forking thread exits
 	}()
 	if err := <-started; err != nil {
 		return fmt.Errorf("start %s: %w", strings.Join(cmd.Args[1:], " "), err)
@@ -80,22 +79,22 @@ func Run(cmd *exec.Cmd, use func() error) error {
 	return errors.Join(fmt.Errorf("%s ended: %w", strings.Join(cmd.Args[1:], " "), err), used)
 }
 
-// startWithoutPrivileges starts a command that gains no rights by any program that it calls, and
-// neither does the calling thread from then on. The helper cannot see to that itself: the flag
-// belongs to a thread (prctl(2)), and a Go program has several before main begins.
+// startWithoutPrivileges sets no_new_privs on the calling thread, permanently, and starts a command that inherits it.
+// The helper cannot do that itself: the flag belongs to a thread (prctl(2)), and a Go program has several before main
+// begins.
 func startWithoutPrivileges(cmd *exec.Cmd) error {
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
 		return fmt.Errorf("renounce new privileges: %w", err)
 	}
-	// Up to the last one that the kernel knows. Who is not root may not, and has none.
+	// Drop capabilities up to the last that the kernel knows. A non-root process may not, and has none.
 	for capability := uintptr(0); unix.Prctl(unix.PR_CAPBSET_DROP, capability, 0, 0, 0) == nil; {
 		capability++
 	}
 	return cgroup.Start(cmd)
 }
 
-// head keeps the beginning of what is written.
-// A bytes.Buffer would bring its ReadFrom, by which io.Copy goes round Write.
+// head keeps the first bytes written to it. It does not embed bytes.Buffer, whose ReadFrom would let io.Copy bypass
+// Write.
 type head struct{ strings.Builder }
 
 func (h *head) Write(b []byte) (int, error) {
@@ -103,20 +102,19 @@ func (h *head) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// niceness is how far helpers step back: what decides comes first, also on a host with one
-// processor.
+// niceness is added to the nice value of helpers, so that cluster decisions come first even on a host with one CPU.
 const niceness = 10
 
-// Confine is what a helper calls before it reads anything. From then on it steps back behind
-// other processes, has so many bytes of memory, and lacks the system calls that it has no use for.
+// Confine lowers a helper's priority, limits its memory to the given number of bytes, and blocks the system calls that
+// it does not need. A helper calls it before it reads any input.
 func Confine(memory uint64) error {
 	// Services may run as nobody, too. They must not read its memory, or take its connection to
 	// srrd (ptrace(2), "Ptrace access mode checking").
 	if err := unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0); err != nil {
 		return fmt.Errorf("forbid tracing: %w", err)
 	}
-	// The whole process group, since a priority is that of one thread. The system call says 20
-	// less the nice value (getpriority(2)).
+	// The whole process group, since a priority applies to one thread. The system call returns 20 minus the nice value
+	// (getpriority(2)).
 	own, err := unix.Getpriority(unix.PRIO_PGRP, 0)
 	if err == nil {
 		err = unix.Setpriority(unix.PRIO_PGRP, 0, min(20-own+niceness, 19))
@@ -133,8 +131,8 @@ func Confine(memory uint64) error {
 	return filterSystemCalls()
 }
 
-// mapped is what counts against RLIMIT_DATA already, though little of it is ever used: 70 MiB, and
-// 400 with the race detector. It is the sixth field of proc_pid_statm(5); 0 if that cannot be read.
+// mapped returns the memory that already counts against RLIMIT_DATA, though little of it is ever used: 70 MiB, and 400
+// with the race detector. It is the sixth field of proc_pid_statm(5); 0 if that cannot be read.
 func mapped() uint64 {
 	text, _ := os.ReadFile("/proc/self/statm")
 	var other, pages uint64

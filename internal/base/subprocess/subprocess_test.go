@@ -44,7 +44,7 @@ func serve(what string) error {
 		}
 		dumpable, _ := unix.PrctlRetInt(unix.PR_GET_DUMPABLE, 0, 0, 0, 0)
 		fmt.Printf("Dumpable: %d\nCalls: %v\n\n", dumpable, try())
-		_, err = io.Copy(io.Discard, os.Stdin) // until srrd lets go
+		_, err = io.Copy(io.Discard, os.Stdin) // until srrd closes the pipe
 		return err
 	}
 	var all [][]byte
@@ -58,7 +58,7 @@ func serve(what string) error {
 	return fmt.Errorf("it got %d MiB", len(all)*16)
 }
 
-// try does what a helper must not be able to, and last what it must.
+// try attempts the operations that a helper must be denied, and last those that it needs.
 func try() []error {
 	socket := func(family int) error {
 		_, err := unix.Socket(family, unix.SOCK_DGRAM, 0)
@@ -129,8 +129,8 @@ func TestOthersKeepTheirRights(t *testing.T) {
 	}
 }
 
-// TestMemory: who wants more than there is ends, alone. Its last words depend on who asks first:
-// the heap, a new thread, or the race detector.
+// TestMemory: a helper that exceeds its limit exits, and nothing else does. Its error message depends on which
+// allocation fails first: the heap, a new thread, or the race detector.
 func TestMemory(t *testing.T) {
 	err := Run(Command(t.Context(), "grow"), func() error { return nil })
 	if err == nil || strings.Contains(err.Error(), "it got") {
@@ -138,7 +138,7 @@ func TestMemory(t *testing.T) {
 	}
 }
 
-// TestEnd: nobody waits for a helper longer than they want to.
+// TestEnd: the caller's context bounds the wait for a helper.
 func TestEnd(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()

@@ -7,19 +7,17 @@ import (
 )
 
 const (
-	// steady is how long a helper runs that has no trouble.
+	// steady is how long a helper must run to count as healthy.
 	steady = 10 * time.Second
-	// maxPause bounds the time without a helper that ends again and again: somebody may wait
-	// for it.
+	// maxPause bounds the restart backoff, since clients may be waiting for the helper.
 	maxPause = 500 * time.Millisecond
-	// Lasting is how long somebody waits for a helper before a person should look.
+	// Lasting is how long a helper must keep failing before an operator is alerted.
 	Lasting = time.Minute
 )
 
-// Supervise has a helper run until ctx ends. Life is one run of it, from its start to its end, and
-// ends with the context that it gets; the next one follows at once, and after a growing pause
-// when it ends again and again. That is told when it begins, and when it is over. Trouble hears of it
-// once it is Lasting, at each end, and when it is over.
+// Supervise keeps a helper running until ctx ends. run runs it once, and must return when its context ends. It is
+// restarted at once, and with a growing backoff if it keeps exiting. The first failure and the recovery are logged.
+// trouble is called with true at each exit once the failures have gone on for Lasting, and with false on recovery.
 func Supervise(ctx context.Context, name string, log *slog.Logger, trouble func(lasting bool), run func(context.Context) error) {
 	pause, troubled, since := time.Duration(0), false, time.Time{}
 	for {

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// TestSupervise: the next one follows at once; who ends again and again costs little, is told of
-// once, and is back soon all the same.
+// TestSupervise: a helper is restarted at once. One that keeps exiting costs little, is logged once, and is still
+// restarted promptly.
 func TestSupervise(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log strings.Builder
@@ -22,7 +22,7 @@ func TestSupervise(t *testing.T) {
 			pauses = append(pauses, time.Since(last))
 			lives++
 			switch lives {
-			case 1, 102: // these two have no trouble
+			case 1, 102: // these two runs are healthy
 				time.Sleep(time.Hour)
 			case 103:
 				cancel()
@@ -40,7 +40,7 @@ func TestSupervise(t *testing.T) {
 	})
 }
 
-// TestLastingTrouble is told after a minute of ends, and is over when a helper runs steadily.
+// TestLastingTrouble: trouble is reported after a minute of exits, and ends when a helper runs steadily.
 func TestLastingTrouble(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())

@@ -1,18 +1,18 @@
-// Package timerheap says what is to be looked at next, and when: a heap with one time for
-// each thing. Whose time has come is taken off; who looks says when to look again.
+// Package timerheap is a min-heap of deadlines, with at most one per key. The caller takes the keys that are due, and
+// sets their next deadlines.
 package timerheap
 
 import "container/heap"
 
-// Heap holds a time T for each K. Not safe for concurrent use.
+// Heap holds a deadline of type T for each key K. It is not safe for concurrent use.
 type Heap[K comparable, T any] struct{ entries entries[K, T] }
 
-// New returns an empty agenda. The function compares two times, as time.Time.Compare does.
+// New returns an empty heap. compare orders two times, as time.Time.Compare does.
 func New[K comparable, T any](compare func(a, b T) int) *Heap[K, T] {
 	return &Heap[K, T]{entries[K, T]{index: map[K]int{}, compare: compare}}
 }
 
-// Set has a thing looked at then, and at no other time.
+// Set sets or replaces the deadline of a key.
 func (a *Heap[K, T]) Set(key K, at T) {
 	e := &a.entries
 	k, found := e.index[key]
@@ -26,21 +26,21 @@ func (a *Heap[K, T]) Set(key K, at T) {
 	}
 }
 
-// SetIfEarlier is Set, unless the thing is to be looked at before.
+// SetIfEarlier is Set, unless the key already has an earlier deadline.
 func (a *Heap[K, T]) SetIfEarlier(key K, at T) {
 	if k, found := a.entries.index[key]; !found || a.entries.compare(at, a.entries.list[k].at) < 0 {
 		a.Set(key, at)
 	}
 }
 
-// Clear has a thing not looked at.
+// Clear removes the deadline of a key.
 func (a *Heap[K, T]) Clear(key K) {
 	if k, found := a.entries.index[key]; found {
 		heap.Remove(&a.entries, k)
 	}
 }
 
-// Next returns what is to be looked at first, and when; false if there is nothing.
+// Next returns the key with the earliest deadline, and that deadline; false if the heap is empty.
 func (a *Heap[K, T]) Next() (key K, at T, ok bool) {
 	if len(a.entries.list) == 0 {
 		return key, at, false
@@ -49,7 +49,7 @@ func (a *Heap[K, T]) Next() (key K, at T, ok bool) {
 	return first.key, first.at, true
 }
 
-// Take takes off what is to be looked at first, if its time has come.
+// Take removes and returns the key with the earliest deadline, if it is due.
 func (a *Heap[K, T]) Take(now T) (key K, ok bool) {
 	first, at, ok := a.Next()
 	if !ok || a.entries.compare(now, at) < 0 {
@@ -59,7 +59,7 @@ func (a *Heap[K, T]) Take(now T) (key K, ok bool) {
 	return first, true
 }
 
-// Len is how many things are to be looked at.
+// Len returns the number of keys with a deadline.
 func (a *Heap[K, T]) Len() int { return len(a.entries.list) }
 
 type entry[K comparable, T any] struct {
@@ -67,7 +67,7 @@ type entry[K comparable, T any] struct {
 	at  T
 }
 
-// entries is the heap, which also knows where each thing is.
+// entries implements heap.Interface, and tracks the index of each key.
 type entries[K comparable, T any] struct {
 	list    []entry[K, T]
 	index   map[K]int

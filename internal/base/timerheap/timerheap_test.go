@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestAgainstMap does random things to an agenda and to a plain map, and compares them.
+// TestAgainstMap applies random operations to a Heap and to a plain map, and compares them.
 func TestAgainstMap(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	a, times := New[int](cmp.Compare[int]), map[int]int{}

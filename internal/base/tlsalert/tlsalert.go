@@ -1,11 +1,10 @@
-// Package tlsalert lets clients of HTTP over TLS hear that their certificate is refused.
+// Package tlsalert lets HTTPS clients learn that the server has rejected their certificate.
 //
-// With TLS 1.3 a server judges it after the client's handshake has ended: its alert
-// comes in place of an answer. The transport, which reads it, closes the connection,
-// and a request that is being written meanwhile fails with nothing but "use of closed
-// network connection". Asking again would hear it, sooner or later, but a request must
-// not be sent twice that might have been heard, and one whose body has been read cannot
-// be. So the connection itself remembers what it was told.
+// With TLS 1.3 the server verifies the certificate after the client's handshake has completed, so its alert arrives
+// instead of a response. The transport reads it and closes the connection, and a request that is being written
+// meanwhile fails with only "use of closed network connection". A retry would eventually see the alert, but a request
+// that might have been received must not be sent twice, and one whose body has been read cannot be. So the connection
+// itself remembers the alert.
 package tlsalert
 
 import (
@@ -17,21 +16,20 @@ import (
 	"time"
 )
 
-// Refused is the error of a request whose server does not take the client's certificate.
+// Refused is the error of a request whose server rejects the client's certificate.
 type Refused struct{ Alert error }
 
 func (e *Refused) Error() string {
 	return "the other side rejects the certificate (" + e.Alert.Error() + "): it has expired, was revoked, or is from a CA that the other side does not trust"
 }
 
-// Unwrap gives the alert of TLS.
+// Unwrap returns the TLS alert.
 func (e *Refused) Unwrap() error { return e.Alert }
 
-// Transport is an http.Transport that hears refusals. It speaks HTTP/1.1.
+// Transport is an http.Transport that reports rejected certificates. It speaks HTTP/1.1.
 type Transport struct{ *http.Transport }
 
-// On makes a transport of one, which is its own then. TLSClientConfig, DialContext and
-// TLSHandshakeTimeout count as before.
+// On wraps t and takes ownership of it. Its TLSClientConfig, DialContext and TLSHandshakeTimeout still apply.
 func On(t *http.Transport) Transport {
 	dial, handshake, limit := t.DialContext, t.TLSClientConfig.Clone(), t.TLSHandshakeTimeout
 	if dial == nil {
@@ -59,7 +57,7 @@ func On(t *http.Transport) Transport {
 
 var errSlow = errors.New("the TLS handshake timed out")
 
-// handshakeWithin has a limit of its own; 0: none.
+// handshakeWithin runs the TLS handshake with a timeout; 0: none.
 func handshakeWithin(ctx context.Context, c *tls.Conn, limit time.Duration) error {
 	if limit > 0 {
 		var cancel context.CancelFunc
@@ -73,22 +71,22 @@ func handshakeWithin(ctx context.Context, c *tls.Conn, limit time.Duration) erro
 	return err
 }
 
-// RoundTrip asks. A *Refused is found in the error of who is not let in.
+// RoundTrip implements http.RoundTripper. It returns a *Refused if the server rejects the certificate.
 func (t Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	resp, err := t.Transport.RoundTrip(r)
 	if refused, ok := errors.AsType[*Refused](err); ok {
-		return nil, refused // and not what the transport was doing
+		return nil, refused // without the transport's wrapping
 	}
 	return resp, err
 }
 
-// conn is a connection that knows why nothing more can be written to it. One goroutine
-// reads, as those of http.Transport do from the beginning.
+// conn is a connection whose failed writes return the peer's alert. It relies on one goroutine reading from the start,
+// as http.Transport does.
 type conn struct {
 	net.Conn
-	received bool          // the other side has said something
-	readDone chan struct{} // closed when it says no more
-	refused  *Refused      // set before
+	received bool          // the peer has sent data
+	readDone chan struct{} // closed when reading has failed
+	refused  *Refused      // set before readDone is closed
 	ended    bool
 }
 
@@ -108,7 +106,7 @@ func (c *conn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// alertWait is how long a failed write waits for what the other side may have said.
+// alertWait is how long a failed write waits for the peer's alert to be read.
 const alertWait = time.Second
 
 // Write implements net.Conn.

@@ -21,7 +21,7 @@ import (
 	"time"
 )
 
-// startServer is a server that takes no client's certificate, or everybody's.
+// startServer starts a server that rejects or accepts every client certificate.
 func startServer(t *testing.T, refuses bool) (address string, asked *atomic.Int32) {
 	t.Helper()
 	asked = &atomic.Int32{}
@@ -41,7 +41,7 @@ func startServer(t *testing.T, refuses bool) (address string, asked *atomic.Int3
 	return s.Listener.Addr().String(), asked
 }
 
-// self is a certificate that nobody else has signed.
+// self returns a self-signed certificate.
 func self(t *testing.T) tls.Certificate {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -75,7 +75,7 @@ func ask(t *testing.T, tr http.RoundTripper, address string) (string, error) {
 	return string(text), nil
 }
 
-// TestRefusalIsHeard early, late and in between, and nothing is asked twice.
+// TestRefusalIsHeard: the alert is reported whenever it arrives, and no request is sent twice.
 func TestRefusalIsHeard(t *testing.T) {
 	address, asked := startServer(t, true)
 	config := &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{self(t)}}
@@ -93,8 +93,8 @@ func TestRefusalIsHeard(t *testing.T) {
 	}
 }
 
-// TestWhoIsLetIn is answered, with a body that can be read once, and by the name of the
-// address that was asked.
+// TestWhoIsLetIn: an accepted client gets a response, with a body that can be read only once, and with the server name
+// taken from the address.
 func TestWhoIsLetIn(t *testing.T) {
 	address, _ := startServer(t, false)
 	var name string
@@ -112,8 +112,7 @@ func TestWhoIsLetIn(t *testing.T) {
 	}
 }
 
-// TestOtherTrouble is no refusal: a server that cuts the connection, one that is no TLS,
-// and one that is silent.
+// TestOtherTrouble: a server that closes the connection, does not speak TLS, or is silent is not reported as Refused.
 func TestOtherTrouble(t *testing.T) {
 	config := &tls.Config{InsecureSkipVerify: true}
 	for name, serve := range map[string]func(net.Conn){
@@ -153,7 +152,7 @@ func TestOtherTrouble(t *testing.T) {
 	}
 }
 
-// TestWriteSaysWhatWasHeard, and not that the connection was closed for that.
+// TestWriteSaysWhatWasHeard: a failed write returns the alert, not the closed connection that it caused.
 func TestWriteSaysWhatWasHeard(t *testing.T) {
 	alert := &net.OpError{Op: "remote error", Err: errors.New("tls: bad certificate")}
 	c := &conn{Conn: scriptedConn{bytes.NewReader(nil), alert}, readDone: make(chan struct{})}
@@ -163,7 +162,7 @@ func TestWriteSaysWhatWasHeard(t *testing.T) {
 	}
 }
 
-// TestAlertAfterAnAnswer is no refusal: what was taken is not refused any more.
+// TestAlertAfterAnAnswer: an alert after a response is not a rejection of the certificate.
 func TestAlertAfterAnAnswer(t *testing.T) {
 	alert := &net.OpError{Op: "remote error", Err: errors.New("tls: internal error")}
 	c := &conn{Conn: scriptedConn{bytes.NewReader([]byte("HTTP")), alert}, readDone: make(chan struct{})}
@@ -177,7 +176,7 @@ func TestAlertAfterAnAnswer(t *testing.T) {
 	}
 }
 
-// scriptedConn says something, and then fails.
+// scriptedConn returns some data, and then fails.
 type scriptedConn struct {
 	*bytes.Reader
 	err error

@@ -13,8 +13,7 @@ import (
 	"srr/internal/checking"
 )
 
-// Check is up when a name server answers a question without an error, and with
-// the expected data.
+// Check is up when a name server answers a query without an error, and with the expected data.
 type Check struct {
 	Server string // HOST:PORT
 	Name   string // in full; the final dot may be missing
@@ -24,8 +23,8 @@ type Check struct {
 	Expect []string
 }
 
-// Check asks by UDP, again without EDNS if the server does not know that (RFC 6891,
-// section 7), and again by TCP if the answer was truncated.
+// Check queries over UDP. It retries without EDNS if the server does not support that (RFC 6891, section 7), and over
+// TCP if the answer was truncated.
 func (c *Check) Check(ctx context.Context) checking.Result {
 	kind := dns.TypeA
 	if c.Type != "" {
@@ -62,7 +61,7 @@ func (c *Check) exchange(ctx context.Context, network string, question *dns.Msg)
 	client := dns.Client{Net: network, Timeout: time.Hour} // ctx is the time-out
 	for {
 		answer, _, err := client.ExchangeWithConnContext(ctx, question, &dns.Conn{Conn: conn, UDPSize: 1232})
-		// A reply to another question may be a late one, or forged.
+		// A reply with another ID may be late, or forged.
 		if errors.Is(err, dns.ErrId) && ctx.Err() == nil {
 			continue
 		}

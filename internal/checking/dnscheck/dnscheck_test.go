@@ -27,8 +27,7 @@ func serve(t *testing.T) string {
 	return udp.LocalAddr().String()
 }
 
-// listenBoth finds a port that is free for both; that of the one may be taken
-// for the other.
+// listenBoth finds a port that is free for both UDP and TCP.
 func listenBoth(t *testing.T) (net.PacketConn, net.Listener) {
 	t.Helper()
 	for range 20 {

@@ -17,7 +17,7 @@ import (
 // limit bounds the number in a file, and each product: no preference is higher.
 const limit = 65535
 
-// Probe is one weight and what its check has said. It is plain data.
+// Probe is one weight and the latest result of its check. It is plain data.
 type Probe struct {
 	Check   checking.Check
 	Weight  int
@@ -27,7 +27,7 @@ type Probe struct {
 	offset   int
 }
 
-// Take notes the result of a check.
+// Take records the result of a check.
 func (p *Probe) Take(r checking.Report) {
 	health := r.Health
 	if health == service.Unknown { // too few results for a verdict
@@ -48,7 +48,7 @@ func (p *Probe) Take(r checking.Report) {
 	}
 }
 
-// Sum returns what the probes add to the preference, and whether all of them have answered.
+// Sum returns the probes' total offset to the preference, and whether all of them have a result.
 func Sum(probes []*Probe) (offset int, complete bool) {
 	for _, p := range probes {
 		if !p.answered {
@@ -59,7 +59,7 @@ func Sum(probes []*Probe) (offset int, complete bool) {
 	return offset, true
 }
 
-// Command is a check that has only two results: what is not up has failed.
+// Command is a check with only two results: anything but up is down.
 type Command struct{ Of checking.Check }
 
 // Check implements checking.Check.
@@ -90,6 +90,6 @@ func (f *File) value() int64 {
 	}
 	text, _ := io.ReadAll(io.LimitReader(file, 128))
 	words := append(strings.Fields(string(text)), "")
-	value, _ := strconv.ParseInt(words[0], 0, 64) // 0 for what is no number, and the bound for what is too large
+	value, _ := strconv.ParseInt(words[0], 0, 64) // 0 if it is not a number, and clamped if it is too large
 	return min(max(value, -limit), limit)
 }

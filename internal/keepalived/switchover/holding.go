@@ -33,7 +33,7 @@ func Held(c *config.Config, host []subnet.Connected) []Holding {
 	return slices.DeleteFunc(all, func(h Holding) bool { return !units[h.Service.Unit()] })
 }
 
-// known returns what srrd knows of a service.
+// known returns srrd's view of a service.
 func known(s *api.Snapshot, name string) api.Service {
 	if i := slices.IndexFunc(s.Services, func(v api.Service) bool { return v.Name == name }); i >= 0 {
 		return s.Services[i]
@@ -41,7 +41,7 @@ func known(s *api.Snapshot, name string) api.Service {
 	return api.Service{}
 }
 
-// adoptable says why srrd could not take the services over.
+// adoptable returns why srrd could not take the services over, or nil.
 func adoptable(c *config.Config, held []Holding, s *api.Snapshot) error {
 	for i := range c.Services {
 		if v := &c.Services[i]; !known(s, v.Name).Local && (v.Primitives[service.Start] || v.Strict) {
@@ -57,8 +57,8 @@ func adoptable(c *config.Config, held []Holding, s *api.Snapshot) error {
 	return nil
 }
 
-// unreached names the peers whose srrd does not answer. VRRP needs no port, so a firewall is the usual cause, and
-// nodes that do not hear each other fail over by no check.
+// unreached names the peers whose srrd does not respond. VRRP needs no port, so a firewall is the usual cause. Between
+// nodes that cannot reach each other, a failed check causes no failover.
 func unreached(c *config.Config, s *api.Snapshot) (risks []string) {
 	for _, p := range c.Peers {
 		if p.Name != c.Name && !slices.ContainsFunc(s.Nodes, func(n api.Node) bool { return n.Name == p.Name && n.State == api.NodeUp }) {

@@ -45,8 +45,8 @@ func install(from, to string) (created []string, err error) {
 
 var nodeName = regexp.MustCompile(`(?m)^node:\n  name: (.*)$`)
 
-// sameNode refuses the directory of another node, whose priorities would swap the roles. It judges only
-// files that still have the importer's layout.
+// sameNode refuses the directory of another node, whose priorities would swap the roles. It checks only files that
+// still have the importer's layout.
 func sameNode(from, to string) error {
 	var names []string
 	for _, dir := range []string{from, to} {

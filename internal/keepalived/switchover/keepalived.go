@@ -22,7 +22,7 @@ type keepalived struct {
 	unit      unit
 }
 
-// procEntry is what /proc says of a process.
+// procEntry describes a process, from /proc.
 type procEntry struct {
 	pid, parent           int
 	name, program, cgroup string
@@ -30,7 +30,7 @@ type procEntry struct {
 
 func readProcess(pid int) procEntry {
 	dir := "/proc/" + strconv.Itoa(pid)
-	// Everything is empty of a process that has ended.
+	// For a process that has exited, all of these are empty.
 	program, _ := os.Readlink(dir + "/exe")
 	cgroups, _ := os.ReadFile(dir + "/cgroup")
 	stat, _ := os.ReadFile(dir + "/stat")
@@ -72,7 +72,7 @@ func findKeepalived(pidFile string) (*keepalived, error) {
 	return k, nil
 }
 
-// risks names what would end with keepalived.
+// risks names the functions that would be lost with keepalived.
 func (k *keepalived) risks() (all []string) {
 	if len(k.processes) > 2 {
 		all = append(all, "keepalived has a second child process, for virtual_server or BFD: srrd replaces neither, "+
@@ -91,7 +91,7 @@ func (k *keepalived) signal(s syscall.Signal) error {
 	return errors.Join(errs...)
 }
 
-// kill ends the children first: the end of the parent would send them SIGTERM.
+// kill kills the children first: the parent's exit would send them SIGTERM.
 func (k *keepalived) kill() error {
 	slices.Reverse(k.processes)
 	if err := k.signal(syscall.SIGKILL); err != nil {

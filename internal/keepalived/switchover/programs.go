@@ -15,8 +15,8 @@ import (
 	"srr/internal/config"
 )
 
-// unusable names the programs that would leave the cluster without a failover, which nobody would notice before
-// the next failure. keepalived ignores a track_script that it cannot find, and runs scripts that srrd does not trust.
+// unusable names the programs that would silently leave the cluster without failover until the next failure. keepalived
+// ignores a track_script that it cannot find, and runs scripts that srrd does not trust.
 func unusable(ctx context.Context, c *config.Config) (risks []string) {
 	for i := range c.Services {
 		s := &c.Services[i]
@@ -70,7 +70,7 @@ func try(ctx context.Context, argv, env []string, timeout time.Duration) error {
 	return fmt.Errorf("%s: %w", strings.Join(argv, " "), err)
 }
 
-// cannotRun tells a command that was not executed from one that has failed. env, chroot and shells exit with
+// cannotRun distinguishes a command that was not executed from one that has failed. env, chroot and shells exit with
 // 125 to 127 for a program or user that does not exist.
 func cannotRun(err error) bool {
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {

@@ -27,9 +27,9 @@ import (
 // Options of a switch-over.
 type Options struct {
 	Config  string // path of srr.yaml
-	From    string // directory of this node that `srrd import` has written; "": its files are installed
+	From    string // this node's directory from `srrd import`; "": its files are already installed
 	PIDFile string // of keepalived
-	Force   bool   // go on in spite of the risks that Run can find
+	Force   bool   // continue despite the risks that Run finds
 	Prober  config.Prober
 	Out     io.Writer
 }
@@ -66,7 +66,7 @@ func Run(ctx context.Context, o Options) error {
 	return nil
 }
 
-// handOver has srrd load the services. After success keepalived is frozen.
+// handOver makes srrd load the services. After success keepalived is frozen.
 func (o *Options) handOver(ctx context.Context, k *keepalived) (*config.Config, []Holding, error) {
 	c, held, err := o.load()
 	if err != nil {
@@ -101,7 +101,7 @@ func (o *Options) handOver(ctx context.Context, k *keepalived) (*config.Config, 
 	return c, held, nil
 }
 
-// load accepts one kind of problem: that keepalived has an address.
+// load loads the configuration, and tolerates one kind of problem: an address that keepalived holds.
 func (o *Options) load() (*config.Config, []Holding, error) {
 	c, err := config.LoadAtStart(o.Config, o.Prober)
 	if err != nil {

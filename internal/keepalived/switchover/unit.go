@@ -9,10 +9,10 @@ import (
 	"strings"
 )
 
-// unit is keepalived's service of systemd. The empty one stands for none, and its methods do nothing.
+// unit is keepalived's systemd service. The empty value stands for none, and its methods do nothing.
 type unit string
 
-// unitOf returns the unit that exists for this process, not one that has started it among other things.
+// unitOf returns the unit dedicated to this process, not one that has started it among others.
 func unitOf(p procEntry) unit {
 	name := path.Base(p.cgroup)
 	if !strings.HasSuffix(name, ".service") {
@@ -27,9 +27,8 @@ func unitOf(p procEntry) unit {
 	return ""
 }
 
-// dropInText makes the end of keepalived change nothing else: systemd does not restart it, runs no command
-// that might remove the addresses, starts no OnFailure unit, and spares the daemons that notify scripts
-// have started.
+// dropInText keeps keepalived's exit free of side effects: systemd does not restart it, runs no command that might
+// remove the addresses, starts no OnFailure unit, and spares the daemons that notify scripts have started.
 const dropInText = `# Written by srrd switch-over, which removes it again.
 [Service]
 Restart=no
@@ -44,7 +43,7 @@ func (u unit) dropIn() string {
 	return "/run/systemd/system/" + string(u) + ".d/zz-srr-switch-over.conf"
 }
 
-// override puts dropInText in force.
+// override installs the drop-in.
 func (u unit) override() error {
 	if u == "" {
 		return nil

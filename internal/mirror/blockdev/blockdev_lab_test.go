@@ -101,7 +101,7 @@ func wantReleased(t *testing.T, d Device) {
 	}
 }
 
-// wantOnImage looks at what a loss of the device would leave.
+// wantOnImage checks the data that would survive a loss of the device.
 func wantOnImage(t *testing.T, image, text string) {
 	t.Helper()
 	if content, err := os.ReadFile(image); err != nil || !strings.Contains(string(content), text) {

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// mount names the type where it has read a journal ahead: a try with another one would empty the cache.
+// mount names the file system type if it has prefetched a journal: probing another type would drop the cache.
 func (d Device) mount(dir string) error {
 	f, err := os.Open(d.Path())
 	if err != nil {
@@ -63,8 +63,7 @@ func unmount(dir string, flags int) error {
 	return err
 }
 
-// UnmountLazily runs in the calling process. That must not serve the device any more: even a lazy unmount
-// writes.
+// UnmountLazily runs in the calling process, which must no longer serve the device: even a lazy unmount writes.
 func UnmountLazily(dirs []string) error {
 	var errs []error
 	for _, dir := range dirs {

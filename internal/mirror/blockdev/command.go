@@ -12,13 +12,13 @@ import (
 	"srr/internal/base/subprocess"
 )
 
-// Command is the hidden command of srrd that is the child process; Run is what it does.
+// Command is the hidden subcommand of srrd that starts the child process; Run implements it.
 const Command = "mirror-device-helper"
 
 // Device is the kernel's name of a block device, such as nbd0.
 type Device string
 
-// Path is its node.
+// Path returns the device node.
 func (d Device) Path() string { return "/dev/" + string(d) }
 
 // Mount mounts the file system on the device.
@@ -32,7 +32,7 @@ func (d Device) Release(ctx context.Context) error {
 	return subprocess.Child(ctx, Command, "release", string(d))
 }
 
-// Evict syncs what it can, in whichever mount namespace, and lazily unmounts the device, whoever uses it.
+// Evict syncs as much as it can, in all mount namespaces, and lazily unmounts the device even if it is in use.
 func (d Device) Evict(ctx context.Context) error {
 	return subprocess.Child(ctx, Command, "evict", string(d))
 }

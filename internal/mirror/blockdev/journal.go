@@ -7,9 +7,9 @@ import (
 	"slices"
 )
 
-// After a loss of power the mount replays the journal of ext4. The kernel asks for it block by block, and
-// each is a request to this process, so it is read into the page cache in large pieces before. That is
-// only a hint: nothing is written, and a wrong guess costs nothing but the time.
+// After a power failure, mounting ext4 replays its journal. The kernel reads it block by block, each an NBD request, so
+// it is first prefetched into the page cache in large pieces. That is only a hint: nothing is written, and a wrong
+// guess only costs time.
 //
 // The formats are those of Documentation/filesystems/ext4 of Linux: super.rst, ifork.rst and journal.rst.
 
@@ -22,20 +22,20 @@ const (
 
 	journalMagic = 0xC03B3998
 	commitBlock  = 2
-	// maxDescribed is how many blocks of data may follow one that describes them.
+	// maxDescribed is how many data blocks may follow a descriptor block.
 	maxDescribed = 512
 
 	readAtOnce = 128 << 10
 )
 
-// journal is that of an ext4.
+// journal is the journal of an ext4 file system.
 type journal struct {
 	device    io.ReaderAt
 	blockSize int64
 	extents   []extent
 }
 
-// extent says where on the device some blocks of the journal are.
+// extent maps a run of journal blocks to their position on the device.
 type extent struct{ first, count, at int64 }
 
 // dirtyJournal finds a journal that has to be replayed; nil: there is none.
@@ -68,7 +68,7 @@ func dirtyJournal(device io.ReaderAt) *journal {
 	return j
 }
 
-// blocks are those from one up to another.
+// blocks returns a reader of the journal blocks in [from, to).
 func (j *journal) blocks(from, to int64) io.Reader {
 	var parts []io.Reader
 	for _, e := range j.extents {
@@ -79,7 +79,7 @@ func (j *journal) blocks(from, to int64) io.Reader {
 	return io.MultiReader(parts...)
 }
 
-// read reads what a mount would replay. The cache lasts as long as the device is open.
+// read prefetches the blocks that a mount would replay. The cache lasts as long as the device is open.
 func (j *journal) read() {
 	block := make([]byte, j.blockSize)
 	word := func(i int) uint32 { return binary.BigEndian.Uint32(block[4*i:]) }
@@ -97,7 +97,7 @@ func (j *journal) read() {
 		}
 		switch {
 		case word(0) != journalMagic:
-		case int32(word(2)-oldest) < 0: // of the round before
+		case int32(word(2)-oldest) < 0: // left from the previous pass over the ring
 			return
 		case word(1) == commitBlock:
 			data = 1

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// tapped keeps what was read.
+// tapped records the data read.
 type tapped struct {
 	io.ReaderAt
 	read []byte
@@ -62,8 +62,8 @@ func readJournal(disk io.ReaderAt) []byte {
 	return device.read
 }
 
-// TestReadJournal: all that has to be replayed is read, and not the rest of the journal. That of the small disk
-// lies in pieces; the large one has more extents than its inode holds.
+// TestReadJournal: the part to be replayed is read, and not the rest of the journal. The small disk's journal is
+// fragmented; the large one has more extents than its inode holds.
 func TestReadJournal(t *testing.T) {
 	for _, c := range []struct {
 		size         string
@@ -76,7 +76,7 @@ func TestReadJournal(t *testing.T) {
 	}
 }
 
-// TestReadDamagedJournal: whatever is on the disk, the mount gets its turn.
+// TestReadDamagedJournal: prefetching terminates on any content, so that the mount can run.
 func TestReadDamagedJournal(t *testing.T) {
 	f := journaled(t, "64M", 2)
 	j := dirtyJournal(f)

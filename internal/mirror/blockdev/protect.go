@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// immutable is FS_IMMUTABLE_FL of ioctl_iflags(2). Unlike a mode it binds root, too, and it lasts over a
-// reboot. A file system can be mounted on such a directory.
+// immutable is FS_IMMUTABLE_FL of ioctl_iflags(2). Unlike a file mode it also restricts root, and it survives a reboot.
+// A file system can be mounted on such a directory.
 const immutable = 0x10
 
 // Protect makes an empty mount point immutable, as chattr +i does, so that a program that runs without

@@ -12,7 +12,7 @@ import (
 
 // Everything here reads /proc and /sys only, and causes no I/O on the device.
 
-// attribute is empty if the device does not have it.
+// attribute reads a sysfs attribute; it is empty if the device does not have it.
 func (d Device) attribute(name string) string {
 	return readLine(filepath.Join("/sys/class/block", string(d), name))
 }
@@ -69,8 +69,8 @@ func (d Device) MountPoints() []string {
 	return mountsIn(readLine("/proc/self/mountinfo"), d.attribute("dev"), d.Path())
 }
 
-// MountedAt reports whether the device is mounted at a directory, given without symbolic links. After an
-// error that is unknown.
+// MountedAt reports whether the device is mounted at a directory, given without symbolic links. With an error the
+// result is meaningless.
 func (d Device) MountedAt(dir string) (bool, error) {
 	table, err := os.ReadFile("/proc/self/mountinfo")
 	if err != nil {
@@ -80,7 +80,7 @@ func (d Device) MountedAt(dir string) (bool, error) {
 	return slices.Contains(mountsIn(string(table), strings.TrimSpace(string(number)), d.Path()), dir), err
 }
 
-// mountsEverywhere looks into each mount namespace that has a process, this one first.
+// mountsEverywhere searches each mount namespace that has a process, this one first.
 func mountsEverywhere(devices []Device) (mounts []mount) {
 	seen := map[string]bool{}
 	for _, pid := range append([]string{"self"}, otherProcesses()...) {
@@ -132,7 +132,7 @@ func processesIn(dir string) []string {
 	return processesWith(func(path string) bool { return path == dir || strings.HasPrefix(path, dir+"/") })
 }
 
-// openers names what has the device or a partition open, with or without an exclusive claim.
+// openers names the stacked devices and processes that have the device or a partition open, exclusively or not.
 func (d Device) openers() (names []string) {
 	stack := d.stack()
 	for _, above := range stack[1:] {
@@ -147,7 +147,7 @@ func (d Device) openers() (names []string) {
 	})...)
 }
 
-// users names all that can be found of what keeps the device busy.
+// users names the mounts, devices and processes that keep the device busy, as far as they can be found.
 func (d Device) users() (names []string) {
 	for _, m := range mountsEverywhere(d.stack()) {
 		if m.pid == "self" {
@@ -162,7 +162,7 @@ func (d Device) users() (names []string) {
 	return names
 }
 
-// usedBy ends an error message.
+// usedBy formats users as the suffix of an error message.
 func usedBy(users []string) string {
 	const most = 3
 	switch {

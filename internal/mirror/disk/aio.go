@@ -72,7 +72,7 @@ type aio struct {
 	closing   sync.Once
 }
 
-// newAIO returns nil where the kernel has no AIO to spare, or would do it synchronously.
+// newAIO returns nil if the kernel has no AIO context to spare, or would do the I/O synchronously.
 func newAIO(f *os.File, block bool) *aio {
 	if flags, err := unix.FcntlInt(f.Fd(), unix.F_GETFL, 0); err != nil || flags&unix.O_DIRECT == 0 {
 		return nil
@@ -126,8 +126,8 @@ func (a *aio) close() {
 	})
 }
 
-// do returns when the kernel has finished with a request. Unless that is done, an ordinary system call
-// has to repeat it.
+// do returns when the kernel has finished with a request. If it returns neither done nor an error, the caller must
+// repeat the request with an ordinary system call.
 func (a *aio) do(command uint16, fd int, p []byte, off int64, flags int) (done bool, err error) {
 	if a == nil || a.refused[command].Load() {
 		return false, nil
@@ -168,7 +168,7 @@ func (a *aio) do(command uint16, fd int, p []byte, off int64, flags int) (done b
 func (a *aio) submit(batch []*aioRequest) {
 	for len(batch) > 0 {
 		n, _, errno := unix.Syscall(unix.SYS_IO_SUBMIT, a.context, uintptr(len(batch)), uintptr(unsafe.Pointer(&batch[0])))
-		if errno != 0 { // it is that of the first one
+		if errno != 0 { // the error belongs to the first request
 			batch[0].rejected = true
 			batch[0].result <- -int64(errno)
 			n = 1

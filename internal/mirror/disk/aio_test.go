@@ -24,7 +24,7 @@ func filled(b byte, length int) []byte {
 	return p
 }
 
-// clean returns an open replica of that size without marks.
+// clean returns an open replica of that size without dirty bits.
 func clean(t *testing.T, size int64) *Disk {
 	path := file(t, header+size)
 	create(t, path)
@@ -76,7 +76,7 @@ func TestManyRequests(t *testing.T) {
 	running.Wait()
 }
 
-// TestResults: what AIO declines or leaves incomplete is done by a thread, and an I/O error is not repeated.
+// TestResults: a request that AIO declines or leaves incomplete is done by a thread, and an I/O error is not retried.
 func TestResults(t *testing.T) {
 	d := clean(t, 1<<20)
 	check(t, d.Mark(0, 1<<20))
@@ -100,7 +100,7 @@ func TestResults(t *testing.T) {
 	check(t, d.WriteAt(got, 0, false)) // which would wait for the test if AIO were tried again
 }
 
-// TestFailedFlush: only one that has not begun is repeated.
+// TestFailedFlush: only a flush that has not begun is retried.
 func TestFailedFlush(t *testing.T) {
 	d := clean(t, 1<<20)
 	requests := intercept(t, d)
@@ -115,7 +115,7 @@ func TestFailedFlush(t *testing.T) {
 	}
 }
 
-// TestClaimOutlastsClose: nobody opens a replica while a request is on its device.
+// TestClaimOutlastsClose: a replica cannot be opened while a request is on its device.
 func TestClaimOutlastsClose(t *testing.T) {
 	d := clean(t, 1<<20)
 	requests := intercept(t, d)

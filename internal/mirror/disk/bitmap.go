@@ -15,12 +15,12 @@ const wordsPerBlock = mirror.BlockSize / 8
 
 // bitmap is the dirty bitmap of an open replica.
 type bitmap struct {
-	marking sync.Mutex // held while it is written; guards marks
+	marking sync.Mutex // held while the bitmap is written; guards dirty
 	dirty   mirror.DirtyBitmap
-	durable []atomic.Uint64 // those of marks that are durable, for readers without the lock
+	durable []atomic.Uint64 // the bits of dirty that are on disk, for readers without the lock
 
 	batching sync.Mutex
-	batch    *batch // that is written next; nil: none
+	batch    *batch // the next batch to be written; nil: none
 }
 
 // batch is a group commit: the regions of all writes that have arrived during the last update of the bitmap.
@@ -30,14 +30,14 @@ type batch struct {
 	err     error
 }
 
-// Bitmap are the regions that were written to since all replicas were equal.
+// Bitmap returns the regions that were written since all replicas were in sync.
 func (d *Disk) Bitmap() mirror.DirtyBitmap {
 	d.marking.Lock()
 	defer d.marking.Unlock()
 	return d.dirty.Clone()
 }
 
-// Mark returns when the regions of a range are durably marked. Mostly they are already.
+// Mark returns when the regions of a range are durably marked dirty. Usually they already are.
 func (d *Disk) Mark(off, length int64) error {
 	d.growing.RLock()
 	defer d.growing.RUnlock()
@@ -89,7 +89,7 @@ func (d *Disk) allMarked(first, after int) bool {
 	return true
 }
 
-// MarkAll returns when a set of regions is durably marked.
+// MarkAll returns when a set of regions is durably marked dirty.
 func (d *Disk) MarkAll(m mirror.DirtyBitmap) error {
 	d.marking.Lock()
 	defer d.marking.Unlock()
@@ -98,7 +98,7 @@ func (d *Disk) MarkAll(m mirror.DirtyBitmap) error {
 	return d.saveBlocks(d.changedBlocks())
 }
 
-// Clear takes marks away, on the device too. A later write to such a region waits for that, and marks it anew.
+// Clear clears dirty bits, also on the device. A later write to such a region waits for that, and sets its bit again.
 func (d *Disk) Clear(m mirror.DirtyBitmap) {
 	d.marking.Lock()
 	defer d.marking.Unlock()
@@ -109,10 +109,10 @@ func (d *Disk) Clear(m mirror.DirtyBitmap) {
 			d.durable[i].Store(was & w)
 		}
 	}
-	_ = d.saveBlocks(blocks) // marks that stay only have more compared
+	_ = d.saveBlocks(blocks) // a bit that stays set only costs a comparison
 }
 
-// changedBlocks are those in which the marks differ from the durable ones.
+// changedBlocks returns the blocks of the bitmap that differ from their durable version.
 func (d *Disk) changedBlocks() (blocks []int) {
 	for i, w := range d.dirty {
 		if d.durable[i].Load() != w {
@@ -144,7 +144,7 @@ func (d *Disk) saveBlocks(blocks []int) error {
 	return errors.Join(errs...)
 }
 
-// saveBitmap durably writes words of the bitmap, from the beginning of a block to the end of one or of the bitmap.
+// saveBitmap durably writes words of the bitmap, from the start of a block to the end of a block or of the bitmap.
 func (d *Disk) saveBitmap(first, after int) error {
 	blocks := Aligned((after - first + wordsPerBlock - 1) / wordsPerBlock * mirror.BlockSize)
 	for i, w := range d.dirty[first:after] {

@@ -90,7 +90,7 @@ func TestNothingOvertakesClear(t *testing.T) {
 	}
 }
 
-// TestScatteredMarks: the device has exactly the marks that were set, in near and in distant blocks of the bitmap.
+// TestScatteredMarks: the device has exactly the bits that were set, in near and in distant blocks of the bitmap.
 func TestScatteredMarks(t *testing.T) {
 	const size = 2 << 40
 	d := clean(t, size)

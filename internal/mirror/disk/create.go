@@ -14,11 +14,11 @@ import (
 	"srr/internal/mirror"
 )
 
-// open opens a device for one process alone, past the page cache: below a file system, writes must not
-// need memory that only other writes can free.
+// open opens a device exclusively, bypassing the page cache: below a file system, writes must not need memory that only
+// other writes can free.
 func open(path string) (*os.File, bool, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|unix.O_DIRECT|unix.O_CLOEXEC, 0)
-	if errors.Is(err, unix.EINVAL) { // a file system that does not know O_DIRECT
+	if errors.Is(err, unix.EINVAL) { // a file system without O_DIRECT
 		f, err = os.OpenFile(path, os.O_RDWR|unix.O_CLOEXEC, 0)
 	}
 	if err != nil {
@@ -34,7 +34,7 @@ func open(path string) (*os.File, bool, error) {
 		f.Close()
 		return nil, false, fmt.Errorf("%s is neither a block device nor a file", path)
 	}
-	if device { // the kernel refuses it while it is mounted, or part of something
+	if device { // O_EXCL fails while it is mounted, or claimed by LVM or md
 		exclusive, err := os.OpenFile(path, os.O_RDWR|unix.O_DIRECT|unix.O_CLOEXEC|unix.O_EXCL, 0)
 		f.Close()
 		if errors.Is(err, unix.EBUSY) {
@@ -51,8 +51,8 @@ func open(path string) (*os.File, bool, error) {
 
 func sizeOf(f *os.File) (int64, error) { return f.Seek(0, io.SeekEnd) }
 
-// Examine tells how much data a copy on a device can have, which nobody uses, and which has nothing on
-// it unless that is to be overwritten.
+// Examine returns how much data a replica on a device can hold. The device must be unused and, without overwrite,
+// empty.
 func Examine(path string, overwrite bool) (int64, error) {
 	f, device, err := open(path)
 	if err != nil {
@@ -69,7 +69,7 @@ func Examine(path string, overwrite bool) (int64, error) {
 	return size - header, err
 }
 
-// Room tells how much data fits on a device that has a copy, whoever has that open.
+// Room returns how much data fits on a device, even if it holds a replica that is open.
 func Room(path string) (int64, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -95,7 +95,7 @@ func (e *ReplicaError) Error() string {
 	return fmt.Sprintf("%s holds a replica of mirror %s, which can be read with srrd expose-replica %[1]s", e.Path, e.Mirror)
 }
 
-// checkEmpty: somebody may need what is on the device.
+// checkEmpty returns an error if the device holds data that may still be needed.
 func checkEmpty(f *os.File, path string, size int64, device bool) error {
 	used, err := hasLabels(f, size)
 	if err != nil || !used {
@@ -111,12 +111,12 @@ func checkEmpty(f *os.File, path string, size int64, device bool) error {
 	return fmt.Errorf("%s has %s on it: if that data is not needed, create the mirror or add the replica with --overwrite", path, what)
 }
 
-// Plan divides the data of a mirror of that size.
+// Plan returns the geometry of a mirror of that size.
 func Plan(size int64) (mirror.Geometry, error) { return mirror.NewGeometry(size, maxRegions) }
 
-// Create makes a copy on a device that has none. Everything is marked, since nothing is known of what
-// is there. Overwrite takes also a device with something on it. With h.Blank a block device is zeroed if that is
-// quick; otherwise the head does not get that flag.
+// Create initializes a replica on a device that has none. All regions are dirty, since their content is unknown. With
+// overwrite the device may hold data. With h.Blank a block device is zeroed if that is quick; otherwise the header does
+// not get that flag.
 func Create(path string, h mirror.Head, overwrite bool) error {
 	f, device, err := open(path)
 	if err != nil {
@@ -153,7 +153,7 @@ func labels(size int64) []int64 {
 	return []int64{0, max(size-header, 0) / mirror.BlockSize * mirror.BlockSize}
 }
 
-// wipe removes what tools of the host look for on a device. A thin one gets no chunk at its end.
+// wipe erases the labels that the host's tools probe for. A thin device gets no chunk at its end.
 func (d *Disk) wipe(size int64) error {
 	if err := d.store(Aligned(header), 0); err != nil {
 		return err
@@ -169,7 +169,7 @@ func (d *Disk) createBitmap() error {
 	return d.saveBitmap(0, len(d.dirty))
 }
 
-// hasLabels tells whether anything is where a device has its labels.
+// hasLabels reports whether the label areas of a device contain anything but zeros.
 func hasLabels(f *os.File, size int64) (bool, error) {
 	zeros, b := make([]byte, header), Aligned(header)
 	for _, at := range labels(size) {
@@ -184,7 +184,7 @@ func hasLabels(f *os.File, size int64) (bool, error) {
 	return false, nil
 }
 
-// nameOf asks util-linux what is on a device.
+// nameOf returns the type of a device's content according to blkid.
 func nameOf(path, otherwise string) string {
 	out, err := exec.Command("blkid", "--probe", "--output", "value", "--match-tag", "TYPE", path).Output()
 	if name := strings.TrimSpace(string(out)); err == nil && name != "" {

@@ -1,9 +1,9 @@
-// Package disk keeps a copy of a mirror on a block device, or in a file. Data begins behind a header of
-// 1 MiB, so no tool of the host finds a file system there, mounts it, or assembles anything:
+// Package disk stores a replica of a mirror on a block device or in a file. The data begin behind a header of 1 MiB, so
+// no tool of the host finds a file system there, mounts it, or assembles anything:
 //
-//	0, 4 KiB     the head, twice: the newer one that is whole counts
+//	0, 4 KiB     the head, twice: the newer intact one counts
 //	8 KiB        reserved
-//	64 KiB       a bit for each region that was written to since all copies were equal
+//	64 KiB       the dirty bitmap: a bit for each region written since all replicas were in sync
 //	1 MiB        the data
 package disk
 
@@ -28,7 +28,7 @@ const (
 	maxRegions = (header - bitmapAt) * 8
 )
 
-// Disk is an open copy. Several goroutines may use it at once.
+// Disk is an open replica. It is safe for concurrent use.
 type Disk struct {
 	file *os.File
 	aio  *aio
@@ -41,15 +41,15 @@ type Disk struct {
 
 	saving sync.Mutex // held while a head is written, which may hang
 	number uint64     // of the last head that was written
-	mu     sync.Mutex // guards head; changing it takes both
+	mu     sync.Mutex // guards head; changing head takes saving, too
 	head   mirror.Head
 
-	growing  sync.RWMutex // Grow takes it before marking; either guards geometry and the slices of the bitmap
+	growing  sync.RWMutex // Grow takes it before marking; either lock guards geometry and the slices of the bitmap
 	geometry mirror.Geometry
 	bitmap
 }
 
-// Open opens the copy on a device, for nobody else at the same time.
+// Open opens the replica on a device, exclusively.
 func Open(path string) (*Disk, error) {
 	f, _, err := open(path)
 	if err != nil {
@@ -69,20 +69,20 @@ func Open(path string) (*Disk, error) {
 	return d, nil
 }
 
-// Close lets the device go.
+// Close releases the device.
 func (d *Disk) Close() error {
 	d.aio.close()
 	return d.file.Close()
 }
 
-// Offset is where on the device a byte of the disk lies.
+// Offset converts an offset in the disk to an offset on the device.
 func Offset(off int64) int64 { return header + off }
 
-// Path is that of the device.
+// Path returns the path of the device.
 func (d *Disk) Path() string { return d.path }
 
-// Gone reports whether the path no longer leads to what is open. A device that comes back is a new one
-// to the kernel, also under the same name.
+// Gone reports whether the path no longer leads to the open device. A device that reappears is a new one to the kernel,
+// even under the same name.
 func (d *Disk) Gone() bool {
 	opened, err := d.file.Stat()
 	if err != nil {
@@ -106,7 +106,7 @@ func (d *Disk) ReadAt(p []byte, off int64) (int, error) {
 	return n, err
 }
 
-// WriteAt marks the regions, and then writes data. It is durable after Flush, or at once.
+// WriteAt marks the regions dirty, then writes the data. They are durable after Flush, or at once with durable.
 func (d *Disk) WriteAt(p []byte, off int64, durable bool) error {
 	if err := d.Mark(off, int64(len(p))); err != nil {
 		return err
@@ -117,7 +117,7 @@ func (d *Disk) WriteAt(p []byte, off int64, durable bool) error {
 	return d.write(p, header+off, 0)
 }
 
-// Flush returns when everything is durable that was written before.
+// Flush returns when all earlier writes are durable.
 func (d *Disk) Flush() error {
 	done, err := d.async(aioFlush, nil, 0, 0)
 	if !done && err == nil {
@@ -129,7 +129,7 @@ func (d *Disk) Flush() error {
 	return nil
 }
 
-// store writes something durable.
+// store writes durably.
 func (d *Disk) store(p []byte, off int64) error { return d.write(p, off, unix.RWF_DSYNC) }
 
 func (d *Disk) write(p []byte, off int64, flags int) error {
@@ -200,7 +200,7 @@ func (d *Disk) load(device io.ReaderAt) (err error) {
 
 func newMarked(words int) []atomic.Uint64 { return make([]atomic.Uint64, words) }
 
-// Aligned returns memory that O_DIRECT takes.
+// Aligned returns a buffer aligned for O_DIRECT.
 func Aligned(size int) []byte {
 	b := make([]byte, size+mirror.BlockSize)
 	skip := int(-uintptr(unsafe.Pointer(&b[0])) & (mirror.BlockSize - 1))

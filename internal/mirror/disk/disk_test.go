@@ -51,8 +51,8 @@ func open1(t *testing.T, path string) *Disk {
 	return d
 }
 
-// TestRemembers: head, marks and data are there after the device was closed, and a head that is torn
-// leaves the one before.
+// TestRemembers: header, bitmap and data persist after the device is closed, and a torn head falls back to the previous
+// one.
 func TestRemembers(t *testing.T) {
 	path := file(t, 9<<20+512)
 	h := create(t, path)
@@ -78,7 +78,7 @@ func TestRemembers(t *testing.T) {
 	if d = open1(t, path); d.Head() != h {
 		t.Errorf("head %+v, want %+v", d.Head(), h)
 	}
-	// The marks of one block are written together.
+	// The bits of one block are written together.
 	if m := d.Bitmap(); m.Count() != 2 || !m.Has(2) || !m.Has(3) {
 		t.Errorf("marks %b", m)
 	}
@@ -109,7 +109,7 @@ func tear(t *testing.T, path string, at int64) {
 	}
 }
 
-// TestRefuses: each device that must not be taken is refused with its path and the way out.
+// TestRefuses: each unsuitable device is refused with its path and a remedy.
 func TestRefuses(t *testing.T) {
 	used, small, other, plain := file(t, 4<<20), file(t, 1<<20), file(t, 4<<20), file(t, 4<<20)
 	create(t, other)
@@ -135,8 +135,8 @@ func TestRefuses(t *testing.T) {
 
 func second(_ *Disk, err error) error { return err }
 
-// TestClearIsSaved: marks that have ended stay away after a restart, in any block. Other ones stay, and
-// so do those of later writes.
+// TestClearIsSaved: cleared bits stay cleared after a restart, in any block. Other bits stay set, and so do those of
+// later writes.
 func TestClearIsSaved(t *testing.T) {
 	const perBlock = mirror.BlockSize * 8
 	const regions, kept, later = 3*perBlock + 70, 2*perBlock + 1, perBlock + 100
@@ -171,8 +171,8 @@ func TestOverwriteWipesTheEnd(t *testing.T) {
 	}
 }
 
-// TestClosedMeanwhile: a write that has begun keeps the device, so it comes to no other file, and nobody
-// opens the copy before it has ended.
+// TestClosedMeanwhile: a write in progress keeps the descriptor, so it cannot reach another file, and the replica
+// cannot be opened before the write has ended.
 func TestClosedMeanwhile(t *testing.T) {
 	path := file(t, 9<<20)
 	create(t, path)

@@ -18,8 +18,8 @@ func (d *Disk) Fits(size int64) error {
 	return nil
 }
 
-// Grow enlarges the replica to Plan(size). Dirty ranges stay dirty, wherever it is interrupted; the new range is
-// not marked. No data may be written meanwhile. After an error the device has either head, so one has to be
+// Grow enlarges the replica to Plan(size). Dirty ranges stay dirty, wherever it is interrupted; the new range is not
+// marked. No data may be written meanwhile. After an error the device has the old or the new header, so one must be
 // saved before data are written again.
 func (d *Disk) Grow(size int64) error {
 	to, err := Plan(size)
@@ -44,7 +44,7 @@ func (d *Disk) Grow(size int64) error {
 	return nil
 }
 
-// growth returns the durable steps of Grow. Each may be torn: a bit that is set in vain only has more compared.
+// growth returns the durable steps of Grow. Each may be torn: a bit that is set needlessly only costs a comparison.
 func (d *Disk) growth(to mirror.Geometry) []func() error {
 	folded, words := mirror.NewDirtyBitmap(to.Regions()), len(d.dirty)
 	for i := d.dirty.Next(0); i >= 0; i = d.dirty.Next(i + 1) {

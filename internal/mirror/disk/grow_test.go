@@ -42,7 +42,8 @@ func headerOf(t *testing.T, d *Disk) []byte {
 	return b
 }
 
-// torn returns what a power cut may leave of a step: each subset of the blocks that it changes, and one of them in part.
+// torn returns the states that a power cut during a step may leave: each subset of the changed blocks, and one of them
+// in part.
 func torn(before, after []byte) (headers [][]byte) {
 	var changed []int
 	for at := 0; at < header; at += mirror.BlockSize {
@@ -77,7 +78,7 @@ func checkDirty(t *testing.T, d *Disk, dirty []int64) {
 	}
 }
 
-// TestGrowInterrupted: whatever a power cut leaves of a growth has every dirty range, and can be grown again.
+// TestGrowInterrupted: every state that a power cut leaves of a growth has all dirty ranges, and can be grown again.
 func TestGrowInterrupted(t *testing.T) {
 	const regions, room = 2*8*mirror.BlockSize + 77, 1 << 30
 	for name, to := range map[string]mirror.Geometry{
@@ -126,7 +127,7 @@ func checkRecovery(t *testing.T, left []byte, room int64, dirty []int64) {
 	checkDirty(t, open1(t, path), dirty)
 }
 
-// TestGrow: a device is enlarged while it is open. Marks that are set meanwhile and afterwards last.
+// TestGrow: a device is enlarged while it is open. Dirty bits that are set meanwhile and afterwards persist.
 func TestGrow(t *testing.T) {
 	path := file(t, header+8<<20)
 	create(t, path)

@@ -20,10 +20,10 @@ const (
 	headText  = 24
 )
 
-// ErrNoReplica: there is no copy of a mirror on the device.
+// ErrNoReplica reports a device without a replica.
 var ErrNoReplica = errors.New("there is none")
 
-// Head is what the copy says of itself. It does not wait for the device.
+// Head returns the replica's header. It does not wait for the device.
 func (d *Disk) Head() mirror.Head {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -53,14 +53,15 @@ func (d *Disk) writeHead(h mirror.Head) error {
 		return err
 	}
 	if err := d.store(b, int64(next%2)*mirror.BlockSize); err != nil {
-		return err // the next try goes to the same place, and not over the only head that is whole
+		return err // a retry goes to the same block, not over the only intact head
 	}
 	d.number = next
 	return nil
 }
 
-// loadHead reports whether the head has to be written again before any data are: the other block still has
-// the previous format or geometry, or this one has fields of a later version, whose structures this one does not maintain.
+// loadHead reports whether the head must be rewritten before any data are: either the other block still has the
+// previous format or geometry, or this one has fields of a later version, whose structures this version does not
+// maintain.
 func (d *Disk) loadHead(device io.ReaderAt) (rewrite bool, err error) {
 	b := Aligned(2 * mirror.BlockSize)
 	if err := readBlocks(device, b, 0, 0); err != nil {
@@ -83,7 +84,7 @@ func (d *Disk) loadHead(device io.ReaderAt) (rewrite bool, err error) {
 	if d.head.Mirror == "" {
 		return false, cmp.Or(d.unreadable, ErrNoReplica)
 	}
-	if d.unreadable != nil { // the lost head may have told of a failed flush
+	if d.unreadable != nil { // the lost head may have recorded a failed flush
 		d.head.Boot = ""
 	}
 	again, err := encodeHead(d.head, d.number)
@@ -105,7 +106,7 @@ func encodeHead(h mirror.Head, number uint64) ([]byte, error) {
 	return b, nil
 }
 
-// checksum is that of a head, but for the place where it stands.
+// checksum returns the CRC of a head, excluding the checksum field.
 func checksum(b []byte) uint32 {
 	return crc32.Update(crc32.ChecksumIEEE(b[:20]), crc32.IEEETable, b[headText:])
 }

@@ -18,7 +18,7 @@ import (
 func ReadHead(path string) (mirror.Head, error) {
 	const flags = os.O_RDONLY | unix.O_NONBLOCK // a FIFO would block
 	f, err := os.OpenFile(path, flags|unix.O_DIRECT, 0)
-	if errors.Is(err, unix.EINVAL) { // a file system that does not know O_DIRECT
+	if errors.Is(err, unix.EINVAL) { // a file system without O_DIRECT
 		f, err = os.OpenFile(path, flags, 0)
 	}
 	if err != nil {
@@ -32,7 +32,7 @@ func ReadHead(path string) (mirror.Head, error) {
 	return d.head, nil
 }
 
-// Expose attaches the data of a replica to a read-only loop device, and returns the path of that.
+// Expose attaches the data of a replica to a read-only loop device, and returns that device's path.
 func Expose(path string) (loop string, h mirror.Head, err error) {
 	if path, err = filepath.Abs(path); err != nil {
 		return "", h, err

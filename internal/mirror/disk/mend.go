@@ -27,7 +27,7 @@ func readBlocks(device io.ReaderAt, p []byte, off int64, fill byte) (failed erro
 	return failed
 }
 
-// repairHeader writes again what load has found outdated or unreadable.
+// repairHeader rewrites the parts of the header that load found outdated or unreadable.
 func (d *Disk) repairHeader() error {
 	if d.unreadable != nil {
 		if err := d.saveBitmap(0, len(d.dirty)); err != nil {
@@ -39,5 +39,5 @@ func (d *Disk) repairHeader() error {
 	return d.SaveHead(d.head)
 }
 
-// Mended is the read error in the header that Open has repaired; nil: there was none.
+// Mended returns the read error in the header that Open has repaired, or nil.
 func (d *Disk) Mended() error { return d.unreadable }

@@ -13,8 +13,8 @@ import (
 
 // provisioning is how a device frees a range, such that it reads as zeros from then on.
 type provisioning struct {
-	block bool        // it is no file
-	frees atomic.Bool // until that has failed
+	block bool        // a block device, not a file
+	frees atomic.Bool // true until freeing a range has failed
 	thin  *thinVolume
 }
 

@@ -13,12 +13,12 @@ import (
 )
 
 // A thin volume of device-mapper (LVM) cannot zero a range. It reads as zeros where it has no chunk, and a discard
-// unmaps whole chunks, but only as a best effort. So what may still be mapped is read back.
+// unmaps whole chunks, but only as a best effort. So ranges that may still be mapped are read back.
 
 // thinVolume is such a device.
 type thinVolume struct {
 	device uint64
-	// exposes: its pool does not zero new chunks. Next to a write, what read as zeros then shows old data.
+	// exposes: its pool does not zero new chunks. Next to a write, blocks that read as zeros then show old data.
 	exposes bool
 }
 
@@ -80,9 +80,9 @@ func target(device uint64, flags uint32) (kind string, words []string, err error
 	return unix.ByteSliceToString(message.spec.Target_type[:]), strings.Fields(unix.ByteSliceToString(message.text[:])), nil
 }
 
-// unmap frees what it can of a range of a thin volume, and returns how much of its beginning may still be mapped.
+// unmap discards a range of a thin volume, and returns the length of the prefix that may still be mapped.
 func (d *Disk) unmap(at, length int64) int64 {
-	_ = d.control(func(fd int) error { // what stays is overwritten
+	_ = d.control(func(fd int) error { // blocks that stay mapped are overwritten
 		bounds := [2]uint64{uint64(at), uint64(length)}
 		_, _, _ = unix.Syscall(unix.SYS_IOCTL, uintptr(fd), unix.BLKDISCARD, uintptr(unsafe.Pointer(&bounds)))
 		return nil

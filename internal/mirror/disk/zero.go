@@ -34,7 +34,7 @@ func (d *Disk) zero(at, length int64, allocate bool) error {
 		return d.writeZeros(at, d.unmap(at, length), false)
 	}
 	err := d.fallocate(at, length, allocate)
-	if errors.Is(err, unix.EOPNOTSUPP) || d.block && err != nil { // a disk may reject what it has offered
+	if errors.Is(err, unix.EOPNOTSUPP) || d.block && err != nil { // a disk may reject a command that it advertises
 		return d.writeZeros(at, length, allocate)
 	}
 	return err
@@ -58,10 +58,10 @@ func (d *Disk) fallocate(at, length int64, allocate bool) error {
 	return err
 }
 
-// zeroBuffers are those of writeZeros.
+// zeroBuffers pools the buffers of writeZeros.
 var zeroBuffers = sync.Pool{New: func() any { return (*[mirror.MaxPiece]byte)(Aligned(mirror.MaxPiece)) }}
 
-// writeZeros is for devices that cannot zero a range. Unless it is to allocate, it skips what reads as zeros.
+// writeZeros is for devices that cannot zero a range. Without allocate, it skips blocks that read as zeros.
 func (d *Disk) writeZeros(at, length int64, allocate bool) error {
 	buffer := zeroBuffers.Get().(*[mirror.MaxPiece]byte)
 	defer zeroBuffers.Put(buffer)
@@ -123,7 +123,7 @@ func (d *Disk) WriteSparse(p []byte, off int64) error {
 const (
 	// blankTime is how long blank may delay a start. It is well below the time after which a device counts as hung.
 	blankTime = 5 * time.Second
-	// maxBlankStep bounds what a step takes on a device that is quick only where it is empty.
+	// maxBlankStep bounds the duration of a step on a device that is quick only where it is empty.
 	maxBlankStep = 16 << 30
 )
 
@@ -163,14 +163,14 @@ func (d *Disk) free(at, length int64) bool {
 // holesTime is how long Holes may delay a start.
 const holesTime = 50 * time.Millisecond
 
-// Holes are regions that lie in holes of a sparse file. They need not be all, and a block device has none.
+// Holes returns regions that lie in holes of a sparse file. It may miss some, and a block device has none.
 func (d *Disk) Holes() mirror.DirtyBitmap {
 	g := d.Head().Geometry
 	holes, began := mirror.NewDirtyBitmap(g.Regions()), time.Now()
 	_ = d.control(func(fd int) error {
 		for off, skip := int64(0), g.Region; off < g.Size && time.Since(began) < holesTime; {
 			data, err := unix.Seek(fd, header+off, unix.SEEK_DATA)
-			if errors.Is(err, unix.ENXIO) { // What a truncated file lacks is no hole.
+			if errors.Is(err, unix.ENXIO) { // The missing tail of a truncated file is not a hole.
 				data, err = unix.Seek(fd, 0, unix.SEEK_END)
 			}
 			if err != nil || data < header+off {

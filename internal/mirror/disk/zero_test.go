@@ -47,7 +47,7 @@ func TestZeroing(t *testing.T) {
 	}
 }
 
-// TestStaysThin: zeros take no space unless they are to.
+// TestStaysThin: zeros take no space unless allocation is requested.
 func TestStaysThin(t *testing.T) {
 	const size, slack = 8 << 20, 256 << 10
 	d := clean(t, size)

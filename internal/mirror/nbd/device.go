@@ -23,18 +23,18 @@ type Device struct {
 	server *Server
 	name   string
 
-	mu       sync.Mutex // held while the kernel is given a socket
-	conn     net.Conn   // our end of that
+	mu       sync.Mutex // held while a socket is passed to the kernel
+	conn     net.Conn   // the server's end of that socket
 	detached bool
 	timeout  timeout
 
 	ended chan struct{}
-	err   error // why, once it has ended
+	err   error // the cause, once ended is closed
 }
 
-// Attach makes a device of a disk, which must have none yet. The name is that of the disk as it is
-// now: once others have written to it, it needs another name, or Reconnect would find a device that
-// remembers what was there before. The epoch of a mirror's holder in the name does that.
+// Attach creates a device for a disk, which must have none yet. The name identifies the disk's current content: once
+// another node has written to the disk it needs a new name, or Reconnect would find a device with stale cached data. A
+// mirror achieves that by including the primary's epoch.
 func Attach(s *Server, name string) (*Device, error) {
 	if old, err := find(name); err == nil {
 		return nil, fmt.Errorf("the disk %s is already attached: /dev/nbd%d", name, old.Index)
@@ -57,8 +57,8 @@ func Attach(s *Server, name string) (*Device, error) {
 	return d, nil
 }
 
-// Reconnect serves the device that a process left behind. That process must have ended: what it
-// still wrote could undo what is written now. The kernel asks again for what was not answered.
+// Reconnect serves the device that a process left behind. That process must have exited: its late writes could undo new
+// ones. The kernel resends the requests that got no reply.
 //
 // With the session of that process, from Suspend, the kernel keeps its connection and need not wait for
 // a timeout. Reconnect consumes it.
@@ -86,8 +86,8 @@ func Reconnect(s *Server, name string, session *Session) (*Device, error) {
 	return d, nil
 }
 
-// Suspend ends the service of the device and leaves it attached, as Server.Suspend does for a client.
-// The session is nil if the kernel had no connection just then. After an error the device is served on.
+// Suspend stops serving the device and leaves it attached, as Server.Suspend does for a client. The session is nil if
+// the kernel had no connection just then. After an error the device is still served.
 func (d *Device) Suspend(ctx context.Context) (*Session, error) {
 	session, err := d.server.Suspend(ctx)
 	if err != nil {
@@ -98,7 +98,7 @@ func (d *Device) Suspend(ctx context.Context) (*Session, error) {
 	return session, nil
 }
 
-// cut closes our end of the connection, and lets no other one follow.
+// cut closes the server's end of the connection, and prevents a reconnect.
 func (d *Device) cut() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -122,8 +122,8 @@ func find(name string) (InUse, error) {
 	return InUse{}, fmt.Errorf("%w: %s", ErrUnattached, name)
 }
 
-// run serves the device until it is detached. The kernel leaves a connection when an answer takes
-// longer than its timeout, and gets the next one when all that ran on it has ended.
+// run serves the device until it is detached. The kernel drops a connection when a reply takes longer than its timeout,
+// and gets a new one when all requests of the old one have finished.
 func (d *Device) run(conn net.Conn) {
 	defer close(d.ended)
 	for {
@@ -148,7 +148,7 @@ func (d *Device) run(conn net.Conn) {
 	}
 }
 
-// reconnect gives the kernel a socket for the one that it has lost. It may not have noticed yet.
+// reconnect gives the kernel a socket to replace the lost one. It retries, as the kernel may not have noticed the loss.
 func (d *Device) reconnect() (net.Conn, error) {
 	const notice = 10 * time.Second
 	for begin := time.Now(); ; time.Sleep(10 * time.Millisecond) {
@@ -172,7 +172,7 @@ func (d *Device) reconnect() (net.Conn, error) {
 	}
 }
 
-// connected is whether the other end is still open, which only the kernel can have.
+// connected reports whether the other end, which only the kernel can hold, is still open.
 func connected(conn *net.UnixConn) bool {
 	raw, err := conn.SyscallConn()
 	if err != nil {
@@ -187,15 +187,14 @@ func connected(conn *net.UnixConn) bool {
 	return open && err == nil
 }
 
-// Wait returns when the device is no longer served and nothing runs any more: nil after Detach
-// or Suspend.
+// Wait returns when the device is no longer served and no request is running: nil after Detach or Suspend.
 func (d *Device) Wait() error {
 	<-d.ended
 	return d.err
 }
 
-// Detach takes the device from the kernel. What that has not written yet is lost, and whoever still
-// uses the device gets errors: unmount it first, if it answers.
+// Detach removes the device from the kernel. Unwritten data are lost, and remaining users get errors: unmount it first,
+// if it responds.
 func (d *Device) Detach(ctx context.Context) error {
 	return detach(ctx, d.Index, d.cut)
 }
@@ -203,8 +202,9 @@ func (d *Device) Detach(ctx context.Context) error {
 // Detach is for a device whose server has ended.
 func Detach(ctx context.Context, index int) error { return detach(ctx, index, func() {}) }
 
-// detach cuts the connection first: the kernel would send its farewell on it, and wait for a server
-// that reads no more. All who use netlink's generic families would wait with it, so nobody does here.
+// detach closes the connection first: the kernel would send its disconnect request on it and wait for a server that no
+// longer reads, which blocks all users of generic netlink. For the same reason the call runs in a goroutine that can be
+// abandoned.
 func detach(ctx context.Context, index int, cut func()) error {
 	done := make(chan error, 1)
 	go func() {

@@ -1,23 +1,22 @@
 // Package nbd serves a disk of this process as a Network Block Device: to the kernel of this host,
 // or to a program such as qemu over a unix socket. The protocol is doc/proto.md of
-// https://github.com/NetworkBlockDevice/nbd; replies are the simple ones, which the kernel knows.
+// https://github.com/NetworkBlockDevice/nbd; it sends simple replies, which the kernel supports.
 package nbd
 
 import "io"
 
-// BlockSize is the unit of requests: offsets, lengths and buffers are multiples of it, as O_DIRECT
-// wants them.
+// BlockSize is the unit of requests: offsets, lengths and buffers are multiples of it, as O_DIRECT requires.
 const BlockSize = 4096
 
-// Disk is what a Server serves. Requests run at the same time, and may take as long as they need.
-// An error becomes EIO, whatever it is: the disk tells people.
+// Disk is the backend of a Server. Requests run concurrently, and may take as long as they need. Every error becomes
+// EIO, so the disk has to log the cause itself.
 type Disk interface {
 	// Size is in bytes, a multiple of BlockSize, and never changes.
 	Size() int64
 	io.ReaderAt
 	// WriteAt writes all of p. With fua ("force unit access") it returns when p is durable.
 	WriteAt(p []byte, off int64, fua bool) error
-	// Flush returns when all is durable whose WriteAt had returned before.
+	// Flush returns when all writes that had completed before it are durable.
 	Flush() error
 }
 

@@ -16,7 +16,7 @@ const (
 	answerMagic   = 0x3e889045565a9
 )
 
-// Flags of both sides: fixed newstyle, and no zeros after the answer to EXPORT_NAME.
+// Flags of both sides: fixed newstyle, and no zeros after the reply to EXPORT_NAME.
 const (
 	flagFixedNewstyle = 1
 	flagNoZeroes      = 2
@@ -51,13 +51,13 @@ const (
 )
 
 const (
-	// maxOption is the longest data of an option: the longest name, and all that may be asked about it.
+	// maxOption limits the data of an option: the longest name, and all information requests about it.
 	maxOption = 4096 + 4 + 2 + 2*math.MaxUint8
-	// maxOptions is how often a client may ask before it has to decide: qemu asks four times.
+	// maxOptions is how many options a client may send before it has to select an export: qemu sends four.
 	maxOptions = 64
 )
 
-// errAborted: the client wanted to know something, and no disk.
+// errAborted: the client ended the handshake without selecting an export.
 var errAborted = errors.New("the client aborted the NBD handshake")
 
 // handshake is the fixed newstyle negotiation with one client.
@@ -67,7 +67,7 @@ type handshake struct {
 	name  string      // of the only export; clients may leave it out
 	size  int64       // of the disk
 	flags uint16      // its transmissionFlags
-	claim func() bool // the disk, for this client; false: it is in use
+	claim func() bool // claims the disk for this client; false: it is in use
 
 	noZeroes bool
 }
@@ -120,13 +120,13 @@ func (h *handshake) read() (option, []byte, error) {
 	return option(binary.BigEndian.Uint32(b[8:])), data, nil
 }
 
-// handleOption answers one option. It is done when the client has the disk.
+// handleOption replies to one option. done is set when the handshake is over.
 func (h *handshake) handleOption(o option, data []byte) (done bool, err error) {
 	switch o {
 	case optionExportName:
 		return true, h.exportName(string(data))
 	case optionAbort:
-		_ = h.answer(o, answerAck, nil) // it may have gone already
+		_ = h.answer(o, answerAck, nil) // the client may have disconnected already
 		return true, errAborted
 	case optionList:
 		if len(data) != 0 {
@@ -144,7 +144,7 @@ func (h *handshake) handleOption(o option, data []byte) (done bool, err error) {
 	}
 }
 
-// exportName is how old clients ask for a disk. It knows no refusal but the end.
+// exportName handles EXPORT_NAME, which old clients use. It can only be refused by closing the connection.
 func (h *handshake) exportName(name string) error {
 	if !h.knows(name) {
 		return fmt.Errorf("the client wants the disk %q: there is only %q", name, h.name)
@@ -160,7 +160,7 @@ func (h *handshake) exportName(name string) error {
 	return err
 }
 
-// handleInfo answers INFO and GO, which differ in what comes after them.
+// handleInfo replies to INFO and GO; only GO ends the handshake.
 func (h *handshake) handleInfo(o option, data []byte) (done bool, err error) {
 	name, err := parseInfo(data)
 	switch {
@@ -182,7 +182,8 @@ func (h *handshake) handleInfo(o option, data []byte) (done bool, err error) {
 		h.answer(o, answerAck, nil))
 }
 
-// parseInfo returns the name that INFO or GO asks for. What else it wants to know it is told anyway.
+// parseInfo returns the export name in INFO or GO. The information requests are ignored: all information is sent
+// anyway.
 func parseInfo(data []byte) (name string, err error) {
 	if len(data) < 6 {
 		return "", errors.New("too short")
@@ -200,7 +201,7 @@ func parseInfo(data []byte) (name string, err error) {
 
 func (h *handshake) knows(name string) bool { return name == "" || name == h.name }
 
-// export is what a client has to know of the disk.
+// export encodes the size and the transmission flags of the disk.
 func (h *handshake) export() []byte {
 	b := binary.BigEndian.AppendUint64(nil, uint64(h.size))
 	return binary.BigEndian.AppendUint16(b, h.flags)

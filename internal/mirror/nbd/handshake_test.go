@@ -108,7 +108,7 @@ func TestHandshake(t *testing.T) {
 	}
 }
 
-// TestListen: one client has the disk, the next one is told so, and gets it afterwards.
+// TestListen: while one client has the disk the next one is refused, and gets it afterwards.
 func TestListen(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "disk.sock")
 	l, err := net.Listen("unix", path)
@@ -147,7 +147,7 @@ func TestListen(t *testing.T) {
 	}
 }
 
-// scripted is a client that has said everything at once.
+// scripted is a client whose whole input is available at once.
 type scripted struct {
 	net.Conn
 	says io.Reader
@@ -158,7 +158,7 @@ func (s scripted) Write(p []byte) (int, error) { return len(p), nil }
 func (s scripted) SetDeadline(time.Time) error { return nil }
 func (s scripted) Close() error                { return nil }
 
-// FuzzClient: whatever a client sends, the disk is asked for nothing but whole blocks of its own.
+// FuzzClient: for any client input, the disk gets only requests for whole blocks within its size.
 func FuzzClient(f *testing.F) {
 	requests := wire(
 		uint32(requestMagic), uint16(0), uint16(commandRead), uint64(1), uint64(BlockSize), uint32(BlockSize),

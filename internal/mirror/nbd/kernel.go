@@ -35,16 +35,15 @@ const (
 )
 
 const (
-	// requestTimeout is after how many seconds without an answer the kernel gives a connection up, and
-	// asks on the next one. After a crash of the server, what was on the way takes so long.
-	// SetTimeout raises it.
+	// requestTimeout is the number of seconds without a reply after which the kernel drops a connection and resends on
+	// the next one. After a crash of the server, requests in flight are delayed that long. SetTimeout raises it.
 	requestTimeout = 5
-	// deadConnTimeout is how many seconds a device without a server lets programs wait before they get
-	// errors: long enough for any restart.
+	// deadConnTimeout is the number of seconds for which a device without a server holds requests before failing them:
+	// long enough for any restart.
 	deadConnTimeout = 600
 )
 
-// Load makes sure that the kernel has such devices.
+// Load ensures that the kernel's nbd module is loaded and recent enough.
 func Load() error {
 	_, err := family()
 	return err
@@ -53,9 +52,9 @@ func Load() error {
 // Loadable says why Load would fail, and loads nothing.
 func Loadable(ctx context.Context) error {
 	_, missing := os.Stat("/sys/module/nbd")
-	if missing == nil { // else the question would load it
+	if missing == nil { // otherwise the query would load it
 		if f, err := netlink.GenlFamilyGet("nbd"); err == nil {
-			return checkFamily(f) // which also knows of backports
+			return checkFamily(f) // this also accounts for backports
 		}
 	}
 	var host unix.Utsname
@@ -81,7 +80,7 @@ func checkFamily(f *netlink.GenlFamily) error {
 	return nil
 }
 
-// checkRelease judges the output of uname -r. It has no objection to one that it cannot parse.
+// checkRelease checks the output of uname -r. It accepts a release that it cannot parse.
 func checkRelease(release string) error {
 	var major, minor int
 	if _, err := fmt.Sscanf(release, "%d.%d", &major, &minor); err == nil && (major < 5 || major == 5 && minor < 14) {
@@ -118,7 +117,7 @@ func modprobe(ctx context.Context, args ...string) error {
 		"and kernel-modules-$(uname -r) on RHEL: %w", err)
 }
 
-// execute sends a command to the kernel, and returns what it answers.
+// execute sends a netlink command to the kernel, and returns its response.
 func execute(command uint8, attributes ...*nl.RtAttr) ([]byte, error) {
 	id, err := family()
 	if err != nil {
@@ -173,15 +172,14 @@ func connect(fd uintptr, d Disk, name string) (index int, err error) {
 	return int(nl.NativeEndian().Uint32(value)), nil
 }
 
-// reconfigure changes a device in use. A socket replaces one that is dead; the kernel also says yes when it
-// has none such.
+// reconfigure changes a device in use. A socket replaces a dead one; the kernel also reports success if none is dead.
 func reconfigure(index int, name string, changes ...*nl.RtAttr) error {
 	_, err := execute(kernelReconfigure, append(changes, number32(attributeIndex, uint32(index)), backend(name))...)
 	return err
 }
 
-// attached is whether a device still has or waits for a server, which the kernel only tells who
-// wants to change something. A detached one stays in use until nobody has it open any more.
+// attached reports whether a device still has or waits for a server, which the kernel reveals only through a
+// reconfigure command. A detached device stays in use until its last user closes it.
 func attached(index int, name string) (bool, error) {
 	err := reconfigure(index, name)
 	if errors.Is(err, unix.EINVAL) {
@@ -198,14 +196,13 @@ func disconnect(index int) error {
 // InUse is an nbd device of this host that is in use.
 type InUse struct {
 	Index int    // N of /dev/nbdN
-	Name  string // of its disk, as Attach was told; "": somebody else's
+	Name  string // as passed to Attach; "": the device belongs to another program
 	Size  int64  // in bytes
 }
 
-// List returns the devices in use. One stays in the list after Detach until nobody has it open or
-// mounted any more.
+// List returns the devices in use. After Detach a device stays in the list while it is open or mounted.
 func List() ([]InUse, error) {
-	const places = "/sys/block/nbd*/pid" // only those in use have it
+	const places = "/sys/block/nbd*/pid" // only devices in use have it
 	pids, err := filepath.Glob(places)
 	if err != nil {
 		return nil, err

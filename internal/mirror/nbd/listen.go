@@ -13,17 +13,16 @@ import (
 )
 
 const (
-	// maxClients is how many may be connected. All but one of them are still asking, or are refused.
+	// maxClients limits the connections. All but one of them are in their handshake, or are refused.
 	maxClients = 16
-	// handshakeTime is all that a client has until it takes the disk.
+	// handshakeTime is how long a client has to select the export.
 	handshakeTime = 10 * time.Second
 )
 
-// Listen serves the disk as the export of that name to programs that connect, one at a time, until
-// the context ends or the listener fails. It closes the listener, and returns when nothing runs any
-// more. Whoever can connect has the whole disk: that is for the permissions of the socket to say.
-// If the caller closes the listener, the clients that are connected are served on.
-// nbd-client needs its option -b 4096, because it does not ask for the size of blocks.
+// Listen serves the disk as the named export to one client at a time, until the context ends or the listener fails. It
+// closes the listener, and returns when no request is running. Any client that can connect has the whole disk, so
+// access control is left to the socket's permissions. If the caller closes the listener, connected clients are still
+// served. nbd-client needs its option -b 4096, because it does not ask for the block size.
 func (s *Server) Listen(ctx context.Context, l net.Listener, name string, log *slog.Logger) error {
 	var clients sync.WaitGroup
 	defer clients.Wait()
@@ -56,7 +55,7 @@ func (s *Server) Listen(ctx context.Context, l net.Listener, name string, log *s
 	}
 }
 
-// serveClient serves one client from its greeting to its end.
+// serveClient runs the handshake and the transmission phase of one client.
 func (s *Server) serveClient(conn net.Conn, name string) error {
 	defer conn.Close()
 	taken := false

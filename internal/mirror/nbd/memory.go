@@ -10,20 +10,20 @@ import (
 )
 
 const (
-	// memorySize is all that the data of requests may take, and the longest request.
+	// memorySize limits the data of all requests together, and so the longest request.
 	memorySize = 32 << 20
-	// residentSize is the part that is there from the beginning: the server lies below a file system, and the kernel
-	// may have to write to that before it has memory to give. Only the clients of a socket ask for more at once.
+	// residentSize is the part that is allocated up front: the server lies below a file system, and the kernel may have
+	// to write to that before it can free memory. Only the clients of a socket request more at once.
 	residentSize = 2 * maxQueued
 )
 
-// memory holds the data of requests, each as near to its beginning as possible.
+// memory is a first-fit allocator for the data of requests.
 type memory struct {
-	bytes []byte // begins at a page
+	bytes []byte // page-aligned
 
 	mu    sync.Mutex
 	freed sync.Cond
-	held  []span // by place
+	held  []span // sorted by offset
 }
 
 type span struct{ from, to int }
@@ -40,8 +40,8 @@ func newMemory() (*memory, error) {
 	return m, nil
 }
 
-// alloc waits until there are n bytes in one piece. Only one goroutine may call it, the one that
-// reads requests. Whoever holds a piece never waits for another one, so each comes back.
+// alloc waits for n contiguous bytes. Only the goroutine that reads requests may call it. A request that holds a buffer
+// never waits for another one, so there is no deadlock.
 func (m *memory) alloc(n int) []byte {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -54,7 +54,7 @@ func (m *memory) alloc(n int) []byte {
 	}
 }
 
-// gap finds the first n bytes that nobody holds, and where they belong in the list.
+// gap finds the first n free bytes, and their index in held.
 func (m *memory) gap(n int) (from, i int, ok bool) {
 	for i, s := range m.held {
 		if s.from-from >= n {
@@ -65,7 +65,7 @@ func (m *memory) gap(n int) (from, i int, ok bool) {
 	return from, len(m.held), len(m.bytes)-from >= n
 }
 
-// free takes back what take has returned; nil is nothing.
+// free releases a buffer from alloc; nil is ignored.
 func (m *memory) free(b []byte) {
 	if b == nil {
 		return

@@ -14,8 +14,8 @@ import (
 // The size, the limits and the timeout of the kernel's request queue.
 
 const (
-	// maxQueued is how much the kernel may be writing at once. The time that a replica has for an answer runs
-	// while a write waits behind others, so this says how slow a link may be: 17 Mbit/s.
+	// maxQueued is how much the kernel may be writing at once. A replica's timeout runs while a write waits behind
+	// others, so this determines the slowest usable link: 17 Mbit/s.
 	maxQueued = 4 << 20
 	// maxTransfer is the largest read or write. The default differs between kernels, up to 1280 KiB.
 	maxTransfer = 128 << 10
@@ -23,7 +23,7 @@ const (
 	maxDiscard = 64 << 20
 )
 
-// LimitQueue limits what the kernel asks of /dev/nbdN at a time. The time of what it holds back does not count.
+// LimitQueue limits the kernel's outstanding requests to /dev/nbdN. Requests that it holds back do not time out.
 func LimitQueue(index int) error { return limitQueue(fmt.Sprintf("/sys/block/nbd%d/queue", index)) }
 
 func limitQueue(dir string) error {
@@ -35,12 +35,12 @@ func limitQueue(dir string) error {
 	return err
 }
 
-// Resize sets the size of /dev/nbdN while it is in use, which Linux can since 5.3. It waits for requests, so the
-// process that serves the device must not call it. That one calls ResendTimeout afterwards.
+// Resize sets the size of /dev/nbdN while it is in use, which Linux supports since 5.3. It waits for requests, so the
+// process that serves the device must not call it. That process calls ResendTimeout afterwards.
 //
-// Newer kernels drain the queue for it while they hold the lock of the netlink family. A request that timed out
-// then would wait for a connection that nobody can give. So the timeout is raised, and requests with the old
-// one are drained by a write to sysfs, which does not take that lock.
+// Newer kernels drain the queue for a resize while they hold the lock of the netlink family. A request that timed out
+// then would wait for a new connection, which needs that lock. So the timeout is raised, and requests with the old one
+// are drained by a write to sysfs, which does not take the lock.
 func Resize(index int, size int64) error {
 	dir := fmt.Sprintf("/sys/block/nbd%d", index)
 	if sectors, _ := attribute(dir, "size"); sectors == strconv.FormatInt(size/512, 10) {
@@ -54,7 +54,7 @@ func Resize(index int, size int64) error {
 	if err == nil {
 		_ = LimitQueue(index) // limits that cannot be set were reported when it was attached
 		err = reconfigure(index, name, number64(attributeSize, uint64(size)))
-		_ = LimitQueue(index) // older kernels have reset that of discards
+		_ = LimitQueue(index) // older kernels have reset the discard limit
 	}
 	if err != nil {
 		return fmt.Errorf("resize /dev/nbd%d: %w; it gets the new size with the next start or move", index, err)
@@ -63,19 +63,19 @@ func Resize(index int, size int64) error {
 }
 
 const (
-	// maxTimeout is the longest that the kernel waits for an answer.
+	// maxTimeout is the longest that the kernel waits for a reply.
 	maxTimeout = 2 * time.Minute
 	// backoffTime is how long a timeout stays raised.
 	backoffTime = 5 * time.Minute
 )
 
-// timeout is how long the kernel waits for an answer. It doubles each time that it expires: the kernel repeats
-// the request, and one that always takes longer would never complete.
+// timeout is the kernel's request timeout. It doubles each time that it expires: the kernel retries the request, and
+// one that always takes longer would never complete.
 type timeout struct {
 	least   time.Duration // 0: requestTimeout
 	raised  time.Duration
 	until   time.Time     // when raised ends
-	applied time.Duration // what the kernel has; 0: it is unknown
+	applied time.Duration // the kernel's current value; 0: unknown
 }
 
 func (t *timeout) wanted(now time.Time) time.Duration {
@@ -94,7 +94,7 @@ func seconds(timeout time.Duration) *nl.RtAttr {
 	return number64(attributeTimeout, uint64((timeout+time.Second-1)/time.Second))
 }
 
-// SetTimeout sets how long an answer may take before the kernel asks again. Call it every few seconds: it also
+// SetTimeout sets how long a reply may take before the kernel resends the request. Call it every few seconds: it also
 // lowers a timeout that was raised, and is free if nothing changes. An error is returned once.
 func (d *Device) SetTimeout(least time.Duration) error {
 	d.mu.Lock()

@@ -8,9 +8,8 @@ import (
 	"time"
 )
 
-// Reserve takes the disk at a socket as a client that sends no requests, until the result is closed. It
-// is how to learn whether a server has a client: then it fails with ErrBusy, and that client is not
-// disturbed.
+// Reserve claims the disk at a socket as a client that sends no requests, until the result is closed. If the server
+// already has a client, it fails with ErrBusy and does not disturb that client.
 func Reserve(path string, timeout time.Duration) (io.Closer, error) {
 	conn, err := net.DialTimeout("unix", path, timeout)
 	if err != nil {
@@ -24,7 +23,7 @@ func Reserve(path string, timeout time.Duration) (io.Closer, error) {
 	return conn, nil
 }
 
-// selectExport sends GO for the default export, and reads the answers up to the last.
+// selectExport sends GO for the default export, and reads all its replies.
 func selectExport(conn io.ReadWriter) error {
 	be := binary.BigEndian
 	var greeting [18]byte

@@ -26,9 +26,9 @@ const readAhead = 128 << 10
 // ErrBusy means that another client uses the disk, or that its last requests are still running.
 var ErrBusy = errors.New("another client uses the disk")
 
-// Server serves a disk to one client at a time. A client that was cut off asks again for what was
-// not answered. If its old requests were still running then, an old write could end after a newer
-// one of the same block, and undo it.
+// Server serves a disk to one client at a time. A client that was disconnected resends the requests that got no reply.
+// If its old requests were still running then, an old write could complete after a newer one to the same block, and
+// undo it.
 type Server struct {
 	disk   Disk
 	memory *memory
@@ -50,9 +50,9 @@ func NewServer(d Disk) (*Server, error) {
 	return &Server{disk: d, memory: m, using: make(chan struct{}, 1)}, nil
 }
 
-// Serve answers requests on a connection whose other end needs no handshake, the kernel's, as soon
-// as nobody else uses the disk. It returns when the client has gone and nothing runs any more: nil
-// if the client took its leave, io.EOF if it was just gone. It closes the connection.
+// Serve serves a connection that needs no handshake, such as the kernel's, as soon as no other client uses the disk. It
+// returns when the client has gone and no request is running: nil after an orderly disconnect, io.EOF if the connection
+// just closed. It closes the connection.
 func (s *Server) Serve(conn net.Conn) error {
 	defer conn.Close()
 	s.using <- struct{}{}
@@ -60,7 +60,7 @@ func (s *Server) Serve(conn net.Conn) error {
 	return s.transmit(conn, nil)
 }
 
-// claim takes the disk for a client, if nobody has it.
+// claim reserves the disk for a client, if it is free.
 func (s *Server) claim() bool {
 	select {
 	case s.using <- struct{}{}:
@@ -72,7 +72,7 @@ func (s *Server) claim() bool {
 
 func (s *Server) release() { <-s.using }
 
-// transmit is the transmission phase of the client that has the disk. Unread was received already.
+// transmit runs the transmission phase of the client that has the disk. unread holds bytes already received.
 func (s *Server) transmit(conn net.Conn, unread []byte) error {
 	t := &transmission{
 		disk: s.disk, memory: s.memory, conn: conn, socket: batchio.NewSocket(conn),
@@ -126,19 +126,19 @@ func (t *transmission) dispatch(r *bufio.Reader) (partial []byte, err error) {
 	}
 }
 
-// transmission is one client's.
+// transmission is the transmission phase of one client.
 type transmission struct {
 	disk    Disk
 	memory  *memory
 	slots   chan struct{}
 	running sync.WaitGroup
 
-	suspension atomic.Pointer[suspension] // the last that was asked for
+	suspension atomic.Pointer[suspension] // the last one requested
 
 	conn    net.Conn
 	socket  *batchio.Socket
 	replies chan *reply
-	sending [][]byte // memory for send
+	sending [][]byte // scratch space for send
 }
 
 // reply holds a slot, and the memory of its request, until it is sent.
@@ -149,15 +149,14 @@ type reply struct {
 	header [replyLength]byte
 }
 
-// broken ends a connection on which nothing can be understood or sent any more, so that no reply
-// waits for the client to read it.
+// broken closes a connection that is no longer usable, so that no reply waits for the client to read it.
 func (t *transmission) broken(err error) error {
 	t.conn.Close()
 	return err
 }
 
-// receive takes memory for a request, and the data of a write. That of a refused one is dropped. With an
-// error it returns as much as it has read, in memory of its own.
+// receive allocates a request's buffer, and reads the data of a write; those of a refused write are discarded. With an
+// error it returns a copy of the bytes read so far.
 func (t *transmission) receive(r *bufio.Reader, q *request, errno syscall.Errno) ([]byte, error) {
 	switch {
 	case q.command == commandWrite && q.length > memorySize:
@@ -181,7 +180,7 @@ func (t *transmission) receive(r *bufio.Reader, q *request, errno syscall.Errno)
 	return data, nil
 }
 
-// handle lets the disk do what is asked, unless that was refused, and queues the reply.
+// handle executes a request on the disk, unless it was refused, and queues the reply.
 func (t *transmission) handle(r *reply) {
 	if r.errno == 0 && t.do(&r.request, r.data) != nil {
 		r.errno = syscall.EIO
@@ -189,7 +188,7 @@ func (t *transmission) handle(r *reply) {
 	t.replies <- r
 }
 
-// send writes replies together, and ends their requests.
+// send writes a batch of replies, and releases their slots and buffers.
 func (t *transmission) send(replies []*reply) {
 	t.sending = t.sending[:0]
 	for _, r := range replies {

@@ -17,7 +17,7 @@ import (
 	"srr/internal/mirror/nbd/nbdtest"
 )
 
-// ramDisk fails where a server must never ask, and does what the test wants before each request.
+// ramDisk fails on requests that a server must never make, and calls a test hook before each request.
 type ramDisk struct {
 	t      testing.TB
 	before func(what string) error
@@ -74,8 +74,8 @@ func newServer(t testing.TB, d Disk) *Server {
 	return s
 }
 
-// TestTraffic has more on the way than the memory of the server can hold, reads and writes mixed:
-// everything is answered, and every block is what was written last.
+// TestTraffic has more reads and writes in flight than the server's memory can hold: every request gets a reply, and
+// every block has the data written last.
 func TestTraffic(t *testing.T) {
 	const (
 		workers = 40
@@ -154,8 +154,8 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// TestSlowDisk: one request that takes long holds up no other one, and nobody else gets the disk
-// before it has ended, though its client has gone.
+// TestSlowDisk: a slow request delays no other one, and no other client gets the disk before it has ended, even if its
+// client has gone.
 func TestSlowDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := newRAMDisk(t, 4)
@@ -197,7 +197,7 @@ func TestSlowDisk(t *testing.T) {
 	})
 }
 
-// TestMemory: pieces never overlap, and whoever waits for one gets it.
+// TestMemory: buffers never overlap, and every waiter gets one.
 func TestMemory(t *testing.T) {
 	m, err := newMemory()
 	if err != nil {
@@ -205,7 +205,7 @@ func TestMemory(t *testing.T) {
 	}
 	random := rand.New(rand.NewPCG(1, 1))
 	var users sync.WaitGroup
-	for i := range 1000 { // 0 is nobody
+	for i := range 1000 { // 0 means free
 		b := m.alloc((1 + random.IntN(memorySize/BlockSize/16)) * BlockSize)
 		if uintptr(unsafe.Pointer(&b[0]))%BlockSize != 0 || cap(b) != len(b) {
 			t.Fatalf("%p, %d of %d bytes", b, len(b), cap(b))

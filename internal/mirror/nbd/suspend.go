@@ -34,14 +34,14 @@ func (s *Session) conn() (net.Conn, error) {
 	return &resumedConn{unix, s.Unread}, nil
 }
 
-// resumedConn is a connection with what was received on it earlier, which transmit reads first.
+// resumedConn is a connection with bytes received earlier, which transmit reads first.
 type resumedConn struct {
 	*net.UnixConn
 	unread []byte
 }
 
-// Resume serves a suspended session until ctx ends, on a server that has no client. The channel gets
-// what Serve would return.
+// Resume serves a suspended session until ctx ends, on a server that has no client. The channel receives the result, as
+// Serve would return it.
 func (s *Server) Resume(ctx context.Context, session *Session) (<-chan error, error) {
 	conn, err := session.conn()
 	if err != nil {

@@ -103,7 +103,7 @@ func TestSuspendInsideRequest(t *testing.T) {
 	}
 }
 
-// TestSuspendGivesUp: while a request runs there is no session, and the client is served on.
+// TestSuspendGivesUp: while a request runs there is no session, and the client is still served.
 func TestSuspendGivesUp(t *testing.T) {
 	d, running, proceed := newRAMDisk(t, 1), make(chan struct{}, 2), make(chan struct{})
 	d.before = func(string) error { running <- struct{}{}; <-proceed; return nil }
@@ -125,7 +125,7 @@ func TestSuspendGivesUp(t *testing.T) {
 	}
 }
 
-// TestReserve: it tells of a client, and keeps others out.
+// TestReserve: it detects a client, and keeps others out.
 func TestReserve(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "disk.sock")
 	l, err := net.Listen("unix", path)

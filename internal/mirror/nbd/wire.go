@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// What a client may ask for.
+// The request types.
 const (
 	commandRead       = 0
 	commandWrite      = 1
@@ -22,8 +22,8 @@ const (
 	flagNoHole = 2 // of WRITE_ZEROES
 )
 
-// transmissionFlags tell a client what it may use. It keeps them for as long as it is attached, also when
-// a process of another version takes over.
+// transmissionFlags advertises the supported commands. A client keeps the flags for as long as it is attached, even
+// when a process of another version takes over.
 func transmissionFlags(d Disk) uint16 {
 	const hasFlags, flush, fua, trim, writeZeroes = 1 << 0, 1 << 2, 1 << 3, 1 << 5, 1 << 6
 	if _, ok := d.(Zeroer); ok {
@@ -39,7 +39,7 @@ const (
 	replyLength   = 16
 )
 
-// request is what comes before the data of a request.
+// request is the header of a request.
 type request struct {
 	flags   uint16
 	command uint16
@@ -62,8 +62,7 @@ func (q *request) parse(b *[requestLength]byte) error {
 	return nil
 }
 
-// check says why the disk is not to be asked; 0: it is. The numbers of NBD's errors are those of
-// Linux.
+// check returns the error with which a request is refused, or 0. NBD's error numbers are those of Linux.
 func (q *request) check(d Disk) syscall.Errno {
 	_, zeroes := d.(Zeroer)
 	known := q.command <= commandFlush || zeroes && (q.command == commandTrim || q.command == commandZero)

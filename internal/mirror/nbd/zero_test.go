@@ -10,7 +10,7 @@ import (
 	"srr/internal/mirror/nbd/nbdtest"
 )
 
-// thinDisk is a large disk that notes what it is asked to zero.
+// thinDisk is a large disk that records its zero requests.
 type thinDisk struct {
 	*ramDisk
 	asked chan string

@@ -9,15 +9,15 @@ import (
 
 // The mirror process's part in adopting a replica from its header; see mirror.Adopt.
 
-// Inspection is what a node has of a mirror, whatever the voters say.
+// Inspection describes the replica found on a node, regardless of the voters' record.
 type Inspection struct {
 	Head    *mirror.Head `json:"head,omitempty"`    // of the replica on the service's device; nil: none was read
-	Problem string       `json:"problem,omitempty"` // why not
+	Problem string       `json:"problem,omitempty"` // why Head is nil
 	// Others are the node's other mirrored services, by the identity of their mirror.
 	Others map[string]string `json:"others,omitempty"`
 }
 
-// inspect also answers on a node without the service, which may have the disk under its former name.
+// inspect also works on a node without the service, which may have the disk under its former name.
 func (p *process) inspect(service string) *Inspection {
 	in, device := &Inspection{Others: map[string]string{}}, ""
 	p.mu.Lock()
@@ -41,7 +41,7 @@ func (p *process) inspect(service string) *Inspection {
 	return in
 }
 
-// withoutRecord says why no replica is opened while there is no record. The caller holds u.opening.
+// withoutRecord explains why no replica is opened while there is no record. The caller holds u.opening.
 func (u *unit) withoutRecord(w *DesiredMirror) error {
 	if !w.Lease.Recorded {
 		return errNoRecordYet

@@ -7,14 +7,14 @@ import (
 	"srr/internal/mirror/disk"
 )
 
-// committer is what a database needs of a disk.
+// committer is the part of a disk that a database uses.
 type committer interface {
 	WriteAt(p []byte, off int64, durable bool) error
 	Flush() error
 }
 
-// BenchmarkCommit is what the mirror adds to a commit of a database, which is a write and a flush, with
-// copies on three nodes whose links cost nothing. The floor is the holder's copy alone.
+// BenchmarkCommit measures the mirror's overhead for a database commit, which is a write and a flush, with replicas on
+// three nodes whose links cost nothing. The baseline is the primary's replica alone.
 func BenchmarkCommit(b *testing.B) { benchmark(b, mirror.BlockSize) }
 
 // BenchmarkStream is the same with the largest writes.

@@ -9,7 +9,7 @@ import (
 	"srr/internal/mirror/disk"
 )
 
-// buffers are for data on their way to or from a disk, up to maxGreeting. Their sizes are powers of two.
+// buffers pools aligned I/O buffers of up to maxGreeting bytes. Their sizes are powers of two.
 var buffers pool
 
 type pool [10]sync.Pool
@@ -28,7 +28,7 @@ func (p *pool) get(n int) []byte {
 	return disk.Aligned(size)[:n]
 }
 
-// put takes back what take has returned; nil is nothing.
+// put returns a buffer from get to the pool; nil is ignored.
 func (p *pool) put(b []byte) {
 	if class, size := sizeClass(cap(b)); size == cap(b) {
 		p[class].Put(unsafe.SliceData(b))
@@ -39,9 +39,9 @@ func (p *pool) put(b []byte) {
 // received, and its comparisons.
 const maxBuffered = 6 << 20
 
-// quota admits requests in the order of their arrival while their buffers fit into maxBuffered.
+// quota admits requests in FIFO order while their buffers fit into maxBuffered.
 type quota struct {
-	turn  sync.Mutex // held by the first who waits
+	turn  sync.Mutex // held by the first waiter
 	mu    sync.Mutex
 	freed sync.Cond
 	used  int

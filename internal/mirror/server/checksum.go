@@ -8,8 +8,8 @@ import (
 	"srr/internal/mirror/disk"
 )
 
-// checksums returns the GMAC of each block. The key is random and known only to the nodes, so nobody can write
-// blocks that collide, and two different ones do with a probability of about 2^-120. It is several times as fast
+// checksums returns the GMAC of each block. The key is random and known only to the nodes, so an attacker cannot craft
+// colliding blocks, and two different blocks collide with a probability of about 2^-120. GMAC is several times as fast
 // as SHA-256. The nonce may repeat because the checksums travel only inside TLS, and authenticate nothing.
 func checksums(key [16]byte, data []byte) ([]mirror.Sum, error) {
 	block, err := aes.NewCipher(key[:])

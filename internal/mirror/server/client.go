@@ -15,39 +15,39 @@ import (
 	"srr/internal/mirror"
 )
 
-// Client is srrd's side: it keeps the process of the mirrors running, and tells it how everything should
-// be. It is safe for concurrent use.
+// Client is srrd's side of the control connection: it keeps the mirror process running and sends it the desired state.
+// It is safe for concurrent use.
 type Client struct {
 	o        ClientOptions
-	attempts atomic.Uint64 // no two lives of srrd have the same
+	attempts atomic.Uint64 // unique across restarts of srrd
 
 	mu        sync.Mutex // guards the following
 	desired   Desired
 	states    map[string]State
 	process   ProcessState
-	hasStatus bool          // the process has said how everything is
-	changed   chan struct{} // closes with the next order
-	progress  chan struct{} // and with the next news
+	hasStatus bool          // the process has sent its first status
+	changed   chan struct{} // closed when the desired state changes
+	progress  chan struct{} // closed when the next status arrives
 }
 
-// ClientOptions are what a Client needs.
+// ClientOptions configures a Client.
 type ClientOptions struct {
 	Resident subprocess.Resident // the process; its Args are set
 	Path     string              // of its socket
 	Software string              // a process of another version or build is replaced
 	Log      *slog.Logger
 	Trouble  func(lasting bool) // as in subprocess.Supervise
-	Changed  func()             // there is news. It must not wait
+	Changed  func()             // called for each status; must not block
 }
 
-// NewClient does nothing before Run.
+// NewClient returns a Client that does nothing before Run.
 func NewClient(o ClientOptions) *Client {
 	c := &Client{o: o, states: map[string]State{}, changed: make(chan struct{}), progress: make(chan struct{})}
 	c.attempts.Store(uint64(time.Now().UnixNano()))
 	return c
 }
 
-// Set says what is configured. Leases, data and use of the mirrors that stay do not change.
+// Set applies the configuration. Mirrors that remain keep their lease, record and serving state.
 func (c *Client) Set(o Desired) {
 	c.edit(func(now *Desired) {
 		for i := range o.Mirrors {
@@ -71,9 +71,9 @@ func (c *Client) SetCRLs(text []byte) {
 	}
 }
 
-// SetRecord says what the voters have of a mirror, and whether this node has the lease. It returns what the
-// process asks them to have instead; empty: nothing. From that moment the data do not count as recorded:
-// the successor of a process that is killed would go on with them, while the voters get the others.
+// SetRecord passes on the voters' record of a mirror and this node's lease. It returns the record that the process
+// proposes instead; empty: none. While there is a proposal, data do not count as recorded: if the process were killed,
+// its successor would continue from data while the voters store the proposal.
 func (c *Client) SetRecord(service, data string, l Lease) (proposed string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -89,7 +89,7 @@ func (c *Client) SetRecord(service, data string, l Lease) (proposed string) {
 	return proposed
 }
 
-// Change has a copy changed of a disk that this node has, and returns when the voters have that.
+// Change applies a change to a mirror of which this node is the primary, and returns when the voters have stored it.
 func (c *Client) Change(ctx context.Context, service string, wanted mirror.Change) error {
 	c.editMirror(service, func(w *DesiredMirror) { w.Change = wanted })
 	defer c.editMirror(service, func(w *DesiredMirror) { w.Change = mirror.Change{} })
@@ -126,7 +126,7 @@ func (c *Client) edit(change func(*Desired)) {
 }
 
 func (c *Client) editLocked(change func(*Desired)) {
-	c.desired.Mirrors = slices.Clone(c.desired.Mirrors) // the last one may still be on its way
+	c.desired.Mirrors = slices.Clone(c.desired.Mirrors) // the previous slice may still be being sent
 	change(&c.desired)
 	close(c.changed)
 	c.changed = make(chan struct{})
@@ -139,14 +139,14 @@ func (o *Desired) of(service string) *DesiredMirror {
 	return nil
 }
 
-// State is how a mirror is on this node, as the process said last.
+// State returns the state of a mirror on this node, as last reported by the process.
 func (c *Client) State(service string) State {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.states[service]
 }
 
-// Record is what the voters have of a mirror; false: this node has not heard it yet.
+// Record returns the voters' record of a mirror, and whether this node has received it yet.
 func (c *Client) Record(service string) (data string, known bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -157,7 +157,7 @@ func (c *Client) Record(service string) (data string, known bool) {
 	return w.Data, w.Data != "" || w.Lease.Recorded
 }
 
-// Wait returns when a mirror is as wanted.
+// Wait returns when the state of a mirror satisfies wanted.
 func (c *Client) Wait(ctx context.Context, service string, wanted func(*State) bool) error {
 	for {
 		c.mu.Lock()
@@ -177,7 +177,7 @@ func (c *Client) Wait(ctx context.Context, service string, wanted func(*State) b
 	}
 }
 
-// Serve lets programs on this node use the disk, under the lease with that epoch.
+// Serve makes the disk available to applications on this node, under the lease with that epoch.
 func (c *Client) Serve(ctx context.Context, service string, epoch uint64) (err error) {
 	attempt := c.attempts.Add(1)
 	c.editMirror(service, func(w *DesiredMirror) { w.Serve, w.Force, w.Attempt = true, false, attempt })
@@ -190,7 +190,7 @@ func (c *Client) Serve(ctx context.Context, service string, epoch uint64) (err e
 	return errors.Join(waited, err)
 }
 
-// Release takes the disk from programs, by force from those that do not let it go.
+// Release stops serving the disk; with force, even if applications still use it.
 func (c *Client) Release(ctx context.Context, service string, force bool) error {
 	c.editMirror(service, func(w *DesiredMirror) { w.Serve, w.Force = false, force })
 	why := ""
@@ -198,7 +198,7 @@ func (c *Client) Release(ctx context.Context, service string, force bool) error 
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		why = s.Ended
-		unseen := s.Service == "" && c.desired.of(service) != nil // by a new process, before its first order
+		unseen := s.Service == "" && c.desired.of(service) != nil // by a new process, before its first desired state
 		return s.Used == 0 && !s.Busy && !unseen
 	})
 	if err != nil && why != "" {
@@ -207,7 +207,7 @@ func (c *Client) Release(ctx context.Context, service string, force bool) error 
 	return err
 }
 
-// handleStatus takes news. What a former srrd has left in use stays so, until somebody releases it.
+// handleStatus stores a status. Disks that a previous srrd left in use stay in use until they are released.
 func (c *Client) handleStatus(n *Status) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -17,8 +17,8 @@ func TestReloadKeepsUse(t *testing.T) {
 	}
 }
 
-// TestReleaseIsVerified: a disk is not released while its use begins, nor by the word of a new process
-// that has not looked at it yet.
+// TestReleaseIsVerified: a disk does not count as released while it is starting, nor on the status of a new process
+// that has not examined it yet.
 func TestReleaseIsVerified(t *testing.T) {
 	c := NewClient(ClientOptions{Changed: func() {}})
 	c.Set(Desired{Mirrors: []DesiredMirror{{Service: "disk"}}})
@@ -41,8 +41,8 @@ func TestReleaseIsVerified(t *testing.T) {
 	}
 }
 
-// TestOldRecordIsNotRecorded: a process asks for a copy to be good again, and is killed. If its successor
-// took the old record for recorded, it would acknowledge writes without a copy that the voters call good.
+// TestOldRecordIsNotRecorded: a process proposes a replica as up to date again, and is killed. If its successor took
+// the old record for recorded, it would acknowledge writes without a replica that the voters list as up to date.
 func TestOldRecordIsNotRecorded(t *testing.T) {
 	c := NewClient(ClientOptions{Changed: func() {}})
 	c.Set(Desired{Mirrors: []DesiredMirror{{Service: "disk"}}})

@@ -14,86 +14,87 @@ import (
 	"srr/internal/transport"
 )
 
-// srrd and the process speak gob over a unix socket, since versions of it with more fields understand
-// each other. Both say how everything is, again and again; nothing is a command that could be lost.
+// srrd and the mirror process exchange gob over a unix socket, because gob tolerates added fields. Field names are
+// therefore a wire format: never rename them. Both sides repeatedly send their complete state, so there are no commands
+// that could be lost.
 
 // Socket is the name of the process's socket in srrd's run directory.
 const Socket = "mirror.sock"
 
-// Desired is what srrd wants.
+// Desired is the state that srrd wants the mirror process to reach.
 type Desired struct {
 	Cluster, Node string
 	RouterID      routerid.ID
 	PKI           string         // directory of this node's certificates
-	Listen        netip.AddrPort // where other nodes write to the copies of this one
+	Listen        netip.AddrPort // where primaries connect to this node's replicas
 	Mirrors       []DesiredMirror
 	Lists         []byte // CRLs in PEM, while srrd cannot write them to PKI
 	ResyncRate    int64  // bytes a second that all resyncs together may send; 0: no limit
 }
 
-// DesiredMirror is what srrd wants of one mirror, and what the voters say of it.
+// DesiredMirror is the desired state of one mirror, with its lease and record.
 type DesiredMirror struct {
 	Service  string
 	Device   string
-	State    string                    // directory for what this node has to remember apart from the device
-	Use                                // how programs find it
-	Peers    map[string]netip.AddrPort // where other nodes serve their copies
-	Data     string                    // what the voters have
+	State    string                    // directory for this node's state outside the device
+	Use                                // how applications access the disk
+	Peers    map[string]netip.AddrPort // where other nodes serve their replicas
+	Data     string                    // the voters' record; see mirror.Parse
 	Lease    Lease                     // of this node
-	Serve    bool                      // programs are to use it here
-	Force    bool                      // else it is taken from them, whatever they do
-	Attempt  uint64                    // another one each time that somebody wants them to
-	Change   mirror.Change             // the voters are to have it, if this node has the disk
-	Suspend  bool                      // requests are to wait for the next process
+	Serve    bool                      // serve the disk to applications on this node
+	Force    bool                      // without Serve: release the disk even if it is in use
+	Attempt  uint64                    // changes with each call of Client.Serve
+	Change   mirror.Change             // to be proposed to the voters if this node is the primary
+	Suspend  bool                      // hold requests for the next process
 	Resync   uint64                    // epoch of a lease under which outdated replicas are to be resynced, also without Serve; 0: none
 	Settings mirror.Settings
 }
 
-// Use is how programs use the disk: with neither, as /dev/srr/SERVICE.
+// Use is how applications access the disk. With neither field set, it is the block device /dev/srr/SERVICE.
 type Use struct {
 	Mount  string // directory
-	Socket string // for programs that speak NBD, such as qemu
+	Socket string // for applications that speak NBD, such as qemu
 }
 
-// Lease is the right of this node to the disk.
+// Lease is this node's right to be the primary.
 type Lease struct {
 	Epoch uint64        // 0: it has none
-	Until time.Duration // since the boot: when everything has to fail
+	Until time.Duration // time since boot at which all I/O must fail
 	// Recorded: a majority of the voters has Data.
 	Recorded bool
 }
 
-// Status is how everything is.
+// Status is the complete state that the mirror process reports.
 type Status struct {
 	Software  string // version and build of the process
-	HandsOver bool   // it obeys Want.Suspend, and passes its clients to a successor
+	HandsOver bool   // it supports DesiredMirror.Suspend, and passes its clients to a successor
 	States    []State
 	Binding   transport.Binding // of the mirror port; older versions leave it zero
 }
 
-// State is how one mirror is on this node.
+// State is the state of one mirror on this node.
 type State struct {
 	Service string
-	Serving uint64 // the epoch under which programs can use it; 0: they cannot
-	Used    uint64 // the epoch under which it is held here, perhaps still by programs; 0: it is not
-	Busy    bool   // that is beginning, perhaps anew after the process was killed
+	Serving uint64 // the epoch under which applications can use it; 0: they cannot
+	Used    uint64 // the epoch under which this node holds it, perhaps still in use; 0: none
+	Busy    bool   // serving is starting, perhaps again after the process was killed
 	Tried   uint64 // the last Attempt
-	Ended   string // why that has ended by itself, or did not begin
-	Asked   string // what the voters are to have; empty: what they have
-	Problem string // what is wrong with the copy of this node
-	Device  string // on which the process has that copy open; empty: it has not
+	Ended   string // why serving ended by itself, or did not start
+	Asked   string // the record proposed to the voters; empty: none
+	Problem string // the fault of the local replica
+	Device  string // on which the process has the local replica open; empty: none
 	Copies  []mirror.ReplicaState
 	Verify  mirror.VerifyState // only with Copies
 	Growth  Growth             // only while Serving
 
 	Hangs     bool // requests to the device have not returned, so the process cannot end
-	Suspended bool // Want.Suspend is carried out
+	Suspended bool // DesiredMirror.Suspend has taken effect
 
-	CanResync bool   // the process obeys Want.Resync, and the local replica is open and fit to be a source
-	Resyncing uint64 // the epoch under which it does; Used is 0 meanwhile
+	CanResync bool   // the process supports DesiredMirror.Resync, and the local replica is open and fit as a source
+	Resyncing uint64 // the epoch under which it resyncs without serving; Used is 0 meanwhile
 }
 
-// Faulty reports whether the Problem is one for people. The process hears of the voters later than srrd.
+// Faulty reports whether Problem needs an operator. A missing record does not: the process gets it later than srrd.
 func (s *State) Faulty() bool { return s.Problem != "" && s.Problem != errNoRecordYet.Error() }
 
 // Examine is disk.Examine for a device that the process may have open for this very mirror.
@@ -115,7 +116,7 @@ func newChannel(c *net.UnixConn) *channel {
 	return &channel{conn: c, out: gob.NewEncoder(c), in: gob.NewDecoder(c)}
 }
 
-// sendTimeout is how long either side may take to read what it is sent.
+// sendTimeout is how long either side may take to read a message.
 const sendTimeout = 5 * time.Second
 
 func (c *channel) send(v any) error {

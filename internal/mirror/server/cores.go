@@ -20,7 +20,7 @@ const (
 	blockedMetric = "/sched/goroutines/not-in-go:goroutines"
 )
 
-// coresFor returns how many processors to use next. Load is in cores.
+// coresFor returns the next value of GOMAXPROCS. load is in CPUs.
 func coresFor(now, most int, load float64, blocked uint64) int {
 	switch {
 	case load > busyShare*float64(now), blocked >= manyBlocked:

@@ -20,17 +20,17 @@ import (
 	"srr/internal/mirror/nbd"
 )
 
-// Devices is where programs find the disks that this node holds.
+// Devices is the directory with a link to each disk of which this node is the primary.
 const Devices = "/dev/srr"
 
-// device is a block device of the kernel, which may be mounted.
+// device is a frontend that serves a kernel block device, which may be mounted.
 type device struct {
 	name, mount string
 	volume      *Volume
-	settings    mirror.Settings // when it is opened
+	settings    mirror.Settings // at the time of opening
 	log         *slog.Logger
 	kernel      *nbd.Device
-	lost        atomic.Bool // nobody serves the device any more, though it was not detached
+	lost        atomic.Bool // the device is no longer served, though it was not detached
 	mounted     string      // mount without symbolic links, once the disk is mounted there
 	child       *child      // nil: none runs
 	suspended   *suspensions
@@ -44,7 +44,7 @@ type child struct {
 }
 
 const (
-	// detachTime is how long the kernel may take to let a device go.
+	// detachTime is how long the kernel may take to detach a device.
 	detachTime = 10 * time.Second
 	// releasePoll is how long an orderly release blocks before the caller can decide to use force.
 	releasePoll = time.Second
@@ -54,7 +54,7 @@ const (
 
 func (d *device) path() string { return filepath.Join(Devices, d.name) }
 
-// open goes on with what the previous process has left: its requests wait in the kernel.
+// open reuses the device that the previous process left, if any: its requests wait in the kernel.
 func (d *device) open(file string) error {
 	server, err := nbd.NewServer(d.volume)
 	if err != nil {
@@ -111,8 +111,8 @@ func (d *device) mountOnce() error {
 	return err
 }
 
-// fault reports an unmount by somebody else. That must not end the disk at once: the mount leaves the
-// table before the file system is written out.
+// fault reports an unmount from outside SRR. That must not end the disk at once: the mount leaves the mount table
+// before the file system is written out.
 func (d *device) fault() error {
 	if d.mounted == "" || d.kernel == nil {
 		return nil
@@ -146,8 +146,8 @@ func (d *device) attach(server *nbd.Server, name string) (*nbd.Device, error) {
 	return kernel, nil
 }
 
-// tune has the kernel wait for an answer as long as the primary waits for a replica, and then for the voters.
-// A request that times out is repeated, so with a slow replica it would never complete.
+// tune sets the kernel's request timeout to the primary's timeout for a replica plus the time for the voters. A request
+// that times out is retried, so with a slow replica and a shorter timeout it would never complete.
 func (d *device) tune(s mirror.Settings) {
 	const voters = 3 * time.Second
 	if d.resize.blocksKernel() {
@@ -158,8 +158,8 @@ func (d *device) tune(s mirror.Settings) {
 	}
 }
 
-// watch ends the use of the disk when the device is lost, as by nbd-client -d. Wait returns nil after
-// an orderly stop, and a process that is killed takes this goroutine with it.
+// watch ends the primary when the device is lost, as by nbd-client -d. wait returns nil after an orderly stop, and a
+// process that is killed takes this goroutine with it.
 func (d *device) watch(wait func() error) {
 	if err := wait(); err != nil {
 		d.lost.Store(true)
@@ -167,8 +167,8 @@ func (d *device) watch(wait func() error) {
 	}
 }
 
-// format makes a file system. There may be one already: of an attempt that was interrupted, or on a device
-// that was to be overwritten. Only mkfs.xfs has to be told that this is meant.
+// format creates a file system. One may exist already, from an interrupted attempt or on a device that was to be
+// overwritten. Only mkfs.xfs needs a flag to overwrite it.
 func format(path, file string) error {
 	if file == "xfs" {
 		return run("mkfs", "-t", file, "-f", path)
@@ -176,10 +176,10 @@ func format(path, file string) error {
 	return run("mkfs", "-t", file, path)
 }
 
-// link gives the device a name that does not change.
+// link gives the device a stable name.
 func (d *device) link() error {
 	node := blockDevice(d.kernel.Index).Path()
-	if to, _ := os.Readlink(d.path()); to == node { // programs may be opening it
+	if to, _ := os.Readlink(d.path()); to == node { // applications may be opening it
 		return nil
 	}
 	if err := os.MkdirAll(Devices, 0o755); err != nil {
@@ -206,7 +206,7 @@ func (d *device) close(force bool) error {
 	return nil
 }
 
-// detach takes the device from the kernel: without force, only after it is synced and has no users.
+// detach removes the device from the kernel: without force, only after it is synced and has no users.
 func (d *device) detach(force bool) error {
 	if d.lost.Load() { // Its number may be that of another disk by now, and an unmount would wait for a server.
 		d.endChild()
@@ -218,13 +218,13 @@ func (d *device) detach(force bool) error {
 	} else if err := d.await(block.Release, releasePoll); err != nil {
 		return err
 	}
-	dirs := block.MountPoints() // those that evict did not get to
+	dirs := block.MountPoints() // mounts that evict did not remove
 	ctx, cancel := context.WithTimeout(context.Background(), detachTime)
 	defer cancel()
 	return errors.Join(d.kernel.Detach(ctx), blockdev.UnmountLazily(dirs))
 }
 
-// evict saves what it can before a forced detach. A disk that has ended takes no writes.
+// evict syncs as much as possible before a forced detach. A volume that has ended takes no writes.
 func (d *device) evict(block blockdev.Device) {
 	d.endChild()
 	if d.volume.ended() != nil {

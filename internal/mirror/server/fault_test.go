@@ -111,7 +111,7 @@ func TestStaleReplicaIsNoCandidate(t *testing.T) {
 	u.closeReplica()
 }
 
-// TestBadSectorIsRepaired: the program gets its data from another replica, and the sector is rewritten.
+// TestBadSectorIsRepaired: the application gets its data from another replica, and the sector is rewritten.
 func TestBadSectorIsRepaired(t *testing.T) {
 	c := newCluster(t)
 	n := c.nodes["n1"]
@@ -142,8 +142,8 @@ func TestBadSectorInResync(t *testing.T) {
 	}
 }
 
-// TestBadSectorWithoutSource: the service goes on and the sector is named. The target becomes good only
-// when a program has overwritten the block.
+// TestBadSectorWithoutSource: the service goes on and the sector is named. The target becomes up to date only
+// when an application has overwritten the block.
 func TestBadSectorWithoutSource(t *testing.T) {
 	c := newCluster(t)
 	c.record.Copies = []mirror.Replica{*c.record.Of("n1"), {Node: "n2", ID: "n2"}}
@@ -171,7 +171,7 @@ func TestBadSectorWithoutSource(t *testing.T) {
 	c.expect("n2", c.nodes["n2"].disk, lastBlock, 'B')
 }
 
-// TestNoFailoverToDeadReplica: the primary stays good if no other replica answers.
+// TestNoFailoverToDeadReplica: the primary stays up to date if no other replica responds.
 func TestNoFailoverToDeadReplica(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
@@ -189,7 +189,7 @@ func TestNoFailoverToDeadReplica(t *testing.T) {
 	}
 }
 
-// TestHungDevice: programs get their errors and the disk is released, while the requests still hang.
+// TestHungDevice: applications get their errors and the disk is released, while the requests still hang.
 func TestHungDevice(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)

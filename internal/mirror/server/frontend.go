@@ -15,17 +15,16 @@ import (
 	"srr/internal/mirror/nbd"
 )
 
-// frontend is how programs on this node get at the disk.
+// frontend exposes a Volume to applications on this node.
 type frontend interface {
-	// open lets programs use it. File is the type of a file system to be made first; mostly there is
-	// one already.
+	// open starts serving. file, if not empty, is the type of a file system to create first.
 	open(file string) error
-	// close takes it from them. By force it succeeds whoever still uses it.
+	// close stops serving. With force it succeeds even if the disk is in use.
 	close(force bool) error
-	// fault says why programs cannot use it any more, though the disk works.
+	// fault returns why applications can no longer use the frontend, although the volume works.
 	fault() error
-	// suspend completes the requests that run, and leaves further ones waiting for the next outlet under
-	// this lease. After an error the outlet works as before; otherwise it must not be closed.
+	// suspend completes the requests in flight, and leaves further ones waiting for the next frontend under this lease.
+	// After an error the frontend works as before; otherwise it must not be closed.
 	suspend(context.Context) (suspension, error)
 }
 
@@ -36,7 +35,7 @@ func newFrontend(w *DesiredMirror, f *Volume, s *suspensions, log *slog.Logger) 
 	return &device{name: w.Service, mount: w.Mount, volume: f, settings: w.Settings, suspended: s, log: log}
 }
 
-// socket is for programs that speak NBD themselves, such as qemu.
+// socket is a frontend for applications that speak NBD themselves, such as qemu.
 type socket struct {
 	path, name string
 	volume     *Volume
@@ -65,7 +64,7 @@ func checkSocketPath(path string) error {
 	return nil
 }
 
-// removeStale removes the socket of a process that was killed, and nothing else.
+// removeStale removes the socket of a killed process, and nothing else.
 func (s *socket) removeStale() error {
 	if err := checkSocketPath(s.path); err != nil {
 		return err
@@ -150,7 +149,7 @@ func (s *socket) suspend(ctx context.Context) (suspension, error) {
 
 func (s *socket) close(bool) error {
 	if s.listener != nil {
-		_ = os.Remove(s.path) // one that stays is replaced at the next start
+		_ = os.Remove(s.path) // a leftover socket is replaced at the next start
 	}
 	if s.cancel != nil {
 		s.cancel()

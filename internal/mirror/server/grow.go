@@ -13,16 +13,16 @@ import (
 
 // A growth begins in the record, and everything else follows that, also after a crash or a failover:
 //
-//  1. The unit suspends its clients, and restarts its Front under the same lease. The own replica grows then.
-//  2. Each other replica grows when the new Front opens it.
+//  1. The unit suspends its clients, and restarts its Volume under the same lease. The local replica grows then.
+//  2. Each other replica grows when the new Volume opens it.
 //  3. Child processes resize the kernel's device, and then the file system.
 //  4. Record.Resize is cleared.
 
-// Growth is how far the primary has followed the size in the record.
+// Growth is the primary's progress toward the size in the record.
 type Growth struct {
-	Size     int64  // that it serves
-	Problem  string // why the last attempt to follow has failed; empty: none has
-	Failures uint64 // how many have
+	Size     int64  // currently served
+	Problem  string // why the last attempt failed; empty: it did not
+	Failures uint64 // number of failed attempts
 	Skipped  string // type of the mounted file system, if the last growth has left that to the operator
 }
 
@@ -39,14 +39,14 @@ func (c *Replica) growTo(size int64) error {
 		return err
 	}
 	if err := c.disk.Grow(size); err != nil {
-		c.loseCache() // which has the head written again
+		c.loseCache() // this rewrites the header
 		return fmt.Errorf("grow the replica: %w", err)
 	}
 	c.gate.Grown(c.disk.Head().Geometry)
 	return nil
 }
 
-// room answers the question that comes before a growth.
+// room handles the request that precedes a growth.
 func (u *unit) room(*Request) (int64, error) {
 	u.mu.Lock()
 	device := u.desired.Device
@@ -76,7 +76,7 @@ func (u *unit) stepGrowth(f *Volume, w *DesiredMirror) {
 	}
 }
 
-// awaitResize reports whether a resize still runs, and notes its result once.
+// awaitResize reports whether a resize still runs, and records its result once.
 func (u *unit) awaitResize(f *Volume, r *resize) bool {
 	if r == nil || !r.ended.IsZero() {
 		return false
@@ -124,7 +124,7 @@ func (f *Volume) resized() {
 // resizeRetry is the pause after a resize has failed.
 const resizeRetry = 10 * time.Second
 
-// resize is one attempt to give the kernel's device and its file system the size of the Front.
+// resize is one attempt to give the kernel's device and its file system the size of the Volume.
 type resize struct {
 	kill     context.CancelFunc
 	inKernel atomic.Bool // the device is being resized
@@ -163,7 +163,7 @@ func (r *resize) blocksKernel() bool { return r != nil && r.inKernel.Load() }
 
 func (r *resize) succeeded() bool { return r != nil && !r.ended.IsZero() && r.err == nil }
 
-// stop does not wait. Whoever serves the disk next begins again.
+// stop does not wait. The next frontend to serve the disk starts the resize again.
 func (r *resize) stop() {
 	if r != nil {
 		r.kill()

@@ -20,18 +20,18 @@ import (
 
 // A process of another build is replaced without an I/O error, and without a resync:
 //
-//  1. srrd orders Suspend. The old process stops reading requests, completes those that run, and has the
+//  1. srrd sets Suspend. The old process stops reading requests, completes those that run, and has the
 //     voters record a clean end. For that it still needs srrd. It keeps the connections of its clients.
 //  2. It reports Suspended, and srrd starts the successor.
 //  3. The successor receives the connections through handoverSocket, and kills the old process.
 //  4. The successor begins under the same lease, and resumes the connections.
 //
-// If srrd withdraws the order or exits before step 3, the old process does step 4 itself.
+// If srrd withdraws Suspend or exits before step 3, the old process does step 4 itself.
 
 // handoverSocket is the name of the socket for the successor, in srrd's run directory.
 const handoverSocket = "mirror-handover.sock"
 
-// suspension is what remains of a suspended outlet. Either part may be nil.
+// suspension holds the sockets of a suspended frontend. Either may be nil.
 type suspension struct {
 	epoch    uint64
 	listener *os.File
@@ -54,7 +54,7 @@ func (s suspension) close() {
 	}
 }
 
-// suspensions are those of a process, by service.
+// suspensions holds the suspended frontends of a process, by service.
 type suspensions struct {
 	// sending is held from a handover until the successor has killed this process or given up: a request
 	// that was read here meanwhile would be missing there.
@@ -109,8 +109,8 @@ type transfer struct {
 	Unread           []byte
 }
 
-// send hands everything to a successor if suspended says that nothing is served, and returns when the
-// successor hangs up.
+// send hands all suspensions to a successor, provided that suspended returns true. It returns when the successor closes
+// the connection.
 func (s *suspensions) send(conn *net.UnixConn, suspended func() bool) error {
 	s.sending.Lock()
 	defer s.sending.Unlock()
@@ -200,7 +200,7 @@ func (p *process) inherit(path string) error {
 	return nil
 }
 
-// serveSuccessor serves a successor. If all goes well, this process is killed in it.
+// serveSuccessor hands the clients over to a successor, which on success kills this process before the call returns.
 func (p *process) serveSuccessor(conn *net.UnixConn) {
 	_, err := subprocess.Peer(conn)
 	if err == nil {

@@ -68,7 +68,7 @@ func TestSuspensionIsWithdrawn(t *testing.T) {
 	x.stop()
 }
 
-// TestSilence: a process that waits for a processor gets more time than one that is stopped.
+// TestSilence: a process that waits for a CPU gets more time than one that is stopped.
 func TestSilence(t *testing.T) {
 	for runnable, want := range map[bool]int{false: hungTicks, true: starvedTicks} {
 		ticks := 1

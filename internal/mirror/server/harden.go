@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// harden keeps the process alive when memory runs out. The host's writes to the disk wait for it: were
-// it killed, or did it need memory that only those writes can free, the host would stand still.
+// harden keeps the process alive when memory runs out. The host's writeback to the disk depends on it: if it were
+// killed, or needed memory that only writeback can free, the host would deadlock.
 func harden(log *slog.Logger) {
 	debug.SetGCPercent(50) // the heap is mostly buffers and bitmaps, which are cheap to mark
 	for what, do := range map[string]func() error{
@@ -24,8 +24,8 @@ func harden(log *slog.Logger) {
 	}
 }
 
-// becomeFlusher sets a flag that each thread has for itself, and hands on to those that it begins
-// (prctl(2), since Linux 5.6). Go reaches all threads only without cgo, as `make build` builds it.
+// becomeFlusher sets a per-thread flag that new threads inherit (prctl(2), since Linux 5.6). Go can set it on all
+// threads only without cgo, which is how `make build` builds.
 func becomeFlusher() error {
 	if _, _, errno := syscall.AllThreadsSyscall6(unix.SYS_PRCTL, unix.PR_SET_IO_FLUSHER, 1, 0, 0, 0, 0); errno != 0 {
 		return errno

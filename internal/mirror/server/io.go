@@ -8,17 +8,17 @@ import (
 	"srr/internal/mirror"
 )
 
-// ioRequest is what a program waits for.
+// ioRequest is an application's request in flight.
 type ioRequest struct {
 	data []byte
-	sent sync.WaitGroup // its data are still needed
+	sent sync.WaitGroup // counts the sends that still need data
 	done chan bool
 }
 
 // Size implements nbd.Disk.
 func (f *Volume) Size() int64 { return f.geometry.Size }
 
-// errEnded is for programs, which see EIO.
+// errEnded reaches applications as EIO.
 var errEnded = errors.New("this node is no longer the primary")
 
 // WriteAt implements nbd.Disk.
@@ -72,7 +72,7 @@ func (f *Volume) submit(data []byte, begin func(h *mirror.Primary, now time.Dura
 	return r
 }
 
-// wait returns when nobody needs the data of requests any more.
+// wait returns when the requests have completed and their data are no longer needed.
 func wait(requests []*ioRequest) (err error) {
 	for _, r := range requests {
 		if !<-r.done {
@@ -83,7 +83,7 @@ func wait(requests []*ioRequest) (err error) {
 	return err
 }
 
-// ReadAt implements nbd.Disk. What the replica of this node cannot read is repaired from another one.
+// ReadAt implements nbd.Disk. A range that the local replica cannot read is repaired from another replica.
 func (f *Volume) ReadAt(p []byte, off int64) (int, error) {
 	for done := 0; done < len(p); done += maxData {
 		part, at := p[done:min(len(p), done+maxData)], off+int64(done)
@@ -98,12 +98,12 @@ func (f *Volume) ReadAt(p []byte, off int64) (int, error) {
 	return len(p), nil
 }
 
-// reread repairs a range and reads it again. If that fails, the service fails over, and the range stays
-// marked, so that the next resync of this replica rewrites it.
+// reread repairs a range and reads it again. If that fails, the service fails over, and the range stays dirty, so that
+// the next resync of this replica rewrites it.
 func (f *Volume) reread(p []byte, off int64) error {
 	length := int64(len(p))
 	_ = wait([]*ioRequest{f.submit(nil, func(h *mirror.Primary, now time.Duration, id uint64) { h.Repair(now, id, off, length) })})
-	err := f.readLocal(p, off) // which tells whether that has helped
+	err := f.readLocal(p, off) // shows whether the repair succeeded
 	if err != nil && !errors.Is(err, errEnded) {
 		f.with(func(h *mirror.Primary, now time.Duration) {
 			if h.Ended() == nil {

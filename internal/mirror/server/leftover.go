@@ -11,11 +11,11 @@ import (
 	"srr/internal/mirror/nbd"
 )
 
-// A process that is killed leaves its device in the kernel, perhaps mounted, with what programs have
-// written and read there. The next one serves it under the same lease. Under any other one that would
-// be put over what has been written elsewhere since: it has to go.
+// A killed process leaves its device in the kernel, perhaps mounted and with cached data. The next process serves it
+// under the same lease. Under any other lease the cached data would overwrite what has been written on another node
+// since, so the device must be removed.
 
-// deviceName is that by which the kernel knows the disk of a service under a lease.
+// deviceName returns the kernel's name for the disk of a service under a lease.
 func deviceName(service string, epoch uint64) string { return fmt.Sprintf("%s@%d", service, epoch) }
 
 func parseDeviceName(name string) (service string, epoch uint64, ok bool) {
@@ -24,7 +24,7 @@ func parseDeviceName(name string) (service string, epoch uint64, ok bool) {
 	return service, epoch, err == nil
 }
 
-// listDevices asks the kernel, but for tests.
+// listDevices is replaced in tests.
 var listDevices = nbd.List
 
 // leftovers are the devices of a service in the kernel, by the epochs of their leases.
@@ -42,7 +42,7 @@ func leftovers(service string) map[uint64]nbd.InUse {
 	return found
 }
 
-// leftInUse is how the disks are that have a device in the kernel, while nobody serves them.
+// leftInUse returns the states of the disks that have a device in the kernel, before this process serves them.
 func leftInUse() (states []State) {
 	all, _ := listDevices() // as in leftovers
 	newest := map[string]uint64{}
@@ -57,8 +57,8 @@ func leftInUse() (states []State) {
 	return states
 }
 
-// abandon takes devices of other leases from whoever still uses them. What these have not written yet is
-// lost, as by a loss of power. It detaches first: even a lazy unmount writes, and would wait for a server.
+// abandon removes the devices of all epochs but keep, even if they are in use. Unwritten data are lost, as in a power
+// failure. It detaches first: even a lazy unmount writes, and would wait for a server.
 func abandon(service string, keep uint64) error {
 	var errs []error
 	for epoch, d := range leftovers(service) {

@@ -15,7 +15,7 @@ import (
 	"srr/internal/transport"
 )
 
-// link is the way of a holder to the copy of another node. It is opened again and again.
+// link is the primary's connection to the replica of another node. It reconnects until it is ended.
 type link struct {
 	node   string
 	volume *Volume
@@ -27,13 +27,13 @@ type link struct {
 	writesZeros atomic.Bool
 
 	mu      sync.Mutex // guards the following
-	raw     net.Conn   // nil: none is open
-	lastErr error      // why there is none
+	raw     net.Conn   // nil: not connected
+	lastErr error      // why the last connection ended or failed
 	queue   []outgoingOp
 	more    chan struct{} // capacity 1
 }
 
-// outgoingOp is an op with its data. Sent is called when nobody needs them any more.
+// outgoingOp is an op with its data. sent is called when the data are no longer needed.
 type outgoingOp struct {
 	op   mirror.Op
 	data []byte
@@ -44,14 +44,14 @@ func newLink(f *Volume, node string) *link {
 	return &link{node: node, volume: f, log: f.log, more: make(chan struct{}, 1)}
 }
 
-// current is the connection that is open; nil: none is.
+// current returns the open connection, or nil.
 func (l *link) current() net.Conn {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.raw
 }
 
-// send never waits. If the connection has ended what it gets is lost, and the holder sends it again.
+// send never blocks. If the connection has ended, the op is dropped; the primary resends it after a reconnect.
 func (l *link) send(over net.Conn, p outgoingOp) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -66,7 +66,7 @@ func (l *link) send(over net.Conn, p outgoingOp) {
 	}
 }
 
-// hangUp ends the connection; the next one follows.
+// hangUp closes the connection; the link then reconnects.
 func (l *link) hangUp() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -75,7 +75,7 @@ func (l *link) hangUp() {
 	}
 }
 
-// fault is why there is no connection; empty: there is one, or it was not tried yet.
+// fault returns why there is no connection; empty: there is one, or none was tried yet.
 func (l *link) fault() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -86,9 +86,9 @@ func (l *link) fault() string {
 }
 
 const (
-	// retryDelay is the pause before a copy that cannot be reached is tried again.
+	// retryDelay is the pause before reconnecting to an unreachable replica.
 	retryDelay = 200 * time.Millisecond
-	// maxRetryDelay is the longest one, to a copy that ends each connection soon, such as one on a broken disk.
+	// maxRetryDelay limits the backoff for a replica that closes each connection soon, such as one on a broken disk.
 	maxRetryDelay = 10 * time.Second
 )
 
@@ -119,13 +119,13 @@ func (l *link) run(ctx context.Context) {
 	}
 }
 
-// errDisconnected: the connection was of use.
+// errDisconnected is the end of a connection that had been established.
 var errDisconnected = errors.New("the connection has ended")
 
-// errNoVoter: the file has no address for the node any more.
+// errNoVoter: the configuration no longer has an address for the node.
 var errNoVoter = errors.New("it is not in quorum.voters: if it is permanently gone, remove its replica with srrctl mirror remove SERVICE NODE")
 
-// runConnection connects, and carries ops and answers until the connection ends.
+// runConnection connects, and carries ops and results until the connection ends.
 func (l *link) runConnection(ctx context.Context) error {
 	to := l.volume.address(l.node)
 	if !to.IsValid() {
@@ -142,7 +142,7 @@ func (l *link) runConnection(ctx context.Context) error {
 	}
 	r := bufio.NewReader(conn)
 	var w reply
-	if err := readGreeting(r, &w); err != nil { // which can take as long as the disk does
+	if err := readGreeting(r, &w); err != nil { // no timeout: the replica flushes its disk first
 		return err
 	}
 	if w.Epoch > h.Epoch {
@@ -188,7 +188,7 @@ func (l *link) runConnection(ctx context.Context) error {
 	return errDisconnected
 }
 
-// write sends what is queued, until the connection ends. Then nothing of the queue is left.
+// write sends queued ops until the connection ends, and leaves the queue empty.
 func (l *link) write(conn *transport.Conn, ended <-chan struct{}) {
 	w := bufio.NewWriterSize(conn, recordSize)
 	for over := false; !over; {
@@ -205,12 +205,12 @@ func (l *link) write(conn *transport.Conn, ended <-chan struct{}) {
 		}
 		l.mu.Unlock()
 		if conn.Gather(func() error { return writeOps(w, queue, l.extended.Load()) }) != nil {
-			conn.Close() // which ends the reader, and so this
+			conn.Close() // this ends the reader, which ends this loop
 		}
 	}
 }
 
-// writeOps lets go of each parcel, also if the connection has ended.
+// writeOps calls sent for each op, even if the connection has ended.
 func writeOps(w *bufio.Writer, queue []outgoingOp, extended bool) error {
 	for i := range queue {
 		p := &queue[i]

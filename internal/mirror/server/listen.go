@@ -13,18 +13,18 @@ import (
 	"srr/internal/transport"
 )
 
-// Identity is what is needed of identity.Store.
+// Identity is the part of identity.Store that TLS needs.
 type Identity = transport.Identity
 
 const (
-	// maxRunning is how many ops of a connection are done at once.
+	// maxRunning limits the concurrent ops of a connection.
 	maxRunning = 128
-	// opsAhead and resultsAhead are how much one system call reads.
+	// opsAhead and resultsAhead are the read-ahead sizes: the most that one system call reads.
 	opsAhead     = 256 << 10
 	resultsAhead = 4 << 10
 )
 
-// Listener lets the holders of mirrors write to the copies of this node.
+// Listener lets primaries write to the replicas of this node.
 type Listener struct {
 	*transport.Server
 	log           *slog.Logger
@@ -78,7 +78,7 @@ func (s *Listener) serve(_ context.Context, conn *transport.Conn) error {
 	return s.applyOps(conn, r, c, h)
 }
 
-// applyOps carries out ops until the connection ends.
+// applyOps applies ops and sends their results until the connection ends.
 func (s *Listener) applyOps(conn *transport.Conn, r *bufio.Reader, c *Replica, h mirror.Hello) error {
 	var running, answering sync.WaitGroup
 	var buffered quota
@@ -93,7 +93,7 @@ func (s *Listener) applyOps(conn *transport.Conn, r *bufio.Reader, c *Replica, h
 		if err != nil {
 			return err
 		}
-		if op.Kind == mirror.Clear { // before anything that comes after it
+		if op.Kind == mirror.Clear { // synchronously, so that no later op overtakes it
 			if _, err := c.do(h, &op, nil); err != nil {
 				return err
 			}
@@ -116,7 +116,7 @@ func (s *Listener) applyOps(conn *transport.Conn, r *bufio.Reader, c *Replica, h
 	}
 }
 
-// sendResults writes those together that are ready at the same time.
+// sendResults writes results, batching those that are ready at the same time.
 func (s *Listener) sendResults(conn *transport.Conn, answers <-chan opResult, name string) {
 	var message []byte
 	failed := false

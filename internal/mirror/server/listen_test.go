@@ -58,8 +58,8 @@ func TestRevoked(t *testing.T) {
 	}
 }
 
-// TestOnlyNodesWithReplica: another node can neither write nor fetch, nor raise the epoch. That also holds
-// while a restarted srrd has not heard the voters.
+// TestOnlyNodesWithReplica: a node without a replica can neither write nor fetch, nor raise the epoch. That also holds
+// while a restarted srrd has no record from the voters.
 func TestOnlyNodesWithReplica(t *testing.T) {
 	x := newServed(t)
 	x.until("it is open", func(s *State) bool { return s.Device != "" })
@@ -101,7 +101,7 @@ func TestOnlyNodesWithReplica(t *testing.T) {
 	}
 }
 
-// TestPortInUse: srrd hears that the process cannot bind, and that it has once the port is free.
+// TestPortInUse: srrd learns that the process cannot bind, and that it has once the port is free.
 func TestPortInUse(t *testing.T) {
 	t.Parallel()
 	at, c := porttest.Reserve(t), &cluster{t: t}
@@ -125,7 +125,7 @@ func TestPortInUse(t *testing.T) {
 	c.eventually("the port is bound", func() bool { return received() == transport.Binding{Address: at} })
 }
 
-// TestRevocationWithoutTheFile: srrd cannot write the CRL, as on a full disk, and sends it with its orders.
+// TestRevocationWithoutTheFile: srrd cannot write the CRL, as on a full disk, and sends it with the desired state.
 func TestRevocationWithoutTheFile(t *testing.T) {
 	c, pki := &cluster{t: t}, identitytest.New(t, "shop")
 	order := Desired{Cluster: "shop", Node: "n1", RouterID: 1, PKI: pki.Node("n1", 1), Listen: netip.MustParseAddrPort("127.0.0.1:0")}

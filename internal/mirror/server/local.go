@@ -10,14 +10,14 @@ import (
 	"srr/internal/mirror"
 )
 
-// The primary's I/O to its own replica. A device can hang for ever, and no system call to it can be
-// interrupted. So each runs in a goroutine with a buffer of its own, which the Front can leave behind:
-// programs get their errors, the disk is released, and another node takes over.
+// The primary's I/O to its local replica. A device can hang forever, and system calls to it cannot be interrupted. So
+// each runs in a goroutine with its own buffer, which the Volume can abandon: applications get errors, the disk is
+// released, and another node takes over.
 
 // closeTime is how long Close waits for the device.
 const closeTime = time.Second
 
-// errReplaced: a salvage has begun during a read, and may replace what that has found.
+// errReplaced: a salvage began during a read, and may replace the data that were read.
 var errReplaced = errors.New("a block was salvaged meanwhile")
 
 // readLocal reads at most maxData bytes.
@@ -68,11 +68,11 @@ func (f *Volume) readOnce(p []byte, off int64) error {
 	}
 }
 
-// noteRead returns the result of a read as the program gets it.
+// noteRead records a completed read, and returns its result for the application.
 func (f *Volume) noteRead(off, length int64, salvages uint64, err error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.primary.Ended() != nil { // somebody else may have written there meanwhile
+	if f.primary.Ended() != nil { // another primary may have written the range meanwhile
 		return errEnded
 	}
 	if f.salvages != salvages {
@@ -99,7 +99,8 @@ func (f *Volume) abandonIO() {
 	}
 }
 
-// sendLocal lets no op overtake a Clear, which would take the mark of a later write away.
+// sendLocal applies an op to the local replica. No op may overtake a Clear, which would erase a later write's dirty
+// bit.
 func (f *Volume) sendLocal(p outgoingOp) {
 	before := f.cleared
 	switch p.op.Kind {
@@ -128,13 +129,13 @@ func (f *Volume) doLocal(p outgoingOp) {
 		a.sums, a.failed = f.local.do(f.first, &p.op, p.data)
 	}
 	p.sent()
-	if !errors.Is(a.failed, errStaleConnection) && p.op.Kind != mirror.Clear { // its successor says so
+	if !errors.Is(a.failed, errStaleConnection) && p.op.Kind != mirror.Clear { // a newer primary ends this one through superseded
 		f.handleResult(f.node, a)
 	}
 }
 
-// sendResync reads what another copy is to get from this node's. Nobody writes there while the connection
-// lasts; over a later one the piece could undo a write.
+// sendResync reads the data of a Resync op from the local replica, and sends them. Writes to the range are held back
+// only while the connection lasts; over a later connection the piece could undo a write.
 func (f *Volume) sendResync(l *link, over net.Conn, p outgoingOp) {
 	p.data = buffers.get(int(p.op.Length))
 	data := p.data

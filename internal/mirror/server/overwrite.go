@@ -11,9 +11,9 @@ import (
 	"srr/internal/mirror/disk"
 )
 
-// mayOverwrite uses up the --overwrite with which a replica was added. The voters keep that permission
-// until a primary reaches the replica, and by then a reboot may have given the device's name to another
-// disk. So this node notes, before it destroys anything, that it has used it.
+// mayOverwrite consumes the --overwrite with which a replica was added. The voters keep that permission until a primary
+// reaches the replica, and by then a reboot may have given the device's name to another disk. So this node records that
+// it has used the permission before it destroys any data.
 func mayOverwrite(w *DesiredMirror, r *mirror.Record, own *mirror.Replica) (bool, error) {
 	room, err := disk.Examine(w.Device, true)
 	if err == nil {

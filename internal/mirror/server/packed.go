@@ -27,7 +27,7 @@ func findZeros(data []byte) (z zeroBlocks, rest int) {
 
 func (z *zeroBlocks) has(i int) bool { return z[i/8]&(1<<(i%8)) != 0 }
 
-// writePacked leaves errors to the writer, which keeps its first one.
+// writePacked ignores errors: the writer keeps its first one.
 func writePacked(w *bufio.Writer, z zeroBlocks, data []byte) {
 	_, _ = w.Write(z[:])
 	for i := range len(data) / mirror.BlockSize {

@@ -17,7 +17,7 @@ func (u Use) CheckPlace() error {
 		return nil
 	}
 	err := errors.Join(empty(u.Mount), creatable(u.Mount))
-	if err != nil && mounted(u.Mount) { // a start has come between
+	if err != nil && mounted(u.Mount) { // the disk was mounted meanwhile
 		return nil
 	}
 	return err

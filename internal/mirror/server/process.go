@@ -18,10 +18,10 @@ import (
 	"srr/internal/mirror"
 )
 
-// Command is the name of the helper's command that is this process; Run is what it does.
+// Command is the hidden subcommand that starts the mirror process; Run implements it.
 const Command = "mirror-helper"
 
-// process serves all mirrors of this node. It outlives srrd, which tells it how everything should be.
+// process serves all mirrors of this node. It outlives srrd, which sends it the desired state.
 type process struct {
 	software string
 	log      *slog.Logger
@@ -36,20 +36,20 @@ type process struct {
 	listener       *Listener
 	unlisten       context.CancelFunc
 	desired        Desired
-	controller     *channel      // who has sent it
-	statusChanged  chan struct{} // capacity 1: there is some
-	disconnectedAt time.Time     // since when no srrd is connected
-	ending         bool          // as soon as no disk is in use
+	controller     *channel      // the connection that sent desired
+	statusChanged  chan struct{} // capacity 1
+	disconnectedAt time.Time     // when the last srrd disconnected
+	ending         bool          // exit as soon as no disk is in use
 }
 
-// linger is how long it waits for a srrd when no program uses a disk.
+// linger is how long the process waits for a srrd when no disk is in use.
 const linger = 10 * time.Second
 
-// Run serves mirrors as srrd wants it, which it hears through a socket in the directory. It replaces
-// a process of another build, and ends when there is neither a srrd nor a disk that is used.
+// Run serves mirrors according to the desired state that srrd sends through a socket in dir. It replaces a process of
+// another build, and returns when no srrd is connected and no disk is in use.
 func Run(dir, software string, log *slog.Logger) error {
 	signal.Ignore(syscall.SIGHUP, syscall.SIGINT, syscall.SIGPIPE) // they are meant for srrd
-	end := make(chan os.Signal, 1)                                 // the host goes down: srrd stops what uses a disk
+	end := make(chan os.Signal, 1)                                 // the host shuts down: srrd stops the users of the disks
 	signal.Notify(end, syscall.SIGTERM)
 	harden(log)
 	go fitCores()
@@ -99,7 +99,7 @@ func (p *process) accept(l *net.UnixListener) {
 	})
 }
 
-// serve takes orders until the connection ends.
+// serve applies each desired state received, until the connection ends.
 func (p *process) serve(c *channel) {
 	p.mu.Lock()
 	p.clients[c] = true
@@ -125,7 +125,7 @@ func (p *process) serve(c *channel) {
 	}
 }
 
-// resume withdraws the suspension that a srrd has ordered before it exited. The caller holds mu.
+// resume withdraws the suspension that a srrd requested before it exited. The caller holds mu.
 func (p *process) resume() {
 	for i := range p.desired.Mirrors {
 		if w := &p.desired.Mirrors[i]; w.Suspend {
@@ -154,13 +154,13 @@ func (p *process) changed() {
 	}
 }
 
-// status says how everything is. The caller holds mu.
+// status returns the state of all mirrors. The caller holds mu.
 func (p *process) status() *Status {
 	n := &Status{Software: p.software, HandsOver: true}
 	if p.listener != nil {
 		n.Binding = p.listener.Binding()
 	}
-	if p.desired.Node == "" { // no order yet: a new srrd goes on with what it hears of first
+	if p.desired.Node == "" { // no desired state yet: a new srrd adopts the disks in the first status
 		n.States = leftInUse()
 		for service, epoch := range p.suspended.epochs() {
 			n.States = append(n.States, State{Service: service, Used: epoch})
@@ -172,7 +172,7 @@ func (p *process) status() *Status {
 	return n
 }
 
-// sendStatus sends the report to each srrd.
+// sendStatus sends the status to each connected srrd.
 func (p *process) sendStatus() {
 	p.mu.Lock()
 	n := p.status()
@@ -188,7 +188,7 @@ func (p *process) sendStatus() {
 	}
 }
 
-// idle reports whether nobody needs this process any more.
+// idle reports whether the process may exit.
 func (p *process) idle() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -200,7 +200,7 @@ func (p *process) idle() bool {
 	return p.ending || len(p.clients) == 0 && time.Since(p.disconnectedAt) > linger
 }
 
-// apply takes what srrd wants now.
+// apply applies a new desired state.
 func (p *process) apply(o *Desired) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -241,7 +241,7 @@ func enforce(s *identity.Store, text []byte) {
 	s.Enforce(lists)
 }
 
-// open serves the copies of this node at an address.
+// open serves the replicas of this node at the desired address.
 func (p *process) open(o *Desired) {
 	if p.unlisten != nil {
 		p.unlisten()
@@ -265,7 +265,7 @@ func (p *process) newListener(id Identity) *Listener {
 	return l
 }
 
-// replicaFor finds the copy of a mirror on this node, for another node.
+// replicaFor returns this node's replica of a mirror, for access by another node.
 func (p *process) replicaFor(mirror, node string) (*Replica, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 	"srr/internal/mirror/nbd"
 )
 
-// TestHungUnitIsRemoved: orders carry the leases of all mirrors, and must not wait for the device of one.
+// TestHungUnitIsRemoved: the desired state carries the leases of all mirrors, and must not wait for the device of one.
 func TestHungUnitIsRemoved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		hung := &unit{ended: make(chan struct{}), closed: make(chan struct{})}
@@ -23,7 +23,7 @@ func TestHungUnitIsRemoved(t *testing.T) {
 	})
 }
 
-// TestBothKilled: a new srrd hears of a device before its first order, which would have that removed.
+// TestBothKilled: a new srrd learns of a device before it sends its first desired state, which would remove the device.
 func TestBothKilled(t *testing.T) {
 	listDevices = func() ([]nbd.InUse, error) { return []nbd.InUse{{Name: "disk@5"}, {Name: "disk@4"}, {}}, nil }
 	defer func() { listDevices = nbd.List }()

@@ -8,7 +8,7 @@ import (
 	"srr/internal/mirror"
 )
 
-// PrimaryRequest is for the mirror process of the primary. It leaves Question.Service empty, so that an older
+// PrimaryRequest is a request to the mirror process of the primary. It leaves Request.Service empty, so that an older
 // version replies with an error and does not examine a device.
 type PrimaryRequest struct {
 	Service string
@@ -18,16 +18,16 @@ type PrimaryRequest struct {
 	StopVerify bool   `json:",omitempty"`
 }
 
-// Progress is what only the primary knows of resyncs and verification.
+// Progress is the state of resyncs and verification, which only the primary knows.
 type Progress struct {
 	Copies []mirror.ReplicaState
 	Verify mirror.VerifyState
 }
 
-// recordTime is how long a question waits for the voters. It is less than requestTimeout.
+// recordTime is how long a request waits for the voters. It is less than requestTimeout.
 const recordTime = 8 * time.Second
 
-// handlePrimaryRequest makes the change that a node asks for, and reports the progress after it.
+// handlePrimaryRequest makes the change that a node requests, and reports the progress after it.
 func (p *process) handlePrimaryRequest(q *PrimaryRequest, from string) reply {
 	var f *Volume
 	p.mu.Lock()

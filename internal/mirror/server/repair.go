@@ -21,10 +21,10 @@ type fetch struct {
 	Donor       bool // the primary has outdated the replica, and may not have connected to it yet
 }
 
-// fetchTime is how long one replica may take for that.
+// fetchTime is the timeout of a fetch from one replica.
 const fetchTime = 2 * time.Second
 
-// repair rewrites a range of this node's replica from another one. Nobody else writes there meanwhile.
+// repair rewrites a range of the local replica from another one. No other op writes to the range meanwhile.
 func (f *Volume) repair(op *mirror.Op) error {
 	data := buffers.get(int(op.Length))
 	defer buffers.put(data)
@@ -55,7 +55,7 @@ func (f *Volume) repair(op *mirror.Op) error {
 			return err
 		}
 	}
-	return nil // the error has passed, or the blocks were salvaged
+	return nil // the error was transient, or the blocks were salvaged
 }
 
 // salvage rewrites an unreadable block from a replica that the failover has outdated, and reports whether it has.
@@ -83,7 +83,7 @@ func (f *Volume) salvage(block []byte, off int64) bool {
 }
 
 // beginSalvage fails if a read of the block has succeeded meanwhile, as it may on a marginal sector.
-// Otherwise no program gets the block's present version any more.
+// Otherwise no application can read the block's present version any more.
 func (f *Volume) beginSalvage(off int64) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -131,7 +131,7 @@ func (f *Volume) fetch(node string, p []byte, off int64, donor bool) error {
 	return nil
 }
 
-// fetch answers the primary.
+// fetch serves a fetch of the primary.
 func (s *Listener) fetch(node string, q *fetch) reply {
 	c, err := s.find(q.Mirror, node)
 	if err != nil {
@@ -144,7 +144,7 @@ func (s *Listener) fetch(node string, q *fetch) reply {
 	return reply{Data: data}
 }
 
-// read returns data only if the replica is still what the primary takes it for.
+// read returns data only if the replica still has the identity and the state that the primary expects.
 func (c *Replica) read(q *fetch) ([]byte, error) {
 	if q.Length <= 0 || q.Length > maxData || q.Off < 0 || q.Off > c.disk.Head().Size-q.Length || (q.Off|q.Length)%mirror.BlockSize != 0 {
 		return nil, fmt.Errorf("a read of %d bytes at %d", q.Length, q.Off)

@@ -13,15 +13,14 @@ import (
 const (
 	// suspendTime is how long all disks may take to drain and to end cleanly.
 	suspendTime = drainTime + leaveTime + 2*time.Second
-	// settleTime is how long a replacement waits for the leases, and for starts and stops, before people are told.
+	// settleTime is how long a replacement waits for leases, starts and stops before it is reported as blocked.
 	settleTime = 10 * time.Second
-	// afterFailure is the pause before writes are paused for another attempt.
+	// afterFailure is the delay before writes are paused for another attempt.
 	afterFailure = time.Minute
 )
 
-// replace has a process of another build replaced as soon as no client suffers from that. It reports
-// whether it has; otherwise the connection has ended first. The start of the successor ends that, too, and
-// so depends on ctx only.
+// replace replaces a process of another build as soon as that disturbs no client. It returns false if the connection
+// ends first. Starting the successor ends the connection too, so that step depends on ctx only.
 func (c *Client) replace(ctx, connected context.Context, handsOver bool) bool {
 	defer c.outdated(nil)
 	busy := ""
@@ -92,7 +91,7 @@ func (c *Client) suspendAll(on bool) {
 	})
 }
 
-// awaitAll waits until something is true of all mirrors, and otherwise returns one of which it is not.
+// awaitAll waits until a condition holds for all mirrors. On timeout it returns a service for which it does not.
 func (c *Client) awaitAll(ctx context.Context, limit time.Duration, is func(*DesiredMirror, *State) bool) (service string) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -119,9 +118,9 @@ func (c *Client) awaitAll(ctx context.Context, limit time.Duration, is func(*Des
 	}
 }
 
-// replaceUnused replaces a process that cannot hand over, unless one of its sockets has a client. The
-// kernel needs no handover: it repeats its requests to the successor. Each socket is reserved until then,
-// so that no client comes in between. The one that was busy last is asked first, which spares the others.
+// replaceUnused replaces a process that cannot hand over, unless one of its sockets has a client. The kernel needs no
+// handover: it resends its requests to the successor. Each socket is reserved until then, so that no client connects in
+// between. The socket that was busy last time is tried first, which spares the others.
 func (c *Client) replaceUnused(ctx context.Context, busy *string) error {
 	var sockets []DesiredMirror
 	c.mu.Lock()

@@ -1,5 +1,5 @@
-// Package server carries out the rules of package mirror: it serves this node's copy of a mirror to
-// whoever holds it, and, while this node does, its disk to programs.
+// Package server does the I/O for the protocol of package mirror. It serves this node's replica to the primary and,
+// while this node is the primary, the disk to applications.
 package server
 
 import (
@@ -10,24 +10,24 @@ import (
 	"srr/internal/mirror/disk"
 )
 
-// Replica is this node's copy of a mirror. One connection at a time writes to it.
+// Replica is this node's replica of a mirror. One connection at a time writes to it.
 type Replica struct {
 	disk *disk.Disk
-	// superseded hears of each newer epoch before its holder gets an answer: who holds the disk on
-	// this node must have ended by then.
+	// superseded is called with each newer epoch before its primary gets a reply. An older primary on this node must
+	// have ended by the time it returns.
 	superseded func(epoch uint64)
-	// stalled also counts the Fronts that have closed while requests of theirs are on the device.
+	// stalled also counts the Volumes that have closed with requests still on the device.
 	stalled   stalls
 	comparing quota
 
 	mu      sync.Mutex // guards the following
-	idle    sync.Cond  // running has come to 0
+	idle    sync.Cond  // signalled when running reaches 0
 	gate    *mirror.Gate
 	running int
-	hangUp  func() // ends the connection that is let in
+	hangUp  func() // closes the admitted connection
 }
 
-// NewReplica serves a disk. Boot is the identity of the host's boot.
+// NewReplica serves a disk. boot is the host's boot ID.
 func NewReplica(d *disk.Disk, boot string, superseded func(epoch uint64)) *Replica {
 	c := &Replica{disk: d, superseded: superseded, gate: mirror.NewGate(d.Head(), boot), hangUp: func() {}}
 	c.idle.L = &c.mu
@@ -36,8 +36,8 @@ func NewReplica(d *disk.Disk, boot string, superseded func(epoch uint64)) *Repli
 
 var errStaleConnection = errors.New("a newer connection has replaced this one")
 
-// open lets a holder in, after everything of older ones has come to the disk. HangUp is called when
-// another one is let in.
+// open admits a primary, once all writes of older connections are on disk. hangUp is called when another connection is
+// admitted.
 func (c *Replica) open(h mirror.Hello, hangUp func()) (mirror.Welcome, error) {
 	defer c.stalled.watch()()
 	c.mu.Lock()
@@ -71,7 +71,7 @@ func (c *Replica) open(h mirror.Hello, hangUp func()) (mirror.Welcome, error) {
 	return c.gate.Welcome(c.disk.Bitmap()), nil
 }
 
-// close lets the device go, and ends the connection, so that its holder comes to the next copy.
+// close releases the device and ends the connection, so that the primary reconnects to the next Replica.
 func (c *Replica) close() error {
 	err := c.disk.Close()
 	c.mu.Lock()
@@ -80,7 +80,7 @@ func (c *Replica) close() error {
 	return err
 }
 
-// do carries out an op of a holder that was let in. Only a Compare returns checksums.
+// do applies an op of an admitted primary. Only a Compare returns checksums.
 func (c *Replica) do(h mirror.Hello, op *mirror.Op, data []byte) (sums []mirror.Sum, err error) {
 	defer c.stalled.watch()()
 	c.mu.Lock()
@@ -140,13 +140,13 @@ func (c *Replica) flush() error {
 	return err
 }
 
-// loseCache follows a flush that has failed. The kernel says so only once, and the holder may never hear it.
+// loseCache records a failed flush. The kernel reports it only once, and the primary may never get that error.
 func (c *Replica) loseCache() {
 	c.gate.LoseCache()
-	_ = c.saveHead() // open tries again before it lets anybody in
+	_ = c.saveHead() // open retries before it admits a primary
 }
 
-// advance flushes, and then notes in the header how far the replica has come.
+// advance flushes, then stores the op's dirty bits and generation.
 func (c *Replica) advance(op *mirror.Op) error {
 	if err := c.flush(); err != nil {
 		return err
@@ -162,7 +162,7 @@ func (c *Replica) advance(op *mirror.Op) error {
 	return c.saveHead()
 }
 
-// saveHead goes by what is on the disk: whoever changed the head may have given up before it was there.
+// saveHead compares with the header on disk, since an earlier change of the gate's header may not have been saved.
 func (c *Replica) saveHead() error {
 	if c.gate.Head() == c.disk.Head() {
 		return nil

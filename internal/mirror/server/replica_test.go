@@ -8,8 +8,8 @@ import (
 	"srr/internal/mirror/disk"
 )
 
-// TestEpochIsDurable: a holder connects again while its first connection still waits to be let in.
-// The copy must not answer the second one and forget the epoch with the next loss of power.
+// TestEpochIsDurable: a primary reconnects while its first connection still waits to be admitted. The replica must not
+// reply to the second one and then lose the epoch in a power failure.
 func TestEpochIsDurable(t *testing.T) {
 	d := newCluster(t).nodes["n1"].disk
 	first := mirror.Hello{Mirror: "m", ID: "n1", Epoch: 7, Number: 1}
@@ -32,8 +32,8 @@ func TestEpochIsDurable(t *testing.T) {
 	}
 }
 
-// TestFailedFlushIsRemembered: the next flush succeeds, though writes are gone. The holder may not have
-// heard of the first one, and is told until it has made the copy equal.
+// TestFailedFlushIsRemembered: the next flush succeeds, though writes are lost. The primary may have missed the first
+// error, so the replica reports the loss until it has been resynced.
 func TestFailedFlushIsRemembered(t *testing.T) {
 	for _, opening := range []bool{true, false} {
 		n := newCluster(t).nodes["n1"]

@@ -11,22 +11,22 @@ import (
 	"srr/internal/transport"
 )
 
-// Request asks a node whether it could make a new copy on its device. It changes nothing there. With
-// OfPrimary it is about the running disk instead.
+// Request asks a node whether it could create a new replica on its device, without changing anything. With OfPrimary it
+// addresses the running primary instead. Its field names are a wire format.
 type Request struct {
 	Service   string
 	Size      int64 // of the mirror
-	Overwrite bool  // what is on the device may be lost
-	Primary   bool  // the node must also be able to serve the disk to programs
+	Overwrite bool  // existing data on the device may be destroyed
+	Primary   bool  // the node must also be able to serve the disk to applications
 	Inspect   bool  // only the Inspection is wanted
 	Grow      bool  // only the Room of the device is wanted, which may hold the replica
 
 	OfPrimary *PrimaryRequest `json:",omitempty"`
 
-	from string // the node that asks, as its certificate says
+	from string // the requesting node, according to its certificate
 }
 
-// Response is what the mirror process has found on its device.
+// Response is the mirror process's reply to a Request.
 type Response struct {
 	Unfit string `json:"unfit,omitempty"` // why the device cannot be used; empty: it can
 	Room  int64  `json:"room,omitempty"`  // bytes of data that fit on it; older versions leave it 0
@@ -34,13 +34,13 @@ type Response struct {
 	Format int `json:"format,omitempty"`
 
 	Inspection *Inspection `json:"inspection,omitempty"` // older versions leave it nil
-	Progress   *Progress   `json:"progress,omitempty"`   // to a PrimaryRequest
+	Progress   *Progress   `json:"progress,omitempty"`   // for a PrimaryRequest
 }
 
-// requestTimeout is how long a node may take to be reached, and to look at its device.
+// requestTimeout is how long a node may take to be reached and to examine its device.
 const requestTimeout = 10 * time.Second
 
-// Send sends the question to the mirror process of a node, which may be the local one.
+// Send sends the request to the mirror process of a node, which may be the local one.
 func (q Request) Send(ctx context.Context, id Identity, node string, at netip.AddrPort) (Response, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, requestTimeout, fmt.Errorf("no answer within %v", requestTimeout))
 	defer cancel()
@@ -62,7 +62,7 @@ func (q Request) Send(ctx context.Context, id Identity, node string, at netip.Ad
 	return r.Response, err
 }
 
-// handleRequest looks at the device of a mirror on this node.
+// handleRequest dispatches a Request; by default it examines the device of a mirror on this node.
 func (p *process) handleRequest(q *Request) reply {
 	if q.OfPrimary != nil {
 		return p.handlePrimaryRequest(q.OfPrimary, q.from)
@@ -87,7 +87,7 @@ func (p *process) handleRequest(q *Request) reply {
 	return reply{Response: Response{Room: room}}
 }
 
-// examine returns the room on the device, or says why openReplica would not make a new copy.
+// examine returns the room on the device, or the reason why openReplica would not create a replica there.
 func (u *unit) examine(q *Request) (int64, error) {
 	u.opening.Lock()
 	defer u.opening.Unlock()

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// TestRequest: a node says beforehand what would keep it from making a copy.
+// TestRequest: a node reports in advance why it could not create a replica.
 func TestRequest(t *testing.T) {
 	x := newServed(t)
 	x.until("it is open", func(s *State) bool { return s.Device != "" })

@@ -8,8 +8,8 @@ import (
 // drainTime is how long the requests of a client may take to complete before a suspension is given up.
 const drainTime = 5 * time.Second
 
-// suspend ends the front cleanly, and leaves the clients waiting for the next one under the same lease.
-// After an error they are served on, and the next step tries again.
+// suspend stops the volume cleanly, and leaves the clients waiting for the next one under the same lease. After an
+// error they are still served, and the next step retries.
 func (u *unit) suspend(f *Volume) {
 	ctx, cancel := context.WithTimeout(context.Background(), drainTime)
 	defer cancel()
@@ -28,16 +28,16 @@ func (u *unit) suspend(f *Volume) {
 	u.wakeUp()
 }
 
-// noteSuspended follows each step. Only the goroutine that begins a use can tell that none is beginning.
+// noteSuspended follows each step. Only the goroutine that starts volumes can know that none is starting.
 func (u *unit) noteSuspended() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.suspended = u.desired.Suspend && u.volume == nil
 }
 
-// releaseLeftover serves what the previous process has left just long enough to release it in order, so
-// that a stop loses nothing even if that process was killed in it. After an error the caller waits;
-// srrd uses force when the stop times out.
+// releaseLeftover serves the device left by the previous process just long enough to release it cleanly, so that a stop
+// loses no data even if that process was killed during it. After an error the caller waits; srrd uses force when the
+// stop times out.
 func (u *unit) releaseLeftover(w DesiredMirror) error {
 	if w.Serve || w.Force || u.leftoverEpoch == 0 || u.leftoverEpoch != w.Lease.Epoch {
 		return nil

@@ -6,16 +6,16 @@ import (
 	"srr/internal/mirror"
 )
 
-// While the service runs nowhere, srrd may order a resync: the unit runs a front without an outlet, which
-// no program can use and which srrd's agent does not see. A local start under the same lease adds an
-// outlet to that front and its stop removes it, so that failing starts do not make the resync start over.
+// While the service runs nowhere, srrd may request a resync: the unit runs a volume without a frontend, which no
+// application can use and which srrd's agent does not see. A local start under the same lease adds a frontend to that
+// volume and its stop removes it, so that failing starts do not restart the resync.
 
-// resyncs reports whether the order asks for a front under that epoch, also without an outlet.
+// resyncs reports whether the desired state asks for a volume under that epoch, even without a frontend.
 func (u *unit) resyncs(w *DesiredMirror, epoch uint64) bool {
 	return epoch != 0 && w.Resync == epoch && w.Lease.Epoch == epoch && !w.Suspend && w.Device == u.replica.disk.Path()
 }
 
-// beginResync starts a resync if one is ordered. After a failure the next one needs a new lease.
+// beginResync starts a resync if one is requested. After a failure the next one needs a new lease.
 func (u *unit) beginResync(w *DesiredMirror) {
 	if !u.resyncs(w, w.Resync) || !w.Lease.Recorded || w.Resync == u.failedResync || u.leftoverEpoch != 0 {
 		return
@@ -35,7 +35,7 @@ func (u *unit) beginResync(w *DesiredMirror) {
 	u.volume = f
 }
 
-// stepResync is step while the front has no outlet.
+// stepResync is step while the volume has no frontend.
 func (u *unit) stepResync(f *Volume, w *DesiredMirror, tried uint64) {
 	switch {
 	case u.endResync(f, w):
@@ -51,8 +51,8 @@ func (u *unit) stepResync(f *Volume, w *DesiredMirror, tried uint64) {
 	}
 }
 
-// keepsResyncing reports whether a front stays after its outlet was closed in order. What programs have
-// written is flushed then, as after any stop.
+// keepsResyncing reports whether a volume stays after its frontend was closed cleanly. The applications' writes are
+// flushed then, as after any stop.
 func (u *unit) keepsResyncing(f *Volume) bool {
 	u.mu.Lock()
 	w := u.desired
@@ -60,8 +60,8 @@ func (u *unit) keepsResyncing(f *Volume) bool {
 	return !w.Force && u.leftoverEpoch == 0 && u.resyncs(&w, f.epoch()) && f.ended() == nil && f.Flush() == nil
 }
 
-// endResync ends a resync that has failed or is not ordered any more, and reports whether it has. As long
-// as the lease is held the end is clean, so that the next primary outdates no replica.
+// endResync ends a resync that has failed or is no longer requested, and reports whether it did. As long as the lease
+// is held the stop is clean, so that the next primary outdates no replica.
 func (u *unit) endResync(f *Volume, w *DesiredMirror) bool {
 	switch err := f.ended(); {
 	case err != nil:
@@ -92,7 +92,7 @@ func (u *unit) failResync(epoch uint64, err error) {
 	u.log.Warn("the resync of the stopped disk has failed", "err", err)
 }
 
-// Resync orders a resync under the lease with that epoch; 0 ends it.
+// Resync requests a resync under the lease with that epoch; 0 ends it.
 func (c *Client) Resync(service string, epoch uint64) {
 	c.editMirror(service, func(w *DesiredMirror) { w.Resync = epoch })
 }

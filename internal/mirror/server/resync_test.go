@@ -10,7 +10,7 @@ import (
 	"srr/internal/mirror"
 )
 
-// resyncing orders n1 to resync after a primary was lost.
+// resyncing makes n1 resync after a primary was lost.
 func resyncing(t *testing.T) *served {
 	x := newServed(t)
 	x.c.record.Clean = false
@@ -37,8 +37,8 @@ func (x *served) untilResyncHasEnded() {
 	}
 }
 
-// TestResyncWithoutFrontend: a node that cannot serve the disk passes on what only its replica has, also
-// across a suspension.
+// TestResyncWithoutFrontend: a node that cannot serve the disk still resyncs the others from its replica, also across a
+// suspension.
 func TestResyncWithoutFrontend(t *testing.T) {
 	x := resyncing(t)
 	x.want.Socket = x.path // no socket can be made there

@@ -46,7 +46,7 @@ func TestSalvageInResync(t *testing.T) {
 	c.expect("n3", c.nodes["n3"].disk, lastBlock, 'A')
 }
 
-// TestReadDuringSalvage: a marginal sector becomes readable just when it is rewritten. No program may see
+// TestReadDuringSalvage: a marginal sector becomes readable just when it is rewritten. No application may see
 // the version that is being replaced.
 func TestReadDuringSalvage(t *testing.T) {
 	c := crashed(t)

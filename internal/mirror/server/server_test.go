@@ -22,7 +22,7 @@ import (
 	"srr/internal/transport/porttest"
 )
 
-// cluster is three nodes with copies in files, and voters that take everything.
+// cluster is three nodes with replicas in files, and voters that accept every record.
 type cluster struct {
 	t     testing.TB
 	pki   *identitytest.PKI
@@ -75,7 +75,7 @@ func newCluster(t testing.TB) *cluster {
 	return c
 }
 
-// start begins to serve the copy of a node, at the same address each time.
+// start begins to serve the replica of a node, at the same address each time.
 func (n *node) start() {
 	n.c.t.Helper()
 	d, err := disk.Open(n.path)
@@ -115,7 +115,7 @@ func (n *node) log() *slog.Logger {
 	return slog.New(slog.NewTextHandler(n.c.t.Output(), nil)).With("at", n.name)
 }
 
-// hold takes the disk, and lets programs use it.
+// hold makes the node the primary, and opens the disk to applications.
 func (n *node) hold(epoch uint64) *Volume {
 	n.c.t.Helper()
 	f := n.take(epoch)
@@ -123,7 +123,7 @@ func (n *node) hold(epoch uint64) *Volume {
 	return f
 }
 
-// take takes the disk, and has the voters write down what the holder wants.
+// take makes the node the primary, and lets the voters store its proposals.
 func (n *node) take(epoch uint64) *Volume {
 	n.c.t.Helper()
 	peers, news := map[string]netip.AddrPort{}, make(chan struct{}, 1)
@@ -187,8 +187,8 @@ func (c *cluster) eventually(what string, holds func() bool) {
 	}
 }
 
-// TestFollows: three nodes write in turn, while copies are lost and come back. Nothing that was
-// acknowledged is missing afterwards, and in the end all copies are equal.
+// TestFollows: three nodes write in turn, while replicas are lost and return. No acknowledged write is missing
+// afterwards, and in the end all replicas are identical.
 func TestFollows(t *testing.T) {
 	c := newCluster(t)
 	want, random := make([]byte, size), rand.New(rand.NewPCG(1, 2))
@@ -224,7 +224,7 @@ func TestFollows(t *testing.T) {
 	}
 }
 
-// scribble writes at random, several blocks at once, and notes what was acknowledged.
+// scribble writes at random, several blocks at once, and records the acknowledged writes.
 func (c *cluster) scribble(f *Volume, want []byte, random *rand.Rand) {
 	c.t.Helper()
 	const parts = 8
@@ -255,7 +255,7 @@ func (c *cluster) scribble(f *Volume, want []byte, random *rand.Rand) {
 	writing.Wait()
 }
 
-// TestRefused: who has lost the disk without knowing it reads and acknowledges nothing.
+// TestRefused: a primary that was superseded without knowing it reads and acknowledges nothing.
 func TestRefused(t *testing.T) {
 	c := newCluster(t)
 	old := c.nodes["n1"].hold(1)
@@ -277,7 +277,7 @@ func TestRefused(t *testing.T) {
 	old.Close()
 }
 
-// TestDiscarded: nobody writes to a copy that is set aside, and it is made equal when it is given up.
+// TestDiscarded: a replica that is set aside is not written to, and is resynced once it is discarded.
 func TestDiscarded(t *testing.T) {
 	c := newCluster(t)
 	c.record.Of("n3").Good, c.record.Of("n3").Aside = false, true
@@ -294,8 +294,8 @@ func TestDiscarded(t *testing.T) {
 	c.eventually("it is made equal", func() bool { return c.good() == 3 })
 }
 
-// TestRemoved: a copy is ended for good while the disk is in use, and made anew later. Meanwhile nobody
-// waits for it or writes to it, and its node may not start.
+// TestRemoved: a replica is removed while the disk is in use, and created again later. Meanwhile it is neither waited
+// for nor written to, and its node may not start.
 func TestRemoved(t *testing.T) {
 	c := newCluster(t)
 	f := c.nodes["n1"].hold(1)

@@ -11,8 +11,8 @@ import (
 // hangTime is how long a call to a device may take before the device counts as hung.
 const hangTime = 10 * time.Second
 
-// stalls counts what hangs on a device. A node with such a device is no candidate, and its mirror process
-// cannot be replaced.
+// stalls counts the calls that hang on a device. A node with such a device cannot become primary, and its mirror
+// process cannot be replaced.
 type stalls struct{ atomic.Int32 }
 
 // watch counts a call from when it has taken too long until it has returned.
@@ -29,9 +29,9 @@ func errHangs(device string) error {
 	return fmt.Errorf("%s hangs: requests to it have not returned; repair the device, or reboot this node", device)
 }
 
-// openLocal is open for the primary itself, and also returns the regions that are known to be zeros. It gives up
-// on a hung device: otherwise the start could not be stopped, and this node would keep the lease from one
-// with a healthy replica.
+// openLocal is open for the primary itself, and also returns the regions that are known to be zeros. It gives up on a
+// hung device: otherwise the start could not be stopped, and this node would withhold the lease from a node with a
+// healthy replica.
 func (c *Replica) openLocal(h mirror.Hello) (w mirror.Welcome, zeros mirror.DirtyBitmap, err error) {
 	type result struct {
 		mirror.Welcome

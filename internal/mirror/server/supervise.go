@@ -13,26 +13,27 @@ import (
 	"srr/internal/transport"
 )
 
-// ProcessState is what people have to know of the mirror process itself.
+// ProcessState is the state of the mirror process itself, for operators.
 type ProcessState struct {
 	Outdated string            // why a process of another build still runs; empty: none does
-	Hung     time.Time         // when one was killed last because it did not answer; zero: never
+	Hung     time.Time         // when a process was last killed as unresponsive; zero: never
 	Binding  transport.Binding // of the mirror port
 }
 
-// Process says how the mirror process is.
+// Process returns the state of the mirror process.
 func (c *Client) Process() ProcessState {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.process
 }
 
-// Run keeps the process running until ctx ends. It goes on then, for the next srrd.
+// Run keeps the process running until ctx ends. The process then stays for the next srrd.
 func (c *Client) Run(ctx context.Context) {
 	subprocess.Supervise(ctx, "mirrors", c.o.Log, c.o.Trouble, c.runOnce)
 }
 
-// runOnce is that of one process, as far as this srrd sees it, and of its successor after an upgrade.
+// runOnce connects to the process, starting it if needed, and follows it and its successors after upgrades until one
+// ends.
 func (c *Client) runOnce(ctx context.Context) error {
 	for {
 		ch, err := dial(c.o.Path)
@@ -50,8 +51,8 @@ func (c *Client) runOnce(ctx context.Context) error {
 	}
 }
 
-// runSession exchanges orders and news until the process ends. One of another build gets them, too, until it
-// is replaced.
+// runSession sends the desired state and receives the status until the process ends. A process of another build is
+// served too, until it is replaced.
 func (c *Client) runSession(ctx context.Context, ch *channel) (replaced bool, err error) {
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -74,7 +75,7 @@ func (c *Client) runSession(ctx context.Context, ch *channel) (replaced bool, er
 		if !first {
 			continue
 		}
-		running.Go(func() { end(c.sendDesired(connected, ch)) }) // not before it is known what is in use
+		running.Go(func() { end(c.sendDesired(connected, ch)) }) // only after the first status has shown the disks in use
 		if n.Software != subprocess.Build(c.o.Software) {
 			done := make(chan bool, 1)
 			go func() {
@@ -102,14 +103,14 @@ func (c *Client) sendDesired(ctx context.Context, ch *channel) error {
 	}
 }
 
-// A process sends news at least every second. Its silence is counted in ticks that srrd has seen, not
-// by the clock: a pause of the whole host counts as one.
+// The process sends a status at least every second. Its silence is counted in ticks that srrd has seen, not in elapsed
+// time, so that a pause of the whole host counts as one tick.
 const (
 	hungTicks    = 8  // while it is stopped or blocked
-	starvedTicks = 60 // while it runs or waits for a processor
+	starvedTicks = 60 // while it runs or waits for a CPU
 )
 
-// silence counts ticks without news.
+// silence counts ticks without a status.
 type silence struct{ all, blocked int }
 
 func (s *silence) tick(runnable bool) (hung bool) {
@@ -119,7 +120,7 @@ func (s *silence) tick(runnable bool) (hung bool) {
 	return s.blocked >= hungTicks || s.all >= starvedTicks
 }
 
-// killIfHung kills a process that sends no news, which ends the connection.
+// killIfHung kills a process that sends no status, which ends the connection.
 func (c *Client) killIfHung(ctx context.Context, ch *channel, received <-chan struct{}) {
 	peer, err := subprocess.Peer(ch.conn)
 	if err != nil {
@@ -149,7 +150,7 @@ func (c *Client) killIfHung(ctx context.Context, ch *channel, received <-chan st
 	}
 }
 
-// runnable reports whether a thread of a process runs or waits for a processor (proc_pid_stat(5)).
+// runnable reports whether a thread of a process runs or waits for a CPU (proc_pid_stat(5)).
 func runnable(pid int32) bool {
 	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid))
 	for _, path := range threads {

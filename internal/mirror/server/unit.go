@@ -12,8 +12,8 @@ import (
 	"srr/internal/mirror"
 )
 
-// unit is one mirror on this node: its copy, and its disk while this node holds it. One goroutine does
-// what may take long; leases and records come past it.
+// unit is one mirror on this node: its replica and, while this node is the primary, its volume. One goroutine does the
+// slow work; leases and records bypass it.
 type unit struct {
 	process *process
 	service string
@@ -21,11 +21,11 @@ type unit struct {
 	wake    chan struct{} // capacity 1
 	ended   chan struct{}
 	closed  chan struct{}
-	stuck   time.Time      // since when an attempt waits for the copy; only step uses it
-	gone    bool           // the device has vanished since the copy was opened last; only step uses it
+	stuck   time.Time      // since when an attempt has waited for the replica; only step uses it
+	gone    bool           // the device has vanished since the replica was last opened; only step uses it
 	bare    bareMountPoint // only run uses it
 
-	failedResync uint64 // the epoch of the last one; only step uses it
+	failedResync uint64 // the epoch of the last failed resync; only step uses it
 
 	// opening is held while the device is opened or examined: each would find it in use by the other.
 	opening sync.Mutex
@@ -35,20 +35,20 @@ type unit struct {
 	node          string
 	identity      Identity
 	desired       DesiredMirror
-	mirror        string // its identity, as the voters said last
-	record        string // the last Want.Data that was not empty: a new srrd orders before it has heard the voters
-	problem       string // with the copy
+	mirror        string // its identity in the last record
+	record        string // the last non-empty DesiredMirror.Data: a new srrd sends none until the voters respond
+	problem       string // of the replica
 	replica       *Replica
-	unfit         bool // the copy is open, but its generation is too low or its device too small
+	unfit         bool // the replica is open, but its generation is too low or its device too small
 	growth        Growth
 	volume        *Volume
-	frontend      frontend // nil with a front: it only resyncs
+	frontend      frontend // nil while there is a volume: it only resyncs
 	serving       uint64
 	busy          bool
 	suspended     bool   // as in State
-	leftoverEpoch uint64 // the epoch of a device that a process which was killed has left; 0: there is none
-	endReason     string // it has ended, or did not begin
-	tried         uint64 // the attempt that this was
+	leftoverEpoch uint64 // the epoch of a device left by a killed process; 0: there is none
+	endReason     string // why serving ended, or did not start
+	tried         uint64 // the last attempt that was handled
 }
 
 func newUnit(p *process, service string) *unit {
@@ -61,13 +61,13 @@ func newUnit(p *process, service string) *unit {
 	return u
 }
 
-// close lets the device go. No program uses the disk.
+// close releases the device. The disk must not be in use.
 func (u *unit) close() {
 	close(u.ended)
 	<-u.closed
 }
 
-// apply hears what srrd wants. What a holder waits for it gets at once.
+// apply stores the desired state. The lease and the record, which the primary may be waiting for, reach it at once.
 func (u *unit) apply(node string, id Identity, w *DesiredMirror) {
 	u.mu.Lock()
 	u.node, u.identity, u.desired, u.record = node, id, *w, cmp.Or(w.Data, u.record)
@@ -109,15 +109,15 @@ func (u *unit) run() {
 	}
 }
 
-// idle reports whether no program uses the disk here.
+// idle reports whether the unit has neither a volume nor a leftover device.
 func (u *unit) idle() bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	return u.volume == nil && u.leftoverEpoch == 0
 }
 
-// replicaFor returns the copy for another node, or why it gets none; neither: this is another mirror. It does
-// not ask the disk, which may hang while all mirrors of the process wait.
+// replicaFor returns the replica for another node, or why it is refused, or neither if id is another mirror. It does
+// not access the device, which may hang while all mirrors of the process wait.
 func (u *unit) replicaFor(id, node string) (*Replica, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -160,11 +160,11 @@ func (u *unit) state() State {
 	return s
 }
 
-// openTime is how long programs wait for a copy that does not open: a process that was killed keeps the
-// device until its last write has ended.
+// openTime is how long a start waits for a replica that does not open: a killed process keeps the device until its last
+// write has ended.
 const openTime = 10 * time.Second
 
-// step brings this node closer to what srrd wants.
+// step moves this node toward the desired state.
 func (u *unit) step() {
 	u.mu.Lock()
 	w, volume, tried := u.desired, u.volume, u.tried
@@ -182,7 +182,7 @@ func (u *unit) step() {
 		if err == nil {
 			err = u.openReplica(&w)
 		}
-		if err == nil && !w.Serve { // a takeover would be too late to find that out
+		if err == nil && !w.Serve { // check on the standby: a failover would be too late
 			u.bare.set(w.Mount, u.log)
 			err = w.Check()
 			u.beginResync(&w) // also where the disk cannot be mounted
@@ -212,7 +212,7 @@ func (u *unit) step() {
 		u.finish(w.Attempt, err)
 	case volume != nil:
 		if err := u.frontend.fault(); err != nil {
-			u.finish(w.Attempt, err) // at once: the release may wait for programs that only srrd can stop
+			u.finish(w.Attempt, err) // at once: the release may wait for applications that only srrd can stop
 			u.leave(volume)
 			u.finish(w.Attempt, err)
 		} else if w.Suspend {
@@ -223,7 +223,7 @@ func (u *unit) step() {
 	}
 }
 
-// stepServing is step while programs use the disk, and are to go on.
+// stepServing is step while the disk is served and is to stay so.
 func (u *unit) stepServing(f *Volume, w *DesiredMirror) {
 	if d, is := u.frontend.(*device); is {
 		d.tune(w.Settings)
@@ -231,11 +231,11 @@ func (u *unit) stepServing(f *Volume, w *DesiredMirror) {
 	u.stepGrowth(f, w)
 }
 
-// removeLeftover removes the device of a process that was killed, unless it is still to be served under the same lease.
+// removeLeftover removes the device of a killed process, unless it is still to be served under the same lease.
 func (u *unit) removeLeftover(w *DesiredMirror) error {
 	keep := w.Lease.Epoch
 	switch {
-	case u.leftoverEpoch == 0 || w.Serve && keep == 0: // nobody knows yet whether it does
+	case u.leftoverEpoch == 0 || w.Serve && keep == 0: // with Serve, the lease is not known yet
 		return nil
 	case w.Serve && keep == u.leftoverEpoch && u.tried != w.Attempt:
 		return nil
@@ -256,7 +256,7 @@ func (u *unit) setBusy(busy bool) {
 	u.busy = busy
 }
 
-// finish notes how a use has begun or ended.
+// finish records the outcome of an attempt to serve.
 func (u *unit) finish(attempt uint64, err error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -279,7 +279,7 @@ func (u *unit) setProblem(err error) {
 	}
 }
 
-// superseded: another node takes the disk. Nothing here may use it then.
+// superseded ends the local volume when another node becomes primary with a higher epoch.
 func (u *unit) superseded(epoch uint64) {
 	u.mu.Lock()
 	volume := u.volume
@@ -301,7 +301,7 @@ func (u *unit) newVolume(w *DesiredMirror, r *mirror.Record) (*Volume, error) {
 	return NewVolume(o)
 }
 
-// begin lets programs use the disk on this node.
+// begin starts serving the disk to applications on this node.
 func (u *unit) begin(w *DesiredMirror) error {
 	r, err := mirror.Parse(w.Data)
 	if err != nil {
@@ -335,7 +335,7 @@ func (u *unit) begin(w *DesiredMirror) error {
 	return nil
 }
 
-// leave takes the disk from programs, and gives it back unless a resync goes on.
+// leave closes the frontend, and stops the volume unless a resync continues.
 func (u *unit) leave(f *Volume) {
 	u.mu.Lock()
 	u.serving = 0

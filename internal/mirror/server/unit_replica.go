@@ -12,12 +12,12 @@ import (
 
 // How a unit opens, creates and closes the replica of this node.
 
-// errNoRecordYet is no fault. After each boot the process runs before the voters have answered, and it cannot
-// tell that from a mirror that was never created; srrd can, and says so.
+// errNoRecordYet is not a fault. After each boot the process runs before the voters have responded, and it cannot
+// distinguish that from a mirror that was never created; srrd can, and reports it.
 var errNoRecordYet = errors.New("the voters have not told of the mirror yet")
 
-// openReplica opens the replica of this node, and says why no service can start from it. One that is stale
-// stays open, for its resync.
+// openReplica opens the local replica, and returns why no service can start from it, if so. A stale replica stays open
+// for its resync.
 func (u *unit) openReplica(w *DesiredMirror) error {
 	if c := u.replica; c != nil && c.stalled.Load() > 0 {
 		return errHangs(c.disk.Path())
@@ -31,7 +31,7 @@ func (u *unit) openReplica(w *DesiredMirror) error {
 	r, _ := mirror.Parse(w.Data) // openDevice has read it
 	stale, is := errors.AsType[*mirror.StaleError](r.MayStartFrom(node, u.replica.disk.Head().Generation))
 	var small error
-	if r.Size > u.replica.disk.Head().Size && u.leftoverEpoch == 0 { // Programs that already use the disk go on at its old size.
+	if r.Size > u.replica.disk.Head().Size && u.leftoverEpoch == 0 { // Applications that already use the disk continue at its old size.
 		small = u.replica.disk.Fits(r.Size)
 	}
 	u.mu.Lock()
@@ -43,7 +43,7 @@ func (u *unit) openReplica(w *DesiredMirror) error {
 	return small
 }
 
-// openDevice opens the copy of this node, or makes it, if the voters say that it is a new one.
+// openDevice opens the local replica, or creates it if the record lists it as new.
 func (u *unit) openDevice(w *DesiredMirror) error {
 	defer u.stalled.watch()()
 	u.opening.Lock()
@@ -97,7 +97,7 @@ func (u *unit) openDevice(w *DesiredMirror) error {
 		u.log.Warn("the thin pool of the replica does not zero new chunks, so zeros can turn into old data after a resync; run lvchange --zero y on the pool", "device", w.Device)
 	}
 	c := NewReplica(d, bootID(), u.superseded)
-	if u.gone { // It may have lost its power, and with that what was not flushed.
+	if u.gone { // The device may have lost power, and with it unflushed writes.
 		c.loseCache()
 		u.gone = false
 	}
@@ -107,18 +107,18 @@ func (u *unit) openDevice(w *DesiredMirror) error {
 	return nil
 }
 
-// closeReplica: the disk is gone or was replaced, or another one is configured.
+// closeReplica closes the local replica, when its device is gone or was replaced, or another one is configured.
 func (u *unit) closeReplica() {
 	u.mu.Lock()
 	c := u.replica
 	u.replica = nil
-	u.mu.Unlock() // the device may hang, and all mirrors wait for who asks this one
+	u.mu.Unlock() // the device may hang, and a caller blocked on this unit's lock blocks all mirrors
 	if err := c.close(); err != nil {
 		u.log.Warn("cannot close the device of the replica", "err", err)
 	}
 }
 
-// create makes a copy where there is none.
+// create initializes a new replica on the device.
 func create(w *DesiredMirror, r *mirror.Record, own *mirror.Replica) error {
 	g, err := disk.Plan(r.Size)
 	if err != nil {
@@ -135,11 +135,11 @@ func create(w *DesiredMirror, r *mirror.Record, own *mirror.Replica) error {
 	return disk.Create(w.Device, h, overwrite)
 }
 
-// bootID is that of this boot of the host.
+// bootID returns the host's boot ID.
 func bootID() string {
 	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
-		panic("read the identity of this boot: " + err.Error()) // without it a copy could not know what it forgot
+		panic("read the identity of this boot: " + err.Error()) // without it a replica cannot detect lost writes
 	}
 	return strings.TrimSpace(string(id))
 }

@@ -16,7 +16,7 @@ import (
 	"srr/internal/mirror"
 )
 
-// served is the mirror of n1, for which the test is srrd.
+// served is the mirror of n1, for which the test plays srrd.
 type served struct {
 	*node
 	unit *unit
@@ -32,7 +32,7 @@ func newServed(t *testing.T) *served {
 	return &served{n, u, DesiredMirror{Service: "disk", Device: n.path, State: t.TempDir(), Data: c.record.String(), Lease: Lease{Epoch: 5, Until: clock.SinceBoot() + time.Hour, Recorded: true}}}
 }
 
-// until says what is wanted, and has the voters write down what is asked until a state is reached.
+// until applies the desired state, and lets the voters store each proposal until a state is reached.
 func (x *served) until(what string, is func(*State) bool) {
 	x.c.t.Helper()
 	x.c.eventually(what, func() bool {
@@ -52,7 +52,7 @@ func (x *served) stop() {
 	x.until("it has stopped", func(s *State) bool { return s.Used == 0 })
 }
 
-// TestAgain: what was stopped starts again under the same lease, and so does what did not begin.
+// TestAgain: a disk starts again under the same lease after a stop, and after a failed start.
 func TestAgain(t *testing.T) {
 	x := newServed(t)
 	w := &x.want
@@ -72,8 +72,8 @@ func TestAgain(t *testing.T) {
 	}
 }
 
-// TestBeforeTheVotersAnswer: after a loss of power nobody must read that the mirror was never created,
-// and create it anew.
+// TestBeforeTheVotersAnswer: after a power failure the mirror must not be reported as never created, or an operator
+// might create it again.
 func TestBeforeTheVotersAnswer(t *testing.T) {
 	var logged strings.Builder
 	u := &unit{log: slog.New(slog.NewTextHandler(&logged, nil))}
@@ -83,8 +83,8 @@ func TestBeforeTheVotersAnswer(t *testing.T) {
 	}
 }
 
-// TestFileSystemIsMadeOnce: no program gets the disk while the voters would tell the next holder to
-// make a file system on it.
+// TestFileSystemIsMadeOnce: no application gets the disk while the record would tell the next primary to create a file
+// system on it.
 func TestFileSystemIsMadeOnce(t *testing.T) {
 	x := newServed(t)
 	r := x.c.record
@@ -98,8 +98,8 @@ func TestFileSystemIsMadeOnce(t *testing.T) {
 	x.stop()
 }
 
-// TestForeignCopy: devices have changed their names, or a disk that was replaced is put in again. What
-// is on it is not what the voters call good.
+// TestForeignCopy: devices have changed their names, or a disk that was replaced is put in again. It does not hold the
+// replica that the voters list as up to date.
 func TestForeignCopy(t *testing.T) {
 	for _, other := range []func(*mirror.Record){
 		func(r *mirror.Record) { r.Mirror = "other" },
@@ -118,7 +118,7 @@ func TestForeignCopy(t *testing.T) {
 }
 
 // TestLeftoverIsGivenUp: the successor of a process that was killed cannot serve its device. That counts
-// as used until it is removed, and then the service fails, so that programs do not wait for ever.
+// as used until it is removed, and then the service fails, so that applications do not wait for ever.
 func TestLeftoverIsGivenUp(t *testing.T) {
 	for name, spoil := range map[string]func(*served){
 		"not good":   func(x *served) { x.c.record.Of("n1").Good = false },
@@ -139,7 +139,7 @@ func TestLeftoverIsGivenUp(t *testing.T) {
 	}
 }
 
-// TestPrimaryReportsFault: who has the disk tells what is wrong with the device of another node.
+// TestPrimaryReportsFault: the primary reports the fault of another node's device.
 func TestPrimaryReportsFault(t *testing.T) {
 	x := newServed(t)
 	x.c.record.Size = 2 * size
@@ -163,7 +163,7 @@ func TestPrimaryReportsFault(t *testing.T) {
 	})
 }
 
-// TestLatePeer: a node that is configured while the disk is in use gets its copy.
+// TestLatePeer: a node that is configured while the disk is in use gets its replica.
 func TestLatePeer(t *testing.T) {
 	x := newServed(t)
 	x.c.record.Clean = false
@@ -198,7 +198,7 @@ func TestCopyDoesNotOpen(t *testing.T) {
 	})
 }
 
-// TestCreateAnew: that the process has the copy of a stopped mirror open is no use of its device.
+// TestCreateAnew: a device does not count as in use because the process has the replica of a stopped mirror open.
 func TestCreateAnew(t *testing.T) {
 	x := newServed(t)
 	opened := func(id string) {
@@ -220,8 +220,8 @@ func TestCreateAnew(t *testing.T) {
 	opened("new")
 }
 
-// TestStandbyCannotMount: files in the directory are told of at once, and not only when the disk has to
-// start here. The copy is kept up to date all the same.
+// TestStandbyCannotMount: files in the directory are reported at once, not only when the disk has to start here. The
+// replica is still kept up to date.
 func TestStandbyCannotMount(t *testing.T) {
 	x := newServed(t)
 	x.want.Mount = t.TempDir()
@@ -240,8 +240,8 @@ func TestStandbyCannotMount(t *testing.T) {
 	}
 }
 
-// TestSocketDestroysNothing: neither a file at its path, be it the copy itself, nor the socket of another
-// program. One that nobody listens at is replaced, and a directory that is missing is made.
+// TestSocketDestroysNothing: neither a file at its path, even the replica itself, nor the socket of another program. A
+// socket without a listener is replaced, and a missing directory is created.
 func TestSocketDestroysNothing(t *testing.T) {
 	x := newServed(t)
 	x.want.Socket = x.path
@@ -273,8 +273,8 @@ func TestSocketDestroysNothing(t *testing.T) {
 	}
 }
 
-// TestDeviceReturns: that it is gone is told of, and it is opened again when it is back. The holder hears
-// that it may have lost what was not flushed.
+// TestDeviceReturns: a vanished device is reported, and reopened when it is back. The primary learns that it may have
+// lost unflushed writes.
 func TestDeviceReturns(t *testing.T) {
 	x := newServed(t)
 	h, hungUp := mirror.Hello{Mirror: "m", ID: "n1", Epoch: 7}, make(chan struct{}, 2)

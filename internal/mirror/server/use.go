@@ -18,7 +18,7 @@ import (
 	"srr/internal/mirror/nbd"
 )
 
-// Check says why programs on this host could not get the disk in this way.
+// Check returns why this host could not serve the disk in this way.
 func (u Use) Check() error {
 	switch {
 	case u.Socket != "":
@@ -29,7 +29,7 @@ func (u Use) Check() error {
 	return module.check()
 }
 
-// module remembers for a while whether the kernel has nbd: each standby asks every second.
+// module caches whether the kernel has nbd: each standby checks every second.
 var module = moduleCheck{load: nbd.Load}
 
 type moduleCheck struct {
@@ -109,8 +109,8 @@ func protect(dir string, log *slog.Logger) {
 	}
 }
 
-// CheckHost says what this host lacks for a mirror, and changes nothing. It does not open the device, which
-// the process may have.
+// CheckHost reports what this host lacks for a mirror, and changes nothing. It does not open the device, which the
+// mirror process may hold.
 func CheckHost(ctx context.Context, device string, use Use) error {
 	var errs []error
 	if _, err := os.Stat(device); err != nil {
@@ -128,10 +128,10 @@ func CheckHost(ctx context.Context, device string, use Use) error {
 	return errors.Join(errs...)
 }
 
-// loadable asks the host, but for tests.
+// loadable is replaced in tests.
 var loadable = nbd.Loadable
 
-// empty refuses a directory in which something would be hidden. It need not be there yet.
+// empty refuses a directory with files that a mount would hide. The directory need not exist.
 func empty(dir string) error {
 	files, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -18,8 +18,8 @@ func stubModule(err error) {
 	module.load, module.at = func() error { return err }, time.Time{}
 }
 
-// TestStandbyIsNoCandidate: what would make a takeover fail is the node's Problem beforehand, and its
-// replica is still served.
+// TestStandbyIsNoCandidate: a fault that would make a failover fail is the node's Problem beforehand, and its replica
+// is still served.
 func TestStandbyIsNoCandidate(t *testing.T) {
 	x := newServed(t)
 	stubModule(errors.New("no module nbd"))
@@ -43,7 +43,7 @@ func TestStandbyIsNoCandidate(t *testing.T) {
 	x.until("a socket needs no module", func(s *State) bool { return s.Problem == "" })
 }
 
-// TestBareMountPoint: nobody can write to the mount point of a standby, until the mirror has another one.
+// TestBareMountPoint: the mount point of a standby is not writable, until the mirror has another one.
 func TestBareMountPoint(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("only root can make a directory immutable")

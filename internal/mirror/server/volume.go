@@ -16,19 +16,20 @@ import (
 	"srr/internal/mirror"
 )
 
-// Volume is the disk that programs use on the node that holds the mirror. It is a disk of package nbd.
+// Volume is the disk that applications use on the primary. It implements nbd.Disk, and does the I/O of a
+// mirror.Primary.
 type Volume struct {
 	local    *Replica
 	node     string
 	identity Identity
 	log      *slog.Logger
 	geometry mirror.Geometry
-	changed  func() // there is news for the voters, or for people
+	changed  func() // called when the proposed record changes or the primary ends
 
 	ctx    context.Context
 	cancel context.CancelFunc
 	done   sync.WaitGroup
-	// io are the requests to the device of this node, which may hang; failed closes when the holder has ended.
+	// io tracks the requests to the local device, which may hang; failed is closed when the primary has ended.
 	io     sync.WaitGroup
 	failed chan struct{}
 
@@ -38,42 +39,42 @@ type Volume struct {
 	primary  *mirror.Primary
 	peers    map[string]netip.AddrPort
 	links    map[string]*link
-	first    mirror.Hello // with which this holder came to its own copy
+	first    mirror.Hello // the hello with which this primary opened the local replica
 	number   uint64       // of the last connection
 	requests map[uint64]*ioRequest
 	last     uint64
-	notified string // what was asked of the voters when changed was called last
+	notified string // the proposed record at the last call of changed
 	over     bool
-	opened   bool      // programs can use the disk
-	good     []string  // nodes with good copies, as they were logged last
-	acted    sync.Cond // the holder has done something
+	opened   bool      // applications can use the disk
+	good     []string  // nodes with up-to-date replicas, as last logged
+	acted    sync.Cond // signalled after each step of the primary
 	timer    *time.Timer
 	wakes    time.Duration
-	cleared  chan struct{} // closes when the own copy has done the last Clear; nil: there was none
+	cleared  chan struct{} // closed when the local replica has applied the last Clear; nil: there was none
 
 	salvaging int    // rewrites of single blocks that are under way; reads wait for them
 	salvages  uint64 // how many have begun
 }
 
-// VolumeOptions are with what a Front begins.
+// VolumeOptions configures a Volume.
 type VolumeOptions struct {
 	Node     string
 	Local    *Replica
-	Peers    map[string]netip.AddrPort // where other nodes serve their copies
+	Peers    map[string]netip.AddrPort // where other nodes serve their replicas
 	Identity Identity
 	Log      *slog.Logger
 	Epoch    uint64
-	Record   mirror.Record // what the voters have
-	Recorded bool          // a majority has Record, so Own may grow to its size
+	Record   mirror.Record // as stored by the voters
+	Recorded bool          // a majority has Record, so Local may grow to its size
 	Until    time.Duration // as in Renew
 	Settings mirror.Settings
 	Budget   *mirror.Budget // of the process
-	// Changed is called when Asked, or what State says, has changed. It must not wait.
+	// Changed is called when the proposed record changes or the primary ends. It must not block.
 	Changed func()
 }
 
-// NewVolume takes the disk for this node. It returns when nothing of an older holder is on its way to the
-// copy of this node any more.
+// NewVolume makes this node the primary. It returns when no write of an older primary is in flight to the local
+// replica.
 func NewVolume(o VolumeOptions) (*Volume, error) {
 	head := o.Local.disk.Head()
 	if err := o.Record.MayStartFrom(o.Node, head.Generation); err != nil {
@@ -92,7 +93,7 @@ func NewVolume(o VolumeOptions) (*Volume, error) {
 	}
 	_, _ = rand.Read(f.first.Key[:]) // it never fails
 	w, zeros, err := o.Local.openLocal(f.first)
-	if err == nil && w.CacheLost { // programs that go on would take their next flush for good
+	if err == nil && w.CacheLost { // applications that continue would trust their next flush
 		err = errors.New("a flush has failed under this lease, and what was written before may be gone")
 	}
 	if err != nil {
@@ -113,7 +114,7 @@ func NewVolume(o VolumeOptions) (*Volume, error) {
 	return f, nil
 }
 
-// Close ends all connections. Requests that are open fail.
+// Close ends all connections. Requests in flight fail.
 func (f *Volume) Close() {
 	f.end()
 	f.timer.Stop()
@@ -126,7 +127,7 @@ func (f *Volume) end() {
 	f.with(func(h *mirror.Primary, now time.Duration) { h.End(now, errors.New("the disk was released")) })
 }
 
-// with has the holder do something, and does what it wants then.
+// with calls the primary under the lock, and then applies its effects.
 func (f *Volume) with(do func(h *mirror.Primary, now time.Duration)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -135,7 +136,7 @@ func (f *Volume) with(do func(h *mirror.Primary, now time.Duration)) {
 	f.acted.Broadcast()
 }
 
-// await returns when something is true of the holder, or why it has ended.
+// await blocks until a condition holds for the primary, or returns the reason why the primary has ended.
 func (f *Volume) await(is func(*mirror.Primary) bool) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -182,7 +183,7 @@ func (f *Volume) applyEffects() {
 	}
 }
 
-// logGood tells when other copies are good than before.
+// logGood logs changes in the set of up-to-date replicas.
 func (f *Volume) logGood() {
 	r := f.primary.Record()
 	var good, lacking []string
@@ -203,7 +204,7 @@ func (f *Volume) logGood() {
 	}
 }
 
-// open says that programs can use the disk.
+// open records that applications can use the disk.
 func (f *Volume) open() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -211,8 +212,8 @@ func (f *Volume) open() {
 	f.updateLinks()
 }
 
-// updateLinks opens a way to each other copy, as soon as the voters know who has the disk. Those that have to
-// catch up wait until it is mounted: each write of the journal's replay would wait behind what they get.
+// updateLinks opens a link to each other replica, once the voters have recorded this primary. Outdated replicas wait
+// until the disk is mounted: each write of the journal replay would queue behind their resync.
 func (f *Volume) updateLinks() {
 	if !f.primary.Ready() {
 		return
@@ -235,7 +236,7 @@ func (f *Volume) updateLinks() {
 	}
 }
 
-// setPeers takes where other nodes serve their copies: there may be more than at the beginning.
+// setPeers updates the addresses of the other nodes; nodes may have been added since the start.
 func (f *Volume) setPeers(peers map[string]netip.AddrPort) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -243,7 +244,7 @@ func (f *Volume) setPeers(peers map[string]netip.AddrPort) {
 	f.updateLinks()
 }
 
-// address is where a node serves its copies now.
+// address returns where a node currently serves its replicas.
 func (f *Volume) address(node string) netip.AddrPort {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -257,10 +258,10 @@ func (f *Volume) tick() {
 	})
 }
 
-// zeroData is what a replica is sent that cannot zero a range.
+// zeroData is written to a replica that cannot zero a range.
 var zeroData [maxData]byte
 
-// send brings an op to a copy, with its data.
+// send dispatches an op and its data to a replica.
 func (f *Volume) send(node string, op *mirror.Op) {
 	p := outgoingOp{op: *op, sent: func() {}}
 	switch {
@@ -286,7 +287,7 @@ func (f *Volume) send(node string, op *mirror.Op) {
 	}
 }
 
-// hello is with what the next connection to a copy begins.
+// hello returns the first message for the next connection to a replica.
 func (f *Volume) hello(node string) mirror.Hello {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -300,7 +301,7 @@ func (f *Volume) hello(node string) mirror.Hello {
 	return h
 }
 
-// connected: the copy with that identity has answered a hello, since which it may have been replaced.
+// connected handles the welcome of the replica with that ID, which may have been replaced since the hello.
 func (f *Volume) connected(l *link, id string, w mirror.Welcome) {
 	f.with(func(h *mirror.Primary, now time.Duration) {
 		r := h.Record()
@@ -324,7 +325,7 @@ func (f *Volume) handleResult(node string, a opResult) {
 	f.with(func(h *mirror.Primary, now time.Duration) { h.Done(now, node, a.number, a.failed, a.sums...) })
 }
 
-// record is what a majority of the voters has.
+// record returns the record that a majority of the voters has stored.
 func (f *Volume) record() mirror.Record {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -333,18 +334,18 @@ func (f *Volume) record() mirror.Record {
 
 func (f *Volume) isOver() bool { return f.ended() != nil }
 
-// ended is why programs get nothing but errors; nil: they do not.
+// ended returns the reason why all I/O fails, or nil.
 func (f *Volume) ended() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.primary.Ended()
 }
 
-// ready waits until the voters know who has the disk, or it has ended.
+// ready waits until the voters have recorded this primary, or it has ended.
 func (f *Volume) ready() error { return f.await((*mirror.Primary).Ready) }
 
-// formatted returns when the voters know that there is a file system. Until then the next holder would
-// make another one, over whatever programs have written.
+// formatted returns when the voters have recorded that the file system exists. Until then the next primary would create
+// another one, over the applications' data.
 func (f *Volume) formatted() error {
 	f.with(func(h *mirror.Primary, now time.Duration) { h.Edit(now, func(r *mirror.Record) { r.Make = "" }) })
 	return f.await(func(h *mirror.Primary) bool { return h.Record().Make == "" })
@@ -352,7 +353,7 @@ func (f *Volume) formatted() error {
 
 func (f *Volume) epoch() uint64 { return f.first.Epoch }
 
-// lease takes what is known of the lease, and what the voters have.
+// lease passes the current lease and the voters' record to the primary.
 func (f *Volume) lease(l *Lease, data string) {
 	if l.Epoch != f.first.Epoch {
 		return
@@ -365,7 +366,7 @@ func (f *Volume) lease(l *Lease, data string) {
 	})
 }
 
-// change has the voters told what an operator wants of a copy. It may be said again and again.
+// change proposes an operator's change to the voters. It is idempotent.
 func (f *Volume) change(c mirror.Change) {
 	f.with(func(h *mirror.Primary, now time.Duration) {
 		r := h.Record()
@@ -374,7 +375,7 @@ func (f *Volume) change(c mirror.Change) {
 		}
 		h.Edit(now, func(r *mirror.Record) {
 			if !c.Made(r) {
-				_ = c.Make(r) // srrd has tried it before: it became impossible meanwhile, and srrd says so
+				_ = c.Make(r) // srrd has validated it; if it has become impossible since, srrd reports that
 			}
 		})
 	})
@@ -399,7 +400,7 @@ func (f *Volume) state() (proposed string, copies []mirror.ReplicaState) {
 	copies = f.primary.Replicas(clock.SinceBoot())
 	for i := range copies {
 		if c := &copies[i]; !c.Good && !c.Connected && f.links[c.Node] != nil {
-			// That a connection has ended says less than why the holder has ended it.
+			// The primary's reason for closing a connection is more useful than the fact that it closed.
 			if fault := f.links[c.Node].fault(); fault != errDisconnected.Error() || c.Problem == "" {
 				c.Problem = cmp.Or(fault, c.Problem)
 			}
@@ -408,11 +409,11 @@ func (f *Volume) state() (proposed string, copies []mirror.ReplicaState) {
 	return proposed, copies
 }
 
-// leaveTime is how long the end of a use may take to be clean: a copy may fall silent just then.
+// leaveTime limits a clean stop: a replica may stop responding just then.
 const leaveTime = 5 * time.Second
 
-// leave gives the disk back, when no program uses it any more. If that is not clean, the next holder has
-// to make the others equal.
+// leave stops the primary cleanly, once no application uses the disk. If that fails, the next primary has to resync the
+// other replicas.
 func (f *Volume) leave() {
 	f.with(func(h *mirror.Primary, now time.Duration) { h.Leave(now) })
 	defer time.AfterFunc(leaveTime, f.end).Stop()

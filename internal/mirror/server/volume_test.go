@@ -12,8 +12,8 @@ import (
 	"srr/internal/mirror/disk"
 )
 
-// TestLateResyncPiece: a piece is read for a copy whose connection ends meanwhile. Over the next one it would
-// undo what was written there since.
+// TestLateResyncPiece: a piece is read for a replica whose connection ends meanwhile. Over the next connection it would
+// undo later writes.
 func TestLateResyncPiece(t *testing.T) {
 	old, next := net.Pipe()
 	l := &link{raw: old}
@@ -35,11 +35,11 @@ func TestLateResyncPiece(t *testing.T) {
 	}
 }
 
-// TestMarkAfterClear: a write that follows the end of its region's mark leaves a new one.
+// TestMarkAfterClear: a write that follows the Clear of its region sets the dirty bit again.
 func TestMarkAfterClear(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // of two goroutines the later one runs first
 	c := newCluster(t)
-	c.record.Copies = []mirror.Replica{*c.record.Of("n1"), {Node: "away"}} // so no mark ends by itself
+	c.record.Copies = []mirror.Replica{*c.record.Of("n1"), {Node: "away"}} // so that no sweep clears a bit
 	n := c.nodes["n1"]
 	f := n.hold(1)
 	err := wait([]*ioRequest{f.submit(disk.Aligned(mirror.BlockSize), func(h *mirror.Primary, now time.Duration, id uint64) {
@@ -52,8 +52,8 @@ func TestMarkAfterClear(t *testing.T) {
 	}
 }
 
-// TestReplacedWhileConnecting: a copy answers a hello after it was replaced. To make it equal does not
-// make the new one good.
+// TestReplacedWhileConnecting: a replica replies to a hello after it was replaced. Resyncing it must not mark its
+// replacement as up to date.
 func TestReplacedWhileConnecting(t *testing.T) {
 	c := newCluster(t)
 	c.record.Clean = false
@@ -77,8 +77,8 @@ func TestReplacedWhileConnecting(t *testing.T) {
 	})
 }
 
-// TestOwnCopyForgot: a flush of the holder's own copy has failed, and its process is killed before the
-// voters know. The next one would acknowledge the flush, and make the other copies lose the same.
+// TestOwnCopyForgot: a flush of the primary's local replica has failed, and its process is killed before the voters
+// know. The next process would acknowledge the flush, and spread the loss to the other replicas.
 func TestOwnCopyForgot(t *testing.T) {
 	c := newCluster(t)
 	n := c.nodes["n1"]
@@ -89,7 +89,7 @@ func TestOwnCopyForgot(t *testing.T) {
 		f.Close()
 		t.Error("it goes on under the same lease")
 	}
-	n.hold(2).Close() // programs begin anew then, as after a loss of power
+	n.hold(2).Close() // applications restart then, as after a power failure
 }
 
 // TestOtherAddress: a node comes back at another address while the disk is in use.
@@ -105,7 +105,7 @@ func TestOtherAddress(t *testing.T) {
 	c.eventually("n3 is good", func() bool { return c.good() == 3 })
 }
 
-// TestCatchUpAfterMount: after a takeover the others are made equal when the disk is mounted, not before.
+// TestCatchUpAfterMount: after a failover the other replicas are resynced when the disk is mounted, not before.
 func TestCatchUpAfterMount(t *testing.T) {
 	c := newCluster(t)
 	c.record.Clean = false

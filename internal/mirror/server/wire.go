@@ -11,41 +11,41 @@ import (
 	"srr/internal/mirror"
 )
 
-// Protocol is the name by which both ends agree in the handshake (ALPN).
+// Protocol is the ALPN name of the replication protocol.
 const Protocol = "srr-mirror/1"
 
-// A holder sends its hello, and the copy answers it; both are JSON with their length before them. Then
-// ops go one way, and answers the other. A question comes instead of a hello, and its reply is the end.
+// A primary sends its hello and the replica replies; both are length-prefixed JSON. Then ops go one way and results the
+// other. A Request replaces the hello, and its reply ends the connection.
 
 const (
-	// maxGreeting is for the marks of the largest disk.
+	// maxGreeting fits the dirty bitmap of the largest disk.
 	maxGreeting = 2 << 20
 	// maxData is the most that an op writes.
 	maxData = mirror.MaxPiece
-	// maxErrorText is how much of an error is sent.
+	// maxErrorText limits the error text in a result.
 	maxErrorText = 200
 
-	// recordSize is that of TLS. A buffer above it that is no larger is passed by for large writes.
+	// recordSize is the size of a TLS record. Large writes bypass a buffer that is no larger.
 	recordSize = 16 << 10
 
 	opLength     = 24
 	resultLength = 10
 
-	// Flags of an op, and of the length of an answer. Only Extended versions know them.
+	// Flags of an op, and of the length of a result. Only Extended versions know them.
 	opAllocate = 1
 	opPacked   = 2
 	resultSums = 1 << 15
 )
 
-// greeting begins a connection. A version that knows no questions takes one for the hello of a mirror
-// that it does not have, and replies with an error.
+// greeting begins a connection. A version without Requests takes one for the hello of a mirror that it does not have,
+// and replies with an error.
 type greeting struct {
 	mirror.Hello
 	Question *Request `json:"question,omitempty"`
 	Fetch    *fetch   `json:"fetch,omitempty"`
 }
 
-// reply is the answer to a greeting.
+// reply is the response to a greeting. Marks and Forgot are mirror.Welcome's Bitmap and CacheLost.
 type reply struct {
 	Marks  []byte `json:"marks,omitempty"`
 	Forgot bool   `json:"forgot,omitempty"`
@@ -53,10 +53,10 @@ type reply struct {
 	Generation *uint64 `json:"generation,omitempty"`
 	Last       uint64  `json:"last,omitempty"`
 	Frees      bool    `json:"frees,omitempty"` // as in disk.Disk
-	Data       []byte  `json:"data,omitempty"`  // what was fetched
+	Data       []byte  `json:"data,omitempty"`  // the result of a fetch
 	Error      string  `json:"error,omitempty"`
-	Epoch      uint64  `json:"epoch,omitempty"` // that of a newer holder, for which this one is refused
-	Response           // to a question
+	Epoch      uint64  `json:"epoch,omitempty"` // of the newer primary that supersedes the caller
+	Response           // to a Request
 }
 
 func writeGreeting(w io.Writer, v any) error {
@@ -106,7 +106,7 @@ func decodeBitmap(b []byte, regions int) (mirror.DirtyBitmap, error) {
 	return m, nil
 }
 
-// appendOp writes what comes before the data of an op. Length is that of its range, or else of its Marks.
+// appendOp appends the header of an op. length is that of its range, or else of its bitmap.
 func appendOp(b []byte, op *mirror.Op, length int, packed bool) []byte {
 	var durable, flags byte
 	if op.Durable {
@@ -124,7 +124,7 @@ func appendOp(b []byte, op *mirror.Op, length int, packed bool) []byte {
 	return binary.BigEndian.AppendUint64(b, uint64(op.Off)|op.Generation) // no op has both
 }
 
-// writeOp leaves errors to the writer, which keeps its first one.
+// writeOp ignores errors: the writer keeps its first one.
 func writeOp(w *bufio.Writer, op *mirror.Op, data []byte, extended bool) {
 	if extended && op.Length > 0 && len(data) > 0 {
 		if z, rest := findZeros(data); rest < len(data) {
@@ -171,7 +171,7 @@ func readHeader(r io.Reader, size int64) (op mirror.Op, length int, packed bool,
 	return op, 0, false, fmt.Errorf("an op of kind %d: the other end has another version", op.Kind)
 }
 
-// readOp returns an op, and the data of a Write or a Fill in one of the buffers.
+// readOp returns an op and, for a Write or a Resync, its data in a pooled buffer.
 func readOp(r io.Reader, g mirror.Geometry) (op mirror.Op, data []byte, err error) {
 	op, length, packed, err := readHeader(r, g.Size)
 	if err != nil || length == 0 {
@@ -188,14 +188,14 @@ func readOp(r io.Reader, g mirror.Geometry) (op mirror.Op, data []byte, err erro
 	return op, nil, err
 }
 
-// opResult is the result of an op.
+// opResult is a replica's response to an op.
 type opResult struct {
 	number uint64
 	failed error
 	sums   []mirror.Sum
 }
 
-// appendResult writes the number of an op, and then what went wrong with it, or its checksums.
+// appendResult appends the number of an op, followed by its error text or its checksums.
 func appendResult(b []byte, a opResult) []byte {
 	b = binary.BigEndian.AppendUint64(b, a.number)
 	switch {

@@ -74,7 +74,7 @@ func TestOpRoundTrip(t *testing.T) {
 	}
 }
 
-// TestDamagedOps: whatever is accepted lies within the disk, and has the data or the marks that its kind needs.
+// TestDamagedOps: every accepted op lies within the disk, and has the data or the bitmap that its kind needs.
 func TestDamagedOps(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 500 {

@@ -11,7 +11,7 @@ import (
 	"srr/internal/base/cgroup"
 )
 
-// Root is a place for groups, and ends what is left in it.
+// Root returns a root for the test's cgroups, and kills the processes left in it at cleanup.
 func Root(t testing.TB) *cgroup.Root {
 	t.Helper()
 	root, err := cgroup.Open(fmt.Sprintf("shc-%d-%s", os.Getpid(), t.Name()))

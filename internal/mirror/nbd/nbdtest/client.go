@@ -1,6 +1,6 @@
-// Package nbdtest is a client of the Network Block Device protocol for tests. It knows the protocol
-// for itself, so that it does not share a mistake of the server. It runs where the kernel's client is
-// missing, and has the methods of nbd.Disk: one server can stand on another one.
+// Package nbdtest is a client of the Network Block Device protocol for tests. It implements the protocol independently,
+// so that it does not share the server's mistakes. It works without the kernel's client, and has the methods of
+// nbd.Disk, so one server can be stacked on another.
 package nbdtest
 
 import (
@@ -14,7 +14,7 @@ import (
 	"syscall"
 )
 
-// Client is one connection. Its requests may run at the same time.
+// Client is one connection. Its requests may run concurrently.
 type Client struct {
 	conn net.Conn
 	r    *bufio.Reader
@@ -61,7 +61,7 @@ func Dial(path, export string) (*Client, error) {
 	return start(conn, r, size), nil
 }
 
-// negotiate asks by GO, and reads the answers up to the last one.
+// negotiate sends GO, and reads all its replies.
 func negotiate(w io.Writer, r io.Reader, export string) (size int64, err error) {
 	var hello [18]byte
 	if _, err := io.ReadFull(r, hello[:]); err != nil {
@@ -105,7 +105,7 @@ func negotiate(w io.Writer, r io.Reader, export string) (size int64, err error) 
 	}
 }
 
-// Size is that of the disk.
+// Size returns the size of the disk.
 func (c *Client) Size() int64 { return c.size }
 
 // ReadAt implements io.ReaderAt. An error of the server is a syscall.Errno.
@@ -138,10 +138,10 @@ func flag(set bool, bit uint16) uint16 {
 	return 0
 }
 
-// Flush makes durable what was written before.
+// Flush makes earlier writes durable.
 func (c *Client) Flush() error { return c.roundTrip(0, 3, 0, 0, nil, nil) }
 
-// Close takes leave, and waits until the server has answered what still runs.
+// Close sends DISC, and waits until the server has replied to the requests in flight.
 func (c *Client) Close() error {
 	c.sending.Lock()
 	_, err := c.conn.Write(encode(0, 2, 0, 0, 0))
@@ -180,12 +180,12 @@ func (c *Client) roundTrip(flags, command uint16, off int64, length uint32, send
 	_, err := b.WriteTo(c.conn)
 	c.sending.Unlock()
 	if err != nil {
-		c.conn.Close() // listen tells all who wait
+		c.conn.Close() // readReplies then fails all waiting calls
 	}
 	return <-call.done
 }
 
-// readReplies brings replies to who waits for them.
+// readReplies delivers replies to the waiting calls.
 func (c *Client) readReplies() {
 	var err error
 	for err == nil {

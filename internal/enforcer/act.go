@@ -12,8 +12,8 @@ import (
 	"srr/internal/routing/address"
 )
 
-// stop withdraws the addresses of units, and asks systemd to stop theirs. Both may take long:
-// somebody else changes thousands of routes, or process 1 hangs.
+// stop withdraws the addresses of units, and asks systemd to stop their systemd units. Both run in the background,
+// since they may be slow: another process may be changing thousands of routes, or PID 1 may hang.
 func (g *guard) stop(units []*guarded) {
 	if len(units) == 0 {
 		return
@@ -26,10 +26,10 @@ func (g *guard) stop(units []*guarded) {
 	g.begin(Stopped, units, stopUnits)
 }
 
-// again is the pause after something that failed.
+// retryPause is the delay after a failed action.
 const again = 100 * time.Millisecond
 
-// begin does something for units, aside, and again until it succeeds, or is not due any more.
+// background runs an action for units in a goroutine, and retries until it succeeds or the step is no longer due.
 func (g *guard) begin(s Step, units []*guarded, do func([]*guarded) error) {
 	g.aside.Add(1)
 	go func() {
@@ -50,11 +50,11 @@ func (g *guard) begin(s Step, units []*guarded, do func([]*guarded) error) {
 	}()
 }
 
-// current returns units as they are guarded now. srrd may have stopped one meanwhile, and started it under
-// a new lease, whose deadlines are in another place.
+// current looks the units up again by name. srrd may have stopped one meanwhile and started it under a new lease, whose
+// deadlines are in another cell.
 func (g *guard) current(units []*guarded) []*guarded {
 	found := make(chan list, 1)
-	g.requests <- func() { // run does not end while anything is under way
+	g.requests <- func() { // run does not return while a background action is active
 		names := map[string]bool{}
 		for _, u := range units {
 			names[u.Name] = true
@@ -82,8 +82,8 @@ func stopUnits(units []*guarded) error {
 	return systemd.Stop(ctx, all)
 }
 
-// kill ends what is in the control groups of all units whose time is over, and returns when to
-// look again whether something is left, or has come back.
+// kill kills the processes of all units past their kill deadline, and returns when to check again for processes that
+// remain or have reappeared.
 func (g *guard) kill(now time.Duration) (again time.Duration) {
 	again = never
 	var due []*guarded
@@ -104,7 +104,7 @@ func (g *guard) kill(now time.Duration) (again time.Duration) {
 			groups = append(groups, found[name]...)
 		}
 		if g.strike(u, groups) && len(u.Systemd) > 0 && now >= u.asked+later {
-			u.asked, back = now, append(back, u) // Restart= of a unit that somebody has started again
+			u.asked, back = now, append(back, u) // systemd restarted it (Restart=), or it was started again
 		}
 	}
 	if len(back) > 0 {
@@ -117,10 +117,10 @@ func (g *guard) kill(now time.Duration) (again time.Duration) {
 	return again
 }
 
-// stubborn is after how many rounds something cannot be killed.
+// unkillableRounds is the number of rounds after which processes are reported as unkillable.
 const stubborn = 60
 
-// strike kills what is in the groups of a unit, and reports whether there was something.
+// killGroups kills the processes in the control groups of a unit, and reports whether there were any.
 func (g *guard) strike(u *guarded, groups []string) bool {
 	n := 0
 	for _, dir := range groups {
@@ -130,7 +130,7 @@ func (g *guard) strike(u *guarded, groups []string) bool {
 		}
 		now := bootTime()
 		if !u.owes(Killed, now) {
-			return n > 0 // srrd has renewed it just now
+			return n > 0 // srrd has just renewed the lease
 		}
 		u.seen = now
 		n += left
@@ -155,7 +155,7 @@ func (g *guard) strike(u *guarded, groups []string) bool {
 	return true
 }
 
-// processes counts what is in a control group, but for the process that keeps a scope ready.
+// processes counts the processes in a control group, except the placeholder that keeps a scope alive.
 func processes(dir string) int {
 	g := cgroup.At(dir)
 	if g.Empty() {
@@ -164,8 +164,8 @@ func processes(dir string) int {
 	return len(g.Processes()) - len(cgroup.At(filepath.Join(dir, systemd.HolderGroup)).Processes())
 }
 
-// clean removes the emptied control groups below those that srrd has made: what is started in
-// one that was killed dies at birth (cgroup.Kill). Those of units are systemd's.
+// clean removes the emptied control groups below those that srrd has created, because a process started in a killed
+// group dies at once (cgroup.Kill). The groups of systemd units are left to systemd.
 func (u *guarded) clean() {
 	for _, dir := range u.Groups {
 		below, _ := cgroup.At(dir).Children()

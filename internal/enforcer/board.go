@@ -14,21 +14,21 @@ import (
 	"srr/internal/lease"
 )
 
-// board is memory that srrd and the fence share. srrd writes its deadlines there, the fence
-// reads them when one of those that it has read before is over, and right before it acts. So a
-// renewal costs nobody a message, and a fence that has slept finds no old ones in a queue.
+// sharedDeadlines is memory that srrd and the enforcer share. srrd writes its deadlines there. The enforcer reads them
+// when a deadline that it read earlier has passed, and right before it acts. So a renewal costs no message, and an
+// enforcer that was suspended finds no stale deadlines in a queue.
 type board struct{ cells []cell }
 
-// cell has the deadlines of one unit. Each is valid by itself, also while srrd writes the others.
+// cell has the deadlines of one unit. Each deadline is valid by itself, even while srrd writes the others.
 type cell struct{ stop, kill, reset, end atomic.Int64 }
 
-// maxUnits is how many names a srrd may use from its start to its end.
+// maxUnits is how many unit names one srrd process may use; cells are never reused.
 const maxUnits = 1 << 15
 
 const boardSize = maxUnits * int(unsafe.Sizeof(cell{}))
 
-// newBoard returns a board, and the file with which it is handed on. Its pages take no memory
-// before they are used.
+// newSharedDeadlines returns the memory and the file with which it is passed to the enforcer. Its pages are allocated
+// on first use.
 func newBoard() (*board, *os.File, error) {
 	fd, err := unix.MemfdCreate("srr-fence", unix.MFD_CLOEXEC|unix.MFD_ALLOW_SEALING)
 	if err != nil {
@@ -36,7 +36,7 @@ func newBoard() (*board, *os.File, error) {
 	}
 	f := os.NewFile(uintptr(fd), "fence")
 	err = f.Truncate(int64(boardSize))
-	if err == nil { // who reads what was cut off is killed
+	if err == nil { // seal the size: reading a truncated mapping raises SIGBUS
 		_, err = unix.FcntlInt(f.Fd(), unix.F_ADD_SEALS, unix.F_SEAL_SHRINK|unix.F_SEAL_GROW|unix.F_SEAL_SEAL)
 	}
 	var b *board
@@ -50,7 +50,7 @@ func newBoard() (*board, *os.File, error) {
 	return b, f, nil
 }
 
-// openBoard maps one. It is given back when nobody uses it any more.
+// openSharedDeadlines maps the file. The mapping is released by the garbage collector.
 func openBoard(f *os.File) (*board, error) {
 	if info, err := f.Stat(); err != nil || info.Size() != int64(boardSize) {
 		return nil, errors.Join(errors.New("the shared memory of srrd has an unexpected size"), err)
@@ -64,8 +64,8 @@ func openBoard(f *os.File) (*board, error) {
 	return b, nil
 }
 
-// write sets deadlines. That to kill says whether there are any: it is written last, read
-// first, and the others stay when it goes. So nobody ever reads it together with a zero.
+// write sets the deadlines of a cell. The kill deadline marks the cell as valid: it is written last and read first, and
+// clearing it leaves the others. So a reader never sees it together with a zero deadline.
 func (b *board) write(i int, at lease.Deadlines) {
 	c := &b.cells[i]
 	if at.Kill != 0 {

@@ -12,7 +12,7 @@ import (
 
 func bootTime() time.Duration { return clock.SinceBoot() }
 
-// alarm rings at a time of CLOCK_BOOTTIME. Go's own timers stand still while the host sleeps.
+// bootTimer fires at a time of CLOCK_BOOTTIME. Go's own timers stop while the host is suspended.
 type alarm struct {
 	fd    int
 	rings chan struct{}
@@ -28,7 +28,7 @@ func newAlarm() (*alarm, error) {
 		f, count := os.NewFile(uintptr(fd), "timer"), make([]byte, 8)
 		for {
 			if _, err := f.Read(count); err != nil {
-				panic("read the timer of the fence: " + err.Error()) // srrd starts another fence
+				panic("read the timer of the fence: " + err.Error()) // srrd starts another enforcer
 			}
 			select {
 			case a.rings <- struct{}{}:
@@ -39,7 +39,7 @@ func newAlarm() (*alarm, error) {
 	return a, nil
 }
 
-// at sets when it rings next; one that has rung meanwhile may ring once more.
+// at arms the timer. An earlier expiry may still cause a spurious wake-up.
 func (a *alarm) at(when time.Duration) <-chan struct{} {
 	spec := unix.ItimerSpec{Value: unix.NsecToTimespec(int64(max(when, 1)))} // 0 would switch it off
 	if err := unix.TimerfdSettime(a.fd, unix.TFD_TIMER_ABSTIME, &spec, nil); err != nil {

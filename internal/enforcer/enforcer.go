@@ -1,18 +1,16 @@
-// Package enforcer ends strict services when srrd cannot: because it was killed, is masked, frozen
-// or hangs for ever. Such a service may run only under a lease, which srrd renews each second.
+// Package enforcer stops strict services when srrd cannot, because it was killed, is masked, is frozen or hangs. Such a
+// service may run only under a lease, which srrd renews each second.
 //
-// The fence is a process of its own, this program once more. It is root, outlives srrd, is in a
-// control group that nobody freezes with srrd, and comes before other processes. srrd tells it
-// what runs under which lease, and writes new deadlines into memory that both have. When one is
-// over the fence acts, without asking:
+// The enforcer is a separate process of the same program. It runs as root with real-time priority, outlives srrd, and
+// has a control group that is not frozen with srrd's. srrd sends it the list of units (Client.Set) and writes renewed
+// deadlines into shared memory (Client.Renew). When a deadline passes, the enforcer acts on its own:
 //
-//	half of the lease   addresses are withdrawn, and systemd is asked to stop units
-//	85 % of it          what is in the control groups is killed, until nothing is left
+//	50 % of the lease   it withdraws the addresses and asks systemd to stop the units
+//	85 % of the lease   it kills the processes in the control groups until none is left
 //
-// It knows no primitives. What only `stop` ends, and no signal, it cannot end: a mount, a
-// container that somebody else runs, a volume group. Such a resource stays where it is until
-// srrd is back, or the host ends. Nor can it do anything while the whole machine stands still;
-// then it does it right afterwards.
+// It does not call primitives, so it cannot end a resource that only `stop` ends and no signal does: a mount, a
+// container run by another daemon, a volume group. Such a resource stays until srrd is back or the host goes down.
+// While the whole machine is suspended the enforcer cannot act either; it does so right afterwards.
 package enforcer
 
 import (
@@ -30,48 +28,48 @@ import (
 	"srr/internal/lease"
 )
 
-// Options of a Fence.
+// Options configure a Client.
 type Options struct {
 	Dir      string       // srrd's run directory
 	Boot     [16]byte     // ID of this boot
-	Group    string       // name of srrd's control group, or slice: the fence's is called after it
-	Bus      *systemd.Bus // nil: process 1 is not systemd
-	Software string       // a fence of another version is replaced
-	Flags    []string     // of the helper's command
+	Group    string // srrd's control group or slice, after which the enforcer's is named
+	Bus      *systemd.Bus // nil: PID 1 is not systemd
+	Software string // an enforcer of another version is replaced
+	Flags    []string // for the enforcer's command line
 	Log      *slog.Logger
-	// Acted hears how far the fence has gone with a unit. It must not wait.
+	// Acted is called when the enforcer has reached a step with a unit. It must not block.
 	Acted func(unit string, done Step)
-	// Trouble hears that there has been no fence for a while, and that there is one again.
+	// Trouble is called when no enforcer has been running for a while, and when one runs again.
 	Trouble func(lasting bool)
 }
 
-// Client is srrd's side. It keeps a fence running from the first list on.
+// Client is srrd's side of the enforcer. It keeps an enforcer running from the first Set on.
 type Client struct {
 	opt    Options
 	board  *board
-	memory *os.File // of the board
+	memory *os.File // the file of the shared deadlines
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 
-	unguarded []Unit        // the stored list, if Open has found no fence
+	unguarded []Unit // the stored list, if Open found no enforcer
 	unstored  chan struct{} // capacity 1: the list has changed since it was stored
 
 	mu      sync.Mutex // guards the following
 	cells   map[string]int
 	units   []entry
-	number  uint64 // of the list
+	number  uint64 // sequence number of the list
 	waiting map[chan error]uint64
-	changed chan struct{} // closed with the next list
+	changed chan struct{} // closed by the next Set
 	closed  bool
 	restart bool // see ExpectRestart
 }
 
-// ErrClosed is what a list is answered with that no fence has taken before Close.
+// ErrClosed is the result of a Set that no enforcer has acknowledged before Close.
 var ErrClosed = errors.New("the fence is closed")
 
-// Open returns srrd's side of the fence, and what a fence that an earlier srrd has left guards
-// already, with its deadlines and texts. That goes on as it is until the first Set. If no fence
-// answers, it returns the list that the earlier srrd has stored.
+// Open returns a client and the units that the enforcer of a previous srrd already guards, with their deadlines and
+// texts. These stay in force until the first Set. If no enforcer responds, it returns the list that the previous srrd
+// has stored.
 func Open(opt Options) (*Client, []Unit, error) {
 	b, memory, err := newBoard()
 	if err != nil {
@@ -111,9 +109,9 @@ func newFence(opt Options, b *board, memory *os.File) *Client {
 
 func (f *Client) path() string { return filepath.Join(f.opt.Dir, socket) }
 
-// Set tells everything that is to be guarded. The channel answers when a fence has it: nothing
-// may be started under a lease before. While there is no fence, one is started again and again,
-// and the last list is given to it.
+// Set replaces the list of guarded units. The channel delivers the enforcer's acknowledgement; no service may be
+// started under a lease before that. While no enforcer runs, the client keeps starting one and gives it the latest
+// list.
 func (f *Client) Set(units []Unit) <-chan error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -148,8 +146,7 @@ func (f *Client) Set(units []Unit) <-chan error {
 	return answer
 }
 
-// Renew moves the deadlines of a unit that the last Set has named. It does not wait, and
-// the fence finds them whenever it looks.
+// Renew moves the deadlines of a unit of the last Set. It only writes shared memory, and does not block.
 func (f *Client) Renew(name string, at lease.Deadlines) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -178,7 +175,7 @@ func (f *Client) write(cell int, at lease.Deadlines) {
 	f.board.write(cell, at)
 }
 
-// Deadlines returns those of a unit as the fence reads them; zero: it guards no such unit.
+// Deadlines returns the deadlines of a unit as the enforcer reads them; zero: the unit is not guarded.
 func (f *Client) Deadlines(name string) (at lease.Deadlines) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -188,8 +185,7 @@ func (f *Client) Deadlines(name string) (at lease.Deadlines) {
 	return at
 }
 
-// Close leaves the fence alone: it ends by itself when it guards nothing, and otherwise waits for
-// the next srrd.
+// Close leaves the enforcer running: it exits by itself when it guards nothing, and otherwise waits for the next srrd.
 func (f *Client) Close() error {
 	f.cancel()
 	f.done.Wait()
@@ -200,7 +196,7 @@ func (f *Client) Close() error {
 	return f.memory.Close()
 }
 
-// answer is for all lists up to a number.
+// acknowledge completes all calls of Set up to a sequence number.
 func (f *Client) answer(number uint64, err error) {
 	for c, n := range f.waiting {
 		if n <= number {

@@ -12,10 +12,10 @@ import (
 	"srr/internal/lease"
 )
 
-// Command is the name of the helper's command that is the fence; Run is what it does.
+// Command is the hidden subcommand that runs the enforcer; see Run.
 const Command = "fence-helper"
 
-// guard is the fence itself. One goroutine owns it; what may take long, others do for it.
+// guard is the state of the enforcer process. One goroutine owns it; slow actions run in the background.
 type guard struct {
 	software string
 	log      *slog.Logger
@@ -23,15 +23,15 @@ type guard struct {
 
 	units   list
 	clients map[*client]bool
-	alone   time.Duration // since when no srrd is connected
-	aside   atomic.Int32  // what is under way that may take long
+	alone   time.Duration // when the last srrd disconnected
+	aside   atomic.Int32 // number of running background actions
 }
 
-// linger is how long the fence waits for a srrd when it guards nothing.
+// linger is how long the enforcer waits for a srrd when it guards nothing.
 const linger = 10 * time.Second
 
-// Run guards what srrd asks for through a socket in the directory, and what another fence has
-// guarded there, which it ends. It returns when there is neither a srrd nor anything to guard.
+// Run is the enforcer process. It listens for srrd on a socket in dir, and takes over the units of a previous enforcer
+// there, which it terminates. It returns when no srrd is connected and no unit needs guarding.
 func Run(dir, software string, log *slog.Logger) error {
 	harden(log)
 	clock, err := newAlarm()
@@ -40,7 +40,7 @@ func Run(dir, software string, log *slog.Logger) error {
 	}
 	path := filepath.Join(dir, socket)
 	g := &guard{software: software, log: log, requests: make(chan func()), clients: map[*client]bool{}, alone: bootTime()}
-	old, _ := dial(path, nil) // with an error, too, there may be one: it hangs
+	old, _ := dial(path, nil) // a hung enforcer yields a link and an error
 	if old != nil {
 		g.units = inherit(old.is.Units)
 	}
@@ -55,7 +55,7 @@ func Run(dir, software string, log *slog.Logger) error {
 	}
 	l, err := subprocess.Listen(path)
 	if err != nil {
-		return err // srrd is told, and starts another one
+		return err // srrd sees the failure and starts another enforcer
 	}
 	go g.accept(l)
 	subprocess.Ready(log)
@@ -63,8 +63,7 @@ func Run(dir, software string, log *slog.Logger) error {
 	return nil
 }
 
-// inherit is what another fence has guarded. It may not have finished what it had begun, so
-// that is done again.
+// inherit builds the list from the units of a previous enforcer. Its steps may be unfinished, so they are repeated.
 func inherit(units []Unit) (l list) {
 	for _, u := range units {
 		at := u.At
@@ -74,17 +73,17 @@ func inherit(units []Unit) (l list) {
 	return l
 }
 
-// Dismiss ends the fence that an earlier srrd has left in a run directory: nothing is strict here any
-// more, and nobody would renew what it guards.
+// Dismiss terminates the enforcer that a previous srrd has left in a run directory. It is for a node without strict
+// services, on which the guarded leases would never be renewed.
 func Dismiss(dir string, log *slog.Logger) {
-	_ = os.Remove(filepath.Join(dir, storedFile))                    // as a rule there is none
-	if old, _ := dial(filepath.Join(dir, socket), nil); old != nil { // with an error, too, there may be one
+	_ = os.Remove(filepath.Join(dir, storedFile)) // usually there is none
+	if old, _ := dial(filepath.Join(dir, socket), nil); old != nil { // a hung enforcer yields a link and an error
 		subprocess.KillPeer(old.conn, log)
 		old.conn.Close()
 	}
 }
 
-// run looks at the deadlines until nobody needs a fence any more.
+// run enforces the deadlines until the enforcer is no longer needed.
 func (g *guard) run(clock *alarm) {
 	for {
 		now := bootTime()
@@ -105,7 +104,7 @@ func (g *guard) run(clock *alarm) {
 	}
 }
 
-// greet makes a srrd known, and tells it what is guarded.
+// register adds a connection and sends it the guarded units.
 func (g *guard) greet(c *client) {
 	g.clients[c] = true
 	hello := news{Software: g.software}
@@ -124,7 +123,7 @@ func (g *guard) leave(c *client) {
 	}
 }
 
-// take replaces the list. What was begun for a unit of the same name is remembered.
+// apply replaces the list, if the request has one, and acknowledges it. A unit of the same name keeps its progress.
 func (g *guard) take(c *client, o *order) error {
 	if o.List {
 		old := make(map[string]*guarded, len(g.units))
@@ -149,7 +148,7 @@ func (g *guard) take(c *client, o *order) error {
 	return nil
 }
 
-// tell lets every srrd know how far the end of a unit has come.
+// notify reports the step of a unit to every connected srrd.
 func (g *guard) tell(u *guarded) {
 	for c := range g.clients {
 		c.tell(news{Unit: u.Name, Done: u.Done})

@@ -15,23 +15,22 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// maxRun is how long a thread may use a processor without a pause. A fence that does is broken,
-// and is ended before it starves the host; srrd starts another one.
+// maxRun is how long a thread may use the CPU without blocking. An enforcer that exceeds it is broken, and is killed
+// before it starves the host; srrd starts another one.
 const maxRun = 3 * time.Second
 
-// harden makes sure that the fence runs when nothing else does. What the host does not permit,
-// as in some containers, is told, and done without.
+// harden keeps the enforcer running on an overloaded host. A measure that the host does not permit, as in some
+// containers, is logged and skipped.
 func harden(log *slog.Logger) {
-	// Whoever ends srrd, or its terminal, does not mean the fence; and it goes on when nobody
-	// reads its log any more.
+	// Signals for srrd or its terminal are not meant for the enforcer, and a closed log pipe must not end it.
 	signal.Ignore(syscall.SIGHUP, syscall.SIGINT, syscall.SIGTERM, syscall.SIGPIPE)
-	runtime.GOMAXPROCS(1) // never more than one processor, whatever happens
+	runtime.GOMAXPROCS(1) // never use more than one CPU
 	steps := []struct {
 		what string
 		do   func() error
 	}{
 		{"exemption from the OOM killer", func() error { return os.WriteFile("/proc/self/oom_score_adj", []byte("-1000"), 0) }},
-		// Only what is used: Go reserves far more.
+		// Lock only touched pages: Go reserves far more.
 		{"memory locking", func() error { return unix.Mlockall(unix.MCL_CURRENT | unix.MCL_FUTURE | unix.MCL_ONFAULT) }},
 		{"preloading of the program", readIn},
 		{"real-time CPU limit", func() error {
@@ -47,8 +46,8 @@ func harden(log *slog.Logger) {
 	}
 }
 
-// prioritize gives all threads the lowest of the real-time priorities (sched(7)). Threads that
-// begin later have that of the one that begins them. The kernel leaves others a twentieth.
+// prioritize gives all threads the lowest real-time priority (sched(7)); later threads inherit it. The kernel reserves
+// 5 % of the CPU for other processes.
 func prioritize() error {
 	for {
 		threads, err := os.ReadDir("/proc/self/task")
@@ -73,8 +72,8 @@ func prioritize() error {
 	}
 }
 
-// readIn reads the program in, which stays then: a disk that hangs would otherwise stop the fence
-// at the first function that it has never called. srrd has most of it in memory anyway.
+// preload faults in the program, which then stays locked in memory: a hung disk would otherwise block the enforcer at
+// the first function that it has never called. srrd has most of the pages in memory anyway.
 func readIn() error {
 	maps, err := os.ReadFile("/proc/self/maps")
 	if err != nil {
@@ -86,7 +85,7 @@ func readIn() error {
 		var inode uint64
 		_, err := fmt.Sscanf(line, "%x-%x %s %s %s %d", &from, &to, &rights, &offset, &device, &inode)
 		if err != nil || inode == 0 || rights[0] != 'r' {
-			continue // belongs to no file
+			continue // not a readable file mapping
 		}
 		if _, _, errno := unix.Syscall(unix.SYS_MADVISE, from, to-from, unix.MADV_POPULATE_READ); errno != 0 {
 			return fmt.Errorf("read %x-%x: %w", from, to, errno)

@@ -11,16 +11,16 @@ import (
 )
 
 const (
-	// lookAfter is how often srrd asks whether the fence is still there and awake.
+	// pingInterval is how often srrd checks that the enforcer is responsive.
 	lookAfter = 5 * time.Second
-	// answerTime is how long it may take for an answer.
+	// responseTimeout is how long the enforcer may take to respond.
 	answerTime = 2 * time.Second
 )
 
 var errSilent = errors.New("the fence does not answer")
 
-// life is that of one fence, as far as this srrd sees it: it is found or started, has the list,
-// and is asked again and again. l is a connection that there is already, or nil.
+// supervise handles one enforcer process: it finds or starts it, sends it each list, and pings it. l is an existing
+// connection, or nil.
 func (f *Client) life(ctx context.Context, l *link) error {
 	if l == nil && !f.needed(ctx) {
 		return nil
@@ -35,7 +35,7 @@ func (f *Client) life(ctx context.Context, l *link) error {
 	go func() { ended <- f.hear(l, heard) }()
 	for has := uint64(0); ; {
 		o, changed := f.order(has)
-		_ = l.conn.SetWriteDeadline(time.Now().Add(answerTime)) // a long list does not fit, and it may be frozen
+		_ = l.conn.SetWriteDeadline(time.Now().Add(answerTime)) // a long list fills the socket buffer of a frozen enforcer
 		if err := l.out.Encode(o); err != nil {
 			return fmt.Errorf("communicate with the fence: %w", err)
 		}
@@ -52,8 +52,8 @@ func (f *Client) life(ctx context.Context, l *link) error {
 	}
 }
 
-// needed waits until there is a list, also one without anything in it, since a fence that is
-// there already costs whoever gets a lease no time. It reports whether there will be one.
+// needed waits for the first list, and reports false if ctx ends first. An empty list counts, too: an enforcer that is
+// already running does not delay the first lease.
 func (f *Client) needed(ctx context.Context) bool {
 	for {
 		f.mu.Lock()
@@ -70,21 +70,21 @@ func (f *Client) needed(ctx context.Context) bool {
 	}
 }
 
-// order is the next one for a fence that has the list of that number; 0: none of ours.
+// nextRequest returns the request for an enforcer that has the list with the given number; 0: none from this srrd.
 func (f *Client) order(has uint64) (o order, changed <-chan struct{}) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	o.Number = f.number
 	if f.number > has {
 		o.List, o.Units = true, slices.Clone(f.units)
-		for i := range o.Units { // for whom takes over from that fence
+		for i := range o.Units { // for a successor of that enforcer
 			o.Units[i].Unit.At = f.board.read(o.Units[i].Cell)
 		}
 	}
 	return o, f.changed
 }
 
-// hear takes what the fence says, until the connection ends.
+// receive processes the enforcer's messages until the connection ends.
 func (f *Client) hear(l *link, heard chan<- struct{}) error {
 	for {
 		var n news
@@ -105,8 +105,8 @@ func (f *Client) hear(l *link, heard chan<- struct{}) error {
 	}
 }
 
-// answered waits for an answer, in two halves: after a srrd that was frozen itself, the first is
-// over before the answer could be read.
+// awaitResponse waits in two halves: if srrd itself was frozen, the first timeout expires before the response can be
+// read.
 func answered(heard <-chan struct{}, ended <-chan error) error {
 	for range 2 {
 		select {
@@ -120,17 +120,17 @@ func answered(heard <-chan struct{}, ended <-chan error) error {
 	return errSilent
 }
 
-// reach returns a connection to a fence of this build. One of another build, or one that hangs, is
-// replaced: the new one takes over what it guards, and then ends it.
+// connect returns a connection to an enforcer of this build. One of another build, or a hung one, is replaced: the new
+// process takes over its units and then terminates it.
 func (f *Client) reach(ctx context.Context, l *link) (*link, error) {
 	if l == nil {
-		l, _ = dial(f.path(), f.memory) // with an error: there is none, or it hangs
+		l, _ = dial(f.path(), f.memory) // an error means that there is none, or that it hangs
 	}
 	if l != nil && l.is.Software == subprocess.Build(f.opt.Software) {
 		return l, nil
 	}
 	if l != nil && l.is.Software != "" {
-		// On a busy host the new fence takes seconds to start. The old one follows our deadlines until then.
+		// On a busy host the new enforcer takes seconds to start. The old one follows our deadlines until then.
 		o, _ := f.order(0)
 		_ = l.conn.SetWriteDeadline(time.Now().Add(answerTime))
 		_ = l.out.Encode(o) // if that fails, it keeps the earlier deadlines
@@ -152,7 +152,7 @@ func (f *Client) reach(ctx context.Context, l *link) (*link, error) {
 	return l, err
 }
 
-// start starts a fence, and returns when it can be reached.
+// start starts an enforcer, and returns when it accepts connections.
 func (f *Client) start(ctx context.Context) error {
 	r := subprocess.Resident{
 		Name: "fence", Purpose: "ends strict services when srrd cannot", Group: f.opt.Group, Log: f.opt.Log,

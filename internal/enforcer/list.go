@@ -9,49 +9,47 @@ import (
 	"srr/internal/lease"
 )
 
-// This file is pure: what is due, and when to look again.
+// This file is pure: it computes which steps are due, and when to check again.
 
-// Unit is what the fence knows of a strict service, or of a group of them.
+// Unit describes a strict service, or a group of them, to the enforcer. The field names are a wire format.
 type Unit struct {
 	Name string
-	// At are the deadlines of its lease, on CLOCK_BOOTTIME. Zero: it has none here, and
-	// nothing is ended. Who stops it, in order, moves Stop to Kill: the rest stays with the fence.
+	// At has the deadlines of the lease, on CLOCK_BOOTTIME. Zero: there is no lease, and the enforcer does nothing.
+	// During an orderly stop srrd moves Stop to Kill, which leaves only the kill to the enforcer.
 	At lease.Deadlines
-	// Addresses are withdrawn from lo, and their local routes removed, as routing/address has
-	// made them.
+	// Addresses are withdrawn from lo, and the local routes that routing/address has made for them are removed.
 	Addresses []netip.Addr
-	// Groups are directories of control groups (cgroup.Group.Dir), Systemd are units of
-	// systemd. Neither need be there yet; each is killed with all that is below it.
+	// Groups are directories of control groups (cgroup.Group.Dir), and Systemd are names of systemd units. Neither need
+	// exist yet; each is killed with all its descendants.
 	Groups  []string
 	Systemd []string
-	// Text is srrd's own, some kB at most. It reads it back after a restart.
+	// Text is opaque data of srrd, a few kB at most, which it reads back after a restart.
 	Text string
-	// Done is how far the fence has gone, for srrd to read.
+	// Done is the step that the enforcer has reached.
 	Done Step
 }
 
-// Step is how far the end of a unit has come.
+// Step is the stage of enforcement for a unit.
 type Step uint8
 
 // The steps, in their order.
 const (
 	Nothing Step = iota
-	Stopped      // its addresses are withdrawn, and systemd was asked to stop its units
-	Killed       // what is in its control groups is killed, again and again
+	Stopped // addresses are withdrawn, and systemd was asked to stop the units
+	Killed // the processes in the control groups are killed repeatedly
 )
 
 const (
-	// patience is how much later than srrd the fence stops a unit: one that is alive does it
-	// better, in the order of the services.
+	// stopGrace is how much later than srrd the enforcer stops a unit. A live srrd does it better, in the order of the
+	// services.
 	patience = 200 * time.Millisecond
-	// settled is how long after the end of its lease nothing of a unit may have been seen, for
-	// the fence to call it over.
+	// settleTime is how long a unit must have had no processes, after the end of its lease, to need no more guarding.
 	settled = 10 * time.Second
-	// never is when nothing is due.
+	// never means that no step is due.
 	never = time.Duration(math.MaxInt64)
 )
 
-// step is what the deadlines ask for at a time.
+// step returns the step that is due at a time.
 func step(at lease.Deadlines, now time.Duration) Step {
 	switch {
 	case at.Kill == 0:
@@ -64,7 +62,7 @@ func step(at lease.Deadlines, now time.Duration) Step {
 	return Nothing
 }
 
-// next is when they ask for more.
+// next returns when the next step is due.
 func next(at lease.Deadlines, now time.Duration) time.Duration {
 	switch {
 	case at.Kill == 0 || now >= at.Kill:
@@ -75,44 +73,43 @@ func next(at lease.Deadlines, now time.Duration) time.Duration {
 	return min(at.Stop+patience, at.Kill)
 }
 
-// guarded is a unit under the eyes of the fence.
+// guarded is a unit in the enforcer's list.
 type guarded struct {
 	Unit
-	// deadlines are those of now: srrd may move them at any time, so they are read again right
-	// before each act.
+	// deadlines reads the current deadlines. srrd may move them at any time, so they are read again right before each
+	// action.
 	deadlines func() lease.Deadlines
 	course
 }
 
-// course is what has become of a unit since it was to be killed.
+// killState tracks a unit from its kill deadline on.
 type course struct {
-	seen   time.Duration // when something of it was there last, or its time began
-	asked  time.Duration // when systemd was asked last to stop it
-	killed bool          // something was there
-	rounds int           // how often in a row
+	seen   time.Duration // when it last had processes, or when the kill began
+	asked  time.Duration // when systemd was last asked to stop it
+	killed bool // processes were found
+	rounds int // consecutive rounds that found processes
 }
 
-// owes reports whether a step is due at a time.
+// isDue reports whether a step is due at a time.
 func (g *guarded) owes(s Step, now time.Duration) bool { return step(g.deadlines(), now) >= s }
 
-// over reports whether the unit needs no fence any more.
+// over reports whether the unit needs no more guarding.
 func (g *guarded) over(now time.Duration) bool {
 	at := g.deadlines()
 	return at.Kill == 0 || g.Done == Killed && now >= max(at.End, g.seen)+settled
 }
 
-// list is everything that is guarded.
+// list has all guarded units.
 type list []*guarded
 
-// look brings each unit to the step that is due. It returns those that are to be stopped now,
-// and when to look again. A unit whose deadlines were moved goes back: nothing more is done
-// to it.
+// advance sets each unit to the step that is due. It returns the units to be stopped now, and when to check again. A
+// unit whose deadlines were extended steps back, which ends the actions against it.
 func (l list) look(now time.Duration) (stopped []*guarded, again time.Duration) {
 	again = never
 	for _, g := range l {
 		at := g.deadlines()
 		due := step(at, now)
-		if due > Nothing && g.Done == Nothing { // also if it is late, and has to be killed at once
+		if due > Nothing && g.Done == Nothing { // also if the kill is due already
 			stopped = append(stopped, g)
 		}
 		if due == Killed && g.Done < Killed {
@@ -124,20 +121,20 @@ func (l list) look(now time.Duration) (stopped []*guarded, again time.Duration) 
 	return stopped, again
 }
 
-// over reports whether nothing needs a fence any more.
+// over reports whether no unit needs guarding.
 func (l list) over(now time.Duration) bool {
 	return !slices.ContainsFunc(l, func(g *guarded) bool { return !g.over(now) })
 }
 
 const (
-	// soon is the pause before it is looked whether something is left, or has come back.
+	// shortPause is the interval of checks for processes that remain or have reappeared.
 	soon = 50 * time.Millisecond
-	// later is the same for what has been quiet for a while.
+	// longPause is that interval for a unit that has had no processes for settleTime.
 	later = time.Second
 )
 
-// pause is how long nothing more is killed after a round that has taken so long: the fence comes
-// before everybody else, and may use a twentieth of a processor.
+// pause returns the delay after a round of kills that took the given time. The enforcer has real-time priority, so it
+// limits itself to 5 % of a CPU.
 func (g *guarded) pause(now, took time.Duration) time.Duration {
 	if now >= g.seen+settled {
 		return max(later, 20*took)

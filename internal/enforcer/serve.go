@@ -8,18 +8,18 @@ import (
 	"srr/internal/base/subprocess"
 )
 
-// client is a connected srrd.
+// session is the connection of one srrd.
 type client struct {
 	*link
 	board *board
 	out   chan news
 }
 
-// maxNews is how much may wait for a srrd that does not read. What does not fit is lost; the
-// list says it, too.
+// maxQueued bounds the messages queued for a srrd that does not read. Further ones are dropped; the list has the same
+// information.
 const maxNews = 4096
 
-// tell never waits.
+// send never blocks.
 func (c *client) tell(n news) {
 	select {
 	case c.out <- n:
@@ -35,14 +35,14 @@ func (g *guard) accept(l *net.UnixListener) {
 	})
 }
 
-// serve takes orders until the connection ends; an error says what was wrong with one.
+// serve handles requests until the connection ends. It returns an error for an invalid request.
 func (g *guard) serve(conn *net.UnixConn) error {
 	if _, err := subprocess.Peer(conn); err != nil {
 		return err
 	}
 	b, err := receiveBoard(conn)
 	if errors.Is(err, io.EOF) {
-		return nil // somebody has only looked who is here
+		return nil // the peer only checked for a listener
 	}
 	if err != nil {
 		return err
@@ -70,7 +70,7 @@ func (g *guard) serve(conn *net.UnixConn) error {
 	}
 }
 
-// do has the owner of the guard do something, and waits for that.
+// do runs f on the goroutine that owns the guard, and waits for it.
 func (g *guard) do(f func()) {
 	done := make(chan struct{})
 	g.requests <- func() {

@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// srrd keeps a copy of the list in its run directory, so that the deadlines survive the loss of both
-// srrd and the fence. The copy may lag behind. That is safe: its deadlines are then too early, and what
-// runs under a lease that it does not list is killed.
+// srrd keeps a copy of the list in its run directory, so that the deadlines survive the loss of both srrd and the
+// enforcer. The copy may lag behind. That is safe: its deadlines are then too early, and a strict service that it does
+// not list is killed.
 
 const (
 	storedFile = "leases.json"
@@ -42,7 +42,7 @@ func (f *Client) load() []Unit {
 	return s.Units
 }
 
-// Revive starts a fence for the stored list, if Open has found none, so that no kill waits for srrd's start-up.
+// Revive starts an enforcer for the stored list, if Open has found none, so that no kill waits for srrd's start-up.
 // Until the first Set it stops nothing before the kill deadline: srrd may still renew the lease.
 func (f *Client) Revive() {
 	for i := range f.unguarded {
@@ -54,7 +54,7 @@ func (f *Client) Revive() {
 	}
 }
 
-// storeSoon has the list stored. It does not wait for the file system.
+// storeSoon schedules a write of the list. It does not block.
 func (f *Client) storeSoon() {
 	select {
 	case f.unstored <- struct{}{}:

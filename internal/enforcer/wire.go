@@ -12,51 +12,52 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// srrd and the fence speak gob over a unix socket, since versions of it with more fields
-// understand each other. Before that srrd sends one byte, and with it the board.
+// srrd and the enforcer speak gob over a unix socket, so that versions with different fields understand each other. The
+// field names are therefore a wire format. Before that, srrd sends one byte with the file descriptor of the shared
+// deadlines.
 
-// socket is the name of the fence's socket in the run directory of srrd.
+// socket is the name of the enforcer's socket in srrd's run directory.
 const socket = "fence.sock"
 
-// order is what srrd sends: the whole list, or only a question whether somebody is there.
+// request is a message from srrd: the whole list if List is set, otherwise a ping.
 type order struct {
-	Number uint64 // of the list, or of the last one
+	Number uint64 // sequence number of the latest list
 	List   bool
 	Units  []entry
 }
 
-// entry is a unit with the place of its deadlines on the board.
+// entry is a unit with the index of its cell in the shared deadlines.
 type entry struct {
 	Unit Unit
 	Cell int
 }
 
-// news is what the fence sends: first what it is and guards, then what it has taken or done.
+// report is a message from the enforcer: first its version and units, then acknowledgements and reached steps.
 type news struct {
 	Software string
 	Units    []Unit
-	Number   uint64 // of the order that this answers
-	Unit     string // that has come to a step
+	Number   uint64 // of the acknowledged request
+	Unit     string // the unit that has reached the step Done
 	Done     Step
 }
 
-// link is a connection to a fence.
+// link is a connection to an enforcer.
 type link struct {
 	conn *net.UnixConn
 	out  *gob.Encoder
 	in   *gob.Decoder
-	is   news // what it said first
+	is   news // the enforcer's first message
 }
 
 func newLink(c *net.UnixConn) *link {
 	return &link{conn: c, out: gob.NewEncoder(c), in: gob.NewDecoder(c)}
 }
 
-// helloTime is how long a fence may take to answer: it comes before everything else.
+// helloTimeout is how long an enforcer may take to greet. It is short, since the enforcer has real-time priority.
 const helloTime = time.Second
 
-// dial connects to the fence at a path. With an error there may still be a link: to a
-// process that says nothing.
+// dial connects to the enforcer at a path. If the process accepts but does not respond, it returns both a link and an
+// error.
 func dial(path string, memory *os.File) (*link, error) {
 	c, err := net.DialTimeout("unix", path, helloTime)
 	if err != nil {
@@ -81,7 +82,7 @@ func dial(path string, memory *os.File) (*link, error) {
 	return l, c.SetDeadline(time.Time{})
 }
 
-// receiveBoard takes the first byte of a connection, and the board, if there is one.
+// receiveSharedDeadlines reads the first byte of a connection, and maps the shared deadlines if they are attached.
 func receiveBoard(c *net.UnixConn) (*board, error) {
 	first, rights := make([]byte, 1), make([]byte, unix.CmsgSpace(4))
 	_, n, _, _, err := c.ReadMsgUnix(first, rights)

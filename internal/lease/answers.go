@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// hear takes the answer of a voter, given by its place in the set.
+// handleResponse processes the response of the voter with the given index in the set.
 func (c *Claim) hear(now time.Duration, voter int, a *Response) {
 	if c.phase == over || !c.tally.counts(a.Round) || !c.about(a.Entries) {
 		return
@@ -29,7 +29,7 @@ func (c *Claim) hear(now time.Duration, voter int, a *Response) {
 	}
 }
 
-// about reports whether the entries of an answer are those that were asked for, or none.
+// matches reports whether the entries of a response are the requested ones, or empty.
 func (c *Claim) about(entries []Entry) bool {
 	if len(entries) == 0 {
 		return true
@@ -51,8 +51,8 @@ func (c *Claim) merge(a *Response) {
 	}
 }
 
-// weigh decides what follows from what a majority has answered: it asks for a promise only
-// when it will get it, since whoever is refused has disturbed others for nothing.
+// evaluateRead chooses the next step once a majority has answered a Read. It prepares only when the Prepare would
+// succeed, because a failed Prepare can preempt the holder for nothing.
 func (c *Claim) weigh(now time.Duration) {
 	free, known := c.tally.free(majority(c.asker.set.Members))
 	switch soon := c.every() / 2; {
@@ -70,8 +70,8 @@ func (c *Claim) weigh(now time.Duration) {
 	}
 }
 
-// resume goes on with what a srrd that is gone has held. That one's last change may still be
-// on its way: the revisions leave room for it, so that it cannot pass for one of this life.
+// resume continues the lease of a previous srrd process. The last write of that process may still be in flight, so the
+// revision skips ahead and the old write cannot pass for a new one.
 func (c *Claim) resume(now time.Duration) {
 	const room = 1 << 32
 	for i := range c.newest {
@@ -86,14 +86,13 @@ func (c *Claim) resume(now time.Duration) {
 			r.Holder = ""
 		}
 	}
-	// The length may be another one since. It counts only for as long as a voter that restarts
-	// would remember.
+	// The configured length may have changed. The lease counts only for as long as a restarted voter would wait.
 	c.taken, c.mine, c.until = true, c.newest, min(c.until, now+c.wish.Length)
 	c.write(now)
 }
 
-// prepare asks for the promise of a ballot, also while it holds: then a voter has promised a
-// higher one to somebody who did not get the services, and has to be won back.
+// prepare starts Paxos phase 1 with a new ballot. A holder does so, too, when a voter has promised a higher ballot to a
+// proposer that did not get the services.
 func (c *Claim) prepare(now time.Duration) {
 	c.begin(preparing)
 	c.ballot = c.bids.top(max(c.ballot.Counter, c.asker.set.floor())).next(c.asker.node)
@@ -105,7 +104,7 @@ func (c *Claim) prepare(now time.Duration) {
 func (c *Claim) promise(now time.Duration, voter int, a *Response) {
 	most := majority(c.asker.set.Members)
 	if a.Verdict == Yes && c.impossible(a) {
-		return // as if it had not answered
+		return // treated as no response
 	}
 	if a.Verdict == Yes {
 		c.merge(a)
@@ -115,7 +114,7 @@ func (c *Claim) promise(now time.Duration, voter int, a *Response) {
 		}
 		return
 	}
-	if a.Verdict == Wait && a.Wait < c.every() { // clocks differ: it was asked a moment too early
+	if a.Verdict == Wait && a.Wait < c.every() { // clock drift: the Prepare came a moment too early
 		c.next = min(c.next, now+a.Wait+time.Millisecond)
 	}
 	if !c.tally.lost(most) {
@@ -128,15 +127,15 @@ func (c *Claim) promise(now time.Duration, voter int, a *Response) {
 	c.next = now + c.pause()
 }
 
-// impossible reports whether a voter lies that has promised the ballot: it cannot have a record with a later
-// one, and each epoch had a ballot of its own.
+// impossible reports whether a promise contradicts itself: the voter cannot have accepted this ballot or a later one,
+// and the epoch cannot exceed the ballot counter, since every epoch needed a ballot of its own.
 func (c *Claim) impossible(a *Response) bool {
 	return slices.ContainsFunc(a.Entries, func(e Entry) bool {
 		return e.Record.Ballot.Compare(c.ballot) >= 0 || e.Record.Epoch > e.Record.Ballot.Counter
 	})
 }
 
-// take writes the records that follow from the newest of a majority.
+// take derives the new records from the newest that a majority has returned, and writes them.
 func (c *Claim) take(now time.Duration) {
 	mine := c.newest
 	for i := range mine {
@@ -160,7 +159,7 @@ func (c *Claim) take(now time.Duration) {
 	c.write(now)
 }
 
-// write has a majority store what is in mine.
+// write starts Paxos phase 2 with the proposal.
 func (c *Claim) write(now time.Duration) {
 	c.begin(writing)
 	c.written = false
@@ -168,8 +167,8 @@ func (c *Claim) write(now time.Duration) {
 	c.ask(now, Write, c.mine)
 }
 
-// accept counts who has stored the records, and from when on: the lease runs from when the
-// questions were sent, since the voters' promises began no earlier.
+// handleAccepted counts the voters that have stored the records. The lease runs from when the requests were sent, since
+// no voter's promise began earlier.
 func (c *Claim) accept(now time.Duration, voter int, a *Response) {
 	most := majority(c.asker.set.Members)
 	if a.Verdict != Yes {
@@ -185,14 +184,14 @@ func (c *Claim) accept(now time.Duration, voter int, a *Response) {
 	switch {
 	case c.leaving:
 		c.finish(Released)
-	case until > now: // else all answers are late, and the next ones count
+	case until > now: // otherwise all responses are too late, and the next round counts
 		c.taken, c.written, c.until = true, true, max(c.until, until)
 		c.postponeRenewal(sent)
 	}
 }
 
-// refused: a voter has promised a higher ballot. That proves that somebody has asked, not that
-// somebody has it.
+// handleRejected processes a rejected Write. A higher promised ballot proves that another proposer has prepared, not
+// that it holds the lease.
 func (c *Claim) refused(now time.Duration, a *Response) {
 	for i := range a.Entries {
 		if c.taken && a.Entries[i].Record.Epoch > c.mine[i].Record.Epoch {
@@ -200,12 +199,12 @@ func (c *Claim) refused(now time.Duration, a *Response) {
 			return
 		}
 	}
-	// Asking for a new ballot ends the renewals with the old one, so it has to succeed: voters that have
-	// just restarted promise none.
+	// A new Prepare ends the renewals under the old ballot, so it must be able to succeed: voters that have just
+	// restarted promise no ballot.
 	free, known := c.tally.free(majority(c.asker.set.Members))
 	switch {
 	case c.taken && now >= c.again && a.Verdict == Preempted && a.Wait == 0 && known && free <= now:
-		c.again = now + c.every() // whatever a voter says, others do not write without end
+		c.again = now + c.every() // rate limit, so that one voter cannot make the others write endlessly
 		c.prepare(now)
 	case c.taken:
 	case c.tally.lost(majority(c.asker.set.Members)):
@@ -214,7 +213,7 @@ func (c *Claim) refused(now time.Duration, a *Response) {
 	}
 }
 
-// moved goes on with other voters.
+// restartPhase repeats the current phase after the voter set or the services of the claim have changed.
 func (c *Claim) moved(now time.Duration) {
 	switch {
 	case c.phase == over:

@@ -6,59 +6,59 @@ import (
 	"time"
 )
 
-// Envelope is a question and whom it is for.
+// Envelope is a request and its destination.
 type Envelope struct {
 	To      Member
 	Request Request
 }
 
-// Proposer is the part of a node that wants leases: it knows who votes, and carries the claims.
-// It is not safe for concurrent use.
+// Proposer is the Paxos proposer of a node. It tracks the voter set and runs the claims. It is not safe for concurrent
+// use.
 type Proposer struct {
 	node    string
 	set     Set
-	claims  []*Claim // in the order of their numbers
+	claims  []*Claim // sorted by number
 	change  *change
 	last    uint64          // number of the newest claim or change
-	saves   map[disk]uint64 // how often each voter has written, as it said itself
+	saves   map[disk]uint64 // the highest write count that each voter has reported
 	heard   map[string]time.Duration
-	rumors  map[string]uint64 // version of the set that a voter has told of, and that was not believed
-	rumor   Set               // the newest of these, while this node knows of none
-	differs map[string]string // what the file of a voter has against the founding of the first set
+	rumors  map[string]uint64 // by voter: version of the set that it has reported and that is not trusted yet
+	rumor   Set // the newest such set, while this node knows none
+	differs map[string]string // by voter: how its configured voters conflict with the bootstrap
 	letters []Envelope
-	spare   []Envelope // what Letters has returned last
+	spare   []Envelope // the buffer that Envelopes returned last
 
 	present  map[string]*presence
-	roll     *roll // nil: nobody wants to see who is there
+	roll     *roll // nil: no probe is running
 	greeting uint64
-	learned  uint64                // the greeting after which this node has heard of the present set
-	greeted  [rounds]time.Duration // when each greeting was sent
+	learned  uint64 // the heartbeat after which this node learned the current set
+	greeted  [rounds]time.Duration // send time of each heartbeat
 }
 
-// disk is that of a voter. Two can have the same state, if a host was made as a copy of another one.
+// disk identifies the storage of a voter. Two voters can have the same StorageID if one host is a clone of the other.
 type disk struct {
 	node  string
 	state StorageID
 }
 
-// NewProposer returns the asker of a node. The set is the newest that the node knows, with
-// version 0 the voters in its file. No two lives of a node may begin with close numbers, or
-// an answer to the former one could count for this one.
+// NewProposer returns the proposer of a node. The set is the newest that the node knows, or the configured voters with
+// version 0. Claims are numbered from first, which must differ widely between restarts, or a response to the previous
+// process could count for this one.
 func NewProposer(node string, first uint64, set Set) *Proposer {
 	return &Proposer{node: node, set: set, last: first, saves: map[disk]uint64{}, heard: map[string]time.Duration{}, rumors: map[string]uint64{}, differs: map[string]string{}, present: map[string]*presence{}}
 }
 
-// Set returns who votes, as far as this node knows.
+// Set returns the newest voter set that this node knows.
 func (a *Proposer) Set() Set { return a.set }
 
-// Envelopes returns what is to be sent, once. None has to arrive. The list is good until the next call:
-// a new one for each round of renewals would be half of what leases cost.
+// Envelopes drains the requests to be sent. Any of them may be lost. The slice is valid until the next call: allocating
+// one for each round of renewals would double the cost of leases.
 func (a *Proposer) Envelopes() []Envelope {
 	a.letters, a.spare = a.spare[:0], a.letters
 	return a.spare
 }
 
-// Deadline is when Tick has something to do.
+// Deadline returns when Tick is next due.
 func (a *Proposer) Deadline() time.Duration {
 	next := never
 	for _, c := range a.claims {
@@ -75,7 +75,7 @@ func (a *Proposer) Deadline() time.Duration {
 
 const never = time.Duration(1<<63 - 1)
 
-// Tick does what is due.
+// Tick handles retries, renewals and timeouts.
 func (a *Proposer) Tick(now time.Duration) {
 	for _, c := range a.claims {
 		c.tick(now)
@@ -86,10 +86,10 @@ func (a *Proposer) Tick(now time.Duration) {
 	a.tickRoll(now)
 }
 
-// HandleResponse takes an answer of the node that from names, as its certificate does.
+// HandleResponse processes a response. from is the node name in the sender's certificate.
 func (a *Proposer) HandleResponse(now time.Duration, from string, ans *Response) {
 	if ans.Claim == excluding {
-		return // it was told what counts, and nothing is wanted of it
+		return // the response to an Exclude is ignored
 	}
 	i := index(a.set.Members, from)
 	if d := (disk{from, ans.StorageID}); i >= 0 && a.set.Members[i].StorageID == ans.StorageID {
@@ -111,7 +111,7 @@ func (a *Proposer) HandleResponse(now time.Duration, from string, ans *Response)
 		}
 		return
 	case ans.StorageID != m.StorageID:
-		return // a voter that has lost its state is none
+		return // a voter that has lost its storage does not count
 	case ans.Verdict == Moved:
 		a.finish(now)
 		return
@@ -122,9 +122,9 @@ func (a *Proposer) HandleResponse(now time.Duration, from string, ans *Response)
 	}
 }
 
-// believes reports whether a set that a voter tells of follows the present one, and is not that of
-// other voters, to which its disk has once belonged. It has somebody of the present set, or most voters
-// tell the same: who was away for long may know nobody any more but by name.
+// trusts reports whether a set that a voter reports succeeds the current one, rather than belonging to another cluster
+// in which the voter's disk was once used. The set must overlap the current one, or a majority must report the same
+// version: a node that was down for long may know the voters by name only.
 func (a *Proposer) believes(from string, s *Set) bool {
 	if a.knows(s) {
 		return true
@@ -142,30 +142,30 @@ func (a *Proposer) believes(from string, s *Set) bool {
 	return n >= majority(a.set.Members)
 }
 
-// settleFor ends that a node knows of no set. It has waited for most voters of its file to tell the same; now
-// one is enough, since those of the file may have been replaced.
+// adoptReportedSet is the fallback for a node that knows no set. After waiting in vain for a majority of the configured
+// voters to report the same set, it accepts a single report, since the others may have been replaced.
 func (a *Proposer) settleFor(now time.Duration) {
 	if a.set.Version == 0 && a.greeting > missed {
 		a.Learn(now, a.rumor)
 	}
 }
 
-// knows reports whether somebody of the present set is in another one, or was before it.
+// overlaps reports whether a member of the current set is a current, former or lost member of s.
 func (a *Proposer) knows(s *Set) bool {
 	return a.set.Version > 0 && slices.ContainsFunc(a.set.Members, func(m Member) bool {
 		return has(s.Members, m.StorageID) || has(s.Former, m.StorageID) || has(s.Lost, m.StorageID)
 	})
 }
 
-// Learn takes a newer set of voters. What this node holds goes on there: the voters of before
-// have handed over what they promised.
+// Learn switches to a newer voter set. Held leases continue there, since the former voters have handed over their
+// promises.
 func (a *Proposer) Learn(now time.Duration, s Set) {
 	if s.Version <= a.set.Version || checkLeft(s.Members) != nil {
 		return
 	}
 	a.set, a.learned = s, a.greeting
 	if a.change != nil && a.change.to.Version < s.Version {
-		a.change = nil // it would have replaced others
+		a.change = nil // it was based on an outdated set
 	}
 	if a.roll != nil {
 		a.call(now)
@@ -175,8 +175,8 @@ func (a *Proposer) Learn(now time.Duration, s Set) {
 	}
 }
 
-// HasQuorum reports whether a majority of the voters has answered since then. A node that
-// reaches none must not keep others waiting.
+// HasQuorum reports whether a majority of the voters has responded since the given time. A node without a quorum must
+// not keep other nodes waiting.
 func (a *Proposer) HasQuorum(since time.Duration) bool {
 	n := 0
 	for _, m := range a.set.Members {
@@ -187,7 +187,7 @@ func (a *Proposer) HasQuorum(since time.Duration) bool {
 	return n >= majority(a.set.Members)
 }
 
-// ask sends the question to a voter of the present set.
+// send queues a request for a voter, in the current set.
 func (a *Proposer) ask(to Member, q Request) {
 	q.StorageID, q.Set, q.Saves = to.StorageID, a.set.Version, a.saves[disk{to.Node, to.StorageID}]
 	a.letters = append(a.letters, Envelope{to, q})
@@ -197,7 +197,7 @@ func (a *Proposer) find(number uint64) (int, bool) {
 	return slices.BinarySearchFunc(a.claims, number, func(c *Claim, n uint64) int { return cmp.Compare(c.number, n) })
 }
 
-// drop forgets a claim that is over. It may be called while the claims are walked through.
+// drop removes a claim that has ended. It is safe to call while iterating over the claims.
 func (a *Proposer) drop(number uint64) {
 	if i, ok := a.find(number); ok {
 		a.claims = slices.Concat(a.claims[:i], a.claims[i+1:])

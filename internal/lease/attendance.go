@@ -5,38 +5,39 @@ import (
 	"time"
 )
 
-// missed is how many greetings in a row a voter leaves without an answer before it counts as silent.
+// maxMissed is how many consecutive heartbeats a voter may leave unanswered before it counts as silent.
 const missed = 2
 
-// VoterStatus is what a node knows of a voter, for people. Nothing is decided by it.
+// VoterStatus describes a voter for display. The protocol does not depend on it.
 type VoterStatus struct {
 	Member
 	Responding bool
-	// Since is since when it answers, or does not; 0: it has not answered yet.
+	// Since is when the voter began or ceased to respond; 0: it has never responded.
 	Since time.Duration
-	// StorageLost: it answers, but has lost what it promised. It has to be let in again.
+	// StorageLost means that the voter responds but has lost its promises, and must be readmitted.
 	StorageLost bool
-	RoundTrip   time.Duration // for its last answer to a greeting or a roll call
-	// WriteFault is why it cannot write, as it said last. It renews leases, and can grant no new one.
+	RoundTrip   time.Duration // of the last heartbeat or probe
+	// WriteFault is the last write error that the voter has reported. Such a voter renews leases, but grants no new
+	// one.
 	WriteFault string
 }
 
-// presence is how a voter answers.
+// voterLiveness tracks the responses of one voter.
 type presence struct {
 	missed       int
 	heard, since time.Duration
 	stranger     bool
-	absent       bool // it has missed a roll call, and said nothing since
+	absent       bool // it has missed a probe and not responded since
 	took         time.Duration
-	votes        StorageID // as which voter it has answered last; zero: as none
+	votes        StorageID // the identity under which it last responded as a voter; zero: it is not voting
 	writeFault   string
 }
 
-// excluding is the number under which no answer counts.
+// excludeClaim is the claim number of Exclude requests, whose responses are ignored.
 const excluding = math.MaxUint64
 
-// Heartbeat asks all voters for nothing: their answers tell Reaches and Attendance that they are there.
-// Those that were given up hear that, as soon as they are back.
+// Heartbeat sends an empty Read to all voters; the responses feed HasQuorum and VoterStatuses. It also sends Exclude to
+// the voters that a recovery has removed, so that they learn of it as soon as they return.
 func (a *Proposer) Heartbeat(now time.Duration) {
 	a.settleFor(now)
 	a.greeting++
@@ -62,7 +63,7 @@ func (a *Proposer) presence(node string) *presence {
 	return p
 }
 
-// attend notes that a voter has answered.
+// recordResponse updates the liveness of a voter that has responded.
 func (a *Proposer) attend(now time.Duration, m *Member, ans *Response) {
 	p := a.presence(m.Node)
 	if p.missed > missed || p.heard == 0 || p.absent {
@@ -82,7 +83,7 @@ func (a *Proposer) attend(now time.Duration, m *Member, ans *Response) {
 	}
 }
 
-// VoterStatuses tells of each voter whether it answers, in the order of the set.
+// VoterStatuses returns the status of each voter, in the order of the set.
 func (a *Proposer) VoterStatuses() []VoterStatus {
 	all := make([]VoterStatus, len(a.set.Members))
 	for i, m := range a.set.Members {
@@ -92,23 +93,23 @@ func (a *Proposer) VoterStatuses() []VoterStatus {
 	return all
 }
 
-// VoterStatuses is that of the voters in force.
+// VoterStatuses returns the status of each voter of the current set.
 func (h *Manager) VoterStatuses() []VoterStatus { return h.asker.VoterStatuses() }
 
-// Voters returns who votes, as far as this node knows.
+// Voters returns the newest voter set that this node knows.
 func (h *Manager) Voters() Set { return h.asker.Set() }
 
-// Change has others vote from now on, see Asker.Change.
+// Change starts a change of the voter set; see Proposer.Change.
 func (h *Manager) Change(now time.Duration, members []Member) error {
 	return h.asker.Change(now, members)
 }
 
-// CheckRecovery returns whose votes would end, see Asker.Recovery.
+// CheckRecovery returns the voters that a recovery would remove; see Proposer.CheckRecovery.
 func (h *Manager) CheckRecovery(members []Member) (lost []Member, err error) {
 	return h.asker.CheckRecovery(members)
 }
 
-// Recover has others vote although a majority is lost, see Asker.Recover.
+// Recover replaces the voters after the loss of a majority; see Proposer.Recover.
 func (h *Manager) Recover(now time.Duration, members []Member, longest time.Duration) error {
 	return h.asker.Recover(now, members, longest)
 }

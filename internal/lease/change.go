@@ -7,26 +7,25 @@ import (
 	"time"
 )
 
-// step is how far a change of the voters is.
+// step is the phase of a change of the voter set.
 type step uint8
 
 const (
-	meeting   step = iota // which states do the new voters have, and what was promised?
-	proposing             // as a claim prepares
-	choosing              // as a claim writes: then it is decided
-	sealing               // the former voters grant nothing more, and hand out what they know
-	beginning             // the new ones begin with that
+	meeting   step = iota // learn the storage IDs of the new voters, and the promised ballots
+	proposing // Paxos phase 1
+	choosing // Paxos phase 2, which decides the next set
+	sealing // the former voters stop granting and return their entries
+	beginning // the new voters start from those entries
 )
 
-// again is how long an answer may take before the question is repeated, and patience how long
-// a change goes on without getting anywhere. Whoever notices it then begins anew.
+// retryInterval is how long to wait for a response before repeating a request. changeTimeout is when a change is
+// abandoned; the next proposer that notices an unfinished one completes it.
 const (
 	again    = time.Second
 	patience = 30 * time.Second
 )
 
-// change founds the first set of voters, replaces the present one, or finishes what somebody
-// else has begun.
+// change bootstraps the first voter set, replaces the current one, or completes a change that another proposer began.
 type change struct {
 	asker  *Proposer
 	number uint64
@@ -34,26 +33,26 @@ type change struct {
 	next   time.Duration
 	giveUp time.Duration
 
-	named    []Member // as the operator says; nil: only finish
-	want     []Member // the same, with the states that new voters have told
-	there    []Member // those of them that have answered this attempt, with their states
+	named    []Member // as given by the operator; nil: only complete a decided change
+	want     []Member // named, with the storage IDs that new voters have reported
+	there    []Member // the members of want that have responded to this attempt
 	to       Set
 	problem  string
 	awaited  []Member  // the silent voters that problem names; nil for any other problem
-	obstacle string    // what only an operator can clear away
-	loss     *recovery // the voters are replaced without the agreement of a majority; nil: with it
+	obstacle string // a problem that only an operator can resolve
+	loss     *recovery // set for a recovery, which lacks the agreement of a majority
 
 	asked   []Member
 	tally   tally
 	bids    bids
 	ballot  Ballot
-	chosen  Ballot // with which to was accepted by somebody
+	chosen  Ballot // the ballot with which a voter has accepted to
 	entries []Entry
-	wait    time.Duration // for how long leases may run that were promised before
+	wait    time.Duration // how long leases granted by the former voters may still run
 }
 
-// Change has others vote from now on. Members that stay have their states, new ones none: they
-// are asked for it. With a set of version 0 it founds the first one, which needs all of them.
+// Change starts a change of the voter set. Members that stay carry their storage IDs; new ones carry none and are asked
+// for it. With a set of version 0 it bootstraps the first set, which needs all members.
 func (a *Proposer) Change(now time.Duration, members []Member) error {
 	if err := Check(members); err != nil {
 		return err
@@ -71,7 +70,7 @@ func (a *Proposer) Changing() (problem string, changing bool) {
 	return a.change.problem, true
 }
 
-// finish ends a change that was decided: a voter does not know of it.
+// completeChange finishes a decided change that some voter does not know of yet.
 func (a *Proposer) finish(now time.Duration) {
 	if a.change == nil && a.set.Version > 0 {
 		a.change = &change{asker: a, number: a.number(), to: a.set, bids: bids{}, giveUp: now + patience}
@@ -84,9 +83,9 @@ func (c *change) tick(now time.Duration) {
 	case now >= c.giveUp:
 		c.asker.change = nil
 	case now < c.next:
-	case c.step <= choosing: // with a new ballot, since somebody may have a higher one
+	case c.step <= choosing: // retry with a new ballot, since another proposer may have a higher one
 		c.meet(now)
-	case c.founds() && c.tally.lost(majority(c.asked)): // outbid by another founder, which may be gone since
+	case c.founds() && c.tally.lost(majority(c.asked)): // preempted by another bootstrap, whose proposer may be gone
 		c.to = Set{}
 		c.meet(now)
 	case c.step == sealing:
@@ -96,7 +95,7 @@ func (c *change) tick(now time.Duration) {
 	}
 }
 
-// ask begins a step, or repeats it.
+// broadcast begins or repeats a step.
 func (c *change) ask(now time.Duration, s step, voters []Member, q Request) {
 	if s != c.step || s <= choosing || len(voters) != len(c.asked) {
 		c.tally.clear(len(voters))
@@ -104,7 +103,7 @@ func (c *change) ask(now time.Duration, s step, voters []Member, q Request) {
 	c.step, c.asked, c.next = s, voters, now+again
 	q.Claim, q.Round = c.number, c.tally.send(now)
 	if s == proposing || s == choosing || c.founds() {
-		q.Ballot = c.ballot // a voter begins without one if its set is decided
+		q.Ballot = c.ballot // the Begin of a decided set needs no ballot
 	}
 	for _, m := range voters {
 		if s == meeting {
@@ -114,7 +113,7 @@ func (c *change) ask(now time.Duration, s step, voters []Member, q Request) {
 	}
 }
 
-// union are the members of both, those with another state twice.
+// union returns the members of both lists. A node with two storage IDs appears twice.
 func union(a, b []Member) []Member {
 	all := slices.Clone(a)
 	for _, m := range b {
@@ -125,8 +124,8 @@ func union(a, b []Member) []Member {
 	return all
 }
 
-// meet asks who is there. New voters answer each attempt anew: a set whose majority was lost while
-// the change waited could never begin.
+// discover queries the current and the new voters. New voters must respond to each attempt again: a set that lost its
+// majority while the change was waiting could never begin.
 func (c *change) meet(now time.Duration) {
 	c.want, c.there = slices.Clone(c.named), nil
 	voters := slices.Clone(c.asker.set.Members)
@@ -150,7 +149,7 @@ func (c *change) propose(now time.Duration) {
 	c.ask(now, proposing, voters, Request{Kind: Propose})
 }
 
-// founds reports whether there is no set yet.
+// bootstraps reports whether there is no set yet.
 func (c *change) founds() bool { return c.asker.set.Version == 0 }
 
 func (c *change) seal(now time.Duration) {
@@ -164,14 +163,14 @@ func (c *change) begin(now time.Duration) {
 	c.ask(now, beginning, c.to.Members, Request{Kind: Begin, Next: c.to, Entries: c.entries, Wait: max(c.wait, promised(c.to.Longest))})
 }
 
-// hear takes an answer to a question of this change.
+// handleResponse processes a response to a request of this change.
 func (c *change) hear(now time.Duration, from string, a *Response) {
 	i := slices.IndexFunc(c.asked, func(m Member) bool { return m.Node == from && (c.step == meeting || m.StorageID == a.StorageID) })
 	if i < 0 || !c.tally.counts(a.Round) {
 		return
 	}
 	if known := index(c.asker.set.Members, from) >= 0 || c.asker.knows(&a.Set); known && a.Set.Version > max(c.asker.set.Version, c.to.Version) && (a.Verdict == Moved || c.step == meeting) && c.asker.believes(from, &a.Set) {
-		c.asker.Learn(now, a.Set) // others were faster
+		c.asker.Learn(now, a.Set) // another change was faster
 		c.asker.finish(now)
 		return
 	}
@@ -205,16 +204,16 @@ func (c *change) agree(voter int, a *Response) int {
 	return c.tally.agreed()
 }
 
-// met learns the states of the new voters. Those that stay keep theirs: one that has lost it
-// is let in again only by who says so. A machine that has voted elsewhere, in a later set than the
-// next one here, would never begin in that.
+// handleDiscovered learns the storage ID of a new voter. Members that stay keep theirs: a voter that has lost its
+// storage is readmitted only on request. A host that has voted in a set of another cluster is refused, since it would
+// never begin in a set with a lower version.
 func (c *change) met(now time.Duration, voter int, a *Response) {
 	node := c.asked[voter].Node
 	switch i := index(c.want, node); {
 	case i < 0 && c.loss != nil && a.StorageID == c.asked[voter].StorageID:
 		c.obstacle = node + " responds, so it is not lost: include it in the list, or stop its srrd permanently"
 	case i < 0 || c.want[i].StorageID != StorageID{}:
-	case a.Set.Version > 0 && c.founds(): // soon that will be believed
+	case a.Set.Version > 0 && c.founds(): // the proposer will soon learn that set
 		c.obstacle = node + " is already a voter, with " + nodes(a.Set.Members)
 	case a.Set.Version > c.asker.set.Version:
 		c.obstacle = node + " belongs to a different set of voters: stop its srrd, and remove the votes directory from its paths.state"
@@ -253,8 +252,9 @@ func (c *change) met(now time.Duration, voter int, a *Response) {
 	}
 }
 
-// silent are the next voters for whose answers it waits: each new one, and so many of those that stay that
-// a majority can begin. The present ones grant nothing more once they have agreed.
+// silent returns the members of the next set whose responses are missing: every new member, and the staying ones as
+// long as no majority has responded. The current voters stop granting once they are sealed, so the next set must be
+// able to begin.
 func (c *change) silent() (silent []Member) {
 	for _, m := range c.want {
 		if m.StorageID == (StorageID{}) || len(c.there) < majority(c.want) && !slices.Contains(c.there, m) {
@@ -264,7 +264,7 @@ func (c *change) silent() (silent []Member) {
 	return silent
 }
 
-// listed writes voters as in a file.
+// listed formats voters as in the configuration file.
 func listed(voters []Member) string {
 	var all []string
 	for _, m := range voters {
@@ -273,7 +273,7 @@ func listed(voters []Member) string {
 	return "{" + strings.Join(all, ", ") + "}"
 }
 
-// proposed counts promises. What somebody else has chosen already is finished first.
+// handleProposed counts promises. A set that a voter has already accepted takes precedence over the wanted one.
 func (c *change) proposed(now time.Duration, voter int, a *Response) {
 	if c.founds() {
 		if !sameList(a.Set.Members, c.want) {
@@ -301,8 +301,8 @@ func (c *change) proposed(now time.Duration, voter int, a *Response) {
 	c.ask(now, choosing, c.asked, Request{Kind: Choose, Next: c.to})
 }
 
-// sealed collects what the former voters knew: the newest of a majority, or all of one voter
-// that has begun with it.
+// handleSealed collects the entries to hand over: the newest of a majority of the former voters, or all entries of one
+// voter that has already begun in the next set.
 func (c *change) sealed(now time.Duration, voter int, a *Response) {
 	if a.Set.Version == c.to.Version {
 		c.entries, c.wait = a.Entries, a.Wait
@@ -318,7 +318,7 @@ func (c *change) sealed(now time.Duration, voter int, a *Response) {
 	}
 }
 
-// nodes are those of voters, for people.
+// nodes joins the names of voters for a message.
 func nodes(voters []Member) string {
 	names := make([]string, len(voters))
 	for i, m := range voters {
@@ -327,7 +327,7 @@ func nodes(voters []Member) string {
 	return strings.Join(names, ", ")
 }
 
-// mergeAll takes the newer of each service; both are in the order of their names.
+// mergeAll returns the newer entry of each service. Both lists are sorted by service.
 func mergeAll(a, b []Entry) []Entry {
 	all := make([]Entry, 0, max(len(a), len(b)))
 	for len(a) > 0 && len(b) > 0 {
@@ -345,7 +345,8 @@ func mergeAll(a, b []Entry) []Entry {
 	return append(append(all, a...), b...)
 }
 
-// begun: with a majority the new set works. Who was not there is given the rest by whoever notices.
+// handleBegun counts the voters that have begun; the new set works with a majority. A voter that missed the change is
+// initialised by the first proposer that notices.
 func (c *change) begun(now time.Duration, voter int, a *Response) {
 	n := c.agree(voter, a)
 	if n >= majority(c.asked) {

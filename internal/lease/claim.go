@@ -6,41 +6,40 @@ import (
 	"time"
 )
 
-// ClaimSpec is what a node wants to hold.
+// ClaimSpec describes the lease that a claim asks for.
 type ClaimSpec struct {
-	// Services are taken together or not at all. They are in the order of their names.
+	// Services are acquired together or not at all. They are sorted by name.
 	Services []string
 	Length   time.Duration // of the lease, from MinLength to MaxLength
-	// Running has, for each service, the epoch under which a srrd that is gone has started it
-	// here, and Until when that lease ends. It is held on without a gap, or not at all. Nil:
-	// nothing runs.
+	// Running has, for each service, the epoch under which a previous srrd process started it on this node; nil: none
+	// is running. Until is when that lease ends. It is continued without a gap, or not at all.
 	Running []uint64
 	Until   time.Duration
-	// Stopped has, for each service, the epoch of a holder that has been proven to have
-	// stopped, so that its lease need not end first; 0: none. Nil: none of them.
+	// Stopped has, for each service, the epoch of a holder that is proven to have stopped, so that its lease need not
+	// expire first. 0, or a nil slice, means no proof.
 	Stopped []uint64
-	// Fast: what runs under the lease is refused by what it works on when somebody else has it. So
-	// nobody waits for the end of a lease whose holder cannot be reached; see Overtake.
+	// Fast means that the underlying resource rejects a superseded holder. A successor therefore need not wait for the
+	// lease of an unreachable holder to expire; see Overtake.
 	Fast bool
-	// Watch: only what the voters keep is of interest.
+	// Watch means that the claim only reads the records.
 	Watch bool
 }
 
-// phase is how far a claim is.
+// phase is the state of a claim.
 type phase uint8
 
 const (
-	reading   phase = iota // asks, and disturbs nobody
+	reading   phase = iota // polls with Read, which does not disturb the holder
 	ready                  // a majority will be free at the next deadline
-	preparing              // has asked for the promise of a ballot
-	writing                // writes its records; the same once more is what renews the lease
+	preparing // has sent Prepare
+	writing // has sent Write; repeating it renews the lease
 	over
 )
 
 // End is why a claim is over.
 type End string
 
-// The ends.
+// The reasons.
 const (
 	NotOver   End = ""
 	Released  End = "it was given back"
@@ -48,7 +47,7 @@ const (
 	Overtaken End = "another node has it"
 )
 
-// Claim takes services for a node, holds them and gives them back.
+// Claim acquires, renews and releases the lease of some services.
 type Claim struct {
 	asker  *Proposer
 	number uint64
@@ -56,26 +55,26 @@ type Claim struct {
 
 	phase  phase
 	end    End
-	next   time.Duration // when to go on
-	giveUp time.Duration // when what it tries has failed
-	again  time.Duration // when it may win voters back again
+	next   time.Duration // when the next request is due
+	giveUp time.Duration // when the current acquisition or release times out
+	again  time.Duration // earliest time for a holder's next Prepare
 
-	newest []Entry // of what voters have answered in this phase
-	seen   []Entry // the same of the last majority, where it only watches
-	mine   []Entry // what it writes
-	bids   bids    // of the voters
-	ballot Ballot  // with which it has asked last
+	newest []Entry // merged from the responses of this phase
+	seen   []Entry // for Watch: newest, as of the last majority
+	mine   []Entry // the entries that it writes
+	bids   bids
+	ballot Ballot // of the last Prepare
 
-	taken     bool // it holds the services
-	written   bool // a majority has what is in mine
+	taken     bool // the lease was granted
+	written   bool // a majority has accepted the proposal
 	leaving   bool
-	overtakes bool          // Stopped are epochs of holders that nobody reaches
+	overtakes bool // spec.Stopped has the epochs of unreachable holders
 	until     time.Duration // end of the lease; 0: none yet
 
 	tally tally
 }
 
-// Claim begins to ask for services.
+// Claim starts to acquire a lease.
 func (a *Proposer) Claim(now time.Duration, w ClaimSpec) *Claim {
 	c := &Claim{asker: a, number: a.number(), wish: w, until: w.Until, bids: bids{}}
 	a.claims = append(a.claims, c)
@@ -83,37 +82,36 @@ func (a *Proposer) Claim(now time.Duration, w ClaimSpec) *Claim {
 	return c
 }
 
-// Refresh asks at once, because somebody else may have stopped the services. Where that is proven,
-// the epochs say so, as in Wish.
+// Refresh reads the records at once, because the holder may have stopped the services. stopped has the epochs for which
+// that is proven, as in ClaimSpec.
 func (c *Claim) Refresh(now time.Duration, stopped []uint64) {
 	if c.wish.Stopped, c.overtakes = stopped, false; c.phase <= ready {
 		c.read(now)
 	}
 }
 
-// End returns why the claim is over; it never comes back.
+// End returns why the claim has ended. An ended claim never resumes.
 func (c *Claim) End() End { return c.end }
 
 // Held reports whether the node may run the services now.
 func (c *Claim) Held(now time.Duration) bool { return c.taken && !c.leaving && now < c.until }
 
-// resumes reports whether it goes on with the lease of a srrd that is gone, which no majority has
-// renewed yet.
+// resumes reports whether the claim continues the lease of a previous srrd process, and no majority has renewed it yet.
 func (c *Claim) resumes() bool {
 	return c.wish.Running != nil && c.until == c.wish.Until && c.phase != over && !c.leaving
 }
 
-// Deadlines are those of what runs under a claim that is held.
+// Deadlines returns the deadlines of a held claim.
 func (c *Claim) Deadlines() Deadlines {
 	return deadlines(c.until-c.wish.Length, c.wish.Length)
 }
 
-// Committed reports whether a majority has what Entries returns, all that was set with Keep
-// included. After a srrd has gone on with what another one held, that takes a moment.
+// Committed reports whether a majority has accepted the result of Entries, including every SetValue. That takes a
+// moment after a lease of a previous srrd process is resumed.
 func (c *Claim) Committed() bool { return c.written }
 
-// Entries are the newest that are known of the services, in the order of the wish: of what
-// it holds its own, before that what voters have said, the last holder included.
+// Entries returns the newest known entries, in the order of the spec: the claim's own once it writes, and before that
+// the voters', which name the last holder.
 func (c *Claim) Entries() []Entry {
 	if c.mine != nil {
 		return c.mine
@@ -121,16 +119,16 @@ func (c *Claim) Entries() []Entry {
 	return c.newest
 }
 
-// Wait tells for how long others are still promised the services, as far as a majority said.
+// Wait returns how long the services remain promised to another node, if a majority has responded.
 func (c *Claim) Wait(now time.Duration) (time.Duration, bool) {
 	free, known := c.tally.free(majority(c.asker.set.Members))
 	return max(free-now, 0), known && !c.taken
 }
 
-// fastRenewal is how often a lease is renewed that others may overtake.
+// fastRenewal is the renewal interval of a lease that may be overtaken.
 const fastRenewal = 300 * time.Millisecond
 
-// every is how often a lease is renewed.
+// renewInterval returns how often the lease is renewed.
 func (c *Claim) every() time.Duration {
 	if c.wish.Fast {
 		return min(c.wish.Length/10, fastRenewal)
@@ -138,9 +136,8 @@ func (c *Claim) every() time.Duration {
 	return c.wish.Length / 10
 }
 
-// Overtake asks for a Fast lease although its holder has it for a while yet: the network does not
-// reach that node. Voters that still hear it refuse, so two nodes that do not reach each other do not
-// take the service from each other without end.
+// Overtake asks for a Fast lease before it expires, because its holder is unreachable. Voters that still hear from the
+// holder refuse, so two nodes that cannot reach each other do not keep taking the service from each other.
 func (c *Claim) Overtake(now time.Duration) {
 	if _, known := c.Wait(now); !known || !c.wish.Fast || c.phase > ready {
 		return
@@ -153,14 +150,14 @@ func (c *Claim) Overtake(now time.Duration) {
 	c.read(now)
 }
 
-// later is the next common moment, so that the questions of all claims travel together.
+// nextRenewal is aligned to the renewal interval, so that the requests of all claims are sent in one batch.
 func (c *Claim) later(now time.Duration) time.Duration { return (now/c.every() + 1) * c.every() }
 
-// manyClaims: from so many on, renewals are most of what a node does at rest.
+// manyClaims is the number of claims from which renewals dominate the load of an idle node.
 const manyClaims = 200
 
-// postponeRenewal makes the pause after a renewal that has succeeded half as long again, on a node with
-// many leases. One that fails is repeated after the usual pause.
+// postponeRenewal extends the interval after a successful renewal by half, on a node with many leases. A failed renewal
+// is retried at the usual interval.
 func (c *Claim) postponeRenewal(sent time.Duration) {
 	if len(c.asker.claims) >= manyClaims && !c.wish.Fast {
 		every := c.every() * 3 / 2
@@ -168,8 +165,8 @@ func (c *Claim) postponeRenewal(sent time.Duration) {
 	}
 }
 
-// pause lets two nodes that were in each other's way try again at different times. It comes
-// from their names, since nothing here is random.
+// backoff lets two duelling proposers retry at different times. It is a hash of the node name and the ballot, since
+// this package uses no randomness.
 func (c *Claim) pause() time.Duration {
 	h := fnv.New32a()
 	h.Write([]byte(c.asker.node))
@@ -177,7 +174,7 @@ func (c *Claim) pause() time.Duration {
 	return c.every() * time.Duration(1+h.Sum32()%64) / 64
 }
 
-// SetValue changes what is recorded with a service that is held. Recorded tells when it is.
+// SetValue changes the data stored with a held service. Committed reports when a majority has it.
 func (c *Claim) SetValue(now time.Duration, service, data string) {
 	c.edit(now, func(r *Record, name string) {
 		if name == service {
@@ -186,7 +183,7 @@ func (c *Claim) SetValue(now time.Duration, service, data string) {
 	})
 }
 
-// Release gives the services back. It is called when nothing of them runs any more.
+// Release gives up the lease. The services must have stopped.
 func (c *Claim) Release(now time.Duration) {
 	if c.leaving || c.phase == over {
 		return
@@ -194,7 +191,7 @@ func (c *Claim) Release(now time.Duration) {
 	resumes := c.resumes()
 	c.leaving, c.giveUp = true, now+promised(c.wish.Length)
 	if c.mine == nil {
-		if !resumes { // else the voters have to hear it, as soon as they have said what they know
+		if !resumes { // otherwise the release is written once the voters have answered the Read
 			c.finish(Released)
 		}
 		return
@@ -202,12 +199,12 @@ func (c *Claim) Release(now time.Duration) {
 	c.edit(now, func(r *Record, _ string) { r.Holder = "" })
 }
 
-// edit writes changed records. While it asks for a higher ballot, they wait for that.
+// edit changes the records and writes them. During a Prepare the write is deferred until that has succeeded.
 func (c *Claim) edit(now time.Duration, change func(r *Record, service string)) {
 	if c.mine == nil || c.phase == over {
 		return
 	}
-	c.mine = slices.Clone(c.mine) // the old ones may still be on their way
+	c.mine = slices.Clone(c.mine) // queued requests may still refer to the old slice
 	for i := range c.mine {
 		change(&c.mine[i].Record, c.mine[i].Service)
 		c.mine[i].Record.Revision++
@@ -234,7 +231,7 @@ func (c *Claim) deadline() time.Duration {
 func (c *Claim) tick(now time.Duration) {
 	switch {
 	case c.phase == over:
-	case c.leaving && now >= c.giveUp: // what was promised has ended by itself
+	case c.leaving && now >= c.giveUp: // the voters' promises have expired anyway
 		c.finish(Released)
 	case c.expired(now):
 		c.finish(Expired)
@@ -251,11 +248,11 @@ func (c *Claim) tick(now time.Duration) {
 	}
 }
 
-// expired reports whether the right to run the services has ended. It does not come back,
-// although nobody else may have them yet: what ran has been killed.
+// expired reports whether the right to run the services has ended. That is final even if no other node has acquired
+// them, because their processes have been killed.
 func (c *Claim) expired(now time.Duration) bool { return c.until > 0 && !c.leaving && now >= c.until }
 
-// ask sends the same to all voters.
+// broadcast sends the same request to all voters.
 func (c *Claim) ask(now time.Duration, k Kind, entries []Entry) {
 	round := c.tally.send(now)
 	for _, m := range c.asker.set.Members {
@@ -263,7 +260,7 @@ func (c *Claim) ask(now time.Duration, k Kind, entries []Entry) {
 	}
 }
 
-// named are entries with nothing but the names of the services.
+// emptyEntries returns entries that carry only the service names.
 func (c *Claim) named() []Entry {
 	es := make([]Entry, len(c.wish.Services))
 	for i, name := range c.wish.Services {
@@ -272,7 +269,7 @@ func (c *Claim) named() []Entry {
 	return es
 }
 
-// wanted are the entries of a Read or Prepare.
+// queryEntries returns the entries of a Read or Prepare.
 func (c *Claim) wanted() []Entry {
 	es := c.named()
 	for i, epoch := range c.wish.Stopped {
@@ -283,14 +280,14 @@ func (c *Claim) wanted() []Entry {
 	return es
 }
 
-// begin starts a phase in which no answer to a question of the last one counts.
+// begin starts a phase. Responses to earlier phases no longer count.
 func (c *Claim) begin(p phase) {
 	c.phase = p
 	c.tally.clear(len(c.asker.set.Members))
 }
 
 func (c *Claim) read(now time.Duration) {
-	if c.leaving && c.wish.Running == nil { // it never had them
+	if c.leaving && c.wish.Running == nil { // it never held the lease
 		c.finish(Released)
 		return
 	}

@@ -9,25 +9,23 @@ import (
 	"time"
 )
 
-// Bounds of what is sent and stored. Everything beyond them is refused.
+// Limits of messages and stored values. The decoder refuses anything larger.
 const (
-	// MaxMessage is the size of the largest message: all services of a voter, each with as much
-	// as it may have.
+	// MaxMessage is the size of the largest message: all services of a voter, each at its maximum size.
 	MaxMessage = maxServices * (MaxData + 256)
 	MaxName    = 64   // bytes in the name of a node or service
-	MaxData    = 1024 // bytes in Record.Data: what mirror.MaxReplicas need
+	MaxData    = 1024 // bytes in Record.Data; enough for the largest mirror
 	maxNumber  = math.MaxUint64 / 4
 )
 
-// format is the first byte of everything that is encoded.
+// format is the first byte of every encoded value.
 const format = 1
 
-// usualMessage is room for a renewal or its answer, in bytes.
+// usualMessage is the buffer size in bytes for a renewal or its response.
 const usualMessage = 96
 
-// coder goes through the fields of a value in their order, and either appends them to b or
-// takes them from it. So there is one description of each message, not two. What is encoded is
-// only read: several questions share their entries.
+// coder visits the fields of a value in order, and either appends them to b or consumes them from it, so that each
+// message is described once. Encoding must not modify the value: several requests share their entries.
 type coder struct {
 	b      []byte
 	decode bool
@@ -52,7 +50,7 @@ func decoder(b []byte) coder {
 	return c
 }
 
-// decoded returns what was read, if that was all of the message and nothing was wrong with it.
+// decoded returns the value, or an error if the message was invalid or has trailing bytes.
 func decoded[T any](c *coder, v *T) (none T, err error) {
 	if len(c.b) > 0 {
 		c.fail("end", "%d bytes too many", len(c.b))
@@ -133,7 +131,7 @@ func (c *coder) text(field string, v *string, most int) {
 	*v, c.b = string(c.b[:n]), c.b[n:]
 }
 
-// name is one of a node or service, or empty.
+// name codes the name of a node or service, which may be empty.
 func (c *coder) name(field string, v *string) {
 	c.text(field, v, MaxName)
 	for i := 0; c.decode && i < len(*v); i++ {

@@ -5,56 +5,56 @@ import (
 	"slices"
 )
 
-// Encode appends the question to b, as it is sent.
+// Encode appends the wire form of the request to b.
 func (q *Request) Encode(b []byte) []byte {
 	c := encoder(b)
 	q.code(&c)
 	return c.b
 }
 
-// DecodeRequest reads what Encode wrote, or tells which field is wrong.
+// DecodeRequest is the inverse of Encode. An error names the invalid field.
 func DecodeRequest(b []byte) (q Request, err error) {
 	c := decoder(b)
 	q.code(&c)
 	return decoded(&c, &q)
 }
 
-// Encode appends the answer to b, as it is sent.
+// Encode appends the wire form of the response to b.
 func (a *Response) Encode(b []byte) []byte {
 	c := encoder(b)
 	a.code(&c)
 	return c.b
 }
 
-// DecodeResponse reads what Encode wrote, or tells which field is wrong.
+// DecodeResponse is the inverse of Encode. An error names the invalid field.
 func DecodeResponse(b []byte) (a Response, err error) {
 	c := decoder(b)
 	a.code(&c)
 	return decoded(&c, &a)
 }
 
-// Encode appends the entry to b, as it is stored.
+// Encode appends the stored form of the entry to b.
 func (e *Entry) Encode(b []byte) []byte {
 	c := encoder(b)
 	e.code(&c)
 	return c.b
 }
 
-// DecodeEntry reads what Encode wrote, or tells which field is wrong.
+// DecodeEntry is the inverse of Encode. An error names the invalid field.
 func DecodeEntry(b []byte) (e Entry, err error) {
 	c := decoder(b)
 	e.code(&c)
 	return decoded(&c, &e)
 }
 
-// Encode appends the head to b, as it is stored.
+// Encode appends the stored form of the head to b.
 func (h *Head) Encode(b []byte) []byte {
 	c := encoder(b)
 	h.code(&c)
 	return c.b
 }
 
-// DecodeHead reads what Encode wrote, or tells which field is wrong.
+// DecodeHead is the inverse of Encode. An error names the invalid field.
 func DecodeHead(b []byte) (h Head, err error) {
 	c := decoder(b)
 	h.code(&c)
@@ -112,7 +112,7 @@ func (e *Entry) code(c *coder) {
 	}
 }
 
-// entries are in the order of their names, so that none is listed twice.
+// entries must be sorted by service, which rules out duplicates.
 func (c *coder) entries(es *[]Entry) {
 	n := c.count("entries", len(*es), maxServices)
 	if c.decode && n > 0 {
@@ -132,7 +132,7 @@ func (c *coder) entries(es *[]Entry) {
 }
 
 func (s *Set) code(c *coder) {
-	c.number("version", &s.Version, maxNumber>>changeBits) // so that its floor is a number
+	c.number("version", &s.Version, maxNumber>>changeBits) // so that its floor does not overflow
 	c.members("voters", &s.Members, MaxVoters)
 	c.members("former voters", &s.Former, MaxVoters)
 	c.members("lost voters", &s.Lost, maxLost)

@@ -7,84 +7,84 @@ import (
 	"time"
 )
 
-// Want is what a node wants of the voters for one unit.
+// Want describes the lease that a node needs for one unit.
 type Want struct {
-	Services []string // in the order of their names
-	// Free: nobody says any more that it holds them, so that it is worth asking at once.
+	Services []string // sorted by name
+	// Free means that no node advertises the services as held any more, so asking at once is worthwhile.
 	Free        bool
-	Fast        bool // as in Wish
-	NoReacquire bool // a lease that has ended is not taken again
+	Fast        bool // as in ClaimSpec
+	NoReacquire bool // a lease that has ended is not acquired again
 }
 
-// Held is what a former srrd of this boot has left running under a lease.
+// Held describes a lease under which a previous srrd process of this boot has left services running.
 type Held struct {
-	Epochs map[string]uint64 // of each service
-	At     Deadlines         // of the lease, whose length may be another one now
+	Epochs map[string]uint64 // by service
+	At     Deadlines // the configured length may have changed since
 }
 
-// Status is how far a node is with the lease of a unit.
+// Status is the state of a unit's lease on this node.
 type Status struct {
 	Held bool
-	// Ending: half of the lease has passed without an answer. What runs must stop.
+	// Ending means that half of the lease has passed without a renewal. The services must stop.
 	Ending    bool
-	Epochs    map[string]uint64 // of each service, while it is held; nobody changes it
-	Deadlines Deadlines         // while it is held
-	// Holder has it, as voters say, and nobody else can before Free. Both are empty where that
-	// is not known.
+	Epochs    map[string]uint64 // by service, while held; read-only
+	Deadlines Deadlines // while held
+	// Holder is the other node that has the lease according to the voters, and Free is the earliest time for a
+	// takeover. Both are zero if unknown.
 	Holder string
 	Free   time.Duration
 }
 
-// same reports whether two states are the same but for the deadlines.
+// same reports whether two statuses are equal apart from the deadlines.
 func (s *Status) same(o *Status) bool {
 	return s.Held == o.Held && s.Ending == o.Ending && s.Holder == o.Holder && (s.Free == 0) == (o.Free == 0) && maps.Equal(s.Epochs, o.Epochs)
 }
 
-// Change is news of a unit.
+// Change reports the new status of a unit.
 type Change struct {
 	Unit   string
 	Status Status
-	// Renewed: nothing has changed but the deadlines.
+	// Renewed means that only the deadlines have changed.
 	Renewed bool
 }
 
-// Manager turns what a node wants to run into claims, one for each unit, and tells what comes
-// of them. It sees to it that there is a set of voters. It is not safe for concurrent use.
+// Manager keeps one claim for each unit that the node wants to run, and reports their status. It also bootstraps the
+// voter set. It is not safe for concurrent use.
 type Manager struct {
 	asker   *Proposer
-	file    []Member // who founds the first set
+	file    []Member // the configured voters, for the bootstrap
 	length  time.Duration
 	units   map[string]*holding
-	sorted  []*holding // the same, by name: the same things happen in the same order
+	sorted  []*holding // units by name, for a deterministic order
 	claims  map[uint64]*holding
 	watched map[string]*Claim
 	loans   []*Loan
-	look    time.Duration // when a lease may have come to its half
+	look    time.Duration // the next deadline of any held lease
 	greet   time.Duration
 	found   time.Duration
 }
 
-// holding is the lease of one unit.
+// unitLease is the lease of one unit.
 type holding struct {
 	unit   string
 	want   Want
 	wanted bool
 	claim  *Claim    // nil: none
-	left   Deadlines // of what a former srrd has held, until a majority has renewed it
-	added  *Claim    // of services that the unit has got while it was held; nil: none
+	left   Deadlines // of an adopted lease, until a majority has renewed it
+	added  *Claim // for services added to the unit while it was held; nil: none
 	last   Status
 	told   bool
 	dirty  bool
-	again  time.Duration // when to look again at what should be free by now
-	since  time.Duration // when it was said to be free
+	again  time.Duration // when to poll again for a lease that should be free
+	since  time.Duration // when Want.Free became true
 }
 
-// NewManager begins with nothing. The file names the voters with which the first set is founded.
+// NewManager returns a manager without leases. file has the configured voters, which bootstrap the first set.
 func NewManager(now time.Duration, a *Proposer, file []Member, length time.Duration) *Manager {
 	return &Manager{asker: a, file: file, length: length, units: map[string]*holding{}, claims: map[uint64]*holding{}, watched: map[string]*Claim{}, look: never, greet: now, found: now}
 }
 
-// Adopt goes on with what a former srrd has left. It is called before Set names the unit.
+// Adopt continues a lease of a previous srrd process. It must be called before Set names the unit.
 func (h *Manager) Adopt(now time.Duration, unit string, services []string, left Held) {
 	w := ClaimSpec{Services: services, Length: h.length, Until: left.At.End}
 	for _, s := range services {
@@ -100,8 +100,8 @@ func (h *Manager) claimed(u *holding, c *Claim) {
 	h.claims[c.number] = u
 }
 
-// Set says what this node wants now: all of it. What is not named any more is given back, so
-// nothing of it may run.
+// Set replaces the wanted leases. The lease of a unit that is no longer named is released, so its services must have
+// stopped.
 func (h *Manager) Set(now time.Duration, wants map[string]Want) {
 	for name := range wants {
 		if h.units[name] == nil {
@@ -137,7 +137,7 @@ func (h *Manager) add(unit string) *holding {
 	return u
 }
 
-// HandleResponse takes an answer of the node that from names.
+// HandleResponse processes a response of the node from.
 func (h *Manager) HandleResponse(now time.Duration, from string, a *Response) {
 	h.asker.HandleResponse(now, from, a)
 	if u := h.claims[a.Claim]; u != nil {
@@ -145,23 +145,23 @@ func (h *Manager) HandleResponse(now time.Duration, from string, a *Response) {
 	}
 }
 
-// A node that is free to start asks the voters again and again for a moment, since the former
-// holder gives its lease back when it tells the others that it has stopped, not before.
+// A node that is free to start polls the voters for a moment, since the former holder releases its lease at the same
+// time as it advertises the stop, not before.
 const (
 	lookEvery = 10 * time.Millisecond
 	lookFor   = 500 * time.Millisecond
-	// overtakeEvery is how often voters are asked whether they still hear a holder.
+	// overtakeInterval is how often voters are asked whether they still hear from a holder.
 	overtakeEvery = 100 * time.Millisecond
 )
 
-// Tick does what is due.
+// Tick handles retries, renewals and timeouts.
 func (h *Manager) Tick(now time.Duration) {
 	h.asker.Tick(now)
 	h.seeToVoters(now)
 	h.step(now)
 }
 
-// step brings the claims up to date with what is wanted.
+// step reconciles the claims with the wanted leases.
 func (h *Manager) step(now time.Duration) {
 	h.loans = slices.DeleteFunc(h.loans, (*Loan).over)
 	for _, u := range h.sorted {
@@ -171,7 +171,7 @@ func (h *Manager) step(now time.Duration) {
 			u.claim, u.dirty = nil, true
 			u.dropAdded(now)
 		}
-		if u.claim != nil { // it may have been adopted, or made under another file
+		if u.claim != nil { // the claim may have been adopted, or predate a reload
 			u.claim.wish.Fast = u.want.Fast
 		}
 		switch {
@@ -192,22 +192,21 @@ func (h *Manager) step(now time.Duration) {
 	}
 }
 
-// seeToVoters founds the set of voters, as long as this node knows of none, and asks now and
-// then whether a majority is there.
+// maintainVoters sends heartbeats, and bootstraps the voter set as long as this node knows none.
 func (h *Manager) seeToVoters(now time.Duration) {
 	every := min(h.length/5, returning/2)
-	// Among many renewals a greeting goes early, and wakes nobody by itself.
+	// A heartbeat is sent early with a large batch of renewals, which saves a wake-up.
 	if now >= h.greet || len(h.asker.letters) >= manyClaims && now >= h.greet-every/2 {
 		h.greet = now + every
 		h.asker.Heartbeat(now)
 	}
 	if _, changing := h.asker.Changing(); h.asker.Set().Version == 0 && !changing && now >= h.found {
 		h.found = now + time.Second
-		_ = h.asker.Change(now, h.file) // the configuration was checked
+		_ = h.asker.Change(now, h.file) // the configuration was validated
 	}
 }
 
-// Deadline is when Tick has something to do.
+// Deadline returns when Tick is next due.
 func (h *Manager) Deadline() time.Duration {
 	next := min(h.asker.Deadline(), h.look, h.greet)
 	if _, changing := h.asker.Changing(); h.asker.Set().Version == 0 && !changing {
@@ -219,22 +218,22 @@ func (h *Manager) Deadline() time.Duration {
 	return next
 }
 
-// Wants reports whether the unit is still wanted: then something of it may run.
+// Wants reports whether the unit is still wanted, in which case its services may be running.
 func (h *Manager) Wants(unit string) bool {
 	u := h.units[unit]
 	return u != nil && u.wanted
 }
 
-// Envelopes returns what is to be sent to voters.
+// Envelopes drains the requests to be sent; see Proposer.Envelopes.
 func (h *Manager) Envelopes() []Envelope { return h.asker.Envelopes() }
 
-// HasQuorum reports whether this node reaches a majority of the voters, as far as it could know.
+// HasQuorum reports whether a majority of the voters has responded within half a lease.
 func (h *Manager) HasQuorum(now time.Duration) bool {
 	return h.asker.Set().Version > 0 && h.asker.HasQuorum(now-h.length/2)
 }
 
-// Changes returns what has changed since the last call. That a lease ends it tells also to who may
-// not call Tick, because nothing is to be renewed.
+// Changes returns the status changes since the last call. It reports the expiry of a lease even if the caller has
+// suspended Tick in order to stop renewing.
 func (h *Manager) Changes(now time.Duration) (cs []Change) {
 	if now >= h.look {
 		h.look = never
@@ -279,8 +278,8 @@ func (u *holding) status(now time.Duration) (s Status) {
 	}
 	switch {
 	case c.resumes() && now < c.until:
-		// The lease of the former srrd still counts. How much of that is left says nothing about
-		// whether the voters answer this one.
+		// The adopted lease still counts. Its Stop deadline is ignored, since it says nothing about whether the voters
+		// respond to this process.
 		s.Held, s.Deadlines, s.Epochs = true, u.left, map[string]uint64{}
 		s.Ending = now >= s.Deadlines.Kill
 		for i, name := range c.wish.Services {
@@ -293,7 +292,7 @@ func (u *holding) status(now time.Duration) (s Status) {
 		return s
 	}
 	switch wait, known := c.Wait(now); {
-	case !known && u.last.Free > now: // it has just asked again
+	case !known && u.last.Free > now: // a new Read is in flight
 		s.Holder, s.Free = u.last.Holder, u.last.Free
 	case known && wait > 0:
 		s.Free = now + wait
@@ -306,7 +305,7 @@ func (u *holding) status(now time.Duration) (s Status) {
 	return s
 }
 
-// epochs are those under which it is held. A renewal leaves them as they were told last.
+// epochs returns the epochs of the held services. It reuses the last map if they are unchanged.
 func (u *holding) epochs() map[string]uint64 {
 	es, last := u.claim.Entries(), u.last.Epochs
 	if len(es) == len(last) && !slices.ContainsFunc(es, func(e Entry) bool { return last[e.Service] != e.Record.Epoch }) {
@@ -319,7 +318,7 @@ func (u *holding) epochs() map[string]uint64 {
 	return epochs
 }
 
-// BootstrapConflict says which files differ, if that is why there are no voters yet.
+// BootstrapConflict describes how the configured voters differ between nodes, if that prevents the bootstrap.
 func (h *Manager) BootstrapConflict() string {
 	if h.asker.set.Version > 0 || len(h.asker.differs) == 0 {
 		return ""

@@ -6,21 +6,21 @@ import (
 	"time"
 )
 
-// Value is what the voters keep with a service, as far as this node knows.
+// Value is the data that the voters store with a service, as far as this node knows.
 type Value struct {
 	Data      string
-	Committed bool   // a majority has it
-	Epoch     uint64 // of the lease of this node; 0: it has none
+	Committed bool // a majority has accepted Data
+	Epoch     uint64 // of this node's lease; 0: it has none
 	At        Deadlines
-	// Recoveries is how often most voters had been lost for ever when that lease was taken, or by now.
-	// What they knew of the service last may be newer than Data.
+	// Recoveries is the recovery count of the voter set when the lease was acquired, or the current one without a
+	// lease. The voters lost in a recovery may have had a newer value than Data.
 	Recoveries uint64
 }
 
-// watchEvery is how often a node asks what voters keep of a service that another one may have.
+// watchInterval is how often the record of a watched service is read.
 const watchEvery = 2 * time.Second
 
-// Watch has the records of services read again and again, which disturbs nobody who has them.
+// Watch sets the services whose records are polled. Polling does not disturb their holders.
 func (h *Manager) Watch(now time.Duration, services []string) {
 	for name, c := range h.watched {
 		if !slices.Contains(services, name) {
@@ -35,8 +35,7 @@ func (h *Manager) Watch(now time.Duration, services []string) {
 	}
 }
 
-// Value returns what the voters keep of a service that this node holds or watches; false: not enough of
-// them have answered yet.
+// Value returns the value of a service that this node holds or watches; false: no majority has responded yet.
 func (h *Manager) Value(now time.Duration, service string) (Value, bool) {
 	if c := h.holder(now, service); c != nil {
 		return c.kept(service), true
@@ -48,7 +47,7 @@ func (h *Manager) Value(now time.Duration, service string) (Value, bool) {
 	return Value{Data: c.seen[0].Record.Data, Committed: true, Recoveries: h.asker.set.recovery()}, true
 }
 
-// Recoveries is how often most voters had been lost for ever when a lease with this epoch was taken.
+// Recoveries returns the recovery count of the voter set in which an epoch was granted.
 func Recoveries(epoch uint64) uint64 { return epoch >> holderBits }
 
 func (c *Claim) kept(service string) Value {
@@ -56,7 +55,7 @@ func (c *Claim) kept(service string) Value {
 	return Value{Data: r.Data, Committed: c.Committed(), Epoch: r.Epoch, At: c.Deadlines(), Recoveries: Recoveries(r.Epoch)}
 }
 
-// holder is the claim with which this node holds a service; nil: it does not.
+// holder returns the claim with which this node holds a service, or nil.
 func (h *Manager) holder(now time.Duration, service string) *Claim {
 	for _, u := range h.sorted {
 		for _, c := range []*Claim{u.claim, u.added} {
@@ -82,14 +81,14 @@ func (c *Claim) entry(service string) *Entry {
 	return &Entry{}
 }
 
-// SetValue has the voters keep other data with a service that this node holds. Kept tells when they have.
+// SetValue changes the data of a service that this node holds. Value reports when it is committed.
 func (h *Manager) SetValue(now time.Duration, service, data string) {
 	if c := h.holder(now, service); c != nil && c.entry(service).Record.Data != data {
 		c.SetValue(now, service, data)
 	}
 }
 
-// Amendment changes what the voters keep of a service that nobody holds.
+// Amendment changes the value of a service that no node holds.
 type Amendment struct {
 	holdings *Manager
 	service  string
@@ -107,16 +106,16 @@ var (
 	ErrHeld     = errors.New("a node has the service")
 )
 
-// Amend takes the service for a moment, lets edit change the data, and gives it back.
+// Amend acquires the lease of a service, lets edit change the data, and releases the lease.
 func (h *Manager) Amend(now time.Duration, service string, edit func(Value) (string, error)) *Amendment {
-	if h.holder(now, service) != nil { // which would lose it
+	if h.holder(now, service) != nil { // a second claim would overtake this node's own
 		return &Amendment{done: true, err: ErrHeld}
 	}
 	c := h.asker.Claim(now, ClaimSpec{Services: []string{service}, Length: h.length})
 	return &Amendment{holdings: h, service: service, edit: edit, claim: c, giveUp: now + wordTime}
 }
 
-// Poll goes on, and reports whether it is over, and how. It is called after each step of Holdings.
+// Poll advances the amendment and reports whether it is done. Call it after each step of the Manager.
 func (a *Amendment) Poll(now time.Duration) (done bool, err error) {
 	c := a.claim
 	if a.done {

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// Loan is a lease for work on the data of a service while that runs nowhere. It belongs to no unit, so
-// Changes does not report it; Kept and Keep work as under any lease.
+// Loan is a lease for work on the data of a service that is not running anywhere. It belongs to no unit, so Changes
+// does not report it; Value and SetValue work as under any lease.
 //
-// A unit of this node that wants exactly its services shares it, so that the work goes on across an attempt
-// to start: the lease is released when neither needs it. Any other unit that includes one of them is not
+// A unit of this node that wants exactly the same services shares the lease, so that the work continues across an
+// attempt to start; it is released when neither needs it. Any other unit that includes one of the services is not
 // claimed before the loan is returned, since the voters would let that claim overtake it.
 type Loan struct {
 	holdings *Manager
@@ -26,7 +26,7 @@ func (h *Manager) Borrow(now time.Duration, service string, members []string) *L
 	if h.lent(services) || slices.ContainsFunc(h.sorted, func(u *holding) bool { return u.includes(services) }) {
 		return nil
 	}
-	// Fast only makes it renew so often that a node with `takeover: fast` waits for the return.
+	// Fast only shortens the renewal interval, so that a node with `takeover: fast` waits for the return.
 	l := &Loan{holdings: h, service: service, claim: h.asker.Claim(now, ClaimSpec{Services: services, Length: h.length, Fast: true})}
 	h.loans = append(h.loans, l)
 	return l
@@ -45,7 +45,7 @@ func (h *Manager) lent(services []string) bool {
 	return slices.ContainsFunc(h.loans, func(l *Loan) bool { return !l.over() && overlap(services, l.claim.wish.Services) })
 }
 
-// acquire gives a unit a new claim or that of a loan, unless it has to wait for one.
+// acquire gives a unit a new claim or the claim of a loan, unless it has to wait for a loan to be returned.
 func (h *Manager) acquire(now time.Duration, u *holding) {
 	for _, l := range h.loans {
 		if c := l.claim; c.Held(now) && h.claims[c.number] == nil && slices.Equal(c.wish.Services, u.want.Services) {
@@ -69,12 +69,12 @@ func (h *Manager) relinquish(now time.Duration, u *holding) {
 	u.claim, c.wish.Fast = nil, true
 }
 
-// over: a reload may also have taken the service out of a claim that is shared.
+// over reports whether the loan has ended. A reload may also have removed the service from a shared claim.
 func (l *Loan) over() bool {
 	return l.claim.End() != NotOver || !slices.Contains(l.claim.wish.Services, l.service)
 }
 
-// Epoch is that of the lease; 0: it is not held.
+// Epoch returns the epoch of the lease; 0: it is not held.
 func (l *Loan) Epoch(now time.Duration) uint64 {
 	if !l.claim.Held(now) {
 		return 0

@@ -2,74 +2,70 @@ package lease
 
 import "time"
 
-// Kind is what a voter is asked for.
+// Kind is the type of a request.
 type Kind uint8
 
 // The kinds. The numbers are on the wire: append only.
 const (
-	// Read changes nothing: what is known of the services, and how long others have to wait.
+	// Read returns the entries of the services and how long the proposer has to wait. It changes nothing.
 	Read Kind = 1 + iota
-	// Prepare asks for the promise to take nothing from lower ballots.
+	// Prepare is Paxos phase 1: the voter promises to reject lower ballots.
 	Prepare
-	// Write stores records and promises their holder time. The same record once more only
-	// renews that promise, and costs no disk write.
+	// Write is Paxos phase 2: it stores records and grants their holder the lease. Repeating the same record only
+	// renews the lease, and costs no disk write.
 	Write
-	// Propose asks the same as Prepare for the successor of the set of voters.
+	// Propose is phase 1 for the next voter set.
 	Propose
-	// Choose stores a successor.
+	// Choose is phase 2 for the next voter set.
 	Choose
-	// Seal tells that the successor is decided: the voter grants nothing more, and hands out
-	// all that it knows.
+	// Seal announces that the next set is decided: the voter stops granting and returns all its entries.
 	Seal
-	// Begin makes a voter one of the next set, with what the former ones knew.
+	// Begin initialises a voter of the next set with the entries of the former voters.
 	Begin
-	// Exclude tells a voter that was given up, and has come back, who votes instead.
+	// Exclude announces the current set to a voter that a recovery has removed.
 	Exclude
 )
 
-// Request is what a node asks one voter. Which fields count depends on the kind.
+// Request is a message from a proposer to one voter. The kind determines which fields are used.
 type Request struct {
 	Kind Kind
-	// Claim and Round come back with the answer, so that one to an earlier question does not
-	// count for a later one.
+	// Claim and Round are echoed in the response, so that a stale response is not counted for a later request.
 	Claim, Round uint64
-	StorageID    StorageID // of the voter who is meant; zero: whoever it is, and it will say so
-	Saves        uint64    // what that voter has said it had written: less would be an old backup of it
-	Set          uint64    // version of the set in which it is asked
+	StorageID    StorageID // of the addressed voter; zero: unknown, and the response reports it
+	Saves        uint64 // the voter's last reported write count; a lower count means a restored backup
+	Set          uint64 // version of the proposer's voter set
 	Ballot       Ballot    // Prepare, Propose, Choose, Begin of the first set
-	// Entries name the services, and have their records in a Write and all there is in a
-	// Begin. In Read and Prepare, an epoch there is one whose holder has been proven to have
-	// stopped, so that nobody has to wait for it; or, with a length, one that nobody reaches,
-	// if it has not asked this voter for so long either.
+	// Entries name the services. A Write carries their records, a Begin all entries. In a Read or Prepare, an epoch
+	// names a holder whose lease is not waited for: one that is proven to have stopped or, if a length is given, an
+	// unreachable one that has not renewed at this voter for that long.
 	Entries []Entry
 	Next    Set           // Choose, Seal, Begin, Exclude
-	Wait    time.Duration // Begin: for how long leases may still run that former voters have promised
+	Wait    time.Duration // Begin: how long leases granted by the former voters may still run
 }
 
-// Verdict is what a voter says to a question.
+// Verdict is the result of a request.
 type Verdict uint8
 
 // The verdicts. The numbers are on the wire: append only.
 const (
 	Yes          Verdict = 1 + iota
-	Wait                 // it has promised time to somebody else, or may have before it restarted
-	Preempted            // it has promised a higher ballot
-	Moved                // others vote now, or this one does not know yet that it votes: see Set
-	WrongStorage         // not the state that was asked: see State
-	Refused              // the question makes no sense, or there is no room
+	Wait // another node has the lease, or may have had it before the voter restarted
+	Preempted // the voter has promised a higher ballot
+	Moved // the voter is sealed or in another set: see Response.Set
+	WrongStorage // the voter has another StorageID than the request, or was restored from a backup
+	Refused // the request is invalid, or the voter is full
 )
 
-// Response is what a voter says. It may leave only when all that Voter.Ask has returned until
-// then is on the disk.
+// Response is a voter's reply. It may be sent only when every Save that Voter.Handle has returned so far is durable.
 type Response struct {
 	Claim, Round uint64
 	Verdict      Verdict
 	StorageID    StorageID
 	Saves        uint64
-	Ballot       Ballot        // the highest that it has promised of what was asked
-	Wait         time.Duration // until a Prepare could succeed; after a Seal, as in Question
-	Entries      []Entry       // what it knows of what was asked
-	// Set is who votes, as far as this voter knows. With version 0 it never was in a set, and
-	// these are the voters in its file.
+	Ballot       Ballot // the highest ballot promised for the subject of the request
+	Wait         time.Duration // until a Prepare could succeed; after a Seal, as in Request
+	Entries      []Entry // the voter's entries of the requested services
+	// Set is the newest set that the voter knows. With version 0 it has never been in a set, and the members are its
+	// configured voters.
 	Set Set
 }

@@ -5,28 +5,27 @@ import (
 	"time"
 )
 
-// The lengths that a lease may have. Beyond MaxLength a voter that restarted would keep
-// everybody waiting for too long.
+// Limits of the lease length. Beyond MaxLength a restarted voter would block new leases for too long.
 const (
 	MinLength = 2 * time.Second
 	MaxLength = 5 * time.Minute
 )
 
-// promised is for how long a voter that granted a lease grants nothing to others: clocks
-// may differ by 2 % each way, and the holder counts from when it asked.
+// promised returns how long a voter reserves a granted lease. The margin covers a clock drift of 2 % each way; the
+// holder counts from when it sent the request.
 func promised(length time.Duration) time.Duration { return length + length/20 }
 
-// lengthOf is the shortest lease for which a voter promises at least so much time.
+// lengthOf is the inverse of promised, rounded up.
 func lengthOf(promise time.Duration) time.Duration { return (promise*20 + 20) / 21 }
 
-// Ballot orders who asks. A higher one wins; a node never writes anything with one that it
-// has used before, since it reads what a majority has promised first.
+// Ballot is a Paxos proposal number; the higher one wins. A node never reuses a ballot, since it first reads the
+// promises of a majority.
 type Ballot struct {
 	Counter uint64
 	Node    string
 }
 
-// Compare orders ballots; equal counters are told apart by the names of the nodes.
+// Compare orders ballots by counter, then by node name.
 func (b Ballot) Compare(o Ballot) int {
 	return cmp.Or(cmp.Compare(b.Counter, o.Counter), cmp.Compare(b.Node, o.Node))
 }
@@ -34,7 +33,7 @@ func (b Ballot) Compare(o Ballot) int {
 // next is the lowest ballot of the node above b.
 func (b Ballot) next(node string) Ballot { return Ballot{b.Counter + 1, node} }
 
-// bids are the highest ballots that voters say they have promised, by node.
+// promises has the highest promised ballot that each voter has reported, by node.
 type bids map[string]Ballot
 
 func (b bids) hear(node string, told Ballot) {
@@ -43,8 +42,8 @@ func (b bids) hear(node string, told Ballot) {
 	}
 }
 
-// top is the highest of them that can be true, and not below floor. No voter is ahead of all others by
-// more holders than there can ever be: one that says so must not use up the numbers for ever.
+// top returns the highest plausible ballot, and at least floor. It ignores a ballot that leads the lowest one by more
+// than the possible number of holders, so that a faulty voter cannot exhaust the counters.
 func (b bids) top(floor uint64) Ballot {
 	lowest, top := uint64(maxNumber), Ballot{Counter: floor}
 	for _, o := range b {
@@ -58,15 +57,14 @@ func (b bids) top(floor uint64) Ballot {
 	return top
 }
 
-// Record is what voters agree on for one service.
+// Record is the replicated register of one service.
 type Record struct {
-	Ballot   Ballot // with which it was written
-	Revision uint64 // rises with each change, so that of two with the same ballot the newer is known
-	Epoch    uint64 // rises each time somebody takes the service, and stays while it is held
-	Holder   string // the node; empty: it was given back
+	Ballot   Ballot // with which it was accepted
+	Revision uint64 // orders records of the same ballot
+	Epoch    uint64 // rises with each acquisition, and stays while the lease is held
+	Holder   string // a node name; empty: released
 	Length   time.Duration
-	// Data is what the holder keeps with its lease. No voter looks into it. It is for which
-	// copies of a disk are good.
+	// Data is set by the holder and opaque to voters. Mirrors use it to record which replicas are current.
 	Data string
 }
 
@@ -75,14 +73,14 @@ func (r *Record) compare(o *Record) int {
 	return cmp.Or(r.Ballot.Compare(o.Ballot), cmp.Compare(r.Revision, o.Revision))
 }
 
-// Entry is what a voter keeps of one service.
+// Entry is a voter's acceptor state for one service.
 type Entry struct {
 	Service  string
-	Promised Ballot // nothing is taken from a lower one
+	Promised Ballot // lower ballots are rejected
 	Record   Record
 }
 
-// merge takes the newer of what two voters know.
+// merge keeps the higher promise and the newer record of both entries.
 func (e *Entry) merge(o *Entry) {
 	if e.Promised.Compare(o.Promised) < 0 {
 		e.Promised = o.Promised
@@ -92,16 +90,16 @@ func (e *Entry) merge(o *Entry) {
 	}
 }
 
-// Deadlines are when what runs under a lease has to end, in the time of its node, which is
-// that of the boot-time clock. They are absolute: whoever acts compares them again.
+// Deadlines are the times at which the services under a lease must end. They are absolute times on the node's boot-time
+// clock, and are checked again before each action. The field names are a wire format.
 type Deadlines struct {
-	Stop  time.Duration // half the lease without an answer: withdraw the address, call stop
-	Kill  time.Duration // 85 %: end what is left
-	Reset time.Duration // 95 %: something is still there, and only the host's end can end it
-	End   time.Duration // the right to run it is over
+	Stop  time.Duration // 50 % without a renewal: withdraw the addresses, call stop
+	Kill  time.Duration // 85 %: kill the remaining processes
+	Reset time.Duration // 95 %: only a reset of the host can end a process that is still alive
+	End   time.Duration // the lease has expired
 }
 
-// deadlines are those of a lease that was last renewed by a question sent at that time.
+// deadlines returns the deadlines of a lease whose last successful renewal was sent at the given time.
 func deadlines(sent, length time.Duration) Deadlines {
 	return Deadlines{Stop: sent + length/2, Kill: sent + length*85/100, Reset: sent + length*95/100, End: sent + length}
 }

@@ -9,30 +9,29 @@ import (
 	"time"
 )
 
-// A majority of the voters can be lost for ever. Then nobody is left who could agree on others, and an
-// operator names them. What holds all the same:
+// When a majority of the voters is lost for good, no quorum can decide on the next set, and an operator names it.
+// Safety is preserved as follows:
 //
-//   - Numbers go on above all that lost voters can have seen: Set.floor.
-//   - Leases of which only they knew are waited for: the new voters begin as if they had promised
-//     the longest one there may be.
-//   - If they are not lost after all, whoever knows the new set tells them, again and again. They
-//     promise nothing right after a start, so that they hear it before they can help anybody.
+//   - Ballots and epochs continue above any that the lost voters can have seen: Set.floor.
+//   - The new voters begin as if they had granted the longest possible lease, which waits out leases that only the lost
+//     voters knew.
+//   - Every proposer keeps sending Exclude to the lost voters. A voter promises nothing right after its start, so one
+//     that returns is excluded before it can join a majority.
 //
-// If they are cut off instead of lost, they go on with each other. That nobody can find out from
-// here, and it is why a person has to say so.
+// If the voters are partitioned rather than lost, they keep granting leases: a split brain. That cannot be detected
+// from this side, which is why an operator has to confirm the loss.
 
-// recovery is such a change.
+// recovery is the additional state of a change that recovers from a lost majority.
 type recovery struct {
 	began   time.Duration
 	longest time.Duration // length of the longest lease that lost voters may have granted
-	left    []StorageID   // of present voters that answer, and know what was promised
+	left    []StorageID // the current voters that respond and still have their promises
 }
 
-// objection is how long somebody who is said to be lost has to answer.
+// recoveryGrace is how long a voter that is declared lost has to respond.
 const objection = 2 * time.Second
 
-// CheckRecovery returns whose votes end if these vote from now on although no majority of the present
-// voters agrees, or why that must not be.
+// CheckRecovery returns the voters that a recovery to the given members would remove, or why it is not allowed.
 func (a *Proposer) CheckRecovery(members []Member) (lost []Member, err error) {
 	switch {
 	case a.set.Version == 0:
@@ -57,21 +56,21 @@ func (a *Proposer) CheckRecovery(members []Member) (lost []Member, err error) {
 	return lost, checkLeft(members)
 }
 
-// Recover has others vote after Recovery. The lost voters have granted no lease that is longer.
+// Recover starts a recovery, if CheckRecovery allows it. longest bounds the leases that the lost voters have granted.
 func (a *Proposer) Recover(now time.Duration, members []Member, longest time.Duration) error {
 	if _, err := a.CheckRecovery(members); err != nil {
 		return err
 	}
 	c := &change{asker: a, number: a.number(), bids: bids{}, giveUp: now + patience, loss: &recovery{began: now, longest: longest}}
 	for _, m := range members {
-		c.named = append(c.named, Member{Node: m.Node, Address: m.Address}) // the machine may be another one
+		c.named = append(c.named, Member{Node: m.Node, Address: m.Address}) // the host may have been replaced
 	}
 	a.change = c
 	c.meet(now)
 	return nil
 }
 
-// recover goes on when all new voters have answered, and none that is said to be lost.
+// recover decides the next set once all new voters have responded, and no lost one has within recoveryGrace.
 func (c *change) recover(now time.Duration) {
 	if now < c.loss.began+objection {
 		return
@@ -85,22 +84,21 @@ func (c *change) recover(now time.Duration) {
 	}
 	c.to.Lost = others(slices.Concat(was.Members, was.Lost), c.want)
 	c.to.Lost = c.to.Lost[:min(len(c.to.Lost), maxLost)]
-	if c.to.Former == nil { // nobody knows anything any more
+	if c.to.Former == nil { // no former voter is left to hand over
 		c.begin(now)
 		return
 	}
 	c.seal(now)
 }
 
-// gap has two recoveries at the same time, of which their operators do not know, lead to different sets: the
-// later one counts.
+// gap is a pseudo-random offset that gives two concurrent recoveries different versions; the higher one wins.
 func (c *change) gap() uint64 {
 	h := fnv.New64a()
 	fmt.Fprint(h, c.asker.node, c.number)
 	return h.Sum64() % 256
 }
 
-// others are those of a list that are not among the voters.
+// others returns the members of list that are not among voters.
 func others(list, voters []Member) (rest []Member) {
 	for _, m := range list {
 		if !has(voters, m.StorageID) {

@@ -7,10 +7,9 @@ import (
 	"time"
 )
 
-// The members of a unit may change while it runs. What runs keeps its lease.
+// The members of a unit may change while it runs. Running services keep their leases.
 
-// Split takes some services out of a claim that holds them: they have another group now, and
-// their leases go on.
+// Split moves some services of a held claim into a new claim, without interrupting their leases.
 func (c *Claim) Split(now time.Duration, services []string) *Claim {
 	a := c.asker
 	o := &Claim{asker: a, number: a.number(), phase: c.phase, bids: maps.Clone(c.bids), ballot: c.ballot, taken: true, until: c.until, leaving: c.leaving, giveUp: c.giveUp}
@@ -34,7 +33,7 @@ func (c *Claim) Split(now time.Duration, services []string) *Claim {
 	return o
 }
 
-// Join puts what another claim holds with what this one holds, whose services are others.
+// Join merges another held claim into this one. Their services must be disjoint.
 func (c *Claim) Join(now time.Duration, o *Claim) {
 	c.mine = mergeAll(c.mine, o.mine)
 	for node, b := range o.bids {
@@ -52,8 +51,8 @@ func (c *Claim) Join(now time.Duration, o *Claim) {
 	c.moved(now)
 }
 
-// regroup has the claim of a unit cover the services that are wanted now. Those that were added
-// get a lease of their own first: somebody else may have them, and what runs must not wait for that.
+// regroup adapts the claim of a unit to its current services. Added services first get a claim of their own: another
+// node may hold them, and the running services must not wait for that.
 func (h *Manager) regroup(now time.Duration, u *holding) {
 	c := u.claim
 	if c == nil || !u.wanted || c.leaving || slices.Equal(c.wish.Services, u.want.Services) {
@@ -62,9 +61,9 @@ func (h *Manager) regroup(now time.Duration, u *holding) {
 	}
 	gone, added := without(c.wish.Services, u.want.Services), without(u.want.Services, c.wish.Services)
 	switch {
-	case c.resumes(): // first it has to be clear that it goes on
+	case c.resumes(): // wait until the adopted lease is renewed
 		return
-	case !c.Held(now), len(gone) == len(c.wish.Services): // nothing runs under it
+	case !c.Held(now), len(gone) == len(c.wish.Services): // no service runs under the claim
 		c.Release(now)
 		return
 	case gone != nil:
@@ -84,7 +83,7 @@ func (h *Manager) regroup(now time.Duration, u *holding) {
 	}
 }
 
-// dropAdded gives up the claim on services that were added, and forgets it when it is over.
+// dropAdded releases the claim on added services, and removes it once it has ended.
 func (u *holding) dropAdded(now time.Duration) {
 	if u.added == nil {
 		return
@@ -94,7 +93,7 @@ func (u *holding) dropAdded(now time.Duration) {
 	}
 }
 
-// without are the services of a that are not in b.
+// without returns the services of a that are not in the sorted list b.
 func without(a, b []string) (rest []string) {
 	for _, s := range a {
 		if _, found := slices.BinarySearchFunc(b, s, strings.Compare); !found {

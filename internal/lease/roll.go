@@ -2,30 +2,30 @@ package lease
 
 import "time"
 
-// Voters have rollTime to answer a roll call. They are asked several times, since the first
-// question may only find out that a connection has ended.
+// Voters have probeTimeout to answer a probe. The request is repeated, since the first one may only reveal a closed
+// connection.
 const (
 	rollTime  = time.Second
 	rollEvery = rollTime / 4
 )
 
-// roll finds out who is there now, because somebody wants to see it. It is no greeting: those are
-// counted to tell who is lost, and looking often must not hasten that.
+// probe is an on-demand liveness check for display. It is separate from heartbeats, which are counted to decide that a
+// voter is lost: frequent probes must not hasten that.
 type roll struct {
 	number    uint64
 	next, end time.Duration
 	tally     tally
 }
 
-// Probe asks the voters whether they are there, unless that is under way. Attendance has the result
-// when Calling is over.
+// Probe starts a liveness check of all voters, unless one is running. VoterStatuses has the result once Probing is
+// false.
 func (h *Manager) Probe(now time.Duration) {
 	if !h.Probing() {
 		h.asker.call(now)
 	}
 }
 
-// Probing reports whether voters still have time to answer a Call.
+// Probing reports whether a Probe is still running.
 func (h *Manager) Probing() bool { return h.asker.roll != nil }
 
 func (a *Proposer) call(now time.Duration) {
@@ -33,7 +33,7 @@ func (a *Proposer) call(now time.Duration) {
 	a.roll.tally.clear(len(a.set.Members))
 }
 
-// tickRoll asks those who have not answered yet, and notes in the end that they are absent.
+// tickProbe repeats the request to voters that have not responded, and marks them absent at the timeout.
 func (a *Proposer) tickRoll(now time.Duration) {
 	r := a.roll
 	if r == nil || now < r.next {
@@ -55,8 +55,8 @@ func (a *Proposer) tickRoll(now time.Duration) {
 	}
 }
 
-// hearRoll takes any answer of a voter, given by its place in the set. The roll call ends when all
-// have answered it.
+// handleProbeResponse takes any response of the voter with the given index. The probe ends when all voters have
+// answered it.
 func (a *Proposer) hearRoll(now time.Duration, voter int, ans *Response) {
 	r := a.roll
 	if r == nil || ans.Claim != r.number || !r.tally.counts(ans.Round) {

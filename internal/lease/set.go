@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// MaxVoters is how many voters a set may have, and maxLost how many given up ones it remembers.
+// MaxVoters is the largest size of a set, and maxLost the number of lost voters that it remembers.
 const (
 	MaxVoters = 7
 	maxLost   = 4 * MaxVoters
 )
 
-// StorageID identifies what a voter has on its disk. A voter that lost it begins with another
-// one, and so is a new voter, whatever its node is called.
+// StorageID identifies the persistent state of a voter. A voter that loses its state gets a new ID, and is thereby a
+// new voter regardless of its node name.
 type StorageID [16]byte
 
 // Member is one voter of a set.
@@ -25,21 +25,21 @@ type Member struct {
 	StorageID StorageID
 }
 
-// Set is who votes. Each set but the first is decided by a majority of the one before, or by an
-// operator after that was lost.
+// Set is a versioned configuration of voters. Each set but the first is decided by a majority of its predecessor, or by
+// an operator after the loss of that majority.
 type Set struct {
 	Version uint64 // 0: none is known
 	Members []Member
-	Former  []Member // who hands over what was promised before, for whoever has to finish the change
-	// Lost are voters that an operator has given up. If they come back they must help nobody.
+	Former  []Member // the voters that hand over their entries, so that any proposer can complete the change
+	// Lost are the voters that a recovery has removed. If they return, they must not vote.
 	Lost []Member
-	// Longest is the length of the longest lease of which only they may know.
+	// Longest is the length of the longest lease that only lost voters may know of.
 	Longest time.Duration
 }
 
-// What lost voters have seen last nobody knows. So a recovery goes on with numbers that are far above
-// all that there can have been: a version of a set leaves room for 2^16 changes of the voters since the
-// last recovery, and the ballots and epochs for 2^32 holders of a service.
+// The last numbers that lost voters saw are unknown, so a recovery continues far above any possible ones: a version
+// leaves room for 2^16 changes of the voters since the last recovery, and ballots and epochs for 2^32 holders of a
+// service.
 const (
 	changeBits = 16
 	holderBits = 32
@@ -51,25 +51,25 @@ func (s *Set) recovery() uint64 { return s.Version >> changeBits }
 // floor is below all ballots and epochs that are new in a set.
 func (s *Set) floor() uint64 { return s.recovery() << holderBits }
 
-// follows reports whether a set takes the place of another one, which may not know that.
+// follows reports whether s replaces o, as its direct successor or through a recovery.
 func (s *Set) follows(o *Set) bool {
 	return s.Version == o.Version+1 || s.recovery() > o.recovery()
 }
 
-// has reports whether a voter is in the list as what it is: by its state.
+// has reports whether a voter with the storage ID is in the list.
 func has(voters []Member, s StorageID) bool {
 	return slices.ContainsFunc(voters, func(m Member) bool { return m.StorageID == s })
 }
 
-// majority is how many of so many voters decide.
+// majority returns the quorum size.
 func majority(voters []Member) int { return len(voters)/2 + 1 }
 
-// index returns the place of the node, or -1.
+// index returns the position of the node, or -1.
 func index(voters []Member, node string) int {
 	return slices.IndexFunc(voters, func(v Member) bool { return v.Node == node })
 }
 
-// Check tells what is wrong with the voters of a set.
+// Check validates the voters of a set.
 func Check(voters []Member) error {
 	if len(voters) == 1 {
 		return errors.New("only one voter: its loss stops every strict service; use three")
@@ -77,7 +77,7 @@ func Check(voters []Member) error {
 	return checkLeft(voters)
 }
 
-// checkLeft is Check for voters that may be all that is left: then one is better than none.
+// checkLeft is Check for the voters left after a recovery, for which a single voter is allowed.
 func checkLeft(voters []Member) error {
 	switch n := len(voters); {
 	case n == 2:
@@ -104,8 +104,7 @@ func checkLeft(voters []Member) error {
 	return nil
 }
 
-// sameList reports whether two lists name the same voters, in whatever order, whatever
-// their states.
+// sameList reports whether two lists have the same names and addresses, ignoring order and storage IDs.
 func sameList(a, b []Member) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(v Member) bool {
 		i := index(b, v.Node)

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// succeed answers what is asked about the voters themselves.
+// reconfigure handles the requests that change the voter set.
 func (v *Voter) succeed(now time.Duration, q *Request, a *Response) Save {
 	h := &v.head
 	switch {
@@ -32,8 +32,8 @@ func (v *Voter) succeed(now time.Duration, q *Request, a *Response) Save {
 	return Save{}
 }
 
-// propose promises a ballot for the successor. The answer has the one that was accepted, and
-// with which ballot; of a voter that is in no set yet, the voters that its file names.
+// propose promises a ballot for the next set. The response has the accepted set and its ballot or, from a voter that is
+// in no set yet, the configured voters.
 func (v *Voter) propose(b Ballot, a *Response) Save {
 	if b.Compare(v.head.Promised) <= 0 {
 		a.Verdict = Preempted
@@ -57,8 +57,8 @@ func (v *Voter) choose(q *Request, a *Response) Save {
 	return v.save()
 }
 
-// seal ends this voter's part in its set, and hands out what it knows. One that has begun in
-// the next set already does so, too: what it knows is enough for another one to begin.
+// seal retires the voter from its set and returns its entries. A voter that has already begun in the next set returns
+// its entries, too: they suffice to initialise another one.
 func (v *Voter) seal(now time.Duration, next *Set, a *Response) Save {
 	h := &v.head
 	if h.Set.Version != next.Version && !next.follows(&h.Set) || h.Set.Version == 0 || h.later(next) {
@@ -72,10 +72,10 @@ func (v *Voter) seal(now time.Duration, next *Set, a *Response) Save {
 	return v.yield(next)
 }
 
-// later reports whether the voter has yielded to a later set than this one.
+// sealedBeyond reports whether the voter is sealed in favour of a later set than s.
 func (h *Head) later(s *Set) bool { return h.Sealed && h.Next.Version > s.Version }
 
-// yield has it grant nothing more, because others vote. Of several sets the last one counts.
+// yield seals the voter in favour of the next set. Of several such sets the latest counts.
 func (v *Voter) yield(next *Set) Save {
 	h := &v.head
 	if h.Sealed && h.Next.Version >= next.Version {
@@ -85,7 +85,7 @@ func (v *Voter) yield(next *Set) Save {
 	return v.save()
 }
 
-// exclude: this voter was given up, others vote since then, and it has not known that.
+// exclude seals a voter that a recovery has removed without its knowledge.
 func (v *Voter) exclude(next *Set, a *Response) Save {
 	h := &v.head
 	a.Verdict = Moved
@@ -95,7 +95,7 @@ func (v *Voter) exclude(next *Set, a *Response) Save {
 	return v.yield(next)
 }
 
-// Entries are all that it has, in the order of their names.
+// Entries returns all entries, sorted by service.
 func (v *Voter) Entries() []Entry {
 	all := make([]Entry, 0, len(v.services))
 	for _, s := range v.services {
@@ -105,9 +105,8 @@ func (v *Voter) Entries() []Entry {
 	return all
 }
 
-// join makes it a voter of the next set. Nothing that it had before counts: since it was in a
-// set, others may have decided without it. It begins as if it had just restarted, because
-// those before it have promised time.
+// join makes the voter a member of the next set. Its old entries are discarded, since other sets may have decided
+// without it. It begins as if it had just restarted, because leases granted by the former voters may still run.
 func (v *Voter) join(now time.Duration, q *Request, a *Response) Save {
 	h, next := &v.head, &q.Next
 	i := slices.IndexFunc(next.Members, func(m Member) bool { return m.StorageID == h.StorageID })
@@ -121,7 +120,7 @@ func (v *Voter) join(now time.Duration, q *Request, a *Response) Save {
 	case h.Set.Version == next.Version:
 		a.Verdict = Yes
 		return Save{}
-	case q.Ballot != Ballot{} && (h.Set.Version > 0 || q.Ballot.Compare(h.Promised) < 0): // a first set, not yet founded
+	case q.Ballot != Ballot{} && (h.Set.Version > 0 || q.Ballot.Compare(h.Promised) < 0): // a bootstrap that is not decided yet
 		a.Verdict = Preempted
 		return Save{}
 	}

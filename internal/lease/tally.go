@@ -5,49 +5,49 @@ import (
 	"time"
 )
 
-// rounds is how many rounds of questions may be under way; an answer to an older one is late.
+// rounds is how many rounds of requests may be in flight. Responses to older rounds are ignored.
 const rounds = 64
 
-// tally counts what voters have answered to one thing that was asked, perhaps repeatedly.
+// tally counts the responses to one request and its repetitions.
 type tally struct {
 	votes []vote                // in the order of the set
-	round uint64                // of the last questions
-	floor uint64                // an answer to an older round is one to something else
+	round uint64 // the last round sent
+	floor uint64 // the first round of the current request
 	sent  [rounds]time.Duration // when each round was sent
 }
 
-// vote is what a voter has answered.
+// vote is the state of one voter in a tally.
 type vote struct {
 	answered bool
-	yes      bool          // once is enough: it has it on its disk
-	sent     time.Duration // of the newest question to which it said yes
+	yes      bool // once is enough: the voter has persisted it
+	sent     time.Duration // send time of the newest round that it has accepted
 	free     time.Duration // when it could promise a ballot
 }
 
-// clear begins to count the answers to something else.
+// clear starts counting for a new request.
 func (t *tally) clear(voters int) {
 	t.votes, t.floor = make([]vote, voters), t.round+1
 }
 
-// send returns the number of a new round of the same questions.
+// send starts a new round of the same request and returns its number.
 func (t *tally) send(now time.Duration) uint64 {
 	t.round++
 	t.sent[t.round%rounds] = now
 	return t.round
 }
 
-// counts reports whether an answer to the round is one to what is being counted.
+// counts reports whether a round belongs to the current request.
 func (t *tally) counts(round uint64) bool {
 	return round >= t.floor && round <= t.round && t.round-round < rounds
 }
 
-// agree notes that a voter has said yes to a round.
+// agree records that a voter has accepted a round.
 func (t *tally) agree(voter int, round uint64) {
 	v := &t.votes[voter]
 	v.answered, v.yes, v.sent = true, true, max(v.sent, t.sent[round%rounds])
 }
 
-// count tells how many voters fit.
+// count returns the number of votes that satisfy fits.
 func (t *tally) count(fits func(*vote) bool) int {
 	n := 0
 	for i := range t.votes {
@@ -65,12 +65,13 @@ func (t *tally) lost(majority int) bool {
 	return t.count(func(v *vote) bool { return v.yes || !v.answered }) < majority
 }
 
-// since is the newest time from which on a majority has agreed to questions. They must have agreed.
+// since returns the latest time such that a majority has accepted rounds sent at or after it. A majority must have
+// agreed.
 func (t *tally) since(majority int) time.Duration {
 	return t.nth(majority, func(v *vote) (time.Duration, bool) { return -v.sent, v.yes }) * -1
 }
 
-// free is when a majority could promise a ballot, as far as so many have answered.
+// free returns when a majority could promise a ballot; false: no majority has responded.
 func (t *tally) free(majority int) (time.Duration, bool) {
 	if t.count(func(v *vote) bool { return v.answered }) < majority {
 		return 0, false

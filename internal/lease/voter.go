@@ -4,68 +4,67 @@ import (
 	"time"
 )
 
-// maxServices bounds what a voter keeps: all of it has to fit into one message.
+// maxServices bounds the entries of a voter, all of which must fit into one message.
 const maxServices = 8192
 
-// Head is what a voter keeps besides its entries.
+// Head is the persistent state of a voter apart from its entries.
 type Head struct {
 	StorageID StorageID
-	Saves     uint64 // how often it has written anything
-	Set       Set    // in which it votes; version 0: in none yet
+	Saves     uint64 // number of disk writes so far
+	Set       Set // the set that it votes in; version 0: none yet
 
-	// The successor of Set is decided like a record, once for each version.
+	// Acceptor state for the successor of Set, which is decided once per version.
 	Promised Ballot
-	Accepted Ballot // with which Next was
+	Accepted Ballot // the ballot of Next
 	Next     Set    // version 0: none
-	Sealed   bool   // Next is decided: nothing is granted any more
+	Sealed   bool // Next is decided, and the voter grants no more leases
 
-	// Longest is the length of the longest lease that may still run because of what this voter has
-	// promised. After a restart it does not know since when.
+	// Longest is the length of the longest lease granted by this voter that may still run. After a restart its start is
+	// unknown.
 	Longest time.Duration
 }
 
-// Save is what has to be on the disk before this answer or any later one leaves: all of it
-// or nothing. Without a Head there is nothing to write.
+// Save must be written atomically and be durable before this response or any later one is sent. Without a Head there is
+// nothing to write.
 type Save struct {
 	Head    *Head
 	Entries []Entry // each replaces the one of the same service
 }
 
-// Voter grants leases. It is not safe for concurrent use.
+// Voter is a Paxos acceptor that grants leases. It is not safe for concurrent use.
 type Voter struct {
 	head     Head
 	services map[string]*seat
 	listed   []Member
 	outdated bool
-	known    Set // see Knows
+	known    Set // see ObserveSet
 
-	// quiet is until when it promises no ballot: it has forgotten for how long it had
-	// promised time, or others had before it came into the set.
+	// quiet is the end of the period in which the voter promises no ballot, because leases granted before its restart,
+	// or by the former voters, may still run.
 	quiet time.Duration
-	sweep time.Duration // when to look whether Longest has ended
+	sweep time.Duration // when to recompute Longest
 }
 
-// seat is what a voter knows of one service.
+// slot is the state of one service.
 type seat struct {
 	Entry
-	heard time.Duration // when its holder asked last
-	until time.Duration // the holder in the record has its promise until then; not on the disk
+	heard time.Duration // the holder's last Write
+	until time.Duration // when the reservation for the holder ends; not persisted
 }
 
-// NewVoter returns a voter that has what is on its disk: of a new one a Head with nothing but
-// a State that nobody ever had. The file names the voters with which it founds the first set.
+// NewVoter returns a voter with the given persistent state. The Head of a new voter has only a fresh StorageID. file
+// has the configured voters, for the bootstrap.
 func NewVoter(now time.Duration, h Head, entries []Entry, file []Member) *Voter {
 	v := &Voter{head: h, listed: file}
 	v.begin(now, entries)
 	return v
 }
 
-// returning is the lease for which a voter waits after a start at least, if there ever was one as long: it
-// may have been given up meanwhile, and others have to find out that it is back, and tell it.
+// minQuietLease is the lower bound to which Head.Longest decays. A restarted voter may have been removed by a recovery,
+// and the proposers need this time to reach it with an Exclude.
 const returning = 5 * time.Second
 
-// begin goes on with what it, or voters before it, have promised. It promises nobody else anything
-// until the last lease of then must have ended.
+// begin loads the entries and starts the quiet period, which lasts until all earlier leases must have expired.
 func (v *Voter) begin(now time.Duration, entries []Entry) {
 	v.services = make(map[string]*seat, len(entries))
 	for _, e := range entries {
@@ -75,7 +74,7 @@ func (v *Voter) begin(now time.Duration, entries []Entry) {
 	v.sweep = v.quiet
 }
 
-// owes is for how long a lease may still run because of what it has promised.
+// outstanding returns how long a lease granted by this voter may still run.
 func (v *Voter) owes(now time.Duration) time.Duration {
 	end := v.quiet
 	for _, s := range v.services {
@@ -84,8 +83,8 @@ func (v *Voter) owes(now time.Duration) time.Duration {
 	return max(end-now, 0)
 }
 
-// forget finds out whether the longest lease has ended, so that nobody waits for it after the next
-// restart. That is rare: holders renew their leases, or give them back.
+// decayLongest lowers Head.Longest once the longest lease has ended, to shorten the quiet period after the next
+// restart. It reports a change, which is rare.
 func (v *Voter) forget(now time.Duration) bool {
 	if v.head.Longest == 0 || now < v.sweep {
 		return false
@@ -93,7 +92,7 @@ func (v *Voter) forget(now time.Duration) bool {
 	longest := min(v.head.Longest, returning)
 	for _, s := range v.services {
 		if s.until > now {
-			longest = max(longest, s.Record.Length, (s.until-now)*20/21) // the promise may be that of a longer lease
+			longest = max(longest, s.Record.Length, (s.until-now)*20/21) // the reservation may stem from a longer lease
 		}
 	}
 	v.sweep = now + promised(longest)
@@ -102,18 +101,18 @@ func (v *Voter) forget(now time.Duration) bool {
 	return longest != was
 }
 
-// Outdated reports whether others know that this voter has written more than it has: it was
-// put back to a backup or a snapshot. It answers nobody; a new voter has to take its place.
+// Outdated reports whether a proposer knows a higher write count than this voter has, which means that it was restored
+// from a backup or snapshot. It then rejects all requests and must be replaced.
 func (v *Voter) Outdated() bool { return v.outdated }
 
-// ObserveSet tells it who votes, as far as its node has heard. The voters of a file that was never brought up
-// to date may all have been replaced, and have lost their disks since. They must not found a second set.
+// ObserveSet gives the voter the newest set that its node knows. This prevents a second bootstrap by the voters of an
+// outdated configuration file, all of which may have been replaced and have lost their disks since.
 func (v *Voter) ObserveSet(s Set) { v.known = s }
 
-// Head returns what it keeps besides its entries.
+// Head returns the persistent state apart from the entries.
 func (v *Voter) Head() Head { return v.head }
 
-// Handle answers a question of the node that from names, as its certificate does.
+// Handle processes a request. from is the node name in the sender's certificate.
 func (v *Voter) Handle(now time.Duration, from string, q *Request) (Response, Save) {
 	a := Response{Claim: q.Claim, Round: q.Round, StorageID: v.head.StorageID}
 	forgot := v.forget(now)
@@ -157,14 +156,14 @@ func (v *Voter) ask(now time.Duration, from string, q *Request, a *Response) Sav
 	return Save{}
 }
 
-// save counts what is written, so that an old backup can be told from what it replaced.
+// save counts the write, so that a restored backup can be detected.
 func (v *Voter) save(entries ...Entry) Save {
 	v.head.Saves++
 	h := v.head
 	return Save{&h, entries}
 }
 
-// read fills in what is known of the services, and how long the node would have to wait.
+// read fills in the entries of the services, and how long the proposer would have to wait.
 func (v *Voter) read(now time.Duration, from string, asked []Entry, a *Response) {
 	a.Verdict, a.Wait = Yes, max(v.quiet-now, 0)
 	for i, e := range asked {
@@ -191,7 +190,7 @@ func (v *Voter) prepare(now time.Duration, from string, q *Request, a *Response)
 		a.Verdict = Refused
 	case a.Wait > 0:
 		a.Verdict = Wait
-	case q.Ballot.Counter <= a.Ballot.Counter: // so no service has had more holders than ballots
+	case q.Ballot.Counter <= a.Ballot.Counter: // so the epoch never exceeds the ballot counter
 		a.Verdict = Preempted
 	}
 	if a.Verdict != Yes {
@@ -206,7 +205,7 @@ func (v *Voter) prepare(now time.Duration, from string, q *Request, a *Response)
 	return v.save(changed...)
 }
 
-// write takes all of the records or none, and promises their holder time from now on.
+// write accepts all of the records or none, and reserves them for their holder from now on.
 func (v *Voter) write(now time.Duration, from string, entries []Entry, a *Response) Save {
 	v.read(now, from, entries, a)
 	for i := range entries {
@@ -225,7 +224,7 @@ func (v *Voter) write(now time.Duration, from string, entries []Entry, a *Respon
 	if a.Verdict != Yes {
 		return Save{}
 	}
-	a.Entries, a.Wait = nil, max(v.quiet-now, 0) // what it has promised to a former holder ends here
+	a.Entries, a.Wait = nil, max(v.quiet-now, 0) // the reservation for a former holder ends here
 	var changed []Entry
 	longest := v.head.Longest
 	for _, e := range entries {
@@ -237,7 +236,7 @@ func (v *Voter) write(now time.Duration, from string, entries []Entry, a *Respon
 			s.Promised, s.Record = e.Record.Ballot, e.Record
 			changed = append(changed, s.Entry)
 		}
-		if s.Record.Holder != "" { // its fence may not know yet that the lease is shorter now
+		if s.Record.Holder != "" { // never shortened: the holder's enforcer may still have the longer deadlines
 			s.heard, s.until = now, max(s.until, now+promised(s.Record.Length))
 			v.head.Longest = max(v.head.Longest, s.Record.Length)
 		}
@@ -248,7 +247,7 @@ func (v *Voter) write(now time.Duration, from string, entries []Entry, a *Respon
 	return v.save(changed...)
 }
 
-// room reports whether it can keep these as well.
+// hasRoom reports whether the entries fit within maxServices.
 func (v *Voter) room(entries []Entry) bool {
 	n := len(v.services)
 	for _, e := range entries {

@@ -5,45 +5,45 @@ import (
 	"time"
 )
 
-// Outcome is what became of a Word.
+// Outcome is the result of a StopConfirmation.
 type Outcome uint8
 
 // The outcomes.
 const (
-	Pending         Outcome = iota // the voters are being asked
-	Freed                          // the lease of the node has ended: the next one may have it at once
-	NotHeld                        // nobody had it
-	HeldElsewhere                  // another node has it: see Holder
-	NoQuorum                       // no majority of the voters has answered
-	VotersRestarted                // voters that have just started have to wait for what they may have promised
+	Pending         Outcome = iota // no result yet
+	Freed // the node's lease has ended, and a successor may acquire it at once
+	NotHeld // no node held the lease
+	HeldElsewhere // another node holds it: see Holder
+	NoQuorum // no majority of the voters has responded
+	VotersRestarted // the voters responded, but are in their quiet period
 )
 
-// wordTime is how long the voters have to answer.
+// confirmTimeout bounds a StopConfirmation and an Amendment.
 const wordTime = 3 * time.Second
 
-// StopConfirmation is that of somebody who has made sure that a node has stopped a service. The voters end
-// its lease by that, and nobody waits for the end of it.
+// StopConfirmation ends the lease of a node early, after an operator has verified that the node has stopped the
+// service.
 type StopConfirmation struct {
-	Holder string   // who has the lease, after Elsewhere
-	Left   []string // other services of the unit that the node still has, after Freed
+	Holder string // the actual holder, after HeldElsewhere
+	Left   []string // other services of the unit that the node still holds, after Freed
 
 	holdings      *Manager
 	service, node string
 	giveUp        time.Duration
 	outcome       Outcome
-	own           *holding // this node wants the unit itself; nil: it only frees it
+	own           *holding // set if this node wants the unit itself; nil: it only frees the lease
 	claim         *Claim
 	said          bool
-	known         bool // the voters have answered
+	known         bool // a majority has responded
 }
 
-// ConfirmStop has the voters told that a node has stopped a service. If this node waits for the
-// unit, its claim goes on at once. Otherwise this node takes the service and gives it back.
+// ConfirmStop reports to the voters that a node has stopped a service. If this node waits for the unit, its claim
+// proceeds at once. Otherwise this node acquires the lease and releases it.
 func (h *Manager) ConfirmStop(now time.Duration, service, node string) *StopConfirmation {
 	return &StopConfirmation{holdings: h, service: service, node: node, giveUp: now + wordTime}
 }
 
-// claimant is the holding that waits for the service or has it.
+// claimant returns the unit that waits for the service or holds it.
 func (h *Manager) claimant(service string) *holding {
 	for _, u := range h.units {
 		if u.wanted && u.claim != nil && slices.Contains(u.claim.wish.Services, service) {
@@ -53,15 +53,15 @@ func (h *Manager) claimant(service string) *holding {
 	return nil
 }
 
-// Poll goes on with what the voters have said, and tells what came of it. It is called after each
-// step of Holdings until the outcome is another one than Asking.
+// Poll advances the confirmation and returns its outcome. Call it after each step of the Manager until the outcome is
+// no longer Pending.
 func (w *StopConfirmation) Poll(now time.Duration) Outcome {
 	if w.outcome != Pending {
 		return w.outcome
 	}
 	h := w.holdings
 	if own := h.claimant(w.service); w.claim == nil || own != w.own || own != nil && own.claim != w.claim {
-		w.drop(now) // it would be in the way of the other claim
+		w.drop(now) // it would compete with the unit's claim
 		w.own, w.said = own, false
 		if own != nil {
 			w.claim = own.claim
@@ -81,10 +81,10 @@ func (w *StopConfirmation) Poll(now time.Duration) Outcome {
 	return w.outcome
 }
 
-// Outcome is what Go has returned last.
+// Outcome returns the last result of Poll.
 func (w *StopConfirmation) Outcome() Outcome { return w.outcome }
 
-// drop ends a claim that was made only for the word.
+// drop releases a claim that was made only for the confirmation.
 func (w *StopConfirmation) drop(now time.Duration) {
 	if w.claim != nil && w.own == nil {
 		w.claim.Release(now)
@@ -100,11 +100,11 @@ func (w *StopConfirmation) look(now time.Duration) Outcome {
 		w.Holder = w.holdings.asker.node
 		return HeldElsewhere
 	case c.Held(now) && w.own == nil:
-		c.Release(now) // and when that is known, it is over
+		c.Release(now) // the outcome follows once the release is committed
 		return Pending
 	case c.Held(now):
 		return Freed
-	case c.End() != NotOver && w.said: // also if somebody else was faster
+	case c.End() != NotOver && w.said: // also if another node was faster
 		return Freed
 	case c.End() != NotOver:
 		return NotHeld
@@ -114,7 +114,7 @@ func (w *StopConfirmation) look(now time.Duration) Outcome {
 	return w.weigh(now)
 }
 
-// weigh: somebody is promised the service, or another one of its unit.
+// evaluateHolder handles a service, or another member of its unit, that is still reserved for some node.
 func (w *StopConfirmation) weigh(now time.Duration) Outcome {
 	c := w.claim
 	i := slices.Index(c.wish.Services, w.service)

@@ -16,14 +16,13 @@ import (
 	"srr/internal/transport"
 )
 
-// pause is how long a voter that could not be asked is left alone.
+// redialPause is the delay before reconnecting to a voter that did not respond.
 const pause = 100 * time.Millisecond
 
-// Client brings questions to voters. Each voter has a connection of its own, so that one that
-// does not answer delays nobody.
+// Client sends requests to voters. Each voter has a connection of its own, so that an unresponsive one delays no other.
 type Client struct {
 	node     string
-	own      Voter // of this node; nil: it has none
+	own      Voter // the local voter; nil: none
 	identity Identity
 	hear     ResponseHandler
 	log      *slog.Logger
@@ -31,21 +30,21 @@ type Client struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	done   sync.WaitGroup
-	links  map[way]*queue // of Send
-	faults sync.Map       // why a node cannot be asked, for people
+	links  map[way]*queue // owned by Send
+	faults sync.Map // by node: the last connection error, for display
 }
 
-// way is where a voter is. One that votes no longer costs a goroutine that waits.
+// endpoint is the name and address of a voter. A removed voter keeps costing one idle goroutine.
 type way struct {
 	node    string
 	address netip.AddrPort
 }
 
-// ResponseHandler takes the answers of a voter that have come together. The list is good until it returns, which it
-// has to when the context ends.
+// ResponseHandler receives a batch of responses from one voter. The slice is valid until the handler returns, which it
+// must do when the context ends.
 type ResponseHandler func(ctx context.Context, from string, answers []lease.Response)
 
-// NewClient returns one that hands answers to hear, from several goroutines.
+// NewClient returns a client that calls handle from several goroutines.
 func NewClient(node string, own Voter, id Identity, hear ResponseHandler, log *slog.Logger) *Client {
 	c := &Client{node: node, own: own, identity: id, hear: hear, log: log, links: map[way]*queue{}}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
@@ -58,14 +57,14 @@ func (c *Client) Close() {
 	c.done.Wait()
 }
 
-// Fault is why the voter of a node cannot be asked; nil: it can, or nobody has tried.
+// Fault returns why the voter of a node is unreachable; nil: it is reachable, or has not been tried.
 func (c *Client) Fault(node string) error {
 	err, _ := c.faults.Load(node)
 	fault, _ := err.(error)
 	return fault
 }
 
-// Send sends questions, and never waits. It is called by one goroutine.
+// Send queues requests and never blocks. It must be called from one goroutine only.
 func (c *Client) Send(letters []lease.Envelope) {
 	for i := range letters {
 		w := way{letters[i].To.Node, letters[i].To.Address}
@@ -82,7 +81,7 @@ func (c *Client) Send(letters []lease.Envelope) {
 	}
 }
 
-// run carries the questions to one voter. What is lost is asked again by who asked it.
+// run delivers the requests for one voter. Lost requests are repeated by the proposer.
 func (c *Client) run(w way, q *queue) {
 	if w.node == c.node && c.own != nil {
 		c.askOwn(q)
@@ -101,21 +100,21 @@ func (c *Client) run(w way, q *queue) {
 				c.faults.Delete(w.node)
 			})
 			if answered || c.ctx.Err() != nil {
-				continue // that connection has ended, the next one may work as well
+				continue // the connection worked, so reconnect without a pause
 			}
 			c.faults.Store(w.node, err)
 			if !failing {
 				c.log.Warn("a voter does not answer", "node", w.node, "to", w.address, "err", err)
 			}
 			failing = true
-			q.take() // these are old by now
+			q.take() // drop stale requests
 			clock.Pause(c.ctx, pause)
 		case <-c.ctx.Done():
 		}
 	}
 }
 
-// askOwn asks all that waits before it waits for the disk, so that one write serves many questions.
+// serveLocal passes all queued requests to the local voter before waiting for the disk, so that one write serves many.
 func (c *Client) askOwn(q *queue) {
 	var answers []lease.Response
 	var writes []<-chan struct{}
@@ -140,7 +139,7 @@ func (c *Client) askOwn(q *queue) {
 	}
 }
 
-// talk connects, and then asks until the connection ends.
+// exchange connects, and sends requests until the connection ends.
 func (c *Client) talk(w way, q *queue, answered func()) error {
 	conn, err := connect(c.ctx, c.identity, w)
 	if err != nil {
@@ -172,8 +171,8 @@ func connect(ctx context.Context, id Identity, w way) (*transport.Conn, error) {
 	return transport.Dial(ctx, w.address, id.ClientTLSByName(w.node), Protocol)
 }
 
-// listen hands on the answers of a voter until its connection ends. With TLS 1.3 only the first
-// answer shows that the certificate of this node was taken.
+// receive delivers the responses of a voter until its connection ends. With TLS 1.3 only the first response proves that
+// this node's certificate was accepted.
 func (c *Client) listen(node string, conn net.Conn, answered func()) error {
 	defer conn.Close()
 	r := bufio.NewReaderSize(conn, bufferSize)

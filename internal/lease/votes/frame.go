@@ -1,5 +1,5 @@
-// Package votes carries the questions of package lease to voters and the answers back, over TCP
-// and TLS 1.3 with the certificates of the nodes, and keeps what a voter has to remember.
+// Package votes is the transport and storage of package lease. It carries requests and responses over TCP and TLS 1.3
+// with the nodes' certificates, and persists the state of a voter.
 package votes
 
 import (
@@ -13,16 +13,16 @@ import (
 	"srr/internal/transport"
 )
 
-// Protocol is the name by which both ends agree in the handshake (ALPN).
+// Protocol is the ALPN protocol name.
 const Protocol = "srr-lease/1"
 
-// idle is after how long without a question a voter ends a connection.
+// idleTimeout is how long a voter keeps a connection without requests.
 const idle = 10 * time.Minute
 
-// Identity is what is needed of identity.Store.
+// Identity is the required subset of identity.Store.
 type Identity = transport.Identity
 
-// write appends a message with its length to what is sent next.
+// write appends a length-prefixed message to the buffer.
 func write(w *bufio.Writer, encode func([]byte) []byte) error {
 	b := encode(append(w.AvailableBuffer(), 0, 0, 0, 0))
 	binary.BigEndian.PutUint32(b, uint32(len(b)-4))
@@ -30,27 +30,27 @@ func write(w *bufio.Writer, encode func([]byte) []byte) error {
 	return err
 }
 
-// bufferSize is room for the renewals of some hundred leases, which travel together: one record of TLS.
+// bufferSize is one TLS record, which holds a batch of some hundred renewals.
 const bufferSize = 16 << 10
 
-// waiting reports whether the next message has come, all of it.
+// frameBuffered reports whether the next message is completely buffered.
 func waiting(r *bufio.Reader) bool {
 	if r.Buffered() < 4 {
 		return false
 	}
-	size, _ := r.Peek(4) // they are there
+	size, _ := r.Peek(4) // cannot fail: they are buffered
 	return int64(binary.BigEndian.Uint32(size)) <= int64(r.Buffered()-4)
 }
 
-// read returns the next message, which is good until the next call. Memory is taken as it comes, not
-// as it is announced.
+// read returns the next message, which is valid until the next call. Memory is allocated as data arrive, not by the
+// announced length.
 func read(r *bufio.Reader) ([]byte, error) {
 	size, err := r.Peek(4)
 	if err != nil {
 		return nil, err
 	}
 	n := binary.BigEndian.Uint32(size)
-	_, _ = r.Discard(len(size)) // they are there
+	_, _ = r.Discard(len(size)) // cannot fail: they are buffered
 	if n > lease.MaxMessage {
 		return nil, fmt.Errorf("a message of %d bytes: the limit is %d", n, lease.MaxMessage)
 	}

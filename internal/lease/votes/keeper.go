@@ -13,24 +13,24 @@ import (
 	"srr/internal/lease"
 )
 
-// Store is what is needed of journal.Store: Put keeps all of a batch or nothing, batches become
-// durable in their order, and the channel is closed when this one is.
+// Store is the required subset of journal.Store: Put is atomic, batches become durable in order, and the channel is
+// closed when this batch is durable.
 type Store interface {
 	Put(batch map[string]json.RawMessage) <-chan struct{}
 }
 
-// prefix is that of all keys in the store. The head has it alone, each entry with its service.
+// prefix begins all keys in the store. It is the key of the head; an entry's key adds the service name.
 const prefix = "lease/"
 
-// asidePrefix is that of votes that no longer count: "damaged/STATE/lease/SERVICE", where STATE is the
-// voter that replaced them. They may hold the only record of which replicas of a mirror are current.
+// asidePrefix begins the keys of discarded votes: "damaged/ID/lease/SERVICE", where ID is the storage ID of the voter
+// that replaced them. They may hold the only record of which replicas of a mirror are current.
 const asidePrefix = "damaged/"
 
 // ErrLaterFormat means that the votes were written by a later version.
 var ErrLaterFormat = errors.New("a later version of srrd wrote these votes")
 
-// CheckFormat returns ErrLaterFormat if this version must not touch what a store holds: a value begins with
-// a higher format number, or a key is of the form "lease2/SERVICE".
+// CheckFormat returns ErrLaterFormat if this version must not touch the store: a value begins with a higher format
+// number, or a key is of the form "lease2/SERVICE".
 func CheckFormat(found map[string]json.RawMessage) error {
 	format := new(lease.Head).Encode(nil)[0]
 	for key, v := range found {
@@ -42,7 +42,7 @@ func CheckFormat(found map[string]json.RawMessage) error {
 	return nil
 }
 
-// DurableVoter is the voter of this node, with its disk. It is safe for concurrent use.
+// DurableVoter is the voter of this node with its persistent storage. It is safe for concurrent use.
 type DurableVoter struct {
 	store Store
 	file  []lease.Member
@@ -51,23 +51,23 @@ type DurableVoter struct {
 
 	mu      sync.Mutex
 	voter   *lease.Voter
-	durable <-chan struct{} // closed when all that it has said is on the disk
+	durable <-chan struct{} // closed when all saves so far are durable
 	fault   string          // see SetWriteFault
 }
 
-// DurableVoterOptions are what a voter needs.
+// DurableVoterOptions configure a DurableVoter.
 type DurableVoterOptions struct {
 	Store Store
-	Found map[string]json.RawMessage // what the store had when it was opened; CheckFormat has accepted it
-	// Damaged: an old value may have come back. Then nothing counts.
+	Found map[string]json.RawMessage // the store's content when it was opened, accepted by CheckFormat
+	// Damaged means that the store may have reverted to an old value, so its content is discarded.
 	Damaged bool
-	File    []lease.Member       // who founds the first set
-	Clock   func() time.Duration // it may be slow, and must not be fast
+	File    []lease.Member // the configured voters, for the bootstrap
+	Clock   func() time.Duration // may run slow, but not fast
 	Log     *slog.Logger
 }
 
-// NewDurableVoter goes on with what the store has. If that is nothing, or cannot be trusted, it is a
-// new voter, which others have to let in.
+// NewDurableVoter loads the voter from the store. If that is empty or cannot be trusted, it creates a new voter, which
+// has to be admitted to the set.
 func NewDurableVoter(o DurableVoterOptions) *DurableVoter {
 	k := &DurableVoter{store: o.Store, file: o.File, clock: o.Clock, log: o.Log}
 	head, entries, err := load(o.Found)
@@ -88,7 +88,7 @@ var (
 	errOutdated = errors.New("it was restored from an old backup")
 )
 
-// renew begins as a voter that nobody knows. What there was is kept aside.
+// reset starts a new voter with a fresh storage ID, and moves the old values under asidePrefix.
 func (k *DurableVoter) renew(why error, old map[string]json.RawMessage) {
 	if why != nil {
 		k.log.Error("the voter on this node has lost what it promised (its voting state): readmit it with srrctl quorum replace", "err", why)
@@ -106,9 +106,9 @@ func (k *DurableVoter) renew(why error, old map[string]json.RawMessage) {
 	k.durable = k.store.Put(batch)
 }
 
-// value is how something encoded stands in the store, which takes JSON.
+// value wraps encoded bytes as JSON for the store.
 func value(encoded []byte) json.RawMessage {
-	b, _ := json.Marshal(encoded) // bytes always have a form
+	b, _ := json.Marshal(encoded) // cannot fail for bytes
 	return b
 }
 
@@ -138,7 +138,7 @@ func load(found map[string]json.RawMessage) (head lease.Head, entries []lease.En
 	return head, entries, nil
 }
 
-// Set is who votes as far as this voter knows; with version 0 those whom its file names.
+// Set returns the newest set that this voter knows, or the configured voters with version 0.
 func (k *DurableVoter) Set() lease.Set {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -151,7 +151,7 @@ func (k *DurableVoter) Set() lease.Set {
 	return lease.Set{Members: k.file}
 }
 
-// ObserveSet tells the voter who votes, as far as this node has heard.
+// ObserveSet gives the voter the newest set that this node knows; see lease.Voter.ObserveSet.
 func (k *DurableVoter) ObserveSet(s lease.Set) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -165,15 +165,15 @@ func (k *DurableVoter) SetWriteFault(fault string) {
 	k.fault = fault
 }
 
-// WriteFault is what SetWriteFault has set.
+// WriteFault returns the value of the last SetWriteFault.
 func (k *DurableVoter) WriteFault() string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.fault
 }
 
-// Handle answers a question of a node. The answer may leave when the channel is closed: if the
-// disk hangs, this voter is silent, and nobody else waits for it.
+// Handle processes a request. The response may be sent once the channel is closed: if the disk hangs, this voter is
+// silent, but the caller is not blocked.
 func (k *DurableVoter) Handle(from string, q *lease.Request) (lease.Response, <-chan struct{}) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -6,13 +6,13 @@ import (
 	"srr/internal/lease"
 )
 
-// maxQueue is how many questions wait for a connection; more are lost, and asked again.
+// maxQueue bounds the requests that wait for a connection. Further ones are dropped, and repeated by the proposer.
 const maxQueue = 4096
 
-// queue has the questions that wait for one voter. Unlike a channel it hands a round of renewals over as
-// a whole, so that they cost one wake-up and one system call.
+// queue holds the requests for one voter. Unlike a channel it hands over a round of renewals as a whole, so that they
+// cost one wake-up and one system call.
 type queue struct {
-	some chan struct{} // capacity 1: there is something to take
+	some chan struct{} // capacity 1: the queue is not empty
 
 	mu      sync.Mutex // guards the following
 	waiting []lease.Request
@@ -21,7 +21,7 @@ type queue struct {
 
 func newQueue() *queue { return &queue{some: make(chan struct{}, 1)} }
 
-// add wakes nobody; flush does.
+// add does not wake the consumer; flush does.
 func (q *queue) add(question *lease.Request) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -42,7 +42,7 @@ func (q *queue) flush() {
 	}
 }
 
-// take returns all that waits. The list is good until the next call.
+// take drains the queue. The slice is valid until the next call.
 func (q *queue) take() []lease.Request {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -10,15 +10,15 @@ import (
 	"srr/internal/lease"
 )
 
-// ProbeResult is what became of the question to one voter whether it is there.
+// ProbeResult is the result of probing one voter.
 type ProbeResult struct {
 	lease.Member
-	Err       error // why it does not count; nil: it votes
+	Err       error // why the voter does not count; nil: it votes
 	RoundTrip time.Duration
-	// WriteFault is why it cannot write although it answers.
+	// WriteFault is the write error that the voter reports.
 	WriteFault string
 
-	newer lease.Set // that it knows of
+	newer lease.Set // a newer set that the voter has reported
 }
 
 var (
@@ -26,8 +26,8 @@ var (
 	errStranger = errors.New("it has lost its voting state and must be readmitted")
 )
 
-// Probe asks all voters of a set whether they are there, and returns them in its order. If one of
-// them knows a newer set, that one is called. The context bounds how long it waits for answers.
+// Probe queries all voters of a set and returns the results in its order. If a voter reports a newer set, that set is
+// probed instead. The context bounds the wait.
 func Probe(ctx context.Context, node string, own Voter, id Identity, set lease.Set) (lease.Set, []ProbeResult) {
 	for {
 		seen := make([]ProbeResult, len(set.Members))
@@ -78,7 +78,7 @@ func callOne(ctx context.Context, node string, own Voter, id Identity, m lease.M
 	return s
 }
 
-// askOnce asks one question over a connection of its own.
+// requestOnce sends one request over a new connection.
 func askOnce(ctx context.Context, id Identity, m lease.Member, q *lease.Request) (lease.Response, error) {
 	conn, err := connect(ctx, id, way{m.Node, m.Address})
 	if err != nil {

@@ -13,21 +13,21 @@ import (
 	"srr/internal/transport"
 )
 
-// Voter answers questions; the answer may leave when the channel is closed.
+// Voter handles requests. The response may be sent once the channel is closed.
 type Voter interface {
 	Handle(from string, q *lease.Request) (lease.Response, <-chan struct{})
 }
 
-// maxPending is how many answers of one connection may wait for the disk or for the reader.
+// maxPending is how many responses of one connection may wait for the disk or for the peer.
 const maxPending = 1024
 
-// Server lets nodes and witnesses ask the voter of this node.
+// Server exposes the voter of this node to other nodes and witnesses.
 type Server struct {
 	*transport.Server
 	voter Voter
 
 	mu    sync.Mutex
-	conns map[string]net.Conn // of each node, the newest
+	conns map[string]net.Conn // the newest connection of each node
 }
 
 // NewServer returns the server of a voter.
@@ -37,8 +37,8 @@ func NewServer(v Voter, id Identity, log *slog.Logger) *Server {
 	return s
 }
 
-// permitted reports whether a client may send a request. A witness only looks who votes. Even a Read can
-// do harm: a Saves above the voter's own makes that discard its state as a restored backup.
+// permitted reports whether a client may send a request. A witness may only read the voter set. Even a Read can do
+// harm: a Saves above the voter's own count makes the voter discard its state as a restored backup.
 func permitted(role transport.Role, q *lease.Request) bool {
 	return role == transport.Node || q.Kind == lease.Read && q.Saves == 0
 }
@@ -54,7 +54,7 @@ func (s *Server) serve(ctx context.Context, conn *transport.Conn) error {
 	writing.Go(func() { s.answer(reading, conn, answers) })
 	defer writing.Wait()
 	defer close(answers)
-	defer ended() // nobody waits for the disk any more
+	defer ended() // stop waiting for the disk
 	r := bufio.NewReaderSize(conn, bufferSize)
 	var q lease.Request
 	_ = conn.SetReadDeadline(time.Now().Add(idle))
@@ -78,7 +78,7 @@ func (s *Server) serve(ctx context.Context, conn *transport.Conn) error {
 	}
 }
 
-// enter ends the last connection of the node: it has lost that, or would not open another one.
+// register closes the node's previous connection, which the node must have lost if it opens another.
 func (s *Server) enter(node string, c net.Conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -96,15 +96,15 @@ func (s *Server) leave(node string, c net.Conn) {
 	}
 }
 
-// pending is an answer that waits for the disk.
+// pending is a response that waits for the disk.
 type pending struct {
 	answer  lease.Response
 	durable <-chan struct{}
-	more    bool // the next question has come already
+	more    bool // the next request is already buffered
 }
 
-// onDisk waits until an answer may leave, and reports false if the context ends before. A renewal writes
-// nothing, and finding that out takes no lock.
+// onDisk waits until a response may be sent, and reports false if the context ends first. The fast path, for renewals,
+// takes no lock.
 func onDisk(ctx context.Context, durable <-chan struct{}) bool {
 	select {
 	case <-durable:
@@ -119,7 +119,7 @@ func onDisk(ctx context.Context, durable <-chan struct{}) bool {
 	}
 }
 
-// answer sends answers in their order, several together if there are several.
+// writeResponses sends the responses in order, batched where possible.
 func (s *Server) answer(ctx context.Context, conn net.Conn, answers <-chan pending) {
 	w := bufio.NewWriterSize(conn, bufferSize)
 	for p := range answers {
@@ -131,7 +131,7 @@ func (s *Server) answer(ctx context.Context, conn net.Conn, answers <-chan pendi
 			err = w.Flush()
 		}
 		if err != nil {
-			conn.Close() // which ends the reader, and so this
+			conn.Close() // ends the reader, which closes the channel
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"srr/internal/api"
 )
 
-// noteRenewal takes a fault of the certificate renewal; an empty text ends it.
+// noteRenewal records a fault of the certificate renewal; an empty text clears it.
 func (w *witness) noteRenewal(subject, text string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -25,7 +25,7 @@ func (w *witness) noteRenewal(subject, text string) {
 	w.renewal[subject] = api.NewAlarm(alarm.Renewal, api.Alarm{Text: text, Since: time.Now()})
 }
 
-// alarms are what is wrong with this witness: its disk, its certificates and their renewal.
+// alarms returns the faults of this witness: its disk, its certificates and their renewal.
 func (w *witness) alarms(now time.Time) (all []api.Alarm) {
 	if fault := w.voter.WriteFault(); fault != "" {
 		all = append(all, api.NewAlarm(alarm.Voter, api.Alarm{

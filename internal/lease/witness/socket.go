@@ -14,10 +14,10 @@ import (
 	"srr/internal/lease/votes"
 )
 
-// callTime is how long voters have to answer somebody who wants to see who is there.
+// probeTimeout is how long voters have to answer a probe.
 const callTime = 2 * time.Second
 
-// Quorum asks all voters of a set whether they are there, for people.
+// Quorum probes all voters of a set and returns their status for display.
 func Quorum(ctx context.Context, node string, own votes.Voter, id votes.Identity, set lease.Set) api.Quorum {
 	ctx, cancel := context.WithTimeout(ctx, callTime)
 	defer cancel()
@@ -49,7 +49,7 @@ func noteUnbound(q *api.Quorum, fault string) {
 	diagnosis.AssessLoss(q)
 }
 
-// serve answers srrctl: who votes, and to all else that this is a witness.
+// serve answers srrctl: the quorum status, and to any other request an error that says this node is a witness.
 func (w *witness) serve(ctx context.Context, l net.Listener) error {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /"+api.Version+"/quorum", func(out http.ResponseWriter, r *http.Request) {
@@ -78,5 +78,5 @@ func (w *witness) serve(ctx context.Context, l net.Listener) error {
 func answer(w http.ResponseWriter, status int, what any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(what) // the other end is gone
+	_ = json.NewEncoder(w).Encode(what) // an error means that the client is gone
 }

@@ -16,8 +16,8 @@ import (
 	"srr/internal/transport"
 )
 
-// Voter is that of a node, witness or not. What it has promised is in a file of its own, which
-// nothing else may hold up.
+// Voter is the voter of a server or a witness. Its promises are in a journal of their own, so that no other write
+// delays them.
 type Voter struct {
 	*votes.DurableVoter
 	store  *journal.Store
@@ -30,8 +30,8 @@ type Voter struct {
 	closed  sync.Once
 }
 
-// OpenVoter goes on with what the voter of this node has promised. The configuration names it.
-// Votes of a later format are left unchanged, and the error wraps votes.ErrLaterFormat.
+// OpenVoter loads the voter of this node, which the configuration must list. Votes of a later format are left
+// unchanged, and the error wraps votes.ErrLaterFormat.
 func OpenVoter(c *config.Config, id *identity.Store, log *slog.Logger) (*Voter, error) {
 	dir := filepath.Join(c.Paths.State, "votes")
 	store, found, err := journal.Open(dir, log)

@@ -1,5 +1,5 @@
-// Package witness is srrd on a host that only votes on strict services: the small third machine
-// that two servers need. It knows no OSPF, starts nothing, and needs no root.
+// Package witness is srrd on a host that only votes on strict services: the small third machine that two servers need.
+// It runs no OSPF, starts no services, and needs no root.
 package witness
 
 import (
@@ -19,10 +19,10 @@ import (
 	"srr/internal/identity"
 )
 
-// closeTimeout bounds how long the end waits for the disk.
+// closeTimeout bounds how long shutdown waits for the disk.
 const closeTimeout = 3 * time.Second
 
-// witness is one that runs.
+// witness is a running witness.
 type witness struct {
 	config   *config.Config
 	log      *slog.Logger
@@ -58,14 +58,14 @@ func Run(ctx context.Context, c *config.Config, log *slog.Logger) (err error) {
 	running.Go(func() { w.identity.Run(ctx) })
 	running.Go(func() { w.syncCertificates(ctx) })
 	running.Go(func() {
-		if err := w.serve(ctx, socket); err != nil { // votes matter more
+		if err := w.serve(ctx, socket); err != nil { // voting continues without the socket
 			log.Error("the control socket no longer accepts requests", "err", err)
 		}
 	})
 	log.Info("this node is a witness: it votes on strict services", "node", c.Name)
 	sdnotify.Notify("READY=1")
 	for range clock.Every(ctx, time.Second) {
-		w.voter.Set() // which a voter that hangs does not answer
+		w.voter.Set() // blocks if the voter hangs, which trips the watchdog
 		sdnotify.Notify("WATCHDOG=1")
 	}
 	sdnotify.Notify("STOPPING=1")
@@ -73,7 +73,7 @@ func Run(ctx context.Context, c *config.Config, log *slog.Logger) (err error) {
 	return nil
 }
 
-// openIdentity reads the certificates. There may be none yet: they are read when they come.
+// openIdentity loads the certificates. There may be none yet; they are loaded when they appear.
 func (w *witness) openIdentity() {
 	c := w.config
 	w.identity = identity.New(identity.StoreOptions{Dir: c.Paths.PKI, Cluster: c.Cluster, Node: c.Name, Remember: true, Log: w.log})

@@ -20,23 +20,23 @@ func (g *guard) stop(units []*guarded) {
 	}
 	for _, u := range units {
 		g.log.Warn("srrd has not renewed a lease: withdrawing the addresses and asking systemd to stop the units", "service", u.Name)
-		g.tell(u)
+		g.notify(u)
 	}
-	g.begin(Stopped, units, withdraw)
-	g.begin(Stopped, units, stopUnits)
+	g.background(Stopped, units, withdraw)
+	g.background(Stopped, units, stopUnits)
 }
 
 // retryPause is the delay after a failed action.
-const again = 100 * time.Millisecond
+const retryPause = 100 * time.Millisecond
 
 // background runs an action for units in a goroutine, and retries until it succeeds or the step is no longer due.
-func (g *guard) begin(s Step, units []*guarded, do func([]*guarded) error) {
-	g.aside.Add(1)
+func (g *guard) background(s Step, units []*guarded, do func([]*guarded) error) {
+	g.active.Add(1)
 	go func() {
-		defer g.aside.Add(-1)
+		defer g.active.Add(-1)
 		for told := false; ; units = g.current(units) {
 			now := bootTime()
-			units = slices.DeleteFunc(slices.Clone(units), func(u *guarded) bool { return !u.owes(s, now) })
+			units = slices.DeleteFunc(slices.Clone(units), func(u *guarded) bool { return !u.isDue(s, now) })
 			err := do(units)
 			if err == nil {
 				return
@@ -45,7 +45,7 @@ func (g *guard) begin(s Step, units []*guarded, do func([]*guarded) error) {
 				g.log.Error("a service cannot be stopped yet; retrying", "err", err)
 				told = true
 			}
-			time.Sleep(again)
+			time.Sleep(retryPause)
 		}
 	}()
 }
@@ -103,12 +103,12 @@ func (g *guard) kill(now time.Duration) (again time.Duration) {
 		for _, name := range u.Systemd {
 			groups = append(groups, found[name]...)
 		}
-		if g.strike(u, groups) && len(u.Systemd) > 0 && now >= u.asked+later {
+		if g.killGroups(u, groups) && len(u.Systemd) > 0 && now >= u.asked+longPause {
 			u.asked, back = now, append(back, u) // systemd restarted it (Restart=), or it was started again
 		}
 	}
 	if len(back) > 0 {
-		g.begin(Killed, back, stopUnits)
+		g.background(Killed, back, stopUnits)
 	}
 	took := bootTime() - now
 	for _, u := range due {
@@ -118,10 +118,10 @@ func (g *guard) kill(now time.Duration) (again time.Duration) {
 }
 
 // unkillableRounds is the number of rounds after which processes are reported as unkillable.
-const stubborn = 60
+const unkillableRounds = 60
 
 // killGroups kills the processes in the control groups of a unit, and reports whether there were any.
-func (g *guard) strike(u *guarded, groups []string) bool {
+func (g *guard) killGroups(u *guarded, groups []string) bool {
 	n := 0
 	for _, dir := range groups {
 		left := processes(dir)
@@ -129,7 +129,7 @@ func (g *guard) strike(u *guarded, groups []string) bool {
 			continue
 		}
 		now := bootTime()
-		if !u.owes(Killed, now) {
+		if !u.isDue(Killed, now) {
 			return n > 0 // srrd has just renewed the lease
 		}
 		u.seen = now
@@ -147,9 +147,9 @@ func (g *guard) strike(u *guarded, groups []string) bool {
 	if !u.killed {
 		u.killed = true
 		g.log.Error("the lease of a service is expiring; killing its remaining processes", "service", u.Name, "processes", n)
-		g.tell(u)
+		g.notify(u)
 	}
-	if u.rounds == stubborn {
+	if u.rounds == unkillableRounds {
 		g.log.Error("processes of a service cannot be killed, and its lease is expiring", "service", u.Name, "processes", n)
 	}
 	return true

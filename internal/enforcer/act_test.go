@@ -18,7 +18,7 @@ func TestRetryEndsWithNewLease(t *testing.T) {
 	expired, stops := leased(lease.Deadlines{Stop: 1, Kill: 1, Reset: 1, End: 1}), make(chan int, 2)
 	g.units = leased(until(bootTime() + time.Hour))
 	first := true
-	g.begin(Stopped, expired, func(units []*guarded) error {
+	g.background(Stopped, expired, func(units []*guarded) error {
 		stops <- len(units)
 		if first {
 			first = false

@@ -275,7 +275,7 @@ func (b *bench) fence() (pid int, guards []Unit) {
 		b.t.Fatal(err)
 	}
 	defer l.conn.Close()
-	return process(b.t, l), l.is.Units
+	return process(b.t, l), l.hello.Units
 }
 
 // process is the one at the other end.

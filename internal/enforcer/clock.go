@@ -13,17 +13,17 @@ import (
 func bootTime() time.Duration { return clock.SinceBoot() }
 
 // bootTimer fires at a time of CLOCK_BOOTTIME. Go's own timers stop while the host is suspended.
-type alarm struct {
+type bootTimer struct {
 	fd    int
-	rings chan struct{}
+	fired chan struct{}
 }
 
-func newAlarm() (*alarm, error) {
+func newBootTimer() (*bootTimer, error) {
 	fd, err := unix.TimerfdCreate(unix.CLOCK_BOOTTIME, unix.TFD_CLOEXEC|unix.TFD_NONBLOCK)
 	if err != nil {
 		return nil, fmt.Errorf("create the timer of the fence: %w", err)
 	}
-	a := &alarm{fd: fd, rings: make(chan struct{}, 1)}
+	a := &bootTimer{fd: fd, fired: make(chan struct{}, 1)}
 	go func() {
 		f, count := os.NewFile(uintptr(fd), "timer"), make([]byte, 8)
 		for {
@@ -31,7 +31,7 @@ func newAlarm() (*alarm, error) {
 				panic("read the timer of the fence: " + err.Error()) // srrd starts another enforcer
 			}
 			select {
-			case a.rings <- struct{}{}:
+			case a.fired <- struct{}{}:
 			default:
 			}
 		}
@@ -40,10 +40,10 @@ func newAlarm() (*alarm, error) {
 }
 
 // at arms the timer. An earlier expiry may still cause a spurious wake-up.
-func (a *alarm) at(when time.Duration) <-chan struct{} {
+func (a *bootTimer) at(when time.Duration) <-chan struct{} {
 	spec := unix.ItimerSpec{Value: unix.NsecToTimespec(int64(max(when, 1)))} // 0 would switch it off
 	if err := unix.TimerfdSettime(a.fd, unix.TFD_TIMER_ABSTIME, &spec, nil); err != nil {
 		panic("set the timer of the fence: " + err.Error())
 	}
-	return a.rings
+	return a.fired
 }

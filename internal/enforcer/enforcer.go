@@ -32,10 +32,10 @@ import (
 type Options struct {
 	Dir      string       // srrd's run directory
 	Boot     [16]byte     // ID of this boot
-	Group    string // srrd's control group or slice, after which the enforcer's is named
+	Group    string       // srrd's control group or slice, after which the enforcer's is named
 	Bus      *systemd.Bus // nil: PID 1 is not systemd
-	Software string // an enforcer of another version is replaced
-	Flags    []string // for the enforcer's command line
+	Software string       // an enforcer of another version is replaced
+	Flags    []string     // for the enforcer's command line
 	Log      *slog.Logger
 	// Acted is called when the enforcer has reached a step with a unit. It must not block.
 	Acted func(unit string, done Step)
@@ -46,12 +46,12 @@ type Options struct {
 // Client is srrd's side of the enforcer. It keeps an enforcer running from the first Set on.
 type Client struct {
 	opt    Options
-	board  *board
+	shared *sharedDeadlines
 	memory *os.File // the file of the shared deadlines
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 
-	unguarded []Unit // the stored list, if Open found no enforcer
+	unguarded []Unit        // the stored list, if Open found no enforcer
 	unstored  chan struct{} // capacity 1: the list has changed since it was stored
 
 	mu      sync.Mutex // guards the following
@@ -71,12 +71,12 @@ var ErrClosed = errors.New("the fence is closed")
 // texts. These stay in force until the first Set. If no enforcer responds, it returns the list that the previous srrd
 // has stored.
 func Open(opt Options) (*Client, []Unit, error) {
-	b, memory, err := newBoard()
+	b, memory, err := newSharedDeadlines()
 	if err != nil {
 		return nil, nil, err
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	f := newFence(opt, b, memory)
+	f := newClient(opt, b, memory)
 	f.cancel = cancel
 	first, err := dial(f.path(), memory)
 	if err != nil && first != nil {
@@ -84,7 +84,7 @@ func Open(opt Options) (*Client, []Unit, error) {
 	}
 	var units []Unit
 	if err == nil {
-		units = first.is.Units
+		units = first.hello.Units
 	} else {
 		units = f.load()
 		f.unguarded = slices.Clone(units)
@@ -94,114 +94,114 @@ func Open(opt Options) (*Client, []Unit, error) {
 		subprocess.Supervise(ctx, "fence", opt.Log, opt.Trouble, func(ctx context.Context) error {
 			l := first
 			first = nil
-			return f.life(ctx, l)
+			return f.supervise(ctx, l)
 		})
 	})
 	return f, units, nil
 }
 
-func newFence(opt Options, b *board, memory *os.File) *Client {
+func newClient(opt Options, b *sharedDeadlines, memory *os.File) *Client {
 	return &Client{
-		opt: opt, board: b, memory: memory, unstored: make(chan struct{}, 1),
+		opt: opt, shared: b, memory: memory, unstored: make(chan struct{}, 1),
 		cells: map[string]int{}, waiting: map[chan error]uint64{}, changed: make(chan struct{}),
 	}
 }
 
-func (f *Client) path() string { return filepath.Join(f.opt.Dir, socket) }
+func (c *Client) path() string { return filepath.Join(c.opt.Dir, socket) }
 
 // Set replaces the list of guarded units. The channel delivers the enforcer's acknowledgement; no service may be
 // started under a lease before that. While no enforcer runs, the client keeps starting one and gives it the latest
 // list.
-func (f *Client) Set(units []Unit) <-chan error {
-	f.mu.Lock()
-	defer f.mu.Unlock()
+func (c *Client) Set(units []Unit) <-chan error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	answer := make(chan error, 1)
-	if f.closed {
+	if c.closed {
 		answer <- ErrClosed
 		return answer
 	}
 	next, named := make([]entry, 0, len(units)), make(map[string]bool, len(units))
 	for _, u := range units {
-		i, ok := f.cells[u.Name]
+		i, ok := c.cells[u.Name]
 		if !ok {
-			if i = len(f.cells); i == maxUnits {
+			if i = len(c.cells); i == maxUnits {
 				answer <- fmt.Errorf("guard %s: srrd has reached its limit of %d strict services since it started: systemctl restart srrd", u.Name, maxUnits)
 				return answer
 			}
-			f.cells[u.Name] = i
+			c.cells[u.Name] = i
 		}
-		f.write(i, u.At)
+		c.write(i, u.At)
 		next, named[u.Name] = append(next, entry{u, i}), true
 	}
-	for _, e := range f.units {
+	for _, e := range c.units {
 		if !named[e.Unit.Name] {
-			f.board.write(e.Cell, lease.Deadlines{})
+			c.shared.write(e.Cell, lease.Deadlines{})
 		}
 	}
-	f.number++
-	f.units, f.waiting[answer] = next, f.number
-	close(f.changed)
-	f.changed = make(chan struct{})
-	f.storeSoon()
+	c.number++
+	c.units, c.waiting[answer] = next, c.number
+	close(c.changed)
+	c.changed = make(chan struct{})
+	c.storeSoon()
 	return answer
 }
 
 // Renew moves the deadlines of a unit of the last Set. It only writes shared memory, and does not block.
-func (f *Client) Renew(name string, at lease.Deadlines) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if i, ok := f.cells[name]; ok {
-		f.write(i, at)
-		f.storeSoon()
+func (c *Client) Renew(name string, at lease.Deadlines) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if i, ok := c.cells[name]; ok {
+		c.write(i, at)
+		c.storeSoon()
 	}
 }
 
 // ExpectRestart moves each Stop deadline to Kill, from now on: systemd is about to start the next srrd,
 // which on a busy host may take longer than half a lease. Only Kill matters for exclusion.
-func (f *Client) ExpectRestart() {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.restart = true
-	for _, e := range f.units {
-		f.write(e.Cell, f.board.read(e.Cell))
+func (c *Client) ExpectRestart() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.restart = true
+	for _, e := range c.units {
+		c.write(e.Cell, c.shared.read(e.Cell))
 	}
-	f.storeSoon()
+	c.storeSoon()
 }
 
-func (f *Client) write(cell int, at lease.Deadlines) {
-	if f.restart {
+func (c *Client) write(cell int, at lease.Deadlines) {
+	if c.restart {
 		at.Stop = at.Kill
 	}
-	f.board.write(cell, at)
+	c.shared.write(cell, at)
 }
 
 // Deadlines returns the deadlines of a unit as the enforcer reads them; zero: the unit is not guarded.
-func (f *Client) Deadlines(name string) (at lease.Deadlines) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if i, ok := f.cells[name]; ok {
-		at = f.board.read(i)
+func (c *Client) Deadlines(name string) (at lease.Deadlines) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if i, ok := c.cells[name]; ok {
+		at = c.shared.read(i)
 	}
 	return at
 }
 
 // Close leaves the enforcer running: it exits by itself when it guards nothing, and otherwise waits for the next srrd.
-func (f *Client) Close() error {
-	f.cancel()
-	f.done.Wait()
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.closed = true
-	f.answer(f.number, ErrClosed)
-	return f.memory.Close()
+func (c *Client) Close() error {
+	c.cancel()
+	c.done.Wait()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.closed = true
+	c.acknowledge(c.number, ErrClosed)
+	return c.memory.Close()
 }
 
 // acknowledge completes all calls of Set up to a sequence number.
-func (f *Client) answer(number uint64, err error) {
-	for c, n := range f.waiting {
+func (c *Client) acknowledge(number uint64, err error) {
+	for ch, n := range c.waiting {
 		if n <= number {
-			c <- err
-			delete(f.waiting, c)
+			ch <- err
+			delete(c.waiting, ch)
 		}
 	}
 }

@@ -133,7 +133,7 @@ func TestFenceIsKilled(t *testing.T) {
 			return false
 		}
 		defer l.conn.Close()
-		return process(t, l) != first && len(l.is.Units) == 1
+		return process(t, l) != first && len(l.hello.Units) == 1
 	})
 	t.Logf("there is one again after %v", took)
 	b.renews()

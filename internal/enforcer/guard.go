@@ -21,10 +21,10 @@ type guard struct {
 	log      *slog.Logger
 	requests chan func()
 
-	units   list
-	clients map[*client]bool
-	alone   time.Duration // when the last srrd disconnected
-	aside   atomic.Int32 // number of running background actions
+	units     list
+	sessions  map[*session]bool
+	idleSince time.Duration // when the last srrd disconnected
+	active    atomic.Int32  // number of running background actions
 }
 
 // linger is how long the enforcer waits for a srrd when it guards nothing.
@@ -34,15 +34,15 @@ const linger = 10 * time.Second
 // there, which it terminates. It returns when no srrd is connected and no unit needs guarding.
 func Run(dir, software string, log *slog.Logger) error {
 	harden(log)
-	clock, err := newAlarm()
+	clock, err := newBootTimer()
 	if err != nil {
 		return err
 	}
 	path := filepath.Join(dir, socket)
-	g := &guard{software: software, log: log, requests: make(chan func()), clients: map[*client]bool{}, alone: bootTime()}
+	g := &guard{software: software, log: log, requests: make(chan func()), sessions: map[*session]bool{}, idleSince: bootTime()}
 	old, _ := dial(path, nil) // a hung enforcer yields a link and an error
 	if old != nil {
-		g.units = inherit(old.is.Units)
+		g.units = inherit(old.hello.Units)
 	}
 	ended := make(chan struct{})
 	go func() {
@@ -76,7 +76,7 @@ func inherit(units []Unit) (l list) {
 // Dismiss terminates the enforcer that a previous srrd has left in a run directory. It is for a node without strict
 // services, on which the guarded leases would never be renewed.
 func Dismiss(dir string, log *slog.Logger) {
-	_ = os.Remove(filepath.Join(dir, storedFile)) // usually there is none
+	_ = os.Remove(filepath.Join(dir, storedFile))                    // usually there is none
 	if old, _ := dial(filepath.Join(dir, socket), nil); old != nil { // a hung enforcer yields a link and an error
 		subprocess.KillPeer(old.conn, log)
 		old.conn.Close()
@@ -84,14 +84,14 @@ func Dismiss(dir string, log *slog.Logger) {
 }
 
 // run enforces the deadlines until the enforcer is no longer needed.
-func (g *guard) run(clock *alarm) {
+func (g *guard) run(clock *bootTimer) {
 	for {
 		now := bootTime()
-		stopped, again := g.units.look(now)
+		stopped, again := g.units.advance(now)
 		g.stop(stopped)
 		again = min(again, g.kill(now))
-		if len(g.clients) == 0 {
-			if now >= g.alone+linger && g.aside.Load() == 0 && g.units.over(now) {
+		if len(g.sessions) == 0 {
+			if now >= g.idleSince+linger && g.active.Load() == 0 && g.units.over(now) {
 				return
 			}
 			again = min(again, now+time.Second)
@@ -105,26 +105,26 @@ func (g *guard) run(clock *alarm) {
 }
 
 // register adds a connection and sends it the guarded units.
-func (g *guard) greet(c *client) {
-	g.clients[c] = true
-	hello := news{Software: g.software}
+func (g *guard) register(c *session) {
+	g.sessions[c] = true
+	hello := report{Software: g.software}
 	for _, u := range g.units {
 		one := u.Unit
 		one.At = u.deadlines()
 		hello.Units = append(hello.Units, one)
 	}
-	c.tell(hello)
+	c.send(hello)
 }
 
-func (g *guard) leave(c *client) {
-	delete(g.clients, c)
-	if len(g.clients) == 0 {
-		g.alone = bootTime()
+func (g *guard) unregister(c *session) {
+	delete(g.sessions, c)
+	if len(g.sessions) == 0 {
+		g.idleSince = bootTime()
 	}
 }
 
 // apply replaces the list, if the request has one, and acknowledges it. A unit of the same name keeps its progress.
-func (g *guard) take(c *client, o *order) error {
+func (g *guard) apply(c *session, o *request) error {
 	if o.List {
 		old := make(map[string]*guarded, len(g.units))
 		for _, u := range g.units {
@@ -132,25 +132,25 @@ func (g *guard) take(c *client, o *order) error {
 		}
 		next := make(list, 0, len(o.Units))
 		for _, e := range o.Units {
-			if c.board == nil || e.Cell < 0 || e.Cell >= maxUnits {
+			if c.shared == nil || e.Cell < 0 || e.Cell >= maxUnits {
 				return fmt.Errorf("%s has no slot for its deadlines", e.Unit.Name)
 			}
-			u := &guarded{Unit: e.Unit, deadlines: func() lease.Deadlines { return c.board.read(e.Cell) }}
+			u := &guarded{Unit: e.Unit, deadlines: func() lease.Deadlines { return c.shared.read(e.Cell) }}
 			u.Done = Nothing
 			if was := old[u.Name]; was != nil {
-				u.Done, u.course = was.Done, was.course
+				u.Done, u.killState = was.Done, was.killState
 			}
 			next = append(next, u)
 		}
 		g.units = next
 	}
-	c.tell(news{Number: o.Number})
+	c.send(report{Number: o.Number})
 	return nil
 }
 
 // notify reports the step of a unit to every connected srrd.
-func (g *guard) tell(u *guarded) {
-	for c := range g.clients {
-		c.tell(news{Unit: u.Name, Done: u.Done})
+func (g *guard) notify(u *guarded) {
+	for c := range g.sessions {
+		c.send(report{Unit: u.Name, Done: u.Done})
 	}
 }

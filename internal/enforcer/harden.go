@@ -32,7 +32,7 @@ func harden(log *slog.Logger) {
 		{"exemption from the OOM killer", func() error { return os.WriteFile("/proc/self/oom_score_adj", []byte("-1000"), 0) }},
 		// Lock only touched pages: Go reserves far more.
 		{"memory locking", func() error { return unix.Mlockall(unix.MCL_CURRENT | unix.MCL_FUTURE | unix.MCL_ONFAULT) }},
-		{"preloading of the program", readIn},
+		{"preloading of the program", preload},
 		{"real-time CPU limit", func() error {
 			limit := uint64(maxRun.Microseconds())
 			return unix.Setrlimit(unix.RLIMIT_RTTIME, &unix.Rlimit{Cur: limit, Max: limit})
@@ -74,7 +74,7 @@ func prioritize() error {
 
 // preload faults in the program, which then stays locked in memory: a hung disk would otherwise block the enforcer at
 // the first function that it has never called. srrd has most of the pages in memory anyway.
-func readIn() error {
+func preload() error {
 	maps, err := os.ReadFile("/proc/self/maps")
 	if err != nil {
 		return err

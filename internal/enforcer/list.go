@@ -35,16 +35,16 @@ type Step uint8
 // The steps, in their order.
 const (
 	Nothing Step = iota
-	Stopped // addresses are withdrawn, and systemd was asked to stop the units
-	Killed // the processes in the control groups are killed repeatedly
+	Stopped      // addresses are withdrawn, and systemd was asked to stop the units
+	Killed       // the processes in the control groups are killed repeatedly
 )
 
 const (
 	// stopGrace is how much later than srrd the enforcer stops a unit. A live srrd does it better, in the order of the
 	// services.
-	patience = 200 * time.Millisecond
+	stopGrace = 200 * time.Millisecond
 	// settleTime is how long a unit must have had no processes, after the end of its lease, to need no more guarding.
-	settled = 10 * time.Second
+	settleTime = 10 * time.Second
 	// never means that no step is due.
 	never = time.Duration(math.MaxInt64)
 )
@@ -56,7 +56,7 @@ func step(at lease.Deadlines, now time.Duration) Step {
 		return Nothing
 	case now >= at.Kill:
 		return Killed
-	case now >= at.Stop+patience:
+	case now >= at.Stop+stopGrace:
 		return Stopped
 	}
 	return Nothing
@@ -67,10 +67,10 @@ func next(at lease.Deadlines, now time.Duration) time.Duration {
 	switch {
 	case at.Kill == 0 || now >= at.Kill:
 		return never
-	case now >= at.Stop+patience:
+	case now >= at.Stop+stopGrace:
 		return at.Kill
 	}
-	return min(at.Stop+patience, at.Kill)
+	return min(at.Stop+stopGrace, at.Kill)
 }
 
 // guarded is a unit in the enforcer's list.
@@ -79,24 +79,24 @@ type guarded struct {
 	// deadlines reads the current deadlines. srrd may move them at any time, so they are read again right before each
 	// action.
 	deadlines func() lease.Deadlines
-	course
+	killState
 }
 
 // killState tracks a unit from its kill deadline on.
-type course struct {
+type killState struct {
 	seen   time.Duration // when it last had processes, or when the kill began
 	asked  time.Duration // when systemd was last asked to stop it
-	killed bool // processes were found
-	rounds int // consecutive rounds that found processes
+	killed bool          // processes were found
+	rounds int           // consecutive rounds that found processes
 }
 
 // isDue reports whether a step is due at a time.
-func (g *guarded) owes(s Step, now time.Duration) bool { return step(g.deadlines(), now) >= s }
+func (g *guarded) isDue(s Step, now time.Duration) bool { return step(g.deadlines(), now) >= s }
 
 // over reports whether the unit needs no more guarding.
 func (g *guarded) over(now time.Duration) bool {
 	at := g.deadlines()
-	return at.Kill == 0 || g.Done == Killed && now >= max(at.End, g.seen)+settled
+	return at.Kill == 0 || g.Done == Killed && now >= max(at.End, g.seen)+settleTime
 }
 
 // list has all guarded units.
@@ -104,7 +104,7 @@ type list []*guarded
 
 // advance sets each unit to the step that is due. It returns the units to be stopped now, and when to check again. A
 // unit whose deadlines were extended steps back, which ends the actions against it.
-func (l list) look(now time.Duration) (stopped []*guarded, again time.Duration) {
+func (l list) advance(now time.Duration) (stopped []*guarded, again time.Duration) {
 	again = never
 	for _, g := range l {
 		at := g.deadlines()
@@ -113,7 +113,7 @@ func (l list) look(now time.Duration) (stopped []*guarded, again time.Duration) 
 			stopped = append(stopped, g)
 		}
 		if due == Killed && g.Done < Killed {
-			g.course = course{seen: now, asked: now}
+			g.killState = killState{seen: now, asked: now}
 		}
 		g.Done = due
 		again = min(again, next(at, now))
@@ -128,16 +128,16 @@ func (l list) over(now time.Duration) bool {
 
 const (
 	// shortPause is the interval of checks for processes that remain or have reappeared.
-	soon = 50 * time.Millisecond
+	shortPause = 50 * time.Millisecond
 	// longPause is that interval for a unit that has had no processes for settleTime.
-	later = time.Second
+	longPause = time.Second
 )
 
 // pause returns the delay after a round of kills that took the given time. The enforcer has real-time priority, so it
 // limits itself to 5 % of a CPU.
 func (g *guarded) pause(now, took time.Duration) time.Duration {
-	if now >= g.seen+settled {
-		return max(later, 20*took)
+	if now >= g.seen+settleTime {
+		return max(longPause, 20*took)
 	}
-	return max(soon, 20*took)
+	return max(shortPause, 20*took)
 }

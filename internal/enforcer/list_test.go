@@ -24,9 +24,9 @@ func TestStep(t *testing.T) {
 		again time.Duration
 	}{
 		{"no lease", lease.Deadlines{}, 200 * time.Second, Nothing, never},
-		{"renewed", held, 101 * time.Second, Nothing, held.Stop + patience},
-		{"srrd is about to stop it", held, held.Stop, Nothing, held.Stop + patience},
-		{"srrd has not stopped it", held, held.Stop + patience, Stopped, held.Kill},
+		{"renewed", held, 101 * time.Second, Nothing, held.Stop + stopGrace},
+		{"srrd is about to stop it", held, held.Stop, Nothing, held.Stop + stopGrace},
+		{"srrd has not stopped it", held, held.Stop + stopGrace, Stopped, held.Kill},
 		{"just in time", held, held.Kill - 1, Stopped, held.Kill},
 		{"too late", held, held.Kill, Killed, never},
 		{"long ago", held, held.End + time.Hour, Killed, never},
@@ -52,7 +52,7 @@ func TestLook(t *testing.T) {
 			l = append(l, &guarded{deadlines: func() lease.Deadlines { return at[i] }})
 		}
 		for range 200 {
-			stopped, again := l.look(now)
+			stopped, again := l.advance(now)
 			for _, g := range stopped {
 				for i := range l {
 					if l[i] == g {
@@ -99,9 +99,9 @@ func TestOver(t *testing.T) {
 	}{
 		{101 * time.Second, 0, Nothing, false},
 		{at.End, at.Kill, Killed, false},
-		{at.End + settled, at.Kill, Killed, true},
-		{at.End + settled, at.End + time.Second, Killed, false}, // it came back
-		{at.End + settled, 0, Stopped, false},                   // nobody has looked
+		{at.End + settleTime, at.Kill, Killed, true},
+		{at.End + settleTime, at.End + time.Second, Killed, false}, // it came back
+		{at.End + settleTime, 0, Stopped, false},                   // nobody has looked
 	} {
 		g.seen, g.Done = c.seen, c.done
 		if got := (list{g}).over(c.now); got != c.want {

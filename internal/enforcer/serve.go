@@ -9,18 +9,18 @@ import (
 )
 
 // session is the connection of one srrd.
-type client struct {
+type session struct {
 	*link
-	board *board
-	out   chan news
+	shared *sharedDeadlines
+	out    chan report
 }
 
 // maxQueued bounds the messages queued for a srrd that does not read. Further ones are dropped; the list has the same
 // information.
-const maxNews = 4096
+const maxQueued = 4096
 
 // send never blocks.
-func (c *client) tell(n news) {
+func (c *session) send(n report) {
 	select {
 	case c.out <- n:
 	default:
@@ -40,14 +40,14 @@ func (g *guard) serve(conn *net.UnixConn) error {
 	if _, err := subprocess.Peer(conn); err != nil {
 		return err
 	}
-	b, err := receiveBoard(conn)
+	b, err := receiveSharedDeadlines(conn)
 	if errors.Is(err, io.EOF) {
 		return nil // the peer only checked for a listener
 	}
 	if err != nil {
 		return err
 	}
-	c := &client{link: newLink(conn), board: b, out: make(chan news, maxNews)}
+	c := &session{link: newLink(conn), shared: b, out: make(chan report, maxQueued)}
 	defer close(c.out)
 	go func() {
 		for n := range c.out {
@@ -56,14 +56,14 @@ func (g *guard) serve(conn *net.UnixConn) error {
 			}
 		}
 	}()
-	g.do(func() { g.greet(c) })
-	defer g.do(func() { g.leave(c) })
+	g.do(func() { g.register(c) })
+	defer g.do(func() { g.unregister(c) })
 	for {
-		var o order
+		var o request
 		if c.in.Decode(&o) != nil {
 			return nil // srrd has ended
 		}
-		g.do(func() { err = g.take(c, &o) })
+		g.do(func() { err = g.apply(c, &o) })
 		if err != nil {
 			return err
 		}

@@ -27,16 +27,16 @@ type stored struct {
 }
 
 // load returns the list that an earlier srrd of this boot has stored.
-func (f *Client) load() []Unit {
+func (c *Client) load() []Unit {
 	var s stored
-	b, err := os.ReadFile(filepath.Join(f.opt.Dir, storedFile))
+	b, err := os.ReadFile(filepath.Join(c.opt.Dir, storedFile))
 	if err == nil {
 		err = json.Unmarshal(b, &s)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		f.opt.Log.Error("the stored lease deadlines cannot be read; strict services that still run are killed", "err", err)
+		c.opt.Log.Error("the stored lease deadlines cannot be read; strict services that still run are killed", "err", err)
 	}
-	if err != nil || s.Boot != f.opt.Boot {
+	if err != nil || s.Boot != c.opt.Boot {
 		return nil
 	}
 	return s.Units
@@ -44,35 +44,35 @@ func (f *Client) load() []Unit {
 
 // Revive starts an enforcer for the stored list, if Open has found none, so that no kill waits for srrd's start-up.
 // Until the first Set it stops nothing before the kill deadline: srrd may still renew the lease.
-func (f *Client) Revive() {
-	for i := range f.unguarded {
-		at := &f.unguarded[i].At
+func (c *Client) Revive() {
+	for i := range c.unguarded {
+		at := &c.unguarded[i].At
 		at.Stop = at.Kill
 	}
-	if len(f.unguarded) > 0 {
-		f.Set(f.unguarded)
+	if len(c.unguarded) > 0 {
+		c.Set(c.unguarded)
 	}
 }
 
 // storeSoon schedules a write of the list. It does not block.
-func (f *Client) storeSoon() {
+func (c *Client) storeSoon() {
 	select {
-	case f.unstored <- struct{}{}:
+	case c.unstored <- struct{}{}:
 	default:
 	}
 }
 
 // keepStored writes the list after each change, and a pending change when ctx ends.
-func (f *Client) keepStored(ctx context.Context) {
-	for failing := false; ctx.Err() == nil || len(f.unstored) > 0; {
+func (c *Client) keepStored(ctx context.Context) {
+	for failing := false; ctx.Err() == nil || len(c.unstored) > 0; {
 		select {
 		case <-ctx.Done():
 			continue
-		case <-f.unstored:
+		case <-c.unstored:
 		}
-		err := f.store()
+		err := c.store()
 		if err != nil && !failing {
-			f.opt.Log.Warn("lease deadlines cannot be stored; strict services are killed if srrd and the fence both end", "err", err)
+			c.opt.Log.Warn("lease deadlines cannot be stored; strict services are killed if srrd and the fence both end", "err", err)
 		}
 		failing = err != nil
 		select {
@@ -83,9 +83,9 @@ func (f *Client) keepStored(ctx context.Context) {
 }
 
 // store replaces the file. It needs no fsync, since the content is void after a reboot.
-func (f *Client) store() error {
-	s := stored{Boot: f.opt.Boot}
-	o, _ := f.order(0)
+func (c *Client) store() error {
+	s := stored{Boot: c.opt.Boot}
+	o, _ := c.nextRequest(0)
 	for i := range o.Units {
 		s.Units = append(s.Units, o.Units[i].Unit)
 	}
@@ -93,7 +93,7 @@ func (f *Client) store() error {
 	if err != nil {
 		return err
 	}
-	path := filepath.Join(f.opt.Dir, storedFile)
+	path := filepath.Join(c.opt.Dir, storedFile)
 	if err := os.WriteFile(path+".new", b, 0o600); err != nil {
 		return err
 	}

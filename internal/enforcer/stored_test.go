@@ -12,12 +12,12 @@ import (
 // TestDeadlinesSurvive: without a fence, the next srrd of the same boot finds the renewed deadlines.
 func TestDeadlinesSurvive(t *testing.T) {
 	opt := Options{Dir: t.TempDir(), Boot: [16]byte{1}, Log: slog.New(slog.DiscardHandler)}
-	b, memory, err := newBoard()
+	b, memory, err := newSharedDeadlines()
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer memory.Close()
-	f := newFence(opt, b, memory) // it starts no process
+	f := newClient(opt, b, memory) // it starts no process
 	ended, end := context.WithCancel(t.Context())
 	end()
 	f.Set([]Unit{{Name: "db", At: lease.Deadlines{Kill: time.Second}, Text: "epoch 7"}})

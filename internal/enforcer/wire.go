@@ -20,7 +20,7 @@ import (
 const socket = "fence.sock"
 
 // request is a message from srrd: the whole list if List is set, otherwise a ping.
-type order struct {
+type request struct {
 	Number uint64 // sequence number of the latest list
 	List   bool
 	Units  []entry
@@ -33,7 +33,7 @@ type entry struct {
 }
 
 // report is a message from the enforcer: first its version and units, then acknowledgements and reached steps.
-type news struct {
+type report struct {
 	Software string
 	Units    []Unit
 	Number   uint64 // of the acknowledged request
@@ -43,10 +43,10 @@ type news struct {
 
 // link is a connection to an enforcer.
 type link struct {
-	conn *net.UnixConn
-	out  *gob.Encoder
-	in   *gob.Decoder
-	is   news // the enforcer's first message
+	conn  *net.UnixConn
+	out   *gob.Encoder
+	in    *gob.Decoder
+	hello report // the enforcer's first message
 }
 
 func newLink(c *net.UnixConn) *link {
@@ -54,12 +54,12 @@ func newLink(c *net.UnixConn) *link {
 }
 
 // helloTimeout is how long an enforcer may take to greet. It is short, since the enforcer has real-time priority.
-const helloTime = time.Second
+const helloTimeout = time.Second
 
 // dial connects to the enforcer at a path. If the process accepts but does not respond, it returns both a link and an
 // error.
 func dial(path string, memory *os.File) (*link, error) {
-	c, err := net.DialTimeout("unix", path, helloTime)
+	c, err := net.DialTimeout("unix", path, helloTimeout)
 	if err != nil {
 		return nil, fmt.Errorf("connect to the fence: %w", err)
 	}
@@ -72,9 +72,9 @@ func dial(path string, memory *os.File) (*link, error) {
 	if memory != nil {
 		rights = unix.UnixRights(int(memory.Fd()))
 	}
-	_ = c.SetDeadline(time.Now().Add(helloTime))
+	_ = c.SetDeadline(time.Now().Add(helloTimeout))
 	if _, _, err = l.conn.WriteMsgUnix([]byte{0}, rights, nil); err == nil {
-		err = l.in.Decode(&l.is)
+		err = l.in.Decode(&l.hello)
 	}
 	if err != nil {
 		return l, fmt.Errorf("the fence does not answer: %w", err)
@@ -83,7 +83,7 @@ func dial(path string, memory *os.File) (*link, error) {
 }
 
 // receiveSharedDeadlines reads the first byte of a connection, and maps the shared deadlines if they are attached.
-func receiveBoard(c *net.UnixConn) (*board, error) {
+func receiveSharedDeadlines(c *net.UnixConn) (*sharedDeadlines, error) {
 	first, rights := make([]byte, 1), make([]byte, unix.CmsgSpace(4))
 	_, n, _, _, err := c.ReadMsgUnix(first, rights)
 	if err != nil || n == 0 {
@@ -99,5 +99,5 @@ func receiveBoard(c *net.UnixConn) (*board, error) {
 	}
 	f := os.NewFile(uintptr(fds[0]), "board")
 	defer f.Close()
-	return openBoard(f)
+	return openSharedDeadlines(f)
 }

@@ -11,83 +11,83 @@ import (
 type step uint8
 
 const (
-	meeting   step = iota // learn the storage IDs of the new voters, and the promised ballots
-	proposing // Paxos phase 1
-	choosing // Paxos phase 2, which decides the next set
-	sealing // the former voters stop granting and return their entries
-	beginning // the new voters start from those entries
+	discovering step = iota // learn the storage IDs of the new voters, and the promised ballots
+	proposing               // Paxos phase 1
+	choosing                // Paxos phase 2, which decides the next set
+	sealing                 // the former voters stop granting and return their entries
+	beginning               // the new voters start from those entries
 )
 
 // retryInterval is how long to wait for a response before repeating a request. changeTimeout is when a change is
 // abandoned; the next proposer that notices an unfinished one completes it.
 const (
-	again    = time.Second
-	patience = 30 * time.Second
+	retryInterval = time.Second
+	changeTimeout = 30 * time.Second
 )
 
 // change bootstraps the first voter set, replaces the current one, or completes a change that another proposer began.
 type change struct {
-	asker  *Proposer
-	number uint64
-	step   step
-	next   time.Duration
-	giveUp time.Duration
+	proposer *Proposer
+	number   uint64
+	step     step
+	next     time.Duration
+	giveUp   time.Duration
 
-	named    []Member // as given by the operator; nil: only complete a decided change
-	want     []Member // named, with the storage IDs that new voters have reported
-	there    []Member // the members of want that have responded to this attempt
-	to       Set
-	problem  string
-	awaited  []Member  // the silent voters that problem names; nil for any other problem
-	obstacle string // a problem that only an operator can resolve
-	loss     *recovery // set for a recovery, which lacks the agreement of a majority
+	named     []Member // as given by the operator; nil: only complete a decided change
+	want      []Member // named, with the storage IDs that new voters have reported
+	responded []Member // the members of want that have responded to this attempt
+	to        Set
+	problem   string
+	awaited   []Member  // the silent voters that problem names; nil for any other problem
+	obstacle  string    // a problem that only an operator can resolve
+	loss      *recovery // set for a recovery, which lacks the agreement of a majority
 
-	asked   []Member
-	tally   tally
-	bids    bids
-	ballot  Ballot
-	chosen  Ballot // the ballot with which a voter has accepted to
-	entries []Entry
-	wait    time.Duration // how long leases granted by the former voters may still run
+	asked    []Member
+	tally    tally
+	promises promises
+	ballot   Ballot
+	chosen   Ballot // the ballot with which a voter has accepted to
+	entries  []Entry
+	wait     time.Duration // how long leases granted by the former voters may still run
 }
 
 // Change starts a change of the voter set. Members that stay carry their storage IDs; new ones carry none and are asked
 // for it. With a set of version 0 it bootstraps the first set, which needs all members.
-func (a *Proposer) Change(now time.Duration, members []Member) error {
+func (p *Proposer) Change(now time.Duration, members []Member) error {
 	if err := Check(members); err != nil {
 		return err
 	}
-	a.change = &change{asker: a, number: a.number(), named: slices.Clone(members), bids: bids{}, giveUp: now + patience}
-	a.change.meet(now)
+	p.change = &change{proposer: p, number: p.number(), named: slices.Clone(members), promises: promises{}, giveUp: now + changeTimeout}
+	p.change.discover(now)
 	return nil
 }
 
-// Changing reports whether a change is under way, and what it waits for.
-func (a *Proposer) Changing() (problem string, changing bool) {
-	if a.change == nil {
+// Changing reports whether a change is pending, and describes its problem, if it has one.
+func (p *Proposer) Changing() (problem string, changing bool) {
+	if p.change == nil {
 		return "", false
 	}
-	return a.change.problem, true
+	return p.change.problem, true
 }
 
 // completeChange finishes a decided change that some voter does not know of yet.
-func (a *Proposer) finish(now time.Duration) {
-	if a.change == nil && a.set.Version > 0 {
-		a.change = &change{asker: a, number: a.number(), to: a.set, bids: bids{}, giveUp: now + patience}
-		a.change.seal(now)
+func (p *Proposer) completeChange(now time.Duration) {
+	if p.change == nil && p.set.Version > 0 {
+		p.change = &change{proposer: p, number: p.number(), to: p.set, promises: promises{}, giveUp: now + changeTimeout}
+		p.change.seal(now)
 	}
 }
 
 func (c *change) tick(now time.Duration) {
 	switch {
 	case now >= c.giveUp:
-		c.asker.change = nil
+		c.proposer.change = nil
 	case now < c.next:
 	case c.step <= choosing: // retry with a new ballot, since another proposer may have a higher one
-		c.meet(now)
-	case c.founds() && c.tally.lost(majority(c.asked)): // preempted by another bootstrap, whose proposer may be gone
+		c.discover(now)
+	case c.bootstraps() && c.tally.lost(majority(c.asked)): // preempted by another bootstrap, whose proposer may be gone
 		c.to = Set{}
-		c.meet(now)
+		c.discover(now)
 	case c.step == sealing:
 		c.seal(now)
 	default:
@@ -96,20 +96,20 @@ func (c *change) tick(now time.Duration) {
 }
 
 // broadcast begins or repeats a step.
-func (c *change) ask(now time.Duration, s step, voters []Member, q Request) {
+func (c *change) broadcast(now time.Duration, s step, voters []Member, req Request) {
 	if s != c.step || s <= choosing || len(voters) != len(c.asked) {
 		c.tally.clear(len(voters))
 	}
-	c.step, c.asked, c.next = s, voters, now+again
-	q.Claim, q.Round = c.number, c.tally.send(now)
-	if s == proposing || s == choosing || c.founds() {
-		q.Ballot = c.ballot // the Begin of a decided set needs no ballot
+	c.step, c.asked, c.next = s, voters, now+retryInterval
+	req.Claim, req.Round = c.number, c.tally.send(now)
+	if s == proposing || s == choosing || c.bootstraps() {
+		req.Ballot = c.ballot // the Begin of a decided set needs no ballot
 	}
 	for _, m := range voters {
-		if s == meeting {
+		if s == discovering {
 			m.StorageID = StorageID{}
 		}
-		c.asker.ask(m, q)
+		c.proposer.send(m, req)
 	}
 }
 
@@ -126,9 +126,9 @@ func union(a, b []Member) []Member {
 
 // discover queries the current and the new voters. New voters must respond to each attempt again: a set that lost its
 // majority while the change was waiting could never begin.
-func (c *change) meet(now time.Duration) {
-	c.want, c.there = slices.Clone(c.named), nil
-	voters := slices.Clone(c.asker.set.Members)
+func (c *change) discover(now time.Duration) {
+	c.want, c.responded = slices.Clone(c.named), nil
+	voters := slices.Clone(c.proposer.set.Members)
 	for _, m := range c.want {
 		if i := index(voters, m.Node); i < 0 {
 			voters = append(voters, m)
@@ -136,97 +136,97 @@ func (c *change) meet(now time.Duration) {
 			voters[i].Address = m.Address // it may have moved
 		}
 	}
-	c.ask(now, meeting, voters, Request{Kind: Read})
+	c.broadcast(now, discovering, voters, Request{Kind: Read})
 }
 
 func (c *change) propose(now time.Duration) {
-	c.ballot = c.bids.top(c.ballot.Counter).next(c.asker.node)
+	c.ballot = c.promises.top(c.ballot.Counter).next(c.proposer.node)
 	c.chosen, c.to = Ballot{}, Set{}
-	voters := c.asker.set.Members
-	if c.founds() {
+	voters := c.proposer.set.Members
+	if c.bootstraps() {
 		voters = c.want
 	}
-	c.ask(now, proposing, voters, Request{Kind: Propose})
+	c.broadcast(now, proposing, voters, Request{Kind: Propose})
 }
 
 // bootstraps reports whether there is no set yet.
-func (c *change) founds() bool { return c.asker.set.Version == 0 }
+func (c *change) bootstraps() bool { return c.proposer.set.Version == 0 }
 
 func (c *change) seal(now time.Duration) {
 	if c.step != sealing {
 		c.entries, c.wait = nil, 0
 	}
-	c.ask(now, sealing, union(c.to.Former, c.to.Members), Request{Kind: Seal, Next: c.to})
+	c.broadcast(now, sealing, union(c.to.Former, c.to.Members), Request{Kind: Seal, Next: c.to})
 }
 
 func (c *change) begin(now time.Duration) {
-	c.ask(now, beginning, c.to.Members, Request{Kind: Begin, Next: c.to, Entries: c.entries, Wait: max(c.wait, promised(c.to.Longest))})
+	c.broadcast(now, beginning, c.to.Members, Request{Kind: Begin, Next: c.to, Entries: c.entries, Wait: max(c.wait, promised(c.to.Longest))})
 }
 
 // handleResponse processes a response to a request of this change.
-func (c *change) hear(now time.Duration, from string, a *Response) {
-	i := slices.IndexFunc(c.asked, func(m Member) bool { return m.Node == from && (c.step == meeting || m.StorageID == a.StorageID) })
-	if i < 0 || !c.tally.counts(a.Round) {
+func (c *change) handleResponse(now time.Duration, from string, resp *Response) {
+	i := slices.IndexFunc(c.asked, func(m Member) bool { return m.Node == from && (c.step == discovering || m.StorageID == resp.StorageID) })
+	if i < 0 || !c.tally.counts(resp.Round) {
 		return
 	}
-	if known := index(c.asker.set.Members, from) >= 0 || c.asker.knows(&a.Set); known && a.Set.Version > max(c.asker.set.Version, c.to.Version) && (a.Verdict == Moved || c.step == meeting) && c.asker.believes(from, &a.Set) {
-		c.asker.Learn(now, a.Set) // another change was faster
-		c.asker.finish(now)
+	if known := index(c.proposer.set.Members, from) >= 0 || c.proposer.overlaps(&resp.Set); known && resp.Set.Version > max(c.proposer.set.Version, c.to.Version) && (resp.Verdict == Moved || c.step == discovering) && c.proposer.trusts(from, &resp.Set) {
+		c.proposer.Learn(now, resp.Set) // another change was faster
+		c.proposer.completeChange(now)
 		return
 	}
-	c.bids.hear(from, a.Ballot)
-	if a.Verdict != Yes && c.step != meeting {
+	c.promises.observe(from, resp.Ballot)
+	if resp.Verdict != Yes && c.step != discovering {
 		c.tally.votes[i].answered = true
-		if a.Verdict == Moved && c.step == proposing && c.tally.lost(majority(c.asked)) {
-			c.asker.change = nil // the last change was never finished
-			c.asker.finish(now)
+		if resp.Verdict == Moved && c.step == proposing && c.tally.lost(majority(c.asked)) {
+			c.proposer.change = nil // the last change was never finished
+			c.proposer.completeChange(now)
 		}
 		return
 	}
 	switch c.step {
-	case meeting:
-		c.met(now, i, a)
+	case discovering:
+		c.handleDiscovered(now, i, resp)
 	case proposing:
-		c.proposed(now, i, a)
+		c.handleProposed(now, i, resp)
 	case choosing:
-		if c.agree(i, a) == majority(c.asked) {
+		if c.agree(i, resp) == majority(c.asked) {
 			c.seal(now)
 		}
 	case sealing:
-		c.sealed(now, i, a)
+		c.handleSealed(now, i, resp)
 	case beginning:
-		c.begun(now, i, a)
+		c.handleBegun(now, i, resp)
 	}
 }
 
-func (c *change) agree(voter int, a *Response) int {
-	c.tally.agree(voter, a.Round)
+func (c *change) agree(voter int, resp *Response) int {
+	c.tally.agree(voter, resp.Round)
 	return c.tally.agreed()
 }
 
 // handleDiscovered learns the storage ID of a new voter. Members that stay keep theirs: a voter that has lost its
 // storage is readmitted only on request. A host that has voted in a set of another cluster is refused, since it would
 // never begin in a set with a lower version.
-func (c *change) met(now time.Duration, voter int, a *Response) {
+func (c *change) handleDiscovered(now time.Duration, voter int, resp *Response) {
 	node := c.asked[voter].Node
 	switch i := index(c.want, node); {
-	case i < 0 && c.loss != nil && a.StorageID == c.asked[voter].StorageID:
+	case i < 0 && c.loss != nil && resp.StorageID == c.asked[voter].StorageID:
 		c.obstacle = node + " responds, so it is not lost: include it in the list, or stop its srrd permanently"
 	case i < 0 || c.want[i].StorageID != StorageID{}:
-	case a.Set.Version > 0 && c.founds(): // the proposer will soon learn that set
-		c.obstacle = node + " is already a voter, with " + nodes(a.Set.Members)
-	case a.Set.Version > c.asker.set.Version:
+	case resp.Set.Version > 0 && c.bootstraps(): // the proposer will soon learn that set
+		c.obstacle = node + " is already a voter, with " + nodes(resp.Set.Members)
+	case resp.Set.Version > c.proposer.set.Version:
 		c.obstacle = node + " belongs to a different set of voters: stop its srrd, and remove the votes directory from its paths.state"
 	default:
-		c.want[i].StorageID = a.StorageID
+		c.want[i].StorageID = resp.StorageID
 	}
-	if i := index(c.want, node); i >= 0 && c.want[i].StorageID == a.StorageID {
-		c.there = union(c.there, c.want[i:i+1])
+	if i := index(c.want, node); i >= 0 && c.want[i].StorageID == resp.StorageID {
+		c.responded = union(c.responded, c.want[i:i+1])
 	}
-	if c.loss != nil && a.Set.Version > 0 && has(c.asker.set.Members, a.StorageID) {
-		c.loss.left = append(c.loss.left, a.StorageID)
+	if c.loss != nil && resp.Set.Version > 0 && has(c.proposer.set.Members, resp.StorageID) {
+		c.loss.left = append(c.loss.left, resp.StorageID)
 	}
-	c.agree(voter, a)
+	c.agree(voter, resp)
 	c.awaited = nil
 	if c.obstacle != "" {
 		c.problem = c.obstacle
@@ -243,11 +243,11 @@ func (c *change) met(now time.Duration, voter int, a *Response) {
 	}
 	known := 0
 	for i, m := range c.asked {
-		if c.tally.votes[i].yes && index(c.asker.set.Members, m.Node) >= 0 {
+		if c.tally.votes[i].yes && index(c.proposer.set.Members, m.Node) >= 0 {
 			known++
 		}
 	}
-	if known >= majority(c.asker.set.Members) {
+	if known >= majority(c.proposer.set.Members) {
 		c.propose(now)
 	}
 }
@@ -257,7 +257,7 @@ func (c *change) met(now time.Duration, voter int, a *Response) {
 // able to begin.
 func (c *change) silent() (silent []Member) {
 	for _, m := range c.want {
-		if m.StorageID == (StorageID{}) || len(c.there) < majority(c.want) && !slices.Contains(c.there, m) {
+		if m.StorageID == (StorageID{}) || len(c.responded) < majority(c.want) && !slices.Contains(c.responded, m) {
 			silent = append(silent, m)
 		}
 	}
@@ -274,46 +274,46 @@ func listed(voters []Member) string {
 }
 
 // handleProposed counts promises. A set that a voter has already accepted takes precedence over the wanted one.
-func (c *change) proposed(now time.Duration, voter int, a *Response) {
-	if c.founds() {
-		if !sameList(a.Set.Members, c.want) {
+func (c *change) handleProposed(now time.Duration, voter int, resp *Response) {
+	if c.bootstraps() {
+		if !sameList(resp.Set.Members, c.want) {
 			c.problem = fmt.Sprintf("the file of %s names the voters %s, that of %s names %s",
-				c.asked[voter].Node, listed(a.Set.Members), c.asker.node, listed(c.want))
-			c.asker.differs[c.asked[voter].Node] = c.problem
+				c.asked[voter].Node, listed(resp.Set.Members), c.proposer.node, listed(c.want))
+			c.proposer.conflicts[c.asked[voter].Node] = c.problem
 			return
 		}
-		delete(c.asker.differs, c.asked[voter].Node)
-		if c.agree(voter, a) == len(c.asked) {
+		delete(c.proposer.conflicts, c.asked[voter].Node)
+		if c.agree(voter, resp) == len(c.asked) {
 			c.to = Set{Version: 1, Members: c.want}
 			c.begin(now)
 		}
 		return
 	}
-	if a.Set.Version > 0 && (c.chosen == Ballot{} || c.chosen.Compare(a.Ballot) < 0) {
-		c.chosen, c.to = a.Ballot, a.Set
+	if resp.Set.Version > 0 && (c.chosen == Ballot{} || c.chosen.Compare(resp.Ballot) < 0) {
+		c.chosen, c.to = resp.Ballot, resp.Set
 	}
-	if c.agree(voter, a) < majority(c.asked) {
+	if c.agree(voter, resp) < majority(c.asked) {
 		return
 	}
 	if c.to.Version == 0 {
-		c.to = Set{Version: c.asker.set.Version + 1, Members: c.want, Former: c.asker.set.Members, Lost: others(c.asker.set.Lost, c.want)}
+		c.to = Set{Version: c.proposer.set.Version + 1, Members: c.want, Former: c.proposer.set.Members, Lost: others(c.proposer.set.Lost, c.want)}
 	}
-	c.ask(now, choosing, c.asked, Request{Kind: Choose, Next: c.to})
+	c.broadcast(now, choosing, c.asked, Request{Kind: Choose, Next: c.to})
 }
 
 // handleSealed collects the entries to hand over: the newest of a majority of the former voters, or all entries of one
 // voter that has already begun in the next set.
-func (c *change) sealed(now time.Duration, voter int, a *Response) {
-	if a.Set.Version == c.to.Version {
-		c.entries, c.wait = a.Entries, a.Wait
+func (c *change) handleSealed(now time.Duration, voter int, resp *Response) {
+	if resp.Set.Version == c.to.Version {
+		c.entries, c.wait = resp.Entries, resp.Wait
 		c.begin(now)
 		return
 	}
 	if voter >= len(c.to.Former) || c.tally.votes[voter].yes {
 		return
 	}
-	c.entries, c.wait = mergeAll(c.entries, a.Entries), max(c.wait, a.Wait)
-	if c.agree(voter, a) == majority(c.to.Former) {
+	c.entries, c.wait = mergeAll(c.entries, resp.Entries), max(c.wait, resp.Wait)
+	if c.agree(voter, resp) == majority(c.to.Former) {
 		c.begin(now)
 	}
 }
@@ -347,12 +347,12 @@ func mergeAll(a, b []Entry) []Entry {
 
 // handleBegun counts the voters that have begun; the new set works with a majority. A voter that missed the change is
 // initialised by the first proposer that notices.
-func (c *change) begun(now time.Duration, voter int, a *Response) {
-	n := c.agree(voter, a)
+func (c *change) handleBegun(now time.Duration, voter int, resp *Response) {
+	n := c.agree(voter, resp)
 	if n >= majority(c.asked) {
-		c.asker.Learn(now, c.to)
+		c.proposer.Learn(now, c.to)
 	}
 	if n == len(c.asked) {
-		c.asker.change = nil
+		c.proposer.change = nil
 	}
 }

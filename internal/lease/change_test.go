@@ -9,7 +9,7 @@ import (
 // TestFewerVoters: five become three, of which two are off, or have lost their disks. The present ones could
 // agree on that, and then nobody would grant anything.
 func TestFewerVoters(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.want("n1", true)
 	b.pass(time.Second)
 	n1 := b.nodes["n1"]
@@ -39,7 +39,7 @@ func TestFewerVoters(t *testing.T) {
 // TestFounderIsOutbid: another founder outbids the first one just before that one begins, and dies. The
 // first one tries again at once, and does not repeat what all voters refuse.
 func TestFounderIsOutbid(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	file := b.nodes["n1"].Voters().Members
 	founder := NewProposer("x", 1, Set{Members: file})
 	if err := founder.Change(b.now, file); err != nil {
@@ -67,7 +67,7 @@ func TestFounderIsOutbid(t *testing.T) {
 // TestNoSecondFounding: all voters of the file have new disks, and one of their nodes has heard that
 // others vote by now.
 func TestNoSecondFounding(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	file := b.nodes["n1"].Voters().Members
 	b.voters[file[1].Node].ObserveSet(Set{Version: 4, Members: []Member{{Node: "a"}, {Node: "b"}, {Node: "c"}}})
 	founder := NewProposer("x", 1, Set{Members: file})
@@ -90,7 +90,7 @@ func TestNoSecondFounding(t *testing.T) {
 
 // TestSilentVoters: a change names the new voters that do not respond, until they do or another problem arises.
 func TestSilentVoters(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.pass(time.Second)
 	n1 := b.nodes["n1"]
 	expect := func(wantChanging bool, want ...string) {

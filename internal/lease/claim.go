@@ -31,8 +31,8 @@ type phase uint8
 const (
 	reading   phase = iota // polls with Read, which does not disturb the holder
 	ready                  // a majority will be free at the next deadline
-	preparing // has sent Prepare
-	writing // has sent Write; repeating it renews the lease
+	preparing              // has sent Prepare
+	writing                // has sent Write; repeating it renews the lease
 	over
 )
 
@@ -49,35 +49,35 @@ const (
 
 // Claim acquires, renews and releases the lease of some services.
 type Claim struct {
-	asker  *Proposer
-	number uint64
-	wish   ClaimSpec
+	proposer *Proposer
+	number   uint64
+	spec     ClaimSpec
 
-	phase  phase
-	end    End
-	next   time.Duration // when the next request is due
-	giveUp time.Duration // when the current acquisition or release times out
-	again  time.Duration // earliest time for a holder's next Prepare
+	phase       phase
+	end         End
+	next        time.Duration // when the next request is due
+	giveUp      time.Duration // when the current acquisition or release times out
+	nextPrepare time.Duration // earliest time for a holder's next Prepare
 
-	newest []Entry // merged from the responses of this phase
-	seen   []Entry // for Watch: newest, as of the last majority
-	mine   []Entry // the entries that it writes
-	bids   bids
-	ballot Ballot // of the last Prepare
+	newest   []Entry // merged from the responses of this phase
+	seen     []Entry // for Watch: newest, as of the last majority
+	proposal []Entry // the entries that it writes
+	promises promises
+	ballot   Ballot // of the last Prepare
 
 	taken     bool // the lease was granted
 	written   bool // a majority has accepted the proposal
-	leaving   bool
-	overtakes bool // spec.Stopped has the epochs of unreachable holders
+	releasing bool
+	overtakes bool          // spec.Stopped has the epochs of unreachable holders
 	until     time.Duration // end of the lease; 0: none yet
 
 	tally tally
 }
 
 // Claim starts to acquire a lease.
-func (a *Proposer) Claim(now time.Duration, w ClaimSpec) *Claim {
-	c := &Claim{asker: a, number: a.number(), wish: w, until: w.Until, bids: bids{}}
-	a.claims = append(a.claims, c)
+func (p *Proposer) Claim(now time.Duration, spec ClaimSpec) *Claim {
+	c := &Claim{proposer: p, number: p.number(), spec: spec, until: spec.Until, promises: promises{}}
+	p.claims = append(p.claims, c)
 	c.read(now)
 	return c
 }
@@ -85,7 +85,7 @@ func (a *Proposer) Claim(now time.Duration, w ClaimSpec) *Claim {
 // Refresh reads the records at once, because the holder may have stopped the services. stopped has the epochs for which
 // that is proven, as in ClaimSpec.
 func (c *Claim) Refresh(now time.Duration, stopped []uint64) {
-	if c.wish.Stopped, c.overtakes = stopped, false; c.phase <= ready {
+	if c.spec.Stopped, c.overtakes = stopped, false; c.phase <= ready {
 		c.read(now)
 	}
 }
@@ -94,16 +94,16 @@ func (c *Claim) Refresh(now time.Duration, stopped []uint64) {
 func (c *Claim) End() End { return c.end }
 
 // Held reports whether the node may run the services now.
-func (c *Claim) Held(now time.Duration) bool { return c.taken && !c.leaving && now < c.until }
+func (c *Claim) Held(now time.Duration) bool { return c.taken && !c.releasing && now < c.until }
 
 // resumes reports whether the claim continues the lease of a previous srrd process, and no majority has renewed it yet.
 func (c *Claim) resumes() bool {
-	return c.wish.Running != nil && c.until == c.wish.Until && c.phase != over && !c.leaving
+	return c.spec.Running != nil && c.until == c.spec.Until && c.phase != over && !c.releasing
 }
 
 // Deadlines returns the deadlines of a held claim.
 func (c *Claim) Deadlines() Deadlines {
-	return deadlines(c.until-c.wish.Length, c.wish.Length)
+	return deadlines(c.until-c.spec.Length, c.spec.Length)
 }
 
 // Committed reports whether a majority has accepted the result of Entries, including every SetValue. That takes a
@@ -113,15 +113,15 @@ func (c *Claim) Committed() bool { return c.written }
 // Entries returns the newest known entries, in the order of the spec: the claim's own once it writes, and before that
 // the voters', which name the last holder.
 func (c *Claim) Entries() []Entry {
-	if c.mine != nil {
-		return c.mine
+	if c.proposal != nil {
+		return c.proposal
 	}
 	return c.newest
 }
 
 // Wait returns how long the services remain promised to another node, if a majority has responded.
 func (c *Claim) Wait(now time.Duration) (time.Duration, bool) {
-	free, known := c.tally.free(majority(c.asker.set.Members))
+	free, known := c.tally.free(majority(c.proposer.set.Members))
 	return max(free-now, 0), known && !c.taken
 }
 
@@ -129,29 +129,31 @@ func (c *Claim) Wait(now time.Duration) (time.Duration, bool) {
 const fastRenewal = 300 * time.Millisecond
 
 // renewInterval returns how often the lease is renewed.
-func (c *Claim) every() time.Duration {
-	if c.wish.Fast {
-		return min(c.wish.Length/10, fastRenewal)
+func (c *Claim) renewInterval() time.Duration {
+	if c.spec.Fast {
+		return min(c.spec.Length/10, fastRenewal)
 	}
-	return c.wish.Length / 10
+	return c.spec.Length / 10
 }
 
 // Overtake asks for a Fast lease before it expires, because its holder is unreachable. Voters that still hear from the
 // holder refuse, so two nodes that cannot reach each other do not keep taking the service from each other.
 func (c *Claim) Overtake(now time.Duration) {
-	if _, known := c.Wait(now); !known || !c.wish.Fast || c.phase > ready {
+	if _, known := c.Wait(now); !known || !c.spec.Fast || c.phase > ready {
 		return
 	}
 	epochs := make([]uint64, len(c.newest))
 	for i := range c.newest {
 		epochs[i] = c.newest[i].Record.Epoch
 	}
-	c.overtakes, c.wish.Stopped = true, epochs
+	c.overtakes, c.spec.Stopped = true, epochs
 	c.read(now)
 }
 
 // nextRenewal is aligned to the renewal interval, so that the requests of all claims are sent in one batch.
-func (c *Claim) later(now time.Duration) time.Duration { return (now/c.every() + 1) * c.every() }
+func (c *Claim) nextRenewal(now time.Duration) time.Duration {
+	return (now/c.renewInterval() + 1) * c.renewInterval()
+}
 
 // manyClaims is the number of claims from which renewals dominate the load of an idle node.
 const manyClaims = 200
@@ -159,19 +161,19 @@ const manyClaims = 200
 // postponeRenewal extends the interval after a successful renewal by half, on a node with many leases. A failed renewal
 // is retried at the usual interval.
 func (c *Claim) postponeRenewal(sent time.Duration) {
-	if len(c.asker.claims) >= manyClaims && !c.wish.Fast {
-		every := c.every() * 3 / 2
+	if len(c.proposer.claims) >= manyClaims && !c.spec.Fast {
+		every := c.renewInterval() * 3 / 2
 		c.next = max(c.next, (sent/every+1)*every)
 	}
 }
 
 // backoff lets two duelling proposers retry at different times. It is a hash of the node name and the ballot, since
 // this package uses no randomness.
-func (c *Claim) pause() time.Duration {
+func (c *Claim) backoff() time.Duration {
 	h := fnv.New32a()
-	h.Write([]byte(c.asker.node))
+	h.Write([]byte(c.proposer.node))
 	h.Write([]byte{byte(c.ballot.Counter), byte(c.ballot.Counter >> 8)})
-	return c.every() * time.Duration(1+h.Sum32()%64) / 64
+	return c.renewInterval() * time.Duration(1+h.Sum32()%64) / 64
 }
 
 // SetValue changes the data stored with a held service. Committed reports when a majority has it.
@@ -185,12 +187,12 @@ func (c *Claim) SetValue(now time.Duration, service, data string) {
 
 // Release gives up the lease. The services must have stopped.
 func (c *Claim) Release(now time.Duration) {
-	if c.leaving || c.phase == over {
+	if c.releasing || c.phase == over {
 		return
 	}
 	resumes := c.resumes()
-	c.leaving, c.giveUp = true, now+promised(c.wish.Length)
-	if c.mine == nil {
+	c.releasing, c.giveUp = true, now+promised(c.spec.Length)
+	if c.proposal == nil {
 		if !resumes { // otherwise the release is written once the voters have answered the Read
 			c.finish(Released)
 		}
@@ -201,13 +203,13 @@ func (c *Claim) Release(now time.Duration) {
 
 // edit changes the records and writes them. During a Prepare the write is deferred until that has succeeded.
 func (c *Claim) edit(now time.Duration, change func(r *Record, service string)) {
-	if c.mine == nil || c.phase == over {
+	if c.proposal == nil || c.phase == over {
 		return
 	}
-	c.mine = slices.Clone(c.mine) // queued requests may still refer to the old slice
-	for i := range c.mine {
-		change(&c.mine[i].Record, c.mine[i].Service)
-		c.mine[i].Record.Revision++
+	c.proposal = slices.Clone(c.proposal) // queued requests may still refer to the old slice
+	for i := range c.proposal {
+		change(&c.proposal[i].Record, c.proposal[i].Service)
+		c.proposal[i].Record.Revision++
 	}
 	c.written = false
 	if c.phase == writing {
@@ -217,12 +219,12 @@ func (c *Claim) edit(now time.Duration, change func(r *Record, service string)) 
 
 func (c *Claim) finish(why End) {
 	c.phase, c.end, c.next, c.until = over, why, never, 0
-	c.asker.drop(c.number)
+	c.proposer.drop(c.number)
 }
 
 func (c *Claim) deadline() time.Duration {
 	next := c.next
-	if c.until > 0 && !c.leaving {
+	if c.until > 0 && !c.releasing {
 		next = min(next, c.until)
 	}
 	return next
@@ -231,7 +233,7 @@ func (c *Claim) deadline() time.Duration {
 func (c *Claim) tick(now time.Duration) {
 	switch {
 	case c.phase == over:
-	case c.leaving && now >= c.giveUp: // the voters' promises have expired anyway
+	case c.releasing && now >= c.giveUp: // the voters' promises have expired anyway
 		c.finish(Released)
 	case c.expired(now):
 		c.finish(Expired)
@@ -239,8 +241,8 @@ func (c *Claim) tick(now time.Duration) {
 	case c.phase == reading:
 		c.read(now)
 	case c.phase == writing && (c.taken || now < c.giveUp):
-		c.ask(now, Write, c.mine)
-		c.next = c.later(now)
+		c.broadcast(now, Write, c.proposal)
+		c.next = c.nextRenewal(now)
 	case c.phase == writing:
 		c.read(now)
 	default:
@@ -250,29 +252,29 @@ func (c *Claim) tick(now time.Duration) {
 
 // expired reports whether the right to run the services has ended. That is final even if no other node has acquired
 // them, because their processes have been killed.
-func (c *Claim) expired(now time.Duration) bool { return c.until > 0 && !c.leaving && now >= c.until }
+func (c *Claim) expired(now time.Duration) bool { return c.until > 0 && !c.releasing && now >= c.until }
 
 // broadcast sends the same request to all voters.
-func (c *Claim) ask(now time.Duration, k Kind, entries []Entry) {
+func (c *Claim) broadcast(now time.Duration, k Kind, entries []Entry) {
 	round := c.tally.send(now)
-	for _, m := range c.asker.set.Members {
-		c.asker.ask(m, Request{Kind: k, Claim: c.number, Round: round, Ballot: c.ballot, Entries: entries})
+	for _, m := range c.proposer.set.Members {
+		c.proposer.send(m, Request{Kind: k, Claim: c.number, Round: round, Ballot: c.ballot, Entries: entries})
 	}
 }
 
 // emptyEntries returns entries that carry only the service names.
-func (c *Claim) named() []Entry {
-	es := make([]Entry, len(c.wish.Services))
-	for i, name := range c.wish.Services {
+func (c *Claim) emptyEntries() []Entry {
+	es := make([]Entry, len(c.spec.Services))
+	for i, name := range c.spec.Services {
 		es[i].Service = name
 	}
 	return es
 }
 
 // queryEntries returns the entries of a Read or Prepare.
-func (c *Claim) wanted() []Entry {
-	es := c.named()
-	for i, epoch := range c.wish.Stopped {
+func (c *Claim) queryEntries() []Entry {
+	es := c.emptyEntries()
+	for i, epoch := range c.spec.Stopped {
 		if es[i].Record.Epoch = epoch; c.overtakes {
 			es[i].Record.Length = 2 * fastRenewal
 		}
@@ -283,16 +285,16 @@ func (c *Claim) wanted() []Entry {
 // begin starts a phase. Responses to earlier phases no longer count.
 func (c *Claim) begin(p phase) {
 	c.phase = p
-	c.tally.clear(len(c.asker.set.Members))
+	c.tally.clear(len(c.proposer.set.Members))
 }
 
 func (c *Claim) read(now time.Duration) {
-	if c.leaving && c.wish.Running == nil { // it never held the lease
+	if c.releasing && c.spec.Running == nil { // it never held the lease
 		c.finish(Released)
 		return
 	}
 	c.begin(reading)
-	c.mine, c.newest = nil, c.named()
-	c.next = c.later(now)
-	c.ask(now, Read, c.wanted())
+	c.proposal, c.newest = nil, c.emptyEntries()
+	c.next = c.nextRenewal(now)
+	c.broadcast(now, Read, c.queryEntries())
 }

@@ -142,7 +142,7 @@ func (c *coder) name(field string, v *string) {
 	}
 }
 
-func (c *coder) state(field string, v *StorageID) {
+func (c *coder) storageID(field string, v *StorageID) {
 	switch {
 	case !c.decode:
 		c.b = append(c.b, v[:]...)

@@ -6,31 +6,31 @@ import (
 )
 
 // Encode appends the wire form of the request to b.
-func (q *Request) Encode(b []byte) []byte {
+func (req *Request) Encode(b []byte) []byte {
 	c := encoder(b)
-	q.code(&c)
+	req.code(&c)
 	return c.b
 }
 
 // DecodeRequest is the inverse of Encode. An error names the invalid field.
-func DecodeRequest(b []byte) (q Request, err error) {
+func DecodeRequest(b []byte) (req Request, err error) {
 	c := decoder(b)
-	q.code(&c)
-	return decoded(&c, &q)
+	req.code(&c)
+	return decoded(&c, &req)
 }
 
 // Encode appends the wire form of the response to b.
-func (a *Response) Encode(b []byte) []byte {
+func (resp *Response) Encode(b []byte) []byte {
 	c := encoder(b)
-	a.code(&c)
+	resp.code(&c)
 	return c.b
 }
 
 // DecodeResponse is the inverse of Encode. An error names the invalid field.
-func DecodeResponse(b []byte) (a Response, err error) {
+func DecodeResponse(b []byte) (resp Response, err error) {
 	c := decoder(b)
-	a.code(&c)
-	return decoded(&c, &a)
+	resp.code(&c)
+	return decoded(&c, &resp)
 }
 
 // Encode appends the stored form of the entry to b.
@@ -61,33 +61,33 @@ func DecodeHead(b []byte) (h Head, err error) {
 	return decoded(&c, &h)
 }
 
-func (q *Request) code(c *coder) {
-	c.small("kind", (*uint8)(&q.Kind))
-	c.number("claim", &q.Claim, 1<<64-1)
-	c.number("round", &q.Round, 1<<64-1)
-	c.state("state of the voter", &q.StorageID)
-	c.number("saves", &q.Saves, maxNumber)
-	c.number("set", &q.Set, maxNumber)
-	c.ballot("ballot", &q.Ballot)
-	c.entries(&q.Entries)
-	q.Next.code(c)
-	c.duration("wait", &q.Wait, promised(MaxLength))
+func (req *Request) code(c *coder) {
+	c.small("kind", (*uint8)(&req.Kind))
+	c.number("claim", &req.Claim, 1<<64-1)
+	c.number("round", &req.Round, 1<<64-1)
+	c.storageID("state of the voter", &req.StorageID)
+	c.number("saves", &req.Saves, maxNumber)
+	c.number("set", &req.Set, maxNumber)
+	c.ballot("ballot", &req.Ballot)
+	c.entries(&req.Entries)
+	req.Next.code(c)
+	c.duration("wait", &req.Wait, promised(MaxLength))
 }
 
-func (a *Response) code(c *coder) {
-	c.number("claim", &a.Claim, 1<<64-1)
-	c.number("round", &a.Round, 1<<64-1)
-	c.small("verdict", (*uint8)(&a.Verdict))
-	c.state("state of the voter", &a.StorageID)
-	c.number("saves", &a.Saves, maxNumber)
-	c.ballot("ballot", &a.Ballot)
-	c.duration("wait", &a.Wait, promised(MaxLength))
-	c.entries(&a.Entries)
-	a.Set.code(c)
+func (resp *Response) code(c *coder) {
+	c.number("claim", &resp.Claim, 1<<64-1)
+	c.number("round", &resp.Round, 1<<64-1)
+	c.small("verdict", (*uint8)(&resp.Verdict))
+	c.storageID("state of the voter", &resp.StorageID)
+	c.number("saves", &resp.Saves, maxNumber)
+	c.ballot("ballot", &resp.Ballot)
+	c.duration("wait", &resp.Wait, promised(MaxLength))
+	c.entries(&resp.Entries)
+	resp.Set.code(c)
 }
 
 func (h *Head) code(c *coder) {
-	c.state("state", &h.StorageID)
+	c.storageID("state", &h.StorageID)
 	c.number("saves", &h.Saves, maxNumber)
 	h.Set.code(c)
 	c.ballot("promised", &h.Promised)
@@ -150,7 +150,7 @@ func (c *coder) members(field string, ms *[]Member, most int) {
 		address, _ := m.Address.MarshalBinary()
 		text := string(address)
 		c.text(field, &text, 64)
-		c.state(field, &m.StorageID)
+		c.storageID(field, &m.StorageID)
 		if !c.decode || c.err != nil {
 			continue
 		}

@@ -8,7 +8,7 @@ import (
 // TestFast: nobody waits for the end of a lease whose holder has fallen silent, if what it works on
 // refuses it then; one that voters still hear keeps it, whoever says that it cannot be reached.
 func TestFast(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.pass(time.Second)
 	want := func(node string, free bool) {
 		b.wants[node]["db"] = Want{Services: []string{"db"}, Free: free, Fast: true}
@@ -36,7 +36,7 @@ func TestFast(t *testing.T) {
 // changed. Otherwise a node that does not reach it takes the service from it.
 func TestStaysFast(t *testing.T) {
 	for name, services := range map[string][]string{"restart": {"db", "disk"}, "less": {"db"}, "more": {"db", "disk", "web"}} {
-		b := newTable(t)
+		b := newTestCluster(t)
 		want := func(node string, services ...string) {
 			b.nodes[node].Set(b.now, map[string]Want{"db": {Services: services, Free: true, Fast: true}})
 			b.pass(time.Second)

@@ -12,21 +12,21 @@ import (
 func TestFoolishVoter(t *testing.T) {
 	for seed := range uint64(300) {
 		r := rand.New(rand.NewPCG(seed, 1))
-		b := newTable(t)
+		b := newTestCluster(t)
 		b.want("n1", true)
 		b.pass(time.Duration(r.IntN(1500)) * time.Millisecond)
 		h := b.nodes["n1"]
 		for range 60 {
 			number := uint64(0)
-			if cs := h.asker.claims; len(cs) > 0 {
+			if cs := h.proposer.claims; len(cs) > 0 {
 				number = cs[r.IntN(len(cs))].number
 			}
-			if c := h.asker.change; c != nil && r.IntN(2) == 0 {
+			if c := h.proposer.change; c != nil && r.IntN(2) == 0 {
 				number = c.number
 			}
 			big := func() uint64 { return []uint64{0, 1, 2, 3, 1 << 40}[r.IntN(5)] }
 			a := Response{Claim: number, Round: uint64(r.IntN(70)), Verdict: Verdict(r.IntN(8)), Saves: big(), Ballot: Ballot{big(), "pi"}, Wait: time.Duration(r.IntN(1e10))}
-			members := h.asker.set.Members
+			members := h.proposer.set.Members
 			a.StorageID = members[r.IntN(len(members))].StorageID
 			if r.IntN(3) == 0 {
 				a.Set = Set{Version: big(), Members: slices.Clone(members[:r.IntN(len(members)+1)]), Former: members[:r.IntN(len(members)+1)]}
@@ -45,7 +45,7 @@ func TestFoolishVoter(t *testing.T) {
 				}
 			}
 			b.now += time.Duration(r.IntN(100)) * time.Millisecond
-			if len(h.asker.set.Members) == 0 {
+			if len(h.proposer.set.Members) == 0 {
 				t.Fatalf("seed %d: no voters after %+v", seed, a)
 			}
 		}

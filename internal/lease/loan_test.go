@@ -8,7 +8,7 @@ import (
 // TestLoan: a loan excludes other nodes and keeps data. A unit of the same node neither sees nor overtakes
 // it, and gets its own lease as soon as the loan is returned.
 func TestLoan(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.pass(time.Second)
 	n1 := b.nodes["n1"]
 	loan := n1.Borrow(b.now, "disk", nil)
@@ -43,7 +43,7 @@ func TestLoan(t *testing.T) {
 // TestSharedLoan: a unit with the same services gets the lease at once, and it lasts as long as either needs it.
 func TestSharedLoan(t *testing.T) {
 	for _, loanEndsFirst := range []bool{false, true} {
-		b := newTable(t)
+		b := newTestCluster(t)
 		b.pass(time.Second)
 		loan := b.nodes["n1"].Borrow(b.now, "disk", []string{"disk", "db"})
 		b.pass(time.Second)

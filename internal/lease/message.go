@@ -32,8 +32,8 @@ type Request struct {
 	// Claim and Round are echoed in the response, so that a stale response is not counted for a later request.
 	Claim, Round uint64
 	StorageID    StorageID // of the addressed voter; zero: unknown, and the response reports it
-	Saves        uint64 // the voter's last reported write count; a lower count means a restored backup
-	Set          uint64 // version of the proposer's voter set
+	Saves        uint64    // the voter's last reported write count; a lower count means a restored backup
+	Set          uint64    // version of the proposer's voter set
 	Ballot       Ballot    // Prepare, Propose, Choose, Begin of the first set
 	// Entries name the services. A Write carries their records, a Begin all entries. In a Read or Prepare, an epoch
 	// names a holder whose lease is not waited for: one that is proven to have stopped or, if a length is given, an
@@ -49,11 +49,11 @@ type Verdict uint8
 // The verdicts. The numbers are on the wire: append only.
 const (
 	Yes          Verdict = 1 + iota
-	Wait // another node has the lease, or may have had it before the voter restarted
-	Preempted // the voter has promised a higher ballot
-	Moved // the voter is sealed or in another set: see Response.Set
-	WrongStorage // the voter has another StorageID than the request, or was restored from a backup
-	Refused // the request is invalid, or the voter is full
+	Wait                 // another node has the lease, or may have had it before the voter restarted
+	Preempted            // the voter has promised a higher ballot
+	Moved                // the voter is sealed or in another set: see Response.Set
+	WrongStorage         // the voter has another StorageID than the request, or was restored from a backup
+	Refused              // the request is invalid, or the voter is full
 )
 
 // Response is a voter's reply. It may be sent only when every Save that Voter.Handle has returned so far is durable.
@@ -62,9 +62,9 @@ type Response struct {
 	Verdict      Verdict
 	StorageID    StorageID
 	Saves        uint64
-	Ballot       Ballot // the highest ballot promised for the subject of the request
+	Ballot       Ballot        // the highest ballot promised for the subject of the request
 	Wait         time.Duration // until a Prepare could succeed; after a Seal, as in Request
-	Entries      []Entry // the voter's entries of the requested services
+	Entries      []Entry       // the voter's entries of the requested services
 	// Set is the newest set that the voter knows. With version 0 it has never been in a set, and the members are its
 	// configured voters.
 	Set Set

@@ -85,8 +85,8 @@ func (s *scene) clone() *scene {
 	}
 	for i, a := range s.askers {
 		b, claim := *a, *s.claims[i]
-		b.saves, b.heard, b.claims = maps.Clone(a.saves), maps.Clone(a.heard), slices.Clone(a.claims)
-		claim.asker, claim.newest, claim.tally.votes, claim.bids = &b, slices.Clone(claim.newest), slices.Clone(claim.tally.votes), maps.Clone(claim.bids)
+		b.saves, b.lastResponse, b.claims = maps.Clone(a.saves), maps.Clone(a.lastResponse), slices.Clone(a.claims)
+		claim.proposer, claim.newest, claim.tally.votes, claim.promises = &b, slices.Clone(claim.newest), slices.Clone(claim.tally.votes), maps.Clone(claim.promises)
 		for j := range b.claims {
 			b.claims[j] = &claim
 		}
@@ -119,8 +119,8 @@ func (s *scene) key() string {
 	slices.Sort(voters)
 	var b strings.Builder
 	for _, c := range s.claims {
-		fmt.Fprint(&b, c.phase, c.next, c.bids.top(0), c.ballot, c.taken, c.written, c.until, c.tally.round, c.tally.floor)
-		for _, e := range slices.Concat(c.newest, c.mine) {
+		fmt.Fprint(&b, c.phase, c.next, c.promises.top(0), c.ballot, c.taken, c.written, c.until, c.tally.round, c.tally.floor)
+		for _, e := range slices.Concat(c.newest, c.proposal) {
 			b.Write(e.Encode(nil))
 		}
 	}

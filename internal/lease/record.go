@@ -34,9 +34,9 @@ func (b Ballot) Compare(o Ballot) int {
 func (b Ballot) next(node string) Ballot { return Ballot{b.Counter + 1, node} }
 
 // promises has the highest promised ballot that each voter has reported, by node.
-type bids map[string]Ballot
+type promises map[string]Ballot
 
-func (b bids) hear(node string, told Ballot) {
+func (b promises) observe(node string, told Ballot) {
 	if last, heard := b[node]; !heard || last.Compare(told) < 0 {
 		b[node] = told
 	}
@@ -44,7 +44,7 @@ func (b bids) hear(node string, told Ballot) {
 
 // top returns the highest plausible ballot, and at least floor. It ignores a ballot that leads the lowest one by more
 // than the possible number of holders, so that a faulty voter cannot exhaust the counters.
-func (b bids) top(floor uint64) Ballot {
+func (b promises) top(floor uint64) Ballot {
 	lowest, top := uint64(maxNumber), Ballot{Counter: floor}
 	for _, o := range b {
 		lowest = min(lowest, o.Counter)

@@ -25,24 +25,24 @@ import (
 type recovery struct {
 	began   time.Duration
 	longest time.Duration // length of the longest lease that lost voters may have granted
-	left    []StorageID // the current voters that respond and still have their promises
+	left    []StorageID   // the current voters that respond and still have their promises
 }
 
 // recoveryGrace is how long a voter that is declared lost has to respond.
-const objection = 2 * time.Second
+const recoveryGrace = 2 * time.Second
 
 // CheckRecovery returns the voters that a recovery to the given members would remove, or why it is not allowed.
-func (a *Proposer) CheckRecovery(members []Member) (lost []Member, err error) {
+func (p *Proposer) CheckRecovery(members []Member) (lost []Member, err error) {
 	switch {
-	case a.set.Version == 0:
+	case p.set.Version == 0:
 		return nil, errors.New("the quorum has never formed, so there is nothing to recover: quorum.voters defines the initial voters")
-	case a.greeting <= a.learned+missed:
+	case p.heartbeat <= p.learned+maxMissed:
 		return nil, errors.New("this node has only just started to query the voters: try again in a few seconds")
 	}
 	var left []string
-	for _, m := range a.set.Members {
-		switch p := a.presence(m.Node); {
-		case p.missed > missed || p.heard == 0 || p.votes != m.StorageID:
+	for _, m := range p.set.Members {
+		switch live := p.livenessOf(m.Node); {
+		case live.missed > maxMissed || live.lastResponse == 0 || live.votingAs != m.StorageID:
 			lost = append(lost, m)
 		case index(members, m.Node) < 0:
 			return nil, fmt.Errorf("%s responds, so it is not lost: include it in the list, or stop its srrd permanently", m.Node)
@@ -50,32 +50,32 @@ func (a *Proposer) CheckRecovery(members []Member) (lost []Member, err error) {
 			left = append(left, m.Node)
 		}
 	}
-	if len(left) >= majority(a.set.Members) {
+	if len(left) >= majority(p.set.Members) {
 		return nil, fmt.Errorf("%s respond and form a majority, which can change the voters without a recovery", strings.Join(left, ", "))
 	}
 	return lost, checkLeft(members)
 }
 
 // Recover starts a recovery, if CheckRecovery allows it. longest bounds the leases that the lost voters have granted.
-func (a *Proposer) Recover(now time.Duration, members []Member, longest time.Duration) error {
-	if _, err := a.CheckRecovery(members); err != nil {
+func (p *Proposer) Recover(now time.Duration, members []Member, longest time.Duration) error {
+	if _, err := p.CheckRecovery(members); err != nil {
 		return err
 	}
-	c := &change{asker: a, number: a.number(), bids: bids{}, giveUp: now + patience, loss: &recovery{began: now, longest: longest}}
+	c := &change{proposer: p, number: p.number(), promises: promises{}, giveUp: now + changeTimeout, loss: &recovery{began: now, longest: longest}}
 	for _, m := range members {
 		c.named = append(c.named, Member{Node: m.Node, Address: m.Address}) // the host may have been replaced
 	}
-	a.change = c
-	c.meet(now)
+	p.change = c
+	c.discover(now)
 	return nil
 }
 
 // recover decides the next set once all new voters have responded, and no lost one has within recoveryGrace.
 func (c *change) recover(now time.Duration) {
-	if now < c.loss.began+objection {
+	if now < c.loss.began+recoveryGrace {
 		return
 	}
-	was := &c.asker.set
+	was := &c.proposer.set
 	c.to = Set{Version: (was.recovery() + 1 + c.gap()) << changeBits, Members: c.want, Longest: c.loss.longest}
 	for _, m := range was.Members {
 		if slices.Contains(c.loss.left, m.StorageID) {
@@ -94,7 +94,7 @@ func (c *change) recover(now time.Duration) {
 // gap is a pseudo-random offset that gives two concurrent recoveries different versions; the higher one wins.
 func (c *change) gap() uint64 {
 	h := fnv.New64a()
-	fmt.Fprint(h, c.asker.node, c.number)
+	fmt.Fprint(h, c.proposer.node, c.number)
 	return h.Sum64() % 256
 }
 

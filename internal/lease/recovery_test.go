@@ -9,14 +9,14 @@ import (
 )
 
 // add has a host without anything on its disk, which can vote.
-func (b *table) add(node string) Member {
+func (b *testCluster) add(node string) Member {
 	n := byte(len(b.voters) + 1)
 	b.voters[node] = NewVoter(b.now, Head{StorageID: StorageID{n}}, nil, b.nodes["n1"].file)
 	return Member{Node: node, Address: netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 2, n}), 1)}
 }
 
 // back starts them again: they were not lost after all.
-func (b *table) back(nodes ...string) {
+func (b *testCluster) back(nodes ...string) {
 	file := b.nodes["n1"].file
 	for _, node := range nodes {
 		b.cut[node] = false
@@ -27,7 +27,7 @@ func (b *table) back(nodes ...string) {
 	}
 }
 
-func (b *table) recover(node string, lost string, members ...Member) {
+func (b *testCluster) recover(node string, lost string, members ...Member) {
 	b.t.Helper()
 	gone, err := b.nodes[node].CheckRecovery(members)
 	if err != nil || nodes(gone) != lost {
@@ -41,7 +41,7 @@ func (b *table) recover(node string, lost string, members ...Member) {
 // TestRecover: two of three voters are lost, who alone knew the last holder. Those that replace them wait
 // for its lease, and go on with a higher epoch. When the lost ones are back they help nobody.
 func TestRecover(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.want("n1", true)
 	b.pass(time.Second)
 	b.cut["n1"] = true
@@ -77,7 +77,7 @@ func TestRecover(t *testing.T) {
 	b.expectAbove("n1", 1<<holderBits)
 }
 
-func (b *table) expectAbove(node string, epoch uint64) {
+func (b *testCluster) expectAbove(node string, epoch uint64) {
 	b.t.Helper()
 	if s := b.status[node]["db"]; !s.Held || s.Epochs["db"] <= epoch {
 		b.t.Errorf("%s at %s: %+v", node, b.now, s)
@@ -86,7 +86,7 @@ func (b *table) expectAbove(node string, epoch uint64) {
 
 // TestRecoverServers: both servers are lost and were installed again; the witness is left.
 func TestRecoverServers(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.want("n1", true)
 	b.pass(time.Second)
 	file := b.nodes["n1"].file
@@ -107,7 +107,7 @@ func TestRecoverServers(t *testing.T) {
 
 // TestRecoverAlone: what is left may be one voter, and later others join it. Or none.
 func TestRecoverAlone(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.want("n1", true)
 	b.pass(time.Second)
 	b.off("n2")
@@ -141,7 +141,7 @@ func TestRecoverAlone(t *testing.T) {
 
 // TestNoRecovery: what an operator is told who has overlooked something.
 func TestNoRecovery(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	refused := func(want string, members ...Member) {
 		t.Helper()
 		if err := b.nodes["n1"].Recover(b.now, members, time.Minute); err == nil || !strings.Contains(err.Error(), want) {
@@ -175,7 +175,7 @@ func TestNoRecovery(t *testing.T) {
 
 // TestRecoveryWait: new voters wait for 1.05 of the longest lease, neither less nor more.
 func TestRecoveryWait(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.pass(time.Second)
 	b.off("n2")
 	b.off("pi")
@@ -184,7 +184,7 @@ func TestRecoveryWait(t *testing.T) {
 	if err := b.nodes["n1"].Recover(b.now, b.nodes["n1"].Voters().Members[:1], time.Minute); err != nil {
 		t.Fatal(err)
 	}
-	b.pass(objection + 63*time.Second)
+	b.pass(recoveryGrace + 63*time.Second)
 	b.expect("n1", "")
 	b.pass(500 * time.Millisecond)
 	b.expectAbove("n1", 1<<holderBits)
@@ -193,7 +193,7 @@ func TestRecoveryWait(t *testing.T) {
 // TestUsedWitness: new servers take the set of a witness with a used disk for theirs. They found their
 // own when that disk is wiped and they have started again.
 func TestUsedWitness(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.pass(time.Second)
 	file := b.nodes["n1"].file
 	delete(b.nodes, "pi")

@@ -8,12 +8,12 @@ import (
 )
 
 // regroup says that a unit has other members now.
-func (b *table) regroup(node string, services ...string) {
+func (b *testCluster) regroup(node string, services ...string) {
 	b.wants[node]["db"] = Want{Services: services}
 	b.nodes[node].Set(b.now, b.wants[node])
 }
 
-func (b *table) epochs(node string, want map[string]uint64) {
+func (b *testCluster) epochs(node string, want map[string]uint64) {
 	b.t.Helper()
 	if s := b.status[node]["db"]; !s.Held || !maps.Equal(s.Epochs, want) {
 		b.t.Errorf("%s at %s: %+v, want %v", node, b.now, s, want)
@@ -23,7 +23,7 @@ func (b *table) epochs(node string, want map[string]uint64) {
 // TestRegroup: a unit that gets or loses members while it runs keeps its lease, although another
 // node waits for it. What is new has an epoch when it has a lease, too, and what has gone is free.
 func TestRegroup(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.want("n1", true)
 	b.pass(time.Second)
 	b.want("n2", true)
@@ -61,7 +61,7 @@ func TestRegroup(t *testing.T) {
 
 // TestRegroupAtRestart: srrd is started again with another member in the file.
 func TestRegroupAtRestart(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.want("n1", true)
 	b.pass(2 * time.Second)
 	left := b.status["n1"]["db"]
@@ -82,7 +82,7 @@ func TestRegroupAtRestart(t *testing.T) {
 func TestRegroupAtRandom(t *testing.T) {
 	for seed := range uint64(10) {
 		r := rand.New(rand.NewPCG(seed, 0))
-		b := newTable(t)
+		b := newTestCluster(t)
 		epochs, holders := map[string]uint64{}, map[string]string{}
 		for range 200 {
 			node := []string{"n1", "n2", "pi"}[r.IntN(3)]

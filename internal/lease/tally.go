@@ -11,15 +11,15 @@ const rounds = 64
 // tally counts the responses to one request and its repetitions.
 type tally struct {
 	votes []vote                // in the order of the set
-	round uint64 // the last round sent
-	floor uint64 // the first round of the current request
+	round uint64                // the last round sent
+	floor uint64                // the first round of the current request
 	sent  [rounds]time.Duration // when each round was sent
 }
 
 // vote is the state of one voter in a tally.
 type vote struct {
 	answered bool
-	yes      bool // once is enough: the voter has persisted it
+	yes      bool          // once is enough: the voter has persisted it
 	sent     time.Duration // send time of the newest round that it has accepted
 	free     time.Duration // when it could promise a ballot
 }

@@ -11,13 +11,13 @@ const maxServices = 8192
 type Head struct {
 	StorageID StorageID
 	Saves     uint64 // number of disk writes so far
-	Set       Set // the set that it votes in; version 0: none yet
+	Set       Set    // the set that it votes in; version 0: none yet
 
 	// Acceptor state for the successor of Set, which is decided once per version.
 	Promised Ballot
 	Accepted Ballot // the ballot of Next
 	Next     Set    // version 0: none
-	Sealed   bool // Next is decided, and the voter grants no more leases
+	Sealed   bool   // Next is decided, and the voter grants no more leases
 
 	// Longest is the length of the longest lease granted by this voter that may still run. After a restart its start is
 	// unknown.
@@ -34,7 +34,7 @@ type Save struct {
 // Voter is a Paxos acceptor that grants leases. It is not safe for concurrent use.
 type Voter struct {
 	head     Head
-	services map[string]*seat
+	services map[string]*slot
 	listed   []Member
 	outdated bool
 	known    Set // see ObserveSet
@@ -46,10 +46,10 @@ type Voter struct {
 }
 
 // slot is the state of one service.
-type seat struct {
+type slot struct {
 	Entry
-	heard time.Duration // the holder's last Write
-	until time.Duration // when the reservation for the holder ends; not persisted
+	lastWrite time.Duration // the holder's last Write
+	until     time.Duration // when the reservation for the holder ends; not persisted
 }
 
 // NewVoter returns a voter with the given persistent state. The Head of a new voter has only a fresh StorageID. file
@@ -62,20 +62,20 @@ func NewVoter(now time.Duration, h Head, entries []Entry, file []Member) *Voter 
 
 // minQuietLease is the lower bound to which Head.Longest decays. A restarted voter may have been removed by a recovery,
 // and the proposers need this time to reach it with an Exclude.
-const returning = 5 * time.Second
+const minQuietLease = 5 * time.Second
 
 // begin loads the entries and starts the quiet period, which lasts until all earlier leases must have expired.
 func (v *Voter) begin(now time.Duration, entries []Entry) {
-	v.services = make(map[string]*seat, len(entries))
+	v.services = make(map[string]*slot, len(entries))
 	for _, e := range entries {
-		v.services[e.Service] = &seat{Entry: e}
+		v.services[e.Service] = &slot{Entry: e}
 	}
 	v.quiet = now + promised(v.head.Longest)
 	v.sweep = v.quiet
 }
 
 // outstanding returns how long a lease granted by this voter may still run.
-func (v *Voter) owes(now time.Duration) time.Duration {
+func (v *Voter) outstanding(now time.Duration) time.Duration {
 	end := v.quiet
 	for _, s := range v.services {
 		end = max(end, s.until)
@@ -85,11 +85,11 @@ func (v *Voter) owes(now time.Duration) time.Duration {
 
 // decayLongest lowers Head.Longest once the longest lease has ended, to shorten the quiet period after the next
 // restart. It reports a change, which is rare.
-func (v *Voter) forget(now time.Duration) bool {
+func (v *Voter) decayLongest(now time.Duration) bool {
 	if v.head.Longest == 0 || now < v.sweep {
 		return false
 	}
-	longest := min(v.head.Longest, returning)
+	longest := min(v.head.Longest, minQuietLease)
 	for _, s := range v.services {
 		if s.until > now {
 			longest = max(longest, s.Record.Length, (s.until-now)*20/21) // the reservation may stem from a longer lease
@@ -113,45 +113,45 @@ func (v *Voter) ObserveSet(s Set) { v.known = s }
 func (v *Voter) Head() Head { return v.head }
 
 // Handle processes a request. from is the node name in the sender's certificate.
-func (v *Voter) Handle(now time.Duration, from string, q *Request) (Response, Save) {
-	a := Response{Claim: q.Claim, Round: q.Round, StorageID: v.head.StorageID}
-	forgot := v.forget(now)
-	s := v.ask(now, from, q, &a)
+func (v *Voter) Handle(now time.Duration, from string, req *Request) (Response, Save) {
+	resp := Response{Claim: req.Claim, Round: req.Round, StorageID: v.head.StorageID}
+	forgot := v.decayLongest(now)
+	s := v.dispatch(now, from, req, &resp)
 	if forgot && s.Head == nil {
 		s = v.save()
 	}
-	a.Saves = v.head.Saves
-	return a, s
+	resp.Saves = v.head.Saves
+	return resp, s
 }
 
-func (v *Voter) ask(now time.Duration, from string, q *Request, a *Response) Save {
-	if q.StorageID == v.head.StorageID && q.Saves > v.head.Saves {
+func (v *Voter) dispatch(now time.Duration, from string, req *Request, resp *Response) Save {
+	if req.StorageID == v.head.StorageID && req.Saves > v.head.Saves {
 		v.outdated = true
 	}
-	a.Ballot, a.Set = v.head.Promised, v.head.Set
+	resp.Ballot, resp.Set = v.head.Promised, v.head.Set
 	switch {
-	case v.outdated || q.StorageID != v.head.StorageID:
-		a.Verdict = WrongStorage
+	case v.outdated || req.StorageID != v.head.StorageID:
+		resp.Verdict = WrongStorage
 		return Save{}
-	case q.Kind >= Propose:
-		return v.succeed(now, q, a)
+	case req.Kind >= Propose:
+		return v.reconfigure(now, req, resp)
 	case v.head.Sealed:
-		a.Verdict, a.Set = Moved, v.head.Next
+		resp.Verdict, resp.Set = Moved, v.head.Next
 		return Save{}
-	case v.head.Set.Version == 0 || q.Set != v.head.Set.Version:
-		a.Verdict = Moved
+	case v.head.Set.Version == 0 || req.Set != v.head.Set.Version:
+		resp.Verdict = Moved
 		return Save{}
 	}
-	a.Set = Set{}
-	switch q.Kind {
+	resp.Set = Set{}
+	switch req.Kind {
 	case Read:
-		v.read(now, from, q.Entries, a)
+		v.read(now, from, req.Entries, resp)
 	case Prepare:
-		return v.prepare(now, from, q, a)
+		return v.prepare(now, from, req, resp)
 	case Write:
-		return v.write(now, from, q.Entries, a)
+		return v.write(now, from, req.Entries, resp)
 	default:
-		a.Verdict = Refused
+		resp.Verdict = Refused
 	}
 	return Save{}
 }
@@ -164,71 +164,71 @@ func (v *Voter) save(entries ...Entry) Save {
 }
 
 // read fills in the entries of the services, and how long the proposer would have to wait.
-func (v *Voter) read(now time.Duration, from string, asked []Entry, a *Response) {
-	a.Verdict, a.Wait = Yes, max(v.quiet-now, 0)
+func (v *Voter) read(now time.Duration, from string, asked []Entry, resp *Response) {
+	resp.Verdict, resp.Wait = Yes, max(v.quiet-now, 0)
 	for i, e := range asked {
 		known := Entry{Service: e.Service}
 		if s := v.services[e.Service]; s != nil {
 			known = s.Entry
-			stopped := e.Record.Epoch != 0 && e.Record.Epoch == s.Record.Epoch && now >= s.heard+e.Record.Length
+			stopped := e.Record.Epoch != 0 && e.Record.Epoch == s.Record.Epoch && now >= s.lastWrite+e.Record.Length
 			if s.Record.Holder != from && !stopped {
-				a.Wait = max(a.Wait, s.until-now)
+				resp.Wait = max(resp.Wait, s.until-now)
 			}
 		}
-		if i == 0 || a.Ballot.Compare(known.Promised) < 0 {
-			a.Ballot = known.Promised
+		if i == 0 || resp.Ballot.Compare(known.Promised) < 0 {
+			resp.Ballot = known.Promised
 		}
-		a.Entries = append(a.Entries, known)
+		resp.Entries = append(resp.Entries, known)
 	}
 }
 
 // prepare promises a ballot for all of the services or for none.
-func (v *Voter) prepare(now time.Duration, from string, q *Request, a *Response) Save {
-	v.read(now, from, q.Entries, a)
+func (v *Voter) prepare(now time.Duration, from string, req *Request, resp *Response) Save {
+	v.read(now, from, req.Entries, resp)
 	switch {
-	case q.Ballot.Node != from || !v.room(q.Entries):
-		a.Verdict = Refused
-	case a.Wait > 0:
-		a.Verdict = Wait
-	case q.Ballot.Counter <= a.Ballot.Counter: // so the epoch never exceeds the ballot counter
-		a.Verdict = Preempted
+	case req.Ballot.Node != from || !v.hasRoom(req.Entries):
+		resp.Verdict = Refused
+	case resp.Wait > 0:
+		resp.Verdict = Wait
+	case req.Ballot.Counter <= resp.Ballot.Counter: // so the epoch never exceeds the ballot counter
+		resp.Verdict = Preempted
 	}
-	if a.Verdict != Yes {
+	if resp.Verdict != Yes {
 		return Save{}
 	}
-	changed := make([]Entry, 0, len(q.Entries))
-	for _, e := range q.Entries {
-		s := v.seat(e.Service)
-		s.Promised = q.Ballot
+	changed := make([]Entry, 0, len(req.Entries))
+	for _, e := range req.Entries {
+		s := v.slot(e.Service)
+		s.Promised = req.Ballot
 		changed = append(changed, s.Entry)
 	}
 	return v.save(changed...)
 }
 
 // write accepts all of the records or none, and reserves them for their holder from now on.
-func (v *Voter) write(now time.Duration, from string, entries []Entry, a *Response) Save {
-	v.read(now, from, entries, a)
+func (v *Voter) write(now time.Duration, from string, entries []Entry, resp *Response) Save {
+	v.read(now, from, entries, resp)
 	for i := range entries {
-		r, known := &entries[i].Record, &a.Entries[i]
+		r, known := &entries[i].Record, &resp.Entries[i]
 		switch {
 		case r.Ballot.Node != from || r.Holder != from && r.Holder != "" || r.Length < MinLength || r.Length > MaxLength:
-			a.Verdict = Refused
+			resp.Verdict = Refused
 			return Save{}
 		case r.Ballot.Compare(known.Promised) < 0 || r.compare(&known.Record) < 0:
-			a.Verdict = Preempted
+			resp.Verdict = Preempted
 		}
 	}
-	if !v.room(entries) {
-		a.Verdict = Refused
+	if !v.hasRoom(entries) {
+		resp.Verdict = Refused
 	}
-	if a.Verdict != Yes {
+	if resp.Verdict != Yes {
 		return Save{}
 	}
-	a.Entries, a.Wait = nil, max(v.quiet-now, 0) // the reservation for a former holder ends here
+	resp.Entries, resp.Wait = nil, max(v.quiet-now, 0) // the reservation for a former holder ends here
 	var changed []Entry
 	longest := v.head.Longest
 	for _, e := range entries {
-		s := v.seat(e.Service)
+		s := v.slot(e.Service)
 		if s.Record.Holder != e.Record.Holder {
 			s.until = 0
 		}
@@ -237,7 +237,7 @@ func (v *Voter) write(now time.Duration, from string, entries []Entry, a *Respon
 			changed = append(changed, s.Entry)
 		}
 		if s.Record.Holder != "" { // never shortened: the holder's enforcer may still have the longer deadlines
-			s.heard, s.until = now, max(s.until, now+promised(s.Record.Length))
+			s.lastWrite, s.until = now, max(s.until, now+promised(s.Record.Length))
 			v.head.Longest = max(v.head.Longest, s.Record.Length)
 		}
 	}
@@ -248,7 +248,7 @@ func (v *Voter) write(now time.Duration, from string, entries []Entry, a *Respon
 }
 
 // hasRoom reports whether the entries fit within maxServices.
-func (v *Voter) room(entries []Entry) bool {
+func (v *Voter) hasRoom(entries []Entry) bool {
 	n := len(v.services)
 	for _, e := range entries {
 		if v.services[e.Service] == nil {
@@ -258,10 +258,10 @@ func (v *Voter) room(entries []Entry) bool {
 	return n <= maxServices
 }
 
-func (v *Voter) seat(service string) *seat {
+func (v *Voter) slot(service string) *slot {
 	s := v.services[service]
 	if s == nil {
-		s = &seat{Entry: Entry{Service: service}}
+		s = &slot{Entry: Entry{Service: service}}
 		v.services[service] = s
 	}
 	return s

@@ -194,7 +194,7 @@ func TestOutdatedVoter(t *testing.T) {
 func TestFullVoter(t *testing.T) {
 	v := newVoter1()
 	for i := range maxServices {
-		v.seat(string(rune('a'+i%26)) + string(rune('a'+i/26%26)) + string(rune('a'+i/676)))
+		v.slot(string(rune('a'+i%26)) + string(rune('a'+i/26%26)) + string(rune('a'+i/676)))
 	}
 	if a := v.ask(0, "n2", prepare(2, "n2", "zzzz")); a.Verdict != Refused {
 		t.Errorf("a new service: verdict %d", a.Verdict)

@@ -16,17 +16,17 @@ const (
 )
 
 // ReportWriteFault adds the voter's write error, if there is one and the request is a heartbeat.
-func (a *Response) ReportWriteFault(q *Request, fault string) {
-	if fault != "" && q.Kind == Read && q.Claim == 0 && len(q.Entries) == 0 {
-		a.Entries = []Entry{{Service: faultEntry, Record: Record{Data: oneLine(fault)}}}
+func (resp *Response) ReportWriteFault(req *Request, fault string) {
+	if fault != "" && req.Kind == Read && req.Claim == 0 && len(req.Entries) == 0 {
+		resp.Entries = []Entry{{Service: faultEntry, Record: Record{Data: oneLine(fault)}}}
 	}
 }
 
 // WriteFault returns the write error in a response to a heartbeat; empty: the voter can write, or its version does not
 // test that.
-func (a *Response) WriteFault() string {
-	if a.Claim == 0 && len(a.Entries) == 1 && a.Entries[0].Service == faultEntry {
-		return oneLine(a.Entries[0].Record.Data)
+func (resp *Response) WriteFault() string {
+	if resp.Claim == 0 && len(resp.Entries) == 1 && resp.Entries[0].Service == faultEntry {
+		return oneLine(resp.Entries[0].Record.Data)
 	}
 	return ""
 }

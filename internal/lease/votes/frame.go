@@ -17,7 +17,7 @@ import (
 const Protocol = "srr-lease/1"
 
 // idleTimeout is how long a voter keeps a connection without requests.
-const idle = 10 * time.Minute
+const idleTimeout = 10 * time.Minute
 
 // Identity is the required subset of identity.Store.
 type Identity = transport.Identity
@@ -34,7 +34,7 @@ func write(w *bufio.Writer, encode func([]byte) []byte) error {
 const bufferSize = 16 << 10
 
 // frameBuffered reports whether the next message is completely buffered.
-func waiting(r *bufio.Reader) bool {
+func frameBuffered(r *bufio.Reader) bool {
 	if r.Buffered() < 4 {
 		return false
 	}

@@ -12,21 +12,21 @@ const maxQueue = 4096
 // queue holds the requests for one voter. Unlike a channel it hands over a round of renewals as a whole, so that they
 // cost one wake-up and one system call.
 type queue struct {
-	some chan struct{} // capacity 1: the queue is not empty
+	ready chan struct{} // capacity 1: the queue is not empty
 
 	mu      sync.Mutex // guards the following
 	waiting []lease.Request
 	taken   []lease.Request
 }
 
-func newQueue() *queue { return &queue{some: make(chan struct{}, 1)} }
+func newQueue() *queue { return &queue{ready: make(chan struct{}, 1)} }
 
 // add does not wake the consumer; flush does.
-func (q *queue) add(question *lease.Request) {
+func (q *queue) add(req *lease.Request) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.waiting) < maxQueue {
-		q.waiting = append(q.waiting, *question)
+		q.waiting = append(q.waiting, *req)
 	}
 }
 
@@ -37,7 +37,7 @@ func (q *queue) flush() {
 		return
 	}
 	select {
-	case q.some <- struct{}{}:
+	case q.ready <- struct{}{}:
 	default:
 	}
 }
@@ -47,7 +47,7 @@ func (q *queue) take() []lease.Request {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	select {
-	case <-q.some:
+	case <-q.ready:
 	default:
 	}
 	q.waiting, q.taken = q.taken[:0], q.waiting

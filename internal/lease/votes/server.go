@@ -15,7 +15,7 @@ import (
 
 // Voter handles requests. The response may be sent once the channel is closed.
 type Voter interface {
-	Handle(from string, q *lease.Request) (lease.Response, <-chan struct{})
+	Handle(from string, req *lease.Request) (lease.Response, <-chan struct{})
 }
 
 // maxPending is how many responses of one connection may wait for the disk or for the peer.
@@ -39,47 +39,47 @@ func NewServer(v Voter, id Identity, log *slog.Logger) *Server {
 
 // permitted reports whether a client may send a request. A witness may only read the voter set. Even a Read can do
 // harm: a Saves above the voter's own count makes the voter discard its state as a restored backup.
-func permitted(role transport.Role, q *lease.Request) bool {
-	return role == transport.Node || q.Kind == lease.Read && q.Saves == 0
+func permitted(role transport.Role, req *lease.Request) bool {
+	return role == transport.Node || req.Kind == lease.Read && req.Saves == 0
 }
 
 func (s *Server) serve(ctx context.Context, conn *transport.Conn) error {
 	node := conn.Name
-	s.enter(node, conn)
-	defer s.leave(node, conn)
+	s.register(node, conn)
+	defer s.unregister(node, conn)
 
-	answers := make(chan pending, maxPending)
+	responses := make(chan pending, maxPending)
 	reading, ended := context.WithCancel(ctx)
 	var writing sync.WaitGroup
-	writing.Go(func() { s.answer(reading, conn, answers) })
+	writing.Go(func() { s.writeResponses(reading, conn, responses) })
 	defer writing.Wait()
-	defer close(answers)
+	defer close(responses)
 	defer ended() // stop waiting for the disk
 	r := bufio.NewReaderSize(conn, bufferSize)
-	var q lease.Request
-	_ = conn.SetReadDeadline(time.Now().Add(idle))
+	var req lease.Request
+	_ = conn.SetReadDeadline(time.Now().Add(idleTimeout))
 	for extended := time.Now(); ; {
 		b, err := read(r)
 		if err != nil {
 			return err
 		}
-		if q, err = lease.DecodeRequest(b); err != nil {
+		if req, err = lease.DecodeRequest(b); err != nil {
 			return fmt.Errorf("question of %s: %w", node, err)
 		}
-		if !permitted(conn.Role, &q) {
+		if !permitted(conn.Role, &req) {
 			return fmt.Errorf("witness %s may only read", node)
 		}
 		if time.Since(extended) >= time.Second { // not for each request: it resets a timer
 			extended = time.Now()
-			_ = conn.SetReadDeadline(extended.Add(idle))
+			_ = conn.SetReadDeadline(extended.Add(idleTimeout))
 		}
-		a, durable := s.voter.Handle(node, &q)
-		answers <- pending{a, durable, waiting(r)}
+		resp, durable := s.voter.Handle(node, &req)
+		responses <- pending{resp, durable, frameBuffered(r)}
 	}
 }
 
 // register closes the node's previous connection, which the node must have lost if it opens another.
-func (s *Server) enter(node string, c net.Conn) {
+func (s *Server) register(node string, c net.Conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if old := s.conns[node]; old != nil {
@@ -88,7 +88,7 @@ func (s *Server) enter(node string, c net.Conn) {
 	s.conns[node] = c
 }
 
-func (s *Server) leave(node string, c net.Conn) {
+func (s *Server) unregister(node string, c net.Conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.conns[node] == c {
@@ -98,9 +98,9 @@ func (s *Server) leave(node string, c net.Conn) {
 
 // pending is a response that waits for the disk.
 type pending struct {
-	answer  lease.Response
-	durable <-chan struct{}
-	more    bool // the next request is already buffered
+	response lease.Response
+	durable  <-chan struct{}
+	more     bool // the next request is already buffered
 }
 
 // onDisk waits until a response may be sent, and reports false if the context ends first. The fast path, for renewals,
@@ -120,14 +120,14 @@ func onDisk(ctx context.Context, durable <-chan struct{}) bool {
 }
 
 // writeResponses sends the responses in order, batched where possible.
-func (s *Server) answer(ctx context.Context, conn net.Conn, answers <-chan pending) {
+func (s *Server) writeResponses(ctx context.Context, conn net.Conn, responses <-chan pending) {
 	w := bufio.NewWriterSize(conn, bufferSize)
-	for p := range answers {
+	for p := range responses {
 		if !onDisk(ctx, p.durable) {
 			continue
 		}
-		err := write(w, p.answer.Encode)
-		if err == nil && !p.more && len(answers) == 0 {
+		err := write(w, p.response.Encode)
+		if err == nil && !p.more && len(responses) == 0 {
 			err = w.Flush()
 		}
 		if err != nil {

@@ -15,11 +15,11 @@ import (
 )
 
 // probeTimeout is how long voters have to answer a probe.
-const callTime = 2 * time.Second
+const probeTimeout = 2 * time.Second
 
 // Quorum probes all voters of a set and returns their status for display.
 func Quorum(ctx context.Context, node string, own votes.Voter, id votes.Identity, set lease.Set) api.Quorum {
-	ctx, cancel := context.WithTimeout(ctx, callTime)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	set, seen := votes.Probe(ctx, node, own, id, set)
 	q := api.Quorum{Node: node, Set: set.Version, Voters: []api.Voter{}}
@@ -56,10 +56,10 @@ func (w *witness) serve(ctx context.Context, l net.Listener) error {
 		q := Quorum(r.Context(), w.config.Name, w.voter, w.identity, w.voter.Set())
 		q.Witness, q.Alarms = true, w.alarms(time.Now())
 		noteUnbound(&q, w.voter.Binding().Fault)
-		answer(out, http.StatusOK, q)
+		writeJSON(out, http.StatusOK, q)
 	})
 	mux.HandleFunc("POST /"+api.Version+"/quorum", func(out http.ResponseWriter, _ *http.Request) {
-		answer(out, http.StatusNotFound, api.ErrorBody{Error: api.Error{
+		writeJSON(out, http.StatusNotFound, api.ErrorBody{Error: api.Error{
 			Kind: api.KindNotFound,
 			Text: "node " + w.config.Name + " is a witness and cannot change the voters: run the command on a server, which is any node with a router-id",
 		}})
@@ -69,13 +69,13 @@ func (w *witness) serve(ctx context.Context, l net.Listener) error {
 		if alarms := w.alarms(time.Now()); len(alarms) > 0 {
 			text += ". It has an alarm, see srrctl quorum: " + alarms[0].Text
 		}
-		answer(out, http.StatusNotFound, api.ErrorBody{Error: api.Error{Kind: api.KindNotFound, Text: text}})
+		writeJSON(out, http.StatusNotFound, api.ErrorBody{Error: api.Error{Kind: api.KindNotFound, Text: text}})
 	})
 	s := &http.Server{Handler: mux, ReadTimeout: 10 * time.Second, WriteTimeout: time.Minute, IdleTimeout: time.Minute, MaxHeaderBytes: 16 << 10}
 	return apiserver.ServeUntil(ctx, s, "the API", func() error { return s.Serve(l) })
 }
 
-func answer(w http.ResponseWriter, status int, what any) {
+func writeJSON(w http.ResponseWriter, status int, what any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
 	_ = json.NewEncoder(w).Encode(what) // an error means that the client is gone

@@ -9,7 +9,7 @@ import (
 // Value is the data that the voters store with a service, as far as this node knows.
 type Value struct {
 	Data      string
-	Committed bool // a majority has accepted Data
+	Committed bool   // a majority has accepted Data
 	Epoch     uint64 // of this node's lease; 0: it has none
 	At        Deadlines
 	// Recoveries is the recovery count of the voter set when the lease was acquired, or the current one without a
@@ -18,54 +18,54 @@ type Value struct {
 }
 
 // watchInterval is how often the record of a watched service is read.
-const watchEvery = 2 * time.Second
+const watchInterval = 2 * time.Second
 
 // Watch sets the services whose records are polled. Polling does not disturb their holders.
-func (h *Manager) Watch(now time.Duration, services []string) {
-	for name, c := range h.watched {
+func (m *Manager) Watch(now time.Duration, services []string) {
+	for name, c := range m.watched {
 		if !slices.Contains(services, name) {
 			c.Release(now)
-			delete(h.watched, name)
+			delete(m.watched, name)
 		}
 	}
 	for _, name := range services {
-		if h.watched[name] == nil {
-			h.watched[name] = h.asker.Claim(now, ClaimSpec{Services: []string{name}, Length: h.length, Watch: true})
+		if m.watched[name] == nil {
+			m.watched[name] = m.proposer.Claim(now, ClaimSpec{Services: []string{name}, Length: m.length, Watch: true})
 		}
 	}
 }
 
 // Value returns the value of a service that this node holds or watches; false: no majority has responded yet.
-func (h *Manager) Value(now time.Duration, service string) (Value, bool) {
-	if c := h.holder(now, service); c != nil {
-		return c.kept(service), true
+func (m *Manager) Value(now time.Duration, service string) (Value, bool) {
+	if c := m.holder(now, service); c != nil {
+		return c.value(service), true
 	}
-	c := h.watched[service]
+	c := m.watched[service]
 	if c == nil || c.seen == nil {
 		return Value{}, false
 	}
-	return Value{Data: c.seen[0].Record.Data, Committed: true, Recoveries: h.asker.set.recovery()}, true
+	return Value{Data: c.seen[0].Record.Data, Committed: true, Recoveries: m.proposer.set.recovery()}, true
 }
 
 // Recoveries returns the recovery count of the voter set in which an epoch was granted.
 func Recoveries(epoch uint64) uint64 { return epoch >> holderBits }
 
-func (c *Claim) kept(service string) Value {
+func (c *Claim) value(service string) Value {
 	r := &c.entry(service).Record
 	return Value{Data: r.Data, Committed: c.Committed(), Epoch: r.Epoch, At: c.Deadlines(), Recoveries: Recoveries(r.Epoch)}
 }
 
 // holder returns the claim with which this node holds a service, or nil.
-func (h *Manager) holder(now time.Duration, service string) *Claim {
-	for _, u := range h.sorted {
+func (m *Manager) holder(now time.Duration, service string) *Claim {
+	for _, u := range m.sorted {
 		for _, c := range []*Claim{u.claim, u.added} {
-			if c != nil && c.Held(now) && slices.Contains(c.wish.Services, service) {
+			if c != nil && c.Held(now) && slices.Contains(c.spec.Services, service) {
 				return c
 			}
 		}
 	}
-	for _, l := range h.loans {
-		if l.claim.Held(now) && slices.Contains(l.claim.wish.Services, service) {
+	for _, l := range m.loans {
+		if l.claim.Held(now) && slices.Contains(l.claim.spec.Services, service) {
 			return l.claim
 		}
 	}
@@ -82,22 +82,22 @@ func (c *Claim) entry(service string) *Entry {
 }
 
 // SetValue changes the data of a service that this node holds. Value reports when it is committed.
-func (h *Manager) SetValue(now time.Duration, service, data string) {
-	if c := h.holder(now, service); c != nil && c.entry(service).Record.Data != data {
+func (m *Manager) SetValue(now time.Duration, service, data string) {
+	if c := m.holder(now, service); c != nil && c.entry(service).Record.Data != data {
 		c.SetValue(now, service, data)
 	}
 }
 
 // Amendment changes the value of a service that no node holds.
 type Amendment struct {
-	holdings *Manager
-	service  string
-	edit     func(Value) (string, error)
-	claim    *Claim
-	edited   bool
-	giveUp   time.Duration
-	err      error
-	done     bool
+	manager *Manager
+	service string
+	edit    func(Value) (string, error)
+	claim   *Claim
+	edited  bool
+	giveUp  time.Duration
+	err     error
+	done    bool
 }
 
 // Errors of an Amendment.
@@ -107,12 +107,12 @@ var (
 )
 
 // Amend acquires the lease of a service, lets edit change the data, and releases the lease.
-func (h *Manager) Amend(now time.Duration, service string, edit func(Value) (string, error)) *Amendment {
-	if h.holder(now, service) != nil { // a second claim would overtake this node's own
+func (m *Manager) Amend(now time.Duration, service string, edit func(Value) (string, error)) *Amendment {
+	if m.holder(now, service) != nil { // a second claim would overtake this node's own
 		return &Amendment{done: true, err: ErrHeld}
 	}
-	c := h.asker.Claim(now, ClaimSpec{Services: []string{service}, Length: h.length})
-	return &Amendment{holdings: h, service: service, edit: edit, claim: c, giveUp: now + wordTime}
+	c := m.proposer.Claim(now, ClaimSpec{Services: []string{service}, Length: m.length})
+	return &Amendment{manager: m, service: service, edit: edit, claim: c, giveUp: now + confirmTimeout}
 }
 
 // Poll advances the amendment and reports whether it is done. Call it after each step of the Manager.
@@ -130,7 +130,7 @@ func (a *Amendment) Poll(now time.Duration) (done bool, err error) {
 	case c.End() != NotOver:
 		a.done, a.err = true, ErrHeld
 	case c.Held(now) && !a.edited:
-		data, err := a.edit(c.kept(a.service))
+		data, err := a.edit(c.value(a.service))
 		if err == nil {
 			c.SetValue(now, a.service, data)
 		}

@@ -12,40 +12,40 @@ import (
 
 const (
 	// pingInterval is how often srrd checks that the enforcer is responsive.
-	lookAfter = 5 * time.Second
+	pingInterval = 5 * time.Second
 	// responseTimeout is how long the enforcer may take to respond.
-	answerTime = 2 * time.Second
+	responseTimeout = 2 * time.Second
 )
 
 var errSilent = errors.New("the fence does not answer")
 
 // supervise handles one enforcer process: it finds or starts it, sends it each list, and pings it. l is an existing
 // connection, or nil.
-func (f *Client) life(ctx context.Context, l *link) error {
-	if l == nil && !f.needed(ctx) {
+func (c *Client) supervise(ctx context.Context, l *link) error {
+	if l == nil && !c.needed(ctx) {
 		return nil
 	}
-	l, err := f.reach(ctx, l)
+	l, err := c.connect(ctx, l)
 	if err != nil {
 		return err
 	}
 	defer l.conn.Close()
 	defer context.AfterFunc(ctx, func() { l.conn.Close() })()
 	heard, ended := make(chan struct{}, 1), make(chan error, 1)
-	go func() { ended <- f.hear(l, heard) }()
+	go func() { ended <- c.receive(l, heard) }()
 	for has := uint64(0); ; {
-		o, changed := f.order(has)
-		_ = l.conn.SetWriteDeadline(time.Now().Add(answerTime)) // a long list fills the socket buffer of a frozen enforcer
+		o, changed := c.nextRequest(has)
+		_ = l.conn.SetWriteDeadline(time.Now().Add(responseTimeout)) // a long list fills the socket buffer of a frozen enforcer
 		if err := l.out.Encode(o); err != nil {
 			return fmt.Errorf("communicate with the fence: %w", err)
 		}
-		if err := answered(heard, ended); err != nil {
+		if err := awaitResponse(heard, ended); err != nil {
 			return err
 		}
 		has = o.Number
 		select {
 		case <-changed:
-		case <-time.After(lookAfter):
+		case <-time.After(pingInterval):
 		case err := <-ended:
 			return err
 		}
@@ -54,11 +54,11 @@ func (f *Client) life(ctx context.Context, l *link) error {
 
 // needed waits for the first list, and reports false if ctx ends first. An empty list counts, too: an enforcer that is
 // already running does not delay the first lease.
-func (f *Client) needed(ctx context.Context) bool {
+func (c *Client) needed(ctx context.Context) bool {
 	for {
-		f.mu.Lock()
-		n, changed := f.number, f.changed
-		f.mu.Unlock()
+		c.mu.Lock()
+		n, changed := c.number, c.changed
+		c.mu.Unlock()
 		if n > 0 {
 			return true
 		}
@@ -71,33 +71,33 @@ func (f *Client) needed(ctx context.Context) bool {
 }
 
 // nextRequest returns the request for an enforcer that has the list with the given number; 0: none from this srrd.
-func (f *Client) order(has uint64) (o order, changed <-chan struct{}) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	o.Number = f.number
-	if f.number > has {
-		o.List, o.Units = true, slices.Clone(f.units)
+func (c *Client) nextRequest(has uint64) (o request, changed <-chan struct{}) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	o.Number = c.number
+	if c.number > has {
+		o.List, o.Units = true, slices.Clone(c.units)
 		for i := range o.Units { // for a successor of that enforcer
-			o.Units[i].Unit.At = f.board.read(o.Units[i].Cell)
+			o.Units[i].Unit.At = c.shared.read(o.Units[i].Cell)
 		}
 	}
-	return o, f.changed
+	return o, c.changed
 }
 
 // receive processes the enforcer's messages until the connection ends.
-func (f *Client) hear(l *link, heard chan<- struct{}) error {
+func (c *Client) receive(l *link, heard chan<- struct{}) error {
 	for {
-		var n news
+		var n report
 		if err := l.in.Decode(&n); err != nil {
 			return fmt.Errorf("the fence process exited: %w", err)
 		}
 		if n.Unit != "" {
-			f.opt.Acted(n.Unit, n.Done)
+			c.opt.Acted(n.Unit, n.Done)
 			continue
 		}
-		f.mu.Lock()
-		f.answer(n.Number, nil)
-		f.mu.Unlock()
+		c.mu.Lock()
+		c.acknowledge(n.Number, nil)
+		c.mu.Unlock()
 		select {
 		case heard <- struct{}{}:
 		default:
@@ -107,14 +107,14 @@ func (f *Client) hear(l *link, heard chan<- struct{}) error {
 
 // awaitResponse waits in two halves: if srrd itself was frozen, the first timeout expires before the response can be
 // read.
-func answered(heard <-chan struct{}, ended <-chan error) error {
+func awaitResponse(heard <-chan struct{}, ended <-chan error) error {
 	for range 2 {
 		select {
 		case <-heard:
 			return nil
 		case err := <-ended:
 			return err
-		case <-time.After(answerTime / 2):
+		case <-time.After(responseTimeout / 2):
 		}
 	}
 	return errSilent
@@ -122,23 +122,23 @@ func answered(heard <-chan struct{}, ended <-chan error) error {
 
 // connect returns a connection to an enforcer of this build. One of another build, or a hung one, is replaced: the new
 // process takes over its units and then terminates it.
-func (f *Client) reach(ctx context.Context, l *link) (*link, error) {
+func (c *Client) connect(ctx context.Context, l *link) (*link, error) {
 	if l == nil {
-		l, _ = dial(f.path(), f.memory) // an error means that there is none, or that it hangs
+		l, _ = dial(c.path(), c.memory) // an error means that there is none, or that it hangs
 	}
-	if l != nil && l.is.Software == subprocess.Build(f.opt.Software) {
+	if l != nil && l.hello.Software == subprocess.Build(c.opt.Software) {
 		return l, nil
 	}
-	if l != nil && l.is.Software != "" {
+	if l != nil && l.hello.Software != "" {
 		// On a busy host the new enforcer takes seconds to start. The old one follows our deadlines until then.
-		o, _ := f.order(0)
-		_ = l.conn.SetWriteDeadline(time.Now().Add(answerTime))
+		o, _ := c.nextRequest(0)
+		_ = l.conn.SetWriteDeadline(time.Now().Add(responseTimeout))
 		_ = l.out.Encode(o) // if that fails, it keeps the earlier deadlines
 	}
-	err := f.start(ctx)
+	err := c.start(ctx)
 	switch {
-	case err != nil && l != nil && l.is.Software != "":
-		f.opt.Log.Warn("the fence process of another version keeps running, because a new one could not be started", "err", err)
+	case err != nil && l != nil && l.hello.Software != "":
+		c.opt.Log.Warn("the fence process of another version keeps running, because a new one could not be started", "err", err)
 		return l, nil
 	case l != nil:
 		l.conn.Close()
@@ -146,20 +146,20 @@ func (f *Client) reach(ctx context.Context, l *link) (*link, error) {
 	if err != nil {
 		return nil, err
 	}
-	if l, err = dial(f.path(), f.memory); err != nil && l != nil {
+	if l, err = dial(c.path(), c.memory); err != nil && l != nil {
 		l.conn.Close()
 	}
 	return l, err
 }
 
 // start starts an enforcer, and returns when it accepts connections.
-func (f *Client) start(ctx context.Context) error {
+func (c *Client) start(ctx context.Context) error {
 	r := subprocess.Resident{
-		Name: "fence", Purpose: "ends strict services when srrd cannot", Group: f.opt.Group, Log: f.opt.Log,
-		Args: append([]string{Command, f.opt.Dir, subprocess.Build(f.opt.Software)}, f.opt.Flags...),
+		Name: "fence", Purpose: "ends strict services when srrd cannot", Group: c.opt.Group, Log: c.opt.Log,
+		Args: append([]string{Command, c.opt.Dir, subprocess.Build(c.opt.Software)}, c.opt.Flags...),
 	}
-	if f.opt.Bus != nil {
-		r.Enclose = f.opt.Bus.Enclose
+	if c.opt.Bus != nil {
+		r.Enclose = c.opt.Bus.Enclose
 	}
 	return r.Start(ctx)
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // say gives a word on a node, and returns what came of it, and how long that took.
-func (b *table) say(on, service, of string) (*StopConfirmation, time.Duration) {
+func (b *testCluster) say(on, service, of string) (*StopConfirmation, time.Duration) {
 	w, began := b.nodes[on].ConfirmStop(b.now, service, of), b.now
 	for w.Poll(b.now) == Pending {
 		b.pass(5 * time.Millisecond)
@@ -16,7 +16,7 @@ func (b *table) say(on, service, of string) (*StopConfirmation, time.Duration) {
 }
 
 // off cuts a node off, and forgets what it knew.
-func (b *table) off(node string) {
+func (b *testCluster) off(node string) {
 	b.cut[node] = true
 	delete(b.nodes, node)
 	delete(b.status, node)
@@ -25,7 +25,7 @@ func (b *table) off(node string) {
 // TestWord: the next node has the lease at once, whether it is told itself or somebody else is.
 func TestWord(t *testing.T) {
 	for _, on := range []string{"n2", "pi"} {
-		b := newTable(t)
+		b := newTestCluster(t)
 		b.want("n1", true)
 		b.pass(2 * time.Second)
 		b.want("n2", true)
@@ -53,7 +53,7 @@ func TestWord(t *testing.T) {
 
 // TestWordAboutTheWrongNode changes nothing.
 func TestWordAboutTheWrongNode(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.want("n1", true)
 	b.pass(2 * time.Second)
 	for _, on := range []string{"n1", "pi"} {
@@ -67,14 +67,14 @@ func TestWordAboutTheWrongNode(t *testing.T) {
 		t.Errorf("of a service that nobody has: %d", w.outcome)
 	}
 	b.cut["pi"] = true
-	if w, took := b.say("pi", "db", "n1"); w.outcome != NoQuorum || took > wordTime+time.Second {
+	if w, took := b.say("pi", "db", "n1"); w.outcome != NoQuorum || took > confirmTimeout+time.Second {
 		t.Errorf("without a majority: %d after %s", w.outcome, took)
 	}
 }
 
 // TestAttendance: a voter that is off, and one that has lost its state, are told from the others.
 func TestAttendance(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.pass(10 * time.Second)
 	off := b.now
 	b.cut["pi"] = true

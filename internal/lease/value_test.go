@@ -9,7 +9,7 @@ import (
 // TestKept: the holder changes what the voters keep, others see it without disturbing, and an operator
 // changes it only where nobody holds the service.
 func TestKept(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.pass(time.Second)
 	amend := func(node, data string) error {
 		a := b.nodes[node].Amend(b.now, "disk", func(Value) (string, error) { return data, nil })

@@ -61,7 +61,7 @@ type DurableVoterOptions struct {
 	Found map[string]json.RawMessage // the store's content when it was opened, accepted by CheckFormat
 	// Damaged means that the store may have reverted to an old value, so its content is discarded.
 	Damaged bool
-	File    []lease.Member // the configured voters, for the bootstrap
+	File    []lease.Member       // the configured voters, for the bootstrap
 	Clock   func() time.Duration // may run slow, but not fast
 	Log     *slog.Logger
 }
@@ -69,18 +69,18 @@ type DurableVoterOptions struct {
 // NewDurableVoter loads the voter from the store. If that is empty or cannot be trusted, it creates a new voter, which
 // has to be admitted to the set.
 func NewDurableVoter(o DurableVoterOptions) *DurableVoter {
-	k := &DurableVoter{store: o.Store, file: o.File, clock: o.Clock, log: o.Log}
+	d := &DurableVoter{store: o.Store, file: o.File, clock: o.Clock, log: o.Log}
 	head, entries, err := load(o.Found)
 	if err == nil && o.Damaged && head.StorageID != (lease.StorageID{}) {
 		err = errDamaged
 	}
 	if err != nil || head.StorageID == (lease.StorageID{}) {
-		k.renew(err, o.Found)
-		return k
+		d.reset(err, o.Found)
+		return d
 	}
-	k.voter = lease.NewVoter(k.clock(), head, entries, k.file)
-	k.durable = k.store.Put(nil)
-	return k
+	d.voter = lease.NewVoter(d.clock(), head, entries, d.file)
+	d.durable = d.store.Put(nil)
+	return d
 }
 
 var (
@@ -89,9 +89,9 @@ var (
 )
 
 // reset starts a new voter with a fresh storage ID, and moves the old values under asidePrefix.
-func (k *DurableVoter) renew(why error, old map[string]json.RawMessage) {
+func (d *DurableVoter) reset(why error, old map[string]json.RawMessage) {
 	if why != nil {
-		k.log.Error("the voter on this node has lost what it promised (its voting state): readmit it with srrctl quorum replace", "err", why)
+		d.log.Error("the voter on this node has lost what it promised (its voting state): readmit it with srrctl quorum replace", "err", why)
 	}
 	head := lease.Head{}
 	_, _ = rand.Read(head.StorageID[:]) // it never fails
@@ -102,8 +102,8 @@ func (k *DurableVoter) renew(why error, old map[string]json.RawMessage) {
 		}
 	}
 	batch[prefix] = value(head.Encode(nil))
-	k.voter = lease.NewVoter(k.clock(), head, nil, k.file)
-	k.durable = k.store.Put(batch)
+	d.voter = lease.NewVoter(d.clock(), head, nil, d.file)
+	d.durable = d.store.Put(batch)
 }
 
 // value wraps encoded bytes as JSON for the store.
@@ -139,54 +139,54 @@ func load(found map[string]json.RawMessage) (head lease.Head, entries []lease.En
 }
 
 // Set returns the newest set that this voter knows, or the configured voters with version 0.
-func (k *DurableVoter) Set() lease.Set {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	switch h := k.voter.Head(); {
+func (d *DurableVoter) Set() lease.Set {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	switch h := d.voter.Head(); {
 	case h.Sealed:
 		return h.Next
 	case h.Set.Version > 0:
 		return h.Set
 	}
-	return lease.Set{Members: k.file}
+	return lease.Set{Members: d.file}
 }
 
 // ObserveSet gives the voter the newest set that this node knows; see lease.Voter.ObserveSet.
-func (k *DurableVoter) ObserveSet(s lease.Set) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.voter.ObserveSet(s)
+func (d *DurableVoter) ObserveSet(s lease.Set) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.voter.ObserveSet(s)
 }
 
 // SetWriteFault sets the write error that the voter reports in responses to greetings; empty: there is none.
-func (k *DurableVoter) SetWriteFault(fault string) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.fault = fault
+func (d *DurableVoter) SetWriteFault(fault string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.fault = fault
 }
 
 // WriteFault returns the value of the last SetWriteFault.
-func (k *DurableVoter) WriteFault() string {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.fault
+func (d *DurableVoter) WriteFault() string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.fault
 }
 
 // Handle processes a request. The response may be sent once the channel is closed: if the disk hangs, this voter is
 // silent, but the caller is not blocked.
-func (k *DurableVoter) Handle(from string, q *lease.Request) (lease.Response, <-chan struct{}) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	a, save := k.voter.Handle(k.clock(), from, q)
-	a.ReportWriteFault(q, k.fault)
+func (d *DurableVoter) Handle(from string, req *lease.Request) (lease.Response, <-chan struct{}) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	resp, save := d.voter.Handle(d.clock(), from, req)
+	resp.ReportWriteFault(req, d.fault)
 	if save.Head != nil {
-		k.durable = k.store.Put(batch(&save))
+		d.durable = d.store.Put(batch(&save))
 	}
-	if k.voter.Outdated() {
-		head := k.voter.Head()
-		k.renew(errOutdated, batch(&lease.Save{Head: &head, Entries: k.voter.Entries()}))
+	if d.voter.Outdated() {
+		head := d.voter.Head()
+		d.reset(errOutdated, batch(&lease.Save{Head: &head, Entries: d.voter.Entries()}))
 	}
-	return a, k.durable
+	return resp, d.durable
 }
 
 func batch(s *lease.Save) map[string]json.RawMessage {

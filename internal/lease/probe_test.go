@@ -9,7 +9,7 @@ import (
 // TestRoll: who asks hears within a second of a voter that has just gone, and at once of one that
 // has just come.
 func TestRoll(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	h := b.nodes["n1"]
 	call := func(within time.Duration, want string) {
 		t.Helper()
@@ -29,8 +29,8 @@ func TestRoll(t *testing.T) {
 	b.pass(10*time.Second + moment)
 	call(moment, "n1, n2, pi")
 	b.off("pi")
-	call(rollTime+moment, "n1, n2")
-	if _, err := h.CheckRecovery(h.Voters().Members[:2]); err == nil || h.asker.presence("pi").missed > 0 {
+	call(probeTimeout+moment, "n1, n2")
+	if _, err := h.CheckRecovery(h.Voters().Members[:2]); err == nil || h.proposer.livenessOf("pi").missed > 0 {
 		t.Errorf("a roll call counts towards the loss of a voter: %v", err)
 	}
 	if err := h.Change(b.now, append(slices.Clone(h.Voters().Members[:2]), b.add("x"))); err != nil {

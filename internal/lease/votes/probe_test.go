@@ -35,7 +35,7 @@ func TestCall(t *testing.T) {
 	nodes[2].dir = t.TempDir()
 	l, _ := listen(t, nodes[2].address.String())
 	nodes[2].start(l, nil)
-	if _, seen = call(set); seen[0].Err != nil || seen[1].Err == nil || seen[2].Err != errStranger {
+	if _, seen = call(set); seen[0].Err != nil || seen[1].Err == nil || seen[2].Err != errWrongStorage {
 		t.Errorf("one is away, one is new: %+v", seen)
 	}
 	nodes[0].end()

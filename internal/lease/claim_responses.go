@@ -6,38 +6,38 @@ import (
 )
 
 // handleResponse processes the response of the voter with the given index in the set.
-func (c *Claim) hear(now time.Duration, voter int, a *Response) {
-	if c.phase == over || !c.tally.counts(a.Round) || !c.about(a.Entries) {
+func (c *Claim) handleResponse(now time.Duration, voter int, resp *Response) {
+	if c.phase == over || !c.tally.counts(resp.Round) || !c.matches(resp.Entries) {
 		return
 	}
 	if c.expired(now) {
 		c.finish(Expired)
 		return
 	}
-	c.bids.hear(c.asker.set.Members[voter].Node, a.Ballot)
+	c.promises.observe(c.proposer.set.Members[voter].Node, resp.Ballot)
 	v := &c.tally.votes[voter]
-	v.answered, v.free = true, now+a.Wait
+	v.answered, v.free = true, now+resp.Wait
 	switch c.phase {
 	case reading:
-		if c.merge(a); a.Verdict == Yes {
-			c.weigh(now)
+		if c.merge(resp); resp.Verdict == Yes {
+			c.evaluateRead(now)
 		}
 	case preparing:
-		c.promise(now, voter, a)
+		c.handlePromise(now, voter, resp)
 	case writing:
-		c.accept(now, voter, a)
+		c.handleAccepted(now, voter, resp)
 	}
 }
 
 // matches reports whether the entries of a response are the requested ones, or empty.
-func (c *Claim) about(entries []Entry) bool {
+func (c *Claim) matches(entries []Entry) bool {
 	if len(entries) == 0 {
 		return true
 	}
-	if len(entries) != len(c.wish.Services) {
+	if len(entries) != len(c.spec.Services) {
 		return false
 	}
-	for i, name := range c.wish.Services {
+	for i, name := range c.spec.Services {
 		if entries[i].Service != name {
 			return false
 		}
@@ -45,21 +45,21 @@ func (c *Claim) about(entries []Entry) bool {
 	return true
 }
 
-func (c *Claim) merge(a *Response) {
-	for i := range a.Entries {
-		c.newest[i].merge(&a.Entries[i])
+func (c *Claim) merge(resp *Response) {
+	for i := range resp.Entries {
+		c.newest[i].merge(&resp.Entries[i])
 	}
 }
 
 // evaluateRead chooses the next step once a majority has answered a Read. It prepares only when the Prepare would
 // succeed, because a failed Prepare can preempt the holder for nothing.
-func (c *Claim) weigh(now time.Duration) {
-	free, known := c.tally.free(majority(c.asker.set.Members))
-	switch soon := c.every() / 2; {
+func (c *Claim) evaluateRead(now time.Duration) {
+	free, known := c.tally.free(majority(c.proposer.set.Members))
+	switch soon := c.renewInterval() / 2; {
 	case !known:
-	case c.wish.Watch:
-		c.seen, c.next = c.newest, now+watchEvery
-	case c.wish.Running != nil && !c.taken:
+	case c.spec.Watch:
+		c.seen, c.next = c.newest, now+watchInterval
+	case c.spec.Running != nil && !c.taken:
 		c.resume(now)
 	case free-now > soon:
 		c.next = min(c.next, free-soon)
@@ -76,18 +76,18 @@ func (c *Claim) resume(now time.Duration) {
 	const room = 1 << 32
 	for i := range c.newest {
 		r := &c.newest[i].Record
-		if r.Holder != c.asker.node || r.Epoch != c.wish.Running[i] {
+		if r.Holder != c.proposer.node || r.Epoch != c.spec.Running[i] {
 			c.finish(Overtaken)
 			return
 		}
 		r.Revision += room
-		r.Length = c.wish.Length
-		if c.leaving {
+		r.Length = c.spec.Length
+		if c.releasing {
 			r.Holder = ""
 		}
 	}
 	// The configured length may have changed. The lease counts only for as long as a restarted voter would wait.
-	c.taken, c.mine, c.until = true, c.newest, min(c.until, now+c.wish.Length)
+	c.taken, c.proposal, c.until = true, c.newest, min(c.until, now+c.spec.Length)
 	c.write(now)
 }
 
@@ -95,42 +95,42 @@ func (c *Claim) resume(now time.Duration) {
 // proposer that did not get the services.
 func (c *Claim) prepare(now time.Duration) {
 	c.begin(preparing)
-	c.ballot = c.bids.top(max(c.ballot.Counter, c.asker.set.floor())).next(c.asker.node)
-	c.newest = c.named()
-	c.next = now + c.wish.Length/4
-	c.ask(now, Prepare, c.wanted())
+	c.ballot = c.promises.top(max(c.ballot.Counter, c.proposer.set.floor())).next(c.proposer.node)
+	c.newest = c.emptyEntries()
+	c.next = now + c.spec.Length/4
+	c.broadcast(now, Prepare, c.queryEntries())
 }
 
-func (c *Claim) promise(now time.Duration, voter int, a *Response) {
-	most := majority(c.asker.set.Members)
-	if a.Verdict == Yes && c.impossible(a) {
+func (c *Claim) handlePromise(now time.Duration, voter int, resp *Response) {
+	quorum := majority(c.proposer.set.Members)
+	if resp.Verdict == Yes && c.impossible(resp) {
 		return // treated as no response
 	}
-	if a.Verdict == Yes {
-		c.merge(a)
-		c.tally.agree(voter, a.Round)
-		if c.tally.agreed() == most {
+	if resp.Verdict == Yes {
+		c.merge(resp)
+		c.tally.agree(voter, resp.Round)
+		if c.tally.agreed() == quorum {
 			c.take(now)
 		}
 		return
 	}
-	if a.Verdict == Wait && a.Wait < c.every() { // clock drift: the Prepare came a moment too early
-		c.next = min(c.next, now+a.Wait+time.Millisecond)
+	if resp.Verdict == Wait && resp.Wait < c.renewInterval() { // clock drift: the Prepare came a moment too early
+		c.next = min(c.next, now+resp.Wait+time.Millisecond)
 	}
-	if !c.tally.lost(most) {
+	if !c.tally.lost(quorum) {
 		return
 	}
 	c.begin(ready)
 	if !c.taken {
 		c.phase = reading
 	}
-	c.next = now + c.pause()
+	c.next = now + c.backoff()
 }
 
 // impossible reports whether a promise contradicts itself: the voter cannot have accepted this ballot or a later one,
 // and the epoch cannot exceed the ballot counter, since every epoch needed a ballot of its own.
-func (c *Claim) impossible(a *Response) bool {
-	return slices.ContainsFunc(a.Entries, func(e Entry) bool {
+func (c *Claim) impossible(resp *Response) bool {
+	return slices.ContainsFunc(resp.Entries, func(e Entry) bool {
 		return e.Record.Ballot.Compare(c.ballot) >= 0 || e.Record.Epoch > e.Record.Ballot.Counter
 	})
 }
@@ -141,20 +141,20 @@ func (c *Claim) take(now time.Duration) {
 	for i := range mine {
 		r := &mine[i].Record
 		if c.taken {
-			own := &c.mine[i].Record
-			if r.Epoch != own.Epoch || r.Holder != c.asker.node && !c.leaving {
+			own := &c.proposal[i].Record
+			if r.Epoch != own.Epoch || r.Holder != c.proposer.node && !c.releasing {
 				c.finish(Overtaken)
 				return
 			}
 			*r = *own
 		} else {
-			r.Epoch, r.Holder, r.Length = max(r.Epoch, c.asker.set.floor())+1, c.asker.node, c.wish.Length
+			r.Epoch, r.Holder, r.Length = max(r.Epoch, c.proposer.set.floor())+1, c.proposer.node, c.spec.Length
 		}
 		r.Ballot, r.Revision = c.ballot, 1
 	}
-	c.mine = mine
+	c.proposal = mine
 	if !c.taken {
-		c.giveUp = now + c.wish.Length/2
+		c.giveUp = now + c.spec.Length/2
 	}
 	c.write(now)
 }
@@ -163,26 +163,26 @@ func (c *Claim) take(now time.Duration) {
 func (c *Claim) write(now time.Duration) {
 	c.begin(writing)
 	c.written = false
-	c.next = c.later(now)
-	c.ask(now, Write, c.mine)
+	c.next = c.nextRenewal(now)
+	c.broadcast(now, Write, c.proposal)
 }
 
 // handleAccepted counts the voters that have stored the records. The lease runs from when the requests were sent, since
 // no voter's promise began earlier.
-func (c *Claim) accept(now time.Duration, voter int, a *Response) {
-	most := majority(c.asker.set.Members)
-	if a.Verdict != Yes {
-		c.refused(now, a)
+func (c *Claim) handleAccepted(now time.Duration, voter int, resp *Response) {
+	quorum := majority(c.proposer.set.Members)
+	if resp.Verdict != Yes {
+		c.handleRejected(now, resp)
 		return
 	}
-	c.tally.agree(voter, a.Round)
-	if c.tally.agreed() < most {
+	c.tally.agree(voter, resp.Round)
+	if c.tally.agreed() < quorum {
 		return
 	}
-	sent := c.tally.since(most)
-	until := sent + c.wish.Length
+	sent := c.tally.since(quorum)
+	until := sent + c.spec.Length
 	switch {
-	case c.leaving:
+	case c.releasing:
 		c.finish(Released)
 	case until > now: // otherwise all responses are too late, and the next round counts
 		c.taken, c.written, c.until = true, true, max(c.until, until)
@@ -192,29 +192,29 @@ func (c *Claim) accept(now time.Duration, voter int, a *Response) {
 
 // handleRejected processes a rejected Write. A higher promised ballot proves that another proposer has prepared, not
 // that it holds the lease.
-func (c *Claim) refused(now time.Duration, a *Response) {
-	for i := range a.Entries {
-		if c.taken && a.Entries[i].Record.Epoch > c.mine[i].Record.Epoch {
+func (c *Claim) handleRejected(now time.Duration, resp *Response) {
+	for i := range resp.Entries {
+		if c.taken && resp.Entries[i].Record.Epoch > c.proposal[i].Record.Epoch {
 			c.finish(Overtaken)
 			return
 		}
 	}
 	// A new Prepare ends the renewals under the old ballot, so it must be able to succeed: voters that have just
 	// restarted promise no ballot.
-	free, known := c.tally.free(majority(c.asker.set.Members))
+	free, known := c.tally.free(majority(c.proposer.set.Members))
 	switch {
-	case c.taken && now >= c.again && a.Verdict == Preempted && a.Wait == 0 && known && free <= now:
-		c.again = now + c.every() // rate limit, so that one voter cannot make the others write endlessly
+	case c.taken && now >= c.nextPrepare && resp.Verdict == Preempted && resp.Wait == 0 && known && free <= now:
+		c.nextPrepare = now + c.renewInterval() // rate limit, so that one voter cannot make the others write endlessly
 		c.prepare(now)
 	case c.taken:
-	case c.tally.lost(majority(c.asker.set.Members)):
+	case c.tally.lost(majority(c.proposer.set.Members)):
 		c.begin(reading)
-		c.next = now + c.pause()
+		c.next = now + c.backoff()
 	}
 }
 
 // restartPhase repeats the current phase after the voter set or the services of the claim have changed.
-func (c *Claim) moved(now time.Duration) {
+func (c *Claim) restartPhase(now time.Duration) {
 	switch {
 	case c.phase == over:
 	case !c.taken:

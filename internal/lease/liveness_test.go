@@ -25,7 +25,7 @@ func TestMovedVoter(t *testing.T) {
 
 // TestThreeBecomeFive: the holder goes on with its lease, and then any two voters may fail.
 func TestThreeBecomeFive(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.want("n1", true)
 	b.pass(2 * time.Second)
 	five := slices.Clone(b.nodes["n2"].Voters().Members)

@@ -22,8 +22,8 @@ type ProbeResult struct {
 }
 
 var (
-	errMoved    = errors.New("it has not learned yet that it is a voter")
-	errStranger = errors.New("it has lost its voting state and must be readmitted")
+	errMoved        = errors.New("it has not learned yet that it is a voter")
+	errWrongStorage = errors.New("it has lost its voting state and must be readmitted")
 )
 
 // Probe queries all voters of a set and returns the results in its order. If a voter reports a newer set, that set is
@@ -33,7 +33,7 @@ func Probe(ctx context.Context, node string, own Voter, id Identity, set lease.S
 		seen := make([]ProbeResult, len(set.Members))
 		var asking sync.WaitGroup
 		for i, m := range set.Members {
-			asking.Go(func() { seen[i] = callOne(ctx, node, own, id, m, set.Version) })
+			asking.Go(func() { seen[i] = probeOne(ctx, node, own, id, m, set.Version) })
 		}
 		asking.Wait()
 		newest := set
@@ -49,29 +49,29 @@ func Probe(ctx context.Context, node string, own Voter, id Identity, set lease.S
 	}
 }
 
-func callOne(ctx context.Context, node string, own Voter, id Identity, m lease.Member, version uint64) ProbeResult {
+func probeOne(ctx context.Context, node string, own Voter, id Identity, m lease.Member, version uint64) ProbeResult {
 	s, began := ProbeResult{Member: m}, time.Now()
-	q := lease.Request{Kind: lease.Read, StorageID: m.StorageID, Set: version}
-	var a lease.Response
+	req := lease.Request{Kind: lease.Read, StorageID: m.StorageID, Set: version}
+	var resp lease.Response
 	if m.Node == node && own != nil {
 		var durable <-chan struct{}
-		a, durable = own.Handle(node, &q)
+		resp, durable = own.Handle(node, &req)
 		select {
 		case <-durable:
 		case <-ctx.Done():
 			s.Err = errors.New("its disk does not respond")
 		}
 	} else {
-		a, s.Err = askOnce(ctx, id, m, &q)
+		resp, s.Err = requestOnce(ctx, id, m, &req)
 	}
-	s.RoundTrip, s.WriteFault = time.Since(began), a.WriteFault()
+	s.RoundTrip, s.WriteFault = time.Since(began), resp.WriteFault()
 	switch {
 	case s.Err != nil:
-	case a.Set.Version > version:
-		s.newer, s.Err = a.Set, errMoved
-	case version == 0 || a.Verdict == lease.Yes:
-	case a.Verdict == lease.WrongStorage:
-		s.Err = errStranger
+	case resp.Set.Version > version:
+		s.newer, s.Err = resp.Set, errMoved
+	case version == 0 || resp.Verdict == lease.Yes:
+	case resp.Verdict == lease.WrongStorage:
+		s.Err = errWrongStorage
 	default:
 		s.Err = errMoved
 	}
@@ -79,14 +79,14 @@ func callOne(ctx context.Context, node string, own Voter, id Identity, m lease.M
 }
 
 // requestOnce sends one request over a new connection.
-func askOnce(ctx context.Context, id Identity, m lease.Member, q *lease.Request) (lease.Response, error) {
-	conn, err := connect(ctx, id, way{m.Node, m.Address})
+func requestOnce(ctx context.Context, id Identity, m lease.Member, req *lease.Request) (lease.Response, error) {
+	conn, err := connect(ctx, id, endpoint{m.Node, m.Address})
 	if err != nil {
 		return lease.Response{}, err
 	}
 	defer conn.Close()
 	w := bufio.NewWriter(conn)
-	if err := errors.Join(write(w, q.Encode), w.Flush()); err != nil {
+	if err := errors.Join(write(w, req.Encode), w.Flush()); err != nil {
 		return lease.Response{}, err
 	}
 	b, err := read(bufio.NewReader(conn))

@@ -17,25 +17,25 @@ import (
 )
 
 // redialPause is the delay before reconnecting to a voter that did not respond.
-const pause = 100 * time.Millisecond
+const redialPause = 100 * time.Millisecond
 
 // Client sends requests to voters. Each voter has a connection of its own, so that an unresponsive one delays no other.
 type Client struct {
 	node     string
 	own      Voter // the local voter; nil: none
 	identity Identity
-	hear     ResponseHandler
+	handle   ResponseHandler
 	log      *slog.Logger
 
 	ctx    context.Context
 	cancel context.CancelFunc
 	done   sync.WaitGroup
-	links  map[way]*queue // owned by Send
-	faults sync.Map // by node: the last connection error, for display
+	links  map[endpoint]*queue // owned by Send
+	faults sync.Map            // by node: the last connection error, for display
 }
 
 // endpoint is the name and address of a voter. A removed voter keeps costing one idle goroutine.
-type way struct {
+type endpoint struct {
 	node    string
 	address netip.AddrPort
 }
@@ -45,8 +45,8 @@ type way struct {
 type ResponseHandler func(ctx context.Context, from string, answers []lease.Response)
 
 // NewClient returns a client that calls handle from several goroutines.
-func NewClient(node string, own Voter, id Identity, hear ResponseHandler, log *slog.Logger) *Client {
-	c := &Client{node: node, own: own, identity: id, hear: hear, log: log, links: map[way]*queue{}}
+func NewClient(node string, own Voter, id Identity, handle ResponseHandler, log *slog.Logger) *Client {
+	c := &Client{node: node, own: own, identity: id, handle: handle, log: log, links: map[endpoint]*queue{}}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	return c
 }
@@ -65,16 +65,16 @@ func (c *Client) Fault(node string) error {
 }
 
 // Send queues requests and never blocks. It must be called from one goroutine only.
-func (c *Client) Send(letters []lease.Envelope) {
-	for i := range letters {
-		w := way{letters[i].To.Node, letters[i].To.Address}
+func (c *Client) Send(envelopes []lease.Envelope) {
+	for i := range envelopes {
+		w := endpoint{envelopes[i].To.Node, envelopes[i].To.Address}
 		q := c.links[w]
 		if q == nil {
 			q = newQueue()
 			c.links[w] = q
 			c.done.Go(func() { c.run(w, q) })
 		}
-		q.add(&letters[i].Request)
+		q.add(&envelopes[i].Request)
 	}
 	for _, q := range c.links {
 		q.flush()
@@ -82,17 +82,17 @@ func (c *Client) Send(letters []lease.Envelope) {
 }
 
 // run delivers the requests for one voter. Lost requests are repeated by the proposer.
-func (c *Client) run(w way, q *queue) {
+func (c *Client) run(w endpoint, q *queue) {
 	if w.node == c.node && c.own != nil {
-		c.askOwn(q)
+		c.serveLocal(q)
 		return
 	}
 	failing := false
 	for c.ctx.Err() == nil {
 		select {
-		case <-q.some:
+		case <-q.ready:
 			answered := false
-			err := c.talk(w, q, func() {
+			err := c.exchange(w, q, func() {
 				if failing {
 					c.log.Info("a voter answers again", "node", w.node)
 				}
@@ -108,58 +108,58 @@ func (c *Client) run(w way, q *queue) {
 			}
 			failing = true
 			q.take() // drop stale requests
-			clock.Pause(c.ctx, pause)
+			clock.Pause(c.ctx, redialPause)
 		case <-c.ctx.Done():
 		}
 	}
 }
 
 // serveLocal passes all queued requests to the local voter before waiting for the disk, so that one write serves many.
-func (c *Client) askOwn(q *queue) {
-	var answers []lease.Response
+func (c *Client) serveLocal(q *queue) {
+	var responses []lease.Response
 	var writes []<-chan struct{}
 	for {
 		select {
-		case <-q.some:
+		case <-q.ready:
 		case <-c.ctx.Done():
 			return
 		}
-		answers, writes = answers[:0], writes[:0]
-		questions := q.take()
-		for i := range questions {
-			a, durable := c.own.Handle(c.node, &questions[i])
-			answers, writes = append(answers, a), append(writes, durable)
+		responses, writes = responses[:0], writes[:0]
+		requests := q.take()
+		for i := range requests {
+			resp, durable := c.own.Handle(c.node, &requests[i])
+			responses, writes = append(responses, resp), append(writes, durable)
 		}
 		for _, durable := range slices.Compact(writes) {
 			if !onDisk(c.ctx, durable) {
 				return
 			}
 		}
-		c.hear(c.ctx, c.node, answers)
+		c.handle(c.ctx, c.node, responses)
 	}
 }
 
 // exchange connects, and sends requests until the connection ends.
-func (c *Client) talk(w way, q *queue, answered func()) error {
+func (c *Client) exchange(w endpoint, q *queue, answered func()) error {
 	conn, err := connect(c.ctx, c.identity, w)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
 	ended := make(chan error, 1)
-	c.done.Go(func() { ended <- c.listen(w.node, conn, answered) })
+	c.done.Go(func() { ended <- c.receive(w.node, conn, answered) })
 	out := bufio.NewWriterSize(conn, bufferSize)
 	for {
-		questions := q.take()
-		for i := range questions {
-			_ = write(out, questions[i].Encode) // the writer keeps its first error
+		requests := q.take()
+		for i := range requests {
+			_ = write(out, requests[i].Encode) // the writer keeps its first error
 		}
 		if out.Flush() != nil {
 			conn.Close()
 			return <-ended
 		}
 		select {
-		case <-q.some:
+		case <-q.ready:
 		case err := <-ended:
 			return err
 		}
@@ -167,22 +167,22 @@ func (c *Client) talk(w way, q *queue, answered func()) error {
 }
 
 // connect opens a connection to a voter, which ends with ctx.
-func connect(ctx context.Context, id Identity, w way) (*transport.Conn, error) {
+func connect(ctx context.Context, id Identity, w endpoint) (*transport.Conn, error) {
 	return transport.Dial(ctx, w.address, id.ClientTLSByName(w.node), Protocol)
 }
 
 // receive delivers the responses of a voter until its connection ends. With TLS 1.3 only the first response proves that
 // this node's certificate was accepted.
-func (c *Client) listen(node string, conn net.Conn, answered func()) error {
+func (c *Client) receive(node string, conn net.Conn, answered func()) error {
 	defer conn.Close()
 	r := bufio.NewReaderSize(conn, bufferSize)
-	var answers []lease.Response
+	var responses []lease.Response
 	for {
 		b, err := read(r)
 		if err != nil {
 			return err
 		}
-		a, err := lease.DecodeResponse(b)
+		resp, err := lease.DecodeResponse(b)
 		if err != nil {
 			return fmt.Errorf("answer: %w", err)
 		}
@@ -190,9 +190,9 @@ func (c *Client) listen(node string, conn net.Conn, answered func()) error {
 			answered()
 			answered = nil
 		}
-		if answers = append(answers, a); !waiting(r) {
-			c.hear(c.ctx, node, answers)
-			answers = answers[:0]
+		if responses = append(responses, resp); !frameBuffered(r) {
+			c.handle(c.ctx, node, responses)
+			responses = responses[:0]
 		}
 	}
 }

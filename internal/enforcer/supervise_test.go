@@ -13,13 +13,13 @@ import (
 // idle returns srrd's side of a fence, which starts no process by itself.
 func idle(t *testing.T, opt Options) *Client {
 	t.Helper()
-	b, memory, err := newBoard()
+	b, memory, err := newSharedDeadlines()
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { memory.Close() })
 	opt.Log = slog.New(slog.DiscardHandler)
-	return newFence(opt, b, memory)
+	return newClient(opt, b, memory)
 }
 
 // TestOldFenceGetsTheList: the fence of the previous version gets the list before the new one has started.
@@ -42,12 +42,12 @@ func TestOldFenceGetsTheList(t *testing.T) {
 	}
 	defer theirs.Close()
 	l := newLink(ours)
-	l.is.Software = "1"
-	if _, err := f.reach(t.Context(), l); err != nil {
+	l.hello.Software = "1"
+	if _, err := f.connect(t.Context(), l); err != nil {
 		t.Fatal(err)
 	}
 	ours.Close()
-	var o order
+	var o request
 	if err := newLink(theirs).in.Decode(&o); err != nil || !o.List || len(o.Units) != 1 {
 		t.Errorf("the old fence got %+v, %v", o, err)
 	}

@@ -10,21 +10,21 @@ import (
 	"time"
 )
 
-// table is a few nodes with a voter each, whose messages need no time, except for those that are
+// testCluster is a few nodes with a voter each, whose messages need no time, except for those that are
 // cut off.
-type table struct {
-	t      *testing.T
-	now    time.Duration
-	voters map[string]*Voter
-	nodes  map[string]*Manager
-	cut    map[string]bool
-	wants  map[string]map[string]Want
-	status map[string]map[string]Status // by node and unit
-	lie    func(*Response)              // what the voter of n1 makes of its answers; nil: nothing
+type testCluster struct {
+	t       *testing.T
+	now     time.Duration
+	voters  map[string]*Voter
+	nodes   map[string]*Manager
+	cut     map[string]bool
+	wants   map[string]map[string]Want
+	status  map[string]map[string]Status // by node and unit
+	corrupt func(*Response)              // what the voter of n1 makes of its answers; nil: nothing
 }
 
-func newTable(t *testing.T) *table {
-	b := &table{
+func newTestCluster(t *testing.T) *testCluster {
+	b := &testCluster{
 		t: t, now: time.Hour, voters: map[string]*Voter{}, nodes: map[string]*Manager{}, cut: map[string]bool{},
 		wants: map[string]map[string]Want{}, status: map[string]map[string]Status{},
 	}
@@ -39,13 +39,13 @@ func newTable(t *testing.T) *table {
 	return b
 }
 
-func (b *table) start(node string, file []Member) {
+func (b *testCluster) start(node string, file []Member) {
 	b.nodes[node] = NewManager(b.now, NewProposer(node, uint64(len(b.status)+1)<<32, Set{Members: file}), file, 10*time.Second)
 	b.wants[node], b.status[node] = map[string]Want{}, map[string]Status{}
 }
 
 // pass lets time go by.
-func (b *table) pass(d time.Duration) {
+func (b *testCluster) pass(d time.Duration) {
 	for end := b.now + d; b.now < end; b.now += 5 * time.Millisecond {
 		for _, node := range slices.Sorted(maps.Keys(b.nodes)) {
 			h := b.nodes[node]
@@ -54,8 +54,8 @@ func (b *table) pass(d time.Duration) {
 				for _, l := range ls {
 					if !b.cut[node] && !b.cut[l.To.Node] || node == l.To.Node {
 						a, _ := b.voters[l.To.Node].Handle(b.now, node, &l.Request)
-						if b.lie != nil && l.To.Node == "n1" {
-							b.lie(&a)
+						if b.corrupt != nil && l.To.Node == "n1" {
+							b.corrupt(&a)
 						}
 						h.HandleResponse(b.now, l.To.Node, &a)
 					}
@@ -70,7 +70,7 @@ func (b *table) pass(d time.Duration) {
 	}
 }
 
-func (b *table) check() {
+func (b *testCluster) check() {
 	holders := ""
 	for _, node := range slices.Sorted(maps.Keys(b.nodes)) {
 		if s := b.status[node]["db"]; s.Held && b.now < s.Deadlines.End {
@@ -82,17 +82,17 @@ func (b *table) check() {
 	}
 }
 
-func (b *table) want(node string, free bool) {
+func (b *testCluster) want(node string, free bool) {
 	b.wants[node]["db"] = Want{Services: []string{"db", "disk"}, Free: free}
 	b.nodes[node].Set(b.now, b.wants[node])
 }
 
-func (b *table) drop(node string) {
+func (b *testCluster) drop(node string) {
 	delete(b.wants[node], "db")
 	b.nodes[node].Set(b.now, b.wants[node])
 }
 
-func (b *table) expect(node, want string) {
+func (b *testCluster) expect(node, want string) {
 	b.t.Helper()
 	s := b.status[node]["db"]
 	got := ""
@@ -112,7 +112,7 @@ func (b *table) expect(node, want string) {
 // TestMove: the set is founded, one node takes the lease, another one waits for it, and has it
 // at once when it is given back.
 func TestMove(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.want("n1", true)
 	b.pass(time.Second)
 	b.expect("n1", "held 1")
@@ -131,7 +131,7 @@ func TestMove(t *testing.T) {
 // TestManyLeases: they are renewed less often, and outlast a cut of 2.4 s all the same, whenever it begins.
 func TestManyLeases(t *testing.T) {
 	for units, want := range map[int]int{manyClaims - 1: 6, manyClaims: 4} {
-		b := newTable(t)
+		b := newTestCluster(t)
 		for i := range units {
 			name := fmt.Sprint("s", i)
 			b.wants["n1"][name] = Want{Services: []string{name}, Free: true}
@@ -162,7 +162,7 @@ func TestManyLeases(t *testing.T) {
 // TestCutOff: a holder without voters is told to stop at half of its lease, and nobody else has
 // it before the end of it.
 func TestCutOff(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.want("n1", true)
 	b.pass(2 * time.Second)
 	b.want("n2", true)
@@ -186,7 +186,7 @@ func TestCutOff(t *testing.T) {
 
 // TestNotAdopted: what a former srrd held, and of which nothing runs any more, is free at once.
 func TestNotAdopted(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.want("n1", true)
 	b.pass(2 * time.Second)
 	left := b.status["n1"]["db"]
@@ -204,7 +204,7 @@ func TestNotAdopted(t *testing.T) {
 
 // TestRestart: what a former srrd held is held on without a gap, with the same epoch.
 func TestRestart(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.want("n1", true)
 	b.pass(2 * time.Second)
 	left := b.status["n1"]["db"]
@@ -224,7 +224,7 @@ func TestRestart(t *testing.T) {
 // TestKeptOnly: what cannot be started here any more is held on as long as its lease lasts, and is then
 // left to the others.
 func TestKeptOnly(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.want("n1", true)
 	b.pass(2 * time.Second)
 	left := b.status["n1"]["db"]
@@ -243,7 +243,7 @@ func TestKeptOnly(t *testing.T) {
 // TestAsksNobody: who renews nothing, since its disk hangs, hears all the same when its lease comes to
 // its half and to its end, also that of the srrd before it.
 func TestAsksNobody(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.want("n1", true)
 	b.pass(2 * time.Second)
 	left := b.status["n1"]["db"]
@@ -274,7 +274,7 @@ func TestAsksNobody(t *testing.T) {
 // TestSavesOfAnother: what a voter says of how often another one has written does not count. That one
 // would take itself for an old backup, and forget all that it has promised.
 func TestSavesOfAnother(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.want("n1", true)
 	b.pass(time.Second)
 	other := b.voters["n2"].Head()
@@ -289,7 +289,7 @@ func TestSavesOfAnother(t *testing.T) {
 // on it is as long as the file says now.
 func TestRestartWithAnotherLength(t *testing.T) {
 	for _, length := range []time.Duration{2 * time.Second, time.Minute} {
-		b := newTable(t)
+		b := newTestCluster(t)
 		b.want("n1", true)
 		b.pass(2 * time.Second)
 		left := b.status["n1"]["db"]
@@ -318,7 +318,7 @@ func TestRestartWithAnotherLength(t *testing.T) {
 // told the fence. What runs ends when the former lease does, and nobody else has it before.
 func TestShorterLeaseAndDeath(t *testing.T) {
 	for _, restart := range []bool{false, true} {
-		b := newTable(t)
+		b := newTestCluster(t)
 		file := b.nodes["n1"].file
 		b.nodes["n1"] = NewManager(b.now, NewProposer("n1", 1<<40, Set{Members: file}), file, time.Minute)
 		b.want("n1", true)
@@ -343,7 +343,7 @@ func TestShorterLeaseAndDeath(t *testing.T) {
 }
 
 // foreign is a voter that has another set, with the same names.
-func (b *table) foreign(members []Member) *Voter {
+func (b *testCluster) foreign(members []Member) *Voter {
 	others := slices.Clone(members)
 	for i := range others {
 		others[i].StorageID = StorageID{byte(i + 100)}
@@ -353,7 +353,7 @@ func (b *table) foreign(members []Member) *Voter {
 
 // TestDiskOfAnother: a voter gets the disk of one that had the same name elsewhere. Nobody follows it.
 func TestDiskOfAnother(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.want("n1", true)
 	b.pass(time.Second)
 	b.voters["pi"] = b.foreign(b.nodes["n1"].Voters().Members)
@@ -377,7 +377,7 @@ func TestDiskOfAnother(t *testing.T) {
 // TestLongAway: all voters of a node were replaced since it was there last. A majority of those that
 // it knows by name tells it.
 func TestLongAway(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.pass(time.Second)
 	b.nodes = map[string]*Manager{"n1": b.nodes["n1"]}
 	members := b.nodes["n1"].Voters().Members
@@ -393,7 +393,7 @@ func TestLongAway(t *testing.T) {
 // TestVoterOfOthers: a machine that has voted elsewhere, and still knows with whom, is no reason to ask
 // those. It is not let in before it has forgotten that.
 func TestVoterOfOthers(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.want("n1", true)
 	b.pass(time.Second)
 	members := slices.Clone(b.nodes["n1"].Voters().Members)
@@ -415,7 +415,7 @@ func TestVoterOfOthers(t *testing.T) {
 
 // TestFilesDiffer: nothing is founded, and both lists are told until they agree.
 func TestFilesDiffer(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	v := b.voters["n2"]
 	file := v.listed
 	v.listed = []Member{file[0], file[1], {Node: "x", Address: file[2].Address}}
@@ -432,7 +432,7 @@ func TestFilesDiffer(t *testing.T) {
 // TestOutbidAfterRestart: a holder goes on renewing while the voter that outbids it cannot be won back,
 // and wins it back later.
 func TestOutbidAfterRestart(t *testing.T) {
-	b := newTable(t)
+	b := newTestCluster(t)
 	b.want("n1", true)
 	b.pass(2 * time.Second)
 	b.voters["pi"].services["db"].Promised = Ballot{Counter: 50, Node: "n2"}

@@ -7,65 +7,65 @@ import (
 )
 
 // reconfigure handles the requests that change the voter set.
-func (v *Voter) succeed(now time.Duration, q *Request, a *Response) Save {
+func (v *Voter) reconfigure(now time.Duration, req *Request, resp *Response) Save {
 	h := &v.head
 	switch {
-	case q.Kind == Begin:
-		return v.join(now, q, a)
-	case q.Kind == Seal:
-		return v.seal(now, &q.Next, a)
-	case q.Kind == Exclude:
-		return v.exclude(&q.Next, a)
+	case req.Kind == Begin:
+		return v.join(now, req, resp)
+	case req.Kind == Seal:
+		return v.seal(now, &req.Next, resp)
+	case req.Kind == Exclude:
+		return v.exclude(&req.Next, resp)
 	case h.Sealed:
-		a.Verdict, a.Set = Moved, h.Next
-	case q.Set != h.Set.Version:
-		a.Verdict = Moved
-	case q.Kind == Propose && h.Set.Version == 0 && v.known.Version > 0:
-		a.Verdict, a.Set = Moved, v.known
-	case q.Kind == Propose:
-		return v.propose(q.Ballot, a)
-	case q.Kind == Choose && q.Next.Version == h.Set.Version+1 && h.Set.Version > 0:
-		return v.choose(q, a)
+		resp.Verdict, resp.Set = Moved, h.Next
+	case req.Set != h.Set.Version:
+		resp.Verdict = Moved
+	case req.Kind == Propose && h.Set.Version == 0 && v.known.Version > 0:
+		resp.Verdict, resp.Set = Moved, v.known
+	case req.Kind == Propose:
+		return v.propose(req.Ballot, resp)
+	case req.Kind == Choose && req.Next.Version == h.Set.Version+1 && h.Set.Version > 0:
+		return v.choose(req, resp)
 	default:
-		a.Verdict = Refused
+		resp.Verdict = Refused
 	}
 	return Save{}
 }
 
 // propose promises a ballot for the next set. The response has the accepted set and its ballot or, from a voter that is
 // in no set yet, the configured voters.
-func (v *Voter) propose(b Ballot, a *Response) Save {
+func (v *Voter) propose(b Ballot, resp *Response) Save {
 	if b.Compare(v.head.Promised) <= 0 {
-		a.Verdict = Preempted
+		resp.Verdict = Preempted
 		return Save{}
 	}
 	v.head.Promised = b
-	a.Verdict, a.Ballot, a.Set = Yes, v.head.Accepted, v.head.Next
+	resp.Verdict, resp.Ballot, resp.Set = Yes, v.head.Accepted, v.head.Next
 	if v.head.Set.Version == 0 {
-		a.Set = Set{Members: v.listed}
+		resp.Set = Set{Members: v.listed}
 	}
 	return v.save()
 }
 
-func (v *Voter) choose(q *Request, a *Response) Save {
-	if q.Ballot.Compare(v.head.Promised) < 0 {
-		a.Verdict = Preempted
+func (v *Voter) choose(req *Request, resp *Response) Save {
+	if req.Ballot.Compare(v.head.Promised) < 0 {
+		resp.Verdict = Preempted
 		return Save{}
 	}
-	v.head.Promised, v.head.Accepted, v.head.Next = q.Ballot, q.Ballot, q.Next
-	a.Verdict = Yes
+	v.head.Promised, v.head.Accepted, v.head.Next = req.Ballot, req.Ballot, req.Next
+	resp.Verdict = Yes
 	return v.save()
 }
 
 // seal retires the voter from its set and returns its entries. A voter that has already begun in the next set returns
 // its entries, too: they suffice to initialise another one.
-func (v *Voter) seal(now time.Duration, next *Set, a *Response) Save {
+func (v *Voter) seal(now time.Duration, next *Set, resp *Response) Save {
 	h := &v.head
-	if h.Set.Version != next.Version && !next.follows(&h.Set) || h.Set.Version == 0 || h.later(next) {
-		a.Verdict = Moved
+	if h.Set.Version != next.Version && !next.follows(&h.Set) || h.Set.Version == 0 || h.sealedBeyond(next) {
+		resp.Verdict = Moved
 		return Save{}
 	}
-	a.Verdict, a.Entries, a.Wait = Yes, v.Entries(), v.owes(now)
+	resp.Verdict, resp.Entries, resp.Wait = Yes, v.Entries(), v.outstanding(now)
 	if h.Set.Version == next.Version {
 		return Save{}
 	}
@@ -73,7 +73,7 @@ func (v *Voter) seal(now time.Duration, next *Set, a *Response) Save {
 }
 
 // sealedBeyond reports whether the voter is sealed in favour of a later set than s.
-func (h *Head) later(s *Set) bool { return h.Sealed && h.Next.Version > s.Version }
+func (h *Head) sealedBeyond(s *Set) bool { return h.Sealed && h.Next.Version > s.Version }
 
 // yield seals the voter in favour of the next set. Of several such sets the latest counts.
 func (v *Voter) yield(next *Set) Save {
@@ -86,9 +86,9 @@ func (v *Voter) yield(next *Set) Save {
 }
 
 // exclude seals a voter that a recovery has removed without its knowledge.
-func (v *Voter) exclude(next *Set, a *Response) Save {
+func (v *Voter) exclude(next *Set, resp *Response) Save {
 	h := &v.head
-	a.Verdict = Moved
+	resp.Verdict = Moved
 	if h.Set.Version == 0 || next.recovery() <= h.Set.recovery() || has(next.Members, h.StorageID) {
 		return Save{}
 	}
@@ -107,32 +107,32 @@ func (v *Voter) Entries() []Entry {
 
 // join makes the voter a member of the next set. Its old entries are discarded, since other sets may have decided
 // without it. It begins as if it had just restarted, because leases granted by the former voters may still run.
-func (v *Voter) join(now time.Duration, q *Request, a *Response) Save {
-	h, next := &v.head, &q.Next
+func (v *Voter) join(now time.Duration, req *Request, resp *Response) Save {
+	h, next := &v.head, &req.Next
 	i := slices.IndexFunc(next.Members, func(m Member) bool { return m.StorageID == h.StorageID })
 	switch {
-	case h.Set.Version > next.Version || h.later(next):
-		a.Verdict = Moved
+	case h.Set.Version > next.Version || h.sealedBeyond(next):
+		resp.Verdict = Moved
 		return Save{}
 	case i < 0 || next.Version == 0:
-		a.Verdict = Refused
+		resp.Verdict = Refused
 		return Save{}
 	case h.Set.Version == next.Version:
-		a.Verdict = Yes
+		resp.Verdict = Yes
 		return Save{}
-	case q.Ballot != Ballot{} && (h.Set.Version > 0 || q.Ballot.Compare(h.Promised) < 0): // a bootstrap that is not decided yet
-		a.Verdict = Preempted
+	case req.Ballot != Ballot{} && (h.Set.Version > 0 || req.Ballot.Compare(h.Promised) < 0): // a bootstrap that is not decided yet
+		resp.Verdict = Preempted
 		return Save{}
 	}
 	forgotten := v.Entries()
-	*h = Head{StorageID: h.StorageID, Saves: h.Saves, Set: *next, Longest: min(lengthOf(q.Wait), MaxLength)}
-	v.begin(now, q.Entries)
-	changed := slices.Clone(q.Entries)
+	*h = Head{StorageID: h.StorageID, Saves: h.Saves, Set: *next, Longest: min(lengthOf(req.Wait), MaxLength)}
+	v.begin(now, req.Entries)
+	changed := slices.Clone(req.Entries)
 	for _, e := range forgotten {
 		if v.services[e.Service] == nil {
-			changed = append(changed, v.seat(e.Service).Entry)
+			changed = append(changed, v.slot(e.Service).Entry)
 		}
 	}
-	a.Verdict, a.Set = Yes, *next
+	resp.Verdict, resp.Set = Yes, *next
 	return v.save(changed...)
 }

@@ -28,9 +28,9 @@ func TestLiar(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := newTable(t)
+			b := newTestCluster(t)
 			b.pass(time.Second)
-			b.lie = lie
+			b.corrupt = lie
 			for i := range 20 {
 				next := []string{"n2", "pi"}[i%2]
 				b.want(next, true)

@@ -1,0 +1,138 @@
+package lease
+
+import (
+	"math"
+	"time"
+)
+
+// maxMissed is how many consecutive heartbeats a voter may leave unanswered before it counts as silent.
+const maxMissed = 2
+
+// VoterStatus describes a voter for display. The protocol does not depend on it.
+type VoterStatus struct {
+	Member
+	Responding bool
+	// Since is when the voter began or ceased to respond; 0: it has never responded.
+	Since time.Duration
+	// StorageLost means that the voter responds but has lost its promises, and must be readmitted.
+	StorageLost bool
+	RoundTrip   time.Duration // of the last heartbeat or probe
+	// WriteFault is the last write error that the voter has reported. Such a voter renews leases, but grants no new
+	// one.
+	WriteFault string
+}
+
+// voterLiveness tracks the responses of one voter.
+type voterLiveness struct {
+	missed              int
+	lastResponse, since time.Duration
+	storageLost         bool
+	absent              bool // it has missed a probe and not responded since
+	roundTrip           time.Duration
+	votingAs            StorageID // the identity under which it last responded as a voter; zero: it is not voting
+	writeFault          string
+}
+
+// excludeClaim is the claim number of Exclude requests, whose responses are ignored.
+const excludeClaim = math.MaxUint64
+
+// Heartbeat sends an empty Read to all voters; the responses feed HasQuorum and VoterStatuses. It also sends Exclude to
+// the voters that a recovery has removed, so that they learn of it as soon as they return.
+func (p *Proposer) Heartbeat(now time.Duration) {
+	p.adoptReportedSet(now)
+	p.heartbeat++
+	p.heartbeatSent[p.heartbeat%rounds] = now
+	for _, m := range p.set.Members {
+		live := p.livenessOf(m.Node)
+		if live.missed++; live.missed == maxMissed+1 {
+			live.since = live.lastResponse
+		}
+		p.send(m, Request{Kind: Read, Round: p.heartbeat})
+	}
+	for _, m := range p.set.Lost {
+		p.send(m, Request{Kind: Exclude, Claim: excludeClaim, Next: p.set})
+	}
+}
+
+func (p *Proposer) livenessOf(node string) *voterLiveness {
+	live := p.liveness[node]
+	if live == nil {
+		live = &voterLiveness{}
+		p.liveness[node] = live
+	}
+	return live
+}
+
+// recordResponse updates the liveness of a voter that has responded.
+func (p *Proposer) recordResponse(now time.Duration, m *Member, resp *Response) {
+	live := p.livenessOf(m.Node)
+	if live.missed > maxMissed || live.lastResponse == 0 || live.absent {
+		live.since = now
+	}
+	live.missed, live.lastResponse, live.absent = 0, now, false
+	live.storageLost = p.set.Version > 0 && resp.StorageID != m.StorageID
+	live.votingAs = StorageID{}
+	if resp.Verdict != Moved && resp.Verdict != WrongStorage {
+		live.votingAs = resp.StorageID
+	}
+	if resp.Claim == 0 && p.heartbeat-resp.Round < rounds {
+		live.roundTrip = now - p.heartbeatSent[resp.Round%rounds]
+	}
+	if resp.Claim == 0 {
+		live.writeFault = resp.WriteFault()
+	}
+}
+
+// VoterStatuses returns the status of each voter, in the order of the set.
+func (p *Proposer) VoterStatuses() []VoterStatus {
+	all := make([]VoterStatus, len(p.set.Members))
+	for i, m := range p.set.Members {
+		live := p.livenessOf(m.Node)
+		all[i] = VoterStatus{Member: m, Responding: live.lastResponse > 0 && live.missed <= maxMissed && !live.absent, Since: live.since, StorageLost: live.storageLost, RoundTrip: live.roundTrip, WriteFault: live.writeFault}
+	}
+	return all
+}
+
+// VoterStatuses returns the status of each voter of the current set.
+func (m *Manager) VoterStatuses() []VoterStatus { return m.proposer.VoterStatuses() }
+
+// Voters returns the newest voter set that this node knows.
+func (m *Manager) Voters() Set { return m.proposer.Set() }
+
+// Change starts a change of the voter set; see Proposer.Change.
+func (m *Manager) Change(now time.Duration, members []Member) error {
+	return m.proposer.Change(now, members)
+}
+
+// CheckRecovery returns the voters that a recovery would remove; see Proposer.CheckRecovery.
+func (m *Manager) CheckRecovery(members []Member) (lost []Member, err error) {
+	return m.proposer.CheckRecovery(members)
+}
+
+// Recover replaces the voters after the loss of a majority; see Proposer.Recover.
+func (m *Manager) Recover(now time.Duration, members []Member, longest time.Duration) error {
+	return m.proposer.Recover(now, members, longest)
+}
+
+// Changing reports whether a change of the voter set is pending, and describes its problem, if it has one.
+func (m *Manager) Changing() (problem string, changing bool) { return m.proposer.Changing() }
+
+// SilentVoters returns the names of the voters whose responses the pending change of the voter set waits for.
+// It returns nil if no change is pending, or if the change waits for something else.
+func (m *Manager) SilentVoters() (names []string) {
+	if c := m.proposer.change; c != nil {
+		for _, voter := range c.awaited {
+			names = append(names, voter.Node)
+		}
+	}
+	return names
+}
+
+// Statuses returns the last reported lease status of each unit.
+func (m *Manager) Statuses() map[string]Status {
+	all := make(map[string]Status, len(m.units))
+	for name, u := range m.units {
+		all[name] = u.last
+	}
+	return all
+}

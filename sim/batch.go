@@ -14,15 +14,15 @@ import (
 	"srr/sim/runner"
 )
 
-// Batch is how many seeds to run, and what to print of them.
+// Batch configures a run of many seeds and its output.
 type Batch struct {
 	From, Seeds uint64
-	Jobs        int // runs at once
+	Jobs        int // concurrent runs
 	Trace       bool
 	UntilFailed bool // stop at the first run that fails, and do not shrink it
 	Digest      bool // print only a hash of the trace of each run
 	Out         io.Writer
-	Display     property.Display // nil: what nodes show to operators is not checked
+	Display     property.Display // nil: the status shown to operators is not checked
 }
 
 func (b Batch) plan(seed uint64) *Plan {
@@ -34,9 +34,8 @@ func (b Batch) plan(seed uint64) *Plan {
 // shownFailures bounds how many failing runs of a batch are shrunk and printed.
 const shownFailures = 3
 
-// Run runs the seeds and reports whether all of them passed. What fails is
-// printed as it fails, the first ones shrunk. It ends early when the context is
-// done, and reports false.
+// Run runs the seeds and reports whether all passed. Failures are printed as they occur, the first ones shrunk. If the
+// context ends early, it reports false.
 func (b Batch) Run(ctx context.Context) bool {
 	b.Jobs = max(b.Jobs, 1)
 	if b.Digest {
@@ -63,7 +62,7 @@ func (b Batch) Run(ctx context.Context) bool {
 	return sum.failed == 0 && ctx.Err() == nil
 }
 
-// reports are those of all seeds, as the runs end.
+// reports yields the report of each seed as its run ends.
 func (b Batch) reports(ctx context.Context) iter.Seq[*Report] {
 	return runner.Each(ctx, runner.Seeds{From: b.From, Count: b.Seeds, Jobs: b.Jobs}, b.run)
 }
@@ -79,7 +78,7 @@ func (b Batch) untilFailed(ctx context.Context) bool {
 	return ctx.Err() == nil
 }
 
-// summary adds the runs up.
+// summary aggregates the runs.
 type summary struct {
 	runs, failed int
 	nodeHours    float64
@@ -95,8 +94,7 @@ func (s *summary) add(r *Report) {
 	s.nodeHours += float64(r.Hosts) * (calmBefore + calmFor).Hours()
 }
 
-// show prints a failing run: its seed, the shortest schedule that still fails,
-// and what happens then.
+// show prints a failing run: its seed, the shortest schedule that still fails, and the trace of that schedule.
 func (b Batch) show(ctx context.Context, r *Report) {
 	p, small := Shrink(ctx, b.plan(r.Seed), r)
 	fmt.Fprintf(b.Out, "seed %d: %s\n\n%s\n", r.Seed, r.First(), p)
@@ -128,7 +126,7 @@ func (t *tail) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// One runs one seed for a person, and reports whether it passed.
+// One runs one seed with readable output, and reports whether it passed.
 func (b Batch) One(ctx context.Context, seed uint64) bool {
 	p, trace, out := b.plan(seed), b.Trace, b.Out
 	var lines io.Writer

@@ -10,8 +10,7 @@ import (
 	"srr/sim/script"
 )
 
-// cluster is what a seed builds: a network of one of some shapes, hosts in it,
-// and services on them.
+// cluster is the setup that a seed generates: a network topology, hosts, and their services.
 type cluster struct {
 	lines    []string
 	hosts    []string
@@ -34,12 +33,12 @@ type definition struct {
 	hosts    []string
 	resource bool
 	check    bool
-	line     int // that defines it
+	line     int // index of the script line that defines it
 }
 
 func (d *definition) runsOn(h string) bool { return slices.Contains(d.hosts, h) }
 
-// reportingShare: in one of so many clusters evidence is confirmed regularly, and can go stale.
+// reportingShare is the inverse share of clusters in which evidence is confirmed regularly, and can go stale.
 const reportingShare = 16
 
 func newCluster(seed uint64) *cluster {
@@ -71,8 +70,8 @@ func (c *cluster) floating(r *rand.Rand) {
 	}
 }
 
-// overlap lets most units that could overlap do so, in a quarter of the clusters. Connections outlast
-// the shorter time to drain, and not the longer one. Now and then one host has another file.
+// overlap enables overlapping moves for most eligible units, in a quarter of the clusters. Connections outlast the
+// shorter drain time, but not the longer one. Occasionally one host is configured differently.
 func (c *cluster) overlap(r *rand.Rand) {
 	if r.IntN(4) > 0 {
 		return
@@ -93,8 +92,7 @@ func (c *cluster) overlap(r *rand.Rand) {
 	}
 }
 
-// strict lets three hosts of a third of the clusters vote, and gives them services that must
-// never run twice.
+// strict gives a third of the clusters three voters and strict services.
 func (c *cluster) strict(r *rand.Rand) {
 	if len(c.hosts) < 3 || r.IntN(3) > 0 {
 		return
@@ -112,7 +110,7 @@ func (c *cluster) strict(r *rand.Rand) {
 		}
 		c.add(d, flags+more(r, &d), options)
 	}
-	if r.IntN(2) == 0 { // one with its disk, which is strict by its group alone
+	if r.IntN(2) == 0 { // a service with its disk, which is strict only through its group
 		hosts, options := c.placement(r)
 		c.add(definition{name: "disk", unit: "vault", hosts: hosts, resource: true}, " resource critical group=vault", options)
 		c.add(definition{name: "db", unit: "vault", hosts: hosts}, " strict critical group=vault deps=disk", options)
@@ -138,7 +136,7 @@ func size(r *rand.Rand) (hosts, services int) {
 	return hosts, services
 }
 
-// A run has at most so many of each.
+// Limits of a run.
 const (
 	maxHosts    = 64
 	maxServices = 1000
@@ -229,8 +227,8 @@ func hostOptions(r *rand.Rand) string {
 	return s
 }
 
-// drift is how fast or slow a clock runs, in ppm: mostly as quartz does, one of four
-// like that of a virtual machine that is not looked after (D35).
+// drift draws a clock's rate error in ppm: usually that of a quartz, and in one case of four that of an unsynchronised
+// virtual machine (D35).
 func drift(r *rand.Rand) int {
 	ppm := r.IntN(1001) - 500
 	if r.IntN(4) == 0 {
@@ -250,10 +248,10 @@ func (c *cluster) define(r *rand.Rand, n int) {
 	}
 }
 
-// maxPartners is on how many hosts of a large cluster a service is configured.
+// maxPartners bounds the hosts of a large cluster on which a service is configured.
 const maxPartners = 8
 
-// placement is on which hosts a unit is configured, with which preferences.
+// placement draws the hosts of a unit and their preferences.
 func (c *cluster) placement(r *rand.Rand) (hosts []string, options string) {
 	hosts = slices.Clone(c.hosts)
 	if n := len(hosts); n > maxPartners || n > 2 && r.IntN(3) == 0 {
@@ -300,7 +298,7 @@ func (c *cluster) single(r *rand.Rand) {
 	c.add(d, flags, options)
 }
 
-// more are flags that go with every kind of service that has processes.
+// more draws the flags that apply to any service with processes.
 func more(r *rand.Rand, d *definition) (flags string) {
 	if r.IntN(2) == 0 {
 		d.check = true
@@ -328,7 +326,7 @@ func (c *cluster) group(r *rand.Rand, n int) {
 		if d.resource = i == 0 && r.IntN(2) == 0; d.resource {
 			flags = " resource" + flags
 		}
-		// What a critical member depends on is critical: each depends on those before it.
+		// The dependencies of a critical member are critical; each member depends on the earlier ones.
 		if i == 0 || i < n-1 {
 			flags += " critical"
 		}
@@ -341,7 +339,7 @@ func (c *cluster) group(r *rand.Rand, n int) {
 	}
 }
 
-// units are the names of all units.
+// units returns the names of all units.
 func (c *cluster) units() []string {
 	var us []string
 	for _, s := range c.services {
@@ -352,7 +350,7 @@ func (c *cluster) units() []string {
 	return us
 }
 
-// anyOf is one of the hosts on which a unit is configured, "" if none of them is.
+// anyOf returns one of the given hosts on which a unit is configured, or "".
 func (c *cluster) anyOf(unit string, hosts []string) string {
 	for _, s := range c.services {
 		if s.unit != unit {

@@ -7,9 +7,8 @@ import (
 	"fmt"
 )
 
-// digests runs the seeds and prints, in their order, a hash of the trace of each run: a
-// change of the code that changes no hash changed nothing that the simulator can see. It
-// reports whether all runs passed.
+// digests runs the seeds and prints a hash of each trace, in seed order. A code change that changes no hash is
+// invisible to the simulator. It reports whether all runs passed.
 func (b Batch) digests(ctx context.Context) bool {
 	ok, next, early := true, b.From, map[uint64]*Report{}
 	for r := range b.reports(ctx) {

@@ -10,9 +10,8 @@ import (
 	"srr/sim/script"
 )
 
-// faults makes a schedule. It does not look at the run: a fault at a moment when
-// nothing can come of it does nothing, so that a schedule stays what it is when
-// a part of it is taken away.
+// faults generates a fault schedule without looking at the run. A fault that is inapplicable at its time has no effect,
+// so a schedule stays valid when shrinking removes a part of it.
 type faults struct {
 	*cluster
 	random *rand.Rand
@@ -21,20 +20,20 @@ type faults struct {
 	at     time.Duration
 }
 
-// drawn is when a fault of a kind begins.
+// drawn records the kind and start of a fault.
 type drawn struct {
 	at   time.Duration
-	kind int // of kinds
+	kind int // index into kinds
 }
 
-// kind is one kind of fault, and how often it is drawn.
+// kind is one kind of fault with its weight.
 type kind struct {
 	name   string
 	weight int
 	draw   func(f *faults)
 }
 
-// kinds are all of them, by what they break.
+// kinds lists all faults, by component.
 var kinds = []kind{
 	{"power loss", 5, (*faults).powerLoss},
 	{"router loss", 2, (*faults).routerLoss},
@@ -84,8 +83,8 @@ var allKinds = func() (sum int) {
 	return sum
 }()
 
-// schedule draws faults: mostly some seconds apart, in clusters with pauses
-// between them, so that some meet a cluster at rest and some the next one.
+// schedule draws faults in bursts: mostly seconds apart, with pauses between the bursts, so that some faults hit a
+// cluster at rest and some one that is still recovering.
 func (f *faults) schedule() []script.Step {
 	f.at = settleFor
 	for f.at < settleFor+faultsFor {
@@ -118,7 +117,7 @@ func (f *faults) draw() {
 	}
 }
 
-// now, and later, add a command.
+// now adds a command without delay.
 func (f *faults) now(format string, args ...any) { f.later(0, format, args...) }
 
 func (f *faults) later(after time.Duration, format string, args ...any) {
@@ -134,8 +133,8 @@ func (f *faults) mostly(after time.Duration, format string, args ...any) {
 
 func (f *faults) upTo(d time.Duration) time.Duration { return time.Duration(f.random.Int64N(int64(d))) }
 
-// a while: from an instant to minutes. What comes back by itself does so before the
-// operators look for the last time (Plan.repair).
+// aWhile draws a duration from an instant to minutes. Faults that heal by themselves do so before the operators' last
+// check (Plan.repair).
 func (f *faults) aWhile() time.Duration {
 	d := f.upTo([]time.Duration{50 * time.Millisecond, 2 * time.Second, 20 * time.Second, 3 * time.Minute}[f.random.IntN(4)])
 	return min(d, settleFor+faultsFor+30*time.Second-f.at)
@@ -146,13 +145,13 @@ func pick[T any](r *rand.Rand, s []T) T { return s[r.IntN(len(s))] }
 func (f *faults) host() string        { return pick(f.random, f.hosts) }
 func (f *faults) service() definition { return pick(f.random, f.services) }
 
-// place is a service and one of its hosts.
+// place draws a service and one of its hosts.
 func (f *faults) place() (host string, d definition) {
 	d = f.service()
 	return pick(f.random, d.hosts), d
 }
 
-// port is a link and one of its members.
+// port draws a link and one of its members.
 func (f *faults) port() string {
 	l := pick(f.random, f.links)
 	return pick(f.random, l.members) + " " + l.name

@@ -15,7 +15,7 @@ func (f *faults) killDaemon() {
 	}
 }
 
-// crashDaemon lets it die between two effects of what follows.
+// crashDaemon makes srrd crash between two of its next effects.
 func (f *faults) crashDaemon() {
 	f.now("crash %s %d", f.host(), 1+f.random.IntN(12))
 	if f.random.IntN(2) == 0 {
@@ -49,7 +49,7 @@ func (f *faults) upgrade() {
 	for i, h := range f.hosts {
 		f.later(time.Duration(i)*5*time.Second, "upgrade %s", h)
 	}
-	if f.random.IntN(2) == 0 { // and back, before all of them are done
+	if f.random.IntN(2) == 0 { // and back, before all hosts are done
 		after := f.aWhile()
 		for i, h := range f.hosts {
 			f.later(after+time.Duration(i)*5*time.Second, "downgrade %s", h)
@@ -93,8 +93,7 @@ func (f *faults) badClock() {
 	}
 }
 
-// otherAge sets a wall clock to 1970 or 2038 and back. What it says in the end is
-// right: moves end by it.
+// otherAge sets a wall clock to 1970 or 2038 and back. The clock is correct in the end, because moves expire by it.
 func (f *faults) otherAge(h string) {
 	const most = 2 * time.Minute
 	if f.at+most >= settleFor+faultsFor {

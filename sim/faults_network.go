@@ -65,7 +65,7 @@ func (f *faults) coldStart() {
 	}
 }
 
-// swizzle cuts some links one by one, and gives them back in another order.
+// swizzle cuts some links one by one, and restores them in another order.
 func (f *faults) swizzle() {
 	links := slices.Clone(f.links)
 	f.random.Shuffle(len(links), func(i, j int) { links[i], links[j] = links[j], links[i] })
@@ -85,8 +85,8 @@ func (f *faults) swizzle() {
 
 func (f *faults) purge() { f.now("purge %s %s", f.host(), pick(f.random, f.routers)) }
 
-// lastNumber: the router LSA of somebody begins its sequence numbers anew, for which it
-// must leave every database: a minute in which nobody has a path to it.
+// lastNumber wraps the sequence number of a router LSA. The LSA must first leave every database, so its router is
+// unreachable for a minute.
 func (f *faults) lastNumber() {
 	const takes = 90 * time.Second
 	if f.at+takes < settleFor+faultsFor {

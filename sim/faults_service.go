@@ -20,7 +20,7 @@ func (f *faults) badPrimitive() {
 	b := pick(f.random, how)
 	f.now("behave %s %s %s %s", h, s.name, p, b)
 	f.mostly(f.aWhile(), "behave %s %s %s ok", h, s.name, p)
-	if p == "stop" { // by chance it would be called there once in a thousand runs
+	if p == "stop" { // otherwise stop would be called there in one run of a thousand
 		f.now("do %s move %s %s", h, s.unit, h)
 		f.later(10*time.Second, "do %s move %s %s", h, s.unit, pick(f.random, s.hosts))
 	}
@@ -42,7 +42,7 @@ func (f *faults) badCheck() {
 	}
 }
 
-// lastHolder takes a unit from everybody but one host, where a check fails then.
+// lastHolder deactivates a unit on all hosts but one, and then fails a check on that host.
 func (f *faults) lastHolder() {
 	h, s := f.place()
 	if !s.check {

@@ -6,14 +6,13 @@ import (
 	"time"
 )
 
-// within is how soon after another fault one meets a cluster that has not recovered.
+// within is the interval in which a second fault hits a cluster that has not recovered.
 const within = time.Minute
 
-// pairs are the ordered pairs of kinds of faults of which the second began within that
-// time of the first, in any run.
+// pairs records the ordered pairs of fault kinds that occurred within that interval, in any run.
 type pairs struct {
 	met   map[[2]int]bool
-	count int // how often any did
+	count int // total occurrences
 }
 
 func (p *pairs) add(faults []drawn) {
@@ -31,7 +30,7 @@ func (p *pairs) add(faults []drawn) {
 	}
 }
 
-// String says how many of all there are, and which are missing if these are few.
+// String reports the coverage of pairs, and lists the missing ones if they are few.
 func (p *pairs) String() string {
 	var missing []string
 	for i, first := range kinds {

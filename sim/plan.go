@@ -11,8 +11,7 @@ import (
 	"srr/sim/script"
 )
 
-// Plan is everything that a seed stands for, as a script: the cluster, its
-// faults, and the repair after which it must come to rest.
+// Plan is the script that a seed generates: the cluster, its faults, and the repair after which it must converge.
 type Plan struct {
 	Seed   uint64
 	Build  []string
@@ -20,8 +19,8 @@ type Plan struct {
 	Repair []script.Step
 	End    time.Duration // of the run
 	Core   []string      // hosts that are repaired, and must carry everything
-	drawn  []drawn       // what Faults are
-	// Display is what nodes show to operators; nil: that is not checked.
+	drawn  []drawn       // kind and start of each fault
+	// Display renders the status shown to operators; nil: it is not checked.
 	Display property.Display
 }
 
@@ -30,12 +29,12 @@ const (
 	settleFor  = 90 * time.Second // before the first fault
 	faultsFor  = 22*time.Minute + 30*time.Second
 	repairFor  = 4 * time.Minute // operators tidy up
-	calmFor    = 2 * time.Minute // nothing may happen any more
+	calmFor    = 2 * time.Minute // the cluster must be at rest
 	calmBefore = settleFor + faultsFor + repairFor
 )
 
-// NewPlan makes the plan of a seed. Each part draws from a stream of its own, so
-// that a change of one does not change the others.
+// NewPlan generates the plan of a seed. Each part draws from its own random stream, so that changing one does not
+// change the others.
 func NewPlan(seed uint64) *Plan {
 	p := &Plan{Seed: seed}
 	c := newCluster(seed)
@@ -64,8 +63,8 @@ func (p *Plan) String() string {
 	return b.String()
 }
 
-// breakStandby lets a host of some clusters lose a program early, so that there is time for it to show at rest.
-// Where evidence is confirmed regularly, the host may have stopped doing that before.
+// breakStandby removes a program from one host of some clusters, early enough for that to show at rest. In clusters
+// that confirm evidence regularly, the host may stop reporting first.
 func (p *Plan) breakStandby(c *cluster, r *rand.Rand) {
 	if !c.reports && r.IntN(8) > 0 {
 		return
@@ -79,8 +78,7 @@ func (p *Plan) breakStandby(c *cluster, r *rand.Rand) {
 	p.Faults = append(steps, p.Faults...)
 }
 
-// repair heals a core of hosts and all of the network, for ever. What is broken
-// outside of it stays so.
+// repair permanently heals the whole network and a core set of hosts. Hosts outside the core stay broken.
 func (p *Plan) repair(c *cluster, r *rand.Rand) {
 	core := slices.Clone(c.hosts)
 	r.Shuffle(len(core), func(i, j int) { core[i], core[j] = core[j], core[i] })
@@ -105,7 +103,7 @@ func (p *Plan) repair(c *cluster, r *rand.Rand) {
 		say("mend %s", h)
 	}
 	if at += 40 * time.Second; c.slow {
-		at += time.Minute // until everybody has been heard again
+		at += time.Minute // until every host has been heard again
 	}
 	for _, h := range core {
 		say("start %s srrd", h) // it was shutting down when it was mended

@@ -13,8 +13,8 @@ import (
 // afterScript is how long a script's cluster goes on after its last command.
 const afterScript = 2 * time.Minute
 
-// Replay runs a script for a person: what a plan prints, or what somebody wrote.
-// It watches every safety property, and reports whether all held.
+// Replay runs a script, printed from a plan or written by hand, with readable output. It reports whether all safety
+// properties held.
 func (b Batch) Replay(ctx context.Context, text string) (bool, error) {
 	out := b.Out
 	steps, err := script.ParseSteps(text)

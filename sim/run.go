@@ -1,6 +1,5 @@
-// Package sim runs whole clusters in one goroutine on virtual time: the core of
-// srrd, its records and its routing, on machines and networks that break in
-// every way that a seed can draw. One seed is one run, the same to the byte.
+// Package sim is a deterministic simulator. It runs whole clusters in one goroutine on virtual time: the core of srrd,
+// its records and its routing, on hosts and networks with random faults. A seed determines a run, byte for byte.
 package sim
 
 import (
@@ -14,11 +13,11 @@ import (
 	"srr/sim/script"
 )
 
-// Report is what came of a run.
+// Report is the result of a run.
 type Report struct {
 	Seed       uint64
 	Violations []property.Violation
-	Err        error // the script makes no sense, or time stands still
+	Err        error // an invalid script, or a livelock
 	Broken     script.Assumptions
 	Effects    uint64
 	Hosts      int
@@ -29,7 +28,7 @@ type Report struct {
 // Failed reports whether a property did not hold.
 func (r *Report) Failed() bool { return r.Err != nil || len(r.Violations) > 0 }
 
-// First is the first thing that was wrong.
+// First returns the first error or violation.
 func (r *Report) First() string {
 	if r.Err != nil {
 		return r.Err.Error()
@@ -37,9 +36,8 @@ func (r *Report) First() string {
 	return r.Violations[0].String()
 }
 
-// Run runs a plan until the first violation, or until the context is done: then
-// that is the report's error. The trace is everything that happens, a line for
-// each; nil for none.
+// Run runs a plan until the first violation, or until the context is done, which becomes the report's error. trace
+// receives one line per event; it may be nil.
 func Run(ctx context.Context, p *Plan, trace io.Writer) *Report {
 	watch := property.New(p.Display)
 	observe := watch.See
@@ -88,7 +86,7 @@ func execute(p *Plan, w *script.World, watch *property.Watch, stop func() bool) 
 		}
 	}
 	if _, broken := w.Broken[script.KnownPast]; broken {
-		return nil // who forgot its past may be ignored for ever: nothing is promised
+		return nil // a host that lost its incarnation may be ignored for ever, so liveness is not promised
 	}
 	watch.Calm(p.Core)
 	const floodedWithin = 20 * time.Second // databases are compared at the end
@@ -100,11 +98,10 @@ func execute(p *Plan, w *script.World, watch *property.Watch, stop func() bool) 
 	return acts(w, watch, p.Core, stop)
 }
 
-// acts are what must work in a cluster at rest: failing checks of addresses, planned moves, the takeover from a
-// node that dies and its return, and from a srrd that is silent for ever, the end of
-// a failure's penalty, and a move beside a service that hangs. An operator has seen to
-// what nodes warn of before the next thing dies: what a host may hold that was rebooted
-// nobody else can tell.
+// acts runs the scenarios that must work in a cluster at rest: failing checks of addresses, planned moves, failover
+// from a dead node and its return, failover from a permanently silent srrd, the expiry of a failure's penalty, and a
+// move beside a hung service. An operator resolves the nodes' warnings before each further failure, because only an
+// operator can confirm that a rebooted host holds nothing.
 func acts(w *script.World, watch *property.Watch, core []string, stop func() bool) error {
 	for _, act := range []struct {
 		begin func() (check func())

@@ -12,9 +12,8 @@ import (
 // shrinkRuns bounds the runs that a shrink may take.
 const shrinkRuns = 600
 
-// Shrink takes away from a plan that fails whatever it fails without, and returns
-// the rest with its report. The violation stays that of the same property. When
-// the context is done, the rest is what it has come to.
+// Shrink removes the parts of a failing plan that are not needed to violate the same property, and returns the rest
+// with its report. When the context is done, it returns the smallest plan so far.
 func Shrink(ctx context.Context, p *Plan, r *Report) (*Plan, *Report) {
 	s := &shrinker{ctx: ctx, plan: p, report: r, left: shrinkRuns}
 	s.list(s.plan.Faults, func(p *Plan, steps []script.Step) { p.Faults = steps })
@@ -30,7 +29,7 @@ type shrinker struct {
 	left   int
 }
 
-// try takes a smaller plan over if it fails in the same way.
+// try adopts a smaller plan if it fails in the same way.
 func (s *shrinker) try(p *Plan) bool {
 	if s.left == 0 || s.ctx.Err() != nil {
 		return false
@@ -67,7 +66,7 @@ func (s *shrinker) list(steps []script.Step, set func(*Plan, []script.Step)) {
 	}
 }
 
-// units removes whole units, with everything that names them or their members.
+// units removes whole units, with all steps that name them or their members.
 func (s *shrinker) units() {
 	members := map[string][]string{}
 	for _, line := range s.plan.Build {

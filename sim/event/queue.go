@@ -1,12 +1,10 @@
-// Package event is virtual time: a queue of what will happen, run by one
-// goroutine. Events of one instant happen in the order in which they were
-// asked for, so a run is the same each time.
+// Package event provides virtual time: a queue of future events, run by one goroutine. Events of the same instant run
+// in the order in which they were scheduled, so runs are deterministic.
 package event
 
 import "time"
 
-// Queue is the clock of a run and everything that is still to come. The zero
-// value is ready.
+// Queue is the clock of a run and its pending events. The zero value is ready for use.
 type Queue struct {
 	now    time.Duration
 	asked  uint64
@@ -20,25 +18,22 @@ type event struct {
 	do    func()
 }
 
-// standstill is how many events may happen in one instant. Beyond it something
-// asks for itself again and again, and time stands still.
+// standstill bounds the events of one instant. More indicate a livelock: an event keeps rescheduling itself.
 const standstill = 200_000
 
 // Now is the true time since the beginning of the run.
 func (q *Queue) Now() time.Duration { return q.now }
 
-// After lets something happen when d has passed.
+// After schedules an event after d.
 func (q *Queue) After(d time.Duration, do func()) { q.At(q.now+d, do) }
 
-// At lets something happen at t, or at once if t has passed.
+// At schedules an event at t, or at once if t has passed.
 func (q *Queue) At(t time.Duration, do func()) {
 	q.asked++
 	q.push(event{max(t, q.now), q.asked, do})
 }
 
-// Run lets everything happen that is due until end, in order, and reports
-// whether time went on: false means that it stands still. Stop is asked after
-// each event.
+// Run executes the events due until end, in order, and reports false on a livelock. It calls stop after each event.
 func (q *Queue) Run(end time.Duration, stop func() bool) bool {
 	for len(q.events) > 0 && q.events[0].at <= end {
 		e := q.pop()
@@ -60,7 +55,7 @@ func (q *Queue) Run(end time.Duration, stop func() bool) bool {
 
 func (e *event) before(o *event) bool { return e.at < o.at || e.at == o.at && e.asked < o.asked }
 
-// push lets a hole rise to where the event belongs.
+// push inserts an event, sifting up.
 func (q *Queue) push(e event) {
 	q.events = append(q.events, e)
 	es := q.events
@@ -76,7 +71,7 @@ func (q *Queue) push(e event) {
 	es[i] = e
 }
 
-// pop lets a hole sink to where the last event belongs.
+// pop removes the earliest event, sifting down.
 func (q *Queue) pop() event {
 	n := len(q.events) - 1
 	top, last := q.events[0], q.events[n]

@@ -10,7 +10,7 @@ import (
 	"srr/internal/service"
 )
 
-// apply makes the world as the core wants it, with the same code as srrd.
+// apply carries out the core's output, with the same code as srrd.
 func (d *daemon) apply() {
 	if d.holdUntil != 0 && d.holdUntil <= d.host.now() {
 		d.applier.RouteAgain()
@@ -23,10 +23,10 @@ func (d *daemon) apply() {
 	d.applied(&o)
 }
 
-// crashed is what ends a turn whose process has died in it, see guarded.
+// crashed is the panic value that aborts a turn when the process crashes; see guarded.
 type crashed struct{}
 
-// effect is called before each change of the world: here the process may die.
+// effect is called before each side effect. It is the point at which the process may crash.
 func (d *daemon) effect() {
 	if d.fuse > 0 {
 		if d.fuse--; d.fuse == 0 {
@@ -38,7 +38,7 @@ func (d *daemon) effect() {
 	}
 }
 
-// world is what the applier changes: one machine.
+// world implements apply.World for one host.
 type world struct{ d *daemon }
 
 // Save implements apply.World.
@@ -175,7 +175,7 @@ func (d *daemon) drain(units map[service.Unit][]netip.Addr) {
 	}
 }
 
-// report passes on what the core has to say.
+// report forwards the core's events.
 func (d *daemon) report() {
 	events := d.core.TakeEvents()
 	for i := range events {
@@ -203,11 +203,11 @@ func (d *daemon) applied(o *node.Output) {
 	d.schedule()
 }
 
-// detachFor is how long a detached daemon's addresses live on.
+// detachFor is how long the addresses of a detached daemon stay valid.
 const detachFor = time.Minute
 
-// exit is the end of srrd as it was asked for. What is announced stays for a
-// while after a detach, and goes at once otherwise.
+// exit is a requested shutdown of srrd. Announced addresses stay for a while after a detach, and are withdrawn at once
+// otherwise.
 func (d *daemon) exit(stay time.Duration, how string) {
 	h := d.host
 	if stay == 0 {
@@ -223,7 +223,7 @@ func (d *daemon) exit(stay time.Duration, how string) {
 	}
 }
 
-// unfrozen does something as soon as the process is not stopped.
+// unfrozen runs do as soon as the process is not frozen.
 func (d *daemon) unfrozen(do func()) {
 	if d.frozen {
 		d.deferred = append(d.deferred, do)
@@ -232,7 +232,7 @@ func (d *daemon) unfrozen(do func()) {
 	do()
 }
 
-// durable: everything that was handed to the disk is on it.
+// durable is called when all pending writes have reached the disk.
 func (d *daemon) durable() {
 	d.undurable = len(d.host.disk.waiting) > 0
 	if d.undurable {

@@ -8,20 +8,20 @@ import (
 	"srr/internal/service"
 )
 
-// Behaviour is what a primitive of a service does on one machine.
+// Behaviour is the simulated behaviour of a service's primitive on one host.
 type Behaviour string
 
 // The behaviours of primitives.
 const (
 	Works      Behaviour = "ok"
 	Slow       Behaviour = "slow"       // takes seconds
-	Fails      Behaviour = "fail"       // and leaves nothing
+	Fails      Behaviour = "fail"       // and leaves no processes
 	FailsDirty Behaviour = "dirty"      // and leaves its processes
 	Hangs      Behaviour = "hang"       // until its time-out
-	Recalls    Behaviour = "recall"     // asks to be called again, some times
-	RecallsOn  Behaviour = "recalls"    // for ever
+	Recalls    Behaviour = "recall"     // asks to be called again a few times
+	RecallsOn  Behaviour = "recalls"    // asks to be called again for ever
 	Unverified Behaviour = "unverified" // stop: processes are left that cannot be killed
-	Lies       Behaviour = "lie"        // stop: says that nothing is left although something is
+	Lies       Behaviour = "lie"        // stop: reports success although processes remain
 	CannotRun  Behaviour = "cannot"     // could not be executed
 )
 
@@ -41,7 +41,7 @@ type primitiveOf struct {
 	primitive service.Primitive
 }
 
-// Behave sets what a primitive does from now on.
+// Behave sets the behaviour of a primitive.
 func (h *Host) Behave(name string, p service.Primitive, b Behaviour) error {
 	if h.spec(name) == nil {
 		return fmt.Errorf("behave: no service %q on %s", name, h.Name)
@@ -60,7 +60,7 @@ func (h *Host) Behave(name string, p service.Primitive, b Behaviour) error {
 	return nil
 }
 
-// behaviour of a primitive; Works unless told otherwise.
+// behaviour returns the behaviour of a primitive; the default is Works.
 func (h *Host) behaviour(name string, p service.Primitive) Behaviour {
 	if b, ok := h.behave[primitiveOf{name, p}]; ok {
 		return b
@@ -68,11 +68,11 @@ func (h *Host) behaviour(name string, p service.Primitive) Behaviour {
 	return Works
 }
 
-// answer is what a call will come to.
+// answer is the planned outcome of a call.
 type answer struct {
 	took   time.Duration
 	result service.Result
-	left   bool // its processes are there afterwards
+	left   bool // processes remain afterwards
 }
 
 // plan decides how a call of a primitive will end.
@@ -87,7 +87,7 @@ func (h *Host) plan(c *node.Call) answer {
 		}
 	}
 	a.result = service.Result{Outcome: service.OK, Verified: true}
-	if c.Kill && s.Resource() { // of a mount, a kill finds no process, and leaves it mounted
+	if c.Kill && s.Resource() { // killing a mount finds no process, and leaves it mounted
 		a.left = h.procs[c.Service]
 		return a
 	}
@@ -97,7 +97,7 @@ func (h *Host) plan(c *node.Call) answer {
 		a.took = h.env.between(time.Second, 8*time.Second)
 	case Fails, FailsDirty:
 		a.result = failed
-		// What is left of a resource only its own stop can take away.
+		// Only its own stop can remove the remains of a resource.
 		a.left = b == FailsDirty && !ends || ends && s.Resource()
 		a.result.Verified = !a.left
 	case Hangs:

@@ -7,9 +7,8 @@ import (
 	"srr/internal/service"
 )
 
-// checks runs the checks of one life of the daemon. A check that would say up
-// again is not run: nothing would follow from it. It is asked for again when
-// something changes that it would notice.
+// checks runs the health checks of one daemon process. A check that would report up again has no effect and is skipped;
+// it is rescheduled when a change could affect its result.
 type checks struct {
 	d    *daemon
 	jobs map[string]*job
@@ -17,8 +16,8 @@ type checks struct {
 
 type job struct {
 	want    node.CheckWant
-	round   int           // plans of an older round are void
-	next    time.Duration // 0: none is planned
+	round   int           // invalidates checks scheduled in older rounds
+	next    time.Duration // 0: none is scheduled
 	said    service.Health
 	hasSaid bool
 	flips   int
@@ -26,7 +25,7 @@ type job struct {
 
 func newChecks(d *daemon) *checks { return &checks{d: d, jobs: map[string]*job{}} }
 
-// set tells how checks of a service should run; nil: not at all.
+// set configures the checks of a service; nil disables them.
 func (c *checks) set(s *service.Spec, want *node.CheckWant) {
 	j := c.jobs[s.Name]
 	if want == nil {
@@ -45,7 +44,7 @@ func (c *checks) set(s *service.Spec, want *node.CheckWant) {
 	now := fresh || j.want.Now != want.Now
 	j.want = *want
 	switch {
-	case now: // whoever asks has forgotten what it said
+	case now: // the core has discarded the last result
 		j.hasSaid = false
 		c.plan(s, j, 0)
 	case again:
@@ -60,8 +59,7 @@ func (c *checks) interval(s *service.Spec, j *job) time.Duration {
 	return s.CheckInterval
 }
 
-// changed: a check may say something else from now on. The next regular one
-// will notice.
+// changed notes that the result of a check may have changed. The next regular check will notice.
 func (c *checks) changed(name string) {
 	if j := c.jobs[name]; j != nil && j.next == 0 {
 		s := c.d.host.spec(name)
@@ -97,7 +95,7 @@ func (c *checks) report(s *service.Spec, j *job) {
 	}
 }
 
-// health is what a check finds now.
+// health returns the current result of a check.
 func (c *checks) health(s *service.Spec, j *job) service.Health {
 	switch b := c.d.host.behaviour(s.Name, service.Check); {
 	case b == CannotRun:
@@ -113,8 +111,7 @@ func (c *checks) health(s *service.Spec, j *job) service.Health {
 	return service.Up
 }
 
-// FailsCheck reports whether a check of the service may not say up, or did not when it
-// ran last.
+// FailsCheck reports whether a check of the service may fail now, or failed when it last ran.
 func (h *Host) FailsCheck(name string) bool {
 	s := h.spec(name)
 	if s == nil || !s.HasCheck {

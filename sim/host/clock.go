@@ -2,13 +2,12 @@ package host
 
 import "time"
 
-// clock is what a machine takes for the time: its boot-time clock may run fast
-// or slow, its wall clock may be anything.
+// clock is a host's view of time. Its boot-time clock may drift, and its wall clock is arbitrary.
 type clock struct {
 	at   time.Duration // true time of the last change
-	boot time.Duration // what it showed then
+	boot time.Duration // the boot-time clock at that moment
 	wall time.Time
-	ppm  int64 // how much it runs fast
+	ppm  int64 // drift; positive is fast
 }
 
 const million = 1_000_000
@@ -19,10 +18,10 @@ func (c *clock) elapsed(now time.Duration) time.Duration {
 	return d + d*time.Duration(c.ppm)/million
 }
 
-// bootTime is what the boot-time clock shows.
+// bootTime reads the boot-time clock.
 func (c *clock) bootTime(now time.Duration) time.Duration { return c.boot + c.elapsed(now) }
 
-// wallTime is what the wall clock shows.
+// wallTime reads the wall clock.
 func (c *clock) wallTime(now time.Duration) time.Time { return c.wall.Add(c.elapsed(now)) }
 
 // when is the first true time at which the boot-time clock shows t.
@@ -35,7 +34,7 @@ func (c *clock) when(t time.Duration) time.Duration {
 	return at
 }
 
-// lasts is how long it truly takes until the clock has gone on by d.
+// lasts converts a duration on this clock to true time.
 func (c *clock) lasts(d time.Duration) time.Duration {
 	return d - d*time.Duration(c.ppm)/time.Duration(million+c.ppm)
 }
@@ -45,7 +44,7 @@ func (c *clock) change(now time.Duration) {
 	c.boot, c.wall, c.at = c.bootTime(now), c.wallTime(now), now
 }
 
-// stood still since then: the machine did not run and does not know.
+// stoodStill skips the time since a pause began, during which the clocks did not advance.
 func (c *clock) stoodStill(since, now time.Duration) {
 	c.boot, c.wall, c.at = c.bootTime(since), c.wallTime(since), now
 }

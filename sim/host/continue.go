@@ -8,9 +8,8 @@ import (
 	"srr/internal/service"
 )
 
-// Continue makes a machine that is off one that has been on for a while, with
-// services that run, on which srrd is started again at this moment: it adopts
-// them. Its ospfd is left as it is. Saved says what srrd had saved in this boot.
+// Continue turns a host that is off into one that has been up for a while with running services, and restarts srrd on
+// it, which adopts them. Its ospfd is left as it is. saved returns the state that srrd had saved in this boot.
 func (h *Host) Continue(running []string, saved func(discovery.BootID) map[string]node.Saved) {
 	if h.on {
 		return
@@ -35,8 +34,7 @@ func (h *Host) Continue(running []string, saved func(discovery.BootID) map[strin
 // WallOffset is the offset of a wall clock that shows t at the beginning of a run.
 func WallOffset(t time.Time) time.Duration { return t.Sub(wallStart) }
 
-// SetTook tells how long calls of primitives take on this machine; false: as
-// long as is drawn.
+// SetTook sets the durations of primitives on this host. If took reports false, a random one is used.
 func (h *Host) SetTook(took func(name string, p service.Primitive) (time.Duration, bool)) {
 	h.took = took
 }

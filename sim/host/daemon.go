@@ -12,7 +12,7 @@ import (
 	"srr/internal/service"
 )
 
-// daemon is one life of srrd, after internal/daemon: its loop, and what it owns.
+// daemon models one srrd process after internal/daemon: its event loop and its components.
 type daemon struct {
 	host   *Host
 	life   int
@@ -23,45 +23,45 @@ type daemon struct {
 	checks *checks
 	drains map[service.Unit][]netip.Addr // of the last output
 	voter  *lease.Voter                  // nil: it does not vote
-	// unwritten is what the voter has said and has not yet on its disk.
+	// unwritten has the voter's saves that are not durable yet.
 	unwritten []lease.Save
 	leases    *leases // nil: nothing here is strict
 	reporter  reporter
 
 	beganAt   time.Duration // boot time
 	inbox     []node.Input
-	taken     []node.Input // the memory of the inbox before
-	turning   bool         // a turn of the loop is planned
+	taken     []node.Input // the previous inbox, reused as a buffer
+	turning   bool         // a turn of the loop is scheduled
 	frozen    bool         // SIGSTOP
-	deferred  []func()     // what came due meanwhile
-	stalled   bool         // it is: nothing is renewed
+	deferred  []func()     // events that came due while frozen
+	stalled   bool         // nothing is renewed
 	stalls    int
 	beatBase  time.Duration // of the heartbeat's ticker; the last beat while it is stalled
-	wakeAt    time.Duration // when a turn is planned because of a deadline
+	wakeAt    time.Duration // when a turn is scheduled for a deadline
 	fuse      int           // effects until it crashes; 0: none
 	detaching bool
 	detachAt  time.Duration
 
 	applier   *apply.Applier
-	routed    levels // which output the routes are after
-	checked   uint64 // the same of the checks
+	routed    levels // the output that the routes reflect
+	checked   uint64 // the output that the checks reflect
 	known     map[string]node.Route
 	withdrawn map[string]time.Duration
 	holdUntil time.Duration
-	undurable bool // something is not on disk yet
+	undurable bool // a write is pending
 }
 
-// levels say which state of the routes was applied last, and to which state of the
-// kernel: as long as both stay, there is nothing to do.
+// levels identify the wanted routes and the kernel state at the last apply. While both are unchanged there is nothing
+// to do.
 type levels struct {
 	wanted uint64 // Output.Shown
 	kernel uint64 // Host.routeChanges
 }
 
-// restartAfter is RestartSec of the unit, and what a start takes.
+// restartAfter is the unit's RestartSec plus the start-up time.
 const restartAfter = 100 * time.Millisecond
 
-// StartDaemon starts srrd. It probes what runs, and then begins.
+// StartDaemon starts srrd, which first probes for running services.
 func (h *Host) StartDaemon() {
 	if !h.on || h.daemon != nil {
 		return
@@ -83,7 +83,7 @@ func (h *Host) StartDaemon() {
 	d.after(h.env.between(20*time.Millisecond, 150*time.Millisecond), func() { d.begin(saved, found) })
 }
 
-// probe looks for what runs and which addresses are announced.
+// probe finds the running services and the announced addresses.
 func (h *Host) probe(saved map[string]node.Saved) map[string]node.Found {
 	found := map[string]node.Found{}
 	for i := range h.services {
@@ -134,7 +134,7 @@ func (d *daemon) reload() {
 	}
 }
 
-// now is the time as this machine knows it.
+// now returns the host's local time.
 func (d *daemon) now() node.Now {
 	t := d.host.now()
 	return node.Now{Boot: d.host.clock.bootTime(t), Wall: d.host.clock.wallTime(t)}
@@ -142,11 +142,10 @@ func (d *daemon) now() node.Now {
 
 func (d *daemon) alive() bool { return d.host.daemon == d }
 
-// after does something later in this life. A frozen daemon does it when it goes on.
+// after schedules do within this process. A frozen daemon runs it when it is thawed.
 func (d *daemon) after(t time.Duration, do func()) { d.host.afterIn(d, t, do) }
 
-// Freeze stops the process, as SIGSTOP does, or lets it go on. The kernel's
-// timer ends it if it is not let go on in time.
+// Freeze suspends the process, as SIGSTOP does, or resumes it. The kernel's timer kills it unless it resumes in time.
 func (h *Host) Freeze(frozen bool) {
 	d := h.daemon
 	if d == nil || d.frozen == frozen {
@@ -164,7 +163,7 @@ func (h *Host) Freeze(frozen bool) {
 	}
 }
 
-// lastBeat is when the loop renewed everything last: once a second while it runs.
+// lastBeat returns the time of the last heartbeat, which renews everything once a second while the loop runs.
 func (d *daemon) lastBeat(now time.Duration) time.Duration {
 	if d.stalled {
 		return d.beatBase
@@ -172,8 +171,7 @@ func (d *daemon) lastBeat(now time.Duration) time.Duration {
 	return d.beatBase + (now-d.beatBase)/heartbeat*heartbeat
 }
 
-// stall: from now on nothing is renewed. The kernel's timer was armed, and the
-// addresses were renewed, by the last heartbeat.
+// stall stops all renewals. The last heartbeat has armed the kernel's timer and renewed the addresses.
 func (d *daemon) stall() {
 	if d.stalled {
 		return
@@ -198,7 +196,7 @@ func (d *daemon) goOn() {
 	d.beat(d.beatBase)
 }
 
-// beat is a heartbeat that comes late.
+// beat is a late heartbeat.
 func (d *daemon) beat(last time.Duration) {
 	d.beatBase = d.host.now()
 	d.host.renew()
@@ -209,11 +207,11 @@ func (d *daemon) beat(last time.Duration) {
 	d.turnSoon()
 }
 
-// routesDueAtBeat: what the kernel takes again, nobody tells. The next heartbeat finds
-// it, as every one does; those that find nothing are not simulated.
+// routesDueAtBeat schedules a retry of the routes at the next heartbeat, since no event signals that the kernel accepts
+// an address again. Heartbeats without an effect are not simulated.
 func (d *daemon) routesDueAtBeat() {
 	if d.stalled {
-		return // the heartbeat that ends it
+		return // the heartbeat that ends the stall retries
 	}
 	now := d.host.now()
 	d.after(d.lastBeat(now)+heartbeat-now, func() {
@@ -222,15 +220,14 @@ func (d *daemon) routesDueAtBeat() {
 	})
 }
 
-// routeAgain has the next turn look at the addresses. A daemon that begins does so anyway.
+// routeAgain makes the next turn reapply the addresses. A starting daemon does so anyway.
 func (d *daemon) routeAgain() {
 	if d.applier != nil {
 		d.applier.RouteAgain()
 	}
 }
 
-// resumed: the whole machine stood still since then. If its clocks did as well,
-// it does not know.
+// resumed is called after a pause of the whole host. If its clocks were paused too, the daemon cannot notice it.
 func (d *daemon) resumed(since time.Duration, clocksStoodStill bool) {
 	now := d.host.now()
 	switch last := d.lastBeat(since); {
@@ -245,7 +242,7 @@ func (d *daemon) resumed(since time.Duration, clocksStoodStill bool) {
 	}
 }
 
-// tell hands a fact to the loop.
+// tell queues an input for the loop.
 func (d *daemon) tell(in node.Input) {
 	if d.alive() {
 		d.inbox = append(d.inbox, in)
@@ -253,7 +250,7 @@ func (d *daemon) tell(in node.Input) {
 	}
 }
 
-// turnSoon plans a turn of the loop, which takes all facts that wait by then.
+// turnSoon schedules a turn of the loop, which consumes all inputs queued by then.
 func (d *daemon) turnSoon() {
 	if d.turning {
 		return
@@ -265,7 +262,7 @@ func (d *daemon) turnSoon() {
 	})
 }
 
-// turn takes the facts that wait, and makes the world as the core wants it.
+// turn feeds the queued inputs to the core and applies its output.
 func (d *daemon) turn() {
 	if d.core == nil || d.frozen {
 		return
@@ -280,8 +277,8 @@ func (d *daemon) turn() {
 	})
 }
 
-// guarded turns a panic of the code under test into an effect. A process that dies between two
-// effects does nothing more.
+// guarded turns a panic of the code under test into an effect. A process that crashes between two effects does nothing
+// more.
 func (d *daemon) guarded(do func()) {
 	defer func() {
 		if p := recover(); p != nil && p != any(crashed{}) {
@@ -292,7 +289,7 @@ func (d *daemon) guarded(do func()) {
 	do()
 }
 
-// schedule plans the turn that the core's deadline asks for.
+// schedule schedules a turn for the core's next deadline.
 func (d *daemon) schedule() {
 	if d.core == nil || !d.alive() {
 		return
@@ -319,7 +316,7 @@ func (d *daemon) schedule() {
 	})
 }
 
-// ask does something in the loop for an operator.
+// ask runs an operator's request in the loop.
 func (d *daemon) ask(do func()) {
 	d.guarded(func() {
 		do()
@@ -327,7 +324,7 @@ func (d *daemon) ask(do func()) {
 	})
 }
 
-// Do carries out what an operator asks srrd for.
+// Do executes an operator's command.
 func (h *Host) Do(c node.Command) (string, error) {
 	if !h.Awake() {
 		return "", fmt.Errorf("srrd on %s does not answer", h.Name)
@@ -342,16 +339,15 @@ func (h *Host) Do(c node.Command) (string, error) {
 	return reply, err
 }
 
-// Wall is what the wall clock of the machine shows.
+// Wall reads the host's wall clock.
 func (h *Host) Wall() time.Time { return h.clock.wallTime(h.now()) }
 
-// Now is the time as the machine knows it.
+// Now returns the host's local time.
 func (h *Host) Now() node.Now {
 	return node.Now{Boot: h.clock.bootTime(h.now()), Wall: h.Wall()}
 }
 
-// Kill ends srrd. Systemd starts it again after a while; with a negative one,
-// nobody does.
+// Kill kills srrd. Systemd restarts it after back; never if that is negative.
 func (h *Host) Kill(back time.Duration) {
 	if h.daemon == nil {
 		return
@@ -360,17 +356,17 @@ func (h *Host) Kill(back time.Duration) {
 	h.comeBack(back)
 }
 
-// CrashAfter lets srrd die just before its n-th effect on the world from now on.
+// CrashAfter makes srrd crash just before its n-th side effect from now on.
 func (h *Host) CrashAfter(n int) {
 	if h.daemon != nil {
 		h.daemon.fuse = n
 	}
 }
 
-// Upgrade decides of which version the next srrd is.
+// Upgrade selects the version of the next srrd.
 func (h *Host) Upgrade(newer bool) { h.newer = newer }
 
-// end is the end of srrd by itself, or by the kernel. Systemd starts it again.
+// end terminates srrd on its own initiative or the kernel's. Systemd restarts it.
 func (h *Host) end(how string) {
 	h.dropDaemon(how)
 	h.comeBack(restartAfter)
@@ -388,7 +384,7 @@ func (h *Host) comeBack(after time.Duration) {
 	})
 }
 
-// dropDaemon ends srrd: its addresses run out, ospfd flushes its records.
+// dropDaemon terminates srrd: its addresses expire, and ospfd flushes its records.
 func (h *Host) dropDaemon(how string) {
 	d := h.daemon
 	if d == nil {
@@ -400,7 +396,7 @@ func (h *Host) dropDaemon(how string) {
 	h.gone(d, how)
 }
 
-// gone is what every end of srrd has in common.
+// gone is the cleanup common to every termination of srrd.
 func (h *Host) gone(d *daemon, how string) {
 	h.daemon = nil
 	h.disk.lose(false)

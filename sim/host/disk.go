@@ -19,7 +19,7 @@ const (
 	DiskSlow           // each write takes a second or two
 	DiskFull           // no write succeeds
 	DiskHangs          // no write returns
-	DiskLies           // says that it has written, and forgets that in a power failure
+	DiskLies           // acknowledges writes, but loses them in a power failure
 )
 
 // diskModes are their names in scenarios.
@@ -29,25 +29,23 @@ var diskModes = map[string]DiskMode{
 
 var errFull = errors.New("no space left on device")
 
-// disk keeps what must survive, as journal.Store does: what cannot be written
-// is tried again.
+// disk models journal.Store: it persists values and retries failed writes.
 type disk struct {
 	mode   DiskMode
-	values map[string]json.RawMessage // what a reader finds
-	synced map[string]json.RawMessage // what a power failure leaves; nil: values
-	// lines are the file: the first one all of it as it was when it was rewritten, each
-	// later one what was written then. None: it is one line, or there is no file.
+	values map[string]json.RawMessage // the content that a reader sees
+	synced map[string]json.RawMessage // the content that survives a power failure; nil: values
+	// lines model the file: a snapshot from the last rewrite, then one line per write. Empty: the file has one line, or
+	// does not exist.
 	lines   []map[string]json.RawMessage
 	waiting map[string]json.RawMessage // not written yet
 	writing bool
-	failed  bool // the last write
+	failed  bool // the last write failed
 }
 
-// Writes reports whether the disk takes what is written to it.
+// Writes reports whether the disk accepts writes.
 func (h *Host) Writes() bool { return h.disk.mode != DiskFull && h.disk.mode != DiskHangs }
 
-// put hands values over, which the caller gives away, for the daemon of a machine
-// that runs.
+// put writes values for the running daemon, and takes ownership of the map.
 func (h *Host) put(values map[string]json.RawMessage) {
 	d := &h.disk
 	if len(d.waiting) == 0 {
@@ -111,7 +109,7 @@ func (h *Host) written() {
 // rewriteAfter is after how many lines the file is written anew.
 const rewriteAfter = 16
 
-// add writes a line, or everything.
+// add appends a line, or rewrites the file.
 func (d *disk) add(line map[string]json.RawMessage) {
 	d.read(line)
 	if n := len(d.lines); n == 0 || n == rewriteAfter {
@@ -120,7 +118,7 @@ func (d *disk) add(line map[string]json.RawMessage) {
 	d.lines = append(d.lines, line)
 }
 
-// damage makes a line unreadable: what it says is as it was before, or not there.
+// damage makes a line unreadable: its keys revert to their earlier values, or disappear.
 func (d *disk) damage(line int) {
 	if len(d.lines) > 0 {
 		d.lines = slices.Delete(d.lines, line, line+1)
@@ -132,7 +130,7 @@ func (d *disk) damage(line int) {
 	d.synced = nil
 }
 
-// read takes over a line. One without a value deletes the key.
+// read applies a line. A key without a value is deleted.
 func (d *disk) read(line map[string]json.RawMessage) {
 	for key, value := range line {
 		if value == nil {
@@ -143,16 +141,16 @@ func (d *disk) read(line map[string]json.RawMessage) {
 	}
 }
 
-// Damage makes a line of the state file unreadable (E49), as internal/journal finds
-// it: what the others say counts. A srrd that runs does not notice.
+// Damage corrupts a line of the state file (E49). As in internal/journal, the other lines stay valid. A running srrd
+// does not notice.
 func (h *Host) Damage() { h.disk.damage(h.env.Random.IntN(max(1, len(h.disk.lines)))) }
 
-// Wipe takes the state file away. Nor does it notice that.
+// Wipe deletes the state file. A running srrd does not notice.
 func (h *Host) Wipe() {
 	h.disk.values, h.disk.synced, h.disk.lines = map[string]json.RawMessage{}, nil, nil
 }
 
-// lose forgets what was not written: the process ended, or the power did.
+// lose discards pending writes when the process exits or the power fails.
 func (d *disk) lose(power bool) {
 	d.waiting = nil
 	d.writing, d.failed = false, false

@@ -8,23 +8,23 @@ import (
 	"srr/internal/service"
 )
 
-// Kind is what an Effect is about.
+// Kind is the type of an Effect.
 type Kind uint8
 
-// The kinds: what is true on a machine, and what its daemon says and is told.
+// The kinds: changes of a host's true state, and the input and output of its daemon.
 const (
 	ProcessBegan     Kind = iota // the first process of a service exists: `start` was called
-	ProcessEnded                 // none is left
-	AddressOwned                 // the machine receives for the address
+	ProcessEnded                 // no process is left
+	AddressOwned                 // the host accepts packets for the address
 	AddressDisowned              //
-	AddressAnnounced             // the kernel has the address: routers are told
-	AddressWithdrawn             // it has not any more
+	AddressAnnounced             // the kernel has the address, so it is advertised
+	AddressWithdrawn             // the kernel no longer has it
 	CallBegan                    // a primitive was called
-	CallEnded                    // it answered
+	CallEnded                    // the primitive returned
 	DaemonBegan                  // srrd runs
 	DaemonEnded                  // it ended; Text says how
-	Said                         // the core tells what happened: Event
-	Operator                     // an operator asked for something; Text is the answer
+	Said                         // the core emitted Event
+	Operator                     // an operator gave a command; Text is the reply
 	Broken                       // a panic of the code under test; Text is its value
 )
 
@@ -35,7 +35,7 @@ var kindNames = [...]string{
 
 func (k Kind) String() string { return kindNames[k] }
 
-// Effect is one thing that happened on a machine.
+// Effect is one observable event on a host.
 type Effect struct {
 	At      time.Duration
 	Host    *Host

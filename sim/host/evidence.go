@@ -15,8 +15,8 @@ type Reports uint8
 // The modes.
 const (
 	ReportsNever Reports = iota // as a version without evidence
-	// ReportsOnce leaves out all reports but the first, which saves flooding. Levels still change. Whoever
-	// displays this evidence must not keep track of its age.
+	// ReportsOnce omits all reports but the first, which saves flooding. Levels still change. A display of this
+	// evidence must ignore its age.
 	ReportsOnce
 	ReportsRegularly
 )
@@ -24,18 +24,17 @@ const (
 // Reports is how often srrd on this machine confirms its evidence.
 func (h *Host) Reports() Reports { return h.config.Reports }
 
-// reporter gives the core its evidence, in one life of the daemon. Preflights and voters are sampled with
-// each report.
+// reporter feeds evidence to the core of one daemon process. Preflights and voters are sampled with each report.
 type reporter struct {
 	stuck   bool
 	missing map[string]bool // by service: the last result of its preflight
 	voters  []string
 }
 
-// votersKnownAfter is when a daemon that has begun has heard from the voters.
+// votersKnownAfter is how long after its start a daemon has heard from the voters.
 const votersKnownAfter = 15 * time.Second
 
-// startReports sends the first report, which the first turn takes, and plans the others.
+// startReports queues the first report for the first turn, and schedules the others.
 func (d *daemon) startReports() {
 	if d.host.config.Reports == ReportsNever {
 		return
@@ -58,7 +57,7 @@ func (d *daemon) reportAfter(t time.Duration) {
 	})
 }
 
-// confirm reports, together with the results of the checks that were left out.
+// confirm sends a report, together with the results of the skipped checks.
 func (d *daemon) confirm() {
 	facts := d.evidence()
 	if d.host.config.Reports == ReportsRegularly {
@@ -119,7 +118,7 @@ func (h *Host) LacksProgram(name string) bool {
 	return h.behaviour(name, service.Start) == CannotRun && h.spec(name).Primitives[service.Start]
 }
 
-// HasHiddenFault reports whether something that no preflight can see may keep a service from starting here.
+// HasHiddenFault reports whether a fault that no preflight can see may keep a service from starting here.
 func (h *Host) HasHiddenFault(name string) bool {
 	for of := range h.behave {
 		if of.service == name && (of.primitive != service.Start || !h.LacksProgram(name)) {

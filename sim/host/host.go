@@ -1,9 +1,7 @@
-// Package host is one machine of a run: power, clocks, kernel, disk, processes,
-// ospfd, and srrd on them. The core of srrd and its codec are the real ones
-// (internal/node,
-// internal/discovery, internal/discovery/opaque); what connects them to a
-// machine is modelled after internal/daemon, internal/agent, internal/routing/address
-// and internal/discovery/ospf, each in one file.
+// Package host simulates one machine: power, clocks, kernel, disk, processes, ospfd and srrd. The core of srrd and its
+// codec are the real ones (internal/node, internal/discovery, internal/discovery/opaque). The code that connects them
+// to the machine is modelled after internal/daemon, internal/agent, internal/routing/address and
+// internal/discovery/ospf, each in one file.
 package host
 
 import (
@@ -21,12 +19,12 @@ import (
 	"srr/sim/network"
 )
 
-// Env is what all machines of a run share.
+// Env is the environment shared by all hosts of a run.
 type Env struct {
 	Queue   *event.Queue
 	Random  *rand.Rand
 	Cluster string
-	Observe func(*Effect) // is told everything that happens
+	Observe func(*Effect) // receives every effect
 	Quorum  *Quorum       // nil: nothing is strict
 	// NoReportsUntil postpones the reports that come due, so that all flooding can end.
 	NoReportsUntil time.Duration
@@ -34,17 +32,16 @@ type Env struct {
 	decoded map[*byte]*decoded // each body is decoded once, not once per machine
 }
 
-// decoded is a record, or why it is none.
+// decoded is a cached record or decoding error.
 type decoded struct {
 	record discovery.Record
 	err    error
 }
 
-// maxDecoded bounds the answers that are kept: most are asked for again at once, by
-// the other machines, and then never.
+// maxDecoded bounds the cache. Most bodies are decoded by the other hosts at once, and never again.
 const maxDecoded = 8192
 
-// Decode reads a record. The copies of one body share the answer, which nobody changes.
+// Decode decodes a record. All copies of one body share the result, which is read-only.
 func (e *Env) Decode(author routerid.ID, body []byte) (*discovery.Record, error) {
 	if e.decoded == nil || len(e.decoded) > maxDecoded {
 		e.decoded = map[*byte]*decoded{}
@@ -63,7 +60,7 @@ func (e *Env) between(low, high time.Duration) time.Duration {
 	return low + time.Duration(e.Random.Int64N(int64(high-low)+1))
 }
 
-// Config is what one machine is, and what its srrd is configured to do.
+// Config describes one host and the configuration of its srrd.
 type Config struct {
 	Name        string
 	Services    []service.Spec // sorted by name
@@ -71,7 +68,7 @@ type Config struct {
 	AloneAfter  time.Duration
 	Drift       int64         // of the boot-time clock, ppm
 	WallOffset  time.Duration // of the wall clock
-	EveryCheck  bool          // run also those checks that say up again
+	EveryCheck  bool          // also run checks that would report up again
 	Reports     Reports
 }
 
@@ -89,28 +86,28 @@ type Host struct {
 
 	on         bool
 	boots      int
-	paused     bool // the whole machine stands still
-	clocks     bool // and its clocks do as well
+	paused     bool // the whole machine is paused
+	clocks     bool // its clocks are paused too
 	pausedAt   time.Duration
-	resumed    time.Duration // last time; 0: never
+	resumed    time.Duration // end of the last pause; 0: never
 	staleLease time.Duration // see LeaseOutlivesPause
-	deferred   []func()      // what came due meanwhile
+	deferred   []func()      // events that came due during the pause
 
 	routes map[string]route
 	// routeChanges counts the changes of routes.
 	routeChanges uint64
 	procs        map[string]bool
-	refused      map[string]bool // services whose addresses the kernel does not take
+	refused      map[string]bool // services whose addresses the kernel rejects
 	emptied      map[string]int  // how often all processes of a service were ended
 	behave       map[primitiveOf]Behaviour
-	took         func(name string, p service.Primitive) (time.Duration, bool) // nil: drawn
+	took         func(name string, p service.Primitive) (time.Duration, bool) // nil: random
 	disk         disk
 	ballots      ballots
 	fenced       map[string]*fenced // by unit
 	daemon       *daemon
-	lives        int  // of srrd, ever
+	lives        int  // number of srrd processes so far
 	masked       bool // srrd is not started again by systemd
-	newer        bool // the next srrd is of a later version, whose records say more
+	newer        bool // the next srrd is a later version, whose records have more fields
 }
 
 // New returns a machine that is switched off.
@@ -134,7 +131,7 @@ func (h *Host) configure(specs []service.Spec) {
 	}
 }
 
-// Reconfigure replaces the configuration; a srrd that runs reloads it.
+// Reconfigure replaces the configuration; a running srrd reloads it.
 func (h *Host) Reconfigure(specs []service.Spec) {
 	h.configure(specs)
 	if h.daemon != nil {
@@ -142,7 +139,7 @@ func (h *Host) Reconfigure(specs []service.Spec) {
 	}
 }
 
-// Services are those that are configured here, sorted by name.
+// Services returns the configured services, sorted by name.
 func (h *Host) Services() []service.Spec { return h.services }
 
 // Spec returns the definition of a service on this machine, nil if it has none.
@@ -156,13 +153,13 @@ func (h *Host) Runs(name string) bool { return h.on && h.procs[name] }
 // On reports whether the machine has power.
 func (h *Host) On() bool { return h.on }
 
-// Paused reports whether the machine stands still.
+// Paused reports whether the machine is paused.
 func (h *Host) Paused() bool { return h.paused }
 
-// StoodStill is when the machine went on after the last time that it stood still.
+// StoodStill returns when the last pause of the machine ended.
 func (h *Host) StoodStill() (at time.Duration, ever bool) { return h.resumed, h.resumed > 0 }
 
-// Core is the core of the srrd that runs, nil if none does.
+// Core returns the core of the running srrd, or nil.
 func (h *Host) Core() *node.Node {
 	if h.daemon == nil {
 		return nil
@@ -175,7 +172,7 @@ func (h *Host) Awake() bool {
 	return h.daemon != nil && h.daemon.core != nil && !h.daemon.frozen && !h.paused
 }
 
-// Probing reports whether srrd has been started and looks for what runs.
+// Probing reports whether srrd has started and is still probing for running services.
 func (h *Host) Probing() bool { return h.daemon != nil && h.daemon.core == nil && !h.paused }
 
 func (h *Host) now() time.Duration { return h.env.Queue.Now() }
@@ -185,12 +182,10 @@ func (h *Host) emit(e Effect) {
 	h.env.Observe(&e)
 }
 
-// after does something later, in this boot. While the machine stands still, what
-// is due waits.
+// after schedules do within this boot. Events wait while the machine is paused.
 func (h *Host) after(t time.Duration, do func()) { h.afterIn(nil, t, do) }
 
-// afterIn does something later, in this boot, unless the daemon has ended by then;
-// nil: whichever runs.
+// afterIn is like after, but is cancelled if the daemon d exits first; d may be nil.
 func (h *Host) afterIn(d *daemon, t time.Duration, do func()) {
 	boot := h.boots
 	h.env.Queue.After(t, func() {
@@ -234,9 +229,8 @@ func (h *Host) PowerOff() {
 	h.Router.Stop()
 }
 
-// Pause stops the whole machine. If its clocks stand still, too, it does not
-// even know: a virtual machine that is stopped. If they go on, it is one that
-// was suspended.
+// Pause pauses the whole machine. With clocksToo it models a stopped virtual machine, which cannot notice the pause;
+// without, a suspended one.
 func (h *Host) Pause(clocksToo bool) {
 	if h.on && !h.paused {
 		h.paused, h.clocks, h.pausedAt = true, clocksToo, h.now()
@@ -244,13 +238,12 @@ func (h *Host) Pause(clocksToo bool) {
 	}
 }
 
-// Resume lets a paused machine go on. A machine whose clocks went on finds its
-// daemon ended by the kernel's timer, if that has passed.
+// Resume continues a paused machine. If its clocks kept running past the kernel's timer, its daemon is killed.
 func (h *Host) Resume() {
 	if !h.paused {
 		return
 	}
-	h.staleLease = max(h.resumed+h.staleLease-h.now(), 0) // what is left from the pause before
+	h.staleLease = max(h.resumed+h.staleLease-h.now(), 0) // the remainder from the previous pause
 	if h.clocks && h.env.Quorum != nil {
 		h.staleLease = h.env.Quorum.Length
 	}
@@ -269,8 +262,7 @@ func (h *Host) Resume() {
 	h.Router.Freeze(false)
 }
 
-// SetWall moves the wall clock. The kernel does not let it show a time before 1970, nor
-// one since then that is shorter than it has been up for.
+// SetWall moves the wall clock. As in the kernel, it cannot be set earlier than 1970 plus the uptime.
 func (h *Host) SetWall(by time.Duration) {
 	h.clock.change(h.now())
 	h.clock.wall = h.clock.wall.Add(by)
@@ -306,7 +298,7 @@ func (h *Host) KillOSPF() {
 	h.Router.Stop()
 }
 
-// StartOSPF starts ospfd, when the machine goes on if it stands still.
+// StartOSPF starts ospfd; on a paused machine, when that resumes.
 func (h *Host) StartOSPF() {
 	if h.paused {
 		h.deferred = append(h.deferred, h.StartOSPF)
@@ -326,7 +318,7 @@ func (h *Host) Die(name string) {
 	h.noticeDeath(name)
 }
 
-// noticeDeath: srrd hears soon that the processes of a service have ended.
+// noticeDeath notifies srrd shortly that the processes of a service have exited.
 func (h *Host) noticeDeath(name string) {
 	if d := h.daemon; d != nil {
 		h.after(h.env.between(time.Millisecond, 10*time.Millisecond), func() {
@@ -337,8 +329,7 @@ func (h *Host) noticeDeath(name string) {
 	}
 }
 
-// Purge is what an operator does who sees to it that a service does not run:
-// its processes are ended, whatever they are.
+// Purge models an operator who makes sure that a service does not run, by ending all its processes.
 func (h *Host) Purge(name string) {
 	if !h.on {
 		return
@@ -355,7 +346,7 @@ func (h *Host) Purge(name string) {
 	}
 }
 
-// Mend repairs everything on the machine that a person could repair.
+// Mend repairs every fault on the machine that an operator could repair.
 func (h *Host) Mend() {
 	clear(h.behave)
 	if clear(h.refused); h.daemon != nil && h.on {

@@ -14,23 +14,22 @@ const (
 	announceHold    = 1100 * time.Millisecond
 )
 
-// route is what the kernel has for a service's addresses.
+// route is the kernel state of a service's addresses.
 type route struct {
 	owned     bool
 	announced bool
-	expires   time.Duration // true time; 0: it is renewed by a daemon that runs
-	inherited bool          // the daemon that runs does not renew it yet
+	expires   time.Duration // true time; 0: a running daemon renews it
+	inherited bool          // the running daemon has not renewed it yet
 }
 
 // Announces reports whether the kernel of the machine has the addresses of a
 // service, so that its ospfd announces them.
 func (h *Host) Announces(service string) bool { return h.on && h.routes[service].announced }
 
-// Owns reports whether the machine receives for the addresses of a service.
+// Owns reports whether the machine accepts packets for the addresses of a service.
 func (h *Host) Owns(service string) bool { return h.on && h.routes[service].owned }
 
-// RefuseAddress lets the kernel take the addresses of a service no more, or again.
-// What it has it keeps.
+// RefuseAddress sets whether the kernel rejects the addresses of a service. Addresses that it already has stay.
 func (h *Host) RefuseAddress(service string, refuse bool) error {
 	if h.spec(service) == nil {
 		return fmt.Errorf("address: no service %q on %s", service, h.Name)
@@ -42,10 +41,10 @@ func (h *Host) RefuseAddress(service string, refuse bool) error {
 	return nil
 }
 
-// RefusesAddress reports whether the kernel does not take the addresses of a service.
+// RefusesAddress reports whether the kernel rejects the addresses of a service.
 func (h *Host) RefusesAddress(service string) bool { return h.refused[service] }
 
-// setRoute changes what the kernel has, and tells what changed.
+// setRoute changes the kernel state and emits the effects.
 func (h *Host) setRoute(service string, owned, announced bool) {
 	was := h.routes[service]
 	h.routes[service] = route{owned: owned, announced: announced}
@@ -62,7 +61,7 @@ func (h *Host) tell(happened bool, kind Kind, service string) {
 	}
 }
 
-// expireAt lets the announced addresses run out, unless somebody renews them.
+// expireAt makes the announced addresses expire unless they are renewed.
 func (h *Host) expireAt(at time.Duration) {
 	for _, s := range h.services {
 		if r := h.routes[s.Name]; r.announced && r.expires == 0 {
@@ -89,8 +88,7 @@ func (h *Host) expire(due time.Duration) {
 	}
 }
 
-// bequeath is the beginning of a daemon: what the last one left runs out, unless this
-// one takes it over.
+// bequeath is called when a daemon starts: the addresses of its predecessor expire unless it takes them over.
 func (h *Host) bequeath() {
 	for _, s := range h.services {
 		if r := h.routes[s.Name]; r.announced && r.expires != 0 {
@@ -100,7 +98,7 @@ func (h *Host) bequeath() {
 	}
 }
 
-// renew is what a heartbeat does to every announced address, but for what is inherited.
+// renew models a heartbeat, which renews every announced address that is not inherited.
 func (h *Host) renew() {
 	for _, s := range h.services {
 		if r := h.routes[s.Name]; r.announced && r.expires != 0 && !r.inherited {

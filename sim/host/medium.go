@@ -10,25 +10,24 @@ import (
 	"srr/internal/node"
 )
 
-// The times of the medium's shell, as internal/discovery/ospf has them.
+// Timers of the medium's shell, as in internal/discovery/ospf.
 const (
 	opaqueType  = 222
 	retry       = 200 * time.Millisecond
 	dialTimeout = 3 * time.Second
 	ping        = time.Second
-	audit       = 5 * time.Minute // ten times what it is: here nothing that ospfd tells gets lost
+	audit       = 5 * time.Minute // ten times the real value: no notification of ospfd is lost here
 )
 
-// medium drives the medium of srrd (internal/discovery/opaque) over the ospfd of the
-// machine, as internal/discovery/ospf does over FRR's: it is a goroutine beside the
-// loop, which takes what has come, lets the core decide, and waits for its deadline.
+// medium drives internal/discovery/opaque over the simulated ospfd, as internal/discovery/ospf does over FRR's. It
+// models a goroutine beside the loop that feeds input to the medium's core and waits for its deadline.
 type medium struct {
 	d       *daemon
 	core    *opaque.Core
 	api     *api // the connection, nil: none
 	turning bool
 	turn    func()
-	wakeAt  time.Time // when a turn is planned because of a deadline; zero: never
+	wakeAt  time.Time // when a turn is scheduled for a deadline; zero: never
 }
 
 func newMedium(d *daemon) *medium {
@@ -49,7 +48,7 @@ type codec struct {
 	newer bool
 }
 
-// unknownTLV is what a later version says that this one does not know.
+// unknownTLV is a field of a later version, unknown to this one.
 var unknownTLV = []byte{0x0f, 0xff, 0, 4, 1, 2, 3, 4}
 
 func (c codec) Encode(r *discovery.Record) ([]byte, error) {
@@ -67,8 +66,7 @@ func (c codec) Decode(author routerid.ID, payload []byte) (*discovery.Record, er
 // clock is the time as the medium counts it.
 func (m *medium) clock() time.Time { return wallStart.Add(m.d.host.clock.bootTime(m.d.host.now())) }
 
-// dial connects to ospfd, which connects back, if it runs: one that is frozen is
-// given up on after a while.
+// dial connects to ospfd, which connects back if it runs. A frozen ospfd causes a timeout.
 func (m *medium) dial() {
 	if err := m.core.Open(m.clock()); err != nil {
 		m.lost(err)
@@ -91,7 +89,7 @@ func (m *medium) dial() {
 	})
 }
 
-// lost ends the connection, and tries again later.
+// lost closes the connection and schedules a reconnect.
 func (m *medium) lost(err error) {
 	if m.api != nil {
 		m.api.close()
@@ -102,7 +100,7 @@ func (m *medium) lost(err error) {
 	m.d.after(retry, func() { m.d.unfrozen(m.dial) })
 }
 
-// close: the process has ended, and its connection with it.
+// close is called when the process exits.
 func (m *medium) close() {
 	if m.api != nil {
 		m.api.close()
@@ -115,8 +113,8 @@ func (m *medium) set(records []discovery.Record) {
 	m.turnSoon(0)
 }
 
-// pingSoon asks ospfd whether it is there. That happens once a second; but only when
-// ospfd stands still something follows from it, so only then it is simulated.
+// pingSoon pings ospfd. The real medium does so once a second, but a ping matters only while ospfd is frozen, so only
+// then is it simulated.
 func (m *medium) pingSoon() {
 	m.d.after(m.d.host.env.between(0, ping), func() {
 		m.core.Ping(m.clock())
@@ -124,7 +122,7 @@ func (m *medium) pingSoon() {
 	})
 }
 
-// turnSoon plans a turn, which takes all that has come by then.
+// turnSoon schedules a turn, which consumes all input received by then.
 func (m *medium) turnSoon(after time.Duration) {
 	if !m.turning {
 		m.turning = true
@@ -143,7 +141,7 @@ func (m *medium) takeTurn() {
 	}
 }
 
-// work is one turn: what has come, what the core makes of it, what it asks for.
+// work is one turn: it reads input, steps the core, and sends its requests.
 func (m *medium) work() {
 	a := m.api
 	if a == nil || !a.open {
@@ -164,14 +162,14 @@ func (m *medium) work() {
 	}
 }
 
-// pass hands what was learned to the loop.
+// pass forwards the medium's output to the loop.
 func (m *medium) pass(o opaque.Output) {
 	for _, e := range o.Events {
 		m.d.tell(node.Medium{Event: e})
 	}
 }
 
-// schedule plans the turn that the core's deadline asks for.
+// schedule schedules a turn for the core's next deadline.
 func (m *medium) schedule(now time.Time) {
 	at := m.core.Deadline(now)
 	if at.IsZero() || !m.wakeAt.IsZero() && !m.wakeAt.After(at) {

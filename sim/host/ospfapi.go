@@ -10,21 +10,20 @@ import (
 	"srr/sim/network"
 )
 
-// api is a client's two connections to ospfd: one for what it asks and the answers,
-// one for what it is told. There is no order between the two.
+// api models a client's two connections to ospfd: one for requests and replies, one for notifications. They are not
+// ordered with respect to each other.
 type api struct {
 	m       *medium
 	router  *network.Router
-	open    bool              // both are there
+	open    bool              // both connections are up
 	closed  bool              // by the client
 	ended   bool              // by ospfd
 	asked   []opaque.Request  // not yet served
-	fences  int               // those among them
+	fences  int               // number of barrier requests in asked
 	answers []opaque.Response // not yet read
-	late    time.Duration     // they do not arrive before
+	late    time.Duration     // earliest arrival of the replies
 	notes   []opaque.Notification
-	// names are those of the client's own LSAs. There is one area, and in it all of
-	// them are flooded, whatever their scope is.
+	// names has the client's own LSAs. There is one area, in which all of them are flooded regardless of their scope.
 	names map[packet.Quad]opaque.Name
 }
 
@@ -43,20 +42,20 @@ func (a *api) connect() {
 	})
 }
 
-// close ends both connections; ospfd flushes what it was asked to originate.
+// close closes both connections; ospfd flushes the LSAs that it originated for the client.
 func (a *api) close() {
 	a.closed = true
 	a.router.Forsake(a)
 }
 
-// tell lets the client find what has come.
+// tell wakes the client to read its input.
 func (a *api) tell() {
 	if !a.closed && !a.m.turning {
 		a.m.turnSoon(a.m.d.host.env.between(20*time.Microsecond, 200*time.Microsecond))
 	}
 }
 
-// read hands over what has come on one connection, then on the other.
+// read delivers the input of one connection, then of the other.
 func (a *api) read(now time.Time) {
 	if a.m.d.host.env.Random.IntN(2) == 0 {
 		a.readNotes(now)
@@ -86,7 +85,7 @@ func (a *api) readAnswers(now time.Time) {
 	a.answers = a.answers[:0]
 }
 
-// post asks ospfd, which works on one request at a time.
+// post sends requests to ospfd, which serves one at a time.
 func (a *api) post(requests []opaque.Request) {
 	idle := len(a.asked) == 0
 	a.asked = append(a.asked, requests...)
@@ -114,7 +113,7 @@ func (a *api) serve() {
 	if env.Random.IntN(8) == 0 {
 		a.late = env.Queue.Now() + env.between(0, 3*time.Millisecond)
 	}
-	a.m.d.guarded(func() { // a database that is full is the fault of who floods
+	a.m.d.guarded(func() { // a full database is the fault of the originator
 		a.answers = append(a.answers, a.carryOut(&r))
 	})
 	a.tell()

@@ -7,18 +7,17 @@ import (
 	"srr/internal/service"
 )
 
-// runner carries out the calls of one life of the daemon, as agent.Runner does:
-// one lane per service, a call that is no longer wanted is killed, and only
-// then the next one starts. What a call has started outlives the daemon.
+// runner executes the calls of one daemon process, as agent.Runner does: there is one lane per service, and a call that
+// is no longer wanted is killed before the next one starts. Processes started by a call outlive the daemon.
 type runner struct {
 	d     *daemon
 	lanes map[string]*lane
 	watch map[string]bool
-	spent map[string]bool // its death is known: only a start or restart arms the watch anew
+	spent map[string]bool // the exit was reported; only a start or restart rearms the watch
 }
 
 type lane struct {
-	want     node.Call // ID 0: nothing
+	want     node.Call // ID 0: none
 	running  node.Call
 	finished uint64
 	killed   bool
@@ -27,14 +26,14 @@ type lane struct {
 // killTime is how long it takes to end the processes of a call.
 const killTime = 5 * time.Millisecond
 
-// Cancelled is what a call ends with that was killed because it is no longer wanted.
+// Cancelled is the result of a call that was killed because it is no longer wanted.
 const Cancelled = "cancelled"
 
 func newRunner(d *daemon) *runner {
 	return &runner{d: d, lanes: map[string]*lane{}, watch: map[string]bool{}, spent: map[string]bool{}}
 }
 
-// set tells the wanted call of a service; ID 0 for none.
+// set sets the wanted call of a service; ID 0 for none.
 func (r *runner) set(name string, want node.Call) {
 	l := r.lanes[name]
 	if l == nil {
@@ -75,17 +74,17 @@ func (r *runner) start(name string, l *lane) {
 	boot, emptied := h.boots, h.emptied[name]
 	h.after(a.took, func() {
 		if h.boots != boot || l.running.ID != c.ID || h.emptied[name] != emptied {
-			return // killed, by whomever, or the machine has lost its power
+			return // killed, or the machine has lost power
 		}
 		h.finish(&c, &a)
 		if d := h.daemon; d != nil && d != r.d && h.emptied[name] != emptied {
-			d.runner.killed(name) // with what a srrd that died had called
+			d.runner.killed(name) // together with the call of a srrd that has died
 		}
 		r.end(name, l, a.result)
 	})
 }
 
-// finish does what a primitive leaves behind.
+// finish applies the side effects of a primitive.
 func (h *Host) finish(c *node.Call, a *answer) {
 	switch {
 	case c.Kill || c.Primitive == service.Stop || c.Primitive == service.Deactivate:
@@ -104,7 +103,7 @@ func (r *runner) end(name string, l *lane, result service.Result) {
 	r.d.host.emit(Effect{Kind: CallEnded, Service: name, Call: c, Result: result})
 	r.d.tell(node.Done{Service: name, ID: c.ID, Result: result})
 	if !r.d.alive() {
-		return // what a srrd that died wanted next, nobody calls
+		return // the srrd that made the call has died, so no next call follows
 	}
 	if result.Outcome == service.OK && (c.Primitive == service.Start || c.Primitive == service.Restart) {
 		delete(r.spent, name)
@@ -113,28 +112,27 @@ func (r *runner) end(name string, l *lane, result service.Result) {
 	r.look(name)
 }
 
-// killed: somebody else has ended the processes of the call that runs for a service.
-// What is left of a resource only its own stop can tell.
+// killed handles a running call whose processes were killed from outside. Only its own stop can tell whether a resource
+// remains.
 func (r *runner) killed(name string) {
 	l := r.lanes[name]
 	if l == nil || l.running.ID == 0 {
 		return
 	}
 	result := service.Result{Outcome: service.Failure, Text: "killed by signal 9", Verified: !r.d.host.spec(name).Resource()}
-	if l.running.Kill { // that is srrd itself, and finds nothing any more
+	if l.running.Kill { // the kill is srrd's own, and finds no process left
 		result = service.Result{Outcome: service.OK, Verified: true}
 	}
 	r.end(name, l, result)
 }
 
-// empty ends everything in the control group of a service: also the primitive that
-// a srrd had called which has died since, and that hangs.
+// empty kills every process in the control group of a service, including a hung primitive of a srrd that has died.
 func (h *Host) empty(name string) {
 	h.emptied[name]++
 	h.setProcess(name, false)
 }
 
-// watches takes the services whose death matters from now on.
+// watches sets the services whose exit is reported.
 func (r *runner) watches(wanted map[string]bool) {
 	was := r.watch
 	r.watch = wanted
@@ -148,21 +146,20 @@ func (r *runner) watches(wanted map[string]bool) {
 	}
 }
 
-// endsProcesses: while such a primitive runs, an end of processes is no death.
+// endsProcesses reports whether processes are expected to exit during a call.
 func endsProcesses(c *node.Call) bool {
 	p := c.Primitive
 	return c.ID != 0 && (c.Kill || p == service.Start || p == service.Restart || p == service.Stop || p == service.Deactivate)
 }
 
-// look: what died while nobody watched it, or while such a primitive ran, is noticed
-// when it is watched again.
+// look reports an exit that happened while the service was unwatched or such a call ran.
 func (r *runner) look(name string) {
 	if s := r.d.host.spec(name); r.watch[name] && s != nil && s.Primitives[service.Start] && !r.d.host.procs[name] {
 		r.d.host.noticeDeath(name)
 	}
 }
 
-// died: the processes of a service ended by themselves.
+// died is called when the processes of a service have exited by themselves.
 func (r *runner) died(name string) {
 	if l := r.lanes[name]; r.watch[name] && !r.spent[name] && !r.d.host.procs[name] && (l == nil || !endsProcesses(&l.running)) {
 		r.spent[name] = true

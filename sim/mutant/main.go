@@ -1,6 +1,5 @@
-// Command mutant plants bugs in the core, one at a time, and asks the simulator
-// to find each: a checker that finds nothing may be one that checks nothing. It
-// prints by which seed and property each was found, and fails if a bug was not found.
+// Command mutant is mutation testing for the simulator: it plants bugs in the core, one at a time, to prove that the
+// checkers detect them. It prints the seed and property that found each bug, and fails if one survives.
 package main
 
 import (
@@ -79,10 +78,10 @@ func (m mutant) hunt(ctx context.Context, dir string) (string, error) {
 	return "", nil
 }
 
-// failure is how a batch prints the first violation of a seed.
+// failure matches the first violation of a seed in the output of a batch.
 var failure = regexp.MustCompile(`(?m)^seed (\d+): (\S+)`)
 
-// overlay writes the files with the bug, and what tells the compiler to use them.
+// overlay writes the mutated files and the overlay file for the compiler.
 func (m mutant) overlay(dir string) (string, error) {
 	root, err := filepath.Abs("internal")
 	if err != nil {

@@ -1,14 +1,13 @@
 package main
 
-// mutant is a bug that is planted in the core: pieces of files replaced by others,
-// mostly one. Where a second line of defence hides a bug, both are broken. The tree
-// itself is not touched: the compiler is given other files.
+// mutant is a planted bug: one or more text replacements. Where a second line of defence would hide the bug, both are
+// broken. The source tree is not modified; the compiler gets an overlay.
 type mutant struct {
 	name  string
 	edits []edit
 }
 
-// edit is one piece of one file.
+// edit is one replacement in one file.
 type edit struct {
 	file string // below internal/
 	old  string // exactly once in the file
@@ -18,8 +17,8 @@ type edit struct {
 // bug is a mutant with a single edit.
 func bug(name, file, from, to string) mutant { return mutant{name, []edit{{file, from, to}}} }
 
-// leaseBug is one in internal/lease. Its own schedules hunt it, which break more of voters than
-// simulated clusters do: hunt is given their Batch instead of the simulator's.
+// leaseBug is a mutant of internal/lease. It is hunted with the Batch of leasetest, whose schedules inject more voter
+// faults than the cluster simulator.
 func leaseBug(name string, edits ...edit) mutant {
 	for i := range edits {
 		edits[i].file = "lease/" + edits[i].file
@@ -27,7 +26,7 @@ func leaseBug(name string, edits ...edit) mutant {
 	return mutant{name, append(edits, edit{"../sim/mutant/hunt/main.go", `"srr/sim"`, `sim "srr/internal/lease/leasetest"`})}
 }
 
-// mirrorBug is one in internal/mirror. Of the schedules of leases those hunt it that have a mirrored disk.
+// mirrorBug is a mutant of internal/mirror. It is hunted with the leasetest schedules that have a mirrored disk.
 func mirrorBug(name string, edits ...edit) mutant {
 	for i := range edits {
 		edits[i].file = "../mirror/" + edits[i].file
@@ -35,7 +34,7 @@ func mirrorBug(name string, edits ...edit) mutant {
 	return leaseBug(name, append(edits, edit{"leasetest/world.go", "w.kind = kind(seed % uint64(kinds))", "w.kind = mirrored"})...)
 }
 
-// verdictBug is one in what nodes show. Only then is hunt given a display, which is not pure.
+// verdictBug is a mutant of the status shown to operators. Only these give hunt a display, which is not pure.
 func verdictBug(name string, fromTo ...string) mutant {
 	const hunt = "../sim/mutant/hunt/main.go"
 	m := mutant{name: name}
@@ -48,17 +47,16 @@ func verdictBug(name string, fromTo ...string) mutant {
 	return m
 }
 
-// mutants are the bugs that the simulator must find. Some are those that it, or
-// the random schedules before it, did find.
+// mutants are the bugs that the simulator must find. Some are real bugs that it, or earlier random schedules, found.
 var mutants = []mutant{
-	// What nodes show.
+	// Status display.
 	verdictBug("ignore a failed preflight", "switch e := &i.Evidence; {", "switch e := &i.Evidence; {\ncase e.Preflight == discovery.PreflightFailed && e != nil:"),
 	verdictBug("ignore the quorum that would remain", "!r.QuorumWithout(holder.Node)", "r == nil"),
 	verdictBug("trust stale evidence", "a.src.Boot-r.boot > discovery.StaleAfter", "r == nil"),
 	verdictBug("call a service served without its address", "func announced(i *api.Instance) bool {", "func announced(i *api.Instance) bool {\nif i != nil { return true }"),
 	verdictBug("name the last standby as the successor", "!found || order < 0", "!found || order > 0 && c.Eligible()"),
 
-	// What counts.
+	// Validity of records.
 	bug("forget the incarnation of a record", "node/membership/record.go",
 		"if p.Record == nil || r.Version.Incarnation != p.Record.Version.Incarnation {", "if p.Record == nil {"),
 	{"let older records count", []edit{ // which the medium holds back
@@ -79,7 +77,7 @@ var mutants = []mutant{
 	bug("leave an address on a node whose check is down", "node/records.go",
 		"i.address.Unreached || i.unhealthy()", "i.address.Unreached"),
 
-	// What is free.
+	// Release of services.
 	bug("treat absence as stopped", "node/membership/hold.go",
 		"case confirmed, a == nil, v.IsConfirmed(p.ID, name, a.boot, a.version.Incarnation):", "case confirmed, true:"),
 	bug("halve dead_after", "node/membership/hold.go",
@@ -100,7 +98,7 @@ var mutants = []mutant{
 	bug("let others have the last word outside", "node/notify.go",
 		"if i.state == service.Started && i.spec.Primitives[service.Publish] {", "if false {"),
 
-	// Who runs it.
+	// Selection of the holder.
 	bug("start without waiting for others", "node/rules.go",
 		"return objection{detail: i.unit.startBlocked()} }", "return objection{} }"),
 	bug("start before the join gate opens", "node/gate.go",
@@ -118,7 +116,7 @@ var mutants = []mutant{
 	bug("touch what runs in maintenance", "node/rules.go",
 		"if n.maintenance() && !i.want.inactive && !n.admin.leaving &&", "if n == nil &&"),
 
-	// In which order.
+	// Ordering.
 	bug("start before the dependencies run", "node/rules.go",
 		"dep == nil || dep.state != service.Started {", "dep == nil {"),
 	bug("stop before the dependents have stopped", "node/stopping.go",
@@ -141,7 +139,7 @@ var mutants = []mutant{
 	bug("serve on beside the successor", "node/overlap.go",
 		"return o.servesAt + spreadFor", "return never"),
 
-	// Getting on.
+	// Progress.
 	bug("never free a place for a start", "node/calls.go",
 		"n.calls.starts--", "n.calls.starts += 0"),
 	bug("forget a deadline", "node/schedule.go",
@@ -151,7 +149,7 @@ var mutants = []mutant{
 	bug("leave an expired failure failed", "node/stopping.go",
 		"n.expire(i, service.FailureExpired)", "_ = service.FailureExpired"),
 
-	// What is flooded.
+	// Flooding.
 	bug("let the former versions of a record stay", "discovery/opaque/outbox.go",
 		"o.planFlush(s.lsa, f)", "_ = f"),
 

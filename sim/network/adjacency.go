@@ -2,7 +2,7 @@ package network
 
 import "time"
 
-// State of a neighbor, as far as others can notice it.
+// State is the externally visible state of a neighbor.
 type State uint8
 
 // The states.
@@ -17,8 +17,8 @@ type end struct {
 	at, of    *port
 	adjacency *adjacency
 	state     State
-	hears     bool // of the other
-	asked     int  // changes whenever hears or wanted does: older plans are void
+	hears     bool // it receives the neighbor's packets
+	asked     int  // incremented when hears or wanted changes, to invalidate scheduled events
 	inFlight  flights
 }
 
@@ -29,7 +29,7 @@ func (e *end) other() *end {
 	return e.adjacency.ends[0]
 }
 
-// adjacency is what two routers on one link have, or should have.
+// adjacency is the actual or desired adjacency of two routers on one link.
 type adjacency struct {
 	network *Network
 	link    *Link
@@ -44,7 +44,7 @@ func (a *adjacency) want() bool {
 	return !a.link.lan || x.dr || y.dr || x.backup || y.backup
 }
 
-// look compares what is with what was, and plans what follows.
+// look detects changes of connectivity and schedules the state transitions.
 func (a *adjacency) look() {
 	wanted := a.want()
 	changed := wanted != a.wanted
@@ -71,8 +71,8 @@ func (a *adjacency) look() {
 	}
 }
 
-// planForming: two hellos, then the exchange. What was Full on both ends and
-// heard again before it was noticed stays so.
+// planForming schedules two hellos, then the exchange. An adjacency that was Full on both ends stays so if the outage
+// ended before it was detected.
 func (a *adjacency) planForming() {
 	if a.ends[0].state == Full && a.ends[1].state == Full {
 		return
@@ -86,8 +86,8 @@ func (a *adjacency) planForming() {
 	})
 }
 
-// planBreaking: who hears nothing notices after the detection time, who is no
-// longer heard is told so by the next hello.
+// planBreaking schedules the loss of the adjacency. An end that hears nothing notices after the detection time; an end
+// that is no longer heard learns it from the next hello.
 func (a *adjacency) planBreaking(wanted bool) {
 	t := a.network.timers
 	for _, e := range a.ends {
@@ -119,7 +119,7 @@ func (a *adjacency) begin() {
 	a.exchange(a.loading())
 }
 
-// exchange ends with both databases equal; what is still missing is asked for again.
+// exchange ends with both databases equal; missing LSAs are requested again.
 func (a *adjacency) exchange(after time.Duration) {
 	asked := a.ends[0].asked
 	a.network.queue.After(after, func() {
@@ -149,7 +149,7 @@ func (a *adjacency) loading() time.Duration {
 	return d
 }
 
-// set changes the state of a neighbor, and what follows from it.
+// set changes the state of a neighbor and propagates the change.
 func (e *end) set(s State) {
 	if e.state == s {
 		return

@@ -1,9 +1,8 @@
 package network
 
-// ElectBackups lets every LAN have a backup designated router as well, as real
-// ones do: all others are adjacent to it, too, and it takes over when the loss of
-// the designated one is noticed (RFC 2328, section 9.4). The clusters of seeds do
-// without, which is worse than life. To be called before anything starts.
+// ElectBackups gives every LAN a backup designated router, as in real networks: all others are adjacent to it, too, and
+// it takes over when the loss of the designated router is detected (RFC 2328, section 9.4). Seeded clusters have none,
+// which is harsher than reality. It must be called before any router starts.
 func (n *Network) ElectBackups() { n.backups = true }
 
 // electBackups chooses a backup for each part of a LAN that has a designated
@@ -25,7 +24,7 @@ func (l *Link) electBackups() {
 	}
 }
 
-// backup is who would take over in a part of a LAN, as long as it counts.
+// backup returns the current backup designated router of a part of a LAN.
 func (l *Link) backup(part int) *port {
 	for _, p := range l.ports {
 		if p.backup && p.part == part {
@@ -35,8 +34,8 @@ func (l *Link) backup(part int) *port {
 	return nil
 }
 
-// forget: the others have noticed that a designated router or backup is gone. The
-// backup is designated from now on, and floods what the old one may not have.
+// forget handles the detected loss of a designated router or backup. The backup is promoted, and floods the LSAs that
+// its predecessor may not have flooded.
 func (l *Link) forget(p *port) {
 	was := p.dr
 	p.dr, p.backup = false, false
@@ -56,15 +55,14 @@ func (l *Link) forget(p *port) {
 	b.router.repoint()
 }
 
-// repoint brings a router's LSAs up to date at once: until now they said the same
-// as before the loss, so that nothing was originated that this had to wait for.
+// repoint updates a router's LSAs at once. They have not changed since before the loss, so MinLSInterval does not delay
+// them.
 func (r *Router) repoint() {
 	r.originatedAt = -r.network.timers.LSInterval
 	r.reoriginate()
 }
 
-// believed is who is taken for the designated router of a part, even if it has
-// died a moment ago.
+// believed returns the router that a part takes for its designated router, even if that has just died.
 func (l *Link) believed(part int) *port {
 	for _, p := range l.ports {
 		if p.dr && p.part == part {
@@ -74,8 +72,8 @@ func (l *Link) believed(part int) *port {
 	return nil
 }
 
-// floodsHere reports whether a router passes on to a link what it received there:
-// a backup leaves that to the designated router (RFC 2328, section 13.3).
+// floodsHere reports whether a router floods an LSA back to the link on which it arrived. A backup leaves that to the
+// designated router (RFC 2328, section 13.3).
 func (p *port) floodsHere(from *end) bool {
 	return !p.backup || from == nil || from.at != p
 }

@@ -9,32 +9,31 @@ import (
 	"srr/internal/ospf/packet"
 )
 
-// Client of a router's daemon, by its OSPF API: it is told what that learns.
+// Client receives the notifications of a router's OSPF API.
 type Client interface {
-	// Update: the database holds this opaque LSA, of that age. When it is shown, it
-	// may be of age MaxAge.
+	// Update reports an opaque LSA in the database, with its age. From ShowDatabase the age may be MaxAge.
 	Update(l *packet.LSA, age uint16)
-	// Delete: this instance has left the database, or was replaced.
+	// Delete reports that an instance has left the database, or was replaced.
 	Delete(l *packet.LSA)
-	// Reach is a level: all routers that are reached, sorted, without this one.
+	// Reach reports all reachable routers, sorted, without this one.
 	Reach(routers []routerid.ID)
-	// Port is one that has left Waiting, or not.
+	// Port reports whether a port is in the state Waiting.
 	Port(addr packet.Quad, waiting bool)
 	Neighbor(n Neighbor)
-	// Frozen: the daemon stands still. It cannot say so; the client may find out.
+	// Frozen reports that the daemon is frozen. A real client could detect that only by a timeout.
 	Frozen()
-	// Ended: the daemon has ended.
+	// Ended reports that the daemon has exited.
 	Ended()
 }
 
-// Neighbor is the state of one.
+// Neighbor is the state of one neighbor.
 type Neighbor struct {
-	At, Addr packet.Quad // the port, and the neighbor's
+	At, Addr packet.Quad // addresses of the local port and of the neighbor
 	ID       routerid.ID
 	State    State
 }
 
-// Addrs are those of the router's ports.
+// Addrs returns the addresses of the router's ports.
 func (r *Router) Addrs() (addrs []uint32) {
 	for _, p := range r.ports {
 		addrs = append(addrs, uint32(p.addr))
@@ -42,10 +41,10 @@ func (r *Router) Addrs() (addrs []uint32) {
 	return addrs
 }
 
-// Connect takes a client. Before it listens it is told nothing but the end.
+// Connect adds a client. Until it listens, it is notified only of the daemon's exit.
 func (r *Router) Connect(c Client) { r.clients = append(r.clients, c) }
 
-// Listen tells a client of all changes, and is false if another one listens.
+// Listen subscribes a client to all changes. It reports false if another client listens.
 func (r *Router) Listen(c Client) bool {
 	if r.listener == nil {
 		r.listener, r.listened = c, r.network.queue.Now()
@@ -53,7 +52,7 @@ func (r *Router) Listen(c Client) bool {
 	return r.listener == c
 }
 
-// ShowDatabase tells the client of every opaque LSA.
+// ShowDatabase sends every opaque LSA to the client.
 func (r *Router) ShowDatabase() {
 	now := r.network.queue.Now()
 	for e := range r.db.Of(lsdb.Where{}, packet.TypeOpaqueArea) {
@@ -61,10 +60,10 @@ func (r *Router) ShowDatabase() {
 	}
 }
 
-// ShowReach tells the client whom the router reaches.
+// ShowReach sends the reachable routers to the client.
 func (r *Router) ShowReach() { r.listener.Reach(r.reach) }
 
-// ShowLinks tells the client of every port and neighbor.
+// ShowLinks sends every port and neighbor to the client.
 func (r *Router) ShowLinks() {
 	r.links = r.linkLevel()
 	for _, p := range r.ports {
@@ -75,7 +74,7 @@ func (r *Router) ShowLinks() {
 	}
 }
 
-// tellLinks tells the client about changed adjacencies.
+// tellLinks notifies the client of changed adjacencies.
 func (r *Router) tellLinks() {
 	if !r.running || r.listener == nil {
 		return
@@ -86,8 +85,7 @@ func (r *Router) tellLinks() {
 	}
 }
 
-// Forsake is the end of a client, as soon as the daemon sees it: it flushes what it
-// flooded for it.
+// Forsake disconnects a client. As soon as the daemon notices, it flushes the client's LSAs.
 func (r *Router) Forsake(c Client) {
 	if r.frozen {
 		r.after(0, func() { r.Forsake(c) })
@@ -109,6 +107,5 @@ func (r *Router) Forsake(c Client) {
 	}
 }
 
-// Later does something in the daemon, if it still runs; one that is frozen does it
-// when it goes on.
+// Later schedules do in the daemon, unless that exits first. A frozen daemon runs it when it is thawed.
 func (r *Router) Later(d time.Duration, do func()) { r.after(d, do) }

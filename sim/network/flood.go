@@ -20,7 +20,7 @@ func (r *Router) receive(from *end, l *packet.LSA) bool {
 	}
 	switch {
 	case newer < 0 && old.MaxAge(now) && old.LSA.Header.Seq == packet.MaxSeq:
-		return false // step 8: until that is removed, it comes again
+		return false // step 8: retransmitted until the old instance is removed
 	case ok && newer <= 0:
 		if newer < 0 {
 			from.flood(old) // step 8: the sender has an older one
@@ -38,10 +38,9 @@ func (r *Router) receive(from *end, l *packet.LSA) bool {
 	return true
 }
 
-// selfOriginated takes an LSA of a former life of this router (section 13.4).
-// Topology is originated anew, above it. An opaque LSA whose ID is in use again
-// is given out as the router's own, with the old payload (measured on FRR); one
-// that nobody floods any more is flushed.
+// selfOriginated handles an LSA from before this router's restart (section 13.4). Router and network LSAs are
+// reoriginated with a higher number. An opaque LSA whose ID is in use again is reoriginated with the old payload
+// (measured on FRR); an unused one is flushed.
 func (r *Router) selfOriginated(l *packet.LSA, from *end) {
 	k := lsdb.KeyOf(lsdb.Where{}, l.Header)
 	_, ours := r.db.Get(k)
@@ -59,7 +58,7 @@ func (r *Router) selfOriginated(l *packet.LSA, from *end) {
 	}
 }
 
-// install puts an LSA into the database, tells the client, and floods it on.
+// install puts an LSA into the database, notifies the client, and floods it on.
 func (r *Router) install(l *packet.LSA, from *end) {
 	now := r.network.queue.Now()
 	c, err := r.db.Install(now, lsdb.Where{}, *l)
@@ -88,7 +87,7 @@ func (r *Router) install(l *packet.LSA, from *end) {
 	}
 }
 
-// Purge floods the end of all opaque LSAs of another router that this one holds.
+// Purge flushes all opaque LSAs of another router that this one holds.
 func (r *Router) Purge(author routerid.ID) {
 	if !r.running || r.frozen {
 		return
@@ -116,8 +115,7 @@ func ageOnTheWay(x *lsdb.Entry, now time.Duration) uint16 {
 	return min(x.Header(now).Age+1, packet.MaxAgeSeconds) // InfTransDelay
 }
 
-// retransmit sends an LSA that was not acknowledged again, if it still is the one
-// in the database and the neighbor is there.
+// retransmit resends an unacknowledged LSA, if it is still the instance in the database and the neighbor is up.
 func (e *end) retransmit(x *lsdb.Entry) {
 	r := e.at.router
 	r.unacknowledged[x]++
@@ -131,10 +129,9 @@ func (e *end) retransmit(x *lsdb.Entry) {
 	})
 }
 
-// load takes what the other end of an adjacency has and this one lacks, and
-// reports whether it has all of it: what comes too early for MinLSArrival stays
-// on the list of what is asked for. An LSA of age MaxAge is not in the summary; it goes to the list of what is retransmitted
-// (section 10.3), lest this end keeps for ever what was flushed out of its sight.
+// load fetches the LSAs that the neighbor has and this end lacks, and reports whether it has all of them: an LSA
+// rejected by MinLSArrival stays on the request list. An LSA of age MaxAge is not in the summary; it goes on the
+// retransmission list (section 10.3), or this end would keep for ever an LSA whose flush it missed.
 func (e *end) load() (loaded bool) {
 	r, o := e.at.router, e.of.router
 	now := r.network.queue.Now()
@@ -143,7 +140,7 @@ func (e *end) load() (loaded bool) {
 		mine, ok := r.db.Get(x.Key)
 		if x.MaxAge(now) {
 			if ok {
-				e.other().retransmit(x) // what this end does not have it would not take
+				e.other().retransmit(x) // this end would discard an LSA that it does not have
 			}
 			continue
 		}
@@ -159,9 +156,8 @@ func (e *end) load() (loaded bool) {
 	return loaded
 }
 
-// noticed tells the client of the API, and asks for a new computation. That an
-// LSA of the router's own was flushed it does not tell (measured on FRR) until
-// the LSA is removed, a minute later.
+// noticed notifies the API client of a change and schedules SPF. The flush of a self-originated LSA is not notified
+// until the LSA is removed, a minute later (measured on FRR).
 func (r *Router) noticed(c *lsdb.Change) {
 	k := c.New.Key
 	if k.Type == packet.TypeRouter || k.Type == packet.TypeNetwork {
@@ -203,9 +199,8 @@ func (r *Router) expireLater() {
 	})
 }
 
-// takeExpired returns what has been of age MaxAge for long enough, in the order in
-// which it came. Nobody may wait for it, and no databases be exchanged (RFC 2328,
-// section 14). DB.Expire would look at every LSA.
+// takeExpired returns the LSAs that have been of age MaxAge for long enough, in order of arrival. They must be on no
+// retransmission list, and no database exchange may be running (RFC 2328, section 14). DB.Expire would scan every LSA.
 func (r *Router) takeExpired() (due []*lsdb.Entry) {
 	now := r.network.queue.Now()
 	exchanging := r.linkLevel().Exchanging > 0
@@ -216,7 +211,7 @@ func (r *Router) takeExpired() (due []*lsdb.Entry) {
 	stay := r.aged[:0]
 	for _, x := range r.aged[:ripe] {
 		switch cur, ok := r.db.Get(x.Key); {
-		case !ok || cur != x: // another one has taken its place
+		case !ok || cur != x: // it has been replaced
 		case exchanging || r.unacknowledged[x] > 0:
 			stay = append(stay, x)
 		default:

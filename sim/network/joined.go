@@ -1,9 +1,7 @@
 package network
 
-// Joined returns what is joined now by links over which packets pass both ways:
-// the largest such part of the network, by the sum of what its routers weigh, and
-// how many parts there are. Of equal parts it is the one whose first router was
-// added first.
+// Joined returns the heaviest connected component of the network, over links that work both ways, and the number of
+// components. A tie goes to the component whose first router was added first.
 func (n *Network) Joined(weight func(*Router) int) (largest map[*Router]bool, parts int) {
 	seen := map[*Router]bool{}
 	heaviest := 0
@@ -56,5 +54,5 @@ func (r *Router) join(part map[*Router]bool) {
 	}
 }
 
-// SetPriority sets what the router says in elections; 0: it is never designated.
+// SetPriority sets the router's priority in elections; 0: it is never designated.
 func (r *Router) SetPriority(p int) { r.priority = p }

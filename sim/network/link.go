@@ -19,15 +19,15 @@ type Link struct {
 	quality     Quality
 }
 
-// Quality is what a link does to packets.
+// Quality describes the delay, loss and duplication of a link.
 type Quality struct {
 	Delay     time.Duration
-	Jitter    time.Duration // more than the delay reorders
+	Jitter    time.Duration // a jitter above the delay reorders packets
 	Loss      int           // percent
 	Duplicate int           // percent
 }
 
-// Good is the quality of a link that nobody has touched.
+// Good is the default quality of a link.
 var Good = Quality{Delay: 200 * time.Microsecond, Jitter: 200 * time.Microsecond}
 
 // port is where a router is attached to a link.
@@ -36,12 +36,12 @@ type port struct {
 	link      *Link
 	addr      packet.Quad
 	carrier   bool
-	part      int  // of the link: ports in different parts do not hear each other
+	part      int  // partition of the link: ports in different parts do not hear each other
 	deaf      bool // receives nothing
 	mute      bool // sends nothing
-	loss      int  // percent of what it receives
+	loss      int  // percent of the received packets
 	dr        bool // designated router, as its part of the LAN believes
-	backup    bool // designated router if that is lost
+	backup    bool // backup designated router
 	upSince   time.Duration
 	neighbors []*end
 }
@@ -49,16 +49,16 @@ type port struct {
 // live reports whether OSPF runs on the port.
 func (p *port) live() bool { return p.router.running && p.carrier }
 
-// hears reports whether what o sends arrives at p now.
+// hears reports whether packets from o currently arrive at p.
 func (p *port) hears(o *port) bool {
 	return p.live() && o.live() && !p.router.frozen && !o.router.frozen &&
 		!p.deaf && !o.mute && p.part == o.part
 }
 
-// SetQuality changes what the link does to packets from now on.
+// SetQuality changes the quality of the link.
 func (l *Link) SetQuality(q Quality) { l.quality = q }
 
-// Quality returns what the link does to packets.
+// Quality returns the quality of the link.
 func (l *Link) Quality() Quality { return l.quality }
 
 // IsLAN reports whether it is a LAN.
@@ -73,7 +73,7 @@ func (l *Link) Members() []*Router {
 	return rs
 }
 
-// SetCarrier takes the carrier from a router's port, or gives it back.
+// SetCarrier sets the carrier of a router's port.
 func (l *Link) SetCarrier(r *Router, up bool) {
 	l.change(r, func(p *port) {
 		was := p.carrier
@@ -89,8 +89,7 @@ func (l *Link) SetDeaf(r *Router, deaf bool) { l.change(r, func(p *port) { p.dea
 // SetMute lets a router send nothing on the link, though it still receives.
 func (l *Link) SetMute(r *Router, mute bool) { l.change(r, func(p *port) { p.mute = mute }) }
 
-// SetLoss lets a router lose so many percent of what it receives on the link, besides
-// what the link loses.
+// SetLoss sets the percentage of received packets that a router drops, in addition to the loss of the link.
 func (l *Link) SetLoss(r *Router, percent int) { l.change(r, func(p *port) { p.loss = percent }) }
 
 // Loses reports whether any packet may be lost on the link while it is up.
@@ -111,7 +110,7 @@ func (l *Link) change(r *Router, f func(*port)) {
 	l.changed()
 }
 
-// changed lets every adjacency of the link look at what has changed.
+// changed re-evaluates every adjacency of the link.
 func (l *Link) changed() {
 	l.network.parts = nil
 	if l.lan {
@@ -125,9 +124,8 @@ func (l *Link) changed() {
 	}
 }
 
-// elect keeps the designated router of each part of a LAN, or chooses another
-// when the loss of the old one has been noticed. There is no backup, which makes
-// its loss worse than it would be.
+// elect keeps the designated router of each part of a LAN, or elects another once its loss has been detected. Without
+// ElectBackups there is no backup, which makes that loss worse than in reality.
 func (l *Link) elect() {
 	for _, p := range l.ports {
 		switch {
@@ -152,7 +150,7 @@ func (p *port) better(o *port) bool {
 		p.router.priority == o.router.priority && p.router.ID > o.router.ID
 }
 
-// designated is who acts as designated router in a part of the LAN.
+// designated returns the acting designated router of a part of the LAN.
 func (l *Link) designated(part int) *port {
 	var best *port
 	for _, p := range l.ports {
@@ -163,7 +161,7 @@ func (l *Link) designated(part int) *port {
 	return best
 }
 
-// candidate is who would be designated in a part of the LAN.
+// candidate returns the router that would win the election in a part of the LAN.
 func (l *Link) candidate(part int) *port {
 	var best *port
 	for _, p := range l.ports {
@@ -174,7 +172,7 @@ func (l *Link) candidate(part int) *port {
 	return best
 }
 
-// forgetLater: the others notice the loss of a designated router.
+// forgetLater schedules the detection of a designated router's loss.
 func (l *Link) forgetLater(p *port) {
 	l.network.queue.After(l.network.timers.Detect(), func() {
 		if (p.dr || p.backup) && !p.audible() {
@@ -184,8 +182,8 @@ func (l *Link) forgetLater(p *port) {
 	})
 }
 
-// electLater waits until the candidate has left Waiting, and everybody has
-// noticed that there is no designated router.
+// electLater waits until the candidate has left Waiting, and all routers have noticed that there is no designated
+// router.
 func (l *Link) electLater(p *port) {
 	q, t := l.network.queue, l.network.timers
 	q.At(max(p.upSince+t.Dead, q.Now()+t.Detect()), func() {
@@ -196,8 +194,7 @@ func (l *Link) electLater(p *port) {
 	})
 }
 
-// came notes that OSPF begins on the port: on a LAN it waits for a designated
-// router to be heard.
+// came starts OSPF on the port. On a LAN it waits to hear a designated router.
 func (p *port) came() {
 	p.upSince, p.dr, p.backup = p.link.network.queue.Now(), false, false
 	p.router.after(p.link.network.timers.Dead, p.router.tellLinks)
@@ -209,10 +206,9 @@ func (p *port) waiting() bool {
 		p.link.network.queue.Now() < p.upSince+p.link.network.timers.Dead
 }
 
-// send lets an LSA arrive at the other end; it is sent again if it does not, or if
-// it is not acknowledged. Packets overtake each other, but of one LSA the last
-// instance arrives last: routers send it so, and real links keep the order. A flush
-// before what it flushes would leave that on the other side for ever.
+// send transmits an LSA, and retransmits it if it is lost or not acknowledged. Packets may be reordered, but the
+// instances of one LSA stay in order, as on real links: a flush that overtook its LSA would leave that LSA on the other
+// side for ever.
 func (e *end) send(x *lsdb.Entry, age uint16) {
 	q, n := e.at.link.quality, e.at.link.network
 	if e.loses() {
@@ -240,16 +236,14 @@ func (e *end) loses() bool {
 	return q.Loss > 0 && n.random.IntN(100) < q.Loss || e.of.loss > 0 && n.random.IntN(100) < e.of.loss
 }
 
-// arrive lets the other end take an LSA of an age, and reports whether it is
-// acknowledged.
+// arrive delivers an LSA with an age, and reports whether it is acknowledged.
 func (e *end) arrive(x *lsdb.Entry, age uint16) bool {
 	l, to := x.LSA, e.other()
 	l.Header.Age = age
 	return to.state != Down && to.at.router.receive(to, &l)
 }
 
-// flights are the LSAs that are on their way to a neighbor, and when the last
-// instance of each arrives. Mostly there are a few.
+// flights are the LSAs in flight to a neighbor, each with the arrival time of its last instance. Usually there are few.
 type flights []flight
 
 type flight struct {
@@ -257,8 +251,8 @@ type flight struct {
 	at  time.Duration
 }
 
-// add sends another instance of an LSA, which is to arrive at a time, and returns
-// when it does: not before the one that was sent last. It forgets what has arrived.
+// add records another instance of an LSA and returns its arrival time: at, but not before the previous instance. It
+// drops the flights that have arrived.
 func (f *flights) add(k lsdb.Key, now, at time.Duration) time.Duration {
 	way := (*f)[:0]
 	for _, x := range *f {

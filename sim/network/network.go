@@ -1,12 +1,9 @@
-// Package network is the routed network of a run: routers, LANs and
-// point-to-point links with real link-state databases. Router, network and
-// opaque LSAs are those of internal/ospf/packet, kept in internal/ospf/lsdb;
-// whom a router reaches is computed by internal/ospf/spf. They are flooded hop
-// by hop, with delay, loss and retransmission, reordering and duplication.
+// Package network simulates a routed network: routers, LANs and point-to-point links with real link-state databases. It
+// uses the LSAs of internal/ospf/packet, the database of internal/ospf/lsdb, and internal/ospf/spf for reachability.
+// LSAs are flooded hop by hop, with delay, loss, retransmission, reordering and duplication.
 //
-// What is modelled instead of run: hellos and the designated router's election
-// (as the time that they take), the exchange of databases (as one transfer),
-// and ospfd's API (Listener). There is one area.
+// Some parts are modelled rather than run: hellos and the election of the designated router (as delays), the database
+// exchange (as one transfer), and ospfd's API (Client). There is one area.
 package network
 
 import (
@@ -30,7 +27,7 @@ type Timers struct {
 	LSRefresh  time.Duration // of a router's own LSAs; 0: never, for runs in which none reaches MaxAge
 }
 
-// arrival is how long an LSA must have been there before the next instance counts.
+// arrival returns the effective MinLSArrival.
 func (t Timers) arrival() time.Duration {
 	if t.LSArrival == 0 {
 		return packet.MinLSArrival
@@ -38,7 +35,7 @@ func (t Timers) arrival() time.Duration {
 	return t.LSArrival
 }
 
-// Detect is how long the silence of a neighbor takes to be noticed.
+// Detect returns the time needed to detect a silent neighbor.
 func (t Timers) Detect() time.Duration {
 	if t.BFD > 0 {
 		return t.BFD
@@ -57,12 +54,12 @@ type Network struct {
 	byName  map[string]*Router
 	linked  map[string]*Link
 	backups bool // LANs have backup designated routers
-	// What databases of equal content say, by the digest of their router and
-	// network LSAs: after each change most routers ask the same question.
+	// topologies caches SPF input by the digest of a database's router and network LSAs: after each change most routers
+	// have the same ones.
 	topologies map[uint64]*spf.Topology
 	reached    map[question][]routerid.ID
 	wrapped    time.Duration
-	parts      map[*Router]int // which are joined, see Router.Joined; nil: something has changed
+	parts      map[*Router]int // cached components, see Router.Joined; nil: outdated
 }
 
 type question struct {
@@ -79,8 +76,8 @@ func New(q *event.Queue, r *rand.Rand, t Timers) *Network {
 	}
 }
 
-// AddRouter adds a router that does not run yet. A host's ospfd never becomes
-// designated router, and has a client that wants to know whom it reaches.
+// AddRouter adds a router that is not running yet. A host's ospfd never becomes designated router, and computes
+// reachability for its client.
 func (n *Network) AddRouter(name string, id routerid.ID, host bool) *Router {
 	r := &Router{ID: id, Name: name, network: n, host: host, priority: 1}
 	if host {
@@ -128,10 +125,10 @@ func (n *Network) Links() []*Link { return n.links }
 // Routers returns all routers, in the order in which they were added.
 func (n *Network) Routers() []*Router { return n.routers }
 
-// Wrapped is when a router came to the end of its sequence numbers last, or began anew.
+// Wrapped returns when a router last exhausted or restarted its sequence numbers.
 func (n *Network) Wrapped() time.Duration { return n.wrapped }
 
-// Timers returns those of every link.
+// Timers returns the timers of all links.
 func (n *Network) Timers() Timers { return n.timers }
 
 // between is a random duration.

@@ -19,8 +19,8 @@ func (r *Router) reoriginate() {
 	})
 }
 
-// originateTopology originates the router LSA, and the network LSA of each LAN
-// whose designated router this one is; others of its own it flushes.
+// originateTopology originates the router LSA, and the network LSA of each LAN on which this router is designated. It
+// flushes its other network LSAs.
 func (r *Router) originateTopology() {
 	r.originate(packet.TypeRouter, packet.Quad(r.ID), r.routerLSA())
 	for _, p := range r.ports {
@@ -62,7 +62,7 @@ func (r *Router) routerLSA() *packet.Router {
 	return body
 }
 
-// originate floods a new instance of an LSA of one's own.
+// originate floods a new instance of a self-originated LSA.
 func (r *Router) originate(t packet.Type, id packet.Quad, body packet.Body) {
 	l := packet.LSA{Header: packet.Header{Type: t, ID: id, AdvRouter: r.ID, Options: packet.OptionE}, Body: body}
 	k := lsdb.KeyOf(lsdb.Where{}, l.Header)
@@ -79,8 +79,7 @@ func (r *Router) originate(t packet.Type, id packet.Quad, body packet.Body) {
 	r.giveOut(&l, r.nextSequence(k))
 }
 
-// refreshLater gives out again what is old (RFC 2328, section 12.4, event 1). It looks from time
-// to time.
+// refreshLater periodically refreshes old self-originated LSAs (RFC 2328, section 12.4, event 1).
 func (r *Router) refreshLater() {
 	r.after(r.network.timers.LSRefresh/4, func() {
 		now := r.network.queue.Now()
@@ -99,7 +98,7 @@ func (r *Router) refreshLater() {
 	})
 }
 
-// giveOut floods an LSA of one's own under a number.
+// giveOut floods a self-originated LSA with a sequence number.
 func (r *Router) giveOut(l *packet.LSA, seq int32) {
 	l.Header.Seq = seq
 	if _, err := l.Seal(); err != nil {
@@ -108,9 +107,8 @@ func (r *Router) giveOut(l *packet.LSA, seq int32) {
 	r.install(l, nil)
 }
 
-// Exhaust gives the router LSA out under the last sequence number that there is, which
-// is what a router answers to one that forges it under a high one. When it is given
-// out the next time, the numbers begin anew.
+// Exhaust originates the router LSA with the maximum sequence number, as a router does in response to a forged LSA with
+// a high one. The next origination wraps the number.
 func (r *Router) Exhaust() {
 	k := lsdb.Key{Type: packet.TypeRouter, ID: packet.Quad(r.ID), AdvRouter: r.ID}
 	if !r.running || r.frozen {
@@ -124,14 +122,14 @@ func (r *Router) Exhaust() {
 	}
 }
 
-// wrap takes an LSA with the last sequence number back. When that is removed, it is
-// given out again under the first one (RFC 2328, section 12.1.6).
+// wrap flushes an LSA that has the maximum sequence number. Once removed, it is originated again with the initial one
+// (RFC 2328, section 12.1.6).
 func (r *Router) wrap(k lsdb.Key) {
 	r.network.wrapped = r.network.queue.Now()
 	r.flush(k)
 }
 
-// removed: an LSA of one's own has left the database.
+// removed is called when a self-originated LSA has left the database.
 func (r *Router) removed(x *lsdb.Entry) {
 	if r.listener != nil {
 		r.listener.Delete(&x.LSA)
@@ -152,15 +150,14 @@ func (r *Router) nextSequence(k lsdb.Key) int32 {
 	return seq
 }
 
-// noteSequence: a former life of this router used a sequence number.
+// noteSequence records a sequence number that this router used before its restart.
 func (r *Router) noteSequence(k lsdb.Key, seq int32) {
 	if last, ok := r.sequence[k]; !ok || last < seq {
 		r.sequence[k] = seq
 	}
 }
 
-// flush ages an LSA of one's own prematurely (RFC 2328, section 14.1), and
-// reports whether there was one.
+// flush ages a self-originated LSA prematurely (RFC 2328, section 14.1), and reports whether there was one.
 func (r *Router) flush(k lsdb.Key) bool {
 	e, ok := r.db.Get(k)
 	if !ok || e.MaxAge(r.network.queue.Now()) {
@@ -172,9 +169,8 @@ func (r *Router) flush(k lsdb.Key) bool {
 	return true
 }
 
-// OriginateOpaque floods an area-scope opaque LSA for a client of the API. One that
-// is there already is updated, but not before it is old enough: MinLSInterval, 5 s,
-// whatever the timers of the rest are (measured on FRR).
+// OriginateOpaque floods an area-scope opaque LSA for an API client. An existing one is updated no sooner than
+// MinLSInterval, 5 s, regardless of the other timers (measured on FRR).
 func (r *Router) OriginateOpaque(id packet.Quad, data []byte) {
 	now := r.network.queue.Now()
 	k := lsdb.Key{Type: packet.TypeOpaqueArea, ID: id, AdvRouter: r.ID}
@@ -190,8 +186,7 @@ func (r *Router) OriginateOpaque(id packet.Quad, data []byte) {
 	r.originate(packet.TypeOpaqueArea, id, &packet.Opaque{Data: data})
 }
 
-// FlushOpaque takes an opaque LSA back for a client of the API, and reports whether
-// there was one.
+// FlushOpaque flushes an opaque LSA for an API client, and reports whether there was one.
 func (r *Router) FlushOpaque(id packet.Quad) bool {
 	return r.flush(lsdb.Key{Type: packet.TypeOpaqueArea, ID: id, AdvRouter: r.ID})
 }

@@ -13,8 +13,7 @@ import (
 // spfHold is FRR's pause between two computations (timers throttle spf 0 50 …).
 const spfHold = 50 * time.Millisecond
 
-// spfLater asks for a new computation. Only hosts need one: nobody asks the
-// others whom they reach.
+// spfLater schedules an SPF computation. Only hosts need one, since only they have clients.
 func (r *Router) spfLater() {
 	if r.spfDue || !r.host {
 		return
@@ -37,11 +36,11 @@ func (r *Router) spfLater() {
 	})
 }
 
-// maxAnswers bounds what is kept of computations: a network that flaps for a while
-// has thousands of topologies, and asks about the last few only.
+// maxAnswers bounds the cache of SPF results: a flapping network has thousands of topologies, but only the last few are
+// used.
 const maxAnswers = 4096
 
-// compute is whom the database says that this router reaches.
+// compute returns the routers that are reachable according to the database.
 func (r *Router) compute() []routerid.ID {
 	n := r.network
 	q := question{r.digest, r.ID}

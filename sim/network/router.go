@@ -19,11 +19,11 @@ type Router struct {
 	running  bool
 	frozen   bool
 	life     int      // changes with each start and end of the process
-	deferred []func() // what came due while it was frozen
+	deferred []func() // events that came due while it was frozen
 	ports    []*port
 	db       *lsdb.DB
 	clients  []Client
-	listener Client        // of them
+	listener Client        // the subscribed client
 	listened time.Duration // when it connected
 
 	sequence     map[lsdb.Key]int32 // last one used of each own LSA
@@ -34,19 +34,19 @@ type Router struct {
 	spfDue   bool
 	spfAt    time.Duration // of the last one
 	reach    []routerid.ID
-	since    map[routerid.ID]time.Duration // when each of reach was reached
+	since    map[routerid.ID]time.Duration // since when each router in reach is reachable
 	links    discovery.Links
 	alone    time.Duration // since when no neighbor is Full; negative: one is
 	expiring bool
 	aged     []*lsdb.Entry // of age MaxAge, not yet removed
-	// unacknowledged is what will be sent again, to how many neighbors.
+	// unacknowledged counts, for each LSA, the neighbors to which it will be retransmitted.
 	unacknowledged map[*lsdb.Entry]int
 }
 
 // Running reports whether the process runs.
 func (r *Router) Running() bool { return r.running }
 
-// Frozen reports whether the process is stopped in time.
+// Frozen reports whether the process is suspended.
 func (r *Router) Frozen() bool { return r.frozen }
 
 // Start starts the process, with an empty database.
@@ -73,7 +73,7 @@ func (r *Router) Start() {
 	}
 }
 
-// Stop ends the process. Nobody is told: what it flooded stays with the others.
+// Stop kills the process. Its LSAs stay in the other routers' databases.
 func (r *Router) Stop() {
 	if !r.running {
 		return
@@ -87,8 +87,7 @@ func (r *Router) Stop() {
 	}
 }
 
-// Freeze stops the process in time, or lets it go on. Packets that arrive
-// meanwhile are lost.
+// Freeze suspends or resumes the process. Packets that arrive meanwhile are lost.
 func (r *Router) Freeze(frozen bool) {
 	if r.running && r.frozen != frozen {
 		r.frozen = frozen
@@ -106,7 +105,7 @@ func (r *Router) Freeze(frozen bool) {
 	}
 }
 
-// changed lets all links look at the router.
+// changed re-evaluates all links of the router.
 func (r *Router) changed() {
 	for _, p := range r.ports {
 		p.link.changed()
@@ -130,7 +129,7 @@ func (r *Router) ReachedSince(id routerid.ID) (time.Duration, bool) {
 // ListenedSince is when the present client of the API connected.
 func (r *Router) ListenedSince() time.Duration { return r.listened }
 
-// Database is what the router holds. Nobody but the router changes it.
+// Database returns the router's database. Callers must not modify it.
 func (r *Router) Database() *lsdb.DB { return r.db }
 
 // HasNeighbor reports whether any neighbor is Full.
@@ -141,7 +140,7 @@ func (r *Router) HasNeighbor() bool {
 // AloneSince is since when no neighbor has been Full; false if one is.
 func (r *Router) AloneSince() (time.Duration, bool) { return r.alone, r.running && r.alone >= 0 }
 
-// noteNeighbors keeps since when this router has been alone.
+// noteNeighbors tracks since when this router has had no Full neighbor.
 func (r *Router) noteNeighbors() {
 	switch {
 	case r.HasNeighbor():
@@ -151,8 +150,7 @@ func (r *Router) noteNeighbors() {
 	}
 }
 
-// after does something later, unless the process has ended meanwhile. While it
-// is frozen, what is due waits.
+// after schedules do, unless the process exits first. Events wait while it is frozen.
 func (r *Router) after(d time.Duration, do func()) {
 	life := r.life
 	r.network.queue.After(d, func() {
@@ -166,7 +164,7 @@ func (r *Router) after(d time.Duration, do func()) {
 	})
 }
 
-// linkLevel sums the adjacencies up.
+// linkLevel summarises the adjacencies.
 func (r *Router) linkLevel() discovery.Links {
 	var l discovery.Links
 	for _, p := range r.ports {

@@ -23,7 +23,7 @@ func oneStarted(c *calm) (bad []string) {
 	return bad
 }
 
-// canRun: the service is configured on a host of the core, and can have its lease there.
+// canRun reports whether the service is configured on a host of the core, and can get its lease there.
 func (c *calm) canRun(s *service.Spec) bool {
 	if c.lacksVoters(s.Unit()) {
 		return false
@@ -57,18 +57,17 @@ func (c *calm) notOne(s *service.Spec) string {
 	return ""
 }
 
-// forgotten: srrd on a host outside of the core is silent, and who else runs the service
-// knows nothing of it, since it has lost its state file (seed 21662).
+// forgotten reports whether srrd on a host outside the core is silent, and the other holder of the service does not
+// know of it because it has lost its state file (seed 21662).
 func (c *calm) forgotten(h *host.Host, holders []*host.Host) bool {
 	return !c.inCore(h) && !h.Awake() && slices.ContainsFunc(holders, func(m *host.Host) bool { return m.Awake() && c.forgot(m, h) })
 }
 
-// leftAlone: who runs the unit is not of the core, so what is broken there stays
-// broken, and by the rules nobody else takes it away: a member that is not critical
-// has failed, or is not active there, alone; or the host is in maintenance, and what
-// died there meanwhile stays as it is; or it waits for the word of an operator there that
-// another one does not run it, and has the others wait with it (it alone has missed the last
-// record; or the word that was given on a host of the core covers only what that one had heard).
+// leftAlone reports whether the unit is held outside the core, where faults are not repaired, and the rules forbid a
+// takeover. That is so if a non-critical member has failed or is inactive on that host only; if the host is in
+// maintenance, where dead services are not restarted; or if the host waits for an operator to confirm that another one
+// does not run the unit, and makes the others wait too (it alone missed the last record, or the confirmation given in
+// the core covers only the records known there).
 func (c *calm) leftAlone(s *service.Spec) bool {
 	for _, h := range c.world.Hosts {
 		if c.inCore(h) || !h.Awake() || !c.reachesCore(h) {
@@ -85,8 +84,7 @@ func (c *calm) leftAlone(s *service.Spec) bool {
 	return false
 }
 
-// waitsForAWord: a host does not know what another one holds of a unit, and will never
-// know by itself.
+// awaitsConfirmation reports whether a host needs an operator to tell it whether another host holds a unit.
 func (c *calm) waitsForAWord(h *host.Host, u service.Unit) bool {
 	for _, p := range h.Core().Snapshot().Peers {
 		for _, s := range c.world.Members(u) {
@@ -98,7 +96,7 @@ func (c *calm) waitsForAWord(h *host.Host, u service.Unit) bool {
 	return false
 }
 
-// runsCritical: every critical member of a group runs on a host.
+// runsCritical reports whether every critical member of a group runs on a host.
 func (c *calm) runsCritical(h *host.Host, u service.Unit) bool {
 	missing := c.missing(h, u)
 	for _, s := range missing {
@@ -109,8 +107,8 @@ func (c *calm) runsCritical(h *host.Host, u service.Unit) bool {
 	return len(missing) < len(c.world.Members(u))
 }
 
-// lacksVoters: the unit is strict, and most voters are not there for the core. One whose disk takes
-// nothing has no vote.
+// lacksVoters reports whether the unit is strict and the core reaches no majority of the voters. A voter that cannot
+// write does not count.
 func (c *calm) lacksVoters(u service.Unit) bool {
 	voters, there := c.world.Voters(), 0
 	for _, h := range voters {
@@ -121,7 +119,7 @@ func (c *calm) lacksVoters(u service.Unit) bool {
 	return c.world.Strict(u) && there <= len(voters)/2
 }
 
-// reachesCore: some host of the core reaches it, or is it.
+// reachesCore reports whether a host is in the core or reachable from it.
 func (c *calm) reachesCore(h *host.Host) bool {
 	for _, k := range c.core {
 		if k == h || k.Router.Reaches(h.ID) {

@@ -9,16 +9,15 @@ import (
 	"srr/sim/host"
 )
 
-// TakeoverWithin is how long after the death of a node of the calm its units may
-// be nowhere: until it is noticed, every router may originate again, leases are over, and they
-// are started.
+// TakeoverWithin bounds the failover after a node dies in the calm: failure detection, reorigination of LSAs, lease
+// expiry, and the start.
 func (w *Watch) TakeoverWithin() time.Duration {
 	t := w.world.Timers
 	return t.Detect() + t.LSInterval + w.world.Lease()*11/10 + 10*time.Second
 }
 
-// Takeover is L4: what a dead node's LSAs still say delays nobody. It switches off
-// the host of the core that runs the most. Check is to be called TakeoverWithin later.
+// Takeover is L4: the stale LSAs of a dead node do not delay a failover. It powers off the busiest host of the core.
+// Call check after TakeoverWithin.
 func (w *Watch) Takeover() (check func()) {
 	c := w.calm
 	victim := c.busiest()
@@ -59,7 +58,7 @@ func (c *calm) carries(h *host.Host) (n int) {
 	return n
 }
 
-// elsewhere: another host of the core has the unit.
+// elsewhere reports whether another host of the core has the unit.
 func (c *calm) elsewhere(victim *host.Host, u service.Unit) bool {
 	return slices.ContainsFunc(c.core, func(h *host.Host) bool {
 		return h != victim && c.configured(h, u) && h.Router.HasNeighbor()

@@ -13,10 +13,9 @@ import (
 // the move that fails, and the time-out of failures, 10 minutes.
 const ExpiresWithin = 10*time.Minute + time.Minute
 
-// FailureExpires is the other half of L5: a node on which a service failed once is
-// usable again after the penalty, with no operator, and takes nothing away from who
-// runs it by then. A unit is moved to where it cannot start. Check is to be called
-// ExpiresWithin later.
+// FailureExpires is the other half of L5: a node on which a service failed once is usable again after the penalty,
+// without an operator, and does not preempt the current holder. It moves a unit to a host where it cannot start. Call
+// check after ExpiresWithin.
 func (w *Watch) FailureExpires() (check func()) {
 	c := w.calm
 	for _, u := range w.world.Units() {
@@ -40,8 +39,7 @@ func (w *Watch) FailureExpires() (check func()) {
 	return func() {}
 }
 
-// failsAlone is the service of a unit without others, if it is one that can fail to
-// start.
+// failsAlone returns the only service of a unit, if its start can fail.
 func (c *calm) failsAlone(u service.Unit) *service.Spec {
 	ms := c.world.Members(u)
 	if len(ms) == 1 && ms[0].Primitives[service.Start] && !ms[0].Resource() {

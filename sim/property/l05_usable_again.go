@@ -9,16 +9,15 @@ import (
 	"srr/internal/node/selection"
 )
 
-// UsableWithin is how long after it was switched on a node may be no candidate:
-// until its join gate opens, at the latest because it waited for long enough.
+// UsableWithin bounds how long a node is no candidate after power-on: until its join gate opens, at the latest by
+// timeout.
 func (w *Watch) UsableWithin() time.Duration {
 	const aloneAfter, more = time.Minute, 15 * time.Second
 	return w.world.Timers.Dead + aloneAfter + more
 }
 
-// UsableAgain is L5: the host that Takeover switched off is switched on, and with
-// no operator it is a candidate again for all that it has. Check is to be called
-// UsableWithin later.
+// UsableAgain is L5: the host that Takeover powered off is powered on, and becomes a candidate for all its services
+// without an operator. Call check after UsableWithin.
 func (w *Watch) UsableAgain() (check func()) {
 	back := w.victim
 	if back == nil {

@@ -14,8 +14,8 @@ import (
 // withdrawal.
 const WithoutDelay = 3 * time.Second
 
-// Hung is L7: the stop of one service hangs, and another one moves away from the
-// same host meanwhile. Check is to be called WithoutDelay later.
+// Hung is L7: while the stop of one service hangs, another service can move away from the same host. Call check after
+// WithoutDelay.
 func (w *Watch) Hung() (check func()) {
 	c := w.calm
 	for _, h := range c.core {
@@ -41,7 +41,7 @@ func (w *Watch) Hung() (check func()) {
 	return func() {}
 }
 
-// another is a host of the core, beside the one that runs a unit, which could.
+// another returns a host of the core, other than h, that could run a unit.
 func (c *calm) another(h *host.Host, u service.Unit) *host.Host {
 	if !c.configured(h, u) || len(c.missing(h, u)) > 0 || !c.ofCore(u) {
 		return nil
@@ -54,7 +54,7 @@ func (c *calm) another(h *host.Host, u service.Unit) *host.Host {
 	return nil
 }
 
-// beside is a service of another unit that runs on a host, and could hang.
+// beside returns a service of another unit that runs on a host and could hang.
 func (c *calm) beside(h *host.Host, u service.Unit) *service.Spec {
 	for _, s := range h.Services() {
 		if s.Unit() != u && s.Primitives[service.Stop] && h.Runs(s.Name) {

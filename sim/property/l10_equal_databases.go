@@ -9,8 +9,8 @@ import (
 	"srr/sim/host"
 )
 
-// equalDatabases is the other half of L10: the databases of the core are equal.
-// Whom somebody has not heard, he could not count.
+// equalDatabases is the other half of L10: the link-state databases of the core are equal. A node cannot take account
+// of a record that it has not received.
 func equalDatabases(c *calm) (bad []string) {
 	first := c.database(c.core[0])
 	for _, h := range c.core[1:] {
@@ -26,7 +26,7 @@ func equalDatabases(c *calm) (bad []string) {
 	return bad
 }
 
-// database is what a host's ospfd holds that has not been flushed: sequence numbers.
+// database returns the sequence numbers of the unflushed LSAs in a host's ospfd.
 func (c *calm) database(h *host.Host) map[lsdb.Key]uint32 {
 	all := map[lsdb.Key]uint32{}
 	if !h.Router.Running() {

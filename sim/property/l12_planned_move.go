@@ -9,19 +9,16 @@ import (
 	"srr/sim/host"
 )
 
-// MoveWithin is how long a planned move may take in the calm: two primitives,
-// and the news of them.
+// MoveWithin bounds a planned move in the calm: two primitives, and the flooding of their results.
 const MoveWithin = 20 * time.Second
 
-// moves is L12: a planned move ends on its target. One that overlaps leaves no moment in which
-// nobody announces the addresses.
+// moves is L12: a planned move ends on its target. During an overlapping move the addresses are always announced.
 type moves struct {
 	*calm
 	to map[service.Unit]*host.Host
 }
 
-// Moves lets an operator move every unit that the core runs to another host of
-// the core. Check is to be called MoveWithin later.
+// Moves moves every unit that the core runs to another host of the core. Call check after MoveWithin.
 func (w *Watch) Moves() (check func()) {
 	m := &moves{w.calm, map[service.Unit]*host.Host{}}
 	for _, u := range w.world.Units() {
@@ -41,7 +38,7 @@ func (w *Watch) Moves() (check func()) {
 	}
 }
 
-// begin asks the target itself. It may refuse, and says why.
+// begin sends the move to the target itself, which may refuse it with a reason.
 func (m *moves) begin(u service.Unit) {
 	if !m.ofCore(u) {
 		return
@@ -101,7 +98,7 @@ func (c *calm) configured(h *host.Host, u service.Unit) bool {
 	return true
 }
 
-// ofCore: whoever could run the unit, as far as the core reaches, is in the core.
+// ofCore reports whether all reachable hosts that could run the unit are in the core.
 func (c *calm) ofCore(u service.Unit) bool {
 	for _, h := range c.world.Hosts {
 		if c.configured(h, u) && c.reachesCore(h) && !c.inCore(h) {

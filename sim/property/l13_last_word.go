@@ -7,14 +7,14 @@ import (
 	"srr/sim/host"
 )
 
-// registry stands outside of all hosts: `publish` writes the host into it, `stop` clears it, at
-// the latest when they end.
+// registry models an external service registry: `publish` writes the host into it and `stop` clears it, at the latest
+// when they return.
 type registry struct {
 	entries map[string]entry
 }
 
 type entry struct {
-	by        *host.Host // who was there last
+	by        *host.Host // the last writer
 	published bool
 }
 
@@ -31,8 +31,8 @@ func (r *registry) see(e *host.Effect) string {
 	return ""
 }
 
-// lastWord is L13: the registry names who serves, whatever order `start` and `stop` of several
-// hosts had. Of who cannot be heard nobody knows that he has called `stop`.
+// lastWord is L13: the registry names the serving host, whatever the order of `start` and `stop` on different hosts. A
+// `stop` on an unreachable host is exempt, since the others cannot know of it.
 func (r *registry) lastWord(c *calm) (bad []string) {
 	for _, u := range c.world.Units() {
 		for _, s := range c.world.Members(u) {

@@ -14,9 +14,9 @@ import (
 // each other node.
 const HealthyWithin = 45 * time.Second
 
-// HealthyHolder is L14: at rest the holder of an address with a ranking check is healthy if any eligible node
-// is, and checks alone never leave it without a holder. It draws anew which checks fail. Check is to be called
-// HealthyWithin later.
+// HealthyHolder is L14: at rest the holder of an address with a ranking check is healthy if any eligible node is, and
+// checks alone never leave the address without a holder. It draws anew which checks fail. Call check after
+// HealthyWithin.
 func (w *Watch) HealthyHolder() (check func()) {
 	c := w.calm
 	random := rand.New(rand.NewPCG(uint64(w.world.Queue.Now()), 14))

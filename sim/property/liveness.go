@@ -9,8 +9,7 @@ import (
 	"srr/sim/host"
 )
 
-// calm is the state of a run after the repair: from now on nothing is broken any
-// more, and everything must come to rest and stay there.
+// calm is the phase after the repair: no more faults are injected, and the cluster must converge and stay at rest.
 type calm struct {
 	*truth
 	core  []*host.Host
@@ -27,8 +26,7 @@ func (w *Watch) Calm(core []string) {
 	w.properties = append(w.properties, named{"L6 nothing moves in the calm", &still{c}})
 }
 
-// Finish demands every liveness property at the end of the calm. After it, things
-// may move again.
+// Finish checks every liveness property at the end of the calm. Afterwards services may move again.
 func (w *Watch) Finish() {
 	w.properties = w.properties[:len(w.properties)-1]
 	w.Choices()
@@ -51,9 +49,8 @@ func (w *Watch) Finish() {
 	}
 }
 
-// runsOn are the hosts that have a service, in truth. What is released with its
-// address may leave processes behind where srrd is dead: strays, which nobody
-// reaches.
+// runsOn returns the hosts that really run a service. A service that is released with its address may leave unreachable
+// stray processes on a host whose srrd is dead.
 func (c *calm) runsOn(s *service.Spec) (on []*host.Host) {
 	for _, h := range c.world.Hosts {
 		if h.Spec(s.Name) == nil || c.denied(h, s.Name) {
@@ -70,8 +67,7 @@ func (c *calm) runsOn(s *service.Spec) (on []*host.Host) {
 	return on
 }
 
-// denied: a stop may have left the service and said that it did not (HonestStop), and
-// its srrd goes by that.
+// denied reports whether a stop may have falsely reported success (HonestStop), and srrd relies on that.
 func (c *calm) denied(h *host.Host, name string) bool {
 	if !c.world.Lied(h, name) || h.Core() == nil {
 		return false
@@ -91,7 +87,7 @@ func names(hosts []*host.Host) string {
 	return strings.Join(ns, ", ")
 }
 
-// where is what every host of the core says of a service, to be read by people.
+// where describes the state of a service on every host of the core, for a failure message.
 func (c *calm) where(name string) string {
 	var parts []string
 	for _, h := range c.world.Hosts {
@@ -108,7 +104,7 @@ func (c *calm) where(name string) string {
 	return strings.Join(parts, "; ")
 }
 
-// says is why a host does not run a service, in its own words.
+// says returns a host's own reason for not running a service.
 func says(h *host.Host, name string) string {
 	e, _ := h.Core().Explain(h.Now(), h.Spec(name).Unit())
 	for _, m := range e.Members {

@@ -1,7 +1,5 @@
-// Package property holds what must be true of every run: one file per property of
-// docs/testing.md, The simulator. A property looks at what is true on the
-// machines and in the network, never at what a daemon says of itself, but where
-// that is the point.
+// Package property has the invariants of every run: one file per property of docs/testing.md, The simulator. A property
+// checks the true state of hosts and network, not a daemon's own view, unless that view is its subject.
 package property
 
 import (
@@ -25,9 +23,9 @@ func (v Violation) String() string {
 	return fmt.Sprintf("%s at %.6f: %s", v.Property, v.At.Seconds(), v.Text)
 }
 
-// safety is a property that is checked with everything that happens.
+// safety is a property that is checked on every effect.
 type safety interface {
-	// see returns what is wrong, "" if nothing is.
+	// see describes a violation, or returns "".
 	see(e *host.Effect) string
 }
 
@@ -51,8 +49,8 @@ type Watch struct {
 	Effects    uint64 // seen
 }
 
-// New returns a watch. Its world is set before anything happens.
-// Without a display, it does not check what nodes show to operators.
+// New returns a watch. Begin must be called before the first effect. Without a display, the status shown to operators
+// is not checked.
 func New(display Display) *Watch { return &Watch{display: display} }
 
 // Begin makes the properties for a world.
@@ -61,7 +59,7 @@ func (w *Watch) Begin(world *script.World) {
 	t := newTruth(world)
 	w.partners, w.registry = &partners{map[partner]bool{}}, &registry{map[string]entry{}}
 	w.properties = []named{
-		{"truth", t}, // first: the others ask it
+		{"truth", t}, // first, since the others query it
 		{"R1 adoption", &adoption{map[*host.Host]map[string]time.Duration{}}},
 		{"R2 released is gone", &released{t}},
 		{"R4 nothing starts alone", &alone{t}},
@@ -88,7 +86,7 @@ func (w *Watch) Begin(world *script.World) {
 	w.choices()
 }
 
-// See checks one thing that happened.
+// See checks one effect.
 func (w *Watch) See(e *host.Effect) {
 	w.Effects++
 	for _, p := range w.properties {
@@ -103,5 +101,5 @@ func (w *Watch) Fail(at time.Duration, property, text string) {
 	w.Violations = append(w.Violations, Violation{at, property, text})
 }
 
-// Failed reports whether anything was violated.
+// Failed reports whether any property was violated.
 func (w *Watch) Failed() bool { return len(w.Violations) > 0 }

@@ -9,9 +9,8 @@ import (
 	"srr/sim/host"
 )
 
-// adoption is R1, of a daemon that starts: what runs is adopted only
-// while its address is still there. Once that has run out, others may count on it
-// that the service is free.
+// adoption is R1 for a starting daemon: a running service is adopted only while its address is still present. Once that
+// has expired, other nodes may rely on the service being free.
 type adoption struct {
 	withdrawn map[*host.Host]map[string]time.Duration // when the kernel lost the address last
 }
@@ -29,8 +28,7 @@ func (p *adoption) see(e *host.Effect) string {
 	return ""
 }
 
-// probed is how old what a daemon knows may be when it adopts: it looks before it
-// begins.
+// probed bounds the age of the probe results on which a daemon bases an adoption.
 const probed = 200 * time.Millisecond
 
 func (p *adoption) adopted(e *host.Effect, s *service.Spec) string {

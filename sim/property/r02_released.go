@@ -9,8 +9,8 @@ import (
 	"srr/sim/script"
 )
 
-// released is half of R2, of what is released when its stop was verified: who says
-// so has nothing of it any more (as long as its stop does not lie).
+// released is half of R2, for services that are released by a verified stop: a node that advertises the release has no
+// process of the service left, unless its stop lies.
 type released struct{ *truth }
 
 func (p *released) see(e *host.Effect) string {

@@ -9,13 +9,12 @@ import (
 	"srr/sim/host"
 )
 
-// SilenceWithin is how long what a srrd held that has died for good may be nowhere:
-// dead_after, for which it counts as held, and a start.
+// SilenceWithin bounds the failover from a permanently dead srrd: dead_after, during which its services count as held,
+// and a start.
 const SilenceWithin = 7*time.Second + 15*time.Second
 
-// Silence is the other half of R2, and of S8: what a silent node held is free when
-// its dead_after has passed. The srrd of the host of the core that runs the most
-// dies, and is not started again. Check is to be called SilenceWithin later.
+// Silence is the other half of R2, and of S8: the services of a silent node are free after its dead_after. It kills
+// srrd on the busiest host of the core, without a restart. Call check after SilenceWithin.
 func (w *Watch) Silence() (check func()) {
 	c := w.calm
 	silent := c.busiest()
@@ -40,7 +39,7 @@ func (w *Watch) Silence() (check func()) {
 	}
 }
 
-// busiest is the host of the core that runs the most, nil if none runs anything.
+// busiest returns the host of the core that runs the most services; nil if none runs any.
 func (c *calm) busiest() (busiest *host.Host) {
 	most := 0
 	for _, h := range c.core {
@@ -51,7 +50,7 @@ func (c *calm) busiest() (busiest *host.Host) {
 	return busiest
 }
 
-// endsBySilence: every member of a unit is free some time after its node fell silent.
+// endsBySilence reports whether every member of a unit is released some time after its node falls silent.
 func (c *calm) endsBySilence(u service.Unit) bool {
 	return !slices.ContainsFunc(c.world.Members(u), func(s *service.Spec) bool {
 		return s.DeadAfter == 0 || s.Release != service.ReleaseAddress

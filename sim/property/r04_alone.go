@@ -8,9 +8,8 @@ import (
 	"srr/sim/host"
 )
 
-// alone is R4, of a node that is cut off: without any Full neighbor it
-// starts nothing. Else one router that restarts would start every service on every
-// host behind it. What it runs goes on, with all members of its group
+// alone is R4 for an isolated node: without a Full neighbor it starts nothing. Otherwise one restarting router would
+// start every service on every host behind it. Running services continue, with all members of their groups
 // (selection.RulePinned; seed 1478).
 type alone struct{ *truth }
 
@@ -26,7 +25,7 @@ func (p *alone) see(e *host.Effect) string {
 	return fmt.Sprintf("%s starts %s, although none of its neighbors has been Full for %.3f s", e.Host.Name, name, (e.At - since).Seconds())
 }
 
-// runsSome: a host runs a member of a unit already.
+// runsSome reports whether a host already runs a member of a unit.
 func (t *truth) runsSome(h *host.Host, u service.Unit) bool {
 	return slices.ContainsFunc(t.world.Members(u), func(s *service.Spec) bool { return h.Runs(s.Name) })
 }

@@ -8,8 +8,8 @@ import (
 	"srr/sim/script"
 )
 
-// joining is R4, of a node that joins: it starts nothing until what it
-// sees has been the same for a second, so nothing within the first one.
+// joining is R4 for a joining node: it starts nothing until its view has been stable for a second, and so nothing
+// within its first second.
 type joining struct{ *truth }
 
 // joinsFor is that second, by the fastest clock.

@@ -26,8 +26,8 @@ func (p *partners) see(e *host.Effect) string {
 	return ""
 }
 
-// Leaves demands that `leave` is called for a host that is about to lose its power.
-// Check is to be called when that was noticed.
+// leaves requires `leave` to be called for a host that is about to lose power. Call check once the loss has been
+// detected.
 func (w *Watch) leaves(victim *host.Host) (check func()) {
 	c, p := w.calm, w.partners
 	clear(p.left)

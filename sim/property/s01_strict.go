@@ -10,11 +10,11 @@ import (
 	"srr/sim/script"
 )
 
-// neverTwice is S1: of what is strict, no two machines ever run anything at one time. Only a machine
-// that was paused is exempt: until it hears of the newer epoch, and at most for the rest of its lease.
+// neverTwice is S1: a strict service never runs on two machines at once. Only a machine that was paused is exempt:
+// until it learns of the newer epoch, and at most for the rest of its lease.
 type neverTwice struct {
 	world *script.World
-	stale map[process]staleRun // what runs on such a machine beside its successor
+	stale map[process]staleRun // processes on such a machine that run beside their successor
 }
 
 // staleRun is a process that has outlived its lease.
@@ -23,7 +23,7 @@ type staleRun struct {
 	heard time.Duration // since when srrd there is awake and has a record with that epoch; 0: it has not
 }
 
-// awake is how soon a machine that goes on has ended what it may not run any more.
+// awake bounds how long a resumed machine may take to kill the processes of expired leases.
 const awake = time.Second
 
 func (p *neverTwice) see(e *host.Effect) string {
@@ -60,7 +60,7 @@ func (p *neverTwice) void() bool {
 	return lied || drifts
 }
 
-// pausedLately reports whether the fence of a machine may not have acted yet because of a pause.
+// pausedLately reports whether the enforcer of a machine may not have acted yet because of a pause.
 func (p *neverTwice) pausedLately(h *host.Host, now time.Duration) bool {
 	at, ever := h.StoodStill()
 	return h.Paused() || ever && now < at+h.LeaseOutlivesPause()+awake

@@ -8,8 +8,8 @@ import (
 	"srr/sim/host"
 )
 
-// noDoubleStart is S6: nothing is started while another node that can be
-// reached holds it, unless that one hands it over in a move that may overlap.
+// noDoubleStart is S6: no service is started while another reachable node holds it, unless that node hands it over in a
+// move that may overlap.
 type noDoubleStart struct{ *truth }
 
 func (p *noDoubleStart) see(e *host.Effect) string {
@@ -30,9 +30,8 @@ func (p *noDoubleStart) see(e *host.Effect) string {
 	return ""
 }
 
-// startBegins names the service that an instance begins to hold: its primitive is
-// called, or it has none and is started. To announce again what was withdrawn
-// for a while is no start.
+// startBegins names the service that an instance begins to hold: its start is called, or it has no such primitive and
+// becomes started. Announcing an address again after a temporary withdrawal is not a start.
 func startBegins(e *host.Effect) (name string) {
 	switch {
 	case e.Kind == host.CallBegan && e.Call.Primitive == service.Start && !e.Call.Kill:
@@ -45,8 +44,8 @@ func startBegins(e *host.Effect) (name string) {
 	return ""
 }
 
-// excused: a machine that stood still a moment ago acts on what it knew before
-// (assumption ClocksRun), and nobody listens to one that forgot its past (KnownPast).
+// excused reports whether a broken assumption explains a double start: a machine that was just paused acts on stale
+// knowledge (ClocksRun), and one that lost its incarnation is ignored by the others (KnownPast).
 func (p *noDoubleStart) excused(m, o *host.Host) bool {
 	return p.stoodStill(m) || p.stoodStill(o) || p.world.LostPast(o)
 }

@@ -8,8 +8,8 @@ import (
 	"srr/sim/host"
 )
 
-// noStartWithoutRecord is the other half of S6: who says that all it holds has a record
-// is not free of what has none here. The record is still on its way, or was lost once.
+// noStartWithoutRecord is the other half of S6: if a node advertises records for all that it holds, a service whose
+// record is missing here is not free. The record is still in flight, or was lost once.
 type noStartWithoutRecord struct{ *truth }
 
 func (p *noStartWithoutRecord) see(e *host.Effect) string {
@@ -29,8 +29,8 @@ func (p *noStartWithoutRecord) see(e *host.Effect) string {
 	return ""
 }
 
-// onItsWay: a machine has the present node record of another one, which was written when
-// that held the service already and had settled, and lacks the record of the service.
+// onItsWay reports whether a machine lacks another's record of a service, but has its current node record, written when
+// that host was settled and already held the service.
 func (p *noStartWithoutRecord) onItsWay(m, other *host.Host, name string, since time.Duration) bool {
 	reached, ok := m.Router.ReachedSince(other.ID)
 	if !ok || !other.Awake() {
@@ -49,7 +49,7 @@ func (p *noStartWithoutRecord) onItsWay(m, other *host.Host, name string, since 
 	return p.world.Queue.Now()-max(reached, came, m.Router.ListenedSince()) > handed
 }
 
-// nodeRecord is the newest one of an author in the database of a machine, and since when.
+// nodeRecord returns an author's newest node record in the database of a machine, and when it arrived.
 func (p *noStartWithoutRecord) nodeRecord(at, author *host.Host) (newest *discovery.Record, since time.Duration) {
 	for x, r := range p.world.Records(at, author.ID) {
 		if r.Node != nil && !x.MaxAge(p.world.Queue.Now()) && (newest == nil || newest.Version.Less(r.Version)) {

@@ -8,11 +8,10 @@ import (
 	"srr/sim/host"
 )
 
-// current is S7: what a start rests on are records of the present incarnation of
-// their nodes, and none is older than one on which an earlier decision of the same
-// daemon rested.
+// current is S7: a start is based only on records of their nodes' current incarnations, and on none older than one that
+// an earlier decision of the same daemon used.
 type current struct {
-	seen map[*host.Host]map[discovery.Key]discovery.Version // by this life of srrd
+	seen map[*host.Host]map[discovery.Key]discovery.Version // by the current srrd process
 }
 
 func (p *current) see(e *host.Effect) string {
@@ -41,5 +40,5 @@ func (p *current) see(e *host.Effect) string {
 	if len(wrong) == 0 {
 		return ""
 	}
-	return slices.Min(wrong) // they come in no order
+	return slices.Min(wrong) // their order is not deterministic
 }

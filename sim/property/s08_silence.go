@@ -9,9 +9,8 @@ import (
 	"srr/sim/script"
 )
 
-// silence is S8: a node that can be reached and whose srrd ended while it held a
-// service still holds it, until it says otherwise, an operator does, or what it
-// promised has passed.
+// silence is S8: a reachable node whose srrd exited while holding a service still holds it, until the node or an
+// operator says otherwise, or its advertised dead_after has passed.
 type silence struct {
 	*truth
 	ended map[*host.Host]map[string]promise
@@ -25,7 +24,7 @@ const detachFor = time.Minute + 2*time.Second
 
 func (p *silence) see(e *host.Effect) string {
 	switch {
-	case e.Kind == host.DaemonEnded && p.ended[e.Host] == nil: // one that ends before it has begun has promised nothing
+	case e.Kind == host.DaemonEnded && p.ended[e.Host] == nil: // a daemon that exits during start-up has promised nothing
 		p.end(e)
 	case e.Kind == host.DaemonBegan:
 		delete(p.ended, e.Host)
@@ -67,8 +66,8 @@ func (p *silence) start(e *host.Effect, name string) string {
 	return ""
 }
 
-// stillHandsOver: the last word of the other node was that the service may be started beside it, and
-// its flush has not reached this machine (seed 16883).
+// stillHandsOver reports whether the other node's last record allowed a start beside it, and its flush has not reached
+// this machine (seed 16883).
 func (p *silence) stillHandsOver(m, other *host.Host, name string) bool {
 	var last *discovery.Record
 	for x, r := range p.world.Records(m, other.ID) {

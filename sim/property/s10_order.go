@@ -49,7 +49,7 @@ func (p *order) see(e *host.Effect) string {
 	return ""
 }
 
-// maintained: what died in maintenance is left as it is, announced.
+// maintained reports whether a host is in maintenance, where a dead service stays announced.
 func maintained(h *host.Host) bool {
 	return h.Core() != nil && h.Core().Self().Maintenance()
 }
@@ -78,15 +78,13 @@ func (p *order) stop(h *host.Host, s *service.Spec) string {
 	return ""
 }
 
-// diedHere: its processes ended by themselves, and the daemon may not have
-// heard of it yet.
+// diedHere reports whether the processes of a service exited by themselves, and the daemon may not know yet.
 func (p *order) diedHere(h *host.Host, name string) bool {
 	state, _ := h.Core().State(name)
 	return state == service.Started
 }
 
-// unstoppable: it was tried, and nobody could stop it; its dependency cannot
-// wait for ever.
+// unstoppable reports whether stopping a service has failed, so that its dependency cannot wait for it.
 func (p *order) unstoppable(h *host.Host, name string) bool {
 	state, _ := h.Core().State(name)
 	return state == service.FailedHeld || state == service.FailedReleased || state == service.Stopped ||

@@ -9,9 +9,8 @@ import (
 	"srr/sim/host"
 )
 
-// failStatic is S14: a check never takes the last holder away. Whoever has fallen silent and
-// can still be reached, as far as its neighbors have noticed, counts as one who
-// could run it (seed 358).
+// failStatic is S14: a failed check never removes the last holder. A silent node that still appears reachable counts as
+// a possible holder (seed 358).
 type failStatic struct {
 	*truth
 	out map[*host.Host]map[string]time.Duration // failed or not active, since when
@@ -26,7 +25,7 @@ func (p *failStatic) see(e *host.Effect) string {
 		return ""
 	}
 	if !e.Host.Router.Running() {
-		return "" // its ospfd died while srrd stood still: it goes by what that said last
+		return "" // ospfd died while srrd was frozen, so srrd acts on its last notifications
 	}
 	for _, o := range p.world.Hosts {
 		if o == e.Host || o.Spec(e.Event.Subject) == nil || !e.Host.Router.Reaches(o.ID) {
@@ -42,8 +41,8 @@ func (p *failStatic) see(e *host.Effect) string {
 	return fmt.Sprintf("%s stops %s because of its check, although nobody else could run it", e.Host.Name, e.Event.Subject)
 }
 
-// silent says whether a host tells nothing: its srrd has ended, and when, or has no
-// ospfd any more, which disturbed the world. Of one that stands still nobody knows.
+// silent reports whether a host sends no records, and since when: its srrd has exited, or its ospfd has, which counts
+// as a network disturbance. A paused host cannot be recognised as silent.
 func (p *failStatic) silent(h *host.Host) (since time.Duration, silent bool) {
 	switch {
 	case h.Core() != nil && !h.Awake():
@@ -55,7 +54,7 @@ func (p *failStatic) silent(h *host.Host) (since time.Duration, silent bool) {
 	return 0, !up
 }
 
-// note keeps since when an instance has failed, or is not active.
+// note tracks since when an instance has been failed or inactive.
 func (p *failStatic) note(e *host.Effect) {
 	if e.Kind != host.Said || e.Event.Kind != node.EventState {
 		return
@@ -70,8 +69,8 @@ func (p *failStatic) note(e *host.Effect) {
 	}
 }
 
-// knownToBeOut: a service without which its unit is nothing has failed on another
-// host, or was taken from it, for so long that this one must have heard.
+// knownToBeOut reports whether an essential member of the unit has been failed or inactive on another host for so long
+// that this host must know.
 func (p *failStatic) knownToBeOut(m, other *host.Host, name string, there service.State) bool {
 	since, out := p.out[other][name]
 	if there.Active() {

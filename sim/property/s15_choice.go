@@ -14,9 +14,8 @@ import (
 	"srr/sim/host"
 )
 
-// Choices demands S15 of the moment: who is chosen is a function of what is known
-// alone. What counts on a host is told to fresh cores, in two orders, and both must
-// rank alike. It asks one host, another each time.
+// Choices checks S15 at this moment: the selection is a function of the known records alone. It feeds a host's valid
+// records to fresh cores in two orders, and both must rank alike. Each call samples another host.
 func (w *Watch) Choices() {
 	now := w.world.Queue.Now()
 	random := rand.New(rand.NewPCG(uint64(now), 15))
@@ -30,7 +29,7 @@ func (w *Watch) Choices() {
 	}
 }
 
-// choices asks from time to time, as long as something may break.
+// choices calls Choices periodically while faults are injected.
 func (w *Watch) choices() {
 	const every = 4 * time.Minute
 	w.world.Queue.After(every, func() {
@@ -41,8 +40,8 @@ func (w *Watch) choices() {
 	})
 }
 
-// counted is what the database of a host's ospfd says that counts: of each author that
-// is reached the newest node record, and the newest instance records of its incarnation.
+// counted returns the valid records in a host's database: for each reachable author the newest node record, and the
+// newest instance records of its incarnation.
 func (w *Watch) counted(h *host.Host) (facts []node.Input) {
 	newest := map[discovery.Key]*discovery.Record{}
 	reached := discovery.Reachable{Routers: map[routerid.ID]discovery.Reach{}}
@@ -75,11 +74,11 @@ func shuffled(r *rand.Rand, facts []node.Input) []node.Input {
 	return out
 }
 
-// stranger is the router ID of who looks at a cluster, and is no part of it.
+// observerID is the router ID of a core that observes a cluster without being a member.
 const stranger routerid.ID = 1
 
-// differ tells fresh cores the same facts in several orders, and says what they rank
-// otherwise; "" for nothing.
+// differ feeds the same inputs to fresh cores in several orders, and describes how their rankings differ, or returns
+// "".
 func differ(services []service.Spec, orders ...[]node.Input) string {
 	var cores []*node.Node
 	now := node.Now{Boot: time.Hour}

@@ -9,15 +9,14 @@ import (
 	"srr/sim/host"
 )
 
-// carousel is S16: nothing goes round and round. While nobody touches anything, no
-// machine, no link and no daemon comes or goes, a host tries to start a service a few
-// times only, and then with pauses: those of the last resort, which double.
+// carousel is S16: there are no restart loops. Without a command or a change of any machine, link or daemon, a host
+// tries to start a service only a few times, and then with the exponential backoff of the last resort.
 type carousel struct {
 	*truth
 	daemons time.Duration // when a srrd began or ended last, anywhere
-	cause   time.Duration // the last one
+	cause   time.Duration // time of the last external cause
 	starts  map[attempt]tally
-	recalls map[attempt]bool // its start asked to be called again, which is no other one
+	recalls map[attempt]bool // the start asked to be called again, which is not a new attempt
 }
 
 type attempt struct {
@@ -25,7 +24,7 @@ type attempt struct {
 	service string
 }
 
-// tally is how often something was tried since the first time.
+// tally counts the attempts since the first one.
 type tally struct {
 	first time.Duration
 	times int
@@ -59,8 +58,8 @@ func (p *carousel) see(e *host.Effect) string {
 	return fmt.Sprintf("%s starts %s for the %d. time within %.0f s, and nothing else has happened", e.Host.Name, name, x.times, (e.At - x.first).Seconds())
 }
 
-// allowed is how often a host may start a service within some time for one cause: for
-// the cause, once more since others failed as well, and then after 5 s, 10, 20 … 5 min.
+// allowed bounds the starts of a service on one host within a time, for one cause: one for the cause, one more because
+// the others failed too, and then after 5 s, 10 s, 20 s … 5 min.
 func allowed(within time.Duration) int {
 	const first, longest = 5 * time.Second, 5 * time.Minute
 	return 2 + bits.Len64(uint64(within/first)) + int(within/longest)

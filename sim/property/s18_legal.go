@@ -11,7 +11,7 @@ import (
 // legal is S18: each instance goes from state to state as the table says, and
 // no step is left out.
 type legal struct {
-	last map[*host.Host]map[string]service.State // of this life of srrd
+	last map[*host.Host]map[string]service.State // of the current srrd process
 }
 
 func (p *legal) see(e *host.Effect) string {

@@ -6,9 +6,8 @@ import (
 	"srr/internal/discovery"
 )
 
-// bounded is S20, as far as it can be seen in the network: in the calm, a host of
-// the core floods one LSA for each record. Former versions, and those of former
-// lives, have been flushed.
+// bounded is the part of S20 that is visible in the network: in the calm, a host of the core floods one LSA per record.
+// Older versions, and those of earlier processes, have been flushed.
 func bounded(c *calm) (bad []string) {
 	for _, h := range c.core {
 		copies := map[discovery.Key]int{}

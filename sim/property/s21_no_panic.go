@@ -2,7 +2,7 @@ package property
 
 import "srr/sim/host"
 
-// noPanic is S21: nothing breaks, and the loop of a daemon comes to rest.
+// noPanic is S21: no daemon panics, and its loop comes to rest.
 type noPanic struct{}
 
 func (noPanic) see(e *host.Effect) string {

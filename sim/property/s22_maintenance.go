@@ -10,8 +10,9 @@ import (
 	"srr/sim/host"
 )
 
-// maintenance is S22: what runs on a node in maintenance is not touched, but by
-// operators, or for want of a lease. What does not work there gives way to who runs it elsewhere (seed 995). A shutdown is an operator's, and so is all that comes of it.
+// maintenance is S22: services on a node in maintenance are stopped only by an operator or for lack of a lease. A
+// broken unit there yields to a holder elsewhere (seed 995). A shutdown, with all its consequences, counts as an
+// operator's action.
 type maintenance struct {
 	*truth
 	leaving map[*host.Host]bool // an operator has shut srrd down
@@ -40,7 +41,7 @@ func (p *maintenance) see(e *host.Effect) string {
 	return fmt.Sprintf("%s stops %s in maintenance: %s", e.Host.Name, e.Event.Subject, e.Event.Reason)
 }
 
-// broken: something of a unit does not run on a host, or fails its check there.
+// broken reports whether a member of a unit is not running on a host, or fails its check there.
 func (t *truth) broken(h *host.Host, u service.Unit) bool {
 	return slices.ContainsFunc(t.world.Members(u), func(s *service.Spec) bool {
 		return s.Primitives[service.Start] && !h.Runs(s.Name) || h.FailsCheck(s.Name)

@@ -10,9 +10,8 @@ import (
 	"srr/sim/host"
 )
 
-// overlap is S23, about units that may run twice in a planned move: the holder does not give way to
-// a start that has not succeeded, and two run beside each other for a bounded time. That nobody
-// else starts beside a holder is S6.
+// overlap is S23, for units that may run twice in a planned move: the holder does not yield before its successor has
+// started, and the overlap is bounded. S6 checks that no other node starts beside a holder.
 type overlap struct {
 	*truth
 	watch   *Watch
@@ -42,7 +41,7 @@ func (p *overlap) see(e *host.Effect) string {
 	return ""
 }
 
-// stopsEarly: all hosts allow the overlap, and none of the others has the unit started, or had a moment ago.
+// stopsEarly reports whether all hosts allow the overlap, and no other host has the unit started, or had a moment ago.
 func (p *overlap) stopsEarly(h *host.Host, u service.Unit) bool {
 	if !p.quiet() || maintained(h) || p.stoodStill(h) {
 		return false
@@ -64,8 +63,8 @@ func (p *overlap) stopsEarly(h *host.Host, u service.Unit) bool {
 	return overlaps(h, u)
 }
 
-// bound looks again at a service that has started, when any overlap must be over: the other members
-// and the first check have had their time, and so have the connections and the announcement.
+// bound rechecks a started service when any overlap must be over, allowing for the other members, the first check, the
+// draining of connections and the announcement.
 func (p *overlap) bound(h *host.Host, s *service.Spec) {
 	since, mine := p.world.Queue.Now(), p.held[h][s.Name]
 	within := 15 * time.Second
@@ -86,7 +85,7 @@ func (p *overlap) bound(h *host.Host, s *service.Spec) {
 	}
 }
 
-// servesSince: the service is started on a host that may act, and nothing has disturbed it since then.
+// servesSince reports whether the service has been started and undisturbed since then, on a host that may act.
 func (p *overlap) servesSince(h *host.Host, s *service.Spec, since time.Duration) bool {
 	at, stood := h.StoodStill()
 	return h.Awake() && startedOn(h, s.Name) && !maintained(h) && h.Core().Self().GateOpen &&
@@ -106,8 +105,8 @@ func overlaps(h *host.Host, u service.Unit) bool {
 	return !slices.ContainsFunc(h.Services(), func(s service.Spec) bool { return s.Unit() == u && !s.Overlap })
 }
 
-// handsOver is the one excuse for a start beside a holder: both allow it, and the holder has said that
-// it gives the service away.
+// handsOver is the only excuse for a start beside a holder: both hosts allow it, and the holder has advertised the
+// handover.
 func (t *truth) handsOver(holder, next *host.Host, s *service.Spec) bool {
 	x := t.held[holder][s.Name]
 	return x != nil && x.handsOver && overlaps(holder, s.Unit()) && overlaps(next, s.Unit())

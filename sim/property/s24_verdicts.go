@@ -13,22 +13,22 @@ import (
 	"srr/sim/script"
 )
 
-// Display makes a screen for one life of srrd.
+// Display creates a Screen for one srrd process.
 type Display func() Screen
 
-// Screen returns what a node shows now. It keeps track of the age of evidence from one call to the next.
+// Screen returns the status that a node currently shows. It tracks the age of evidence between calls.
 type Screen func(*host.Host) *Status
 
-// Status is what a node shows to operators.
+// Status is the status that a node shows to operators.
 type Status struct {
-	Problems []string // that are more than a notice
+	Problems []string // those more severe than a notice
 	Services map[string]Verdicts
 }
 
-// Verdicts are those on one service.
+// Verdicts are the verdicts on one service.
 type Verdicts struct {
 	Served, Protected Verdict
-	// Expected: a notice says that srrd is being restarted or is joining, which operators expect to pass.
+	// Expected means that a notice says srrd is restarting or joining, which operators expect to pass.
 	Expected bool
 }
 
@@ -46,15 +46,15 @@ const (
 	restAfter = discovery.ReportEvery + 30*time.Second
 )
 
-// verdicts is S24: what nodes show is true. An outage is reported, a service that is shown as protected
-// survives its holder on the named node, and a healthy cluster is green. A status costs as much as many
-// effects, so it is asked for only at the moments that tell.
+// verdicts is S24: the status that nodes show is true. An outage is reported, a service shown as protected fails over
+// to the named node, and a healthy cluster is green. Computing a status is expensive, so it is sampled only at decisive
+// moments.
 type verdicts struct {
 	*truth
 	watch   *Watch
 	screens map[*host.Host]*screen
 	down    map[string]outage // by service
-	planned bool              // a look at the outages
+	planned bool              // a check of the outages is scheduled
 	changed time.Duration     // when a command was given, or a srrd began or ended
 	steps   int               // commands since the boot
 	looks   int
@@ -67,7 +67,7 @@ type screen struct {
 	show Screen
 }
 
-// outage is since when no host answers the clients of a service, and which one did last.
+// outage records since when no host has served a service, and which one did last.
 type outage struct {
 	since time.Duration
 	last  *host.Host
@@ -105,7 +105,7 @@ func (p *verdicts) anyHost(is func(*host.Host) bool) bool {
 	return slices.ContainsFunc(p.world.Hosts, is)
 }
 
-// observer is a host that answers and qualifies, another one each time; nil if there is none.
+// observer returns a responsive host that qualifies, another one each time; nil if there is none.
 func (p *verdicts) observer(qualifies func(*host.Host) bool) *host.Host {
 	p.looks++
 	for k := range p.world.Hosts {
@@ -137,7 +137,7 @@ func (p *verdicts) see(e *host.Effect) string {
 	return ""
 }
 
-// step is told each command before it is carried out.
+// step is called before each command.
 func (p *verdicts) step(s script.Step) {
 	if len(p.world.Hosts) == 0 { // the cluster is being built
 		if strings.TrimSpace(s.Text) == "boot" {
@@ -163,8 +163,8 @@ func (p *verdicts) answered(name string) bool {
 	return p.anyHost(func(h *host.Host) bool { return answers(h, name) })
 }
 
-// planOutages looks at each outage once, when it must have been reported. Those that come due within a second
-// share one look.
+// planOutages checks each outage once, when it must have been reported. Outages due within the same second share one
+// check.
 func (p *verdicts) planOutages(after time.Duration) {
 	if p.planned {
 		return
@@ -194,7 +194,7 @@ func (p *verdicts) planOutages(after time.Duration) {
 	})
 }
 
-// checkOutage asks the last holder, and one other host that has the service, if the network lets that one know.
+// checkOutage checks the status on the last holder, and on one other host of the service if the network lets it know.
 func (p *verdicts) checkOutage(name string, seen map[*host.Host]*Status) {
 	o := p.down[name]
 	informed := func(h *host.Host) bool { return h != o.last && h.Spec(name) != nil && p.informed(h, o) }
@@ -221,8 +221,8 @@ func (p *verdicts) checkOutage(name string, seen map[*host.Host]*Status) {
 	}
 }
 
-// informed reports whether a host can observe an outage of another one: the network has not changed
-// since that began, loses nothing, and no router or machine stands still.
+// informed reports whether a host can observe another's outage: the network has not changed since it began and loses no
+// packets, and no router or machine is paused.
 func (p *verdicts) informed(h *host.Host, o outage) bool {
 	for _, l := range p.world.Net.Links() {
 		if l.Loses() {
@@ -232,7 +232,7 @@ func (p *verdicts) informed(h *host.Host, o outage) bool {
 	return p.world.Disturbed() <= o.since && !o.last.Paused() && !p.stoodStill(h)
 }
 
-// watchHealthy looks at a cluster that no command has touched: four times, at uneven moments of a report's period.
+// watchHealthy checks a cluster that no command has touched: four times, at uneven points of the report period.
 func (p *verdicts) watchHealthy() {
 	for _, at := range []time.Duration{80 * time.Second, 89 * time.Second, 4 * time.Minute, 7*time.Minute + 17*time.Second} {
 		p.world.Queue.After(at, func() {
@@ -309,8 +309,8 @@ func (p *verdicts) differs(u service.Unit) bool {
 	return false
 }
 
-// watchRest compares what one host shows as protected with the truth, if no command follows this one for a while.
-// Evidence that is no longer confirmed may mislead until it is stale.
+// watchRest compares the protection that one host shows with the truth, if no command follows for a while. Evidence
+// that is no longer confirmed may mislead until it is stale.
 func (p *verdicts) watchRest() {
 	steps := p.steps
 	p.world.Queue.After(restAfter, func() {
@@ -333,7 +333,7 @@ func (p *verdicts) watchRest() {
 	})
 }
 
-// incarnations changes when a node begins a new one, whose evidence counts as fresh.
+// incarnations returns a sum that changes when a node begins a new incarnation, whose evidence counts as fresh.
 func (p *verdicts) incarnations() (sum uint64) {
 	for _, h := range p.world.Hosts {
 		if h.Core() != nil {
@@ -392,8 +392,8 @@ func (p *verdicts) cannotSucceed(c cover) string {
 	return ""
 }
 
-// beforeLoss is told that a host is about to lose power. At rest, what it holds and is shown as protected must
-// then be served by the named successor, unless another command follows too soon.
+// beforeLoss is called before a host loses power. At rest, its services that are shown as protected must then fail over
+// to the named successors, unless another command follows too soon.
 func (p *verdicts) beforeLoss(victim *host.Host) {
 	if p == nil || !victim.Awake() || !p.atRest() {
 		return
@@ -421,7 +421,7 @@ func (p *verdicts) hidden(c cover) bool {
 	})
 }
 
-// reached counts the routers that each host reaches, but for one host.
+// reached counts the routers that each host reaches, leaving out one host.
 func (p *verdicts) reached(without *host.Host) (n int) {
 	for _, h := range p.world.Hosts {
 		for _, r := range p.world.Net.Routers() {

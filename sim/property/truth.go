@@ -9,7 +9,7 @@ import (
 	"srr/sim/script"
 )
 
-// truth is what is so, whatever anybody believes.
+// truth is the ground truth of a run, independent of any node's view.
 type truth struct {
 	world *script.World
 	held  map[*host.Host]map[string]*holding
@@ -21,9 +21,9 @@ type truth struct {
 
 // holding is how a machine holds a service.
 type holding struct {
-	began     time.Duration // of its processes, or of the announcement
-	released  bool          // srrd took its address back while it could tell the others
-	handsOver bool          // srrd has said that it serves until a better node does
+	began     time.Duration // start of its processes, or of the announcement
+	released  bool          // srrd withdrew the address while it could inform the others
+	handsOver bool          // srrd has advertised that it serves until a better node does
 }
 
 func newTruth(w *script.World) *truth {
@@ -63,7 +63,7 @@ func (t *truth) see(e *host.Effect) string {
 	case host.DaemonBegan:
 		t.began[e.Host] = e.At
 	case host.DaemonEnded:
-		if t.began[e.Host] >= t.ended[e.Host] { // one that ends before it has begun has renewed nothing
+		if t.began[e.Host] >= t.ended[e.Host] { // a daemon that exits during start-up has renewed nothing
 			t.renewed[e.Host] = e.At
 		}
 		t.ended[e.Host] = e.At
@@ -71,10 +71,9 @@ func (t *truth) see(e *host.Effect) string {
 	return ""
 }
 
-// holds reports whether a machine holds a service in the sense of R2, and
-// since when: what is released when its stop was verified is held as long as a
-// process exists; what is released with its address, as long as that is
-// announced, or a daemon is about to announce it, or died a moment ago.
+// holds reports whether a machine holds a service in the sense of R2, and since when. A service released by a verified
+// stop is held while a process exists. One released with its address is held while that is announced, or a daemon is
+// about to announce it or has just died.
 func (t *truth) holds(h *host.Host, s *service.Spec) (since time.Duration, held bool) {
 	x := t.held[h][s.Name]
 	if x == nil {
@@ -96,9 +95,8 @@ func (t *truth) holds(h *host.Host, s *service.Spec) (since time.Duration, held 
 	return x.began, !x.released && t.world.Queue.Now() < t.renewed[h]+script.Shortest(s.DeadAfter)
 }
 
-// quiet reports whether all routers know how the network is: nothing about it
-// changed for as long as that takes to be noticed and flooded, and no link loses
-// packets.
+// quiet reports whether routing has converged: the network has been unchanged for the detection and flooding time, and
+// no link loses packets.
 func (t *truth) quiet() bool {
 	now := t.world.Queue.Now()
 	if now < t.world.Disturbed()+t.world.Timers.Dead+6*t.world.Timers.Retransmit {
@@ -112,7 +110,7 @@ func (t *truth) quiet() bool {
 	return true
 }
 
-// slack is how long news may take to be known everywhere while all is quiet.
+// slack bounds the propagation time of a record in a quiet network.
 func (t *truth) slack() time.Duration {
 	d := 500 * time.Millisecond
 	for _, l := range t.world.Net.Links() {
@@ -121,33 +119,31 @@ func (t *truth) slack() time.Duration {
 	return d
 }
 
-// mutual reports whether two machines have reached each other for so long that
-// each must have heard what was true of the other then.
+// mutual reports whether two machines have reached each other for so long that each must know the other's state at the
+// given time.
 func (t *truth) mutual(m, other *host.Host, since time.Duration) bool {
 	there, ok := m.Router.ReachedSince(other.ID)
 	back, mutual := other.Router.ReachedSince(m.ID)
 	return ok && mutual && other.On() && t.quiet() && t.world.Queue.Now()-max(there, back, since) > t.slack() && !t.forgot(m, other)
 }
 
-// forgot: a machine without its state file, or with one on a disk that lies
-// (DurableDisk), does not know that a node is a member that was silent when its own
-// srrd began.
+// forgot reports whether a machine, having lost its state file or writes to it (DurableDisk), may not know of a member
+// that was silent when its own srrd started.
 func (t *truth) forgot(m, other *host.Host) bool {
 	const flooded = 3 * time.Second // the first records may wait for the disk
 	return t.world.Forgetful(m) && (!other.Awake() || t.began[other]+flooded > t.began[m])
 }
 
-// noticed is how long a start may be under way when its reason has gone: the disk is
-// waited for, and other starts.
+// noticed is how long a start may still be pending after its reason has gone: it waits for the disk and for other
+// starts.
 const noticed = 200 * time.Millisecond
 
-// handed is how long a record in the database may take to reach the core, and what
-// follows to happen: a start waits for the disk for 50 ms, and the loop with it.
+// handed bounds the delay from a record's arrival in the database to the core's reaction: a start blocks the loop for
+// up to 50 ms on the disk.
 const handed = 70 * time.Millisecond
 
-// knows reports whether a machine must know by now that another one, which it
-// reaches, holds a service since then: its own database says so, or the two have
-// reached each other for so long that it must have heard.
+// knows reports whether a machine must know by now that another, reachable one has held a service since then: its own
+// database says so, or the two have been connected for long enough.
 func (t *truth) knows(m, other *host.Host, name string, since time.Duration) bool {
 	now := t.world.Queue.Now()
 	reached, ok := m.Router.ReachedSince(other.ID)
@@ -160,8 +156,7 @@ func (t *truth) knows(m, other *host.Host, name string, since time.Duration) boo
 	return t.mutual(m, other, since)
 }
 
-// stoodStill: the machine stood still a moment ago, and may still act on what
-// it knew before.
+// stoodStill reports whether the machine was paused a moment ago, and may still act on stale knowledge.
 func (t *truth) stoodStill(h *host.Host) bool {
 	at, ever := h.StoodStill()
 	return ever && t.world.Queue.Now() < at+t.world.Timers.Dead+t.slack()

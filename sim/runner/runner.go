@@ -1,4 +1,4 @@
-// Package runner runs the same for many seeds, on several processors.
+// Package runner runs a function for many seeds in parallel.
 package runner
 
 import (
@@ -10,14 +10,14 @@ import (
 	"sync/atomic"
 )
 
-// Seeds are those from From on, Count of them, of which Jobs run at once.
+// Seeds is a range of Count seeds starting at From, of which Jobs run concurrently.
 type Seeds struct {
 	From, Count uint64
 	Jobs        int
 }
 
-// Each runs each seed and yields what came of it, as the runs end. Of the runs that the end of the
-// context, or of the loop, cuts off there is nothing.
+// Each runs every seed and yields the results as the runs end. Runs that are cut off by the end of the context or of
+// the loop yield nothing.
 func Each[R any](ctx context.Context, s Seeds, run func(context.Context, uint64) R) iter.Seq[R] {
 	return func(yield func(R) bool) {
 		ctx, cancel := context.WithCancel(ctx)
@@ -52,14 +52,12 @@ func Each[R any](ctx context.Context, s Seeds, run func(context.Context, uint64)
 	}
 }
 
-// Memory for speed: the heap of most runs is small, so garbage is collected only when
-// the process has come to heapPerJob for each run at once; of a large run, whose heap
-// is not, when it has doubled.
+// heapPerJob trades memory for speed. Most runs have a small heap, so garbage is collected only when the process
+// reaches this size per concurrent run, or when the heap of a large run has doubled.
 const heapPerJob = 192 << 20
 
-// tradeMemory returns what undoes it. The garbage collector waits until the heap has
-// grown by as much as it keeps, and it keeps something that nobody ever touches, so
-// that it takes no memory.
+// tradeMemory allocates a heap ballast, which delays garbage collection, and returns a function that frees it. The
+// ballast is never touched, so it occupies no physical memory.
 func tradeMemory(jobs int) (undo func()) {
 	kept := make([]byte, jobs*heapPerJob/2)
 	percent := debug.SetGCPercent(100)

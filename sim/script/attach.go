@@ -10,8 +10,8 @@ import (
 // Network returns the network, made with the timers as they are now.
 func (w *World) Network() *network.Network { return w.net() }
 
-// Attach adds a machine to one of the network's routers. It is off, and was not
-// defined by a line: what-if takes it from a cluster that is real.
+// Attach adds a powered-off host to one of the network's routers, without a script line. What-if uses it to model a
+// real cluster.
 func (w *World) Attach(c host.Config, r *network.Router) *host.Host {
 	h := host.New(w.env, r, c)
 	w.Hosts = append(w.Hosts, h)
@@ -19,13 +19,13 @@ func (w *World) Attach(c host.Config, r *network.Router) *host.Host {
 	return h
 }
 
-// Vote has a quorum decide that has granted some leases already.
+// Vote sets the quorum, with leases that it has already granted.
 func (w *World) Vote(q *host.Quorum, held []lease.Entry) {
 	w.env.Quorum = q
 	q.Continue(held)
 }
 
-// Declare tells the commands of a service that no line defined: of which unit it is.
+// Declare registers a service that no script line defined, so that commands know its unit.
 func (w *World) Declare(s service.Spec) {
 	w.services = append(w.services, &definition{spec: s})
 }

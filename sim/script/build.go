@@ -151,7 +151,7 @@ func (w *World) setQuality(l Line) error {
 	return nil
 }
 
-// setQuorum says which hosts vote on who may run what is strict.
+// setQuorum sets the voters for strict services.
 func (w *World) setQuorum(l Line) error {
 	q := &host.Quorum{Length: 10 * time.Second, Hosts: w.byName}
 	for i, name := range l.Words[1:] {

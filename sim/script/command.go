@@ -10,14 +10,14 @@ import (
 // command is one word of the vocabulary.
 type command struct {
 	usage string
-	words int // at least, with the command itself
+	words int // minimum number of words, including the command
 	do    func(w *World, l Line) error
 }
 
-// commands are the whole vocabulary: first what builds a world, then what breaks it.
+// commands is the whole vocabulary: first the commands that build a world, then the faults.
 var commands map[string]command
 
-func init() { // its entries use it: boot builds what is pending
+func init() { // avoids an initialization cycle: boot runs the pending commands
 	commands = map[string]command{
 		"timers":  {"timers hello=1s dead=4s [bfd=350ms] [retransmit=5s]", 1, (*World).setTimers},
 		"router":  {"router NAME…", 2, (*World).addRouters},
@@ -86,8 +86,8 @@ func init() { // its entries use it: boot builds what is pending
 	}
 }
 
-// Do carries out one command. An error means that the line makes no sense; a
-// command that comes at a moment when nothing can come of it does nothing.
+// Do executes one command. An error means that the line is invalid; a command that is inapplicable at its time does
+// nothing.
 func (w *World) Do(text string) error {
 	l := Parse(text)
 	if len(l.Words) == 0 {
@@ -106,7 +106,7 @@ func (w *World) Do(text string) error {
 	return c.do(w, l)
 }
 
-// disturbing are the commands that change who can be reached.
+// disturbing lists the commands that change reachability.
 var disturbing = map[string]bool{
 	"power-off": true, "power-on": true, "link-down": true, "link-up": true, "deaf": true, "mute": true,
 	"drop": true, "undrop": true, "hear": true, "speak": true, "lose": true, "flap": true,

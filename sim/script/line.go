@@ -1,6 +1,5 @@
-// Package script is the vocabulary of faults: one line per fault, in the words
-// of `srr-lab fault` and of the scenarios of internal/node. Whatever a seed does
-// to a cluster is printed in it, and can be replayed from it.
+// Package script is the fault language: one line per fault, in the vocabulary of `srr-lab fault` and of the scenarios
+// of internal/node. The plan of any seed can be printed in it and replayed.
 package script
 
 import (
@@ -45,8 +44,7 @@ func (s Step) String() string {
 	return fmt.Sprintf("@%s %s", s.At, s.Text)
 }
 
-// ParseSteps reads what String of steps wrote, one per line. Empty lines and
-// those that begin with # are skipped.
+// ParseSteps parses the output of Step.String, one step per line. It skips empty lines and lines that begin with #.
 func ParseSteps(text string) ([]Step, error) {
 	var steps []Step
 	for i, line := range strings.Split(text, "\n") {

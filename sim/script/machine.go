@@ -40,7 +40,7 @@ func (w *World) setDisk(h *host.Host, mode string) error {
 	return h.SetDisk(mode)
 }
 
-// forgets is a command after which a machine knows nothing, or not all, of its past.
+// forgets builds a command that makes a host lose some or all of its saved state.
 func forgets(how func(h *host.Host)) func(*World, Line) error {
 	return onHost(func(w *World, h *host.Host, _ Line) error {
 		w.forgetful[h] = true
@@ -51,8 +51,7 @@ func forgets(how func(h *host.Host)) func(*World, Line) error {
 	})
 }
 
-// upgrade replaces srrd by a later version, or that by the former one, and leaves
-// everything running.
+// upgrade builds a command that switches srrd to the later or the former version, and leaves the services running.
 func upgrade(newer bool) func(*World, *host.Host, Line) error {
 	return func(w *World, h *host.Host, _ Line) error {
 		h.Upgrade(newer)

@@ -12,8 +12,8 @@ import (
 	"srr/sim/host"
 )
 
-// operate reads `do HOST VERB [SUBJECT] [NODE] [--stop]`: an operator's command
-// to the srrd of a host. It may be refused; that is the answer.
+// operate reads `do HOST VERB [SUBJECT] [NODE] [--stop]`: an operator's command to the srrd of a host. A refusal is a
+// reply, not an error.
 func (w *World) operate(l Line) error {
 	h := w.byName[l.Words[1]]
 	if h == nil {
@@ -55,8 +55,7 @@ func (w *World) operate(l Line) error {
 	return nil
 }
 
-// mend repairs a node as a person would: power, processes, disk, clocks, links,
-// and what its services do.
+// mend repairs a node as an operator would: power, processes, disk, clocks, links, and the behaviour of its services.
 func (w *World) mend(n node) {
 	for _, k := range w.Net.Links() {
 		k.SetCarrier(n.router, true)
@@ -71,16 +70,15 @@ func (w *World) mend(n node) {
 		return
 	}
 	n.host.Mend()
-	for _, s := range n.host.Services() { // who looks sees what a stop has left
+	for _, s := range n.host.Services() { // the operator notices processes that a stop has left
 		if w.Lied(n.host, s.Name) && n.host.Runs(s.Name) && !runsWell(n.host, s.Name) {
 			n.host.Purge(s.Name)
 		}
 	}
 }
 
-// attend is an operator who looks at what a node is waiting for, and confirms
-// what nobody else can: that a service does not run where nothing is known of
-// it, or where it could not be stopped.
+// attend models an operator who unblocks a node, by confirming that a service does not run on a host whose state is
+// unknown or whose stop failed.
 func (w *World) attend(h *host.Host, _ Line) error {
 	if !h.Awake() {
 		return nil
@@ -93,7 +91,7 @@ func (w *World) attend(h *host.Host, _ Line) error {
 	return nil
 }
 
-// stuck lists what a node waits for: service and host.
+// stuck lists the confirmations that a node waits for, as service and host.
 func (w *World) stuck(h *host.Host) (list []string) {
 	for _, s := range h.Services() {
 		if state, _ := h.Core().State(s.Name); state == service.FailedHeld {
@@ -121,9 +119,8 @@ func (w *World) stuck(h *host.Host) (list []string) {
 	return list
 }
 
-// runsWell: whoever looks at the host sees that its srrd starts or runs the service, or
-// is just being started and may find it running, and gives nobody his word that it
-// does not.
+// runsWell reports whether srrd on a host starts or runs the service, or is itself starting and may adopt it. An
+// operator would then not confirm a stop.
 func runsWell(h *host.Host, name string) bool {
 	if h.Probing() {
 		return true
@@ -135,7 +132,7 @@ func runsWell(h *host.Host, name string) bool {
 	return state == service.Starting || state == service.Started
 }
 
-// confirms: an operator gives his word only after he has seen to it, where he can.
+// confirms models an operator who first makes sure, where possible, that the service is stopped.
 func (w *World) confirms(id routerid.ID, name string) {
 	h := w.ByID(id)
 	if h == nil {

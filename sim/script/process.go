@@ -28,7 +28,7 @@ func (w *World) kill(l Line) error {
 	}
 	back := time.Duration(never)
 	if srrd {
-		back = 100 * time.Millisecond // systemd's
+		back = 100 * time.Millisecond // systemd's restart delay
 	}
 	if len(l.Words) > 3 && l.Words[3] == "never" {
 		back = never

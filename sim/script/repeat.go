@@ -8,10 +8,10 @@ import (
 	"srr/sim/network"
 )
 
-// most is how often a line may repeat something.
+// most bounds the repeat count of a line.
 const most = 1000
 
-// lose lets a node lose a part of what it receives on a link.
+// lose makes a node drop a share of the packets that it receives on a link.
 func lose(w *World, l Line) error {
 	percent, err := number(l.Words[3])
 	if err != nil || percent < 1 || percent > 100 {
@@ -20,7 +20,7 @@ func lose(w *World, l Line) error {
 	return onPort(func(k *network.Link, r *network.Router) { k.SetLoss(r, percent) })(w, l)
 }
 
-// flap takes the carrier from a link and gives it back, ten times a second.
+// flap toggles the carrier of a link, ten times a second.
 func flap(w *World, l Line) error {
 	times, err := number(l.Words[3])
 	if err != nil || times < 1 || times > most {

@@ -11,14 +11,13 @@ import (
 	"srr/internal/service"
 )
 
-// definition is a service as a line defines it: on which machines, and what is
-// different on each.
+// definition is a service as a script line defines it: its hosts and their individual settings.
 type definition struct {
 	spec       service.Spec
 	hosts      []string       // nil: all
 	preference map[string]int // where it is not the default
 	digest     map[string]byte
-	noOverlap  []string // where the file does not say overlap
+	noOverlap  []string // hosts whose configuration does not allow overlap
 }
 
 // on returns the service as configured on a machine.
@@ -59,8 +58,8 @@ func (w *World) define(l Line) error {
 	return nil
 }
 
-// settle derives what the configuration derives: what depends on a resource is
-// released when its stop was verified, and never by itself.
+// settle derives defaults as the configuration does: a service that depends on a resource is released only by a
+// verified stop, never by a timeout.
 func (d *definition) settle(w *World) {
 	s := &d.spec
 	for _, dep := range s.DependsOn {

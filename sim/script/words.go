@@ -1,12 +1,12 @@
 package script
 
-// Understands reports whether a word is one of the vocabulary.
+// Understands reports whether a word is a command.
 func Understands(word string) bool {
 	_, ok := commands[word]
 	return ok
 }
 
-// Builds reports whether a word builds a world instead of breaking it.
+// Builds reports whether a command builds a world rather than injecting a fault.
 func Builds(word string) bool {
 	switch word {
 	case "timers", "router", "host", "lan", "link", "service", "boot":
@@ -15,13 +15,13 @@ func Builds(word string) bool {
 	return false
 }
 
-// LabOnly are words of `srr-lab fault` that mean nothing here, and why.
+// LabOnly lists the commands of `srr-lab fault` that the simulator lacks, with the reason.
 var LabOnly = map[string]string{
 	"starve": "nothing takes processor time in virtual time; what comes of it, a process that stands still, is stop and cont",
 	"feed":   "as starve",
 }
 
-// SimulatorOnly are words of faults that a lab cannot carry out, and why.
+// SimulatorOnly lists the faults that the lab cannot inject, with the reason.
 var SimulatorOnly = map[string]string{
 	"quality":    "a lab's links have the quality that they were built with; lose is the part that it has",
 	"crash":      "nobody outside of srrd can tell its effects apart; crash-sweep of lab/faults tries many moments",

@@ -16,8 +16,7 @@ import (
 	"srr/sim/network"
 )
 
-// World is one cluster with the network that it stands in. Commands build it,
-// and break it.
+// World is one simulated cluster and its network. Commands build it and inject faults.
 type World struct {
 	Queue   event.Queue
 	Net     *network.Network
@@ -25,7 +24,7 @@ type World struct {
 	Broken  Assumptions // by the commands so far
 	Timers  network.Timers
 	Replies func(line, reply string) // of operators' commands; may be nil
-	Steps   func(Step)               // is told each step before it is done; may be nil
+	Steps   func(Step)               // called before each step; may be nil
 
 	env      *host.Env
 	random   *rand.Rand
@@ -36,10 +35,10 @@ type World struct {
 
 	disturbed time.Duration
 	stepped   time.Duration
-	badDisk   map[*host.Host]bool // has not always written
-	setBack   map[*host.Host]bool // its wall clock was
+	badDisk   map[*host.Host]bool // its disk has lost or failed writes
+	setBack   map[*host.Host]bool // its wall clock was set back
 	forgetful map[*host.Host]bool // its state file was taken away or damaged, or is on a disk that lies
-	lied      map[place]bool      // a stop may have said that nothing is left
+	lied      map[place]bool      // a stop may have falsely reported success
 	confirmed map[place]time.Duration
 }
 
@@ -49,7 +48,7 @@ type place struct {
 	service string
 }
 
-// New returns an empty world. Observe is told everything that happens.
+// New returns an empty world. observe receives every effect.
 func New(seed uint64, observe func(*host.Effect)) *World {
 	w := &World{
 		badDisk: map[*host.Host]bool{}, setBack: map[*host.Host]bool{}, lied: map[place]bool{}, forgetful: map[*host.Host]bool{}, confirmed: map[place]time.Duration{},
@@ -64,8 +63,7 @@ func New(seed uint64, observe func(*host.Effect)) *World {
 	return w
 }
 
-// Stream is a source of random numbers of its own, so that what one part of a
-// run draws does not change what another one gets.
+// Stream returns an independent random stream, so that the draws of one part of a run do not affect another.
 func Stream(seed uint64, name string) *rand.Rand {
 	h := uint64(14695981039346656037) // FNV-1a
 	for _, c := range []byte(name) {
@@ -77,7 +75,7 @@ func Stream(seed uint64, name string) *rand.Rand {
 // Host finds a machine by its name, nil if there is none.
 func (w *World) Host(name string) *host.Host { return w.byName[name] }
 
-// Lease is for how long a lease lasts; 0: nothing is strict.
+// Lease returns the lease length; 0: no service is strict.
 func (w *World) Lease() time.Duration {
 	if w.env.Quorum == nil {
 		return 0
@@ -111,9 +109,8 @@ type Heard struct {
 	Since  time.Duration
 }
 
-// Heard returns the newest record of a service, by one author, that the ospfd of
-// a machine holds; false if that was flushed, or if there is none. What is older
-// than a newer record of its author says nothing, even if that one is gone.
+// Heard returns an author's newest record of a service in the ospfd of a machine; false if there is none or it was
+// flushed. A record that has been superseded never counts, even if the newer one is gone.
 func (w *World) Heard(at *host.Host, author routerid.ID, name string) (newest Heard, ok bool) {
 	var incarnation uint64
 	for e, r := range w.Records(at, author) {
@@ -144,7 +141,7 @@ func (w *World) Records(at *host.Host, author routerid.ID) iter.Seq2[*lsdb.Entry
 	}
 }
 
-// Disturbed is when a command changed something about the network last.
+// Disturbed returns when a command last changed the network.
 func (w *World) Disturbed() time.Duration { return max(w.disturbed, w.Net.Wrapped()) }
 
 // PostponeReports lets no srrd confirm its evidence before that time.
@@ -153,8 +150,7 @@ func (w *World) PostponeReports(until time.Duration) { w.env.NoReportsUntil = un
 // Stepped is when a command was carried out last.
 func (w *World) Stepped() time.Duration { return w.stepped }
 
-// Run carries the steps out, each at its time, and goes on until end. It ends
-// early when stop says so, and reports whether time went on.
+// Run executes the steps, each at its time, and continues until end or until stop reports true. A livelock is an error.
 func (w *World) Run(steps []Step, end time.Duration, stop func() bool) error {
 	for _, s := range steps {
 		if !w.Queue.Run(max(s.At, w.Queue.Now()), stop) {
@@ -179,45 +175,43 @@ func (w *World) Run(steps []Step, end time.Duration, stop func() bool) error {
 
 var errStandstill = fmt.Errorf("time stands still")
 
-// Assumptions are what the promises rest on, and a run has broken: name → how.
+// Assumptions maps each assumption that a run has broken to how it was broken.
 type Assumptions map[Assumption]string
 
-// Assumption is one of them.
+// Assumption is a condition on which srrd's guarantees rest.
 type Assumption string
 
-// What srrd takes for granted, and a command can break.
+// The assumptions that a command can break.
 const (
 	// HonestStop: a stop that is reported as verified left nothing.
 	HonestStop Assumption = "a verified stop leaves nothing"
-	// ClocksRun: a machine's clocks go on while it stands still.
+	// ClocksRun: a machine's clocks keep running while it is paused.
 	ClocksRun Assumption = "clocks go on while a machine stands still"
-	// DurableDisk: what was written survives the loss of power, and nobody takes the state file away or damages it.
+	// DurableDisk: writes survive a power failure, and the state file is neither deleted nor damaged.
 	DurableDisk Assumption = "what was written is durable"
 	// GoodClocks: the boot-time clock is at most MaxDrift wrong.
 	GoodClocks Assumption = "boot-time clocks are good to 2 %"
-	// KnownPast: a machine has its state file, or a wall clock that was not set
-	// back: otherwise its incarnation may be one that the others left behind
-	// (docs/decisions/holds.md), and they ignore it.
+	// KnownPast: a machine has its state file, or a wall clock that was not set back. Otherwise its incarnation may be
+	// an outdated one (docs/decisions/holds.md), which the others ignore.
 	KnownPast Assumption = "a machine has its state file, or a wall clock that was not set back"
-	// HonestOperator: what is confirmed as stopped does not run.
+	// HonestOperator: a service that is confirmed as stopped does not run.
 	HonestOperator Assumption = "what an operator confirms as stopped does not run"
 )
 
 // MaxDrift is how wrong a boot-time clock may be, in ppm (D35).
 const MaxDrift = 20_000
 
-// Shortest is how soon a machine with the fastest of clocks takes a time for over.
+// Shortest returns the true time after which the fastest allowed clock has measured d.
 func Shortest(d time.Duration) time.Duration { return d - d*MaxDrift/1_000_000 }
 
-// LostPast reports whether a machine may have an incarnation of its past.
+// LostPast reports whether a machine may reuse an old incarnation.
 func (w *World) LostPast(h *host.Host) bool { return w.badDisk[h] && w.setBack[h] }
 
 // Lied reports whether the stop of a service on a machine may have left it running
 // and said that it did not (HonestStop).
 func (w *World) Lied(h *host.Host, name string) bool { return w.lied[place{h, name}] }
 
-// Confirmed is when an operator gave his word last that a service does not run on a
-// machine; negative: never.
+// Confirmed returns when an operator last confirmed that a service does not run on a machine; negative: never.
 func (w *World) Confirmed(h *host.Host, name string) time.Duration {
 	if at, ok := w.confirmed[place{h, name}]; ok {
 		return at
@@ -225,10 +219,10 @@ func (w *World) Confirmed(h *host.Host, name string) time.Duration {
 	return -1
 }
 
-// Forgetful reports whether a machine may not know what it wrote (DurableDisk).
+// Forgetful reports whether a machine may have lost writes (DurableDisk).
 func (w *World) Forgetful(h *host.Host) bool { return w.forgetful[h] }
 
-// losesPast notes what can make a machine forget its incarnation.
+// losesPast records a fault that can make a machine forget its incarnation.
 func (w *World) losesPast(h *host.Host, how map[*host.Host]bool) {
 	how[h] = true
 	if w.LostPast(h) {
@@ -242,7 +236,7 @@ func (w *World) breaks(a Assumption, how string) {
 	}
 }
 
-// Boot switches everything on.
+// boot powers everything on.
 func (w *World) boot() {
 	for _, r := range w.Net.Routers() {
 		if h := w.byName[r.Name]; h != nil {

@@ -12,37 +12,36 @@ import (
 	"srr/sim/network"
 )
 
-// Answer is what would happen.
+// Answer is the result of a what-if simulation.
 type Answer struct {
-	// Differences are what came out differently in the simulated cluster before
-	// anything was done to it: if there are any, the rest is about another cluster.
+	// Differences lists how the simulated cluster deviated from the snapshot before the change. If there are any, the
+	// result may not apply to the real cluster.
 	Differences []string
 	Assumptions []string
-	Replies     []string // of the nodes, to operators' verbs
-	Units       []Change // of units of which anything changes, by name
-	Same        int      // how many others there are
+	Replies     []string // of the nodes, to operator commands
+	Units       []Change // the affected units, by name
+	Same        int      // number of unaffected units
 	Events      []Event
-	Took        time.Duration // until everything was at rest
-	Restless    bool          // it was not
+	Took        time.Duration // until the cluster was at rest
+	Restless    bool          // it never came to rest
 }
 
-// Change is what becomes of a unit.
+// Change is the effect on one unit.
 type Change struct {
 	Unit   service.Unit
 	Before []string // nodes that run it
 	After  []string
-	Apart  []string      // nodes that run it after that, out of sight of most routers
-	Gap    time.Duration // the longest time for which nobody answered
-	Dark   bool          // nobody answers at the end
-	Lacks  bool          // the same, only for members without which the unit serves
+	Apart  []string      // nodes that run it afterwards, partitioned from most routers
+	Gap    time.Duration // the longest outage
+	Dark   bool          // the outage lasts until the end
+	Lacks  bool          // like Dark, but only for non-essential members
 	Why    string
 }
 
 // Lost reports whether a unit that ran runs nowhere any more.
 func (c *Change) Lost() bool { return len(c.Before) > 0 && (len(c.After) == 0 || c.Dark) }
 
-// Ask answers what if: a line in the words of Translate. Stop is asked now and
-// then whether to give up, with ErrStopped.
+// Ask simulates a line in the language of Translate. It polls stop, and returns ErrStopped if that reports true.
 func (m *Model) Ask(line string, stop func() bool) (*Answer, error) {
 	commands, err := m.Translate(line)
 	if err != nil {
@@ -52,7 +51,7 @@ func (m *Model) Ask(line string, stop func() bool) (*Answer, error) {
 	return w.ask(commands, nil)
 }
 
-// AskConfig answers what if the node that asks were configured so.
+// AskConfig simulates a new configuration of the local node.
 func (m *Model) AskConfig(specs []service.Spec, stop func() bool) (*Answer, error) {
 	w := m.newWorld(nil, false, stop)
 	return w.ask(nil, func() {
@@ -61,7 +60,7 @@ func (m *Model) AskConfig(specs []service.Spec, stop func() bool) (*Answer, erro
 	})
 }
 
-// ask continues the picture, does what is asked about, and tells what follows.
+// ask restores the snapshot, applies the commands or the change, and reports the consequences.
 func (w *world) ask(commands []string, change func()) (*Answer, error) {
 	a := &Answer{}
 	if err := w.fits(); err != nil {
@@ -93,7 +92,7 @@ func (w *world) ask(commands []string, change func()) (*Answer, error) {
 	return a, nil
 }
 
-// differences compares what came to rest with the picture.
+// differences compares the settled simulation with the snapshot.
 func (w *world) differences() (out []string) {
 	for _, h := range w.sortedHosts() {
 		x := w.hosts[h]
@@ -131,7 +130,7 @@ func (w *world) holders() map[string][]*host.Host {
 	return out
 }
 
-// conclude tells what has changed for each unit.
+// conclude records the change of each unit.
 func (w *world) conclude(a *Answer, before map[string][]*host.Host) {
 	view, parts := w.joined()
 	after := w.holders()
@@ -149,7 +148,7 @@ func (w *world) conclude(a *Answer, before map[string][]*host.Host) {
 	a.Assumptions = slices.Concat(w.model.assumed, w.returned(), w.assumptions(parts))
 }
 
-// units are those of the world, by name.
+// units returns the units of the world, by name.
 func (w *world) units() []service.Unit {
 	seen := map[service.Unit]bool{}
 	for _, u := range w.Units() {
@@ -196,8 +195,7 @@ func (w *world) compare(u service.Unit, before, after map[string][]*host.Host, v
 	return c
 }
 
-// returned says where nodes stand that were down in the picture and are not now:
-// nothing tells.
+// returned states the assumed location of nodes that were down in the snapshot and are up now.
 func (w *world) returned() (out []string) {
 	for _, h := range w.sortedHosts() {
 		if w.hosts[h].down && h.On() {
@@ -207,7 +205,7 @@ func (w *world) returned() (out []string) {
 	return out
 }
 
-// assumptions are those that every answer rests on.
+// assumptions returns the assumptions on which every answer rests.
 func (w *world) assumptions(parts int) []string {
 	t := w.Timers
 	how := fmt.Sprintf("OSPF's dead interval, %s", t.Dead)

@@ -8,14 +8,14 @@ import (
 	"srr/internal/service"
 )
 
-// Kind is what fails.
+// Kind is the type of the failing component.
 type Kind string
 
 // The kinds of single failures.
 const (
 	KindNode    Kind = "node"
 	KindRouter  Kind = "router"
-	KindLink    Kind = "link" // a point-to-point link, or what attaches a node or router to a network
+	KindLink    Kind = "link" // a point-to-point link, or the attachment of a node or router to a network
 	KindNetwork Kind = "network"
 	KindService Kind = "service"
 )
@@ -24,12 +24,11 @@ const (
 type failure struct {
 	kind  Kind
 	line  string
-	units map[service.Unit]bool // none: nobody notices it
+	units map[service.Unit]bool // empty: it affects no unit
 	small bool                  // nodes without these units do not matter
 }
 
-// failures are all that can fail alone, as the picture shows it: what is down or
-// silent already is not among them.
+// failures returns all single failures, except of components that are already down or silent in the snapshot.
 func (m *Model) failures() (all []failure) {
 	for _, id := range m.net.routers {
 		x := m.machine(id)
@@ -55,11 +54,10 @@ func (m *Model) failures() (all []failure) {
 	return all
 }
 
-// canFail reports whether there is anything of a service by whose end srrd would
-// notice it: processes, or a check.
+// canFail reports whether srrd could detect a failure of the service: it has processes, or a check.
 func canFail(s *service.Spec) bool { return s.Primitives[service.Start] || s.HasCheck }
 
-// linkFailures are those of a link, and of a network each attachment as well.
+// linkFailures returns the failure of a link and, for a network, of each attachment.
 func (m *Model) linkFailures(l *link) (all []failure) {
 	gone := func(o *link) []routerid.ID {
 		if o == l {
@@ -98,11 +96,10 @@ func (m *Model) machine(id routerid.ID) *machine {
 	return nil
 }
 
-// breaking is a failure of the network, after which each link joins what is left
-// of it. It concerns what the nodes hold that are no longer joined to most, and all that is strict if one
-// of these votes. Where
-// a router dies, a designated one is cut from its network, or the rest falls apart,
-// others may notice something, too: of each of them one unit is tried.
+// breaking builds a network failure after which each link connects only its remaining members. It affects the units of
+// nodes that are cut off from the largest partition, and all strict units if one of those nodes votes. If a router
+// dies, a designated router is cut from its network, or the rest splits further, other nodes may be affected too, so
+// one unit of each is simulated.
 func (m *Model) breaking(kind Kind, line string, left func(*link) []routerid.ID) failure {
 	largest, parts := m.largest(left)
 	f := failure{kind: kind, line: line, units: map[service.Unit]bool{}}
@@ -127,7 +124,7 @@ func (m *Model) breaking(kind Kind, line string, left func(*link) []routerid.ID)
 	return f
 }
 
-// holds adds to units those of a node that are among some.
+// holds adds to units the node's units that are in some.
 func (x *machine) holds(some, units map[service.Unit]bool) {
 	for k := range x.instances {
 		if in := &x.instances[k]; in.state.Held() && some[in.spec.Unit()] {
@@ -147,7 +144,7 @@ func (m *Model) beheads(left func(*link) []routerid.ID) bool {
 	return false
 }
 
-// largest is the largest part of the network that is left, and how many there are.
+// largest returns the largest remaining partition, and the number of partitions.
 func (m *Model) largest(left func(*link) []routerid.ID) (map[routerid.ID]bool, int) {
 	part := map[routerid.ID]int{}
 	for k, id := range m.net.routers {
@@ -205,8 +202,7 @@ func (m *Model) only() (list []Only) {
 	return list
 }
 
-// able tells which units a node takes part in, and which of these it can run: no
-// critical member has failed there, or is not offered.
+// able maps each unit of a node to whether the node can run it: no critical member is failed or inactive there.
 func (x *machine) able() map[service.Unit]bool {
 	can := map[service.Unit]bool{}
 	for k := range x.instances {

@@ -8,25 +8,24 @@ import (
 	"srr/internal/service"
 )
 
-// Words are what can be asked about, with what each takes: the vocabulary of
-// faults in the words of operators, and their verbs.
+// Words lists the accepted commands with their arguments: faults in operators' terms, and operator verbs.
 var Words = []string{
 	"power-off", "power-on", "router-off", "link-down", "site-off", "fail", "kill", "partition", "pause", "suspend",
 	"move", "unmove", "start", "stop", "run", "activate", "deactivate", "enable", "disable", "restart", "reload",
 	"check", "clear", "confirm-stopped", "drain", "undrain", "maintenance", "shutdown", "detach", "do",
 }
 
-// verbs are those of operators: they are given to the node that asks.
+// verbs are the operator commands, which go to the local node.
 var verbs = map[string]bool{
 	"move": true, "unmove": true, "start": true, "stop": true, "run": true, "activate": true, "deactivate": true,
 	"enable": true, "disable": true, "restart": true, "reload": true, "check": true, "clear": true,
 	"confirm-stopped": true, "drain": true, "undrain": true, "maintenance": true, "shutdown": true, "detach": true,
 }
 
-// plain are the words that the simulator understands as they are.
+// plain lists the commands that are passed to the simulator unchanged.
 var plain = map[string]bool{"partition": true, "pause": true, "suspend": true, "kill": true}
 
-// WordError is a line that makes no sense.
+// WordError reports an invalid line.
 type WordError struct{ Text string }
 
 func (e *WordError) Error() string { return e.Text }
@@ -124,8 +123,7 @@ func (m *Model) fail(words []string) ([]string, error) {
 	return out, nil
 }
 
-// failing are the commands that make a service fail on a node. What has no
-// processes fails by its check.
+// failing returns the commands that make a service fail on a node. A service without processes fails by its check.
 func failing(node, name string) []string {
 	return []string{
 		fmt.Sprintf("behave %s %s restart fail", node, name),
@@ -144,7 +142,7 @@ func (x *machine) instance(name string) *instance {
 	return nil
 }
 
-// asItIs passes a command on: the words that name nodes must exist.
+// asItIs passes a command through, after checking that the nodes it names exist.
 func (m *Model) asItIs(word string, rest []string) ([]string, error) {
 	if len(rest) < 2 {
 		return nil, wrong("usage: kill NODE srrd|ospfd [BACK-AFTER|never], partition NETWORK NODE…, pause NODE FOR, suspend NODE FOR")
@@ -185,7 +183,7 @@ func (m *Model) do(words []string) ([]string, error) {
 	return m.verb(name, words[1:])
 }
 
-// verb checks what an operator's verb names.
+// verb validates the arguments of an operator command.
 func (m *Model) verb(on string, words []string) ([]string, error) {
 	x := m.byName[on]
 	switch {
@@ -209,7 +207,7 @@ func (m *Model) verb(on string, words []string) ([]string, error) {
 		out = append(out, w)
 	}
 	line := strings.Join(out, " ")
-	if words[0] == "clear" && len(out) == 4 { // who clears a failure has mended its cause
+	if words[0] == "clear" && len(out) == 4 { // an operator who clears a failure has fixed its cause
 		return []string{"behave " + on + " " + out[3] + " start ok", "behave " + on + " " + out[3] + " stop ok", line}, nil
 	}
 	return []string{line}, nil

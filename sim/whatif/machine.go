@@ -11,21 +11,21 @@ import (
 	"srr/internal/service"
 )
 
-// machine is what is known of one node.
+// machine is the known state of one node.
 type machine struct {
 	id          routerid.ID
 	name        string // in commands and answers; unique
 	down        bool   // cannot be reached
-	silent      bool   // can be reached, but its srrd says nothing
+	silent      bool   // reachable, but its srrd sends no records
 	votes       bool   // on strict services
-	witness     bool   // and does nothing else
+	witness     bool   // it only votes
 	flags       discovery.NodeFlags
 	incarnation uint64
 	instances   []instance // sorted by service
 	unknown     []string   // services that it may hold, silently
 }
 
-// instance is what is known of one service on one node.
+// instance is the known state of one service on one node.
 type instance struct {
 	spec    service.Spec
 	state   service.State
@@ -34,10 +34,10 @@ type instance struct {
 	claim   uint64
 	intent  discovery.Intent
 	spent   bool
-	down    bool // its check is, and ranks the node
+	down    bool // its ranking check fails
 }
 
-// self is the node that asks: of it all is known.
+// self returns the local node, whose state is fully known.
 func (p *Snapshot) self() *machine {
 	m := &machine{id: p.RouterID, name: p.Name, flags: p.Self.Flags, incarnation: p.Self.Incarnation}
 	for k := range p.Own {
@@ -57,7 +57,7 @@ func (p *Snapshot) self() *machine {
 	return m
 }
 
-// activation is how an instance must be configured to be again what it is.
+// activation returns the activation that reproduces the state of an instance.
 func activation(s service.State) service.Activation {
 	switch s {
 	case service.Disabled:
@@ -77,8 +77,8 @@ func (m *machine) sort() {
 	})
 }
 
-// peer is another node: known as far as its records tell. Own is how the service
-// is configured on the node that asks, nil if it is not.
+// peer returns another node, as far as its records describe it. own returns the local configuration of a service, or
+// nil.
 func (p *Snapshot) peer(v *membership.NodeView, own func(string) *service.Spec) *machine {
 	m := &machine{id: v.ID, name: v.ID.String(), down: v.Reach.State == discovery.ReachDown, silent: v.Node == nil}
 	if v.Node != nil {
@@ -105,9 +105,8 @@ func (p *Snapshot) peer(v *membership.NodeView, own func(string) *service.Spec) 
 	return m
 }
 
-// specOf is how a service is configured on another node: what its record tells,
-// and for the rest what this node has, if its digest says that this is the same,
-// or else the defaults.
+// specOf reconstructs the configuration of a service on another node from its record. The remaining settings are the
+// local ones if the digests match, and otherwise the defaults.
 func specOf(b *discovery.Instance, own *service.Spec) service.Spec {
 	s := defaults()
 	if own != nil && own.Digest == b.Digest {
@@ -129,8 +128,7 @@ func specOf(b *discovery.Instance, own *service.Spec) service.Spec {
 	return s
 }
 
-// defaults are those of the configuration, for a service whose primitives are
-// not known.
+// defaults returns the default configuration, for a service whose primitives are unknown.
 func defaults() service.Spec {
 	s := service.Spec{
 		Recovery: service.Recovery{Restarts: 3, RestartWindow: 10 * time.Minute, FailureTimeout: 10 * time.Minute, FailureMax: 2 * time.Hour},
@@ -166,7 +164,7 @@ func (m *machine) runs(only map[service.Unit]bool) (names []string) {
 	return names
 }
 
-// wanted reports whether a unit is among those that are looked at; nil: all are.
+// wanted reports whether a unit is simulated; a nil filter includes all.
 func wanted(only map[service.Unit]bool, u service.Unit) bool { return only == nil || only[u] }
 
 // specs are the services that are configured.
@@ -179,7 +177,7 @@ func (m *machine) specs(only map[service.Unit]bool) (all []service.Spec) {
 	return all
 }
 
-// saved is what srrd on the node would have saved in its present boot.
+// saved returns the state that srrd on the node would have saved in its current boot.
 func (m *machine) saved(only map[service.Unit]bool, at time.Time, boot discovery.BootID) node.SavedState {
 	past := node.SavedState{}
 	past.Node(m.incarnation, m.flags)
@@ -213,8 +211,8 @@ func (m *machine) saved(only map[service.Unit]bool, at time.Time, boot discovery
 	return past
 }
 
-// yields reports whether an instance takes its service from nobody. Whom others would elect cannot be
-// foreseen: a node that stands by is taken to be elected when no other one is left to run it.
+// yields reports whether an instance preempts no holder. Elections cannot be predicted, so a standby node is assumed to
+// be elected only when no other node can run the service.
 func yields(f discovery.InstanceFlags) bool {
 	return f.Has(discovery.HeldOff) || f.Has(discovery.Standby)
 }

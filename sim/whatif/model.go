@@ -13,20 +13,20 @@ import (
 	"srr/internal/service"
 )
 
-// Model is what a picture shows, ready to be continued as often as one likes.
+// Model is a parsed snapshot, from which any number of simulations can start.
 type Model struct {
 	picture  *Snapshot
 	net      *topology
 	machines []*machine // sorted by router ID
 	byName   map[string]*machine
 	names    map[routerid.ID]string   // of machines and routers
-	own      map[string]*service.Spec // configured on the node that asks
+	own      map[string]*service.Spec // configured on the local node
 	strict   map[service.Unit]bool    // units that run only with a lease
 	assumed  []string
 	seed     uint64 // of everything that is random in the simulation
 }
 
-// New reads a picture. An error means that nothing can be simulated on it.
+// New builds the model of a snapshot, or reports why it cannot be simulated.
 func New(p *Snapshot) (*Model, error) {
 	net, err := readTopology(p)
 	if err != nil {
@@ -51,14 +51,14 @@ func New(p *Snapshot) (*Model, error) {
 	return m, nil
 }
 
-// self is the name of the node that asks.
+// self returns the name of the local node.
 func (m *Model) self() string { return m.names[m.picture.RouterID] }
 
-// ownSpec is how a service is configured on the node that asks, nil if it is not.
+// ownSpec returns the local configuration of a service, or nil.
 func (m *Model) ownSpec(name string) *service.Spec { return m.own[name] }
 
-// complete adds the members of groups that flood no record on nodes where others of
-// their group do: they are configured, and inactive.
+// complete adds the group members that flood no record on a node where other members do: they are configured, but
+// inactive.
 func (m *Model) complete() {
 	members := map[string][]service.Spec{}
 	for _, x := range m.machines {
@@ -85,7 +85,7 @@ func (m *Model) complete() {
 	}
 }
 
-// groups are those of which a node has members, by name.
+// groups returns the groups of which a node has members, by name.
 func (x *machine) groups() []string {
 	set := map[string]bool{}
 	for k := range x.instances {
@@ -106,11 +106,10 @@ func (x *machine) preference(group string) int {
 	return 0
 }
 
-// word is what a command can name. Names of nodes come from the nodes.
+// word matches the names that a command can use. Node names come from the network and may be anything.
 var word = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 
-// name gives each node a name of its own: the one that it tells, or else its
-// router ID.
+// name gives each node a unique name: the advertised one, or else its router ID.
 func (m *Model) name() {
 	told := map[string]int{}
 	for _, x := range m.machines {
@@ -129,9 +128,8 @@ func (m *Model) name() {
 	}
 }
 
-// placeFar finds a place for nodes in areas that the database does not show:
-// behind the router through which it tells of them. Nodes that are down are
-// nowhere; they stand behind the node that asks, switched off.
+// placeFar attaches nodes in areas outside the database behind the border router that advertises them. Nodes that are
+// down have no known location; they are attached behind the local node, powered off.
 func (m *Model) placeFar() {
 	for _, x := range m.machines {
 		if m.net.has(x.id) {
@@ -148,7 +146,7 @@ func (m *Model) placeFar() {
 	}
 }
 
-// border is the area border router that tells of an AS border router.
+// border returns the area border router that advertises an AS border router.
 func (m *Model) border(id routerid.ID) (routerid.ID, bool) {
 	for _, area := range m.picture.Database.Areas() {
 		for e := range m.picture.Database.Of(lsdb.Where{Area: area}, packet.TypeSummaryASBR) {
@@ -175,7 +173,7 @@ func (m *Model) nameLinks() {
 	}
 }
 
-// assume says what is not known and was assumed.
+// assume records the assumptions made for missing information.
 func (m *Model) assume() {
 	guessed, changing := map[string]bool{}, map[string]bool{}
 	for _, x := range m.machines {
@@ -208,7 +206,7 @@ func sorted(set map[string]bool) (list []string) {
 	return list
 }
 
-// brief lists some of many.
+// brief abbreviates a long list.
 func brief(list []string) string {
 	const some = 5
 	if len(list) > some {

@@ -12,9 +12,9 @@ import (
 	"srr/sim/network"
 )
 
-// Event is one thing that would happen.
+// Event is one entry of the simulated timeline.
 type Event struct {
-	After   time.Duration // since the event that was asked about
+	After   time.Duration // since the simulated change
 	Node    string
 	Service string // "" if it is about the node
 	From    string // states; "" if none changed
@@ -23,22 +23,22 @@ type Event struct {
 	Detail  string
 }
 
-// observer sees everything that happens in a world.
+// observer receives every effect of a world.
 type observer struct {
 	w       *world
 	last    time.Duration // when anything changed
 	calls   map[*host.Host]int
-	answers map[string]map[*host.Host]bool // who announces a service, or runs a resource
+	answers map[string]map[*host.Host]bool // by service: the hosts that announce it, or run it if it is a resource
 
-	asked   bool // what was asked about has happened
+	asked   bool // the simulated change has been applied
 	at      time.Duration
 	events  []Event
-	told    map[string]bool // what is told only once
+	told    map[string]bool // events that are reported only once
 	replies []string
 	gaps    map[string]*gap
 }
 
-// gap is how long nobody answers for a service.
+// gap tracks the outage of a service.
 type gap struct {
 	since   time.Duration
 	dark    bool
@@ -62,7 +62,7 @@ func (o *observer) busy() bool {
 	return false
 }
 
-// begin: what is asked about happens now.
+// begin marks the moment of the simulated change.
 func (o *observer) begin() {
 	o.asked, o.at, o.last = true, o.w.Queue.Now(), o.w.Queue.Now()
 	for name := range o.answers {
@@ -72,7 +72,7 @@ func (o *observer) begin() {
 	}
 }
 
-// look looks anew whether each service is answered: who can be reached has changed.
+// look re-evaluates the availability of each service after reachability has changed.
 func (o *observer) look() {
 	for name := range o.gaps {
 		o.touch(name)
@@ -112,8 +112,8 @@ func (o *observer) see(e *host.Effect) {
 	}
 }
 
-// changes reports whether an effect is a change. Calls are not, nor what is said
-// without one: what could not be stopped is looked at again for ever.
+// changes reports whether an effect is a state change. Calls and events without a transition are not, since a failed
+// stop is retried for ever.
 func changes(e *host.Effect) bool {
 	switch e.Kind {
 	case host.CallBegan, host.CallEnded, host.Operator:
@@ -124,7 +124,7 @@ func changes(e *host.Effect) bool {
 	return true
 }
 
-// said keeps who runs a resource: it has no address by which one would know.
+// said tracks which hosts run a resource, which has no address to show that.
 func (o *observer) said(e *host.Effect) {
 	if e.Event.Kind != node.EventState {
 		return
@@ -142,7 +142,7 @@ func (o *observer) answer(h *host.Host, name string, does bool) {
 	o.touch(name)
 }
 
-// touch notes when a service ceases to be answered, and when it is again.
+// touch records the beginning and the end of an outage.
 func (o *observer) touch(name string) {
 	g := o.gaps[name]
 	if g == nil {
@@ -157,8 +157,7 @@ func (o *observer) touch(name string) {
 	}
 }
 
-// answered reports whether somebody answers who can be reached: from where most
-// routers are.
+// answered reports whether a host in the main partition serves a service.
 func (o *observer) answered(name string) bool {
 	var view map[*network.Router]bool
 	for h, does := range o.answers[name] {
@@ -175,7 +174,7 @@ func (o *observer) answered(name string) bool {
 	return false
 }
 
-// record tells an effect to people, if it is anything to them.
+// record adds an effect to the timeline, if it matters to an operator.
 func (o *observer) record(e *host.Effect) {
 	r := Event{After: e.At - o.at, Node: e.Host.Name, Service: e.Service}
 	switch e.Kind {
@@ -214,7 +213,7 @@ func (o *observer) recordSaid(e *host.Effect, r Event) {
 		r.Service, r.From, r.To = v.Subject, v.From.String(), v.To.String()
 	case node.EventNode:
 		r.Reason = ""
-	case node.EventPeer: // everybody notices the same
+	case node.EventPeer: // every node reports the same
 		what := o.w.model.named(v.Subject) + ": " + v.Detail
 		if strings.Contains(v.Detail, "runs srrd") || !o.first(what) {
 			return
@@ -226,19 +225,19 @@ func (o *observer) recordSaid(e *host.Effect, r Event) {
 	o.events = append(o.events, r)
 }
 
-// first reports whether something is told for the first time.
+// first reports whether an event is reported for the first time.
 func (o *observer) first(what string) bool {
 	was := o.told[what]
 	o.told[what] = true
 	return !was
 }
 
-// named puts names in the place of router IDs.
+// named replaces router IDs with names.
 func (m *Model) named(text string) string {
 	return routerid.Name(text, func(id routerid.ID) string { return m.names[id] })
 }
 
-// order sorts what happened; things of one instant stay as they came.
+// order sorts the events by time, stably.
 func (o *observer) order() []Event {
 	slices.SortStableFunc(o.events, func(a, b Event) int { return int(a.After - b.After) })
 	return o.events

@@ -1,7 +1,6 @@
-// Package whatif asks the simulator what would happen: it takes the state of a
-// real cluster, continues it in simulated machines and a simulated network that
-// run the core of srrd, breaks or changes something there, and tells what
-// follows. Nothing touches the cluster.
+// Package whatif predicts the effect of a failure or change. It takes a snapshot of a real cluster, continues it on
+// simulated hosts and a simulated network that run the core of srrd, applies the change, and reports the consequences.
+// The real cluster is not touched.
 package whatif
 
 import (
@@ -16,14 +15,13 @@ import (
 	"srr/sim/network"
 )
 
-// Snapshot is the state of a cluster as one of its nodes knows it: that node
-// itself, what all others flood, and the link-state database. It is a value:
-// nobody changes it any more.
+// Snapshot is the state of a cluster as the local node knows it: its own state, the records of all others, and the
+// link-state database. It is immutable. The field names are a wire format.
 type Snapshot struct {
 	Cluster  string
-	RouterID routerid.ID // of the node that asks
+	RouterID routerid.ID // of the local node
 	Name     string
-	At       time.Time // wall time of the picture
+	At       time.Time // wall time of the snapshot
 
 	Database   *lsdb.DB      // all LSA types
 	DatabaseAt time.Duration // now, on the clock that ages it
@@ -32,13 +30,13 @@ type Snapshot struct {
 	Own     []node.InstanceView // their specs are copies
 	Intents map[service.Unit]discovery.Intent
 	Peers   []membership.NodeView
-	Quorum  *Quorum // nil: nobody votes
+	Quorum  *Quorum // nil: there are no voters
 
 	Timers      network.Timers
-	Took        map[Call]time.Duration // measured on the node that asks
+	Took        map[Call]time.Duration // measured on the local node
 	AloneAfter  time.Duration
 	StartCutOff bool
-	Assumed     []string // what whoever took the picture did not know and assumed
+	Assumed     []string // assumptions made while taking the snapshot
 }
 
 // Call names a primitive of a service.
@@ -47,7 +45,7 @@ type Call struct {
 	Primitive service.Primitive
 }
 
-// ReadCore fills in what a core knows. Whoever owns the core calls it.
+// ReadCore copies the state of a core. It must be called by the goroutine that owns the core.
 func (p *Snapshot) ReadCore(core *node.Node) {
 	s := core.Snapshot()
 	p.Self, p.Own, p.Intents, p.Peers = s.Self, s.Instances, s.Intents, s.Peers

@@ -39,8 +39,7 @@ func (m *Model) link(word string) *link {
 	return nil
 }
 
-// linkDown cuts a whole link, the attachment of a node to one, or what two nodes
-// have in common.
+// linkDown cuts a whole link, the attachment of a node to a link, or the links between two nodes.
 func (m *Model) linkDown(words []string) ([]string, error) {
 	switch len(words) {
 	case 1:
@@ -102,7 +101,7 @@ func (m *Model) id(name string) routerid.ID {
 	return 0
 }
 
-// siteOff takes a network away, and the power from everything on it.
+// siteOff cuts a network and powers off everything on it.
 func (m *Model) siteOff(words []string) (out []string, err error) {
 	if len(words) != 1 {
 		return nil, wrong("usage: site-off NETWORK")

@@ -10,7 +10,7 @@ import (
 	"srr/sim/host"
 )
 
-// patient asks whether to stop only now and then.
+// throttled calls stop only occasionally.
 func patient(stop func() bool) func() bool {
 	const every = 1024
 	n, stopped := 0, false
@@ -22,8 +22,8 @@ func patient(stop func() bool) func() bool {
 	}
 }
 
-// begin lets the network come up, then srrd on all machines at once, which adopts
-// what runs, and waits until everything is at rest.
+// begin brings up the network, then srrd on all machines at once, which adopts the running services, and waits until
+// the cluster is at rest.
 func (w *world) begin() error {
 	for _, r := range w.Network().Routers() {
 		if x := w.model.byName[r.Name]; x == nil || !x.down {
@@ -38,13 +38,12 @@ func (w *world) begin() error {
 			w.put(h, x)
 		}
 	}
-	w.seen.last = w.Queue.Now() // what has begun here shows only later
+	w.seen.last = w.Queue.Now() // the effects of this start show only later
 	return w.rest()
 }
 
-// converge lets the network come up, until every host reaches what it is joined to
-// and for some time longer; at most for some minutes, since a network may be such
-// that some never do.
+// converge runs the network until every host reaches its whole partition, and a little longer. It gives up after some
+// minutes, since some topologies never converge.
 func (w *world) converge() error {
 	t := w.Timers
 	pause := 2*t.Hello + t.LSInterval + time.Second
@@ -77,8 +76,8 @@ func (w *world) converged() bool {
 	return true
 }
 
-// put puts a machine into the state of the picture. What has failed there fails
-// again. On a machine that says nothing srrd does not run.
+// put restores a machine to its state in the snapshot. Failed services fail again, and srrd does not run on a silent
+// machine.
 func (w *world) put(h *host.Host, x *machine) {
 	for k := range x.instances {
 		in := &x.instances[k]
@@ -88,7 +87,7 @@ func (w *world) put(h *host.Host, x *machine) {
 		if in.down {
 			_ = h.Behave(in.spec.Name, service.Check, host.Down)
 		}
-		switch in.state { // the errors would be of services that are not defined
+		switch in.state { // errors could only concern undefined services
 		case service.FailedHeld:
 			_ = h.Behave(in.spec.Name, service.Stop, host.Unverified)
 		case service.FailedReleased:
@@ -123,13 +122,13 @@ func (w *world) run(d time.Duration) error {
 	return nil
 }
 
-// restless is how long a world may go on changing.
+// restless bounds how long a world may keep changing.
 const restless = 10 * time.Minute
 
-// errRestless: it still changed after that time.
+// errRestless means that the world did not come to rest.
 var errRestless = fmt.Errorf("it has not settled within %s", restless)
 
-// rest waits until nothing has happened for so long that nothing will.
+// rest runs until the world has been unchanged for so long that no timer can change it.
 func (w *world) rest() error {
 	end := w.Queue.Now() + restless
 	for {
@@ -150,8 +149,7 @@ func (w *world) rest() error {
 	}
 }
 
-// joining reports whether any node still waits to join the others: it will, or
-// begin alone.
+// joining reports whether any node still waits to join the others, or to begin alone.
 func (w *world) joining() bool {
 	for _, h := range w.Hosts {
 		if !h.On() || h.Paused() || h.Core() == nil {
@@ -164,9 +162,8 @@ func (w *world) joining() bool {
 	return false
 }
 
-// still is how long nothing may happen before nothing will: until a loss is
-// noticed, until what is silent counts as released or its lease has ended, and what nodes wait for
-// before they start something.
+// still returns the quiet time after which the world is at rest. It covers failure detection, the release of silent
+// nodes' services or the expiry of their leases, and the delays before a start.
 func (w *world) still() time.Duration {
 	silence := time.Duration(0)
 	for h := range w.hosts {

@@ -8,7 +8,7 @@ import (
 	"srr/internal/service"
 )
 
-// Score is what each single failure would do.
+// Score has the outcome of every single failure.
 type Score struct {
 	Differences []string
 	Assumptions []string
@@ -17,10 +17,10 @@ type Score struct {
 	Incomplete  bool // stopped before all were tried
 }
 
-// Outcome is what one single failure would do.
+// Outcome is the effect of one single failure.
 type Outcome struct {
 	Kind  Kind
-	Line  string // to ask about
+	Line  string // the what-if line that reproduces it
 	Lost  []Change
 	Moved int
 	// Relocated are those of the moved units that run on another node than before.
@@ -48,9 +48,8 @@ func (s *Score) Survived() (n int) {
 	return n
 }
 
-// Survives tries every single failure. Each is tried on the units that it can
-// concern, which are independent of all others. Stop is asked now and then
-// whether to give up: what was tried by then is the answer.
+// Survives simulates every single failure, each only with the units that it can affect, which are independent of all
+// others. It polls stop, and returns the partial result if that reports true.
 func (m *Model) Survives(stop func() bool) *Score {
 	s := &Score{Only: m.only(), Assumptions: m.assumed}
 	known := map[string]bool{}

@@ -12,12 +12,12 @@ import (
 	"srr/internal/ospf/packet"
 )
 
-// topology is the network as the link-state database shows it: what is joined to
-// the node that asks. Links on which a router has no neighbor are not in it.
+// topology is the part of the network that is connected to the local node, according to the link-state database. Links
+// on which a router has no neighbor are omitted.
 type topology struct {
 	routers []routerid.ID // sorted
 	links   []link
-	beyond  []routerid.ID // nodes of which the database shows no more than that they are there
+	beyond  []routerid.ID // nodes whose location the database does not show
 }
 
 // link is a point-to-point link, or a network with a designated router.
@@ -31,8 +31,7 @@ type link struct {
 
 var errNoTopology = errors.New("the link-state database shows no network around this node")
 
-// readTopology reads the router and network LSAs of all areas, and keeps what is
-// joined to root.
+// readTopology reads the router and network LSAs of all areas, and keeps the part connected to the local node.
 func readTopology(p *Snapshot) (*topology, error) {
 	r := reading{networks: map[packet.Quad]*lsdb.Entry{}, pairs: map[[2]routerid.ID]int{}, attached: map[packet.Quad][]routerid.ID{}}
 	for e := range p.Database.All() {
@@ -53,7 +52,7 @@ func readTopology(p *Snapshot) (*topology, error) {
 	return t, nil
 }
 
-// reading is what the LSAs say, each end for itself.
+// reading has the links as each end advertises them.
 type reading struct {
 	networks map[packet.Quad]*lsdb.Entry
 	pairs    map[[2]routerid.ID]int // point-to-point links from one to the other
@@ -71,7 +70,7 @@ func (r *reading) router(id routerid.ID, body *packet.Router) {
 	}
 }
 
-// pointToPoint are the links that both ends know.
+// pointToPoint returns the links that both ends advertise.
 func (r *reading) pointToPoint() (links []link) {
 	for pair, n := range r.pairs {
 		back := r.pairs[[2]routerid.ID{pair[1], pair[0]}]
@@ -90,8 +89,8 @@ func (r *reading) pointToPoint() (links []link) {
 	return links
 }
 
-// transit are the networks; their members are those that the designated router
-// names, and that say so themselves.
+// transit returns the transit networks. A member must be listed by the designated router and advertise the network
+// itself.
 func (r *reading) transit() (links []link) {
 	for address, e := range r.networks {
 		body := e.LSA.Body.(*packet.Network)
@@ -111,7 +110,7 @@ func (r *reading) transit() (links []link) {
 	return links
 }
 
-// joined keeps what can be reached from root.
+// joined keeps only the part that is reachable from root.
 func (t *topology) joined(root routerid.ID) {
 	there := map[routerid.ID]bool{root: true}
 	for grew := true; grew; {
@@ -145,8 +144,7 @@ func (t *topology) join(l *link, id routerid.ID) {
 	slices.Sort(t.routers)
 }
 
-// place puts a node that can be reached, though not through what the database
-// shows, behind a router: it is in another area.
+// place attaches a reachable node of another area behind a router.
 func (t *topology) place(id, behind routerid.ID) {
 	t.links = append(t.links, link{name: fmt.Sprintf("%s-%s", behind, id), members: []routerid.ID{behind, id}})
 	t.routers = append(t.routers, id)

@@ -14,20 +14,19 @@ import (
 	"srr/sim/host"
 )
 
-// Quorum is who votes on strict services.
+// Quorum describes the voters for strict services.
 type Quorum struct {
 	Voters []Voter
 	Lease  time.Duration
 }
 
-// Voter is one of them.
+// Voter is one member of a Quorum.
 type Voter struct {
 	lease.Member
-	Answers bool // the node that asks
+	Answers bool // it responds to the local node
 }
 
-// addVoters marks the nodes that vote, and finds a place for witnesses: these are in no record, and speak no
-// OSPF.
+// addVoters marks the nodes that vote, and places the witnesses, which have no records and run no OSPF.
 func (m *Model) addVoters() {
 	if m.picture.Quorum == nil {
 		return
@@ -43,7 +42,7 @@ func (m *Model) addVoters() {
 	}
 }
 
-// free is a router ID that nobody has, for a witness: its address, if that is free.
+// free returns an unused router ID for a witness: its address, if possible.
 func (m *Model) free(a netip.Addr) routerid.ID {
 	id := routerid.ID(1)
 	if a.Is4() {
@@ -55,8 +54,7 @@ func (m *Model) free(a netip.Addr) routerid.ID {
 	return id
 }
 
-// standAt puts a witness on the network that has its address, or behind the router that tells the way
-// there.
+// standAt attaches a witness to the network of its address, or behind the router that advertises a route to it.
 func (m *Model) standAt(x *machine, a netip.Addr) {
 	for k := range m.net.links {
 		if l := &m.net.links[k]; l.lan && l.prefix.Contains(a) {
@@ -81,7 +79,7 @@ func (m *Model) standAt(x *machine, a netip.Addr) {
 	}
 }
 
-// prefixes are the networks to which an LSA tells the way.
+// prefixes returns the prefixes that an LSA advertises.
 func prefixes(e *lsdb.Entry) (all []netip.Prefix) {
 	add := func(network, mask packet.Quad) {
 		if p, ok := packet.Prefix(network, mask); ok {
@@ -105,7 +103,7 @@ func prefixes(e *lsdb.Entry) (all []netip.Prefix) {
 	return all
 }
 
-// strictUnits are those that run only with a lease.
+// strictUnits returns the units that run only under a lease.
 func (m *Model) strictUnits() map[service.Unit]bool {
 	units := map[service.Unit]bool{}
 	for _, x := range m.machines {
@@ -118,7 +116,7 @@ func (m *Model) strictUnits() map[service.Unit]bool {
 	return units
 }
 
-// vote has the voters go on with the leases of what runs in the picture.
+// vote initialises the voters with the leases of the services that run in the snapshot.
 func (w *world) vote() {
 	q := w.model.picture.Quorum
 	if q == nil {
@@ -155,7 +153,7 @@ func (x *machine) strictOnes(only map[service.Unit]bool) (names []string) {
 	return names
 }
 
-// lend gives a machine the leases of what it runs.
+// lend gives a machine the leases of its running services.
 func (w *world) lend(h *host.Host, x *machine) {
 	epochs := map[service.Unit]map[string]uint64{}
 	for _, name := range x.strictOnes(w.only) {

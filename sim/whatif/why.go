@@ -12,8 +12,8 @@ import (
 	"srr/sim/network"
 )
 
-// why says in one sentence why a unit is where it ended: what made the node that
-// runs it start it, or else its ranking; or what keeps the others from it.
+// why explains the final placement of a unit in one sentence: the holder's reason for the start, or else its ranking,
+// or the reason that blocks the other nodes.
 func (w *world) why(c *Change, view map[*network.Router]bool) string {
 	if len(c.After) > 0 {
 		if why := w.whyStarted(c); why != "" {
@@ -61,7 +61,7 @@ func runs(h *host.Host, u service.Unit) bool {
 	return false
 }
 
-// whyStarted is why the node that runs it started it, in its own words.
+// whyStarted returns the holder's own reason for the start.
 func (w *world) whyStarted(c *Change) string {
 	for k := len(w.seen.events) - 1; k >= 0; k-- {
 		e := &w.seen.events[k]
@@ -75,7 +75,7 @@ func (w *world) whyStarted(c *Change) string {
 	return ""
 }
 
-// whyThere names the rule by which the node that runs it comes before the next.
+// whyThere names the rule by which the holder outranks the next node.
 func (w *world) whyThere(c *Change) string {
 	h := w.Host(c.After[0])
 	e, ok := h.Core().Explain(h.Now(), c.Unit)
@@ -108,7 +108,7 @@ func numbers(rule selection.Rule, a, b *node.RankedCandidate) string {
 	return ""
 }
 
-// whyNot is what keeps a node from running a unit.
+// whyNot returns the reason that keeps a node from running a unit.
 func whyNot(e *node.Explanation) string {
 	switch {
 	case e.Blocked != "":

@@ -7,8 +7,8 @@ import (
 	"srr/sim/network"
 )
 
-// wire makes routers and links. Hosts that can become designated router are those
-// that are one now, and those beside them.
+// wire creates the routers and links. Only hosts that are designated routers now, and their neighbors, are eligible for
+// that role.
 func (w *world) wire() {
 	net := w.Network()
 	net.ElectBackups()
@@ -52,8 +52,7 @@ func (w *world) wire() {
 	}
 }
 
-// leaves reports whether a node is left out: it has nothing of what is looked at,
-// and nothing passes through it.
+// leaves reports whether a node is omitted: it has no simulated unit and carries no transit traffic.
 func (w *world) leaves(x *machine) bool {
 	if !w.small || x == nil || w.has(x) {
 		return false
@@ -70,8 +69,7 @@ func (w *world) leaves(x *machine) bool {
 	return links <= 1
 }
 
-// heaviest is who stands for the nodes of a link that were left out: its
-// designated router, or the other end.
+// heaviest returns the router that represents the omitted nodes of a link: its designated router, or the other end.
 func (l *link) heaviest(members []*network.Router) routerid.ID {
 	if l.lan {
 		return l.designated
@@ -82,8 +80,8 @@ func (l *link) heaviest(members []*network.Router) routerid.ID {
 	return 0
 }
 
-// weight is how much a router counts where the network falls apart: clients come
-// through routers, and a LAN of nodes alone is nowhere. 0: it is down.
+// weight is a router's weight in choosing the main partition. Clients come through routers, so a LAN of only nodes
+// counts for little. 0: it is down.
 func (m *Model) weight(id routerid.ID) int {
 	const router = 1000
 	switch x := m.machine(id); {
@@ -95,7 +93,7 @@ func (m *Model) weight(id routerid.ID) int {
 	return 1
 }
 
-// joined is what is joined now, and in how many parts the network is.
+// joined returns the main partition and the number of partitions.
 func (w *world) joined() (largest map[*network.Router]bool, parts int) {
 	return w.Network().Joined(func(r *network.Router) int { return w.weight[r.ID] })
 }

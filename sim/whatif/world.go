@@ -12,26 +12,25 @@ import (
 	"srr/sim/script"
 )
 
-// world is a simulated cluster that continues a picture.
+// world is a simulated cluster that continues a snapshot.
 type world struct {
 	*script.World
 	model *Model
-	only  map[service.Unit]bool // units that are there; nil: all
+	only  map[service.Unit]bool // the simulated units; nil: all
 	small bool                  // nodes that cannot matter are left out
 	hosts map[*host.Host]*machine
 	seen  *observer
 	stop  func() bool
 
 	declared map[string]bool
-	weight   map[routerid.ID]int // of routers that stand for nodes which are left out, too
+	weight   map[routerid.ID]int // includes the omitted nodes that a router represents
 }
 
-// ErrStopped is returned when whoever asked does not want to wait any longer.
+// ErrStopped is returned when the caller cancels the simulation.
 var ErrStopped = errors.New("the simulation was stopped before its end")
 
-// newWorld builds the network and the machines, all off. Only some units, or all
-// (nil). In a small one nodes are left out that have none of the units: where no
-// network breaks.
+// newWorld builds the network and the machines, all powered off, with the given units (nil: all). A small world omits
+// the nodes without any of these units; it suits failures outside the network.
 func (m *Model) newWorld(only map[service.Unit]bool, small bool, stop func() bool) *world {
 	w := &world{model: m, only: only, small: small, hosts: map[*host.Host]*machine{}, stop: patient(stop), declared: map[string]bool{}, weight: map[routerid.ID]int{}}
 	w.seen = newObserver(w)
@@ -56,7 +55,7 @@ func (m *Model) newWorld(only map[service.Unit]bool, small bool, stop func() boo
 	return w
 }
 
-// has reports whether srrd of a node is there: if it has any of the units, or votes on one.
+// has reports whether a node's srrd is simulated: it has one of the units, or votes on one.
 func (w *world) has(x *machine) bool {
 	return w.only == nil || len(x.specs(w.only)) > 0 || x.votes && w.model.anyStrict(w.only)
 }
@@ -65,7 +64,7 @@ func (w *world) has(x *machine) bool {
 // of a router takes 1.3 kB (measured).
 const maxCopies = 200_000
 
-// fits reports whether there is room for a world: srrd simulates in its own process.
+// fits returns an error if the world would need too much memory.
 func (w *world) fits() error {
 	records := 0
 	for _, h := range w.Hosts {
@@ -77,7 +76,7 @@ func (w *world) fits() error {
 	return nil
 }
 
-// declare tells the commands of services, of each once.
+// declare registers each service once with the script commands.
 func (w *world) declare(specs []service.Spec) {
 	for _, s := range specs {
 		if !w.declared[s.Name] {
@@ -87,10 +86,10 @@ func (w *world) declare(specs []service.Spec) {
 	}
 }
 
-// Assumed times of primitives: those of a small daemon.
+// assumedTook is the default duration of a primitive, typical of a small daemon.
 const assumedTook = 50 * time.Millisecond
 
-// took is how long a primitive takes: as was measured on the node that asks.
+// took returns the duration of a primitive as measured on the local node.
 func (p *Snapshot) took(name string, primitive service.Primitive) (time.Duration, bool) {
 	if d, ok := p.Took[Call{name, primitive}]; ok {
 		return d, true

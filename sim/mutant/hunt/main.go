@@ -1,5 +1,5 @@
-// Command hunt runs seeds of the simulator until one fails, and names it: all of srrd
-// that a planted bug needs, which is quickly built.
+// Command hunt runs seeds of the simulator until one fails, and prints that seed. It links only the parts of srrd that
+// mutation testing needs, so it builds quickly.
 package main
 
 import (

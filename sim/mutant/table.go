@@ -160,8 +160,8 @@ var mutants = []mutant{
 		{"node/lease.go", "!u.Strict || !holdsAny(u)", "!u.Strict || !holdsAny(u) || u.members[0].state == service.Stopping"},
 	}},
 	leaseBug("count a lease from the answer", edit{
-		"answers.go",
-		"until := sent + c.wish.Length", "until := now + c.wish.Length",
+		"claim_responses.go",
+		"until := sent + c.spec.Length", "until := now + c.spec.Length",
 	}),
 	leaseBug("let an answer to an earlier question count", edit{
 		"tally.go",
@@ -169,15 +169,15 @@ var mutants = []mutant{
 	}),
 	leaseBug("let a lease that has ended come back", edit{
 		"claim.go",
-		"return c.until > 0 && !c.leaving && now >= c.until", "return c.until == 1",
+		"return c.until > 0 && !c.releasing && now >= c.until", "return c.until == 1",
 	}),
 	leaseBug("allow for no difference of clocks", edit{
 		"record.go",
 		"return length + length/20", "return length",
 	}),
 	leaseBug("shorten a lease in the file only", edit{
-		"answers.go",
-		"c.newest, min(c.until, now+c.wish.Length)", "c.newest, c.until",
+		"claim_responses.go",
+		"c.newest, min(c.until, now+c.spec.Length)", "c.newest, c.until",
 	}),
 	leaseBug("forget at a restart for how long a voter has promised", edit{
 		"voter.go",
@@ -189,53 +189,53 @@ var mutants = []mutant{
 	}),
 	leaseBug("grant to the holder that a restarted voter remembers", edit{
 		"voter.go",
-		"e.Record.Epoch == s.Record.Epoch && now >= s.heard+e.Record.Length",
-		"e.Record.Epoch == s.Record.Epoch && now >= s.heard+e.Record.Length\n\t\t\tif s.Record.Holder == from {\n\t\t\t\ta.Wait = 0\n\t\t\t}",
+		"e.Record.Epoch == s.Record.Epoch && now >= s.lastWrite+e.Record.Length",
+		"e.Record.Epoch == s.Record.Epoch && now >= s.lastWrite+e.Record.Length\n\t\t\tif s.Record.Holder == from {\n\t\t\t\tresp.Wait = 0\n\t\t\t}",
 	}),
 	leaseBug("forget at a restart which ballot a voter has promised", edit{
 		"voter.go",
-		"s.Promised = q.Ballot\n\t\tchanged = append(changed, s.Entry)", "changed = append(changed, s.Entry)\n\t\ts.Promised = q.Ballot",
+		"s.Promised = req.Ballot\n\t\tchanged = append(changed, s.Entry)", "changed = append(changed, s.Entry)\n\t\ts.Promised = req.Ballot",
 	}),
 	leaseBug("say yes to a record before it is on the disk", edit{
 		"voter.go",
 		"if changed == nil && v.head.Longest == longest {", "if longest >= 0 {",
 	}),
 	leaseBug("take a voter that has lost its disk for the old one",
-		edit{"voter.go", "case v.outdated || q.State != v.head.State:", "case v.outdated:"},
-		edit{"asker.go", "case ans.State != m.State:", "case m == nil:"},
-		edit{"change.go", "(c.step == meeting || m.State == a.State)", "(c.step == meeting || a != nil)"},
-		edit{"succession.go", "case i < 0 || next.Version == 0:", "case i < -1 || next.Version == 0:"}),
+		edit{"voter.go", "case v.outdated || req.StorageID != v.head.StorageID:", "case v.outdated:"},
+		edit{"proposer.go", "case resp.StorageID != m.StorageID:", "case m == nil:"},
+		edit{"change.go", "(c.step == discovering || m.StorageID == resp.StorageID)", "(c.step == discovering || resp != nil)"},
+		edit{"voter_reconfigure.go", "case i < 0 || next.Version == 0:", "case i < -1 || next.Version == 0:"}),
 	leaseBug("believe a voter that was put back to a backup", edit{
 		"voter.go",
-		"q.State == v.head.State && q.Saves > v.head.Saves", "q.State == v.head.State && q.Saves > v.head.Saves+1<<40",
+		"req.StorageID == v.head.StorageID && req.Saves > v.head.Saves", "req.StorageID == v.head.StorageID && req.Saves > v.head.Saves+1<<40",
 	}),
 	leaseBug("end a holder because one voter refuses", edit{
-		"answers.go",
-		"// whatever a voter says, others do not write without end\n\t\tc.prepare(now)", "\n\t\tc.finish(Overtaken)",
+		"claim_responses.go",
+		"// rate limit, so that one voter cannot make the others write endlessly\n\t\tc.prepare(now)", "\n\t\tc.finish(Overtaken)",
 	}),
 	leaseBug("leave a voter alone that refuses", edit{
-		"answers.go",
-		"// whatever a voter says, others do not write without end\n\t\tc.prepare(now)", "",
+		"claim_responses.go",
+		"// rate limit, so that one voter cannot make the others write endlessly\n\t\tc.prepare(now)", "",
 	}),
 	leaseBug("let whoever asks disturb whoever holds",
-		edit{"answers.go", "case free-now > soon:", "case free < 0:"},
-		edit{"answers.go", "case free > now:", "case free < -1:"},
-		edit{"voter.go", "a.Verdict = Wait\n", "a.Verdict = Wait\n\t\tfor _, e := range q.Entries {\n\t\t\tv.seat(e.Service).Promised = q.Ballot\n\t\t}\n"}),
+		edit{"claim_responses.go", "case free-now > soon:", "case free < 0:"},
+		edit{"claim_responses.go", "case free > now:", "case free < -1:"},
+		edit{"voter.go", "resp.Verdict = Wait\n", "resp.Verdict = Wait\n\t\tfor _, e := range req.Entries {\n\t\t\tv.slot(e.Service).Promised = req.Ballot\n\t\t}\n"}),
 	leaseBug("drop the lease of a service that changes its group", edit{
 		"regroup.go",
-		"o.mine = append(o.mine, e)", "o.mine = append(o.mine, Entry{Service: e.Service, Record: Record{Length: c.wish.Length}})",
+		"o.proposal = append(o.proposal, e)", "o.proposal = append(o.proposal, Entry{Service: e.Service, Record: Record{Length: c.spec.Length}})",
 	}),
 	leaseBug("reuse an epoch", edit{
-		"answers.go",
-		"max(r.Epoch, c.asker.set.floor())+1,", "max(r.Epoch, c.asker.set.floor(), 1),",
+		"claim_responses.go",
+		"max(r.Epoch, c.proposer.set.floor())+1,", "max(r.Epoch, c.proposer.set.floor(), 1),",
 	}),
 	leaseBug("let the former voters go on", edit{
-		"succession.go",
+		"voter_reconfigure.go",
 		"h.Next, h.Sealed = *next, true", "h.Next, h.Sealed = *next, false",
 	}),
 	leaseBug("let new voters begin without what the former promised", edit{
-		"succession.go",
-		"\tv.begin(now, q.Entries)", "\tv.begin(now, q.Entries)\n\tv.quiet = 0",
+		"voter_reconfigure.go",
+		"\tv.begin(now, req.Entries)", "\tv.begin(now, req.Entries)\n\tv.quiet = 0",
 	}),
 	leaseBug("reuse epochs after a recovery", edit{
 		"set.go",
@@ -246,16 +246,16 @@ var mutants = []mutant{
 		"Wait: max(c.wait, promised(c.to.Longest))", "Wait: c.wait",
 	}),
 	leaseBug("let lost voters help when they are back", edit{
-		"attendance.go",
-		"range a.set.Lost {", "range a.set.Lost[:0] {",
+		"liveness.go",
+		"range p.set.Lost {", "range p.set.Lost[:0] {",
 	}),
 	leaseBug("hand over what one former voter knew", edit{
 		"change.go",
-		"if c.agree(voter, a) == majority(c.to.Former) {", "if c.agree(voter, a) == 1 {",
+		"if c.agree(voter, resp) == majority(c.to.Former) {", "if c.agree(voter, resp) == 1 {",
 	}),
 	leaseBug("take what the last voter says for the newest", edit{
-		"answers.go",
-		"c.merge(a)\n\t\tc.tally.agree", "c.newest = a.Entries\n\t\tc.tally.agree",
+		"claim_responses.go",
+		"c.merge(resp)\n\t\tc.tally.agree", "c.newest = resp.Entries\n\t\tc.tally.agree",
 	}),
 	mirrorBug("go on without a copy before the voters know", edit{
 		"peer.go",

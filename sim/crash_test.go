@@ -12,7 +12,7 @@ import (
 
 var crashPoints = flag.Int("crash-points", 3, "of each transition, how many to crash at; make sim has all")
 
-// small is a cluster in which each kind of service and of dependency is there once.
+// small is a cluster with one of each kind of service and dependency.
 func small() *cluster {
 	c := &cluster{hosts: []string{"n1", "n2", "n3"}, routers: []string{"r1", "r2"}}
 	c.links = []link{{"lan1", true, []string{"r1", "n1", "n2"}}, {"lan2", true, []string{"r2", "n3"}}, {"core", false, []string{"r1", "r2"}}}
@@ -38,9 +38,8 @@ func small() *cluster {
 	return c
 }
 
-// TestCrashAtEveryStep: whatever a transition is, srrd may die before each of its
-// effects on the world (what is saved, addresses, records, calls), with its disk and
-// without, and every property holds.
+// TestCrashAtEveryStep: in every transition, srrd may crash before each of its side effects (saves, addresses, records,
+// calls), with or without losing its disk, and every property holds.
 func TestCrashAtEveryStep(t *testing.T) {
 	for _, transition := range []string{
 		"start n1 srrd", // after kill n1 srrd never

@@ -22,8 +22,8 @@ var (
 	services = flag.Int("services", 40, "how many checked services they have; make sim-month has 1,000")
 )
 
-// TestLife: what two nodes keep of each other and of their services does not grow with time.
-// Each result of a check that they flood takes a new opaque ID.
+// TestLife: the state that two nodes keep of each other and their services does not grow over time. Each flooded check
+// result takes a new opaque ID.
 func TestLife(t *testing.T) {
 	w := script.New(0, func(e *host.Effect) {
 		if e.Kind == host.Broken {
@@ -51,7 +51,7 @@ func TestLife(t *testing.T) {
 		c.Name = r.Name
 		w.Attach(c, r).PowerOn()
 	}
-	// most is the most that is kept of each kind for a while from a moment on.
+	// most returns the peak size of each container in a period that starts at from.
 	most := func(from time.Duration) map[string]int {
 		kept := map[string]int{}
 		for k := range 20 {
@@ -67,7 +67,7 @@ func TestLife(t *testing.T) {
 		return kept
 	}
 	early, late := most(*life/10), most(*life)
-	// What is there for a moment only after each flood, one for each service, may be seen or missed.
+	// Entries that exist only briefly after each flood, one per service, may be seen or missed.
 	moment := 2 * len(c.Services)
 	for _, what := range slices.Sorted(maps.Keys(late)) {
 		if late[what] > early[what]+early[what]/5+moment {
@@ -82,7 +82,7 @@ func TestLife(t *testing.T) {
 	t.Logf("%d LSAs, %d kinds of things; most of all: %v", late["LSAs"], len(late), slices.MaxFunc(slices.Collect(maps.Keys(late)), func(a, b string) int { return cmp.Compare(late[a], late[b]) }))
 }
 
-// count adds up what is in the maps and slices of a machine, by the field that holds them.
+// count sums the sizes of a machine's maps and slices, by the field that holds them.
 func count(v reflect.Value, path string, seen map[unsafe.Pointer]bool, kept map[string]int) {
 	switch v.Kind() {
 	case reflect.Pointer:

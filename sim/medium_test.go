@@ -19,8 +19,7 @@ service web pref=n1:200,n2:100
 boot
 `
 
-// watchMedium runs a script, and returns the times at which the medium of n1 was
-// up, and not, as far as its core knew.
+// watchMedium runs a script, and returns the times at which the core of n1 saw its medium go up or down.
 func watchMedium(t *testing.T, text string, end time.Duration) (changes []time.Duration) {
 	t.Helper()
 	steps, err := script.ParseSteps(text)
@@ -46,8 +45,8 @@ func watchMedium(t *testing.T, text string, end time.Duration) (changes []time.D
 	return changes
 }
 
-// TestFrozenOspfdIsNoticed: nobody says that ospfd stands still, but it answers no
-// ping. It is lost within the time of one ping and one time-out, and found again.
+// TestFrozenOspfdIsNoticed: a frozen ospfd answers no ping. It is detected within one ping interval and timeout, and
+// reconnected later.
 func TestFrozenOspfdIsNoticed(t *testing.T) {
 	at := watchMedium(t, twoHosts+"@60s stop n1 ospfd\n@80s cont n1 ospfd", 2*time.Minute)
 	if len(at) != 3 {
@@ -61,8 +60,7 @@ func TestFrozenOspfdIsNoticed(t *testing.T) {
 	}
 }
 
-// TestKilledOspfdIsNoticed: the connection ends with it, and is there again as soon
-// as it is.
+// TestKilledOspfdIsNoticed: the connection closes with ospfd, and is reopened as soon as ospfd is back.
 func TestKilledOspfdIsNoticed(t *testing.T) {
 	at := watchMedium(t, twoHosts+"@60s kill n1 ospfd 10s", 2*time.Minute)
 	if len(at) != 3 {
@@ -76,8 +74,8 @@ func TestKilledOspfdIsNoticed(t *testing.T) {
 	}
 }
 
-// TestSRRDReplacedWhileOspfdIsFrozen: the flush of what the dead one said comes when
-// ospfd goes on, and does not hit what its successor says.
+// TestSRRDReplacedWhileOspfdIsFrozen: the dead srrd's records are flushed when ospfd resumes, and its successor's are
+// not.
 func TestSRRDReplacedWhileOspfdIsFrozen(t *testing.T) {
 	out := replay(t, twoHosts+`
 @60s stop n1 ospfd
@@ -89,8 +87,8 @@ func TestSRRDReplacedWhileOspfdIsFrozen(t *testing.T) {
 	}
 }
 
-// TestEveryScopeIsFlooded: there is one area, and no link of its own, but what-if is
-// asked about services of every scope (lab/cluster, "tool").
+// TestEveryScopeIsFlooded: the simulator has one area and no link scope, but what-if is asked about services of every
+// scope (lab/cluster, "tool").
 func TestEveryScopeIsFlooded(t *testing.T) {
 	w := script.New(0, func(e *host.Effect) {
 		if e.Kind == host.Broken {

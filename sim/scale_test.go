@@ -33,8 +33,8 @@ func crowdScript(nodes, services int) string {
 	return text.String() + "boot"
 }
 
-// TestCrowd: in a large cluster each service runs once. When a node loses its power, what it ran is
-// elsewhere within a second, and nothing else has moved.
+// TestCrowd: in a large cluster each service runs once. When a node loses power, its services fail over within a
+// second, and no other service moves.
 func TestCrowd(t *testing.T) {
 	w := script.New(0, func(e *host.Effect) {
 		if e.Kind == host.Broken {

@@ -28,7 +28,7 @@ func TestSeeds(t *testing.T) {
 	}
 }
 
-// TestRepeatable: a seed is one run, to the byte.
+// TestRepeatable: a seed determines a run, byte for byte.
 func TestRepeatable(t *testing.T) {
 	for s := range uint64(4) {
 		var a, b strings.Builder
@@ -62,7 +62,7 @@ func TestDigests(t *testing.T) {
 	}
 }
 
-// TestPlanIsAScript: what a plan prints can be read again.
+// TestPlanIsAScript: a printed plan can be parsed again.
 func TestPlanIsAScript(t *testing.T) {
 	for s := range uint64(200) {
 		p := NewPlan(s)
@@ -107,7 +107,7 @@ func TestPairs(t *testing.T) {
 	t.Log(&p)
 }
 
-// TestShrink: of a schedule, what makes it fail is left.
+// TestShrink: only the steps that cause the failure remain.
 func TestShrink(t *testing.T) {
 	p := NewPlan(3)
 	p.Faults = slices.Insert(p.Faults, len(p.Faults)/2, script.Step{At: p.Faults[len(p.Faults)/2].At, Text: "make no sense"})
@@ -121,7 +121,7 @@ func TestShrink(t *testing.T) {
 	}
 }
 
-// replay runs a script that passes, and returns what happened.
+// replay runs a script that must pass, and returns its trace.
 func replay(t *testing.T, text string) string {
 	t.Helper()
 	var out strings.Builder
@@ -132,7 +132,7 @@ func replay(t *testing.T, text string) string {
 	return out.String()
 }
 
-// TestReplay: a script is run, and everything that happens is told.
+// TestReplay: a script is run, and its whole trace is printed.
 func TestReplay(t *testing.T) {
 	out := replay(t, `
 # two hosts at one router
@@ -156,8 +156,7 @@ boot
 	}
 }
 
-// TestEndsWhenItIsTold: a run in the middle of anything ends with its context, and
-// a batch does not go on to the next one.
+// TestEndsWhenItIsTold: a run ends with its context at any point, and a batch starts no further run.
 func TestEndsWhenItIsTold(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var out strings.Builder
@@ -179,7 +178,7 @@ type writer func([]byte)
 
 func (w writer) Write(b []byte) (int, error) { w(b); return len(b), nil }
 
-// TestLabWords: the words that the lab has as well do here what they do there.
+// TestLabWords: the commands shared with the lab have the same effect here.
 func TestLabWords(t *testing.T) {
 	out := replay(t, twoHosts+`
 @30s lose n1 lan1 100
@@ -234,8 +233,8 @@ boot
 	}
 }
 
-// TestPurged: a node whose records somebody takes away is silent, not gone: nobody starts
-// what it runs, and it says everything again, mostly before anybody misses it.
+// TestPurged: a node whose records are flushed by another router is silent, not gone. No other node starts its
+// services, and it reoriginates the records, usually before they are missed.
 func TestPurged(t *testing.T) {
 	out := replay(t, twoHosts+`
 @60s purge n1 r1
@@ -267,8 +266,8 @@ func TestNoClockBefore1970(t *testing.T) {
 	}
 }
 
-// TestWipedTwice: a srrd dies, comes back, dies and loses its disk, all within a second.
-// Everybody listens to each of its lives (seed 394).
+// TestWipedTwice: a srrd dies, restarts, dies and loses its disk, all within a second. The other nodes accept each of
+// its incarnations (seed 394).
 func TestWipedTwice(t *testing.T) {
 	out := replay(t, twoHosts+`
 @90s kill n1 srrd never
@@ -290,8 +289,7 @@ service web verified pref=n1:200,n2:100
 boot
 `
 
-// TestKilledPrimitiveAnswers: an operator sees to it that a service does not run while
-// its own stop is at work, which ends with it (seed 987).
+// TestKilledPrimitiveAnswers: an operator kills a service while its stop is running, and the stop returns (seed 987).
 func TestKilledPrimitiveAnswers(t *testing.T) {
 	out := replay(t, verifiedWeb+`
 @60s behave n1 web stop slow
@@ -303,8 +301,8 @@ func TestKilledPrimitiveAnswers(t *testing.T) {
 	}
 }
 
-// TestStopOfALifeBefore: the stop of a srrd that died ends at last, and with it the one
-// that its successor has called meanwhile, which answers (seed 13700).
+// TestStopOfALifeBefore: the stop of a dead srrd finally ends, and with it the stop that its successor has called
+// meanwhile, which returns (seed 13700).
 func TestStopOfALifeBefore(t *testing.T) {
 	out := replay(t, verifiedWeb+`
 @60s behave n1 web stop hang
@@ -318,8 +316,8 @@ func TestStopOfALifeBefore(t *testing.T) {
 	}
 }
 
-// TestForgottenHolder: who has lost its state file cannot know of a resource that runs where
-// srrd is silent for ever, and nobody mends that (seed 21662). Who has it waits.
+// TestForgottenHolder: a node that has lost its state file cannot know of a resource on a host whose srrd is silent for
+// ever (seed 21662). A node that still has the file waits.
 func TestForgottenHolder(t *testing.T) {
 	for _, lost := range []string{"wipe n1", ""} {
 		p := &Plan{Core: []string{"n1"}, End: calmBefore + calmFor, Build: strings.Split("router r1,host n1 n2,lan lan1 r1 n1 n2,service disk resource,boot", ",")}
@@ -339,8 +337,8 @@ func TestForgottenHolder(t *testing.T) {
 	}
 }
 
-// TestVoterWithAFullDisk: it has no vote, so the loss of another one leaves no majority, and nobody can be
-// expected to take over (seed 25316), or to finish a move (seed 52292).
+// TestVoterWithAFullDisk: it cannot vote, so the loss of another voter leaves no majority, and neither a takeover (seed
+// 25316) nor the end of a move (seed 52292) can be expected.
 func TestVoterWithAFullDisk(t *testing.T) {
 	for other, faults := range map[string][]script.Step{
 		"n3": {{At: settleFor, Text: "disk n2 full"}},
@@ -358,7 +356,7 @@ func TestVoterWithAFullDisk(t *testing.T) {
 	}
 }
 
-// TestKilledWhileItProbes: the others count from the end of the srrd that they have heard, and so must the
+// TestKilledWhileItProbes: other nodes count from the exit of the last srrd that they have heard, and so must the
 // properties (seed 30030).
 func TestKilledWhileItProbes(t *testing.T) {
 	p := &Plan{Core: []string{"n1"}, End: calmBefore + calmFor, Build: strings.Split("router r1;host n1 n2;lan lan1 r1 n1 n2;service web;boot", ";")}
@@ -373,8 +371,8 @@ func TestKilledWhileItProbes(t *testing.T) {
 	}
 }
 
-// TestComesBackInTime: what comes back by itself does so before the operators look for
-// the last time, who say what of it runs no more (seed 709).
+// TestComesBackInTime: faults that heal by themselves do so before the operators' last round of confirmations (seed
+// 709).
 func TestComesBackInTime(t *testing.T) {
 	for s := range uint64(300) {
 		p := NewPlan(s)

@@ -10,8 +10,8 @@ import (
 	"srr/sim/script"
 )
 
-// TestSpread: equal nodes share services without preferences, and those of one that dies.
-// What runs stays where it is when that one returns.
+// TestSpread: equal nodes share the services without preferences, including those of a node that dies. Services do not
+// move back when it returns.
 func TestSpread(t *testing.T) {
 	const services = 300
 	var text strings.Builder

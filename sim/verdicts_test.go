@@ -10,7 +10,7 @@ import (
 	"srr/sim/property"
 )
 
-// batch checks what nodes show, as srrd sim does.
+// batch checks the status shown to operators, as srrd sim does.
 func batch(out io.Writer) Batch { return Batch{Out: out, Display: simulation.Display} }
 
 // TestFalseVerdictsAreFound: each script passes with the real status, and fails with one that is wrong in one way.

@@ -9,7 +9,7 @@ import (
 	"srr/internal/lease"
 )
 
-// TestRetryEndsWithNewLease: a stop that is tried again must not hit what srrd has started under a new lease.
+// TestRetryEndsWithNewLease: a retried stop must not hit a service that srrd has started under a new lease.
 func TestRetryEndsWithNewLease(t *testing.T) {
 	leased := func(at lease.Deadlines) list {
 		return list{{Unit: Unit{Name: "pg"}, deadlines: func() lease.Deadlines { return at }}}

@@ -34,8 +34,8 @@ func renewed(length time.Duration) lease.Deadlines {
 	return lease.Deadlines{Stop: now + length/2, Kill: now + length*85/100, Reset: now + length*95/100, End: now + length}
 }
 
-// The stand-in does with the fence what srrd does: it tells the units that it gets, and renews
-// their leases until it ends.
+// The stand-in uses the enforcer as srrd does: it sets the units that it is given, and renews their leases until it
+// exits.
 func init() {
 	standIn = func(args []string) error {
 		var units []Unit
@@ -79,14 +79,13 @@ func init() {
 	}
 }
 
-// bench is where a test has its services, addresses and fences.
+// bench is the fixture for a test's services, addresses and enforcers.
 type bench struct {
 	t     *testing.T
 	dir   string
 	root  *cgroup.Root
-	group string // name of the fence's control group, and that of the stand-ins
-	// length is that of the leases. The machine does other things, too: where nothing is to end, it
-	// is long.
+	group string // name of the control group of the enforcer and the stand-ins
+	// length is the lease length. It is long in tests where no lease may expire, since the machine may be busy.
 	length time.Duration
 }
 
@@ -104,7 +103,7 @@ func newBench(t *testing.T, length time.Duration) *bench {
 	if out, err := exec.Command("ip", "link", "set", "lo", "up").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	// Not t.TempDir: a path of a socket is short.
+	// Not t.TempDir: socket paths must be short.
 	if b.dir, err = os.MkdirTemp("", "fence"); err != nil {
 		t.Fatal(err)
 	}
@@ -133,7 +132,7 @@ type srrd struct {
 	lines chan string
 }
 
-// start starts one in a control group of its own, and waits until its list is guarded.
+// start starts a stand-in in its own control group, and waits until its list is guarded.
 func (b *bench) start(software string, units ...Unit) *srrd {
 	b.t.Helper()
 	text, err := json.Marshal(units)
@@ -192,7 +191,7 @@ func (s *srrd) says(want string) {
 	}
 }
 
-// signal is for all of its process group.
+// signal signals the whole process group.
 func (s *srrd) signal(sig syscall.Signal) {
 	s.t.Helper()
 	if err := syscall.Kill(-s.cmd.Process.Pid, sig); err != nil {
@@ -213,7 +212,7 @@ func (b *bench) service(name string, argv ...string) *cgroup.Group {
 	return g
 }
 
-// unit is that of a service, as srrd would tell it.
+// unit returns the Unit of a service, as srrd would build it.
 func (b *bench) unit(name string, addresses ...netip.Addr) Unit {
 	return Unit{Name: name, Addresses: addresses, Groups: []string{b.root.Group(name).Dir()}, Text: "epoch 7"}
 }
@@ -267,7 +266,7 @@ func eventually(t *testing.T, what string, holds func() bool) time.Duration {
 	return time.Since(began)
 }
 
-// fence is the process that can be reached now, and what it guards.
+// enforcer returns the PID of the listening enforcer, and its units.
 func (b *bench) fence() (pid int, guards []Unit) {
 	b.t.Helper()
 	l, err := dial(filepath.Join(b.dir, socket), nil)
@@ -278,7 +277,7 @@ func (b *bench) fence() (pid int, guards []Unit) {
 	return process(b.t, l), l.hello.Units
 }
 
-// process is the one at the other end.
+// process returns the PID of the peer.
 func process(t *testing.T, l *link) int {
 	t.Helper()
 	peer, err := subprocess.Peer(l.conn)
@@ -288,7 +287,7 @@ func process(t *testing.T, l *link) int {
 	return int(peer.Pid)
 }
 
-// renews demands that the deadlines move that the fence sees.
+// renews requires the deadlines that the enforcer sees to advance.
 func (b *bench) renews() {
 	b.t.Helper()
 	var before []Unit
@@ -305,7 +304,7 @@ func ended(t *testing.T, pid int) {
 	eventually(t, "a fence is still there", func() bool { return syscall.Kill(pid, 0) != nil })
 }
 
-// freeze stops all that is in srrd's control group.
+// freeze freezes srrd's control group.
 func (s *srrd) freeze() {
 	s.t.Helper()
 	if err := os.WriteFile(filepath.Join(s.group, "cgroup.freeze"), []byte("1"), 0); err != nil {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestDismiss: a fence whose services are not strict any more does not end them.
+// TestDismiss: an enforcer whose services are no longer strict does not kill them.
 func TestDismiss(t *testing.T) {
 	dir, log := t.TempDir(), slog.New(slog.DiscardHandler)
 	Dismiss(dir, log) // there is none

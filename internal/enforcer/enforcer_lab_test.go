@@ -21,13 +21,13 @@ var (
 	b4 = netip.MustParseAddr("10.71.100.8")
 )
 
-// TestSrrdIsKilled, and its process group: the address goes first, then the service, each in its
-// time; and what has no lease is left alone.
+// TestSrrdIsKilled kills srrd's process group: the address goes first, then the service, each at its deadline. A
+// service without a lease is left alone.
 func TestSrrdIsKilled(t *testing.T) { srrdIsGone(t, func(s *srrd) { s.signal(syscall.SIGKILL) }) }
 
 func TestSrrdIsStopped(t *testing.T) { srrdIsGone(t, func(s *srrd) { s.signal(syscall.SIGSTOP) }) }
 
-// TestSrrdIsFrozen, with all that is in its control group: the fence is not there.
+// TestSrrdIsFrozen freezes srrd's control group, which does not contain the enforcer.
 func TestSrrdIsFrozen(t *testing.T) { srrdIsGone(t, func(s *srrd) { s.freeze() }) }
 
 func srrdIsGone(t *testing.T, end func(*srrd)) {
@@ -55,7 +55,7 @@ func srrdIsGone(t *testing.T, end func(*srrd)) {
 	}
 }
 
-// lives demands that nothing happens to a service for longer than a lease.
+// lives requires a service to survive for longer than a lease.
 func lives(b *bench, g *cgroup.Group) {
 	b.t.Helper()
 	for began := time.Now(); time.Since(began) < b.length+time.Second; time.Sleep(20 * time.Millisecond) {
@@ -65,7 +65,7 @@ func lives(b *bench, g *cgroup.Group) {
 	}
 }
 
-// TestNextSrrd finds what the one before it has told, and goes on.
+// TestNextSrrd: the next srrd finds the units of its predecessor, and continues them.
 func TestNextSrrd(t *testing.T) {
 	b := newBench(t, time.Minute)
 	s := b.start("1", b.unit("web"))
@@ -81,7 +81,7 @@ func TestNextSrrd(t *testing.T) {
 	}
 }
 
-// TestRevived: srrd and the fence are killed, and the start-up of the next srrd hangs.
+// TestRevived: srrd and the enforcer are killed, and the start-up of the next srrd hangs.
 func TestRevived(t *testing.T) {
 	b := newBench(t, 2*time.Second)
 	web := b.service("web", "sleep", "1000")
@@ -89,7 +89,7 @@ func TestRevived(t *testing.T) {
 	s.says("ready")
 	eventually(t, "the list is not stored", func() bool { return len((&Client{opt: Options{Dir: b.dir}}).load()) == 1 })
 	pid, _ := b.fence()
-	s.freeze() // it starts no other fence
+	s.freeze() // so that it starts no other enforcer
 	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
@@ -102,7 +102,7 @@ func TestRevived(t *testing.T) {
 	eventually(t, "the service goes on", web.Empty)
 }
 
-// TestMovedInTime: what has begun stays so, and nothing more is done.
+// TestMovedInTime: after a late renewal, completed steps stay and no further one is taken.
 func TestMovedInTime(t *testing.T) {
 	b := newBench(t, 8*time.Second)
 	b.announce(a4)
@@ -119,7 +119,7 @@ func TestMovedInTime(t *testing.T) {
 	}
 }
 
-// TestFenceIsKilled: srrd starts another one at once, which has the same list.
+// TestEnforcerIsKilled: srrd starts another one at once, with the same list.
 func TestFenceIsKilled(t *testing.T) {
 	b := newBench(t, time.Minute)
 	b.start("1", b.unit("web")).says("ready")
@@ -139,7 +139,7 @@ func TestFenceIsKilled(t *testing.T) {
 	b.renews()
 }
 
-// TestFenceIsFrozen: it is replaced, and cannot do anything later.
+// TestEnforcerIsFrozen: it is replaced, and cannot act later.
 func TestFenceIsFrozen(t *testing.T) {
 	b := newBench(t, time.Minute)
 	b.start("1", b.unit("web")).says("ready")
@@ -152,7 +152,7 @@ func TestFenceIsFrozen(t *testing.T) {
 	b.renews()
 }
 
-// TestSleepingFence finds new deadlines when it wakes up, however long it has slept.
+// TestSleepingEnforcer: it finds the new deadlines when it wakes up, however long it has slept.
 func TestSleepingFence(t *testing.T) {
 	b := newBench(t, 5*time.Second)
 	web := b.service("web", "sleep", "1000")
@@ -169,7 +169,7 @@ func TestSleepingFence(t *testing.T) {
 	}
 }
 
-// TestNewVersion takes over what the old one guards, and ends it.
+// TestNewVersion: a new enforcer takes over the units of the old one, and terminates it.
 func TestNewVersion(t *testing.T) {
 	b := newBench(t, time.Minute)
 	s := b.start("1", b.unit("web"))
@@ -183,7 +183,7 @@ func TestNewVersion(t *testing.T) {
 	b.renews()
 }
 
-// TestNewVersionAlone: it guards on even if the srrd that has started it dies before it says a word.
+// TestNewVersionAlone: the new enforcer keeps guarding even if its srrd dies before sending a list.
 func TestNewVersionAlone(t *testing.T) {
 	b := newBench(t, 10*time.Second)
 	web := b.service("web", "sleep", "1000")

@@ -39,8 +39,8 @@ func TestStep(t *testing.T) {
 	}
 }
 
-// TestLook: whatever srrd does with its deadlines, whoever looks when he was told to acts at
-// once: on each unit whose time is over, once for each time that it is, and on no other.
+// TestAdvance: however srrd moves the deadlines, an enforcer that checks at the returned times acts at once: on each
+// expired unit, once per expiry, and on no other.
 func TestLook(t *testing.T) {
 	for seed := range uint64(300) {
 		r := rand.New(rand.NewPCG(seed, 0))
@@ -72,14 +72,14 @@ func TestLook(t *testing.T) {
 					t.Fatalf("seed %d: at %v with %+v it is looked again at %v", seed, now, at[i], again)
 				}
 			}
-			now = min(again, now+time.Duration(r.IntN(int(2*time.Second)))) // somebody asks for something else
+			now = min(again, now+time.Duration(r.IntN(int(2*time.Second)))) // an unrelated request wakes it
 			switch i := r.IntN(len(at)); r.IntN(8) {
 			case 0:
 				at[i] = lease.Deadlines{}
 			case 1, 2, 3:
 				at[i] = until(now - time.Duration(r.IntN(int(3*time.Second))))
 			}
-			for i := range at { // srrd has moved it between two looks
+			for i := range at { // srrd has moved it between two checks
 				if step(at[i], now) == Nothing {
 					stops[i] = 0
 				}
@@ -88,7 +88,7 @@ func TestLook(t *testing.T) {
 	}
 }
 
-// TestOver: a fence ends only when nothing can come back any more.
+// TestOver: an enforcer exits only when no process can reappear.
 func TestOver(t *testing.T) {
 	at := until(100 * time.Second)
 	g := &guarded{deadlines: func() lease.Deadlines { return at }}
@@ -100,8 +100,8 @@ func TestOver(t *testing.T) {
 		{101 * time.Second, 0, Nothing, false},
 		{at.End, at.Kill, Killed, false},
 		{at.End + settleTime, at.Kill, Killed, true},
-		{at.End + settleTime, at.End + time.Second, Killed, false}, // it came back
-		{at.End + settleTime, 0, Stopped, false},                   // nobody has looked
+		{at.End + settleTime, at.End + time.Second, Killed, false}, // a process reappeared
+		{at.End + settleTime, 0, Stopped, false},                   // the kill has not run yet
 	} {
 		g.seen, g.Done = c.seen, c.done
 		if got := (list{g}).over(c.now); got != c.want {

@@ -7,10 +7,10 @@ import (
 	"testing"
 )
 
-// standIn is what a test runs as srrd; the tag lab has it.
+// standIn is the fake srrd of the tests with the tag lab.
 var standIn func(args []string) error
 
-// TestMain is the fence, too, and srrd.
+// TestMain also acts as the enforcer and as srrd.
 func TestMain(m *testing.M) {
 	var err error
 	switch {

@@ -9,7 +9,7 @@ import (
 	"srr/internal/lease"
 )
 
-// TestDeadlinesSurvive: without a fence, the next srrd of the same boot finds the renewed deadlines.
+// TestDeadlinesSurvive: without an enforcer, the next srrd of the same boot finds the renewed deadlines.
 func TestDeadlinesSurvive(t *testing.T) {
 	opt := Options{Dir: t.TempDir(), Boot: [16]byte{1}, Log: slog.New(slog.DiscardHandler)}
 	b, memory, err := newSharedDeadlines()

@@ -10,7 +10,7 @@ import (
 	"srr/internal/lease"
 )
 
-// idle returns srrd's side of a fence, which starts no process by itself.
+// idle returns a client that starts no process by itself.
 func idle(t *testing.T, opt Options) *Client {
 	t.Helper()
 	b, memory, err := newSharedDeadlines()
@@ -22,9 +22,9 @@ func idle(t *testing.T, opt Options) *Client {
 	return newClient(opt, b, memory)
 }
 
-// TestOldFenceGetsTheList: the fence of the previous version gets the list before the new one has started.
+// TestOldEnforcerGetsTheList: the enforcer of the previous version gets the list before the new one has started.
 func TestOldFenceGetsTheList(t *testing.T) {
-	f := idle(t, Options{Dir: t.TempDir(), Software: "2", Group: "\x00"}) // no fence can start in that group
+	f := idle(t, Options{Dir: t.TempDir(), Software: "2", Group: "\x00"}) // no enforcer can start in that group
 	f.Set([]Unit{{Name: "db", At: until(time.Second)}})
 	address := &net.UnixAddr{Net: "unix", Name: filepath.Join(f.opt.Dir, socket)}
 	listener, err := net.ListenUnix("unix", address)

@@ -94,7 +94,7 @@ func inside(t *testing.T) {
 	cmd.Env = append(os.Environ(), inMachine+"=1", "TMPDIR=/tmp")
 	out, err := cmd.CombinedOutput()
 	t.Logf("%s", out)
-	if err != nil && !errors.Is(err, exec.ErrWaitDelay) { // the fence has our output, too, and lives on
+	if err != nil && !errors.Is(err, exec.ErrWaitDelay) { // the enforcer inherits our output, and lives on
 		t.Errorf("%v\n%s", err, m.Journal())
 	}
 }

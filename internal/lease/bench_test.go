@@ -6,8 +6,7 @@ import (
 	"time"
 )
 
-// BenchmarkRest is a second of three nodes at rest, which all vote, one of them with 333 leases:
-// as much as each of three does that share 1,000, without TLS.
+// BenchmarkRest is one second of three idle voters, without TLS. One node holds 333 leases, its share of 1,000.
 func BenchmarkRest(b *testing.B) {
 	a, voters := NewProposer("n1", 0, trio), map[string]*Voter{}
 	for _, m := range trio.Members {

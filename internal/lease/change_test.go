@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// TestFewerVoters: five become three, of which two are off, or have lost their disks. The present ones could
-// agree on that, and then nobody would grant anything.
+// TestFewerVoters: five voters become three, two of which are off or have lost their disks. If the current voters
+// agreed to that, no lease could be granted any more.
 func TestFewerVoters(t *testing.T) {
 	b := newTestCluster(t)
 	b.want("n1", true)
@@ -36,8 +36,8 @@ func TestFewerVoters(t *testing.T) {
 	}
 }
 
-// TestFounderIsOutbid: another founder outbids the first one just before that one begins, and dies. The
-// first one tries again at once, and does not repeat what all voters refuse.
+// TestBootstrapIsPreempted: another proposer preempts the bootstrap just before its Begin, and dies. The first one
+// starts over at once instead of repeating the rejected request.
 func TestFounderIsOutbid(t *testing.T) {
 	b := newTestCluster(t)
 	file := b.nodes["n1"].Voters().Members
@@ -64,8 +64,7 @@ func TestFounderIsOutbid(t *testing.T) {
 	}
 }
 
-// TestNoSecondFounding: all voters of the file have new disks, and one of their nodes has heard that
-// others vote by now.
+// TestNoSecondFounding: all configured voters have new disks, and one of their nodes knows of a newer set.
 func TestNoSecondFounding(t *testing.T) {
 	b := newTestCluster(t)
 	file := b.nodes["n1"].Voters().Members

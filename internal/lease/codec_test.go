@@ -33,7 +33,7 @@ func sampleHead() Head {
 	return Head{StorageID{5}, 6, trio, Ballot{1, "n1"}, Ballot{1, "n1"}, Set{Version: 2, Members: trio.Members, Former: trio.Members}, true, time.Minute}
 }
 
-// TestCodec: everything comes back whole, and nothing that was cut off or has more is taken.
+// TestCodec: every message survives a round trip, and truncated or overlong ones are rejected.
 func TestCodec(t *testing.T) {
 	q, a, e, h := sampleQuestion(), sampleAnswer(), sampleEntry("web"), sampleHead()
 	try(t, q, q.Encode(nil), DecodeRequest)
@@ -60,7 +60,7 @@ func try[T any](t *testing.T, want T, b []byte, decode func([]byte) (T, error)) 
 	}
 }
 
-// TestHostileMessages: bounds, names, and what would count twice.
+// TestHostileMessages covers limits, names and duplicates.
 func TestHostileMessages(t *testing.T) {
 	for want, spoil := range map[string]func(q *Request){
 		`service: "a b" is not a valid name`:                            func(q *Request) { q.Entries[0].Service = "a b" },
@@ -90,7 +90,7 @@ func TestHostileMessages(t *testing.T) {
 	}
 }
 
-// FuzzVoter: whatever comes, a voter answers with something that can be sent, and keeps what can be read.
+// FuzzVoter: for any request, the voter's response can be sent and its saved state can be read back.
 func FuzzVoter(f *testing.F) {
 	q := sampleQuestion()
 	f.Add(q.Encode(nil), "n1")

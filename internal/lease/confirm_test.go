@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// say gives a word on a node, and returns what came of it, and how long that took.
+// confirm confirms a stop on a node, and returns the result and its duration.
 func (b *testCluster) say(on, service, of string) (*StopConfirmation, time.Duration) {
 	w, began := b.nodes[on].ConfirmStop(b.now, service, of), b.now
 	for w.Poll(b.now) == Pending {
@@ -15,14 +15,14 @@ func (b *testCluster) say(on, service, of string) (*StopConfirmation, time.Durat
 	return w, b.now - began
 }
 
-// off cuts a node off, and forgets what it knew.
+// off isolates a node, and discards its status.
 func (b *testCluster) off(node string) {
 	b.cut[node] = true
 	delete(b.nodes, node)
 	delete(b.status, node)
 }
 
-// TestWord: the next node has the lease at once, whether it is told itself or somebody else is.
+// TestStopConfirmation: the next node gets the lease at once, whether it or another node receives the confirmation.
 func TestWord(t *testing.T) {
 	for _, on := range []string{"n2", "pi"} {
 		b := newTestCluster(t)
@@ -51,7 +51,7 @@ func TestWord(t *testing.T) {
 	}
 }
 
-// TestWordAboutTheWrongNode changes nothing.
+// TestStopConfirmationOfTheWrongNode changes nothing.
 func TestWordAboutTheWrongNode(t *testing.T) {
 	b := newTestCluster(t)
 	b.want("n1", true)
@@ -72,7 +72,7 @@ func TestWordAboutTheWrongNode(t *testing.T) {
 	}
 }
 
-// TestAttendance: a voter that is off, and one that has lost its state, are told from the others.
+// TestVoterStatuses distinguishes a voter that is off, and one that has lost its storage, from the others.
 func TestAttendance(t *testing.T) {
 	b := newTestCluster(t)
 	b.pass(10 * time.Second)

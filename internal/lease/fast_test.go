@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// TestFast: nobody waits for the end of a lease whose holder has fallen silent, if what it works on
-// refuses it then; one that voters still hear keeps it, whoever says that it cannot be reached.
+// TestFast: the Fast lease of a silent holder is overtaken before it expires. A holder that the voters still hear keeps
+// it, even if another node considers it unreachable.
 func TestFast(t *testing.T) {
 	b := newTestCluster(t)
 	b.pass(time.Second)
@@ -32,8 +32,8 @@ func TestFast(t *testing.T) {
 	}
 }
 
-// TestStaysFast: a holder is heard often enough also after srrd was restarted, and when its group has
-// changed. Otherwise a node that does not reach it takes the service from it.
+// TestStaysFast: a holder keeps the fast renewal interval after a restart of srrd and after a change of its group.
+// Otherwise a node that cannot reach it would overtake it.
 func TestStaysFast(t *testing.T) {
 	for name, services := range map[string][]string{"restart": {"db", "disk"}, "less": {"db"}, "more": {"db", "disk", "web"}} {
 		b := newTestCluster(t)

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// TestLiar: a voter that tells numbers which cannot be does not use them up. While it is asked, the others
-// grant leases, and afterwards there is room for as many as before.
+// TestLiar: a voter that reports impossible numbers does not exhaust the counters. The others keep granting leases, and
+// as many numbers remain afterwards as before.
 func TestLiar(t *testing.T) {
 	for name, lie := range map[string]func(a *Response){
 		"a ballot":     func(a *Response) { a.Verdict, a.Ballot = Preempted, Ballot{maxNumber - 1, "n1"} },

@@ -7,8 +7,7 @@ import (
 	"time"
 )
 
-// TestFoolishVoter: whatever a voter answers, who asks it goes on asking somebody, in words that
-// others understand.
+// TestFoolishVoter: whatever a voter responds, the proposer keeps sending valid requests.
 func TestFoolishVoter(t *testing.T) {
 	for seed := range uint64(300) {
 		r := rand.New(rand.NewPCG(seed, 1))

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// TestMovedVoter: a voter with another address is asked for its state there.
+// TestMovedVoter: a voter with a new address is queried there.
 func TestMovedVoter(t *testing.T) {
 	a, next := NewProposer("n1", 0, trio), slices.Clone(trio.Members)
 	next[2] = Member{Node: "n3", Address: netip.MustParseAddrPort("10.0.0.9:7070")}

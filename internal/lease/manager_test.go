@@ -10,8 +10,7 @@ import (
 	"time"
 )
 
-// testCluster is a few nodes with a voter each, whose messages need no time, except for those that are
-// cut off.
+// testCluster is a few nodes with a voter each. Messages are delivered instantly, unless a node is cut off.
 type testCluster struct {
 	t       *testing.T
 	now     time.Duration
@@ -20,7 +19,7 @@ type testCluster struct {
 	cut     map[string]bool
 	wants   map[string]map[string]Want
 	status  map[string]map[string]Status // by node and unit
-	corrupt func(*Response)              // what the voter of n1 makes of its answers; nil: nothing
+	corrupt func(*Response)              // alters the responses of n1's voter; may be nil
 }
 
 func newTestCluster(t *testing.T) *testCluster {
@@ -109,8 +108,7 @@ func (b *testCluster) expect(node, want string) {
 	}
 }
 
-// TestMove: the set is founded, one node takes the lease, another one waits for it, and has it
-// at once when it is given back.
+// TestMove: after the bootstrap one node acquires the lease, and a waiting node gets it as soon as it is released.
 func TestMove(t *testing.T) {
 	b := newTestCluster(t)
 	b.want("n1", true)
@@ -120,7 +118,7 @@ func TestMove(t *testing.T) {
 	b.pass(time.Minute)
 	b.expect("n1", "held 1")
 	b.expect("n2", "waits for n1")
-	b.want("n2", true) // it hears of the end before the voters do
+	b.want("n2", true) // it learns of the stop before the voters do
 	b.pass(50 * time.Millisecond)
 	b.drop("n1")
 	b.pass(30 * time.Millisecond)
@@ -159,8 +157,7 @@ func TestManyLeases(t *testing.T) {
 	}
 }
 
-// TestCutOff: a holder without voters is told to stop at half of its lease, and nobody else has
-// it before the end of it.
+// TestCutOff: a holder without a quorum is told to stop at half of its lease, and no other node gets it before the end.
 func TestCutOff(t *testing.T) {
 	b := newTestCluster(t)
 	b.want("n1", true)
@@ -184,7 +181,7 @@ func TestCutOff(t *testing.T) {
 	b.expect("n2", "held 2")
 }
 
-// TestNotAdopted: what a former srrd held, and of which nothing runs any more, is free at once.
+// TestNotAdopted: the lease of a previous srrd whose services no longer run is free at once.
 func TestNotAdopted(t *testing.T) {
 	b := newTestCluster(t)
 	b.want("n1", true)
@@ -202,7 +199,7 @@ func TestNotAdopted(t *testing.T) {
 	b.expect("n1", "")
 }
 
-// TestRestart: what a former srrd held is held on without a gap, with the same epoch.
+// TestRestart: the lease of a previous srrd is continued without a gap, with the same epoch.
 func TestRestart(t *testing.T) {
 	b := newTestCluster(t)
 	b.want("n1", true)
@@ -221,8 +218,7 @@ func TestRestart(t *testing.T) {
 	b.expect("n1", "held 1")
 }
 
-// TestKeptOnly: what cannot be started here any more is held on as long as its lease lasts, and is then
-// left to the others.
+// TestNoReacquire: a unit that can no longer start here keeps its lease while that lasts, and then leaves it to others.
 func TestKeptOnly(t *testing.T) {
 	b := newTestCluster(t)
 	b.want("n1", true)
@@ -240,8 +236,8 @@ func TestKeptOnly(t *testing.T) {
 	b.expect("n1", "")
 }
 
-// TestAsksNobody: who renews nothing, since its disk hangs, hears all the same when its lease comes to
-// its half and to its end, also that of the srrd before it.
+// TestAsksNobody: a node that does not renew, because its disk hangs, still sees its lease reach the half and the end.
+// That includes an adopted lease.
 func TestAsksNobody(t *testing.T) {
 	b := newTestCluster(t)
 	b.want("n1", true)
@@ -271,8 +267,8 @@ func TestAsksNobody(t *testing.T) {
 	b.expect("n1", "")
 }
 
-// TestSavesOfAnother: what a voter says of how often another one has written does not count. That one
-// would take itself for an old backup, and forget all that it has promised.
+// TestSavesOfAnother: a voter's claim about the write count of another is ignored. The other would take itself for a
+// restored backup, and discard its promises.
 func TestSavesOfAnother(t *testing.T) {
 	b := newTestCluster(t)
 	b.want("n1", true)
@@ -285,8 +281,8 @@ func TestSavesOfAnother(t *testing.T) {
 	}
 }
 
-// TestRestartWithAnotherLength: the lease that is left ends when it was to, and from the first renewal
-// on it is as long as the file says now.
+// TestRestartWithAnotherLength: an adopted lease keeps its deadlines, and has the configured length from its first
+// renewal on.
 func TestRestartWithAnotherLength(t *testing.T) {
 	for _, length := range []time.Duration{2 * time.Second, time.Minute} {
 		b := newTestCluster(t)
@@ -314,8 +310,8 @@ func TestRestartWithAnotherLength(t *testing.T) {
 	}
 }
 
-// TestShorterLeaseAndDeath: srrd is started again with a shorter lease, tells the voters, and dies before it has
-// told the fence. What runs ends when the former lease does, and nobody else has it before.
+// TestShorterLeaseAndDeath: srrd restarts with a shorter lease, writes it to the voters, and dies before updating the
+// enforcer. The services run until the former lease ends, and no other node gets it earlier.
 func TestShorterLeaseAndDeath(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		b := newTestCluster(t)
@@ -351,7 +347,7 @@ func (b *testCluster) foreign(members []Member) *Voter {
 	return NewVoter(b.now, Head{StorageID: others[2].StorageID, Set: Set{Version: 5, Members: others}}, nil, nil)
 }
 
-// TestDiskOfAnother: a voter gets the disk of one that had the same name elsewhere. Nobody follows it.
+// TestDiskOfAnother: a voter gets the disk of a namesake from another cluster. No node adopts its set.
 func TestDiskOfAnother(t *testing.T) {
 	b := newTestCluster(t)
 	b.want("n1", true)
@@ -374,8 +370,8 @@ func TestDiskOfAnother(t *testing.T) {
 	}
 }
 
-// TestLongAway: all voters of a node were replaced since it was there last. A majority of those that
-// it knows by name tells it.
+// TestLongAway: all voters were replaced while a node was down. It learns the new set from a majority of the names it
+// knows.
 func TestLongAway(t *testing.T) {
 	b := newTestCluster(t)
 	b.pass(time.Second)
@@ -390,8 +386,8 @@ func TestLongAway(t *testing.T) {
 	}
 }
 
-// TestVoterOfOthers: a machine that has voted elsewhere, and still knows with whom, is no reason to ask
-// those. It is not let in before it has forgotten that.
+// TestVoterOfOthers: the set that a host remembers from another cluster is not adopted, and the host is not admitted
+// until it is wiped.
 func TestVoterOfOthers(t *testing.T) {
 	b := newTestCluster(t)
 	b.want("n1", true)
@@ -413,7 +409,7 @@ func TestVoterOfOthers(t *testing.T) {
 	}
 }
 
-// TestFilesDiffer: nothing is founded, and both lists are told until they agree.
+// TestFilesDiffer: there is no bootstrap, and both lists are reported, until the configurations agree.
 func TestFilesDiffer(t *testing.T) {
 	b := newTestCluster(t)
 	v := b.voters["n2"]
@@ -429,8 +425,8 @@ func TestFilesDiffer(t *testing.T) {
 	}
 }
 
-// TestOutbidAfterRestart: a holder goes on renewing while the voter that outbids it cannot be won back,
-// and wins it back later.
+// TestPreemptedAfterRestart: a holder keeps renewing while the voter that preempts it promises no ballot, and wins that
+// voter back later.
 func TestOutbidAfterRestart(t *testing.T) {
 	b := newTestCluster(t)
 	b.want("n1", true)

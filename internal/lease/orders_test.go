@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// scene is two nodes that want the same service, three voters, and what is on its way.
+// scene is two proposers for the same service, three voters, and the messages in flight.
 type scene struct {
 	now    time.Duration
 	voters []*Voter
@@ -20,7 +20,7 @@ type scene struct {
 	path   []string
 }
 
-// mail is a question or its answer.
+// mail is a request or its response.
 type mail struct {
 	asker, voter int
 	question     *Request
@@ -62,7 +62,7 @@ func newScene(voters int) *scene {
 	}
 }
 
-// post puts what the askers have to say on its way.
+// post puts the proposers' requests in flight.
 func (s *scene) post() {
 	for i, a := range s.askers {
 		for _, l := range a.Envelopes() {
@@ -95,7 +95,7 @@ func (s *scene) clone() *scene {
 	return c
 }
 
-// key is equal for scenes that go on alike. Which voter is which does not matter.
+// key is equal for equivalent scenes, up to a permutation of the voters.
 func (s *scene) key() string {
 	voters := make([]string, len(s.voters))
 	for i, v := range s.voters {
@@ -127,7 +127,7 @@ func (s *scene) key() string {
 	return b.String() + strings.Join(voters, "#")
 }
 
-// deliver brings one letter to where it goes.
+// deliver delivers one message.
 func (s *scene) deliver(i int) {
 	m := s.mail[i]
 	s.mail = slices.Delete(s.mail, i, i+1)
@@ -145,8 +145,8 @@ func (s *scene) deliver(i int) {
 	s.mail = append(s.mail, mail{m.asker, m.voter, nil, &a})
 }
 
-// idle reports whether a letter can change nothing any more: an answer that is late, or a
-// question whose answer would be, to a voter that has promised or stored something newer.
+// idle reports whether a message can have no effect any more: a stale response, or a request whose response would be
+// stale, to a voter that has promised or accepted a newer one.
 func (s *scene) idle(m mail) bool {
 	counts := s.claims[m.asker].tally.counts
 	if m.answer != nil {
@@ -163,8 +163,8 @@ func (s *scene) idle(m mail) bool {
 	return r.Ballot.Compare(seat.Promised) < 0 || r.compare(&seat.Record) <= 0
 }
 
-// TestEveryOrder delivers the letters of two askers and three voters in every order there is,
-// any of them never: at no time both hold the service.
+// TestEveryOrder delivers the messages of two proposers and three voters in every possible order, with any of them
+// lost. The two never hold the service at once.
 func TestEveryOrder(t *testing.T) {
 	seen, held := map[string]bool{}, 0
 	for todo := []*scene{newScene(3)}; len(todo) > 0; {

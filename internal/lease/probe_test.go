@@ -6,8 +6,7 @@ import (
 	"time"
 )
 
-// TestRoll: who asks hears within a second of a voter that has just gone, and at once of one that
-// has just come.
+// TestProbe: a probe detects within a second that a voter has gone, and at once that one has returned.
 func TestRoll(t *testing.T) {
 	b := newTestCluster(t)
 	h := b.nodes["n1"]

@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// add has a host without anything on its disk, which can vote.
+// add adds a host with a fresh voter.
 func (b *testCluster) add(node string) Member {
 	n := byte(len(b.voters) + 1)
 	b.voters[node] = NewVoter(b.now, Head{StorageID: StorageID{n}}, nil, b.nodes["n1"].file)
 	return Member{Node: node, Address: netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 2, n}), 1)}
 }
 
-// back starts them again: they were not lost after all.
+// back restarts voters that were not lost after all.
 func (b *testCluster) back(nodes ...string) {
 	file := b.nodes["n1"].file
 	for _, node := range nodes {
@@ -38,8 +38,8 @@ func (b *testCluster) recover(node string, lost string, members ...Member) {
 	}
 }
 
-// TestRecover: two of three voters are lost, who alone knew the last holder. Those that replace them wait
-// for its lease, and go on with a higher epoch. When the lost ones are back they help nobody.
+// TestRecover: two of three voters are lost, the only ones that knew the last holder. Their replacements wait out its
+// lease, and continue with a higher epoch. The lost voters do not vote when they return.
 func TestRecover(t *testing.T) {
 	b := newTestCluster(t)
 	b.want("n1", true)
@@ -105,7 +105,7 @@ func TestRecoverServers(t *testing.T) {
 	}
 }
 
-// TestRecoverAlone: what is left may be one voter, and later others join it. Or none.
+// TestRecoverAlone: a single voter may remain, which others join later, or none at all.
 func TestRecoverAlone(t *testing.T) {
 	b := newTestCluster(t)
 	b.want("n1", true)
@@ -131,7 +131,7 @@ func TestRecoverAlone(t *testing.T) {
 		b.cut[node] = true
 		delete(b.voters, node)
 	}
-	b.voters["n1"] = NewVoter(b.now, Head{StorageID: StorageID{99}}, nil, nil) // nobody asks it
+	b.voters["n1"] = NewVoter(b.now, Head{StorageID: StorageID{99}}, nil, nil) // it gets no requests
 	b.pass(20 * time.Second)
 	b.cut["n1"] = false
 	b.recover("n1", "n1, x, y", b.add("a"), b.add("b"), b.add("c"))
@@ -139,7 +139,7 @@ func TestRecoverAlone(t *testing.T) {
 	b.expectAbove("n1", epoch+1<<(holderBits-1))
 }
 
-// TestNoRecovery: what an operator is told who has overlooked something.
+// TestNoRecovery checks the errors for a recovery that is not allowed.
 func TestNoRecovery(t *testing.T) {
 	b := newTestCluster(t)
 	refused := func(want string, members ...Member) {
@@ -161,7 +161,7 @@ func TestNoRecovery(t *testing.T) {
 	b.pass(10 * time.Second)
 	refused("two voters", members[0], x)
 
-	// It comes back while it is given up.
+	// The voter returns during the recovery.
 	if err := b.nodes["n1"].Recover(b.now, []Member{members[0], x, y}, time.Minute); err != nil {
 		t.Fatal(err)
 	}
@@ -190,8 +190,8 @@ func TestRecoveryWait(t *testing.T) {
 	b.expectAbove("n1", 1<<holderBits)
 }
 
-// TestUsedWitness: new servers take the set of a witness with a used disk for theirs. They found their
-// own when that disk is wiped and they have started again.
+// TestUsedWitness: new servers adopt the set of a witness with a used disk. They bootstrap their own once that disk is
+// wiped and they have restarted.
 func TestUsedWitness(t *testing.T) {
 	b := newTestCluster(t)
 	b.pass(time.Second)

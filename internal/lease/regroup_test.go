@@ -20,8 +20,8 @@ func (b *testCluster) epochs(node string, want map[string]uint64) {
 	}
 }
 
-// TestRegroup: a unit that gets or loses members while it runs keeps its lease, although another
-// node waits for it. What is new has an epoch when it has a lease, too, and what has gone is free.
+// TestRegroup: a running unit that gains or loses members keeps its lease, although another node waits for it. An added
+// service gets an epoch once it has a lease, and a removed one is free.
 func TestRegroup(t *testing.T) {
 	b := newTestCluster(t)
 	b.want("n1", true)
@@ -34,7 +34,7 @@ func TestRegroup(t *testing.T) {
 
 	b.regroup("n1", "db", "disk", "mail", "web")
 	b.pass(20 * time.Second)
-	b.epochs("n1", map[string]uint64{"db": 1, "disk": 1}) // somebody else has web
+	b.epochs("n1", map[string]uint64{"db": 1, "disk": 1}) // another node holds web
 	b.regroup("n1", "db", "disk", "mail")
 	b.pass(time.Second)
 	b.epochs("n1", map[string]uint64{"db": 1, "disk": 1, "mail": 1})
@@ -77,8 +77,8 @@ func TestRegroupAtRestart(t *testing.T) {
 	b.epochs("n1", map[string]uint64{"db": 1, "disk": 1, "mail": 1})
 }
 
-// TestRegroupAtRandom: whatever becomes of groups, and who is cut off meanwhile, no service is held by
-// two nodes, and epochs only rise. In the end somebody has the whole group.
+// TestRegroupAtRandom: under random regrouping and partitions, no service is held by two nodes, and epochs only rise.
+// In the end one node holds the whole group.
 func TestRegroupAtRandom(t *testing.T) {
 	for seed := range uint64(10) {
 		r := rand.New(rand.NewPCG(seed, 0))

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// TestKept: the holder changes what the voters keep, others see it without disturbing, and an operator
-// changes it only where nobody holds the service.
+// TestValue: the holder changes the value, other nodes watch it without disturbing the holder, and an operator can
+// amend it only while no node holds the service.
 func TestKept(t *testing.T) {
 	b := newTestCluster(t)
 	b.pass(time.Second)

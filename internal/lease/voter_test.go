@@ -15,7 +15,7 @@ func member(node string) Member {
 	return Member{node, netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, n}), 7070), StorageID{n}}
 }
 
-// voter1 is the voter of n1, and what was told to be on its disk.
+// voter1 is the voter of n1, with its saved state.
 type voter1 struct {
 	*Voter
 	head    Head
@@ -66,7 +66,7 @@ func write(n uint64, node, holder string, services ...string) Request {
 	return q
 }
 
-// TestVoter: what a voter says to one question after the other.
+// TestVoter checks the responses of a voter to sequences of requests.
 func TestVoter(t *testing.T) {
 	const s = time.Second
 	type step struct {
@@ -104,14 +104,14 @@ func TestVoter(t *testing.T) {
 		"all services or none": {
 			{1 * s, "n1", write(2, "n1", "n1", "web"), Yes, 0},
 			{2 * s, "n2", prepare(3, "n2", "db", "web"), Wait, 9500 * time.Millisecond},
-			{2 * s, "n3", prepare(1, "n3", "db"), Yes, 0}, // nothing was promised of it
+			{2 * s, "n3", prepare(1, "n3", "db"), Yes, 0}, // it was never leased
 		},
 		"a restarted voter grants nothing until its promises are over, to nobody": {
 			{1 * s, "n1", write(2, "n1", "n1", "web"), Yes, 0},
 			{5 * s, "", Request{}, 0, 0},
 			{5 * s, "n2", prepare(3, "n2", "other"), Wait, 10500 * time.Millisecond},
 			{6 * s, "n1", prepare(3, "n1", "web"), Wait, 9500 * time.Millisecond},
-			{6 * s, "n1", write(2, "n1", "n1", "web"), Yes, 9500 * time.Millisecond}, // but who holds it renews
+			{6 * s, "n1", write(2, "n1", "n1", "web"), Yes, 9500 * time.Millisecond}, // but the holder can renew
 			{15500 * time.Millisecond, "n2", prepare(3, "n2", "web"), Wait, s},
 			{15500 * time.Millisecond, "n2", prepare(3, "n2", "other"), Yes, 0},
 		},
@@ -119,9 +119,9 @@ func TestVoter(t *testing.T) {
 			{1 * s, "n1", write(2, "n1", "n1", "web"), Yes, 0},
 			{12 * s, "n2", Request{Kind: Read}, Yes, 0},
 			{12 * s, "", Request{}, 0, 0},
-			{12 * s, "n2", prepare(3, "n2", "other"), Wait, 5250 * time.Millisecond}, // it may have been given up
+			{12 * s, "n2", prepare(3, "n2", "other"), Wait, 5250 * time.Millisecond}, // a recovery may have removed it
 			{18 * s, "n2", prepare(3, "n2", "other"), Yes, 0},
-			{19 * s, "n1", write(2, "n1", "n1", "web"), Yes, 0}, // it had lasted elsewhere
+			{19 * s, "n1", write(2, "n1", "n1", "web"), Yes, 0}, // the lease had lasted at other voters
 			{20 * s, "", Request{}, 0, 0},
 			{20 * s, "n2", prepare(4, "n2", "other"), Wait, 10500 * time.Millisecond},
 		},
@@ -173,7 +173,7 @@ func TestRenewalWritesNothing(t *testing.T) {
 	}
 }
 
-// TestOutdatedVoter: one that was put back to a backup answers nobody from when it notices.
+// TestOutdatedVoter: a voter that was restored from a backup rejects all requests once it detects that.
 func TestOutdatedVoter(t *testing.T) {
 	v := newVoter1()
 	old := v.head
@@ -189,8 +189,8 @@ func TestOutdatedVoter(t *testing.T) {
 	}
 }
 
-// TestFullVoter: a voter with as many services as fit into a message takes no more, and goes
-// on with those.
+// TestFullVoter: a voter with as many services as fit into a message accepts no more, and keeps serving the existing
+// ones.
 func TestFullVoter(t *testing.T) {
 	v := newVoter1()
 	for i := range maxServices {
@@ -235,7 +235,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// TestReaches: a node knows whether a majority of the voters hears it, also one that wants nothing.
+// TestHasQuorum: a node knows whether it reaches a majority of the voters, even if it wants no lease.
 func TestReaches(t *testing.T) {
 	a := NewProposer("n1", 0, trio)
 	a.Heartbeat(0)

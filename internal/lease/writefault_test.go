@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestWriteFaultOnTheWire: the fault fits the released format, and never stands where a node expects records.
+// TestWriteFaultOnTheWire: the fault fits the released format, and never appears where a node expects records.
 func TestWriteFaultOnTheWire(t *testing.T) {
 	var a Response
 	a.ReportWriteFault(&Request{Kind: Read}, strings.Repeat("x", 2*MaxData))

@@ -9,7 +9,7 @@ import (
 
 func never() bool { return false }
 
-// TestOrder: by time, and within one instant in the order of asking.
+// TestOrder: events run by time, and within one instant in the order of scheduling.
 func TestOrder(t *testing.T) {
 	var q Queue
 	r := rand.New(rand.NewPCG(1, 2))

@@ -5,8 +5,7 @@ import (
 	"time"
 )
 
-// TestWhen: a deadline is reached at the time that is given for it, not a
-// nanosecond before, however fast the clock runs and far away it is.
+// TestWhen: a deadline is reached at the computed time and not a nanosecond before, for any drift and distance.
 func TestWhen(t *testing.T) {
 	for _, ppm := range []int64{-500, -1, 0, 1, 499, 20000} {
 		c := clock{at: 7 * time.Second, boot: 3 * time.Hour, ppm: ppm}

@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// TestDamagedLine: of a file with a damaged line, what the others say counts; one that
-// has just been written anew is one line.
+// TestDamagedLine: the undamaged lines of a file stay valid, and a file that has just been rewritten is one line.
 func TestDamagedLine(t *testing.T) {
 	var d disk
 	write := func(names ...string) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestMutantsFit: each bug still has its place in the core, and is Go.
+// TestMutantsFit: each mutant still matches the source, and yields valid Go syntax.
 func TestMutantsFit(t *testing.T) {
 	for _, m := range mutants {
 		texts, err := m.plant("../../internal")

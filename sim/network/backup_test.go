@@ -10,7 +10,7 @@ import (
 	"srr/internal/ospf/packet"
 )
 
-// watcher notes the least that was ever reached.
+// watcher records the smallest reachable set.
 type watcher struct {
 	client
 	least []routerid.ID
@@ -36,8 +36,7 @@ func twoRouters() *lab {
 	return l
 }
 
-// TestBackupTakesOver: when the designated router dies, nobody is lost but it, not
-// even for a moment.
+// TestBackupTakesOver: when the designated router dies, no other router becomes unreachable, even for a moment.
 func TestBackupTakesOver(t *testing.T) {
 	l := twoRouters()
 	lan := l.Link("lan")
@@ -57,7 +56,7 @@ func TestBackupTakesOver(t *testing.T) {
 	}
 }
 
-// TestBackupDies: another one is chosen, and nobody else is lost.
+// TestBackupDies: another backup is elected, and no other router becomes unreachable.
 func TestBackupDies(t *testing.T) {
 	l := twoRouters()
 	l.Router("n2").SetPriority(1)
@@ -72,8 +71,8 @@ func TestBackupDies(t *testing.T) {
 	l.reaches(t, "n1", 2)
 }
 
-// TestFloodsWithBackup: what is flooded on the LAN while the designated router is
-// dead, and not noticed, arrives when the backup has taken over.
+// TestFloodsWithBackup: an LSA flooded before the designated router's death is detected arrives once the backup has
+// taken over.
 func TestFloodsWithBackup(t *testing.T) {
 	l := twoRouters()
 	id := packet.OpaqueLinkStateID(222, 7)

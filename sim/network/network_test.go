@@ -15,7 +15,7 @@ import (
 	"srr/sim/event"
 )
 
-// client notes what ospfd tells.
+// client records the notifications of ospfd.
 type client struct {
 	here  map[packet.Quad]string
 	reach []routerid.ID
@@ -182,8 +182,8 @@ func TestUpdateInPlaceWaits(t *testing.T) {
 	l.has(t, "n4", 7, "")
 }
 
-// TestClients: one of them listens; all are told the end; a daemon that is frozen
-// flushes for one that has gone when it goes on.
+// TestClients: one client listens, all are notified of the exit, and a frozen daemon flushes the LSAs of a closed
+// client when it resumes.
 func TestClients(t *testing.T) {
 	l := square()
 	l.run(30 * time.Second)
@@ -210,8 +210,8 @@ func TestClients(t *testing.T) {
 	}
 }
 
-// TestDeadNodesLinger: what a dead host flooded stays; when its ospfd comes back
-// without it, the old LSA comes back to it and is flushed.
+// TestDeadNodesLinger: the LSAs of a dead host stay. When its ospfd restarts without them, it receives and flushes
+// them.
 func TestDeadNodesLinger(t *testing.T) {
 	l := square()
 	l.run(30 * time.Second)
@@ -287,8 +287,8 @@ func TestPartsOfALAN(t *testing.T) {
 	l.reaches(t, "n2", 1, 3, 4, 101, 102)
 }
 
-// TestFlushedOutOfSight: what was flushed while a link was down goes on the other
-// side, too, when it is up again before the flushed LSA has left the database.
+// TestFlushedOutOfSight: a flush during a link outage reaches the other side, if the link returns before the flushed
+// LSA has left the database.
 func TestFlushedOutOfSight(t *testing.T) {
 	l := square()
 	l.run(30 * time.Second)
@@ -321,7 +321,7 @@ func TestTooEarlyForTheExchange(t *testing.T) {
 	for r2.linkLevel().Exchanging == 0 {
 		l.run(time.Millisecond)
 	}
-	r2.install(&first, nil) // by another way
+	r2.install(&first, nil) // by another path
 	l.run(time.Second)
 	if r2.linkLevel().Exchanging == 0 {
 		t.Error("r2 is Full although it lacks what it asked for")
@@ -330,9 +330,9 @@ func TestTooEarlyForTheExchange(t *testing.T) {
 	l.has(t, "n4", 7, "second")
 }
 
-// TestNumbersBeginAnew: a router LSA with the last sequence number is taken back, and
-// given out again under the first one when it has left every database (C33b). Who holds
-// the old one for a little longer refuses the first one until then, and gets it again.
+// TestNumbersBeginAnew: a router LSA with the maximum sequence number is flushed, and reoriginated with the initial one
+// once it has left every database (C33b). A router that holds the old instance a little longer rejects the new one
+// until then, and receives it again.
 func TestNumbersBeginAnew(t *testing.T) {
 	l := square()
 	l.run(30 * time.Second)

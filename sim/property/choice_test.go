@@ -39,7 +39,7 @@ func TestChoice(t *testing.T) {
 	w, watch := small(t)
 	h := w.Host("n1")
 	facts := watch.counted(h)
-	if len(facts) != 7 { // node, web and db of two others, and whom it reaches
+	if len(facts) != 7 { // node, web and db of two others, and the reachable set
 		t.Fatalf("%d facts", len(facts))
 	}
 	random := rand.New(rand.NewPCG(1, 1))
@@ -56,8 +56,8 @@ func TestChoice(t *testing.T) {
 	}
 }
 
-// TestCarousel: what is tried with the pauses of the last resort is no carousel; what is
-// tried more often is, until something happens.
+// TestCarousel: retries with the backoff of the last resort are no restart loop. More frequent ones are, unless an
+// external event intervenes.
 func TestCarousel(t *testing.T) {
 	w, watch := small(t)
 	h := w.Host("n2")

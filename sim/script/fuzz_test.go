@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// FuzzSteps: what was read is printed so that it is read the same again.
+// FuzzSteps: parsed steps survive printing and parsing again.
 func FuzzSteps(f *testing.F) {
 	f.Add("# a comment\n@3s power-off n1\nlink r1 n1 cost=10 delay=2ms\n\n@-1s x")
 	f.Add("@1h2m3.5s   behave n1 web start=hang\r\n@0s")

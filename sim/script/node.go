@@ -80,8 +80,8 @@ func part(number int) func(*World, Line) error {
 	}
 }
 
-// purge lets a router take all opaque LSAs of a node away: their refresh stalled, and
-// there they came of age first, or it means harm.
+// purge makes a router flush all opaque LSAs of a node, as if their refresh had stalled and they reached MaxAge there
+// first, or the router were malicious.
 func (w *World) purge(l Line) error {
 	victim, err := w.node(l.Words[1])
 	if err != nil {

@@ -29,14 +29,13 @@ service db group=shop critical deps=disk check
 service stats group=shop deps=db
 `
 
-// TestWorkedExamples asks what the thesis explains by example, and compares with
-// what then happens.
+// TestWorkedExamples simulates the examples of the thesis, and compares the predictions with the outcome.
 func TestWorkedExamples(t *testing.T) {
 	for name, c := range map[string]struct {
 		build  string
 		before string // commands that lead to the state
 		ask    string
-		want   string // what moves
+		want   string // the expected moves
 		why    string // of the first
 	}{
 		"symmetric failover": {
@@ -113,7 +112,7 @@ func TestWorkedExamples(t *testing.T) {
 	}
 }
 
-// inItsWords puts the names that a model has into a line with those of the reality.
+// inItsWords translates a line from the names of the reality into those of the model.
 func (m *Model) inItsWords(r *reality, line string) string {
 	for _, x := range r.Net.Routers() {
 		if m.byName[x.Name] == nil {
@@ -130,8 +129,7 @@ func (m *Model) inItsWords(r *reality, line string) string {
 	return line
 }
 
-// TestOrderAndGap: dependencies first; the gap is what the address was without an
-// answer, detection included.
+// TestOrderAndGap: dependencies start first, and the gap is the outage of the address, detection included.
 func TestOrderAndGap(t *testing.T) {
 	r := newReality(t, three+strings.TrimSpace(shop)+"\nboot")
 	a := r.ask("n1", "power-off n3")
@@ -166,7 +164,7 @@ func TestMeasured(t *testing.T) {
 	}
 }
 
-// TestConfig: another configuration of the node that asks.
+// TestConfig simulates a new configuration of the local node.
 func TestConfig(t *testing.T) {
 	r := newReality(t, three+"service web pref=n1:300,n2:200,n3:100\nboot")
 	m := r.model("n2")
@@ -180,7 +178,7 @@ func TestConfig(t *testing.T) {
 	}
 }
 
-// TestCutOff: who is cut off and goes on running it is told apart.
+// TestCutOff: a partitioned node that keeps running the unit is reported separately.
 func TestCutOff(t *testing.T) {
 	r := newReality(t, three+"service web pref=n1:300,n3:200\nboot")
 	m := r.model("n2")
@@ -190,7 +188,7 @@ func TestCutOff(t *testing.T) {
 	}
 }
 
-// TestGapBeginsAtOnce: not when a node that is cut off notices it.
+// TestGapBeginsAtOnce: the outage begins with the cut, not with its detection.
 func TestGapBeginsAtOnce(t *testing.T) {
 	r := newReality(t, three+"service web pref=n1:300\nboot")
 	a := r.ask("n2", "partition 11.0.0.0/24 n1")
@@ -209,7 +207,7 @@ func TestStops(t *testing.T) {
 	}
 }
 
-// TestUnlike: a picture of what cannot be is said to be one.
+// TestUnlike: an inconsistent snapshot is reported as such.
 func TestUnlike(t *testing.T) {
 	r := newReality(t, three+"service web pref=n1:300\nboot")
 	p := r.picture("n2")
@@ -217,7 +215,7 @@ func TestUnlike(t *testing.T) {
 		for i := range p.Peers[k].Instances {
 			rec := &p.Peers[k].Instances[i]
 			body := *rec.Instance
-			body.State = service.Stopped // n1 does not run it, says the picture
+			body.State = service.Stopped // according to the snapshot, n1 does not run it
 			rec.Instance = &body
 		}
 	}
@@ -253,7 +251,7 @@ func TestNodesAlone(t *testing.T) {
 	}
 }
 
-// TestFarNode: a node of another area stands behind the router that tells of it.
+// TestFarNode: a node of another area is placed behind the router that advertises it.
 func TestFarNode(t *testing.T) {
 	r := newReality(t, three+"service web pref=n3:300,n2:200\nboot")
 	p := r.picture("n1")
@@ -289,8 +287,7 @@ func TestFarNode(t *testing.T) {
 	}
 }
 
-// TestNames: a node that tells no name, or one that another has, or that no command
-// can name, is called by its router ID.
+// TestNames: a node whose name is missing, duplicate or unusable in a command is called by its router ID.
 func TestNames(t *testing.T) {
 	r := newReality(t, three+"service web pref=n3:300\nboot")
 	for told, want := range map[string]string{"": "10.0.0.3", "n1": "10.0.0.3", "a b": "10.0.0.3", "10.0.0.1": "10.0.0.3", "x;y": "10.0.0.3", "shop-3.example": "shop-3.example"} {

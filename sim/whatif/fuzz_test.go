@@ -6,8 +6,7 @@ import (
 	"time"
 )
 
-// FuzzTranslate: whatever somebody asks about, it is refused, or the simulator carries it
-// out.
+// FuzzTranslate: every line is either refused or executable by the simulator.
 func FuzzTranslate(f *testing.F) {
 	for _, line := range []string{
 		"power-off n1 10.0.0.3", "router-off 10.0.255.1; power-on n3", "link-down n1 11.0.0.0/24", "link-down 10.0.255.1-10.0.255.2",

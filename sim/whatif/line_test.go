@@ -77,7 +77,7 @@ func TestTranslate(t *testing.T) {
 	}
 }
 
-// TestWords: whatever is offered is understood.
+// TestWords: every offered command is accepted.
 func TestWords(t *testing.T) {
 	r := newReality(t, three+"service web pref=n1:300\nboot")
 	m := r.model("n2")

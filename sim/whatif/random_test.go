@@ -25,7 +25,7 @@ var seeds = flag.Uint64("seeds", 25, "how many random clusters are asked")
 // ofSeed builds the cluster of a seed of the simulator, and lets it come to rest.
 func ofSeed(t *testing.T, seed uint64) *reality {
 	lines := slices.DeleteFunc(sim.NewPlan(seed).Build, func(l string) bool { return strings.HasPrefix(l, "quorum ") })
-	r := newReality(t, strings.ReplaceAll(strings.Join(lines, "\n"), " strict", " verified")) // nobody votes in what-if
+	r := newReality(t, strings.ReplaceAll(strings.Join(lines, "\n"), " strict", " verified")) // these clusters have no voters
 	r.pass(2*time.Minute, "")
 	return r
 }
@@ -77,8 +77,7 @@ func (r *reality) observers() (names []string) {
 	return names
 }
 
-// TestNothing: if nothing happens, nothing changes, whatever the state of the
-// cluster and whoever is asked.
+// TestNothing: without a change nothing moves, for any cluster state and any observing node.
 func TestNothing(t *testing.T) {
 	for seed := range *seeds {
 		r := ofSeed(t, seed)
@@ -99,9 +98,8 @@ func TestNothing(t *testing.T) {
 	}
 }
 
-// TestForesight: what is foreseen is what then happens: which node runs each unit
-// after a failure or a command. The clusters are random, and so is what is asked,
-// of a node that knows what fails.
+// TestForesight: the predicted holder of each unit after a failure or command is the actual one. Clusters and questions
+// are random; the observing node knows of the failures.
 func TestForesight(t *testing.T) {
 	asked, unknown := 0, 0
 	for seed := range *seeds {
@@ -128,7 +126,7 @@ func TestForesight(t *testing.T) {
 			t.Errorf("seed %d, %s on %s: %v", seed, line, on, err)
 			continue
 		}
-		if asked++; len(a.Differences) > 0 { // it says that it does not know
+		if asked++; len(a.Differences) > 0 { // the answer admits to being unreliable
 			unknown++
 			continue
 		}
@@ -178,7 +176,7 @@ func (r *reality) joins(k *network.Link, ids []routerid.ID) bool {
 	return len(k.Members()) >= len(ids) && slices.Contains(k.Members(), r.Net.ByID(ids[0])) && slices.Contains(k.Members(), r.Net.ByID(ids[1]))
 }
 
-// something is anything that can be asked about.
+// something draws a random what-if line.
 func (m *Model) something(random *rand.Rand) string {
 	all := m.failures()
 	f := all[random.IntN(len(all))]
@@ -222,7 +220,7 @@ func joined(list []string) string {
 	return strings.Join(slices.Compact(list), " ")
 }
 
-// foreseen is who runs what after an answer.
+// foreseen returns the predicted holders of each unit.
 func foreseen(before map[service.Unit]string, a *Answer) map[service.Unit]string {
 	out := maps.Clone(before)
 	for _, c := range a.Units {

@@ -14,8 +14,7 @@ import (
 	"srr/sim/script"
 )
 
-// reality is a simulated cluster that stands for a real one: what is asked about
-// it can be tried on it.
+// reality is a simulated cluster that stands for a real one, so that predictions can be verified on it.
 type reality struct {
 	testing.TB
 	*script.World
@@ -48,7 +47,7 @@ func (r *reality) pass(d time.Duration, text string) {
 	}
 }
 
-// picture is what the daemon on a host would hand over.
+// picture returns the snapshot that the daemon on a host would take.
 func (r *reality) picture(on string) *Snapshot {
 	h := r.Host(on)
 	p := &Snapshot{
@@ -66,7 +65,7 @@ func (r *reality) picture(on string) *Snapshot {
 	return r.handedOver(p)
 }
 
-// handedOver is a picture after its way to the process that plays it.
+// handedOver returns a snapshot as the simulating process receives it.
 func (r *reality) handedOver(p *Snapshot) *Snapshot {
 	r.Helper()
 	var wire bytes.Buffer
@@ -101,7 +100,7 @@ func (r *reality) ask(on, line string) *Answer {
 	return a
 }
 
-// moves says what an answer changes: "web: n1 -> n2".
+// moves formats the changes of an answer: "web: n1 -> n2".
 func moves(a *Answer) string {
 	var out []string
 	for _, c := range a.Units {

@@ -15,13 +15,12 @@ import (
 // failsOn are the commands by which a service fails on a host, and stays so.
 func failsOn(host, name string) string { return strings.Join(failing(host, name), "\n") }
 
-// TestStates: what a cluster has been through is in the picture as far as it
-// decides what comes next. If nothing happens, nothing changes.
+// TestStates: the snapshot has all of a cluster's history that affects its future. Without a change nothing moves.
 func TestStates(t *testing.T) {
 	for name, c := range map[string]struct {
 		build  string
 		before []string // a minute passes after each
-		on     string   // who is asked
+		on     string   // the observing node
 		ask    string   // "": nothing
 		want   string
 	}{
@@ -135,8 +134,8 @@ func TestDesignatedDies(t *testing.T) {
 	}
 }
 
-// TestConcerned: the death of a router is tried on one unit of each node, that of a
-// node that nothing passes through on its own units alone.
+// TestConcerned: the death of a router is simulated with one unit of each node, and that of a node without transit
+// traffic with its own units only.
 func TestConcerned(t *testing.T) {
 	r := newReality(t, three+"service a pref=n1:300\nservice b pref=n1:300\nservice c pref=n3:300\nboot")
 	for _, f := range r.model("n1").failures() {
@@ -155,8 +154,8 @@ func TestConcerned(t *testing.T) {
 	}
 }
 
-// TestFastTimers: with OSPF's fastest timers, where LSAs follow each other within
-// MinLSArrival, the network is up before anybody joins, whatever is drawn.
+// TestFastTimers: with OSPF's fastest timers, where LSAs follow each other within MinLSArrival, the network converges
+// before any node joins, for every seed.
 func TestFastTimers(t *testing.T) {
 	r := newReality(t, `timers hello=100ms dead=1s bfd=60ms retransmit=1s
 router r1 r2 r3
@@ -192,7 +191,7 @@ boot`)
 	}
 }
 
-// TestRoom: a cluster for which there is no memory is refused before it takes any.
+// TestRoom: a cluster that needs too much memory is refused before it is allocated.
 func TestRoom(t *testing.T) {
 	r := newReality(t, three+"service web pref=n1:300\nboot")
 	p := r.picture("n1")

@@ -15,7 +15,7 @@ func (r *reality) score(on string) *Score {
 	return s
 }
 
-// lost lists what is not survived, with what is lost.
+// lost lists the failures that are not survived, with the lost units.
 func lost(s *Score) (out []string) {
 	for k := range s.Failures {
 		if o := &s.Failures[k]; !o.Survived() {
@@ -29,8 +29,7 @@ func lost(s *Score) (out []string) {
 	return out
 }
 
-// TestSurvives: of a node that alone can run a service, and of what joins it to
-// the others, the loss is not survived. All else is.
+// TestSurvives: the only failures not survived are those of a service's only node, and of its connection to the others.
 func TestSurvives(t *testing.T) {
 	r := newReality(t, three+"service pay on=n3 check\nservice web pref=n1:300 check\nservice vip address-only pref=n2:300\nboot")
 	s := r.score("n1")
@@ -73,8 +72,7 @@ func TestSurvivesWithoutWhatIsNotCritical(t *testing.T) {
 	}
 }
 
-// TestScoreIsWhatIf: each failure, asked about alone on the whole cluster, is what
-// the score says of it.
+// TestScoreIsWhatIf: the score of each failure agrees with its simulation on the whole cluster.
 func TestScoreIsWhatIf(t *testing.T) {
 	for _, seed := range []uint64{3, 4, 8, 12} {
 		r := ofSeed(t, seed)
@@ -95,7 +93,7 @@ func TestScoreIsWhatIf(t *testing.T) {
 	}
 }
 
-// TestFailuresOfWhatIsThere: what is down already cannot fail.
+// TestFailuresOfWhatIsThere: a component that is already down cannot fail.
 func TestFailuresOfWhatIsThere(t *testing.T) {
 	r := newReality(t, three+"service web pref=n1:300\nboot")
 	r.pass(0, "power-off n3")

@@ -13,7 +13,7 @@ import (
 // ledger is strict, on two of three hosts that vote.
 const ledger = three + "service ledger strict on=n1,n2 pref=n1:300\nquorum n1 n2 n3\nboot"
 
-// TestVoters: what the loss of voters stops.
+// TestVoters checks which services the loss of voters stops.
 func TestVoters(t *testing.T) {
 	for name, c := range map[string]struct{ before, ask, want, why string }{
 		"the holder":                {"", "power-off n1", "ledger: n1 -> n2", ""},
@@ -43,7 +43,7 @@ func TestVoters(t *testing.T) {
 	}
 }
 
-// TestWitness: a voter that no record tells of stands where its address is, and can fail.
+// TestWitness: a voter without records is placed by its address, and can fail.
 func TestWitness(t *testing.T) {
 	r := newReality(t, ledger)
 	r.pass(2*time.Minute, "power-off n2")

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// TestNewVotersAreLost: a change waits for a majority of the present voters, and meanwhile both new ones
-// lose their disks. What they have answered before must not make them the next majority.
+// TestNewVotersAreLost: while a change waits for a majority of the current voters, both new ones lose their disks.
+// Their earlier responses must not count towards the next majority.
 func TestNewVotersAreLost(t *testing.T) {
 	_, v := crash(func(w *world) {
 		w.at(watched, func() {
@@ -28,7 +28,7 @@ func TestNewVotersAreLost(t *testing.T) {
 	}
 }
 
-// TestLateRecovery: a recovery that begins after all else was mended gets its time, too.
+// TestLateRecovery: a recovery that begins after all other repairs also gets time to settle.
 func TestLateRecovery(t *testing.T) {
 	var log strings.Builder
 	if v := Run(28474, &log); v != nil {

@@ -9,13 +9,13 @@ import (
 // different negative numbers there, or zeros.
 const undefined = -1
 
-// contents is what is true of the disk. Writes are known by their numbers.
+// contents is the reference model of the disk. Writes are identified by their numbers.
 type contents struct {
-	epoch    uint64               // that serves
-	began    [blocks]int          // with what it began
+	epoch    uint64               // of the serving primary
+	began    [blocks]int          // the content with which that primary began
 	last     [blocks]int          // the newest acknowledged write
-	possible [blocks]map[int]bool // what the next one may find
-	oldest   [blocks]int          // that it could have begun with
+	possible [blocks]map[int]bool // the writes that the next primary may find
+	oldest   [blocks]int          // the oldest write with which the primary could have begun
 	zeroings map[int]bool         // the writes that leave zeros
 
 	flushes, salvages, takes int
@@ -37,7 +37,7 @@ func (c *contents) explains(id, content int) bool {
 	return id == content || content == 0 && c.zeroings[id] || content <= 0 && id == undefined
 }
 
-// begin takes what a new primary finds in a block, and reports whether that is possible.
+// begin records the content that a new primary finds in a block, and reports whether that is possible.
 func (c *contents) begin(b, content int) bool {
 	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(c.possible[b])), func(id int) bool { return !c.explains(id, content) })
 	if len(ids) == 0 {
@@ -47,12 +47,12 @@ func (c *contents) begin(b, content int) bool {
 	return true
 }
 
-// forget: nobody may find what was there before a write that is durable.
+// forget rules out the contents from before a durable write.
 func (c *contents) forget(b, id int) {
 	maps.DeleteFunc(c.possible[b], func(old int, _ bool) bool { return old < id })
 }
 
-// lost reports whether the current primary has begun without a write, which a former one acknowledges as durable.
+// lost reports whether the current primary began without a write that a former one acknowledges as durable.
 func (c *contents) lost(b, id int) bool {
 	return id > 0 && id > c.began[b] && !(c.zeroings[id] && c.zeroings[c.began[b]])
 }

@@ -9,7 +9,7 @@ import (
 
 var stride = flag.Int("stride", 61, "after every how many-th step TestCrashes lets something crash; 1: after each")
 
-// What is crashed, and when it works again.
+// crashes lists the ways to crash a host, and to bring it back.
 var crashes = []struct {
 	name string
 	do   func(w *world, h *host)
@@ -28,14 +28,14 @@ var crashes = []struct {
 	}},
 }
 
-// A script begins something at watched; crashes come in the time after that.
+// A script starts its action at watched; the crashes follow.
 const (
 	watched = 6 * time.Second
 	watch   = 600 * time.Millisecond
 )
 
 var scripts = map[string]func(w *world){
-	"takeover": func(w *world) { // what was promised to the holder ends soon
+	"takeover": func(w *world) { // the holder's reservation expires soon
 		w.at(watched-length+150*time.Millisecond, func() {
 			for _, h := range w.hosts {
 				if w.truth.units["one"].active(h) {
@@ -57,8 +57,8 @@ var scripts = map[string]func(w *world){
 	},
 }
 
-// TestCrashes lets each host crash after each step of a takeover and of a change of the
-// voters. Nobody does anything about it, and in the end everything works.
+// TestCrashes crashes each host after each step of a takeover and of a change of the voters. The cluster must recover
+// without an operator.
 func TestCrashes(t *testing.T) {
 	for name, script := range scripts {
 		t.Run(name, func(t *testing.T) {

@@ -25,7 +25,7 @@ func (w *world) planDeviceFaults() {
 	}
 }
 
-// snapshot keeps what the device has now, and restores it later.
+// snapshot saves the device's current content, and restores it later.
 func (s *storage) snapshot() {
 	w, head, marks, data := s.host.world, s.head, s.marks.Clone(), s.data
 	var restore func()
@@ -94,8 +94,8 @@ func (u *user) fetch(nodes []string, from, to int, donor bool) (data []int, node
 	return nil, ""
 }
 
-// repair finds the data of a Repair, if need be by salvaging single blocks. Written is due when the
-// primary's replica has them.
+// repair finds the data of a Repair, if need be by salvaging single blocks. The caller calls written when the primary's
+// replica has them.
 func (u *user) repair(op *mirror.Op) (data []int, found bool, written func(now time.Duration)) {
 	from, to := blocksOf(op)
 	if data, source := u.fetch(op.Sources, from, to, false); source != "" {
@@ -128,7 +128,8 @@ func (u *user) repair(op *mirror.Op) (data []int, found bool, written func(now t
 	}
 }
 
-// checkSalvage: the program has not written the block, and might have found that version at its start.
+// checkSalvage checks that the program has not written a salvaged block, and could have found that version at its
+// start.
 func (u *user) checkSalvage(b, id int, donor string) {
 	w := u.storage.host.world
 	c := &w.contents
@@ -152,7 +153,7 @@ func (u *user) checkSalvage(b, id int, donor string) {
 	}
 }
 
-// unreadable tells the holder that there are no data for a Fill or a Repair.
+// unreadable tells the primary that the data for a resync or a Repair cannot be read.
 func (u *user) unreadable(l *line, op mirror.Op) {
 	h, err := u.holder, errors.New("bad sector")
 	u.storage.at(time.Millisecond, func() {

@@ -8,15 +8,14 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// history is what nodes did with the records of a unit, and when. It has to look as if each
-// had been done at one instant between its beginning and its end.
+// history records the operations of nodes on the records of a unit. It must be linearizable.
 type history struct{ operations []*operation }
 
 type what uint8
 
 const (
 	take   what = iota // a new epoch begins, with the data of the last one
-	resume             // the same goes on with another srrd
+	resume             // another srrd process continues the epoch
 	keep               // the holder changes the data
 )
 
@@ -26,7 +25,7 @@ type operation struct {
 	epoch   uint64
 	data    string
 	call    time.Duration
-	end     time.Duration // 0: nobody knows whether it was done
+	end     time.Duration // 0: the outcome is unknown
 }
 
 func (h *history) call(now time.Duration, o operation) *operation {
@@ -43,8 +42,8 @@ type register struct {
 	data  string
 }
 
-// step returns the states that can follow. What nobody knows of was done or not; it cannot be
-// done in a later epoch.
+// step returns the possible next states. An operation with an unknown outcome may or may not take effect, but not in a
+// later epoch.
 func step(state, input, _ any) []any {
 	r, o := state.(register), input.(*operation)
 	after := register{o.epoch, o.data}
@@ -67,7 +66,7 @@ var model = (&porcupine.NondeterministicModel{
 	Step: step,
 }).ToModel()
 
-// check tells what is wrong, if anything.
+// check describes a violation of linearizability, or returns "".
 func (h *history) check() string {
 	services := map[int][]porcupine.Operation{}
 	for i, o := range h.operations {

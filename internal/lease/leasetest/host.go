@@ -8,7 +8,7 @@ import (
 	"srr/internal/lease"
 )
 
-// host is a machine with a voter and an asker: what the shell of srrd is to be.
+// host is a machine with a voter and a proposer. It models the shell of srrd.
 type host struct {
 	world   *world
 	index   int
@@ -16,34 +16,34 @@ type host struct {
 	address netip.AddrPort
 	file    []lease.Member
 	drift   time.Duration // per thousand
-	cut     []bool        // whom its messages do not reach
+	cut     []bool        // by host: messages to it are dropped
 
 	on     bool
-	lost   bool          // nobody can switch it on
+	lost   bool          // it cannot be powered on
 	boot   time.Duration // when the host was switched on
-	boots  int           // how often it was
-	life   int           // of srrd
-	frozen time.Duration // srrd stands still until then
-	asleep time.Duration // the whole machine does
+	boots  int           // number of boots
+	life   int           // generation of the srrd process
+	frozen time.Duration // srrd is frozen until then
+	asleep time.Duration // the whole machine is paused until then
 
 	disk   disk
-	old    disk // a copy of some time ago
+	old    disk // an earlier backup
 	voter  *lease.Voter
 	asker  *lease.Proposer
 	jobs   []*job
-	copy   *storage // of the mirrored disk; nil: none
+	copy   *storage // its replica of the mirrored disk; nil: none
 	wakeAt time.Duration
-	owes   map[string]time.Duration // until when the voter has promised each service to its holder, in truth
-	owesIn uint64                   // version of the set in which it has
-	quiet  time.Duration            // until when it may have forgotten such promises
-	behind bool                     // its disk was put back, and has less than the voter has said
+	owes   map[string]time.Duration // by service: the true end of the voter's reservation
+	owesIn uint64                   // version of the set in which it granted those
+	quiet  time.Duration            // end of the reservations from before its restart
+	behind bool                     // its disk was restored from a backup, and lacks acknowledged writes
 }
 
-// disk has what is durable, encoded.
+// disk has the durable state, encoded.
 type disk struct {
 	head    lease.Head
 	entries map[string][]byte
-	busy    time.Duration // until when it writes what it was given
+	busy    time.Duration // when the pending writes complete
 }
 
 func (d *disk) copy() disk {
@@ -65,7 +65,7 @@ func (h *host) real(t time.Duration) time.Duration {
 	return h.boot + (t/(1000+h.drift)+1)*1000
 }
 
-// process lets srrd do something, unless it is another life by then.
+// process runs do in srrd, unless that process has exited.
 func (h *host) process(life int, do func()) {
 	switch {
 	case !h.on || h.life != life || h.voter == nil:
@@ -77,7 +77,7 @@ func (h *host) process(life int, do func()) {
 	}
 }
 
-// flush sends what the asker has to say, looks at the claims, and sets the next alarm.
+// flush checks the claims, sends the proposer's requests, and schedules the next tick.
 func (h *host) flush() {
 	w, life := h.world, h.life
 	for _, j := range slices.Clone(h.jobs) {
@@ -101,8 +101,7 @@ func (h *host) flush() {
 	})
 }
 
-// answer lets the voter answer a question. The answer leaves when everything that the voter
-// has said before is on the disk.
+// handleRequest passes a request to the voter. The response is sent when all earlier saves are durable.
 func (h *host) answer(from *host, b []byte) {
 	w, life := h.world, h.life
 	q, err := lease.DecodeRequest(b)
@@ -128,7 +127,7 @@ func (h *host) answer(from *host, b []byte) {
 	encoded := a.Encode(nil)
 	w.at(h.disk.busy, func() {
 		if h.life != life || !h.on {
-			return // nobody will know what it has said
+			return // the response is never sent
 		}
 		if a.Verdict == lease.Yes && (q.Kind == lease.Prepare || q.Kind == lease.Write) {
 			w.truth.granted(h, from, &q, asked)
@@ -185,7 +184,7 @@ func (h *host) startVoter() {
 	h.voter = lease.NewVoter(h.clock(), h.disk.head, entries, h.file)
 }
 
-// start begins a life of srrd.
+// start starts a srrd process.
 func (h *host) start() {
 	w := h.world
 	h.life++
@@ -210,7 +209,7 @@ func (h *host) start() {
 	h.process(h.life, func() {})
 }
 
-// kill ends srrd; what runs goes on until its deadline, for which another process is there.
+// kill kills srrd. Its services run on until their deadline, at which the enforcer ends them.
 func (h *host) kill() {
 	h.life++
 	h.voter, h.asker, h.jobs = nil, nil, nil

@@ -8,14 +8,14 @@ import (
 	"srr/internal/lease"
 )
 
-// job is one unit on one host: it wants the unit, runs it for a while, and gives it back.
+// job is one unit on one host: it acquires the lease, runs the unit for a while, and releases it.
 type job struct {
 	host   *host
 	unit   *unit
 	claims []*lease.Claim // one, or one for each service after these were put into other groups
 	runs   bool
 	began  time.Duration // when it began to claim
-	keeps  []*operation  // not yet recorded
+	keeps  []*operation  // not yet committed
 }
 
 func newJob(h *host, u *unit) *job {
@@ -28,7 +28,7 @@ func newJob(h *host, u *unit) *job {
 	return j
 }
 
-// later does something with the claims at some time, unless srrd has ended by then.
+// later schedules the job's next action at a random time.
 func (j *job) later(within time.Duration) {
 	w := j.host.world
 	if w.calm {
@@ -40,7 +40,7 @@ func (j *job) later(within time.Duration) {
 func (j *job) start(w lease.ClaimSpec) {
 	w.Services, w.Length = j.unit.services, length
 	if world := j.host.world; !world.calm {
-		w.Length += world.between(0, world.longest-length) // the file may have another one now
+		w.Length += world.between(0, world.longest-length) // the configured length may have changed
 	}
 	j.began = j.host.world.now
 	j.claims = []*lease.Claim{j.host.asker.Claim(j.host.clock(), w)}
@@ -82,7 +82,7 @@ func (j *job) act() {
 	j.later(length)
 }
 
-// keep records something new with one of the services.
+// keep stores a new value with one of the services.
 func (j *job) keep(now time.Duration) {
 	w := j.host.world
 	i := w.random.IntN(len(j.unit.services))
@@ -95,7 +95,7 @@ func (j *job) keep(now time.Duration) {
 	}
 }
 
-// held, until, record and recorded ask all claims of the unit.
+// held, until, record and recorded combine all claims of the unit.
 func (j *job) held(now time.Duration) bool {
 	return j.claims != nil && !slices.ContainsFunc(j.claims, func(c *lease.Claim) bool { return !c.Held(now) })
 }
@@ -140,7 +140,7 @@ func (j *job) look() {
 	}
 	resumed := !j.unit.held(j.host, j)
 	if !j.runs && !j.recorded() {
-		return // what a former srrd wrote last may not count
+		return // the last write of a former srrd may not be committed
 	}
 	if !j.runs {
 		j.runs = true
@@ -162,7 +162,7 @@ func (j *job) look() {
 	}
 }
 
-// over gives up all claims, since one is over.
+// over releases all claims, since one has ended.
 func (j *job) over(now time.Duration, why lease.End) {
 	w := j.host.world
 	w.say("%s, %v: %s", j.host.name, j.unit.services, why)

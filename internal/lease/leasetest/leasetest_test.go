@@ -14,8 +14,8 @@ var (
 	one   = flag.Int64("seed", -1, "play one, and print what happens")
 )
 
-// TestSchedules: whatever fails, nobody holds what another one holds, epochs only rise, no
-// recorded change is lost, and afterwards somebody gets each unit and keeps it.
+// TestSchedules: under any faults, leases are exclusive, epochs only rise, and no committed value is lost. Afterwards
+// each unit gets a stable holder.
 func TestSchedules(t *testing.T) {
 	if *one >= 0 {
 		var log strings.Builder
@@ -28,7 +28,7 @@ func TestSchedules(t *testing.T) {
 	}
 }
 
-// TestMirrorWorks: the schedules with a mirrored disk are about something.
+// TestMirrorWorks checks the coverage of the schedules with a mirrored disk.
 func TestMirrorWorks(t *testing.T) {
 	counts := map[string]int{}
 	for seed := uint64(mirrored); seed < 40*uint64(kinds); seed += uint64(kinds) {

@@ -8,10 +8,10 @@ import (
 	"srr/internal/mirror"
 )
 
-// planMirror draws what happens to a disk that two or three hosts have copies of.
+// planMirror draws the faults of a disk with two or three replicas.
 func (w *world) planMirror() {
 	w.fast, w.seldom = w.random.IntN(3) == 0, w.random.IntN(3) == 0
-	if w.seldom { // marks go only after a while
+	if w.seldom { // dirty bits are cleared only after a while
 		w.mended = 100 * time.Second
 	}
 	w.ends = w.mended + 18*length
@@ -29,14 +29,14 @@ func (w *world) planMirror() {
 		w.at(w.between(length, w.mended), w.breakDisk)
 	}
 	if w.random.IntN(3) == 0 {
-		w.at(w.between(length, w.mended-2*length), func() { // the power of all fails, and they come back in any order
+		w.at(w.between(length, w.mended-2*length), func() { // all hosts lose power, and return in any order
 			for _, h := range w.hosts {
 				h.powerOff()
 				w.at(w.now+w.between(0, 3*length), h.powerOn)
 			}
 		})
 	}
-	if w.seldom && w.random.IntN(2) == 0 { // one copy is away for long
+	if w.seldom && w.random.IntN(2) == 0 { // one replica is down for long
 		h := w.hosts[w.random.IntN(2)]
 		off := w.between(0, 50*time.Second)
 		w.at(off, h.powerOff)
@@ -58,7 +58,7 @@ func (w *world) planMirror() {
 	}
 }
 
-// removeCopy is an operator at the holder, who ends another copy for good.
+// removeCopy models an operator who removes another replica on the primary.
 func (w *world) removeCopy() {
 	for _, h := range w.hosts {
 		if h.copy == nil || h.copy.user.holder == nil {
@@ -67,13 +67,13 @@ func (w *world) removeCopy() {
 		o := w.hosts[(h.index+1)%2]
 		w.say("%s is to end the copy of %s", h.name, o.name)
 		h.copy.user.step(h.copy.user.holder, func(now time.Duration) {
-			h.copy.user.holder.Edit(now, func(r *mirror.Record) { _ = r.Remove(o.name) }) // it may have the only good one
+			h.copy.user.holder.Edit(now, func(r *mirror.Record) { _ = r.Remove(o.name) }) // fails if it is the only good replica
 		})
 		return
 	}
 }
 
-// upgradeFormat is an operator who tries until a node has the disk.
+// upgradeFormat models an operator who retries the upgrade until there is a primary.
 func (w *world) upgradeFormat() {
 	for _, h := range w.hosts {
 		if h.copy != nil {
@@ -93,7 +93,7 @@ func (w *world) upgradeFormat() {
 	}
 }
 
-// breakDisk is a fault that concerns the disk, or any other.
+// breakDisk injects a fault of the mirror, or a general one.
 func (w *world) breakDisk() {
 	h := w.any()
 	s := h.copy
@@ -105,7 +105,7 @@ func (w *world) breakDisk() {
 		s.kill()
 		var back func()
 		back = func() {
-			if h.on && s.gate == nil && s.flights == 0 { // the last one ends when the disk has answered
+			if h.on && s.gate == nil && s.flights == 0 { // the old process exits when its I/O has completed
 				s.begin()
 			} else if h.on && s.gate == nil {
 				w.at(w.now+10*time.Millisecond, back)
@@ -127,7 +127,7 @@ func (w *world) breakDisk() {
 	}
 }
 
-// checkCopies: in the end somebody has the disk, and all copies are good and equal.
+// checkCopies checks that in the end there is a primary, and all replicas are good and equal.
 func (w *world) checkCopies() {
 	for _, h := range w.hosts {
 		if h.copy == nil || h.copy.user.holder == nil || h.copy.user.hello.Epoch != w.contents.epoch {
@@ -158,7 +158,7 @@ func (w *world) checkCopies() {
 	w.fail("nobody", "nobody has the disk, and nothing has failed for a while")
 }
 
-// checkSend looks at an op that a primary sends.
+// checkSend checks an op that a primary sends.
 func (u *user) checkSend(l *line, op *mirror.Op) {
 	w := u.storage.host.world
 	switch op.Kind {
@@ -174,13 +174,13 @@ func (u *user) checkSend(l *line, op *mirror.Op) {
 	}
 }
 
-// checkClear: a replica loses a mark only where it has the same as the primary, and would have after a loss of
-// power. Any other replica has the same, too, or keeps a mark of its own. Nothing else would make them equal.
+// checkClear checks that a replica's dirty bit is cleared only where its durable data equal the primary's. Every other
+// replica must be equal there too, or keep its own dirty bit; otherwise no resync would repair it.
 func (u *user) checkClear(to *storage, marks mirror.DirtyBitmap) {
 	own, r := u.storage, u.holder.Record()
 	w := own.host.world
 	if w.corrupted || slices.ContainsFunc(w.hosts, func(h *host) bool { return h.copy != nil && h.copy.head.Epoch > u.hello.Epoch }) {
-		return // its successor writes already, and has marks of its own
+		return // its successor is already writing, with dirty bits of its own
 	}
 	if !r.Of(to.host.name).Good {
 		w.reached.checkpointClears++

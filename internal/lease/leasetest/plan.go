@@ -7,7 +7,7 @@ import (
 	"srr/internal/lease"
 )
 
-// plan draws what happens in a run.
+// plan draws the schedule of a run.
 func (w *world) plan() {
 	w.truth.units["one"] = &unit{services: []string{"one"}, hosts: []int{0, 1, 3}}
 	w.truth.units["pair"] = &unit{services: []string{"pair-a", "pair-b"}, hosts: []int{0, 1, 2}}
@@ -43,7 +43,7 @@ func (w *world) heal() {
 
 func (w *world) any() *host { return w.hosts[w.random.IntN(len(w.hosts))] }
 
-// fault lets something go wrong, and mends it some time later.
+// fault injects a fault, and repairs it some time later.
 func (w *world) fault() {
 	h, o := w.any(), w.any()
 	after := func(most time.Duration, mend func()) { w.at(min(w.now+w.between(0, most), w.mended), mend) }
@@ -91,7 +91,7 @@ func (w *world) isolate(h *host, out, in bool) {
 	}
 }
 
-// newest is the set of voters that works, and the one that may follow it.
+// newest returns the working voter set, and the one that may follow it.
 func (w *world) newest() (works, next lease.Set) {
 	for _, h := range w.hosts {
 		for _, s := range []lease.Set{h.disk.head.Set, h.disk.head.Next} {
@@ -112,7 +112,7 @@ func (w *world) newest() (works, next lease.Set) {
 	return works, next
 }
 
-// alive are the members of a set that have not lost their disk.
+// alive counts the members of a set that have not lost their disk.
 func (w *world) alive(s lease.Set) int {
 	n := 0
 	for _, m := range s.Members {
@@ -134,8 +134,8 @@ func (w *world) mayLose(h *host) bool {
 	return true
 }
 
-// putBack replaces the disk of a voter by a copy that was made some time ago. It does that to
-// one at a time, and where others can notice it.
+// putBack restores the disk of a voter from an earlier backup. It does that to one voter at a time, and only where the
+// others can detect it.
 func (w *world) putBack() {
 	h := w.any()
 	if h.old.entries != nil && w.mayLose(h) {
@@ -152,8 +152,8 @@ func (w *world) putBack() {
 	}
 }
 
-// operate is the operator at one host, who founds the set, lets voters in that have lost their
-// disks, and at times wants others.
+// operate models the operator at one host, who bootstraps the set, readmits voters that have lost their disks, and
+// occasionally changes the voters.
 func (w *world) operate(h *host) {
 	w.at(w.now+w.between(length/2, 3*length), func() { w.operate(h) })
 	if !h.on || h.voter == nil || w.now < h.frozen {
@@ -188,7 +188,7 @@ func (w *world) operate(h *host) {
 	})
 }
 
-// let has one host make others vote.
+// let makes one host change the voter set.
 func (w *world) let(by int, voters ...int) {
 	h := w.hosts[by]
 	h.process(h.life, func() {
@@ -216,7 +216,7 @@ func names(members []lease.Member) (ns []string) {
 	return ns
 }
 
-// others is another list of voters: one replaced, or three and five.
+// others returns another list of voters: with one replaced, or grown to five, or shrunk to three.
 func (w *world) others(members []lease.Member) []lease.Member {
 	if len(members) == 5 {
 		return members[:3]

@@ -11,8 +11,8 @@ import (
 // program writes to the mirrored disk, and flushes. Each write has a number of its own, which its blocks
 // have afterwards.
 type program struct {
-	runs    bool // it has begun, and its requests wait if nobody answers them
-	ready   bool // somebody does
+	runs    bool // it has started; its requests block while there is no primary
+	ready   bool // a primary serves it
 	stops   bool
 	fails   bool // it exits as soon as it has started
 	open    map[uint64]*request
@@ -42,7 +42,7 @@ func (w *world) created() mirror.Record {
 	return r
 }
 
-// serve lets the program use the disk, and looks at what it finds.
+// serve lets the program use the disk, and checks the content that it finds.
 func (u *user) serve() {
 	s, h := u.storage, u.holder
 	w, c := s.host.world, &s.host.world.contents
@@ -70,20 +70,20 @@ func (u *user) serve() {
 		}
 	}
 	u.tend(h)
-	for _, id := range slices.Sorted(maps.Keys(again)) { // the kernel asks again
+	for _, id := range slices.Sorted(maps.Keys(again)) { // the kernel reissues them
 		u.issue(id, again[id])
 	}
 	s.at(0, func() { u.write(h) })
 }
 
-// write is done again and again by the program.
+// write is one iteration of the program's loop.
 func (u *user) write(h *mirror.Primary) {
 	w := u.storage.host.world
 	switch p := &u.program; {
 	case u.holder != h:
 		return
 	case w.now > w.ends-4*length:
-		return // all copies have to be equal now
+		return // the replicas must converge now
 	case p.stops:
 		if len(p.open) == 0 {
 			u.step(h, func(now time.Duration) { h.Leave(now) })
@@ -107,8 +107,8 @@ func (u *user) write(h *mirror.Primary) {
 	u.storage.at(pause, func() { u.write(h) })
 }
 
-// draw is the next request; nil: there is none. Concurrent requests have no order, but the checks count on
-// that of writes, which holds; so nothing else is open where a range is zeroed.
+// draw returns the next request, or nil. The checks rely on the order of overlapping requests, which holds only among
+// writes; so a zeroed range never overlaps another open request.
 func (u *user) draw() *request {
 	w, p, size := u.storage.host.world, &u.program, int(u.hello.Size/mirror.BlockSize)
 	writes := 4 // for one flush
@@ -119,7 +119,7 @@ func (u *user) draw() *request {
 		return &request{}
 	}
 	r := &request{from: w.random.IntN(size), durable: w.random.IntN(5) == 0, zero: w.random.IntN(6) == 0}
-	if w.seldom { // for a while in one region only, so that the others lose their marks
+	if w.seldom { // stay in one region for a while, so that the others become clean
 		r.from = (int(w.now/(15*time.Second))*3*perRegion + w.random.IntN(perRegion)) % size
 	}
 	if r.to = min(r.from+1+w.random.IntN(3), size); r.zero {
@@ -150,7 +150,7 @@ func (u *user) issue(id uint64, r *request) {
 		c.possible[b][int(id)] = true
 	}
 	if w := u.storage.host.world; r.from < r.to && !u.storage.marked.Has(r.from/perRegion) && !w.calm && w.random.IntN(4) == 0 {
-		host := u.storage.host // what comes to some copies only has to be found by the marks of those
+		host := u.storage.host // a write that reaches only some replicas must be found by their dirty bits
 		w.at(w.now+w.between(0, 3*time.Millisecond), host.powerOff)
 		w.at(w.now+w.between(0, 2*length), host.powerOn)
 	}
@@ -166,7 +166,7 @@ func (u *user) issue(id uint64, r *request) {
 	})
 }
 
-// answered looks at whether a request could be acknowledged.
+// answered checks that a request was allowed to be acknowledged.
 func (u *user) answered(a mirror.Response) {
 	w, c := u.storage.host.world, &u.storage.host.world.contents
 	r := u.program.open[a.Request]

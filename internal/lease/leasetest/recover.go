@@ -8,8 +8,8 @@ import (
 	"srr/internal/lease"
 )
 
-// planRecovery: two of three voters are lost, and an operator has others take their place, while hosts
-// still fail. Later the lost ones are back.
+// planRecovery loses two of three voters, and lets an operator replace them while hosts still fail. Later the lost
+// voters return.
 func (w *world) planRecovery() {
 	w.truth.units["one"] = &unit{services: []string{"one"}, hosts: []int{0, 1, 3}}
 	w.truth.units["pair"] = &unit{services: []string{"pair-a", "pair-b"}, hosts: []int{0, 1, 2}}
@@ -21,7 +21,7 @@ func (w *world) planRecovery() {
 	for range w.random.IntN(6) {
 		w.at(w.between(length, disaster), w.fault)
 	}
-	if w.random.IntN(2) == 0 { // then only the others know what is new
+	if w.random.IntN(2) == 0 { // then only the lost voters have the newest records
 		w.at(disaster-w.between(0, 3*length), func() { w.isolate(w.hosts[left], true, true) })
 	}
 	w.at(disaster, func() {
@@ -38,7 +38,7 @@ func (w *world) planRecovery() {
 			w.at(w.now+w.between(4*length, 5*length), h.powerOn)
 		}
 		next := []int{left, 3, 4}
-		if w.random.IntN(2) == 0 { // what holds a lease of the lost ones hears nothing of the others
+		if w.random.IntN(2) == 0 { // a holder of a lease from the lost voters does not hear of the recovery
 			next = next[:1]
 			w.isolate(w.hosts[3], true, true)
 			w.at(w.now+6*length, func() { w.isolate(w.hosts[3], false, false) })
@@ -51,21 +51,21 @@ func (w *world) planRecovery() {
 		w.ends += late
 		w.at(w.now+late, w.settle)
 	})
-	if w.random.IntN(2) == 0 { // and a mirrored disk, which nobody may start from a copy that is out of date
+	if w.random.IntN(2) == 0 { // add a mirrored disk, which must not be started from a stale replica
 		for i := range 3 {
 			w.hosts[i].copy = newStorage(w.hosts[i], fmt.Sprintf("c%d", i))
 		}
 	}
 }
 
-// greet has a host ask who is there, as Holdings do.
+// heartbeat makes a host send heartbeats, as Manager does.
 func (w *world) greet(h *host) {
 	h.process(h.life, func() { h.asker.Heartbeat(h.clock()) })
 	w.at(w.now+length/5, func() { w.greet(h) })
 }
 
-// recover is the operator after the disaster, who tries until it works, at one of the hosts that are
-// to vote, and then has somebody repair the others.
+// recover models the operator after the disaster, who retries the recovery on one of the next voters until it succeeds,
+// and then has the lost hosts repaired.
 func (w *world) recover(next []int) {
 	if works, _ := w.newest(); works.Lost != nil {
 		for _, h := range w.hosts {
@@ -94,7 +94,7 @@ func (w *world) recover(next []int) {
 	})
 }
 
-// checkLost: who was given up counts nowhere.
+// checkLost checks that no removed voter still votes.
 func (w *world) checkLost() {
 	works, _ := w.newest()
 	for _, h := range w.hosts {

@@ -10,15 +10,15 @@ import (
 	"srr/internal/mirror"
 )
 
-// The mirrored disk: small, so that everything happens everywhere.
+// The mirrored disk is small, so that operations often collide.
 const blocks, perRegion = 16, 2
 
 func geometry(size int) mirror.Geometry {
 	return mirror.Geometry{Size: int64(size) * mirror.BlockSize, Region: perRegion * mirror.BlockSize}
 }
 
-// storage is a host's copy of the mirrored disk, with the process that serves it. What is written is
-// in a cache at first, of which the loss of power leaves some blocks and not others.
+// storage is a host's replica of the mirrored disk, with the process that serves it. Writes go to a volatile cache
+// first, of which a random subset survives a power failure.
 type storage struct {
 	host *host
 	user *user
@@ -29,20 +29,20 @@ type storage struct {
 	bad   [blocks]bool // unreadable until they are written
 
 	life    int  // of the process
-	old     bool // it answers other nodes as a version does that is not Extended
+	old     bool // it speaks the protocol of a version that is not Extended
 	budget  mirror.Budget
 	gate    *mirror.Gate
 	marked  mirror.DirtyBitmap
 	cache   [blocks]block
 	writes  int
-	flights int      // what the disk is doing
-	idle    []func() // when it has done that
+	flights int      // I/O operations in flight
+	idle    []func() // callbacks for when none is left
 }
 
-// block is what a block has: the number of a write, and how many came to this disk before.
+// block is the content of a block: the number of a write, and how many writes reached this disk before it.
 type block struct{ id, n int }
 
-// settle has the disk keep what was in the cache at some time, unless it has something newer.
+// settle persists an earlier state of the cache, except for blocks that are already newer.
 func (s *storage) settle(cache [blocks]block) {
 	for i, b := range cache {
 		if b.n > s.data[i].n {
@@ -85,7 +85,7 @@ func (s *storage) losePower() {
 	s.flights, s.idle = 0, nil
 }
 
-// kill ends the process. What the disk is doing it finishes.
+// kill kills the process. I/O in flight still completes.
 func (s *storage) kill() {
 	s.life++
 	s.gate = nil
@@ -93,7 +93,7 @@ func (s *storage) kill() {
 	u.holder, u.lines, u.opening, u.refused, u.program.ready = nil, nil, false, false, false
 }
 
-// at does something in the process after a while, unless that has ended by then.
+// at schedules do in the process, unless that exits first.
 func (s *storage) at(d time.Duration, do func()) {
 	w, life := s.host.world, s.life
 	var try func()
@@ -109,7 +109,7 @@ func (s *storage) at(d time.Duration, do func()) {
 	w.at(w.now+d, try)
 }
 
-// work has the disk do something that takes time, also if the process ends meanwhile.
+// work schedules an I/O operation, which completes even if the process exits.
 func (s *storage) work(do func()) {
 	w, boot := s.host.world, s.host.boots
 	d := w.between(50*time.Microsecond, 2*time.Millisecond)
@@ -132,7 +132,7 @@ func (s *storage) work(do func()) {
 	})
 }
 
-// rest calls f when the disk has finished what it is doing.
+// rest calls f when no I/O is in flight.
 func (s *storage) rest(f func()) {
 	if s.flights == 0 {
 		f()
@@ -141,7 +141,7 @@ func (s *storage) rest(f func()) {
 	s.idle = append(s.idle, f)
 }
 
-// open lets a holder in. The answer comes when nothing of the last one is on its way to the disk.
+// open admits a primary. It responds when no I/O of the previous one is in flight.
 func (s *storage) open(hello mirror.Hello, answer func(mirror.Welcome, error)) {
 	if s.gate == nil {
 		answer(mirror.Welcome{}, errors.New("nobody is there"))
@@ -178,7 +178,7 @@ func (s *storage) open(hello mirror.Hello, answer func(mirror.Welcome, error)) {
 	})
 }
 
-// do carries out an op of a holder, with the data of a write or of a range of the holder's copy.
+// do executes an op of a primary, with the data of a write or of a range of the primary's replica.
 func (s *storage) do(hello mirror.Hello, op mirror.Op, data []int, done func(error, []mirror.Sum)) {
 	life := s.life
 	answer := func(err error, sums ...mirror.Sum) {
@@ -226,7 +226,7 @@ func (s *storage) do(hello mirror.Hello, op mirror.Op, data []int, done func(err
 			s.marked.Set(i)
 		}
 		marks := s.marked.Clone()
-		s.work(func() { // first the marks
+		s.work(func() { // the dirty bitmap first
 			s.marks.Add(marks)
 			s.work(func() {
 				s.writes++
@@ -267,14 +267,13 @@ func (s *storage) holes() mirror.DirtyBitmap {
 	return m
 }
 
-// line is a connection of a holder to a copy. It delivers in order what it does deliver, and that may
-// be later than what a newer one brings.
+// line is a connection from a primary to a replica. It delivers in order, but possibly later than a newer connection.
 type line struct {
 	from, to    *storage
 	hello       mirror.Hello
 	there, back time.Duration // when the last message arrives
 	life        int           // of the process at the other end
-	old         bool          // the same
+	old         bool          // that process is an old version
 }
 
 func (l *line) carry(to *storage, last *time.Duration, deliver func()) {
@@ -296,7 +295,7 @@ func (l *line) carry(to *storage, last *time.Duration, deliver func()) {
 	arrive = func() {
 		switch {
 		case to.host.boots != boot || !to.host.on:
-		case from.host.cut[to.host.index]: // TCP tries again
+		case from.host.cut[to.host.index]: // TCP retransmits
 			w.at(w.now+50*time.Millisecond, arrive)
 		default:
 			to.at(0, deliver)
@@ -305,15 +304,15 @@ func (l *line) carry(to *storage, last *time.Duration, deliver func()) {
 	w.at(*last, arrive)
 }
 
-// blocksOf are those of a range.
+// blocksOf returns the block range of an op.
 func blocksOf(op *mirror.Op) (from, to int) {
 	return int(op.Off / mirror.BlockSize), int((op.Off + op.Length) / mirror.BlockSize)
 }
 
-// same reports whether two copies have the same.
+// same reports whether two replicas have the same content.
 func (s *storage) same(o *storage) bool { return slices.Equal(s.has(0, s.size()), o.has(0, o.size())) }
 
-// has are the numbers of the writes in some blocks.
+// has returns the write numbers in a range of blocks.
 func (s *storage) has(from, to int) []int {
 	ids := make([]int, 0, to-from)
 	for _, b := range s.cache[from:to] {

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// TestTakeover: how long nobody runs a unit after the power of its holder has failed. It is
-// what the voters have promised, clocks that run 2 % slow, and two questions with their answers.
+// TestTakeover bounds the outage after the holder loses power: the voters' reservation, on clocks that are 2 % slow,
+// plus two round trips.
 func TestTakeover(t *testing.T) {
 	const most = length*105/100*100/98 + 50*time.Millisecond
 	for seed := range uint64(20) {

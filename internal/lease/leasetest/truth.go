@@ -8,25 +8,25 @@ import (
 	"srr/internal/lease"
 )
 
-// truth is what really runs, whatever the nodes believe.
+// truth is the ground truth of which units run, independent of any node's view.
 type truth struct {
 	units    map[string]*unit
 	promised map[seat]lease.Ballot
 }
 
-// seat is a service at a voter of a set. What it promised in an earlier set is over with that.
+// seat is a service at a voter of one set. Promises of an earlier set do not carry over.
 type seat struct {
 	voter   lease.StorageID
 	set     uint64
 	service string
 }
 
-// granted checks what a voter has said yes to, and when.
+// granted checks a request that a voter has accepted at a time.
 func (t *truth) granted(h, to *host, q *lease.Request, at time.Duration) {
 	if head := &h.disk.head; !slices.ContainsFunc(head.Set.Members, func(m lease.Member) bool { return m.StorageID == head.StorageID }) {
 		h.world.fail("stranger-votes", "the voter of %s has lost its disk and votes, and nobody has let it in", h.name)
 	}
-	if h.owesIn != q.Set { // others have decided without it, perhaps
+	if h.owesIn != q.Set { // other sets may have decided without it
 		h.owes, h.owesIn, h.quiet = map[string]time.Duration{}, q.Set, 0
 	}
 	if q.Kind == lease.Prepare && (at < h.quiet || h.behind) {
@@ -47,7 +47,7 @@ func (t *truth) granted(h, to *host, q *lease.Request, at time.Duration) {
 	}
 }
 
-// unit is what runs in one place, with one or several services.
+// unit is one or several services that run together.
 type unit struct {
 	services []string
 	hosts    []int // where it may run
@@ -55,16 +55,16 @@ type unit struct {
 	epochs   []uint64 // the highest of each service
 	last     proof
 	history  history
-	steady   running // of the time when everything works
+	steady   running // the holder once the cluster has settled
 }
 
-// running is what a host runs. It ends by itself, since a process of its own sees to that.
+// running is a unit's run on a host. It ends at its deadline, as the enforcer ensures.
 type running struct {
 	epochs []uint64
 	until  time.Duration // of the host's clock
 }
 
-// proof is what is known of the last holder: it has stopped if its host has booted since.
+// proof identifies the last holder, which has stopped if its host has rebooted since.
 type proof struct {
 	host   *host
 	boot   time.Duration
@@ -108,7 +108,7 @@ func (u *unit) held(h *host, j *job) bool {
 	return true
 }
 
-// check looks at what must never happen.
+// check checks the safety properties.
 func (w *world) check() {
 	for _, u := range w.truth.units {
 		var first *host
@@ -135,7 +135,7 @@ func (w *world) holder(u *unit) running {
 	return running{}
 }
 
-// settle remembers who holds what when everything has worked for a while.
+// settle records the holders once the cluster has been healthy for a while.
 func (w *world) settle() {
 	for _, name := range w.truth.names() {
 		u := w.truth.units[name]
@@ -145,7 +145,7 @@ func (w *world) settle() {
 	}
 }
 
-// checkEnd looks at what must have happened: who held a unit went on, whoever asked meanwhile.
+// checkEnd checks liveness: each holder has kept its unit despite competing proposers.
 func (w *world) checkEnd() {
 	for _, name := range w.truth.names() {
 		u := w.truth.units[name]
@@ -154,7 +154,7 @@ func (w *world) checkEnd() {
 		}
 		w.checkVoters(u)
 		if w.kind == recovering {
-			continue // what only lost voters knew is lost
+			continue // values that only lost voters knew are lost
 		}
 		if why := u.history.check(); why != "" {
 			for _, o := range u.history.operations {
@@ -165,7 +165,7 @@ func (w *world) checkEnd() {
 	}
 }
 
-// checkVoters: every voter is one for the holder again, or the loss of the next one would end it.
+// checkVoters checks that every voter accepts the holder's renewals again, so that it survives the loss of another.
 func (w *world) checkVoters(u *unit) {
 	works, _ := w.newest()
 	for _, m := range works.Members {

@@ -7,12 +7,12 @@ import (
 	"srr/internal/mirror"
 )
 
-// reached counts what the schedules with a mirrored disk have got to, for the test that they are about something.
+// reached counts the situations that the mirror schedules have reached, for the test of their coverage.
 type reached struct {
 	checkpointClears, zeros, compares, growths, verifications, corruptions int
 }
 
-// planUpkeep draws what operators do with a mirror: they limit its resyncs, verify it, and grow it.
+// planUpkeep draws operator actions on a mirror: limiting its resyncs, verifying it, and growing it.
 func (w *world) planUpkeep() {
 	if w.seldom && w.random.IntN(2) == 0 { // A resync then lasts for several sweeps.
 		for _, h := range w.hosts {
@@ -47,7 +47,7 @@ func (w *world) primary() *user {
 	return nil
 }
 
-// edit is an operator who tries until a node has the disk.
+// edit models an operator who retries a change until there is a primary.
 func (w *world) edit(what string, change func(*mirror.Record)) {
 	if u := w.primary(); u != nil {
 		w.say("%s is to %s", u.storage.host.name, what)
@@ -57,8 +57,8 @@ func (w *world) edit(what string, change func(*mirror.Record)) {
 	}
 }
 
-// corrupt changes a block behind the back of one replica, when programs have stopped. A verification has to
-// restore it from the majority, or else report it and keep the side that the operator names.
+// corrupt silently changes a block of one replica, after the programs have stopped. A verification has to restore it
+// from the majority, or else report it and keep the side that the operator names.
 func (w *world) corrupt() {
 	u := w.primary()
 	if u == nil {
@@ -78,7 +78,7 @@ func (w *world) corrupt() {
 	w.edit("verify the disk", func(r *mirror.Record) { _ = r.StartVerify(w.wall(), "") })
 	w.at(w.now+length, func() {
 		if u.holder == nil {
-			return // checkCopies says so
+			return // checkCopies reports that
 		}
 		v, off := u.holder.Record().Verify, int64(b)*mirror.BlockSize
 		switch {
@@ -100,7 +100,7 @@ func (w *world) replica(node string) *storage {
 	return w.hosts[slices.IndexFunc(w.hosts, func(h *host) bool { return h.name == node })].copy
 }
 
-// checkVerify: concurrent writes, crashes and resyncs never look like differences.
+// checkVerify checks that concurrent writes, crashes and resyncs are never reported as differences.
 func (u *user) checkVerify(r *mirror.Record) {
 	w := u.storage.host.world
 	if r.Verify.Ended != 0 {

@@ -10,23 +10,23 @@ import (
 	"srr/internal/mirror"
 )
 
-// user is what uses the mirrored disk on a host: srrd gets a lease, a process of its own holds the disk
-// then, and a program writes to it.
+// user is the client side of the mirrored disk on a host: srrd acquires a lease, a separate process becomes the
+// primary, and a program writes to the disk.
 type user struct {
 	storage *storage
 
-	// What srrd knows.
+	// State of srrd.
 	claim *lease.Claim
-	kept  string // what the voters are asked to have
+	kept  string // the value last submitted to the voters
 	until time.Duration
 	again time.Duration // when it wants the disk again
-	hurry time.Duration // when it asks next whether its holder is still heard
+	hurry time.Duration // when it next tries to overtake the holder
 
-	// What the process knows.
+	// State of the mirror process.
 	holder  *mirror.Primary
-	hello   mirror.Hello // with which it came to its own copy
+	hello   mirror.Hello // with which it opened its own replica
 	opening bool
-	refused bool // by its own copy
+	refused bool // by its own replica
 	wakes   time.Duration
 	lines   map[string]*line
 	number  uint64
@@ -34,7 +34,7 @@ type user struct {
 	program program
 }
 
-// srrdStarts: what was there before goes on under its lease.
+// srrdStarts resumes the lease of a primary that outlived the previous srrd.
 func (s *storage) srrdStarts() {
 	u := s.user
 	u.claim, u.kept = nil, ""
@@ -52,7 +52,7 @@ func (u *user) want(w lease.ClaimSpec) {
 	u.claim = h.asker.Claim(h.clock(), w)
 }
 
-// rest has srrd want the disk again after a while.
+// rest makes srrd want the disk again after a while.
 func (u *user) rest(d time.Duration) {
 	h := u.storage.host
 	u.again = h.clock() + d
@@ -60,7 +60,7 @@ func (u *user) rest(d time.Duration) {
 	h.world.at(h.real(u.again), func() { h.process(life, func() {}) })
 }
 
-// look is what srrd does after each of its steps.
+// look is called after each step of srrd.
 func (s *storage) look() {
 	u, now, w := s.user, s.host.clock(), s.host.world
 	switch {
@@ -93,7 +93,7 @@ func (s *storage) look() {
 	}
 }
 
-// record has the voters write down what the holder wants them to.
+// record submits the primary's record to the voters.
 func (u *user) record(now time.Duration) {
 	asked := u.holder.Proposed()
 	switch {
@@ -108,7 +108,7 @@ func (u *user) record(now time.Duration) {
 	}
 }
 
-// start begins to hold the disk, if this copy is good.
+// start becomes the primary, if the local replica is good.
 func (u *user) start(now time.Duration) {
 	s, e := u.storage, u.claim.Entries()[0].Record
 	w := s.host.world
@@ -152,13 +152,13 @@ func (u *user) claimEnd() time.Duration {
 	return u.claim.Deadlines().Kill
 }
 
-// stop ends the process's part, and the program.
+// stop stops the primary and the program.
 func (u *user) stop() {
 	u.holder, u.lines, u.opening, u.refused = nil, nil, false, false
 	u.program = program{}
 }
 
-// act does what the holder wants, after each of its steps.
+// act carries out the primary's output, after each of its steps.
 func (u *user) act() {
 	h, s := u.holder, u.storage
 	if h == nil {
@@ -187,7 +187,7 @@ func (u *user) act() {
 	}
 }
 
-// step lets the holder do something, if it is still the same.
+// step runs do, if h is still the primary.
 func (u *user) step(h *mirror.Primary, do func(now time.Duration)) {
 	if u.holder == h {
 		do(u.storage.host.clock())
@@ -230,7 +230,7 @@ func (u *user) send(l *line, op mirror.Op) {
 	})
 }
 
-// connect sees to it that there is a line to each other copy.
+// connect ensures a connection to each other replica.
 func (u *user) connect() {
 	h := u.holder
 	for _, o := range u.storage.host.world.hosts {
@@ -263,7 +263,7 @@ func (u *user) connect() {
 	}
 }
 
-// reset ends a line; another one follows.
+// reset closes a connection, which is then reopened.
 func (u *user) reset(node string) {
 	if h := u.holder; h != nil && u.lines[node] != nil && node != u.storage.host.name {
 		delete(u.lines, node)
@@ -271,7 +271,7 @@ func (u *user) reset(node string) {
 	}
 }
 
-// tend is done again and again while the holder is there.
+// tend runs periodically while h is the primary.
 func (u *user) tend(h *mirror.Primary) {
 	w := u.storage.host.world
 	if u.holder != h {

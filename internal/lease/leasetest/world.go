@@ -1,8 +1,7 @@
-// Package leasetest plays whole schedules of nodes that want leases, and of voters that grant
-// them, by seed and in one goroutine: messages are lost, late, doubled and out of order, clocks
-// drift, hosts lose power, srrd is killed or stands still, disks lose what was not yet written or
-// everything, and voters are changed meanwhile. What runs is the code of package lease, messages
-// and disks go through its codec, and the checks look at what is true, not at what nodes say.
+// Package leasetest is a deterministic simulator for proposers and voters, driven by a seed in one goroutine. Messages
+// are lost, delayed, duplicated and reordered, clocks drift, hosts lose power, srrd is killed or frozen, disks lose
+// pending writes or everything, and the voters change meanwhile. It runs the real code of package lease, including its
+// codec, and checks the true state rather than the nodes' views.
 package leasetest
 
 import (
@@ -16,15 +15,15 @@ import (
 	"srr/internal/lease"
 )
 
-// Times of a run. Faults end at healed; then everything has to work.
+// Times of a run. Faults end at healed; then the cluster must converge.
 const (
 	length  = lease.MinLength
 	healed  = 30 * time.Second
-	settled = healed + 8*length // from when on somebody holds each unit, and goes on
+	settled = healed + 8*length // from then on each unit has a stable holder
 	ends    = settled + 6*length
 )
 
-// Violation is what a run has shown to be wrong.
+// Violation is a property that a run has violated.
 type Violation struct {
 	At       time.Duration
 	Property string
@@ -57,38 +56,38 @@ type world struct {
 
 	loss                  int // per cent of the messages
 	calm                  bool
-	longest               time.Duration // lease
+	longest               time.Duration // longest lease length
 	nextState             byte
 	truth                 truth
 	contents              contents // of the mirrored disk
-	seldom                bool     // a program writes there
-	fast                  bool     // nobody waits for the end of the lease on it
+	seldom                bool     // the program writes rarely
+	fast                  bool     // its lease is Fast
 	first                 bool     // it is created with format 1
 	size                  int      // in blocks, with which it is created
 	badSectors, corrupted bool     // its replicas may differ
 	reached               reached
 	found                 *Violation
-	mended                time.Duration // from when on nothing fails
+	mended                time.Duration // when the faults end
 	ends                  time.Duration
 	steps                 int
-	after                 func() // each step; nil: nothing
+	after                 func() // called after each step; may be nil
 	log                   *strings.Builder
 }
 
-// kind is what a schedule is about: a few things at once find more than all of them.
+// kind is the focus of a schedule. A few kinds of faults at once find more bugs than all of them.
 type kind uint8
 
 const (
-	faulty     kind = iota // everything but the next two
+	faulty     kind = iota // general faults, without those of the next two
 	changing               // the voters are changed and lose their disks as well
-	restored               // hosts are put back to an old copy of their disk; else little happens
-	mirrored               // there is a disk that follows its service, and nothing else
+	restored               // voters are restored from backups, with few other faults
+	mirrored               // the only service is a mirrored disk
 	recovering             // a majority of the voters is lost, and comes back later
 	kinds
 )
 
-// Run plays the schedule of a seed and returns the first violation, if any. With a log, it
-// writes what happened.
+// Run runs the schedule of a seed and returns the first violation, if any. It writes a trace to log, if that is not
+// nil.
 func Run(seed uint64, log *strings.Builder) *Violation {
 	w := newWorld(seed, log)
 	w.kind = kind(seed % uint64(kinds))
@@ -124,7 +123,7 @@ func newWorld(seed uint64, log *strings.Builder) *world {
 	return w
 }
 
-// play does what is planned, and what follows from it.
+// play runs the scheduled events.
 func (w *world) play() *Violation {
 	for _, u := range w.truth.units {
 		u.epochs = make([]uint64, len(u.services))
@@ -177,13 +176,13 @@ func (w *world) between(a, b time.Duration) time.Duration {
 	return a + time.Duration(w.random.Int64N(int64(b-a)+1))
 }
 
-// newState is one that nobody ever had.
+// newStorageID returns a unique ID.
 func (w *world) newState() lease.StorageID {
 	w.nextState++
 	return lease.StorageID{w.nextState}
 }
 
-// send brings a message from one host to another, perhaps.
+// send delivers a message between hosts, subject to loss and delay.
 func (w *world) send(from, to *host, deliver func()) {
 	if from != to && (from.cut[to.index] || w.random.IntN(100) < w.loss) {
 		return
@@ -198,7 +197,7 @@ func (w *world) send(from, to *host, deliver func()) {
 		case from == to:
 			d = 10 * time.Microsecond
 		case !w.calm && w.random.IntN(30) == 0:
-			d = w.between(0, 2*length) // so late that it meets another time
+			d = w.between(0, 2*length) // long enough to arrive in a later phase
 		}
 		w.at(w.now+d, func() { to.process(to.life, deliver) })
 	}

@@ -10,7 +10,7 @@ import (
 	"srr/internal/lease"
 )
 
-// slowVoter writes for each question. As in a store, what comes during one write goes into the next one.
+// slowVoter writes for each request. As in a store, requests that arrive during one write share the next.
 type slowVoter struct{ write time.Duration }
 
 func (v slowVoter) Handle(_ string, q *lease.Request) (lease.Response, <-chan struct{}) {
@@ -19,8 +19,8 @@ func (v slowVoter) Handle(_ string, q *lease.Request) (lease.Response, <-chan st
 	return lease.Response{Claim: q.Claim}, durable
 }
 
-// TestOwnVoterWritesTogether: a node that takes many services at once waits for its own disk as seldom as for
-// that of another voter. Renewals stand in the same queue, and with a voter gone they need this one.
+// TestOwnVoterWritesTogether: writes of the local voter are batched like those of a remote one. Renewals share its
+// queue, and depend on it when another voter is down.
 func TestOwnVoterWritesTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const services, write = 500, 10 * time.Millisecond

@@ -12,7 +12,7 @@ import (
 	"srr/internal/lease"
 )
 
-// slowStore keeps everything at once, and says so when the test wants.
+// slowStore stores a batch at once, and acknowledges it when the test says so.
 type slowStore struct {
 	values  map[string]json.RawMessage
 	durable chan struct{}
@@ -36,12 +36,12 @@ func (s *slowStore) keeper(t *testing.T, damaged bool) (k *DurableVoter, log *st
 	return NewDurableVoter(DurableVoterOptions{Store: s, Found: s.values, Damaged: damaged, Clock: func() time.Duration { return time.Minute }, Log: slog.New(slog.NewTextHandler(log, nil))}), log
 }
 
-// TestKeeper: a voter is the same after a restart, and a new one if its state cannot be trusted.
+// TestDurableVoter: a voter keeps its identity across a restart, and becomes a new one if its state cannot be trusted.
 func TestKeeper(t *testing.T) {
 	for name, tt := range map[string]struct {
 		spoil   func(*slowStore)
 		damaged bool
-		log     string // empty: it goes on as the same
+		log     string // empty: it keeps its identity
 	}{
 		"restart":      {func(*slowStore) {}, false, ""},
 		"damaged file": {func(*slowStore) {}, true, "its file was damaged"},
@@ -75,7 +75,7 @@ func TestKeeper(t *testing.T) {
 	}
 }
 
-// begin lets the voter into a set of its own, and has it promise something.
+// begin admits the voter to a set of its own, and obtains a promise.
 func begin(t *testing.T, k *DurableVoter) {
 	t.Helper()
 	state := k.voter.Head().StorageID
@@ -90,8 +90,7 @@ func begin(t *testing.T, k *DurableVoter) {
 	}
 }
 
-// TestHangingDisk: no answer leaves before what was promised until then is on the disk, not even
-// one that needs no disk.
+// TestHangingDisk: no response is sent before all earlier promises are durable, not even one that needs no write.
 func TestHangingDisk(t *testing.T) {
 	s := newSlowStore()
 	k, _ := s.keeper(t, false)
@@ -106,7 +105,7 @@ func TestHangingDisk(t *testing.T) {
 	<-durable
 }
 
-// TestPutBack: a voter that hears that it has written more than it knows becomes a new one.
+// TestPutBack: a voter that learns of a higher write count than its own becomes a new voter.
 func TestPutBack(t *testing.T) {
 	s := newSlowStore()
 	k, log := s.keeper(t, false)

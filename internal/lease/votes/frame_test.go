@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestWaiting: who waits for the rest of a message must have handed on those before it.
+// TestFrameBuffered: a reader must deliver the earlier messages before it blocks for the rest of one.
 func TestWaiting(t *testing.T) {
 	const message = "\x00\x00\x00\x02ab"
 	for length := range len(message) + 1 {

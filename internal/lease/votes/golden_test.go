@@ -54,7 +54,7 @@ func goldenMessages() (map[string]lease.Request, map[string]lease.Response) {
 func framed(encode func([]byte) []byte) []byte {
 	var b bytes.Buffer
 	w := bufio.NewWriter(&b)
-	_ = write(w, encode) // a buffer takes everything
+	_ = write(w, encode) // writing to a buffer cannot fail
 	_ = w.Flush()
 	return b.Bytes()
 }

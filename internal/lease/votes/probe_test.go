@@ -13,7 +13,7 @@ import (
 	"srr/internal/transport"
 )
 
-// TestCall: people see who votes, who does not answer, and who has lost what it promised.
+// TestProbe shows which voters vote, which do not respond, and which have lost their storage.
 func TestCall(t *testing.T) {
 	nodes := trio(t, identitytest.New(t, "shop"))
 	a := nodes[0]
@@ -42,7 +42,7 @@ func TestCall(t *testing.T) {
 	nodes[2].end()
 }
 
-// TestPapers: nodes ask by HTTP at the address where votes are taken, and the votes go on.
+// TestPapers: the vote port also serves HTTP, without disturbing the votes.
 func TestPapers(t *testing.T) {
 	pki := identitytest.New(t, "shop")
 	id := pki.Store("n1", 1)
@@ -76,7 +76,7 @@ func TestPapers(t *testing.T) {
 	}
 }
 
-// TestWriteFault: those who greet a voter hear that it cannot write, and when it can again. It goes on answering.
+// TestWriteFault: heartbeats report that a voter cannot write, and when it can again. It keeps responding.
 func TestWriteFault(t *testing.T) {
 	nodes := trio(t, identitytest.New(t, "shop"))
 	a, b, pi := nodes[0], nodes[1], nodes[2]

@@ -80,7 +80,7 @@ func TestRevokedVoter(t *testing.T) {
 	askUntil("the voter is refused", func() bool { err := c.Fault("n2"); return err != nil && strings.Contains(err.Error(), "revoked") })
 }
 
-// TestWitnessOnlyReads: nothing else of a witness reaches the voter.
+// TestWitnessOnlyReads: no other request of a witness reaches the voter.
 func TestWitnessOnlyReads(t *testing.T) {
 	pki := identitytest.New(t, "shop")
 	l, at := listen(t, "127.0.0.1:0")

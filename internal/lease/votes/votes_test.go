@@ -28,7 +28,7 @@ var (
 
 func sinceStart() time.Duration { return time.Since(began) }
 
-// node is a voter and an asker with real sockets, certificates and disks.
+// node is a voter and a proposer with real sockets, certificates and disks.
 type node struct {
 	t        *testing.T
 	name     string
@@ -46,7 +46,7 @@ type node struct {
 	asker *lease.Proposer
 }
 
-// start begins a life of the node; the listener has its address.
+// start starts the node on the listener's address.
 func (n *node) start(l net.Listener, file []lease.Member) {
 	log := slog.New(slog.NewTextHandler(n.t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug})).With("at", n.name)
 	store, found, err := journal.Open(n.dir, log)
@@ -78,7 +78,7 @@ func (n *node) start(l net.Listener, file []lease.Member) {
 	})
 }
 
-// do lets the asker do something, and sends what it has to say then.
+// do runs f on the proposer, and sends the resulting requests.
 func (n *node) do(f func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -95,7 +95,7 @@ func (n *node) end() {
 	}
 }
 
-// await asks until it is true. Other programs run here, too.
+// await polls until ok is true. It allows for a busy machine.
 func (n *node) await(what string, ok func() bool) {
 	n.t.Helper()
 	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
@@ -115,7 +115,7 @@ func listen(t *testing.T, at string) (net.Listener, netip.AddrPort) {
 	return l, netip.MustParseAddrPort(l.Addr().String())
 }
 
-// trio starts three nodes that vote, and founds their set.
+// trio starts three voters, and bootstraps their set.
 func trio(t *testing.T, pki *identitytest.PKI) []*node {
 	var nodes []*node
 	var listeners []net.Listener
@@ -137,8 +137,8 @@ func trio(t *testing.T, pki *identitytest.PKI) []*node {
 	return nodes
 }
 
-// TestLease: over real connections and disks, one node holds a service at a time, another one
-// gets it when it is given back, and a voter that restarts remembers what it promised.
+// TestLease: over real connections and disks, one node holds a service at a time, another gets it after the release,
+// and a restarted voter remembers its promises.
 func TestLease(t *testing.T) {
 	nodes := trio(t, identitytest.New(t, "shop"))
 	a, b, pi := nodes[0], nodes[1], nodes[2]
@@ -168,8 +168,8 @@ func TestLease(t *testing.T) {
 	}
 }
 
-// TestStrangers: who has no certificate of a node of this cluster, speaks another protocol or
-// sends nonsense is not heard, and nobody else notices.
+// TestStrangers: a client without a node certificate of this cluster, with another protocol, or with invalid messages
+// is rejected without affecting the others.
 func TestStrangers(t *testing.T) {
 	pki := identitytest.New(t, "shop")
 	nodes := trio(t, pki)
@@ -186,7 +186,7 @@ func TestStrangers(t *testing.T) {
 	other.NextProtos = []string{Protocol}
 	other.VerifyConnection = nil
 
-	for range 100 { // that never say anything
+	for range 100 { // idle connections
 		silent, err := net.Dial("tcp", nodes[0].address.String())
 		if err != nil {
 			t.Fatal(err)

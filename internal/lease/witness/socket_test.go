@@ -6,7 +6,7 @@ import (
 	"srr/internal/api"
 )
 
-// TestUnboundDoesNotCount: a witness asks its own voter without the port, which must not hide that nobody else can.
+// TestUnboundDoesNotCount: a witness queries its own voter directly, which must not hide that its port is unreachable.
 func TestUnboundDoesNotCount(t *testing.T) {
 	for fault, reached := range map[string]bool{"": true, "cannot listen for votes": false} {
 		q := api.Quorum{Set: 1, Voters: []api.Voter{{Name: "n1"}, {Name: "n2", Fault: "it is off"}, {Name: "pi", Self: true}}}

@@ -30,8 +30,8 @@ func listen(t *testing.T) (net.Listener, netip.AddrPort) {
 	return l, netip.MustParseAddrPort(l.Addr().String())
 }
 
-// TestLearnsOfRevocations: a witness hears of no console, and asks the other voters. One that is away
-// keeps it from nothing.
+// TestLearnsOfRevocations: a witness knows no console, and fetches CRLs from the other voters. An unreachable one does
+// not block it.
 func TestLearnsOfRevocations(t *testing.T) {
 	p := identitytest.New(t, "shop")
 	p.Node("thief", 9)

@@ -267,7 +267,7 @@ func eventually(t *testing.T, what string, holds func() bool) time.Duration {
 }
 
 // enforcer returns the PID of the listening enforcer, and its units.
-func (b *bench) fence() (pid int, guards []Unit) {
+func (b *bench) enforcer() (pid int, guards []Unit) {
 	b.t.Helper()
 	l, err := dial(filepath.Join(b.dir, socket), nil)
 	if err != nil {
@@ -291,9 +291,9 @@ func process(t *testing.T, l *link) int {
 func (b *bench) renews() {
 	b.t.Helper()
 	var before []Unit
-	eventually(b.t, "the fence has no list", func() bool { _, before = b.fence(); return len(before) == 1 })
+	eventually(b.t, "the fence has no list", func() bool { _, before = b.enforcer(); return len(before) == 1 })
 	eventually(b.t, "the fence sees no renewal", func() bool {
-		_, now := b.fence()
+		_, now := b.enforcer()
 		return len(now) == 1 && now[0].At.Kill > before[0].At.Kill && now[0].Done == Nothing
 	})
 }

@@ -70,13 +70,13 @@ func TestNextSrrd(t *testing.T) {
 	b := newBench(t, time.Minute)
 	s := b.start("1", b.unit("web"))
 	s.says("ready")
-	before, _ := b.fence()
+	before, _ := b.enforcer()
 	s.signal(syscall.SIGKILL)
 	next := b.start("1", b.unit("web"))
 	next.says("before web epoch 7 true")
 	next.says("ready")
 	b.renews()
-	if now, _ := b.fence(); now != before {
+	if now, _ := b.enforcer(); now != before {
 		t.Error("the fence was replaced")
 	}
 }
@@ -88,7 +88,7 @@ func TestRevived(t *testing.T) {
 	s := b.start("1", b.unit("web"))
 	s.says("ready")
 	eventually(t, "the list is not stored", func() bool { return len((&Client{opt: Options{Dir: b.dir}}).load()) == 1 })
-	pid, _ := b.fence()
+	pid, _ := b.enforcer()
 	s.freeze() // so that it starts no other enforcer
 	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
@@ -120,10 +120,10 @@ func TestMovedInTime(t *testing.T) {
 }
 
 // TestEnforcerIsKilled: srrd starts another one at once, with the same list.
-func TestFenceIsKilled(t *testing.T) {
+func TestEnforcerIsKilled(t *testing.T) {
 	b := newBench(t, time.Minute)
 	b.start("1", b.unit("web")).says("ready")
-	first, _ := b.fence()
+	first, _ := b.enforcer()
 	if err := syscall.Kill(first, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
@@ -140,10 +140,10 @@ func TestFenceIsKilled(t *testing.T) {
 }
 
 // TestEnforcerIsFrozen: it is replaced, and cannot act later.
-func TestFenceIsFrozen(t *testing.T) {
+func TestEnforcerIsFrozen(t *testing.T) {
 	b := newBench(t, time.Minute)
 	b.start("1", b.unit("web")).says("ready")
-	first, _ := b.fence()
+	first, _ := b.enforcer()
 	if err := syscall.Kill(first, syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
@@ -153,11 +153,11 @@ func TestFenceIsFrozen(t *testing.T) {
 }
 
 // TestSleepingEnforcer: it finds the new deadlines when it wakes up, however long it has slept.
-func TestSleepingFence(t *testing.T) {
+func TestSleepingEnforcer(t *testing.T) {
 	b := newBench(t, 5*time.Second)
 	web := b.service("web", "sleep", "1000")
 	b.start("1", b.unit("web")).says("ready")
-	fence, _ := b.fence()
+	fence, _ := b.enforcer()
 	for _, sig := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGCONT} {
 		if err := syscall.Kill(fence, sig); err != nil {
 			t.Fatal(err)
@@ -174,7 +174,7 @@ func TestNewVersion(t *testing.T) {
 	b := newBench(t, time.Minute)
 	s := b.start("1", b.unit("web"))
 	s.says("ready")
-	first, _ := b.fence()
+	first, _ := b.enforcer()
 	s.signal(syscall.SIGKILL)
 	next := b.start("2", b.unit("web"))
 	next.says("before web epoch 7 true")
@@ -189,7 +189,7 @@ func TestNewVersionAlone(t *testing.T) {
 	web := b.service("web", "sleep", "1000")
 	s := b.start("1", b.unit("web"))
 	s.says("ready")
-	first, _ := b.fence()
+	first, _ := b.enforcer()
 	s.signal(syscall.SIGKILL)
 	began := time.Now()
 	second := subprocess.Resident{Name: "fence", Group: b.group, Args: []string{Command, b.dir, "2"}, Log: slog.Default()}

@@ -41,7 +41,7 @@ func TestStep(t *testing.T) {
 
 // TestAdvance: however srrd moves the deadlines, an enforcer that checks at the returned times acts at once: on each
 // expired unit, once per expiry, and on no other.
-func TestLook(t *testing.T) {
+func TestAdvance(t *testing.T) {
 	for seed := range uint64(300) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		now := time.Hour

@@ -23,7 +23,7 @@ func idle(t *testing.T, opt Options) *Client {
 }
 
 // TestOldEnforcerGetsTheList: the enforcer of the previous version gets the list before the new one has started.
-func TestOldFenceGetsTheList(t *testing.T) {
+func TestOldEnforcerGetsTheList(t *testing.T) {
 	f := idle(t, Options{Dir: t.TempDir(), Software: "2", Group: "\x00"}) // no enforcer can start in that group
 	f.Set([]Unit{{Name: "db", At: until(time.Second)}})
 	address := &net.UnixAddr{Net: "unix", Name: filepath.Join(f.opt.Dir, socket)}

@@ -41,7 +41,7 @@ func TestUnits(t *testing.T) {
 	s := b.start("1", db)
 	s.says("ready")
 	systemctl(t, "start", "polite.service", "stubborn.service") // after the list
-	fence, _ := b.fence()
+	fence, _ := b.enforcer()
 	if group, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", fence)); !strings.Contains(string(group), fmt.Sprintf("/system.slice/%s_fence-%d.scope", b.group, fence)) {
 		t.Errorf("the fence is in %s", group)
 	}

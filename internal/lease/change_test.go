@@ -38,7 +38,7 @@ func TestFewerVoters(t *testing.T) {
 
 // TestBootstrapIsPreempted: another proposer preempts the bootstrap just before its Begin, and dies. The first one
 // starts over at once instead of repeating the rejected request.
-func TestFounderIsOutbid(t *testing.T) {
+func TestBootstrapIsPreempted(t *testing.T) {
 	b := newTestCluster(t)
 	file := b.nodes["n1"].Voters().Members
 	founder := NewProposer("x", 1, Set{Members: file})

@@ -7,7 +7,7 @@ import (
 )
 
 // confirm confirms a stop on a node, and returns the result and its duration.
-func (b *testCluster) say(on, service, of string) (*StopConfirmation, time.Duration) {
+func (b *testCluster) confirm(on, service, of string) (*StopConfirmation, time.Duration) {
 	w, began := b.nodes[on].ConfirmStop(b.now, service, of), b.now
 	for w.Poll(b.now) == Pending {
 		b.pass(5 * time.Millisecond)
@@ -23,7 +23,7 @@ func (b *testCluster) off(node string) {
 }
 
 // TestStopConfirmation: the next node gets the lease at once, whether it or another node receives the confirmation.
-func TestWord(t *testing.T) {
+func TestStopConfirmation(t *testing.T) {
 	for _, on := range []string{"n2", "pi"} {
 		b := newTestCluster(t)
 		b.want("n1", true)
@@ -33,7 +33,7 @@ func TestWord(t *testing.T) {
 		b.off("n1")
 		b.pass(100 * time.Millisecond)
 		b.expect("n2", "waits for n1")
-		w, took := b.say(on, "db", "n1")
+		w, took := b.confirm(on, "db", "n1")
 		if w.outcome != Freed || took > 50*time.Millisecond {
 			t.Errorf("on %s: %d after %s", on, w.outcome, took)
 		}
@@ -41,7 +41,7 @@ func TestWord(t *testing.T) {
 			t.Errorf("left are %q", w.Left)
 		}
 		b.expect("n2", "waits for n1") // the other service of the unit
-		if w, took = b.say(on, "disk", "n1"); w.outcome != Freed || took > 50*time.Millisecond {
+		if w, took = b.confirm(on, "disk", "n1"); w.outcome != Freed || took > 50*time.Millisecond {
 			t.Errorf("on %s: %d after %s", on, w.outcome, took)
 		}
 		b.pass(1100 * time.Millisecond)
@@ -52,28 +52,28 @@ func TestWord(t *testing.T) {
 }
 
 // TestStopConfirmationOfTheWrongNode changes nothing.
-func TestWordAboutTheWrongNode(t *testing.T) {
+func TestStopConfirmationOfTheWrongNode(t *testing.T) {
 	b := newTestCluster(t)
 	b.want("n1", true)
 	b.pass(2 * time.Second)
 	for _, on := range []string{"n1", "pi"} {
-		if w, _ := b.say(on, "db", "n2"); w.outcome != HeldElsewhere || w.Holder != "n1" {
+		if w, _ := b.confirm(on, "db", "n2"); w.outcome != HeldElsewhere || w.Holder != "n1" {
 			t.Errorf("on %s: %d, %q", on, w.outcome, w.Holder)
 		}
 	}
 	b.pass(time.Second)
 	b.expect("n1", "held 1")
-	if w, _ := b.say("pi", "other", "n2"); w.outcome != NotHeld {
+	if w, _ := b.confirm("pi", "other", "n2"); w.outcome != NotHeld {
 		t.Errorf("of a service that nobody has: %d", w.outcome)
 	}
 	b.cut["pi"] = true
-	if w, took := b.say("pi", "db", "n1"); w.outcome != NoQuorum || took > confirmTimeout+time.Second {
+	if w, took := b.confirm("pi", "db", "n1"); w.outcome != NoQuorum || took > confirmTimeout+time.Second {
 		t.Errorf("without a majority: %d after %s", w.outcome, took)
 	}
 }
 
 // TestVoterStatuses distinguishes a voter that is off, and one that has lost its storage, from the others.
-func TestAttendance(t *testing.T) {
+func TestVoterStatuses(t *testing.T) {
 	b := newTestCluster(t)
 	b.pass(10 * time.Second)
 	off := b.now

@@ -219,7 +219,7 @@ func TestRestart(t *testing.T) {
 }
 
 // TestNoReacquire: a unit that can no longer start here keeps its lease while that lasts, and then leaves it to others.
-func TestKeptOnly(t *testing.T) {
+func TestNoReacquire(t *testing.T) {
 	b := newTestCluster(t)
 	b.want("n1", true)
 	b.pass(2 * time.Second)
@@ -427,7 +427,7 @@ func TestFilesDiffer(t *testing.T) {
 
 // TestPreemptedAfterRestart: a holder keeps renewing while the voter that preempts it promises no ballot, and wins that
 // voter back later.
-func TestOutbidAfterRestart(t *testing.T) {
+func TestPreemptedAfterRestart(t *testing.T) {
 	b := newTestCluster(t)
 	b.want("n1", true)
 	b.pass(2 * time.Second)

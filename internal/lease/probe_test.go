@@ -7,7 +7,7 @@ import (
 )
 
 // TestProbe: a probe detects within a second that a voter has gone, and at once that one has returned.
-func TestRoll(t *testing.T) {
+func TestProbe(t *testing.T) {
 	b := newTestCluster(t)
 	h := b.nodes["n1"]
 	call := func(within time.Duration, want string) {

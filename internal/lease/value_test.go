@@ -8,7 +8,7 @@ import (
 
 // TestValue: the holder changes the value, other nodes watch it without disturbing the holder, and an operator can
 // amend it only while no node holds the service.
-func TestKept(t *testing.T) {
+func TestValue(t *testing.T) {
 	b := newTestCluster(t)
 	b.pass(time.Second)
 	amend := func(node, data string) error {

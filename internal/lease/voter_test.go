@@ -236,7 +236,7 @@ func TestCheck(t *testing.T) {
 }
 
 // TestHasQuorum: a node knows whether it reaches a majority of the voters, even if it wants no lease.
-func TestReaches(t *testing.T) {
+func TestHasQuorum(t *testing.T) {
 	a := NewProposer("n1", 0, trio)
 	a.Heartbeat(0)
 	for i, l := range a.Envelopes() {

@@ -68,19 +68,19 @@ func (h *Host) behaviour(name string, p service.Primitive) Behaviour {
 	return Works
 }
 
-// answer is the planned outcome of a call.
-type answer struct {
+// outcome is the planned outcome of a call.
+type outcome struct {
 	took   time.Duration
 	result service.Result
 	left   bool // processes remain afterwards
 }
 
 // plan decides how a call of a primitive will end.
-func (h *Host) plan(c *node.Call) answer {
+func (h *Host) plan(c *node.Call) outcome {
 	s := h.spec(c.Service)
 	b := h.behaviour(c.Service, c.Primitive)
 	ends := c.Kill || c.Primitive == service.Stop || c.Primitive == service.Deactivate
-	a := answer{took: h.env.between(time.Millisecond, 60*time.Millisecond), left: !ends}
+	a := outcome{took: h.env.between(time.Millisecond, 60*time.Millisecond), left: !ends}
 	if h.took != nil {
 		if d, known := h.took(c.Service, c.Primitive); known {
 			a.took = d

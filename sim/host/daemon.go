@@ -111,7 +111,7 @@ func (d *daemon) begin(saved map[string]node.Saved, found map[string]node.Found)
 		d.startLeases()
 	})
 	d.beatBase = h.now()
-	h.bequeath()
+	h.inheritRoutes()
 	d.routeAgain()
 	d.medium.dial()
 	d.startReports()
@@ -155,7 +155,7 @@ func (h *Host) Freeze(frozen bool) {
 		d.stall()
 		return
 	}
-	d.goOn()
+	d.endStall()
 	due := d.deferred
 	d.deferred = nil
 	for _, do := range due {
@@ -187,8 +187,8 @@ func (d *daemon) stall() {
 	})
 }
 
-// goOn is the first heartbeat after a stall.
-func (d *daemon) goOn() {
+// endStall is the first heartbeat after a stall.
+func (d *daemon) endStall() {
 	if !d.stalled || d.frozen {
 		return
 	}

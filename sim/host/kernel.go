@@ -88,8 +88,8 @@ func (h *Host) expire(due time.Duration) {
 	}
 }
 
-// bequeath is called when a daemon starts: the addresses of its predecessor expire unless it takes them over.
-func (h *Host) bequeath() {
+// inheritRoutes is called when a daemon starts: the addresses of its predecessor expire unless it takes them over.
+func (h *Host) inheritRoutes() {
 	for _, s := range h.services {
 		if r := h.routes[s.Name]; r.announced && r.expires != 0 {
 			r.inherited = true

@@ -13,16 +13,16 @@ import (
 // api models a client's two connections to ospfd: one for requests and replies, one for notifications. They are not
 // ordered with respect to each other.
 type api struct {
-	m       *medium
-	router  *network.Router
-	open    bool              // both connections are up
-	closed  bool              // by the client
-	ended   bool              // by ospfd
-	asked   []opaque.Request  // not yet served
-	fences  int               // number of barrier requests in asked
-	answers []opaque.Response // not yet read
-	late    time.Duration     // earliest arrival of the replies
-	notes   []opaque.Notification
+	m        *medium
+	router   *network.Router
+	open     bool              // both connections are up
+	closed   bool              // by the client
+	ended    bool              // by ospfd
+	asked    []opaque.Request  // not yet served
+	barriers int               // number of barrier requests in asked
+	answers  []opaque.Response // not yet read
+	late     time.Duration     // earliest arrival of the replies
+	notes    []opaque.Notification
 	// names has the client's own LSAs. There is one area, in which all of them are flooded regardless of their scope.
 	names map[packet.Quad]opaque.Name
 }
@@ -37,7 +37,7 @@ func (a *api) connect() {
 		if !a.closed {
 			a.open = true
 			a.router.Connect(a)
-			a.tell()
+			a.wakeClient()
 		}
 	})
 }
@@ -45,11 +45,11 @@ func (a *api) connect() {
 // close closes both connections; ospfd flushes the LSAs that it originated for the client.
 func (a *api) close() {
 	a.closed = true
-	a.router.Forsake(a)
+	a.router.Disconnect(a)
 }
 
-// tell wakes the client to read its input.
-func (a *api) tell() {
+// wakeClient wakes the client to read its input.
+func (a *api) wakeClient() {
 	if !a.closed && !a.m.turning {
 		a.m.turnSoon(a.m.d.host.env.between(20*time.Microsecond, 200*time.Microsecond))
 	}
@@ -91,7 +91,7 @@ func (a *api) post(requests []opaque.Request) {
 	a.asked = append(a.asked, requests...)
 	for i := range requests {
 		if requests[i].Kind == opaque.RouterID {
-			a.fences++
+			a.barriers++
 		}
 	}
 	if idle && len(a.asked) > 0 {
@@ -116,7 +116,7 @@ func (a *api) serve() {
 	a.m.d.guarded(func() { // a full database is the fault of the originator
 		a.answers = append(a.answers, a.carryOut(&r))
 	})
-	a.tell()
+	a.wakeClient()
 	if len(a.asked) > 0 {
 		a.serveSoon()
 	}
@@ -130,8 +130,8 @@ var (
 func (a *api) carryOut(r *opaque.Request) opaque.Response {
 	switch r.Kind {
 	case opaque.RouterID:
-		a.fences--
-		a.notes = append(a.notes, opaque.RouterIs{ID: a.router.ID, Asked: a.fences == 0})
+		a.barriers--
+		a.notes = append(a.notes, opaque.RouterIs{ID: a.router.ID, Asked: a.barriers == 0})
 	case opaque.RegisterType:
 		if !a.router.Listen(a) {
 			return opaque.Response{Verdict: opaque.TypeInUse, Err: errInUse}
@@ -155,7 +155,7 @@ func (a *api) carryOut(r *opaque.Request) opaque.Response {
 
 func (a *api) note(n opaque.Notification) {
 	a.notes = append(a.notes, n)
-	a.tell()
+	a.wakeClient()
 }
 
 func (a *api) nameOf(l *packet.LSA) opaque.Name {
@@ -205,5 +205,5 @@ func (a *api) Frozen() {
 // Ended implements network.Client.
 func (a *api) Ended() {
 	a.ended = true
-	a.tell()
+	a.wakeClient()
 }

@@ -85,7 +85,7 @@ func (r *runner) start(name string, l *lane) {
 }
 
 // finish applies the side effects of a primitive.
-func (h *Host) finish(c *node.Call, a *answer) {
+func (h *Host) finish(c *node.Call, a *outcome) {
 	switch {
 	case c.Kill || c.Primitive == service.Stop || c.Primitive == service.Deactivate:
 		if !a.left {
@@ -109,7 +109,7 @@ func (r *runner) end(name string, l *lane, result service.Result) {
 		delete(r.spent, name)
 	}
 	r.advance(name, l)
-	r.look(name)
+	r.checkExited(name)
 }
 
 // killed handles a running call whose processes were killed from outside. Only its own stop can tell whether a resource
@@ -141,7 +141,7 @@ func (r *runner) watches(wanted map[string]bool) {
 		case !wanted[name]:
 			delete(r.spent, name)
 		case !was[name]:
-			r.look(name)
+			r.checkExited(name)
 		}
 	}
 }
@@ -152,8 +152,8 @@ func endsProcesses(c *node.Call) bool {
 	return c.ID != 0 && (c.Kill || p == service.Start || p == service.Restart || p == service.Stop || p == service.Deactivate)
 }
 
-// look reports an exit that happened while the service was unwatched or such a call ran.
-func (r *runner) look(name string) {
+// checkExited reports an exit that happened while the service was unwatched or such a call ran.
+func (r *runner) checkExited(name string) {
 	if s := r.d.host.spec(name); r.watch[name] && s != nil && s.Primitives[service.Start] && !r.d.host.procs[name] {
 		r.d.host.noticeDeath(name)
 	}

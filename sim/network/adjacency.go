@@ -44,8 +44,8 @@ func (a *adjacency) want() bool {
 	return !a.link.lan || x.dr || y.dr || x.backup || y.backup
 }
 
-// look detects changes of connectivity and schedules the state transitions.
-func (a *adjacency) look() {
+// evaluate detects changes of connectivity and schedules the state transitions.
+func (a *adjacency) evaluate() {
 	wanted := a.want()
 	changed := wanted != a.wanted
 	a.wanted = wanted
@@ -161,7 +161,7 @@ func (e *end) set(s State) {
 		r.noteNeighbors()
 		r.reoriginate()
 	}
-	r.tellLinks()
+	r.notifyLinks()
 	if s == Down && e.hears && e.other().hears && e.adjacency.wanted {
 		e.adjacency.planForming() // the other end gave up for a moment only
 	}

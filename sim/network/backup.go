@@ -34,9 +34,9 @@ func (l *Link) backup(part int) *port {
 	return nil
 }
 
-// forget handles the detected loss of a designated router or backup. The backup is promoted, and floods the LSAs that
+// handleLoss handles the detected loss of a designated router or backup. The backup is promoted, and floods the LSAs that
 // its predecessor may not have flooded.
-func (l *Link) forget(p *port) {
+func (l *Link) handleLoss(p *port) {
 	was := p.dr
 	p.dr, p.backup = false, false
 	b := l.backup(p.part)
@@ -62,8 +62,8 @@ func (r *Router) repoint() {
 	r.reoriginate()
 }
 
-// believed returns the router that a part takes for its designated router, even if that has just died.
-func (l *Link) believed(part int) *port {
+// assumedDesignated returns the router that a part takes for its designated router, even if that has just died.
+func (l *Link) assumedDesignated(part int) *port {
 	for _, p := range l.ports {
 		if p.dr && p.part == part {
 			return p

@@ -44,7 +44,7 @@ func TestBackupTakesOver(t *testing.T) {
 		t.Fatalf("designated %s, backup %s", lan.designated(0).router.Name, lan.backup(0).router.Name)
 	}
 	w := &watcher{client: newClient(), least: []routerid.ID{2, 101}}
-	l.Router("n1").Forsake(l.clients["n1"])
+	l.Router("n1").Disconnect(l.clients["n1"])
 	listen(l.Router("n1"), w)
 	l.Router("r2").Stop()
 	l.run(30 * time.Second)

@@ -74,8 +74,8 @@ func (r *Router) ShowLinks() {
 	}
 }
 
-// tellLinks notifies the client of changed adjacencies.
-func (r *Router) tellLinks() {
+// notifyLinks notifies the client of changed adjacencies.
+func (r *Router) notifyLinks() {
 	if !r.running || r.listener == nil {
 		return
 	}
@@ -85,10 +85,10 @@ func (r *Router) tellLinks() {
 	}
 }
 
-// Forsake disconnects a client. As soon as the daemon notices, it flushes the client's LSAs.
-func (r *Router) Forsake(c Client) {
+// Disconnect disconnects a client. As soon as the daemon notices, it flushes the client's LSAs.
+func (r *Router) Disconnect(c Client) {
 	if r.frozen {
-		r.after(0, func() { r.Forsake(c) })
+		r.after(0, func() { r.Disconnect(c) })
 		return
 	}
 	r.clients = slices.DeleteFunc(r.clients, func(o Client) bool { return o == c })

@@ -68,8 +68,8 @@ func (r *Router) install(l *packet.LSA, from *end) {
 	if c.Kind == lsdb.Unchanged {
 		return
 	}
-	r.noticed(&c)
-	age := ageOnTheWay(c.New, now)
+	r.notifyChange(&c)
+	age := transmitAge(c.New, now)
 	for _, p := range r.ports {
 		if !p.floodsHere(from) {
 			continue
@@ -108,10 +108,10 @@ func (r *Router) Purge(author routerid.ID) {
 
 // flood sends an LSA to a neighbor until it is acknowledged, replaced, or the
 // neighbor is gone.
-func (e *end) flood(x *lsdb.Entry) { e.send(x, ageOnTheWay(x, e.at.router.network.queue.Now())) }
+func (e *end) flood(x *lsdb.Entry) { e.send(x, transmitAge(x, e.at.router.network.queue.Now())) }
 
-// ageOnTheWay is the age of an LSA that is sent now.
-func ageOnTheWay(x *lsdb.Entry, now time.Duration) uint16 {
+// transmitAge is the age of an LSA that is sent now.
+func transmitAge(x *lsdb.Entry, now time.Duration) uint16 {
 	return min(x.Header(now).Age+1, packet.MaxAgeSeconds) // InfTransDelay
 }
 
@@ -156,9 +156,9 @@ func (e *end) load() (loaded bool) {
 	return loaded
 }
 
-// noticed notifies the API client of a change and schedules SPF. The flush of a self-originated LSA is not notified
+// notifyChange notifies the API client of a change and schedules SPF. The flush of a self-originated LSA is not notified
 // until the LSA is removed, a minute later (measured on FRR).
-func (r *Router) noticed(c *lsdb.Change) {
+func (r *Router) notifyChange(c *lsdb.Change) {
 	k := c.New.Key
 	if k.Type == packet.TypeRouter || k.Type == packet.TypeNetwork {
 		r.updateDigest(c)

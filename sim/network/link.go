@@ -61,9 +61,6 @@ func (l *Link) SetQuality(q Quality) { l.quality = q }
 // Quality returns the quality of the link.
 func (l *Link) Quality() Quality { return l.quality }
 
-// IsLAN reports whether it is a LAN.
-func (l *Link) IsLAN() bool { return l.lan }
-
 // Members are the routers on the link.
 func (l *Link) Members() []*Router {
 	rs := make([]*Router, len(l.ports))
@@ -78,7 +75,7 @@ func (l *Link) SetCarrier(r *Router, up bool) {
 	l.change(r, func(p *port) {
 		was := p.carrier
 		if p.carrier = up; up && !was {
-			p.came()
+			p.start()
 		}
 	})
 }
@@ -117,10 +114,10 @@ func (l *Link) changed() {
 		l.elect()
 	}
 	for _, a := range l.adjacencies {
-		a.look()
+		a.evaluate()
 	}
 	for _, p := range l.ports {
-		p.router.tellLinks()
+		p.router.notifyLinks()
 	}
 }
 
@@ -130,7 +127,7 @@ func (l *Link) elect() {
 	for _, p := range l.ports {
 		switch {
 		case (p.dr || p.backup) && !p.audible():
-			l.forgetLater(p)
+			l.detectLossLater(p)
 		case p.dr && l.designated(p.part) != p:
 			p.dr = false // two parts were joined
 		case l.designated(p.part) == nil && l.candidate(p.part) == p:
@@ -172,11 +169,11 @@ func (l *Link) candidate(part int) *port {
 	return best
 }
 
-// forgetLater schedules the detection of a designated router's loss.
-func (l *Link) forgetLater(p *port) {
+// detectLossLater schedules the detection of a designated router's loss.
+func (l *Link) detectLossLater(p *port) {
 	l.network.queue.After(l.network.timers.Detect(), func() {
 		if (p.dr || p.backup) && !p.audible() {
-			l.forget(p)
+			l.handleLoss(p)
 			l.changed()
 		}
 	})
@@ -194,10 +191,10 @@ func (l *Link) electLater(p *port) {
 	})
 }
 
-// came starts OSPF on the port. On a LAN it waits to hear a designated router.
-func (p *port) came() {
+// start starts OSPF on the port. On a LAN it waits to hear a designated router.
+func (p *port) start() {
 	p.upSince, p.dr, p.backup = p.link.network.queue.Now(), false, false
-	p.router.after(p.link.network.timers.Dead, p.router.tellLinks)
+	p.router.after(p.link.network.timers.Dead, p.router.notifyLinks)
 }
 
 // waiting reports whether the port is in OSPF's state Waiting.

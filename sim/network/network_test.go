@@ -159,7 +159,7 @@ func TestOpaqueIsFloodedAndFlushed(t *testing.T) {
 	l.has(t, "n4", 7, "")
 	l.Router("n1").OriginateOpaque(8, []byte("left"))
 	l.run(2 * time.Second)
-	l.Router("n1").Forsake(l.clients["n1"])
+	l.Router("n1").Disconnect(l.clients["n1"])
 	l.run(50 * time.Millisecond)
 	l.has(t, "n4", 8, "")
 }
@@ -177,7 +177,7 @@ func TestUpdateInPlaceWaits(t *testing.T) {
 	l.has(t, "n4", 7, "more")
 	l.Router("n1").OriginateOpaque(7, []byte("late"))
 	l.run(time.Second)
-	l.Router("n1").Forsake(l.clients["n1"])
+	l.Router("n1").Disconnect(l.clients["n1"])
 	l.run(10 * time.Second)
 	l.has(t, "n4", 7, "")
 }
@@ -195,7 +195,7 @@ func TestClients(t *testing.T) {
 	r.OriginateOpaque(7, []byte("said"))
 	l.run(2 * time.Second)
 	r.Freeze(true)
-	r.Forsake(first)
+	r.Disconnect(first)
 	l.run(200 * time.Millisecond) // so short that no neighbor is lost
 	l.has(t, "n4", 7, "said")
 	r.Freeze(false)

@@ -52,7 +52,7 @@ func (r *Router) routerLSA() *packet.Router {
 			}
 			if l.Type, l.ID = packet.LinkTransit, o.addr; p.dr {
 				l.ID = p.addr
-			} else if d := p.link.believed(p.part); r.network.backups && d != nil {
+			} else if d := p.link.assumedDesignated(p.part); r.network.backups && d != nil {
 				l.ID = d.addr
 			}
 			body.Links = append(body.Links, l)
@@ -76,7 +76,7 @@ func (r *Router) originate(t packet.Type, id packet.Quad, body packet.Body) {
 		r.wrap(k)
 		return
 	}
-	r.giveOut(&l, r.nextSequence(k))
+	r.floodOwn(&l, r.nextSequence(k))
 }
 
 // refreshLater periodically refreshes old self-originated LSAs (RFC 2328, section 12.4, event 1).
@@ -92,14 +92,14 @@ func (r *Router) refreshLater() {
 		for _, e := range old {
 			l := e.At(now)
 			l.Header.Age = 0
-			r.giveOut(&l, r.nextSequence(e.Key))
+			r.floodOwn(&l, r.nextSequence(e.Key))
 		}
 		r.refreshLater()
 	})
 }
 
-// giveOut floods a self-originated LSA with a sequence number.
-func (r *Router) giveOut(l *packet.LSA, seq int32) {
+// floodOwn floods a self-originated LSA with a sequence number.
+func (r *Router) floodOwn(l *packet.LSA, seq int32) {
 	l.Header.Seq = seq
 	if _, err := l.Seal(); err != nil {
 		panic("network: originate " + l.Header.String() + ": " + err.Error())
@@ -117,7 +117,7 @@ func (r *Router) Exhaust() {
 	if e, ok := r.db.Get(k); ok && !e.MaxAge(r.network.queue.Now()) {
 		l := e.At(r.network.queue.Now())
 		l.Header.Age, r.sequence[k] = 0, packet.MaxSeq
-		r.giveOut(&l, packet.MaxSeq)
+		r.floodOwn(&l, packet.MaxSeq)
 		r.after(r.network.timers.LSInterval, func() { r.wrap(k) })
 	}
 }

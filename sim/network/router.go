@@ -64,7 +64,7 @@ func (r *Router) Start() {
 	r.unacknowledged = map[*lsdb.Entry]int{}
 	r.links, r.alone = discovery.Links{}, r.network.queue.Now()
 	for _, p := range r.ports {
-		p.came()
+		p.start()
 	}
 	r.reoriginate()
 	r.changed()

@@ -74,7 +74,7 @@ func (c *calm) leftAlone(s *service.Spec) bool {
 			continue
 		}
 		state, _ := h.Core().State(s.Name)
-		if maintained(h) && state == service.Started || c.waitsForAWord(h, s.Unit()) {
+		if maintained(h) && state == service.Started || c.awaitsConfirmation(h, s.Unit()) {
 			return true
 		}
 		if s.Group != "" && !s.Critical && c.runsCritical(h, s.Unit()) {
@@ -85,7 +85,7 @@ func (c *calm) leftAlone(s *service.Spec) bool {
 }
 
 // awaitsConfirmation reports whether a host needs an operator to tell it whether another host holds a unit.
-func (c *calm) waitsForAWord(h *host.Host, u service.Unit) bool {
+func (c *calm) awaitsConfirmation(h *host.Host, u service.Unit) bool {
 	for _, p := range h.Core().Snapshot().Peers {
 		for _, s := range c.world.Members(u) {
 			if p.Unknown[s.Name].Why != "" && s.DeadAfter == 0 {

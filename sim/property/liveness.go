@@ -97,15 +97,15 @@ func (c *calm) where(name string) string {
 		state := "no srrd"
 		if core := h.Core(); core != nil {
 			s, _ := core.State(name)
-			state = s.String() + says(h, name)
+			state = s.String() + ownReason(h, name)
 		}
 		parts = append(parts, fmt.Sprintf("%s %s", h.Name, state))
 	}
 	return strings.Join(parts, "; ")
 }
 
-// says returns a host's own reason for not running a service.
-func says(h *host.Host, name string) string {
+// ownReason returns a host's own reason for not running a service.
+func ownReason(h *host.Host, name string) string {
 	e, _ := h.Core().Explain(h.Now(), h.Spec(name).Unit())
 	for _, m := range e.Members {
 		if m.Service == name && m.Waits != "" {

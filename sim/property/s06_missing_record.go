@@ -22,16 +22,16 @@ func (p *noStartWithoutRecord) see(e *host.Effect) string {
 		if o == e.Host || o.Spec(name) == nil || p.stoodStill(e.Host) || p.stoodStill(o) || p.world.Lied(o, name) {
 			continue
 		}
-		if since, held := p.holds(o, s); held && p.onItsWay(e.Host, o, name, since) {
+		if since, held := p.holds(o, s); held && p.recordInFlight(e.Host, o, name, since) {
 			return fmt.Sprintf("%s starts %s, which %s holds since %.3f, without its record", e.Host.Name, name, o.Name, since.Seconds())
 		}
 	}
 	return ""
 }
 
-// onItsWay reports whether a machine lacks another's record of a service, but has its current node record, written when
+// recordInFlight reports whether a machine lacks another's record of a service, but has its current node record, written when
 // that host was settled and already held the service.
-func (p *noStartWithoutRecord) onItsWay(m, other *host.Host, name string, since time.Duration) bool {
+func (p *noStartWithoutRecord) recordInFlight(m, other *host.Host, name string, since time.Duration) bool {
 	reached, ok := m.Router.ReachedSince(other.ID)
 	if !ok || !other.Awake() {
 		return false

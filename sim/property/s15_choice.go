@@ -75,7 +75,7 @@ func shuffled(r *rand.Rand, facts []node.Input) []node.Input {
 }
 
 // observerID is the router ID of a core that observes a cluster without being a member.
-const stranger routerid.ID = 1
+const observerID routerid.ID = 1
 
 // differ feeds the same inputs to fresh cores in several orders, and describes how their rankings differ, or returns
 // "".
@@ -83,7 +83,7 @@ func differ(services []service.Spec, orders ...[]node.Input) string {
 	var cores []*node.Node
 	now := node.Now{Boot: time.Hour}
 	for k, facts := range orders {
-		n := node.New(now, node.Options{Cluster: "sim", Name: "stranger", RouterID: stranger, Seed: uint64(k), Services: services})
+		n := node.New(now, node.Options{Cluster: "sim", Name: "stranger", RouterID: observerID, Seed: uint64(k), Services: services})
 		n.Step(now, node.Medium{Event: discovery.Up{}})
 		n.Step(now, facts...)
 		cores = append(cores, n)

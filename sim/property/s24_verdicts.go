@@ -40,8 +40,8 @@ type Verdict struct {
 
 const (
 	verdictsName = "S24 green means protected"
-	// toldWithin is how long beyond the detection time an outage may go unreported.
-	toldWithin = 10 * time.Second
+	// reportedWithin is how long beyond the detection time an outage may go unreported.
+	reportedWithin = 10 * time.Second
 	// restAfter is when all evidence has been sampled and flooded after the last change.
 	restAfter = discovery.ReportEvery + 30*time.Second
 )
@@ -121,7 +121,7 @@ func (p *verdicts) see(e *host.Effect) string {
 	case host.ProcessEnded, host.AddressWithdrawn:
 		if _, known := p.down[e.Service]; !known && !p.answered(e.Service) {
 			p.down[e.Service] = outage{e.At, e.Host}
-			p.planOutages(p.world.Timers.Detect() + toldWithin)
+			p.planOutages(p.world.Timers.Detect() + reportedWithin)
 		}
 	case host.ProcessBegan, host.AddressAnnounced:
 		if !answers(e.Host, e.Service) {
@@ -175,7 +175,7 @@ func (p *verdicts) planOutages(after time.Duration) {
 		seen, next := map[*host.Host]*Status{}, time.Duration(0)
 		var due []string
 		for name, o := range p.down {
-			switch left := o.since + p.world.Timers.Detect() + toldWithin - p.now(); {
+			switch left := o.since + p.world.Timers.Detect() + reportedWithin - p.now(); {
 			case o.last == nil:
 			case left <= 0:
 				due = append(due, name)

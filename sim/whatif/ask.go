@@ -82,7 +82,7 @@ func (w *world) ask(commands []string, change func()) (*Answer, error) {
 	if change != nil {
 		change()
 	}
-	w.seen.look()
+	w.seen.refresh()
 	if err := w.rest(); errors.Is(err, errRestless) {
 		a.Restless = true
 	} else if err != nil {

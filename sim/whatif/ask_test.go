@@ -152,7 +152,7 @@ func TestOrderAndGap(t *testing.T) {
 // TestMeasured: primitives take as long as they did, and are waited for.
 func TestMeasured(t *testing.T) {
 	r := newReality(t, three+"service web pref=n1:300,n2:200,n3:100\nboot")
-	p := r.picture("n3")
+	p := r.snapshot("n3")
 	p.Took = map[Call]time.Duration{{"web", service.Start}: 50 * time.Second}
 	m, err := New(p)
 	if err != nil {
@@ -210,7 +210,7 @@ func TestStops(t *testing.T) {
 // TestUnlike: an inconsistent snapshot is reported as such.
 func TestUnlike(t *testing.T) {
 	r := newReality(t, three+"service web pref=n1:300\nboot")
-	p := r.picture("n2")
+	p := r.snapshot("n2")
 	for k := range p.Peers {
 		for i := range p.Peers[k].Instances {
 			rec := &p.Peers[k].Instances[i]
@@ -254,7 +254,7 @@ func TestNodesAlone(t *testing.T) {
 // TestFarNode: a node of another area is placed behind the router that advertises it.
 func TestFarNode(t *testing.T) {
 	r := newReality(t, three+"service web pref=n3:300,n2:200\nboot")
-	p := r.picture("n1")
+	p := r.snapshot("n1")
 	id := r.Host("n3").ID
 	e, ok := p.Database.Get(lsdb.Key{Type: packet.TypeRouter, ID: packet.Quad(id), AdvRouter: id})
 	if !ok {
@@ -291,7 +291,7 @@ func TestFarNode(t *testing.T) {
 func TestNames(t *testing.T) {
 	r := newReality(t, three+"service web pref=n3:300\nboot")
 	for told, want := range map[string]string{"": "10.0.0.3", "n1": "10.0.0.3", "a b": "10.0.0.3", "10.0.0.1": "10.0.0.3", "x;y": "10.0.0.3", "shop-3.example": "shop-3.example"} {
-		p := r.picture("n2")
+		p := r.snapshot("n2")
 		for k := range p.Peers {
 			if p.Peers[k].ID == r.Host("n3").ID {
 				rec, body := *p.Peers[k].Node, *p.Peers[k].Node.Node
@@ -315,7 +315,7 @@ func TestNames(t *testing.T) {
 
 func TestNoTopology(t *testing.T) {
 	r := newReality(t, three+"service web\nboot")
-	p := r.picture("n1")
+	p := r.snapshot("n1")
 	p.Database = lsdb.New(lsdb.Limits{})
 	if _, err := New(p); !errors.Is(err, errNoTopology) {
 		t.Error(err)

@@ -41,7 +41,7 @@ func large() string {
 }
 
 func BenchmarkWhatIf(b *testing.B) {
-	p := newReality(b, large()).picture("n1")
+	p := newReality(b, large()).snapshot("n1")
 	b.ReportAllocs()
 	for b.Loop() {
 		m, err := New(p)
@@ -56,7 +56,7 @@ func BenchmarkWhatIf(b *testing.B) {
 }
 
 func BenchmarkSurvives(b *testing.B) {
-	p := newReality(b, large()).picture("n1")
+	p := newReality(b, large()).snapshot("n1")
 	for b.Loop() {
 		m, err := New(p)
 		if err != nil {

@@ -103,7 +103,7 @@ func (m *Model) machine(id routerid.ID) *machine {
 func (m *Model) breaking(kind Kind, line string, left func(*link) []routerid.ID) failure {
 	largest, parts := m.largest(left)
 	f := failure{kind: kind, line: line, units: map[service.Unit]bool{}}
-	f.small = kind != KindRouter && kind != KindNetwork && parts <= 2 && !m.beheads(left)
+	f.small = kind != KindRouter && kind != KindNetwork && parts <= 2 && !m.losesDesignated(left)
 	voterLost := slices.ContainsFunc(m.machines, func(x *machine) bool { return x.votes && !x.down && !largest[x.id] })
 	for _, x := range m.machines {
 		if !x.down && voterLost {
@@ -133,8 +133,8 @@ func (x *machine) holds(some, units map[service.Unit]bool) {
 	}
 }
 
-// beheads reports whether a network loses its designated router.
-func (m *Model) beheads(left func(*link) []routerid.ID) bool {
+// losesDesignated reports whether a network loses its designated router.
+func (m *Model) losesDesignated(left func(*link) []routerid.ID) bool {
 	for k := range m.net.links {
 		l := &m.net.links[k]
 		if l.lan && !slices.Contains(left(l), l.designated) {

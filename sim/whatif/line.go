@@ -66,7 +66,7 @@ func (m *Model) translate(words []string) ([]string, error) {
 	case word == "fail":
 		return m.fail(rest)
 	case plain[word]:
-		return m.asItIs(word, rest)
+		return m.passThrough(word, rest)
 	case word == "do":
 		return m.do(rest)
 	case verbs[word]:
@@ -142,8 +142,8 @@ func (x *machine) instance(name string) *instance {
 	return nil
 }
 
-// asItIs passes a command through, after checking that the nodes it names exist.
-func (m *Model) asItIs(word string, rest []string) ([]string, error) {
+// passThrough passes a command through, after checking that the nodes it names exist.
+func (m *Model) passThrough(word string, rest []string) ([]string, error) {
 	if len(rest) < 2 {
 		return nil, wrong("usage: kill NODE srrd|ospfd [BACK-AFTER|never], partition NETWORK NODE…, pause NODE FOR, suspend NODE FOR")
 	}

@@ -15,7 +15,7 @@ import (
 
 // Model is a parsed snapshot, from which any number of simulations can start.
 type Model struct {
-	picture  *Snapshot
+	snapshot *Snapshot
 	net      *topology
 	machines []*machine // sorted by router ID
 	byName   map[string]*machine
@@ -32,7 +32,7 @@ func New(p *Snapshot) (*Model, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &Model{picture: p, net: net, byName: map[string]*machine{}, names: map[routerid.ID]string{}, own: map[string]*service.Spec{}, assumed: slices.Clone(p.Assumed), seed: 1}
+	m := &Model{snapshot: p, net: net, byName: map[string]*machine{}, names: map[routerid.ID]string{}, own: map[string]*service.Spec{}, assumed: slices.Clone(p.Assumed), seed: 1}
 	for k := range p.Own {
 		m.own[p.Own[k].Spec.Name] = p.Own[k].Spec
 	}
@@ -52,7 +52,7 @@ func New(p *Snapshot) (*Model, error) {
 }
 
 // self returns the name of the local node.
-func (m *Model) self() string { return m.names[m.picture.RouterID] }
+func (m *Model) self() string { return m.names[m.snapshot.RouterID] }
 
 // ownSpec returns the local configuration of a service, or nil.
 func (m *Model) ownSpec(name string) *service.Spec { return m.own[name] }
@@ -70,7 +70,7 @@ func (m *Model) complete() {
 		}
 	}
 	for _, x := range m.machines {
-		if x.id == m.picture.RouterID {
+		if x.id == m.snapshot.RouterID {
 			continue
 		}
 		for _, group := range x.groups() {
@@ -135,7 +135,7 @@ func (m *Model) placeFar() {
 		if m.net.has(x.id) {
 			continue
 		}
-		behind := m.picture.RouterID
+		behind := m.snapshot.RouterID
 		if from, ok := m.border(x.id); ok {
 			behind = from
 		}
@@ -148,9 +148,9 @@ func (m *Model) placeFar() {
 
 // border returns the area border router that advertises an AS border router.
 func (m *Model) border(id routerid.ID) (routerid.ID, bool) {
-	for _, area := range m.picture.Database.Areas() {
-		for e := range m.picture.Database.Of(lsdb.Where{Area: area}, packet.TypeSummaryASBR) {
-			if routerid.ID(e.Key.ID) == id && !e.MaxAge(m.picture.DatabaseAt) && m.net.has(e.Key.AdvRouter) {
+	for _, area := range m.snapshot.Database.Areas() {
+		for e := range m.snapshot.Database.Of(lsdb.Where{Area: area}, packet.TypeSummaryASBR) {
+			if routerid.ID(e.Key.ID) == id && !e.MaxAge(m.snapshot.DatabaseAt) && m.net.has(e.Key.AdvRouter) {
 				return e.Key.AdvRouter, true
 			}
 		}
@@ -179,7 +179,7 @@ func (m *Model) assume() {
 	for _, x := range m.machines {
 		for k := range x.instances {
 			i := &x.instances[k]
-			if own := m.ownSpec(i.spec.Name); x.id != m.picture.RouterID && (own == nil || own.Digest != i.spec.Digest) {
+			if own := m.ownSpec(i.spec.Name); x.id != m.snapshot.RouterID && (own == nil || own.Digest != i.spec.Digest) {
 				guessed[i.spec.Name] = true
 			}
 			if !settled(i.state) {

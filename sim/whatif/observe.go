@@ -72,8 +72,8 @@ func (o *observer) begin() {
 	}
 }
 
-// look re-evaluates the availability of each service after reachability has changed.
-func (o *observer) look() {
+// refresh re-evaluates the availability of each service after reachability has changed.
+func (o *observer) refresh() {
 	for name := range o.gaps {
 		o.touch(name)
 	}
@@ -105,7 +105,7 @@ func (o *observer) see(e *host.Effect) {
 			o.answer(e.Host, e.Service, false)
 		}
 	case host.Said:
-		o.said(e)
+		o.trackResource(e)
 	}
 	if o.asked {
 		o.record(e)
@@ -124,8 +124,8 @@ func changes(e *host.Effect) bool {
 	return true
 }
 
-// said tracks which hosts run a resource, which has no address to show that.
-func (o *observer) said(e *host.Effect) {
+// trackResource tracks which hosts run a resource, which has no address to show that.
+func (o *observer) trackResource(e *host.Effect) {
 	if e.Event.Kind != node.EventState {
 		return
 	}

@@ -183,9 +183,9 @@ func (m *Model) something(random *rand.Rand) string {
 	switch random.IntN(4) {
 	case 0: // a move, with a member of a unit that runs
 		x := m.machines[random.IntN(len(m.machines))]
-		if m.byName[m.picture.Name] != nil && len(x.instances) > 0 && !x.down {
+		if m.byName[m.snapshot.Name] != nil && len(x.instances) > 0 && !x.down {
 			s := &x.instances[random.IntN(len(x.instances))].spec
-			if m.machine(m.picture.RouterID).instance(s.Name) != nil {
+			if m.machine(m.snapshot.RouterID).instance(s.Name) != nil {
 				return "move " + unitWord(s) + " " + x.name
 			}
 		}

@@ -47,8 +47,8 @@ func (r *reality) pass(d time.Duration, text string) {
 	}
 }
 
-// picture returns the snapshot that the daemon on a host would take.
-func (r *reality) picture(on string) *Snapshot {
+// snapshot returns the snapshot that the daemon on a host would take.
+func (r *reality) snapshot(on string) *Snapshot {
 	h := r.Host(on)
 	p := &Snapshot{
 		Cluster: "sim", RouterID: h.ID, Name: on, At: h.Wall(), Database: h.Router.Database().Clone(),
@@ -81,7 +81,7 @@ func (r *reality) handedOver(p *Snapshot) *Snapshot {
 
 func (r *reality) model(on string) *Model {
 	r.Helper()
-	m, err := New(r.picture(on))
+	m, err := New(r.snapshot(on))
 	if err != nil {
 		r.Fatal(err)
 	}

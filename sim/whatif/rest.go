@@ -11,7 +11,7 @@ import (
 )
 
 // throttled calls stop only occasionally.
-func patient(stop func() bool) func() bool {
+func throttled(stop func() bool) func() bool {
 	const every = 1024
 	n, stopped := 0, false
 	return func() bool {
@@ -98,7 +98,7 @@ func (w *world) put(h *host.Host, x *machine) {
 		return
 	}
 	h.Continue(x.runs(w.only), func(boot discovery.BootID) map[string]node.Saved {
-		past := x.saved(w.only, w.model.picture.At, boot)
+		past := x.saved(w.only, w.model.snapshot.At, boot)
 		for _, other := range w.model.machines {
 			for _, name := range other.unknown {
 				if h.Spec(name) != nil {
@@ -108,7 +108,7 @@ func (w *world) put(h *host.Host, x *machine) {
 		}
 		return past
 	})
-	w.lend(h, x)
+	w.grantLeases(h, x)
 }
 
 // run lets time pass.

@@ -168,7 +168,7 @@ service disk resource group=shop pref=n3:200,n2:150 critical
 service web group=shop pref=n3:200,n2:150 critical check deps=disk
 boot`)
 	for _, arrival := range []time.Duration{0, -1} {
-		p := r.picture("n1")
+		p := r.snapshot("n1")
 		p.Timers.LSInterval, p.Timers.LSArrival = 0, arrival
 		for seed := range uint64(60) {
 			m, err := New(p)
@@ -194,7 +194,7 @@ boot`)
 // TestRoom: a cluster that needs too much memory is refused before it is allocated.
 func TestRoom(t *testing.T) {
 	r := newReality(t, three+"service web pref=n1:300\nboot")
-	p := r.picture("n1")
+	p := r.snapshot("n1")
 	for k := range 50_000 {
 		spec := *p.Own[0].Spec
 		spec.Name = fmt.Sprintf("s%d", k)

@@ -28,17 +28,17 @@ type Voter struct {
 
 // addVoters marks the nodes that vote, and places the witnesses, which have no records and run no OSPF.
 func (m *Model) addVoters() {
-	if m.picture.Quorum == nil {
+	if m.snapshot.Quorum == nil {
 		return
 	}
-	for _, v := range m.picture.Quorum.Voters {
+	for _, v := range m.snapshot.Quorum.Voters {
 		if i := slices.IndexFunc(m.machines, func(x *machine) bool { return x.name == v.Node }); i >= 0 {
 			m.machines[i].votes = v.Answers || m.machines[i].down
 			continue
 		}
 		x := &machine{id: m.free(v.Address.Addr()), name: v.Node, votes: true, witness: true, down: !v.Answers}
 		m.machines = append(m.machines, x)
-		m.standAt(x, v.Address.Addr())
+		m.placeWitness(x, v.Address.Addr())
 	}
 }
 
@@ -54,17 +54,17 @@ func (m *Model) free(a netip.Addr) routerid.ID {
 	return id
 }
 
-// standAt attaches a witness to the network of its address, or behind the router that advertises a route to it.
-func (m *Model) standAt(x *machine, a netip.Addr) {
+// placeWitness attaches a witness to the network of its address, or behind the router that advertises a route to it.
+func (m *Model) placeWitness(x *machine, a netip.Addr) {
 	for k := range m.net.links {
 		if l := &m.net.links[k]; l.lan && l.prefix.Contains(a) {
 			m.net.join(l, x.id)
 			return
 		}
 	}
-	behind, bits := m.picture.RouterID, -1
-	for e := range m.picture.Database.All() {
-		if e.MaxAge(m.picture.DatabaseAt) || !m.net.has(e.Key.AdvRouter) {
+	behind, bits := m.snapshot.RouterID, -1
+	for e := range m.snapshot.Database.All() {
+		if e.MaxAge(m.snapshot.DatabaseAt) || !m.net.has(e.Key.AdvRouter) {
 			continue
 		}
 		for _, p := range prefixes(e) {
@@ -118,7 +118,7 @@ func (m *Model) strictUnits() map[service.Unit]bool {
 
 // vote initialises the voters with the leases of the services that run in the snapshot.
 func (w *world) vote() {
-	q := w.model.picture.Quorum
+	q := w.model.snapshot.Quorum
 	if q == nil {
 		return
 	}
@@ -153,8 +153,8 @@ func (x *machine) strictOnes(only map[service.Unit]bool) (names []string) {
 	return names
 }
 
-// lend gives a machine the leases of its running services.
-func (w *world) lend(h *host.Host, x *machine) {
+// grantLeases gives a machine the leases of its running services.
+func (w *world) grantLeases(h *host.Host, x *machine) {
 	epochs := map[service.Unit]map[string]uint64{}
 	for _, name := range x.strictOnes(w.only) {
 		u := x.instance(name).spec.Unit()

@@ -47,7 +47,7 @@ func TestVoters(t *testing.T) {
 func TestWitness(t *testing.T) {
 	r := newReality(t, ledger)
 	r.pass(2*time.Minute, "power-off n2")
-	p := r.picture("n1")
+	p := r.snapshot("n1")
 	p.Peers = slices.DeleteFunc(p.Peers, func(v membership.NodeView) bool { return v.ID == r.Host("n3").ID })
 	for address, want := range map[string]string{
 		"11.0.1.9:1":  "power-off 10.0.255.2, power-off pi, link-down 11.0.1.0/24, link-down 10.0.255.2 11.0.1.0/24, link-down pi 11.0.1.0/24",

@@ -15,7 +15,7 @@ func (w *world) wire() {
 	runs, left := map[routerid.ID]bool{}, map[routerid.ID]bool{}
 	for _, id := range w.model.net.routers {
 		x := w.model.machine(id)
-		if w.leaves(x) {
+		if w.omits(x) {
 			left[id] = true
 			continue
 		}
@@ -52,8 +52,8 @@ func (w *world) wire() {
 	}
 }
 
-// leaves reports whether a node is omitted: it has no simulated unit and carries no transit traffic.
-func (w *world) leaves(x *machine) bool {
+// omits reports whether a node is omitted: it has no simulated unit and carries no transit traffic.
+func (w *world) omits(x *machine) bool {
 	if !w.small || x == nil || w.has(x) {
 		return false
 	}

@@ -32,10 +32,10 @@ var ErrStopped = errors.New("the simulation was stopped before its end")
 // newWorld builds the network and the machines, all powered off, with the given units (nil: all). A small world omits
 // the nodes without any of these units; it suits failures outside the network.
 func (m *Model) newWorld(only map[service.Unit]bool, small bool, stop func() bool) *world {
-	w := &world{model: m, only: only, small: small, hosts: map[*host.Host]*machine{}, stop: patient(stop), declared: map[string]bool{}, weight: map[routerid.ID]int{}}
+	w := &world{model: m, only: only, small: small, hosts: map[*host.Host]*machine{}, stop: throttled(stop), declared: map[string]bool{}, weight: map[routerid.ID]int{}}
 	w.seen = newObserver(w)
 	w.World = script.New(m.seed, w.seen.see)
-	w.Timers = m.picture.Timers
+	w.Timers = m.snapshot.Timers
 	w.Replies = func(_, reply string) { w.seen.reply(reply) }
 	w.wire()
 	for _, x := range m.machines {
@@ -44,10 +44,10 @@ func (m *Model) newWorld(only map[service.Unit]bool, small bool, stop func() boo
 		}
 		specs := x.specs(only)
 		h := w.Attach(host.Config{
-			Name: x.name, Services: specs, StartCutOff: m.picture.StartCutOff,
-			AloneAfter: m.picture.AloneAfter, WallOffset: host.WallOffset(m.picture.At),
+			Name: x.name, Services: specs, StartCutOff: m.snapshot.StartCutOff,
+			AloneAfter: m.snapshot.AloneAfter, WallOffset: host.WallOffset(m.snapshot.At),
 		}, w.Network().ByID(x.id))
-		h.SetTook(m.picture.took)
+		h.SetTook(m.snapshot.took)
 		w.hosts[h] = x
 		w.declare(specs)
 	}

@@ -13,7 +13,7 @@ func TestNewVotersAreLost(t *testing.T) {
 		w.at(watched, func() {
 			w.isolate(w.hosts[1], true, true)
 			w.isolate(w.hosts[2], true, true)
-			w.let(0, 0, 3, 4)
+			w.changeVoters(0, 0, 3, 4)
 		})
 		w.at(watched+time.Second/2, func() {
 			for _, h := range w.hosts[3:] {

@@ -48,12 +48,12 @@ var scripts = map[string]func(w *world){
 	"a voter that is off is replaced": func(w *world) {
 		w.at(watched-length, w.hosts[2].powerOff)
 		w.at(watched+2*length, w.hosts[2].powerOn)
-		w.at(watched, func() { w.let(1, 0, 1, 3) })
+		w.at(watched, func() { w.changeVoters(1, 0, 1, 3) })
 	},
-	"three voters become five": func(w *world) { w.at(watched, func() { w.let(1, 0, 1, 2, 3, 4) }) },
+	"three voters become five": func(w *world) { w.at(watched, func() { w.changeVoters(1, 0, 1, 2, 3, 4) }) },
 	"two operators want different voters": func(w *world) {
-		w.at(watched, func() { w.let(1, 0, 1, 3) })
-		w.at(watched, func() { w.let(0, 0, 4, 2) })
+		w.at(watched, func() { w.changeVoters(1, 0, 1, 3) })
+		w.at(watched, func() { w.changeVoters(0, 0, 4, 2) })
 	},
 }
 
@@ -87,7 +87,7 @@ func crash(script func(*world), step, host, kind int, log *strings.Builder) (ste
 	w := newWorld(1, log)
 	w.calm, w.ends = true, watched+9*length
 	w.truth.units["one"] = &unit{services: []string{"one"}, hosts: []int{0, 1}}
-	w.at(0, func() { w.let(0, 0, 1, 2) })
+	w.at(0, func() { w.changeVoters(0, 0, 1, 2) })
 	w.at(watched+7*length, w.settle)
 	script(w)
 	w.after = func() {
@@ -95,7 +95,7 @@ func crash(script func(*world), step, host, kind int, log *strings.Builder) (ste
 			return
 		}
 		if steps++; steps == step {
-			w.say("%s: %s, after step %d", w.hosts[host].name, crashes[kind].name, step)
+			w.logf("%s: %s, after step %d", w.hosts[host].name, crashes[kind].name, step)
 			crashes[kind].do(w, w.hosts[host])
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 // planDeviceFaults draws bad sectors, and a device that is restored from a snapshot.
 func (w *world) planDeviceFaults() {
-	s := w.hosts[w.random.IntN(2)].copy
+	s := w.hosts[w.random.IntN(2)].replica
 	switch w.random.IntN(3) {
 	case 0:
 		w.badSectors = true
@@ -38,7 +38,7 @@ func (s *storage) snapshot() {
 			return
 		}
 		s.host.powerOff()
-		w.say("the device of %s is restored to generation %d", s.host.name, head.Generation)
+		w.logf("the device of %s is restored to generation %d", s.host.name, head.Generation)
 		s.head, s.marks, s.data, s.cache = head, marks, data, data
 		w.at(w.now+w.between(0, length), s.host.powerOn)
 	}
@@ -50,22 +50,22 @@ func (s *storage) snapshot() {
 func (s *storage) mayRestore(generation uint64) bool {
 	var primary *user
 	for _, h := range s.host.world.hosts {
-		if h.copy == nil {
+		if h.replica == nil {
 			continue
 		}
-		if h.copy.old {
+		if h.replica.old {
 			return false
 		}
-		if u := h.copy.user; u.opening || u.holder != nil && (primary != nil || u.hello.Epoch != h.world.contents.epoch) {
+		if u := h.replica.user; u.opening || u.primary != nil && (primary != nil || u.hello.Epoch != h.world.contents.epoch) {
 			return false
-		} else if u.holder != nil {
+		} else if u.primary != nil {
 			primary = u
 		}
 	}
-	if primary == nil || !primary.holder.Ready() || primary.holder.Proposed() != nil {
+	if primary == nil || !primary.primary.Ready() || primary.primary.Proposed() != nil {
 		return false
 	}
-	r := primary.holder.Record()
+	r := primary.primary.Record()
 	own := r.Of(s.host.name)
 	if own == nil || generation >= own.Generation || generation == 0 && (r.Upgraded == 0 || own.Generation < r.Upgraded) {
 		return false
@@ -81,9 +81,9 @@ func (s *storage) read(from, to int) ([]int, bool) {
 
 // fetch reads some blocks from the first of some nodes that supplies them.
 func (u *user) fetch(nodes []string, from, to int, donor bool) (data []int, node string) {
-	r := u.holder.Record()
+	r := u.primary.Record()
 	for _, h := range u.storage.host.world.hosts {
-		s, c := h.copy, r.Of(h.name)
+		s, c := h.replica, r.Of(h.name)
 		if !slices.Contains(nodes, h.name) || c == nil || !h.on || s.gate == nil || !s.gate.Supplies(u.hello.Epoch, c.Generation, donor) {
 			continue
 		}
@@ -101,7 +101,7 @@ func (u *user) repair(op *mirror.Op) (data []int, found bool, written func(now t
 	if data, source := u.fetch(op.Sources, from, to, false); source != "" {
 		return data, true, func(time.Duration) {}
 	}
-	h, donors := u.holder, make([]string, to-from)
+	h, donors := u.primary, make([]string, to-from)
 	data = u.storage.has(from, to)
 	for b := from; b < to; b++ {
 		if !u.storage.bad[b] {
@@ -133,7 +133,7 @@ func (u *user) repair(op *mirror.Op) (data []int, found bool, written func(now t
 func (u *user) checkSalvage(b, id int, donor string) {
 	w := u.storage.host.world
 	c := &w.contents
-	w.say("%s salvages write %d in block %d from %s", u.storage.host.name, id, b, donor)
+	w.logf("%s salvages write %d in block %d from %s", u.storage.host.name, id, b, donor)
 	if u.hello.Epoch != c.epoch {
 		return
 	}
@@ -155,7 +155,7 @@ func (u *user) checkSalvage(b, id int, donor string) {
 
 // unreadable tells the primary that the data for a resync or a Repair cannot be read.
 func (u *user) unreadable(l *line, op mirror.Op) {
-	h, err := u.holder, errors.New("bad sector")
+	h, err := u.primary, errors.New("bad sector")
 	u.storage.at(time.Millisecond, func() {
 		u.step(h, func(now time.Duration) {
 			if node := l.to.host.name; op.Kind == mirror.Repair {

@@ -11,16 +11,16 @@ import (
 // history records the operations of nodes on the records of a unit. It must be linearizable.
 type history struct{ operations []*operation }
 
-type what uint8
+type opKind uint8
 
 const (
-	take   what = iota // a new epoch begins, with the data of the last one
-	resume             // another srrd process continues the epoch
-	keep               // the holder changes the data
+	take   opKind = iota // a new epoch begins, with the data of the last one
+	resume               // another srrd process continues the epoch
+	keep                 // the holder changes the data
 )
 
 type operation struct {
-	what    what
+	kind    opKind
 	service int
 	epoch   uint64
 	data    string
@@ -48,14 +48,14 @@ func step(state, input, _ any) []any {
 	r, o := state.(register), input.(*operation)
 	after := register{o.epoch, o.data}
 	switch {
-	case o.what == take && o.epoch > r.epoch && o.data == r.data,
-		o.what == resume && after == r:
+	case o.kind == take && o.epoch > r.epoch && o.data == r.data,
+		o.kind == resume && after == r:
 		return []any{after}
-	case o.what == keep && o.epoch == r.epoch && o.end > 0:
+	case o.kind == keep && o.epoch == r.epoch && o.end > 0:
 		return []any{after}
-	case o.what == keep && o.end == 0 && o.epoch == r.epoch:
+	case o.kind == keep && o.end == 0 && o.epoch == r.epoch:
 		return []any{r, after}
-	case o.what == keep && o.end == 0:
+	case o.kind == keep && o.end == 0:
 		return []any{r}
 	}
 	return nil

@@ -26,17 +26,17 @@ type host struct {
 	frozen time.Duration // srrd is frozen until then
 	asleep time.Duration // the whole machine is paused until then
 
-	disk   disk
-	old    disk // an earlier backup
-	voter  *lease.Voter
-	asker  *lease.Proposer
-	jobs   []*job
-	copy   *storage // its replica of the mirrored disk; nil: none
-	wakeAt time.Duration
-	owes   map[string]time.Duration // by service: the true end of the voter's reservation
-	owesIn uint64                   // version of the set in which it granted those
-	quiet  time.Duration            // end of the reservations from before its restart
-	behind bool                     // its disk was restored from a backup, and lacks acknowledged writes
+	disk       disk
+	old        disk // an earlier backup
+	voter      *lease.Voter
+	proposer   *lease.Proposer
+	jobs       []*job
+	replica    *storage // its replica of the mirrored disk; nil: none
+	wakeAt     time.Duration
+	reserved   map[string]time.Duration // by service: the true end of the voter's reservation
+	reservedIn uint64                   // version of the set in which it granted those
+	quiet      time.Duration            // end of the reservations from before its restart
+	behind     bool                     // its disk was restored from a backup, and lacks acknowledged writes
 }
 
 // disk has the durable state, encoded.
@@ -81,35 +81,35 @@ func (h *host) process(life int, do func()) {
 func (h *host) flush() {
 	w, life := h.world, h.life
 	for _, j := range slices.Clone(h.jobs) {
-		j.look()
+		j.afterStep()
 	}
-	if h.copy != nil {
-		h.copy.look()
+	if h.replica != nil {
+		h.replica.afterStep()
 	}
-	for _, l := range h.asker.Envelopes() {
+	for _, l := range h.proposer.Envelopes() {
 		to := w.hosts[slices.IndexFunc(w.hosts, func(o *host) bool { return o.address == l.To.Address })]
 		b := l.Request.Encode(nil)
-		w.send(h, to, func() { to.answer(h, b) })
+		w.send(h, to, func() { to.handleRequest(h, b) })
 	}
-	next := max(h.real(min(h.asker.Deadline(), time.Hour)), w.now+100*time.Microsecond)
+	next := max(h.real(min(h.proposer.Deadline(), time.Hour)), w.now+100*time.Microsecond)
 	if h.wakeAt > w.now && h.wakeAt <= next {
 		return
 	}
 	h.wakeAt = next
 	w.at(next, func() {
-		h.process(life, func() { h.asker.Tick(h.clock()) })
+		h.process(life, func() { h.proposer.Tick(h.clock()) })
 	})
 }
 
 // handleRequest passes a request to the voter. The response is sent when all earlier saves are durable.
-func (h *host) answer(from *host, b []byte) {
+func (h *host) handleRequest(from *host, b []byte) {
 	w, life := h.world, h.life
 	q, err := lease.DecodeRequest(b)
 	if err != nil {
 		w.fail("codec", "%v", err)
 		return
 	}
-	h.voter.ObserveSet(h.asker.Set())
+	h.voter.ObserveSet(h.proposer.Set())
 	a, save := h.voter.Handle(h.clock(), from.name, &q)
 	asked := w.now
 	h.disk.busy = max(h.disk.busy, w.now)
@@ -138,11 +138,11 @@ func (h *host) answer(from *host, b []byte) {
 				w.fail("codec", "%v", err)
 				return
 			}
-			from.asker.HandleResponse(from.clock(), h.name, &a)
+			from.proposer.HandleResponse(from.clock(), h.name, &a)
 		})
 	})
 	if h.voter.Outdated() {
-		w.say("%s notices that it was put back", h.name)
+		w.logf("%s notices that it was put back", h.name)
 		h.kill()
 		h.wipe()
 		h.start()
@@ -162,8 +162,8 @@ func (d *disk) store(s *lease.Save) {
 }
 
 func (h *host) wipe() {
-	h.disk = disk{head: lease.Head{StorageID: h.world.newState()}, entries: map[string][]byte{}}
-	h.behind, h.owes = false, map[string]time.Duration{}
+	h.disk = disk{head: lease.Head{StorageID: h.world.newStorageID()}, entries: map[string][]byte{}}
+	h.behind, h.reserved = false, map[string]time.Duration{}
 }
 
 func (h *host) startVoter() {
@@ -176,8 +176,8 @@ func (h *host) startVoter() {
 		entries = append(entries, e)
 	}
 	h.quiet = 0
-	for _, until := range h.owes {
-		if h.owesIn == h.disk.head.Set.Version {
+	for _, until := range h.reserved {
+		if h.reservedIn == h.disk.head.Set.Version {
 			h.quiet = max(h.quiet, until)
 		}
 	}
@@ -197,14 +197,14 @@ func (h *host) start() {
 	if set.Version == 0 {
 		set.Members = h.file
 	}
-	h.asker = lease.NewProposer(h.name, uint64(h.life)<<32, set)
+	h.proposer = lease.NewProposer(h.name, uint64(h.life)<<32, set)
 	for _, u := range w.truth.names() {
 		if w.truth.units[u].wants(h) {
 			h.jobs = append(h.jobs, newJob(h, w.truth.units[u]))
 		}
 	}
-	if h.copy != nil {
-		h.copy.srrdStarts()
+	if h.replica != nil {
+		h.replica.srrdStarts()
 	}
 	h.process(h.life, func() {})
 }
@@ -212,14 +212,14 @@ func (h *host) start() {
 // kill kills srrd. Its services run on until their deadline, at which the enforcer ends them.
 func (h *host) kill() {
 	h.life++
-	h.voter, h.asker, h.jobs = nil, nil, nil
+	h.voter, h.proposer, h.jobs = nil, nil, nil
 }
 
 func (h *host) powerOn() {
 	if h.on || h.lost {
 		return
 	}
-	h.world.say("%s on", h.name)
+	h.world.logf("%s on", h.name)
 	h.on, h.boot, h.asleep = true, h.world.now, 0
 	h.boots++
 	h.start()
@@ -229,11 +229,11 @@ func (h *host) powerOff() {
 	if !h.on {
 		return
 	}
-	h.world.say("%s off", h.name)
+	h.world.logf("%s off", h.name)
 	h.kill()
 	h.on = false
-	if h.copy != nil {
-		h.copy.losePower()
+	if h.replica != nil {
+		h.replica.losePower()
 	}
 	for _, u := range h.world.truth.units {
 		u.runs[h.index] = running{}

@@ -43,7 +43,7 @@ func (j *job) start(w lease.ClaimSpec) {
 		w.Length += world.between(0, world.longest-length) // the configured length may have changed
 	}
 	j.began = j.host.world.now
-	j.claims = []*lease.Claim{j.host.asker.Claim(j.host.clock(), w)}
+	j.claims = []*lease.Claim{j.host.proposer.Claim(j.host.clock(), w)}
 }
 
 func (j *job) act() {
@@ -63,33 +63,33 @@ func (j *job) act() {
 		return
 	case !w.calm && w.random.IntN(4) == 0:
 		j.unit.runs[j.host.index] = running{}
-		w.say("%s stops %v", j.host.name, j.unit.services)
+		w.logf("%s stops %v", j.host.name, j.unit.services)
 		j.runs = false
 		for _, c := range j.claims {
 			c.Release(now)
 		}
 		return
 	case len(j.claims) < len(j.unit.services) && w.random.IntN(5) == 0:
-		w.say("%s puts %v into groups of their own", j.host.name, j.unit.services)
+		w.logf("%s puts %v into groups of their own", j.host.name, j.unit.services)
 		j.claims = append(j.claims, j.claims[0].Split(now, j.unit.services[1:]))
 	case len(j.claims) > 1 && w.random.IntN(3) == 0:
-		w.say("%s puts %v into one group", j.host.name, j.unit.services)
+		w.logf("%s puts %v into one group", j.host.name, j.unit.services)
 		j.claims[0].Join(now, j.claims[1])
 		j.claims = j.claims[:1]
 	default:
-		j.keep(now)
+		j.setValue(now)
 	}
 	j.later(length)
 }
 
-// keep stores a new value with one of the services.
-func (j *job) keep(now time.Duration) {
+// setValue stores a new value with one of the services.
+func (j *job) setValue(now time.Duration) {
 	w := j.host.world
 	i := w.random.IntN(len(j.unit.services))
 	s := j.unit.services[i]
 	w.n++
 	data := fmt.Sprint(w.n)
-	j.keeps = append(j.keeps, j.unit.history.call(w.now, operation{what: keep, service: i, epoch: j.record(s).Epoch, data: data}))
+	j.keeps = append(j.keeps, j.unit.history.call(w.now, operation{kind: keep, service: i, epoch: j.record(s).Epoch, data: data}))
 	for _, c := range j.claims {
 		c.SetValue(now, s, data)
 	}
@@ -128,8 +128,8 @@ func (j *job) record(service string) lease.Record {
 	panic("no claim for " + service)
 }
 
-// look is called after each step of the host.
-func (j *job) look() {
+// afterStep is called after each step of the host.
+func (j *job) afterStep() {
 	w, now := j.host.world, j.host.clock()
 	if i := slices.IndexFunc(j.claims, func(c *lease.Claim) bool { return c.End() != lease.NotOver }); i >= 0 {
 		j.over(now, j.claims[i].End())
@@ -150,7 +150,7 @@ func (j *job) look() {
 		}
 		for i, s := range j.unit.services {
 			r := j.record(s)
-			j.unit.history.call(j.began, operation{what: what, service: i, epoch: r.Epoch, data: r.Data}).back(w.now)
+			j.unit.history.call(j.began, operation{kind: what, service: i, epoch: r.Epoch, data: r.Data}).back(w.now)
 		}
 		j.later(length)
 	}
@@ -165,7 +165,7 @@ func (j *job) look() {
 // over releases all claims, since one has ended.
 func (j *job) over(now time.Duration, why lease.End) {
 	w := j.host.world
-	w.say("%s, %v: %s", j.host.name, j.unit.services, why)
+	w.logf("%s, %v: %s", j.host.name, j.unit.services, why)
 	if why == lease.Overtaken && j.runs && j.unit.active(j.host) {
 		w.fail("disturbed", "%s gives up %v, which nobody else can have", j.host.name, j.unit.services)
 	}

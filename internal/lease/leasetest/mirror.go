@@ -20,7 +20,7 @@ func (w *world) planMirror() {
 		w.contents = newContents(w.size)
 	}
 	for i := range 2 + w.random.IntN(2) {
-		w.hosts[i].copy = newStorage(w.hosts[i], fmt.Sprintf("c%d", i))
+		w.hosts[i].replica = newStorage(w.hosts[i], fmt.Sprintf("c%d", i))
 	}
 	for _, h := range w.hosts {
 		w.at(w.between(0, time.Second), func() { w.operate(h) })
@@ -46,28 +46,28 @@ func (w *world) planMirror() {
 	w.planUpkeep()
 	w.at(w.mended, w.heal)
 	if w.random.IntN(4) == 0 {
-		w.at(w.between(length, w.mended), w.removeCopy)
+		w.at(w.between(length, w.mended), w.removeReplica)
 	}
 	if w.first = w.random.IntN(2) == 0; w.first { // a version without generations has made the mirror
 		for _, h := range w.hosts {
-			if h.copy != nil {
-				h.copy.head.Generation, h.copy.old = 0, w.random.IntN(3) == 0
+			if h.replica != nil {
+				h.replica.head.Generation, h.replica.old = 0, w.random.IntN(3) == 0
 			}
 		}
 		w.at(w.between(0, w.mended/2), w.upgradeFormat)
 	}
 }
 
-// removeCopy models an operator who removes another replica on the primary.
-func (w *world) removeCopy() {
+// removeReplica models an operator who removes another replica on the primary.
+func (w *world) removeReplica() {
 	for _, h := range w.hosts {
-		if h.copy == nil || h.copy.user.holder == nil {
+		if h.replica == nil || h.replica.user.primary == nil {
 			continue
 		}
 		o := w.hosts[(h.index+1)%2]
-		w.say("%s is to end the copy of %s", h.name, o.name)
-		h.copy.user.step(h.copy.user.holder, func(now time.Duration) {
-			h.copy.user.holder.Edit(now, func(r *mirror.Record) { _ = r.Remove(o.name) }) // fails if it is the only good replica
+		w.logf("%s is to end the copy of %s", h.name, o.name)
+		h.replica.user.step(h.replica.user.primary, func(now time.Duration) {
+			h.replica.user.primary.Edit(now, func(r *mirror.Record) { _ = r.Remove(o.name) }) // fails if it is the only good replica
 		})
 		return
 	}
@@ -76,15 +76,15 @@ func (w *world) removeCopy() {
 // upgradeFormat models an operator who retries the upgrade until there is a primary.
 func (w *world) upgradeFormat() {
 	for _, h := range w.hosts {
-		if h.copy != nil {
-			h.copy.old = false
+		if h.replica != nil {
+			h.replica.old = false
 		}
 	}
 	for _, h := range w.hosts {
-		if h.copy != nil && h.copy.user.holder != nil {
-			w.say("%s is to upgrade the format", h.name)
-			u := h.copy.user
-			u.step(u.holder, func(now time.Duration) { u.holder.Edit(now, (*mirror.Record).Upgrade) })
+		if h.replica != nil && h.replica.user.primary != nil {
+			w.logf("%s is to upgrade the format", h.name)
+			u := h.replica.user
+			u.step(u.primary, func(now time.Duration) { u.primary.Edit(now, (*mirror.Record).Upgrade) })
 			return
 		}
 	}
@@ -96,12 +96,12 @@ func (w *world) upgradeFormat() {
 // breakDisk injects a fault of the mirror, or a general one.
 func (w *world) breakDisk() {
 	h := w.any()
-	s := h.copy
+	s := h.replica
 	switch {
 	case s == nil || !h.on || w.random.IntN(3) > 0:
 		w.fault()
 	case w.random.IntN(2) == 0:
-		w.say("%s: the mirror's process is killed", h.name)
+		w.logf("%s: the mirror's process is killed", h.name)
 		s.kill()
 		var back func()
 		back = func() {
@@ -114,7 +114,7 @@ func (w *world) breakDisk() {
 		w.at(w.now+w.between(0, time.Second), back)
 	case w.now >= h.asleep:
 		d := w.between(0, 3*length)
-		w.say("%s: the machine stands still for %v", h.name, d)
+		w.logf("%s: the machine stands still for %v", h.name, d)
 		h.asleep, h.frozen = w.now+d, w.now+d
 		if w.random.IntN(2) == 0 { // its clock does, too
 			boot := h.boots
@@ -127,30 +127,30 @@ func (w *world) breakDisk() {
 	}
 }
 
-// checkCopies checks that in the end there is a primary, and all replicas are good and equal.
-func (w *world) checkCopies() {
+// checkReplicas checks that in the end there is a primary, and all replicas are good and equal.
+func (w *world) checkReplicas() {
 	for _, h := range w.hosts {
-		if h.copy == nil || h.copy.user.holder == nil || h.copy.user.hello.Epoch != w.contents.epoch {
+		if h.replica == nil || h.replica.user.primary == nil || h.replica.user.hello.Epoch != w.contents.epoch {
 			continue
 		}
-		r := h.copy.user.holder.Record()
+		r := h.replica.user.primary.Record()
 		for _, c := range r.Copies {
 			if !c.Good {
 				w.fail("not-equal", "%s has the disk, and the copy of %s is not good", h.name, c.Node)
 			}
 		}
-		if r.Fresh != 0 || r.Verify.Running() || r.Size != h.copy.head.Size {
-			w.fail("unfinished", "%s has the disk with %d bytes, and the record %s", h.name, h.copy.head.Size, r.String())
+		if r.Fresh != 0 || r.Verify.Running() || r.Size != h.replica.head.Size {
+			w.fail("unfinished", "%s has the disk with %d bytes, and the record %s", h.name, h.replica.head.Size, r.String())
 		}
 		for _, o := range w.hosts {
-			if o.copy != nil && r.Of(o.name) != nil && o.copy.head.Resyncing {
+			if o.replica != nil && r.Of(o.name) != nil && o.replica.head.Resyncing {
 				w.fail("not-equal", "the header of %s says that its resync is not complete", o.name)
 			}
-			if o.copy != nil && r.Of(o.name) != nil && !o.copy.same(h.copy) {
-				w.fail("not-equal", "%s has %v, %s has %v", h.name, h.copy.has(0, blocks), o.name, o.copy.has(0, blocks))
+			if o.replica != nil && r.Of(o.name) != nil && !o.replica.same(h.replica) {
+				w.fail("not-equal", "%s has %v, %s has %v", h.name, h.replica.has(0, blocks), o.name, o.replica.has(0, blocks))
 			}
-			if o.copy != nil && r.Of(o.name) != nil && max(o.copy.head.Format, 1) != r.Format() {
-				w.fail("format", "the mirror has format %d, and %s has the header %+v", r.Format(), o.name, o.copy.head)
+			if o.replica != nil && r.Of(o.name) != nil && max(o.replica.head.Format, 1) != r.Format() {
+				w.fail("format", "the mirror has format %d, and %s has the header %+v", r.Format(), o.name, o.replica.head)
 			}
 		}
 		return
@@ -177,9 +177,9 @@ func (u *user) checkSend(l *line, op *mirror.Op) {
 // checkClear checks that a replica's dirty bit is cleared only where its durable data equal the primary's. Every other
 // replica must be equal there too, or keep its own dirty bit; otherwise no resync would repair it.
 func (u *user) checkClear(to *storage, marks mirror.DirtyBitmap) {
-	own, r := u.storage, u.holder.Record()
+	own, r := u.storage, u.primary.Record()
 	w := own.host.world
-	if w.corrupted || slices.ContainsFunc(w.hosts, func(h *host) bool { return h.copy != nil && h.copy.head.Epoch > u.hello.Epoch }) {
+	if w.corrupted || slices.ContainsFunc(w.hosts, func(h *host) bool { return h.replica != nil && h.replica.head.Epoch > u.hello.Epoch }) {
 		return // its successor is already writing, with dirty bits of its own
 	}
 	if !r.Of(to.host.name).Good {
@@ -187,12 +187,12 @@ func (u *user) checkClear(to *storage, marks mirror.DirtyBitmap) {
 	}
 	for _, h := range w.hosts {
 		c := r.Of(h.name)
-		if c == nil || c.Full || h.copy.head.Generation < c.Generation { // it gets a full resync
+		if c == nil || c.Full || h.replica.head.Generation < c.Generation { // it gets a full resync
 			continue
 		}
-		for b, kept := range h.copy.data[:min(h.copy.size(), own.size())] {
+		for b, kept := range h.replica.data[:min(h.replica.size(), own.size())] {
 			want, region := own.cache[b].id, b/perRegion
-			if marks.Has(region) && kept.id != want && max(kept.id, want) > 0 && (h.copy == to || !h.copy.marks.Has(region)) {
+			if marks.Has(region) && kept.id != want && max(kept.id, want) > 0 && (h.replica == to || !h.replica.marks.Has(region)) {
 				w.fail("unmarked", "%s ends the mark of block %d with write %d; the disk of %s has %d", own.host.name, b, want, h.name, kept.id)
 			}
 		}

@@ -17,7 +17,7 @@ func (w *world) plan() {
 	switch w.kind {
 	case restored:
 		for t := 2 * length; t < healed-3*length; t += 4 * length {
-			w.at(t+w.between(0, length), w.putBack)
+			w.at(t+w.between(0, length), w.restoreBackup)
 		}
 	default:
 		for range 5 + w.random.IntN(25) {
@@ -29,7 +29,7 @@ func (w *world) plan() {
 }
 
 func (w *world) heal() {
-	w.say("everything is mended")
+	w.logf("everything is mended")
 	w.loss, w.calm = 0, true
 	for _, h := range w.hosts {
 		clear(h.cut)
@@ -51,13 +51,13 @@ func (w *world) fault() {
 	case 0, 1:
 		h.powerOff()
 		if w.kind == changing && w.random.IntN(3) == 0 && w.mayLose(h) {
-			w.say("%s loses its disk", h.name)
+			w.logf("%s loses its disk", h.name)
 			h.wipe()
 		}
 		after([]time.Duration{time.Millisecond, 3 * length}[w.random.IntN(2)], h.powerOn)
 	case 2:
 		if h.on && h.voter != nil {
-			w.say("%s: srrd is killed", h.name)
+			w.logf("%s: srrd is killed", h.name)
 			h.kill()
 			after(length, func() {
 				if h.on && h.voter == nil {
@@ -67,14 +67,14 @@ func (w *world) fault() {
 		}
 	case 3:
 		h.frozen = w.now + w.between(0, 2*length)
-		w.say("%s: srrd stands still until %v", h.name, h.frozen)
+		w.logf("%s: srrd stands still until %v", h.name, h.frozen)
 	case 4, 5:
 		out, in := w.random.IntN(3) > 0, w.random.IntN(3) > 0
-		w.say("%s is cut off: out %v, in %v", h.name, out, in)
+		w.logf("%s is cut off: out %v, in %v", h.name, out, in)
 		w.isolate(h, out, in)
 		after(3*length, func() { w.isolate(h, false, false) })
 	case 6, 7:
-		w.say("%s and %s do not hear each other", h.name, o.name)
+		w.logf("%s and %s do not hear each other", h.name, o.name)
 		h.cut[o.index], o.cut[h.index] = true, true
 		after(4*length, func() { h.cut[o.index], o.cut[h.index] = false, false })
 	case 8:
@@ -134,13 +134,13 @@ func (w *world) mayLose(h *host) bool {
 	return true
 }
 
-// putBack restores the disk of a voter from an earlier backup. It does that to one voter at a time, and only where the
+// restoreBackup restores the disk of a voter from an earlier backup. It does that to one voter at a time, and only where the
 // others can detect it.
-func (w *world) putBack() {
+func (w *world) restoreBackup() {
 	h := w.any()
 	if h.old.entries != nil && w.mayLose(h) {
 		h.powerOff()
-		w.say("%s is put back", h.name)
+		w.logf("%s is put back", h.name)
 		h.behind = h.disk.head.Saves > h.old.head.Saves
 		h.disk = h.old.copy()
 		w.at(w.now+w.between(0, length), h.powerOn)
@@ -159,10 +159,10 @@ func (w *world) operate(h *host) {
 	if !h.on || h.voter == nil || w.now < h.frozen {
 		return
 	}
-	if _, changing := h.asker.Changing(); changing {
+	if _, changing := h.proposer.Changing(); changing {
 		return
 	}
-	set := h.asker.Set()
+	set := h.proposer.Set()
 	members := slices.Clone(set.Members)
 	if set.Version > 0 {
 		lost := -1
@@ -181,29 +181,29 @@ func (w *world) operate(h *host) {
 		}
 	}
 	h.process(h.life, func() {
-		w.say("%s: let %v vote", h.name, names(members))
-		if err := h.asker.Change(h.clock(), members); err != nil {
+		w.logf("%s: let %v vote", h.name, names(members))
+		if err := h.proposer.Change(h.clock(), members); err != nil {
 			w.fail("change", "%v", err)
 		}
 	})
 }
 
-// let makes one host change the voter set.
-func (w *world) let(by int, voters ...int) {
+// changeVoters makes one host change the voter set.
+func (w *world) changeVoters(by int, voters ...int) {
 	h := w.hosts[by]
 	h.process(h.life, func() {
 		var members []lease.Member
 		for _, i := range voters {
 			m := lease.Member{Node: w.hosts[i].name, Address: w.hosts[i].address}
-			for _, old := range h.asker.Set().Members {
+			for _, old := range h.proposer.Set().Members {
 				if old.Node == m.Node {
 					m = old
 				}
 			}
 			members = append(members, m)
 		}
-		w.say("%s: let %v vote", h.name, names(members))
-		if err := h.asker.Change(h.clock(), members); err != nil {
+		w.logf("%s: let %v vote", h.name, names(members))
+		if err := h.proposer.Change(h.clock(), members); err != nil {
 			w.fail("change", "%v", err)
 		}
 	})

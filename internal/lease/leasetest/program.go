@@ -35,8 +35,8 @@ func (w *world) created() mirror.Record {
 		r.Upgrade()
 	}
 	for _, h := range w.hosts {
-		if h.copy != nil {
-			r.Copies = append(r.Copies, mirror.Replica{Node: h.name, ID: h.copy.head.ID, Good: true})
+		if h.replica != nil {
+			r.Copies = append(r.Copies, mirror.Replica{Node: h.name, ID: h.replica.head.ID, Good: true})
 		}
 	}
 	return r
@@ -44,14 +44,14 @@ func (w *world) created() mirror.Record {
 
 // serve lets the program use the disk, and checks the content that it finds.
 func (u *user) serve() {
-	s, h := u.storage, u.holder
+	s, h := u.storage, u.primary
 	w, c := s.host.world, &s.host.world.contents
 	again := u.program.open
 	u.program = program{runs: true, ready: true, fails: w.random.IntN(8) == 0, commits: w.random.IntN(3) == 0, open: map[uint64]*request{}}
 	if u.hello.Epoch < c.epoch {
-		w.say("%s has slept, and serves epoch %d after %d", s.host.name, u.hello.Epoch, c.epoch)
+		w.logf("%s has slept, and serves epoch %d after %d", s.host.name, u.hello.Epoch, c.epoch)
 	} else {
-		w.say("%s serves epoch %d: %v", s.host.name, u.hello.Epoch, s.has(0, blocks))
+		w.logf("%s serves epoch %d: %v", s.host.name, u.hello.Epoch, s.has(0, blocks))
 		for b, ids := range c.possible {
 			if c.oldest[b] = c.last[b]; u.hello.Epoch > c.epoch && len(ids) > 0 { // unflushed writes may be gone
 				c.oldest[b] = slices.Min(slices.Collect(maps.Keys(ids)))
@@ -69,7 +69,7 @@ func (u *user) serve() {
 			}
 		}
 	}
-	u.tend(h)
+	u.maintain(h)
 	for _, id := range slices.Sorted(maps.Keys(again)) { // the kernel reissues them
 		u.issue(id, again[id])
 	}
@@ -80,7 +80,7 @@ func (u *user) serve() {
 func (u *user) write(h *mirror.Primary) {
 	w := u.storage.host.world
 	switch p := &u.program; {
-	case u.holder != h:
+	case u.primary != h:
 		return
 	case w.now > w.ends-4*length:
 		return // the replicas must converge now
@@ -134,7 +134,7 @@ func (u *user) draw() *request {
 }
 
 func (u *user) issue(id uint64, r *request) {
-	h, c := u.holder, &u.storage.host.world.contents
+	h, c := u.primary, &u.storage.host.world.contents
 	if h == nil {
 		return
 	}

@@ -53,15 +53,15 @@ func (w *world) planRecovery() {
 	})
 	if w.random.IntN(2) == 0 { // add a mirrored disk, which must not be started from a stale replica
 		for i := range 3 {
-			w.hosts[i].copy = newStorage(w.hosts[i], fmt.Sprintf("c%d", i))
+			w.hosts[i].replica = newStorage(w.hosts[i], fmt.Sprintf("c%d", i))
 		}
 	}
 }
 
 // heartbeat makes a host send heartbeats, as Manager does.
-func (w *world) greet(h *host) {
-	h.process(h.life, func() { h.asker.Heartbeat(h.clock()) })
-	w.at(w.now+length/5, func() { w.greet(h) })
+func (w *world) heartbeat(h *host) {
+	h.process(h.life, func() { h.proposer.Heartbeat(h.clock()) })
+	w.at(w.now+length/5, func() { w.heartbeat(h) })
 }
 
 // recover models the operator after the disaster, who retries the recovery on one of the next voters until it succeeds,
@@ -81,16 +81,16 @@ func (w *world) recover(next []int) {
 	w.at(w.now+w.between(0, length), func() { w.recover(next) })
 	by := w.hosts[next[w.random.IntN(len(next))]]
 	by.process(by.life, func() {
-		if _, changing := by.asker.Changing(); changing {
+		if _, changing := by.proposer.Changing(); changing {
 			return
 		}
 		var members []lease.Member
 		for _, i := range next {
 			members = append(members, lease.Member{Node: w.hosts[i].name, Address: w.hosts[i].address})
 		}
-		err := by.asker.Recover(by.clock(), members, w.longest)
+		err := by.proposer.Recover(by.clock(), members, w.longest)
 		w.mended = max(w.mended, w.now)
-		w.say("%s: recover with %v: %v", by.name, names(members), err)
+		w.logf("%s: recover with %v: %v", by.name, names(members), err)
 	})
 }
 

@@ -90,7 +90,7 @@ func (s *storage) kill() {
 	s.life++
 	s.gate = nil
 	u := s.user
-	u.holder, u.lines, u.opening, u.refused, u.program.ready = nil, nil, false, false, false
+	u.primary, u.lines, u.opening, u.refused, u.program.ready = nil, nil, false, false, false
 }
 
 // at schedules do in the process, unless that exits first.
@@ -132,8 +132,8 @@ func (s *storage) work(do func()) {
 	})
 }
 
-// rest calls f when no I/O is in flight.
-func (s *storage) rest(f func()) {
+// whenIdle calls f when no I/O is in flight.
+func (s *storage) whenIdle(f func()) {
 	if s.flights == 0 {
 		f()
 		return
@@ -156,11 +156,11 @@ func (s *storage) open(hello mirror.Hello, answer func(mirror.Welcome, error)) {
 		answer(mirror.Welcome{}, err)
 		return
 	}
-	if s.user.holder != nil && s.user.hello.Epoch < hello.Epoch {
-		s.user.holder.Superseded(s.host.clock(), hello.Epoch)
+	if s.user.primary != nil && s.user.hello.Epoch < hello.Epoch {
+		s.user.primary.Superseded(s.host.clock(), hello.Epoch)
 	}
 	life := s.life
-	s.rest(func() {
+	s.whenIdle(func() {
 		if s.life != life || !s.gate.Admits(hello) {
 			return
 		}

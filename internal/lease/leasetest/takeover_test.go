@@ -14,7 +14,7 @@ func TestTakeover(t *testing.T) {
 		w.calm, w.ends = true, watched+3*length
 		u := &unit{services: []string{"one"}, hosts: []int{0, 1}}
 		w.truth.units["one"] = u
-		w.at(0, func() { w.let(0, 0, 1, 2) })
+		w.at(0, func() { w.changeVoters(0, 0, 1, 2) })
 		w.at(w.ends-1, w.settle)
 		var off, on time.Duration
 		w.at(watched+w.between(0, length), func() {

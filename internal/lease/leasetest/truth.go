@@ -26,8 +26,8 @@ func (t *truth) granted(h, to *host, q *lease.Request, at time.Duration) {
 	if head := &h.disk.head; !slices.ContainsFunc(head.Set.Members, func(m lease.Member) bool { return m.StorageID == head.StorageID }) {
 		h.world.fail("stranger-votes", "the voter of %s has lost its disk and votes, and nobody has let it in", h.name)
 	}
-	if h.owesIn != q.Set { // other sets may have decided without it
-		h.owes, h.owesIn, h.quiet = map[string]time.Duration{}, q.Set, 0
+	if h.reservedIn != q.Set { // other sets may have decided without it
+		h.reserved, h.reservedIn, h.quiet = map[string]time.Duration{}, q.Set, 0
 	}
 	if q.Kind == lease.Prepare && (at < h.quiet || h.behind) {
 		h.world.fail("broken-promise", "the voter of %s promises %s a ballot, and may have forgotten what it promised before", h.name, to.name)
@@ -36,8 +36,8 @@ func (t *truth) granted(h, to *host, q *lease.Request, at time.Duration) {
 		b, s := q.Ballot, seat{q.StorageID, q.Set, e.Service}
 		if q.Kind == lease.Write {
 			b = e.Record.Ballot
-			if delete(h.owes, e.Service); e.Record.Holder != "" {
-				h.owes[e.Service] = at + e.Record.Length*105/100/(1000+h.drift)*1000
+			if delete(h.reserved, e.Service); e.Record.Holder != "" {
+				h.reserved[e.Service] = at + e.Record.Length*105/100/(1000+h.drift)*1000
 			}
 		}
 		if last := t.promised[s]; b.Compare(last) < 0 {
@@ -97,7 +97,7 @@ func (u *unit) held(h *host, j *job) bool {
 		}
 		return false
 	}
-	h.world.say("%s runs %v with %v until %v", h.name, u.services, r.epochs, h.real(r.until))
+	h.world.logf("%s runs %v with %v until %v", h.name, u.services, r.epochs, h.real(r.until))
 	for i, e := range r.epochs {
 		if e <= u.epochs[i] {
 			h.world.fail("old-epoch", "%s takes %s with epoch %d after %d", h.name, u.services[i], e, u.epochs[i])
@@ -158,7 +158,7 @@ func (w *world) checkEnd() {
 		}
 		if why := u.history.check(); why != "" {
 			for _, o := range u.history.operations {
-				w.say("%+v", *o)
+				w.logf("%+v", *o)
 			}
 			w.fail("linearizable", "%v: %s", u.services, why)
 		}

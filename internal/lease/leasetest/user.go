@@ -16,14 +16,14 @@ type user struct {
 	storage *storage
 
 	// State of srrd.
-	claim *lease.Claim
-	kept  string // the value last submitted to the voters
-	until time.Duration
-	again time.Duration // when it wants the disk again
-	hurry time.Duration // when it next tries to overtake the holder
+	claim        *lease.Claim
+	kept         string // the value last submitted to the voters
+	until        time.Duration
+	again        time.Duration // when it wants the disk again
+	nextOvertake time.Duration // when it next tries to overtake the holder
 
 	// State of the mirror process.
-	holder  *mirror.Primary
+	primary *mirror.Primary
 	hello   mirror.Hello // with which it opened its own replica
 	opening bool
 	refused bool // by its own replica
@@ -41,7 +41,7 @@ func (s *storage) srrdStarts() {
 	if s.gate == nil {
 		s.begin()
 	}
-	if u.holder != nil || u.program.runs {
+	if u.primary != nil || u.program.runs {
 		u.want(lease.ClaimSpec{Running: []uint64{u.hello.Epoch}, Until: u.until})
 	}
 }
@@ -49,7 +49,7 @@ func (s *storage) srrdStarts() {
 func (u *user) want(w lease.ClaimSpec) {
 	h := u.storage.host
 	w.Services, w.Length, w.Fast = []string{"disk"}, length, h.world.fast
-	u.claim = h.asker.Claim(h.clock(), w)
+	u.claim = h.proposer.Claim(h.clock(), w)
 }
 
 // rest makes srrd want the disk again after a while.
@@ -60,8 +60,8 @@ func (u *user) rest(d time.Duration) {
 	h.world.at(h.real(u.again), func() { h.process(life, func() {}) })
 }
 
-// look is called after each step of srrd.
-func (s *storage) look() {
+// afterStep is called after each step of srrd.
+func (s *storage) afterStep() {
 	u, now, w := s.user, s.host.clock(), s.host.world
 	switch {
 	case u.claim == nil:
@@ -73,19 +73,19 @@ func (s *storage) look() {
 		u.rest(w.between(0, length))
 		u.stop()
 	case !u.claim.Held(now):
-		if w.fast && now >= u.hurry {
-			u.hurry = now + w.between(100*time.Millisecond, time.Second)
+		if w.fast && now >= u.nextOvertake {
+			u.nextOvertake = now + w.between(100*time.Millisecond, time.Second)
 			u.claim.Overtake(now)
 		}
-	case u.refused, u.holder != nil && (u.holder.Ended() != nil || u.holder.Left()):
-		if u.holder != nil {
-			w.say("%s gives the disk back: %v", s.host.name, u.holder.Ended())
+	case u.refused, u.primary != nil && (u.primary.Ended() != nil || u.primary.Left()):
+		if u.primary != nil {
+			w.logf("%s gives the disk back: %v", s.host.name, u.primary.Ended())
 		}
 		u.stop()
 		u.claim.Release(now)
-	case u.holder != nil:
+	case u.primary != nil:
 		u.until = u.claim.Deadlines().End
-		u.holder.Renew(u.claim.Deadlines().Kill)
+		u.primary.Renew(u.claim.Deadlines().Kill)
 		u.record(now)
 		u.act()
 	case !u.opening && u.claim.Committed() && s.gate != nil:
@@ -95,16 +95,16 @@ func (s *storage) look() {
 
 // record submits the primary's record to the voters.
 func (u *user) record(now time.Duration) {
-	asked := u.holder.Proposed()
+	asked := u.primary.Proposed()
 	switch {
 	case asked == nil:
 	case u.kept != asked.String():
 		u.kept = asked.String()
 		u.checkVerify(asked)
-		u.storage.host.world.say("%s asks for %s", u.storage.host.name, u.kept)
+		u.storage.host.world.logf("%s asks for %s", u.storage.host.name, u.kept)
 		u.claim.SetValue(now, "disk", u.kept)
 	case u.claim.Committed():
-		u.holder.Recorded(now)
+		u.primary.Recorded(now)
 	}
 }
 
@@ -121,7 +121,7 @@ func (u *user) start(now time.Duration) {
 		err = r.MayStartFrom(s.host.name, s.head.Generation)
 	}
 	if err != nil {
-		w.say("%s: %v", s.host.name, err)
+		w.logf("%s: %v", s.host.name, err)
 		u.rest(w.between(length/4, length))
 		u.claim.Release(now)
 		return
@@ -131,13 +131,13 @@ func (u *user) start(now time.Duration) {
 	s.open(u.hello, func(own mirror.Welcome, err error) {
 		u.opening = false
 		if err == nil {
-			u.holder, err = mirror.NewPrimary(s.host.clock(), mirror.Options{
+			u.primary, err = mirror.NewPrimary(s.host.clock(), mirror.Options{
 				Node: s.host.name, Record: r, Geometry: s.head.Geometry, Bitmap: own.Bitmap, Zeros: s.holes(), Generation: own.Generation,
 				Budget: &s.budget, Until: u.claimEnd(), Wall: w.wall(),
 			})
 		}
 		if u.refused = err != nil; u.refused {
-			w.say("%s: %v", s.host.name, err)
+			w.logf("%s: %v", s.host.name, err)
 			return
 		}
 		u.lines = map[string]*line{s.host.name: {from: s, to: s, hello: u.hello, life: s.life}}
@@ -154,13 +154,13 @@ func (u *user) claimEnd() time.Duration {
 
 // stop stops the primary and the program.
 func (u *user) stop() {
-	u.holder, u.lines, u.opening, u.refused = nil, nil, false, false
+	u.primary, u.lines, u.opening, u.refused = nil, nil, false, false
 	u.program = program{}
 }
 
 // act carries out the primary's output, after each of its steps.
 func (u *user) act() {
-	h, s := u.holder, u.storage
+	h, s := u.primary, u.storage
 	if h == nil {
 		return
 	}
@@ -189,14 +189,14 @@ func (u *user) act() {
 
 // step runs do, if h is still the primary.
 func (u *user) step(h *mirror.Primary, do func(now time.Duration)) {
-	if u.holder == h {
+	if u.primary == h {
 		do(u.storage.host.clock())
 		u.act()
 	}
 }
 
 func (u *user) send(l *line, op mirror.Op) {
-	h, node := u.holder, l.to.host.name
+	h, node := u.primary, l.to.host.name
 	u.checkSend(l, &op)
 	from, to := blocksOf(&op)
 	data, readable := u.storage.read(from, to)
@@ -232,14 +232,14 @@ func (u *user) send(l *line, op mirror.Op) {
 
 // connect ensures a connection to each other replica.
 func (u *user) connect() {
-	h := u.holder
+	h := u.primary
 	for _, o := range u.storage.host.world.hosts {
-		if o.copy == nil || o.copy == u.storage || u.lines[o.name] != nil {
+		if o.replica == nil || o.replica == u.storage || u.lines[o.name] != nil {
 			continue
 		}
 		u.number++
-		l := &line{from: u.storage, to: o.copy, hello: u.hello, life: o.copy.life}
-		l.hello.ID, l.hello.Number = o.copy.head.ID, u.number
+		l := &line{from: u.storage, to: o.replica, hello: u.hello, life: o.replica.life}
+		l.hello.ID, l.hello.Number = o.replica.head.ID, u.number
 		u.lines[o.name] = l
 		l.carry(l.to, &l.there, func() {
 			l.to.open(l.hello, func(welcome mirror.Welcome, err error) {
@@ -265,16 +265,16 @@ func (u *user) connect() {
 
 // reset closes a connection, which is then reopened.
 func (u *user) reset(node string) {
-	if h := u.holder; h != nil && u.lines[node] != nil && node != u.storage.host.name {
+	if h := u.primary; h != nil && u.lines[node] != nil && node != u.storage.host.name {
 		delete(u.lines, node)
 		u.step(h, func(now time.Duration) { h.Disconnected(now, node) })
 	}
 }
 
-// tend runs periodically while h is the primary.
-func (u *user) tend(h *mirror.Primary) {
+// maintain runs periodically while h is the primary.
+func (u *user) maintain(h *mirror.Primary) {
 	w := u.storage.host.world
-	if u.holder != h {
+	if u.primary != h {
 		return
 	}
 	if !w.calm && w.random.IntN(40) == 0 {
@@ -286,5 +286,5 @@ func (u *user) tend(h *mirror.Primary) {
 		}
 	}
 	u.connect()
-	u.storage.at(w.between(20*time.Millisecond, 200*time.Millisecond), func() { u.tend(h) })
+	u.storage.at(w.between(20*time.Millisecond, 200*time.Millisecond), func() { u.maintain(h) })
 }

@@ -130,7 +130,7 @@ func (w *world) play() *Violation {
 	}
 	for _, h := range w.hosts {
 		h.powerOn()
-		w.greet(h)
+		w.heartbeat(h)
 	}
 	for len(w.queue) > 0 && w.now < w.ends && w.found == nil {
 		e := heap.Pop(&w.queue).(event)
@@ -145,7 +145,7 @@ func (w *world) play() *Violation {
 	switch {
 	case w.found != nil:
 	case w.kind == mirrored:
-		w.checkCopies()
+		w.checkReplicas()
 	default:
 		w.checkEnd()
 		w.checkLost()
@@ -153,7 +153,7 @@ func (w *world) play() *Violation {
 	return w.found
 }
 
-func (w *world) say(f string, args ...any) {
+func (w *world) logf(f string, args ...any) {
 	if w.log != nil {
 		fmt.Fprintf(w.log, "%9.4f ", w.now.Seconds())
 		fmt.Fprintf(w.log, f+"\n", args...)
@@ -163,7 +163,7 @@ func (w *world) say(f string, args ...any) {
 func (w *world) fail(property, f string, args ...any) {
 	if w.found == nil {
 		w.found = &Violation{w.now, property, fmt.Sprintf(f, args...)}
-		w.say("VIOLATION of %v", w.found)
+		w.logf("VIOLATION of %v", w.found)
 	}
 }
 
@@ -177,7 +177,7 @@ func (w *world) between(a, b time.Duration) time.Duration {
 }
 
 // newStorageID returns a unique ID.
-func (w *world) newState() lease.StorageID {
+func (w *world) newStorageID() lease.StorageID {
 	w.nextState++
 	return lease.StorageID{w.nextState}
 }

@@ -37,7 +37,7 @@ func (s *slowStore) keeper(t *testing.T, damaged bool) (k *DurableVoter, log *st
 }
 
 // TestDurableVoter: a voter keeps its identity across a restart, and becomes a new one if its state cannot be trusted.
-func TestKeeper(t *testing.T) {
+func TestDurableVoter(t *testing.T) {
 	for name, tt := range map[string]struct {
 		spoil   func(*slowStore)
 		damaged bool

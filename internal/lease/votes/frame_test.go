@@ -7,7 +7,7 @@ import (
 )
 
 // TestFrameBuffered: a reader must deliver the earlier messages before it blocks for the rest of one.
-func TestWaiting(t *testing.T) {
+func TestFrameBuffered(t *testing.T) {
 	const message = "\x00\x00\x00\x02ab"
 	for length := range len(message) + 1 {
 		r := bufio.NewReader(strings.NewReader(message + message[:length]))

@@ -14,16 +14,16 @@ import (
 )
 
 // TestProbe shows which voters vote, which do not respond, and which have lost their storage.
-func TestCall(t *testing.T) {
+func TestProbe(t *testing.T) {
 	nodes := trio(t, identitytest.New(t, "shop"))
 	a := nodes[0]
 	call := func(set lease.Set) (lease.Set, []ProbeResult) {
 		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 		defer cancel()
-		return Probe(ctx, a.name, a.keeper, a.identity, set)
+		return Probe(ctx, a.name, a.voter, a.identity, set)
 	}
-	a.await("all to begin", func() bool { _, changing := a.asker.Changing(); return !changing })
-	set, seen := call(lease.Set{Members: a.keeper.file}) // as a node that was away
+	a.await("all to begin", func() bool { _, changing := a.proposer.Changing(); return !changing })
+	set, seen := call(lease.Set{Members: a.voter.file}) // as a node that was away
 	for _, s := range seen {
 		if s.Err != nil || s.RoundTrip <= 0 || set.Version != 1 {
 			t.Errorf("%s in set %d: %v", s.Node, set.Version, s.Err)
@@ -81,16 +81,16 @@ func TestWriteFault(t *testing.T) {
 	nodes := trio(t, identitytest.New(t, "shop"))
 	a, b, pi := nodes[0], nodes[1], nodes[2]
 	for _, fault := range []string{"no space left on device", ""} {
-		pi.keeper.SetWriteFault(fault)
+		pi.voter.SetWriteFault(fault)
 		a.await("the write fault to be "+fault, func() bool {
-			all := a.asker.VoterStatuses()
-			a.asker.Heartbeat(sinceStart())
+			all := a.proposer.VoterStatuses()
+			a.proposer.Heartbeat(sinceStart())
 			return all[2].Since > 0 && all[2].WriteFault == fault && all[0].WriteFault == ""
 		})
 		var set lease.Set
-		a.do(func() { set = a.asker.Set() })
+		a.do(func() { set = a.proposer.Set() })
 		b.await("a roll call to find "+fault, func() bool { // a's own connection would compete with it
-			_, seen := Probe(t.Context(), b.name, b.keeper, b.identity, set)
+			_, seen := Probe(t.Context(), b.name, b.voter, b.identity, set)
 			return seen[2].Err == nil && seen[2].WriteFault == fault
 		})
 	}

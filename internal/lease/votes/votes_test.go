@@ -37,13 +37,13 @@ type node struct {
 	address  netip.AddrPort
 
 	store   *journal.Store
-	keeper  *DurableVoter
+	voter   *DurableVoter
 	stop    context.CancelFunc
 	serving sync.WaitGroup
-	carrier *Client
+	client  *Client
 
-	mu    sync.Mutex
-	asker *lease.Proposer
+	mu       sync.Mutex
+	proposer *lease.Proposer
 }
 
 // start starts the node on the listener's address.
@@ -54,25 +54,25 @@ func (n *node) start(l net.Listener, file []lease.Member) {
 		n.t.Fatal(err)
 	}
 	n.store = store
-	n.keeper = NewDurableVoter(DurableVoterOptions{Store: store, Found: found.Values, Damaged: found.Damaged > 0, File: file, Clock: sinceStart, Log: log})
+	n.voter = NewDurableVoter(DurableVoterOptions{Store: store, Found: found.Values, Damaged: found.Damaged > 0, File: file, Clock: sinceStart, Log: log})
 	ctx, cancel := context.WithCancel(context.Background())
 	n.stop = cancel
 	n.serving.Go(func() {
-		if err := NewServer(n.keeper, n.identity, log).Serve(ctx, l); err != nil {
+		if err := NewServer(n.voter, n.identity, log).Serve(ctx, l); err != nil {
 			n.t.Error(err)
 		}
 	})
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.asker = lease.NewProposer(n.name, uint64(sinceStart())<<8, lease.Set{Members: file})
-	n.carrier = NewClient(n.name, n.keeper, n.identity, func(_ context.Context, from string, answers []lease.Response) {
+	n.proposer = lease.NewProposer(n.name, uint64(sinceStart())<<8, lease.Set{Members: file})
+	n.client = NewClient(n.name, n.voter, n.identity, func(_ context.Context, from string, answers []lease.Response) {
 		for i := range answers {
-			n.do(func() { n.asker.HandleResponse(sinceStart(), from, &answers[i]) })
+			n.do(func() { n.proposer.HandleResponse(sinceStart(), from, &answers[i]) })
 		}
 	}, log)
 	n.serving.Go(func() {
 		for ctx.Err() == nil {
-			n.do(func() { n.asker.Tick(sinceStart()) })
+			n.do(func() { n.proposer.Tick(sinceStart()) })
 			clock.Pause(ctx, 10*time.Millisecond)
 		}
 	})
@@ -83,12 +83,12 @@ func (n *node) do(f func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	f()
-	n.carrier.Send(n.asker.Envelopes())
+	n.client.Send(n.proposer.Envelopes())
 }
 
 func (n *node) end() {
 	n.stop()
-	n.carrier.Close()
+	n.client.Close()
 	n.serving.Wait()
 	if err := n.store.Close(context.Background()); err != nil {
 		n.t.Error(err)
@@ -129,11 +129,11 @@ func trio(t *testing.T, pki *identitytest.PKI) []*node {
 		n.start(listeners[i], file)
 	}
 	nodes[0].do(func() {
-		if err := nodes[0].asker.Change(sinceStart(), file); err != nil {
+		if err := nodes[0].proposer.Change(sinceStart(), file); err != nil {
 			t.Fatal(err)
 		}
 	})
-	nodes[0].await("a set of voters", func() bool { return nodes[0].asker.Set().Version == 1 })
+	nodes[0].await("a set of voters", func() bool { return nodes[0].proposer.Set().Version == 1 })
 	return nodes
 }
 
@@ -144,16 +144,16 @@ func TestLease(t *testing.T) {
 	a, b, pi := nodes[0], nodes[1], nodes[2]
 	wish := lease.ClaimSpec{Services: []string{"ledger"}, Length: 10 * time.Second}
 	var first, second *lease.Claim
-	a.do(func() { first = a.asker.Claim(sinceStart(), wish) })
+	a.do(func() { first = a.proposer.Claim(sinceStart(), wish) })
 	a.await("the lease", func() bool { return first.Held(sinceStart()) })
-	b.do(func() { second = b.asker.Claim(sinceStart(), wish) })
+	b.do(func() { second = b.proposer.Claim(sinceStart(), wish) })
 	b.await("how long to wait", func() bool { wait, known := second.Wait(sinceStart()); return known && wait > 0 })
 
 	pi.end()
 	l, _ := listen(t, pi.address.String())
 	pi.start(l, nil)
-	if h := pi.keeper.voter.Head(); h.Set.Version != 1 || len(pi.keeper.voter.Entries()) != 1 {
-		t.Errorf("after a restart the voter has set %d and %v", h.Set.Version, pi.keeper.voter.Entries())
+	if h := pi.voter.voter.Head(); h.Set.Version != 1 || len(pi.voter.voter.Entries()) != 1 {
+		t.Errorf("after a restart the voter has set %d and %v", h.Set.Version, pi.voter.voter.Entries())
 	}
 
 	a.do(func() { first.Release(sinceStart()) })
@@ -234,7 +234,7 @@ func TestStrangers(t *testing.T) {
 	}
 	claim := (*lease.Claim)(nil)
 	nodes[1].do(func() {
-		claim = nodes[1].asker.Claim(sinceStart(), lease.ClaimSpec{Services: []string{"x"}, Length: lease.MaxLength})
+		claim = nodes[1].proposer.Claim(sinceStart(), lease.ClaimSpec{Services: []string{"x"}, Length: lease.MaxLength})
 	})
 	nodes[1].await("the lease", func() bool { return claim.Held(sinceStart()) })
 	for _, n := range nodes {

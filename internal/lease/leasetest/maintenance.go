@@ -16,9 +16,9 @@ type reached struct {
 func (w *world) planUpkeep() {
 	if w.seldom && w.random.IntN(2) == 0 { // A resync then lasts for several sweeps.
 		for _, h := range w.hosts {
-			if h.copy != nil {
-				h.copy.budget.SetRate(300 + w.random.Int64N(1000))
-				w.at(w.mended, func() { h.copy.budget.SetRate(0) })
+			if h.replica != nil {
+				h.replica.budget.SetRate(300 + w.random.Int64N(1000))
+				w.at(w.mended, func() { h.replica.budget.SetRate(0) })
 			}
 		}
 	}
@@ -40,8 +40,8 @@ func (w *world) wall() time.Time { return time.Unix(1e9, 0).Add(w.now) }
 // primary is the user that serves the current epoch; nil: none does.
 func (w *world) primary() *user {
 	for _, h := range w.hosts {
-		if h.copy != nil && h.copy.user.holder != nil && h.copy.user.hello.Epoch == w.contents.epoch {
-			return h.copy.user
+		if h.replica != nil && h.replica.user.primary != nil && h.replica.user.hello.Epoch == w.contents.epoch {
+			return h.replica.user
 		}
 	}
 	return nil
@@ -50,8 +50,8 @@ func (w *world) primary() *user {
 // edit models an operator who retries a change until there is a primary.
 func (w *world) edit(what string, change func(*mirror.Record)) {
 	if u := w.primary(); u != nil {
-		w.say("%s is to %s", u.storage.host.name, what)
-		u.step(u.holder, func(now time.Duration) { u.holder.Edit(now, change) })
+		w.logf("%s is to %s", u.storage.host.name, what)
+		u.step(u.primary, func(now time.Duration) { u.primary.Edit(now, change) })
 	} else if !w.calm {
 		w.at(w.now+length/4, func() { w.edit(what, change) })
 	}
@@ -64,7 +64,7 @@ func (w *world) corrupt() {
 	if u == nil {
 		return
 	}
-	r := u.holder.Record()
+	r := u.primary.Record()
 	if len(r.Copies) < 2 || r.Fresh != 0 || slices.ContainsFunc(r.Copies, func(c mirror.Replica) bool { return !c.Good }) {
 		return
 	}
@@ -72,15 +72,15 @@ func (w *world) corrupt() {
 	victim, healthy := w.replica(r.Copies[i].Node), r.Copies[(i+1)%len(r.Copies)].Node
 	b := w.random.IntN(victim.size())
 	want, wrong := victim.cache[b].id, block{1 << 40, victim.cache[b].n}
-	w.say("block %d of %s is corrupted", b, victim.host.name)
+	w.logf("block %d of %s is corrupted", b, victim.host.name)
 	w.corrupted, victim.cache[b], victim.data[b] = true, wrong, wrong
 	w.reached.corruptions++
 	w.edit("verify the disk", func(r *mirror.Record) { _ = r.StartVerify(w.wall(), "") })
 	w.at(w.now+length, func() {
-		if u.holder == nil {
-			return // checkCopies reports that
+		if u.primary == nil {
+			return // checkReplicas reports that
 		}
-		v, off := u.holder.Record().Verify, int64(b)*mirror.BlockSize
+		v, off := u.primary.Record().Verify, int64(b)*mirror.BlockSize
 		switch {
 		case len(r.Copies) > 2 && v.Repaired == 1 && v.Differing == 0:
 		case len(r.Copies) == 2 && v.Repaired == 0 && v.Differing == 1 && v.First == off && victim.cache[b] == wrong:
@@ -97,7 +97,7 @@ func (w *world) corrupt() {
 }
 
 func (w *world) replica(node string) *storage {
-	return w.hosts[slices.IndexFunc(w.hosts, func(h *host) bool { return h.name == node })].copy
+	return w.hosts[slices.IndexFunc(w.hosts, func(h *host) bool { return h.name == node })].replica
 }
 
 // checkVerify checks that concurrent writes, crashes and resyncs are never reported as differences.

@@ -10,8 +10,7 @@ import (
 	"srr/lab/probe"
 )
 
-// TestAreas checks that the client reaches the hosts of all areas, over links
-// that take their time.
+// TestAreas checks that the client reaches the hosts of all areas, over delayed links.
 func TestAreas(t *testing.T) {
 	l := newTestLab(t, Options{Topology: "areas", Timers: "hello"})
 	for _, c := range []struct {

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// build makes everything that the state names.
+// build creates all objects that the state lists.
 func (l *Lab) build(ctx context.Context) error {
 	if err := l.makeGroup("lab"); err != nil {
 		return err
@@ -68,7 +68,7 @@ func (l *Lab) buildSwitch(lan *LAN) error {
 	})
 }
 
-// disableIPv6 turns off IPv6, whose chatter the labs do not need.
+// disableIPv6 keeps unneeded IPv6 traffic out of the lab.
 func disableIPv6() error {
 	return sysctl(map[string]string{
 		"net.ipv6.conf.all.disable_ipv6": "1", "net.ipv6.conf.default.disable_ipv6": "1",
@@ -87,8 +87,7 @@ func (l *Lab) buildNode(n *Node) error {
 		if err := disableIPv6(); err != nil {
 			return err
 		}
-		// Loose about source addresses, strict about who answers ARP: n1 has
-		// two links to one LAN.
+		// No reverse path filter, but strict ARP: n1 has two links to one LAN.
 		return sysctl(map[string]string{
 			"net.ipv4.conf.all.rp_filter": "0", "net.ipv4.conf.default.rp_filter": "0",
 			"net.ipv4.conf.all.arp_ignore": "1", "net.ipv4.conf.all.arp_announce": "2",

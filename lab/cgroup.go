@@ -28,11 +28,9 @@ func cgroupRoot() (string, error) {
 	return "", errors.New("find control groups: no cgroup2 mounted; mount -t cgroup2 none /sys/fs/cgroup/unified")
 }
 
-// killGroup ends every process below a control group at once and waits until
-// all are gone. A group that does not exist is empty. It freezes the group
-// first, so that nothing acts on the death of something else and nothing forks.
-// (cgroup.kill would do, but after it Linux 6.14 and later also kill what
-// clone3 puts into the group.)
+// killGroup kills every process below a control group and waits until all are gone. A missing group counts as empty. It
+// freezes the group first, so that no process reacts to the death of another, or forks. (cgroup.kill would do, but
+// after it Linux 6.14 and later also kill processes that clone3 puts into the group.)
 func killGroup(dir string) error {
 	freezer := filepath.Join(dir, "cgroup.freeze")
 	if _, err := os.Stat(dir); err != nil {

@@ -28,8 +28,7 @@ func ownLab(prefix string) {
 	select {}
 }
 
-// TestCleanUp kills the owner of a lab with -9, in the middle of the building
-// and afterwards, and looks for anything left.
+// TestCleanUp kills the owner of a lab with -9, during the build and afterwards, and looks for leftovers.
 func TestCleanUp(t *testing.T) {
 	for _, c := range []struct {
 		name  string

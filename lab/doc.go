@@ -1,14 +1,10 @@
-// Package lab builds small networks out of network namespaces, with real FRR
-// routers, real hosts and a client, breaks them on demand and takes them down
-// again. The tests, the demonstration and the benchmarks run on it.
+// Package lab builds small networks out of network namespaces, with real FRR routers, real hosts and a client, injects
+// faults into them and takes them down again. The tests, the demonstration and the benchmarks run on it.
 //
-// Every object of a lab carries the lab's prefix and is written down under
-// [StateRoot] before it is made, so that whoever comes next can take a lab down
-// whose owner was killed. Nothing outside of the lab's own namespaces, its own
-// directory and its own control groups is changed, and no process is ended that
-// the lab did not start.
+// Every object of a lab carries the lab's prefix and is recorded under [StateRoot] before it is created, so that a
+// later process can take down a lab whose owner was killed. Nothing outside the lab's own namespaces, directory and
+// control groups is changed, and no process is killed that the lab did not start.
 //
-// A host or router of the lab looks like a machine of its own: it has its
-// network, its host name, its /run, its /etc/frr, its root of the control
-// groups and its boot ID, and no systemd. Its disk is that of the machine.
+// A host or router of the lab looks like a separate machine: it has its own network, host name, /run, /etc/frr, control
+// group root and boot ID, and no systemd. It shares the disk of the real machine.
 package lab

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// Down takes down a lab by its prefix, whoever built it. It may be repeated.
+// Down takes down a lab by its prefix, whichever process built it. It is idempotent.
 func Down(prefix string) error {
 	if !prefixSyntax.MatchString(prefix) {
 		return fmt.Errorf("take down lab %q: malformed prefix", prefix)
@@ -85,8 +85,7 @@ func removeDir(dir string) error {
 	return nil
 }
 
-// Requirements tells what the machine lacks for a lab, with the command that
-// would help.
+// Requirements reports what the machine lacks for a lab, with the command that fixes it.
 func Requirements() error {
 	if os.Geteuid() != 0 {
 		return errors.New("build lab: network namespaces need root; run it with sudo")
@@ -108,8 +107,8 @@ func Requirements() error {
 	return notChrooted()
 }
 
-// notChrooted: whoever enters the mount namespace of a node leaves a chroot
-// (setns(2)), and would run what is outside of it.
+// notChrooted rejects a chroot: a process that enters the mount namespace of a node leaves it (setns(2)), and would run
+// programs from outside.
 func notChrooted() error {
 	here, err := os.Stat("/")
 	if err != nil {

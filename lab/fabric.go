@@ -64,7 +64,7 @@ func (l *Lab) enableIPv6(n *Node) error {
 	})
 }
 
-// ospf6Config is that of ospf6d, which has no hellos below a second.
+// ospf6Config renders the configuration of ospf6d, which has no subsecond hellos.
 func (l *Lab) ospf6Config(b *strings.Builder, n *Node) {
 	fmt.Fprintf(b, "router ospf6\n ospf6 router-id %s\n", n.RouterID)
 	if !l.timers.Default {
@@ -76,7 +76,7 @@ func (l *Lab) ospf6Config(b *strings.Builder, n *Node) {
 		if !l.timers.Default {
 			b.WriteString(" ipv6 ospf6 hello-interval 1\n ipv6 ospf6 dead-interval 3\n ipv6 ospf6 retransmit-interval 1\n")
 		}
-		// Sessions on all links, beside those of ospfd, would take most of two processors.
+		// Sessions on all links, in addition to those of ospfd, would take most of two CPUs.
 		if l.timers.BFD > 0 && (link.LAN == "A" || link.LAN == "B") {
 			b.WriteString(" ipv6 ospf6 bfd profile lab\n")
 		}
@@ -86,7 +86,7 @@ func (l *Lab) ospf6Config(b *strings.Builder, n *Node) {
 
 var autonomousSystems = map[Kind]int{Router: 65000, Host: 65001, Client: 65002}
 
-// sessions are with whom a node speaks BGP on a LAN: every router with each host and with the client.
+// sessions lists a node's BGP neighbors on a LAN: every router peers with each host and with the client.
 func (l *Lab) sessions(n *Node, lan string) []end {
 	return slices.DeleteFunc(l.ends(lan), func(e end) bool { return (e.node.Kind == Router) == (n.Kind == Router) })
 }
@@ -122,7 +122,7 @@ func (l *Lab) bgpConfig(b *strings.Builder, n *Node) {
 // sessionPending matches the states of a BGP session, or of its BFD, that is not up yet.
 var sessionPending = regexp.MustCompile(`BGP state = (Idle|Connect|Active|Open)|Status: (Down|Unknown|Init)`)
 
-// waitSessions waits until a node has BGP sessions to all that have power, and BFD watches them.
+// waitSessions waits until a node has BGP sessions to all powered neighbors, and BFD monitors them.
 func (l *Lab) waitSessions(ctx context.Context, n *Node) error {
 	var commands []string
 	for _, link := range n.Links {

@@ -16,9 +16,8 @@ func (l *Lab) Off(node string) bool {
 	return l.state.Off[node]
 }
 
-// PowerOff takes a node from the network at once, with the carrier still up at
-// the other ends, and kills everything that ran on it. What the kernel of a
-// real machine would have forgotten is removed afterwards, unseen by others.
+// PowerOff disconnects a node at once, with the carrier still up at the other ends, and kills all its processes.
+// Afterwards it removes the kernel state that a real machine would lose, invisibly to other nodes.
 func (l *Lab) PowerOff(node string) error {
 	if err := l.Unplug(node); err != nil {
 		return err
@@ -30,8 +29,8 @@ func (l *Lab) PowerOff(node string) error {
 	return l.resetKernelState(n)
 }
 
-// Unplug is PowerOff for a measurement: what the kernel of the node knew is removed only when the power
-// returns. That takes processor time and the kernel's lock on addresses, which all nodes share.
+// Unplug is PowerOff for a measurement: the node's kernel state is removed only at power-on. That takes CPU time and
+// the kernel's address lock, which all nodes share.
 func (l *Lab) Unplug(node string) error {
 	n, err := l.topo.Node(node)
 	if err != nil {
@@ -77,7 +76,7 @@ func (l *Lab) PowerOn(node string) error {
 	return l.StartDaemon(node, d)
 }
 
-// cut drops everything on all links of a node, silently, or ends that.
+// cut starts or stops dropping all frames on all links of a node, silently.
 func (l *Lab) cut(n *Node, off bool) error {
 	var errs []error
 	for i := range n.Links {
@@ -95,7 +94,7 @@ func (l *Lab) cut(n *Node, off bool) error {
 	return errors.Join(errs...)
 }
 
-// SetLink takes the carrier from one link of a node, at both ends, or gives it back.
+// SetLink sets the carrier of one link of a node, at both ends.
 func (l *Lab) SetLink(node, name string, up bool) error {
 	n, err := l.topo.Node(node)
 	if err != nil {
@@ -116,7 +115,7 @@ func (l *Lab) SetLink(node, name string, up bool) error {
 	return nil
 }
 
-// Drop silently drops everything on one link of a node, or ends that.
+// Drop starts or stops dropping all frames on one link of a node, silently.
 func (l *Lab) Drop(node, name string, drop bool) error {
 	n, err := l.topo.Node(node)
 	if err != nil {
@@ -147,9 +146,8 @@ func (l *Lab) setLink(ns, name string, up bool) error {
 	})
 }
 
-// Partition splits a LAN: the nodes named are cut from all others on it, but
-// not from each other as long as they are alone; it drops their ports. Healed
-// with heal.
+// Partition cuts the named nodes from a LAN by dropping all frames on their ports, so each is isolated. With heal it
+// reconnects them.
 func (l *Lab) Partition(lan string, heal bool, nodes ...string) error {
 	for _, name := range nodes {
 		n, err := l.topo.Node(name)
@@ -173,8 +171,7 @@ func (l *Lab) Partition(lan string, heal bool, nodes ...string) error {
 	return nil
 }
 
-// Signal sends a signal to a process of a node by its name: zebra, bfdd, ospfd,
-// srrd or what Start was told.
+// Signal sends a signal to a process of a node by its name: zebra, bfdd, ospfd, srrd or a name given to Start.
 func (l *Lab) Signal(node, name string, sig syscall.Signal) error {
 	p, ok := l.find(node, name)
 	if !ok {
@@ -214,8 +211,8 @@ func (l *Lab) Restart(node, name string) error {
 	return fmt.Errorf("start %s on %s: not a daemon of this lab", name, node)
 }
 
-// resetKernelState removes what the kernel of a machine without power would not have:
-// addresses and routes that were added later, and packet filters.
+// resetKernelState removes the kernel state that a power loss would clear: addresses and routes that were added later,
+// and packet filters.
 func (l *Lab) resetKernelState(n *Node) error {
 	err := l.withHandle(l.nodeName(n.Name), func(h *netlink.Handle) error {
 		lo, err := h.LinkByName("lo")

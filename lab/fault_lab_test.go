@@ -10,8 +10,7 @@ import (
 	"time"
 )
 
-// TestFaults breaks and mends one thing after the other, and looks whether the
-// network noticed.
+// TestFaults injects and repairs one fault after the other, and checks the network's reaction.
 func TestFaults(t *testing.T) {
 	l := newTestLab(t, Options{Topology: "two", Timers: "bfd20"})
 	n1, n2, n3 := l.topo.Nodes[2].RouterID, l.topo.Nodes[3].RouterID, l.topo.Nodes[4].RouterID

@@ -7,8 +7,8 @@ import (
 	"os/exec"
 )
 
-// Filter drops so many percent of the frames on a link of a node in one
-// direction, ARP included; 0 ends that. Hook: ingress or egress (Linux 5.16).
+// Filter drops a percentage of the frames on a link of a node in one direction, ARP included; 0 removes the filter.
+// Hook: ingress or egress (Linux 5.16).
 func (l *Lab) Filter(node, name, hook string, percent int) error {
 	n, err := l.topo.Node(node)
 	if err != nil {
@@ -32,7 +32,7 @@ func (l *Lab) Filter(node, name, hook string, percent int) error {
 	return nil
 }
 
-// Between drops on all routers what one node sends to another, but not what comes back; or ends that.
+// Between starts or stops dropping, on all routers, the packets from one node to another. The reverse direction passes.
 func (l *Lab) Between(from, to string, drop bool) error {
 	sender, err := l.topo.Node(from)
 	if err != nil {
@@ -55,7 +55,7 @@ func (l *Lab) Between(from, to string, drop bool) error {
 	return nil
 }
 
-// DropMulticast has the switch of a LAN drop all multicast but broadcast, or ends that.
+// DropMulticast makes the switch of a LAN start or stop dropping all multicast except broadcast.
 func (l *Lab) DropMulticast(lan string, drop bool) error {
 	rules := "delete table netdev lab-multicast"
 	if drop {

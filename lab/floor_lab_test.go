@@ -21,7 +21,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// newTestLab builds a lab that goes with the test.
+// newTestLab builds a lab that is taken down with the test. This package cannot use labtest, which imports it.
 func newTestLab(t *testing.T, o Options) *Lab {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
@@ -41,9 +41,7 @@ func newTestLab(t *testing.T, o Options) *Lab {
 	return l
 }
 
-// takeover gives an address to a node as soon as another cannot be reached
-// from it any more: what is left of a cluster when one takes everything away
-// but the routing.
+// takeover gives an address to a node as soon as another becomes unreachable from it: a failover reduced to routing.
 func takeover(t *testing.T, l *Lab, node string, lost, addr netip.Addr) <-chan time.Time {
 	t.Helper()
 	moved := make(chan time.Time, 1)

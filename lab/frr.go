@@ -26,7 +26,7 @@ func (l *Lab) writeFRRConfig(n *Node) error {
 	return nil
 }
 
-// startRouting lets a node find the others.
+// startRouting sets up the routing of a node.
 func (l *Lab) startRouting(n *Node) error {
 	if l.topo.Plain {
 		return l.bootPlain(n)
@@ -90,11 +90,11 @@ func (l *Lab) startListening(n *Node, daemon string, sockets []string, argv ...s
 	if err != nil {
 		return p, err
 	}
-	missing := func(socket string) bool { // what a former daemon has left does not count
+	missing := func(socket string) bool { // stale sockets of an earlier daemon do not count
 		info, err := os.Stat(l.Path(n.Name, "run/frr", socket))
 		return err != nil || info.ModTime().Before(began)
 	}
-	// A second, but on a machine that does much else.
+	// It takes a second, except on a busy machine.
 	err = waitFor(20*time.Second, daemon+" of "+n.Name, func() bool {
 		return !slices.ContainsFunc(sockets, missing) || !p.Alive()
 	})
@@ -105,8 +105,7 @@ func (l *Lab) startListening(n *Node, daemon string, sockets []string, argv ...s
 	return p, err
 }
 
-// mgmtd keeps the configuration of zebra in later releases of FRR, which takes it from no file
-// of its own then.
+// mgmtd holds zebra's configuration in later releases of FRR, where zebra reads no file of its own.
 const mgmtd = "/usr/lib/frr/mgmtd"
 
 func managed() bool {

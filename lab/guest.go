@@ -28,10 +28,10 @@ func Guests() Topology {
 	return t
 }
 
-// OneGuest is the same, but n2 and n3 are namespaces: much less work for the processor.
+// OneGuest is Guests with n2 and n3 as namespaces, which takes much less CPU time.
 func OneGuest() Topology { return withGuests("guest", "n1") }
 
-// TwoGuests is the same, and only n3 is a namespace.
+// TwoGuests is Guests with n3 as a namespace.
 func TwoGuests() Topology { return withGuests("pair", "n1", "n2") }
 
 func withGuests(name string, guests ...string) Topology {
@@ -72,7 +72,7 @@ func (l *Lab) buildGuest(n *Node) error {
 	return errors.Join(l.makeGroup(n.Name), l.writeFRRConfig(n))
 }
 
-// StartGuest starts the program that is a guest, where its tap is. It ends with PowerOff.
+// StartGuest starts the emulator of a guest in the namespace of its tap. PowerOff kills it.
 func (l *Lab) StartGuest(node string, argv ...string) (Process, error) {
 	n, err := l.topo.Node(node)
 	if err != nil {
@@ -85,7 +85,7 @@ func (l *Lab) StartGuest(node string, argv ...string) (Process, error) {
 	if err != nil {
 		return Process{}, err
 	}
-	// The switch opens the port by itself when somebody has the tap.
+	// The switch enables the port by itself when a process opens the tap.
 	err = InNamespace(namespacePath(l.switchName(n.Links[0].LAN)), func() error { return l.launch(cmd, node, node+"/qemu") })
 	if err != nil {
 		return Process{}, err

@@ -16,7 +16,7 @@ const (
 	sigterm = syscall.SIGTERM
 )
 
-// helperEnv selects what the executable does instead of its own work.
+// helperEnv selects a helper process, which the executable runs instead of its main function.
 const helperEnv = "SRR_LAB_HELPER"
 
 // RunHelper does the work of the processes that a lab starts from its own
@@ -52,8 +52,7 @@ func exit(err error) {
 	os.Exit(0)
 }
 
-// supervise runs srrd again and again. Arguments: file for its PID, a Daemon
-// as JSON.
+// supervise restarts srrd whenever it exits. Arguments: a file for its PID, a Daemon as JSON.
 func supervise(args []string) error {
 	var d Daemon
 	if len(args) != 2 {

@@ -21,7 +21,7 @@ type Options struct {
 	// Announce lets FRR announce every address of [Service] on a host's
 	// loopback, for labs without srrd.
 	Announce bool
-	// Measure is for a machine that does nothing else: BFD takes less of it, and bears less load.
+	// Measure is for an otherwise idle machine: BFD uses less CPU time, but tolerates less load.
 	Measure bool
 	// Keep lets the lab outlive this process.
 	Keep bool
@@ -36,7 +36,7 @@ type Lab struct {
 	store  *store
 	log    *slog.Logger
 
-	// BeforePowerOff is told of each node that is about to lose power. It may be nil.
+	// BeforePowerOff is called for each node that is about to lose power. It may be nil.
 	BeforePowerOff func(node string)
 }
 
@@ -94,7 +94,7 @@ func newLab(o Options) (*Lab, error) {
 	}
 	for _, n := range l.topo.Nodes {
 		if n.Kind == Guest {
-			l.state.Off[n.Name] = true // until somebody switches it on
+			l.state.Off[n.Name] = true // until package guest boots it
 		} else {
 			l.state.Namespaces = append(l.state.Namespaces, l.nodeName(n.Name))
 		}
@@ -176,7 +176,7 @@ func (l *Lab) Path(node string, parts ...string) string {
 // Close takes the lab down.
 func (l *Lab) Close() error { return Down(l.state.Prefix) }
 
-// update changes the state on disk and here.
+// update changes the state on disk and in memory.
 func (l *Lab) update(change func(st *State)) error {
 	l.store.mu.Lock()
 	defer l.store.mu.Unlock()
@@ -197,7 +197,7 @@ func (l *Lab) update(change func(st *State)) error {
 	return l.store.save(st)
 }
 
-// process looks up what runs under a name, such as n1/ospfd.
+// process looks up a process by its name, such as n1/ospfd.
 func (l *Lab) process(name string) (Process, bool) {
 	l.store.mu.Lock()
 	defer l.store.mu.Unlock()

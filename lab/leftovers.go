@@ -6,8 +6,7 @@ import (
 	"strings"
 )
 
-// Leftovers lists everything on the machine that carries the prefix: for tests that
-// nothing is left.
+// Leftovers lists everything on the machine that carries the prefix, for tests of the clean-up.
 func Leftovers(prefix string) []string {
 	var left []string
 	for _, dir := range []string{"/run/netns", StateRoot} {

@@ -7,8 +7,7 @@ import (
 	"path/filepath"
 )
 
-// SaveLogs copies what the processes of all nodes wrote to DIR/NODE, for
-// reading when the lab is down.
+// SaveLogs copies the logs of all nodes to DIR/NODE, so that they outlive the lab.
 func (l *Lab) SaveLogs(dir string) error {
 	var errs []error
 	for _, n := range l.topo.Nodes {

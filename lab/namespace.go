@@ -70,8 +70,8 @@ func (l *Lab) withHandle(ns string, f func(h *netlink.Handle) error) error {
 	return f(h)
 }
 
-// addNamespace does what `ip netns add` does, in this process: a program that
-// outlived its killed owner would add one after the lab was taken down.
+// addNamespace is `ip netns add` in this process: a child that outlived its killed owner would add a namespace after
+// the lab was taken down.
 func addNamespace(name string) error {
 	if err := mountNamespaces(); err != nil {
 		return fmt.Errorf("add namespace %s: mount %s: %w", name, namespacePath(""), err)
@@ -85,8 +85,8 @@ func addNamespace(name string) error {
 	})
 }
 
-// mountNamespaces makes their directory a mount point, under the lock that iproute2 takes for that. If
-// it did so later, those that are there already could never be deleted.
+// mountNamespaces makes the directory of namespaces a mount point, under the lock that iproute2 takes for that. If
+// iproute2 did so later, the existing namespaces could never be deleted.
 func mountNamespaces() error {
 	path := namespacePath("")
 	if err := os.MkdirAll(path, 0o755); err != nil {
@@ -118,7 +118,7 @@ func deleteNamespace(name string) error {
 	if !there() {
 		return nil
 	}
-	// Two labs that start together both take down what a dead one has left.
+	// Two labs that start together both clean up after a dead one.
 	if out, err := exec.Command("ip", "netns", "del", name).CombinedOutput(); err != nil && there() {
 		return fmt.Errorf("delete namespace %s: %w: %s", name, err, strings.TrimSpace(string(out)))
 	}

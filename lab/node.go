@@ -92,7 +92,7 @@ func (l *Lab) makeNodeDir(n *Node) error {
 	return l.chownFRR(l.Path(n.Name, "log"), l.Path(n.Name, "etc/frr"))
 }
 
-// makeRunDir makes what a booted machine has in /run.
+// makeRunDir creates the content of /run after a boot.
 func (l *Lab) makeRunDir(n *Node) error {
 	for _, dir := range []string{"run/lock", "run/frr", "run" + runLab} {
 		if err := os.MkdirAll(l.Path(n.Name, dir), 0o755); err != nil {
@@ -102,8 +102,7 @@ func (l *Lab) makeRunDir(n *Node) error {
 	return l.chownFRR(l.Path(n.Name, "run/frr"))
 }
 
-// newBootID makes a node believe that it was booted anew. The file is written
-// in place, since its inode is what the node sees.
+// newBootID gives a node a new boot ID. The file is written in place, because the node sees its inode.
 func (l *Lab) newBootID(n *Node) error {
 	var b [16]byte
 	_, _ = rand.Read(b[:])
@@ -158,8 +157,8 @@ func (l *Lab) command(node, name string, argv []string) (*exec.Cmd, error) {
 	return cmd, nil
 }
 
-// launch starts a command in a control group of the lab, writes it down under
-// the name, and reaps it. It closes the command's output file.
+// launch starts a command in a control group of the lab, records it under the name, and reaps it. It closes the
+// command's output file.
 func (l *Lab) launch(cmd *exec.Cmd, group, name string) error {
 	dir, err := os.Open(filepath.Join(l.state.Cgroup, group))
 	if err != nil {
@@ -203,8 +202,7 @@ func (l *Lab) Start(node, name string, argv ...string) (Process, error) {
 	return p, nil
 }
 
-// joinScript puts the process into the node's control group, so that it goes
-// with the node's power, and becomes the command.
+// joinScript moves the process into the node's control group, so that a power loss kills it, and executes the command.
 const joinScript = `echo $$ >/sys/fs/cgroup/cgroup.procs; exec "$@"`
 
 // Command prepares a command on a node for the caller to run. It ends with ctx.
@@ -216,7 +214,7 @@ func (l *Lab) Command(ctx context.Context, node string, argv ...string) (*exec.C
 	return exec.CommandContext(ctx, argv[0], argv[1:]...), nil
 }
 
-// Exec runs a command on a node and returns what it wrote to its standard output.
+// Exec runs a command on a node and returns its standard output.
 func (l *Lab) Exec(ctx context.Context, node string, argv ...string) (string, error) {
 	cmd, err := l.Command(ctx, node, argv...)
 	if err != nil {
@@ -246,7 +244,7 @@ func (l *Lab) PIDs(node string) []Process {
 	return out
 }
 
-// FindProcess finds a process on a node whose command line begins like this.
+// FindProcess finds a process on a node by a prefix of its command line.
 func (l *Lab) FindProcess(node, command string) (Process, error) {
 	for _, p := range l.PIDs(node) {
 		data, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", p.PID))

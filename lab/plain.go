@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Plain is one switch with three hosts, their gateway r1, and the client. Nobody has FRR, all have IPv6
-// too, and their kernels are set as distributions set them.
+// Plain is one switch with three hosts, their gateway r1, and the client. No node runs FRR, all have IPv6 too, and
+// their kernels have the defaults of distributions.
 func Plain() Topology {
 	t := Topology{Name: "lan", Plain: true, LANs: []LAN{{Name: "A"}}}
 	add := func(name string, kind Kind, host int) {
@@ -47,7 +47,7 @@ func OnPlain(i byte) (v4, v6 netip.Prefix) {
 	return netip.PrefixFrom(a, 24), netip.PrefixFrom(IPv6(a), 64)
 }
 
-// bootPlain gives a node of the plain LAN what it has after a boot, and nothing else.
+// bootPlain resets a node of the plain LAN to its state after a boot.
 func (l *Lab) bootPlain(n *Node) error {
 	err := InNamespace(l.NodeNamespace(n.Name), func() error {
 		return sysctl(map[string]string{

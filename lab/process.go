@@ -13,7 +13,7 @@ import (
 	"srr/lab/poll"
 )
 
-// Process identifies a process beyond the reuse of its number.
+// Process identifies a process even if its PID is reused.
 type Process struct {
 	PID int `json:"pid"`
 	// Start is field 22 of /proc/PID/stat, in clock ticks since the boot.
@@ -41,8 +41,8 @@ func (p Process) Alive() bool {
 	return err == nil && !zombie && start == p.Start
 }
 
-// Signal sends a signal to this very process, and to no other that may have
-// got its number. A process that has ended is no error.
+// Signal sends a signal to this process, never to another that has reused its PID. A process that has exited is not an
+// error.
 func (p Process) Signal(sig syscall.Signal) error {
 	if p.PID <= 1 {
 		return fmt.Errorf("signal process %d: not a process of the lab", p.PID)

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// TestSignalSparesOthers: a number that was reused belongs to somebody else.
+// TestSignalSparesOthers: a reused PID belongs to another process.
 func TestSignalSparesOthers(t *testing.T) {
 	cmd := exec.Command("sleep", "60")
 	if err := cmd.Start(); err != nil {

@@ -14,7 +14,7 @@ import (
 	"srr/lab/ledger"
 )
 
-// The names under which the executable is a service.
+// The names under which the executable acts as a service.
 const (
 	echoName   = "srr-lab-echo"
 	ledgerName = "srr-lab-ledger"
@@ -25,12 +25,11 @@ const (
 // belongs to root.
 func (l *Lab) EchoProgram() string { return l.path("bin", echoName) }
 
-// LedgerProgram is a service that writes into a file that it runs, see package ledger. The file
-// is its argument, and at the same place on all nodes if it is beside the program.
+// LedgerProgram is a service that logs to a file that it is running, see package ledger. The file is its argument;
+// beside the program, it has the same path on all nodes.
 func (l *Lab) LedgerProgram() string { return l.path("bin", ledgerName) }
 
-// copyPrograms copies what nodes run from the lab's own executable, which may
-// belong to anybody.
+// copyPrograms copies the lab's own executable for the nodes to run, because the original may not belong to root.
 func (l *Lab) copyPrograms() error {
 	if err := os.MkdirAll(l.path("bin"), 0o755); err != nil {
 		return fmt.Errorf("copy programs: %w", err)
@@ -54,7 +53,7 @@ func (l *Lab) copyPrograms() error {
 	return nil
 }
 
-// serveEcho is the service.
+// serveEcho is the main function of EchoProgram.
 func serveEcho(args []string) error {
 	if len(args) != 1 {
 		return fmt.Errorf("%s: want an address", echoName)
@@ -68,7 +67,7 @@ func serveEcho(args []string) error {
 	return echo.Serve(ctx, addr, echo.UDPPort, echo.HTTPPort)
 }
 
-// writeLedger is the other one.
+// writeLedger is the main function of LedgerProgram.
 func writeLedger(args []string) error {
 	if len(args) != 1 {
 		return fmt.Errorf("%s: want a file", ledgerName)
@@ -79,7 +78,7 @@ func writeLedger(args []string) error {
 	if err != nil {
 		return err
 	}
-	// The kernel tells it in hundredths of a second, rounded down: the process was there after that.
+	// The kernel rounds the start time down to 10 ms, so the process certainly existed one tick later.
 	born := min(time.Duration(me.Start+1)*10*time.Millisecond, ledger.Now())
 	return ledger.Run(ctx, args[0], ledger.Writer{Node: os.Getenv("SRR_NODE"), Epoch: os.Getenv("SRR_EPOCH"), Born: born})
 }

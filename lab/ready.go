@@ -28,7 +28,7 @@ func (l *Lab) WaitReady(ctx context.Context) error {
 	return nil
 }
 
-// routingState is what the routers know of each other, for whoever has to find out why a route is missing.
+// routingState dumps the neighbors and routes of all routers, to diagnose a missing route.
 func (l *Lab) routingState() string {
 	var b strings.Builder
 	for i := range l.topo.Nodes {
@@ -65,7 +65,7 @@ func (l *Lab) waitReady(ctx context.Context) error {
 			return err
 		}
 		if n.Kind == Guest {
-			continue // it has a route if it is heard
+			continue // a guest that is reachable has routes too
 		}
 		if err := l.WaitRoute(ctx, n.Name, client.RouterID); err != nil {
 			return err
@@ -104,7 +104,7 @@ func (l *Lab) waitAdjacent(ctx context.Context, node string) error {
 	return l.waitUntilGone(ctx, node, pending, commands)
 }
 
-// waitUntilGone waits until what commands of FRR print on a node has no match any more.
+// waitUntilGone waits until the output of vtysh commands on a node no longer matches.
 func (l *Lab) waitUntilGone(ctx context.Context, node string, unwanted *regexp.Regexp, commands []string) error {
 	var last string
 	for !l.Off(node) {
@@ -128,14 +128,14 @@ func (l *Lab) waitUntilGone(ctx context.Context, node string, unwanted *regexp.R
 	return nil
 }
 
-// pending matches the states of neighbors and BFD sessions that do not last.
+// pending matches the transient states of neighbors and BFD sessions.
 var pending = regexp.MustCompile(`ExStart|Exchange|Loading|Init| (down|init) *\n|Session count: 0`)
 
-// complete matches the states in which a neighbor stays.
+// complete matches the stable states of a neighbor.
 var complete = regexp.MustCompile(`Full/|2-Way/`)
 
-// WaitNeighbors waits until OSPF on a node has so many neighbors on all its
-// links together, and none on its way.
+// WaitNeighbors waits until a node has the given number of OSPF neighbors on all its links together, and none in a
+// transient state.
 func (l *Lab) WaitNeighbors(ctx context.Context, node string, want int) error {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second+2*l.timers.Detect)
 	defer cancel()

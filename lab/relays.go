@@ -14,7 +14,7 @@ type end struct {
 	link *Link
 }
 
-// ends lists who is attached to a LAN.
+// ends lists the links that are attached to a LAN.
 func (l *Lab) ends(lan string) []end {
 	var out []end
 	for i := range l.topo.Nodes {
@@ -28,7 +28,7 @@ func (l *Lab) ends(lan string) []end {
 	return out
 }
 
-// relaySpec is what a relay process is told about one link.
+// relaySpec describes one link to the relay process.
 type relaySpec struct {
 	A, B   relay.End
 	Params relay.Params

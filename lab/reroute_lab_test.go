@@ -7,10 +7,9 @@ import (
 	"time"
 )
 
-// TestRerouting loses parts of the way to an address that stays where it is.
-// There is no cluster: routers alone must find another way. It takes them a
-// second, because ospfd computes external routes again only when a timer of 1 s
-// fires after it has computed the paths.
+// TestRerouting breaks parts of the path to an address that does not move. There is no cluster: the routers alone must
+// find another path. That takes a second, because ospfd recomputes external routes only when a timer of 1 s fires after
+// its SPF run.
 func TestRerouting(t *testing.T) {
 	l := newTestLab(t, Options{Topology: "two", Timers: "bfd20", Announce: true})
 	addr := ServiceAddr(0)

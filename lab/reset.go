@@ -7,8 +7,7 @@ import (
 	"path/filepath"
 )
 
-// resetVolatileFiles empties what is kept in memory on a real machine: /run, and the
-// packet filter.
+// resetVolatileFiles empties the state that a real machine keeps in memory: /run, and the packet filter.
 func (l *Lab) resetVolatileFiles(n *Node) error {
 	run := l.Path(n.Name, "run")
 	entries, err := os.ReadDir(run)

@@ -2,8 +2,8 @@ package lab
 
 import "time"
 
-// Rough is Two with bad wires in place of LAN B: n3 has one to each router, on
-// which frames are late, lost, doubled, out of order and spoiled.
+// Rough is Two with bad links in place of LAN B: n3 has one to each router, on which frames are delayed, lost,
+// duplicated, reordered and corrupted.
 func Rough() Topology {
 	t := Two()
 	t.Name = "rough"

@@ -90,8 +90,8 @@ func (l *Lab) daemonProcess(node string) (Process, bool) {
 	return p, err == nil
 }
 
-// inGroup reports whether a process is in a control group of the lab, so that
-// a file with a stale number never leads to somebody else's process.
+// inGroup reports whether a process is in a control group of the lab, so that a stale PID file never leads to an
+// unrelated process.
 func inGroup(pid int, group string) bool {
 	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", pid))
 	return err == nil && strings.Contains(string(data), group)

@@ -10,9 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Starve leaves everything on a node, and what it starts, the processor time
-// that nobody else wants, and sees to it that others want all of it. (A limit by
-// a control group would be simpler, but not every machine has that controller.)
+// Starve gives all present and future processes of a node idle priority, and keeps all CPUs busy with other work. (A
+// control group limit would be simpler, but not every machine has that controller.)
 func (l *Lab) Starve(node string) error {
 	if _, err := l.topo.Node(node); err != nil {
 		return err
@@ -30,7 +29,7 @@ func (l *Lab) Starve(node string) error {
 	return l.schedule(node, unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_IDLE})
 }
 
-// StopStarving ends Starve.
+// StopStarving undoes Starve.
 func (l *Lab) StopStarving(node string) error {
 	err := l.schedule(node, unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_NORMAL})
 	for i := range runtime.NumCPU() {
@@ -44,8 +43,8 @@ func (l *Lab) StopStarving(node string) error {
 	return err
 }
 
-// schedule sets how all threads on a node are scheduled. A thread that ends
-// meanwhile is none; one that begins has the policy of who began it.
+// schedule sets the scheduling policy of all threads on a node. Threads that exit meanwhile are ignored; new ones
+// inherit the policy.
 func (l *Lab) schedule(node string, attr unix.SchedAttr) error {
 	for _, p := range l.PIDs(node) {
 		threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", p.PID))
@@ -62,17 +61,17 @@ func (l *Lab) schedule(node string, attr unix.SchedAttr) error {
 	return nil
 }
 
-// prioritizeBFD lets bfdd go before all others: six machines share the processors of one, and each had its own.
+// prioritizeBFD raises the priority of bfdd, because six nodes share the CPUs of one machine.
 //
-// FRR sleeps for whole milliseconds, and spins for the rest of the time until a timer: with 3 × 20 ms and
-// real-time priority the six take a whole processor. So for a measurement they may sleep a millisecond too
-// long, which the kernel allows only without that priority.
+// FRR sleeps for whole milliseconds, and spins for the rest of the time until a timer: with 3 × 20 ms and real-time
+// priority the six take a whole CPU. So for a measurement they may oversleep by a millisecond, which the kernel allows
+// only without that priority.
 func (l *Lab) prioritizeBFD(p Process) error {
 	if !l.state.Measure {
 		return unix.SchedSetAttr(p.PID, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_FIFO, Priority: 5}, 0)
 	}
 	proc := fmt.Sprintf("/proc/%d/", p.PID)
-	// Where the kernel shares the processors among sessions, only this counts. Not every kernel does.
+	// With autogroup scheduling only this priority counts. Not every kernel has it.
 	_ = os.WriteFile(proc+"autogroup", []byte("-20"), 0)
 	return errors.Join(
 		unix.SchedSetAttr(p.PID, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_NORMAL, Nice: -20}, 0),

@@ -11,12 +11,12 @@ import (
 	"time"
 )
 
-// StateRoot is where labs write down what they made.
+// StateRoot is where labs record the objects that they create.
 const StateRoot = "/run/srr-lab"
 
 var prefixSyntax = regexp.MustCompile(`^[a-z][a-z0-9]{0,11}$`)
 
-// State is what is known of a lab on disk.
+// State is the persistent record of a lab.
 type State struct {
 	Prefix   string    `json:"prefix"`
 	Topology string    `json:"topology"`

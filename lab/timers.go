@@ -10,10 +10,9 @@ type Timers struct {
 	Name string
 	// Default leaves everything as FRR has it: hello 10 s, dead 40 s.
 	Default bool
-	// Dead is the time after which a neighbor that is not heard is dead, with a hello each second.
-	// 0: a second, with ten hellos, or what FRR has.
+	// Dead is OSPF's dead interval, with a hello each second. 0: one second with ten hellos, or FRR's default.
 	Dead time.Duration
-	// BFD is the interval of BFD, three of which decide. 0: no BFD.
+	// BFD is the BFD interval, with a multiplier of three. 0: no BFD.
 	BFD time.Duration
 	// NoQueue lets zebra work at once ("zebra work-queue 0").
 	NoQueue bool
@@ -29,7 +28,7 @@ var AllTimers = []Timers{
 	{Name: "bfd20", BFD: 20 * time.Millisecond, NoQueue: true, Detect: 60 * time.Millisecond},
 }
 
-// emulated is for machines with emulated processors, which may stand still for a second or two.
+// emulated is for machines with emulated CPUs, which may stall for a second or two.
 var emulated = Timers{Name: "emulated", Dead: 5 * time.Second, Detect: 5 * time.Second}
 
 // FindTimers finds a set by name.

@@ -6,12 +6,11 @@ import (
 	"time"
 )
 
-// Kind is what a node of a topology does.
+// Kind is the role of a node in a topology.
 type Kind uint8
 
-// Host runs services, Router forwards, Client asks. All three speak OSPF. Voter does not: it has
-// one link, and a router behind that for everything. Guest is a host that is no namespace, but a
-// machine with a kernel of its own, and has one link, too.
+// Host runs services, Router forwards, Client probes. All three speak OSPF. Voter does not: it has one link, with a
+// default route. Guest is a host that is a virtual machine instead of a namespace; it has one link, too.
 const (
 	Host Kind = iota
 	Router
@@ -29,11 +28,11 @@ type Topology struct {
 	Nodes []Node
 	// NSSA lists areas that are not-so-stubby (RFC 3101).
 	NSSA []int
-	// Plain: nobody speaks OSPF, and a node's router ID is the address of its link.
+	// Plain: no node speaks OSPF, and a node's router ID is the address of its link.
 	Plain bool
 	// IPv6: every address has its counterpart, see the function of that name, and is routed.
 	IPv6 bool
-	// BGP: everybody speaks that, and not OSPF.
+	// BGP: all nodes speak BGP instead of OSPF.
 	BGP bool
 }
 
@@ -44,7 +43,7 @@ type LAN struct {
 	Name  string
 	Area  int
 	Delay time.Duration // one way
-	// What else happens to frames, see relay.Params; only with a delay.
+	// Further impairments, see relay.Params; only with a delay.
 	Loss, Duplicate, Corrupt float64
 	Jitter                   time.Duration
 }
@@ -148,13 +147,13 @@ func (t *Topology) lan(name string) *LAN {
 
 // reachedAt is the address by which all others know a node.
 func (n *Node) reachedAt() netip.Addr {
-	if n.Kind == Voter { // nobody announces that of its loopback
+	if n.Kind == Voter { // its loopback address is not announced
 		return n.Links[0].Addr.Addr()
 	}
 	return n.RouterID
 }
 
-// addresses are all that a node has from the beginning, with commas.
+// addresses lists the initial addresses of a node, separated by commas.
 func (n *Node) addresses() string {
 	all := n.RouterID.String()
 	for _, link := range n.Links {
@@ -169,7 +168,7 @@ func (t *Topology) Hosts() []*Node { return t.kind(Host) }
 // Routers are the nodes that forward.
 func (t *Topology) Routers() []*Node { return t.kind(Router) }
 
-// Client is the node that asks.
+// Client is the node that probes.
 func (t *Topology) Client() *Node { return t.kind(Client)[0] }
 
 func (t *Topology) kind(k Kind) []*Node {

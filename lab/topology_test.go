@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestTopologies checks what the builder takes for granted.
+// TestTopologies checks the assumptions of the builder.
 func TestTopologies(t *testing.T) {
 	for name, build := range Topologies {
 		topo := build()

@@ -8,8 +8,7 @@ import (
 	"time"
 )
 
-// Verb is one fault, or the end of one, as srr-lab fault and the scripts of
-// lab/faults name it.
+// Verb is a fault or its repair, as srr-lab fault and the scripts of lab/faults name it.
 type Verb struct {
 	Use   string // "link-down NODE LINK": the name, then one word per argument
 	Short string
@@ -19,7 +18,7 @@ type Verb struct {
 // Name is the first word of Use.
 func (v *Verb) Name() string { name, _, _ := strings.Cut(v.Use, " "); return name }
 
-// Args are the least and the largest number of arguments; -1: any.
+// Args returns the minimum and maximum number of arguments; -1: unlimited.
 func (v *Verb) Args() (least, most int) {
 	n := len(strings.Fields(v.Use)) - 1
 	if strings.HasSuffix(v.Use, "...") {

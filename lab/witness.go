@@ -9,8 +9,8 @@ import (
 	"github.com/vishvananda/netlink"
 )
 
-// Witness is two servers in two subnets, n1 on LAN A and n2 on LAN B, and a small machine, pi,
-// that is 100 ms away, there and back.
+// Witness is two servers in two subnets, n1 on LAN A and n2 on LAN B, and a small machine, pi, with a round-trip time
+// of 100 ms.
 func Witness() Topology {
 	const far = 50 * time.Millisecond
 	t := Topology{Name: "witness", LANs: []LAN{{Name: "A"}, {Name: "B"}, {Name: "C"}, {Name: "W", Delay: far}}}
@@ -27,7 +27,7 @@ func Witness() Topology {
 	return t
 }
 
-// addDefaultRoute sends everything that a node has for others to the router at the other end of its link.
+// addDefaultRoute routes all traffic of a node through the router at the other end of its link.
 func (l *Lab) addDefaultRoute(n *Node) error {
 	for _, e := range l.ends(n.Links[0].LAN) {
 		if e.node != n {

@@ -11,7 +11,7 @@ import (
 	"srr/lab/bench"
 )
 
-// benchmarkRest measures what a cluster costs while nothing happens.
+// benchmarkRest measures the resource usage of an idle cluster.
 func benchmarkRest() *cobra.Command {
 	var o bench.RestOptions
 	cmd := &cobra.Command{
@@ -45,7 +45,7 @@ not measured again unless asked.`,
 	return cmd
 }
 
-// numbers keeps a document true to what was measured.
+// numbers updates the tables of a document from the results.
 func numbers() *cobra.Command {
 	var from string
 	cmd := &cobra.Command{

@@ -41,7 +41,7 @@ gateway and a client. It takes a minute, and needs no FRR.`,
 	return showing(cmd, &o)
 }
 
-// showing has a command run the demonstration.
+// showing makes a command run the demonstration.
 func showing(cmd *cobra.Command, o *demo.Options) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if err := absolute(&o.SRRD); err != nil {
@@ -112,7 +112,7 @@ equal. "make demo-disk" gets first what the machines run.`,
 	return cmd
 }
 
-// absolute makes a path one that holds in every directory.
+// absolute converts a path to an absolute one, in place.
 func absolute(path *string) (err error) {
 	*path, err = filepath.Abs(*path)
 	return err

@@ -1,5 +1,5 @@
-// Command srr-lab builds small networks with real routers in network
-// namespaces, breaks them on demand, shows what a client sees and measures it.
+// Command srr-lab builds small networks with real routers in network namespaces, injects faults, and shows and measures
+// the outage that a client sees.
 package main
 
 import (

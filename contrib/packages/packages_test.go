@@ -87,8 +87,8 @@ func TestUpgradeChecksConfigurationOfUnit(t *testing.T) {
 	}
 }
 
-// TestInstalledSize: it is in the deb, so it must not depend on what the file system of the builder
-// takes for a directory.
+// TestInstalledSize: the size is in the deb, so it must not depend on the size of a directory in the builder's file
+// system.
 func TestInstalledSize(t *testing.T) {
 	script, err := os.ReadFile("build.sh")
 	if err != nil {

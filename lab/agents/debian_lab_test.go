@@ -2,17 +2,17 @@
 
 package agents
 
-// resource is one agent of ocf:heartbeat as a service. In all texts $D is its directory, which
-// each host has for itself, and $IP its address. Commands are for the shell of a host.
+// resource is one agent of ocf:heartbeat as a service. In all texts $D is its directory, which is private to each host,
+// and $IP its address. Commands run in the shell of a host.
 type resource struct {
 	agent      string
 	parameters map[string]string
-	keys       []string          // of the service, besides
+	keys       []string          // further keys of the service
 	files      map[string]string // in $D
 	prepare    string
-	// ask is what a client calls a daemon with: who has it gets an address, and is killed.
+	// ask is the client's command for a daemon. A resource that has one gets an address, and is killed in the test.
 	ask string
-	// Of the others, works finds what the agent has made, and breaks takes it away.
+	// For other resources, works checks the effect of the agent, and breaks undoes it.
 	works, breaks string
 	// gently: it is killed by TERM.
 	gently bool

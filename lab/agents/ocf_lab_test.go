@@ -25,10 +25,10 @@ import (
 
 func TestMain(m *testing.M) { labtest.Main(m) }
 
-// password is a parameter that nothing may show.
+// password is a parameter that must appear in no output.
 const password = "hidden-from-all"
 
-// TestMetadata: every agent of the package can be asked, as user nobody.
+// TestMetadata: every agent of the package returns its metadata, as user nobody.
 func TestMetadata(t *testing.T) {
 	files, _ := filepath.Glob(ocf.Root + "/resource.d/heartbeat/[A-Za-z]*")
 	if len(files) < 100 {
@@ -42,7 +42,7 @@ func TestMetadata(t *testing.T) {
 	}
 }
 
-// TestAgents leads each of them through a life, all in one cluster.
+// TestAgents takes each agent through its life cycle, all in one cluster.
 func TestAgents(t *testing.T) {
 	all := upAgents(t)
 	all = each("started", all, (*instance).started)
@@ -66,8 +66,8 @@ type instance struct {
 	expand func(string) string // $D and $IP
 }
 
-// each runs a step for all at once, which t.Parallel would not: most of it is waiting. It returns
-// those that have passed.
+// each runs a step for all instances at once, which t.Parallel would not: most of it is waiting. It returns those that
+// passed.
 func each(step string, all []instance, f func(*instance)) (passed []instance) {
 	var wg sync.WaitGroup
 	var mu sync.Mutex
@@ -94,7 +94,7 @@ func upAgents(t *testing.T) (all []instance) {
 	l := f.Lab
 	c := cluster.Config{
 		Binary: labtest.Built("srrd"), Restart: 100 * time.Millisecond,
-		Heartbeat: 2 * time.Second, Quorum: "{voters: [n1, n2, n3], lease: 30s}", // twenty agents keep the processors busy
+		Heartbeat: 2 * time.Second, Quorum: "{voters: [n1, n2, n3], lease: 30s}", // twenty agents keep the CPUs busy
 		Services: []cluster.Service{{Name: "spare", On: cluster.Equal("n3"), Settings: []string{"addresses: [10.71.1.99/24]"}}},
 	}
 	for _, host := range []string{"n1", "n2"} { // agents look for interfaces in /sys, which is still the machine's
@@ -128,7 +128,7 @@ func (i *instance) install(host string) {
 }
 
 func (i *instance) service() cluster.Service {
-	// Checks are asked for. A daemon that was killed must be missed without one.
+	// Checks run only on request: the death of a daemon must be detected without one.
 	keys := append([]string{"ocf: ocf:heartbeat:" + i.agent, "check: {interval: 1h, fall: 1}", "parameters:"}, i.keys...)
 	for name, value := range i.parameters {
 		keys = slices.Insert(keys, 3, fmt.Sprintf("  %s: %q", name, i.expand(value)))
@@ -185,8 +185,8 @@ func (i *instance) stopped() {
 	i.expectSuccess("n2", service.Stop)
 }
 
-// tested: ocf-tester demands what srrd has seen in the steps before, 0 of start and stop, and of
-// monitor 0 while it runs and 7 afterwards. It calls the agent with the same parameters.
+// tested: ocf-tester requires the exit codes that srrd has seen in the earlier steps: 0 from start and stop, and from
+// monitor 0 while the resource runs and 7 afterwards. It calls the agent with the same parameters.
 func (i *instance) tested() {
 	// Without -v it reads what start prints to the end, and MariaDB keeps that open.
 	argv := []string{"env", "-i", "PATH=/usr/sbin:/usr/bin", "ocf-tester", "-v", "-n", i.name}
@@ -204,8 +204,8 @@ func (i *instance) tested() {
 	}
 }
 
-// withoutRoles is the agent without the actions of a promoted resource. ocf-tester tries them on
-// whatever does not answer 3, srrd calls none of them here.
+// withoutRoles is the agent without the actions of a promotable resource. ocf-tester tries them on any agent that does
+// not exit with 3; srrd calls none of them here.
 func (i *instance) withoutRoles() string {
 	dir := i.TempDir()
 	i.Must(os.Chmod(filepath.Dir(dir), 0o755)) // for user nobody
@@ -215,7 +215,7 @@ func (i *instance) withoutRoles() string {
 	return path
 }
 
-// serves waits until srrd says that it is up, and until that can be seen without srrd.
+// serves waits until srrd reports the resource as up, and an independent check agrees.
 func (i *instance) serves(host string) {
 	i.Helper()
 	i.Retry(i.agent, func() error {
@@ -229,7 +229,7 @@ func (i *instance) serves(host string) {
 	})
 }
 
-// isGone waits until a host lets others start it: by then nothing of it may be there.
+// isGone waits until a host has released the service: by then no trace of it may remain there.
 func (i *instance) isGone(host string) {
 	i.Helper()
 	i.Retry(i.agent, func() error {
@@ -257,7 +257,7 @@ func (i *instance) expectSuccess(host string, p service.Primitive) {
 	c := i.Client(host)
 	defer c.Close()
 	var outputs []api.Output
-	i.Retry(i.agent, func() (err error) { // srrd answers only so many at once
+	i.Retry(i.agent, func() (err error) { // srrd limits concurrent requests
 		outputs, err = c.Outputs(i.Context(), i.name, "")
 		return err
 	})

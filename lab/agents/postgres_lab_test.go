@@ -20,14 +20,14 @@ import (
 	"srr/lab/labtest"
 )
 
-// Where a node of the lab has what the examples name. Only /run is its own.
+// The lab's paths for those in the examples. Only /run is private to a node.
 const (
 	pgBin     = "/usr/lib/postgresql/15/bin"
 	pgData    = "/run/pg/data"
 	pgAddress = "10.71.1.80"
 )
 
-// example is a service as docs/leader.md has it, at the places of the lab.
+// example is a service of docs/leader.md, with the lab's paths.
 func example(t *testing.T, name string) cluster.Service {
 	page, err := os.ReadFile("../../docs/leader.md")
 	_, rest, found := strings.Cut(string(page), "services:\n  "+name+":\n")
@@ -63,7 +63,7 @@ func (i *instance) runService(s cluster.Service) {
 	i.Must(err)
 }
 
-// sql is asked by the client, at the address of the service.
+// sql runs a query from the client, at the address of the service.
 func (i *instance) sql(query string) (string, error) {
 	ctx, cancel := context.WithTimeout(i.Context(), 10*time.Second)
 	defer cancel()
@@ -82,11 +82,11 @@ func (i *instance) awaitResult(query, want string) {
 	})
 }
 
-// survives cuts the power of the primary when the replica is synchronous, and finds what was committed.
+// survives cuts the power of the primary when the replica is synchronous, and checks the committed data.
 func (i *instance) survives() {
 	i.awaitResult("select sync_state from pg_stat_replication", "sync")
 	i.awaitResult("create table t (n int primary key); insert into t values (1)", "")
-	i.Retry(i.agent, func() error { // the agent, or Patroni, looks a moment later
+	i.Retry(i.agent, func() error { // the agent, or Patroni, notices a moment later
 		return i.shell(i.other(), i.works)
 	})
 	i.expectNoAlarms()
@@ -111,7 +111,7 @@ func (i *instance) holder() (host string) {
 // other is the server that does not have the address.
 func (i *instance) other() string { return map[string]string{"n1": "n2", "n2": "n1"}[i.holder()] }
 
-// expectNoAlarms: no node has anything to complain of, and none has raised an alarm about the service.
+// expectNoAlarms: no node reports a problem, and none has raised an alarm about the service.
 func (i *instance) expectNoAlarms() {
 	for _, host := range []string{"n1", "n2"} {
 		i.Retry(i.agent, func() error { // a new srrd has to check first
@@ -176,7 +176,7 @@ postgresql:
   authentication: {superuser: {username: postgres}, replication: {username: replicator}}
 `
 
-// TestPatroni: the address follows whom Patroni elects, ten times, and after a loss of power.
+// TestPatroni: the address follows Patroni's leader, ten times, and after a power loss.
 func TestPatroni(t *testing.T) {
 	i := upDatabase(t, "patroni")
 	_, err := i.Lab.Start("n3", "etcd", "etcd", "--data-dir", "/run/etcd",
@@ -204,7 +204,7 @@ func TestPatroni(t *testing.T) {
 func (i *instance) switchOver(next, address string) time.Duration {
 	client := http.Client{Transport: &http.Transport{DialContext: i.Lab.Dial("cl"), DisableKeepAlives: true}, Timeout: time.Minute}
 	order := fmt.Sprintf(`{"leader": %q, "candidate": %q}`, i.holder(), next)
-	go func() { // it is answered when all is over
+	go func() { // the response comes only after the switchover
 		if resp, err := client.Post("http://"+address+":8008/switchover", "application/json", strings.NewReader(order)); err == nil {
 			resp.Body.Close()
 		}

@@ -13,7 +13,7 @@ import (
 	"srr/lab/trial"
 )
 
-// setup is what a case needs to be running.
+// setup selects the software that a case runs on.
 type setup uint8
 
 const (
@@ -28,7 +28,7 @@ const (
 	floorLAN     // without any daemon
 )
 
-// testCase is one way to lose a service.
+// testCase is one fault whose outage is measured.
 type testCase struct {
 	name  string
 	about string
@@ -133,7 +133,7 @@ func serviceCrash(ctx context.Context, e *env) (trial.Trial, error) {
 	}, nil
 }
 
-// busy has a program want a whole processor during a trial.
+// busy runs a CPU-bound program during a trial.
 func busy(prepare func(context.Context, *env) (trial.Trial, error)) func(context.Context, *env) (trial.Trial, error) {
 	return func(ctx context.Context, e *env) (trial.Trial, error) {
 		hog, err := e.lab.Start("n1", "hog", "sh", "-c", "while :; do :; done")
@@ -168,8 +168,8 @@ func powerOff(service string) func(ctx context.Context, e *env) (trial.Trial, er
 	}
 }
 
-// awaitHold lets the hold after a withdrawal pass, which nothing shows from
-// outside. Only with FRR's default timers there is one.
+// awaitHold waits out the hold time after a withdrawal, which cannot be observed from outside. Only FRR's default
+// timers have one.
 func (e *env) awaitHold() {
 	if e.lab.Timers().Default {
 		time.Sleep(1500 * time.Millisecond)
@@ -200,8 +200,8 @@ func powerOn(_ context.Context, e *env) error {
 	return nil
 }
 
-// forgetFlushed has every ospfd drop the LSAs of the last trial, where so many addresses make a difference.
-// By itself it keeps them for a minute, and goes through them for each new one.
+// forgetFlushed makes every ospfd drop the LSAs of the last trial, if there are enough addresses to matter. Otherwise
+// ospfd keeps them for a minute, and scans them for each new LSA.
 func (e *env) forgetFlushed(ctx context.Context, addresses int) error {
 	if addresses < 1000 {
 		return nil
@@ -231,7 +231,7 @@ func powerOffMany(n int) func(ctx context.Context, e *env) (trial.Trial, error) 
 		return trial.Trial{
 			ICMP:  manyAddresses(n),
 			Fault: func(context.Context) error { return e.lab.Unplug(host) },
-			// Asking srrd for 1,000 services again and again would slow it down.
+			// Polling srrd for 1,000 services would slow it down.
 			Window: time.Second,
 		}, nil
 	}
@@ -255,26 +255,26 @@ func usedLink(e *env, to netip.Addr) (*lab.Link, error) {
 	return nil, errors.New("find link of n1 in use: r1 uses none")
 }
 
-// undamped is how long after one change of the topology srrd has announced its
-// addresses anew so seldom that it does so after the next.
+// undamped is how long after a topology change srrd's damping has decayed enough that it re-announces its addresses
+// after the next one.
 const undamped = 12 * time.Second
 
 func linkDown(ctx context.Context, e *env) (trial.Trial, error) {
 	if err := poll.Sleep(ctx, undamped); err != nil {
 		return trial.Trial{}, err
 	}
-	// n1 is preferred, but displaces nobody before it has been back for 5 s.
+	// n1 is preferred, but preempts only after it has been back for 5 s.
 	if err := e.cluster.WaitOn(ctx, "dual", "n1"); err != nil {
 		return trial.Trial{}, err
 	}
 	return e.linkDown(dual), nil
 }
 
-// linkDown takes the link from n1 over which the client reaches an address there.
+// linkDown takes down the link of n1 over which the client reaches an address there.
 func (e *env) linkDown(to netip.Addr) trial.Trial {
 	return trial.Trial{
 		ICMP:     []netip.Addr{to},
-		Interval: 500 * time.Microsecond, // the whole gap is as long as three or four of the usual ones
+		Interval: 500 * time.Microsecond, // the whole gap lasts only three or four default intervals
 		Fault: func(context.Context) error {
 			link, err := usedLink(e, to)
 			if err != nil {
@@ -300,7 +300,7 @@ func routerOff(ctx context.Context, e *env) (trial.Trial, error) {
 	return e.routerOff(vip), poll.Sleep(ctx, undamped)
 }
 
-// routerOff takes the power from the router by which the client reaches an address.
+// routerOff powers off the router through which the client reaches an address.
 func (e *env) routerOff(to netip.Addr) trial.Trial {
 	return trial.Trial{
 		ICMP:   []netip.Addr{to},
@@ -375,11 +375,10 @@ func srrdKillMany(ctx context.Context, e *env) (trial.Trial, error) {
 	}, nil
 }
 
-// unwatched is how long after its own start srrd takes a silent one for one that was
-// detached (docs/decisions/holds.md).
+// unwatched is how long after its own start srrd treats a silent node as detached (docs/decisions/holds.md).
 const unwatched = 7 * time.Second
 
-// srrdEnd ends or freezes srrd, which nobody starts again.
+// srrdEnd kills or freezes srrd, without a restart.
 func srrdEnd(sig syscall.Signal) func(ctx context.Context, e *env) (trial.Trial, error) {
 	return func(ctx context.Context, e *env) (trial.Trial, error) {
 		if err := poll.Sleep(ctx, unwatched); err != nil {

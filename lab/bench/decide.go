@@ -16,7 +16,7 @@ import (
 // that ran 1,000 services. No network is part of it.
 const decideCase = "decide-1000"
 
-// Record takes what `go test -bench NodeLoss` prints, one line per repetition.
+// Record parses the output of `go test -bench NodeLoss`, one line per repetition.
 func (f *File) Record(r io.Reader) (Entry, error) {
 	var samples []trial.Sample
 	for lines := bufio.NewScanner(r); lines.Scan(); {

@@ -13,8 +13,7 @@ import (
 	"srr/lab/poll"
 )
 
-// restart is what systemd does with srrd's unit: it starts it again at once,
-// after RestartSec=100ms.
+// restart is the delay with which systemd restarts srrd: RestartSec=100ms.
 const restart = 100 * time.Millisecond
 
 // env is a lab with a cluster on it.
@@ -23,14 +22,14 @@ type env struct {
 	cluster *cluster.Cluster // nil for a floor
 	srrd    string
 	limit   time.Duration // for one trial
-	// What the results are filed under.
+	// The keys under which the results are stored.
 	timers, medium string
 
-	undo     []func() error // what the trial that runs has set up
-	gathered bool           // see gather
+	undo     []func() error // reverts the set-up of the current trial
+	gathered bool           // see consolidate
 }
 
-// deferUndo has something done at the end of the trial, before the repair.
+// deferUndo registers a function to run at the end of the trial, before the repair.
 func (e *env) deferUndo(undo func() error) { e.undo = append(e.undo, undo) }
 
 // routerID is the address of one of the lab's hosts.
@@ -77,8 +76,8 @@ func (e *env) startMany(c cluster.Config, n int) (err error) {
 	return err
 }
 
-// consolidate returns the host that runs all of the services of startMany: the survivor of the last
-// trial. Before the first one both hosts share them, and the other one is without power for a while.
+// consolidate returns the host that runs all services of startMany: the survivor of the last trial. Before the first
+// trial both hosts share them, so the other host is powered off for a while.
 func (e *env) consolidate(ctx context.Context) (string, error) {
 	host, err := e.holder(ctx, "vip0")
 	if err != nil || e.gathered {
@@ -97,7 +96,7 @@ func (e *env) consolidate(ctx context.Context) (string, error) {
 	return host, e.settle(ctx)
 }
 
-// settle waits until the network and the cluster are whole.
+// settle waits until the network and the cluster have converged.
 func (e *env) settle(ctx context.Context) error {
 	if err := e.lab.WaitReady(ctx); err != nil || e.cluster == nil {
 		return err
@@ -105,8 +104,8 @@ func (e *env) settle(ctx context.Context) error {
 	return e.cluster.Settled(ctx)
 }
 
-// awaitOn waits until a service runs on a host. It leaves srrd alone for as long as that usually takes:
-// the questions would take the processors from it, and nobody asks the floor.
+// awaitOn waits until a service runs on a host. It does not poll srrd for the time that this usually takes: requests
+// would take CPU time from it, a cost that the floor does not have.
 func (e *env) awaitOn(ctx context.Context, service, host string) error {
 	if err := poll.Sleep(ctx, min(e.lab.Timers().Detect, time.Second)+100*time.Millisecond); err != nil {
 		return err
@@ -122,7 +121,7 @@ func other(host string) string {
 	return "n2"
 }
 
-// holder finds who runs a service now.
+// holder returns the host that runs a service now.
 func (e *env) holder(ctx context.Context, service string) (string, error) {
 	host := e.cluster.Holder(ctx, service)
 	if host == "" {

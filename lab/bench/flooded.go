@@ -17,7 +17,7 @@ import (
 func countFlooded(namespace string) (count func() (lsas, bytes int, err error), err error) {
 	fd := -1
 	err = lab.InNamespace(namespace, func() error {
-		// Everything that is IP; what is not OSPF is skipped below.
+		// All IP packets; other protocols than OSPF are skipped below.
 		fd, err = unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, int(htons(unix.ETH_P_IP)))
 		if err != nil {
 			return fmt.Errorf("open packet socket: %w", err)

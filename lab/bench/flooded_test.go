@@ -26,7 +26,7 @@ func TestOpaqueLSAs(t *testing.T) {
 	if lsas, bytes := opaqueLSAs(p); lsas != 2 || bytes != 56 {
 		t.Errorf("got %d LSAs, %d bytes", lsas, bytes)
 	}
-	// Nothing that comes over the wire may be a panic.
+	// No packet may cause a panic.
 	for n := range p {
 		opaqueLSAs(p[:n])
 	}

@@ -13,7 +13,7 @@ import (
 	"srr/lab/trial"
 )
 
-// A floor is what a fault costs on this machine without srrd. Nothing that decides can be faster.
+// A floor is the outage that a fault causes on this machine without srrd: a lower bound for any cluster manager.
 
 func manyAddresses(n int) (addrs []netip.Addr) {
 	for i := range n {
@@ -22,12 +22,12 @@ func manyAddresses(n int) (addrs []netip.Addr) {
 	return addrs
 }
 
-// spfHoldTime is how long after the return of a node the routers compute their paths at once again. A
-// cluster takes longer than that to settle.
+// spfHoldTime is how long after the return of a node the routers run SPF without delay again. A cluster takes longer
+// than that to settle.
 const spfHoldTime = 2500 * time.Millisecond
 
-// floorPowerOff takes the power from n2, whose addresses n3 is given in one go when its kernel loses the
-// route to n2. What is left is detection and routing.
+// floorPowerOff powers off n2, and adds its addresses to n3 in one batch when n3's kernel loses the route to n2. It
+// measures only detection and routing.
 func floorPowerOff(n int) func(context.Context, *env) (trial.Trial, error) {
 	return func(ctx context.Context, e *env) (t trial.Trial, err error) {
 		l, addrs := e.lab, manyAddresses(n)
@@ -52,7 +52,7 @@ func floorPowerOff(n int) func(context.Context, *env) (trial.Trial, error) {
 	}
 }
 
-// result waits for what a floor does after the fault.
+// result waits for a floor's reaction to the fault.
 func result(done <-chan error) func(context.Context) error {
 	return func(ctx context.Context) error {
 		select {
@@ -74,8 +74,8 @@ func (e *env) serve(ctx context.Context, host string, addrs []netip.Addr) error 
 	return e.lab.WaitRoute(ctx, "cl", addrs[len(addrs)-1])
 }
 
-// floorCrash kills the service's process, and starts it again as soon as it has ended. What is left is
-// the end of one process and the start of the next.
+// floorCrash kills the service's process, and restarts it as soon as it has exited. It measures only the exit of one
+// process and the start of the next.
 func floorCrash(ctx context.Context, e *env) (t trial.Trial, err error) {
 	var running *exec.Cmd
 	start := func() error {
@@ -87,7 +87,7 @@ func floorCrash(ctx context.Context, e *env) (t trial.Trial, err error) {
 			return nil
 		}
 		err := running.Process.Kill()
-		_ = running.Wait() // it says that the process was killed
+		_ = running.Wait() // reports that the process was killed
 		return err
 	}
 	if err := e.serve(ctx, "n2", []netip.Addr{web}); err != nil {

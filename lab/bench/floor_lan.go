@@ -19,8 +19,8 @@ import (
 	"srr/lab/trial"
 )
 
-// runFloorLAN measures the loss of n2 on the plain LAN without any daemon: n3 takes the address, and
-// says so by one ARP, when it has missed three heartbeats.
+// runFloorLAN measures the loss of n2 on the plain LAN without any daemon: after three missed heartbeats, n3 takes the
+// address and sends one gratuitous ARP.
 func (r *runner) runFloorLAN(ctx context.Context, c testCase) error {
 	timers := heartbeatLabel(quickHeartbeat)
 	if r.measured(c.name, timers) {
@@ -53,7 +53,7 @@ func floorTrialLAN(ctx context.Context, l *lab.Lab, from, to string) (trial.Samp
 	go func() {
 		var err error
 		for err == nil {
-			_ = heard.SetReadDeadline(time.Now().Add(3 * quickHeartbeat)) // a closed one says so next
+			_ = heard.SetReadDeadline(time.Now().Add(3 * quickHeartbeat)) // if it is closed, the next read fails
 			_, err = heard.Read(make([]byte, 1))
 		}
 		if errors.Is(err, os.ErrDeadlineExceeded) {
@@ -70,7 +70,7 @@ func floorTrialLAN(ctx context.Context, l *lab.Lab, from, to string) (trial.Samp
 	return out["icmp"], errors.Join(err, l.PowerOn(from))
 }
 
-// heartbeats has one node send them to another until ctx ends, and returns where they arrive.
+// heartbeats sends heartbeats from one node to another until ctx ends, and returns the receiving socket.
 func heartbeats(ctx context.Context, l *lab.Lab, from, to string) (heard *net.UDPConn, err error) {
 	n, err := l.Topology().Node(to)
 	if err != nil {
@@ -88,14 +88,14 @@ func heartbeats(ctx context.Context, l *lab.Lab, from, to string) (heard *net.UD
 	go func() {
 		defer sender.Close()
 		for ctx.Err() == nil {
-			_, _ = sender.Write([]byte{0}) // without power nothing passes its link
+			_, _ = sender.Write([]byte{0}) // dropped while the node is off
 			_ = poll.Sleep(ctx, quickHeartbeat)
 		}
 	}()
 	return heard, nil
 }
 
-// takeAddress gives a node peerAddr, which a loss of power takes away, and sends one gratuitous ARP.
+// takeAddress adds peerAddr to a node, until its next power loss, and sends one gratuitous ARP.
 func takeAddress(l *lab.Lab, node string) error {
 	return lab.InNamespace(l.NodeNamespace(node), func() error {
 		dev, err := netlink.LinkByName("eth0")

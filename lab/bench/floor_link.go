@@ -23,9 +23,8 @@ func floorRouterOff(ctx context.Context, e *env) (trial.Trial, error) {
 	return e.routerOff(e.routerID("n2")), poll.Sleep(ctx, spfHoldTime)
 }
 
-// floorLinkDownExternal asks an address that is announced as a service's is. Routers would take a second
-// for that, so it gets other tags as soon as the kernel of n1 has a way round the link, in a
-// session with ospfd that is open already.
+// floorLinkDownExternal probes an address that is announced like a service's. Routers would take a second to reroute
+// it, so it is retagged as soon as n1's kernel has a route around the link, through an already open session with ospfd.
 func floorLinkDownExternal(ctx context.Context, e *env) (t trial.Trial, err error) {
 	if err := errors.Join(e.serve(ctx, "n1", []netip.Addr{dual}), poll.Sleep(ctx, spfHoldTime)); err != nil {
 		return t, err
@@ -54,8 +53,8 @@ func floorLinkDownExternal(ctx context.Context, e *env) (t trial.Trial, err erro
 	return t, nil
 }
 
-// retag goes on for a while: nobody tells when a router has computed its paths, and a tag that comes
-// before that is of no use.
+// retag repeats for a while: a router does not signal the end of its SPF run, and a tag that arrives earlier has no
+// effect.
 func retag(ctx context.Context, entry *vty.Section) error {
 	for tag := 2; tag < 20; tag++ {
 		if err := entry.Configure(ctx, fmt.Sprint("set tag ", tag)); err != nil {

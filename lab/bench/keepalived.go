@@ -50,8 +50,8 @@ vrrp_instance V1 {
 `, node, version, state, priority, strconv.FormatFloat(advert, 'f', -1, 64), peerAddr)
 }
 
-// runKeepalived measures the loss of keepalived's master, n2, with the network
-// of the other cases around it; its timers do not matter.
+// runKeepalived measures the loss of keepalived's master, n2, in the topology of the other cases; the routers' timers
+// do not matter.
 func (r *runner) runKeepalived(ctx context.Context, c testCase) error {
 	if err := install.Packages(ctx, r.o.Log, "keepalived"); err != nil {
 		return err
@@ -95,12 +95,12 @@ func startKeepalived(l *lab.Lab, node string, advert float64) error {
 	return err
 }
 
-// keepalivedTrial takes the power from n2 once and gives it back.
+// keepalivedTrial power-cycles n2 once.
 func keepalivedTrial(ctx context.Context, l *lab.Lab, advert float64) (trial.Sample, error) {
 	if err := waitOwner(ctx, l, "n2", "n1"); err != nil {
 		return trial.Sample{}, err
 	}
-	// What the routers learned at the last return would spoil the next loss.
+	// State that the routers learned at the last return would distort the next measurement.
 	for _, router := range []string{"r1", "r2"} {
 		if _, err := l.Exec(ctx, router, "ip", "neigh", "flush", "all"); err != nil {
 			return trial.Sample{}, err
@@ -125,7 +125,7 @@ func keepalivedTrial(ctx context.Context, l *lab.Lab, advert float64) (trial.Sam
 	return out["icmp"], startKeepalived(l, "n2", advert)
 }
 
-// waitOwner waits until one node has the peers' address and another has not.
+// waitOwner waits until one node has peerAddr and another does not.
 func waitOwner(ctx context.Context, l *lab.Lab, owner, not string) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()

@@ -14,14 +14,14 @@ import (
 	"srr/lab/trial"
 )
 
-// network is a case on another network than that of IPv4 and OSPF, with timers of its own.
+// network is a case on a network other than IPv4 with OSPF, with its own timers.
 type network struct {
 	name      string
 	topology  string
 	timers    string        // of the routers
 	heartbeat time.Duration // of peers; 0: the medium is OSPF
 	services  int
-	ipv6      bool // the client asks by that; a single service has an address of each family
+	ipv6      bool // the client probes over IPv6; a single service has an address of each family
 	move      bool // an operator moves the service; otherwise its node loses power
 }
 
@@ -46,7 +46,7 @@ var networks = []network{
 
 func heartbeatLabel(d time.Duration) string { return fmt.Sprintf("heartbeat %d ms", d.Milliseconds()) }
 
-// label is what the table has for the timers.
+// label is the entry in the table's column of timers.
 func (n *network) label() string {
 	switch {
 	case n.heartbeat == 0:
@@ -57,7 +57,7 @@ func (n *network) label() string {
 	return n.timers + ", " + heartbeatLabel(n.heartbeat)
 }
 
-// addresses are those of service number i as its file has them, and the one that the client asks.
+// addresses returns the addresses of service i as they are configured, and the one that the client probes.
 func (n *network) addresses(i int) (written string, asked netip.Addr) {
 	v4, v6 := lab.ServiceAddr(i), lab.IPv6(lab.ServiceAddr(i))
 	written = fmt.Sprintf(`[%s, "%s"]`, v4, v6)
@@ -74,7 +74,7 @@ func (n *network) addresses(i int) (written string, asked netip.Addr) {
 	return written, v4
 }
 
-// start runs the services on n2 and n3, and returns the addresses that the client asks.
+// start runs the services on n2 and n3, and returns the addresses that the client probes.
 func (n *network) start(e *env) (asked []netip.Addr, err error) {
 	c := cluster.Config{Binary: e.srrd, Restart: restart, Heartbeat: n.heartbeat}
 	for i := range n.services {
@@ -83,7 +83,7 @@ func (n *network) start(e *env) (asked []netip.Addr, err error) {
 		c.Services = append(c.Services, cluster.Service{Name: fmt.Sprint("vip", i), On: cluster.Equal("n2", "n3"), Settings: []string{"addresses: " + written}})
 	}
 	if n.heartbeat != 0 {
-		// All hosts are peers, so the third one is to run, too.
+		// All hosts are peers, so the third one must run srrd too.
 		c.Services = append(c.Services, cluster.Service{Name: "idle", On: cluster.Equal("n1"), Settings: []string{"run: [/bin/sleep, infinity]"}})
 		if c.PKI, err = cluster.Certify(e.lab, "n1", "n2", "n3"); err != nil {
 			return nil, err
@@ -93,11 +93,11 @@ func (n *network) start(e *env) (asked []netip.Addr, err error) {
 	return asked, err
 }
 
-// prepare returns how one trial is made.
+// prepare returns the function that builds one trial.
 func (n *network) prepare(asked []netip.Addr) func(context.Context, *env) (trial.Trial, error) {
 	return func(ctx context.Context, e *env) (trial.Trial, error) {
 		host, err := e.consolidate(ctx)
-		if err == nil && n.topology != "lan" { // BGP and OSPFv3 gather the first routes of a neighbor for a second
+		if err == nil && n.topology != "lan" { // BGP and OSPFv3 batch the first routes of a neighbor for a second
 			err = poll.Sleep(ctx, 1500*time.Millisecond)
 		}
 		t := trial.Trial{
@@ -109,7 +109,7 @@ func (n *network) prepare(asked []netip.Addr) func(context.Context, *env) (trial
 			t.Fault = func(ctx context.Context) error { return e.cluster.Move(ctx, "vip0", other(host)) }
 			t.Window = 1500 * time.Millisecond // until the old route has gone
 		}
-		if n.services > 1 { // asking srrd for all of them again and again would slow it down
+		if n.services > 1 { // polling srrd for all of them would slow it down
 			t.Done, t.Window = nil, time.Second
 			t.Interval = 10 * time.Millisecond // the last one is found up to this much late
 		}

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// tables are what a document may hold of the results, each between two comments with its name.
+// tables are the result tables that a document may contain, each between two comments with its name.
 var tables = []struct {
 	name string
 	text func(*File) string
@@ -34,10 +34,10 @@ var headlines = [][2]string{
 	{"pacemaker-power-off", "token 3 s"},
 }
 
-// description is a case in the words of a document.
+// description is the text of a case in a document.
 type description struct{ name, text string }
 
-// described are the cases in the words of docs/benchmarks.md, in its order.
+// described are the descriptions of the cases in docs/benchmarks.md, in its order.
 var described = []description{
 	{"planned-move", "planned move of a bare address"},
 	{"planned-move-server", "planned move of an address with its server"},

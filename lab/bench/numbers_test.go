@@ -50,7 +50,7 @@ func TestWriteNumbers(t *testing.T) {
 	}
 }
 
-// TestEveryCaseIsDescribed: what is measured is in docs/benchmarks.md, and what the README has is measured.
+// TestEveryCaseIsDescribed: docs/benchmarks.md describes every case, and every row of the README is a case.
 func TestEveryCaseIsDescribed(t *testing.T) {
 	for _, c := range cases {
 		n := 0

@@ -21,7 +21,7 @@ import (
 //go:embed pacemaker.sh
 var pacemakerScript string
 
-// token is corosync's default time-out, in ms, as everybody has it.
+// token is corosync's default token timeout, in ms.
 const token = 3000
 
 // runPacemaker measures the loss of the active node of a Pacemaker cluster of
@@ -126,8 +126,7 @@ func (p *pacemakerCluster) startNode(node string) error {
 	return err
 }
 
-// exec runs a command in the view of a node's Pacemaker, which has processes,
-// shared memory and files of its own.
+// exec runs a command in the namespaces of a node's Pacemaker, which has its own processes, shared memory and files.
 func (p *pacemakerCluster) exec(ctx context.Context, node, command string) (string, error) {
 	outer, _ := p.lab.Running(node, "pacemaker")
 	pid, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%d/children", outer.PID, outer.PID))
@@ -150,7 +149,7 @@ func (p *pacemakerCluster) waitFor(ctx context.Context, node, text string) error
 	})
 }
 
-// trial takes the power from n2 once and gives it back.
+// trial power-cycles n2 once.
 func (p *pacemakerCluster) trial(ctx context.Context) (map[string]trial.Sample, error) {
 	for _, text := range []string{"Online: [ n1 n2 ]", "IPaddr2):	 Started n2", "anything):	 Started n2"} {
 		if err := p.waitFor(ctx, "n1", text); err != nil {

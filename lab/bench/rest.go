@@ -20,7 +20,7 @@ import (
 	"srr/lab/poll"
 )
 
-// Rest is what a cluster costs while nothing happens.
+// Rest is the resource usage of an idle cluster.
 type Rest struct {
 	Services int    `json:"services"` // on each of three nodes
 	Check    string `json:"check"`    // of each service, every 10 s: none, icmp, make
@@ -30,17 +30,16 @@ type Rest struct {
 	// LAN: the nodes are peers on a plain LAN. SentPerSecond is then the most bytes that one of them sent.
 	LAN           bool    `json:"lan,omitempty"`
 	SentPerSecond float64 `json:"sent_per_second,omitempty"`
-	// VotesSaved is how often a node has written meanwhile what it has promised.
+	// VotesSaved is how often a voter persisted its promises during the measurement.
 	VotesSaved int `json:"votes_saved,omitempty"`
-	// CPU of the busiest srrd, in percent of one core, with what it started.
+	// CPU usage of the busiest srrd and its children, in percent of one core.
 	CPUPercent float64 `json:"cpu_percent"`
 	// MemoryMB is the largest resident set of a srrd.
 	MemoryMB float64 `json:"memory_mb"`
 	// WitnessMB is the resident set of the witness, if the services are strict.
 	WitnessMB float64 `json:"witness_mb,omitempty"`
-	// Flooded are the opaque LSAs and their bytes that passed the client's
-	// network, which has every one once or twice. Left out where the measurement
-	// is shorter than ospfd's LSRefreshTime: it would see a part of the records.
+	// The opaque LSAs, and their bytes, flooded on the client's network, where each passes once or twice. Omitted if
+	// the measurement is shorter than ospfd's LSRefreshTime: it would see only some of the records.
 	LSAsPerHour  float64 `json:"lsas_per_hour,omitempty"`
 	BytesPerHour float64 `json:"bytes_per_hour,omitempty"`
 	// SettleSeconds is the time from the start of the daemons until everything ran.
@@ -56,31 +55,30 @@ type RestOptions struct {
 	Strict bool
 	LAN    bool
 	Time   time.Duration // of each measurement
-	// Flooding is how long what is flooded is counted, with floodedSize services
-	// and icmp checks; 0: not at all.
+	// Flooding is how long flooded LSAs are counted, with floodedSize services and icmp checks; 0: not at all.
 	Flooding time.Duration
-	Again    bool // measure also what the file holds already
+	Again    bool // also repeat measurements that are in the file
 }
 
 const (
-	// refreshed is how long it takes until every LSA was flooded again: those of what
-	// runs with its check time every 15 minutes, the others by ospfd (LSRefreshTime,
-	// RFC 2328, appendix B: 30 minutes).
+	// refreshed is how long it takes until every LSA was flooded again: those of running services, with their check
+	// time, every 15 minutes, the others by ospfd (LSRefreshTime, RFC 2328, appendix B: 30 minutes).
 	refreshed   = 31 * time.Minute
 	floodedSize = 100
 )
 
-// The witness of strict services runs on the router that no path prefers. Each voter is asked about
-// all leases, so n1 and n2 have as much to do as if n3 voted.
+// The witness of strict services runs on the router that no path prefers. Each voter gets requests for all leases, so
+// n1 and n2 have the same load as if n3 voted.
 const (
 	restWitness = "r2"
 	restVoters  = "{voters: {n1: 10.0.0.1, n2: 10.0.0.2, r2: 10.0.0.252}}"
 )
 
-// settling is left out of the measurement: it is not rest while ospfd keeps what was flushed during the start.
+// settling is excluded from the measurement: the cluster is not idle while ospfd keeps the LSAs that were flushed
+// during the start.
 const settling = 90 * time.Second
 
-// restKey tells measurements apart.
+// restKey identifies a measurement.
 type restKey struct {
 	services, seconds int
 	check             string
@@ -89,7 +87,7 @@ type restKey struct {
 
 func (r *Rest) key() restKey { return restKey{r.Services, r.Seconds, r.Check, r.Strict, r.LAN} }
 
-// plan lists what is to be measured.
+// plan lists the measurements to make.
 func (o *RestOptions) plan() []restKey {
 	var all []restKey
 	for _, check := range o.Checks {
@@ -103,8 +101,8 @@ func (o *RestOptions) plan() []restKey {
 	return all
 }
 
-// MeasureRest measures all sizes with all checks, and saves after each. What the
-// file holds already is not measured again unless asked.
+// MeasureRest measures all sizes with all checks, and saves after each. Measurements that are in the file are repeated
+// only with Again.
 func MeasureRest(ctx context.Context, o RestOptions, say func(format string, args ...any)) ([]Rest, error) {
 	out, err := openRest(o)
 	if err != nil {
@@ -142,7 +140,7 @@ func MeasureRest(ctx context.Context, o RestOptions, say func(format string, arg
 	return out, nil
 }
 
-// openRest reads what earlier runs measured and this one would not.
+// openRest reads the results of earlier runs that this one does not repeat.
 func openRest(o RestOptions) (out []Rest, err error) {
 	data, err := os.ReadFile(o.Out)
 	if errors.Is(err, os.ErrNotExist) {
@@ -162,7 +160,7 @@ func measureRest(ctx context.Context, o RestOptions, of restKey) (r Rest, err er
 	if of.lan {
 		topology = "lan"
 	}
-	l, err := lab.Up(ctx, lab.Options{Topology: topology, Timers: "hello"}) // nothing fails, and BFD costs a processor
+	l, err := lab.Up(ctx, lab.Options{Topology: topology, Timers: "hello"}) // nothing fails, and BFD costs a CPU
 	if err != nil {
 		return r, err
 	}
@@ -190,7 +188,7 @@ func measureRest(ctx context.Context, o RestOptions, of restKey) (r Rest, err er
 	return r, err
 }
 
-// measure watches the daemons and the wire.
+// measure samples the daemons and the network traffic.
 func (r *Rest) measure(ctx context.Context, l *lab.Lab, k *cluster.Cluster, d time.Duration) error {
 	count, err := countFlooded(l.NodeNamespace("cl"))
 	if err != nil {
@@ -245,7 +243,7 @@ func (r *Rest) measure(ctx context.Context, l *lab.Lab, k *cluster.Cluster, d ti
 func sent(l *lab.Lab, hosts []string) map[string]uint64 {
 	all := map[string]uint64{}
 	for _, host := range hosts {
-		_ = lab.InNamespace(l.NodeNamespace(host), func() error { // who has ended is found missing next
+		_ = lab.InNamespace(l.NodeNamespace(host), func() error { // a daemon that has exited is detected next
 			dev, err := netlink.LinkByName("eth0")
 			if err == nil {
 				all[host] = dev.Attrs().Statistics.TxBytes
@@ -256,7 +254,7 @@ func sent(l *lab.Lab, hosts []string) map[string]uint64 {
 	return all
 }
 
-// measureWitness notes its memory, and what it has written since a moment.
+// measureWitness records the memory of the witness, and its writes since a given time.
 func (r *Rest) measureWitness(l *lab.Lab, since time.Time) error {
 	saved, err := savedSince(l.Path(restWitness, "state", "votes"), since)
 	if err != nil {
@@ -267,7 +265,7 @@ func (r *Rest) measureWitness(l *lab.Lab, since time.Time) error {
 	return err
 }
 
-// savedSince counts the files in a directory that were written after a moment; none where nothing is strict.
+// savedSince counts the files in a directory that were written after a given time; none without strict services.
 func savedSince(dir string, moment time.Time) (n int, err error) {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, os.ErrNotExist) {
@@ -281,8 +279,7 @@ func savedSince(dir string, moment time.Time) (n int, err error) {
 	return n, err
 }
 
-// restConfig gives a third of the services to each node. The preference says
-// which; the nodes with the others are ready to take over.
+// restConfig gives a third of the services to each node, by preference; the other nodes are standbys.
 func restConfig(l *lab.Lab, srrd string, of restKey) (cluster.Config, error) {
 	c := cluster.Config{Binary: srrd, Restart: restart}
 	hosts := []string{"n1", "n2", "n3"}
@@ -330,7 +327,7 @@ func restConfig(l *lab.Lab, srrd string, of restKey) (cluster.Config, error) {
 // Go runs on.
 const clockTicks = 100
 
-// cpuSeconds of srrd on a host, with the children that it has waited for, and its fence.
+// cpuSeconds is the CPU time of srrd on a host, including its reaped children and its enforcer.
 func cpuSeconds(l *lab.Lab, host string) (float64, error) {
 	p, ok := l.DaemonProcess(host)
 	if !ok {

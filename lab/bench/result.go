@@ -1,5 +1,4 @@
-// Package bench measures how long a client goes without its service when
-// something dies, on a lab with real routers, and writes it down.
+// Package bench measures and records the outage that a client sees after a fault, in a lab with real routers.
 package bench
 
 import (
@@ -13,11 +12,11 @@ import (
 	"srr/lab/trial"
 )
 
-// Entry is one line of bench.json: what n repetitions of a case gave.
+// Entry is one line of bench.json: the statistics of n repetitions of a case.
 type Entry struct {
-	// Case is what happened, asked by ICMP or UDP every 2 ms (a lost link every 0.5 ms; of
-	// 100 addresses and more, each every 20 to 100 ms); with httpSuffix the same, asked by HTTP
-	// every 20 ms; with knownSuffix the part of the gap since ospfd knew.
+	// Case names the fault, probed by ICMP or UDP every 2 ms (a lost link every 0.5 ms; with 100 addresses or more,
+	// each every 20 to 100 ms). With httpSuffix it is probed by HTTP every 20 ms; with knownSuffix it is the part of
+	// the gap after ospfd detected the fault.
 	Case     string  `json:"case"`
 	Timers   string  `json:"timers"`
 	Medium   string  `json:"medium"`
@@ -29,16 +28,16 @@ type Entry struct {
 	Lost     int     `json:"lost"` // probes, in all repetitions together
 }
 
-// What is measured besides of the same faults.
+// Further measurements of the same faults.
 const (
-	httpSuffix  = "-http"  // what an HTTP client saw
-	knownSuffix = "-known" // since the new owner's ospfd said that the old one cannot be reached
+	httpSuffix  = "-http"  // the gap of an HTTP client
+	knownSuffix = "-known" // the gap since the new owner's ospfd reported the old one as unreachable
 )
 
 // suffixes by the kind of a sample; the others are the case itself.
 var suffixes = map[string]string{"http": httpSuffix, trial.Known: knownSuffix}
 
-// Key tells entries apart.
+// Key identifies an entry.
 func (e *Entry) Key() string { return e.Case + " " + e.Timers + " " + e.Medium }
 
 // summarize computes the statistics of at least one sample.
@@ -71,7 +70,7 @@ type File struct {
 	Entries []Entry
 }
 
-// Open reads what earlier runs measured.
+// Open reads the results of earlier runs.
 func Open(path string) (*File, error) {
 	f := &File{path: path}
 	data, err := os.ReadFile(path)

@@ -15,7 +15,7 @@ import (
 	"srr/lab/trial"
 )
 
-// medium of what srrd is measured on, but for peers.
+// medium is the discovery medium of all cases except those with peers.
 const medium = "ospf (frr)"
 
 // Options of a run.
@@ -27,16 +27,15 @@ type Options struct {
 	// N repetitions of each case. 0: 20 of the fast ones, 6 with FRR's
 	// default timers and with Pacemaker.
 	N int
-	// Again measures what is in the file already.
+	// Again repeats measurements that are already in the file.
 	Again bool
-	// MaxSteal repeats a trial during which the hypervisor kept more than so many percent of the
-	// processors from this machine. 0: every trial counts.
+	// MaxSteal repeats a trial whose steal time exceeds this percentage. 0: every trial counts.
 	MaxSteal float64
 	// Progress is written here.
 	Log io.Writer
 }
 
-// Cases lists the names of all cases with what they are about.
+// Cases lists the names of all cases with their descriptions.
 func Cases() [][2]string {
 	var out [][2]string
 	for _, c := range cases {
@@ -45,7 +44,7 @@ func Cases() [][2]string {
 	return out
 }
 
-// runner carries out the cases that were asked for.
+// runner runs the requested cases.
 type runner struct {
 	o    Options
 	file *File
@@ -97,7 +96,7 @@ func (r *runner) fail(err error) {
 
 func (r *runner) printf(format string, args ...any) { fmt.Fprintf(r.o.Log, format, args...) }
 
-// check refuses names that do not exist before the hours begin.
+// check rejects unknown names before the run, which takes hours.
 func (r *runner) check() error {
 	for _, name := range r.o.Cases {
 		if !slices.ContainsFunc(cases, func(c testCase) bool { return c.name == name }) {
@@ -112,7 +111,7 @@ func (r *runner) check() error {
 	return lab.Requirements()
 }
 
-// due lists the cases of a setup that are asked for and not measured yet.
+// due lists the requested cases of a setup that are not measured yet.
 func (r *runner) due(s setup, timers string) []testCase {
 	var out []testCase
 	for _, c := range cases {
@@ -125,12 +124,12 @@ func (r *runner) due(s setup, timers string) []testCase {
 	return out
 }
 
-// measured reports whether the file holds a case already, and that is to stay.
+// measured reports whether the file has a result for a case that is to be kept.
 func (r *runner) measured(name, timers string) bool {
 	return !r.o.Again && r.file.Has(name, timers, r.n(name, timers))
 }
 
-// slowCases are the cases that take long, and that nothing is promised of.
+// slowCases take long and have no target, so they are repeated less often.
 var slowCases = []string{"srrd-kill-1000", "power-off-1000-signed"}
 
 // n is how often a case is measured.
@@ -160,7 +159,7 @@ func (r *runner) runSetup(ctx context.Context, t lab.Timers, s setup) error {
 		err = e.start(s)
 	}
 	for i := 0; err == nil && i < len(due); i++ {
-		// After a case that failed, the next may do better.
+		// A failed case does not prevent the next.
 		if one := r.runCase(ctx, e, &due[i]); ctx.Err() == nil {
 			r.fail(one)
 		} else {
@@ -246,7 +245,7 @@ func (r *runner) put(name, timers, medium string, samples map[string][]trial.Sam
 	return nil
 }
 
-// trial breaks once and mends. It also tells the steal time while the client asked, in percent.
+// trial injects one fault and repairs it. It also returns the steal time during the probing, in percent.
 func (e *env) trial(ctx context.Context, c *testCase) (out map[string]trial.Sample, steal float64, err error) {
 	if err := e.settle(ctx); err != nil {
 		return nil, 0, err

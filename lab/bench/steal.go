@@ -8,8 +8,8 @@ import (
 	"srr/lab/trial"
 )
 
-// maxDisturbed trials in a row outlast a burst of steal time, which takes minutes. A machine that
-// has more all the time would never finish.
+// maxDisturbed consecutive trials outlast a burst of steal time, which takes minutes. Without a limit, a machine with
+// permanent steal time would never finish.
 const maxDisturbed = 50
 
 var errDisturbed = errors.New("one trial after the other had too much steal time")
@@ -26,8 +26,7 @@ func (r *runner) undisturbed(once func() (map[string]trial.Sample, float64, erro
 	return nil, errDisturbed
 }
 
-// cpuTimes are the ticks of all processors since the boot, and those of them in which the
-// hypervisor ran something else although this machine had work to do.
+// cpuTimes are the ticks of all CPUs since boot, and how many of them the hypervisor stole.
 type cpuTimes struct{ all, stolen uint64 }
 
 func readCPUTimes() (cpuTimes, error) {

@@ -12,8 +12,8 @@ import (
 	"srr/lab"
 )
 
-// targets of a median, in ms, by case and timers, or by the case alone if they are the
-// same with all timers. A missing one has none.
+// targets for the median, in ms, by case and timers, or by case alone if the timers do not matter. Other cases have no
+// target.
 var targets = map[string]float64{
 	"power-off bfd20": 80, "power-off bfd50": 160, "power-off hello": 1100, "power-off" + knownSuffix + " default": 100,
 	"planned-move bfd20": 15, "planned-move": 45,

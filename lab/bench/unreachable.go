@@ -12,8 +12,7 @@ import (
 	"srr/lab"
 )
 
-// unreachableWatch waits for the ospfd of a host to say that it has no way to a router
-// any more.
+// unreachableWatch waits for the ospfd of a host to report a router as unreachable.
 type unreachableWatch struct {
 	client *ospfapi.Client
 	ns     atomic.Int64 // since 1970; 0: not yet
@@ -40,7 +39,7 @@ func watchUnreachable(ctx context.Context, l *lab.Lab, host, router string) (*un
 	return d, nil
 }
 
-// at is when it was said; zero: not yet.
+// at is the time of the report; zero: not yet.
 func (d *unreachableWatch) at() time.Time {
 	if ns := d.ns.Load(); ns != 0 {
 		return time.Unix(0, ns)

@@ -17,8 +17,8 @@ import (
 	"srr/lab/trial"
 )
 
-// newAreas starts a service on the hosts of three areas. n2 is in the NSSA alone,
-// where records of AS scope do not get: it must not take part.
+// newAreas starts a service on the hosts of three areas. n2 is alone in the NSSA, which records of AS scope do not
+// reach: it must not take part.
 func newAreas(t *testing.T) *fixture {
 	f := newLab(t, "areas", "hello")
 	f.start(Config{Services: []Service{
@@ -62,8 +62,7 @@ func testOtherAreas(f *fixture) {
 	}
 }
 
-// testNSSA: n2 hears nobody and is heard by nobody, and says so instead of
-// starting everything.
+// testNSSA: n2 exchanges no records with other nodes, and reports that instead of starting everything.
 func testNSSA(f *fixture) {
 	const said = "AS-scope records neither enter nor leave area 0.0.0.2 (NSSA)"
 	f.Eventually("n2 to say why it starts nothing", func() bool {
@@ -89,7 +88,7 @@ func testNSSA(f *fixture) {
 // watch runs a trial and bounds its gap, which it returns.
 func (f *fixture) watch(what string, limit time.Duration, t trial.Trial) time.Duration {
 	f.Helper()
-	t.ICMP, t.Grace = []netip.Addr{lab.ServiceAddr(0)}, 500*time.Millisecond // four wires there and back take 160
+	t.ICMP, t.Grace = []netip.Addr{lab.ServiceAddr(0)}, 500*time.Millisecond // a round trip over four links takes 160 ms
 	got, err := t.Run(f.Ctx, f.Lab, time.Minute)
 	f.Must(err)
 	s := got["icmp"]
@@ -107,7 +106,7 @@ func (f *fixture) watch(what string, limit time.Duration, t trial.Trial) time.Du
 }
 
 func testAreaMove(f *fixture) {
-	const most = 10 * time.Second // the machine does other things, too
+	const most = 10 * time.Second // allows for a busy machine
 	for _, to := range []string{"n3", "n1"} {
 		f.watch("move to "+to, most, trial.Trial{
 			Fault: func(ctx context.Context) error { return f.k.Move(ctx, "vip", to) },
@@ -117,7 +116,7 @@ func testAreaMove(f *fixture) {
 }
 
 func testAreaPower(f *fixture) {
-	// n3 sees n1 only as an AS border router that another one tells of.
+	// n3 sees n1 only as an AS border router in another router's summary.
 	if w := f.predict("n1", "n3"); len(w.Units) != 1 || !slices.Equal(w.Units[0].After, []string{"n3"}) {
 		f.Errorf("n3 foresees %+v", w.Units)
 	}

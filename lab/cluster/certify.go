@@ -10,8 +10,8 @@ import (
 	"srr/lab"
 )
 
-// Certify makes a CA and the certificates of hosts, as srrctl ca does, and returns
-// where those of each host are. Guests have them at the usual place.
+// Certify creates a CA and the certificates of hosts, as srrctl ca does, and returns each host's directory. Guests have
+// them at the default path.
 func Certify(l *lab.Lab, hosts ...string) (dir func(host string) string, err error) {
 	dir = func(host string) string {
 		if n, err := l.Topology().Node(host); err == nil && n.Kind == lab.Guest {

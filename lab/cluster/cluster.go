@@ -24,9 +24,8 @@ type Cluster struct {
 	config Config
 }
 
-// Start configures srrd on every host that has a service and starts it. It
-// forgets what an earlier cluster on this lab had persisted. Guests start it
-// themselves when they get power.
+// Start configures and starts srrd on every host that has a service. It deletes the state of an earlier cluster in this
+// lab. Guests start srrd themselves when they boot.
 func Start(l *lab.Lab, c Config) (*Cluster, error) {
 	for _, host := range c.daemons() {
 		path, err := c.write(l, host)
@@ -43,7 +42,7 @@ func Start(l *lab.Lab, c Config) (*Cluster, error) {
 	return &Cluster{lab: l, config: c}, nil
 }
 
-// start starts srrd on a host that is no guest.
+// start starts srrd on a host that is not a guest.
 func (c *Config) start(l *lab.Lab, host, path string) error {
 	if _, err := os.Stat(c.Binary); err != nil {
 		return fmt.Errorf("%w; build it first", err)
@@ -81,7 +80,7 @@ func (k *Cluster) Snapshot(ctx context.Context, host string) (api.Snapshot, erro
 	return c.Snapshot(ctx)
 }
 
-// Instance is what a host says of its own instance of a service. nil: nothing.
+// Instance returns a host's report of its own instance of a service, or nil.
 func (k *Cluster) Instance(ctx context.Context, host, service string) *api.Instance {
 	s, err := k.Snapshot(ctx, host)
 	if err != nil {
@@ -104,7 +103,7 @@ func (k *Cluster) Live() []string {
 	return slices.DeleteFunc(k.config.hosts(), k.lab.Off)
 }
 
-// started lists the services that a host itself says it runs and announces.
+// started lists the services that a host reports as started and announced on itself.
 func started(s *api.Snapshot) map[string]bool {
 	out := map[string]bool{}
 	for i := range s.Services {
@@ -117,12 +116,12 @@ func started(s *api.Snapshot) map[string]bool {
 	return out
 }
 
-// announced reports whether all addresses of an instance are.
+// announced reports whether all addresses of an instance are announced.
 func announced(i *api.Instance) bool {
 	return !slices.ContainsFunc(i.Addresses, func(a api.Address) bool { return !a.Announced })
 }
 
-// Holder is the host that runs a service, by its own word. "": none.
+// Holder is the host that reports that it runs a service. "": none.
 func (k *Cluster) Holder(ctx context.Context, service string) string {
 	for _, host := range k.Live() {
 		if s, err := k.Snapshot(ctx, host); err == nil && started(&s)[service] {
@@ -138,7 +137,7 @@ func (k *Cluster) Settled(ctx context.Context) error {
 	return k.wait(ctx, "a settled cluster", k.unsettled)
 }
 
-// unsettled says what is not settled yet. "": nothing.
+// unsettled returns why the cluster has not settled, or "".
 func (k *Cluster) unsettled(ctx context.Context) string {
 	runs := map[string]int{}
 	live := k.Live()
@@ -181,8 +180,7 @@ func (k *Cluster) WaitOn(ctx context.Context, service, host string) error {
 	})
 }
 
-// Move asks for a unit to run on a host, and does not wait for it. Whoever
-// answers passes it on.
+// Move requests that a unit runs on a host, and does not wait for the move. The node that gets the request forwards it.
 func (k *Cluster) Move(ctx context.Context, unit, host string) error {
 	c := k.Client(host)
 	defer c.Close()
@@ -198,8 +196,7 @@ func (k *Cluster) MoveAndWait(ctx context.Context, unit, service, host string) e
 	return k.WaitOn(ctx, service, host)
 }
 
-// wait polls until nothing is missing. The error tells what was, at last, and
-// what the daemons wrote.
+// wait polls until missing returns "". The error has its last result, and the path of the daemons' logs.
 func (k *Cluster) wait(ctx context.Context, what string, missing func(context.Context) string) error {
 	ctx, cancel := context.WithTimeout(ctx, k.waitTimeout())
 	defer cancel()
@@ -209,18 +206,18 @@ func (k *Cluster) wait(ctx context.Context, what string, missing func(context.Co
 	return nil
 }
 
-// waitTimeout is longer than any wait of srrd: 62 s for a node that fell silent just after it could
-// be reached again, as on a busy machine whose BFD missed a beat.
+// waitTimeout exceeds any wait of srrd: 62 s for a node that fell silent just after it became reachable again, as on a
+// busy machine where BFD missed a packet.
 func (k *Cluster) waitTimeout() time.Duration {
 	return 90*time.Second + 3*k.lab.Timers().Detect
 }
 
-// logs names the files with what srrd wrote.
+// logs is a pattern for the log directories of all nodes.
 func (k *Cluster) logs() string {
 	return filepath.Join(lab.StateRoot, k.lab.Prefix(), "*/log")
 }
 
-// WaitElsewhere waits until another host than this one runs a service.
+// WaitElsewhere waits until a host other than this one runs a service.
 func (k *Cluster) WaitElsewhere(ctx context.Context, service, host string) error {
 	return k.wait(ctx, service+" elsewhere than on "+host, func(ctx context.Context) string {
 		for _, h := range k.Live() {

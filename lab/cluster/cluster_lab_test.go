@@ -26,7 +26,7 @@ import (
 
 func TestMain(m *testing.M) { labtest.Main(m) }
 
-// fixture is a running cluster with what the tests ask of it.
+// fixture is a lab with a running cluster.
 type fixture struct {
 	labtest.Fixture
 	k *Cluster
@@ -85,7 +85,7 @@ func newFixture(t *testing.T) *fixture {
 	return f
 }
 
-// do gives a command to a host.
+// do sends a request to a host.
 func (f *fixture) do(host string, r api.Request) error {
 	c := f.k.Client(host)
 	defer c.Close()
@@ -93,7 +93,7 @@ func (f *fixture) do(host string, r api.Request) error {
 	return err
 }
 
-// state is what a host says of its own instance.
+// state is the state that a host reports for its own instance.
 func (f *fixture) state(host, service string) string {
 	if i := f.instance(host, service); i != nil {
 		return i.State
@@ -105,7 +105,7 @@ func (f *fixture) instance(host, service string) *api.Instance {
 	return f.k.Instance(f.Ctx, host, service)
 }
 
-// events are what a host's journal holds of a service since a moment.
+// events returns a host's journal entries for a service since a given time.
 func (f *fixture) events(host, service string, since time.Time) (es []api.Event) {
 	c := f.k.Client(host)
 	defer c.Close()
@@ -116,8 +116,7 @@ func (f *fixture) events(host, service string, since time.Time) (es []api.Event)
 	return es
 }
 
-// TestCluster breaks and steers a real cluster: real srrd, real FRR, real
-// processes.
+// TestCluster injects faults into a real cluster and operates it: real srrd, real FRR, real processes.
 func TestCluster(t *testing.T) {
 	f := newFixture(t)
 	labtest.Run(f, "tool", testTool)
@@ -291,8 +290,8 @@ func testVerbs(f *fixture) {
 	}
 }
 
-// testHostile: records that nobody of the cluster wrote change nothing. r1
-// floods garbage in our opaque type, and many LSAs of another.
+// testHostile: records from outside the cluster change nothing. r1 floods garbage in SRR's opaque type, and many LSAs
+// of another.
 func testHostile(f *fixture) {
 	f.Must(f.k.Settled(f.Ctx)) // vip overlaps, and may still be started on two hosts
 	f.Eventually("the end of what moved before", func() bool {
@@ -375,7 +374,8 @@ func testPower(f *fixture) {
 	}
 }
 
-// testTakenAway: what frr-reload does. ospfd and its API live on, and nobody tells.
+// testTakenAway removes the redistribution, as frr-reload does. ospfd and its API keep running, and send no
+// notification.
 func testTakenAway(f *fixture) {
 	host := f.k.Holder(f.Ctx, "vip")
 	_, err := f.Lab.Vtysh(f.Ctx, host, "configure terminal", "router ospf", "no redistribute connected", "exit", "no route-map SRR", "no ip prefix-list SRR")
@@ -389,14 +389,14 @@ func testTakenAway(f *fixture) {
 	}
 }
 
-// testLink: when a link has died, an address that stays where it is is announced
-// anew, so that routers do not keep the old way for a second.
+// testLink: after a link failure, an address that does not move is announced again, so that routers do not keep the old
+// path for a second.
 func testLink(f *fixture) {
 	vip := lab.ServiceAddr(1).String()
 	announced := func() string {
 		out, err := f.Lab.Vtysh(f.Ctx, "r1", "show ip ospf database external "+vip)
 		f.Must(err)
-		_, number, _ := strings.Cut(out, "LS Seq Number:") // the tag is the same after each second time
+		_, number, _ := strings.Cut(out, "LS Seq Number:") // the tag alternates between two values
 		number, _, _ = strings.Cut(number, "\n")
 		return strings.TrimSpace(number)
 	}

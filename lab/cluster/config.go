@@ -1,4 +1,4 @@
-// Package cluster runs srrd on the hosts of a lab and asks it what runs where.
+// Package cluster runs srrd on the hosts of a lab and queries its state.
 package cluster
 
 import (
@@ -30,7 +30,7 @@ type Config struct {
 	Quorum string
 	// Witness is a node that votes and does nothing else; empty: none.
 	Witness string
-	// Peers has hosts know each other's addresses where OSPF is the medium, too.
+	// Peers configures the hosts as each other's peers, even if OSPF is the medium.
 	Peers bool
 	// Heartbeat is that of peers, where there is no OSPF; 0: the default.
 	Heartbeat time.Duration
@@ -38,7 +38,7 @@ type Config struct {
 	Notify []string
 }
 
-// ThreeVoters is a Quorum of the nodes that most networks of the lab have.
+// ThreeVoters is a Quorum of the three hosts that most topologies have.
 const ThreeVoters = "{voters: {n1: 10.0.0.1, n2: 10.0.0.2, n3: 10.0.0.3}}"
 
 // Group is one entry of groups in the configuration of srrd.
@@ -55,11 +55,10 @@ type Service struct {
 	Settings []string
 }
 
-// Preferences says on which hosts something is configured and how much they
-// are preferred, 0–65535.
+// Preferences maps the hosts of a service or group to their preference, 0–65535.
 type Preferences map[string]int
 
-// Equal prefers all the hosts named alike.
+// Equal gives all hosts the same preference.
 func Equal(hosts ...string) Preferences {
 	p := Preferences{}
 	for _, h := range hosts {
@@ -135,7 +134,7 @@ func (c *Config) renderOSPF(b *strings.Builder, n *lab.Node, timers lab.Timers) 
 		signatures = ", signatures: " + c.Signatures
 	}
 	fmt.Fprintf(b, "medium: {ospf-api: \"127.0.0.1:2607\", opaque-type: 222%s}\n", signatures)
-	arrival := "" // FRR's default, or what all routers of the lab have
+	arrival := "" // FRR's default, or the value of all routers of the lab
 	if !timers.Default {
 		arrival = ", min-arrival: 0s"
 	}
@@ -155,7 +154,7 @@ func (c *Config) renderPeers(b *strings.Builder, peers []*lab.Node) {
 	}
 }
 
-// pki is the key that says where a host's certificates are.
+// pki renders the key for a host's certificate directory.
 func (c *Config) pki(n *lab.Node) string {
 	if c.PKI == nil || n.Kind == lab.Guest {
 		return ""

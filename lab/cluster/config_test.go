@@ -10,8 +10,7 @@ import (
 	"srr/lab"
 )
 
-// TestRender holds the configuration of the lab's nodes to the daemon's own
-// rules.
+// TestRender validates the configuration of the lab's nodes by the daemon's own rules.
 func TestRender(t *testing.T) {
 	topo := lab.Two()
 	c := Config{

@@ -18,11 +18,11 @@ import (
 	"srr/lab/trial"
 )
 
-// layer is something that a packet for a service needs.
+// layer is one prerequisite for packets to reach a service.
 type layer struct {
 	name       string
-	take, mend func(f *fixture)  // no mend: srrd does it
-	said       map[string]string // by host: what an event says, and status while it lasts
+	take, mend func(f *fixture)  // without mend, srrd repairs it
+	said       map[string]string // by host: the text of an event, and of the status during the fault
 }
 
 func onNode(node string, argv ...string) func(f *fixture) {
@@ -58,8 +58,8 @@ func newDark(t *testing.T, before func(f *fixture)) (f *fixture, vip string) {
 	return f, vip
 }
 
-// TestDark takes away, one after the other, all that leads packets to the address of a
-// service on n1, and looks for the alarm there and on n3, which is behind a router.
+// TestDark removes, one after the other, each prerequisite for reaching a service on n1, and expects the alarm there
+// and on n3, which is behind a router.
 func TestDark(t *testing.T) {
 	f, vip := newDark(t, func(*fixture) {})
 	f.awaitHealthy(vip)
@@ -106,7 +106,7 @@ func TestDark(t *testing.T) {
 		},
 	} {
 		if !labtest.Run(f, l.name, func(f *fixture) { f.dark(l); f.awaitHealthy(vip) }) {
-			return // what was taken away may still be, so the others would fail for nothing
+			return // the fault may persist, and would fail the other subtests
 		}
 	}
 }
@@ -135,8 +135,8 @@ func (f *fixture) dark(l layer) {
 	}
 }
 
-// awaitHealthy waits until n1 alone serves the address, and nobody has an alarm. A fault may have moved it to n3, which
-// serves on until the route of n1 is back, and would hide the next fault.
+// awaitHealthy waits until n1 alone serves the address, and no node has an alarm. A fault may have moved it to n3,
+// which keeps serving until the route of n1 is back, and would hide the next fault.
 func (f *fixture) awaitHealthy(vip string) {
 	f.Eventually("all to be well", func() bool {
 		if f.state("n1", "vip") != "active/started" || f.state("n3", "vip") != "active/stopped" {
@@ -156,8 +156,8 @@ func (f *fixture) awaitHealthy(vip string) {
 	})
 }
 
-// TestWithdrawnForAMoment: where routers have FRR's min-arrival, they drop what ospfd announces
-// within a second after it has withdrawn it, and hear of it again 5 s later.
+// TestWithdrawnForAMoment: with FRR's default min-arrival, routers drop an LSA that ospfd announces within a second of
+// its withdrawal, and get it again 5 s later.
 func TestWithdrawnForAMoment(t *testing.T) {
 	f, _ := newDark(t, func(f *fixture) {
 		for _, n := range f.Lab.Topology().Nodes {
@@ -173,7 +173,7 @@ func TestWithdrawnForAMoment(t *testing.T) {
 		"redistribution": inVtysh("n1", "router ospf", "no redistribute connected", "exit", "no route-map SRR"),
 	} {
 		shortest := time.Minute
-		for range 4 { // the machine does other things, too
+		for range 4 { // allows for a busy machine
 			got, err := (&trial.Trial{
 				ICMP: []netip.Addr{lab.ServiceAddr(0)}, Fault: func(context.Context) error { fault(f); return nil }, Window: 2 * time.Second,
 			}).Run(f.Ctx, f.Lab, time.Minute)

@@ -17,8 +17,7 @@ import (
 	"srr/lab/labtest"
 )
 
-// TestEnrol makes a third node of a cluster of two by a token, over the network of
-// the lab, with the programs that an operator has.
+// TestEnrol adds a third node to a cluster of two with a token, over the lab's network, using the operator's programs.
 func TestEnrol(t *testing.T) {
 	f := newLab(t, "two", "bfd20")
 	p := identitytest.New(t, "lab")
@@ -51,7 +50,7 @@ func TestEnrol(t *testing.T) {
 	}
 	f.Must(f.k.Stop())
 
-	dirs["n3"] = there // and it is believed
+	dirs["n3"] = there // and the others trust it
 	f.start(Config{
 		PKI: func(host string) string { return dirs[host] }, Signatures: "require",
 		Services: []Service{{Name: "vip", On: Preferences{"n1": 100, "n2": 200, "n3": 300}, Settings: []string{fmt.Sprintf("addresses: [%s]", lab.ServiceAddr(0))}}},
@@ -63,9 +62,8 @@ func TestEnrol(t *testing.T) {
 	}
 }
 
-// TestRenew: a node whose certificates end soon has them renewed by the node where the
-// CA is, without anybody and without a restart, and is believed on. That goes through the console, or
-// through the links of peers that a cluster has beside OSPF.
+// TestRenew: a node whose certificates expire soon has them renewed by the CA host, without an operator or a restart,
+// and stays trusted. The request goes through the console, or through the peer links that a cluster has beside OSPF.
 func TestRenew(t *testing.T) {
 	t.Run("console", func(t *testing.T) { renew(t, Config{ConsolePort: 8443}) })
 	t.Run("peers", func(t *testing.T) { renew(t, Config{Peers: true}) })

@@ -28,8 +28,8 @@ import (
 	"srr/lab/labtest"
 )
 
-// TestNotices mails what happens to a real mail server (Debian's aiosmtpd, with
-// STARTTLS) on the client: the node that spoke dies, with a service on it.
+// TestNotices sends notifications to a real mail server (Debian's aiosmtpd, with STARTTLS) on the client. The notifying
+// node dies, with a service on it.
 func TestNotices(t *testing.T) {
 	f := newLab(t, "two", "bfd20")
 	office := f.startMailServer("cl", net.IPv4(10, 71, 9, 10))
@@ -53,8 +53,8 @@ func TestNotices(t *testing.T) {
 	}
 	f.Eventually("the test mail", func() bool { return office.got("[lab] test: node n1", "by node n1 (10.0.0.1) of cluster lab") })
 
-	// What is told of the next minutes begins with what n2 has seen for a while: it
-	// publishes every two seconds, and looks at each.
+	// Later notifications start from the state that n2 has seen for a while: it publishes every two seconds, and
+	// examines each snapshot.
 	var seen time.Time
 	f.Eventually("n2 to see web on n3", func() bool {
 		s, err := f.k.Snapshot(f.Ctx, "n2")
@@ -77,7 +77,7 @@ func TestNotices(t *testing.T) {
 		return office.got("by node n3", "failover: web: now runs on n3, previously on n2: n3 ranks better")
 	})
 
-	// An operator's move is no news; that a node is gone comes from the node that speaks.
+	// An operator's move causes no notification; the notifying node reports the loss of a node.
 	f.Must(f.do("n2", api.Request{Verb: api.Move, Unit: "web", Node: "n2", Until: time.Now().Add(time.Hour)}))
 	f.Must(f.k.WaitOn(f.Ctx, "web", "n2"))
 	f.Must(f.Lab.PowerOff("n1"))
@@ -91,7 +91,7 @@ func TestNotices(t *testing.T) {
 	}
 }
 
-// startMailServer is a mail server with a directory of what it got.
+// startMailServer stores the mails that it receives in a directory.
 type mailServer struct{ dir, ca string }
 
 func (f *fixture) startMailServer(host string, ip net.IP) *mailServer {
@@ -115,7 +115,7 @@ func (o *mailServer) got(texts ...string) bool {
 	})
 }
 
-// readMail is the subject and the body; "" for what is no mail.
+// readMail returns the subject and the body; "" if the file is not a mail.
 func readMail(path string) string {
 	file, err := os.Open(path)
 	if err != nil {

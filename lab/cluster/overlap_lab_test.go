@@ -21,7 +21,7 @@ import (
 	"srr/lab/probe"
 )
 
-// drainFor is that of the service whose connections drain.
+// drainFor is the drain time of the service whose connections drain.
 const drainFor = 3 * time.Second
 
 // TestOverlap moves real servers that may run twice for a moment, between a LAN and a node behind
@@ -66,8 +66,8 @@ func (f *fixture) losesNothing() {
 	})
 }
 
-// awaitsRoute: the holder goes by the route of the next node, and not by its word. A node that has
-// noticed the fault gives up what has no route, and starts nothing until zebra is back.
+// awaitsRoute: the holder waits for the route of the next node, not for its record. A node that has noticed the fault
+// gives up services without a route, and starts nothing until zebra is back.
 func (f *fixture) awaitsRoute() {
 	on := f.k.Holder(f.Ctx, "echo")
 	next := after[on]
@@ -112,7 +112,7 @@ func (f *fixture) withoutLoss(do func()) {
 		Interval: time.Millisecond, Grace: 2 * time.Second, UDPPort: echo.UDPPort,
 	})
 	f.Must(err)
-	// The first announcement may still be on its way to the routers. What is lost until then, no move has lost.
+	// The first announcement may still be on its way to the routers. Losses until then are not caused by a move.
 	f.Eventually("answers", func() bool { return p.Answered(0) })
 	began := time.Now()
 	do()
@@ -126,7 +126,7 @@ func (f *fixture) withoutLoss(do func()) {
 	}
 }
 
-// connection is one of the client, which stays open between requests.
+// connection is a client connection that stays open between requests.
 type connection struct {
 	net.Conn
 	answers *bufio.Reader
@@ -187,7 +187,7 @@ func (f *fixture) drains() {
 	}
 }
 
-// drainEnds: a connection has all of the time, and then a reset, so that its client does not hang.
+// drainEnds: a connection gets the whole drain time, and then a reset, so that its client does not hang.
 func (f *fixture) drainEnds() {
 	c, from, asked := f.moveUnder()
 	var err error

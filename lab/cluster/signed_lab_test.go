@@ -17,11 +17,10 @@ import (
 	"srr/lab/labtest"
 )
 
-// TestSigned runs a cluster with a CA, from the beginning to a node whose key is
-// taken back.
+// TestSigned runs a cluster with a CA, from its start to the revocation of a node.
 func TestSigned(t *testing.T) {
-	// Without BFD, whose sessions a busy machine loses: a silent node that was out of sight for a moment
-	// is waited for a minute longer.
+	// Without BFD, whose sessions a busy machine loses: the cluster waits a minute longer for a silent node that was
+	// briefly unreachable.
 	f := newLab(t, "two", "hello")
 	p := identitytest.New(t, "lab")
 	dirs := map[string]string{}
@@ -82,8 +81,8 @@ func (f *fixture) alarm(host, code string) bool {
 	return false
 }
 
-// reaches tries the API of n1 from a host, as it is wanted. What is dropped is told by
-// nobody: that takes the whole patience.
+// reaches connects to the API of n1 from a host; want is the expected result. Dropped packets cause no error, so a
+// closed port takes the whole timeout.
 func (f *fixture) reaches(from, address string, want bool) (open bool) {
 	patience := 500 * time.Millisecond
 	if want {
@@ -99,7 +98,7 @@ func (f *fixture) reaches(from, address string, want bool) (open bool) {
 	return open
 }
 
-// testClosed: on a real host, also after a crash, and never in between.
+// testClosed: the API is closed on a real host, also after a crash and during the restart.
 func testClosed(f *fixture) {
 	closed := func(when string) {
 		f.Helper()
@@ -122,8 +121,7 @@ func testClosed(f *fixture) {
 	closed("running again")
 }
 
-// testInsider: r1 is a router of the area, and floods a well-formed record of a node
-// that would be the best for everything.
+// testInsider: r1 is a router of the area, and floods a well-formed record of a node that would win every election.
 func testInsider(f *fixture) {
 	since := time.Now()
 	var c *ospfapi.Client

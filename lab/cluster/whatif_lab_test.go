@@ -11,8 +11,8 @@ import (
 	"srr/internal/api"
 )
 
-// predict asks another host what would happen if one lost its power. The
-// simulated cluster must have come to the state of the real one first.
+// predict runs a what-if on another host for the power loss of one. The simulated cluster must first have reached the
+// state of the real one.
 func (f *fixture) predict(host, other string) api.WhatIf {
 	f.Helper()
 	out, code := f.Srrctl(other, "what-if", "power-off "+host, "-o", "json")
@@ -28,8 +28,8 @@ func (f *fixture) predict(host, other string) api.WhatIf {
 	return w
 }
 
-// checkPrediction compares what was foreseen with what the hosts did: each unit that was
-// to move is where it was to be, and no other host has started it.
+// checkPrediction compares a prediction with the outcome: each unit that was to move is on its predicted host, and no
+// other host has started it.
 func (f *fixture) checkPrediction(w api.WhatIf, since time.Time) {
 	f.Helper()
 	for _, u := range w.Units {

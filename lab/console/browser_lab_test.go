@@ -18,11 +18,11 @@ import (
 	"srr/lab"
 )
 
-// screenshots is where pictures are left for people to look at.
+// screenshots is the directory for screenshots.
 const screenshots = "../../build/screenshots"
 
-// browse opens a tab of a real browser, whose requests a proxy brings into the lab with
-// the certificate of a user, or without one: browsers choose it by asking a person.
+// browse opens a tab of a real browser. A proxy forwards its requests into the lab, with a user's certificate or
+// without one, because browsers select certificates interactively.
 func (f *fixture) browse(host string, role identity.Role) *browsertest.Tab {
 	to, err := url.Parse(f.console(host))
 	f.Must(err)
@@ -50,7 +50,7 @@ func TestBrowserOnARealCluster(t *testing.T) {
 	b.Goto("/")
 	b.Wait(`document.getElementById("live").dataset.state === "on"`)
 	b.Picture("lab-overview")
-	b.Goto("/services/web/n1") // n1 is asked, in anna's name, and says what runs there
+	b.Goto("/services/web/n1") // forwarded to n1 on behalf of anna
 	b.Wait(`document.querySelector("#status pre")?.textContent.includes("srr-lab-echo")`)
 	b.Picture("lab-status-elsewhere")
 	b.Goto("/services")
@@ -63,7 +63,7 @@ func TestBrowserOnARealCluster(t *testing.T) {
 	b.Wait(`document.getElementById("way").textContent.includes("→ n2")`)
 	b.Picture("lab-map")
 	b.Goto("/lsdb")
-	// What this node has replaced goes from its database a minute later.
+	// Records that this node has replaced leave its database a minute later.
 	b.Wait(`document.body.textContent.includes("being flushed")`)
 	b.Picture("lab-lsdb")
 	b.Goto("/services/web/n2")
@@ -85,8 +85,8 @@ func TestBrowserOnARealCluster(t *testing.T) {
 	b.Picture("lab-timeline")
 }
 
-// browseOtherNodes logs in without a certificate on n2, by keyboard, and looks at what n2 has
-// to ask other nodes for.
+// browseOtherNodes logs in without a certificate on n2, by keyboard, and opens pages for which n2 must query other
+// nodes.
 func (f *fixture) browseOtherNodes() {
 	token, err := f.k.Client("n2").NewLogin(f.Ctx, api.LoginRequest{Name: "olga", Role: "viewer", ValidSeconds: 600, SessionSeconds: 600})
 	f.Must(err)
@@ -99,7 +99,7 @@ func (f *fixture) browseOtherNodes() {
 		b.Wait(`document.body.textContent.includes("` + want + `")`)
 	}
 	b.Picture("lab-outputs")
-	b.Run(chromedp.Navigate("about:blank")) // a page that is watched would ask on, and be refused
+	b.Run(chromedp.Navigate("about:blank")) // an open page would keep polling, and be refused
 	_, err = f.k.Client("n2").EndLogins(f.Ctx, api.LoginEnd{Name: "olga"})
 	f.Must(err)
 }

@@ -100,14 +100,13 @@ func (f *fixture) dial(ctx context.Context, _, address string) (c net.Conn, err 
 	return c, err
 }
 
-// as is a person at the client's machine; without a role they have no certificate.
+// as returns the HTTP client of a user on the client's machine; without a role it has no certificate.
 func (f *fixture) as(name string, role identity.Role) *http.Client {
 	config := f.pki.Client(tls.Certificate{})
 	if role != identity.Nobody {
 		config = f.pki.Client(f.pki.User(name, role))
 	}
-	// The lab's nodes have certificates for other names than their addresses; that
-	// of the CA is what is asked for here.
+	// The certificates of the lab's nodes do not name their addresses; only the CA matters here.
 	config.ServerName = "localhost"
 	return &http.Client{Transport: &http.Transport{TLSClientConfig: config, DialContext: f.dial, ForceAttemptHTTP2: true}}
 }
@@ -146,7 +145,7 @@ func (f *fixture) command(c *http.Client, url string, cmd api.Request) (int, str
 	return f.do(c, r)
 }
 
-// TestConsole shows and steers a real cluster from one page.
+// TestConsole observes and operates a real cluster through the console.
 func TestConsole(t *testing.T) {
 	f := newFixture(t)
 	labtest.Run(f, "who may do what", (*fixture).testRoles)
@@ -183,7 +182,7 @@ func (f *fixture) testRoles() {
 	}
 }
 
-// testPages looks at every page for what only a real cluster can put there.
+// testPages checks every page for content that only a real cluster produces.
 func (f *fixture) testPages() {
 	c := f.as("anna", identity.Administrator)
 	f.Eventually("the overview is green", func() bool {
@@ -326,8 +325,7 @@ func (f *fixture) testConfigure() {
 	}
 }
 
-// testFailover: power goes from the node that runs the group, and the page of
-// another one shows the new place.
+// testFailover: the node that runs the group loses power, and the page of another node shows the new holder.
 func (f *fixture) testFailover() {
 	c := f.as("anna", identity.Viewer)
 	r, err := http.NewRequestWithContext(f.Ctx, http.MethodGet, f.console("n2")+"/live?view=/", nil)
@@ -379,8 +377,7 @@ func runsOn(message, service, node string) bool {
 	return strings.Contains(cell, ">"+node+"<")
 }
 
-// awaitReported waits until a host says that a service runs on a node, and returns when
-// that was.
+// awaitReported waits until a host reports that a service runs on a node, and returns that time.
 func (f *fixture) awaitReported(host, service, node string) time.Time {
 	f.Helper()
 	f.Eventually(host+" knows that "+service+" runs on "+node, func() bool {

@@ -21,13 +21,13 @@ import (
 const (
 	crowdServices = 500
 	crowdWatchers = 200
-	// crowdRounds: one measurement says little, so nobody watches, another node is watched,
-	// and this one, in turn.
+	// crowdRounds repeats the three measurements in turn, because one says little: without watchers, with watchers on
+	// another node, and on this one.
 	crowdRounds = 3
 )
 
-// newCrowd is a cluster of three nodes with many services, which are addresses only, all
-// on n1 at the beginning, and a web service for the questions to the loop.
+// newCrowd is a cluster of three nodes with many address-only services, all on n1 at first, and a service web for the
+// requests to the event loop.
 func newCrowd(t *testing.T) *fixture {
 	f := newLab(t, "two", "bfd20", 9*time.Minute)
 	c := cluster.Config{Restart: 100 * time.Millisecond, Signatures: "require"}
@@ -44,8 +44,8 @@ func newCrowd(t *testing.T) *fixture {
 	return f
 }
 
-// watch has browsers look at the overview of a node, from four addresses, and waits
-// until each has the page. They give way to everything else: a real node's are elsewhere.
+// watch opens the overview of a node in many browsers, from four addresses, and waits until each has the page. They run
+// at low priority: real browsers would be on other machines.
 func (f *fixture) watch(host string) *watchertest.Watchers {
 	f.Helper()
 	o := watchertest.Order{URL: f.console(host), View: "/", Server: "localhost", Count: crowdWatchers}
@@ -58,7 +58,7 @@ func (f *fixture) watch(host string) *watchertest.Watchers {
 	return all
 }
 
-// cpuTime is the processor time that srrd on a host has used so far.
+// cpuTime is the CPU time that srrd on a host has used so far.
 func (f *fixture) cpuTime(host string) time.Duration {
 	f.Helper()
 	p, ok := f.Lab.DaemonProcess(host)
@@ -75,7 +75,7 @@ func (f *fixture) cpuTime(host string) time.Duration {
 	return time.Duration(user+system) * 10 * time.Millisecond // USER_HZ
 }
 
-// cpuShare is what part of a processor srrd on a host takes for some time.
+// cpuShare measures the fraction of a CPU that srrd on a host uses over a period.
 func (f *fixture) cpuShare(host string, length time.Duration) float64 {
 	f.Helper()
 	before, began := f.cpuTime(host), time.Now()
@@ -108,9 +108,9 @@ func (f *fixture) failover() (got failover) {
 	return got
 }
 
-// failover is what one was like.
+// failover has the measurements of one failover.
 type failover struct {
-	took, used time.Duration // used: processor time of srrd
+	took, used time.Duration // used: CPU time of srrd
 	loop       lag
 }
 
@@ -118,8 +118,8 @@ func (o failover) String() string {
 	return fmt.Sprintf("failover within %v, %v of a processor, the loop: %s", o.took.Round(time.Millisecond), o.used, o.loop)
 }
 
-// TestCrowd: 200 browsers that look at 500 signed services take a small part of a
-// processor at rest, and when all services move they do not hold up what moves them.
+// TestCrowd: 200 browsers that watch 500 signed services take a small part of a CPU at rest, and do not delay the
+// failover of all services.
 func TestCrowd(t *testing.T) {
 	f := newCrowd(t)
 	for i := range 4 {
@@ -129,8 +129,7 @@ func TestCrowd(t *testing.T) {
 	for range crowdRounds {
 		alone := f.cpuShare("n2", 5*time.Second)
 		t.Logf("alone: %.1f %% of a processor at rest; %s", alone, f.failover())
-		// All nodes of the lab share its processors. What remains beyond those who
-		// watch another node is what n2 does for its own.
+		// All nodes of the lab share the CPUs. The difference from watchers of another node is the cost of n2's own.
 		c := f.watch("n3")
 		t.Logf("%d watch n3: %.1f %%; %s", crowdWatchers, f.cpuShare("n2", 5*time.Second), f.failover())
 		c.Leave()
@@ -142,7 +141,7 @@ func TestCrowd(t *testing.T) {
 		if watched-alone > 10 {
 			t.Errorf("those who watch take %.1f %% of a processor", watched-alone)
 		}
-		if loud.loop.max > time.Second { // when the node would doubt itself
+		if loud.loop.max > time.Second { // a longer stall would make the node distrust its own state
 			t.Errorf("the loop was late by %s", loud.loop.max)
 		}
 	}

@@ -23,20 +23,19 @@ import (
 )
 
 const (
-	// floodOfMany is how many connections a flood has that has more than one.
+	// floodOfMany is the number of connections in a parallel flood.
 	floodOfMany = 256
-	// maxPause is by how much a flood may lengthen the longest pause of the loop, and maxGrowth
-	// by how many bytes srrd may grow, on a machine that has nothing else to do. Where it has
-	// (FLOOD is not set), nothing is said of time.
+	// maxPause is by how much a flood may lengthen the longest pause of the loop, and maxGrowth by how many bytes srrd
+	// may grow, on an idle machine. Without FLOOD the machine may be busy, and times are not checked.
 	maxPause  = 50 * time.Millisecond
 	maxGrowth = 10 << 20
-	// maxCommand is how long an operator waits there.
+	// maxCommand limits the duration of an operator's command on an idle machine.
 	maxCommand = 2 * time.Second
 )
 
-// TestFlood asks n1 as a viewer for each route in turn, those of other roles too, from one connection
-// and from many, and reads no answer. Services notice nothing, an operator's command is carried out,
-// and doctor answers root. FLOOD is how long each flood lasts: `make flood`.
+// TestFlood floods each route of n1 in turn as a viewer, those of other roles too, from one connection and from many,
+// and reads no response. Services are unaffected, an operator's command succeeds, and doctor responds to root. FLOOD is
+// the duration of each flood: `make flood`.
 func TestFlood(t *testing.T) {
 	length, err := time.ParseDuration(cmp.Or(os.Getenv("FLOOD"), "2s"))
 	if err != nil {
@@ -84,8 +83,8 @@ func filled(route string) watchertest.Request {
 	return r
 }
 
-// flooded measures n1 during one flood, which comes from a process that everything else goes
-// before: in truth it would be elsewhere.
+// flooded measures n1 during one flood. The flooding process has the lowest priority: a real one would be on another
+// machine.
 func (f *fixture) flooded(r watchertest.Request, connections int, length time.Duration, calm lag) {
 	f.Helper()
 	o := watchertest.Order{URL: f.console("n1"), Flood: &r, Server: "localhost", Count: connections}
@@ -102,7 +101,7 @@ func (f *fixture) flooded(r watchertest.Request, connections int, length time.Du
 	defer all.Leave()
 	go func() { measured <- f.loopLagUntil(ctx, "n1") }()
 	go func() { most <- f.peakMemory(ctx) }()
-	<-time.After(length / 2) // the flood is there by then
+	<-time.After(length / 2) // the flood is running by then
 	began := time.Now()
 	if code, text := f.command(f.as("otto", identity.Operator), f.console("n1")+"/v1/commands", api.Request{Verb: api.CheckNow, Service: "web"}); code != http.StatusOK {
 		f.Errorf("an operator's command: %d %s", code, text)
@@ -122,7 +121,7 @@ func (f *fixture) flooded(r watchertest.Request, connections int, length time.Du
 	}
 }
 
-// peakMemory is the most memory that srrd on n1 has until ctx ends, in bytes.
+// peakMemory is the peak memory of srrd on n1 until ctx ends, in bytes.
 func (f *fixture) peakMemory(ctx context.Context) (most int) {
 	for ctx.Err() == nil {
 		most = max(most, f.resident())

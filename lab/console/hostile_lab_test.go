@@ -20,15 +20,14 @@ import (
 	"srr/lab"
 )
 
-// silent is how many connections are opened on which nobody says a word, and from
-// how many addresses: each address gets as many as one may have.
+// silent is the number of idle connections, followed by the number of their source addresses: each address opens as
+// many as it may.
 const (
 	silent  = 10000
 	sources = 80
 )
 
-// testHostile: many connections that nobody speaks on, from many addresses, streams
-// that nobody reads, and bodies without end change nothing for the cluster.
+// testHostile: idle connections from many addresses, unread streams and endless bodies do not affect the cluster.
 func (f *fixture) testHostile() {
 	before := f.k.Instance(f.Ctx, "n1", "web").Claim
 	calm := f.loopLag("n1", 3*time.Second)
@@ -48,7 +47,7 @@ func (f *fixture) testHostile() {
 	under := <-measured
 	f.Logf("the loop of n1 under attack: %s", under)
 	for range 8 {
-		if taken := <-ended; taken > 64<<20 { // what waits in buffers of the kernel is not read
+		if taken := <-ended; taken > 64<<20 { // data in kernel buffers counts as taken, but is not read
 			f.Errorf("%d bytes of a body were taken", taken)
 		}
 	}
@@ -72,7 +71,7 @@ func (f *fixture) neverRead(n int) {
 	}
 }
 
-// halfOpen opens connections and says nothing; what it returns closes them.
+// halfOpen opens connections and sends nothing; the returned function closes them.
 func (f *fixture) halfOpen() (end func()) {
 	var limit unix.Rlimit // Go has raised it as far as it goes
 	f.Must(unix.Getrlimit(unix.RLIMIT_NOFILE, &limit))
@@ -106,7 +105,7 @@ func (f *fixture) halfOpen() (end func()) {
 	}
 }
 
-// addSources gives the client's machine so many addresses.
+// addSources adds n addresses to the client's machine.
 func (f *fixture) addSources(n int) {
 	f.Helper()
 	for i := range n {
@@ -117,8 +116,8 @@ func (f *fixture) addSources(n int) {
 
 func source(i int) net.IP { return net.IPv4(10, 71, 9, byte(100+i)) }
 
-// endless sends a body of a gigabyte, again and again, until ctx ends, and returns
-// the most that was taken of one. Nobody can enrol with it; a command is an operator's.
+// endless repeatedly sends a body of a gigabyte until ctx ends, and returns the most bytes accepted of one. The request
+// is an enrolment by an unknown client, or an operator's command.
 func (f *fixture) endless(ctx context.Context, known bool) (most int64) {
 	config, path := f.pki.Client(), "/api/v1/enrol"
 	if known {
@@ -130,7 +129,7 @@ func (f *fixture) endless(ctx context.Context, known bool) (most int64) {
 	for ctx.Err() == nil {
 		c, err := f.dial(ctx, "tcp", address)
 		if err != nil {
-			continue // all places are taken
+			continue // the pool is full
 		}
 		_ = c.SetDeadline(time.Now().Add(5 * time.Second))
 		t := tls.Client(c, config)
@@ -148,7 +147,7 @@ func (f *fixture) endless(ctx context.Context, known bool) (most int64) {
 	return most
 }
 
-// expectHealthy: a node goes on publishing, without an alarm or doubts about itself.
+// expectHealthy: a node keeps publishing, without an alarm or a warning about itself.
 func (f *fixture) expectHealthy(host string) {
 	f.Helper()
 	var last uint64
@@ -166,14 +165,14 @@ func (f *fixture) expectHealthy(host string) {
 	}
 }
 
-// lag is how long a loop took to answer, over some time.
+// lag is the distribution of the event loop's response time.
 type lag struct{ median, p99, max time.Duration }
 
 func (l lag) String() string {
 	return fmt.Sprintf("median %v, 99 %% within %v, at most %v", l.median.Round(10*time.Microsecond), l.p99.Round(10*time.Microsecond), l.max.Round(10*time.Microsecond))
 }
 
-// loopLag asks a node, over its socket, what only its loop can answer, every 10 ms.
+// loopLag sends a request that needs the event loop to a node's socket every 10 ms.
 func (f *fixture) loopLag(host string, length time.Duration) lag {
 	f.Helper()
 	ctx, cancel := context.WithTimeout(f.Ctx, length)

@@ -21,9 +21,9 @@ import (
 	"srr/lab/labtest"
 )
 
-// testKilled ends the console of n1 again and again, in the end by taking its memory away, and
-// once with the run-time directory removed. Each time the next one answers soon, users are still
-// logged in, forms are still good, and the services of the node notice nothing.
+// testKilled kills the console of n1 repeatedly, finally by exhausting its memory, and once with the run-time directory
+// removed. Each time its successor responds soon, sessions and forms stay valid, and the node's services are
+// unaffected.
 func (f *fixture) testKilled() {
 	token, err := f.k.Client("n1").NewLogin(f.Ctx, api.LoginRequest{Name: "olga", Role: "operator", ValidSeconds: 600, SessionSeconds: 600})
 	f.Must(err)
@@ -76,8 +76,8 @@ func (f *fixture) testKilled() {
 	}
 }
 
-// testDetached has srrd on n1 detach by its own console, as for an upgrade: the answer comes, and
-// the next srrd has the console again.
+// testDetached detaches srrd on n1 through its own console, as for an upgrade: the response arrives, and the next srrd
+// has a console again.
 func (f *fixture) testDetached() {
 	c := f.as("otto", identity.Operator)
 	before := f.k.Instance(f.Ctx, "n1", "web")
@@ -99,7 +99,7 @@ func (f *fixture) testDetached() {
 	}
 }
 
-// starve leaves a console no memory. Only its own user may.
+// starve lowers the memory limit of a console. Only its own user may do so.
 func (f *fixture) starve(pid int) {
 	f.Helper()
 	cmd := exec.CommandContext(f.Ctx, "prlimit", "--pid", strconv.Itoa(pid), "--data=1048576")
@@ -110,7 +110,7 @@ func (f *fixture) starve(pid int) {
 	}
 }
 
-// status is that of a page; 0: nobody has answered.
+// status returns the HTTP status of a page; 0: no response.
 func (f *fixture) status(c *http.Client, path string) int {
 	c.CloseIdleConnections() // those of a console that has ended
 	ctx, cancel := context.WithTimeout(f.Ctx, time.Second)
@@ -125,7 +125,7 @@ func (f *fixture) status(c *http.Client, path string) int {
 	return resp.StatusCode
 }
 
-// unanswered is how often web let a client down until ctx ended.
+// unanswered counts the failed requests to web until ctx ends.
 func (f *fixture) unanswered(ctx context.Context) (n int) {
 	for range clock.Every(ctx, 20*time.Millisecond) {
 		one, cancel := context.WithTimeout(f.Ctx, time.Second)

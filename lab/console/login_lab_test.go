@@ -12,7 +12,7 @@ import (
 	"srr/internal/identity"
 )
 
-// withCookies is a person without a certificate, who can log in.
+// withCookies returns a client without a certificate, which can log in.
 func (f *fixture) withCookies() *http.Client {
 	f.Helper()
 	c := f.as("", identity.Nobody)
@@ -22,8 +22,7 @@ func (f *fixture) withCookies() *http.Client {
 	return c
 }
 
-// testLogin lets somebody in who has no certificate, by a token that root made on n1,
-// and has n2 do what they ask for.
+// testLogin logs in a user without a certificate, by a token that root created on n1, and has n2 execute their request.
 func (f *fixture) testLogin() {
 	token, err := f.k.Client("n1").NewLogin(f.Ctx, api.LoginRequest{Name: "olga", Role: "operator", ValidSeconds: 600, SessionSeconds: 600})
 	f.Must(err)

@@ -12,8 +12,7 @@ import (
 	"srr/internal/identity"
 )
 
-// testRevoked: what is revoked on one host ends on the others, too, with what it had made: a
-// stream that is open, and a session.
+// testRevoked: a revocation on one host also takes effect on the others, and ends an open stream and a session.
 func (f *fixture) testRevoked() {
 	gone := f.as("gone", identity.Administrator)
 	r, err := http.NewRequestWithContext(f.Ctx, http.MethodPost, f.console("n2")+"/v1/logins", strings.NewReader(`{"name":"heir","role":"operator","valid_seconds":60,"session_seconds":600}`))
@@ -48,7 +47,7 @@ func (f *fixture) testRevoked() {
 		return code == http.StatusUnauthorized
 	})
 	f.Logf("all has ended after %s", time.Since(began))
-	if took := time.Since(began); took > 30*time.Second { // 10 s on a machine that has nothing else to do
+	if took := time.Since(began); took > 30*time.Second { // 10 s on an idle machine
 		f.Errorf("that took %s", took)
 	}
 }

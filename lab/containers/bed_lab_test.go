@@ -28,8 +28,8 @@ const (
 	secret = "hidden-word"
 )
 
-// writer is the program of the image. It writes who it is into a log outside of all nodes, and goes
-// on for a second after TERM, as a database does; for ever if there is a file "deaf".
+// writer is the program of the image. It writes its identity to a log outside all nodes, and continues for a second
+// after TERM, as a database does; forever if the file "deaf" exists.
 const writer = `#!/bin/sh
 me="$SRR_NODE $(cat /proc/sys/kernel/random/uuid)"
 echo "$SRR_NODE" >/index.html
@@ -44,9 +44,9 @@ while [ $left != 0 ]; do
 done
 `
 
-// ownStorage gives a node what engines keep outside of /run. The mounts end with the node.
-// The runtime is runc: crun wants to raise its limit of locked memory, which root may not do everywhere.
-// The control groups of a node have no controller that could limit processes.
+// ownStorage gives a node private copies of the engines' directories outside /run. The mounts end with the node. The
+// runtime is runc: crun wants to raise its limit of locked memory, which root may not do everywhere. The control groups
+// of a node have no controller that could limit processes.
 const ownStorage = `set -e
 for d in /var/lib /dev/shm /etc/docker /etc/containers; do [ ! -d $d ] || mount -t tmpfs none $d; done
 echo '{"default": [{"type": "insecureAcceptAnything"}]}' >/etc/containers/policy.json
@@ -141,7 +141,7 @@ func (b *bed) killEngine(host string) {
 	b.Eventually("the end of the engine", func() bool { return !p.Alive() })
 }
 
-// process is one that the engine names of the container of a service.
+// process returns the process that a field of the engine's state names for a service's container.
 func (b *bed) process(host, service, field string) lab.Process {
 	b.Helper()
 	pid, err := strconv.Atoi(b.run(host, b.engine, "inspect", "--format", "{{.State."+field+"}}", "srr-lab-"+service))
@@ -192,7 +192,7 @@ func (b *bed) written(service string) []string {
 	return slices.Collect(strings.Lines(string(text)))
 }
 
-// containers counts those that have run. It fails if one wrote after another had begun.
+// containers counts the containers that have run. It fails if two overlapped.
 func (b *bed) containers(service string) int {
 	b.Helper()
 	turns := slices.Compact(b.written(service))

@@ -26,7 +26,8 @@ func TestDocker(t *testing.T) {
 	newBed(t, "docker").steps(life, badInput, dockerKilled)
 }
 
-// steps each find web where the one before has left it. After none has it run twice, or its password been shown.
+// steps run in order on the same cluster. After each, web must not have run twice, and its password must not have been
+// shown.
 func (b *bed) steps(all ...func(*bed)) {
 	for i, step := range all {
 		begin := time.Now()
@@ -38,7 +39,7 @@ func (b *bed) steps(all ...func(*bed)) {
 	}
 }
 
-// life: the container is killed, falls sick, outlives srrd, and moves.
+// life: the container is killed, becomes unhealthy, outlives srrd, and moves.
 func life(b *bed) {
 	b.served("n1")
 	b.replaced(func() { b.Must(b.process("n1", "web", "Pid").Signal(syscall.SIGKILL)) })
@@ -87,7 +88,7 @@ func podmanKilled(b *bed) {
 	b.NodeOutput("n2", "srrctl", "clear", "web")
 }
 
-// dockerKilled: the container runs on, and nobody else starts it until dockerd is back.
+// dockerKilled: the container keeps running, and no other node starts it until dockerd is back.
 func dockerKilled(b *bed) {
 	before := b.containers("web")
 	b.killEngine("n2")
@@ -97,7 +98,7 @@ func dockerKilled(b *bed) {
 	b.Must(b.Move(b.Ctx, "web", "n1"))
 	b.AwaitNodeSrrctl("n2", "events", "it is not known whether the container runs")
 	srrd, _ := b.Lab.DaemonProcess("n2")
-	b.Must(srrd.Signal(syscall.SIGKILL)) // the next one knows no more
+	b.Must(srrd.Signal(syscall.SIGKILL)) // its successor cannot learn more either
 	lines := len(b.written("web"))
 	b.Eventually("ten more seconds of the container", func() bool { return len(b.written("web")) > lines+180 })
 	if b.containers("web") != before || b.Holder(b.Ctx, "web") != "" {
@@ -107,7 +108,7 @@ func dockerKilled(b *bed) {
 	b.runsOn("web", "n1")
 }
 
-// ignoresTERM: a container that ignores TERM has the time-out of stop, and not the engine's ten seconds.
+// ignoresTERM: a container that ignores TERM gets the timeout of stop, not the engine's ten seconds.
 func ignoresTERM(b *bed) {
 	file := filepath.Join(b.logs, "deaf")
 	b.Must(os.WriteFile(file, nil, 0o600))

@@ -1,5 +1,5 @@
-// Package demo shows, on a network of its own, what a client sees of a service
-// while the parts below it die one after the other.
+// Package demo shows, in its own lab, the outages that a client sees while the components below a service fail one
+// after the other.
 package demo
 
 import (
@@ -25,21 +25,21 @@ type Options struct {
 	// Heartbeat is that of the nodes on a LAN.
 	Heartbeat time.Duration
 	Out       io.Writer
-	// Live draws what the client sees while it happens; for terminals.
+	// Live draws the client's probes in real time; for terminals.
 	Live bool
-	// Prefix of the lab; "": chosen.
+	// Prefix of the lab; "": random.
 	Prefix string
 	// Logs is where the daemons' logs are kept if a step fails; "": nowhere.
 	Logs string
 }
 
-// ErrInterrupted is why a demonstration ended whose context did.
+// ErrInterrupted is returned by a demonstration whose context has ended.
 var ErrInterrupted = errors.New("interrupted")
 
 // Packages that the demonstration needs, beside those of its plan.
 var Packages = []string{"iproute2", "nftables", "util-linux", "make", "nginx-light"}
 
-// Plan is a network, and what happens there.
+// Plan is a topology and the steps that run on it.
 type Plan struct {
 	topology, picture string
 	packages          []string
@@ -61,8 +61,8 @@ var Routed = &Plan{
 	steps: slices.Concat([]step{plannedMove, killServer, killDaemon}, routedSteps, []step{powerOff, powerOn}),
 }
 
-// Run installs what is missing, builds the network, runs all steps, and takes
-// everything down again. The error tells which steps failed.
+// Run installs missing packages, builds the network, runs all steps, and takes everything down again. The error lists
+// the failed steps.
 func Run(ctx context.Context, o Options) (err error) {
 	began := time.Now()
 	if err := install.Packages(ctx, o.Out, slices.Concat(o.Plan.packages, Packages)...); err != nil {
@@ -78,7 +78,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	}
 	defer func() {
 		if ctx.Err() != nil {
-			err = ErrInterrupted // what the steps say then is no news
+			err = ErrInterrupted // the errors of the steps only follow from it
 		}
 		err = errors.Join(err, l.Close())
 	}()
@@ -109,7 +109,7 @@ nginx every 20 ms.
 
 `
 
-// show is the demonstration under way.
+// show is a running demonstration.
 type show struct {
 	o       Options
 	lab     *lab.Lab
@@ -120,7 +120,7 @@ type show struct {
 
 func (s *show) printf(format string, args ...any) { fmt.Fprintf(s.o.Out, format, args...) }
 
-// timers says how fast a loss is noticed.
+// timers describes the failure detection time.
 func (s *show) timers() string {
 	if s.o.Heartbeat != 0 {
 		return "heartbeat " + s.o.Heartbeat.String()

@@ -31,7 +31,7 @@ type terminal struct {
 	screen bytes.Buffer
 }
 
-// openTerminal returns it with its other end.
+// openTerminal returns a terminal and its slave end.
 func openTerminal(t *testing.T) (*terminal, *os.File) {
 	t.Helper()
 	master, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
@@ -72,13 +72,12 @@ func (term *terminal) text() string {
 	return term.screen.String()
 }
 
-// TestInterrupt types Ctrl-C at several moments, or ends the demonstration with
-// TERM, and looks for anything that it has left.
+// TestInterrupt types Ctrl-C at several moments, or ends the demonstration with TERM, and looks for leftovers.
 func TestInterrupt(t *testing.T) {
 	program := labtest.Built("srr-lab")
 	for _, c := range []struct {
 		name  string
-		after string // what the screen shows
+		after string // the text on the screen to wait for
 		end   func(term *terminal, p *os.Process) error
 	}{
 		{"building", "Each box", ctrlC},

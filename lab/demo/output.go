@@ -16,8 +16,7 @@ func titled(title, holder string) string {
 	return title
 }
 
-// slot is the time that one letter of the live picture stands for, of which
-// there are columns at most.
+// slot is the time that one character of the live display stands for; columns limits their number.
 const (
 	slot    = 100 * time.Millisecond
 	columns = 40
@@ -59,7 +58,7 @@ func milliseconds(d time.Duration) string {
 	return fmt.Sprintf("%d ms", d.Round(time.Millisecond).Milliseconds())
 }
 
-// summary prints what the client saw of every step.
+// summary prints the client's outage in every step.
 func (s *show) summary() {
 	s.printf("\nWhat the client saw (%s, %.0f s in all):\n\n", s.timers(), time.Since(s.began).Seconds())
 	t := tabwriter.NewWriter(s.o.Out, 0, 0, 3, ' ', 0)

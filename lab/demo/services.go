@@ -10,8 +10,7 @@ import (
 	"srr/lab/cluster"
 )
 
-// The group of the demonstration: a resource, nginx, which needs it, and
-// statistics, which may be missing.
+// The group of the demonstration: a resource, nginx, which depends on it, and statistics, which are not critical.
 const (
 	group   = "shop"
 	disk    = "disk"
@@ -21,8 +20,7 @@ const (
 	restart = 100 * time.Millisecond // RestartSec of srrd's unit
 )
 
-// diskMakefile are the primitives of the resource: a directory that is there
-// while it runs.
+// diskMakefile has the primitives of the resource: a directory that exists while it runs.
 const diskMakefile = `# The primitives of the resource: a directory that is there while it runs.
 .PHONY: activate deactivate start stop reload restart join leave failed status check
 start:

@@ -12,24 +12,23 @@ import (
 	"srr/lab/trial"
 )
 
-// step is one thing that happens. Its functions are told who holds the group
-// when it begins.
+// step is one fault of the demonstration. Its functions get the host that holds the group when it begins.
 type step struct {
 	title string // with %s for the holder
 	// at moves the group to this host first. "": it stays.
 	at string
-	// fault breaks something; done waits until the cluster has reacted; window
-	// is how long the client watches at least after that.
+	// fault injects the fault; done waits until the cluster has reacted; window is the minimum time that the client
+	// probes after that.
 	fault  func(s *show, holder string) error
 	done   func(ctx context.Context, s *show, holder string) error
 	window time.Duration
-	// mend undoes the fault. The next step waits until everything is whole.
+	// mend undoes the fault. The next step waits until the cluster has converged.
 	mend func(s *show, holder string) error
-	// limit of what the client may see without an answer, with any timers.
+	// limit is the longest acceptable outage with the given timers.
 	limit func(t lab.Timers) time.Duration
 }
 
-// What happens on any network.
+// Steps that work on any topology.
 var (
 	plannedMove = step{
 		title: "planned move from %s to n3", at: "n2",
@@ -65,7 +64,7 @@ var (
 		title: "the node returns; %s goes on",
 		fault: func(s *show, _ string) error { return s.lab.PowerOn("n2") },
 		done:  func(ctx context.Context, s *show, _ string) error { return s.cluster.Settled(ctx) },
-		// Longer than a node that returned must wait before it may take over.
+		// Longer than the delay before a returned node may take over.
 		window: 6 * time.Second, limit: seconds(0.5),
 	}
 )
@@ -101,7 +100,7 @@ func seconds(n float64) func(lab.Timers) time.Duration {
 	return func(lab.Timers) time.Duration { return time.Duration(n * float64(time.Second)) }
 }
 
-// detection of a lost neighbor, and what follows, with room for a slow machine.
+// detection is the limit for detecting a lost neighbor and failing over, with a margin for a slow machine.
 func detection(t lab.Timers) time.Duration { return 2*t.Detect + 4*time.Second }
 
 func elsewhere(ctx context.Context, s *show, holder string) error {
@@ -131,7 +130,7 @@ func linkDown(s *show, holder string) error {
 type result struct {
 	title     string
 	icmp, web trial.Sample
-	after     string // who holds the group then
+	after     string // the holder of the group afterwards
 	err       error
 }
 
@@ -184,8 +183,8 @@ func (s *show) step(ctx context.Context, i int) (r result) {
 	return r
 }
 
-// ready waits until the network and the cluster are whole, and brings the
-// group to where the step wants it. It returns the holder.
+// ready waits until the network and the cluster have converged, and moves the group to the step's host. It returns the
+// holder.
 func (s *show) ready(ctx context.Context, st *step) (string, error) {
 	if err := s.lab.WaitReady(ctx); err != nil {
 		return "", err

@@ -31,26 +31,26 @@ var serverAddr = lab.ServiceAddr(0)
 
 var polling = poll.Policy{Interval: 200 * time.Millisecond}
 
-// dataSize is that of a copy, with its header, where nothing else is asked for.
+// dataSize is the default size of a replica, including its header.
 const dataSize = 64 << 20
 
-// nodes vote, and have a copy each in most tests.
+// nodes are the voters. In most tests each has a replica.
 var nodes = []string{"n1", "n2", "n3"}
 
-// bed is a cluster with a copy of the disk on each node: on a device of a guest, or in a file of a host
-// that is none. Only guests have a kernel to mount it with.
+// bed is a cluster with a replica on each node: on a device in a guest, or in a file on other hosts. Only guests have a
+// kernel that can mount the disk.
 type bed struct {
 	*cluster.Cluster
 	lab    *lab.Lab
-	size   int64 // of a copy
+	size   int64 // of a replica
 	guests map[string]*guest.Guest
 	writer *Writer
 }
 
-// bedOptions are those of the guests, and of what runs on them.
+// bedOptions configure the guests and their services.
 type bedOptions struct {
 	guest.Options
-	srrd  string        // for nodes that are no guests
+	srrd  string        // for nodes that are not guests
 	fast  bool          // takeover: fast
 	lease time.Duration // 0: the default
 }
@@ -114,7 +114,7 @@ func (b *bed) services(name string, fast bool) ([]cluster.Service, error) {
 	}, nil
 }
 
-// file has the copy of a node that is no guest.
+// file holds the replica of a node that is not a guest.
 func (b *bed) file(name string) string { return b.lab.Path(name, "copy") }
 
 func makeFile(name string, size int64) error {
@@ -144,7 +144,7 @@ func (b *bed) power(ctx context.Context, on bool, names ...string) error {
 	return all.Wait()
 }
 
-// make creates the mirror, with so many copies, as soon as the voters have found each other.
+// make creates the mirror with the given number of replicas, as soon as the voters have found each other.
 func (b *bed) make(ctx context.Context, copies int) error {
 	c := b.Client(nodes[0])
 	defer c.Close()
@@ -183,7 +183,8 @@ func (b *bed) create(ctx context.Context) error {
 	return nil
 }
 
-// awaitKnown waits for the first node to know that all have the disk: who is not known then gets no copy.
+// awaitKnown waits until the first node knows that all nodes have the disk configured: an unknown node would get no
+// replica.
 func (b *bed) awaitKnown(ctx context.Context, copies int) error {
 	s, err := b.Snapshot(ctx, nodes[0])
 	if err != nil {
@@ -196,7 +197,7 @@ func (b *bed) awaitKnown(ctx context.Context, copies int) error {
 	return err
 }
 
-// awaitInSync waits until so many copies are good, by the word of the node that has the disk.
+// awaitInSync waits until the primary reports the given number of good replicas.
 func (b *bed) awaitInSync(ctx context.Context, copies int) error {
 	return polling.Wait(ctx, "all copies to be good", func() error {
 		for _, host := range b.Live() {

@@ -17,22 +17,22 @@ import (
 	"srr/lab/guest"
 )
 
-// BenchOptions are those of Bench.
+// BenchOptions configure Bench.
 type BenchOptions struct {
-	Files string // what `make guests` has left
+	Files string // the directory that `make guests` has filled
 	SRRD  string // for the node that only votes
 	Out   io.Writer
-	Times int // how often each is measured
+	Times int // repetitions of each measurement
 }
 
 // goal is the share of DRBD's commits that a mirrored disk should reach.
 const goal = 0.5
 
-// The two guests with a copy of the disk each.
+// The two guests, each with a replica.
 const first, second = "n1", "n2"
 
-// Bench compares a mirrored disk with DRBD in the same two machines, one after the other: two copies
-// each, and no write is acknowledged before both have it (protocol C).
+// Bench compares a mirrored disk with DRBD in the same two machines, one after the other: two replicas each, and no
+// write is acknowledged before both have it (protocol C).
 func Bench(ctx context.Context, o BenchOptions) error {
 	if o.Times < 1 {
 		return fmt.Errorf("measure %d times: once at least", o.Times)
@@ -91,7 +91,7 @@ func newPair(ctx context.Context, l *lab.Lab, o BenchOptions) (*bed, error) {
 	return b, nil
 }
 
-// useDRBD has the two guests boot without srrd, and makes a disk of theirs.
+// useDRBD reboots the two guests without srrd, and creates a DRBD device on their disks.
 func (b *bed) useDRBD(ctx context.Context) error {
 	c := b.Client(first)
 	defer c.Close()
@@ -143,18 +143,18 @@ func (b *bed) useDRBD(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, err = g.Run(ctx, "sh", "-c", // both copies are taken for equal: nothing is on them
+	_, err = g.Run(ctx, "sh", "-c", // skips the initial sync: both replicas are empty
 		"/lib/drbd/drbdsetup-84 new-current-uuid --clear-bitmap 0 && /lib/drbd/drbdsetup-84 primary 0 && "+
 			"mkfs.ext4 -q /dev/drbd0 && mount -t ext4 /dev/drbd0 /srv/web")
 	return err
 }
 
-// measure returns the commits of 4 KiB per second on the first guest, as the median of several runs. Throughput
-// is not measured: on an emulated processor it would be that of AES.
+// measure returns the 4 KiB commits per second on the first guest, as the median of several runs. Throughput is not
+// measured: on an emulated CPU, AES would limit it.
 func (b *bed) measure(ctx context.Context, times int) (float64, error) {
 	const commits = 200
 	g := b.guests[first]
-	if err := g.InstallExtra(ctx, guest.Extra{Programs: []string{"bin/dd"}}); err != nil { // that of busybox, which its shell prefers, cannot flush after each block
+	if err := g.InstallExtra(ctx, guest.Extra{Programs: []string{"bin/dd"}}); err != nil { // busybox's dd, which its shell prefers, cannot flush after each block
 		return 0, err
 	}
 	// The file exists beforehand, so that a commit changes no more than its block. It has no zeros, which a mirror does not send.
@@ -178,7 +178,7 @@ func (b *bed) measure(ctx context.Context, times int) (float64, error) {
 
 var copied = regexp.MustCompile(`copied, ([0-9.e+-]+) s`)
 
-// seconds is what dd says that it took.
+// seconds parses the duration that dd reports.
 func seconds(out string) (float64, error) {
 	m := copied.FindStringSubmatch(out)
 	if m == nil {

@@ -12,19 +12,19 @@ import (
 	"srr/lab/guest"
 )
 
-// DemoOptions are those of the demonstration.
+// DemoOptions configure Demo.
 type DemoOptions struct {
-	Files  string // what `make guests` has left
+	Files  string // the directory that `make guests` has filled
 	Out    io.Writer
-	Prefix string // of the lab; "": chosen
+	Prefix string // of the lab; "": random
 	Logs   string // where the consoles of guests are kept if a step fails; "": nowhere
-	Seed   uint64 // of what disks forget
+	Seed   uint64 // selects the writes that disks lose
 }
 
-// minRecords is how many records are written at least.
+// minRecords is the minimum number of records to write.
 const minRecords = 1000
 
-// demoTimeout is how long it may take on a slow machine.
+// demoTimeout allows for a slow machine.
 const demoTimeout = 15 * time.Minute
 
 const picture = `
@@ -39,8 +39,8 @@ power also loses what its disks had not flushed.
 
 `
 
-// Demo builds the network, takes the power from one guest and from all, and takes everything down
-// again. It fails if a record is lost that was acknowledged.
+// Demo builds the network, powers off one guest and then all, and takes everything down again. It fails if an
+// acknowledged record is lost.
 func Demo(ctx context.Context, o DemoOptions) (out Outcome, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, demoTimeout, fmt.Errorf("not within %v", demoTimeout))
 	defer cancel()
@@ -82,7 +82,7 @@ func Demo(ctx context.Context, o DemoOptions) (out Outcome, err error) {
 	return out, err
 }
 
-// step is one thing that happens. It tells how it went.
+// step is one fault of the demonstration. It returns a summary of its result.
 type step struct {
 	title string
 	do    func(ctx context.Context, b *bed) (string, error)
@@ -118,8 +118,7 @@ func (b *bed) awaitWrites(ctx context.Context) (string, error) {
 	return fmt.Sprintf("%.0f s until a record is written, on %s", time.Since(began).Seconds(), b.Holder(ctx, disk)), err
 }
 
-// loseAll takes the power from one node first, so that its copy is the oldest, and gives it back to
-// that one first.
+// loseAll powers off one node before the others, so that its replica is the oldest, and powers that one on first.
 func loseAll(ctx context.Context, b *bed) (string, error) {
 	holder := b.Holder(ctx, disk)
 	others := slices.DeleteFunc(slices.Clone(nodes), func(name string) bool { return name == holder })

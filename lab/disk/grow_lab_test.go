@@ -77,7 +77,7 @@ func (g *growBed) run(fs, script string) string {
 	return out
 }
 
-// enlarge gives both devices room for so many MiB.
+// enlarge enlarges both devices for a disk of the given size.
 func (g *growBed) enlarge(fs string, mib int64) {
 	g.Helper()
 	g.Must(os.Truncate(g.lab.Path("n2", fs), mib<<20+header))

@@ -60,8 +60,8 @@ func (b *bed) expectNoLoss(ctx context.Context, t *testing.T) {
 	}
 }
 
-// TestCutOff: the node with the disk is cut off while much is not written yet. Nothing can be written
-// then, and all the same the file system is unmounted and the device given back, without a new boot.
+// TestCutOff: the primary is cut off with much dirty data. No write can complete, yet the file system is unmounted and
+// the device released, without a reboot.
 func TestCutOff(t *testing.T) {
 	ctx, b := startOne(t, guest.Options{})
 	g := b.guests["n1"]
@@ -93,8 +93,8 @@ func TestCutOff(t *testing.T) {
 	b.expectNoLoss(ctx, t)
 }
 
-// TestSlowLink: a large file is written over a link of 25 Mbit/s for each of the other copies. They answer
-// all the time, and stay good.
+// TestSlowLink: a large file is written over a link of 25 Mbit/s to each of the other replicas. They keep responding,
+// and stay good.
 func TestSlowLink(t *testing.T) {
 	ctx, b := startOne(t, guest.Options{})
 	g := b.guests["n1"]
@@ -120,7 +120,7 @@ func TestSlowLink(t *testing.T) {
 	b.expectNoLoss(ctx, t)
 }
 
-// TestMemory: the host has no memory left. Something is killed, and not what serves the disk.
+// TestMemory: the host runs out of memory. The OOM killer must spare the process that serves the disk.
 func TestMemory(t *testing.T) {
 	ctx, b := startOne(t, guest.Options{})
 	g := b.guests["n1"]

@@ -15,8 +15,8 @@ import (
 
 func TestMain(m *testing.M) { labtest.Main(m) }
 
-// TestPowerCut: a file system of one guest keeps what was flushed over a loss of power. Without the
-// flush it does not, so that this lab would notice a disk that forgets to pass it on.
+// TestPowerCut: a guest's file system keeps flushed data across a power loss. Without the flush it does not, which
+// proves that this lab would detect a disk that drops flushes.
 func TestPowerCut(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 15*time.Minute)
 	defer cancel()

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// releaseVerbs are shell functions for the guest. A script fails at its first command that does.
+// releaseVerbs are shell functions for the guest. A script stops at its first failed command.
 const releaseVerbs = `exec 2>&1; set -e
 await() { for i in $(seq 90); do eval "$1" && return; sleep 1; done; echo "never: $1"; srrctl status; exit 1; }
 released() { await '[ ! -L /dev/srr/disk ]'; }
@@ -16,7 +16,7 @@ up() { await 'srrctl start web'; await 'grep -q /srv/web /proc/mounts'; await 'p
 server() { ps -o pid,args | awk '/[m]irror-helper \/run/ { print $1; exit }'; }
 `
 
-// TestRelease: how a mounted disk changes hands, with a real kernel. The cases share one boot.
+// TestRelease tests the handover of a mounted disk, with a real kernel. The cases share one boot.
 func TestRelease(t *testing.T) {
 	ctx, b := start(t, "guest", bedOptions{lease: time.Minute}) // an emulated srrd restarts slowly
 	if err := b.awaitInSync(ctx, len(nodes)); err != nil {

@@ -16,7 +16,7 @@ import (
 	"srr/lab/labtest"
 )
 
-// TestReturn: a copy was away for a minute while a database was busy. It gets little more than what was
+// TestReturn: a replica was away for a minute while a database was busy. The resync copies little more than the data
 // written meanwhile.
 func TestReturn(t *testing.T) {
 	ctx, b := startOne(t, guest.Options{Data: 192 << 20})

@@ -16,9 +16,9 @@ import (
 
 var times = flag.Int("times", 1, "how often TestTakeover cuts the power; its limits hold from 5 on: make bench-takeover")
 
-// TestTakeover: the guest with the disk loses its power while records are written, and another one goes
-// on. Beyond the start of the web server that takes a lease and 2 s at most; with takeover: fast, 2 s
-// after the network has noticed.
+// TestTakeover: the primary loses power while records are written, and another guest takes over. Apart from the start
+// of the web server, that takes at most a lease plus 2 s; with takeover: fast, 2 s after the network has detected the
+// loss.
 func TestTakeover(t *testing.T) {
 	for _, c := range []struct {
 		name  string
@@ -68,7 +68,7 @@ func (b *bed) takeOver(ctx context.Context) (o takeover, err error) {
 	if err := b.power(ctx, false, old); err != nil {
 		return o, err
 	}
-	// Nobody asks the guests meanwhile: to answer takes much of an emulated processor, and up to a second.
+	// The guests are not polled meanwhile: a response takes much of an emulated CPU, and up to a second.
 	if err := b.writer.More(ctx, 20); err != nil {
 		return o, err
 	}

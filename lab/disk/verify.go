@@ -13,10 +13,10 @@ import (
 	"srr/internal/api"
 )
 
-// Outcome is what became of the records, and of the disk.
+// Outcome is the final state of the records and of the disk.
 type Outcome struct {
 	Acknowledged, Lost int
-	Clean, Equal       bool // the file system, and the copies
+	Clean, Equal       bool // the file system is clean; the replicas are equal
 }
 
 func (o Outcome) String() string {
@@ -30,7 +30,7 @@ func (o Outcome) String() string {
 	return fmt.Sprintf("acknowledged %d, lost %d, file system %s, copies %s", o.Acknowledged, o.Lost, state, copies)
 }
 
-// verify reads all records, stops the web server, and looks at the disks themselves.
+// verify reads all records, stops the web server, and inspects the replicas directly.
 func (b *bed) verify(ctx context.Context, log io.Writer) (out Outcome, err error) {
 	b.writer.Stop()
 	lost, err := b.writer.Lost(ctx)
@@ -66,10 +66,10 @@ func (b *bed) verify(ctx context.Context, log io.Writer) (out Outcome, err error
 	return out, err
 }
 
-// header is what a copy has in front of its data.
+// header is the size of a replica's header, before its data.
 const header = 1 << 20
 
-// replicaData is the data of a node's copy that a loss of power would leave.
+// replicaData returns the durable data of a node's replica.
 func (b *bed) replicaData(name string) ([]byte, error) {
 	if g := b.guests[name]; g != nil {
 		return g.Disks[1].Durable()[header:], nil
@@ -78,7 +78,7 @@ func (b *bed) replicaData(name string) ([]byte, error) {
 	return data[min(header, len(data)):], err
 }
 
-// clean lets e2fsck look at a file system.
+// clean runs e2fsck on a file system.
 func (b *bed) clean(ctx context.Context, data []byte, log io.Writer) (bool, error) {
 	file := b.lab.Path(nodes[0], "copy.img")
 	if err := os.WriteFile(file, data, 0o600); err != nil {

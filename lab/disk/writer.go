@@ -1,4 +1,4 @@
-// Package disk shows that a disk loses no record that was acknowledged, whatever loses its power.
+// Package disk shows that a mirrored disk loses no acknowledged record, whichever nodes lose power.
 package disk
 
 import (
@@ -17,14 +17,14 @@ import (
 )
 
 const (
-	// writers is how many records are under way at once.
+	// writers is the number of concurrent requests.
 	writers = 4
-	// writeTimeout is how long one may take. Processors are emulated.
+	// writeTimeout is for one request. It allows for emulated CPUs.
 	writeTimeout = 15 * time.Second
 )
 
-// Writer is a client that writes numbered records through a web server, as long as it runs, and
-// remembers which of them were acknowledged. None is written twice.
+// Writer is a client that writes numbered records through a web server until it is stopped, and remembers which were
+// acknowledged. No record is written twice.
 type Writer struct {
 	url     string
 	client  http.Client
@@ -40,7 +40,7 @@ type Writer struct {
 func StartWriter(l *lab.Lab, server netip.Addr) *Writer {
 	ctx, cancel := context.WithCancel(context.Background())
 	w := &Writer{url: "http://" + server.String(), cancel: cancel}
-	// Each request has its own connection: the server may be another one by now.
+	// Each request has its own connection: the server may have failed over.
 	w.client.Transport = &http.Transport{DialContext: l.Dial(l.Topology().Client().Name), DisableKeepAlives: true}
 	for range writers {
 		w.running.Go(func() { w.run(ctx) })
@@ -87,7 +87,7 @@ func (w *Writer) get(ctx context.Context, path string) (string, error) {
 	return string(text), err
 }
 
-// Acknowledged is how many records were, until now.
+// Acknowledged is the number of records acknowledged so far.
 func (w *Writer) Acknowledged() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -107,17 +107,17 @@ func (w *Writer) More(ctx context.Context, n int) error {
 	return nil
 }
 
-// Stop ends the writing. What is under way was not acknowledged.
+// Stop ends the writing. Records in flight count as unacknowledged.
 func (w *Writer) Stop() {
 	w.cancel()
 	w.running.Wait()
 }
 
-// Lost asks the server for all records, and returns which of the acknowledged ones are not there.
+// Lost reads all records from the server, and returns the acknowledged ones that are missing.
 func (w *Writer) Lost(ctx context.Context) ([]int, error) {
 	text, err := w.get(ctx, "/records")
 	for tries := 1; err != nil && tries < 4; tries++ {
-		// Who has just booted may not know the way back to the client yet.
+		// A node that has just booted may have no route to the client yet.
 		text, err = w.get(ctx, "/records")
 	}
 	if err != nil {

@@ -25,7 +25,7 @@ type bed struct {
 	lab     *lab.Lab
 	cluster *cluster.Cluster
 	dir     string              // has the small devices
-	stores  map[device]*os.File // what holds the data of each device
+	stores  map[device]*os.File // the backing file of each device
 	loops   []*os.File          // a loop device is detached when its last user has gone
 }
 
@@ -112,7 +112,7 @@ func (b *bed) startMirrors(ctx context.Context) error {
 	return nil
 }
 
-// change repeats a request until it is accepted: that needs the voters and the standby.
+// change repeats a request until it is accepted, which needs the voters and the standby.
 func (b *bed) change(ctx context.Context, change api.MirrorChange) error {
 	c := b.cluster.Client(primary)
 	defer c.Close()

@@ -26,7 +26,7 @@ type Options struct {
 	Out      io.Writer
 }
 
-// subject is what is measured.
+// subject is an implementation under test.
 type subject int
 
 const (

@@ -21,7 +21,7 @@ import (
 type disk struct {
 	name string
 	size int64
-	span int64 // what timed runs of fio use of it
+	span int64 // the part that timed runs of fio use
 }
 
 var (
@@ -37,7 +37,7 @@ type device struct {
 	node    string
 }
 
-// offset is that of the data.
+// offset is where the data begins.
 func (d device) offset() int64 {
 	if d.subject == srr {
 		return replica.Offset(0)
@@ -114,7 +114,7 @@ func (b *bed) run(ctx context.Context, node string, argv ...string) error {
 	return err
 }
 
-// compare reads the replicas of SRR and of the peer, past both programs.
+// compare compares the replicas of SRR and of the peer by reading their devices directly.
 func (b *bed) compare(ctx context.Context) error {
 	for _, d := range disks {
 		if err := b.expect(ctx, d, api.CopyGood); err != nil {

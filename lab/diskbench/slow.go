@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// latency is what a read or write of a slow disk takes.
+// latency is the duration of each read or write on a slow disk.
 const latency = time.Millisecond
 
 // The part of linux/fuse.h, protocol 7.31, that a loop device needs.

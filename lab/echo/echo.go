@@ -20,7 +20,7 @@ const (
 	HTTPPort = 80
 )
 
-// Serve serves at an address until ctx ends. A port of 0 is left out.
+// Serve serves at an address until ctx ends. A port of 0 disables its protocol.
 func Serve(ctx context.Context, addr netip.Addr, udpPort, httpPort uint16) error {
 	failed := make(chan error, 2)
 	if udpPort != 0 {
@@ -53,8 +53,8 @@ func Serve(ctx context.Context, addr netip.Addr, udpPort, httpPort uint16) error
 	}
 }
 
-// enlargeBuffer makes room for seconds of probes, where that is allowed. The usual buffer has room for 256,
-// and what a busy machine drops there would count as lost by a move.
+// enlargeBuffer makes room for seconds of probes, where permitted. The default buffer holds 256, and drops on a busy
+// machine would be blamed on a move.
 func enlargeBuffer(conn *net.UDPConn) {
 	if raw, err := conn.SyscallConn(); err == nil {
 		_ = raw.Control(func(fd uintptr) {

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// freePort finds a port of the loopback that nobody uses now.
+// freePort finds an unused port on the loopback.
 func freePort(t *testing.T) uint16 {
 	t.Helper()
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
@@ -41,7 +41,7 @@ func TestServe(t *testing.T) {
 			if !errors.Is(err, syscall.EADDRINUSE) {
 				t.Fatal(err)
 			}
-			begin() // somebody else was faster
+			begin() // another process took the port
 		default:
 		}
 		resp, err := http.Get("http://" + target + "/")

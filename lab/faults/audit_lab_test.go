@@ -16,7 +16,7 @@ import (
 	"srr/lab/echo"
 )
 
-// audit is what must hold after every script, whatever it was about.
+// audit checks the invariants that must hold after every script.
 func (r *run) audit(ctx context.Context) []error {
 	if err := r.settled(ctx, nil, ""); err != nil {
 		return []error{err}
@@ -44,12 +44,12 @@ func drop(errs []error) (out []error) {
 	return out
 }
 
-// maxFDGrowth is how many file descriptors srrd may have more than at the beginning:
-// clients that are just there, a check under way.
+// maxFDGrowth is how many file descriptors srrd may have gained since the start, for current clients and running
+// checks.
 const maxFDGrowth = 25
 
-// auditDaemons: srrd runs everywhere, is the same process unless the script
-// ended it, and has not lost count of its files.
+// auditDaemons: srrd runs everywhere, is the same process unless the script ended it, and has leaked no file
+// descriptors.
 func (r *run) auditDaemons() []error {
 	var errs []error
 	for _, host := range hosts {
@@ -77,7 +77,7 @@ func descriptors(p lab.Process) int {
 	return len(entries)
 }
 
-// settled: everything runs once, and all hosts say the same of everybody.
+// settled: every service runs once, and all hosts have the same view.
 func (r *run) settled(ctx context.Context, _ []string, _ string) error {
 	if err := r.b.k.Settled(ctx); err != nil {
 		return err
@@ -135,7 +135,7 @@ func (r *run) auditService(ctx context.Context, service string) []error {
 	}))
 }
 
-// misplaced says what of a service is where it should not be, or is missing.
+// misplaced describes the parts of a service that are on the wrong host, or missing.
 func (r *run) misplaced(ctx context.Context, service, host string, here bool) string {
 	if got := len(r.b.processes(host)[service]) > 0; got != (here && hasProcess(service)) {
 		return fmt.Sprintf("processes: %v, holds it: %v", r.b.processes(host)[service], here)
@@ -205,7 +205,7 @@ func (r *run) auditJournal(ctx context.Context, host string) []error {
 	return errs
 }
 
-// auditAlarms: nothing is wrong any more that the script did not announce.
+// auditAlarms: no alarm remains, except those that the script declared.
 func (r *run) auditAlarms(ctx context.Context, host string) error {
 	return wait(ctx, 15*time.Second, "the end of all alarms on "+host, func() string {
 		s, err := r.b.k.Snapshot(ctx, host)

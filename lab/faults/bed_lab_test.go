@@ -21,7 +21,7 @@ import (
 
 var hosts = []string{"n1", "n2", "n3"}
 
-// place is where each unit is when a script begins, and the service that stands for it.
+// place lists the initial host of each unit, and the service that represents it.
 var place = []struct{ unit, service, host string }{
 	{"shop", "web", "n1"},
 	{"vip", "vip", "n2"},
@@ -40,7 +40,7 @@ type bed struct {
 	k        *cluster.Cluster
 	config   cluster.Config
 	shared   string   // directory that is the same on all hosts
-	history  *history // what the services themselves say
+	history  *history // written by the services themselves
 }
 
 // newBed starts three hosts with the group shop (the resource disk, the web
@@ -72,8 +72,7 @@ func (b *bed) start(ctx context.Context) (err error) {
 	return b.k.Settled(ctx)
 }
 
-// writeMakefiles gives each service that uses make its own file: trust and
-// reload go by file.
+// writeMakefiles gives each service that uses make its own file, because the trust check and reloads work per file.
 func (b *bed) writeMakefiles() error {
 	rules, err := os.ReadFile("testdata/service.mk")
 	publish := fmt.Sprintf("#!/bin/sh\necho $SRR_NODE >%s/$SRR_SERVICE\n", b.registry())
@@ -89,8 +88,8 @@ func (b *bed) writeMakefiles() error {
 	return errors.Join(errs...)
 }
 
-// registry is a directory outside of all hosts, as it were: `publish` writes the host into a file
-// named like the service, and `stop` removes that.
+// registry is a directory that simulates an external registry: `publish` writes the host into a file named like the
+// service, and `stop` removes that.
 func (b *bed) registry() string { return filepath.Join(b.shared, "registry") }
 
 func (b *bed) configuration() cluster.Config {
@@ -118,7 +117,7 @@ func (b *bed) configuration() cluster.Config {
 	}
 }
 
-// services are the names of all, sorted.
+// services returns the sorted names of all services.
 func (b *bed) services() []string {
 	var names []string
 	for _, s := range b.config.Services {
@@ -128,7 +127,7 @@ func (b *bed) services() []string {
 	return names
 }
 
-// reset brings everything to where scripts expect it.
+// reset moves all units to their initial hosts.
 func (b *bed) reset(ctx context.Context) error {
 	for _, host := range hosts {
 		_ = os.RemoveAll(b.l.Path(host, "run", "behave"))
@@ -175,7 +174,7 @@ func (b *bed) request(ctx context.Context, host string, r api.Request) error {
 	return err
 }
 
-// save keeps what is needed to understand a failure.
+// save stores the logs, the history and the status of all hosts, to diagnose a failure.
 func (b *bed) save(dir string) {
 	if err := b.l.SaveLogs(dir); err != nil {
 		fmt.Fprintln(os.Stderr, err)

@@ -10,8 +10,7 @@ import (
 	"strings"
 )
 
-// configure changes srr.yaml on a host. It is not loaded yet. In what is new,
-// \n begins a line of the same service.
+// configure changes srr.yaml on a host without reloading it. In the replacement, \n begins a line of the same service.
 func (r *run) configure(_ context.Context, args []string, _ string) error {
 	from, to, _ := strings.Cut(strings.Join(args[1:], " "), "=")
 	to = strings.ReplaceAll(to, `\n`, "\n    ")
@@ -28,7 +27,7 @@ func (r *run) halve(_ context.Context, args []string, _ string) error {
 	return r.edit(args[0], func(text string) (string, error) { return text[:len(text)/2], nil })
 }
 
-// edit keeps the text of before the first change.
+// edit changes srr.yaml, and keeps the original text for restore.
 func (r *run) edit(host string, change func(text string) (string, error)) error {
 	path := r.b.l.Path(host, "srr.yaml")
 	text, err := os.ReadFile(path)

@@ -79,8 +79,7 @@ func (r *run) crash(ctx context.Context, host string) error {
 	})
 }
 
-// sweep are the moments after the beginning of a move at which srrd is killed.
-// A move of shop takes about 100 ms here.
+// sweep lists the delays after the start of a move at which srrd is killed. A move of shop takes about 100 ms here.
 var sweep = []time.Duration{
 	0, 3 * time.Millisecond, 8 * time.Millisecond, 15 * time.Millisecond, 25 * time.Millisecond, 40 * time.Millisecond,
 	60 * time.Millisecond, 80 * time.Millisecond, 110 * time.Millisecond, 150 * time.Millisecond, 250 * time.Millisecond,

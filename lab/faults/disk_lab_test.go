@@ -16,7 +16,7 @@ import (
 	"srr/lab/poll"
 )
 
-// limitFiles lets srrd open only so many files more than it has open.
+// limitFiles limits srrd to the given number of further open files.
 func (r *run) limitFiles(_ context.Context, args []string, _ string) error {
 	more, err := strconv.Atoi(args[1])
 	if err != nil {
@@ -39,7 +39,7 @@ func (r *run) shell(ctx context.Context, node, command string) error {
 	return r.exec(ctx, []string{node, command}, "")
 }
 
-// smallDisk puts what srrd keeps on a small file system and starts srrd anew.
+// smallDisk puts srrd's state on a small file system and restarts srrd.
 func (r *run) smallDisk(ctx context.Context, args []string, _ string) error {
 	state := r.b.l.Path(args[0], "state")
 	err := r.shell(ctx, args[0], fmt.Sprintf("mkdir -p /run/small && mount -t tmpfs -o size=%s none /run/small && "+
@@ -50,7 +50,7 @@ func (r *run) smallDisk(ctx context.Context, args []string, _ string) error {
 	return r.crash(ctx, args[0])
 }
 
-// fillDisk leaves no byte.
+// fillDisk fills the small file system completely.
 func (r *run) fillDisk(ctx context.Context, args []string, _ string) error {
 	return r.shell(ctx, args[0], fmt.Sprintf("cat /dev/zero >%s/filler 2>/dev/null || true", r.b.l.Path(args[0], "state")))
 }
@@ -59,7 +59,7 @@ func (r *run) freeDisk(ctx context.Context, args []string, _ string) error {
 	return r.shell(ctx, args[0], "rm "+r.b.l.Path(args[0], "state", "filler"))
 }
 
-// largeDisk takes the small file system away, whose content stays.
+// largeDisk unmounts the small file system, and keeps its content.
 func (r *run) largeDisk(ctx context.Context, args []string, _ string) error {
 	state := r.b.l.Path(args[0], "state")
 	err := r.shell(ctx, args[0], fmt.Sprintf("mkdir -p /run/kept && cp -a %s/. /run/kept && umount -l %s && cp -a /run/kept/. %s", state, state, state))
@@ -69,8 +69,7 @@ func (r *run) largeDisk(ctx context.Context, args []string, _ string) error {
 	return r.crash(ctx, args[0])
 }
 
-// deafLog starts srrd with a pipe as its output that is full and that nobody
-// reads. srrd detaches for that: services go on.
+// deafLog restarts srrd with a full, unread pipe as its output. srrd detaches for that, so services keep running.
 func (r *run) deafLog(ctx context.Context, args []string, _ string) error {
 	host := args[0]
 	wrapper := r.b.shared + "/deaf-log"
@@ -86,7 +85,7 @@ func (r *run) heardLog(ctx context.Context, args []string, _ string) error {
 	return r.replace(ctx, args[0], func(argv []string) []string { return argv[2:] })
 }
 
-// replace changes how srrd is started, and starts it like that.
+// replace restarts srrd with a changed command line.
 func (r *run) replace(ctx context.Context, host string, change func(argv []string) []string) error {
 	d, err := r.b.l.Daemon(host)
 	if err != nil {
@@ -100,9 +99,8 @@ func (r *run) replace(ctx context.Context, host string, change func(argv []strin
 	return r.b.l.StartDaemon(host, d)
 }
 
-// freezeScript makes a file system at /run/frozen, freezes it at a line of its input, and
-// thaws it when that ends, so that nothing hangs for ever whatever becomes of this
-// process. Until then the directory $1 is on it.
+// freezeScript mounts a file system at /run/frozen, freezes it when it reads a line, and thaws it at the end of its
+// input, so that nothing hangs forever if this process dies. Until then the directory $1 is on it.
 const freezeScript = `dd if=/dev/zero of=/run/frozen.img bs=1M count=16 2>/dev/null && mkfs.ext4 -q /run/frozen.img && mkdir -p /run/frozen &&
 mount -o loop /run/frozen.img /run/frozen || exit
 if [ "$1" ]; then cp -a "$1"/. /run/frozen && mount --bind /run/frozen "$1"; fi
@@ -154,8 +152,7 @@ func (f *frozen) freeze() error {
 	return f.expectLine("frozen")
 }
 
-// freezeDisk makes a file system on which every change hangs, in a way that no
-// signal ends.
+// freezeDisk creates a file system on which every write hangs uninterruptibly.
 func (r *run) freezeDisk(ctx context.Context, args []string, _ string) error {
 	if err := r.makeDisk(ctx, args[0], ""); err != nil {
 		return err
@@ -163,7 +160,7 @@ func (r *run) freezeDisk(ctx context.Context, args []string, _ string) error {
 	return r.frozen.freeze()
 }
 
-// stateDisk puts what srrd keeps on such a file system and starts srrd anew.
+// stateDisk puts srrd's state on a file system that can be frozen, and restarts srrd.
 func (r *run) stateDisk(ctx context.Context, args []string, _ string) error {
 	if err := r.makeDisk(ctx, args[0], r.b.l.Path(args[0], "state")); err != nil {
 		return err

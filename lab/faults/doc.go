@@ -1,7 +1,5 @@
-// Package faults breaks a real cluster in every way that its scripts name, and
-// looks after each script whether what must always hold still does.
+// Package faults runs fault injection scripts on a real cluster, and checks the invariants after each.
 //
-// testdata/*.txt are the scripts: what is broken, in the words of srr-lab fault,
-// what an operator does, in the words of srrctl, and what must then be seen.
-// words_lab_test.go has all words, docs/faults.md the titles of all scripts.
+// testdata/*.txt are the scripts. They consist of faults, as srr-lab fault names them, srrctl commands, and
+// expectations. verbs_lab_test.go lists all verbs, docs/faults.md the titles of all scripts.
 package faults

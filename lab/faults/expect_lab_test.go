@@ -14,7 +14,7 @@ import (
 	"srr/lab/poll"
 )
 
-// waitTimeout for what must happen, on a machine that does other things too.
+// waitTimeout limits the wait for an expected event. It allows for a busy machine.
 const waitTimeout = 60 * time.Second
 
 func (r *run) on(ctx context.Context, args []string, _ string) error {
@@ -87,7 +87,7 @@ func (r *run) last(ctx context.Context, args []string, _ string) error {
 	return poll.Sleep(ctx, d)
 }
 
-// stays watches that nothing starts for a while.
+// stays checks that no service starts for a while.
 func (r *run) stays(ctx context.Context, args []string, _ string) error {
 	limit, err := time.ParseDuration(args[1])
 	if err != nil {

@@ -62,7 +62,7 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// play runs one script and says in one line how it went.
+// play runs one script and prints its result in one line.
 func play(ctx context.Context, t *testing.T, b *bed, s *script) (reusable bool) {
 	r, err := newRun(ctx, b)
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 	"srr/lab/echo"
 )
 
-// flow is a connection that the client opened before the fault. It asks slowly,
-// so that the server waits for more.
+// flow is a connection that the client opened before the fault. It sends its request slowly, so that the server waits
+// for more.
 type flow struct {
 	conn  net.Conn
 	ended chan error
@@ -60,7 +60,7 @@ func (r *run) connect(ctx context.Context, args []string, _ string) error {
 	return nil
 }
 
-// reset waits until the client was told that its connection is no more.
+// reset waits until the client's connection is reset or closed.
 func (r *run) reset(ctx context.Context, args []string, _ string) error {
 	limit, err := time.ParseDuration(args[0])
 	if err != nil {

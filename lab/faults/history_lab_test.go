@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// history is a file to which the services themselves write what is done to
-// them: the truth, whatever srrd believes. Lines of scripts are noted as well.
+// history is a file in which the services themselves log each primitive: the ground truth, independent of srrd. Script
+// lines are logged too.
 type history struct{ file string }
 
 // act is one line of the history.

@@ -24,23 +24,23 @@ import (
 
 var insiderFor = flag.Duration("insider", 0, "how long insiders go on, instead of what the scripts say")
 
-// insider is what a router does to the LSAs of others, again and again.
+// insider describes how a malicious router repeatedly tampers with the LSAs of other nodes.
 type insider struct {
 	every  time.Duration
-	keeps  bool // also to those that have gone from its own database
+	keeps  bool // includes LSAs that have left its own database
 	change func(raw []byte)
 }
 
-// watched is what a router's database holds of a host.
+// watched holds a host's LSAs from a router's database.
 type watched struct {
 	mu    sync.Mutex
 	lsas  map[uint32]ospfapi.LSA
-	keeps bool // and what it held lately
+	keeps bool // also recently removed ones
 	seen  map[uint32]time.Time
 }
 
-// retention is for longer than it takes ospfd to give an LSA out again. Whoever went on with
-// what has gone for good would have thousands after minutes, which is a storm (T8).
+// retention is longer than ospfd takes to originate an LSA again. Keeping removed LSAs forever would collect thousands
+// within minutes, which is a storm (T8).
 const retention = 15 * time.Second
 
 func (w *watched) note(author routerid.ID) func(ospfapi.Notification) {
@@ -61,11 +61,10 @@ func (w *watched) note(author routerid.ID) func(ospfapi.Notification) {
 	}
 }
 
-// aged gives an LSA the age at which every router removes it. Its checksum leaves the
-// age out.
+// aged sets an LSA to MaxAge, so that every router removes it. The checksum excludes the age.
 func aged(raw []byte) { binary.BigEndian.PutUint16(raw, ospfapi.MaxAge) }
 
-// outnumbered is aged, with a number above all that there were of the LSA.
+// outnumbered is aged with a sequence number above all earlier ones of the LSA.
 func outnumbered() func(raw []byte) {
 	last := map[uint32]uint32{} // by link-state ID
 	var mu sync.Mutex
@@ -94,7 +93,7 @@ func disguised(raw []byte) {
 	}
 }
 
-// updates are as many as it takes for all of that, changed.
+// updates returns Link State Updates with all watched LSAs, changed.
 func (w *watched) updates(router [4]byte, change func(raw []byte)) (updates [][]byte, n int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -117,7 +116,7 @@ func (w *watched) updates(router [4]byte, change func(raw []byte)) (updates [][]
 		raw := append([]byte(nil), l.Raw...)
 		change(raw)
 		if packet.VerifyChecksum(raw) != nil {
-			continue // a router would see that, and nothing would be shown
+			continue // a router would detect the change, so the test would prove nothing
 		}
 		body, count, n = append(body, raw...), count+1, n+1
 	}
@@ -145,26 +144,24 @@ func linkStateUpdate(router [4]byte, count uint32, lsas []byte) []byte {
 	return p
 }
 
-// peerPurge makes an insider of a router: each second, for a time, it floods that
-// everything a host says has reached the age of removal. No key is needed for that.
+// peerPurge makes a router flood all LSAs of a host with MaxAge, once a second for a period. That needs no key.
 func (r *run) peerPurge(ctx context.Context, args []string, _ string) error {
 	return r.insider(ctx, args, insider{time.Second, false, aged})
 }
 
-// peerSilence: as peerPurge, five times a second, and each time under a higher number:
-// what the ospfd of the host gives out again under the same ID is older for everybody,
-// or comes within MinLSArrival.
+// peerSilence is peerPurge five times a second, each time with a higher sequence number: an LSA that the host's ospfd
+// originates again under the same ID is then older for all routers, or arrives within MinLSArrival.
 func (r *run) peerSilence(ctx context.Context, args []string, _ string) error {
 	return r.insider(ctx, args, insider{200 * time.Millisecond, true, outnumbered()})
 }
 
-// peerMimic: it floods everything a host says with another body, which no router
-// can tell from the true one by number, checksum and age (RFC 2328, 13.1).
+// peerMimic floods all LSAs of a host with another body, which no router can tell from the true one by sequence number,
+// checksum and age (RFC 2328, 13.1).
 func (r *run) peerMimic(ctx context.Context, args []string, _ string) error {
 	return r.insider(ctx, args, insider{time.Second, false, disguised})
 }
 
-// insider has a router work on hosts, n1,n2, all at once.
+// insider has a router tamper with the LSAs of several hosts, such as n1,n2, at once.
 func (r *run) insider(ctx context.Context, args []string, in insider) error {
 	length, err := time.ParseDuration(args[2])
 	if err != nil {
@@ -192,7 +189,7 @@ func (r *run) insider(ctx context.Context, args []string, in insider) error {
 	return g.Wait()
 }
 
-// listen follows what the ospfd of this namespace holds, or held, of an author, until ctx ends.
+// listen tracks an author's LSAs in the ospfd of this namespace until ctx ends.
 func listen(ctx context.Context, author routerid.ID, keeps bool) (*watched, *ospfapi.Client, error) {
 	w := &watched{lsas: map[uint32]ospfapi.LSA{}, keeps: keeps, seen: map[uint32]time.Time{}}
 	c, err := ospfapi.Dial(ctx, ospfapi.Options{}, w.note(author))
@@ -210,7 +207,7 @@ func listen(ctx context.Context, author routerid.ID, keeps bool) (*watched, *osp
 	return w, c, nil
 }
 
-// held is what the ospfd of a node holds of a host: bodies by ID.
+// held returns the bodies of a host's LSAs in the ospfd of a node, by ID.
 func (r *run) held(ctx context.Context, node string, author routerid.ID) (bodies map[uint32]string, err error) {
 	err = lab.InNamespace(r.b.l.NodeNamespace(node), func() error {
 		w, c, err := listen(ctx, author, false)
@@ -222,14 +219,14 @@ func (r *run) held(ctx context.Context, node string, author routerid.ID) (bodies
 		defer w.mu.Unlock()
 		bodies = map[uint32]string{}
 		for id, l := range w.lsas {
-			bodies[id] = string(l.Raw[20:]) // what is after the header
+			bodies[id] = string(l.Raw[20:]) // without the header
 		}
 		return nil
 	})
 	return bodies, err
 }
 
-// genuine: a node holds what a host says, as that says it.
+// genuine: a node holds the unaltered records of a host.
 func (r *run) genuine(ctx context.Context, args []string, _ string) error {
 	host, err := r.b.l.Topology().Node(args[1])
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"srr/lab"
 )
 
-// peer is a router that floods what a script says, by the API of its ospfd.
+// peer is a router that floods LSAs for a script, through the API of its ospfd.
 type peer struct {
 	c      *ospfapi.Client
 	author routerid.ID
@@ -70,7 +70,7 @@ func (p *peer) flood(ctx context.Context, opaque uint8, body []byte) error {
 	return p.c.Originate(ctx, ospfapi.Opaque{Type: 10, OpaqueType: opaque, OpaqueID: p.next}, body)
 }
 
-// peerGarbage floods what is no record, or half of one, or of a format to come.
+// peerGarbage floods invalid records, truncated ones, and ones of a future format.
 func (r *run) peerGarbage(ctx context.Context, args []string, _ string) error {
 	p, n, err := r.peerAndNumber(ctx, args)
 	if err != nil {
@@ -95,7 +95,7 @@ func (r *run) peerGarbage(ctx context.Context, args []string, _ string) error {
 	return nil
 }
 
-// peerStorm floods LSAs that are none of ours.
+// peerStorm floods LSAs of a foreign opaque type.
 func (r *run) peerStorm(ctx context.Context, args []string, _ string) error {
 	p, n, err := r.peerAndNumber(ctx, args)
 	if err != nil {
@@ -155,8 +155,7 @@ func (r *run) peerForge(ctx context.Context, args []string, _ string) error {
 	return nil
 }
 
-// peerNewer floods what a node of a version to come says: records with TLVs,
-// flags and bits that nobody knows yet, of an instance of a service.
+// peerNewer floods the records of a future version for an instance of a service, with unknown TLVs, flags and bits.
 func (r *run) peerNewer(ctx context.Context, args []string, _ string) error {
 	p, err := r.peer(ctx, args[0])
 	if err != nil {

@@ -25,14 +25,14 @@ type run struct {
 	began   time.Time
 	daemons map[string]lab.Process // srrd on each host at the beginning
 	ended   map[string]bool        // hosts on which the script may end srrd
-	open    map[string]int         // file descriptors of each srrd at the beginning
+	open    map[string]int         // file descriptors of each srrd at the start
 	peers   map[string]*peer       // scripted routers
 	undo    []func()
 	frozen  *frozen // the file system that hangs, or will
 	// overlap: while the network is split, unreachable nodes count as free in
 	// convergent mode, so that both sides may run everything.
 	overlap bool
-	alarms  []string // texts of alarms that may stand at the end
+	alarms  []string // texts of alarms that may remain at the end
 	icmp    *probe.Pinger
 	http    map[string]*probe.HTTP
 	flow    *flow // an open connection of the client
@@ -62,7 +62,7 @@ func newRun(ctx context.Context, b *bed) (*run, error) {
 		if err != nil {
 			return nil, err
 		}
-		for _, a := range s.Alarms { // of scripts before; srrd forgets some only when it ends
+		for _, a := range s.Alarms { // from earlier scripts; srrd clears some only when it exits
 			r.alarms = append(r.alarms, a.Code+" "+a.Text)
 		}
 	}
@@ -110,17 +110,16 @@ func (r *run) watch(ctx context.Context) (err error) {
 	return err
 }
 
-// inFlight is how long a probe may wait for its answer. What was under way when
-// the script began belongs to it.
+// inFlight is how long a probe may wait for its answer. Probes in flight when the script began count for it.
 const inFlight = 200 * time.Millisecond
 
-// dark is for how long a client had no answer from a service since the beginning.
+// dark is the client's total outage for a service since the script began.
 func (r *run) dark(service string) time.Duration {
 	res := r.probed(service)
 	return res.Dark(r.began.Add(-inFlight))
 }
 
-// probed is what the client has seen of a service so far.
+// probed returns the probe results for a service so far.
 func (r *run) probed(service string) probe.Result {
 	if h := r.http[service]; h != nil {
 		return h.Result()
@@ -128,7 +127,7 @@ func (r *run) probed(service string) probe.Result {
 	return r.icmp.Results()[1]
 }
 
-// end stops everything that the script began, and says what the client saw.
+// end stops everything that the script started, and summarizes the client's outages.
 func (r *run) end() string {
 	for _, undo := range slices.Backward(r.undo) {
 		undo()
@@ -166,7 +165,7 @@ func (r *run) do(ctx context.Context, c command) error {
 	return verbs[c.words[0]].run(r, ctx, args, c.want)
 }
 
-// fault finds a word of srr-lab fault.
+// fault finds a verb of srr-lab fault.
 func fault(word string) *lab.Verb {
 	i := slices.IndexFunc(lab.Verbs, func(v lab.Verb) bool { return v.Name() == word })
 	if i < 0 {
@@ -175,8 +174,7 @@ func fault(word string) *lab.Verb {
 	return &lab.Verbs[i]
 }
 
-// ends reports whether a fault may end srrd on the host that it names first. A
-// machine that starves may let the guard of srrd fire.
+// ends reports whether a fault may end srrd on the host that it names first. CPU starvation may trigger srrd's guard.
 func ends(word string, args []string) bool {
 	switch word {
 	case "power-off", "starve":
@@ -187,7 +185,7 @@ func ends(word string, args []string) bool {
 	return false
 }
 
-// wait polls until nothing is missing.
+// wait polls until missing returns "".
 func wait(ctx context.Context, limit time.Duration, what string, missing func() string) error {
 	return poll.Policy{Timeout: limit, Interval: 20 * time.Millisecond}.WaitClear(ctx, what, missing)
 }

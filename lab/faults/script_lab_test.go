@@ -24,7 +24,7 @@ type command struct {
 	line  int
 	text  string
 	words []string
-	want  string // what stands after " : "
+	want  string // the text after " : "
 }
 
 func (s *script) limit() time.Duration {
@@ -66,7 +66,7 @@ func parse(file string) (*script, error) {
 	return s, nil
 }
 
-// check finds mistakes before anything runs.
+// check validates a command before anything runs.
 func (c *command) check() error {
 	least, most, known := 0, 0, false
 	if v := fault(c.words[0]); v != nil {

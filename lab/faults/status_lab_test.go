@@ -15,7 +15,7 @@ const detection = 5 * time.Second
 
 var statusLimits = statuscheck.Limits{Detection: detection, Rest: detection + statuscheck.Grace, Failover: detection + statuscheck.Grace}
 
-// passive are the words that leave the cluster alone. Any other word is a disturbance.
+// passive are the verbs that leave the cluster alone. Any other verb is a disturbance.
 var passive = []string{
 	"see", "unseen", "on", "elsewhere", "nowhere", "published", "state", "settled", "stays", "last", "starts", "dark", "memory",
 	"overlap", "may-end", "alarm-left", "except", "connect", "reset", "genuine",

@@ -17,7 +17,7 @@ import (
 	"srr/lab/labtest"
 )
 
-// verb is what scripts say besides the faults of the lab.
+// verb is a script command other than the faults of the lab.
 type verb struct {
 	least, most int // arguments; most -1: any number
 	run         func(r *run, ctx context.Context, args []string, want string) error
@@ -27,26 +27,26 @@ var verbs map[string]verb
 
 func init() {
 	verbs = map[string]verb{
-		// What an operator does. do HOST VERB…: srrctl on that host.
+		// Operator commands. do HOST VERB…: srrctl on that host.
 		"do":      {2, -1, (*run).operate},
 		"refused": {2, -1, (*run).refused}, // refused HOST VERB… : TEXT
 		"see":     {2, -1, (*run).see},     // see HOST VERB… : TEXT, within outputTimeout
-		"unseen":  {2, -1, (*run).unseen},  // unseen HOST VERB… : TEXT, that it goes within outputTimeout
+		"unseen":  {2, -1, (*run).unseen},  // unseen HOST VERB… : TEXT, which disappears within outputTimeout
 		"exec":    {2, -1, (*run).exec},    // exec NODE SHELL…
-		// What happens to services.
+		// Faults of services.
 		"behave": {4, 4, (*run).behave}, // behave HOST SERVICE PRIMITIVE fail|hang|slow|recall|lie|unknown|ok
 		"die":    {2, 2, (*run).die},    // die HOST SERVICE: its processes are killed
-		// What must be seen.
+		// Expectations.
 		"on":        {2, 2, (*run).on},        // on SERVICE HOST
 		"elsewhere": {2, 2, (*run).elsewhere}, // elsewhere SERVICE HOST: runs, but not there
 		"nowhere":   {1, 1, (*run).nowhere},   // nowhere SERVICE
-		"published": {1, 1, (*run).published}, // published SERVICE: outside of the hosts, by who runs it
+		"published": {1, 1, (*run).published}, // published SERVICE: in the external registry, by its holder
 		"state":     {3, -1, (*run).state},    // state HOST SERVICE STATE
-		"settled":   {0, 0, (*run).settled},   // everything runs once, and everybody knows everybody
+		"settled":   {0, 0, (*run).settled},   // every service runs once, and all nodes know each other
 		"stays":     {2, 2, (*run).stays},     // stays SERVICE|all DURATION: where it is
-		"last":      {1, 1, (*run).last},      // last DURATION: faults need time to bite, routers to come up
-		"starts":    {2, 2, (*run).started},   // starts SERVICE N: so often since the beginning, at most
-		"dark":      {2, 2, (*run).darkFor},   // dark SERVICE DURATION: at most, for the client
+		"last":      {1, 1, (*run).last},      // last DURATION: waits for a fault to take effect, or for routers to come up
+		"starts":    {2, 2, (*run).started},   // starts SERVICE N: at most N starts since the beginning
+		"dark":      {2, 2, (*run).darkFor},   // dark SERVICE DURATION: the client's maximum outage
 		"memory":    {2, 2, (*run).memory},    // memory HOST MB: that srrd uses, at most
 		"overlap":   {0, 0, func(r *run, _ context.Context, _ []string, _ string) error { r.overlap = true; return nil }},
 		"may-end":   {1, -1, (*run).mayEnd}, // may-end HOST…: srrd there
@@ -55,7 +55,7 @@ func init() {
 			r.alarms = append(r.alarms, want)
 			return nil
 		}},
-		// Things that need more than a line.
+		// Compound faults.
 		"flap":         {3, 3, (*run).flap},        // flap NODE LINK TIMES, at 10 Hz
 		"shuttle":      {5, 5, (*run).shuttle},     // shuttle UNIT SERVICE HOST HOST TIMES: moves it to one and to the other in turn
 		"crash-loop":   {3, 3, (*run).crashLoop},   // crash-loop HOST TIMES PAUSE: kill -9 srrd
@@ -63,7 +63,7 @@ func init() {
 		"connect":      {1, 1, (*run).connect},     // connect SERVICE: the client opens a connection and keeps it
 		"reset":        {1, 1, (*run).reset},       // reset DURATION: the connection ends within that time
 		"limit-files":  {2, 2, (*run).limitFiles},  // limit-files HOST MORE: srrd may open so many more
-		"small-disk":   {2, 2, (*run).smallDisk},   // small-disk HOST SIZE: for what srrd keeps
+		"small-disk":   {2, 2, (*run).smallDisk},   // small-disk HOST SIZE: for srrd's state
 		"fill-disk":    {1, 1, (*run).fillDisk},    // fill-disk HOST
 		"free-disk":    {1, 1, (*run).freeDisk},    // free-disk HOST
 		"large-disk":   {1, 1, (*run).largeDisk},   // large-disk HOST: ends small-disk
@@ -72,19 +72,19 @@ func init() {
 		"config":       {2, -1, (*run).configure},  // config HOST FROM=TO: changes srr.yaml, not yet loaded
 		"config-half":  {1, 1, (*run).halve},       // config-half HOST: half the file is lost
 		"config-back":  {1, 1, (*run).restore},     // config-back HOST
-		"state-disk":   {1, 1, (*run).stateDisk},   // state-disk HOST: a file system of its own for what srrd keeps
-		"freeze-state": {1, 1, (*run).freezeState}, // freeze-state HOST: that hangs
+		"state-disk":   {1, 1, (*run).stateDisk},   // state-disk HOST: a separate file system for srrd's state
+		"freeze-state": {1, 1, (*run).freezeState}, // freeze-state HOST: that file system hangs
 		"freeze-disk":  {1, 1, (*run).freezeDisk},  // freeze-disk HOST: a file system at /run/frozen that hangs
-		"thaw-disk":    {1, 1, (*run).thawDisk},    // thaw-disk HOST: both
+		"thaw-disk":    {1, 1, (*run).thawDisk},    // thaw-disk HOST: ends freeze-state and freeze-disk
 		"peer-garbage": {2, 2, (*run).peerGarbage}, // peer-garbage ROUTER N: floods N malformed records
 		"peer-storm":   {2, 2, (*run).peerStorm},   // peer-storm ROUTER N: floods N LSAs of another opaque type
 		"peer-forge":   {2, 2, (*run).peerForge},   // peer-forge ROUTER HOST: floods records in the name of a host
-		"peer-newer":   {3, 3, (*run).peerNewer},   // peer-newer ROUTER SERVICE STATE: a node of a version to come
+		"peer-newer":   {3, 3, (*run).peerNewer},   // peer-newer ROUTER SERVICE STATE: a node of a future version
 		"peer-purge":   {3, 3, (*run).peerPurge},   // peer-purge ROUTER HOST,… DURATION: takes the records of hosts away, each second
-		"peer-silence": {3, 3, (*run).peerSilence}, // peer-silence ROUTER HOST,… DURATION: so that what is flooded again under the same ID gets nowhere
+		"peer-silence": {3, 3, (*run).peerSilence}, // peer-silence ROUTER HOST,… DURATION: also suppresses LSAs that are flooded again under the same ID
 		"peer-mimic":   {3, 3, (*run).peerMimic},   // peer-mimic ROUTER HOST DURATION: floods its records with other bodies, under the same number and checksum
-		"genuine":      {2, 2, (*run).genuine},     // genuine NODE HOST: its ospfd holds what a host says, and no other body
-		"peer-leave":   {1, 1, (*run).peerLeave},   // peer-leave ROUTER: ends all that
+		"genuine":      {2, 2, (*run).genuine},     // genuine NODE HOST: its ospfd holds the host's unaltered records
+		"peer-leave":   {1, 1, (*run).peerLeave},   // peer-leave ROUTER: disconnects the scripted router
 	}
 }
 
@@ -130,8 +130,8 @@ func (r *run) unseen(ctx context.Context, args []string, want string) error {
 	return r.awaitOutput(ctx, args, want, false)
 }
 
-// outputTimeout is how long words may take to appear. Two machines with one router ID need
-// up to four records to tell each other, and ospfd sends again after 5 s what was lost.
+// outputTimeout is how long a text may take to appear. Two machines with one router ID need up to four records to
+// detect each other, and ospfd retransmits after 5 s.
 const outputTimeout = 30 * time.Second
 
 func (r *run) awaitOutput(ctx context.Context, args []string, want string, present bool) error {

@@ -10,7 +10,7 @@ import (
 	vocabulary "srr/sim/script"
 )
 
-// labOnlyVerbs are words of these scripts that the simulator does not have, and why.
+// labOnlyVerbs are the verbs of these scripts that the simulator lacks, each with the reason.
 var labOnlyVerbs = map[string]string{
 	"refused": "an expectation: sim/property has its own, for every moment", "see": "as refused", "unseen": "as refused",
 	"on": "as refused", "elsewhere": "as refused", "nowhere": "as refused", "published": "as refused", "state": "as refused", "settled": "as refused",
@@ -30,8 +30,8 @@ var labOnlyVerbs = map[string]string{
 	"peer-mimic": "as peer-garbage: discovery/opaque", "genuine": "as refused",
 }
 
-// TestOneVocabulary: a fault has one name. Each word of srr-lab fault and of these
-// scripts means the same in the simulator, or there is a reason why it means nothing.
+// TestOneVocabulary: a fault has one name. Each verb of srr-lab fault and of these scripts means the same in the
+// simulator, or has a documented reason for its absence.
 func TestOneVocabulary(t *testing.T) {
 	for i := range lab.Verbs {
 		name := lab.Verbs[i].Name()

@@ -9,8 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// archive is what a kernel unpacks into its memory before it starts /init: cpio in the format newc
-// (Documentation/driver-api/early-userspace/buffer-format.rst).
+// archive is an initramfs: cpio in the format newc (Documentation/driver-api/early-userspace/buffer-format.rst).
 type archive struct {
 	w     *bufio.Writer
 	inode int
@@ -21,7 +20,7 @@ func newArchive(w io.Writer) *archive {
 	return &archive{w: bufio.NewWriterSize(w, 1<<20), known: map[string]bool{".": true}}
 }
 
-// add writes a file, directory or link, after the directories above it. What is there stays.
+// add writes a file, directory or link, after its parent directories. An existing entry is kept.
 func (a *archive) add(name string, mode uint32, data []byte) error {
 	if a.known[name] {
 		return nil

@@ -19,7 +19,7 @@ type Debian struct {
 	System string  // the directory that debian.sh has filled
 	Agent  string  // the program built from ./agent
 	Data   []int64 // sizes of /dev/vdb and further disks
-	Seed   uint64  // of what disks forget
+	Seed   uint64  // selects the writes that disks lose
 }
 
 // debianInit is /init of the initramfs. The kernel passes it the parameters that it does not know

@@ -13,19 +13,19 @@ import (
 	"srr/internal/mirror/nbd"
 )
 
-// Disk is a guest's disk, in the memory of this process, for an [nbd.Server]. As real ones do, it
-// says that a write is done when it has it in a cache; what is there is safe only after a flush.
+// Disk is a guest's disk, in the memory of this process, for an [nbd.Server]. Like a real disk, it acknowledges a write
+// from a volatile cache; the data is durable only after a flush.
 type Disk struct {
 	mu     sync.Mutex
-	cached []byte  // what is read
-	stable []byte  // what a power cut leaves for certain
+	cached []byte  // the content that reads see
+	stable []byte  // the content that survives any power cut
 	recent []write // since the last flush, in their order
 }
 
 type write struct {
 	off  int64
 	data []byte
-	fua  bool // safe all the same
+	fua  bool // durable without a flush
 }
 
 // NewDisk returns a disk with this content. Its size is that of the content, or more.
@@ -59,7 +59,7 @@ func mapDisk(file string) (*Disk, error) {
 // Size is in bytes.
 func (d *Disk) Size() int64 { return int64(len(d.cached)) }
 
-// ReadAt reads what was written last.
+// ReadAt reads from the cache.
 func (d *Disk) ReadAt(p []byte, off int64) (int, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -70,7 +70,7 @@ func (d *Disk) ReadAt(p []byte, off int64) (int, error) {
 	return n, nil
 }
 
-// WriteAt writes into the cache, and with fua also to what is safe.
+// WriteAt writes into the cache, and with fua also to stable storage.
 func (d *Disk) WriteAt(p []byte, off int64, fua bool) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -79,7 +79,7 @@ func (d *Disk) WriteAt(p []byte, off int64, fua bool) error {
 	return nil
 }
 
-// Flush makes all that was written safe.
+// Flush makes all writes durable.
 func (d *Disk) Flush() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -90,15 +90,14 @@ func (d *Disk) Flush() error {
 	return nil
 }
 
-// Durable is what a loss of power would leave for certain.
+// Durable returns the content that survives any power loss.
 func (d *Disk) Durable() []byte {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return slices.Clone(d.stable)
 }
 
-// Cut is what a loss of power does: of what was not flushed the disk keeps some writes, has lost
-// others, and of some it has only a part of the blocks. It returns how many it has not as a whole.
+// Cut simulates a power loss: each unflushed write is kept, lost or torn. It returns how many were not kept completely.
 func (d *Disk) Cut(r *rand.Rand) (lost int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

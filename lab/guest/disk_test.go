@@ -17,8 +17,7 @@ func blocks(values ...byte) (out []byte) {
 	return out
 }
 
-// TestCut: a power cut leaves what was flushed or forced, and of each other block something that was
-// written to it since then, or nothing.
+// TestCut: a power cut keeps flushed and FUA writes. Each other block keeps its old content, or that of a later write.
 func TestCut(t *testing.T) {
 	seen := map[string]bool{}
 	for seed := range uint64(200) {

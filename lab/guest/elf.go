@@ -17,7 +17,7 @@ func (t tree) path(name string) string { return filepath.Join(string(t), name) }
 // libraryDirs are where the loader looks.
 var libraryDirs = []string{"lib/x86_64-linux-gnu", "usr/lib/x86_64-linux-gnu", "usr/lib/x86_64-linux-gnu/frr"}
 
-// libraries names the files that a program or library needs, and those that these need.
+// libraries collects the shared libraries that a program or library needs, transitively.
 func (t tree) libraries(name string, known map[string]bool) error {
 	f, err := elf.Open(t.path(name))
 	if err != nil {
@@ -87,7 +87,7 @@ func (t tree) modules(wanted ...string) (files []string, err error) {
 	return files, nil
 }
 
-// moduleNeeds reads which others a module names in its section .modinfo.
+// moduleNeeds reads a module's dependencies from its section .modinfo.
 func (t tree) moduleNeeds(file string) ([]string, error) {
 	f, err := elf.Open(t.path(file))
 	if err != nil {

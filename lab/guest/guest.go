@@ -1,10 +1,9 @@
-// Package guest runs nodes of a lab as machines of their own: a real kernel of Debian on an
-// emulated processor, with FRR, srrd and Apache. It is for what only a kernel shows, such as block
-// devices and file systems, and for disks that forget at a loss of power what was not flushed.
+// Package guest runs nodes of a lab as virtual machines: a real Debian kernel on an emulated CPU, with FRR, srrd and
+// Apache. It is for tests that need their own kernel, such as those of block devices and file systems, and for disks
+// that lose unflushed writes at a power loss.
 //
-// A guest boots from an archive in its memory. Its first disk, /dev/vda, has what survives: the
-// configuration and the state of srrd. Processors are emulated, 10 to 20 times slower than real
-// ones, so nothing here may depend on speed.
+// A guest boots from an initramfs. Its first disk, /dev/vda, holds the persistent files: the configuration and the
+// state of srrd. Emulated CPUs are 10 to 20 times slower than real ones, so nothing here may depend on speed.
 //
 // [Debian] makes guests of another kind: a complete system with systemd on /dev/vda.
 package guest
@@ -39,27 +38,26 @@ type Guest struct {
 	Disks []*Disk
 
 	platform
-	files    string // what `make guests` has left
+	files    string // the directory that `make guests` has filled
 	lab      *lab.Lab
 	node     *lab.Node
 	emulator lab.Process
-	rand     *rand.Rand  // says what disks forget
+	rand     *rand.Rand  // selects the writes that disks lose
 	line     http.Client // to its agent
 	booted   atomic.Bool // its agent has answered, and it is not going down
 	servers  []*nbd.Server
-	unplug   func() // ends what serves the disks
+	unplug   func() // stops the server of the disks
 }
 
-// bootWait is how long a kernel may take until it answers: three seconds, on a machine that does
-// nothing else.
+// bootWait limits the time until the agent responds. It takes three seconds on an idle machine.
 const bootWait = 5 * time.Minute
 
-// maxClockOffset is more than the clock of a guest differs from this one after a boot, unless it has another pace.
+// maxClockOffset bounds the offset of a guest's clock after a boot. A larger one means that the clock runs at a wrong
+// rate.
 const maxClockOffset = 5 * time.Second
 
-// PowerOn boots a guest and waits until it answers. A kernel that has to wait for a processor while it
-// measures the pace of its clock may get that wrong by a factor of five, and then no timer is of any use:
-// such a guest is booted again.
+// PowerOn boots a guest and waits until it responds. A kernel that waits for a CPU while it calibrates its clock may be
+// off by a factor of five, which breaks all timers: such a guest is booted again.
 func (g *Guest) PowerOn(ctx context.Context) error {
 	for tries := 1; ; tries++ {
 		if err := g.boot(ctx); err != nil {
@@ -90,7 +88,7 @@ func (g *Guest) boot(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, bootWait)
 	defer cancel()
 	for {
-		// The first question waits for the agent, unless the emulator is not there yet.
+		// The first request blocks until the agent is up, unless the emulator has not started yet.
 		_, err := g.Run(ctx, "true")
 		if err == nil {
 			g.booted.Store(true)
@@ -107,7 +105,7 @@ func (g *Guest) boot(ctx context.Context) error {
 	}
 }
 
-// PowerOff takes its power from a guest, in the middle of whatever it does.
+// PowerOff cuts the power of a guest without warning.
 func (g *Guest) PowerOff() error {
 	if err := g.lab.PowerOff(g.Name); err != nil {
 		return err
@@ -150,10 +148,10 @@ func (g *Guest) serveDisks() error {
 	return nil
 }
 
-// Pause stops a guest as a whole, its clock included: it does not know of it.
+// Pause freezes a guest including its clock, so it does not notice the pause.
 func (g *Guest) Pause() error { return g.sendQMP("stop") }
 
-// Continue lets a paused guest go on.
+// Continue resumes a paused guest.
 func (g *Guest) Continue() error { return g.sendQMP("cont") }
 
 func (g *Guest) sendQMP(command string) error {
@@ -163,12 +161,12 @@ func (g *Guest) sendQMP(command string) error {
 	return nil
 }
 
-// Run runs a command in a guest, and returns what it writes to its standard output.
+// Run runs a command in a guest, and returns its standard output.
 func (g *Guest) Run(ctx context.Context, argv ...string) (string, error) {
 	return g.RunWith(ctx, nil, argv...)
 }
 
-// RunWith does so with an input.
+// RunWith is Run with a standard input.
 func (g *Guest) RunWith(ctx context.Context, input io.Reader, argv ...string) (string, error) {
 	question := "http://guest/run?" + url.Values{"arg": argv}.Encode()
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, question, input)
@@ -190,8 +188,8 @@ func (g *Guest) RunWith(ctx context.Context, input io.Reader, argv ...string) (s
 	return string(out), nil
 }
 
-// Snapshot asks srrd on a guest, which is much cheaper than running srrctl there. It fails during a boot:
-// the line to the agent takes one connection, and a second caller could open another.
+// Snapshot queries srrd on a guest, which is much cheaper than running srrctl there. It fails during a boot: the serial
+// port carries one connection, and a second caller could open another.
 func (g *Guest) Snapshot(ctx context.Context) (api.Snapshot, error) {
 	if !g.booted.Load() {
 		return api.Snapshot{}, fmt.Errorf("ask srrd on %s: it has not booted", g.Name)
@@ -208,8 +206,8 @@ func (t toAgent) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.RoundTripper.RoundTrip(r)
 }
 
-// ClockOffset is by how much the clock of a guest is ahead of this one at least. It may be more by the
-// time that an answer takes, so the fastest of several counts.
+// ClockOffset is a lower bound of how far a guest's clock is ahead of this one. The error is the response time, so the
+// fastest of several requests counts.
 func (g *Guest) ClockOffset(ctx context.Context) (time.Duration, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://guest/time", nil)
 	if err != nil {
@@ -236,11 +234,11 @@ func (g *Guest) ReadFile(ctx context.Context, name string) (string, error) {
 	return g.Run(ctx, "cat", name)
 }
 
-// socket is a file by which this process and the emulator talk.
+// socket is the path of a socket between this process and the emulator.
 func (g *Guest) socket(name string) string { return g.lab.Path(g.Name, "run", name) }
 func (g *Guest) diskSocket(i int) string   { return g.socket(fmt.Sprintf("disk%d", i)) }
 
-// Console is the file with what the guest's kernel and daemons have written.
+// Console is the file with the output of the guest's kernel and daemons.
 func (g *Guest) Console() string { return g.lab.Path(g.Name, "log", "console.log") }
 
 // transport speaks HTTP/2 with the agent.

@@ -15,8 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// kernelModules of a guest, in the order in which they are loaded; what they need comes before
-// them. ext4 looks for crc32c without saying so.
+// kernelModules of a guest, in load order; their dependencies are loaded first. ext4 needs crc32c without declaring it.
 var kernelModules = []string{
 	"virtio_pci", "virtio_blk", "virtio_net", "virtio_console", "crc32c_generic", "crc32c_intel", "ext4", "nbd",
 	"nf_tables", "nft_reject_inet",
@@ -27,12 +26,12 @@ var packaged = []string{
 	"bin/busybox", "sbin/mkfs.ext4", "sbin/e2fsck", "sbin/mkfs", "usr/sbin/nft",
 	"usr/lib/frr/zebra", "usr/lib/frr/ospfd", "usr/bin/vtysh",
 	"usr/sbin/apache2", apacheModule + "mpm_event.so", apacheModule + "authz_core.so", apacheModule + "alias.so", apacheModule + "cgid.so",
-	"lib/x86_64-linux-gnu/libgcc_s.so.1", // a thread that ends loads it
+	"lib/x86_64-linux-gnu/libgcc_s.so.1", // loaded when a thread exits
 }
 
 const apacheModule = "usr/lib/apache2/modules/mod_"
 
-// loader is what the kernel starts for programs with libraries, by the name that is in them.
+// loader is the dynamic linker, by the path that programs name.
 const loader = "lib64/ld-linux-x86-64.so.2"
 
 // own are the programs of this repository.
@@ -41,8 +40,7 @@ var own = []string{"srrd", "srrctl", "agent"}
 //go:embed root
 var files embed.FS
 
-// writeImage writes the files that are in a guest's memory when its kernel starts. In dir is what
-// fetch.sh and `make guests` have left.
+// writeImage writes the initramfs. dir has the files from fetch.sh and `make guests`.
 func writeImage(w io.Writer, dir string) error {
 	a, t := newArchive(w), tree(filepath.Join(dir, "root"))
 	if err := a.add("init", unix.S_IFLNK|0o777, []byte("bin/busybox")); err != nil {
@@ -77,7 +75,7 @@ func writeImage(w io.Writer, dir string) error {
 	if err != nil {
 		return err
 	}
-	// By this list the guest loads them.
+	// The guest loads the modules in this order.
 	if err := a.add("lib/modules/order", unix.S_IFREG|0o644, []byte(strings.Join(modules, "\n")+"\n")); err != nil {
 		return err
 	}
@@ -93,7 +91,7 @@ func (a *archive) copy(name, from string) error {
 	return a.add(name, unix.S_IFREG|0o755, data)
 }
 
-// addPrograms adds programs of packages, with what they need.
+// addPrograms adds programs of packages, with their libraries.
 func (a *archive) addPrograms(t tree, names ...string) error {
 	libraries := map[string]bool{}
 	for _, name := range names {
@@ -126,15 +124,15 @@ func (a *archive) addModules(t tree, names ...string) ([]string, error) {
 	return modules, nil
 }
 
-// Extra is what some guests have and others need not have in their memory.
+// Extra are files that only some guests need, and that are kept out of the initramfs to save memory.
 type Extra struct {
 	Module   string   // of the kernel; empty: none
-	Programs []string // of the packages, with what they need
+	Programs []string // of the packages, with their libraries
 	Host     []string // the same, of this host
 	Trees    []string // directories of this host
 }
 
-// InstallExtra gives it to a guest that runs.
+// InstallExtra copies the files into a running guest, and loads the module.
 func (g *Guest) InstallExtra(ctx context.Context, e Extra) error {
 	var b bytes.Buffer
 	a, t := newArchive(&b), tree(filepath.Join(g.files, "root"))

@@ -24,12 +24,11 @@ import (
 type Options struct {
 	Files string // the directory that `make guests` has filled
 	Data  int64  // size of /dev/vdb; 0: there is none
-	Seed  uint64 // of what disks forget
+	Seed  uint64 // selects the writes that disks lose
 }
 
-// Install makes the guests of a lab, with what is in their directories etc/frr and etc/srr by now.
-// They have no power yet. Until the context ends, the API of srrd is at the same place as on other
-// hosts of the lab, run/srr/srrd.sock.
+// Install creates the guests of a lab, powered off, with the current content of their directories etc/frr and etc/srr.
+// Until the context ends, the API of srrd is at run/srr/srrd.sock, as on other hosts of the lab.
 func Install(ctx context.Context, l *lab.Lab, o Options) (map[string]*Guest, error) {
 	image := filepath.Join(filepath.Dir(l.EchoProgram()), "guest.cpio")
 	if err := makeImage(image, func(w io.Writer) error { return writeImage(w, o.Files) }); err != nil {
@@ -74,7 +73,7 @@ func (g *Guest) install(ctx context.Context, data int64) error {
 	return g.proxyAPI(ctx, g.line.Transport)
 }
 
-// attach gives a guest its disks, those after the first of these sizes unless that is 0, and the line to its agent.
+// attach gives a guest its system disk, a further disk for each size that is not 0, and the connection to its agent.
 func (g *Guest) attach(system *Disk, sizes ...int64) error {
 	g.Disks = []*Disk{system}
 	for _, size := range sizes {
@@ -93,7 +92,7 @@ func (g *Guest) attach(system *Disk, sizes ...int64) error {
 	return nil
 }
 
-// systemSize is that of /dev/vda.
+// systemSize is the size of /dev/vda.
 const systemSize = "32M"
 
 // systemDisk makes a file system of the guest's directory etc.
@@ -113,13 +112,13 @@ func (g *Guest) systemDisk() (*Disk, error) {
 	return NewDisk(content, 0), err
 }
 
-// proxyAPI passes on what the API of srrd is asked.
+// proxyAPI forwards requests to the API of srrd in the guest.
 func (g *Guest) proxyAPI(ctx context.Context, t http.RoundTripper) error {
 	l, err := listen(g.lab.Path(g.Name, "run/srr/srrd.sock"))
 	if err != nil {
 		return err
 	}
-	quiet := log.New(io.Discard, "", 0) // a guest without power is no news
+	quiet := log.New(io.Discard, "", 0) // errors are expected while the guest is off
 	server := http.Server{ErrorLog: quiet, Handler: &httputil.ReverseProxy{
 		Rewrite:   func(r *httputil.ProxyRequest) { r.Out.URL.Scheme, r.Out.URL.Host = "http", "guest" },
 		Transport: t, FlushInterval: -1, ErrorLog: quiet,
@@ -129,7 +128,7 @@ func (g *Guest) proxyAPI(ctx context.Context, t http.RoundTripper) error {
 	return nil
 }
 
-// listen makes a socket, also where a former one was left.
+// listen creates a socket, replacing a stale one.
 func listen(path string) (net.Listener, error) {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err

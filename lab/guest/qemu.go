@@ -9,18 +9,17 @@ import (
 	"time"
 )
 
-// kernelLine is the command line of a guest's kernel. It leaves out what takes time where the
-// processor is emulated.
+// kernelLine is the command line of a guest's kernel. It disables features that are slow on an emulated CPU.
 const kernelLine = "quiet loglevel=3 console=ttyS0 nokaslr mitigations=off audit=0 apparmor=0 random.trust_cpu=on " +
 	"cryptomgr.notests tsc=reliable no_timer_check 8250.nr_uarts=1 i8042.noaux nowatchdog panic=-1 rcupdate.rcu_expedited=1"
 
-// The processor of a guest, as arguments of the emulator.
+// The CPU of a guest, as arguments of the emulator.
 var (
 	emulated    = []string{"-cpu", "qemu64,+ssse3,+sse4.1,+sse4.2,+popcnt,+rdrand", "-accel", "tcg,thread=single,tb-size=256"}
 	accelerated = []string{"-cpu", "host", "-accel", "kvm"}
 )
 
-// platform is what a guest boots, and on what.
+// platform is the kernel and the virtual hardware of a guest.
 type platform struct {
 	kernel, initramfs string // files
 	parameters        string // added to kernelLine
@@ -46,7 +45,7 @@ func kvmWorks(ctx context.Context, kernel string) bool {
 	return err == nil && bytes.Contains(out, []byte("Unable to mount root"))
 }
 
-// command is that of a guest's emulator, qemu-system-x86_64(1).
+// command is the command line of a guest's emulator, qemu-system-x86_64(1).
 func (g *Guest) command() []string {
 	link := g.node.Links[0]
 	argv := append(g.bare(), "-initrd", g.initramfs,

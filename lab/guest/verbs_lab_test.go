@@ -11,7 +11,7 @@ import (
 	"srr/lab/labtest"
 )
 
-// TestVerbs: what can be done to a guest happens to it, and is over when it is taken back.
+// TestVerbs: each fault takes effect on a guest, and ends with its repair.
 func TestVerbs(t *testing.T) {
 	f := labtest.Up(t, labtest.Options{Topology: "guest", Timers: "emulated", Timeout: 10 * time.Minute})
 	ctx, l := f.Ctx, f.Lab

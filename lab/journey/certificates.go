@@ -77,7 +77,7 @@ func (c *certificates) watchAddress(ctx context.Context) error {
 		c.prints(standby, "cat /root/addresses", virtualIP)) // srrd refreshes its lifetime, so a monitor that works sees it
 }
 
-// unmoved relies on nothing that srrd reports.
+// unmoved checks that the virtual IP has not moved, without relying on srrd's reports.
 func (c *certificates) unmoved(ctx context.Context) error {
 	for _, name := range servers {
 		events, err := c.hosts[name].RunWith(ctx, nil, "cat", "/root/addresses")

@@ -32,7 +32,7 @@ import (
 func TestMain(m *testing.M) { labtest.Main(m) }
 
 const (
-	// lifeLeft is that of the first certificates. The members only have to meet once in that time.
+	// lifeLeft is the remaining validity of the first certificates. The members only have to meet once in that time.
 	lifeLeft = 15 * time.Second
 
 	block, blocks = 4096, 4096

@@ -13,7 +13,7 @@ import (
 	"srr/lab/poll"
 )
 
-// fault returns when its cause has gone, without waiting for the cluster to recover.
+// fault is one random fault. It returns when its cause has gone, without waiting for the cluster to recover.
 type fault struct {
 	name   string
 	inject func(*storm, context.Context) error
@@ -105,7 +105,7 @@ func (s *storm) startResync(ctx context.Context) error {
 	}
 }
 
-// startVerification repeats that if it was too quick.
+// startVerification starts a verification, again if it finished too quickly.
 func (s *storm) startVerification(ctx context.Context) error {
 	for {
 		if err := inOrder(ctx, s.redundant, s.verified); err != nil {
@@ -120,8 +120,8 @@ func (s *storm) startVerification(ctx context.Context) error {
 	}
 }
 
-// partitioned runs a task while the primary and these hosts cannot reach each other. The client reaches them all,
-// so that it would see a split brain. Packets are lost silently, to a MAC address that nobody has.
+// partitioned runs a task while the primary and these hosts cannot reach each other. The client reaches them all, so
+// that it would see a split brain. Packets are lost silently, to an unused MAC address.
 func (s *storm) partitioned(ctx context.Context, during task, others ...string) error {
 	var cut, heal []task
 	for _, other := range others {
@@ -137,7 +137,7 @@ func (s *storm) partitioned(ctx context.Context, during task, others ...string) 
 	return inOrder(ctx, slices.Concat(cut, []task{during}, heal)...)
 }
 
-// pause lasts between so many seconds.
+// pause waits for a random number of seconds in a range.
 func (s *storm) pause(least, most int) task {
 	d := time.Duration(least+s.rand.IntN(most-least+1)) * time.Second
 	return func(ctx context.Context) error { return poll.Sleep(ctx, d) }

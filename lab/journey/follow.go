@@ -19,8 +19,8 @@ import (
 // phaseLimit is for a section with its hooks. The slowest takes under a minute on two idle cores.
 const phaseLimit = 6 * time.Minute
 
-// hook is what a journey does around a section: what the page asks of the reader's hands, such as
-// cutting the power, and checks. Either function may be nil.
+// hook runs around a section: manual actions that the page asks of the reader, such as cutting the power, and checks.
+// Either function may be nil.
 type hook struct {
 	before, after func(context.Context) error
 	endsShort     bool // the short form ends with this section
@@ -167,7 +167,7 @@ func (s *site) await(ctx context.Context, name, command, text string) error {
 	})
 }
 
-// dump prints what explains a failure: the state of each host that responds, and its journal.
+// dump prints diagnostics for a failure: the state of each host that responds, and its journal.
 func (s *site) dump() {
 	const state = "srrctl status; srrctl quorum; systemctl --failed; tail -n 30 /var/log/postgresql/*.log; true"
 	for _, name := range slices.Sorted(maps.Keys(s.hosts)) {

@@ -54,7 +54,7 @@ func Postgres(ctx context.Context, o Options) (err error) {
 	return p.conclude(ctx, func(ctx context.Context) error { return p.follow(ctx, sections, p.hooks()) })
 }
 
-// conclude travels a route, prints the result, and closes the site.
+// conclude runs the given steps, prints the result, and closes the site.
 func (p *postgres) conclude(ctx context.Context, route task) (err error) {
 	defer func() { err = errors.Join(err, p.lab.SaveLogs(p.Logs), p.close()) }()
 
@@ -115,7 +115,7 @@ func (p *postgres) hooks() map[string]hook {
 	}
 }
 
-// fill gives db1 what the reader has before the tutorial: a database with rows, which admits its client.
+// fill sets up the precondition of the tutorial on db1: a database with rows, which admits its client.
 func (p *postgres) fill(ctx context.Context) error {
 	if _, err := p.shell(ctx, "witness", "systemctl stop postgresql@15-main"); err != nil {
 		return err
@@ -207,7 +207,7 @@ func (p *postgres) upgraded(ctx context.Context) error {
 	return nil
 }
 
-// result is what the clients have found.
+// result has the findings of the clients.
 type result struct {
 	committed int
 	lost      []int // IDs

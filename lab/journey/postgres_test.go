@@ -14,8 +14,8 @@ import (
 	"srr/lab/manual"
 )
 
-// TestTutorial: the page can be extracted, and has the sections and hosts of the journey. It tells
-// whoever edits the page in a second what the journey would in minutes.
+// TestTutorial: the page can be extracted, and has the sections and hosts of the journey. It catches a bad edit in a
+// second, where the journey takes minutes.
 func TestTutorial(t *testing.T) {
 	sections, err := manual.Read("../../docs/postgresql.md")
 	if err != nil {

@@ -2,7 +2,7 @@ package journey
 
 import "testing"
 
-// TestProcedures tells whoever edits the page at once that the journey no longer finds its commands.
+// TestProcedures fails at once if an edit of the page hides the journey's commands.
 func TestProcedures(t *testing.T) {
 	if _, err := readProcedures("../../docs/security.md"); err != nil {
 		t.Error(err)

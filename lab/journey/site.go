@@ -29,7 +29,7 @@ type Options struct {
 	Files  string // has the agent of guests, and a directory with the deb for each version
 	Logs   string // receives the transcript and the journals
 	Short  bool   // end after the first fault
-	Seed   uint64 // of random faults, and of what disks forget at a power cut
+	Seed   uint64 // selects the random faults, and the writes that disks lose at a power cut
 	Out    io.Writer
 }
 
@@ -71,7 +71,7 @@ func (c container) RunWith(ctx context.Context, input io.Reader, argv ...string)
 type site struct {
 	Options
 	lab        *lab.Lab
-	disks      []int64 // the sizes of a guest's, from /dev/vdb on
+	disks      []int64 // the sizes of a guest's disks, from /dev/vdb on
 	hosts      map[string]host
 	guests     map[string]*guest.Guest
 	containers map[string]container

@@ -45,7 +45,7 @@ func (s *site) disturb() (done func()) {
 	return s.monitor.Disturb()
 }
 
-// green waits until all servers are.
+// green waits until the status of all servers is green.
 func (s *site) green(ctx context.Context) error { return s.monitor.AwaitGreen(ctx) }
 
 // concludeStatus ends the monitoring. A journey that ends with all servers on has a healthy cluster.

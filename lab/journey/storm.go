@@ -39,9 +39,9 @@ type storm struct {
 	primary, standby string
 }
 
-// Faults builds the cluster of the PostgreSQL tutorial with data checksums and a second mirror, and injects
-// so many faults while a client writes. Beyond what [Postgres] checks, it fails if a verification finds a
-// difference, or a replica has a damaged file system or page at the end.
+// Faults builds the cluster of the PostgreSQL tutorial with data checksums and a second mirror, and injects count
+// faults while a client writes. Beyond the checks of [Postgres], it fails if a verification finds a difference, or a
+// replica has a damaged file system or page at the end.
 func Faults(ctx context.Context, o Options, count int) error {
 	if count < 1 {
 		return fmt.Errorf("inject %d faults: want at least one", count)
@@ -222,7 +222,7 @@ func (s *storm) verified(ctx context.Context) error {
 	return err
 }
 
-// inspectReplicas stops the group, and checks the replicas of both servers past SRR.
+// inspectReplicas stops the group, and checks the replicas of both servers directly, without SRR.
 func (s *storm) inspectReplicas(ctx context.Context) error {
 	script := fmt.Sprintf(`cd /
 ext4=$(srrd expose-replica %s) xfs=$(srrd expose-replica %s)

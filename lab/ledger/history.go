@@ -12,8 +12,8 @@ func (h History) sort() {
 	slices.SortStableFunc(h, func(a, b Holding) int { return cmp.Compare(a.First, b.First) })
 }
 
-// Overlaps counts how often a process began to write before all others had written for the last
-// time. Two that overlap by less than the time between two lines are not seen.
+// Overlaps counts how often a process began to write before all others had stopped. Overlaps shorter than the write
+// interval are missed.
 func (h History) Overlaps() (n int) {
 	until := time.Duration(-1)
 	for _, one := range h {
@@ -25,12 +25,12 @@ func (h History) Overlaps() (n int) {
 	return n
 }
 
-// Since leaves out what was over well before a moment.
+// Since omits the runs that ended well before t.
 func (h History) Since(t time.Duration) History {
 	return slices.DeleteFunc(slices.Clone(h), func(one Holding) bool { return one.Last < t-10*writeInterval })
 }
 
-// LongestGap is the longest time in which nobody wrote, between the first line and the last.
+// LongestGap is the longest time in which no process wrote, between the first line and the last.
 func (h History) LongestGap() (longest time.Duration) {
 	for i := 1; i < len(h); i++ {
 		until := slices.MaxFunc(h[:i], func(a, b Holding) int { return cmp.Compare(a.Last, b.Last) }).Last
@@ -39,7 +39,7 @@ func (h History) LongestGap() (longest time.Duration) {
 	return longest
 }
 
-// Last is who began last; empty: nobody ever ran.
+// Last is the run that began last; zero: there was none.
 func (h History) Last() (last Holding) {
 	if len(h) > 0 {
 		last = h[len(h)-1]
@@ -47,7 +47,7 @@ func (h History) Last() (last Holding) {
 	return last
 }
 
-// String tells who ran for how long, and the time in between: negative where two ran at once.
+// String lists the runs with their durations, and the gaps between them: negative where two overlap.
 func (h History) String() string {
 	var b strings.Builder
 	for i, one := range h {

@@ -1,5 +1,5 @@
-// Package ledger is a service that writes down that it runs, and reads from what all nodes have
-// written whether it ever ran twice.
+// Package ledger is a service that logs that it is running, and a reader that finds in the log of all nodes whether it
+// ever ran twice at once.
 package ledger
 
 import (
@@ -17,18 +17,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// writeInterval is how often a running service writes.
+// writeInterval is the time between two lines of a running service.
 const writeInterval = 4 * time.Millisecond
 
-// Writer is who writes.
+// Writer identifies the writing process.
 type Writer struct {
-	Node, Epoch string        // as srrd tells its primitives; a service without a lease has no epoch
-	Born        time.Duration // when the process was made, by the clock of Now
+	Node, Epoch string        // as srrd passes them to primitives; a service without a lease has no epoch
+	Born        time.Duration // the start of the process, by the clock of Now
 }
 
-// Run appends to a file that outlives all nodes, until the context ends: that it was started, then
-// again and again, and as the last thing that it does. A line says when, on the clock that all
-// nodes of a lab have in common, and who: node, epoch and process.
+// Run appends to a file that outlives all nodes: a line at the start, periodic lines, and a last one when the context
+// ends. A line has the time, on the clock that all nodes of a lab share, and the node, epoch and process.
 func Run(ctx context.Context, file string, w Writer) error {
 	f, err := os.OpenFile(file, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
@@ -43,8 +42,8 @@ func Run(ctx context.Context, file string, w Writer) error {
 	defer tick.Stop()
 	for {
 		over := ctx.Err() != nil
-		// One call for a line, so that no two are mixed. The time is taken before, so that the
-		// line is true however long this process is paused in between.
+		// One write per line, so that lines do not interleave. The time is taken first, so that the line stays true
+		// however long this process is paused in between.
 		if _, err := f.WriteString(strconv.FormatInt(int64(Now()), 10) + who); err != nil || over {
 			return err
 		}
@@ -70,17 +69,17 @@ type Holding struct {
 	First, Last time.Duration
 }
 
-// History are all of them, in the order in which they began.
+// History lists all runs in the order in which they began.
 type History []Holding
 
-// Read reads what was written.
+// Read parses a ledger.
 func Read(r io.Reader) (h History, err error) {
 	text, err := io.ReadAll(r)
 	if err != nil {
 		return nil, err
 	}
-	text = text[:bytes.LastIndexByte(text, '\n')+1] // the last line may be under way
-	last := map[int]int{}                           // of each process, its place in h
+	text = text[:bytes.LastIndexByte(text, '\n')+1] // the last line may be incomplete
+	last := map[int]int{}                           // the index in h of each process
 	number := 0
 	for line := range bytes.Lines(text) {
 		number++
@@ -100,7 +99,7 @@ func Read(r io.Reader) (h History, err error) {
 	return h, nil
 }
 
-// parse takes a line apart. There are hundreds in each second, too many for fmt.
+// parse splits a line. There are hundreds per second, too many for fmt.
 func parse(line string) (at time.Duration, one Holding, err error) {
 	f := strings.Fields(line)
 	if len(f) != 4 {

@@ -41,7 +41,7 @@ func TestHistory(t *testing.T) {
 	}
 }
 
-// TestRun: what was run without end leaves its first and last line all the same.
+// TestRun: a run that is canceled at once still writes its first and last line.
 func TestRun(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "log")
 	ctx, cancel := context.WithCancel(t.Context())

@@ -31,8 +31,7 @@ func TestMain(m *testing.M) {
 	select {}
 }
 
-// TestOwnerIsKilled: a machine dies with its owner, and the next one removes
-// what that has left.
+// TestOwnerIsKilled: a machine dies with its owner, and the next one removes its leftovers.
 func TestOwnerIsKilled(t *testing.T) {
 	owner := exec.Command(os.Args[0])
 	owner.Env = append(os.Environ(), ownerEnv+"=1")

@@ -13,19 +13,19 @@ import (
 	"srr/internal/base/cgroup"
 )
 
-// groupPrefix is what the control groups of all machines begin with.
+// groupPrefix begins the name of every machine's control group.
 const groupPrefix = "srr-machine-"
 
-// group is the control group of a machine. Who holds the lock of its directory
-// owns it: the kernel gives the lock back when the owner dies.
+// group is the control group of a machine. The process that holds the lock on its directory owns it; the kernel
+// releases the lock when the owner dies.
 type group struct {
 	dir  string
 	lock *os.File
-	in   *os.File // where commands run, made with the first
+	in   *os.File // the group of commands, created with the first one
 }
 
-// newGroup sweeps, and makes a group. Only one does so at a time: to another sweep, a group that is
-// not locked yet would look as if its owner had died.
+// newGroup sweeps, and creates a group. Calls are serialized: to a concurrent sweep, a group that is not locked yet
+// would look orphaned.
 func newGroup() (*group, error) {
 	mount, err := cgroup.Mount()
 	if err != nil {
@@ -53,7 +53,7 @@ func newGroup() (*group, error) {
 	return g, err
 }
 
-// lockGroup takes a control group that nobody owns.
+// lockGroup takes ownership of an unowned control group.
 func lockGroup(dir string) (*group, error) {
 	f, err := os.Open(dir)
 	if err != nil {
@@ -116,7 +116,7 @@ func removeTree(dir string) error {
 	return os.Remove(dir)
 }
 
-// sweep removes what machines have left whose owners were killed.
+// sweep removes the groups of machines whose owners were killed.
 func sweep() error {
 	mount, err := cgroup.Mount()
 	if err != nil {

@@ -1,8 +1,6 @@
-// Package machine boots systemd as process 1 of a machine that is made of
-// namespaces: its own processes, mounts, network, host name and control
-// groups. Programs are those of the host; everything that can be written is in
-// memory. It needs root, systemd and a cgroup2 hierarchy, and goes with the
-// process that booted it, however that ends.
+// Package machine boots systemd as process 1 of a machine that is made of namespaces: its own processes, mounts,
+// network, host name and control groups. It runs the host's programs; all writable files are in memory. It needs root,
+// systemd and a cgroup2 hierarchy, and dies with the process that booted it, however that ends.
 package machine
 
 import (
@@ -25,22 +23,21 @@ const bootTimeout = 30 * time.Second
 //go:embed boot.sh
 var bootScript string
 
-// Machine is one that runs.
+// Machine is a running machine.
 type Machine struct {
-	pid   int // of its process 1, here
+	pid   int // of its process 1, in the host's namespace
 	group *group
 	ended chan struct{}
-	log   *bytes.Buffer // of what becomes process 1; whole when ended is closed
+	log   *bytes.Buffer // output of its process 1; complete when ended is closed
 }
 
-// Boot starts a machine and waits until systemd has nothing more to start.
-// Directories of the host are seen by it at the same place.
+// Boot starts a machine and waits until systemd has nothing more to start. The given host directories appear in it at
+// the same paths.
 func Boot(ctx context.Context, directories ...string) (*Machine, error) {
 	return BootFrom(ctx, "", directories...)
 }
 
-// BootFrom does so with the programs and settings of another system, which is in a directory. What the
-// machine changes there is in memory.
+// BootFrom is Boot with the root file system in a directory. The machine's changes to it stay in memory.
 func BootFrom(ctx context.Context, root string, directories ...string) (*Machine, error) {
 	g, err := newGroup()
 	if err != nil {
@@ -113,7 +110,7 @@ func (m *Machine) await(ctx context.Context) error {
 // Namespace is the path of its network namespace.
 func (m *Machine) Namespace() string { return fmt.Sprintf("/proc/%d/ns/net", m.pid) }
 
-// Path is where a file of the machine is found from here.
+// Path is the host's path of a file in the machine.
 func (m *Machine) Path(file string) string {
 	return filepath.Join("/proc", strconv.Itoa(m.pid), "root", file)
 }
@@ -127,11 +124,11 @@ func (m *Machine) Command(ctx context.Context, argv ...string) (*exec.Cmd, error
 	argv = append([]string{"-t", strconv.Itoa(m.pid), "-a", "--wd", "--"}, argv...)
 	cmd := exec.CommandContext(ctx, "nsenter", argv...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{UseCgroupFD: true, CgroupFD: int(dir.Fd()), Setsid: true}
-	cmd.WaitDelay = time.Second // what it has started may hold its pipes
+	cmd.WaitDelay = time.Second // its children may hold its pipes
 	return cmd, nil
 }
 
-// Run runs a command in the machine and returns what it printed.
+// Run runs a command in the machine and returns its output.
 func (m *Machine) Run(ctx context.Context, argv ...string) (string, error) {
 	cmd, err := m.Command(ctx, argv...)
 	if err != nil {
@@ -144,7 +141,7 @@ func (m *Machine) Run(ctx context.Context, argv ...string) (string, error) {
 	return string(out), nil
 }
 
-// Close ends everything in the machine and removes what it was made of.
+// Close kills all processes of the machine and frees its resources.
 func (m *Machine) Close() error {
 	err := m.group.remove()
 	if m.pid != 0 {
@@ -153,7 +150,7 @@ func (m *Machine) Close() error {
 	return err
 }
 
-// Journal is the end of what systemd and its services have logged.
+// Journal returns the last lines of the machine's journal.
 func (m *Machine) Journal() string {
 	out, err := m.Run(context.Background(), "journalctl", "--no-pager", "-o", "short-monotonic", "-n", "100")
 	if err != nil {

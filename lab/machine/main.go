@@ -11,9 +11,8 @@ import (
 // inside tells a process that it runs in a machine already.
 const inside = "SRR_LAB_INSIDE_MACHINE"
 
-// Main is for TestMain: it boots a machine, runs this very test program in it,
-// with the same arguments and in the same directory, and returns its exit code.
-// In the machine, it runs the tests.
+// Main is for TestMain: it boots a machine, runs this test binary in it, with the same arguments and directory, and
+// returns its exit code. Inside the machine, it runs the tests.
 func Main(tests func() int) int {
 	if os.Getenv(inside) != "" {
 		return tests()
@@ -37,7 +36,7 @@ func again() (code int, err error) {
 	}
 	directories := []string{filepath.Dir(self), here}
 	for _, arg := range os.Args {
-		// Where go test wants its files.
+		// The directories to which go test writes its files.
 		if _, file, ok := strings.Cut(arg, "="); ok && filepath.IsAbs(file) {
 			directories = append(directories, filepath.Dir(file))
 		}

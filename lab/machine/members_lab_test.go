@@ -24,8 +24,8 @@ services:
   hollow: {unit: hollow.service, exclusion: strict}
 `
 
-// TestFenceKillsMembers: srrd is killed, and the fence kills processes that are not in the control
-// group of the configured name. They ignore TERM, so systemd's stop does not end them.
+// TestFenceKillsMembers: srrd is killed, and the enforcer kills processes that are not in the control group of the
+// configured name. They ignore TERM, so systemd's stop does not end them.
 func TestFenceKillsMembers(t *testing.T) {
 	const (
 		deaf    = "[Service]\nTimeoutStopSec=1h\nExecStart=sh -c 'trap \"\" TERM; exec sleep 4711'\n"

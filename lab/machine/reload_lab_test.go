@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// TestSlowDaemonReload: the postinst of any package may have systemd reload. That sends signals for every
-// unit, and here blocks systemd for longer than srrd's guard and its watchdog. That of SRR then restarts
-// srrd, here in more than half a lease. A strict service runs on.
+// TestSlowDaemonReload: the postinst of any package may reload systemd. That sends signals for every unit, and here
+// blocks systemd for longer than srrd's guard and its watchdog. SRR's own postinst then restarts srrd, which here takes
+// more than half a lease. A strict service keeps running.
 func TestSlowDaemonReload(t *testing.T) {
 	const units = 1000
 	n := bootWithWitnesses(t, "peers: {n1: 10.71.1.1}\nservices: {db: {unit: db.service, exclusion: strict}}\n")
@@ -34,7 +34,7 @@ func TestSlowDaemonReload(t *testing.T) {
 	if now := n.property("srrd", "MainPID"); now != srrd {
 		t.Fatalf("srrd was process %s before the reload, and is %s", srrd, now)
 	}
-	// The work that starves srrd on a slow host, in a measure that does not depend on the speed of this one.
+	// Read calls measure the work that starves srrd on a slow host, independently of this host's speed.
 	if each := (n.reads(srrd) - before) / units; each > 20 {
 		t.Errorf("the reload cost srrd %d system calls for each unit of the host", each)
 	}

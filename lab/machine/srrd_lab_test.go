@@ -17,7 +17,7 @@ import (
 	"srr/lab/poll"
 )
 
-// frrConfig is that of the node's own ospfd. There is no router on its LAN.
+// frrConfig configures the node's own ospfd. There is no router on its LAN.
 const frrConfig = `hostname n1
 interface lan
  ip ospf dead-interval minimal hello-multiplier 10
@@ -53,7 +53,7 @@ ExecReload=true
 ExecStop=sh -c 'systemctl is-system-running >HOST; ip -o addr show to 10.71.100.1 >ANNOUNCED'
 `
 
-// The stop of the Makefile says whether the service was still there by then.
+// The Makefile's stop records whether the service was still running.
 const mailMakefile = `.PHONY: activate deactivate start stop reload restart join leave failed status check
 start:
 	@sleep 2000 & echo $$! >/run/mail.pid
@@ -68,7 +68,7 @@ activate deactivate reload join leave failed status:
 	@:
 `
 
-// node is a machine with srrd, installed as a person would.
+// node is a machine with srrd, installed as an operator would.
 type node struct {
 	labtest.Fixture
 	m      *Machine
@@ -90,13 +90,13 @@ func bootNode(t *testing.T) *node {
 	return &node{Fixture: f, m: m, shared: shared}
 }
 
-// stopped is where the stop of the Makefile leaves its word.
+// stopped is the file that the Makefile's stop writes.
 func (n *node) stopped() string { return filepath.Join(n.shared, "stopped") }
 
-// announced is where the unit leaves what was announced of it when its end began.
+// announced is the file in which the unit records its announcements at the start of its stop.
 func (n *node) announced() string { return filepath.Join(n.shared, "announced") }
 
-// host is where the unit leaves what systemd did with the host by then.
+// host is the file in which the unit records systemd's state of the host at that time.
 func (n *node) host() string { return filepath.Join(n.shared, "host") }
 
 func (n *node) run(argv ...string) string {
@@ -183,8 +183,8 @@ func (n *node) install() {
 	n.run("systemctl", "daemon-reload")
 }
 
-// TestSRRDUnderSystemd is a day of srrd with the systemd of the distribution:
-// its own unit, a service that is a unit, and one whose processes are in a scope.
+// TestSRRDUnderSystemd tests srrd's life cycle with the distribution's systemd: its own unit, a service that is a unit,
+// and one whose processes are in a scope.
 func TestSRRDUnderSystemd(t *testing.T) {
 	n := bootNode(t)
 	n.routing()
@@ -240,8 +240,7 @@ func TestWitness(t *testing.T) {
 	}
 }
 
-// TestShutdown: when the host goes down, srrd stops its services before systemd ends
-// everything that is left.
+// TestShutdown: when the host shuts down, srrd stops its services before systemd kills the remaining processes.
 func TestShutdown(t *testing.T) {
 	n := bootNode(t)
 	n.routing()
@@ -261,8 +260,8 @@ func TestShutdown(t *testing.T) {
 	}
 }
 
-// scores: when memory runs out, srrd goes last, and what it started does not.
-// Without the privilege to lower a score, systemd leaves it.
+// scores: the OOM killer picks srrd last, but its children do not inherit that score. Without the privilege to lower a
+// score, systemd leaves it unchanged.
 func (n *node) scores() {
 	n.Helper()
 	want, err := os.ReadFile("/proc/self/oom_score_adj")
@@ -300,8 +299,7 @@ func (n *node) inherited() {
 	}
 }
 
-// refusals: a unit that cannot be started is an error of the configuration,
-// with its place.
+// refusals: a unit that cannot be started is a configuration error, reported with its position.
 func (n *node) refusals() {
 	n.Helper()
 	n.run("systemctl", "mask", "--runtime", "masked.service")
@@ -314,12 +312,11 @@ func (n *node) refusals() {
 	}
 }
 
-// exposure is the most that systemd-analyze security may say of the unit. What would
-// lower it is inherited by the primitives that srrd starts: a service may need
-// anything. This keeps it from rising unnoticed.
+// exposure is the highest score that systemd-analyze security may give the unit, so that it cannot rise unnoticed.
+// Further hardening would be inherited by the primitives that srrd starts, and a service may need any privilege.
 const exposure = 9.4
 
-// denied: what the unit denies srrd is denied, and services are not denied it.
+// denied: the unit's restrictions apply to srrd, but not to services.
 func (n *node) denied() {
 	n.Helper()
 	said := n.run("systemd-analyze", "security", "--no-pager", "srrd.service")
@@ -377,7 +374,7 @@ func (n *node) daemonDies() {
 	}
 }
 
-// detachInside: an orderly end of srrd does not break off what its crash would let go on.
+// detachInside: an orderly exit of srrd does not abort an action that would survive its crash.
 func (n *node) detachInside() {
 	n.Helper()
 	before := n.pids()
@@ -392,7 +389,7 @@ func (n *node) detachInside() {
 	}
 	n.Eventually("the restart does not begin", func() bool { _, err := os.Stat(n.m.Path("/run/stopped")); return err == nil })
 	n.run("/opt/srr/bin/srrctl", "detach")
-	_ = restart.Wait() // nobody is left to answer
+	_ = restart.Wait() // srrd has exited, so there is no response
 	n.Eventually("the restart was broken off", func() bool {
 		_, err := n.m.Run(n.Context(), "sh", "-c", "kill -0 $(cat /run/mail.pid)")
 		return err == nil
@@ -406,8 +403,7 @@ func (n *node) detachInside() {
 	}
 }
 
-// servicesDie: srrd notices, at once, who else ends its services, and starts
-// them again.
+// servicesDie: srrd notices at once when its services are stopped from outside, and restarts them.
 func (n *node) servicesDie() {
 	n.Helper()
 	for _, end := range []struct {
@@ -432,8 +428,8 @@ func (n *node) servicesDie() {
 	}
 }
 
-// invalidConfig: srrd dies, and by then its configuration has one. What this host announced
-// ends, and no local route keeps it from reaching the service elsewhere.
+// invalidConfig: srrd dies while its configuration is invalid. This host's announcements end, and no local route keeps
+// it from reaching the service elsewhere.
 func (n *node) invalidConfig() {
 	n.Helper()
 	n.write("/etc/srr/srr.yaml", "cluster: [")
@@ -449,7 +445,7 @@ func (n *node) invalidConfig() {
 	n.Eventually("the services did not start after a mistake was mended", n.started)
 }
 
-// stops: srrd's own stop is the services', and leaves nothing.
+// stops: stopping srrd stops its services, and leaves nothing behind.
 func (n *node) stops() {
 	n.Helper()
 	n.run("systemctl", "stop", "srrd")

@@ -52,7 +52,7 @@ echo "$3" ~ >>/run/notified
 if [ "$3" = MASTER ]; then setsid sleep 1000 & echo $! >/run/daemon.pid; fi
 `
 
-// keepalivedDropIn is what operators add to the unit.
+// keepalivedDropIn is a typical operator's drop-in for the unit.
 const keepalivedDropIn = `[Service]
 Restart=always
 RestartSec=0

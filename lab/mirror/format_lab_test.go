@@ -30,7 +30,7 @@ func (b *bed) replace(host, program string) {
 	b.awaitSuccessor(host, old)
 }
 
-// awaitOlder waits until the older mirror process of n2 answers. For that reason grow is refused.
+// awaitOlder waits until the older mirror process of n2 responds, which shows as the reason for refusing grow.
 func (b *bed) awaitOlder() {
 	b.Helper()
 	b.AwaitSrrctl(first, "n2 runs the mirror process of an older version", "mirror", "grow", service)

@@ -1,7 +1,7 @@
 //go:build lab
 
-// Package mirror tests a disk that follows its service, on real srrd and routers, but without the
-// kernel's part: copies are files, and a program speaks NBD to the disk's socket.
+// Package mirror tests a disk that follows its service, with real srrd and routers, but without the kernel's part:
+// replicas are files, and a client speaks NBD to the disk's socket.
 package mirror
 
 import (
@@ -40,7 +40,7 @@ type bed struct {
 	*cluster.Cluster
 }
 
-// newBed has more keys of the mirror, such as ", takeover: fast".
+// newBed starts two servers and a witness. more has further keys of the mirror, such as ", takeover: fast".
 func newBed(t *testing.T, lease time.Duration, more string) *bed {
 	t.Helper()
 	voters := "{n1: 10.0.0.1, n2: 10.0.0.2, pi: 10.71.3.3}"
@@ -99,19 +99,19 @@ func (b *bed) blank(host string) {
 	b.Must(errors.Join(f.Truncate(size+1<<20), f.Close()))
 }
 
-// program writes numbers into blocks of the disk, one after the other, wherever it is.
+// program is a client that writes sequence numbers into blocks of the disk, on whichever host serves it.
 type program struct {
 	bed     *bed
 	client  *nbdtest.Client
 	host    string
-	acked   []uint64 // by block; 0: nothing was
+	acked   []uint64 // by block; 0: no acknowledged write
 	number  uint64
 	longest time.Duration
 }
 
 func (b *bed) program() *program { return &program{bed: b, acked: make([]uint64, size/block)} }
 
-// write writes so many numbers, and waits as long as nobody takes them.
+// write writes count numbers, and blocks while no host serves the disk.
 func (p *program) write(count int) {
 	p.bed.Helper()
 	data := make([]byte, block)
@@ -124,7 +124,7 @@ func (p *program) write(count int) {
 	}
 }
 
-// retry does something with the disk, wherever that is by then.
+// retry repeats an operation, reconnecting to the current primary, until it succeeds.
 func (p *program) retry(what string, do func() error) time.Duration {
 	p.bed.Helper()
 	began := time.Now()
@@ -152,7 +152,7 @@ func (p *program) connect() {
 	time.Sleep(10 * time.Millisecond)
 }
 
-// check looks for all that was acknowledged.
+// check verifies all acknowledged writes.
 func (p *program) check() {
 	p.bed.Helper()
 	data, lost := make([]byte, block), 0
@@ -183,7 +183,7 @@ func (b *bed) server(host string) int {
 func (b *bed) killServer(host string) {
 	b.Helper()
 	old := b.server(host)
-	if old == 0 { // which kill would take for this process group
+	if old == 0 { // kill(0) would signal this process group
 		b.Fatal("no process serves the mirrors")
 	}
 	b.Must(syscall.Kill(old, syscall.SIGKILL))
@@ -202,7 +202,7 @@ func (b *bed) awaitReplicas(want string) time.Duration {
 	})
 }
 
-// start creates the mirror, and waits until all copies are good.
+// start creates the mirror, and waits until all replicas are good.
 func (b *bed) start() *program {
 	b.Helper()
 	b.Eventually("it says that the mirror is missing", func() bool {
@@ -226,7 +226,7 @@ func (b *bed) start() *program {
 	return p
 }
 
-// compareReplicas stops the disk, and compares the copies.
+// compareReplicas stops the disk, and compares the replicas.
 func (b *bed) compareReplicas() {
 	b.Helper()
 	if out, code := b.Srrctl(first, "stop", service); code != 0 {
@@ -246,8 +246,7 @@ func (b *bed) compareReplicas() {
 	}
 }
 
-// TestDisk: nothing that was acknowledged is lost when the holder loses power, and whoever returns is
-// made equal.
+// TestDisk: no acknowledged write is lost when the primary loses power, and a returning replica is resynced.
 func TestDisk(t *testing.T) {
 	b := newBed(t, 4*time.Second, "")
 	p := b.start()
@@ -264,7 +263,7 @@ func TestDisk(t *testing.T) {
 	b.compareReplicas()
 }
 
-// TestFaults: what is around the disk fails, and the program that writes to it notices little.
+// TestFaults: the components around the disk fail, with little effect on the writing client.
 func TestFaults(t *testing.T) {
 	b := newBed(t, 4*time.Second, "")
 	p := b.start()
@@ -306,13 +305,12 @@ func TestFaults(t *testing.T) {
 	p.check()
 }
 
-// TestOrder: after a loss of all power, who lacks something waits for who has it, whatever is switched on
-// first.
+// TestOrder: after a total power loss, a stale replica waits for the current one, whichever node boots first.
 func TestOrder(t *testing.T) {
 	b := newBed(t, 4*time.Second, "")
 	p := b.start()
 	b.Must(b.Lab.PowerOff(second))
-	p.write(200) // of which only the first host knows
+	p.write(200) // only the first host has these
 	b.Must(b.Lab.PowerOff(first))
 	b.Must(b.Lab.PowerOn(second))
 	b.Eventually("it says for whom it waits", func() bool {
@@ -323,7 +321,7 @@ func TestOrder(t *testing.T) {
 	b.Eventually("it runs again", func() bool { return b.Holder(b.Ctx, service) == first })
 	p.check()
 	b.awaitReplicas("[UU]")
-	b.Eventually("it can move", func() bool { // as soon as the other node has said that its copy is good
+	b.Eventually("it can move", func() bool { // as soon as the other node has reported its replica as good
 		_, code := b.Srrctl(first, "move", service, second)
 		return code == 0
 	})
@@ -332,7 +330,7 @@ func TestOrder(t *testing.T) {
 	p.write(50)
 }
 
-// TestFast: with takeover: fast nobody waits for the lease of a node that the network has lost.
+// TestFast: with takeover: fast, the standby does not wait for the lease of a node that the network has lost.
 func TestFast(t *testing.T) {
 	b := newBed(t, 30*time.Second, ", takeover: fast")
 	p := b.start()
@@ -342,7 +340,7 @@ func TestFast(t *testing.T) {
 	b.Must(b.Lab.PowerOff(first))
 	p.write(100)
 	t.Logf("after a loss of power a write took %v", p.longest)
-	if p.longest > 10*time.Second || p.host != second { // of which the network takes one second to notice
+	if p.longest > 10*time.Second || p.host != second { // detection takes one second of that
 		t.Errorf("it took %v, and the disk is on %s", p.longest, p.host)
 	}
 	p.check()
@@ -350,8 +348,7 @@ func TestFast(t *testing.T) {
 	b.awaitReplicas("[UU]")
 }
 
-// TestNewDisk: a copy on a disk that was replaced is rebuilt while the disk is in use, and nothing that
-// uses it notices.
+// TestNewDisk: a replica on a replaced device is rebuilt while the disk is in use, without affecting its client.
 func TestNewDisk(t *testing.T) {
 	b := newBed(t, 4*time.Second, "")
 	p := b.start()
@@ -386,7 +383,7 @@ func TestNewDisk(t *testing.T) {
 	p.check()
 }
 
-// command runs srrctl, which has to work.
+// command runs srrctl, which must succeed.
 func (b *bed) command(host string, args ...string) {
 	b.Helper()
 	if out, code := b.Srrctl(host, args...); code != 0 {
@@ -394,8 +391,8 @@ func (b *bed) command(host string, args ...string) {
 	}
 }
 
-// TestOldCopy: the only good copy is lost, and an operator goes on from an old one. The good one comes
-// back: nobody writes to it before it is given up. Later a copy ends for good.
+// TestOldCopy: the only good replica is lost, and an operator continues from a stale one. The good one returns: it is
+// not overwritten until it is discarded. Later a replica is removed for good.
 func TestOldCopy(t *testing.T) {
 	b := newBed(t, 4*time.Second, "")
 	p := b.start()
@@ -410,7 +407,7 @@ func TestOldCopy(t *testing.T) {
 		return code == 4 && strings.Contains(out, "Later writes exist only on n1")
 	})
 	b.command(second, "mirror", "accept", service, second, "--yes")
-	p.acked = old // what was written since is lost, and nothing else
+	p.acked = old // exactly the later writes are lost
 	p.check()
 	p.write(50)
 
@@ -433,7 +430,8 @@ func TestOldCopy(t *testing.T) {
 	}
 }
 
-// TestLostVoters: with most voters it is lost which copies are good, so the disk waits for an operator.
+// TestLostVoters: with a majority of the voters, the record of good replicas is lost, so the disk waits for an
+// operator.
 func TestLostVoters(t *testing.T) {
 	b := newBed(t, 4*time.Second, "")
 	p := b.start()

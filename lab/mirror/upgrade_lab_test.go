@@ -34,7 +34,7 @@ func (b *bed) otherBuild() string {
 	return path
 }
 
-// install restarts srrd as another program.
+// install restarts srrd from another executable.
 func (b *bed) install(host, program string) {
 	b.Helper()
 	b.Must(b.Lab.KillDaemon(host))
@@ -82,7 +82,7 @@ func (b *bed) awaitSuccessor(host string, old int) {
 	b.Eventually("the mirror process is replaced", func() bool { now := b.server(host); return now != 0 && now != old })
 }
 
-// enforcerProgram is the file that the fence of a host was started from; empty: there is no fence.
+// enforcerProgram is the executable of a host's enforcer; empty: there is no enforcer.
 func (b *bed) enforcerProgram(host string) string {
 	c, err := net.Dial("unix", b.Lab.Path(host, "run/srr/fence.sock"))
 	if err != nil {

@@ -23,7 +23,7 @@ func (b *bed) mirrorOn(host string) *api.Mirror {
 	return svc.Mirror
 }
 
-// corrupt changes a block on the device of a host, past the mirror.
+// corrupt changes a block on the device of a host, bypassing the mirror.
 func (b *bed) corrupt(host string, number int64) {
 	b.Helper()
 	f, err := os.OpenFile(b.Lab.Path(host, "disk", "copy"), os.O_WRONLY, 0)

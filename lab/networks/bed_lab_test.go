@@ -1,6 +1,6 @@
 //go:build lab
 
-// Package networks tests clusters where IPv4 by OSPF is not all: on a plain LAN, with ospf6d, and with BGP.
+// Package networks tests clusters beyond IPv4 with OSPF: on a plain LAN, with ospf6d, and with BGP.
 package networks
 
 import (
@@ -64,7 +64,7 @@ func newBedOn(t *testing.T, topology string, change func(*bed, *cluster.Config))
 	return b
 }
 
-// run runs a command on a node, and returns what it has printed.
+// run runs a command on a node, and returns its output.
 func (b *bed) run(node, command string) string {
 	b.Helper()
 	return b.Exec(node, strings.Fields(command)...)
@@ -75,7 +75,7 @@ func (b *bed) has(node string, a netip.Prefix) bool {
 	return strings.Contains(b.run(node, "ip -o addr"), " "+a.String()+" ")
 }
 
-// onLAN is served where the client knows a host by its MAC address.
+// onLAN implements served on a LAN, where the client knows a host by its MAC address.
 func (b *bed) onLAN(host string) {
 	b.Helper()
 	mac := strings.Fields(b.run(host, "ip -br link show eth0"))[2]
@@ -95,14 +95,15 @@ func (b *bed) onLAN(host string) {
 	})
 }
 
-// pinNeighborCache has the client trust its cache for an hour: then only an announcement tells it of a move.
+// pinNeighborCache makes the client trust its neighbor cache for an hour, so that only an announcement tells it of a
+// move.
 func (b *bed) pinNeighborCache() {
 	for _, family := range []string{"ipv4", "ipv6"} {
 		b.run("cl", "sysctl net."+family+".neigh.eth0.base_reachable_time_ms=3600000")
 	}
 }
 
-// awaitHealthy waits until nothing is wrong, and web is where it prefers to be.
+// awaitHealthy waits until there is no problem, and web is on its preferred host.
 func (b *bed) awaitHealthy() {
 	b.Helper()
 	b.Must(b.Settled(b.Ctx))
@@ -118,7 +119,7 @@ type fault struct {
 	play func(*bed)
 }
 
-// play plays faults until one fails: nothing is known of the cluster then.
+// play runs faults until one fails, after which the state of the cluster is unknown.
 func (b *bed) play(faults []fault) {
 	whole := b.T
 	defer func() { b.T = whole }()

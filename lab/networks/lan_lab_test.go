@@ -67,7 +67,7 @@ var faults = []fault{
 	{"a stranger takes an address", func(b *bed) {
 		b.run("r1", fmt.Sprintf("ip addr add %s dev eth0", v4))
 		b.run("r1", "ip neigh flush all")
-		_, _ = b.Lab.Exec(b.Ctx, "r1", "ping", "-c1", "-W1", "-I", v4.Addr().String(), "10.71.1.10") // it asks for the client in that name
+		_, _ = b.Lab.Exec(b.Ctx, "r1", "ping", "-c1", "-W1", "-I", v4.Addr().String(), "10.71.1.10") // sends an ARP request from that address
 		b.AwaitNodeSrrctl("n1", "status", "answers for 10.71.1.80, too")
 		b.run("r1", fmt.Sprintf("ip addr del %s dev eth0", v4))
 	}},
@@ -129,7 +129,7 @@ func TestFaults(t *testing.T) {
 
 var busyFor = flag.Duration("busy", 5*time.Second, "how long TestBusy keeps all processors busy")
 
-// TestBusy: nobody is taken for dead because programs want all processors.
+// TestBusy: CPU saturation causes no false failure detection.
 func TestBusy(t *testing.T) {
 	b := newBed(t, nil)
 	b.awaitHealthy()
@@ -149,10 +149,10 @@ func TestBusy(t *testing.T) {
 		t.Errorf("a node was lost:\n%s", b.NodeSrrctl("n2", "events"))
 	}
 	b.Must(b.Lab.PowerOff("n3"))
-	b.AwaitNodeSrrctl("n2", "events", "cannot be reached") // so the words that were counted are the right ones
+	b.AwaitNodeSrrctl("n2", "events", "cannot be reached") // proves that the counted text is the right one
 }
 
-// TestStrangerFirst: an address that somebody has is not taken, and the other one of the service is.
+// TestStrangerFirst: an address that is in use elsewhere is not taken, but the service's other address is.
 func TestStrangerFirst(t *testing.T) {
 	b := newBed(t, func(b *bed, _ *cluster.Config) { b.run("r1", fmt.Sprintf("ip addr add %s dev eth0 nodad", v6)) })
 	b.AwaitNodeSrrctl("n1", "status", "answers for fd71:1::50: this node takes over the address as soon as")

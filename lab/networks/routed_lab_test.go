@@ -19,7 +19,7 @@ import (
 var (
 	routed4 = lab.ServiceAddr(0)
 	routed6 = lab.IPv6(routed4)
-	// only4 is the address of a second service, which IPv6 does not concern.
+	// only4 is the address of a second service, which has no IPv6 address.
 	only4 = lab.ServiceAddr(1)
 )
 
@@ -63,7 +63,7 @@ func (b *bed) configure(node string, lines ...string) {
 	b.vtysh(node, append([]string{"configure terminal"}, lines...)...)
 }
 
-// applyDoctorAdvice types the lines that the doctor has for a finding.
+// applyDoctorAdvice runs the commands that doctor suggests for a finding.
 func (b *bed) applyDoctorAdvice(host, finding string) {
 	b.Helper()
 	c := b.Client(host)
@@ -88,11 +88,11 @@ func (b *bed) onlyWebLeaves(why string) {
 	b.Must(b.Settled(b.Ctx), b.WaitOn(b.Ctx, "old", "n1")) // it has no address of IPv6
 }
 
-// staysAway: a service does not come back to a node only because that no longer sees its address fail.
+// staysAway: a service does not fail back to a node only because that node no longer sees its address fail.
 func (b *bed) staysAway(host string) {
 	b.Helper()
 	before := b.starts(host)
-	<-time.After(8 * time.Second) // a node takes back what it prefers after 5 s
+	<-time.After(8 * time.Second) // a node preempts after 5 s
 	if now := b.starts(host); now != before {
 		b.Errorf("%s has started web again", host)
 	}
@@ -104,7 +104,7 @@ var powerOff = fault{"power off", func(b *bed) {
 	b.Must(b.Lab.PowerOn("n1"))
 }}
 
-// withoutLoss: a client loses nothing while something happens.
+// withoutLoss checks that a client loses no probe while happen runs.
 func (b *bed) withoutLoss(a netip.Addr, happen func()) {
 	b.Helper()
 	watch := trial.Trial{
@@ -146,7 +146,7 @@ func TestBGP(t *testing.T) {
 			if left := b.vtysh("n1", "show running-config"); strings.Contains(left, routed6.String()) {
 				b.Errorf("n1 keeps a line for web:\n%s", left)
 			}
-			b.run("n1", "ping -c1 -w30 "+routed6.String()) // nothing is left that leads to its own lo
+			b.run("n1", "ping -c1 -w30 "+routed6.String()) // no stale route leads to its own lo
 			b.withoutLoss(routed6, func() { b.NodeSrrctl("n3", "unmove web"); b.Must(b.WaitOn(b.Ctx, web, "n1")) })
 		}},
 		powerOff,

@@ -45,7 +45,7 @@ func TestCheckOfTheVirtualIP(t *testing.T) {
 	serve(b, "n1")
 	on("n1")
 
-	// The broken standby is skipped, although nobody knew that it is broken.
+	// The broken standby is skipped, although its fault was unknown.
 	keepsOff("n2", func() {
 		b.Must(b.Lab.Signal("n2", "server", syscall.SIGKILL), b.Lab.Signal("n1", "server", syscall.SIGKILL))
 		on("n3")

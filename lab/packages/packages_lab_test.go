@@ -1,7 +1,7 @@
 //go:build lab
 
-// Package packages installs what `make packages` has built on fresh systems of Debian, and upgrades,
-// restarts and removes it while a client watches the services.
+// Package packages installs the result of `make packages` on fresh Debian systems, and upgrades, restarts and removes
+// it while a client probes the services.
 package packages
 
 import (
@@ -30,10 +30,10 @@ import (
 
 var suite = flag.String("suite", "bookworm", "release of Debian whose system is in build/system-SUITE")
 
-// addresses is how many services there are. The client asks each of them all the time.
+// addresses is the number of services. The client probes each continuously.
 const addresses = 100
 
-// released is the version that people have installed from a checkout.
+// released is the version that users have installed from a checkout.
 const released = "4c35378"
 
 // network is some nodes and a router, which is the client as well, on one LAN.
@@ -83,7 +83,7 @@ func (n *network) write(m *machine.Machine, path, text string) {
 	}
 }
 
-// start boots a router and so many nodes, all with an ospfd that is quick to find the others.
+// start boots a router and the given number of nodes, all with an ospfd with fast timers.
 func start(t *testing.T, nodes int) *network {
 	t.Helper()
 	n := boot(t, nodes)
@@ -143,7 +143,7 @@ func (n *network) routing(m *machine.Machine, id string, more ...string) {
 	n.run(m, argv...)
 }
 
-// until runs a line of shell again and again, until it succeeds.
+// until repeats a shell command until it succeeds.
 func (n *network) until(m *machine.Machine, what, line string) {
 	n.Helper()
 	n.await(m, poll.Policy{Timeout: 3 * time.Minute, Interval: 500 * time.Millisecond}, what, func() string {
@@ -184,10 +184,10 @@ const programs = `  program: {addresses: [10.71.101.1], run: [/usr/bin/sleep, "1
   web: {addresses: [10.71.101.4], unit: nginx.service}
 `
 
-// kept prints what no upgrade may change: the processes of those services, and the certificates.
+// kept prints the state that no upgrade may change: the processes of those services, and the certificates.
 const kept = `pgrep -a -f '^/usr/bin/sleep 1000|^nginx: master'; find /etc/srr/pki -name '*.crt' -o -name '*.key' | sort | xargs sha256sum`
 
-// configure writes the same file on all nodes, but for the router ID and who is preferred.
+// configure writes the same file on all nodes, except for the router ID and the preferences.
 func (n *network) configure() {
 	n.Helper()
 	for i, m := range n.nodes {
@@ -226,7 +226,7 @@ func (n *network) settled(version string) {
 	}
 }
 
-// watch does something while the client asks all addresses. None may be without an answer.
+// watch runs do while the client probes all addresses. None may have an outage.
 func (n *network) watch(what string, do func()) {
 	n.Helper()
 	targets := make([]netip.Addr, addresses)
@@ -239,7 +239,7 @@ func (n *network) watch(what string, do func()) {
 	}
 	began := time.Now()
 	do()
-	time.Sleep(8 * time.Second) // longer than addresses live that nobody renews
+	time.Sleep(8 * time.Second) // longer than the lifetime of an address that is not renewed
 	results, err := p.Stop()
 	if err != nil {
 		n.Fatal(err)
@@ -258,12 +258,12 @@ func (n *network) watch(what string, do func()) {
 	}
 }
 
-// old are the processes whose program is not there any more.
+// old lists the processes whose executable has been deleted.
 const old = `for p in /proc/[0-9]*; do case $(readlink $p/exe) in *srr*deleted*) tr '\0' ' ' <$p/cmdline; echo;; esac; done`
 
-// TestUpgrade: from an installation of a checkout to the package, to the next one, and through a day of an
-// operator. No address is without an answer, processes, certificates and what an operator has said are kept, and
-// nothing of an old version is left.
+// TestUpgrade: from an installation of a checkout to the package, to the next one, and through routine operations. No
+// address has an outage; processes, certificates and the operator's directives are kept; and nothing of an old version
+// is left.
 func TestUpgrade(t *testing.T) {
 	n := start(t, 3)
 	n.configure()
@@ -338,8 +338,8 @@ services:
 
 const diskSocket = "/var/lib/disk/socket"
 
-// writeDisk writes until ctx ends. As the kernel's nbd does, it sends a write again when the connection
-// is lost, and programs wait meanwhile. An error that the server answers would reach them.
+// writeDisk writes until ctx ends. Like the kernel's nbd, it resends a write when the connection is lost, while
+// programs wait. An error response of the server would reach them.
 func (n *network) writeDisk(ctx context.Context, m *machine.Machine) {
 	var c *nbdtest.Client
 	var longest time.Duration
@@ -376,7 +376,7 @@ func (n *network) writeDisk(ctx context.Context, m *machine.Machine) {
 	}
 }
 
-// noOtherHolder looks until ctx ends whether a node besides the first one offers the disk.
+// noOtherHolder checks until ctx ends that no node but the first one offers the disk.
 func (n *network) noOtherHolder(ctx context.Context) {
 	for ; ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
 		for i, m := range n.nodes[1:] {
@@ -419,7 +419,7 @@ func TestDisk(t *testing.T) {
 	stop()
 	watching.Wait()
 	n.until(first, "all copies are good again", "srrctl show disk | grep -q UUU")
-	for i, m := range n.nodes { // the journals know what was between two looks, too; a claim that waits for a lease is no start
+	for i, m := range n.nodes { // the journals also cover the time between two polls; a claim that waits for a lease is not a start
 		events := n.events(m, "disk")
 		if slices.ContainsFunc(events, func(e api.Event) bool { return e.To == "active/started" }) != (m == first) {
 			t.Errorf("only n1 is to start the disk, and n%d says %+v", i+1, events)

@@ -49,7 +49,7 @@ func TestFirstService(t *testing.T) {
 		t.Errorf("%s\nFRR had:\n%s", said, before)
 	}
 
-	// A mistake with a secret in it stays out of the archive, and what can be had is in it.
+	// An invalid file with a secret stays out of the archive, and the remaining data is in it.
 	n.write(m, "/etc/srr/conf.d/bad.yaml", "services:\n  bad: {run: [web --password hunter2]}\n")
 	n.sh(m, "! srrctl reload-config && cd /tmp && srrctl support s.tar.gz && tar xf s.tar.gz")
 	if wrong := n.sh(m, "cd /tmp/srr-support && grep -r hunter2 .; ls checks.json frr/ospf.txt 2>&1 >/dev/null; true"); wrong != "" {

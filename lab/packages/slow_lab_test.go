@@ -13,7 +13,7 @@ import (
 	"srr/lab/machine"
 )
 
-// slowUnit takes twice as long to stop as srrd gives other services, and says nothing of that.
+// slowUnit takes twice as long to stop as srrd allows other services, and does not declare that.
 const slowUnit = `[Service]
 ExecStart=sleep infinity
 ExecStopPost=sh -c 'sleep 60 && touch /run/%i.done'

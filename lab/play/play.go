@@ -1,5 +1,5 @@
-// Package play gives a lab the commands of a simulated schedule: what the simulator
-// found can be looked at on real routers and a real srrd.
+// Package play runs a simulator schedule on a lab, so that a finding of the simulator can be examined with real routers
+// and a real srrd.
 package play
 
 import (
@@ -23,17 +23,17 @@ type Act struct {
 	args []string // of the verb, or of srrctl on the first of them
 }
 
-// Play is a schedule as far as a lab can carry it out.
+// Play is the part of a schedule that a lab can run.
 type Play struct {
 	Acts    []Act
 	Skipped []string            // lines that it cannot carry out, each with the reason
-	ends    map[string][]string // by node and link: what ends what was cut there
+	ends    map[string][]string // by node and link: the verbs that undo its faults
 }
 
-// ending is how a lab ends what a schedule ends by undrop.
+// ending maps each link fault to the lab's verb that undoes it; a schedule uses undrop for all.
 var ending = map[string]string{"drop": "undrop", "deaf": "hear", "mute": "speak"}
 
-// undrop ends what was cut before, each in its own way.
+// undrop undoes the earlier faults of a link, each with its own verb.
 func (p *Play) undrop(s script.Step, port []string, on *lab.Topology) error {
 	at := strings.Join(port, " ")
 	words := p.ends[at]
@@ -46,9 +46,8 @@ func (p *Play) undrop(s script.Step, port []string, on *lab.Topology) error {
 	return nil
 }
 
-// Parse reads what `srrd sim` prints of a failing run, or what somebody wrote. The
-// lines that build the network are left out: it plays on the one that is up, whose
-// names the rest must have.
+// Parse reads a schedule, as `srrd sim` prints it for a failing run. It skips the lines that build the network: the
+// schedule runs on the lab that is up, and must use its names.
 func Parse(text string, on *lab.Topology) (*Play, error) {
 	steps, err := script.ParseSteps(text)
 	if err != nil {
@@ -97,8 +96,7 @@ func (p *Play) operate(s script.Step, args []string, on *lab.Topology) error {
 	return nil
 }
 
-// kill reads `kill NODE srrd|ospfd [BACK-AFTER|never]`. What is to happen after the
-// death of srrd the supervisor of the lab decides.
+// kill reads `kill NODE srrd|ospfd [BACK-AFTER|never]`. The lab's supervisor decides about the restart of srrd.
 func (p *Play) kill(s script.Step, words []string, on *lab.Topology) error {
 	if len(words) < 4 {
 		return p.verb(s.At, words, on)
@@ -141,7 +139,7 @@ func (p *Play) verb(at time.Duration, words []string, on *lab.Topology) error {
 	return fmt.Errorf("no command %q", words[0])
 }
 
-// names finds out whether the network has what a fault names.
+// names checks that the topology has the objects that a fault names.
 func names(v *lab.Verb, args []string, on *lab.Topology) error {
 	if strings.Contains(v.Use, " LAN NODE") {
 		for _, name := range args[1:] {
@@ -161,9 +159,8 @@ func names(v *lab.Verb, args []string, on *lab.Topology) error {
 	return err
 }
 
-// Run carries the acts out, each at its time, and tells what it does. What fails is
-// told, and the play goes on: a fault may come at a moment when nothing is left to
-// break. It returns how many did.
+// Run performs and logs each act at its time. It continues after a failure, because a fault may come when its target is
+// already gone. It returns the number of failures.
 func (p *Play) Run(ctx context.Context, l *lab.Lab, srrctl string, out io.Writer) (failed int, err error) {
 	began := time.Now()
 	for i := range p.Acts {

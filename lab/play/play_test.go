@@ -29,7 +29,7 @@ boot
 @21s start n1 srrd
 `
 
-// TestParse: what a lab can do is done, in its words; the rest is named, with a reason.
+// TestParse: steps that a lab supports are translated to its verbs; the rest are listed, with a reason.
 func TestParse(t *testing.T) {
 	on := lab.Two()
 	p, err := Parse(schedule, &on)

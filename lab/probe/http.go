@@ -21,8 +21,8 @@ type HTTPConfig struct {
 	Timeout   time.Duration // of one request; 0: 200 ms
 }
 
-// HTTP asks for / over a new connection each time, with several requests in
-// flight. An answer is a status of 200.
+// HTTP requests / over a new connection each time, with several requests in flight. Only status 200 counts as an
+// answer.
 type HTTP struct {
 	c       HTTPConfig
 	ticks   chan request
@@ -38,7 +38,7 @@ type request struct {
 	sent time.Time
 }
 
-// StartHTTP begins to ask.
+// StartHTTP begins to probe.
 func StartHTTP(c HTTPConfig) (*HTTP, error) {
 	if c.Interval == 0 {
 		c.Interval = 20 * time.Millisecond
@@ -47,7 +47,7 @@ func StartHTTP(c HTTPConfig) (*HTTP, error) {
 		c.Timeout = 200 * time.Millisecond
 	}
 	h := &HTTP{c: c, ticks: make(chan request, 64), stop: make(chan struct{})}
-	// Enough that every request of one time-out can be in flight.
+	// Enough workers for all requests within one timeout.
 	ready := make(chan error)
 	count := int(c.Timeout/c.Interval) + 2
 	for range count {
@@ -114,8 +114,7 @@ func enter(namespace string) error {
 	return netns.Set(ns)
 }
 
-// get makes one request. The connection is made on the calling thread, since
-// the address is no name.
+// get makes one request. The connection is made on the calling thread, since the address needs no lookup.
 func (h *HTTP) get(deadline time.Time) bool {
 	d := net.Dialer{Deadline: deadline, FallbackDelay: -1, KeepAlive: -1}
 	conn, err := d.Dial("tcp4", h.c.Target.String())
@@ -141,11 +140,11 @@ func (h *HTTP) Stop() Result {
 	h.workers.Wait()
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	// All have ended: none is left out.
+	// No request is in flight, so no grace period is needed.
 	return h.record.result(end, 0)
 }
 
-// Result is that so far.
+// Result is the result so far.
 func (h *HTTP) Result() Result {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -67,7 +67,7 @@ func (p *Pinger) Stop() ([]Result, error) {
 	return p.results(time.Now()), p.err
 }
 
-// Results are those so far.
+// Results returns the results so far.
 func (p *Pinger) Results() []Result { return p.results(time.Now()) }
 
 func (p *Pinger) results(end time.Time) []Result {
@@ -123,7 +123,7 @@ func (p *Pinger) thread(ready chan<- error) {
 		return
 	}
 	defer func() { _ = unix.Close(fd) }()
-	// Without the permission the measurement is a little less sharp.
+	// Without the permission the measurement is slightly less precise.
 	_ = unix.SchedSetAttr(0, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_FIFO, Priority: 10}, 0)
 	p.err = p.loop(fd)
 }
@@ -149,14 +149,12 @@ func (p *Pinger) open() (int, error) {
 	return fd, nil
 }
 
-// burstTick is how often probes are sent where a single one would be due more often.
-// A machine of two cores that runs the routers too has none left for a wake-up
-// for each of 10,000 probes and 10,000 answers a second.
+// burstTick is the interval of bursts, which replace single probes that would be due more often. Two cores that also
+// run the routers cannot afford a wake-up for each of 10,000 probes and 10,000 answers a second.
 const burstTick = 2 * time.Millisecond
 
-// recoveredSkip is how many turns are left out of a target that has come back, where probes are
-// sent in bursts: 10,000 probes a second take a tenth of all processors, and all of them
-// are needed by what brings back the others.
+// recoveredSkip is how many turns a recovered target skips in burst mode: 10,000 probes a second take a tenth of all
+// CPUs, which the recovery of the other targets needs.
 const recoveredSkip = 4
 
 // loop sends one probe per tick, or a burst of them, to all targets in turn, and
@@ -182,7 +180,7 @@ func (p *Pinger) loop(fd int) error {
 		next = next.Add(tick)
 		now := time.Now()
 		if next.Before(now.Add(-10 * time.Millisecond)) {
-			next = now // the machine was away; do not send a burst
+			next = now // this thread was stalled; do not catch up in a burst
 		}
 		if burst > 1 {
 			ts := unix.NsecToTimespec(max(next.Sub(now), 0).Nanoseconds())
@@ -228,7 +226,7 @@ func echoTypes(a netip.Addr) (request, reply byte) {
 	return 8, 0
 }
 
-// receive takes answers until a point in time.
+// receive reads answers until a deadline.
 func (p *Pinger) receive(fd int, until time.Time) error {
 	buf := make([]byte, 256)
 	for {

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Gap is one hole in the answers.
+// Gap is a period without answers.
 type Gap struct {
 	Start time.Time     // when the first lost probe was sent
 	Took  time.Duration // until the next answered one was sent
@@ -39,7 +39,7 @@ func (r *Result) Longest() Gap {
 	return g
 }
 
-// Dark is the sum of all gaps that began at or after a point in time.
+// Dark is the total outage: the sum of all gaps that began at or after since.
 func (r *Result) Dark(since time.Time) time.Duration {
 	var sum time.Duration
 	for _, g := range r.Gaps {
@@ -50,12 +50,12 @@ func (r *Result) Dark(since time.Time) time.Duration {
 	return sum
 }
 
-// record keeps what was sent and answered. Not safe for concurrent use.
+// record tracks the probes and their answers. Not safe for concurrent use.
 type record struct {
 	sent    []time.Time
 	ok      []bool
 	fastest time.Duration
-	back    bool // answered after one that was not, and since then always
+	back    bool // recovered: answered after a loss, and ever since
 }
 
 func (r *record) send(at time.Time) int {
@@ -77,7 +77,7 @@ func (r *record) answer(i int, at time.Time) {
 	}
 }
 
-// turn reports whether to probe: always, but once in a rest what has come back, while it answers.
+// turn reports whether to probe now: always, except that a recovered target is probed only once per rest.
 func (r *record) turn(now time.Time, rest time.Duration) bool {
 	last := len(r.sent) - 1
 	if r.back && !r.ok[last] {

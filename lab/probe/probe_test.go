@@ -76,7 +76,7 @@ func TestQuiet(t *testing.T) {
 	}
 }
 
-// A target that has come back has a turn in five, until it is lost once more.
+// A recovered target is probed every fifth turn, until it is lost again.
 func TestTurn(t *testing.T) {
 	const interval = 100 * time.Millisecond
 	base := time.Unix(1_000_000, 0)
@@ -109,7 +109,7 @@ func TestChecksum(t *testing.T) {
 	}
 }
 
-// TestUDP probes an echo service on the loopback that goes deaf for a while.
+// TestUDP probes an echo service on the loopback that stops responding for a while.
 func TestUDP(t *testing.T) {
 	conn, err := net.ListenPacket("udp4", "127.0.0.1:0")
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package relay is a wire between two interfaces in user space that delays,
-// loses, doubles, reorders and corrupts frames, for kernels without netem.
+// Package relay is a user-space link between two interfaces that delays, drops, duplicates, reorders and corrupts
+// frames, for kernels without netem.
 package relay
 
 import (
@@ -30,15 +30,14 @@ type End struct {
 // Params of a wire, the same in both directions.
 type Params struct {
 	Delay time.Duration
-	// Jitter is added to the delay of each frame, 0 up to so much: frames
-	// overtake each other.
+	// Jitter is the maximum random delay added to each frame, which reorders frames.
 	Jitter    time.Duration
 	Loss      float64 // 0–1, share of frames that are dropped
 	Duplicate float64 // 0–1, share of frames that arrive twice
 	Corrupt   float64 // 0–1, share of frames with one bit flipped
-	// Queue is the largest number of frames on their way, more are dropped. 0: 4,096.
+	// Queue is the maximum number of frames in flight; more are dropped. 0: 4,096.
 	Queue int
-	Seed  uint64 // of all these choices
+	Seed  uint64 // of the random choices
 }
 
 // maxFrame is the longest frame: Ethernet with one tag, and room for jumbos.
@@ -61,7 +60,7 @@ type frame struct {
 	data []byte
 }
 
-// impair is what a frame becomes on its way: none, one or two, with a time each.
+// impair turns a frame into none, one or two, each with a delivery time.
 func (p *Params) impair(dice *rand.Rand, data []byte, now time.Time) []frame {
 	copies := 1
 	if dice.Float64() < p.Loss {
@@ -128,7 +127,7 @@ func forward(from, to Port, p Params, direction uint64) error {
 	}
 }
 
-// linkIsDown reports whether an interface just does not take frames now.
+// linkIsDown reports whether an error only means that the interface is down.
 func linkIsDown(err error) bool {
 	return errors.Is(err, unix.EIO) || errors.Is(err, unix.ENOBUFS) || errors.Is(err, unix.EAGAIN)
 }

@@ -87,8 +87,7 @@ func TestLoss(t *testing.T) {
 	})
 }
 
-// TestRough: what is doubled, late or spoiled is as much as was asked for, and
-// every frame that was sent arrives.
+// TestRough: frames are duplicated, delayed and corrupted at the configured rates, and every frame arrives.
 func TestRough(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := newWire(), newWire()

@@ -47,7 +47,7 @@ type Disturbance struct {
 
 // History is what happened in one scenario.
 type History struct {
-	Samples      []Sample // those of one node in the order of their responses
+	Samples      []Sample // for each node in the order of the responses
 	Outages      []Outage
 	Disturbances []Disturbance
 }

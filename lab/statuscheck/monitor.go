@@ -59,7 +59,7 @@ func (m *Monitor) Disturb() (done func()) {
 	return func() { m.disturbed(Disturbance{Span: Span{from, time.Now()}}) }
 }
 
-// Losing records that a node is about to lose power, and what the nodes promise at that moment.
+// Losing records that a node is about to lose power, and the protection that the nodes report at that moment.
 func (m *Monitor) Losing(node string) {
 	// The wait is short, since a scenario may aim at a moment.
 	ctx, cancel := context.WithTimeout(context.Background(), m.c.Interval)

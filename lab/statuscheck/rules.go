@@ -51,7 +51,7 @@ type Result struct {
 	Violations []Violation
 	Samples    int
 	Outages    int // that were long enough for Reported
-	Failovers  int // that Survives has judged
+	Failovers  int // that Survives has checked
 }
 
 func (r Result) String() string {
@@ -111,7 +111,7 @@ func greenFor(samples []Sample, service string, d time.Duration) (Sample, bool) 
 	return Sample{}, false
 }
 
-// checkSurvives judges the loss that is disturbance i. Only services that have a client can fail it.
+// checkSurvives checks the loss that is disturbance i. Only services that have a client can fail it.
 func (h *History) checkSurvives(r *Result, i int, l Limits) {
 	loss := h.Disturbances[i]
 	others := slices.Delete(slices.Clone(h.Disturbances), i, i+1)

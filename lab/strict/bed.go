@@ -17,8 +17,7 @@ import (
 	"srr/lab/ledger"
 )
 
-// The services of the bed: what must never run twice, and the same without that. Both prefer n1
-// by so little that nothing moves because of it.
+// The services of the bed: a strict one, and the same without strictness. Both prefer n1 by too little to cause a move.
 const (
 	Strict     = "ledger"
 	Convergent = "journal"
@@ -38,15 +37,15 @@ const (
 	spare   = "cl" // it has a certificate, so that it can take the place of the witness
 )
 
-// timers find a dead neighbor after a second. That is less than any lease, and other programs on
-// the machine do not make it find one that lives, as with BFD.
+// timers detect a dead neighbor after a second. That is less than any lease, and unlike with BFD, load on the machine
+// causes no false detection.
 const timers = "hello"
 
 // Bed is a cluster on a lab of the topology witness.
 type Bed struct {
 	*cluster.Cluster
 	lab *lab.Lab
-	dir string // of what the services write, outside of all nodes
+	dir string // of the services' ledgers, outside all nodes
 }
 
 // Options of a Bed.
@@ -88,7 +87,7 @@ func Start(ctx context.Context, l *lab.Lab, o Options) (*Bed, error) {
 
 func (b *Bed) file(service string) string { return filepath.Join(b.dir, service) }
 
-// Gather waits until the cluster is whole, and brings both services to a host.
+// Gather waits until the cluster has converged, and moves both services to a host.
 func (b *Bed) Gather(ctx context.Context, host string) error {
 	if err := errors.Join(b.lab.WaitReady(ctx), b.Settled(ctx)); err != nil {
 		return err
@@ -111,7 +110,7 @@ func (b *Bed) Gather(ctx context.Context, host string) error {
 	return b.Settled(ctx)
 }
 
-// retryMove moves a service to a host, also if that has not heard of most voters yet.
+// retryMove moves a service to a host, and retries while that host has not reached a majority of the voters.
 func (b *Bed) retryMove(ctx context.Context, service, host string) error {
 	for {
 		err := b.MoveAndWait(ctx, service, service, host)
@@ -122,7 +121,7 @@ func (b *Bed) retryMove(ctx context.Context, service, host string) error {
 	}
 }
 
-// History is what all processes of a service have written.
+// History reads the ledger of a service.
 func (b *Bed) History(service string) (ledger.History, error) {
 	f, err := os.Open(b.file(service))
 	if errors.Is(err, os.ErrNotExist) {
@@ -135,8 +134,8 @@ func (b *Bed) History(service string) (ledger.History, error) {
 	return ledger.Read(f)
 }
 
-// Elsewhere waits until a process of the service on another host has written that it runs, after
-// all that was written on this one, and returns what was written until then.
+// Elsewhere waits until a process of the service on another host has written to the ledger, later than any on this
+// host, and returns the history until then.
 func (b *Bed) Elsewhere(ctx context.Context, service, host string) (ledger.History, error) {
 	for {
 		h, err := b.History(service)
@@ -151,7 +150,7 @@ func (b *Bed) Elsewhere(ctx context.Context, service, host string) (ledger.Histo
 	}
 }
 
-// Cut takes a server from the network, silently, or joins it again.
+// Cut silently disconnects a server from the network, or reconnects it.
 func (b *Bed) Cut(host string, off bool) error { return b.lab.Drop(host, "eth0", off) }
 
 // other is the server that takes over.

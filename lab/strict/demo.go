@@ -13,18 +13,18 @@ import (
 	"srr/lab/poll"
 )
 
-// DemoOptions are those of the demonstration.
+// DemoOptions configure Demo.
 type DemoOptions struct {
 	SRRD   string // path of srrd
 	Out    io.Writer
-	Prefix string // of the lab; "": chosen
+	Prefix string // of the lab; "": random
 	Logs   string // where the daemons' logs are kept if a step fails; "": nowhere
 }
 
-// Outcome is what the services have written in all of it.
+// Outcome summarizes the ledgers of the whole demonstration.
 type Outcome struct {
 	Twice   int           // how often one began before another had ended
-	Without time.Duration // the longest time without any
+	Without time.Duration // the longest time without a running process
 }
 
 const picture = `
@@ -38,8 +38,8 @@ twice, writes down every 4 ms who runs it, into one file outside of all of them.
 
 `
 
-// Demo builds the network, takes away one thing after the other, and takes everything down again.
-// The error tells which steps failed; to run twice is a failure of its own.
+// Demo builds the network, injects one fault after the other, and takes everything down again. The error lists the
+// failed steps; running twice is a failure of its own.
 func Demo(ctx context.Context, o DemoOptions) (out Outcome, err error) {
 	began := time.Now()
 	if err := install.Packages(ctx, o.Out, "frr", "iproute2", "nftables", "util-linux"); err != nil {
@@ -52,7 +52,7 @@ func Demo(ctx context.Context, o DemoOptions) (out Outcome, err error) {
 	}
 	defer func() {
 		if ctx.Err() != nil {
-			err = errors.New("interrupted") // what the steps say then is no news
+			err = errors.New("interrupted") // the errors of the steps only follow from it
 		}
 		err = errors.Join(err, l.Close())
 	}()
@@ -67,7 +67,7 @@ func Demo(ctx context.Context, o DemoOptions) (out Outcome, err error) {
 			return out, ctx.Err()
 		}
 	}
-	err = errors.Join(err, l.WaitReady(ctx), b.Settled(ctx)) // who was cut off may still do something wrong
+	err = errors.Join(err, l.WaitReady(ctx), b.Settled(ctx)) // a node that was cut off may still misbehave
 	h, readErr := b.History(Strict)
 	if out = (Outcome{h.Overlaps(), h.LongestGap()}); out.Twice > 0 {
 		err = errors.Join(err, errors.New("a strict service ran twice"))
@@ -84,17 +84,17 @@ func Demo(ctx context.Context, o DemoOptions) (out Outcome, err error) {
 	return out, err
 }
 
-// step is one thing that happens to the node that runs the service, or to the witness.
+// step is one fault of the holder or of the witness.
 type step struct {
 	title string // with %s for the holder
 	fault func(ctx context.Context, b *Bed, holder string) error
 	done  func(ctx context.Context, b *Bed, holder string) error
 	mend  func(b *Bed, holder string) error
-	// limit of the time without a holder. 0: it goes on all the time.
+	// limit of the time without a holder. 0: the service must not be interrupted.
 	limit time.Duration
 }
 
-// takeoverLimit is more than a lease and what comes after it, on a machine that does much else.
+// takeoverLimit exceeds a lease plus the takeover, on a busy machine.
 const takeoverLimit = 15 * time.Second
 
 func elsewhere(ctx context.Context, b *Bed, holder string) error {
@@ -130,7 +130,7 @@ var steps = []step{
 	},
 }
 
-// show does a step, prints its line and mends what it broke.
+// show runs a step, prints its line and repairs its fault.
 func (b *Bed) show(ctx context.Context, out io.Writer, i int) error {
 	st := &steps[i]
 	if err := errors.Join(b.lab.WaitReady(ctx), b.Settled(ctx)); err != nil {

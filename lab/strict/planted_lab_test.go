@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// TestPlantedBug: the demonstration finds out that a service runs twice. The bug is in the
-// voters, which promise a holder no time.
+// TestPlantedBug: the demonstration detects that a service runs twice. The injected bug makes the voters promise a
+// holder no time.
 func TestPlantedBug(t *testing.T) {
 	needTimes(t)
 	dir := t.TempDir()

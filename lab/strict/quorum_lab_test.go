@@ -22,8 +22,8 @@ func (f *fixture) quorum(host string) (q api.Quorum) {
 	return q
 }
 
-// TestQuorum: an operator sees who votes and who has the lease, ends the lease of a holder without
-// power, and lets a voter in again that has lost its state.
+// TestQuorum: an operator sees the voters and the lease holder, ends the lease of a powered-off holder, and readmits a
+// voter that has lost its state.
 func TestQuorum(t *testing.T) {
 	f := newFixture(t, Options{})
 	for _, host := range []string{first, second, witness} {
@@ -43,7 +43,7 @@ func TestQuorum(t *testing.T) {
 		}
 	}
 	labtest.Run(f, "holder without power", testConfirmed)
-	labtest.Run(f, "voter without its state", testLostVoter) // then voters keep what was promised for a while
+	labtest.Run(f, "voter without its state", testLostVoter) // afterwards voters keep their promises for a while
 	labtest.Run(f, "most voters lost", testRecover)
 	labtest.Run(f, "witness that cannot write", testUnwritable)
 }
@@ -73,8 +73,8 @@ func testUnwritable(f *fixture) {
 	f.Eventually("it runs unprotected", func() bool { return protection().Cause == api.CauseQuorum })
 }
 
-// testRecover: two of three machines are gone for ever. The third one goes on alone, once somebody has said
-// so; and they are not gone for ever.
+// testRecover: two of three machines are presumed lost. The third continues alone once an operator has said so; then
+// the two return after all.
 func testRecover(f *fixture) {
 	f.Must(errors.Join(f.Lab.PowerOff(second), f.Lab.PowerOff(witness)))
 	const lost = "n2, pi are lost for ever"

@@ -51,7 +51,7 @@ func TestReplace(t *testing.T) {
 		return code == 5 && strings.Contains(out, "pi does not vote")
 	})
 	f.Must(errors.Join(f.Lab.KillDaemon(spare), f.Lab.PowerOff(first)))
-	time.Sleep(2 * lease) // by then the lease of n1 has ended, and all that pi waits for after its start
+	time.Sleep(2 * lease) // by then the lease of n1 has ended, and so has the start-up wait of pi
 	f.ExpectSrrctl(second, 5, "1 of 3 voters answer n2", "quorum")
 	h, err := f.History(Strict)
 	f.Must(err)

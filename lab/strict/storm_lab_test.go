@@ -12,9 +12,8 @@ import (
 
 var seed = flag.Uint64("seed", 0, "of TestStorm; 0: any")
 
-// TestStorm breaks and mends nodes at random, several at once, without waiting for anything. The
-// service must not run twice, and must run when all is mended. A seed says what is broken in which
-// order; the rest is up to the machine.
+// TestStorm injects and repairs faults at random, several at once, without waiting. The service must not run twice, and
+// must run after the last repair. A seed fixes the order of the faults, but not their timing.
 func TestStorm(t *testing.T) {
 	needTimes(t)
 	if *seed == 0 {

@@ -24,11 +24,11 @@ import (
 
 func TestMain(m *testing.M) { labtest.Main(m) }
 
-// fixture is a bed with what the tests ask of it.
+// fixture is a lab with a running Bed.
 type fixture struct {
 	labtest.Fixture
 	*Bed
-	daemon lab.Daemon // what killDaemon has killed
+	daemon lab.Daemon // the daemon that killDaemon has killed
 }
 
 func newFixture(t *testing.T, o Options) *fixture {
@@ -77,10 +77,10 @@ func TestHolderStops(t *testing.T) {
 	}
 }
 
-func (f *fixture) powerOff(host string) error { return f.Lab.PowerOff(host) }
-func (f *fixture) powerOn(host string) error  { return f.Lab.PowerOn(host) }
-func (f *fixture) cut(host string) error      { return f.Cut(host, true) }
-func (f *fixture) join(host string) error     { return f.Cut(host, false) }
+func (f *fixture) powerOff(host string) error    { return f.Lab.PowerOff(host) }
+func (f *fixture) powerOn(host string) error     { return f.Lab.PowerOn(host) }
+func (f *fixture) cut(host string) error         { return f.Cut(host, true) }
+func (f *fixture) join(host string) error        { return f.Cut(host, false) }
 func (f *fixture) dropIngress(host string) error { return f.Lab.Filter(host, "eth0", "ingress", 100) }
 
 func (f *fixture) passIngress(host string) error { return f.Lab.Filter(host, "eth0", "ingress", 0) }
@@ -152,8 +152,8 @@ func TestGoesOn(t *testing.T) {
 	}
 }
 
-// TestRestartEverywhere: srrd is restarted on all hosts in the same moment, voters included, as an upgrade
-// by a configuration management may do it. Nothing moves, and no probe is lost.
+// TestRestartEverywhere: srrd is restarted on all hosts at once, voters included, as configuration management may do in
+// an upgrade. Nothing moves, and no probe is lost.
 func TestRestartEverywhere(t *testing.T) {
 	f := newFixture(t, Options{})
 	hosts := []string{first, second, witness}

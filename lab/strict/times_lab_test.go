@@ -58,7 +58,7 @@ func TestMove(t *testing.T) {
 	f := newFixture(t, Options{})
 	took := map[string][]time.Duration{}
 	for i := range 2 * *times {
-		// In turn, so that both see the same machine.
+		// Alternately, so that both see the same load.
 		for _, service := range []string{Strict, Convergent} {
 			holder := []string{first, second}[i%2]
 			since := ledger.Now()
@@ -66,7 +66,7 @@ func TestMove(t *testing.T) {
 			h, err := f.Elsewhere(f.Ctx, service, holder)
 			f.Must(errors.Join(err, f.Settled(f.Ctx)))
 			took[service] = append(took[service], h.Last().First-since)
-			time.Sleep(1200 * time.Millisecond) // what was just withdrawn is not announced again at once
+			time.Sleep(1200 * time.Millisecond) // a withdrawn address is not announced again at once
 		}
 	}
 	more := summary(t, "from the command to the call of start elsewhere, strict", took[Strict]) - summary(t, "the same, not strict", took[Convergent])

@@ -1,5 +1,4 @@
-// Package trial breaks something in a lab while a client watches, and says what
-// the client saw.
+// Package trial injects a fault into a lab while a client probes, and reports the outage.
 package trial
 
 import (
@@ -15,7 +14,7 @@ import (
 	"srr/lab/probe"
 )
 
-// Trial is one fault, watched by a client.
+// Trial is one fault, observed by a client.
 type Trial struct {
 	ICMP []netip.Addr   // every 2 ms; many addresses more slowly, see interval
 	UDP  netip.AddrPort // echo, every 2 ms; zero: none
@@ -24,28 +23,26 @@ type Trial struct {
 	Interval time.Duration
 	// Grace of an answer to an ICMP probe; 0: 50 ms, and 200 ms where there are many.
 	Grace time.Duration
-	// Fault breaks something. It returns soon.
+	// Fault injects the fault. It returns promptly.
 	Fault func(ctx context.Context) error
-	// Done waits until the world has reacted. nil: there is nothing to wait for.
+	// Done waits until the system has reacted. nil: there is nothing to wait for.
 	Done func(ctx context.Context) error
-	// Known is when the network has noticed the fault; zero: not yet. Then there is a
-	// sample of that name. nil: nobody asks.
+	// Known returns when the network detected the fault; zero: not yet. It adds a sample of that name, and may be nil.
 	Known func() time.Time
-	// Window is how long the client watches at least, after Done.
+	// Window is the minimum time that the client probes after Done.
 	Window time.Duration
-	// Show is called every now and then with what the client saw so far. nil: nobody looks.
+	// Show is called periodically with the results so far. It may be nil.
 	Show func(Progress)
 }
 
-// Sample is what one probe saw of one fault.
+// Sample is the outage that one prober measured.
 type Sample struct {
-	Gap  time.Duration // without an answer, all holes together
+	Gap  time.Duration // the sum of all gaps
 	Lost int
-	End  time.Time // of the last hole; zero: there was none
+	End  time.Time // of the last gap; zero: there was none
 }
 
-// Known is the kind of the sample whose gap is the time since Trial.Known to the end of
-// the last hole of ICMP.
+// Known is the kind of the sample that lasts from Trial.Known to the end of the last ICMP gap.
 const Known = "known"
 
 // Progress of a trial.
@@ -150,7 +147,7 @@ func (w *watch) silent() string {
 	return fmt.Sprintf("%d of %d do not answer", n, len(all))
 }
 
-// stop ends all probers and returns what each saw since a point in time.
+// stop ends all probers and returns their samples since a given time.
 func (w *watch) stop(since time.Time) (map[string]Sample, error) {
 	out := map[string]Sample{}
 	for kind, p := range map[string]*probe.Pinger{"icmp": w.icmp, "udp": w.udp} {
@@ -169,8 +166,8 @@ func (w *watch) stop(since time.Time) (map[string]Sample, error) {
 	return out, nil
 }
 
-// summarize sums up what happened to one address, or is the time from the
-// first lost probe to the answer of the last of many.
+// summarize sums the gaps of one address. For many addresses it is the time from the first lost probe until the last
+// address answers.
 func summarize(results []probe.Result, since time.Time) Sample {
 	var s Sample
 	var first time.Time
@@ -199,8 +196,7 @@ func summarize(results []probe.Result, since time.Time) Sample {
 	return s
 }
 
-// Run carries the trial out, and returns what each kind of probe saw from the
-// fault on: icmp, udp, http.
+// Run performs the trial, and returns the outage by kind of probe: icmp, udp, http.
 func (t *Trial) Run(ctx context.Context, l *lab.Lab, limit time.Duration) (map[string]Sample, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

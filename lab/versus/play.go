@@ -25,7 +25,7 @@ const (
 	probeTimeout  = 500 * time.Millisecond
 )
 
-// outcome is what one daemon did in a scenario.
+// outcome is the result of one daemon in a scenario.
 type outcome struct {
 	outages  []time.Duration // for each step, of the client that fared worst
 	notified notifications
@@ -49,7 +49,7 @@ func (n notifications) add(host, arguments string) {
 	n[key] = strings.TrimSpace(n[key] + " " + event)
 }
 
-// recorded is what the notify scripts of a host have written.
+// recorded returns the output of the notify scripts of a host.
 func (b *bed) recorded(host string) string {
 	text, _ := os.ReadFile(b.lab.Path(host, "log", "notifications")) // missing until the first one
 	return string(text)

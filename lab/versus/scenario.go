@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// scenario is a keepalived.conf and what happens to the hosts that run it. It plays on the
-// topology lab.Uplink. At the start each host runs haproxy, and n1 is master.
+// scenario is a keepalived.conf and a sequence of actions on the hosts that run it. It plays on the topology
+// lab.Uplink. At the start each host runs haproxy, and n1 is master.
 type scenario struct {
 	name, about string
 	source      string // the public report that it comes from, if any
@@ -45,7 +45,7 @@ type client struct {
 
 // exception is a known difference from keepalived.
 type exception struct {
-	reason   string        // words of docs/keepalived.md that explain it
+	reason   string        // a quotation from docs/keepalived.md that explains it
 	longer   time.Duration // how much longer each outage may be, besides the tolerance
 	notified notifications // SRR's sequences, where they are not keepalived's
 }

@@ -1,5 +1,4 @@
-// Package install adds the packages of the distribution that the
-// demonstration and the benchmarks need and that are missing.
+// Package install installs the missing distribution packages that the demonstration and the benchmarks need.
 package install
 
 import (
@@ -13,7 +12,7 @@ import (
 	"syscall"
 )
 
-// file tells by which executable a package is known to be there.
+// file maps each package to an executable that shows that it is installed.
 var file = map[string]string{
 	"frr": "/usr/lib/frr/ospfd", "nginx-light": "nginx", "iproute2": "ip", "nftables": "nft", "make": "make",
 	"keepalived": "keepalived", "corosync": "corosync", "pacemaker": "pacemakerd", "resource-agents": "/usr/lib/ocf/resource.d/heartbeat/IPaddr2",
@@ -24,8 +23,8 @@ var file = map[string]string{
 // invoke-rc.d(8).
 const policy = "/usr/sbin/policy-rc.d"
 
-// Packages installs those that are missing, and says so. What they bring is
-// neither started nor, where systemd runs, enabled at boot.
+// Packages installs the missing packages, and logs that. Their daemons are neither started nor, under systemd, enabled
+// at boot.
 func Packages(ctx context.Context, log io.Writer, packages ...string) error {
 	var missing []string
 	for _, p := range packages {
@@ -47,7 +46,7 @@ func Packages(ctx context.Context, log io.Writer, packages ...string) error {
 	defer done()
 	args := append([]string{"install", "-y", "-q", "--no-install-recommends"}, missing...)
 	if err := aptGet(ctx, args...); err != nil {
-		// The lists may be old, or not there yet.
+		// The package lists may be stale or missing.
 		if err := aptGet(ctx, "update", "-q"); err != nil {
 			return err
 		}
@@ -59,14 +58,13 @@ func Packages(ctx context.Context, log io.Writer, packages ...string) error {
 	return nil
 }
 
-// aptGet runs apt-get to its end: whoever ends it in the middle has to tidy up
-// after dpkg by hand.
+// aptGet runs apt-get to completion: an interrupted dpkg needs manual repair.
 func aptGet(ctx context.Context, args ...string) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
 	cmd := exec.Command("apt-get", args...)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C is for us
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C must not reach apt-get
 	cmd.Env = append(os.Environ(), "DEBIAN_FRONTEND=noninteractive")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("run apt-get %s: %w\n%s", strings.Join(args, " "), err, out)
@@ -74,11 +72,11 @@ func aptGet(ctx context.Context, args ...string) error {
 	return nil
 }
 
-// policyHeader is what our policy begins with. It holds only while its process lives:
-// what a killed one has left keeps no daemon from starting.
+// policyHeader begins the policy that this package writes. It applies only while its process lives, so one left by a
+// killed process blocks no daemon.
 const policyHeader = "#!/bin/sh\n# Made by srr-lab while it installs packages; may be removed when it does not run.\n"
 
-// holdDaemons makes a policy that starts nothing, unless the machine has one.
+// holdDaemons installs a policy that starts no daemon, unless the machine has a policy.
 func holdDaemons() (done func(), err error) {
 	if b, err := os.ReadFile(policy); err == nil && strings.HasPrefix(string(b), policyHeader) {
 		_ = os.Remove(policy)

@@ -37,7 +37,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// partition is a disk of the guest, used as the mirror will use its copy.
+// partition is a disk of the guest, used as the mirror uses a replica.
 type partition struct {
 	*os.File
 	size int64
@@ -63,7 +63,7 @@ func (p partition) WriteAt(b []byte, off int64, fua bool) error {
 	return err
 }
 
-// serve is the process that is killed: it takes over what its predecessor has left.
+// serve is the server process, which the tests kill. It takes over the device of its predecessor.
 func serve(path, name string) error {
 	disk, err := open(path)
 	if err != nil {
@@ -109,7 +109,7 @@ func start(t *testing.T, disk string) (*exec.Cmd, string) {
 }
 
 func kill(server *exec.Cmd) {
-	_ = server.Process.Kill() // no error but that it has ended
+	_ = server.Process.Kill() // fails only if it has exited
 	_ = server.Wait()
 }
 
@@ -169,7 +169,7 @@ func TestKilled(t *testing.T) {
 	detach(t, server)
 }
 
-// detach kills the server first: the device stays, and can be taken away by anybody.
+// detach kills the server first: the device stays, and any process can remove it.
 func detach(t *testing.T, server *exec.Cmd) {
 	t.Helper()
 	kill(server)
@@ -207,8 +207,8 @@ func record(writer int, n int64) []byte {
 	return bytes.Repeat(b, 1+int(n*n%1000))
 }
 
-// appendRecords makes what it has written durable: the first writer after each record, the others
-// less and less often, so that there is always much on its way.
+// appendRecords writes and syncs records: the first writer after each record, the others less and less often, so that
+// much data is always in flight.
 func appendRecords(path string, writer int, written *atomic.Int64, done *atomic.Bool) error {
 	f, err := os.Create(path)
 	if err != nil {
@@ -242,7 +242,7 @@ func readRecords(path string, writer int, n int64) error {
 	return err
 }
 
-// gate is a disk that answers when it may.
+// gate is a disk whose writes block until the test releases them.
 type gate struct {
 	partition
 	open chan struct{}
@@ -266,8 +266,8 @@ var block = func() []byte {
 	return b
 }()
 
-// TestSlow: an answer may take longer than the kernel waits for one. It asks again, and the program
-// that writes has to wait, no more. When the device is taken away instead, it gets an error.
+// TestSlow: a response may take longer than the kernel's timeout. The kernel retries, and the writing program only
+// waits. If the device is removed instead, the program gets an error.
 func TestSlow(t *testing.T) {
 	p, err := open(disk)
 	if err != nil {

@@ -1,3 +1,3 @@
-// Package device has the tests of nbd devices, which run on a machine that may lose them: a guest of
-// the lab. `make test-guests` takes them there.
+// Package device has the tests of nbd devices. They can damage their machine, so `make test-guests` runs them in a
+// guest of the lab.
 package device

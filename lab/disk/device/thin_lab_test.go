@@ -25,7 +25,7 @@ type mapped struct {
 	path string
 }
 
-// ioctl sends a command, and returns the number of the device and the text of its answer.
+// ioctl sends a command to device-mapper, and returns the device number and the text of the response.
 func (m *mapped) ioctl(command uintptr, payload []byte) (device uint64, text string) {
 	m.t.Helper()
 	var message struct {
@@ -56,7 +56,7 @@ func newMapped(t *testing.T, name string, size uint64, kind, table string) *mapp
 	return m
 }
 
-// allocated is how many bytes of the pool a thin volume has.
+// allocated is how many bytes of the pool a thin volume uses.
 func (m *mapped) allocated() (bytes int64) {
 	_, status := m.ioctl(unix.DM_TABLE_STATUS, nil)
 	_, err := fmt.Sscan(status, &bytes)

@@ -1,5 +1,5 @@
-// Command agent answers package guest from inside of a guest, whatever becomes of its network: over
-// a port of virtio-serial, in HTTP/2, which lets many questions share one line.
+// Command agent serves package guest from inside a guest, independently of its network: over a virtio-serial port, with
+// HTTP/2 to multiplex the requests.
 package main
 
 import (
@@ -33,8 +33,8 @@ func main() {
 	log.Fatal(server.Serve(lines))
 }
 
-// run carries out a command, given by its arguments, with the body as its input. It answers with
-// what the command writes; 422: it failed.
+// run executes the command in the request's arguments, with the body as its input. It responds with the output; status
+// 422 means that the command failed.
 func run(w http.ResponseWriter, r *http.Request) {
 	argv := r.URL.Query()["arg"]
 	cmd := exec.CommandContext(r.Context(), argv[0], argv[1:]...)
@@ -48,19 +48,19 @@ func run(w http.ResponseWriter, r *http.Request) {
 	_, _ = out.WriteTo(w)
 }
 
-// srrd passes on what the API of srrd is asked.
+// srrd proxies requests to the API of srrd.
 func srrd() http.Handler {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "unix", "/run/srr/srrd.sock")
 	}
 	return &httputil.ReverseProxy{
-		ErrorLog:  log.New(io.Discard, "", 0), // who asks is told
+		ErrorLog:  log.New(io.Discard, "", 0), // the client gets the error
 		Rewrite:   func(r *httputil.ProxyRequest) { r.Out.URL.Scheme, r.Out.URL.Host = "http", "srrd" },
 		Transport: &http.Transport{DialContext: dial, DisableCompression: true}, FlushInterval: -1,
 	}
 }
 
-// serialConn is the port as a connection.
+// serialConn adapts the serial port to net.Conn.
 type serialConn struct{ *os.File }
 
 func (serialConn) LocalAddr() net.Addr  { return &net.UnixAddr{Name: "guest"} }

@@ -3,132 +3,61 @@ package host
 import (
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"srr/internal/lease"
+	"srr/internal/lease/driver"
 	"srr/internal/node"
 	"srr/internal/service"
 )
 
-// Quorum is who votes in a run, and for how long leases last. Questions and answers travel over
-// the same links as everything else.
-type Quorum struct {
-	Voters []lease.Member
-	Length time.Duration
-	Hosts  map[string]*Host
-}
-
-// Continue has the voters begin as if they had just granted these leases.
-func (q *Quorum) Continue(held []lease.Entry) {
-	set := lease.Set{Version: 1, Members: slices.Clone(q.Voters)}
-	for i := range set.Members {
-		set.Members[i].StorageID = lease.StorageID{2, byte(i)} // of who never answers
-		if h := q.Hosts[set.Members[i].Node]; h != nil {
-			set.Members[i].StorageID = h.voterState()
-		}
-	}
-	for _, h := range q.Hosts {
-		h.ballots = ballots{lease.Head{StorageID: h.voterState(), Set: set, Longest: q.Length}, map[string]lease.Entry{}}
-		for _, e := range held {
-			h.ballots.entries[e.Service] = e
-		}
-	}
-}
-
-// Holds says that the machine has the lease of a unit, which srrd there finds when it begins.
-func (h *Host) Holds(u service.Unit, epochs map[string]uint64) {
-	now, length := h.Now().Boot, h.env.Quorum.Length
-	h.guard(u.String(), u, lease.Status{Held: true, Epochs: epochs, Deadlines: lease.Deadlines{
-		Stop: now + length/2, Kill: now + length*85/100, Reset: now + length*95/100, End: now + length,
-	}})
-}
-
-// voterState is what the voter of a machine has on its disk at first.
-func (h *Host) voterState() lease.StorageID {
-	return lease.StorageID{1, byte(h.ID >> 24), byte(h.ID >> 16), byte(h.ID >> 8), byte(h.ID)}
-}
-
-// ballots are what the voter of a machine has on its disk. That one keeps what it says: voters
-// that forget are played by internal/lease/leasetest.
-type ballots struct {
-	head    lease.Head
-	entries map[string]lease.Entry
-}
-
-// startVoter begins to vote with what is on the disk.
-func (h *Host) startVoter() {
-	q := h.env.Quorum
-	if q == nil || !slices.ContainsFunc(q.Voters, func(m lease.Member) bool { return m.Node == h.Name }) {
-		return
-	}
-	if h.ballots.entries == nil {
-		h.ballots = ballots{lease.Head{StorageID: h.voterState()}, map[string]lease.Entry{}}
-	}
-	var all []lease.Entry
-	for _, e := range h.ballots.entries {
-		all = append(all, e)
-	}
-	h.daemon.voter = lease.NewVoter(h.Now().Boot, h.ballots.head, all, q.Voters)
-}
-
-// leases are what a srrd does about strict services.
+// leases runs srrd's lease driver against the simulated voters and enforcer.
 type leases struct {
-	d        *daemon
-	holdings *lease.Manager
-	units    map[string]service.Unit
-	wakeAt   time.Duration
-	lost     bool
+	d       *daemon
+	manager *lease.Manager
+	driver  *driver.Driver
+	wakeAt  time.Duration
+	list    uint64 // counts the lists sent to the enforcer
 }
 
-// startLeases goes on with what the last srrd has left.
+// startLeases adopts the leases of the previous srrd.
 func (d *daemon) startLeases() {
 	h, q := d.host, d.host.env.Quorum
 	if q == nil || !slices.ContainsFunc(h.services, func(s service.Spec) bool { return s.Strict }) {
 		return
 	}
 	now := d.now().Boot
-	asker := lease.NewProposer(h.Name, uint64(h.boots)<<48|uint64(d.life)<<32, lease.Set{Members: q.Voters})
-	d.leases = &leases{d: d, holdings: lease.NewManager(now, asker, q.Voters, q.Length), units: map[string]service.Unit{}, wakeAt: -1}
-	for i := range h.services {
-		u := h.services[i].Unit()
-		d.leases.units[u.String()] = u
-	}
+	proposer := lease.NewProposer(h.Name, uint64(h.boots)<<48|uint64(d.life)<<32, lease.Set{Members: q.Voters})
+	l := &leases{d: d, manager: lease.NewManager(now, proposer, q.Voters, q.Length), wakeAt: -1}
+	l.driver, d.leases = driver.New(l.manager, l, d.tell), l
 	for _, name := range slices.Sorted(maps.Keys(h.fenced)) {
-		f := h.fenced[name]
-		if f.status.Deadlines.Kill > now {
-			d.leases.holdings.Adopt(now, name, f.services, lease.Held{Epochs: f.status.Epochs, At: f.status.Deadlines})
-		}
+		e := h.fenced[name]
+		l.driver.Adopt(now, name, driver.Left{Enforced: e.Enforced, Killed: e.killed})
 	}
-	d.leases.turn()
-}
-
-// want takes what the core wants.
-func (l *leases) want(wants map[service.Unit]node.WantLease) {
-	if l == nil {
-		return
+	var units []service.Unit
+	for i := range h.services {
+		units = append(units, h.services[i].Unit())
 	}
-	wanted := map[string]lease.Want{}
-	for u, w := range wants {
-		wanted[u.String()] = lease.Want{Services: w.Services, Free: w.Free, NoReacquire: w.Kept}
-	}
-	l.holdings.Set(l.d.now().Boot, wanted)
-	maps.DeleteFunc(l.d.host.fenced, func(name string, _ *fenced) bool { return !l.holdings.Wants(name) })
+	l.driver.Configure(units)
 	l.turn()
 }
 
-// turn does what is due, sends what there is to say, and tells the core what has come of it.
+func (l *leases) want(wanted map[service.Unit]node.WantLease) {
+	if l != nil {
+		l.driver.SetWants(l.d.now().Boot, driver.Wants(wanted, nil))
+		l.turn()
+	}
+}
+
+// turn is one iteration of the lease goroutine.
 func (l *leases) turn() {
 	h, now := l.d.host, l.d.now().Boot
-	for _, name := range l.holdings.Overtaken() {
-		l.d.tell(node.Superseded{Unit: l.units[name]})
+	l.driver.Tick(now)
+	for _, envelope := range l.manager.Envelopes() {
+		h.askVoter(l.d, envelope)
 	}
-	l.holdings.Tick(now)
-	for _, letter := range l.holdings.Envelopes() {
-		h.askVoter(l.d, letter)
-	}
-	l.tell()
-	at := max(h.clock.when(min(l.holdings.Deadline(), now+time.Hour)), h.now())
+	l.driver.Report(now)
+	at := max(h.clock.when(min(l.manager.Deadline(), now+time.Hour)), h.now())
 	if l.wakeAt >= h.now() && l.wakeAt <= at {
 		return
 	}
@@ -141,136 +70,77 @@ func (l *leases) turn() {
 	})
 }
 
-func (l *leases) tell() {
-	now := l.d.now().Boot
-	cs := l.holdings.Changes(now)
-	slices.SortFunc(cs, func(a, b lease.Change) int { return strings.Compare(a.Unit, b.Unit) })
-	for _, c := range cs {
-		if l.d.host.guard(c.Unit, l.units[c.Unit], c.Status); c.Renewed {
-			continue
-		}
-		s := &c.Status
-		l.d.tell(node.Leased{Unit: l.units[c.Unit], Lease: node.Lease{
-			Held: s.Held, Ending: s.Ending, Epochs: s.Epochs, Holder: s.Holder, Free: s.Free,
-		}})
+// Arm implements driver.Enforcer. Deadlines of known units are in shared memory and apply at once. New units
+// travel over a socket, and are lost if srrd dies first.
+func (l *leases) Arm(units map[string]driver.Enforced) {
+	h, names := l.d.host, slices.Sorted(maps.Keys(units))
+	maps.DeleteFunc(h.fenced, func(name string, _ *fenced) bool { return !slices.Contains(names, name) })
+	for _, name := range names {
+		l.Renew(name, units[name].At)
 	}
-	if lost := !l.holdings.HasQuorum(now) && now > l.d.beganAt+l.d.host.env.Quorum.Length/2; lost != l.lost {
-		l.lost = lost
-		l.d.tell(node.Quorum{Lost: lost})
-	}
-}
-
-// askVoter carries a question to a voter, and its answer back.
-func (h *Host) askVoter(asking *daemon, letter lease.Envelope) {
-	to := h.env.Quorum.Hosts[letter.To.Node]
-	if to == nil {
-		return // it never answers
-	}
-	h.passes(to, func() {
-		d := to.daemon
-		if d == nil || d.voter == nil {
+	l.list++
+	list := l.list
+	l.d.after(h.env.between(100*time.Microsecond, 10*time.Millisecond), func() {
+		if list != l.list {
 			return
 		}
-		d.unfrozen(func() {
-			if d.leases != nil {
-				d.voter.ObserveSet(d.leases.holdings.Voters())
+		latest := l.driver.Enforced() // with the renewals since
+		for _, name := range names {
+			h.enforce(name, latest[name])
+		}
+		l.d.unfrozen(func() {
+			if list == l.list {
+				l.driver.Armed()
 			}
-			a, save := d.voter.Handle(d.now().Boot, h.Name, &letter.Request)
-			answer := func() {
-				to.passes(h, func() {
-					if h.daemon == asking {
-						asking.unfrozen(func() {
-							asking.leases.holdings.HandleResponse(asking.now().Boot, to.Name, &a)
-							asking.leases.turn()
-						})
-					}
-				})
-			}
-			if save.Head != nil {
-				d.unwritten = append(d.unwritten, save)
-			}
-			to.writeBallots(d, answer)
 		})
 	})
 }
 
-// writeBallots has a voter speak only when all that it has said is on the disk. If that does
-// not take it, the voter is silent, and whoever asked will ask again.
-func (h *Host) writeBallots(d *daemon, then func()) {
-	if len(d.unwritten) == 0 {
-		then()
-		return
+// Renew implements driver.Enforcer.
+func (l *leases) Renew(unit string, at lease.Deadlines) {
+	if e := l.d.host.fenced[unit]; e != nil {
+		l.d.host.enforce(unit, driver.Enforced{Epochs: e.Epochs, At: at})
 	}
-	if !h.Writes() {
-		return
-	}
-	n := len(d.unwritten)
-	d.after(h.env.between(500*time.Microsecond, 5*time.Millisecond), func() {
-		for ; n > 0 && len(d.unwritten) > 0; n-- {
-			save := d.unwritten[0]
-			d.unwritten = d.unwritten[1:]
-			h.ballots.head = *save.Head
-			for _, e := range save.Entries {
-				h.ballots.entries[e.Service] = e
-			}
-		}
-		h.writeBallots(d, then)
-	})
 }
 
-// passes lets a message arrive, if there is a way.
-func (h *Host) passes(to *Host, arrive func()) {
-	if h == to {
-		h.after(0, arrive)
-		return
-	}
-	if !h.Router.Joined(to.Router) {
-		return
-	}
-	to.after(h.env.between(200*time.Microsecond, 2*time.Millisecond), arrive)
-}
+// HasOrphans implements driver.Enforcer. Simulated reloads remove no strict service that runs.
+func (*leases) HasOrphans(string) bool { return false }
 
-// fenced is a unit that ends by itself when its lease does: another process than srrd sees to
-// that.
+// fenced is a unit in the list of the enforcer, which outlives srrd.
 type fenced struct {
-	services []string
-	status   lease.Status
-	armed    bool
+	driver.Enforced
+	timer  time.Duration // the Kill deadline for which a timer runs; 0: none
+	killed bool
 }
 
-// guard moves the deadline of a unit.
-func (h *Host) guard(name string, u service.Unit, s lease.Status) {
-	f := h.fenced[name]
-	if !s.Held {
-		return // the last deadline stays until the core says that nothing runs
+// enforce adds a unit to the enforcer's list, or updates it.
+func (h *Host) enforce(name string, next driver.Enforced) {
+	e := h.fenced[name]
+	if e == nil {
+		e = &fenced{}
+		h.fenced[name] = e
 	}
-	if f == nil {
-		f = &fenced{}
-		for i := range h.services {
-			if h.services[i].Unit() == u {
-				f.services = append(f.services, h.services[i].Name)
-			}
-		}
-		h.fenced[name] = f
-	}
-	if f.status = s; !f.armed {
-		f.armed = true
-		h.fence(name, f)
+	e.Enforced, e.killed = next, e.killed && next.At.Kill == e.At.Kill
+	if !e.killed && (e.timer == 0 || next.At.Kill < e.timer) {
+		h.killAtDeadline(name, e)
 	}
 }
 
-func (h *Host) fence(name string, f *fenced) {
-	due := f.status.Deadlines.Kill
+func (h *Host) killAtDeadline(name string, e *fenced) {
+	due := e.At.Kill
+	e.timer = due
 	h.after(max(h.clock.when(due)-h.now(), 0), func() {
 		switch {
-		case h.fenced[name] != f:
-		case f.status.Deadlines.Kill > h.Now().Boot:
-			h.fence(name, f)
+		case h.fenced[name] != e || e.timer != due:
+		case e.At.Kill > h.Now().Boot:
+			h.killAtDeadline(name, e)
 		default:
-			delete(h.fenced, name)
-			for _, s := range f.services {
-				h.setRoute(s, false, false)
-				h.Die(s)
+			e.timer, e.killed = 0, true
+			for i := range h.services {
+				if s := &h.services[i]; s.Unit().String() == name {
+					h.setRoute(s.Name, false, false)
+					h.Die(s.Name)
+				}
 			}
 			if h.daemon != nil {
 				h.daemon.routesDueAtBeat()
@@ -279,11 +149,14 @@ func (h *Host) fence(name string, f *fenced) {
 	})
 }
 
-// LeaseOutlivesPause is for how long after its last pause the machine may take an expired lease for valid:
-// a whole lease if its clocks stood still.
+// Enforces reports whether the enforcer's list has the unit.
+func (h *Host) Enforces(u service.Unit) bool { return h.fenced[u.String()] != nil }
+
+// LeaseOutlivesPause is how long after its last pause the host may consider an expired lease valid: a whole
+// lease time if its clocks stood still.
 func (h *Host) LeaseOutlivesPause() time.Duration { return h.staleLease }
 
-// Killable reports whether a kill by srrd ends a service at once. A resource needs its `stop`.
+// Killable reports whether a kill by srrd ends a service at once. A resource needs its stop action.
 func (h *Host) Killable(name string) bool {
 	return !h.spec(name).Resource() && h.behaviour(name, service.Stop) == Works
 }

@@ -154,6 +154,7 @@ var mutants = []mutant{
 		"o.planFlush(s.lsa, f)", "_ = f"),
 
 	// Leases.
+	bug("notify the core before the enforcer is armed", "lease/driver/driver.go", "d.unarmed = append(d.unarmedExcept(c.Unit), c)", "d.report(c)"),
 	bug("start without a lease", "node/rules.go", "	withoutLease,\n}", "}"),
 	bug("go on when a lease cannot be renewed", "node/rules.go", "	leaseEnds, deactivated,", "	deactivated,"),
 	{"give a lease back before the stop was verified", []edit{

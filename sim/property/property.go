@@ -67,6 +67,7 @@ func (w *Watch) Begin(world *script.World) {
 		{"R4 partners", w.partners},
 		{"L13 last word", w.registry},
 		{"S1 never twice", &neverTwice{world, map[process]staleRun{}}},
+		{"S1 enforcer first", enforced{}},
 		{"S6 no start while another node holds it", &noDoubleStart{t}},
 		{"S6 no start without the record of who holds it", &noStartWithoutRecord{t}},
 		{"S7 current records", &current{map[*host.Host]map[discovery.Key]discovery.Version{}}},

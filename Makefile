@@ -2,6 +2,9 @@
 
 GO ?= go
 SUDO := $(if $(filter 0,$(shell id -u)),,sudo -E)
+# The same flags for programs and tests, so that they share the build cache.
+export GOFLAGS += -trimpath
+export CGO_ENABLED = 0
 export DEBIAN_FRONTEND := noninteractive
 
 # What tests, demonstration and benchmarks run on. The compiler is for the race
@@ -17,7 +20,7 @@ all: build
 
 build:
 	@mkdir -p build
-	CGO_ENABLED=0 $(GO) build -trimpath -o build/ ./cmd/srrd ./cmd/srrctl ./cmd/srr-lab
+	$(GO) build -o build/ ./cmd/srrd ./cmd/srrctl ./cmd/srr-lab
 
 # The daemons of these packages are neither started nor enabled.
 deps:

@@ -4,13 +4,16 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"srr/internal/base/clock"
+	"srr/internal/base/sighup"
 	"srr/internal/daemon"
 )
 
@@ -49,5 +52,17 @@ func TestHangupWhileItStarts(t *testing.T) {
 	}
 	if err := <-ended; !errors.As(err, new(*daemon.ConfigError)) {
 		t.Errorf("one address for two services: %v", err)
+	}
+	<-sighup.Signals() // It waits for the daemon.
+}
+
+// TestHangupIsCaughtEarly: the handler is installed before the packages whose initialization takes time.
+func TestHangupIsCaughtEarly(t *testing.T) {
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^$")
+	cmd.Env = append(os.Environ(), "GODEBUG=inittrace=1")
+	trace, err := cmd.CombinedOutput()
+	before, _, found := strings.Cut(string(trace), "init srr/internal/base/sighup ")
+	if err != nil || !found || strings.Contains(before, "init github.com/") || strings.Contains(before, "init net") || strings.Contains(before, "init srr/") {
+		t.Errorf("%v; initialized earlier:\n%s", err, before)
 	}
 }

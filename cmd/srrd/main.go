@@ -18,9 +18,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/agent/ocf/crm"
+	"srr/internal/base/asynclog"
+	"srr/internal/base/sighup"
 	"srr/internal/cli/manual"
 	"srr/internal/config"
 	"srr/internal/daemon"
+	"srr/internal/daemon/network"
+	"srr/internal/daemon/pki"
+	"srr/internal/daemon/services"
 	"srr/internal/enforcer"
 	"srr/internal/lease/witness"
 	"srr/internal/mirror/blockdev"
@@ -59,7 +64,7 @@ func execute() int {
 	case errors.Is(err, daemon.ErrShutdown):
 		return 10
 	}
-	last := daemon.NewLines(os.Stderr, func(io.Writer, int) {})
+	last := asynclog.New(os.Stderr, func(io.Writer, int) {})
 	fmt.Fprintln(last, "srrd:", err)
 	_ = last.Close(time.Second) // there is nobody left to tell
 	if errors.As(err, &bad) {
@@ -87,6 +92,11 @@ like "srrctl reload-config".`,
 		Version:       version.Version(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
+		PersistentPreRun: func(cmd *cobra.Command, _ []string) {
+			if cmd.HasParent() {
+				sighup.Release()
+			}
+		},
 		// Without Args cobra judges a mistyped command, with what was meant perhaps.
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := cobra.NoArgs(cmd, args); err != nil { // those behind --
@@ -123,7 +133,7 @@ func logger(json, debug bool) (log *slog.Logger, end func()) {
 		}
 		return slog.New(slog.NewTextHandler(w, o))
 	}
-	lines := daemon.NewLines(os.Stderr, func(w io.Writer, lost int) {
+	lines := asynclog.New(os.Stderr, func(w io.Writer, lost int) {
 		to(w).Warn("log lines were dropped", "why", fmt.Sprintf("the reader of the log was too slow for %d of them", lost))
 	})
 	return to(lines), func() { _ = lines.Close(time.Second) } // there is nobody left to tell
@@ -175,13 +185,12 @@ func resident(name string, run func(dir, software string, log *slog.Logger) erro
 func run(ctx context.Context, o daemon.Options) error {
 	debug.SetGCPercent(garbage)
 	untouched := make([]byte, headroom)
-	hup, restart := make(chan os.Signal, 1), make(chan os.Signal, 1) // also while it starts, which may take a second
-	signal.Notify(hup, syscall.SIGHUP)
+	hup, restart := sighup.Signals(), make(chan os.Signal, 1) // also while it starts, which may take a second
 	signal.Notify(restart, syscall.SIGQUIT)
 	ctx, end := context.WithCancel(ctx)
 	defer end()
 	d, err := daemon.New(ctx, o)
-	if only, ok := errors.AsType[*daemon.OnlyVotes](err); ok {
+	if only, ok := errors.AsType[*daemon.WitnessConfig](err); ok {
 		debug.SetGCPercent(25) // it has time, and perhaps little memory
 		go func() {
 			for range hup {
@@ -229,9 +238,9 @@ and timers that conflict with the configuration.`,
 			if startup {
 				return daemon.CheckStartup(file)
 			}
-			return config.Check(file, daemon.Prober{}, cmd.OutOrStdout(),
-				func() error { return daemon.CheckIdentity(file) },
-				func() error { return daemon.CheckRouter(cmd.Context(), file) })
+			return config.Check(file, services.Prober{}, cmd.OutOrStdout(),
+				func() error { return pki.Check(file) },
+				func() error { return network.CheckRouter(cmd.Context(), file) })
 		},
 	}
 	cmd.Flags().BoolVar(&startup, "startup", false, "report only errors that would prevent srrd from starting")
@@ -250,7 +259,7 @@ caused the exit (EXIT_STATUS is 78), no daemon will follow, so cleanup waits for
 addresses to expire.`,
 		Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			return daemon.CleanUp(os.Getenv("EXIT_STATUS") == strconv.Itoa(exitConfig)) // systemd.exec(5)
+			return network.CleanUp(os.Getenv("EXIT_STATUS") == strconv.Itoa(exitConfig)) // systemd.exec(5)
 		},
 	}
 }

@@ -3,12 +3,12 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"srr/internal/daemon"
+	"srr/internal/daemon/services"
 	"srr/internal/keepalived/switchover"
 )
 
 func switchOver(path *string) *cobra.Command {
-	o := switchover.Options{Prober: daemon.Prober{}}
+	o := switchover.Options{Prober: services.Prober{}}
 	cmd := &cobra.Command{
 		Use:   "switch-over [DIRECTORY]",
 		Short: "Replace this node's running keepalived with srrd",

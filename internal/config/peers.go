@@ -178,7 +178,7 @@ func (l *loader) validateLocalPeer(f *File, c *Config) {
 		l.warnAt(l.where(f.Peers[c.Name]), "give the peers addresses in the default VRF",
 			"%s is on %s, which is in a VRF: the peers cannot reach each other, and services will run twice", self.Address.Addr(), host[at].Interface)
 	}
-	if here := LocalPeer(c.Peers, host); at < 0 {
+	if here := LocalPeer(c.Peers, host); at < 0 && !self.Address.Addr().IsLoopback() { // all of 127/8 is local
 		p := Problem{
 			Position: l.where(f.Peers[c.Name]), Message: fmt.Sprintf("this node is called %s, and no interface of this host has %s", c.Name, self.Address.Addr()),
 			Hint: "see ip addr", Unvalidated: here == "", Awaits: self.Address.Addr(), // at boot the address may come later than srrd

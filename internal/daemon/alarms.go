@@ -9,54 +9,41 @@ import (
 	"srr/internal/journal"
 )
 
-// alarms are what the daemon itself has found, beside those of the core, each under a key.
-// The loop owns them.
+// alarms are the subsystems' alarms that have a key, as last logged.
 type alarms map[string]api.Alarm
 
-// alarm begins, changes or ends one; without a text it is over. Each of that is one event.
-func (d *Daemon) alarm(key string, a api.Alarm) {
-	was, stands := d.alarms[key]
-	if was.Text == a.Text {
-		return
-	}
-	now := time.Now()
-	e := journal.Event{Time: now, Node: d.cfg.Name, Service: a.Service, Reason: "alarm " + key, Detail: a.Text}
-	if a.Text == "" {
-		delete(d.alarms, key)
-		e.Service, e.Reason = was.Service, e.Reason+" is over"
-		d.log.Info("alarm is over", "what", key)
-	} else {
-		if a.Since = now; stands {
-			a.Since = was.Since
-		}
-		if d.alarms == nil {
-			d.alarms = alarms{}
-		}
-		d.alarms[key] = a
-		d.log.Warn("alarm", "what", key, "why", a.Text)
-	}
-	d.events.Append(e)
-	d.view.soon(bootTime())
-}
-
-// replace has others stand than before, by key, and returns them.
-func (d *Daemon) replace(before, now map[string]api.Alarm) map[string]api.Alarm {
-	for key, a := range now {
-		d.alarm(key, a)
-	}
-	for key := range before {
-		if now[key].Text == "" {
-			d.alarm(key, api.Alarm{})
+// syncAlarms returns the alarms of all subsystems, and logs those that have begun, changed or ended.
+func (d *Daemon) syncAlarms() (all []api.Alarm) {
+	next := alarms{}
+	for _, s := range d.subsystems {
+		for _, a := range s.Alarms() {
+			if a.Key == "" {
+				all = append(all, a.Alarm)
+			} else {
+				next[a.Key] = a.Alarm
+			}
 		}
 	}
-	return now
-}
-
-// sorted are all that stand, by key.
-func (as alarms) sorted() []api.Alarm {
-	out := make([]api.Alarm, 0, len(as))
-	for _, key := range slices.Sorted(maps.Keys(as)) {
-		out = append(out, as[key])
+	for _, key := range slices.Sorted(maps.Keys(next)) {
+		a := next[key]
+		was, raised := d.alarms[key]
+		if a.Since = was.Since; !raised {
+			a.Since = time.Now()
+		}
+		if a.Text != was.Text {
+			d.log.Warn("alarm", "what", key, "why", a.Text)
+			d.record(journal.Event{Service: a.Service, Reason: "alarm " + key, Detail: a.Text})
+			d.view.soon(bootTime())
+		}
+		next[key], all = a, append(all, a)
 	}
-	return out
+	for _, key := range slices.Sorted(maps.Keys(d.alarms)) {
+		if _, raised := next[key]; !raised {
+			d.log.Info("alarm is over", "what", key)
+			d.record(journal.Event{Service: d.alarms[key].Service, Reason: "alarm " + key + " is over"})
+			d.view.soon(bootTime())
+		}
+	}
+	d.alarms = next
+	return all
 }

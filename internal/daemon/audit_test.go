@@ -12,7 +12,6 @@ import (
 	"srr/internal/api"
 	"srr/internal/api/apiserver"
 	"srr/internal/base/clock"
-	"srr/internal/config"
 	"srr/internal/console"
 	"srr/internal/identity"
 	"srr/internal/identity/login"
@@ -29,7 +28,8 @@ func TestRefusedDeedsAreCounted(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer events.Close(t.Context())
-		d := &Daemon{log: log, cfg: &config.Config{Name: "n1"}, events: events}
+		d := &Daemon{log: log}
+		d.events = events
 		d.auditor.trail = journal.OpenTrail(t.TempDir(), log)
 		defer d.auditor.trail.Close(t.Context())
 		d.snapshot.Store(&api.Snapshot{Node: "n1"})
@@ -77,7 +77,8 @@ func TestNamesThatANodeBrings(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer events.Close(t.Context())
-	d, dir := &Daemon{log: slog.New(slog.DiscardHandler), events: events}, t.TempDir()
+	d, dir := &Daemon{log: slog.New(slog.DiscardHandler)}, t.TempDir()
+	d.events = events
 	d.auditor.trail = journal.OpenTrail(dir, d.log)
 	d.snapshot.Store(&api.Snapshot{Node: "n1"})
 	users := []identity.User{{Name: "u0"}}

@@ -6,10 +6,17 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"strings"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/config"
+	"srr/internal/daemon/pki"
+	"srr/internal/daemon/quorum"
+	"srr/internal/daemon/services"
 	"srr/internal/daemon/status"
+	"srr/internal/daemon/storage"
+	"srr/internal/daemon/subsystem"
 	"srr/internal/journal"
 	"srr/internal/node"
 	"srr/internal/service"
@@ -19,23 +26,18 @@ import (
 // the core only through the loop.
 type backend struct{ d *Daemon }
 
-func (b *backend) Snapshot() api.Snapshot { return *b.d.shown() }
-
-// inLoop runs f in the loop and waits for its end. An error says that f does not run: ctx
-// ended before the loop had time for it. What has begun is waited for, or who asked
-// would hear that nothing had been done.
-func (d *Daemon) inLoop(ctx context.Context, f func()) error {
-	done := make(chan struct{})
-	select {
-	case d.requests <- func() { defer close(done); f() }:
-		<-done
-		return nil
-	case <-d.ended:
-		return errors.New("query the daemon: it is shutting down")
-	case <-ctx.Done():
-		return fmt.Errorf("query the daemon: %w", ctx.Err())
-	}
+// admin carries out the quorum and mirror commands.
+type admin struct {
+	*quorum.Quorum
+	*storage.Storage
 }
+
+var _ interface {
+	apiserver.VoterProber
+	apiserver.MirrorAdmin
+} = admin{}
+
+func (b *backend) Snapshot() api.Snapshot { return *b.d.shown() }
 
 var nodeVerbs = map[api.Verb]node.Verb{
 	api.Activate: node.Activate, api.Deactivate: node.Deactivate, api.Enable: node.Enable, api.Disable: node.Disable,
@@ -62,6 +64,22 @@ func (b *backend) Do(ctx context.Context, c api.Command) (api.Reply, error) {
 	return b.d.ask(ctx, c)
 }
 
+// confirmStopped records an operator's confirmation that a service does not run on a node. For a strict service the
+// voters must learn of it, too, because they have granted that node a lease.
+func (d *Daemon) confirmStopped(ctx context.Context, c api.Command) (api.Reply, error) {
+	reply, err := d.ask(ctx, c)
+	s := d.snapshot.Load()
+	if err != nil || !d.quorum.Enabled() || c.Node == s.RouterID || !s.Strict(c.Service) {
+		return reply, err
+	}
+	text, err := d.quorum.ConfirmStopped(ctx, c.Service, s.NodeTitle(c.Node))
+	if err != nil {
+		return api.Reply{}, err
+	}
+	reply.Text = strings.TrimPrefix(reply.Text+"; "+text, "; ")
+	return reply, nil
+}
+
 // ask has the loop carry out a command.
 func (d *Daemon) ask(ctx context.Context, c api.Command) (reply api.Reply, err error) {
 	if late := d.inLoop(ctx, func() { reply.Text, err = d.command(c) }); late != nil {
@@ -74,16 +92,14 @@ func (d *Daemon) ask(ctx context.Context, c api.Command) (reply api.Reply, err e
 
 // Detach ends the daemon and leaves everything running, because systemd is about to start the next one.
 func (d *Daemon) Detach(ctx context.Context) error {
-	if d.leases != nil {
-		d.leases.fence.ExpectRestart()
-	}
+	d.quorum.ExpectRestart()
 	_, err := d.detach(ctx, api.Command{Verb: api.Detach, Author: "systemd"}, d.mayFollow)
 	return err
 }
 
 // mayFollow says why a srrd with this configuration could not take over what runs. It runs in the loop.
 func (d *Daemon) mayFollow(next *config.Config) error {
-	if config.PlanReload(d.cfg, next, d.running()).Now == nil {
+	if config.PlanReload(d.config.Load().Config, next, d.running()).Now == nil {
 		return errors.New("the configuration now names a different node or cluster")
 	}
 	return d.findsWhatRuns(next)
@@ -91,7 +107,7 @@ func (d *Daemon) mayFollow(next *config.Config) error {
 
 // findsWhatRuns is the part of that which holds for an operator's detach, too. It runs in the loop.
 func (d *Daemon) findsWhatRuns(next *config.Config) error {
-	blocked := config.PlanReload(d.cfg, next, d.running()).Blocked
+	blocked := config.PlanReload(d.config.Load().Config, next, d.running()).Blocked
 	if i := slices.IndexFunc(blocked, losesTrack); i >= 0 {
 		return fmt.Errorf("with a different %s, the next srrd would not find the running services", blocked[i].Property)
 	}
@@ -106,11 +122,11 @@ func losesTrack(c config.Change) bool {
 // detach ends the daemon only if the next one can start: with a mistake in the file
 // nobody would renew the addresses.
 func (d *Daemon) detach(ctx context.Context, c api.Command, more func(next *config.Config) error) (api.Reply, error) {
-	d.changing.Lock()
-	defer d.changing.Unlock()
-	next, err := config.LoadAtStart(d.opt.Config, Prober{})
+	d.reloading.Lock()
+	defer d.reloading.Unlock()
+	next, err := config.LoadAtStart(d.opt.Config, services.Prober{})
 	if err == nil {
-		err = canSign(next, d.identity)
+		err = pki.CanSign(next, d.pki.Store())
 	}
 	if err == nil {
 		if late := d.inLoop(ctx, func() { err = more(next) }); late != nil {
@@ -137,10 +153,10 @@ func (d *Daemon) command(c api.Command) (string, error) {
 			nc.Verb = node.MaintenanceOn
 		}
 	}
-	text, err := d.core.Command(d.now(), nc)
+	text, err := d.core.Command(subsystem.Now(), nc)
 	if err == nil {
-		d.detaching = d.detaching || c.Verb == api.Detach
-		d.shutdown = d.shutdown || c.Verb == api.Shutdown
+		d.exit.detach = d.exit.detach || c.Verb == api.Detach
+		d.exit.shutdown = d.exit.shutdown || c.Verb == api.Shutdown
 	}
 	return text, err
 }
@@ -149,7 +165,7 @@ func (d *Daemon) command(c api.Command) (string, error) {
 func (b *backend) Explain(ctx context.Context, u service.Unit) (api.Explain, error) {
 	var e node.Explanation
 	var ok bool
-	if err := b.d.inLoop(ctx, func() { e, ok = b.d.core.Explain(b.d.now(), u) }); err != nil {
+	if err := b.d.inLoop(ctx, func() { e, ok = b.d.core.Explain(subsystem.Now(), u) }); err != nil {
 		return api.Explain{}, err
 	}
 	if !ok {
@@ -176,15 +192,15 @@ func (b *backend) Events(ctx context.Context, q api.EventQuery) iter.Seq2[api.Ev
 
 // fileOf is where a service is configured, and whether it has the file for itself.
 func (d *Daemon) fileOf(name string) (place string, own bool) {
-	if s := d.byName[name]; s != nil {
+	if s := d.config.Load().Service(name); s != nil {
 		return s.Where.String(), s.Own
 	}
 	return "", false
 }
 
-// agentWord names what carries out the primitives of a service.
-func (d *Daemon) agentWord(name string) string {
-	s := d.byName[name]
+// agentName names what carries out the primitives of a service.
+func (d *Daemon) agentName(name string) string {
+	s := d.config.Load().Service(name)
 	if s == nil {
 		return ""
 	}

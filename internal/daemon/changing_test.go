@@ -3,6 +3,7 @@ package daemon
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net/netip"
 	"os"
@@ -14,18 +15,14 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"srr/internal/agent/preflight"
-	"srr/internal/agent/process"
 	"srr/internal/api"
-	"srr/internal/base/cgroup"
+	"srr/internal/base/cgroup/cgrouptest"
 	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
-	"srr/internal/checking"
-	"srr/internal/config"
+	"srr/internal/daemon/subsystem"
 	"srr/internal/discovery"
-	"srr/internal/identity"
-	"srr/internal/journal"
 	"srr/internal/node"
+	"srr/internal/routing/address/addresstest"
 	"srr/internal/service"
 )
 
@@ -33,17 +30,12 @@ import (
 // looks at it wait.
 type reloadable struct {
 	*Daemon
-	t    *testing.T
-	dir  string
-	slow string // its Makefile reads a fifo
+	t      *testing.T
+	dir    string
+	kernel *addresstest.Kernel
+	serve  func(request func())
+	slow   string // its Makefile reads a fifo
 }
-
-type noGroups struct{ dir string }
-
-func (k noGroups) Dir(s string) string { return filepath.Join(k.dir, s) }
-func (k noGroups) Hold(s string) error { return os.MkdirAll(k.Dir(s), 0o755) }
-func (k noGroups) Keep([]string)       {}
-func (k noGroups) Close() error        { return nil }
 
 func newReloadable(t *testing.T, services string) *reloadable {
 	dir, err := os.MkdirTemp("", "srr-reload")
@@ -60,33 +52,50 @@ func newReloadable(t *testing.T, services string) *reloadable {
 	}
 	d.put("slow.mk", "X := $(shell cat "+filepath.Join(dir, "fifo")+")\n%:\n")
 	d.put("srr.yaml", main1+services)
-	log := slog.New(slog.NewTextHandler(t.Output(), nil))
-	d.Daemon = &Daemon{opt: Options{Config: filepath.Join(dir, "srr.yaml")}, log: log, requests: make(chan func()), ended: make(chan struct{})}
-	c, err := config.Load(d.opt.Config, nil)
+	d.kernel = &addresstest.Kernel{}
+	d.Daemon, err = New(t.Context(), Options{
+		Config: filepath.Join(dir, "srr.yaml"), Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
+		Platform: &Platform{Kernel: d.kernel, Groups: cgrouptest.Plain(t)},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	d.use(c)
-	d.agents = newAgents(&process.Host{RunDir: t.TempDir(), Groups: cgroup.New(noGroups{t.TempDir()})}, log)
-	d.identity = identity.New(identity.StoreOptions{Dir: t.TempDir(), Cluster: "c", Node: "n1", RouterID: c.RouterID})
-	d.preflight = preflight.New(slog.New(slog.DiscardHandler))
-	t.Cleanup(func() { d.preflight.Close() })
-	d.keep(&fakeKernel{})
-	d.newCore(d.options())
-	d.core.Step(d.now(), node.Tick{})
+	t.Cleanup(func() {
+		d.release()
+		d.closers.close(d.log)
+	})
+	d.host.Step(node.Tick{})
+	d.serve = func(request func()) { request() }
+	stopped := make(chan struct{})
 	go func() {
-		for f := range d.requests {
-			f()
+		defer close(stopped)
+		for {
+			select {
+			case f := <-d.requests:
+				d.serve(f)
+			case <-d.ended:
+				return
+			}
 		}
 	}()
-	t.Cleanup(func() { close(d.requests) })
+	t.Cleanup(func() {
+		close(d.ended)
+		<-stopped
+	})
 	return d
 }
 
-const main1 = "cluster: c\nnode: {name: n1, router-id: 10.0.0.1}\nmedium: {}\nservices:\n"
+const main1 = "cluster: c\nnode: {name: n1, router-id: 10.0.0.1}\nmedium: {api-filter: none}\nservices:\n"
+
+func (d *reloadable) paths() string {
+	return fmt.Sprintf("paths: {cgroup: srr, run: %[1]s/run, state: %[1]s/state, pki: %[1]s/pki}\n", d.dir)
+}
 
 func (d *reloadable) put(name, text string) {
 	d.t.Helper()
+	if name == "srr.yaml" && !strings.Contains(text, "paths:") {
+		text += d.paths()
+	}
 	if err := os.WriteFile(filepath.Join(d.dir, name), []byte(text), 0o644); err != nil {
 		d.t.Fatal(err)
 	}
@@ -110,19 +119,19 @@ func (d *reloadable) looked() *os.File {
 
 // active has a service not be inactive.
 func (d *reloadable) active(name string) {
-	d.core.Step(d.now(), node.Tick{})
+	d.host.Step(node.Tick{})
 	if call, ok := d.core.Output().Calls[name]; ok {
-		d.core.Step(d.now(), node.Done{Service: name, ID: call.ID, Result: service.Result{Outcome: service.OK}})
+		d.host.Step(node.Done{Service: name, ID: call.ID, Result: service.Result{Outcome: service.OK}})
 	}
-	if d.inactive(name) {
+	if d.host.Inactive(name) {
 		d.t.Fatal(d.core.State(name))
 	}
 }
 
 func (d *reloadable) force() string {
 	var out []string
-	for i := range d.cfg.Services {
-		s := &d.cfg.Services[i]
+	for i := range d.config.Load().Services {
+		s := &d.config.Load().Services[i]
 		out = append(out, s.Name+" "+s.Agent.Unit+s.Agent.Make+s.Agent.Exec)
 	}
 	return strings.TrimSpace(strings.Join(out, ", "))
@@ -137,9 +146,9 @@ func TestReloadsInTurn(t *testing.T) {
 	go func() { first <- d.Reload(t.Context()) }()
 	look := d.looked()
 	d.put("srr.yaml", main1+"  a: {addresses: [10.1.0.1]}\n  c: {addresses: [10.1.0.3]}\n")
-	if d.changing.TryLock() {
+	if d.reloading.TryLock() {
 		t.Error("another reload may read while this one looks")
-		d.changing.Unlock()
+		d.reloading.Unlock()
 	}
 	go func() { second <- d.Reload(t.Context()) }()
 	look.Close()
@@ -162,7 +171,7 @@ func TestNobodyWaits(t *testing.T) {
 		},
 		"save": func(ctx context.Context) error {
 			d.put("srr.yaml", main1+"  a: {addresses: [10.1.0.1]}\n")
-			_, err := (&configurator{d.Daemon, t.TempDir()}).Save(ctx, "b", "services:\n  b: {addresses: [10.1.0.2], make: "+d.slow+"}\n")
+			_, err := (&editor{d.Daemon, t.TempDir()}).Save(ctx, "b", "services:\n  b: {addresses: [10.1.0.2], make: "+d.slow+"}\n")
 			return err
 		},
 	} {
@@ -188,8 +197,8 @@ func TestPendingChange(t *testing.T) {
 	}
 	expect := func(what string, err error, force string, alarms int) {
 		t.Helper()
-		if got := d.force(); err != nil || got != force || len(d.pending.alarms()) != alarms {
-			t.Errorf("%s: %v; in force %s; %+v", what, err, got, d.pending.alarms())
+		if got := d.force(); err != nil || got != force || len(d.files.pending.alarms()) != alarms {
+			t.Errorf("%s: %v; in force %s; %+v", what, err, got, d.files.pending.alarms())
 		}
 	}
 	say("/bin/false", "  b: {addresses: [10.1.0.2]}\n")
@@ -199,19 +208,19 @@ func TestPendingChange(t *testing.T) {
 		t.Errorf("refused: %+v", r)
 	}
 	expect("a stranger", nil, "b , web /bin/true", 1)
-	if d.retryPending(); d.pending.waitsFor("web") {
+	if d.retryPending(); d.files.pending.waitsFor("web") {
 		t.Error("it was refused, and waits")
 	}
 	reply, err := d.reload(t.Context(), true)
 	expect("pending", err, "b , web /bin/true", 1)
-	if reply.Text != "0 changes are in force, 1 more when their services are inactive" || !d.pending.waitsFor("web") {
+	if reply.Text != "0 changes are in force, 1 more when their services are inactive" || !d.files.pending.waitsFor("web") {
 		t.Errorf("%+v", reply)
 	}
 	say("/bin/false", "  b: {addresses: [10.1.0.2]}\n  c: {addresses: [10.1.0.3]}\n")
 	expect("somebody else's reload", d.Reload(t.Context()), "b , c , web /bin/true", 1)
 	say("/bin/true", "")
 	_ = d.Reload(t.Context())
-	if d.pending.waitsFor("web") {
+	if d.files.pending.waitsFor("web") {
 		t.Error("what is not in the file waits")
 	}
 }
@@ -245,11 +254,11 @@ func TestPendingIsNotPassedBy(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, verb := range []node.Verb{node.Deactivate, node.Activate} {
-		if _, err := d.core.Command(d.now(), node.Command{Verb: verb, Subject: "web"}); err != nil {
+		if _, err := d.core.Command(subsystem.Now(), node.Command{Verb: verb, Subject: "web"}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	now := d.now()
+	now := subsystem.Now()
 	for range 100 { // all its primitives succeed at once
 		now.Boot += 100e6
 		o := d.core.Output()
@@ -262,8 +271,8 @@ func TestPendingIsNotPassedBy(t *testing.T) {
 		}
 		d.retryPending()
 	}
-	if got := d.force(); got != "web /bin/false" || d.pending != nil || d.inactive("web") {
-		t.Errorf("in force: %s, waits %+v, inactive %t", got, d.pending, d.inactive("web"))
+	if got := d.force(); got != "web /bin/false" || d.files.pending != nil || d.host.Inactive("web") {
+		t.Errorf("in force: %s, waits %+v, inactive %t", got, d.files.pending, d.host.Inactive("web"))
 	}
 }
 
@@ -280,11 +289,11 @@ func TestPendingAddress(t *testing.T) {
 			b.Addresses = append(b.Addresses, netip.MustParseAddr(a))
 		}
 		r := discovery.Record{Author: n2, Boot: discovery.BootID{2}, Version: discovery.Version{Incarnation: 1, Counter: counter}, Instance: b}
-		d.core.Step(d.now(), node.Medium{Event: discovery.Seen{Record: r}})
+		d.host.Step(node.Medium{Event: discovery.Seen{Record: r}})
 	}
-	d.core.Step(d.now(), node.Medium{Event: discovery.Up{}})
-	d.core.Step(d.now(), node.Medium{Event: discovery.Reachable{Routers: map[routerid.ID]discovery.Reach{n2: {State: discovery.ReachUp}}}})
-	d.core.Step(d.now(), node.Medium{Event: discovery.Seen{Record: discovery.Record{
+	d.host.Step(node.Medium{Event: discovery.Up{}})
+	d.host.Step(node.Medium{Event: discovery.Reachable{Routers: map[routerid.ID]discovery.Reach{n2: {State: discovery.ReachUp}}}})
+	d.host.Step(node.Medium{Event: discovery.Seen{Record: discovery.Record{
 		Author: n2, Boot: discovery.BootID{2}, Version: discovery.Version{Incarnation: 1, Counter: 1}, Node: &discovery.Node{Name: "n2"},
 	}}})
 	seen(2, discovery.Announced, "10.1.0.2", "10.1.0.9")
@@ -297,7 +306,7 @@ func TestPendingAddress(t *testing.T) {
 		t.Fatal(err)
 	}
 	d.put("conf.d/web.yaml", "services:\n  web: {addresses: [10.1.0.1]}\n")
-	_, err = (&configurator{d.Daemon, t.TempDir()}).Save(t.Context(), "web", "services:\n  web: {addresses: [10.1.0.1, 10.1.0.9]}\n")
+	_, err = (&editor{d.Daemon, t.TempDir()}).Save(t.Context(), "web", "services:\n  web: {addresses: [10.1.0.1, 10.1.0.9]}\n")
 	if r, ok := errors.AsType[*api.Refusal](err); !ok || r.Rule != "address" {
 		t.Errorf("the console: %+v", err)
 	}
@@ -306,12 +315,12 @@ func TestPendingAddress(t *testing.T) {
 	if err != nil || reply.Text != "0 changes are in force, 1 more when no other service has their addresses" {
 		t.Fatalf("%+v, %v", reply, err)
 	}
-	has := func() int { d.retryPending(); return len(d.cfg.Service("web").Addresses) }
+	has := func() int { d.retryPending(); return len(d.config.Load().Service("web").Addresses) }
 	if seen(3, 0, "10.1.0.2", "10.1.0.9"); has() != 1 {
 		t.Error("taken while the other one is moved")
 	}
-	if seen(4, discovery.Announced, "10.1.0.2"); has() != 2 || d.pending != nil {
-		t.Errorf("%v is free, and does not come: %+v", "10.1.0.9", d.pending)
+	if seen(4, discovery.Announced, "10.1.0.2"); has() != 2 || d.files.pending != nil {
+		t.Errorf("%v is free, and does not come: %+v", "10.1.0.9", d.files.pending)
 	}
 }
 
@@ -323,7 +332,7 @@ func TestDoubts(t *testing.T) {
 	if alarms := d.configAlarms(); err != nil || !strings.Contains(strings.Join(reply.Warnings, "\n"), "octal") || len(alarms) != 1 || !strings.Contains(alarms[0].Text, "octal") {
 		t.Errorf("%v %+v, %+v", err, reply, alarms)
 	}
-	console := &configurator{d.Daemon, t.TempDir()}
+	console := &editor{d.Daemon, t.TempDir()}
 	save := func(preference string) error {
 		_, err := console.Save(t.Context(), "b", "services:\n  b: {addresses: [10.1.0.2], preference: "+preference+"}\n")
 		return err
@@ -345,12 +354,12 @@ func TestDetachLooksFirst(t *testing.T) {
 	}
 	d.put("srr.yaml", main1+"  a: {adresses: [10.1.0.1]}\n")
 	r, ok := errors.AsType[*api.Refusal](detach())
-	if !ok || !strings.Contains(strings.Join(r.List, "\n"), `unknown key "adresses"`) || d.detaching {
-		t.Errorf("%+v, detaching %t", r, d.detaching)
+	if !ok || !strings.Contains(strings.Join(r.List, "\n"), `unknown key "adresses"`) || d.exit.detach {
+		t.Errorf("%+v, detaching %t", r, d.exit.detach)
 	}
 	d.put("srr.yaml", main1+"  a: {addresses: [10.1.0.1]}\n")
-	if err := detach(); err != nil || !d.detaching {
-		t.Errorf("%v, detaching %t", err, d.detaching)
+	if err := detach(); err != nil || !d.exit.detach {
+		t.Errorf("%v, detaching %t", err, d.exit.detach)
 	}
 }
 
@@ -358,22 +367,15 @@ func TestDetachLooksFirst(t *testing.T) {
 // ends a process that reads a map while the loop writes it, so here only the loop has a core.
 func TestRestartLeavesTheCoreToTheLoop(t *testing.T) {
 	d := newReloadable(t, "  a: {addresses: [10.1.0.1]}\n")
-	if err := d.inLoop(t.Context(), func() {}); err != nil {
-		t.Fatal(err)
+	core := d.core
+	d.core, d.serve = nil, func(request func()) {
+		d.core = core
+		request()
+		d.core = nil
 	}
-	close(d.requests)
-	core, requests := d.core, make(chan func())
-	d.core, d.requests = nil, requests
-	go func() {
-		for f := range requests {
-			d.core = core
-			f()
-			d.core = nil
-		}
-	}()
 	d.put("srr.yaml", main1+"  b: {addresses: [10.1.0.2]}\n")
-	if err := d.Detach(t.Context()); err != nil || !d.detaching {
-		t.Errorf("%v, detaching %t", err, d.detaching)
+	if err := d.Detach(t.Context()); err != nil || !d.exit.detach {
+		t.Errorf("%v, detaching %t", err, d.exit.detach)
 	}
 }
 
@@ -382,8 +384,8 @@ func TestAddressesComeAndGo(t *testing.T) {
 	d := newReloadable(t, "  web: {addresses: [10.1.0.1], exec: /bin/true}\n")
 	d.active("web")
 	d.put("srr.yaml", main1+"  web: {addresses: [10.1.0.1, 10.1.0.2], exec: /bin/true}\n")
-	if err := d.Reload(t.Context()); err != nil || len(d.byName["web"].Addresses) != 2 || d.inactive("web") {
-		t.Errorf("%v: %v, inactive %t", err, d.byName["web"].Addresses, d.inactive("web"))
+	if err := d.Reload(t.Context()); err != nil || len(d.config.Load().Service("web").Addresses) != 2 || d.host.Inactive("web") {
+		t.Errorf("%v: %v, inactive %t", err, d.config.Load().Service("web").Addresses, d.host.Inactive("web"))
 	}
 	for _, r := range d.core.Output().Records {
 		if r.Instance != nil && !slices.Contains(r.Instance.Addresses, netip.MustParseAddr("10.1.0.2")) {
@@ -391,84 +393,3 @@ func TestAddressesComeAndGo(t *testing.T) {
 		}
 	}
 }
-
-// TestSilentNewcomer: a new address at which nothing ever answers does not end what serves the
-// others, so an alarm says that it is dark, until it answers. Nor does it for the next srrd.
-func TestSilentNewcomer(t *testing.T) {
-	const web = "  web: {unit: web.service, check: {tcp: \"{address}:80\", fall: 2}, addresses: "
-	d := newReloadable(t, web+"[10.1.0.1]}\n")
-	var err error
-	if d.events, err = journal.OpenLog(t.TempDir(), journal.LogOptions{Log: d.log}); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = d.events.Close(context.Background()) })
-	o := d.options()
-	o.Saved = map[string]node.Saved{"instance/web": {State: service.Started, Boot: o.Boot}}
-	o.Found = map[string]node.Found{"web": {Running: true, Announced: d.byName["web"].Addresses}}
-	d.newCore(o)
-	next, err := config.Load(d.opt.Config, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := next.Service("web")
-	added := netip.MustParseAddrPort("10.1.0.2:80")
-	s.Addresses, s.Check.Targets = append(s.Addresses, added.Addr()), append(s.Check.Targets, added)
-	if d.checkers, err = d.prepareCheckers(next.Services, agentSet{}); err != nil {
-		t.Fatal(err)
-	}
-	alarms := func() string {
-		d.lookAtNewcomers()
-		var all []string
-		for _, a := range d.alarms.sorted() {
-			all = append(all, a.Service+": "+a.Text)
-		}
-		return strings.Join(all, ", ")
-	}
-	late := func() bool { // as the next srrd would take it
-		following := &Daemon{agents: d.agents, present: d.present}
-		following.use(next)
-		checks, err := following.prepareCheckers(next.Services, agentSet{})
-		return err == nil && checks.late[target{"web", added}] != nil
-	}
-	for i, want := range []string{"", "web: nothing answers at a new address: 10.1.0.2", ""} {
-		look := checking.NewAddress{Of: says(checking.Downf("refused")), History: d.checkers.late[target{"web", added}]}
-		if i == 2 {
-			look.Of = says(checking.Upf("connected"))
-		}
-		look.Check(t.Context())
-		if got := alarms(); got != want {
-			t.Errorf("after look %d: %q, want %q", i+1, got, want)
-		}
-		if late() != (i < 2) {
-			t.Errorf("after look %d: a new srrd waits for an answer: %t", i+1, late())
-		}
-	}
-	if d.checkers, err = d.prepareCheckers(d.cfg.Services, agentSet{}); err != nil || len(d.checkers.late) > 0 {
-		t.Errorf("an address that was taken away again is waited for: %v, %v", d.checkers.late, err)
-	}
-}
-
-// TestNewcomerWhileAway: an address may come into the file while no srrd runs. The service that
-// was left running is not restarted because nothing answers there.
-func TestNewcomerWhileAway(t *testing.T) {
-	d := newReloadable(t, "  web: {unit: web.service, check: {tcp: \"{address}:80\"}, addresses: [192.0.2.1, 192.0.2.2]}\n")
-	for _, left := range []bool{true, false} {
-		next := &Daemon{agents: d.agents}
-		next.keep(&fakeKernel{owned: left, ours: left})
-		next.use(d.cfg)
-		checks, err := next.prepareCheckers(d.cfg.Services, agentSet{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		for at, late := range map[string]bool{"192.0.2.1:80": false, "192.0.2.2:80": left} {
-			if got := checks.late[target{"web", netip.MustParseAddrPort(at)}] != nil; got != late {
-				t.Errorf("left running %t: %s is new: %t", left, at, got)
-			}
-		}
-	}
-}
-
-// says is a check with one answer.
-type says checking.Result
-
-func (s says) Check(context.Context) checking.Result { return checking.Result(s) }

@@ -7,8 +7,6 @@ import (
 	"net"
 	"os"
 	"time"
-
-	"srr/internal/base/sdnotify"
 )
 
 // closers end what was opened, last first.
@@ -31,7 +29,7 @@ func (c *closers) addContext(name string, do func(context.Context) error) {
 
 func (c *closers) close(log *slog.Logger) {
 	for i := len(*c) - 1; i >= 0; i-- {
-		ctx, cancel := shortContext()
+		ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 		if err := (*c)[i].do(ctx); err != nil && !errors.Is(err, net.ErrClosed) && !errors.Is(err, os.ErrClosed) {
 			log.Warn("close", "what", (*c)[i].name, "err", err)
 		}
@@ -39,9 +37,3 @@ func (c *closers) close(log *slog.Logger) {
 	}
 	*c = nil
 }
-
-func shortContext() (context.Context, context.CancelFunc) {
-	return context.WithTimeout(context.Background(), closeTimeout)
-}
-
-func tellSystemd(state string) { sdnotify.Notify(state) }

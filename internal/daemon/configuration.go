@@ -3,11 +3,15 @@ package daemon
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
 	"slices"
 
 	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/config"
+	"srr/internal/daemon/services"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/routing"
 	"srr/internal/routing/subnet"
 )
 
@@ -20,17 +24,17 @@ type ConfigError struct {
 func (e *ConfigError) Error() string { return fmt.Sprintf("load %s:\n%v", e.Path, e.Err) }
 func (e *ConfigError) Unwrap() error { return e.Err }
 
-// OnlyVotes is why New makes no daemon of the configuration of a witness: package witness runs it.
-type OnlyVotes struct{ Config *config.Config }
+// WitnessConfig is why New makes no daemon of the configuration of a witness: package witness runs it.
+type WitnessConfig struct{ Config *config.Config }
 
-func (e *OnlyVotes) Error() string { return "node " + e.Config.Name + " is a witness" }
+func (e *WitnessConfig) Error() string { return "node " + e.Config.Name + " is a witness" }
 
 // openConfig reads the configuration of a daemon that starts. What could not be
 // looked at keeps it from nothing: on a host without time to spare it has to come
 // up all the same, and soon.
-func (d *Daemon) openConfig(prober config.Prober) error {
-	d.stamp = config.Stamp(d.opt.Config)
-	c, err := config.LoadAtStart(d.opt.Config, prober)
+func (d *Daemon) openConfig() error {
+	d.files.stamp = config.Stamp(d.opt.Config)
+	c, err := config.LoadAtStart(d.opt.Config, services.Prober{})
 	if err != nil {
 		return &ConfigError{Path: d.opt.Config, Err: err}
 	}
@@ -41,14 +45,14 @@ func (d *Daemon) openConfig(prober config.Prober) error {
 		}
 		d.log.Warn("part of the configuration could not be validated and is used unchecked", "err", p)
 	}
-	d.use(c)
-	d.logDoubts()
+	d.config.Store(subsystem.Index(c))
+	d.logWarnings()
 	return nil
 }
 
-// logDoubts: what is in force, and probably not meant so.
-func (d *Daemon) logDoubts() {
-	for _, p := range d.cfg.Warnings {
+// logWarnings: what is in force, and probably not meant so.
+func (d *Daemon) logWarnings() {
+	for _, p := range d.config.Load().Warnings {
 		d.log.Warn("the configuration contains a probable mistake", "err", p)
 	}
 }
@@ -56,37 +60,37 @@ func (d *Daemon) logDoubts() {
 // configAlarms: what could not be examined at the start, until the next reload looks again,
 // what is doubtful, and what of the file is not in force.
 func (d *Daemon) configAlarms() (alarms []api.Alarm) {
-	if some := d.stillUnexamined(); len(some) > 0 {
+	if some := stillUnvalidated(d.current(d.config.Load().Unvalidated), d.network.States()); len(some) > 0 {
 		a := api.Alarm{Text: firstOf(some)}
 		if m := some[0].Missing; m != nil && m.Service != "" {
 			a.Advice = "restore it; until then, " + m.Service + " cannot start on this node"
 		}
 		alarms = append(alarms, api.NewAlarm(alarm.Unexamined, a))
 	}
-	if some := d.current(d.cfg.Warnings); len(some) > 0 {
+	if some := d.current(d.config.Load().Warnings); len(some) > 0 {
 		alarms = append(alarms, api.NewAlarm(alarm.Doubtful, api.Alarm{Text: firstOf(some), Advice: config.HowToCheck(d.opt.Config)}))
 	}
-	mistakes := d.edits.mistakes
-	if len(mistakes) == 0 {
-		mistakes = d.current(d.mistakes)
+	problems := d.files.edits.errors
+	if len(problems) == 0 {
+		problems = d.current(d.files.errors)
 	}
-	if len(mistakes) > 0 {
+	if len(problems) > 0 {
 		text := "the configuration file is invalid: srrd keeps using the previous configuration, but a restart would fail: "
-		if !mistakes.PreventStart() {
+		if !problems.PreventStart() {
 			text = "the reload was refused because something is missing on this host or could not be validated; srrd keeps using the previous configuration: "
 		}
 		return append(alarms, api.NewAlarm(alarm.NotInForce, api.Alarm{
 			Severity: api.Warning, Advice: config.HowToCheck(d.opt.Config),
-			Text: text + placeOf(mistakes),
+			Text: text + placeOf(problems),
 		}))
 	}
-	return slices.Concat(alarms, d.edits.alarms(), d.pending.alarms())
+	return slices.Concat(alarms, d.files.edits.alarms(), d.files.pending.alarms())
 }
 
-// stillUnexamined leaves out the interfaces, files and units that have come since the start.
-func (d *Daemon) stillUnexamined() config.Problems {
-	return slices.DeleteFunc(d.current(d.cfg.Unvalidated), func(p config.Problem) bool {
-		if s, ofService := d.applied.states[p.Awaits]; ofService {
+// stillUnvalidated leaves out the interfaces, files and units that have come since the start.
+func stillUnvalidated(problems config.Problems, states map[netip.Addr]routing.State) config.Problems {
+	return slices.DeleteFunc(slices.Clone(problems), func(p config.Problem) bool {
+		if s, ofService := states[p.Awaits]; ofService {
 			return s.Unable == nil
 		}
 		return p.Awaits.IsValid() && (&subnet.Own{Addr: p.Awaits}).Present()

@@ -10,6 +10,9 @@ import (
 	"testing"
 
 	"srr/internal/config"
+	"srr/internal/daemon/network"
+	"srr/internal/daemon/services"
+	"srr/internal/daemon/subsystem"
 )
 
 // TestOpenConfig starts with a real Makefile that make does not come to the end of:
@@ -30,33 +33,34 @@ func TestOpenConfig(t *testing.T) {
 	path := put("srr.yaml", main)
 	var log strings.Builder
 	d := &Daemon{opt: Options{Config: path}, log: slog.New(slog.NewTextHandler(&log, nil))}
-	if err := d.openConfig(Prober{}); err != nil {
+	d.network = &network.Network{}
+	if err := d.openConfig(); err != nil {
 		t.Fatal(err)
 	}
-	if d.byName["web"] == nil || !strings.Contains(log.String(), "level=WARN") || !strings.Contains(log.String(), path+":7:11: ") {
-		t.Errorf("services %v, log %s", d.byName, log.String())
+	if d.config.Load().Service("web") == nil || !strings.Contains(log.String(), "level=WARN") || !strings.Contains(log.String(), path+":7:11: ") {
+		t.Errorf("services %v, log %s", d.config.Load().Services, log.String())
 	}
 	alarms := d.configAlarms()
 	if len(alarms) != 1 || !strings.Contains(alarms[0].Text, path+":7:11: ") || !strings.Contains(alarms[0].Text, "could not be examined: no answer") {
 		t.Errorf("alarms %+v", alarms)
 	}
 	put("Makefile", "%:\n")
-	next, err := config.Load(path, Prober{}) // as a reload does
+	next, err := config.Load(path, services.Prober{}) // as a reload does
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d.use(next); len(d.configAlarms()) != 0 {
+	if d.config.Store(subsystem.Index(next)); len(d.configAlarms()) != 0 {
 		t.Errorf("looked at, and still %+v", d.configAlarms())
 	}
 	put("srr.yaml", main+"  dns: {addresses: [10.1.0.2], exec: /nonexistent/dns}\n")
-	if err := d.openConfig(Prober{}); err != nil || !d.awaited()["dns"] || d.awaited()["web"] {
+	if err := d.openConfig(); err != nil || !d.awaited()["dns"] || d.awaited()["web"] {
 		t.Errorf("a missing program: %v, awaited %v", err, d.awaited())
 	}
 	if _, err := d.switchOver(t.Context()); err == nil {
 		t.Error("a switch-over accepts a missing program")
 	}
 	put("srr.yaml", main+"  dns: {addresses: [10.1.0.2], exec: "+makefile+"}\n")
-	if err := d.openConfig(Prober{}); !isConfigError(err) || !strings.Contains(err.Error(), path+":8:38: ") {
+	if err := d.openConfig(); !isConfigError(err) || !strings.Contains(err.Error(), path+":8:38: ") {
 		t.Errorf("a program that is not executable: %v", err)
 	}
 }

@@ -17,7 +17,7 @@ func (d *Daemon) awaitDeactivation(ctx context.Context, next *config.Config) {
 	defer cancel()
 	var leaving []string
 	err := d.inLoop(ctx, func() {
-		_, blocked := config.Diff(d.cfg, next, d.running())
+		_, blocked := config.Diff(d.config.Load().Config, next, d.running())
 		for _, c := range blocked {
 			if d.core.Deactivating(c.Service) {
 				leaving = append(leaving, c.Service)

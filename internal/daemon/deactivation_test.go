@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/daemon/subsystem"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -13,7 +14,7 @@ import (
 func TestRemoveRightAfterDeactivate(t *testing.T) {
 	d := newReloadable(t, "  a: {addresses: [10.1.0.2]}\n  web: {addresses: [10.1.0.1], exec: /bin/true}\n")
 	d.active("web")
-	if _, err := d.core.Command(d.now(), node.Command{Verb: node.Deactivate, Subject: "web"}); err != nil || d.inactive("web") {
+	if _, err := d.core.Command(subsystem.Now(), node.Command{Verb: node.Deactivate, Subject: "web"}); err != nil || d.host.Inactive("web") {
 		t.Fatalf("the deactivation is not in progress: %v", err)
 	}
 	call := d.core.Output().Calls["web"]
@@ -22,7 +23,7 @@ func TestRemoveRightAfterDeactivate(t *testing.T) {
 	go func() {
 		time.Sleep(300 * time.Millisecond)
 		done <- d.inLoop(context.Background(), func() {
-			d.core.Step(d.now(), node.Done{Service: "web", ID: call.ID, Result: service.Result{Outcome: service.OK}})
+			d.host.Step(node.Done{Service: "web", ID: call.ID, Result: service.Result{Outcome: service.OK}})
 		})
 	}()
 	if err := d.Reload(t.Context()); err != nil || d.force() != "a" {

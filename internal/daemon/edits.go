@@ -17,8 +17,8 @@ const editsEvery = 5 * time.Second
 
 // edits is how the configuration files differ from what srrd has read last. The loop owns it.
 type edits struct {
-	mistakes config.Problems
-	changes  int
+	errors  config.Problems
+	changes int
 }
 
 // editWatch parses the files when they have changed, and then stayed the same for two checks.
@@ -45,14 +45,10 @@ func (d *Daemon) checkEdits(ctx context.Context, w *editWatch) {
 	}
 	w.parsed, w.invalid = stamp, err != nil
 	_ = d.inLoop(ctx, func() { // fails only when srrd ends
-		d.edits = edits{}
-		if d.edits.mistakes, _ = errors.AsType[config.Problems](err); err == nil {
-			read := d.cfg
-			if d.pending != nil {
-				read = d.pending.next
-			}
-			live, blocked := config.Diff(read, next, d.running())
-			d.edits.changes = len(live) + len(blocked)
+		d.files.edits = edits{}
+		if d.files.edits.errors, _ = errors.AsType[config.Problems](err); err == nil {
+			live, blocked := config.Diff(d.lastRead(), next, d.running())
+			d.files.edits.changes = len(live) + len(blocked)
 		}
 		d.view.soon(bootTime())
 	})

@@ -9,22 +9,10 @@ import (
 	"srr/internal/node"
 )
 
-// report writes what happened to log and journal and has the state published.
-func (d *Daemon) report() {
-	es := d.core.TakeEvents()
-	for _, e := range es {
-		d.logEvent(e)
-		d.startTiming.note(e)
-		d.preflightOn(e)
-	}
-	d.finishTimings()
-	d.publishSoon(len(es) > 0)
-}
-
 // logEvent writes one event: each change of state makes exactly one line in
 // the log and one entry in the journal.
 func (d *Daemon) logEvent(e node.Event) {
-	j := journal.Event{Time: e.At.Wall, Node: d.cfg.Name, Reason: string(e.Reason), Detail: e.Detail}
+	j := journal.Event{Time: e.At.Wall, Node: d.config.Load().Name, Reason: string(e.Reason), Detail: e.Detail}
 	switch e.Kind {
 	case node.EventState:
 		j.Service, j.From, j.To = e.Subject, e.From.String(), e.To.String()
@@ -56,10 +44,8 @@ func (d *Daemon) logEvent(e node.Event) {
 	d.events.Append(journal.Event(status.Event(d.snapshot.Load(), api.Event(j))))
 }
 
-// tookOver writes down how long each leg of a start took.
-func (d *Daemon) tookOver(service string, t *takeover) {
-	t.lost = status.Named(d.snapshot.Load(), t.lost) // Searching the whole text would cost a failover 15 µs for each service.
-	detail := t.String()
-	d.log.Info("took over", "service", service, "detail", detail)
-	d.events.Append(journal.Event{Time: time.Now(), Node: d.cfg.Name, Service: service, Reason: "took over", Detail: detail})
+// record appends an event of the daemon or a subsystem to the journal.
+func (d *Daemon) record(e journal.Event) {
+	e.Time, e.Node = time.Now(), d.config.Load().Name
+	d.events.Append(e)
 }

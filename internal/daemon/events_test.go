@@ -6,6 +6,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/config"
+	"srr/internal/daemon/subsystem"
 	"srr/internal/journal"
 	"srr/internal/node"
 )
@@ -17,7 +18,9 @@ func TestJournalSaysNames(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer events.Close(t.Context())
-	d := &Daemon{log: slog.New(slog.DiscardHandler), cfg: &config.Config{Name: "n1"}, events: events}
+	d := &Daemon{log: slog.New(slog.DiscardHandler)}
+	d.events = events
+	d.config.Store(subsystem.Index(&config.Config{Name: "n1"}))
 	d.snapshot.Store(&api.Snapshot{Nodes: []api.Node{{RouterID: 0x0a000002, Name: "n2"}}})
 	events.Append(journal.Event{Node: "n1", Reason: "node 10.0.0.2", Detail: "cannot be reached"})
 	d.logEvent(node.Event{Kind: node.EventPeer, Subject: "10.0.0.2", Detail: "can be reached"})

@@ -8,12 +8,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"srr/internal/base/clock"
+	"srr/internal/daemon/subsystem"
 )
-
-// guardAfter ends a daemon whose loop hangs or that is frozen: less than the
-// lifetime of addresses, so that a restart renews them in time.
-const guardAfter = 3 * time.Second
 
 // guard is a timer of the kernel that kills this process unless it is armed
 // again in time. It also fires while the process is stopped (timer_create(2),
@@ -39,18 +35,19 @@ func newGuard() (*guard, error) {
 	return g, nil
 }
 
-// arm grants the process another guardAfter.
-func (g *guard) arm() { g.set(guardAfter) }
+// arm grants the process another HangTimeout. A nil guard does nothing.
+func (g *guard) arm() { g.set(subsystem.HangTimeout) }
 
 // disarm lets the process live on without its loop, for a clean end.
 func (g *guard) disarm() { g.set(0) }
 
 func (g *guard) set(d time.Duration) {
+	if g == nil {
+		return
+	}
 	spec := unix.ItimerSpec{Value: unix.NsecToTimespec(d.Nanoseconds())}
 	unix.Syscall6(unix.SYS_TIMER_SETTIME, uintptr(g.id), 0, uintptr(unsafe.Pointer(&spec)), 0, 0, 0)
 }
-
-func bootTime() time.Duration { return clock.SinceBoot() }
 
 // bootID reads the identity of this boot of the kernel.
 func bootID() (id [16]byte, err error) {

@@ -11,18 +11,18 @@ import (
 
 func TestWarningEndsWhenTheInterfaceComes(t *testing.T) {
 	service := netip.MustParseAddr("192.0.2.80")
-	d := &Daemon{cfg: &config.Config{Unvalidated: config.Problems{
+	problems := config.Problems{
 		{Message: "a service's", Awaits: service},
 		{Message: "has come", Awaits: netip.MustParseAddr("127.0.0.1")},
 		{Message: "stays away", Awaits: netip.MustParseAddr("203.0.113.77")},
 		{Message: "no interface"},
-	}}}
-	d.applied.states = map[netip.Addr]routing.State{service: {Unable: errors.New("no interface")}}
-	if got := d.stillUnexamined(); len(got) != 3 || got[1].Message != "stays away" {
+	}
+	states := map[netip.Addr]routing.State{service: {Unable: errors.New("no interface")}}
+	if got := stillUnvalidated(problems, states); len(got) != 3 || got[1].Message != "stays away" {
 		t.Errorf("before: %v", got)
 	}
-	d.applied.states[service] = routing.State{}
-	if got := d.stillUnexamined(); len(got) != 2 || got[0].Message != "stays away" {
+	states[service] = routing.State{}
+	if got := stillUnvalidated(problems, states); len(got) != 2 || got[0].Message != "stays away" {
 		t.Errorf("afterwards: %v", got)
 	}
 }

@@ -2,115 +2,141 @@ package daemon
 
 import (
 	"context"
-	"slices"
+	"errors"
+	"fmt"
 	"time"
 
 	"srr/internal/base/clock"
+	"srr/internal/base/sdnotify"
+	"srr/internal/daemon/subsystem"
 	"srr/internal/node"
 )
 
 const (
-	// heartbeat is how often addresses are renewed and the kernel's timer is
-	// armed again.
-	heartbeat = time.Second
-	// batch is how many waiting facts are taken before the world is changed.
+	// inboxSize is how many events may be queued before senders block.
+	inboxSize = 4096
+	// batch is how many queued events the core processes before its output is applied.
 	batch = 4096
-	// restTimes its cost, and restMax at most, a change of the world may be put off,
-	// see rest.
+	// Applying an output is deferred by restTimes the cost of the previous one, and by restMax at most. See rest.
 	restTimes = 3
 	restMax   = 30 * time.Millisecond
-	// pauseLimit: a process that did not run for so long doubts itself.
+	// pauseLimit is how late a tick may be before the core is told that the process was paused.
 	pauseLimit = time.Second
+	// diskHangAfter is how long a write may be pending without an alarm.
+	diskHangAfter = 5 * time.Second
 )
 
-// loop is the only place that touches the core.
-func (d *Daemon) loop(ctx context.Context) error {
-	guard, err := newGuard()
-	if err != nil {
-		return err
+// mailbox connects the other goroutines to the loop.
+type mailbox struct {
+	inbox    chan node.Input
+	requests chan func()
+	ended    chan struct{} // closed when the loop has ended
+}
+
+func newMailbox() mailbox {
+	return mailbox{make(chan node.Input, inboxSize), make(chan func()), make(chan struct{})}
+}
+
+// send queues an event for the core, unless the loop has ended.
+func (m *mailbox) send(in node.Input) {
+	select {
+	case m.inbox <- in:
+	case <-m.ended:
 	}
-	defer guard.disarm()
-	beat := clock.Next(heartbeat)
+}
+
+// inLoop runs f in the loop and waits for it. After an error, f has not run. Once f has begun, ctx is ignored:
+// otherwise the caller would report that nothing was done.
+func (m *mailbox) inLoop(ctx context.Context, f func()) error {
+	done := make(chan struct{})
+	select {
+	case m.requests <- func() { defer close(done); f() }:
+		<-done
+		return nil
+	case <-m.ended:
+		return errors.New("query the daemon: it is shutting down")
+	case <-ctx.Done():
+		return fmt.Errorf("query the daemon: %w", ctx.Err())
+	}
+}
+
+// drain returns the queued events, so that many cost one decision.
+func (m *mailbox) drain(first node.Input) []node.Input {
+	events := []node.Input{first}
+	for range batch {
+		select {
+		case in := <-m.inbox:
+			events = append(events, in)
+		default:
+			return events
+		}
+	}
+	return events
+}
+
+// loop is the only goroutine that touches the core.
+func (d *Daemon) loop(ctx context.Context) (err error) {
+	var g *guard
+	if d.opt.Platform == nil {
+		if g, err = newGuard(); err != nil {
+			return err
+		}
+	}
+	defer g.disarm()
+	tick := clock.Next(subsystem.TickInterval)
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	done := ctx.Done()
-	last := bootTime()
-	// The world is not changed before rested, and is due if that put a change off.
-	rested, due := time.Duration(0), false
-	d.adoptWeights()
+	lastTick := bootTime()
+	// No output is applied before rested. Deferred says that one is waiting for that.
+	rested, deferred := time.Duration(0), false
 	d.apply()
-	d.runHooks()
-	tellSystemd("READY=1")
+	sdnotify.Notify("READY=1")
 	for {
 		wait := d.untilDeadline()
-		if due {
+		if deferred {
 			wait = 0
 		}
 		timer.Reset(max(wait, rested-bootTime()))
 		select {
 		case in := <-d.inbox:
-			facts := d.drain(in)
-			d.core.Step(d.now(), facts...)
-			if slices.ContainsFunc(facts, isOfMedium) {
-				d.around.heard++
-			}
-			d.view.notice(facts, bootTime())
+			events := d.drain(in)
+			d.host.Step(events...)
+			d.network.Observe(events)
+			d.view.notice(events, bootTime())
 		case f := <-d.requests:
 			f()
 		case <-timer.C:
-			d.core.Step(d.now(), node.Tick{})
-		case <-beat:
-			beat = clock.Next(heartbeat)
-			last = d.beat(guard, last)
-		case <-d.preflight.Changed():
-			d.tellPreflight()
+			d.host.Step(node.Tick{})
+		case <-tick:
+			tick = clock.Next(subsystem.TickInterval)
+			g.arm()
+			lastTick = d.tick(lastTick)
 		case <-d.store.Notify():
-			d.diskState()
+			d.checkDisk()
 		case <-done:
 			done = nil
 			d.beginStop()
 		}
 		began := bootTime()
-		if due = began < rested && !d.applier.Due(began); due {
+		if deferred = began < rested && !d.applier.Due(began); deferred {
 			continue
 		}
-		exit := d.apply()
-		d.runHooks()
-		if exit {
+		if exit := d.apply(); exit {
 			return nil
 		}
 		rested = rest(began, bootTime())
 	}
 }
 
-// rest is when the world may be changed again: most of the time is left for facts
-// to come together. What one change costs grows with the number of services, and
-// after the loss of a node with 1,000 of them their echoes come one by one. What has
-// waited for the disk is not put off once more.
+// rest returns when the next output may be applied, which leaves most of the time for events to accumulate. The cost
+// of applying grows with the number of services, and after the loss of a node with 1,000 of them their echoes arrive
+// one by one. An output that has waited for the disk is not deferred again.
 func rest(began, ended time.Duration) time.Duration {
 	return ended + min(restTimes*(ended-began), restMax)
 }
 
-// drain takes what else is waiting, so that many facts cost one decision.
-func (d *Daemon) drain(first node.Input) []node.Input {
-	facts := []node.Input{first}
-	for range batch {
-		select {
-		case in := <-d.inbox:
-			facts = append(facts, in)
-		default:
-			return facts
-		}
-	}
-	return facts
-}
-
-func isOfMedium(in node.Input) bool {
-	_, is := in.(node.Medium)
-	return is
-}
-
-// untilDeadline is how long nothing needs to be done without a fact.
+// untilDeadline is how long the loop may sleep if no event arrives.
 func (d *Daemon) untilDeadline() time.Duration {
 	now := bootTime()
 	wait := d.core.Deadline() - now
@@ -120,67 +146,37 @@ func (d *Daemon) untilDeadline() time.Duration {
 	return max(wait, 0)
 }
 
-// beat renews what lives only as long as this loop does.
-func (d *Daemon) beat(g *guard, last time.Duration) time.Duration {
+// tick runs once a second, and returns the time.
+func (d *Daemon) tick(last time.Duration) time.Duration {
 	now := bootTime()
-	g.arm()
-	tellSystemd(d.sign())
-	if late := now - last - heartbeat; late > pauseLimit {
-		d.log.Warn("the process was paused", "took", late)
-		d.core.Step(d.now(), node.Paused{For: late})
+	if d.exit.stopping { // A database may need longer to stop than TimeoutStopSec=, and after a kill it would stay blocked.
+		sdnotify.Notify("WATCHDOG=1\nEXTEND_TIMEOUT_USEC=30000000")
+	} else {
+		sdnotify.Notify("WATCHDOG=1")
 	}
-	d.renewAddresses()
-	d.diskState()
-	d.lsdb.poll()
-	d.lookAround(now)
-	d.pingOthers(now)
-	d.lookAtNewcomers()
-	d.lookAtQuorum()
-	d.lookAtMirrors()
-	d.passListsToMirrors()
+	if late := now - last - subsystem.TickInterval; late > pauseLimit {
+		d.log.Warn("the process was paused", "took", late)
+		d.host.Step(node.Paused{For: late})
+	}
+	for _, s := range d.subsystems {
+		s.Tick(now)
+	}
+	d.checkDisk()
+	d.syncAlarms()
 	d.retryPending()
 	return now
 }
 
-// sign is what systemd hears each second. A database may need longer to end than systemd gives
-// srrd (TimeoutStopSec=), and what a killed srrd held, nobody would dare to start.
-func (d *Daemon) sign() string {
-	if d.stopping {
-		return "WATCHDOG=1\nEXTEND_TIMEOUT_USEC=30000000"
+// checkDisk reports the state of paths.state to the core. A hung disk reports nothing by itself.
+func (d *Daemon) checkDisk() {
+	s := d.store.Status()
+	if s.Err == nil && !s.PendingSince.IsZero() && time.Since(s.PendingSince) > diskHangAfter {
+		s.Err = fmt.Errorf("the disk has not responded since %s", s.PendingSince.Format(time.TimeOnly))
 	}
-	return "WATCHDOG=1"
+	if text := subsystem.ErrorText(s.Err); text != d.diskFault {
+		d.diskFault = text
+		d.host.Step(node.Durable{Err: s.Err})
+	}
 }
 
-// renewAddresses logs a fault once, however long it lasts. The core makes the alarm.
-func (d *Daemon) renewAddresses() {
-	news, err := d.routes.Renew()
-	if news {
-		d.applier.RouteAgain()
-	}
-	fault := ""
-	if err != nil {
-		fault = err.Error()
-	}
-	if fault != "" && fault != d.applied.notRenewed {
-		d.log.Warn("addresses were not renewed", "err", fault)
-	}
-	d.applied.notRenewed = fault
-}
-
-// beginStop: a daemon in maintenance leaves everything running; otherwise it
-// hands everything over.
-func (d *Daemon) beginStop() {
-	if d.stopping {
-		return // the host goes down, and now systemd says it, too
-	}
-	d.stopping = true
-	tellSystemd("STOPPING=1")
-	verb := node.Shutdown
-	if d.core.Self().Maintenance() {
-		verb = node.Detach
-	}
-	if _, err := d.core.Command(d.now(), node.Command{Verb: verb, Author: "signal", Stop: true}); err != nil {
-		d.log.Error("stop", "err", err)
-	}
-	d.detaching = verb == node.Detach
-}
+func bootTime() time.Duration { return clock.SinceBoot() }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"srr/internal/config"
+	"srr/internal/daemon/services"
 	"srr/internal/discovery"
 )
 
@@ -19,12 +20,12 @@ func TestTooManyServices(t *testing.T) {
 			fmt.Fprintf(&text, "  s%d: {addresses: [10.9.%d.%d]}\n", i, i/256, i%256)
 		}
 		d.put("srr.yaml", main1+text.String())
-		if err := config.Check(d.opt.Config, Prober{}, &out); err != nil {
+		if err := config.Check(d.opt.Config, services.Prober{}, &out); err != nil {
 			t.Fatal(err)
 		}
 		reply, err := d.reload(t.Context(), false)
-		if err != nil || len(d.cfg.Services) != n {
-			t.Fatalf("%d of %d are in force: %v", len(d.cfg.Services), n, err)
+		if err != nil || len(d.config.Load().Services) != n {
+			t.Fatalf("%d of %d are in force: %v", len(d.config.Load().Services), n, err)
 		}
 		warning := fmt.Sprintf("%d services: other nodes store at most %d records per node", n, discovery.MaxInstances)
 		for what, said := range map[string]string{"check-config": out.String(), "reload": strings.Join(reply.Warnings, "\n")} {

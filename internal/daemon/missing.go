@@ -8,6 +8,7 @@ import (
 
 	"srr/internal/base/clock"
 	"srr/internal/config"
+	"srr/internal/daemon/subsystem"
 )
 
 // missingEvery is how often srrd checks whether a missing file, unit or image has returned.
@@ -22,7 +23,7 @@ type recheck struct {
 // current replaces each problem about something missing by the result of its latest validation.
 func (d *Daemon) current(ps config.Problems) (now config.Problems) {
 	for _, p := range ps {
-		if r := d.rechecks[p.Missing]; r != nil {
+		if r := d.files.rechecks[p.Missing]; r != nil {
 			now = append(now, r.problems...)
 		} else {
 			now = append(now, p)
@@ -35,7 +36,7 @@ func (d *Daemon) current(ps config.Problems) (now config.Problems) {
 // preferred node, they would take over from a healthy holder and then fail.
 func (d *Daemon) incomplete() map[string]bool {
 	names := map[string]bool{}
-	for _, p := range d.cfg.Unvalidated.Missing() {
+	for _, p := range d.config.Load().Unvalidated.Missing() {
 		if p.Missing.Service != "" && len(d.current(config.Problems{p})) > 0 {
 			names[p.Missing.Service] = true
 		}
@@ -46,7 +47,7 @@ func (d *Daemon) incomplete() map[string]bool {
 // awaited are the services whose activation has to wait.
 func (d *Daemon) awaited() map[string]bool {
 	names := d.incomplete()
-	maps.Copy(names, d.pending.awaited())
+	maps.Copy(names, d.files.pending.awaited())
 	return names
 }
 
@@ -59,8 +60,8 @@ func (d *Daemon) watchMissing(ctx context.Context) {
 // recheckMissing validates each thing in a goroutine of its own, so that a hung disk delays no other.
 func (d *Daemon) recheckMissing(ctx context.Context) {
 	next := map[*config.Missing]*recheck{}
-	for _, p := range slices.Concat(d.cfg.Unvalidated, d.cfg.Warnings, d.mistakes).Missing() {
-		r := d.rechecks[p.Missing]
+	for _, p := range slices.Concat(d.config.Load().Unvalidated, d.config.Load().Warnings, d.files.errors).Missing() {
+		r := d.files.rechecks[p.Missing]
 		if r == nil {
 			r = &recheck{problems: config.Problems{p}}
 		}
@@ -77,13 +78,13 @@ func (d *Daemon) recheckMissing(ctx context.Context) {
 			})
 		}()
 	}
-	d.rechecks = next
+	d.files.rechecks = next
 }
 
 // returned ends the alarm, and lets the service be activated.
 func (d *Daemon) returned(p config.Problem) {
 	d.log.Info("a missing part of the configuration is available again", "at", p.Position.String())
-	d.core.Reconfigure(d.now(), d.options())
-	d.preflight.Repeat(p.Missing.Service)
+	d.core.Reconfigure(subsystem.Now(), d.options())
+	d.services.RepeatPreflight(p.Missing.Service)
 	d.view.soon(bootTime())
 }

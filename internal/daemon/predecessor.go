@@ -16,6 +16,7 @@ import (
 	"srr/internal/agent/process"
 	"srr/internal/api/apiserver"
 	"srr/internal/base/safepath"
+	"srr/internal/daemon/subsystem"
 )
 
 const (
@@ -23,7 +24,7 @@ const (
 	predecessorWait = 5 * time.Second
 	// frozenFor is how long it must not have run before that: a loop that is frozen is
 	// ended by its own timer sooner.
-	frozenFor  = guardAfter + time.Second
+	frozenFor  = subsystem.HangTimeout + time.Second
 	frozenLook = 50 * time.Millisecond
 )
 

@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"testing"
 	"time"
+
+	"srr/internal/daemon/subsystem"
 )
 
 // TestLabEndFrozen: one that is stopped for good is ended, after its own timer would
@@ -17,7 +19,7 @@ func TestLabEndFrozen(t *testing.T) {
 	if err := endFrozen(t.Context(), pidFile, slog.New(slog.NewTextHandler(t.Output(), nil))); err != nil {
 		t.Fatal(err)
 	}
-	if took := time.Since(began); took < guardAfter {
+	if took := time.Since(began); took < subsystem.HangTimeout {
 		t.Errorf("after %v", took)
 	}
 	if err := cmd.Wait(); err == nil || err.Error() != "signal: killed" {

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"srr/internal/agent/process"
+	"srr/internal/daemon/subsystem"
 )
 
 // TestOwnDirectories: srrd makes what is not there for itself alone, and does not
@@ -72,7 +73,7 @@ func TestStaysFrozen(t *testing.T) {
 	for _, c := range []struct {
 		lasts, took time.Duration
 		want        bool
-	}{{time.Hour, frozenFor, true}, {guardAfter, guardAfter, false}, {time.Millisecond, frozenLook, false}} {
+	}{{time.Hour, frozenFor, true}, {subsystem.HangTimeout, subsystem.HangTimeout, false}, {time.Millisecond, frozenLook, false}} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
 			got := staysFrozen(t.Context(), func() bool { return time.Since(began) < c.lasts })

@@ -1,34 +1,27 @@
 package daemon
 
 import (
-	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"srr/internal/discovery"
-	"srr/internal/routing"
 )
 
 // TestEvidenceFollowsReload: a reload changes the digest of the check, and has the new needs examined.
 func TestEvidenceFollowsReload(t *testing.T) {
 	d := newReloadable(t, "  a: {addresses: [10.1.0.1], check: {tcp: \"{address}:80\"}}\n")
-	d.planPreflight()
-	d.beginEvidence()
+	d.services.FirstReport()
 	d.active("a")
-	evidence := func() discovery.InstanceEvidence { return d.core.Snapshot().Instances[0].Evidence }
+	go d.services.Run(t.Context())
+	evidence := func() (e discovery.InstanceEvidence) {
+		d.host.Do(func() { e = d.core.Snapshot().Instances[0].Evidence })
+		return e
+	}
 	await := func(result discovery.Preflight, fault string) {
 		t.Helper()
-		for e := evidence(); e.Preflight != result || !strings.Contains(e.Fault, fault); e = evidence() {
-			select {
-			case <-d.preflight.Changed():
-				d.tellPreflight()
-			case <-time.After(time.Minute):
-				t.Fatalf("evidence %+v, want result %d with %q", e, result, fault)
-			}
-		}
+		eventually(t, "the result of the preflight", func() bool { e := evidence(); return e.Preflight == result && strings.Contains(e.Fault, fault) })
 	}
 	reload := func(keys string) {
 		t.Helper()
@@ -54,14 +47,6 @@ func TestEvidenceFollowsReload(t *testing.T) {
 	if err := os.Remove(program); err != nil {
 		t.Fatal(err)
 	}
-	d.preflight.Repeat("a")
+	d.services.RepeatPreflight("a")
 	await(discovery.PreflightFailed, "there is no ")
-}
-
-func TestLANInterfaceIsANeed(t *testing.T) {
-	links := &lanInterfaces{index: map[string]int{}}
-	need := links.need(routing.Want{Addr: netip.MustParseAddr("10.1.0.1"), LAN: routing.LAN{Bits: 32, Interface: "absent0"}})
-	if err := need.Validate(t.Context(), []string{need.Item})[0]; err == nil || !strings.Contains(err.Error(), "absent0") {
-		t.Errorf("got %v, want the missing interface", err)
-	}
 }

@@ -1,36 +1,31 @@
 package daemon
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net/netip"
-	"path/filepath"
-	"slices"
 
 	"srr/internal/api"
 	"srr/internal/base/routerid"
 	"srr/internal/config"
+	"srr/internal/daemon/services"
+	"srr/internal/daemon/subsystem"
 	"srr/internal/keepalived/switchover"
-	"srr/internal/node"
-	"srr/internal/service"
 )
 
-// use takes a configuration over as the present one.
-func (d *Daemon) use(c *config.Config) {
-	d.cfg = c
-	d.byName = make(map[string]*config.Service, len(c.Services))
-	for i := range c.Services {
-		d.byName[c.Services[i].Name] = &c.Services[i]
-	}
-	d.inOrder = slices.SortedFunc(maps.Values(d.byName), func(a, b *config.Service) int {
-		return cmp.Or(-cmp.Compare(a.Priority, b.Priority), cmp.Compare(a.Name, b.Name))
-	})
+// files is how the configuration files relate to the configuration in force.
+type files struct {
+	stamp    uint64          // of the files before they were read at the start
+	pending  *pending        // changes that were read, but are not in force
+	errors   config.Problems // of the last reload, if it was refused
+	edits    edits
+	rechecks map[*config.Missing]*recheck
+	// switching: the reload in progress takes over from keepalived.
+	switching bool
 }
 
-// Reload is the reload of a signal.
+// Reload reloads the configuration, as SIGHUP does.
 func (d *Daemon) Reload(ctx context.Context) error {
 	_, err := d.reload(ctx, false)
 	return err
@@ -39,18 +34,18 @@ func (d *Daemon) Reload(ctx context.Context) error {
 // reload reads the configuration again and takes over what may change now. pending: the
 // rest follows by itself, as soon as the services that it is about are inactive.
 func (d *Daemon) reload(ctx context.Context, pending bool) (reply api.Reply, err error) {
-	d.changing.Lock()
-	defer d.changing.Unlock()
-	if switchover.InProgress(filepath.Dir(d.agents.host.RunDir)) {
+	d.reloading.Lock()
+	defer d.reloading.Unlock()
+	if switchover.InProgress(d.config.Load().Paths.Run) {
 		return d.switchOver(ctx)
 	}
-	next, err := config.LoadContext(ctx, d.opt.Config, Prober{})
+	next, err := config.LoadContext(ctx, d.opt.Config, services.Prober{})
 	if ctx.Err() != nil { // nobody waits for an answer any more
 		return api.Reply{}, fmt.Errorf("read the configuration; nothing was changed: %w", ctx.Err())
 	}
 	if err != nil {
-		mistakes, _ := errors.AsType[config.Problems](err)
-		if late := d.inLoop(ctx, func() { d.note(mistakes) }); late != nil {
+		problems, _ := errors.AsType[config.Problems](err)
+		if late := d.inLoop(ctx, func() { d.note(problems) }); late != nil {
 			return api.Reply{}, late
 		}
 		return api.Reply{}, &api.Refusal{Rule: "configuration", Text: "the new configuration has errors", List: problemList(err), Advice: config.HowToCheck(d.opt.Config)}
@@ -71,116 +66,104 @@ func (d *Daemon) adopt(next *config.Config, all bool) (api.Reply, error) {
 	if err != nil {
 		return api.Reply{}, err
 	}
-	d.logDoubts()
-	reply, err := d.pending.answer(live)
+	d.logWarnings()
+	reply, err := d.files.pending.answer(live)
 	reply.Warnings = append(reply.Warnings, problemTexts(next.Warnings)...)
 	return reply, err
 }
 
 // note keeps what is wrong with the file that was read last, and has it shown soon.
-func (d *Daemon) note(mistakes config.Problems) {
-	d.mistakes, d.edits.mistakes = mistakes, nil
+func (d *Daemon) note(problems config.Problems) {
+	d.files.errors, d.files.edits.errors = problems, nil
 	d.view.soon(bootTime())
 }
 
 // change is adopt for who has not asked for the rest. An error says that nothing was changed.
 func (d *Daemon) change(next *config.Config, all bool) (live []config.Change, err error) {
 	d.note(nil)
-	plan := config.PlanReload(d.cfg, next, d.running())
+	plan := config.PlanReload(d.config.Load().Config, next, d.running())
 	if plan.Now == nil {
 		return nil, &api.Refusal{
 			Rule: "start", Text: "this is the configuration of another node or cluster; nothing was changed", List: changeList(plan.Blocked),
 			Advice: "if that is intended: run systemctl stop srrd, which moves services to other nodes, then start srrd again",
 		}
 	}
-	if err := d.enforce(plan.Now, newPending(d.pending, next, &plan, all, d.inactive)); err != nil {
+	if err := d.activate(plan.Now, newPending(d.files.pending, next, &plan, all, d.host.Inactive)); err != nil {
 		return nil, &api.Refusal{Rule: "configuration", Text: err.Error()}
 	}
-	d.edits = edits{}
+	d.files.edits = edits{}
 	return plan.Live, nil
 }
 
-// enforce brings a configuration into force; left is what of the file is not in it. After
-// an error everything is as it was.
-func (d *Daemon) enforce(next *config.Config, left *pending) error {
-	commit, err := d.prepare(next.Services)
-	if err == nil {
-		err = d.adoptIdentity(next)
-	}
+// activate brings a configuration into force; left are the changes that it lacks. After an error nothing has changed.
+func (d *Daemon) activate(next *config.Config, left *pending) error {
+	commit, err := d.prepare(next)
 	if err != nil {
 		return err
 	}
-	commit()
-	was, had := d.cfg.Notify, d.addresses()
-	d.use(next)
-	d.pending = left
-	d.adoptNotices(was)
-	if d.switching {
+	d.config.Store(subsystem.Index(next))
+	d.files.pending = left
+	if d.files.switching {
 		d.inheritAddresses()
 	}
-	d.reconfigure(had)
-	d.adoptWeights()
-	d.adoptHooks()
+	commit()
+	d.reconfigure()
 	return nil
 }
 
-// reconfigure hands what is the present configuration now to the core, and to the announcer. Nothing
-// starts before that has told its router of an address that this node did not have.
-func (d *Daemon) reconfigure(had map[netip.Addr]bool) {
-	if d.ospf != nil && slices.ContainsFunc(slices.Collect(maps.Keys(d.addresses())), func(a netip.Addr) bool { return !had[a] }) {
-		d.applied.ready = readiness{asking: true}
-		d.core.Step(d.now(), node.Ready{Pending: true})
-	}
-	d.core.Reconfigure(d.now(), d.options())
-	d.planPreflight()
-	d.tellPreflight() // the core has replaced inactive instances, and their results with them
-	d.reconfigureLeases()
-	d.ospf.Configure(announcing(d.cfg))
-	d.applier.RouteAgain()
-}
-
-// addresses are those of all services.
-func (d *Daemon) addresses() map[netip.Addr]bool {
-	all := map[netip.Addr]bool{}
-	for _, s := range d.byName {
-		for _, a := range s.Addresses {
-			all[a] = true
+// prepare has every subsystem validate a configuration.
+func (d *Daemon) prepare(next *config.Config) (commit func(), err error) {
+	var commits []func()
+	for _, s := range d.subsystems {
+		c, err := s.Prepare(next)
+		if err != nil {
+			return nil, err
+		}
+		if c != nil {
+			commits = append(commits, c)
 		}
 	}
-	return all
+	return func() {
+		for _, c := range commits {
+			c()
+		}
+	}, nil
 }
 
-// prepare makes all that a configuration needs, and what takes it over: what
-// fails on the way has changed nothing.
-func (d *Daemon) prepare(services []config.Service) (commit func(), err error) {
-	agents, err := d.agents.prepare(services)
-	if err != nil {
-		return nil, err
+// reconfigure passes the configuration in force to the core.
+func (d *Daemon) reconfigure() {
+	d.core.Reconfigure(subsystem.Now(), d.options())
+	d.notifyReconfigured()
+}
+
+func (d *Daemon) notifyReconfigured() {
+	for _, s := range d.subsystems {
+		s.Reconfigured()
 	}
-	checkers, err := d.prepareCheckers(services, agents)
-	agents.called = agentsToCall(services, agents, checkers, d.agents.host.RunDir)
-	if err == nil {
-		err = d.agents.addPublish(services, agents.called)
+	d.quorum.IdentifyAgents(d.lastRead().Services)
+}
+
+// lastRead is the configuration in force, with the pending changes.
+func (d *Daemon) lastRead() *config.Config {
+	if d.files.pending != nil {
+		return d.files.pending.next
 	}
-	return func() {
-		d.agents.use(agents)
-		d.checkers = checkers
-	}, err
+	return d.config.Load().Config
 }
 
 // retryPending brings into force what has waited, as soon as nothing blocks it.
 func (d *Daemon) retryPending() {
-	if !d.pending.due(d.inactive, d.core.Others().NamedBy) {
+	if !d.files.pending.due(d.host.Inactive, d.core.Others().NamedBy) {
 		return
 	}
-	waits := d.pending.waitsFor
+	waits := d.files.pending.waitsFor
 	now := config.Running{Taken: d.core.Others().NamedBy} // while it is moved, nobody announces it
-	now.Inactive = func(name string) bool { return waits(name) && d.inactive(name) }
-	plan := config.PlanReload(d.cfg, d.pending.next, now)
-	if err := d.enforce(plan.Now, newPending(d.pending, d.pending.next, &plan, false, d.inactive)); err != nil {
+	now.Inactive = func(name string) bool { return waits(name) && d.host.Inactive(name) }
+	plan := config.PlanReload(d.config.Load().Config, d.files.pending.next, now)
+	if err := d.activate(plan.Now, newPending(d.files.pending, d.files.pending.next, &plan, false, d.host.Inactive)); err != nil {
 		d.log.Error("the pending configuration cannot be applied", "err", err)
-		d.pending = nil
-		d.reconfigure(d.addresses()) // what stayed inactive for it need not
+		d.files.pending = nil
+		d.reconfigure() // what stayed inactive for it need not
 		return
 	}
 	for _, c := range plan.Live {
@@ -190,14 +173,9 @@ func (d *Daemon) retryPending() {
 
 // running is what a reload must leave alone.
 func (d *Daemon) running() config.Running {
-	return config.Running{Inactive: d.inactive, Taken: func(service string, a netip.Addr) string {
+	return config.Running{Inactive: d.host.Inactive, Taken: func(service string, a netip.Addr) string {
 		return routerid.Name(d.core.Others().AnnouncedBy(service, a), d.core.Others().NameOf)
 	}}
-}
-
-func (d *Daemon) inactive(name string) bool {
-	s, ok := d.core.State(name)
-	return !ok || s == service.Inactive || s == service.Disabled || s == service.Refused
 }
 
 func changeList(cs []config.Change) []string {

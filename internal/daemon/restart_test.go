@@ -12,20 +12,20 @@ import (
 // they are not, so nothing is left running for it, and nobody is promised that.
 func TestRestartWithOtherPaths(t *testing.T) {
 	const services = "  a: {addresses: [10.1.0.1]}\n"
-	for paths, stays := range map[string]bool{"cgroup: other": false, "run: /run/other": false, "state: /var/lib/other": false, "pki: /etc/other": true} {
+	for paths, stays := range map[string]bool{"cgroup: srr": false, "/run": false, "/state": false, "/pki": true} {
 		d := newReloadable(t, services)
-		d.put("srr.yaml", main1+services+"paths: {"+paths+"}\n")
+		d.put("srr.yaml", main1+services+strings.Replace(d.paths(), paths, paths+"2", 1))
 		r, ok := errors.AsType[*api.Refusal](d.Reload(t.Context()))
 		if !ok || strings.Contains(r.Advice, "services keep running") != stays {
 			t.Errorf("%s: the reload says %+v", paths, r)
 		}
-		if _, err := (&backend{d.Daemon}).Do(t.Context(), api.Command{Verb: api.Detach, Author: "op"}); (err == nil) != stays || d.detaching != stays {
-			t.Errorf("%s: an operator's detach: %v, detaching %t", paths, err, d.detaching)
+		if _, err := (&backend{d.Daemon}).Do(t.Context(), api.Command{Verb: api.Detach, Author: "op"}); (err == nil) != stays || d.exit.detach != stays {
+			t.Errorf("%s: an operator's detach: %v, detaching %t", paths, err, d.exit.detach)
 		}
 		d = newReloadable(t, services)
-		d.put("srr.yaml", main1+services+"paths: {"+paths+"}\n")
-		if err := d.Detach(t.Context()); (err == nil) != stays || d.detaching != stays {
-			t.Errorf("%s: %v, detaching %t", paths, err, d.detaching)
+		d.put("srr.yaml", main1+services+strings.Replace(d.paths(), paths, paths+"2", 1))
+		if err := d.Detach(t.Context()); (err == nil) != stays || d.exit.detach != stays {
+			t.Errorf("%s: %v, detaching %t", paths, err, d.exit.detach)
 		}
 	}
 }

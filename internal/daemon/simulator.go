@@ -8,6 +8,7 @@ import (
 	"srr/internal/api/diagnosis"
 	"srr/internal/config"
 	"srr/internal/daemon/simulation"
+	"srr/internal/daemon/subsystem"
 	"srr/internal/frr/doctor"
 	"srr/sim/network"
 	"srr/sim/whatif"
@@ -30,7 +31,7 @@ func (s *simulator) WhatIf(ctx context.Context, q api.WhatIfQuery) (api.WhatIf, 
 		if err != nil {
 			return api.WhatIf{}, err
 		}
-		changes, ask.Services, ask.Changed = list, specs(next), true
+		changes, ask.Services, ask.Changed = list, subsystem.Specs(next), true
 	}
 	v, err := simulation.WhatIf(ctx, ask)
 	if err != nil {
@@ -42,7 +43,7 @@ func (s *simulator) WhatIf(ctx context.Context, q api.WhatIfQuery) (api.WhatIf, 
 
 // Survives implements apiserver.Simulator.
 func (s *simulator) Survives(ctx context.Context) (api.Survives, error) {
-	if s.d.direct {
+	if s.d.config.Load().Direct {
 		return diagnosis.Survives(s.d.shown()), nil
 	}
 	p, err := s.picture(ctx)
@@ -65,7 +66,7 @@ func (s *simulator) configuration(ctx context.Context, q api.WhatIfQuery) (next 
 		return nil, nil, &api.Refusal{Rule: "configuration", Text: "the new configuration has errors", List: problemList(err)}
 	}
 	var plan config.Plan
-	if err := s.d.inLoop(ctx, func() { plan = config.PlanReload(s.d.cfg, next, s.d.running()) }); err != nil {
+	if err := s.d.inLoop(ctx, func() { plan = config.PlanReload(s.d.config.Load().Config, next, s.d.running()) }); err != nil {
 		return nil, nil, err
 	}
 	if len(plan.Blocked) > 0 {
@@ -77,19 +78,19 @@ func (s *simulator) configuration(ctx context.Context, q api.WhatIfQuery) (next 
 // picture is the cluster as this node knows it now.
 func (s *simulator) picture(ctx context.Context) (*whatif.Snapshot, error) {
 	d := s.d
-	if d.direct {
+	if d.config.Load().Direct {
 		return nil, &api.Refusal{Rule: "medium", Text: "only OSPF networks can be simulated, and this cluster uses peers", Advice: "srrctl survives answers for the loss of each node and voter"}
 	}
-	p := &whatif.Snapshot{At: time.Now(), Took: d.results.took()}
+	p := &whatif.Snapshot{At: time.Now(), Took: d.services.Durations()}
 	if err := d.inLoop(ctx, func() {
-		p.Cluster, p.RouterID, p.Name = d.cfg.Cluster, d.cfg.RouterID, d.cfg.Name
-		p.AloneAfter, p.StartCutOff = d.cfg.Join.AloneAfter, d.cfg.Join.StartWhenCutOff
+		p.Cluster, p.RouterID, p.Name = d.config.Load().Cluster, d.config.Load().RouterID, d.config.Load().Name
+		p.AloneAfter, p.StartCutOff = d.config.Load().Join.AloneAfter, d.config.Load().Join.StartWhenCutOff
 		p.ReadCore(d.core)
 	}); err != nil {
 		return nil, err
 	}
-	p.Quorum = d.leases.voters()
-	p.Database, p.DatabaseAt = d.lsdb.Clone(), bootTime()
+	p.Quorum = d.quorum.Model()
+	p.Database, p.DatabaseAt = d.network.Database(), bootTime()
 	s.timers(ctx, p)
 	return p, nil
 }
@@ -101,7 +102,7 @@ const timersAsk = 3 * time.Second
 func (s *simulator) timers(ctx context.Context, p *whatif.Snapshot) {
 	ctx, cancel := context.WithTimeout(ctx, timersAsk)
 	defer cancel()
-	t, err := doctor.ReadDetection(ctx, s.d.vty)
+	t, err := doctor.ReadDetection(ctx, s.d.network.VTY())
 	if err != nil {
 		t = doctor.Detection{Hello: 10 * time.Second, Dead: 40 * time.Second, Retransmit: 5 * time.Second, LSInterval: 5 * time.Second, LSArrival: time.Second}
 		p.Assumed = append(p.Assumed, "OSPF's timers are FRR's defaults: "+err.Error())

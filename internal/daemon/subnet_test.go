@@ -10,6 +10,7 @@ import (
 	"srr/internal/api"
 	"srr/internal/config"
 	"srr/internal/config/wizard"
+	"srr/internal/daemon/services"
 	"srr/internal/routing/subnet"
 )
 
@@ -36,13 +37,13 @@ func TestOwnLAN(t *testing.T) {
 			return err.Error()
 		},
 		"console": func(d *reloadable) string {
-			_, err := (&configurator{d.Daemon, t.TempDir()}).Save(t.Context(), "web", "services:\n"+service)
+			_, err := (&editor{d.Daemon, t.TempDir()}).Save(t.Context(), "web", "services:\n"+service)
 			return refused(err)
 		},
 		"check-config": func(d *reloadable) string {
 			d.put("srr.yaml", main1+there+service)
 			var out strings.Builder
-			if err := config.Check(d.opt.Config, Prober{}, &out); err != nil {
+			if err := config.Check(d.opt.Config, services.Prober{}, &out); err != nil {
 				t.Error(err)
 			}
 			return out.String()
@@ -59,7 +60,7 @@ func TestOwnLAN(t *testing.T) {
 			d.put("srr.yaml", main1+there+service)
 			var log strings.Builder
 			d.log = slog.New(slog.NewTextHandler(&log, nil))
-			if err := d.openConfig(Prober{}); err != nil {
+			if err := d.openConfig(); err != nil {
 				t.Error(err)
 			}
 			return log.String()

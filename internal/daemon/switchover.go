@@ -7,8 +7,9 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/config"
+	"srr/internal/daemon/services"
+	"srr/internal/daemon/subsystem"
 	"srr/internal/keepalived/switchover"
-	"srr/internal/notify/hooks"
 	"srr/internal/routing/address"
 	"srr/internal/routing/subnet"
 	"srr/internal/service"
@@ -17,7 +18,7 @@ import (
 // switchOver is the reload that `srrd switch-over` requests while keepalived is frozen. It applies the whole
 // configuration or nothing, because after an error keepalived resumes.
 func (d *Daemon) switchOver(ctx context.Context) (reply api.Reply, err error) {
-	next, err := config.LoadAtStart(d.opt.Config, Prober{})
+	next, err := config.LoadAtStart(d.opt.Config, services.Prober{})
 	if err == nil && len(next.Unvalidated.Missing()) > 0 {
 		err = next.Unvalidated.Missing()
 	}
@@ -26,14 +27,14 @@ func (d *Daemon) switchOver(ctx context.Context) (reply api.Reply, err error) {
 	}
 	next.Unvalidated = nil // the command has found nothing but keepalived's addresses
 	late := d.inLoop(ctx, func() {
-		if blocked := config.PlanReload(d.cfg, next, d.running()).Blocked; len(blocked) > 0 {
+		if blocked := config.PlanReload(d.config.Load().Config, next, d.running()).Blocked; len(blocked) > 0 {
 			err = &api.Refusal{Rule: "configuration", Text: "the configuration has changes that a reload cannot apply", List: changeList(blocked)}
 			return
 		}
-		d.renewAddresses() // so that the announcer reads the interfaces again
-		d.switching = true
+		d.network.Renew() // so that the announcer reads the interfaces again
+		d.files.switching = true
 		reply, err = d.adopt(next, false)
-		d.switching = false
+		d.files.switching = false
 		d.apply() // before a renewal removes the addresses as unwanted
 	})
 	if late != nil {
@@ -52,7 +53,7 @@ func (d *Daemon) inheritAddresses() {
 	}
 	places := map[netip.Addr]address.Place{}
 	var adopted []service.Spec
-	for _, h := range switchover.Held(d.cfg, host) {
+	for _, h := range switchover.Held(d.config.Load().Config, host) {
 		if _, known := d.core.State(h.Service.Name); known {
 			continue
 		}
@@ -62,10 +63,10 @@ func (d *Daemon) inheritAddresses() {
 			}
 		}
 		adopted = append(adopted, h.Service.Spec)
-		d.hooked.runner.Remember(h.Service.Name, hooks.Master)
+		d.services.AssumeMaster(h.Service.Name)
 	}
-	if err := d.driver.Adopt(places); err != nil {
+	if err := d.network.Adopt(places); err != nil {
 		d.log.Error("not all addresses of keepalived were adopted", "err", err)
 	}
-	d.core.Adopt(d.now(), adopted, "keepalived")
+	d.core.Adopt(subsystem.Now(), adopted, "keepalived")
 }

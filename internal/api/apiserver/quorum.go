@@ -29,8 +29,8 @@ type QuorumAdmin interface {
 
 // VoterProber is an optional interface of a QuorumAdmin that can probe the voters on demand.
 type VoterProber interface {
-	// CallVoters probes the voters and returns when the snapshot has the result.
-	CallVoters(ctx context.Context) error
+	// ProbeVoters probes the voters and returns when the snapshot has the result.
+	ProbeVoters(ctx context.Context) error
 }
 
 // SetQuorumAdmin lets callers change the voters. Call it before Serve.
@@ -48,7 +48,7 @@ func (s *Server) quorum(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if c, able := s.quorumAdmin.(VoterProber); able {
-		if err := c.CallVoters(r.Context()); err != nil {
+		if err := c.ProbeVoters(r.Context()); err != nil {
 			s.fail(w, r, err)
 			return
 		}

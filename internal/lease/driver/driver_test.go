@@ -15,6 +15,9 @@ type fixture struct {
 	*Driver
 	voters   map[string]*lease.Voter
 	list     map[string]Enforced // the enforcer's
+	orphans bool
+	name string
+	members []lease.Member
 	reported []node.Lease
 	now      time.Duration
 }
@@ -32,17 +35,24 @@ func newFixture() *fixture {
 	for i, v := range voters {
 		f.voters[v.Node] = lease.NewVoter(0, lease.Head{StorageID: lease.StorageID{byte(i + 1)}}, nil, voters)
 	}
-	f.Driver = New(lease.NewManager(0, lease.NewProposer("n1", 1, lease.Set{Members: voters}), voters, length), f, func(in node.Input) {
+	f.members = voters
+	f.restart("n1")
+	return f
+}
+
+// restart replaces the driver by a new one on the named node.
+func (f *fixture) restart(name string) {
+	f.name = name
+	f.Driver = New(lease.NewManager(f.now, lease.NewProposer(name, 1, lease.Set{Members: f.members}), f.members, length), f, func(in node.Input) {
 		if l, ok := in.(node.Leased); ok && l.Unit == ledger {
 			f.reported = append(f.reported, l.Lease)
 		}
 	})
 	f.Configure([]service.Unit{ledger})
-	return f
 }
 
 func (f *fixture) Arm(units map[string]Enforced) { f.list = units }
-func (f *fixture) HasOrphans(string) bool        { return false }
+func (f *fixture) HasOrphans(string) bool        { return f.orphans }
 
 func (f *fixture) Renew(unit string, at lease.Deadlines) {
 	f.list[unit] = Enforced{f.list[unit].Epochs, at}
@@ -54,7 +64,7 @@ func (f *fixture) run(d time.Duration, reachable bool) {
 		f.Tick(f.now)
 		for _, e := range f.manager.Envelopes() {
 			if reachable {
-				response, _ := f.voters[e.To.Node].Handle(f.now, "n1", &e.Request)
+				response, _ := f.voters[e.To.Node].Handle(f.now, f.name, &e.Request)
 				f.manager.HandleResponse(f.now, e.To.Node, &response)
 			}
 		}
@@ -129,6 +139,26 @@ func TestTooLateToAdopt(t *testing.T) {
 		f.Adopt(c.now, "ledger", c.left)
 		if e := f.Enforced()["ledger"]; e.Epochs != nil || e.At != at || f.manager.Wants("ledger") {
 			t.Errorf("%s: %+v", name, e)
+		}
+	}
+}
+
+// TestOvertakenOrphan: only the enforcer can stop a service that has left the configuration, and does so at once.
+func TestOvertakenOrphan(t *testing.T) {
+	for _, orphans := range []bool{false, true} {
+		f := newFixture()
+		f.orphans = orphans
+		f.acquire(t)
+		f.SetWants(f.now, nil)
+		f.run(time.Second, true)
+		f.acquire(t) // The voters now have epoch 2.
+
+		at := lease.Deadlines{Stop: f.now + time.Minute, Kill: f.now + 2*time.Minute, End: f.now + 3*time.Minute}
+		f.restart("n2")
+		f.Adopt(f.now, "ledger", Left{Enforced: Enforced{map[string]uint64{"ledger": 1}, at}})
+		f.Rearm()
+		if f.run(time.Second, true); (f.list["ledger"].At.Kill <= f.now) != orphans {
+			t.Errorf("orphans %t: deadlines %+v at %s", orphans, f.list["ledger"].At, f.now)
 		}
 	}
 }

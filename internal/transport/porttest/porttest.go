@@ -14,6 +14,12 @@ import (
 // permits an explicit bind to its port, but no automatic one.
 func Reserve(t testing.TB) netip.AddrPort {
 	t.Helper()
+	return ReserveAt(t, netip.AddrFrom4([4]byte{127, 0, 0, 1}))
+}
+
+// ReserveAt is Reserve for another IPv4 loopback address.
+func ReserveAt(t testing.TB, loopback netip.Addr) netip.AddrPort {
+	t.Helper()
 	check := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -23,10 +29,9 @@ func Reserve(t testing.TB) netip.AddrPort {
 	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
 	check(err)
 	t.Cleanup(func() { _ = syscall.Close(fd) })
-	loopback := [4]byte{127, 0, 0, 1}
 	check(syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1))
-	check(syscall.Bind(fd, &syscall.SockaddrInet4{Addr: loopback}))
+	check(syscall.Bind(fd, &syscall.SockaddrInet4{Addr: loopback.As4()}))
 	bound, err := syscall.Getsockname(fd)
 	check(err)
-	return netip.AddrPortFrom(netip.AddrFrom4(loopback), uint16(bound.(*syscall.SockaddrInet4).Port))
+	return netip.AddrPortFrom(loopback, uint16(bound.(*syscall.SockaddrInet4).Port))
 }

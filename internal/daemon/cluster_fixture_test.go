@@ -1,0 +1,201 @@
+package daemon_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"srr/internal/api"
+	"srr/internal/api/client"
+	"srr/internal/base/cgroup/cgrouptest"
+	"srr/internal/config"
+	"srr/internal/daemon"
+	"srr/internal/daemon/network"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/enforcer"
+	"srr/internal/identity/identitytest"
+	"srr/internal/lease"
+	"srr/internal/routing/address/addresstest"
+	"srr/internal/transport/porttest"
+)
+
+// This file has the in-process cluster: real daemons with real votes, peers, certificates and state files on
+// loopback. Only the kernel, the control groups and the enforcer are replaced, so it needs no root.
+
+// cluster is a set of daemons.
+type cluster struct {
+	t       *testing.T
+	pki     *identitytest.PKI
+	members []*member
+	voters  []string // quorum.voters
+	ospf    bool     // the medium is an ospfd that does not run
+
+	mu      sync.Mutex
+	holders map[netip.Addr]*member // of each announced address
+}
+
+// member is one node of a cluster.
+type member struct {
+	*client.Client
+	cluster    *cluster
+	name, dir  string
+	pki        string
+	peer, vote netip.AddrPort
+	services   string // the section of its configuration
+	daemon     *daemon.Daemon
+	enforcer   *fakeEnforcer
+	announcer  *cloud
+	stop       context.CancelFunc
+	ended      chan struct{}
+	err        error // of Run
+}
+
+// newCluster configures n1 to nN, of which the first three vote. It starts none.
+func newCluster(t *testing.T, size int, services string) *cluster {
+	c := &cluster{t: t, pki: identitytest.New(t, "main"), voters: []string{"n1", "n2", "n3"}, holders: map[netip.Addr]*member{}}
+	root, err := os.MkdirTemp("", "srr") // short, for the sockets
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(root) })
+	for i := range size {
+		m := &member{cluster: c, name: fmt.Sprint("n", i+1), services: services}
+		own := netip.AddrFrom4([4]byte{127, 0, 0, byte(i + 1)})
+		m.dir, m.peer, m.vote = filepath.Join(root, m.name), porttest.ReserveAt(t, own), porttest.ReserveAt(t, own)
+		m.pki = c.pki.Node(m.name, config.Peer{Address: m.peer}.RouterID())
+		c.members = append(c.members, m)
+	}
+	return c
+}
+
+func (c *cluster) start() {
+	for _, m := range c.members {
+		m.start()
+	}
+}
+
+// holder returns the node that announces an address; nil if none does.
+func (c *cluster) holder(a netip.Addr) *member {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.holders[a]
+}
+
+// awaitHolder waits until one of the nodes announces an address.
+func (c *cluster) awaitHolder(a netip.Addr, among ...*member) (holder *member) {
+	c.t.Helper()
+	daemon.Eventually(c.t, "a holder of "+a.String(), func() bool { holder = c.holder(a); return slices.Contains(among, holder) })
+	return holder
+}
+
+func (m *member) writeConfig() {
+	var peers, voters []string
+	for _, o := range m.cluster.members {
+		if peers = append(peers, fmt.Sprintf("%s: %q", o.name, o.peer)); slices.Contains(m.cluster.voters, o.name) {
+			voters = append(voters, fmt.Sprintf("%s: %q", o.name, o.vote))
+		}
+	}
+	medium := "}"
+	if m.cluster.ospf {
+		medium = fmt.Sprintf(", router-id: %s}\nmedium: {api-filter: none, ospf-api: %q}", m.peer.Addr(), porttest.Reserve(m.cluster.t))
+	}
+	text := fmt.Sprintf(`cluster: main
+node: {name: %[1]s%[7]s
+peers: {%[2]s}
+quorum: {lease: 10s, voters: {%[3]s}}
+join: {when-cut-off: start}
+routing: {frr: {protocol: bgp, vty: %[4]s/frr}}
+paths: {run: %[4]s/run, state: %[4]s/state, pki: %[5]s}
+services:
+%[6]s`, m.name, strings.Join(peers, ", "), strings.Join(voters, ", "), m.dir, m.pki, m.services, medium)
+	if err := errors.Join(os.MkdirAll(m.dir, 0o700), os.WriteFile(filepath.Join(m.dir, "srr.yaml"), []byte(text), 0o600)); err != nil {
+		m.cluster.t.Fatal(err)
+	}
+}
+
+func (m *member) start() {
+	t := m.cluster.t
+	m.writeConfig()
+	m.enforcer = &fakeEnforcer{}
+	d, err := daemon.New(t.Context(), daemon.Options{
+		Config: filepath.Join(m.dir, "srr.yaml"), Software: "test", Log: slog.New(slog.NewTextHandler(t.Output(), nil)).With("on", m.name),
+		Platform:   &daemon.Platform{Kernel: &addresstest.Kernel{}, Groups: cgrouptest.Plain(t), Enforcer: m.enforcer},
+		Extensions: []func(subsystem.Host, *network.Network) subsystem.Subsystem{m.newCloud},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	ended := make(chan struct{})
+	m.daemon, m.stop, m.ended, m.Client = d, stop, ended, client.New(filepath.Join(m.dir, "run", "srrd.sock"))
+	go func() {
+		defer close(ended)
+		m.err = d.Run(ctx)
+	}()
+	t.Cleanup(func() {
+		stop()
+		<-ended
+	})
+}
+
+// wait returns the result of Run.
+func (m *member) wait() error {
+	select {
+	case <-m.ended:
+	case <-time.After(time.Minute):
+		m.cluster.t.Fatalf("%s has not exited", m.name)
+	}
+	return m.err
+}
+
+// await waits until the node's snapshot satisfies a condition.
+func (m *member) await(what string, ok func(*api.Snapshot) bool) {
+	t := m.cluster.t
+	t.Helper()
+	daemon.Eventually(t, what+" on "+m.name, func() bool {
+		s, err := m.Snapshot(t.Context())
+		return err == nil && ok(&s)
+	})
+}
+
+// fakeEnforcer acknowledges every list, and kills nothing.
+type fakeEnforcer struct {
+	mu        sync.Mutex
+	deadlines map[string]lease.Deadlines
+}
+
+func (e *fakeEnforcer) Set(units []enforcer.Unit) <-chan error {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.deadlines = map[string]lease.Deadlines{}
+	for _, u := range units {
+		e.deadlines[u.Name] = u.At
+	}
+	acknowledged := make(chan error, 1)
+	acknowledged <- nil
+	return acknowledged
+}
+
+func (e *fakeEnforcer) Renew(unit string, at lease.Deadlines) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.deadlines[unit] = at
+}
+
+func (e *fakeEnforcer) Deadlines(unit string) lease.Deadlines {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.deadlines[unit]
+}
+
+func (*fakeEnforcer) ExpectRestart() {}
+func (*fakeEnforcer) Close() error   { return nil }

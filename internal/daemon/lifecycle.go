@@ -1,0 +1,164 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"srr/internal/agent/systemd"
+	"srr/internal/base/clock"
+	"srr/internal/base/sdnotify"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/node"
+)
+
+// exit is how the daemon has been asked to end.
+type exit struct {
+	stopping bool // by a signal
+	shutdown bool // by an operator, or with the host: systemd must not restart srrd
+	detach   bool // services keep running
+	// detachedAt is when the loop has first seen detach.
+	detachedAt time.Duration
+}
+
+// ErrShutdown is what Run returns after an operator's shutdown, and when the host goes down. The daemon must not be
+// restarted automatically.
+var ErrShutdown = errors.New("shut down by an operator, or with the host")
+
+// meterGrace is how long the shutdown waits until the availability figures are on the disk.
+const meterGrace = time.Second
+
+// Run serves until ctx ends, which moves the services to other nodes, or until an operator shuts the daemon down
+// or detaches it. It returns after everything is closed.
+func (d *Daemon) Run(ctx context.Context) error {
+	defer d.closers.close(d.log)
+	background, stopBackground := context.WithCancel(context.WithoutCancel(ctx))
+	defer stopBackground()
+	// The last notices may take seconds. Services that a detach leaves running keep their leases meanwhile.
+	leasing, stopLeasing := context.WithCancel(context.WithoutCancel(ctx))
+	defer stopLeasing()
+
+	d.services.FirstReport()
+	d.publish()
+	go d.serveAPI(background)
+	go d.watchEdits(background, editWatch{parsed: d.files.stamp})
+	go d.watchMissing(background)
+	if d.opt.Platform == nil {
+		go d.awaitHostShutdown(background)
+	}
+	go d.quorum.RunLeases(leasing)
+	var waits []func()
+	for _, s := range d.subsystems {
+		waits = append(waits, start(background, s.Run, s.grace))
+	}
+	waits = append(waits, start(background, d.meter.Run, meterGrace))
+
+	err := d.loop(ctx)
+	close(d.ended)
+	if !d.exit.detach { // After a detach, systemd is to start the next srrd soon, whatever this one waits for.
+		sdnotify.Notify("STOPPING=1") // This also ends its watchdog.
+	}
+	d.release()
+	stopBackground()
+	for _, wait := range waits {
+		wait()
+	}
+	if err == nil && d.exit.shutdown {
+		return ErrShutdown
+	}
+	return err
+}
+
+// start calls run in a goroutine. The result waits for it to return, but no longer than grace.
+func start(ctx context.Context, run func(context.Context), grace time.Duration) (wait func()) {
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		run(ctx)
+	}()
+	return func() {
+		select {
+		case <-done:
+		case <-time.After(grace):
+		}
+	}
+}
+
+func (d *Daemon) release() {
+	release(d.network.Release, d.services.Release, d.exit.detach, d.config.Load().DetachFor, d.log)
+}
+
+// release ends actions, checks and announcements. Addresses are no longer renewed, and a hung action takes longer to
+// end than they live, so those that are to stay get their lifetime first. Otherwise they are removed last.
+func release(addresses func(leave time.Duration) error, actions func(detach bool), detach bool, leave time.Duration, log *slog.Logger) {
+	if detach {
+		if err := addresses(leave); err != nil {
+			log.Warn("some addresses could not be preserved for the next srrd", "err", err)
+		}
+		actions(true)
+		return
+	}
+	actions(false)
+	if err := addresses(0); err != nil {
+		log.Warn("routes were not all removed", "err", err)
+	}
+}
+
+func (d *Daemon) serveAPI(ctx context.Context) {
+	if err := d.server.Serve(ctx, d.listener); err != nil {
+		d.log.Error("the API server stopped", "err", err)
+	}
+}
+
+// beginStop moves the services to other nodes. In maintenance mode it leaves them running.
+func (d *Daemon) beginStop() {
+	if d.exit.stopping {
+		return // The host is going down, and now systemd has sent its signal, too.
+	}
+	d.exit.stopping = true
+	sdnotify.Notify("STOPPING=1")
+	verb := node.Shutdown
+	if d.core.Self().Maintenance() {
+		verb = node.Detach
+	}
+	if _, err := d.core.Command(subsystem.Now(), node.Command{Verb: verb, Author: "signal", Stop: true}); err != nil {
+		d.log.Error("stop", "err", err)
+	}
+	d.exit.detach = verb == node.Detach
+}
+
+// detached reports whether a detaching daemon has informed the other nodes, and may exit.
+func (d *Daemon) detached() bool {
+	if !d.exit.detach {
+		return false
+	}
+	now := bootTime()
+	if d.exit.detachedAt == 0 {
+		d.exit.detachedAt = now
+	}
+	return d.core.AllHeard() || now-d.exit.detachedAt > time.Second
+}
+
+// awaitHostShutdown moves the services before systemd stops the units of this host.
+func (d *Daemon) awaitHostShutdown(ctx context.Context) {
+	for {
+		err := systemd.BeforeShutdown(ctx, func() {
+			d.log.Info("the host goes down: handing over")
+			d.host.Do(d.hostGoesDown)
+		})
+		if err != nil {
+			d.log.Debug("logind will not tell when the host goes down", "err", err)
+		}
+		if !clock.Pause(ctx, time.Minute) {
+			return
+		}
+	}
+}
+
+// hostGoesDown stops for good. Other units may delay the shutdown for half a minute, and a srrd that systemd
+// restarted meanwhile would take its services back.
+func (d *Daemon) hostGoesDown() {
+	d.exit.shutdown = true
+	d.beginStop()
+}

@@ -1,0 +1,226 @@
+// Package network is the subsystem that connects the core to the network. It runs the medium, which floods the
+// records of all nodes, and the chain of announcers, which own and announce the service addresses.
+package network
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"slices"
+	"time"
+
+	"srr/internal/alarm"
+	"srr/internal/api"
+	"srr/internal/checking"
+	"srr/internal/config"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/discovery"
+	ospfmedium "srr/internal/discovery/ospf"
+	"srr/internal/frr/filter"
+	"srr/internal/frr/vty"
+	"srr/internal/identity"
+	"srr/internal/node"
+	"srr/internal/routing"
+	"srr/internal/routing/address"
+	"srr/internal/routing/frr"
+	"srr/internal/routing/hostroute"
+	"srr/internal/routing/lan"
+)
+
+// Options are the dependencies of a Network.
+type Options struct {
+	Identity *identity.Store
+	// PeerHandler serves HTTP on the peer port.
+	PeerHandler http.Handler
+	// RouteAgain makes the loop call Route again, even if the core wants the same. It is called in the loop.
+	RouteAgain func()
+	// Kernel replaces the host's addresses and routes; nil: netlink. The default gateway is then not probed.
+	Kernel address.Kernel
+}
+
+// Network is the subsystem.
+type Network struct {
+	host subsystem.Host
+	opt  Options
+
+	// These do not change while the daemon runs.
+	medium     discovery.Medium
+	vty        *vty.Client
+	lsdb       *lsdbCache
+	echo       checking.EchoSockets
+	announcer  routing.Announcer    // the head of the chain; each passes on the addresses that are not its own
+	lan        *lan.Announcer       // ARP and NDP
+	hostRoutes *hostroute.Announcer // bgpd and ospf6d
+	ospf       *frr.Announcer       // ospfd; nil if the peers are the medium
+	driver     *address.Driver      // the kernel, at the end of the chain
+	filtering  bool                 // srrd has installed the firewall rule for the OSPF API
+
+	// The loop owns these.
+	applied     applied
+	remote      remoteRoutes
+	pings       pings
+	drains      drains
+	alarms      subsystem.AlarmSet
+	filterFault error       // why the OSPF API could not be closed again
+	restored    restoration // the last one
+}
+
+// New closes the OSPF API to other hosts, and opens the drivers. It changes no address. Close must be called
+// after an error, too.
+func New(ctx context.Context, host subsystem.Host, opt Options) (n *Network, err error) {
+	c := host.Config().Config
+	n = &Network{host: host, opt: opt, pings: newPings(), vty: vty.New(vty.Options{RunDir: c.Routing.VTY})}
+	if err := n.installFilter(ctx); err != nil {
+		return n, err
+	}
+	if opt.Kernel != nil {
+		n.driver = address.New(opt.Kernel, address.Options{})
+	} else if n.driver, err = address.Open(address.Options{}); err != nil {
+		return n, fmt.Errorf("open the routing driver: %w", err)
+	}
+	n.lsdb = newLSDBCache(c, n.vty, newSigners(opt.Identity), host.Log)
+	n.announcer = n.driver
+	if c.Direct {
+		n.medium = n.newPeers()
+	} else {
+		n.medium = ospfmedium.New(ospfmedium.Options{
+			Cluster: c.Cluster, RouterID: c.RouterID, Address: c.Medium.OSPFAPI, OpaqueType: c.Medium.OpaqueType, Signatures: n.signatures(c), Log: host.Log,
+		})
+		n.ospf = frr.New(frr.Options{
+			RouterID: c.RouterID, VTY: n.vty, Addresses: n.driver, LSDB: n.lsdb.LSDB, Log: host.Log, Operator: operator{n},
+		}, ospfConfig(c))
+		n.announcer = n.ospf
+	}
+	n.hostRoutes = hostroute.New(n.announcer, n.vty, c.Routing.BGP, host.Log)
+	n.lan = lan.New(n.driver.Routes(n.hostRoutes))
+	n.announcer = n.lan
+	return n, nil
+}
+
+// AddAnnouncer puts an announcer at the head of the chain. It must be called before Run.
+func (n *Network) AddAnnouncer(wrap func(next routing.Announcer) routing.Announcer) {
+	n.announcer = wrap(n.announcer)
+}
+
+func (n *Network) signatures(c *config.Config) ospfmedium.Signatures {
+	return ospfmedium.Signatures{Mode: c.Medium.Signatures, Authority: n.opt.Identity}
+}
+
+// Prepare implements subsystem.Subsystem.
+func (n *Network) Prepare(next *config.Config) (commit func(), err error) {
+	previous := n.host.Config().Config
+	m, signs := n.medium.(*ospfmedium.Medium)
+	signs = signs && next.Medium.Signatures != previous.Medium.Signatures
+	signatures := n.signatures(next)
+	if signs {
+		if err := signatures.Check(); err != nil {
+			return nil, err
+		}
+	}
+	return func() {
+		if signs {
+			_ = m.SetSignatures(signatures) // checked above
+		}
+		if n.ospf != nil && hasNewAddress(previous, next) { // Nothing may start before ospfd knows of it.
+			n.applied.ready = readiness{pending: true}
+			n.host.Step(node.Ready{Pending: true})
+		}
+	}, nil
+}
+
+func hasNewAddress(previous, next *config.Config) bool {
+	had := map[netip.Addr]bool{}
+	for i := range previous.Services {
+		for _, a := range previous.Services[i].Addresses {
+			had[a] = true
+		}
+	}
+	for i := range next.Services {
+		if slices.ContainsFunc(next.Services[i].Addresses, func(a netip.Addr) bool { return !had[a] }) {
+			return true
+		}
+	}
+	return false
+}
+
+// Reconfigured implements subsystem.Subsystem.
+func (n *Network) Reconfigured() {
+	n.ospf.Configure(ospfConfig(n.host.Config().Config))
+	n.opt.RouteAgain()
+}
+
+// Run implements subsystem.Subsystem. It returns when the medium has sent its last records.
+func (n *Network) Run(ctx context.Context) {
+	c := n.host.Config()
+	if c.Peers != nil && !c.Direct { // Beside OSPF, the peer port serves only HTTP.
+		go n.newPeers().RunPKI(ctx, func(why string) { n.raise(alarm.Listen, "peers", why) })
+	}
+	if n.ospf != nil {
+		go n.lsdb.run(ctx)
+	}
+	go n.announcer.Run(ctx, func() { n.host.Do(n.opt.RouteAgain) })
+	go n.keepFilter(ctx, c.Medium)
+	if err := n.medium.Run(ctx, n.handleMediumEvent); err != nil && ctx.Err() == nil {
+		n.host.Log.Error("the medium failed permanently", "err", err)
+		n.host.Send(node.Medium{Event: discovery.Refused{Err: err}})
+	}
+}
+
+// Flood publishes the records of this node. It is called in the loop.
+func (n *Network) Flood(records []discovery.Record) { n.medium.Set(records) }
+
+// handleMediumEvent passes an event to the core and the announcers.
+func (n *Network) handleMediumEvent(e discovery.Event) {
+	n.host.Send(node.Medium{Event: e})
+	switch e := e.(type) {
+	case discovery.Polled:
+		n.lsdb.polling.Store(e.Err != nil)
+	case discovery.Up: // A restarted ospfd must be told again to announce our addresses.
+		n.ospf.OSPFdStarted()
+		n.host.Do(n.opt.RouteAgain)
+	case discovery.Down:
+		n.ospf.OSPFdStopped()
+	case discovery.Reachable:
+		n.lan.Repeat()
+	case discovery.Seen:
+		if i := e.Record.Instance; i != nil && i.Flags.Has(discovery.OnLAN) && !i.Flags.Has(discovery.Announced) {
+			n.lan.Reclaim(i.Addresses)
+		}
+	}
+}
+
+// Tick implements subsystem.Subsystem.
+func (n *Network) Tick(now time.Duration) {
+	n.Renew()
+	n.lsdb.poll()
+	n.checkRemoteRoutes(now)
+	n.ping(now)
+}
+
+// raise sets the alarm of a subject from outside the loop. An empty text clears it.
+func (n *Network) raise(code alarm.Code, subject, text string) {
+	n.host.Raise(&n.alarms, string(code)+" "+subject, api.NewAlarm(code, api.Alarm{Text: text}))
+}
+
+// Alarms implements subsystem.Subsystem.
+func (n *Network) Alarms() []subsystem.Alarm {
+	return slices.Concat(n.filterAlarms(), n.restored.alarms(time.Now()), n.alarms.List(), n.pings.alarms.List())
+}
+
+// VTY is the connection to FRR's daemons.
+func (n *Network) VTY() *vty.Client { return n.vty }
+
+// Release ends the announcers. With leave > 0, announced addresses stay for that long, for the next srrd.
+func (n *Network) Release(leave time.Duration) error { return n.announcer.Close(leave) }
+
+// Close removes the firewall rule, unless the daemon detaches.
+func (n *Network) Close(ctx context.Context, detach bool) error {
+	n.drains.stop()
+	err := n.echo.Close()
+	if n.filtering && !detach {
+		err = errors.Join(err, filter.Remove(ctx))
+	}
+	return err
+}

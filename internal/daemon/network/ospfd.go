@@ -1,0 +1,91 @@
+package network
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"srr/internal/alarm"
+	"srr/internal/api"
+	"srr/internal/base/routerid"
+	"srr/internal/config"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/frr/doctor"
+	"srr/internal/frr/vty"
+	"srr/internal/journal"
+	"srr/internal/routing/frr"
+)
+
+// ospfConfig is what the configuration says to the announcer, beside the addresses.
+func ospfConfig(c *config.Config) frr.Config {
+	return frr.Config{MinArrival: c.Routing.MinArrival, Scopes: scoped(c)}
+}
+
+func scoped(c *config.Config) []doctor.Scoped {
+	all := make([]doctor.Scoped, len(c.Services))
+	for i := range c.Services {
+		s := &c.Services[i]
+		all[i] = doctor.Scoped{Name: s.Name, Scope: s.Scope, Address: len(c.ByOSPFd(s)) > 0}
+	}
+	return all
+}
+
+// CheckRouter says what this host's ospfd has to say against a configuration
+// that is right by itself; nil also where none can be asked.
+func CheckRouter(ctx context.Context, path string) error {
+	c, err := config.Load(path, nil)
+	if err != nil {
+		return err
+	}
+	if c.Witness() || c.Direct {
+		return nil // whatever runs there is nobody's business
+	}
+	arrival, err := frr.Check(ctx, vty.New(vty.Options{RunDir: c.Routing.VTY}), ospfConfig(c))
+	if arrival > 0 {
+		err = errors.Join(err, fmt.Errorf("routing.frr.min-arrival is %s, but ospfd on this host has %s", c.Routing.MinArrival, arrival))
+	}
+	return err
+}
+
+// operator passes the OSPF announcer's faults to the loop.
+type operator struct{ n *Network }
+
+// Alarm implements frr.Operator.
+func (o operator) Alarm(code alarm.Code, about routerid.ID, text string) {
+	key, a := string(code), api.Alarm{Text: text}
+	if about != o.n.host.Config().RouterID {
+		key, a.RouterID, a.Advice = key+" "+about.String(), about, "run srrctl status and srrctl doctor on that node"
+	}
+	o.n.host.Raise(&o.n.alarms, key, api.NewAlarm(code, a))
+}
+
+// TakenAway implements frr.Operator.
+func (o operator) TakenAway(lines int) {
+	o.n.host.Do(func() {
+		r := restoration{time.Now(), lines}
+		o.n.restored = r
+		o.n.host.Log.Warn("redistribution was removed from ospfd; restored", "why", r.String())
+		o.n.host.Record(journal.Event{Reason: "redistribution made again", Detail: r.String()})
+	})
+}
+
+// restoration records that srrd has put its configuration back into ospfd.
+type restoration struct {
+	at    time.Time
+	lines int
+}
+
+func (r restoration) String() string {
+	return fmt.Sprintf("srrd's lines were removed from ospfd, as systemctl reload frr does; srrd restored them (%d lines). Until then routers may have lost the addresses of this node", r.lines)
+}
+
+// restorationShown is how long the alarm lasts: the cause may recur.
+const restorationShown = 10 * time.Minute
+
+func (r restoration) alarms(now time.Time) []subsystem.Alarm {
+	if r.at.IsZero() || now.Sub(r.at) > restorationShown {
+		return nil
+	}
+	return []subsystem.Alarm{{Alarm: api.NewAlarm(alarm.Redistribution, api.Alarm{Since: r.at, Text: r.String()})}}
+}

@@ -1,0 +1,47 @@
+package network
+
+import (
+	"net/netip"
+	"path/filepath"
+	"time"
+
+	"srr/internal/alarm"
+	"srr/internal/discovery/direct"
+	"srr/internal/identity"
+	"srr/internal/identity/ca"
+	"srr/internal/routing/lan"
+	"srr/internal/routing/subnet"
+)
+
+// newPeers makes the links to the other nodes: the medium, or beside OSPF the way for certificates.
+func (n *Network) newPeers() *direct.Medium {
+	authority := filepath.Join(n.host.Config().Paths.PKI, identity.DirCA)
+	o := direct.Options{
+		Cluster: n.host.Config().Cluster, Heartbeat: n.host.Config().Heartbeat, Identity: n.opt.Identity, Fault: func(node, text string) { n.raise(alarm.PeerLink, node, text) }, Log: n.host.Log,
+		PKIHandler: n.opt.PeerHandler, Guests: func() bool { return ca.Expects(authority, time.Now()) },
+		LAN: func() bool { return n.lan.Carrier() },
+	}
+	for _, p := range n.host.Config().Peers {
+		if peer := (direct.Peer{Name: p.Name, ID: p.RouterID(), Address: p.Address}); p.Name == n.host.Config().Name {
+			o.Self = peer
+		} else {
+			o.Others = append(o.Others, peer)
+		}
+	}
+	own := &subnet.Own{Addr: o.Self.Address.Addr()}
+	o.Addressed, o.Unplugged = own.Present, own.Unplugged
+	routed := n.host.Config().Routing.BGP
+	o.Gateway = func(answered func(netip.Addr)) (direct.Gateway, error) {
+		if n.opt.Kernel != nil {
+			return noGateway{}, nil
+		}
+		return lan.OpenGateway(o.Self.Address.Addr(), routed, n.lan.IsServiceAddr, answered)
+	}
+	return direct.New(o)
+}
+
+// noGateway is the gateway of a host whose kernel is replaced. It never responds.
+type noGateway struct{}
+
+func (noGateway) Ask()         {}
+func (noGateway) Close() error { return nil }

@@ -1,0 +1,171 @@
+package network
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"sort"
+	"time"
+
+	"srr/internal/alarm"
+	"srr/internal/api"
+	"srr/internal/base/routerid"
+	"srr/internal/checking"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/routing"
+	"srr/internal/routing/frr"
+	"srr/internal/service"
+)
+
+// A filter on a router, or on the host, stops packets for an address that is announced
+// everywhere, and only a packet can tell. So each node pings what the others announce.
+const (
+	pingEvery    = 10 * time.Second // one address
+	pingsAtOnce  = 20               // a second, however many addresses there are: 1,000 take 50 s
+	pingTimeout  = 900 * time.Millisecond
+	pingsMissing = 3  // in a row, one a second, until it is said
+	pingsShown   = 16 // addresses in one alarm
+)
+
+// pings remembers which addresses answer. Nothing is started or stopped because of it, and an
+// address that has never answered proves nothing: there may be a firewall that drops pings.
+// The loop owns it.
+type pings struct {
+	routes   []pinged            // sorted
+	answered map[netip.Addr]bool // at any time, whoever announced it
+	pongs    chan pong           // wait for the next beat, so that none wakes the loop
+	alarms   subsystem.AlarmSet
+}
+
+func newPings() pings {
+	return pings{answered: map[netip.Addr]bool{}, pongs: make(chan pong, pingsAtOnce)}
+}
+
+// hostRoute is an address that a router announces.
+type hostRoute struct {
+	router routerid.ID
+	addr   netip.Addr
+}
+
+func (h hostRoute) compare(o hostRoute) int {
+	return cmp.Or(cmp.Compare(h.router, o.router), h.addr.Compare(o.addr))
+}
+
+// pinged is an address at one node.
+type pinged struct {
+	hostRoute
+	asked  time.Duration // last; 0: never
+	asking bool
+	missed int // in a row
+}
+
+// pong is an answer, or that there was none; nothing is known where this host could not ask.
+type pong struct {
+	hostRoute
+	health service.Health
+}
+
+func (p *pings) find(h hostRoute) *pinged {
+	if i, found := slices.BinarySearchFunc(p.routes, h, pinged.compare); found {
+		return &p.routes[i]
+	}
+	return nil
+}
+
+// follow has these asked from now on, and forgets the others.
+func (p *pings) follow(announced []hostRoute) {
+	slices.SortFunc(announced, hostRoute.compare)
+	next := make([]pinged, 0, len(announced))
+	for _, h := range slices.Compact(announced) {
+		next = append(next, *cmp.Or(p.find(h), &pinged{hostRoute: h}))
+	}
+	p.routes = next
+}
+
+// due returns whom to ask now: those who have waited for the longest time.
+func (p *pings) due(now time.Duration) (due []hostRoute) {
+	turns := make([]*pinged, 0, pingsAtOnce+1)
+	for i := range p.routes {
+		x := &p.routes[i]
+		doubted := x.missed > 0 && x.missed < pingsMissing && p.answered[x.addr]
+		if x.asking || x.asked != 0 && !doubted && now < x.asked+pingEvery {
+			continue
+		}
+		at := sort.Search(len(turns), func(k int) bool { return turns[k].asked > x.asked })
+		turns = slices.Insert(turns, at, x)[:min(len(turns)+1, pingsAtOnce)]
+	}
+	for _, x := range turns {
+		due = append(due, x.hostRoute)
+		x.asked, x.asking = now, true
+	}
+	return due
+}
+
+func (p *pings) took(r pong) {
+	x := p.find(r.hostRoute)
+	if x == nil {
+		return
+	}
+	x.asking = false
+	switch r.health {
+	case service.Up:
+		x.missed, p.answered[r.addr] = 0, true
+	case service.Down:
+		x.missed++
+	}
+}
+
+// silent are the addresses that used to answer, by the node that announces them, sorted.
+func (p *pings) silent() map[routerid.ID][]netip.Addr {
+	out := map[routerid.ID][]netip.Addr{}
+	for i := range p.routes {
+		if x := &p.routes[i]; x.missed >= pingsMissing && p.answered[x.addr] {
+			out[x.router] = append(out[x.router], x.addr)
+		}
+	}
+	return out
+}
+
+// toPing leaves out what is dark for a reason that is known: its node is away, or its router announces nothing.
+func (n *Network) toPing(there map[netip.Addr][]frr.HostRoute, all []served) (announced []hostRoute) {
+	for _, s := range all {
+		here := n.applied.states[s.addr]
+		routed := slices.ContainsFunc(there[s.addr], func(h frr.HostRoute) bool { return h.Router == s.router }) ||
+			(s.by == routing.BGP || s.by == routing.OSPF6) && !s.unreached
+		if s.announced && routed && !here.Owned && !here.Announced {
+			announced = append(announced, s.hostRoute)
+		}
+	}
+	return announced
+}
+
+// ping takes the answers of the last second, and asks what is due.
+func (n *Network) ping(now time.Duration) {
+	for len(n.pings.pongs) > 0 {
+		n.pings.took(<-n.pings.pongs)
+	}
+	for _, h := range n.pings.due(now) {
+		go func() {
+			ctx, cancel := context.WithTimeout(context.Background(), pingTimeout)
+			defer cancel()
+			r := (&checking.ICMP{Target: h.addr, Sockets: &n.echo}).Check(ctx)
+			n.pings.pongs <- pong{h, r.Health} // the next tick empties the channel
+		}()
+	}
+	n.checkSilent()
+}
+
+func (n *Network) checkSilent() {
+	n.pings.alarms = subsystem.AlarmSet{}
+	for id, addrs := range n.pings.silent() {
+		a := api.NewAlarm(alarm.NoAnswer, api.Alarm{RouterID: id})
+		shown := fmt.Sprint(addrs[:min(len(addrs), pingsShown)])
+		a.Text = fmt.Sprintf("%s announces %s, which no longer responds to pings from this node", n.host.Core().Others().NameOf(id), shown[1:len(shown)-1])
+		if more := len(addrs) - pingsShown; more > 0 {
+			a.Text += fmt.Sprintf(" (nor from %d more)", more)
+		}
+		n.pings.alarms.Set(string(alarm.NoAnswer)+" "+id.String(), a)
+	}
+}

@@ -1,0 +1,121 @@
+package network
+
+import (
+	"net/netip"
+	"slices"
+	"time"
+
+	"srr/internal/alarm"
+	"srr/internal/base/routerid"
+	"srr/internal/discovery"
+	"srr/internal/node"
+	"srr/internal/routing"
+	"srr/internal/routing/frr"
+	"srr/internal/service"
+)
+
+// remoteRoutes is what the other nodes serve, and which routes there are. It is worked out anew only after
+// a change: for a thousand services that takes as long as all else that srrd does at rest.
+type remoteRoutes struct {
+	mediumEvents uint64 // how often the medium has said something
+	of           sources
+	at           time.Duration
+	others       *frr.RemoteState
+	unsent       bool // the announcer has not mediumEvents of them since the last beat
+}
+
+// sources are the versions of all that around follows from.
+type sources struct {
+	output, medium, lsdb uint64
+	noZebra              bool
+}
+
+// remoteRefresh is when it is done all the same: LSAs grow old without a word.
+const remoteRefresh = time.Minute
+
+// checkRemoteRoutes is called each second.
+func (n *Network) checkRemoteRoutes(now time.Duration) {
+	a := &n.remote
+	noZebra := n.alarms.Has(string(alarm.Zebra))
+	if is := (sources{n.host.Core().Output().Version, a.mediumEvents, n.lsdb.Version(), noZebra}); is != a.of || now-a.at >= remoteRefresh {
+		a.of, a.at = is, now
+		there, served := n.lsdb.HostRoutes(), n.servedElsewhere()
+		a.others = n.others(there, served)
+		if noZebra { // this host has lost its own routes, so no answer means nothing
+			n.pings.follow(nil)
+		} else {
+			n.pings.follow(n.toPing(there, served))
+		}
+		n.opt.RouteAgain() // whose claim is the newest is in no output
+	}
+	a.unsent = true
+}
+
+// Applied follows the Set that checkRemoteRoutes has asked for: the announcer compares the two.
+func (n *Network) Applied() {
+	if n.remote.unsent {
+		n.remote.unsent = false
+		n.ospf.SetRemote(n.remote.others)
+	}
+}
+
+// served is an address of a service that runs on another node, which can be reached.
+type served struct {
+	hostRoute
+	by                              routing.Protocol
+	announced, unreached, handsOver bool // as that node says
+}
+
+func (n *Network) servedElsewhere() (all []served) {
+	known := n.host.Core().Others()
+	for _, r := range known.Counted() {
+		i := r.Instance
+		if i.State != service.Started || !known.Up(r.Author) {
+			continue
+		}
+		for _, a := range i.Addresses {
+			all = append(all, served{
+				hostRoute{r.Author, a},
+				n.protocolOf(i, a),
+				i.Flags.Has(discovery.Announced), i.Flags.Has(discovery.Unreached), i.Flags.Has(discovery.HandsOver),
+			})
+		}
+	}
+	return all
+}
+
+// others is that for the announcer.
+func (n *Network) others(there map[netip.Addr][]frr.HostRoute, all []served) *frr.RemoteState {
+	known := n.host.Core().Others()
+	o := &frr.RemoteState{Routes: there, Up: map[routerid.ID]bool{}, Serving: make([]frr.Serving, 0, len(all))}
+	for _, routes := range there {
+		for _, r := range routes {
+			o.Up[r.Router] = known.Up(r.Router)
+		}
+	}
+	for _, s := range all {
+		if s.by == routing.OSPF {
+			o.Serving = append(o.Serving, frr.Serving{Router: s.router, Node: known.NameOf(s.router), Addr: s.addr, Announced: s.announced, HandsOver: s.handsOver})
+		}
+	}
+	return o
+}
+
+// protocolOf says who announces another node's address; "": that is not known. Which addresses of a service
+// are on a LAN, only its configuration says.
+func (n *Network) protocolOf(i *discovery.Instance, a netip.Addr) routing.Protocol {
+	if !i.Flags.Has(discovery.OnLAN) {
+		return routing.Want{Addr: a, BGP: n.host.Config().Routing.BGP}.By()
+	}
+	if s := n.host.Config().Service(i.Service); s != nil && s.Digest == i.Digest {
+		return n.host.Config().Address(s, a).By()
+	}
+	return ""
+}
+
+// Observe notes events that the core has just processed. It is called in the loop.
+func (n *Network) Observe(events []node.Input) {
+	if slices.ContainsFunc(events, func(in node.Input) bool { _, is := in.(node.Medium); return is }) {
+		n.remote.mediumEvents++
+	}
+}

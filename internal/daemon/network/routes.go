@@ -1,0 +1,226 @@
+package network
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"srr/internal/alarm"
+	"srr/internal/api"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/node"
+	"srr/internal/routing"
+	"srr/internal/routing/address"
+)
+
+// applied is the state that the announcers and the core were given last.
+type applied struct {
+	shown      uint64 // node.Output.Shown
+	wants      map[netip.Addr]routing.Want
+	states     map[netip.Addr]routing.State
+	routes     map[string]node.Route // by service
+	ready      readiness
+	renewFault string
+}
+
+// Route sets the addresses as the core wants them, and reports whether the core has learned something. It is called
+// in the loop, like the other methods of this file.
+func (n *Network) Route(o *node.Output, again bool) (changed bool) {
+	again = again || n.applied.routes == nil
+	if o.Shown == n.applied.shown && !again {
+		return false
+	}
+	n.applied.shown = o.Shown
+	ws := n.wants(o)
+	next := make(map[netip.Addr]routing.Want, len(ws))
+	for _, w := range ws {
+		next[w.Addr] = w
+	}
+	if maps.Equal(next, n.applied.wants) && !again {
+		return false
+	}
+	n.applied.wants = next
+	states := n.announcer.Set(ws)
+	for _, w := range ws {
+		s := states[w.Addr]
+		s.By = w.By()
+		states[w.Addr] = s
+	}
+	n.applied.states = states
+	changed = n.reportReady(states)
+	routes := make(map[string]node.Route, len(n.host.Config().ByPriority))
+	for _, s := range n.host.Config().ByPriority {
+		routes[s.Name] = routeOf(s.Addresses, states)
+	}
+	var events []node.Input
+	for _, s := range n.host.Config().ByPriority {
+		if f := routes[s.Name]; n.applied.routes[s.Name] != f {
+			events = append(events, node.Routed{Service: s.Name, Route: f})
+		}
+	}
+	if len(events) > 0 {
+		n.host.Step(events...)
+		n.host.Changed() // An announcement is no event, but ends a move for who watches.
+		changed = true
+	}
+	n.applied.routes = routes
+	return changed
+}
+
+// routeOf sums up the addresses of a service.
+func routeOf(addrs []netip.Addr, states map[netip.Addr]routing.State) node.Route {
+	r := node.Route{Owned: len(addrs) > 0}
+	for _, a := range addrs {
+		s := states[a]
+		r.Owned = r.Owned && s.Owned
+		r.Announced = r.Announced || s.Announced
+		r.Awaited = r.Awaited || s.Awaited
+		// What runs is not moved for a moment's fault, and nothing comes here meanwhile.
+		r.Unreached = r.Unreached || s.Unrouted || s.By != routing.OSPF && s.Unable != nil && (s.Lost || !s.Announced)
+		if r.Err == "" {
+			r.Err = subsystem.ErrorText(s.Err)
+		}
+	}
+	return r
+}
+
+// Renew extends the lifetime of the announced addresses. It logs a lasting fault once; the core raises the alarm.
+func (n *Network) Renew() {
+	changed, err := n.announcer.Renew()
+	if changed {
+		n.opt.RouteAgain()
+	}
+	fault := ""
+	if err != nil {
+		fault = err.Error()
+	}
+	if fault != "" && fault != n.applied.renewFault {
+		n.host.Log.Warn("addresses were not renewed", "err", fault)
+	}
+	n.applied.renewFault = fault
+}
+
+// States returns the state of each address. The map is immutable.
+func (n *Network) States() map[netip.Addr]routing.State { return n.applied.states }
+
+// RouteOf returns the state of the addresses of a service.
+func (n *Network) RouteOf(service string) node.Route { return n.applied.routes[service] }
+
+// Arriving reports whether an address is about to be announced, and nothing is known to prevent that.
+func (n *Network) Arriving(a netip.Addr) bool {
+	state := n.applied.states[a]
+	return n.applied.wants[a].Announce && !state.Announced && state.Err == nil
+}
+
+// Present returns the addresses that a previous srrd has left announced.
+func (n *Network) Present() ([]netip.Addr, error) { return n.driver.Present() }
+
+// Adopt takes over addresses that another program has configured.
+func (n *Network) Adopt(places map[netip.Addr]address.Place) error { return n.driver.Adopt(places) }
+
+// wants translates the core's routes for the announcer, which also has to know of the addresses
+// that may come.
+func (n *Network) wants(o *node.Output) (ws []routing.Want) {
+	for name, r := range o.Routes {
+		for _, a := range r.Addresses {
+			w := n.want(name, a)
+			if w.Announce = r.Announce && !slices.Contains(r.Withheld, a); w.Announce {
+				w.Inherited, w.Newest, w.Claim = r.Inherited, n.host.Core().NewestClaim(name), n.host.Core().Claim(name)
+				w.Successor = r.Successor
+			} else {
+				w.Succeeded = n.host.Core().Succeeded(name)
+			}
+			ws = append(ws, w)
+		}
+	}
+	for _, s := range n.host.Config().ByPriority {
+		if _, owned := o.Routes[s.Name]; owned {
+			continue
+		}
+		for _, a := range s.Addresses {
+			w := n.host.Config().Address(s, a)
+			w.Prepare = true
+			ws = append(ws, w)
+		}
+	}
+	return ws
+}
+
+// address says how an address of a service is announced. Of a service that is configured no more, it
+// is taken for a host route.
+func (n *Network) want(name string, a netip.Addr) routing.Want {
+	if s := n.host.Config().Service(name); s != nil {
+		return n.host.Config().Address(s, a)
+	}
+	return routing.Want{Addr: a, Service: name, BGP: n.host.Config().Routing.BGP}
+}
+
+// readiness is what the core was last told of whether addresses can be announced.
+type readiness struct {
+	pending bool
+	fault   string
+	lost    bool
+}
+
+// reportReady sums up what the announcer says of each address, and reports whether that was news to the
+// core. Nothing at all starts where ospfd fails. What the others fail at concerns only the services of
+// those addresses (routeOf), and is one alarm however many they are.
+func (n *Network) reportReady(states map[netip.Addr]routing.State) (news bool) {
+	pending, fault := n.ospf.Ready()
+	var ospfd, others reasons
+	lost := false
+	for _, a := range slices.SortedFunc(maps.Keys(states), netip.Addr.Compare) {
+		s := states[a]
+		if s.By != routing.OSPF {
+			others.add(s.Unable)
+			continue
+		}
+		pending, lost = pending || s.Asking, lost || s.Lost
+		if s.Unable != fault {
+			ospfd.add(s.Unable)
+		}
+	}
+	if n.alarms.Set(string(alarm.Unreached), api.NewAlarm(alarm.Unreached, api.Alarm{RouterID: n.host.Config().RouterID, Text: others.String()})) {
+		n.host.Changed()
+	}
+	err := errors.Join(append(ospfd, fault)...)
+	now := readiness{pending: pending}
+	if !pending && err != nil {
+		now.fault, now.lost = err.Error(), lost
+	}
+	if now == n.applied.ready {
+		return false
+	}
+	n.applied.ready = now
+	if pending {
+		err = nil
+	}
+	n.host.Step(node.Ready{Err: err, Pending: pending, Lost: now.lost})
+	return true
+}
+
+// reasons are errors, each text once.
+type reasons []error
+
+func (rs *reasons) add(err error) {
+	if err != nil && !slices.ContainsFunc(*rs, func(e error) bool { return e.Error() == err.Error() }) {
+		*rs = append(*rs, err)
+	}
+}
+
+// reasonsShown bounds an alarm: each of a thousand addresses may have its own.
+const reasonsShown = 4
+
+func (rs reasons) String() string {
+	var texts []string
+	for _, err := range rs[:min(len(rs), reasonsShown)] {
+		texts = append(texts, err.Error())
+	}
+	if more := len(rs) - reasonsShown; more > 0 {
+		texts = append(texts, fmt.Sprintf("and %d more", more))
+	}
+	return strings.Join(texts, "; ")
+}

@@ -1,0 +1,299 @@
+package network
+
+import (
+	"bytes"
+	"errors"
+	"log/slog"
+	"net/netip"
+	"strings"
+	"testing"
+	"time"
+
+	"srr/internal/base/clock"
+	"srr/internal/config"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/daemon/subsystem/subsystemtest"
+	"srr/internal/node"
+	"srr/internal/ospf/lsdb"
+	"srr/internal/ospf/packet"
+	"srr/internal/routing"
+	"srr/internal/routing/address"
+	"srr/internal/service"
+)
+
+var vip = netip.MustParseAddr("192.0.2.1")
+
+// fakeKernel has the one address, and can refuse to withdraw it.
+type fakeKernel struct {
+	clock          time.Duration
+	owned, ours    bool
+	foreign        string // an interface where somebody else configured it
+	changed        bool   // by somebody else
+	refuseWithdraw error
+	life           time.Duration // of the last announcement, if it was not the usual one
+	closed         bool
+}
+
+func (k *fakeKernel) Dump() (address.Snapshot, error) {
+	s := address.Snapshot{Routes: map[netip.Addr]bool{}, Addresses: map[netip.Addr]address.Assigned{}}
+	if k.owned {
+		s.Routes[vip] = true
+	}
+	if k.ours || k.foreign != "" {
+		s.Addresses[vip] = address.Assigned{Ours: k.ours, Foreign: k.foreign}
+	}
+	return s, nil
+}
+
+func (k *fakeKernel) Apply(ops []address.Op) []error {
+	errs := make([]error, len(ops))
+	for i, op := range ops {
+		switch op.Action {
+		case address.Withdraw:
+			if errs[i] = k.refuseWithdraw; errs[i] == nil {
+				k.ours = false
+			}
+		case address.Disown:
+			k.owned = false
+		case address.Own:
+			k.owned = true
+		case address.Announce:
+			k.ours, k.life = true, op.Life
+		}
+	}
+	return errs
+}
+
+func (k *fakeKernel) Changed() bool {
+	was := k.changed
+	k.changed = false
+	return was
+}
+
+func (k *fakeKernel) Close() error {
+	k.closed = true
+	return nil
+}
+
+// routed is the subsystem with one service, and a real driver on a fake kernel.
+type routed struct {
+	*Network
+	core   *node.Node
+	kernel *fakeKernel
+	output node.Output
+	again  bool
+}
+
+func newRouted(t *testing.T) *routed {
+	t.Helper()
+	host, loop := subsystemtest.New(t, &config.Config{Cluster: "c", Services: []config.Service{{Spec: service.Spec{Name: "web", Addresses: []netip.Addr{vip}}}}})
+	r := &routed{core: loop.Node, kernel: &fakeKernel{}}
+	r.Network = &Network{host: host, opt: Options{RouteAgain: func() { r.again = true }}, lsdb: newLSDBCache(loop.Config().Config, nil, nil, host.Log)}
+	r.announcer = address.New(r.kernel, address.Options{Now: func() time.Duration { return r.kernel.clock }})
+	return r
+}
+
+// apply is the part of the loop that concerns the addresses.
+func (r *routed) apply() {
+	again := r.again
+	r.again = false
+	r.Route(&r.output, again)
+}
+
+// want sets what the core wants from now on.
+func (r *routed) want(announce bool) {
+	r.output = node.Output{Shown: r.output.Shown + 1, Routes: map[string]node.WantRoute{}}
+	if announce {
+		r.output.Routes["web"] = node.WantRoute{Addresses: []netip.Addr{vip}, Announce: true}
+	}
+	r.apply()
+}
+
+// second is a tick in which only the renewal can ask for the routes to be set again.
+func (r *routed) second() {
+	r.kernel.clock += subsystem.TickInterval
+	r.Renew()
+	r.apply()
+}
+
+func (r *routed) expect(t *testing.T, announced, alarm bool) {
+	t.Helper()
+	f := r.applied.routes["web"]
+	if f.Announced != announced || (f.Err != "") != alarm || (len(r.core.Alarms()) > 0) != alarm || r.kernel.ours != announced {
+		t.Errorf("the core was told %+v, alarms %v, the kernel has it: %v; want announced %v, alarm %v", f, r.core.Alarms(), r.kernel.ours, announced, alarm)
+	}
+}
+
+// TestRenewalIsTold: what a renewal mends or finds lost, the core hears of.
+func TestRenewalIsTold(t *testing.T) {
+	t.Run("withdrawal that failed once", func(t *testing.T) {
+		r := newRouted(t)
+		r.want(true)
+		r.kernel.refuseWithdraw = errors.New("no buffer space available")
+		r.want(false)
+		r.expect(t, true, true)
+		r.kernel.refuseWithdraw = nil
+		r.second()
+		r.expect(t, false, false)
+	})
+	t.Run("removed by somebody", func(t *testing.T) {
+		r := newRouted(t)
+		r.want(true)
+		r.kernel.ours, r.kernel.changed = false, true
+		r.second()
+		r.expect(t, false, true)
+		r.second()
+		r.second()
+		r.expect(t, true, false)
+	})
+	t.Run("removed by somebody, without a hold", func(t *testing.T) {
+		r := newRouted(t)
+		r.announcer.(*address.Driver).SetHold(0)
+		r.want(true)
+		r.kernel.ours, r.kernel.changed = false, true
+		r.second()
+		r.expect(t, true, true)
+		r.second()
+		r.expect(t, true, false)
+	})
+	t.Run("configured by somebody for a while", func(t *testing.T) {
+		r := newRouted(t)
+		r.want(true)
+		r.kernel.foreign, r.kernel.changed = "eth0", true
+		r.second()
+		r.expect(t, true, true)
+		r.kernel.foreign, r.kernel.changed = "", true
+		r.second()
+		r.expect(t, true, false)
+	})
+}
+
+// TestRemoteRoutesAreCached until something changes that it follows from.
+func TestRemoteRoutesAreCached(t *testing.T) {
+	r := newRouted(t)
+	now := clock.SinceBoot()
+	for what, c := range map[string]struct {
+		change func()
+		anew   bool
+	}{
+		"nothing":    {func() { now += subsystem.TickInterval }, false},
+		"a minute":   {func() { now += remoteRefresh }, true},
+		"the core":   {func() { r.core.Step(subsystem.Now(), node.Paused{For: time.Minute}) }, true},
+		"the medium": {func() { r.Observe([]node.Input{node.Medium{}}) }, true},
+		"an LSA":     {func() { r.lsdb.Update(lsdb.Where{}, routerLSA(t)) }, true},
+	} {
+		r.checkRemoteRoutes(now)
+		was := r.remote.others
+		c.change()
+		if r.checkRemoteRoutes(now); (r.remote.others != was) != c.anew {
+			t.Errorf("%s has changed; worked out anew: %t", what, !c.anew)
+		}
+	}
+}
+
+// TestNewToAdopted: an address that the file has got while srrd was away is not missed by the
+// service that is adopted.
+func TestNewToAdopted(t *testing.T) {
+	r := newRouted(t)
+	r.output = node.Output{Shown: 1, Routes: map[string]node.WantRoute{
+		"web": {Addresses: []netip.Addr{vip}, Withheld: []netip.Addr{vip}, Announce: true, Inherited: true},
+	}}
+	r.Route(&r.output, true)
+	r.expect(t, false, false)
+}
+
+// TestLastingFaultIsOneLine: that an address is on another interface is an alarm, and no line of
+// the log each second.
+func TestLastingFaultIsOneLine(t *testing.T) {
+	r := newRouted(t)
+	var log bytes.Buffer
+	r.host.Log = slog.New(slog.NewTextHandler(&log, nil))
+	r.kernel.foreign = "eth0"
+	r.want(true)
+	for range 10 {
+		r.second()
+	}
+	if n := strings.Count(log.String(), "not renewed"); n != 1 {
+		t.Errorf("%d lines in 10 s:\n%s", n, &log)
+	}
+}
+
+// TestRouteFaultIsOneLine: an alarm with two causes shows no escaped line break.
+func TestRouteFaultIsOneLine(t *testing.T) {
+	states := map[netip.Addr]routing.State{vip: {Err: errors.Join(errors.New("ospfd had withdrawn it"), errors.New("lo is down"))}}
+	if got, want := routeOf([]netip.Addr{vip}, states).Err, "ospfd had withdrawn it; lo is down"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// TestUnreached: a service whose address bgpd cannot announce is better off elsewhere, but what is
+// announced only when that lasts. For ospfd the node as a whole answers.
+func TestUnreached(t *testing.T) {
+	why := errors.New("no BGP session is established")
+	for s, want := range map[routing.State]bool{
+		{By: routing.BGP}:                                           false,
+		{By: routing.BGP, Unable: why}:                              true,
+		{By: routing.BGP, Unable: why, Announced: true}:             false,
+		{By: routing.BGP, Unable: why, Announced: true, Lost: true}: true,
+		{By: routing.OSPF, Unable: why, Lost: true}:                 false,
+	} {
+		if got := routeOf([]netip.Addr{vip}, map[netip.Addr]routing.State{vip: s}).Unreached; got != want {
+			t.Errorf("%+v: %v", s, got)
+		}
+	}
+}
+
+// TestReadiness: what ospfd cannot announce one address for is said once, and nothing starts. While the
+// network is asked nothing does either, and that is no fault.
+func TestReadiness(t *testing.T) {
+	r := newRouted(t)
+	other := netip.MustParseAddr("10.71.100.9")
+	refused := errors.New("not permitted")
+	for _, c := range []struct {
+		web, other routing.State
+		news       bool
+		alarm      string
+	}{
+		{routing.State{}, routing.State{}, false, ""},
+		{routing.State{Asking: true}, routing.State{}, true, ""},
+		{routing.State{Asking: true}, routing.State{Unable: refused}, false, ""},
+		{routing.State{}, routing.State{Unable: refused}, true, "not permitted"},
+		{routing.State{Unable: refused}, routing.State{Unable: refused}, false, "not permitted"},
+		{routing.State{Asking: true}, routing.State{Unable: refused}, true, "not permitted"},
+		{routing.State{}, routing.State{}, true, ""},
+	} {
+		c.web.By, c.other.By = routing.OSPF, routing.OSPF
+		if news := r.reportReady(map[netip.Addr]routing.State{vip: c.web, other: c.other}); news != c.news {
+			t.Errorf("%+v, %+v: news %t", c.web, c.other, news)
+		}
+		r.core.Step(subsystem.Now(), node.Tick{})
+		text := ""
+		for _, a := range r.core.Alarms() {
+			text += a.Text
+		}
+		if text != c.alarm {
+			t.Errorf("%+v, %+v: alarm %q", c.web, c.other, text)
+		}
+	}
+}
+
+// routerLSA is that of a router without links.
+func routerLSA(t *testing.T) []byte {
+	l := packet.LSA{Header: packet.Header{Type: packet.TypeRouter, ID: 2, AdvRouter: 2, Seq: packet.InitialSeq}, Body: &packet.Router{}}
+	raw, err := l.Seal()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return raw
+}
+
+// TestRelease: an address is left for the next srrd only on request.
+func TestRelease(t *testing.T) {
+	for _, leave := range []time.Duration{0, time.Minute} {
+		r := newRouted(t)
+		r.want(true)
+		if err, k := r.Release(leave), r.kernel; err != nil || k.ours != (leave > 0) || !k.closed || k.ours && k.life != leave {
+			t.Errorf("leave %s: %v, kernel %+v", leave, err, k)
+		}
+	}
+}

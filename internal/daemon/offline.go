@@ -1,0 +1,34 @@
+package daemon
+
+import (
+	"context"
+	"io"
+
+	"srr/internal/config"
+	"srr/internal/daemon/notices"
+	"srr/internal/daemon/pki"
+	"srr/internal/daemon/services"
+)
+
+// This file has the commands of srrd that use the configuration without starting a daemon.
+
+// CheckStartup returns the configuration error with which New would fail. It changes nothing.
+func CheckStartup(path string) error {
+	c, err := config.LoadAtStart(path, services.Prober{})
+	if err == nil && !c.Witness() {
+		err = pki.CheckStartup(c)
+	}
+	if err != nil {
+		return &ConfigError{Path: path, Err: err}
+	}
+	return nil
+}
+
+// TestNotices sends a test notice through every sink, and prints the results.
+func TestNotices(ctx context.Context, path string, out io.Writer) error {
+	c, err := config.Load(path, services.Prober{})
+	if err != nil {
+		return &ConfigError{Path: path, Err: err}
+	}
+	return notices.SendTest(ctx, c, out)
+}

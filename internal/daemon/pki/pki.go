@@ -1,0 +1,108 @@
+// Package pki is the subsystem of this node's certificates. It reloads them, renews them, exchanges CRLs with
+// the other members, and serves enrollment on the host of the CA.
+package pki
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"srr/internal/alarm"
+	"srr/internal/api"
+	"srr/internal/config"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/identity"
+	"srr/internal/identity/certsync"
+	"srr/internal/lease"
+)
+
+// PKI is the subsystem.
+type PKI struct {
+	subsystem.Base
+	host   subsystem.Host
+	store  *identity.Store
+	voters func() []lease.Member
+	syncer *certsync.Syncer
+	alarms subsystem.AlarmSet // the loop owns it
+}
+
+// New reads this node's certificates. There may be none yet. Voters returns the current voters, if there are any.
+func New(host subsystem.Host, voters func() []lease.Member) *PKI {
+	c := host.Config().Config
+	o := storeOptions(c)
+	o.Rules, o.Remember, o.Log = c.Access, true, host.Log
+	p := &PKI{host: host, store: identity.New(o), voters: voters}
+	if err := p.store.Reload(); err != nil && !errors.Is(err, identity.ErrNoPKI) {
+		host.Log.Error("the certificates cannot be used; they are reloaded when the files change", "err", err)
+	}
+	p.syncer = certsync.New(certsync.Options{
+		Identity: p.store, Dir: c.Paths.PKI, Node: c.Name, Directory: p.endpoints, Log: host.Log,
+		Alarm: func(subject, text string) {
+			host.Raise(&p.alarms, string(alarm.Renewal)+" "+subject, api.NewAlarm(alarm.Renewal, api.Alarm{Text: text}))
+		},
+	})
+	return p
+}
+
+func storeOptions(c *config.Config) identity.StoreOptions {
+	return identity.StoreOptions{Dir: c.Paths.PKI, Cluster: c.Cluster, Node: c.Name, RouterID: c.RouterID}
+}
+
+// Store has the certificates.
+func (p *PKI) Store() *identity.Store { return p.store }
+
+// Prepare implements subsystem.Subsystem.
+func (p *PKI) Prepare(next *config.Config) (commit func(), err error) {
+	return func() { p.store.SetRules(next.Access) }, CanSign(next, p.store)
+}
+
+// Run implements subsystem.Subsystem.
+func (p *PKI) Run(ctx context.Context) {
+	go p.store.Run(ctx)
+	p.syncer.Run(ctx)
+}
+
+// Alarms implements subsystem.Subsystem.
+func (p *PKI) Alarms() []subsystem.Alarm {
+	all := p.alarms.List()
+	for _, a := range p.certificateAlarms(time.Now()) {
+		all = append(all, subsystem.Alarm{Alarm: a})
+	}
+	return all
+}
+
+// certificateAlarms are what will stop working soon, or did.
+func (p *PKI) certificateAlarms(now time.Time) (out []api.Alarm) {
+	for _, w := range p.store.Warnings(now) {
+		a := api.Alarm{Text: w.Subject + " " + w.Text, Advice: w.Advice}
+		if !now.Before(w.At) {
+			a.Severity = api.Critical
+		}
+		out = append(out, api.NewAlarm(alarm.Certificate, a))
+	}
+	if len(out) == 0 && !p.store.HasNodeCertificate() { // to the store, a file that was missing at the start is no damage
+		if err := lostFile(p.host.Config().Paths.PKI); err != nil {
+			out = append(out, api.NewAlarm(alarm.Certificate, api.Alarm{Text: err.Error()}))
+		}
+	}
+	return out
+}
+
+// Certificates are what this node has, each with what is to be done about it.
+func (p *PKI) Certificates(now time.Time) []api.Certificate {
+	warnings := map[string]string{}
+	for _, w := range p.store.Warnings(now) {
+		name := w.Subject[strings.LastIndexByte(w.Subject, '/')+1:]
+		warnings[name] = cmp.Or(warnings[name], fmt.Sprintf("%s: %s", w.Text, w.Advice))
+	}
+	out := []api.Certificate{}
+	for _, h := range p.store.Inventory() {
+		out = append(out, api.Certificate{
+			File: h.File, Subject: h.Subject, Issuer: h.Issuer, Serial: h.Serial, Begins: h.Begins, Ends: h.Ends, Names: h.Names, Warning: warnings[h.File],
+		})
+	}
+	return out
+}

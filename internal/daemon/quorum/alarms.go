@@ -1,0 +1,74 @@
+package quorum
+
+import (
+	"strings"
+	"time"
+
+	"srr/internal/alarm"
+	"srr/internal/api"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/lease"
+)
+
+// silentFor is how long a voter may be silent without an alarm: its srrd or its host may be restarting.
+const silentFor = 15 * time.Second
+
+// Tick implements subsystem.Subsystem.
+func (q *Quorum) Tick(now time.Duration) {
+	if q.leases == nil {
+		return
+	}
+	s := q.leases.status.Load()
+	q.reportVoters(s, now)
+	q.alarms = subsystem.AlarmSet{}
+	if !s.hasQuorum && now > q.started+q.leases.length/2 {
+		text := "no quorum: this node cannot reach a majority of the voters, so strict services cannot run here"
+		if s.bootstrapConflict != "" {
+			text = "the voters have not formed a quorum, so strict services cannot run: " + s.bootstrapConflict
+		}
+		q.raise(alarm.Quorum, "", api.Alarm{Text: text})
+	}
+	for i := range s.voters {
+		q.raise(alarm.Voter, s.voters[i].Node, q.voterAlarm(now, &s.voters[i], s.voters))
+	}
+	if lines := voterDifferences(q.host.Config().Quorum.Members(), &s.set, q.host.ConfigPath); lines != nil {
+		q.raise(alarm.Voters, "", api.Alarm{Text: "quorum.voters differs from the current voters: " + lines[0]})
+	}
+	for _, unit := range s.units {
+		if unit.Ending {
+			for name := range unit.Epochs {
+				q.raise(alarm.Lease, name, api.Alarm{Service: name, Text: "its lease is expiring: no majority of the voters has responded for half of the lease time"})
+			}
+		}
+	}
+	if s.unenforced != "" {
+		q.raise(alarm.Fence, "", api.Alarm{Text: "strict services are not started here: " + s.unenforced})
+	}
+	if q.voter != nil { // This node reaches its own voter without the port, so nothing else shows this fault here.
+		q.raise(alarm.Listen, "votes", api.Alarm{Text: q.voter.Binding().Fault})
+	}
+}
+
+// voterAlarm has no text if the voter is fine.
+func (q *Quorum) voterAlarm(now time.Duration, v *lease.VoterStatus, all []lease.VoterStatus) api.Alarm {
+	recent := now < max(v.Since, q.started)+silentFor
+	switch {
+	case v.Node == q.host.Config().Name && q.abstains != "":
+		return api.Alarm{Text: "voter " + v.Node + " does not vote: " + q.abstains}
+	case v.WriteFault != "" && !v.StorageLost && (v.Responding || recent):
+		return api.Alarm{Text: "voter " + v.Node + " cannot write: " + v.WriteFault}
+	case recent:
+	case !v.Responding: // without the reason, which may change with each attempt
+		return api.Alarm{Text: "voter " + v.Node + " does not answer this node"}
+	case v.StorageLost:
+		return api.Alarm{Text: "voter " + v.Node + " has lost its voting state: " + readmitAdvice(v.Node, all), Action: readmit(v.Node, all)}
+	}
+	return api.Alarm{}
+}
+
+func (q *Quorum) raise(code alarm.Code, subject string, a api.Alarm) {
+	q.alarms.Set(strings.TrimSpace(string(code)+" "+subject), api.NewAlarm(code, a))
+}
+
+// Alarms implements subsystem.Subsystem.
+func (q *Quorum) Alarms() []subsystem.Alarm { return q.alarms.List() }

@@ -1,0 +1,52 @@
+package quorum
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"srr/internal/api"
+	"srr/internal/lease"
+)
+
+// ConfirmStopped passes an operator's confirmation that a node does not run a strict service to the voters, who
+// then end its lease. It returns the outcome as text. The quorum must be Enabled.
+func (q *Quorum) ConfirmStopped(ctx context.Context, service, node string) (string, error) {
+	var c *lease.StopConfirmation
+	done, err := q.Begin(ctx, func(now time.Duration, m *lease.Manager) (Poll, error) {
+		c = m.ConfirmStop(now, service, node)
+		return func(now time.Duration) bool { return c.Poll(now) != lease.Pending }, nil
+	})
+	if err != nil {
+		return "", err
+	}
+	select {
+	case <-done:
+		return confirmationOutcome(c, service, node)
+	case <-ctx.Done():
+		return "", errors.New("the voters did not respond in time; see srrctl quorum")
+	}
+}
+
+func confirmationOutcome(w *lease.StopConfirmation, service, node string) (string, error) {
+	refuse := func(advice, format string, args ...any) (string, error) {
+		return "", &api.Refusal{Rule: "lease", Text: fmt.Sprintf(format, args...), Advice: advice}
+	}
+	switch w.Outcome() {
+	case lease.Freed:
+		text := fmt.Sprintf("%s's lease of %s has ended: the next node may start it now", node, service)
+		if w.Left != nil {
+			text = fmt.Sprintf("%s's lease of %s has ended; it still holds %s of the same group: srrctl confirm-stopped %s %s", node, service, strings.Join(w.Left, ", "), node, w.Left[0])
+		}
+		return text, nil
+	case lease.NotHeld:
+		return fmt.Sprintf("no node holds the lease of %s: the next node may start it now", service), nil
+	case lease.HeldElsewhere:
+		return refuse("srrctl explain "+service, "%s holds the lease of %s, not %s", w.Holder, service, node)
+	case lease.VotersRestarted:
+		return refuse("wait; no action is needed", "recently restarted voters honor any lease that they may have granted before, for at most one lease time")
+	}
+	return refuse("srrctl quorum", "no quorum: %s's lease of %s cannot be revoked, and no node can start the service", node, service)
+}

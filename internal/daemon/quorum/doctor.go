@@ -1,0 +1,78 @@
+package quorum
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"time"
+
+	"srr/internal/alarm"
+	"srr/internal/api"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/frr/doctor"
+)
+
+// shortestLease is twice what a srrd that hangs needs to be killed, started again and heard by the
+// voters: after half of a lease without that, strict services stop.
+const shortestLease = 2 * (subsystem.HangTimeout + 500*time.Millisecond)
+
+// Diagnose implements subsystem.Subsystem. It compares the lease time with the speed of this host and its routers.
+func (q *Quorum) Diagnose(_ context.Context, r *subsystem.Report) error {
+	if c := q.host.Config(); len(c.Quorum.Voters) > 0 {
+		on, within := r.Router.NoticesWithin()
+		r.Add(leaseFinding(c.Quorum.Lease, on, within))
+		if self, isVoter := c.Quorum.Voter(c.Name); isVoter {
+			r.Add(voterFinding(self.Address.Addr(), localAddresses()))
+		}
+	}
+	r.Add(strictFindings(q.host.Snapshot().Alarms)...)
+	return nil
+}
+
+// strictFindings repeat the alarms about voters and the copies of this node: all may be set up well,
+// and the node still be unfit to take over.
+func strictFindings(alarms []api.Alarm) (all []doctor.Finding) {
+	for i := range alarms {
+		switch a := &alarms[i]; alarm.Code(a.Code) {
+		case alarm.Voter, alarm.Copy, alarm.Mirrors, alarm.Listen:
+			all = append(all, doctor.Finding{Name: a.Code, On: a.Service, Level: doctor.Warn, Is: a.Text, Want: a.Advice})
+		}
+	}
+	return all
+}
+
+func leaseFinding(length time.Duration, on string, within time.Duration) doctor.Finding {
+	f := doctor.Finding{Name: "lease", Level: doctor.OK, Is: length.String()}
+	switch {
+	case length < shortestLease:
+		f.Level, f.Want = doctor.Warn, fmt.Sprintf("quorum.lease of %s or more", shortestLease)
+		f.Gain = "strict services keep running while a hung srrd is replaced"
+	case length/2 <= within:
+		f.Level, f.Is = doctor.Warn, fmt.Sprintf("%s; a dead router on %s is noticed after up to %s", length, on, within)
+		f.Want = fmt.Sprintf("BFD or a shorter dead interval on %s, or quorum.lease of more than %s", on, 2*within)
+		f.Gain = "strict services survive a router failure; they stop if the voters are unreachable for half of the lease time"
+	}
+	return f
+}
+
+func voterFinding(a netip.Addr, local []netip.Addr) doctor.Finding {
+	f := doctor.Finding{Name: "voter-address", Level: doctor.OK, Is: a.String()}
+	if !slices.Contains(local, a) {
+		f.Level, f.Is = doctor.Warn, a.String()+" is not an address of this host"
+		f.Want = "in quorum.voters, an address of this host, or one that a router forwards to it"
+		f.Gain = "other nodes can reach this voter"
+	}
+	return f
+}
+
+func localAddresses() (all []netip.Addr) {
+	found, _ := net.InterfaceAddrs() // without them the finding says so
+	for _, a := range found {
+		if p, err := netip.ParsePrefix(a.String()); err == nil {
+			all = append(all, p.Addr())
+		}
+	}
+	return all
+}

@@ -1,0 +1,46 @@
+package quorum
+
+import (
+	"slices"
+	"time"
+
+	"srr/internal/lease"
+	"srr/internal/node"
+)
+
+// unusableAfter is how long a voter must be silent before it no longer counts towards protection. A restart
+// of its srrd, or one slow response, takes less.
+const unusableAfter = 5 * time.Second
+
+// reportVoters tells the core which voters this node can use, when that has changed.
+func (q *Quorum) reportVoters(s *status, now time.Duration) {
+	next := usableVoters(s, now)
+	if q.reported.Total == 0 && awaitsVoters(s) && now < q.started+silentFor {
+		return // the first responses may be on their way: the verdict stays pending
+	}
+	if next.Total != q.reported.Total || !slices.Equal(next.Usable, q.reported.Usable) {
+		q.reported = next
+		q.host.Step(next)
+	}
+}
+
+// awaitsVoters reports whether more voters may become usable by waiting. One that has reported a fault will not.
+func awaitsVoters(s *status) bool {
+	return !s.hasQuorum || s.unenforced != "" || slices.ContainsFunc(s.voters, func(a lease.VoterStatus) bool { return !a.Responding })
+}
+
+// usableVoters are those from which this node could get a lease. There are none while it has no quorum,
+// which includes that it has stopped asking, or while it has no enforcer and so cannot use a lease.
+func usableVoters(s *status, now time.Duration) node.Voters {
+	v := node.Voters{Total: len(s.voters)}
+	if !s.hasQuorum || s.unenforced != "" {
+		return v
+	}
+	for i := range s.voters {
+		a := &s.voters[i]
+		if answers := a.Responding || a.Since > 0 && now < a.Since+unusableAfter; answers && !a.StorageLost && a.WriteFault == "" {
+			v.Usable = append(v.Usable, a.Node)
+		}
+	}
+	return v
+}

@@ -1,0 +1,192 @@
+package quorum
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"srr/internal/base/clock"
+	"srr/internal/config"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/enforcer"
+	"srr/internal/journal"
+	"srr/internal/lease"
+	"srr/internal/lease/driver"
+	"srr/internal/lease/votes"
+	"srr/internal/lease/witness"
+	"srr/internal/node"
+)
+
+// leases runs the lease driver in a goroutine of its own, so that a thousand leases cost the loop nothing.
+type leases struct {
+	// These are safe in any goroutine.
+	host         subsystem.Host
+	length       time.Duration
+	configured   []lease.Member // quorum.voters
+	disk         func() journal.Status
+	voter        *witness.Voter // nil: this node does not vote
+	client       *votes.Client
+	enforcer     Enforcer
+	enforcerDown atomic.Bool // it has not been running for a while
+	mailbox
+
+	// The lease goroutine owns these.
+	manager     *lease.Manager
+	driver      *driver.Driver
+	participant Participant
+	killList    *killList
+	inherited   []enforcer.Unit // from the previous srrd, until start
+	arming      <-chan error    // the enforcer's acknowledgement; nil: it has the latest list
+	armFault    string          // why it has refused that list
+	pendingOps  []Poll
+	statusAt    time.Duration // when status was stored; 0: it is outdated
+}
+
+func newLeases(host subsystem.Host, c config.Quorum, disk func() journal.Status) *leases {
+	l := &leases{host: host, length: c.Lease, configured: c.Members(), disk: disk}
+	l.wants, l.configs = make(chan map[string]lease.Want, 1), make(chan configuration, 1)
+	l.requests, l.wake = make(chan func(time.Duration)), make(chan struct{}, 1)
+	return l
+}
+
+// start adopts the leases of the previous srrd.
+func (l *leases) start(now time.Duration, k *killList) {
+	l.killList = k
+	l.driver = driver.New(l.manager, l, func(in node.Input) {
+		l.statusAt = 0 // so that a snapshot shows the lease together with its effect on the core
+		l.host.Send(in)
+	})
+	for _, u := range k.regrouped(l.inherited) {
+		k.left[u.Name] = u
+		l.driver.Adopt(now, u.Name, driver.Left{
+			Enforced: driver.Enforced{Epochs: decodeEpochs(u.Text), At: u.At}, Stopped: u.Done != enforcer.Nothing, Killed: u.Done >= enforcer.Killed,
+		})
+	}
+	l.inherited = nil
+	l.driver.Configure(k.strict)
+	l.storeStatus(now)
+}
+
+func (l *leases) run(ctx context.Context) {
+	timer := time.NewTimer(0)
+	defer timer.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case wants := <-l.wants:
+			l.driver.SetWants(clock.SinceBoot(), wants)
+			maps.DeleteFunc(l.killList.left, func(unit string, _ enforcer.Unit) bool { return !l.manager.Wants(unit) })
+		case c := <-l.configs:
+			l.configure(c)
+		case err := <-l.arming:
+			l.armed(err)
+		case request := <-l.requests:
+			request(clock.SinceBoot())
+		case <-l.wake:
+		case <-timer.C:
+		}
+		now, wait := clock.SinceBoot(), l.length/20
+		hangs := l.diskHangs()
+		if !hangs {
+			l.renew(now)
+		}
+		l.driver.Report(now)
+		l.storeStatus(now)
+		if !hangs {
+			wait = max(l.manager.Deadline()-clock.SinceBoot(), 0)
+		}
+		timer.Reset(wait)
+	}
+}
+
+// diskHangs reports whether the disk of paths.state is unresponsive. Then leases are not renewed, so that
+// another node can take over. A full disk does not count: it responds, and may be full on every node.
+func (l *leases) diskHangs() bool {
+	s := l.disk()
+	return s.Err == nil && !s.PendingSince.IsZero() && time.Since(s.PendingSince) > l.length/4
+}
+
+// renew sends the requests that are due.
+func (l *leases) renew(now time.Duration) {
+	l.driver.Tick(now)
+	if l.voter != nil {
+		l.voter.ObserveSet(l.manager.Voters())
+	}
+	if l.participant != nil {
+		l.participant.Step(now, l.manager, len(l.pendingOps) > 0)
+	}
+	l.pendingOps = slices.DeleteFunc(l.pendingOps, func(poll Poll) bool { return poll(now) })
+	l.client.Send(l.manager.Envelopes())
+}
+
+func (l *leases) configure(c configuration) {
+	if l.participant != nil {
+		l.participant.Configure(clock.SinceBoot(), l.manager, c.Config)
+	}
+	c.killList.inherit(l.killList, l.driver.Enforced())
+	l.killList = c.killList
+	l.driver.Configure(l.killList.strict)
+}
+
+// handleResponses is the votes.ResponseHandler. A batch costs one iteration and one reading of the clock.
+func (l *leases) handleResponses(ctx context.Context, from string, responses []lease.Response) {
+	_ = l.do(ctx, func(now time.Duration) { // It fails only when srrd exits.
+		for i := range responses {
+			l.manager.HandleResponse(now, from, &responses[i])
+		}
+	})
+}
+
+// Arm implements driver.Enforcer.
+func (l *leases) Arm(units map[string]driver.Enforced) {
+	all := make([]enforcer.Unit, 0, len(units))
+	for name, e := range units {
+		all = append(all, l.killList.unit(name, e))
+	}
+	l.arming = l.enforcer.Set(all)
+}
+
+// Renew implements driver.Enforcer.
+func (l *leases) Renew(unit string, at lease.Deadlines) { l.enforcer.Renew(unit, at) }
+
+// HasOrphans implements driver.Enforcer.
+func (l *leases) HasOrphans(unit string) bool {
+	o := l.killList.orphans(unit)
+	return len(o.Addresses)+len(o.Systemd)+len(o.Groups) > 0
+}
+
+// armed handles the enforcer's response to the latest list.
+func (l *leases) armed(err error) {
+	if l.arming, l.armFault = nil, ""; err == nil {
+		l.driver.Armed()
+		return
+	}
+	l.armFault = err.Error()
+	if !errors.Is(err, enforcer.ErrClosed) {
+		l.host.Log.Error("strict services are not started: without the fence process, nothing would stop them if srrd failed", "err", err)
+	}
+}
+
+func (l *leases) enforceMembers(ctx context.Context, unit string, members []string) error {
+	for {
+		armed := false
+		err := l.do(ctx, func(time.Duration) {
+			if !slices.Equal(l.killList.members[unit], members) {
+				l.killList.members[unit] = members
+				l.driver.Rearm()
+			}
+			armed = !l.killList.covers(unit) || l.arming == nil && l.armFault == ""
+		})
+		if err == nil && armed {
+			return nil
+		}
+		if !clock.Pause(ctx, 10*time.Millisecond) {
+			return fmt.Errorf("the fence has not confirmed the members of unit %s: see the log of srrd", unit)
+		}
+	}
+}

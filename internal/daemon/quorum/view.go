@@ -1,0 +1,179 @@
+package quorum
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"srr/internal/api"
+	"srr/internal/api/diagnosis"
+	"srr/internal/base/clock"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/lease"
+	"srr/internal/service"
+	"srr/sim/whatif"
+)
+
+// Observe notes the strict units of a new snapshot of the core, for View. It is called in the loop.
+func (q *Quorum) Observe(s *api.Snapshot) {
+	if q.leases != nil {
+		q.strict = strictUnits(s)
+	}
+}
+
+// View returns the voters and leases for a snapshot; nil without voters. It is called in the loop.
+func (q *Quorum) View() *api.Quorum {
+	if q.leases == nil {
+		return nil
+	}
+	s, name := q.leases.status.Load(), q.host.Config().Name
+	v := &api.Quorum{
+		Node: name, Set: s.set.Version, Reached: s.hasQuorum, LeaseSeconds: q.leases.length.Seconds(),
+		Voters: make([]api.Voter, 0, len(s.voters)), Leases: leaseViews(name, q.strict, s.units),
+		Differs: voterDifferences(q.host.Config().Quorum.Members(), &s.set, q.host.ConfigPath),
+	}
+	if s.changing {
+		v.Changing = cmp.Or(s.awaits, "the responses of the voters")
+	}
+	for i := range s.voters {
+		v.Voters = append(v.Voters, q.voterView(&s.voters[i], s.voters))
+	}
+	v.Reached = v.Reached && v.Responding() > len(v.Voters)/2
+	diagnosis.AssessLoss(v)
+	return v
+}
+
+// Model returns the current voters for a what-if simulation; nil without voters.
+func (q *Quorum) Model() *whatif.Quorum {
+	if q.leases == nil {
+		return nil
+	}
+	m := &whatif.Quorum{Lease: q.leases.length}
+	for _, v := range q.leases.status.Load().voters {
+		m.Voters = append(m.Voters, whatif.Voter{Member: v.Member, Answers: v.Responding && !v.StorageLost && v.WriteFault == ""})
+	}
+	return m
+}
+
+func (q *Quorum) voterView(a *lease.VoterStatus, all []lease.VoterStatus) api.Voter {
+	v := api.Voter{Name: a.Node, Address: a.Address.String(), Self: a.Node == q.host.Config().Name, RoundTripSeconds: a.RoundTrip.Seconds()}
+	if a.Since > 0 {
+		v.Since = subsystem.WallTime(a.Since)
+	}
+	switch {
+	case !a.Responding:
+		v.Fault, v.RoundTripSeconds = "does not answer", 0
+		if err := q.leases.client.Fault(a.Node); err != nil {
+			v.Fault += ": " + err.Error()
+		}
+	case a.StorageLost:
+		v.Fault = "it has lost its voting state: " + readmitAdvice(a.Node, all)
+	default:
+		v.NoteWriteFault(a.WriteFault)
+	}
+	return v
+}
+
+// readmitAdvice says how a voter without its state comes to count again. Only a majority that has its state
+// can replace it. New servers that meet a witness with a used disk look like a lost majority, too.
+func readmitAdvice(node string, voters []lease.VoterStatus) string {
+	var all, kept []string
+	for i := range voters {
+		if all = append(all, voters[i].Node); !voters[i].StorageLost {
+			kept = append(kept, voters[i].Node)
+		}
+	}
+	if a := readmit(node, voters); a != nil {
+		return a.Command()
+	}
+	advice := "srrctl quorum recover " + strings.Join(all, " ")
+	if len(kept) > 0 {
+		advice += "; or, if the cluster is new, stop srrd on " + strings.Join(kept, ", ") + ", remove the votes directory from paths.state there, and restart srrd on all nodes"
+	}
+	return advice
+}
+
+// readmit is the action for a voter without its state; nil if no majority has kept theirs.
+func readmit(node string, voters []lease.VoterStatus) *api.Action {
+	kept := slices.DeleteFunc(slices.Clone(voters), func(a lease.VoterStatus) bool { return a.StorageLost })
+	if len(kept) <= len(voters)/2 {
+		return nil
+	}
+	return api.ReadmitAction(node)
+}
+
+// voterDifferences says where a file and the voters in force differ.
+func voterDifferences(file []lease.Member, set *lease.Set, path string) (lines []string) {
+	if set.Version == 0 {
+		return nil
+	}
+	list := func(have, lack []lease.Member, text string) {
+		for _, m := range have {
+			if !slices.ContainsFunc(lack, func(o lease.Member) bool { return o.Node == m.Node && o.Address == m.Address }) {
+				lines = append(lines, fmt.Sprintf(text, m.Node, m.Address, path))
+			}
+		}
+	}
+	list(file, set.Members, "%s at %s is in %s and does not vote")
+	list(set.Members, file, "%s at %s votes and is not in %s")
+	return lines
+}
+
+// strictUnit is what the records of all nodes say of the lease of a unit.
+type strictUnit struct {
+	key string // by which the lease manager knows it
+	api.Lease
+}
+
+// strictUnits lists the strict services and groups.
+func strictUnits(s *api.Snapshot) (out []strictUnit) {
+	members := make(map[service.Unit][]*api.Service, len(s.Units))
+	for i := range s.Services {
+		u := s.Services[i].Unit()
+		members[u] = append(members[u], &s.Services[i])
+	}
+	out = make([]strictUnit, 0, len(s.Units))
+	for i := range s.Units {
+		u := s.Units[i].Key()
+		if l, strict := leaseView(s, s.Units[i].Word(), members[u]); strict {
+			out = append(out, strictUnit{u.String(), l})
+		}
+	}
+	return out
+}
+
+func leaseView(s *api.Snapshot, unit string, members []*api.Service) (l api.Lease, strict bool) {
+	l.Unit = unit
+	for _, svc := range members {
+		for k := range svc.Instances {
+			i := &svc.Instances[k]
+			strict = strict || i.Has(api.FlagStrict)
+			if i.Epoch > 0 && i.LastKnown.IsZero() {
+				l.Holder = i.Title()
+			}
+			if i.Pending != nil && i.RouterID == s.RouterID && i.State == service.Starting.String() {
+				l.Waits = i.Pending.Action
+			}
+		}
+	}
+	return l, strict
+}
+
+// leaseViews adds what the voters have told this node, which knows better who has a lease, and until when.
+func leaseViews(node string, units []strictUnit, told map[string]lease.Status) []api.Lease {
+	now, boot := clock.SinceBoot(), subsystem.WallTime(0) // once for all: to read the clock is a system call
+	out := make([]api.Lease, len(units))
+	for i := range units {
+		l := units[i].Lease
+		switch known := told[units[i].key]; {
+		case known.Held:
+			l.Holder, l.Until = node, boot.Add(known.Deadlines.End.Truncate(time.Millisecond))
+		case known.Holder != "" && known.Free > now:
+			l.Holder, l.Until = known.Holder, boot.Add(known.Free.Truncate(time.Millisecond))
+		}
+		out[i] = l
+	}
+	return out
+}

@@ -1,0 +1,187 @@
+package daemon
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"srr/internal/api"
+	"srr/internal/api/diagnosis"
+	"srr/internal/base/atomicfile"
+	"srr/internal/daemon/status"
+	"srr/internal/identity"
+)
+
+// rosterName is the file of the nodes seen before. It is not part of state.jsonl, so that no claim
+// waits for it, and older versions ignore it.
+const rosterName = "nodes.json"
+
+type savedRoster struct {
+	Cluster string          `json:"cluster"`
+	Nodes   []status.Member `json:"nodes"`
+}
+
+// rosterFile writes the roster without making the loop wait for the disk.
+type rosterFile struct {
+	dir, cluster string
+	log          *slog.Logger
+
+	writing sync.Mutex // held during a write
+	mu      sync.Mutex
+	next    []status.Member // nil: nothing is left to write
+	flusher bool            // a goroutine is about to take next
+}
+
+func (f *rosterFile) read() ([]status.Member, error) {
+	b, err := os.ReadFile(filepath.Join(f.dir, rosterName))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	var saved savedRoster
+	if err == nil {
+		err = json.Unmarshal(b, &saved)
+	}
+	if err != nil || saved.Cluster != f.cluster {
+		return nil, err
+	}
+	return saved.Nodes, nil
+}
+
+// put schedules a write of the members.
+func (f *rosterFile) put(members []status.Member) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.next = members; f.flusher {
+		return
+	}
+	f.flusher = true
+	go func() {
+		if err := f.flush(); err != nil {
+			f.log.Warn("the list of known nodes was not saved", "err", err)
+		}
+	}()
+}
+
+// flush returns when what was put last is durable. After an error it stays to be written.
+func (f *rosterFile) flush() error {
+	f.writing.Lock()
+	defer f.writing.Unlock()
+	f.mu.Lock()
+	members := f.next
+	f.next, f.flusher = nil, false
+	f.mu.Unlock()
+	if members == nil {
+		return nil
+	}
+	err := f.write(members)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if err != nil && f.next == nil {
+		f.next = members
+	}
+	return err
+}
+
+func (f *rosterFile) write(members []status.Member) error {
+	b, err := json.Marshal(savedRoster{f.cluster, members})
+	if err != nil {
+		return err
+	}
+	dir, err := os.OpenRoot(f.dir)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	return atomicfile.WriteFile(dir, rosterName, append(b, '\n'), 0o600)
+}
+
+// wait is flush, but returns when ctx ends, even if the disk hangs.
+func (f *rosterFile) wait(ctx context.Context) error {
+	done := make(chan error, 1)
+	go func() { done <- f.flush() }()
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+		return fmt.Errorf("write %s: %w", filepath.Join(f.dir, rosterName), ctx.Err())
+	}
+}
+
+func (d *Daemon) openRoster() {
+	d.roster = &rosterFile{dir: d.config.Load().Paths.State, cluster: d.config.Load().Cluster, log: d.log}
+	saved, err := d.roster.read()
+	if err != nil {
+		d.log.Error("the list of known nodes cannot be read; it is rebuilt as they are heard", "path", filepath.Join(d.roster.dir, rosterName), "err", err)
+	}
+	d.view.words.Restore(saved)
+	d.closers.addContext("known nodes", func(ctx context.Context) error {
+		if members := d.view.words.Members(); len(members) > 0 && !d.exit.detach { // leases run out while a restart waits for the disk
+			d.roster.put(members)
+		}
+		return d.roster.wait(ctx)
+	})
+}
+
+// saveRoster runs in the loop.
+func (d *Daemon) saveRoster() {
+	if members, changed := d.view.words.Unsaved(); changed {
+		d.roster.put(members)
+	}
+}
+
+// expectedNodes are the peers, and the voters that are not known to be witnesses. It runs in the loop.
+func (d *Daemon) expectedNodes() (all []status.Expected) {
+	for _, p := range d.config.Load().Peers {
+		e := status.Expected{Name: p.Name, By: api.ExpectedPeer, RouterID: p.RouterID(), Exact: d.config.Load().Direct}
+		if !d.config.Load().Direct {
+			if h := d.pki.Store().Named(p.Name); h.Kind == identity.KindNode {
+				e.RouterID = h.RouterID
+			}
+		}
+		all = append(all, e)
+	}
+	if d.config.Load().Direct || !d.quorum.Enabled() { // among peers, every other voter is a witness
+		return all
+	}
+	for _, m := range slices.Concat(d.config.Load().Quorum.Members(), d.quorum.Voters()) {
+		if slices.ContainsFunc(all, func(e status.Expected) bool { return e.Name == m.Node }) {
+			continue
+		}
+		if h := d.pki.Store().Named(m.Node); h.Kind != identity.KindWitness {
+			all = append(all, status.Expected{Name: m.Node, By: api.ExpectedVoter, RouterID: h.RouterID})
+		}
+	}
+	return all
+}
+
+// forget removes a node from the expected members. The core is not told, so this cannot release a hold.
+func (d *Daemon) forget(ctx context.Context, c api.Command) (api.Reply, error) {
+	var name string
+	var refused error
+	if err := d.inLoop(ctx, func() {
+		d.publish()
+		s := d.snapshot.Load()
+		var n *api.Node
+		if n, refused = s.FindNode(c.Node.String()); refused != nil {
+			return
+		}
+		if name, refused = n.Title(), diagnosis.MayForget(s, n); refused == nil {
+			d.view.words.Forget(c.Node)
+			d.publish()
+		}
+	}); err != nil || refused != nil {
+		return api.Reply{}, errors.Join(err, refused)
+	}
+	reply := api.Reply{Text: name + " is forgotten on this node; repeat the command on each other node that lists it"}
+	if err := d.roster.wait(ctx); err != nil {
+		reply.Warnings = []string{"it may be listed again after a restart of srrd: " + err.Error()}
+	}
+	return reply, nil
+}

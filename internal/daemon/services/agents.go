@@ -1,0 +1,105 @@
+package services
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"srr/internal/agent"
+	"srr/internal/agent/kinds"
+	"srr/internal/config"
+	"srr/internal/mirror"
+	"srr/internal/node"
+	"srr/internal/service"
+)
+
+// agentSet is the agents of one configuration. It is immutable once committed.
+type agentSet struct {
+	byName map[string]agent.Agent
+	called map[string]agent.Agent // the same, as the runner calls them
+	specs  map[string]string      // what each was made from
+}
+
+// prepareAgents makes the agents of all services, which changes nothing yet; one whose
+// definition did not change is kept, because it knows the processes that it started.
+func (sv *Services) prepareAgents(services []config.Service) (agentSet, error) {
+	next := agentSet{byName: map[string]agent.Agent{}, specs: map[string]string{}}
+	current, c := sv.agents.Load(), sv.host.Config()
+	var errs []error
+	for i := range services {
+		s := &services[i]
+		spec := s.Agent.String() + "\x00" + s.Agent.Mirror.Device // which is local, and not in String
+		if old := current.byName[s.Name]; old != nil && current.specs[s.Name] == spec {
+			next.byName[s.Name], next.specs[s.Name] = old, spec
+			continue
+		}
+		made, err := s.Agent.Open(&kinds.Host{
+			Processes: sv.opt.Processes, Systemd: sv.opt.Systemd.Connect, Fence: sv.opt.Leases.EnforceMembers, Mirrors: sv.opt.Mirrors,
+			Cluster: cluster{sv.host, cmp.Or(c.Name, c.RouterID.String())}, StateDir: c.Paths.State,
+		})
+		if err != nil {
+			errs = append(errs, fmt.Errorf("create the agent of %s: %w", s.Name, err))
+			continue
+		}
+		next.byName[s.Name], next.specs[s.Name] = made, spec
+	}
+	return next, errors.Join(errs...)
+}
+
+// withProcesses names the services for which srrd runs programs itself.
+func withProcesses(services []config.Service) (names []string) {
+	for i := range services {
+		s := &services[i]
+		if s.Agent.Traits().Groups || s.Check.Kind == config.CheckCommand || len(s.Publish)+len(s.Hooks)+len(s.Weights) > 0 {
+			names = append(names, s.Name)
+		}
+	}
+	return names
+}
+
+// handleAgentEvent hands what a runner reports to the loop.
+func (sv *Services) handleAgentEvent(e agent.Event) {
+	if e.Done {
+		sv.results.keep(e)
+		sv.host.Send(node.Done{Service: e.Service, ID: e.ID, Result: e.Result})
+	}
+	if e.Died {
+		sv.host.Send(node.Died{Service: e.Service, Text: e.Text, Expired: strings.Contains(e.Text, mirror.ErrLease.Error())})
+	}
+}
+
+// Call has primitives run. One that was asked for already stays as it was.
+func (sv *Services) Call(wanted map[string]node.Call) {
+	calls := make(map[string]agent.Request, len(wanted))
+	same := len(wanted) == len(sv.applied.calls)
+	for name, c := range wanted {
+		if old, ok := sv.applied.calls[name]; ok && old.ID == c.ID {
+			calls[name] = old
+			continue
+		}
+		calls[name], same = sv.request(c), false
+	}
+	if !same {
+		sv.applied.calls = calls
+		sv.runner.Set(calls)
+	}
+}
+
+// request completes a call with what the primitive is told.
+func (sv *Services) request(c node.Call) agent.Request {
+	r := agent.Request{ID: c.ID, Service: c.Service, Primitive: c.Primitive, Timeout: c.Timeout, Kill: c.Kill}
+	r.Env = agent.Env{
+		Node: sv.host.Config().Name, RouterID: sv.host.Config().RouterID.String(), Reason: string(c.Reason), Peer: c.Peer,
+		Peers: sv.host.Core().Partners(c.Service), Epoch: sv.host.Core().Epoch(c.Service),
+	}
+	if s := sv.host.Config().Service(c.Service); s != nil {
+		r.Env.Addresses, r.Env.Group = s.Addresses, s.Group
+		r.OwnTimeout = s.OwnTimeout[c.Primitive]
+		if r.Env.Epoch != 0 && (c.Primitive == service.Start || c.Primitive == service.Restart) {
+			r.Lease = func(ctx context.Context) error { return sv.opt.Leases.AwaitLease(ctx, s.Unit()) }
+		}
+	}
+	return r
+}

@@ -1,0 +1,208 @@
+package services
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strconv"
+	"time"
+
+	"srr/internal/agent"
+	"srr/internal/agent/process"
+	"srr/internal/base/safepath"
+	"srr/internal/checking"
+	"srr/internal/checking/dnscheck"
+	"srr/internal/config"
+	"srr/internal/node"
+	"srr/internal/service"
+)
+
+// Check watches the processes and runs the health checks that the core wants. It is called in the loop.
+func (sv *Services) Check(o *node.Output) {
+	if !maps.Equal(o.Watch, sv.applied.watch) {
+		sv.applied.watch = o.Watch
+		sv.runner.Watch(o.Watch)
+	}
+	wanted := make(map[string]checking.Config, len(o.Checks))
+	for name, w := range o.Checks {
+		if c := sv.checkers.byName[name]; c != nil {
+			s := sv.host.Config().Service(name)
+			wanted[name] = checking.Config{
+				Check: c, Interval: checkEvery(s, w.Every), Timeout: s.Check.Timeout, Fall: s.Check.Fall, Rise: s.Check.Rise, Leader: s.Check.Leader,
+			}
+		}
+	}
+	sv.checks.Set(wanted)
+	asked := map[string]uint64{}
+	for name, w := range o.Checks {
+		if was, ok := sv.applied.checkNow[name]; ok && was != w.Now {
+			sv.checks.Now(name)
+		}
+		asked[name] = w.Now
+	}
+	sv.applied.checkNow = asked
+}
+
+func checkEvery(s *config.Service, every time.Duration) time.Duration {
+	if every != 0 {
+		return every
+	}
+	return s.CheckInterval
+}
+
+// checkerSet is the checks of one configuration.
+type checkerSet struct {
+	byName map[string]checking.Check
+	specs  map[string]string                   // what each was made from
+	late   map[target]*checking.AddressHistory // see checking.NewAddress
+}
+
+// target is one of those that a service is checked at.
+type target struct {
+	service string
+	at      netip.AddrPort
+}
+
+// prepareCheckers builds the checks of all services, which changes nothing yet. An
+// unchanged definition keeps its check, because another pointer is another check
+// to the scheduler.
+func (sv *Services) prepareCheckers(services []config.Service, agents agentSet) (checkerSet, error) {
+	next := checkerSet{map[string]checking.Check{}, map[string]string{}, map[target]*checking.AddressHistory{}}
+	maps.Copy(next.late, sv.checkers.late)
+	maps.DeleteFunc(next.late, func(t target, _ *checking.AddressHistory) bool {
+		asked := slices.ContainsFunc(services, func(s config.Service) bool { return s.Name == t.service && slices.Contains(s.Check.Targets, t.at) })
+		return !asked || sv.host.Inactive(t.service)
+	})
+	if sv.host.Core() == nil {
+		next.late = sv.recallUnverified(services)
+	}
+	for i := range services {
+		s := &services[i]
+		spec := fmt.Sprintf("%+v %v %v %s", s.Check, s.Agent, s.Addresses, s.Group)
+		if old := sv.checkers.byName[s.Name]; old != nil && sv.checkers.specs[s.Name] == spec {
+			next.byName[s.Name], next.specs[s.Name] = old, spec
+			continue
+		}
+		c, err := sv.makeChecker(s, agents.byName[s.Name], next.late)
+		if err != nil {
+			return next, fmt.Errorf("create the health check of %s: %w", s.Name, err)
+		}
+		if c != nil {
+			next.byName[s.Name], next.specs[s.Name] = c, spec
+		}
+	}
+	return next, nil
+}
+
+func (sv *Services) makeChecker(s *config.Service, own agent.Agent, late map[target]*checking.AddressHistory) (checking.Check, error) {
+	c := &s.Check
+	switch c.Kind {
+	case config.CheckNone:
+		return nil, nil
+	case config.CheckPrimitive:
+		return &checking.Primitive{Caller: own, Request: sv.checkRequest(s)}, nil
+	case config.CheckCommand:
+		host, err := process.New(sv.opt.Processes, s.Name, "")
+		if err != nil {
+			return nil, err
+		}
+		bound := process.Bound{Service: host, Command: process.Command{Argv: c.Command, Recall75: true}}
+		return &checking.Primitive{Caller: command{bound, safepath.NewChecker(safepath.Program, c.Command[0])}, Request: sv.checkRequest(s)}, nil
+	}
+	all := &checking.All{}
+	for _, t := range c.Targets {
+		one, err := sv.networkCheck(c, t)
+		if err != nil {
+			return nil, err
+		}
+		key := target{s.Name, t}
+		if sv.comesLate(s, t.Addr()) {
+			late[key] = new(checking.AddressHistory)
+		}
+		if heard := late[key]; heard != nil {
+			all.Checks = slices.Insert(all.Checks, 0, checking.Check(&checking.NewAddress{Of: one, History: heard})) // its text is shown first
+			continue
+		}
+		all.Checks = append(all.Checks, one)
+	}
+	if len(all.Checks) == 1 {
+		return all.Checks[0], nil
+	}
+	return all, nil
+}
+
+// comesLate: the service runs already, and gets the address now.
+func (sv *Services) comesLate(s *config.Service, a netip.Addr) bool {
+	was := sv.host.Config().Service(s.Name)
+	return was != nil && slices.Contains(s.Addresses, a) && !slices.Contains(was.Addresses, a) && !sv.host.Inactive(s.Name)
+}
+
+// command is a check by a program, which is looked at before each call, as an agent's is.
+type command struct {
+	bound process.Bound
+	look  *safepath.Checker
+}
+
+// Call implements checking.Caller.
+func (c command) Call(ctx context.Context, req agent.Request) service.Result {
+	if err := c.look.Check(ctx, req.Timeout); err != nil {
+		return process.CannotRun(err)
+	}
+	return c.bound.Call(ctx, req)
+}
+
+// checkRequest makes the request of a check that calls a program. It runs on
+// the scheduler's goroutines and uses only what never changes.
+func (sv *Services) checkRequest(s *config.Service) func() agent.Request {
+	env := agent.Env{Addresses: s.Addresses, Node: sv.host.Config().Name, RouterID: sv.host.Config().RouterID.String(), Group: s.Group, Reason: "check"}
+	name, interval := s.Name, s.Check.Interval
+	return func() agent.Request {
+		return agent.Request{Service: name, Primitive: service.Check, Interval: interval, Env: env}
+	}
+}
+
+func (sv *Services) networkCheck(c *config.CheckSpec, t netip.AddrPort) (checking.Check, error) {
+	switch c.Kind {
+	case config.CheckTCP:
+		return &checking.TCP{Target: t.String()}, nil
+	case config.CheckICMP:
+		return &checking.ICMP{Target: t.Addr(), Sockets: &sv.echo}, nil
+	case config.CheckDNS:
+		return &dnscheck.Check{Server: t.String(), Name: c.DNS.Name, Type: c.DNS.Type, Expect: c.DNS.Expect}, nil
+	case config.CheckHTTP:
+		return httpCheck(&c.HTTP, t)
+	}
+	return nil, fmt.Errorf("unknown kind %q", c.Kind)
+}
+
+func httpCheck(h *config.HTTPSpec, t netip.AddrPort) (checking.Check, error) {
+	scheme := "http"
+	if h.TLS {
+		scheme = "https"
+	}
+	c := &checking.HTTP{
+		URL:  scheme + "://" + net.JoinHostPort(t.Addr().String(), strconv.Itoa(int(t.Port()))) + h.Path,
+		Host: h.Host, Insecure: h.SkipVerify, Follow: h.Follow,
+	}
+	if h.StatusMin != 0 {
+		c.Status = []checking.StatusRange{{From: h.StatusMin, To: h.StatusMax}}
+	}
+	if h.Body != "" {
+		re, err := regexp.Compile(h.Body)
+		if err != nil {
+			return nil, err
+		}
+		c.Body = re
+	}
+	return c, nil
+}
+
+// checked hands the report of a check to the loop.
+func (sv *Services) checked(r checking.Report) {
+	sv.history.keep(r)
+	sv.host.Send(node.Checked{Service: r.Service, Health: r.Health, Last: r.Last.Health, Took: r.Took, Text: r.Text})
+}

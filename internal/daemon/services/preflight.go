@@ -1,0 +1,90 @@
+package services
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"srr/internal/agent"
+	"srr/internal/agent/preflight"
+	"srr/internal/base/safepath"
+	"srr/internal/config"
+	"srr/internal/node"
+	"srr/internal/routing"
+	"srr/internal/routing/lan"
+	"srr/internal/routing/subnet"
+	"srr/internal/service"
+)
+
+// firstPreflight is how long a starting srrd waits for the first results, so that its records are not
+// flooded once without them and once with them.
+const firstPreflight = 200 * time.Millisecond
+
+// planPreflight schedules the preflights for the current configuration.
+func (sv *Services) planPreflight() {
+	services := make([]preflight.Service, len(sv.host.Config().Services))
+	links := &lanInterfaces{index: map[string]int{}}
+	for i := range sv.host.Config().Services {
+		s := &sv.host.Config().Services[i]
+		var needs []agent.Need
+		if s.Check.Kind == config.CheckCommand {
+			needs = append(needs, agent.NeedFile("program", s.Check.Command[0], safepath.Program))
+		}
+		if len(s.Publish) > 0 {
+			needs = append(needs, agent.NeedFile("program", s.Publish[0], safepath.Program))
+		}
+		for _, a := range s.Addresses {
+			if _, onLAN := s.LAN[a]; onLAN {
+				needs = append(needs, links.need(sv.host.Config().Address(s, a)))
+			}
+		}
+		services[i] = preflight.Service{Name: s.Name, Unit: s.Unit(), Agent: sv.agents.Load().byName[s.Name], Needs: needs}
+	}
+	sv.preflight.Set(preflight.Plan(services))
+}
+
+// FirstReport makes the first report, before any record is flooded.
+func (sv *Services) FirstReport() {
+	sv.preflight.Await(firstPreflight)
+	sv.host.Step(append(sv.preflight.Levels(), node.Report{})...)
+}
+
+// reportPreflight hands the results to the core. They are no events, so it asks for a snapshot itself.
+func (sv *Services) reportPreflight() {
+	sv.host.Step(sv.preflight.Levels()...)
+	sv.host.Changed()
+}
+
+// preflightOn repeats the preflight of a service that is activated, or whose start or stop has failed.
+func (sv *Services) preflightOn(e node.Event) {
+	if e.Kind == node.EventState && (e.To == service.Injected || e.To == service.FailedReleased || e.To == service.FailedHeld) {
+		sv.preflight.Repeat(e.Subject)
+	}
+}
+
+// lanInterfaces examines the interfaces of all LAN addresses with one query to the kernel.
+type lanInterfaces struct {
+	wants []routing.Want
+	index map[string]int // into wants, by item
+}
+
+func (l *lanInterfaces) need(w routing.Want) agent.Need {
+	item := w.Addr.String()
+	l.index[item], l.wants = len(l.wants), append(l.wants, w)
+	return agent.Need{Source: "network interfaces", Item: item, Validate: l.examine}
+}
+
+func (l *lanInterfaces) examine(_ context.Context, items []string) []error {
+	found, errs := lan.Check(l.wants), make([]error, len(items))
+	for i, item := range items {
+		if found == nil {
+			errs[i] = &agent.Unvalidated{Why: "the network interfaces cannot be read"}
+		} else if _, taken := errors.AsType[subnet.Conflict](found[l.index[item]]); !taken { // the announcer judges conflicts
+			errs[i] = found[l.index[item]]
+		}
+	}
+	return errs
+}
+
+// RepeatPreflight repeats the preflight of a service at once.
+func (sv *Services) RepeatPreflight(service string) { sv.preflight.Repeat(service) }

@@ -1,0 +1,79 @@
+package services
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"srr/internal/agent"
+	"srr/internal/config"
+	"srr/internal/node"
+	"srr/internal/service"
+)
+
+// Bounds on the probes at start-up: the addresses of the last run live for
+// five seconds, and the services that go with them should be adopted before.
+const (
+	probeAtOnce  = 32
+	probeTimeout = 3 * time.Second
+)
+
+// Probe finds the services that run, and the addresses that are announced, when srrd starts. Incomplete names the
+// services whose unit or program is missing.
+func (sv *Services) Probe(ctx context.Context, saved map[string]node.Saved, incomplete map[string]bool) map[string]node.Found {
+	present, err := sv.opt.Addresses.Present()
+	if err != nil {
+		sv.host.Log.Error("addresses could not be read, so none are adopted", "err", err)
+	}
+	var mu sync.Mutex
+	var wg sync.WaitGroup
+	found := map[string]node.Found{}
+	slots := make(chan struct{}, probeAtOnce)
+	for i := range sv.host.Config().Services {
+		s := &sv.host.Config().Services[i]
+		wg.Go(func() {
+			slots <- struct{}{}
+			defer func() { <-slots }()
+			f := sv.probeOne(ctx, s, node.WasStarted(saved, s.Name, sv.host.Boot), incomplete[s.Name])
+			nf := node.Found{Running: f.Running, Announced: common(s.Addresses, present), Text: f.Text}
+			if nf.Running || len(nf.Announced) > 0 {
+				mu.Lock()
+				defer mu.Unlock()
+				found[s.Name] = nf
+			}
+		})
+	}
+	wg.Wait()
+	return found
+}
+
+// probeOne asks the agent. Of a service that was started and has no processes,
+// such as a mount, only its own check can say whether it is there.
+func (sv *Services) probeOne(ctx context.Context, s *config.Service, started, incomplete bool) agent.Found {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	a := sv.agents.Load().byName[s.Name]
+	f, err := a.Probe(ctx)
+	if err != nil {
+		sv.host.Log.Error("service could not be probed and is assumed to be running", "service", s.Name, "err", err)
+		return agent.Found{Running: true, Text: "probe failed: " + err.Error()}
+	}
+	if f.Running || !started || !s.Primitives[service.Check] {
+		return f
+	}
+	req := sv.checkRequest(s)()
+	req.Timeout = probeTimeout
+	switch r := a.Call(ctx, req); {
+	case r.Outcome == service.OK:
+		return agent.Found{Running: true, Text: "its health check reports that it is running"}
+	case r.Outcome == service.CannotRun && s.Agent.Traits().Scripts && incomplete: // nor could it be stopped
+		return agent.Found{Running: true, Text: "it is assumed to be running: " + r.Text}
+	}
+	return f
+}
+
+func common(addrs, present []netip.Addr) []netip.Addr {
+	return slices.DeleteFunc(slices.Clone(addrs), func(a netip.Addr) bool { return !slices.Contains(present, a) })
+}

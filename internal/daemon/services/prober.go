@@ -1,0 +1,34 @@
+package services
+
+import (
+	"context"
+	"time"
+
+	"srr/internal/agent/kinds"
+	"srr/internal/base/safepath"
+	"srr/internal/notify"
+)
+
+// Prober looks at agents for config.Load.
+type Prober struct{}
+
+// validateTimeout bounds the look at one agent.
+const validateTimeout = 10 * time.Second
+
+// CheckAgent reports what would keep an agent from working.
+func (Prober) CheckAgent(ctx context.Context, s kinds.Spec) error {
+	ctx, cancel := context.WithTimeout(ctx, validateTimeout)
+	defer cancel()
+	return s.Validate(ctx)
+}
+
+// OwnTimeouts asks the service.
+func (Prober) OwnTimeouts(ctx context.Context, s kinds.Spec) (kinds.Timeouts, error) {
+	return s.Traits().Timeouts(ctx, &s)
+}
+
+// CheckSecret reports what would keep a secret from being read.
+func (Prober) CheckSecret(path string) error { return notify.CheckSecret(path) }
+
+// CheckAuthority implements config.Prober.
+func (Prober) CheckAuthority(path string) error { return safepath.File(path) }

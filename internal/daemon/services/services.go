@@ -1,0 +1,175 @@
+// Package services is the subsystem that runs this node's services: the actions of their agents, health checks,
+// preflights, weights and hooks.
+package services
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+
+	"srr/internal/agent"
+	"srr/internal/agent/preflight"
+	"srr/internal/agent/process"
+	"srr/internal/agent/systemd"
+	"srr/internal/checking"
+	"srr/internal/config"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/mirror/server"
+	"srr/internal/node"
+	"srr/internal/notify/hooks"
+	"srr/internal/service"
+)
+
+// Addresses is the state of the service addresses. Its methods are called in the loop.
+type Addresses interface {
+	// RouteOf returns the state of the addresses of a service.
+	RouteOf(service string) node.Route
+	// Arriving reports whether an address is about to be announced.
+	Arriving(netip.Addr) bool
+	// Present returns the addresses that a previous srrd has left announced.
+	Present() ([]netip.Addr, error)
+}
+
+// Leases guards the starts of strict services.
+type Leases interface {
+	// AwaitLease returns when the unit may be started.
+	AwaitLease(context.Context, service.Unit) error
+	// EnforceMembers returns when the enforcer knows the systemd units that hold the processes of a unit.
+	EnforceMembers(ctx context.Context, unit string, members []string) error
+}
+
+// Options are the dependencies of a Services.
+type Options struct {
+	Processes *process.Host
+	Systemd   *systemd.LazyBus
+	Mirrors   *server.Client
+	Addresses Addresses
+	Leases    Leases
+}
+
+// Services is the subsystem.
+type Services struct {
+	host subsystem.Host
+	opt  Options
+
+	// These are safe in any goroutine.
+	agents    atomic.Pointer[agentSet]
+	runner    *agent.Runner
+	checks    *checking.Scheduler
+	echo      checking.EchoSockets
+	preflight *preflight.Runner
+	results   results
+	history   checkHistory
+
+	// The loop owns these.
+	checkers   checkerSet
+	applied    applied
+	unverified unverifiedAddrs
+	weighing   weighing
+	hooked     hooked
+	timing     startTiming
+}
+
+// applied is what the runner and the scheduler were given last.
+type applied struct {
+	calls    map[string]agent.Request
+	watch    map[string]bool
+	checkNow map[string]uint64
+}
+
+// New returns the subsystem, without any service until Prepare.
+func New(host subsystem.Host, opt Options) *Services {
+	sv := &Services{host: host, opt: opt, preflight: preflight.New(host.Log)}
+	sv.agents.Store(&agentSet{})
+	sv.runner = agent.NewRunner(func(name string) agent.Agent { return sv.agents.Load().called[name] }, sv.handleAgentEvent)
+	sv.checks = checking.NewScheduler(host.Seed, sv.checked)
+	sv.weighing.offsets = map[string]int{}
+	sv.weighing.scheduler = checking.NewScheduler(host.Seed, func(r checking.Report) { host.Do(func() { sv.weighed(r) }) })
+	sv.hooked.verdicts = map[string]service.Health{}
+	sv.hooked.runner = &hooks.Runner{
+		Dir: filepath.Join(host.Config().Paths.Run, "hooks"), Boot: fmt.Sprintf("%x", host.Boot), Groups: opt.Processes.Groups, Log: host.Log,
+	}
+	return sv
+}
+
+// Prepare implements subsystem.Subsystem.
+func (sv *Services) Prepare(next *config.Config) (commit func(), err error) {
+	agents, err := sv.prepareAgents(next.Services)
+	if err != nil {
+		return nil, err
+	}
+	checkers, err := sv.prepareCheckers(next.Services, agents)
+	if err != nil {
+		return nil, err
+	}
+	agents.called = agentsToCall(next.Services, agents, checkers, sv.opt.Processes.RunDir)
+	if err := addPublish(sv.opt.Processes, next.Services, agents.called); err != nil {
+		return nil, err
+	}
+	return func() {
+		sv.agents.Store(&agents)
+		sv.opt.Processes.Groups.Keep(withProcesses(next.Services))
+		sv.checkers = checkers
+		sv.planPreflight()
+	}, nil
+}
+
+// Reconfigured implements subsystem.Subsystem.
+func (sv *Services) Reconfigured() {
+	sv.reportPreflight()
+	sv.configureWeights()
+	sv.configureHooks()
+}
+
+// Run implements subsystem.Subsystem.
+func (sv *Services) Run(ctx context.Context) {
+	go preflight.Report(ctx, sv.host.Send)
+	go sv.opt.Processes.TrimWhile(ctx)
+	for {
+		select {
+		case <-sv.preflight.Changed():
+			sv.host.Do(sv.reportPreflight)
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// Tick implements subsystem.Subsystem.
+func (sv *Services) Tick(time.Duration) { sv.checkUnverified() }
+
+// Alarms implements subsystem.Subsystem.
+func (sv *Services) Alarms() []subsystem.Alarm { return sv.unverified.alarms.List() }
+
+// Observe takes the events of the core, after its output was applied. It is called in the loop.
+func (sv *Services) Observe(events []node.Event) {
+	for _, e := range events {
+		sv.timing.note(e)
+		sv.preflightOn(e)
+	}
+	sv.finishTimings()
+}
+
+// detachWait is how long a detaching daemon waits for actions in progress. It is shorter than systemd's watchdog,
+// which is no longer fed by then.
+const detachWait = 3 * time.Second
+
+// Release ends actions and checks. With detach, actions in progress are not killed.
+func (sv *Services) Release(detach bool) {
+	if detach {
+		sv.runner.Detach(detachWait)
+	} else {
+		sv.runner.Close()
+	}
+	sv.checks.Close()
+	sv.weighing.scheduler.Close()
+}
+
+// Close waits for running hooks, until ctx ends.
+func (sv *Services) Close(ctx context.Context) error {
+	return errors.Join(sv.hooked.runner.Close(ctx), sv.preflight.Close(), sv.echo.Close())
+}

@@ -1,0 +1,149 @@
+package services
+
+import (
+	"strings"
+	"time"
+
+	"srr/internal/api"
+	"srr/internal/api/diagnosis"
+	"srr/internal/base/clock"
+	"srr/internal/config"
+	"srr/internal/daemon/status"
+	"srr/internal/journal"
+	"srr/internal/node"
+	"srr/internal/node/membership"
+	"srr/internal/service"
+)
+
+// startTiming measures how long each part of a start takes here: from the loss of the node that
+// ran the service, if that is why, until the service answers and routers are told of it. How
+// long a node was dead before that was noticed nobody here can know.
+type startTiming struct {
+	holders map[string]string        // who ran each service last, and did not stop it
+	lost    map[string]time.Duration // nodes that cannot be reached, and since when
+	open    map[string]*takeover     // by service
+}
+
+// takeover is a start that is not over.
+type takeover struct {
+	lost                                                  string
+	lostAt, decided, called, started, answered, announced time.Duration // boot time; 0: not yet, or never
+}
+
+// see notes who runs each service. A node that cannot be reached may have run it until then.
+func (l *startTiming) see(s *api.Snapshot) {
+	if l.holders == nil {
+		l.holders = map[string]string{}
+	}
+	for i, w := range diagnosis.LocateAll(s) {
+		name := s.Services[i].Name
+		if w.Runs == api.Running {
+			l.holders[name] = w.On[0].RouterID.String()
+		} else if _, gone := l.lost[l.holders[name]]; !gone && w.Runs == api.NotRunning {
+			delete(l.holders, name)
+		}
+	}
+}
+
+// note takes an event of the core.
+func (l *startTiming) note(e node.Event) {
+	switch {
+	case e.Kind == node.EventPeer && e.Detail == membership.NodeLost:
+		if l.lost == nil {
+			l.lost = map[string]time.Duration{}
+		}
+		l.lost[e.Subject] = e.At.Boot
+	case e.Kind == node.EventPeer && e.Detail == membership.NodeFound:
+		delete(l.lost, e.Subject)
+	case e.Kind != node.EventState:
+	case e.To == service.Starting:
+		t := &takeover{decided: e.At.Boot}
+		if at, gone := l.lost[l.holders[e.Subject]]; gone {
+			t.lost, t.lostAt = l.holders[e.Subject], at
+		}
+		if l.open == nil {
+			l.open = map[string]*takeover{}
+		}
+		l.open[e.Subject] = t
+	case e.To == service.Started && l.open[e.Subject] != nil:
+		l.open[e.Subject].started = e.At.Boot
+	default:
+		delete(l.open, e.Subject)
+	}
+}
+
+// progress is what is true of a service now.
+type progress struct {
+	called    bool // `start` runs
+	answers   bool // its check says up
+	announced bool
+}
+
+// look notes what has come true, and reports whether that is all there is to come.
+func (t *takeover) look(now time.Duration, s *config.Service, p progress) (over bool) {
+	first := func(at *time.Duration, is bool) {
+		if is && *at == 0 {
+			*at = now
+		}
+	}
+	first(&t.called, p.called)
+	first(&t.answered, p.answers && t.started != 0)
+	first(&t.announced, p.announced)
+	return t.started != 0 && (t.answered != 0 || !s.HasCheck) && (t.announced != 0 || len(s.Addresses) == 0)
+}
+
+// String names each leg with how long it took.
+func (t *takeover) String() string {
+	var words []string
+	at := t.decided
+	if t.lost != "" {
+		words, at = append(words, span(t.decided-t.lostAt)+" to decide after the loss of "+t.lost), t.lostAt
+	}
+	if t.called != 0 {
+		words = append(words, span(t.called-t.decided)+" until it could start", span(t.started-t.called)+" to start")
+	} else {
+		words = append(words, span(t.started-t.decided)+" until it could start")
+	}
+	last := t.started
+	if t.answered != 0 {
+		words, last = append(words, span(t.answered-t.started)+" until the first answer"), max(last, t.answered)
+	}
+	if t.announced != 0 {
+		words, last = append(words, span(max(t.announced-last, 0))+" until it was announced"), max(last, t.announced)
+	}
+	return strings.Join(words, ", ") + "; " + span(last-at) + " in all"
+}
+
+func span(d time.Duration) string { return d.Round(time.Millisecond).String() }
+
+// finishTimings writes down what has just come to its end.
+func (sv *Services) finishTimings() {
+	now := clock.SinceBoot()
+	for name, t := range sv.timing.open {
+		s := sv.host.Config().Service(name)
+		if s == nil {
+			delete(sv.timing.open, name)
+			continue
+		}
+		call, calls := sv.applied.calls[name]
+		p := progress{calls && call.Primitive == service.Start, sv.host.Core().Health(name) == service.Up, sv.opt.Addresses.RouteOf(name).Announced}
+		if t.look(now, s, p) {
+			delete(sv.timing.open, name)
+			sv.tookOver(name, t)
+		}
+	}
+}
+
+// tookOver writes down how long each leg of a start took.
+func (sv *Services) tookOver(service string, t *takeover) {
+	t.lost = status.Named(sv.host.Snapshot(), t.lost) // Searching the whole text would cost a failover 15 µs for each service.
+	detail := t.String()
+	sv.host.Log.Info("took over", "service", service, "detail", detail)
+	sv.host.Record(journal.Event{Service: service, Reason: "took over", Detail: detail})
+}
+
+// Starting reports whether a start is in progress. It is called in the loop.
+func (sv *Services) Starting() bool { return len(sv.timing.open) > 0 }
+
+// ObserveHolders notes from a new snapshot which node runs each service. It is called in the loop.
+func (sv *Services) ObserveHolders(s *api.Snapshot) { sv.timing.see(s) }

@@ -1,0 +1,81 @@
+package services
+
+import (
+	"fmt"
+	"strings"
+
+	"srr/internal/agent/process"
+	"srr/internal/base/safepath"
+	"srr/internal/checking"
+	"srr/internal/checking/weights"
+	"srr/internal/config"
+	"srr/internal/node"
+)
+
+// weighing runs the probes of all weights, whatever the state of their services. The loop owns it.
+type weighing struct {
+	scheduler *checking.Scheduler
+	probes    map[string]*weights.Probe // by the name of their job: the service, a space, and the definition
+	byService map[string][]*weights.Probe
+	offsets   map[string]int // what the core was told last
+}
+
+// configureWeights follows the configuration. A weight that has not changed keeps its result.
+func (sv *Services) configureWeights() {
+	w := &sv.weighing
+	old, jobs := w.probes, map[string]checking.Config{}
+	w.probes, w.byService = map[string]*weights.Probe{}, map[string][]*weights.Probe{}
+	for _, s := range sv.host.Config().ByPriority {
+		for _, c := range s.Weights {
+			job := fmt.Sprintf("%s %#v", s.Name, c)
+			if w.probes[job] = old[job]; old[job] == nil {
+				w.probes[job] = &weights.Probe{Check: sv.weightCheck(s, c), Weight: c.Weight, Reverse: c.Reverse}
+			}
+			p := w.probes[job]
+			w.byService[s.Name] = append(w.byService[s.Name], p)
+			jobs[job] = checking.Config{Check: p.Check, Interval: c.Interval, Timeout: c.Timeout, Fall: c.Fall, Rise: c.Rise}
+		}
+	}
+	w.scheduler.Set(jobs)
+	for name := range w.offsets { // the core may have a new instance
+		offset, complete := weights.Sum(w.byService[name])
+		if complete {
+			w.offsets[name] = offset
+		}
+		sv.host.Step(node.Weight{Service: name, Offset: w.offsets[name]})
+		if len(w.byService[name]) == 0 {
+			delete(w.offsets, name)
+		}
+	}
+}
+
+func (sv *Services) weightCheck(s *config.Service, c config.Weight) checking.Check {
+	if c.File != "" {
+		return &weights.File{Path: c.File}
+	}
+	host, err := process.New(sv.opt.Processes, s.Name, "")
+	if err != nil {
+		sv.host.Log.Error("a weight counts as 0 until its definition changes or srrd restarts", "service", s.Name, "err", err)
+		return &weights.File{}
+	}
+	bound := process.Bound{Service: host, Command: process.Command{Argv: c.Command}}
+	return &weights.Command{Of: &checking.Primitive{Caller: command{bound, safepath.NewChecker(safepath.Program, c.Command[0])}, Request: sv.checkRequest(s)}}
+}
+
+// weighed takes the result of a probe, and tells the core if the sum has changed.
+func (sv *Services) weighed(r checking.Report) {
+	w := &sv.weighing
+	p := w.probes[r.Service]
+	if p == nil {
+		return
+	}
+	p.Take(r)
+	name, _, _ := strings.Cut(r.Service, " ")
+	offset, complete := weights.Sum(w.byService[name])
+	if was, told := w.offsets[name]; !complete || told && was == offset {
+		return
+	}
+	sv.host.Log.Info("the sum of the weights has changed", "service", name, "from", w.offsets[name], "to", offset, "why", r.Text)
+	w.offsets[name] = offset
+	sv.host.Step(node.Weight{Service: name, Offset: offset})
+}

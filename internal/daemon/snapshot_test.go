@@ -1,0 +1,84 @@
+package daemon
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"srr/internal/api"
+)
+
+// A picture of many services takes a while; the loop has other things to do.
+func TestPicturesTakeATenthOfTheTime(t *testing.T) {
+	for took, want := range map[time.Duration]time.Duration{
+		0: publishEvery, 5 * time.Millisecond: publishEvery, 20 * time.Millisecond: 200 * time.Millisecond, time.Second: publishMax,
+	} {
+		if p := (publisher{took: took}); p.pause() != want {
+			t.Errorf("a picture takes %v: the next one after %v, want %v", took, p.pause(), want)
+		}
+	}
+}
+
+// TestManyServicesAtRestAreSaidAgain, but not for ever, and only while nothing changes.
+func TestManyServicesAtRestAreSaidAgain(t *testing.T) {
+	const soon = 2100 * time.Millisecond
+	for name, c := range map[string]struct {
+		services int
+		after    time.Duration
+		change   func(*publisher)
+		want     bool
+	}{
+		"at rest":        {1000, soon, func(*publisher) {}, true},
+		"few":            {10, soon, func(*publisher) {}, false},
+		"too long ago":   {10_000, unseenTimes * restMost, func(*publisher) {}, false},
+		"another output": {1000, soon, func(p *publisher) { p.coreOf-- }, false},
+		"joining":        {1000, soon, func(p *publisher) { p.core.Gate.State = api.GateJoining }, false},
+		"one is down":    {1000, soon, func(p *publisher) { p.core.Services[7].Runs = api.NotRunning }, false},
+		"a disk":         {1000, soon, func(p *publisher) { p.core.Services[7].Mirror = &api.Mirror{} }, false},
+	} {
+		p := publisher{coreAt: time.Hour, coreOf: 5}
+		p.core.Gate.State, p.core.Services = api.GateOpen, slices.Repeat([]api.Service{{Runs: api.Running}}, c.services)
+		c.change(&p)
+		if got := p.stillTrue(time.Hour+c.after, 5); got != c.want {
+			t.Errorf("%s: said again: %t, want %t", name, got, c.want)
+		}
+	}
+}
+
+// TestWhatPeopleSeeIsFresh: ten seconds old at most, and younger where there are few services.
+func TestWhatPeopleSeeIsFresh(t *testing.T) {
+	for services, want := range map[int]time.Duration{200: 2 * time.Second, 10_000: 10 * time.Second} {
+		p := publisher{core: api.Snapshot{Services: make([]api.Service, services)}}
+		if got := p.freshFor(); got != want {
+			t.Errorf("%d services: fresh for %s, want %s", services, got, want)
+		}
+	}
+}
+
+// TestWhoAsksGetsNoAgedSnapshot, and only the first has it made anew.
+func TestWhoAsksGetsNoAgedSnapshot(t *testing.T) {
+	d := newReloadable(t, "  a: {addresses: [198.51.100.1]}\n")
+	b := &backend{d.Daemon}
+	d.publish()
+	d.view.aged.Store(true)
+	if first, second := b.Snapshot().Sequence, b.Snapshot().Sequence; first != 2 || second != 2 {
+		t.Errorf("snapshots %d and %d", first, second)
+	}
+}
+
+// TestSnapshotSaysWhatCanBeChanged by the console: the file of a service, and whether it has it
+// for itself.
+func TestSnapshotSaysWhatCanBeChanged(t *testing.T) {
+	d := newReloadable(t, "  a: {addresses: [198.51.100.1]}\n")
+	c := &editor{d.Daemon, t.TempDir()}
+	if _, err := c.Save(t.Context(), "web", "services:\n  web: {addresses: [198.51.100.2]}\n"); err != nil {
+		t.Fatal(err)
+	}
+	for _, s := range d.build().Services {
+		_, err := c.Text(t.Context(), s.Name)
+		want := map[string]string{"a": "/srr.yaml:5:3", "web": "/conf.d/web.yaml:2:3"}[s.Name]
+		if s.OwnFile != (err == nil) || s.File != d.dir+want {
+			t.Errorf("%s is in %s, its own: %t; text: %v", s.Name, s.File, s.OwnFile, err)
+		}
+	}
+}

@@ -1,0 +1,184 @@
+package storage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"srr/internal/api"
+	"srr/internal/lease"
+	"srr/internal/mirror"
+	"srr/internal/mirror/server"
+)
+
+// survey is what the voters' nodes have on their devices for one service.
+type survey struct {
+	found  map[string]*server.Inspection // by node
+	silent map[string]string             // why a node is not among those
+}
+
+// surveyTime is how long accept waits for a node, which is often down when accept is needed.
+const surveyTime = 5 * time.Second
+
+// surveyReplicas asks every voter: without a record nothing says which nodes have a replica.
+func (st *Storage) surveyReplicas(ctx context.Context, service string) survey {
+	ctx, cancel := context.WithTimeoutCause(ctx, surveyTime, fmt.Errorf("no answer within %v", surveyTime))
+	defer cancel()
+	var nodes []string
+	for _, v := range st.host.Config().Quorum.Voters {
+		nodes = append(nodes, v.Name)
+	}
+	s := survey{found: map[string]*server.Inspection{}, silent: map[string]string{}}
+	answers, failed := st.askNodes(ctx, nodes, server.Request{Service: service, Inspect: true})
+	for i, node := range nodes {
+		switch {
+		case failed[i] != nil:
+			s.silent[node] = fmt.Sprintf("its mirror process is unreachable (%v)", failed[i])
+		case answers[i].Inspection == nil:
+			s.silent[node] = "its mirror process is of an older version, which reports no header"
+		default:
+			s.found[node] = answers[i].Inspection
+		}
+	}
+	return s
+}
+
+func (s survey) heads() map[string]mirror.Head {
+	heads := map[string]mirror.Head{}
+	for node, in := range s.found {
+		if in.Head != nil {
+			heads[node] = *in.Head
+		}
+	}
+	return heads
+}
+
+// lines describes each node for an operator who chooses a replica. The record is empty if there is none.
+func (s survey) lines(r *mirror.Record, chosen string) (lines []string) {
+	heads := s.heads()
+	own, has := heads[chosen]
+	for node, h := range heads {
+		generation := "unknown"
+		if h.Generation != 0 {
+			generation = strconv.FormatUint(h.Generation, 10)
+		}
+		line := fmt.Sprintf("%s: generation %s, epoch %d", node, generation, h.Epoch)
+		switch {
+		case has && !h.Related(&own):
+			line += "; a replica of another mirror, which is left alone"
+		case r.Lists(node, h) && r.Stale(r.Of(node), h.Generation):
+			line += fmt.Sprintf("; stale, it had reached generation %d", r.Of(node).Generation)
+		case h.Resyncing: // A resync takes current generations, which say nothing about its data.
+		case has && own.Resyncing:
+			line += "; no interrupted resync, unlike that of " + chosen
+		case has && cmp.Or(compareKnown(h.Generation, own.Generation), compareEpochs(&h, &own)) > 0:
+			line += "; NEWER than that of " + chosen
+		}
+		if h.Resyncing {
+			line += "; INCONSISTENT (interrupted resync)"
+		}
+		lines = append(lines, line)
+	}
+	for node, in := range s.found {
+		if in.Head == nil {
+			lines = append(lines, node+": no readable replica: "+in.Problem)
+		}
+	}
+	for node, why := range s.silent {
+		if r.Of(node) != nil {
+			lines = append(lines, node+": "+why)
+		} else if !has || !r.Lists(chosen, own) {
+			lines = append(lines, node+": "+why+"; unless it is a witness, it may have a newer replica")
+		}
+	}
+	slices.Sort(lines)
+	return lines
+}
+
+// compareKnown compares generations, of which 0 is unknown.
+func compareKnown(a, b uint64) int {
+	if a == 0 || b == 0 {
+		return 0
+	}
+	return cmp.Compare(a, b)
+}
+
+// compareEpochs: epochs start again with each adoption, so only those of one mirror are comparable.
+func compareEpochs(a, b *mirror.Head) int {
+	if a.Mirror != b.Mirror {
+		return 0
+	}
+	return cmp.Compare(a.Epoch, b.Epoch)
+}
+
+// accept is the edit that has the disk continue from the replica of one node.
+func (s survey) accept(c *mirrorJob, k lease.Value) (string, error) {
+	r, err := mirror.Parse(mirrorData(k))
+	if err != nil && !errors.Is(err, mirror.ErrNotCreated) {
+		return "", err
+	}
+	lines := s.lines(&r, c.Node)
+	var safe []string // unreachable, with a good replica
+	for _, o := range r.Copies {
+		if o.Good && o.Node != c.Node && s.silent[o.Node] != "" {
+			safe = append(safe, o.Node)
+		}
+	}
+	var loss string
+	switch h, has := s.heads()[c.Node]; {
+	case has && !r.Lists(c.Node, h):
+		loss = adoptionLoss(c, &r)
+		r, err = s.adopt(c)
+		r.Losses = k.Recoveries
+	case err != nil:
+		return "", &api.Refusal{
+			Rule: "mirror", Text: "the voters have no record of " + c.Service + ", and no replica was found on " + api.Truncate(c.Node, 64), List: lines,
+			Advice: "name a node that has a replica; only if there never was one: srrctl mirror create " + c.Service,
+		}
+	case r.Demote(c.Node, h.Generation):
+		loss = "the replica of " + c.Node + " was restored from a snapshot or backup. What was written since then is not on it; the other replicas are set aside"
+		err = r.Accept(c.Node, time.Now())
+	default:
+		loss = r.Loss(c.Node)
+		err = r.Accept(c.Node, time.Now())
+	}
+	if s.heads()[c.Node].Resyncing {
+		loss = "the replica of " + c.Node + " is inconsistent: its resync was interrupted. Prefer any other replica, or a backup. Otherwise " + loss
+	}
+	if err == nil && !c.Accepted {
+		advice := fmt.Sprintf("if that is right: srrctl mirror accept %s %s --yes", c.Service, c.Node)
+		if safe != nil {
+			advice = fmt.Sprintf("bring %s back, and nothing is lost. Only if that is impossible: srrctl mirror accept %s %s --yes", strings.Join(safe, " or "), c.Service, c.Node)
+		}
+		err = &api.Refusal{Rule: "accept", Text: loss, List: lines, Advice: advice}
+	}
+	return r.String(), err
+}
+
+func adoptionLoss(c *mirrorJob, r *mirror.Record) string {
+	why := "the voters have no record of " + c.Service + ", so one is built from the headers"
+	if r.Mirror != "" {
+		why = "the voters' record of " + c.Service + " does not list the replica of " + c.Node + ", so it is replaced by one built from the headers"
+	}
+	return why + ". The disk continues from " + c.Node + ", and the other replicas are set aside with their data. A resync that an older version took part in leaves no mark in the header: check the file system and the data"
+}
+
+// adopt refuses while a node has the disk under another name, and so under another lease.
+func (s survey) adopt(c *mirrorJob) (mirror.Record, error) {
+	heads := s.heads()
+	for _, node := range slices.Sorted(maps.Keys(s.found)) {
+		if other := s.found[node].Others[heads[c.Node].Mirror]; other != "" {
+			return mirror.Record{}, &api.Refusal{
+				Rule: "in-use", Text: node + " has this mirror as the service " + other,
+				Advice: "to rename it, stop " + other + " and rename it on every node first; otherwise correct the device of " + c.Service,
+			}
+		}
+	}
+	return mirror.Adopt(c.Node, heads, newID())
+}

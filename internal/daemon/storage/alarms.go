@@ -1,0 +1,118 @@
+package storage
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"srr/internal/alarm"
+	"srr/internal/api"
+	"srr/internal/base/clock"
+	"srr/internal/daemon/status"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/mirror"
+	"srr/internal/mirror/server"
+)
+
+// Disk is what people see of a service that is a mirrored disk; nil: it is none.
+func (st *Storage) Disk(service string) *status.Disk {
+	s := st.host.Config().Service(service)
+	if s == nil || s.Agent.Mirror.Device == "" {
+		return nil
+	}
+	state := st.client.State(service)
+	v := &status.Disk{Copies: state.Copies, Verify: state.Verify, Problem: state.Problem, VerifyEvery: s.Agent.Mirror.VerifyEvery}
+	if p := st.polled[service]; p.current(clock.SinceBoot()) != nil && state.Copies == nil {
+		v.Primary, v.Copies, v.Verify = p.from, p.progress.Copies, p.progress.Verify
+	}
+	v.Data, v.Heard = st.client.Record(service)
+	return v
+}
+
+// Alarms implements subsystem.Subsystem.
+func (st *Storage) Alarms() []subsystem.Alarm { return st.alarms.List() }
+
+func (st *Storage) raise(code alarm.Code, service, text, advice string) {
+	a := api.NewAlarm(code, api.Alarm{Service: service, Text: text})
+	a.Advice = cmp.Or(advice, strings.ReplaceAll(a.Advice, "NODE", st.host.Config().Name))
+	st.alarms.Set(strings.TrimSpace(string(code)+" "+service), a)
+}
+
+// hungShown is how long the alarm lasts after a hung mirror process was replaced.
+const hungShown = 15 * time.Minute
+
+// checkMirrors recomputes the alarms, and follows resyncs and verifications.
+func (st *Storage) checkMirrors() {
+	st.alarms = subsystem.AlarmSet{}
+	mirrored, p := mirroredBy(st.host.Config().Services), st.client.Process()
+	if st.processDown.Load() {
+		st.raise(alarm.Mirrors, "", "the mirror process keeps exiting", "")
+	}
+	if p.Outdated != "" {
+		st.raise(alarm.MirrorOutdated, "", "the mirror process of the previous version still runs: "+p.Outdated, "")
+	}
+	if len(mirrored) > 0 {
+		st.raise(alarm.Listen, "", p.Binding.Fault, "")
+	}
+	if !p.Hung.IsZero() && time.Since(p.Hung) < hungShown {
+		st.raise(alarm.MirrorHung, "", "the mirror process did not answer and was replaced at "+p.Hung.Format(time.TimeOnly), "")
+	}
+	for _, service := range mirrored {
+		st.checkMirror(service)
+	}
+}
+
+func (st *Storage) checkMirror(service string) {
+	s, self := st.client.State(service), st.host.Config().Name
+	raise := func(code alarm.Code, text string) { st.raise(code, service, text, "") } // nothing without a text
+	raise(alarm.Copies, outdatedReplicas(&s))
+	for i := range s.Copies {
+		if text := s.Copies[i].Unreadable; text != "" {
+			raise(alarm.BadSector, text)
+		}
+	}
+	data, _ := st.client.Record(service)
+	r, err := mirror.Parse(data)
+	st.followProgress(service, &s, &r)
+	st.noteVerification(service, &s, &r)
+	if s.Copies != nil {
+		m := st.Disk(service).View(self)
+		raise(alarm.ReplicasDiffer, m.Differences())
+		raise(alarm.SlowReplica, m.Slowness())
+	}
+	if err == nil && s.Serving != 0 && r.Format() < mirror.LatestFormat {
+		raise(alarm.MirrorFormat, "the mirror has on-disk format 1, in which not every restored snapshot is detected")
+	}
+	if s.Growth.Problem != "" {
+		raise(alarm.Growth, "the growth of the disk is incomplete: "+s.Growth.Problem)
+	}
+	if s.Faulty() {
+		st.raise(alarm.Copy, service, "the replica of this node cannot be used: "+s.Problem, replicaAdvice(service, self, s.Problem))
+	}
+}
+
+// replicaAdvice replaces the advice of the alarm, which is to repair or overwrite the device, if that is sound.
+func replicaAdvice(service, node, problem string) string {
+	switch {
+	case mirror.Stale(problem):
+		return "start a node with an up-to-date replica, which resyncs this one: srrctl show " + service
+	case mirror.Unrecorded(problem):
+		return "compare the replicas: srrctl mirror accept " + service + " " + node
+	}
+	return ""
+}
+
+// outdatedReplicas says which copies of a disk that this node has are not good. How far they are is no news.
+func outdatedReplicas(s *server.State) string {
+	var nodes []string
+	for i := range s.Copies {
+		if !s.Copies[i].Good {
+			nodes = append(nodes, s.Copies[i].Node)
+		}
+	}
+	if nodes == nil {
+		return ""
+	}
+	return fmt.Sprintf("%d of %d replicas are up to date; not on %s", len(s.Copies)-len(nodes), len(s.Copies), strings.Join(nodes, " and "))
+}

@@ -1,0 +1,376 @@
+package storage
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"srr/internal/agent/mirrored"
+	"srr/internal/api"
+	"srr/internal/daemon/quorum"
+	"srr/internal/lease"
+	"srr/internal/mirror"
+	"srr/internal/mirror/server"
+)
+
+// mirrorJob is a change, with what this node knows about it.
+type mirrorJob struct {
+	*api.MirrorChange
+	spec  mirrored.Spec
+	nodes []string // that have the service; that of the change comes first
+	// ask refuses if one of the nodes says that a new copy of that size cannot be made on its device.
+	ask func(nodes []string, size int64) error
+	// latest and localLatest: the mirror processes that ask and room have reached support the latest format.
+	latest, localLatest bool
+	// room returns how much data fits on the local device, or why a mirror cannot be created on it.
+	room func() (int64, error)
+	// replicas is what the nodes have on their devices, for accept, add and remove.
+	replicas survey
+	// shown is a change that the record has once the job is done. The reply waits until the snapshot has it.
+	shown mirror.Change
+}
+
+// ChangeMirror implements apiserver.MirrorAdmin.
+func (st *Storage) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply api.Reply, err error) {
+	var spec mirrored.Spec
+	if s := st.host.Config().Service(c.Service); s != nil {
+		spec = s.Agent.Mirror
+	}
+	if !st.quorum.Enabled() || spec.Device == "" {
+		return reply, &api.Refusal{
+			Rule: "mirror", Text: c.Service + " is not a mirrored disk of " + st.host.Config().Name,
+			Advice: "give the command on a node whose configuration has mirror in that service",
+		}
+	}
+	if c.Do == api.MirrorVerify || c.Do == api.MirrorStopVerify {
+		if reply, err = st.verifyMirror(ctx, &c); err != nil {
+			err = refusedMirror(c.Service, err)
+		}
+		return reply, err
+	}
+	if c.Do == api.MirrorGrow {
+		if reply, err = st.growMirror(ctx, &c, &spec); err != nil {
+			return api.Reply{}, refusedMirror(c.Service, err)
+		}
+		return reply, nil
+	}
+	if c.Node == "" {
+		c.Node = st.host.Config().Name
+	}
+	nodes := nodesWith(st.host.Snapshot(), c.Service, c.Node)
+	job := &mirrorJob{MirrorChange: &c, spec: spec, nodes: nodes}
+	job.ask = func(nodes []string, size int64) (err error) {
+		answers, failed := st.askNodes(ctx, nodes, server.Request{Service: c.Service, Size: size, Overwrite: c.Overwrite})
+		job.latest = unsupported(nodes, answers, failed) == nil
+		if c.Do == api.MirrorAdd { // first: an older version takes a replica of format 2 for foreign data, and suggests --overwrite
+			if err := st.mayAdd(c.Service, c.Node, answers[0], failed[0]); err != nil {
+				return err
+			}
+		}
+		reply.Warnings, err = checkDevices(c.Service, nodes, answers, failed)
+		return err
+	}
+	job.room = func() (int64, error) { return st.localRoom(ctx, job) }
+	inUse := slices.Contains([]string{api.MirrorAdd, api.MirrorDiscard, api.MirrorRemove, api.MirrorUpgrade}, c.Do)
+	if c.Do == api.MirrorUpgrade {
+		if err := st.mayUpgrade(ctx, c.Service); err != nil {
+			return reply, refusedMirror(c.Service, err)
+		}
+	}
+	when := "as soon as the disk has a primary"
+	if inUse && st.client.State(c.Service).Used != 0 {
+		when = "while the disk is in use; srrctl show " + c.Service + " has the progress"
+		err = st.changeInUse(ctx, job)
+	} else if err = st.refuseIfInUse(&c, inUse); err == nil {
+		err = st.changeUnused(ctx, job)
+	}
+	if err != nil {
+		return reply, refusedMirror(c.Service, err)
+	}
+	if job.shown != (mirror.Change{}) {
+		st.awaitShown(ctx, c.Service, job.shown)
+	}
+	reply.Text = map[string]string{
+		api.MirrorCreate: "the mirror is created, with replicas on " + strings.Join(nodes, ", ") + "; it can be used as soon as it starts on " + c.Node +
+			", and the other replicas are resynced then. For another node: srrctl mirror add " + c.Service + " NODE",
+		api.MirrorAdd:     "the replica of " + c.Node + " is rebuilt " + when,
+		api.MirrorAccept:  "the disk continues from the replica of " + c.Node,
+		api.MirrorDiscard: "the replica of " + c.Node + " is resynced " + when,
+		api.MirrorRemove:  c.Node + " no longer has a replica",
+		api.MirrorUpgrade: fmt.Sprintf("%s has format %d; each replica converts its header as soon as the disk runs and the replica is up to date", c.Service, mirror.LatestFormat),
+	}[c.Do]
+	return reply, nil
+}
+
+// askNodes sends a request to the mirror processes of several nodes concurrently.
+func (st *Storage) askNodes(ctx context.Context, nodes []string, q server.Request) ([]server.Response, []error) {
+	c := st.host.Config()
+	answers, failed := make([]server.Response, len(nodes)), make([]error, len(nodes))
+	var asking sync.WaitGroup
+	for i, node := range nodes {
+		if v, votes := c.Quorum.Voter(node); votes {
+			at := mirrorAddress(v, c.Name, st.client.Process().Binding.Address)
+			asking.Go(func() { answers[i], failed[i] = q.Send(ctx, st.identity, node, at) })
+		} else {
+			failed[i] = errors.New("it is not in quorum.voters")
+		}
+	}
+	asking.Wait()
+	return answers, failed
+}
+
+// localRoom has the mirror process examine the local device: srrd's unit denies srrd access to devices.
+func (st *Storage) localRoom(ctx context.Context, c *mirrorJob) (int64, error) {
+	answers, failed := st.askNodes(ctx, []string{st.host.Config().Name}, server.Request{Service: c.Service, Overwrite: c.Overwrite, Primary: true})
+	c.localLatest = answers[0].Format >= mirror.LatestFormat
+	switch a := answers[0]; {
+	case a.Unfit != "":
+		return 0, errors.New(a.Unfit)
+	case a.Room != 0:
+		return a.Room, nil
+	}
+	// The process is unreachable, or of a version that reports no size. Outside its unit srrd can look itself.
+	state := st.client.State(c.Service)
+	room, err := state.Examine(c.spec.Device, c.Overwrite)
+	if !errors.Is(err, fs.ErrPermission) {
+		return room, err
+	}
+	r := &api.Refusal{
+		Rule: "mirror", Text: "srrd may not open " + c.spec.Device + ", and the mirror process is of an older version that does not report its size",
+		Advice: "move the other mirrored disks off this node, so that the process is replaced, or give the command on another node",
+	}
+	if failed[0] != nil {
+		r.Text = fmt.Sprintf("srrd may not open %s, and the mirror process could not be asked: %v", c.spec.Device, failed[0])
+		r.Advice = "try again in a few seconds; the log of srrd says why the process does not listen"
+	}
+	return 0, r
+}
+
+// checkDevices refuses if a node says that its device cannot be used. One that cannot be asked, as it is
+// switched off, gets its copy later: that is a warning.
+func checkDevices(service string, nodes []string, answers []server.Response, failed []error) (warnings []string, err error) {
+	var list []string
+	for i, node := range nodes {
+		if failed[i] != nil {
+			warnings = append(warnings, fmt.Sprintf("%s could not be asked whether its device can be used (%v); srrctl show %s reports the state of its replica", node, failed[i], service))
+		} else if answers[i].Unfit != "" {
+			list = append(list, "on "+node+", "+answers[i].Unfit)
+		}
+	}
+	if list != nil {
+		return nil, &api.Refusal{Rule: "mirror", Text: "a device cannot be used; nothing was changed", List: list, Advice: "fix that, and give the command again"}
+	}
+	return warnings, nil
+}
+
+// changeInUse has the process that serves the disk make the change, while programs go on.
+func (st *Storage) changeInUse(ctx context.Context, c *mirrorJob) error {
+	if (c.Do == api.MirrorAdd || c.Do == api.MirrorRemove) && c.Node == st.host.Config().Name {
+		return &api.Refusal{Rule: "in-use", Text: c.Node + " is the primary", Advice: "srrctl move " + c.Service + " OTHER-NODE, and " + c.Do + " it there"}
+	}
+	change, err := st.changeOf(c)
+	if err != nil {
+		return err
+	}
+	data, _ := st.client.Record(c.Service)
+	r, err := mirror.Parse(data)
+	if err == nil {
+		err = change.Make(&r)
+	}
+	if err == nil && c.Do == api.MirrorAdd {
+		err = c.ask([]string{c.Node}, r.Size)
+	}
+	if err != nil {
+		return err
+	}
+	return st.client.Change(ctx, c.Service, change)
+}
+
+// changeOf is what add, discard, remove and upgrade do to the record.
+func (st *Storage) changeOf(c *mirrorJob) (mirror.Change, error) {
+	if c.Do == api.MirrorUpgrade {
+		return mirror.Change{Upgrade: true}, nil
+	}
+	change := mirror.Change{Node: c.Node, Overwrite: c.Overwrite, Remove: c.Do == api.MirrorRemove}
+	if c.Do == api.MirrorAdd {
+		if _, votes := st.host.Config().Quorum.Voter(c.Node); !votes {
+			return change, &api.Refusal{Rule: "mirror", Text: api.Truncate(c.Node, 64) + " is not in quorum.voters of " + st.host.Config().Name + ", and every node with a replica must be a voter", Advice: "srrctl quorum lists the voters"}
+		}
+		change.ID = newID()
+	}
+	c.shown = change
+	return change, nil
+}
+
+// changeUnused changes what the voters have of a disk that nobody uses.
+func (st *Storage) changeUnused(ctx context.Context, c *mirrorJob) error {
+	if c.Do == api.MirrorAccept || c.Do == api.MirrorAdd || c.Do == api.MirrorRemove {
+		c.replicas = st.surveyReplicas(ctx, c.Service)
+	}
+	edit, err := st.mirrorEdit(c)
+	if err == nil {
+		err = st.amend(ctx, c.Service, edit)
+	}
+	if errors.Is(err, lease.ErrHeld) {
+		return &api.Refusal{Rule: "in-use", Text: "a node is the primary, or may still be", Advice: "srrctl stop " + c.Service + ", and try again"}
+	}
+	return err
+}
+
+// refuseIfInUse refuses a change while a node has the disk. What can be done all the same, that node does.
+func (st *Storage) refuseIfInUse(c *api.MirrorChange, inUse bool) error {
+	svc, err := st.host.Snapshot().FindService(c.Service)
+	if err != nil || len(svc.Running()) == 0 {
+		return err
+	}
+	on := svc.Running()[0].Title()
+	r := &api.Refusal{Rule: "in-use", Text: on + " is the primary", Advice: "srrctl stop " + c.Service + ", and try again"}
+	switch {
+	case inUse:
+		r.Advice = "give the command on " + on + ": nothing has to stop for it"
+	case c.Do == api.MirrorAccept:
+		r.Text, r.Advice = r.Text+", and its replica is up to date: nothing has to be accepted", "srrctl show "+c.Service+" shows the state of the replicas"
+	case c.Do == api.MirrorCreate && !c.Overwrite:
+		r.Text, r.Advice = "it was created before, and "+r.Text, "srrctl show "+c.Service+" shows the state of the replicas"
+	case c.Do == api.MirrorCreate:
+		r.Text, r.Advice = r.Text+", and --overwrite would erase all data on the disk", "if that is meant: "+r.Advice
+	}
+	return r
+}
+
+func refusedMirror(service string, err error) error {
+	if _, ok := errors.AsType[*api.Refusal](err); ok {
+		return err
+	}
+	if list := strings.Split(err.Error(), "\n"); len(list) > 1 { // Errors were joined, and a text is one line.
+		return &api.Refusal{Rule: "mirror", Text: "several problems prevent the change", List: list, Advice: "fix them, and give the command again"}
+	}
+	if errors.Is(err, mirror.ErrNotCreated) {
+		return &api.Refusal{Rule: "mirror", Text: err.Error(), Advice: "srrctl explain " + service + " says how to create or recover it"}
+	}
+	return &api.Refusal{Rule: "mirror", Text: err.Error(), Advice: "srrctl show " + service + " shows the state of the replicas"}
+}
+
+// newID is that of a mirror or of a copy.
+func newID() string {
+	b := make([]byte, 8)
+	_, _ = rand.Read(b) // it never fails
+	return hex.EncodeToString(b)
+}
+
+// mirrorEdit is what the change makes of the data that the voters have.
+func (st *Storage) mirrorEdit(c *mirrorJob) (func(lease.Value) (string, error), error) {
+	switch c.Do {
+	case api.MirrorCreate:
+		return st.mirrorCreation(c)
+	case api.MirrorAccept:
+		return func(k lease.Value) (string, error) { return c.replicas.accept(c, k) }, nil
+	}
+	change, err := st.changeOf(c)
+	if err != nil {
+		return nil, err
+	}
+	var unfit error // The edit must not wait for a node, and what it has against the change comes first.
+	if c.Do == api.MirrorAdd {
+		data, _ := st.client.Record(c.Service)
+		known, _ := mirror.Parse(data) // Without a record any size will do.
+		unfit = c.ask([]string{c.Node}, known.Size)
+	}
+	return func(k lease.Value) (string, error) {
+		r, err := mirror.Parse(mirrorData(k))
+		if err != nil {
+			return "", err
+		}
+		for node, h := range c.replicas.heads() { // A restored replica must not pass for the good one that remains.
+			if node != c.Node && r.Lists(node, h) && r.Of(c.Node) != nil && r.Of(c.Node).Good {
+				r.Demote(node, h.Generation)
+			}
+		}
+		err = cmp.Or(change.Make(&r), unfit)
+		return r.String(), err
+	}, nil
+}
+
+// mirrorCreation looks at the devices first: what is on them is not to be lost by a slip.
+func (st *Storage) mirrorCreation(c *mirrorJob) (func(lease.Value) (string, error), error) {
+	if c.Node != st.host.Config().Name {
+		return nil, &api.Refusal{
+			Rule: "mirror", Text: "the disk gets the size of the device of " + c.Node + ", and this is " + st.host.Config().Name,
+			Advice: "give the command on " + c.Node + ", or leave --from out",
+		}
+	}
+	if c.Make != "" && c.spec.Socket != "" {
+		return nil, &api.Refusal{
+			Rule: "mirror", Text: c.Service + " is served at a socket, where srrd cannot make a file system",
+			Advice: "create it without --" + c.Make + ", and let the program that uses the socket make one",
+		}
+	}
+	size, unfit := c.room() // An existing mirror is the better reason, so the edit reports it.
+	if len(c.nodes) == 1 {
+		return nil, fmt.Errorf("only %s offers %s, and a mirrored disk needs a second node: configure it there, too, and wait until srrctl status shows that node as up", c.Node, c.Service)
+	}
+	r, err := mirror.Create(c.nodes, c.Node, size, c.Make, c.Overwrite, newID)
+	if err != nil {
+		return nil, err
+	}
+	c.shown = mirror.Change{Node: c.Node, ID: r.Of(c.Node).ID}
+	if unfit == nil {
+		unfit = c.ask(c.nodes[1:], r.Size)
+	}
+	if c.latest && c.localLatest {
+		r.Upgrade()
+	}
+	return func(k lease.Value) (string, error) {
+		r.Losses = k.Recoveries
+		if old, err := mirror.Parse(k.Data); err == nil && !c.Overwrite {
+			var has []string
+			for _, x := range old.Copies {
+				has = append(has, x.Node)
+			}
+			return "", fmt.Errorf("it was created before, and has replicas on %s; srrctl explain %s says what it waits for", strings.Join(has, ", "), c.Service)
+		}
+		return r.String(), unfit
+	}, nil
+}
+
+// nodesWith are those that have a service, the first one first.
+func nodesWith(s *api.Snapshot, service, first string) []string {
+	nodes := []string{first}
+	for i := range s.Services {
+		for k := range s.Services[i].Instances {
+			if n := s.Services[i].Instances[k].Title(); s.Services[i].Name == service && !slices.Contains(nodes, n) {
+				nodes = append(nodes, n)
+			}
+		}
+	}
+	return nodes
+}
+
+// amend changes the voters' record of a mirror that no node holds.
+func (st *Storage) amend(ctx context.Context, service string, edit func(lease.Value) (string, error)) error {
+	var result error
+	done, err := st.quorum.Begin(ctx, func(now time.Duration, m *lease.Manager) (quorum.Poll, error) {
+		a := m.Amend(now, service, edit)
+		return func(now time.Duration) (over bool) {
+			over, result = a.Poll(now)
+			return over
+		}, nil
+	})
+	if err != nil {
+		return err
+	}
+	select {
+	case <-done:
+		return result
+	case <-ctx.Done():
+		return errors.New("interrupted; srrctl show reports whether the change was made")
+	}
+}

@@ -1,0 +1,88 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"srr/internal/config"
+	"srr/internal/daemon/quorum"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/lease"
+	"srr/internal/mirror"
+	"srr/internal/mirror/server"
+	"srr/internal/node"
+)
+
+// participant is the part of the subsystem that runs in the lease goroutine.
+type participant struct {
+	host     subsystem.Host
+	client   *server.Client
+	mirrored []string          // the services that are mirrored disks
+	reported map[string]string // by service: the obstacle that the core knows of
+	resyncs  resyncs
+}
+
+// Participant returns the argument for quorum.Quorum.Start.
+func (st *Storage) Participant() quorum.Participant {
+	return &participant{
+		host: st.host, client: st.client, reported: map[string]string{},
+		resyncs: resyncs{mirrors: st.client, snapshot: st.host.Snapshot, log: st.host.Log, of: map[string]*resync{}},
+	}
+}
+
+// Configure implements quorum.Participant.
+func (p *participant) Configure(now time.Duration, m *lease.Manager, c *config.Config) {
+	p.mirrored, p.resyncs.manager = mirroredBy(c.Services), m
+	clear(p.reported) // the core may have replaced its instances
+	m.Watch(now, p.mirrored)
+}
+
+// Step implements quorum.Participant. It passes each mirror's record from the voters to the mirror process, and
+// the process's proposals back.
+func (p *participant) Step(now time.Duration, m *lease.Manager, busy bool) {
+	for _, name := range p.mirrored {
+		v, known := m.Value(now, name)
+		if !known {
+			continue
+		}
+		record := mirrorData(v)
+		if proposed := p.client.SetRecord(name, record, server.Lease{Epoch: v.Epoch, Until: v.At.Kill, Recorded: v.Committed}); proposed != "" {
+			m.SetValue(now, name, proposed)
+		}
+		obstacle := p.obstacle(name, record)
+		if was, ok := p.reported[name]; !ok || was != obstacle {
+			p.reported[name] = obstacle
+			p.host.Send(node.ReplicaStatus{Service: name, Lacks: obstacle})
+		}
+	}
+	p.resyncs.tend(now, p.mirrored, busy)
+}
+
+// mirrorData is what counts of what the voters keep of a mirror.
+func mirrorData(k lease.Value) string {
+	if r, err := mirror.Parse(k.Data); err == nil && r.After(k.Recoveries) {
+		return r.String()
+	}
+	return k.Data
+}
+
+// obstacle says what the disk waits for on this node, as in "disk waits for n1"; empty: nothing.
+func (p *participant) obstacle(service, data string) string {
+	r, err := mirror.Parse(data)
+	self := p.host.Config().Name
+	problem := p.client.State(service).Problem
+	switch {
+	case errors.Is(err, mirror.ErrNotCreated) && mirror.Unrecorded(problem):
+		return "cannot start: " + problem
+	case errors.Is(err, mirror.ErrNotCreated):
+		return "was never created: srrctl mirror create " + service
+	case err != nil:
+		return "cannot start: " + err.Error()
+	case r.Of(self) == nil:
+		return fmt.Sprintf("has no replica on %s: srrctl mirror add %s %s", self, service, self)
+	case problem != "":
+		return "cannot use its replica on " + self + ": " + problem
+	}
+	return r.Lacks(self, time.Now())
+}

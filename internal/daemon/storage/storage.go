@@ -1,0 +1,139 @@
+// Package storage is the subsystem of mirrored disks. The mirror process does the I/O, and outlives srrd.
+// This package configures it, relays the mirrors' records between it and the voters, and carries out the
+// mirror commands.
+package storage
+
+import (
+	"context"
+	"net/netip"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"srr/internal/agent/systemd"
+	"srr/internal/base/subprocess"
+	"srr/internal/config"
+	"srr/internal/daemon/quorum"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/identity"
+	"srr/internal/mirror"
+	"srr/internal/mirror/server"
+)
+
+// Options are the dependencies of a Storage.
+type Options struct {
+	Identity *identity.Store
+	Quorum   *quorum.Quorum
+	Bus      *systemd.Bus // nil without systemd
+}
+
+// Storage is the subsystem.
+type Storage struct {
+	subsystem.Base
+	host     subsystem.Host
+	identity *identity.Store
+	quorum   *quorum.Quorum
+	client   *server.Client
+
+	processDown atomic.Bool // the mirror process has not been running for a while
+	supervising sync.WaitGroup
+
+	// The loop owns these.
+	stop     context.CancelFunc // nil until a mirror is configured
+	alarms   subsystem.AlarmSet
+	polled   map[string]*polled       // by service
+	verified map[string]mirror.Verify // by service, as seen last
+}
+
+// New returns the subsystem. The mirror process is started when a mirror is configured, and exits when none is.
+func New(host subsystem.Host, opt Options) *Storage {
+	st := &Storage{host: host, identity: opt.Identity, quorum: opt.Quorum, polled: map[string]*polled{}, verified: map[string]mirror.Verify{}}
+	paths := host.Config().Paths
+	r := subprocess.Resident{
+		Name: "mirror", Purpose: "serves mirrored disks", Group: paths.Cgroup, Log: host.Log,
+		Args: append([]string{server.Command, paths.Run, host.Software}, host.HelperFlags...),
+	}
+	if opt.Bus != nil {
+		r.Enclose = opt.Bus.Enclose
+	}
+	st.client = server.NewClient(server.ClientOptions{
+		Resident: r, Path: filepath.Join(paths.Run, server.Socket), Software: host.Software, Log: host.Log,
+		Trouble: st.processDown.Store, Changed: opt.Quorum.Wake,
+	})
+	return st
+}
+
+// Client is the connection to the mirror process, for the agents of mirrored disks.
+func (st *Storage) Client() *server.Client { return st.client }
+
+// Prepare implements subsystem.Subsystem.
+func (st *Storage) Prepare(next *config.Config) (commit func(), err error) {
+	want := desired(next)
+	return func() {
+		st.client.Set(want)
+		if want.Mirrors != nil && st.stop == nil { // before Run, because the probes of the services need the process
+			var ctx context.Context
+			ctx, st.stop = context.WithCancel(context.Background())
+			st.supervising.Go(func() { st.client.Run(ctx) })
+		}
+	}, nil
+}
+
+func desired(c *config.Config) server.Desired {
+	own, _ := c.Quorum.Voter(c.Name)
+	d := server.Desired{Cluster: c.Cluster, Node: c.Name, RouterID: c.RouterID, PKI: c.Paths.PKI, Listen: own.MirrorAddress(), ResyncRate: int64(c.ResyncRate)}
+	peers := map[string]netip.AddrPort{}
+	for _, v := range c.Quorum.Voters {
+		peers[v.Name] = v.MirrorAddress()
+	}
+	for i := range c.Services {
+		s := &c.Services[i]
+		if m := s.Agent.Mirror; m.Device != "" {
+			d.Mirrors = append(d.Mirrors, server.DesiredMirror{
+				Service: s.Name, Device: m.Device, State: c.Paths.State, Use: server.Use{Mount: m.Mount, Socket: m.Socket}, Peers: peers,
+				Settings: mirror.Settings{Timeout: m.Timeout, VerifyEvery: m.VerifyEvery},
+			})
+		}
+	}
+	return d
+}
+
+// Tick implements subsystem.Subsystem.
+func (st *Storage) Tick(time.Duration) {
+	st.checkMirrors()
+	st.client.SetCRLs(st.identity.UnsavedCRLs()) // those that could not be written, as on a full disk
+}
+
+// Close leaves the mirror process running: it exits by itself when no disk is in use.
+func (st *Storage) Close() error {
+	if st.stop != nil {
+		st.stop()
+	}
+	st.supervising.Wait()
+	return nil
+}
+
+// mirrorAddress is where srrd reaches the mirror process of a voter. Its own one behind NAT it reaches over
+// loopback, since not every router forwards to the network that a connection comes from. Own is where
+// that process listens.
+func mirrorAddress(v config.Voter, self string, own netip.AddrPort) netip.AddrPort {
+	switch {
+	case v.Name != self || !own.Addr().IsUnspecified():
+		return v.MirrorAddress()
+	case own.Addr().Is4():
+		return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), own.Port())
+	default:
+		return netip.AddrPortFrom(netip.IPv6Loopback(), own.Port())
+	}
+}
+
+// mirroredBy are the services of a configuration that are mirrored disks.
+func mirroredBy(services []config.Service) (names []string) {
+	for i := range services {
+		if services[i].Agent.Mirror.Device != "" {
+			names = append(names, services[i].Name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,124 @@
+package webconsole
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"srr/internal/api"
+	"srr/internal/base/clock"
+	"srr/internal/base/routerid"
+	"srr/internal/config"
+	"srr/internal/console"
+)
+
+const (
+	// shareTimeout bounds the requests to one node.
+	shareTimeout = 5 * time.Second
+	// sessionsEvery is how often it is looked who has to be told of sessions of the console.
+	sessionsEvery = time.Second
+	// sessionsRetry is the pause before a node is told again that did not answer.
+	sessionsRetry = 5 * time.Second
+)
+
+// heard is what another node knows of the sessions here.
+type heard struct {
+	incarnation uint64 // of its srrd, which keeps them in memory
+	state       uint64
+	failed      time.Time
+}
+
+// shareSessions tells the other nodes who has logged in here, and whose session was ended. Each
+// that comes back is told again.
+func (c *Console) shareSessions(ctx context.Context) {
+	known := audience{}
+	for now := range clock.Every(ctx, sessionsEvery) {
+		state := c.server.SessionsState()
+		if state == 0 || !c.identity.HasNodeCertificate() {
+			continue
+		}
+		known = known.tell(c.consoles(), state, now, func(n *api.Node) error { return c.tellSessions(ctx, n) })
+	}
+}
+
+// audience is what each node has heard.
+type audience map[routerid.ID]heard
+
+// tell tells all who lack the state. Who cannot be reached now is forgotten, and told again when
+// it is back.
+func (a audience) tell(nodes []*api.Node, state uint64, now time.Time, tell func(*api.Node) error) audience {
+	hear := make([]heard, len(nodes))
+	var asked sync.WaitGroup
+	for i, n := range nodes {
+		current := heard{incarnation: n.Incarnation, state: state}
+		if hear[i] = a[n.RouterID]; n.Self || hear[i] == current || now.Sub(hear[i].failed) < sessionsRetry {
+			continue
+		}
+		asked.Go(func() {
+			if hear[i] = current; tell(n) != nil {
+				hear[i] = heard{failed: now}
+			}
+		})
+	}
+	asked.Wait()
+	next := audience{}
+	for i, n := range nodes {
+		next[n.RouterID] = hear[i]
+	}
+	return next
+}
+
+// tellSessions gives a node all parts. A peer of an older release takes them only at its console;
+// a node that knows the path nowhere takes no sessions of others.
+func (c *Console) tellSessions(ctx context.Context, n *api.Node) error {
+	ctx, cancel := context.WithTimeout(ctx, shareTimeout)
+	defer cancel()
+	known, err := c.tellSessionsAt(ctx, n.RouterID, n.Console)
+	for _, o := range c.host.Snapshot().Nodes {
+		if err == nil && !known && o.RouterID == n.RouterID && o.Console != "" && o.Console != n.Console {
+			known, err = c.tellSessionsAt(ctx, o.RouterID, o.Console)
+		}
+	}
+	return err
+}
+
+func (c *Console) tellSessionsAt(ctx context.Context, node routerid.ID, address string) (known bool, err error) {
+	for _, p := range c.server.Sessions(node) {
+		resp, err := c.identity.RequestNode(ctx, node, address, http.MethodPost, console.SessionsPath, p)
+		if err != nil {
+			return false, err
+		}
+		resp.Body.Close()
+		switch {
+		case resp.StatusCode == http.StatusNotFound:
+			return false, nil
+		case resp.StatusCode >= http.StatusInternalServerError:
+			return false, errors.New("status " + resp.Status)
+		}
+	}
+	return true, nil
+}
+
+// consoles are those of all nodes that can be asked, in a random order.
+func (c *Console) consoles() (all []*api.Node) {
+	s := c.host.Snapshot()
+	if s == nil {
+		return nil
+	}
+	peers := c.host.Config().Peers
+	for i := range s.Nodes {
+		n := s.Nodes[i]
+		if k := slices.IndexFunc(peers, func(p config.Peer) bool { return p.Name == n.Name }); k >= 0 {
+			n.Console = peers[k].Address.String() // where it answers the same, with or without a console
+		}
+		if n.Name != "" && n.Console != "" && (n.Self || n.State == api.NodeUp) {
+			all = append(all, &n)
+		}
+	}
+	rand.Shuffle(len(all), func(i, k int) { all[i], all[k] = all[k], all[i] })
+	return all
+}

@@ -1,0 +1,165 @@
+// Package webconsole is the subsystem of the web console. It supervises the unprivileged console process, keeps its
+// certificate current, and shares login sessions with the other nodes.
+package webconsole
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"srr/internal/alarm"
+	"srr/internal/api"
+	"srr/internal/base/subprocess"
+	"srr/internal/console"
+	"srr/internal/daemon/pki"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/identity"
+	"srr/internal/identity/enrol"
+	"srr/internal/identity/login"
+	"srr/internal/web"
+)
+
+// consoleRetry is the pause before the console's address is tried again: it may
+// belong to an interface that is not up yet, or to the console of a srrd that has just ended.
+const consoleRetry = 200 * time.Millisecond
+
+// Options are the dependencies of a Console.
+type Options struct {
+	PKI *pki.PKI
+	// Backend has the API, the snapshot, the network and the configurator. New fills in the rest.
+	Backend console.Options
+}
+
+// Console is the subsystem. It exists only if console.listen is configured.
+type Console struct {
+	subsystem.Base
+	host        subsystem.Host
+	identity    *identity.Store
+	server      *console.Server
+	certificate *identity.Console
+	issuer      *enrol.ConsoleIssuer
+	alarms      subsystem.AlarmSet // the loop owns it
+}
+
+// New returns the subsystem.
+func New(host subsystem.Host, opt Options) *Console {
+	h, o := opt.PKI.Handlers(), opt.Backend
+	c := &Console{host: host, identity: opt.PKI.Store(), certificate: identity.NewConsole(opt.PKI.Store()), issuer: h.Certify}
+	o.Identity, o.Credentials, o.Sessions, o.Log = c.identity, c.certificate, new(login.SessionStore), host.Log
+	o.Enrol, o.Renew, o.Certify, o.ServeCRLs, o.ReceiveCRLs = h.Enrol, h.Renew, h.Certify, h.ServeCRLs, h.ReceiveCRLs
+	c.server = console.New(o)
+	return c
+}
+
+// Register adds the route of the peer port on which other nodes share their sessions.
+func (c *Console) Register(mux *http.ServeMux) {
+	mux.HandleFunc("POST "+console.SessionsPath, c.server.ReceiveSessions)
+}
+
+// Alarms implements subsystem.Subsystem.
+func (c *Console) Alarms() []subsystem.Alarm { return c.alarms.List() }
+
+// Run implements subsystem.Subsystem. It has a console served until ctx ends, by a process of its own. Nothing else
+// depends on it, so what keeps it from being served is told once and tried again. The listener
+// is srrd's: who comes while there is no console is answered by the next one.
+func (c *Console) Run(ctx context.Context) {
+	go c.shareSessions(ctx)
+	address := c.host.Config().Console.Listen.String()
+	go c.keepConsoleCertified(ctx)
+	l := c.listenForConsole(ctx, address)
+	if l == nil {
+		return
+	}
+	defer l.Close()
+	c.host.Log.Info("the console is served", "to", address)
+	ends := func(lasting bool) {
+		text := ""
+		if lasting {
+			text = "the console keeps exiting"
+		}
+		c.consoleFault(text)
+	}
+	subprocess.Supervise(ctx, "console", c.host.Log, ends, func(ctx context.Context) error { return c.oneConsole(ctx, l) })
+}
+
+// consoleFault is why nobody has a console here, for longer than somebody waits; "": they have.
+func (c *Console) consoleFault(text string) {
+	c.host.Raise(&c.alarms, "console", api.NewAlarm(alarm.Console, api.Alarm{Text: text}))
+}
+
+// listenForConsole opens the address; nil: ctx has ended.
+func (c *Console) listenForConsole(ctx context.Context, address string) *os.File {
+	told, lasts, began := false, false, time.Now()
+	for {
+		f, err := listenerFile(ctx, address)
+		if err == nil {
+			if lasts {
+				c.consoleFault("")
+			}
+			return f
+		}
+		if !lasts && time.Since(began) >= subprocess.Lasting {
+			lasts = true
+			c.consoleFault("cannot listen on the console's address: " + err.Error())
+		}
+		if ctx.Err() == nil && !told {
+			c.host.Log.Error("the console cannot be started; retrying", "to", address, "err", err)
+			told = true
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(consoleRetry):
+		}
+	}
+}
+
+func listenerFile(ctx context.Context, address string) (*os.File, error) {
+	l, err := web.Listen(ctx, address)
+	if err != nil {
+		return nil, err
+	}
+	defer l.Close() // the file is a copy, at which nobody waits here
+	return l.(*net.TCPListener).File()
+}
+
+// oneConsole is one console from its start to its end.
+func (c *Console) oneConsole(ctx context.Context, l *os.File) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	own, its, err := connection()
+	if err != nil {
+		return err
+	}
+	defer own.Close()
+	defer its.Close()
+	cmd := subprocess.Command(ctx, append([]string{web.Command}, c.host.HelperFlags...)...)
+	cmd.ExtraFiles, cmd.Stderr = []*os.File{l, its}, os.Stderr
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // it may be sending the answer to `detach`
+	return subprocess.Run(cmd, func() error {
+		defer cancel() // a console without srrd is of no use
+		its.Close()
+		return c.server.Serve(ctx, own)
+	})
+}
+
+// connection has two ends, one of them for another process, and no name.
+func connection() (own net.Conn, its *os.File, err error) {
+	ends, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return nil, nil, fmt.Errorf("make a connection to the console: %w", err)
+	}
+	f := os.NewFile(uintptr(ends[0]), "console")
+	defer f.Close()
+	its = os.NewFile(uintptr(ends[1]), "srrd")
+	if own, err = net.FileConn(f); err != nil {
+		its.Close()
+	}
+	return own, its, err
+}

@@ -17,8 +17,8 @@ import (
 	"srr/internal/daemon"
 )
 
-// TestHangupWhileItStarts: with many Makefiles srrd takes a second to start, and whoever has it
-// read its configuration again meanwhile does not end it.
+// TestHangupWhileItStarts: with many Makefiles srrd takes a second to start. A SIGHUP during that time must not kill
+// it.
 func TestHangupWhileItStarts(t *testing.T) {
 	dir, err := os.MkdirTemp("", "srr-hangup") // make reads it as nobody
 	if err != nil {
@@ -39,7 +39,7 @@ func TestHangupWhileItStarts(t *testing.T) {
 	}()
 	for range clock.Every(t.Context(), time.Millisecond) {
 		f, err := os.OpenFile(fifo, os.O_WRONLY|unix.O_NONBLOCK, 0)
-		if err == nil { // somebody looks at the Makefile
+		if err == nil { // make has opened the FIFO
 			err = unix.Kill(os.Getpid(), unix.SIGHUP)
 			f.Close()
 		}
@@ -53,7 +53,7 @@ func TestHangupWhileItStarts(t *testing.T) {
 	if err := <-ended; !errors.As(err, new(*daemon.ConfigError)) {
 		t.Errorf("one address for two services: %v", err)
 	}
-	<-sighup.Signals() // It waits for the daemon.
+	<-sighup.Signals() // The signal is queued for the daemon.
 }
 
 // TestHangupIsCaughtEarly: the handler is installed before the packages whose initialization takes time.

@@ -21,8 +21,8 @@ import (
 	"srr/internal/config/wizard"
 )
 
-// TestHintsAreCommands: whatever text of the product tells people to type srrctl or srrd, the
-// command that it names exists, takes what stands behind it, and needs no more.
+// TestHintsAreCommands: every srrctl or srrd command line in a message of the product names an existing command, with
+// valid and sufficient arguments.
 func TestHintsAreCommands(t *testing.T) {
 	found := 0
 	for _, root := range []string{"../../internal", "../../cmd"} {
@@ -54,8 +54,8 @@ func TestHintsAreCommands(t *testing.T) {
 	}
 }
 
-// TestDocumentsNameCommands: what the documents have as code exists, too. In a block it can be
-// typed as it is; within a sentence, arguments may be missing.
+// TestDocumentsNameCommands: the commands in the documentation exist. Those in a code block must be complete; inline
+// ones may omit arguments.
 func TestDocumentsNameCommands(t *testing.T) {
 	pages, err := filepath.Glob("../../docs/*.md")
 	if err != nil {
@@ -65,7 +65,7 @@ func TestDocumentsNameCommands(t *testing.T) {
 	found := 0
 	for _, page := range append(pages, "../../README.md") {
 		if name := filepath.Base(page); name == "cli.md" || name == "srrd.md" {
-			continue // made from the commands
+			continue // generated from the commands
 		}
 		text, err := os.ReadFile(page)
 		if err != nil {
@@ -79,7 +79,7 @@ func TestDocumentsNameCommands(t *testing.T) {
 					if command, _, _ := cli.Command().Find(strings.Fields(h)[1:]); !strings.HasPrefix(c, "```") && command.HasParent() {
 						err = nil
 					}
-					if err != nil && !strings.Contains(h, "─►") { // a picture
+					if err != nil && !strings.Contains(h, "─►") { // a diagram
 						t.Errorf("%s: %q: %v", filepath.Base(page), h, err)
 					}
 				}
@@ -91,7 +91,7 @@ func TestDocumentsNameCommands(t *testing.T) {
 	}
 }
 
-// texts are the strings of a file, each with what is put into it as one word.
+// texts returns the string expressions of a file, with a placeholder word for each interpolated value.
 func texts(f *ast.File) map[token.Pos]string {
 	all := map[token.Pos]string{}
 	ast.Inspect(f, func(n ast.Node) bool {
@@ -108,7 +108,7 @@ func texts(f *ast.File) map[token.Pos]string {
 	return all
 }
 
-// said is the text of an expression with at least one string in it.
+// stringValue returns the text of an expression that contains at least one string literal.
 func said(e ast.Expr) (text string, is bool) {
 	switch e := e.(type) {
 	case *ast.BasicLit:
@@ -127,12 +127,12 @@ func said(e ast.Expr) (text string, is bool) {
 }
 
 var (
-	// What follows a word at once, as in "srrd check-config%s", may be nothing.
+	// A verb directly after a word, as in "srrd check-config%s", may expand to nothing.
 	glued = regexp.MustCompile(`([a-z])%s`)
 	verbs = regexp.MustCompile(`%(\[\d\])?[-.\d]*[sdvq]`)
 	hint  = regexp.MustCompile("(?:^|[^-\\w/.])(srrctl|srrd) ((?: \"[^\"]*\"|[^;:,()`'\"|<>&\\n#\\[]|:\\S)*)")
-	// A sentence about srrd names no command of it; srrctl is spoken of in two. What confirm-stopped
-	// is about, status.Named puts behind it.
+	// sentence matches prose that mentions srrd or srrctl without naming a command. It also matches a bare
+	// confirm-stopped, whose arguments status.Named appends.
 	sentence = regexp.MustCompile(`^(srrctl (x|and|shows|)|srrctl confirm-stopped\\?$|srrd *[a-z]*\.?)( |$)`)
 )
 
@@ -146,7 +146,7 @@ func hints(text string) (all []string) {
 	return all
 }
 
-// typed parses a command, as far as it is one: prose may follow.
+// parseHint succeeds if a prefix of the line is a valid command: prose may follow it.
 func typed(line string) error {
 	words := strings.Fields(strings.TrimRight(line, ". "))
 	why := errors.New("no command")
@@ -178,7 +178,7 @@ func parse(root *cobra.Command, words []string) error {
 	return errors.Join(c.ValidateArgs(c.Flags().Args()), c.ValidateRequiredFlags())
 }
 
-// TestNextCanBeTyped: what init says to do next works as it stands there.
+// TestNextCanBeTyped: the next step that init prints works verbatim in a shell.
 func TestNextCanBeTyped(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "my files")
 	if err := os.Mkdir(dir, 0o755); err != nil {

@@ -23,7 +23,7 @@ begin with @ are matched against NAME. Node addresses are taken from unicast_src
 unicast_peer; with multicast VRRP, give them with --peers.`,
 		Example: `  srrd import lb1/keepalived.conf lb2/keepalived.conf
   srrd import --cluster shop --peers n1=192.0.2.1,n2=192.0.2.2 n1=master.conf n2=backup.conf`,
-		Args: cobra.ArbitraryArgs, // Import says what is missing.
+		Args: cobra.ArbitraryArgs, // Import reports missing arguments.
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, a := range args {
 				o.Sources = append(o.Sources, keepalived.ParseSource(a))

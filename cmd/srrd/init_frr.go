@@ -24,19 +24,19 @@ import (
 	"srr/internal/identity"
 )
 
-// frrSetup makes the FRR of this host fit for srrd. It only adds what is missing, so it can be
-// done again, and over what an operator has configured.
+// frrSetup configures the FRR of this host for srrd. It only adds missing settings, so it is idempotent and preserves
+// the operator's configuration.
 type frrSetup struct {
 	link, area string
-	address    netip.Prefix // the first one of the link
-	routerID   string       // what the operator or the node's certificate demands; may be empty
+	address    netip.Prefix // the first address of the link
+	routerID   string       // required by the flag or the node's certificate; may be empty
 
-	daemons string // the file that says which daemons of FRR run
+	daemons string // path of the file that enables FRR's daemons
 	run     func(argv ...string) (string, error)
 	out     io.Writer
 }
 
-// frrFlags gives init the flags that have it set up FRR.
+// frrFlags adds the flags for the FRR setup to init.
 func frrFlags(cmd *cobra.Command) *frrSetup {
 	s := &frrSetup{daemons: "/etc/frr/daemons"}
 	cmd.Flags().StringVar(&s.link, "ospf-interface", "", "set up FRR first, with OSPF on this interface; adds only what is missing")
@@ -44,7 +44,7 @@ func frrFlags(cmd *cobra.Command) *frrSetup {
 	return s
 }
 
-// ifAsked sets up FRR if the flags say so. What can be refused beforehand is, with FRR as it was.
+// runIfRequested sets up FRR if the flags request it. It validates its input before it changes anything.
 func (s *frrSetup) ifAsked(ctx context.Context, o wizard.Options, out io.Writer) (err error) {
 	switch {
 	case s.link == "" && s.area != "":
@@ -86,7 +86,8 @@ func isArea(text string) bool {
 	return err == nil
 }
 
-// firstAddress also makes sure that the name is one word to vtysh: the kernel allows no other.
+// firstAddress returns the first IPv4 address of an interface. It also ensures that the name is a single vtysh token,
+// because the kernel allows no other names.
 func firstAddress(name string) (netip.Prefix, error) {
 	link, err := net.InterfaceByName(name)
 	if err != nil {
@@ -104,7 +105,7 @@ func firstAddress(name string) (netip.Prefix, error) {
 	return netip.Prefix{}, fmt.Errorf("interface %s has no IPv4 address that a router could reach", name)
 }
 
-// demandedID is the router ID of the flag, or else that of the node's certificate, or else empty.
+// requiredID returns the router ID of the flag, or else that of the node's certificate, or else "".
 func demandedID(flag string) (string, error) {
 	if flag != "" {
 		id, err := routerid.Parse(flag)
@@ -122,8 +123,8 @@ var (
 	ospfdOptions = regexp.MustCompile(`(?m)^ospfd_options=(?:"([^"]*)"|'([^']*)')?`)
 )
 
-// startDaemons has ospfd run with its API. An FRR that routes already is not restarted: that
-// would take the routes of the host away, and lose what nobody has saved.
+// startDaemons enables ospfd with its API. An FRR that is already in use is not restarted: that would remove the host's
+// routes and lose unsaved configuration.
 func (s *frrSetup) startDaemons() error {
 	file, err := os.ReadFile(s.daemons)
 	if err != nil {
@@ -153,8 +154,8 @@ func (s *frrSetup) startDaemons() error {
 	return nil
 }
 
-// withOSPFd returns FRR's list of daemons with what srrd needs, and the changes in words. bfdd comes
-// only with a new ospfd: srrd works without it.
+// withOSPFd returns FRR's daemons file with the settings that srrd needs, and a description of each change. bfdd is
+// enabled only together with ospfd, because srrd works without it.
 func withOSPFd(text string) (_ string, changes []string, _ error) {
 	on := map[string]bool{}
 	for _, m := range daemonOn.FindAllStringSubmatch(text, -1) {
@@ -177,7 +178,7 @@ func withOSPFd(text string) (_ string, changes []string, _ error) {
 	return text, changes, nil
 }
 
-// assign gives a variable of a shell script a value, and keeps a comment behind it.
+// assign sets a variable in a shell script, and preserves a trailing comment.
 func assign(text, name, value string) string {
 	old := regexp.MustCompile(`(?m)^` + name + `=(?:"[^"]*"|'[^']*'|\S*)`)
 	if !old.MatchString(text) {
@@ -186,7 +187,7 @@ func assign(text, name, value string) string {
 	return old.ReplaceAllLiteralString(text, name+"="+value)
 }
 
-// ospfdState is what ospfd has before it is configured.
+// ospfdState is the state of ospfd before the setup.
 type ospfdState struct {
 	RouterID   string `json:"routerId"`
 	Interfaces map[string]struct {
@@ -217,7 +218,7 @@ func (s *frrSetup) look() (has ospfdState, err error) {
 	return has, nil
 }
 
-// missing are the lines that ospfd lacks. One that has a router ID keeps it, and an interface its area.
+// missing returns the configuration lines that ospfd lacks. An existing router ID or interface area is preserved.
 func (s *frrSetup) missing(has ospfdState) (lines []string, err error) {
 	if has.RouterID == "0.0.0.0" {
 		has.RouterID = ""
@@ -233,7 +234,7 @@ func (s *frrSetup) missing(has ospfdState) (lines []string, err error) {
 		lines = append(lines, "capability opaque")
 	}
 	area, joins := cmp.Or(s.area, "0"), !has.Interfaces[s.link].Enabled
-	if joins && strings.Contains(has.section, "\n network ") { // ospfd takes only one of the two ways
+	if joins && strings.Contains(has.section, "\n network ") { // ospfd rejects a mix of `network` and `ip ospf area`
 		lines, joins = append(lines, fmt.Sprintf("network %s area %s", s.address.Masked(), area)), false
 	}
 	if len(lines) > 0 {
@@ -245,7 +246,7 @@ func (s *frrSetup) missing(has ospfdState) (lines []string, err error) {
 	return lines, nil
 }
 
-// configure types what is missing into vtysh, and saves it.
+// configure enters the missing lines through vtysh, and saves the configuration.
 func (s *frrSetup) configure() error {
 	has, err := s.look()
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"srr/internal/config/wizard"
 )
 
-// TestFRRDaemons: only an FRR that does nothing yet is restarted, and only what is needed is changed.
+// TestFRRDaemons: only an unused FRR is restarted, and only the necessary settings change.
 func TestFRRDaemons(t *testing.T) {
 	const restarted = "systemctl enable frr;systemctl restart frr;"
 	for _, c := range []struct{ file, want, ran, refusal string }{
@@ -41,7 +41,7 @@ func TestFRRDaemons(t *testing.T) {
 	}
 }
 
-// TestFRRLines: an ospfd that is configured gets what it lacks, and keeps its router ID and areas.
+// TestFRRLines: a configured ospfd gets the missing lines, and keeps its router ID and areas.
 func TestFRRLines(t *testing.T) {
 	const fresh = "router ospf;ospf router-id 10.1.0.5;capability opaque;exit;interface eth0;ip ospf area 0;exit"
 	for _, c := range []struct{ running, link, id, want string }{
@@ -73,7 +73,7 @@ func TestFRRLines(t *testing.T) {
 	}
 }
 
-// TestFRRRefusals: these come before anything is changed.
+// TestFRRRefusals: invalid input is refused before anything is changed.
 func TestFRRRefusals(t *testing.T) {
 	dir := t.TempDir()
 	for want, c := range map[string]struct {

@@ -34,9 +34,9 @@ import (
 	"srr/internal/web"
 )
 
-// The collector runs when the heap has grown by garbage percent, so that a srrd with 1,000 services,
-// which needs 30 MB, stays below 100. A small one would then collect all the time, in a failover, too:
-// headroom counts as heap, and takes no memory because nobody ever touches it.
+// The garbage collector runs when the heap has grown by gcPercent, so that a srrd with 1,000 services, which needs 30
+// MB, stays below 100 MB. A small heap would then be collected constantly, even during a failover. The ballast prevents
+// that: it counts as heap, but uses no physical memory because it is never touched.
 const (
 	garbage  = 75
 	headroom = 8 << 20
@@ -44,12 +44,11 @@ const (
 
 func main() { os.Exit(execute()) }
 
-// exitConfig: the configuration cannot be used (sysexits(3), EX_CONFIG: trying again is
-// no use).
+// exitConfig is the exit code for an unusable configuration, which a restart cannot fix (EX_CONFIG in sysexits(3)).
 const exitConfig = 78
 
-// execute returns the exit code: 0 ok, 1 failed, 10 shut down by an operator
-// or with the host (the unit file does not start it again, nor after exitConfig).
+// execute returns the exit code: 0 for success, 1 for a failure, 10 after a shutdown by an operator or with the host.
+// The unit file does not restart srrd after 10 or exitConfig.
 func execute() int {
 	if code, is := crm.Main(os.Args, os.Stdout, os.Stderr); is {
 		return code
@@ -66,7 +65,7 @@ func execute() int {
 	}
 	last := asynclog.New(os.Stderr, func(io.Writer, int) {})
 	fmt.Fprintln(last, "srrd:", err)
-	_ = last.Close(time.Second) // there is nobody left to tell
+	_ = last.Close(time.Second) // the error cannot be reported anywhere
 	if errors.As(err, &bad) {
 		return exitConfig
 	}
@@ -97,9 +96,9 @@ like "srrctl reload-config".`,
 				sighup.Release()
 			}
 		},
-		// Without Args cobra judges a mistyped command, with what was meant perhaps.
+		// Args is unset, so that cobra rejects a mistyped command and suggests a correction.
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := cobra.NoArgs(cmd, args); err != nil { // those behind --
+			if err := cobra.NoArgs(cmd, args); err != nil { // arguments after --
 				return err
 			}
 			log, end := logger(json, debug)
@@ -117,11 +116,11 @@ like "srrctl reload-config".`,
 	return root
 }
 
-// logger writes to standard error. It never waits for who reads that, and outlives them. end
-// waits a little, for the last lines.
+// logger writes to standard error. It never blocks on the reader, and survives its exit. end waits briefly for the last
+// lines to be written.
 func logger(json, debug bool) (log *slog.Logger, end func()) {
-	// A Go program ends when standard error is a broken pipe, unless it asks for the signal. Services
-	// would inherit it if the signal were ignored instead.
+	// A Go program exits when standard error is a broken pipe, unless it handles SIGPIPE. The signal is not ignored,
+	// because services would inherit that.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	o := &slog.HandlerOptions{Level: slog.LevelInfo}
 	if debug {
@@ -136,7 +135,7 @@ func logger(json, debug bool) (log *slog.Logger, end func()) {
 	lines := asynclog.New(os.Stderr, func(w io.Writer, lost int) {
 		to(w).Warn("log lines were dropped", "why", fmt.Sprintf("the reader of the log was too slow for %d of them", lost))
 	})
-	return to(lines), func() { _ = lines.Close(time.Second) } // there is nobody left to tell
+	return to(lines), func() { _ = lines.Close(time.Second) } // the error cannot be reported anywhere
 }
 
 func logFlags(cmd *cobra.Command, json, debug *bool) {
@@ -144,7 +143,7 @@ func logFlags(cmd *cobra.Command, json, debug *bool) {
 	cmd.Flags().BoolVar(debug, "debug", false, "enable debug logging")
 }
 
-// consoleHelper is what srrd starts to serve the console; nobody types it.
+// consoleHelper is the hidden subcommand that serves the console.
 func consoleHelper() *cobra.Command {
 	var json, debug bool
 	cmd := &cobra.Command{
@@ -159,7 +158,7 @@ func consoleHelper() *cobra.Command {
 	return cmd
 }
 
-// deviceHelper is what the mirror process starts to mount and unmount a disk; nobody types it.
+// deviceHelper is the hidden subcommand with which the mirror process mounts and unmounts a disk.
 func deviceHelper() *cobra.Command {
 	return &cobra.Command{
 		Use: blockdev.Command, Hidden: true, DisableFlagParsing: true,
@@ -167,7 +166,7 @@ func deviceHelper() *cobra.Command {
 	}
 }
 
-// resident is a part of srrd that outlives it, such as the fence; nobody types it.
+// resident returns the hidden subcommand of a process that outlives srrd, such as the enforcer.
 func resident(name string, run func(dir, software string, log *slog.Logger) error) *cobra.Command {
 	var json, debug bool
 	cmd := &cobra.Command{
@@ -185,13 +184,13 @@ func resident(name string, run func(dir, software string, log *slog.Logger) erro
 func run(ctx context.Context, o daemon.Options) error {
 	debug.SetGCPercent(garbage)
 	untouched := make([]byte, headroom)
-	hup, restart := sighup.Signals(), make(chan os.Signal, 1) // also while it starts, which may take a second
+	hup, restart := sighup.Signals(), make(chan os.Signal, 1) // before New, which may take a second
 	signal.Notify(restart, syscall.SIGQUIT)
 	ctx, end := context.WithCancel(ctx)
 	defer end()
 	d, err := daemon.New(ctx, o)
 	if only, ok := errors.AsType[*daemon.WitnessConfig](err); ok {
-		debug.SetGCPercent(25) // it has time, and perhaps little memory
+		debug.SetGCPercent(25) // a witness has CPU time to spare, but may have little memory
 		go func() {
 			for range hup {
 				o.Log.Warn("a witness does not reload its configuration; restart it", "do", "systemctl restart srr-witness")

@@ -12,7 +12,7 @@ import (
 
 var update = flag.Bool("update", false, "write the reference anew")
 
-// TestReferenceIsCurrent writes it, too: whatever else did it would be a part of srrd.
+// TestReferenceIsCurrent also generates the reference: no other program can import the commands of package main.
 //
 //go:generate go test . -run TestReferenceIsCurrent -update
 func TestReferenceIsCurrent(t *testing.T) {

@@ -71,7 +71,7 @@ run is reduced to the shortest schedule that still fails.`,
 	return cmd
 }
 
-// simulationHelper is what srrd starts to answer what-if; nobody types it.
+// simulationHelper is the hidden subcommand that runs what-if simulations.
 func simulationHelper() *cobra.Command {
 	return &cobra.Command{
 		Use: simulation.Command, Hidden: true, Args: cobra.NoArgs,

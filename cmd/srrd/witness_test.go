@@ -29,7 +29,7 @@ import (
 	"srr/internal/transport/porttest"
 )
 
-// asDaemon makes this program srrd itself.
+// asDaemon is the environment variable that makes the test binary run as srrd.
 const asDaemon = "SRRD_TEST_DAEMON"
 
 func TestMain(m *testing.M) {
@@ -39,7 +39,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// nobody runs the witnesses, if this is root.
+// nobody is the user ID of the witnesses when the test runs as root.
 const nobody = 65534
 
 // host is a machine with a witness.
@@ -49,11 +49,11 @@ type host struct {
 	dir     string
 	address netip.AddrPort
 	cmd     *exec.Cmd
-	told    *net.UnixConn // what systemd hears
-	log     io.Writer     // nil: that of the test
+	told    *net.UnixConn // receives the sd_notify messages
+	log     io.Writer     // nil: the test's output
 }
 
-// start runs srrd and returns when it says that it is ready.
+// start runs srrd and waits until it reports readiness.
 func (h *host) start() {
 	h.t.Helper()
 	h.cmd = exec.Command("/proc/self/exe", "--config", filepath.Join(h.dir, "srr.yaml"))
@@ -68,7 +68,7 @@ func (h *host) start() {
 	h.hear("READY=1")
 }
 
-// hear waits until systemd is told something.
+// awaitNotify waits for an sd_notify message.
 func (h *host) hear(what string) {
 	h.t.Helper()
 	_ = h.told.SetReadDeadline(time.Now().Add(time.Minute))
@@ -91,7 +91,7 @@ func (h *host) end(s os.Signal) {
 	}
 }
 
-// quorum is what srrctl gets there.
+// quorum queries the witness as srrctl does.
 func (h *host) quorum() api.Quorum {
 	h.t.Helper()
 	c := client.New(filepath.Join(h.dir, "run", "srrd.sock"))
@@ -106,10 +106,10 @@ func (h *host) quorum() api.Quorum {
 	return q
 }
 
-// witnesses makes three machines, each with a file of a few lines and its certificate.
+// witnesses creates three machines, each with a minimal configuration and a certificate.
 func witnesses(t *testing.T, pki *identitytest.PKI) (hosts []*host, voters []lease.Member) {
 	t.Helper()
-	root, err := os.MkdirTemp("", "srr-witness") // that of the test is closed to others
+	root, err := os.MkdirTemp("", "srr-witness") // other users cannot access t.TempDir
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -143,7 +143,7 @@ func witnesses(t *testing.T, pki *identitytest.PKI) (hosts []*host, voters []lea
 	return hosts, voters
 }
 
-// customer is a node that wants leases and does not vote.
+// leaseClient is a node that requests leases and does not vote.
 type customer struct {
 	t       *testing.T
 	mu      sync.Mutex
@@ -169,7 +169,7 @@ func (c *customer) do(f func()) {
 	c.carrier.Send(c.asker.Envelopes())
 }
 
-// await lets it work until something is true.
+// await ticks the proposer until a condition holds.
 func (c *customer) await(what string, ok func() bool) {
 	c.t.Helper()
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
@@ -181,8 +181,8 @@ func (c *customer) await(what string, ok func() bool) {
 	c.t.Fatalf("not within a minute: %s", what)
 }
 
-// TestWitnesses: srrd with a file of a witness, run by nobody in particular, votes. Two of three are
-// enough for a lease, and one that is started again remembers.
+// TestWitnesses: an unprivileged srrd with a witness configuration votes. Two of three voters suffice for a lease, and
+// a restarted voter keeps its state.
 func TestWitnesses(t *testing.T) {
 	pki := identitytest.New(t, "shop")
 	hosts, voters := witnesses(t, pki)
@@ -225,7 +225,7 @@ func TestWitnesses(t *testing.T) {
 	}
 }
 
-// TestNobodyReadsTheLog: srrd outlives journald, or whoever else was at the other end.
+// TestNobodyReadsTheLog: srrd survives the exit of its log's reader, such as journald.
 func TestNobodyReadsTheLog(t *testing.T) {
 	hosts, _ := witnesses(t, identitytest.New(t, "shop"))
 	r, w, err := os.Pipe()
@@ -240,7 +240,7 @@ func TestNobodyReadsTheLog(t *testing.T) {
 	h.end(syscall.SIGTERM)
 }
 
-// TestNoCertificate: whoever looks at the file of a voter hears what it lacks.
+// TestNoCertificate: check-config reports that a voter has no certificate.
 func TestNoCertificate(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "srr.yaml")
@@ -256,7 +256,7 @@ func TestNoCertificate(t *testing.T) {
 	}
 }
 
-// memory is what the kernel says of a process.
+// memory returns the resident set size of a process.
 func memory(pid int) string {
 	b, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	var out []string
@@ -268,7 +268,7 @@ func memory(pid int) string {
 	return strings.Join(out, ", ")
 }
 
-// TestWitnessChangesNoVoters: it says where that is done.
+// TestWitnessChangesNoVoters: the refusal says where to run the command.
 func TestWitnessChangesNoVoters(t *testing.T) {
 	hosts, _ := witnesses(t, identitytest.New(t, "shop"))
 	h := hosts[0]
@@ -281,7 +281,7 @@ func TestWitnessChangesNoVoters(t *testing.T) {
 	}
 }
 
-// TestWitnessNamesItsUnit: a restart of srrd.service would end the sandboxed unit and take its place.
+// TestWitnessNamesItsUnit: a restart of srrd.service would stop the sandboxed unit and replace it.
 func TestWitnessNamesItsUnit(t *testing.T) {
 	hosts, _ := witnesses(t, identitytest.New(t, "shop"))
 	r, w, err := os.Pipe()

@@ -29,7 +29,7 @@ func (b *backend) About(ctx context.Context) (api.About, error) {
 	return a, nil
 }
 
-// router adds what FRR says of itself.
+// addRouterInfo adds FRR's version and timers.
 func (b *backend) router(ctx context.Context, a *api.About) {
 	if v, err := doctor.ReadVersion(ctx, b.d.network.VTY()); err != nil {
 		a.Unread = append(a.Unread, err.Error())
@@ -53,7 +53,7 @@ func kernel() string {
 	return unix.ByteSliceToString(u.Release[:])
 }
 
-// ownTimers are those of the configuration.
+// ownTimers lists the timers of the configuration.
 func ownTimers(c *config.Config) []api.Fact {
 	out := []api.Fact{
 		{Name: "alone after", Value: c.Join.AloneAfter.String() + " after startup, a node that sees no other node may start services"},

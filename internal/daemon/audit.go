@@ -11,21 +11,20 @@ import (
 	"srr/internal/journal"
 )
 
-// auditor writes down what users asked for: all of it in a trail of its own, and for those who
-// look at what happened, in log and journal, too.
+// auditor records users' commands: all of them in the audit trail and, rate-limited, in the log and the journal.
 type auditor struct {
 	trail   *journal.Trail
 	refused sync.Map // share → *clock.Quota
 
 	mu      sync.Mutex
-	brought map[string][]string // names with a share, by node
+	brought map[string][]string // by node: the forwarded user names that have their own share
 }
 
-// maxBrought is how many of the users that one node brings have a share of their own.
+// maxForwarded is how many of the users forwarded by one node get their own share of the trail.
 const maxBrought = 16
 
-// shareOf is whose room a deed takes. Whoever has the key of a node can bring any name, and any
-// number of them.
+// shareOf returns the share of the trail that a caller's entries are charged to. The shares of a node are bounded,
+// because the holder of its key can forward any number of arbitrary names.
 func (a *auditor) shareOf(c apiserver.Caller) string {
 	if c.Node == "" {
 		return c.Name
@@ -44,9 +43,8 @@ func (a *auditor) shareOf(c apiserver.Caller) string {
 	return c.Name + "\x00" + c.Node
 }
 
-// audit writes down a change that somebody asked for. It is called by the goroutines of the API.
-// Log and journal have room for so much: of what was refused to one user in quick succession they
-// have the first ones and a number, so that nobody pushes out by it what happened.
+// audit records a requested change. It is called by the API's goroutines. Refused commands are rate-limited per user in
+// the log and the journal, and the excess is only counted, so that they cannot displace other events.
 func (d *Daemon) audit(a apiserver.AuditEntry) {
 	e := journal.Event{Time: time.Now(), Node: d.snapshot.Load().Node, Service: a.Service, Reason: auditReason, Detail: a.String()}
 	share := d.auditor.shareOf(a.Caller)
@@ -65,5 +63,5 @@ func (d *Daemon) audit(a apiserver.AuditEntry) {
 	d.events.Append(e)
 }
 
-// auditReason begins the entries of the audit trail in the journal.
+// auditReason is the reason of audit entries in the journal.
 const auditReason = "command"

@@ -18,8 +18,8 @@ import (
 	"srr/internal/journal"
 )
 
-// TestRefusedDeedsAreCounted: nobody pushes what happened out of the journal by commands that
-// are refused. The trail of commands has what each user did.
+// TestRefusedDeedsAreCounted: refused commands cannot displace other events from the journal. The audit trail has the
+// commands of each user.
 func TestRefusedDeedsAreCounted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := slog.New(slog.DiscardHandler)
@@ -69,8 +69,8 @@ func TestRefusedDeedsAreCounted(t *testing.T) {
 	})
 }
 
-// TestNamesThatANodeBrings are its word alone: they fill nobody's own share of the trail, and make
-// only so many new ones.
+// TestNamesThatANodeBrings: user names forwarded by a node are unverified. They do not fill the share of a local user,
+// and create a bounded number of new shares.
 func TestNamesThatANodeBrings(t *testing.T) {
 	events, err := journal.OpenLog(t.TempDir(), journal.LogOptions{})
 	if err != nil {

@@ -22,8 +22,7 @@ import (
 	"srr/internal/service"
 )
 
-// backend answers the API. Its methods run on the API's goroutines and reach
-// the core only through the loop.
+// backend implements the API. Its methods run on the API's goroutines and reach the core only through the loop.
 type backend struct{ d *Daemon }
 
 // admin carries out the quorum and mirror commands.
@@ -80,7 +79,7 @@ func (d *Daemon) confirmStopped(ctx context.Context, c api.Command) (api.Reply, 
 	return reply, nil
 }
 
-// ask has the loop carry out a command.
+// execute runs a command in the loop.
 func (d *Daemon) ask(ctx context.Context, c api.Command) (reply api.Reply, err error) {
 	if late := d.inLoop(ctx, func() { reply.Text, err = d.command(c) }); late != nil {
 		return api.Reply{}, late
@@ -97,7 +96,7 @@ func (d *Daemon) Detach(ctx context.Context) error {
 	return err
 }
 
-// mayFollow says why a srrd with this configuration could not take over what runs. It runs in the loop.
+// checkSuccessor returns why a srrd with this configuration could not adopt the running services. It runs in the loop.
 func (d *Daemon) mayFollow(next *config.Config) error {
 	if config.PlanReload(d.config.Load().Config, next, d.running()).Now == nil {
 		return errors.New("the configuration now names a different node or cluster")
@@ -105,7 +104,7 @@ func (d *Daemon) mayFollow(next *config.Config) error {
 	return d.findsWhatRuns(next)
 }
 
-// findsWhatRuns is the part of that which holds for an operator's detach, too. It runs in the loop.
+// checkStatePaths is the part of checkSuccessor that also applies to an operator's detach. It runs in the loop.
 func (d *Daemon) findsWhatRuns(next *config.Config) error {
 	blocked := config.PlanReload(d.config.Load().Config, next, d.running()).Blocked
 	if i := slices.IndexFunc(blocked, losesTrack); i >= 0 {
@@ -114,13 +113,12 @@ func (d *Daemon) findsWhatRuns(next *config.Config) error {
 	return nil
 }
 
-// losesTrack reports whether the next srrd would look elsewhere for what this one leaves.
+// movesState reports whether a change makes the next srrd look for this one's state and processes elsewhere.
 func losesTrack(c config.Change) bool {
 	return c.Property == "paths.state" || c.Property == "paths.run" || c.Property == "paths.cgroup"
 }
 
-// detach ends the daemon only if the next one can start: with a mistake in the file
-// nobody would renew the addresses.
+// detach ends the daemon only if its successor can start: otherwise the addresses would not be renewed.
 func (d *Daemon) detach(ctx context.Context, c api.Command, more func(next *config.Config) error) (api.Reply, error) {
 	d.reloading.Lock()
 	defer d.reloading.Unlock()
@@ -141,7 +139,7 @@ func (d *Daemon) detach(ctx context.Context, c api.Command, more func(next *conf
 	return d.ask(ctx, c)
 }
 
-// command hands an operator's command to the core; it runs in the loop.
+// command passes an operator's command to the core. It runs in the loop.
 func (d *Daemon) command(c api.Command) (string, error) {
 	nc := node.Command{
 		Verb: nodeVerbs[c.Verb], Subject: c.Service, Unit: c.Unit, Node: c.Node, Until: c.Until,
@@ -161,7 +159,7 @@ func (d *Daemon) command(c api.Command) (string, error) {
 	return text, err
 }
 
-// Explain asks the core why a unit is where it is.
+// Explain returns the core's reasons for the placement of a unit.
 func (b *backend) Explain(ctx context.Context, u service.Unit) (api.Explain, error) {
 	var e node.Explanation
 	var ok bool
@@ -174,7 +172,7 @@ func (b *backend) Explain(ctx context.Context, u service.Unit) (api.Explain, err
 	return status.Explain(b.Snapshot(), e), nil
 }
 
-// Events reads the journal, or the trail of commands.
+// Events reads the journal or the audit trail.
 func (b *backend) Events(ctx context.Context, q api.EventQuery) iter.Seq2[api.Event, error] {
 	return func(yield func(api.Event, error) bool) {
 		query := journal.Query{After: q.After, Since: q.Since, Node: q.Node, Service: q.Service, Limit: q.Limit, Follow: q.Follow}
@@ -190,7 +188,7 @@ func (b *backend) Events(ctx context.Context, q api.EventQuery) iter.Seq2[api.Ev
 	}
 }
 
-// fileOf is where a service is configured, and whether it has the file for itself.
+// fileOf returns the position of a service's definition, and whether the file defines only that service.
 func (d *Daemon) fileOf(name string) (place string, own bool) {
 	if s := d.config.Load().Service(name); s != nil {
 		return s.Where.String(), s.Own
@@ -198,7 +196,7 @@ func (d *Daemon) fileOf(name string) (place string, own bool) {
 	return "", false
 }
 
-// agentName names what carries out the primitives of a service.
+// agentName returns the short description of a service's agent.
 func (d *Daemon) agentName(name string) string {
 	s := d.config.Load().Service(name)
 	if s == nil {

@@ -26,15 +26,14 @@ import (
 	"srr/internal/service"
 )
 
-// reloadable is a daemon whose loop only answers requests, with a Makefile that makes whoever
-// looks at it wait.
+// reloadable is a daemon whose loop only serves requests. It has a Makefile whose validation blocks.
 type reloadable struct {
 	*Daemon
 	t      *testing.T
 	dir    string
 	kernel *addresstest.Kernel
 	serve  func(request func())
-	slow   string // its Makefile reads a fifo
+	slow   string // path of the Makefile, which reads a FIFO
 }
 
 func newReloadable(t *testing.T, services string) *reloadable {
@@ -101,7 +100,7 @@ func (d *reloadable) put(name, text string) {
 	}
 }
 
-// looked waits until somebody looks at the slow Makefile. The look ends with the result.
+// awaitValidation waits until the slow Makefile is being validated. Closing the result lets the validation finish.
 func (d *reloadable) looked() *os.File {
 	d.t.Helper()
 	for range clock.Every(d.t.Context(), time.Millisecond) {
@@ -109,7 +108,7 @@ func (d *reloadable) looked() *os.File {
 		if err == nil {
 			return f
 		}
-		if !errors.Is(err, unix.ENXIO) { // nobody reads yet
+		if !errors.Is(err, unix.ENXIO) { // ENXIO: no reader yet
 			break
 		}
 	}
@@ -117,7 +116,7 @@ func (d *reloadable) looked() *os.File {
 	return nil
 }
 
-// active has a service not be inactive.
+// active brings a service out of the inactive state.
 func (d *reloadable) active(name string) {
 	d.host.Step(node.Tick{})
 	if call, ok := d.core.Output().Calls[name]; ok {
@@ -137,8 +136,8 @@ func (d *reloadable) force() string {
 	return strings.TrimSpace(strings.Join(out, ", "))
 }
 
-// TestReloadsInTurn: who reads the file later takes it over later. An older file that takes
-// long to look at does not replace a newer one.
+// TestReloadsInTurn: reloads apply in the order in which they read the file. An older file that is slow to validate
+// does not replace a newer one.
 func TestReloadsInTurn(t *testing.T) {
 	d := newReloadable(t, "  a: {addresses: [10.1.0.1]}\n")
 	d.put("srr.yaml", main1+"  a: {addresses: [10.1.0.1]}\n  b: {addresses: [10.1.0.2], make: "+d.slow+"}\n")
@@ -160,7 +159,7 @@ func TestReloadsInTurn(t *testing.T) {
 	}
 }
 
-// TestNobodyWaits: who gives up while agents are looked at has changed nothing.
+// TestNobodyWaits: a request that is cancelled during the validation of agents changes nothing.
 func TestNobodyWaits(t *testing.T) {
 	d := newReloadable(t, "  a: {addresses: [10.1.0.1]}\n")
 	file := func(name string) bool { _, err := os.Stat(filepath.Join(d.dir, "conf.d", name)); return err == nil }
@@ -187,8 +186,8 @@ func TestNobodyWaits(t *testing.T) {
 	}
 }
 
-// TestPendingChange: a change that needs an inactive service waits if it was asked to, is
-// shown, holds up no stranger, and is forgotten with the line in the file.
+// TestPendingChange: a change that needs an inactive service is deferred on request, raises an alarm, does not block
+// unrelated changes, and is dropped when it is removed from the file.
 func TestPendingChange(t *testing.T) {
 	d := newReloadable(t, "  web: {addresses: [10.1.0.1], exec: /bin/true}\n")
 	d.active("web")
@@ -225,8 +224,7 @@ func TestPendingChange(t *testing.T) {
 	}
 }
 
-// TestMistakesAreShown: whoever looks later learns that the next srrd would not start, and not what
-// an older file wanted.
+// TestMistakesAreShown: an alarm warns that the next srrd would not start. It replaces the alarm about an older file.
 func TestMistakesAreShown(t *testing.T) {
 	d := newReloadable(t, "  web: {addresses: [10.1.0.1], exec: /bin/true}\n")
 	d.active("web")
@@ -244,8 +242,7 @@ func TestMistakesAreShown(t *testing.T) {
 	}
 }
 
-// TestPendingIsNotPassedBy: a service that an operator takes out and in again comes back as
-// the file has it.
+// TestPendingIsNotPassedBy: a service that an operator deactivates and activates again gets its pending definition.
 func TestPendingIsNotPassedBy(t *testing.T) {
 	d := newReloadable(t, "  web: {addresses: [10.1.0.1], exec: /bin/true}\n")
 	d.active("web")
@@ -276,8 +273,8 @@ func TestPendingIsNotPassedBy(t *testing.T) {
 	}
 }
 
-// TestPendingAddress: an address that a service has on another node comes to a running one when
-// no node that can be reached has it for the other any more, not while that is only being moved.
+// TestPendingAddress: an address of another service is added to a running one only when no reachable node lists it for
+// the other service any more. A move of the other service does not free it.
 func TestPendingAddress(t *testing.T) {
 	d := newReloadable(t, "  web: {addresses: [10.1.0.1]}\n")
 	d.active("web")
@@ -324,7 +321,7 @@ func TestPendingAddress(t *testing.T) {
 	}
 }
 
-// TestDoubts: srrd starts with what it always took, and says it; the console does not write it.
+// TestDoubts: srrd accepts a configuration with warnings and reports them. The console refuses to write one.
 func TestDoubts(t *testing.T) {
 	d := newReloadable(t, "  a: {addresses: [10.1.0.1]}\n")
 	d.put("srr.yaml", main1+"  a: {addresses: [10.1.0.1], preference: 0100}\n")
@@ -345,7 +342,7 @@ func TestDoubts(t *testing.T) {
 	}
 }
 
-// TestDetachLooksFirst: nobody leaves services to a successor that cannot start.
+// TestDetachLooksFirst: detach is refused if the next srrd could not start.
 func TestDetachLooksFirst(t *testing.T) {
 	d := newReloadable(t, "  a: {addresses: [10.1.0.1]}\n")
 	detach := func() error {
@@ -363,8 +360,8 @@ func TestDetachLooksFirst(t *testing.T) {
 	}
 }
 
-// TestRestartLeavesTheCoreToTheLoop: whoever restarts srrd has often changed its file. The runtime
-// ends a process that reads a map while the loop writes it, so here only the loop has a core.
+// TestRestartLeavesTheCoreToTheLoop: a restart after a configuration change must access the core only in the loop,
+// since a concurrent map access is fatal. The core is therefore nil outside the loop here.
 func TestRestartLeavesTheCoreToTheLoop(t *testing.T) {
 	d := newReloadable(t, "  a: {addresses: [10.1.0.1]}\n")
 	core := d.core
@@ -379,7 +376,7 @@ func TestRestartLeavesTheCoreToTheLoop(t *testing.T) {
 	}
 }
 
-// TestAddressesComeAndGo: a running service is told of neither.
+// TestAddressesComeAndGo: the addresses of a running service change without deactivating it.
 func TestAddressesComeAndGo(t *testing.T) {
 	d := newReloadable(t, "  web: {addresses: [10.1.0.1], exec: /bin/true}\n")
 	d.active("web")

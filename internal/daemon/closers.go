@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// closers end what was opened, last first.
+// closers release resources in reverse order.
 type closers []closer
 
 type closer struct {

@@ -15,7 +15,7 @@ import (
 	"srr/internal/routing/subnet"
 )
 
-// ConfigError is a configuration that cannot be used: trying again is no use.
+// ConfigError is an unusable configuration, which a retry cannot fix.
 type ConfigError struct {
 	Path string
 	Err  error
@@ -24,14 +24,13 @@ type ConfigError struct {
 func (e *ConfigError) Error() string { return fmt.Sprintf("load %s:\n%v", e.Path, e.Err) }
 func (e *ConfigError) Unwrap() error { return e.Err }
 
-// WitnessConfig is why New makes no daemon of the configuration of a witness: package witness runs it.
+// WitnessConfig is the error of New for the configuration of a witness, which package witness runs instead.
 type WitnessConfig struct{ Config *config.Config }
 
 func (e *WitnessConfig) Error() string { return "node " + e.Config.Name + " is a witness" }
 
-// openConfig reads the configuration of a daemon that starts. What could not be
-// looked at keeps it from nothing: on a host without time to spare it has to come
-// up all the same, and soon.
+// openConfig reads the configuration at startup. Parts that could not be validated are not fatal: srrd must start
+// promptly even on an overloaded host.
 func (d *Daemon) openConfig() error {
 	d.files.stamp = config.Stamp(d.opt.Config)
 	c, err := config.LoadAtStart(d.opt.Config, services.Prober{})
@@ -50,15 +49,15 @@ func (d *Daemon) openConfig() error {
 	return nil
 }
 
-// logWarnings: what is in force, and probably not meant so.
+// logWarnings logs the probable mistakes in the configuration in force.
 func (d *Daemon) logWarnings() {
 	for _, p := range d.config.Load().Warnings {
 		d.log.Warn("the configuration contains a probable mistake", "err", p)
 	}
 }
 
-// configAlarms: what could not be examined at the start, until the next reload looks again,
-// what is doubtful, and what of the file is not in force.
+// configAlarms reports the parts that could not be validated at startup (until the next reload), probable mistakes, and
+// changes in the files that are not in force.
 func (d *Daemon) configAlarms() (alarms []api.Alarm) {
 	if some := stillUnvalidated(d.current(d.config.Load().Unvalidated), d.network.States()); len(some) > 0 {
 		a := api.Alarm{Text: firstOf(some)}
@@ -87,7 +86,7 @@ func (d *Daemon) configAlarms() (alarms []api.Alarm) {
 	return slices.Concat(alarms, d.files.edits.alarms(), d.files.pending.alarms())
 }
 
-// stillUnvalidated leaves out the interfaces, files and units that have come since the start.
+// stillUnvalidated omits the problems whose network interface has appeared since startup.
 func stillUnvalidated(problems config.Problems, states map[netip.Addr]routing.State) config.Problems {
 	return slices.DeleteFunc(slices.Clone(problems), func(p config.Problem) bool {
 		if s, ofService := states[p.Awaits]; ofService {
@@ -101,8 +100,8 @@ func firstOf(ps config.Problems) string {
 	return ps[0].Position.String() + ": " + ps[0].Message + andMore(ps)
 }
 
-// placeOf does not say what is wrong: that quotes the file, perhaps a password in it, and every
-// viewer reads alarms.
+// placeOf names only the position of an error. The message may quote a password from the file, and every viewer can
+// read alarms.
 func placeOf(ps config.Problems) string {
 	return "there is an error in " + cmp.Or(ps[0].Position.String(), "it") + andMore(ps)
 }

@@ -15,9 +15,8 @@ import (
 	"srr/internal/daemon/subsystem"
 )
 
-// TestOpenConfig starts with a real Makefile that make does not come to the end of:
-// the daemon comes up, and says so, until a reload could look. A missing program holds
-// back only its service; one that is not executable is a mistake.
+// TestOpenConfig starts with a real Makefile on which make hangs: the daemon starts, with an alarm until a reload has
+// validated it. A missing program blocks only its service; a program that is not executable is an error.
 func TestOpenConfig(t *testing.T) {
 	dir := t.TempDir()
 	put := func(name, text string) string {

@@ -14,10 +14,10 @@ import (
 	"srr/internal/daemon/services"
 )
 
-// editor changes the files of services for the console.
+// editor edits the files of services for the console.
 type editor struct {
 	d     *Daemon
-	state string // directory
+	state string // paths.state
 }
 
 // Versions implements console.Configurator.
@@ -43,7 +43,7 @@ func (c *editor) Check(ctx context.Context, name, text string) (api.Draft, error
 	return api.Draft{Live: changeList(plan.Live), Blocked: changeList(plan.Of(name))}, err
 }
 
-// plan says what the text would change, or refuses it.
+// plan returns the changes that the text would cause, or refuses it.
 func (c *editor) plan(ctx context.Context, name, text string) (config.Plan, error) {
 	next, err := c.look(ctx, name, text)
 	if err != nil {
@@ -63,9 +63,8 @@ func (c *editor) plan(ctx context.Context, name, text string) (config.Plan, erro
 	return plan, nil
 }
 
-// Save implements apiserver.Editor. What is blocked is refused before anything is
-// written, so that the next start reads nothing that was refused; what is written is
-// taken over, whether or not anybody still waits for the answer.
+// Save implements apiserver.Editor. Blocked changes are refused before anything is written, so that the next start does
+// not read them. Once the file is written it is applied, even if the client has gone.
 func (c *editor) Save(ctx context.Context, name, text string) (api.Reply, error) {
 	c.d.reloading.Lock()
 	defer c.d.reloading.Unlock()
@@ -75,7 +74,7 @@ func (c *editor) Save(ctx context.Context, name, text string) (api.Reply, error)
 	}
 	if blocked := plan.Of(name); len(blocked) > 0 {
 		r := &api.Refusal{Rule: "active", Text: "the service is active on this node; nothing was changed", List: changeList(blocked), Advice: "srrctl deactivate " + name}
-		if blocked[0].Taken.IsValid() { // deactivated, it would take the address all the same
+		if blocked[0].Taken.IsValid() { // deactivating the service would not free the address
 			r.Rule, r.Text, r.Advice = "address", "an address still belongs to another service; nothing was changed", "first remove the address from the other service, on each node"
 		}
 		return api.Reply{}, r
@@ -101,8 +100,8 @@ func (c *editor) Save(ctx context.Context, name, text string) (api.Reply, error)
 	return api.Reply{Text: inForce(len(live)), Warnings: changeList(live), Changes: changeList(live)}, nil
 }
 
-// newWarnings are those about a service, and others that nobody has had so far. What is
-// written anew has to be beyond doubt, although srrd would start with it.
+// newWarnings returns the warnings about the file of a service, and any others that are new. A newly written definition
+// must be free of warnings, although srrd would start with them.
 func newWarnings(next *config.Config, name string, known config.Problems) (list []string) {
 	s := next.Service(name)
 	for _, p := range next.Warnings {
@@ -113,7 +112,7 @@ func newWarnings(next *config.Config, name string, known config.Problems) (list 
 	return list
 }
 
-// look reads the configuration as it would be with the text, or without the service.
+// validate loads the configuration as it would be with the text, or without the service if the text is empty.
 func (c *editor) look(ctx context.Context, name, text string) (next *config.Config, err error) {
 	if text == "" {
 		next, err = config.CheckDelete(ctx, c.d.opt.Config, name, services.Prober{})
@@ -126,7 +125,7 @@ func (c *editor) look(ctx context.Context, name, text string) (next *config.Conf
 	return next, configRefusal(err)
 }
 
-// write makes it so. Agents were looked at.
+// write saves or deletes the file of a service. The agents must have been validated.
 func (c *editor) write(name, text string) (*config.Config, error) {
 	if text == "" {
 		return config.DeleteService(c.d.opt.Config, name, nil)
@@ -134,7 +133,7 @@ func (c *editor) write(name, text string) (*config.Config, error) {
 	return config.SaveService(c.d.opt.Config, name, []byte(text), nil)
 }
 
-// configRefusal is an answer to who wrote the text; nil for nil.
+// configRefusal converts a configuration error into a refusal. It returns nil for nil.
 func configRefusal(err error) error {
 	if err == nil {
 		return nil

@@ -15,7 +15,7 @@ import (
 // editsEvery is how often the configuration files are checked for edits. Each check is one stat per file.
 const editsEvery = 5 * time.Second
 
-// edits is how the configuration files differ from what srrd has read last. The loop owns it.
+// edits is how the configuration files differ from the last reload. The loop owns it.
 type edits struct {
 	errors  config.Problems
 	changes int
@@ -24,7 +24,7 @@ type edits struct {
 // editWatch parses the files when they have changed, and then stayed the same for two checks.
 type editWatch struct {
 	parsed, last uint64
-	invalid      bool // then a repair counts at once
+	invalid      bool // the files had errors, so the next change is parsed at once
 }
 
 func (d *Daemon) watchEdits(ctx context.Context, w editWatch) {
@@ -33,7 +33,7 @@ func (d *Daemon) watchEdits(ctx context.Context, w editWatch) {
 	}
 }
 
-// checkEdits does not examine the agents: that would run programs of a file that nobody has approved yet.
+// checkEdits does not validate the agents: that would run programs from a file that has not been approved yet.
 func (d *Daemon) checkEdits(ctx context.Context, w *editWatch) {
 	stamp, last := config.Stamp(d.opt.Config), w.last
 	if w.last = stamp; stamp != last && !w.invalid || stamp == w.parsed {

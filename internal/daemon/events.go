@@ -40,7 +40,7 @@ func (d *Daemon) logEvent(e node.Event) {
 			d.log.Warn("alarm", "what", e.Subject, "why", e.Detail)
 		}
 	}
-	// Names are put in here, not when it is read: what was written once stays as it is.
+	// Node names are resolved on write, not on read, so that entries never change.
 	d.events.Append(journal.Event(status.Event(d.snapshot.Load(), api.Event(j))))
 }
 

@@ -11,7 +11,7 @@ import (
 	"srr/internal/node"
 )
 
-// TestJournalSaysNames of what happens now. What an older version wrote is read as it was.
+// TestJournalSaysNames: new entries have node names. Entries of an older version are returned unchanged.
 func TestJournalSaysNames(t *testing.T) {
 	events, err := journal.OpenLog(t.TempDir(), journal.LogOptions{})
 	if err != nil {

@@ -11,9 +11,8 @@ import (
 	"srr/internal/daemon/subsystem"
 )
 
-// guard is a timer of the kernel that kills this process unless it is armed
-// again in time. It also fires while the process is stopped (timer_create(2),
-// CLOCK_BOOTTIME, SIGKILL).
+// guard is a kernel timer that kills this process unless it is rearmed in time. It also fires while the process is
+// stopped (timer_create(2), CLOCK_BOOTTIME, SIGKILL).
 type guard struct{ id int32 }
 
 // sigevent is struct sigevent of the kernel ABI, 64 bytes, with SIGEV_SIGNAL.
@@ -38,7 +37,7 @@ func newGuard() (*guard, error) {
 // arm grants the process another HangTimeout. A nil guard does nothing.
 func (g *guard) arm() { g.set(subsystem.HangTimeout) }
 
-// disarm lets the process live on without its loop, for a clean end.
+// disarm stops the timer, so that the process can shut down after the loop has ended.
 func (g *guard) disarm() { g.set(0) }
 
 func (g *guard) set(d time.Duration) {
@@ -49,7 +48,7 @@ func (g *guard) set(d time.Duration) {
 	unix.Syscall6(unix.SYS_TIMER_SETTIME, uintptr(g.id), 0, uintptr(unsafe.Pointer(&spec)), 0, 0, 0)
 }
 
-// bootID reads the identity of this boot of the kernel.
+// bootID reads the kernel's boot ID.
 func bootID() (id [16]byte, err error) {
 	b, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {

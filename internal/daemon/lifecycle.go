@@ -22,7 +22,7 @@ type exit struct {
 	detachedAt time.Duration
 }
 
-// ErrShutdown is what Run returns after an operator's shutdown, and when the host goes down. The daemon must not be
+// ErrShutdown is returned by Run after an operator's shutdown, and when the host goes down. The daemon must not be
 // restarted automatically.
 var ErrShutdown = errors.New("shut down by an operator, or with the host")
 

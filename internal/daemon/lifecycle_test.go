@@ -11,8 +11,8 @@ import (
 	"srr/internal/node"
 )
 
-// TestHostGoesDownForGood: systemd is not to start srrd again while something else holds the
-// shutdown up, nor has SIGTERM, which comes later, anything to begin.
+// TestHostGoesDownForGood: systemd must not restart srrd while another unit delays the shutdown, and the later SIGTERM
+// has no further effect.
 func TestHostGoesDownForGood(t *testing.T) {
 	d := newReloadable(t, "  web: {addresses: [10.71.100.1]}\n")
 	d.hostGoesDown()
@@ -26,7 +26,7 @@ func TestHostGoesDownForGood(t *testing.T) {
 	}
 }
 
-// TestSlowStopHasTime: systemd would kill srrd while a database ends that has 15 minutes for it.
+// TestSlowStopHasTime: srrd extends systemd's stop timeout, because a database may take 15 minutes to stop.
 func TestSlowStopHasTime(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "notify")
 	l, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})

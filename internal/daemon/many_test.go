@@ -10,8 +10,8 @@ import (
 	"srr/internal/discovery"
 )
 
-// TestTooManyServices: other nodes keep so many records of one node. More services are taken,
-// as always, and whoever configures them hears what becomes of the rest.
+// TestTooManyServices: other nodes store a limited number of records per node. More services are accepted, with a
+// warning.
 func TestTooManyServices(t *testing.T) {
 	d := newReloadable(t, "  s0: {addresses: [10.9.0.0]}\n")
 	for _, n := range []int{discovery.MaxInstances, discovery.MaxInstances + 1} {

@@ -14,13 +14,13 @@ import (
 // missingEvery is how often srrd checks whether a missing file, unit or image has returned.
 const missingEvery = 3 * time.Second
 
-// recheck is the state of one thing that was missing when the configuration was read. The loop owns it.
+// recheck tracks one file, unit or image that was missing when the configuration was read. The loop owns it.
 type recheck struct {
-	problems config.Problems // by the latest validation; none: it has returned
+	problems config.Problems // of the latest validation; empty: it is available again
 	running  bool
 }
 
-// current replaces each problem about something missing by the result of its latest validation.
+// revalidated replaces each problem about a missing item with the result of its latest validation.
 func (d *Daemon) current(ps config.Problems) (now config.Problems) {
 	for _, p := range ps {
 		if r := d.files.rechecks[p.Missing]; r != nil {
@@ -32,8 +32,8 @@ func (d *Daemon) current(ps config.Problems) (now config.Problems) {
 	return now
 }
 
-// incomplete are the services that have lacked something since srrd started. They are not activated: on a
-// preferred node, they would take over from a healthy holder and then fail.
+// incomplete returns the services that have lacked a file, unit or image since srrd started. They are not activated: on
+// a preferred node, they would take over from a healthy holder and then fail.
 func (d *Daemon) incomplete() map[string]bool {
 	names := map[string]bool{}
 	for _, p := range d.config.Load().Unvalidated.Missing() {
@@ -44,7 +44,7 @@ func (d *Daemon) incomplete() map[string]bool {
 	return names
 }
 
-// awaited are the services whose activation has to wait.
+// awaited returns the services whose activation has to wait.
 func (d *Daemon) awaited() map[string]bool {
 	names := d.incomplete()
 	maps.Copy(names, d.files.pending.awaited())
@@ -57,7 +57,7 @@ func (d *Daemon) watchMissing(ctx context.Context) {
 	}
 }
 
-// recheckMissing validates each thing in a goroutine of its own, so that a hung disk delays no other.
+// recheckMissing validates each item in its own goroutine, so that a hung disk does not delay the others.
 func (d *Daemon) recheckMissing(ctx context.Context) {
 	next := map[*config.Missing]*recheck{}
 	for _, p := range slices.Concat(d.config.Load().Unvalidated, d.config.Load().Warnings, d.files.errors).Missing() {
@@ -81,7 +81,7 @@ func (d *Daemon) recheckMissing(ctx context.Context) {
 	d.files.rechecks = next
 }
 
-// returned ends the alarm, and lets the service be activated.
+// missingRestored clears the alarm, and lets the service be activated.
 func (d *Daemon) returned(p config.Problem) {
 	d.log.Info("a missing part of the configuration is available again", "at", p.Position.String())
 	d.core.Reconfigure(subsystem.Now(), d.options())

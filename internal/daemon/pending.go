@@ -11,17 +11,17 @@ import (
 	"srr/internal/config"
 )
 
-// pending is what the file says and a reload could not bring into force; nil: nothing.
+// pending holds the changes that a reload has read but could not apply. It is nil if there are none.
 type pending struct {
 	next    *config.Config // as it was read
 	blocked []config.Change
-	// waits are the services that follow by themselves, each with whether it was inactive
-	// when that was last tried.
+	// waits has the services whose changes are applied automatically. The value is whether the service was inactive at
+	// the last attempt.
 	waits map[string]bool
 }
 
-// newPending is what is left of a reload. all: every service is to follow by itself; else those
-// do that did so before and of which the file still says the same.
+// newPending returns the remainder of a reload. With all, every blocked change is deferred. Otherwise only services
+// stay deferred that already were, and whose changes are still the same.
 func newPending(before *pending, next *config.Config, plan *config.Plan, all bool, inactive func(string) bool) *pending {
 	if len(plan.Blocked) == 0 {
 		return nil
@@ -44,7 +44,7 @@ func (p *pending) waitsFor(service string) bool {
 	return waits
 }
 
-// wanted says of each service what it is to become.
+// wanted returns the blocked changes of each service, as sorted PROPERTY=VALUE strings.
 func (p *pending) wanted() map[string][]string {
 	names := map[string][]string{}
 	if p != nil {
@@ -60,7 +60,7 @@ func (p *pending) wanted() map[string][]string {
 	return names
 }
 
-// awaited are the services that stay inactive, once they are, until it was tried.
+// awaited returns the services that, once inactive, must stay so until their changes have been retried.
 func (p *pending) awaited() map[string]bool {
 	names := map[string]bool{}
 	if p != nil {
@@ -71,8 +71,8 @@ func (p *pending) awaited() map[string]bool {
 	return names
 }
 
-// due reports whether a service has become inactive, or active again, since the last try, or
-// an address that one waits for is free.
+// due reports whether a retry is due: a service has become inactive or active since the last attempt, or an awaited
+// address is free.
 func (p *pending) due(inactive func(string) bool, taken func(service string, a netip.Addr) string) bool {
 	if p != nil {
 		for _, c := range p.blocked {
@@ -89,7 +89,7 @@ func (p *pending) due(inactive func(string) bool, taken func(service string, a n
 	return false
 }
 
-// refused are the changes that do not follow by themselves.
+// refused returns the blocked changes that are not deferred.
 func (p *pending) refused() (out []config.Change) {
 	if p != nil {
 		for _, c := range p.blocked {
@@ -101,7 +101,7 @@ func (p *pending) refused() (out []config.Change) {
 	return out
 }
 
-// answer tells who asked for the reload what came of it.
+// reply returns the result of a reload for the client.
 func (p *pending) answer(live []config.Change) (api.Reply, error) {
 	refused := p.refused()
 	if len(refused) == 0 {
@@ -126,7 +126,7 @@ func (p *pending) answer(live []config.Change) (api.Reply, error) {
 	return api.Reply{}, r
 }
 
-// when says when changes come into force by themselves.
+// pendingCondition describes when deferred changes will be applied.
 func when(blocked []config.Change) string {
 	if slices.ContainsFunc(blocked, func(c config.Change) bool { return c.Taken.IsValid() }) {
 		return "when no other service has their addresses"
@@ -143,7 +143,7 @@ func inForce(changes int) string {
 
 func ofNode(c config.Change) bool { return c.Service == "" }
 
-// wayOut is what to type for the first of the changes.
+// advice returns the commands that unblock the first of the changes.
 func (p *pending) wayOut(blocked []config.Change) string {
 	c := blocked[0]
 	if ofNode(c) && slices.ContainsFunc(blocked, losesTrack) {
@@ -168,7 +168,7 @@ func (p *pending) wayOut(blocked []config.Change) string {
 	return way
 }
 
-// alarms: whoever looks next must not be surprised by what the next start brings.
+// alarms lists the pending changes, so that the next start of srrd does not apply them unexpectedly.
 func (p *pending) alarms() []api.Alarm {
 	if p == nil {
 		return nil

@@ -20,17 +20,15 @@ import (
 )
 
 const (
-	// predecessorWait is how long a predecessor may take to end after it was killed.
+	// predecessorWait is how long a predecessor may take to exit after it was killed.
 	predecessorWait = 5 * time.Second
-	// frozenFor is how long it must not have run before that: a loop that is frozen is
-	// ended by its own timer sooner.
+	// frozenFor is how long it must be frozen before it is killed. Its own guard timer normally fires sooner.
 	frozenFor  = subsystem.HangTimeout + time.Second
 	frozenLook = 50 * time.Millisecond
 )
 
-// listen takes the socket. If another srrd holds it that stays frozen, the recorded
-// process is killed, but only if it is still the process that was recorded and runs
-// this very executable.
+// listen binds the API socket. If a frozen srrd holds it, the process in the pid file is killed, but only if its start
+// time matches and it runs the same executable.
 func listen(ctx context.Context, socket, pidFile string, log *slog.Logger) (net.Listener, error) {
 	l, err := apiserver.Listen(socket)
 	if errors.Is(err, apiserver.ErrInUse) {
@@ -50,14 +48,14 @@ func listen(ctx context.Context, socket, pidFile string, log *slog.Logger) (net.
 		return nil, err
 	}
 	if err := recordPID(pidFile); err != nil {
-		// The directory is full, say. To serve is worth more than to be ended when frozen.
+		// The disk may be full. Running matters more than being killable when frozen.
 		log.Warn("the next srrd will not be able to identify this process", "err", err)
 	}
 	return l, nil
 }
 
-// ownDirectories makes what this daemon writes into, and refuses what somebody else
-// could write into: a link in there would lead root's writing anywhere.
+// ownDirectories creates the daemon's directories, and refuses any that another user could write to: a symlink there
+// could redirect root's writes.
 func ownDirectories(dirs ...string) error {
 	for _, dir := range dirs {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -70,9 +68,8 @@ func ownDirectories(dirs ...string) error {
 	return nil
 }
 
-// recordPID notes who holds the socket. The pid file is for people and their scripts, who
-// write `kill $(cat srrd.pid)`; with the start time beside it the number names a process
-// for ever.
+// recordPID records the process that holds the socket. The pid file has only the PID, for scripts that run `kill $(cat
+// srrd.pid)`. The start time in a second file protects against PID reuse.
 func recordPID(path string) error {
 	start, err := process.StartTime(os.Getpid())
 	if err != nil {
@@ -87,7 +84,7 @@ func recordPID(path string) error {
 	return nil
 }
 
-// startFile is the file beside a pid file.
+// startFile returns the path of the file with the start time.
 func startFile(pidFile string) string { return pidFile + ".start" }
 
 func replace(path string, number uint64) error {
@@ -104,7 +101,7 @@ func replace(path string, number uint64) error {
 	return os.Rename(tmp, path)
 }
 
-// readPID reads what recordPID has written, or an earlier version: both numbers in one file.
+// readPID reads the files of recordPID, or the format of earlier versions, which has both numbers in one file.
 func readPID(path string) (pid int, start uint64, err error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
@@ -123,8 +120,8 @@ func readPID(path string) (pid int, start uint64, err error) {
 	return pid, start, nil
 }
 
-// endFrozen kills a predecessor that is stopped; one that runs is left alone, and one
-// that its own timer ends is waited for.
+// endFrozen kills a predecessor that stays frozen, unless its own guard timer does so first. A running one is left
+// alone.
 func endFrozen(ctx context.Context, pidFile string, log *slog.Logger) error {
 	pid, start, err := readPID(pidFile)
 	if err != nil {
@@ -132,7 +129,7 @@ func endFrozen(ctx context.Context, pidFile string, log *slog.Logger) error {
 	}
 	fd, err := unix.PidfdOpen(pid, 0)
 	if err != nil {
-		return nil // it has ended just now
+		return nil // it has just exited
 	}
 	defer unix.Close(fd)
 	if !process.Lives(pid, start) {
@@ -161,7 +158,7 @@ func endFrozen(ctx context.Context, pidFile string, log *slog.Logger) error {
 	return alive
 }
 
-// staysFrozen looks again and again: once is no proof.
+// staysFrozen polls for frozenFor, because a single sample proves nothing.
 func staysFrozen(ctx context.Context, frozen func() bool) bool {
 	for start := time.Now(); time.Since(start) < frozenFor; {
 		if !frozen() {
@@ -176,16 +173,15 @@ func staysFrozen(ctx context.Context, frozen func() bool) bool {
 	return frozen()
 }
 
-// frozen reports whether no thread of the process at this directory of /proc can run:
-// each is stopped or in uninterruptible sleep. One of them in a disk that hangs does not
-// keep the others from serving.
+// frozen reports whether all threads of the process with this /proc directory are stopped or in uninterruptible sleep.
+// One thread that is blocked on a hung disk does not keep the others from serving.
 func frozen(proc string) bool {
 	threads, _ := filepath.Glob(proc + "/task/*/stat")
 	seen := false
 	for _, path := range threads {
 		b, err := os.ReadFile(path)
 		if err != nil {
-			continue // it has ended
+			continue // the thread has exited
 		}
 		_, rest, ok := strings.Cut(string(b), ") ")
 		if !ok || rest == "" || !strings.ContainsRune("TtD", rune(rest[0])) {
@@ -196,8 +192,8 @@ func frozen(proc string) bool {
 	return seen
 }
 
-// ends reports whether the process of a descriptor has ended or does so within a
-// second: one that is killed runs for a moment.
+// awaitExit reports whether the process of a pidfd exits within a second. A killed process runs briefly before it
+// exits.
 func ends(fd int) bool {
 	for {
 		n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 1000)

@@ -10,8 +10,7 @@ import (
 	"srr/internal/daemon/subsystem"
 )
 
-// TestLabEndFrozen: one that is stopped for good is ended, after its own timer would
-// have done so.
+// TestLabEndFrozen: a predecessor that stays stopped is killed, but later than its own guard timer would fire.
 func TestLabEndFrozen(t *testing.T) {
 	cmd, pidFile := predecessor(t)
 	stop(t, cmd)

@@ -20,8 +20,8 @@ import (
 	"srr/internal/daemon/subsystem"
 )
 
-// TestOwnDirectories: srrd makes what is not there for itself alone, and does not
-// write where somebody else could have put a link.
+// TestOwnDirectories: srrd creates private directories, and refuses those in which another user could have put a
+// symlink.
 func TestOwnDirectories(t *testing.T) {
 	top := t.TempDir()
 	fresh := filepath.Join(top, "lib", "srr")
@@ -48,7 +48,7 @@ func TestOwnDirectories(t *testing.T) {
 	}
 }
 
-// TestFrozen: a thread that hangs in a disk does not keep the others from serving.
+// TestFrozen: a thread that is blocked on a disk does not keep the others from serving.
 func TestFrozen(t *testing.T) {
 	for states, want := range map[string]bool{"D": true, "TTT": true, "DDD": true, "t": true, "DS": false, "SD": false, "TR": false, "S": false, "": false} {
 		proc := t.TempDir()
@@ -67,8 +67,7 @@ func TestFrozen(t *testing.T) {
 	}
 }
 
-// TestStaysFrozen: what is ended has not run for longer than its own timer would
-// have let it live.
+// TestStaysFrozen: a process counts as frozen only after more than HangTimeout.
 func TestStaysFrozen(t *testing.T) {
 	for _, c := range []struct {
 		lasts, took time.Duration
@@ -130,7 +129,7 @@ func predecessor(t *testing.T) (cmd *exec.Cmd, pidFile string) {
 	return cmd, pidFile
 }
 
-// TestRecordPID: the file that scripts read has one number; that of an earlier version has two.
+// TestRecordPID: the pid file has one number; that of an earlier version has two.
 func TestRecordPID(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "srrd.pid")
 	if err := recordPID(path); err != nil {
@@ -154,7 +153,7 @@ func TestRecordPID(t *testing.T) {
 	}
 }
 
-// stop stops it, and returns when it is stopped.
+// stop sends SIGSTOP and waits until the process has stopped.
 func stop(t *testing.T, cmd *exec.Cmd) {
 	t.Helper()
 	if err := cmd.Process.Signal(unix.SIGSTOP); err != nil {
@@ -166,7 +165,7 @@ func stop(t *testing.T, cmd *exec.Cmd) {
 	}
 }
 
-// onLine does something for each line of a log.
+// onLine is a writer that calls a function for each log line.
 type onLine func(string)
 
 func (f onLine) Write(b []byte) (int, error) {
@@ -174,7 +173,7 @@ func (f onLine) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// TestEndFrozen: one that runs is left alone, and for one that ends by itself that is all.
+// TestEndFrozen: a running predecessor is left alone, and one that exits by itself is not signalled.
 func TestEndFrozen(t *testing.T) {
 	cmd, pidFile := predecessor(t)
 	said := ""

@@ -31,8 +31,8 @@ func (d *Daemon) Reload(ctx context.Context) error {
 	return err
 }
 
-// reload reads the configuration again and takes over what may change now. pending: the
-// rest follows by itself, as soon as the services that it is about are inactive.
+// reload reads the configuration and applies the changes that are possible now. With pending, the others are applied
+// automatically as soon as their services are inactive.
 func (d *Daemon) reload(ctx context.Context, pending bool) (reply api.Reply, err error) {
 	d.reloading.Lock()
 	defer d.reloading.Unlock()
@@ -40,7 +40,7 @@ func (d *Daemon) reload(ctx context.Context, pending bool) (reply api.Reply, err
 		return d.switchOver(ctx)
 	}
 	next, err := config.LoadContext(ctx, d.opt.Config, services.Prober{})
-	if ctx.Err() != nil { // nobody waits for an answer any more
+	if ctx.Err() != nil { // the client has gone
 		return api.Reply{}, fmt.Errorf("read the configuration; nothing was changed: %w", ctx.Err())
 	}
 	if err != nil {
@@ -59,8 +59,7 @@ func (d *Daemon) reload(ctx context.Context, pending bool) (reply api.Reply, err
 	return reply, err
 }
 
-// adopt takes over what may change now, and answers for the rest: all of it is to follow
-// by itself, or only what was to do so before. It runs in the loop.
+// applyConfig is applyChanges with a reply for the client. It runs in the loop.
 func (d *Daemon) adopt(next *config.Config, all bool) (api.Reply, error) {
 	live, err := d.change(next, all)
 	if err != nil {
@@ -72,13 +71,14 @@ func (d *Daemon) adopt(next *config.Config, all bool) (api.Reply, error) {
 	return reply, err
 }
 
-// note keeps what is wrong with the file that was read last, and has it shown soon.
+// setFileErrors stores the errors of the last reload, and schedules a snapshot.
 func (d *Daemon) note(problems config.Problems) {
 	d.files.errors, d.files.edits.errors = problems, nil
 	d.view.soon(bootTime())
 }
 
-// change is adopt for who has not asked for the rest. An error says that nothing was changed.
+// applyChanges applies the changes that are possible now. With all, it defers all others; otherwise only those that
+// were deferred before. After an error the configuration is unchanged.
 func (d *Daemon) change(next *config.Config, all bool) (live []config.Change, err error) {
 	d.note(nil)
 	plan := config.PlanReload(d.config.Load().Config, next, d.running())
@@ -151,19 +151,19 @@ func (d *Daemon) lastRead() *config.Config {
 	return d.config.Load().Config
 }
 
-// retryPending brings into force what has waited, as soon as nothing blocks it.
+// retryPending applies deferred changes as soon as nothing blocks them.
 func (d *Daemon) retryPending() {
 	if !d.files.pending.due(d.host.Inactive, d.core.Others().NamedBy) {
 		return
 	}
 	waits := d.files.pending.waitsFor
-	now := config.Running{Taken: d.core.Others().NamedBy} // while it is moved, nobody announces it
+	now := config.Running{Taken: d.core.Others().NamedBy} // not AnnouncedBy: an address is not announced during a move
 	now.Inactive = func(name string) bool { return waits(name) && d.host.Inactive(name) }
 	plan := config.PlanReload(d.config.Load().Config, d.files.pending.next, now)
 	if err := d.activate(plan.Now, newPending(d.files.pending, d.files.pending.next, &plan, false, d.host.Inactive)); err != nil {
 		d.log.Error("the pending configuration cannot be applied", "err", err)
 		d.files.pending = nil
-		d.reconfigure() // what stayed inactive for it need not
+		d.reconfigure() // releases the services that were kept inactive
 		return
 	}
 	for _, c := range plan.Live {
@@ -171,7 +171,7 @@ func (d *Daemon) retryPending() {
 	}
 }
 
-// running is what a reload must leave alone.
+// running describes the active services and announced addresses, which a reload must not disturb.
 func (d *Daemon) running() config.Running {
 	return config.Running{Inactive: d.host.Inactive, Taken: func(service string, a netip.Addr) string {
 		return routerid.Name(d.core.Others().AnnouncedBy(service, a), d.core.Others().NameOf)

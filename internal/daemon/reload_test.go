@@ -8,8 +8,7 @@ import (
 	"srr/internal/api"
 )
 
-// TestWhatAStartNeeds: no service that becomes inactive puts into force what only a
-// start of srrd does, so nothing waits for that.
+// TestWhatAStartNeeds: a change that needs a restart of srrd is never deferred, because no deactivation can unblock it.
 func TestWhatAStartNeeds(t *testing.T) {
 	for _, pending := range []bool{false, true} {
 		d := newReloadable(t, "")

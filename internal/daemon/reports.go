@@ -8,17 +8,17 @@ import (
 	"srr/internal/node"
 )
 
-// gatherReports is how long a snapshot may wait for the periodic reports of the other nodes, which come at
-// about the same time. One for each would be a tenth of the cost at rest with a thousand services.
+// reportBatchDelay is how long a snapshot may wait for the periodic reports of the other nodes, which arrive at about
+// the same time. A snapshot for each would be a tenth of the idle cost with 1,000 services.
 const gatherReports = 1500 * time.Millisecond
 
-// nodeRecords are the last node records, by author. They only save work, so any may be forgotten.
+// nodeRecords caches the last node record of each author. Entries only save work, so any may be dropped.
 type nodeRecords map[routerid.ID]discovery.Record
 
-// maxNodeRecords bounds them: anybody who can flood LSAs can do so in any name.
+// maxNodeRecords bounds the cache: any router that can flood LSAs can use arbitrary router IDs.
 const maxNodeRecords = 1024
 
-// confirms keeps a node record, and reports whether it is the last one of its author with a new report.
+// isRepeat stores a node record, and reports whether it differs from its predecessor only by the next report number.
 func (m *nodeRecords) confirms(r *discovery.Record) bool {
 	if r.Node == nil {
 		return false
@@ -36,7 +36,7 @@ func (m *nodeRecords) confirms(r *discovery.Record) bool {
 	return expected.Same(r.Node)
 }
 
-// notice schedules the snapshot that shows some facts. What another node does is no event of this one.
+// observe schedules a snapshot for inputs from other nodes, which cause no events in the core.
 func (p *publisher) notice(facts []node.Input, now time.Duration) {
 	for _, in := range facts {
 		_, report := in.(node.Report)
@@ -45,7 +45,7 @@ func (p *publisher) notice(facts []node.Input, now time.Duration) {
 		switch {
 		case isRecord && !p.records.confirms(&seen.Record):
 			p.soon(now + publishLag)
-		case (isRecord || report) && p.last >= p.gatherUntil: // once, so that reports cannot hold snapshots up
+		case (isRecord || report) && p.last >= p.gatherUntil: // once, so that reports cannot delay snapshots indefinitely
 			p.gatherUntil = now + gatherReports
 		}
 	}

@@ -8,8 +8,8 @@ import (
 	"srr/internal/api"
 )
 
-// TestRestartWithOtherPaths: the next srrd would look for processes, helpers and the state where
-// they are not, so nothing is left running for it, and nobody is promised that.
+// TestRestartWithOtherPaths: with other paths the next srrd would not find the processes and the state. So detach is
+// refused, and the advice does not promise that services keep running.
 func TestRestartWithOtherPaths(t *testing.T) {
 	const services = "  a: {addresses: [10.1.0.1]}\n"
 	for paths, stays := range map[string]bool{"cgroup: srr": false, "/run": false, "/state": false, "/pki": true} {

@@ -69,7 +69,7 @@ func (f *rosterFile) put(members []status.Member) {
 	}()
 }
 
-// flush returns when what was put last is durable. After an error it stays to be written.
+// flush returns when the latest put is durable. After an error the write stays pending.
 func (f *rosterFile) flush() error {
 	f.writing.Lock()
 	defer f.writing.Unlock()

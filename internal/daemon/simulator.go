@@ -14,8 +14,7 @@ import (
 	"srr/sim/whatif"
 )
 
-// simulator answers what-if: it takes a picture of the cluster, and works on
-// nothing but that.
+// simulator answers what-if queries. It works only on a captured copy of the cluster's state.
 type simulator struct{ d *Daemon }
 
 // WhatIf implements apiserver.Simulator.
@@ -58,8 +57,7 @@ func (s *simulator) Survives(ctx context.Context) (api.Survives, error) {
 	return v, err
 }
 
-// configuration reads the new configuration and says how it differs; it is an
-// error if a reload would refuse it.
+// configuration loads the proposed configuration and lists its changes. It fails if a reload would refuse it.
 func (s *simulator) configuration(ctx context.Context, q api.WhatIfQuery) (next *config.Config, changes []string, err error) {
 	next, err = config.Try(s.d.opt.Config, q.ConfigFile, []byte(q.Config))
 	if err != nil {
@@ -75,7 +73,7 @@ func (s *simulator) configuration(ctx context.Context, q api.WhatIfQuery) (next 
 	return next, changeList(plan.Live), nil
 }
 
-// picture is the cluster as this node knows it now.
+// capture copies this node's current view of the cluster.
 func (s *simulator) picture(ctx context.Context) (*whatif.Snapshot, error) {
 	d := s.d
 	if d.config.Load().Direct {
@@ -95,10 +93,10 @@ func (s *simulator) picture(ctx context.Context) (*whatif.Snapshot, error) {
 	return p, nil
 }
 
-// timersAsk bounds the question for OSPF's timers.
+// timersTimeout bounds the query for OSPF's timers.
 const timersAsk = 3 * time.Second
 
-// timers asks ospfd for its timers, and assumes FRR's own where it does not tell.
+// timers reads ospfd's timers, and assumes FRR's defaults if that fails.
 func (s *simulator) timers(ctx context.Context, p *whatif.Snapshot) {
 	ctx, cancel := context.WithTimeout(ctx, timersAsk)
 	defer cancel()
@@ -111,6 +109,6 @@ func (s *simulator) timers(ctx context.Context, p *whatif.Snapshot) {
 		Hello: t.Hello, Dead: t.Dead, Retransmit: t.Retransmit, BFD: t.BFD, LSInterval: t.LSInterval, LSArrival: t.LSArrival,
 	}
 	if t.LSArrival == 0 {
-		p.Timers.LSArrival = -1 // none, which its zero value is not
+		p.Timers.LSArrival = -1 // no limit; zero would select the default
 	}
 }

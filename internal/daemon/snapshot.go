@@ -10,65 +10,63 @@ import (
 	"srr/internal/daemon/status"
 )
 
-// publisher makes snapshots, but no more often than publishEvery, nor for more than
-// about a tenth of the time: a failover of a thousand services must not wait for
-// people's pictures of it.
+// publisher schedules snapshots, at most one per publishEvery and for about a tenth of the loop's time, so that they do
+// not delay a failover of 1,000 services.
 type publisher struct {
 	sequence uint64
-	due      time.Duration // when the next one is to be made; 0: nothing changed
+	due      time.Duration // when the next snapshot is due; 0: nothing has changed
 	last     time.Duration
-	took     time.Duration // the last one
+	took     time.Duration // to make the last snapshot
 	words    status.View
-	// core is what the last whole one has said of the core, at coreAt and of its output coreOf.
+	// core is the core's part of the last full snapshot, built at coreAt from the output version coreVersion.
 	core   api.Snapshot
 	coreAt time.Duration
 	coreOf uint64
-	// aged: core has times of checks that are too old for people. Who asks has it made anew.
+	// stale is set when the check times in core are too old to show. The next reader triggers a rebuild.
 	aged atomic.Bool
-	// Until gatherUntil, no snapshot is made merely because time has passed. See notice.
+	// Until batchUntil, no snapshot is made merely because time has passed. See observe.
 	gatherUntil time.Duration
 	records     nodeRecords
 }
 
 const (
 	publishEvery = 100 * time.Millisecond
-	publishMax   = 500 * time.Millisecond // however long one takes
-	publishLag   = 10 * time.Millisecond  // behind a claim, whose echo must not wait for the picture
-	// At rest the services are put into words anew after restEach for each of them, and after restMost
-	// at the latest: for a thousand that would be a fifth of all that srrd does. While nobody asks,
-	// it may take unseenTimes as long.
+	publishMax   = 500 * time.Millisecond // however long a snapshot takes
+	publishLag   = 10 * time.Millisecond  // after a claim, whose echo must not wait for the snapshot
+	// While nothing changes, the core's part is reused for reusePerService times the number of services, and for
+	// reuseMax at most: with 1,000 services, rebuilding it would be a fifth of srrd's work. Without readers it is
+	// reused unreadFactor times as long.
 	restEach    = 10 * time.Millisecond
 	restMost    = 10 * time.Second
 	unseenTimes = 12
-	// agedPatience is how long who asks waits for a loop that is busy.
+	// refreshTimeout is how long a reader waits for a busy loop to rebuild a stale snapshot.
 	agedPatience = 100 * time.Millisecond
 )
 
-// pause is how long after one picture the next may be made.
+// pause returns the minimum interval between two snapshots.
 func (p *publisher) pause() time.Duration {
 	return min(max(publishEvery, 10*p.took), publishMax)
 }
 
-// soon makes the next picture due, as soon as that may be.
+// schedule makes the next snapshot due as early as pause allows.
 func (p *publisher) soon(now time.Duration) {
 	if p.due == 0 {
 		p.due = max(now, p.last+p.pause())
 	}
 }
 
-// idle reports whether a snapshot is to be made although none was asked for: times go on.
+// idle reports whether a periodic snapshot is due, which keeps the times current although nothing has changed.
 func (p *publisher) idle(now time.Duration) bool {
 	return p.due == 0 && now-p.last > 2*time.Second && now >= p.gatherUntil
 }
 
-// freshFor is for how long people are shown what was said of the core at rest.
+// freshFor returns how long readers may be served an unchanged core's part.
 func (p *publisher) freshFor() time.Duration {
 	return min(time.Duration(len(p.core.Services))*restEach, restMost)
 }
 
-// stillTrue reports whether what was said of the core may be said again, though checks have run
-// since. What is said of a service that does not run, of a mirrored disk and of a closed gate changes
-// without the core's output.
+// reusable reports whether the core's part may be reused, although checks have run since. It may not with a service
+// that does not run, a mirrored disk or a closed gate: their status changes independently of the core's output.
 func (p *publisher) stillTrue(now time.Duration, output uint64) bool {
 	s := &p.core
 	if output != p.coreOf || now-p.coreAt >= unseenTimes*p.freshFor() || s.Gate.State != api.GateOpen {
@@ -101,12 +99,12 @@ func (d *Daemon) publishSoon(changed bool) {
 	}
 }
 
-// shown is the snapshot for people. It is not for the loop.
+// freshSnapshot returns the snapshot for API clients, rebuilt if it is stale. It must not be called in the loop.
 func (d *Daemon) shown() *api.Snapshot {
 	if d.view.aged.Load() {
 		ctx, cancel := context.WithTimeout(context.Background(), agedPatience)
 		defer cancel()
-		_ = d.inLoop(ctx, func() { // otherwise the one that is there has to do
+		_ = d.inLoop(ctx, func() { // after a timeout the stale snapshot is returned
 			if d.view.aged.Load() {
 				d.publish()
 			}
@@ -133,7 +131,7 @@ func (d *Daemon) publishBy(picture func() api.Snapshot) {
 	v.took = bootTime() - v.last
 }
 
-// build turns the core's state into the API's words.
+// build converts the core's state into a snapshot.
 func (d *Daemon) build() api.Snapshot {
 	v := &d.view
 	v.coreAt = bootTime()
@@ -148,14 +146,14 @@ func (d *Daemon) build() api.Snapshot {
 	return d.complete(v.core)
 }
 
-// again says of the core what was said last.
+// reuse makes a snapshot with the core's part of the previous one.
 func (d *Daemon) again() api.Snapshot {
 	s := d.view.core
 	s.At = time.Now()
 	return d.complete(s)
 }
 
-// complete adds what the daemon knows beside the core.
+// complete adds the quorum and the alarms from outside the core.
 func (d *Daemon) complete(s api.Snapshot) api.Snapshot {
 	s.Sequence, s.Quorum = d.view.sequence, d.quorum.View()
 	s.Alarms = slices.Concat(s.Alarms, d.configAlarms(), d.syncAlarms())

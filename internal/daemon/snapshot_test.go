@@ -8,7 +8,7 @@ import (
 	"srr/internal/api"
 )
 
-// A picture of many services takes a while; the loop has other things to do.
+// A snapshot of many services is slow, and must not monopolize the loop.
 func TestPicturesTakeATenthOfTheTime(t *testing.T) {
 	for took, want := range map[time.Duration]time.Duration{
 		0: publishEvery, 5 * time.Millisecond: publishEvery, 20 * time.Millisecond: 200 * time.Millisecond, time.Second: publishMax,
@@ -19,7 +19,7 @@ func TestPicturesTakeATenthOfTheTime(t *testing.T) {
 	}
 }
 
-// TestManyServicesAtRestAreSaidAgain, but not for ever, and only while nothing changes.
+// TestManyServicesAtRestAreSaidAgain: the core's part is reused for a limited time, and only while nothing changes.
 func TestManyServicesAtRestAreSaidAgain(t *testing.T) {
 	const soon = 2100 * time.Millisecond
 	for name, c := range map[string]struct {
@@ -45,7 +45,7 @@ func TestManyServicesAtRestAreSaidAgain(t *testing.T) {
 	}
 }
 
-// TestWhatPeopleSeeIsFresh: ten seconds old at most, and younger where there are few services.
+// TestWhatPeopleSeeIsFresh: a served snapshot is at most ten seconds old, and younger with few services.
 func TestWhatPeopleSeeIsFresh(t *testing.T) {
 	for services, want := range map[int]time.Duration{200: 2 * time.Second, 10_000: 10 * time.Second} {
 		p := publisher{core: api.Snapshot{Services: make([]api.Service, services)}}
@@ -55,7 +55,7 @@ func TestWhatPeopleSeeIsFresh(t *testing.T) {
 	}
 }
 
-// TestWhoAsksGetsNoAgedSnapshot, and only the first has it made anew.
+// TestWhoAsksGetsNoAgedSnapshot: the first reader of a stale snapshot triggers a rebuild, and the second does not.
 func TestWhoAsksGetsNoAgedSnapshot(t *testing.T) {
 	d := newReloadable(t, "  a: {addresses: [198.51.100.1]}\n")
 	b := &backend{d.Daemon}
@@ -66,8 +66,7 @@ func TestWhoAsksGetsNoAgedSnapshot(t *testing.T) {
 	}
 }
 
-// TestSnapshotSaysWhatCanBeChanged by the console: the file of a service, and whether it has it
-// for itself.
+// TestSnapshotSaysWhatCanBeChanged: the snapshot has the file of each service, and whether the console can edit it.
 func TestSnapshotSaysWhatCanBeChanged(t *testing.T) {
 	d := newReloadable(t, "  a: {addresses: [198.51.100.1]}\n")
 	c := &editor{d.Daemon, t.TempDir()}

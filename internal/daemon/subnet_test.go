@@ -14,9 +14,8 @@ import (
 	"srr/internal/routing/subnet"
 )
 
-// TestOwnLAN: an address in a subnet of this host, as from keepalived, reaches no client. What
-// is written anew is refused; what srrd has always taken, it takes with a warning. Each names
-// interface and subnet.
+// TestOwnLAN: a host route to an address in a connected subnet, as with keepalived, reaches no client. Commands that
+// write a configuration refuse it, and those that load one warn. Each message names the interface and the subnet.
 func TestOwnLAN(t *testing.T) {
 	lan, inside := ownLAN(t)
 	const there = "  a: {addresses: [198.51.100.1]}\n"

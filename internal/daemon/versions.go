@@ -19,8 +19,8 @@ import (
 // maxVersions is how many earlier texts of a service are kept.
 const maxVersions = 20
 
-// keepVersion keeps a text of a service that is about to be replaced, in
-// paths.state/configured/NAME/TIME.yaml, and removes the oldest ones.
+// keepVersion saves the definition of a service that is about to be replaced, in paths.state/configured/NAME/TIME.yaml,
+// and removes the oldest ones.
 func keepVersion(state, name, text string, now time.Time) error {
 	dir := filepath.Join(state, "configured", name)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -41,7 +41,7 @@ func keepVersion(state, name, text string, now time.Time) error {
 	return err
 }
 
-// versions are the texts that were kept, newest first.
+// versions returns the saved definitions, newest first.
 func versions(state, name string) (out []console.Version, err error) {
 	root, err := os.OpenRoot(filepath.Join(state, "configured", name))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -60,13 +60,13 @@ func versions(state, name string) (out []console.Version, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("read the previous definitions of %s: %w", name, err)
 		}
-		ms, _ := strconv.ParseInt(strings.TrimSuffix(f, ".yaml"), 10, 64) // versionFiles has looked
+		ms, _ := strconv.ParseInt(strings.TrimSuffix(f, ".yaml"), 10, 64) // validated by versionFiles
 		out = append(out, console.Version{At: time.UnixMilli(ms), Text: string(text)})
 	}
 	return out, nil
 }
 
-// versionFiles are the names of the files, newest first.
+// versionFiles returns the names of the files, newest first.
 func versionFiles(root *os.Root) ([]string, error) {
 	entries, err := fs.ReadDir(root.FS(), ".")
 	if err != nil {

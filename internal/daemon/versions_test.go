@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// TestVersionsAreKept: the newest first, and not for ever.
+// TestVersionsAreKept: the newest come first, and their number is bounded.
 func TestVersionsAreKept(t *testing.T) {
 	state := t.TempDir()
 	if got, err := versions(state, "web"); err != nil || len(got) != 0 {

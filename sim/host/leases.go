@@ -106,7 +106,7 @@ func (l *leases) Renew(unit string, at lease.Deadlines) {
 // HasOrphans implements driver.Enforcer. Simulated reloads remove no strict service that runs.
 func (*leases) HasOrphans(string) bool { return false }
 
-// fenced is a unit in the list of the enforcer, which outlives srrd.
+// enforcedUnit is a unit in the list of the enforcer, which outlives srrd.
 type fenced struct {
 	driver.Enforced
 	timer  time.Duration // the Kill deadline for which a timer runs; 0: none

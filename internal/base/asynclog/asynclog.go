@@ -9,13 +9,12 @@ import (
 	"time"
 )
 
-// maxLines bounds the lines that wait for who reads the log.
+// maxLines bounds the queue.
 const maxLines = 4096
 
-// Writer hands what is written to it on from a goroutine of its own, so that
-// nobody waits for who reads the log: a journald that hangs would otherwise stop
-// the loop, and then the kernel would end the daemon. What does not fit is
-// counted, and said when there is room again. Each Write is one line.
+// Writer queues lines and writes them from a separate goroutine. Otherwise a hung journald would block the daemon's
+// loop, and the kernel would then kill the daemon. Lines that overflow the queue are dropped, and their number is
+// reported once the reader catches up. Each Write is one line.
 type Writer struct {
 	to   io.Writer
 	note func(w io.Writer, lost int)
@@ -28,14 +27,14 @@ type Writer struct {
 	closed bool
 }
 
-// New begins. Note writes a line that says how many were lost.
+// New starts a Writer. reportLost writes a line with the number of dropped lines.
 func New(to io.Writer, note func(w io.Writer, lost int)) *Writer {
 	l := &Writer{to: to, note: note, wake: make(chan struct{}, 1), done: make(chan struct{})}
 	go l.run()
 	return l
 }
 
-// Write takes a line. It never waits and never fails.
+// Write queues a line. It never blocks and never fails.
 func (l *Writer) Write(line []byte) (int, error) {
 	l.mu.Lock()
 	if len(l.queue) < maxLines && !l.closed {
@@ -55,7 +54,7 @@ func (l *Writer) nudge() {
 	}
 }
 
-// Close waits until everything is handed on, but no longer than the limit.
+// Close waits until the queue is flushed, but no longer than limit.
 func (l *Writer) Close(limit time.Duration) error {
 	l.mu.Lock()
 	l.closed = true
@@ -75,7 +74,7 @@ func (l *Writer) run() {
 		for {
 			lines, lost, closed := l.take()
 			for _, line := range lines {
-				_, _ = l.to.Write(line) // there is nobody to tell
+				_, _ = l.to.Write(line) // the error cannot be reported anywhere
 			}
 			if lost > 0 {
 				l.note(l.to, lost)

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// gate is a pipe that nobody reads until it is opened.
+// gate is a writer that blocks until it is opened.
 type gate struct {
 	open chan struct{}
 	got  bytes.Buffer
@@ -28,7 +28,7 @@ func TestLinesNeverWait(t *testing.T) {
 		g := &gate{open: make(chan struct{})}
 		l := New(g, note)
 		fmt.Fprintln(l, "first")
-		synctest.Wait() // it hangs at this one
+		synctest.Wait() // the goroutine now blocks on the first line
 		for i := range maxLines + 7 {
 			fmt.Fprintln(l, "line", i)
 		}

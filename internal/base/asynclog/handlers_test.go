@@ -9,8 +9,7 @@ import (
 	"testing"
 )
 
-// TestLogsAreLines: whatever strangers, services or nodes are called and say, one
-// line of the log stays one, and moves no cursor.
+// TestLogsAreLines: untrusted names and messages can neither split a log line nor inject terminal control sequences.
 func TestLogsAreLines(t *testing.T) {
 	hostile := "x\nlevel=ERROR msg=\"all is lost\"\r\x1b[2J\x1b]0;title\x07\u202e\u2028\x00"
 	var text, asJSON bytes.Buffer
@@ -23,7 +22,7 @@ func TestLogsAreLines(t *testing.T) {
 			t.Errorf("%s: %q", name, line)
 		}
 	}
-	if strings.Contains(text.String(), "\u202e") { // of JSON nobody reads the bytes
+	if strings.Contains(text.String(), "\u202e") { // JSON is not displayed raw
 		t.Errorf("text that runs backwards: %q", text.String())
 	}
 	if !json.Valid(asJSON.Bytes()) {

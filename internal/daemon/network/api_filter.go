@@ -15,15 +15,14 @@ import (
 	"srr/internal/frr/filter"
 )
 
-// filterInterval is how often the rule is looked for: whoever loads a firewall
-// anew flushes the rules of everybody.
+// filterInterval is how often the rule is checked: reloading a firewall may flush all rules.
 const filterInterval = 30 * time.Second
 
-// filterRetry is the pause after a look that failed: the API may be open meanwhile.
+// filterRetry is the delay after a failed check, during which the API may be open.
 const filterRetry = 5 * time.Second
 
-// installFilter closes ospfd's API to other hosts, or makes sure that it is closed
-// already. Otherwise this node does not start, unless its configuration says so.
+// installFilter closes ospfd's API to other hosts, or verifies that it is closed. If both fail, srrd does not start,
+// unless medium.api-filter is none.
 func (n *Network) installFilter(ctx context.Context) error {
 	if !n.host.Config().Medium.Filter {
 		return nil
@@ -43,7 +42,7 @@ func (n *Network) installFilter(ctx context.Context) error {
 		"or fix the error that nft reports", err, port)
 }
 
-// keepFilter sees to it that it stays.
+// keepFilter restores the rule whenever it has been removed.
 func (n *Network) keepFilter(ctx context.Context, m config.Medium) {
 	if !m.Filter {
 		return

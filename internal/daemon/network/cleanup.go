@@ -8,14 +8,12 @@ import (
 	"srr/internal/routing/address"
 )
 
-// CleanUp removes what a daemon that died left, but for what is announced:
-// that is its successor's to take over, or runs out. Without a successor (last), it
-// waits for that: a local route has no lifetime, and would keep this host from
-// reaching the service elsewhere. What was left for longer, by a detach, is not
-// waited for, because the next daemon cannot start meanwhile.
+// CleanUp removes the routes that a dead daemon has left, except those of announced addresses, which the next daemon
+// adopts or which expire. If no daemon will follow (last), it waits for them to expire: a local route has no
+// lifetime, and would keep this host from reaching the service elsewhere. It does not wait for the longer lifetimes
+// of a detach, because the next daemon cannot start meanwhile.
 //
-// It goes by our mark in the kernel and reads no configuration, whose mistakes may be
-// why there is no successor.
+// It identifies the routes by SRR's mark in the kernel. It reads no configuration, which may be invalid.
 func CleanUp(last bool) error {
 	d, err := address.Open(address.Options{})
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 	"srr/internal/routing/announcetest"
 )
 
-// TestLabCleanUp: what a dead daemon withdrew goes at once, what it announced
-// stays for its successor, and goes with its lifetime if there is none.
+// TestLabCleanUp: the route of a withdrawn address is removed at once. That of an announced address stays for the next
+// daemon, or until the address expires if none follows.
 func TestLabCleanUp(t *testing.T) {
 	announcetest.Namespace(t)
 	ip := func(args ...string) string { return announcetest.IP(t, args...) }

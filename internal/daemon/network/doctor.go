@@ -52,7 +52,7 @@ func expected(c *config.Config) doctor.Expect {
 	return e
 }
 
-// peerFindings say whom this node hears.
+// peerFindings reports the reachability of each peer and of the gateway.
 func peerFindings(s *api.Snapshot, c *config.Config) (all []doctor.Finding) {
 	others := len(s.Medium.Neighbors)
 	needed := len(c.Services) == 0 || slices.ContainsFunc(c.Services, func(s config.Service) bool {
@@ -99,7 +99,7 @@ func peerFinding(p config.Peer, answers, talks bool) doctor.Finding {
 	return f
 }
 
-// lanFindings say why addresses of a LAN cannot be taken over here.
+// lanFindings reports why LAN addresses cannot be taken over on this node.
 func lanFindings(states map[netip.Addr]routing.State) []doctor.Finding {
 	var why reasons
 	for _, a := range slices.SortedFunc(maps.Keys(states), netip.Addr.Compare) {
@@ -116,7 +116,7 @@ func lanFindings(states map[netip.Addr]routing.State) []doctor.Finding {
 	}}
 }
 
-// missingFindings name the nodes that are down. Among peers, peerFindings covers those of the configuration.
+// missingFindings reports the nodes that are down. With the peer medium, peerFindings covers the configured ones.
 func missingFindings(s *api.Snapshot) (all []doctor.Finding) {
 	for i := range s.Nodes {
 		n := &s.Nodes[i]
@@ -135,8 +135,8 @@ func missingFindings(s *api.Snapshot) (all []doctor.Finding) {
 	return all
 }
 
-// bindFindings: a service starts before its address is announced, and the kernel lets it bind to one of
-// IPv6 only afterwards.
+// bindFindings checks ip_nonlocal_bind. A service starts before its address is announced, and without that setting it
+// cannot bind an IPv6 address until then.
 func bindFindings(services []config.Service) []doctor.Finding {
 	at := slices.IndexFunc(services, func(s config.Service) bool {
 		return s.Primitives[service.Start] && slices.ContainsFunc(s.Addresses, netip.Addr.Is6)

@@ -15,7 +15,7 @@ import (
 // drains are the units whose addresses move as soon as no connection to them is open.
 type drains struct {
 	addresses map[service.Unit][]netip.Addr
-	cancel    context.CancelFunc // ends the watch of them
+	cancel    context.CancelFunc // stops watchDrains
 }
 
 func (w *drains) stop() {
@@ -25,11 +25,11 @@ func (w *drains) stop() {
 	*w = drains{}
 }
 
-// drainPoll is the least pause between two looks at the connections. A long table makes it longer,
-// so that looking takes a tenth of a processor at most.
+// drainPoll is the minimum interval between two scans of the connection table. A large table lengthens it, so that
+// scanning uses at most 10% of a CPU.
 const drainPoll = 20 * time.Millisecond
 
-// Drain has the connections of these units watched, and of no others.
+// Drain sets the units whose connections are watched.
 func (n *Network) Drain(wanted map[service.Unit][]netip.Addr) {
 	if maps.EqualFunc(wanted, n.drains.addresses, slices.Equal) {
 		return
@@ -42,8 +42,8 @@ func (n *Network) Drain(wanted map[service.Unit][]netip.Addr) {
 	}
 }
 
-// watchDrains tells the core of units without a connection. If that cannot be known, they get all
-// of their time.
+// watchDrains reports units without connections to the core. If connections cannot be counted, the units wait for the
+// whole drain-for.
 func (n *Network) watchDrains(ctx context.Context, units map[service.Unit][]netip.Addr) {
 	for pause := drainPoll; ; {
 		select {

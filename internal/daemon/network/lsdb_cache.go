@@ -27,21 +27,21 @@ import (
 	"srr/internal/routing/frr"
 )
 
-// lsdbCache keeps the whole link-state database for people to look at, and for the announcer. It
-// has a connection of its own, whose loss stops no service.
+// lsdbCache holds the whole link-state database for operators and for the announcer. It has its own connection to
+// ospfd, whose loss stops no service.
 type lsdbCache struct {
 	*frr.LSDB
 	cfg     *config.Config
 	vty     database.Shower
 	log     *slog.Logger
-	signers *signers // nil: signatures are not looked at
+	signers *signers // nil: signatures are not verified
 	ospfd   *ospfmedium.Browser
-	again   func() // reads everything again soon
-	// polling: ospfd no longer reports changes, as the medium has found out.
+	again   func() // schedules a full read
+	// polling is set when the medium has detected that ospfd no longer reports changes.
 	polling atomic.Bool
 
 	mu   sync.Mutex
-	read time.Duration // when that was asked for last
+	read time.Duration // when a query last triggered a full read
 }
 
 func newLSDBCache(cfg *config.Config, v database.Shower, p *signers, log *slog.Logger) *lsdbCache {
@@ -53,8 +53,8 @@ func newLSDBCache(cfg *config.Config, v database.Shower, p *signers, log *slog.L
 
 func (b *lsdbCache) run(ctx context.Context) { b.ospfd.Run(ctx) }
 
-// readEvery is how often everything is read again while somebody looks: that an LSA of
-// this router is being flushed ospfd tells only then, or when it is gone, a minute later.
+// readEvery is the interval of full reads while the database is being queried. Otherwise ospfd reports the flush of a
+// self-originated LSA only when it is removed, a minute later.
 const readEvery = 10 * time.Second
 
 func (b *lsdbCache) readAgain(now time.Duration) {
@@ -66,14 +66,14 @@ func (b *lsdbCache) readAgain(now time.Duration) {
 	}
 }
 
-// poll is called each second, and reads everything again where nobody tells of changes.
+// poll is called each second. It triggers a full read while ospfd reports no changes.
 func (b *lsdbCache) poll() {
 	if b.polling.Load() {
 		b.again()
 	}
 }
 
-// largeLSA is the least length that FRR's OSPF API does not carry (measured).
+// largeLSA is the smallest LSA length that FRR's OSPF API does not carry (measured).
 const largeLSA = 1489
 
 // large reads the router LSAs that the API does not carry.
@@ -90,7 +90,7 @@ func (b *lsdbCache) large(ctx context.Context) ([]ospfmedium.Advertisement, erro
 	return out, err
 }
 
-// viewer hands what ospfd shows to the database.
+// viewer passes ospfd's updates to the database.
 type viewer struct{ *frr.LSDB }
 
 // Update implements ospf.Viewer.
@@ -103,7 +103,7 @@ func where(a ospfmedium.Advertisement) lsdb.Where {
 	return lsdb.Where{Area: packet.AreaID(a.Area), Link: packet.Quad(a.IfAddr)}
 }
 
-// query selects and words entries.
+// query returns the matching entries in the API's format.
 func (b *lsdbCache) query(_ context.Context, q api.LSDBQuery) ([]api.LSA, error) {
 	now := clock.SinceBoot()
 	b.readAgain(now)
@@ -121,7 +121,7 @@ func (b *lsdbCache) query(_ context.Context, q api.LSDBQuery) ([]api.LSA, error)
 	return out, nil
 }
 
-// records are the LSAs of our opaque type that are records.
+// records yields the SRR records in the database.
 func (b *lsdbCache) records(db *lsdb.DB, now time.Duration) iter.Seq2[routerid.ID, discovery.Record] {
 	return func(yield func(routerid.ID, discovery.Record) bool) {
 		for e := range db.All() {
@@ -161,7 +161,7 @@ func (b *lsdbCache) view(e *lsdb.Entry, now time.Duration, raw bool) api.LSA {
 	return v
 }
 
-// record words one of our own records.
+// record describes an SRR record.
 func (b *lsdbCache) record(author routerid.ID, data []byte) (lines []string, failure string) {
 	r, err := discovery.Decode(b.cfg.Cluster, author, data)
 	if err != nil {

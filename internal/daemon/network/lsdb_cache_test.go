@@ -18,7 +18,7 @@ import (
 	"srr/internal/service"
 )
 
-// TestRecordIsShownInFull: what others go by, an operator can see.
+// TestRecordIsShownInFull: an operator can see the fields on which other nodes base decisions.
 func TestRecordIsShownInFull(t *testing.T) {
 	moved := discovery.Intent{
 		Kind: discovery.IntentPrefer, Target: 0x0a000003, Author: "op", Reason: "test",
@@ -60,7 +60,7 @@ func TestRecordIsShownInFull(t *testing.T) {
 	}
 }
 
-// TestSignaturesAreShown: whose word a record is, and why it is not.
+// TestSignaturesAreShown: a record is shown with the result of its signature verification.
 func TestSignaturesAreShown(t *testing.T) {
 	const author = 0x0a000002
 	p := newSigners(signedtest.New(0x0a000001, 1))
@@ -90,8 +90,8 @@ func TestSignaturesAreShown(t *testing.T) {
 	expect("unsigned", plain, "signature: not trusted: it has no signature")
 }
 
-// TestReadAgainWhileSomebodyLooks: that an LSA of this router is being flushed shows only
-// then; but however many look, it is read now and then.
+// TestReadAgainWhileSomebodyLooks: queries trigger a full read, which reveals flushed self-originated LSAs, but at most
+// once per readEvery.
 func TestReadAgainWhileSomebodyLooks(t *testing.T) {
 	b := newLSDBCache(&config.Config{}, nil, nil, nil)
 	read := 0
@@ -109,7 +109,7 @@ func TestReadAgainWhileSomebodyLooks(t *testing.T) {
 	}
 }
 
-// TestPolledDatabase: where ospfd does not tell the medium of changes, the map asks as well.
+// TestPolledDatabase: when the medium has to poll ospfd, the cache polls, too.
 func TestPolledDatabase(t *testing.T) {
 	read := 0
 	host, _ := subsystemtest.New(t, &config.Config{})
@@ -131,7 +131,7 @@ func TestPolledDatabase(t *testing.T) {
 	}
 }
 
-// TestTypeByName: as the RFCs write it, as one types it, and by its number.
+// TestTypeByName: a type matches its RFC name, the hyphenated form, and its number.
 func TestTypeByName(t *testing.T) {
 	v := api.LSA{Type: packet.TypeOpaqueAS.String(), TypeCode: 11}
 	for name, want := range map[string]bool{"opaque-as": true, "opaque AS": true, "11": true, "": true, "opaque-area": false, "1": false} {

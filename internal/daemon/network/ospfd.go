@@ -17,7 +17,7 @@ import (
 	"srr/internal/routing/frr"
 )
 
-// ospfConfig is what the configuration says to the announcer, beside the addresses.
+// ospfConfig returns the OSPF announcer's settings, other than the addresses.
 func ospfConfig(c *config.Config) frr.Config {
 	return frr.Config{MinArrival: c.Routing.MinArrival, Scopes: scoped(c)}
 }
@@ -31,15 +31,15 @@ func scoped(c *config.Config) []doctor.Scoped {
 	return all
 }
 
-// CheckRouter says what this host's ospfd has to say against a configuration
-// that is right by itself; nil also where none can be asked.
+// CheckRouter reports conflicts between a valid configuration and this host's ospfd. It returns nil if ospfd cannot be
+// queried.
 func CheckRouter(ctx context.Context, path string) error {
 	c, err := config.Load(path, nil)
 	if err != nil {
 		return err
 	}
 	if c.Witness() || c.Direct {
-		return nil // whatever runs there is nobody's business
+		return nil // such a node does not use ospfd
 	}
 	arrival, err := frr.Check(ctx, vty.New(vty.Options{RunDir: c.Routing.VTY}), ospfConfig(c))
 	if arrival > 0 {

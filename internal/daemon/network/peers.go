@@ -13,7 +13,7 @@ import (
 	"srr/internal/routing/subnet"
 )
 
-// newPeers makes the links to the other nodes: the medium, or beside OSPF the way for certificates.
+// newPeers creates the links to the other nodes. They are the medium or, with OSPF, carry only HTTP.
 func (n *Network) newPeers() *direct.Medium {
 	authority := filepath.Join(n.host.Config().Paths.PKI, identity.DirCA)
 	o := direct.Options{

@@ -11,7 +11,7 @@ import (
 	"srr/internal/routing"
 )
 
-// TestDoctorWithoutCarrier: the alarms of such a node send the operator to the doctor, which must not find all well.
+// TestDoctorWithoutCarrier: the alarms of such a node refer the operator to srrctl doctor, which must report the fault.
 func TestDoctorWithoutCarrier(t *testing.T) {
 	c := &config.Config{Name: "n1"}
 	for name, at := range map[string]string{"n1": "192.0.2.1:8446", "n2": "192.0.2.2:8446", "n3": "192.0.2.3:8446"} {

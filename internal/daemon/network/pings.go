@@ -19,23 +19,22 @@ import (
 	"srr/internal/service"
 )
 
-// A filter on a router, or on the host, stops packets for an address that is announced
-// everywhere, and only a packet can tell. So each node pings what the others announce.
+// A packet filter on a router or host can block an address that is announced correctly, and only a probe detects that.
+// So each node pings the addresses that the others announce.
 const (
-	pingEvery    = 10 * time.Second // one address
-	pingsAtOnce  = 20               // a second, however many addresses there are: 1,000 take 50 s
+	pingEvery    = 10 * time.Second // per address
+	pingsAtOnce  = 20               // per second, regardless of the number of addresses: 1,000 take 50 s
 	pingTimeout  = 900 * time.Millisecond
-	pingsMissing = 3  // in a row, one a second, until it is said
+	pingsMissing = 3  // consecutive losses, one second apart, that raise the alarm
 	pingsShown   = 16 // addresses in one alarm
 )
 
-// pings remembers which addresses answer. Nothing is started or stopped because of it, and an
-// address that has never answered proves nothing: there may be a firewall that drops pings.
-// The loop owns it.
+// pings tracks which addresses respond. It only raises alarms, and ignores addresses that have never responded, because
+// a firewall may drop pings. The loop owns it.
 type pings struct {
 	routes   []pinged            // sorted
-	answered map[netip.Addr]bool // at any time, whoever announced it
-	pongs    chan pong           // wait for the next beat, so that none wakes the loop
+	answered map[netip.Addr]bool // has ever responded, on any node
+	pongs    chan pong           // buffered until the next tick, so that no result wakes the loop
 	alarms   subsystem.AlarmSet
 }
 
@@ -53,15 +52,15 @@ func (h hostRoute) compare(o hostRoute) int {
 	return cmp.Or(cmp.Compare(h.router, o.router), h.addr.Compare(o.addr))
 }
 
-// pinged is an address at one node.
+// pingTarget is the ping state of an address on one node.
 type pinged struct {
 	hostRoute
-	asked  time.Duration // last; 0: never
+	asked  time.Duration // time of the last ping; 0: never
 	asking bool
 	missed int // in a row
 }
 
-// pong is an answer, or that there was none; nothing is known where this host could not ask.
+// pingResult is the outcome of one ping. The health is unknown if this host could not send it.
 type pong struct {
 	hostRoute
 	health service.Health
@@ -74,7 +73,7 @@ func (p *pings) find(h hostRoute) *pinged {
 	return nil
 }
 
-// follow has these asked from now on, and forgets the others.
+// setTargets replaces the targets, and keeps the state of those that remain.
 func (p *pings) follow(announced []hostRoute) {
 	slices.SortFunc(announced, hostRoute.compare)
 	next := make([]pinged, 0, len(announced))
@@ -84,7 +83,7 @@ func (p *pings) follow(announced []hostRoute) {
 	p.routes = next
 }
 
-// due returns whom to ask now: those who have waited for the longest time.
+// due returns the targets to ping now, least recently pinged first.
 func (p *pings) due(now time.Duration) (due []hostRoute) {
 	turns := make([]*pinged, 0, pingsAtOnce+1)
 	for i := range p.routes {
@@ -117,7 +116,7 @@ func (p *pings) took(r pong) {
 	}
 }
 
-// silent are the addresses that used to answer, by the node that announces them, sorted.
+// silent returns the addresses that have stopped responding, sorted, by announcing node.
 func (p *pings) silent() map[routerid.ID][]netip.Addr {
 	out := map[routerid.ID][]netip.Addr{}
 	for i := range p.routes {
@@ -128,7 +127,8 @@ func (p *pings) silent() map[routerid.ID][]netip.Addr {
 	return out
 }
 
-// toPing leaves out what is dark for a reason that is known: its node is away, or its router announces nothing.
+// toPing omits addresses that are unreachable for a known reason, such as a missing route, and those that this node has
+// itself.
 func (n *Network) toPing(there map[netip.Addr][]frr.HostRoute, all []served) (announced []hostRoute) {
 	for _, s := range all {
 		here := n.applied.states[s.addr]
@@ -141,7 +141,7 @@ func (n *Network) toPing(there map[netip.Addr][]frr.HostRoute, all []served) (an
 	return announced
 }
 
-// ping takes the answers of the last second, and asks what is due.
+// ping processes the results of the last second, and sends the pings that are due.
 func (n *Network) ping(now time.Duration) {
 	for len(n.pings.pongs) > 0 {
 		n.pings.took(<-n.pings.pongs)

@@ -14,23 +14,23 @@ import (
 	"srr/internal/service"
 )
 
-// remoteRoutes is what the other nodes serve, and which routes there are. It is worked out anew only after
-// a change: for a thousand services that takes as long as all else that srrd does at rest.
+// remoteRoutes caches the addresses that other nodes serve, and the host routes to them. It is recomputed only after a
+// change: with 1,000 services that costs as much as all other work of an idle srrd.
 type remoteRoutes struct {
-	mediumEvents uint64 // how often the medium has said something
+	mediumEvents uint64 // counts the batches with events of the medium
 	of           sources
 	at           time.Duration
 	others       *frr.RemoteState
-	unsent       bool // the announcer has not mediumEvents of them since the last beat
+	unsent       bool // the announcer has not received the state since the last tick
 }
 
-// sources are the versions of all that around follows from.
+// inputVersions identifies the inputs from which remoteRoutes was computed.
 type sources struct {
 	output, medium, lsdb uint64
 	noZebra              bool
 }
 
-// remoteRefresh is when it is done all the same: LSAs grow old without a word.
+// remoteRefresh is the maximum age of the cache: LSAs age out without an event.
 const remoteRefresh = time.Minute
 
 // checkRemoteRoutes is called each second.
@@ -41,17 +41,18 @@ func (n *Network) checkRemoteRoutes(now time.Duration) {
 		a.of, a.at = is, now
 		there, served := n.lsdb.HostRoutes(), n.servedElsewhere()
 		a.others = n.others(there, served)
-		if noZebra { // this host has lost its own routes, so no answer means nothing
+		if noZebra { // this host has lost its own routes, so a lost ping proves nothing
 			n.pings.follow(nil)
 		} else {
 			n.pings.follow(n.toPing(there, served))
 		}
-		n.opt.RouteAgain() // whose claim is the newest is in no output
+		n.opt.RouteAgain() // the output's version does not cover which claim is the newest
 	}
 	a.unsent = true
 }
 
-// Applied follows the Set that checkRemoteRoutes has asked for: the announcer compares the two.
+// Applied passes the remote state to the announcer after the Set that checkRemoteRoutes has requested, because the
+// announcer compares the two.
 func (n *Network) Applied() {
 	if n.remote.unsent {
 		n.remote.unsent = false
@@ -59,11 +60,11 @@ func (n *Network) Applied() {
 	}
 }
 
-// served is an address of a service that runs on another node, which can be reached.
+// remoteAddr is an address of a service that runs on another, reachable node.
 type served struct {
 	hostRoute
 	by                              routing.Protocol
-	announced, unreached, handsOver bool // as that node says
+	announced, unreached, handsOver bool // from that node's record
 }
 
 func (n *Network) servedElsewhere() (all []served) {
@@ -84,7 +85,7 @@ func (n *Network) servedElsewhere() (all []served) {
 	return all
 }
 
-// others is that for the announcer.
+// remoteState builds the OSPF announcer's view of the other nodes.
 func (n *Network) others(there map[netip.Addr][]frr.HostRoute, all []served) *frr.RemoteState {
 	known := n.host.Core().Others()
 	o := &frr.RemoteState{Routes: there, Up: map[routerid.ID]bool{}, Serving: make([]frr.Serving, 0, len(all))}
@@ -101,8 +102,8 @@ func (n *Network) others(there map[netip.Addr][]frr.HostRoute, all []served) *fr
 	return o
 }
 
-// protocolOf says who announces another node's address; "": that is not known. Which addresses of a service
-// are on a LAN, only its configuration says.
+// protocolOf returns the protocol that announces another node's address, or "" if it is unknown. Only the configuration
+// of a service says which of its addresses are on a LAN.
 func (n *Network) protocolOf(i *discovery.Instance, a netip.Addr) routing.Protocol {
 	if !i.Flags.Has(discovery.OnLAN) {
 		return routing.Want{Addr: a, BGP: n.host.Config().Routing.BGP}.By()

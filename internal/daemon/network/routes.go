@@ -63,14 +63,14 @@ func (n *Network) Route(o *node.Output, again bool) (changed bool) {
 	}
 	if len(events) > 0 {
 		n.host.Step(events...)
-		n.host.Changed() // An announcement is no event, but ends a move for who watches.
+		n.host.Changed() // An announcement is no event, but it completes a move that a client may be waiting for.
 		changed = true
 	}
 	n.applied.routes = routes
 	return changed
 }
 
-// routeOf sums up the addresses of a service.
+// routeOf aggregates the states of a service's addresses.
 func routeOf(addrs []netip.Addr, states map[netip.Addr]routing.State) node.Route {
 	r := node.Route{Owned: len(addrs) > 0}
 	for _, a := range addrs {
@@ -78,7 +78,7 @@ func routeOf(addrs []netip.Addr, states map[netip.Addr]routing.State) node.Route
 		r.Owned = r.Owned && s.Owned
 		r.Announced = r.Announced || s.Announced
 		r.Awaited = r.Awaited || s.Awaited
-		// What runs is not moved for a moment's fault, and nothing comes here meanwhile.
+		// A transient fault does not move a running service, but keeps others from starting here.
 		r.Unreached = r.Unreached || s.Unrouted || s.By != routing.OSPF && s.Unable != nil && (s.Lost || !s.Announced)
 		if r.Err == "" {
 			r.Err = subsystem.ErrorText(s.Err)
@@ -121,8 +121,7 @@ func (n *Network) Present() ([]netip.Addr, error) { return n.driver.Present() }
 // Adopt takes over addresses that another program has configured.
 func (n *Network) Adopt(places map[netip.Addr]address.Place) error { return n.driver.Adopt(places) }
 
-// wants translates the core's routes for the announcer, which also has to know of the addresses
-// that may come.
+// wants translates the core's routes for the announcer, and adds the addresses that it must prepare for.
 func (n *Network) wants(o *node.Output) (ws []routing.Want) {
 	for name, r := range o.Routes {
 		for _, a := range r.Addresses {
@@ -149,8 +148,8 @@ func (n *Network) wants(o *node.Output) (ws []routing.Want) {
 	return ws
 }
 
-// address says how an address of a service is announced. Of a service that is configured no more, it
-// is taken for a host route.
+// want returns how an address of a service is announced. If the service is no longer configured, a host route is
+// assumed.
 func (n *Network) want(name string, a netip.Addr) routing.Want {
 	if s := n.host.Config().Service(name); s != nil {
 		return n.host.Config().Address(s, a)
@@ -158,16 +157,16 @@ func (n *Network) want(name string, a netip.Addr) routing.Want {
 	return routing.Want{Addr: a, Service: name, BGP: n.host.Config().Routing.BGP}
 }
 
-// readiness is what the core was last told of whether addresses can be announced.
+// readiness is the last report to the core on whether addresses can be announced.
 type readiness struct {
 	pending bool
 	fault   string
 	lost    bool
 }
 
-// reportReady sums up what the announcer says of each address, and reports whether that was news to the
-// core. Nothing at all starts where ospfd fails. What the others fail at concerns only the services of
-// those addresses (routeOf), and is one alarm however many they are.
+// reportReady aggregates the states of all addresses, and reports whether it has sent the core a change. A fault of
+// ospfd blocks all starts. Faults of other announcers affect only the services with those addresses (see routeOf), and
+// share one alarm.
 func (n *Network) reportReady(states map[netip.Addr]routing.State) (news bool) {
 	pending, fault := n.ospf.Ready()
 	var ospfd, others reasons
@@ -202,7 +201,7 @@ func (n *Network) reportReady(states map[netip.Addr]routing.State) (news bool) {
 	return true
 }
 
-// reasons are errors, each text once.
+// reasons is a list of errors with distinct texts.
 type reasons []error
 
 func (rs *reasons) add(err error) {
@@ -211,7 +210,7 @@ func (rs *reasons) add(err error) {
 	}
 }
 
-// reasonsShown bounds an alarm: each of a thousand addresses may have its own.
+// reasonsShown bounds the length of an alarm: each of 1,000 addresses may have a different error.
 const reasonsShown = 4
 
 func (rs reasons) String() string {

@@ -23,14 +23,14 @@ import (
 
 var vip = netip.MustParseAddr("192.0.2.1")
 
-// fakeKernel has the one address, and can refuse to withdraw it.
+// fakeKernel tracks vip, and can refuse to withdraw it.
 type fakeKernel struct {
 	clock          time.Duration
 	owned, ours    bool
-	foreign        string // an interface where somebody else configured it
-	changed        bool   // by somebody else
+	foreign        string // an interface on which another program has configured it
+	changed        bool   // by another program
 	refuseWithdraw error
-	life           time.Duration // of the last announcement, if it was not the usual one
+	life           time.Duration // of the last announcement; 0: the default
 	closed         bool
 }
 
@@ -100,7 +100,7 @@ func (r *routed) apply() {
 	r.Route(&r.output, again)
 }
 
-// want sets what the core wants from now on.
+// want sets the core's output.
 func (r *routed) want(announce bool) {
 	r.output = node.Output{Shown: r.output.Shown + 1, Routes: map[string]node.WantRoute{}}
 	if announce {
@@ -109,7 +109,7 @@ func (r *routed) want(announce bool) {
 	r.apply()
 }
 
-// second is a tick in which only the renewal can ask for the routes to be set again.
+// second simulates a tick in which only the renewal can trigger a new Route.
 func (r *routed) second() {
 	r.kernel.clock += subsystem.TickInterval
 	r.Renew()
@@ -124,7 +124,7 @@ func (r *routed) expect(t *testing.T, announced, alarm bool) {
 	}
 }
 
-// TestRenewalIsTold: what a renewal mends or finds lost, the core hears of.
+// TestRenewalIsTold: the core learns of addresses that a renewal repairs or finds lost.
 func TestRenewalIsTold(t *testing.T) {
 	t.Run("withdrawal that failed once", func(t *testing.T) {
 		r := newRouted(t)
@@ -168,7 +168,7 @@ func TestRenewalIsTold(t *testing.T) {
 	})
 }
 
-// TestRemoteRoutesAreCached until something changes that it follows from.
+// TestRemoteRoutesAreCached until one of their inputs changes.
 func TestRemoteRoutesAreCached(t *testing.T) {
 	r := newRouted(t)
 	now := clock.SinceBoot()
@@ -191,8 +191,7 @@ func TestRemoteRoutesAreCached(t *testing.T) {
 	}
 }
 
-// TestNewToAdopted: an address that the file has got while srrd was away is not missed by the
-// service that is adopted.
+// TestNewToAdopted: an address that was configured while srrd was down is not reported as lost by the adopted service.
 func TestNewToAdopted(t *testing.T) {
 	r := newRouted(t)
 	r.output = node.Output{Shown: 1, Routes: map[string]node.WantRoute{
@@ -202,8 +201,7 @@ func TestNewToAdopted(t *testing.T) {
 	r.expect(t, false, false)
 }
 
-// TestLastingFaultIsOneLine: that an address is on another interface is an alarm, and no line of
-// the log each second.
+// TestLastingFaultIsOneLine: an address on another interface is logged once, not every second.
 func TestLastingFaultIsOneLine(t *testing.T) {
 	r := newRouted(t)
 	var log bytes.Buffer
@@ -226,8 +224,8 @@ func TestRouteFaultIsOneLine(t *testing.T) {
 	}
 }
 
-// TestUnreached: a service whose address bgpd cannot announce is better off elsewhere, but what is
-// announced only when that lasts. For ospfd the node as a whole answers.
+// TestUnreached: a BGP fault makes a service unreached, but an announced one only if the fault persists. Faults of
+// ospfd are reported for the whole node instead.
 func TestUnreached(t *testing.T) {
 	why := errors.New("no BGP session is established")
 	for s, want := range map[routing.State]bool{
@@ -243,8 +241,8 @@ func TestUnreached(t *testing.T) {
 	}
 }
 
-// TestReadiness: what ospfd cannot announce one address for is said once, and nothing starts. While the
-// network is asked nothing does either, and that is no fault.
+// TestReadiness: an OSPF fault of any address is reported once, and blocks all starts. A pending check blocks them,
+// too, but raises no alarm.
 func TestReadiness(t *testing.T) {
 	r := newRouted(t)
 	other := netip.MustParseAddr("10.71.100.9")
@@ -277,7 +275,7 @@ func TestReadiness(t *testing.T) {
 	}
 }
 
-// routerLSA is that of a router without links.
+// routerLSA returns the LSA of a router without links.
 func routerLSA(t *testing.T) []byte {
 	l := packet.LSA{Header: packet.Header{Type: packet.TypeRouter, ID: 2, AdvRouter: 2, Seq: packet.InitialSeq}, Body: &packet.Router{}}
 	raw, err := l.Seal()

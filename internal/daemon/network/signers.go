@@ -12,8 +12,8 @@ import (
 	"srr/internal/discovery/signed"
 )
 
-// signers says of the records that people look at who signed them. It has keys of
-// its own: what decides is the medium's, and does not wait for people.
+// signers verifies the signatures of records for display. It has its own keyring, so that queries never block the
+// medium, whose keyring is the authoritative one.
 type signers struct {
 	authority signed.Authority
 
@@ -22,14 +22,14 @@ type signers struct {
 	known map[[sha256.Size]byte]string // by author and content
 }
 
-// maxVerdicts bounds what is remembered; beyond it, all is judged again.
+// maxVerdicts bounds the cache, which is cleared when it is full.
 const maxVerdicts = 10_000
 
 func newSigners(a signed.Authority) *signers {
 	return &signers{authority: a, book: signed.NewKeyring(a), known: map[[sha256.Size]byte]string{}}
 }
 
-// learn takes the certificates among the records, before any is judged.
+// learn adds the certificates among the records to the keyring. It must precede describe.
 func (p *signers) learn(records func(yield func(routerid.ID, discovery.Record) bool)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -39,13 +39,12 @@ func (p *signers) learn(records func(yield func(routerid.ID, discovery.Record) b
 	}
 	for author, r := range records {
 		if r.Certificate != nil {
-			_ = p.book.Learn(author, r.Certificate) // its own verdict tells
+			_ = p.book.Learn(author, r.Certificate) // describe reports an invalid certificate
 		}
 	}
 }
 
-// of is one line about who signed a record; empty where nobody signs: this node
-// has no key.
+// describe returns one line about the signature of a record, or "" if this node has no signing key.
 func (p *signers) of(author routerid.ID, record []byte) string {
 	if p.authority.Signer() == nil {
 		return ""
@@ -60,7 +59,7 @@ func (p *signers) of(author routerid.ID, record []byte) string {
 	}
 	err := p.book.Verify(author, record)
 	if err == signed.ErrUnknownKey {
-		return "signature: " + err.Error() // which changes without the record
+		return "signature: " + err.Error() // not cached: the key may arrive later
 	}
 	said := "signature: good, by the key of the author"
 	if err != nil {
@@ -73,7 +72,7 @@ func (p *signers) of(author routerid.ID, record []byte) string {
 	return said
 }
 
-// certificateWords is what a certificate record tells, whether it is good or not.
+// describeCertificate describes a certificate record without verifying it.
 func certificateWords(der []byte) string {
 	c, err := x509.ParseCertificate(der)
 	if err != nil {

@@ -15,12 +15,11 @@ import (
 	"srr/internal/ospf/spf"
 )
 
-// agreeAfter is how long two views of a network that changes may differ.
+// agreeAfter is how long the two results may differ while the network converges.
 const agreeAfter = 2 * time.Second
 
-// checkSPF compares whom ospfd reaches, by which everything is decided, with
-// what srrd's own shortest-path first finds in the database of its other connection.
-// It is a second opinion for people, and decides nothing (docs/decisions/ospf.md).
+// checkSPF compares the routers that ospfd can reach, on which all decisions are based, with srrd's own SPF calculation
+// on the cached database. It is only a diagnostic (docs/decisions/ospf.md).
 func (n *Network) checkSPF(ctx context.Context) (doctor.Finding, error) {
 	var f doctor.Finding
 	for began := time.Now(); ; {
@@ -45,7 +44,7 @@ func (n *Network) checkSPF(ctx context.Context) (doctor.Finding, error) {
 	}
 }
 
-// agreement words what the two say.
+// agreement describes the differences between the two results.
 func agreement(theirs map[routerid.ID]discovery.Reach, ours map[routerid.ID]spf.Path) doctor.Finding {
 	f := doctor.Finding{Name: "reachability", Level: doctor.OK, Is: fmt.Sprintf("ospfd and its database agree on %d routers", len(theirs))}
 	var only []string

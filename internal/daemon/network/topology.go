@@ -10,7 +10,7 @@ import (
 	"srr/internal/ospf/spf"
 )
 
-// Survey draws the network, and the ways from a router to addresses.
+// Survey returns the network's topology, and the paths from a router to addresses.
 func (n *Network) Survey(_ context.Context, from routerid.ID, to ...netip.Addr) (api.Survey, error) {
 	t := spf.NewTopology(n.lsdb.Clone(), clock.SinceBoot())
 	vertices, links := t.Drawing()
@@ -22,7 +22,7 @@ func (n *Network) Survey(_ context.Context, from routerid.ID, to ...netip.Addr) 
 		out.Lines[i] = api.Line(l)
 	}
 	if len(to) == 0 {
-		return out, nil // as for most who look, each second
+		return out, nil // the common case, polled every second
 	}
 	d := newDrawing(vertices, links)
 	for _, trace := range t.Traces(from, to...) {
@@ -31,10 +31,10 @@ func (n *Network) Survey(_ context.Context, from routerid.ID, to ...netip.Addr) 
 	return out, nil
 }
 
-// drawing is the network as points and lines.
+// drawing is the topology as a graph.
 type drawing struct {
 	vertices []spf.Vertex
-	at       map[routerid.ID]int // where a router is among them
+	at       map[routerid.ID]int // index into vertices
 	joined   map[[2]int]bool
 }
 
@@ -65,7 +65,7 @@ func pointView(v *spf.Vertex) api.Point {
 	return p
 }
 
-// path is a trace as points, with the networks between the routers.
+// path converts a trace to vertex indices, including the networks between the routers.
 func (d *drawing) path(trace spf.Trace) (points []int) {
 	for _, h := range trace.Hops {
 		i, known := d.at[h.Router]
@@ -82,8 +82,7 @@ func (d *drawing) path(trace spf.Trace) (points []int) {
 	return points
 }
 
-// between is the network that joins two routers: the one that has the address of
-// the second, else any.
+// between returns the network that joins two routers, preferably the one that contains via; -1 if there is none.
 func (d *drawing) between(a, b int, via netip.Addr) int {
 	found := -1
 	for v := range d.vertices {

@@ -77,8 +77,8 @@ func mailSink(m *config.Mail, to, name string) notify.Sink {
 	}
 }
 
-// SendTest sends a test notice through every sink of a configuration
-// and prints what each said. The error says how many failed.
+// SendTest sends a test notice through every sink of a configuration and prints each result. The error counts the
+// failures.
 func SendTest(ctx context.Context, c *config.Config, out io.Writer) error {
 	routes := noticeRoutes(c)
 	if len(routes) == 0 {

@@ -15,7 +15,7 @@ import (
 	"srr/internal/notify"
 )
 
-// TestSendTest goes from a file to what each sink says: one works, one does not.
+// TestSendTest loads a configuration with one working and one failing sink.
 func TestSendTest(t *testing.T) {
 	hooks := make(chan string, 1)
 	server := httptest.NewTLSServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -58,13 +58,13 @@ notify:
 		t.Errorf("routes %+v", r)
 	}
 	c.Notify = []config.Notify{{Mail: &config.Mail{Server: "mail.example:25", To: []string{"a@shop.example", "b@shop.example"}}}}
-	for i, r := range noticeRoutes(c) { // each is told, refused and kept waiting alone
+	for i, r := range noticeRoutes(c) { // each recipient has its own route, and fails independently
 		m := r.Sink.(*notify.Mail)
 		if m.For != m.To[i] || len(m.To) != 2 || r.Name != "mail to "+m.For+" by mail.example:25" {
 			t.Errorf("route %d: %s, %+v", i, r.Name, m)
 		}
 	}
-	for _, e := range notify.Events() { // the words of the file are those of the events
+	for _, e := range notify.Events() { // the configuration accepts the name of every event
 		text := fmt.Sprintf("cluster: c\nnode: {name: n, router-id: 10.0.0.1}\nmedium: {}\nnotify: [{command: [/bin/true], on: [%s]}]\n", e)
 		if _, err := config.Load(put("event.yaml", text, 0o600), nil); err != nil {
 			t.Errorf("event %s: %v", e, err)

@@ -13,8 +13,7 @@ import (
 	"srr/internal/identity"
 )
 
-// Check says what this host's certificates have to say against a
-// configuration that is right by itself.
+// Check reports whether this host's certificates suffice for a valid configuration.
 func Check(path string) error {
 	c, err := config.Load(path, nil)
 	if err != nil {
@@ -39,8 +38,8 @@ func Check(path string) error {
 	return CanSign(c, s)
 }
 
-// lostFile tells a member that has lost a certificate from a host that was never enrolled: it cannot enrol
-// again while it has a key.
+// lostFile distinguishes a member that has lost a certificate from a host that was never enrolled. The former cannot
+// enroll again while it has a key.
 func lostFile(pki string) error {
 	missing := func(name string) bool {
 		_, err := os.Stat(filepath.Join(pki, name))
@@ -54,13 +53,13 @@ func lostFile(pki string) error {
 	return nil
 }
 
-// CanSign refuses a configuration under which the others would not believe this
-// node, and run what it runs.
+// CanSign refuses a configuration that requires signatures if this node cannot sign. The other nodes would reject its
+// records, and start its services a second time.
 func CanSign(c *config.Config, s *identity.Store) error {
 	if c.Medium.Signatures == signed.Off || s.Signer() != nil {
 		return nil
 	}
-	err := s.Reload() // why not; and perhaps it is there by now
+	err := s.Reload() // yields the reason, or finds a new certificate
 	if err == nil && s.Signer() != nil {
 		return nil
 	}

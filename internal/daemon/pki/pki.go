@@ -74,7 +74,7 @@ func (p *PKI) Alarms() []subsystem.Alarm {
 	return all
 }
 
-// certificateAlarms are what will stop working soon, or did.
+// certificateAlarms reports current and imminent certificate problems, such as expiry.
 func (p *PKI) certificateAlarms(now time.Time) (out []api.Alarm) {
 	for _, w := range p.store.Warnings(now) {
 		a := api.Alarm{Text: w.Subject + " " + w.Text, Advice: w.Advice}
@@ -83,7 +83,7 @@ func (p *PKI) certificateAlarms(now time.Time) (out []api.Alarm) {
 		}
 		out = append(out, api.NewAlarm(alarm.Certificate, a))
 	}
-	if len(out) == 0 && !p.store.HasNodeCertificate() { // to the store, a file that was missing at the start is no damage
+	if len(out) == 0 && !p.store.HasNodeCertificate() { // the store does not warn of a file that was missing at startup
 		if err := lostFile(p.host.Config().Paths.PKI); err != nil {
 			out = append(out, api.NewAlarm(alarm.Certificate, api.Alarm{Text: err.Error()}))
 		}
@@ -91,7 +91,7 @@ func (p *PKI) certificateAlarms(now time.Time) (out []api.Alarm) {
 	return out
 }
 
-// Certificates are what this node has, each with what is to be done about it.
+// Certificates lists this node's certificates, each with its warning, if any.
 func (p *PKI) Certificates(now time.Time) []api.Certificate {
 	warnings := map[string]string{}
 	for _, w := range p.store.Warnings(now) {

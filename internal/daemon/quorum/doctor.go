@@ -14,8 +14,8 @@ import (
 	"srr/internal/frr/doctor"
 )
 
-// shortestLease is twice what a srrd that hangs needs to be killed, started again and heard by the
-// voters: after half of a lease without that, strict services stop.
+// shortestLease is twice the time in which a hung srrd is killed, is restarted and reaches the voters. Strict services
+// stop after half of the lease time without a renewal.
 const shortestLease = 2 * (subsystem.HangTimeout + 500*time.Millisecond)
 
 // Diagnose implements subsystem.Subsystem. It compares the lease time with the speed of this host and its routers.
@@ -31,8 +31,8 @@ func (q *Quorum) Diagnose(_ context.Context, r *subsystem.Report) error {
 	return nil
 }
 
-// strictFindings repeat the alarms about voters and the copies of this node: all may be set up well,
-// and the node still be unfit to take over.
+// strictFindings repeats the alarms about voters and this node's replicas: a correctly configured node may still be
+// unable to take over.
 func strictFindings(alarms []api.Alarm) (all []doctor.Finding) {
 	for i := range alarms {
 		switch a := &alarms[i]; alarm.Code(a.Code) {
@@ -68,7 +68,7 @@ func voterFinding(a netip.Addr, local []netip.Addr) doctor.Finding {
 }
 
 func localAddresses() (all []netip.Addr) {
-	found, _ := net.InterfaceAddrs() // without them the finding says so
+	found, _ := net.InterfaceAddrs() // after an error, the finding reports the address as missing
 	for _, a := range found {
 		if p, err := netip.ParsePrefix(a.String()); err == nil {
 			all = append(all, p.Addr())

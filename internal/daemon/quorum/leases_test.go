@@ -18,8 +18,9 @@ import (
 	"srr/internal/lease/driver"
 )
 
-// TestMissingInTheFile: what a former srrd has started under a lease the fence goes on to guard, also if the
-// file names it no more, or only others of its group; unless it is now a service of another kind.
+// TestMissingInTheFile: the enforcer keeps covering a service that an earlier srrd started under a lease, even if it is
+// no longer configured, or only other members of its group are. The exception is a service that is now configured as
+// not strict.
 func TestMissingInTheFile(t *testing.T) {
 	named := func(names ...string) enforcer.Unit { return enforcer.Unit{Systemd: names} }
 	held := driver.Enforced{Epochs: map[string]uint64{"disk": 1, "sql": 2}}
@@ -42,8 +43,8 @@ func TestMissingInTheFile(t *testing.T) {
 	check()
 }
 
-// TestAnotherGroupInTheFile: srrd is started again with a file in which what runs belongs to other groups.
-// Each service goes on under its lease, which ends no later than it was to.
+// TestAnotherGroupInTheFile: srrd restarts with a configuration in which running services have changed groups. Each
+// service keeps its lease, whose deadlines are not extended.
 func TestAnotherGroupInTheFile(t *testing.T) {
 	at := func(s time.Duration) lease.Deadlines {
 		s *= time.Second
@@ -80,7 +81,7 @@ func TestAnotherGroupInTheFile(t *testing.T) {
 	}
 }
 
-// TestDiskHangs: what runs is not ended because the state cannot be saved, only if the disk is silent.
+// TestDiskHangs: leases are given up only if the disk is unresponsive, not if writes fail.
 func TestDiskHangs(t *testing.T) {
 	for _, c := range []struct {
 		disk journal.Status
@@ -98,8 +99,8 @@ func TestDiskHangs(t *testing.T) {
 	}
 }
 
-// TestAwaitLease: srrd has slept since it decided to start a service. That waits until the lease is renewed,
-// or until srrd has noticed that it was not.
+// TestAwaitLease: srrd was paused after it decided to start a service. The start waits until the lease is renewed, or
+// until srrd notices its loss.
 func TestAwaitLease(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	asked := 0

@@ -10,7 +10,7 @@ import (
 	"srr/internal/lease"
 )
 
-// recover has others vote after most voters were lost, if the operator has said who is.
+// recover replaces the voters after the loss of a majority, if the operator has confirmed which ones are lost.
 func (l *leases) recover(now time.Duration, self string, c *api.VoterChange) (members []lease.Member, err error) {
 	args := c.Voters
 	if len(args) == 0 {
@@ -44,7 +44,7 @@ func (l *leases) recover(now time.Duration, self string, c *api.VoterChange) (me
 	return members, l.manager.Recover(now, members, longest)
 }
 
-// confirmationPhrase is what an operator has to say.
+// confirmationPhrase returns the phrase with which an operator confirms the loss.
 func confirmationPhrase(lost []lease.Member) string {
 	if len(lost) == 1 {
 		return lost[0].Node + " is lost for ever"

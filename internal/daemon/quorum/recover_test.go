@@ -24,7 +24,7 @@ func TestLongestLease(t *testing.T) {
 	}
 }
 
-// TestLetIn: nobody is advised to replace a voter when no majority is left that could agree.
+// TestLetIn: replacing a voter is not advised when no majority is left that could agree.
 func TestLetIn(t *testing.T) {
 	for lost, want := range map[string]string{
 		"n1":       "srrctl quorum replace n1 n1",

@@ -76,8 +76,8 @@ func (q *Quorum) voterView(a *lease.VoterStatus, all []lease.VoterStatus) api.Vo
 	return v
 }
 
-// readmitAdvice says how a voter without its state comes to count again. Only a majority that has its state
-// can replace it. New servers that meet a witness with a used disk look like a lost majority, too.
+// readmitAdvice says how to readmit a voter that has lost its state. Replacing it takes a majority that has kept
+// theirs. New servers with a previously used witness also look like a lost majority.
 func readmitAdvice(node string, voters []lease.VoterStatus) string {
 	var all, kept []string
 	for i := range voters {
@@ -104,7 +104,7 @@ func readmit(node string, voters []lease.VoterStatus) *api.Action {
 	return api.ReadmitAction(node)
 }
 
-// voterDifferences says where a file and the voters in force differ.
+// voterDifferences describes how the configured voters differ from the current ones.
 func voterDifferences(file []lease.Member, set *lease.Set, path string) (lines []string) {
 	if set.Version == 0 {
 		return nil
@@ -121,9 +121,9 @@ func voterDifferences(file []lease.Member, set *lease.Set, path string) (lines [
 	return lines
 }
 
-// strictUnit is what the records of all nodes say of the lease of a unit.
+// strictUnit is the lease of a unit according to the records of all nodes.
 type strictUnit struct {
-	key string // by which the lease manager knows it
+	key string // in the lease manager
 	api.Lease
 }
 
@@ -161,9 +161,10 @@ func leaseView(s *api.Snapshot, unit string, members []*api.Service) (l api.Leas
 	return l, strict
 }
 
-// leaseViews adds what the voters have told this node, which knows better who has a lease, and until when.
+// leaseViews overrides the holder and adds the expiry from the voters' responses, which are more reliable than the
+// records.
 func leaseViews(node string, units []strictUnit, told map[string]lease.Status) []api.Lease {
-	now, boot := clock.SinceBoot(), subsystem.WallTime(0) // once for all: to read the clock is a system call
+	now, boot := clock.SinceBoot(), subsystem.WallTime(0) // read once: each reading is a system call
 	out := make([]api.Lease, len(units))
 	for i := range units {
 		l := units[i].Lease

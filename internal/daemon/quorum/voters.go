@@ -55,7 +55,7 @@ func refusedVoters(err error) error {
 	return &api.Refusal{Rule: "voters", Text: err.Error(), Advice: "srrctl quorum shows who votes"}
 }
 
-// names are those of voters, sorted.
+// names returns the sorted names of voters.
 func names(members []lease.Member) (all []string) {
 	for _, m := range members {
 		all = append(all, m.Node)
@@ -64,8 +64,8 @@ func names(members []lease.Member) (all []string) {
 	return all
 }
 
-// nextVoters are those that an operator names. Who stays keeps its state; who is to replace itself
-// has none, and is asked for it.
+// nextVoters returns the voters that an operator has requested. A remaining voter keeps its storage ID. That of a
+// replacement is cleared, even if it is the same node, so that it is queried anew.
 func nextVoters(now *lease.Set, file []lease.Member, c *api.VoterChange) ([]lease.Member, error) {
 	if now.Version == 0 {
 		return nil, &api.Refusal{
@@ -105,7 +105,7 @@ func indexOf(members []lease.Member, node string) int {
 	return slices.IndexFunc(members, func(m lease.Member) bool { return m.Node == node })
 }
 
-// parseVoter is NODE, whose address is known, or NODE=ADDRESS.
+// parseVoter parses NODE=ADDRESS, or NODE if its address is known.
 func parseVoter(arg string, voters, file []lease.Member) (lease.Member, error) {
 	node, text, given := strings.Cut(arg, "=")
 	if given {
@@ -131,8 +131,8 @@ type voterChange struct {
 	*leases
 	before lease.Set
 	want   []lease.Member
-	awaits string   // what it has waited for last
-	silent []string // the voters among that
+	awaits string   // what the change last waited for
+	silent []string // the voters that had not responded then
 
 	after lease.Set // the result
 	err   error

@@ -16,7 +16,7 @@ func voter(node, address string, state byte) lease.Member {
 	return lease.Member{Node: node, Address: netip.MustParseAddrPort(address), StorageID: lease.StorageID{state}}
 }
 
-// TestNextVoters: who stays keeps what it has promised, who is replaced by itself does not.
+// TestNextVoters: a remaining voter keeps its storage ID; one that is replaced by itself does not.
 func TestNextVoters(t *testing.T) {
 	now := lease.Set{Version: 3, Members: []lease.Member{voter("n1", "10.0.0.1:8444", 1), voter("n2", "10.0.0.2:8444", 2), voter("pi", "10.0.0.3:8444", 3)}}
 	file := []lease.Member{voter("x", "10.0.0.9:8444", 0)}
@@ -67,8 +67,7 @@ func TestOtherVoters(t *testing.T) {
 	}
 }
 
-// TestLeaseViews: a group is strict if one of its members is, and who has the lease is taken from
-// what is known best.
+// TestLeaseViews: a group is strict if one of its members is, and the holder is taken from the most reliable source.
 func TestLeaseViews(t *testing.T) {
 	strict, now := []string{api.FlagStrict}, clock.SinceBoot()
 	s := &api.Snapshot{

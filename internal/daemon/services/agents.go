@@ -19,11 +19,11 @@ import (
 type agentSet struct {
 	byName map[string]agent.Agent
 	called map[string]agent.Agent // the same, as the runner calls them
-	specs  map[string]string      // what each was made from
+	specs  map[string]string      // the definition of each agent
 }
 
-// prepareAgents makes the agents of all services, which changes nothing yet; one whose
-// definition did not change is kept, because it knows the processes that it started.
+// prepareAgents creates the agents of all services without committing them. An agent with an unchanged definition is
+// reused, because it tracks the processes that it has started.
 func (sv *Services) prepareAgents(services []config.Service) (agentSet, error) {
 	next := agentSet{byName: map[string]agent.Agent{}, specs: map[string]string{}}
 	current, c := sv.agents.Load(), sv.host.Config()
@@ -48,7 +48,7 @@ func (sv *Services) prepareAgents(services []config.Service) (agentSet, error) {
 	return next, errors.Join(errs...)
 }
 
-// withProcesses names the services for which srrd runs programs itself.
+// withProcesses returns the services for which srrd runs programs itself.
 func withProcesses(services []config.Service) (names []string) {
 	for i := range services {
 		s := &services[i]
@@ -59,7 +59,7 @@ func withProcesses(services []config.Service) (names []string) {
 	return names
 }
 
-// handleAgentEvent hands what a runner reports to the loop.
+// handleAgentEvent passes an event of the runner to the loop.
 func (sv *Services) handleAgentEvent(e agent.Event) {
 	if e.Done {
 		sv.results.keep(e)
@@ -70,7 +70,7 @@ func (sv *Services) handleAgentEvent(e agent.Event) {
 	}
 }
 
-// Call has primitives run. One that was asked for already stays as it was.
+// Call sets the actions to run. A call that was already requested keeps its request.
 func (sv *Services) Call(wanted map[string]node.Call) {
 	calls := make(map[string]agent.Request, len(wanted))
 	same := len(wanted) == len(sv.applied.calls)
@@ -87,7 +87,7 @@ func (sv *Services) Call(wanted map[string]node.Call) {
 	}
 }
 
-// request completes a call with what the primitive is told.
+// request adds the environment to a call.
 func (sv *Services) request(c node.Call) agent.Request {
 	r := agent.Request{ID: c.ID, Service: c.Service, Primitive: c.Primitive, Timeout: c.Timeout, Kill: c.Kill}
 	r.Env = agent.Env{

@@ -12,7 +12,7 @@ import (
 	"srr/internal/service"
 )
 
-// cluster is agent.Cluster: the last snapshot, and the way into the records.
+// cluster implements agent.Cluster. It reads the latest snapshot, and publishes attributes in this node's records.
 type cluster struct {
 	host subsystem.Host
 	self string
@@ -47,7 +47,8 @@ func peersOf(s *api.Snapshot, svc *api.Service) (peers []agent.Peer) {
 	return peers
 }
 
-// neverStarts: its node is drained with --stop. Were its score to count, no other one would be promoted either.
+// neverStarts reports whether the node of an instance is drained with --stop. If its score counted, no other instance
+// would be promoted either.
 func neverStarts(s *api.Snapshot, i *api.Instance) bool {
 	return slices.ContainsFunc(s.Nodes, func(n api.Node) bool { return n.RouterID == i.RouterID && n.Has(api.FlagDrainedHard) })
 }

@@ -7,7 +7,7 @@ import (
 	"srr/internal/service"
 )
 
-// TestDrainedPeer: nobody leaves the promotion to a node that will not take it.
+// TestDrainedPeer: a node that is drained with --stop is no candidate for promotion.
 func TestDrainedPeer(t *testing.T) {
 	s := &api.Snapshot{RouterID: 1, Nodes: []api.Node{
 		{RouterID: 2, Flags: []string{api.FlagDrained}},

@@ -11,9 +11,9 @@ import (
 // maxCheckRuns is how many runs of equal results are kept of each service.
 const maxCheckRuns = 32
 
-// checkHistory keeps what the checks of services said lately, for operators. Equal results
-// in a row are one entry, so that a few entries reach back for long. Names are those of
-// this node's files. The scheduler's goroutines write, the API's read.
+// checkHistory keeps recent health check results for operators. Consecutive equal results share an entry, so that few
+// entries cover a long time. Its keys are bounded by the local configuration. The scheduler's goroutines write it, and
+// the API's read it.
 type checkHistory struct {
 	mu sync.Mutex
 	of map[string][]api.CheckRun // oldest first
@@ -38,7 +38,7 @@ func (c *checkHistory) keep(r checking.Report) {
 	c.of[r.Service] = runs
 }
 
-// list is what is kept of a service, newest first.
+// list returns the entries of a service, newest first.
 func (c *checkHistory) list(name string) []api.CheckRun {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -9,8 +9,7 @@ import (
 	"srr/internal/service"
 )
 
-// TestCheckRuns: equal results are one entry, the newest come first, and there is an
-// end.
+// TestCheckRuns: equal results share an entry, the newest come first, and the history is bounded.
 func TestCheckRuns(t *testing.T) {
 	var c checkHistory
 	at := time.Date(2026, 11, 26, 12, 0, 0, 0, time.UTC)

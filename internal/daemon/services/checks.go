@@ -57,19 +57,18 @@ func checkEvery(s *config.Service, every time.Duration) time.Duration {
 // checkerSet is the checks of one configuration.
 type checkerSet struct {
 	byName map[string]checking.Check
-	specs  map[string]string                   // what each was made from
+	specs  map[string]string                   // the definition of each check
 	late   map[target]*checking.AddressHistory // see checking.NewAddress
 }
 
-// target is one of those that a service is checked at.
+// target is an address and port at which a service is checked.
 type target struct {
 	service string
 	at      netip.AddrPort
 }
 
-// prepareCheckers builds the checks of all services, which changes nothing yet. An
-// unchanged definition keeps its check, because another pointer is another check
-// to the scheduler.
+// prepareCheckers creates the checks of all services without committing them. A check with an unchanged definition is
+// reused, because the scheduler identifies checks by pointer.
 func (sv *Services) prepareCheckers(services []config.Service, agents agentSet) (checkerSet, error) {
 	next := checkerSet{map[string]checking.Check{}, map[string]string{}, map[target]*checking.AddressHistory{}}
 	maps.Copy(next.late, sv.checkers.late)
@@ -135,13 +134,13 @@ func (sv *Services) makeChecker(s *config.Service, own agent.Agent, late map[tar
 	return all, nil
 }
 
-// comesLate: the service runs already, and gets the address now.
+// addedWhileActive reports whether a reload adds the address to a service that is not inactive.
 func (sv *Services) comesLate(s *config.Service, a netip.Addr) bool {
 	was := sv.host.Config().Service(s.Name)
 	return was != nil && slices.Contains(s.Addresses, a) && !slices.Contains(was.Addresses, a) && !sv.host.Inactive(s.Name)
 }
 
-// command is a check by a program, which is looked at before each call, as an agent's is.
+// command runs a program, and verifies before each call that its path is safe, as agents do.
 type command struct {
 	bound process.Bound
 	look  *safepath.Checker
@@ -155,8 +154,8 @@ func (c command) Call(ctx context.Context, req agent.Request) service.Result {
 	return c.bound.Call(ctx, req)
 }
 
-// checkRequest makes the request of a check that calls a program. It runs on
-// the scheduler's goroutines and uses only what never changes.
+// checkRequest returns the request builder for a check that runs a program. The builder runs on the scheduler's
+// goroutines and uses only immutable data.
 func (sv *Services) checkRequest(s *config.Service) func() agent.Request {
 	env := agent.Env{Addresses: s.Addresses, Node: sv.host.Config().Name, RouterID: sv.host.Config().RouterID.String(), Group: s.Group, Reason: "check"}
 	name, interval := s.Name, s.Check.Interval
@@ -201,7 +200,7 @@ func httpCheck(h *config.HTTPSpec, t netip.AddrPort) (checking.Check, error) {
 	return c, nil
 }
 
-// checked hands the report of a check to the loop.
+// handleCheckReport passes the result of a check to the loop.
 func (sv *Services) checked(r checking.Report) {
 	sv.history.keep(r)
 	sv.host.Send(node.Checked{Service: r.Service, Health: r.Health, Last: r.Last.Health, Took: r.Took, Text: r.Text})

@@ -10,7 +10,7 @@ import (
 	"srr/internal/service"
 )
 
-// TestCommandIsLookedAt: a check by a program runs as root, and more often than anything else.
+// TestCommandIsLookedAt: a check program runs as root, so its permissions are verified before each call.
 func TestCommandIsLookedAt(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "look")
 	if err := os.WriteFile(path, []byte("#!/bin/sh\n"), 0o755); err != nil {

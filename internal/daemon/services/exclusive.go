@@ -14,25 +14,23 @@ import (
 	"srr/internal/service"
 )
 
-// exclusive is the agent of what no two nodes may run at once, together with its own check: of
-// a resource, and of what else is released only when its stop is verified. That no process is
-// left proves little where `start` had somebody else do the work, such as a container engine:
-// while that is away, `docker stop` fails, the script says "|| true", and the work goes on. So
-// no stop is verified while the check says up.
+// exclusive wraps the agent of a service that must not run on two nodes at once: a resource, or a service that is
+// released only after a verified stop. The absence of processes proves little if `start` has delegated the work,
+// for example to a container engine: while the engine is down, `docker stop` fails, the script masks that with
+// "|| true", and the container keeps running. So a stop is not verified while the health check reports up.
 //
-// A check that says up whatever happens proves nothing. That is found out before the first
-// start in each boot; of what an earlier version has started it is not known, nor of a check
-// that has been changed since.
+// A check that always reports up proves nothing, so it counts only if it has reported down before a start in this
+// boot. That is unknown for a service that an earlier version has started, and for a check that has changed since.
 type exclusive struct {
 	agent.Agent
 	resource bool
 	check    checking.Check
-	says     string        // which check it is
+	says     string        // identifies the check; see checkID
 	timeout  time.Duration // of the check
-	tells    string        // a file that says which check has said down before a start
+	tells    string        // path of a file with the ID of the check that has reported down before a start
 }
 
-// tellsWait is how long a start may wait for that.
+// calibrateTimeout bounds how long calibrate delays a start.
 const tellsWait = 500 * time.Millisecond
 
 // Call implements agent.Agent.
@@ -63,8 +61,8 @@ func (x *exclusive) Kill(ctx context.Context) bool {
 	return !up
 }
 
-// hasProcesses reports whether the end of its processes is the end of the service. A resource
-// may have some beside what it does.
+// hasProcesses reports whether the exit of the service's processes proves that it has stopped. For a resource it does
+// not: its processes may be incidental.
 func (x *exclusive) hasProcesses(ctx context.Context) bool {
 	if x.resource {
 		return false
@@ -81,7 +79,7 @@ func (x *exclusive) Outputs() []agent.Output {
 	return nil
 }
 
-// agentsToCall returns the agents as they are called.
+// agentsToCall returns the agents, wrapped in exclusive where that applies.
 func agentsToCall(services []config.Service, agents agentSet, checks checkerSet, runDir string) map[string]agent.Agent {
 	called := maps.Clone(agents.byName)
 	for i := range services {
@@ -98,21 +96,21 @@ func agentsToCall(services []config.Service, agents agentSet, checks checkerSet,
 	return called
 }
 
-// mayContradict: at its address somebody else may answer who listens at all of them, so only
-// the own check of a service that has one is asked. Whether a node is the leader says nothing of that.
+// mayContradict reports whether the check of a service can refute a stop. For a service with addresses, network checks
+// cannot: another program that listens on the wildcard address may respond. A leader check says nothing about a stop.
 func mayContradict(s *config.Service) bool {
 	own := s.Check.Kind == config.CheckPrimitive || s.Check.Kind == config.CheckCommand
 	return !s.Leader && !s.Ranked && (s.Resource() || s.Release == service.ReleaseVerified && own)
 }
 
-// whichCheck tells a check from others, however often it is asked.
+// checkID identifies the check of a service, regardless of its timing and thresholds.
 func whichCheck(s *config.Service) string {
 	c := s.Check
 	c.Interval, c.Timeout, c.Fall, c.Rise = 0, 0, 0, 0
 	return fmt.Sprintf("%+v %s", c, &s.Agent)
 }
 
-// examine asks the check while there is nothing that could be up.
+// calibrate runs the check before a start, when it should report down, and records that it did.
 func (x *exclusive) examine(ctx context.Context) {
 	if x.examined() {
 		return
@@ -124,14 +122,14 @@ func (x *exclusive) examine(ctx context.Context) {
 	}
 }
 
-// examined reports whether this check has said down before a start.
+// calibrated reports whether this check has reported down before a start.
 func (x *exclusive) examined() bool {
 	says, err := os.ReadFile(x.tells)
 	return err == nil && string(says) == x.says
 }
 
-// contradicts asks whether the service is still there. Who cannot tell does not say so:
-// the check may be on the disk that was just unmounted.
+// contradicts reports whether the check finds the service still up. An unknown result does not count: the check's
+// program may be on the disk that was just unmounted.
 func (x *exclusive) contradicts(ctx context.Context) (up bool, text string) {
 	if !x.examined() {
 		return false, ""

@@ -18,8 +18,8 @@ import (
 	"srr/internal/service"
 )
 
-// keeper is the script of a resource whose work is done by somebody else, here by a file. It
-// cannot be reached while the file "away" is there.
+// engineScript is the script of a resource whose work is delegated, here represented by a file. Its stop fails silently
+// while the file "away" exists.
 const keeper = `#!/bin/sh
 cd DIR
 case $1 in
@@ -29,8 +29,7 @@ check) CHECK ;;
 esac
 `
 
-// A stop that ends in "|| true" releases nothing that must not run twice while its own check
-// sees it.
+// A stop that ends in "|| true" does not release an exclusive service while its own check reports up.
 func TestStopIsNotVerifiedAgainstTheCheck(t *testing.T) {
 	network := service.Spec{Name: "engine", Addresses: []netip.Addr{netip.MustParseAddr("10.71.100.1")}}
 	database := network
@@ -42,8 +41,8 @@ func TestStopIsNotVerifiedAgainstTheCheck(t *testing.T) {
 	}{
 		{service.Spec{Name: "engine"}, "[ -e work ]", false, true},
 		{service.Spec{Name: "engine"}, "[ -e work ]", true, false},
-		{service.Spec{Name: "engine"}, "true", true, true},                             // it says nothing
-		{service.Spec{Name: "engine"}, "[ ! -e work ] && exit 1; exit 75", true, true}, // it does not know
+		{service.Spec{Name: "engine"}, "true", true, true},                             // the check always reports up
+		{service.Spec{Name: "engine"}, "[ ! -e work ] && exit 1; exit 75", true, true}, // the result is unknown
 		{database, "[ -e work ]", false, true},
 		{database, "[ -e work ]", true, false},
 		{network, "[ -e work ]", true, true}, // it may run twice for a while
@@ -82,8 +81,7 @@ func TestStopIsNotVerifiedAgainstTheCheck(t *testing.T) {
 	}
 }
 
-// TestOtherCheckProvesNothing: what one check has said before the start proves nothing of
-// another one that a reload has brought since.
+// TestOtherCheckProvesNothing: the calibration of one check does not apply to another that a reload has introduced.
 func TestOtherCheckProvesNothing(t *testing.T) {
 	dir := t.TempDir()
 	const name = "engine"

@@ -10,7 +10,7 @@ import (
 	"srr/internal/service"
 )
 
-// hooked follows the services that have hooks. The loop owns it.
+// hookState tracks the services that have hooks. The loop owns it.
 type hooked struct {
 	runner   *hooks.Runner
 	services []*hookedService
@@ -21,10 +21,10 @@ type hooked struct {
 type hookedService struct {
 	*config.Service
 	hooks.Tracker
-	unit []*config.Service // it, and the critical members of its group
+	unit []*config.Service // the service and the critical members of its group
 }
 
-// configureHooks follows the configuration.
+// configureHooks applies the configuration, and keeps the state of known services.
 func (sv *Services) configureHooks() {
 	h := &sv.hooked
 	old := h.services
@@ -67,8 +67,8 @@ func (sv *Services) RunHooks(leaving bool) {
 	}
 }
 
-// hookEnv has no HOME, as a unit of systemd has none: programs then look the home directory of their user up,
-// and find the credentials that they found under keepalived.
+// hookEnv omits HOME, like a systemd unit. Programs then look up their user's home directory, and find the same
+// credentials as under keepalived.
 func (sv *Services) hookEnv() []string {
 	env := slices.DeleteFunc(process.BaseEnv(""), func(v string) bool { return strings.HasPrefix(v, "HOME=") })
 	return append(env, "SRR_NODE="+sv.host.Config().Name)

@@ -13,7 +13,7 @@ import (
 	"srr/sim/whatif"
 )
 
-// Outputs returns what primitives printed.
+// Outputs returns the output of a service's actions.
 func (sv *Services) Outputs(_ context.Context, name, primitive string) ([]api.Output, error) {
 	if err := sv.configured(name); err != nil {
 		return nil, err

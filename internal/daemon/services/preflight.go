@@ -49,7 +49,7 @@ func (sv *Services) FirstReport() {
 	sv.host.Step(append(sv.preflight.Levels(), node.Report{})...)
 }
 
-// reportPreflight hands the results to the core. They are no events, so it asks for a snapshot itself.
+// reportPreflight passes the results to the core. They cause no events, so it schedules a snapshot itself.
 func (sv *Services) reportPreflight() {
 	sv.host.Step(sv.preflight.Levels()...)
 	sv.host.Changed()
@@ -79,7 +79,7 @@ func (l *lanInterfaces) examine(_ context.Context, items []string) []error {
 	for i, item := range items {
 		if found == nil {
 			errs[i] = &agent.Unvalidated{Why: "the network interfaces cannot be read"}
-		} else if _, taken := errors.AsType[subnet.Conflict](found[l.index[item]]); !taken { // the announcer judges conflicts
+		} else if _, taken := errors.AsType[subnet.Conflict](found[l.index[item]]); !taken { // the announcer handles conflicts
 			errs[i] = found[l.index[item]]
 		}
 	}

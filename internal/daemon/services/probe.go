@@ -13,8 +13,8 @@ import (
 	"srr/internal/service"
 )
 
-// Bounds on the probes at start-up: the addresses of the last run live for
-// five seconds, and the services that go with them should be adopted before.
+// Bounds on the probes at startup. The addresses of the previous srrd live for five seconds, and their services should
+// be adopted before then.
 const (
 	probeAtOnce  = 32
 	probeTimeout = 3 * time.Second
@@ -49,8 +49,8 @@ func (sv *Services) Probe(ctx context.Context, saved map[string]node.Saved, inco
 	return found
 }
 
-// probeOne asks the agent. Of a service that was started and has no processes,
-// such as a mount, only its own check can say whether it is there.
+// probeOne probes the agent. For a started service without processes, such as a mount, it falls back to the check
+// action.
 func (sv *Services) probeOne(ctx context.Context, s *config.Service, started, incomplete bool) agent.Found {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()

@@ -9,10 +9,10 @@ import (
 	"srr/internal/notify"
 )
 
-// Prober looks at agents for config.Load.
+// Prober validates agents and files for config.Load.
 type Prober struct{}
 
-// validateTimeout bounds the look at one agent.
+// validateTimeout bounds the validation of one agent.
 const validateTimeout = 10 * time.Second
 
 // CheckAgent reports what would keep an agent from working.
@@ -22,7 +22,7 @@ func (Prober) CheckAgent(ctx context.Context, s kinds.Spec) error {
 	return s.Validate(ctx)
 }
 
-// OwnTimeouts asks the service.
+// OwnTimeouts returns the timeouts that the service itself declares.
 func (Prober) OwnTimeouts(ctx context.Context, s kinds.Spec) (kinds.Timeouts, error) {
 	return s.Traits().Timeouts(ctx, &s)
 }

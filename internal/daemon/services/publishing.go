@@ -12,7 +12,7 @@ import (
 	"srr/internal/service"
 )
 
-// publishingAgent is an agent of any kind, together with the program of primitive publish.
+// publishingAgent adds the program of the publish action to an agent of any kind.
 type publishingAgent struct {
 	agent.Agent
 	program command
@@ -26,7 +26,7 @@ func (p *publishingAgent) Call(ctx context.Context, req agent.Request) service.R
 	return p.Agent.Call(ctx, req)
 }
 
-// Outputs implements agent.Printer. Agents that call programs see what this one printed, too.
+// Outputs implements agent.Printer. It drops the publish outputs of the wrapped agent, which would be duplicates.
 func (p *publishingAgent) Outputs() []agent.Output {
 	of := func(o agent.Output) bool { return o.Primitive == service.Publish }
 	var all []agent.Output
@@ -41,7 +41,7 @@ func (p *publishingAgent) Outputs() []agent.Output {
 	return all
 }
 
-// addPublish gives the agents that are called the programs that publish.
+// addPublish wraps the agents of the services that have a publish program.
 func addPublish(processes *process.Host, services []config.Service, called map[string]agent.Agent) error {
 	for i := range services {
 		s := &services[i]

@@ -15,8 +15,7 @@ import (
 	"srr/internal/service"
 )
 
-// TestPublish: an agent of any kind publishes by the program of the configuration, and answers
-// the rest as it did.
+// TestPublish: the publish action runs the configured program, and other actions go to the wrapped agent.
 func TestPublish(t *testing.T) {
 	dir := t.TempDir()
 	program := filepath.Join(dir, "publish")

@@ -10,8 +10,8 @@ import (
 	"srr/sim/whatif"
 )
 
-// results keeps how the last call of each primitive ended, for operators. The
-// runner's goroutines write, the API's read.
+// results keeps the outcome of the last call of each action, for operators. The runner's goroutines write it, and the
+// API's read it.
 type results struct {
 	mu   sync.Mutex
 	last map[outcomeKey]agent.Event
@@ -31,7 +31,7 @@ func (o *results) keep(e agent.Event) {
 	o.last[outcomeKey{e.Service, e.Primitive.String()}] = e
 }
 
-// complete adds to an output how the call ended.
+// complete adds the outcome of the call to an output.
 func (o *results) complete(v *api.Output) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -43,7 +43,7 @@ func (o *results) complete(v *api.Output) {
 	v.Outcome, v.Code, v.Text = e.Result.Outcome.String(), e.Result.Code, e.Result.Text
 }
 
-// took is how long the last call of each primitive took that succeeded.
+// took returns the duration of the last call of each action, if that succeeded.
 func (o *results) took() map[whatif.Call]time.Duration {
 	o.mu.Lock()
 	defer o.mu.Unlock()

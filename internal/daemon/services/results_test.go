@@ -9,7 +9,7 @@ import (
 	"srr/sim/whatif"
 )
 
-// TestMeasuredTimes: only what has succeeded tells how long it takes.
+// TestMeasuredTimes: only successful calls are measured.
 func TestMeasuredTimes(t *testing.T) {
 	var o results
 	o.keep(agent.Event{Service: "web", Primitive: service.Start, Took: time.Second})

@@ -15,22 +15,22 @@ import (
 	"srr/internal/service"
 )
 
-// startTiming measures how long each part of a start takes here: from the loss of the node that
-// ran the service, if that is why, until the service answers and routers are told of it. How
-// long a node was dead before that was noticed nobody here can know.
+// startTiming measures the phases of each start on this node: from the loss of the previous holder, if that is the
+// cause, until the service responds and is announced. The failure detection time is not included, because this node
+// cannot know it.
 type startTiming struct {
-	holders map[string]string        // who ran each service last, and did not stop it
-	lost    map[string]time.Duration // nodes that cannot be reached, and since when
+	holders map[string]string        // by service: the last node that ran it and did not stop it
+	lost    map[string]time.Duration // unreachable nodes, and since when
 	open    map[string]*takeover     // by service
 }
 
-// takeover is a start that is not over.
+// takeover is a start in progress.
 type takeover struct {
 	lost                                                  string
 	lostAt, decided, called, started, answered, announced time.Duration // boot time; 0: not yet, or never
 }
 
-// see notes who runs each service. A node that cannot be reached may have run it until then.
+// observeHolders records the holder of each service. An unreachable node remains the holder.
 func (l *startTiming) see(s *api.Snapshot) {
 	if l.holders == nil {
 		l.holders = map[string]string{}
@@ -45,7 +45,7 @@ func (l *startTiming) see(s *api.Snapshot) {
 	}
 }
 
-// note takes an event of the core.
+// observeEvent processes an event of the core.
 func (l *startTiming) note(e node.Event) {
 	switch {
 	case e.Kind == node.EventPeer && e.Detail == membership.NodeLost:
@@ -72,14 +72,14 @@ func (l *startTiming) note(e node.Event) {
 	}
 }
 
-// progress is what is true of a service now.
+// progress is the current state of a starting service.
 type progress struct {
 	called    bool // `start` runs
-	answers   bool // its check says up
+	answers   bool // its check reports up
 	announced bool
 }
 
-// look notes what has come true, and reports whether that is all there is to come.
+// update records the milestones that have been reached, and reports whether the start is complete.
 func (t *takeover) look(now time.Duration, s *config.Service, p progress) (over bool) {
 	first := func(at *time.Duration, is bool) {
 		if is && *at == 0 {
@@ -92,7 +92,7 @@ func (t *takeover) look(now time.Duration, s *config.Service, p progress) (over 
 	return t.started != 0 && (t.answered != 0 || !s.HasCheck) && (t.announced != 0 || len(s.Addresses) == 0)
 }
 
-// String names each leg with how long it took.
+// String lists the duration of each phase.
 func (t *takeover) String() string {
 	var words []string
 	at := t.decided
@@ -116,7 +116,7 @@ func (t *takeover) String() string {
 
 func span(d time.Duration) string { return d.Round(time.Millisecond).String() }
 
-// finishTimings writes down what has just come to its end.
+// finishTimings logs the starts that have just completed.
 func (sv *Services) finishTimings() {
 	now := clock.SinceBoot()
 	for name, t := range sv.timing.open {
@@ -134,7 +134,7 @@ func (sv *Services) finishTimings() {
 	}
 }
 
-// tookOver writes down how long each leg of a start took.
+// logTakeover writes the phases of a start to the log and the journal.
 func (sv *Services) tookOver(service string, t *takeover) {
 	t.lost = status.Named(sv.host.Snapshot(), t.lost) // Searching the whole text would cost a failover 15 µs for each service.
 	detail := t.String()

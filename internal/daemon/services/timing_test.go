@@ -13,7 +13,7 @@ import (
 	"srr/internal/service"
 )
 
-// TestStartTiming: what each part of a start took, for every kind of service.
+// TestStartTiming: the phases of a start are measured for every kind of service.
 func TestStartTiming(t *testing.T) {
 	const ms = time.Millisecond
 	state := func(at time.Duration, to service.State) node.Event {
@@ -21,7 +21,7 @@ func TestStartTiming(t *testing.T) {
 	}
 	lost := node.Event{Kind: node.EventPeer, Subject: "10.0.0.1", Detail: membership.NodeLost, At: node.Now{Boot: time.Second}}
 	address := []netip.Addr{netip.MustParseAddr("192.0.2.1")}
-	// whose is web as it was seen to run, or not, before that.
+	// whose returns a snapshot in which web runs on the given node; 0: nowhere.
 	whose := func(id routerid.ID) *api.Snapshot {
 		web := api.Service{Name: "web", Instances: []api.Instance{{RouterID: 0x0a000001, State: "active/stopped"}, {RouterID: 0x0a000003, State: "active/stopped"}}}
 		if i := web.On(id); i != nil {

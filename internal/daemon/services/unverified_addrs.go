@@ -20,9 +20,9 @@ type unverifiedAddrs struct {
 	alarms subsystem.AlarmSet
 }
 
-// checkUnverified is called each second. A new address that has never answered takes nothing
-// down, so somebody has to be told that nobody is served there; and the next srrd has to know
-// which ones these are, or it would restart what serves the others.
+// checkUnverified is called each second. A new address that has never responded does not fail its service, so it raises
+// an alarm instead. Such addresses are saved for the next srrd, which would otherwise restart a service that works on
+// its other addresses.
 func (sv *Services) checkUnverified() {
 	waits, silent := map[string][]string{}, map[string][]string{} // by service
 	for t, heard := range sv.checkers.late {
@@ -50,7 +50,7 @@ func (sv *Services) unverifiedFile(service string) string {
 	return filepath.Join(sv.opt.Processes.RunDir, service, "new-addresses")
 }
 
-// saveUnverified notes for the next srrd which addresses have not answered yet.
+// saveUnverified saves the addresses that have not responded yet, for the next srrd.
 func (sv *Services) saveUnverified(waits map[string][]string) {
 	for name := range sv.unverified.saved {
 		if waits[name] == nil {
@@ -78,11 +78,11 @@ func (sv *Services) noteSaved(service, text string) {
 	sv.unverified.saved[service] = text
 }
 
-// recallUnverified are those that the last srrd has noted in this boot, and those that came into
-// the file since: of a service that has been left running they are not on lo yet.
+// loadUnverified returns the addresses that the previous srrd has saved in this boot, and those that were configured
+// since. The latter are recognized by being absent while others of the service are present.
 func (sv *Services) recallUnverified(services []config.Service) map[target]*checking.AddressHistory {
 	late := map[target]*checking.AddressHistory{}
-	present, _ := sv.opt.Addresses.Present() // probe tells of an error
+	present, _ := sv.opt.Addresses.Present() // Probe logs the error
 	for i := range services {
 		s := &services[i]
 		text, err := os.ReadFile(sv.unverifiedFile(s.Name))

@@ -101,7 +101,7 @@ func TestAddressAddedWhileAway(t *testing.T) {
 	}
 }
 
-// says is a check with one answer.
+// fixedCheck is a check with a constant result.
 type says checking.Result
 
 func (s says) Check(context.Context) checking.Result { return checking.Result(s) }

@@ -12,15 +12,15 @@ import (
 	"srr/internal/node"
 )
 
-// weighing runs the probes of all weights, whatever the state of their services. The loop owns it.
+// weightState runs the probes of all weights, regardless of the state of their services. The loop owns it.
 type weighing struct {
 	scheduler *checking.Scheduler
 	probes    map[string]*weights.Probe // by the name of their job: the service, a space, and the definition
 	byService map[string][]*weights.Probe
-	offsets   map[string]int // what the core was told last
+	offsets   map[string]int // as last reported to the core
 }
 
-// configureWeights follows the configuration. A weight that has not changed keeps its result.
+// configureWeights applies the configuration. An unchanged weight keeps its result.
 func (sv *Services) configureWeights() {
 	w := &sv.weighing
 	old, jobs := w.probes, map[string]checking.Config{}
@@ -62,7 +62,7 @@ func (sv *Services) weightCheck(s *config.Service, c config.Weight) checking.Che
 	return &weights.Command{Of: &checking.Primitive{Caller: command{bound, safepath.NewChecker(safepath.Program, c.Command[0])}, Request: sv.checkRequest(s)}}
 }
 
-// weighed takes the result of a probe, and tells the core if the sum has changed.
+// handleWeightReport processes the result of a probe, and notifies the core if the sum has changed.
 func (sv *Services) weighed(r checking.Report) {
 	w := &sv.weighing
 	p := w.probes[r.Service]

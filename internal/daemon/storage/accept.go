@@ -17,16 +17,16 @@ import (
 	"srr/internal/mirror/server"
 )
 
-// survey is what the voters' nodes have on their devices for one service.
+// survey describes the replicas of one service on the voters' nodes.
 type survey struct {
 	found  map[string]*server.Inspection // by node
-	silent map[string]string             // why a node is not among those
+	silent map[string]string             // by node: why it is not in found
 }
 
 // surveyTime is how long accept waits for a node, which is often down when accept is needed.
 const surveyTime = 5 * time.Second
 
-// surveyReplicas asks every voter: without a record nothing says which nodes have a replica.
+// surveyReplicas queries every voter, because without a record the nodes with replicas are unknown.
 func (st *Storage) surveyReplicas(ctx context.Context, service string) survey {
 	ctx, cancel := context.WithTimeoutCause(ctx, surveyTime, fmt.Errorf("no answer within %v", surveyTime))
 	defer cancel()
@@ -117,7 +117,7 @@ func compareEpochs(a, b *mirror.Head) int {
 	return cmp.Compare(a.Epoch, b.Epoch)
 }
 
-// accept is the edit that has the disk continue from the replica of one node.
+// accept returns the record with which the disk continues from the replica of one node.
 func (s survey) accept(c *mirrorJob, k lease.Value) (string, error) {
 	r, err := mirror.Parse(mirrorData(k))
 	if err != nil && !errors.Is(err, mirror.ErrNotCreated) {

@@ -15,7 +15,7 @@ import (
 	"srr/internal/mirror/server"
 )
 
-// Disk is what people see of a service that is a mirrored disk; nil: it is none.
+// Disk returns the status of a mirrored disk; nil if the service is none.
 func (st *Storage) Disk(service string) *status.Disk {
 	s := st.host.Config().Service(service)
 	if s == nil || s.Agent.Mirror.Device == "" {
@@ -92,7 +92,8 @@ func (st *Storage) checkMirror(service string) {
 	}
 }
 
-// replicaAdvice replaces the advice of the alarm, which is to repair or overwrite the device, if that is sound.
+// replicaAdvice returns advice for a problem that is not the device's fault. The alarm's default advice is to repair or
+// overwrite the device.
 func replicaAdvice(service, node, problem string) string {
 	switch {
 	case mirror.Stale(problem):
@@ -103,7 +104,8 @@ func replicaAdvice(service, node, problem string) string {
 	return ""
 }
 
-// outdatedReplicas says which copies of a disk that this node has are not good. How far they are is no news.
+// outdatedReplicas names the outdated replicas of a disk whose primary is this node. It omits their progress, so that
+// the alarm's text stays the same.
 func outdatedReplicas(s *server.State) string {
 	var nodes []string
 	for i := range s.Copies {

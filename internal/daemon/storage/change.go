@@ -21,18 +21,18 @@ import (
 	"srr/internal/mirror/server"
 )
 
-// mirrorJob is a change, with what this node knows about it.
+// mirrorJob is a mirror command in progress.
 type mirrorJob struct {
 	*api.MirrorChange
 	spec  mirrored.Spec
-	nodes []string // that have the service; that of the change comes first
-	// ask refuses if one of the nodes says that a new copy of that size cannot be made on its device.
+	nodes []string // that have the service; the command's node comes first
+	// checkNodes fails if one of the nodes reports that its device cannot hold a new replica of that size.
 	ask func(nodes []string, size int64) error
-	// latest and localLatest: the mirror processes that ask and room have reached support the latest format.
+	// latest and localLatest: the mirror processes that checkNodes and room have reached support the latest format.
 	latest, localLatest bool
 	// room returns how much data fits on the local device, or why a mirror cannot be created on it.
 	room func() (int64, error)
-	// replicas is what the nodes have on their devices, for accept, add and remove.
+	// replicas is the survey of the devices, for accept, add and remove.
 	replicas survey
 	// shown is a change that the record has once the job is done. The reply waits until the snapshot has it.
 	shown mirror.Change
@@ -110,7 +110,7 @@ func (st *Storage) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply 
 	return reply, nil
 }
 
-// askNodes sends a request to the mirror processes of several nodes concurrently.
+// queryNodes sends a request to the mirror processes of several nodes concurrently.
 func (st *Storage) askNodes(ctx context.Context, nodes []string, q server.Request) ([]server.Response, []error) {
 	c := st.host.Config()
 	answers, failed := make([]server.Response, len(nodes)), make([]error, len(nodes))
@@ -137,7 +137,7 @@ func (st *Storage) localRoom(ctx context.Context, c *mirrorJob) (int64, error) {
 	case a.Room != 0:
 		return a.Room, nil
 	}
-	// The process is unreachable, or of a version that reports no size. Outside its unit srrd can look itself.
+	// The process is unreachable, or of a version that reports no size. Outside its unit, srrd can open the device.
 	state := st.client.State(c.Service)
 	room, err := state.Examine(c.spec.Device, c.Overwrite)
 	if !errors.Is(err, fs.ErrPermission) {
@@ -154,8 +154,8 @@ func (st *Storage) localRoom(ctx context.Context, c *mirrorJob) (int64, error) {
 	return 0, r
 }
 
-// checkDevices refuses if a node says that its device cannot be used. One that cannot be asked, as it is
-// switched off, gets its copy later: that is a warning.
+// checkDevices refuses if a node reports that its device is unusable. An unreachable node only causes a warning: it
+// gets its replica later.
 func checkDevices(service string, nodes []string, answers []server.Response, failed []error) (warnings []string, err error) {
 	var list []string
 	for i, node := range nodes {
@@ -171,7 +171,7 @@ func checkDevices(service string, nodes []string, answers []server.Response, fai
 	return warnings, nil
 }
 
-// changeInUse has the process that serves the disk make the change, while programs go on.
+// changeInUse has the mirror process make the change while the disk stays in use.
 func (st *Storage) changeInUse(ctx context.Context, c *mirrorJob) error {
 	if (c.Do == api.MirrorAdd || c.Do == api.MirrorRemove) && c.Node == st.host.Config().Name {
 		return &api.Refusal{Rule: "in-use", Text: c.Node + " is the primary", Advice: "srrctl move " + c.Service + " OTHER-NODE, and " + c.Do + " it there"}
@@ -194,7 +194,7 @@ func (st *Storage) changeInUse(ctx context.Context, c *mirrorJob) error {
 	return st.client.Change(ctx, c.Service, change)
 }
 
-// changeOf is what add, discard, remove and upgrade do to the record.
+// changeOf returns the change to the record for add, discard, remove and upgrade.
 func (st *Storage) changeOf(c *mirrorJob) (mirror.Change, error) {
 	if c.Do == api.MirrorUpgrade {
 		return mirror.Change{Upgrade: true}, nil
@@ -210,7 +210,7 @@ func (st *Storage) changeOf(c *mirrorJob) (mirror.Change, error) {
 	return change, nil
 }
 
-// changeUnused changes what the voters have of a disk that nobody uses.
+// changeUnused changes the voters' record of a disk that is not in use.
 func (st *Storage) changeUnused(ctx context.Context, c *mirrorJob) error {
 	if c.Do == api.MirrorAccept || c.Do == api.MirrorAdd || c.Do == api.MirrorRemove {
 		c.replicas = st.surveyReplicas(ctx, c.Service)
@@ -225,7 +225,8 @@ func (st *Storage) changeUnused(ctx context.Context, c *mirrorJob) error {
 	return err
 }
 
-// refuseIfInUse refuses a change while a node has the disk. What can be done all the same, that node does.
+// refuseIfInUse refuses a change while a node is the primary. With inUse, the change is possible online, and the advice
+// names that node.
 func (st *Storage) refuseIfInUse(c *api.MirrorChange, inUse bool) error {
 	svc, err := st.host.Snapshot().FindService(c.Service)
 	if err != nil || len(svc.Running()) == 0 {
@@ -259,14 +260,14 @@ func refusedMirror(service string, err error) error {
 	return &api.Refusal{Rule: "mirror", Text: err.Error(), Advice: "srrctl show " + service + " shows the state of the replicas"}
 }
 
-// newID is that of a mirror or of a copy.
+// newID returns a random ID for a mirror or a replica.
 func newID() string {
 	b := make([]byte, 8)
 	_, _ = rand.Read(b) // it never fails
 	return hex.EncodeToString(b)
 }
 
-// mirrorEdit is what the change makes of the data that the voters have.
+// mirrorEdit returns the function that applies a command to the voters' record.
 func (st *Storage) mirrorEdit(c *mirrorJob) (func(lease.Value) (string, error), error) {
 	switch c.Do {
 	case api.MirrorCreate:
@@ -278,7 +279,7 @@ func (st *Storage) mirrorEdit(c *mirrorJob) (func(lease.Value) (string, error), 
 	if err != nil {
 		return nil, err
 	}
-	var unfit error // The edit must not wait for a node, and what it has against the change comes first.
+	var unfit error // Nodes are queried beforehand, because the edit must not block. The edit's own error takes precedence.
 	if c.Do == api.MirrorAdd {
 		data, _ := st.client.Record(c.Service)
 		known, _ := mirror.Parse(data) // Without a record any size will do.
@@ -299,7 +300,7 @@ func (st *Storage) mirrorEdit(c *mirrorJob) (func(lease.Value) (string, error), 
 	}, nil
 }
 
-// mirrorCreation looks at the devices first: what is on them is not to be lost by a slip.
+// mirrorCreation returns the edit for create. It examines the devices first, so that no data is overwritten by mistake.
 func (st *Storage) mirrorCreation(c *mirrorJob) (func(lease.Value) (string, error), error) {
 	if c.Node != st.host.Config().Name {
 		return nil, &api.Refusal{
@@ -341,7 +342,7 @@ func (st *Storage) mirrorCreation(c *mirrorJob) (func(lease.Value) (string, erro
 	}, nil
 }
 
-// nodesWith are those that have a service, the first one first.
+// nodesWith returns the nodes that have a service, beginning with first.
 func nodesWith(s *api.Snapshot, service, first string) []string {
 	nodes := []string{first}
 	for i := range s.Services {

@@ -19,7 +19,7 @@ import (
 	"srr/internal/mirror/server"
 )
 
-// TestNodesWith: a mirror gets a copy on each node that has the service, and begins on the first one.
+// TestNodesWith: a mirror gets a replica on each node that has the service, and starts on the first one.
 func TestNodesWith(t *testing.T) {
 	s := apitest.Shop()
 	for first, want := range map[string][]string{"n1": {"n1", "n2"}, "n2": {"n2", "n1"}} {
@@ -32,7 +32,7 @@ func TestNodesWith(t *testing.T) {
 	}
 }
 
-// TestHolderKeepsItsCopy: without it the disk would end under its programs.
+// TestHolderKeepsItsCopy: the primary's replica cannot be removed or rebuilt, since the disk would fail while in use.
 func TestHolderKeepsItsCopy(t *testing.T) {
 	st := onN1(t, "")
 	r := mirror.Record{Mirror: "m", Copies: []mirror.Replica{{Node: "n1", Good: true}, {Node: "n2", Good: true}}}
@@ -47,8 +47,8 @@ func TestHolderKeepsItsCopy(t *testing.T) {
 	}
 }
 
-// TestAddNeedsVoter: nobody could reach the copy of another node, so marks would never end. A name of any
-// length would make a record that the voters do not take.
+// TestAddNeedsVoter: the replica of a non-voter would be unreachable, so its dirty bitmap would never be cleared. An
+// arbitrarily long name could also make the record too large for the voters.
 func TestAddNeedsVoter(t *testing.T) {
 	st := onN1(t, "")
 	r := mirror.Record{Mirror: "m", Copies: []mirror.Replica{{Node: "n1", Good: true}}}
@@ -74,7 +74,7 @@ func job(do, node string) *mirrorJob {
 	}
 }
 
-// TestOtherDeviceIsAskedAbout: the voters get no copy that its node cannot make.
+// TestOtherDeviceIsAskedAbout: a replica is not recorded if its node reports an unusable device.
 func TestOtherDeviceIsAskedAbout(t *testing.T) {
 	const size = 1 << 20
 	device, unfit := filepath.Join(t.TempDir(), "only the mirror process opens it"), errors.New("it is too small")
@@ -115,7 +115,7 @@ func TestRoomWithoutAnswer(t *testing.T) {
 	}
 }
 
-// TestUnaskedIsSaid: a node that cannot be asked holds nothing up, and is named.
+// TestUnaskedIsSaid: an unreachable node does not block the command, and is named in a warning.
 func TestUnaskedIsSaid(t *testing.T) {
 	nodes := []string{"n3"}
 	answers, failed := onN1(t, "").askNodes(t.Context(), nodes, server.Request{Service: "disk"})
@@ -136,7 +136,7 @@ func TestRefusalIsOneLine(t *testing.T) {
 	}
 }
 
-// TestNoFileSystemAtSocket: nobody would make it.
+// TestNoFileSystemAtSocket: srrd cannot create a file system on a disk that is served at a socket.
 func TestNoFileSystemAtSocket(t *testing.T) {
 	c := job(api.MirrorCreate, "n1")
 	c.Make, c.spec.Socket = "xfs", "disk.sock"
@@ -146,7 +146,7 @@ func TestNoFileSystemAtSocket(t *testing.T) {
 	}
 }
 
-// TestAdvice: a command that is refused leads to the right node, and stops no disk that runs well.
+// TestAdvice: a refusal names the right node, and does not advise stopping a healthy disk.
 func TestAdvice(t *testing.T) {
 	st, loop := firstNode(t, "")
 	s := apitest.Shop()

@@ -59,7 +59,7 @@ func (p *participant) Step(now time.Duration, m *lease.Manager, busy bool) {
 	p.resyncs.tend(now, p.mirrored, busy)
 }
 
-// mirrorData is what counts of what the voters keep of a mirror.
+// mirrorData returns the voters' record of a mirror, adjusted for quorum recoveries since it was written.
 func mirrorData(k lease.Value) string {
 	if r, err := mirror.Parse(k.Data); err == nil && r.After(k.Recoveries) {
 		return r.String()

@@ -12,8 +12,8 @@ import (
 	"srr/internal/mirror/server"
 )
 
-// Only the primary knows the progress of a resync or a verification. The other nodes poll its mirror process,
-// but only while there is something to see.
+// Only the primary knows the progress of a resync or a verification. The other nodes poll its mirror process, but only
+// while there is progress to show.
 
 const (
 	pollEvery = 2 * time.Second
@@ -25,7 +25,7 @@ const (
 type polled struct {
 	progress *server.Progress // nil: none is known
 	from     string
-	at       time.Duration // when it was asked for
+	at       time.Duration // when it was requested
 	began    time.Duration // the last poll
 	open     bool
 }
@@ -38,7 +38,7 @@ func (p *polled) current(now time.Duration) *server.Progress {
 	return p.progress
 }
 
-// take keeps an answer, unless one to a later question has overtaken it.
+// store keeps a response, unless that to a later request has already arrived.
 func (p *polled) take(at time.Duration, from string, progress *server.Progress) {
 	if at >= p.at {
 		p.progress, p.from, p.at = progress, from, at

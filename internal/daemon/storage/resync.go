@@ -12,10 +12,10 @@ import (
 	"srr/internal/service"
 )
 
-// A new primary outdates the other replicas before it knows whether its service starts. If that fails, no
-// other node may start the disk. So a node with a good replica resyncs the outdated ones while the disk runs
-// nowhere, under a lease that the core and the fence see only while the core wants to start the unit (see
-// lease.Loan). Where several nodes could, that lease decides between them.
+// A new primary outdates the other replicas before it knows whether its service starts. If that fails, no other node
+// may start the disk. So a node with a good replica resyncs the outdated ones while the disk runs nowhere, under a
+// lease that the core and the enforcer see only while the core wants to start the unit (see lease.Loan). If several
+// nodes could resync, that lease selects one.
 
 const (
 	// resyncAfter is how long a disk must have run nowhere: an ordinary failover comes first.
@@ -28,7 +28,7 @@ const (
 	resyncPauseMin, resyncPauseMax = 30 * time.Second, 10 * time.Minute
 )
 
-// resyncs are those of stopped disks on this node. The goroutine of the leases owns them.
+// resyncs manages this node's resyncs of stopped disks. The lease goroutine owns it.
 type resyncs struct {
 	manager  *lease.Manager
 	mirrors  *server.Client
@@ -55,7 +55,7 @@ type resyncAttempt struct {
 	ending   bool
 }
 
-// tend starts and ends resyncs. With amending, an operator's command may hold a lease that a loan would overtake.
+// step starts and ends resyncs. With amending, an operator's command may hold a lease that a loan would overtake.
 func (rs *resyncs) tend(now time.Duration, mirrored []string, amending bool) {
 	for _, name := range mirrored {
 		if rs.of[name] == nil {

@@ -114,9 +114,8 @@ func (st *Storage) Close() error {
 	return nil
 }
 
-// mirrorAddress is where srrd reaches the mirror process of a voter. Its own one behind NAT it reaches over
-// loopback, since not every router forwards to the network that a connection comes from. Own is where
-// that process listens.
+// mirrorAddress returns the address of a voter's mirror process. Behind NAT, the local process is reached over
+// loopback, because not every router supports hairpinning. Own is the local process's listen address.
 func mirrorAddress(v config.Voter, self string, own netip.AddrPort) netip.AddrPort {
 	switch {
 	case v.Name != self || !own.Addr().IsUnspecified():
@@ -128,7 +127,7 @@ func mirrorAddress(v config.Voter, self string, own netip.AddrPort) netip.AddrPo
 	}
 }
 
-// mirroredBy are the services of a configuration that are mirrored disks.
+// mirroredBy returns the services that are mirrored disks.
 func mirroredBy(services []config.Service) (names []string) {
 	for i := range services {
 		if services[i].Agent.Mirror.Device != "" {

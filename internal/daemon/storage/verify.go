@@ -75,8 +75,8 @@ func (st *Storage) verifyMirror(ctx context.Context, c *api.MirrorChange) (reply
 	return reply, nil
 }
 
-// verifyStart is the start time of a new verification. It identifies that, so it is later than the last one
-// unless a clock is wrong.
+// verifyStart returns the start time of a new verification. The time identifies the verification, so it is later than
+// the previous one unless a clock is wrong.
 func verifyStart(now time.Time, last *mirror.Verify) int64 {
 	if ahead := last.Began - now.Unix(); ahead >= 0 && ahead < 60 {
 		return last.Began + 1
@@ -84,7 +84,7 @@ func verifyStart(now time.Time, last *mirror.Verify) int64 {
 	return now.Unix()
 }
 
-// askPrimary also keeps the answer for the snapshots.
+// queryPrimary sends a request to the primary, and keeps the response for the snapshots.
 func (st *Storage) askPrimary(ctx context.Context, node string, q server.PrimaryRequest) (*server.Progress, error) {
 	answers, failed := st.askNodes(ctx, []string{node}, server.Request{OfPrimary: &q})
 	progress := answers[0].Progress
@@ -115,8 +115,8 @@ func (st *Storage) mayVerify(ctx context.Context, service string, r *mirror.Reco
 	return nil
 }
 
-// noteVerification makes an event when a verification ends while this node is the primary. A result that it has
-// seen in the record before, or that it finds when srrd starts, is no news.
+// noteVerification records an event when a verification ends while this node is the primary. It skips a result that it
+// has seen in the record before, or that it finds when srrd starts.
 func (st *Storage) noteVerification(service string, s *server.State, r *mirror.Record) {
 	seen, known := st.verified[service]
 	v := s.Verify.Verify

@@ -67,8 +67,8 @@ func (c *Console) certifyConsole(ctx context.Context) error {
 	return err
 }
 
-// Diagnose implements subsystem.Subsystem. It says which key the console uses. The node's is a notice, not a warning: it is the
-// normal state during an upgrade.
+// Diagnose implements subsystem.Subsystem. It reports which key the console uses. Use of the node's key is a notice,
+// not a warning: it is normal during an upgrade.
 func (c *Console) Diagnose(_ context.Context, r *subsystem.Report) error {
 	if !c.identity.HasNodeCertificate() {
 		return nil

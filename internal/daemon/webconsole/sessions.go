@@ -19,21 +19,20 @@ import (
 const (
 	// shareTimeout bounds the requests to one node.
 	shareTimeout = 5 * time.Second
-	// sessionsEvery is how often it is looked who has to be told of sessions of the console.
+	// sessionsEvery is how often srrd checks which nodes lack the current sessions.
 	sessionsEvery = time.Second
-	// sessionsRetry is the pause before a node is told again that did not answer.
+	// sessionsRetry is the delay before a failed push is retried.
 	sessionsRetry = 5 * time.Second
 )
 
-// heard is what another node knows of the sessions here.
+// peerState is the version of the local sessions that another node has received.
 type heard struct {
 	incarnation uint64 // of its srrd, which keeps them in memory
 	state       uint64
 	failed      time.Time
 }
 
-// shareSessions tells the other nodes who has logged in here, and whose session was ended. Each
-// that comes back is told again.
+// shareSessions pushes logins and ended sessions to the other nodes, and again to each node that returns.
 func (c *Console) shareSessions(ctx context.Context) {
 	known := audience{}
 	for now := range clock.Every(ctx, sessionsEvery) {
@@ -45,11 +44,11 @@ func (c *Console) shareSessions(ctx context.Context) {
 	}
 }
 
-// audience is what each node has heard.
+// peerStates has the state of each reachable node.
 type audience map[routerid.ID]heard
 
-// tell tells all who lack the state. Who cannot be reached now is forgotten, and told again when
-// it is back.
+// sync calls push for each node that lacks the current state. Nodes that are not listed are dropped, so that they get
+// the state again when they return.
 func (a audience) tell(nodes []*api.Node, state uint64, now time.Time, tell func(*api.Node) error) audience {
 	hear := make([]heard, len(nodes))
 	var asked sync.WaitGroup
@@ -72,8 +71,8 @@ func (a audience) tell(nodes []*api.Node, state uint64, now time.Time, tell func
 	return next
 }
 
-// tellSessions gives a node all parts. A peer of an older release takes them only at its console;
-// a node that knows the path nowhere takes no sessions of others.
+// pushSessions sends all parts of the sessions to a node. A peer of an older release accepts them only at its console.
+// A node that serves the path on neither port does not support shared sessions.
 func (c *Console) tellSessions(ctx context.Context, n *api.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, shareTimeout)
 	defer cancel()
@@ -103,7 +102,7 @@ func (c *Console) tellSessionsAt(ctx context.Context, node routerid.ID, address 
 	return true, nil
 }
 
-// consoles are those of all nodes that can be asked, in a random order.
+// consoles returns the reachable nodes in random order, with Console set to the address for requests.
 func (c *Console) consoles() (all []*api.Node) {
 	s := c.host.Snapshot()
 	if s == nil {
@@ -113,7 +112,7 @@ func (c *Console) consoles() (all []*api.Node) {
 	for i := range s.Nodes {
 		n := s.Nodes[i]
 		if k := slices.IndexFunc(peers, func(p config.Peer) bool { return p.Name == n.Name }); k >= 0 {
-			n.Console = peers[k].Address.String() // where it answers the same, with or without a console
+			n.Console = peers[k].Address.String() // the peer port serves the same requests, even without a console
 		}
 		if n.Name != "" && n.Console != "" && (n.Self || n.State == api.NodeUp) {
 			all = append(all, &n)

@@ -25,8 +25,8 @@ import (
 	"srr/internal/identity/identitytest"
 )
 
-// TestWhoIsToldOfSessions: each other node once for each change, again if it did not answer, was
-// away, or has a new srrd.
+// TestWhoIsToldOfSessions: each other node gets one push per change, and another after a failure, an absence or a
+// restart.
 func TestWhoIsToldOfSessions(t *testing.T) {
 	node := func(id routerid.ID, incarnation uint64) *api.Node {
 		return &api.Node{RouterID: id, Incarnation: incarnation, Self: id == 1}

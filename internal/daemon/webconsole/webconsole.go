@@ -65,9 +65,9 @@ func (c *Console) Register(mux *http.ServeMux) {
 // Alarms implements subsystem.Subsystem.
 func (c *Console) Alarms() []subsystem.Alarm { return c.alarms.List() }
 
-// Run implements subsystem.Subsystem. It has a console served until ctx ends, by a process of its own. Nothing else
-// depends on it, so what keeps it from being served is told once and tried again. The listener
-// is srrd's: who comes while there is no console is answered by the next one.
+// Run implements subsystem.Subsystem. It supervises the console process until ctx ends. Nothing else depends on the
+// console, so a failure is logged once and retried. srrd owns the listener, so connections that arrive during a restart
+// are served by the next process.
 func (c *Console) Run(ctx context.Context) {
 	go c.shareSessions(ctx)
 	address := c.host.Config().Console.Listen.String()
@@ -88,12 +88,12 @@ func (c *Console) Run(ctx context.Context) {
 	subprocess.Supervise(ctx, "console", c.host.Log, ends, func(ctx context.Context) error { return c.oneConsole(ctx, l) })
 }
 
-// consoleFault is why nobody has a console here, for longer than somebody waits; "": they have.
+// consoleFault raises the alarm for a lasting outage of the console. An empty text clears it.
 func (c *Console) consoleFault(text string) {
 	c.host.Raise(&c.alarms, "console", api.NewAlarm(alarm.Console, api.Alarm{Text: text}))
 }
 
-// listenForConsole opens the address; nil: ctx has ended.
+// listenForConsole retries until it has bound the address. It returns nil when ctx ends.
 func (c *Console) listenForConsole(ctx context.Context, address string) *os.File {
 	told, lasts, began := false, false, time.Now()
 	for {
@@ -125,11 +125,11 @@ func listenerFile(ctx context.Context, address string) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer l.Close() // the file is a copy, at which nobody waits here
+	defer l.Close() // the file is a duplicate, which srrd does not poll
 	return l.(*net.TCPListener).File()
 }
 
-// oneConsole is one console from its start to its end.
+// runProcess runs one console process until it exits.
 func (c *Console) oneConsole(ctx context.Context, l *os.File) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -141,7 +141,7 @@ func (c *Console) oneConsole(ctx context.Context, l *os.File) error {
 	defer its.Close()
 	cmd := subprocess.Command(ctx, append([]string{web.Command}, c.host.HelperFlags...)...)
 	cmd.ExtraFiles, cmd.Stderr = []*os.File{l, its}, os.Stderr
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // it may be sending the answer to `detach`
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // it may be sending the response to `detach`
 	return subprocess.Run(cmd, func() error {
 		defer cancel() // a console without srrd is of no use
 		its.Close()
@@ -149,7 +149,7 @@ func (c *Console) oneConsole(ctx context.Context, l *os.File) error {
 	})
 }
 
-// connection has two ends, one of them for another process, and no name.
+// socketPair returns the two ends of an unnamed connection: one for srrd, and one for the child process.
 func connection() (own net.Conn, its *os.File, err error) {
 	ends, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {

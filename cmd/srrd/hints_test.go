@@ -38,7 +38,7 @@ func TestHintsAreCommands(t *testing.T) {
 			for at, text := range texts(f) {
 				for _, h := range hints(text) {
 					found++
-					if err := typed(h); err != nil {
+					if err := parseHint(h); err != nil {
 						t.Errorf("%s: %q: %v", files.Position(at), h, err)
 					}
 				}
@@ -75,7 +75,7 @@ func TestDocumentsNameCommands(t *testing.T) {
 			for line := range strings.Lines(strings.Trim(c, "`")) {
 				for _, h := range hints(line) {
 					found++
-					err := typed(h)
+					err := parseHint(h)
 					if command, _, _ := cli.Command().Find(strings.Fields(h)[1:]); !strings.HasPrefix(c, "```") && command.HasParent() {
 						err = nil
 					}
@@ -99,7 +99,7 @@ func texts(f *ast.File) map[token.Pos]string {
 		if !is {
 			return true
 		}
-		text, is := said(e)
+		text, is := stringValue(e)
 		if is {
 			all[n.Pos()] = text
 		}
@@ -109,7 +109,7 @@ func texts(f *ast.File) map[token.Pos]string {
 }
 
 // stringValue returns the text of an expression that contains at least one string literal.
-func said(e ast.Expr) (text string, is bool) {
+func stringValue(e ast.Expr) (text string, is bool) {
 	switch e := e.(type) {
 	case *ast.BasicLit:
 		if e.Kind == token.STRING {
@@ -118,8 +118,8 @@ func said(e ast.Expr) (text string, is bool) {
 		}
 	case *ast.BinaryExpr:
 		if e.Op == token.ADD {
-			left, isLeft := said(e.X)
-			right, isRight := said(e.Y)
+			left, isLeft := stringValue(e.X)
+			right, isRight := stringValue(e.Y)
 			return left + right, isLeft || isRight
 		}
 	}
@@ -147,7 +147,7 @@ func hints(text string) (all []string) {
 }
 
 // parseHint succeeds if a prefix of the line is a valid command: prose may follow it.
-func typed(line string) error {
+func parseHint(line string) error {
 	words := strings.Fields(strings.TrimRight(line, ". "))
 	why := errors.New("no command")
 	for n := len(words); n > 0; n-- {

@@ -34,7 +34,7 @@ refuses to create a CA if a peer of that cluster responds.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			o.File = *path
-			if err := frr.ifAsked(cmd.Context(), o, cmd.OutOrStdout()); err != nil {
+			if err := frr.runIfRequested(cmd.Context(), o, cmd.OutOrStdout()); err != nil {
 				return err
 			}
 			host, err := os.Hostname()

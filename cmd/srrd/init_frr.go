@@ -45,7 +45,7 @@ func frrFlags(cmd *cobra.Command) *frrSetup {
 }
 
 // runIfRequested sets up FRR if the flags request it. It validates its input before it changes anything.
-func (s *frrSetup) ifAsked(ctx context.Context, o wizard.Options, out io.Writer) (err error) {
+func (s *frrSetup) runIfRequested(ctx context.Context, o wizard.Options, out io.Writer) (err error) {
 	switch {
 	case s.link == "" && s.area != "":
 		return errors.New("--ospf-area requires --ospf-interface")
@@ -62,15 +62,15 @@ func (s *frrSetup) ifAsked(ctx context.Context, o wizard.Options, out io.Writer)
 	if s.address, err = firstAddress(s.link); err != nil {
 		return err
 	}
-	if s.routerID, err = demandedID(o.RouterID); err != nil {
+	if s.routerID, err = requiredID(o.RouterID); err != nil {
 		return err
 	}
 	s.out, s.run = out, func(argv ...string) (string, error) {
-		said, err := exec.CommandContext(ctx, argv[0], argv[1:]...).CombinedOutput()
+		output, err := exec.CommandContext(ctx, argv[0], argv[1:]...).CombinedOutput()
 		if err != nil {
-			err = fmt.Errorf("run %s: %w: %s", strings.Join(argv, " "), err, bytes.TrimSpace(said))
+			err = fmt.Errorf("run %s: %w: %s", strings.Join(argv, " "), err, bytes.TrimSpace(output))
 		}
-		return string(said), err
+		return string(output), err
 	}
 	if err := s.startDaemons(); err != nil {
 		return err
@@ -106,7 +106,7 @@ func firstAddress(name string) (netip.Prefix, error) {
 }
 
 // requiredID returns the router ID of the flag, or else that of the node's certificate, or else "".
-func demandedID(flag string) (string, error) {
+func requiredID(flag string) (string, error) {
 	if flag != "" {
 		id, err := routerid.Parse(flag)
 		return id.String(), err
@@ -196,7 +196,7 @@ type ospfdState struct {
 	section string // the lines below `router ospf`
 }
 
-func (s *frrSetup) look() (has ospfdState, err error) {
+func (s *frrSetup) readState() (has ospfdState, err error) {
 	running, err := s.run("vtysh", "-d", "ospfd", "-c", "show running-config")
 	if err != nil {
 		return has, fmt.Errorf("%w; `systemctl restart frr` starts ospfd", err)
@@ -207,9 +207,9 @@ func (s *frrSetup) look() (has ospfdState, err error) {
 	}
 	has.section, _, _ = strings.Cut("\n"+section, "\nexit")
 	for _, command := range []string{"show ip ospf json", "show ip ospf interface json"} {
-		said, err := s.run("vtysh", "-c", command)
+		output, err := s.run("vtysh", "-c", command)
 		if err == nil {
-			err = json.Unmarshal([]byte(said), &has)
+			err = json.Unmarshal([]byte(output), &has)
 		}
 		if err != nil {
 			return has, fmt.Errorf("ask ospfd to %s: %w", command, err)
@@ -248,7 +248,7 @@ func (s *frrSetup) missing(has ospfdState) (lines []string, err error) {
 
 // configure enters the missing lines through vtysh, and saves the configuration.
 func (s *frrSetup) configure() error {
-	has, err := s.look()
+	has, err := s.readState()
 	if err != nil {
 		return err
 	}

@@ -53,13 +53,13 @@ func TestFRRLines(t *testing.T) {
 		{"\nrouter ospf\n ospf router-id 10.0.0.9\n capability opaque\n network 10.2.0.0/24 area 1\nexit\n", "eth1", "", "router ospf;network 10.1.0.0/24 area 0;exit"},
 		{"\nrouter ospf\nexit\n", "eth0", "10.0.0.1", "refused"},
 	} {
-		says := map[string]string{
+		outputs := map[string]string{
 			"show running-config": c.running, "show ip ospf json": `{"routerId": "10.0.0.9"}`,
 			"show ip ospf interface json": `{"interfaces": {"` + c.link + `": {"ospfEnabled": true}}}`,
 		}
 		s := &frrSetup{link: "eth0", address: netip.MustParsePrefix("10.1.0.5/24"), routerID: c.id}
-		s.run = func(argv ...string) (string, error) { return says[argv[len(argv)-1]], nil }
-		has, err := s.look()
+		s.run = func(argv ...string) (string, error) { return outputs[argv[len(argv)-1]], nil }
+		has, err := s.readState()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -87,7 +87,7 @@ func TestFRRRefusals(t *testing.T) {
 		"cannot be combined":  {link: "lo", o: wizard.Options{VTY: dir}},
 	} {
 		s := &frrSetup{link: c.link, area: c.area, daemons: filepath.Join(dir, "none")}
-		if err := s.ifAsked(t.Context(), c.o, io.Discard); err == nil || !strings.Contains(err.Error(), want) {
+		if err := s.runIfRequested(t.Context(), c.o, io.Discard); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: %v", c, err)
 		}
 	}

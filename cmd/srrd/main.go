@@ -38,8 +38,8 @@ import (
 // MB, stays below 100 MB. A small heap would then be collected constantly, even during a failover. The ballast prevents
 // that: it counts as heap, but uses no physical memory because it is never touched.
 const (
-	garbage  = 75
-	headroom = 8 << 20
+	gcPercent   = 75
+	ballastSize = 8 << 20
 )
 
 func main() { os.Exit(execute()) }
@@ -182,8 +182,8 @@ func resident(name string, run func(dir, software string, log *slog.Logger) erro
 }
 
 func run(ctx context.Context, o daemon.Options) error {
-	debug.SetGCPercent(garbage)
-	untouched := make([]byte, headroom)
+	debug.SetGCPercent(gcPercent)
+	ballast := make([]byte, ballastSize)
 	hup, restart := sighup.Signals(), make(chan os.Signal, 1) // before New, which may take a second
 	signal.Notify(restart, syscall.SIGQUIT)
 	ctx, end := context.WithCancel(ctx)
@@ -216,7 +216,7 @@ func run(ctx context.Context, o daemon.Options) error {
 			end()
 		}
 	}()
-	defer runtime.KeepAlive(untouched) // not for a witness
+	defer runtime.KeepAlive(ballast) // not for a witness
 	return d.Run(ctx)
 }
 

@@ -49,7 +49,7 @@ type host struct {
 	dir     string
 	address netip.AddrPort
 	cmd     *exec.Cmd
-	told    *net.UnixConn // receives the sd_notify messages
+	notify  *net.UnixConn // receives the sd_notify messages
 	log     io.Writer     // nil: the test's output
 }
 
@@ -65,15 +65,15 @@ func (h *host) start() {
 	if err := h.cmd.Start(); err != nil {
 		h.t.Fatal(err)
 	}
-	h.hear("READY=1")
+	h.awaitNotify("READY=1")
 }
 
 // awaitNotify waits for an sd_notify message.
-func (h *host) hear(what string) {
+func (h *host) awaitNotify(what string) {
 	h.t.Helper()
-	_ = h.told.SetReadDeadline(time.Now().Add(time.Minute))
+	_ = h.notify.SetReadDeadline(time.Now().Add(time.Minute))
 	for b := make([]byte, 64); ; {
-		n, err := h.told.Read(b)
+		n, err := h.notify.Read(b)
 		if err != nil {
 			h.t.Fatalf("%s does not say %s: %v", h.name, what, err)
 		}
@@ -129,7 +129,7 @@ func witnesses(t *testing.T, pki *identitytest.PKI) (hosts []*host, voters []lea
 			os.Chmod(filepath.Join(h.dir, "pki", identity.FileNodeKey), 0o600), os.WriteFile(filepath.Join(h.dir, "srr.yaml"), []byte(file), 0o644))
 		notify := filepath.Join(h.dir, "notify")
 		var e error
-		h.told, e = net.ListenUnixgram("unixgram", &net.UnixAddr{Name: notify, Net: "unixgram"})
+		h.notify, e = net.ListenUnixgram("unixgram", &net.UnixAddr{Name: notify, Net: "unixgram"})
 		err = errors.Join(err, e)
 		if os.Geteuid() == 0 {
 			err = errors.Join(err, filepath.WalkDir(h.dir, func(path string, _ os.DirEntry, e error) error {
@@ -144,37 +144,37 @@ func witnesses(t *testing.T, pki *identitytest.PKI) (hosts []*host, voters []lea
 }
 
 // leaseClient is a node that requests leases and does not vote.
-type customer struct {
-	t       *testing.T
-	mu      sync.Mutex
-	asker   *lease.Proposer
-	carrier *votes.Client
+type leaseClient struct {
+	t        *testing.T
+	mu       sync.Mutex
+	proposer *lease.Proposer
+	client   *votes.Client
 }
 
-func newCustomer(t *testing.T, id *identity.Store, voters []lease.Member) *customer {
-	c := &customer{t: t, asker: lease.NewProposer("n1", uint64(clock.SinceBoot()), lease.Set{Members: voters})}
-	c.carrier = votes.NewClient("n1", nil, id, func(_ context.Context, from string, answers []lease.Response) {
+func newLeaseClient(t *testing.T, id *identity.Store, voters []lease.Member) *leaseClient {
+	c := &leaseClient{t: t, proposer: lease.NewProposer("n1", uint64(clock.SinceBoot()), lease.Set{Members: voters})}
+	c.client = votes.NewClient("n1", nil, id, func(_ context.Context, from string, answers []lease.Response) {
 		for i := range answers {
-			c.do(func() { c.asker.HandleResponse(clock.SinceBoot(), from, &answers[i]) })
+			c.do(func() { c.proposer.HandleResponse(clock.SinceBoot(), from, &answers[i]) })
 		}
 	}, slog.New(slog.NewTextHandler(t.Output(), nil)))
-	t.Cleanup(c.carrier.Close)
+	t.Cleanup(c.client.Close)
 	return c
 }
 
-func (c *customer) do(f func()) {
+func (c *leaseClient) do(f func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	f()
-	c.carrier.Send(c.asker.Envelopes())
+	c.client.Send(c.proposer.Envelopes())
 }
 
 // await ticks the proposer until a condition holds.
-func (c *customer) await(what string, ok func() bool) {
+func (c *leaseClient) await(what string, ok func() bool) {
 	c.t.Helper()
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 		done := false
-		if c.do(func() { c.asker.Tick(clock.SinceBoot()); done = ok() }); done {
+		if c.do(func() { c.proposer.Tick(clock.SinceBoot()); done = ok() }); done {
 			return
 		}
 	}
@@ -190,13 +190,13 @@ func TestWitnesses(t *testing.T) {
 		h.start()
 		defer func() { h.end(syscall.SIGTERM) }()
 	}
-	c := newCustomer(t, pki.Store("n1", 1), voters)
+	c := newLeaseClient(t, pki.Store("n1", 1), voters)
 	c.do(func() {
-		if err := c.asker.Change(clock.SinceBoot(), voters); err != nil {
+		if err := c.proposer.Change(clock.SinceBoot(), voters); err != nil {
 			t.Fatal(err)
 		}
 	})
-	c.await("a set of voters", func() bool { return c.asker.Set().Version == 1 })
+	c.await("a set of voters", func() bool { return c.proposer.Set().Version == 1 })
 	if q := hosts[0].quorum(); q.Node != "w1" || !q.Witness || q.Set != 1 || len(q.Voters) != 3 || q.Voters[0].Fault+q.Voters[1].Fault+q.Voters[2].Fault != "" {
 		t.Errorf("%+v", q)
 	}
@@ -204,7 +204,7 @@ func TestWitnesses(t *testing.T) {
 	hosts[2].end(os.Kill)
 	var claim *lease.Claim
 	c.do(func() {
-		claim = c.asker.Claim(clock.SinceBoot(), lease.ClaimSpec{Services: []string{"ledger"}, Length: 10 * time.Second})
+		claim = c.proposer.Claim(clock.SinceBoot(), lease.ClaimSpec{Services: []string{"ledger"}, Length: 10 * time.Second})
 	})
 	c.await("the lease", func() bool { return claim.Held(clock.SinceBoot()) })
 	if q := hosts[0].quorum(); q.Voters[2].Fault == "" || q.Voters[1].Fault != "" {
@@ -219,7 +219,7 @@ func TestWitnesses(t *testing.T) {
 	c.do(func() { claim.Release(clock.SinceBoot()) })
 	c.await("w1 and w3 take it back", func() bool { return claim.End() == lease.Released })
 	hosts[1].start()
-	hosts[1].hear("WATCHDOG=1")
+	hosts[1].awaitNotify("WATCHDOG=1")
 	for _, h := range hosts {
 		t.Logf("%s: %s", h.name, memory(h.cmd.Process.Pid))
 	}

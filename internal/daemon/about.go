@@ -21,7 +21,7 @@ func (b *backend) About(ctx context.Context) (api.About, error) {
 	a := api.About{Node: self.Node, RouterID: self.RouterID, Certificates: d.pki.Certificates(time.Now()), Timers: ownTimers(d.config.Load().Config)}
 	a.Versions = []api.Fact{{Name: "SRR", Value: d.opt.Software}, {Name: "Go", Value: runtime.Version()}}
 	if !d.config.Load().Direct {
-		b.router(ctx, &a)
+		b.addRouterInfo(ctx, &a)
 	}
 	if v := kernel(); v != "" {
 		a.Versions = append(a.Versions, api.Fact{Name: "Linux", Value: v})
@@ -30,7 +30,7 @@ func (b *backend) About(ctx context.Context) (api.About, error) {
 }
 
 // addRouterInfo adds FRR's version and timers.
-func (b *backend) router(ctx context.Context, a *api.About) {
+func (b *backend) addRouterInfo(ctx context.Context, a *api.About) {
 	if v, err := doctor.ReadVersion(ctx, b.d.network.VTY()); err != nil {
 		a.Unread = append(a.Unread, err.Error())
 	} else {

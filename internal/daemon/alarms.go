@@ -33,7 +33,7 @@ func (d *Daemon) syncAlarms() (all []api.Alarm) {
 		if a.Text != was.Text {
 			d.log.Warn("alarm", "what", key, "why", a.Text)
 			d.record(journal.Event{Service: a.Service, Reason: "alarm " + key, Detail: a.Text})
-			d.view.soon(bootTime())
+			d.view.schedule(bootTime())
 		}
 		next[key], all = a, append(all, a)
 	}
@@ -41,7 +41,7 @@ func (d *Daemon) syncAlarms() (all []api.Alarm) {
 		if _, raised := next[key]; !raised {
 			d.log.Info("alarm is over", "what", key)
 			d.record(journal.Event{Service: d.alarms[key].Service, Reason: "alarm " + key + " is over"})
-			d.view.soon(bootTime())
+			d.view.schedule(bootTime())
 		}
 	}
 	d.alarms = next

@@ -16,12 +16,12 @@ type auditor struct {
 	trail   *journal.Trail
 	refused sync.Map // share → *clock.Quota
 
-	mu      sync.Mutex
-	brought map[string][]string // by node: the forwarded user names that have their own share
+	mu        sync.Mutex
+	forwarded map[string][]string // by node: the forwarded user names that have their own share
 }
 
 // maxForwarded is how many of the users forwarded by one node get their own share of the trail.
-const maxBrought = 16
+const maxForwarded = 16
 
 // shareOf returns the share of the trail that a caller's entries are charged to. The shares of a node are bounded,
 // because the holder of its key can forward any number of arbitrary names.
@@ -31,14 +31,14 @@ func (a *auditor) shareOf(c apiserver.Caller) string {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.brought == nil {
-		a.brought = map[string][]string{}
+	if a.forwarded == nil {
+		a.forwarded = map[string][]string{}
 	}
-	if names := a.brought[c.Node]; !slices.Contains(names, c.Name) {
-		if len(names) == maxBrought {
+	if names := a.forwarded[c.Node]; !slices.Contains(names, c.Name) {
+		if len(names) == maxForwarded {
 			return "\x00" + c.Node
 		}
-		a.brought[c.Node] = append(names, c.Name)
+		a.forwarded[c.Node] = append(names, c.Name)
 	}
 	return c.Name + "\x00" + c.Node
 }
@@ -51,12 +51,12 @@ func (d *Daemon) audit(a apiserver.AuditEntry) {
 	d.auditor.trail.Add(share, a.Caller.Name+"\x00"+a.What+"\x00"+a.Result, e)
 	if !a.Accepted() {
 		of, _ := d.auditor.refused.LoadOrStore(share, new(clock.Quota))
-		ok, untold := of.(*clock.Quota).Take(e.Time)
+		ok, suppressed := of.(*clock.Quota).Take(e.Time)
 		if !ok {
 			return
 		}
-		if untold > 0 {
-			e.Detail += fmt.Sprintf(" (%d more were refused before)", untold)
+		if suppressed > 0 {
+			e.Detail += fmt.Sprintf(" (%d more were refused before)", suppressed)
 		}
 	}
 	d.log.Info("command", "from", a.Caller.Name+" ("+a.Caller.Via+") "+a.Caller.From, "what", a.What, "service", a.Service, "result", a.Result)

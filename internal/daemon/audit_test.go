@@ -42,20 +42,20 @@ func TestRefusedDeedsAreCounted(t *testing.T) {
 			}
 			return out
 		}
-		did := func(name, what, result string) {
+		audit := func(name, what, result string) {
 			d.audit(apiserver.AuditEntry{Caller: apiserver.Caller{Name: name, Via: "certificate 1", From: "10.0.0.9:4"}, What: what, Result: result})
 		}
 		for range 1000 {
-			did("olga", "explode", "invalid: no such verb")
+			audit("olga", "explode", "invalid: no such verb")
 		}
-		did("olga", "undrain", "accepted: ready")
-		did("anna", "explode", "invalid: no such verb")
+		audit("olga", "undrain", "accepted: ready")
+		audit("anna", "explode", "invalid: no such verb")
 		got := read(api.EventQuery{})
 		if len(got) != clock.QuotaMax+2 || !strings.Contains(got[clock.QuotaMax], "accepted") || !strings.HasPrefix(got[clock.QuotaMax+1], "anna") {
 			t.Errorf("%d entries: %q", len(got), got)
 		}
 		time.Sleep(clock.QuotaWindow)
-		did("olga", "explode", "invalid: no such verb")
+		audit("olga", "explode", "invalid: no such verb")
 		got = read(api.EventQuery{})
 		if last := got[len(got)-1]; !strings.HasSuffix(last, fmt.Sprintf("(%d more were refused before)", 1000-clock.QuotaMax)) {
 			t.Errorf("%q", last)
@@ -83,8 +83,8 @@ func TestNamesThatANodeBrings(t *testing.T) {
 	d.snapshot.Store(&api.Snapshot{Node: "n1"})
 	users := []identity.User{{Name: "u0"}}
 	for i := range 30 {
-		told := login.Pass{Grant: login.Grant{Name: fmt.Sprint("s", i)}, Node: "n2"}
-		users = append(users, identity.User{Name: fmt.Sprint("u", i), Node: "n2"}, told.User())
+		pass := login.Pass{Grant: login.Grant{Name: fmt.Sprint("s", i)}, Node: "n2"}
+		users = append(users, identity.User{Name: fmt.Sprint("u", i), Node: "n2"}, pass.User())
 	}
 	for _, u := range users {
 		d.audit(apiserver.AuditEntry{Caller: console.CallerOf(u, ""), What: "drain", Result: "refused: no"})
@@ -94,7 +94,7 @@ func TestNamesThatANodeBrings(t *testing.T) {
 	}
 	files, _ := os.ReadDir(dir)
 	all, err := d.auditor.trail.Commands(t.Context(), journal.Query{}, "")
-	if err != nil || len(all) != len(users) || len(files) != 1+maxBrought+1 {
+	if err != nil || len(all) != len(users) || len(files) != 1+maxForwarded+1 {
 		t.Errorf("%d entries in %d shares, %v", len(all), len(files), err)
 	}
 }

@@ -36,7 +36,7 @@ var _ interface {
 	apiserver.MirrorAdmin
 } = admin{}
 
-func (b *backend) Snapshot() api.Snapshot { return *b.d.shown() }
+func (b *backend) Snapshot() api.Snapshot { return *b.d.freshSnapshot() }
 
 var nodeVerbs = map[api.Verb]node.Verb{
 	api.Activate: node.Activate, api.Deactivate: node.Deactivate, api.Enable: node.Enable, api.Disable: node.Disable,
@@ -52,7 +52,7 @@ func (b *backend) Do(ctx context.Context, c api.Command) (api.Reply, error) {
 		return b.d.reload(ctx, c.Pending)
 	}
 	if c.Verb == api.Detach {
-		return b.d.detach(ctx, c, b.d.findsWhatRuns)
+		return b.d.detach(ctx, c, b.d.checkStatePaths)
 	}
 	if c.Verb == api.ConfirmStopped {
 		return b.d.confirmStopped(ctx, c)
@@ -60,13 +60,13 @@ func (b *backend) Do(ctx context.Context, c api.Command) (api.Reply, error) {
 	if c.Verb == api.Forget {
 		return b.d.forget(ctx, c)
 	}
-	return b.d.ask(ctx, c)
+	return b.d.execute(ctx, c)
 }
 
 // confirmStopped records an operator's confirmation that a service does not run on a node. For a strict service the
 // voters must learn of it, too, because they have granted that node a lease.
 func (d *Daemon) confirmStopped(ctx context.Context, c api.Command) (api.Reply, error) {
-	reply, err := d.ask(ctx, c)
+	reply, err := d.execute(ctx, c)
 	s := d.snapshot.Load()
 	if err != nil || !d.quorum.Enabled() || c.Node == s.RouterID || !s.Strict(c.Service) {
 		return reply, err
@@ -80,9 +80,9 @@ func (d *Daemon) confirmStopped(ctx context.Context, c api.Command) (api.Reply, 
 }
 
 // execute runs a command in the loop.
-func (d *Daemon) ask(ctx context.Context, c api.Command) (reply api.Reply, err error) {
-	if late := d.inLoop(ctx, func() { reply.Text, err = d.command(c) }); late != nil {
-		return api.Reply{}, late
+func (d *Daemon) execute(ctx context.Context, c api.Command) (reply api.Reply, err error) {
+	if loopErr := d.inLoop(ctx, func() { reply.Text, err = d.command(c) }); loopErr != nil {
+		return api.Reply{}, loopErr
 	}
 	now := d.snapshot.Load()
 	reply.Text = status.Named(now, reply.Text)
@@ -92,29 +92,29 @@ func (d *Daemon) ask(ctx context.Context, c api.Command) (reply api.Reply, err e
 // Detach ends the daemon and leaves everything running, because systemd is about to start the next one.
 func (d *Daemon) Detach(ctx context.Context) error {
 	d.quorum.ExpectRestart()
-	_, err := d.detach(ctx, api.Command{Verb: api.Detach, Author: "systemd"}, d.mayFollow)
+	_, err := d.detach(ctx, api.Command{Verb: api.Detach, Author: "systemd"}, d.checkSuccessor)
 	return err
 }
 
 // checkSuccessor returns why a srrd with this configuration could not adopt the running services. It runs in the loop.
-func (d *Daemon) mayFollow(next *config.Config) error {
+func (d *Daemon) checkSuccessor(next *config.Config) error {
 	if config.PlanReload(d.config.Load().Config, next, d.running()).Now == nil {
 		return errors.New("the configuration now names a different node or cluster")
 	}
-	return d.findsWhatRuns(next)
+	return d.checkStatePaths(next)
 }
 
 // checkStatePaths is the part of checkSuccessor that also applies to an operator's detach. It runs in the loop.
-func (d *Daemon) findsWhatRuns(next *config.Config) error {
+func (d *Daemon) checkStatePaths(next *config.Config) error {
 	blocked := config.PlanReload(d.config.Load().Config, next, d.running()).Blocked
-	if i := slices.IndexFunc(blocked, losesTrack); i >= 0 {
+	if i := slices.IndexFunc(blocked, movesState); i >= 0 {
 		return fmt.Errorf("with a different %s, the next srrd would not find the running services", blocked[i].Property)
 	}
 	return nil
 }
 
 // movesState reports whether a change makes the next srrd look for this one's state and processes elsewhere.
-func losesTrack(c config.Change) bool {
+func movesState(c config.Change) bool {
 	return c.Property == "paths.state" || c.Property == "paths.run" || c.Property == "paths.cgroup"
 }
 
@@ -127,8 +127,8 @@ func (d *Daemon) detach(ctx context.Context, c api.Command, more func(next *conf
 		err = pki.CanSign(next, d.pki.Store())
 	}
 	if err == nil {
-		if late := d.inLoop(ctx, func() { err = more(next) }); late != nil {
-			return api.Reply{}, late
+		if loopErr := d.inLoop(ctx, func() { err = more(next) }); loopErr != nil {
+			return api.Reply{}, loopErr
 		}
 	}
 	if err != nil {
@@ -136,7 +136,7 @@ func (d *Daemon) detach(ctx context.Context, c api.Command, more func(next *conf
 			Rule: "configuration", Text: "the next srrd could not start with the current configuration", List: problemList(err), Advice: config.HowToCheck(d.opt.Config),
 		}
 	}
-	return d.ask(ctx, c)
+	return d.execute(ctx, c)
 }
 
 // command passes an operator's command to the core. It runs in the loop.

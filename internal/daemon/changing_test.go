@@ -101,7 +101,7 @@ func (d *reloadable) put(name, text string) {
 }
 
 // awaitValidation waits until the slow Makefile is being validated. Closing the result lets the validation finish.
-func (d *reloadable) looked() *os.File {
+func (d *reloadable) awaitValidation() *os.File {
 	d.t.Helper()
 	for range clock.Every(d.t.Context(), time.Millisecond) {
 		f, err := os.OpenFile(filepath.Join(d.dir, "fifo"), os.O_WRONLY|unix.O_NONBLOCK, 0)
@@ -127,7 +127,7 @@ func (d *reloadable) active(name string) {
 	}
 }
 
-func (d *reloadable) force() string {
+func (d *reloadable) inForce() string {
 	var out []string
 	for i := range d.config.Load().Services {
 		s := &d.config.Load().Services[i]
@@ -143,18 +143,18 @@ func TestReloadsInTurn(t *testing.T) {
 	d.put("srr.yaml", main1+"  a: {addresses: [10.1.0.1]}\n  b: {addresses: [10.1.0.2], make: "+d.slow+"}\n")
 	first, second := make(chan error), make(chan error)
 	go func() { first <- d.Reload(t.Context()) }()
-	look := d.looked()
+	fifo := d.awaitValidation()
 	d.put("srr.yaml", main1+"  a: {addresses: [10.1.0.1]}\n  c: {addresses: [10.1.0.3]}\n")
 	if d.reloading.TryLock() {
 		t.Error("another reload may read while this one looks")
 		d.reloading.Unlock()
 	}
 	go func() { second <- d.Reload(t.Context()) }()
-	look.Close()
+	fifo.Close()
 	if err := errors.Join(<-first, <-second); err != nil {
 		t.Error(err)
 	}
-	if got := d.force(); got != "a , c" {
+	if got := d.inForce(); got != "a , c" {
 		t.Errorf("in force: %s", got)
 	}
 }
@@ -177,12 +177,12 @@ func TestNobodyWaits(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		end := make(chan error)
 		go func() { end <- change(ctx) }()
-		look := d.looked()
+		fifo := d.awaitValidation()
 		cancel()
-		if err := <-end; !errors.Is(err, context.Canceled) || d.force() != "a" || file("b.yaml") {
-			t.Errorf("%s: %v, in force %s, written %t", what, err, d.force(), file("b.yaml"))
+		if err := <-end; !errors.Is(err, context.Canceled) || d.inForce() != "a" || file("b.yaml") {
+			t.Errorf("%s: %v, in force %s, written %t", what, err, d.inForce(), file("b.yaml"))
 		}
-		look.Close()
+		fifo.Close()
 	}
 }
 
@@ -191,16 +191,16 @@ func TestNobodyWaits(t *testing.T) {
 func TestPendingChange(t *testing.T) {
 	d := newReloadable(t, "  web: {addresses: [10.1.0.1], exec: /bin/true}\n")
 	d.active("web")
-	say := func(program, more string) {
+	configure := func(program, more string) {
 		d.put("srr.yaml", main1+"  web: {addresses: [10.1.0.1], exec: "+program+"}\n"+more)
 	}
 	expect := func(what string, err error, force string, alarms int) {
 		t.Helper()
-		if got := d.force(); err != nil || got != force || len(d.files.pending.alarms()) != alarms {
+		if got := d.inForce(); err != nil || got != force || len(d.files.pending.alarms()) != alarms {
 			t.Errorf("%s: %v; in force %s; %+v", what, err, got, d.files.pending.alarms())
 		}
 	}
-	say("/bin/false", "  b: {addresses: [10.1.0.2]}\n")
+	configure("/bin/false", "  b: {addresses: [10.1.0.2]}\n")
 	err := d.Reload(t.Context())
 	if r, ok := errors.AsType[*api.Refusal](err); !ok || len(r.List) != 1 || r.Text != "some changes need an inactive service; 1 change is in force" ||
 		r.Advice != "srrctl reload-config --pending && srrctl deactivate web && srrctl activate web" {
@@ -215,9 +215,9 @@ func TestPendingChange(t *testing.T) {
 	if reply.Text != "0 changes are in force, 1 more when their services are inactive" || !d.files.pending.waitsFor("web") {
 		t.Errorf("%+v", reply)
 	}
-	say("/bin/false", "  b: {addresses: [10.1.0.2]}\n  c: {addresses: [10.1.0.3]}\n")
+	configure("/bin/false", "  b: {addresses: [10.1.0.2]}\n  c: {addresses: [10.1.0.3]}\n")
 	expect("somebody else's reload", d.Reload(t.Context()), "b , c , web /bin/true", 1)
-	say("/bin/true", "")
+	configure("/bin/true", "")
 	_ = d.Reload(t.Context())
 	if d.files.pending.waitsFor("web") {
 		t.Error("what is not in the file waits")
@@ -261,14 +261,14 @@ func TestPendingIsNotPassedBy(t *testing.T) {
 		o := d.core.Output()
 		d.core.Step(now, node.Tick{})
 		for name, c := range o.Calls {
-			if c.Primitive == service.Activate && d.force() != "web /bin/false" {
+			if c.Primitive == service.Activate && d.inForce() != "web /bin/false" {
 				t.Fatal("activated as it was")
 			}
 			d.core.Step(now, node.Done{Service: name, ID: c.ID, Result: service.Result{Outcome: service.OK}})
 		}
 		d.retryPending()
 	}
-	if got := d.force(); got != "web /bin/false" || d.files.pending != nil || d.host.Inactive("web") {
+	if got := d.inForce(); got != "web /bin/false" || d.files.pending != nil || d.host.Inactive("web") {
 		t.Errorf("in force: %s, waits %+v, inactive %t", got, d.files.pending, d.host.Inactive("web"))
 	}
 }
@@ -337,8 +337,8 @@ func TestDoubts(t *testing.T) {
 	if r, ok := errors.AsType[*api.Refusal](save("0100")); !ok || len(r.List) != 1 || !strings.Contains(r.List[0], "b.yaml:2:42: 0100 is an octal number") {
 		t.Errorf("%+v", r)
 	}
-	if err := save("100"); err != nil || d.force() != "a , b" {
-		t.Errorf("%v, in force %s", err, d.force())
+	if err := save("100"); err != nil || d.inForce() != "a , b" {
+		t.Errorf("%v, in force %s", err, d.inForce())
 	}
 }
 

@@ -59,19 +59,19 @@ func (d *Daemon) logWarnings() {
 // configAlarms reports the parts that could not be validated at startup (until the next reload), probable mistakes, and
 // changes in the files that are not in force.
 func (d *Daemon) configAlarms() (alarms []api.Alarm) {
-	if some := stillUnvalidated(d.current(d.config.Load().Unvalidated), d.network.States()); len(some) > 0 {
+	if some := stillUnvalidated(d.revalidated(d.config.Load().Unvalidated), d.network.States()); len(some) > 0 {
 		a := api.Alarm{Text: firstOf(some)}
 		if m := some[0].Missing; m != nil && m.Service != "" {
 			a.Advice = "restore it; until then, " + m.Service + " cannot start on this node"
 		}
 		alarms = append(alarms, api.NewAlarm(alarm.Unexamined, a))
 	}
-	if some := d.current(d.config.Load().Warnings); len(some) > 0 {
+	if some := d.revalidated(d.config.Load().Warnings); len(some) > 0 {
 		alarms = append(alarms, api.NewAlarm(alarm.Doubtful, api.Alarm{Text: firstOf(some), Advice: config.HowToCheck(d.opt.Config)}))
 	}
 	problems := d.files.edits.errors
 	if len(problems) == 0 {
-		problems = d.current(d.files.errors)
+		problems = d.revalidated(d.files.errors)
 	}
 	if len(problems) > 0 {
 		text := "the configuration file is invalid: srrd keeps using the previous configuration, but a restart would fail: "

@@ -26,8 +26,8 @@ func TestRemoveRightAfterDeactivate(t *testing.T) {
 			d.host.Step(node.Done{Service: "web", ID: call.ID, Result: service.Result{Outcome: service.OK}})
 		})
 	}()
-	if err := d.Reload(t.Context()); err != nil || d.force() != "a" {
-		t.Errorf("%v; in force: %s", err, d.force())
+	if err := d.Reload(t.Context()); err != nil || d.inForce() != "a" {
+		t.Errorf("%v; in force: %s", err, d.inForce())
 	}
 	if err := <-done; err != nil {
 		t.Error(err)

@@ -45,7 +45,7 @@ func (c *editor) Check(ctx context.Context, name, text string) (api.Draft, error
 
 // plan returns the changes that the text would cause, or refuses it.
 func (c *editor) plan(ctx context.Context, name, text string) (config.Plan, error) {
-	next, err := c.look(ctx, name, text)
+	next, err := c.validate(ctx, name, text)
 	if err != nil {
 		return config.Plan{}, err
 	}
@@ -90,8 +90,8 @@ func (c *editor) Save(ctx context.Context, name, text string) (api.Reply, error)
 		return api.Reply{}, configRefusal(err)
 	}
 	var live []config.Change
-	if late := c.d.inLoop(context.WithoutCancel(ctx), func() { live, err = c.d.change(next, false) }); late != nil {
-		return api.Reply{}, fmt.Errorf("the file was written and takes effect when srrd next starts: %w", late)
+	if loopErr := c.d.inLoop(context.WithoutCancel(ctx), func() { live, err = c.d.applyChanges(next, false) }); loopErr != nil {
+		return api.Reply{}, fmt.Errorf("the file was written and takes effect when srrd next starts: %w", loopErr)
 	}
 	if err != nil {
 		_, undone := c.write(name, string(old))
@@ -113,7 +113,7 @@ func newWarnings(next *config.Config, name string, known config.Problems) (list 
 }
 
 // validate loads the configuration as it would be with the text, or without the service if the text is empty.
-func (c *editor) look(ctx context.Context, name, text string) (next *config.Config, err error) {
+func (c *editor) validate(ctx context.Context, name, text string) (next *config.Config, err error) {
 	if text == "" {
 		next, err = config.CheckDelete(ctx, c.d.opt.Config, name, services.Prober{})
 	} else {

@@ -50,7 +50,7 @@ func (d *Daemon) checkEdits(ctx context.Context, w *editWatch) {
 			live, blocked := config.Diff(d.lastRead(), next, d.running())
 			d.files.edits.changes = len(live) + len(blocked)
 		}
-		d.view.soon(bootTime())
+		d.view.schedule(bootTime())
 	})
 }
 

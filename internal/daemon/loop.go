@@ -103,7 +103,7 @@ func (d *Daemon) loop(ctx context.Context) (err error) {
 			events := d.drain(in)
 			d.host.Step(events...)
 			d.network.Observe(events)
-			d.view.notice(events, bootTime())
+			d.view.observe(events, bootTime())
 		case f := <-d.requests:
 			f()
 		case <-timer.C:

@@ -28,9 +28,9 @@ func TestTooManyServices(t *testing.T) {
 			t.Fatalf("%d of %d are in force: %v", len(d.config.Load().Services), n, err)
 		}
 		warning := fmt.Sprintf("%d services: other nodes store at most %d records per node", n, discovery.MaxInstances)
-		for what, said := range map[string]string{"check-config": out.String(), "reload": strings.Join(reply.Warnings, "\n")} {
-			if strings.Contains(said, warning) != (n > discovery.MaxInstances) {
-				t.Errorf("%s, %d services: %.300s", what, n, said)
+		for what, output := range map[string]string{"check-config": out.String(), "reload": strings.Join(reply.Warnings, "\n")} {
+			if strings.Contains(output, warning) != (n > discovery.MaxInstances) {
+				t.Errorf("%s, %d services: %.300s", what, n, output)
 			}
 		}
 	}

@@ -21,7 +21,7 @@ type recheck struct {
 }
 
 // revalidated replaces each problem about a missing item with the result of its latest validation.
-func (d *Daemon) current(ps config.Problems) (now config.Problems) {
+func (d *Daemon) revalidated(ps config.Problems) (now config.Problems) {
 	for _, p := range ps {
 		if r := d.files.rechecks[p.Missing]; r != nil {
 			now = append(now, r.problems...)
@@ -37,7 +37,7 @@ func (d *Daemon) current(ps config.Problems) (now config.Problems) {
 func (d *Daemon) incomplete() map[string]bool {
 	names := map[string]bool{}
 	for _, p := range d.config.Load().Unvalidated.Missing() {
-		if p.Missing.Service != "" && len(d.current(config.Problems{p})) > 0 {
+		if p.Missing.Service != "" && len(d.revalidated(config.Problems{p})) > 0 {
 			names[p.Missing.Service] = true
 		}
 	}
@@ -73,7 +73,7 @@ func (d *Daemon) recheckMissing(ctx context.Context) {
 			problems := p.Missing.Validate(ctx)
 			_ = d.inLoop(ctx, func() {
 				if r.problems, r.running = problems, false; len(problems) == 0 {
-					d.returned(p)
+					d.missingRestored(p)
 				}
 			})
 		}()
@@ -82,9 +82,9 @@ func (d *Daemon) recheckMissing(ctx context.Context) {
 }
 
 // missingRestored clears the alarm, and lets the service be activated.
-func (d *Daemon) returned(p config.Problem) {
+func (d *Daemon) missingRestored(p config.Problem) {
 	d.log.Info("a missing part of the configuration is available again", "at", p.Position.String())
 	d.core.Reconfigure(subsystem.Now(), d.options())
 	d.services.RepeatPreflight(p.Missing.Service)
-	d.view.soon(bootTime())
+	d.view.schedule(bootTime())
 }

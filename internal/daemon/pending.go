@@ -49,13 +49,13 @@ func (p *pending) wanted() map[string][]string {
 	names := map[string][]string{}
 	if p != nil {
 		for _, c := range p.blocked {
-			if !ofNode(c) {
+			if !isNodeChange(c) {
 				names[c.Service] = append(names[c.Service], c.Property+"="+c.To)
 			}
 		}
 	}
-	for _, words := range names {
-		slices.Sort(words)
+	for _, changes := range names {
+		slices.Sort(changes)
 	}
 	return names
 }
@@ -102,18 +102,18 @@ func (p *pending) refused() (out []config.Change) {
 }
 
 // reply returns the result of a reload for the client.
-func (p *pending) answer(live []config.Change) (api.Reply, error) {
+func (p *pending) reply(live []config.Change) (api.Reply, error) {
 	refused := p.refused()
 	if len(refused) == 0 {
 		text := inForce(len(live))
 		if p != nil {
-			text += fmt.Sprintf(", %d more %s", len(p.blocked), when(p.blocked))
+			text += fmt.Sprintf(", %d more %s", len(p.blocked), pendingCondition(p.blocked))
 			live = slices.Concat(live, p.blocked)
 		}
 		return api.Reply{Text: text, Warnings: changeList(live), Changes: changeList(live)}, nil
 	}
-	r := &api.Refusal{Rule: "active", Text: "some changes need an inactive service", List: changeList(refused), Advice: p.wayOut(refused)}
-	if slices.ContainsFunc(refused, ofNode) {
+	r := &api.Refusal{Rule: "active", Text: "some changes need an inactive service", List: changeList(refused), Advice: p.advice(refused)}
+	if slices.ContainsFunc(refused, isNodeChange) {
 		r.Rule, r.Text = "start", "some changes need a restart of srrd"
 	} else if refused[0].Taken.IsValid() {
 		r.Rule, r.Text = "address", "an address still belongs to another service"
@@ -127,7 +127,7 @@ func (p *pending) answer(live []config.Change) (api.Reply, error) {
 }
 
 // pendingCondition describes when deferred changes will be applied.
-func when(blocked []config.Change) string {
+func pendingCondition(blocked []config.Change) string {
 	if slices.ContainsFunc(blocked, func(c config.Change) bool { return c.Taken.IsValid() }) {
 		return "when no other service has their addresses"
 	}
@@ -141,15 +141,15 @@ func inForce(changes int) string {
 	return fmt.Sprintf("%d changes are in force", changes)
 }
 
-func ofNode(c config.Change) bool { return c.Service == "" }
+func isNodeChange(c config.Change) bool { return c.Service == "" }
 
 // advice returns the commands that unblock the first of the changes.
-func (p *pending) wayOut(blocked []config.Change) string {
+func (p *pending) advice(blocked []config.Change) string {
 	c := blocked[0]
-	if ofNode(c) && slices.ContainsFunc(blocked, losesTrack) {
+	if isNodeChange(c) && slices.ContainsFunc(blocked, movesState) {
 		return "systemctl restart srrd; if paths changed, the restart moves services to other nodes"
 	}
-	if ofNode(c) {
+	if isNodeChange(c) {
 		return "systemctl restart srrd; services keep running"
 	}
 	if c.Taken.IsValid() {
@@ -158,14 +158,14 @@ func (p *pending) wayOut(blocked []config.Change) string {
 		}
 		return "srrctl reload-config --pending; the change is applied when no other service has the address"
 	}
-	way := "srrctl deactivate " + c.Service
+	commands := "srrctl deactivate " + c.Service
 	if !p.waitsFor(c.Service) {
-		way = "srrctl reload-config --pending && " + way
+		commands = "srrctl reload-config --pending && " + commands
 	}
 	if c.To != "" { // else it is removed
-		way += " && srrctl activate " + c.Service
+		commands += " && srrctl activate " + c.Service
 	}
-	return way
+	return commands
 }
 
 // alarms lists the pending changes, so that the next start of srrd does not apply them unexpectedly.
@@ -179,7 +179,7 @@ func (p *pending) alarms() []api.Alarm {
 		list = append(list, fmt.Sprintf("and %d more", more))
 	}
 	return []api.Alarm{api.NewAlarm(alarm.NotInForce, api.Alarm{
-		Advice: p.wayOut(p.blocked),
+		Advice: p.advice(p.blocked),
 		Text:   "some configuration changes have not been applied: " + strings.Join(list, "; "),
 	})}
 }

@@ -24,7 +24,7 @@ const (
 	predecessorWait = 5 * time.Second
 	// frozenFor is how long it must be frozen before it is killed. Its own guard timer normally fires sooner.
 	frozenFor  = subsystem.HangTimeout + time.Second
-	frozenLook = 50 * time.Millisecond
+	frozenPoll = 50 * time.Millisecond
 )
 
 // listen binds the API socket. If a frozen srrd holds it, the process in the pid file is killed, but only if its start
@@ -152,7 +152,7 @@ func endFrozen(ctx context.Context, pidFile string, log *slog.Logger) error {
 		return unix.PidfdSendSignal(fd, unix.SIGKILL, nil, 0)
 	case ctx.Err() != nil:
 		return ctx.Err()
-	case ends(fd):
+	case awaitExit(fd):
 		return nil
 	}
 	return alive
@@ -167,7 +167,7 @@ func staysFrozen(ctx context.Context, frozen func() bool) bool {
 		select {
 		case <-ctx.Done():
 			return false
-		case <-time.After(frozenLook):
+		case <-time.After(frozenPoll):
 		}
 	}
 	return frozen()
@@ -194,7 +194,7 @@ func frozen(proc string) bool {
 
 // awaitExit reports whether the process of a pidfd exits within a second. A killed process runs briefly before it
 // exits.
-func ends(fd int) bool {
+func awaitExit(fd int) bool {
 	for {
 		n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 1000)
 		if !errors.Is(err, unix.EINTR) {

@@ -72,7 +72,7 @@ func TestStaysFrozen(t *testing.T) {
 	for _, c := range []struct {
 		lasts, took time.Duration
 		want        bool
-	}{{time.Hour, frozenFor, true}, {subsystem.HangTimeout, subsystem.HangTimeout, false}, {time.Millisecond, frozenLook, false}} {
+	}{{time.Hour, frozenFor, true}, {subsystem.HangTimeout, subsystem.HangTimeout, false}, {time.Millisecond, frozenPoll, false}} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
 			got := staysFrozen(t.Context(), func() bool { return time.Since(began) < c.lasts })
@@ -176,16 +176,16 @@ func (f onLine) Write(b []byte) (int, error) {
 // TestEndFrozen: a running predecessor is left alone, and one that exits by itself is not signalled.
 func TestEndFrozen(t *testing.T) {
 	cmd, pidFile := predecessor(t)
-	said := ""
+	output := ""
 	log := slog.New(slog.NewTextHandler(onLine(func(line string) {
-		said += line
+		output += line
 		_ = cmd.Process.Kill() // as its own timer would
 	}), nil))
-	if err := endFrozen(t.Context(), pidFile, log); err == nil || !strings.Contains(err.Error(), "is alive") || said != "" {
-		t.Fatalf("one that runs: %v, %q", err, said)
+	if err := endFrozen(t.Context(), pidFile, log); err == nil || !strings.Contains(err.Error(), "is alive") || output != "" {
+		t.Fatalf("one that runs: %v, %q", err, output)
 	}
 	stop(t, cmd)
-	if err := endFrozen(t.Context(), pidFile, log); err != nil || strings.Count(said, "\n") != 1 {
-		t.Errorf("one that ends: %v, %q", err, said)
+	if err := endFrozen(t.Context(), pidFile, log); err != nil || strings.Count(output, "\n") != 1 {
+		t.Errorf("one that ends: %v, %q", err, output)
 	}
 }

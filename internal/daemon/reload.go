@@ -45,42 +45,42 @@ func (d *Daemon) reload(ctx context.Context, pending bool) (reply api.Reply, err
 	}
 	if err != nil {
 		problems, _ := errors.AsType[config.Problems](err)
-		if late := d.inLoop(ctx, func() { d.note(problems) }); late != nil {
-			return api.Reply{}, late
+		if loopErr := d.inLoop(ctx, func() { d.setFileErrors(problems) }); loopErr != nil {
+			return api.Reply{}, loopErr
 		}
 		return api.Reply{}, &api.Refusal{Rule: "configuration", Text: "the new configuration has errors", List: problemList(err), Advice: config.HowToCheck(d.opt.Config)}
 	}
 	if !pending {
 		d.awaitDeactivation(ctx, next)
 	}
-	if late := d.inLoop(ctx, func() { reply, err = d.adopt(next, pending) }); late != nil {
-		return api.Reply{}, late
+	if loopErr := d.inLoop(ctx, func() { reply, err = d.applyConfig(next, pending) }); loopErr != nil {
+		return api.Reply{}, loopErr
 	}
 	return reply, err
 }
 
 // applyConfig is applyChanges with a reply for the client. It runs in the loop.
-func (d *Daemon) adopt(next *config.Config, all bool) (api.Reply, error) {
-	live, err := d.change(next, all)
+func (d *Daemon) applyConfig(next *config.Config, all bool) (api.Reply, error) {
+	live, err := d.applyChanges(next, all)
 	if err != nil {
 		return api.Reply{}, err
 	}
 	d.logWarnings()
-	reply, err := d.files.pending.answer(live)
+	reply, err := d.files.pending.reply(live)
 	reply.Warnings = append(reply.Warnings, problemTexts(next.Warnings)...)
 	return reply, err
 }
 
 // setFileErrors stores the errors of the last reload, and schedules a snapshot.
-func (d *Daemon) note(problems config.Problems) {
+func (d *Daemon) setFileErrors(problems config.Problems) {
 	d.files.errors, d.files.edits.errors = problems, nil
-	d.view.soon(bootTime())
+	d.view.schedule(bootTime())
 }
 
 // applyChanges applies the changes that are possible now. With all, it defers all others; otherwise only those that
 // were deferred before. After an error the configuration is unchanged.
-func (d *Daemon) change(next *config.Config, all bool) (live []config.Change, err error) {
-	d.note(nil)
+func (d *Daemon) applyChanges(next *config.Config, all bool) (live []config.Change, err error) {
+	d.setFileErrors(nil)
 	plan := config.PlanReload(d.config.Load().Config, next, d.running())
 	if plan.Now == nil {
 		return nil, &api.Refusal{

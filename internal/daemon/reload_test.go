@@ -14,7 +14,7 @@ func TestWhatAStartNeeds(t *testing.T) {
 		d := newReloadable(t, "")
 		next := *d.config.Load().Config
 		next.Name = "n2"
-		_, err := d.adopt(&next, pending)
+		_, err := d.applyConfig(&next, pending)
 		if r, ok := errors.AsType[*api.Refusal](err); !ok || !strings.Contains(r.Advice, "systemctl stop srrd") || len(r.List) != 1 || d.files.pending != nil {
 			t.Errorf("pending %t: %v, waiting %v", pending, err, d.files.pending)
 		}

@@ -10,7 +10,7 @@ import (
 
 // reportBatchDelay is how long a snapshot may wait for the periodic reports of the other nodes, which arrive at about
 // the same time. A snapshot for each would be a tenth of the idle cost with 1,000 services.
-const gatherReports = 1500 * time.Millisecond
+const reportBatchDelay = 1500 * time.Millisecond
 
 // nodeRecords caches the last node record of each author. Entries only save work, so any may be dropped.
 type nodeRecords map[routerid.ID]discovery.Record
@@ -19,7 +19,7 @@ type nodeRecords map[routerid.ID]discovery.Record
 const maxNodeRecords = 1024
 
 // isRepeat stores a node record, and reports whether it differs from its predecessor only by the next report number.
-func (m *nodeRecords) confirms(r *discovery.Record) bool {
+func (m *nodeRecords) isRepeat(r *discovery.Record) bool {
 	if r.Node == nil {
 		return false
 	}
@@ -37,16 +37,16 @@ func (m *nodeRecords) confirms(r *discovery.Record) bool {
 }
 
 // observe schedules a snapshot for inputs from other nodes, which cause no events in the core.
-func (p *publisher) notice(facts []node.Input, now time.Duration) {
-	for _, in := range facts {
+func (p *publisher) observe(inputs []node.Input, now time.Duration) {
+	for _, in := range inputs {
 		_, report := in.(node.Report)
 		m, _ := in.(node.Medium)
 		seen, isRecord := m.Event.(discovery.Seen)
 		switch {
-		case isRecord && !p.records.confirms(&seen.Record):
-			p.soon(now + publishLag)
-		case (isRecord || report) && p.last >= p.gatherUntil: // once, so that reports cannot delay snapshots indefinitely
-			p.gatherUntil = now + gatherReports
+		case isRecord && !p.records.isRepeat(&seen.Record):
+			p.schedule(now + publishLag)
+		case (isRecord || report) && p.last >= p.batchUntil: // once, so that reports cannot delay snapshots indefinitely
+			p.batchUntil = now + reportBatchDelay
 		}
 	}
 }

@@ -16,21 +16,21 @@ func TestReportsShareOneSnapshot(t *testing.T) {
 		return []node.Input{node.Medium{Event: discovery.Seen{Record: discovery.Record{Author: 2, Node: body}}}}
 	}
 	var p publisher
-	if p.notice(record(1, 0), time.Second); p.due == 0 {
+	if p.observe(record(1, 0), time.Second); p.due == 0 {
 		t.Error("the first record of a node is not shown")
 	}
 	p.due, p.last = 0, 2*time.Second
 
 	const at = time.Minute
-	p.notice([]node.Input{node.Report{}}, at)
-	p.notice(record(2, 0), at+time.Second)
+	p.observe([]node.Input{node.Report{}}, at)
+	p.observe(record(2, 0), at+time.Second)
 	if p.due != 0 || p.idle(at+time.Second) {
 		t.Error("a snapshot is made for a single report")
 	}
-	if p.notice(record(3, 0), at+gatherReports); !p.idle(at + gatherReports) {
+	if p.observe(record(3, 0), at+reportBatchDelay); !p.idle(at + reportBatchDelay) {
 		t.Error("further reports hold the snapshot up")
 	}
-	if p.notice(record(4, discovery.Drained), at+gatherReports); p.due == 0 {
+	if p.observe(record(4, discovery.Drained), at+reportBatchDelay); p.due == 0 {
 		t.Error("a change that comes with a report is not shown at once")
 	}
 }
@@ -39,12 +39,12 @@ func TestReportsShareOneSnapshot(t *testing.T) {
 func TestOwnReportEndsReuse(t *testing.T) {
 	d := newReloadable(t, "  a: {addresses: [10.1.0.1]}\n")
 	d.host.Step(node.Report{})
-	p := publisher{coreOf: d.core.Output().Version}
+	p := publisher{coreVersion: d.core.Output().Version}
 	p.core.Gate.State, p.core.Services = api.GateOpen, slices.Repeat([]api.Service{{Runs: api.Running}}, 1000)
-	if !p.stillTrue(discovery.ReportEvery, d.core.Output().Version) {
+	if !p.reusable(discovery.ReportEvery, d.core.Output().Version) {
 		t.Fatal("the snapshot is not reused at rest")
 	}
-	if d.host.Step(node.Report{}); p.stillTrue(discovery.ReportEvery, d.core.Output().Version) {
+	if d.host.Step(node.Report{}); p.reusable(discovery.ReportEvery, d.core.Output().Version) {
 		t.Error("the snapshot is reused after a report")
 	}
 }

@@ -120,9 +120,9 @@ func (d *Daemon) openRoster() {
 	if err != nil {
 		d.log.Error("the list of known nodes cannot be read; it is rebuilt as they are heard", "path", filepath.Join(d.roster.dir, rosterName), "err", err)
 	}
-	d.view.words.Restore(saved)
+	d.view.builder.Restore(saved)
 	d.closers.addContext("known nodes", func(ctx context.Context) error {
-		if members := d.view.words.Members(); len(members) > 0 && !d.exit.detach { // leases run out while a restart waits for the disk
+		if members := d.view.builder.Members(); len(members) > 0 && !d.exit.detach { // leases run out while a restart waits for the disk
 			d.roster.put(members)
 		}
 		return d.roster.wait(ctx)
@@ -131,7 +131,7 @@ func (d *Daemon) openRoster() {
 
 // saveRoster runs in the loop.
 func (d *Daemon) saveRoster() {
-	if members, changed := d.view.words.Unsaved(); changed {
+	if members, changed := d.view.builder.Unsaved(); changed {
 		d.roster.put(members)
 	}
 }
@@ -173,7 +173,7 @@ func (d *Daemon) forget(ctx context.Context, c api.Command) (api.Reply, error) {
 			return
 		}
 		if name, refused = n.Title(), diagnosis.MayForget(s, n); refused == nil {
-			d.view.words.Forget(c.Node)
+			d.view.builder.Forget(c.Node)
 			d.publish()
 		}
 	}); err != nil || refused != nil {

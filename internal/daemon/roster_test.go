@@ -43,7 +43,7 @@ func TestDetachDoesNotWriteRoster(t *testing.T) {
 		d := &Daemon{log: slog.New(slog.DiscardHandler), exit: exit{detach: detach}}
 		d.config.Store(subsystem.Index(&config.Config{Cluster: "shop", Paths: config.Paths{State: t.TempDir()}}))
 		d.openRoster()
-		d.view.words.Restore([]status.Member{{RouterID: 2}})
+		d.view.builder.Restore([]status.Member{{RouterID: 2}})
 		if err := d.closers[0].do(t.Context()); err != nil {
 			t.Fatal(err)
 		}

@@ -19,20 +19,20 @@ type simulator struct{ d *Daemon }
 
 // WhatIf implements apiserver.Simulator.
 func (s *simulator) WhatIf(ctx context.Context, q api.WhatIfQuery) (api.WhatIf, error) {
-	p, err := s.picture(ctx)
+	p, err := s.capture(ctx)
 	if err != nil {
 		return api.WhatIf{}, err
 	}
-	ask := simulation.Request{Picture: p, Line: q.Line}
+	request := simulation.Request{Picture: p, Line: q.Line}
 	var changes []string
 	if q.Line == "" {
 		next, list, err := s.configuration(ctx, q)
 		if err != nil {
 			return api.WhatIf{}, err
 		}
-		changes, ask.Services, ask.Changed = list, subsystem.Specs(next), true
+		changes, request.Services, request.Changed = list, subsystem.Specs(next), true
 	}
-	v, err := simulation.WhatIf(ctx, ask)
+	v, err := simulation.WhatIf(ctx, request)
 	if err != nil {
 		return api.WhatIf{}, err
 	}
@@ -43,13 +43,13 @@ func (s *simulator) WhatIf(ctx context.Context, q api.WhatIfQuery) (api.WhatIf, 
 // Survives implements apiserver.Simulator.
 func (s *simulator) Survives(ctx context.Context) (api.Survives, error) {
 	if s.d.config.Load().Direct {
-		return diagnosis.Survives(s.d.shown()), nil
+		return diagnosis.Survives(s.d.freshSnapshot()), nil
 	}
-	p, err := s.picture(ctx)
+	p, err := s.capture(ctx)
 	if err != nil {
 		return api.Survives{}, err
 	}
-	evidence := s.d.shown()
+	evidence := s.d.freshSnapshot()
 	v, err := simulation.Survives(ctx, p)
 	if err == nil {
 		diagnosis.Amend(&v, evidence)
@@ -74,7 +74,7 @@ func (s *simulator) configuration(ctx context.Context, q api.WhatIfQuery) (next 
 }
 
 // capture copies this node's current view of the cluster.
-func (s *simulator) picture(ctx context.Context) (*whatif.Snapshot, error) {
+func (s *simulator) capture(ctx context.Context) (*whatif.Snapshot, error) {
 	d := s.d
 	if d.config.Load().Direct {
 		return nil, &api.Refusal{Rule: "medium", Text: "only OSPF networks can be simulated, and this cluster uses peers", Advice: "srrctl survives answers for the loss of each node and voter"}
@@ -94,11 +94,11 @@ func (s *simulator) picture(ctx context.Context) (*whatif.Snapshot, error) {
 }
 
 // timersTimeout bounds the query for OSPF's timers.
-const timersAsk = 3 * time.Second
+const timersTimeout = 3 * time.Second
 
 // timers reads ospfd's timers, and assumes FRR's defaults if that fails.
 func (s *simulator) timers(ctx context.Context, p *whatif.Snapshot) {
-	ctx, cancel := context.WithTimeout(ctx, timersAsk)
+	ctx, cancel := context.WithTimeout(ctx, timersTimeout)
 	defer cancel()
 	t, err := doctor.ReadDetection(ctx, s.d.network.VTY())
 	if err != nil {

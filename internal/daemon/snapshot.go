@@ -17,16 +17,16 @@ type publisher struct {
 	due      time.Duration // when the next snapshot is due; 0: nothing has changed
 	last     time.Duration
 	took     time.Duration // to make the last snapshot
-	words    status.View
+	builder  status.View
 	// core is the core's part of the last full snapshot, built at coreAt from the output version coreVersion.
-	core   api.Snapshot
-	coreAt time.Duration
-	coreOf uint64
+	core        api.Snapshot
+	coreAt      time.Duration
+	coreVersion uint64
 	// stale is set when the check times in core are too old to show. The next reader triggers a rebuild.
-	aged atomic.Bool
+	stale atomic.Bool
 	// Until batchUntil, no snapshot is made merely because time has passed. See observe.
-	gatherUntil time.Duration
-	records     nodeRecords
+	batchUntil time.Duration
+	records    nodeRecords
 }
 
 const (
@@ -36,11 +36,11 @@ const (
 	// While nothing changes, the core's part is reused for reusePerService times the number of services, and for
 	// reuseMax at most: with 1,000 services, rebuilding it would be a fifth of srrd's work. Without readers it is
 	// reused unreadFactor times as long.
-	restEach    = 10 * time.Millisecond
-	restMost    = 10 * time.Second
-	unseenTimes = 12
+	reusePerService = 10 * time.Millisecond
+	reuseMax        = 10 * time.Second
+	unreadFactor    = 12
 	// refreshTimeout is how long a reader waits for a busy loop to rebuild a stale snapshot.
-	agedPatience = 100 * time.Millisecond
+	refreshTimeout = 100 * time.Millisecond
 )
 
 // pause returns the minimum interval between two snapshots.
@@ -49,7 +49,7 @@ func (p *publisher) pause() time.Duration {
 }
 
 // schedule makes the next snapshot due as early as pause allows.
-func (p *publisher) soon(now time.Duration) {
+func (p *publisher) schedule(now time.Duration) {
 	if p.due == 0 {
 		p.due = max(now, p.last+p.pause())
 	}
@@ -57,19 +57,19 @@ func (p *publisher) soon(now time.Duration) {
 
 // idle reports whether a periodic snapshot is due, which keeps the times current although nothing has changed.
 func (p *publisher) idle(now time.Duration) bool {
-	return p.due == 0 && now-p.last > 2*time.Second && now >= p.gatherUntil
+	return p.due == 0 && now-p.last > 2*time.Second && now >= p.batchUntil
 }
 
 // freshFor returns how long readers may be served an unchanged core's part.
 func (p *publisher) freshFor() time.Duration {
-	return min(time.Duration(len(p.core.Services))*restEach, restMost)
+	return min(time.Duration(len(p.core.Services))*reusePerService, reuseMax)
 }
 
 // reusable reports whether the core's part may be reused, although checks have run since. It may not with a service
 // that does not run, a mirrored disk or a closed gate: their status changes independently of the core's output.
-func (p *publisher) stillTrue(now time.Duration, output uint64) bool {
+func (p *publisher) reusable(now time.Duration, output uint64) bool {
 	s := &p.core
-	if output != p.coreOf || now-p.coreAt >= unseenTimes*p.freshFor() || s.Gate.State != api.GateOpen {
+	if output != p.coreVersion || now-p.coreAt >= unreadFactor*p.freshFor() || s.Gate.State != api.GateOpen {
 		return false
 	}
 	for i := range s.Services {
@@ -85,27 +85,27 @@ func (d *Daemon) publishSoon(changed bool) {
 	v := &d.view
 	now := bootTime()
 	if changed && d.services.Starting() {
-		v.soon(now + publishLag)
+		v.schedule(now + publishLag)
 	} else if changed {
-		v.soon(now)
+		v.schedule(now)
 	}
 	switch idle := v.idle(now); {
-	case idle && v.stillTrue(now, d.core.Output().Version):
-		v.aged.Store(now-v.coreAt >= v.freshFor())
-		d.publishBy(d.again)
+	case idle && v.reusable(now, d.core.Output().Version):
+		v.stale.Store(now-v.coreAt >= v.freshFor())
+		d.publishWith(d.reuse)
 	case idle, v.due != 0 && v.due <= now:
-		v.coreOf = d.core.Output().Version
+		v.coreVersion = d.core.Output().Version
 		d.publish()
 	}
 }
 
 // freshSnapshot returns the snapshot for API clients, rebuilt if it is stale. It must not be called in the loop.
-func (d *Daemon) shown() *api.Snapshot {
-	if d.view.aged.Load() {
-		ctx, cancel := context.WithTimeout(context.Background(), agedPatience)
+func (d *Daemon) freshSnapshot() *api.Snapshot {
+	if d.view.stale.Load() {
+		ctx, cancel := context.WithTimeout(context.Background(), refreshTimeout)
 		defer cancel()
 		_ = d.inLoop(ctx, func() { // after a timeout the stale snapshot is returned
-			if d.view.aged.Load() {
+			if d.view.stale.Load() {
 				d.publish()
 			}
 		})
@@ -114,15 +114,15 @@ func (d *Daemon) shown() *api.Snapshot {
 }
 
 func (d *Daemon) publish() {
-	d.publishBy(d.build)
-	d.view.aged.Store(false)
+	d.publishWith(d.build)
+	d.view.stale.Store(false)
 }
 
-func (d *Daemon) publishBy(picture func() api.Snapshot) {
+func (d *Daemon) publishWith(build func() api.Snapshot) {
 	v := &d.view
 	v.last = bootTime()
 	v.sequence++
-	s := picture()
+	s := build()
 	v.due = 0
 	d.snapshot.Store(&s)
 	d.server.Changed()
@@ -135,7 +135,7 @@ func (d *Daemon) publishBy(picture func() api.Snapshot) {
 func (d *Daemon) build() api.Snapshot {
 	v := &d.view
 	v.coreAt = bootTime()
-	v.core = v.words.Snapshot(&status.Source{
+	v.core = v.builder.Snapshot(&status.Source{
 		Core: d.core.Snapshot(), Cluster: d.config.Load().Cluster, RouterID: d.config.Load().RouterID, Name: d.config.Load().Name,
 		Software: d.opt.Software, Console: d.config.Load().Console.Advertised, Now: time.Now(), Boot: v.coreAt,
 		Addresses: d.network.States(), Agent: d.agentName, File: d.fileOf, Disk: d.storage.Disk, Expected: d.expectedNodes(),
@@ -147,7 +147,7 @@ func (d *Daemon) build() api.Snapshot {
 }
 
 // reuse makes a snapshot with the core's part of the previous one.
-func (d *Daemon) again() api.Snapshot {
+func (d *Daemon) reuse() api.Snapshot {
 	s := d.view.core
 	s.At = time.Now()
 	return d.complete(s)

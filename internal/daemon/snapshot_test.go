@@ -30,16 +30,16 @@ func TestManyServicesAtRestAreSaidAgain(t *testing.T) {
 	}{
 		"at rest":        {1000, soon, func(*publisher) {}, true},
 		"few":            {10, soon, func(*publisher) {}, false},
-		"too long ago":   {10_000, unseenTimes * restMost, func(*publisher) {}, false},
-		"another output": {1000, soon, func(p *publisher) { p.coreOf-- }, false},
+		"too long ago":   {10_000, unreadFactor * reuseMax, func(*publisher) {}, false},
+		"another output": {1000, soon, func(p *publisher) { p.coreVersion-- }, false},
 		"joining":        {1000, soon, func(p *publisher) { p.core.Gate.State = api.GateJoining }, false},
 		"one is down":    {1000, soon, func(p *publisher) { p.core.Services[7].Runs = api.NotRunning }, false},
 		"a disk":         {1000, soon, func(p *publisher) { p.core.Services[7].Mirror = &api.Mirror{} }, false},
 	} {
-		p := publisher{coreAt: time.Hour, coreOf: 5}
+		p := publisher{coreAt: time.Hour, coreVersion: 5}
 		p.core.Gate.State, p.core.Services = api.GateOpen, slices.Repeat([]api.Service{{Runs: api.Running}}, c.services)
 		c.change(&p)
-		if got := p.stillTrue(time.Hour+c.after, 5); got != c.want {
+		if got := p.reusable(time.Hour+c.after, 5); got != c.want {
 			t.Errorf("%s: said again: %t, want %t", name, got, c.want)
 		}
 	}
@@ -60,7 +60,7 @@ func TestWhoAsksGetsNoAgedSnapshot(t *testing.T) {
 	d := newReloadable(t, "  a: {addresses: [198.51.100.1]}\n")
 	b := &backend{d.Daemon}
 	d.publish()
-	d.view.aged.Store(true)
+	d.view.stale.Store(true)
 	if first, second := b.Snapshot().Sequence, b.Snapshot().Sequence; first != 2 || second != 2 {
 		t.Errorf("snapshots %d and %d", first, second)
 	}

@@ -26,7 +26,7 @@ func TestOwnLAN(t *testing.T) {
 		}
 		return ""
 	}
-	for caller, says := range map[string]func(*reloadable) string{
+	for caller, output := range map[string]func(*reloadable) string{
 		"init": func(d *reloadable) string {
 			o := wizard.Options{File: d.dir + "/new.yaml", Yes: true, RouterID: "10.0.0.1", Service: wizard.FirstService{Name: "web", Address: inside.String()}}
 			err := wizard.Run(t.Context(), o, wizard.Env{In: strings.NewReader(""), Out: t.Output(), Hostname: "n1", Subnets: []subnet.Connected{lan}})
@@ -66,7 +66,7 @@ func TestOwnLAN(t *testing.T) {
 		},
 	} {
 		t.Run(caller, func(t *testing.T) {
-			if text := says(newReloadable(t, there)); !strings.Contains(text, lan.Subnet.String()) || !strings.Contains(text, lan.Interface) {
+			if text := output(newReloadable(t, there)); !strings.Contains(text, lan.Subnet.String()) || !strings.Contains(text, lan.Interface) {
 				t.Errorf("%s is in %s of %s, and it says: %s", inside, lan.Subnet, lan.Interface, text)
 			}
 		})

@@ -26,19 +26,19 @@ func (d *Daemon) switchOver(ctx context.Context) (reply api.Reply, err error) {
 		return reply, &api.Refusal{Rule: "configuration", Text: "the new configuration has errors", List: problemList(err), Advice: config.HowToCheck(d.opt.Config)}
 	}
 	next.Unvalidated = nil // the command has found nothing but keepalived's addresses
-	late := d.inLoop(ctx, func() {
+	loopErr := d.inLoop(ctx, func() {
 		if blocked := config.PlanReload(d.config.Load().Config, next, d.running()).Blocked; len(blocked) > 0 {
 			err = &api.Refusal{Rule: "configuration", Text: "the configuration has changes that a reload cannot apply", List: changeList(blocked)}
 			return
 		}
 		d.network.Renew() // so that the announcer reads the interfaces again
 		d.files.switching = true
-		reply, err = d.adopt(next, false)
+		reply, err = d.applyConfig(next, false)
 		d.files.switching = false
 		d.apply() // before a renewal removes the addresses as unwanted
 	})
-	if late != nil {
-		return api.Reply{}, late
+	if loopErr != nil {
+		return api.Reply{}, loopErr
 	}
 	return reply, err
 }

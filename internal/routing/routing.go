@@ -128,8 +128,8 @@ type State struct {
 	// Unrouted: the address was announced here, but no router has the route, and none will soon. The flag outlasts the
 	// withdrawal, or the service would come back. Unlike Lost with OSPF, it implies nothing about other addresses.
 	Unrouted bool
-	// Asking: configuration or a check of the address is in progress, so Unable may be stale.
-	Asking bool
+	// Pending: configuration or a check of the address is in progress, so Unable may be stale.
+	Pending bool
 	// Awaited: the network has this node's route, and not yet that of Want.Successor. False if that is not known.
 	Awaited bool
 }

@@ -87,7 +87,7 @@ func (c *checks) report(s *service.Spec, j *job) {
 	health := c.health(s, j)
 	regular := j.want.Every > 0 || c.d.host.config.EveryCheck
 	if health != service.Up || !j.hasSaid || j.said != health || regular {
-		c.d.tell(node.Checked{Service: s.Name, Health: health, Text: "probe"})
+		c.d.send(node.Checked{Service: s.Name, Health: health, Text: "probe"})
 		j.said, j.hasSaid = health, true
 	}
 	if b := c.d.host.behaviour(s.Name, service.Check); health != service.Up || b != Works || regular {

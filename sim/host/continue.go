@@ -17,7 +17,7 @@ func (h *Host) Continue(running []string, saved func(discovery.BootID) map[strin
 	h.on, h.paused, h.deferred, h.masked = true, false, nil, false
 	h.boots++
 	h.clock.change(h.now())
-	h.routes, h.procs, h.fenced = map[string]route{}, map[string]bool{}, map[string]*fenced{}
+	h.routes, h.procs, h.enforced = map[string]route{}, map[string]bool{}, map[string]*enforcedUnit{}
 	for _, name := range running {
 		s := h.spec(name)
 		if s == nil {

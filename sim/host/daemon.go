@@ -242,8 +242,8 @@ func (d *daemon) resumed(since time.Duration, clocksStoodStill bool) {
 	}
 }
 
-// tell queues an input for the loop.
-func (d *daemon) tell(in node.Input) {
+// send queues an input for the loop.
+func (d *daemon) send(in node.Input) {
 	if d.alive() {
 		d.inbox = append(d.inbox, in)
 		d.turnSoon()

@@ -80,14 +80,14 @@ func (h *Host) write() {
 		if d.mode == DiskFull || d.mode == DiskHangs {
 			if d.mode == DiskFull && !d.failed {
 				d.failed = true
-				daemon.tell(node.Durable{Err: errFull})
+				daemon.send(node.Durable{Err: errFull})
 			}
 			h.write()
 			return
 		}
 		if d.failed {
 			d.failed = false
-			daemon.tell(node.Durable{})
+			daemon.send(node.Durable{})
 		}
 		h.written()
 		daemon.durable()

@@ -103,7 +103,7 @@ type Host struct {
 	took         func(name string, p service.Primitive) (time.Duration, bool) // nil: random
 	disk         disk
 	ballots      ballots
-	fenced       map[string]*fenced // by unit
+	enforced     map[string]*enforcedUnit // by unit
 	daemon       *daemon
 	lives        int  // number of srrd processes so far
 	masked       bool // srrd is not started again by systemd
@@ -208,7 +208,7 @@ func (h *Host) PowerOn() {
 	h.boots++
 	h.clock.change(h.now())
 	h.clock.boot = h.env.between(5*time.Second, 20*time.Second)
-	h.routes, h.procs, h.fenced = map[string]route{}, map[string]bool{}, map[string]*fenced{}
+	h.routes, h.procs, h.enforced = map[string]route{}, map[string]bool{}, map[string]*enforcedUnit{}
 	h.Router.Start()
 	h.StartDaemon()
 }

@@ -29,9 +29,9 @@ func (d *daemon) startLeases() {
 	now := d.now().Boot
 	proposer := lease.NewProposer(h.Name, uint64(h.boots)<<48|uint64(d.life)<<32, lease.Set{Members: q.Voters})
 	l := &leases{d: d, manager: lease.NewManager(now, proposer, q.Voters, q.Length), wakeAt: -1}
-	l.driver, d.leases = driver.New(l.manager, l, d.tell), l
-	for _, name := range slices.Sorted(maps.Keys(h.fenced)) {
-		e := h.fenced[name]
+	l.driver, d.leases = driver.New(l.manager, l, d.send), l
+	for _, name := range slices.Sorted(maps.Keys(h.enforced)) {
+		e := h.enforced[name]
 		l.driver.Adopt(now, name, driver.Left{Enforced: e.Enforced, Killed: e.killed})
 	}
 	var units []service.Unit
@@ -74,7 +74,7 @@ func (l *leases) turn() {
 // travel over a socket, and are lost if srrd dies first.
 func (l *leases) Arm(units map[string]driver.Enforced) {
 	h, names := l.d.host, slices.Sorted(maps.Keys(units))
-	maps.DeleteFunc(h.fenced, func(name string, _ *fenced) bool { return !slices.Contains(names, name) })
+	maps.DeleteFunc(h.enforced, func(name string, _ *enforcedUnit) bool { return !slices.Contains(names, name) })
 	for _, name := range names {
 		l.Renew(name, units[name].At)
 	}
@@ -98,7 +98,7 @@ func (l *leases) Arm(units map[string]driver.Enforced) {
 
 // Renew implements driver.Enforcer.
 func (l *leases) Renew(unit string, at lease.Deadlines) {
-	if e := l.d.host.fenced[unit]; e != nil {
+	if e := l.d.host.enforced[unit]; e != nil {
 		l.d.host.enforce(unit, driver.Enforced{Epochs: e.Epochs, At: at})
 	}
 }
@@ -107,7 +107,7 @@ func (l *leases) Renew(unit string, at lease.Deadlines) {
 func (*leases) HasOrphans(string) bool { return false }
 
 // enforcedUnit is a unit in the list of the enforcer, which outlives srrd.
-type fenced struct {
+type enforcedUnit struct {
 	driver.Enforced
 	timer  time.Duration // the Kill deadline for which a timer runs; 0: none
 	killed bool
@@ -115,10 +115,10 @@ type fenced struct {
 
 // enforce adds a unit to the enforcer's list, or updates it.
 func (h *Host) enforce(name string, next driver.Enforced) {
-	e := h.fenced[name]
+	e := h.enforced[name]
 	if e == nil {
-		e = &fenced{}
-		h.fenced[name] = e
+		e = &enforcedUnit{}
+		h.enforced[name] = e
 	}
 	e.Enforced, e.killed = next, e.killed && next.At.Kill == e.At.Kill
 	if !e.killed && (e.timer == 0 || next.At.Kill < e.timer) {
@@ -126,12 +126,12 @@ func (h *Host) enforce(name string, next driver.Enforced) {
 	}
 }
 
-func (h *Host) killAtDeadline(name string, e *fenced) {
+func (h *Host) killAtDeadline(name string, e *enforcedUnit) {
 	due := e.At.Kill
 	e.timer = due
 	h.after(max(h.clock.when(due)-h.now(), 0), func() {
 		switch {
-		case h.fenced[name] != e || e.timer != due:
+		case h.enforced[name] != e || e.timer != due:
 		case e.At.Kill > h.Now().Boot:
 			h.killAtDeadline(name, e)
 		default:
@@ -150,7 +150,7 @@ func (h *Host) killAtDeadline(name string, e *fenced) {
 }
 
 // Enforces reports whether the enforcer's list has the unit.
-func (h *Host) Enforces(u service.Unit) bool { return h.fenced[u.String()] != nil }
+func (h *Host) Enforces(u service.Unit) bool { return h.enforced[u.String()] != nil }
 
 // LeaseOutlivesPause is how long after its last pause the host may consider an expired lease valid: a whole
 // lease time if its clocks stood still.

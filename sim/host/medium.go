@@ -165,7 +165,7 @@ func (m *medium) work() {
 // pass forwards the medium's output to the loop.
 func (m *medium) pass(o opaque.Output) {
 	for _, e := range o.Events {
-		m.d.tell(node.Medium{Event: e})
+		m.d.send(node.Medium{Event: e})
 	}
 }
 

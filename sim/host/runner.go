@@ -101,7 +101,7 @@ func (r *runner) end(name string, l *lane, result service.Result) {
 	c := l.running
 	l.running, l.finished, l.killed = node.Call{}, c.ID, false
 	r.d.host.emit(Effect{Kind: CallEnded, Service: name, Call: c, Result: result})
-	r.d.tell(node.Done{Service: name, ID: c.ID, Result: result})
+	r.d.send(node.Done{Service: name, ID: c.ID, Result: result})
 	if !r.d.alive() {
 		return // the srrd that made the call has died, so no next call follows
 	}
@@ -163,7 +163,7 @@ func (r *runner) checkExited(name string) {
 func (r *runner) died(name string) {
 	if l := r.lanes[name]; r.watch[name] && !r.spent[name] && !r.d.host.procs[name] && (l == nil || !endsProcesses(&l.running)) {
 		r.spent[name] = true
-		r.d.tell(node.Died{Service: name, Text: "killed by signal 9"})
+		r.d.send(node.Died{Service: name, Text: "killed by signal 9"})
 	}
 }
 

@@ -79,12 +79,12 @@ type Form struct {
 
 // Host holds the resources that srrd provides to agents.
 type Host struct {
-	Processes *process.Host
-	Systemd   func() (*systemd.Bus, error) // connects with the first call
-	Fence     systemd.RegisterFunc
-	Mirrors   *server.Client
-	Cluster   agent.Cluster
-	StateDir  string // for state that must survive a reboot
+	Processes       *process.Host
+	Systemd         func() (*systemd.Bus, error) // connects with the first call
+	RegisterMembers systemd.RegisterFunc
+	Mirrors         *server.Client
+	Cluster         agent.Cluster
+	StateDir        string // for state that must survive a reboot
 }
 
 // Of finds a kind by its key; nil if there is none, as for a service without an agent.

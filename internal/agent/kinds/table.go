@@ -102,7 +102,7 @@ var All = []*Kind{
 			}
 			a, err := systemd.New(bus, s.Service, s.Unit)
 			if err == nil {
-				a.Register, a.MembersFile = h.Fence, filepath.Join(h.Processes.RunDir, s.Service, "members")
+				a.Register, a.MembersFile = h.RegisterMembers, filepath.Join(h.Processes.RunDir, s.Service, "members")
 			}
 			return a, err
 		},

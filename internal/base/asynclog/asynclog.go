@@ -16,10 +16,10 @@ const maxLines = 4096
 // loop, and the kernel would then kill the daemon. Lines that overflow the queue are dropped, and their number is
 // reported once the reader catches up. Each Write is one line.
 type Writer struct {
-	to   io.Writer
-	note func(w io.Writer, lost int)
-	wake chan struct{}
-	done chan struct{}
+	to         io.Writer
+	reportLost func(w io.Writer, lost int)
+	wake       chan struct{}
+	done       chan struct{}
 
 	mu     sync.Mutex // guards the following
 	queue  [][]byte
@@ -28,8 +28,8 @@ type Writer struct {
 }
 
 // New starts a Writer. reportLost writes a line with the number of dropped lines.
-func New(to io.Writer, note func(w io.Writer, lost int)) *Writer {
-	l := &Writer{to: to, note: note, wake: make(chan struct{}, 1), done: make(chan struct{})}
+func New(to io.Writer, reportLost func(w io.Writer, lost int)) *Writer {
+	l := &Writer{to: to, reportLost: reportLost, wake: make(chan struct{}, 1), done: make(chan struct{})}
 	go l.run()
 	return l
 }
@@ -43,11 +43,11 @@ func (l *Writer) Write(line []byte) (int, error) {
 		l.lost++
 	}
 	l.mu.Unlock()
-	l.nudge()
+	l.signal()
 	return len(line), nil
 }
 
-func (l *Writer) nudge() {
+func (l *Writer) signal() {
 	select {
 	case l.wake <- struct{}{}:
 	default:
@@ -59,7 +59,7 @@ func (l *Writer) Close(limit time.Duration) error {
 	l.mu.Lock()
 	l.closed = true
 	l.mu.Unlock()
-	l.nudge()
+	l.signal()
 	select {
 	case <-l.done:
 		return nil
@@ -77,7 +77,7 @@ func (l *Writer) run() {
 				_, _ = l.to.Write(line) // the error cannot be reported anywhere
 			}
 			if lost > 0 {
-				l.note(l.to, lost)
+				l.reportLost(l.to, lost)
 			}
 			if len(lines) == 0 && closed {
 				return

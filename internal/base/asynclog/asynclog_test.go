@@ -21,12 +21,12 @@ func (g *gate) Write(b []byte) (int, error) {
 	return g.got.Write(b)
 }
 
-func note(w io.Writer, lost int) { fmt.Fprintf(w, "%d lost\n", lost) }
+func reportLost(w io.Writer, lost int) { fmt.Fprintf(w, "%d lost\n", lost) }
 
 func TestLinesNeverWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := &gate{open: make(chan struct{})}
-		l := New(g, note)
+		l := New(g, reportLost)
 		fmt.Fprintln(l, "first")
 		synctest.Wait() // the goroutine now blocks on the first line
 		for i := range maxLines + 7 {
@@ -47,7 +47,7 @@ func TestLinesNeverWait(t *testing.T) {
 func TestLinesAreWrittenAtTheEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var b bytes.Buffer
-		l := New(&b, note)
+		l := New(&b, reportLost)
 		for i := range 100 {
 			fmt.Fprintln(l, i)
 		}

@@ -66,10 +66,10 @@ func peerFindings(s *api.Snapshot, c *config.Config) (all []doctor.Finding) {
 		if answers {
 			others--
 		}
-		talks := slices.ContainsFunc(s.Nodes, func(n api.Node) bool {
+		connected := slices.ContainsFunc(s.Nodes, func(n api.Node) bool {
 			return n.RouterID == p.RouterID() && (n.State == api.NodeUp || n.State == api.NodeSuspect)
 		})
-		all = append(all, peerFinding(p, answers, talks))
+		all = append(all, peerFinding(p, answers, connected))
 	}
 	f := doctor.Finding{Name: "gateway", Level: doctor.OK, Is: "it responds, or the carrier of a link is used instead"}
 	if others == 0 && !needed {
@@ -83,15 +83,15 @@ func peerFindings(s *api.Snapshot, c *config.Config) (all []doctor.Finding) {
 	return append(all, f)
 }
 
-func peerFinding(p config.Peer, answers, talks bool) doctor.Finding {
+func peerFinding(p config.Peer, answers, connected bool) doctor.Finding {
 	f := doctor.Finding{Name: "peer", On: p.Name, Level: doctor.Warn, Gain: "the two nodes can fail over to each other, and do not both run a service"}
 	port := fmt.Sprintf("port %d open between the two nodes, TCP and UDP", p.Address.Port())
 	switch {
-	case answers && talks:
+	case answers && connected:
 		return doctor.Finding{Name: "peer", On: p.Name, Level: doctor.OK, Is: "heard at " + p.Address.String()}
 	case answers:
 		f.Is, f.Want = p.Address.Addr().String()+" responds, but its srrd is silent", "srrd running on that node, with a certificate of this cluster; "+port
-	case talks:
+	case connected:
 		f.Is, f.Want = "reachable only through another peer", port
 	default:
 		f.Is, f.Want = p.Address.String()+" does not respond", "that host powered on; "+port

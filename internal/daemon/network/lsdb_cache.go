@@ -36,18 +36,18 @@ type lsdbCache struct {
 	log     *slog.Logger
 	signers *signers // nil: signatures are not verified
 	ospfd   *ospfmedium.Browser
-	again   func() // schedules a full read
+	refresh func() // schedules a full read
 	// polling is set when the medium has detected that ospfd no longer reports changes.
 	polling atomic.Bool
 
-	mu   sync.Mutex
-	read time.Duration // when a query last triggered a full read
+	mu          sync.Mutex
+	refreshedAt time.Duration // when a query last triggered a full read
 }
 
 func newLSDBCache(cfg *config.Config, v database.Shower, p *signers, log *slog.Logger) *lsdbCache {
 	b := &lsdbCache{LSDB: frr.NewLSDB(cfg.RouterID), cfg: cfg, vty: v, log: log, signers: p}
 	b.ospfd = ospfmedium.NewBrowser(ospfmedium.BrowserOptions{Address: cfg.Medium.OSPFAPI, Large: b.large, Log: log}, viewer{b.LSDB})
-	b.again = b.ospfd.Sync
+	b.refresh = b.ospfd.Sync
 	return b
 }
 
@@ -57,19 +57,19 @@ func (b *lsdbCache) run(ctx context.Context) { b.ospfd.Run(ctx) }
 // self-originated LSA only when it is removed, a minute later.
 const readEvery = 10 * time.Second
 
-func (b *lsdbCache) readAgain(now time.Duration) {
+func (b *lsdbCache) refreshIfDue(now time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.read == 0 || now-b.read >= readEvery {
-		b.read = now
-		b.again()
+	if b.refreshedAt == 0 || now-b.refreshedAt >= readEvery {
+		b.refreshedAt = now
+		b.refresh()
 	}
 }
 
 // poll is called each second. It triggers a full read while ospfd reports no changes.
 func (b *lsdbCache) poll() {
 	if b.polling.Load() {
-		b.again()
+		b.refresh()
 	}
 }
 
@@ -106,7 +106,7 @@ func where(a ospfmedium.Advertisement) lsdb.Where {
 // query returns the matching entries in the API's format.
 func (b *lsdbCache) query(_ context.Context, q api.LSDBQuery) ([]api.LSA, error) {
 	now := clock.SinceBoot()
-	b.readAgain(now)
+	b.refreshIfDue(now)
 	db := b.Clone()
 	out := []api.LSA{}
 	if b.signers != nil {
@@ -169,12 +169,12 @@ func (b *lsdbCache) record(author routerid.ID, data []byte) (lines []string, fai
 	}
 	lines = append(lines, fmt.Sprintf("srr record, incarnation %d, counter %d", r.Version.Incarnation, r.Version.Counter))
 	if b.signers != nil {
-		if said := b.signers.of(author, data); said != "" {
-			lines = append(lines, said)
+		if verdict := b.signers.describe(author, data); verdict != "" {
+			lines = append(lines, verdict)
 		}
 	}
 	if r.Certificate != nil {
-		lines = append(lines, certificateWords(r.Certificate))
+		lines = append(lines, describeCertificate(r.Certificate))
 	}
 	if n := r.Node; n != nil {
 		lines = append(lines, fmt.Sprintf("node %s, software %s, %d instance records, flags %s", n.Name, cmp.Or(n.Software, "unknown"), n.Instances, strings.Join(status.NodeFlags(n.Flags), ", ")))

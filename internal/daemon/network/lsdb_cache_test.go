@@ -95,12 +95,12 @@ func TestSignaturesAreShown(t *testing.T) {
 func TestReadAgainWhileSomebodyLooks(t *testing.T) {
 	b := newLSDBCache(&config.Config{}, nil, nil, nil)
 	read := 0
-	b.again = func() { read++ }
+	b.refresh = func() { read++ }
 	for _, c := range []struct {
 		at   time.Duration
 		want int
 	}{{time.Second, 1}, {2 * time.Second, 1}, {time.Second + readEvery, 2}, {2*time.Second + readEvery, 2}} {
-		if b.readAgain(c.at); read != c.want {
+		if b.refreshIfDue(c.at); read != c.want {
 			t.Errorf("at %s it was read %d times, want %d", c.at, read, c.want)
 		}
 	}
@@ -114,7 +114,7 @@ func TestPolledDatabase(t *testing.T) {
 	read := 0
 	host, _ := subsystemtest.New(t, &config.Config{})
 	d := &Network{host: host, lsdb: newLSDBCache(&config.Config{}, nil, nil, nil)}
-	d.lsdb.again, d.lan = func() { read++ }, lan.New(nil)
+	d.lsdb.refresh, d.lan = func() { read++ }, lan.New(nil)
 	for _, c := range []struct {
 		event discovery.Event
 		want  int

@@ -60,8 +60,8 @@ func (o operator) Alarm(code alarm.Code, about routerid.ID, text string) {
 	o.n.host.Raise(&o.n.alarms, key, api.NewAlarm(code, a))
 }
 
-// TakenAway implements frr.Operator.
-func (o operator) TakenAway(lines int) {
+// ConfigRestored implements frr.Operator.
+func (o operator) ConfigRestored(lines int) {
 	o.n.host.Do(func() {
 		r := restoration{time.Now(), lines}
 		o.n.restored = r

@@ -32,14 +32,14 @@ const (
 // pings tracks which addresses respond. It only raises alarms, and ignores addresses that have never responded, because
 // a firewall may drop pings. The loop owns it.
 type pings struct {
-	routes   []pinged            // sorted
+	routes   []pingTarget        // sorted
 	answered map[netip.Addr]bool // has ever responded, on any node
-	pongs    chan pong           // buffered until the next tick, so that no result wakes the loop
+	results  chan pingResult     // buffered until the next tick, so that no result wakes the loop
 	alarms   subsystem.AlarmSet
 }
 
 func newPings() pings {
-	return pings{answered: map[netip.Addr]bool{}, pongs: make(chan pong, pingsAtOnce)}
+	return pings{answered: map[netip.Addr]bool{}, results: make(chan pingResult, pingsAtOnce)}
 }
 
 // hostRoute is an address that a router announces.
@@ -53,61 +53,61 @@ func (h hostRoute) compare(o hostRoute) int {
 }
 
 // pingTarget is the ping state of an address on one node.
-type pinged struct {
+type pingTarget struct {
 	hostRoute
-	asked  time.Duration // time of the last ping; 0: never
-	asking bool
-	missed int // in a row
+	sentAt   time.Duration // time of the last ping; 0: never
+	inFlight bool
+	missed   int // in a row
 }
 
 // pingResult is the outcome of one ping. The health is unknown if this host could not send it.
-type pong struct {
+type pingResult struct {
 	hostRoute
 	health service.Health
 }
 
-func (p *pings) find(h hostRoute) *pinged {
-	if i, found := slices.BinarySearchFunc(p.routes, h, pinged.compare); found {
+func (p *pings) find(h hostRoute) *pingTarget {
+	if i, found := slices.BinarySearchFunc(p.routes, h, pingTarget.compare); found {
 		return &p.routes[i]
 	}
 	return nil
 }
 
 // setTargets replaces the targets, and keeps the state of those that remain.
-func (p *pings) follow(announced []hostRoute) {
+func (p *pings) setTargets(announced []hostRoute) {
 	slices.SortFunc(announced, hostRoute.compare)
-	next := make([]pinged, 0, len(announced))
+	next := make([]pingTarget, 0, len(announced))
 	for _, h := range slices.Compact(announced) {
-		next = append(next, *cmp.Or(p.find(h), &pinged{hostRoute: h}))
+		next = append(next, *cmp.Or(p.find(h), &pingTarget{hostRoute: h}))
 	}
 	p.routes = next
 }
 
 // due returns the targets to ping now, least recently pinged first.
 func (p *pings) due(now time.Duration) (due []hostRoute) {
-	turns := make([]*pinged, 0, pingsAtOnce+1)
+	turns := make([]*pingTarget, 0, pingsAtOnce+1)
 	for i := range p.routes {
 		x := &p.routes[i]
-		doubted := x.missed > 0 && x.missed < pingsMissing && p.answered[x.addr]
-		if x.asking || x.asked != 0 && !doubted && now < x.asked+pingEvery {
+		suspect := x.missed > 0 && x.missed < pingsMissing && p.answered[x.addr]
+		if x.inFlight || x.sentAt != 0 && !suspect && now < x.sentAt+pingEvery {
 			continue
 		}
-		at := sort.Search(len(turns), func(k int) bool { return turns[k].asked > x.asked })
+		at := sort.Search(len(turns), func(k int) bool { return turns[k].sentAt > x.sentAt })
 		turns = slices.Insert(turns, at, x)[:min(len(turns)+1, pingsAtOnce)]
 	}
 	for _, x := range turns {
 		due = append(due, x.hostRoute)
-		x.asked, x.asking = now, true
+		x.sentAt, x.inFlight = now, true
 	}
 	return due
 }
 
-func (p *pings) took(r pong) {
+func (p *pings) record(r pingResult) {
 	x := p.find(r.hostRoute)
 	if x == nil {
 		return
 	}
-	x.asking = false
+	x.inFlight = false
 	switch r.health {
 	case service.Up:
 		x.missed, p.answered[r.addr] = 0, true
@@ -129,7 +129,7 @@ func (p *pings) silent() map[routerid.ID][]netip.Addr {
 
 // toPing omits addresses that are unreachable for a known reason, such as a missing route, and those that this node has
 // itself.
-func (n *Network) toPing(there map[netip.Addr][]frr.HostRoute, all []served) (announced []hostRoute) {
+func (n *Network) toPing(there map[netip.Addr][]frr.HostRoute, all []remoteAddr) (announced []hostRoute) {
 	for _, s := range all {
 		here := n.applied.states[s.addr]
 		routed := slices.ContainsFunc(there[s.addr], func(h frr.HostRoute) bool { return h.Router == s.router }) ||
@@ -143,15 +143,15 @@ func (n *Network) toPing(there map[netip.Addr][]frr.HostRoute, all []served) (an
 
 // ping processes the results of the last second, and sends the pings that are due.
 func (n *Network) ping(now time.Duration) {
-	for len(n.pings.pongs) > 0 {
-		n.pings.took(<-n.pings.pongs)
+	for len(n.pings.results) > 0 {
+		n.pings.record(<-n.pings.results)
 	}
 	for _, h := range n.pings.due(now) {
 		go func() {
 			ctx, cancel := context.WithTimeout(context.Background(), pingTimeout)
 			defer cancel()
 			r := (&checking.ICMP{Target: h.addr, Sockets: &n.echo}).Check(ctx)
-			n.pings.pongs <- pong{h, r.Health} // the next tick empties the channel
+			n.pings.results <- pingResult{h, r.Health} // the next tick empties the channel
 		}()
 	}
 	n.checkSilent()

@@ -20,9 +20,9 @@ func TestPings(t *testing.T) {
 	web := host(2, 1)
 	now := time.Second
 	ask := func(announced map[hostRoute]bool, answers func(hostRoute) service.Health) (asked int) {
-		p.follow(slices.Collect(maps.Keys(announced)))
+		p.setTargets(slices.Collect(maps.Keys(announced)))
 		for _, h := range p.due(now) {
-			p.took(pong{h, answers(h)})
+			p.record(pingResult{h, answers(h)})
 			asked++
 		}
 		now += time.Second

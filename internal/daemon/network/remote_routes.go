@@ -18,14 +18,14 @@ import (
 // change: with 1,000 services that costs as much as all other work of an idle srrd.
 type remoteRoutes struct {
 	mediumEvents uint64 // counts the batches with events of the medium
-	of           sources
+	inputs       inputVersions
 	at           time.Duration
-	others       *frr.RemoteState
+	state        *frr.RemoteState
 	unsent       bool // the announcer has not received the state since the last tick
 }
 
 // inputVersions identifies the inputs from which remoteRoutes was computed.
-type sources struct {
+type inputVersions struct {
 	output, medium, lsdb uint64
 	noZebra              bool
 }
@@ -37,14 +37,14 @@ const remoteRefresh = time.Minute
 func (n *Network) checkRemoteRoutes(now time.Duration) {
 	a := &n.remote
 	noZebra := n.alarms.Has(string(alarm.Zebra))
-	if is := (sources{n.host.Core().Output().Version, a.mediumEvents, n.lsdb.Version(), noZebra}); is != a.of || now-a.at >= remoteRefresh {
-		a.of, a.at = is, now
-		there, served := n.lsdb.HostRoutes(), n.servedElsewhere()
-		a.others = n.others(there, served)
+	if is := (inputVersions{n.host.Core().Output().Version, a.mediumEvents, n.lsdb.Version(), noZebra}); is != a.inputs || now-a.at >= remoteRefresh {
+		a.inputs, a.at = is, now
+		there, served := n.lsdb.HostRoutes(), n.remoteAddrs()
+		a.state = n.remoteState(there, served)
 		if noZebra { // this host has lost its own routes, so a lost ping proves nothing
-			n.pings.follow(nil)
+			n.pings.setTargets(nil)
 		} else {
-			n.pings.follow(n.toPing(there, served))
+			n.pings.setTargets(n.toPing(there, served))
 		}
 		n.opt.RouteAgain() // the output's version does not cover which claim is the newest
 	}
@@ -56,18 +56,18 @@ func (n *Network) checkRemoteRoutes(now time.Duration) {
 func (n *Network) Applied() {
 	if n.remote.unsent {
 		n.remote.unsent = false
-		n.ospf.SetRemote(n.remote.others)
+		n.ospf.SetRemote(n.remote.state)
 	}
 }
 
 // remoteAddr is an address of a service that runs on another, reachable node.
-type served struct {
+type remoteAddr struct {
 	hostRoute
 	by                              routing.Protocol
 	announced, unreached, handsOver bool // from that node's record
 }
 
-func (n *Network) servedElsewhere() (all []served) {
+func (n *Network) remoteAddrs() (all []remoteAddr) {
 	known := n.host.Core().Others()
 	for _, r := range known.Counted() {
 		i := r.Instance
@@ -75,7 +75,7 @@ func (n *Network) servedElsewhere() (all []served) {
 			continue
 		}
 		for _, a := range i.Addresses {
-			all = append(all, served{
+			all = append(all, remoteAddr{
 				hostRoute{r.Author, a},
 				n.protocolOf(i, a),
 				i.Flags.Has(discovery.Announced), i.Flags.Has(discovery.Unreached), i.Flags.Has(discovery.HandsOver),
@@ -86,7 +86,7 @@ func (n *Network) servedElsewhere() (all []served) {
 }
 
 // remoteState builds the OSPF announcer's view of the other nodes.
-func (n *Network) others(there map[netip.Addr][]frr.HostRoute, all []served) *frr.RemoteState {
+func (n *Network) remoteState(there map[netip.Addr][]frr.HostRoute, all []remoteAddr) *frr.RemoteState {
 	known := n.host.Core().Others()
 	o := &frr.RemoteState{Routes: there, Up: map[routerid.ID]bool{}, Serving: make([]frr.Serving, 0, len(all))}
 	for _, routes := range there {

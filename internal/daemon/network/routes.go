@@ -167,7 +167,7 @@ type readiness struct {
 // reportReady aggregates the states of all addresses, and reports whether it has sent the core a change. A fault of
 // ospfd blocks all starts. Faults of other announcers affect only the services with those addresses (see routeOf), and
 // share one alarm.
-func (n *Network) reportReady(states map[netip.Addr]routing.State) (news bool) {
+func (n *Network) reportReady(states map[netip.Addr]routing.State) (changed bool) {
 	pending, fault := n.ospf.Ready()
 	var ospfd, others reasons
 	lost := false
@@ -177,7 +177,7 @@ func (n *Network) reportReady(states map[netip.Addr]routing.State) (news bool) {
 			others.add(s.Unable)
 			continue
 		}
-		pending, lost = pending || s.Asking, lost || s.Lost
+		pending, lost = pending || s.Pending, lost || s.Lost
 		if s.Unable != fault {
 			ospfd.add(s.Unable)
 		}

@@ -183,9 +183,9 @@ func TestRemoteRoutesAreCached(t *testing.T) {
 		"an LSA":     {func() { r.lsdb.Update(lsdb.Where{}, routerLSA(t)) }, true},
 	} {
 		r.checkRemoteRoutes(now)
-		was := r.remote.others
+		was := r.remote.state
 		c.change()
-		if r.checkRemoteRoutes(now); (r.remote.others != was) != c.anew {
+		if r.checkRemoteRoutes(now); (r.remote.state != was) != c.anew {
 			t.Errorf("%s has changed; worked out anew: %t", what, !c.anew)
 		}
 	}
@@ -249,20 +249,20 @@ func TestReadiness(t *testing.T) {
 	refused := errors.New("not permitted")
 	for _, c := range []struct {
 		web, other routing.State
-		news       bool
+		changed    bool
 		alarm      string
 	}{
 		{routing.State{}, routing.State{}, false, ""},
-		{routing.State{Asking: true}, routing.State{}, true, ""},
-		{routing.State{Asking: true}, routing.State{Unable: refused}, false, ""},
+		{routing.State{Pending: true}, routing.State{}, true, ""},
+		{routing.State{Pending: true}, routing.State{Unable: refused}, false, ""},
 		{routing.State{}, routing.State{Unable: refused}, true, "not permitted"},
 		{routing.State{Unable: refused}, routing.State{Unable: refused}, false, "not permitted"},
-		{routing.State{Asking: true}, routing.State{Unable: refused}, true, "not permitted"},
+		{routing.State{Pending: true}, routing.State{Unable: refused}, true, "not permitted"},
 		{routing.State{}, routing.State{}, true, ""},
 	} {
 		c.web.By, c.other.By = routing.OSPF, routing.OSPF
-		if news := r.reportReady(map[netip.Addr]routing.State{vip: c.web, other: c.other}); news != c.news {
-			t.Errorf("%+v, %+v: news %t", c.web, c.other, news)
+		if changed := r.reportReady(map[netip.Addr]routing.State{vip: c.web, other: c.other}); changed != c.changed {
+			t.Errorf("%+v, %+v: news %t", c.web, c.other, changed)
 		}
 		r.core.Step(subsystem.Now(), node.Tick{})
 		text := ""

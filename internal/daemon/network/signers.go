@@ -17,35 +17,35 @@ import (
 type signers struct {
 	authority signed.Authority
 
-	mu    sync.Mutex
-	book  *signed.Keyring
-	known map[[sha256.Size]byte]string // by author and content
+	mu      sync.Mutex
+	keyring *signed.Keyring
+	known   map[[sha256.Size]byte]string // by author and content
 }
 
 // maxVerdicts bounds the cache, which is cleared when it is full.
 const maxVerdicts = 10_000
 
 func newSigners(a signed.Authority) *signers {
-	return &signers{authority: a, book: signed.NewKeyring(a), known: map[[sha256.Size]byte]string{}}
+	return &signers{authority: a, keyring: signed.NewKeyring(a), known: map[[sha256.Size]byte]string{}}
 }
 
 // learn adds the certificates among the records to the keyring. It must precede describe.
 func (p *signers) learn(records func(yield func(routerid.ID, discovery.Record) bool)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.book.Stale() {
-		p.book.Renew()
+	if p.keyring.Stale() {
+		p.keyring.Renew()
 		clear(p.known)
 	}
 	for author, r := range records {
 		if r.Certificate != nil {
-			_ = p.book.Learn(author, r.Certificate) // describe reports an invalid certificate
+			_ = p.keyring.Learn(author, r.Certificate) // describe reports an invalid certificate
 		}
 	}
 }
 
 // describe returns one line about the signature of a record, or "" if this node has no signing key.
-func (p *signers) of(author routerid.ID, record []byte) string {
+func (p *signers) describe(author routerid.ID, record []byte) string {
 	if p.authority.Signer() == nil {
 		return ""
 	}
@@ -54,26 +54,26 @@ func (p *signers) of(author routerid.ID, record []byte) string {
 	key := [sha256.Size]byte(h.Sum(nil))
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if said, ok := p.known[key]; ok {
-		return said
+	if verdict, ok := p.known[key]; ok {
+		return verdict
 	}
-	err := p.book.Verify(author, record)
+	err := p.keyring.Verify(author, record)
 	if err == signed.ErrUnknownKey {
 		return "signature: " + err.Error() // not cached: the key may arrive later
 	}
-	said := "signature: good, by the key of the author"
+	verdict := "signature: good, by the key of the author"
 	if err != nil {
-		said = "signature: " + err.Error()
+		verdict = "signature: " + err.Error()
 	}
 	if len(p.known) >= maxVerdicts {
 		clear(p.known)
 	}
-	p.known[key] = said
-	return said
+	p.known[key] = verdict
+	return verdict
 }
 
 // describeCertificate describes a certificate record without verifying it.
-func certificateWords(der []byte) string {
+func describeCertificate(der []byte) string {
 	c, err := x509.ParseCertificate(der)
 	if err != nil {
 		return "certificate that cannot be read: " + err.Error()

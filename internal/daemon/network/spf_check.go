@@ -48,14 +48,14 @@ func (n *Network) checkSPF(ctx context.Context) (doctor.Finding, error) {
 func agreement(theirs map[routerid.ID]discovery.Reach, ours map[routerid.ID]spf.Path) doctor.Finding {
 	f := doctor.Finding{Name: "reachability", Level: doctor.OK, Is: fmt.Sprintf("ospfd and its database agree on %d routers", len(theirs))}
 	var only []string
-	say := func(format string, ids []routerid.ID) {
+	add := func(format string, ids []routerid.ID) {
 		if len(ids) > 0 {
 			slices.Sort(ids)
 			only = append(only, fmt.Sprintf(format, strings.Trim(fmt.Sprint(ids), "[]")))
 		}
 	}
-	say("ospfd reaches %s, and the database has no path", slices.Collect(missing(theirs, ours)))
-	say("the database has a path to %s, and ospfd does not reach it", slices.Collect(missing(ours, theirs)))
+	add("ospfd reaches %s, and the database has no path", slices.Collect(missing(theirs, ours)))
+	add("the database has a path to %s, and ospfd does not reach it", slices.Collect(missing(ours, theirs)))
 	if only != nil {
 		f.Level, f.Is, f.Want = doctor.Warn, strings.Join(only, "; "), "the same"
 		f.Lines = []string{"show ip ospf route", "show ip ospf database"}

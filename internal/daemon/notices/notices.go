@@ -86,12 +86,12 @@ func SendTest(ctx context.Context, c *config.Config, out io.Writer) error {
 	}
 	failed := 0
 	for _, r := range routes {
-		said, err := r.Sink.Send(ctx, notify.TestMessage(c.Cluster, c.Name, c.RouterID.String(), time.Now()))
+		result, err := r.Sink.Send(ctx, notify.TestMessage(c.Cluster, c.Name, c.RouterID.String(), time.Now()))
 		if err != nil {
 			failed++
-			said = "FAILED: " + err.Error()
+			result = "FAILED: " + err.Error()
 		}
-		fmt.Fprintf(out, "%s: %s\n", r.Name, said)
+		fmt.Fprintf(out, "%s: %s\n", r.Name, result)
 	}
 	if failed > 0 {
 		return fmt.Errorf("send a test notice: %d of %d failed", failed, len(routes))

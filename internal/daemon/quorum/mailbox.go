@@ -62,7 +62,7 @@ type Poll func(now time.Duration) (done bool)
 // channel is closed when the operation is complete. The quorum must be Enabled.
 func (q *Quorum) Begin(ctx context.Context, begin func(now time.Duration, m *lease.Manager) (Poll, error)) (_ <-chan struct{}, err error) {
 	l, done := q.leases, make(chan struct{})
-	if late := l.do(ctx, func(now time.Duration) {
+	if sendErr := l.do(ctx, func(now time.Duration) {
 		var poll Poll
 		if poll, err = begin(now, l.manager); err != nil {
 			return
@@ -74,8 +74,8 @@ func (q *Quorum) Begin(ctx context.Context, begin func(now time.Duration, m *lea
 			}
 			return complete
 		})
-	}); late != nil {
-		return nil, late
+	}); sendErr != nil {
+		return nil, sendErr
 	}
 	return done, err
 }

@@ -163,12 +163,12 @@ func leaseView(s *api.Snapshot, unit string, members []*api.Service) (l api.Leas
 
 // leaseViews overrides the holder and adds the expiry from the voters' responses, which are more reliable than the
 // records.
-func leaseViews(node string, units []strictUnit, told map[string]lease.Status) []api.Lease {
+func leaseViews(node string, units []strictUnit, statuses map[string]lease.Status) []api.Lease {
 	now, boot := clock.SinceBoot(), subsystem.WallTime(0) // read once: each reading is a system call
 	out := make([]api.Lease, len(units))
 	for i := range units {
 		l := units[i].Lease
-		switch known := told[units[i].key]; {
+		switch known := statuses[units[i].key]; {
 		case known.Held:
 			l.Holder, l.Until = node, boot.Add(known.Deadlines.End.Truncate(time.Millisecond))
 		case known.Holder != "" && known.Free > now:

@@ -36,7 +36,7 @@ func (sv *Services) prepareAgents(services []config.Service) (agentSet, error) {
 			continue
 		}
 		made, err := s.Agent.Open(&kinds.Host{
-			Processes: sv.opt.Processes, Systemd: sv.opt.Systemd.Connect, Fence: sv.opt.Leases.EnforceMembers, Mirrors: sv.opt.Mirrors,
+			Processes: sv.opt.Processes, Systemd: sv.opt.Systemd.Connect, RegisterMembers: sv.opt.Leases.EnforceMembers, Mirrors: sv.opt.Mirrors,
 			Cluster: cluster{sv.host, cmp.Or(c.Name, c.RouterID.String())}, StateDir: c.Paths.State,
 		})
 		if err != nil {

@@ -37,14 +37,14 @@ func (sv *Services) Check(o *node.Output) {
 		}
 	}
 	sv.checks.Set(wanted)
-	asked := map[string]uint64{}
+	requested := map[string]uint64{}
 	for name, w := range o.Checks {
 		if was, ok := sv.applied.checkNow[name]; ok && was != w.Now {
 			sv.checks.Now(name)
 		}
-		asked[name] = w.Now
+		requested[name] = w.Now
 	}
-	sv.applied.checkNow = asked
+	sv.applied.checkNow = requested
 }
 
 func checkEvery(s *config.Service, every time.Duration) time.Duration {
@@ -58,7 +58,7 @@ func checkEvery(s *config.Service, every time.Duration) time.Duration {
 type checkerSet struct {
 	byName map[string]checking.Check
 	specs  map[string]string                   // the definition of each check
-	late   map[target]*checking.AddressHistory // see checking.NewAddress
+	added  map[target]*checking.AddressHistory // see checking.NewAddress
 }
 
 // target is an address and port at which a service is checked.
@@ -71,13 +71,13 @@ type target struct {
 // reused, because the scheduler identifies checks by pointer.
 func (sv *Services) prepareCheckers(services []config.Service, agents agentSet) (checkerSet, error) {
 	next := checkerSet{map[string]checking.Check{}, map[string]string{}, map[target]*checking.AddressHistory{}}
-	maps.Copy(next.late, sv.checkers.late)
-	maps.DeleteFunc(next.late, func(t target, _ *checking.AddressHistory) bool {
-		asked := slices.ContainsFunc(services, func(s config.Service) bool { return s.Name == t.service && slices.Contains(s.Check.Targets, t.at) })
-		return !asked || sv.host.Inactive(t.service)
+	maps.Copy(next.added, sv.checkers.added)
+	maps.DeleteFunc(next.added, func(t target, _ *checking.AddressHistory) bool {
+		requested := slices.ContainsFunc(services, func(s config.Service) bool { return s.Name == t.service && slices.Contains(s.Check.Targets, t.at) })
+		return !requested || sv.host.Inactive(t.service)
 	})
 	if sv.host.Core() == nil {
-		next.late = sv.recallUnverified(services)
+		next.added = sv.loadUnverified(services)
 	}
 	for i := range services {
 		s := &services[i]
@@ -86,7 +86,7 @@ func (sv *Services) prepareCheckers(services []config.Service, agents agentSet) 
 			next.byName[s.Name], next.specs[s.Name] = old, spec
 			continue
 		}
-		c, err := sv.makeChecker(s, agents.byName[s.Name], next.late)
+		c, err := sv.makeChecker(s, agents.byName[s.Name], next.added)
 		if err != nil {
 			return next, fmt.Errorf("create the health check of %s: %w", s.Name, err)
 		}
@@ -97,7 +97,7 @@ func (sv *Services) prepareCheckers(services []config.Service, agents agentSet) 
 	return next, nil
 }
 
-func (sv *Services) makeChecker(s *config.Service, own agent.Agent, late map[target]*checking.AddressHistory) (checking.Check, error) {
+func (sv *Services) makeChecker(s *config.Service, own agent.Agent, added map[target]*checking.AddressHistory) (checking.Check, error) {
 	c := &s.Check
 	switch c.Kind {
 	case config.CheckNone:
@@ -119,11 +119,11 @@ func (sv *Services) makeChecker(s *config.Service, own agent.Agent, late map[tar
 			return nil, err
 		}
 		key := target{s.Name, t}
-		if sv.comesLate(s, t.Addr()) {
-			late[key] = new(checking.AddressHistory)
+		if sv.addedWhileActive(s, t.Addr()) {
+			added[key] = new(checking.AddressHistory)
 		}
-		if heard := late[key]; heard != nil {
-			all.Checks = slices.Insert(all.Checks, 0, checking.Check(&checking.NewAddress{Of: one, History: heard})) // its text is shown first
+		if history := added[key]; history != nil {
+			all.Checks = slices.Insert(all.Checks, 0, checking.Check(&checking.NewAddress{Of: one, History: history})) // its text is shown first
 			continue
 		}
 		all.Checks = append(all.Checks, one)
@@ -135,20 +135,20 @@ func (sv *Services) makeChecker(s *config.Service, own agent.Agent, late map[tar
 }
 
 // addedWhileActive reports whether a reload adds the address to a service that is not inactive.
-func (sv *Services) comesLate(s *config.Service, a netip.Addr) bool {
+func (sv *Services) addedWhileActive(s *config.Service, a netip.Addr) bool {
 	was := sv.host.Config().Service(s.Name)
 	return was != nil && slices.Contains(s.Addresses, a) && !slices.Contains(was.Addresses, a) && !sv.host.Inactive(s.Name)
 }
 
 // command runs a program, and verifies before each call that its path is safe, as agents do.
 type command struct {
-	bound process.Bound
-	look  *safepath.Checker
+	bound     process.Bound
+	pathCheck *safepath.Checker
 }
 
 // Call implements checking.Caller.
 func (c command) Call(ctx context.Context, req agent.Request) service.Result {
-	if err := c.look.Check(ctx, req.Timeout); err != nil {
+	if err := c.pathCheck.Check(ctx, req.Timeout); err != nil {
 		return process.CannotRun(err)
 	}
 	return c.bound.Call(ctx, req)
@@ -201,7 +201,7 @@ func httpCheck(h *config.HTTPSpec, t netip.AddrPort) (checking.Check, error) {
 }
 
 // handleCheckReport passes the result of a check to the loop.
-func (sv *Services) checked(r checking.Report) {
+func (sv *Services) handleCheckReport(r checking.Report) {
 	sv.history.keep(r)
 	sv.host.Send(node.Checked{Service: r.Service, Health: r.Health, Last: r.Last.Health, Took: r.Took, Text: r.Text})
 }

@@ -25,18 +25,18 @@ type exclusive struct {
 	agent.Agent
 	resource bool
 	check    checking.Check
-	says     string        // identifies the check; see checkID
+	checkID  string        // identifies the check; see checkID
 	timeout  time.Duration // of the check
-	tells    string        // path of a file with the ID of the check that has reported down before a start
+	marker   string        // path of a file with the ID of the check that has reported down before a start
 }
 
 // calibrateTimeout bounds how long calibrate delays a start.
-const tellsWait = 500 * time.Millisecond
+const calibrateTimeout = 500 * time.Millisecond
 
 // Call implements agent.Agent.
 func (x *exclusive) Call(ctx context.Context, req agent.Request) service.Result {
 	if req.Primitive == service.Start {
-		x.examine(ctx)
+		x.calibrate(ctx)
 	}
 	proof := req.Primitive == service.Stop && x.hasProcesses(ctx)
 	res := x.Agent.Call(ctx, req)
@@ -89,8 +89,8 @@ func agentsToCall(services []config.Service, agents agentSet, checks checkerSet,
 			continue
 		}
 		called[s.Name] = &exclusive{
-			Agent: agents.byName[s.Name], resource: s.Resource(), check: check, says: whichCheck(s), timeout: s.Check.Timeout,
-			tells: filepath.Join(runDir, s.Name, "down-before-start"),
+			Agent: agents.byName[s.Name], resource: s.Resource(), check: check, checkID: checkID(s), timeout: s.Check.Timeout,
+			marker: filepath.Join(runDir, s.Name, "down-before-start"),
 		}
 	}
 	return called
@@ -104,34 +104,34 @@ func mayContradict(s *config.Service) bool {
 }
 
 // checkID identifies the check of a service, regardless of its timing and thresholds.
-func whichCheck(s *config.Service) string {
+func checkID(s *config.Service) string {
 	c := s.Check
 	c.Interval, c.Timeout, c.Fall, c.Rise = 0, 0, 0, 0
 	return fmt.Sprintf("%+v %s", c, &s.Agent)
 }
 
 // calibrate runs the check before a start, when it should report down, and records that it did.
-func (x *exclusive) examine(ctx context.Context) {
-	if x.examined() {
+func (x *exclusive) calibrate(ctx context.Context) {
+	if x.calibrated() {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, tellsWait)
+	ctx, cancel := context.WithTimeout(ctx, calibrateTimeout)
 	defer cancel()
 	if found := x.check.Check(ctx); found.Health == service.Down && ctx.Err() == nil {
-		_ = os.WriteFile(x.tells, []byte(x.says), 0o600)
+		_ = os.WriteFile(x.marker, []byte(x.checkID), 0o600)
 	}
 }
 
 // calibrated reports whether this check has reported down before a start.
-func (x *exclusive) examined() bool {
-	says, err := os.ReadFile(x.tells)
-	return err == nil && string(says) == x.says
+func (x *exclusive) calibrated() bool {
+	says, err := os.ReadFile(x.marker)
+	return err == nil && string(says) == x.checkID
 }
 
 // contradicts reports whether the check finds the service still up. An unknown result does not count: the check's
 // program may be on the disk that was just unmounted.
 func (x *exclusive) contradicts(ctx context.Context) (up bool, text string) {
-	if !x.examined() {
+	if !x.calibrated() {
 		return false, ""
 	}
 	ctx, cancel := context.WithTimeout(ctx, x.timeout)

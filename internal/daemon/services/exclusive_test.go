@@ -20,7 +20,7 @@ import (
 
 // engineScript is the script of a resource whose work is delegated, here represented by a file. Its stop fails silently
 // while the file "away" exists.
-const keeper = `#!/bin/sh
+const engineScript = `#!/bin/sh
 cd DIR
 case $1 in
 start) touch work ;;
@@ -49,7 +49,7 @@ func TestStopIsNotVerifiedAgainstTheCheck(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		path := filepath.Join(dir, "run")
-		text := strings.NewReplacer("DIR", dir, "CHECK", c.check).Replace(keeper)
+		text := strings.NewReplacer("DIR", dir, "CHECK", c.check).Replace(engineScript)
 		if err := os.WriteFile(path, []byte(text), 0o755); err != nil {
 			t.Fatal(err)
 		}
@@ -85,7 +85,7 @@ func TestStopIsNotVerifiedAgainstTheCheck(t *testing.T) {
 func TestOtherCheckProvesNothing(t *testing.T) {
 	dir := t.TempDir()
 	const name = "engine"
-	text := strings.NewReplacer("DIR", dir, "CHECK", "[ -e work ]").Replace(keeper)
+	text := strings.NewReplacer("DIR", dir, "CHECK", "[ -e work ]").Replace(engineScript)
 	path := filepath.Join(dir, "run")
 	if err := os.WriteFile(path, []byte(text), 0o755); err != nil {
 		t.Fatal(err)
@@ -102,7 +102,7 @@ func TestOtherCheckProvesNothing(t *testing.T) {
 	}
 	own := &checking.Primitive{Caller: a, Request: func() agent.Request { return agent.Request{Service: name} }}
 	call(config.CheckSpec{Kind: config.CheckPrimitive}, own, service.Start)
-	if res := call(config.CheckSpec{Kind: config.CheckCommand, Command: []string{"/bin/true"}}, says(checking.Upf("as ever")), service.Stop); !res.Verified {
+	if res := call(config.CheckSpec{Kind: config.CheckCommand, Command: []string{"/bin/true"}}, fixedCheck(checking.Upf("as ever")), service.Stop); !res.Verified {
 		t.Errorf("%+v", res)
 	}
 }

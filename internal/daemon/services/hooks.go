@@ -11,7 +11,7 @@ import (
 )
 
 // hookState tracks the services that have hooks. The loop owns it.
-type hooked struct {
+type hookState struct {
 	runner   *hooks.Runner
 	services []*hookedService
 	// verdicts are the last Up or Down of required checks: the core forgets them when a service stops.
@@ -26,7 +26,7 @@ type hookedService struct {
 
 // configureHooks applies the configuration, and keeps the state of known services.
 func (sv *Services) configureHooks() {
-	h := &sv.hooked
+	h := &sv.hooks
 	old := h.services
 	h.services = nil
 	for _, s := range sv.host.Config().ByPriority {
@@ -37,7 +37,7 @@ func (sv *Services) configureHooks() {
 		if i := slices.IndexFunc(old, func(o *hookedService) bool { return o.Name == s.Name }); i >= 0 {
 			next.Tracker = old[i].Tracker
 		} else {
-			next.Told = h.runner.LastState(s.Name)
+			next.Last = h.runner.LastState(s.Name)
 		}
 		for _, m := range sv.host.Config().ByPriority {
 			if m == s || m.Critical && m.Unit() == s.Unit() {
@@ -51,18 +51,18 @@ func (sv *Services) configureHooks() {
 // RunHooks is called in the loop after the core's output was applied, so a hook finds the addresses as its state says.
 // Leaving means that srrd is stopping its services in order to exit.
 func (sv *Services) RunHooks(leaving bool) {
-	for _, s := range sv.hooked.services {
+	for _, s := range sv.hooks.services {
 		for _, state := range s.Step(sv.hookFacts(s, leaving)) {
 			n := hooks.Notice{Service: s.Name, State: state, Preference: s.Preference, Env: sv.hookEnv()}
 			for _, m := range s.unit {
-				n.Preference += sv.weighing.offsets[m.Name]
+				n.Preference += sv.weights.offsets[m.Name]
 			}
 			for _, h := range s.Hooks {
 				if len(h.On) == 0 || slices.Contains(h.On, string(state)) {
 					n.Commands = append(n.Commands, h.Command)
 				}
 			}
-			sv.hooked.runner.Notify(n)
+			sv.hooks.runner.Notify(n)
 		}
 	}
 }
@@ -97,7 +97,7 @@ func (sv *Services) addressed(s *hookedService) bool {
 		return announced(s.Service)
 	}
 	hasAddresses := slices.ContainsFunc(s.unit, func(m *config.Service) bool { return !m.Resource() })
-	return !hasAddresses || s.Told == hooks.Master || slices.ContainsFunc(s.unit, announced)
+	return !hasAddresses || s.Last == hooks.Master || slices.ContainsFunc(s.unit, announced)
 }
 
 // requiredVerdict is Up for a service without a required check.
@@ -106,10 +106,10 @@ func (sv *Services) requiredVerdict(s *config.Service) service.Health {
 		return service.Up
 	}
 	if health := sv.host.Core().Health(s.Name); health != service.Unknown {
-		sv.hooked.verdicts[s.Name] = health
+		sv.hooks.verdicts[s.Name] = health
 	}
-	return sv.hooked.verdicts[s.Name]
+	return sv.hooks.verdicts[s.Name]
 }
 
 // AssumeMaster records that the hooks of a service have already been run for the state MASTER.
-func (sv *Services) AssumeMaster(service string) { sv.hooked.runner.Remember(service, hooks.Master) }
+func (sv *Services) AssumeMaster(service string) { sv.hooks.runner.Remember(service, hooks.Master) }

@@ -69,8 +69,8 @@ type Services struct {
 	checkers   checkerSet
 	applied    applied
 	unverified unverifiedAddrs
-	weighing   weighing
-	hooked     hooked
+	weights    weightState
+	hooks      hookState
 	timing     startTiming
 }
 
@@ -86,11 +86,11 @@ func New(host subsystem.Host, opt Options) *Services {
 	sv := &Services{host: host, opt: opt, preflight: preflight.New(host.Log)}
 	sv.agents.Store(&agentSet{})
 	sv.runner = agent.NewRunner(func(name string) agent.Agent { return sv.agents.Load().called[name] }, sv.handleAgentEvent)
-	sv.checks = checking.NewScheduler(host.Seed, sv.checked)
-	sv.weighing.offsets = map[string]int{}
-	sv.weighing.scheduler = checking.NewScheduler(host.Seed, func(r checking.Report) { host.Do(func() { sv.weighed(r) }) })
-	sv.hooked.verdicts = map[string]service.Health{}
-	sv.hooked.runner = &hooks.Runner{
+	sv.checks = checking.NewScheduler(host.Seed, sv.handleCheckReport)
+	sv.weights.offsets = map[string]int{}
+	sv.weights.scheduler = checking.NewScheduler(host.Seed, func(r checking.Report) { host.Do(func() { sv.handleWeightReport(r) }) })
+	sv.hooks.verdicts = map[string]service.Health{}
+	sv.hooks.runner = &hooks.Runner{
 		Dir: filepath.Join(host.Config().Paths.Run, "hooks"), Boot: fmt.Sprintf("%x", host.Boot), Groups: opt.Processes.Groups, Log: host.Log,
 	}
 	return sv
@@ -148,7 +148,7 @@ func (sv *Services) Alarms() []subsystem.Alarm { return sv.unverified.alarms.Lis
 // Observe takes the events of the core, after its output was applied. It is called in the loop.
 func (sv *Services) Observe(events []node.Event) {
 	for _, e := range events {
-		sv.timing.note(e)
+		sv.timing.observeEvent(e)
 		sv.preflightOn(e)
 	}
 	sv.finishTimings()
@@ -166,10 +166,10 @@ func (sv *Services) Release(detach bool) {
 		sv.runner.Close()
 	}
 	sv.checks.Close()
-	sv.weighing.scheduler.Close()
+	sv.weights.scheduler.Close()
 }
 
 // Close waits for running hooks, until ctx ends.
 func (sv *Services) Close(ctx context.Context) error {
-	return errors.Join(sv.hooked.runner.Close(ctx), sv.preflight.Close(), sv.echo.Close())
+	return errors.Join(sv.hooks.runner.Close(ctx), sv.preflight.Close(), sv.echo.Close())
 }

@@ -31,7 +31,7 @@ type takeover struct {
 }
 
 // observeHolders records the holder of each service. An unreachable node remains the holder.
-func (l *startTiming) see(s *api.Snapshot) {
+func (l *startTiming) observeHolders(s *api.Snapshot) {
 	if l.holders == nil {
 		l.holders = map[string]string{}
 	}
@@ -46,7 +46,7 @@ func (l *startTiming) see(s *api.Snapshot) {
 }
 
 // observeEvent processes an event of the core.
-func (l *startTiming) note(e node.Event) {
+func (l *startTiming) observeEvent(e node.Event) {
 	switch {
 	case e.Kind == node.EventPeer && e.Detail == membership.NodeLost:
 		if l.lost == nil {
@@ -80,7 +80,7 @@ type progress struct {
 }
 
 // update records the milestones that have been reached, and reports whether the start is complete.
-func (t *takeover) look(now time.Duration, s *config.Service, p progress) (over bool) {
+func (t *takeover) update(now time.Duration, s *config.Service, p progress) (over bool) {
 	first := func(at *time.Duration, is bool) {
 		if is && *at == 0 {
 			*at = now
@@ -94,24 +94,24 @@ func (t *takeover) look(now time.Duration, s *config.Service, p progress) (over 
 
 // String lists the duration of each phase.
 func (t *takeover) String() string {
-	var words []string
+	var phases []string
 	at := t.decided
 	if t.lost != "" {
-		words, at = append(words, span(t.decided-t.lostAt)+" to decide after the loss of "+t.lost), t.lostAt
+		phases, at = append(phases, span(t.decided-t.lostAt)+" to decide after the loss of "+t.lost), t.lostAt
 	}
 	if t.called != 0 {
-		words = append(words, span(t.called-t.decided)+" until it could start", span(t.started-t.called)+" to start")
+		phases = append(phases, span(t.called-t.decided)+" until it could start", span(t.started-t.called)+" to start")
 	} else {
-		words = append(words, span(t.started-t.decided)+" until it could start")
+		phases = append(phases, span(t.started-t.decided)+" until it could start")
 	}
 	last := t.started
 	if t.answered != 0 {
-		words, last = append(words, span(t.answered-t.started)+" until the first answer"), max(last, t.answered)
+		phases, last = append(phases, span(t.answered-t.started)+" until the first answer"), max(last, t.answered)
 	}
 	if t.announced != 0 {
-		words, last = append(words, span(max(t.announced-last, 0))+" until it was announced"), max(last, t.announced)
+		phases, last = append(phases, span(max(t.announced-last, 0))+" until it was announced"), max(last, t.announced)
 	}
-	return strings.Join(words, ", ") + "; " + span(last-at) + " in all"
+	return strings.Join(phases, ", ") + "; " + span(last-at) + " in all"
 }
 
 func span(d time.Duration) string { return d.Round(time.Millisecond).String() }
@@ -127,15 +127,15 @@ func (sv *Services) finishTimings() {
 		}
 		call, calls := sv.applied.calls[name]
 		p := progress{calls && call.Primitive == service.Start, sv.host.Core().Health(name) == service.Up, sv.opt.Addresses.RouteOf(name).Announced}
-		if t.look(now, s, p) {
+		if t.update(now, s, p) {
 			delete(sv.timing.open, name)
-			sv.tookOver(name, t)
+			sv.logTakeover(name, t)
 		}
 	}
 }
 
 // logTakeover writes the phases of a start to the log and the journal.
-func (sv *Services) tookOver(service string, t *takeover) {
+func (sv *Services) logTakeover(service string, t *takeover) {
 	t.lost = status.Named(sv.host.Snapshot(), t.lost) // Searching the whole text would cost a failover 15 µs for each service.
 	detail := t.String()
 	sv.host.Log.Info("took over", "service", service, "detail", detail)
@@ -146,4 +146,4 @@ func (sv *Services) tookOver(service string, t *takeover) {
 func (sv *Services) Starting() bool { return len(sv.timing.open) > 0 }
 
 // ObserveHolders notes from a new snapshot which node runs each service. It is called in the loop.
-func (sv *Services) ObserveHolders(s *api.Snapshot) { sv.timing.see(s) }
+func (sv *Services) ObserveHolders(s *api.Snapshot) { sv.timing.observeHolders(s) }

@@ -70,26 +70,26 @@ func TestStartTiming(t *testing.T) {
 		},
 	} {
 		var l startTiming
-		l.see(whose(0x0a000001))
-		l.see(whose(c.holder))
+		l.observeHolders(whose(0x0a000001))
+		l.observeHolders(whose(c.holder))
 		over := ""
 		events := c.events
 		for _, s := range c.seen {
 			for len(events) > 0 && events[0].At.Boot <= s.at {
-				l.note(events[0])
+				l.observeEvent(events[0])
 				events = events[1:]
 			}
 			if over != "" {
 				t.Errorf("%s: over too early: %s", name, over)
 			}
-			if o := l.open["web"]; o.look(s.at, &c.service, s.progress) {
+			if o := l.open["web"]; o.update(s.at, &c.service, s.progress) {
 				over = o.String()
 			}
 		}
 		if over != c.want {
 			t.Errorf("%s: %q, want %q", name, over, c.want)
 		}
-		l.note(state(time.Hour, service.Stopping))
+		l.observeEvent(state(time.Hour, service.Stopping))
 		if len(l.open) != 0 {
 			t.Errorf("%s: %v stays", name, l.open)
 		}

@@ -25,14 +25,14 @@ type unverifiedAddrs struct {
 // its other addresses.
 func (sv *Services) checkUnverified() {
 	waits, silent := map[string][]string{}, map[string][]string{} // by service
-	for t, heard := range sv.checkers.late {
+	for t, history := range sv.checkers.added {
 		state, _ := sv.host.Core().State(t.service)
 		s := sv.host.Config().Service(t.service)
-		if s == nil || state != service.Started || heard.Answered() {
+		if s == nil || state != service.Started || history.Answered() {
 			continue
 		}
 		waits[t.service] = append(waits[t.service], t.at.String())
-		if heard.Failures() >= max(s.Check.Fall, 1) {
+		if history.Failures() >= max(s.Check.Fall, 1) {
 			silent[t.service] = append(silent[t.service], t.at.Addr().String())
 		}
 	}
@@ -80,8 +80,8 @@ func (sv *Services) noteSaved(service, text string) {
 
 // loadUnverified returns the addresses that the previous srrd has saved in this boot, and those that were configured
 // since. The latter are recognized by being absent while others of the service are present.
-func (sv *Services) recallUnverified(services []config.Service) map[target]*checking.AddressHistory {
-	late := map[target]*checking.AddressHistory{}
+func (sv *Services) loadUnverified(services []config.Service) map[target]*checking.AddressHistory {
+	added := map[target]*checking.AddressHistory{}
 	present, _ := sv.opt.Addresses.Present() // Probe logs the error
 	for i := range services {
 		s := &services[i]
@@ -94,9 +94,9 @@ func (sv *Services) recallUnverified(services []config.Service) map[target]*chec
 		for _, at := range s.Check.Targets {
 			came := len(there) > 0 && slices.Contains(s.Addresses, at.Addr()) && !slices.Contains(there, at.Addr())
 			if came || slices.Contains(noted, at.String()) {
-				late[target{s.Name, at}] = new(checking.AddressHistory)
+				added[target{s.Name, at}] = new(checking.AddressHistory)
 			}
 		}
 	}
-	return late
+	return added
 }

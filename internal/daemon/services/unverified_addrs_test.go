@@ -59,9 +59,9 @@ func TestSilentNewAddress(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, want := range []string{"", "web: nothing answers at a new address: 10.1.0.2", ""} {
-		check := checking.NewAddress{Of: says(checking.Downf("refused")), History: sv.checkers.late[added]}
+		check := checking.NewAddress{Of: fixedCheck(checking.Downf("refused")), History: sv.checkers.added[added]}
 		if i == 2 {
-			check.Of = says(checking.Upf("connected"))
+			check.Of = fixedCheck(checking.Upf("connected"))
 		}
 		check.Check(t.Context())
 		sv.Tick(0)
@@ -72,12 +72,12 @@ func TestSilentNewAddress(t *testing.T) {
 		if got != want {
 			t.Errorf("after check %d: %q, want %q", i+1, got, want)
 		}
-		if checks, err := restarted.prepareCheckers(next.Config().Services, agentSet{}); err != nil || (checks.late[added] != nil) != (i < 2) {
-			t.Errorf("after check %d: a new srrd waits for %v, %v", i+1, checks.late, err)
+		if checks, err := restarted.prepareCheckers(next.Config().Services, agentSet{}); err != nil || (checks.added[added] != nil) != (i < 2) {
+			t.Errorf("after check %d: a new srrd waits for %v, %v", i+1, checks.added, err)
 		}
 	}
-	if sv.checkers, err = sv.prepareCheckers(c.Services, agentSet{}); err != nil || len(sv.checkers.late) > 0 {
-		t.Errorf("an address that was removed again is waited for: %v, %v", sv.checkers.late, err)
+	if sv.checkers, err = sv.prepareCheckers(c.Services, agentSet{}); err != nil || len(sv.checkers.added) > 0 {
+		t.Errorf("an address that was removed again is waited for: %v, %v", sv.checkers.added, err)
 	}
 }
 
@@ -93,8 +93,8 @@ func TestAddressAddedWhileAway(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for at, late := range map[string]bool{"192.0.2.1:80": false, "192.0.2.2:80": left} {
-			if got := checks.late[target{"web", netip.MustParseAddrPort(at)}] != nil; got != late {
+		for at, isNew := range map[string]bool{"192.0.2.1:80": false, "192.0.2.2:80": left} {
+			if got := checks.added[target{"web", netip.MustParseAddrPort(at)}] != nil; got != isNew {
 				t.Errorf("left running %t: %s is new: %t", left, at, got)
 			}
 		}
@@ -102,6 +102,6 @@ func TestAddressAddedWhileAway(t *testing.T) {
 }
 
 // fixedCheck is a check with a constant result.
-type says checking.Result
+type fixedCheck checking.Result
 
-func (s says) Check(context.Context) checking.Result { return checking.Result(s) }
+func (s fixedCheck) Check(context.Context) checking.Result { return checking.Result(s) }

@@ -13,7 +13,7 @@ import (
 )
 
 // weightState runs the probes of all weights, regardless of the state of their services. The loop owns it.
-type weighing struct {
+type weightState struct {
 	scheduler *checking.Scheduler
 	probes    map[string]*weights.Probe // by the name of their job: the service, a space, and the definition
 	byService map[string][]*weights.Probe
@@ -22,7 +22,7 @@ type weighing struct {
 
 // configureWeights applies the configuration. An unchanged weight keeps its result.
 func (sv *Services) configureWeights() {
-	w := &sv.weighing
+	w := &sv.weights
 	old, jobs := w.probes, map[string]checking.Config{}
 	w.probes, w.byService = map[string]*weights.Probe{}, map[string][]*weights.Probe{}
 	for _, s := range sv.host.Config().ByPriority {
@@ -63,8 +63,8 @@ func (sv *Services) weightCheck(s *config.Service, c config.Weight) checking.Che
 }
 
 // handleWeightReport processes the result of a probe, and notifies the core if the sum has changed.
-func (sv *Services) weighed(r checking.Report) {
-	w := &sv.weighing
+func (sv *Services) handleWeightReport(r checking.Report) {
+	w := &sv.weights
 	p := w.probes[r.Service]
 	if p == nil {
 		return
@@ -72,7 +72,7 @@ func (sv *Services) weighed(r checking.Report) {
 	p.Take(r)
 	name, _, _ := strings.Cut(r.Service, " ")
 	offset, complete := weights.Sum(w.byService[name])
-	if was, told := w.offsets[name]; !complete || told && was == offset {
+	if was, reported := w.offsets[name]; !complete || reported && was == offset {
 		return
 	}
 	sv.host.Log.Info("the sum of the weights has changed", "service", name, "from", w.offsets[name], "to", offset, "why", r.Text)

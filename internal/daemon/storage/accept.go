@@ -35,7 +35,7 @@ func (st *Storage) surveyReplicas(ctx context.Context, service string) survey {
 		nodes = append(nodes, v.Name)
 	}
 	s := survey{found: map[string]*server.Inspection{}, silent: map[string]string{}}
-	answers, failed := st.askNodes(ctx, nodes, server.Request{Service: service, Inspect: true})
+	answers, failed := st.queryNodes(ctx, nodes, server.Request{Service: service, Inspect: true})
 	for i, node := range nodes {
 		switch {
 		case failed[i] != nil:

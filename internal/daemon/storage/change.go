@@ -27,7 +27,7 @@ type mirrorJob struct {
 	spec  mirrored.Spec
 	nodes []string // that have the service; the command's node comes first
 	// checkNodes fails if one of the nodes reports that its device cannot hold a new replica of that size.
-	ask func(nodes []string, size int64) error
+	checkNodes func(nodes []string, size int64) error
 	// latest and localLatest: the mirror processes that checkNodes and room have reached support the latest format.
 	latest, localLatest bool
 	// room returns how much data fits on the local device, or why a mirror cannot be created on it.
@@ -67,8 +67,8 @@ func (st *Storage) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply 
 	}
 	nodes := nodesWith(st.host.Snapshot(), c.Service, c.Node)
 	job := &mirrorJob{MirrorChange: &c, spec: spec, nodes: nodes}
-	job.ask = func(nodes []string, size int64) (err error) {
-		answers, failed := st.askNodes(ctx, nodes, server.Request{Service: c.Service, Size: size, Overwrite: c.Overwrite})
+	job.checkNodes = func(nodes []string, size int64) (err error) {
+		answers, failed := st.queryNodes(ctx, nodes, server.Request{Service: c.Service, Size: size, Overwrite: c.Overwrite})
 		job.latest = unsupported(nodes, answers, failed) == nil
 		if c.Do == api.MirrorAdd { // first: an older version takes a replica of format 2 for foreign data, and suggests --overwrite
 			if err := st.mayAdd(c.Service, c.Node, answers[0], failed[0]); err != nil {
@@ -111,25 +111,25 @@ func (st *Storage) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply 
 }
 
 // queryNodes sends a request to the mirror processes of several nodes concurrently.
-func (st *Storage) askNodes(ctx context.Context, nodes []string, q server.Request) ([]server.Response, []error) {
+func (st *Storage) queryNodes(ctx context.Context, nodes []string, q server.Request) ([]server.Response, []error) {
 	c := st.host.Config()
 	answers, failed := make([]server.Response, len(nodes)), make([]error, len(nodes))
-	var asking sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, node := range nodes {
 		if v, votes := c.Quorum.Voter(node); votes {
 			at := mirrorAddress(v, c.Name, st.client.Process().Binding.Address)
-			asking.Go(func() { answers[i], failed[i] = q.Send(ctx, st.identity, node, at) })
+			wg.Go(func() { answers[i], failed[i] = q.Send(ctx, st.identity, node, at) })
 		} else {
 			failed[i] = errors.New("it is not in quorum.voters")
 		}
 	}
-	asking.Wait()
+	wg.Wait()
 	return answers, failed
 }
 
 // localRoom has the mirror process examine the local device: srrd's unit denies srrd access to devices.
 func (st *Storage) localRoom(ctx context.Context, c *mirrorJob) (int64, error) {
-	answers, failed := st.askNodes(ctx, []string{st.host.Config().Name}, server.Request{Service: c.Service, Overwrite: c.Overwrite, Primary: true})
+	answers, failed := st.queryNodes(ctx, []string{st.host.Config().Name}, server.Request{Service: c.Service, Overwrite: c.Overwrite, Primary: true})
 	c.localLatest = answers[0].Format >= mirror.LatestFormat
 	switch a := answers[0]; {
 	case a.Unfit != "":
@@ -186,7 +186,7 @@ func (st *Storage) changeInUse(ctx context.Context, c *mirrorJob) error {
 		err = change.Make(&r)
 	}
 	if err == nil && c.Do == api.MirrorAdd {
-		err = c.ask([]string{c.Node}, r.Size)
+		err = c.checkNodes([]string{c.Node}, r.Size)
 	}
 	if err != nil {
 		return err
@@ -283,7 +283,7 @@ func (st *Storage) mirrorEdit(c *mirrorJob) (func(lease.Value) (string, error), 
 	if c.Do == api.MirrorAdd {
 		data, _ := st.client.Record(c.Service)
 		known, _ := mirror.Parse(data) // Without a record any size will do.
-		unfit = c.ask([]string{c.Node}, known.Size)
+		unfit = c.checkNodes([]string{c.Node}, known.Size)
 	}
 	return func(k lease.Value) (string, error) {
 		r, err := mirror.Parse(mirrorData(k))
@@ -324,7 +324,7 @@ func (st *Storage) mirrorCreation(c *mirrorJob) (func(lease.Value) (string, erro
 	}
 	c.shown = mirror.Change{Node: c.Node, ID: r.Of(c.Node).ID}
 	if unfit == nil {
-		unfit = c.ask(c.nodes[1:], r.Size)
+		unfit = c.checkNodes(c.nodes[1:], r.Size)
 	}
 	if c.latest && c.localLatest {
 		r.Upgrade()

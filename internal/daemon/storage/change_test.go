@@ -70,7 +70,7 @@ func TestAddNeedsVoter(t *testing.T) {
 func job(do, node string) *mirrorJob {
 	return &mirrorJob{
 		MirrorChange: &api.MirrorChange{Service: "disk", Do: do, Node: node}, nodes: []string{"n1", "n2"},
-		ask: func([]string, int64) error { return nil }, room: func() (int64, error) { return 1 << 20, nil },
+		checkNodes: func([]string, int64) error { return nil }, room: func() (int64, error) { return 1 << 20, nil },
 	}
 }
 
@@ -82,7 +82,7 @@ func TestOtherDeviceIsAskedAbout(t *testing.T) {
 	r := mirror.Record{Mirror: "m", Size: size, Copies: []mirror.Replica{{Node: "n1", Good: true}}}
 	for c, data := range map[*mirrorJob]string{create: "", add: r.String()} {
 		c.spec.Device, c.spec.Socket = device, "disk.sock"
-		c.ask = func(nodes []string, asked int64) error {
+		c.checkNodes = func(nodes []string, asked int64) error {
 			if !slices.Equal(nodes, []string{"n2"}) || asked != size {
 				t.Errorf("%s asks %v about %d bytes", c.Do, nodes, asked)
 			}
@@ -118,7 +118,7 @@ func TestRoomWithoutAnswer(t *testing.T) {
 // TestUnaskedIsSaid: an unreachable node does not block the command, and is named in a warning.
 func TestUnaskedIsSaid(t *testing.T) {
 	nodes := []string{"n3"}
-	answers, failed := onN1(t, "").askNodes(t.Context(), nodes, server.Request{Service: "disk"})
+	answers, failed := onN1(t, "").queryNodes(t.Context(), nodes, server.Request{Service: "disk"})
 	if unsupported(nodes, answers, failed) == nil {
 		t.Error("it is taken to support the latest format")
 	}

@@ -33,7 +33,7 @@ func (st *Storage) growMirror(ctx context.Context, c *api.MirrorChange, spec *mi
 	for _, replica := range r.Copies {
 		g.nodes = append(g.nodes, replica.Node)
 	}
-	answers, failed := st.askNodes(ctx, g.nodes, server.Request{Service: c.Service, Grow: true})
+	answers, failed := st.queryNodes(ctx, g.nodes, server.Request{Service: c.Service, Grow: true})
 	if err := g.plan(&r, c.SizeBytes, answers, failed); err != nil {
 		return api.Reply{}, err
 	}

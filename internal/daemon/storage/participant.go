@@ -56,7 +56,7 @@ func (p *participant) Step(now time.Duration, m *lease.Manager, busy bool) {
 			p.host.Send(node.ReplicaStatus{Service: name, Lacks: obstacle})
 		}
 	}
-	p.resyncs.tend(now, p.mirrored, busy)
+	p.resyncs.step(now, p.mirrored, busy)
 }
 
 // mirrorData returns the voters' record of a mirror, adjusted for quorum recoveries since it was written.

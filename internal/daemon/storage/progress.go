@@ -39,7 +39,7 @@ func (p *polled) current(now time.Duration) *server.Progress {
 }
 
 // store keeps a response, unless that to a later request has already arrived.
-func (p *polled) take(at time.Duration, from string, progress *server.Progress) {
+func (p *polled) store(at time.Duration, from string, progress *server.Progress) {
 	if at >= p.at {
 		p.progress, p.from, p.at = progress, from, at
 	}
@@ -68,7 +68,7 @@ func (st *Storage) followProgress(service string, s *server.State, r *mirror.Rec
 	}
 	if s.Copies != nil || !p.wanted(now, r) {
 		if p.progress != nil {
-			p.take(now, "", nil)
+			p.store(now, "", nil)
 			st.host.Changed()
 		}
 		return
@@ -81,13 +81,13 @@ func (st *Storage) followProgress(service string, s *server.State, r *mirror.Rec
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), progressValid)
 		defer cancel()
-		answers, _ := st.askNodes(ctx, nodes, server.Request{OfPrimary: &server.PrimaryRequest{Service: service}})
+		answers, _ := st.queryNodes(ctx, nodes, server.Request{OfPrimary: &server.PrimaryRequest{Service: service}})
 		st.host.Do(func() {
 			p.open = false
 			if i := slices.IndexFunc(answers, func(a server.Response) bool { return a.Progress != nil }); i >= 0 {
-				p.take(now, nodes[i], answers[i].Progress)
+				p.store(now, nodes[i], answers[i].Progress)
 			} else if p.progress != nil {
-				p.take(now, "", nil)
+				p.store(now, "", nil)
 			} else {
 				return
 			}

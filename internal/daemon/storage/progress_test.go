@@ -28,8 +28,8 @@ func TestMirrorPolling(t *testing.T) {
 	}
 	var p polled
 	started, well := &server.Progress{Verify: mirror.VerifyState{Verify: mirror.Verify{Began: 5, To: 8}}}, &mirror.Record{}
-	p.take(now, "n1", started)
-	p.take(now-time.Second, "n1", &server.Progress{})
+	p.store(now, "n1", started)
+	p.store(now-time.Second, "n1", &server.Progress{})
 	if p.current(now+pollEvery) != started || !p.wanted(now, well) {
 		t.Error("a verification that the record does not have yet is not followed")
 	}

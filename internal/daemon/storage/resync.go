@@ -56,7 +56,7 @@ type resyncAttempt struct {
 }
 
 // step starts and ends resyncs. With amending, an operator's command may hold a lease that a loan would overtake.
-func (rs *resyncs) tend(now time.Duration, mirrored []string, amending bool) {
+func (rs *resyncs) step(now time.Duration, mirrored []string, amending bool) {
 	for _, name := range mirrored {
 		if rs.of[name] == nil {
 			rs.of[name] = &resync{}

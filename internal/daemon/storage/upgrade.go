@@ -20,7 +20,7 @@ func (st *Storage) mayUpgrade(ctx context.Context, service string) error {
 	for _, c := range r.Copies {
 		nodes = append(nodes, c.Node)
 	}
-	answers, failed := st.askNodes(ctx, nodes, server.Request{Service: service, Inspect: true})
+	answers, failed := st.queryNodes(ctx, nodes, server.Request{Service: service, Inspect: true})
 	if list := unsupported(nodes, answers, failed); list != nil {
 		return &api.Refusal{
 			Rule: "mirror", Text: fmt.Sprintf("not every node with a replica is known to support format %d; nothing was changed", mirror.LatestFormat), List: list,

@@ -19,13 +19,13 @@ import (
 func (st *Storage) verifyMirror(ctx context.Context, c *api.MirrorChange) (reply api.Reply, err error) {
 	var r mirror.Record
 	err = mirror.ErrNotCreated
-	if late := st.host.InLoop(ctx, func() {
+	if loopErr := st.host.InLoop(ctx, func() {
 		st.checkMirrors() // The last result gets its event before it is replaced.
 		if disk := st.Disk(c.Service); disk != nil {
 			r, err = disk.Record()
 		}
-	}); late != nil {
-		return reply, late
+	}); loopErr != nil {
+		return reply, loopErr
 	}
 	if err != nil {
 		return reply, err
@@ -36,7 +36,7 @@ func (st *Storage) verifyMirror(ctx context.Context, c *api.MirrorChange) (reply
 			Rule: "mirror", Text: c.Service + " does not run, and only a running disk is verified", Advice: "srrctl explain " + c.Service + " shows what it waits for",
 		}
 	}
-	if now, err := st.askPrimary(ctx, primary, server.PrimaryRequest{Service: c.Service}); err == nil { // This node's record may lag.
+	if now, err := st.queryPrimary(ctx, primary, server.PrimaryRequest{Service: c.Service}); err == nil { // This node's record may lag.
 		r.Verify, r.Copies = now.Verify.Verify, nil
 		for i := range now.Copies {
 			r.Copies = append(r.Copies, now.Copies[i].Copy)
@@ -68,7 +68,7 @@ func (st *Storage) verifyMirror(ctx context.Context, c *api.MirrorChange) (reply
 			reply.Warnings = []string{fmt.Sprintf("%s, the primary, may have the overwritten data in its caches: afterwards run srrctl move %s %s", primary, c.Service, c.Keep)}
 		}
 	}
-	if _, err := st.askPrimary(ctx, primary, q); err != nil {
+	if _, err := st.queryPrimary(ctx, primary, q); err != nil {
 		return api.Reply{}, fmt.Errorf("%s, the primary: %w", primary, err)
 	}
 	st.awaitShown(ctx, c.Service, mirror.Change{Verify: q.Verify, StopVerify: q.StopVerify})
@@ -85,13 +85,13 @@ func verifyStart(now time.Time, last *mirror.Verify) int64 {
 }
 
 // queryPrimary sends a request to the primary, and keeps the response for the snapshots.
-func (st *Storage) askPrimary(ctx context.Context, node string, q server.PrimaryRequest) (*server.Progress, error) {
-	answers, failed := st.askNodes(ctx, []string{node}, server.Request{OfPrimary: &q})
+func (st *Storage) queryPrimary(ctx context.Context, node string, q server.PrimaryRequest) (*server.Progress, error) {
+	answers, failed := st.queryNodes(ctx, []string{node}, server.Request{OfPrimary: &q})
 	progress := answers[0].Progress
 	if progress == nil {
 		return nil, cmp.Or(failed[0], errors.New("its mirror process reports no progress"))
 	}
-	return progress, st.host.InLoop(ctx, func() { st.polledOf(q.Service).take(clock.SinceBoot(), node, progress) })
+	return progress, st.host.InLoop(ctx, func() { st.polledOf(q.Service).store(clock.SinceBoot(), node, progress) })
 }
 
 // mayVerify refuses unless every replica is up to date, and its mirror process can compare it.
@@ -105,7 +105,7 @@ func (st *Storage) mayVerify(ctx context.Context, service string, r *mirror.Reco
 	if behind != nil {
 		return &api.Refusal{Rule: "mirror", Text: "only up-to-date replicas can be compared", List: behind, Advice: "srrctl mirror wait " + service + ", and try again"}
 	}
-	answers, failed := st.askNodes(ctx, nodes, server.Request{Service: service, Inspect: true})
+	answers, failed := st.queryNodes(ctx, nodes, server.Request{Service: service, Inspect: true})
 	if list := unsupported(nodes, answers, failed); list != nil {
 		return &api.Refusal{
 			Rule: "mirror", Text: "not every node with a replica is known to support verification", List: list,
@@ -123,7 +123,7 @@ func (st *Storage) noteVerification(service string, s *server.State, r *mirror.R
 	if s.Copies == nil {
 		v = r.Verify
 	}
-	if _, heard := st.client.Record(service); !heard {
+	if _, received := st.client.Record(service); !received {
 		return
 	}
 	st.verified[service] = v

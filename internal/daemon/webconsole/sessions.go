@@ -26,7 +26,7 @@ const (
 )
 
 // peerState is the version of the local sessions that another node has received.
-type heard struct {
+type peerState struct {
 	incarnation uint64 // of its srrd, which keeps them in memory
 	state       uint64
 	failed      time.Time
@@ -34,58 +34,58 @@ type heard struct {
 
 // shareSessions pushes logins and ended sessions to the other nodes, and again to each node that returns.
 func (c *Console) shareSessions(ctx context.Context) {
-	known := audience{}
+	known := peerStates{}
 	for now := range clock.Every(ctx, sessionsEvery) {
 		state := c.server.SessionsState()
 		if state == 0 || !c.identity.HasNodeCertificate() {
 			continue
 		}
-		known = known.tell(c.consoles(), state, now, func(n *api.Node) error { return c.tellSessions(ctx, n) })
+		known = known.sync(c.consoles(), state, now, func(n *api.Node) error { return c.pushSessions(ctx, n) })
 	}
 }
 
 // peerStates has the state of each reachable node.
-type audience map[routerid.ID]heard
+type peerStates map[routerid.ID]peerState
 
 // sync calls push for each node that lacks the current state. Nodes that are not listed are dropped, so that they get
 // the state again when they return.
-func (a audience) tell(nodes []*api.Node, state uint64, now time.Time, tell func(*api.Node) error) audience {
-	hear := make([]heard, len(nodes))
-	var asked sync.WaitGroup
+func (a peerStates) sync(nodes []*api.Node, state uint64, now time.Time, push func(*api.Node) error) peerStates {
+	states := make([]peerState, len(nodes))
+	var wg sync.WaitGroup
 	for i, n := range nodes {
-		current := heard{incarnation: n.Incarnation, state: state}
-		if hear[i] = a[n.RouterID]; n.Self || hear[i] == current || now.Sub(hear[i].failed) < sessionsRetry {
+		current := peerState{incarnation: n.Incarnation, state: state}
+		if states[i] = a[n.RouterID]; n.Self || states[i] == current || now.Sub(states[i].failed) < sessionsRetry {
 			continue
 		}
-		asked.Go(func() {
-			if hear[i] = current; tell(n) != nil {
-				hear[i] = heard{failed: now}
+		wg.Go(func() {
+			if states[i] = current; push(n) != nil {
+				states[i] = peerState{failed: now}
 			}
 		})
 	}
-	asked.Wait()
-	next := audience{}
+	wg.Wait()
+	next := peerStates{}
 	for i, n := range nodes {
-		next[n.RouterID] = hear[i]
+		next[n.RouterID] = states[i]
 	}
 	return next
 }
 
 // pushSessions sends all parts of the sessions to a node. A peer of an older release accepts them only at its console.
 // A node that serves the path on neither port does not support shared sessions.
-func (c *Console) tellSessions(ctx context.Context, n *api.Node) error {
+func (c *Console) pushSessions(ctx context.Context, n *api.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, shareTimeout)
 	defer cancel()
-	known, err := c.tellSessionsAt(ctx, n.RouterID, n.Console)
+	known, err := c.pushSessionsTo(ctx, n.RouterID, n.Console)
 	for _, o := range c.host.Snapshot().Nodes {
 		if err == nil && !known && o.RouterID == n.RouterID && o.Console != "" && o.Console != n.Console {
-			known, err = c.tellSessionsAt(ctx, o.RouterID, o.Console)
+			known, err = c.pushSessionsTo(ctx, o.RouterID, o.Console)
 		}
 	}
 	return err
 }
 
-func (c *Console) tellSessionsAt(ctx context.Context, node routerid.ID, address string) (known bool, err error) {
+func (c *Console) pushSessionsTo(ctx context.Context, node routerid.ID, address string) (known bool, err error) {
 	for _, p := range c.server.Sessions(node) {
 		resp, err := c.identity.RequestNode(ctx, node, address, http.MethodPost, console.SessionsPath, p)
 		if err != nil {

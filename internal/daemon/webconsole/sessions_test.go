@@ -31,14 +31,14 @@ func TestWhoIsToldOfSessions(t *testing.T) {
 	node := func(id routerid.ID, incarnation uint64) *api.Node {
 		return &api.Node{RouterID: id, Incarnation: incarnation, Self: id == 1}
 	}
-	known, now := audience{}, time.Date(2026, 11, 26, 12, 0, 0, 0, time.UTC)
+	known, now := peerStates{}, time.Date(2026, 11, 26, 12, 0, 0, 0, time.UTC)
 	for _, step := range []struct {
-		why   string
-		after time.Duration
-		nodes []*api.Node
-		state uint64
-		fails bool
-		told  []routerid.ID
+		why    string
+		after  time.Duration
+		nodes  []*api.Node
+		state  uint64
+		fails  bool
+		pushed []routerid.ID
 	}{
 		{"somebody logs in", 0, []*api.Node{node(1, 9), node(2, 9), node(3, 9)}, 1, false, []routerid.ID{2, 3}},
 		{"nothing has changed", time.Second, []*api.Node{node(1, 9), node(2, 9), node(3, 9)}, 1, false, nil},
@@ -51,19 +51,19 @@ func TestWhoIsToldOfSessions(t *testing.T) {
 	} {
 		now = now.Add(step.after)
 		var mu sync.Mutex
-		var told []routerid.ID
-		known = known.tell(step.nodes, step.state, now, func(n *api.Node) error {
+		var pushed []routerid.ID
+		known = known.sync(step.nodes, step.state, now, func(n *api.Node) error {
 			mu.Lock()
 			defer mu.Unlock()
-			told = append(told, n.RouterID)
+			pushed = append(pushed, n.RouterID)
 			if step.fails {
 				return errors.New("no answer")
 			}
 			return nil
 		})
-		slices.Sort(told)
-		if fmt.Sprint(told) != fmt.Sprint(step.told) {
-			t.Errorf("%s: %v are told, want %v", step.why, told, step.told)
+		slices.Sort(pushed)
+		if fmt.Sprint(pushed) != fmt.Sprint(step.pushed) {
+			t.Errorf("%s: %v are told, want %v", step.why, pushed, step.pushed)
 		}
 	}
 }

@@ -85,7 +85,7 @@ func (c *Console) Run(ctx context.Context) {
 		}
 		c.consoleFault(text)
 	}
-	subprocess.Supervise(ctx, "console", c.host.Log, ends, func(ctx context.Context) error { return c.oneConsole(ctx, l) })
+	subprocess.Supervise(ctx, "console", c.host.Log, ends, func(ctx context.Context) error { return c.runProcess(ctx, l) })
 }
 
 // consoleFault raises the alarm for a lasting outage of the console. An empty text clears it.
@@ -95,7 +95,7 @@ func (c *Console) consoleFault(text string) {
 
 // listenForConsole retries until it has bound the address. It returns nil when ctx ends.
 func (c *Console) listenForConsole(ctx context.Context, address string) *os.File {
-	told, lasts, began := false, false, time.Now()
+	logged, lasts, began := false, false, time.Now()
 	for {
 		f, err := listenerFile(ctx, address)
 		if err == nil {
@@ -108,9 +108,9 @@ func (c *Console) listenForConsole(ctx context.Context, address string) *os.File
 			lasts = true
 			c.consoleFault("cannot listen on the console's address: " + err.Error())
 		}
-		if ctx.Err() == nil && !told {
+		if ctx.Err() == nil && !logged {
 			c.host.Log.Error("the console cannot be started; retrying", "to", address, "err", err)
-			told = true
+			logged = true
 		}
 		select {
 		case <-ctx.Done():
@@ -130,36 +130,36 @@ func listenerFile(ctx context.Context, address string) (*os.File, error) {
 }
 
 // runProcess runs one console process until it exits.
-func (c *Console) oneConsole(ctx context.Context, l *os.File) error {
+func (c *Console) runProcess(ctx context.Context, l *os.File) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	own, its, err := connection()
+	own, child, err := socketPair()
 	if err != nil {
 		return err
 	}
 	defer own.Close()
-	defer its.Close()
+	defer child.Close()
 	cmd := subprocess.Command(ctx, append([]string{web.Command}, c.host.HelperFlags...)...)
-	cmd.ExtraFiles, cmd.Stderr = []*os.File{l, its}, os.Stderr
+	cmd.ExtraFiles, cmd.Stderr = []*os.File{l, child}, os.Stderr
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // it may be sending the response to `detach`
 	return subprocess.Run(cmd, func() error {
 		defer cancel() // a console without srrd is of no use
-		its.Close()
+		child.Close()
 		return c.server.Serve(ctx, own)
 	})
 }
 
 // socketPair returns the two ends of an unnamed connection: one for srrd, and one for the child process.
-func connection() (own net.Conn, its *os.File, err error) {
+func socketPair() (own net.Conn, child *os.File, err error) {
 	ends, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return nil, nil, fmt.Errorf("make a connection to the console: %w", err)
 	}
 	f := os.NewFile(uintptr(ends[0]), "console")
 	defer f.Close()
-	its = os.NewFile(uintptr(ends[1]), "srrd")
+	child = os.NewFile(uintptr(ends[1]), "srrd")
 	if own, err = net.FileConn(f); err != nil {
-		its.Close()
+		child.Close()
 	}
-	return own, its, err
+	return own, child, err
 }

@@ -44,7 +44,7 @@ func TestStates(t *testing.T) {
 		"hooks are added on master":  {None, []Facts{serving}, "[master]"},
 		"disabled since the boot":    {None, []Facts{{State: service.Disabled}}, "[]"},
 	} {
-		tracker, told := Tracker{Told: c.told}, []State{}
+		tracker, told := Tracker{Last: c.told}, []State{}
 		for _, f := range c.facts {
 			told = append(told, tracker.Step(f)...)
 		}

@@ -33,8 +33,8 @@ type Facts struct {
 
 // Tracker derives from Facts the states to notify. It is plain data.
 type Tracker struct {
-	// Told is the last state notified, possibly before a restart of srrd.
-	Told State
+	// Last is the last state notified, possibly before a restart of srrd.
+	Last State
 	// The service was seen active, and was seen not serving, by this srrd.
 	wasActive, wasIdle bool
 }
@@ -43,33 +43,33 @@ type Tracker struct {
 func (t *Tracker) Step(f Facts) (news []State) {
 	next := t.next(f)
 	// keepalived passes through BACKUP on its way to MASTER, and scripts rely on that.
-	if next == Master && t.Told != Master && t.Told != Backup && t.wasIdle {
+	if next == Master && t.Last != Master && t.Last != Backup && t.wasIdle {
 		news = append(news, Backup)
 	}
-	if next != t.Told {
+	if next != t.Last {
 		news = append(news, next)
 	}
-	t.Told, t.wasActive, t.wasIdle = next, t.wasActive || f.State.Active(), t.wasIdle || !f.Serves
+	t.Last, t.wasActive, t.wasIdle = next, t.wasActive || f.State.Active(), t.wasIdle || !f.Serves
 	return news
 }
 
 func (t *Tracker) next(f Facts) State {
 	switch {
 	case f.Serves && f.Arriving, f.State == service.Stopping: // the outcome is not known yet
-		return t.Told
+		return t.Last
 	case f.Serves:
 		return Master
-	case f.State == service.Inactive && !t.wasActive && t.Told != Master: // srrd has just started
-		return t.Told
+	case f.State == service.Inactive && !t.wasActive && t.Last != Master: // srrd has just started
+		return t.Last
 	case f.Leaving, f.State == service.Inactive, f.State == service.Disabled, f.State == service.Deactivated:
-		if t.Told == None {
+		if t.Last == None {
 			return None
 		}
 		return Stop
 	case f.Unfit:
 		return Fault
-	case t.Told != Master && f.Unchecked:
-		return t.Told
+	case t.Last != Master && f.Unchecked:
+		return t.Last
 	}
 	return Backup
 }

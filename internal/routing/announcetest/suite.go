@@ -94,13 +94,13 @@ func (w *world) open() {
 	w.stop = func() { cancel(); <-ended }
 }
 
-// settled calls Set until no address is Asking.
+// settled calls Set until no address is Pending.
 func (w *world) settled(want ...routing.Want) map[netip.Addr]routing.State {
 	w.t.Helper()
 	for {
 		states, asking := w.once(want...), false
 		for _, s := range states {
-			asking = asking || s.Asking
+			asking = asking || s.Pending
 		}
 		if !asking {
 			return states

@@ -36,8 +36,8 @@ type Operator interface {
 	// Alarm concerns this router, or another whose addresses are unreachable. An empty text clears it. It is
 	// idempotent.
 	Alarm(code alarm.Code, about routerid.ID, text string)
-	// TakenAway reports that this many of our configuration lines had been removed from ospfd, and were restored.
-	TakenAway(lines int)
+	// ConfigRestored reports that this many of our configuration lines had been removed from ospfd, and were restored.
+	ConfigRestored(lines int)
 }
 
 // Announcer implements routing.Announcer. Set, Renew and Close change the kernel, in the goroutine of the caller;
@@ -136,7 +136,7 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 		}
 		wants[w.Addr] = w
 		s := states[w.Addr]
-		s.Asking, s.Unable = a.result.about(w.Addr)
+		s.Pending, s.Unable = a.result.about(w.Addr)
 		s.Awaited, s.Unrouted = awaited[w.Addr], unrouted[w.Addr]
 		if s.Unable == nil && a.noZebra {
 			s.Unable = errNoZebra

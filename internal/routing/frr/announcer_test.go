@@ -42,4 +42,4 @@ func TestConformance(t *testing.T) {
 type nopOperator struct{}
 
 func (nopOperator) Alarm(alarm.Code, routerid.ID, string) {}
-func (nopOperator) TakenAway(int)                         {}
+func (nopOperator) ConfigRestored(int)                    {}

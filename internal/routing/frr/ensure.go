@@ -161,7 +161,7 @@ func (a *Announcer) handleSyncResult(is ospfd, typed int, err error, of map[neti
 		s.retry = time.AfterFunc(retryAfter, func() { a.jobs.add(a.ensure) })
 	case s.taken > 0:
 		a.metrics.invalidate(clock.SinceBoot() + redistribution.SettleTime)
-		a.Operator.TakenAway(s.taken)
+		a.Operator.ConfigRestored(s.taken)
 		s.taken = 0
 		// Lines are removed one by one, and ospfd may need seconds to apply that.
 		s.retry = time.AfterFunc(recheckDelay, func() { a.jobs.add(a.recheck) })

@@ -89,7 +89,7 @@ func TestRedistributionTakenAway(t *testing.T) {
 // says returns the state of a prepared address.
 func (x *tested) says(addr string) (asking bool, unable error) {
 	s := x.set(slices.Collect(maps.Values(x.wants))...)[netip.MustParseAddr(addr)]
-	return s.Asking, s.Unable
+	return s.Pending, s.Unable
 }
 
 // TestOneMetricTakenAway: the lists of metrics are no part of what Ensure knows to be wanted.

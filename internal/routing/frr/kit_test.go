@@ -200,7 +200,7 @@ func (h *recorder) Alarm(code alarm.Code, about routerid.ID, text string) {
 	}
 }
 
-func (h *recorder) TakenAway(lines int) { h.taken = append(h.taken, lines) }
+func (h *recorder) ConfigRestored(lines int) { h.taken = append(h.taken, lines) }
 
 func (h *recorder) texts() (all []string) {
 	for _, about := range h.alarms {

@@ -139,7 +139,7 @@ func (a *Announcer) setMetrics(due map[netip.Addr]*announcement, missed bool) {
 				a.Log.Warn("the metrics of announcements were not changed; trying again", "prefixes", len(metrics), "err", err)
 			}
 			if missed && err == nil && len(typed) > 0 {
-				a.Operator.TakenAway(len(typed))
+				a.Operator.ConfigRestored(len(typed))
 			}
 		})
 	}()

@@ -140,7 +140,7 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 		s := states[w.Addr]
 		v, known := verdicts[w.Addr]
 		s.Owned = s.Owned || a.leaves(w.Addr) && !w.Prepare
-		s.Asking, s.Lost = !known, v.lost
+		s.Pending, s.Lost = !known, v.lost
 		if v.unable != "" {
 			s.Unable = errors.New(v.unable)
 		}

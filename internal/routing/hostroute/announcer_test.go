@@ -135,7 +135,7 @@ func TestGracefulShutdown(t *testing.T) {
 
 func TestFaultIsLostOnlyIfItLasts(t *testing.T) {
 	withBGP(t, func(t *testing.T, b bed) {
-		if s := b.after(0, announced); s.Unable != nil || s.Asking {
+		if s := b.after(0, announced); s.Unable != nil || s.Pending {
 			t.Errorf("%+v", s)
 		}
 		b.change(func() { b.dead = true })

@@ -51,6 +51,11 @@ type Config struct {
 	Services       []Service // sorted by name
 	Unvalidated    Problems  // see LoadAtStart
 	Warnings       Problems  // settings that are accepted but probably unintended
+	// OptedIn means that the main file has shared: true.
+	OptedIn bool
+	Shared  *Shared // nil until the first revision
+	// Shadowed maps the name of a document to the local definition that is used instead.
+	Shadowed map[string]Position
 }
 
 // Medium is FRR's ospfd, reached through its OSPF API.
@@ -125,12 +130,14 @@ type Service struct {
 	Agent kinds.Spec
 	Check CheckSpec
 	// Publish is the program of primitive publish, absolute, and its arguments.
-	Publish []string
-	Hooks   []Hook
-	Weights []Weight
-	Routes  []routing.Route
-	Where   Position // of its definition
-	Own     bool     // it has its own conf.d/NAME.yaml, so SaveService can replace it
+	Publish  []string
+	Hooks    []Hook
+	Weights  []Weight
+	Routes   []routing.Route
+	Where    Position // of its definition
+	Own      bool     // it has its own conf.d/NAME.yaml, so SaveService can replace it
+	ID       string   // keys its lease, epoch and mirror; by default the name
+	Document string   // the shared document that defines it; "" for a local service
 }
 
 // Address describes how an address of a service is announced.

@@ -42,6 +42,8 @@ type Problem struct {
 	Awaits netip.Addr
 	// Missing is set if the problem is that a file, unit or image is not on this host.
 	Missing *Missing
+	// Document is the shared document that the problem lies in; "" for a local file.
+	Document string
 }
 
 // Error returns the position, message and hint in one line.

@@ -100,7 +100,9 @@ func trusted(check func(string) error, path string) error {
 
 // readFile reads a regular file that only root or the user of this process
 // can have written, or have put there: it names programs that run as root.
-func readFile(name string) ([]byte, *Problem) {
+func readFile(name string) ([]byte, *Problem) { return readLimited(name, maxFileSize) }
+
+func readLimited(name string, limit int) ([]byte, *Problem) {
 	bad := func(message, hint string) *Problem {
 		return &Problem{Position: Position{File: name}, Message: message, Hint: hint}
 	}
@@ -131,12 +133,12 @@ func readFile(name string) ([]byte, *Problem) {
 	if err := trusted(safepath.File, name); err != nil {
 		return nil, bad(err.Error(), "")
 	}
-	text, err := io.ReadAll(io.LimitReader(f, maxFileSize+1))
+	text, err := io.ReadAll(io.LimitReader(f, int64(limit)+1))
 	if err != nil {
 		return nil, bad("cannot be read: "+causeOf(err), "")
 	}
-	if len(text) > maxFileSize {
-		return nil, bad(fmt.Sprintf("is larger than %d MiB", maxFileSize>>20), "spread the services over files in conf.d")
+	if len(text) > limit {
+		return nil, bad(fmt.Sprintf("is larger than %d MiB", limit>>20), "spread the services over files in conf.d")
 	}
 	return text, nil
 }

@@ -1,10 +1,12 @@
 package pki
 
 import (
+	"context"
 	"net/http"
 	"path/filepath"
 
 	"srr/internal/identity"
+	"srr/internal/identity/ca"
 	"srr/internal/identity/enrol"
 )
 
@@ -19,11 +21,11 @@ type Handlers struct {
 
 // Handlers returns a new set.
 func (p *PKI) Handlers() Handlers {
-	ca, log := filepath.Join(p.host.Config().Paths.PKI, identity.DirCA), p.host.Log
+	dir, log := filepath.Join(p.host.Config().Paths.PKI, identity.DirCA), p.host.Log
 	return Handlers{
-		Enrol:     &enrol.Handler{Dir: ca, Log: log},
-		Renew:     &enrol.Renewer{Dir: ca, Node: p.store.Node, Log: log},
-		Certify:   &enrol.ConsoleIssuer{Dir: ca, Node: p.store.Node, Log: log},
+		Enrol:     &enrol.Handler{Dir: dir, Log: log, Admit: p.admitMember},
+		Renew:     &enrol.Renewer{Dir: dir, Node: p.store.Node, Log: log},
+		Certify:   &enrol.ConsoleIssuer{Dir: dir, Node: p.store.Node, Log: log},
 		ServeCRLs: p.store.ServeCRLs,
 		ReceiveCRLs: func(w http.ResponseWriter, r *http.Request) {
 			name, _ := p.store.Node(*r.TLS)
@@ -44,4 +46,14 @@ func (p *PKI) Register(mux *http.ServeMux) {
 			h.ReceiveCRLs(w, r)
 		}
 	})
+}
+
+// SetAdmit sets enrol.Handler.Admit for all Handlers, past and future. It must be called before they serve.
+func (p *PKI) SetAdmit(admit enrol.Admit) { p.admit = admit }
+
+func (p *PKI) admitMember(ctx context.Context, n ca.Node, pin identity.Pin) ([]byte, error) {
+	if p.admit == nil {
+		return nil, nil
+	}
+	return p.admit(ctx, n, pin)
 }

@@ -16,6 +16,7 @@ import (
 	"srr/internal/daemon/subsystem"
 	"srr/internal/identity"
 	"srr/internal/identity/certsync"
+	"srr/internal/identity/enrol"
 	"srr/internal/lease"
 )
 
@@ -26,6 +27,7 @@ type PKI struct {
 	store  *identity.Store
 	voters func() []lease.Member
 	syncer *certsync.Syncer
+	admit  enrol.Admit
 	alarms subsystem.AlarmSet // the loop owns it
 }
 

@@ -29,17 +29,21 @@ type Enrolled struct {
 	List         []byte // PEM
 	Cluster      string
 	Holder       identity.Holder // the node's new identity
+	Welcome      []byte          // from Handler.Admit; nil: the cluster is not shared
 }
 
 // maxResponse bounds the server's response, in bytes.
 const maxResponse = 256 << 10
 
-// timeout bounds an enrolment: one small request.
+// timeout bounds one small request.
 const timeout = 30 * time.Second
+
+// joinTimeout bounds an enrollment.
+const joinTimeout = timeout + AdmitTimeout
 
 // Join makes keys and has them certified. Nothing is written.
 func Join(ctx context.Context, t Token) (Enrolled, error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	keys, err := ca.NewPrivateKeys()
 	if err != nil {
@@ -76,7 +80,7 @@ func enrolOver(ctx context.Context, conn *tls.Conn, t Token, keys ca.PrivateKeys
 	if err != nil {
 		return Enrolled{}, err
 	}
-	if !hmac.Equal(a.MAC, a.mac(t.Secret[:], binding)) {
+	if !hmac.Equal(a.MAC, a.mac(t.Secret[:], binding)) || !hmac.Equal(a.WelcomeMAC, a.welcomeMAC(t.Secret[:], binding)) {
 		return Enrolled{}, errors.New("the response is not from the server that created the token")
 	}
 	return a.open(t, keys)
@@ -117,7 +121,7 @@ func post(ctx context.Context, conn net.Conn, server string, q *request) (*enrol
 		return nil, err
 	}
 	defer response.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(response.Body, maxResponse))
+	text, err := io.ReadAll(io.LimitReader(response.Body, maxResponse+2*MaxWelcome))
 	if err != nil {
 		return nil, err
 	}
@@ -137,7 +141,7 @@ func post(ctx context.Context, conn net.Conn, server string, q *request) (*enrol
 
 // open verifies that the response holds certificates for these keys, issued by the token's CA.
 func (a *enrolResponse) open(t Token, keys ca.PrivateKeys) (Enrolled, error) {
-	e := Enrolled{Keys: keys, List: a.List}
+	e := Enrolled{Keys: keys, List: a.List, Welcome: a.Welcome}
 	for _, c := range []struct {
 		text []byte
 		out  **x509.Certificate

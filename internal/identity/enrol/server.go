@@ -1,6 +1,7 @@
 package enrol
 
 import (
+	"context"
 	"crypto/ed25519"
 	"crypto/hmac"
 	"crypto/x509"
@@ -27,6 +28,8 @@ type Handler struct {
 	Dir string // of the CA, for example /etc/srr/pki/ca
 	Log *slog.Logger
 	Now func() time.Time // nil: time.Now
+	// Admit, if set, is called after the token was verified and before it is spent, without the CA's lock.
+	Admit Admit
 
 	// refused rate-limits the log lines that unauthenticated clients can cause.
 	refused clock.Quota
@@ -34,6 +37,16 @@ type Handler struct {
 	turn chan struct{}
 	once sync.Once
 }
+
+// Admit decides on an enrollment within AdmitTimeout. An error refuses it, is shown to the joining node, and leaves the
+// token usable. The welcome, of at most MaxWelcome bytes, becomes Enrolled.Welcome.
+type Admit = func(ctx context.Context, n ca.Node, pin identity.Pin) (welcome []byte, err error)
+
+// The limits of Admit.
+const (
+	AdmitTimeout = 30 * time.Second
+	MaxWelcome   = 1 << 20
+)
 
 // fault is an error that may be disclosed to the client.
 type fault struct {
@@ -94,11 +107,15 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request) (*enrolResponse,
 	if err := d.Decode(&q); err != nil {
 		return nil, none, &fault{http.StatusBadRequest, "the request cannot be read"}
 	}
+	if h.Admit != nil { // it may outlast the server's time limits; not every writer has any
+		control, end := http.NewResponseController(w), time.Now().Add(joinTimeout)
+		_, _ = control.SetReadDeadline(end), control.SetWriteDeadline(end)
+	}
 	h.once.Do(func() { h.turn = make(chan struct{}, 1) })
 	select { // wait rather than refuse: an unauthenticated client may hold the slot
 	case h.turn <- struct{}{}:
 		defer func() { <-h.turn }()
-		return h.enrol(&q, binding)
+		return h.enrol(r.Context(), &q, binding)
 	case <-r.Context().Done():
 		return nil, none, &fault{http.StatusServiceUnavailable, busy}
 	}
@@ -106,41 +123,78 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request) (*enrolResponse,
 
 const busy = "another node is being enrolled"
 
-func (h *Handler) enrol(q *request, binding []byte) (*enrolResponse, ca.Node, error) {
+func (h *Handler) enrol(ctx context.Context, q *request, binding []byte) (*enrolResponse, ca.Node, error) {
 	now := time.Now()
 	if h.Now != nil {
 		now = h.Now()
 	}
-	c, err := ca.OpenActive(h.Dir)
-	if ca.Absent(err) {
-		return nil, ca.Node{}, errNoCAHere
-	}
+	c, t, err := h.authenticate(q, binding, now)
 	if err != nil {
 		return nil, ca.Node{}, err
 	}
-	defer c.Close()
-	t, err := c.Token(q.ID, now)
-	if errors.Is(err, ca.ErrToken) {
-		return nil, ca.Node{}, errDenied
-	}
-	if err != nil {
-		return nil, ca.Node{}, err
-	}
-	if !hmac.Equal(q.MAC, q.mac(t.Secret, binding)) {
-		return nil, ca.Node{}, errDenied
-	}
+	c.Close()
 	keys, err := q.keys()
 	if err != nil {
 		return nil, t.Node, &fault{http.StatusBadRequest, err.Error()}
 	}
+	welcome, err := h.admit(ctx, t.Node, keys)
+	if err != nil {
+		return nil, t.Node, err
+	}
+	if c, _, err = h.authenticate(q, binding, now); err != nil { // the token may have been withdrawn meanwhile
+		return nil, t.Node, err
+	}
+	defer c.Close()
 	if err := c.Spend(t); err != nil {
 		return nil, t.Node, err
 	}
 	out, err := issue(c, t.Node, keys, now)
 	if err == nil {
 		out.MAC = out.mac(t.Secret, binding)
+		out.Welcome = welcome
+		out.WelcomeMAC = out.welcomeMAC(t.Secret, binding)
 	}
 	return out, t.Node, err
+}
+
+// authenticate opens the CA and returns the token that authorizes a request.
+func (h *Handler) authenticate(q *request, binding []byte, now time.Time) (*ca.CA, ca.Token, error) {
+	c, err := ca.OpenActive(h.Dir)
+	if ca.Absent(err) {
+		err = errNoCAHere
+	}
+	if err != nil {
+		return nil, ca.Token{}, err
+	}
+	t, err := c.Token(q.ID, now)
+	if errors.Is(err, ca.ErrToken) || err == nil && !hmac.Equal(q.MAC, q.mac(t.Secret, binding)) {
+		err = errDenied
+	}
+	if err != nil {
+		c.Close()
+		return nil, ca.Token{}, err
+	}
+	return c, t, nil
+}
+
+func (h *Handler) admit(ctx context.Context, n ca.Node, keys ca.NodeKeys) ([]byte, error) {
+	if h.Admit == nil {
+		return nil, nil
+	}
+	pin, err := identity.NewPin(n.Name, n.RouterID, keys.TLS, keys.Records)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, AdmitTimeout)
+	defer cancel()
+	welcome, err := h.Admit(ctx, n, pin)
+	if err != nil {
+		return nil, &fault{http.StatusConflict, err.Error()}
+	}
+	if len(welcome) > MaxWelcome {
+		return nil, &fault{http.StatusConflict, "the cluster's description for the new member exceeds 1 MiB"}
+	}
+	return welcome, nil
 }
 
 // keys verifies the CSRs, which prove possession of the private keys. Their subjects are ignored.

@@ -94,6 +94,9 @@ type enrolResponse struct {
 	Records []byte `json:"records"`
 	List    []byte `json:"list"`
 	MAC     []byte `json:"mac"`
+	// The welcome has its own MAC, because older clients verify the first without it.
+	Welcome    []byte `json:"welcome,omitempty"`
+	WelcomeMAC []byte `json:"welcome_mac,omitempty"`
 }
 
 func (r *request) mac(secret []byte, binding []byte) []byte {
@@ -102,6 +105,14 @@ func (r *request) mac(secret []byte, binding []byte) []byte {
 
 func (a *enrolResponse) mac(secret []byte, binding []byte) []byte {
 	return mac(secret, "answer", binding, a.CA, a.TLS, a.Records, a.List)
+}
+
+// welcomeMAC is nil without a welcome.
+func (a *enrolResponse) welcomeMAC(secret []byte, binding []byte) []byte {
+	if len(a.Welcome) == 0 {
+		return nil
+	}
+	return mac(secret, "welcome", binding, a.MAC, a.Welcome)
 }
 
 // mac is the HMAC of parts. Each is hashed separately, so that their boundaries are unambiguous.

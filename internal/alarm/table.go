@@ -61,7 +61,7 @@ var Kinds = []Kind{
 		Code: PeerLink, Severity: Warning,
 		Advice: "run srrctl doctor on both nodes",
 		Means:  "Another node has a different `peers` list in its configuration file, the two nodes reject each other's certificates, or their TLS handshake times out. After a TLS error, the peer is considered alive: only its strict services fail over, when their leases expire, and a node that is connected to no peer starts only the services that it already holds. A revoked peer is considered unreachable after 10 s. After a timeout, the peer is considered silent, and its services may be started a second time (split brain).",
-		Do:     "Use the same `peers` list on all nodes, and run `systemctl restart srrd` where you changed it; the restart moves no service. For certificate problems, see [peers](lan.md#adding-and-removing-a-node).",
+		Do:     "Use the same `peers` list on all nodes, and run `srrctl reload` where you changed it; no service moves. On a removed node, stop srrd. For certificate problems, see [peers](lan.md#adding-and-removing-a-node).",
 	},
 	{
 		Code: Routing, Severity: Critical,

@@ -54,6 +54,7 @@ func Diff(old, next *Config, now Running) (live, blocked []Change) {
 	d := diff{now: now, leases: len(old.Quorum.Voters) > 0}
 	d.properties(nil, nodeIdentity(old), nodeIdentity(next), atStart)
 	d.properties(nil, nodeFixed(old), nodeFixed(next), atStart)
+	d.properties(nil, peerList(old), peerList(next), peersBlocked(old, next))
 	d.properties(nil, nodeLive(old), nodeLive(next), "")
 	before, after := old.byName(), next.byName()
 	for i := range next.Services {
@@ -182,9 +183,20 @@ func nodeIdentity(c *Config) []property {
 	}
 }
 
+func peerList(c *Config) []property { return []property{{"peers", formatPeers(c.Peers)}} }
+
+// peersBlocked returns why the list of peers cannot change now; "": it can. The medium and this node's own entry, or
+// its absence, are fixed.
+func peersBlocked(old, next *Config) string {
+	before, _ := old.Peer(old.Name)
+	if after, _ := next.Peer(next.Name); before != after || old.Direct != next.Direct {
+		return atStart
+	}
+	return ""
+}
+
 func nodeFixed(c *Config) []property {
 	return []property{
-		{"peers", formatPeers(c.Peers)},
 		{"medium", map[bool]string{true: "peers", false: "ospfd"}[c.Direct]},
 		{"node.heartbeat", c.Heartbeat.String()},
 		{"quorum.voters", formatVoters(c.Quorum.Voters)},
@@ -257,9 +269,9 @@ func ReloadRule(path string) string {
 	zero := Service{}
 	key, ofService := strings.CutPrefix(path, "services.*.")
 	switch first, _, _ := strings.Cut(key, "."); {
-	case has(nodeLive(&Config{}), path):
+	case has(nodeLive(&Config{}), path), first == "peers":
 		return "live"
-	case has(nodeIdentity(&Config{}), path), has(nodeFixed(&Config{}), path), first == "medium", first == "peers", first == "paths":
+	case has(nodeIdentity(&Config{}), path), has(nodeFixed(&Config{}), path), first == "medium", first == "paths":
 		return "restart"
 	case !ofService, has(live(&zero), key), has(addresses(&zero), key), first == "check", first == "on-medium-loss":
 		return "live"

@@ -64,7 +64,10 @@ func (p *Plan) awaitRouting(old, next *Config) {
 func mix(old, next *Config, held map[string]string) *Config {
 	c := *next
 	c.Routing.VTY, c.Console, c.Paths, c.Quorum = old.Routing.VTY, old.Console, old.Paths, old.Quorum
-	c.Routing.BGP, c.Peers, c.Direct, c.Heartbeat = old.Routing.BGP, old.Peers, old.Direct, old.Heartbeat
+	c.Routing.BGP, c.Direct, c.Heartbeat = old.Routing.BGP, old.Direct, old.Heartbeat
+	if peersBlocked(old, next) != "" {
+		c.Peers = old.Peers
+	}
 	c.Medium = old.Medium
 	c.Medium.Signatures = next.Medium.Signatures
 	if len(held) == 0 {

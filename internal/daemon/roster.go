@@ -15,6 +15,8 @@ import (
 	"srr/internal/api"
 	"srr/internal/api/diagnosis"
 	"srr/internal/base/atomicfile"
+	"srr/internal/base/routerid"
+	"srr/internal/config"
 	"srr/internal/daemon/status"
 	"srr/internal/identity"
 )
@@ -159,6 +161,33 @@ func (d *Daemon) expectedNodes() (all []status.Expected) {
 		}
 	}
 	return all
+}
+
+// forgetRemoved forgets the nodes that are no longer members of a shared cluster and cannot hold a service, and
+// reports whether there were any. It runs in the loop.
+func (d *Daemon) forgetRemoved(s *api.Snapshot) (forgot bool) {
+	for _, id := range removedNodes(s, d.config.Load().Shared) {
+		if !slices.ContainsFunc(d.view.builder.Members(), func(m status.Member) bool { return m.RouterID == id && m.Forgotten }) {
+			d.view.builder.Forget(id)
+			forgot = true
+		}
+	}
+	return forgot
+}
+
+// removedNodes returns the nodes that are not members, and that srrctl forget would accept. Shared may be nil.
+func removedNodes(s *api.Snapshot, shared *config.Shared) (ids []routerid.ID) {
+	if shared == nil {
+		return nil
+	}
+	for i := range s.Nodes {
+		n := &s.Nodes[i]
+		member := slices.ContainsFunc(shared.Members, func(m config.Member) bool { return m.Name == n.Name })
+		if n.Name != "" && !member && diagnosis.MayForget(s, n) == nil {
+			ids = append(ids, n.RouterID)
+		}
+	}
+	return ids
 }
 
 // forget removes a node from the expected members. The core is not told, so this cannot release a hold.

@@ -115,6 +115,9 @@ func (d *Daemon) freshSnapshot() *api.Snapshot {
 
 func (d *Daemon) publish() {
 	d.publishWith(d.build)
+	if d.forgetRemoved(d.snapshot.Load()) {
+		d.publishWith(d.build)
+	}
 	d.view.stale.Store(false)
 }
 

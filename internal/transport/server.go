@@ -57,6 +57,7 @@ type Server struct {
 	protocols []string // in the order of preference
 	routes    map[string]route
 	limiter   handshakeLimiter
+	guests    handshakeLimiter // apart from limiter, so that idle guests cannot displace the handshakes of members
 	listen    func(context.Context, netip.AddrPort) (net.Listener, error)
 	binding   atomic.Pointer[Binding]
 }
@@ -114,7 +115,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	}
 }
 
-// serve authorizes a client and runs its handler. A guest counts against the limit for as long as it stays.
+// serve authorizes a client and runs its handler. A guest counts against the limit for guests for as long as it stays.
 func (s *Server) serve(ctx context.Context, raw net.Conn) error {
 	defer s.limiter.remove(raw)
 	setUserTimeout(raw)
@@ -135,8 +136,10 @@ func (s *Server) serve(ctx context.Context, raw net.Conn) error {
 	if r.admits&c.Role == 0 || c.Role == Guest && (s.Guests == nil || !s.Guests()) {
 		return fmt.Errorf("the client's certificate does not permit %s", protocol)
 	}
-	if c.Role != Guest {
-		s.limiter.remove(raw)
+	if s.limiter.remove(raw); c.Role == Guest {
+		s.guests.add(raw)
+		defer s.guests.remove(raw)
+	} else {
 		go c.reverify(func(state tls.ConnectionState) error {
 			if _, role := s.identify(s.identity.Renewed(state)); role != c.Role {
 				return fmt.Errorf("the certificate of %s is no longer accepted", c.Name)

@@ -17,6 +17,7 @@ import (
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/discovery"
+	"srr/internal/discovery/direct"
 	ospfmedium "srr/internal/discovery/ospf"
 	"srr/internal/frr/filter"
 	"srr/internal/frr/vty"
@@ -147,6 +148,10 @@ func hasNewAddress(previous, next *config.Config) bool {
 
 // Reconfigured implements subsystem.Subsystem.
 func (n *Network) Reconfigured() {
+	if m, ok := n.medium.(*direct.Medium); ok { // Beside OSPF, the peer port does not depend on the list.
+		_, others := splitPeers(n.host.Config().Config)
+		m.SetOthers(others)
+	}
 	n.ospf.Configure(ospfConfig(n.host.Config().Config))
 	n.opt.RouteAgain()
 }

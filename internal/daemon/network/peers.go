@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"srr/internal/alarm"
+	"srr/internal/config"
 	"srr/internal/discovery/direct"
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
@@ -18,16 +19,10 @@ func (n *Network) newPeers() *direct.Medium {
 	authority := filepath.Join(n.host.Config().Paths.PKI, identity.DirCA)
 	o := direct.Options{
 		Cluster: n.host.Config().Cluster, Heartbeat: n.host.Config().Heartbeat, Identity: n.opt.Identity, Fault: func(node, text string) { n.raise(alarm.PeerLink, node, text) }, Log: n.host.Log,
-		PKIHandler: n.opt.PeerHandler, Guests: func() bool { return ca.Expects(authority, time.Now()) },
+		PKIHandler: n.opt.PeerHandler, Guests: func() bool { return n.host.Config().OptedIn || ca.Expects(authority, time.Now()) },
 		LAN: func() bool { return n.lan.Carrier() },
 	}
-	for _, p := range n.host.Config().Peers {
-		if peer := (direct.Peer{Name: p.Name, ID: p.RouterID(), Address: p.Address}); p.Name == n.host.Config().Name {
-			o.Self = peer
-		} else {
-			o.Others = append(o.Others, peer)
-		}
-	}
+	o.Self, o.Others = splitPeers(n.host.Config().Config)
 	own := &subnet.Own{Addr: o.Self.Address.Addr()}
 	o.Addressed, o.Unplugged = own.Present, own.Unplugged
 	routed := n.host.Config().Routing.BGP
@@ -38,6 +33,18 @@ func (n *Network) newPeers() *direct.Medium {
 		return lan.OpenGateway(o.Self.Address.Addr(), routed, n.lan.IsServiceAddr, answered)
 	}
 	return direct.New(o)
+}
+
+// splitPeers returns this node and the other peers.
+func splitPeers(c *config.Config) (self direct.Peer, others []direct.Peer) {
+	for _, p := range c.Peers {
+		if peer := (direct.Peer{Name: p.Name, ID: p.RouterID(), Address: p.Address}); p.Name == c.Name {
+			self = peer
+		} else {
+			others = append(others, peer)
+		}
+	}
+	return self, others
 }
 
 // noGateway is the gateway of a host whose kernel is replaced. It never responds.

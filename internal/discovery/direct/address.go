@@ -23,8 +23,9 @@ func (m *Medium) checkOwnAddress(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	answers := make(chan bool, len(m.Others))
-	for _, p := range m.Others {
+	others := m.list.Load().others
+	answers := make(chan bool, len(others))
+	for _, p := range others {
 		go func() {
 			c, err := m.Network.Dial(ctx, p.Address)
 			if err == nil {
@@ -33,7 +34,7 @@ func (m *Medium) checkOwnAddress(ctx context.Context) error {
 			answers <- err == nil || errors.Is(err, syscall.ECONNREFUSED)
 		}()
 	}
-	for range m.Others {
+	for range others {
 		if <-answers {
 			return fmt.Errorf("the peers expect %s at %s, which no interface of this host has: restore that address, or change peers on all nodes",
 				m.Self.Name, m.Self.Address.Addr())

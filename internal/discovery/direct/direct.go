@@ -46,7 +46,7 @@ type Gateway interface {
 type Options struct {
 	Cluster   string
 	Self      Peer
-	Others    []Peer
+	Others    []Peer // at the start; see SetOthers
 	Heartbeat time.Duration
 	Identity  Identity
 	Network   Network // nil: the host's network
@@ -63,18 +63,19 @@ type Options struct {
 	// clients that have no certificate yet. Both may be nil.
 	PKIHandler http.Handler
 	Guests     func() bool
-	// Fault reports a problem between this node and another; an empty text clears it.
-	Fault func(node, text string)
+	// Fault reports a problem with another node; an empty text clears that of the subject.
+	Fault func(subject, text string)
 	Log   *slog.Logger
 }
 
 // Medium implements discovery.Medium. The goroutine of Run owns the core; other goroutines post closures to it.
 type Medium struct {
 	Options
-	all       map[string]netip.AddrPort // the peers, as listed in a hello
-	inbox     chan func(now time.Duration)
-	wanted    chan []discovery.Record // the latest argument of Set
-	published atomic.Pointer[publication]
+	list       atomic.Pointer[peerList]
+	nextOthers chan []Peer // the latest argument of SetOthers
+	inbox      chan func(now time.Duration)
+	wanted     chan []discovery.Record // the latest argument of Set
+	published  atomic.Pointer[publication]
 
 	core      *peers.Core
 	streams   map[routerid.ID]context.CancelFunc
@@ -95,28 +96,17 @@ func New(o Options) *Medium {
 		o.Network = host{}
 	}
 	m := &Medium{
-		Options: o, all: map[string]netip.AddrPort{o.Self.Name: o.Self.Address}, streams: map[routerid.ID]context.CancelFunc{},
+		Options: o, nextOthers: make(chan []Peer, 1), streams: map[routerid.ID]context.CancelFunc{},
 		inbox: make(chan func(time.Duration), 256), wanted: make(chan []discovery.Record, 1),
 	}
-	var others []routerid.ID
-	for _, p := range o.Others {
-		m.all[p.Name], others = p.Address, append(others, p.ID)
-	}
-	m.core = peers.New(peers.Options{Cluster: o.Cluster, Self: o.Self.ID, Others: others, Heartbeat: o.Heartbeat})
+	m.list.Store(newPeerList(o.Self, o.Others, nil))
+	m.core = peers.New(peers.Options{Cluster: o.Cluster, Self: o.Self.ID, Others: m.list.Load().ids(), Heartbeat: o.Heartbeat})
 	m.published.Store(&publication{m.core.Snapshot(), make(chan struct{})})
 	return m
 }
 
 // Set implements discovery.Medium.
-func (m *Medium) Set(records []discovery.Record) {
-	for {
-		select {
-		case m.wanted <- records:
-			return
-		case <-m.wanted:
-		}
-	}
-}
+func (m *Medium) Set(records []discovery.Record) { replace(m.wanted, records) }
 
 // retryEvery is the interval between attempts to start a session.
 const retryEvery = 500 * time.Millisecond
@@ -135,6 +125,8 @@ func (m *Medium) Run(ctx context.Context, sink func(discovery.Event)) error {
 		}
 		select {
 		case <-time.After(retryEvery):
+		case others := <-m.nextOthers:
+			m.applyOthers(clock.SinceBoot(), others)
 		case <-ctx.Done():
 			return nil
 		}
@@ -179,7 +171,7 @@ func (m *Medium) session(ctx context.Context, sink func(discovery.Event)) (liste
 			if err := m.checkCertificate(); err != nil {
 				end(err)
 			}
-			for _, p := range m.Others { // a node that knows of its revocation stops listening
+			for _, p := range m.list.Load().followed { // a node that knows of its revocation stops listening
 				if m.Identity.MemberRevoked(p.Name) {
 					m.post(ctx, func(now time.Duration) { m.core.Revoked(now, p.ID) })
 				}
@@ -216,6 +208,8 @@ func (s *session) loop(sink func(discovery.Event)) {
 			f(clock.SinceBoot())
 		case records := <-s.wanted:
 			s.core.Set(records)
+		case others := <-s.nextOthers:
+			s.applyOthers(clock.SinceBoot(), others)
 		case <-timer.C:
 		case <-s.ctx.Done():
 			return
@@ -243,6 +237,7 @@ func (m *Medium) step(ctx context.Context, do func(peers.Action), sink func(disc
 			do(a)
 		}
 	}
+	m.pruneRemoved()
 	for _, e := range events {
 		if ctx.Err() == nil {
 			sink(e)
@@ -251,13 +246,14 @@ func (m *Medium) step(ctx context.Context, do func(peers.Action), sink func(disc
 }
 
 func (s *session) do(a peers.Action) {
+	p, via := s.peer(a.Peer), s.peer(a.Via)
 	switch a.Do {
 	case peers.Probe:
-		s.running.Go(func() { s.probe(s.peer(a.Peer)) })
+		s.running.Go(func() { s.probe(p) })
 	case peers.Subscribe:
 		ctx, cancel := context.WithCancel(s.ctx)
 		s.streams[a.Peer] = cancel
-		s.running.Go(func() { s.subscribe(ctx, cancel, s.peer(a.Peer), s.peer(a.Via)) })
+		s.running.Go(func() { s.subscribe(ctx, cancel, p, via) })
 	case peers.Disconnect:
 		s.streams[a.Peer]()
 	case peers.ProbeGateway:
@@ -277,25 +273,6 @@ func (m *Medium) post(ctx context.Context, fact func(now time.Duration)) {
 	}:
 	case <-ctx.Done():
 	}
-}
-
-// peer returns the zero value for an unknown ID.
-func (m *Medium) peer(id routerid.ID) Peer {
-	for _, p := range m.Others {
-		if p.ID == id {
-			return p
-		}
-	}
-	return Peer{}
-}
-
-func (m *Medium) named(name string) Peer {
-	for _, p := range m.Others {
-		if p.Name == name {
-			return p
-		}
-	}
-	return Peer{}
 }
 
 func (s *session) gatewayAnswered(a netip.Addr) {

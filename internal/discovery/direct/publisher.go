@@ -108,12 +108,19 @@ func (s *session) serveConn(conn *transport.Conn, protocol string, publishing *p
 
 // publish streams this node's records to a subscriber and sends it heartbeats.
 func (s *session) publish(conn *transport.Conn, name string, hello peers.Hello) error {
-	p := s.named(name)
-	if p.ID == 0 && name != s.Self.Name {
-		s.Fault(name, name+" is a node of this cluster, but is not listed in this node's peers, so its records are not received")
-		defer s.Fault(name, "")
+	unlisted := false
+	report := func(is bool) {
+		text := ""
+		if is {
+			text = name + " is a node of this cluster, but is not listed in this node's peers, so its records are not received"
+		}
+		if is != unlisted {
+			unlisted = is
+			s.Fault(name+" unlisted", text)
+		}
 	}
-	s.post(s.ctx, func(now time.Duration) { s.core.HandleSubscriber(now, p.ID) })
+	defer report(false)
+	s.post(s.ctx, func(now time.Duration) { s.core.HandleSubscriber(now, s.named(name).ID) })
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
 	go func() { // the subscriber sends nothing more; read only to detect the close
@@ -128,7 +135,14 @@ func (s *session) publish(conn *transport.Conn, name string, hello peers.Hello) 
 		s.running.Go(func() { s.sendHeartbeats(ctx, pulse, net.UDPAddrFromAddrPort(hello.Address)) })
 	}
 	var sent *peers.Snapshot
-	for b := s.hello(p).Bytes(); ; b = nil {
+	var announced *peerList
+	for {
+		var b []byte
+		if l := s.list.Load(); l != announced {
+			p := s.named(name)
+			report(p.ID == 0 && name != s.Self.Name)
+			announced, b = l, s.hello(p).Bytes()
+		}
 		over, e := ctx.Err() != nil, s.published.Load()
 		if _, err := conn.Write(e.snapshot.AppendUpdate(b, sent)); err != nil || over {
 			return err

@@ -68,11 +68,14 @@ func (s *session) subscribe(ctx context.Context, cancel func(), p, via Peer) {
 	err := s.follow(ctx, p, via)
 	_, refused := errors.AsType[refusal](err)
 	untrusted := refused || isAlert(err)
-	if refused = untrusted || errors.Is(err, peers.ErrMalformed); (refused || errors.Is(err, errStalled)) && ctx.Err() == nil {
-		s.Fault(p.Name, fmt.Sprintf("no connection to %s at %s: %v", p.Name, p.Address, withoutTimestamp(err)))
-	}
+	refused = untrusted || errors.Is(err, peers.ErrMalformed)
 	s.post(ctx, func(now time.Duration) {
 		cancel()
+		if refused || errors.Is(err, errStalled) {
+			s.fault(p.ID, fmt.Sprintf("no connection to %s at %s: %v", p.Name, p.Address, withoutTimestamp(err)))
+		} else if s.list.Load().removed(p.ID) {
+			s.fault(p.ID, "")
+		}
 		s.Log.Debug("the stream of a peer has ended", "node", p.Name, "err", err)
 		s.core.HandleStreamEnd(now, p.ID, refused)
 		if errors.Is(err, identity.ErrRevoked) {
@@ -123,9 +126,14 @@ func (s *session) follow(ctx context.Context, p, via Peer) error {
 	proof := &heartbeatVerifier{auth: pulse, stream: ctx}
 	s.verifiers.Store(p.ID, proof)
 	defer s.verifiers.CompareAndDelete(p.ID, proof)
-	s.Fault(p.Name, s.differences(p.Name, hello.Peers))
 	s.post(ctx, func(now time.Duration) { s.core.HandleHello(now, p.ID, hello) })
-	for ctx.Err() == nil {
+	var compared *peerList // with theirs; nil: one of the lists is new
+	for theirs := hello.Peers; ctx.Err() == nil; {
+		if l := s.list.Load(); l != compared {
+			compared = l
+			text := s.listFault(p.ID, theirs)
+			s.post(ctx, func(time.Duration) { s.fault(p.ID, text) })
+		}
 		_ = raw.SetDeadline(time.Now().Add(peers.Patience)) // a closed connection fails the next call
 		u, err := peers.ReadUpdate(r, s.Cluster, p.ID)
 		if err == nil {
@@ -133,6 +141,9 @@ func (s *session) follow(ctx context.Context, p, via Peer) error {
 		}
 		if err != nil {
 			return err
+		}
+		if u.Peers != nil {
+			theirs, compared = u.Peers, nil
 		}
 	}
 	return ctx.Err()
@@ -209,16 +220,16 @@ func (s *session) handshake(ctx context.Context, raw net.Conn, p Peer, protocol 
 }
 
 func (m *Medium) hello(to Peer) peers.Hello {
-	return peers.Hello{Heartbeat: m.Heartbeat, Highest: m.published.Load().snapshot.Highest(to.ID), Peers: m.all}
+	return peers.Hello{Heartbeat: m.Heartbeat, Highest: m.published.Load().snapshot.Highest(to.ID), Peers: m.list.Load().addresses}
 }
 
 // differences describes how another node's peer list differs from this node's; "" if they are equal.
-func (m *Medium) differences(node string, theirs map[string]netip.AddrPort) string {
-	both := maps.Clone(m.all)
+func differences(node string, ours, theirs map[string]netip.AddrPort) string {
+	both := maps.Clone(ours)
 	maps.Copy(both, theirs)
 	var all []string
 	for _, name := range slices.Sorted(maps.Keys(both)) {
-		switch here, there := m.all[name], theirs[name]; {
+		switch here, there := ours[name], theirs[name]; {
 		case !there.IsValid():
 			all = append(all, fmt.Sprintf("%.32q is missing there", name))
 		case !here.IsValid():

@@ -20,7 +20,8 @@ const (
 	commonFaultWindow = Patience + 3*gatewayProbeInterval
 )
 
-// Carrier stands for a link where no gateway answers, or for a gateway without an IPv4 address.
+// Carrier stands for a link where no gateway answers, for a gateway without an IPv4 address, or for the
+// network of a node that expects no peer.
 const Carrier = routerid.ID(1)
 
 // gateway lets a node that has lost all peers distinguish their failure from its own isolation.
@@ -61,7 +62,7 @@ func (c *Core) lanServes() bool {
 		switch after, window := p.heard-g.heard, commonFaultWindow+p.interval; {
 		case g.heard == 0 || after > window: // the gateway was already silent when this peer was lost
 			return g.lan
-		case p.heard != 0 && after >= -window:
+		case p.heard != 0 && p.expected() && after >= -window:
 			lost++
 		}
 	}

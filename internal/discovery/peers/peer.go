@@ -37,6 +37,11 @@ type peer struct {
 	id       routerid.ID
 	interval time.Duration // of its heartbeats, or of this node's if those are slower
 
+	// Its place in the list.
+	added      bool          // by SetOthers, and no stream from it has opened yet
+	removed    bool          // by SetOthers
+	streamedAt time.Duration // when it was removed, or last had an open stream after that
+
 	// Its host.
 	alive           bool          // answers directly
 	reachable       bool          // alive, or reached by another peer
@@ -55,6 +60,7 @@ type peer struct {
 	known           bool          // its records, or their absence, are known; only then is it reported reachable
 	hears           []routerid.ID
 	records         map[string]discovery.Version // by service
+	holds           map[string]bool              // the services that it held according to its last update
 	highest         uint64                       // of its incarnations
 }
 
@@ -91,7 +97,7 @@ func (c *Core) HandleHeartbeat(now time.Duration, id routerid.ID) {
 // HandleProbeResult handles a probe that the peer's kernel has accepted (listens) or refused.
 func (c *Core) HandleProbeResult(now time.Duration, id routerid.ID, listens bool) {
 	p := c.peer(id)
-	if !c.listening {
+	if !c.listening || p == nil { // a probe may outlast a removed peer
 		return
 	}
 	if !listens && c.relayFor(p) != 0 { // its srrd is connected to other peers, so a firewall has refused
@@ -128,6 +134,7 @@ func (c *Core) HandleUpdate(now time.Duration, id routerid.ID, u Update) error {
 	}
 	if p.stream == opening { // records missing from the first update were flushed meanwhile
 		u.Flushed = slices.Sorted(maps.Keys(p.records))
+		clear(p.holds)
 	}
 	told := make(map[string]bool, len(u.Records))
 	slices.SortStableFunc(u.Records, nodeRecordFirst)
@@ -141,13 +148,17 @@ func (c *Core) HandleUpdate(now time.Duration, id routerid.ID, u Update) error {
 			p.records[name], p.highest = r.Version, r.Version.Incarnation
 			c.emit(discovery.Seen{Record: r})
 		}
+		if delete(p.holds, name); r.Instance != nil && r.Instance.Holds() && p.records[name] == r.Version {
+			p.holds[name] = true
+		}
 	}
 	for _, name := range u.Flushed {
 		if !told[name] {
 			c.flush(p, name)
+			delete(p.holds, name)
 		}
 	}
-	p.trust = trust{}
+	p.trust, p.added = trust{}, false
 	if p.stream, p.known, p.hears = open, true, u.Hears; p.via == 0 {
 		c.HandleHeartbeat(now, id)
 	}
@@ -168,7 +179,7 @@ func nodeRecordFirst(a, b discovery.Record) int {
 func (c *Core) HandleStreamEnd(now time.Duration, id routerid.ID, refused bool) {
 	p := c.peer(id)
 	if p.stream == open { // a probe shows best whether srrd has exited
-		p.probeAt = now
+		p.probeAt, p.streamedAt = now, now
 	} else {
 		p.retryAt = now + retryAfter
 	}

@@ -83,7 +83,7 @@ type Core struct {
 func New(o Options) *Core {
 	c := &Core{opt: o, snapshot: &Snapshot{}, deadline: Never}
 	for _, id := range slices.Sorted(slices.Values(o.Others)) {
-		c.peers = append(c.peers, &peer{id: id, interval: o.Heartbeat, records: map[string]discovery.Version{}})
+		c.peers = append(c.peers, c.newPeer(id))
 	}
 	return c
 }
@@ -122,7 +122,10 @@ func (c *Core) ListenFailed(err error) {
 	for _, p := range c.peers {
 		c.disconnect(p)
 		c.forget(p)
-		*p = peer{id: p.id, interval: c.opt.Heartbeat, records: p.records, highest: p.highest}
+		*p = peer{
+			id: p.id, interval: c.opt.Heartbeat, added: p.added, removed: p.removed, streamedAt: p.streamedAt,
+			records: p.records, holds: p.holds, highest: p.highest,
+		}
 	}
 }
 
@@ -196,6 +199,7 @@ func (c *Core) Step(now time.Duration) (events []discovery.Event, actions []Acti
 		if stood {
 			c.resetProbes()
 		}
+		c.dropRemoved(now)
 		c.watch(now)
 		c.levels(now)
 	}
@@ -226,14 +230,18 @@ func (c *Core) levels(now time.Duration) {
 			reach[p.id] = discovery.Reach{State: discovery.ReachUp, Source: "another peer", Untrusted: p.untrusted()}
 		case p.reachable:
 			links.Exchanging++
-		default:
+		case p.expected():
 			missing++
 		}
 	}
 	if !c.up && (missing > 0 || links.Exchanging > 0 || links.Full == nil) && !c.wakeAt(now, c.began+startupWait) {
 		return
 	}
-	links.Unplugged = c.gateway.unplugged && missing > 0 && missing == len(c.peers)
+	expected := c.countExpected()
+	links.Unplugged = c.gateway.unplugged && missing > 0 && missing == expected
+	if links.Full == nil && expected == 0 { // there is no peer to be cut off from
+		reach[Carrier], links.Full = discovery.Reach{State: discovery.ReachUp, Source: "no peers"}, []routerid.ID{Carrier}
+	}
 	alone := links.Full == nil
 	if alone && c.lanServes() {
 		reach[Carrier], links.Full = discovery.Reach{State: discovery.ReachUp, Source: "carrier"}, []routerid.ID{Carrier}

@@ -140,7 +140,7 @@ func TestSchedules(t *testing.T) {
 				w.fault()
 				w.run(time.Duration(w.random.IntN(1<<w.random.IntN(12))) * time.Millisecond)
 			}
-			w.run(4 * Patience)
+			w.run(4*Patience + revokedFor)
 			for _, h := range w.hosts {
 				for _, other := range w.hosts {
 					if h.core != nil && h != other {
@@ -154,7 +154,7 @@ func TestSchedules(t *testing.T) {
 
 func (w *world) fault() {
 	h, other := w.hosts[w.random.IntN(len(w.hosts))], w.hosts[w.random.IntN(len(w.hosts))]
-	switch w.random.IntN(8) {
+	switch w.random.IntN(10) {
 	case 0:
 		h.on, h.core = false, nil
 	case 1:
@@ -165,6 +165,8 @@ func (w *world) fault() {
 		h.blocked[other.id] = true
 	case 5:
 		clear(h.blocked)
+	case 6, 7:
+		w.list(h, other, h.unlisted[other.id])
 	default:
 		w.say(h, w.random.IntN(4))
 	}
@@ -172,8 +174,13 @@ func (w *world) fault() {
 
 func (w *world) check(h, other *host) {
 	way := w.bothWays(h, other) || other.core != nil && slices.ContainsFunc(w.hosts, func(via *host) bool {
-		return via != h && via != other && via.core != nil && w.bothWays(h, via) && w.bothWays(via, other)
+		return via != h && via != other && via.core != nil && w.bothWays(h, via) && w.bothWays(via, other) &&
+			h.core.Follows(via.id) && via.core.Follows(other.id)
 	})
+	if h.unlisted[other.id] && (!way || other.core == nil) && h.core.Follows(other.id) && h.core.connectedWithoutRemoved() {
+		w.t.Errorf("%s still follows %s, which is removed and gone", h.id, other.id)
+	}
+	way = way && (!h.unlisted[other.id] || h.core.Follows(other.id))
 	if _, reaches := h.reach[other.id]; reaches != way || way && !w.knows(h, other) {
 		w.t.Errorf("%s to %s: there is a way: %t; it reaches %v, and has %v of %v", h.id, other.id, way, h.reach, h.records, other.wanted)
 	}

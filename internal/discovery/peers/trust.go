@@ -33,7 +33,7 @@ func (c *Core) Untrusted(now time.Duration, id routerid.ID) {
 
 // Revoked: the certificate of a peer was revoked.
 func (c *Core) Revoked(now time.Duration, id routerid.ID) {
-	if p := c.peer(id); p.trust.revokedAt == 0 && p.stream != open {
+	if p := c.peer(id); p != nil && p.trust.revokedAt == 0 && p.stream != open {
 		p.trust.revokedAt = now
 	}
 }

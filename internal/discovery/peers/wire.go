@@ -29,7 +29,7 @@ const MaxPeers = 32
 // maxRecords is the maximum number of records per node: one per service, and the node record.
 const maxRecords = discovery.MaxInstances + 1
 
-// Hello is the first message in each direction.
+// Hello is the first message in each direction. A publisher repeats it when its peer list changes.
 type Hello struct {
 	// To is the destination of a relay request.
 	To string `json:"to,omitempty"`
@@ -47,6 +47,8 @@ type Update struct {
 	Records []discovery.Record
 	Flushed []string      // by service
 	Hears   []routerid.ID // the peers from which the sender has a direct, open stream
+	// Peers is the sender's new peer list, from a repeated hello; nil: it is unchanged.
+	Peers map[string]netip.AddrPort
 }
 
 func appendMessage(b []byte, kind byte, body []byte) []byte {
@@ -84,6 +86,10 @@ func ReadHello(r io.Reader) (h Hello, err error) {
 	if err != nil {
 		return Hello{}, err
 	}
+	return parseHello(kind, body)
+}
+
+func parseHello(kind byte, body []byte) (h Hello, err error) {
 	if kind != typeHello || json.Unmarshal(body, &h) != nil || h.Heartbeat > longestHeartbeat || len(h.Peers) > MaxPeers {
 		return Hello{}, fmt.Errorf("%w: no hello", ErrMalformed)
 	}
@@ -92,12 +98,18 @@ func ReadHello(r io.Reader) (h Hello, err error) {
 
 // ReadUpdate reads the next update of an author. Messages of other types are of a later version.
 func ReadUpdate(r io.Reader, cluster string, author routerid.ID) (u Update, err error) {
-	for range 2*maxRecords + 1 {
+	for range 2*maxRecords + 2 {
 		kind, body, err := readMessage(r)
 		if err != nil {
 			return Update{}, err
 		}
 		switch kind {
+		case typeHello:
+			h, err := parseHello(kind, body)
+			if err != nil {
+				return Update{}, err
+			}
+			u.Peers = h.Peers
 		case typeRecord:
 			record, err := discovery.Decode(cluster, author, body)
 			if err != nil {

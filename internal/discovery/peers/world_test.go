@@ -37,6 +37,7 @@ type host struct {
 	on        bool
 	core      *Core // nil: srrd does not run
 	due       bool
+	unlisted  map[routerid.ID]bool // the hosts that are missing from its list of peers
 	blocked   map[routerid.ID]bool // the hosts that its packets do not reach
 	following map[routerid.ID]*subscription
 	wanted    []discovery.Record
@@ -64,7 +65,7 @@ type subscription struct {
 func newWorld(t *testing.T, seed uint64, hosts int) *world {
 	w := &world{t: t, random: rand.New(rand.NewPCG(seed, 20)), now: time.Hour, later: map[time.Duration][]func(){}}
 	for i := range hosts {
-		w.hosts = append(w.hosts, &host{id: routerid.ID(11 + i), on: true, blocked: map[routerid.ID]bool{}})
+		w.hosts = append(w.hosts, &host{id: routerid.ID(11 + i), on: true, blocked: map[routerid.ID]bool{}, unlisted: map[routerid.ID]bool{}})
 	}
 	for _, h := range w.hosts {
 		w.start(h)
@@ -75,15 +76,27 @@ func newWorld(t *testing.T, seed uint64, hosts int) *world {
 
 func (w *world) host(id routerid.ID) *host { return w.hosts[id-11] }
 
-func (w *world) start(h *host) {
-	o := Options{Cluster: "main", Self: h.id, Heartbeat: interval}
+func (w *world) others(h *host) (ids []routerid.ID) {
 	for _, other := range w.hosts {
-		if other != h {
-			o.Others = append(o.Others, other.id)
+		if other != h && !h.unlisted[other.id] {
+			ids = append(ids, other.id)
 		}
 	}
+	return ids
+}
+
+// list adds a host to the peers of another, or removes it, by a reload.
+func (w *world) list(h, other *host, listed bool) {
+	if h.unlisted[other.id] = !listed; h.core != nil {
+		h.core.SetOthers(w.now, w.others(h))
+		h.due = true
+	}
+}
+
+func (w *world) start(h *host) {
+	o := Options{Cluster: "main", Self: h.id, Others: w.others(h), Heartbeat: interval}
 	*h = host{
-		id: h.id, on: true, core: New(o), due: true, blocked: h.blocked, version: h.version,
+		id: h.id, on: true, core: New(o), due: true, blocked: h.blocked, unlisted: h.unlisted, version: h.version,
 		following: map[routerid.ID]*subscription{}, records: map[discovery.Key]discovery.Version{}, losses: map[routerid.ID][]time.Duration{},
 	}
 	h.core.Listening(w.now)

@@ -19,12 +19,13 @@ func nodesUp(s *api.Snapshot) (count int) {
 // TestClusterReloadsPeers: a fourth node is added and removed, and the service stays where it is.
 func TestClusterReloadsPeers(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 4, "  web: {addresses: [198.51.100.1]}\n")
+	c := newCluster(t, 4, webService)
 	all := c.members
 	three, n4 := all[:3], all[3]
 	c.members = three
 	c.start()
 	holder := c.awaitHolder(webAddr, three...)
+	holder.await("an open gate", func(s *api.Snapshot) bool { return s.Gate.State == api.GateOpen })
 	reload := func(members ...*member) {
 		for _, m := range members {
 			m.writeConfig()

@@ -23,7 +23,7 @@ type File struct {
 	Cluster string `yaml:"cluster" need:"required" is:"name"`
 	// Settings of this node.
 	Node NodeSection `yaml:"node" need:"required"`
-	// All nodes, at most 32, each with the address at which the others reach it, such as `{n1: 192.0.2.1, n2: 192.0.2.2}`. Without `medium`, the nodes communicate directly and need no routing daemon. The default port is 8446 (TCP and UDP); write `192.0.2.2:9000` for another.
+	// All nodes, at most 32, each with the address at which the others reach it, such as `{n1: 192.0.2.1, n2: 192.0.2.2}`. Without `medium`, the nodes communicate directly and need no routing daemon. The default port is 8446 (TCP and UDP); write `192.0.2.2:9000` for another. A change of the entry of this node, and adding or removing the whole key, need a restart.
 	Peers map[string]*PeerAddress `yaml:"peers"`
 	// Whether this node takes part in a shared configuration, which `srrctl cluster enable` starts. **Root on any server of a shared cluster is root on all of them.** Needs `peers`, except on a witness. Once the cluster is shared, `peers` and `quorum.voters` in this file are only seeds, and a service, group or section that is defined locally overrides the shared one.
 	Shared bool `yaml:"shared"`

@@ -28,6 +28,8 @@ type Snapshot struct {
 	Services []Service `json:"services"` // by name
 	// Quorum describes the voters for strict services; missing if the node's configuration has none.
 	Quorum *Quorum `json:"quorum,omitempty"`
+	// Shared describes the shared configuration; missing if the node has none.
+	Shared *Shared `json:"shared,omitempty"`
 }
 
 // Medium is the state of the signalling medium at the responding node.

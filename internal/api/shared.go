@@ -1,0 +1,150 @@
+package api
+
+import "time"
+
+// Shared is the state of a cluster whose servers share their configuration.
+type Shared struct {
+	Revision RevisionRef    `json:"revision"` // the head of the responding node
+	Members  []SharedMember `json:"members"`
+	// Steps remain to be done for a change of the members. The first is in progress.
+	Steps []string `json:"steps,omitempty"`
+	// Branches are the latest revisions of a history that has diverged; missing if it has not.
+	Branches []RevisionRef `json:"branches,omitempty"`
+	// Rotating: a former CA is still accepted, until srrctl ca rotate --finish.
+	Rotating bool `json:"rotating,omitempty"`
+}
+
+// RevisionRef identifies a revision. Numbers are unique within a branch, and IDs everywhere.
+type RevisionRef struct {
+	Number uint64 `json:"number"`
+	ID     string `json:"id"`
+}
+
+// SharedMember is a server or witness of a shared cluster.
+type SharedMember struct {
+	Name    string `json:"name"`
+	Address string `json:"address"`
+	Witness bool   `json:"witness,omitempty"`
+	Voter   bool   `json:"voter,omitempty"`
+	Self    bool   `json:"self,omitempty"`
+	// State is current, applying, behind, failing, diverged, unreachable, or vacant (no host has joined yet).
+	State string `json:"state"`
+	// Revision is the latest one that the member is known to have in force.
+	Revision RevisionRef `json:"revision,omitzero"`
+	Detail   string      `json:"detail,omitempty"` // why it is not current
+	Local    []string    `json:"local,omitempty"`  // shared definitions that its own files override
+}
+
+// The states of a SharedMember.
+const (
+	MemberCurrent     = "current"
+	MemberApplying    = "applying"
+	MemberBehind      = "behind"
+	MemberFailing     = "failing"
+	MemberDiverged    = "diverged"
+	MemberUnreachable = "unreachable"
+	MemberVacant      = "vacant"
+)
+
+// Revision is one entry of the shared history.
+type Revision struct {
+	RevisionRef
+	Parents   []string  `json:"parents,omitempty"` // IDs
+	Time      time.Time `json:"time"`              // by the clock of Author
+	Author    string    `json:"author"`            // the server that has committed it
+	User      string    `json:"user,omitempty"`
+	Summary   string    `json:"summary"`
+	Documents []string  `json:"documents,omitempty"` // the names of those that it has changed
+	// State is missing on the responding node's branch. Otherwise it is "branch", "abandoned" (by config resolve), or
+	// "quarantined" (its author was removed).
+	State string   `json:"state,omitempty"`
+	Heads []string `json:"heads,omitempty"` // the members whose latest revision it is
+}
+
+// Document is one shared definition, as the text of a file.
+type Document struct {
+	Name string `json:"name"` // service/NAME, group/NAME or settings
+	Text string `json:"text"`
+}
+
+// Documents are the shared definitions after one revision.
+type Documents struct {
+	Revision  RevisionRef `json:"revision"`
+	Documents []Document  `json:"documents"`
+}
+
+// DocumentDiff is the change of one definition. An empty text means that it does not exist.
+type DocumentDiff struct {
+	Name string `json:"name"`
+	Old  string `json:"old"`
+	New  string `json:"new"`
+}
+
+// SharedFile is a file of the operator.
+type SharedFile struct {
+	Name string `json:"name"`
+	Text string `json:"text"`
+}
+
+// SharedChange is a command that changes a shared cluster. Do selects the fields that are used.
+type SharedChange struct {
+	// Do is apply, remove, import, rename, rollback, resolve, enable, add-node, replace-node, remove-node or rotate-ca.
+	Do    string       `json:"do"`
+	Files []SharedFile `json:"files,omitempty"` // apply
+	Prune bool         `json:"prune,omitempty"` // apply: remove the definitions that the files lack
+	// Names are services or groups: those to remove or import, or the old and the new name.
+	Names    []string `json:"names,omitempty"`
+	Revision string   `json:"revision,omitempty"` // rollback: a number, or at least four digits of an ID
+	// Node is the member to replace or remove, or for resolve the server whose branch is kept.
+	Node string `json:"node,omitempty"`
+	// New is NAME=ADDRESS of a member to add. For a replacement it is optional.
+	New         string            `json:"new,omitempty"`
+	Witness     bool              `json:"witness,omitempty"`
+	RouterID    string            `json:"router_id,omitempty"`
+	Replicas    map[string]string `json:"replicas,omitempty"` // devices of the new member, by service
+	Compromised bool              `json:"compromised,omitempty"`
+	Finish      bool              `json:"finish,omitempty"` // rotate-ca: stop accepting the former CA
+
+	// Down are servers that the operator declares to be powered off.
+	Down []string `json:"down,omitempty"`
+	// DryRun validates and describes the change. Its result has the Base for the request that commits it.
+	DryRun bool `json:"dry_run,omitempty"`
+	// Base is the ID of a revision. The change is refused if that is no longer the latest.
+	Base string `json:"base,omitempty"`
+}
+
+// The commands of a SharedChange.
+const (
+	SharedApply       = "apply"
+	SharedRemove      = "remove"
+	SharedImport      = "import"
+	SharedRename      = "rename"
+	SharedRollback    = "rollback"
+	SharedResolve     = "resolve"
+	SharedEnable      = "enable"
+	SharedAddNode     = "add-node"
+	SharedReplaceNode = "replace-node"
+	SharedRemoveNode  = "remove-node"
+	SharedRotateCA    = "rotate-ca"
+)
+
+// SharedResult describes a change, or after a dry run what it would be.
+type SharedResult struct {
+	Changed  bool           `json:"changed"`
+	Text     string         `json:"text"`              // one line
+	Base     string         `json:"base,omitempty"`    // the ID of the latest revision before the change
+	Revision RevisionRef    `json:"revision,omitzero"` // the new one
+	Diff     []DocumentDiff `json:"diff,omitempty"`
+	// Effects are further consequences, one line each, such as a service that is restarted.
+	Effects  []string `json:"effects,omitempty"`
+	Warnings []string `json:"warnings,omitempty"`
+	Absent   []string `json:"absent,omitempty"` // servers that get the change when they return
+	// Failing are reachable servers that have not stored or cannot apply the committed change, each with the reason.
+	Failing []string `json:"failing,omitempty"`
+	// Applying are servers that have the change, but still wait for a service to stop.
+	Applying []string `json:"applying,omitempty"`
+	// Pending: the command is not finished. Repeat the request without Base; Text says what it waits for.
+	Pending bool `json:"pending,omitempty"`
+	// Join is the command to run on a new member. It contains a secret token.
+	Join string `json:"join,omitempty"`
+}

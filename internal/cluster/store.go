@@ -1,0 +1,128 @@
+package cluster
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"srr/internal/base/atomicfile"
+	"srr/internal/cluster/history"
+)
+
+// Dir is the directory of the shared state, in paths.pki.
+const Dir = "cluster"
+
+// Batch is revisions, parents first, and texts of documents. It is the unit of storage and of replication.
+type Batch struct {
+	Revisions []history.Signed `json:"revisions,omitempty"`
+	Texts     []string         `json:"texts,omitempty"`
+}
+
+// store keeps each accepted batch in a file of its own, named NUMBER-HEAD.json. One atomic write adds a revision with
+// its documents, so a crash leaves the old head or the new one. Replaying the files in order gives the same log.
+type store struct {
+	dir      string
+	last     uint64     // the number of the latest file
+	lastHead history.ID // in its name, which outlasts damage to its content
+}
+
+func newStore(pki string) *store { return &store{dir: filepath.Join(pki, Dir, "history")} }
+
+// load returns the intact batches, also after an error.
+func (s *store) load() (batches []Batch, err error) {
+	files, err := os.ReadDir(s.dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	for _, f := range files {
+		stem, isJSON := strings.CutSuffix(f.Name(), ".json")
+		number, head, _ := strings.Cut(stem, "-")
+		n, bad := strconv.ParseUint(number, 10, 64)
+		if !isJSON || bad != nil || s.lastHead.UnmarshalText([]byte(head)) != nil {
+			continue // a temporary file
+		}
+		s.last = n
+		var b Batch
+		path := filepath.Join(s.dir, f.Name())
+		text, bad := os.ReadFile(path)
+		if bad == nil {
+			bad = json.Unmarshal(text, &b)
+		}
+		if bad != nil {
+			err = errors.Join(err, fmt.Errorf("read %s: %w", path, bad))
+			continue
+		}
+		batches = append(batches, b)
+	}
+	return batches, err
+}
+
+func (s *store) append(b Batch, head history.ID) error {
+	s.last++ // also after an error, which may have left the file
+	if err := writeJSON(s.dir, fmt.Sprintf("%010d-%s.json", s.last, head), b); err != nil {
+		return fmt.Errorf("store the history: %w", err)
+	}
+	return nil
+}
+
+// writeJSON durably writes a file that only the owner can read, and creates its directory.
+func writeJSON(dir, name string, v any) error {
+	text, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	if err := makeDir(dir); err != nil {
+		return err
+	}
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	return atomicfile.WriteFile(root, name, text, 0o600)
+}
+
+// makeDir is os.MkdirAll, with durable directory entries.
+func makeDir(dir string) error {
+	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := makeDir(filepath.Dir(dir)); err != nil {
+		return err
+	}
+	parent, err := os.OpenRoot(filepath.Dir(dir))
+	if err != nil {
+		return err
+	}
+	defer parent.Close()
+	if err := parent.Mkdir(filepath.Base(dir), 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	return atomicfile.Sync(parent)
+}
+
+// Anchor tells a new member which history to fetch.
+type Anchor struct {
+	Root history.ID `json:"root"`
+	Head history.ID `json:"head"` // the revision that has admitted the member; no earlier one comes into force
+}
+
+const anchorFile = "anchor.json"
+
+// WriteAnchor prepares the PKI directory of a member that has just enrolled.
+func WriteAnchor(pki string, a Anchor) error {
+	return writeJSON(filepath.Join(pki, Dir), anchorFile, a)
+}
+
+func readAnchor(pki string) (a Anchor, err error) {
+	text, err := os.ReadFile(filepath.Join(pki, Dir, anchorFile))
+	if err != nil {
+		return a, err
+	}
+	return a, json.Unmarshal(text, &a)
+}

@@ -42,6 +42,7 @@ var allowed = map[string][]string{
 	"identity/enrol":                 {"identity", "identity/ca", "base/clock"},
 	"identity/identitytest":          {"base/atomicfile", "identity…"},
 	"identity/certsync":              {"base/atomicfile", "identity", "identity/ca", "identity/enrol", "base/clock"},
+	"cluster/authority":              {"base/atomicfile", "base/clock", "identity", "identity/ca", "identity/certsync"},
 	"identity/login":                 {"identity"},
 	"base/redact":                    {},
 	"config":                         {"agent", "agent/kinds", "agent/ocf", "base/safepath", "config/document", "config/sketch", "base/redact", "base/atomicfile", "identity", "routing", "routing/lan", "routing/subnet"},

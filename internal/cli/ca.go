@@ -152,17 +152,27 @@ server stops them when it receives the CRL; if you can, stop srrd there first.`,
 	}
 }
 
-// revoke revokes at the CA and, while that is being replaced, at the old one too.
+// revoke revokes at the CA and, while that is being replaced, at the former ones too.
 func (a *app) revoke(what string) ([]ca.Entry, error) {
+	if _, member := ofKind(what, "node"); member {
+		if err := a.unlessShared(useNodeRemove); err != nil {
+			return nil, err
+		}
+	}
 	done, err := a.revokeAt(a.caDir(), what)
 	if err != nil && !errors.Is(err, ca.ErrUnknown) {
 		return done, err
 	}
-	more, oldErr := a.revokeAt(filepath.Join(a.pki, ca.DirOld), what)
-	if ca.Absent(oldErr) || errors.Is(oldErr, ca.ErrUnknown) {
-		return done, err
+	for _, dir := range ca.OtherDirs(a.pki) {
+		more, oldErr := a.revokeAt(dir, what)
+		if ca.Absent(oldErr) || errors.Is(oldErr, ca.ErrUnknown) {
+			continue
+		}
+		if done, err = append(done, more...), oldErr; err != nil {
+			break
+		}
 	}
-	return append(done, more...), oldErr
+	return done, err
 }
 
 func (a *app) revokeAt(dir, what string) ([]ca.Entry, error) {
@@ -171,6 +181,11 @@ func (a *app) revokeAt(dir, what string) ([]ca.Entry, error) {
 		return nil, err
 	}
 	defer c.Close()
+	if c.OfMember(what) {
+		if err := a.unlessShared(useNodeRemove); err != nil {
+			return nil, err
+		}
+	}
 	done, err := c.Revoke(what, a.Now())
 	if err != nil {
 		return nil, err
@@ -223,7 +238,7 @@ func (a *app) caList() *cobra.Command {
 		RunE: func(*cobra.Command, []string) error {
 			return a.withCA(func(c *ca.CA) error {
 				var all []issued
-				for _, e := range c.Issued() {
+				for _, e := range append(a.formerlyIssued(), c.Issued()...) {
 					i := issued{Serial: e.Serial, Kind: string(e.Kind), Name: e.Name, Role: e.Role, NotAfter: e.NotAfter, State: stateOf(&e, a.Now())}
 					if e.RouterID != 0 {
 						i.RouterID = e.RouterID.String()

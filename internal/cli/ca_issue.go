@@ -101,6 +101,9 @@ secret as a password.`,
 
 // certify generates a node's keys and writes them with their certificates.
 func (a *app) certify(n ca.Node, dir string) error {
+	if err := a.unlessShared(useNodeAdd); err != nil {
+		return err
+	}
 	if err := checkNoKeys(dir); err != nil {
 		return err
 	}

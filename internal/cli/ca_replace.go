@@ -27,6 +27,13 @@ and no service stops. Complete each step on all members before the next one.`,
 	c.AddCommand(a.replacePrepare(), a.replaceTrust(), a.replaceActivate(), a.replaceFinish())
 	for _, sub := range c.Commands() {
 		sub.DisableFlagsInUseLine = true
+		step := sub.RunE
+		sub.RunE = func(cmd *cobra.Command, given []string) error {
+			if err := a.unlessShared(useRotate); err != nil {
+				return err
+			}
+			return step(cmd, given)
+		}
 	}
 	return c
 }

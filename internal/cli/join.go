@@ -33,6 +33,9 @@ CA, so the node accepts no other server.`,
   srrctl token pi --server n1.example.org:8443`,
 		Args: args("NAME"),
 		RunE: func(_ *cobra.Command, given []string) error {
+			if err := a.unlessShared(useNodeAdd); err != nil {
+				return err
+			}
 			n, err := f.node(given[0])
 			if err != nil {
 				return a.usage(fmt.Errorf("token %w", err))

@@ -24,12 +24,13 @@ type TrustBundle struct {
 	Own         [][]byte `json:"own,omitempty"`     // the chain of this node or its console
 	Members     [][]byte `json:"members,omitempty"` // see FileMembers
 	Rules       []Rule   `json:"rules,omitempty"`
+	Pins        *Pins    `json:"pins,omitempty"` // nil: the cluster is not shared
 }
 
 // TrustBundle returns the current bundle.
 func (s *Store) TrustBundle() TrustBundle {
 	m := s.current.Load()
-	p := TrustBundle{Cluster: m.name, Authorities: raw(m.cluster), Users: raw(m.users), Members: raw(s.Members()), Rules: *s.rules.Load()}
+	p := TrustBundle{Cluster: m.name, Authorities: raw(m.cluster), Users: raw(m.users), Members: raw(s.Members()), Rules: *s.rules.Load(), Pins: m.pins}
 	for _, l := range m.lists {
 		p.Lists = append(p.Lists, l.Raw)
 	}
@@ -101,7 +102,7 @@ func (s *Store) Adopt(p TrustBundle, sign Signer) error {
 }
 
 func (p *TrustBundle) read(sign Signer) (_ *material, err error) {
-	m := &material{authorities: authorities{name: p.Cluster, revoked: map[revocation]bool{}}}
+	m := &material{authorities: authorities{name: p.Cluster, revoked: map[revocation]bool{}, pins: p.Pins}}
 	if m.cluster, err = parseCertificates(p.Authorities); err != nil {
 		return nil, err
 	}

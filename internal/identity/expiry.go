@@ -46,6 +46,12 @@ func (s *Store) Warnings(now time.Time) []Warning {
 		}
 		ws = append(ws, Warning{s.o.Dir, text, now, "restore or repair the file; until srrd is restarted, it uses what it has read before"})
 	}
+	if err := s.damagedPins.Load(); err != nil {
+		ws = append(ws, Warning{
+			s.path(FileKeys), "cannot be used, so only the members that were read from it before are accepted: " + (*err).Error(),
+			now, "copy it from another member; do not delete it, because removed members would be accepted again",
+		})
+	}
 	if err := s.unsaved.Load(); err != nil {
 		ws = append(ws, Warning{
 			s.o.Dir, "is not writable, so an expiry or a wrong clock can split the cluster after a restart: " + pathless(*err),
@@ -69,11 +75,15 @@ func (s *Store) Warnings(now time.Time) []Warning {
 			ws = append(ws, Warning{subject, "expired on " + day(end), end, advice})
 		}
 	}
+	onCAHost, replaceCA := "on the CA host: ", "srrctl ca init in another directory; then see docs/security.md, replacing the CA"
+	if m.pins != nil {
+		onCAHost, replaceCA = "on any server: ", "srrctl ca rotate"
+	}
 	leaf := func(subject string, c *x509.Certificate, name string) {
-		dated(subject, c.NotBefore, c.NotAfter, warnBefore(c), "on the CA host: srrctl ca renew node/"+name)
+		dated(subject, c.NotBefore, c.NotAfter, warnBefore(c), onCAHost+"srrctl ca renew node/"+name)
 	}
 	for _, c := range m.cluster {
-		dated(s.path(FileCA), time.Time{}, c.NotAfter, warnCA, "srrctl ca init in another directory; then see docs/security.md, replacing the CA")
+		dated(s.path(FileCA), time.Time{}, c.NotAfter, warnCA, replaceCA)
 	}
 	if m.node != nil {
 		leaf(s.path(FileNode), m.node.Leaf, s.o.Node)
@@ -83,7 +93,7 @@ func (s *Store) Warnings(now time.Time) []Warning {
 	}
 	for _, l := range m.lists {
 		if !slices.ContainsFunc(m.lists, func(o *x509.RevocationList) bool { return outlasts(o, l) }) {
-			dated(s.path(FileCRLs), time.Time{}, l.NextUpdate, warnNode, "on the CA host: start srrd, which signs it again, or run srrctl ca crl")
+			dated(s.path(FileCRLs), time.Time{}, l.NextUpdate, warnNode, onCAHost+"start srrd, which signs it again, or run srrctl ca crl")
 		}
 	}
 	if m.node != nil && m.revokedOwn {

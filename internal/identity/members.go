@@ -125,8 +125,11 @@ func (s *Store) Members() []*x509.Certificate {
 	return certs
 }
 
-// Named returns the node or witness of that name, by its newest known certificate; zero: none is known.
+// Named returns the node or witness of that name, by its pin or its newest known certificate; zero: none is known.
 func (s *Store) Named(name string) (found Holder) {
+	if pins := s.current.Load().pins; pins != nil {
+		return pins.named(name)
+	}
 	s.members.mu.Lock()
 	defer s.members.mu.Unlock()
 	var issued time.Time
@@ -212,9 +215,12 @@ func undated(certs []*x509.Certificate) []*x509.Certificate {
 }
 
 // MemberRevoked reports whether all known certificates of a node were revoked; those of a removed CA do not
-// count. It verifies no signature unless a CRL has a serial number.
+// count. It verifies no signature unless a CRL has a serial number. In a shared cluster it reports a removal.
 func (s *Store) MemberRevoked(name string) bool {
 	m := s.current.Load()
+	if m.pins != nil {
+		return m.pins.removed(name)
+	}
 	var certs []*x509.Certificate
 	s.members.mu.Lock()
 	for h, known := range s.members.known {

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 
 	"srr/internal/base/routerid"
 )
@@ -123,7 +124,7 @@ func ReadPins(dir string) (*Pins, error) {
 // Shared reports whether a directory of certificates has FileKeys, intact or not.
 func Shared(dir string) bool {
 	_, err := os.Lstat(filepath.Join(dir, FileKeys))
-	return !errors.Is(err, fs.ErrNotExist)
+	return !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR)
 }
 
 // OwnPin returns the pin of this member's keys, if it has its certificates.

@@ -78,7 +78,7 @@ func (s *Store) Renew(speak, sign *x509.Certificate) error {
 // which signs without intermediates.
 func (m *material) verifySuccessor(o StoreOptions, kind Kind, use x509.ExtKeyUsage, old, next *x509.Certificate) error {
 	now := time.Now()
-	v, err := m.verify([]*x509.Certificate{next}, use, time.Time{})
+	v, err := m.verifyAt([]*x509.Certificate{next}, use, time.Time{})
 	same, ok := old.PublicKey.(interface{ Equal(crypto.PublicKey) bool })
 	switch {
 	case err != nil:
@@ -89,6 +89,7 @@ func (m *material) verifySuccessor(o StoreOptions, kind Kind, use x509.ExtKeyUsa
 	case now.Before(next.NotBefore) || now.After(next.NotAfter):
 		err = fmt.Errorf("it is valid from %s to %s: correct the clock of this host or of the CA host",
 			next.NotBefore.UTC().Format(time.DateOnly), next.NotAfter.UTC().Format(time.DateOnly))
+	case m.pins != nil: // a revoked certificate is replaced, too
 	case next.NotAfter.Before(old.NotAfter) && !now.Before(old.NotBefore) && bytes.Equal(old.AuthorityKeyId, next.AuthorityKeyId):
 		err = errors.New("it expires earlier")
 	}

@@ -35,7 +35,7 @@ const (
 	FileRecordsKey = "records.key"
 	FileCRLs       = "crl.pem" // CRLs of all accepted CAs; optional
 	DirUsers       = "users"   // *.crt and *.pem: additional CAs for users; optional
-	DirCA          = "ca"      // only on the CA host
+	DirCA          = "ca"      // on the CA host; in a shared cluster on every server
 )
 
 // interval is how often the files are polled. A poll costs a few system calls, and latency is not critical.
@@ -62,6 +62,7 @@ type Store struct {
 	loadedFingerprint atomic.Pointer[string] // fingerprint of the files at the last load, successful or not
 	damage            atomic.Pointer[error]  // why the last Reload failed; nil: it did not, or there never were files
 	unsaved           atomic.Pointer[error]  // why FileMembers cannot be written; nil: it can
+	damagedPins       atomic.Pointer[error]  // why FileKeys cannot be read; nil: it can, or there is none
 	members           *members
 
 	replacing   sync.Mutex                  // held while the next material is derived from the current one
@@ -93,6 +94,9 @@ func (o *StoreOptions) tlsKind() Kind {
 
 // howToIssue returns the command that issues this node's certificates on the CA host.
 func (o *StoreOptions) howToIssue() string {
+	if Shared(o.Dir) {
+		return "on a server: srrctl node add, or srrctl node replace " + o.Node
+	}
 	if o.RouterID == 0 {
 		return "srrctl ca issue witness " + o.Node
 	}
@@ -133,21 +137,23 @@ func (s *Store) SetRules(rules []Rule) {
 	s.changes.Add(1)
 }
 
-// Reload reads the directory again. An error changes nothing, except for new revocations. It is or wraps ErrNoPKI if
-// there is nothing to read; any other error names the file to repair, and how.
+// Reload reads the directory again. An error changes nothing, except for new revocations and pins. It is or wraps
+// ErrNoPKI if there is nothing to read; any other error names the file to repair, and how.
 func (s *Store) Reload() error {
 	s.replacing.Lock()
 	defer s.replacing.Unlock()
 	fingerprint := s.fingerprint()
 	s.loadedFingerprint.Store(&fingerprint)
 	old := s.current.Load()
-	m, err := s.read(old)
+	pins := s.readPins(old.pins)
+	m, err := s.read(old, pins)
 	if err == nil && (old.node != nil && m.node == nil || old.records != nil && m.records == nil) {
 		err = fmt.Errorf("%s: this node's certificates are missing", s.o.Dir)
 	}
 	if err != nil {
 		if !errors.Is(err, ErrNoPKI) || old.cluster != nil {
 			s.damage.Store(&err)
+			s.repinLocked(pins)
 			s.enforceLocked(StoredCRLs(s.o.Dir))
 		}
 		return fmt.Errorf("read certificates: %w", err)
@@ -226,7 +232,7 @@ func (s *Store) path(name string) string { return filepath.Join(s.o.Dir, name) }
 // fingerprint changes with each change of a file.
 func (s *Store) fingerprint() string {
 	var b strings.Builder
-	names := append([]string{FileCA, FileNode, FileNodeKey, FileRecords, FileRecordsKey, FileCRLs}, s.userFiles()...)
+	names := append([]string{FileCA, FileNode, FileNodeKey, FileRecords, FileRecordsKey, FileCRLs, FileKeys}, s.userFiles()...)
 	for _, n := range names {
 		b.WriteString(s.stamp(n))
 	}
@@ -256,8 +262,8 @@ func (s *Store) userFiles() []string {
 	return names
 }
 
-func (s *Store) read(old *material) (*material, error) {
-	m := &material{authorities: authorities{name: s.o.Cluster, revoked: map[revocation]bool{}, members: s.members}}
+func (s *Store) read(old *material, pins *Pins) (*material, error) {
+	m := &material{authorities: authorities{name: s.o.Cluster, revoked: map[revocation]bool{}, members: s.members, pins: pins}}
 	err := m.readAuthorities(s)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s: %w", s.path(FileCA), ErrNoPKI)
@@ -362,6 +368,9 @@ func (s *Store) readPair(certFile, keyFile string) ([]*x509.Certificate, crypto.
 // verifyOwn verifies a certificate of this node. An expired one causes a warning, but is still used.
 func (m *material) verifyOwn(s *Store, kind Kind, chain []*x509.Certificate, use x509.ExtKeyUsage) error {
 	v, err := m.verify(chain, use, time.Time{})
+	if errors.Is(err, ErrNotPinned) { // a member that has just enrolled may lack the revision with its keys
+		v.holder, err = HolderOf(m.name, chain[0].URIs)
+	}
 	want := Holder{Kind: kind, Name: s.o.Node, RouterID: s.o.RouterID}
 	switch {
 	case errors.Is(err, ErrRevoked):

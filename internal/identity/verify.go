@@ -21,6 +21,7 @@ type authorities struct {
 	lists   []*x509.RevocationList
 	revoked map[revocation]bool
 	members *members // nil: dates always count
+	pins    *Pins    // nil: members are verified by their CA
 }
 
 // revocation identifies a revoked certificate by its issuer's key and its serial number. CAs may share a name, but not
@@ -40,7 +41,13 @@ type verified struct {
 
 // verify is the single point of certificate verification, for listeners, outgoing connections and record keys. The
 // chain is the leaf followed by optional intermediates. Dates are ignored if now is zero, and for a member's known key.
+// In a shared cluster only its pinned key counts for a member.
 func (a *authorities) verify(chain []*x509.Certificate, use x509.ExtKeyUsage, now time.Time) (verified, error) {
+	if a.pins != nil && len(chain) > 0 {
+		if h, err := HolderOf(a.name, chain[0].URIs); err == nil && pinnedKind(h.Kind) {
+			return a.verifyPinned(h, chain[0], use, now)
+		}
+	}
 	v, err := a.verifyAt(chain, use, now)
 	if now.IsZero() || a.members == nil || errors.Is(err, ErrRevoked) {
 		return v, err

@@ -48,6 +48,12 @@ func OpenActive(dir string) (*CA, error) {
 	if err != nil {
 		return nil, err
 	}
+	if c.pins != nil {
+		if accepted, err := identity.ReadCertificates(filepath.Join(c.pki, identity.FileCA)); err == nil && !accepted[0].Equal(c.Certificate) {
+			c.Close()
+			return nil, fmt.Errorf("%s is %w: wait until srrd has fetched the new one from another server", dir, ErrRetired)
+		}
+	}
 	if next := Next(c.pki); next != nil && !next.Equal(c.Certificate) && SignedAny(next, identity.StoredCRLs(c.pki)) {
 		c.Close()
 		return nil, fmt.Errorf("%s is %w, and can only revoke: use the server on which srrctl ca replace activate ran", dir, ErrRetired)

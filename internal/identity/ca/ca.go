@@ -52,8 +52,9 @@ type CA struct {
 	key    crypto.Signer
 	lock   *os.File
 	issued []Entry
-	pki    string   // the directory above, which has this host's certificates and CRLs
-	number *big.Int // the highest of any known CRL of this CA
+	pki    string         // the directory above, which has this host's certificates and CRLs
+	number *big.Int       // the highest of any known CRL of this CA
+	pins   *identity.Pins // nil: the cluster is not shared
 }
 
 // Create makes the CA of a cluster in a directory, which must not hold one.
@@ -127,6 +128,9 @@ func Stamp(dir string) string {
 // Open opens the CA in a directory.
 func Open(dir string) (*CA, error) {
 	if _, err := os.Lstat(filepath.Join(dir, fileKey)); errors.Is(err, fs.ErrNotExist) {
+		if identity.Shared(filepath.Dir(dir)) {
+			return nil, fmt.Errorf("%s: %w: run this on a server; srrd there fetches the CA from the other servers", dir, ErrNone)
+		}
 		where := "the host where srrctl ca init was run"
 		if host := Host(filepath.Dir(dir)); host != "" {
 			where = fmt.Sprintf("the CA host (last seen: %.64s)", host)
@@ -137,6 +141,10 @@ func Open(dir string) (*CA, error) {
 	if err != nil {
 		return nil, err
 	}
+	if c.moved(dir) {
+		c.Close()
+		return nil, fmt.Errorf("open the CA: %w", ErrBusy)
+	}
 	if err := c.read(dir); err != nil {
 		c.Close()
 		return nil, fmt.Errorf("open the CA: %w", err)
@@ -144,7 +152,17 @@ func Open(dir string) (*CA, error) {
 	return c, nil
 }
 
+// moved reports whether the directory was renamed while this process waited for its lock.
+func (c *CA) moved(dir string) bool {
+	locked, err := c.dir.Stat(".")
+	named, missing := os.Stat(dir)
+	return err != nil || missing != nil || !os.SameFile(locked, named)
+}
+
 func (c *CA) read(dir string) (err error) {
+	if c.pins, err = identity.ReadPins(c.pki); err != nil {
+		c.pins = &identity.Pins{} // users can still be revoked
+	}
 	if c.key, err = identity.ReadKey(filepath.Join(dir, fileKey)); err != nil {
 		return err
 	}

@@ -186,7 +186,7 @@ func (c *CA) latest(name string) (speak, records *x509.Certificate) {
 func (c *CA) last(name string, kinds ...identity.Kind) *x509.Certificate {
 	for _, e := range slices.Backward(c.issued) {
 		if slices.Contains(kinds, e.Kind) && e.Name == name && e.Revoked.IsZero() {
-			if cert, err := x509.ParseCertificate(e.DER); err == nil {
+			if cert, err := x509.ParseCertificate(e.DER); err == nil && !c.superseded(e, cert) {
 				return cert
 			}
 		}

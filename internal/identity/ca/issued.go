@@ -133,7 +133,7 @@ var serialForm = regexp.MustCompile(`^[4-7][0-9a-f]{15}$`)
 // Revoke revokes one certificate by its serial number, which the register need not have, or all of node/NAME
 // or user/NAME. It invalidates the tokens of those nodes, and returns the entries that were not revoked before.
 func (c *CA) Revoke(what string, now time.Time) ([]Entry, error) {
-	serial := strings.ToLower(strings.ReplaceAll(what, ":", ""))
+	serial := serialOf(what)
 	matches := slices.DeleteFunc(c.Issued(), func(e Entry) bool { return e.Serial != serial && e.Holder() != what && !c.consoleOf(serial, e) })
 	if len(matches) == 0 && serialForm.MatchString(serial) {
 		matches = []Entry{c.unregistered(serial)}
@@ -158,4 +158,13 @@ func (c *CA) Revoke(what string, now time.Time) ([]Entry, error) {
 // unregistered is the entry of a certificate of which only the serial number is known.
 func (c *CA) unregistered(serial string) Entry {
 	return Entry{Serial: serial, Kind: "unknown", NotAfter: c.Certificate.NotAfter}
+}
+
+func serialOf(typed string) string { return strings.ToLower(strings.ReplaceAll(typed, ":", "")) }
+
+// OfMember reports whether a serial number is that of a certificate with which a member authenticates itself.
+func (c *CA) OfMember(serial string) bool {
+	return slices.ContainsFunc(c.issued, func(e Entry) bool {
+		return e.Serial == serialOf(serial) && (e.Kind == identity.KindNode || e.Kind == identity.KindWitness || e.Kind == identity.KindRecords)
+	})
 }

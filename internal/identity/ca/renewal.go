@@ -28,7 +28,7 @@ func (c *CA) Renewal(presented NodeCertificates, now time.Time) (certs NodeCerti
 	} else if presented.Records == nil {
 		presented.Records = c.last(h.Name, identity.KindRecords)
 	}
-	if err := c.checkPresented(h, presented, now); err != nil {
+	if err := c.checkPresented(h, &presented, now); err != nil {
 		return NodeCertificates{}, false, fmt.Errorf("%w: %w", ErrRefused, err)
 	}
 	if err := c.adopt(presented.TLS, presented.Records); err != nil {
@@ -42,13 +42,15 @@ func (c *CA) Renewal(presented NodeCertificates, now time.Time) (certs NodeCerti
 	return certs, err == nil, err
 }
 
-func (c *CA) checkPresented(h identity.Holder, p NodeCertificates, now time.Time) error {
+func (c *CA) checkPresented(h identity.Holder, p *NodeCertificates, now time.Time) error {
 	if err := c.CheckDates(now); err != nil {
 		return err
 	}
 	switch {
 	case h.Kind != identity.KindNode && h.Kind != identity.KindWitness:
 		return fmt.Errorf("%s is not a member", h)
+	case c.pins != nil:
+		return c.checkPinned(h, p)
 	case c.revoked(p.TLS):
 		return errors.New("the certificate was revoked")
 	case h.Kind == identity.KindWitness:

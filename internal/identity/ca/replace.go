@@ -149,15 +149,7 @@ func Finish(pki string, force bool) error {
 		return fmt.Errorf("last seen with a certificate from the old CA: %s; wait until srrd there has renewed it, or use --force if that member is lost for good", strings.Join(names, ", "))
 	}
 	err := identity.ReplaceCRLs(pki, func() ([]byte, error) {
-		users, _ := filepath.Glob(filepath.Join(pki, identity.DirUsers, "*")) // the pattern is valid
-		accepted := []*x509.Certificate{next}
-		for _, file := range users {
-			certs, _ := identity.ReadCertificates(file) // not every file is a CA
-			accepted = append(accepted, certs...)
-		}
-		lists := slices.DeleteFunc(identity.StoredCRLs(pki), func(l *x509.RevocationList) bool {
-			return !slices.ContainsFunc(accepted, func(by *x509.Certificate) bool { return l.CheckSignatureFrom(by) == nil })
-		})
+		lists := AcceptedCRLs(pki, identity.StoredCRLs(pki), next)
 		if len(lists) == 0 {
 			return nil, fmt.Errorf("%s has no CRL of the new CA yet: wait, or copy it from the CA host", identity.FileCRLs)
 		}
@@ -170,6 +162,19 @@ func Finish(pki string, force bool) error {
 		return err
 	}
 	return os.Remove(filepath.Join(pki, FileNext))
+}
+
+// AcceptedCRLs returns those CRLs that one of the cluster's CAs, or a CA for users on this host, has signed.
+func AcceptedCRLs(pki string, lists []*x509.RevocationList, cluster ...*x509.Certificate) []*x509.RevocationList {
+	users, _ := filepath.Glob(filepath.Join(pki, identity.DirUsers, "*")) // the pattern is valid
+	accepted := slices.Clone(cluster)
+	for _, file := range users {
+		certs, _ := identity.ReadCertificates(file) // not every file is a CA
+		accepted = append(accepted, certs...)
+	}
+	return slices.DeleteFunc(slices.Clone(lists), func(l *x509.RevocationList) bool {
+		return !slices.ContainsFunc(accepted, func(by *x509.Certificate) bool { return l.CheckSignatureFrom(by) == nil })
+	})
 }
 
 // removeRetired deletes the old CA, also on its former host, and any that was prepared but not chosen.

@@ -66,8 +66,13 @@ func (s *Syncer) keepRenewed(ctx context.Context) {
 			continue
 		}
 		last = is
-		successor := s.successor()
-		err := s.attempt(ctx, is.due, successor)
+		var err error
+		successor, issuer := s.successor(), s.Identity.Issuer()
+		if issuer != nil {
+			err = s.attemptShared(ctx, is.due, issuer)
+		} else {
+			err = s.attempt(ctx, is.due, successor)
+		}
 		pause := probeInterval
 		switch failures++; {
 		case ctx.Err() != nil:
@@ -75,6 +80,14 @@ func (s *Syncer) keepRenewed(ctx context.Context) {
 		case err == nil:
 			failures, succeeded = 0, now
 			report(nil)
+		case errors.Is(err, errAwaitingKey):
+			failures, pause = 0, tick
+			report(nil)
+		case issuer != nil:
+			if pause = urgentInterval; failures > toleratedShared {
+				pause = probeInterval
+				report(err)
+			}
 		case errors.Is(err, errOffline):
 			pause = min(tick<<min(2*failures, 10), searchInterval)
 			report(nil)

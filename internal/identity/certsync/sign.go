@@ -37,7 +37,7 @@ func (s *Syncer) keepCRLSigned(ctx context.Context) {
 		if next, err = s.signCRL(now); err != nil {
 			next, err = now.Add(signRetry), fmt.Errorf("the CA on this host cannot sign its CRL: %w", err)
 		}
-		if !errors.Is(err, ca.ErrBusy) {
+		if rotating := ca.Absent(err) && s.Identity.Pinned(); !rotating && !errors.Is(err, ca.ErrBusy) {
 			report(err)
 		}
 	}

@@ -143,7 +143,7 @@ func (v *validator) addresses(name string, s *ServiceSection, owner map[addr]str
 			v.failAt(at, "remove one of them", "%s is listed twice", a.Addr)
 		case taken:
 			v.failAt(at, "an address can belong to only one service",
-				"%s is an address of service %s already, at %s", a.Addr, other, v.addressAt(other, a.Addr))
+				"%s is an address of service %s already, at %s", a.Addr, other, v.origin(v.addressAt(other, a.Addr)))
 		default:
 			owner[a.Addr] = name
 		}

@@ -38,6 +38,8 @@ func (l *loader) build(f *File, files []string, host string) *Config {
 		ResyncRate:     f.Node.ResyncRate,
 	}
 	l.hintSingleIPs(f)
+	c.Shared, c.Shadowed, c.protocol = l.shared, l.shadowed, f.Routing.FRR.Protocol
+	l.sharedNeedsPeers(f)
 	l.peers(f, c)
 	l.quorum(f, c)
 	c.Medium = l.medium(cmp.Or(f.Medium, Fresh(&MediumSection{})))
@@ -51,14 +53,22 @@ func (l *loader) build(f *File, files []string, host string) *Config {
 			"%q is not a control group name", Clip(f.Paths.Cgroup))
 	}
 	v := validator{loader: l, file: f, names: slices.Sorted(maps.Keys(f.Services)), resources: map[string]string{}}
+	v.perNode()
+	v.ids()
 	v.all(c.RouterID)
-	if len(f.Services) > discovery.MaxInstances {
-		l.warnAt(l.where(&f.Services), "spread them over more nodes",
-			"%d services: other nodes store at most %d records per node, and ignore the rest", len(f.Services), discovery.MaxInstances)
-	}
 	c.Notify = v.notify()
 	for _, name := range v.names {
 		v.markIfInvalid(f.Services[name], func() { c.Services = append(c.Services, v.service(name)) })
+	}
+	c.findOwn(c.Path)
+	for i := range c.Services {
+		s := &c.Services[i]
+		s.Document, s.Where = l.documentOf(s.Where), l.origin(s.Where)
+	}
+	l.dropForeign(f, c)
+	if len(f.Services) > discovery.MaxInstances {
+		l.warnAt(l.where(&f.Services), "spread them over more nodes",
+			"%d services: other nodes store at most %d records per node, and ignore the rest", len(f.Services), discovery.MaxInstances)
 	}
 	l.ports(f, c)
 	return c
@@ -68,10 +78,15 @@ func (l *loader) nodeName(f *File, host string) string {
 	if f.Node.Name != "" {
 		return f.Node.Name
 	}
-	name, _, _ := strings.Cut(strings.ToLower(host), ".")
+	name := shortHostName(host)
 	if !validName.MatchString(name) {
 		l.failAt(l.where(&f.Node, f), "set node.name", "the host name %q is not a valid name of a node", Clip(name))
 	}
+	return name
+}
+
+func shortHostName(host string) string {
+	name, _, _ := strings.Cut(strings.ToLower(host), ".")
 	return name
 }
 
@@ -166,7 +181,7 @@ func (v *validator) service(name string) Service {
 			OnMediumLoss: s.OnMediumLoss.Keep,
 			Strict:       s.isStrict(),
 		},
-		ID:      name,
+		ID:      cmp.Or(s.ID, name),
 		Agent:   v.agent(name, s),
 		Publish: s.Publish,
 		Where:   v.where(s),

@@ -134,7 +134,7 @@ func (d *decoder) pairs(n ast.Node, hint string) ([]pair, bool) {
 		}
 		p.key = v.Key.GetToken().Value
 		if at, again := first[p.key]; again {
-			d.fail(v.Key, "remove one of them", "duplicate key %q, first in line %d", Clip(p.key), at.Line)
+			d.fail(v.Key, "remove one of them", "duplicate key %q, first in line %d", Clip(p.key), d.l.origin(at).Line)
 			continue
 		}
 		first[p.key] = d.position(v.Key)
@@ -163,9 +163,7 @@ func (d *decoder) mapping(n ast.Node, target any, hint string) bool {
 			d.fail(p.at, unknownKeyHint(v.Type(), p.key), "unknown key %q", Clip(p.key))
 			continue
 		}
-		field := v.FieldByIndex(fields[i].Index).Addr().Interface()
-		d.remember(field, p)
-		d.into(p.value, field, fields[i].Tag)
+		d.structField(v, fields[i], p)
 	}
 	for _, f := range fields {
 		if f.Tag.Get("need") == "required" && !d.l.has(v.FieldByIndex(f.Index).Addr().Interface()) {
@@ -173,6 +171,29 @@ func (d *decoder) mapping(n ast.Node, target any, hint string) bool {
 		}
 	}
 	return true
+}
+
+func (d *decoder) structField(v reflect.Value, f reflect.StructField, p pair) {
+	target := v.FieldByIndex(f.Index).Addr().Interface()
+	d.remember(target, p)
+	d.into(p.value, target, f.Tag)
+}
+
+// field decodes one known key into the struct that section points to.
+func (d *decoder) field(section any, p pair) {
+	v := reflect.ValueOf(section).Elem()
+	d.structField(v, fieldFor(v.Type(), p.key), p)
+}
+
+// field returns the address of a known key's value in the struct that section points to.
+func field(section any, key string) any {
+	v := reflect.ValueOf(section).Elem()
+	return v.FieldByIndex(fieldFor(v.Type(), key).Index).Addr().Interface()
+}
+
+func fieldFor(t reflect.Type, key string) reflect.StructField {
+	fields := fieldsOf(t)
+	return fields[slices.IndexFunc(fields, func(f reflect.StructField) bool { return keyOf(f) == key })]
 }
 
 // ownerPosition is where a missing key is reported: at the key whose value lacks it.
@@ -197,6 +218,15 @@ func (d *decoder) remember(target any, p pair) {
 // named decodes a mapping from names to structs, merging into v.
 func (d *decoder) named(n ast.Node, v reflect.Value) {
 	pairs, _ := d.pairs(n, "")
+	d.namedPairs(pairs, v)
+}
+
+// namedEntry decodes one entry into the map that target points to.
+func (d *decoder) namedEntry(p pair, target any) {
+	d.namedPairs([]pair{p}, reflect.ValueOf(target).Elem())
+}
+
+func (d *decoder) namedPairs(pairs []pair, v reflect.Value) {
 	if v.IsNil() {
 		v.Set(reflect.MakeMap(v.Type()))
 	}

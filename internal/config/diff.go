@@ -131,6 +131,7 @@ func (d *diff) service(old, next *Service) {
 		d.blocked[before+i].Taken = taken
 	}
 	d.properties(next, fixed(old), fixed(next), cmp.Or(d.unlessLeased(next), why))
+	d.properties(next, serviceID(old), serviceID(next), why)
 	d.properties(next, local(old), local(next), why)
 	d.properties(next, live(old), live(next), "")
 }
@@ -224,6 +225,7 @@ func formatConsole(c Console) string {
 
 func nodeLive(c *Config) []property {
 	return []property{
+		{"shared", fmt.Sprint(c.OptedIn)},
 		{"medium.signatures", formatSignatures(c.Medium.Signatures)},
 		{"access", formatAccess(c.Access)},
 		{"notify", formatSinks(c.Notify)},
@@ -273,7 +275,7 @@ func ReloadRule(path string) string {
 		return "live"
 	case has(nodeIdentity(&Config{}), path), has(nodeFixed(&Config{}), path), first == "medium", first == "paths":
 		return "restart"
-	case !ofService, has(live(&zero), key), has(addresses(&zero), key), first == "check", first == "on-medium-loss":
+	case !ofService, has(live(&zero), key), has(addresses(&zero), key), first == "check", first == "on-medium-loss", first == "per-node":
 		return "live"
 	default:
 		return "inactive"

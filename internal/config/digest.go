@@ -17,8 +17,16 @@ type property struct{ name, value string }
 // shared are the properties that must be equal on every node. The digest covers them,
 // in this order.
 func shared(s *Service) []property {
-	return slices.Concat([]property{{"name", s.Name}}, addresses(s), fixed(s))
+	all := slices.Concat([]property{{"name", s.Name}}, addresses(s), fixed(s))
+	if s.id() != s.Name { // versions without IDs must compute the same digest
+		all = append(all, serviceID(s)...)
+	}
+	return all
 }
+
+func (s *Service) id() string { return cmp.Or(s.ID, s.Name) }
+
+func serviceID(s *Service) []property { return []property{{"id", s.id()}} }
 
 // addresses may change while an instance runs, as long as there are any.
 func addresses(s *Service) []property {

@@ -54,8 +54,13 @@ type Config struct {
 	// OptedIn means that the main file has shared: true.
 	OptedIn bool
 	Shared  *Shared // nil until the first revision
-	// Shadowed maps the name of a document to the local definition that is used instead.
+	// Shadowed maps the name of a document to the local definition that is used instead. For the settings that is
+	// the first section that the main file overrides; the other sections still apply.
 	Shadowed map[string]Position
+
+	local      *localFiles       // what it was loaded from
+	foreignIDs map[string]string // of the services that are not for this node, by name
+	protocol   string            // routing.frr.protocol as written
 }
 
 // Medium is FRR's ospfd, reached through its OSPF API.

@@ -39,13 +39,13 @@ type File struct {
 	Console *ConsoleSection `yaml:"console"`
 	// Notifications by mail, webhook or command. Use the same settings on every node; only one node sends each notification.
 	Notify []*NotifySection `yaml:"notify"`
-	// The voters that grant leases to strict services (`exclusion: strict`). Use the same settings on every node. A node whose file has only `cluster`, `node.name`, this section and optionally `paths` is a witness: it votes, and runs no services.
+	// The voters that grant leases to strict services (`exclusion: strict`). Use the same settings on every node. A node whose file has only `cluster`, `node.name`, this section and optionally `paths` and `shared` is a witness: it votes, and runs no services.
 	Quorum *QuorumSection `yaml:"quorum"`
 	// When a node that has just started may start services.
 	Join JoinSection `yaml:"join"`
 	// Groups of services that must run on the same node, by group name.
 	Groups map[string]*GroupSection `yaml:"groups"`
-	// The services that this node can run, by name. A service has the same name on every node that can run it.
+	// The services, by name. A service has the same name on every node that can run it.
 	Services map[string]*ServiceSection `yaml:"services"`
 }
 
@@ -129,8 +129,8 @@ type ConsoleSection struct {
 
 // QuorumSection is the section quorum.
 type QuorumSection struct {
-	// The voters by node name, each with the address at which the others reach it, such as `{n1: 10.0.0.1, n2: 10.0.1.1, pi: 192.0.2.10}`. There must be three, five or seven; a strict service needs a majority. The default port is 8444 (TCP); write `192.0.2.10:9000` for another. If all voters are `peers`, a list of their names is enough.
-	Voters Voters `yaml:"voters" need:"required"`
+	// The voters by node name, each with the address at which the others reach it, such as `{n1: 10.0.0.1, n2: 10.0.1.1, pi: 192.0.2.10}`. There must be three, five or seven; a strict service needs a majority. The default port is 8444 (TCP); write `192.0.2.10:9000` for another. If all voters are `peers`, a list of their names is enough. Required, except on a server with `shared`.
+	Voters Voters `yaml:"voters"`
 	// Lease duration: how long a node may run a strict service after its last renewal by a majority. If the node loses power, the others wait this long before they take over.
 	Lease time.Duration `yaml:"lease" min:"2s" max:"5m"`
 }
@@ -149,6 +149,8 @@ type GroupSection struct {
 	Preference int `yaml:"preference" min:"0" max:"65535"`
 	// Start order when more services and groups are due than `node.parallel-starts` allows: the highest priority starts first.
 	Priority int `yaml:"priority" min:"0" max:"65535"`
+	// Values of `preference` and `priority` for individual nodes, such as `{n1: {preference: 200}}`.
+	PerNode map[string]*GroupOverride `yaml:"per-node"`
 }
 
 // ServiceSection is one entry of services. It has at most one kind of agent; without
@@ -203,6 +205,12 @@ type ServiceSection struct {
 	Scope ScopeValue `yaml:"scope"`
 	// Split-brain protection. `convergent` is best effort: the service can run twice during a network partition. With `strict`, the service and its group run only while a majority of the voters in `quorum` grants the node a lease, and are released only after a verified stop.
 	Exclusion string `yaml:"exclusion" oneof:"convergent|strict"`
+	// The nodes that can run the service; the others ignore it. Default: all. All members of a group need the same nodes, and a shared mirror must list the nodes that have a replica. A change affects only the nodes that are added or removed.
+	Nodes []string `yaml:"nodes" is:"name"`
+	// Values for individual nodes, such as `{n2: {preference: 200, mirror: {device: /dev/sdb}}}`. Accepted are `activate`, `check`, `dead-after`, `drain-for`, `failback-delay`, `failure-timeout`, `failure-timeout-max`, `hooks`, `on-medium-loss`, `overlap`, `preference`, `priority`, `publish`, `restarts`, `routes`, `timeouts`, `weights`, the `device`, `timeout` and `verify-every` of `mirror`, and `addresses` that differ only in their interfaces. Sections are merged key by key; a list or a kind of check replaces the service's. Each value is reloaded as the key that it overrides.
+	PerNode map[string]*ServiceOverride `yaml:"per-node"`
+	// The identity of the service, which keys its lease, epoch and mirror. Default: its name. When you rename a service, set this to the old name, as `srrctl config rename` does. It must differ from the names and IDs of all other services.
+	ID string `yaml:"id" is:"name"`
 }
 
 // TimeoutsSection is the section timeouts of a service. The primitive check

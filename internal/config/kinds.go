@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/goccy/go-yaml/ast"
@@ -66,10 +67,18 @@ func kindOf(n ast.Node) string {
 
 // fieldsOf returns the fields of a struct that have a key.
 func fieldsOf(t reflect.Type) []reflect.StructField {
-	return slices.DeleteFunc(reflect.VisibleFields(t), func(f reflect.StructField) bool {
+	if fields, cached := fieldCache.Load(t); cached {
+		return fields.([]reflect.StructField)
+	}
+	fields := slices.DeleteFunc(reflect.VisibleFields(t), func(f reflect.StructField) bool {
 		return keyOf(f) == "" || keyOf(f) == "-"
 	})
+	fieldCache.Store(t, fields)
+	return fields
 }
+
+// fieldCache holds the results of fieldsOf, which callers do not modify.
+var fieldCache sync.Map
 
 func keyOf(f reflect.StructField) string { return f.Tag.Get("yaml") }
 

@@ -1,17 +1,21 @@
 package config
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/goccy/go-yaml/ast"
 )
 
-// Load reads the main file at path and the conf.d directory beside it. The error is of type Problems and holds all
-// errors; there is no Config then. With a nil prober, nothing is validated against the host.
+// Load reads the main file at path and the conf.d directory beside it, and the shared configuration if the node has
+// opted in. The error is of type Problems and holds all errors; there is no Config then. With a nil prober, nothing is
+// validated against the host.
 func Load(path string, prober Prober) (*Config, error) {
 	return LoadContext(context.Background(), path, prober)
 }
@@ -37,28 +41,54 @@ func load(ctx context.Context, path string, prober Prober, over Overlay) (*Confi
 // loadUntil runs host checks until ctx ends. It may return a Config together with an error.
 func loadUntil(ctx context.Context, path string, prober Prober, over Overlay) (*Config, error) {
 	l := newLoader()
-	files, problems, warnings := listFiles(path, over)
-	l.problems, l.warnings = problems, warnings
-	f := defaultFile()
-	whole := len(problems) == 0
-	for i, name := range files {
+	local := &localFiles{texts: map[string]string{}}
+	local.files, l.problems, local.warnings = listFiles(path, over)
+	for _, name := range local.files {
 		text, replaced := over[name]
 		if !replaced {
 			var problem *Problem
 			if text, problem = readFile(name); problem != nil {
 				l.problems = append(l.problems, *problem)
-				whole = false
 				continue
 			}
 		}
-		whole = l.read(name, string(text), f, i == 0) && whole
+		local.texts[name] = string(text)
+	}
+	return l.load(ctx, local, l.applied, prober)
+}
+
+// localFiles are the files of a node as they were read. They are not modified.
+type localFiles struct {
+	files    []string // the main file first
+	texts    map[string]string
+	warnings Problems // about the directory
+}
+
+// load builds the configuration from the local files and, on a server that has opted in, from what shared returns for
+// paths.pki. It may return a Config together with an error.
+func (l *loader) load(ctx context.Context, local *localFiles, shared func(pki string) *Shared, prober Prober) (*Config, error) {
+	files, f, whole := local.files, defaultFile(), len(l.problems) == 0
+	l.warnings = slices.Clone(local.warnings)
+	for i, name := range files {
+		if text, readable := local.texts[name]; readable {
+			whole = l.read(name, text, f, i == 0) && whole
+		}
+	}
+	host, _ := os.Hostname()
+	l.node = cmp.Or(f.Node.Name, shortHostName(host))
+	if whole && f.Shared && f.Peers != nil {
+		before := len(l.problems)
+		if s := shared(f.Paths.PKI); s != nil {
+			whole = l.readShared(s, f)
+		} else {
+			whole = len(l.problems) == before
+		}
 	}
 	if !whole { // the definitions of an unreadable file would cause follow-up errors
 		return nil, l.result(files)
 	}
-	host, _ := os.Hostname()
 	c := l.build(f, files, host)
-	c.findOwn(path)
+	c.local = local
 	if prober != nil {
 		l.validateHost(ctx, c, f, prober)
 		l.validateHostAddresses(f)
@@ -79,12 +109,18 @@ type loader struct {
 	singleIPs map[Position]ServiceAddress
 	problems  Problems
 	warnings  Problems // settings that have always been accepted, but are probably unintended
+
+	node      string                     // name of this node
+	shared    *Shared                    // nil: only local files
+	documents map[string]*sharedDocument // by their file name in positions
+	origins   map[string]Position        // see Split
+	shadowed  map[string]Position        // see Config.Shadowed
 }
 
 func newLoader() *loader {
 	return &loader{
 		texts: map[string]string{}, at: map[any]Position{}, partial: map[any]bool{}, broken: map[any]bool{}, concealed: map[Position]bool{},
-		singleIPs: map[Position]ServiceAddress{},
+		singleIPs: map[Position]ServiceAddress{}, documents: map[string]*sharedDocument{}, shadowed: map[string]Position{},
 	}
 }
 
@@ -97,9 +133,8 @@ func (l *loader) markIfInvalid(section any, f func()) {
 	}
 }
 
-// read decodes one file into f and reports whether it is YAML at all. Only the
-// main file may have all sections.
-func (l *loader) read(name, text string, f *File, main bool) bool {
+// parse returns the body of a file, nil if it is empty, and reports whether it is YAML at all.
+func (l *loader) parse(name, text string) (ast.Node, bool) {
 	text = strings.ReplaceAll(decodeText(text), "\r\n", "\n")
 	l.texts[name] = text
 	body, problem := parse(name, text)
@@ -108,6 +143,15 @@ func (l *loader) read(name, text string, f *File, main bool) bool {
 			problem.Hint = "this is a template: install its output, not the template"
 		}
 		l.problems = append(l.problems, *problem)
+	}
+	return body, problem == nil
+}
+
+// read decodes one file into f and reports whether it is YAML at all. Only the
+// main file may have all sections.
+func (l *loader) read(name, text string, f *File, main bool) bool {
+	body, ok := l.parse(name, text)
+	if !ok {
 		return false
 	}
 	d := &decoder{l: l, file: name}
@@ -196,13 +240,19 @@ func (l *loader) result(files []string) error {
 	return l.sorted(l.problems, files)
 }
 
-// sorted brings problems into the order of the files, and adds excerpts to those that are
-// printed.
+// sorted brings problems into the order of the files and documents, adds excerpts to those that are printed, and
+// translates positions in documents to their origins.
 func (l *loader) sorted(ps Problems, files []string) Problems {
-	ps.sort(files)
-	for i := range ps[:min(len(ps), maxShown)] {
-		if p := &ps[i]; !l.concealed[Position{File: p.File, Line: p.Line}] {
-			p.Excerpt = excerpt(l.texts[p.File], p.Position)
+	ps.sort(slices.Concat(files, slices.Sorted(maps.Keys(l.documents))))
+	for i := range ps {
+		p := &ps[i]
+		origin := l.origin(p.Position)
+		if i < maxShown && !l.concealed[Position{File: p.File, Line: p.Line}] {
+			p.Excerpt = excerpt(l.texts[p.File], p.Position, origin.Line)
+		}
+		p.Document, p.Position = l.documentOf(p.Position), origin
+		if p.Missing != nil {
+			p.Missing.document = p.Document
 		}
 	}
 	return ps

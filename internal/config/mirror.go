@@ -33,11 +33,14 @@ func (v *validator) mirror(name string, s *ServiceSection) {
 	if v.has(&s.Critical) && !s.Critical {
 		v.failAt(v.where(&s.Critical), "remove the key", "a mirrored disk is always critical: its dependents must not run without it")
 	}
-	if q := v.file.Quorum; q != nil && !v.partial[&q.Voters] && q.Voters[v.file.Node.Name] == nil {
+	if !s.runsOn(v.node) {
+		return
+	}
+	if q := v.file.Quorum; q != nil && v.shared == nil && !v.partial[&q.Voters] && q.Voters[v.file.Node.Name] == nil {
 		v.failAt(v.where(&s.Mirror), "add "+v.file.Node.Name+" to quorum.voters", "a node with a replica must be a voter: the other nodes take its address from quorum.voters")
 	}
 	for _, other := range v.names {
-		if o := v.file.Services[other]; other < name {
+		if o := v.file.Services[other]; other < name && o.runsOn(v.node) {
 			v.uniquePath(&s.Mirror.Device, o.Mirror.Device, other)
 			v.uniquePath(&s.Mirror.Mount, o.Mirror.Mount, other)
 			v.uniquePath(&s.Mirror.Socket, o.Mirror.Socket, other)

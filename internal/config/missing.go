@@ -14,7 +14,8 @@ type Missing struct {
 	// Service cannot start without it. Empty: only a hook, a weight or a notification needs it.
 	Service string
 
-	check hostCheck
+	check    hostCheck
+	document string // see Problem.Document
 }
 
 // missingBy returns nil unless err means that the subject of the check is not on this host.
@@ -29,10 +30,14 @@ func missingBy(q *hostCheck, err error) *Missing {
 func (m *Missing) Validate(ctx context.Context) Problems {
 	l := newLoader()
 	l.report(&m.check, m.check.run(ctx))
+	remaining := l.problems
 	if m.check.warnOnly {
-		return l.warnings
+		remaining = l.warnings
 	}
-	return l.problems
+	for i := range remaining {
+		remaining[i].Document = m.document
+	}
+	return remaining
 }
 
 // PreventStart reports whether LoadAtStart fails for any of the problems.

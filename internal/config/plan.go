@@ -25,7 +25,7 @@ func (p *Plan) Of(service string) (blocked []Change) {
 }
 
 // PlanReload compares two configurations as Diff does. A blocked change delays no unrelated service: a service or its
-// group is updated atomically, together with the services that it exchanges an address with.
+// group is updated atomically, together with the services that it exchanges an address or an ID with.
 func PlanReload(old, next *Config, now Running) Plan {
 	p := Plan{}
 	p.Live, p.Blocked = Diff(old, next, now)
@@ -93,7 +93,7 @@ func mix(old, next *Config, held map[string]string) *Config {
 func heldBack(old, next *Config, blocked []Change) map[string]string {
 	held := map[string]string{}
 	before, after := old.byName(), next.byName()
-	byTie := map[string][]string{} // services by group and address
+	byTie := map[string][]string{} // services by their ties
 	for _, services := range []map[string]*Service{before, after} {
 		for name, s := range services {
 			for _, t := range s.ties() {
@@ -128,9 +128,9 @@ func heldBack(old, next *Config, blocked []Change) map[string]string {
 	return held
 }
 
-// ties returns the group and addresses, which relate a service to others in either configuration.
+// ties returns the name, ID, group and addresses, which relate a service to others in either configuration.
 func (s *Service) ties() []string {
-	var ties []string
+	ties := []string{"id " + s.Name, "id " + s.id()}
 	if s.Group != "" {
 		ties = append(ties, "group "+s.Group)
 	}

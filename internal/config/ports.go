@@ -36,8 +36,9 @@ func (l *loader) ports(f *File, c *Config) {
 }
 
 func (l *loader) listeners(f *File, c *Config) (all []listener) {
-	if v, votes := c.Quorum.Voter(c.Name); votes {
-		key, at := "quorum.voters."+c.Name, l.where(f.Quorum.Voters[c.Name])
+	if address, _ := c.VoteAddress(c.Name); c.Votes() {
+		v := Voter{Address: address}
+		key, at := "quorum.voters."+c.Name, l.where(f.Quorum.Voters[c.Name], f.Peers[c.Name])
 		all = append(all, listener{key, v.Address, at})
 		if slices.ContainsFunc(c.Services, func(s Service) bool { return s.Agent.Mirror.Device != "" }) {
 			all = append(all, listener{"the mirror port, which follows that of " + key + ",", v.MirrorAddress(), at})

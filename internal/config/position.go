@@ -104,8 +104,8 @@ func (ps Problems) sort(files []string) {
 // excerptWidth is how many characters of a line an excerpt shows.
 const excerptWidth = 100
 
-// excerpt prints line p.Line of text with a mark below column p.Column.
-func excerpt(text string, p Position) string {
+// excerpt prints line p.Line of text with a mark below column p.Column. The line is labeled with number.
+func excerpt(text string, p Position, number int) string {
 	line, ok := lineOf(text, p.Line)
 	if !ok {
 		return ""
@@ -119,7 +119,7 @@ func excerpt(text string, p Position) string {
 			runes[i] = ' '
 		}
 	}
-	return fmt.Sprintf("%6d | %s\n       | %s^\n", p.Line,
+	return fmt.Sprintf("%6d | %s\n       | %s^\n", number,
 		strings.TrimRight(string(runes), " "), strings.Repeat(" ", column-from))
 }
 

@@ -69,6 +69,10 @@ func (l *loader) quorum(f *File, c *Config) {
 	q := f.Quorum
 	if q != nil {
 		c.Quorum = Quorum{Voters: l.voters(q, f), Lease: q.Lease}
+		malformed := slices.ContainsFunc(l.problems, func(p Problem) bool { return p.Position == l.where(q) })
+		if !f.Shared && !l.has(&q.Voters) && !malformed {
+			l.missing(l.where(q), "voters")
+		}
 	}
 	if l.has(&f.Node.RouterID) || !l.has(&f.Node) || c.Direct {
 		return
@@ -123,6 +127,9 @@ func (l *loader) voters(q *QuorumSection, f *File) (voters []Voter) {
 	if len(l.problems) > before || l.partial[&q.Voters] || !l.has(&q.Voters) {
 		return voters
 	}
+	if l.shared != nil || f.Shared && f.Peers == nil {
+		return voters // a shared cluster changes its voters in steps, and a witness may join before it has a seat
+	}
 	if err := lease.Check(members); err != nil {
 		l.failAt(l.where(&q.Voters), "", "%s", err)
 	}
@@ -153,13 +160,16 @@ func (v *validator) strict(s *ServiceSection) {
 		return
 	}
 	at := v.where(&s.Exclusion, &s.Mirror, s)
-	if v.file.Quorum == nil {
+	if q := v.file.Quorum; s.runsOn(v.node) && (q == nil || v.file.Shared && len(q.Voters) == 0) {
 		what := "a strict service"
 		if s.mirrored() {
 			what = "a mirrored disk"
 		}
-		v.failAt(at, "add quorum: {voters: {NODE: ADDRESS, …}} with three voters to the main file, or remove the key",
-			"%s needs voters, and there is no quorum", what)
+		hint := "add quorum: {voters: {NODE: ADDRESS, …}} with three voters to the main file, or remove the key"
+		if v.shared != nil {
+			hint = "a cluster has voters once it has three members: add a server or a witness with srrctl node add"
+		}
+		v.failAt(at, hint, "%s needs voters, and there is no quorum", what)
 	}
 	if s.Release == "address" {
 		v.failAt(v.where(&s.Release), "write verified, or remove the key", "release by address contradicts exclusion: strict")

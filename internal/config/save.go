@@ -48,6 +48,9 @@ func checkService(ctx context.Context, path, name string, text []byte, prober Pr
 	if c, err = load(ctx, path, prober, Overlay{file: text}); err != nil {
 		return nil, "", err
 	}
+	if _, foreign := c.foreignIDs[name]; foreign {
+		return nil, "", fmt.Errorf("save service %s: its nodes do not include this node, %s", name, c.Name)
+	}
 	if s := c.Service(name); s == nil || s.Where.File != file {
 		return nil, "", fmt.Errorf("save service %s: the text does not define it", name)
 	}

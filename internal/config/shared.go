@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"slices"
 
 	"srr/internal/base/atomicfile"
+	"srr/internal/config/sketch"
 )
 
 // SharedDir is the directory in paths.pki that holds the state of a shared cluster.
@@ -18,6 +20,7 @@ const SharedDir = "cluster"
 
 const (
 	sharedFile    = "applied.json"
+	sharedCopy    = sharedFile + ".copy"
 	sharedFormat  = 1
 	maxSharedSize = 64 << 20
 )
@@ -60,14 +63,27 @@ type storedShared struct {
 
 // ReadShared reads the shared configuration; nil if there is none. The error is of type Problems.
 func ReadShared(pki string) (*Shared, error) {
-	s, problem := readShared(SharedPath(pki))
-	if problem != nil {
+	s, problem := readApplied(pki)
+	if s == nil && problem != nil {
 		return nil, Problems{*problem}
 	}
 	return s, nil
 }
 
-func readShared(path string) (*Shared, *Problem) {
+// readApplied falls back to the copy if the file is unusable. It then returns a result and a problem.
+func readApplied(pki string) (*Shared, *Problem) {
+	path, spare := SharedPath(pki), filepath.Join(pki, SharedDir, sharedCopy)
+	s, problem := readSharedFile(path)
+	if problem == nil {
+		return s, nil
+	}
+	if s, _ = readSharedFile(spare); s != nil {
+		problem.Hint = fmt.Sprintf("its copy is used instead; restore it with cp -p %s %s", sketch.ShellQuote(spare), sketch.ShellQuote(path))
+	}
+	return s, problem
+}
+
+func readSharedFile(path string) (*Shared, *Problem) {
 	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -89,13 +105,15 @@ func readShared(path string) (*Shared, *Problem) {
 	if err != nil {
 		return nil, &Problem{
 			Position: Position{File: path}, Message: "is damaged: " + err.Error(),
-			Hint: "replace it with the same file of another server, and start srrd",
+			Hint: "replace it with the same file of another server; or, once no shared service runs on this host, " +
+				"remove it and start srrd, which rebuilds it from the history",
 		}
 	}
 	return &stored.Shared, nil
 }
 
-// WriteShared replaces the shared configuration atomically. Only its owner can read it: it may hold passwords.
+// WriteShared replaces the shared configuration and its copy, each atomically. Only their owner can read them: they may
+// hold passwords.
 func WriteShared(pki string, s *Shared) error {
 	text, err := json.MarshalIndent(storedShared{sharedFormat, *s}, "", "\t")
 	if err != nil {
@@ -113,8 +131,10 @@ func WriteShared(pki string, s *Shared) error {
 		return err
 	}
 	defer root.Close()
-	if err := atomicfile.WriteFile(root, sharedFile, append(text, '\n'), 0o600); err != nil {
-		return fmt.Errorf("write %s: %w", SharedPath(pki), err)
+	for _, name := range []string{sharedCopy, sharedFile} {
+		if err := atomicfile.WriteFile(root, name, append(text, '\n'), 0o600); err != nil {
+			return fmt.Errorf("write %s: %w", filepath.Join(dir, name), err)
+		}
 	}
 	return nil
 }
@@ -148,5 +168,5 @@ func (c *Config) ServiceID(name string) string {
 	if s := c.Service(name); s != nil && s.ID != "" {
 		return s.ID
 	}
-	return name
+	return cmp.Or(c.foreignIDs[name], name)
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // Stamp changes when one of the files that Load would read is edited, added, removed or given to another
-// owner. It reads none of them.
+// owner. It reads none of them. The shared configuration is left out, since srrd writes it.
 func Stamp(path string) uint64 {
 	files, problems, _ := listFiles(path, nil)
 	h := fnv.New64a()

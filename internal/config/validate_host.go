@@ -28,7 +28,11 @@ const validationGrace = 100 * time.Millisecond
 func LoadAtStart(path string, prober Prober) (*Config, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), startValidationTimeout)
 	defer cancel()
-	c, err := loadUntil(ctx, path, prober, nil)
+	return tolerate(loadUntil(ctx, path, prober, nil))
+}
+
+// tolerate moves the problems that do not prevent a start to Config.Unvalidated.
+func tolerate(c *Config, err error) (*Config, error) {
 	problems, _ := errors.AsType[Problems](err)
 	if problems.PreventStart() {
 		return nil, err

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 
 	"srr/internal/config/sketch"
@@ -38,7 +40,14 @@ func Check(path string, prober Prober, out io.Writer, others ...func() error) er
 	if c.Witness() {
 		is, has = "a witness", fmt.Sprintf("one of %d voters", len(c.Quorum.Voters))
 	}
-	fmt.Fprintf(out, "cluster %s, node %s (%s): %s in %s, %s\n", c.Cluster, c.Name, is, has, count(len(c.Files), "file"), found)
+	sources := count(len(c.Files), "file")
+	if c.Shared != nil {
+		sources += " and " + count(len(c.Shared.Documents), "shared document")
+	}
+	fmt.Fprintf(out, "cluster %s, node %s (%s): %s in %s, %s\n", c.Cluster, c.Name, is, has, sources, found)
+	for _, name := range slices.Sorted(maps.Keys(c.Shadowed)) {
+		fmt.Fprintf(out, "%s: overrides %s\n", c.Shadowed[name], sharedLabel(name))
+	}
 	if len(c.Warnings) > 0 {
 		fmt.Fprintln(out, c.Warnings)
 	}

@@ -45,6 +45,8 @@ func leaf(t reflect.Type) *jsonschema.Schema {
 	case reflect.TypeFor[netip.Addr](), reflect.TypeFor[netip.AddrPort](), reflect.TypeFor[config.TCPTarget](), reflect.TypeFor[config.VoterAddress](),
 		reflect.TypeFor[config.PeerAddress](), reflect.TypeFor[config.ServiceAddress]():
 		return &jsonschema.Schema{Type: "string"}
+	case reflect.TypeFor[config.ServiceOverride](), reflect.TypeFor[config.GroupOverride]():
+		return &jsonschema.Schema{Type: "object"}
 	case reflect.TypeFor[config.Rate]():
 		return &jsonschema.Schema{Type: "string", Pattern: config.RatePattern}
 	case reflect.TypeFor[ocf.Parameters]():
@@ -127,7 +129,7 @@ func annotateField(owner, s *jsonschema.Schema, f reflect.StructField, value ref
 	}
 	switch f.Tag.Get("is") {
 	case "name":
-		s.Pattern = namePattern
+		constrained.Pattern = namePattern
 	case "path":
 		s.Pattern = "^/"
 	}

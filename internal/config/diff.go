@@ -51,10 +51,11 @@ const (
 // Diff compares two configurations for a reload (docs/configuration.md, Reload). The live changes may be applied at
 // once, the blocked ones not yet. PlanReload decides which must be applied together.
 func Diff(old, next *Config, now Running) (live, blocked []Change) {
-	d := diff{now: now, leases: len(old.Quorum.Voters) > 0}
+	d := diff{now: now, leases: len(reloadedQuorum(old, next).Voters) > 0}
 	d.properties(nil, nodeIdentity(old), nodeIdentity(next), atStart)
 	d.properties(nil, nodeFixed(old), nodeFixed(next), atStart)
 	d.properties(nil, peerList(old), peerList(next), peersBlocked(old, next))
+	d.quorum(old, next)
 	d.properties(nil, nodeLive(old), nodeLive(next), "")
 	before, after := old.byName(), next.byName()
 	for i := range next.Services {
@@ -91,7 +92,7 @@ type Running struct {
 
 type diff struct {
 	now           Running
-	leases        bool // the running configuration has voters
+	leases        bool // there are voters after the reload
 	live, blocked []Change
 }
 
@@ -110,12 +111,35 @@ func (d *diff) unlessInactive(name string) string {
 	return whileInactive
 }
 
-// unlessLeased blocks a strict service until there are voters, which take effect only when srrd restarts.
+// unlessLeased blocks a strict service while there are no voters.
 func (d *diff) unlessLeased(s *Service) string {
 	if s.Strict && !d.leases {
 		return atStart
 	}
 	return ""
+}
+
+// reloadedQuorum is the section that is in force after a reload. Once there are voters, a restart is needed to remove
+// them all, to change the lease time, or to move this node's voter.
+func reloadedQuorum(old, next *Config) Quorum {
+	was, _ := old.VoteAddress(old.Name)
+	is, _ := next.VoteAddress(next.Name)
+	switch {
+	case len(old.Quorum.Voters) == 0:
+		return next.Quorum
+	case len(next.Quorum.Voters) == 0, old.Votes() && next.Votes() && was != is:
+		return old.Quorum
+	}
+	return Quorum{Voters: next.Quorum.Voters, Lease: old.Quorum.Lease}
+}
+
+func (d *diff) quorum(old, next *Config) {
+	properties := func(q Quorum) []property {
+		return []property{{"quorum.voters", formatVoters(q.Voters)}, {"quorum.lease", q.Lease.String()}}
+	}
+	reloaded := properties(reloadedQuorum(old, next))
+	d.properties(nil, properties(old.Quorum), reloaded, "")
+	d.properties(nil, reloaded, properties(next.Quorum), atStart)
 }
 
 func (d *diff) service(old, next *Service) {
@@ -200,8 +224,6 @@ func nodeFixed(c *Config) []property {
 	return []property{
 		{"medium", map[bool]string{true: "peers", false: "ospfd"}[c.Direct]},
 		{"node.heartbeat", c.Heartbeat.String()},
-		{"quorum.voters", formatVoters(c.Quorum.Voters)},
-		{"quorum.lease", c.Quorum.Lease.String()},
 		{"medium.ospf-api", c.Medium.OSPFAPI.String()},
 		{"medium.opaque-type", fmt.Sprint(c.Medium.OpaqueType)},
 		{"medium.api-filter", map[bool]string{true: "nftables", false: "none"}[c.Medium.Filter]},
@@ -273,7 +295,7 @@ func ReloadRule(path string) string {
 	switch first, _, _ := strings.Cut(key, "."); {
 	case has(nodeLive(&Config{}), path), first == "peers":
 		return "live"
-	case has(nodeIdentity(&Config{}), path), has(nodeFixed(&Config{}), path), first == "medium", first == "paths":
+	case has(nodeIdentity(&Config{}), path), has(nodeFixed(&Config{}), path), first == "medium", first == "paths", path == "quorum.lease":
 		return "restart"
 	case !ofService, has(live(&zero), key), has(addresses(&zero), key), first == "check", first == "on-medium-loss", first == "per-node":
 		return "live"

@@ -63,7 +63,7 @@ func (p *Plan) awaitRouting(old, next *Config) {
 // mix returns next, with the held services and the restart-only settings taken from old.
 func mix(old, next *Config, held map[string]string) *Config {
 	c := *next
-	c.Routing.VTY, c.Console, c.Paths, c.Quorum = old.Routing.VTY, old.Console, old.Paths, old.Quorum
+	c.Routing.VTY, c.Console, c.Paths, c.Quorum = old.Routing.VTY, old.Console, old.Paths, reloadedQuorum(old, next)
 	c.Routing.BGP, c.Direct, c.Heartbeat = old.Routing.BGP, old.Direct, old.Heartbeat
 	if peersBlocked(old, next) != "" {
 		c.Peers = old.Peers

@@ -52,7 +52,8 @@ type Change struct {
 // voter set. It is not safe for concurrent use.
 type Manager struct {
 	proposer      *Proposer
-	file          []Member // the configured voters, for the bootstrap
+	file          []Member          // the configured voters, for the bootstrap
+	reported      map[string]uint64 // by configured voter: the version of its set; see seekSet
 	length        time.Duration
 	units         map[string]*unitLease
 	sorted        []*unitLease // units by name, for a deterministic order
@@ -81,7 +82,7 @@ type unitLease struct {
 
 // NewManager returns a manager without leases. file has the configured voters, which bootstrap the first set.
 func NewManager(now time.Duration, p *Proposer, file []Member, length time.Duration) *Manager {
-	return &Manager{proposer: p, file: file, length: length, units: map[string]*unitLease{}, claims: map[uint64]*unitLease{}, watched: map[string]*Claim{}, nextDeadline: never, nextHeartbeat: now, nextBootstrap: now}
+	return &Manager{proposer: p, file: file, reported: map[string]uint64{}, length: length, units: map[string]*unitLease{}, claims: map[uint64]*unitLease{}, watched: map[string]*Claim{}, nextDeadline: never, nextHeartbeat: now, nextBootstrap: now}
 }
 
 // Adopt continues a lease of a previous srrd process. It must be called before Set names the unit.
@@ -139,6 +140,10 @@ func (m *Manager) add(unit string) *unitLease {
 
 // HandleResponse processes a response of the node from.
 func (m *Manager) HandleResponse(now time.Duration, from string, resp *Response) {
+	if resp.Claim == seekClaim {
+		m.handleSought(now, from, &resp.Set)
+		return
+	}
 	m.proposer.HandleResponse(now, from, resp)
 	if u := m.claims[resp.Claim]; u != nil {
 		u.dirty = true
@@ -199,6 +204,7 @@ func (m *Manager) maintainVoters(now time.Duration) {
 	if now >= m.nextHeartbeat || len(m.proposer.outbox) >= manyClaims && now >= m.nextHeartbeat-every/2 {
 		m.nextHeartbeat = now + every
 		m.proposer.Heartbeat(now)
+		m.seekSet(now)
 	}
 	if _, changing := m.proposer.Changing(); m.proposer.Set().Version == 0 && !changing && now >= m.nextBootstrap {
 		m.nextBootstrap = now + time.Second

@@ -167,6 +167,11 @@ func (p *Proposer) Learn(now time.Duration, s Set) {
 	if p.change != nil && p.change.to.Version < s.Version {
 		p.change = nil // it was based on an outdated set
 	}
+	p.restartRequests(now)
+}
+
+// restartRequests repeats the pending requests after the voters have changed.
+func (p *Proposer) restartRequests(now time.Duration) {
 	if p.probe != nil {
 		p.startProbe(now)
 	}

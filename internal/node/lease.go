@@ -37,6 +37,8 @@ func (Quorum) isInput() {}
 // WantLease requests the lease of a strict unit that runs or is about to run here.
 type WantLease struct {
 	Services []string // including their aliases, sorted
+	// Orphans are those of Services that may run here, and are no longer configured.
+	Orphans []string
 	// Free is set if no other node reports holding the services.
 	Free bool
 	// Kept is set if the unit cannot be started here. An expired lease is then not reacquired, which would only block
@@ -45,7 +47,7 @@ type WantLease struct {
 }
 
 func (w *WantLease) same(o *WantLease) bool {
-	return w.Free == o.Free && w.Kept == o.Kept && slices.Equal(w.Services, o.Services)
+	return w.Free == o.Free && w.Kept == o.Kept && slices.Equal(w.Services, o.Services) && slices.Equal(w.Orphans, o.Orphans)
 }
 
 // strict reports whether the unit runs only with a lease.
@@ -129,11 +131,12 @@ func (n *Node) wantLeases(last map[service.Unit]WantLease) map[service.Unit]Want
 		key := membership.UnitOf(&a.body)
 		w, starts := next[key]
 		w.Kept = !starts || w.Kept
-		w.Services = append(w.Services, name)
+		w.Services, w.Orphans = append(w.Services, name), append(w.Orphans, name)
 		next[key] = w
 	}
 	for _, w := range next {
 		slices.Sort(w.Services)
+		slices.Sort(w.Orphans)
 	}
 	if maps.EqualFunc(last, next, func(a, b WantLease) bool { return a.same(&b) }) {
 		return last

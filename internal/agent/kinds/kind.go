@@ -79,6 +79,7 @@ type Form struct {
 
 // Host holds the resources that srrd provides to agents.
 type Host struct {
+	ServiceID       string // keys the mirror of the service; empty: its name
 	Processes       *process.Host
 	Systemd         func() (*systemd.Bus, error) // connects with the first call
 	RegisterMembers systemd.RegisterFunc

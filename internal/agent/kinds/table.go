@@ -3,6 +3,7 @@
 package kinds
 
 import (
+	"cmp"
 	"context"
 	"path/filepath"
 
@@ -146,7 +147,9 @@ var All = []*Kind{
 		Key: "mirror", Value: func(k *Keys) any { return &k.Mirror }, Refuse: func(k *Keys) (what, hint string) { return k.Mirror.Refuse() },
 		Implemented: []service.Primitive{service.Start, service.Stop},
 		Validate:    func(ctx context.Context, s *Spec) error { return s.Mirror.Validate(ctx) },
-		Open:        func(h *Host, s *Spec) (agent.Agent, error) { return mirrored.New(s.Service, h.Mirrors, s.Mirror), nil },
+		Open: func(h *Host, s *Spec) (agent.Agent, error) {
+			return mirrored.New(cmp.Or(h.ServiceID, s.Service), h.Mirrors, s.Mirror), nil
+		},
 	},
 }
 

@@ -64,14 +64,14 @@ func (s Spec) Validate(ctx context.Context) error {
 
 // Agent implements agent.Agent.
 type Agent struct {
-	name    string
+	id      string
 	mirrors *server.Client
 	spec    Spec
 }
 
-// New returns the agent of a service.
-func New(name string, mirrors *server.Client, s Spec) *Agent {
-	return &Agent{name: name, mirrors: mirrors, spec: s}
+// New returns the agent of the service with an ID.
+func New(id string, mirrors *server.Client, s Spec) *Agent {
+	return &Agent{id: id, mirrors: mirrors, spec: s}
 }
 
 // Call carries out a primitive. A stop is verified when no program can use the disk any more.
@@ -80,11 +80,11 @@ func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
 	defer cancel()
 	switch req.Primitive {
 	case service.Start:
-		if err := a.mirrors.Serve(ctx, a.name, req.Env.Epoch); err != nil {
+		if err := a.mirrors.Serve(ctx, a.id, req.Env.Epoch); err != nil {
 			return process.Failure(1, err.Error())
 		}
 	case service.Stop:
-		if err := a.mirrors.Release(ctx, a.name, false); err != nil {
+		if err := a.mirrors.Release(ctx, a.id, false); err != nil {
 			return process.Failure(1, err.Error())
 		}
 		return service.Result{Verified: true}
@@ -96,10 +96,10 @@ func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
 func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTime)
 	defer cancel()
-	if err := a.mirrors.Wait(ctx, a.name, func(*server.State) bool { return true }); err != nil {
+	if err := a.mirrors.Wait(ctx, a.id, func(*server.State) bool { return true }); err != nil {
 		return agent.Found{}, err
 	}
-	if s := a.mirrors.State(a.name); s.Used != 0 {
+	if s := a.mirrors.State(a.id); s.Used != 0 {
 		return agent.Found{Running: true, Text: fmt.Sprintf("the disk is used here, epoch %d", s.Used)}, nil
 	}
 	return agent.Found{Text: "the disk is not used here"}, nil
@@ -109,13 +109,13 @@ func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
 const probeTime = 15 * time.Second
 
 // Kill revokes the disk even if programs still use it.
-func (a *Agent) Kill(ctx context.Context) bool { return a.mirrors.Release(ctx, a.name, true) == nil }
+func (a *Agent) Kill(ctx context.Context) bool { return a.mirrors.Release(ctx, a.id, true) == nil }
 
 // Watch returns when programs can no longer use the disk, even if one of them still prevents its release. While the
 // mirror process is replaced, their I/O only blocks.
 func (a *Agent) Watch(ctx context.Context) string {
 	why := ""
-	if a.mirrors.Wait(ctx, a.name, func(s *server.State) bool {
+	if a.mirrors.Wait(ctx, a.id, func(s *server.State) bool {
 		why = s.Ended
 		return why != "" && s.Serving == 0 && !s.Busy
 	}) != nil {

@@ -15,13 +15,14 @@ const silentFor = 15 * time.Second
 
 // Tick implements subsystem.Subsystem.
 func (q *Quorum) Tick(now time.Duration) {
-	if q.leases == nil {
+	q.alarms = subsystem.AlarmSet{}
+	if q.leases() == nil {
+		q.raise(alarm.Quorum, "", api.Alarm{Text: q.fault})
 		return
 	}
-	s := q.leases.status.Load()
+	s := q.leases().status.Load()
 	q.reportVoters(s, now)
-	q.alarms = subsystem.AlarmSet{}
-	if !s.hasQuorum && now > q.started+q.leases.length/2 {
+	if !s.hasQuorum && now > q.leases().started+q.leases().length/2 {
 		text := "no quorum: this node cannot reach a majority of the voters, so strict services cannot run here"
 		if s.bootstrapConflict != "" {
 			text = "the voters have not formed a quorum, so strict services cannot run: " + s.bootstrapConflict
@@ -36,7 +37,8 @@ func (q *Quorum) Tick(now time.Duration) {
 	}
 	for _, unit := range s.units {
 		if unit.Ending {
-			for name := range unit.Epochs {
+			for id := range unit.Epochs {
+				name := serviceName(q.host.Config().Config, id)
 				q.raise(alarm.Lease, name, api.Alarm{Service: name, Text: "its lease is expiring: no majority of the voters has responded for half of the lease time"})
 			}
 		}
@@ -44,17 +46,22 @@ func (q *Quorum) Tick(now time.Duration) {
 	if s.unenforced != "" {
 		q.raise(alarm.Fence, "", api.Alarm{Text: "strict services are not started here: " + s.unenforced})
 	}
-	if q.voter != nil { // This node reaches its own voter without the port, so nothing else shows this fault here.
-		q.raise(alarm.Listen, "votes", api.Alarm{Text: q.voter.Binding().Fault})
+	c := q.host.Config()
+	if q.fault != "" {
+		q.raise(alarm.Voter, c.Name, api.Alarm{Text: q.fault})
+	}
+	_, listed := c.Quorum.Voter(c.Name)
+	if v := q.ownVoter(); v != nil && (listed || indexOf(s.set.Members, c.Name) >= 0) { // This node reaches its own voter without the port, so nothing else shows this fault here.
+		q.raise(alarm.Listen, "votes", api.Alarm{Text: v.Binding().Fault})
 	}
 }
 
 // voterAlarm has no text if the voter is fine.
 func (q *Quorum) voterAlarm(now time.Duration, v *lease.VoterStatus, all []lease.VoterStatus) api.Alarm {
-	recent := now < max(v.Since, q.started)+silentFor
+	recent := now < max(v.Since, q.leases().started)+silentFor
 	switch {
-	case v.Node == q.host.Config().Name && q.abstains != "":
-		return api.Alarm{Text: "voter " + v.Node + " does not vote: " + q.abstains}
+	case v.Node == q.host.Config().Name && q.abstains() != "":
+		return api.Alarm{Text: "voter " + v.Node + " does not vote: " + q.abstains()}
 	case v.WriteFault != "" && !v.StorageLost && (v.Responding || recent):
 		return api.Alarm{Text: "voter " + v.Node + " cannot write: " + v.WriteFault}
 	case recent:

@@ -15,8 +15,9 @@ import (
 // then end its lease. It returns the outcome as text. The quorum must be Enabled.
 func (q *Quorum) ConfirmStopped(ctx context.Context, service, node string) (string, error) {
 	var c *lease.StopConfirmation
+	cfg := q.host.Config().Config
 	done, err := q.Begin(ctx, func(now time.Duration, m *lease.Manager) (Poll, error) {
-		c = m.ConfirmStop(now, service, node)
+		c = m.ConfirmStop(now, cfg.ServiceID(service), node)
 		return func(now time.Duration) bool { return c.Poll(now) != lease.Pending }, nil
 	})
 	if err != nil {
@@ -24,6 +25,9 @@ func (q *Quorum) ConfirmStopped(ctx context.Context, service, node string) (stri
 	}
 	select {
 	case <-done:
+		for i, id := range c.Left {
+			c.Left[i] = serviceName(cfg, id)
+		}
 		return confirmationOutcome(c, service, node)
 	case <-ctx.Done():
 		return "", errors.New("the voters did not respond in time; see srrctl quorum")

@@ -23,8 +23,8 @@ func (q *Quorum) Diagnose(_ context.Context, r *subsystem.Report) error {
 	if c := q.host.Config(); len(c.Quorum.Voters) > 0 {
 		on, within := r.Router.NoticesWithin()
 		r.Add(leaseFinding(c.Quorum.Lease, on, within))
-		if self, isVoter := c.Quorum.Voter(c.Name); isVoter {
-			r.Add(voterFinding(self.Address.Addr(), localAddresses()))
+		if self, known := c.VoteAddress(c.Name); known {
+			r.Add(voterFinding(self.Addr(), localAddresses()))
 		}
 	}
 	r.Add(strictFindings(q.host.Snapshot().Alarms)...)

@@ -15,7 +15,7 @@ const unusableAfter = 5 * time.Second
 // reportVoters tells the core which voters this node can use, when that has changed.
 func (q *Quorum) reportVoters(s *status, now time.Duration) {
 	next := usableVoters(s, now)
-	if q.reported.Total == 0 && awaitsVoters(s) && now < q.started+silentFor {
+	if q.reported.Total == 0 && awaitsVoters(s) && now < q.leases().started+silentFor {
 		return // the first responses may be on their way: the verdict stays pending
 	}
 	if next.Total != q.reported.Total || !slices.Equal(next.Usable, q.reported.Usable) {

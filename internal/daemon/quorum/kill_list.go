@@ -19,7 +19,12 @@ import (
 type killList struct {
 	strict []service.Unit
 	units  map[string]enforcer.Unit // as configured
-	unitOf map[string]string        // by service
+	unitOf map[string]string        // by service ID
+	ids    map[string]string        // by name, for all configured services
+	// adopted has, by name, the ID under which the previous srrd left a service, if the configuration has another
+	// one or none. An entry lasts while the core wants that lease.
+	adopted map[string]string
+	renamed map[string]string // the entries of ids that differ from the name
 	// left is what was enforced under an earlier configuration, and may still run.
 	left map[string]enforcer.Unit
 	// owned are the resources of all configured services, strict or not. None of them is an orphan.
@@ -32,6 +37,7 @@ func newKillList(services []config.Service, groups *cgroup.Root) *killList {
 	k := &killList{
 		units: map[string]enforcer.Unit{}, unitOf: map[string]string{}, left: map[string]enforcer.Unit{},
 		owned: map[string]bool{}, members: map[string][]string{},
+		ids: map[string]string{}, adopted: map[string]string{}, renamed: map[string]string{},
 	}
 	strict := map[service.Unit]bool{}
 	for i := range services {
@@ -49,9 +55,13 @@ func newKillList(services []config.Service, groups *cgroup.Root) *killList {
 			one.Groups = []string{groups.Group(s.Name).Dir()}
 		}
 		k.own(&one)
+		id := cmp.Or(s.ID, s.Name)
+		if k.ids[s.Name] = id; id != s.Name {
+			k.renamed[s.Name] = id
+		}
 		if strict[s.Unit()] {
 			name := s.Unit().String()
-			k.units[name], k.unitOf[s.Name] = union(k.units[name], one), name
+			k.units[name], k.unitOf[id] = union(k.units[name], one), name
 		}
 	}
 	return k
@@ -90,7 +100,7 @@ func (k *killList) unit(name string, e driver.Enforced) enforcer.Unit {
 	}
 	slices.Sort(u.Systemd)
 	u.Systemd = slices.Compact(u.Systemd)
-	u.Name, u.At, u.Text = name, e.At, encodeEpochs(e.Epochs)
+	u.Name, u.At, u.Text = name, e.At, encodeLease(storedLease{e.Epochs, k.idsIn(e.Epochs)})
 	return u
 }
 
@@ -106,6 +116,7 @@ func (k *killList) covers(unit string) bool {
 
 // inherit keeps the resources that are enforced under the previous configuration.
 func (k *killList) inherit(previous *killList, enforced map[string]driver.Enforced) {
+	k.adopted = previous.adopted
 	for name, e := range enforced {
 		k.left[name] = previous.unit(name, e)
 	}
@@ -142,7 +153,7 @@ func (k *killList) regrouped(units []enforcer.Unit) (all []enforcer.Unit) {
 		}
 	}
 	for name, u := range next {
-		u.Name, u.Text = name, encodeEpochs(epochs[name])
+		u.Name, u.Text = name, encodeLease(storedLease{Epochs: epochs[name]})
 		all = append(all, u)
 	}
 	return all
@@ -157,19 +168,23 @@ func merge(a, b enforcer.Unit) enforcer.Unit {
 	return union(a, b)
 }
 
-// storedLease is the JSON in enforcer.Unit.Text, which the next srrd reads. Its field name is a wire format.
-type storedLease struct{ Epochs map[string]uint64 }
+// storedLease is the JSON in enforcer.Unit.Text, which the next srrd reads. Its field names are a wire format.
+type storedLease struct {
+	Epochs map[string]uint64 // by service ID
+	IDs    map[string]string `json:",omitempty"` // by name, where they differ
+}
 
-func encodeEpochs(epochs map[string]uint64) string {
-	text, _ := json.Marshal(storedLease{epochs}) // cannot fail
+func encodeLease(s storedLease) string {
+	text, _ := json.Marshal(s) // cannot fail
 	return string(text)
 }
 
-// decodeEpochs returns nil for a text that is not valid.
-func decodeEpochs(text string) map[string]uint64 {
-	var s storedLease
+// decodeLease returns the zero value for a text that is not valid.
+func decodeLease(text string) (s storedLease) {
 	if json.Unmarshal([]byte(text), &s) != nil {
-		return nil
+		return storedLease{}
 	}
-	return s.Epochs
+	return s
 }
+
+func decodeEpochs(text string) map[string]uint64 { return decodeLease(text).Epochs }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 	"srr/internal/lease/votes"
 	"srr/internal/lease/witness"
 	"srr/internal/node"
+	"srr/internal/service"
 )
 
 // leases runs the lease driver in a goroutine of its own, so that a thousand leases cost the loop nothing.
@@ -26,15 +28,19 @@ type leases struct {
 	// These are safe in any goroutine.
 	host         subsystem.Host
 	length       time.Duration
-	configured   []lease.Member // quorum.voters
+	started      time.Duration
 	disk         func() journal.Status
-	voter        *witness.Voter // nil: this node does not vote
+	occupied     sync.Map // has the units that must not start, because an orphan with the ID of a member may run
 	client       *votes.Client
 	enforcer     Enforcer
 	enforcerDown atomic.Bool // it has not been running for a while
 	mailbox
 
 	// The lease goroutine owns these.
+	configured  []lease.Member                  // quorum.voters
+	voter       *witness.Voter                  // nil: this node runs none
+	wanted      map[service.Unit]node.WantLease // nil: the core has not said yet
+	fast        map[string]bool                 // units whose lease other nodes may overtake
 	manager     *lease.Manager
 	driver      *driver.Driver
 	participant Participant
@@ -48,7 +54,7 @@ type leases struct {
 
 func newLeases(host subsystem.Host, c config.Quorum, disk func() journal.Status) *leases {
 	l := &leases{host: host, length: c.Lease, configured: c.Members(), disk: disk}
-	l.wants, l.configs = make(chan map[string]lease.Want, 1), make(chan configuration, 1)
+	l.wants, l.configs = make(chan map[service.Unit]node.WantLease, 1), make(chan configuration, 1)
 	l.requests, l.wake = make(chan func(time.Duration)), make(chan struct{}, 1)
 	return l
 }
@@ -58,8 +64,13 @@ func (l *leases) start(now time.Duration, k *killList) {
 	l.killList = k
 	l.driver = driver.New(l.manager, l, func(in node.Input) {
 		l.statusAt = 0 // so that a snapshot shows the lease together with its effect on the core
+		if leased, is := in.(node.Leased); is {
+			leased.Lease.Epochs = l.killList.epochsByName(leased.Lease.Epochs)
+			in = leased
+		}
 		l.host.Send(in)
 	})
+	k.adoptIDs(l.inherited)
 	for _, u := range k.regrouped(l.inherited) {
 		k.left[u.Name] = u
 		l.driver.Adopt(now, u.Name, driver.Left{
@@ -78,9 +89,13 @@ func (l *leases) run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case wants := <-l.wants:
-			l.driver.SetWants(clock.SinceBoot(), wants)
-			maps.DeleteFunc(l.killList.left, func(unit string, _ enforcer.Unit) bool { return !l.manager.Wants(unit) })
+		case l.wanted = <-l.wants:
+			select {
+			case c := <-l.configs: // It was sent first, and has the IDs of the wanted services.
+				l.configure(c)
+			default:
+				l.applyWants()
+			}
 		case c := <-l.configs:
 			l.configure(c)
 		case err := <-l.arming:
@@ -124,13 +139,53 @@ func (l *leases) renew(now time.Duration) {
 	l.client.Send(l.manager.Envelopes())
 }
 
+// applyWants acquires the leases that the core wants, and releases all others.
+func (l *leases) applyWants() {
+	if l.wanted == nil {
+		return
+	}
+	wants, occupied := l.killList.wantsByID(l.wanted, l.fast)
+	for unit := range occupied {
+		l.occupied.Store(unit, true)
+	}
+	l.occupied.Range(func(unit, _ any) bool {
+		if !occupied[unit.(string)] {
+			l.occupied.Delete(unit)
+		}
+		return true
+	})
+	l.driver.SetWants(clock.SinceBoot(), wants)
+	maps.DeleteFunc(l.killList.left, func(unit string, _ enforcer.Unit) bool { return !l.manager.Wants(unit) })
+}
+
+// useVoter connects the voter of this node, which does not serve its port yet.
+func (l *leases) useVoter(v *witness.Voter) {
+	l.voter = v
+	v.SetConfigured(l.configured)
+	v.ObserveSet(l.manager.Voters())
+	l.client.SetOwn(v)
+}
+
+func (l *leases) close() error {
+	if l.client != nil {
+		l.client.Close()
+	}
+	return l.enforcer.Close()
+}
+
 func (l *leases) configure(c configuration) {
+	l.configured, l.fast = c.Quorum.Members(), fastUnits(c.Services)
+	l.manager.SetConfigured(clock.SinceBoot(), l.configured)
+	if l.voter != nil {
+		l.voter.SetConfigured(l.configured)
+	}
 	if l.participant != nil {
 		l.participant.Configure(clock.SinceBoot(), l.manager, c.Config)
 	}
 	c.killList.inherit(l.killList, l.driver.Enforced())
 	l.killList = c.killList
 	l.driver.Configure(l.killList.strict)
+	l.applyWants()
 }
 
 // handleResponses is the votes.ResponseHandler. A batch costs one iteration and one reading of the clock.

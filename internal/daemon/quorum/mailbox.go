@@ -8,13 +8,15 @@ import (
 
 	"srr/internal/config"
 	"srr/internal/lease"
+	"srr/internal/node"
+	"srr/internal/service"
 )
 
 // mailbox connects the other goroutines to the lease goroutine.
 type mailbox struct {
-	wants    chan map[string]lease.Want // capacity 1: only the latest counts
-	configs  chan configuration         // the same
-	wake     chan struct{}              // capacity 1
+	wants    chan map[service.Unit]node.WantLease // capacity 1: only the latest counts
+	configs  chan configuration                   // the same
+	wake     chan struct{}                        // capacity 1
 	requests chan func(now time.Duration)
 	status   atomic.Pointer[status]
 }
@@ -46,11 +48,11 @@ type Participant interface {
 
 // Wake schedules a Participant.Step. It does not block.
 func (q *Quorum) Wake() {
-	if q.leases == nil {
+	if q.leases() == nil {
 		return
 	}
 	select {
-	case q.leases.wake <- struct{}{}:
+	case q.leases().wake <- struct{}{}:
 	default:
 	}
 }
@@ -61,7 +63,7 @@ type Poll func(now time.Duration) (done bool)
 // Begin starts an operation in the lease goroutine, and polls it there, even after ctx has ended. The returned
 // channel is closed when the operation is complete. The quorum must be Enabled.
 func (q *Quorum) Begin(ctx context.Context, begin func(now time.Duration, m *lease.Manager) (Poll, error)) (_ <-chan struct{}, err error) {
-	l, done := q.leases, make(chan struct{})
+	l, done := q.leases(), make(chan struct{})
 	if sendErr := l.do(ctx, func(now time.Duration) {
 		var poll Poll
 		if poll, err = begin(now, l.manager); err != nil {

@@ -5,8 +5,10 @@ package quorum
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
+	"fmt"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"srr/internal/agent/systemd"
@@ -18,9 +20,6 @@ import (
 	"srr/internal/identity"
 	"srr/internal/journal"
 	"srr/internal/lease"
-	"srr/internal/lease/driver"
-	"srr/internal/lease/votes"
-	"srr/internal/lease/witness"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -49,107 +48,50 @@ type Quorum struct {
 	host subsystem.Host
 	opt  Options
 
-	// These do not change after Start.
-	leases   *leases        // nil: there are no voters
-	voter    *witness.Voter // nil: this node does not vote
-	abstains string         // why it does not, although it is a voter
-	started  time.Duration
+	participant Participant   // may be nil; does not change after Start
+	reloaded    chan struct{} // capacity 1; wakes RunLeases
+
+	// These are set once, at the start or after the reload that calls for them.
+	running atomic.Pointer[leases]   // nil: there are no voters
+	voter   atomic.Pointer[ownVoter] // nil: this node runs none
+
+	mu      sync.Mutex          // guards members, and the transition of running
+	members map[string][]string // of EnforceMembers, while there are no voters
 
 	// The loop owns these.
-	fast     map[string]bool // units whose lease other nodes may overtake
-	strict   []strictUnit    // of the latest snapshot
+	wanted   map[service.Unit]node.WantLease // nil: the core has not said yet
+	inFile   []config.Service                // of IdentifyAgents
+	fault    string                          // why a reload's voters are not in use yet
+	strict   []strictUnit                    // of the latest snapshot
 	alarms   subsystem.AlarmSet
 	reported node.Voters // to the core
 }
 
 // New returns the subsystem. Open and Start follow.
-func New(host subsystem.Host, opt Options) *Quorum { return &Quorum{host: host, opt: opt} }
-
-// Open connects to the enforcer, or restarts it with its stored list. It precedes the probes of the
-// services, which can take longer than a lease has left.
-func (q *Quorum) Open() error {
-	c := q.host.Config()
-	if len(c.Quorum.Voters) == 0 {
-		enforcer.Dismiss(c.Paths.Run, q.host.Log)
-		return nil
-	}
-	l := newLeases(q.host, c.Quorum, q.opt.Disk)
-	if l.enforcer = q.opt.Enforcer; l.enforcer == nil {
-		e, left, err := enforcer.Open(enforcer.Options{
-			Dir: c.Paths.Run, Boot: q.host.Boot, Group: c.Paths.Cgroup, Bus: q.opt.Bus(), Software: q.host.Software, Flags: q.host.HelperFlags,
-			Log: q.host.Log, Acted: q.enforcerActed, Trouble: l.enforcerDown.Store,
-		})
-		if err != nil {
-			return err
-		}
-		e.Revive()
-		l.enforcer, l.inherited = e, left
-	}
-	q.leases = l
-	return nil
+func New(host subsystem.Host, opt Options) *Quorum {
+	return &Quorum{host: host, opt: opt, reloaded: make(chan struct{}, 1), members: map[string][]string{}}
 }
 
-// enforcerActed only logs: the agents report the end of the processes to the core.
-func (q *Quorum) enforcerActed(unit string, done enforcer.Step) {
-	q.host.Log.Warn("a lease was not renewed in time", "service", unit, "ended", done >= enforcer.Killed)
-}
+func (q *Quorum) leases() *leases { return q.running.Load() }
 
-// Start opens the voter and adopts the leases of the previous srrd. The participant may be nil.
-func (q *Quorum) Start(p Participant) error {
-	l, c := q.leases, q.host.Config()
-	if l == nil {
-		return nil
+// Prepare implements subsystem.Subsystem. A voter keeps running when its node leaves quorum.voters, so the node can
+// return only at the same address.
+func (q *Quorum) Prepare(next *config.Config) (commit func(), err error) {
+	if at, known := next.VoteAddress(next.Name); known && q.ownVoter() != nil && at != q.ownVoter().Address() {
+		return nil, fmt.Errorf("the voter of this node listens at %s: restart srrd to move it to %s", q.ownVoter().Address(), at)
 	}
-	if err := q.openVoter(c.Config); err != nil {
-		return err
-	}
-	set := lease.Set{Members: l.configured}
-	var local votes.Voter
-	if q.voter != nil {
-		local = q.voter
-		if stored := q.voter.Set(); stored.Version > 0 {
-			set = stored
-		}
-	}
-	l.voter, l.participant = q.voter, p
-	l.client = votes.NewClient(c.Name, local, q.opt.Identity, l.handleResponses, q.host.Log)
-	q.started = clock.SinceBoot()
-	// Request numbers of two incarnations of srrd must not be close to each other.
-	l.manager = lease.NewManager(q.started, lease.NewProposer(c.Name, rand.Uint64()>>1, set), l.configured, l.length)
-	l.start(q.started, newKillList(c.Services, q.opt.Groups))
-	return nil
-}
-
-// openVoter opens the voter of this node, if it is one. With votes of a later format the node runs without it.
-func (q *Quorum) openVoter(c *config.Config) (err error) {
-	if _, isVoter := c.Quorum.Voter(c.Name); !isVoter {
-		return nil
-	}
-	q.voter, err = witness.OpenVoter(c, q.opt.Identity, q.host.Log)
-	if errors.Is(err, votes.ErrLaterFormat) {
-		q.host.Log.Error("this node does not vote", "err", err)
-		q.abstains, err = err.Error(), nil
-	}
-	return err
-}
-
-// RunLeases votes and renews leases until ctx ends. It is not Run, because leases outlive the other subsystems.
-func (q *Quorum) RunLeases(ctx context.Context) {
-	if q.voter != nil {
-		go q.voter.Run(ctx)
-	}
-	if q.leases != nil {
-		q.leases.run(ctx)
-	}
+	return nil, nil
 }
 
 // Reconfigured implements subsystem.Subsystem. Running services keep their leases.
 func (q *Quorum) Reconfigured() {
-	if q.leases != nil {
-		c := q.host.Config()
-		q.fast = fastUnits(c.Services)
-		sendLatest(q.leases.configs, configuration{c.Config, newKillList(c.Services, q.opt.Groups)})
+	c := q.host.Config()
+	if l := q.leases(); l != nil {
+		sendLatest(l.configs, configuration{c.Config, newKillList(c.Services, q.opt.Groups)})
+	} else if len(c.Quorum.Voters) > 0 {
+		q.host.Step(node.Quorum{Lost: true}) // until the lease goroutine knows better
 	}
+	sendLatest(q.reloaded, struct{}{})
 }
 
 // fastUnits are those with a mirrored disk whose takeover does not wait for the lease to expire.
@@ -165,8 +107,11 @@ func fastUnits(services []config.Service) map[string]bool {
 
 // Want sets the leases that the core wants. It is called in the loop, and does not block.
 func (q *Quorum) Want(wanted map[service.Unit]node.WantLease) {
-	if q.leases != nil {
-		sendLatest(q.leases.wants, driver.Wants(wanted, q.fast))
+	if q.wanted = wanted; wanted == nil {
+		q.wanted = map[service.Unit]node.WantLease{}
+	}
+	if l := q.leases(); l != nil {
+		sendLatest(l.wants, q.wanted)
 	}
 }
 
@@ -179,28 +124,37 @@ func sendLatest[T any](c chan T, v T) {
 	c <- v
 }
 
-// Enabled reports whether the configuration names voters.
-func (q *Quorum) Enabled() bool { return q.leases != nil }
+// Enabled reports whether this node uses voters. Once true, it stays so.
+func (q *Quorum) Enabled() bool { return q.leases() != nil }
 
 // Voters returns the current voters, as far as this node knows them.
 func (q *Quorum) Voters() []lease.Member {
-	if q.leases == nil {
+	if q.leases() == nil {
 		return nil
 	}
-	return q.leases.status.Load().set.Members
+	return q.leases().status.Load().set.Members
 }
 
 // ExpectRestart gives the next srrd as much of each lease as is safe to take over.
 func (q *Quorum) ExpectRestart() {
-	if q.leases != nil {
-		q.leases.enforcer.ExpectRestart()
+	if q.leases() != nil {
+		q.leases().enforcer.ExpectRestart()
 	}
 }
 
 // AwaitLease returns when the unit may be started, or when ctx ends. An agent calls it at the last moment,
 // because srrd may have been paused since the core decided on the start.
 func (q *Quorum) AwaitLease(ctx context.Context, unit service.Unit) error {
-	return awaitLease(ctx, func() lease.Deadlines { return q.leases.enforcer.Deadlines(unit.String()) })
+	return awaitLease(ctx, func() lease.Deadlines {
+		l := q.leases()
+		if l == nil {
+			return lease.Deadlines{}
+		}
+		if _, occupied := l.occupied.Load(unit.String()); occupied {
+			return lease.Deadlines{}
+		}
+		return l.enforcer.Deadlines(unit.String())
+	})
 }
 
 func awaitLease(ctx context.Context, deadlines func() lease.Deadlines) error {
@@ -217,23 +171,28 @@ func awaitLease(ctx context.Context, deadlines func() lease.Deadlines) error {
 // EnforceMembers returns when the enforcer knows the systemd units that hold the processes of a unit. The
 // enforcer finds their control groups by name, because systemd may hang.
 func (q *Quorum) EnforceMembers(ctx context.Context, unit string, members []string) error {
-	if q.leases == nil || slices.Equal(members, []string{unit}) {
+	if slices.Equal(members, []string{unit}) {
 		return nil
 	}
-	return q.leases.enforceMembers(ctx, unit, members)
+	q.mu.Lock()
+	l := q.leases()
+	if l == nil {
+		q.members[unit] = members
+	}
+	q.mu.Unlock()
+	if l == nil {
+		return nil
+	}
+	return l.enforceMembers(ctx, unit, members)
 }
 
 // Close leaves the enforcer running: it waits for the next srrd while it has leases.
 func (q *Quorum) Close(ctx context.Context) (err error) {
-	l := q.leases
-	if l == nil {
-		return nil
+	if l := q.leases(); l != nil {
+		err = l.close()
 	}
-	if l.client != nil {
-		l.client.Close()
+	if v := q.ownVoter(); v != nil {
+		err = errors.Join(err, v.Close(ctx))
 	}
-	if q.voter != nil {
-		err = q.voter.Close(ctx)
-	}
-	return errors.Join(err, l.enforcer.Close())
+	return err
 }

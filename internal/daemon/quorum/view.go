@@ -18,19 +18,19 @@ import (
 
 // Observe notes the strict units of a new snapshot of the core, for View. It is called in the loop.
 func (q *Quorum) Observe(s *api.Snapshot) {
-	if q.leases != nil {
+	if q.leases() != nil {
 		q.strict = strictUnits(s)
 	}
 }
 
 // View returns the voters and leases for a snapshot; nil without voters. It is called in the loop.
 func (q *Quorum) View() *api.Quorum {
-	if q.leases == nil {
+	if q.leases() == nil {
 		return nil
 	}
-	s, name := q.leases.status.Load(), q.host.Config().Name
+	s, name := q.leases().status.Load(), q.host.Config().Name
 	v := &api.Quorum{
-		Node: name, Set: s.set.Version, Reached: s.hasQuorum, LeaseSeconds: q.leases.length.Seconds(),
+		Node: name, Set: s.set.Version, Reached: s.hasQuorum, LeaseSeconds: q.leases().length.Seconds(),
 		Voters: make([]api.Voter, 0, len(s.voters)), Leases: leaseViews(name, q.strict, s.units),
 		Differs: voterDifferences(q.host.Config().Quorum.Members(), &s.set, q.host.ConfigPath),
 	}
@@ -47,11 +47,11 @@ func (q *Quorum) View() *api.Quorum {
 
 // Model returns the current voters for a what-if simulation; nil without voters.
 func (q *Quorum) Model() *whatif.Quorum {
-	if q.leases == nil {
+	if q.leases() == nil {
 		return nil
 	}
-	m := &whatif.Quorum{Lease: q.leases.length}
-	for _, v := range q.leases.status.Load().voters {
+	m := &whatif.Quorum{Lease: q.leases().length}
+	for _, v := range q.leases().status.Load().voters {
 		m.Voters = append(m.Voters, whatif.Voter{Member: v.Member, Answers: v.Responding && !v.StorageLost && v.WriteFault == ""})
 	}
 	return m
@@ -65,7 +65,7 @@ func (q *Quorum) voterView(a *lease.VoterStatus, all []lease.VoterStatus) api.Vo
 	switch {
 	case !a.Responding:
 		v.Fault, v.RoundTripSeconds = "does not answer", 0
-		if err := q.leases.client.Fault(a.Node); err != nil {
+		if err := q.leases().client.Fault(a.Node); err != nil {
 			v.Fault += ": " + err.Error()
 		}
 	case a.StorageLost:

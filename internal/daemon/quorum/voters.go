@@ -16,7 +16,7 @@ import (
 
 // ChangeVoters implements apiserver.QuorumAdmin.
 func (q *Quorum) ChangeVoters(ctx context.Context, c api.VoterChange) (reply api.Reply, err error) {
-	l := q.leases
+	l := q.leases()
 	if l == nil {
 		return reply, errors.New("this node has no quorum configured")
 	}
@@ -25,7 +25,7 @@ func (q *Quorum) ChangeVoters(ctx context.Context, c api.VoterChange) (reply api
 		change.before = m.Voters()
 		if c.Recover {
 			change.want, err = l.recover(now, q.host.Config().Name, &c)
-		} else if change.want, err = nextVoters(&change.before, l.configured, &c); err == nil {
+		} else if change.want, err = nextVoters(&change.before, candidates(q.host.Config().Config), &c); err == nil {
 			err = m.Change(now, change.want)
 		}
 		if err != nil {
@@ -39,7 +39,7 @@ func (q *Quorum) ChangeVoters(ctx context.Context, c api.VoterChange) (reply api
 	select {
 	case <-done:
 		reply.Text = "the voters are now: " + strings.Join(names(change.after.Members), ", ")
-		if lines := voterDifferences(l.configured, &change.after, q.host.ConfigPath); lines != nil && change.err == nil {
+		if lines := voterDifferences(q.host.Config().Quorum.Members(), &change.after, q.host.ConfigPath); lines != nil && change.err == nil && q.host.Config().Shared == nil {
 			reply.Warnings = []string{"update quorum.voters on all nodes to match; it defines only the initial voters: " + lines[0]}
 		}
 		return reply, change.err
@@ -99,6 +99,15 @@ func nextVoters(now *lease.Set, file []lease.Member, c *api.VoterChange) ([]leas
 	next := slices.Clone(now.Members)
 	next[i] = m
 	return next, nil
+}
+
+// candidates are the nodes whose vote address the configuration has.
+func candidates(c *config.Config) (all []lease.Member) {
+	for _, name := range c.VoteNodes() {
+		at, _ := c.VoteAddress(name)
+		all = append(all, lease.Member{Node: name, Address: at})
+	}
+	return all
 }
 
 func indexOf(members []lease.Member, node string) int {
@@ -187,7 +196,7 @@ const probeTimeout = 5 * time.Second
 
 // ProbeVoters implements apiserver.VoterProber.
 func (q *Quorum) ProbeVoters(ctx context.Context) error {
-	if q.leases == nil {
+	if q.leases() == nil {
 		return nil
 	}
 	done, err := q.Begin(ctx, func(now time.Duration, m *lease.Manager) (Poll, error) {
@@ -196,8 +205,8 @@ func (q *Quorum) ProbeVoters(ctx context.Context) error {
 			if m.Probing() {
 				return false
 			}
-			q.leases.statusAt = 0
-			q.leases.storeStatus(now)
+			q.leases().statusAt = 0
+			q.leases().storeStatus(now)
 			return true
 		}, nil
 	})

@@ -30,14 +30,14 @@ func (sv *Services) prepareAgents(services []config.Service) (agentSet, error) {
 	var errs []error
 	for i := range services {
 		s := &services[i]
-		spec := s.Agent.String() + "\x00" + s.Agent.Mirror.Device // which is local, and not in String
+		spec := s.Agent.String() + "\x00" + s.Agent.Mirror.Device + "\x00" + s.ID // which String omits
 		if old := current.byName[s.Name]; old != nil && current.specs[s.Name] == spec {
 			next.byName[s.Name], next.specs[s.Name] = old, spec
 			continue
 		}
 		made, err := s.Agent.Open(&kinds.Host{
 			Processes: sv.opt.Processes, Systemd: sv.opt.Systemd.Connect, RegisterMembers: sv.opt.Leases.EnforceMembers, Mirrors: sv.opt.Mirrors,
-			Cluster: cluster{sv.host, cmp.Or(c.Name, c.RouterID.String())}, StateDir: c.Paths.State,
+			Cluster: cluster{sv.host, cmp.Or(c.Name, c.RouterID.String())}, StateDir: c.Paths.State, ServiceID: s.ID,
 		})
 		if err != nil {
 			errs = append(errs, fmt.Errorf("create the agent of %s: %w", s.Name, err))

@@ -30,10 +30,11 @@ const surveyTime = 5 * time.Second
 func (st *Storage) surveyReplicas(ctx context.Context, service string) survey {
 	ctx, cancel := context.WithTimeoutCause(ctx, surveyTime, fmt.Errorf("no answer within %v", surveyTime))
 	defer cancel()
-	var nodes []string
-	for _, v := range st.host.Config().Quorum.Voters {
-		nodes = append(nodes, v.Name)
-	}
+	c := st.host.Config()
+	nodes := slices.DeleteFunc(c.VoteNodes(), func(node string) bool {
+		m, _ := c.Shared.Member(node)
+		return m.Witness
+	})
 	s := survey{found: map[string]*server.Inspection{}, silent: map[string]string{}}
 	answers, failed := st.queryNodes(ctx, nodes, server.Request{Service: service, Inspect: true})
 	for i, node := range nodes {
@@ -176,7 +177,7 @@ func (s survey) adopt(c *mirrorJob) (mirror.Record, error) {
 		if other := s.found[node].Others[heads[c.Node].Mirror]; other != "" {
 			return mirror.Record{}, &api.Refusal{
 				Rule: "in-use", Text: node + " has this mirror as the service " + other,
-				Advice: "to rename it, stop " + other + " and rename it on every node first; otherwise correct the device of " + c.Service,
+				Advice: "to rename it, give it the id of " + other + "; otherwise correct the device of " + c.Service,
 			}
 		}
 	}

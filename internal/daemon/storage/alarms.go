@@ -21,12 +21,12 @@ func (st *Storage) Disk(service string) *status.Disk {
 	if s == nil || s.Agent.Mirror.Device == "" {
 		return nil
 	}
-	state := st.client.State(service)
+	state := st.client.State(st.id(service))
 	v := &status.Disk{Copies: state.Copies, Verify: state.Verify, Problem: state.Problem, VerifyEvery: s.Agent.Mirror.VerifyEvery}
 	if p := st.polled[service]; p.current(clock.SinceBoot()) != nil && state.Copies == nil {
 		v.Primary, v.Copies, v.Verify = p.from, p.progress.Copies, p.progress.Verify
 	}
-	v.Data, v.Heard = st.client.Record(service)
+	v.Data, v.Heard = st.client.Record(st.id(service))
 	return v
 }
 
@@ -64,7 +64,7 @@ func (st *Storage) checkMirrors() {
 }
 
 func (st *Storage) checkMirror(service string) {
-	s, self := st.client.State(service), st.host.Config().Name
+	s, self := st.client.State(st.id(service)), st.host.Config().Name
 	raise := func(code alarm.Code, text string) { st.raise(code, service, text, "") } // nothing without a text
 	raise(alarm.Copies, outdatedReplicas(&s))
 	for i := range s.Copies {
@@ -72,7 +72,7 @@ func (st *Storage) checkMirror(service string) {
 			raise(alarm.BadSector, text)
 		}
 	}
-	data, _ := st.client.Record(service)
+	data, _ := st.client.Record(st.id(service))
 	r, err := mirror.Parse(data)
 	st.followProgress(service, &s, &r)
 	st.noteVerification(service, &s, &r)

@@ -86,7 +86,7 @@ func (st *Storage) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply 
 		}
 	}
 	when := "as soon as the disk has a primary"
-	if inUse && st.client.State(c.Service).Used != 0 {
+	if inUse && st.client.State(st.id(c.Service)).Used != 0 {
 		when = "while the disk is in use; srrctl show " + c.Service + " has the progress"
 		err = st.changeInUse(ctx, job)
 	} else if err = st.refuseIfInUse(&c, inUse); err == nil {
@@ -113,14 +113,20 @@ func (st *Storage) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply 
 // queryNodes sends a request to the mirror processes of several nodes concurrently.
 func (st *Storage) queryNodes(ctx context.Context, nodes []string, q server.Request) ([]server.Response, []error) {
 	c := st.host.Config()
+	q.Service = c.ServiceID(q.Service)
+	if q.OfPrimary != nil {
+		byID := *q.OfPrimary
+		byID.Service = c.ServiceID(byID.Service)
+		q.OfPrimary = &byID
+	}
 	answers, failed := make([]server.Response, len(nodes)), make([]error, len(nodes))
 	var wg sync.WaitGroup
 	for i, node := range nodes {
-		if v, votes := c.Quorum.Voter(node); votes {
-			at := mirrorAddress(v, c.Name, st.client.Process().Binding.Address)
+		if at, known := c.MirrorAddress(node); known {
+			at = mirrorAddress(at, node == c.Name, st.client.Process().Binding.Address)
 			wg.Go(func() { answers[i], failed[i] = q.Send(ctx, st.identity, node, at) })
 		} else {
-			failed[i] = errors.New("it is not in quorum.voters")
+			failed[i] = errors.New("it is not in quorum.voters, or not a member of the cluster")
 		}
 	}
 	wg.Wait()
@@ -138,7 +144,7 @@ func (st *Storage) localRoom(ctx context.Context, c *mirrorJob) (int64, error) {
 		return a.Room, nil
 	}
 	// The process is unreachable, or of a version that reports no size. Outside its unit, srrd can open the device.
-	state := st.client.State(c.Service)
+	state := st.client.State(st.id(c.Service))
 	room, err := state.Examine(c.spec.Device, c.Overwrite)
 	if !errors.Is(err, fs.ErrPermission) {
 		return room, err
@@ -180,7 +186,7 @@ func (st *Storage) changeInUse(ctx context.Context, c *mirrorJob) error {
 	if err != nil {
 		return err
 	}
-	data, _ := st.client.Record(c.Service)
+	data, _ := st.client.Record(st.id(c.Service))
 	r, err := mirror.Parse(data)
 	if err == nil {
 		err = change.Make(&r)
@@ -191,7 +197,7 @@ func (st *Storage) changeInUse(ctx context.Context, c *mirrorJob) error {
 	if err != nil {
 		return err
 	}
-	return st.client.Change(ctx, c.Service, change)
+	return st.client.Change(ctx, st.id(c.Service), change)
 }
 
 // changeOf returns the change to the record for add, discard, remove and upgrade.
@@ -201,7 +207,10 @@ func (st *Storage) changeOf(c *mirrorJob) (mirror.Change, error) {
 	}
 	change := mirror.Change{Node: c.Node, Overwrite: c.Overwrite, Remove: c.Do == api.MirrorRemove}
 	if c.Do == api.MirrorAdd {
-		if _, votes := st.host.Config().Quorum.Voter(c.Node); !votes {
+		if _, known := st.host.Config().MirrorAddress(c.Node); !known {
+			if st.host.Config().Shared != nil {
+				return change, &api.Refusal{Rule: "mirror", Text: api.Truncate(c.Node, 64) + " is not a member of the cluster", Advice: "srrctl status lists the nodes"}
+			}
 			return change, &api.Refusal{Rule: "mirror", Text: api.Truncate(c.Node, 64) + " is not in quorum.voters of " + st.host.Config().Name + ", and every node with a replica must be a voter", Advice: "srrctl quorum lists the voters"}
 		}
 		change.ID = newID()
@@ -281,7 +290,7 @@ func (st *Storage) mirrorEdit(c *mirrorJob) (func(lease.Value) (string, error), 
 	}
 	var unfit error // Nodes are queried beforehand, because the edit must not block. The edit's own error takes precedence.
 	if c.Do == api.MirrorAdd {
-		data, _ := st.client.Record(c.Service)
+		data, _ := st.client.Record(st.id(c.Service))
 		known, _ := mirror.Parse(data) // Without a record any size will do.
 		unfit = c.checkNodes([]string{c.Node}, known.Size)
 	}
@@ -359,7 +368,7 @@ func nodesWith(s *api.Snapshot, service, first string) []string {
 func (st *Storage) amend(ctx context.Context, service string, edit func(lease.Value) (string, error)) error {
 	var result error
 	done, err := st.quorum.Begin(ctx, func(now time.Duration, m *lease.Manager) (quorum.Poll, error) {
-		a := m.Amend(now, service, edit)
+		a := m.Amend(now, st.id(service), edit)
 		return func(now time.Duration) (over bool) {
 			over, result = a.Poll(now)
 			return over

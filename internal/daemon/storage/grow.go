@@ -20,9 +20,9 @@ const growTime = 40 * time.Second
 
 // growMirror has the voters record a larger size, and waits until the primary has followed.
 func (st *Storage) growMirror(ctx context.Context, c *api.MirrorChange, spec *mirrored.Spec) (api.Reply, error) {
-	data, _ := st.client.Record(c.Service)
+	data, _ := st.client.Record(st.id(c.Service))
 	r, err := mirror.Parse(data)
-	before := st.client.State(c.Service)
+	before := st.client.State(st.id(c.Service))
 	if err == nil && before.Used == 0 {
 		err = st.refuseIfInUse(c, true)
 	}
@@ -42,12 +42,12 @@ func (st *Storage) growMirror(ctx context.Context, c *api.MirrorChange, spec *mi
 	if before.Used == 0 {
 		return g.replyStopped(), st.growStopped(ctx, &g)
 	}
-	if err := st.client.Change(ctx, c.Service, mirror.Change{Size: g.size}); err != nil {
+	if err := st.client.Change(ctx, st.id(c.Service), mirror.Change{Size: g.size}); err != nil {
 		return api.Reply{}, err
 	}
 	reply := api.Reply{Text: g.recorded(), Pending: true}
-	_ = st.client.Wait(ctx, c.Service, func(s *server.State) (over bool) { // the reply says what is pending
-		data, _ := st.client.Record(c.Service)
+	_ = st.client.Wait(ctx, st.id(c.Service), func(s *server.State) (over bool) { // the reply says what is pending
+		data, _ := st.client.Record(st.id(c.Service))
 		r, err := mirror.Parse(data)
 		reply, over = g.reply(s, err != nil || r.Resize)
 		return over || s.Growth.Problem != "" && s.Growth.Failures != before.Growth.Failures

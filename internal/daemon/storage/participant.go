@@ -18,7 +18,8 @@ import (
 type participant struct {
 	host     subsystem.Host
 	client   *server.Client
-	mirrored []string          // the services that are mirrored disks
+	mirrored []string          // the IDs of the mirrored disks
+	names    map[string]string // of their services, by ID
 	reported map[string]string // by service: the obstacle that the core knows of
 	resyncs  resyncs
 }
@@ -33,7 +34,12 @@ func (st *Storage) Participant() quorum.Participant {
 
 // Configure implements quorum.Participant.
 func (p *participant) Configure(now time.Duration, m *lease.Manager, c *config.Config) {
-	p.mirrored, p.resyncs.manager = mirroredBy(c.Services), m
+	p.mirrored, p.names = nil, map[string]string{}
+	for _, name := range mirroredBy(c.Services) {
+		id := c.ServiceID(name)
+		p.mirrored, p.names[id] = append(p.mirrored, id), name
+	}
+	p.resyncs.manager, p.resyncs.config, p.resyncs.names = m, c, p.names
 	clear(p.reported) // the core may have replaced its instances
 	m.Watch(now, p.mirrored)
 }
@@ -41,16 +47,17 @@ func (p *participant) Configure(now time.Duration, m *lease.Manager, c *config.C
 // Step implements quorum.Participant. It passes each mirror's record from the voters to the mirror process, and
 // the process's proposals back.
 func (p *participant) Step(now time.Duration, m *lease.Manager, busy bool) {
-	for _, name := range p.mirrored {
-		v, known := m.Value(now, name)
+	for _, id := range p.mirrored {
+		name := p.names[id]
+		v, known := m.Value(now, id)
 		if !known {
 			continue
 		}
 		record := mirrorData(v)
-		if proposed := p.client.SetRecord(name, record, server.Lease{Epoch: v.Epoch, Until: v.At.Kill, Recorded: v.Committed}); proposed != "" {
-			m.SetValue(now, name, proposed)
+		if proposed := p.client.SetRecord(id, record, server.Lease{Epoch: v.Epoch, Until: v.At.Kill, Recorded: v.Committed}); proposed != "" {
+			m.SetValue(now, id, proposed)
 		}
-		obstacle := p.obstacle(name, record)
+		obstacle := p.obstacle(name, p.client.State(id).Problem, record)
 		if was, ok := p.reported[name]; !ok || was != obstacle {
 			p.reported[name] = obstacle
 			p.host.Send(node.ReplicaStatus{Service: name, Lacks: obstacle})
@@ -68,10 +75,9 @@ func mirrorData(k lease.Value) string {
 }
 
 // obstacle says what the disk waits for on this node, as in "disk waits for n1"; empty: nothing.
-func (p *participant) obstacle(service, data string) string {
+func (p *participant) obstacle(service, problem, data string) string {
 	r, err := mirror.Parse(data)
 	self := p.host.Config().Name
-	problem := p.client.State(service).Problem
 	switch {
 	case errors.Is(err, mirror.ErrNotCreated) && mirror.Unrecorded(problem):
 		return "cannot start: " + problem

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/config"
 	"srr/internal/lease"
 	"srr/internal/mirror"
 	"srr/internal/mirror/server"
@@ -34,11 +35,14 @@ type resyncs struct {
 	mirrors  *server.Client
 	snapshot func() *api.Snapshot
 	log      *slog.Logger
-	of       map[string]*resync // by service
+	of       map[string]*resync // by ID
+	config   *config.Config
+	names    map[string]string // of the mirrors, by ID
 }
 
 // resync is the state of one mirror.
 type resync struct {
+	name    string        // of its service
 	targets []string      // nodes with outdated replicas, as seen last
 	due     time.Duration // when the next attempt may begin
 	pause   time.Duration // after the last attempt, if that stalled
@@ -57,35 +61,36 @@ type resyncAttempt struct {
 
 // step starts and ends resyncs. With amending, an operator's command may hold a lease that a loan would overtake.
 func (rs *resyncs) step(now time.Duration, mirrored []string, amending bool) {
-	for _, name := range mirrored {
-		if rs.of[name] == nil {
-			rs.of[name] = &resync{}
+	for _, id := range mirrored {
+		if rs.of[id] == nil {
+			rs.of[id] = &resync{}
 		}
+		rs.of[id].name = rs.names[id]
 	}
-	for name, r := range rs.of {
-		configured, state := slices.Contains(mirrored, name), rs.mirrors.State(name)
+	for id, r := range rs.of {
+		configured, state := slices.Contains(mirrored, id), rs.mirrors.State(id)
 		var targets []string
 		if configured && state.CanResync && (r.attempt != nil || state.Used == 0 && !state.Busy) {
-			targets = rs.targets(now, name, r.attempt != nil)
+			targets = rs.targets(now, id, r.attempt != nil)
 		}
 		if !slices.Equal(targets, r.targets) {
 			r.targets, r.due, r.pause = targets, now+resyncAfter, 0
 		}
 		switch {
 		case r.attempt != nil:
-			rs.advance(now, name, r, &state)
+			rs.advance(now, id, r, &state)
 		case !configured:
-			delete(rs.of, name)
+			delete(rs.of, id)
 		case targets != nil && now >= r.due && !amending:
-			if loan := rs.manager.Borrow(now, name, localMembers(rs.snapshot(), name)); loan != nil {
+			if loan := rs.manager.Borrow(now, id, rs.memberIDs(r.name)); loan != nil {
 				r.attempt = &resyncAttempt{loan: loan, copied: map[string]int64{}, deadline: now + resyncStall}
 			}
 		}
 	}
 }
 
-func (rs *resyncs) targets(now time.Duration, name string, begun bool) []string {
-	k, known := rs.manager.Value(now, name)
+func (rs *resyncs) targets(now time.Duration, id string, begun bool) []string {
+	k, known := rs.manager.Value(now, id)
 	s := rs.snapshot()
 	if !known || s == nil {
 		return nil
@@ -94,13 +99,13 @@ func (rs *resyncs) targets(now time.Duration, name string, begun bool) []string 
 	if err != nil {
 		return nil
 	}
-	return resyncTargets(s, name, &record, begun)
+	return resyncTargets(s, rs.names[id], &record, begun)
 }
 
 // advance takes an attempt one step further.
-func (rs *resyncs) advance(now time.Duration, name string, r *resync, state *server.State) {
+func (rs *resyncs) advance(now time.Duration, id string, r *resync, state *server.State) {
 	a := r.attempt
-	k, _ := rs.manager.Value(now, name)
+	k, _ := rs.manager.Value(now, id)
 	lost := a.loan.Lost(now)
 	if !a.ending {
 		a.noteProgress(now, state)
@@ -109,25 +114,34 @@ func (rs *resyncs) advance(now time.Duration, name string, r *resync, state *ser
 			a.ending = true
 		case now >= a.deadline:
 			a.ending, r.pause = true, min(max(2*r.pause, resyncPauseMin), resyncPauseMax)
-			rs.log.Warn("the resync of the stopped disk makes no progress; it is tried again later", "service", name, "to", r.targets)
+			rs.log.Warn("the resync of the stopped disk makes no progress; it is tried again later", "service", r.name, "to", r.targets)
 		case a.epoch == 0 && epoch != 0 && r.targets != nil:
 			a.epoch = epoch
-			rs.mirrors.Resync(name, epoch)
-			rs.log.Info("the disk runs nowhere; its outdated replicas are resynced", "service", name, "to", r.targets)
+			rs.mirrors.Resync(id, epoch)
+			rs.log.Info("the disk runs nowhere; its outdated replicas are resynced", "service", r.name, "to", r.targets)
 		}
 		if !a.ending {
 			return
 		}
 		a.deadline = now + resyncEnd
-		rs.mirrors.Resync(name, 0)
+		rs.mirrors.Resync(id, 0)
 	}
 	if lost || state.Resyncing == 0 || now >= a.deadline {
 		a.loan.Return(now)
 		r.attempt, r.due = nil, now+max(r.pause, resyncAfter)
 		if a.epoch != 0 {
-			rs.log.Info("the resync of the stopped disk has ended", "service", name)
+			rs.log.Info("the resync of the stopped disk has ended", "service", r.name)
 		}
 	}
+}
+
+// memberIDs are the IDs of the services in the unit of one of them, sorted.
+func (rs *resyncs) memberIDs(name string) (ids []string) {
+	for _, member := range localMembers(rs.snapshot(), name) {
+		ids = append(ids, rs.config.ServiceID(member))
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
 }
 
 // noteProgress does not count what a replica receives again after it was interrupted.

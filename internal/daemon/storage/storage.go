@@ -67,6 +67,9 @@ func New(host subsystem.Host, opt Options) *Storage {
 // Client is the connection to the mirror process, for the agents of mirrored disks.
 func (st *Storage) Client() *server.Client { return st.client }
 
+// id returns the key of a mirror at the voters and in the mirror processes.
+func (st *Storage) id(service string) string { return st.host.Config().ServiceID(service) }
+
 // Prepare implements subsystem.Subsystem.
 func (st *Storage) Prepare(next *config.Config) (commit func(), err error) {
 	want := desired(next)
@@ -81,17 +84,17 @@ func (st *Storage) Prepare(next *config.Config) (commit func(), err error) {
 }
 
 func desired(c *config.Config) server.Desired {
-	own, _ := c.Quorum.Voter(c.Name)
-	d := server.Desired{Cluster: c.Cluster, Node: c.Name, RouterID: c.RouterID, PKI: c.Paths.PKI, Listen: own.MirrorAddress(), ResyncRate: int64(c.ResyncRate)}
+	own, _ := c.MirrorAddress(c.Name)
+	d := server.Desired{Cluster: c.Cluster, Node: c.Name, RouterID: c.RouterID, PKI: c.Paths.PKI, Listen: own, ResyncRate: int64(c.ResyncRate)}
 	peers := map[string]netip.AddrPort{}
-	for _, v := range c.Quorum.Voters {
-		peers[v.Name] = v.MirrorAddress()
+	for _, node := range c.VoteNodes() {
+		peers[node], _ = c.MirrorAddress(node)
 	}
 	for i := range c.Services {
 		s := &c.Services[i]
 		if m := s.Agent.Mirror; m.Device != "" {
 			d.Mirrors = append(d.Mirrors, server.DesiredMirror{
-				Service: s.Name, Device: m.Device, State: c.Paths.State, Use: server.Use{Mount: m.Mount, Socket: m.Socket}, Peers: peers,
+				Service: c.ServiceID(s.Name), Name: s.Name, Device: m.Device, State: c.Paths.State, Use: server.Use{Mount: m.Mount, Socket: m.Socket}, Peers: peers,
 				Settings: mirror.Settings{Timeout: m.Timeout, VerifyEvery: m.VerifyEvery},
 			})
 		}
@@ -116,10 +119,10 @@ func (st *Storage) Close() error {
 
 // mirrorAddress returns the address of a voter's mirror process. Behind NAT, the local process is reached over
 // loopback, because not every router supports hairpinning. Own is the local process's listen address.
-func mirrorAddress(v config.Voter, self string, own netip.AddrPort) netip.AddrPort {
+func mirrorAddress(at netip.AddrPort, self bool, own netip.AddrPort) netip.AddrPort {
 	switch {
-	case v.Name != self || !own.Addr().IsUnspecified():
-		return v.MirrorAddress()
+	case !self || !own.Addr().IsUnspecified():
+		return at
 	case own.Addr().Is4():
 		return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), own.Port())
 	default:

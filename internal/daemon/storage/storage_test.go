@@ -3,8 +3,6 @@ package storage
 import (
 	"net/netip"
 	"testing"
-
-	"srr/internal/config"
 )
 
 // TestOwnMirrorBehindNAT: srrd does not depend on a router to reach its own mirror process.
@@ -17,7 +15,7 @@ func TestOwnMirrorBehindNAT(t *testing.T) {
 		{"n2", "0.0.0.0:8445", "192.0.2.1:8445"},
 	} {
 		own, _ := netip.ParseAddrPort(c[1])
-		if got := mirrorAddress(config.Voter{Name: c[0], Address: netip.MustParseAddrPort("192.0.2.1:8444")}, "n1", own); got.String() != c[2] {
+		if got := mirrorAddress(netip.MustParseAddrPort("192.0.2.1:8445"), c[0] == "n1", own); got.String() != c[2] {
 			t.Errorf("%q: %s", c, got)
 		}
 	}

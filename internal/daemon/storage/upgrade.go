@@ -11,7 +11,7 @@ import (
 
 // mayUpgrade refuses unless the mirror process of every replica's node says that it supports the latest format.
 func (st *Storage) mayUpgrade(ctx context.Context, service string) error {
-	data, _ := st.client.Record(service)
+	data, _ := st.client.Record(st.id(service))
 	r, err := mirror.Parse(data)
 	if err != nil || r.Format() == mirror.LatestFormat {
 		return err
@@ -33,7 +33,7 @@ func (st *Storage) mayUpgrade(ctx context.Context, service string) error {
 // mayAdd refuses a node whose mirror process cannot use the format of the mirror. With --overwrite it would
 // erase its replica for one that no primary resyncs. A node that could not be asked gets a warning elsewhere.
 func (st *Storage) mayAdd(service, node string, a server.Response, failed error) error {
-	data, _ := st.client.Record(service)
+	data, _ := st.client.Record(st.id(service))
 	r, _ := mirror.Parse(data) // without a record the edit refuses
 	if failed != nil || max(a.Format, 1) >= r.Format() {
 		return nil

@@ -123,7 +123,7 @@ func (st *Storage) noteVerification(service string, s *server.State, r *mirror.R
 	if s.Copies == nil {
 		v = r.Verify
 	}
-	if _, received := st.client.Record(service); !received {
+	if _, received := st.client.Record(st.id(service)); !received {
 		return
 	}
 	st.verified[service] = v

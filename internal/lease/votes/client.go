@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"net/netip"
 	"slices"
@@ -64,6 +65,13 @@ func (c *Client) Fault(node string) error {
 	return fault
 }
 
+// SetOwn gives a client without a local voter one. It must be called in the goroutine that calls Send.
+func (c *Client) SetOwn(own Voter) {
+	c.own = own
+	maps.DeleteFunc(c.links, func(w endpoint, _ *queue) bool { return w.node == c.node })
+	c.faults.Delete(c.node)
+}
+
 // Send queues requests and never blocks. It must be called from one goroutine only.
 func (c *Client) Send(envelopes []lease.Envelope) {
 	for i := range envelopes {
@@ -72,7 +80,11 @@ func (c *Client) Send(envelopes []lease.Envelope) {
 		if q == nil {
 			q = newQueue()
 			c.links[w] = q
-			c.done.Go(func() { c.run(w, q) })
+			if w.node == c.node && c.own != nil {
+				c.done.Go(func() { c.serveLocal(q) })
+			} else {
+				c.done.Go(func() { c.run(w, q) })
+			}
 		}
 		q.add(&envelopes[i].Request)
 	}
@@ -83,10 +95,6 @@ func (c *Client) Send(envelopes []lease.Envelope) {
 
 // run delivers the requests for one voter. Lost requests are repeated by the proposer.
 func (c *Client) run(w endpoint, q *queue) {
-	if w.node == c.node && c.own != nil {
-		c.serveLocal(q)
-		return
-	}
 	failing := false
 	for c.ctx.Err() == nil {
 		select {

@@ -151,6 +151,14 @@ func (d *DurableVoter) Set() lease.Set {
 	return lease.Set{Members: d.file}
 }
 
+// SetConfigured replaces the configured voters.
+func (d *DurableVoter) SetConfigured(file []lease.Member) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.file = file
+	d.voter.SetConfigured(file)
+}
+
 // ObserveSet gives the voter the newest set that this node knows; see lease.Voter.ObserveSet.
 func (d *DurableVoter) ObserveSet(s lease.Set) {
 	d.mu.Lock()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"net/netip"
 	"path/filepath"
 	"sync"
 	"time"
@@ -22,7 +23,7 @@ type Voter struct {
 	*votes.DurableVoter
 	store  *journal.Store
 	server *votes.Server
-	at     config.Voter
+	at     netip.AddrPort
 	log    *slog.Logger
 	dir    string
 	// testing holds a token during a test write, and for ever after Close.
@@ -30,7 +31,7 @@ type Voter struct {
 	closed  sync.Once
 }
 
-// OpenVoter loads the voter of this node, which the configuration must list. Votes of a later format are left
+// OpenVoter loads the voter of this node, for which Config.Votes must hold. Votes of a later format are left
 // unchanged, and the error wraps votes.ErrLaterFormat.
 func OpenVoter(c *config.Config, id *identity.Store, log *slog.Logger) (*Voter, error) {
 	dir := filepath.Join(c.Paths.State, "votes")
@@ -43,7 +44,7 @@ func OpenVoter(c *config.Config, id *identity.Store, log *slog.Logger) (*Voter, 
 		return nil, fmt.Errorf("open %s: %w: install that version again, or move the directory away, restart srrd and run srrctl quorum replace %s %[3]s", dir, err, c.Name)
 	}
 	v := &Voter{store: store, log: log, dir: dir, testing: make(chan struct{}, 1)}
-	v.at, _ = c.Quorum.Voter(c.Name)
+	v.at, _ = c.VoteAddress(c.Name)
 	// The monotonic clock costs no system call for each vote. It stands still while the host is suspended,
 	// which only makes a voter keep its promises for longer.
 	began := time.Now()
@@ -60,7 +61,7 @@ func OpenVoter(c *config.Config, id *identity.Store, log *slog.Logger) (*Voter, 
 func (v *Voter) Run(ctx context.Context) {
 	var watching sync.WaitGroup
 	watching.Go(func() { watchWrites(ctx, v.testDisk, v.noteWriteFault) })
-	v.server.Run(ctx, v.at.Address)
+	v.server.Run(ctx, v.at)
 	watching.Wait()
 }
 
@@ -81,6 +82,9 @@ func (v *Voter) noteWriteFault(fault string) {
 		v.log.Error("the voter on this node cannot write: it renews leases, but grants no new one", "err", fault)
 	}
 }
+
+// Address is where the voter listens.
+func (v *Voter) Address() netip.AddrPort { return v.at }
 
 // Binding is the state of the vote port.
 func (v *Voter) Binding() transport.Binding { return v.server.Binding() }

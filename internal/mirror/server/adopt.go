@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"fmt"
 
 	"srr/internal/mirror"
@@ -26,7 +27,7 @@ func (p *process) inspect(service string) *Inspection {
 		if name == service {
 			device = u.desired.Device
 		} else if u.mirror != "" {
-			in.Others[u.mirror] = name
+			in.Others[u.mirror] = cmp.Or(u.desired.Name, name)
 		}
 		u.mu.Unlock()
 	}
@@ -56,7 +57,7 @@ func (u *unit) withoutRecord(w *DesiredMirror) error {
 	if _, err := disk.ReadHead(w.Device); err != nil {
 		return errNoRecordYet
 	}
-	return fmt.Errorf("%s %w: srrctl mirror accept %s %s", w.Device, mirror.ErrUnrecorded, w.Service, node)
+	return fmt.Errorf("%s %w: srrctl mirror accept %s %s", w.Device, mirror.ErrUnrecorded, w.name(), node)
 }
 
 // relabel gives an adopted replica its new identity. It closes the disk if that fails.

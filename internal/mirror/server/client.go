@@ -53,7 +53,7 @@ func (c *Client) Set(o Desired) {
 		for i := range o.Mirrors {
 			w := &o.Mirrors[i]
 			if was := now.of(w.Service); was != nil {
-				was.Device, was.Use, was.Peers, was.Settings = w.Device, w.Use, w.Peers, w.Settings
+				was.Name, was.Device, was.Use, was.Peers, was.Settings = w.Name, w.Device, w.Use, w.Peers, w.Settings
 				*w = *was
 			}
 		}

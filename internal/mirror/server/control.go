@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"encoding/gob"
 	"fmt"
 	"net"
@@ -34,7 +35,8 @@ type Desired struct {
 
 // DesiredMirror is the desired state of one mirror, with its lease and record.
 type DesiredMirror struct {
-	Service  string
+	Service  string // the ID of the service, which a rename does not change
+	Name     string // of the service, for messages; older versions leave it empty
 	Device   string
 	State    string                    // directory for this node's state outside the device
 	Use                                // how applications access the disk
@@ -49,6 +51,8 @@ type DesiredMirror struct {
 	Resync   uint64                    // epoch of a lease under which outdated replicas are to be resynced, also without Serve; 0: none
 	Settings mirror.Settings
 }
+
+func (w *DesiredMirror) name() string { return cmp.Or(w.Name, w.Service) }
 
 // Use is how applications access the disk. With neither field set, it is the block device /dev/srr/SERVICE.
 type Use struct {

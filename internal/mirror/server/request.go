@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -93,6 +94,7 @@ func (u *unit) examine(q *Request) (int64, error) {
 	defer u.opening.Unlock()
 	u.mu.Lock()
 	device, use, recorded, node := u.desired.Device, u.desired.Use, u.desired.Data != "", u.node
+	name := cmp.Or(u.desired.Name, q.Service)
 	u.mu.Unlock()
 	s := u.state()
 	if s.Device == device && !q.Overwrite {
@@ -100,7 +102,7 @@ func (u *unit) examine(q *Request) (int64, error) {
 	}
 	room, err := s.Examine(device, q.Overwrite)
 	if _, is := errors.AsType[*disk.ReplicaError](err); is {
-		err = fmt.Errorf("%w. To compare it with the others, or continue from it: srrctl mirror accept %s %s", err, q.Service, node)
+		err = fmt.Errorf("%w. To compare it with the others, or continue from it: srrctl mirror accept %s %s", err, name, node)
 		if recorded { // The disk has other replicas, and nothing else gives this node one.
 			err = fmt.Errorf("%w. If nobody needs it, --overwrite erases it", err)
 		}

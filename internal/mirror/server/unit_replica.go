@@ -38,7 +38,7 @@ func (u *unit) openReplica(w *DesiredMirror) error {
 	u.unfit = is || small != nil
 	u.mu.Unlock()
 	if is {
-		return fmt.Errorf("%w. That starts when another node runs the disk; if none can: srrctl mirror accept %s NODE", stale, w.Service)
+		return fmt.Errorf("%w. That starts when another node runs the disk; if none can: srrctl mirror accept %s NODE", stale, w.name())
 	}
 	return small
 }
@@ -68,7 +68,7 @@ func (u *unit) openDevice(w *DesiredMirror) error {
 		u.closeReplica()
 	}
 	if own == nil {
-		return fmt.Errorf("the mirror has no replica on %s yet: srrctl mirror add %s %s", node, w.Service, node)
+		return fmt.Errorf("the mirror has no replica on %s yet: srrctl mirror add %s %s", node, w.name(), node)
 	}
 	d, err := disk.Open(w.Device)
 	if own.New && (errors.Is(err, disk.ErrNoReplica) || err == nil && d.Head().ID != own.ID) {
@@ -88,7 +88,7 @@ func (u *unit) openDevice(w *DesiredMirror) error {
 	if h := d.Head(); h.Mirror != r.Mirror || h.ID != own.ID {
 		d.Close()
 		return fmt.Errorf("%s has replica %s of mirror %s, not %s of %s: configure the right device. If the disk runs nowhere, srrctl mirror accept %[6]s %[7]s lists the replicas; otherwise srrctl mirror add %[6]s %[7]s",
-			w.Device, h.ID, h.Mirror, own.ID, r.Mirror, w.Service, node)
+			w.Device, h.ID, h.Mirror, own.ID, r.Mirror, w.name(), node)
 	}
 	if err := d.Mended(); err != nil {
 		u.log.Warn("an unreadable sector of the replica's header was rewritten; check the device", "device", w.Device, "err", err)

@@ -123,8 +123,13 @@ services:
 }
 
 func (m *member) start() {
-	t := m.cluster.t
 	m.writeConfig()
+	m.startAsConfigured()
+}
+
+// startAsConfigured starts the daemon with the file that it has.
+func (m *member) startAsConfigured() {
+	t := m.cluster.t
 	m.enforcer = &fakeEnforcer{}
 	d, err := daemon.New(t.Context(), daemon.Options{
 		Config: filepath.Join(m.dir, "srr.yaml"), Software: "test", Log: slog.New(slog.NewTextHandler(t.Output(), nil)).With("on", m.name),

@@ -24,9 +24,9 @@ func TestOutdatedFiles(t *testing.T) {
 	for seed := range uint64(4) {
 		b := newTestCluster(t)
 		original := b.nodes["n1"].file
-		b.addHost("late", original)
+		b.addHost("n9", original)
 		b.pass(3 * time.Second)
-		b.cut["late"] = true
+		b.cut["n9"] = true
 		for i, slot := range rand.New(rand.NewPCG(seed, 0)).Perm(3) {
 			next := memberAt("m"+string(rune('0'+i)), byte(i))
 			b.addHost(next.Node, original)
@@ -49,14 +49,14 @@ func TestOutdatedFiles(t *testing.T) {
 		b.pass(12 * time.Second)
 		b.expect("m0", "held 4")
 
-		b.cut["late"] = false
-		b.nodes["late"].SetConfigured(b.now, []Member{memberAt("m0", 0), memberAt("m1", 1), memberAt("m2", 2)})
-		b.want("late", true)
+		b.cut["n9"] = false
+		b.nodes["n9"].SetConfigured(b.now, []Member{memberAt("m0", 0), memberAt("m1", 1), memberAt("m2", 2)})
+		b.want("n9", true)
 		b.pass(5 * time.Second)
-		b.expect("late", "waits for m0")
+		b.expect("n9", "waits for m0")
 		b.drop("m0")
 		b.pass(2 * time.Second)
-		b.expect("late", "held 5")
+		b.expect("n9", "held 5")
 	}
 }
 

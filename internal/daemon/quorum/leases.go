@@ -38,6 +38,7 @@ type leases struct {
 
 	// The lease goroutine owns these.
 	configured  []lease.Member                  // quorum.voters
+	candidates  []lease.Member                  // the nodes that a command may name without an address
 	voter       *witness.Voter                  // nil: this node runs none
 	wanted      map[service.Unit]node.WantLease // nil: the core has not said yet
 	fast        map[string]bool                 // units whose lease other nodes may overtake
@@ -174,7 +175,7 @@ func (l *leases) close() error {
 }
 
 func (l *leases) configure(c configuration) {
-	l.configured, l.fast = c.Quorum.Members(), fastUnits(c.Services)
+	l.configured, l.candidates, l.fast = c.Quorum.Members(), candidates(c.Config), fastUnits(c.Services)
 	l.manager.SetConfigured(clock.SinceBoot(), l.configured)
 	if l.voter != nil {
 		l.voter.SetConfigured(l.configured)

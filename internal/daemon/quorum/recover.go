@@ -18,7 +18,7 @@ func (l *leases) recover(now time.Duration, self string, c *api.VoterChange) (me
 	}
 	present := l.manager.Voters()
 	for _, arg := range args {
-		m, err := parseVoter(arg, present.Members, candidates(l.host.Config().Config))
+		m, err := parseVoter(arg, present.Members, l.candidates)
 		if err != nil {
 			return nil, err
 		}

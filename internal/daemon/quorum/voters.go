@@ -25,7 +25,7 @@ func (q *Quorum) ChangeVoters(ctx context.Context, c api.VoterChange) (reply api
 		change.before = m.Voters()
 		if c.Recover {
 			change.want, err = l.recover(now, q.host.Config().Name, &c)
-		} else if change.want, err = nextVoters(&change.before, candidates(q.host.Config().Config), &c); err == nil {
+		} else if change.want, err = nextVoters(&change.before, l.candidates, &c); err == nil {
 			err = m.Change(now, change.want)
 		}
 		if err != nil {

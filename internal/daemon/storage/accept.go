@@ -17,7 +17,7 @@ import (
 	"srr/internal/mirror/server"
 )
 
-// survey describes the replicas of one service on the voters' nodes.
+// survey describes the replicas of one service on all nodes.
 type survey struct {
 	found  map[string]*server.Inspection // by node
 	silent map[string]string             // by node: why it is not in found
@@ -26,7 +26,7 @@ type survey struct {
 // surveyTime is how long accept waits for a node, which is often down when accept is needed.
 const surveyTime = 5 * time.Second
 
-// surveyReplicas queries every voter, because without a record the nodes with replicas are unknown.
+// surveyReplicas queries every server, because without a record the nodes with replicas are unknown.
 func (st *Storage) surveyReplicas(ctx context.Context, service string) survey {
 	ctx, cancel := context.WithTimeoutCause(ctx, surveyTime, fmt.Errorf("no answer within %v", surveyTime))
 	defer cancel()

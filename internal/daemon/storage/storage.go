@@ -117,7 +117,7 @@ func (st *Storage) Close() error {
 	return nil
 }
 
-// mirrorAddress returns the address of a voter's mirror process. Behind NAT, the local process is reached over
+// mirrorAddress returns the address of a node's mirror process. Behind NAT, the local process is reached over
 // loopback, because not every router supports hairpinning. Own is the local process's listen address.
 func mirrorAddress(at netip.AddrPort, self bool, own netip.AddrPort) netip.AddrPort {
 	switch {

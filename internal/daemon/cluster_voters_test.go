@@ -23,7 +23,7 @@ func (m *member) reloadFile() {
 // voter, and counts. No daemon restarts.
 func TestVotersByReload(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 4, "  dns: {addresses: [198.51.100.2]}\n")
+	c := newCluster(t, 4, "  dns: {addresses: [198.51.100.2], activate: disabled}\n")
 	n1, n2, n3, n4 := c.members[0], c.members[1], c.members[2], c.members[3]
 	for _, m := range c.members {
 		m.writeConfig()

@@ -3,6 +3,8 @@ package config
 import (
 	"errors"
 	"fmt"
+	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -83,12 +85,17 @@ func TestQuorumReload(t *testing.T) {
 	write(t, "srr.yaml", head+voters+"services: {a: {addresses: [10.1.0.1], exclusion: strict}, b: {addresses: [10.1.0.2], exclusion: strict}, c: {addresses: [10.1.0.3]}}\n")
 	next := mustLoad(t)
 	p := PlanReload(old, next, idle)
-	if len(p.Now.Quorum.Voters) > 0 || len(p.Now.Services) != 2 || p.Now.Services[0].Strict || p.Now.Services[1].Name != "c" {
-		t.Errorf("in force: %+v", p.Now)
+	if len(p.Now.Quorum.Voters) != 3 || len(p.Now.Services) != 3 || !p.Now.Services[0].Strict || p.Blocked != nil {
+		t.Errorf("the first voters: %v are blocked", p.Blocked)
 	}
-	for _, c := range p.Of("a") {
-		if c.Property == "exclusion" && c.Why != atStart {
-			t.Error(c)
+	for i, live := range []bool{false, true, true} { // the first voter is this node
+		moved := *next
+		moved.Quorum.Voters = slices.Clone(next.Quorum.Voters)
+		moved.Quorum.Voters[i].Address = netip.MustParseAddrPort("192.0.2.99:8444")
+		moved.Quorum.Lease *= 2
+		p = PlanReload(next, &moved, idle)
+		if slices.Equal(p.Now.Quorum.Voters, moved.Quorum.Voters) != live || (p.Live != nil) != live || p.Now.Quorum.Lease != next.Quorum.Lease {
+			t.Errorf("voter %d moves: live %v, blocked %v", i, p.Live, p.Blocked)
 		}
 	}
 	if p = PlanReload(next, old, idle); len(p.Now.Quorum.Voters) != 3 || len(p.Now.Services) != 1 || p.Now.Services[0].Strict {

@@ -48,7 +48,7 @@ func serveEditable(t *testing.T, p *identitytest.PKI, name string, id routerid.I
 	a, _ := apitest.Serve(t, f, f)
 	log, store := slog.New(slog.DiscardHandler), p.Store(name, id)
 	back := console.New(console.Options{API: a, Snapshot: f.Snapshot, Identity: store, Sessions: new(login.SessionStore), Configurator: files, Log: log})
-	s := web.New(web.Options{Srrd: consoletest.Connect(t, back), Snapshot: f.Snapshot, Identity: store, Terms: back.Settings(), Log: log})
+	s := web.New(web.Options{Srrd: consoletest.Connect(t, back), Snapshot: f.Snapshot, Identity: store, Settings: back.Settings(), Log: log})
 	l, err := web.Listen(t.Context(), address)
 	if err != nil {
 		t.Fatal(err)

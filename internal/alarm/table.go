@@ -219,6 +219,24 @@ var Kinds = []Kind{
 		Do:     "Start the CA host, correct the clocks, [restore the CA](security.md#restoring-the-ca), or continue to [replace it](security.md#replacing-the-ca).",
 	},
 	{
+		Code: ConfigConflict, Severity: Warning,
+		Advice: "compare the revisions with srrctl config history and srrctl config diff; srrctl config resolve --keep NODE ends a conflict",
+		Means:  "The history of the shared configuration has diverged, usually because `--down` named a server that was running. Each server keeps its branch and failover continues, but definitions cannot be changed. The alarm is also raised when revisions were quarantined, because a server signed them without knowing of its removal.",
+		Do:     "Choose a branch with `srrctl config resolve --keep NODE`, and apply the changes of the other one again. A quarantined revision is not in force; apply its changes again if you want them, which also ends the alarm.",
+	},
+	{
+		Code: ConfigApply, Severity: Warning,
+		Advice: "repair the cause on this node, which retries by itself; or srrctl config rollback",
+		Means:  "This node cannot store or apply a revision of the shared configuration, for example because a program is missing on a server that was down during the change. A running instance keeps its old definition. The node does not start the service, and retries every 10 s.",
+		Do:     "Install what is missing, or leave the node out of the service's `nodes`.",
+	},
+	{
+		Code: ConfigCopy, Severity: Notice,
+		Advice: "bring another server back, or run srrctl cluster backup",
+		Means:  "The latest revision was committed with `--down`, and no other server has received it yet.",
+		Do:     "Bring another server back, or [back the cluster up](backup.md).",
+	},
+	{
 		Code: NotInForce, Severity: Notice,
 		Means: "srr.yaml has changes that have not been applied. They were not reloaded yet, or they require the service to be inactive, a restart of srrd, or an address that another node is still using. If a file is invalid, the alarm is a warning, because a restart would fail. It is also a warning after a reload was refused for something that the host lacks. srrd notices an edit within 10 s.",
 		Do:    "Follow the advice in the alarm, or revert the changes and run `srrctl reload-config`.",

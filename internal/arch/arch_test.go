@@ -14,7 +14,7 @@ import (
 // pure packages use no socket, file, clock, goroutine, log or randomness, and
 // import no packages of this module except pure ones.
 var pure = []string{
-	"base/timerheap", "alarm", "node/apply", "base/routerid", "service", "node/selection", "lease", "lease/driver", "mirror", "node/membership", "node", "discovery", "discovery/signed", "discovery/opaque", "discovery/peers",
+	"base/timerheap", "alarm", "node/apply", "base/routerid", "service", "node/selection", "lease", "lease/driver", "cluster/history", "mirror", "node/membership", "node", "discovery", "discovery/signed", "discovery/opaque", "discovery/peers",
 	"ospf/packet", "ospf/lsdb", "ospf/spf",
 }
 
@@ -133,6 +133,8 @@ var allowed = map[string][]string{
 	"base/asynclog":                  {},
 	"base/sighup":                    {},
 	"routing/address/addresstest":    {"routing/address"},
+	"cluster":                        {"api", "base/atomicfile", "base/clock", "cluster/authority", "identity"},
+	"daemon/shared":                  {"api", "base/clock", "cluster", "cluster/authority", "config", "config/document", "daemon/subsystem", "identity", "identity/certsync", "journal"},
 	"daemon/simulation":              {"api", "api/diagnosis", "daemon/status", "base/subprocess"},
 	"daemon/status":                  {"api", "api/diagnosis", "routing"},
 }

@@ -33,7 +33,8 @@ type Change struct {
 	Trust     *history.Trust   // nil: unchanged
 	Revoked   []history.Member // their keys must be absent from Trust
 	// Affected are servers that must be reachable or down, even if there is a majority without them.
-	Affected []string
+	Affected   []string
+	Overridden bool // see Proposal
 	// Urgent commits without a majority, a reservation or a validation. It is for a compromised member.
 	Urgent bool
 	// Keep resolves a conflict: the change is based on this tip, and ends all other branches.
@@ -101,7 +102,7 @@ func (r *Replica) tryCommit(ctx context.Context, q Request, build func(*View) (*
 	if result.Verdicts, err = r.validateOn(ctx, v, present, result.Base, c); err != nil || q.DryRun {
 		return result, err
 	}
-	signed, err := r.sign(v, q, result.Base, c)
+	signed, err := r.sign(v, q, result.Base, c, len(present) == 1 && len(result.Absent) > 0)
 	if err != nil {
 		return nil, err
 	}
@@ -235,7 +236,7 @@ func (r *Replica) validateOn(ctx context.Context, v *View, servers []string, bas
 	case len(c.Documents) == 0 && c.Keep == nil:
 		servers = []string{r.opt.Name}
 	}
-	p := &Proposal{Base: base.ID, Documents: c.Documents, Origins: c.Origins, Trust: c.Trust}
+	p := &Proposal{Base: base.ID, Documents: c.Documents, Origins: c.Origins, Trust: c.Trust, Overridden: c.Overridden || c.Keep != nil}
 	var mu sync.Mutex
 	verdicts := map[string]Verdict{}
 	failed := r.each(servers, func(name string, l *link) (err error) {
@@ -277,14 +278,14 @@ func (r *Replica) validateOn(ctx context.Context, v *View, servers []string, bas
 	return nil, refusal
 }
 
-func (r *Replica) sign(v *View, q Request, base *history.Entry, c *Change) (history.Signed, error) {
+func (r *Replica) sign(v *View, q Request, base *history.Entry, c *Change, alone bool) (history.Signed, error) {
 	var merged []*history.Entry
 	if c.Keep != nil {
 		merged = slices.DeleteFunc(v.Tips(), func(e *history.Entry) bool { return e == base })
 	}
 	rev := history.Next(r.opt.Name, base, merged...)
 	rev.User, rev.Time, rev.Summary = q.User, time.Now().UTC().Truncate(time.Second), api.Truncate(c.Summary, 200)
-	rev.Documents, rev.Trust, rev.Revoked = hashes(c.Documents), c.Trust, c.Revoked
+	rev.Documents, rev.Trust, rev.Revoked, rev.Alone = hashes(c.Documents), c.Trust, c.Revoked, alone
 	if c.Keep != nil && rev.Trust == nil {
 		rev.Trust = v.Log.Trust(base) // with the revocations and the CA of the other branches
 	}

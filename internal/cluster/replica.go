@@ -30,6 +30,8 @@ type Options struct {
 	State func() State
 	// Validate checks a proposal against this server. It is nil on a witness.
 	Validate func(context.Context, *View, *Proposal) Verdict
+	// Local returns the definitions in the files of this server, as documents. It is nil on a witness.
+	Local func() (map[string]string, error)
 	// Changed is called after a change of the View or of a Status. It must not block.
 	Changed func()
 	Log     *slog.Logger
@@ -62,6 +64,8 @@ type View struct {
 	Trust *history.Trust
 	// Documents are those of the head, by name; nil while any is missing, and on a witness.
 	Documents map[string]string
+	// Branches are the tips of a history that has diverged; nil if it has not.
+	Branches []*history.Entry
 	// Removed: this member's key is revoked.
 	Removed bool
 
@@ -78,6 +82,9 @@ func (v *View) DocumentsAt(e *history.Entry) (map[string]string, error) {
 	}
 	return docs, nil
 }
+
+// Text returns a document by its ID; empty if this member lacks it.
+func (v *View) Text(id history.ID) string { return v.texts[id] }
 
 // missingTexts returns the documents that any revision names, and that this member lacks.
 func (v *View) missingTexts() map[history.ID]bool {
@@ -170,6 +177,9 @@ func (r *Replica) publish(log *history.Log, texts map[history.ID]string) {
 	quarantined := slices.ContainsFunc(log.Quarantined(), func(e *history.Entry) bool { return e.ID == r.expected.Head })
 	if log.Head() != nil && (r.expected.Head == history.ID{} || log.Entry(r.expected.Head) != nil || quarantined) {
 		v.Trust = log.Trust(log.Head())
+		if tips := log.Tips(); len(tips) > 1 {
+			v.Branches = tips
+		}
 		if own, ok := r.opt.Identity.OwnPin(); ok {
 			v.Removed = log.Revocation(own.TLSKey) != nil
 		}

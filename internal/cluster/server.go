@@ -37,6 +37,13 @@ func (r *Replica) Handler() http.Handler {
 	mux.HandleFunc("POST "+pathReserve, r.forServers(func(w http.ResponseWriter, req *http.Request) {
 		serve(w, req, 1<<10, func(q *reserveRequest) any { return reserveResponse{r.reserve(q)} })
 	}))
+	mux.HandleFunc("POST "+pathLocal, r.forServers(func(w http.ResponseWriter, req *http.Request) {
+		if docs, err := r.opt.Local(); err != nil {
+			http.Error(w, err.Error(), http.StatusInternalServerError)
+		} else {
+			serve(w, req, 1<<10, func(*struct{}) any { return docs })
+		}
+	}))
 	return mux
 }
 

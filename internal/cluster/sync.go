@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -220,4 +221,33 @@ func (r *Replica) updateStatus(l *link, update func(*Status)) {
 	if changed {
 		r.opt.Changed()
 	}
+}
+
+// LocalDocuments returns the definitions in the files of every server, by server. All must be reachable or down.
+func (r *Replica) LocalDocuments(ctx context.Context, down []string) (map[string]map[string]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	var mu sync.Mutex
+	all := map[string]map[string]string{}
+	servers := slices.DeleteFunc(r.View().Trust.Servers(), func(name string) bool { return slices.Contains(down, name) })
+	failed := r.each(servers, func(name string, l *link) (err error) {
+		docs := new(map[string]string)
+		if l == nil {
+			*docs, err = r.opt.Local()
+		} else {
+			docs, err = post[map[string]string](ctx, l.member, l.address, pathLocal, struct{}{})
+		}
+		if err == nil {
+			mu.Lock()
+			defer mu.Unlock()
+			all[name] = *docs
+		}
+		return err
+	})
+	for _, name := range servers {
+		if failed[name] != nil {
+			return nil, fmt.Errorf("read the local definitions of %s: %w", name, failed[name])
+		}
+	}
+	return all, nil
 }

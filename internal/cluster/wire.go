@@ -11,6 +11,7 @@ const (
 	PathPrefix   = "/cluster/v1/"
 	pathExchange = PathPrefix + "exchange"
 	pathValidate = PathPrefix + "validate"
+	pathLocal    = PathPrefix + "local"
 	pathReserve  = PathPrefix + "reserve"
 )
 
@@ -75,6 +76,8 @@ type Proposal struct {
 	// Origins are the places of the documents in the operator's files, for messages.
 	Origins map[string]Origin `json:"origins,omitempty"`
 	Trust   *history.Trust    `json:"trust,omitempty"` // nil: unchanged
+	// Overridden permits documents that local files override, as for an import.
+	Overridden bool `json:"overridden,omitempty"`
 }
 
 // Origin is a position in a file.
@@ -85,8 +88,7 @@ type Origin struct {
 
 // Verdict is one server's result of a validation.
 type Verdict struct {
-	Errors   []string `json:"errors,omitempty"` // any of them aborts the commit
-	Changes  []string `json:"changes,omitempty"`
+	Errors   []string `json:"errors,omitempty"`   // any of them aborts the commit
 	Restarts []string `json:"restarts,omitempty"` // running services that the change stops or moves
 }
 

@@ -139,3 +139,6 @@ func (s *Service) ties() []string {
 	}
 	return ties
 }
+
+// NeedsInactive reports whether a change is blocked only because its service is active.
+func (c Change) NeedsInactive() bool { return c.Why == whileInactive }

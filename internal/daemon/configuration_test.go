@@ -12,6 +12,7 @@ import (
 	"srr/internal/config"
 	"srr/internal/daemon/network"
 	"srr/internal/daemon/services"
+	"srr/internal/daemon/shared"
 	"srr/internal/daemon/subsystem"
 )
 
@@ -32,7 +33,7 @@ func TestOpenConfig(t *testing.T) {
 	path := put("srr.yaml", main)
 	var log strings.Builder
 	d := &Daemon{opt: Options{Config: path}, log: slog.New(slog.NewTextHandler(&log, nil))}
-	d.network = &network.Network{}
+	d.network, d.shared = &network.Network{}, &shared.Shared{}
 	if err := d.openConfig(); err != nil {
 		t.Fatal(err)
 	}

@@ -19,6 +19,7 @@ import (
 	"srr/internal/daemon/pki"
 	"srr/internal/daemon/quorum"
 	"srr/internal/daemon/services"
+	"srr/internal/daemon/shared"
 	"srr/internal/daemon/storage"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/journal"
@@ -79,6 +80,7 @@ type parts struct {
 	services   *services.Services
 	quorum     *quorum.Quorum
 	notices    *notices.Notices
+	shared     *shared.Shared
 
 	store    *journal.Store
 	events   *journal.Log

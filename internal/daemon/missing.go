@@ -48,6 +48,7 @@ func (d *Daemon) incomplete() map[string]bool {
 func (d *Daemon) awaited() map[string]bool {
 	names := d.incomplete()
 	maps.Copy(names, d.files.pending.awaited())
+	maps.Copy(names, d.shared.Awaited())
 	return names
 }
 

@@ -21,6 +21,7 @@ import (
 	"srr/internal/daemon/pki"
 	"srr/internal/daemon/quorum"
 	"srr/internal/daemon/services"
+	"srr/internal/daemon/shared"
 	"srr/internal/daemon/storage"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/daemon/webconsole"
@@ -137,6 +138,8 @@ func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes
 	d.services = services.New(d.host, services.Options{Processes: processes, Systemd: bus, Mirrors: d.storage.Client(), Addresses: d.network, Leases: d.quorum})
 	d.closers.addContext("services", d.services.Close)
 	d.notices = notices.New(d.host)
+	d.shared = shared.New(d.host, shared.Options{Daemon: sharedDaemon{&backend{d}}, Identity: store, Prober: services.Prober{}})
+	d.shared.Register(peerPort)
 	d.openAPI()
 
 	d.subsystems = []runner{
@@ -145,6 +148,7 @@ func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes
 		{d.quorum, 0},
 		{d.storage, 0},
 		{d.pki, 0},
+		{d.shared, time.Second},
 		{d.newConsole(c, peerPort), time.Second}, // A user who has stopped srrd in the console gets a response.
 		{d.notices, 4 * time.Second},             // It takes two seconds, unless a sink reads from a hung disk.
 	}

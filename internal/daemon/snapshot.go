@@ -159,6 +159,7 @@ func (d *Daemon) reuse() api.Snapshot {
 // complete adds the quorum and the alarms from outside the core.
 func (d *Daemon) complete(s api.Snapshot) api.Snapshot {
 	s.Sequence, s.Quorum = d.view.sequence, d.quorum.View()
+	s.Shared = d.shared.View()
 	s.Alarms = slices.Concat(s.Alarms, d.configAlarms(), d.syncAlarms())
 	return s
 }

@@ -58,6 +58,8 @@ type Revision struct {
 	User    string    `json:"user,omitempty"`
 	Time    time.Time `json:"time"`
 	Summary string    `json:"summary"`
+	// Alone: no other server was reachable for the commit.
+	Alone bool `json:"alone,omitempty"`
 	// Documents are those that differ from the base, by name. A zero ID removes one.
 	Documents map[string]ID `json:"documents,omitempty"`
 	Trust     *Trust        `json:"trust,omitempty"` // nil: as in the base

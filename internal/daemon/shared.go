@@ -1,0 +1,39 @@
+package daemon
+
+import (
+	"context"
+
+	"srr/internal/config"
+)
+
+// sharedDaemon implements shared.Daemon.
+type sharedDaemon struct{ *backend }
+
+func (s sharedDaemon) Reconfigure(ctx context.Context, edit func(*config.Config) (*config.Config, error)) error {
+	d := s.d
+	d.reloading.Lock()
+	defer d.reloading.Unlock()
+	var current *config.Config
+	if err := d.inLoop(ctx, func() { current = d.lastRead() }); err != nil {
+		return err
+	}
+	next, err := edit(current)
+	if err != nil || next == nil {
+		return err
+	}
+	if loopErr := d.inLoop(ctx, func() {
+		errs, edits := d.files.errors, d.files.edits // The local files were not read, so their alarms stay.
+		_, err = d.applyChanges(next, false)
+		d.files.errors, d.files.edits = errs, edits
+	}); loopErr != nil {
+		return loopErr
+	}
+	return err
+}
+
+func (s sharedDaemon) Plan(ctx context.Context, next *config.Config) (plan config.Plan, err error) {
+	err = s.d.inLoop(ctx, func() { plan = config.PlanReload(s.d.config.Load().Config, next, s.d.running()) })
+	return plan, err
+}
+
+func (s sharedDaemon) AwaitedChanged() { s.d.reconfigure() }

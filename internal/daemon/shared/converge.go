@@ -1,0 +1,375 @@
+package shared
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"time"
+
+	"srr/internal/api"
+	"srr/internal/base/clock"
+	"srr/internal/cluster"
+	"srr/internal/cluster/history"
+	"srr/internal/config"
+	"srr/internal/config/document"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/journal"
+)
+
+const (
+	// busyPoll and idlePoll are the converger's intervals while it waits for something, and otherwise.
+	busyPoll = 100 * time.Millisecond
+	idlePoll = 5 * time.Second
+	// retryInterval is how often a definition that has failed is tried again.
+	retryInterval = 10 * time.Second
+	// standbyWait is how long a holder waits for the other servers to switch to a new definition.
+	standbyWait = 30 * time.Second
+)
+
+// converger brings the head into force on this node. A change that needs an inactive service takes three steps:
+// deactivate, switch, activate. The old definition stays on disk until the service is inactive, so that a restarted srrd
+// can still stop it. Each pass derives the next step from the current state.
+type converger struct {
+	*Shared
+	started  time.Duration
+	caughtUp bool
+
+	// The last load, which is repeated only if one of its inputs has changed.
+	head     history.ID
+	config   *subsystem.Config
+	inactive map[string]bool // of the blocked services
+	loaded   time.Duration
+	blocked  []config.Change
+	failed   map[string]string
+	fault    string
+
+	deactivated  map[string]bool          // by the converger, which activates them again
+	waitingSince map[string]time.Duration // holders that wait for the standbys
+	renames      renames
+	shown        *api.Shared // as last published
+}
+
+func newConverger(s *Shared) *converger {
+	return &converger{Shared: s, started: clock.SinceBoot(), deactivated: map[string]bool{}, waitingSince: map[string]time.Duration{}}
+}
+
+func (c *converger) run(ctx context.Context) {
+	for ctx.Err() == nil {
+		pause := idlePoll
+		if busy := c.pass(ctx); busy {
+			pause = busyPoll
+		}
+		select {
+		case <-c.wake:
+		case <-time.After(pause):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// pass reports whether it waits for something that does not wake it.
+func (c *converger) pass(ctx context.Context) (busy bool) {
+	cfg, v, statuses := c.host.Config(), c.view(), c.replica.Statuses()
+	c.caughtUp = c.caughtUp || !cfg.OptedIn || hasCaughtUp(v, statuses) || clock.SinceBoot()-c.started >= cfg.Join.AloneAfter
+	if v == nil || v.Removed {
+		c.setAwaited(ctx, v, nil)
+		return !c.caughtUp
+	}
+	c.ca.Wake()
+	c.setAwaited(ctx, v, outdatedServices(cfg.Config, v))
+	if c.needsLoad(ctx, v) {
+		c.load(ctx, v)
+	}
+	outdated := outdatedServices(c.host.Config().Config, v)
+	detail := c.deactivate(ctx, v, statuses, outdated)
+	c.reactivate(ctx, outdated)
+	renamed := c.setAwaited(ctx, v, outdated)
+	c.report(ctx, v, outdated, detail)
+	return !c.caughtUp || len(c.blocked) > 0 || renamed
+}
+
+// hasCaughtUp reports whether a node that has just started has the latest revision that it can get.
+func hasCaughtUp(v *cluster.View, others []cluster.Status) bool {
+	reached := len(others) == 0
+	for _, s := range others {
+		if !s.Tried {
+			return false
+		}
+		reached = reached || s.Reachable
+	}
+	return v != nil && reached
+}
+
+// appliedDocuments returns the documents that are on disk.
+func appliedDocuments(c *config.Config) map[string]string {
+	if c.Shared == nil {
+		return nil
+	}
+	return c.Shared.Documents
+}
+
+// outdatedServices returns the shared services of this node whose definition is not that of the head, sorted.
+func outdatedServices(c *config.Config, v *cluster.View) (names []string) {
+	differs := func(doc string) bool { return appliedDocuments(c)[doc] != v.Documents[doc] }
+	if v.Documents == nil { // Some have not arrived, so their IDs are compared.
+		manifest := v.Head().Manifest()
+		differs = func(doc string) bool { return history.Hash(appliedDocuments(c)[doc]) != manifest[doc] }
+	}
+	for i := range c.Services {
+		if s := &c.Services[i]; s.Document != "" && differs(s.Document) {
+			names = append(names, s.Name)
+		}
+	}
+	return names
+}
+
+// setAwaited keeps services from being activated. It reports whether one waits for its former name to stop.
+func (c *converger) setAwaited(ctx context.Context, v *cluster.View, outdated []string) (renamed bool) {
+	cfg, awaited := c.host.Config().Config, map[string]bool{}
+	if !c.caughtUp {
+		awaited = sharedServices(cfg)
+	}
+	for _, name := range outdated {
+		awaited[name] = true
+	}
+	if v != nil {
+		for _, name := range c.renames.stillRunning(v, c.host.Snapshot()) {
+			awaited[name], renamed = true, true
+		}
+	}
+	_ = c.host.InLoop(ctx, func() { // It fails only when srrd exits.
+		if !maps.Equal(awaited, c.awaited) {
+			c.awaited = awaited
+			c.opt.Daemon.AwaitedChanged()
+		}
+	})
+	return renamed
+}
+
+func (c *converger) needsLoad(ctx context.Context, v *cluster.View) bool {
+	cfg := c.host.Config()
+	if applied := cfg.Shared; applied != nil && reflect.DeepEqual(applied, configOf(v.Head().ID.String(), v.Trust, v.Documents)) {
+		c.blocked, c.failed, c.fault = nil, nil, ""
+		return false
+	}
+	due := clock.SinceBoot()-c.loaded >= retryInterval || slices.ContainsFunc(c.blocked, func(b config.Change) bool {
+		return b.Taken.IsValid() && clock.SinceBoot()-c.loaded >= time.Second
+	})
+	return due || c.head != v.Head().ID || c.config != cfg || !maps.Equal(c.inactive, c.inactiveOf(ctx, c.blocked)) || v.Documents != nil && c.head == history.ID{}
+}
+
+func (c *converger) inactiveOf(ctx context.Context, blocked []config.Change) map[string]bool {
+	inactive := map[string]bool{}
+	_ = c.host.InLoop(ctx, func() {
+		for _, b := range blocked {
+			inactive[b.Service] = c.host.Inactive(b.Service)
+		}
+	})
+	return inactive
+}
+
+// load applies as much of the head as is possible now.
+func (c *converger) load(ctx context.Context, v *cluster.View) {
+	c.head, c.loaded, c.blocked, c.failed, c.fault = v.Head().ID, clock.SinceBoot(), nil, map[string]string{}, ""
+	if v.Documents == nil {
+		c.head = history.ID{} // so that their arrival is noticed
+	}
+	before, snapshot := c.host.Config().Config, c.host.Snapshot()
+	err := c.opt.Daemon.Reconfigure(ctx, func(current *config.Config) (*config.Config, error) {
+		next, err := c.feasible(ctx, v, current)
+		if err != nil || reflect.DeepEqual(next.Shared, current.Shared) {
+			return nil, err
+		}
+		c.holdSuccessors(ctx, before, next)
+		return next, config.WriteShared(current.Paths.PKI, next.Shared)
+	})
+	if err != nil && ctx.Err() == nil {
+		c.fault = withoutExcerpt(err)
+	}
+	c.config = c.host.Config()
+	c.inactive = c.inactiveOf(ctx, c.blocked)
+	for _, b := range c.blocked {
+		if b.NeedsInactive() { // If it has become inactive since the plan, that causes another load.
+			c.inactive[b.Service] = false
+		}
+	}
+	c.carryOver(ctx, before, c.config.Config, snapshot)
+}
+
+// feasible returns the head's configuration, with the applied version of each document that fails or is blocked.
+func (c *converger) feasible(ctx context.Context, v *cluster.View, current *config.Config) (*config.Config, error) {
+	applied, docs := appliedDocuments(current), maps.Clone(v.Documents)
+	if docs == nil {
+		docs = maps.Clone(applied)
+	}
+	keep := func(name string) bool {
+		changed := docs[name] != applied[name]
+		setDocument(docs, name, applied[name])
+		return changed
+	}
+	for planned := false; ; {
+		revision := v.Head().ID.String()
+		if v.Documents == nil || !maps.Equal(docs, v.Documents) {
+			revision = ""
+			if current.Shared != nil {
+				revision = current.Shared.Revision
+			}
+		}
+		next, err := current.WithShared(ctx, configOf(revision, v.Trust, maps.Clone(docs)), nil, c.opt.Prober)
+		problems, _ := errors.AsType[config.Problems](err)
+		if err == nil {
+			problems = next.Unvalidated.Missing()
+		}
+		reverted := false
+		for _, p := range problems {
+			if p.Document != "" && keep(p.Document) {
+				c.failed[p.Document], reverted = p.Position.String()+": "+p.Message, true
+			}
+		}
+		switch {
+		case reverted:
+			continue
+		case err != nil && !maps.Equal(docs, applied): // The cause is in no changed document. The trust still applies.
+			c.fault, docs = withoutExcerpt(err), maps.Clone(applied)
+			continue
+		case err != nil:
+			return nil, err
+		}
+		plan, err := c.opt.Daemon.Plan(ctx, next)
+		if err != nil {
+			return nil, err
+		}
+		for _, b := range plan.Blocked {
+			if !keep(document.ServicePrefix + b.Service) {
+				continue
+			}
+			if reverted = true; !planned {
+				c.blocked = append(c.blocked, plan.Of(b.Service)...)
+			}
+			for _, s := range []*config.Service{current.Service(b.Service), next.Service(b.Service)} {
+				if s != nil && s.Group != "" {
+					keep(document.GroupPrefix + s.Group)
+				}
+			}
+		}
+		if planned = planned || reverted; !reverted {
+			return next, nil
+		}
+	}
+}
+
+func setDocument(docs map[string]string, name, text string) {
+	if delete(docs, name); text != "" {
+		docs[name] = text
+	}
+}
+
+// withoutExcerpt leaves out the quoted line, which may hold a password: every viewer reads alarms.
+func withoutExcerpt(err error) string {
+	if ps, ok := errors.AsType[config.Problems](err); ok && len(ps) > 0 {
+		return ps[0].Position.String() + ": " + ps[0].Message
+	}
+	return subsystem.ErrorText(err)
+}
+
+// deactivate withdraws the services that must be inactive to change, holders last. It returns what it waits for.
+func (c *converger) deactivate(ctx context.Context, v *cluster.View, others []cluster.Status, outdated []string) (waitsFor string) {
+	maps.DeleteFunc(c.waitingSince, func(name string, _ time.Duration) bool { return !slices.Contains(outdated, name) })
+	for _, name := range outdated {
+		_, fails := c.failed[document.ServicePrefix+name]
+		i := slices.IndexFunc(c.blocked, func(b config.Change) bool { return b.Service == name && b.NeedsInactive() })
+		if i < 0 && !fails {
+			continue
+		}
+		var holds, leaving, maintenance bool
+		if c.host.InLoop(ctx, func() {
+			state, _ := c.host.Core().State(name)
+			holds, leaving, maintenance = state.Held(), c.host.Inactive(name) || c.host.Core().Deactivating(name), c.host.Core().Self().Maintenance()
+		}) != nil {
+			return ""
+		}
+		waitsFor = cmp.Or(waitsFor, name+" is being deactivated")
+		switch slow := c.slowStandby(v, others, name); {
+		case leaving, fails && holds: // A failing definition leaves a running instance alone.
+		case maintenance:
+			waitsFor = "the change of " + name + " waits for the end of maintenance mode"
+		case holds && slow != "":
+			waitsFor = name + " runs here, and changes after " + slow
+		default:
+			if _, err := c.opt.Daemon.Do(ctx, api.Command{Verb: api.Deactivate, Service: name, Author: author}); err != nil {
+				waitsFor = err.Error()
+			} else {
+				c.deactivated[name] = true
+			}
+		}
+	}
+	if waitsFor == "" && len(c.blocked) > 0 {
+		return c.blocked[0].String()
+	}
+	return waitsFor
+}
+
+// author is that of the converger's commands.
+const author = "shared configuration"
+
+// slowStandby names a reachable server that still has the old definition of a service, for standbyWait at most.
+func (c *converger) slowStandby(v *cluster.View, others []cluster.Status, name string) string {
+	now := clock.SinceBoot()
+	if c.waitingSince[name] == 0 {
+		c.waitingSince[name] = now
+	}
+	for _, s := range others {
+		server := slices.Contains(v.Trust.Servers(), s.Name)
+		if server && s.Reachable && s.Head == v.Head().ID && s.Fault == "" && (s.Seen != s.Head || slices.Contains(s.Outdated, name)) && now < c.waitingSince[name]+standbyWait {
+			return s.Name
+		}
+	}
+	return ""
+}
+
+func (c *converger) reactivate(ctx context.Context, outdated []string) {
+	for name := range c.deactivated {
+		if slices.Contains(outdated, name) {
+			continue
+		}
+		if delete(c.deactivated, name); c.host.Config().Service(name) != nil {
+			c.do(ctx, api.Command{Verb: api.Activate, Service: name})
+		}
+	}
+}
+
+func (c *converger) do(ctx context.Context, command api.Command) {
+	command.Author = author
+	if _, err := c.opt.Daemon.Do(ctx, command); err != nil && ctx.Err() == nil {
+		c.host.Log.Warn("a step of a configuration change was refused", "what", command.Verb, "service", cmp.Or(command.Service, command.Unit.Name), "err", err)
+	}
+}
+
+// report publishes the progress to the snapshot and the other servers.
+func (c *converger) report(ctx context.Context, v *cluster.View, outdated []string, detail string) {
+	p := &progress{seen: v.Head().ID, outdated: outdated, failed: c.failed, fault: c.fault, detail: detail}
+	if applied := c.host.Config().Shared; applied != nil {
+		_ = p.applied.UnmarshalText([]byte(applied.Revision)) // empty until the first one is complete
+	}
+	if v.Documents == nil {
+		p.seen, p.detail = p.applied, "it has not received all definitions yet"
+	}
+	was := c.progress.Swap(p)
+	if !reflect.DeepEqual(was, p) {
+		c.replica.Wake()
+	}
+	_ = c.host.InLoop(ctx, func() {
+		if e := v.Entry(p.applied); was.applied != p.applied && was.seen != (history.ID{}) && e != nil {
+			c.host.Log.Info("a revision is in force", "revision", e.Number, "what", e.Summary, "from", e.User)
+			c.host.Record(journal.Event{Reason: "revision", Detail: fmt.Sprintf("%d is in force: %s", e.Number, e.Summary)})
+		}
+		if view := c.View(); !reflect.DeepEqual(view, c.shown) {
+			c.shown = view
+			c.host.Changed()
+		}
+	})
+}

@@ -1,0 +1,114 @@
+package shared
+
+import (
+	"context"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"srr/internal/api"
+	"srr/internal/cluster"
+	"srr/internal/cluster/history"
+	"srr/internal/config"
+	"srr/internal/config/document"
+	"srr/internal/service"
+)
+
+// renames knows the names that each service has had. A lease is keyed by the ID, so a strict service cannot run under
+// two names. For the others, the new name is not activated until the old one has stopped everywhere.
+type renames struct {
+	head   history.ID
+	former map[string][]string // by the current name of a service that is not strict
+}
+
+// stillRunning returns the services that a node may run under a former name.
+func (r *renames) stillRunning(v *cluster.View, s *api.Snapshot) (names []string) {
+	if r.head != v.Head().ID && v.Documents != nil {
+		r.head, r.former = v.Head().ID, formerNames(v)
+	}
+	for name, former := range r.former {
+		if slices.ContainsFunc(former, func(old string) bool { return occupied(s, old) }) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+func occupied(s *api.Snapshot, name string) bool {
+	svc, err := s.FindService(name)
+	return err == nil && slices.ContainsFunc(svc.Instances, func(i api.Instance) bool {
+		return i.Occupies() && (i.LastKnown.IsZero() || i.Hold == api.Unknown)
+	})
+}
+
+// explicitID finds the few documents that are worth parsing.
+var explicitID = regexp.MustCompile(`\bid["']?\s*:`)
+
+func formerNames(v *cluster.View) map[string][]string {
+	namesOf := map[string][]string{} // by ID
+	for _, e := range v.Entries() {
+		for doc, id := range e.Documents {
+			if text := v.Text(id); strings.HasPrefix(doc, document.ServicePrefix) && explicitID.MatchString(text) {
+				if info, err := document.Inspect(text); err == nil && info.ID != info.Name {
+					namesOf[info.ID] = append(namesOf[info.ID], info.Name, info.ID)
+				}
+			}
+		}
+	}
+	former := map[string][]string{}
+	for id, names := range namesOf {
+		retired := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return v.Documents[document.ServicePrefix+name] != "" })
+		for _, name := range names {
+			if info, err := document.Inspect(v.Documents[document.ServicePrefix+name]); err == nil && info.ID == id && !info.Strict {
+				former[name] = retired
+			}
+		}
+	}
+	return former
+}
+
+// successors returns, for each service whose name or group differs between two configurations, its old and new form.
+func successors(before, after *config.Config) (pairs [][2]*config.Service) {
+	byID := map[string]*config.Service{}
+	for i := range before.Services {
+		byID[before.Services[i].ID] = &before.Services[i]
+	}
+	for i := range after.Services {
+		s := &after.Services[i]
+		if old := byID[s.ID]; old != nil && (old.Name != s.Name || old.Group != s.Group) {
+			pairs = append(pairs, [2]*config.Service{old, s})
+		}
+	}
+	return pairs
+}
+
+// holdSuccessors keeps renamed services inactive until carryOver is done.
+func (c *converger) holdSuccessors(ctx context.Context, before, after *config.Config) {
+	_ = c.host.InLoop(ctx, func() {
+		c.awaited = maps.Clone(c.awaited)
+		for _, pair := range successors(before, after) {
+			c.awaited[pair[1].Name] = true
+		}
+	})
+}
+
+// carryOver repeats an operator's stop and disable under the new names. The snapshot is from before the change.
+func (c *converger) carryOver(ctx context.Context, before, after *config.Config, s *api.Snapshot) {
+	for _, pair := range successors(before, after) {
+		old, next := pair[0], pair[1]
+		if u := s.Unit(old.Unit()); u != nil && u.Stopped() && s.Unit(next.Unit()) == nil {
+			c.do(ctx, api.Command{Verb: api.Stop, Unit: next.Unit(), Reason: u.Intent.Reason})
+		}
+		if old.Name == next.Name {
+			continue
+		}
+		if c.deactivated[old.Name] {
+			c.deactivated[next.Name] = true
+		} else if svc, err := s.FindService(old.Name); err == nil && slices.ContainsFunc(svc.Instances, func(i api.Instance) bool {
+			return i.RouterID == s.RouterID && i.State == service.Disabled.String()
+		}) {
+			c.do(ctx, api.Command{Verb: api.Disable, Service: next.Name})
+		}
+	}
+}

@@ -1,0 +1,185 @@
+// Package shared is the subsystem of a cluster with shared configuration. It converges this node on the replicated
+// history, and carries out the config, node and cluster commands. It is idle unless the node has shared: true.
+package shared
+
+import (
+	"context"
+	"maps"
+	"net/http"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"srr/internal/alarm"
+	"srr/internal/api"
+	"srr/internal/cluster"
+	"srr/internal/cluster/authority"
+	"srr/internal/cluster/history"
+	"srr/internal/config"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/identity"
+	"srr/internal/identity/certsync"
+)
+
+// Daemon is how the subsystem changes the node.
+type Daemon interface {
+	// Reconfigure calls edit with the configuration that was read last, and applies the result unless that is nil. No
+	// other reload runs meanwhile. Plan tells which changes could be applied now.
+	Reconfigure(ctx context.Context, edit func(current *config.Config) (*config.Config, error)) error
+	Plan(ctx context.Context, next *config.Config) (config.Plan, error)
+	// Do carries out an operator's command.
+	Do(ctx context.Context, c api.Command) (api.Reply, error)
+	// AwaitedChanged makes the core read Awaited again. It is called in the loop.
+	AwaitedChanged()
+}
+
+// Options are the dependencies of a Shared.
+type Options struct {
+	Daemon   Daemon
+	Identity *identity.Store
+	Prober   config.Prober
+}
+
+// Shared is the subsystem.
+type Shared struct {
+	subsystem.Base
+	host    subsystem.Host
+	opt     Options
+	replica *cluster.Replica
+	ca      *authority.Replicator
+	wake    chan struct{} // of the converger
+
+	progress atomic.Pointer[progress]
+	// The loop owns these.
+	awaited map[string]bool
+	alarms  subsystem.AlarmSet // raised by other goroutines
+}
+
+// progress is how far the converger is. It is immutable.
+type progress struct {
+	applied, seen history.ID        // as in cluster.State
+	outdated      []string          // services
+	failed        map[string]string // why a document cannot be applied, by its name
+	fault         string            // why nothing can
+	detail        string            // what it waits for
+}
+
+// New reads the history.
+func New(host subsystem.Host, opt Options) *Shared {
+	s := &Shared{host: host, opt: opt, wake: make(chan struct{}, 1)}
+	s.progress.Store(&progress{})
+	c := host.Config()
+	s.awaited = sharedServices(c.Config) // until the node has caught up
+	s.ca = authority.New(authority.Options{
+		Dir: c.Paths.PKI, Name: c.Name, Identity: opt.Identity, CAs: s.cas, Servers: s.otherServers, Log: host.Log,
+		Alarm: func(text string) {
+			host.Raise(&s.alarms, string(alarm.Renewal)+" ca", api.NewAlarm(alarm.Renewal, api.Alarm{Text: text}))
+		},
+	})
+	s.replica = cluster.Open(cluster.Options{
+		PKI: c.Paths.PKI, Name: c.Name, Identity: opt.Identity, Seeds: s.seeds, State: s.state, Validate: s.validate,
+		Local: func() (map[string]string, error) { return host.Config().LocalDocuments() }, Changed: s.wakeConverger, Log: host.Log,
+	})
+	return s
+}
+
+// Register adds the routes of the peer port.
+func (s *Shared) Register(mux *http.ServeMux) {
+	mux.Handle(cluster.PathPrefix, s.replica.Handler())
+	s.ca.Register(mux)
+}
+
+// Run implements subsystem.Subsystem.
+func (s *Shared) Run(ctx context.Context) {
+	var running sync.WaitGroup
+	running.Go(func() { s.replica.Run(ctx) })
+	running.Go(func() { s.ca.Run(ctx) })
+	newConverger(s).run(ctx)
+	running.Wait()
+}
+
+// Reconfigured implements subsystem.Subsystem. A reload may have opted in, or removed a local definition.
+func (s *Shared) Reconfigured() {
+	s.wakeConverger()
+	s.replica.Wake()
+}
+
+func (s *Shared) wakeConverger() {
+	select {
+	case s.wake <- struct{}{}:
+	default:
+	}
+}
+
+// Awaited returns the services that must not be activated, because their definition may be outdated. It is called in
+// the loop, and the map is immutable.
+func (s *Shared) Awaited() map[string]bool { return s.awaited }
+
+func sharedServices(c *config.Config) map[string]bool {
+	names := map[string]bool{}
+	for i := range c.Services {
+		if c.Services[i].Document != "" {
+			names[c.Services[i].Name] = true
+		}
+	}
+	return names
+}
+
+// view returns the shared state; nil if the node has none, or has opted out.
+func (s *Shared) view() *cluster.View {
+	if v := s.replica.View(); v.Trust != nil && s.host.Config().OptedIn {
+		return v
+	}
+	return nil
+}
+
+func (s *Shared) seeds() (members []history.Member) {
+	for _, p := range s.host.Config().Peers {
+		members = append(members, history.Member{Name: p.Name, RouterID: p.RouterID(), Peer: p.Address})
+	}
+	return members
+}
+
+func (s *Shared) state() cluster.State {
+	c, p := s.host.Config(), s.progress.Load()
+	return cluster.State{
+		OptedIn: c.OptedIn, Applied: p.applied, Seen: p.seen, Outdated: p.outdated, Fault: p.firstFault(),
+		Local: slices.Sorted(maps.Keys(c.Shadowed)), Editable: c.Console.Edit, HasCA: c.OptedIn && s.ca.HasKey(),
+	}
+}
+
+func (p *progress) firstFault() string {
+	if p.fault != "" || len(p.failed) == 0 {
+		return p.fault
+	}
+	name := slices.Min(slices.Collect(maps.Keys(p.failed)))
+	return p.failed[name]
+}
+
+func (s *Shared) cas() (authority.CAs, bool) {
+	if v := s.view(); v != nil && !v.Removed {
+		return cluster.CAs(v.Trust), true
+	}
+	return authority.CAs{}, false
+}
+
+func (s *Shared) otherServers() (all []certsync.Endpoint) {
+	if v := s.view(); v != nil {
+		for _, name := range v.Trust.Servers() {
+			if m := v.Trust.Member(name); name != s.host.Config().Name {
+				all = append(all, certsync.Endpoint{Node: name, RouterID: m.RouterID, Address: m.Peer.String()})
+			}
+		}
+	}
+	return all
+}
+
+// configOf returns what package config needs of the shared state.
+func configOf(revision string, t *history.Trust, docs map[string]string) *config.Shared {
+	c := &config.Shared{Revision: revision, Documents: docs, Voters: t.Voters}
+	for i := range t.Members {
+		m := &t.Members[i]
+		c.Members = append(c.Members, config.Member{Name: m.Name, Witness: m.Witness(), Peer: m.Peer, Vote: m.Vote})
+	}
+	return c
+}

@@ -1,0 +1,113 @@
+package shared
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"srr/internal/alarm"
+	"srr/internal/api"
+	"srr/internal/cluster"
+	"srr/internal/daemon/subsystem"
+)
+
+// statuses returns the state of all members that have joined, including this one, sorted by name.
+func (s *Shared) statuses() []cluster.Status {
+	own := cluster.Status{Name: s.host.Config().Name, Reachable: true, Tried: true, State: s.state()}
+	if head := s.replica.View().Head(); head != nil {
+		own.Head = head.ID
+	}
+	all := append(s.replica.Statuses(), own)
+	slices.SortFunc(all, func(a, b cluster.Status) int { return strings.Compare(a.Name, b.Name) })
+	return all
+}
+
+// View returns the shared state for a snapshot; nil if the node has none.
+func (s *Shared) View() *api.Shared {
+	v := s.view()
+	if v == nil {
+		return nil
+	}
+	out, statuses := &api.Shared{Revision: refOf(v.Head()), Rotating: len(v.Trust.Authority.Accepted) > 1}, s.statuses()
+	for _, tip := range v.Branches {
+		out.Branches = append(out.Branches, refOf(tip))
+	}
+	for _, m := range v.Trust.Members {
+		member := api.SharedMember{
+			Name: m.Name, Address: m.Address().String(), Witness: m.Witness(), Voter: slices.Contains(v.Trust.Voters, m.Name),
+			Self: m.Name == s.host.Config().Name, State: api.MemberVacant, Detail: "no host has joined yet",
+		}
+		if i := slices.IndexFunc(statuses, func(x cluster.Status) bool { return x.Name == m.Name }); i >= 0 && !m.Vacant() {
+			status := &statuses[i]
+			if m.Witness() { // It applies only the trust, at once.
+				status.Applied = status.Head
+			}
+			member.Revision, member.Local = refOf(v.Entry(status.Applied)), status.Local
+			if member.State, member.Detail = memberState(v, status); member.Self && member.State == api.MemberApplying {
+				member.Detail = cmp.Or(s.progress.Load().detail, member.Detail)
+			}
+		}
+		out.Members = append(out.Members, member)
+	}
+	return out
+}
+
+func memberState(v *cluster.View, m *cluster.Status) (state, detail string) {
+	head := v.Head().ID
+	switch {
+	case !m.Reachable && m.Tried && m.Err == nil:
+		return api.MemberUnreachable, "its srr.yaml lacks shared: true"
+	case !m.Reachable:
+		return api.MemberUnreachable, subsystem.ErrorText(m.Err)
+	case m.Head != head && len(v.Branches) > 0:
+		return api.MemberDiverged, "it is on another branch"
+	case m.Head != head && m.Rejected != "":
+		return api.MemberFailing, m.Rejected
+	case m.Head != head:
+		return api.MemberBehind, ""
+	case m.Fault != "":
+		return api.MemberFailing, m.Fault
+	case m.Applied != head && len(m.Outdated) > 0:
+		return api.MemberApplying, "it still has the old definition of " + m.Outdated[0]
+	case m.Applied != head:
+		return api.MemberApplying, ""
+	}
+	return api.MemberCurrent, ""
+}
+
+// Alarms implements subsystem.Subsystem.
+func (s *Shared) Alarms() []subsystem.Alarm {
+	v := s.view()
+	if v == nil {
+		return nil
+	}
+	var set subsystem.AlarmSet
+	raise := func(code alarm.Code, subject, text string) {
+		set.Set(strings.TrimSpace(string(code)+" "+subject), api.NewAlarm(code, api.Alarm{Text: text}))
+	}
+	if len(v.Branches) > 0 {
+		raise(alarm.ConfigConflict, "", fmt.Sprintf("the history has %d branches; each server keeps its own, and definitions cannot be changed", len(v.Branches)))
+	}
+	if q := v.Quarantined(); len(q) > 0 && len(v.Head().Revoked) > 0 {
+		raise(alarm.ConfigConflict, "quarantine", fmt.Sprintf("%d revisions were dropped, because %s had been removed when it signed revision %d (%s)", len(q), q[0].Author, q[0].Number, q[0].ID.Short()))
+	}
+	if faults := s.replica.Faults(); len(faults) > 0 {
+		raise(alarm.ConfigApply, "store", faults[0])
+	}
+	if fault := s.progress.Load().firstFault(); fault != "" {
+		raise(alarm.ConfigApply, "", fmt.Sprintf("revision %d cannot be applied completely: %s", v.Head().Number, fault))
+	}
+	if s.soleCopy(v) {
+		raise(alarm.ConfigCopy, "", fmt.Sprintf("no other server is known to have revision %d; it is lost if this one fails for good", v.Head().Number))
+	}
+	return append(set.List(), s.alarms.List()...)
+}
+
+// soleCopy reports whether the head was committed without any other server, and none has reported it since.
+func (s *Shared) soleCopy(v *cluster.View) bool {
+	head, servers := v.Head(), v.Trust.Servers()
+	return head.Alone && head.Author == s.host.Config().Name && len(servers) > 1 && !slices.ContainsFunc(s.replica.Statuses(), func(m cluster.Status) bool {
+		return slices.Contains(servers, m.Name) && (m.Head == head.ID || !m.Tried)
+	})
+}

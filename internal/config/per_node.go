@@ -151,8 +151,8 @@ func (v *validator) checkOverride(s *ServiceSection, node string) {
 			"only the interfaces of addresses can be set per node: all nodes must agree on the addresses and their prefix lengths")
 	}
 	for _, key := range groupOverrides {
-		if value := field(o, key); s.Group != "" && v.has(value) {
-			v.failAt(v.where(value), "set it in groups."+s.Group+".per-node", "a member of a group has no %s of its own", key)
+		if s.Group != "" && v.has(field(o, key)) {
+			v.failAt(v.where(field(o, key)), "set it in groups."+s.Group+".per-node", "a member of a group has no %s of its own", key)
 		}
 	}
 }
@@ -175,8 +175,9 @@ func (l *loader) overrideService(s, o *ServiceSection) {
 // override copies the keys that are written in one section to another of its type. It merges subsections, and replaces
 // lists and other values.
 func (l *loader) override(section, with any) {
-	for _, f := range fieldsOf(reflect.TypeOf(section).Elem()) {
-		to, from := field(section, keyOf(f)), field(with, keyOf(f))
+	a, b := reflect.ValueOf(section).Elem(), reflect.ValueOf(with).Elem()
+	for _, f := range fieldsOf(a.Type()) {
+		to, from := a.FieldByIndex(f.Index).Addr().Interface(), b.FieldByIndex(f.Index).Addr().Interface()
 		_, custom := to.(customDecoder)
 		switch {
 		case !l.has(from):

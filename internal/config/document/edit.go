@@ -88,6 +88,9 @@ func (d *editor) replaceValue(e *entry, value string) {
 
 // set sets the value at a path below the subject, and creates the missing mappings.
 func (d *editor) set(value string, path ...string) {
+	if d.err != nil {
+		return
+	}
 	n := len(path)
 	for ; n > 0 && d.subject.find(path[:n]...) == nil; n-- {
 		value = "{" + quote(path[n-1]) + ": " + value + "}"

@@ -69,6 +69,7 @@ func TestBootstrapFollowsFile(t *testing.T) {
 	file := append(slices.Clone(b.nodes["n1"].file[:2]), memberAt("n3", 3), memberAt("n4", 4), memberAt("n5", 5))
 	for _, node := range []string{"n3", "n4", "n5"} {
 		b.addHost(node, file)
+		delete(b.nodes, node) // a witness
 	}
 	b.pass(2 * time.Second)
 	b.expect("n1", "")
@@ -78,4 +79,24 @@ func TestBootstrapFollowsFile(t *testing.T) {
 	}
 	b.pass(3 * time.Second)
 	b.expect("n1", "held 1")
+}
+
+// TestUnrelatedSetIsNotLearned: it takes a majority of the configured voters, and no lease that may still run.
+func TestUnrelatedSetIsNotLearned(t *testing.T) {
+	b := newTestCluster(t)
+	b.want("n1", true)
+	b.pass(2 * time.Second)
+	m, file := b.nodes["n1"], []Member{memberAt("m0", 0), memberAt("m1", 1), memberAt("m2", 2)}
+	m.SetConfigured(b.now, file)
+	report := func(at time.Duration, from string, version uint64, learned bool) {
+		t.Helper()
+		m.HandleResponse(at, from, &Response{Claim: seekClaim, Set: Set{Version: version, Members: file}})
+		if (m.Voters().Version == version) != learned {
+			t.Errorf("after the report of %s: %+v", from, m.Voters())
+		}
+	}
+	report(b.now, "m0", 8, false)
+	report(b.now, "m1", 8, false)
+	report(b.now+time.Minute, "m0", 9, false)
+	report(b.now+time.Minute, "m1", 9, true)
 }

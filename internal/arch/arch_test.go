@@ -134,7 +134,8 @@ var allowed = map[string][]string{
 	"base/sighup":                    {},
 	"routing/address/addresstest":    {"routing/address"},
 	"cluster":                        {"api", "base/atomicfile", "base/clock", "cluster/authority", "identity"},
-	"daemon/shared":                  {"api", "base/clock", "cluster", "cluster/authority", "config", "config/document", "daemon/subsystem", "identity", "identity/certsync", "journal"},
+	"cluster/setup":                  {"base/atomicfile", "cluster", "cluster/authority", "identity", "identity/ca", "identity/enrol"},
+	"daemon/shared":                  {"api", "base/clock", "cluster", "cluster/authority", "cluster/setup", "identity/ca", "identity/enrol", "config", "config/document", "daemon/subsystem", "identity", "identity/certsync", "journal"},
 	"daemon/simulation":              {"api", "api/diagnosis", "daemon/status", "base/subprocess"},
 	"daemon/status":                  {"api", "api/diagnosis", "routing"},
 }

@@ -1,0 +1,55 @@
+package setup
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"srr/internal/cluster"
+	"srr/internal/cluster/history"
+)
+
+const backupFormat = 1
+
+// Backup is the content of a backup file. It has no private keys and no votes, but definitions may contain passwords.
+type Backup struct {
+	Format  int               `json:"srr_backup"`
+	Node    string            `json:"node"` // the server that has made it
+	Head    history.ID        `json:"head"`
+	History cluster.Batch     `json:"history"`
+	Files   map[string]string `json:"files"` // a srr.yaml for each member, by name
+}
+
+// Encode returns the text of the file.
+func (b Backup) Encode() ([]byte, error) {
+	b.Format = backupFormat
+	text, err := json.Marshal(b)
+	return append(text, '\n'), err
+}
+
+// Saved is the verified state in a backup.
+type Saved struct {
+	Backup
+	Cluster   string
+	Trust     *history.Trust
+	Documents map[string]string
+}
+
+// ReadBackup parses a backup file, and verifies its history.
+func ReadBackup(text []byte) (*Saved, error) {
+	s := &Saved{}
+	err := json.Unmarshal(text, &s.Backup)
+	switch {
+	case s.Format > backupFormat:
+		return nil, errors.New("a later version of SRR has made this backup: upgrade this host")
+	case err != nil || s.Format != backupFormat:
+		return nil, errors.New("this is not a complete file of srrctl cluster backup")
+	}
+	if s.Trust, s.Documents, err = cluster.ReadArchive(s.History, s.Head); err != nil {
+		return nil, fmt.Errorf("the backup is damaged: %w", err)
+	}
+	var root history.Revision
+	err = json.Unmarshal(s.History.Revisions[0].Body, &root)
+	s.Cluster = root.Cluster
+	return s, err
+}

@@ -1,0 +1,34 @@
+package shared
+
+import (
+	"context"
+
+	"srr/internal/cluster"
+	"srr/internal/cluster/history"
+	"srr/internal/cluster/setup"
+	"srr/internal/config"
+)
+
+// Backup implements apiserver.SharedAdmin.
+func (s *Shared) Backup(ctx context.Context) ([]byte, error) {
+	s.replica.Sync(ctx)
+	v := s.view()
+	if v == nil {
+		return nil, cluster.ErrNotShared
+	}
+	if _, err := v.DocumentsAt(v.Head()); err != nil {
+		return nil, refuse("behind", "give the command on another server", "%v", err)
+	}
+	b := setup.Backup{Node: s.host.Config().Name, Head: v.Head().ID, History: v.Archive(), Files: map[string]string{}}
+	for _, m := range v.Trust.Members {
+		b.Files[m.Name] = s.mainFile(v.Trust, &m)
+	}
+	return b.Encode()
+}
+
+// mainFile returns a srr.yaml for a member.
+func (s *Shared) mainFile(t *history.Trust, m *history.Member) string {
+	shared := configOf("", t, nil)
+	self, _ := shared.Member(m.Name)
+	return config.JoinFile(s.host.Config().Config, self, m.RouterID, shared)
+}

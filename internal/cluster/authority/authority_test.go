@@ -202,7 +202,7 @@ func TestRevocationsOnBothSidesOfAPartition(t *testing.T) {
 	c.await("bob is refused", refuses(bob), c.all()...)
 	last, since := "", time.Now()
 	c.await("one CRL, which nobody signs again", func(m *member) bool {
-		if now := string(identity.EncodeCRLs(m.CRLs())); now != last {
+		if now := string(identity.EncodeCRLs(identity.StoredCRLs(m.dir))); now != last {
 			last, since = now, time.Now()
 		}
 		return len(m.CRLs()) == 1 && time.Since(since) > 4*time.Second

@@ -1,6 +1,12 @@
 package api
 
-import "time"
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
 
 // Shared is the state of a cluster whose servers share their configuration.
 type Shared struct {
@@ -111,6 +117,8 @@ type SharedChange struct {
 	DryRun bool `json:"dry_run,omitempty"`
 	// Base is the ID of a revision. The change is refused if that is no longer the latest.
 	Base string `json:"base,omitempty"`
+	// OnBehalf names the user behind the local account, for example SUDO_USER. It is only recorded and grants nothing.
+	OnBehalf string `json:"on_behalf,omitempty"`
 }
 
 // The commands of a SharedChange.
@@ -147,4 +155,39 @@ type SharedResult struct {
 	Pending bool `json:"pending,omitempty"`
 	// Join is the command to run on a new member. It contains a secret token.
 	Join string `json:"join,omitempty"`
+}
+
+// Backup is a backup of the cluster. It contains secrets.
+type Backup struct {
+	Data []byte `json:"data"` // the content of the file
+}
+
+// CommandLine returns the change as srrctl arguments. It names files, but omits their texts.
+func (c *SharedChange) CommandLine() string {
+	command := map[string]string{
+		SharedEnable: "cluster enable", SharedAddNode: "node add", SharedReplaceNode: "node replace", SharedRemoveNode: "node remove",
+		SharedRotateCA: "ca rotate", SharedResolve: "config resolve --keep",
+	}[c.Do]
+	words := []string{cmp.Or(command, "config "+c.Do), c.Revision, c.Node, c.New}
+	flag := func(set bool, name string) {
+		if set {
+			words = append(words, name)
+		}
+	}
+	flag(c.Prune, "--prune")
+	flag(c.Witness, "--witness")
+	flag(c.Compromised, "--compromised")
+	flag(c.Finish, "--finish")
+	flag(c.RouterID != "", "--router-id "+c.RouterID)
+	for _, node := range c.Down {
+		words = append(words, "--down "+node)
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Replicas)) {
+		words = append(words, "--replica "+name+"="+c.Replicas[name])
+	}
+	words = append(words, c.Names...) // The long lists come last, because the line may be truncated.
+	for _, f := range c.Files {
+		words = append(words, f.Name)
+	}
+	return strings.Join(slices.DeleteFunc(words, func(w string) bool { return w == "" }), " ")
 }

@@ -2,6 +2,7 @@ package console
 
 import (
 	"net/http"
+	"strings"
 
 	"srr/internal/api"
 	"srr/internal/api/apiserver"
@@ -37,6 +38,13 @@ var Roles = map[string]identity.Role{
 	"POST /v1/services":   identity.Administrator,
 	"POST /v1/quorum":     identity.Administrator,
 	"POST /v1/mirrors":    identity.Administrator,
+
+	// These also need console.edit.
+	"GET /v1/shared/history":   identity.Administrator,
+	"GET /v1/shared/documents": identity.Administrator,
+	"GET /v1/shared/diff":      identity.Administrator,
+	"GET /v1/shared/backup":    identity.Administrator,
+	"POST /v1/shared/change":   identity.Administrator,
 }
 
 // route is a handler with its minimum role.
@@ -67,6 +75,9 @@ func (s *Server) routes() []route {
 		handle := a.Handle
 		if a.Pattern == "POST /v1/logins" {
 			handle = s.byCertificate(handle)
+		}
+		if strings.Contains(a.Pattern, " /v1/shared/") {
+			handle = s.whenEditing(handle)
 		}
 		rs = append(rs, route{a.Pattern, Roles[a.Pattern], handle})
 	}
@@ -101,6 +112,18 @@ func (s *Server) handler() http.Handler {
 	}
 	mux.HandleFunc("/", s.opt.API.NotFound)
 	return mux
+}
+
+// whenEditing refuses a request unless console.edit is set. Shared definitions contain passwords, and whoever changes
+// them is root on every server.
+func (s *Server) whenEditing(next http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if s.opt.Configurator == nil {
+			s.opt.API.Respond(w, r, nil, apiserver.ErrNoEdit)
+			return
+		}
+		next(w, r)
+	}
 }
 
 // forNodes admits only nodes of the cluster.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/console"
 	"srr/internal/identity"
 )
@@ -47,7 +48,11 @@ func (s *Server) guard(role identity.Role, next http.HandlerFunc) http.HandlerFu
 			s.refuse(w, r, user, err)
 			return
 		}
-		r.Body = http.MaxBytesReader(w, r.Body, maxBodyBytes)
+		limit := int64(maxBodyBytes)
+		if r.Pattern == "POST /v1/shared/change" {
+			limit = apiserver.MaxSharedChange
+		}
+		r.Body = http.MaxBytesReader(w, r.Body, limit)
 		v.user, v.snap = user, s.opt.Snapshot()
 		next(w, r)
 	}

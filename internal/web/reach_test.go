@@ -46,6 +46,9 @@ var reaches = []struct {
 	{"the data on mirrored disks", []string{"POST /v1/mirrors"}},
 	{"changes of the voters and of mirrored disks, through forms", []string{"GET /admin", "POST /admin"}},
 	{"root on the node, if its `console` says `edit: true`", []string{"GET /configure", "POST /configure", "POST /v1/drafts", "POST /v1/services"}},
+	{"root on every server of a shared cluster, and its secrets, if this node's `console` says `edit: true`", []string{
+		"GET /v1/shared/history", "GET /v1/shared/documents", "GET /v1/shared/diff", "GET /v1/shared/backup", "POST /v1/shared/change",
+	}},
 }
 
 const routesIntroduction = `# Routes of the console

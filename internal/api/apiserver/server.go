@@ -50,6 +50,7 @@ type Server struct {
 	meter        Meter // may be nil
 	host         Host  // may be nil
 	quorumAdmin  QuorumAdmin
+	shared       SharedAdmin // may be nil
 }
 
 // New returns a server. Watch streams receive changes only while Serve or Run is running.
@@ -163,6 +164,11 @@ func (s *Server) Routes() []Route {
 		{"POST /v1/end-logins", s.endLogins},
 		{"POST /v1/drafts", s.Limit(s.drafts, s.check)},
 		{"POST /v1/services", s.Limit(s.drafts, s.save)},
+		{"GET /v1/shared/history", s.sharedRoute(s.sharedHistory, "limit")},
+		{"GET /v1/shared/documents", s.sharedRoute(s.sharedDocuments, "revision")},
+		{"GET /v1/shared/diff", s.sharedRoute(s.sharedDiff, "from", "to")},
+		{"GET /v1/shared/backup", s.sharedRoute(s.backup)},
+		{"POST /v1/shared/change", s.sharedRoute(s.changeShared)},
 	}
 }
 

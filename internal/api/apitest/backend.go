@@ -1,4 +1,4 @@
-// Package apitest provides a fake Backend, Inspector and Simulator with fixed content, for tests of the API's servers
+// Package apitest provides a fake Backend, Inspector, Simulator and SharedAdmin with fixed content, for tests of the API's servers
 // and clients.
 package apitest
 
@@ -15,6 +15,8 @@ import (
 // Fake responds with the content of its fields. Set them before it is served; SetSnapshot and Append may be called at
 // any time.
 type Fake struct {
+	*Shared
+
 	Reply    api.Reply
 	DoErr    error
 	Answer   api.Explain
@@ -40,7 +42,7 @@ type Fake struct {
 
 // NewFake returns a Fake with the Shop cluster.
 func NewFake() *Fake {
-	f := &Fake{snap: Shop(), arrived: make(chan struct{}), Reply: api.Reply{Text: "done"}}
+	f := &Fake{Shared: NewShared(), snap: Shop(), arrived: make(chan struct{}), Reply: api.Reply{Text: "done"}}
 	f.Answer, f.LSAs, f.Checks, f.Kept = ShopExplain(), ShopLSDB(), ShopDoctor(), ShopOutputs()
 	f.StatusIs = f.Kept[0]
 	f.Future, f.Score = ShopWhatIf(), ShopSurvives()

@@ -36,6 +36,9 @@ func Serve(t testing.TB, b apiserver.Backend, i apiserver.Inspector) (*apiserver
 	if c, ok := b.(apiserver.QuorumAdmin); ok {
 		s.SetQuorumAdmin(c)
 	}
+	if a, ok := b.(apiserver.SharedAdmin); ok {
+		s.SetShared(a)
+	}
 	t.Cleanup(func() { // runs after the server has stopped
 		if err := os.RemoveAll(base); err != nil {
 			t.Error(err)

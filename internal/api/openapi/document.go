@@ -90,7 +90,7 @@ func (s *schemas) paths() object {
 
 // operation names an operation: GET /v1/lsdb is get-lsdb.
 func operation(method, route string) string {
-	return strings.ToLower(method) + "-" + strings.TrimPrefix(route, "/v1/")
+	return strings.ToLower(method) + "-" + strings.ReplaceAll(strings.TrimPrefix(route, "/v1/"), "/", "-")
 }
 
 func parameters(query []parameter) []object {

@@ -16,6 +16,8 @@ type parameter struct {
 	required          bool
 }
 
+const aRevision = "The number of a revision, or at least four digits of its ID."
+
 var (
 	ofService = parameter{"service", "Name of the service.", true}
 	eventsBy  = []parameter{
@@ -25,6 +27,10 @@ var (
 		{"service", "Name of a service.", false},
 		{"limit", "Maximum number of past events; the newest are returned.", false},
 		{"follow", "true: keep streaming new events.", false},
+	}
+	diffBy = []parameter{
+		{"from", aRevision + " Default: the latest.", false},
+		{"to", "The revision to compare it with. Default: the changes that from has made.", false},
 	}
 	lsdbBy = []parameter{
 		{"type", "Name of the type, or its number.", false},
@@ -60,4 +66,10 @@ var paths = map[string]path{
 	"POST /v1/quorum":      {summary: "Change the voters; responds when the change has completed or failed, after 40 s at most", body: api.VoterChange{}, answer: api.Reply{}},
 	"GET /v1/checks":       {summary: "Recent health check results of a service on this node, newest first", query: []parameter{ofService}, answer: []api.CheckRun{}},
 	"GET /v1/status":       {summary: "Run the status action of a service on this node", query: []parameter{ofService}, answer: api.Output{}},
+
+	"GET /v1/shared/history":   {summary: "The revisions of the shared configuration, newest first", query: []parameter{{"limit", "Maximum number of revisions.", false}}, answer: []api.Revision{}},
+	"GET /v1/shared/documents": {summary: "The shared definitions after a revision", query: []parameter{{"revision", aRevision + " Default: the latest.", false}}, answer: api.Documents{}},
+	"GET /v1/shared/diff":      {summary: "Compare two revisions of the shared configuration", query: diffBy, answer: []api.DocumentDiff{}},
+	"GET /v1/shared/backup":    {summary: "A backup of the cluster; it contains secrets", answer: api.Backup{}},
+	"POST /v1/shared/change":   {summary: "Change the definitions, members or CA of a shared cluster; responds within 50 s", body: api.SharedChange{}, answer: api.SharedResult{}},
 }

@@ -165,6 +165,7 @@ func (d *Daemon) openAPI() {
 	d.server.SetHost(b)
 	d.server.SetQuorumAdmin(admin{d.quorum, d.storage})
 	d.server.SetMeter(d.meter)
+	d.server.SetShared(d.shared)
 	d.server.Audit = d.audit
 }
 

@@ -33,14 +33,16 @@ import (
 
 // cluster is a set of daemons.
 type cluster struct {
-	t       *testing.T
+	t       testing.TB
 	pki     *identitytest.PKI
 	members []*member
 	voters  []string // quorum.voters
+	shared  bool     // the members have opted in
 	ospf    bool     // the medium is an ospfd that does not run
 
-	mu      sync.Mutex
-	holders map[netip.Addr]*member // of each announced address
+	mu        sync.Mutex
+	forbidden netip.Addr             // must not be announced
+	holders   map[netip.Addr]*member // of each announced address
 }
 
 // member is one node of a cluster.
@@ -60,7 +62,7 @@ type member struct {
 }
 
 // newCluster configures n1 to nN, of which the first three vote. It starts none.
-func newCluster(t *testing.T, size int, services string) *cluster {
+func newCluster(t testing.TB, size int, services string) *cluster {
 	c := &cluster{t: t, pki: identitytest.New(t, "main"), voters: []string{"n1", "n2", "n3"}, holders: map[netip.Addr]*member{}}
 	root, err := os.MkdirTemp("", "srr") // short, for the sockets
 	if err != nil {
@@ -90,6 +92,13 @@ func (c *cluster) holder(a netip.Addr) *member {
 	return c.holders[a]
 }
 
+// forbid fails the test if an address is announced from now on.
+func (c *cluster) forbid(a netip.Addr) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.forbidden = a
+}
+
 // awaitHolder waits until one of the nodes announces an address.
 func (c *cluster) awaitHolder(a netip.Addr, among ...*member) (holder *member) {
 	c.t.Helper()
@@ -104,6 +113,10 @@ func (m *member) writeConfig() {
 			voters = append(voters, fmt.Sprintf("%s: %q", o.name, o.vote))
 		}
 	}
+	quorum := ""
+	if voters != nil {
+		quorum = "quorum: {lease: 10s, voters: {" + strings.Join(voters, ", ") + "}}"
+	}
 	medium := "}"
 	if m.cluster.ospf {
 		medium = fmt.Sprintf(", router-id: %s}\nmedium: {api-filter: none, ospf-api: %q}", m.peer.Addr(), porttest.Reserve(m.cluster.t))
@@ -111,12 +124,15 @@ func (m *member) writeConfig() {
 	text := fmt.Sprintf(`cluster: main
 node: {name: %[1]s%[7]s
 peers: {%[2]s}
-quorum: {lease: 10s, voters: {%[3]s}}
+%[3]s
 join: {when-cut-off: start}
 routing: {frr: {protocol: bgp, vty: %[4]s/frr}}
 paths: {run: %[4]s/run, state: %[4]s/state, pki: %[5]s}
 services:
-%[6]s`, m.name, strings.Join(peers, ", "), strings.Join(voters, ", "), m.dir, m.pki, m.services, medium)
+%[6]s`, m.name, strings.Join(peers, ", "), quorum, m.dir, m.pki, m.services, medium)
+	if m.cluster.shared {
+		text = "shared: true\n" + text
+	}
 	if err := errors.Join(os.MkdirAll(m.dir, 0o700), os.WriteFile(filepath.Join(m.dir, "srr.yaml"), []byte(text), 0o600)); err != nil {
 		m.cluster.t.Fatal(err)
 	}

@@ -56,7 +56,10 @@ type cloudAnnouncer struct {
 	member *member
 }
 
-// Set also checks the cluster's safety: all services of these tests are strict.
+// strictSubnet has the addresses of the strict services of these tests.
+var strictSubnet = netip.MustParsePrefix("198.51.100.0/24")
+
+// Set also checks the safety of strict services.
 func (a cloudAnnouncer) Set(wants []routing.Want) map[netip.Addr]routing.State {
 	m, c := a.member, a.member.cluster
 	c.mu.Lock()
@@ -65,6 +68,13 @@ func (a cloudAnnouncer) Set(wants []routing.Want) map[netip.Addr]routing.State {
 	states := map[netip.Addr]routing.State{}
 	for _, w := range wants {
 		if states[w.Addr] = (routing.State{Owned: !w.Prepare, Announced: w.Announce}); !w.Announce {
+			continue
+		}
+		if w.Addr == c.forbidden {
+			c.t.Errorf("%s announces %s", m.name, w.Addr)
+		}
+		if !strictSubnet.Contains(w.Addr) {
+			c.holders[w.Addr] = m
 			continue
 		}
 		if other := c.holders[w.Addr]; other != nil {

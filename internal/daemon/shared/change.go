@@ -37,6 +37,8 @@ func (s *Shared) ChangeShared(ctx context.Context, user string, c api.SharedChan
 	}
 	var build builder
 	switch c.Do {
+	case api.SharedEnable:
+		return s.enable(ctx, q)
 	case api.SharedApply:
 		build = applyFiles(c.Files, c.Prune)
 	case api.SharedRemove:

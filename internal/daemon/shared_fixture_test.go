@@ -61,6 +61,7 @@ func (c *cluster) awaitCurrent(members ...*member) {
 }
 
 func (m *member) try(c api.SharedChange) (api.SharedResult, error) {
+	m.await("the API", func(*api.Snapshot) bool { return true })
 	return m.daemon.Shared().ChangeShared(m.cluster.t.Context(), "root", c)
 }
 

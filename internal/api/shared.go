@@ -20,6 +20,17 @@ type Shared struct {
 	Rotating bool `json:"rotating,omitempty"`
 }
 
+// Member returns the member with a name; nil if there is none, or if s is nil.
+func (s *Shared) Member(name string) *SharedMember {
+	if s == nil {
+		return nil
+	}
+	if i := slices.IndexFunc(s.Members, func(m SharedMember) bool { return m.Name == name }); i >= 0 {
+		return &s.Members[i]
+	}
+	return nil
+}
+
 // RevisionRef identifies a revision. Numbers are unique within a branch, and IDs everywhere.
 type RevisionRef struct {
 	Number uint64 `json:"number"`

@@ -68,7 +68,7 @@ var allowed = map[string][]string{
 	"web/watchertest":                {},
 	"daemon/availability":            {"api", "api/diagnosis", "base/atomicfile", "base/clock"},
 	"notify":                         {"base/cgroup", "base/safepath", "api", "api/diagnosis", "base/clock"},
-	"cli":                            {"api", "api/diagnosis", "api/client", "cli/manual", "config/document", "base/textdiff", "base/redact", "base/atomicfile", "identity", "identity/ca", "identity/enrol", "version"},
+	"cli":                            {"api", "api/diagnosis", "api/client", "cli/manual", "config/document", "base/clock", "base/textdiff", "base/redact", "base/atomicfile", "identity", "identity/ca", "identity/enrol", "version"},
 	"cli/gen":                        {"cli"},
 	"cli/manual":                     {},
 	"checking":                       {"agent"},

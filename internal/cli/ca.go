@@ -22,7 +22,7 @@ is a directory on one host, readable only by root. srrd on that host uses it to 
 members, renew their certificates and sign the certificate revocation list (CRL). Back
 it up: without it, no certificate can be issued, renewed or revoked.
 
-These commands work on local files and need no daemon.`
+Except for rotate, these commands work on local files and need no daemon.`
 
 func (a *app) authority() *cobra.Command {
 	c := &cobra.Command{
@@ -35,11 +35,11 @@ func (a *app) authority() *cobra.Command {
   srrctl ca revoke user/alice`,
 		Args: subcommand,
 		RunE: func(cmd *cobra.Command, given []string) error {
-			return a.usage(fmt.Errorf("no command %q: there are init, issue, renew, revoke, list, crl and replace", given[0]))
+			return a.usage(fmt.Errorf("no command %q: there are init, issue, renew, revoke, list, crl, replace and rotate", given[0]))
 		},
 	}
 	c.PersistentFlags().StringVar(&a.pki, "dir", identity.DefaultDir, "`DIRECTORY` of certificates and keys; the CA is in its subdirectory ca")
-	c.AddCommand(a.caInit(), a.caIssue(), a.caRenew(), a.caRevoke(), a.caList(), a.caCRL(), a.caReplace())
+	c.AddCommand(a.caInit(), a.caIssue(), a.caRenew(), a.caRevoke(), a.caList(), a.caCRL(), a.caReplace(), a.caRotate())
 	for _, sub := range c.Commands() {
 		sub.DisableFlagsInUseLine = true
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
+	"srr/internal/api/client"
 )
 
 // completionTimeout is how long shell completion waits for the daemon.
@@ -19,6 +20,17 @@ var completable = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._/-]*$`)
 
 // complete returns the candidates that pick finds in the snapshot, or none if the daemon does not respond.
 func (a *app) complete(pick func(*api.Snapshot) []string) ([]string, cobra.ShellCompDirective) {
+	return a.completeFrom(func(ctx context.Context, c *client.Client) ([]string, error) {
+		s, err := c.Snapshot(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return pick(&s), nil
+	})
+}
+
+// completeFrom returns the candidates that ask gets from the daemon, or none after an error.
+func (a *app) completeFrom(ask func(context.Context, *client.Client) ([]string, error)) ([]string, cobra.ShellCompDirective) {
 	ctx, cancel := context.WithTimeout(context.Background(), completionTimeout)
 	defer cancel()
 	c, err := a.connect()
@@ -26,12 +38,12 @@ func (a *app) complete(pick func(*api.Snapshot) []string) ([]string, cobra.Shell
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
 	defer c.Close()
-	s, err := c.Snapshot(ctx)
+	found, err := ask(ctx, c)
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
 	var words []string
-	for _, w := range pick(&s) {
+	for _, w := range found {
 		if completable.MatchString(w) {
 			words = append(words, w)
 		}

@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
 	"srr/internal/api/client"
+	"srr/internal/config/document"
 )
 
 const configureLong = `Shows what a service definition would change on each of the nodes, or why a node rejects
@@ -22,7 +24,9 @@ that receives it.
 
 Nodes do not configure each other: this command contacts each node directly, with your
 certificate. It requires the administrator role, and edit: true in the console section
-of each node's srr.yaml.`
+of each node's srr.yaml.
+
+A service of the shared configuration is changed with srrctl config instead.`
 
 // configureResult is one node's response to a service definition.
 type configureResult struct {
@@ -44,6 +48,9 @@ func (a *app) configure() *cobra.Command {
 		RunE: func(cmd *cobra.Command, given []string) error {
 			if a.remote.on != "" {
 				return a.usage(errors.New("administrator commands are not forwarded to other nodes: list the nodes after the service name"))
+			}
+			if err := a.refuseShared(cmd.Context(), given[0]); err != nil {
+				return err
 			}
 			text, err := "", error(nil)
 			if !remove {
@@ -75,6 +82,24 @@ func (a *app) configure() *cobra.Command {
 		return a.completeNodes(cmd, given, word)
 	}
 	return c
+}
+
+// refuseShared refuses to configure a shared service, unless local files already override it. Errors are left to the
+// requests that follow.
+func (a *app) refuseShared(ctx context.Context, name string) error {
+	doc := document.ServicePrefix + name
+	snap, err := a.client.Snapshot(ctx)
+	if err != nil || snap.Shared == nil || slices.ContainsFunc(snap.Shared.Members, func(m api.SharedMember) bool { return slices.Contains(m.Local, doc) }) {
+		return nil
+	}
+	all, _ := a.client.SharedDocuments(ctx, "")
+	if !slices.ContainsFunc(all.Documents, func(d api.Document) bool { return d.Name == doc }) {
+		return nil
+	}
+	return &api.Refusal{
+		Rule: "shared", Text: name + " is a shared service, and configure changes only local files",
+		Advice: "srrctl config edit " + name + ", srrctl config apply FILE, or srrctl config remove " + name,
+	}
 }
 
 // maxText exceeds the largest definition that a node accepts.

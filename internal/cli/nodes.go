@@ -15,7 +15,8 @@ func (a *app) nodes() *cobra.Command {
 		Long: `Lists the nodes known to this node. A node is up, suspect (a neighbor has lost contact
 with it), down (the network reports it unreachable), or silent (the host is reachable,
 but its daemon does not respond). Peers, voters and nodes seen before are listed as down
-until they are heard; see forget.`,
+until they are heard; see forget. In a shared cluster, REVISION is the revision of the
+configuration that a member has in force.`,
 		Example: `  srrctl nodes
   srrctl nodes -o json | jq -r '.[] | select(.state != "up") | .name'`,
 		Args: args(),
@@ -37,6 +38,9 @@ var nodeStyle = map[string]style{api.NodeUp: green, api.NodeSuspect: yellow, api
 
 func (p *printer) printNodes(s *api.Snapshot) {
 	rows := [][]cell{head("NODE", "ROUTER ID", "STATE", "FOR", "BY", "RUNS", "FLAGS", "SOFTWARE")}
+	if s.Shared != nil {
+		rows[0] = append(rows[0], text("REVISION"))
+	}
 	for i := range s.Nodes {
 		n := &s.Nodes[i]
 		name := n.Title()
@@ -47,6 +51,9 @@ func (p *printer) printNodes(s *api.Snapshot) {
 			text(name), text(n.RouterID.String()), in(nodeStyle[n.State], n.State), text(age(n.Since, s.At)), text(n.Source),
 			text(strconv.Itoa(runningOn(s, n))), text(strings.Join(visibleFlags(n.Flags), ", ")), text(n.Software),
 		})
+		if s.Shared != nil {
+			rows[i+1] = append(rows[i+1], revisionCell(s.Shared.Member(n.Name)))
+		}
 	}
 	p.table(rows...)
 }

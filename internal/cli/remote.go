@@ -45,8 +45,17 @@ func offline(c *cobra.Command) *cobra.Command {
 	return c
 }
 
+// online exempts a subcommand from the offline mark of its parent.
+func online(c *cobra.Command) *cobra.Command {
+	c.Annotations = map[string]string{offlineAnnotation: "no"}
+	return c
+}
+
 func isOffline(c *cobra.Command) bool {
 	for ; c != nil; c = c.Parent() {
+		if c.Annotations[offlineAnnotation] == "no" {
+			return false
+		}
 		// Completion functions connect by themselves, after the line being completed has been parsed.
 		if c.Annotations[offlineAnnotation] != "" || c.Name() == cobra.ShellCompRequestCmd {
 			return true

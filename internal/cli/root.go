@@ -28,13 +28,14 @@ Exit codes:
      printed
   5  "status --exit-code", "doctor", "survives" or "quorum" found a problem,
      "mirror verify --wait" left differences, "mirror grow" is incomplete,
-     or a --timeout expired
+     a reachable server cannot apply a shared change, or a --timeout expired
 
 Environment:
   SRR_SOCKET  the daemon's socket, unless --socket is given
   SRR_SERVER  the web console to connect to, unless --server or --socket is given
   SRR_CA, SRR_CRL, SRR_CERT, SRR_KEY
               TLS files for that connection, unless --ca, --crl, --cert, --key are given
+  EDITOR      the editor of "config edit"
   NO_COLOR    if set, print without colors`
 
 const rootExample = `  srrctl status                       what is wrong, and what runs where
@@ -51,6 +52,7 @@ const (
 	groupInspect = "look"
 	groupService = "service"
 	groupNode    = "node"
+	groupShared  = "shared"
 	groupCluster = "cluster"
 	groupOther   = "other"
 )
@@ -75,6 +77,7 @@ func (a *app) root() *cobra.Command {
 		&cobra.Group{ID: groupInspect, Title: "Look:"},
 		&cobra.Group{ID: groupService, Title: "Services and groups:"},
 		&cobra.Group{ID: groupNode, Title: "This node:"},
+		&cobra.Group{ID: groupShared, Title: "Shared cluster:"},
 		&cobra.Group{ID: groupCluster, Title: "Certificates and access:"},
 		&cobra.Group{ID: groupOther, Title: "Other:"},
 	)
@@ -89,6 +92,7 @@ func (a *app) root() *cobra.Command {
 	add(groupService, a.unitVerbs()...)
 	add(groupService, a.serviceVerbs()...)
 	add(groupService, a.configure())
+	add(groupShared, a.config(), a.node(), a.cluster())
 	add(groupNode, a.nodeVerbs()...)
 	add(groupCluster, a.authority(), a.token(), a.join(), a.login())
 	add(groupOther, a.completion(), a.versionCommand(), a.support(), a.genDocs())

@@ -109,6 +109,7 @@ func (p *printer) printHead(s *api.Snapshot) {
 		gate = in(yellow, "; this node starts nothing: "+s.Gate.State)
 	}
 	p.line(medium, gate)
+	p.printShared(s.Shared)
 }
 
 func plural(n int, what string) string {

@@ -57,6 +57,7 @@ func ProblemsByOrigin(s *api.Snapshot) (own, cluster []api.Problem) {
 	for i := range s.Nodes {
 		cluster = note(cluster, v.memberProblems(&s.Nodes[i]))
 	}
+	cluster = append(cluster, sharedProblems(s)...)
 	for i := range s.Alarms {
 		a := &s.Alarms[i]
 		key := alarmKey{a.Code, a.Service}

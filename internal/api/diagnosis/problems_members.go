@@ -37,6 +37,9 @@ func MayForget(s *api.Snapshot, n *api.Node) error {
 
 // memberProblems returns the problems of a node, adjusted for the reason why it is expected.
 func (v *view) memberProblems(n *api.Node) []problem {
+	if n.State == api.NodeDown && isVacant(v.Snapshot, n) {
+		return nil // reported as a vacancy
+	}
 	found := v.nodeProblems(n)
 	if n.ActivationFailed && !n.Self { // that node lists them itself
 		p := api.Problem{Severity: api.Warning, Subject: "node " + n.Title(), Text: "has failed to activate one or more services", Advice: "there: srrctl status"}

@@ -1,0 +1,91 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"srr/internal/api"
+)
+
+func (a *app) node() *cobra.Command {
+	return a.parent(&cobra.Command{
+		Use: "node COMMAND", Short: "Add, replace or remove a member of a shared cluster",
+		Long: `Changes the servers and witnesses of a shared cluster, from any server. Voters and
+replicas follow; srrctl status shows the remaining steps. Confirmation, --down and exit
+codes are those of srrctl config. srrctl nodes lists the nodes.`,
+		Example: `  srrctl node add n4=10.0.0.4
+  srrctl node replace n2
+  srrctl node remove n3`,
+	}, a.nodeAdd(), a.nodeReplace(), a.nodeRemove())
+}
+
+// admitting is changing for a command that admits a host. fill takes the arguments.
+func (a *app) admitting(cmd *cobra.Command, c *api.SharedChange, fill func(given []string)) *cobra.Command {
+	cmd.Flags().StringVar(&c.RouterID, "router-id", "", "the router `ID` of the new host, if it is not its IPv4 address")
+	replicas := cmd.Flags().StringArray("replica", nil, "`SERVICE=DEVICE` of a replica of a mirrored disk on the new host; repeatable")
+	return a.changing(cmd, c, func(given []string) error {
+		fill(given)
+		if name, address, _ := strings.Cut(c.New, "="); (c.New != "" || c.Node == "") && (name == "" || address == "") {
+			return a.usage(fmt.Errorf("%q: want NAME=ADDRESS, such as n4=10.0.0.4", c.New))
+		}
+		c.Replicas = map[string]string{}
+		for _, replica := range *replicas {
+			name, device, _ := strings.Cut(replica, "=")
+			if name == "" || device == "" || c.Replicas[name] != "" {
+				return a.usage(fmt.Errorf("--replica %q: want SERVICE=DEVICE, once for each service", replica))
+			}
+			c.Replicas[name] = device
+		}
+		return nil
+	})
+}
+
+func (a *app) nodeAdd() *cobra.Command {
+	c := &api.SharedChange{Do: api.SharedAddNode}
+	cmd := &cobra.Command{
+		Use: "add NAME=ADDRESS [--witness] [--router-id ID] [--replica SERVICE=DEVICE]", Short: "Add a server or witness",
+		Long: `Adds a member, and prints the command that makes the new host join. That command contains
+a single-use token. A new server gets all services that do not list their nodes.`,
+		Example: `  srrctl node add n4=10.0.0.4 --replica disk=/dev/vg0/web
+  srrctl node add pi=10.0.0.9 --witness`,
+		Args: args("NAME=ADDRESS"),
+	}
+	cmd.Flags().BoolVar(&c.Witness, "witness", false, "the member only votes, and gets neither definitions nor the CA key")
+	return a.admitting(cmd, c, func(given []string) { c.New = given[0] })
+}
+
+func (a *app) nodeReplace() *cobra.Command {
+	c := &api.SharedChange{Do: api.SharedReplaceNode}
+	return a.admitting(&cobra.Command{
+		Use: "replace OLD [NEW=ADDRESS] [--router-id ID] [--replica SERVICE=DEVICE]", Short: "Replace a member with a new or reinstalled host",
+		Long: `Passes the vote, the per-node values and the replicas of OLD to another host, and prints
+the command that makes it join. Without NEW, the host keeps the name and address of OLD.`,
+		Example: `  srrctl node replace n2 --down n2
+  srrctl node replace n2 n4=10.0.0.4 --replica disk=/dev/sdb`,
+		Args: args("OLD", "[NEW=ADDRESS]"), ValidArgsFunction: upTo(1, a.completeMembers),
+	}, c, func(given []string) { c.Node, c.New = given[0], append(given, "")[1] })
+}
+
+func (a *app) nodeRemove() *cobra.Command {
+	c := &api.SharedChange{Do: api.SharedRemoveNode}
+	cmd := &cobra.Command{
+		Use: "remove NAME [--compromised]", Short: "Remove a server or witness",
+		Long: `Moves the member's services away, drops its replicas, passes its vote on, and revokes its
+keys. The command is refused if the cluster would lose its quorum or the last good replica
+of a disk.
+
+With --compromised, the keys are revoked regardless, and the CA is replaced at once, so all
+users need new certificates. If the intruder may have used the access to the other
+servers, reinstall all of them and restore an earlier backup.`,
+		Example: `  srrctl node remove n3
+  srrctl node remove n3 --down n3`,
+		Args: args("NAME"), ValidArgsFunction: upTo(1, a.completeMembers),
+	}
+	cmd.Flags().BoolVar(&c.Compromised, "compromised", false, "the host's keys may be stolen: revoke them at once, and replace the CA")
+	return a.changing(cmd, c, func(given []string) error {
+		c.Node = given[0]
+		return nil
+	})
+}

@@ -119,6 +119,7 @@ func (l loopView) Send(in node.Input)        { l.d.send(in) }
 func (l loopView) Core() *node.Node          { return l.d.core }
 func (l loopView) Record(e journal.Event)    { l.d.record(e) }
 func (l loopView) Changed()                  { l.d.view.schedule(bootTime()) }
+func (l loopView) AlarmsChanged()            { l.d.syncAlarms() }
 func (l loopView) Publish()                  { l.d.publish() }
 
 func (l loopView) InLoop(ctx context.Context, f func()) error { return l.d.inLoop(ctx, f) }

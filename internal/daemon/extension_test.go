@@ -23,12 +23,14 @@ import (
 // addresses to a node in the cluster's table, as the API of a cloud provider would.
 type cloud struct {
 	subsystem.Base
+	host   subsystem.Host
 	member *member
+	raised subsystem.AlarmSet
 	outage atomic.Bool
 }
 
-func (m *member) newCloud(_ subsystem.Host, n *network.Network) subsystem.Subsystem {
-	c := &cloud{member: m}
+func (m *member) newCloud(host subsystem.Host, n *network.Network) subsystem.Subsystem {
+	c := &cloud{host: host, member: m}
 	n.AddAnnouncer(func(next routing.Announcer) routing.Announcer { return cloudAnnouncer{next, m} })
 	m.announcer = c
 	return c
@@ -38,7 +40,7 @@ const outageText = "the API of the cloud does not respond"
 
 func (c *cloud) Alarms() []subsystem.Alarm {
 	if !c.outage.Load() {
-		return nil
+		return c.raised.List()
 	}
 	return []subsystem.Alarm{{Key: "cloud", Alarm: api.Alarm{Code: "cloud", Severity: api.Warning, Text: outageText}}}
 }
@@ -106,6 +108,28 @@ func TestExtension(t *testing.T) {
 			t.Errorf("outage %t: doctor finds %+v, %v", outage, checks, err)
 		}
 	}
+	m.awaitJournal("alarm cloud", "alarm cloud is over")
+}
+
+// TestBriefAlarmIsLogged: an alarm that begins and ends between two snapshots is in the journal.
+func TestBriefAlarmIsLogged(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 3, webService)
+	m := c.members[0]
+	m.start()
+	var want []string
+	for range 3 {
+		m.announcer.host.Raise(&m.announcer.raised, "cloud", api.Alarm{Text: outageText})
+		m.announcer.host.Raise(&m.announcer.raised, "cloud", api.Alarm{})
+		want = append(want, "alarm cloud", "alarm cloud is over")
+	}
+	m.awaitJournal(want...)
+}
+
+// awaitJournal waits until the journal has exactly these events of the cloud's alarm.
+func (m *member) awaitJournal(want ...string) {
+	t := m.cluster.t
+	t.Helper()
 	daemon.Eventually(t, "the alarm in the journal", func() bool {
 		var reasons []string
 		for e, err := range m.Events(t.Context(), api.EventQuery{}) {
@@ -113,6 +137,6 @@ func TestExtension(t *testing.T) {
 				reasons = append(reasons, e.Reason)
 			}
 		}
-		return slices.Equal(reasons, []string{"alarm cloud", "alarm cloud is over"})
+		return slices.Equal(reasons, want)
 	})
 }

@@ -183,7 +183,7 @@ func (n *Network) reportReady(states map[netip.Addr]routing.State) (changed bool
 		}
 	}
 	if n.alarms.Set(string(alarm.Unreached), api.NewAlarm(alarm.Unreached, api.Alarm{RouterID: n.host.Config().RouterID, Text: others.String()})) {
-		n.host.Changed()
+		n.host.AlarmsChanged()
 	}
 	err := errors.Join(append(ospfd, fault)...)
 	now := readiness{pending: pending}

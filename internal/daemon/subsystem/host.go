@@ -58,6 +58,9 @@ type Loop interface {
 	Record(journal.Event)
 	// Changed schedules a snapshot.
 	Changed()
+	// AlarmsChanged logs the alarms that have begun, changed or ended, and schedules a snapshot. Without it, an alarm
+	// that ends before the next tick or snapshot is never logged. Changes in Subsystem.Tick do not need it.
+	AlarmsChanged()
 	// Publish makes a snapshot now.
 	Publish()
 }
@@ -72,7 +75,7 @@ func (h Host) Step(events ...node.Input) { h.Core().Step(Now(), events...) }
 func (h Host) Raise(set *AlarmSet, key string, a api.Alarm) {
 	h.Do(func() {
 		if set.Set(key, a) {
-			h.Changed()
+			h.AlarmsChanged()
 		}
 	})
 }

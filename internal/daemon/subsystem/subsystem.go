@@ -26,7 +26,7 @@ type Subsystem interface {
 	Run(ctx context.Context)
 	// Tick is called once a second, with the time since boot.
 	Tick(now time.Duration)
-	// Alarms returns the current alarms. It is called for each snapshot.
+	// Alarms returns the current alarms. It is called for each snapshot and tick, and by Loop.AlarmsChanged.
 	Alarms() []Alarm
 	// Diagnose adds the subsystem's findings for srrctl doctor.
 	Diagnose(ctx context.Context, r *Report) error

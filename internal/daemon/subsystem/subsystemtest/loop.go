@@ -69,5 +69,8 @@ func (l *Loop) Record(e journal.Event) { l.Events = append(l.Events, e) }
 // Changed implements subsystem.Loop.
 func (*Loop) Changed() {}
 
+// AlarmsChanged implements subsystem.Loop.
+func (*Loop) AlarmsChanged() {}
+
 // Publish implements subsystem.Loop.
 func (*Loop) Publish() {}

@@ -11,7 +11,7 @@ import (
 	"srr/internal/config/sketch"
 )
 
-// ErrInvalid is what Check returns after it has printed every problem.
+// ErrInvalid is returned by Check after it has printed every problem.
 var ErrInvalid = errors.New("the configuration is not valid")
 
 // Check implements check-config: it prints a summary of the configuration at path to out, or prints every problem and

@@ -15,7 +15,7 @@ import (
 	"srr/internal/base/atomicfile"
 )
 
-// ErrInUse is what Open wraps when another process holds the directory.
+// ErrInUse is wrapped by Open when another process holds the directory.
 var ErrInUse = errors.New("another srrd uses this directory")
 
 // State is the content that Open has read.

@@ -3,7 +3,7 @@ package mirror
 import "math/bits"
 
 const (
-	// chunkSize is what an entry of backlog.blocks covers.
+	// chunkSize is the range that an entry of backlog.blocks covers.
 	chunkSize = 64 * BlockSize
 	// maxChunks limits those entries to about 4 MiB of memory. Further writes are noted by their region.
 	maxChunks = 1 << 17

@@ -29,7 +29,7 @@ type adminField struct {
 	options           func(*adminTarget) []string // nil: free text
 }
 
-// adminTarget is what a command is about.
+// adminTarget is the subject of a command.
 type adminTarget struct {
 	snap *api.Snapshot
 	disk *api.Service // nil: the voters

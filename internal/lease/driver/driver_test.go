@@ -15,9 +15,9 @@ type fixture struct {
 	*Driver
 	voters   map[string]*lease.Voter
 	list     map[string]Enforced // the enforcer's
-	orphans bool
-	name string
-	members []lease.Member
+	orphans  bool
+	name     string
+	members  []lease.Member
 	reported []node.Lease
 	now      time.Duration
 }

@@ -25,7 +25,7 @@ type Options struct {
 	DetachFor time.Duration
 	// AloneAfter is how long to wait for other nodes from which nothing is received.
 	AloneAfter time.Duration
-	// StartCutOff: no neighbor is needed to know who is alive, as on a LAN without a router.
+	// StartCutOff: no neighbor is needed to know which nodes are alive, as on a LAN without a router.
 	StartCutOff bool
 	// Direct is set if nodes communicate directly, so that discovery never waits for an LSA retransmission.
 	Direct bool

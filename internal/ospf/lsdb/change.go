@@ -1,6 +1,6 @@
 package lsdb
 
-// Change is what an operation did to one LSA.
+// Change is the effect of an operation on one LSA.
 type Change struct {
 	Kind Kind
 	Old  *Entry // nil: there was none

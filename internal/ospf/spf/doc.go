@@ -3,13 +3,12 @@
 // routers (16.2), then external destinations (16.4; RFC 3101, section 2.5 for
 // those of not-so-stubby areas).
 //
-// It answers three questions. Which routers can be reached, Reachability: the
-// medium asks it, because a routing daemon's API reports the attached areas only.
-// Where does a router send packets for an address, Table.Lookup. Which way do
-// packets take, Trace: the map and `srrctl` ask it.
+// Reachability lists the reachable routers. The medium needs it, because a routing
+// daemon's API reports only the attached areas. Table.Lookup returns a router's route
+// to an address. Trace returns the path of a packet, for the map and `srrctl`.
 //
-// The answers are for any router as root, as far as the database shows what it
-// sees: a database holds the areas of the router that keeps it. LSAs of age MaxAge
+// Any router can be the root, but the result is limited by the database, which
+// holds only the areas of the router that it was read from. LSAs of age MaxAge
 // do not count. Not computed: virtual links (16.3), metrics per type of service
 // and the discard routes of address ranges, which are configuration that the
 // database does not show. A router link of metric 65,535 is a last resort like

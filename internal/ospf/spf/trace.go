@@ -19,7 +19,7 @@ type Hop struct {
 	// Addr is the address by which the router before knows it. Invalid: the
 	// first hop, or unnumbered.
 	Addr netip.Addr
-	// Route is what the router does with the packets. With several next hops
+	// Route is the router's route for the packets. With several next hops
 	// the trace follows the first one. Zero: the router has none, or does not
 	// need one because it announces the destination itself.
 	Route Route

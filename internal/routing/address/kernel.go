@@ -78,7 +78,7 @@ func (s Assigned) withdrawal(a netip.Addr) Op {
 	return Op{Action: Withdraw, Addr: a, Place: s.Place, Promote: s.Ahead}
 }
 
-// Action is what an Op does.
+// Action is the operation of an Op.
 type Action uint8
 
 // The actions, in the order in which Set takes them.

@@ -62,7 +62,7 @@ func equal(k uint32, yes, no uint8) unix.SockFilter {
 	return unix.SockFilter{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: k, Jt: yes, Jf: no}
 }
 
-// networkOrder is what classic BPF loads where b is stored.
+// networkOrder returns the value that classic BPF loads from the bytes b.
 func networkOrder(b []byte) uint32 {
 	var v uint32
 	for _, x := range b {

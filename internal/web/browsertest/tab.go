@@ -81,8 +81,7 @@ func (tab *Tab) Goto(path string) {
 	tab.Run(chromedp.Navigate(tab.URL+path), chromedp.WaitVisible(chromedp.CSS("footer")))
 }
 
-// Wait waits until a condition in JavaScript is true, on whichever page that is: the one on which
-// it began to wait may be replaced meanwhile.
+// Wait waits until a condition in JavaScript is true. The page may be replaced meanwhile.
 func (tab *Tab) Wait(condition string) {
 	tab.Helper()
 	ctx, cancel := context.WithTimeout(tab.Ctx, waitTime)

@@ -286,7 +286,7 @@ var Kinds = []Kind{
 	{
 		Code: Fence, Severity: Critical,
 		Advice: "journalctl -u srrd",
-		Means:  "The fence process, which stops strict services if srrd fails (self-fencing), is not running. srrd starts no strict service without it.",
+		Means:  "The enforcer, which stops strict services if srrd fails (self-fencing), is not running. srrd starts no strict service without it.",
 		Do:     "`journalctl -u srrd` shows why the process exits. srrd keeps restarting it.",
 	},
 	{

@@ -291,8 +291,8 @@ func process(t *testing.T, l *link) int {
 func (b *bench) renews() {
 	b.t.Helper()
 	var before []Unit
-	eventually(b.t, "the fence has no list", func() bool { _, before = b.enforcer(); return len(before) == 1 })
-	eventually(b.t, "the fence sees no renewal", func() bool {
+	eventually(b.t, "the enforcer has no list", func() bool { _, before = b.enforcer(); return len(before) == 1 })
+	eventually(b.t, "the enforcer sees no renewal", func() bool {
 		_, now := b.enforcer()
 		return len(now) == 1 && now[0].At.Kill > before[0].At.Kill && now[0].Done == Nothing
 	})
@@ -301,7 +301,7 @@ func (b *bench) renews() {
 // ended waits for the end of a process.
 func ended(t *testing.T, pid int) {
 	t.Helper()
-	eventually(t, "a fence is still there", func() bool { return syscall.Kill(pid, 0) != nil })
+	eventually(t, "an enforcer is still there", func() bool { return syscall.Kill(pid, 0) != nil })
 }
 
 // freeze freezes srrd's control group.

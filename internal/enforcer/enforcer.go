@@ -65,7 +65,7 @@ type Client struct {
 }
 
 // ErrClosed is the result of a Set that no enforcer has acknowledged before Close.
-var ErrClosed = errors.New("the fence is closed")
+var ErrClosed = errors.New("the enforcer is closed")
 
 // Open returns a client and the units that the enforcer of a previous srrd already guards, with their deadlines and
 // texts. These stay in force until the first Set. If no enforcer responds, it returns the list that the previous srrd
@@ -80,7 +80,7 @@ func Open(opt Options) (*Client, []Unit, error) {
 	f.cancel = cancel
 	first, err := dial(f.path(), memory)
 	if err != nil && first != nil {
-		opt.Log.Error("the running fence process does not respond; replacing it", "err", err)
+		opt.Log.Error("the running enforcer does not respond; replacing it", "err", err)
 	}
 	var units []Unit
 	if err == nil {
@@ -91,7 +91,7 @@ func Open(opt Options) (*Client, []Unit, error) {
 	}
 	f.done.Go(func() { f.keepStored(ctx) })
 	f.done.Go(func() {
-		subprocess.Supervise(ctx, "fence", opt.Log, opt.Trouble, func(ctx context.Context) error {
+		subprocess.Supervise(ctx, "enforcer", opt.Log, opt.Trouble, func(ctx context.Context) error {
 			l := first
 			first = nil
 			return f.supervise(ctx, l)

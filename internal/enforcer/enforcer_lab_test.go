@@ -77,7 +77,7 @@ func TestNextSrrd(t *testing.T) {
 	next.says("ready")
 	b.renews()
 	if now, _ := b.enforcer(); now != before {
-		t.Error("the fence was replaced")
+		t.Error("the enforcer was replaced")
 	}
 }
 
@@ -127,7 +127,7 @@ func TestEnforcerIsKilled(t *testing.T) {
 	if err := syscall.Kill(first, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	took := eventually(t, "there is no fence", func() bool {
+	took := eventually(t, "there is no enforcer", func() bool {
 		l, err := dial(filepath.Join(b.dir, socket), nil)
 		if err != nil {
 			return false
@@ -148,7 +148,7 @@ func TestEnforcerIsFrozen(t *testing.T) {
 		t.Fatal(err)
 	}
 	ended(t, first)
-	eventually(t, "there is no fence", func() bool { _, err := os.Stat(filepath.Join(b.dir, socket)); return err == nil })
+	eventually(t, "there is no enforcer", func() bool { _, err := os.Stat(filepath.Join(b.dir, socket)); return err == nil })
 	b.renews()
 }
 
@@ -157,9 +157,9 @@ func TestSleepingEnforcer(t *testing.T) {
 	b := newBench(t, 5*time.Second)
 	web := b.service("web", "sleep", "1000")
 	b.start("1", b.unit("web")).says("ready")
-	fence, _ := b.enforcer()
+	pid, _ := b.enforcer()
 	for _, sig := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGCONT} {
-		if err := syscall.Kill(fence, sig); err != nil {
+		if err := syscall.Kill(pid, sig); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(b.length + b.length/10)
@@ -192,7 +192,7 @@ func TestNewVersionAlone(t *testing.T) {
 	first, _ := b.enforcer()
 	s.signal(syscall.SIGKILL)
 	began := time.Now()
-	second := subprocess.Resident{Name: "fence", Group: b.group, Args: []string{Command, b.dir, "2"}, Log: slog.Default()}
+	second := subprocess.Resident{Name: "enforcer", Cgroup: "fence", Group: b.group, Args: []string{Command, b.dir, "2"}, Log: slog.Default()}
 	if err := second.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}

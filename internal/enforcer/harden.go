@@ -41,7 +41,7 @@ func harden(log *slog.Logger) {
 	}
 	for _, s := range steps {
 		if err := s.do(); err != nil {
-			log.Warn("the fence process runs without protections that this host does not permit", "what", s.what, "err", err)
+			log.Warn("the enforcer runs without protections that this host does not permit", "what", s.what, "err", err)
 		}
 	}
 }

@@ -110,6 +110,6 @@ func TestOver(t *testing.T) {
 	}
 	at = lease.Deadlines{}
 	if g.Done = Nothing; !(list{g}).over(0) {
-		t.Error("a unit without a lease needs a fence")
+		t.Error("a unit without a lease needs an enforcer")
 	}
 }

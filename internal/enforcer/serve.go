@@ -30,7 +30,7 @@ func (c *session) send(n report) {
 func (g *guard) accept(l *net.UnixListener) {
 	subprocess.Accept(l, func(conn *net.UnixConn) {
 		if err := g.serve(conn); err != nil {
-			g.log.Warn("the fence process rejected a connection", "err", err)
+			g.log.Warn("the enforcer rejected a connection", "err", err)
 		}
 	})
 }

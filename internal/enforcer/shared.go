@@ -32,7 +32,7 @@ const sharedSize = maxUnits * int(unsafe.Sizeof(cell{}))
 func newSharedDeadlines() (*sharedDeadlines, *os.File, error) {
 	fd, err := unix.MemfdCreate("srr-fence", unix.MFD_CLOEXEC|unix.MFD_ALLOW_SEALING)
 	if err != nil {
-		return nil, nil, fmt.Errorf("create shared memory for the fence: %w", err)
+		return nil, nil, fmt.Errorf("create shared memory for the enforcer: %w", err)
 	}
 	f := os.NewFile(uintptr(fd), "fence")
 	err = f.Truncate(int64(sharedSize))
@@ -45,7 +45,7 @@ func newSharedDeadlines() (*sharedDeadlines, *os.File, error) {
 	}
 	if err != nil {
 		f.Close()
-		return nil, nil, fmt.Errorf("create shared memory for the fence: %w", err)
+		return nil, nil, fmt.Errorf("create shared memory for the enforcer: %w", err)
 	}
 	return b, f, nil
 }

@@ -72,7 +72,7 @@ func (c *Client) keepStored(ctx context.Context) {
 		}
 		err := c.store()
 		if err != nil && !failing {
-			c.opt.Log.Warn("lease deadlines cannot be stored; strict services are killed if srrd and the fence both end", "err", err)
+			c.opt.Log.Warn("lease deadlines cannot be stored; strict services are killed if srrd and the enforcer both end", "err", err)
 		}
 		failing = err != nil
 		select {

@@ -17,7 +17,7 @@ const (
 	responseTimeout = 2 * time.Second
 )
 
-var errSilent = errors.New("the fence does not answer")
+var errSilent = errors.New("the enforcer does not answer")
 
 // supervise handles one enforcer process: it finds or starts it, sends it each list, and pings it. l is an existing
 // connection, or nil.
@@ -37,7 +37,7 @@ func (c *Client) supervise(ctx context.Context, l *link) error {
 		o, changed := c.nextRequest(has)
 		_ = l.conn.SetWriteDeadline(time.Now().Add(responseTimeout)) // a long list fills the socket buffer of a frozen enforcer
 		if err := l.out.Encode(o); err != nil {
-			return fmt.Errorf("communicate with the fence: %w", err)
+			return fmt.Errorf("communicate with the enforcer: %w", err)
 		}
 		if err := awaitResponse(heard, ended); err != nil {
 			return err
@@ -89,7 +89,7 @@ func (c *Client) receive(l *link, heard chan<- struct{}) error {
 	for {
 		var n report
 		if err := l.in.Decode(&n); err != nil {
-			return fmt.Errorf("the fence process exited: %w", err)
+			return fmt.Errorf("the enforcer exited: %w", err)
 		}
 		if n.Unit != "" {
 			c.opt.Acted(n.Unit, n.Done)
@@ -138,7 +138,7 @@ func (c *Client) connect(ctx context.Context, l *link) (*link, error) {
 	err := c.start(ctx)
 	switch {
 	case err != nil && l != nil && l.hello.Software != "":
-		c.opt.Log.Warn("the fence process of another version keeps running, because a new one could not be started", "err", err)
+		c.opt.Log.Warn("the enforcer of another version keeps running, because a new one could not be started", "err", err)
 		return l, nil
 	case l != nil:
 		l.conn.Close()
@@ -155,7 +155,7 @@ func (c *Client) connect(ctx context.Context, l *link) (*link, error) {
 // start starts an enforcer, and returns when it accepts connections.
 func (c *Client) start(ctx context.Context) error {
 	r := subprocess.Resident{
-		Name: "fence", Purpose: "ends strict services when srrd cannot", Group: c.opt.Group, Log: c.opt.Log,
+		Name: "enforcer", Cgroup: "fence", Purpose: "ends strict services when srrd cannot", Group: c.opt.Group, Log: c.opt.Log,
 		Args: append([]string{Command, c.opt.Dir, subprocess.Build(c.opt.Software)}, c.opt.Flags...),
 	}
 	if c.opt.Bus != nil {

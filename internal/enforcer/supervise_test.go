@@ -49,7 +49,7 @@ func TestOldEnforcerGetsTheList(t *testing.T) {
 	ours.Close()
 	var o request
 	if err := newLink(theirs).in.Decode(&o); err != nil || !o.List || len(o.Units) != 1 {
-		t.Errorf("the old fence got %+v, %v", o, err)
+		t.Errorf("the old enforcer got %+v, %v", o, err)
 	}
 }
 

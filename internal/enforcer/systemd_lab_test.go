@@ -41,9 +41,9 @@ func TestUnits(t *testing.T) {
 	s := b.start("1", db)
 	s.says("ready")
 	systemctl(t, "start", "polite.service", "stubborn.service") // after the list
-	fence, _ := b.enforcer()
-	if group, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", fence)); !strings.Contains(string(group), fmt.Sprintf("/system.slice/%s_fence-%d.scope", b.group, fence)) {
-		t.Errorf("the fence is in %s", group)
+	pid, _ := b.enforcer()
+	if group, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", pid)); !strings.Contains(string(group), fmt.Sprintf("/system.slice/%s_fence-%d.scope", b.group, pid)) {
+		t.Errorf("the enforcer is in %s", group)
 	}
 	s.signal(syscall.SIGKILL)
 	state := func(unit string) string { return systemctl(t, "show", "--value", "-P", "ActiveState", unit) }

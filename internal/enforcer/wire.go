@@ -61,7 +61,7 @@ const helloTimeout = time.Second
 func dial(path string, memory *os.File) (*link, error) {
 	c, err := net.DialTimeout("unix", path, helloTimeout)
 	if err != nil {
-		return nil, fmt.Errorf("connect to the fence: %w", err)
+		return nil, fmt.Errorf("connect to the enforcer: %w", err)
 	}
 	l := newLink(c.(*net.UnixConn))
 	if _, err := subprocess.Peer(l.conn); err != nil {
@@ -77,7 +77,7 @@ func dial(path string, memory *os.File) (*link, error) {
 		err = l.in.Decode(&l.hello)
 	}
 	if err != nil {
-		return l, fmt.Errorf("the fence does not answer: %w", err)
+		return l, fmt.Errorf("the enforcer does not answer: %w", err)
 	}
 	return l, c.SetDeadline(time.Time{})
 }

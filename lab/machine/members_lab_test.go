@@ -24,9 +24,9 @@ services:
   hollow: {unit: hollow.service, exclusion: strict}
 `
 
-// TestFenceKillsMembers: srrd is killed, and the enforcer kills processes that are not in the control group of the
+// TestEnforcerKillsMembers: srrd is killed, and the enforcer kills processes that are not in the control group of the
 // configured name. They ignore TERM, so systemd's stop does not end them.
-func TestFenceKillsMembers(t *testing.T) {
+func TestEnforcerKillsMembers(t *testing.T) {
 	const (
 		deaf    = "[Service]\nTimeoutStopSec=1h\nExecStart=sh -c 'trap \"\" TERM; exec sleep 4711'\n"
 		wrapper = "[Service]\nType=oneshot\nExecStart=true\nRemainAfterExit=on\n"
@@ -52,7 +52,7 @@ func TestFenceKillsMembers(t *testing.T) {
 	}
 	n.Eventually("the services did not start", workers(2))
 	n.run("systemctl", "kill", "--kill-who=main", "-s", "KILL", "srrd")
-	n.Eventually("the fence has left processes", workers(0))
+	n.Eventually("the enforcer has left processes", workers(0))
 }
 
 // bootWithWitnesses returns n1, with srrd installed, on a LAN with two running witnesses.

@@ -122,7 +122,7 @@ func TestUpgrade(t *testing.T) {
 			old := b.server(host)
 			b.install(host, other)
 			b.awaitSuccessor(host, old)
-			b.Eventually("the fence is replaced", func() bool { return b.enforcerProgram(host) == other })
+			b.Eventually("the enforcer is replaced", func() bool { return b.enforcerProgram(host) == other })
 			time.Sleep(3 * time.Second) // after which a standby that is missing would be outdated
 		}
 	})

@@ -107,7 +107,7 @@ func (f *fixture) killEnforcer(host string) error {
 			return p.Signal(syscall.SIGKILL)
 		}
 	}
-	return fmt.Errorf("no fence runs on %s", host)
+	return fmt.Errorf("no enforcer runs on %s", host)
 }
 
 func (f *fixture) startDaemon(host string) error { return f.Lab.StartDaemon(host, f.daemon) }
@@ -122,7 +122,7 @@ func TestGoesOn(t *testing.T) {
 		do   func(f *fixture, holder string) error
 	}{
 		{"srrd killed and started again", func(f *fixture, holder string) error { return f.Lab.Signal(holder, "srrd", syscall.SIGKILL) }},
-		{"srrd and its fence killed, and srrd started again", func(f *fixture, holder string) error {
+		{"srrd and its enforcer killed, and srrd started again", func(f *fixture, holder string) error {
 			return errors.Join(f.killDaemon(holder), f.killEnforcer(holder), f.startDaemon(holder))
 		}},
 		{"srrctl detach", func(f *fixture, holder string) error {

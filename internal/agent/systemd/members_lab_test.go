@@ -69,7 +69,7 @@ func TestLateMember(t *testing.T) {
 	b.call(a, service.Start, service.OK, false, "")
 	b.watch(a)
 	systemctl(t, "start", "late@a.service")
-	eventually(t, "the fence does not know the instance", fenced.Load)
+	eventually(t, "the enforcer does not know the instance", fenced.Load)
 	res := a.Call(t.Context(), agent.Request{Primitive: service.Stop, Timeout: 300 * time.Millisecond, OwnTimeout: true})
 	if _, err := os.Stat("/run/late-stopped"); err != nil || !res.Verified || res.Text != "" {
 		t.Errorf("%+v, %v", res, err)

@@ -1,6 +1,7 @@
 package subprocess
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,7 +20,8 @@ import (
 
 // Resident is a helper process that outlives srrd. The next srrd finds it by its socket.
 type Resident struct {
-	Name    string   // for messages and the cgroup's name, such as "fence"
+	Name    string   // for messages, such as "enforcer"
+	Cgroup  string   // suffix of the name of its cgroup or scope; Name if empty
 	Purpose string   // description of its systemd scope
 	Group   string   // srrd's cgroup or slice, after which the helper's is named
 	Args    []string // of its command
@@ -69,12 +71,13 @@ func (r *Resident) Start(ctx context.Context) error {
 
 // launch starts the process in a cgroup of its own, so that freezing srrd's cgroup does not freeze it.
 func (r *Resident) launch(ctx context.Context, cmd *exec.Cmd) error {
+	suffix := cmp.Or(r.Cgroup, r.Name)
 	if r.Enclose == nil {
 		mount, err := cgroup.Mount()
 		if err != nil {
 			return err
 		}
-		path := filepath.Join(mount, r.Group+"-"+r.Name)
+		path := filepath.Join(mount, r.Group+"-"+suffix)
 		if err := os.MkdirAll(path, 0o755); err != nil {
 			return err
 		}
@@ -90,7 +93,7 @@ func (r *Resident) launch(ctx context.Context, cmd *exec.Cmd) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, scopeTime)
 	defer cancel()
-	scope := fmt.Sprintf("%s_%s-%d.scope", r.Group, r.Name, cmd.Process.Pid) // two of them while one replaces the other
+	scope := fmt.Sprintf("%s_%s-%d.scope", r.Group, suffix, cmd.Process.Pid) // two of them while one replaces the other
 	if err := r.Enclose(ctx, cmd.Process.Pid, scope, "SRR: "+r.Purpose); err != nil {
 		r.Log.Warn("a helper stays in srrd's control group, and would be frozen with it", "what", r.Name, "err", err)
 	}
@@ -103,7 +106,7 @@ func Ready(log *slog.Logger) {
 	_, err := ready.Write([]byte{0})
 	ready.Close()
 	if err != nil {
-		log.Debug("who has started this helper is gone", "err", err)
+		log.Debug("the process that started this helper has exited", "err", err)
 	}
 }
 

@@ -224,7 +224,7 @@ func (l *leases) armed(err error) {
 	}
 	l.armFault = err.Error()
 	if !errors.Is(err, enforcer.ErrClosed) {
-		l.host.Log.Error("strict services are not started: without the fence process, nothing would stop them if srrd failed", "err", err)
+		l.host.Log.Error("strict services are not started: without the enforcer, nothing would stop them if srrd failed", "err", err)
 	}
 }
 
@@ -242,7 +242,7 @@ func (l *leases) enforceMembers(ctx context.Context, unit string, members []stri
 			return nil
 		}
 		if !clock.Pause(ctx, 10*time.Millisecond) {
-			return fmt.Errorf("the fence has not confirmed the members of unit %s: see the log of srrd", unit)
+			return fmt.Errorf("the enforcer has not confirmed the members of unit %s: see the log of srrd", unit)
 		}
 	}
 }

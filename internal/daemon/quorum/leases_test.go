@@ -77,7 +77,7 @@ func TestAnotherGroupInTheFile(t *testing.T) {
 		}
 	}
 	if s := e.units["group post"]; decodeEpochs(s.Text) != nil || s.At != at(-6) {
-		t.Errorf("the fence does not go on to end mail: %+v", s)
+		t.Errorf("the enforcer does not go on to end mail: %+v", s)
 	}
 }
 

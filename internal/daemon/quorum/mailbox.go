@@ -107,7 +107,7 @@ func (l *leases) storeStatus(now time.Duration) {
 		units: l.manager.Statuses(), unenforced: l.armFault, bootstrapConflict: l.manager.BootstrapConflict(),
 	}
 	if l.enforcerDown.Load() {
-		s.unenforced = "the fence process, which stops them if srrd fails, keeps exiting"
+		s.unenforced = "the enforcer, which stops them if srrd fails, keeps exiting"
 	}
 	s.awaits, s.changing = l.manager.Changing()
 	l.status.Store(s)

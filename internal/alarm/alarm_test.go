@@ -86,3 +86,13 @@ func TestAdviceNamesWhatItIsAbout(t *testing.T) {
 		}
 	}
 }
+
+// TestAdviceFindsHelperLogs: the enforcer and the mirror process run in their own scopes, so the journal of the unit
+// srrd lacks their messages.
+func TestAdviceFindsHelperLogs(t *testing.T) {
+	for _, code := range []alarm.Code{alarm.Fence, alarm.Mirrors, alarm.MirrorHung} {
+		if k := alarm.Of(code); strings.Contains(k.Advice+k.Do, "-u srrd") {
+			t.Errorf("%s refers to the journal of the unit srrd", code)
+		}
+	}
+}

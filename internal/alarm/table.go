@@ -285,9 +285,9 @@ var Kinds = []Kind{
 	},
 	{
 		Code: Fence, Severity: Critical,
-		Advice: "journalctl -u srrd",
+		Advice: "journalctl -t srrd",
 		Means:  "The enforcer, which stops strict services if srrd fails (self-fencing), is not running. srrd starts no strict service without it.",
-		Do:     "`journalctl -u srrd` shows why the process exits. srrd keeps restarting it.",
+		Do:     "`journalctl -t srrd` shows why the process exits. srrd keeps restarting it.",
 	},
 	{
 		Code: Copies, Severity: Warning, About: "SERVICE",
@@ -333,9 +333,9 @@ var Kinds = []Kind{
 	},
 	{
 		Code: Mirrors, Severity: Critical,
-		Advice: "journalctl -u srrd",
+		Advice: "journalctl -t srrd",
 		Means:  "The mirror process, which serves mirrored disks, keeps exiting. I/O is blocked on disks that are in use on this node, and other nodes cannot write to this node's replicas.",
-		Do:     "`journalctl -u srrd` shows why the process exits. srrd keeps restarting it. If that does not help, power off the node so that the disk fails over.",
+		Do:     "`journalctl -t srrd` shows why the process exits. srrd keeps restarting it. If that does not help, power off the node so that the disk fails over.",
 	},
 	{
 		Code: MirrorOutdated, Severity: Warning,
@@ -345,7 +345,7 @@ var Kinds = []Kind{
 	},
 	{
 		Code: MirrorHung, Severity: Warning,
-		Advice: "journalctl -u srrd",
+		Advice: "journalctl -t srrd",
 		Means:  "The mirror process sent no status for 8 s, and srrd killed and replaced it. Writes waited meanwhile, and a client of a `socket` lost its connection. The alarm ends after 15 minutes.",
 		Do:     "Find out what stopped the process: a signal, a debugger, a frozen control group, or a device that hangs (`dmesg`). Check that clients of a `socket` have reconnected.",
 	},

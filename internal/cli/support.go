@@ -167,7 +167,7 @@ var hostCommands = map[string][]string{
 	"host/system.txt":    {"cat", "/etc/os-release", "/proc/version", "/proc/loadavg", "/proc/meminfo"},
 	"host/addresses.txt": {"ip", "-d", "address"},
 	"host/routes.txt":    {"ip", "route", "show", "table", "all"},
-	"host/log.txt":       {"journalctl", "--no-pager", "-o", "short-iso-precise", "-n", "20000", "-u", "srrd", "-u", "srr-witness", "-u", "frr"},
+	"host/log.txt":       {"journalctl", "--no-pager", "-o", "short-iso-precise", "-n", "20000", "-u", "srrd", "-u", "srr-witness", "-u", "srr_*.scope", "-u", "frr"},
 	"host/unit.txt":      {"systemctl", "show", "srrd", "srr-witness", "frr"},
 	"frr/config.txt":     {"vtysh", "-c", "show running-config"},
 	"frr/ospf.txt": {

@@ -64,7 +64,7 @@ func TestSupport(t *testing.T) {
 	for name, all := range map[string][]string{
 		"snapshot.json": {"web"}, "events.json": {"dns"}, "config/srr.yaml": {"/usr/bin/web"}, "host/routes.txt.missing": {"not found"},
 		"frr/config.txt": {"ip ospf cost 10", "md5 …", "authentication message-digest"},
-		"host/log.txt":   {"srr.yaml:5:11:", "msg=state service=web", "-u srr-witness"},
+		"host/log.txt":   {"srr.yaml:5:11:", "msg=state service=web", "-u srr-witness", "-u srr_*.scope"},
 		"checks.json":    {`"web"`}, "frr/bfd.txt": {"show bfd"},
 		"host/unit.txt": {"MainPID=8", "srr-witness"},
 	} {

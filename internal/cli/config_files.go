@@ -96,7 +96,9 @@ belong in srr.yaml.`,
 	revision := a.revisionFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, given []string) error {
 		all, err := a.client.SharedDocuments(cmd.Context(), *revision)
-		if err != nil {
+		if err != nil && cmd.Context().Err() != nil {
+			return errors.New("interrupted; nothing was written")
+		} else if err != nil {
 			return err
 		}
 		docs := map[string]string{}

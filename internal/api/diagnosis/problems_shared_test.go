@@ -1,0 +1,32 @@
+package diagnosis_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"srr/internal/api"
+	"srr/internal/api/apitest"
+	"srr/internal/api/diagnosis"
+)
+
+func TestSharedProblems(t *testing.T) {
+	for _, c := range []struct{ node, member, want string }{
+		{api.NodeUp, api.MemberCurrent, ""},
+		{api.NodeUp, api.MemberBehind, ""},
+		{api.NodeUp, api.MemberFailing, "cannot apply"},
+		{api.NodeUp, api.MemberDiverged, "another branch"},
+		{api.NodeUp, api.MemberUnreachable, "does not receive"},
+		{api.NodeDown, api.MemberUnreachable, "cannot be reached"},
+		{api.NodeDown, api.MemberVacant, "no host has joined"},
+	} {
+		s := apitest.Shop()
+		s.Shared = apitest.ShopShared()
+		s.Nodes = append(slices.Clone(s.Nodes), api.Node{Name: "n4", RouterID: 4, State: c.node})
+		s.Shared.Members = append(s.Shared.Members, api.SharedMember{Name: "n4", State: c.member, Detail: "why"})
+		got := slices.DeleteFunc(diagnosis.Problems(&s), func(p api.Problem) bool { return p.Subject != "node n4" })
+		if len(got) != min(len(c.want), 1) || c.want != "" && (!strings.Contains(got[0].Text, c.want) || got[0].Advice == "") {
+			t.Errorf("%+v: %+v", c, got)
+		}
+	}
+}

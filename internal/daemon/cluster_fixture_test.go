@@ -192,12 +192,13 @@ func (m *member) await(what string, ok func(*api.Snapshot) bool) {
 type fakeEnforcer struct {
 	mu        sync.Mutex
 	deadlines map[string]lease.Deadlines
+	units     []enforcer.Unit
 }
 
 func (e *fakeEnforcer) Set(units []enforcer.Unit) <-chan error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.deadlines = map[string]lease.Deadlines{}
+	e.deadlines, e.units = map[string]lease.Deadlines{}, units
 	for _, u := range units {
 		e.deadlines[u.Name] = u.At
 	}
@@ -216,6 +217,12 @@ func (e *fakeEnforcer) Deadlines(unit string) lease.Deadlines {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.deadlines[unit]
+}
+
+func (e *fakeEnforcer) enforces(a netip.Addr) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return slices.ContainsFunc(e.units, func(u enforcer.Unit) bool { return slices.Contains(u.Addresses, a) && u.At.Kill != 0 })
 }
 
 func (*fakeEnforcer) ExpectRestart() {}

@@ -16,7 +16,6 @@ import (
 	"srr/internal/daemon/subsystem"
 	"srr/internal/frr/doctor"
 	"srr/internal/routing"
-	"srr/internal/service"
 )
 
 // cloud is an announcer with its own alarm and doctor finding, written outside package daemon. It assigns
@@ -82,7 +81,7 @@ func (a cloudAnnouncer) Set(wants []routing.Want) map[netip.Addr]routing.State {
 		if other := c.holders[w.Addr]; other != nil {
 			c.t.Errorf("split brain: %s and %s announce %s", m.name, other.name, w.Addr)
 		}
-		if m.enforcer.Deadlines(service.Unit{Name: w.Service}.String()).Kill == 0 {
+		if !m.enforcer.enforces(w.Addr) {
 			c.t.Errorf("%s announces %s, and its enforcer is not armed", m.name, w.Addr)
 		}
 		c.holders[w.Addr] = m

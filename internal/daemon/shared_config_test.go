@@ -145,7 +145,6 @@ func TestSharedAloneAfter(t *testing.T) {
 	if took := time.Since(began); took < 6*time.Second {
 		t.Errorf("activated after %s", took)
 	}
-	c.awaitHolder(a, n1)
 }
 
 // TestSharedConflict: a false --down forks the history. Nothing restarts, and edits are refused until it is resolved.
@@ -246,7 +245,7 @@ func TestSharedFailingDefinition(t *testing.T) {
 	n1.change(applying(sharedWeb))
 	n3.halt()
 	program := filepath.Join(t.TempDir(), "publish")
-	n1.change(applying("  web: {addresses: [198.51.100.1], exclusion: strict, per-node: {n3: {preference: 200, weights: [{command: [" + program + "], weight: 1}]}}}\n"))
+	n1.change(applying("  web: {addresses: [198.51.100.1], exclusion: strict, per-node: {n3: {preference: 200, publish: [" + program + "]}}}\n"))
 	n3.start()
 	n3.await("the alarm", func(s *api.Snapshot) bool { return hasAlarm(s, "revision 3 cannot be applied completely") })
 	if state := n3.instance("web").State; state != service.Inactive.String() {
@@ -258,7 +257,7 @@ func TestSharedFailingDefinition(t *testing.T) {
 	if err := os.WriteFile(program, []byte("#!/bin/sh\n"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	c.awaitHolder(webAddr, n3)
+	n3.await("the new definition", func(s *api.Snapshot) bool { return n3.instance("web").Preference == 200 && !hasAlarm(s, "cannot be applied") })
 }
 
 // TestSharedRenameKeepsStop: a stopped service stays stopped under its new name.

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/api"
 	"srr/internal/base/clock"
 	"srr/internal/cluster"
 	"srr/internal/cluster/history"
@@ -83,18 +82,15 @@ func (s *Shared) check(ctx context.Context, current *config.Config, v *cluster.V
 	if err != nil {
 		return verdict, err
 	}
-	for _, b := range plan.Blocked {
-		if _, changed := p.Documents[document.ServicePrefix+b.Service]; changed && b.NeedsInactive() && s.runsHere(b.Service) && !slices.Contains(verdict.Restarts, b.Service) {
-			verdict.Restarts = append(verdict.Restarts, b.Service)
+	err = s.host.InLoop(ctx, func() {
+		for _, b := range plan.Blocked {
+			_, changed := p.Documents[document.ServicePrefix+b.Service]
+			if state, _ := s.host.Core().State(b.Service); changed && b.NeedsInactive() && state.Held() && !slices.Contains(verdict.Restarts, b.Service) {
+				verdict.Restarts = append(verdict.Restarts, b.Service)
+			}
 		}
-	}
-	return verdict, nil
-}
-
-func (s *Shared) runsHere(name string) bool {
-	snapshot := s.host.Snapshot()
-	svc, err := snapshot.FindService(name)
-	return err == nil && slices.ContainsFunc(svc.Instances, func(i api.Instance) bool { return i.RouterID == snapshot.RouterID && i.Occupies() })
+	})
+	return verdict, err
 }
 
 // maxProblems bounds a refusal: one missing program may be named by a thousand services.

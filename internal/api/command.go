@@ -95,6 +95,8 @@ type Refusal struct {
 	NeedsYes bool `json:"needs_yes,omitempty"`
 	// Phrase must be typed instead of "yes" to confirm an irreversible command.
 	Phrase string `json:"phrase,omitempty"`
+	// Down are unreachable servers. The same change is accepted if the operator declares them to be powered off.
+	Down []string `json:"down,omitempty"`
 }
 
 func (r *Refusal) Error() string { return "refused: " + r.Text }

@@ -30,8 +30,10 @@ type Service struct {
 	Primitives           []string `json:"primitives,omitempty"`
 	// File is the position of the definition: file, line and column. OwnFile: the file defines no other service, so the
 	// console can edit it.
-	File      string     `json:"file,omitempty"`
-	OwnFile   bool       `json:"own_file,omitempty"`
+	File    string `json:"file,omitempty"`
+	OwnFile bool   `json:"own_file,omitempty"`
+	// Shared: the responding node has the definition from the shared configuration.
+	Shared    bool       `json:"shared,omitempty"`
 	Instances []Instance `json:"instances"` // by router ID
 	// Mirror is the service's mirrored disk; only nodes with a replica report it.
 	Mirror *Mirror `json:"mirror,omitempty"`

@@ -64,7 +64,7 @@ var allowed = map[string][]string{
 	"api/client":                     {"api", "base/tlsalert"},
 	"console":                        {"api", "api/apiserver", "identity", "identity/enrol", "identity/login", "base/clock", "base/tlsalert"},
 	"console/consoletest":            {"console"},
-	"web":                            {"agent/kinds", "api", "api/apiserver", "api/diagnosis", "api/client", "config/sketch", "console", "base/subprocess", "identity", "identity/enrol", "identity/login", "base/clock", "version"},
+	"web":                            {"agent/kinds", "api", "api/apiserver", "api/diagnosis", "api/client", "config/document", "config/sketch", "console", "base/subprocess", "identity", "identity/enrol", "identity/login", "base/clock", "version"},
 	"web/watchertest":                {},
 	"daemon/availability":            {"api", "api/diagnosis", "base/atomicfile", "base/clock"},
 	"notify":                         {"base/cgroup", "base/safepath", "api", "api/diagnosis", "base/clock"},

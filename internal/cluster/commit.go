@@ -198,7 +198,7 @@ func (r *Replica) attendance(v *View, q Request, c *Change, statuses []Status) (
 		text = "this change needs " + strings.Join(blockers, ", ") + ": a server that misses it could run a strict service beside another"
 	}
 	return nil, nil, &api.Refusal{
-		Rule: "majority", Text: text + "; nothing was changed", List: reasons,
+		Rule: "majority", Text: text + "; nothing was changed", List: reasons, Down: blockers,
 		Advice: "bring the servers back; or, only if they are powered off, add --down " + strings.Join(blockers, " --down "),
 	}
 }

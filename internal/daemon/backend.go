@@ -188,12 +188,12 @@ func (b *backend) Events(ctx context.Context, q api.EventQuery) iter.Seq2[api.Ev
 	}
 }
 
-// fileOf returns the position of a service's definition, and whether the file defines only that service.
-func (d *Daemon) fileOf(name string) (place string, own bool) {
+// fileOf returns the position of a service's definition, whether the file defines only that service, and whether it is shared.
+func (d *Daemon) fileOf(name string) (place string, own, shared bool) {
 	if s := d.config.Load().Service(name); s != nil {
-		return s.Where.String(), s.Own
+		return s.Where.String(), s.Own, s.Document != ""
 	}
-	return "", false
+	return "", false, false
 }
 
 // agentName returns the short description of a service's agent.

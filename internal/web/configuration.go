@@ -20,6 +20,7 @@ type configurationRow struct {
 	Path       string
 	Scope      string
 	Area       string
+	Origin     string // in a shared cluster, the label of a service from this node's own files
 }
 
 type configurationData struct {
@@ -27,11 +28,13 @@ type configurationData struct {
 	Here, There []configurationRow // configured on this node; on others only
 	Edit        bool               // services may be changed here, by this user
 	OSPF        bool               // scopes and areas have a meaning
+	EditThere   bool               // also the services of other nodes, which may be shared
 	Closed      bool               // the user's role would allow editing, but the node does not
 }
 
 func (s *Server) configuration(v *visit) (page, error) {
 	d := configurationData{Snap: &v.snap, OSPF: hasOSPF(&v.snap), Edit: s.mayEdit(v), Closed: v.user.Role >= identity.Administrator && !s.opt.Settings.Edit}
+	d.EditThere = d.Edit && v.snap.Shared != nil
 	groups := groupMarks(&v.snap)
 	for i := range v.snap.Services {
 		svc := &v.snap.Services[i]
@@ -43,6 +46,12 @@ func (s *Server) configuration(v *visit) (page, error) {
 			row.Class, row.Preference, row.Path = stateClass(row.Instance), row.Instance.Preference, instancePath(svc.Name, row.Instance)
 		}
 		row.Scope, row.Area = splitScope(svc.Scope)
+		switch {
+		case overrides(&v.snap, svc.Name):
+			row.Origin = "local override"
+		case v.snap.Shared != nil && svc.Local && !svc.Shared:
+			row.Origin = "local"
+		}
 		if svc.Local {
 			d.Here = append(d.Here, row)
 		} else {

@@ -5,40 +5,50 @@ import (
 	"context"
 	"errors"
 	"net/url"
+	"slices"
 	"strings"
 
 	"srr/internal/api"
 	"srr/internal/api/apiserver"
 	"srr/internal/api/client"
+	"srr/internal/config/document"
 	"srr/internal/console"
 )
 
 // configureData is the page on which a service is defined, changed and deleted.
 type configureData struct {
-	Service  string
-	New      bool
-	Delete   bool
-	Text     string
-	Form     *sketchForm // beside the text; nil: only the text is shown
-	Problems []string
-	Checked  bool
-	Draft    api.Draft
-	Lines    []diffLine
-	Shown    string // digest of the old and new text of the diff in Lines
-	Anew     bool   // the diff has changed since the user reviewed it
-	Token    string
-	Versions []console.Version
-	Chosen   string // the selected version
-	Reply    *api.Reply
-	Path     string // of the page of its instance here
-	Undo     string // path of the page that reverts the change
-	Command  string // the srrctl command that applies the change to the other nodes; "": there are none
+	Service         string
+	New             bool
+	Delete          bool
+	Text            string
+	Local, Override bool        // in a shared cluster: the service is local, and has a shared definition too
+	Form            *sketchForm // beside the text; nil: only the text is shown
+	Problems        []string
+	Checked         bool
+	Draft           api.Draft
+	Lines           []diffLine
+	Shown           string // digest of the old and new text of the diff in Lines
+	Anew            bool   // the diff has changed since the user reviewed it
+	Token           string
+	Versions        []console.Version
+	Chosen          string // the selected version
+	Reply           *api.Reply
+	Path            string // of the page of its instance here
+	Undo            string // path of the page that reverts the change
+	Command         string // the srrctl command that applies the change to the other nodes; "": there are none
 }
 
-// configure shows the file of a service, or a draft for a new one.
+// configure shows the file of a service, or a draft for a new one. In a shared cluster, only local services have files.
 func (s *Server) configure(v *visit) (page, error) {
 	if !s.opt.Settings.Edit {
 		return page{}, apiserver.ErrNoEdit
+	}
+	if q := v.r.URL.Query(); v.snap.Shared != nil && !q.Has("version") && !definedLocally(&v.snap, q.Get("service")) {
+		subject := q.Get("service")
+		if subject != "" {
+			subject = document.ServicePrefix + subject
+		}
+		return s.openChange(v, api.SharedApply, subject)
 	}
 	d := configureData{Service: v.r.URL.Query().Get("service"), Delete: v.r.URL.Query().Get("delete") != "", Token: s.token(v.user)}
 	text, err := s.textOf(v, d.Service)
@@ -64,7 +74,20 @@ func (s *Server) configure(v *visit) (page, error) {
 			return page{}, err
 		}
 	}
-	return d.page(), nil
+	return d.page(&v.snap), nil
+}
+
+// definedLocally reports whether this node's own files define a service.
+func definedLocally(snap *api.Snapshot, name string) bool {
+	svc, err := snap.FindService(name)
+	return err == nil && svc.Local && !svc.Shared
+}
+
+// overrides reports whether this node's own files override the shared definition of a service.
+func overrides(snap *api.Snapshot, name string) bool {
+	return snap.Shared != nil && slices.ContainsFunc(snap.Shared.Members, func(m api.SharedMember) bool {
+		return m.Self && slices.Contains(m.Local, document.ServicePrefix+name)
+	})
 }
 
 // earlier adds the earlier versions. The text of a selected one is checked and saved like any other.
@@ -123,7 +146,7 @@ func (s *Server) configureSubmit(v *visit) (page, error) {
 		d.Text = d.Form.write(d.Text, form.Get("anew") != "")
 	}
 	if form.Get("write") != "" { // only the text is wanted
-		return d.page(), nil
+		return d.page(&v.snap), nil
 	}
 	next := d.Text
 	if d.Delete {
@@ -135,11 +158,11 @@ func (s *Server) configureSubmit(v *visit) (page, error) {
 		return page{}, err
 	}
 	if form.Get("save") == "" || len(d.Problems)+len(d.Draft.Blocked) > 0 {
-		return d.page(), nil
+		return d.page(&v.snap), nil
 	}
 	if form.Get("shown") != d.Shown {
 		d.Anew = true
-		return d.page(), nil
+		return d.page(&v.snap), nil
 	}
 	reply, err := client.Post[api.Reply](v.ctx, s.srrd, "services", api.File{Service: d.Service, Text: next})
 	if err != nil {
@@ -148,7 +171,7 @@ func (s *Server) configureSubmit(v *visit) (page, error) {
 	d.Reply, d.Path = &reply, "/services/"+d.Service+"/"+v.snap.RouterID.String()
 	d.Command = commandFor(&v.snap, d.Service, next, false)
 	d.Undo, err = s.undo(v, d.Service, d.New)
-	return d.page(), err
+	return d.page(&v.snap), err
 }
 
 // undo returns the path that restores the previous version, or that deletes a new service.
@@ -188,7 +211,8 @@ func (s *Server) checkDraft(v *visit, d *configureData, next string) error {
 	return err
 }
 
-func (d configureData) page() page {
+func (d configureData) page(snap *api.Snapshot) page {
+	d.Local, d.Override = snap.Shared != nil, overrides(snap, d.Service)
 	title := "Change " + d.Service
 	switch {
 	case d.Delete:

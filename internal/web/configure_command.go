@@ -8,14 +8,14 @@ import (
 	"srr/internal/api"
 )
 
-// No node configures another on a user's behalf, because a compromised node could do the same. Instead srrctl contacts
+// Unless the cluster is shared, no node configures another on a user's behalf, because a compromised node could do the same. Instead srrctl contacts
 // each node, with the user's own certificate.
 
 // word matches strings that need no shell quoting.
 var word = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 
 // commandFor returns the srrctl command that submits a service's text to the other nodes, and to this one if here is
-// set; "": there are no others. An empty text deletes the service.
+// set; "": there are no others, or the cluster is shared. An empty text deletes the service.
 func commandFor(snap *api.Snapshot, service, text string, here bool) string {
 	server, others := "", 0
 	var nodes []string
@@ -35,7 +35,7 @@ func commandFor(snap *api.Snapshot, service, text string, here bool) string {
 		}
 		nodes = append(nodes, name)
 	}
-	if others == 0 || !word.MatchString(service) {
+	if others == 0 || snap.Shared != nil || !word.MatchString(service) {
 		return ""
 	}
 	command := "srrctl --server " + server + " configure " + service + " " + strings.Join(nodes, " ")

@@ -55,7 +55,7 @@ func (s *Server) instance(v *visit) (page, error) {
 	d := instanceData{
 		instanceView: viewOf(svc, inst), Disk: diskOf(v, svc),
 		Service: svc, Node: n, Here: n.Self, Machine: machineOf(inst.State), CanAsk: isQueryable(n),
-		Edit: svc.OwnFile && s.mayEdit(v),
+		Edit: (svc.OwnFile || svc.Shared) && s.mayEdit(v),
 	}
 	d.Group = groupMarks(&v.snap)[svc.Group]
 	for k := range v.snap.Units {

@@ -18,6 +18,7 @@ func navigation(v *visit) []navItem {
 		{"Overview", "/", identity.Viewer},
 		{"Services", "/services", identity.Viewer},
 		{"Nodes", "/nodes", identity.Viewer},
+		{"Members", "/members", identity.Viewer},
 		{"Map", "/map", identity.Viewer},
 		{"Timeline", "/events", identity.Viewer},
 		{"Configuration", "/configuration", identity.Viewer},
@@ -28,7 +29,7 @@ func navigation(v *visit) []navItem {
 	}
 	var out []navItem
 	for _, i := range items {
-		if v.user.Role >= i.role && (hasOSPF(&v.snap) || !needOSPF[i.path]) {
+		if v.user.Role >= i.role && (hasOSPF(&v.snap) || !needOSPF[i.path]) && (v.snap.Shared != nil || i.path != "/members") {
 			out = append(out, navItem{i.title, i.path, i.path == v.r.URL.Path || i.path == below[v.r.URL.Path]})
 		}
 	}
@@ -41,7 +42,7 @@ func hasOSPF(s *api.Snapshot) bool { return s.Medium.Kind != api.MediumPeers }
 var needOSPF = map[string]bool{"/map": true, "/lsdb": true, "/routing": true}
 
 // below maps subpages to their menu item.
-var below = map[string]string{"/past": "/events", "/availability": "/events"}
+var below = map[string]string{"/past": "/events", "/availability": "/events", "/history": "/configuration", "/definitions": "/configuration"}
 
 // nodeLinks lead to the consoles of the other nodes.
 func (s *Server) nodeLinks(v *visit) []nodeLink {

@@ -26,6 +26,7 @@ var templates = template.Must(template.New("").Funcs(template.FuncMap{
 	"iso": iso, "took": took, "timeOfDay": timeOfDay, "icon": func() string { return assetPath("srr.svg") },
 	"verdictClass": verdictClass, "servedClass": servedClass, "activity": activity, "strict": (*api.Service).Strict,
 	"health": healthOf, "flags": flagLabels, "ownership": ownership, "bytes": api.ByteSize, "estimate": api.Estimate,
+	"change": changePath, "short": shortID,
 	"instancePath": instancePath, "unitID": unitID, "add": func(a, b int) int { return a + b },
 	"moreAt": func(p place) int { return 34 + 15*len(p.Services) }, "editable": func(rows []configurationRow, edit, ospf bool) editableRows { return editableRows{rows, edit, ospf} }, "kindOf": func(name string, k sketchKind) namedKind { return namedKind{name, k} }, "lsaTypes": func() []string { return lsaTypes },
 }).ParseFS(templateFiles, "templates/*.html"))

@@ -16,8 +16,26 @@ type sketchForm struct {
 	Name, Addresses, Group, Preference string
 	Address                            addressHint
 	Agents, Checks                     []sketchKind
-	Made                               string // digest of the text that the form has written
-	ByHand                             bool   // the user has edited the text
+	Servers                            []sketchServer // of a shared cluster
+	Made                               string         // digest of the text that the form has written
+	ByHand                             bool           // the user has edited the text
+}
+
+// sketchServer is a server that may run a shared service.
+type sketchServer struct {
+	Name, Preference string
+	Chosen           bool
+}
+
+// sharedSketch reads the form of a shared service; q may be empty.
+func (s *Server) sharedSketch(v *visit, q url.Values) *sketchForm {
+	f := newSketch(q, s.addressHint(v))
+	for _, m := range v.snap.Shared.Members {
+		if !m.Witness {
+			f.Servers = append(f.Servers, sketchServer{m.Name, strings.TrimSpace(q.Get("preference-" + m.Name)), slices.Contains(q["nodes"], m.Name)})
+		}
+	}
+	return f
 }
 
 // addressHint is an address that this node's configuration accepts.
@@ -92,6 +110,14 @@ func (f *sketchForm) write(text string, anew bool) string {
 	s := sketch.Service{
 		Name: cmp.Or(strings.TrimSpace(f.Name), "NAME"), Group: strings.TrimSpace(f.Group), Preference: strings.TrimSpace(f.Preference),
 		Addresses: strings.FieldsFunc(f.Addresses, func(r rune) bool { return r == ',' || r == ' ' || r == '\n' }),
+	}
+	for _, server := range f.Servers {
+		if server.Chosen {
+			s.Nodes = append(s.Nodes, server.Name)
+		}
+		if server.Preference != "" {
+			s.PerNode = append(s.PerNode, sketch.NodePreference{Node: server.Name, Preference: server.Preference})
+		}
 	}
 	s.Agent, s.Command = f.pick(f.Agents, s.Name)
 	s.Check, s.Target = f.pick(f.Checks, s.Name)

@@ -19,11 +19,16 @@ type Service struct {
 	Addresses  []string
 	Group      string
 	Preference string
+	Nodes      []string
+	PerNode    []NodePreference
 	// Agent is the key of a kind of agent; Command is its value, with words quoted as for a shell.
 	Agent, Command string
 	// Check is the key of a check: http, tcp, dns, icmp or command; Target is its value.
 	Check, Target string
 }
+
+// NodePreference is an entry of per-node.
+type NodePreference struct{ Node, Preference string }
 
 // Text returns the content of the file.
 func (s *Service) Text() string {
@@ -41,6 +46,19 @@ func (s *Service) Text() string {
 		line("group", Name(s.Group))
 	}
 	line("preference", number(s.Preference))
+	if len(s.Nodes) > 0 {
+		names := make([]string, len(s.Nodes))
+		for i, node := range s.Nodes {
+			names[i] = Name(node)
+		}
+		line("nodes", "["+strings.Join(names, ", ")+"]")
+	}
+	if len(s.PerNode) > 0 {
+		b.WriteString("    per-node:\n")
+	}
+	for _, p := range s.PerNode {
+		line("  "+Name(p.Node), "{preference: "+number(p.Preference)+"}")
+	}
 	if s.Agent != "" {
 		value, parameters := s.agent()
 		line(s.Agent, value)

@@ -46,7 +46,7 @@ func newCatalog(src *Source, peers map[routerid.ID]*peer) *catalog {
 			s.Agent = src.Agent(i.Spec.Name)
 		}
 		if src.File != nil {
-			s.File, s.OwnFile = src.File(i.Spec.Name)
+			s.File, s.OwnFile, s.Shared = src.File(i.Spec.Name)
 		}
 		if src.Disk != nil {
 			s.Mirror = src.Disk(i.Spec.Name).View(src.Name)

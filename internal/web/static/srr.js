@@ -167,6 +167,10 @@ made?.form.addEventListener("input", () => {
   later = setTimeout(write, 150);
 });
 
+// A pending change of the members continues by itself.
+const repeat = document.getElementById("repeat");
+if (repeat) setTimeout(() => repeat.requestSubmit(), 3000);
+
 tellAll(document);
 setInterval(() => tellAll(main), 1000);
 if (main.dataset.view) watch();

@@ -48,6 +48,7 @@ type stage struct {
 	desk    *login.SessionStore
 	router  *fakeRouter
 	council *fakeQuorumAdmin
+	shared  *apitest.Shared
 	marks   int
 }
 
@@ -58,7 +59,7 @@ func newStage(t *testing.T, snap api.Snapshot) *stage {
 
 func newStageOf(t *testing.T, snap api.Snapshot, who Identity) *stage {
 	t.Helper()
-	s := &stage{fake: apitest.NewFake(), router: &fakeRouter{}, council: &fakeQuorumAdmin{}}
+	s := &stage{fake: apitest.NewFake(), router: &fakeRouter{}, council: &fakeQuorumAdmin{}, shared: apitest.NewShared()}
 	s.fake.SetSnapshot(snap)
 	log := slog.New(slog.DiscardHandler)
 	a := apiserver.New(s.fake, s.fake, log)
@@ -66,6 +67,7 @@ func newStageOf(t *testing.T, snap api.Snapshot, who Identity) *stage {
 	a.SetMeter(s.fake)
 	a.SetHost(s.fake)
 	a.SetQuorumAdmin(s.council)
+	a.SetShared(s.shared)
 	s.desk = new(login.SessionStore)
 	s.server = before(t, console.Options{
 		API: a, Snapshot: s.fake.Snapshot, Surveyor: fakeSurvey{}, Configurator: newFakeFiles(), Identity: who, Sessions: s.desk, Router: s.router, Log: log,

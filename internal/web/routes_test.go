@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"srr/internal/api/apitest"
 	"srr/internal/console"
 	"srr/internal/identity"
 )
@@ -17,6 +18,8 @@ var examples = map[string]string{
 	"GET /nodes/{node}":              "/nodes/n2",
 	"GET /docs/{file}":               "/docs/operating.md",
 	"GET /act":                       "/act?verb=move&unit=group/shop",
+	"GET /change":                    "/change?do=remove&subject=service/dns",
+	"GET /history/{id}":              "/history/" + apitest.ShopShared().Revision.ID,
 	"GET /admin":                     "/admin?command=mirror-add&service=disk",
 	"GET /v1/on/{node}/{path...}":    "/v1/on/n2/snapshot",
 	"POST /v1/on/{node}/{path...}":   "/v1/on/n2/commands",
@@ -107,7 +110,7 @@ func TestEveryPathOfTheAPIHasARole(t *testing.T) {
 // TestEveryPageIsComplete: it has the node's name, links to the other nodes, the render time and duration, and help,
 // but no inline script or style.
 func TestEveryPageIsComplete(t *testing.T) {
-	s := newSite(t)
+	s := newSharedSite(t)
 	c := s.as("administrator")
 	for _, p := range pageRoutes {
 		method, path := example(p.pattern)

@@ -296,6 +296,10 @@ func TestSupportOmitsSharedSecrets(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	s.stdin = "services:\n  db: {run: [/bin/db, hidden]}\n"
 	s.expect(t, "config apply - --yes", exitOK, "hidden")
+	snap := s.fake.Snapshot()
+	snap.Shared = apitest.ShopShared()
+	snap.Shared.Members[1].State, snap.Shared.Members[1].Detail = api.MemberFailing, `shared service/db:2:13: "db hidden" is not an absolute path`
+	s.fake.SetSnapshot(snap)
 	s.expect(t, "support out.tar.gz --config srr.yaml", exitOK, "")
 	files := unpack(t, "out.tar.gz")
 	for name, text := range files {
@@ -303,7 +307,7 @@ func TestSupportOmitsSharedSecrets(t *testing.T) {
 			t.Errorf("%s has a secret", name)
 		}
 	}
-	if !strings.Contains(files["status.txt"], "configuration: revision") {
+	if !strings.Contains(files["status.txt"], "shared service/db:2:13:") || !json.Valid([]byte(files["snapshot.json"])) {
 		t.Errorf("the shared state is missing:\n%s", files["status.txt"])
 	}
 }

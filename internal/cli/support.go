@@ -28,8 +28,8 @@ func (a *app) support() *cobra.Command {
 doctor, the configuration, the daemon's log, and the neighbors, addresses and routes
 known to FRR and the kernel. Command arguments and all parts of URLs except the host are
 removed from the configuration, and keys and passwords from FRR's. The archive contains
-the names and addresses of your hosts, so review it before you send it. The command also
-works when srrd is not running.`,
+the names and addresses of your hosts, so review it before you send it. It contains no
+shared definitions. The command also works when srrd is not running.`,
 		Example: `  srrctl support`,
 		Args:    args("[FILE]"),
 		RunE: func(cmd *cobra.Command, given []string) error {
@@ -67,6 +67,11 @@ func (r *supportArchive) add(name string, data []byte, err error) {
 	if err != nil {
 		name, data = name+".missing", append(data, "\n"+err.Error()+"\n"...)
 	}
+	excerpt := sharedErrorInText
+	if filepath.Ext(name) == ".json" {
+		excerpt = sharedErrorInJSON
+	}
+	data = excerpt.ReplaceAll(data, []byte("$1 …"))
 	if r.err == nil {
 		r.err = r.tar.WriteHeader(&tar.Header{Name: "srr-support/" + name, Mode: 0o600, Size: int64(len(data)), ModTime: r.now})
 	}
@@ -74,6 +79,15 @@ func (r *supportArchive) add(name string, data []byte, err error) {
 		_, r.err = r.tar.Write(data)
 	}
 }
+
+// An error in a shared definition may quote its values, and appears in alarms, events and the log. Only its position
+// is kept.
+const sharedPosition = `(shared (?:settings|(?:service|group)/[\w-]+):\d+:\d+:)`
+
+var (
+	sharedErrorInText = regexp.MustCompile(sharedPosition + `.*`)
+	sharedErrorInJSON = regexp.MustCompile(sharedPosition + `(?:[^"\\]|\\.)*`)
+)
 
 // json adds a response of srrd.
 func (r *supportArchive) json(name string, value any, err error) {

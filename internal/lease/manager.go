@@ -60,6 +60,7 @@ type Manager struct {
 	claims        map[uint64]*unitLease
 	watched       map[string]*Claim
 	loans         []*Loan
+	fencing       fencing
 	nextDeadline  time.Duration // the next deadline of any held lease
 	nextHeartbeat time.Duration
 	nextBootstrap time.Duration
@@ -148,6 +149,11 @@ func (m *Manager) HandleResponse(now time.Duration, from string, resp *Response)
 	if u := m.claims[resp.Claim]; u != nil {
 		u.dirty = true
 	}
+	for _, d := range m.fencing.devices {
+		if o := d.operation; o != nil && o.number == resp.Claim {
+			o.handleResponse(now, from, resp)
+		}
+	}
 }
 
 // A node that is free to start polls the voters for a moment, since the former holder releases its lease at the same
@@ -163,6 +169,7 @@ const (
 func (m *Manager) Tick(now time.Duration) {
 	m.proposer.Tick(now)
 	m.maintainVoters(now)
+	m.stepFencing(now)
 	m.step(now)
 }
 
@@ -197,9 +204,11 @@ func (m *Manager) step(now time.Duration) {
 	}
 }
 
+func (m *Manager) heartbeatInterval() time.Duration { return min(m.length/5, minQuietLease/2) }
+
 // maintainVoters sends heartbeats, and bootstraps the voter set as long as this node knows none.
 func (m *Manager) maintainVoters(now time.Duration) {
-	every := min(m.length/5, minQuietLease/2)
+	every := m.heartbeatInterval()
 	// A heartbeat is sent early with a large batch of renewals, which saves a wake-up.
 	if now >= m.nextHeartbeat || len(m.proposer.outbox) >= manyClaims && now >= m.nextHeartbeat-every/2 {
 		m.nextHeartbeat = now + every
@@ -214,7 +223,7 @@ func (m *Manager) maintainVoters(now time.Duration) {
 
 // Deadline returns when Tick is next due.
 func (m *Manager) Deadline() time.Duration {
-	next := min(m.proposer.Deadline(), m.nextDeadline, m.nextHeartbeat)
+	next := min(m.proposer.Deadline(), m.nextDeadline, m.nextHeartbeat, m.fencingDeadline())
 	if _, changing := m.proposer.Changing(); m.proposer.Set().Version == 0 && !changing {
 		next = min(next, m.nextBootstrap)
 	}

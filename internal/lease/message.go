@@ -24,6 +24,14 @@ const (
 	Begin
 	// Exclude announces the current set to a voter that a recovery has removed.
 	Exclude
+	// Lockout asks the voter to reject the renewals and acquisitions of a silent node until its reservations end. The
+	// response has those reservations, the remaining time in Wait, and the node that is to run the agent in Ballot.Node.
+	Lockout
+	// Announce says that an operator is fencing a node, which may fence no other for Wait. The response has the node's
+	// reservations, and in Ballot.Counter 1 plus the milliseconds since its last request, or 0 if there was none.
+	Announce
+	// Fenced reports that a node was powered off after it had written the entries. Their reservations end.
+	Fenced
 )
 
 // Request is a message from a proposer to one voter. The kind determines which fields are used.
@@ -34,7 +42,7 @@ type Request struct {
 	StorageID    StorageID // of the addressed voter; zero: unknown, and the response reports it
 	Saves        uint64    // the voter's last reported write count; a lower count means a restored backup
 	Set          uint64    // version of the proposer's voter set
-	Ballot       Ballot    // Prepare, Propose, Choose, Begin of the first set
+	Ballot       Ballot    // Prepare, Propose, Choose, Begin of the first set; Lockout, Announce, Fenced: Node is the target
 	// Entries name the services. A Write carries their records, a Begin all entries. In a Read or Prepare, an epoch
 	// names a holder whose lease is not waited for: one that is proven to have stopped or, if a length is given, an
 	// unreachable one that has not renewed at this voter for that long.

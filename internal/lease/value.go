@@ -146,3 +146,10 @@ func (a *Amendment) Poll(now time.Duration) (done bool, err error) {
 	}
 	return a.done, a.err
 }
+
+// abandon releases the lease of an amendment that is no longer polled.
+func (a *Amendment) abandon(now time.Duration) {
+	if !a.done {
+		a.claim.Release(now)
+	}
+}

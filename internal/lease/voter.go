@@ -43,6 +43,9 @@ type Voter struct {
 	// or by the former voters, may still run.
 	quiet time.Duration
 	sweep time.Duration // when to recompute Longest
+
+	lastRequest map[string]time.Duration // by node
+	lockouts    map[string]lockout       // by the node that is being fenced
 }
 
 // slot is the state of one service.
@@ -55,7 +58,7 @@ type slot struct {
 // NewVoter returns a voter with the given persistent state. The Head of a new voter has only a fresh StorageID. file
 // has the configured voters, for the bootstrap.
 func NewVoter(now time.Duration, h Head, entries []Entry, file []Member) *Voter {
-	v := &Voter{head: h, listed: file}
+	v := &Voter{head: h, listed: file, lastRequest: map[string]time.Duration{}, lockouts: map[string]lockout{}}
 	v.begin(now, entries)
 	return v
 }
@@ -115,6 +118,7 @@ func (v *Voter) Head() Head { return v.head }
 // Handle processes a request. from is the node name in the sender's certificate.
 func (v *Voter) Handle(now time.Duration, from string, req *Request) (Response, Save) {
 	resp := Response{Claim: req.Claim, Round: req.Round, StorageID: v.head.StorageID}
+	v.lastRequest[from] = now
 	forgot := v.decayLongest(now)
 	s := v.dispatch(now, from, req, &resp)
 	if forgot && s.Head == nil {
@@ -133,7 +137,7 @@ func (v *Voter) dispatch(now time.Duration, from string, req *Request, resp *Res
 	case v.outdated || req.StorageID != v.head.StorageID:
 		resp.Verdict = WrongStorage
 		return Save{}
-	case req.Kind >= Propose:
+	case req.Kind >= Propose && req.Kind <= Exclude:
 		return v.reconfigure(now, req, resp)
 	case v.head.Sealed:
 		resp.Verdict, resp.Set = Moved, v.head.Next
@@ -150,6 +154,8 @@ func (v *Voter) dispatch(now time.Duration, from string, req *Request, resp *Res
 		return v.prepare(now, from, req, resp)
 	case Write:
 		return v.write(now, from, req.Entries, resp)
+	case Lockout, Announce, Fenced:
+		v.fence(now, from, req, resp)
 	default:
 		resp.Verdict = Refused
 	}
@@ -165,7 +171,7 @@ func (v *Voter) save(entries ...Entry) Save {
 
 // read fills in the entries of the services, and how long the proposer would have to wait.
 func (v *Voter) read(now time.Duration, from string, asked []Entry, resp *Response) {
-	resp.Verdict, resp.Wait = Yes, max(v.quiet-now, 0)
+	resp.Verdict, resp.Wait = Yes, max(v.quiet-now, v.lockedOut(now, from))
 	for i, e := range asked {
 		known := Entry{Service: e.Service}
 		if s := v.services[e.Service]; s != nil {
@@ -216,6 +222,8 @@ func (v *Voter) write(now time.Duration, from string, entries []Entry, resp *Res
 			return Save{}
 		case r.Ballot.Compare(known.Promised) < 0 || r.compare(&known.Record) < 0:
 			resp.Verdict = Preempted
+		case r.Holder != "" && v.lockedOut(now, from) > 0:
+			resp.Verdict = Wait
 		}
 	}
 	if !v.hasRoom(entries) {

@@ -1,0 +1,202 @@
+package lease
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Fencing shortens the wait for the lease of a failed node; docs/decisions/fencing.md gives the reasons for its rules.
+// The caller provides SetFenceDevices and SetPeers, calls AgentRuns after each Tick, and reports to AgentExited.
+
+// PeerState is what this node knows of another one, apart from the voters.
+type PeerState uint8
+
+// The peer states.
+const (
+	PeerUnknown    PeerState = iota
+	PeerPresent              // it is reachable, and its srrd is running
+	PeerRestarting           // it has announced a restart of srrd, which is not overdue
+	PeerLost                 // it is unreachable or its srrd is silent, without such an announcement
+)
+
+// AgentAction is the action argument of a fence agent.
+type AgentAction string
+
+// The actions.
+const (
+	ActionOff    AgentAction = "off"
+	ActionStatus AgentAction = "status"
+)
+
+// Exit codes of fence agents.
+const (
+	ExitSuccess = 0 // for ActionStatus: the power is on
+	ExitOff     = 2 // for ActionStatus: the power is off
+)
+
+// AgentRun asks the caller to run the fence agent of a node. The agent must not be started after the deadline, and
+// must be killed at the deadline.
+type AgentRun struct {
+	ID       uint64
+	Node     string
+	Action   AgentAction
+	Deadline time.Duration // on the boot-time clock
+}
+
+// FenceResult is the result of a fencing operation.
+type FenceResult struct {
+	At          time.Duration // when it ended
+	Manual      bool
+	Err         error // nil: success
+	Off         bool  // the device has reported "off"
+	LeasesEnded bool  // a majority of the voters has ended the node's leases
+	Verified    bool  // the operation has verified the device, and the voters have stored that
+}
+
+// Errors of a fencing operation, besides ErrNoQuorum.
+var (
+	ErrNoDevice      = errors.New("the node has no fence device")
+	ErrFenceSelf     = errors.New("a node cannot fence itself: run the command on another node")
+	ErrFenceBusy     = errors.New("the node is already being fenced")
+	ErrFenceRefused  = errors.New("no majority of the voters permits fencing: they are unreachable, have just restarted or run an older version, or this node is being fenced")
+	ErrDeviceChanged = errors.New("the fence device was reconfigured during the operation")
+	ErrAgentFailed   = errors.New("the fence agent failed")
+	ErrAgentTimeout  = errors.New("the fence agent did not finish in time")
+	ErrStillOn       = errors.New("the fence agent reported success, but the device does not report the power as off")
+	ErrStillAlive    = errors.New("the device reports the power as off, but the node still responds: the device may control another host")
+)
+
+// fencing is the Manager's state for fencing.
+type fencing struct {
+	devices []*device // sorted by node
+	peers   map[string]PeerState
+	runs    []AgentRun
+}
+
+func (f *fencing) device(node string) *device {
+	if i := slices.IndexFunc(f.devices, func(d *device) bool { return d.Node == node }); i >= 0 {
+		return f.devices[i]
+	}
+	return nil
+}
+
+// SetFenceDevices replaces the devices. The list may include this node's own, for FenceStatuses.
+func (m *Manager) SetFenceDevices(now time.Duration, devices []FenceDevice) {
+	f := &m.fencing
+	f.devices = slices.DeleteFunc(f.devices, func(d *device) bool {
+		i := slices.IndexFunc(devices, func(o FenceDevice) bool { return o.Node == d.Node })
+		if d.operation != nil && (i < 0 || devices[i] != d.FenceDevice) {
+			d.operation.finish(now, ErrDeviceChanged)
+		}
+		if i < 0 {
+			d.watch.Release(now)
+		}
+		return i < 0
+	})
+	for _, c := range devices {
+		if d := f.device(c.Node); d != nil {
+			d.FenceDevice = c
+			continue
+		}
+		watch := m.proposer.Claim(now, ClaimSpec{Services: []string{verificationKey(c.Node)}, Length: m.length, Watch: true})
+		f.devices = append(f.devices, &device{FenceDevice: c, watch: watch})
+	}
+	slices.SortFunc(f.devices, func(a, b *device) int { return strings.Compare(a.Node, b.Node) })
+}
+
+// SetPeers replaces the states of the other nodes, by name, and keeps the map. Only a PeerLost node is fenced
+// automatically. Call Tick afterwards.
+func (m *Manager) SetPeers(peers map[string]PeerState) { m.fencing.peers = peers }
+
+// AgentRuns drains the agents to be run.
+func (m *Manager) AgentRuns() []AgentRun {
+	runs := m.fencing.runs
+	m.fencing.runs = nil
+	return runs
+}
+
+// AgentExited reports the exit code of a run; a negative one if the agent could not be started, or was killed. Call
+// Tick afterwards.
+func (m *Manager) AgentExited(now time.Duration, id uint64, code int) {
+	for _, d := range m.fencing.devices {
+		if o := d.operation; o != nil && o.run == id && o.runsAgent() {
+			o.agentExited(now, code)
+		}
+	}
+}
+
+// FenceStatuses returns the status of each device, sorted by node.
+func (m *Manager) FenceStatuses() []FenceStatus {
+	var all []FenceStatus
+	for _, d := range m.fencing.devices {
+		all = append(all, FenceStatus{Node: d.Node, Verification: d.verification(), Active: d.operation.active(), Last: d.last})
+	}
+	return all
+}
+
+// Fence powers a node off on an operator's command, even if it is alive. Each run of the agent may take timeout.
+//
+// If the node was alive and falls silent, the device becomes Verified. The node's leases end only if it is silent and
+// the device is Verified. If the node keeps responding, the device becomes Unverified.
+func (m *Manager) Fence(now time.Duration, node string, timeout time.Duration) (*FenceOperation, error) {
+	d := m.fencing.device(node)
+	switch {
+	case node == m.proposer.node:
+		return nil, ErrFenceSelf
+	case d == nil:
+		return nil, ErrNoDevice
+	case d.operation.active():
+		return nil, ErrFenceBusy
+	}
+	o := m.newOperation(d)
+	o.result.Manual, o.timeout = true, timeout
+	o.enter(now, checkingQuorum, now+confirmTimeout)
+	return o, nil
+}
+
+// stepFencing starts, advances and abandons operations.
+func (m *Manager) stepFencing(now time.Duration) {
+	for _, d := range m.fencing.devices {
+		switch o := d.operation; {
+		case o == nil && now >= d.retry && m.shouldFence(d):
+			m.newOperation(d).enter(now, lockingOut, never)
+		case o != nil && !o.active() && !m.shouldFence(d):
+			d.operation = nil
+		}
+		if d.operation != nil {
+			d.operation.tick(now)
+		}
+	}
+}
+
+// shouldFence reports whether this node waits for a lease of a lost node with a verified device. A Fast unit does not
+// count, since it is taken over sooner without fencing.
+func (m *Manager) shouldFence(d *device) bool {
+	return m.fencing.peers[d.Node] == PeerLost && d.Node != m.proposer.node &&
+		slices.ContainsFunc(m.sorted, func(u *unitLease) bool { return u.waitsFor(d.Node) && u.want.Free && !u.want.Fast }) &&
+		d.verification() == Verified
+}
+
+func (u *unitLease) waitsFor(node string) bool { return u.wanted && u.last.Holder == node }
+
+// pollWaiting makes the units that wait for a node poll the voters, because its leases have ended.
+func (m *Manager) pollWaiting(now time.Duration, node string) {
+	for _, u := range m.sorted {
+		if u.waitsFor(node) && u.claim != nil && u.nextPoll == never {
+			u.freeSince, u.nextPoll = now, now
+		}
+	}
+}
+
+// fencingDeadline returns when stepFencing is next due.
+func (m *Manager) fencingDeadline() time.Duration {
+	next := never
+	for _, d := range m.fencing.devices {
+		if o := d.operation; o != nil {
+			next = min(next, o.next, o.deadline)
+		}
+	}
+	return next
+}

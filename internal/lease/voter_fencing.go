@@ -1,0 +1,87 @@
+package lease
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+// lockout is a voter's state for a node that is being fenced. It is not persisted: a restarted voter takes no part in
+// fencing during its quiet period, which outlasts every lockout that it had granted.
+type lockout struct {
+	owner     string        // the node that asked first, and is to run the agent
+	until     time.Duration // the node's renewals and acquisitions are rejected until then
+	announced time.Duration // an operator is fencing the node until then
+}
+
+// lockedOut returns how long the voter still rejects the renewals and acquisitions of a node.
+func (v *Voter) lockedOut(now time.Duration, node string) time.Duration {
+	return max(v.lockouts[node].until-now, 0)
+}
+
+// fence handles Lockout, Announce and Fenced. The target is the node of the request's ballot.
+func (v *Voter) fence(now time.Duration, from string, req *Request, resp *Response) {
+	target := req.Ballot.Node
+	maps.DeleteFunc(v.lockouts, func(_ string, l lockout) bool { return now >= max(l.until, l.announced) })
+	_, senderIsTarget := v.lockouts[from]
+	resp.Ballot = Ballot{}
+	switch {
+	case target == "" || target == from:
+		resp.Verdict = Refused
+	case req.Kind == Fenced:
+		v.endReservations(target, req.Entries)
+		resp.Verdict = Yes
+	case senderIsTarget || now < v.quiet:
+		resp.Verdict = Wait
+	case req.Kind == Announce:
+		l := v.lockouts[target]
+		l.announced = max(l.announced, now+req.Wait)
+		v.lockouts[target] = l
+		resp.Verdict = Yes
+		resp.Entries, _, _ = v.reservations(now, target)
+		if last, heard := v.lastRequest[target]; heard {
+			resp.Ballot.Counter = 1 + uint64((now-last)/time.Millisecond)
+		}
+	default:
+		v.lockOut(now, from, target, resp)
+	}
+}
+
+// lockOut locks a node out if it has a reservation here, and has sent no request for a quarter of its lease.
+func (v *Voter) lockOut(now time.Duration, from, target string, resp *Response) {
+	entries, end, length := v.reservations(now, target)
+	l := v.lockouts[target]
+	if now >= l.until {
+		if len(entries) == 0 || now < v.lastRequest[target]+length/4 {
+			resp.Verdict = Wait
+			return
+		}
+		l.owner, l.until = from, end
+		v.lockouts[target] = l
+	}
+	resp.Verdict, resp.Ballot.Node, resp.Wait, resp.Entries = Yes, l.owner, l.until-now, entries
+}
+
+// reservations returns the services that are reserved for a node, with the ballots of their records. It also returns
+// when the last reservation ends, and the longest lease length.
+func (v *Voter) reservations(now time.Duration, node string) (entries []Entry, end, length time.Duration) {
+	for _, s := range v.services {
+		if s.Record.Holder == node && s.until > now {
+			entries = append(entries, Entry{Service: s.Service, Record: Record{Ballot: s.Record.Ballot}})
+			end, length = max(end, s.until), max(length, s.Record.Length)
+		}
+	}
+	slices.SortFunc(entries, func(a, b Entry) int { return strings.Compare(a.Service, b.Service) })
+	return entries, end, length
+}
+
+// endReservations ends the leases that a node had before it was powered off. They are identified by ballot: after a
+// reboot the node uses a higher one, whereas an epoch that only a minority had accepted can be issued again.
+func (v *Voter) endReservations(node string, proven []Entry) {
+	for _, e := range proven {
+		if s := v.services[e.Service]; s != nil && s.Record.Holder == node && s.Record.Ballot.Compare(e.Record.Ballot) <= 0 {
+			s.until = 0
+		}
+	}
+}

@@ -15,7 +15,7 @@ import (
 // import no packages of this module except pure ones.
 var pure = []string{
 	"base/timerheap", "alarm", "node/apply", "base/routerid", "service", "node/selection", "lease", "lease/driver", "cluster/history", "mirror", "node/membership", "node", "discovery", "discovery/signed", "discovery/opaque", "discovery/peers",
-	"ospf/packet", "ospf/lsdb", "ospf/spf",
+	"ospf/packet", "ospf/lsdb", "ospf/spf", "watchdog", "watchdog/watchdogtest",
 }
 
 // forbiddenInPure are the standard library packages that a pure package must not import.
@@ -36,7 +36,8 @@ var allowed = map[string][]string{
 	"base/tlsalert":                  {},
 	"base/subprocess":                {"base/cgroup"},
 	"base/atomicfile":                {},
-	"enforcer":                       {"base/cgroup", "agent/systemd", "base/subprocess", "routing/address", "base/clock"},
+	"enforcer":                       {"base/cgroup", "agent/systemd", "base/subprocess", "routing/address", "base/clock", "watchdog/device"},
+	"watchdog/device":                {},
 	"identity":                       {"base/safepath", "base/atomicfile", "base/clock", "base/tlsalert"},
 	"identity/ca":                    {"base/atomicfile", "identity"},
 	"identity/enrol":                 {"identity", "identity/ca", "base/clock"},
@@ -45,7 +46,7 @@ var allowed = map[string][]string{
 	"cluster/authority":              {"base/atomicfile", "base/clock", "identity", "identity/ca", "identity/certsync"},
 	"identity/login":                 {"identity"},
 	"base/redact":                    {},
-	"config":                         {"agent", "agent/kinds", "agent/ocf", "base/safepath", "config/document", "config/sketch", "base/redact", "base/atomicfile", "identity", "routing", "routing/lan", "routing/subnet"},
+	"config":                         {"watchdog/device", "agent", "agent/kinds", "agent/ocf", "base/safepath", "config/document", "config/sketch", "base/redact", "base/atomicfile", "identity", "routing", "routing/lan", "routing/subnet"},
 	"config/document":                {},
 	"config/sketch":                  {"agent/kinds"},
 	"config/wizard":                  {"agent/kinds", "base/atomicfile", "config", "config/sketch", "frr/doctor", "frr/vty", "identity", "identity/ca", "identity/enrol", "routing/subnet"},

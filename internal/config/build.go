@@ -42,6 +42,7 @@ func (l *loader) build(f *File, files []string, host string) *Config {
 	l.sharedNeedsPeers(f)
 	l.peers(f, c)
 	l.quorum(f, c)
+	l.watchdog(f, c)
 	c.Medium = l.medium(cmp.Or(f.Medium, Fresh(&MediumSection{})))
 	c.Medium.Filter = c.Medium.Filter && !c.Direct // there is no API to filter
 	if f.Console != nil {

@@ -43,6 +43,8 @@ func defaultFile() *File {
 		Routing: RoutingSection{FRR: FRRSection{VTY: DefaultVTY, MinArrival: time.Second}},
 		Paths:   PathsSection{State: "/var/lib/srr", Run: "/run/srr", PKI: "/etc/srr/pki", Cgroup: "srr"},
 		Join:    JoinSection{AloneAfter: time.Minute, WhenCutOff: "stop"},
+
+		Watchdog: "off", WatchdogDevice: "/dev/watchdog",
 	}
 }
 

@@ -251,6 +251,8 @@ func nodeLive(c *Config) []property {
 		{"medium.signatures", formatSignatures(c.Medium.Signatures)},
 		{"access", formatAccess(c.Access)},
 		{"notify", formatSinks(c.Notify)},
+		{"watchdog", c.Watchdog.String()},
+		{"watchdog-device", c.WatchdogDevice},
 		{"node.parallel-starts", fmt.Sprint(c.ParallelStarts)},
 		{"node.leave-grace", c.LeaveGrace.String()},
 		{"node.detach-for", c.DetachFor.String()},

@@ -19,6 +19,7 @@ import (
 	"srr/internal/identity"
 	"srr/internal/routing"
 	"srr/internal/service"
+	"srr/internal/watchdog"
 )
 
 // DefaultPath is where srrd looks for its configuration.
@@ -43,6 +44,9 @@ type Config struct {
 	Notify    []Notify
 	Join      Join
 	Quorum    Quorum // zero: no quorum, and so no strict service
+	Watchdog  watchdog.Mode
+	// WatchdogDevice is a path, see WatchdogSettings.
+	WatchdogDevice string
 	// ParallelStarts is how many units may start at once on this node, ≥ 1.
 	ParallelStarts int
 	LeaveGrace     time.Duration // between the flush of a record and primitive `deactivate`

@@ -41,6 +41,10 @@ type File struct {
 	Notify []*NotifySection `yaml:"notify"`
 	// The voters that grant leases to strict services (`exclusion: strict`). Use the same settings on every node. A node whose file has only `cluster`, `node.name`, this section and optionally `paths` and `shared` is a witness: it votes, and runs no services.
 	Quorum *QuorumSection `yaml:"quorum"`
+	// Whether a [watchdog](watchdog.md) resets this node before a lease ends, unless its strict services have stopped. With `required`, a node without a working device starts no strict service. `observe` uses no device, and reports when it would have reset the node. Both need a `quorum.lease` of at least 3s.
+	Watchdog string `yaml:"watchdog" oneof:"off|observe|required"`
+	// The device for `watchdog: required`. No other program may use it.
+	WatchdogDevice string `yaml:"watchdog-device" is:"path"`
 	// When a node that has just started may start services.
 	Join JoinSection `yaml:"join"`
 	// Groups of services that must run on the same node, by group name.

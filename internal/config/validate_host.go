@@ -66,6 +66,7 @@ func (l *loader) validateHost(ctx context.Context, c *Config, f *File, prober Pr
 	for i, err := range runChecks(ctx, checks) {
 		l.report(&checks[i], err)
 	}
+	l.checkWatchdog(f, c)
 	for i := range c.Services {
 		l.applyAdvice(&c.Services[i], f.Services[c.Services[i].Name])
 	}

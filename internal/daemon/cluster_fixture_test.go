@@ -26,6 +26,7 @@ import (
 	"srr/internal/lease"
 	"srr/internal/routing/address/addresstest"
 	"srr/internal/transport/porttest"
+	"srr/internal/watchdog"
 )
 
 // This file has the in-process cluster: real daemons with real votes, peers, certificates and state files on
@@ -226,4 +227,8 @@ func (e *fakeEnforcer) enforces(a netip.Addr) bool {
 }
 
 func (*fakeEnforcer) ExpectRestart() {}
-func (*fakeEnforcer) Close() error   { return nil }
+
+func (*fakeEnforcer) SetWatchdog(watchdog.Settings) {}
+
+func (*fakeEnforcer) Watchdog() watchdog.Status { return watchdog.Status{} }
+func (*fakeEnforcer) Close() error              { return nil }

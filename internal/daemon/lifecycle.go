@@ -56,6 +56,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 
 	err := d.loop(ctx)
 	close(d.ended)
+	d.quorum.Flush()
 	if !d.exit.detach { // After a detach, systemd is to start the next srrd soon, whatever this one waits for.
 		sdnotify.Notify("STOPPING=1") // This also ends its watchdog.
 	}

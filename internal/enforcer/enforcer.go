@@ -10,6 +10,7 @@
 //
 // It does not call primitives, so it cannot end a resource that only `stop` ends and no signal does: a mount, a
 // container run by another daemon, a volume group. Such a resource stays until srrd is back or the host goes down.
+// For those, and for its own failure, it feeds the watchdog device by the rules of package watchdog.
 // While the whole machine is suspended the enforcer cannot act either; it does so right afterwards.
 package enforcer
 
@@ -26,6 +27,7 @@ import (
 	"srr/internal/agent/systemd"
 	"srr/internal/base/subprocess"
 	"srr/internal/lease"
+	"srr/internal/watchdog"
 )
 
 // Options configure a Client.
@@ -62,6 +64,9 @@ type Client struct {
 	changed chan struct{} // closed by the next Set
 	closed  bool
 	restart bool // see ExpectRestart
+
+	settings watchdog.Settings
+	watchdog watchdog.Status
 }
 
 // ErrClosed is the result of a Set that no enforcer has acknowledged before Close.

@@ -10,6 +10,8 @@ import (
 
 	"srr/internal/base/subprocess"
 	"srr/internal/lease"
+	"srr/internal/watchdog"
+	"srr/internal/watchdog/device"
 )
 
 // Command is the hidden subcommand that runs the enforcer; see Run.
@@ -25,6 +27,10 @@ type guard struct {
 	sessions  map[*session]bool
 	idleSince time.Duration // when the last srrd disconnected
 	active    atomic.Int32  // number of running background actions
+
+	feeder   *watchdog.Feeder
+	watchdog watchdog.Settings // they come with the list, so a device is not touched before the list is known
+	untold   bool              // no srrd has heard of an observed expiry yet
 }
 
 // linger is how long the enforcer waits for a srrd when it guards nothing.
@@ -40,6 +46,7 @@ func Run(dir, software string, log *slog.Logger) error {
 	}
 	path := filepath.Join(dir, socket)
 	g := &guard{software: software, log: log, requests: make(chan func()), sessions: map[*session]bool{}, idleSince: bootTime()}
+	g.feeder = watchdog.NewFeeder(&device.Linux{})
 	old, _ := dial(path, nil) // a hung enforcer yields a link and an error
 	if old != nil {
 		g.units = inherit(old.hello.Units)
@@ -52,6 +59,9 @@ func Run(dir, software string, log *slog.Logger) error {
 	if old != nil {
 		subprocess.KillPeer(old.conn, log)
 		old.conn.Close()
+		if s := old.hello.Watchdog; s != nil { // only now is the device free
+			g.do(func() { g.watchdog = s.Settings })
+		}
 	}
 	l, err := subprocess.Listen(path)
 	if err != nil {
@@ -86,12 +96,14 @@ func Dismiss(dir string, log *slog.Logger) {
 // run enforces the deadlines until the enforcer is no longer needed.
 func (g *guard) run(clock *bootTimer) {
 	for {
+		feedAt := g.feed()
 		now := bootTime()
 		stopped, again := g.units.advance(now)
 		g.stop(stopped)
-		again = min(again, g.kill(now))
+		again = min(again, feedAt, g.kill(now))
 		if len(g.sessions) == 0 {
-			if now >= g.idleSince+linger && g.active.Load() == 0 && g.units.over(now) {
+			if now >= g.idleSince+linger && g.active.Load() == 0 && g.units.over(now) && !g.untold {
+				g.feed() // srrd may have released the last lease since
 				return
 			}
 			again = min(again, now+time.Second)
@@ -107,7 +119,7 @@ func (g *guard) run(clock *bootTimer) {
 // register adds a connection and sends it the guarded units.
 func (g *guard) register(c *session) {
 	g.sessions[c] = true
-	hello := report{Software: g.software}
+	hello := report{Software: g.software, Watchdog: g.watchdogStatus()}
 	for _, u := range g.units {
 		one := u.Unit
 		one.At = u.deadlines()
@@ -142,9 +154,10 @@ func (g *guard) apply(c *session, o *request) error {
 			}
 			next = append(next, u)
 		}
-		g.units = next
+		g.units, g.watchdog, g.untold = next, o.Watchdog, false
+		g.feed()
 	}
-	c.send(report{Number: o.Number})
+	c.send(report{Number: o.Number, Watchdog: g.watchdogStatus()})
 	return nil
 }
 

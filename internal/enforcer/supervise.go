@@ -76,7 +76,7 @@ func (c *Client) nextRequest(has uint64) (o request, changed <-chan struct{}) {
 	defer c.mu.Unlock()
 	o.Number = c.number
 	if c.number > has {
-		o.List, o.Units = true, slices.Clone(c.units)
+		o.List, o.Units, o.Watchdog = true, slices.Clone(c.units), c.settings
 		for i := range o.Units { // for a successor of that enforcer
 			o.Units[i].Unit.At = c.shared.read(o.Units[i].Cell)
 		}
@@ -86,6 +86,7 @@ func (c *Client) nextRequest(has uint64) (o request, changed <-chan struct{}) {
 
 // receive processes the enforcer's messages until the connection ends.
 func (c *Client) receive(l *link, heard chan<- struct{}) error {
+	defer c.lostWatchdog()
 	for {
 		var n report
 		if err := l.in.Decode(&n); err != nil {
@@ -96,8 +97,12 @@ func (c *Client) receive(l *link, heard chan<- struct{}) error {
 			continue
 		}
 		c.mu.Lock()
+		c.noteWatchdog(n.Watchdog)
 		c.acknowledge(n.Number, nil)
 		c.mu.Unlock()
+		if n.Unasked {
+			continue
+		}
 		select {
 		case heard <- struct{}{}:
 		default:

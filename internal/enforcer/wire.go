@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"srr/internal/base/subprocess"
+	"srr/internal/watchdog"
 
 	"golang.org/x/sys/unix"
 )
@@ -24,6 +25,8 @@ type request struct {
 	Number uint64 // sequence number of the latest list
 	List   bool
 	Units  []entry
+	// Watchdog is valid if List is set.
+	Watchdog watchdog.Settings
 }
 
 // entry is a unit with the index of its cell in the shared deadlines.
@@ -39,6 +42,9 @@ type report struct {
 	Number   uint64 // of the acknowledged request
 	Unit     string // the unit that has reached the step Done
 	Done     Step
+	// Watchdog is in every report but those of a step; nil: the enforcer is of a version without one.
+	Watchdog *watchdog.Status
+	Unasked  bool // it reports a change of Watchdog, and acknowledges nothing
 }
 
 // link is a connection to an enforcer.

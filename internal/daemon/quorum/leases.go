@@ -21,6 +21,7 @@ import (
 	"srr/internal/lease/witness"
 	"srr/internal/node"
 	"srr/internal/service"
+	"srr/internal/watchdog"
 )
 
 // leases runs the lease driver in a goroutine of its own, so that a thousand leases cost the loop nothing.
@@ -37,20 +38,22 @@ type leases struct {
 	mailbox
 
 	// The lease goroutine owns these.
-	configured  []lease.Member                  // quorum.voters
-	candidates  []lease.Member                  // the nodes that a command may name without an address
-	voter       *witness.Voter                  // nil: this node runs none
-	wanted      map[service.Unit]node.WantLease // nil: the core has not said yet
-	fast        map[string]bool                 // units whose lease other nodes may overtake
-	manager     *lease.Manager
-	driver      *driver.Driver
-	participant Participant
-	killList    *killList
-	inherited   []enforcer.Unit // from the previous srrd, until start
-	arming      <-chan error    // the enforcer's acknowledgement; nil: it has the latest list
-	armFault    string          // why it has refused that list
-	pendingOps  []Poll
-	statusAt    time.Duration // when status was stored; 0: it is outdated
+	configured   []lease.Member                  // quorum.voters
+	candidates   []lease.Member                  // the nodes that a command may name without an address
+	voter        *witness.Voter                  // nil: this node runs none
+	wanted       map[service.Unit]node.WantLease // nil: the core has not said yet
+	fast         map[string]bool                 // units whose lease other nodes may overtake
+	manager      *lease.Manager
+	driver       *driver.Driver
+	participant  Participant
+	killList     *killList
+	inherited    []enforcer.Unit // from the previous srrd, until start
+	arming       <-chan error    // the enforcer's acknowledgement; nil: it has the latest list
+	armFault     string          // why it has refused that list
+	acknowledged bool            // it has the latest list, and the core has not been told yet
+	watchdog     watchdog.Settings
+	pendingOps   []Poll
+	statusAt     time.Duration // when status was stored; 0: it is outdated
 }
 
 func newLeases(host subsystem.Host, c config.Quorum, disk func() journal.Status) *leases {
@@ -112,6 +115,7 @@ func (l *leases) run(ctx context.Context) {
 			l.renew(now)
 		}
 		l.driver.Report(now)
+		l.releaseToCore()
 		l.storeStatus(now)
 		if !hangs {
 			wait = max(l.manager.Deadline()-clock.SinceBoot(), 0)
@@ -185,6 +189,7 @@ func (l *leases) configure(c configuration) {
 	}
 	c.killList.inherit(l.killList, l.driver.Enforced())
 	l.killList = c.killList
+	l.setWatchdog(c.Config)
 	l.driver.Configure(l.killList.strict)
 	l.applyWants()
 }
@@ -204,7 +209,7 @@ func (l *leases) Arm(units map[string]driver.Enforced) {
 	for name, e := range units {
 		all = append(all, l.killList.unit(name, e))
 	}
-	l.arming = l.enforcer.Set(all)
+	l.arming, l.acknowledged = l.enforcer.Set(all), false
 }
 
 // Renew implements driver.Enforcer.
@@ -219,7 +224,8 @@ func (l *leases) HasOrphans(unit string) bool {
 // armed handles the enforcer's response to the latest list.
 func (l *leases) armed(err error) {
 	if l.arming, l.armFault = nil, ""; err == nil {
-		l.driver.Armed()
+		l.acknowledged = true
+		l.releaseToCore()
 		return
 	}
 	l.armFault = err.Error()

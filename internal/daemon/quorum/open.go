@@ -55,6 +55,7 @@ func (q *Quorum) Open() error {
 func (q *Quorum) openLeases(c *config.Config) (*leases, error) {
 	l := newLeases(q.host, c.Quorum, q.opt.Disk)
 	if l.enforcer = q.opt.Enforcer; l.enforcer != nil {
+		l.setWatchdog(c)
 		return l, nil
 	}
 	e, left, err := enforcer.Open(enforcer.Options{
@@ -64,8 +65,9 @@ func (q *Quorum) openLeases(c *config.Config) (*leases, error) {
 	if err != nil {
 		return nil, err
 	}
-	e.Revive()
 	l.enforcer, l.inherited = e, left
+	l.setWatchdog(c)
+	e.Revive()
 	return l, nil
 }
 

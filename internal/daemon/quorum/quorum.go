@@ -22,6 +22,7 @@ import (
 	"srr/internal/lease"
 	"srr/internal/node"
 	"srr/internal/service"
+	"srr/internal/watchdog"
 )
 
 // Enforcer is the part of enforcer.Client that this package uses.
@@ -30,6 +31,8 @@ type Enforcer interface {
 	Renew(unit string, at lease.Deadlines)
 	Deadlines(unit string) lease.Deadlines
 	ExpectRestart()
+	SetWatchdog(watchdog.Settings)
+	Watchdog() watchdog.Status
 	Close() error
 }
 
@@ -80,7 +83,7 @@ func (q *Quorum) Prepare(next *config.Config) (commit func(), err error) {
 	if at, known := next.VoteAddress(next.Name); known && q.ownVoter() != nil && at != q.ownVoter().Address() {
 		return nil, fmt.Errorf("the voter of this node listens at %s: restart srrd to move it to %s", q.ownVoter().Address(), at)
 	}
-	return nil, nil
+	return nil, checkWatchdog(next)
 }
 
 // Reconfigured implements subsystem.Subsystem. Running services keep their leases.

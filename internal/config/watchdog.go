@@ -1,0 +1,46 @@
+package config
+
+import (
+	"errors"
+
+	"srr/internal/watchdog"
+	"srr/internal/watchdog/device"
+)
+
+// WatchdogSettings returns the settings for the enforcer. They are zero on a node without voters.
+func (c *Config) WatchdogSettings() watchdog.Settings {
+	if c.Watchdog == watchdog.Off || len(c.Quorum.Voters) == 0 {
+		return watchdog.Settings{}
+	}
+	return watchdog.Settings{Mode: c.Watchdog, Device: c.WatchdogDevice, Timeout: watchdog.Timeout(c.Quorum.Lease)}
+}
+
+func (l *loader) watchdog(f *File, c *Config) {
+	c.Watchdog, c.WatchdogDevice = watchdog.Modes[f.Watchdog], f.WatchdogDevice
+	switch q := f.Quorum; {
+	case c.Watchdog == watchdog.Off:
+	case q == nil && !f.Shared:
+		l.warnAt(l.where(&f.Watchdog), "add quorum and a strict service, or remove the key", "the watchdog guards only strict services, and there is no quorum")
+	case q != nil && q.Lease < watchdog.MinLease:
+		l.failAt(l.where(&q.Lease, &f.Watchdog), "write at least "+watchdog.MinLease.String()+", or set watchdog: off",
+			"a lease of %s is too short for watchdog: %s", q.Lease, c.Watchdog)
+	}
+}
+
+// checkWatchdog examines the device without opening it. No finding prevents a start, since the node can still vote and
+// run other services. A missing device is only a warning, because its driver may be loaded later.
+func (l *loader) checkWatchdog(f *File, c *Config) {
+	s := c.WatchdogSettings()
+	if s.Mode != watchdog.Required || s.Timeout == 0 {
+		return
+	}
+	p, found := errors.AsType[*device.Problem](device.Check(s.Device, s.Timeout))
+	at := l.where(&f.WatchdogDevice, &f.Watchdog)
+	switch {
+	case !found:
+	case p.Missing:
+		l.warnAt(at, p.Remedy, "%s, so this node starts no strict service", p.Cause)
+	default:
+		l.problems = append(l.problems, Problem{Position: at, Message: p.Cause, Hint: p.Remedy, Unvalidated: true})
+	}
+}

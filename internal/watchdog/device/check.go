@@ -1,0 +1,105 @@
+package device
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// legacyNumber is the device number of /dev/watchdog, an alias of watchdog0.
+var legacyNumber = unix.Mkdev(10, 130)
+
+// Problem is why a device cannot be used.
+type Problem struct {
+	Cause, Remedy string
+	Missing       bool // there is no such device
+}
+
+func (p *Problem) Error() string { return p.Cause + ": " + p.Remedy }
+
+const otherDevice = "name another device in watchdog-device"
+
+// Check reports why a device is unusable, as a *Problem. It does not open the device: that would arm it, and one with
+// nowayout for good.
+func Check(path string, timeout time.Duration) error {
+	return inspector{sys: "/sys", initFiles: "/proc/1/fd"}.check(path, timeout)
+}
+
+// inspector reads the kernel's description of devices.
+type inspector struct {
+	sys       string // mount point of sysfs
+	initFiles string // directory of the open files of process 1
+}
+
+func (in inspector) check(path string, timeout time.Duration) error {
+	dir, err := in.describe(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return &Problem{path + " does not exist", "load the driver of the host's watchdog, give the virtual machine one, or " + otherDevice, true}
+	}
+	if err != nil {
+		return &Problem{Cause: err.Error(), Remedy: otherDevice}
+	}
+	switch nowayout, known := attribute(dir, "nowayout"); {
+	case !known:
+		return &Problem{Cause: "the kernel does not report whether " + path + " can be disarmed", Remedy: "use a kernel with CONFIG_WATCHDOG_SYSFS, or " + otherDevice}
+	case nowayout != 0:
+		return &Problem{Cause: path + " has nowayout set, so it could never be disarmed", Remedy: "load its driver with nowayout=0, or " + otherDevice}
+	case in.heldByInit(dir):
+		return &Problem{Cause: "systemd holds " + path, Remedy: "set RuntimeWatchdogSec=0 in /etc/systemd/system.conf and run systemctl daemon-reexec, or " + otherDevice}
+	}
+	seconds := int64(timeout / time.Second)
+	if least, _ := attribute(dir, "min_timeout"); seconds < least {
+		return &Problem{Cause: fmt.Sprintf("%s cannot use a timeout of %s, only %ds or more", path, timeout, least), Remedy: "raise quorum.lease, or " + otherDevice}
+	}
+	if most, _ := attribute(dir, "max_timeout"); most != 0 && seconds > most {
+		return &Problem{Cause: fmt.Sprintf("%s cannot use a timeout of %s, only %ds or less", path, timeout, most), Remedy: "lower quorum.lease, or " + otherDevice}
+	}
+	return nil
+}
+
+// describe returns the directory of a watchdog device in sysfs.
+func (in inspector) describe(path string) (string, error) {
+	var st unix.Stat_t
+	if err := unix.Stat(path, &st); err != nil {
+		return "", &fs.PathError{Op: "stat", Path: path, Err: err}
+	}
+	if number := uint64(st.Rdev); st.Mode&unix.S_IFMT == unix.S_IFCHR { // Rdev has 32 bits on some architectures
+		dirs, _ := filepath.Glob(filepath.Join(in.sys, "class/watchdog/*")) // the pattern is valid
+		for _, dir := range dirs {
+			dev, _ := os.ReadFile(filepath.Join(dir, "dev")) // empty if the device has just been removed
+			if strings.TrimSpace(string(dev)) == fmt.Sprintf("%d:%d", unix.Major(number), unix.Minor(number)) ||
+				number == legacyNumber && filepath.Base(dir) == "watchdog0" {
+				return dir, nil
+			}
+		}
+	}
+	return "", fmt.Errorf("%s is not a device in /sys/class/watchdog", path)
+}
+
+// heldByInit reports whether process 1 has the device open. Only root can see that.
+func (in inspector) heldByInit(dir string) bool {
+	files, _ := os.ReadDir(in.initFiles)
+	for _, f := range files {
+		link := filepath.Join(in.initFiles, f.Name())
+		if target, _ := os.Readlink(link); !strings.HasPrefix(target, "/dev/") {
+			continue // its file system may hang
+		}
+		if held, _ := in.describe(link); held == dir {
+			return true
+		}
+	}
+	return false
+}
+
+func attribute(dir, name string) (value int64, known bool) {
+	text, _ := os.ReadFile(filepath.Join(dir, name)) // older kernels lack some
+	value, err := strconv.ParseInt(strings.TrimSpace(string(text)), 0, 64)
+	return value, err == nil
+}

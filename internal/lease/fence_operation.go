@@ -47,6 +47,7 @@ type FenceOperation struct {
 	set      uint64        // version of the voter set that tally counts
 	tally    tally         // vote.free is when the voter's lockout may end
 	owners   []string      // by voter: the node that it has chosen to run the agent
+	agreed   time.Duration // when a majority had first locked the node out
 	run      uint64        // ID of the last AgentRun
 
 	leases   map[string]Ballot // by service; only those reported before "off" was started
@@ -163,7 +164,6 @@ func (o *FenceOperation) handleResponse(now time.Duration, from string, resp *Re
 		// The margin covers a clock drift of 2 % each way.
 		o.tally.votes[voter].free, o.owners[voter] = sent+resp.Wait*95/100, resp.Ballot.Node
 		if len(resp.Entries) == 0 { // another node has delivered the proof
-			o.owners[voter] = ""
 			o.manager.pollWaiting(now, o.device.Node)
 		}
 	}
@@ -177,7 +177,8 @@ func (o *FenceOperation) handleMajority(now time.Duration, quorum int) {
 	switch o.step {
 	case lockingOut:
 		end := -o.tally.nth(quorum, func(v *vote) (time.Duration, bool) { return -v.free, v.yes })
-		if end > now+m.length/20 && o.chosen() && m.shouldFence(o.device) {
+		o.agreed = cmp.Or(o.agreed, now)
+		if end > now+m.length/20 && len(o.leases) > 0 && o.chosen(now, quorum) && m.shouldFence(o.device) {
 			o.runAgent(now, poweringOff, ActionOff, end)
 		}
 	case checkingQuorum:
@@ -199,19 +200,20 @@ func (o *FenceOperation) handleMajority(now time.Duration, quorum int) {
 	}
 }
 
-// chosen reports whether this node is to run the agent: most voters name it, and the lower name wins a tie. Two nodes
-// that have different responses may both run it, which does no harm.
-func (o *FenceOperation) chosen() bool {
+// chosen reports whether this node is to run the agent: a majority names it or, after the remaining voters have had
+// time to respond, most do, and the lower name wins a tie. Two nodes with different responses may then both run it,
+// which does no harm.
+func (o *FenceOperation) chosen(now time.Duration, quorum int) bool {
 	votes, best := map[string]int{}, ""
 	for _, node := range o.owners {
-		if node == "" {
+		if node == "" { // no response
 			continue
 		}
 		if votes[node]++; votes[node] > votes[best] || votes[node] == votes[best] && node < best {
 			best = node
 		}
 	}
-	return best == o.manager.proposer.node
+	return best == o.manager.proposer.node && (votes[best] >= quorum || now >= o.agreed+3*fenceInterval)
 }
 
 func (o *FenceOperation) runAgent(now time.Duration, step fenceStep, action AgentAction, deadline time.Duration) {

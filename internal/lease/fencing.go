@@ -17,8 +17,8 @@ type PeerState uint8
 const (
 	PeerUnknown    PeerState = iota
 	PeerPresent              // it is reachable, and its srrd is running
-	PeerRestarting           // it has announced a restart of srrd, which is not overdue
-	PeerLost                 // it is unreachable or its srrd is silent, without such an announcement
+	PeerRestarting           // it has announced a restart of srrd
+	PeerLost                 // it is unreachable, without such an announcement
 )
 
 // AgentAction is the action argument of a fence agent.

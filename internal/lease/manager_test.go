@@ -18,8 +18,9 @@ type testCluster struct {
 	nodes   map[string]*Manager
 	cut     map[string]bool
 	wants   map[string]map[string]Want
-	status  map[string]map[string]Status // by node and unit
-	corrupt func(*Response)              // alters the responses of n1's voter; may be nil
+	status  map[string]map[string]Status                  // by node and unit
+	corrupt func(*Response)                               // alters the responses of n1's voter; may be nil
+	rewrite func(to string, req *Request, resp *Response) // alters any response; may be nil
 }
 
 func newTestCluster(t *testing.T) *testCluster {
@@ -55,6 +56,9 @@ func (b *testCluster) pass(d time.Duration) {
 						a, _ := b.voters[l.To.Node].Handle(b.now, node, &l.Request)
 						if b.corrupt != nil && l.To.Node == "n1" {
 							b.corrupt(&a)
+						}
+						if b.rewrite != nil {
+							b.rewrite(l.To.Node, &l.Request, &a)
 						}
 						h.HandleResponse(b.now, l.To.Node, &a)
 					}

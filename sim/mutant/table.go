@@ -34,6 +34,11 @@ func mirrorBug(name string, edits ...edit) mutant {
 	return leaseBug(name, append(edits, edit{"leasetest/world.go", "w.kind = kind(seed % uint64(kinds))", "w.kind = mirrored"})...)
 }
 
+// fencingBug is a mutant of the fencing rules. It is hunted with the leasetest schedules that have fence devices.
+func fencingBug(name string, edits ...edit) mutant {
+	return leaseBug("fencing: "+name, append(edits, edit{"leasetest/world.go", "w.kind = kind(seed % uint64(kinds))", "w.kind = fenced"})...)
+}
+
 // verdictBug is a mutant of the status shown to operators. Only these give hunt a display, which is not pure.
 func verdictBug(name string, fromTo ...string) mutant {
 	const hunt = "../sim/mutant/hunt/main.go"
@@ -55,6 +60,15 @@ var mutants = []mutant{
 	verdictBug("trust stale evidence", "a.src.Boot-r.boot > discovery.StaleAfter", "r == nil"),
 	verdictBug("call a service served without its address", "func announced(i *api.Instance) bool {", "func announced(i *api.Instance) bool {\nif i != nil { return true }"),
 	verdictBug("name the last standby as the successor", "!found || order < 0", "!found || order > 0 && c.Eligible()"),
+
+	// Fencing.
+	fencingBug("take the exit code as proof", edit{"fence_operation.go", "case o.step == confirmingOff && code == ExitOff:", "case o.step == confirmingOff && (code == ExitOff || code == ExitSuccess):"}),
+	fencingBug("ask for the status after a failed off", edit{"fence_operation.go", "o.step == poweringOff && code == ExitSuccess:", "o.step == poweringOff:"}),
+	fencingBug("let a proof end a later epoch", edit{"voter_fencing.go", " && s.Record.Ballot.Compare(e.Record.Ballot) <= 0", ""}),
+	fencingBug("lock out a node that renews", edit{"voter_fencing.go", " || now < v.lastRequest[target]+length/4", " || length == 0"}),
+	fencingBug("renew during a lockout", edit{"voter.go", `case r.Holder != "" && v.lockedOut(now, from) > 0:`, "case false:"}),
+	fencingBug("let a node that is locked out fence", edit{"voter_fencing.go", "case senderIsTarget || now < v.quiet:", "case senderIsTarget && now < v.quiet:"}),
+	fencingBug("use an unverified device", edit{"fencing.go", "d.verification() == Verified", "d.verification() != VerificationUnknown"}),
 
 	// Validity of records.
 	bug("forget the incarnation of a record", "node/membership/record.go",

@@ -30,6 +30,8 @@ type host struct {
 	old        disk // an earlier backup
 	voter      *lease.Voter
 	proposer   *lease.Proposer
+	client     client  // the proposer, or the manager on top of it
+	fencer     *fencer // nil: no fence devices
 	jobs       []*job
 	replica    *storage // its replica of the mirrored disk; nil: none
 	wakeAt     time.Duration
@@ -37,6 +39,13 @@ type host struct {
 	reservedIn uint64                   // version of the set in which it granted those
 	quiet      time.Duration            // end of the reservations from before its restart
 	behind     bool                     // its disk was restored from a backup, and lacks acknowledged writes
+}
+
+// client is what the shell of srrd drives.
+type client interface {
+	Tick(now time.Duration)
+	Deadline() time.Duration
+	HandleResponse(now time.Duration, from string, resp *lease.Response)
 }
 
 // disk has the durable state, encoded.
@@ -86,18 +95,21 @@ func (h *host) flush() {
 	if h.replica != nil {
 		h.replica.afterStep()
 	}
+	if h.fencer != nil {
+		h.fencer.afterStep()
+	}
 	for _, l := range h.proposer.Envelopes() {
 		to := w.hosts[slices.IndexFunc(w.hosts, func(o *host) bool { return o.address == l.To.Address })]
 		b := l.Request.Encode(nil)
 		w.send(h, to, func() { to.handleRequest(h, b) })
 	}
-	next := max(h.real(min(h.proposer.Deadline(), time.Hour)), w.now+100*time.Microsecond)
+	next := max(h.real(min(h.client.Deadline(), time.Hour)), w.now+100*time.Microsecond)
 	if h.wakeAt > w.now && h.wakeAt <= next {
 		return
 	}
 	h.wakeAt = next
 	w.at(next, func() {
-		h.process(life, func() { h.proposer.Tick(h.clock()) })
+		h.process(life, func() { h.client.Tick(h.clock()) })
 	})
 }
 
@@ -138,7 +150,7 @@ func (h *host) handleRequest(from *host, b []byte) {
 				w.fail("codec", "%v", err)
 				return
 			}
-			from.proposer.HandleResponse(from.clock(), h.name, &a)
+			from.client.HandleResponse(from.clock(), h.name, &a)
 		})
 	})
 	if h.voter.Outdated() {
@@ -198,8 +210,11 @@ func (h *host) start() {
 		set.Members = h.file
 	}
 	h.proposer = lease.NewProposer(h.name, uint64(h.life)<<32, set)
+	if h.client = h.proposer; w.fencing != nil {
+		h.startFencer()
+	}
 	for _, u := range w.truth.names() {
-		if w.truth.units[u].wants(h) {
+		if w.fencing == nil && w.truth.units[u].wants(h) {
 			h.jobs = append(h.jobs, newJob(h, w.truth.units[u]))
 		}
 	}

@@ -66,6 +66,7 @@ type world struct {
 	size                  int      // in blocks, with which it is created
 	badSectors, corrupted bool     // its replicas may differ
 	reached               reached
+	fencing               *fencingWorld // nil: no fence devices
 	found                 *Violation
 	mended                time.Duration // when the faults end
 	ends                  time.Duration
@@ -84,6 +85,8 @@ const (
 	mirrored               // the only service is a mirrored disk
 	recovering             // a majority of the voters is lost, and comes back later
 	kinds
+
+	fenced // nodes have fence devices; TestFencingSchedules plays these
 )
 
 // Run runs the schedule of a seed and returns the first violation, if any. It writes a trace to log, if that is not
@@ -96,6 +99,8 @@ func Run(seed uint64, log *strings.Builder) *Violation {
 		w.planMirror()
 	case recovering:
 		w.planRecovery()
+	case fenced:
+		w.planFencing()
 	default:
 		w.plan()
 	}

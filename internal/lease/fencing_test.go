@@ -1,0 +1,180 @@
+package lease
+
+import (
+	"errors"
+	"testing"
+	"time"
+)
+
+// fenceCluster is a testCluster in which n1 holds a lease that n2 waits for, and n2 has a fence device for n1.
+type fenceCluster struct {
+	*testCluster
+	off      bool // as the device reports it
+	controls bool // the device is connected to n1
+	runs     int
+}
+
+var bmc = FenceDevice{Node: "n1", Config: "fence_ipmilan ip=192.0.2.101", Host: "machine-1"}
+
+func newFenceCluster(t *testing.T) *fenceCluster {
+	b := &fenceCluster{testCluster: newTestCluster(t), controls: true}
+	b.want("n1", true)
+	b.pass(time.Second)
+	b.want("n2", true)
+	for _, m := range b.nodes {
+		m.SetFenceDevices(b.now, []FenceDevice{bmc})
+	}
+	b.run(3 * time.Second)
+	return b
+}
+
+// run lets time go by, and runs the agents of n2.
+func (b *fenceCluster) run(d time.Duration) {
+	m := b.nodes["n2"]
+	for end := b.now + d; b.now < end; b.pass(10 * time.Millisecond) {
+		if m.SetPeers(map[string]PeerState{"n1": PeerPresent}); b.cut["n1"] {
+			m.SetPeers(map[string]PeerState{"n1": PeerLost})
+		}
+		for _, r := range m.AgentRuns() {
+			code := ExitSuccess
+			switch b.runs++; {
+			case r.Action == ActionOff:
+				if b.off = true; b.controls {
+					b.cut["n1"], b.status["n1"] = true, map[string]Status{}
+					delete(b.nodes, "n1")
+				}
+			case b.off:
+				code = ExitOff
+			}
+			m.AgentExited(b.now, r.ID, code)
+		}
+	}
+}
+
+// fence runs a manual operation on n2, for less than a lease.
+func (b *fenceCluster) fence() FenceResult {
+	b.t.Helper()
+	o, err := b.nodes["n2"].Fence(b.now, "n1", time.Minute)
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	b.run(7 * time.Second)
+	r, done := o.Result()
+	if !done || r != b.nodes["n2"].FenceStatuses()[0].Last {
+		b.t.Fatalf("done: %v, result %+v, status %+v", done, r, b.nodes["n2"].FenceStatuses())
+	}
+	return r
+}
+
+func (b *fenceCluster) expectVerification(node string, want Verification) {
+	b.t.Helper()
+	if got := b.nodes[node].FenceStatuses()[0].Verification; got != want {
+		b.t.Errorf("verification on %s: %d, want %d", node, got, want)
+	}
+}
+
+// verify stores the verification record without powering n1 off.
+func (b *fenceCluster) verify() {
+	a := b.nodes["n2"].Amend(b.now, verificationKey("n1"), func(Value) (string, error) { return bmc.fingerprint(), nil })
+	for done := false; !done; done, _ = a.Poll(b.now) {
+		b.pass(10 * time.Millisecond)
+	}
+	b.run(watchInterval + time.Second)
+}
+
+func TestManualFencingVerifiesDevice(t *testing.T) {
+	b := newFenceCluster(t)
+	b.expectVerification("pi", Unverified)
+	if r := b.fence(); r.Err != nil || !r.Off || !r.LeasesEnded || !r.Verified {
+		t.Errorf("%+v", r)
+	}
+	b.expect("n2", "held 2")
+	b.run(watchInterval)
+	for want, d := range map[Verification]FenceDevice{
+		Verified: bmc, ConfigChanged: {"n1", "other", bmc.Host}, HostChanged: {"n1", bmc.Config, "other"}, VerificationUnknown: {"n1", bmc.Config, ""},
+	} {
+		b.nodes["pi"].SetFenceDevices(b.now, []FenceDevice{d})
+		b.expectVerification("pi", want)
+	}
+}
+
+func TestManualFencingOfWrongHostVoidsVerification(t *testing.T) {
+	b := newFenceCluster(t)
+	b.verify()
+	b.controls = false
+	if r := b.fence(); !errors.Is(r.Err, ErrStillAlive) || r.LeasesEnded || r.Verified {
+		t.Errorf("%+v", r)
+	}
+	b.expect("n1", "held 1")
+	b.expectVerification("pi", Unverified)
+}
+
+// TestManualFencingOfSilentNode: silence that began earlier says nothing about the device.
+func TestManualFencingOfSilentNode(t *testing.T) {
+	b := newFenceCluster(t)
+	b.cut["n1"], b.controls = true, false
+	if r := b.fence(); r.Err != nil || !r.Off || r.LeasesEnded || r.Verified {
+		t.Errorf("%+v", r)
+	}
+	b.expect("n2", "waits for n1")
+}
+
+func TestManualFencingNeedsQuorum(t *testing.T) {
+	b := newFenceCluster(t)
+	b.cut["n2"] = true
+	if r := b.fence(); !errors.Is(r.Err, ErrFenceRefused) || b.runs > 0 {
+		t.Errorf("%+v after %d runs", r, b.runs)
+	}
+}
+
+// TestAutomaticFencing: it needs a lost peer and a majority of voters that know Lockout.
+func TestAutomaticFencing(t *testing.T) {
+	for name, c := range map[string]struct {
+		peer    PeerState
+		want    bool
+		verdict Verdict // of pi
+	}{
+		"lost":       {peer: PeerLost, want: true},
+		"restarting": {peer: PeerRestarting},
+		"unknown":    {peer: PeerUnknown},
+		"old voter":  {peer: PeerLost, verdict: Refused},
+	} {
+		b := newFenceCluster(t)
+		b.verify()
+		m := b.nodes["n2"]
+		b.cut["n1"] = true
+		m.SetPeers(map[string]PeerState{"n1": c.peer})
+		b.rewrite = func(to string, req *Request, resp *Response) {
+			if to == "pi" && req.Kind > Exclude && c.verdict != 0 {
+				resp.Verdict = c.verdict
+			}
+		}
+		b.pass(4 * time.Second)
+		if runs := m.AgentRuns(); len(runs) > 0 != c.want {
+			t.Errorf("%s: %+v", name, runs)
+		}
+	}
+}
+
+// TestLockout: a voter that has locked a node out does not let it lock out another, also after a restart.
+func TestLockout(t *testing.T) {
+	b := newFenceCluster(t)
+	b.wants["n2"]["web"] = Want{Services: []string{"web"}}
+	b.nodes["n2"].Set(b.now, b.wants["n2"])
+	b.pass(time.Second)
+	v := b.voters["pi"]
+	ask := func(after time.Duration, from, target string, want Verdict) {
+		t.Helper()
+		req := Request{Kind: Lockout, StorageID: v.head.StorageID, Set: v.head.Set.Version, Ballot: Ballot{Node: target}}
+		if resp, save := v.Handle(b.now+after, from, &req); resp.Verdict != want || save.Head != nil && want == Yes {
+			t.Errorf("%s locks %s out after %v: %+v, want verdict %d", from, target, after, resp, want)
+		}
+	}
+	ask(time.Second, "n2", "n1", Wait)
+	ask(3*time.Second, "n2", "n1", Yes)
+	ask(6*time.Second, "n1", "n2", Wait)
+	entries := v.Entries()
+	v = NewVoter(b.now+6*time.Second, v.Head(), entries, nil)
+	v.Handle(b.now+6*time.Second, "n2", &Request{Kind: Write, StorageID: v.head.StorageID, Set: v.head.Set.Version, Entries: entries[len(entries)-1:]})
+	ask(9*time.Second, "n1", "n2", Wait)
+}

@@ -290,6 +290,24 @@ var Kinds = []Kind{
 		Do:     "`journalctl -t srrd` shows why the process exits. srrd keeps restarting it.",
 	},
 	{
+		Code: Watchdog, Severity: Critical,
+		Advice: "srrctl doctor",
+		Means:  "The [watchdog](watchdog.md) cannot be used. With `watchdog: required` this node starts no strict service. Those that already run continue without the watchdog's protection.",
+		Do:     "The alarm names the cause and the remedy. The device is tried again every 5 s.",
+	},
+	{
+		Code: WatchdogObserved, Severity: Warning,
+		Advice: "journalctl -t srrd",
+		Means:  "With `watchdog: required`, this node would have been reset within the last 24 hours: a lease was running out, and its services were not verified to have stopped.",
+		Do:     "`journalctl -t srrd` shows when. Shorten the `stop` action or raise `quorum.lease` before you require the [watchdog](watchdog.md).",
+	},
+	{
+		Code: NoWatchdog, Severity: Warning, About: "SERVICE",
+		Advice: "set watchdog: required",
+		Means:  "A strict service mounts or activates storage, which only its `stop` action releases. If srrd fails or that action hangs, another node takes the storage while this node still uses it.",
+		Do:     "Set `watchdog: required` on every node that can run the service. See [watchdog](watchdog.md).",
+	},
+	{
 		Code: Copies, Severity: Warning, About: "SERVICE",
 		Advice: "srrctl show SERVICE",
 		Means:  "At least one replica of a [mirrored disk](disk.md) is not up to date, so fewer nodes can take over the disk. The primary raises this alarm.",

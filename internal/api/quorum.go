@@ -26,6 +26,8 @@ type Quorum struct {
 	// LeaseSeconds is the duration of the leases that this node acquires.
 	LeaseSeconds float64 `json:"lease_seconds,omitempty"`
 	Leases       []Lease `json:"leases,omitempty"` // of strict services and groups, by name
+	// Watchdog is absent with watchdog: off.
+	Watchdog *Watchdog `json:"watchdog,omitempty"`
 	// Alarms is set only by a witness, which has no snapshot. A server reports its alarms in its snapshot.
 	Alarms []Alarm `json:"alarms,omitempty"`
 }

@@ -178,6 +178,7 @@ const (
 	FlagDraining    = "draining"        // hands over when its open connections have closed
 	FlagPrepared    = "prepared"        // runs beside the instance that hands over, and is not announced yet
 	FlagNoQuorum    = "no quorum"
+	FlagNoWatchdog  = "no watchdog" // the node requires a watchdog, and has none that works
 )
 
 // Unit is the object of placement: a group, or an ungrouped service.

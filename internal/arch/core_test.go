@@ -30,7 +30,7 @@ var layers = map[string]string{
 		activate starting started stopping configure restore
 		rules peer_link failback overlap handover ranking position config_mismatch view
 		duplicate medium peer_events notify
-		records evidence intent gate lease alias orphan superseded replica announce
+		records evidence intent gate watchdog lease alias orphan superseded replica announce
 		instance standby alarms probe weight unit calls check
 		saved flood members rejection schedule journal medium_texts`,
 }

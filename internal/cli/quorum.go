@@ -172,6 +172,9 @@ func (p *printer) printQuorum(q *api.Quorum, now time.Time) {
 		a := &q.Alarms[i]
 		p.line(in(yellow, "Alarm "+a.Code+": "), text(joinFact(a.Text, a.Advice)))
 	}
+	if w := q.Watchdog; w != nil {
+		p.line(text("Watchdog: " + w.Summary()))
+	}
 	for _, d := range q.Differs {
 		p.line(in(yellow, "The file differs: "), text(d))
 	}

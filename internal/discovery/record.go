@@ -119,6 +119,7 @@ const (
 	DrainHard                         // drained, and services that cannot move are stopped
 	Duplicate                         // another node uses the author's router ID
 	NoQuorum                          // reaches no majority of the voters: starts nothing strict
+	NoWatchdog                        // with NoQuorum, which earlier versions rank by: the cause is a required watchdog, not the voters
 )
 
 // Has reports whether all flags of g are set.

@@ -118,6 +118,8 @@ func (n *Node) handleInput(in Input) {
 		n.stepSuperseded(in)
 	case Agents:
 		n.stepAgents(in)
+	case Watchdog:
+		n.stepWatchdog(in)
 	case Quorum:
 		n.stepQuorum(in)
 	case Attributes:

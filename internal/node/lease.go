@@ -92,7 +92,13 @@ func (n *Node) stepQuorum(in Quorum) {
 	if n.condition.noQuorum == in.Lost {
 		return
 	}
-	n.condition.noQuorum, n.stale = in.Lost, true
+	n.condition.noQuorum = in.Lost
+	n.rerankStrict()
+}
+
+// rerankStrict follows a change of whether this node may start strict units.
+func (n *Node) rerankStrict() {
+	n.stale = true
 	for _, u := range n.units {
 		if u.Strict {
 			u.rankMoved = n.now.Boot

@@ -106,6 +106,7 @@ type condition struct {
 	selfDoubtUntil time.Duration // end of the SelfDoubt flag after a pause
 	notDurable     string        // why the state file cannot be written, or ""
 	noQuorum       bool          // it reaches no majority of the voters
+	watchdogFault  string        // why its required watchdog does not work, or ""
 	evidence       discovery.NodeEvidence
 }
 

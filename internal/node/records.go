@@ -193,6 +193,7 @@ func (n *Node) baseFlags() discovery.NodeFlags {
 	set(n.admin.leaving || n.gate.refused, discovery.Drained)
 	set(n.duplicate.here, discovery.Duplicate)
 	set(n.condition.noQuorum, discovery.NoQuorum)
+	set(!n.condition.noQuorum && n.condition.watchdogFault != "", discovery.NoQuorum|discovery.NoWatchdog)
 	return f
 }
 

@@ -67,7 +67,8 @@ func decide[T any](n *Node, rules []rule[T], to T, u *unit) objection {
 // claimRules say why this node does not claim a unit.
 var claimRules = []rule[*unit]{
 	nodeLeaves, stoppedByOperator, routerIDShared, joinGateClosed, notAnnounced, isCutOff, peerLinksFailed, memberFailed, memberMissing,
-	replicaOutOfDate, onStandby, memberUnfit, ineligible, alsoDrained, alsoWithoutMajority, notFirst, ifNew(exclusionDiffers), aliasHere,
+	replicaOutOfDate, onStandby, memberUnfit, ifNew(withoutWatchdog), ineligible, alsoDrained, alsoWithoutMajority, notFirst,
+	ifNew(exclusionDiffers), aliasHere,
 	ifNew(inMaintenance), ifNew(rankJustChanged), ifNew(holderUnclear), ifNew(networkChanges), ifNew(holderInMaintenance),
 	ifNew(couldNotTakeOver), ifNew(justReturned), ifNew(noHealthier), ifNew(failbackDelayed), ifNew(notTried),
 }
@@ -154,6 +155,14 @@ func alsoDrained(n *Node, u *unit) objection {
 
 func alsoWithoutMajority(n *Node, u *unit) objection {
 	return objectIf(n.condition.noQuorum && u.Strict && n.whyIneligible(u) != "", selection.BarNoQuorum.String())
+}
+
+// withoutWatchdog gives the cause for selection.BarNoWatchdog.
+func withoutWatchdog(n *Node, u *unit) objection {
+	if n.condition.watchdogFault == "" || !u.Strict {
+		return objection{}
+	}
+	return objection{detail: "this node has no working watchdog: " + n.condition.watchdogFault}
 }
 
 const isDrained = "this node is drained"

@@ -79,6 +79,7 @@ func quorumMetrics(e *exposition, q *api.Quorum, now time.Time) {
 		return
 	}
 	e.one("srr_quorum_reached", "gauge", "Whether this node has quorum; strict services cannot run here without it.", boolValue(q.Reached))
+	watchdogMetrics(e, q.Watchdog)
 	e.one("srr_voters", "gauge", "Voters in the voter set.", float64(len(q.Voters)))
 	e.one("srr_voters_needed", "gauge", "Voters that make a majority.", float64(len(q.Voters)/2+1))
 	e.one("srr_voters_usable", "gauge", "Voters that respond to this node and whose votes count.", float64(q.Healthy()))
@@ -316,3 +317,14 @@ func (c *latestEvents) write(e *exposition) {
 }
 
 func seconds(t time.Time) float64 { return float64(t.UnixMilli()) / 1000 }
+
+// watchdogMetrics are missing where the watchdog is off.
+func watchdogMetrics(e *exposition, w *api.Watchdog) {
+	if w == nil {
+		return
+	}
+	armed := w.Mode == "required" && (w.State == api.WatchdogArmed || w.State == api.WatchdogExpiring)
+	e.one("srr_watchdog_armed", "gauge", "Whether the watchdog device is armed.", boolValue(armed))
+	e.one("srr_watchdog_failed", "gauge", "Whether the watchdog cannot be used.", boolValue(w.State == api.WatchdogFailed))
+	e.one("srr_watchdog_observed_resets_total", "counter", "Resets that the watchdog would have caused in the mode observe.", float64(w.Expiries))
+}

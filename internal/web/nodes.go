@@ -34,7 +34,7 @@ func nodeRows(s *api.Snapshot) []nodeRow {
 func nodeClass(n *api.Node) string {
 	switch n.State {
 	case api.NodeUp:
-		bad := []string{api.FlagCutOff, api.FlagNotDurable, api.FlagSelfDoubt, api.FlagDuplicate, api.FlagDetached, api.FlagDrained, api.FlagMaintenance}
+		bad := []string{api.FlagCutOff, api.FlagNotDurable, api.FlagNoWatchdog, api.FlagSelfDoubt, api.FlagDuplicate, api.FlagDetached, api.FlagDrained, api.FlagMaintenance}
 		if slices.ContainsFunc(bad, n.Has) {
 			return "warn"
 		}

@@ -216,6 +216,7 @@ func (v *view) nodeProblems(n *api.Node) []problem {
 		severity   api.Severity
 	}{
 		{api.FlagCutOff, "cut off from all routers", advise("there: " + neighbors), api.Warning},
+		{api.FlagNoWatchdog, "has no working watchdog, and starts no strict service", advise("there: srrctl doctor"), api.Warning},
 		{api.FlagNotDurable, "cannot write its state to the disk", advise("there: df -h /var/lib/srr"), api.Warning},
 		{api.FlagSelfDoubt, "was recently paused or starved of CPU time", remedy{}, api.Warning},
 		{api.FlagDetached, "detached: services run without a daemon", advise("there: systemctl start srrd"), detached},
@@ -227,7 +228,7 @@ func (v *view) nodeProblems(n *api.Node) []problem {
 			continue
 		}
 		add(f.severity, f.text, time.Time{}, f.remedy)
-		if n.Self && f.flag == api.FlagNotDurable {
+		if n.Self && (f.flag == api.FlagNotDurable || f.flag == api.FlagNoWatchdog) {
 			last := &p[len(p)-1]
 			last.alarm.code = "not-durable"
 			last.Text = join(f.text, v.alarmText("not-durable"))

@@ -22,6 +22,7 @@ func (q *Quorum) Tick(now time.Duration) {
 	}
 	s := q.leases().status.Load()
 	q.reportVoters(s, now)
+	q.tickWatchdog(now)
 	if !s.hasQuorum && now > q.leases().started+q.leases().length/2 {
 		text := "no quorum: this node cannot reach a majority of the voters, so strict services cannot run here"
 		if s.bootstrapConflict != "" {

@@ -27,6 +27,7 @@ func (q *Quorum) Diagnose(_ context.Context, r *subsystem.Report) error {
 			r.Add(voterFinding(self.Addr(), localAddresses()))
 		}
 	}
+	r.Add(watchdogFindings(q.host.Snapshot().Quorum)...)
 	r.Add(strictFindings(q.host.Snapshot().Alarms)...)
 	return nil
 }
@@ -36,7 +37,7 @@ func (q *Quorum) Diagnose(_ context.Context, r *subsystem.Report) error {
 func strictFindings(alarms []api.Alarm) (all []doctor.Finding) {
 	for i := range alarms {
 		switch a := &alarms[i]; alarm.Code(a.Code) {
-		case alarm.Voter, alarm.Copy, alarm.Mirrors, alarm.Listen:
+		case alarm.Voter, alarm.Copy, alarm.Mirrors, alarm.Listen, alarm.NoWatchdog, alarm.WatchdogObserved:
 			all = append(all, doctor.Finding{Name: a.Code, On: a.Service, Level: doctor.Warn, Is: a.Text, Want: a.Advice})
 		}
 	}

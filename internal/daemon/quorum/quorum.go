@@ -68,6 +68,9 @@ type Quorum struct {
 	strict   []strictUnit                    // of the latest snapshot
 	alarms   subsystem.AlarmSet
 	reported node.Voters // to the core
+
+	watchdog      watchdogState
+	watchdogFault string // as reported to the core
 }
 
 // New returns the subsystem. Open and Start follow.
@@ -83,7 +86,7 @@ func (q *Quorum) Prepare(next *config.Config) (commit func(), err error) {
 	if at, known := next.VoteAddress(next.Name); known && q.ownVoter() != nil && at != q.ownVoter().Address() {
 		return nil, fmt.Errorf("the voter of this node listens at %s: restart srrd to move it to %s", q.ownVoter().Address(), at)
 	}
-	return nil, checkWatchdog(next)
+	return func() { q.watchdog.storage = strictStorage(next.Services) }, checkWatchdog(next)
 }
 
 // Reconfigured implements subsystem.Subsystem. Running services keep their leases.

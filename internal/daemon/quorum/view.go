@@ -34,6 +34,7 @@ func (q *Quorum) View() *api.Quorum {
 		Voters: make([]api.Voter, 0, len(s.voters)), Leases: leaseViews(name, q.strict, s.units),
 		Differs: voterDifferences(q.host.Config().Quorum.Members(), &s.set, q.host.ConfigPath),
 	}
+	v.Watchdog = q.watchdogView()
 	if s.changing {
 		v.Changing = cmp.Or(s.awaits, "the responses of the voters")
 	}

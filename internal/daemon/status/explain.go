@@ -180,6 +180,8 @@ func changes(s *api.Snapshot, e *node.Explanation) (out []string) {
 			for _, name := range membersOn(s, e, c.Node, func(i *api.Instance) bool { return !i.Offered() }) {
 				out = append(out, "on "+title+": srrctl activate "+name)
 			}
+		case c.Bar == selection.BarNoWatchdog:
+			out = append(out, "to see why its watchdog does not work, on "+title+": srrctl doctor")
 		case c.Bar == selection.BarNoQuorum:
 			out = append(out, "to see which voters do not answer, on "+title+": srrctl quorum")
 		case c.Unhealthy:

@@ -27,10 +27,14 @@ var nodeFlagNames = []struct {
 	{discovery.DrainHard, api.FlagDrainedHard},
 	{discovery.Duplicate, api.FlagDuplicate},
 	{discovery.NoQuorum, api.FlagNoQuorum},
+	{discovery.NoWatchdog, api.FlagNoWatchdog},
 }
 
 // NodeFlags returns the names of a node's flags.
 func NodeFlags(f discovery.NodeFlags) (words []string) {
+	if f.Has(discovery.NoWatchdog) {
+		f &^= discovery.NoQuorum // it is set only for earlier versions
+	}
 	for _, n := range nodeFlagNames {
 		if f.Has(n.flag) {
 			words = append(words, n.word)

@@ -57,7 +57,7 @@ func Evaluate(u *Unit, f *Facts) Candidate {
 		// Maintenance leaves a working unit untouched, so a node that started it meanwhile yields.
 		c.Pinned = maintenance && !broken
 		switch c.Bar {
-		case BarCutOff, BarJoinGate, BarNoQuorum:
+		case BarCutOff, BarJoinGate, BarNoQuorum, BarNoWatchdog:
 			c.Bar = NoBar
 		}
 	}
@@ -138,6 +138,8 @@ func (f *Facts) bar(u *Unit) Bar {
 		return BarCutOff
 	case f.Flags.Has(discovery.JoinGate):
 		return BarJoinGate
+	case f.Flags.Has(discovery.NoQuorum|discovery.NoWatchdog) && f.strict():
+		return BarNoWatchdog
 	case f.Flags.Has(discovery.NoQuorum) && f.strict():
 		return BarNoQuorum
 	}

@@ -57,13 +57,14 @@ const (
 	BarNoQuorum
 	BarOutOfDate
 	BarStandby
+	BarNoWatchdog
 )
 
 var barNames = [...]string{
 	"eligible", "cannot be reached", "no record of it", "inactive there", "it failed there",
 	"cut off from the network", "still joining, or cannot announce addresses", "is leaving", "its router ID is used twice",
 	"another node has it in another group, and comes first", "it reaches no majority of the voters",
-	"it has no good copy of the disk", "it is not its turn",
+	"it has no good copy of the disk", "it is not its turn", "it has no working watchdog",
 }
 
 func (b Bar) String() string { return barNames[b] }

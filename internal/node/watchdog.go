@@ -1,0 +1,16 @@
+package node
+
+// Watchdog reports whether this node requires a watchdog device, and has none that works. It then starts no strict
+// unit, and keeps those that run.
+type Watchdog struct {
+	Fault string // empty if the device works, or none is required
+}
+
+func (Watchdog) isInput() {}
+
+func (n *Node) stepWatchdog(in Watchdog) {
+	if n.condition.watchdogFault != in.Fault {
+		n.condition.watchdogFault = in.Fault
+		n.rerankStrict()
+	}
+}

@@ -194,6 +194,9 @@ type fakeEnforcer struct {
 	mu        sync.Mutex
 	deadlines map[string]lease.Deadlines
 	units     []enforcer.Unit
+
+	watchdog      watchdog.Settings
+	watchdogFault string
 }
 
 func (e *fakeEnforcer) Set(units []enforcer.Unit) <-chan error {
@@ -226,9 +229,19 @@ func (e *fakeEnforcer) enforces(a netip.Addr) bool {
 	return slices.ContainsFunc(e.units, func(u enforcer.Unit) bool { return slices.Contains(u.Addresses, a) && u.At.Kill != 0 })
 }
 
+func (e *fakeEnforcer) SetWatchdog(s watchdog.Settings) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.watchdog = s
+}
+
+func (e *fakeEnforcer) Watchdog() watchdog.Status {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	armed := len(e.units) > 0 && e.watchdogFault == ""
+	return watchdog.Status{Settings: e.watchdog, Armed: armed, Feeding: armed, Fault: e.watchdogFault}
+}
+
 func (*fakeEnforcer) ExpectRestart() {}
 
-func (*fakeEnforcer) SetWatchdog(watchdog.Settings) {}
-
-func (*fakeEnforcer) Watchdog() watchdog.Status { return watchdog.Status{} }
-func (*fakeEnforcer) Close() error              { return nil }
+func (*fakeEnforcer) Close() error { return nil }

@@ -88,6 +88,7 @@ func inherit(units []Unit) (l list) {
 func Dismiss(dir string, log *slog.Logger) {
 	_ = os.Remove(filepath.Join(dir, storedFile))                    // usually there is none
 	if old, _ := dial(filepath.Join(dir, socket), nil); old != nil { // a hung enforcer yields a link and an error
+		old.disarm()
 		subprocess.KillPeer(old.conn, log)
 		old.conn.Close()
 	}

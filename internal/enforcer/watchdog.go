@@ -85,3 +85,17 @@ func (c *Client) lostWatchdog() {
 	defer c.mu.Unlock()
 	c.watchdog.Feeding = false
 }
+
+// disarm sends an empty list, and waits for the acknowledgement. An enforcer that is killed leaves its watchdog armed.
+func (l *link) disarm() {
+	_ = l.conn.SetDeadline(time.Now().Add(responseTimeout)) // it fails only on a closed connection
+	if l.hello.Watchdog == nil || l.out.Encode(request{Number: 1, List: true}) != nil {
+		return
+	}
+	for {
+		var n report
+		if l.in.Decode(&n) != nil || n.Number == 1 {
+			return
+		}
+	}
+}

@@ -27,7 +27,7 @@ const Never = time.Duration(math.MaxInt64)
 const (
 	// closeMargin is how long before the last permitted feed the device is closed, since the process may wake up late.
 	closeMargin = 100 * time.Millisecond
-	// pollInterval is how often a Feeder that cannot feed an armed device looks for a renewal, or retries.
+	// pollInterval is how often a Feeder that cannot feed an armed device looks for a renewal, or retries disarming it.
 	pollInterval = 50 * time.Millisecond
 	// checkInterval is how often an idle device is checked.
 	checkInterval = 5 * time.Second
@@ -109,10 +109,9 @@ func (f *Feeder) guard(now, end time.Duration) (again time.Duration) {
 	} else {
 		err = f.arm()
 	}
-	if f.note(err); err != nil {
-		return now + pollInterval
+	if f.note(err); err == nil {
+		f.fedAt, f.status.Feeding = now, true
 	}
-	f.fedAt, f.status.Feeding = now, true
 	return min(now+min(s.Timeout/4, time.Second), last-closeMargin)
 }
 
@@ -142,13 +141,9 @@ func (f *Feeder) idle(now time.Duration) (again time.Duration) {
 // arm opens the device and sets its timeout.
 func (f *Feeder) arm() error {
 	s := &f.status.Settings
-	if err := f.device.Check(s.Device, s.Timeout); err != nil {
+	if err := f.openDevice(); err != nil {
 		return err
 	}
-	if err := f.device.Open(s.Device); err != nil {
-		return err
-	}
-	f.open, f.status.Armed = true, true
 	got, err := f.device.SetTimeout(s.Timeout)
 	if err == nil && got != s.Timeout {
 		err = fmt.Errorf("it has set %s instead", got)
@@ -161,12 +156,25 @@ func (f *Feeder) arm() error {
 	return nil
 }
 
+// openDevice checks the device first, unless this Feeder has armed it: then time is short.
+func (f *Feeder) openDevice() error {
+	s := &f.status.Settings
+	if !f.tested || !f.status.Armed {
+		if err := f.device.Check(s.Device, s.Timeout); err != nil {
+			return err
+		}
+	}
+	if err := f.device.Open(s.Device); err != nil {
+		return err
+	}
+	f.open, f.status.Armed = true, true
+	return nil
+}
+
 func (f *Feeder) disarm() {
 	var err error
-	if s := &f.status.Settings; !f.open {
-		if err = f.device.Check(s.Device, s.Timeout); err == nil {
-			err = f.device.Open(s.Device)
-		}
+	if !f.open {
+		err = f.openDevice()
 	}
 	if err == nil {
 		err = f.device.Disarm()

@@ -104,6 +104,7 @@ type Host struct {
 	disk         disk
 	ballots      ballots
 	enforced     map[string]*enforcedUnit // by unit
+	watchdog     *watchdogUnit            // nil: it is off
 	daemon       *daemon
 	lives        int  // number of srrd processes so far
 	masked       bool // srrd is not started again by systemd
@@ -209,6 +210,7 @@ func (h *Host) PowerOn() {
 	h.clock.change(h.now())
 	h.clock.boot = h.env.between(5*time.Second, 20*time.Second)
 	h.routes, h.procs, h.enforced = map[string]route{}, map[string]bool{}, map[string]*enforcedUnit{}
+	h.bootWatchdog()
 	h.Router.Start()
 	h.StartDaemon()
 }

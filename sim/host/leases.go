@@ -88,10 +88,12 @@ func (l *leases) Arm(units map[string]driver.Enforced) {
 		for _, name := range names {
 			h.enforce(name, latest[name])
 		}
-		l.d.unfrozen(func() {
-			if list == l.list {
-				l.driver.Armed()
-			}
+		h.whenFed(func() {
+			l.d.unfrozen(func() {
+				if list == l.list && h.daemon == l.d {
+					l.driver.Armed()
+				}
+			})
 		})
 	})
 }
@@ -137,7 +139,7 @@ func (h *Host) killAtDeadline(name string, e *enforcedUnit) {
 		default:
 			e.timer, e.killed = 0, true
 			for i := range h.services {
-				if s := &h.services[i]; s.Unit().String() == name {
+				if s := &h.services[i]; s.Unit().String() == name && !h.survivesEnforcer(s.Name) {
 					h.setRoute(s.Name, false, false)
 					h.Die(s.Name)
 				}

@@ -39,6 +39,11 @@ func fencingBug(name string, edits ...edit) mutant {
 	return leaseBug("fencing: "+name, append(edits, edit{"leasetest/world.go", "w.kind = kind(seed % uint64(kinds))", "w.kind = fenced"})...)
 }
 
+// watchdogBug is a mutant of the watchdog's rules. It is hunted with the Batch of sim/resets.
+func watchdogBug(name, file, from, to string) mutant {
+	return mutant{name, []edit{{"watchdog/" + file, from, to}, {"../sim/mutant/hunt/main.go", `"srr/sim"`, `sim "srr/sim/resets"`}}}
+}
+
 // verdictBug is a mutant of the status shown to operators. Only these give hunt a display, which is not pure.
 func verdictBug(name string, fromTo ...string) mutant {
 	const hunt = "../sim/mutant/hunt/main.go"
@@ -380,4 +385,10 @@ var mutants = []mutant{
 		"primary.go",
 		"= next.Fresh, o.Geometry.Size, true", "= next.Fresh, o.Geometry.Size, false",
 	}),
+
+	watchdogBug("fed without a renewal", "feeder.go", "last := s.lastFeed(end)", "last := s.lastFeed(max(end, now+time.Hour))"),
+	watchdogBug("disarmed while active", "feeder.go", "f.device.Close()", "f.disarm()"),
+	watchdogBug("left open after the last feed", "feeder.go", "if f.open && now <= last {", "if false {"),
+	watchdogBug("no time for a late reset", "settings.go", "return end - Lateness - s.Timeout", "return end - s.Timeout"),
+	watchdogBug("armed after the last stop", "feeder.go", "\tcase s.Armed:\n\t\tf.disarm()\n", "\tcase s.Armed:\n"),
 }

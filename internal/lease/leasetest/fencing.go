@@ -79,6 +79,7 @@ func (w *world) commission() {
 // planFencing draws a schedule with general faults, faulty devices and manual fencing.
 func (w *world) planFencing() {
 	w.commission()
+	w.truth.units["two"] = &unit{services: []string{"two"}, hosts: []int{3, 4}}
 	f := w.fencing
 	if w.random.IntN(3) == 0 {
 		f.devices[fenceable[w.random.IntN(len(fenceable))]] = wrongHost
@@ -89,7 +90,8 @@ func (w *world) planFencing() {
 			w.at(w.between(commissioned, fencingEnds-length), do)
 		}
 	}
-	sometimes(25, w.fault)
+	sometimes(15, w.fault)
+	sometimes(12, w.isolateHolder)
 	sometimes(1, func() { w.changeVoters(w.any().index, 0, 1, 2, 3, 4) })
 	sometimes(6, func() {
 		if h := w.any(); f.devices[h.index] != wrongHost {
@@ -101,6 +103,20 @@ func (w *world) planFencing() {
 			w.fenceManually(w.any(), h)
 		}
 	})
+}
+
+// isolateHolder cuts the holder of a unit off for long enough to be fenced.
+func (w *world) isolateHolder() {
+	names := w.truth.names()
+	if h := w.fencing.granted[names[w.random.IntN(len(names))]].host; h != nil {
+		w.isolateFor(h, w.between(length/4, length))
+	}
+}
+
+func (w *world) isolateFor(h *host, d time.Duration) {
+	w.logf("%s is cut off for %v", h.name, d)
+	w.isolate(h, true, true)
+	w.at(w.now+d, func() { w.isolate(h, false, false) })
 }
 
 func (w *world) fenceManually(by, target *host) {
@@ -222,6 +238,10 @@ func (f *fencer) runAgent(r lease.AgentRun) {
 	w.logf("%s runs %s for %s, behavior %d", h.name, r.Action, r.Node, device)
 	if r.Action == lease.ActionOff && f.manual[r.Node] == nil {
 		w.checkAttempt(attempt{h, target, w.now, killed, h.proposer.Set().Version})
+		if !w.calm && w.random.IntN(3) == 0 { // the partition turns around after the lockout
+			w.isolate(target, false, false)
+			w.isolateFor(h, length)
+		}
 	}
 	takes := 50 * time.Millisecond
 	switch device {
@@ -240,8 +260,8 @@ func (f *fencer) runAgent(r lease.AgentRun) {
 		w.at(w.now+w.between(0, takes), func() {
 			h.process(life, func() {
 				f.manager.AgentExited(h.clock(), r.ID, code)
-				if !w.calm && w.random.IntN(4) == 0 { // the proof reaches the voters late
-					h.frozen = w.now + w.between(0, 2*length)
+				if !w.calm && r.Action == lease.ActionStatus && w.random.IntN(2) == 0 { // the proof reaches the voters late
+					h.frozen = w.now + w.between(length/2, 3*length/2)
 				}
 			})
 		})

@@ -27,6 +27,7 @@ import (
 	"srr/internal/daemon/pki"
 	"srr/internal/daemon/services"
 	"srr/internal/enforcer"
+	"srr/internal/fenceagent"
 	"srr/internal/lease/witness"
 	"srr/internal/mirror/blockdev"
 	"srr/internal/mirror/server"
@@ -50,6 +51,7 @@ const exitConfig = 78
 // execute returns the exit code: 0 for success, 1 for a failure, 10 after a shutdown by an operator or with the host.
 // The unit file does not restart srrd after 10 or exitConfig.
 func execute() int {
+	fenceagent.ExecIPMITool()
 	if code, is := crm.Main(os.Args, os.Stdout, os.Stderr); is {
 		return code
 	}

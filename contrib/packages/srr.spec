@@ -18,6 +18,7 @@ Suggests: frr >= 8.4
 Recommends: nftables
 Suggests: e2fsprogs
 Suggests: xfsprogs
+Suggests: fence-agents-all
 AutoReqProv: no
 
 %description

@@ -46,6 +46,9 @@ const (
 	NoAnswer  Code = "no-answer"
 	Record    Code = "record"
 	Signature Code = "signature"
+
+	FenceDevice   Code = "fence-device"
+	FencingFailed Code = "fencing-failed"
 )
 
 // Alarms about a service.

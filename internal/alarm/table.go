@@ -308,6 +308,18 @@ var Kinds = []Kind{
 		Do:     "Set `watchdog: required` on every node that can run the service. See [watchdog](watchdog.md).",
 	},
 	{
+		Code: FenceDevice, Severity: Warning, About: "NODE",
+		Advice: "srrctl fence",
+		Means:  "This node cannot use the [fence device](fencing.md) of another node: its periodic test fails, it reports \"off\" for a node that is up, or it is not verified. If that node fails, its strict services start elsewhere only after their leases have expired.",
+		Do:     "Repair the device, the agent or the options file; the test is repeated every 10 s. To verify a device, drain its node, run `srrctl fence NODE`, and then `srrctl fence NODE --on`.",
+	},
+	{
+		Code: FencingFailed, Severity: Warning, About: "NODE",
+		Advice: "srrctl fence",
+		Means:  "This node tried to [fence](fencing.md) an unreachable node, and did not get a proof that it is off. Strict services waited for their leases to expire. The node may still have power.",
+		Do:     "Repair the device; a BMC that has lost power together with its server cannot respond. The alarm ends when the node is up again, or when `srrctl fence NODE` succeeds.",
+	},
+	{
 		Code: Copies, Severity: Warning, About: "SERVICE",
 		Advice: "srrctl show SERVICE",
 		Means:  "At least one replica of a [mirrored disk](disk.md) is not up to date, so fewer nodes can take over the disk. The primary raises this alarm.",

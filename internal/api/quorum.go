@@ -28,6 +28,8 @@ type Quorum struct {
 	Leases       []Lease `json:"leases,omitempty"` // of strict services and groups, by name
 	// Watchdog is absent with watchdog: off.
 	Watchdog *Watchdog `json:"watchdog,omitempty"`
+	// Fencing lists the fence devices of the other nodes, by node.
+	Fencing []FenceDevice `json:"fencing,omitempty"`
 	// Alarms is set only by a witness, which has no snapshot. A server reports its alarms in its snapshot.
 	Alarms []Alarm `json:"alarms,omitempty"`
 }

@@ -44,6 +44,7 @@ const (
 	CauseDiffers      Cause = "differs"       // the standby has another definition
 	CausePreflight    Cause = "preflight"
 	CauseQuorum       Cause = "quorum"    // the standby would have no majority of voters that can write
+	CauseFencing      Cause = "fencing"   // the standby cannot use the fence device of the active node
 	CauseIsolation    Cause = "isolation" // the standby would be cut off
 )
 

@@ -62,7 +62,7 @@ func (a *app) configApply() *cobra.Command {
 	c := &api.SharedChange{Do: api.SharedApply}
 	cmd := &cobra.Command{
 		Use: "apply FILE|DIR|- ... [--prune]", Short: "Add or change definitions from files",
-		Long: `Shares the services, groups and settings (access, notify and join) that the files define,
+		Long: `Shares the services, groups and settings (access, notify, fencing, join) that the files define,
 in one revision. DIR stands for its *.yaml files, and - for standard input. Applying the
 same files again changes nothing.`,
 		Example: `  srrctl config apply web.yaml

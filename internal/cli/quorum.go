@@ -188,6 +188,10 @@ func (p *printer) printQuorum(q *api.Quorum, now time.Time) {
 		rows = append(rows, voterRow(&q.Voters[i], stops, now))
 	}
 	p.table(rows...)
+	if len(q.Fencing) > 0 {
+		p.heading("Fencing")
+		p.printFenceDevices(q.Fencing, now)
+	}
 	if len(q.Leases) == 0 {
 		return
 	}

@@ -26,7 +26,7 @@ Exit codes:
   3  the daemon, or the node that --on names, is unreachable
   4  refused by a rule or for lack of permission; the reason and a remedy are
      printed
-  5  "status --exit-code", "doctor", "survives" or "quorum" found a problem,
+  5  "status --exit-code", "doctor", "survives", "quorum" or "fence" found a problem,
      "mirror verify --wait" left differences, "mirror grow" is incomplete,
      a reachable server cannot apply a shared change, or a --timeout expired
 
@@ -94,6 +94,7 @@ func (a *app) root() *cobra.Command {
 	add(groupService, a.configure())
 	add(groupShared, a.config(), a.node(), a.cluster())
 	add(groupNode, a.nodeVerbs()...)
+	add(groupNode, a.fence())
 	add(groupCluster, a.authority(), a.token(), a.join(), a.login())
 	add(groupOther, a.completion(), a.versionCommand(), a.support(), a.genDocs())
 	root.SetHelpCommandGroupID(groupOther)

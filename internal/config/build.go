@@ -57,7 +57,7 @@ func (l *loader) build(f *File, files []string, host string) *Config {
 	v.perNode()
 	v.ids()
 	v.all(c.RouterID)
-	c.Notify = v.notify()
+	c.Notify, c.Fencing = v.notify(), v.fencing()
 	for _, name := range v.names {
 		v.markIfInvalid(f.Services[name], func() { c.Services = append(c.Services, v.service(name)) })
 	}

@@ -253,6 +253,7 @@ func nodeLive(c *Config) []property {
 		{"notify", formatSinks(c.Notify)},
 		{"watchdog", c.Watchdog.String()},
 		{"watchdog-device", c.WatchdogDevice},
+		{"fencing", formatFencing(c.Fencing)},
 		{"node.parallel-starts", fmt.Sprint(c.ParallelStarts)},
 		{"node.leave-grace", c.LeaveGrace.String()},
 		{"node.detach-for", c.DetachFor.String()},

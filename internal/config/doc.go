@@ -42,6 +42,7 @@ type Config struct {
 	Access    []identity.Rule
 	Console   Console
 	Notify    []Notify
+	Fencing   []FenceDevice // sorted by node
 	Join      Join
 	Quorum    Quorum // zero: no quorum, and so no strict service
 	Watchdog  watchdog.Mode

@@ -45,6 +45,8 @@ type File struct {
 	Watchdog string `yaml:"watchdog" oneof:"off|observe|required"`
 	// The device for `watchdog: required`. No other program may use it.
 	WatchdogDevice string `yaml:"watchdog-device" is:"path"`
+	// The [fence devices](fencing.md) that power off a failed node, so that its strict services start elsewhere before its leases expire. Use the same settings on every server.
+	Fencing []*FenceSection `yaml:"fencing"`
 	// When a node that has just started may start services.
 	Join JoinSection `yaml:"join"`
 	// Groups of services that must run on the same node, by group name.

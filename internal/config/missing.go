@@ -11,7 +11,7 @@ import (
 
 // Missing is a file, unit or image that the configuration names and this host lacks.
 type Missing struct {
-	// Service cannot start without it. Empty: only a hook, a weight or a notification needs it.
+	// Service cannot start without it. Empty: only a hook, a weight, a notification or fencing needs it.
 	Service string
 
 	check    hostCheck
@@ -20,7 +20,7 @@ type Missing struct {
 
 // missingBy returns nil unless err means that the subject of the check is not on this host.
 func missingBy(q *hostCheck, err error) *Missing {
-	if _, absent := errors.AsType[*agent.Absent](err); absent || q.mayBeMissing && errors.Is(err, fs.ErrNotExist) {
+	if _, absent := errors.AsType[*agent.Absent](err); absent || q.dispensable || q.mayBeMissing && errors.Is(err, fs.ErrNotExist) {
 		return &Missing{Service: q.service, check: *q}
 	}
 	return nil

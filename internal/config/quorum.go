@@ -97,7 +97,7 @@ func (l *loader) quorum(f *File, c *Config) {
 // onlyWitnessKeys reports whether the file has no section that a witness would ignore.
 func (l *loader) onlyWitnessKeys(f *File) bool {
 	return !slices.ContainsFunc([]any{
-		&f.Medium, &f.Routing, &f.Access, &f.Console, &f.Notify, &f.Join, &f.Watchdog, &f.WatchdogDevice, &f.Groups, &f.Services,
+		&f.Medium, &f.Routing, &f.Access, &f.Console, &f.Notify, &f.Fencing, &f.Join, &f.Watchdog, &f.WatchdogDevice, &f.Groups, &f.Services,
 	}, l.has)
 }
 

@@ -89,7 +89,7 @@ func (d *decoder) parts(body ast.Node, local bool) (all []part) {
 				}
 			}
 		default:
-			d.fail(s.at, unsharedHint(s.key), "a shared configuration has only services, groups, access, notify and join, not %q", Clip(s.key))
+			d.fail(s.at, unsharedHint(s.key), "a shared configuration has only services, groups, access, notify, fencing and join, not %q", Clip(s.key))
 		}
 	}
 	return all
@@ -104,7 +104,7 @@ func unsharedHint(section string) string {
 	case fieldIn(reflect.TypeFor[File](), section):
 		return "remove it, and set it in the srr.yaml of each node"
 	}
-	return didYouMean(section, []string{"services", "groups", "access", "notify", "join"})
+	return didYouMean(section, []string{"services", "groups", "access", "notify", "fencing", "join"})
 }
 
 // isIn reports whether the loader finds the part unchanged in the text of its document, and nothing that belongs

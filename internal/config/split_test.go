@@ -79,7 +79,7 @@ func TestSplitKeepsEntriesAndComments(t *testing.T) {
 
 func TestSplitRefusals(t *testing.T) {
 	for text, want := range map[string]string{
-		"services: {}\npeers: {}\n":     `in.yaml:2:1: a shared configuration has only services, groups, access, notify and join, not "peers"; remove it, and change the members`,
+		"services: {}\npeers: {}\n":     `in.yaml:2:1: a shared configuration has only services, groups, access, notify, fencing and join, not "peers"; remove it, and change the members`,
 		"console: {}\n":                 "set it in the srr.yaml of each node",
 		"service: {}\n":                 `did you mean "services"?`,
 		"services:\n  a: {}\n  a: {}\n": `in.yaml:3:3: duplicate key "a"`,

@@ -52,6 +52,8 @@ type hostCheck struct {
 	missing string
 	// mayBeMissing lets srrd start although the file does not exist, and wait for it.
 	mayBeMissing bool
+	// dispensable treats every failure like a missing file: srrd starts, and waits for the repair.
+	dispensable bool
 	// service is the service that cannot start without it; empty: none.
 	service string
 	// warnOnly makes a failure a warning, since srrd has always started despite it.
@@ -62,7 +64,7 @@ type hostCheck struct {
 
 // validateHost runs the host checks of all sections that are otherwise valid.
 func (l *loader) validateHost(ctx context.Context, c *Config, f *File, prober Prober) {
-	checks := slices.Concat(l.agentChecks(c, f, prober), l.deviceChecks(f), l.notifyChecks(f, prober), l.hookChecks(f, prober))
+	checks := slices.Concat(l.agentChecks(c, f, prober), l.deviceChecks(f), l.notifyChecks(f, prober), l.hookChecks(f, prober), l.fenceChecks(c, f))
 	for i, err := range runChecks(ctx, checks) {
 		l.report(&checks[i], err)
 	}

@@ -37,6 +37,7 @@ var Roles = map[string]identity.Role{
 	"POST /v1/drafts":     identity.Administrator,
 	"POST /v1/services":   identity.Administrator,
 	"POST /v1/quorum":     identity.Administrator,
+	"POST /v1/fence":      identity.Administrator,
 	"POST /v1/mirrors":    identity.Administrator,
 
 	// These also need console.edit.

@@ -69,7 +69,11 @@ func (d *decoder) nodeField(t tag, v []byte) (known bool, err error) {
 			n.InstanceSet = binary.BigEndian.Uint32(v)
 		}
 	case tagNodeEvidence:
+		unfenceable := n.Evidence.Unfenceable
 		n.Evidence, err = parseNodeEvidence(v)
+		n.Evidence.Unfenceable = unfenceable
+	case tagUnfenceable:
+		n.Evidence.Unfenceable, err = parseUnfenceable(v)
 	case tagNodeName:
 		n.Name = string(v)
 	case tagConsole:

@@ -32,6 +32,16 @@ type NodeEvidence struct {
 	ActivationFailed bool // of any service
 	// Usable are the voters that answer the author and can write, by NameHash. At most maxVoters.
 	Usable []uint32
+	// Unfenceable are the nodes whose fence device the author cannot use, by NameHash. At most MaxUnfenceable.
+	Unfenceable []uint32
+}
+
+// MaxUnfenceable is how many unusable fence devices a node record lists.
+const MaxUnfenceable = 32
+
+// CannotFence reports whether the named node has a fence device that the author cannot use.
+func (e *NodeEvidence) CannotFence(name string) bool {
+	return len(e.Unfenceable) > 0 && slices.Contains(e.Unfenceable, NameHash(name))
 }
 
 // MaxInactive is how many inactive services a node record lists.
@@ -56,7 +66,7 @@ func (e *NodeEvidence) QuorumWithout(name string) bool {
 
 func (e *NodeEvidence) same(o *NodeEvidence) bool {
 	return e.Report == o.Report && e.SoleNeighbor == o.SoleNeighbor && e.Voters == o.Voters && e.ActivationFailed == o.ActivationFailed &&
-		slices.Equal(e.Inactive, o.Inactive) && slices.Equal(e.Usable, o.Usable)
+		slices.Equal(e.Inactive, o.Inactive) && slices.Equal(e.Usable, o.Usable) && slices.Equal(e.Unfenceable, o.Unfenceable)
 }
 
 // InstanceEvidence is the evidence in an instance record. The zero value: the author reports none.
@@ -128,6 +138,23 @@ func (w *writer) nodeEvidence(e *NodeEvidence) {
 	if len(b) <= w.room() {
 		w.put(tagNodeEvidence, b)
 	}
+	b = nil
+	for _, n := range e.Unfenceable {
+		b = binary.BigEndian.AppendUint32(b, n)
+	}
+	if len(b) > 0 && len(b) <= w.room() {
+		w.put(tagUnfenceable, b)
+	}
+}
+
+func parseUnfenceable(v []byte) (hashes []uint32, err error) {
+	if len(v) == 0 || len(v)%4 != 0 || len(v) > 4*MaxUnfenceable {
+		return nil, fmt.Errorf("length %d, want a multiple of 4 up to %d", len(v), 4*MaxUnfenceable)
+	}
+	for ; len(v) > 0; v = v[4:] {
+		hashes = append(hashes, binary.BigEndian.Uint32(v))
+	}
+	return hashes, nil
 }
 
 func parseNodeEvidence(v []byte) (NodeEvidence, error) {

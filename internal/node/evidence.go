@@ -27,9 +27,13 @@ type Voters struct {
 	Usable []string
 }
 
-func (Report) isInput()    {}
-func (Preflight) isInput() {}
-func (Voters) isInput()    {}
+// Unfenceable reports the nodes whose fence device this node cannot use.
+type Unfenceable struct{ Nodes []string }
+
+func (Unfenceable) isInput() {}
+func (Report) isInput()      {}
+func (Preflight) isInput()   {}
+func (Voters) isInput()      {}
 
 // evidence is the status evidence of one instance.
 type evidence struct {
@@ -74,6 +78,16 @@ func (n *Node) stepVoters(in Voters) {
 	}
 	if in.Total != n.condition.evidence.Voters || !slices.Equal(usable, n.condition.evidence.Usable) {
 		n.condition.evidence.Voters, n.condition.evidence.Usable, n.stale = in.Total, usable, true
+	}
+}
+
+func (n *Node) stepUnfenceable(in Unfenceable) {
+	var hashes []uint32
+	for _, name := range in.Nodes[:min(len(in.Nodes), discovery.MaxUnfenceable)] {
+		hashes = append(hashes, discovery.NameHash(name))
+	}
+	if !slices.Equal(hashes, n.condition.evidence.Unfenceable) {
+		n.condition.evidence.Unfenceable, n.stale = hashes, true
 	}
 }
 

@@ -93,6 +93,7 @@ func quorumMetrics(e *exposition, q *api.Quorum, now time.Time) {
 			e.sample("srr_voter_round_trip_seconds", v.RoundTripSeconds, "voter", v.Name)
 		}
 	}
+	fencingMetrics(e, q.Fencing)
 	held, least := 0, math.NaN()
 	for i := range q.Leases {
 		if l := &q.Leases[i]; l.Holder == q.Node {

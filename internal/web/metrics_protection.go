@@ -37,3 +37,17 @@ func memberMetrics(e *exposition, s *api.Snapshot) {
 	e.one("srr_nodes_expected", "gauge", "Nodes that belong to the cluster, including this one.", float64(len(s.Nodes)))
 	e.one("srr_nodes_missing", "gauge", "Expected nodes that are not up, as seen from this node.", float64(missing))
 }
+
+func fencingMetrics(e *exposition, devices []api.FenceDevice) {
+	if len(devices) == 0 {
+		return
+	}
+	e.family("srr_fence_device_ready", "gauge", "Whether the fence device of a node is verified and has passed its latest test.")
+	for i := range devices {
+		e.sample("srr_fence_device_ready", boolValue(devices[i].Ready()), "peer", devices[i].Node)
+	}
+	e.family("srr_fence_device_verified", "gauge", "Whether srrctl fence has shown that the fence device controls its node.")
+	for i := range devices {
+		e.sample("srr_fence_device_verified", boolValue(devices[i].Verified), "peer", devices[i].Node)
+	}
+}

@@ -62,6 +62,7 @@ type nodeData struct {
 	nodeRow
 	Snap      *api.Snapshot
 	Suspects  []string
+	Fence     *api.FenceDevice // nil: none
 	Verbs     []verbLink
 	Instances []nodeInstance
 	Alarms    []api.Alarm
@@ -80,7 +81,7 @@ func (s *Server) node(v *visit) (page, error) {
 	if err != nil {
 		return page{}, err
 	}
-	d := nodeData{Snap: &v.snap}
+	d := nodeData{Snap: &v.snap, Fence: v.snap.Quorum.FenceDevice(n.Name)}
 	for _, row := range nodeRows(&v.snap) {
 		if row.RouterID == n.RouterID {
 			d.nodeRow = row

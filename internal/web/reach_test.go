@@ -43,6 +43,7 @@ var reaches = []struct {
 	{"the configuration of the routing daemons", []string{"POST /routing/set"}},
 	{"who has logged in by a token; new tokens, but not for who has done so", []string{"GET /v1/logins", "POST /v1/logins", "POST /v1/end-logins"}},
 	{"changes of the voters", []string{"POST /v1/quorum"}},
+	{"the power of the other nodes", []string{"POST /v1/fence"}},
 	{"the data on mirrored disks", []string{"POST /v1/mirrors"}},
 	{"changes of the voters and of mirrored disks, through forms", []string{"GET /admin", "POST /admin"}},
 	{"root on the node, if its `console` says `edit: true`", []string{"GET /configure", "POST /configure", "POST /v1/drafts", "POST /v1/services"}},

@@ -158,6 +158,7 @@ func (s *Server) Routes() []Route {
 		{"GET /v1/survives", s.survives},
 		{"GET /v1/quorum", s.quorum},
 		{"POST /v1/quorum", s.changeVoters},
+		{"POST /v1/fence", s.fence},
 		{"POST /v1/mirrors", s.changeMirror},
 		{"GET /v1/logins", s.logins},
 		{"POST /v1/logins", s.grant},

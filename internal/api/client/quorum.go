@@ -20,3 +20,8 @@ func (c *Client) ChangeVoters(ctx context.Context, v api.VoterChange) (api.Reply
 func (c *Client) ChangeMirror(ctx context.Context, m api.MirrorChange) (api.Reply, error) {
 	return Post[api.Reply](ctx, c, "mirrors", m)
 }
+
+// Fence powers a node off or on, and returns when its device has confirmed that.
+func (c *Client) Fence(ctx context.Context, r api.FenceRequest) (api.Reply, error) {
+	return Post[api.Reply](ctx, c, "fence", r)
+}

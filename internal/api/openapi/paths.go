@@ -62,6 +62,7 @@ var paths = map[string]path{
 	"POST /v1/drafts":      {summary: "Validate a text as conf.d/NAME.yaml of this node and show what it would change; nothing is changed", body: api.File{}, answer: api.Draft{}},
 	"POST /v1/services":    {summary: "Save a text as conf.d/NAME.yaml of this node, and apply it", body: api.File{}, answer: api.Reply{}},
 	"GET /v1/quorum":       {summary: "The voters, and the holders of the leases of strict services", answer: api.Quorum{}},
+	"POST /v1/fence":       {summary: "Power another node off or on through its fence device", body: api.FenceRequest{}, answer: api.Reply{}},
 	"POST /v1/mirrors":     {summary: "Create a mirrored disk, or repair it after replicas were lost", body: api.MirrorChange{}, answer: api.Reply{}},
 	"POST /v1/quorum":      {summary: "Change the voters; responds when the change has completed or failed, after 40 s at most", body: api.VoterChange{}, answer: api.Reply{}},
 	"GET /v1/checks":       {summary: "Recent health check results of a service on this node, newest first", query: []parameter{ofService}, answer: []api.CheckRun{}},

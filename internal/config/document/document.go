@@ -23,7 +23,7 @@ func Prefix(section string) string { return prefixes[section] }
 
 // IsSetting reports whether a top-level section belongs to the document Settings.
 func IsSetting(section string) bool {
-	return section == "access" || section == "notify" || section == "join"
+	return section == "access" || section == "notify" || section == "join" || section == "fencing"
 }
 
 // Info describes a document. That of a group has only Name and PerNode, and that of the settings is zero.

@@ -205,6 +205,8 @@ func (a *assessor) takeover(svc *api.Service, holder *api.Instance, f *failover)
 		return unknown(api.CauseStale, "the standby "+name+" has stopped confirming its state")
 	case holder.Has(api.FlagStrict) && r.Voters == 0:
 		return unknown(api.CausePending, "the standby "+name+" has not heard from all voters since its start")
+	case v.Yes() && holder.Has(api.FlagStrict) && r.CannotFence(holder.Node): // last: the failover is only slower
+		return no(api.CauseFencing, "the standby "+name+" cannot use the fence device of "+holder.Title()+", and would wait for the lease to expire")
 	}
 	return v
 }

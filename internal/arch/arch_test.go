@@ -126,7 +126,7 @@ var allowed = map[string][]string{
 	"daemon/subsystem/subsystemtest": {"api", "config", "daemon/subsystem", "journal"},
 	"daemon/network":                 {"api", "base/clock", "checking", "config", "daemon/status", "daemon/subsystem", "discovery/direct", "discovery/ospf", "frr…", "identity…", "journal", "routing…"},
 	"fenceagent":                     {"agent/process", "base/cgroup", "base/safepath"},
-	"daemon/fencing":                 {"api", "base…", "config", "daemon/quorum", "daemon/subsystem", "fenceagent", "frr/doctor", "journal"},
+	"daemon/fencing":                 {"api", "api/diagnosis", "base…", "config", "daemon/quorum", "daemon/subsystem", "fenceagent", "frr/doctor", "journal"},
 	"daemon/notices":                 {"api", "config", "daemon/subsystem", "notify"},
 	"daemon/pki":                     {"api", "config", "daemon/subsystem", "discovery/direct", "identity…"},
 	"daemon/quorum":                  {"agent/systemd", "api", "api/diagnosis", "base…", "config", "daemon/subsystem", "enforcer", "frr/doctor", "identity", "journal", "lease/votes", "lease/witness"},

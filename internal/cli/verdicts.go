@@ -87,6 +87,7 @@ func (p *printer) printRedundancy(s *api.Snapshot) {
 		count.style = yellow
 	}
 	p.line(count, text(" ("+strings.Join(voters, ", ")+"); "+q.Loss))
+	p.printFencing(q.Fencing)
 	for i := range s.Services {
 		if m := s.Services[i].Mirror; m != nil {
 			p.line(text("Replicas of "+s.Services[i].Name+": "), replicasCell(m))

@@ -17,7 +17,7 @@ type FenceSection struct {
 	Node string `yaml:"node" need:"required" is:"name"`
 	// The fence agent: a program in /usr/sbin, such as `fence_ipmilan`, or an absolute path.
 	Agent string `yaml:"agent" need:"required"`
-	// File with the options of the agent, one `NAME=VALUE` per line. It must exist on every other server, and only root may read it. It is read again for each use.
+	// File with the options of the agent, one `NAME=VALUE` per line. It must exist on every other server, and only root may read it. It is read again at each reload and each test of the device.
 	OptionsFile string `yaml:"options-file" need:"required" is:"path"`
 }
 

@@ -11,6 +11,7 @@ import (
 	"srr/internal/api"
 	"srr/internal/api/apiserver"
 	"srr/internal/config"
+	"srr/internal/daemon/fencing"
 	"srr/internal/daemon/pki"
 	"srr/internal/daemon/quorum"
 	"srr/internal/daemon/services"
@@ -25,15 +26,17 @@ import (
 // backend implements the API. Its methods run on the API's goroutines and reach the core only through the loop.
 type backend struct{ d *Daemon }
 
-// admin carries out the quorum and mirror commands.
+// admin carries out the quorum, mirror and fence commands.
 type admin struct {
 	*quorum.Quorum
 	*storage.Storage
+	*fencing.Fencing
 }
 
 var _ interface {
 	apiserver.VoterProber
 	apiserver.MirrorAdmin
+	apiserver.Fencer
 } = admin{}
 
 func (b *backend) Snapshot() api.Snapshot { return *b.d.freshSnapshot() }

@@ -14,6 +14,7 @@ import (
 	"srr/internal/api/apiserver"
 	"srr/internal/base/cgroup"
 	"srr/internal/daemon/availability"
+	"srr/internal/daemon/fencing"
 	"srr/internal/daemon/network"
 	"srr/internal/daemon/notices"
 	"srr/internal/daemon/pki"
@@ -79,6 +80,7 @@ type parts struct {
 	storage    *storage.Storage
 	services   *services.Services
 	quorum     *quorum.Quorum
+	fencing    *fencing.Fencing
 	notices    *notices.Notices
 	shared     *shared.Shared
 

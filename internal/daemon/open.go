@@ -16,6 +16,7 @@ import (
 	"srr/internal/config"
 	"srr/internal/console"
 	"srr/internal/daemon/availability"
+	"srr/internal/daemon/fencing"
 	"srr/internal/daemon/network"
 	"srr/internal/daemon/notices"
 	"srr/internal/daemon/pki"
@@ -133,6 +134,7 @@ func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes
 
 	d.quorum = quorum.New(d.host, quorum.Options{Identity: store, Groups: processes.Groups, Bus: bus.Optional, Disk: d.store.Status, Enforcer: platform.Enforcer})
 	d.closers.addContext("quorum", d.quorum.Close)
+	d.fencing = fencing.New(d.host, d.quorum)
 	d.storage = storage.New(d.host, storage.Options{Identity: store, Quorum: d.quorum, Bus: bus.Optional()})
 	d.closers.add("mirrors", d.storage.Close)
 	d.services = services.New(d.host, services.Options{Processes: processes, Systemd: bus, Mirrors: d.storage.Client(), Addresses: d.network, Leases: d.quorum})
@@ -146,6 +148,7 @@ func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes
 		{d.network, 300 * time.Millisecond}, // The peers learn that srrd has detached, or released its services.
 		{d.services, 0},
 		{d.quorum, 0},
+		{d.fencing, 0},
 		{d.storage, 0},
 		{d.pki, 0},
 		{d.shared, time.Second},
@@ -163,7 +166,7 @@ func (d *Daemon) openAPI() {
 	d.server = apiserver.New(b, b, d.log)
 	d.server.SetSimulator(&simulator{d})
 	d.server.SetHost(b)
-	d.server.SetQuorumAdmin(admin{d.quorum, d.storage})
+	d.server.SetQuorumAdmin(admin{d.quorum, d.storage, d.fencing})
 	d.server.SetMeter(d.meter)
 	d.server.SetShared(d.shared)
 	d.server.Audit = d.audit
@@ -196,7 +199,7 @@ func (d *Daemon) openCore(ctx context.Context, c *config.Config, saved map[strin
 	o.Saved, o.Found = saved, d.services.Probe(ctx, saved, d.incomplete())
 	d.core = node.New(subsystem.Now(), o)
 	d.applier = apply.New(d.core, world{d})
-	if err := d.quorum.Start(d.storage.Participant()); err != nil {
+	if err := d.quorum.Start(quorum.Participants{d.storage.Participant(), d.fencing.Participant()}); err != nil {
 		return err
 	}
 	d.notifyReconfigured()

@@ -146,6 +146,7 @@ func (d *Daemon) build() api.Snapshot {
 	d.saveRoster()
 	d.services.ObserveHolders(&v.core)
 	d.quorum.Observe(&v.core)
+	d.fencing.Observe(&v.core)
 	return d.complete(v.core)
 }
 
@@ -159,6 +160,9 @@ func (d *Daemon) reuse() api.Snapshot {
 // complete adds the quorum and the alarms from outside the core.
 func (d *Daemon) complete(s api.Snapshot) api.Snapshot {
 	s.Sequence, s.Quorum = d.view.sequence, d.quorum.View()
+	if s.Quorum != nil {
+		s.Quorum.Fencing = d.fencing.View()
+	}
 	s.Shared = d.shared.View()
 	s.Alarms = slices.Concat(s.Alarms, d.configAlarms(), d.syncAlarms())
 	return s

@@ -69,11 +69,11 @@ func (d *decoder) nodeField(t tag, v []byte) (known bool, err error) {
 			n.InstanceSet = binary.BigEndian.Uint32(v)
 		}
 	case tagNodeEvidence:
-		unfenceable := n.Evidence.Unfenceable
+		before := n.Evidence // tagFencing may come first
 		n.Evidence, err = parseNodeEvidence(v)
-		n.Evidence.Unfenceable = unfenceable
-	case tagUnfenceable:
-		n.Evidence.Unfenceable, err = parseUnfenceable(v)
+		n.Evidence.HostID, n.Evidence.Unfenceable = before.HostID, before.Unfenceable
+	case tagFencing:
+		err = n.Evidence.parseFencing(v)
 	case tagNodeName:
 		n.Name = string(v)
 	case tagConsole:

@@ -34,6 +34,8 @@ type NodeEvidence struct {
 	Usable []uint32
 	// Unfenceable are the nodes whose fence device the author cannot use, by NameHash. At most MaxUnfenceable.
 	Unfenceable []uint32
+	// HostID identifies the author's machine, for the verification of its fence device; 0: fencing is not configured.
+	HostID uint64
 }
 
 // MaxUnfenceable is how many unusable fence devices a node record lists.
@@ -66,7 +68,7 @@ func (e *NodeEvidence) QuorumWithout(name string) bool {
 
 func (e *NodeEvidence) same(o *NodeEvidence) bool {
 	return e.Report == o.Report && e.SoleNeighbor == o.SoleNeighbor && e.Voters == o.Voters && e.ActivationFailed == o.ActivationFailed &&
-		slices.Equal(e.Inactive, o.Inactive) && slices.Equal(e.Usable, o.Usable) && slices.Equal(e.Unfenceable, o.Unfenceable)
+		slices.Equal(e.Inactive, o.Inactive) && slices.Equal(e.Usable, o.Usable) && e.HostID == o.HostID && slices.Equal(e.Unfenceable, o.Unfenceable)
 }
 
 // InstanceEvidence is the evidence in an instance record. The zero value: the author reports none.
@@ -138,23 +140,25 @@ func (w *writer) nodeEvidence(e *NodeEvidence) {
 	if len(b) <= w.room() {
 		w.put(tagNodeEvidence, b)
 	}
-	b = nil
+	b = binary.BigEndian.AppendUint64(nil, e.HostID)
 	for _, n := range e.Unfenceable {
 		b = binary.BigEndian.AppendUint32(b, n)
 	}
-	if len(b) > 0 && len(b) <= w.room() {
-		w.put(tagUnfenceable, b)
+	if (e.HostID != 0 || len(e.Unfenceable) > 0) && len(b) <= w.room() {
+		w.put(tagFencing, b)
 	}
 }
 
-func parseUnfenceable(v []byte) (hashes []uint32, err error) {
-	if len(v) == 0 || len(v)%4 != 0 || len(v) > 4*MaxUnfenceable {
-		return nil, fmt.Errorf("length %d, want a multiple of 4 up to %d", len(v), 4*MaxUnfenceable)
+// parseFencing reads the host ID u64, then u32 for each unusable device.
+func (e *NodeEvidence) parseFencing(v []byte) error {
+	if len(v) < 8 || len(v)%4 != 0 || len(v) > 8+4*MaxUnfenceable {
+		return fmt.Errorf("length %d, want a multiple of 4 from 8 to %d", len(v), 8+4*MaxUnfenceable)
 	}
-	for ; len(v) > 0; v = v[4:] {
-		hashes = append(hashes, binary.BigEndian.Uint32(v))
+	e.HostID = binary.BigEndian.Uint64(v)
+	for v = v[8:]; len(v) > 0; v = v[4:] {
+		e.Unfenceable = append(e.Unfenceable, binary.BigEndian.Uint32(v))
 	}
-	return hashes, nil
+	return nil
 }
 
 func parseNodeEvidence(v []byte) (NodeEvidence, error) {

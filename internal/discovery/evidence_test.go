@@ -2,6 +2,7 @@ package discovery
 
 import (
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -16,6 +17,9 @@ func (m maker) nodeEvidence() (e NodeEvidence) {
 	}
 	for range m.IntN(e.Voters + 1) {
 		e.Usable = append(e.Usable, m.Uint32())
+	}
+	if e.Voters%2 == 1 {
+		e.HostID, e.Unfenceable = uint64(e.Report)<<8, slices.Clone(e.Inactive)
 	}
 	return e
 }

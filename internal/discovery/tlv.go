@@ -26,7 +26,7 @@ const (
 	tagUnitIntent   tag = 22 // repeated
 	tagInstanceSet  tag = 23
 	tagNodeEvidence tag = 24
-	tagUnfenceable  tag = 25
+	tagFencing      tag = 25
 
 	tagInstance   tag = 32 // everything of fixed size
 	tagService    tag = 33
@@ -51,7 +51,7 @@ var tagNames = map[tag]string{
 	tagVersion: "version",
 	tagNode:    "node flags", tagNodeName: "node name", tagConsole: "console", tagSoftware: "software",
 	tagSuspects: "suspects", tagConfirmation: "confirmations", tagUnitIntent: "intents of units",
-	tagInstanceSet: "set of instances", tagNodeEvidence: "evidence", tagEvidence: "evidence", tagUnfenceable: "fence devices",
+	tagInstanceSet: "set of instances", tagNodeEvidence: "evidence", tagEvidence: "evidence", tagFencing: "fencing",
 	tagInstance: "instance", tagService: "service name", tagGroup: "group name", tagDependsOn: "dependencies",
 	tagAddress: "addresses", tagScopeLink: "scope's interface", tagFailure: "failure", tagIntent: "intent", tagUnknown: "unknown on", tagEpoch: "epoch",
 	tagAttributes:  "attributes",

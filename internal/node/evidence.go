@@ -27,13 +27,16 @@ type Voters struct {
 	Usable []string
 }
 
-// Unfenceable reports the nodes whose fence device this node cannot use.
-type Unfenceable struct{ Nodes []string }
+// Fencing reports the ID of this host, and the nodes whose fence device this node cannot use.
+type Fencing struct {
+	HostID   uint64
+	Unusable []string
+}
 
-func (Unfenceable) isInput() {}
-func (Report) isInput()      {}
-func (Preflight) isInput()   {}
-func (Voters) isInput()      {}
+func (Fencing) isInput()   {}
+func (Report) isInput()    {}
+func (Preflight) isInput() {}
+func (Voters) isInput()    {}
 
 // evidence is the status evidence of one instance.
 type evidence struct {
@@ -81,13 +84,13 @@ func (n *Node) stepVoters(in Voters) {
 	}
 }
 
-func (n *Node) stepUnfenceable(in Unfenceable) {
+func (n *Node) stepFencing(in Fencing) {
 	var hashes []uint32
-	for _, name := range in.Nodes[:min(len(in.Nodes), discovery.MaxUnfenceable)] {
+	for _, name := range in.Unusable[:min(len(in.Unusable), discovery.MaxUnfenceable)] {
 		hashes = append(hashes, discovery.NameHash(name))
 	}
-	if !slices.Equal(hashes, n.condition.evidence.Unfenceable) {
-		n.condition.evidence.Unfenceable, n.stale = hashes, true
+	if e := &n.condition.evidence; in.HostID != e.HostID || !slices.Equal(hashes, e.Unfenceable) {
+		e.HostID, e.Unfenceable, n.stale = in.HostID, hashes, true
 	}
 }
 

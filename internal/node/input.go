@@ -132,8 +132,8 @@ func (n *Node) handleInput(in Input) {
 		n.stepReport()
 	case Preflight:
 		n.stepPreflight(in)
-	case Unfenceable:
-		n.stepUnfenceable(in)
+	case Fencing:
+		n.stepFencing(in)
 	case Voters:
 		n.stepVoters(in)
 	case Tick:

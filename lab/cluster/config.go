@@ -34,6 +34,8 @@ type Config struct {
 	Peers bool
 	// Heartbeat is that of peers, where there is no OSPF; 0: the default.
 	Heartbeat time.Duration
+	// Fencing is that section, in YAML; empty: none.
+	Fencing string
 	// Notify are the entries of the section notify, in YAML, one per line.
 	Notify []string
 }
@@ -92,6 +94,9 @@ func (c *Config) render(n *lab.Node, state string, timers lab.Timers, peers []*l
 	}
 	if c.Quorum != "" {
 		fmt.Fprintf(&b, "quorum: %s\n", c.Quorum)
+	}
+	if c.Fencing != "" {
+		fmt.Fprintf(&b, "fencing: %s\n", c.Fencing)
 	}
 	grouped := false
 	for _, g := range c.Groups {

@@ -152,7 +152,7 @@ func quorumWithout(s *api.Snapshot, holder *api.Node, voter string) *api.Verdict
 // addVerdict adds a verdict on a unit. The first no counts, and replaces an unknown.
 func addVerdict(f *api.Failed, unit string, v *api.Verdict) {
 	same := func(l api.LostUnit) bool { return l.Unit == unit }
-	if v.Green() || slices.ContainsFunc(f.Lost, same) {
+	if v.Green() || v.Cause == api.CauseFencing || slices.ContainsFunc(f.Lost, same) { // without fencing it only takes longer
 		return
 	}
 	l := api.LostUnit{Unit: unit, Why: v.Reason, Cause: v.Cause}

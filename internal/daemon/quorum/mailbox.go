@@ -46,6 +46,23 @@ type Participant interface {
 	Step(now time.Duration, m *lease.Manager, busy bool)
 }
 
+// Participants is a Participant that calls several in order.
+type Participants []Participant
+
+// Configure implements Participant.
+func (all Participants) Configure(now time.Duration, m *lease.Manager, c *config.Config) {
+	for _, p := range all {
+		p.Configure(now, m, c)
+	}
+}
+
+// Step implements Participant.
+func (all Participants) Step(now time.Duration, m *lease.Manager, busy bool) {
+	for _, p := range all {
+		p.Step(now, m, busy)
+	}
+}
+
 // Wake schedules a Participant.Step. It does not block.
 func (q *Quorum) Wake() {
 	if q.leases() == nil {

@@ -50,6 +50,15 @@ func onN2(edit func(*discovery.Instance)) func(*node.Snapshot) {
 	}
 }
 
+// cannotFence makes n2 report that it cannot use the fence device of a node.
+func cannotFence(name string) func(*node.Snapshot) {
+	return func(s *node.Snapshot) {
+		r, body := *s.Peers[0].Node, *s.Peers[0].Node.Node
+		body.Evidence.Unfenceable = []uint32{discovery.NameHash(name)}
+		r.Node, s.Peers[0].Node = &body, &r
+	}
+}
+
 // withoutReport omits the evidence of n2, as a full node record does.
 func withoutReport(s *node.Snapshot) {
 	r, body := *s.Peers[0].Node, *s.Peers[0].Node.Node
@@ -118,6 +127,8 @@ var verdictCases = []verdictCase{
 	{name: "all checks fail", build: pair + " standby-check", faults: "check n2 web down;later;check n1 web down", served: "no unhealthy n1", protect: "no unhealthy n2"},
 	{name: "check cannot run", build: pair + " check", faults: "check n1 web unknown", on: "n1 n2", served: "unknown check-error n1", protect: "yes n2"},
 	{name: "quorum", build: strict, on: "n1 n2 n3", protect: "yes n2"},
+	{name: "fence device of the holder", build: strict, edit: cannotFence("n1"), protect: "no fencing n2"},
+	{name: "fence device of another node", build: strict, edit: cannotFence("n3"), protect: "yes n2"},
 	{name: "voter off", build: strict, faults: "power-off n3", protect: "no quorum n2"},
 	{name: "voter cannot write", build: strict, faults: "disk n3 full", on: "n1 n2 n3", protect: "no quorum n2"},
 	{name: "overlapping move", build: pair + " overlap=30s", faults: "do n1 move web n2", wait: 3 * time.Second, on: "n1 n2 n3", protect: "yes n2"},

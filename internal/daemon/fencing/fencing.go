@@ -131,8 +131,10 @@ func peerState(s *api.Snapshot, n *api.Node) lease.PeerState {
 		return lease.PeerUnknown
 	case diagnosis.Restarting(s, n.RouterID):
 		return lease.PeerRestarting
-	case n.State == api.NodeDown || n.State == api.NodeSilent:
+	case n.State == api.NodeDown:
 		return lease.PeerLost
+	case n.State == api.NodeSilent: // only its srrd has failed, and the enforcer stops the services
+		return lease.PeerUnknown
 	}
 	return lease.PeerPresent
 }

@@ -1,0 +1,63 @@
+package config
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"srr/internal/agent/kinds"
+)
+
+const fencedCluster = "cluster: c\nnode: {name: n1}\npeers: {n1: 192.0.2.1, n2: 192.0.2.2, n3: 192.0.2.3}\nquorum: {voters: [n1, n2, n3]}\nfencing:\n"
+
+func TestFencingErrors(t *testing.T) {
+	const n2 = "  - {node: n2, agent: fence_x, options-file: /f/2}\n"
+	for section, want := range map[string]string{
+		"  - {node: n9, agent: fence_x, options-file: /f/9}":      "srr.yaml:6:12: n9 is not a server of this cluster; the servers are n1, n2, n3",
+		"  - {node: n2, agent: fence_x -p y, options-file: /f/2}": "neither a name nor an absolute path",
+		"  - {node: n2, agent: fence_x}":                          `"options-file" is missing`,
+		n2 + n2:                                                   "n2 has two fence devices",
+		n2 + "  - {node: n3, agent: fence_x, options-file: /f/2}": "n3 has the options file of n2",
+	} {
+		inDir(t, fencedCluster+section)
+		if _, err := Load("srr.yaml", nil); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", section, err, want)
+		}
+	}
+}
+
+// TestFenceFilesDoNotPreventStart: faults of the host are refused, but srrd starts. A node's own device is not checked.
+func TestFenceFilesDoNotPreventStart(t *testing.T) {
+	options := filepath.Join(t.TempDir(), "n2")
+	write(t, options, "ip=192.0.2.102\n")
+	if err := os.Chmod(options, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	inDir(t, fencedCluster+"  - {node: n1, agent: fence_absent, options-file: /absent}\n  - {node: n2, agent: fence_absent, options-file: "+options+"}\n")
+	host := prober(func(context.Context, kinds.Spec) error { return nil })
+	_, err := Load("srr.yaml", host)
+	for _, want := range []string{"srr.yaml:7:23: the fence agent /usr/sbin/fence_absent does not exist", "chmod 600 " + options} {
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, want %q", err, want)
+		}
+	}
+	if c, err := LoadAtStart("srr.yaml", host); err != nil || len(c.Unvalidated) != 2 || len(c.Fencing) != 2 {
+		t.Errorf("at the start: %v", err)
+	}
+}
+
+func TestFencingIsShareable(t *testing.T) {
+	const section = "fencing:\n  - {node: n2, agent: fence_x, options-file: /f/2}\n"
+	docs, _, err := Split("in.yaml", section)
+	if err != nil {
+		t.Fatal(err)
+	}
+	inDir(t, "shared: true\n"+strings.TrimSuffix(fencedCluster, "fencing:\n"))
+	shared := &Shared{Documents: docs, Members: []Member{{Name: "n1", Peer: mustLoad(t).Peers[0].Address}}}
+	// n2 has been removed from the cluster, which must not invalidate the settings.
+	if c, err := mustLoad(t).WithShared(t.Context(), shared, nil, nil); err != nil || len(c.Fencing) != 1 {
+		t.Errorf("%q: %v", docs, err)
+	}
+}

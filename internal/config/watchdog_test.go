@@ -9,11 +9,17 @@ import (
 	"srr/internal/watchdog"
 )
 
+// unusedProber turns the host checks on for a file without services.
+var unusedProber Prober = struct{ Prober }{}
+
 func TestWatchdog(t *testing.T) {
 	inDir(t, head+voters+"watchdog: off\n")
 	off := mustLoad(t)
 	write(t, "srr.yaml", head+voters+"watchdog: required\nwatchdog-device: /nonexistent/dog\n")
-	c := mustLoad(t)
+	c, err := Load("srr.yaml", unusedProber)
+	if err != nil {
+		t.Fatal(err)
+	}
 	want := watchdog.Settings{Mode: watchdog.Required, Device: "/nonexistent/dog", Timeout: 5 * time.Second}
 	if c.WatchdogSettings() != want || off.WatchdogSettings() != (watchdog.Settings{}) || !strings.Contains(fmt.Sprint(c.Warnings), "does not exist") {
 		t.Errorf("%+v, warnings: %v", c.WatchdogSettings(), c.Warnings)
@@ -32,11 +38,11 @@ func TestWatchdogRefused(t *testing.T) {
 		{voters + "watchdog: required\nwatchdog-device: /dev/null\n", "/dev/null is not a device in", true},
 	} {
 		inDir(t, head+c.text)
-		_, err := Load("srr.yaml", nil)
+		_, err := Load("srr.yaml", unusedProber)
 		if got := fmt.Sprint(err); !strings.Contains(got, "srr.yaml:") || !strings.Contains(got, c.want) {
 			t.Errorf("got %s, want %s", got, c.want)
 		}
-		if _, err := LoadAtStart("srr.yaml", nil); (err == nil) != c.starts {
+		if _, err := LoadAtStart("srr.yaml", unusedProber); (err == nil) != c.starts {
 			t.Errorf("%s: at the start: %v", c.want, err)
 		}
 	}

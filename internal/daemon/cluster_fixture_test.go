@@ -197,6 +197,7 @@ type fakeEnforcer struct {
 
 	watchdog      watchdog.Settings
 	watchdogFault string
+	starved       bool // the watchdog is not fed
 }
 
 func (e *fakeEnforcer) Set(units []enforcer.Unit) <-chan error {
@@ -239,7 +240,7 @@ func (e *fakeEnforcer) Watchdog() watchdog.Status {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	armed := len(e.units) > 0 && e.watchdogFault == ""
-	return watchdog.Status{Settings: e.watchdog, Armed: armed, Feeding: armed, Fault: e.watchdogFault}
+	return watchdog.Status{Settings: e.watchdog, Armed: armed, Feeding: armed && !e.starved, Fault: e.watchdogFault}
 }
 
 func (*fakeEnforcer) ExpectRestart() {}

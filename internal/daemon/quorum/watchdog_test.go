@@ -1,0 +1,42 @@
+package quorum
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"srr/internal/config"
+	"srr/internal/watchdog"
+)
+
+func TestStrictStorage(t *testing.T) {
+	define := func(name, group string, strict bool, ocf, unit, mirror string) (s config.Service) {
+		s.Name, s.Group, s.Strict = name, group, strict
+		s.Agent.OCF, s.Agent.Unit, s.Agent.Mirror.Device = ocf, unit, mirror
+		return s
+	}
+	got := strictStorage([]config.Service{
+		define("vg", "san", false, "ocf:heartbeat:LVM-activate", "", ""),
+		define("fs", "san", false, "ocf:heartbeat:Filesystem", "", ""),
+		define("db", "san", true, "ocf:heartbeat:pgsql", "", ""),
+		define("srv", "", true, "", "srv.mount", ""),
+		define("nfs", "", false, "ocf:heartbeat:Filesystem", "", ""),
+		define("disk", "mirrored", true, "", "", "/dev/sdb"),
+		define("data", "mirrored", false, "ocf:heartbeat:Filesystem", "", ""),
+	})
+	if want := []string{"vg", "fs", "srv"}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+// TestExpiriesAddUp: a new enforcer counts from zero.
+func TestExpiriesAddUp(t *testing.T) {
+	var w watchdogState
+	settings := watchdog.Settings{Mode: watchdog.Observe}
+	for i, n := range []uint64{0, 2, 2, 0, 1, 1} {
+		w.update(time.Duration(i), settings, &watchdog.Status{Settings: settings, Expiries: n})
+	}
+	if w.view.Expiries != 3 || w.expiredAt != 4 {
+		t.Errorf("%+v", w)
+	}
+}

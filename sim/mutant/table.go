@@ -240,7 +240,7 @@ var mutants = []mutant{
 	leaseBug("let whoever asks disturb whoever holds",
 		edit{"claim_responses.go", "case free-now > soon:", "case free < 0:"},
 		edit{"claim_responses.go", "case free > now:", "case free < -1:"},
-		edit{"voter.go", "resp.Verdict = Wait\n", "resp.Verdict = Wait\n\t\tfor _, e := range req.Entries {\n\t\t\tv.slot(e.Service).Promised = req.Ballot\n\t\t}\n"}),
+		edit{"voter.go", "case resp.Wait > 0:\n\t\tresp.Verdict = Wait\n", "case resp.Wait > 0:\nresp.Verdict = Wait\n\t\tfor _, e := range req.Entries {\n\t\t\tv.slot(e.Service).Promised = req.Ballot\n\t\t}\n"}),
 	leaseBug("drop the lease of a service that changes its group", edit{
 		"regroup.go",
 		"o.proposal = append(o.proposal, e)", "o.proposal = append(o.proposal, Entry{Service: e.Service, Record: Record{Length: c.spec.Length}})",

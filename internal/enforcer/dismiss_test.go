@@ -12,6 +12,19 @@ import (
 func TestDismiss(t *testing.T) {
 	dir, log := t.TempDir(), slog.New(slog.DiscardHandler)
 	Dismiss(dir, log) // there is none
+	cmd := startEnforcer(t, dir)
+	Dismiss(dir, log)
+	if l, _ := dial(filepath.Join(dir, socket), nil); l != nil {
+		t.Error("it is still there")
+	}
+	if err := cmd.Wait(); err == nil {
+		t.Error("it ended by itself")
+	}
+}
+
+// startEnforcer starts an enforcer process, and returns when it accepts connections.
+func startEnforcer(t *testing.T, dir string) *exec.Cmd {
+	t.Helper()
 	ready, theirs, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
@@ -22,16 +35,10 @@ func TestDismiss(t *testing.T) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	defer cmd.Process.Kill()
+	t.Cleanup(func() { _, _ = cmd.Process.Kill(), cmd.Wait() })
 	theirs.Close()
 	if _, err := ready.Read(make([]byte, 1)); err != nil {
 		t.Fatal(err)
 	}
-	Dismiss(dir, log)
-	if l, _ := dial(filepath.Join(dir, socket), nil); l != nil {
-		t.Error("it is still there")
-	}
-	if err := cmd.Wait(); err == nil {
-		t.Error("it ended by itself")
-	}
+	return cmd
 }

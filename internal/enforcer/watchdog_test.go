@@ -2,6 +2,7 @@ package enforcer
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"path/filepath"
 	"strings"
@@ -77,5 +78,30 @@ func TestOldEnforcerHasNoWatchdog(t *testing.T) {
 	c.noteWatchdog(nil)
 	if s := c.Watchdog(); s.Permits(settings) || s.Settings != settings || !strings.Contains(s.Fault, "version") {
 		t.Errorf("%+v", s)
+	}
+}
+
+// TestSuccessorInheritsWatchdog: an enforcer that replaces another one feeds the watchdog before srrd has connected.
+func TestSuccessorInheritsWatchdog(t *testing.T) {
+	c := idle(t, Options{Dir: t.TempDir()})
+	connect := func() *link {
+		startEnforcer(t, c.opt.Dir)
+		l, err := dial(c.path(), c.memory)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { l.conn.Close() })
+		return l
+	}
+	settings, at := watchdog.Settings{Mode: watchdog.Observe, Timeout: time.Minute}, bootTime()+time.Hour
+	c.SetWatchdog(settings)
+	c.Set([]Unit{{Name: "db", At: lease.Deadlines{Stop: at, Kill: at, End: at}}})
+	first := connect()
+	list, _ := c.nextRequest(0)
+	if err := errors.Join(first.out.Encode(list), first.in.Decode(&report{})); err != nil {
+		t.Fatal(err)
+	}
+	if s := connect().hello.Watchdog; s == nil || s.Settings != settings || !s.Feeding {
+		t.Errorf("the successor reports %+v", s)
 	}
 }

@@ -107,7 +107,7 @@ func (m *Manager) SetFenceDevices(now time.Duration, devices []FenceDevice) {
 }
 
 // SetPeers replaces the states of the other nodes, by name, and keeps the map. Only a PeerLost node is fenced
-// automatically. The core has them: see node.Node.PeerStates. Call Tick afterwards.
+// automatically. Call Tick afterwards.
 func (m *Manager) SetPeers(peers map[string]PeerState) { m.fencing.peers = peers }
 
 // AgentRuns drains the agents to be run.

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"srr/internal/discovery"
-	"srr/internal/lease"
 	"srr/internal/node/membership"
 	"srr/internal/service"
 )
@@ -158,28 +156,6 @@ func (n *Node) Epoch(name string) uint64 {
 		return max(i.lease.epoch, i.lease.ranUnder)
 	}
 	return 0
-}
-
-// PeerStates returns the states of the other nodes by name, for lease.Manager.SetPeers. A reachable host whose srrd is
-// silent is not lost: srrd may be restarting after a crash. Neither is a name that two nodes have.
-func (n *Node) PeerStates() map[string]lease.PeerState {
-	states := map[string]lease.PeerState{}
-	for _, p := range n.peers.Nodes() {
-		state := lease.PeerUnknown
-		switch _, ambiguous := states[p.Name]; {
-		case p.Name == "":
-			continue
-		case ambiguous:
-		case p.Flags.Has(discovery.Detached):
-			state = lease.PeerRestarting
-		case !n.peers.Up(p.ID):
-			state = lease.PeerLost
-		case p.Record != nil:
-			state = lease.PeerPresent
-		}
-		states[p.Name] = state
-	}
-	return states
 }
 
 // withoutLease blocks a start until the lease is held. A service that a reload added to a running unit first needs

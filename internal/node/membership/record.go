@@ -72,7 +72,7 @@ func (v *View) seenNode(p *Node, r discovery.Record) {
 	p.newest = r.Version
 	v.identify(p, &r, fresh)
 	old := p.Flags
-	p.Record, p.Name, p.Flags = &r, r.Node.Name, r.Node.Flags
+	p.Record, p.Flags = &r, r.Node.Flags
 	if fresh {
 		v.newIncarnation(p, r)
 	}

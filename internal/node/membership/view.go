@@ -136,7 +136,6 @@ type check uint8
 type Node struct {
 	ID      routerid.ID
 	Record  *discovery.Record   // its node record, of its present incarnation; nil: srrd there is silent
-	Name    string              // in its last node record
 	Flags   discovery.NodeFlags // of its last node record
 	UpSince time.Duration       // when it last became reachable
 

@@ -35,10 +35,11 @@ func TestFenceFilesDoNotPreventStart(t *testing.T) {
 	if err := os.Chmod(options, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	inDir(t, fencedCluster+"  - {node: n1, agent: fence_absent, options-file: /absent}\n  - {node: n2, agent: fence_absent, options-file: "+options+"}\n")
+	inDir(t, "cluster: c\nnode: {name: n1, router-id: 10.0.0.1}\nquorum: {voters: {n1: 10.0.0.1, n2: 10.0.0.2, n3: 10.0.0.3}}\nfencing:\n"+
+		"  - {node: n1, agent: fence_absent, options-file: /absent}\n  - {node: n2, agent: fence_absent, options-file: "+options+"}\n")
 	host := prober(func(context.Context, kinds.Spec) error { return nil })
 	_, err := Load("srr.yaml", host)
-	for _, want := range []string{"srr.yaml:7:23: the fence agent /usr/sbin/fence_absent does not exist", "chmod 600 " + options} {
+	for _, want := range []string{"srr.yaml:6:23: the fence agent /usr/sbin/fence_absent does not exist", "chmod 600 " + options} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}

@@ -82,8 +82,12 @@ func (f *fixture) awaitProtection(cause api.Cause) {
 func (f *fixture) verifyDevice(*bmc) {
 	f.Must(f.Gather(f.Ctx, first))
 	f.awaitProtection(api.CauseFencing)
-	if out, code := f.Srrctl(second, "fence", first); code == 0 || !strings.Contains(out, Strict+" to "+second) || f.Lab.Off(first) {
-		f.Fatalf("without confirmation: exit code %d:\n%s", code, out)
+	for args, want := range map[string]string{
+		first: Strict + " to " + second, second + " --yes": "cannot switch its own power", witness + " --yes": "has no fence device",
+	} {
+		if out, code := f.Srrctl(second, strings.Fields("fence "+args)...); code == 0 || !strings.Contains(out, want) || f.Lab.Off(first) {
+			f.Fatalf("fence %s: exit code %d, want a refusal with %q:\n%s", args, code, want, out)
+		}
 	}
 	f.ExpectSrrctl(second, 0, "its fence device is verified", "fence", first, "--yes")
 	if !f.Lab.Off(first) {
@@ -93,6 +97,8 @@ func (f *fixture) verifyDevice(*bmc) {
 	f.Must(f.Gather(f.Ctx, first))
 	f.awaitProtection("")
 	f.ExpectSrrctl(second, 0, "ready", "fence")
+	f.AwaitSrrctl(second, "fence_ipmilan is ready", "doctor")
+	f.AwaitSrrctl(second, "fence n1 --yes", "events")
 }
 
 func (f *fixture) startsAfterProof(b *bmc) {

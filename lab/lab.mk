@@ -4,7 +4,7 @@
 GO ?= go
 LAB_SUDO := $(if $(filter 0,$(shell id -u)),,sudo)
 
-.PHONY: lab-build demo demo-lan demo-strict lab-strict lab-containers bench numbers lab-test lab-faults lab-agents lab-frr lab-soak lab-busy lab-down guests demo-disk bench-disk bench-drbd bench-takeover test-guests journey-postgres journey-faults journey-certificates journey-files journey-system journey-packages versus-keepalived lab-keepalived
+.PHONY: lab-build demo demo-lan demo-strict lab-strict lab-containers bench numbers lab-test lab-faults lab-agents lab-frr lab-soak lab-busy lab-down guests demo-disk bench-disk bench-drbd bench-takeover test-guests journey-postgres journey-faults journey-certificates journey-shared-disk journey-files journey-system journey-packages versus-keepalived lab-keepalived
 
 # The lab runs the programs of `make build`, so that they are compiled once.
 lab-build: build
@@ -137,13 +137,20 @@ journey-faults:
 journey-certificates: journey-files
 	@$(LAB_SUDO) build/srr-lab journey-certificates
 
+# docs/shared-disk.md on two guests with one disk and a watchdog each. They have a system of their own, so
+# that the other journeys do not install its packages.
+journey-shared-disk:
+	@$(MAKE) --no-print-directory journey-files JOURNEY=full JOURNEY_SYSTEM="build/debian-shared-disk lvm2 resource-agents psmisc"
+	@$(LAB_SUDO) build/srr-lab journey-shared-disk
+
 journey-files:
 	@$(MAKE) --no-print-directory deps PACKAGES="frr iproute2 e2fsprogs xz-utils mmdebstrap qemu-system-x86"
 	@$(MAKE) --no-print-directory -j2 journey-system journey-packages
 
+JOURNEY_SYSTEM := build/debian-postgres postgresql xfsprogs fdisk
 journey-system:
 	@mkdir -p build
-	$(LAB_SUDO) lab/guest/debian.sh build/debian-postgres postgresql xfsprogs fdisk
+	$(LAB_SUDO) lab/guest/debian.sh $(JOURNEY_SYSTEM)
 
 # Two versions of this checkout. An emulated processor unpacks zstd much faster than xz.
 journey-packages: build

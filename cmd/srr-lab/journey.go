@@ -42,7 +42,7 @@ after the installation. It also fails if replicas differ or are damaged at the e
 	cmd.Flags().StringVar(&form, "form", "full", "full; short: end after the first power cut; or faults")
 	cmd.Flags().IntVar(&faults, "faults", 30, "how many the form faults injects")
 	cmd.Flags().Uint64Var(&o.Seed, "seed", 1, "of the faults, and of what disks forget when they lose power")
-	return withJourneyFlags(cmd, &o)
+	return withJourneyFlags(cmd, &o, "docs/postgresql.md", "build/debian-postgres")
 }
 
 func journeyCertificates() *cobra.Command {
@@ -64,13 +64,33 @@ twice, or a row is lost. "make journey-certificates" first builds what the guest
 		},
 	}
 	cmd.Flags().StringVar(&security, "security", "docs/security.md", "the page with the procedures for the CA")
-	return withJourneyFlags(cmd, &o)
+	return withJourneyFlags(cmd, &o, "docs/postgresql.md", "build/debian-postgres")
 }
 
-func withJourneyFlags(cmd *cobra.Command, o *journey.Options) *cobra.Command {
+func journeySharedDisk() *cobra.Command {
+	o := journey.Options{Out: os.Stdout}
+	cmd := &cobra.Command{
+		Use:   "journey-shared-disk",
+		Short: "Run the guide for shared disks on Debian guests with a watchdog",
+		Long: `journey-shared-disk boots two Debian guests that share a disk, and a witness, and runs the
+commands and files of the guide on them. The active guest then suffers a kernel panic, a partition
+with a busy mount, and the death of all SRR processes. It fails if the file system is mounted twice,
+loses a write or is damaged. "make journey-shared-disk" first builds what the guests need.`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := errors.Join(absolute(&o.System), absolute(&o.Files)); err != nil {
+				return err
+			}
+			return journey.SharedDisk(cmd.Context(), o)
+		},
+	}
+	return withJourneyFlags(cmd, &o, "docs/shared-disk.md", "build/debian-shared-disk")
+}
+
+func withJourneyFlags(cmd *cobra.Command, o *journey.Options, page, system string) *cobra.Command {
 	f := cmd.Flags()
-	f.StringVar(&o.Page, "page", "docs/postgresql.md", "the tutorial")
-	f.StringVar(&o.System, "system", "build/debian-postgres", "directory of the guests' system")
+	f.StringVar(&o.Page, "page", page, "the tutorial")
+	f.StringVar(&o.System, "system", system, "directory of the guests' system")
 	f.StringVar(&o.Files, "files", "build/journey", "directory of the agent and the packages")
 	f.StringVar(&o.Logs, "logs", "build/journey-logs", "where the transcript and the guests' journals are kept")
 	return cmd

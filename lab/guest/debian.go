@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"srr/internal/mirror/nbd"
 	"srr/lab"
 )
 
@@ -20,6 +21,11 @@ type Debian struct {
 	Agent  string  // the program built from ./agent
 	Data   []int64 // sizes of /dev/vdb and further disks
 	Seed   uint64  // selects the writes that disks lose
+	// Shared, if set, returns a guest's path to a disk that all guests share. It follows the other disks, and
+	// is not affected by a guest's power cut.
+	Shared func(guest string) nbd.Disk
+	// Watchdog adds an i6300esb. Its reset ends the emulator, as a reboot does.
+	Watchdog bool
 }
 
 // debianInit is /init of the initramfs. The kernel passes it the parameters that it does not know
@@ -42,7 +48,7 @@ exec /busybox switch_root /new /lib/systemd/systemd
 func (d Debian) Install(ctx context.Context, l *lab.Lab) (map[string]*Guest, error) {
 	p := platform{
 		kernel: filepath.Join(d.System, "vmlinux"), initramfs: filepath.Join(filepath.Dir(l.EchoProgram()), "debian.cpio"),
-		memory: 1024, processor: emulated,
+		memory: 1024, processor: emulated, watchdog: d.Watchdog,
 	}
 	if err := makeImage(p.initramfs, d.writeInitramfs); err != nil {
 		return nil, fmt.Errorf("make initramfs: %w", err)
@@ -64,6 +70,9 @@ func (d Debian) Install(ctx context.Context, l *lab.Lab) (map[string]*Guest, err
 		system, err := mapDisk(filepath.Join(d.System, "system.img"))
 		if err == nil {
 			err = g.attach(system, d.Data...)
+		}
+		if err == nil && d.Shared != nil {
+			err = g.addServer(d.Shared(g.Name))
 		}
 		if err != nil {
 			return nil, fmt.Errorf("install %s: %w", g.Name, err)

@@ -35,10 +35,13 @@ version=$(ls "$kernel/root/lib/modules")
 mkdir -p "$root/lib/modules/$version"
 (cd "$kernel/root/lib/modules/$version" && cp -al --parents modules.* kernel/lib kernel/crypto kernel/arch/x86/crypto \
 	kernel/net/core kernel/net/netfilter kernel/net/ipv4 kernel/net/ipv6 kernel/fs/ext4 kernel/fs/jbd2 kernel/fs/mbcache.ko kernel/fs/xfs \
-	kernel/drivers/virtio kernel/drivers/block kernel/drivers/char/virtio_console.ko \
+	kernel/drivers/virtio kernel/drivers/block kernel/drivers/char/virtio_console.ko kernel/drivers/md/dm-mod.ko \
+	kernel/drivers/watchdog/watchdog.ko kernel/drivers/watchdog/i6300esb.ko kernel/drivers/watchdog/softdog.ko \
+	kernel/drivers/watchdog/iTCO_*.ko kernel/drivers/mfd/lpc_ich.ko kernel/drivers/mfd/intel_pmc_bxt.ko \
 	kernel/drivers/net/virtio_net.ko kernel/drivers/net/net_failover.ko "$root/lib/modules/$version")
 chroot "$root" depmod "$version"
 rm -rf "$kernel"
+echo 'blacklist lpc_ich' >"$root/etc/modprobe.d/lab.conf" # the chipset's watchdog appears only on request
 
 # The initramfs leaves the agent in /run. It starts last, so a guest that answers has booted.
 cat >"$root/etc/systemd/system/lab-agent.service" <<'END'
@@ -64,7 +67,8 @@ echo 'KexAlgorithms curve25519-sha256' >"$root/root/.ssh/config" # the default t
 chroot "$root" systemctl -q disable ssh.service
 chroot "$root" systemctl -q enable ssh.socket lab-agent.service
 chroot "$root" systemctl -q mask getty.target timers.target e2scrub_reap.service systemd-pstore.service \
-	systemd-modules-load.service systemd-sysctl.service systemd-binfmt.service
+	systemd-modules-load.service systemd-sysctl.service systemd-binfmt.service \
+	lvm2-monitor.service blk-availability.service logd.service
 rm "$root/etc/hostname"
 : >"$root/etc/resolv.conf"
 : >"$root/etc/machine-id"

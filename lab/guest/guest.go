@@ -121,15 +121,20 @@ func (g *Guest) PowerOff() error {
 
 // AwaitReboot waits until a guest that was told to reboot has shut down, and boots it.
 func (g *Guest) AwaitReboot(ctx context.Context) error {
+	if err := g.AwaitReset(ctx); err != nil {
+		return err
+	}
+	return g.PowerOn(ctx)
+}
+
+// AwaitReset waits until a guest is reset, by its kernel or its watchdog, and leaves it powered off.
+func (g *Guest) AwaitReset(ctx context.Context) error {
 	g.booted.Store(false)
 	p := poll.Policy{Interval: 50 * time.Millisecond}
 	if err := p.WaitTrue(ctx, g.Name+" to shut down", func() bool { return !g.emulator.Alive() }); err != nil {
 		return err
 	}
-	if err := g.PowerOff(); err != nil {
-		return err
-	}
-	return g.PowerOn(ctx)
+	return g.PowerOff()
 }
 
 // serveDisks serves the disks to the emulator that is about to start.

@@ -82,14 +82,21 @@ func (g *Guest) attach(system *Disk, sizes ...int64) error {
 		}
 	}
 	for _, d := range g.Disks {
-		s, err := nbd.NewServer(d)
-		if err != nil {
+		if err := g.addServer(d); err != nil {
 			return err
 		}
-		g.servers = append(g.servers, s)
 	}
 	g.line.Transport = g.transport()
 	return nil
+}
+
+// addServer makes a disk the guest's next block device.
+func (g *Guest) addServer(d nbd.Disk) error {
+	s, err := nbd.NewServer(d)
+	if err == nil {
+		g.servers = append(g.servers, s)
+	}
+	return err
 }
 
 // systemSize is the size of /dev/vda.

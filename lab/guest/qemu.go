@@ -25,6 +25,7 @@ type platform struct {
 	parameters        string // added to kernelLine
 	memory            int    // in MiB
 	processor         []string
+	watchdog          bool
 }
 
 // bare is the emulator without devices. It exits when the guest reboots.
@@ -56,7 +57,10 @@ func (g *Guest) command() []string {
 		"-netdev", "tap,id=net,script=no,downscript=no,vhost=off,ifname="+g.Name+"."+link.Name,
 		"-device", "virtio-net-pci,netdev=net,romfile=,mac=52:54:00:00:00:"+fmt.Sprintf("%02x", g.node.RouterID.As4()[3]),
 	)
-	for i := range g.Disks {
+	if g.watchdog {
+		argv = append(argv, "-device", "i6300esb", "-action", "watchdog=reset")
+	}
+	for i := range g.servers {
 		argv = append(argv,
 			"-blockdev", fmt.Sprintf("driver=nbd,node-name=disk%d,server.type=unix,server.path=%s", i, g.diskSocket(i)),
 			"-device", fmt.Sprintf("virtio-blk-pci,drive=disk%d,logical_block_size=4096,physical_block_size=4096", i))

@@ -71,7 +71,8 @@ func (c container) RunWith(ctx context.Context, input io.Reader, argv ...string)
 type site struct {
 	Options
 	lab        *lab.Lab
-	disks      []int64 // the sizes of a guest's disks, from /dev/vdb on
+	disks      []int64        // the sizes of a guest's disks, from /dev/vdb on
+	shared     *mountObserver // if set, the guests share its disk, and have a watchdog
 	hosts      map[string]host
 	guests     map[string]*guest.Guest
 	containers map[string]container
@@ -120,6 +121,9 @@ func newSite(ctx context.Context, o Options, t lab.Topology) (s *site, err error
 // boot starts all hosts, and gives them each other's names and the first package.
 func (s *site) boot(ctx context.Context) (err error) {
 	system := guest.Debian{System: s.System, Agent: filepath.Join(s.Files, "agent"), Data: s.disks, Seed: s.Seed}
+	if s.shared != nil {
+		system.Shared, system.Watchdog = s.shared.path, true
+	}
 	if s.guests, err = system.Install(ctx, s.lab); err != nil {
 		return err
 	}

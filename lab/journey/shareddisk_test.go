@@ -1,0 +1,72 @@
+package journey
+
+import (
+	"encoding/binary"
+	"slices"
+	"strings"
+	"testing"
+
+	"srr/internal/mirror/nbd"
+	"srr/lab/guest"
+	"srr/lab/manual"
+)
+
+// TestSharedDiskGuide: the page has the sections and the lease that the journey expects.
+func TestSharedDiskGuide(t *testing.T) {
+	sections, err := manual.Read("../../docs/shared-disk.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := unmatched(sections, new(sharedDisk).hooks()); err != nil {
+		t.Error(err)
+	}
+	for _, section := range sections {
+		for _, step := range section.Steps {
+			if step.Action == manual.Write && !strings.Contains(step.Text, "lease: "+sharedLease.String()) {
+				t.Errorf("%s: the lease is not %s", step.Place, sharedLease)
+			}
+		}
+	}
+}
+
+func TestMountObserver(t *testing.T) {
+	const superblock, journal = 2 * nbd.BlockSize, 5 * nbd.BlockSize
+	for events, want := range map[string]mountFindings{
+		"a mount, a write, a unmount, b mount":   {holders: []string{"b"}, mounts: 2},
+		"a mount, a reset, b write, b mount":     {holders: []string{"b"}, mounts: 2},
+		"a mount, b mount":                       {holders: []string{"a", "b"}, mounts: 2, twice: 1, foreign: 1},
+		"a mount, b write":                       {holders: []string{"a"}, mounts: 1, foreign: 1},
+		"a mount, a journal, a mount, a journal": {holders: []string{"a"}, mounts: 1},
+	} {
+		o := newMountObserver(guest.NewDisk(nil, 8*nbd.BlockSize))
+		for event := range strings.SplitSeq("a mkfs, "+events, ", ") {
+			name, action, _ := strings.Cut(event, " ")
+			block, off := make([]byte, nbd.BlockSize), int64(superblock)
+			binary.LittleEndian.PutUint16(block[ext4MagicAt:], ext4Magic)
+			switch action {
+			case "reset":
+				o.reset(name)
+				continue
+			case "mount":
+				block[ext4IncompatAt] = ext4Recover
+			case "write", "journal":
+				off = journal
+			}
+			if err := o.path(name).WriteAt(block, off, false); err != nil {
+				t.Fatal(err)
+			}
+		}
+		got := o.findings()
+		if !slices.Equal(got.holders, want.holders) || got.mounts != want.mounts || got.twice != want.twice || got.foreign != want.foreign ||
+			(got.err() != nil) != (want.foreign > 0) {
+			t.Errorf("%s: %+v with error %v, want %+v", events, got, got.err(), want)
+		}
+	}
+}
+
+func TestAppenderLost(t *testing.T) {
+	a := appender{acknowledged: map[string][]string{"a": {"1", "2"}, "b": {"12"}}}
+	if got := a.lost("\n1\n\n3\n\x00\x00\n12\n"); !slices.Equal(got, []string{"2"}) {
+		t.Errorf("lost %v, want 2", got)
+	}
+}

@@ -26,11 +26,16 @@ cluster has a CA (srrctl ca init, srrctl join), signed records are required.
 With --peers the nodes communicate directly and need no ospfd. On the first node, init
 also creates the CA and the certificates, and prints a command to run on each other
 node. An existing file with the same peers is kept, and so is an existing service. init
-refuses to create a CA if a peer of that cluster responds.`,
+refuses to create a CA if a peer of that cluster responds.
+
+With --shared the servers share their services, members and CA. Run init on the first
+server only; it prints a srrctl join command for each other one. Of three or more
+servers, the first three by name vote. To keep using ospfd, add --router-ids.`,
 		Example: `  srrd init
   srrd init --yes --cluster shop --service web --address 10.71.100.1 --kind make
   srrd init --yes --cluster shop --peers n1=192.0.2.1,n2=192.0.2.2 \
-      --service web --address 192.0.2.80/24 --command nginx.service`,
+      --service web --address 192.0.2.80/24 --command nginx.service
+  srrd init --yes --shared --cluster shop --peers n1=192.0.2.1,n2=192.0.2.2,n3=192.0.2.3`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			o.File = *path
@@ -60,6 +65,8 @@ refuses to create a CA if a peer of that cluster responds.`,
 	f.StringVar(&o.OSPFAPI, "ospf-api", "", "address and port of ospfd's OSPF API")
 	f.StringVar(&o.VTY, "vty", "", "directory of FRR's vty sockets")
 	f.StringVar(&o.Peers, "peers", "", "all nodes of a cluster without OSPF: NAME=ADDRESS,NAME=ADDRESS,…")
+	f.BoolVar(&o.Shared, "shared", false, "with --peers: found a cluster with shared configuration")
+	f.StringVar(&o.RouterIDs, "router-ids", "", "with --shared, beside OSPF: the router IDs of all peers: NAME=ID,NAME=ID,…")
 	f.StringVar(&o.Join, "join", "", "with --peers: the token that the first node printed for this node; - reads it from standard input")
 	f.StringVar(&o.Service.Name, "service", "", "name of an initial service")
 	f.StringVar(&o.Service.Address, "address", "", "address of that service")

@@ -26,6 +26,7 @@ const (
 	ConfigConflict Code = "config-conflict"
 	ConfigApply    Code = "config-apply"
 	ConfigCopy     Code = "config-copy"
+	Membership     Code = "membership"
 	NotInForce     Code = "not-in-force"
 	Doubtful       Code = "doubtful"
 	Unexamined     Code = "unexamined"

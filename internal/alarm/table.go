@@ -237,6 +237,12 @@ var Kinds = []Kind{
 		Do:     "Bring another server back, or [back the cluster up](backup.md).",
 	},
 	{
+		Code: Membership, Severity: Warning,
+		Advice: "do what the text says; the change of the members then continues by itself",
+		Means:  "A step of `srrctl node add`, `replace` or `remove` cannot proceed, or a voter was removed and no member could take its vote. SRR never runs `quorum recover`, `mirror accept` or `mirror add --overwrite` by itself.",
+		Do:     "Run the command that the alarm names, or remove or replace the node that the step waits for. The next member that joins takes a vacant vote.",
+	},
+	{
 		Code: NotInForce, Severity: Notice,
 		Means: "srr.yaml has changes that have not been applied. They were not reloaded yet, or they require the service to be inactive, a restart of srrd, or an address that another node is still using. If a file is invalid, the alarm is a warning, because a restart would fail. It is also a warning after a reload was refused for something that the host lacks. srrd notices an edit within 10 s.",
 		Do:    "Follow the advice in the alarm, or revert the changes and run `srrctl reload-config`.",

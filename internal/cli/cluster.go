@@ -10,11 +10,11 @@ import (
 
 func (a *app) cluster() *cobra.Command {
 	return a.parent(&cobra.Command{
-		Use: "cluster COMMAND", Short: "Enable the shared configuration, and back the cluster up",
+		Use: "cluster COMMAND", Short: "Enable the shared configuration, back the cluster up, and restore it",
 		Long: "These commands concern the cluster as a whole.",
 		Example: `  srrctl cluster enable
   srrctl cluster backup shop.backup`,
-	}, a.clusterEnable(), a.clusterBackup())
+	}, a.clusterEnable(), a.clusterBackup(), a.clusterRestore())
 }
 
 func (a *app) clusterEnable() *cobra.Command {

@@ -72,11 +72,15 @@ CA, so the node accepts no other server.`,
 }
 
 func (a *app) join() *cobra.Command {
+	var host memberFlags
 	c := &cobra.Command{
 		Use: "join [TOKEN]", Short: "Enroll this node with a token",
 		Long: `Generates this node's keys, obtains certificates from the node named in the token, and
 writes both to the certificate directory. The keys do not leave this host. srrd need not
 be running; if it is, it reads the certificates within ten seconds.
+
+In a shared cluster it also writes srr.yaml unless that exists, and enables and starts
+srrd or srr-witness. The node then receives the services from the other servers.
 
 Without TOKEN, or with -, the token is read from standard input. Prefer that, because a
 command line is visible to all users of the host and is saved in the shell history.`,
@@ -91,12 +95,15 @@ command line is visible to all users of the host and is saved in the shell histo
 			if err != nil {
 				return a.usage(err)
 			}
-			if err := checkNoKeys(a.pki); err != nil {
+			if err := checkMayJoin(a.pki); err != nil {
 				return err
 			}
 			e, err := enrol.Join(cmd.Context(), t)
 			if err != nil {
 				return err
+			}
+			if e.Welcome != nil {
+				return a.joinShared(cmd.Context(), &e, &host)
 			}
 			if err := ca.WriteNode(a.pki, e.CA, e.List, e.Certificates, &e.Keys); err != nil {
 				return fmt.Errorf("the token is used up and its certificates are lost; create a new token: %w", err)
@@ -114,7 +121,7 @@ command line is visible to all users of the host and is saved in the shell histo
 			return nil
 		},
 	}
-	c.Flags().StringVar(&a.pki, "dir", identity.DefaultDir, "`DIRECTORY` of certificates and keys")
+	host.add(c, a)
 	return offline(c)
 }
 

@@ -83,3 +83,16 @@ func ReadArchive(b Batch, head history.ID) (*history.Trust, map[string]string, e
 	docs, err := v.DocumentsAt(e)
 	return log.Trust(e), docs, err
 }
+
+// ReadTrust returns the trust in the stored history of a PKI directory.
+func ReadTrust(pki string) (*history.Trust, error) {
+	batches, err := newStore(pki).load()
+	log := &history.Log{}
+	for _, b := range batches {
+		log, _, _ = log.Add(b.Revisions, func(history.Signed) bool { return true }) // only accepted ones were stored
+	}
+	if err != nil || log.Head() == nil {
+		return nil, errors.Join(errors.New("this node has no intact history of a shared cluster"), err)
+	}
+	return log.Trust(log.Head()), nil
+}

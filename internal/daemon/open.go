@@ -138,8 +138,9 @@ func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes
 	d.services = services.New(d.host, services.Options{Processes: processes, Systemd: bus, Mirrors: d.storage.Client(), Addresses: d.network, Leases: d.quorum})
 	d.closers.addContext("services", d.services.Close)
 	d.notices = notices.New(d.host)
-	d.shared = shared.New(d.host, shared.Options{Daemon: sharedDaemon{&backend{d}}, Identity: store, Prober: services.Prober{}})
+	d.shared = shared.New(d.host, shared.Options{Daemon: sharedDaemon{&backend{d}}, Admin: admin{d.quorum, d.storage}, Identity: store, Prober: services.Prober{}})
 	d.shared.Register(peerPort)
+	d.pki.SetAdmit(d.shared.Admit)
 	d.openAPI()
 
 	d.subsystems = []runner{
@@ -163,7 +164,7 @@ func (d *Daemon) openAPI() {
 	d.server = apiserver.New(b, b, d.log)
 	d.server.SetSimulator(&simulator{d})
 	d.server.SetHost(b)
-	d.server.SetQuorumAdmin(admin{d.quorum, d.storage})
+	d.server.SetQuorumAdmin(foundingAdmin{admin{d.quorum, d.storage}, d.shared})
 	d.server.SetMeter(d.meter)
 	d.server.SetShared(d.shared)
 	d.server.Audit = d.audit

@@ -3,7 +3,9 @@ package daemon
 import (
 	"context"
 
+	"srr/internal/api"
 	"srr/internal/config"
+	"srr/internal/daemon/shared"
 )
 
 // sharedDaemon implements shared.Daemon.
@@ -37,3 +39,16 @@ func (s sharedDaemon) Plan(ctx context.Context, next *config.Config) (plan confi
 }
 
 func (s sharedDaemon) AwaitedChanged() { s.d.reconfigure() }
+
+// foundingAdmin lets quorum set name the first voters of a shared cluster.
+type foundingAdmin struct {
+	admin
+	shared *shared.Shared
+}
+
+func (a foundingAdmin) ChangeVoters(ctx context.Context, c api.VoterChange) (api.Reply, error) {
+	if a.shared.LacksVoters() {
+		return a.shared.FoundVoters(ctx, c)
+	}
+	return a.admin.ChangeVoters(ctx, c)
+}

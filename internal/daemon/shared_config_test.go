@@ -257,7 +257,9 @@ func TestSharedFailingDefinition(t *testing.T) {
 	if err := os.WriteFile(program, []byte("#!/bin/sh\n"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	n3.await("the new definition", func(s *api.Snapshot) bool { return n3.instance("web").Preference == 200 && !hasAlarm(s, "cannot be applied") })
+	n3.await("the new definition", func(s *api.Snapshot) bool {
+		return n3.instance("web").Preference == 200 && !hasAlarm(s, "cannot be applied")
+	})
 }
 
 // TestSharedRenameKeepsStop: a stopped service stays stopped under its new name.

@@ -71,7 +71,7 @@ func (s *Server) changeVoters(w http.ResponseWriter, r *http.Request) {
 	var reply api.Reply
 	switch err = validateVoterChange(&c); {
 	case err != nil:
-	case s.quorumAdmin == nil || s.backend.Snapshot().Quorum == nil:
+	case s.quorumAdmin == nil || s.backend.Snapshot().Quorum == nil && s.backend.Snapshot().Shared == nil:
 		err = errNoQuorum
 	default:
 		reply, err = s.quorumAdmin.ChangeVoters(r.Context(), c)

@@ -21,7 +21,9 @@ type draft struct {
 
 	Cluster, Name, RouterID, OSPFAPI, VTY string
 
-	Peers []config.Peer // nil: nodes communicate through ospfd
+	Peers     []config.Peer // nil: nodes communicate through ospfd
+	Shared    bool
+	routerIDs map[string]routerid.ID // of the peers of a shared cluster that also uses ospfd
 
 	Service, Address string
 	Kind             string // key of the agent kind, or "none"
@@ -56,11 +58,14 @@ func (d *draft) detectCA(env Env) (err error) {
 }
 
 // Signed reports whether the records of the cluster must be signed.
-func (d *draft) Signed() bool { return d.caCluster != "" && d.caCluster == d.Cluster }
+func (d *draft) Signed() bool { return d.Shared || d.caCluster != "" && d.caCluster == d.Cluster }
+
+// OSPF reports whether ospfd carries the records.
+func (d *draft) OSPF() bool { return d.Peers == nil || d.routerIDs != nil }
 
 func newDraft(o Options) *draft {
 	return &draft{
-		file: o.File, Cluster: o.Cluster, Name: o.Name, RouterID: o.RouterID, OSPFAPI: o.OSPFAPI, VTY: o.VTY,
+		file: o.File, Cluster: o.Cluster, Name: o.Name, RouterID: o.RouterID, OSPFAPI: o.OSPFAPI, VTY: o.VTY, Shared: o.Shared,
 		Service: o.Service.Name, Address: o.Service.Address, Kind: o.Service.Kind, Command: o.Service.Command,
 	}
 }
@@ -104,10 +109,10 @@ func (d *draft) ask(ctx context.Context, q *prompter, env Env) error {
 	}{
 		{&d.Cluster, "Name of the cluster", cmp.Or(d.caCluster, "srr"), config.ValidateName},
 		{&d.Name, "Name of this node", cmp.Or(d.node.Name, config.LocalPeer(d.Peers, d.subnets), hostName(env.Hostname)), config.ValidateName},
-		{&d.RouterID, "Router ID of this node", idText(cmp.Or(d.found, d.node.RouterID)), routerIDProblem},
+		{&d.RouterID, "Router ID of this node", idText(cmp.Or(d.routerIDs[cmp.Or(d.Name, config.LocalPeer(d.Peers, d.subnets))], d.found, d.node.RouterID)), routerIDProblem},
 		{&d.OSPFAPI, "OSPF API of ospfd", config.DefaultOSPFAPI, apiProblem},
 	}
-	if d.Peers != nil {
+	if !d.OSPF() {
 		all = all[:2] // the others are about ospfd
 	}
 	for _, x := range all {

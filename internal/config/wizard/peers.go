@@ -163,8 +163,8 @@ func readToken(env Env) (string, error) {
 	return token, nil
 }
 
-// checkNoExistingCA refuses to create a CA if a peer of the cluster responds: the nodes would reject each other.
-func checkNoExistingCA(ctx context.Context, c *config.Config, env Env) error {
+// respondingPeer returns another node that already runs as a member of the cluster; nil if none does.
+func respondingPeer(ctx context.Context, c *config.Config, env Env) *config.Peer {
 	if env.ClusterAt == nil {
 		return nil
 	}
@@ -175,9 +175,17 @@ func checkNoExistingCA(ctx context.Context, c *config.Config, env Env) error {
 	}
 	probes.Wait()
 	if i := slices.Index(answers, true); i >= 0 {
+		return &c.Peers[i]
+	}
+	return nil
+}
+
+// checkNoExistingCA refuses to create a CA if a peer of the cluster responds: the nodes would reject each other.
+func checkNoExistingCA(ctx context.Context, c *config.Config, env Env) error {
+	if p := respondingPeer(ctx, c, env); p != nil {
 		return fmt.Errorf("cluster %s already has a CA: %s answers at %s, and would reject a second one. On the CA host, run srrctl ca revoke node/%s "+
 			"and this command, which prints the line to run here; if this was the CA host, see docs/runbook.md, \"Replace the first node\"",
-			c.Cluster, c.Peers[i].Name, c.Peers[i].Address, c.Name)
+			c.Cluster, p.Name, p.Address, c.Name)
 	}
 	return nil
 }

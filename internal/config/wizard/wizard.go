@@ -24,17 +24,19 @@ import (
 
 // Options are the flags of srrd init. Empty ones get a default, and are prompted for unless Yes is set.
 type Options struct {
-	File     string // the main file; default config.DefaultPath
-	Force    bool   // replace the main file, and that of the first service
-	Yes      bool   // accept all defaults without prompting
-	Cluster  string
-	Name     string
-	RouterID string
-	OSPFAPI  string // address and port
-	VTY      string // directory of FRR's vty sockets
-	Peers    string // NAME=ADDRESS,…: all nodes, which then talk to each other directly
-	Join     string // with Peers: the token of a node that is not the first
-	Service  FirstService
+	File      string // the main file; default config.DefaultPath
+	Force     bool   // replace the main file, and that of the first service
+	Yes       bool   // accept all defaults without prompting
+	Cluster   string
+	Name      string
+	RouterID  string
+	OSPFAPI   string // address and port
+	VTY       string // directory of FRR's vty sockets
+	Peers     string // NAME=ADDRESS,…: all nodes, which then talk to each other directly
+	Join      string // with Peers: the token of a node that is not the first
+	Shared    bool   // with Peers: found a shared cluster
+	RouterIDs string // with Shared, beside OSPF: NAME=ID,… of all nodes
+	Service   FirstService
 }
 
 // FirstService is the initial service; none if Name is empty.
@@ -79,6 +81,12 @@ func Run(ctx context.Context, o Options, env Env) error {
 	if err := askPeers(&o, &env); err != nil {
 		return err
 	}
+	if o.Shared {
+		return initShared(ctx, o, env)
+	}
+	if o.RouterIDs != "" {
+		return errors.New("--router-ids requires --shared")
+	}
 	if o.Peers != "" {
 		return initPeers(ctx, o, env)
 	}
@@ -101,7 +109,7 @@ func (d *draft) compose(ctx context.Context, o Options, env Env) (*config.Config
 	if o.Yes && o.Service.Name == "" && o.Service != (FirstService{}) {
 		return nil, nil, errors.New("--address, --kind and --command describe an initial service: name it with --service")
 	}
-	if d.subnets = env.Subnets; d.Peers == nil {
+	if d.subnets = env.Subnets; d.OSPF() {
 		d.inspectRouter(env)
 	}
 	if err := d.detectCA(env); err != nil {
@@ -227,6 +235,8 @@ func (d *draft) next(out io.Writer) {
 		fmt.Fprintf(out, "  srrctl ca issue node %s --router-id %s --here\n", d.Name, d.RouterID)
 	}
 	switch k := kinds.Of(d.Kind); {
+	case d.Service == "" && d.Shared:
+		fmt.Fprintln(out, "  once srrd runs, define services with srrctl config apply FILE")
 	case d.Service == "":
 		fmt.Fprintf(out, "  describe a service in %s\n", filepath.Join(config.ConfDir(d.file), "NAME.yaml"))
 	case d.needsSkeleton(k):

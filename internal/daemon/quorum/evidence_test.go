@@ -21,7 +21,7 @@ func TestUsableVoters(t *testing.T) {
 		"lost its state": {func(_ *status, pi *lease.VoterStatus) { pi.StorageLost = true }, "n1 n2"},
 		"cannot write":   {func(_ *status, pi *lease.VoterStatus) { pi.WriteFault = "read-only file system" }, "n1 n2"},
 		"not asking":     {func(s *status, _ *lease.VoterStatus) { s.hasQuorum = false }, ""},
-		"no enforcer":       {func(s *status, _ *lease.VoterStatus) { s.unenforced = "it keeps exiting" }, ""},
+		"no enforcer":    {func(s *status, _ *lease.VoterStatus) { s.unenforced = "it keeps exiting" }, ""},
 	} {
 		s := &status{hasQuorum: true}
 		for _, node := range []string{"n1", "n2", "pi"} {

@@ -51,6 +51,12 @@ func (s *Shared) ChangeShared(ctx context.Context, user string, c api.SharedChan
 		build = rollback(c.Revision)
 	case api.SharedResolve:
 		build = s.resolve(c.Node)
+	case api.SharedAddNode, api.SharedReplaceNode, api.SharedRemoveNode:
+		return s.changeMembers(ctx, q, &c)
+	case api.SharedRotateCA:
+		if build = rotateCA(s.generator(c.DryRun)); c.Finish {
+			build = s.finishRotation
+		}
 	default:
 		return api.SharedResult{}, refuse("command", "", "%.40q is not a command", c.Do)
 	}

@@ -36,6 +36,7 @@ type Daemon interface {
 // Options are the dependencies of a Shared.
 type Options struct {
 	Daemon   Daemon
+	Admin    Admin
 	Identity *identity.Store
 	Prober   config.Prober
 }
@@ -49,7 +50,8 @@ type Shared struct {
 	ca      *authority.Replicator
 	wake    chan struct{} // of the converger
 
-	progress atomic.Pointer[progress]
+	progress    atomic.Pointer[progress]
+	revocations revocations
 	// The loop owns these.
 	awaited map[string]bool
 	alarms  subsystem.AlarmSet // raised by other goroutines
@@ -94,6 +96,7 @@ func (s *Shared) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	running.Go(func() { s.replica.Run(ctx) })
 	running.Go(func() { s.ca.Run(ctx) })
+	running.Go(func() { s.runSteps(ctx) })
 	newConverger(s).run(ctx)
 	running.Wait()
 }

@@ -30,6 +30,9 @@ func (s *Shared) View() *api.Shared {
 		return nil
 	}
 	out, statuses := &api.Shared{Revision: refOf(v.Head()), Rotating: len(v.Trust.Authority.Accepted) > 1}, s.statuses()
+	for _, step := range v.Trust.Steps {
+		out.Steps = append(out.Steps, describeStep(step))
+	}
 	for _, tip := range v.Branches {
 		out.Branches = append(out.Branches, refOf(tip))
 	}

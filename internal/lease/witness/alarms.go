@@ -35,6 +35,11 @@ func (w *witness) alarms(now time.Time) (all []api.Alarm) {
 	for _, c := range w.identity.Warnings(now) {
 		all = append(all, api.NewAlarm(alarm.Certificate, api.Alarm{Text: c.Subject + " " + c.Text, Advice: c.Advice}))
 	}
+	if w.history != nil {
+		for _, fault := range w.history.Faults() {
+			all = append(all, api.NewAlarm(alarm.ConfigApply, api.Alarm{Text: fault, Advice: "make paths.pki writable for the witness"}))
+		}
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, subject := range slices.Sorted(maps.Keys(w.renewal)) {

@@ -11,7 +11,7 @@ func (w *witness) syncCertificates(ctx context.Context) {
 	certsync.New(certsync.Options{
 		Identity: w.identity, Dir: w.config.Paths.PKI, Node: w.config.Name, Log: w.log,
 		Directory: func() (all []certsync.Endpoint) {
-			for _, m := range w.voter.Set().Members {
+			for _, m := range w.renewers() {
 				all = append(all, certsync.Endpoint{Node: m.Node, Address: m.Address.String()})
 			}
 			return all

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"net/netip"
 	"path/filepath"
 	"sync"
@@ -23,6 +24,7 @@ type Voter struct {
 	*votes.DurableVoter
 	store  *journal.Store
 	server *votes.Server
+	routes *http.ServeMux
 	at     netip.AddrPort
 	log    *slog.Logger
 	dir    string
@@ -53,8 +55,17 @@ func OpenVoter(c *config.Config, id *identity.Store, log *slog.Logger) (*Voter, 
 		Store: store, Found: found.Values, Damaged: found.Damaged > 0, File: c.Quorum.Members(), Clock: clock, Log: log,
 	})
 	v.server = votes.NewServer(v.DurableVoter, id, log)
-	v.server.HandleHTTP(transport.Node|transport.Witness, enrol.ForVoters(id, c.Paths.PKI, log))
+	isMember := func(r *http.Request) bool { _, ok := id.Member(*r.TLS); return ok }
+	v.routes = http.NewServeMux()
+	v.routes.Handle("/", forMembers(isMember, enrol.ForVoters(id, c.Paths.PKI, log)))
+	v.server.HandleHTTP(transport.Node|transport.Witness|transport.Guest, v.routes)
 	return v, nil
+}
+
+// serveGuests adds a route that needs no certificate. Without one the port admits only members. It precedes Run.
+func (v *Voter) serveGuests(pattern string, h http.Handler) {
+	v.routes.Handle(pattern, h)
+	v.server.Guests = func() bool { return true }
 }
 
 // Run serves vote requests and tests the disk, until ctx ends.

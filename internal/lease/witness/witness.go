@@ -15,6 +15,7 @@ import (
 	"srr/internal/api/apiserver"
 	"srr/internal/base/clock"
 	"srr/internal/base/sdnotify"
+	"srr/internal/cluster"
 	"srr/internal/config"
 	"srr/internal/identity"
 )
@@ -28,6 +29,8 @@ type witness struct {
 	log      *slog.Logger
 	identity *identity.Store
 	voter    *Voter
+	history  *cluster.Replica // nil unless it has opted in
+	revised  chan struct{}    // the history has changed
 
 	mu      sync.Mutex
 	renewal map[string]api.Alarm // by subject
@@ -54,6 +57,11 @@ func Run(ctx context.Context, c *config.Config, log *slog.Logger) (err error) {
 	}()
 
 	var running sync.WaitGroup
+	if c.OptedIn {
+		w.openHistory()
+		running.Go(func() { w.history.Run(ctx) })
+		running.Go(func() { w.followHistory(ctx) })
+	}
 	running.Go(func() { w.voter.Run(ctx) })
 	running.Go(func() { w.identity.Run(ctx) })
 	running.Go(func() { w.syncCertificates(ctx) })

@@ -1,0 +1,102 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"srr/internal/cluster"
+	"srr/internal/cluster/setup"
+	"srr/internal/identity"
+	"srr/internal/identity/enrol"
+)
+
+// defaultMainFile is the file that the systemd units read.
+const defaultMainFile = "/etc/srr/srr.yaml"
+
+// memberFlags are those of the commands that make this host a member of a shared cluster.
+type memberFlags struct {
+	config  string
+	noStart bool
+}
+
+func (f *memberFlags) add(c *cobra.Command, a *app) {
+	c.Flags().StringVar(&a.pki, "dir", identity.DefaultDir, "`DIRECTORY` of certificates and keys")
+	c.Flags().StringVar(&f.config, "config", defaultMainFile, "in a shared cluster, the main `FILE` to write if it is missing")
+	c.Flags().BoolVar(&f.noStart, "no-start", false, "in a shared cluster, do not enable and start the systemd unit")
+}
+
+func hasSharedState(pki string) bool {
+	_, err := os.Lstat(filepath.Join(pki, cluster.Dir))
+	return err == nil
+}
+
+// checkMayJoin finds what would fail only after the token is spent.
+func checkMayJoin(pki string) error {
+	if hasSharedState(pki) {
+		return fmt.Errorf("%s belongs to a member of a shared cluster: if this host has just joined, enable and start srrd, or srr-witness; "+
+			"to join anew, stop that and move the directory away", pki)
+	}
+	if err := checkNoKeys(pki); err != nil {
+		return err
+	}
+	for dir := pki; ; dir = filepath.Dir(dir) {
+		probe, err := os.MkdirTemp(dir, ".join")
+		if err == nil {
+			return os.Remove(probe)
+		} else if !os.IsNotExist(err) || dir == filepath.Dir(dir) {
+			return fmt.Errorf("cannot write to %s; the token is still valid: %w", pki, err)
+		}
+	}
+}
+
+// joinShared completes an enrollment in a shared cluster.
+func (a *app) joinShared(ctx context.Context, e *enrol.Enrolled, host *memberFlags) error {
+	unit := "srrd"
+	if e.Holder.Kind == identity.KindWitness {
+		unit = "srr-witness"
+	}
+	content, err := setup.Install(a.pki, e)
+	if err != nil {
+		return fmt.Errorf("%w; the token is used up: repair that, move %s away, and get a new one with srrctl node replace %s on a server", err, a.pki, e.Holder.Name)
+	}
+	a.print.line(textf("this is %s of cluster %s now", e.Holder, e.Cluster))
+	a.print.line(text("wrote " + filepath.Join(a.pki, "*")))
+	file := &setup.MainFile{Path: host.config, PKI: a.pki, Cluster: e.Cluster, Node: e.Holder.Name, Text: content}
+	if err := a.writeMainFile(file); err != nil {
+		fmt.Fprintf(a.Out, "\n%s\n", file.Content())
+		return fmt.Errorf("%w; this host has joined, and needs no new token: correct the file, or write the one above, then run systemctl enable --now %s", err, unit)
+	}
+	return a.startUnit(ctx, host, unit)
+}
+
+func (a *app) writeMainFile(f *setup.MainFile) error {
+	kept, err := f.Write()
+	if err == nil && kept {
+		a.print.line(text("kept " + f.Path))
+	} else if err == nil {
+		a.print.line(text("wrote " + f.Path))
+	}
+	return err
+}
+
+// startUnit enables and starts a unit, if systemd runs and the unit would read the file.
+func (a *app) startUnit(ctx context.Context, host *memberFlags, unit string) error {
+	command := fmt.Sprintf("systemctl enable %s && systemctl restart %[1]s", unit)
+	if _, err := os.Stat("/run/systemd/system"); err != nil || host.noStart || host.config != defaultMainFile {
+		a.print.line(text("start it: " + command))
+		return nil
+	}
+	for _, verb := range []string{"enable", "restart"} {
+		if out, err := exec.CommandContext(ctx, "systemctl", verb, unit).CombinedOutput(); err != nil {
+			return fmt.Errorf("systemctl %s %s: %w: %s; everything else is done: see journalctl -u %[2]s, then run %[5]s", verb, unit, err, bytes.TrimSpace(out), command)
+		}
+	}
+	a.print.line(text("enabled and started " + unit))
+	return nil
+}

@@ -1,0 +1,106 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/spf13/cobra"
+
+	"srr/internal/cluster"
+	"srr/internal/cluster/history"
+	"srr/internal/cluster/setup"
+	"srr/internal/identity"
+	"srr/internal/identity/enrol"
+)
+
+func (a *app) clusterRestore() *cobra.Command {
+	var host memberFlags
+	var node string
+	c := &cobra.Command{
+		Use: "restore FILE [--node NAME]", Short: "Rebuild a lost cluster from a backup",
+		Long: `Makes this host the first server of a cluster whose members are all lost. It creates a new
+CA and a new history with the definitions in the backup. The host must have the address
+of that server, and no certificates. The other members then join again.
+
+It is refused while a member responds: use srrctl node replace on a remaining server.`,
+		Example: "  srrctl cluster restore shop.backup --node n1",
+		Args:    args("FILE"),
+		RunE: func(cmd *cobra.Command, given []string) error {
+			text, err := os.ReadFile(given[0])
+			if err != nil {
+				return err
+			}
+			saved, err := setup.ReadBackup(text)
+			if err != nil {
+				return fmt.Errorf("%s: %w", given[0], err)
+			}
+			return a.restore(cmd.Context(), saved, cmp.Or(node, saved.Node), &host)
+		},
+	}
+	c.Flags().StringVar(&node, "node", "", "the `NAME` of this server (default: the one that has made the backup)")
+	host.add(c, a)
+	return offline(c)
+}
+
+func (a *app) restore(ctx context.Context, saved *setup.Saved, node string, host *memberFlags) error {
+	if m := saved.Trust.Member(node); m == nil || m.Witness() {
+		return a.usage(fmt.Errorf("--node %.64s: the servers in the backup are %s", node, strings.Join(saved.Trust.Servers(), ", ")))
+	}
+	if of, _, err := identity.LocalNode(a.pki); err != nil || of != "" || hasSharedState(a.pki) {
+		return cmp.Or(err, fmt.Errorf("%s has certificates of a cluster; a restore creates new ones: stop srrd, and move that directory away", a.pki))
+	}
+	file := &setup.MainFile{Path: host.config, PKI: a.pki, Cluster: saved.Cluster, Node: node, Text: saved.Files[node]}
+	if _, err := file.Check(); err != nil {
+		return fmt.Errorf("%w; correct it or move it away; nothing was changed", err)
+	}
+	if err := checkAllLost(ctx, saved); err != nil {
+		return err
+	}
+	if err := a.writeMainFile(file); err != nil {
+		return err
+	}
+	root := cluster.Root{Cluster: saved.Cluster, Author: node, Summary: "restore the backup of revision " + saved.Head.Short(), Trust: saved.Trust, Documents: saved.Documents}
+	if err := setup.Found(a.pki, root, func() error { return nil }); err != nil {
+		return fmt.Errorf("%w; move %s away, and repeat the command", err, a.pki)
+	}
+	a.print.line(textf("this is %s of cluster %s now, with a new CA and %d definitions", node, saved.Cluster, len(saved.Documents)))
+	a.print.heading("Next:")
+	for _, m := range saved.Trust.Members {
+		if m.Name != node {
+			a.print.line(text("  srrctl node replace " + m.Name + ", and run the command that it prints on that host"))
+		}
+	}
+	a.print.line(text("  srrctl ca issue user …: all former user certificates are invalid, and clients need the new ca.crt"))
+	if len(saved.Trust.Voters) > 0 {
+		a.print.line(text("  strict services start when all voters have joined; if one has kept its former votes, they need srrctl quorum recover"))
+		a.print.line(text("  srrctl mirror accept SERVICE NODE for each mirror, with the node that has the newest data"))
+	}
+	return a.startUnit(ctx, host, "srrd")
+}
+
+// checkAllLost refuses a restore beside a running member, which would run the same services.
+func checkAllLost(ctx context.Context, saved *setup.Saved) error {
+	responds := make([]bool, len(saved.Trust.Members))
+	var probes sync.WaitGroup
+	for i, m := range saved.Trust.Members {
+		probes.Go(func() { responds[i] = enrol.ClusterAt(ctx, m.Address().String()) == saved.Cluster })
+	}
+	probes.Wait()
+	if i := slices.Index(responds, true); i >= 0 {
+		return stillRunning(&saved.Trust.Members[i])
+	}
+	return ctx.Err()
+}
+
+func stillRunning(m *history.Member) error {
+	advice := "run srrctl node replace there instead"
+	if m.Witness() {
+		advice = "stop srr-witness there, and remove its certificates and votes"
+	}
+	return fmt.Errorf("the member %s responds at %s, so nothing was restored: %s", m.Name, m.Address(), advice)
+}

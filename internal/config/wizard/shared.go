@@ -1,0 +1,135 @@
+package wizard
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"srr/internal/base/routerid"
+	"srr/internal/cluster"
+	"srr/internal/cluster/history"
+	"srr/internal/cluster/setup"
+	"srr/internal/config"
+	"srr/internal/config/document"
+)
+
+// initShared is Run for the first server of a shared cluster. Repeating it only prints new tokens.
+func initShared(ctx context.Context, o Options, env Env) (err error) {
+	if o.Peers == "" || o.Join != "" {
+		return errors.New("--shared requires --peers, and is for the first server: the others run the srrctl join that it prints")
+	}
+	d := newDraft(o)
+	if d.Peers, err = parsePeers(o.Peers); err != nil {
+		return err
+	}
+	if d.routerIDs, err = parseRouterIDs(o, d.Peers); err != nil {
+		return err
+	}
+	c, files, err := d.composeShared(ctx, o, env)
+	if err != nil {
+		return err
+	}
+	docs, err := document.Split(string(files[d.serviceFile]))
+	if err != nil {
+		return err
+	}
+	if trust, _ := cluster.ReadTrust(c.Paths.PKI); trust == nil {
+		err = d.foundCluster(ctx, c, docs, env)
+	} else if len(docs) > 0 {
+		fmt.Fprintf(env.Out, "The cluster exists, so --service is ignored: define %s with srrctl config apply.\n", d.Service)
+		d.Service, d.Kind = "", ""
+	}
+	if err != nil {
+		return err
+	}
+	d.serviceFile = ""
+	if err := d.write(files, env.Out); err != nil {
+		return err
+	}
+	return inviteShared(c, env.Out)
+}
+
+// parseRouterIDs reads NAME=ID,… for all peers. It returns nil for a cluster without OSPF.
+func parseRouterIDs(o Options, peers []config.Peer) (map[string]routerid.ID, error) {
+	if o.RouterIDs == "" && o.RouterID == "" && o.OSPFAPI == "" {
+		return nil, nil
+	}
+	ids := map[string]routerid.ID{}
+	for item := range strings.SplitSeq(o.RouterIDs, ",") {
+		name, text, _ := strings.Cut(strings.TrimSpace(item), "=")
+		ids[name], _ = routerid.Parse(text) // reported below
+	}
+	if len(ids) != len(peers) || slices.ContainsFunc(peers, func(p config.Peer) bool { return ids[p.Name] == 0 }) {
+		return nil, errors.New("--router-ids: beside OSPF, give the router ID of each of the --peers, as in n1=10.0.0.1,n2=10.0.0.2")
+	}
+	return ids, nil
+}
+
+// composeShared keeps an existing file of this cluster, or composes one. The first service is validated as a local file.
+func (d *draft) composeShared(ctx context.Context, o Options, env Env) (c *config.Config, files config.Overlay, err error) {
+	if c, err = config.LoadOverlay(ctx, o.File, nil); err == nil && c.OptedIn && !o.Force && (c.Shared != nil || slices.Equal(c.Peers, d.Peers)) {
+		if files, err = d.keep(ctx, c, o, env); files == nil {
+			d.Service, d.Kind = "", ""
+		}
+		return c, files, err
+	}
+	if c, files, err = d.compose(ctx, o, env); err == nil && env.PKI != "" {
+		c.Paths.PKI = env.PKI
+	}
+	return c, files, err
+}
+
+// foundCluster creates the CA and the history. The first three servers are the voters.
+func (d *draft) foundCluster(ctx context.Context, c *config.Config, docs map[string]string, env Env) error {
+	if self, _ := c.Peer(c.Name); config.LocalPeer(c.Peers, env.Subnets) != c.Name {
+		return fmt.Errorf("this is not %s: no interface of this host has %s", c.Name, self.Address.Addr())
+	}
+	t := &history.Trust{}
+	for _, p := range c.Peers {
+		m := history.Member{Name: p.Name, RouterID: p.RouterID(), Peer: p.Address, Vote: netip.AddrPortFrom(p.Address.Addr(), config.VotesPort)}
+		if at, listed := c.VoteAddress(p.Name); listed {
+			m.Vote = at
+		}
+		if !c.Direct {
+			if m.RouterID = d.routerIDs[p.Name]; m.RouterID == 0 || p.Name == c.Name && m.RouterID != c.RouterID {
+				return fmt.Errorf("--router-ids: this cluster uses OSPF; give the router ID of each peer, with %s=%s", c.Name, c.RouterID)
+			}
+		}
+		if t.Members = append(t.Members, m); len(c.Peers) >= 3 && len(t.Voters) < 3 {
+			t.Voters = append(t.Voters, p.Name)
+		}
+	}
+	root := cluster.Root{Cluster: c.Cluster, Author: c.Name, Summary: "create the cluster", Trust: t, Documents: docs}
+	return setup.Found(c.Paths.PKI, root, func() error {
+		if p := respondingPeer(ctx, c, env); p != nil {
+			return fmt.Errorf("cluster %s already exists: %s responds at %s. Run srrctl node replace %s there, and the command that it prints here", c.Cluster, p.Name, p.Address, c.Name)
+		}
+		return nil
+	})
+}
+
+// inviteShared prints the command to run on each member that has not joined.
+func inviteShared(c *config.Config, out io.Writer) error {
+	t, err := cluster.ReadTrust(c.Paths.PKI)
+	if err != nil {
+		return err
+	}
+	heading := "\nStart srrd here. Then, within a day, run each command below on its node. Keep the tokens secret.\n" +
+		"Programs, Makefiles and unit files are not replicated: install them on every node.\n"
+	for _, m := range t.Members {
+		if !m.Vacant() {
+			continue
+		}
+		line, err := setup.Invite(c.Paths.PKI, t, c.Name, m.Name)
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(out, "%s\n%s:\n  %s\n", heading, m.Name, line)
+		heading = ""
+	}
+	return nil
+}

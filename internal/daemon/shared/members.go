@@ -1,0 +1,189 @@
+package shared
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"srr/internal/api"
+	"srr/internal/base/clock"
+	"srr/internal/cluster"
+	"srr/internal/cluster/history"
+	"srr/internal/cluster/setup"
+	"srr/internal/lease"
+)
+
+// Admin carries out the quorum and mirror commands of the steps.
+type Admin interface {
+	ChangeVoters(ctx context.Context, c api.VoterChange) (api.Reply, error)
+	ChangeMirror(ctx context.Context, c api.MirrorChange) (api.Reply, error)
+}
+
+// pendingWait is how long a request waits before its result is Pending.
+const pendingWait = 2 * time.Second
+
+func (s *Shared) situation(v *cluster.View) *situation {
+	c := s.host.Config()
+	x := &situation{self: c.Name, direct: c.Direct, trust: v.Trust, docs: v.Documents, revoked: v.Revoked(), snapshot: s.host.Snapshot()}
+	if x.snapshot == nil {
+		x.snapshot = &api.Snapshot{}
+	}
+	for _, m := range s.statuses() {
+		if member := v.Trust.Member(m.Name); m.Reachable && member != nil && !member.Vacant() {
+			x.reachable = append(x.reachable, m.Name)
+		}
+	}
+	return x
+}
+
+// changeMembers carries out node add, node replace and node remove.
+func (s *Shared) changeMembers(ctx context.Context, q cluster.Request, c *api.SharedChange) (api.SharedResult, error) {
+	s.replica.Sync(ctx)
+	v := s.view()
+	if v == nil {
+		return api.SharedResult{}, cluster.ErrNotShared
+	}
+	if q.Down = slices.Clone(q.Down); v.Trust.Member(c.Node) == nil { // The command is a repetition.
+		q.Down = slices.DeleteFunc(q.Down, func(name string) bool { return name == c.Node })
+	} else if c.Do == api.SharedReplaceNode && !s.situation(v).responds(c.Node) {
+		q.Down = append(q.Down, c.Node)
+	}
+	var p *plan
+	generate := s.generator(q.DryRun)
+	result, err := s.commit(ctx, q, func(v *cluster.View, result *api.SharedResult) (_ *cluster.Change, err error) {
+		if p, err = s.situation(v).plan(c); err != nil {
+			return nil, err
+		}
+		if p.invite != "" && !s.ca.HasKey() {
+			return nil, refuse("ca", "try again in a few seconds, or on another server", "this server does not have the key of the CA yet, so it cannot create a token")
+		}
+		if result.Effects, result.Warnings = p.effects, p.warnings; p.change != nil && p.change.Urgent {
+			err = compromised(v, p.change, c.Node, generate, result)
+		}
+		return p.change, err
+	})
+	switch {
+	case err != nil:
+	case q.DryRun && p.invite != "" && !result.Changed:
+		result.Changed, result.Text = true, "create a new token for "+p.invite
+	case q.DryRun:
+	case p.invite != "":
+		err = s.invite(ctx, p.invite, &result)
+	case c.Compromised:
+		s.listUninformed(&result)
+	case c.Do == api.SharedRemoveNode && c.Node != p.self: // A node that removes itself cannot report the end.
+		s.awaitRemoval(ctx, c.Node, &result)
+	}
+	return result, err
+}
+
+func (x *situation) plan(c *api.SharedChange) (p *plan, err error) {
+	switch c.Do {
+	case api.SharedAddNode:
+		p, err = x.planAdd(c)
+	case api.SharedReplaceNode:
+		p, err = x.planReplace(c)
+	default:
+		p, err = x.planRemove(c)
+	}
+	if err == nil && p.change != nil {
+		expireDown(p.change.Trust)
+	}
+	return p, err
+}
+
+// awaitNothing polls for pendingWait at most, and returns what is still awaited.
+func awaitNothing(ctx context.Context, awaited func() string) string {
+	ctx, cancel := context.WithTimeout(ctx, pendingWait)
+	defer cancel()
+	for {
+		if text := awaited(); text == "" || !clock.Pause(ctx, busyPoll) {
+			return text
+		}
+	}
+}
+
+func (s *Shared) invite(ctx context.Context, name string, result *api.SharedResult) (err error) {
+	if text := awaitNothing(ctx, func() string { return s.reuseWait(s.replica.View(), name) }); text != "" {
+		result.Pending, result.Text = true, text
+		return nil
+	}
+	c, t := s.host.Config(), s.replica.View().Trust
+	if result.Join, err = setup.Invite(c.Paths.PKI, t, c.Name, name); err != nil {
+		return fmt.Errorf("%s is expected, but has no token; repeat the command: %w", name, err)
+	}
+	if !result.Changed {
+		result.Text = "a new token for " + name + " was created"
+	}
+	return nil
+}
+
+func (s *Shared) awaitRemoval(ctx context.Context, name string, result *api.SharedResult) {
+	text := awaitNothing(ctx, func() string {
+		if t := s.replica.View().Trust; t.Member(name) != nil && len(t.Steps) > 0 {
+			return "in progress: " + describeStep(t.Steps[0])
+		}
+		return ""
+	})
+	if result.Pending = text != ""; result.Pending {
+		result.Text = text
+	} else if !result.Changed {
+		result.Text = name + " is no longer a member"
+	}
+}
+
+func (s *Shared) listUninformed(result *api.SharedResult) {
+	v := s.replica.View()
+	var revision history.ID
+	_ = revision.UnmarshalText([]byte(result.Revision.ID)) // without it all are listed
+	var names []string
+	for _, m := range s.replica.Statuses() {
+		if !v.Descends(m.Head, revision) {
+			names = append(names, m.Name)
+		}
+	}
+	if names != nil {
+		result.Warnings = append(result.Warnings, "not yet informed, and still trusting the removed node: "+strings.Join(names, ", "))
+	}
+}
+
+// LacksVoters reports whether this is a shared cluster without voters.
+func (s *Shared) LacksVoters() bool {
+	v := s.view()
+	return v != nil && len(v.Trust.Voters) == 0
+}
+
+// FoundVoters carries out quorum set in a shared cluster without voters.
+func (s *Shared) FoundVoters(ctx context.Context, c api.VoterChange) (api.Reply, error) {
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
+	result, err := s.commit(ctx, cluster.Request{User: c.OnBehalf}, func(v *cluster.View, _ *api.SharedResult) (*cluster.Change, error) {
+		return s.situation(v).planVoters(&c)
+	})
+	return api.Reply{Text: result.Text, Warnings: result.Failing}, err
+}
+
+func (x *situation) planVoters(c *api.VoterChange) (*cluster.Change, error) {
+	const advice = "name an odd number of members, as in srrctl quorum set n1 n2 n3"
+	if len(x.trust.Voters) > 0 || x.snapshot.Quorum != nil {
+		return nil, refuse("voters", "see srrctl quorum, and try again", "the cluster has voters by now")
+	} else if c.Recover || c.Old != "" {
+		return nil, refuse("voters", advice, "the cluster has no voters yet")
+	}
+	var voters []lease.Member
+	for _, name := range c.Voters {
+		if !x.responds(name) {
+			return nil, refuse("voters", advice, "%.64q is not the name of a member that responds", name)
+		}
+		voters = append(voters, lease.Member{Node: name, Address: x.trust.Member(name).Vote})
+	}
+	if err := lease.Check(voters); err != nil {
+		return nil, refuse("voters", advice, "%v", err)
+	}
+	names := slices.Sorted(slices.Values(c.Voters))
+	p := x.newPlan("the voters are "+strings.Join(names, ", "), nil)
+	p.change.Trust.Voters = names
+	return p.change, x.oneAtATime("")
+}

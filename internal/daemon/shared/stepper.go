@@ -1,0 +1,152 @@
+package shared
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"srr/internal/alarm"
+	"srr/internal/api"
+	"srr/internal/base/clock"
+	"srr/internal/cluster"
+	"srr/internal/cluster/history"
+	"srr/internal/daemon/subsystem"
+)
+
+const (
+	stepPoll = 250 * time.Millisecond
+	// stepRetry follows a command or a commit that has failed.
+	stepRetry = 2 * time.Second
+	// stepPatience is how long a step waits before it raises the alarm.
+	stepPatience = 30 * time.Second
+	// idleDelay is how long the voters must differ from the trust, since a snapshot lags behind a change.
+	idleDelay = 2 * time.Second
+)
+
+// stepper carries out the steps of a membership change for which this server is responsible.
+type stepper struct {
+	*Shared
+	step     history.Step  // the current one; zero: none
+	since    time.Duration // when it last made progress
+	executed bool          // only its commit remains
+	alarm    string
+}
+
+func (s *Shared) runSteps(ctx context.Context) {
+	r := &stepper{Shared: s}
+	for pause := stepPoll; clock.Pause(ctx, pause); {
+		text := ""
+		pause = time.Second
+		if v := s.view(); v != nil && !v.Removed && v.Documents != nil && s.host.Snapshot() != nil {
+			text, pause = r.pass(ctx, v)
+		}
+		if text != r.alarm && ctx.Err() == nil {
+			r.alarm = text
+			s.host.Raise(&s.alarms, string(alarm.Membership), api.NewAlarm(alarm.Membership, api.Alarm{Text: text}))
+		}
+	}
+}
+
+// pass returns the text of the alarm, and the time until the next pass.
+func (r *stepper) pass(ctx context.Context, v *cluster.View) (text string, pause time.Duration) {
+	x, now, step := r.situation(v), clock.SinceBoot(), history.Step{}
+	r.observeRevocations(v)
+	if len(v.Trust.Steps) > 0 {
+		step = v.Trust.Steps[0]
+	}
+	if step != r.step || r.since == 0 {
+		r.step, r.since, r.executed = step, now, false
+	}
+	if len(v.Trust.Steps) == 0 {
+		return r.idle(ctx, x, now), time.Second
+	}
+	a := action{done: true}
+	if !r.executed {
+		a = x.decide(step)
+	}
+	if pause = stepPoll; a.mirror != nil { // The snapshot must show the result before the next decision.
+		pause = stepRetry
+	}
+	if err := r.execute(ctx, a); err != nil {
+		pause, a.waits = stepRetry, failureText(err)
+		if a.mirror != nil && a.mirror.Do == api.MirrorAdd && strings.Contains(a.waits, "--overwrite") {
+			a.operator = a.waits + "; to erase that device, run srrctl " + a.mirror.CommandLine() + " --overwrite on " + x.self
+		}
+	}
+	switch {
+	case a.operator != "":
+		return "cannot " + describeStep(step) + ": " + a.operator, pause
+	case a.waits == "":
+		r.since = now
+	case now-r.since >= stepPatience:
+		return "cannot " + describeStep(step) + " yet: " + a.waits, pause
+	}
+	return "", pause
+}
+
+func failureText(err error) string {
+	if refusal, ok := errors.AsType[*api.Refusal](err); ok {
+		return strings.TrimSuffix(strings.Join(append(append([]string{refusal.Text}, refusal.List...), refusal.Advice), "; "), "; ")
+	}
+	return subsystem.ErrorText(err)
+}
+
+func (r *stepper) execute(ctx context.Context, a action) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
+	switch {
+	case a.voters != nil:
+		_, err = r.opt.Admin.ChangeVoters(ctx, *a.voters)
+	case a.mirror != nil:
+		_, err = r.opt.Admin.ChangeMirror(ctx, *a.mirror)
+	case a.drain:
+		_, err = r.opt.Daemon.Do(ctx, api.Command{Verb: api.Drain, Author: author, Reason: "the node leaves the cluster"})
+	}
+	if err != nil || !a.done {
+		return err
+	}
+	r.executed = a.voters != nil || a.mirror != nil || r.executed
+	_, err = r.commitOwn(ctx, func(x *situation) (*plan, error) {
+		if len(x.trust.Steps) == 0 || x.trust.Steps[0] != r.step {
+			return nil, nil
+		}
+		return x.planFinished()
+	})
+	return err
+}
+
+func (r *stepper) idle(ctx context.Context, x *situation, now time.Duration) (alarm string) {
+	if x.planIdle() == nil {
+		r.since = now
+	} else if now-r.since >= idleDelay {
+		r.since = now
+		if _, err := r.commitOwn(ctx, func(x *situation) (*plan, error) { return x.planIdle(), nil }); err != nil {
+			r.host.Log.Debug("cannot record the voters; retrying", "err", err)
+		}
+	}
+	if seat := x.emptySeat(); seat != "" && x.spare("") == "" {
+		return "the voter " + seat + " is no longer a member, so the quorum tolerates one failure less; add a server or a witness with srrctl node add"
+	}
+	return ""
+}
+
+// commitOwn commits a consequence of an earlier command, with the servers that were declared down for that.
+func (s *Shared) commitOwn(ctx context.Context, next func(*situation) (*plan, error)) (*cluster.Result, error) {
+	s.replica.Sync(ctx)
+	v := s.view()
+	if v == nil {
+		return nil, cluster.ErrNotShared
+	}
+	q := cluster.Request{Down: s.situation(v).stillDown(v.Trust.Down)}
+	return s.replica.Commit(ctx, q, func(v *cluster.View) (*cluster.Change, error) {
+		if _, err := v.DocumentsAt(v.Head()); err != nil {
+			return nil, err
+		}
+		p, err := next(s.situation(v))
+		if err != nil || p == nil {
+			return nil, err
+		}
+		return p.change, nil
+	})
+}

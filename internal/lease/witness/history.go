@@ -1,0 +1,71 @@
+package witness
+
+import (
+	"context"
+	"net/http"
+
+	"srr/internal/cluster"
+	"srr/internal/lease"
+)
+
+// openHistory lets the servers of a shared cluster send their revisions, so that the witness follows their keys and
+// CAs. A server that it does not know yet proves its admission as a guest.
+func (w *witness) openHistory() {
+	w.revised = make(chan struct{}, 1)
+	w.history = cluster.Open(cluster.Options{
+		PKI: w.config.Paths.PKI, Name: w.config.Name, Witness: true, Identity: w.identity, Log: w.log,
+		State: func() cluster.State { return cluster.State{OptedIn: true} },
+		Changed: func() {
+			select {
+			case w.revised <- struct{}{}:
+			default:
+			}
+		},
+	})
+	w.voter.serveGuests(cluster.PathPrefix, w.history.Handler())
+}
+
+// followHistory keeps the configured voters current until ctx ends. The quorum forms only if all have the same list.
+func (w *witness) followHistory(ctx context.Context) {
+	for {
+		select {
+		case <-w.revised:
+		case <-ctx.Done():
+			return
+		}
+		t := w.history.View().Trust
+		if t == nil || len(t.Voters) == 0 {
+			continue
+		}
+		var voters []lease.Member
+		for _, name := range t.Voters {
+			if m := t.Member(name); m != nil {
+				voters = append(voters, lease.Member{Node: name, Address: m.Vote})
+			}
+		}
+		w.voter.SetConfigured(voters)
+	}
+}
+
+// renewers returns the vote addresses of the current servers, or without a history those of the voters.
+func (w *witness) renewers() (all []lease.Member) {
+	if w.history == nil || w.history.View().Trust == nil {
+		return w.voter.Set().Members
+	}
+	t := w.history.View().Trust
+	for _, name := range t.Servers() {
+		all = append(all, lease.Member{Node: name, Address: t.Member(name).Vote})
+	}
+	return all
+}
+
+// forMembers hides a handler from guests.
+func forMembers(isMember func(*http.Request) bool, h http.Handler) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if !isMember(r) {
+			http.Error(w, "only for members", http.StatusForbidden)
+			return
+		}
+		h.ServeHTTP(w, r)
+	}
+}

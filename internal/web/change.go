@@ -290,7 +290,7 @@ func (d *changeData) Related() []verbLink {
 
 // Undo is the path that rolls a change of definitions back; "": it is another kind of change.
 func (d *changeData) Undo() string {
-	if len(d.Result.Diff) == 0 || d.Back == "/members" || d.Do == api.SharedResolve {
+	if len(d.Result.Diff) == 0 || !slices.Contains([]string{api.SharedApply, api.SharedRemove, api.SharedRename, api.SharedRollback}, d.Do) {
 		return ""
 	}
 	return changePath(api.SharedRollback, d.Result.Base)

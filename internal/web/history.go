@@ -14,7 +14,7 @@ import (
 const historyLength = 50
 
 type historyData struct {
-	Head      api.RevisionRef
+	Head      string // the ID
 	Revisions []api.Revision
 	Branches  []branch // nil: the history has not diverged
 	More      int      // the limit that shows older revisions; 0: there are none
@@ -28,6 +28,14 @@ type branch struct {
 
 func (s *Server) revisions(v *visit, limit int) ([]api.Revision, error) {
 	return limited(s, v, func(ctx context.Context) ([]api.Revision, error) { return s.srrd.SharedHistory(ctx, limit) })
+}
+
+// headOf returns the ID of this node's latest revision. The snapshot may be older than the list.
+func headOf(all []api.Revision) string {
+	if i := slices.IndexFunc(all, func(r api.Revision) bool { return r.State == "" }); i >= 0 {
+		return all[i].ID
+	}
+	return ""
 }
 
 func (s *Server) documents(v *visit) (api.Documents, error) {
@@ -49,7 +57,7 @@ func (s *Server) history(v *visit) (page, error) {
 	}
 	limit, _ := strconv.Atoi(v.r.URL.Query().Get("limit"))
 	limit = min(max(limit, historyLength), len(all))
-	d := historyData{Head: v.snap.Shared.Revision, Revisions: all[:limit]}
+	d := historyData{Head: headOf(all), Revisions: all[:limit]}
 	if limit < len(all) {
 		d.More = 4 * limit
 	}
@@ -85,7 +93,7 @@ func (s *Server) revision(v *visit) (page, error) {
 	if i < 0 {
 		return page{}, errNoPage
 	}
-	d, head := revisionData{Revision: all[i]}, v.snap.Shared.Revision.ID
+	d, head := revisionData{Revision: all[i]}, headOf(all)
 	if d.State != "quarantined" { // Its documents were not accepted.
 		if d.Diffs, err = s.diff(v, d.ID, ""); err != nil {
 			return page{}, err

@@ -36,6 +36,8 @@ type Config struct {
 	Heartbeat time.Duration
 	// Notify are the entries of the section notify, in YAML, one per line.
 	Notify []string
+	// Shared opts the hosts in to a shared configuration, which the test still has to enable.
+	Shared bool
 }
 
 // ThreeVoters is a Quorum of the three hosts that most topologies have.
@@ -81,6 +83,9 @@ func (c *Config) render(n *lab.Node, state string, timers lab.Timers, peers []*l
 	}
 	c.renderPeers(&b, peers)
 	fmt.Fprintf(&b, "paths: {state: %s, run: /run/srr%s}\n", state, c.pki(n))
+	if c.Shared {
+		b.WriteString("shared: true\n")
+	}
 	if c.ConsolePort != 0 {
 		fmt.Fprintf(&b, "console: {listen: \"0.0.0.0:%d\", edit: true}\n", c.ConsolePort)
 	}

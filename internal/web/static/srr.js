@@ -167,7 +167,7 @@ made?.form.addEventListener("input", () => {
   later = setTimeout(write, 150);
 });
 
-// A pending change of the members continues by itself.
+// A pending change of the members continues by itself, unless its page has something that the user must read.
 const repeat = document.getElementById("repeat");
 if (repeat) setTimeout(() => repeat.requestSubmit(), 3000);
 

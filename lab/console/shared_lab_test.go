@@ -57,8 +57,8 @@ func TestBrowserOnASharedCluster(t *testing.T) {
 		b.Run(chromedp.Click("button[name=save]"))
 		b.Wait(`document.querySelector(".done h1")?.textContent === "Committed"`)
 	}
-	edit := func(b *browsertest.Tab, old, next string) {
-		b.Run(chromedp.Evaluate[chromedp.Void](`text.value = text.value.replace("`+old+`", "`+next+`"); undefined`), chromedp.Click("#dry-run"))
+	preview := func(b *browsertest.Tab, script string) {
+		b.Run(chromedp.Evaluate[chromedp.Void](script+"; undefined"), chromedp.Click("#dry-run"))
 	}
 
 	n1.Goto("/configure")
@@ -74,10 +74,10 @@ func TestBrowserOnASharedCluster(t *testing.T) {
 
 	n2.Goto("/configuration")
 	n2.Run(chromedp.Click(`a[href="/configure?service=web"]`), chromedp.WaitVisible("#dry-run"))
-	edit(n2, "1.82/", "1.820/")
+	preview(n2, `text.value = text.value.replace("1.82/", "1.820/") + "    release: verified\n"`) // This key needs a restart.
 	n2.Wait(`/on n1, n2, n3: web.yaml:3:/.test(document.querySelector("[role=alert]")?.textContent) && document.readyState === "complete"`)
 	n2.Picture("lab-shared-error")
-	edit(n2, "1.820/", "1.83/")
+	preview(n2, `text.value = text.value.replace("1.820/", "1.83/")`)
 	n2.Wait(`document.getElementById("preview")?.textContent.includes("web is stopped on")`)
 	n2.Picture("lab-shared-preview")
 	confirm(n2)

@@ -15,6 +15,7 @@ import (
 	"srr/internal/cluster/setup"
 	"srr/internal/config"
 	"srr/internal/config/document"
+	"srr/internal/identity"
 )
 
 // initShared is Run for the first server of a shared cluster. Repeating it only prints new tokens.
@@ -33,9 +34,9 @@ func initShared(ctx context.Context, o Options, env Env) (err error) {
 	if err != nil {
 		return err
 	}
-	docs, err := document.Split(string(files[d.serviceFile]))
-	if err != nil {
-		return err
+	var docs map[string]string
+	if d.serviceFile != "" {
+		docs = map[string]string{document.ServicePrefix + d.Service: string(files[d.serviceFile])}
 	}
 	if trust, _ := cluster.ReadTrust(c.Paths.PKI); trust == nil {
 		err = d.foundCluster(ctx, c, docs, env)
@@ -75,9 +76,10 @@ func (d *draft) composeShared(ctx context.Context, o Options, env Env) (c *confi
 		if files, err = d.keep(ctx, c, o, env); files == nil {
 			d.Service, d.Kind = "", ""
 		}
-		return c, files, err
+	} else {
+		c, files, err = d.compose(ctx, o, env)
 	}
-	if c, files, err = d.compose(ctx, o, env); err == nil && env.PKI != "" {
+	if err == nil && env.PKI != "" && c.Paths.PKI == identity.DefaultDir {
 		c.Paths.PKI = env.PKI
 	}
 	return c, files, err

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"srr/internal/api"
 	"srr/internal/base/clock"
 	"srr/internal/cluster"
 	"srr/internal/cluster/history"
@@ -22,13 +23,7 @@ func (s *Shared) Admit(ctx context.Context, _ ca.Node, pin identity.Pin) (welcom
 	if !identity.Shared(s.host.Config().Paths.PKI) && s.view() == nil {
 		return nil, nil
 	}
-	r, err := s.commitOwn(ctx, func(x *situation) (*plan, error) {
-		p, err := x.planAdmit(&history.Member{Name: pin.Name, RouterID: pin.RouterID, TLSKey: pin.TLSKey, RecordKey: pin.RecordKey})
-		if text := s.reuseWait(s.replica.View(), pin.Name); err == nil && text != "" {
-			err = errors.New(text + "; then use the same token again")
-		}
-		return p, err
-	})
+	r, err := s.commitAdmission(ctx, pin)
 	if err != nil {
 		return nil, errors.New(failureText(err))
 	}
@@ -40,6 +35,29 @@ func (s *Shared) Admit(ctx context.Context, _ ca.Node, pin identity.Pin) (welcom
 		File: s.mainFile(t, t.Member(pin.Name)), Pins: cluster.Pins(t, v.Revoked()), CAs: cluster.CAs(t),
 		Anchor: cluster.Anchor{Root: v.Entries()[0].ID, Head: r.Revision.ID},
 	})
+}
+
+// admitWait is how long an admission waits for a majority. A server that has just joined counts, but may not run yet.
+const admitWait = 20 * time.Second
+
+func (s *Shared) commitAdmission(ctx context.Context, pin identity.Pin) (*cluster.Result, error) {
+	for end := clock.SinceBoot() + admitWait; ; {
+		r, err := s.commitOwn(ctx, func(x *situation) (*plan, error) {
+			p, err := x.planAdmit(&history.Member{Name: pin.Name, RouterID: pin.RouterID, TLSKey: pin.TLSKey, RecordKey: pin.RecordKey})
+			if text := s.reuseWait(s.replica.View(), pin.Name); err == nil && text != "" {
+				err = errors.New(text + "; then use the same token again")
+			}
+			return p, err
+		})
+		refusal, ok := errors.AsType[*api.Refusal](err)
+		if !ok || refusal.Rule != "majority" {
+			return r, err
+		}
+		if clock.SinceBoot() >= end || !clock.Pause(ctx, time.Second) {
+			refusal.Advice = "start srrd on the other servers, including those that have just joined, and use the same token again"
+			return nil, refusal
+		}
+	}
 }
 
 // disconnectTime is how long a connection of a revoked member may stay open, with a margin.

@@ -1,0 +1,146 @@
+package daemon_test
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"srr/internal/api"
+	"srr/internal/cli"
+	replicated "srr/internal/cluster"
+	"srr/internal/cluster/history"
+	"srr/internal/cluster/setup"
+	"srr/internal/config"
+	"srr/internal/daemon"
+	"srr/internal/identity"
+	"srr/internal/identity/ca"
+	"srr/internal/lease/witness"
+	"srr/internal/transport/porttest"
+)
+
+// newHost returns an empty host at 127.0.0.N.
+func (c *cluster) newHost(name string, n byte) *member {
+	at := netip.AddrFrom4([4]byte{127, 0, 0, n})
+	return (&member{cluster: c, name: name, peer: porttest.ReserveAt(c.t, at), vote: porttest.ReserveAt(c.t, at)}).reinstalled()
+}
+
+// reinstalled returns an empty host with the same name and addresses.
+func (m *member) reinstalled() *member {
+	dir, err := os.MkdirTemp(filepath.Dir(m.cluster.members[0].dir), m.name)
+	if err != nil {
+		m.cluster.t.Fatal(err)
+	}
+	return &member{cluster: m.cluster, name: m.name, peer: m.peer, vote: m.vote, dir: dir, pki: filepath.Join(dir, "pki")}
+}
+
+// seat is the argument of node add.
+func (m *member) seat() string { return fmt.Sprintf("%s=%s,%d", m.name, m.peer, m.vote.Port()) }
+
+// finish repeats a command while it is pending.
+func (m *member) finish(c api.SharedChange) (result api.SharedResult) {
+	m.cluster.t.Helper()
+	daemon.Eventually(m.cluster.t, "the end of "+c.Do, func() bool { result = m.change(c); return !result.Pending })
+	return result
+}
+
+// srrctl runs a command that sets this host up.
+func (m *member) srrctl(args ...string) (output string, ok bool) {
+	var out strings.Builder
+	code := cli.Run(m.cluster.t.Context(), cli.Env{
+		Args: append(args, "--no-start", "--dir", m.pki, "--config", filepath.Join(m.dir, "srr.yaml")),
+		In:   strings.NewReader(""), Out: &out, Err: &out, Getenv: func(string) string { return "" }, Now: time.Now,
+	})
+	return out.String(), code == 0
+}
+
+// setUp runs srrctl, and confines the srr.yaml that it writes to the test's directory.
+func (m *member) setUp(args ...string) {
+	t, path := m.cluster.t, filepath.Join(m.dir, "srr.yaml")
+	t.Helper()
+	if out, ok := m.srrctl(args...); !ok {
+		t.Fatalf("%s on %s: %s", args[0], m.name, out)
+	}
+	written, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := fmt.Sprintf("%s  run: %s/run\n  state: %[2]s/state\n", written, m.dir)
+	if strings.Contains(text, "peers:") {
+		text = strings.Replace(text, "protocol: bgp", "protocol: bgp, vty: "+m.dir+"/frr", 1) + "join: {when-cut-off: start}\n"
+	}
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// join runs the line of a result, and starts the server.
+func (m *member) join(result api.SharedResult) *member {
+	m.cluster.t.Helper()
+	m.setUp("join", strings.TrimPrefix(result.Join, "srrctl join "))
+	m.startAsConfigured()
+	return m
+}
+
+func (m *member) startWitness() {
+	t := m.cluster.t
+	c, err := config.LoadAtStart(filepath.Join(m.dir, "srr.yaml"), nil)
+	if err == nil {
+		err = os.MkdirAll(c.Paths.Run, 0o700)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	ended := make(chan struct{})
+	m.stop, m.ended = stop, ended
+	go func() {
+		defer close(ended)
+		m.err = witness.Run(ctx, c, slog.New(slog.NewTextHandler(t.Output(), nil)).With("on", m.name))
+	}()
+	t.Cleanup(func() {
+		stop()
+		<-ended
+	})
+}
+
+// awaitVoters waits until no steps remain, and exactly these voters respond and are recorded in the history.
+func (m *member) awaitVoters(names ...string) {
+	m.cluster.t.Helper()
+	m.await("the voters "+strings.Join(names, ", "), func(s *api.Snapshot) bool {
+		return s.Shared != nil && len(s.Shared.Steps) == 0 && s.Quorum != nil && s.Quorum.Set > 0 && len(s.Quorum.Voters) == len(names) &&
+			!slices.ContainsFunc(s.Quorum.Voters, func(v api.Voter) bool { return v.Fault != "" || !slices.Contains(names, v.Name) }) &&
+			!slices.ContainsFunc(s.Shared.Members, func(x api.SharedMember) bool { return x.Voter != slices.Contains(names, x.Name) })
+	})
+}
+
+func (m *member) awaitAlarm(part string) {
+	m.cluster.t.Helper()
+	m.await("the alarm "+part, func(s *api.Snapshot) bool {
+		return slices.ContainsFunc(s.Alarms, func(a api.Alarm) bool { return strings.Contains(a.Text, part) })
+	})
+}
+
+// foundCluster starts a shared cluster of one server, as srrd init --shared does, but with a reserved vote port.
+func foundCluster(t *testing.T) *cluster {
+	c := newCluster(t, 1, "")
+	m := c.members[0]
+	c.shared, c.voters, m.pki = true, nil, filepath.Join(m.dir, "pki")
+	trust := &history.Trust{Members: []history.Member{{Name: m.name, RouterID: config.Peer{Address: m.peer}.RouterID(), Peer: m.peer, Vote: m.vote}}}
+	if err := setup.Found(m.pki, replicated.Root{Cluster: "main", Author: m.name, Trust: trust}, func() error { return nil }); err != nil {
+		t.Fatal(err)
+	}
+	c.start()
+	return c
+}
+
+func (m *member) awaitCA() {
+	m.cluster.t.Helper()
+	daemon.Eventually(m.cluster.t, "the CA on "+m.name, func() bool { return ca.Stamp(filepath.Join(m.pki, identity.DirCA)) != "" })
+}

@@ -27,7 +27,7 @@ var reaches = []struct {
 	{"new certificates for the keys that the node has already; for certificates of nodes alone", []string{"POST /api/v1/renew"}},
 	{"a certificate for the console of the node that has signed the request", []string{"POST /api/v1/console-certificate"}},
 	{"the states of nodes and services", []string{
-		"GET /{$}", "GET /services", "GET /nodes", "GET /nodes/{node}", "GET /configuration", "GET /live", "GET /metrics", "GET /v1/snapshot", "GET /v1/watch", "GET /v1/quorum",
+		"GET /{$}", "GET /services", "GET /nodes", "GET /nodes/{node}", "GET /members", "GET /configuration", "GET /live", "GET /metrics", "GET /v1/snapshot", "GET /v1/watch", "GET /v1/quorum",
 	}},
 	{"documents and files that every SRR has", []string{"GET /information", "GET /docs/{file}", "GET /static/{file}"}},
 	{"the end of the own session", []string{"POST /logout"}},
@@ -47,6 +47,7 @@ var reaches = []struct {
 	{"changes of the voters and of mirrored disks, through forms", []string{"GET /admin", "POST /admin"}},
 	{"root on the node, if its `console` says `edit: true`", []string{"GET /configure", "POST /configure", "POST /v1/drafts", "POST /v1/services"}},
 	{"root on every server of a shared cluster, and its secrets, if this node's `console` says `edit: true`", []string{
+		"GET /change", "POST /change", "GET /definitions", "GET /history", "GET /history/{id}",
 		"GET /v1/shared/history", "GET /v1/shared/documents", "GET /v1/shared/diff", "GET /v1/shared/backup", "POST /v1/shared/change",
 	}},
 }

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 
 	"srr/lab"
@@ -82,4 +84,18 @@ func (f *Fixture) awaitOutput(host, command, text string, run func() string) {
 		}
 		return nil
 	})
+}
+
+// Released returns the path of srrd of a released commit, which it builds once for all packages.
+func (f *Fixture) Released(commit string) string {
+	f.Helper()
+	dir := Built("released-" + commit)
+	program := filepath.Join(dir, "build", "srrd")
+	if _, err := os.Stat(program); err != nil {
+		const script = `mkdir -p "$0" && git -c safe.directory='*' -C ../.. archive "$1" | tar -x -C "$0" && cd "$0" && go build -buildvcs=false -trimpath -o build/ ./cmd/srrd`
+		if out, err := exec.CommandContext(f.Ctx, "sh", "-c", script, dir, commit).CombinedOutput(); err != nil {
+			f.Fatalf("build %s: %v: %s", commit, err, out)
+		}
+	}
+	return program
 }

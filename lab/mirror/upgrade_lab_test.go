@@ -142,19 +142,7 @@ func TestUpgrade(t *testing.T) {
 }
 
 // released builds srrd of the last release whose mirror process cannot hand over.
-func (b *bed) released() string {
-	b.Helper()
-	const commit = "1593725"
-	dir := labtest.Built("released-" + commit)
-	program := filepath.Join(dir, "build", "srrd")
-	if _, err := os.Stat(program); err != nil {
-		const script = `mkdir -p "$0" && git -c safe.directory='*' -C ../.. archive "$1" | tar -x -C "$0" && cd "$0" && go build -buildvcs=false -trimpath -o build/ ./cmd/srrd`
-		if out, err := exec.CommandContext(b.Ctx, "sh", "-c", script, dir, commit).CombinedOutput(); err != nil {
-			b.Fatalf("build %s: %v: %s", commit, err, out)
-		}
-	}
-	return program
-}
+func (b *bed) released() string { return b.Released("1593725") }
 
 // TestUpgradeFromRelease: a process that cannot hand over stays, and works, until its client disconnects.
 func TestUpgradeFromRelease(t *testing.T) {

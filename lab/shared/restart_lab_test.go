@@ -1,0 +1,92 @@
+//go:build lab
+
+package shared
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"syscall"
+	"testing"
+	"time"
+
+	"srr/lab/labtest"
+)
+
+var (
+	seed   = flag.Uint64("seed", 1, "of TestSharedKill")
+	rounds = flag.Int("rounds", 6, "of TestSharedKill")
+)
+
+// TestSharedKill: whenever srrd is killed during config apply, all servers end with the old or all with the new
+// revision, and with the new one if the command has succeeded.
+func TestSharedKill(t *testing.T) {
+	b := newSharedBed(t, "lan")
+	names := []string{"app", "web"}
+	apply := func(preference int) []string {
+		p := fmt.Sprint("preference: ", preference)
+		return []string{"config", "apply", "--yes", b.file(b.ledgerService("app", p, "exclusion: strict"), b.ledgerService("web", p, "exclusion: strict"))}
+	}
+	b.run(n1, apply(99)...)
+	b.requireOneRun("at the start", names...)
+	began := time.Now()
+	b.run(n1, apply(100)...)
+	took, inForce := time.Since(began), 100
+
+	random := rand.New(rand.NewPCG(*seed, 0))
+	for round := range *rounds {
+		author, victim, next := servers[random.IntN(3)], servers[random.IntN(3)], 101+round
+		if round%2 == 0 {
+			victim = author
+		}
+		fraction := random.Float64()
+		delay := time.Duration(fraction * fraction * float64(took)) // the commit is early in the command
+		cmd := labtest.SrrctlCommand(b.Ctx, b.Lab, author, apply(next)...)
+		b.Must(cmd.Start())
+		time.Sleep(delay)
+		b.restart(syscall.SIGKILL, victim)
+		_ = cmd.Wait()
+		code, old := cmd.ProcessState.ExitCode(), inForce
+		b.awaitCurrent(servers...)
+		b.EventuallyClear("the same definitions everywhere", func() string {
+			inForce = b.instance(author, names[0]).Preference
+			for _, host := range servers {
+				for _, name := range names {
+					if got := b.instance(host, name).Preference; got != inForce || got != old && got != next {
+						return fmt.Sprintf("%s has the preference %d on %s, and %s has %d on %s", name, got, host, names[0], inForce, author)
+					}
+				}
+			}
+			return ""
+		})
+		t.Logf("%s killed %s after the command on %s: exit %d, committed: %t", victim, delay, author, code, inForce == next)
+		if code == 0 && inForce != next || code == refused && inForce != old {
+			t.Errorf("round %d: exit %d, but the preference went from %d to %d", round, code, old, inForce)
+		}
+		b.awaitMembers()
+	}
+	b.run(n2, apply(inForce+1)...)
+	b.requireOneRun("at the end", names...)
+}
+
+// TestSharedCertificateDates: all servers restart at once with certificates that have expired or are not valid yet, as
+// after clocks that were ten years off. Nothing stops or moves, and the certificates are renewed.
+func TestSharedCertificateDates(t *testing.T) {
+	b := newSharedBed(t, "lan")
+	b.blank(replicas...)
+	b.change(n1, "config", "apply", b.file(b.diskService(), b.ledgerService("app", "exclusion: strict"), b.ledgerService("web", "addresses: [10.71.1.100/24]")))
+	b.createMirror()
+	w := b.startWriter()
+	b.requireOneRun("at the start", "app", "web")
+	for _, years := range [][]int{{-10, -10, -10}, {10, -10, 10}} {
+		for i, host := range servers {
+			b.misdated(host, years[i])()
+		}
+		b.restart(syscall.SIGQUIT, servers...)
+		b.awaitMembers()
+		b.awaitRenewed(servers...)
+		when := fmt.Sprint("with certificates off by ", years, " years")
+		b.requireOneRun(when, "app", "web")
+		w.requireUninterrupted(when)
+	}
+}

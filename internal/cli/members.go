@@ -23,7 +23,7 @@ codes are those of srrctl config. srrctl nodes lists the nodes.`,
 
 // admitting is changing for a command that admits a host. fill takes the arguments.
 func (a *app) admitting(cmd *cobra.Command, c *api.SharedChange, fill func(given []string)) *cobra.Command {
-	cmd.Flags().StringVar(&c.RouterID, "router-id", "", "the router `ID` of the new host, if it is not its IPv4 address")
+	cmd.Flags().StringVar(&c.RouterID, "router-id", "", "in a cluster with OSPF, the router `ID` of the new host's ospfd")
 	replicas := cmd.Flags().StringArray("replica", nil, "`SERVICE=DEVICE` of a replica of a mirrored disk on the new host; repeatable")
 	return a.changing(cmd, c, func(given []string) error {
 		fill(given)
@@ -47,7 +47,9 @@ func (a *app) nodeAdd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "add NAME=ADDRESS [--witness] [--router-id ID] [--replica SERVICE=DEVICE]", Short: "Add a server or witness",
 		Long: `Adds a member, and prints the command that makes the new host join. That command contains
-a single-use token. A new server gets all services that do not list their nodes.`,
+a single-use token. A new server gets all services that do not list their nodes.
+
+A server with other ports than 8446 and 8444 is NAME=ADDRESS:PEER_PORT,VOTE_PORT.`,
 		Example: `  srrctl node add n4=10.0.0.4 --replica disk=/dev/vg0/web
   srrctl node add pi=10.0.0.9 --witness`,
 		Args: args("NAME=ADDRESS"),

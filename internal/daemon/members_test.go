@@ -99,11 +99,13 @@ func TestReplaceRunningServers(t *testing.T) {
 	n2.await("the end of the steps", done)
 	n5.join(n2.change(api.SharedChange{Do: api.SharedReplaceNode, Node: "n2", New: n5.seat(), Down: []string{"n3"}}))
 	n5.await("the end of the steps", done)
+	c.awaitCurrent(n4, n5)
 	n1.halt()
 	n2.halt()
 
-	n3.startAsConfigured()
 	w.startWitness()
+	n4.await("the witness", func(s *api.Snapshot) bool { return s.Shared.Members[len(s.Shared.Members)-1].State == api.MemberCurrent })
+	n3.startAsConfigured()
 	c.awaitCurrent(n3, n4, n5)
 	n3.awaitVoters("n3", "n4", "n5")
 	n4.change(api.SharedChange{Do: api.SharedRotateCA})
@@ -217,4 +219,20 @@ func TestRestore(t *testing.T) {
 	if cas := all[2].certificates(identity.FileCA); len(cas) != 1 || cas[0].Equal(c.members[0].certificates(identity.FileCA)[0]) {
 		t.Error("the former CA is still accepted")
 	}
+}
+
+// TestQuorumSetFoundsTheVoters: with four members none are founded automatically.
+func TestQuorumSetFoundsTheVoters(t *testing.T) {
+	t.Parallel()
+	c := foundCluster(t)
+	n1, n2, n3, n4 := c.members[0], c.newHost("n2", 2), c.newHost("n3", 3), c.newHost("n4", 4)
+	n1.change(api.SharedChange{Do: api.SharedAddNode, New: n4.seat()})
+	for _, m := range []*member{n2, n3} {
+		m.join(n1.change(api.SharedChange{Do: api.SharedAddNode, New: m.seat()}))
+	}
+	c.awaitCurrent(n1, n2, n3)
+	if _, err := n1.ChangeVoters(t.Context(), api.VoterChange{Voters: []string{"n1", "n2", "n3"}}); err != nil {
+		t.Fatal(err)
+	}
+	n3.awaitVoters("n1", "n2", "n3")
 }

@@ -53,12 +53,16 @@ func (s *Server) quorum(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	q := s.backend.Snapshot().Quorum
-	if q == nil {
+	switch snapshot := s.backend.Snapshot(); {
+	case snapshot.Quorum != nil:
+		s.respond(w, http.StatusOK, snapshot.Quorum)
+	case snapshot.Shared != nil:
+		s.fail(w, r, &api.Refusal{
+			Rule: errNoQuorum.Rule, Text: errNoQuorum.Text, Advice: "add a third member with srrctl node add, or name three members with srrctl quorum set",
+		})
+	default:
 		s.fail(w, r, errNoQuorum)
-		return
 	}
-	s.respond(w, http.StatusOK, q)
 }
 
 func (s *Server) changeVoters(w http.ResponseWriter, r *http.Request) {

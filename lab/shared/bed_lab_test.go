@@ -29,6 +29,7 @@ func TestMain(m *testing.M) { labtest.Main(m) }
 const (
 	n1, n2, n3 = "n1", "n2", "n3"
 	refused    = 4 // exit code
+	preferN1   = "per-node: {n1: {preference: 200}}"
 )
 
 var servers = []string{n1, n2, n3}
@@ -257,7 +258,24 @@ func (b *bed) runs(name string) (h ledger.History) {
 	return h
 }
 
-// requireOneRun fails unless the first process of each ledger service still runs.
+// settle waits until ledger services run only on their preferred host, and forgets their earlier runs: another host may
+// have been the first to offer them.
+func (b *bed) settle(host string, names ...string) {
+	b.Helper()
+	for _, name := range names {
+		b.awaitRunning(host, name)
+		for _, other := range servers {
+			b.Eventually(name+" to leave "+other, func() bool {
+				i := b.instance(other, name)
+				return other == host || i.State == "" || !i.Occupies()
+			})
+		}
+		b.Must(os.Truncate(b.ledgerFile(name), 0))
+		b.runs(name)
+	}
+}
+
+// requireOneRun fails unless each ledger service still has the process that it had at settle.
 func (b *bed) requireOneRun(when string, names ...string) {
 	b.Helper()
 	for _, name := range names {

@@ -16,14 +16,12 @@ func TestSharedPartition(t *testing.T) {
 	// The strict service runs in the majority, the other one in the minority.
 	definitions := func(preference int) string {
 		p := fmt.Sprint("preference: ", preference)
-		return b.file(b.ledgerService("major", p, "exclusion: strict", "per-node: {n1: {preference: 200}}"), b.ledgerService("minor", p, "nodes: [n3]"))
+		return b.file(b.ledgerService("major", p, "exclusion: strict", preferN1), b.ledgerService("minor", p, "nodes: [n3]"))
 	}
 	preferences := func() [2]int { return [2]int{b.instance(n2, "major").Preference, b.instance(n3, "minor").Preference} }
 	b.change(n2, "config", "apply", definitions(100))
-	b.requireOneRun("at the start", "major", "minor")
-	if b.runs("major").Last().Node == n3 {
-		t.Fatal("major runs on n3 despite its preferences")
-	}
+	b.settle(n1, "major")
+	b.settle(n3, "minor")
 	b.issueUser(n2, "alice")
 	b.issueUser(n3, "bob")
 	b.issueUser(n3, "carol")

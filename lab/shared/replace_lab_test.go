@@ -15,8 +15,9 @@ import (
 func TestSharedReplaceFounder(t *testing.T) {
 	b := newSharedBed(t, "lan")
 	b.blank(replicas...)
-	b.change(n1, "config", "apply", b.file(b.diskService(), b.ledgerService("app", "exclusion: strict", "per-node: {n1: {preference: 200}}")))
+	b.change(n1, "config", "apply", b.file(b.diskService(), b.ledgerService("app", "exclusion: strict", preferN1)))
 	b.createMirror()
+	b.awaitRunning(n1, "app")
 	b.forbidTwoPrimaries()
 	w := b.startWriter()
 	b.issueUser(n1, "alice")

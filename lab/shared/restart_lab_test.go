@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -23,25 +24,29 @@ var (
 func TestSharedKill(t *testing.T) {
 	b := newSharedBed(t, "lan")
 	names := []string{"app", "web"}
+	lead := map[string]int{n1: 10000} // so that no mixture of revisions moves a service
+	version := func(host, name string) int { return b.instance(host, name).Preference - lead[host] }
 	apply := func(preference int) []string {
-		p := fmt.Sprint("preference: ", preference)
-		return []string{"config", "apply", "--yes", b.file(b.ledgerService("app", p, "exclusion: strict"), b.ledgerService("web", p, "exclusion: strict"))}
+		p := fmt.Sprintf("per-node: {n1: {preference: %d}, n2: {preference: %d}, n3: {preference: %[2]d}}", lead[n1]+preference, preference)
+		return []string{"config", "apply", "--yes", b.file(b.ledgerService("app", p, "exclusion: strict"), b.ledgerService("web", p))}
 	}
 	b.run(n1, apply(99)...)
-	b.requireOneRun("at the start", names...)
+	b.settle(n1, names...)
 	began := time.Now()
 	b.run(n1, apply(100)...)
 	took, inForce := time.Since(began), 100
 
 	random := rand.New(rand.NewPCG(*seed, 0))
 	for round := range *rounds {
-		author, victim, next := servers[random.IntN(3)], servers[random.IntN(3)], 101+round
+		author, victim, next := servers[random.IntN(3)], servers[round%3], 101+round
 		if round%2 == 0 {
-			victim = author
+			author = victim
 		}
 		fraction := random.Float64()
 		delay := time.Duration(fraction * fraction * float64(took)) // the commit is early in the command
 		cmd := labtest.SrrctlCommand(b.Ctx, b.Lab, author, apply(next)...)
+		var out strings.Builder
+		cmd.Stdout, cmd.Stderr = &out, &out
 		b.Must(cmd.Start())
 		time.Sleep(delay)
 		b.restart(syscall.SIGKILL, victim)
@@ -49,10 +54,10 @@ func TestSharedKill(t *testing.T) {
 		code, old := cmd.ProcessState.ExitCode(), inForce
 		b.awaitCurrent(servers...)
 		b.EventuallyClear("the same definitions everywhere", func() string {
-			inForce = b.instance(author, names[0]).Preference
+			inForce = version(author, names[0])
 			for _, host := range servers {
 				for _, name := range names {
-					if got := b.instance(host, name).Preference; got != inForce || got != old && got != next {
+					if got := version(host, name); got != inForce || got != old && got != next {
 						return fmt.Sprintf("%s has the preference %d on %s, and %s has %d on %s", name, got, host, names[0], inForce, author)
 					}
 				}
@@ -60,6 +65,9 @@ func TestSharedKill(t *testing.T) {
 			return ""
 		})
 		t.Logf("%s killed %s after the command on %s: exit %d, committed: %t", victim, delay, author, code, inForce == next)
+		if code != 0 && inForce == next && !strings.Contains(out.String(), "srrctl config history") {
+			t.Errorf("round %d: srrctl does not say that the change may be committed: %s", round, &out)
+		}
 		if code == 0 && inForce != next || code == refused && inForce != old {
 			t.Errorf("round %d: exit %d, but the preference went from %d to %d", round, code, old, inForce)
 		}
@@ -74,10 +82,10 @@ func TestSharedKill(t *testing.T) {
 func TestSharedCertificateDates(t *testing.T) {
 	b := newSharedBed(t, "lan")
 	b.blank(replicas...)
-	b.change(n1, "config", "apply", b.file(b.diskService(), b.ledgerService("app", "exclusion: strict"), b.ledgerService("web", "addresses: [10.71.1.100/24]")))
+	b.change(n1, "config", "apply", b.file(b.diskService(), b.ledgerService("app", preferN1, "exclusion: strict"), b.ledgerService("web", preferN1, "addresses: [10.71.1.100/24]")))
 	b.createMirror()
 	w := b.startWriter()
-	b.requireOneRun("at the start", "app", "web")
+	b.settle(n1, "app", "web")
 	for _, years := range [][]int{{-10, -10, -10}, {10, -10, 10}} {
 		for i, host := range servers {
 			b.misdated(host, years[i])()

@@ -31,13 +31,13 @@ func TestSharedUpgrade(t *testing.T) {
 	}
 	b.awaitMembers()
 	b.createMirror()
+	b.settle(n1, "app", "web")
 	w := b.startWriter()
 	undisturbed := func(when string) {
 		b.Helper()
 		b.requireOneRun(when, "app", "web")
 		w.requireUninterrupted(when)
 	}
-	undisturbed("before the upgrade")
 	upgrade := func(host string) {
 		b.install(host, labtest.Built("srrd"))
 		b.restart(syscall.SIGQUIT, host)
@@ -48,14 +48,14 @@ func TestSharedUpgrade(t *testing.T) {
 		b.configure(host, text)
 		b.run(host, "reload-config")
 	}
-	extra := b.file(b.ledgerService("extra"))
+	extra := b.file(b.ledgerService("extra", "nodes: [n2]"))
 
 	upgrade(n1)
 	upgrade(n2)
 	b.ExpectSrrctl(n1, refused, "shared: true", "config", "apply", extra, "--yes")
 	reload(n1, "shared: true\n"+local[n1])
 	reload(n2, "shared: true\n"+local[n2])
-	t.Log(b.ExpectSrrctl(n1, refused, "n3: ", "cluster", "enable", "--yes"))
+	b.ExpectSrrctl(n1, refused, "n3: it runs a version of SRR that has no shared clusters", "cluster", "enable", "--yes")
 	upgrade(n3)
 	b.AwaitSrrctl(n1, "n3 does not have shared: true", "cluster", "enable", "--yes")
 	b.ExpectSrrctl(n1, refused, "cluster enable", "config", "apply", extra, "--yes")
@@ -75,12 +75,12 @@ func TestSharedUpgrade(t *testing.T) {
 
 	dir := b.TempDir() + "/services"
 	b.run(n3, "config", "export", dir)
-	b.Must(os.Rename(b.file(b.ledgerService("extra")), dir+"/extra.yaml"))
+	b.Must(os.Rename(extra, dir+"/extra.yaml"))
 	first, second := b.change(n3, "config", "apply", dir, "--prune"), b.change(n1, "config", "apply", dir, "--prune")
 	if len(first.Diff) != 1 || second.Changed || b.awaitCurrent(servers...).Number != imported.Number+1 {
 		t.Errorf("the first run: %+v\nthe second run: %+v", first, second)
 	}
-	b.requireOneRun("after config apply", "extra")
+	b.awaitRunning(n2, "extra")
 	undisturbed("after config apply")
 	b.AwaitSrrctl(n1, "[UU]", "show", "disk")
 	w.stop()

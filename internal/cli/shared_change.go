@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -100,6 +102,8 @@ func (a *app) commitShared(ctx context.Context, c api.SharedChange, report *chan
 		case refused && total.Changed: // The exit code of a refusal promises that nothing has changed.
 			a.report(nil, refusal)
 			return errors.New("the command was carried out in part; repeat it to continue")
+		case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET):
+			return fmt.Errorf("%w; the change may have been committed: see srrctl config history", err)
 		case err != nil:
 			return err
 		}

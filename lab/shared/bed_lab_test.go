@@ -28,8 +28,13 @@ func TestMain(m *testing.M) { labtest.Main(m) }
 
 const (
 	n1, n2, n3 = "n1", "n2", "n3"
-	refused    = 4 // exit code
 	preferN1   = "per-node: {n1: {preference: 200}}"
+)
+
+// Exit codes of a change.
+const (
+	refused = 4
+	failing = 5 // committed, but not in force on a server
 )
 
 var servers = []string{n1, n2, n3}

@@ -65,10 +65,11 @@ func TestSharedKill(t *testing.T) {
 			return ""
 		})
 		t.Logf("%s killed %s after the command on %s: exit %d, committed: %t", victim, delay, author, code, inForce == next)
-		if code != 0 && inForce == next && !strings.Contains(out.String(), "srrctl config history") {
+		committed := code == 0 || code == failing
+		if !committed && inForce == next && !strings.Contains(out.String(), "srrctl config history") {
 			t.Errorf("round %d: srrctl does not say that the change may be committed: %s", round, &out)
 		}
-		if code == 0 && inForce != next || code == refused && inForce != old {
+		if committed && inForce != next || code == refused && inForce != old {
 			t.Errorf("round %d: exit %d, but the preference went from %d to %d", round, code, old, inForce)
 		}
 		b.awaitMembers()

@@ -43,6 +43,17 @@ func (l *Log) Entries() []*Entry { return slices.Clip(l.entries) }
 // Quarantined returns the revisions that were accepted, and dropped when their author's key was revoked.
 func (l *Log) Quarantined() []*Entry { return slices.Clip(l.quarantined) }
 
+// QuarantineIsRecent reports whether revisions are quarantined, and no operator has committed since the last
+// revocation. The steps that follow a removal are committed without a user.
+func (l *Log) QuarantineIsRecent() bool {
+	for e := l.Head(); e != nil && len(l.quarantined) > 0; e = e.base {
+		if len(e.Revoked) > 0 || e.User != "" {
+			return len(e.Revoked) > 0
+		}
+	}
+	return false
+}
+
 // Reasons for which Add rejects a revision.
 var (
 	ErrOtherRoot = errors.New("it begins another history")

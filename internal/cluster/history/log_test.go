@@ -108,6 +108,12 @@ func TestQuarantine(t *testing.T) {
 	if late.Head().ID != removed.ID() || len(late.Tips()) != 1 || len(late.Quarantined()) != 2 || len(late.Head().Manifest()) != 0 {
 		t.Errorf("head %d, %d tips, %d quarantined", late.Head().Number, len(late.Tips()), len(late.Quarantined()))
 	}
+	step := with(t, late, edit("n01", late.Head(), "a step of the removal"))
+	command := Next("n01", step.Head())
+	command.User = "root"
+	if !step.QuarantineIsRecent() || with(t, step, signedBy(keyOf("n01"), command)).QuarantineIsRecent() || with(t, l, removed).QuarantineIsRecent() {
+		t.Error("the quarantine must be reported until an operator commits, and only where revisions were dropped")
+	}
 }
 
 // TestBranches: each side keeps its head. Revocations and the newer CA hold on both, and after the resolution.

@@ -344,7 +344,7 @@ func (x *situation) planReplace(c *api.SharedChange) (*plan, error) {
 // succession plans that one member takes the place of another.
 func (x *situation) succession(c *api.SharedChange, old, next *history.Member) (*plan, error) {
 	p, live := x.newPlan("replace the member "+old.Name, c.Down), x.responds(old.Name)
-	if !live {
+	if p.warnOfCAKey(old); !live {
 		p.expel(old)
 	}
 	if p.insert(next); next.Name != old.Name {
@@ -391,6 +391,13 @@ func (x *situation) succession(c *api.SharedChange, old, next *history.Member) (
 	}
 	p.setSteps(afterJoining(next.Name, vote, forMirrors(stepDrop, old.Name, "", had), gets), earlier)
 	return p, nil
+}
+
+// warnOfCAKey advises a rotation if a member that leaves has the key of the CA.
+func (p *plan) warnOfCAKey(m *history.Member) {
+	if !m.Vacant() && !m.Witness() {
+		p.warnings = append(p.warnings, m.Name+" has a copy of the CA key; unless its disk is erased, run srrctl ca rotate afterwards")
+	}
 }
 
 // departure returns the steps by which a running member leaves. They name its successor, if it has one.
@@ -442,8 +449,8 @@ func (x *situation) planRemove(c *api.SharedChange) (*plan, error) {
 	default:
 		p.warnings = append(p.warnings, "no member can take the vote of "+m.Name+", so the quorum tolerates one failure less until you add a server or a witness")
 	}
-	if !m.Vacant() && !m.Witness() && !c.Compromised {
-		p.warnings = append(p.warnings, m.Name+" has had the key of the CA: replace that with srrctl ca rotate")
+	if !c.Compromised {
+		p.warnOfCAKey(m)
 	}
 	if live {
 		p.change.Summary = "begin to " + p.change.Summary

@@ -209,3 +209,13 @@ func TestTrustFollowsTheVoters(t *testing.T) {
 		t.Errorf("%+v", p)
 	}
 }
+
+func TestLeavingServerHasTheCAKey(t *testing.T) {
+	for _, c := range []api.SharedChange{{Do: api.SharedRemoveNode, Node: "n2"}, {Do: api.SharedReplaceNode, Node: "n2", New: "n5=192.0.2.5"}} {
+		x := threeVoters()
+		withSpare(x)
+		if p, err := x.plan(&c); err != nil || !strings.Contains(strings.Join(p.warnings, " "), "srrctl ca rotate") {
+			t.Errorf("%s does not advise a rotation: %v", c.Do, err)
+		}
+	}
+}

@@ -92,7 +92,7 @@ func (s *Shared) Alarms() []subsystem.Alarm {
 	if len(v.Branches) > 0 {
 		raise(alarm.ConfigConflict, "", fmt.Sprintf("the history has %d branches; each server keeps its own, and definitions cannot be changed", len(v.Branches)))
 	}
-	if q := v.Quarantined(); len(q) > 0 && len(v.Head().Revoked) > 0 {
+	if q := v.Quarantined(); v.QuarantineIsRecent() {
 		raise(alarm.ConfigConflict, "quarantine", fmt.Sprintf("%d revisions were dropped, because %s had been removed when it signed revision %d (%s)", len(q), q[0].Author, q[0].Number, q[0].ID.Short()))
 	}
 	if faults := s.replica.Faults(); len(faults) > 0 {

@@ -83,6 +83,12 @@ func (v *View) DocumentsAt(e *history.Entry) (map[string]string, error) {
 	return docs, nil
 }
 
+// lags reports whether a member with this head lacks a revision of its branch.
+func (v *View) lags(head history.ID) bool {
+	e := v.Entry(head)
+	return head == history.ID{} || e != nil && !slices.Contains(v.Tips(), e)
+}
+
 // Text returns a document by its ID; empty if this member lacks it.
 func (v *View) Text(id history.ID) string { return v.texts[id] }
 
@@ -112,16 +118,14 @@ func (v *View) Archive() (b Batch) {
 func Open(opt Options) *Replica {
 	r := &Replica{opt: opt, store: newStore(opt.PKI), links: map[string]*link{}, faults: map[string]string{}, wake: make(chan struct{}, 1), guests: make(chan struct{}, 2)}
 	batches, err := r.store.load()
-	log, texts := &history.Log{}, map[history.ID]string{}
-	var revisions []history.Signed
+	texts := map[history.ID]string{}
 	for _, b := range batches {
-		revisions = append(revisions, b.Revisions...)
 		for _, text := range b.Texts {
 			texts[history.Hash(text)] = text
 		}
 	}
-	log, _, rejected := log.Add(revisions, func(history.Signed) bool { return true }) // the root was verified before it was stored
-	r.expected, _ = readAnchor(opt.PKI)                                               // only a member that has joined by token has one
+	r.expected, _ = readAnchor(opt.PKI) // install writes a missing one
+	log, rejected := r.store.replay(batches, r.expected.Root)
 	if err = errors.Join(err, rejected); err != nil {
 		opt.Log.Error("a part of the stored history is damaged; it is fetched again from the other members", "err", err)
 		r.expected.Head = r.store.lastHead // An older trust must not come back into force meanwhile.
@@ -164,7 +168,7 @@ func (r *Replica) accept(b Batch) (added bool, err error) {
 	return true, rejected
 }
 
-// trustRoot accepts the root that the enrollment has named. A member from before the opt-in relies on its CA.
+// trustRoot accepts the root that the anchor names. A member from before the opt-in relies on its CA.
 func (r *Replica) trustRoot(s history.Signed) bool {
 	if r.expected.Root != (history.ID{}) {
 		return s.ID() == r.expected.Root
@@ -197,6 +201,13 @@ func (r *Replica) publish(log *history.Log, texts map[history.ID]string) {
 func (r *Replica) install(v *View) {
 	if v.Trust == nil {
 		return
+	}
+	if r.expected.Root == (history.ID{}) { // After a rotation, no accepted CA vouches for the root any more.
+		anchor := Anchor{Root: v.Entries()[0].ID}
+		err := WriteAnchor(r.opt.PKI, anchor)
+		if r.setFault("anchor", err); err == nil {
+			r.expected.Root = anchor.Root
+		}
 	}
 	cas, pins := CAs(v.Trust), Pins(v.Trust, v.Revoked())
 	state := fmt.Append(nil, cas, pins)

@@ -86,12 +86,11 @@ func ReadArchive(b Batch, head history.ID) (*history.Trust, map[string]string, e
 
 // ReadTrust returns the trust in the stored history of a PKI directory.
 func ReadTrust(pki string) (*history.Trust, error) {
-	batches, err := newStore(pki).load()
-	log := &history.Log{}
-	for _, b := range batches {
-		log, _, _ = log.Add(b.Revisions, func(history.Signed) bool { return true }) // only accepted ones were stored
-	}
-	if err != nil || log.Head() == nil {
+	s := newStore(pki)
+	batches, err := s.load()
+	anchor, _ := readAnchor(pki)             // it is optional
+	log, _ := s.replay(batches, anchor.Root) // what a damaged file had may have been stored again
+	if log.Head() == nil || log.Entry(s.lastHead) == nil {
 		return nil, errors.Join(errors.New("this node has no intact history of a shared cluster"), err)
 	}
 	return log.Trust(log.Head()), nil

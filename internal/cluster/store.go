@@ -70,6 +70,15 @@ func (s *store) append(b Batch, head history.ID) error {
 	return nil
 }
 
+// probe checks that the disk has room for a proposal.
+func (s *store) probe(p *Proposal) error {
+	const name = "probe"
+	if err := writeJSON(s.dir, name, p); err != nil {
+		return fmt.Errorf("store the history: %w", err)
+	}
+	return os.Remove(filepath.Join(s.dir, name))
+}
+
 // writeJSON durably writes a file that only the owner can read, and creates its directory.
 func writeJSON(dir, name string, v any) error {
 	text, err := json.Marshal(v)
@@ -106,7 +115,21 @@ func makeDir(dir string) error {
 	return atomicfile.Sync(parent)
 }
 
-// Anchor tells a new member which history to fetch.
+// replay returns the log of the stored batches. Root is that of the anchor, if the member has one.
+func (s *store) replay(batches []Batch, root history.ID) (*history.Log, error) {
+	var revisions []history.Signed
+	for _, b := range batches {
+		revisions = append(revisions, b.Revisions...)
+	}
+	// The signature of the root was verified before it was stored. Only its ID shows that it is damaged.
+	log, _, err := (&history.Log{}).Add(revisions, func(history.Signed) bool { return true })
+	if root != (history.ID{}) && log.Entry(s.lastHead) == nil {
+		log, _, err = (&history.Log{}).Add(revisions, func(r history.Signed) bool { return r.ID() == root })
+	}
+	return log, err
+}
+
+// Anchor tells a member which history to fetch, when it is new or has lost its copy.
 type Anchor struct {
 	Root history.ID `json:"root"`
 	Head history.ID `json:"head"` // the revision that has admitted the member; no earlier one comes into force

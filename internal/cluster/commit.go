@@ -185,6 +185,8 @@ func (r *Replica) attendance(v *View, q Request, c *Change, statuses []Status) (
 			}
 		case slices.Contains(q.Down, name):
 			return nil, nil, &api.Refusal{Rule: "down", Text: name + " is not down: it responds", Advice: "leave out --down " + name}
+		case i >= 0 && statuses[i].Rejected != "" && v.lags(statuses[i].Head): // It could neither validate nor be reserved.
+			absent, reasons = append(absent, name), append(reasons, name+": "+statuses[i].Rejected)
 		default:
 			present = append(present, name)
 		}
@@ -237,6 +239,7 @@ func (r *Replica) validateOn(ctx context.Context, v *View, servers []string, bas
 		servers = []string{r.opt.Name}
 	}
 	p := &Proposal{Base: base.ID, Documents: c.Documents, Origins: c.Origins, Trust: c.Trust, Overridden: c.Overridden || c.Keep != nil}
+	p.Affected = slices.Compact(slices.Sorted(slices.Values(c.Affected)))
 	var mu sync.Mutex
 	verdicts := map[string]Verdict{}
 	failed := r.each(servers, func(name string, l *link) (err error) {

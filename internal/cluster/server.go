@@ -5,6 +5,7 @@ import (
 	"crypto/ed25519"
 	"encoding/json"
 	"net/http"
+	"slices"
 	"time"
 
 	"srr/internal/base/clock"
@@ -125,6 +126,14 @@ func (v *View) textsOf(ids []history.ID) (texts []string) {
 func (r *Replica) validate(ctx context.Context, p *Proposal) Verdict {
 	ctx, cancel := context.WithTimeout(ctx, validateTimeout)
 	defer cancel()
+	if slices.Contains(p.Affected, r.opt.Name) {
+		r.writing.Lock()
+		err := r.store.probe(p)
+		r.writing.Unlock()
+		if err != nil {
+			return Verdict{Errors: []string{err.Error()}}
+		}
+	}
 	return r.opt.Validate(ctx, r.View(), p)
 }
 

@@ -78,6 +78,8 @@ type Proposal struct {
 	Trust   *history.Trust    `json:"trust,omitempty"` // nil: unchanged
 	// Overridden permits documents that local files override, as for an import.
 	Overridden bool `json:"overridden,omitempty"`
+	// Affected are the servers that must not miss the change. They also check that their disk can store it.
+	Affected []string `json:"affected,omitempty"`
 }
 
 // Origin is a position in a file.

@@ -73,8 +73,13 @@ func (c *converger) run(ctx context.Context) {
 
 // pass reports whether it waits for something that does not wake it.
 func (c *converger) pass(ctx context.Context) (busy bool) {
-	cfg, v, statuses := c.host.Config(), c.view(), c.replica.Statuses()
-	c.caughtUp = c.caughtUp || !cfg.OptedIn || hasCaughtUp(v, statuses) || clock.SinceBoot()-c.started >= cfg.Join.AloneAfter
+	cfg, statuses, v := c.host.Config(), c.replica.Statuses(), c.view() // The view has what those exchanges have brought.
+	if !c.caughtUp {
+		// A node that cannot store a later revision is not alone: it knows that its definitions are outdated.
+		behind := isBehind(c.replica.View(), statuses)
+		alone := clock.SinceBoot()-c.started >= cfg.Join.AloneAfter && (!behind || len(c.replica.Faults()) == 0)
+		c.caughtUp = !cfg.OptedIn || alone || v != nil && !behind && hasAskedAll(statuses)
+	}
 	if v == nil || v.Removed {
 		c.setAwaited(ctx, v, nil)
 		return !c.caughtUp
@@ -92,8 +97,13 @@ func (c *converger) pass(ctx context.Context) (busy bool) {
 	return !c.caughtUp || len(c.blocked) > 0 || renamed
 }
 
-// hasCaughtUp reports whether a node that has just started has the latest revision that it can get.
-func hasCaughtUp(v *cluster.View, others []cluster.Status) bool {
+// isBehind reports whether a reachable member has a revision that this node lacks.
+func isBehind(v *cluster.View, others []cluster.Status) bool {
+	return slices.ContainsFunc(others, func(s cluster.Status) bool { return s.Reachable && s.Head != history.ID{} && v.Entry(s.Head) == nil })
+}
+
+// hasAskedAll reports whether a node that has just started has tried every member, and has reached one.
+func hasAskedAll(others []cluster.Status) bool {
 	reached := len(others) == 0
 	for _, s := range others {
 		if !s.Tried {
@@ -101,7 +111,7 @@ func hasCaughtUp(v *cluster.View, others []cluster.Status) bool {
 		}
 		reached = reached || s.Reachable
 	}
-	return v != nil && reached
+	return reached
 }
 
 // appliedDocuments returns the documents that are on disk.

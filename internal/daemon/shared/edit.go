@@ -220,7 +220,8 @@ func (s *Shared) resolve(keep string) builder {
 				tip.Number, tip.ID.Short(), cmp.Or(summary(docs, changes), "no definition changes"), c.Keep.ID.Short()))
 			for _, m := range v.Log.Trust(tip).Members {
 				if own := v.Log.Trust(c.Keep).Member(m.Name); !m.Vacant() && (own == nil || !bytes.Equal(own.TLSKey, m.TLSKey)) {
-					result.Warnings = append(result.Warnings, m.Name+" is a member only in the abandoned branch, and has to join again")
+					c.Revoked = append(c.Revoked, m) // Otherwise it could go on signing revisions in that branch.
+					result.Warnings = append(result.Warnings, m.Name+" is a member only in the abandoned branch: its keys are revoked, and it has to join again")
 				}
 			}
 		}

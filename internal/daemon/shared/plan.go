@@ -441,6 +441,7 @@ func (x *situation) planRemove(c *api.SharedChange) (*plan, error) {
 	p := x.newPlan("remove the member "+m.Name, c.Down)
 	// Without its successor, a running predecessor stays.
 	earlier := slices.DeleteFunc(slices.Clone(x.trust.Steps), func(s history.Step) bool { return s.Node == m.Name || s.Other == m.Name && s.Kind != stepVote })
+	earlier = append(x.undrainPredecessor(m.Name), earlier...)
 	var vote []history.Step
 	switch {
 	case !slices.Contains(x.voters(), m.Name), slices.ContainsFunc(earlier, func(s history.Step) bool { return s.Other == m.Name }):
@@ -461,6 +462,17 @@ func (x *situation) planRemove(c *api.SharedChange) (*plan, error) {
 	p.change.Urgent = c.Compromised
 	p.setSteps(vote, earlier, forMirrors(stepDrop, m.Name, "", mirrorsOn(x.docs, m.Name)))
 	return p, p.leaveDocuments(m.Name)
+}
+
+// undrainPredecessor returns the step that takes a server back into service, if it was drained for this successor.
+func (x *situation) undrainPredecessor(successor string) []history.Step {
+	for _, s := range x.trust.Steps {
+		m, pending := x.trust.Member(s.Node), slices.Index(x.trust.Steps, history.Step{Kind: stepDrain, Node: s.Node, Other: successor}) > 0
+		if s.Kind == stepRevoke && s.Other == successor && m != nil && !m.Witness() && !pending {
+			return []history.Step{{Kind: stepUndrain, Node: s.Node}}
+		}
+	}
+	return nil
 }
 
 func (x *situation) mayRemove(c *api.SharedChange, m *history.Member, spare string) error {

@@ -55,6 +55,11 @@ func replacingN2(x *situation) {
 	x.trust, x.docs = p.change.Trust, p.edited()
 }
 
+// drainingN2 continues replacingN2 up to the drain.
+func drainingN2(x *situation) {
+	x.trust.Steps = x.trust.Steps[slices.IndexFunc(x.trust.Steps, func(s history.Step) bool { return s.Kind == stepDrain }):]
+}
+
 func outcome(p *plan, err error) string {
 	if refusal, ok := errors.AsType[*api.Refusal](err); ok {
 		return "refused: " + refusal.Rule
@@ -106,6 +111,7 @@ func TestPlanMembers(t *testing.T) {
 		"repeat that":           {given{replacingN2}, replace("n2", "n4=192.0.2.4"), "token n4"},
 		"replace the successor": {given{replacingN2}, replace("n4", "n5=192.0.2.5"), "token n5, join n5, vote n5, drop n4, replica n5, resync n5, drain n2, drop n2, revoke n2"},
 		"remove the successor":  {given{replacingN2}, remove("n4"), "drop n4"},
+		"that, after the drain": {given{replacingN2, drainingN2}, remove("n4"), "undrain n2, drop n4"},
 
 		"remove":            {given{withSpare}, remove("n2"), "drain n2, drop n2, vote n4, revoke n2"},
 		"unreachable":       {given{off("n2")}, remove("n2"), "refused: down"},
@@ -155,6 +161,12 @@ func TestDecideStep(t *testing.T) {
 			history.Step{Kind: stepReplica, Node: "n2", Service: "disk"},
 			"mirror add disk n2",
 		},
+		"undrain": {
+			func(x *situation) { x.snapshot.Nodes = []api.Node{{Name: "n1", Flags: []string{api.FlagDrained}}} },
+			history.Step{Kind: stepUndrain, Node: "n1"},
+			"undrain",
+		},
+		"undrained":   {func(x *situation) { x.snapshot.Nodes = []api.Node{{Name: "n1"}} }, history.Step{Kind: stepUndrain, Node: "n1"}, "done"},
 		"resync runs": {func(x *situation) { x.snapshot.Services[0].Mirror.Copies[1].State = api.CopyCatchingUp }, history.Step{Kind: stepResync, Node: "n2", Service: "disk"}, ""},
 		"resynced":    {nil, history.Step{Kind: stepResync, Node: "n2", Service: "disk"}, "done"},
 	} {
@@ -167,6 +179,8 @@ func TestDecideStep(t *testing.T) {
 			got = a.voters.CommandLine()
 		case a.mirror != nil:
 			got = a.mirror.CommandLine()
+		case a.verb != "":
+			got = string(a.verb)
 		case a.operator != "":
 			got = "operator: " + a.operator[strings.Index(a.operator, "srrctl"):]
 		case a.done:

@@ -16,6 +16,7 @@ const (
 	stepVote    = "vote"    // Node takes the vote of Other
 	stepReplica = "replica" // Node gets a replica
 	stepResync  = "resync"  // that becomes up to date
+	stepUndrain = "undrain" // Node stays, because its successor was removed
 	stepDrain   = "drain"   // the services leave Node
 	stepDrop    = "drop"    // Node loses its replica
 	stepRevoke  = "revoke"  // Node is no longer a member
@@ -36,6 +37,8 @@ func describeStep(s history.Step) string {
 		return "resync the replica of " + s.Service + " on " + s.Node
 	case stepDrain:
 		return "drain " + s.Node
+	case stepUndrain:
+		return "undrain " + s.Node
 	case stepDrop:
 		return "remove the replica of " + s.Service + " on " + s.Node
 	case stepRevoke:
@@ -49,9 +52,9 @@ type action struct {
 	done     bool // the step can be removed, after the command if there is one
 	voters   *api.VoterChange
 	mirror   *api.MirrorChange
-	drain    bool
-	waits    string // a condition that should end by itself
-	operator string // a command that is never automated, with its reason
+	verb     api.Verb // for this node
+	waits    string   // a condition that should end by itself
+	operator string   // a command that is never automated, with its reason
 }
 
 // first returns the first reachable server among the names. It returns one to avoid only if there is no other.
@@ -76,6 +79,11 @@ func (x *situation) decide(s history.Step) action {
 		return x.decideMirror(s)
 	case s.Kind == stepDrain && s.Node == x.self:
 		return x.decideDrain()
+	case s.Kind == stepUndrain && s.Node == x.self:
+		if n := x.snapshot.NodeNamed(x.self); n == nil || n.Has(api.FlagDrained) {
+			return action{verb: api.Undrain}
+		}
+		return action{done: true}
 	case x.first(servers, s.Node, s.Other) != x.self:
 	case m == nil, s.Kind == stepJoin && !m.Vacant(), s.Kind == stepRevoke && s.Node != x.self:
 		return action{done: true}
@@ -92,7 +100,7 @@ func (x *situation) decide(s history.Step) action {
 
 func (x *situation) decideDrain() action {
 	if n := x.snapshot.NodeNamed(x.self); n == nil || !n.Has(api.FlagDrained) {
-		return action{drain: true}
+		return action{verb: api.Drain}
 	}
 	for i := range x.snapshot.Services {
 		svc := &x.snapshot.Services[i]

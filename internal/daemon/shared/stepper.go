@@ -100,8 +100,10 @@ func (r *stepper) execute(ctx context.Context, a action) (err error) {
 		_, err = r.opt.Admin.ChangeVoters(ctx, *a.voters)
 	case a.mirror != nil:
 		_, err = r.opt.Admin.ChangeMirror(ctx, *a.mirror)
-	case a.drain:
+	case a.verb == api.Drain:
 		_, err = r.opt.Daemon.Do(ctx, api.Command{Verb: api.Drain, Author: author, Reason: "the node leaves the cluster"})
+	case a.verb == api.Undrain:
+		_, err = r.opt.Daemon.Do(ctx, api.Command{Verb: api.Undrain, Author: author})
 	}
 	if err != nil || !a.done {
 		return err

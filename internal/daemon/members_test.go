@@ -104,7 +104,9 @@ func TestReplaceRunningServers(t *testing.T) {
 	n2.halt()
 
 	w.startWitness()
-	n4.await("the witness", func(s *api.Snapshot) bool { return s.Shared.Members[len(s.Shared.Members)-1].State == api.MemberCurrent })
+	n4.await("the witness", func(s *api.Snapshot) bool {
+		return s.Shared.Members[len(s.Shared.Members)-1].State == api.MemberCurrent
+	})
 	n3.startAsConfigured()
 	c.awaitCurrent(n3, n4, n5)
 	n3.awaitVoters("n3", "n4", "n5")

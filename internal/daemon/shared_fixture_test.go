@@ -2,6 +2,7 @@ package daemon_test
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,13 +19,19 @@ import (
 // newSharedCluster starts a cluster that has opted in, with the CA on n1 and without services. Fewer than three
 // nodes have no voters.
 func newSharedCluster(t testing.TB, size int) *cluster {
-	c := newCluster(t, size, "")
+	c := newCluster(t, min(size, 3), "")
 	if c.shared = true; size < 3 {
 		c.voters = nil
 	}
 	c.giveCA(c.members[0])
 	c.start()
 	c.enable()
+	for n := 4; n <= size; n++ { // They join, because the opt-in would give them the default vote port.
+		m := c.newHost(fmt.Sprint("n", n), byte(n))
+		c.members = append(c.members, m.join(c.members[0].change(api.SharedChange{Do: api.SharedAddNode, New: m.seat()})))
+		m.awaitCA()
+		c.awaitCurrent(c.members...)
+	}
 	return c
 }
 

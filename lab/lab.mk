@@ -4,7 +4,7 @@
 GO ?= go
 LAB_SUDO := $(if $(filter 0,$(shell id -u)),,sudo)
 
-.PHONY: lab-build demo demo-lan demo-strict lab-strict lab-containers bench numbers lab-test lab-faults lab-agents lab-frr lab-soak lab-busy lab-down guests demo-disk bench-disk bench-drbd bench-takeover test-guests journey-postgres journey-faults journey-certificates journey-files journey-system journey-packages versus-keepalived lab-keepalived
+.PHONY: lab-build demo demo-lan demo-strict lab-strict lab-containers bench numbers lab-test lab-faults lab-agents lab-frr lab-soak lab-busy lab-down guests demo-disk bench-disk bench-drbd bench-takeover test-guests journey-postgres journey-faults journey-certificates journey-day-two journey-files journey-system journey-packages versus-keepalived lab-keepalived
 
 # The lab runs the programs of `make build`, so that they are compiled once.
 lab-build: build
@@ -136,6 +136,11 @@ journey-faults:
 # That cluster on three guests goes through expiry, wrong clocks, and the CA procedures of docs/security.md.
 journey-certificates: journey-files
 	@$(LAB_SUDO) build/srr-lab journey-certificates
+
+# Replaces every host of a packaged cluster by docs/replace-node.md, while a client writes to a mirror.
+journey-day-two:
+	@$(MAKE) --no-print-directory journey-files JOURNEY=short
+	$(GO) test -tags lab -count 1 -timeout 20m -v -exec "$(LAB_SUDO)" -run TestDayTwo ./lab/journey -day-two
 
 journey-files:
 	@$(MAKE) --no-print-directory deps PACKAGES="frr iproute2 e2fsprogs xz-utils mmdebstrap qemu-system-x86"

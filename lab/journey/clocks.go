@@ -2,16 +2,18 @@ package journey
 
 import (
 	"context"
+	_ "embed"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"srr/lab/ledger"
+	"srr/lab/manual"
 )
 
-// Certificates builds the cluster of the PostgreSQL tutorial on three guests, and adds a virtual IP. While a
-// client writes, it lets all certificates expire, sets the clocks ten years off, and replaces and restores the CA
+// Certificates builds the cluster of the PostgreSQL tutorial on three guests, with local files, and adds a
+// virtual IP. While a client writes, it lets all certificates expire, sets the clocks ten years off, and replaces and restores the CA
 // with the commands of the page security. It fails if a service stops, moves or runs twice, or a row is lost.
 func Certificates(ctx context.Context, o Options, security string) (err error) {
 	p := new(postgres)
@@ -22,7 +24,7 @@ func Certificates(ctx context.Context, o Options, security string) (err error) {
 	if c.procedures, err = readProcedures(security); err != nil {
 		return err
 	}
-	sections, err := setupSections(o.Page, p.hooks())
+	sections, err := unsharedSections(o.Page)
 	if err != nil {
 		return err
 	}
@@ -36,6 +38,26 @@ func Certificates(ctx context.Context, o Options, security string) (err error) {
 		}
 		return c.run(ctx, c.guestStages())
 	})
+}
+
+//go:embed unshared.md
+var unshared string
+
+// unsharedSections is the setup of the tutorial for a cluster that has not opted in to the shared configuration.
+func unsharedSections(page string) ([]manual.Section, error) {
+	sections, err1 := setupSections(page, new(postgres).hooks())
+	replacements, err2 := manual.Parse("lab/journey/unshared.md", unshared)
+	if err := errors.Join(err1, err2); err != nil {
+		return nil, err
+	}
+	for _, r := range replacements {
+		i := slices.IndexFunc(sections, func(s manual.Section) bool { return s.Title == r.Title })
+		if i < 0 {
+			return nil, fmt.Errorf("%s has no section %q: restore it, or change lab/journey/unshared.md", page, r.Title)
+		}
+		sections[i] = r
+	}
+	return sections, nil
 }
 
 // guestStages move all clocks past the life of a certificate, and later past that of the CA. Each of these dates

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -114,6 +115,10 @@ func (s *site) stepOn(ctx context.Context, name string, step manual.Step) (err e
 		_, err = h.RunWith(ctx, strings.NewReader(step.Text), "tee", "-a", step.File)
 	case step.Action == manual.Wait:
 		err = s.await(ctx, name, step.Text, step.Until)
+	case step.Action == manual.WaitGone:
+		err = s.awaitOutput(ctx, name, step.Text, step.Until, false)
+	case strings.Contains(step.Text, joinCommand):
+		err = s.join(ctx, name, step.Text)
 	case step.Text == "systemctl reboot\n" && s.guests[name] != nil:
 		// The shutdown may end the agent before it responds. If the command failed, the guest stays up.
 		_, failed := s.shell(ctx, name, step.Text)
@@ -158,13 +163,39 @@ func (s *site) on(name, script string) task {
 
 // await repeats a command until it prints a text, whatever its exit status.
 func (s *site) await(ctx context.Context, name, command, text string) error {
+	return s.awaitOutput(ctx, name, command, text, true)
+}
+
+func (s *site) awaitOutput(ctx context.Context, name, command, text string, present bool) error {
 	return poll.Until(ctx, time.Second, func() error {
 		out, err := s.query(ctx, name, command+" || true")
-		if err == nil && !strings.Contains(out, text) {
-			err = fmt.Errorf("%s does not print %q, but:\n%s", command, text, out)
+		switch {
+		case err != nil || strings.Contains(out, text) == present:
+			return err
+		case present:
+			return fmt.Errorf("%s does not print %q, but:\n%s", command, text, out)
 		}
-		return err
+		return fmt.Errorf("%s still prints %q:\n%s", command, text, out)
 	})
+}
+
+// joinCommand stands in a page for the command that a server has printed.
+const joinCommand = "srrctl join TOKEN"
+
+var printedJoin = regexp.MustCompile(`(?m)^\s*(srrctl join \S{20,})$`)
+
+// join runs a script with the join command that was printed last.
+func (s *site) join(ctx context.Context, name, script string) error {
+	printed, err := os.ReadFile(s.transcript.Name())
+	if err != nil {
+		return err
+	}
+	commands := printedJoin.FindAllSubmatch(printed, -1)
+	if commands == nil {
+		return errors.New("no server has printed a join command")
+	}
+	_, err = s.shell(ctx, name, strings.Replace(script, joinCommand, string(commands[len(commands)-1][1]), 1))
+	return err
 }
 
 // dump prints diagnostics for a failure: the state of each host that responds, and its journal.

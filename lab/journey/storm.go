@@ -79,7 +79,7 @@ func (s *storm) hooks() map[string]hook {
 		"Stop PostgreSQL": {after: func(ctx context.Context) error {
 			return inOrder(ctx, s.on("db1", "cd /; "+pgChecksums+" --enable "+ext4Mount+".old/15/main"), s.observe)
 		}},
-		"Start the cluster": {
+		"Define the disk": {
 			before: s.onServers(fmt.Sprintf("echo ,%dKiB | sfdisk -q /dev/vdc; udevadm settle", xfsSize>>10)),
 			after:  s.retryScript("db1", "srrctl mirror create "+xfsMirror+" --xfs"),
 		},
@@ -97,7 +97,7 @@ func stormSections(page string) ([]manual.Section, error) {
 	for _, section := range sections {
 		for i, step := range section.Steps {
 			if step.Action == manual.Write && strings.HasSuffix(step.Text, ext4Mount+"}\n") {
-				section.Steps[i].Text += fmt.Sprintf("    depends-on: [%s]\n  %[1]s: {group: pg, mirror: {device: %s, mount: %s}}\n", xfsMirror, xfsDevice, xfsMount)
+				section.Steps[i].Text += fmt.Sprintf("    depends-on: [%s]\n  %[1]s: {group: pg, nodes: [db1, db2], mirror: {device: %s, mount: %s}}\n", xfsMirror, xfsDevice, xfsMount)
 				return sections, nil
 			}
 		}

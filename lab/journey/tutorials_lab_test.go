@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"testing"
 	"time"
 
@@ -26,10 +25,7 @@ func TestLANTutorial(t *testing.T) {
 		{"n2", "eth0", "lan", "192.0.2.2/24", ""},
 		{client, "eth0", "lan", "192.0.2.200/24", ""},
 	})
-	r.read(map[string]hook{
-		"Add the second node": {before: r.pasteJoinCommand},
-		"Test a failover":     r.failover("192.0.2.80"),
-	})
+	r.read(map[string]hook{"Test a failover": r.failover("192.0.2.80")})
 }
 
 // TestOSPFTutorial follows docs/tutorial-ospf.md.
@@ -115,6 +111,7 @@ func (r *rack) offerPackages(name string) {
 
 func (r *rack) plug(c cable) {
 	port := c.host + "-" + c.link
+	r.sh(switches, "ip link del %s 2>/dev/null || true", port) // of a destroyed predecessor
 	add := exec.Command("ip", "link", "add", c.link, "netns", r.pid(c.host), "type", "veth", "peer", "name", port, "netns", r.pid(switches))
 	if out, err := add.CombinedOutput(); err != nil {
 		r.Fatalf("%s: %v: %s", add, err, out)
@@ -141,20 +138,6 @@ func (r *rack) read(hooks map[string]hook) {
 	r.Must(r.follow(ctx, sections, hooks))
 }
 
-// pasteJoinCommand runs on n2 what srrd init has printed for it on n1.
-func (r *rack) pasteJoinCommand(ctx context.Context) error {
-	printed, err := os.ReadFile(r.transcript.Name())
-	if err != nil {
-		return err
-	}
-	command := regexp.MustCompile(`srrd init .* --name n2 --join \S+`).Find(printed)
-	if command == nil {
-		return errors.New("srrd init printed no command for n2")
-	}
-	_, err = r.shell(ctx, "n2", string(command))
-	return err
-}
-
 // failover cuts the power of n1 while it serves the client, and expects n2 to serve it afterwards.
 func (r *rack) failover(addr string) hook {
 	servedBy := func(ctx context.Context, name string) error {
@@ -166,17 +149,22 @@ func (r *rack) failover(addr string) hook {
 			if err := servedBy(ctx, "n1"); err != nil {
 				return err
 			}
-			// The link goes first: a host without power does not close its connections.
-			if _, err := r.shell(ctx, switches, "ip link set n1-eth0 nomaster"); err != nil {
-				return err
-			}
-			m := r.containers["n1"]
-			delete(r.containers, "n1")
-			delete(r.hosts, "n1")
-			return m.Close()
+			return r.destroy(ctx, "n1")
 		},
 		after: func(ctx context.Context) error { return servedBy(ctx, "n2") },
 	}
+}
+
+// destroy cuts the power of a host, whose files are lost with it.
+func (r *rack) destroy(ctx context.Context, name string) error {
+	// The link goes first: a host without power does not close its connections.
+	if _, err := r.shell(ctx, switches, "ip link set "+name+"-eth0 nomaster"); err != nil {
+		return err
+	}
+	m := r.containers[name]
+	delete(r.containers, name)
+	delete(r.hosts, name)
+	return m.Close()
 }
 
 // optHost finds programs in /opt/srr first, because its /usr is read-only.

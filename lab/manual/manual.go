@@ -8,6 +8,7 @@
 //	On a, write `/file`:                         a block with the content follows
 //	On a, append to `/file`:                     the same
 //	On a, wait until `command` prints `text`.
+//	On a, wait until `command` no longer prints `text`.
 //
 // A fenced block without such a sentence is an error, unless its language is "text": sample output.
 package manual
@@ -24,10 +25,11 @@ type Action uint8
 
 // The actions.
 const (
-	Run    Action = iota // Text is a shell script
-	Write                // Text replaces File
-	Append               // Text is added to File
-	Wait                 // Text is a command, repeated until its output contains Until
+	Run      Action = iota // Text is a shell script
+	Write                  // Text replaces File
+	Append                 // Text is added to File
+	Wait                   // Text is a command, repeated until its output contains Until
+	WaitGone               // the same, until its output lacks Until
 )
 
 // Step is one instruction of a page.
@@ -52,7 +54,7 @@ var (
 	// A heading, a fenced block, or a paragraph.
 	element = regexp.MustCompile("(?m)^#+ (.*)$|^```(.*)\n((?s:.*?))^```$|(?:^(?:[^#`\n]|`[^`]).*\n?)+")
 	intro   = regexp.MustCompile(onHosts + "(?:, (write|append to) `(/[^`]+)`|, [^.]+)?:$")
-	wait    = regexp.MustCompile(onHosts + ", wait until `([^`]+)` prints `([^`]+)`\\.$")
+	wait    = regexp.MustCompile(onHosts + ", wait until `([^`]+)` (no longer )?prints `([^`]+)`\\.$")
 	between = regexp.MustCompile(`, | and `)
 )
 
@@ -85,7 +87,8 @@ func Parse(name, text string) (sections []Section, _ error) {
 		case at[4] < 0:
 			paragraph = strings.Join(strings.Fields(text[at[0]:at[1]]), " ")
 			if m := wait.FindStringSubmatch(paragraph); m != nil {
-				add(Step{Place: place, Hosts: between.Split(m[1], -1), Action: Wait, Text: m[2], Until: m[3]})
+				action := map[string]Action{"": Wait, "no longer ": WaitGone}[m[3]]
+				add(Step{Place: place, Hosts: between.Split(m[1], -1), Action: action, Text: m[2], Until: m[4]})
 			} else if strings.Contains(paragraph, "wait until `") {
 				return nil, fmt.Errorf("%s: end the paragraph with \"On HOST, wait until `COMMAND` prints `TEXT`.\"", place)
 			}

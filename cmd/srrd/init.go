@@ -30,7 +30,8 @@ refuses to create a CA if a peer of that cluster responds.
 
 With --shared the servers share their services, members and CA. Run init on the first
 server only; it prints a srrctl join command for each other one. Of three or more
-servers, the first three by name vote. To keep using ospfd, add --router-ids.`,
+servers, the first three by name vote. To keep using ospfd, add --router-ids;
+--frr-only sets up FRR beforehand, on each server.`,
 		Example: `  srrd init
   srrd init --yes --cluster shop --service web --address 10.71.100.1 --kind make
   srrd init --yes --cluster shop --peers n1=192.0.2.1,n2=192.0.2.2 \
@@ -39,7 +40,7 @@ servers, the first three by name vote. To keep using ospfd, add --router-ids.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			o.File = *path
-			if err := frr.runIfRequested(cmd.Context(), o, cmd.OutOrStdout()); err != nil {
+			if err := frr.runIfRequested(cmd.Context(), o, cmd.OutOrStdout()); err != nil || frr.only {
 				return err
 			}
 			host, err := os.Hostname()

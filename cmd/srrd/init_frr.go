@@ -28,6 +28,7 @@ import (
 // the operator's configuration.
 type frrSetup struct {
 	link, area string
+	only       bool         // init ends after the setup
 	address    netip.Prefix // the first address of the link
 	routerID   string       // required by the flag or the node's certificate; may be empty
 
@@ -41,6 +42,7 @@ func frrFlags(cmd *cobra.Command) *frrSetup {
 	s := &frrSetup{daemons: "/etc/frr/daemons"}
 	cmd.Flags().StringVar(&s.link, "ospf-interface", "", "set up FRR first, with OSPF on this interface; adds only what is missing")
 	cmd.Flags().StringVar(&s.area, "ospf-area", "", "OSPF area of that interface (default 0)")
+	cmd.Flags().BoolVar(&s.only, "frr-only", false, "with --ospf-interface: write no configuration, as before init --shared or srrctl join")
 	return s
 }
 
@@ -49,6 +51,8 @@ func (s *frrSetup) runIfRequested(ctx context.Context, o wizard.Options, out io.
 	switch {
 	case s.link == "" && s.area != "":
 		return errors.New("--ospf-area requires --ospf-interface")
+	case s.link == "" && s.only:
+		return errors.New("--frr-only requires --ospf-interface")
 	case s.link == "":
 		return nil
 	case o.VTY != "" || o.OSPFAPI != "":
@@ -56,7 +60,7 @@ func (s *frrSetup) runIfRequested(ctx context.Context, o wizard.Options, out io.
 	case !isArea(cmp.Or(s.area, "0")):
 		return fmt.Errorf("%q is not an OSPF area, such as 0 or 0.0.0.1", s.area)
 	}
-	if _, err := os.Lstat(o.File); err == nil && !o.Force {
+	if _, err := os.Lstat(o.File); err == nil && !o.Force && !s.only {
 		return fmt.Errorf("write %s: it exists already; --force replaces it", o.File)
 	}
 	if s.address, err = firstAddress(s.link); err != nil {

@@ -78,15 +78,17 @@ func TestFRRRefusals(t *testing.T) {
 	dir := t.TempDir()
 	for want, c := range map[string]struct {
 		link, area string
+		only       bool
 		o          wizard.Options
 	}{
+		"--frr-only requires": {only: true},
 		"requires --ospf-i":   {area: "1"},
 		"is not an OSPF area": {link: "lo", area: "0\nend"},
 		"no interface":        {link: "lo\nend"},
 		"exists already":      {link: "lo", o: wizard.Options{File: dir}},
 		"cannot be combined":  {link: "lo", o: wizard.Options{VTY: dir}},
 	} {
-		s := &frrSetup{link: c.link, area: c.area, daemons: filepath.Join(dir, "none")}
+		s := &frrSetup{link: c.link, area: c.area, only: c.only, daemons: filepath.Join(dir, "none")}
 		if err := s.runIfRequested(t.Context(), c.o, io.Discard); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: %v", c, err)
 		}

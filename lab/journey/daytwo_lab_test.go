@@ -68,7 +68,7 @@ func TestDayTwo(t *testing.T) {
 	d.procedure("Add a witness", nil, []task{d.install(witness)}, d.settled("n1 n3 n4", "n1 n3 n4"))
 	d.procedure("Remove a server", nil, []task{d.moveTo("n3")}, d.settled("n1 n4", "n1 n4 witness"), d.lose("n3"))
 	d.procedure("Replace a witness", nil, []task{d.lose(witness), d.install(witness)}, d.settled("n1 n4", "n1 n4 witness"))
-	d.procedure("Add a server", nil, []task{d.install("n5")}, d.moveTo("n5"), d.settled("n1 n4 n5", "n1 n4 witness"))
+	d.procedure("Add a server", nil, []task{d.install("n5")}, d.settled("n1 n4 n5", "n1 n4 witness"), d.moveTo("n5"))
 	for _, s := range sections {
 		if !slices.Contains(d.followed, s.Title) {
 			t.Errorf("the journey leaves out the section %q", s.Title)

@@ -18,14 +18,33 @@ import (
 	"srr/lab/manual"
 )
 
+var lanCables = []cable{
+	{"n1", "eth0", "lan", "192.0.2.1/24", ""},
+	{"n2", "eth0", "lan", "192.0.2.2/24", ""},
+	{client, "eth0", "lan", "192.0.2.200/24", ""},
+}
+
 // TestLANTutorial follows docs/tutorial-lan.md.
 func TestLANTutorial(t *testing.T) {
-	r := newRack(t, "tutorial-lan", []cable{
-		{"n1", "eth0", "lan", "192.0.2.1/24", ""},
-		{"n2", "eth0", "lan", "192.0.2.2/24", ""},
-		{client, "eth0", "lan", "192.0.2.200/24", ""},
-	})
+	r := newRack(t, "tutorial-lan", lanCables)
 	r.read(map[string]hook{"Test a failover": r.failover("192.0.2.80")})
+}
+
+// TestQuickStartTutorial types the first commands of the README.
+func TestQuickStartTutorial(t *testing.T) {
+	all, err := manual.ReadBlocks("../../README.md")
+	scripts := all["First service"]
+	if err != nil || len(scripts) != 2 {
+		t.Fatalf("the README has %d blocks for its first service, not one for each server: %v", len(scripts), err)
+	}
+	r := newRack(t, "quick-start", lanCables)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	r.sh("n1", "%s", scripts[0])
+	r.Must(r.join(ctx, "n2", scripts[1]))
+	r.Must(r.await(ctx, "n2", "srrctl status", "Nothing is wrong"))
+	r.sh("n2", "echo n2 serves >/var/www/html/index.html; srrctl move web n2 --timeout 30s")
+	r.Must(r.await(ctx, client, "curl -s -m 1 http://192.0.2.80/", "n2 serves"))
 }
 
 // TestOSPFTutorial follows docs/tutorial-ospf.md.

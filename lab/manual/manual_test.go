@@ -45,6 +45,8 @@ l: w
 '''
 
 It takes time. On b, wait until 'show -h 192.0.2.1' prints '[UU]'.
+
+On a, wait until 'show' no longer prints 'resync'.
 `))
 	want := []Section{
 		{"One", []Step{{Place: "p.md:10", Hosts: []string{"a", "b", "c"}, Text: "# no heading\n\nstart\n"}}},
@@ -52,6 +54,7 @@ It takes time. On b, wait until 'show -h 192.0.2.1' prints '[UU]'.
 			{Place: "p.md:24", Hosts: []string{"a"}, Action: Write, File: "/etc/x.yaml", Text: "k: v\n"},
 			{Place: "p.md:30", Hosts: []string{"a", "b"}, Action: Append, File: "/etc/x.yaml", Text: "l: w\n"},
 			{Place: "p.md:34", Hosts: []string{"b"}, Action: Wait, Text: "show -h 192.0.2.1", Until: "[UU]"},
+			{Place: "p.md:36", Hosts: []string{"a"}, Action: WaitGone, Text: "show", Until: "resync"},
 		}},
 	}
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {

@@ -10,14 +10,14 @@ import (
 	"srr/lab/labtest"
 )
 
-// firstService returns the first block of commands in that section of the README.
+// firstService returns the first block of commands for OSPF in the README.
 func firstService(t *testing.T) []string {
 	t.Helper()
 	readme, err := os.ReadFile("../../README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, section, _ := strings.Cut(string(readme), "\n## First service\n")
+	_, section, _ := strings.Cut(string(readme), "\n### Across subnets\n")
 	_, block, _ := strings.Cut(section, "```\n")
 	block, _, found := strings.Cut(block, "\n```")
 	commands := strings.Split(block, "\n")

@@ -11,10 +11,12 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"srr/internal/agent/mirrored"
 	"srr/internal/api"
+	"srr/internal/base/clock"
 	"srr/internal/daemon/quorum"
 	"srr/internal/lease"
 	"srr/internal/mirror"
@@ -68,7 +70,7 @@ func (st *Storage) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply 
 	nodes := nodesWith(st.host.Snapshot(), c.Service, c.Node)
 	job := &mirrorJob{MirrorChange: &c, spec: spec, nodes: nodes}
 	job.checkNodes = func(nodes []string, size int64) (err error) {
-		answers, failed := st.queryNodes(ctx, nodes, server.Request{Service: c.Service, Size: size, Overwrite: c.Overwrite})
+		answers, failed := st.queryDevices(ctx, nodes, server.Request{Service: c.Service, Size: size, Overwrite: c.Overwrite})
 		job.latest = unsupported(nodes, answers, failed) == nil
 		if c.Do == api.MirrorAdd { // first: an older version takes a replica of format 2 for foreign data, and suggests --overwrite
 			if err := st.mayAdd(c.Service, c.Node, answers[0], failed[0]); err != nil {
@@ -133,9 +135,33 @@ func (st *Storage) queryNodes(ctx context.Context, nodes []string, q server.Requ
 	return answers, failed
 }
 
+// processStart is how long a command waits for a mirror process to listen.
+const processStart = 5 * time.Second
+
+// queryDevices is queryNodes for a new replica. Its mirror may have been defined a moment ago, and a node starts its
+// mirror process only then.
+func (st *Storage) queryDevices(ctx context.Context, nodes []string, q server.Request) (answers []server.Response, failed []error) {
+	retryRefused(ctx, func() []error {
+		answers, failed = st.queryNodes(ctx, nodes, q)
+		return failed
+	})
+	return answers, failed
+}
+
+// retryRefused repeats a query while a connection is refused, for processStart at most.
+func retryRefused(ctx context.Context, query func() []error) {
+	ctx, cancel := context.WithTimeout(ctx, processStart)
+	defer cancel()
+	for errors.Is(errors.Join(query()...), syscall.ECONNREFUSED) {
+		if !clock.Pause(ctx, 200*time.Millisecond) {
+			return
+		}
+	}
+}
+
 // localRoom has the mirror process examine the local device: srrd's unit denies srrd access to devices.
 func (st *Storage) localRoom(ctx context.Context, c *mirrorJob) (int64, error) {
-	answers, failed := st.queryNodes(ctx, []string{st.host.Config().Name}, server.Request{Service: c.Service, Overwrite: c.Overwrite, Primary: true})
+	answers, failed := st.queryDevices(ctx, []string{st.host.Config().Name}, server.Request{Service: c.Service, Overwrite: c.Overwrite, Primary: true})
 	c.localLatest = answers[0].Format >= mirror.LatestFormat
 	switch a := answers[0]; {
 	case a.Unfit != "":

@@ -7,7 +7,10 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"srr/internal/api"
 	"srr/internal/api/apitest"
@@ -112,6 +115,31 @@ func TestRoomWithoutAnswer(t *testing.T) {
 	}
 	if room, err := st.localRoom(t.Context(), c); room != 2<<20 || err != nil {
 		t.Errorf("%d bytes, %v", room, err)
+	}
+}
+
+// TestWaitForTheMirrorProcess: mirror create may follow the definition of the mirror at once.
+func TestWaitForTheMirrorProcess(t *testing.T) {
+	for _, c := range []struct {
+		err         error
+		lasts, want time.Duration
+	}{
+		{syscall.ECONNREFUSED, time.Second, time.Second},
+		{syscall.ECONNREFUSED, time.Hour, processStart},
+		{syscall.EHOSTUNREACH, time.Hour, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			retryRefused(t.Context(), func() []error {
+				if time.Since(began) < c.lasts {
+					return []error{nil, c.err}
+				}
+				return []error{nil, nil}
+			})
+			if waited := time.Since(began); waited != c.want {
+				t.Errorf("%v for %s: waited %s, want %s", c.err, c.lasts, waited, c.want)
+			}
+		})
 	}
 }
 

@@ -70,6 +70,9 @@ func TestReplaceTheFounder(t *testing.T) {
 	n2.refused("member", replace)
 	n1.halt()
 	began := time.Now()
+	if absent := n2.change(replace).Absent; len(absent) > 0 {
+		t.Errorf("%s is to get the change when it returns, although it is revoked", absent)
+	}
 	result := n2.finish(replace)
 	if waited := time.Since(began); waited < 10*time.Second {
 		t.Errorf("the name was free after %s, within a lease", waited)

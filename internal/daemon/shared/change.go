@@ -97,7 +97,10 @@ func (s *Shared) commit(ctx context.Context, q cluster.Request, build builder) (
 }
 
 func (s *Shared) describe(result *api.SharedResult, r *cluster.Result) {
-	result.Changed, result.Text, result.Absent = true, r.Change.Summary, r.Absent
+	result.Changed, result.Text = true, r.Change.Summary
+	result.Absent = slices.DeleteFunc(slices.Clone(r.Absent), func(name string) bool { // A revoked host never gets the change.
+		return slices.ContainsFunc(r.Change.Revoked, func(m history.Member) bool { return m.Name == name })
+	})
 	v, manifest := s.replica.View(), r.Base.Manifest()
 	for _, name := range slices.Sorted(maps.Keys(r.Change.Documents)) {
 		result.Diff = append(result.Diff, api.DocumentDiff{Name: name, Old: v.Text(manifest[name]), New: r.Change.Documents[name]})

@@ -6,11 +6,13 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"srr/internal/identity"
 	"srr/lab/labtest"
 )
 
@@ -87,15 +89,34 @@ func TestSharedCertificateDates(t *testing.T) {
 	b.createMirror()
 	w := b.startWriter()
 	b.settle(n1, "app", "web")
-	for _, years := range [][]int{{-10, -10, -10}, {10, -10, 10}} {
-		for i, host := range servers {
-			b.misdated(host, years[i])()
+	moveCA := func(from, to string) {
+		for _, host := range servers {
+			b.Retry("the CA on "+host, func() error { return os.Rename(b.pki(host, from), b.pki(host, to)) })
 		}
+	}
+	for _, host := range servers {
+		b.issueUser(host, "user-"+host) // which shows that the host has received the CA
+	}
+	installs := []func(){b.misdated(n1, -10), b.misdated(n2, -10), b.misdated(n3, 10)}
+	moveCA(identity.DirCA, "../ca-away") // or each server would renew its certificates before another sees them
+	for _, install := range installs {
+		install()
+	}
+	restart := func(when string) {
 		b.restart(syscall.SIGQUIT, servers...)
 		b.awaitMembers()
-		b.awaitRenewed(servers...)
-		when := fmt.Sprint("with certificates off by ", years, " years")
+		b.awaitCurrent(servers...)
 		b.requireOneRun(when, "app", "web")
 		w.requireUninterrupted(when)
 	}
+	restart("with invalid dates")
+	for _, host := range servers {
+		if b.isValid(host, identity.FileNode) {
+			t.Fatalf("the certificate of %s is valid", host)
+		}
+	}
+	moveCA("../ca-away", identity.DirCA)
+	restart("during the renewal")
+	b.awaitRenewed(servers...)
+	restart("after the renewal")
 }

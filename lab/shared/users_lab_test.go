@@ -78,10 +78,14 @@ func (b *bed) awaitRenewed(hosts ...string) {
 	b.Helper()
 	for _, host := range hosts {
 		for _, name := range []string{identity.FileNode, identity.FileRecords} {
-			b.Eventually("the renewal of "+name+" on "+host, func() bool {
-				certs, err := identity.ReadCertificates(b.pki(host, name))
-				return err == nil && time.Now().After(certs[0].NotBefore) && time.Now().Before(certs[0].NotAfter)
-			})
+			b.Eventually("the renewal of "+name+" on "+host, func() bool { return b.isValid(host, name) })
 		}
 	}
+}
+
+func (b *bed) isValid(host, file string) bool {
+	b.Helper()
+	certs, err := identity.ReadCertificates(b.pki(host, file))
+	b.Must(err)
+	return time.Now().After(certs[0].NotBefore) && time.Now().Before(certs[0].NotAfter)
 }

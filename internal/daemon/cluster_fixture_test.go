@@ -37,8 +37,9 @@ type cluster struct {
 	pki     *identitytest.PKI
 	members []*member
 	voters  []string // quorum.voters
-	shared  bool     // the members have opted in
-	ospf    bool     // the medium is an ospfd that does not run
+	lease   time.Duration
+	shared  bool // the members have opted in
+	ospf    bool // the medium is an ospfd that does not run
 
 	mu        sync.Mutex
 	forbidden netip.Addr             // must not be announced
@@ -63,7 +64,7 @@ type member struct {
 
 // newCluster configures n1 to nN, of which the first three vote. It starts none.
 func newCluster(t testing.TB, size int, services string) *cluster {
-	c := &cluster{t: t, pki: identitytest.New(t, "main"), voters: []string{"n1", "n2", "n3"}, holders: map[netip.Addr]*member{}}
+	c := &cluster{t: t, pki: identitytest.New(t, "main"), voters: []string{"n1", "n2", "n3"}, lease: 10 * time.Second, holders: map[netip.Addr]*member{}}
 	root, err := os.MkdirTemp("", "srr") // short, for the sockets
 	if err != nil {
 		t.Fatal(err)
@@ -115,7 +116,7 @@ func (m *member) writeConfig() {
 	}
 	quorum := ""
 	if voters != nil {
-		quorum = "quorum: {lease: 10s, voters: {" + strings.Join(voters, ", ") + "}}"
+		quorum = "quorum: {lease: " + m.cluster.lease.String() + ", voters: {" + strings.Join(voters, ", ") + "}}"
 	}
 	medium := "}"
 	if m.cluster.ospf {

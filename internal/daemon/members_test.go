@@ -62,7 +62,7 @@ func TestAddAndRemoveMembers(t *testing.T) {
 // TestReplaceTheFounder: the host that has created the CA is destroyed, and reinstalled under its name.
 func TestReplaceTheFounder(t *testing.T) {
 	t.Parallel()
-	c := newSharedCluster(t, 3)
+	c := newSharedClusterWithLease(t, 3, shortLease)
 	n1, n2 := c.members[0], c.members[1]
 	n2.change(applying("  db: {addresses: [10.71.100.9], exclusion: strict, per-node: {n1: {preference: 200}}}\n"))
 	c.awaitHolder(dbAddress, n1)
@@ -74,7 +74,7 @@ func TestReplaceTheFounder(t *testing.T) {
 		t.Errorf("%s is to get the change when it returns, although it is revoked", absent)
 	}
 	result := n2.finish(replace)
-	if waited := time.Since(began); waited < 10*time.Second {
+	if waited := time.Since(began); waited < shortLease+3*time.Second { // and the time to disconnect it
 		t.Errorf("the name was free after %s, within a lease", waited)
 	}
 	n1 = n1.reinstalled().join(result)
@@ -170,7 +170,7 @@ func TestCompromisedServer(t *testing.T) {
 // TestExpiredMembers: servers that start with expired certificates take part, and renew them.
 func TestExpiredMembers(t *testing.T) {
 	t.Parallel()
-	c := newSharedCluster(t, 3)
+	c := newSharedClusterWithLease(t, 3, shortLease)
 	c.members[0].change(applying(strictDB))
 	for _, m := range c.members {
 		m.halt()

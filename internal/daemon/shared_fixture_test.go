@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"srr/internal/api"
 	"srr/internal/daemon"
@@ -19,7 +20,15 @@ import (
 // newSharedCluster starts a cluster that has opted in, with the CA on n1 and without services. Fewer than three
 // nodes have no voters.
 func newSharedCluster(t testing.TB, size int) *cluster {
+	return newSharedClusterWithLease(t, size, 10*time.Second)
+}
+
+// shortLease is for tests that wait for a lease to expire, and pass even if a busy machine loses one.
+const shortLease = 3 * time.Second
+
+func newSharedClusterWithLease(t testing.TB, size int, lease time.Duration) *cluster {
 	c := newCluster(t, min(size, 3), "")
+	c.lease = lease
 	if c.shared = true; size < 3 {
 		c.voters = nil
 	}

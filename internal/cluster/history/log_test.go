@@ -174,3 +174,26 @@ func FuzzAdd(f *testing.F) {
 		}
 	})
 }
+
+// TestRemovedLearnsNoMore: a former member gets the revisions up to its removal, and none after it.
+func TestRemovedLearnsNoMore(t *testing.T) {
+	old := found(3)
+	l := with(t, old, removal(old, "n01", "n03"))
+	removed := l.Head()
+	l = with(t, l, edit("n01", removed, "x"))
+	if got := l.Missing(old.Have(), removed); len(got) != 1 || got[0].ID() != removed.ID {
+		t.Errorf("%d revisions", len(got))
+	}
+}
+
+// TestWitnessCannotSign: that holds even if a record key was pinned for it.
+func TestWitnessCannotSign(t *testing.T) {
+	l := found(2)
+	r := Next("n01", l.Head())
+	r.Trust = l.Trust(l.Head())
+	r.Trust.Member("n02").RouterID = 0
+	l = with(t, l, signedBy(keyOf("n01"), r))
+	if _, accepted, _ := l.Add([]Signed{edit("n02", l.Head(), "x")}, anyRoot); accepted != nil {
+		t.Error("the revision of a witness is accepted")
+	}
+}

@@ -28,7 +28,7 @@ var layers = map[string]string{
 		adopt snapshot explain command output node input confirm
 		last_resort move
 		activate starting started stopping configure restore
-		rules peer_link failback overlap handover ranking position config_mismatch view
+		rules peer_link rollout failback overlap handover ranking position config_mismatch view
 		duplicate medium peer_events notify
 		records evidence intent gate lease alias orphan superseded replica announce
 		instance standby alarms probe weight unit calls check

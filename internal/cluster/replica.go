@@ -34,7 +34,9 @@ type Options struct {
 	Local func() (map[string]string, error)
 	// Changed is called after a change of the View or of a Status. It must not block.
 	Changed func()
-	Log     *slog.Logger
+	// Reserved is called before this server agrees to a commit. It is nil on a witness.
+	Reserved func()
+	Log      *slog.Logger
 }
 
 // Replica is this member's copy of the history. It is safe for concurrent use.

@@ -139,8 +139,19 @@ func (r *Replica) validate(ctx context.Context, p *Proposal) Verdict {
 
 func (r *Replica) reserve(q *reserveRequest) bool {
 	r.mu.Lock()
+	granted := r.View().Head().ID == q.Head && r.reservation.Acquire(clock.SinceBoot(), q.Token)
+	r.mu.Unlock()
+	if granted {
+		r.opt.Reserved()
+	}
+	return granted
+}
+
+// Committing reports whether this server is reserved for a commit.
+func (r *Replica) Committing() bool {
+	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.View().Head().ID == q.Head && r.reservation.Acquire(clock.SinceBoot(), q.Token)
+	return r.reservation.Held(clock.SinceBoot())
 }
 
 func (r *Replica) release(token string) {

@@ -304,3 +304,18 @@ func BenchmarkSharedChange(b *testing.B) {
 		}
 	}
 }
+
+// TestSharedRollout: a service starts on its preferred server, and stays there while all preferences shift.
+func TestSharedRollout(t *testing.T) {
+	t.Parallel()
+	c := newSharedCluster(t, 3)
+	n1, n3 := c.members[0], c.members[2]
+	for _, base := range []int{100, 20, 150, 10} {
+		n1.change(applying(fmt.Sprintf("  web: {addresses: [198.51.100.1], exclusion: strict, preference: %d, per-node: {n3: {preference: %d}}}\n", base, base+1)))
+		c.awaitCurrent(c.members...)
+		c.awaitHolder(webAddr, n3)
+	}
+	if starts := c.starts("web"); starts != 1 {
+		t.Errorf("web was started %d times", starts)
+	}
+}

@@ -118,6 +118,8 @@ func (n *Node) handleInput(in Input) {
 		n.stepSuperseded(in)
 	case Agents:
 		n.stepAgents(in)
+	case Rollout:
+		n.stepRollout(in)
 	case Quorum:
 		n.stepQuorum(in)
 	case Attributes:

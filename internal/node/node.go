@@ -99,6 +99,7 @@ type adminState struct {
 	flags   discovery.NodeFlags // Drained, DrainHard, Maintenance, Detached
 	leaving bool                // srrd has been shutting down since leaveAt
 	leaveAt time.Duration
+	rollout rollout
 }
 
 // condition holds the degraded states that this node reports to its peers.

@@ -69,7 +69,7 @@ var claimRules = []rule[*unit]{
 	nodeLeaves, stoppedByOperator, routerIDShared, joinGateClosed, notAnnounced, isCutOff, peerLinksFailed, memberFailed, memberMissing,
 	replicaOutOfDate, onStandby, memberUnfit, ineligible, alsoDrained, alsoWithoutMajority, notFirst, ifNew(exclusionDiffers), aliasHere,
 	ifNew(inMaintenance), ifNew(rankJustChanged), ifNew(holderUnclear), ifNew(networkChanges), ifNew(holderInMaintenance),
-	ifNew(couldNotTakeOver), ifNew(justReturned), ifNew(noHealthier), ifNew(failbackDelayed), ifNew(notTried),
+	ifNew(couldNotTakeOver), ifNew(justReturned), ifNew(rollingOut), ifNew(noHealthier), ifNew(failbackDelayed), ifNew(notTried),
 }
 
 // startRules say why a service that this node has claimed is not started yet.

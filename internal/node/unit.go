@@ -40,6 +40,7 @@ type unit struct {
 
 // waiting holds the timers and retry state of a unit.
 type waiting struct {
+	addedAt    time.Duration // when the unit was configured on this node
 	onTrial    bool          // a member is in a trial, for which all members own their addresses
 	aheadSince time.Duration // since when this node has ranked above the holder; 0: it does not
 

@@ -44,6 +44,9 @@ func (r *Reservation) Acquire(now time.Duration, token string) bool {
 	return true
 }
 
+// Held reports whether a commit has the reservation.
+func (r *Reservation) Held(now time.Duration) bool { return now < r.until }
+
 // Release ends the reservation, if the commit with this token has it.
 func (r *Reservation) Release(token string) {
 	if r.token == token {

@@ -94,7 +94,7 @@ func (c *converger) pass(ctx context.Context) (busy bool) {
 	c.reactivate(ctx, outdated)
 	renamed := c.setAwaited(ctx, v, outdated)
 	c.report(ctx, v, outdated, detail)
-	return !c.caughtUp || len(c.blocked) > 0 || renamed
+	return c.endRollout() || !c.caughtUp || len(c.blocked) > 0 || renamed
 }
 
 // isBehind reports whether a reachable member has a revision that this node lacks.

@@ -52,6 +52,7 @@ type Shared struct {
 
 	progress    atomic.Pointer[progress]
 	revocations revocations
+	rollout     rollout
 	// The loop owns these.
 	awaited map[string]bool
 	alarms  subsystem.AlarmSet // raised by other goroutines
@@ -80,7 +81,8 @@ func New(host subsystem.Host, opt Options) *Shared {
 	})
 	s.replica = cluster.Open(cluster.Options{
 		PKI: c.Paths.PKI, Name: c.Name, Identity: opt.Identity, Seeds: s.seeds, State: s.state, Validate: s.validate,
-		Local: func() (map[string]string, error) { return host.Config().LocalDocuments() }, Changed: s.wakeConverger, Log: host.Log,
+		Local: func() (map[string]string, error) { return host.Config().LocalDocuments() }, Log: host.Log,
+		Changed: s.wakeConverger, Reserved: s.beginRollout,
 	})
 	return s
 }

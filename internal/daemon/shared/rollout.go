@@ -1,0 +1,51 @@
+package shared
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"srr/internal/base/clock"
+	"srr/internal/cluster"
+	"srr/internal/node"
+)
+
+// rollout tells the core when the servers may have different revisions in force. It begins with the reservation, which
+// every reachable server grants before any of them gets the revision.
+type rollout struct {
+	mu    sync.Mutex    // orders the inputs to the core
+	since time.Duration // 0: none is in progress
+}
+
+// rolloutPoll is how long the converger polls for the end of a rollout. The core does not wait longer.
+const rolloutPoll = 5 * time.Second
+
+func (s *Shared) beginRollout() {
+	s.rollout.mu.Lock()
+	defer s.rollout.mu.Unlock()
+	s.rollout.since = clock.SinceBoot()
+	s.host.Send(node.Rollout{Active: true})
+	s.wakeConverger()
+}
+
+// endRollout ends the rollout once all reachable servers have loaded the head. It reports whether it still waits.
+func (s *Shared) endRollout() (waits bool) {
+	s.rollout.mu.Lock()
+	defer s.rollout.mu.Unlock()
+	if s.rollout.since == 0 {
+		return false
+	}
+	if clock.SinceBoot() < s.rollout.since+rolloutPoll && (s.replica.Committing() || s.someServerLags()) {
+		return true
+	}
+	s.rollout.since = 0
+	s.host.Send(node.Rollout{})
+	return false
+}
+
+func (s *Shared) someServerLags() bool {
+	v := s.view()
+	return v != nil && slices.ContainsFunc(s.statuses(), func(m cluster.Status) bool {
+		return m.Reachable && m.Seen != v.Head().ID && slices.Contains(v.Trust.Servers(), m.Name)
+	})
+}

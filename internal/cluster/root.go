@@ -83,3 +83,15 @@ func ReadArchive(b Batch, head history.ID) (*history.Trust, map[string]string, e
 	docs, err := v.DocumentsAt(e)
 	return log.Trust(e), docs, err
 }
+
+// ReadTrust returns the trust in the stored history of a PKI directory.
+func ReadTrust(pki string) (*history.Trust, error) {
+	s := newStore(pki)
+	batches, err := s.load()
+	anchor, _ := readAnchor(pki)             // it is optional
+	log, _ := s.replay(batches, anchor.Root) // what a damaged file had may have been stored again
+	if log.Head() == nil || log.Entry(s.lastHead) == nil {
+		return nil, errors.Join(errors.New("this node has no intact history of a shared cluster"), err)
+	}
+	return log.Trust(log.Head()), nil
+}

@@ -5,6 +5,7 @@ import (
 	"crypto/ed25519"
 	"encoding/json"
 	"net/http"
+	"slices"
 	"time"
 
 	"srr/internal/base/clock"
@@ -125,13 +126,32 @@ func (v *View) textsOf(ids []history.ID) (texts []string) {
 func (r *Replica) validate(ctx context.Context, p *Proposal) Verdict {
 	ctx, cancel := context.WithTimeout(ctx, validateTimeout)
 	defer cancel()
+	if slices.Contains(p.Affected, r.opt.Name) {
+		r.writing.Lock()
+		err := r.store.probe(p)
+		r.writing.Unlock()
+		if err != nil {
+			return Verdict{Errors: []string{err.Error()}}
+		}
+	}
 	return r.opt.Validate(ctx, r.View(), p)
 }
 
 func (r *Replica) reserve(q *reserveRequest) bool {
 	r.mu.Lock()
+	granted := r.View().Head().ID == q.Head && r.reservation.Acquire(clock.SinceBoot(), q.Token)
+	r.mu.Unlock()
+	if granted {
+		r.opt.Reserved()
+	}
+	return granted
+}
+
+// Committing reports whether this server is reserved for a commit.
+func (r *Replica) Committing() bool {
+	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.View().Head().ID == q.Head && r.reservation.Acquire(clock.SinceBoot(), q.Token)
+	return r.reservation.Held(clock.SinceBoot())
 }
 
 func (r *Replica) release(token string) {

@@ -2,11 +2,13 @@ package daemon_test
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"srr/internal/api"
 	"srr/internal/daemon"
@@ -18,13 +20,27 @@ import (
 // newSharedCluster starts a cluster that has opted in, with the CA on n1 and without services. Fewer than three
 // nodes have no voters.
 func newSharedCluster(t testing.TB, size int) *cluster {
-	c := newCluster(t, size, "")
+	return newSharedClusterWithLease(t, size, 10*time.Second)
+}
+
+// shortLease is for tests that wait for a lease to expire, and pass even if a busy machine loses one.
+const shortLease = 3 * time.Second
+
+func newSharedClusterWithLease(t testing.TB, size int, lease time.Duration) *cluster {
+	c := newCluster(t, min(size, 3), "")
+	c.lease = lease
 	if c.shared = true; size < 3 {
 		c.voters = nil
 	}
 	c.giveCA(c.members[0])
 	c.start()
 	c.enable()
+	for n := 4; n <= size; n++ { // They join, because the opt-in would give them the default vote port.
+		m := c.newHost(fmt.Sprint("n", n), byte(n))
+		c.members = append(c.members, m.join(c.members[0].change(api.SharedChange{Do: api.SharedAddNode, New: m.seat()})))
+		m.awaitCA()
+		c.awaitCurrent(c.members...)
+	}
 	return c
 }
 

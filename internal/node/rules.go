@@ -70,7 +70,7 @@ var claimRules = []rule[*unit]{
 	replicaOutOfDate, onStandby, memberUnfit, ifNew(withoutWatchdog), ineligible, alsoDrained, alsoWithoutMajority, notFirst,
 	ifNew(exclusionDiffers), aliasHere,
 	ifNew(inMaintenance), ifNew(rankJustChanged), ifNew(holderUnclear), ifNew(networkChanges), ifNew(holderInMaintenance),
-	ifNew(couldNotTakeOver), ifNew(justReturned), ifNew(noHealthier), ifNew(failbackDelayed), ifNew(notTried),
+	ifNew(couldNotTakeOver), ifNew(justReturned), ifNew(rollingOut), ifNew(noHealthier), ifNew(failbackDelayed), ifNew(notTried),
 }
 
 // startRules say why a service that this node has claimed is not started yet.

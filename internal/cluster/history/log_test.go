@@ -108,6 +108,12 @@ func TestQuarantine(t *testing.T) {
 	if late.Head().ID != removed.ID() || len(late.Tips()) != 1 || len(late.Quarantined()) != 2 || len(late.Head().Manifest()) != 0 {
 		t.Errorf("head %d, %d tips, %d quarantined", late.Head().Number, len(late.Tips()), len(late.Quarantined()))
 	}
+	step := with(t, late, edit("n01", late.Head(), "a step of the removal"))
+	command := Next("n01", step.Head())
+	command.User = "root"
+	if !step.QuarantineIsRecent() || with(t, step, signedBy(keyOf("n01"), command)).QuarantineIsRecent() || with(t, l, removed).QuarantineIsRecent() {
+		t.Error("the quarantine must be reported until an operator commits, and only where revisions were dropped")
+	}
 }
 
 // TestBranches: each side keeps its head. Revocations and the newer CA hold on both, and after the resolution.
@@ -167,4 +173,27 @@ func FuzzAdd(f *testing.F) {
 			t.Error("the log is damaged")
 		}
 	})
+}
+
+// TestRemovedLearnsNoMore: a former member gets the revisions up to its removal, and none after it.
+func TestRemovedLearnsNoMore(t *testing.T) {
+	old := found(3)
+	l := with(t, old, removal(old, "n01", "n03"))
+	removed := l.Head()
+	l = with(t, l, edit("n01", removed, "x"))
+	if got := l.Missing(old.Have(), removed); len(got) != 1 || got[0].ID() != removed.ID {
+		t.Errorf("%d revisions", len(got))
+	}
+}
+
+// TestWitnessCannotSign: that holds even if a record key was pinned for it.
+func TestWitnessCannotSign(t *testing.T) {
+	l := found(2)
+	r := Next("n01", l.Head())
+	r.Trust = l.Trust(l.Head())
+	r.Trust.Member("n02").RouterID = 0
+	l = with(t, l, signedBy(keyOf("n01"), r))
+	if _, accepted, _ := l.Add([]Signed{edit("n02", l.Head(), "x")}, anyRoot); accepted != nil {
+		t.Error("the revision of a witness is accepted")
+	}
 }

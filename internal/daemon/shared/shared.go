@@ -36,6 +36,7 @@ type Daemon interface {
 // Options are the dependencies of a Shared.
 type Options struct {
 	Daemon   Daemon
+	Admin    Admin
 	Identity *identity.Store
 	Prober   config.Prober
 }
@@ -49,7 +50,9 @@ type Shared struct {
 	ca      *authority.Replicator
 	wake    chan struct{} // of the converger
 
-	progress atomic.Pointer[progress]
+	progress    atomic.Pointer[progress]
+	revocations revocations
+	rollout     rollout
 	// The loop owns these.
 	awaited map[string]bool
 	alarms  subsystem.AlarmSet // raised by other goroutines
@@ -78,7 +81,8 @@ func New(host subsystem.Host, opt Options) *Shared {
 	})
 	s.replica = cluster.Open(cluster.Options{
 		PKI: c.Paths.PKI, Name: c.Name, Identity: opt.Identity, Seeds: s.seeds, State: s.state, Validate: s.validate,
-		Local: func() (map[string]string, error) { return host.Config().LocalDocuments() }, Changed: s.wakeConverger, Log: host.Log,
+		Local: func() (map[string]string, error) { return host.Config().LocalDocuments() }, Log: host.Log,
+		Changed: s.wakeConverger, Reserved: s.beginRollout,
 	})
 	return s
 }
@@ -94,6 +98,7 @@ func (s *Shared) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	running.Go(func() { s.replica.Run(ctx) })
 	running.Go(func() { s.ca.Run(ctx) })
+	running.Go(func() { s.runSteps(ctx) })
 	newConverger(s).run(ctx)
 	running.Wait()
 }

@@ -140,7 +140,7 @@ func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes
 	d.services = services.New(d.host, services.Options{Processes: processes, Systemd: bus, Mirrors: d.storage.Client(), Addresses: d.network, Leases: d.quorum})
 	d.closers.addContext("services", d.services.Close)
 	d.notices = notices.New(d.host)
-	d.shared = shared.New(d.host, shared.Options{Daemon: sharedDaemon{&backend{d}}, Admin: admin{d.quorum, d.storage}, Identity: store, Prober: services.Prober{}})
+	d.shared = shared.New(d.host, shared.Options{Daemon: sharedDaemon{&backend{d}}, Admin: admin{d.quorum, d.storage, d.fencing}, Identity: store, Prober: services.Prober{}})
 	d.shared.Register(peerPort)
 	d.pki.SetAdmit(d.shared.Admit)
 	d.openAPI()

@@ -132,6 +132,7 @@ func TestRemovedServerReturns(t *testing.T) {
 	c := newSharedCluster(t, 3)
 	n1, n2, n3 := c.members[0], c.members[1], c.members[2]
 	old := n1.certificates(identity.FileCA)[0]
+	n1.awaitVoters("n1", "n2", "n3")
 	n3.halt()
 	n1.refused("down", api.SharedChange{Do: api.SharedRemoveNode, Node: "n3"})
 	n1.finish(api.SharedChange{Do: api.SharedRemoveNode, Node: "n3", Down: []string{"n3"}})

@@ -378,7 +378,8 @@ func (x *situation) succession(c *api.SharedChange, old, next *history.Member) (
 	}
 	had, gets := mirrorsOn(x.docs, old.Name), replicate(next.Name, mirrorsOn(p.edited(), next.Name))
 	if live {
-		p.setSteps(afterJoining(next.Name, gets, vote, departure(old, next.Name, had, nil)), earlier)
+		// The drain precedes the vote: directly after a change of the voters, a handover waits for the lease to expire.
+		p.setSteps(afterJoining(next.Name, gets, departure(old, next.Name, had, vote)), earlier)
 		return p, nil
 	}
 	if !old.Vacant() {

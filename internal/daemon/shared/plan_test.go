@@ -107,7 +107,7 @@ func TestPlanMembers(t *testing.T) {
 		"replace a dead node":   {given{off("n2")}, replace("n2", "n4=192.0.2.2"), "token n4, revoked n2, join n4, vote n4, drop n2, replica n4, resync n4"},
 		"name of a live node":   {nil, replace("n2", ""), "refused: member"},
 		"address of a live one": {nil, replace("n2", "n4=192.0.2.2"), "refused: member"},
-		"replace a live node":   {nil, replace("n2", "n4=192.0.2.4"), "token n4, join n4, replica n4, resync n4, vote n4, drain n2, drop n2, revoke n2"},
+		"replace a live node":   {nil, replace("n2", "n4=192.0.2.4"), "token n4, join n4, replica n4, resync n4, drain n2, drop n2, vote n4, revoke n2"},
 		"repeat that":           {given{replacingN2}, replace("n2", "n4=192.0.2.4"), "token n4"},
 		"replace the successor": {given{replacingN2}, replace("n4", "n5=192.0.2.5"), "token n5, join n5, vote n5, drop n4, replica n5, resync n5, drain n2, drop n2, revoke n2"},
 		"remove the successor":  {given{replacingN2}, remove("n4"), "drop n4"},

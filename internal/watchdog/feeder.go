@@ -74,11 +74,11 @@ func (f *Feeder) observe(now time.Duration) {
 	}
 }
 
-// configure changes the settings. While a lease is running out, only leaving the mode Required takes effect: a change
-// of the device or its timeout would cancel or delay the reset.
+// configure changes the settings. Another device or timeout waits until the leases permit feeding it, since the change
+// would otherwise cancel or delay the reset. The old timeout does not count: it may be too long for a new lease length.
 func (f *Feeder) configure(now time.Duration, next Settings, end time.Duration) {
 	old := f.status.Settings
-	if old.Mode == Required && next.Mode == Required && end != 0 && now >= min(old.lastFeed(end), next.lastFeed(end))-closeMargin {
+	if old.Mode == Required && next.Mode == Required && end != 0 && now >= next.lastFeed(end)-closeMargin {
 		return
 	}
 	if f.status.Armed {

@@ -172,3 +172,18 @@ func TestObserve(t *testing.T) {
 		t.Errorf("too late: %+v after %d opens", s, b.device.Opens)
 	}
 }
+
+// TestShorterLease: the old timeout leaves no time for feeding under the new lease, which must not delay the change.
+func TestShorterLease(t *testing.T) {
+	b := newBench(t, watchdog.Required)
+	b.settings.Timeout, b.end = 15*second, b.now+30*second
+	b.run(second)
+	b.settings.Timeout = 5 * second
+	for range 20 {
+		b.renew()
+		b.run(second)
+	}
+	b.wantArmed(true)
+	b.run(time.Minute)
+	b.wantResetJustInTime()
+}

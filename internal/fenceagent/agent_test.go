@@ -3,6 +3,7 @@ package fenceagent
 import (
 	"context"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -149,5 +150,15 @@ func TestIPMIToolGetsNoPasswordArgument(t *testing.T) {
 	got, _ := os.ReadFile(tool.Agent + ".got")
 	if arguments, env, _ := strings.Cut(string(got), " / "); strings.Contains(arguments, "hunter2") || !strings.HasSuffix(arguments, " -E") || env != "hunter2\n" {
 		t.Errorf("ipmitool got %q", got)
+	}
+}
+
+// TestIPMIToolDiesWithAgent: the agent is killed when srrd dies, and then nothing kills its process group.
+func TestIPMIToolDiesWithAgent(t *testing.T) {
+	tool := device(t, "ipmitool", `kill -9 $PPID; sleep 2; echo survived`, "")
+	agent := exec.CommandContext(t.Context(), "sh", "-c", `"$0"; :`, os.Args[0])
+	agent.Env = append(os.Environ(), ipmitoolVariable+"="+tool.Agent)
+	if out, err := agent.Output(); err == nil || len(out) > 0 {
+		t.Errorf("%q, %v", out, err)
 	}
 }

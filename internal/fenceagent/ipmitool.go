@@ -4,8 +4,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 )
 
 // fence_ipmilan passes its password to ipmitool as an argument, which every user can read until ipmitool overwrites
@@ -54,6 +57,9 @@ func ExecIPMITool() {
 	if ipmitool == "" {
 		return
 	}
+	// The agent dies with srrd. An ipmitool that went on retrying could cut the power much later.
+	runtime.LockOSThread()
+	_ = unix.Prctl(unix.PR_SET_PDEATHSIG, uintptr(unix.SIGKILL), 0, 0, 0) // it fails only for an invalid signal
 	// The flag comes last, to override the agent's empty password.
 	err := syscall.Exec(ipmitool, slices.Concat([]string{ipmitool}, os.Args[1:], []string{"-E"}), os.Environ())
 	fmt.Fprintf(os.Stderr, "run %s: %v\n", ipmitool, err)

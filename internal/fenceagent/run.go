@@ -68,7 +68,7 @@ func (a *Agent) run(ctx context.Context, action string) (code int, output string
 	var out boundedOutput
 	cmd := process.Query(ctx, a.program)
 	cmd.Env, cmd.Stdin, cmd.Stdout, cmd.Stderr = env, strings.NewReader(input.String()), &out, &out
-	// An agent that outlived srrd could power a node off long after its bar. The signal is tied to the thread.
+	// An agent that outlived srrd could power a node off long after its lockout. The signal is tied to the thread.
 	cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()

@@ -30,6 +30,8 @@ const (
 const (
 	// fenceInterval is how often an operation repeats its request. It bounds how late a node learns of another's proof.
 	fenceInterval = 20 * time.Millisecond
+	// slowFenceInterval is the limit to which that grows with the number of leases, since the messages list them all.
+	slowFenceInterval = 250 * time.Millisecond
 	// peerTimeout is how long the peers may take to notice that a node is off. OSPF's default dead interval is 40 s.
 	peerTimeout = time.Minute
 )
@@ -109,7 +111,8 @@ func (o *FenceOperation) tick(now time.Duration) {
 		return
 	}
 	req := Request{Claim: o.number, Ballot: Ballot{Node: o.device.Node}}
-	switch o.next = now + fenceInterval; {
+	interval := min(fenceInterval*time.Duration(1+len(o.leases)/100), slowFenceInterval)
+	switch o.next = now + interval; {
 	case o.step == lockingOut:
 		req.Kind = Lockout
 	case o.step == endingLeases:
@@ -118,7 +121,7 @@ func (o *FenceOperation) tick(now time.Duration) {
 			req.Entries = append(req.Entries, Entry{Service: service, Record: Record{Ballot: o.leases[service]}})
 		}
 	case o.result.Manual:
-		req.Kind, req.Wait, o.next = Announce, MinLength, now+5*fenceInterval
+		req.Kind, req.Wait, o.next = Announce, MinLength, now+max(interval, 5*fenceInterval)
 	default:
 		o.next = never
 		return

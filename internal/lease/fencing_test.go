@@ -2,6 +2,7 @@ package lease
 
 import (
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 )
@@ -177,4 +178,62 @@ func TestLockout(t *testing.T) {
 	v = NewVoter(b.now+6*time.Second, v.Head(), entries, nil)
 	v.Handle(b.now+6*time.Second, "n2", &Request{Kind: Write, StorageID: v.head.StorageID, Set: v.head.Set.Version, Entries: entries[len(entries)-1:]})
 	ask(9*time.Second, "n1", "n2", Wait)
+}
+
+// TestFastUnitIsNotFenced: it is taken over sooner without fencing.
+func TestFastUnitIsNotFenced(t *testing.T) {
+	b := newFenceCluster(t)
+	b.verify()
+	b.wants["n2"]["db"] = Want{Services: []string{"db", "disk"}, Free: true, Fast: true}
+	b.nodes["n2"].Set(b.now, b.wants["n2"])
+	b.rewrite = func(_ string, req *Request, resp *Response) {
+		if req.Kind == Read { // delay the takeover, so that there is time for a lockout
+			resp.Wait = 5 * time.Second
+		}
+	}
+	b.cut["n1"] = true
+	if b.run(5 * time.Second); b.runs > 0 {
+		t.Errorf("%d runs of the agent", b.runs)
+	}
+}
+
+// TestNetworkOutageFencesNobody: after an outage of the whole network, one node is always the first to reconnect.
+func TestNetworkOutageFencesNobody(t *testing.T) {
+	b := newFenceCluster(t)
+	b.verify()
+	b.cut["n1"], b.cut["n2"] = true, true
+	b.run(3 * time.Second)
+	b.cut["n2"] = false
+	b.run(500 * time.Millisecond)
+	b.cut["n1"] = false
+	if b.run(10 * time.Second); b.runs > 0 {
+		t.Errorf("%d runs of the agent", b.runs)
+	}
+	b.expect("n1", "held 1")
+}
+
+// TestFencingTrafficIsBounded: each response to a Lockout lists all leases of the node.
+func TestFencingTrafficIsBounded(t *testing.T) {
+	b := newFenceCluster(t)
+	b.verify()
+	var services []string
+	for i := range 1000 {
+		services = append(services, fmt.Sprintf("s%04d", i))
+	}
+	b.wants["n1"]["many"] = Want{Services: services}
+	b.nodes["n1"].Set(b.now, b.wants["n1"])
+	b.pass(time.Second)
+	b.cut["n1"] = true
+	b.pass(3 * time.Second)
+	entries := 0
+	b.rewrite = func(to string, req *Request, resp *Response) {
+		if to == "pi" && req.Kind == Lockout {
+			entries += len(resp.Entries)
+			resp.Ballot.Node = "another" // it runs the agent, and this node keeps asking
+		}
+	}
+	b.voters["n2"].lockouts["n1"] = lockout{owner: "another", until: b.now + 5*time.Second}
+	if b.run(2 * time.Second); entries == 0 || entries > 12_000 {
+		t.Errorf("a voter has sent %d entries in 2 s", entries)
+	}
 }

@@ -45,6 +45,7 @@ type Voter struct {
 	sweep time.Duration // when to recompute Longest
 
 	lastRequest map[string]time.Duration // by node
+	reconnected map[string]time.Duration // by node: its first request after a silence
 	lockouts    map[string]lockout       // by the node that is being fenced
 }
 
@@ -58,7 +59,8 @@ type slot struct {
 // NewVoter returns a voter with the given persistent state. The Head of a new voter has only a fresh StorageID. file
 // has the configured voters, for the bootstrap.
 func NewVoter(now time.Duration, h Head, entries []Entry, file []Member) *Voter {
-	v := &Voter{head: h, listed: file, lastRequest: map[string]time.Duration{}, lockouts: map[string]lockout{}}
+	v := &Voter{head: h, listed: file, lastRequest: map[string]time.Duration{}}
+	v.reconnected, v.lockouts = map[string]time.Duration{}, map[string]lockout{}
 	v.begin(now, entries)
 	return v
 }
@@ -118,7 +120,7 @@ func (v *Voter) Head() Head { return v.head }
 // Handle processes a request. from is the node name in the sender's certificate.
 func (v *Voter) Handle(now time.Duration, from string, req *Request) (Response, Save) {
 	resp := Response{Claim: req.Claim, Round: req.Round, StorageID: v.head.StorageID}
-	v.lastRequest[from] = now
+	v.noteRequest(now, from)
 	forgot := v.decayLongest(now)
 	s := v.dispatch(now, from, req, &resp)
 	if forgot && s.Head == nil {

@@ -15,6 +15,14 @@ type lockout struct {
 	announced time.Duration // an operator is fencing the node until then
 }
 
+// noteRequest records that a node is in contact with this voter. Heartbeats are at most a fifth of a lease apart.
+func (v *Voter) noteRequest(now time.Duration, from string) {
+	if now >= v.lastRequest[from]+v.head.Longest/4 {
+		v.reconnected[from] = now
+	}
+	v.lastRequest[from] = now
+}
+
 // lockedOut returns how long the voter still rejects the renewals and acquisitions of a node.
 func (v *Voter) lockedOut(now time.Duration, node string) time.Duration {
 	return max(v.lockouts[node].until-now, 0)
@@ -48,12 +56,13 @@ func (v *Voter) fence(now time.Duration, from string, req *Request, resp *Respon
 	}
 }
 
-// lockOut locks a node out if it has a reservation here, and has sent no request for a quarter of its lease.
+// lockOut locks a node out if it has a reservation here, and has sent no request for a quarter of its lease. Only
+// the time in which the requester was in contact counts: otherwise the voter or the whole network may have been down.
 func (v *Voter) lockOut(now time.Duration, from, target string, resp *Response) {
 	entries, end, length := v.reservations(now, target)
 	l := v.lockouts[target]
 	if now >= l.until {
-		if len(entries) == 0 || now < v.lastRequest[target]+length/4 {
+		if len(entries) == 0 || now < max(v.lastRequest[target], v.reconnected[from])+length/4 {
 			resp.Verdict = Wait
 			return
 		}

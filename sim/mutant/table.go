@@ -70,7 +70,7 @@ var mutants = []mutant{
 	fencingBug("take the exit code as proof", edit{"fence_operation.go", "case o.step == confirmingOff && code == ExitOff:", "case o.step == confirmingOff && (code == ExitOff || code == ExitSuccess):"}),
 	fencingBug("ask for the status after a failed off", edit{"fence_operation.go", "o.step == poweringOff && code == ExitSuccess:", "o.step == poweringOff:"}),
 	fencingBug("let a proof end a later epoch", edit{"voter_fencing.go", " && s.Record.Ballot.Compare(e.Record.Ballot) <= 0", ""}),
-	fencingBug("lock out a node that renews", edit{"voter_fencing.go", " || now < v.lastRequest[target]+length/4", " || length == 0"}),
+	fencingBug("lock out a node that renews", edit{"voter_fencing.go", " || now < max(v.lastRequest[target], v.reconnected[from])+length/4", " || length == 0"}),
 	fencingBug("renew during a lockout", edit{"voter.go", `case r.Holder != "" && v.lockedOut(now, from) > 0:`, "case false:"}),
 	fencingBug("let a node that is locked out fence", edit{"voter_fencing.go", "case senderIsTarget || now < v.quiet:", "case senderIsTarget && now < v.quiet:"}),
 	fencingBug("use an unverified device", edit{"fencing.go", "d.verification() == Verified", "d.verification() != VerificationUnknown"}),

@@ -171,7 +171,7 @@ func (d *sharedDisk) recovered(name, successor string) task {
 			return err
 		}
 		d.stopWriting[name] = d.appender.start(d.lifetime, name, d.hosts[name])
-		if err := d.await(ctx, name, "srrctl status", "Nothing is wrong"); err != nil {
+		if err := d.await(ctx, name, "srrctl status", "2 protected"); err != nil {
 			return err
 		}
 		return d.writtenBy(ctx, successor)

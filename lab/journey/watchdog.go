@@ -72,7 +72,7 @@ sed -i 's/lease: .*/lease: 3s/; $a watchdog-device: /dev/watchdog1' /etc/srr/srr
 			},
 			d.watchdogIs(name, 1, "inactive"),
 			d.on(name, "cp good.yaml /etc/srr/srr.yaml; sync; systemctl restart srrd"),
-			func(ctx context.Context) error { return d.await(ctx, name, "srrctl status", "Nothing is wrong") },
+			func(ctx context.Context) error { return d.await(ctx, name, "srrctl status", "2 protected") },
 		)
 	}
 }

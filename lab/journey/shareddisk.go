@@ -14,7 +14,7 @@ import (
 )
 
 // sharedLease is quorum.lease in docs/shared-disk.md.
-const sharedLease = 20 * time.Second
+const sharedLease = 30 * time.Second
 
 var sharedServers = []string{"n1", "n2"}
 
@@ -23,7 +23,7 @@ const (
 	// With kernel.panic=0 the kernel does not reboot by itself.
 	panicKernel = "sysctl kernel.panic=0; (sleep 1; echo c >/proc/sysrq-trigger) >/dev/null 2>&1 &"
 	// The agent kills the processes that use a mount, but a loop device belongs to the kernel.
-	pinMount     = "modprobe loop; truncate -s 1M /srv/data/pin; losetup -f /srv/data/pin"
+	pinMount     = "modprobe loop; truncate -s 1M /srv/data/pin; losetup -f /srv/data/pin; ! umount /srv/data"
 	findEnforcer = "pgrep -f '[f]ence-helper'"
 	killSRR      = `mkdir -p /run/systemd/system/srrd.service.d
 printf '[Service]\nRestart=no\n' >/run/systemd/system/srrd.service.d/journey.conf
@@ -84,8 +84,6 @@ func (d *sharedDisk) travel(ctx context.Context, sections []manual.Section) erro
 		title string
 		work  []task
 	}{
-		{"Restart and upgrade srrd, and kill the enforcer", []task{d.replaceProcesses("n1")}},
-		{"Refuse unusable devices", []task{d.refusals("n2")}},
 		{"Partition with a busy mount", []task{
 			d.on("n1", pinMount), d.resetBy("n1", d.isolate("n1", false)), d.isolate("n1", true), d.recovered("n1", "n2"),
 		}},
@@ -96,6 +94,8 @@ func (d *sharedDisk) travel(ctx context.Context, sections []manual.Section) erro
 			d.resetBy("n1", d.on("n1", killSRR)), d.recovered("n1", "n2"),
 		}},
 		{"Check the file system", []task{d.check("n2")}},
+		{"Refuse unusable devices", []task{d.refusals("n1")}},
+		{"Restart and upgrade srrd, and kill the enforcer", []task{d.resume, d.replaceProcesses}},
 		{"Kill all SRR processes without a watchdog, which must mount it twice", []task{d.control}},
 	} {
 		if err := d.phase(ctx, p.title, p.work...); err != nil {
@@ -171,7 +171,7 @@ func (d *sharedDisk) recovered(name, successor string) task {
 			return err
 		}
 		d.stopWriting[name] = d.appender.start(d.lifetime, name, d.hosts[name])
-		if err := d.await(ctx, name, "srrctl status", "2 protected"); err != nil {
+		if err := d.protected(name)(ctx); err != nil {
 			return err
 		}
 		return d.writtenBy(ctx, successor)
@@ -208,20 +208,43 @@ func (d *sharedDisk) check(name string) task {
 	}
 }
 
+// resume starts the cluster again after check.
+func (d *sharedDisk) resume(ctx context.Context) error {
+	for _, name := range sharedServers {
+		if err := d.on(name, "systemctl start srrd")(ctx); err != nil {
+			return err
+		}
+	}
+	if err := d.awaitMounts(ctx, 1); err != nil {
+		return err
+	}
+	for _, name := range sharedServers {
+		d.stopWriting[name] = d.appender.start(d.lifetime, name, d.hosts[name])
+	}
+	return nil
+}
+
+// holder returns the guest that has mounted the file system.
+func (d *sharedDisk) holder() (string, error) {
+	holders := d.shared.findings().holders
+	if len(holders) != 1 {
+		return "", fmt.Errorf("the disk shows mounts of %v, want one", holders)
+	}
+	return holders[0], nil
+}
+
 // control shows that the watchdog is what prevents a double mount, and that the observer detects one. It damages the
 // file system.
 func (d *sharedDisk) control(ctx context.Context) error {
-	const start = "sed -i 's/^watchdog: required/watchdog: off/' /etc/srr/srr.yaml; systemctl start srrd"
-	err := inOrder(ctx, d.on("n1", start), d.on("n2", start))
-	if err == nil {
-		err = d.await(ctx, "n1", "srrctl status", "2 of 2 nodes up")
+	name, err := d.holder()
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		err = d.awaitMounts(ctx, 1)
-	}
-	if err == nil {
-		err = inOrder(ctx, d.on(d.shared.findings().holders[0], killSRR), func(ctx context.Context) error { return d.awaitMounts(ctx, 2) })
-	}
+	err = inOrder(ctx,
+		d.on(name, "sed -i 's/^watchdog: required/watchdog: off/' /etc/srr/srr.yaml; srrctl reload-config"),
+		d.watchdogIs(name, 0, "inactive"), d.on(name, killSRR),
+		func(ctx context.Context) error { return d.awaitMounts(ctx, 2) },
+	)
 	if err != nil {
 		return err
 	}
@@ -231,6 +254,11 @@ func (d *sharedDisk) control(ctx context.Context) error {
 	}
 	fmt.Fprintf(d.Out, "        as expected, %v\n", f.err())
 	return nil
+}
+
+// protected waits until a guest reports that the other could take over.
+func (d *sharedDisk) protected(name string) task {
+	return func(ctx context.Context) error { return d.await(ctx, name, "srrctl status", "2 protected") }
 }
 
 func (d *sharedDisk) awaitMounts(ctx context.Context, n int) error {

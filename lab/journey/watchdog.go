@@ -17,31 +17,33 @@ func (d *sharedDisk) watchdogIs(name string, device int, state string) task {
 }
 
 // replaceProcesses checks that the active guest keeps its mount and its armed watchdog while srrd and the enforcer are replaced.
-func (d *sharedDisk) replaceProcesses(name string) task {
+func (d *sharedDisk) replaceProcesses(ctx context.Context) error {
 	const (
 		note     = "old=$(" + findEnforcer + ")\n"
 		replaced = "\nuntil new=$(" + findEnforcer + `) && [ "$new" != "$old" ]; do sleep 1; done
 grep -x active /sys/class/watchdog/watchdog0/state`
 	)
-	return func(ctx context.Context) error {
-		before := d.shared.findings().mounts
-		err := inOrder(ctx,
-			func(ctx context.Context) error { return d.deliver(ctx, nextVersion) },
-			d.on(name, "systemctl restart srrd"),
-			d.on(name, note+"apt-get install -y --no-install-recommends ./srr_*.deb"+replaced),
-			d.on(name, note+"kill -KILL $old"+replaced),
-			func(ctx context.Context) error { return poll.Sleep(ctx, sharedLease) }, // a reset would come within this time
-			d.on(name, "grep -x active /sys/class/watchdog/watchdog0/state; sync"),
-			func(ctx context.Context) error { return d.writtenBy(ctx, name) },
-		)
-		if err == nil && d.shared.findings().mounts != before {
-			err = errors.New("the file system was mounted again")
-		}
+	name, err := d.holder()
+	if err != nil {
 		return err
 	}
+	before := d.shared.findings().mounts
+	written := func(ctx context.Context) error { return d.writtenBy(ctx, name) }
+	err = inOrder(ctx,
+		func(ctx context.Context) error { return d.deliver(ctx, nextVersion) }, d.protected(name),
+		d.on(name, "systemctl restart srrd"), d.protected(name), written,
+		d.on(name, note+"apt-get install -y --no-install-recommends ./srr_*.deb"+replaced), d.protected(name), written,
+		d.on(name, note+"kill -KILL $old"+replaced),
+		func(ctx context.Context) error { return poll.Sleep(ctx, sharedLease) }, // a reset would come within this time
+		d.on(name, "grep -x active /sys/class/watchdog/watchdog0/state"), written,
+	)
+	if err == nil && d.shared.findings().mounts != before {
+		err = errors.New("the file system was mounted again")
+	}
+	return err
 }
 
-// refusals checks on the standby that unusable devices are refused with the place and the remedy.
+// refusals checks on a guest whose srrd is stopped that unusable devices are refused with the place and the remedy.
 func (d *sharedDisk) refusals(name string) task {
 	const systemd = "echo RuntimeWatchdogSec=%d >>/etc/systemd/system.conf; systemctl daemon-reexec"
 	refused := func(edit string, words ...string) task {
@@ -66,13 +68,12 @@ func (d *sharedDisk) refusals(name string) task {
 			d.on(name, "rmmod softdog"), // fails if the device was opened
 			// The chipset's iTCO cannot do 1 s, which its driver reveals only when the timeout is set.
 			d.on(name, `modprobe lpc_ich; modprobe iTCO_wdt; udevadm settle; cp /etc/srr/srr.yaml good.yaml
-sed -i 's/lease: .*/lease: 3s/; $a watchdog-device: /dev/watchdog1' /etc/srr/srr.yaml; systemctl restart srrd`),
+sed -i 's/lease: .*/lease: 3s/; $a watchdog-device: /dev/watchdog1' /etc/srr/srr.yaml; systemctl start srrd`),
 			func(ctx context.Context) error {
 				return d.await(ctx, name, "srrctl status", "cannot use a timeout of 1s")
 			},
 			d.watchdogIs(name, 1, "inactive"),
-			d.on(name, "cp good.yaml /etc/srr/srr.yaml; sync; systemctl restart srrd"),
-			func(ctx context.Context) error { return d.await(ctx, name, "srrctl status", "2 protected") },
+			d.on(name, "cp good.yaml /etc/srr/srr.yaml; systemctl stop srrd"),
 		)
 	}
 }

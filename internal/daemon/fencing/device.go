@@ -25,6 +25,9 @@ type device struct {
 	hostID uint64 // as the node last reported it; 0: unknown
 	status status
 
+	withoutID    time.Time // since when the node has been up without a host ID; zero: it has one
+	unidentified bool      // that has lasted longer than a start takes
+
 	due        time.Duration // of the next test
 	testing    time.Duration // when the running test began; 0: none runs
 	testedAt   time.Duration
@@ -51,6 +54,8 @@ func (d *device) problem() string {
 	switch v := d.status.Verification; {
 	case d.testFault() != "":
 		return "fails its test: " + d.testFault()
+	case d.unidentified:
+		return "cannot be used, because the node reports no host ID: upgrade it, and give it the same fencing section"
 	case v == lease.Unverified:
 		return "is not verified" + verify
 	case v == lease.ConfigChanged:
@@ -59,6 +64,16 @@ func (d *device) problem() string {
 		return "was verified for another host of that name" + verify
 	}
 	return ""
+}
+
+// noteHostID notes the ID that a running node reports.
+func (d *device) noteHostID(now time.Time, id uint64) {
+	if id != 0 {
+		d.withoutID = time.Time{}
+	} else if d.withoutID.IsZero() {
+		d.withoutID = now
+	}
+	d.unidentified = id == 0 && now.Sub(d.withoutID) >= retryInterval
 }
 
 func (d *device) notePower(now time.Duration, p fenceagent.Power) {

@@ -109,10 +109,11 @@ func (f *Fencing) Tick(now time.Duration) {
 func (f *Fencing) Observe(s *api.Snapshot) {
 	changed := false
 	for _, d := range f.devices {
-		n := s.NodeNamed(d.Node)
+		n := currentNode(s, d.Node)
 		peer, id := peerState(s, n), d.hostID
-		if peer == lease.PeerPresent && n.Evidence.Report != 0 {
-			id = n.Evidence.HostID
+		if peer == lease.PeerPresent {
+			id = n.Evidence.HostID // also if it is 0: this may be another host
+			d.noteHostID(s.At, id)
 		}
 		if peer == lease.PeerPresent && d.peer != peer {
 			d.failure, d.due = "", 0
@@ -123,6 +124,20 @@ func (f *Fencing) Observe(s *api.Snapshot) {
 	if changed {
 		f.publish()
 	}
+}
+
+// currentNode returns the node of a name, or nil. A host that was replaced by one with another router ID stays listed.
+func currentNode(s *api.Snapshot, name string) (current *api.Node) {
+	for i := range s.Nodes {
+		switch n := &s.Nodes[i]; {
+		case n.Name != name:
+		case current == nil, current.State == api.NodeDown && (n.State != api.NodeDown || n.Since.After(current.Since)):
+			current = n
+		case n.State != api.NodeDown: // two hosts have the name
+			return nil
+		}
+	}
+	return current
 }
 
 func peerState(s *api.Snapshot, n *api.Node) lease.PeerState {

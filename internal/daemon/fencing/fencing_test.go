@@ -3,10 +3,12 @@ package fencing
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"srr/internal/api"
 	"srr/internal/daemon/quorum"
 	"srr/internal/daemon/subsystem"
+	"srr/internal/discovery"
 	"srr/internal/fenceagent"
 	"srr/internal/lease"
 )
@@ -45,5 +47,48 @@ func TestConsequencesWarnOfQuorumLoss(t *testing.T) {
 	s := &api.Snapshot{Quorum: &api.Quorum{Voters: []api.Voter{{Name: "n1"}, {Name: "n2"}, {Name: "pi", Fault: "does not answer"}}}}
 	if text := strings.Join(consequences(s, "n2"), "\n"); !strings.Contains(text, "loses its quorum") {
 		t.Error(text)
+	}
+}
+
+// TestReplacedHost: the device of the former host must not prove anything about the one that has its name now.
+func TestReplacedHost(t *testing.T) {
+	former := api.Node{Name: "n2", RouterID: 2, State: api.NodeUp, Evidence: discovery.NodeEvidence{Report: 1, HostID: 7}}
+	gone := former
+	gone.State, gone.Since = api.NodeDown, time.Unix(1, 0)
+	for name, nodes := range map[string][]api.Node{
+		"without evidence":  {{Name: "n2", RouterID: 2, State: api.NodeUp}},
+		"another router ID": {gone, {Name: "n2", RouterID: 3, State: api.NodeUp, Evidence: discovery.NodeEvidence{Report: 1, HostID: 9}}},
+	} {
+		f := New(subsystem.Host{}, quorum.New(subsystem.Host{}, quorum.Options{}))
+		d := &device{agent: &fenceagent.Agent{}}
+		d.Node, f.devices = "n2", []*device{d}
+		f.Observe(&api.Snapshot{Nodes: []api.Node{former}})
+		if f.Observe(&api.Snapshot{Nodes: nodes}); d.hostID == 7 || d.peer != lease.PeerPresent {
+			t.Errorf("%s: host ID %d, state %d", name, d.hostID, d.peer)
+		}
+		last := &nodes[len(nodes)-1]
+		last.State, last.Since = api.NodeDown, time.Unix(2, 0)
+		if f.Observe(&api.Snapshot{Nodes: nodes}); d.hostID == 7 || d.peer != lease.PeerLost {
+			t.Errorf("%s, after its failure: host ID %d, state %d", name, d.hostID, d.peer)
+		}
+	}
+}
+
+// TestUnidentifiedHost: a verified device is not used for a node that reports no host ID, and the operator must know.
+func TestUnidentifiedHost(t *testing.T) {
+	f := New(subsystem.Host{}, quorum.New(subsystem.Host{}, quorum.Options{}))
+	d := &device{agent: &fenceagent.Agent{}}
+	d.Node, f.devices = "n2", []*device{d}
+	s := &api.Snapshot{At: time.Unix(100, 0), Nodes: []api.Node{{Name: "n2", State: api.NodeUp}}}
+	if f.Observe(s); d.problem() != "" {
+		t.Errorf("a node that has just started: %s", d.problem())
+	}
+	s.At = s.At.Add(time.Minute)
+	if f.Observe(s); !strings.Contains(d.problem(), "fencing section") {
+		t.Errorf("after a minute: %q", d.problem())
+	}
+	s.Nodes[0].Evidence.HostID = 7
+	if f.Observe(s); d.problem() != "" {
+		t.Errorf("with an ID: %s", d.problem())
 	}
 }

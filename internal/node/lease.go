@@ -187,7 +187,7 @@ func (l *Lease) waits(now time.Duration) string {
 // node may have run it in between.
 func leaseEnds(n *Node, i *instance) objection {
 	u := i.unit
-	if !u.Strict || !u.leaseKnown || i.state == service.Starting && !i.starting.called {
+	if !u.Strict || !u.leaseKnown || i.state == service.Starting && !i.starting.called && !u.lease.Ending {
 		return objection{}
 	}
 	switch lost := n.leaseLost(i); {
@@ -199,6 +199,15 @@ func leaseEnds(n *Node, i *instance) objection {
 		return objection{reason: service.LeaseEnds, detail: "no majority of the voters has responded for half of the lease time"}
 	}
 	return objection{}
+}
+
+// leaseNotReturned delays a new claim until an ending lease has been released. The enforcer learns of a verified stop
+// only from that release, and its watchdog would otherwise reset the node.
+func leaseNotReturned(_ *Node, u *unit) objection {
+	if !u.Strict || !u.lease.Ending {
+		return objection{}
+	}
+	return objection{detail: "the previous lease is being released"}
 }
 
 // exclusionDiffers blocks a service that is strict on some nodes only, because a lease would then exclude no other

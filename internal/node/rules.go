@@ -71,6 +71,7 @@ var claimRules = []rule[*unit]{
 	ifNew(exclusionDiffers), aliasHere,
 	ifNew(inMaintenance), ifNew(rankJustChanged), ifNew(holderUnclear), ifNew(networkChanges), ifNew(holderInMaintenance),
 	ifNew(couldNotTakeOver), ifNew(justReturned), ifNew(rollingOut), ifNew(noHealthier), ifNew(failbackDelayed), ifNew(notTried),
+	ifNew(leaseNotReturned),
 }
 
 // startRules say why a service that this node has claimed is not started yet.

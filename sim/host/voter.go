@@ -71,7 +71,7 @@ func (h *Host) startVoter() {
 // askVoter delivers a request to a voter, and its response back.
 func (h *Host) askVoter(asking *daemon, envelope lease.Envelope) {
 	to := h.env.Quorum.Hosts[envelope.To.Node]
-	if to == nil {
+	if to == nil || h.rejected(&envelope.Request) {
 		return // it never responds
 	}
 	h.deliver(to, func() {

@@ -3,6 +3,7 @@ package host
 import (
 	"time"
 
+	"srr/internal/lease"
 	"srr/internal/watchdog"
 	"srr/internal/watchdog/watchdogtest"
 )
@@ -11,6 +12,8 @@ import (
 type watchdogUnit struct {
 	late   time.Duration // how long after its timeout the device resets the host
 	resets int
+
+	lockedOut time.Duration // see LockOut
 
 	device *watchdogtest.Device
 	feeder *watchdog.Feeder // nil: the enforcer is dead
@@ -33,6 +36,14 @@ func (h *Host) Resets() int {
 		return 0
 	}
 	return h.watchdog.resets
+}
+
+// LockOut makes the voters ignore the renewals of a host with a watchdog, as after fencing that has failed. The host
+// keeps its quorum.
+func (h *Host) LockOut(d time.Duration) { h.watchdog.lockedOut = h.now() + d }
+
+func (h *Host) rejected(r *lease.Request) bool {
+	return h.watchdog != nil && h.now() < h.watchdog.lockedOut && r.Kind == lease.Write
 }
 
 func (h *Host) bootWatchdog() {

@@ -27,6 +27,7 @@ var events = []event{
 		r.do("do %s stop disk", h.Name)
 	}},
 	{"a partition", true, true, func(r *run, h *host.Host) { r.do("drop %s lan1", h.Name) }},
+	{"a lockout", true, true, func(r *run, h *host.Host) { h.LockOut(r.Lease()) }},
 
 	{"a hang of the kernel", false, true, func(_ *run, h *host.Host) { h.Pause(false) }},
 	{"the death of srrd and the enforcer", false, true, func(r *run, h *host.Host) {

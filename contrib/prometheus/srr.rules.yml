@@ -149,6 +149,26 @@ groups:
         annotations:
           summary: "voter {{ $labels.voter }} does not respond or cannot vote"
           description: "On any node: srrctl quorum shows what the loss of another voter would stop"
+      - alert: SRRWatchdogFailed
+        expr: srr_watchdog_failed == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "the watchdog of {{ $labels.instance }} cannot be used"
+          description: "On that node: srrctl doctor"
+      - alert: SRRWatchdogWouldReset
+        expr: increase(srr_watchdog_observed_resets_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "watchdog: required would have reset {{ $labels.instance }}"
+          description: "On that node: srrctl events shows which service did not stop in time"
+      - alert: SRRFenceDeviceNotReady
+        expr: min by (job, cluster, peer) (srr_fence_device_ready) == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "the fence device of {{ $labels.peer }} fails its test or is not verified"
+          description: "On the other servers: srrctl fence"
       - alert: SRRCopyOutOfDate
         expr: min by (job, cluster, service) (srr_mirror_copies_good) < max by (job, cluster, service) (srr_mirror_copies)
         for: 5m

@@ -294,6 +294,25 @@ tests:
           - {labels: '{alertname="SRRQuorumLost", instance="n2"}', value: 1}
           - {labels: '{alertname="SRRVoterSilent", voter="n2"}', value: 1}
 
+  - name: watchdogs and fence devices
+    interval: 30s
+    input_series:
+      - *scraped
+      - {series: 'srr_watchdog_failed{job="srr", instance="n1"}', values: 1x14}
+      - {series: 'srr_watchdog_failed{job="srr", instance="n2"}', values: 0x14}
+      - {series: 'srr_watchdog_observed_resets_total{job="srr", instance="n1"}', values: 3x14}
+      - {series: 'srr_watchdog_observed_resets_total{job="srr", instance="n2"}', values: 0 0 1x12}
+      - {series: 'srr_fence_device_ready{job="srr", instance="n1", peer="n2"}', values: 1x14}
+      - {series: 'srr_fence_device_ready{job="srr", instance="n1", peer="n3"}', values: 1x14}
+      - {series: 'srr_fence_device_ready{job="srr", instance="n2", peer="n3"}', values: 0x14}
+    promql_expr_test:
+      - expr: count without (alertstate, severity, job) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="SRRWatchdogFailed", instance="n1"}', value: 1}
+          - {labels: '{alertname="SRRWatchdogWouldReset", instance="n2"}', value: 1}
+          - {labels: '{alertname="SRRFenceDeviceNotReady", peer="n3"}', value: 1}
+
   - name: replicas are out of date or differ
     interval: 30s
     input_series:

@@ -45,6 +45,7 @@ func TestAlertsAskForMetricsThatExist(t *testing.T) {
 	disk, _ := snap.FindService("disk")
 	disk.Mirror.Copies[2] = api.MirrorCopy{Node: "n3", State: api.CopyCatchingUp, ToCopyBytes: 100, LeftSeconds: 6}
 	disk.Mirror.Verification = &api.Verification{State: api.VerifyComplete}
+	snap.Quorum.Watchdog, snap.Quorum.Fencing = &api.Watchdog{}, []api.FenceDevice{{Node: "n2"}}
 	s.fake.SetSnapshot(snap)
 	s.server.latestEvents.add(api.Event{Service: "dns", From: "active/stopped", To: "active/starting"})
 	exported := map[string]string{} // the labels of a sample, by metric

@@ -57,6 +57,8 @@ func TestMetrics(t *testing.T) {
 	s := newSite(t)
 	snap := apitest.Shop()
 	snap.Services[0].Group = "evil\"\\\n}"
+	snap.Quorum.Watchdog = &api.Watchdog{Mode: "observe", State: api.WatchdogArmed, Expiries: 2}
+	snap.Quorum.Fencing = []api.FenceDevice{{Node: "n2", Power: "on", Verified: true}, {Node: "n3", Fault: "no route", Verified: true}}
 	s.fake.SetSnapshot(snap)
 	s.server.latestEvents.add(api.Event{Service: "dns", From: "active/stopped", To: "active/starting"})
 	got := readMetrics(t, s.get(s.as("viewer"), "/metrics").body)
@@ -95,6 +97,12 @@ func TestMetrics(t *testing.T) {
 		`srr_voters{}`:                                                              3,
 		`srr_voters_needed{}`:                                                       2,
 		`srr_voters_usable{}`:                                                       2,
+		`srr_watchdog_armed{}`:                                                      0,
+		`srr_watchdog_failed{}`:                                                     0,
+		`srr_watchdog_observed_resets_total{}`:                                      2,
+		`srr_fence_device_ready{peer="n2"}`:                                         1,
+		`srr_fence_device_ready{peer="n3"}`:                                         0,
+		`srr_fence_device_verified{peer="n3"}`:                                      1,
 		`srr_leases_held{}`:                                                         1,
 	} {
 		if v, ok := got[key]; !ok || v != want {

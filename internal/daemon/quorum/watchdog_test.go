@@ -2,10 +2,13 @@ package quorum
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"srr/internal/api"
 	"srr/internal/config"
+	"srr/internal/frr/doctor"
 	"srr/internal/watchdog"
 )
 
@@ -38,5 +41,14 @@ func TestExpiriesAddUp(t *testing.T) {
 	}
 	if w.view.Expiries != 3 || w.expiredAt != 4 {
 		t.Errorf("%+v", w)
+	}
+}
+
+func TestWatchdogFindings(t *testing.T) {
+	for fault, want := range map[string]doctor.Level{"": doctor.OK, "it is busy": doctor.Fail} {
+		got := watchdogFindings(&api.Quorum{Watchdog: &api.Watchdog{Mode: "required", Fault: fault}})
+		if len(got) != 1 || got[0].Level != want || !strings.Contains(got[0].Is, fault) {
+			t.Errorf("%q: %+v", fault, got)
+		}
 	}
 }

@@ -61,7 +61,7 @@ var Kinds = []Kind{
 		Code: PeerLink, Severity: Warning,
 		Advice: "run srrctl doctor on both nodes",
 		Means:  "Another node has a different `peers` list in its configuration file, the two nodes reject each other's certificates, or their TLS handshake times out. After a TLS error, the peer is considered alive: only its strict services fail over, when their leases expire, and a node that is connected to no peer starts only the services that it already holds. A revoked peer is considered unreachable after 10 s. After a timeout, the peer is considered silent, and its services may be started a second time (split brain).",
-		Do:     "Use the same `peers` list on all nodes, and run `srrctl reload` where you changed it; no service moves. On a removed node, stop srrd. For certificate problems, see [peers](lan.md#adding-and-removing-a-node).",
+		Do:     "Use the same `peers` list on all nodes, and run `srrctl reload-config` where you changed it; no service moves. On a removed node, stop srrd. For certificate problems, see [peers](lan.md#adding-and-removing-a-node).",
 	},
 	{
 		Code: Routing, Severity: Critical,
@@ -226,20 +226,20 @@ var Kinds = []Kind{
 	},
 	{
 		Code: ConfigApply, Severity: Warning,
-		Advice: "repair the cause on this node, which retries by itself; or srrctl config rollback",
+		Advice: "repair the cause on this node, which retries by itself; or srrctl config rollback REV",
 		Means:  "This node cannot store or apply a revision of the shared configuration, for example because a program is missing on a server that was down during the change. A running instance keeps its old definition. The node does not start the service, and retries every 10 s.",
 		Do:     "Install what is missing, or leave the node out of the service's `nodes`.",
 	},
 	{
 		Code: ConfigCopy, Severity: Notice,
-		Advice: "bring another server back, or run srrctl cluster backup",
+		Advice: "bring another server back, or run srrctl cluster backup FILE",
 		Means:  "The latest revision was committed with `--down`, and no other server has received it yet.",
 		Do:     "Bring another server back, or [back the cluster up](backup.md).",
 	},
 	{
 		Code: Membership, Severity: Warning,
 		Advice: "do what the text says; the change of the members then continues by itself",
-		Means:  "A step of `srrctl node add`, `replace` or `remove` cannot proceed, or a voter was removed and no member could take its vote. SRR never runs `quorum recover`, `mirror accept` or `mirror add --overwrite` by itself.",
+		Means:  "A step of adding, replacing or removing a member cannot proceed, or a voter was removed and no member could take its vote. SRR never runs `quorum recover`, `mirror accept` or `mirror add --overwrite` by itself.",
 		Do:     "Run the command that the alarm names, or remove or replace the node that the step waits for. The next member that joins takes a vacant vote.",
 	},
 	{

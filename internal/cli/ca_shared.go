@@ -9,8 +9,8 @@ import (
 
 // What replaces the commands for members' certificates in a shared cluster.
 const (
-	useNodeAdd    = "add a member with srrctl node add, or reinstall one with srrctl node replace"
-	useNodeRemove = "a CRL does not exclude a member; use srrctl node remove or srrctl node replace"
+	useNodeAdd    = "add a member with srrctl node add NAME=ADDRESS, or reinstall one with srrctl node replace NAME"
+	useNodeRemove = "a CRL does not exclude a member; use srrctl node remove NAME or srrctl node replace NAME"
 	useRotate     = "replace the CA with srrctl ca rotate"
 )
 

@@ -14,7 +14,7 @@ func (a *app) node() *cobra.Command {
 		Use: "node COMMAND", Short: "Add, replace or remove a member of a shared cluster",
 		Long: `Changes the servers and witnesses of a shared cluster, from any server. Voters and
 replicas follow; srrctl status shows the remaining steps. Confirmation, --down and exit
-codes are those of srrctl config. srrctl nodes lists the nodes.`,
+codes are those of the config commands. srrctl nodes lists the nodes.`,
 		Example: `  srrctl node add n4=10.0.0.4
   srrctl node replace n2
   srrctl node remove n3`,

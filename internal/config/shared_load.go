@@ -114,12 +114,12 @@ func (d *decoder) document(doc *sharedDocument, text string, f *File) bool {
 	before := len(d.l.problems)
 	doc.parts = d.parts(body, false)
 	if ok && len(doc.parts) == 0 && len(d.l.problems) == before && doc.name != document.Settings {
-		d.l.failAt(Position{File: d.file}, "to delete it, use srrctl config remove", "the document defines nothing")
+		d.l.failAt(Position{File: d.file}, "to delete it, use srrctl config remove NAME", "the document defines nothing")
 	}
 	for i := range doc.parts {
 		switch p := &doc.parts[i]; {
 		case p.document != doc.name:
-			d.l.failAt(p.at, "to rename a service, use srrctl config rename", "the document %s must not define %s", doc.name, p.name())
+			d.l.failAt(p.at, "to rename a service, use srrctl config rename OLD NEW", "the document %s must not define %s", doc.name, p.name())
 		case p.section == "services":
 			d.namedEntry(p.pair, &f.Services)
 			if s := f.Services[p.key]; s.mirrored() && s.Nodes == nil && !d.l.partial[&s.Nodes] {

@@ -98,7 +98,7 @@ func (d *decoder) parts(body ast.Node, local bool) (all []part) {
 func unsharedHint(section string) string {
 	switch {
 	case section == "peers":
-		return "remove it, and change the members with srrctl node add and srrctl node remove"
+		return "remove it, and change the members with srrctl node add NAME=ADDRESS and srrctl node remove NAME"
 	case section == "quorum":
 		return "remove it: the voters follow the members, and the lease is set in the srr.yaml of each node"
 	case fieldIn(reflect.TypeFor[File](), section):

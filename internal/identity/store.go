@@ -95,7 +95,7 @@ func (o *StoreOptions) tlsKind() Kind {
 // howToIssue returns the command that issues this node's certificates on the CA host.
 func (o *StoreOptions) howToIssue() string {
 	if Shared(o.Dir) {
-		return "on a server: srrctl node add, or srrctl node replace " + o.Node
+		return "on a server: srrctl node add NAME=ADDRESS, or srrctl node replace " + o.Node
 	}
 	if o.RouterID == 0 {
 		return "srrctl ca issue witness " + o.Node

@@ -17,7 +17,7 @@ func MayForget(s *api.Snapshot, n *api.Node) error {
 	case n.State == api.NodeUp, n.State == api.NodeSuspect:
 		return refuse("node-up", name+" is "+n.State, "on "+name+": srrctl drain && systemctl disable --now srrd")
 	case n.Expected == api.ExpectedPeer:
-		return refuse("peer", name+" is one of the peers", "delete it from peers in srr.yaml, then: srrctl reload")
+		return refuse("peer", name+" is one of the peers", "delete it from peers in srr.yaml, then: srrctl reload-config")
 	case n.Expected == api.ExpectedVoter:
 		return refuse("voter", name+" is a voter",
 			"srrctl quorum replace "+name+" NEW, or srrctl quorum set; delete it from quorum.voters in srr.yaml, then: systemctl restart srrd")

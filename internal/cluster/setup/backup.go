@@ -43,7 +43,7 @@ func ReadBackup(text []byte) (*Saved, error) {
 	case s.Format > backupFormat:
 		return nil, errors.New("a later version of SRR has made this backup: upgrade this host")
 	case err != nil || s.Format != backupFormat:
-		return nil, errors.New("this is not a complete file of srrctl cluster backup")
+		return nil, errors.New("this is not a complete backup of a shared cluster")
 	}
 	if s.Trust, s.Documents, err = cluster.ReadArchive(s.History, s.Head); err != nil {
 		return nil, fmt.Errorf("the backup is damaged: %w", err)

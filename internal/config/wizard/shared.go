@@ -41,7 +41,7 @@ func initShared(ctx context.Context, o Options, env Env) (err error) {
 	if trust, _ := cluster.ReadTrust(c.Paths.PKI); trust == nil {
 		err = d.foundCluster(ctx, c, docs, env)
 	} else if len(docs) > 0 {
-		fmt.Fprintf(env.Out, "The cluster exists, so --service is ignored: define %s with srrctl config apply.\n", d.Service)
+		fmt.Fprintf(env.Out, "The cluster exists, so --service is ignored: define %s with srrctl config apply FILE.\n", d.Service)
 		d.Service, d.Kind = "", ""
 	}
 	if err != nil {

@@ -266,7 +266,7 @@ func (x *situation) again(m *history.Member, devices map[string]string) (*plan, 
 		return nil, err
 	}
 	if !maps.Equal(p.edited(), x.docs) {
-		return nil, refuse("member", "change nodes and per-node with srrctl config edit, then run srrctl mirror add", "%s is already a member, with other replicas", m.Name)
+		return nil, refuse("member", "change nodes and per-node with srrctl config edit SERVICE, then run srrctl mirror add SERVICE NODE", "%s is already a member, with other replicas", m.Name)
 	}
 	if p.change = nil; x.trust.Member(m.Name).Vacant() {
 		p.invite = m.Name
@@ -496,7 +496,7 @@ func (x *situation) mayRemove(c *api.SharedChange, m *history.Member, spare stri
 		switch {
 		case !slices.Contains(info.Nodes, m.Name):
 		case len(others) == 0:
-			return refuse("last-node", "change its nodes or remove it with srrctl config; or "+instead, "%s is the only node of %s", m.Name, info.Name)
+			return refuse("last-node", "change its nodes with srrctl config edit "+info.Name+", or remove it; or "+instead, "%s is the only node of %s", m.Name, info.Name)
 		case !info.Mirror || m.Vacant():
 		case x.hasLastReplica(m.Name, &info):
 			return refuse("last-replica", "wait for the resync; if that replica is lost: srrctl mirror accept "+info.Name+" "+others[0], "%s has the only up-to-date replica of %s", m.Name, info.Name)

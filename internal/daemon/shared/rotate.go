@@ -22,7 +22,7 @@ func (s *Shared) generator(dryRun bool) func() ([]byte, error) {
 	})
 }
 
-const reissueUsers = "issue new ones with srrctl ca issue user, and give clients and browsers the new ca.crt"
+const reissueUsers = "issue new ones with srrctl ca issue user NAME --role ROLE, and give clients and browsers the new ca.crt"
 
 func rotateCA(generate func() ([]byte, error)) builder {
 	return func(v *cluster.View, result *api.SharedResult) (*cluster.Change, error) {

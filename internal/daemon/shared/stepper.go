@@ -128,7 +128,7 @@ func (r *stepper) idle(ctx context.Context, x *situation, now time.Duration) (al
 		}
 	}
 	if seat := x.emptySeat(); seat != "" && x.spare("") == "" {
-		return "the voter " + seat + " is no longer a member, so the quorum tolerates one failure less; add a server or a witness with srrctl node add"
+		return "the voter " + seat + " is no longer a member, so the quorum tolerates one failure less; add a server or a witness with srrctl node add NAME=ADDRESS"
 	}
 	return ""
 }

@@ -192,6 +192,7 @@ func (r *Replica) rounds(ctx context.Context, l *link, asGuest bool) (status Sta
 		if status.Rejected = response.Rejected; rejected != nil {
 			status.Rejected = rejected.Error()
 		}
+		received = received || r.View() != v // A concurrent exchange may have brought revisions without their documents.
 		sent := first || !slices.Equal(theirs, response.Have)
 		if theirs = response.Have; !received && !(sent && len(r.View().Missing(theirs, nil)) > 0) {
 			return status, nil

@@ -310,6 +310,9 @@ func TestSharedRollout(t *testing.T) {
 	t.Parallel()
 	c := newSharedCluster(t, 3)
 	n1, n3 := c.members[0], c.members[2]
+	for _, m := range c.members { // A server without a quorum is no candidate.
+		m.awaitVoters("n1", "n2", "n3")
+	}
 	for _, base := range []int{100, 20, 150, 10} {
 		n1.change(applying(fmt.Sprintf("  web: {addresses: [198.51.100.1], exclusion: strict, preference: %d, per-node: {n3: {preference: %d}}}\n", base, base+1)))
 		c.awaitCurrent(c.members...)

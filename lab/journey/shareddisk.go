@@ -85,7 +85,7 @@ func (d *sharedDisk) travel(ctx context.Context, sections []manual.Section) erro
 		work  []task
 	}{
 		{"Partition with a busy mount", []task{
-			d.on("n1", pinMount), d.resetBy("n1", d.isolate("n1", false)), d.isolate("n1", true), d.recovered("n1", "n2"),
+			d.on("n1", pinMount), d.resetBy("n1", d.isolate("n1")), d.recovered("n1", "n2", d.clearFailedStop("n1")),
 		}},
 		{"Kill all SRR processes", []task{d.resetBy("n2", d.on("n2", killSRR)), d.recovered("n2", "n1")}},
 		{"Kill all SRR processes, with softdog", []task{
@@ -161,7 +161,7 @@ func (d *sharedDisk) resetBy(name string, fault task) task {
 }
 
 // recovered waits for the successor's writes, and brings the guest that was reset back as the standby.
-func (d *sharedDisk) recovered(name, successor string) task {
+func (d *sharedDisk) recovered(name, successor string, repairs ...task) task {
 	return func(ctx context.Context) error {
 		if err := d.writtenBy(ctx, successor); err != nil {
 			return err
@@ -171,15 +171,23 @@ func (d *sharedDisk) recovered(name, successor string) task {
 			return err
 		}
 		d.stopWriting[name] = d.appender.start(d.lifetime, name, d.hosts[name])
-		if err := d.protected(name)(ctx); err != nil {
+		if err := inOrder(ctx, append(repairs, d.protected(name))...); err != nil {
 			return err
 		}
 		return d.writtenBy(ctx, successor)
 	}
 }
 
-func (d *sharedDisk) isolate(name string, heal bool) task {
-	return func(context.Context) error { return d.lab.Partition("A", heal, name) }
+// clearFailedStop clears the failure, which outlasts a reset. There is none if the reset came before the stop had failed.
+func (d *sharedDisk) clearFailedStop(name string) task {
+	return func(ctx context.Context) error {
+		return d.await(ctx, name, "srrctl clear files || true; srrctl status", "2 protected")
+	}
+}
+
+// isolate cuts a guest off the LAN until its next boot.
+func (d *sharedDisk) isolate(name string) task {
+	return func(context.Context) error { return d.lab.Partition("A", false, name) }
 }
 
 // check stops the group, and inspects the file system on the guest that owns the volume group.

@@ -158,7 +158,8 @@ func (c *CA) readToken(name string) (Token, error) {
 }
 
 // ErrToken does not disclose whether the token was used, has expired or never existed.
-var ErrToken = errors.New("this token was used, has expired, or never existed: make a new one (srrctl token NAME --router-id ID --server HOST:PORT)")
+var ErrToken = errors.New("this token was used, has expired, or never existed: " +
+	"for a new one, run srrctl node replace NAME on a server of a shared cluster; otherwise repeat srrd init or srrctl token on the CA host")
 
 // Token returns an unused, unexpired token.
 func (c *CA) Token(id TokenID, now time.Time) (Token, error) {

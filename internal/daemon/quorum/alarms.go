@@ -32,7 +32,7 @@ func (q *Quorum) Tick(now time.Duration) {
 	for i := range s.voters {
 		q.raise(alarm.Voter, s.voters[i].Node, q.voterAlarm(now, &s.voters[i], s.voters))
 	}
-	if lines := voterDifferences(q.host.Config().Quorum.Members(), &s.set, q.host.ConfigPath); lines != nil {
+	if lines := q.fileDifferences(&s.set); lines != nil {
 		q.raise(alarm.Voters, "", api.Alarm{Text: "quorum.voters differs from the current voters: " + lines[0]})
 	}
 	for _, unit := range s.units {

@@ -32,7 +32,7 @@ func (q *Quorum) View() *api.Quorum {
 	v := &api.Quorum{
 		Node: name, Set: s.set.Version, Reached: s.hasQuorum, LeaseSeconds: q.leases().length.Seconds(),
 		Voters: make([]api.Voter, 0, len(s.voters)), Leases: leaseViews(name, q.strict, s.units),
-		Differs: voterDifferences(q.host.Config().Quorum.Members(), &s.set, q.host.ConfigPath),
+		Differs: q.fileDifferences(&s.set),
 	}
 	if s.changing {
 		v.Changing = cmp.Or(s.awaits, "the responses of the voters")
@@ -102,6 +102,14 @@ func readmit(node string, voters []lease.VoterStatus) *api.Action {
 		return nil
 	}
 	return api.ReadmitAction(node)
+}
+
+// fileDifferences lists what to correct in quorum.voters. A shared cluster has its voters in the history instead.
+func (q *Quorum) fileDifferences(set *lease.Set) []string {
+	if q.host.Config().Shared != nil {
+		return nil
+	}
+	return voterDifferences(q.host.Config().Quorum.Members(), set, q.host.ConfigPath)
 }
 
 // voterDifferences describes how the configured voters differ from the current ones.

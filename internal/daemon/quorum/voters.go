@@ -39,7 +39,7 @@ func (q *Quorum) ChangeVoters(ctx context.Context, c api.VoterChange) (reply api
 	select {
 	case <-done:
 		reply.Text = "the voters are now: " + strings.Join(names(change.after.Members), ", ")
-		if lines := voterDifferences(q.host.Config().Quorum.Members(), &change.after, q.host.ConfigPath); lines != nil && change.err == nil && q.host.Config().Shared == nil {
+		if lines := q.fileDifferences(&change.after); lines != nil && change.err == nil {
 			reply.Warnings = []string{"update quorum.voters on all nodes to match; it defines only the initial voters: " + lines[0]}
 		}
 		return reply, change.err

@@ -4,9 +4,12 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"net"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -61,18 +64,32 @@ func (a *app) joinShared(ctx context.Context, e *enrol.Enrolled, host *memberFla
 	if e.Holder.Kind == identity.KindWitness {
 		unit = "srr-witness"
 	}
-	content, err := setup.Install(a.pki, e)
+	welcome, err := setup.Install(a.pki, e)
 	if err != nil {
 		return fmt.Errorf("%w; the token is used up: repair that, move %s away, and get a new one with srrctl node replace %s on a server", err, a.pki, e.Holder.Name)
 	}
 	a.print.line(textf("this is %s of cluster %s now", e.Holder, e.Cluster))
 	a.print.line(text("wrote " + filepath.Join(a.pki, "*")))
-	file := &setup.MainFile{Path: host.config, PKI: a.pki, Cluster: e.Cluster, Node: e.Holder.Name, Text: content}
+	if lacksAddress(welcome.Address) {
+		a.print.line(textf("warning: the members expect %s at %s, but this host does not have that address. If this is the wrong host, "+
+			"run systemctl disable --now %s, delete %s and %s, and get a new token with srrctl node replace %[1]s on a server",
+			e.Holder.Name, welcome.Address, unit, a.pki, host.config))
+	}
+	file := &setup.MainFile{Path: host.config, PKI: a.pki, Cluster: e.Cluster, Node: e.Holder.Name, Text: welcome.File}
 	if err := a.writeMainFile(file); err != nil {
 		fmt.Fprintf(a.Out, "\n%s\n", file.Content())
 		return fmt.Errorf("%w; this host has joined, and needs no new token: correct the file, or write the one above, then run systemctl enable --now %s", err, unit)
 	}
 	return a.startUnit(ctx, host, unit)
+}
+
+// lacksAddress reports that no interface has the address. That is no error: NAT may translate it, or it may be added later.
+func lacksAddress(addr netip.Addr) bool {
+	local, err := net.InterfaceAddrs()
+	return err == nil && addr.IsValid() && !addr.IsLoopback() && !slices.ContainsFunc(local, func(a net.Addr) bool {
+		n, ok := a.(*net.IPNet)
+		return ok && n.IP.Equal(addr.AsSlice())
+	})
 }
 
 func (a *app) writeMainFile(f *setup.MainFile) error {

@@ -68,7 +68,11 @@ func (a *app) restore(ctx context.Context, saved *setup.Saved, node string, host
 	if err := setup.Found(a.pki, root, func() error { return nil }); err != nil {
 		return fmt.Errorf("%w; move %s away, and repeat the command", err, a.pki)
 	}
-	a.print.line(textf("this is %s of cluster %s now, with a new CA and %d definitions", node, saved.Cluster, len(saved.Documents)))
+	a.print.line(textf("this is %s of cluster %s now, with a new CA and %s", node, saved.Cluster, plural(len(saved.Documents), "definition")))
+	if addr := saved.Trust.Member(node).Address().Addr(); lacksAddress(addr) {
+		a.print.line(textf("warning: %s is at %s, but this host does not have that address. If this is another server, "+
+			"stop srrd, delete %s and %s, and repeat the command with its name in --node", node, addr, a.pki, host.config))
+	}
 	a.print.heading("Next:")
 	for _, m := range saved.Trust.Members {
 		if m.Name != node {

@@ -45,8 +45,8 @@ func TestAddAndRemoveMembers(t *testing.T) {
 	if !first.Changed || second.Changed || first.Join == second.Join {
 		t.Fatalf("%+v, then %+v", first, second)
 	}
-	if out, ok := n3.srrctl("join", strings.TrimPrefix(first.Join, "srrctl join ")); ok {
-		t.Fatalf("the superseded token works: %s", out)
+	if out, ok := n3.srrctl("join", strings.TrimPrefix(first.Join, "srrctl join ")); ok || !strings.Contains(out, "srrctl node replace") {
+		t.Fatalf("the superseded token works, or the error lacks the remedy: %s", out)
 	}
 	n3.join(second).awaitVoters("n1", "n2", "n3")
 	n3.change(applying(strictDB))
@@ -56,7 +56,25 @@ func TestAddAndRemoveMembers(t *testing.T) {
 	n1.finish(api.SharedChange{Do: api.SharedRemoveNode, Node: "n3"})
 	c.awaitHolder(dbAddress, n1, n2)
 	n1.awaitAlarm("the voter n3 is no longer a member")
+	c.awaitCurrent(n1, n2)
+	n1.await("the quorum", func(s *api.Snapshot) bool {
+		if s.Quorum != nil && s.Quorum.Differs != nil {
+			t.Errorf("the status asks for a correction of quorum.voters: %s", s.Quorum.Differs)
+		}
+		return s.Quorum != nil
+	})
 	n4.join(n1.change(api.SharedChange{Do: api.SharedAddNode, New: n4.seat()})).awaitVoters("n1", "n2", "n4")
+}
+
+// TestJoinOnTheWrongHost: the host lacks the address of the member whose token it redeems.
+func TestJoinOnTheWrongHost(t *testing.T) {
+	t.Parallel()
+	c := foundCluster(t)
+	added := c.members[0].change(api.SharedChange{Do: api.SharedAddNode, New: "w=192.0.2.213", Witness: true})
+	out, ok := c.newHost("w", 9).srrctl("join", strings.TrimPrefix(added.Join, "srrctl join "))
+	if !ok || !strings.Contains(out, "expect w at 192.0.2.213, but this host does not have that address") {
+		t.Errorf("join succeeds: %t, and prints:\n%s", ok, out)
+	}
 }
 
 // TestReplaceTheFounder: the host that has created the CA is destroyed, and reinstalled under its name.

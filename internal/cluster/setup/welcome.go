@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/netip"
 	"os"
 	"path/filepath"
 
@@ -25,24 +26,26 @@ type Welcome struct {
 	Pins   identity.Pins  `json:"pins"`
 	CAs    authority.CAs  `json:"cas"`
 	Anchor cluster.Anchor `json:"anchor"`
+	// Address is where the other members expect this one.
+	Address netip.Addr `json:"address,omitzero"`
 }
 
-// Install writes the keys, certificates and pins of a new member, and returns the text of its srr.yaml.
-func Install(pki string, e *enrol.Enrolled) (file string, err error) {
+// Install writes the keys, certificates and pins of a new member, and returns the rest of the server's response.
+func Install(pki string, e *enrol.Enrolled) (*Welcome, error) {
 	var w Welcome
 	if err := json.Unmarshal(e.Welcome, &w); err != nil {
-		return "", fmt.Errorf("read the description of the cluster: %w", err)
+		return nil, fmt.Errorf("read the description of the cluster: %w", err)
 	}
 	if err := os.MkdirAll(pki, 0o755); err != nil {
-		return "", err
+		return nil, err
 	}
 	if err := cluster.WriteAnchor(pki, w.Anchor); err != nil {
-		return "", err
+		return nil, err
 	}
 	if err := ca.WriteNode(pki, e.CA, e.List, e.Certificates, &e.Keys); err != nil {
-		return "", err
+		return nil, err
 	}
-	return w.File, authority.Install(pki, w.CAs, w.Pins)
+	return &w, authority.Install(pki, w.CAs, w.Pins)
 }
 
 // MainFile is the srr.yaml of a member.

@@ -33,7 +33,7 @@ func (s *Shared) Admit(ctx context.Context, _ ca.Node, pin identity.Pin) (welcom
 	}
 	return json.Marshal(setup.Welcome{
 		File: s.mainFile(t, t.Member(pin.Name)), Pins: cluster.Pins(t, v.Revoked()), CAs: cluster.CAs(t),
-		Anchor: cluster.Anchor{Root: v.Entries()[0].ID, Head: r.Revision.ID},
+		Anchor: cluster.Anchor{Root: v.Entries()[0].ID, Head: r.Revision.ID}, Address: t.Member(pin.Name).Address().Addr(),
 	})
 }
 

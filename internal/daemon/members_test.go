@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -154,8 +155,14 @@ func TestRemovedServerReturns(t *testing.T) {
 	n3.halt()
 	n1.refused("down", api.SharedChange{Do: api.SharedRemoveNode, Node: "n3"})
 	n1.finish(api.SharedChange{Do: api.SharedRemoveNode, Node: "n3", Down: []string{"n3"}})
+	n1.await("a cluster without n3", func(s *api.Snapshot) bool {
+		return !slices.ContainsFunc(s.Nodes, func(n api.Node) bool { return n.Name == "n3" })
+	})
 	n2.halt()
 	n1.change(api.SharedChange{Do: api.SharedRotateCA, Down: []string{"n2"}})
+	if again := n1.change(api.SharedChange{Do: api.SharedRotateCA, Down: []string{"n2"}, DryRun: true}); len(again.Warnings) != 1 {
+		t.Errorf("a second rotation: %+v", again)
+	}
 	n1.refused("ca", api.SharedChange{Do: api.SharedRotateCA, Finish: true, Down: []string{"n2"}})
 	n2.startAsConfigured()
 	n1.finishRotation()

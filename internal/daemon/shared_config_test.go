@@ -67,7 +67,9 @@ func TestSharedServiceLifecycle(t *testing.T) {
 	n1.refused("moved", regrouped)
 
 	epoch := n2.instance("dns").Epoch
-	n1.change(api.SharedChange{Do: api.SharedRename, Names: []string{"dns", "resolver"}})
+	if e := n1.change(api.SharedChange{Do: api.SharedRename, Names: []string{"dns", "resolver"}}).Effects; !strings.Contains(strings.Join(e, " "), "starts again as resolver") {
+		t.Errorf("the effects of a rename: %q", e)
+	}
 	daemon.Eventually(t, "the new name", func() bool { return n2.instance("resolver").Epoch > epoch && c.holder(dnsAddr) == n2 })
 
 	n2.change(api.SharedChange{Do: api.SharedRollback, Revision: "3"})

@@ -110,6 +110,8 @@ func (s *Shared) describe(result *api.SharedResult, r *cluster.Result) {
 			effect := fmt.Sprintf("%s is stopped on %s", name, node)
 			if text, changed := r.Change.Documents[document.ServicePrefix+name]; !changed || text != "" {
 				effect += ", and starts again with the new definition, on another node if one is ready"
+			} else if next := renamedTo(v.Text(manifest[document.ServicePrefix+name]), r.Change.Documents); next != "" {
+				effect += ", and starts again as " + next + ", on another node if one is ready"
 			}
 			result.Effects = append(result.Effects, effect)
 		}

@@ -1,6 +1,7 @@
 package shared
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"regexp"
@@ -111,4 +112,21 @@ func (c *converger) carryOver(ctx context.Context, before, after *config.Config,
 			c.do(ctx, api.Command{Verb: api.Disable, Service: next.Name})
 		}
 	}
+}
+
+// renamedTo returns the name of the changed service that has the ID of a removed definition; "" if there is none.
+func renamedTo(removed string, changes map[string]string) string {
+	old, err := document.Inspect(removed)
+	if err != nil {
+		return ""
+	}
+	id := cmp.Or(old.ID, old.Name)
+	for doc, text := range changes {
+		if strings.HasPrefix(doc, document.ServicePrefix) && strings.Contains(text, id) {
+			if next, err := document.Inspect(text); err == nil && cmp.Or(next.ID, next.Name) == id {
+				return next.Name
+			}
+		}
+	}
+	return ""
 }

@@ -33,6 +33,9 @@ func rotateCA(generate func() ([]byte, error)) builder {
 			"members renew their certificates by themselves",
 			"user certificates of the former CA stay valid until srrctl ca rotate --finish; before that, " + reissueUsers,
 		}
+		if len(v.Trust.Authority.Accepted) > 1 {
+			result.Warnings = []string{"a rotation is already in progress, and this creates yet another CA; to end that rotation, run srrctl ca rotate --finish instead"}
+		}
 		return &cluster.Change{Summary: "create a new CA", Trust: t}, err
 	}
 }

@@ -2,6 +2,8 @@ package shared
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -50,6 +52,8 @@ func (s *Shared) View() *api.Shared {
 			if member.State, member.Detail = memberState(v, status); member.Self && member.State == api.MemberApplying {
 				member.Detail = cmp.Or(s.progress.Load().detail, member.Detail)
 			}
+		} else if !m.Vacant() { // A removed node asks no member.
+			member.State, member.Detail = api.MemberUnreachable, "this node is no longer a member"
 		}
 		out.Members = append(out.Members, member)
 	}
@@ -61,6 +65,8 @@ func memberState(v *cluster.View, m *cluster.Status) (state, detail string) {
 	switch {
 	case !m.Reachable && m.Tried && m.Err == nil:
 		return api.MemberUnreachable, "its srr.yaml lacks shared: true"
+	case !m.Reachable && errors.Is(m.Err, context.DeadlineExceeded):
+		return api.MemberUnreachable, "the connection timed out"
 	case !m.Reachable:
 		return api.MemberUnreachable, subsystem.ErrorText(m.Err)
 	case m.Head != head && len(v.Branches) > 0:

@@ -1,0 +1,247 @@
+package shared
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"srr/internal/api"
+	"srr/internal/base/routerid"
+	"srr/internal/cluster/history"
+	"srr/internal/config"
+	"srr/internal/config/document"
+)
+
+func (x *situation) planAdd(c *api.SharedChange) (*plan, error) {
+	m, err := x.parseMember(c, nil)
+	if err != nil {
+		return nil, err
+	}
+	if exists := x.trust.Member(m.Name); sameSeat(exists, &m) {
+		return x.again(&m, c.Replicas)
+	} else if exists != nil {
+		return nil, refuse("member", "to reinstall or move it: srrctl node replace "+m.Name+" "+c.New, "%s is already a member, at %s", m.Name, exists.Address())
+	}
+	if err := x.oneAtATime(""); err != nil {
+		return nil, err
+	}
+	p := x.newPlan("add the member "+m.Name, c.Down)
+	p.insert(&m)
+	if err := p.addReplicas(&m, c.Replicas); err != nil {
+		return nil, err
+	}
+	var vote []history.Step
+	switch voters := x.voters(); {
+	case slices.Contains(voters, m.Name): // the seat of a former member
+		vote = []history.Step{{Kind: stepVote, Node: m.Name, Other: m.Name}}
+	case len(voters) == 0 && len(x.trust.Members) == 2:
+		p.effects = append(p.effects, "the three members become the voters when all have joined")
+	case m.Witness() && !slices.ContainsFunc(voters, func(name string) bool { return x.trust.Member(name) == nil }):
+		p.warnings = append(p.warnings, m.Name+" does not vote until srrctl quorum set or srrctl quorum replace names it")
+	}
+	p.setSteps(afterJoining(m.Name, vote, replicate(m.Name, mirrorsOn(p.edited(), m.Name))))
+	return p, nil
+}
+
+func (x *situation) planReplace(c *api.SharedChange) (*plan, error) {
+	old, missing := x.member(c.Node)
+	if c.New == "" && missing != nil {
+		return nil, missing
+	}
+	request, like := *c, old
+	if name, _, _ := strings.Cut(c.New, "="); old == nil { // The command may be a repetition.
+		if like = x.trust.Member(name); like == nil {
+			return nil, missing
+		}
+	} else if c.New == "" {
+		request.New = old.Name + "=" + old.Address().String()
+	}
+	next, err := x.parseMember(&request, like)
+	if err != nil {
+		return nil, err
+	}
+	exists := x.trust.Member(next.Name)
+	succeeds := slices.ContainsFunc(x.trust.Steps, func(s history.Step) bool { return s.Kind == stepRevoke && s.Node == c.Node && s.Other == next.Name })
+	switch {
+	case sameSeat(exists, &next) && (old == nil && (exists.Vacant() || x.wasRevoked(c.Node)) || succeeds || exists == old && old.Vacant()):
+		return x.again(&next, c.Replicas)
+	case old == nil:
+		return nil, missing
+	case exists != nil && exists != old:
+		return nil, refuse("member", "srrctl node remove "+old.Name+" passes its vote on", "%s is already a member", next.Name)
+	case x.responds(old.Name) && (next.Name == old.Name || next.Vote == old.Vote || !old.Witness() && (next.Peer.Addr() == old.Peer.Addr() || next.RouterID == old.RouterID)):
+		return nil, refuse("member", "drain "+old.Name+", power it off, and repeat the command on another server; or give its successor another name and address",
+			"%s is running, so no other host can take its name, address or router ID", old.Name)
+	}
+	if err := x.oneAtATime(old.Name); err != nil {
+		return nil, err
+	}
+	return x.succession(c, old, &next)
+}
+
+// succession plans that one member takes the place of another.
+func (x *situation) succession(c *api.SharedChange, old, next *history.Member) (*plan, error) {
+	p, live := x.newPlan("replace the member "+old.Name, c.Down), x.responds(old.Name)
+	if p.warnOfCAKey(old); !live {
+		p.expel(old)
+	}
+	if p.insert(next); next.Name != old.Name {
+		p.change.Summary += " by " + next.Name
+		err := p.editAll(old.Name, func(text string) (string, error) { return document.CopyNode(text, old.Name, next.Name) })
+		if err == nil && !live {
+			err = p.leaveDocuments(old.Name)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	if err := p.addReplicas(next, c.Replicas); err != nil {
+		return nil, err
+	}
+	var vote, earlier []history.Step
+	if slices.Contains(x.voters(), old.Name) {
+		vote = []history.Step{{Kind: stepVote, Node: next.Name, Other: old.Name}}
+	}
+	for _, s := range x.trust.Steps { // The successor also inherits the place in an unfinished change.
+		switch {
+		case s.Node == old.Name && s.Kind == stepVote && s.Other != old.Name:
+			vote = append(vote, history.Step{Kind: stepVote, Node: next.Name, Other: s.Other})
+		case s.Node == old.Name:
+		case s.Other == old.Name && s.Kind != stepVote:
+			s.Other = next.Name
+			fallthrough
+		default:
+			earlier = append(earlier, s)
+		}
+	}
+	had, gets := mirrorsOn(x.docs, old.Name), replicate(next.Name, mirrorsOn(p.edited(), next.Name))
+	if live {
+		// The drain precedes the vote: directly after a change of the voters, a handover waits for the lease to expire.
+		p.setSteps(afterJoining(next.Name, gets, departure(old, next.Name, had, vote)), earlier)
+		return p, nil
+	}
+	if !old.Vacant() {
+		p.warnings = append(p.warnings, old.Name+" does not respond and counts as down: its keys are revoked, and the old host must stay off until it is reinstalled")
+	}
+	for _, info := range had {
+		if x.hasLastReplica(old.Name, &info) {
+			p.warnings = append(p.warnings, fmt.Sprintf("%s has the only up-to-date replica of %s; if that is lost, the service needs srrctl mirror accept %[2]s NODE", old.Name, info.Name))
+		}
+	}
+	p.setSteps(afterJoining(next.Name, vote, forMirrors(stepDrop, old.Name, "", had), gets), earlier)
+	return p, nil
+}
+
+// parseMember parses NAME=ADDRESS[,VOTE_PORT]. A replacement has the kind of its predecessor, which may be nil.
+func (x *situation) parseMember(c *api.SharedChange, old *history.Member) (m history.Member, err error) {
+	name, address, ok := strings.Cut(c.New, "=")
+	if !ok {
+		return m, refuse("member", "write it as in n3=192.0.2.3", "%.80q is not NAME=ADDRESS", c.New)
+	}
+	address, votePort, hasPort := strings.Cut(address, ",")
+	port, witness := uint16(config.PeersPort), c.Witness || old != nil && old.Witness()
+	if witness {
+		port = config.VotesPort
+	}
+	at, err := config.ParseNodeAddress(address, port)
+	if err = cmp.Or(config.ValidateName(name), err); err != nil {
+		return m, refuse("member", "write it as in n3=192.0.2.3; host names are not resolved", "%v", err)
+	}
+	m = history.Member{Name: name, Vote: at}
+	if witness {
+		if c.RouterID != "" || hasPort || old != nil && !old.Witness() {
+			return m, refuse("member", "", "a witness has one address and no router ID, and replaces only a witness")
+		}
+		return m, nil
+	}
+	m.Peer, m.Vote = at, netip.AddrPortFrom(at.Addr(), config.VotesPort)
+	if hasPort {
+		n, err := strconv.ParseUint(votePort, 10, 16)
+		if err != nil || n == 0 || n == 65535 {
+			return m, refuse("member", "write it as in n3=192.0.2.3:9446,9444", "%.20q is not a vote port", votePort)
+		}
+		m.Vote = netip.AddrPortFrom(at.Addr(), uint16(n))
+	} else if old != nil && old.Peer == at {
+		m.Vote = old.Vote
+	}
+	switch derived := (config.Peer{Name: name, Address: at}).RouterID(); {
+	case x.direct && c.RouterID != "" && c.RouterID != derived.String():
+		return m, refuse("member", "leave out --router-id", "this cluster does not use OSPF, so the router ID of %s is %s", name, derived)
+	case x.direct:
+		m.RouterID = derived
+	case c.RouterID != "":
+		if m.RouterID, err = routerid.Parse(c.RouterID); err != nil || m.RouterID == 0 {
+			return m, refuse("member", "", "--router-id %.40q: want the router ID of its ospfd, such as 10.0.0.3", c.RouterID)
+		}
+	case old != nil && (old.Name == name || old.Peer.Addr() == at.Addr()):
+		m.RouterID = old.RouterID
+	default:
+		return m, refuse("member", "add --router-id ID", "this cluster uses OSPF, and needs the router ID of the ospfd on %s", name)
+	}
+	return m, nil
+}
+
+func sameSeat(a, b *history.Member) bool {
+	return a != nil && a.Name == b.Name && a.Peer == b.Peer && a.Vote == b.Vote && a.RouterID == b.RouterID
+}
+
+// again plans a repeated command for a member that exists: a vacancy gets a new token.
+func (x *situation) again(m *history.Member, devices map[string]string) (*plan, error) {
+	p := x.newPlan("", nil)
+	if err := p.addReplicas(m, devices); err != nil {
+		return nil, err
+	}
+	if !maps.Equal(p.edited(), x.docs) {
+		return nil, refuse("member", "change nodes and per-node with srrctl config edit SERVICE, then run srrctl mirror add SERVICE NODE", "%s is already a member, with other replicas", m.Name)
+	}
+	if p.change = nil; x.trust.Member(m.Name).Vacant() {
+		p.invite = m.Name
+	}
+	return p, nil
+}
+
+// addReplicas adds a member to the nodes of mirrors, and of the other services in their groups.
+func (p *plan) addReplicas(m *history.Member, devices map[string]string) (err error) {
+	for _, name := range slices.Sorted(maps.Keys(devices)) {
+		docs, doc := p.edited(), document.ServicePrefix+name
+		info, _ := document.Inspect(docs[doc])
+		if !info.Mirror || m.Witness() {
+			return refuse("replica", "only a server can have a replica; srrctl config show lists the services", "--replica %.64s: %s cannot have a replica of such a shared mirror", name, m.Name)
+		}
+		for _, other := range append(groupMembers(docs)[document.GroupPrefix+info.Group], doc) {
+			device := devices[strings.TrimPrefix(other, document.ServicePrefix)]
+			if p.change.Documents[other], err = document.AddReplica(docs[other], m.Name, device); err != nil {
+				return refuse("replica", "", "%s: %v", other, err)
+			}
+		}
+	}
+	return nil
+}
+
+// planAdmit fills a vacancy. The third member founds the voters, unless it only replaces one of two.
+func (x *situation) planAdmit(joined *history.Member) (*plan, error) {
+	switch m := x.trust.Member(joined.Name); {
+	case m == nil || m.RouterID != joined.RouterID:
+		return nil, fmt.Errorf("the cluster does not expect %s: run srrctl node add on a server, for a new token", joined.Name)
+	case !m.Vacant():
+		return nil, fmt.Errorf("a host has already joined as %s: if its keys are lost, run srrctl node replace %[1]s on a server, for a new token", m.Name)
+	}
+	p := x.newPlan(joined.Name+" has joined", nil)
+	t := p.change.Trust
+	m := t.Member(joined.Name)
+	m.TLSKey, m.RecordKey = joined.TLSKey, joined.RecordKey
+	t.Steps = slices.DeleteFunc(t.Steps, func(s history.Step) bool { return s.Kind == stepJoin && s.Node == m.Name })
+	if len(t.Voters) == 0 && len(t.Steps) == 0 && len(t.Members) == 3 && !hasVacancy(t) {
+		t.Voters = []string{t.Members[0].Name, t.Members[1].Name, t.Members[2].Name}
+	}
+	expireDown(t)
+	return p, nil
+}
+
+func hasVacancy(t *history.Trust) bool {
+	return slices.ContainsFunc(t.Members, func(m history.Member) bool { return m.Vacant() })
+}

@@ -1,0 +1,102 @@
+package shared
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"srr/internal/api"
+	"srr/internal/cluster/history"
+	"srr/internal/config/document"
+)
+
+// situation is the input of the planning of membership changes, which is pure.
+type situation struct {
+	self      string
+	direct    bool // router IDs derive from addresses
+	trust     *history.Trust
+	docs      map[string]string
+	revoked   []history.Member
+	reachable []string // members, including this one
+	snapshot  *api.Snapshot
+}
+
+// stillDown returns the servers among the names that do not respond.
+func (x *situation) stillDown(names []string) []string {
+	return slices.DeleteFunc(x.trust.Servers(), func(name string) bool { return !slices.Contains(names, name) || x.responds(name) })
+}
+
+func (x *situation) responds(name string) bool { return slices.Contains(x.reachable, name) }
+
+func (x *situation) wasRevoked(name string) bool {
+	return slices.ContainsFunc(x.revoked, func(m history.Member) bool { return m.Name == name })
+}
+
+// formed returns the quorum; nil if this node knows no voter set.
+func (x *situation) formed() *api.Quorum {
+	if q := x.snapshot.Quorum; q != nil && q.Set > 0 {
+		return q
+	}
+	return nil
+}
+
+// voters returns the actual voters, or else those that are to form the quorum.
+func (x *situation) voters() (names []string) {
+	if x.formed() == nil {
+		return x.trust.Voters
+	}
+	for _, v := range x.formed().Voters {
+		names = append(names, v.Name)
+	}
+	slices.Sort(names)
+	return names
+}
+
+// spare returns a reachable member that could take a vote; empty if there is none.
+func (x *situation) spare(except string) string {
+	for _, m := range x.trust.Members {
+		busy := slices.ContainsFunc(x.trust.Steps, func(s history.Step) bool { return s.Node == m.Name && (s.Kind == stepVote || s.Kind == stepRevoke) })
+		if m.Name != except && !busy && x.responds(m.Name) && !slices.Contains(x.voters(), m.Name) {
+			return m.Name
+		}
+	}
+	return ""
+}
+
+func (x *situation) member(name string) (*history.Member, error) {
+	if m := x.trust.Member(name); m != nil {
+		return m, nil
+	}
+	return nil, refuse("not-found", "srrctl status lists the members", "%.64q is not a member", name)
+}
+
+// mirror returns the state of a mirror; nil if this node does not know it.
+func (x *situation) mirror(service string) *api.Mirror {
+	if svc, err := x.snapshot.FindService(service); err == nil && svc.Mirror != nil && !svc.Mirror.Unheard {
+		return svc.Mirror
+	}
+	return nil
+}
+
+func (x *situation) hasLastReplica(node string, info *document.Info) bool {
+	m := x.mirror(info.Name)
+	return m != nil && m.Of(node) != nil && m.Of(node).State == api.CopyGood &&
+		!slices.ContainsFunc(m.Copies, func(c api.MirrorCopy) bool { return c.Node != node && c.UpToDate() })
+}
+
+// servicesWith describes the services whose definition contains a word, sorted by name.
+func servicesWith(docs map[string]string, word string) (all []document.Info) {
+	for _, name := range slices.Sorted(maps.Keys(docs)) {
+		if strings.HasPrefix(name, document.ServicePrefix) && strings.Contains(docs[name], word) {
+			if info, err := document.Inspect(docs[name]); err == nil {
+				all = append(all, info)
+			}
+		}
+	}
+	return all
+}
+
+// mirrorsOn describes the mirrors that have a node among their nodes.
+func mirrorsOn(docs map[string]string, node string) []document.Info {
+	return slices.DeleteFunc(servicesWith(docs, "mirror"), func(i document.Info) bool { return !i.Mirror || !slices.Contains(i.Nodes, node) })
+}

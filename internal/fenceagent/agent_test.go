@@ -153,6 +153,14 @@ func TestIPMIToolGetsNoPasswordArgument(t *testing.T) {
 	}
 }
 
+// TestFailureHasNoPythonWarnings: they would crowd the cause out of the message.
+func TestFailureHasNoPythonWarnings(t *testing.T) {
+	d := device(t, "fence_x", `exec python3 -c 'import sys, warnings; warnings.warn("old", DeprecationWarning); sys.exit("no route")'`, "plug=1")
+	if _, err := load(t, d).Status(t.Context()); err == nil || !strings.Contains(err.Error(), "no route") || strings.Contains(err.Error(), "Deprecation") {
+		t.Error(err)
+	}
+}
+
 // TestIPMIToolDiesWithAgent: the agent is killed when srrd dies, and then nothing kills its process group.
 func TestIPMIToolDiesWithAgent(t *testing.T) {
 	tool := device(t, "ipmitool", `kill -9 $PPID; sleep 2; echo survived`, "")

@@ -55,7 +55,8 @@ func (a *Agent) Status(ctx context.Context) (Power, error) {
 
 // run runs one action. No process of the agent's process group survives it, or the end of ctx.
 func (a *Agent) run(ctx context.Context, action string) (code int, output string, err error) {
-	options, env := a.options, process.BaseEnv("")
+	// Most agents are Python programs, whose deprecation warnings would crowd the cause out of an error message.
+	options, env := a.options, append(process.BaseEnv(""), "PYTHONWARNINGS=ignore")
 	if usesIPMITool(a.program) {
 		options, env = hidePassword(options, env)
 	}

@@ -64,6 +64,8 @@ func (d *decoder) into(n ast.Node, target any, tag reflect.StructTag) {
 	}
 	v := reflect.ValueOf(target).Elem()
 	switch {
+	case v.Kind() == reflect.String && tag.Get("oneof") != "" && n.Type() == ast.BoolType: // quotes would not help
+		d.fail(n, oneOfHint(tag), "unknown value %q", n.GetToken().Value)
 	case isLeaf(v.Type()):
 		if d.scalar(n, target) {
 			d.constrain(n, v, tag)

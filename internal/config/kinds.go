@@ -97,14 +97,18 @@ func unknownKeyHint(t reflect.Type, key string) string {
 	return "known here: " + strings.Join(keys, ", ")
 }
 
+func oneOfHint(tag reflect.StructTag) string {
+	return "one of " + strings.ReplaceAll(tag.Get("oneof"), "|", ", ")
+}
+
 // constrain enforces the tags oneof, min, max and is.
 func (d *decoder) constrain(n ast.Node, v reflect.Value, tag reflect.StructTag) {
 	if words := tag.Get("oneof"); words != "" && v.Kind() == reflect.String {
 		list := strings.Split(words, "|")
 		if !slices.Contains(list, v.String()) {
 			hint := didYouMean(v.String(), list)
-			if hint == "" {
-				hint = "one of " + strings.Join(list, ", ")
+			if hint == "" || len(v.String()) <= 2 { // "on" is no misspelling of "off"
+				hint = oneOfHint(tag)
 			}
 			d.fail(n, hint, "unknown value %q", Clip(v.String()))
 		}

@@ -36,6 +36,8 @@ func TestWatchdogRefused(t *testing.T) {
 	}{
 		{strings.Replace(voters, "}}", "}, lease: 2s}", 1) + "watchdog: required\n", "too short for watchdog: required", false},
 		{voters + "watchdog: required\nwatchdog-device: /dev/null\n", "/dev/null is not a device in", true},
+		{voters + "watchdog: on\n", "one of off, observe, required", false},
+		{voters + "watchdog: true\n", "one of off, observe, required", false},
 	} {
 		inDir(t, head+c.text)
 		_, err := Load("srr.yaml", unusedProber)

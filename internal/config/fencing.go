@@ -33,7 +33,11 @@ func (s *FenceSection) device() fenceagent.Device {
 	return fenceagent.Device{Agent: s.Agent, OptionsFile: s.OptionsFile}
 }
 
-// fencing checks and translates the section. The result is sorted by node.
+// mayBeServer reports whether a node is among the peers, or the servers are not listed.
+func (f *File) mayBeServer(node string) bool { return f.Peers == nil || f.Peers[node] != nil }
+
+// fencing checks and translates the section. The result is sorted by node. It lacks the devices of former members, whose
+// hosts may have another purpose by now.
 func (v *validator) fencing() (devices []FenceDevice) {
 	if len(v.file.Fencing) > 0 && v.file.Quorum == nil && !v.file.Shared {
 		v.warnAt(v.where(&v.file.Fencing), "add quorum: {voters: …}, or remove the section", "fencing has no effect without voters")
@@ -41,7 +45,9 @@ func (v *validator) fencing() (devices []FenceDevice) {
 	for _, s := range v.file.Fencing {
 		v.markIfInvalid(s, func() {
 			v.fenceDevice(s, devices)
-			devices = append(devices, FenceDevice{s.Node, s.device()})
+			if v.file.mayBeServer(s.Node) {
+				devices = append(devices, FenceDevice{s.Node, s.device()})
+			}
 		})
 	}
 	slices.SortFunc(devices, func(a, b FenceDevice) int { return strings.Compare(a.Node, b.Node) })
@@ -62,22 +68,22 @@ func (v *validator) fenceDevice(s *FenceSection, earlier []FenceDevice) {
 			v.failAt(v.where(&s.OptionsFile), "give each node its own file", "%s has the options file of %s, so both entries would power off the same host", s.Node, d.Node)
 		}
 	}
-	if peers := v.file.Peers; peers != nil && peers[s.Node] == nil {
-		report := v.failAt
-		if v.file.Shared { // members come and go without an edit of this section
-			report = v.warnAt
+	if !v.file.mayBeServer(s.Node) {
+		report, hint := v.failAt, "the servers are "+strings.Join(slices.Sorted(maps.Keys(v.file.Peers)), ", ")
+		if v.file.Shared { // members come and go without an edit of a local section
+			report, hint = v.warnAt, "correct the name or remove the entry; "+hint
 		}
-		report(v.where(&s.Node), "the servers are "+strings.Join(slices.Sorted(maps.Keys(peers)), ", "), "%s is not a server of this cluster", s.Node)
+		report(v.where(&s.Node), hint, "%s is not a server of this cluster", s.Node)
 	}
 }
 
 // fenceChecks returns the host checks of the devices that this node would use, which excludes its own.
 func (l *loader) fenceChecks(c *Config, f *File) (out []hostCheck) {
 	for _, s := range f.Fencing {
-		if d := s.device(); !l.broken[s] && s.Node != c.Name && d.Agent != "" && d.OptionsFile != "" {
+		if d := s.device(); !l.broken[s] && s.Node != c.Name && f.mayBeServer(s.Node) && d.Agent != "" && d.OptionsFile != "" {
 			out = append(out,
-				hostCheck{at: l.where(&s.Agent, s), dispensable: true, run: func(context.Context) error { return d.CheckAgent() }},
-				hostCheck{at: l.where(&s.OptionsFile, s), dispensable: true, run: func(context.Context) error { return d.CheckOptions() }})
+				hostCheck{at: l.where(&s.Agent, s), dispensable: true, fencing: true, run: func(context.Context) error { return d.CheckAgent() }},
+				hostCheck{at: l.where(&s.OptionsFile, s), dispensable: true, fencing: true, run: func(context.Context) error { return d.CheckOptions() }})
 		}
 	}
 	return out

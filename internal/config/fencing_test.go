@@ -57,8 +57,15 @@ func TestFencingIsShareable(t *testing.T) {
 	}
 	inDir(t, "shared: true\n"+strings.TrimSuffix(fencedCluster, "fencing:\n"))
 	shared := &Shared{Documents: docs, Members: []Member{{Name: "n1", Peer: mustLoad(t).Peers[0].Address}}}
-	// n2 has been removed from the cluster, which must not invalidate the settings.
-	if c, err := mustLoad(t).WithShared(t.Context(), shared, nil, nil); err != nil || len(c.Fencing) != 1 {
+	// n2 has been removed from the cluster, which must not invalidate the settings. Its device is neither used nor checked.
+	host := prober(func(context.Context, kinds.Spec) error { return nil })
+	if c, err := mustLoad(t).WithShared(t.Context(), shared, nil, host); err != nil {
 		t.Errorf("%q: %v", docs, err)
+	} else if len(c.Fencing) != 0 || strings.Contains(c.Unvalidated.Error(), "/f/2") || !strings.Contains(c.Warnings.Error(), "remove the entry") {
+		t.Errorf("devices %v, faults %v, warnings %v", c.Fencing, c.Unvalidated, c.Warnings)
+	}
+	shared.Members = append(shared.Members, Member{Name: "n2", Peer: mustLoad(t).Peers[1].Address})
+	if c, err := mustLoad(t).WithShared(t.Context(), shared, nil, nil); err != nil || len(c.Fencing) != 1 {
+		t.Errorf("with n2 as a member: %v", err)
 	}
 }

@@ -26,6 +26,9 @@ func missingBy(q *hostCheck, err error) *Missing {
 	return nil
 }
 
+// Fencing reports whether a fence device needs it.
+func (m *Missing) Fencing() bool { return m.check.fencing }
+
 // Validate repeats the validation, and returns the problems that remain. It may block even after ctx has ended.
 func (m *Missing) Validate(ctx context.Context) Problems {
 	l := newLoader()

@@ -54,6 +54,8 @@ type hostCheck struct {
 	mayBeMissing bool
 	// dispensable treats every failure like a missing file: srrd starts, and waits for the repair.
 	dispensable bool
+	// fencing marks the check of a fence device.
+	fencing bool
 	// service is the service that cannot start without it; empty: none.
 	service string
 	// warnOnly makes a failure a warning, since srrd has always started despite it.

@@ -5,6 +5,7 @@ package document
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -143,9 +144,14 @@ func AddReplica(text, node, device string) (string, error) {
 	return d.result()
 }
 
-// RemoveNode removes a node from nodes and per-node. A service that had no other node is left with none.
+// RemoveNode removes a node from nodes, per-node and fencing. A service that had no other node is left with none.
 func RemoveNode(text, node string) (string, error) {
 	d := open(text)
+	if devices := d.root.find("fencing"); devices != nil && devices.kind == list {
+		if i := slices.IndexFunc(devices.entries, func(e *entry) bool { return e.find("node").text() == node }); i >= 0 {
+			d.remove(devices, devices.entries[i])
+		}
+	}
 	if i := d.index("nodes", node); i >= 0 {
 		nodes := d.subject.find("nodes")
 		d.remove(nodes, nodes.entries[i])

@@ -15,6 +15,7 @@ import (
 // changes have no effect.
 type editor struct {
 	text    string
+	root    *entry
 	subject *entry // the service or group; nil for the settings
 	service bool
 	err     error
@@ -26,6 +27,7 @@ func open(text string) *editor {
 	if err != nil {
 		return d
 	}
+	d.root = root
 	for _, section := range root.entries {
 		if Prefix(section.key) == "" || section.kind != mapping {
 			continue

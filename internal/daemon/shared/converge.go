@@ -232,7 +232,8 @@ func (c *converger) feasible(ctx context.Context, v *cluster.View, current *conf
 		next, err := current.WithShared(ctx, configOf(revision, v.Trust, maps.Clone(docs)), nil, c.opt.Prober)
 		problems, _ := errors.AsType[config.Problems](err)
 		if err == nil {
-			problems = next.Unvalidated.Missing()
+			// A fence device has its own alarm, and must not keep the other settings, such as access, from this node.
+			problems = slices.DeleteFunc(next.Unvalidated.Missing(), func(p config.Problem) bool { return p.Missing.Fencing() })
 		}
 		reverted := false
 		for _, p := range problems {

@@ -33,7 +33,10 @@ func applyFiles(files []api.SharedFile, prune bool) builder {
 				if first, twice := c.Origins[name]; twice {
 					return nil, refuse("configuration", "keep one of them", "%s is defined twice: at %s and at %s", name, config.Position(first), origins[name])
 				}
-				c.Documents[name], c.Origins[name] = text, cluster.Origin(origins[name])
+				c.Documents[name] = text
+			}
+			for name, at := range origins { // also those of the sections of the settings
+				c.Origins[name] = cluster.Origin(at)
 			}
 		}
 		if len(c.Documents) == 0 {

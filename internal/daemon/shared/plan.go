@@ -32,10 +32,10 @@ func (p *plan) edited() map[string]string {
 	return docs
 }
 
-// editAll edits the services and groups that mention a node.
+// editAll edits the documents that mention a node.
 func (p *plan) editAll(node string, edit func(text string) (string, error)) (err error) {
 	for name, text := range p.edited() {
-		if name != document.Settings && strings.Contains(text, node) {
+		if strings.Contains(text, node) {
 			if p.change.Documents[name], err = edit(text); err != nil {
 				return fmt.Errorf("edit %s: %w", name, err)
 			}

@@ -66,9 +66,13 @@ func (s *Shared) check(ctx context.Context, current *config.Config, v *cluster.V
 		return verdict, err
 	}
 	// A new definition must be free of warnings, although srrd would start with it.
-	problems := slices.DeleteFunc(slices.Concat(next.Unvalidated, next.Warnings), func(x config.Problem) bool { return p.Documents[x.Document] == "" })
+	// A change of the members only removes fence devices from the settings, so their faults must not hold it up.
+	isNew := func(name string) bool {
+		return p.Documents[name] != "" && (name != document.Settings || p.Trust == nil)
+	}
+	problems := slices.DeleteFunc(slices.Concat(next.Unvalidated, next.Warnings), func(x config.Problem) bool { return !isNew(x.Document) })
 	for _, name := range slices.Sorted(maps.Keys(next.Shadowed)) {
-		if p.Documents[name] != "" && !p.Overridden {
+		if isNew(name) && !p.Overridden {
 			problems = append(problems, config.Problem{
 				Position: next.Shadowed[name], Message: "this local definition overrides the shared " + name,
 				Hint: "edit that file; or share it with srrctl config import, then delete it there and reload",

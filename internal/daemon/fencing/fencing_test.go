@@ -92,3 +92,12 @@ func TestUnidentifiedHost(t *testing.T) {
 		t.Errorf("with an ID: %s", d.problem())
 	}
 }
+
+// TestWrongHostHasARemedy: the operator has just powered off some other host, and needs to undo that.
+func TestWrongHostHasARemedy(t *testing.T) {
+	var s status
+	s.Node = "n2"
+	if text := s.explain(lease.ErrStillAlive); !strings.Contains(text, "srrctl fence n2 --on") {
+		t.Error(text)
+	}
+}

@@ -33,6 +33,9 @@ func (s *status) explain(err error) string {
 	if errors.Is(err, lease.ErrAgentFailed) && s.agentFault != "" {
 		return s.agentFault
 	}
+	if errors.Is(err, lease.ErrStillAlive) {
+		return err.Error() + "; power that host on with srrctl fence " + s.Node + " --on, then correct the options file"
+	}
 	return err.Error()
 }
 

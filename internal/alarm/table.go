@@ -303,7 +303,7 @@ var Kinds = []Kind{
 	},
 	{
 		Code: WatchdogObserved, Severity: Warning,
-		Advice: "journalctl -t srrd",
+		Advice: "a faster stop or a longer quorum.lease; journalctl -t srrd shows when it happened",
 		Means:  "With `watchdog: required`, this node would have been reset within the last 24 hours: a lease was running out, and its services were not verified to have stopped.",
 		Do:     "`journalctl -t srrd` shows when. Shorten the `stop` action or raise `quorum.lease` before you require the [watchdog](watchdog.md).",
 	},

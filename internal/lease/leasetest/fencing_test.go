@@ -11,7 +11,7 @@ import (
 // a renewing node nor two nodes mutually are fenced.
 func TestFencingSchedules(t *testing.T) {
 	attempts, shortened := 0, 0
-	for seed := *from; seed < *from+*seeds/10; seed++ {
+	for seed := *from; seed < *from+max(*seeds/10, 10); seed++ {
 		w := newWorld(seed, nil)
 		w.planFencing()
 		if v := w.play(); v != nil {

@@ -282,7 +282,8 @@ func TestSharedRenameKeepsStop(t *testing.T) {
 	n1.change(api.SharedChange{Do: api.SharedRename, Names: []string{"web", "www"}})
 	for _, m := range c.members {
 		m.await("the activation of www", func(s *api.Snapshot) bool {
-			return m.instance("www").State == service.Stopped.String() && s.Unit(service.Unit{Name: "www"}).Stopped()
+			u := s.Unit(service.Unit{Name: "www"})
+			return u != nil && u.Stopped() && m.instance("www").State == service.Stopped.String()
 		})
 	}
 	if _, err := n1.Do(t.Context(), api.Request{Verb: api.Run, Unit: "www"}); err != nil || c.starts("www") > 1 {

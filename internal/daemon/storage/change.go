@@ -67,7 +67,7 @@ func (st *Storage) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply 
 	if c.Node == "" {
 		c.Node = st.host.Config().Name
 	}
-	nodes := nodesWith(st.host.Snapshot(), c.Service, c.Node)
+	nodes := nodesWith(st.host.Snapshot(), c.Service, c.Node, sharedNodes(st.host.Config().Config, c.Service)...)
 	job := &mirrorJob{MirrorChange: &c, spec: spec, nodes: nodes}
 	job.checkNodes = func(nodes []string, size int64) (err error) {
 		answers, failed := st.queryDevices(ctx, nodes, server.Request{Service: c.Service, Size: size, Overwrite: c.Overwrite})
@@ -375,19 +375,6 @@ func (st *Storage) mirrorCreation(c *mirrorJob) (func(lease.Value) (string, erro
 		}
 		return r.String(), unfit
 	}, nil
-}
-
-// nodesWith returns the nodes that have a service, beginning with first.
-func nodesWith(s *api.Snapshot, service, first string) []string {
-	nodes := []string{first}
-	for i := range s.Services {
-		for k := range s.Services[i].Instances {
-			if n := s.Services[i].Instances[k].Title(); s.Services[i].Name == service && !slices.Contains(nodes, n) {
-				nodes = append(nodes, n)
-			}
-		}
-	}
-	return nodes
 }
 
 // amend changes the voters' record of a mirror that no node holds.

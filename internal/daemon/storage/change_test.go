@@ -30,6 +30,10 @@ func TestNodesWith(t *testing.T) {
 			t.Errorf("created on %s: %v, want %v", first, got, want)
 		}
 	}
+	s.Nodes = []api.Node{{Name: "n2", State: api.NodeUp}, {Name: "n3", State: api.NodeDown}, {Name: "n4", State: api.NodeUp}}
+	if got := nodesWith(&s, "new", "n1", "n1", "n2", "n3"); !slices.Equal(got, []string{"n1", "n2"}) {
+		t.Errorf("of a service that its nodes have not reported yet: %v", got)
+	}
 	if got := nodesWith(&s, "new", "n1"); !slices.Equal(got, []string{"n1"}) {
 		t.Errorf("a disk that nobody else has: %v", got)
 	}

@@ -160,7 +160,7 @@ func (c *change) seal(now time.Duration) {
 }
 
 func (c *change) begin(now time.Duration) {
-	c.broadcast(now, beginning, c.to.Members, Request{Kind: Begin, Next: c.to, Entries: c.entries, Wait: max(c.wait, promised(c.to.Longest))})
+	c.broadcast(now, beginning, c.to.Members, Request{Kind: Begin, Next: c.to, Entries: c.entries, Wait: max(c.wait, ReservedFor(c.to.Longest))})
 }
 
 // handleResponse processes a response to a request of this change.

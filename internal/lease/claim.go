@@ -191,7 +191,7 @@ func (c *Claim) Release(now time.Duration) {
 		return
 	}
 	resumes := c.resumes()
-	c.releasing, c.giveUp = true, now+promised(c.spec.Length)
+	c.releasing, c.giveUp = true, now+ReservedFor(c.spec.Length)
 	if c.proposal == nil {
 		if !resumes { // otherwise the release is written once the voters have answered the Read
 			c.finish(Released)

@@ -71,7 +71,7 @@ func (req *Request) code(c *coder) {
 	c.ballot("ballot", &req.Ballot)
 	c.entries(&req.Entries)
 	req.Next.code(c)
-	c.duration("wait", &req.Wait, promised(MaxLength))
+	c.duration("wait", &req.Wait, ReservedFor(MaxLength))
 }
 
 func (resp *Response) code(c *coder) {
@@ -81,7 +81,7 @@ func (resp *Response) code(c *coder) {
 	c.storageID("state of the voter", &resp.StorageID)
 	c.number("saves", &resp.Saves, maxNumber)
 	c.ballot("ballot", &resp.Ballot)
-	c.duration("wait", &resp.Wait, promised(MaxLength))
+	c.duration("wait", &resp.Wait, ReservedFor(MaxLength))
 	c.entries(&resp.Entries)
 	resp.Set.code(c)
 }

@@ -11,11 +11,11 @@ const (
 	MaxLength = 5 * time.Minute
 )
 
-// promised returns how long a voter reserves a granted lease. The margin covers a clock drift of 2 % each way; the
+// ReservedFor returns how long a voter reserves a granted lease. The margin covers a clock drift of 2 % each way; the
 // holder counts from when it sent the request.
-func promised(length time.Duration) time.Duration { return length + length/20 }
+func ReservedFor(length time.Duration) time.Duration { return length + length/20 }
 
-// lengthOf is the inverse of promised, rounded up.
+// lengthOf is the inverse of ReservedFor, rounded up.
 func lengthOf(promise time.Duration) time.Duration { return (promise*20 + 20) / 21 }
 
 // Ballot is a Paxos proposal number; the higher one wins. A node never reuses a ballot, since it first reads the

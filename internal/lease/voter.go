@@ -75,7 +75,7 @@ func (v *Voter) begin(now time.Duration, entries []Entry) {
 	for _, e := range entries {
 		v.services[e.Service] = &slot{Entry: e}
 	}
-	v.quiet = now + promised(v.head.Longest)
+	v.quiet = now + ReservedFor(v.head.Longest)
 	v.sweep = v.quiet
 }
 
@@ -100,7 +100,7 @@ func (v *Voter) decayLongest(now time.Duration) bool {
 			longest = max(longest, s.Record.Length, (s.until-now)*20/21) // the reservation may stem from a longer lease
 		}
 	}
-	v.sweep = now + promised(longest)
+	v.sweep = now + ReservedFor(longest)
 	was := v.head.Longest
 	v.head.Longest = longest
 	return longest != was
@@ -247,7 +247,7 @@ func (v *Voter) write(now time.Duration, from string, entries []Entry, resp *Res
 			changed = append(changed, s.Entry)
 		}
 		if s.Record.Holder != "" { // never shortened: the holder's enforcer may still have the longer deadlines
-			s.lastWrite, s.until = now, max(s.until, now+promised(s.Record.Length))
+			s.lastWrite, s.until = now, max(s.until, now+ReservedFor(s.Record.Length))
 			v.head.Longest = max(v.head.Longest, s.Record.Length)
 		}
 	}

@@ -8,8 +8,8 @@ type Rollout struct{ Active bool }
 
 func (Rollout) isInput() {}
 
-// maxRollout bounds the wait for a slow server.
-const maxRollout = 5 * time.Second
+// MaxRollout bounds the wait for a slow server.
+const MaxRollout = 5 * time.Second
 
 // rollout is the period of the latest Rollout.
 type rollout struct{ since, until time.Duration }
@@ -18,9 +18,9 @@ func (n *Node) stepRollout(in Rollout) {
 	r, now := &n.admin.rollout, n.now.Boot
 	switch {
 	case in.Active && now >= r.until:
-		*r = rollout{now, now + maxRollout}
+		*r = rollout{now, now + MaxRollout}
 	case in.Active:
-		r.until = now + maxRollout
+		r.until = now + MaxRollout
 	case now < r.until:
 		r.until = now + rankQuiet // The last server's records may still be in transit.
 		for _, u := range n.units {

@@ -201,7 +201,7 @@ var mutants = []mutant{
 	}),
 	leaseBug("forget at a restart for how long a voter has promised", edit{
 		"voter.go",
-		"v.quiet = now + promised(v.head.Longest)", "v.quiet = now",
+		"v.quiet = now + ReservedFor(v.head.Longest)", "v.quiet = now",
 	}),
 	leaseBug("forget a lease that still runs", edit{
 		"voter.go",
@@ -263,7 +263,7 @@ var mutants = []mutant{
 	}),
 	leaseBug("forget the leases that only lost voters knew", edit{
 		"change.go",
-		"Wait: max(c.wait, promised(c.to.Longest))", "Wait: c.wait",
+		"Wait: max(c.wait, ReservedFor(c.to.Longest))", "Wait: c.wait",
 	}),
 	leaseBug("let lost voters help when they are back", edit{
 		"liveness.go",

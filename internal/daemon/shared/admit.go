@@ -16,6 +16,7 @@ import (
 	"srr/internal/cluster/setup"
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
+	"srr/internal/lease"
 )
 
 // Admit implements enrol.Admit. In a shared cluster it commits the keys of a vacancy, and refuses anything else.
@@ -107,8 +108,7 @@ func (s *Shared) reuseWait(v *cluster.View, name string) string {
 		}
 		r.since[revocation.ID] = now
 	}
-	length := s.host.Config().Quorum.Lease
-	if wait := length + length/20 + disconnectTime; now < r.since[revocation.ID]+wait {
+	if wait := lease.ReservedFor(s.host.Config().Quorum.Lease) + disconnectTime; now < r.since[revocation.ID]+wait {
 		return fmt.Sprintf("waiting %s until the leases of the former %s have expired", wait.Round(time.Second), name)
 	}
 	return ""

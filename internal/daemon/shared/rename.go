@@ -1,7 +1,6 @@
 package shared
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"regexp"
@@ -120,10 +119,9 @@ func renamedTo(removed string, changes map[string]string) string {
 	if err != nil {
 		return ""
 	}
-	id := cmp.Or(old.ID, old.Name)
 	for doc, text := range changes {
-		if strings.HasPrefix(doc, document.ServicePrefix) && strings.Contains(text, id) {
-			if next, err := document.Inspect(text); err == nil && cmp.Or(next.ID, next.Name) == id {
+		if strings.HasPrefix(doc, document.ServicePrefix) && strings.Contains(text, old.ID) {
+			if next, err := document.Inspect(text); err == nil && next.ID == old.ID {
 				return next.Name
 			}
 		}

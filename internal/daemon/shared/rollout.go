@@ -17,9 +17,6 @@ type rollout struct {
 	since time.Duration // 0: none is in progress
 }
 
-// rolloutPoll is how long the converger polls for the end of a rollout. The core does not wait longer.
-const rolloutPoll = 5 * time.Second
-
 func (s *Shared) beginRollout() {
 	s.rollout.mu.Lock()
 	defer s.rollout.mu.Unlock()
@@ -35,7 +32,7 @@ func (s *Shared) endRollout() (waits bool) {
 	if s.rollout.since == 0 {
 		return false
 	}
-	if clock.SinceBoot() < s.rollout.since+rolloutPoll && (s.replica.Committing() || s.someServerLags()) {
+	if clock.SinceBoot() < s.rollout.since+node.MaxRollout && (s.replica.Committing() || s.someServerLags()) {
 		return true
 	}
 	s.rollout.since = 0

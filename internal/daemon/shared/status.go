@@ -52,7 +52,7 @@ func (s *Shared) View() *api.Shared {
 			if member.State, member.Detail = memberState(v, status); member.Self && member.State == api.MemberApplying {
 				member.Detail = cmp.Or(s.progress.Load().detail, member.Detail)
 			}
-		} else if !m.Vacant() { // A removed node asks no member.
+		} else if !m.Vacant() { // A removed node no longer polls the members.
 			member.State, member.Detail = api.MemberUnreachable, "this node is no longer a member"
 		}
 		out.Members = append(out.Members, member)

@@ -25,7 +25,7 @@ func (d *Linux) Open(path string) error {
 	case errors.Is(err, unix.EBUSY):
 		return &Problem{Cause: "another process holds " + path, Remedy: "stop the program that feeds it (watchdog, sbd, or systemd with RuntimeWatchdogSec), or " + otherDevice}
 	case err != nil:
-		return &Problem{Cause: fmt.Sprintf("open %s: %v", path, err), Remedy: "check in journalctl -t srrd that the enforcer has got its own systemd scope, or " + otherDevice}
+		return &Problem{Cause: fmt.Sprintf("open %s: %v", path, err), Remedy: "check in journalctl -t srrd that the enforcer runs in its own systemd scope, or " + otherDevice}
 	}
 	d.fd, d.path = fd, path
 	if info, err := unix.IoctlGetWatchdogInfo(fd); err != nil || info.Options&unix.WDIOF_MAGICCLOSE == 0 {

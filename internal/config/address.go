@@ -207,7 +207,7 @@ func (l *loader) validateHostAddresses(f *File) {
 	var onLAN []routing.Want
 	var places []Position
 	for _, s := range f.Services {
-		for i, a := range s.Addresses {
+		for i, a := range f.addressesOf(s) {
 			at := l.where(&s.Addresses[i], &s.Addresses)
 			if a.LAN.Is() {
 				onLAN, places = append(onLAN, routing.Want{Addr: a.Addr, LAN: a.LAN}), append(places, at)

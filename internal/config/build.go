@@ -187,7 +187,7 @@ func (v *validator) service(name string) Service {
 		Publish: s.Publish,
 		Where:   v.where(s),
 	}
-	out.setAddresses(s.Addresses)
+	out.setAddresses(v.file.addressesOf(s))
 	if g := v.file.Groups[s.Group]; g != nil {
 		out.Preference, out.Priority = g.Preference, g.Priority
 	}

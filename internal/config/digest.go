@@ -95,6 +95,7 @@ func live(s *Service) []property {
 		{"drain-for", s.DrainFor.String()},
 		{"publish", quoted(s.Publish)},
 		{"interfaces", list(s.interfaces())},
+		{"creates-interface", list(s.createdInterfaces())},
 		{"failback-delay", s.FailbackDelay.String()},
 		{"hooks", s.hooksText()},
 		{"weights", s.weightsText()},

@@ -170,6 +170,8 @@ type ServiceSection struct {
 	Routes []*RouteSection `yaml:"routes"`
 	// Services of the same group that must start before this one, at most 8.
 	DependsOn []string `yaml:"depends-on"`
+	// A network interface that this service creates when it starts. It may be missing on a standby if only addresses of this service, or of services that depend on it, name it. Default: the interface that the parameters of the OCF agent iface-macvlan, iface-vlan or iface-bridge name.
+	CreatesInterface string `yaml:"creates-interface"`
 	// Whether the whole group fails over when this member stops or fails.
 	Critical bool `yaml:"critical"`
 	// The node with the highest preference runs the service. For a member of a group, the group's preference applies.

@@ -27,6 +27,7 @@ func (v *validator) all(self routerid.ID) {
 		s := v.file.Services[name]
 		v.markIfInvalid(s, func() {
 			v.addresses(name, s, owner, self)
+			v.createdInterfaces(s)
 			v.checkAgentKeys(s)
 			v.membership(s)
 			v.times(s)

@@ -106,10 +106,17 @@ type LAN struct {
 	Bits      int
 	Interface string // "": the one that has the subnet
 	Label     string // of an IPv4 address, such as eth0:vip; "": none
+	Created   Created
 
 	// Package lan fills these in.
 	Index  int          // of the interface
 	Subnet netip.Prefix // needs a route that neither the host's addresses nor this one provide; invalid: none
+}
+
+// Created describes an interface that the service or one of its dependencies creates when it starts.
+type Created struct {
+	Is     bool
+	Parent string // the interface that it needs, such as that below a macvlan; "": none is known
 }
 
 // Is reports whether the address is on a LAN.

@@ -25,6 +25,11 @@ func subnetOf(w routing.Want) netip.Prefix { return netip.PrefixFrom(w.Addr, w.L
 // admit returns the Want to pass to the kernel driver, and the fault of its interface. c is the address's previous
 // claim.
 func (a *Announcer) admit(w routing.Want, c *claim) (routing.Want, routing.State) {
+	if w.LAN.Created.Is {
+		if fault := a.parentFault(w); !w.Announce {
+			return w, fault
+		}
+	}
 	var fault routing.State
 	l, err := a.linkOf(w)
 	stranded := a.stranded(w, c, err)
@@ -38,13 +43,22 @@ func (a *Announcer) admit(w routing.Want, c *claim) (routing.Want, routing.State
 		return w, a.unable(w, err, true)
 	}
 	w.LAN = a.shape(w, l)
-	if since, down := a.down[l.name]; down && !fault.Lost {
-		fault = a.unable(w, fmt.Errorf("%s has no carrier", l.name), a.now() >= since+lostAfter)
+	if down := a.carrierFault(w, l); down.Unable != nil && !fault.Lost {
+		fault = down
 	}
 	if w.Announce {
 		w.Announce = a.claim(w, l, c).phase >= free || w.Inherited
 	}
 	return w, fault
+}
+
+// carrierFault returns the zero State if the link has its carrier.
+func (a *Announcer) carrierFault(w routing.Want, l link) routing.State {
+	since, down := a.down[l.name]
+	if !down {
+		return routing.State{}
+	}
+	return a.unable(w, fmt.Errorf("%s has no carrier", l.name), a.now() >= since+lostAfter)
 }
 
 // claim continues c, or begins a claim if there is none on that interface.
@@ -59,6 +73,7 @@ func (a *Announcer) claim(w routing.Want, l link, c *claim) *claim {
 		c.link = l
 		c.again(a.now())
 	}
+	c.refresh = w.LAN.Created.Is
 	a.claims[w.Addr] = c
 	return c
 }

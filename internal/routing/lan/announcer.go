@@ -139,6 +139,9 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 	a.want = want
 	old := maps.Clone(a.claims)
 	clear(a.claims)
+	if slices.ContainsFunc(want, func(w routing.Want) bool { return w.LAN.Created.Is && w.Announce && old[w.Addr] == nil }) {
+		a.stale = true // its interface is newer than the snapshot
+	}
 	for i, w := range want {
 		if w.LAN.Is() {
 			w, faults[w.Addr] = a.admit(w, old[w.Addr])

@@ -68,6 +68,9 @@ const (
 type claim struct {
 	link   link
 	router bool // this host forwards IPv6 there
+	// refresh: the announcements never end. They may be the only frames from the MAC address of a macvlan, and a switch
+	// floods the traffic to an address that it has aged out.
+	refresh bool
 
 	phase   phase
 	next    time.Duration // when step has something to do
@@ -114,8 +117,8 @@ func (c *claim) step(now time.Duration) action {
 		if c.sent == 0 {
 			c.began = now
 		}
-		if c.sent < len(repeats) {
-			c.next = now + repeats[c.sent]
+		if c.sent < len(repeats) || c.refresh {
+			c.next = now + repeats[min(c.sent, len(repeats)-1)]
 		}
 		c.sent++
 		return announce

@@ -221,3 +221,13 @@ func FuzzClaimed(f *testing.F) {
 		}
 	})
 }
+
+// TestRefresh: an address on a created interface is announced well within any switch's aging time, for ever.
+func TestRefresh(t *testing.T) {
+	c, now := claim{refresh: true}, time.Hour
+	c.taken(now)
+	run(&c, &now, 2*time.Hour, announce)
+	if got := run(&c, &now, 2*time.Hour+time.Minute, announce); len(got) != 3 {
+		t.Errorf("announcements in a minute, an hour after the takeover: %v", got)
+	}
+}

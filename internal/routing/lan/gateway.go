@@ -184,6 +184,8 @@ func (a *Announcer) Carrier() bool {
 		if w.LAN.Is() && a.host != nil {
 			if l, err := a.host.find(w.Addr, w.LAN); err == nil {
 				used[l.index] = true
+			} else if parent, there := a.host.links[w.LAN.Created.Parent]; there {
+				used[parent.index] = true
 			}
 		}
 	}

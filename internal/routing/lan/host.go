@@ -36,8 +36,9 @@ type host struct {
 
 // placement is an address as the configuration has it.
 type placement struct {
-	prefix netip.Prefix
-	named  string
+	prefix  netip.Prefix
+	named   string
+	created bool // by a service
 }
 
 // finding is the interface of a placement, or why it has none.
@@ -92,7 +93,7 @@ func (h *host) connects(name string, p netip.Prefix) bool {
 
 // find returns the interface of an address.
 func (h *host) find(a netip.Addr, on routing.LAN) (link, error) {
-	p := placement{netip.PrefixFrom(a, on.Bits), on.Interface}
+	p := placement{netip.PrefixFrom(a, on.Bits), on.Interface, on.Created.Is}
 	f, known := h.found[p]
 	if !known {
 		f.link, f.err = h.resolve(p)
@@ -102,20 +103,30 @@ func (h *host) find(a netip.Addr, on routing.LAN) (link, error) {
 }
 
 func (h *host) resolve(p placement) (link, error) {
-	a := p.prefix.Addr()
-	name, err := subnet.Find(p.prefix, p.named, h.subnets)
-	if a.Is6() && h.withoutIPv6(cmp.Or(name, p.named)) {
-		return link{}, fmt.Errorf("IPv6 is disabled, so %s cannot be added: see sysctl -a -r disable_ipv6", a)
-	}
-	name = cmp.Or(name, p.named)
+	name, err := h.interfaceName(p)
 	l, there := h.links[name]
 	if !there && name != "" {
-		return link{}, fmt.Errorf("this host has no Ethernet interface %s for %s: see ip link", name, a)
+		return link{}, fmt.Errorf("this host has no Ethernet interface %s for %s: see ip link", name, p.prefix.Addr())
 	}
 	if err != nil {
 		return link{}, err
 	}
 	return l, nil
+}
+
+// interfaceName returns the name of a placement's interface, which may not exist. With an error, the name is "" if a
+// missing interface would not be the cause.
+func (h *host) interfaceName(p placement) (string, error) {
+	a := p.prefix.Addr()
+	name, err := subnet.Find(p.prefix, p.named, h.subnets)
+	name = cmp.Or(name, p.named)
+	if a.Is6() && h.withoutIPv6(name) {
+		return "", fmt.Errorf("IPv6 is disabled, so %s cannot be added: see sysctl -a -r disable_ipv6", a)
+	}
+	if _, conflict := errors.AsType[subnet.Conflict](err); err != nil && !conflict && p.created {
+		return "", fmt.Errorf("%s overlaps the subnet of another interface: write %s@%s, without a prefix length", p.prefix, a, name)
+	}
+	return name, err
 }
 
 // withoutIPv6 reports whether IPv6 is disabled on an interface, or on the host if the interface does not exist.
@@ -141,7 +152,7 @@ func Check(want []routing.Want) []error {
 	}
 	errs := make([]error, len(want))
 	for i, w := range want {
-		_, errs[i] = h.find(w.Addr, w.LAN)
+		_, errs[i] = h.findBeforeStart(w.Addr, w.LAN)
 	}
 	return errs
 }

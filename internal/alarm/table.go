@@ -144,7 +144,7 @@ var Kinds = []Kind{
 	{
 		Code: Publish, Severity: Warning, About: "SERVICE",
 		Advice: "srrctl output SERVICE publish",
-		Means:  "The service is running on this node, but its `publish` action failed, so a registry or DNS may still point to another node. srrd retries every 10 s.",
+		Means:  "The service is running on this node, but its `publish` command or its `dns-update` failed, so a registry or DNS may still point to another node. srrd retries every 10 s.",
 		Do:     "Read `srrctl output SERVICE publish` and fix the cause.",
 	},
 	{

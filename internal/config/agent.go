@@ -34,7 +34,7 @@ func (v *validator) checkAgentKeys(s *ServiceSection) {
 		return
 	case len(given) == 1:
 		v.agentValue(last, given[0], s)
-	case len(s.Addresses) == 0 && !v.has(&s.Hooks) && !v.partial[&s.Addresses] && !v.partial[s]:
+	case len(s.Addresses) == 0 && !v.has(&s.Hooks) && !v.has(&s.DNSUpdate) && !v.partial[&s.Addresses] && !v.partial[s]:
 		v.failAt(v.where(s), "give it addresses, or one of "+kinds.List("and", nil),
 			"the service has neither an address nor anything to run")
 		return
@@ -147,6 +147,9 @@ func (v *validator) checkPrimitives(s *ServiceSection, kind *kinds.Kind) {
 func (v *validator) agent(name string, s *ServiceSection) kinds.Spec {
 	given, _ := v.agents(s)
 	spec := kinds.NewSpec(name, append(given, nil)[0], s.Keys)
+	if o := s.PerNode[v.node]; o != nil {
+		spec.NodeParameters = o.section.Parameters
+	}
 	spec.Fenced = spec.Unit != "" && v.leased(s)
 	if spec.Traits().Engine {
 		spec.Cluster, spec.Fenced, spec.Resource = v.file.Cluster, v.leased(s), len(s.Addresses) == 0

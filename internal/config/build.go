@@ -203,7 +203,8 @@ func (v *validator) service(name string) Service {
 	out.Release, out.DeadAfter = v.release(name, s)
 	out.Overlap, out.DrainFor = v.overlaps(name), s.DrainFor
 	out.Primitives = out.Agent.Has
-	out.Primitives[service.Publish] = len(s.Publish) > 0
+	v.publishing(s, &out)
+	out.Primitives[service.Publish] = out.Publishes()
 	out.Check = v.check(s, out.Agent)
 	out.HasCheck = out.Check.Kind != CheckNone
 	out.Leader, out.Promotable = out.Check.Leader || s.Promotable, s.Promotable

@@ -159,7 +159,7 @@ func (d *decoder) mapping(n ast.Node, target any, hint string) bool {
 	for _, p := range pairs {
 		i := slices.IndexFunc(fields, func(f reflect.StructField) bool { return keyOf(f) == p.key })
 		if i < 0 {
-			if strings.HasPrefix(p.key, "param") {
+			if strings.HasPrefix(p.key, "param") || v.Type() == reflect.TypeFor[DNSUpdateSection]() { // perhaps the key itself
 				d.conceal(p.value)
 			}
 			d.fail(p.at, unknownKeyHint(v.Type(), p.key), "unknown key %q", Clip(p.key))

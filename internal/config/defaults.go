@@ -19,6 +19,9 @@ const leastDeadAfter = AddressLifetime + time.Second
 // defaultDeadAfter leaves room for the kernel's timer and for flooding.
 const defaultDeadAfter = AddressLifetime + 2*time.Second
 
+// defaultDNSUpdateEvery is the publish-every of a service with dns-update.
+const defaultDNSUpdateEvery = 30 * time.Second
+
 // defaultFailureMax caps the doubling of failure-timeout.
 const defaultFailureMax = 2 * time.Hour
 
@@ -79,6 +82,7 @@ func (s *ServiceSection) setDefaults() {
 			Join: 30 * time.Second, Leave: 30 * time.Second,
 			Failed: 30 * time.Second, Status: 10 * time.Second, Publish: 30 * time.Second,
 		},
+		DNSUpdate:         DNSUpdateSection{TTL: 30 * time.Second},
 		Restarts:          RestartsSection{Max: 3, Within: 10 * time.Minute},
 		FailureTimeout:    10 * time.Minute,
 		FailureTimeoutMax: defaultFailureMax,

@@ -66,7 +66,7 @@ func digest(s *Service) (d [8]byte) {
 
 // local are the properties that a running instance cannot change, but that may differ between nodes.
 func local(s *Service) []property {
-	return []property{{"scope.link", s.Scope.Link}, {"mirror.device", s.Agent.Mirror.Device}}
+	return []property{{"scope.link", s.Scope.Link}, {"mirror.device", s.Agent.Mirror.Device}, {"per-node.parameters", s.Agent.NodeText()}}
 }
 
 // live are the properties that a reload changes at once.
@@ -94,6 +94,8 @@ func live(s *Service) []property {
 		{"overlap", fmt.Sprint(s.Overlap)},
 		{"drain-for", s.DrainFor.String()},
 		{"publish", quoted(s.Publish)},
+		{"publish-every", s.PublishEvery.String()},
+		{"dns-update", s.dnsUpdateText()},
 		{"interfaces", list(s.interfaces())},
 		{"creates-interface", list(s.createdInterfaces())},
 		{"failback-delay", s.FailbackDelay.String()},

@@ -16,6 +16,7 @@ import (
 	"srr/internal/agent/kinds"
 	"srr/internal/base/routerid"
 	"srr/internal/discovery/signed"
+	"srr/internal/dnsupdate"
 	"srr/internal/identity"
 	"srr/internal/routing"
 	"srr/internal/service"
@@ -140,14 +141,16 @@ type Service struct {
 	Agent kinds.Spec
 	Check CheckSpec
 	// Publish is the program of primitive publish, absolute, and its arguments.
-	Publish  []string
-	Hooks    []Hook
-	Weights  []Weight
-	Routes   []routing.Route
-	Where    Position // of its definition
-	Own      bool     // it has its own conf.d/NAME.yaml, so SaveService can replace it
-	ID       string   // keys its lease, epoch and mirror; by default the name
-	Document string   // the shared document that defines it; "" for a local service
+	Publish []string
+	// DNSUpdate is the record that primitive publish maintains instead; nil: none.
+	DNSUpdate *dnsupdate.Record
+	Hooks     []Hook
+	Weights   []Weight
+	Routes    []routing.Route
+	Where     Position // of its definition
+	Own       bool     // it has its own conf.d/NAME.yaml, so SaveService can replace it
+	ID        string   // keys its lease, epoch and mirror; by default the name
+	Document  string   // the shared document that defines it; "" for a local service
 }
 
 // Address describes how an address of a service is announced.

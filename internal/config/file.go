@@ -185,6 +185,10 @@ type ServiceSection struct {
 	kinds.Keys
 	// Program, with arguments, that registers this node as the service's location in DNS, a registry or a cloud API. It runs when the service starts serving, and again whenever another node may have run the stop action since.
 	Publish []string `yaml:"publish"`
+	// Interval at which the active node repeats `publish` or `dns-update`, to repair an entry that something else has changed. With 0 they run only on events. Default: 0 for publish, 30s for dns-update.
+	PublishEvery time.Duration `yaml:"publish-every" min:"0s" max:"24h"`
+	// [DNS failover](dns.md): the active node points a name at its own addresses, by dynamic updates (RFC 2136) that are signed with a TSIG key.
+	DNSUpdate DNSUpdateSection `yaml:"dns-update"`
 	// Programs to run when this node becomes master or backup, has a fault, or stops. srrd does not wait for them.
 	Hooks []*HookSection `yaml:"hooks"`
 	// The service's health check. The default is the check action for make and exec, the monitor action for ocf, and for a container its own health check or else whether it is running.
@@ -201,11 +205,11 @@ type ServiceSection struct {
 	OnMediumLoss MediumLoss `yaml:"on-medium-loss"`
 	// When another node may start the service: after its address is withdrawn (`address`), or after its stop is verified (`verified`). Default: verified for a container, a resource and a service that depends on a resource; otherwise address.
 	Release string `yaml:"release" oneof:"address|verified"`
-	// Whether the service may run on two nodes during a planned move, so that no packet is lost: the next node starts and announces it before this node stops it. Only for host routes, and for all members of a group or none. Default: true for a service with addresses and without agent, group or publish, unless another setting forbids it.
+	// Whether the service may run on two nodes during a planned move, so that no packet is lost: the next node starts and announces it before this node stops it. Only for host routes, and for all members of a group or none. Default: true for a service with addresses and without agent, group, publish or dns-update, unless another setting forbids it.
 	Overlap bool `yaml:"overlap"`
 	// With `overlap`: once the next node is ready, the addresses stay on this node until no TCP connection to them is open, but at most for this time (up to 1h). Connections that are still open then are reset. In a group, the longest time applies.
 	DrainFor time.Duration `yaml:"drain-for" min:"0s" max:"1h"`
-	// How long the other nodes wait before they take over if srrd on this node stops responding while the host is still reachable. With 0 they wait until an operator confirms that the service has stopped. Default: 7s, or 0 if release is verified.
+	// How long the other nodes wait before they take over if srrd on this node stops responding while the host is still reachable. With 0 they wait until an operator confirms that the service has stopped. Default: 7s, or 0 if release is verified; see [DNS failover](dns.md#when-the-service-fails-over) for an exception.
 	DeadAfter time.Duration `yaml:"dead-after" min:"0s" max:"24h"`
 	// Whether srrd activates the service at startup: `auto` does, `manual` waits for srrctl activate, and `disabled` also requires srrctl enable first.
 	Activate string `yaml:"activate" oneof:"auto|manual|disabled"`
@@ -215,7 +219,7 @@ type ServiceSection struct {
 	Exclusion string `yaml:"exclusion" oneof:"convergent|strict"`
 	// The nodes that can run the service; the others ignore it. Default: all. All members of a group need the same nodes, and a shared mirror must list the nodes that have a replica. A change affects only the nodes that are added or removed.
 	Nodes []string `yaml:"nodes" is:"name"`
-	// Values for individual nodes, such as `{n2: {preference: 200, mirror: {device: /dev/sdb}}}`. Accepted are `activate`, `check`, `dead-after`, `drain-for`, `failback-delay`, `failure-timeout`, `failure-timeout-max`, `hooks`, `on-medium-loss`, `overlap`, `preference`, `priority`, `publish`, `restarts`, `routes`, `timeouts`, `weights`, the `device`, `timeout` and `verify-every` of `mirror`, and `addresses` that differ only in their interfaces. Sections are merged key by key; a list or a kind of check replaces the service's. Each value is reloaded as the key that it overrides.
+	// Values for individual nodes, such as `{n2: {preference: 200, mirror: {device: /dev/sdb}}}`. Accepted are `activate`, `check`, `dead-after`, `dns-update`, `drain-for`, `failback-delay`, `failure-timeout`, `failure-timeout-max`, `hooks`, `on-medium-loss`, `overlap`, `parameters`, `preference`, `priority`, `publish`, `publish-every`, `restarts`, `routes`, `timeouts`, `weights`, the `device`, `timeout` and `verify-every` of `mirror`, and `addresses` that differ only in their interfaces. Sections and `parameters` are merged key by key; a list or a kind of check replaces the service's. Each value is reloaded as the key that it overrides.
 	PerNode map[string]*ServiceOverride `yaml:"per-node"`
 	// The identity of the service, which keys its lease, epoch and mirror. Default: its name. When you rename a service, set this to the old name, as `srrctl config rename` does. It must differ from the names and IDs of all other services.
 	ID string `yaml:"id" is:"name"`
@@ -244,7 +248,7 @@ type TimeoutsSection struct {
 	Failed time.Duration `yaml:"failed" min:"100ms" max:"24h"`
 	// Timeout for the status action.
 	Status time.Duration `yaml:"status" min:"100ms" max:"24h"`
-	// Timeout for the publish program.
+	// Timeout for the publish program or the DNS update.
 	Publish time.Duration `yaml:"publish" min:"100ms" max:"24h"`
 }
 

@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/goccy/go-yaml/ast"
+
+	"srr/internal/base/redact"
 )
 
 // Load reads the main file at path and the conf.d directory beside it, and the shared configuration if the node has
@@ -247,7 +249,7 @@ func (l *loader) sorted(ps Problems, files []string) Problems {
 	for i := range ps {
 		p := &ps[i]
 		origin := l.origin(p.Position)
-		if i < maxShown && !l.concealed[Position{File: p.File, Line: p.Line}] {
+		if line, _ := lineOf(l.texts[p.File], p.Line); i < maxShown && !l.concealed[Position{File: p.File, Line: p.Line}] && !redact.HasKey(line) {
 			p.Excerpt = excerpt(l.texts[p.File], p.Position, origin.Line)
 		}
 		p.Document, p.Position = l.documentOf(p.Position), origin

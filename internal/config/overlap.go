@@ -11,7 +11,7 @@ func (v *validator) overlaps(name string) bool {
 	}
 	agents, _ := v.agents(s)
 	why, _ := v.overlapConflict(name, s)
-	return len(agents) == 0 && s.Group == "" && len(s.Publish) == 0 && why == ""
+	return len(agents) == 0 && s.Group == "" && !v.publishes(s) && why == ""
 }
 
 // overlap rejects an unsafe overlap, and drain-for without overlap.

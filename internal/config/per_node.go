@@ -14,8 +14,9 @@ import (
 // differ.
 var (
 	serviceOverrides = []string{
-		"activate", "addresses", "check", "dead-after", "drain-for", "failback-delay", "failure-timeout", "failure-timeout-max",
-		"hooks", "mirror", "on-medium-loss", "overlap", "preference", "priority", "publish", "restarts", "routes", "timeouts", "weights",
+		"activate", "addresses", "check", "dead-after", "dns-update", "drain-for", "failback-delay", "failure-timeout", "failure-timeout-max",
+		"hooks", "mirror", "on-medium-loss", "overlap", "parameters", "preference", "priority", "publish", "publish-every",
+		"restarts", "routes", "timeouts", "weights",
 	}
 	mirrorOverrides = []string{"device", "timeout", "verify-every"}
 	groupOverrides  = []string{"preference", "priority"}
@@ -146,6 +147,9 @@ func (v *validator) checkOverride(s *ServiceSection, node string) {
 	if v.has(&o.Mirror) && !v.has(&s.Mirror) {
 		v.failAt(v.where(&o.Mirror), "remove the key", "the service has no mirror, and all nodes must agree on its agent")
 	}
+	if v.has(&o.Parameters) && s.OCF == "" {
+		v.failAt(v.where(&o.Parameters), "remove the key", "only ocf has parameters")
+	}
 	if v.has(&o.Addresses) && !v.partial[&o.Addresses] && !v.partial[&s.Addresses] && o.addressesText() != s.addressesText() {
 		v.failAt(v.where(&o.Addresses), "list the service's addresses, and change only what follows the @",
 			"only the interfaces of addresses can be set per node: all nodes must agree on the addresses and their prefix lengths")
@@ -169,7 +173,12 @@ func (l *loader) overrideService(s, o *ServiceSection) {
 			l.assign(field(&s.Check, key), field(&o.Check, key))
 		}
 	}
+	common := s.Parameters // they are in the digest; kinds.Spec.NodeParameters has those of the node
 	l.override(s, o)
+	s.Parameters = common
+	for name := range o.Parameters {
+		l.at[parameter{&s.Parameters, name}] = l.at[parameter{&o.Parameters, name}]
+	}
 }
 
 // override copies the keys that are written in one section to another of its type. It merges subsections, and replaces

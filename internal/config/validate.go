@@ -29,6 +29,7 @@ func (v *validator) all(self routerid.ID) {
 			v.addresses(name, s, owner, self)
 			v.createdInterfaces(s)
 			v.checkAgentKeys(s)
+			v.checkPublishing(name, s)
 			v.membership(s)
 			v.times(s)
 			v.scope(s)
@@ -117,7 +118,7 @@ func (v *validator) release(name string, s *ServiceSection) (service.Release, ti
 	switch {
 	case !verified:
 		return service.ReleaseAddress, s.DeadAfter
-	case v.has(&s.DeadAfter):
+	case v.has(&s.DeadAfter), v.movesByDNS(s):
 		return service.ReleaseVerified, s.DeadAfter
 	}
 	return service.ReleaseVerified, 0

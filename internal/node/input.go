@@ -110,6 +110,7 @@ func (n *Node) handleInput(in Input) {
 		n.stepDurable(in.Err)
 	case Paused:
 		n.condition.selfDoubtUntil, n.stale = n.now.Boot+selfDoubtFor, true
+		n.markReconciled()
 	case Ready:
 		n.stepReady(in)
 	case Leased:

@@ -8,54 +8,6 @@ import (
 	"srr/internal/service"
 )
 
-// publishing is the state of the `publish` primitive, which notifies external systems that the service runs here.
-// Another node's `stop` undoes that, and may finish long after the start here: with `release: address` the two
-// overlap, and when a partition heals, one of two holders stops. So `publish` is repeated whenever another node may
-// have called `stop`, and the serving node's update comes last.
-type publishing struct {
-	due   bool
-	at    time.Duration // earliest time of the next call
-	fault string        // why the last call failed, or ""
-}
-
-// publishAgain is the retry delay after a failed `publish`.
-const publishAgain = 10 * time.Second
-
-// republish schedules another call of `publish`.
-func (n *Node) republish(i *instance) {
-	if i.state == service.Started && i.spec.Primitives[service.Publish] {
-		i.serving.publish.due, i.serving.publish.at = true, 0
-		n.mark(i.unit)
-	}
-}
-
-// nextPublish calls a due `publish` when no other primitive runs and clients can reach the service.
-func (n *Node) nextPublish(i *instance) {
-	if !i.serving.publish.due || !i.spec.Primitives[service.Publish] || i.call.id != 0 || i.call.again != 0 ||
-		i.state != service.Started || i.restart.due || !i.serving.ready || !i.spec.Resource() && !i.address.Announced {
-		return
-	}
-	// Another node may be taking over, and its `publish` must come last.
-	if (n.gate.goesOn || n.peers.Alone() || n.offLAN(i.unit)) && !i.spec.Resource() {
-		return
-	}
-	if n.now.Boot < i.serving.publish.at {
-		n.wakeAt(i.unit, i.serving.publish.at)
-		return
-	}
-	i.serving.publish.due = false
-	n.issueCall(i, Call{Primitive: service.Publish, Timeout: i.spec.Timeout[service.Publish], Reason: i.reason})
-}
-
-// published handles the result of `publish`.
-func (n *Node) published(i *instance, r service.Result) {
-	i.serving.publish.fault = ""
-	if r.Outcome != service.OK {
-		i.serving.publish.fault = "clients may not find the service on this node: publish " + r.Outcome.String() + ": " + r.Text
-		i.serving.publish.due, i.serving.publish.at = true, n.now.Boot+publishAgain
-	}
-}
-
 // nextNotification runs the queued `join`, `leave` and `failed` calls, serialized with the other primitives. Their results
 // never change the state. A stop takes precedence.
 func (n *Node) nextNotification(i *instance) {

@@ -245,6 +245,8 @@ func (w *world) command(line string) {
 		fmt.Fprintf(w.out, "partners: %v\n", w.hosts[f[1]].core.Partners(f[2]))
 	case "registry": // the external registry that `publish` writes
 		fmt.Fprintf(w.out, "registry: %v\n", w.registry)
+	case "overwrite": // overwrite SERVICE NAME: a third party writes the registry
+		w.registry[f[1]] = f[2]
 	case "stays": // stays HOST: why its units have not moved away
 		for _, i := range w.hosts[f[1]].core.Snapshot().Instances {
 			fmt.Fprintf(w.out, "%s on %s stays: %q\n", i.Spec.Name, f[1], i.Stays)
@@ -347,8 +349,10 @@ func (w *world) service(name string, opts []string) {
 			s.Primitives = [service.NumPrimitives]bool{}
 		case "joins":
 			s.Primitives[service.Join], s.Primitives[service.Leave] = true, true
-		case "publish":
-			s.Primitives[service.Publish] = true
+		case "publish": // publish[=EVERY]
+			if s.Primitives[service.Publish] = true; v != "" {
+				s.PublishEvery = duration(v)
+			}
 		case "disabled":
 			s.Activation = service.ActivateDisabled
 		case "manual":

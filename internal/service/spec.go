@@ -80,6 +80,8 @@ type Recovery struct {
 	RestartWindow  time.Duration
 	FailureTimeout time.Duration // first time-out of a failure; doubles up to FailureMax
 	FailureMax     time.Duration
+	// PublishEvery is the period at which `publish` repairs the external entry; 0: it is called only on events.
+	PublishEvery time.Duration
 }
 
 // Handover configures how a service moves away from a healthy node.

@@ -114,7 +114,7 @@ var mutants = []mutant{
 	bug("adopt what has no address any more", "node/restore.go",
 		"return i.spec.Resource() || len(f.Announced) > 0", "return true"),
 
-	bug("let others have the last word outside", "node/notify.go",
+	bug("let others have the last word outside", "node/publish.go",
 		"if i.state == service.Started && i.spec.Primitives[service.Publish] {", "if false {"),
 
 	// Selection of the holder.

@@ -171,7 +171,9 @@ func wanted(only map[service.Unit]bool, u service.Unit) bool { return only == ni
 func (m *machine) specs(only map[service.Unit]bool) (all []service.Spec) {
 	for i := range m.instances {
 		if wanted(only, m.instances[i].spec.Unit()) {
-			all = append(all, m.instances[i].spec)
+			s := m.instances[i].spec
+			s.PublishEvery = 0 // periodic calls could keep the cluster from coming to rest
+			all = append(all, s)
 		}
 	}
 	return all

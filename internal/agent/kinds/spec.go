@@ -3,12 +3,14 @@ package kinds
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"srr/internal/agent"
 	"srr/internal/agent/mirrored"
 	"srr/internal/agent/none"
+	"srr/internal/agent/ocf"
 	"srr/internal/service"
 )
 
@@ -17,6 +19,8 @@ type Spec struct {
 	Service string
 	Kind    string // its key; empty: an address without processes
 	Keys
+	// NodeParameters are added to Parameters on this node. String omits them.
+	NodeParameters ocf.Parameters
 	// Has marks the primitives that the agent implements.
 	Has [service.NumPrimitives]bool
 
@@ -113,6 +117,22 @@ func (s *Spec) String() string {
 		text += " pid-file " + s.PIDFile
 	}
 	return text
+}
+
+// NodeText identifies NodeParameters, quoted like those in String.
+func (s *Spec) NodeText() string {
+	if len(s.NodeParameters) == 0 {
+		return ""
+	}
+	return strings.Trim(fmt.Sprintf("%q", append([]string{s.OCF}, s.NodeParameters.Pairs()...)), "[]")
+}
+
+// parameters returns the parameters that the agent gets on this node.
+func (s *Spec) parameters() ocf.Parameters {
+	all := ocf.Parameters{}
+	maps.Copy(all, s.Parameters)
+	maps.Copy(all, s.NodeParameters)
+	return all
 }
 
 // Short is for display: it omits command arguments, which may hold a password.

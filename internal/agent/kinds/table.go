@@ -33,7 +33,7 @@ type Keys struct {
 	Container container.Spec `yaml:"container"`
 	// OCF resource agent, such as `ocf:heartbeat:nginx`. Its metadata provides the defaults for `timeouts` and for the health check, which is its monitor action.
 	OCF string `yaml:"ocf"`
-	// For ocf: the agent's parameters, such as `{configfile: /etc/nginx/nginx.conf, port: 80}`. Must be the same on all nodes.
+	// For ocf: the agent's parameters, such as `{configfile: /etc/nginx/nginx.conf, port: 80}`. Must be the same on all nodes; set those that differ in `per-node`.
 	Parameters ocf.Parameters `yaml:"parameters"`
 	// For ocf: the agent runs on every node, and the service is active on the node where it is promoted. See [roles](leader.md#promotable-agents).
 	Promotable bool `yaml:"promotable"`
@@ -129,14 +129,14 @@ var All = []*Kind{
 			Question: "Agent, such as ocf:heartbeat:nginx, and its parameters as name=value",
 		},
 		Validate: func(ctx context.Context, s *Spec) error {
-			if err := ocf.Validate(ctx, ocf.Name(s.OCF), s.Parameters); err != nil || !s.Promotable {
+			if err := ocf.Validate(ctx, ocf.Name(s.OCF), s.parameters()); err != nil || !s.Promotable {
 				return err
 			}
 			return ocf.HasRoles(ocf.Name(s.OCF))
 		},
 		Advice: func(s *Spec) agent.Advice { return ocf.Advice(ocf.Name(s.OCF), s.Promotable) },
 		Open: func(h *Host, s *Spec) (agent.Agent, error) {
-			a, err := ocf.New(h.Processes, s.Service, ocf.Options{Name: ocf.Name(s.OCF), Parameters: s.Parameters, PidFile: s.PIDFile})
+			a, err := ocf.New(h.Processes, s.Service, ocf.Options{Name: ocf.Name(s.OCF), Parameters: s.parameters(), PidFile: s.PIDFile})
 			if err != nil || !s.Promotable {
 				return a, err
 			}

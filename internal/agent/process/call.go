@@ -22,6 +22,7 @@ type Command struct {
 	Noise    func(string) bool   // matches lines of stderr that are not the cause; may be nil
 	User     *syscall.Credential // user of the process; nil: root
 	Env      []string            // is added to the environment
+	NoGrace  bool                // a cancelled call gets KILL at once, so that it does not delay the next one
 	// RewriteStderr rewrites stderr before its last line is taken as the cause; may be nil.
 	RewriteStderr func(stderr string) string
 }
@@ -158,7 +159,7 @@ func (s *Service) run(ctx context.Context, command Command, req agent.Request) s
 	if err != nil {
 		return cannotRun(err.Error())
 	}
-	res, ended := c.wait(ctx, req.Timeout)
+	res, ended := c.wait(ctx, req.Timeout, command.NoGrace)
 	files.trim(keepOutput)
 	if !ended {
 		return res
@@ -234,7 +235,7 @@ func (c *call) start() error {
 }
 
 // wait blocks until the process has ended; if it was killed, ended is false.
-func (c *call) wait(ctx context.Context, timeout time.Duration) (res service.Result, ended bool) {
+func (c *call) wait(ctx context.Context, timeout time.Duration, noGrace bool) (res service.Result, ended bool) {
 	timer := time.NewTimer(timeout)
 	defer timer.Stop()
 	select {
@@ -244,6 +245,9 @@ func (c *call) wait(ctx context.Context, timeout time.Duration) (res service.Res
 		c.kill()
 		return service.Result{Outcome: service.TimedOut, Text: OneLine(fmt.Sprintf("no answer within %v; %s", timeout, c.files.lastLine(nil)))}, false
 	case <-ctx.Done():
+		if noGrace {
+			_ = syscall.Kill(-c.cmd.Process.Pid, syscall.SIGKILL)
+		}
 		c.kill()
 		return cannotRun("cancelled"), false
 	}

@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"unicode/utf8"
 
@@ -28,8 +29,11 @@ func File(text []byte) ([]byte, error) {
 
 // redactValue returns the value of a key without secrets.
 func redactValue(key string, value any) any {
-	if key == "password" || key == "token" { // srrd reads these only from files, but users try anyway
+	if key == "password" || key == "token" || key == "secret" || key == "key" { // srrd reads these only from files, but users try anyway
 		return "left out"
+	}
+	if text, ok := value.(string); ok && HasKey(text) {
+		return "left out " + Sum(text)
 	}
 	if strings.HasPrefix(key, "param") { // parameters, or params as crm has it
 		return withoutValues(value)
@@ -55,6 +59,12 @@ func redactValue(key string, value any) any {
 	}
 	return value
 }
+
+// pastedKey matches 128 bits or more in padded base64, and the secret of a key statement of named.conf.
+var pastedKey = regexp.MustCompile(`[A-Za-z0-9+/]{22,}==?($|[^A-Za-z0-9/])|\bsecret:?\s+"?[A-Za-z0-9+/]{16}`)
+
+// HasKey reports whether a text seems to contain a TSIG key, which belongs in a file of its own.
+func HasKey(text string) bool { return pastedKey.MatchString(text) }
 
 // withoutValues keeps the names of the parameters of an agent.
 func withoutValues(parameters any) any {

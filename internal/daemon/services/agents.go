@@ -17,9 +17,10 @@ import (
 
 // agentSet is the agents of one configuration. It is immutable once committed.
 type agentSet struct {
-	byName map[string]agent.Agent
-	called map[string]agent.Agent // the same, as the runner calls them
-	specs  map[string]string      // the definition of each agent
+	byName  map[string]agent.Agent
+	called  map[string]agent.Agent // the same, as the runner calls them
+	specs   map[string]string      // the definition of each agent
+	records map[string]*dnsRecord  // of the services with dns-update
 }
 
 // prepareAgents creates the agents of all services without committing them. An agent with an unchanged definition is
@@ -30,7 +31,7 @@ func (sv *Services) prepareAgents(services []config.Service) (agentSet, error) {
 	var errs []error
 	for i := range services {
 		s := &services[i]
-		spec := s.Agent.String() + "\x00" + s.Agent.Mirror.Device + "\x00" + s.ID // which String omits
+		spec := s.Agent.String() + "\x00" + s.Agent.Mirror.Device + "\x00" + s.ID + "\x00" + s.Agent.NodeText() // which String omits
 		if old := current.byName[s.Name]; old != nil && current.specs[s.Name] == spec {
 			next.byName[s.Name], next.specs[s.Name] = old, spec
 			continue

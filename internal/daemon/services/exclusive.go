@@ -107,7 +107,7 @@ func mayContradict(s *config.Service) bool {
 func checkID(s *config.Service) string {
 	c := s.Check
 	c.Interval, c.Timeout, c.Fall, c.Rise = 0, 0, 0, 0
-	return fmt.Sprintf("%+v %s", c, &s.Agent)
+	return fmt.Sprintf("%+v %s%s", c, &s.Agent, s.Agent.NodeText())
 }
 
 // calibrate runs the check before a start, when it should report down, and records that it did.

@@ -33,6 +33,9 @@ func (sv *Services) planPreflight() {
 		if len(s.Publish) > 0 {
 			needs = append(needs, agent.NeedFile("program", s.Publish[0], safepath.Program))
 		}
+		if r := sv.agents.Load().records[s.Name]; r != nil {
+			needs = append(needs, agent.NeedOf("dns-update of "+s.Name, s.DNSUpdate.KeyFile, r.updater.Preflight))
+		}
 		for _, a := range s.Addresses {
 			if _, onLAN := s.LAN[a]; onLAN {
 				needs = append(needs, links.need(sv.host.Config().Address(s, a)))

@@ -3,6 +3,7 @@ package services
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"srr/internal/agent"
@@ -12,16 +13,28 @@ import (
 	"srr/internal/service"
 )
 
-// publishingAgent adds the program of the publish action to an agent of any kind.
+// publishingAgent adds the publish action to an agent of any kind.
 type publishingAgent struct {
 	agent.Agent
-	program command
+	publisher publisher
 }
+
+// publisher carries out the publish action.
+type publisher interface {
+	Call(context.Context, agent.Request) service.Result
+	agent.Printer
+}
+
+// publishProgram is the publisher of the key publish.
+type publishProgram struct{ command }
+
+// Outputs implements agent.Printer.
+func (p publishProgram) Outputs() []agent.Output { return p.bound.Outputs() }
 
 // Call implements agent.Agent.
 func (p *publishingAgent) Call(ctx context.Context, req agent.Request) service.Result {
 	if req.Primitive == service.Publish {
-		return p.program.Call(ctx, req)
+		return p.publisher.Call(ctx, req)
 	}
 	return p.Agent.Call(ctx, req)
 }
@@ -33,7 +46,7 @@ func (p *publishingAgent) Outputs() []agent.Output {
 	if own, ok := p.Agent.(agent.Printer); ok {
 		all = slices.DeleteFunc(own.Outputs(), of)
 	}
-	for _, o := range p.program.bound.Outputs() {
+	for _, o := range p.publisher.Outputs() {
 		if of(o) {
 			all = append(all, o)
 		}
@@ -52,8 +65,19 @@ func addPublish(processes *process.Host, services []config.Service, called map[s
 		if err != nil {
 			return fmt.Errorf("prepare publish of %s: %w", s.Name, err)
 		}
-		bound := process.Bound{Service: host, Command: process.Command{Argv: s.Publish, Dir: "/", Recall75: true}}
-		called[s.Name] = &publishingAgent{called[s.Name], command{bound, safepath.NewChecker(safepath.Program, s.Publish[0])}}
+		bound := process.Bound{Service: host, Command: process.Command{Argv: s.Publish, Dir: "/", Recall75: true, NoGrace: s.PublishEvery != 0}}
+		called[s.Name] = &publishingAgent{called[s.Name], publishProgram{command{bound, safepath.NewChecker(safepath.Program, s.Publish[0])}}}
 	}
 	return nil
+}
+
+// cancelReconciliation cancels the publish calls of reconciled services, so that a detaching srrd does not wait for
+// them. The next srrd repeats them.
+func (sv *Services) cancelReconciliation() {
+	calls := maps.Clone(sv.applied.calls)
+	maps.DeleteFunc(calls, func(name string, r agent.Request) bool {
+		s := sv.host.Config().Service(name)
+		return r.Primitive == service.Publish && s != nil && s.PublishEvery != 0
+	})
+	sv.runner.Set(calls)
 }

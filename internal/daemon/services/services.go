@@ -110,6 +110,7 @@ func (sv *Services) Prepare(next *config.Config) (commit func(), err error) {
 	if err := addPublish(sv.opt.Processes, next.Services, agents.called); err != nil {
 		return nil, err
 	}
+	sv.addDNSRecords(next.Services, &agents)
 	return func() {
 		sv.agents.Store(&agents)
 		sv.opt.Processes.Groups.Keep(withProcesses(next.Services))
@@ -161,6 +162,7 @@ const detachWait = 3 * time.Second
 // Release ends actions and checks. With detach, actions in progress are not killed.
 func (sv *Services) Release(detach bool) {
 	if detach {
+		sv.cancelReconciliation()
 		sv.runner.Detach(detachWait)
 	} else {
 		sv.runner.Close()

@@ -31,7 +31,7 @@ var layers = map[string]string{
 		rules peer_link rollout failback overlap handover ranking position config_mismatch view
 		duplicate medium peer_events notify publish
 		records evidence intent gate watchdog lease alias orphan superseded replica announce
-		instance standby alarms probe weight unit calls check
+		instance standby alarms probe weight unit avoid anycast calls check
 		saved flood members rejection schedule journal medium_texts`,
 }
 

@@ -178,8 +178,9 @@ func (v *validator) service(name string) Service {
 			Recovery: service.Recovery{
 				Restarts: s.Restarts.Max, RestartWindow: s.Restarts.Within,
 				FailureTimeout: s.FailureTimeout, FailureMax: v.failureMax(s),
+				OnMediumLoss: s.OnMediumLoss.Keep,
 			},
-			OnMediumLoss: s.OnMediumLoss.Keep,
+			Distribution: s.distribution(),
 			Strict:       s.isStrict(),
 		},
 		ID:      cmp.Or(s.ID, name),
@@ -211,7 +212,9 @@ func (v *validator) service(name string) Service {
 	if out.HasCheck {
 		out.CheckInterval, out.Rise = out.Check.Interval, out.Check.Rise
 	}
-	v.standby(s, &out)
+	if !s.isAnycast() {
+		v.standby(s, &out)
+	}
 	out.FailbackDelay = s.FailbackDelay
 	v.hooks(s, &out)
 	v.weights(s, &out)

@@ -67,6 +67,9 @@ func (v *validator) check(s *ServiceSection, a kinds.Spec) CheckSpec {
 		Fall: s.Check.Fall, Rise: s.Check.Rise, Leader: s.Check.Leader,
 	}
 	k := &s.Check
+	if s.isAnycast() && !v.has(&k.Rise) {
+		c.Rise = anycastRise
+	}
 	switch c.Kind {
 	case CheckTCP:
 		c.Targets = v.targets(s, &k.TCP, string(k.TCP), 0)

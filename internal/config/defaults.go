@@ -22,6 +22,9 @@ const defaultDeadAfter = AddressLifetime + 2*time.Second
 // defaultDNSUpdateEvery is the publish-every of a service with dns-update.
 const defaultDNSUpdateEvery = 30 * time.Second
 
+// anycastRise is the default of check.rise for an anycast service, whose every return makes the routers rehash flows.
+const anycastRise = 3
+
 // defaultFailureMax caps the doubling of failure-timeout.
 const defaultFailureMax = 2 * time.Hour
 

@@ -21,6 +21,9 @@ func shared(s *Service) []property {
 	if s.id() != s.Name { // versions without IDs must compute the same digest
 		all = append(all, serviceID(s)...)
 	}
+	if s.Anycast > 0 { // the same; a node without the key then ranks below those that run the service
+		all = append(all, property{"anycast", "true"})
+	}
 	return all
 }
 
@@ -75,6 +78,8 @@ func live(s *Service) []property {
 	out := []property{
 		{"preference", fmt.Sprint(s.Preference)},
 		{"priority", fmt.Sprint(s.Priority)},
+		{"avoid", list(s.Avoid)},
+		{"anycast.min", fmt.Sprint(s.Anycast)},
 		{"activate", [...]string{"auto", "manual", "disabled"}[s.Activation]},
 		{"check", checkText(c)},
 		{"check.interval", c.Interval.String()},

@@ -176,6 +176,10 @@ type ServiceSection struct {
 	Critical bool `yaml:"critical"`
 	// The node with the highest preference runs the service. For a member of a group, the group's preference applies.
 	Preference int `yaml:"preference" min:"0" max:"65535"`
+	// Services that should run on another node than this one (anti-affinity). A node that runs one of them gets preference 0 for this service, or for its group. They share a node if there is no other, and the avoided services never move for it.
+	Avoid []string `yaml:"avoid" is:"name"`
+	// Run the service on every node, and announce its addresses from all of them ([anycast](anycast.md)). Write `true`, or `{min: 2}`. Only for host routes.
+	Anycast AnycastValue `yaml:"anycast"`
 	// Probes that raise or lower this node's preference. In a group, the weights of all members are added.
 	Weights []*WeightSection `yaml:"weights"`
 	// How long this node must have been ready before its higher preference makes the service fail back from a healthy node. In a group, the longest delay applies.
@@ -203,7 +207,7 @@ type ServiceSection struct {
 	FailureTimeoutMax time.Duration `yaml:"failure-timeout-max" min:"1s" max:"168h"`
 	// What to do when this node loses the medium that connects it to the cluster: stop the service immediately, or keep it running for a time (`keep: 10s`) at the risk of a split brain.
 	OnMediumLoss MediumLoss `yaml:"on-medium-loss"`
-	// When another node may start the service: after its address is withdrawn (`address`), or after its stop is verified (`verified`). Default: verified for a container, a resource and a service that depends on a resource; otherwise address.
+	// When another node may start the service: after its address is withdrawn (`address`), or after its stop is verified (`verified`). Default: verified for a container that is not anycast, a resource and a service that depends on a resource; otherwise address.
 	Release string `yaml:"release" oneof:"address|verified"`
 	// Whether the service may run on two nodes during a planned move, so that no packet is lost: the next node starts and announces it before this node stops it. Only for host routes, and for all members of a group or none. Default: true for a service with addresses and without agent, group, publish or dns-update, unless another setting forbids it.
 	Overlap bool `yaml:"overlap"`
@@ -288,7 +292,7 @@ type CheckSection struct {
 	Timeout time.Duration `yaml:"timeout" min:"10ms" max:"1h"`
 	// Number of consecutive failed checks after which the service counts as down. After a start, the addresses are announced on the first successful check.
 	Fall int `yaml:"fall" min:"1" max:"100"`
-	// Number of consecutive successful checks after which the service counts as up again.
+	// Number of consecutive successful checks after which the service counts as up again. The default for an anycast service is 3.
 	Rise int `yaml:"rise" min:"1" max:"100"`
 	// How long a check may be unable to run before the service counts as down. 0 means no limit, and is the default for a container.
 	UnknownTimeout time.Duration `yaml:"unknown-timeout" min:"0s" max:"24h"`

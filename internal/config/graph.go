@@ -20,7 +20,7 @@ func (v *validator) dependencies() {
 			v.dependency(name, s, i)
 		}
 	}
-	v.cycles()
+	v.cycles(v.names, v.dependencyEdges, "one of them must start first", "dependencies form a cycle: %s")
 }
 
 func (v *validator) dependency(name string, s *ServiceSection, i int) {
@@ -50,32 +50,45 @@ func inGroup(group string) string {
 	return "in group " + group
 }
 
-// cycles reports every dependency that closes a cycle, with the cycle.
-func (v *validator) cycles() {
+func (v *validator) dependencyEdges(name string) (edges []edge) {
+	if s := v.file.Services[name]; s != nil {
+		for i, on := range s.DependsOn {
+			edges = append(edges, edge{on, v.where(&s.DependsOn[i], &s.DependsOn)})
+		}
+	}
+	return edges
+}
+
+// edge is a reference to another service or group, with its position in the file.
+type edge struct {
+	to string
+	at Position
+}
+
+// cycles reports every edge that closes a cycle, with the cycle.
+func (v *validator) cycles(names []string, edges func(string) []edge, hint, format string) {
 	const onPath, done = 1, 2
 	state := map[string]int{}
 	var path []string
 	var visit func(string)
 	visit = func(name string) {
-		s := v.file.Services[name]
-		if s == nil || state[name] == done {
+		if state[name] == done {
 			return
 		}
 		state[name] = onPath
 		path = append(path, name)
-		for i, on := range s.DependsOn {
-			if state[on] != onPath {
-				visit(on)
+		for _, e := range edges(name) {
+			if state[e.to] != onPath {
+				visit(e.to)
 				continue
 			}
-			circle := append(slices.Clone(path[slices.Index(path, on):]), on)
-			v.failAt(v.where(&s.DependsOn[i], &s.DependsOn), "one of them must start first",
-				"dependencies form a cycle: %s", strings.Join(circle, " → "))
+			cycle := append(slices.Clone(path[slices.Index(path, e.to):]), e.to)
+			v.failAt(e.at, hint, format, strings.Join(cycle, " → "))
 		}
 		path = path[:len(path)-1]
 		state[name] = done
 	}
-	for _, name := range v.names {
+	for _, name := range names {
 		visit(name)
 	}
 }

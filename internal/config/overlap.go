@@ -48,6 +48,8 @@ func (v *validator) overlapConflict(name string, s *ServiceSection) (why, hint s
 	switch {
 	case s.mirrored():
 		return "writes from two nodes would corrupt a mirrored disk", remove
+	case s.isAnycast():
+		return "an anycast service never moves", remove
 	case s.isStrict():
 		return "a strict service never runs twice", "remove exclusion: strict, or this key"
 	case v.needsResource(name) != "":

@@ -35,13 +35,18 @@ func (v *validator) all(self routerid.ID) {
 			v.scope(s)
 			v.strict(s)
 			v.mirror(name, s)
-			v.overlap(name, s)
+			if s.isAnycast() {
+				v.anycast(s)
+			} else {
+				v.overlap(name, s)
+			}
 		})
 	}
 	v.voterAddresses(owner, self)
 	v.peerAddresses(owner)
 	v.memberAddresses()
 	v.dependencies()
+	v.antiAffinity()
 }
 
 // scope rejects link scope, which crashes ospfd.
@@ -103,7 +108,7 @@ func (v *validator) failureMax(s *ServiceSection) time.Duration {
 // release resolves release and dead-after. Strict services, resources and their dependents are released only by a
 // verified stop.
 func (v *validator) release(name string, s *ServiceSection) (service.Release, time.Duration) {
-	verified := s.Release == "verified" || s.Exclusion == "strict" || s.Promotable || s.Release == "" && v.byEngine(s)
+	verified := s.Release == "verified" || s.Exclusion == "strict" || s.Promotable || s.Release == "" && v.byEngine(s) && !s.isAnycast()
 	if why := v.needsResource(name); why != "" {
 		verified = true
 		if s.Release == "address" {

@@ -35,6 +35,7 @@ const (
 const (
 	instanceSize = 44
 	bitCritical  = 1 << 0
+	bitColocated = 1 << 1
 )
 
 func (w *writer) instance(i *Instance) {
@@ -65,6 +66,7 @@ func (w *writer) instance(i *Instance) {
 		c.Service = "" // implied by the record
 		w.confirmation(&c)
 	}
+	w.anycast(i.Anycast)
 	w.instanceEvidence(&i.Evidence)
 }
 
@@ -72,6 +74,9 @@ func appendInstance(b []byte, i *Instance) []byte {
 	var bits byte
 	if i.Critical {
 		bits |= bitCritical
+	}
+	if i.Colocated {
+		bits |= bitColocated
 	}
 	b = append(b, byte(i.State), byte(i.Health))
 	b = binary.BigEndian.AppendUint16(b, uint16(i.Flags))
@@ -117,6 +122,8 @@ func (d *decoder) instanceField(t tag, v []byte) (known bool, err error) {
 		}
 	case tagEvidence:
 		i.Evidence, err = parseInstanceEvidence(v)
+	case tagAnycast:
+		i.Anycast, err = parseAnycast(v)
 	case tagAttributes:
 		i.Attributes, err = nonEmpty(v)
 	case tagConfirmation:
@@ -143,7 +150,7 @@ func parseInstance(v []byte, i *Instance) error {
 	i.Flags = InstanceFlags(binary.BigEndian.Uint16(v[2:]))
 	i.Preference = int(binary.BigEndian.Uint16(v[4:]))
 	i.Scope.Kind = service.ScopeKind(v[6])
-	i.Critical = v[7]&bitCritical != 0
+	i.Critical, i.Colocated = v[7]&bitCritical != 0, v[7]&bitColocated != 0
 	i.Scope.Area = binary.BigEndian.Uint32(v[8:])
 	i.DeadAfter = fromMilliseconds(v[12:])
 	i.CheckInterval = fromMilliseconds(v[16:])
@@ -206,6 +213,9 @@ func (i *Instance) check() error {
 	}
 	if err := i.Failure.check(); err != nil {
 		return fmt.Errorf("failure: %w", err)
+	}
+	if err := i.Anycast.check(); err != nil {
+		return fmt.Errorf("anycast: %w", err)
 	}
 	if err := i.Intent.check(); err != nil {
 		return fmt.Errorf("intent: %w", err)

@@ -216,6 +216,9 @@ type Instance struct {
 	// bytes.
 	Attributes string
 	Evidence   InstanceEvidence
+	Anycast    Anycast
+	// Colocated is set if the author has lowered Preference because it runs a service that this one avoids.
+	Colocated bool
 }
 
 // Holds reports whether the instance blocks a start on every other node: its state is a held one, unless it is stopping

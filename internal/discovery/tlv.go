@@ -40,6 +40,7 @@ const (
 	tagEpoch      tag = 41
 	tagAttributes tag = 42
 	tagEvidence   tag = 43
+	tagAnycast    tag = 44
 
 	tagCertificate tag = 48
 
@@ -55,6 +56,7 @@ var tagNames = map[tag]string{
 	tagInstance: "instance", tagService: "service name", tagGroup: "group name", tagDependsOn: "dependencies",
 	tagAddress: "addresses", tagScopeLink: "scope's interface", tagFailure: "failure", tagIntent: "intent", tagUnknown: "unknown on", tagEpoch: "epoch",
 	tagAttributes:  "attributes",
+	tagAnycast:     "anycast",
 	tagCertificate: "certificate",
 	tagSignature:   "signature",
 }

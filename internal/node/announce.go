@@ -77,7 +77,7 @@ type address struct {
 // startup or kept across a loss of the medium or of all neighbors. A restart in place leaves the addresses as they
 // are. The successor in an overlapping move waits for the holder.
 func (n *Node) mayAnnounce(i *instance) bool {
-	if i.restart.due && !i.address.Announced || i.unit.overlap.waits || n.offLAN(i.unit) {
+	if i.restart.due && !i.address.Announced || i.withdrawnAnycast() || i.unit.overlap.waits || n.offLAN(i.unit) {
 		return false
 	}
 	if !n.medium.up {

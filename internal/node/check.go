@@ -78,5 +78,5 @@ func (n *Node) firstCheckMax() time.Duration {
 func (n *Node) resetCheck(i *instance) {
 	i.serving.ready = i.serving.ready || i.state == service.Started
 	i.check.every, i.check.startupDeadline, i.check.health, i.check.unknownAt, i.checked.text = 0, 0, service.Unknown, 0, ""
-	i.check.fault, i.check.overruled = "", false
+	i.check.fault, i.check.overruled, i.anycast.failing = "", false, false
 }

@@ -121,7 +121,7 @@ func (n *Node) instanceVerb(i *instance, c Command) (string, error) {
 			return "", refuse("%s has no restart action; stop and run it instead", name)
 		}
 		n.forgetRestarts(i)
-		i.restart.due, i.changed, i.restart.at, i.restart.asked = true, true, n.now.Boot, service.Restart
+		i.restart.due, i.changed, i.restart.at, i.restart.asked = true, true, n.now.Boot+i.linger(), service.Restart
 		n.cancel(i)
 		n.event(Event{Kind: EventCall, Subject: name, From: i.state, To: i.state, Reason: service.Restarting, Detail: c.Author})
 		return name + " is being restarted in place", nil

@@ -49,6 +49,10 @@ func (v *view) difference(i *instance) (differs, otherAddresses string) {
 		for _, m := range v.facts[k].Members {
 			switch {
 			case m.Service != i.spec.Name || m.Digest == i.spec.Digest || !v.facts[k].Reachable:
+			case (m.Anycast.Min > 0) != i.unit.Anycast:
+				differs = "only one of this node and " + v.facts[k].Node.String() + " has it as an anycast service, so they do not run it together"
+			case slices.Equal(m.Addresses, i.spec.Addresses) && i.unit.Anycast:
+				differs = "configured differently on " + v.facts[k].Node.String()
 			case slices.Equal(m.Addresses, i.spec.Addresses):
 				differs = "configured differently on " + v.facts[k].Node.String() + "; a node whose configuration differs from the active node's ranks lower"
 			default:

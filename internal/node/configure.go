@@ -36,7 +36,7 @@ func (n *Node) add(s service.Spec) *instance {
 	}
 	u.Unit = n.peers.Configure(s.Name, key)
 	u.members = append(u.members, i)
-	u.Strict = u.strict()
+	u.Strict, u.Anycast = u.strict(), i.isAnycast()
 	i.unit = u
 	n.instances[s.Name] = i
 	for _, in := range n.peers.Intents(key) {
@@ -85,16 +85,30 @@ func (n *Node) sortInstances() {
 		u.weighted = slices.ContainsFunc(u.members, func(i *instance) bool { return i.spec.Weighted })
 		slices.SortFunc(u.members, func(a, b *instance) int { return pos[a.spec.Name] - pos[b.spec.Name] })
 	}
+	n.linkAvoided()
 	n.rankUnits()
 }
 
-// rankUnits numbers the units by priority, then name.
+// rankUnits numbers the units by priority, then name. An avoided unit comes before the one that avoids it, so that a
+// node which ranks first for both claims only the former.
 func (n *Node) rankUnits() {
 	us := slices.SortedFunc(maps.Values(n.units), func(a, b *unit) int {
 		return cmp.Or(-cmp.Compare(a.priority(), b.priority()), cmp.Compare(a.Key.Name, b.Key.Name), cmp.Compare(bit(a.Key.Group), bit(b.Key.Group)))
 	})
-	for k, u := range us {
-		u.place = k
+	next, placed := 0, make(map[*unit]bool, len(us))
+	var place func(*unit)
+	place = func(u *unit) {
+		if placed[u] {
+			return
+		}
+		placed[u] = true
+		for _, avoided := range u.antiAffinity.avoids {
+			place(avoided.unit)
+		}
+		u.place, next = next, next+1
+	}
+	for _, u := range us {
+		place(u)
 	}
 }
 
@@ -119,6 +133,10 @@ func (n *Node) changeLive(i *instance, s service.Spec) {
 	}
 	i.spec.Primitives, i.spec.Release, i.spec.Strict = keep.Primitives, keep.Release, keep.Strict
 	i.spec.Primitives[service.Publish] = s.Primitives[service.Publish]
+	if is := i.isAnycast(); is != i.unit.Anycast {
+		i.unit.Anycast, i.spec.Digest, i.unit.rankMoved = is, s.Digest, n.now.Boot
+		n.output.Routes = nil // their metrics change
+	}
 	n.republish(i) // the addresses or the publish program may have changed
 	i.changed = true
 	if i.state == service.Stopped && s.Leader && !keep.Leader {

@@ -25,6 +25,8 @@ type Explanation struct {
 	// deciding one comes first.
 	Objections []string
 	Members    []MemberView
+	// Avoids are the services whose nodes rank last for the unit.
+	Avoids []string
 }
 
 // RankedCandidate is one node in the ranking.
@@ -49,7 +51,7 @@ func (n *Node) Explain(now Now, key service.Unit) (Explanation, bool) {
 		return Explanation{}, false
 	}
 	v := &u.view
-	e := Explanation{Unit: key, Intent: u.intent, MoveSpent: u.moveOver(), Blocked: u.startBlocked()}
+	e := Explanation{Unit: key, Intent: u.intent, MoveSpent: u.moveOver(), Blocked: u.startBlocked(), Avoids: u.avoided()}
 	for k := range v.order {
 		s := RankedCandidate{Candidate: v.order[k]}
 		if k > 0 {
@@ -125,11 +127,17 @@ func (n *Node) waits(i *instance) string {
 		if i.check.every != 0 {
 			return "its first check to succeed"
 		}
+		if i.anycast.withdrawnAt != 0 {
+			return "its health check to succeed; its route is withdrawn until then"
+		}
 		if who := i.unit.view.awaited; who != 0 {
 			return who.String() + ", which ranks better, to finish joining and run it"
 		}
 		return i.unit.overlap.awaited()
 	case service.Stopping:
+		if i.unit.Anycast && n.now.Boot < i.stopping.at {
+			return "routers to remove its route before it is stopped"
+		}
 		if !i.stopping.stopped {
 			return "its dependents to stop before it is stopped"
 		}
@@ -201,15 +209,16 @@ func (n *Node) AllHeard() bool {
 
 // NewestClaim reports whether no node that runs the service has a newer claim than this node. It returns false while
 // a holder hands over. That holder withdraws before ospfd could be given a better metric, which would then remain for
-// a minute and keep the address from being announced again after a link loss.
+// a minute and keep the address from being announced again after a link loss. It is false for an anycast service, whose
+// routes need equal metrics.
 func (n *Node) NewestClaim(name string) bool {
 	i := n.instances[name]
-	return i != nil && i.unit.claim >= i.unit.view.rival && i.unit.view.handsOver() == nil
+	return i != nil && !i.unit.Anycast && i.unit.claim >= i.unit.view.rival && i.unit.view.handsOver() == nil
 }
 
-// Claim returns this node's claim for a service.
+// Claim returns this node's claim for a service; 0 for an anycast service.
 func (n *Node) Claim(name string) uint64 {
-	if i := n.instances[name]; i != nil {
+	if i := n.instances[name]; i != nil && !i.unit.Anycast {
 		return i.unit.claim
 	}
 	return 0

@@ -55,8 +55,11 @@ func failbackDelayed(n *Node, u *unit) objection {
 	if u.aheadSince == 0 {
 		return objection{}
 	}
-	delay := u.failbackDelay()
-	if end := u.aheadSince + delay; n.now.Boot < end && n.byPreference(u) {
+	delay, since := u.failbackDelay(), u.aheadSince
+	if slices.ContainsFunc(u.view.of(u.view.holder).Members, func(m *discovery.Instance) bool { return m.Colocated }) {
+		since = min(since, n.returnedAt(u.view.holder)) // the holder's rank has dropped; this node may long have been ready
+	}
+	if end := since + delay; n.now.Boot < end && n.byPreference(u) {
 		return objection{detail: "it fails back when this node has been ready for " + delay.String() + " (failback-delay)", until: end}
 	}
 	return objection{}

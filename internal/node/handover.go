@@ -29,6 +29,12 @@ func (n *Node) couldLeave(u *unit) bool { return n.whyStays(u) == "" }
 
 // whyStays returns why the best other node cannot take the unit, or "" if any node can.
 func (n *Node) whyStays(u *unit) string {
+	if u.Anycast {
+		if others := n.othersProven(u.members[0], discovery.NoYield); others < u.members[0].spec.Anycast {
+			return tooFew(u.members[0], others)
+		}
+		return ""
+	}
 	best := ""
 	for k := range u.view.order {
 		c := &u.view.order[k]
@@ -93,9 +99,9 @@ func (n *Node) yieldsInMaintenance(u *unit) bool {
 }
 
 // handOver reports whether an exiting daemon should stop the unit now, because no node can take it or none has
-// claimed it in time. A claim stops it earlier, as Outranked.
+// claimed it in time. A claim stops it earlier, as Outranked. An anycast unit has no successor to wait for.
 func (n *Node) handOver(u *unit) bool {
-	return !n.couldLeave(u) || n.now.Boot >= n.admin.leaveAt+handOverFor
+	return u.Anycast || !n.couldLeave(u) || n.now.Boot >= n.admin.leaveAt+handOverFor
 }
 
 // handOverFor is how long a leaving node waits for a better one to claim.

@@ -58,6 +58,7 @@ type phase struct {
 	}
 	check    checking // started
 	restart  restart  // started
+	anycast  anycast
 	stopping struct {
 		failing  bool          // the stop was caused by a failure
 		at       time.Duration // linger: do not call `stop` before

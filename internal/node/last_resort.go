@@ -21,8 +21,7 @@ func (n *Node) lastResort(u *unit) {
 		len(u.view.blockers) > 0 { // a possible holder has not failed, even if its srrd is silent
 		return
 	}
-	best, all := n.oldestFailure(u)
-	if !all || best != n.opt.RouterID {
+	if !n.isLastResort(u) {
 		return
 	}
 	if u.lastTry == 0 {
@@ -35,11 +34,25 @@ func (n *Node) lastResort(u *unit) {
 	}
 	u.lastTry = n.now.Boot
 	u.tries++
+	reason := service.LastResort
+	if u.Anycast {
+		reason = service.BelowMinimum
+	}
 	for _, i := range u.members {
 		if i.state == service.FailedReleased && u.essential(i) {
-			n.expire(i, service.LastResort)
+			n.expire(i, reason)
 		}
 	}
+}
+
+// isLastResort reports whether this node is the one to retry. Every failed anycast instance is, below the minimum.
+func (n *Node) isLastResort(u *unit) bool {
+	if u.Anycast {
+		i := u.members[0]
+		return i.state == service.FailedReleased && n.othersPresumed(i) < i.spec.Anycast
+	}
+	best, all := n.oldestFailure(u)
+	return all && best == n.opt.RouterID
 }
 
 // oldestFailure returns the node that failed first, and whether all nodes that could run the unit have failed.

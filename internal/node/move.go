@@ -57,10 +57,10 @@ func (u *unit) onTwo() bool {
 	})
 }
 
-// equalPreferences compares the nodes that are eligible or still joining.
+// equalPreferences compares the nodes that are eligible or still joining, except those that anti-affinity ranks last.
 func equalPreferences(order []selection.Candidate) bool {
 	for i := range order {
-		if (order[i].Eligible() || order[i].Bar == selection.BarJoinGate) && order[i].Preference != order[0].Preference {
+		if (order[i].Eligible() || order[i].Bar == selection.BarJoinGate) && !order[i].Colocated && order[i].Preference != order[0].Preference {
 			return false
 		}
 	}
@@ -92,6 +92,9 @@ func (n *Node) unitVerb(u *unit, c Command) (string, error) {
 		}
 		in.Kind = discovery.IntentRun
 	case Start, Move:
+		if u.Anycast {
+			return "", refuse("%s is an anycast service, which runs on every node; to take one node out, run `srrctl drain` or `srrctl deactivate %[1]s` there", u.Key)
+		}
 		if c.Verb == Start {
 			c.Node = n.opt.RouterID
 		}

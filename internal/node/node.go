@@ -222,6 +222,7 @@ func (n *Node) evaluate(u *unit) {
 	n.schedule.timers.Clear(u)
 	n.stale = true
 	n.noteAliases(u)
+	n.noteColocation(u)
 	n.rankNodes(u)
 	n.stepOverlap(u)
 	n.noteAhead(u)
@@ -233,10 +234,14 @@ func (n *Node) evaluate(u *unit) {
 	n.confirmExpiredHolds(u)
 	n.lastResort(u)
 	for _, i := range u.members {
+		n.stepAnycast(i)
 		n.advance(i)
 		n.updateAlarms(i)
 	}
 	u.onTrial = slices.ContainsFunc(u.members, (*instance).triesAddresses)
+	for _, other := range u.antiAffinity.avoidedBy {
+		n.noteColocation(other)
+	}
 }
 
 // advance makes at most one transition of an instance. The event that it waits for will mark its unit.

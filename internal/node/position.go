@@ -15,7 +15,7 @@ func (n *Node) findRank(u *unit) {
 	v.self = slices.IndexFunc(v.order, func(c selection.Candidate) bool { return c.Node == n.opt.RouterID })
 	for i := range v.order {
 		c := &v.order[i]
-		if i == v.self || !v.active(c.Node) {
+		if i == v.self || !v.active(c.Node) || u.sibling(v.of(c.Node).Members) {
 			continue
 		}
 		switch {

@@ -13,7 +13,7 @@ import (
 // rankNodes ranks the nodes for the unit and finds the holds that block a start.
 func (n *Node) rankNodes(u *unit) {
 	v := &u.view
-	*v = view{self: -1, unit: v.unit, facts: v.facts[:0], members: v.members[:0], order: v.order[:0], unknown: v.unknown[:0], blockers: v.blockers[:0]}
+	*v = view{self: -1, anycast: u.Anycast, unit: v.unit, facts: v.facts[:0], members: v.members[:0], order: v.order[:0], unknown: v.unknown[:0], blockers: v.blockers[:0]}
 	v.unit.Elsewhere = v.unit.Elsewhere[:0]
 	u.noteLacking()
 	v.facts = append(v.facts, n.ownFacts(u))
@@ -25,7 +25,7 @@ func (n *Node) rankNodes(u *unit) {
 		f := &v.facts[i]
 		c := selection.Evaluate(&v.unit, f)
 		v.maxClaim = max(v.maxClaim, c.Claim)
-		if f.Node != n.opt.RouterID && startedIn(f.Members) {
+		if f.Node != n.opt.RouterID && startedIn(f.Members) && !u.sibling(f.Members) {
 			v.rival = max(v.rival, c.Claim)
 		}
 		if len(f.Members) > 0 || f.Node == n.opt.RouterID {

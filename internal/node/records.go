@@ -109,6 +109,8 @@ func (n *Node) instanceBody(i *instance) *discovery.Instance {
 		DeadAfter: n.deadAfter(i), CheckInterval: s.CheckInterval, Health: i.floodedHealth(),
 		CheckedAt: i.checked.at.Truncate(time.Second),
 		Unknown:   i.record.unknown,
+		Anycast:   i.floodedAnycast(),
+		Colocated: i.unit.antiAffinity.colocated != "",
 		Confirmed: n.peers.Confirmations(func(name string) bool { return name == s.Name }),
 	}
 	if i.state == service.Injected || i.state == service.Deactivated {
@@ -124,7 +126,7 @@ func (n *Node) instanceBody(i *instance) *discovery.Instance {
 // check.
 func (i *instance) floodedHealth() service.Health {
 	switch {
-	case i.restart.died:
+	case i.restart.died, i.anycast.failing:
 		return service.Down
 	case i.spec.Ranked:
 		return i.probe.health

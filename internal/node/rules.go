@@ -67,7 +67,7 @@ func decide[T any](n *Node, rules []rule[T], to T, u *unit) objection {
 // claimRules say why this node does not claim a unit.
 var claimRules = []rule[*unit]{
 	nodeLeaves, stoppedByOperator, routerIDShared, joinGateClosed, notAnnounced, isCutOff, peerLinksFailed, memberFailed, memberMissing,
-	replicaOutOfDate, onStandby, memberUnfit, ifNew(withoutWatchdog), ineligible, alsoDrained, alsoWithoutMajority, notFirst,
+	replicaOutOfDate, onStandby, memberUnfit, ifNew(withoutWatchdog), ineligible, alsoDrained, alsoWithoutMajority, notFirst, notNeeded,
 	ifNew(exclusionDiffers), aliasHere,
 	ifNew(inMaintenance), ifNew(rankJustChanged), ifNew(holderUnclear), ifNew(networkChanges), ifNew(holderInMaintenance),
 	ifNew(couldNotTakeOver), ifNew(justReturned), ifNew(rollingOut), ifNew(noHealthier), ifNew(failbackDelayed), ifNew(notTried),
@@ -83,7 +83,7 @@ var startRules = []rule[*instance]{
 // stopRules say why a service does not go on starting or running here.
 var stopRules = []rule[*instance]{
 	leaseEnds, deactivated, mediumGone, addressRanOut, handedOver, mustStop, ofUnit(becameStandby), outranked, returnsEarly, otherMemberFailed,
-	ineligibleToStart, unfitToStart, mustDrain, outrankedBeforeStart, memberGone, dependencyLost,
+	ineligibleToStart, unfitToStart, drainedAnycast, mustDrain, outrankedBeforeStart, memberGone, dependencyLost,
 }
 
 // ofUnit applies a unit rule to the unit of an instance.
@@ -170,7 +170,7 @@ const isDrained = "this node is drained"
 
 // notFirst does not object if this node ranks first but is ineligible; ineligible and ineligibleToStart do.
 func notFirst(_ *Node, u *unit) objection {
-	return objectIf(u.view.self != 0, "another node ranks better")
+	return objectIf(u.view.behind(), "another node ranks better")
 }
 
 func inMaintenance(n *Node, u *unit) objection {
@@ -460,6 +460,9 @@ func (n *Node) missing(u *unit) string {
 // whyFirst is the rule by which this node beat the next one.
 func (n *Node) whyFirst(u *unit) string {
 	v := &u.view
+	if u.Anycast {
+		return "anycast runs on every node"
+	}
 	if len(v.order) < 2 || v.self != 0 {
 		return "the only candidate"
 	}

@@ -40,7 +40,7 @@ type Saved struct {
 	DeadAfter time.Duration     `json:"deadAfter,omitempty"`
 	Version   discovery.Version `json:"version,omitzero"`
 	Held      bool              `json:"held,omitempty"`
-	Strict    bool              `json:"strict,omitempty"`
+	SavedMode
 
 	// key "confirmed/NAME/ROUTER-ID"
 	Confirmed discovery.Confirmation `json:"confirmed,omitzero"`
@@ -50,6 +50,12 @@ type Saved struct {
 type SavedNode struct {
 	Incarnation uint64              `json:"incarnation,omitempty"`
 	Flags       discovery.NodeFlags `json:"flags,omitempty"` // drained, maintenance
+}
+
+// SavedMode is how a service excludes the instances of other nodes.
+type SavedMode struct {
+	Strict  bool `json:"strict,omitempty"`
+	Anycast bool `json:"anycast,omitempty"`
 }
 
 // SavedFailure is the persistent form of an instance's last failure.
@@ -154,7 +160,7 @@ func (n *Node) saveNode() {
 func (n *Node) saveInstance(i *instance) {
 	n.store.save(instanceKey(i.spec.Name), Saved{
 		State: i.state, Boot: n.opt.Boot, Disabled: i.want.disabled,
-		Unit: i.spec.Unit(), Strict: i.unit.Strict, DeadAfter: i.guarantee(), Release: i.spec.Release, Scope: i.spec.Scope, Digest: i.spec.Digest,
+		Unit: i.spec.Unit(), SavedMode: SavedMode{Strict: i.unit.Strict}, DeadAfter: i.guarantee(), Release: i.spec.Release, Scope: i.spec.Scope, Digest: i.spec.Digest,
 		SavedFailure: SavedFailure{i.failure.Failure, n.wallOf(i.failure.at, i.failure.Count > 0), i.failure.heldOff},
 	})
 }
@@ -172,11 +178,11 @@ func (n *Node) saveUnit(u *unit) {
 }
 
 func savedMember(m membership.Member) Saved {
-	return Saved{Service: m.Service, Node: m.Node, DeadAfter: m.DeadAfter, Held: m.Held, Version: m.Version, Boot: m.Boot, Strict: m.Strict}
+	return Saved{Service: m.Service, Node: m.Node, DeadAfter: m.DeadAfter, Held: m.Held, Version: m.Version, Boot: m.Boot, SavedMode: SavedMode{m.Strict, m.Anycast}}
 }
 
 func (s *Saved) member() membership.Member {
-	return membership.Member{Service: s.Service, Node: s.Node, DeadAfter: s.DeadAfter, Held: s.Held, Version: s.Version, Boot: s.Boot, Strict: s.Strict}
+	return membership.Member{Service: s.Service, Node: s.Node, DeadAfter: s.DeadAfter, Held: s.Held, Version: s.Version, Boot: s.Boot, Strict: s.Strict, Anycast: s.Anycast}
 }
 
 // SavedState is a node's persistent state as reconstructed from its records. The simulator uses it to continue from a

@@ -339,6 +339,11 @@ func (w *world) service(name string, opts []string) {
 			s.Required = true
 		case "rise":
 			s.Rise, _ = strconv.Atoi(v)
+		case "anycast": // anycast=MIN
+			s.Anycast, _ = strconv.Atoi(v)
+			s.Digest[1] = 1
+		case "avoid":
+			s.Avoid = strings.Split(v, ",")
 		case "weighted":
 			s.Weighted = true
 		case "failback":

@@ -65,6 +65,7 @@ type InstanceView struct {
 	Preference int    // with its weights
 	Restarts   int    // in place, within the window
 	Evidence   discovery.InstanceEvidence
+	Anycast    discovery.Anycast
 }
 
 // instanceViews returns the local instances, dependencies first.
@@ -78,7 +79,7 @@ func (n *Node) instanceViews() []InstanceView {
 			Failure: i.failure.Failure, Claim: i.unit.claim, Epoch: i.lease.epoch, Health: i.floodedHealth(),
 			CheckText: i.checked.text, CheckedAt: i.checked.at, Route: i.address.Route,
 			Flags: n.instanceFlags(i), Waits: n.waits(i), Lacks: i.staleReplica, Stays: n.whyNotDrained(i), Restarts: len(i.restarts), Preference: i.preference(),
-			Evidence: n.instanceEvidence(i),
+			Evidence: n.instanceEvidence(i), Anycast: i.floodedAnycast(),
 		}
 		if c, ok := n.calls.all[name]; ok {
 			v.Pending = c.Primitive.String()

@@ -36,6 +36,7 @@ func (n *Node) advanceStarted(i *instance) {
 		n.handleFailure(i, service.FailDied, service.ProcessDied, "during the maintenance")
 		return
 	}
+	n.restartWithdrawn(i)
 	if i.restart.due {
 		n.advanceRestart(i)
 		return
@@ -80,6 +81,10 @@ func (n *Node) stepChecked(in Checked) {
 	switch {
 	case in.Health == service.Up:
 		i.check.fault, i.check.overruled = "", false
+		if i.anycast.failing {
+			i.anycast.failing = false
+			n.mark(i.unit)
+		}
 	case !comesUp:
 		i.check.fault = "check says " + in.Health.String() + ": " + in.Text
 	}
@@ -136,6 +141,12 @@ func (n *Node) checkUnknown(i *instance) {
 
 // handleFailure tries a restart in place before it fails the service over.
 func (n *Node) handleFailure(i *instance, code service.FailureCode, reason service.Reason, text string) {
+	checkFailed := code == service.FailCheck || code == service.FailCheckUnknown
+	if checkFailed && i.unit.Anycast { // see restartWithdrawn
+		i.anycast.failing = true
+		n.mark(i.unit)
+		return
+	}
 	if n.maintenance() {
 		if code == service.FailDied || code == service.FailRestart {
 			i.restart.died, i.changed = true, true
@@ -151,21 +162,43 @@ func (n *Node) handleFailure(i *instance, code service.FailureCode, reason servi
 	if code != service.FailRestart {
 		n.forgetRestarts(i)
 	}
-	k := len(i.restarts)
-	if k < i.spec.Restarts && canRestart(&i.spec) {
-		i.restart.due, i.changed = true, true
-		i.restart.at = n.now.Boot + restartBackoff[min(k, len(restartBackoff)-1)]
-		i.restarts = append(i.restarts, n.now.Boot)
-		n.cancel(i)
-		n.event(Event{Kind: EventCall, Subject: i.spec.Name, From: i.state, To: i.state, Reason: service.Restarting, Detail: string(reason) + ": " + text})
-		n.mark(i.unit)
-		return
-	}
-	if (code == service.FailCheck || code == service.FailCheckUnknown) && n.lastHolder(i) {
+	switch {
+	case n.restartInPlace(i, reason, text):
+	case checkFailed && n.lastHolder(i):
 		i.check.overruled = true
+	default:
+		n.fail(i, code, service.Result{Text: text}, reason)
+	}
+}
+
+// restartInPlace schedules a restart, and reports whether one was left.
+func (n *Node) restartInPlace(i *instance, reason service.Reason, text string) bool {
+	k := len(i.restarts)
+	if k >= i.spec.Restarts || !canRestart(&i.spec) {
+		return false
+	}
+	i.restart.due, i.changed = true, true
+	i.restart.at = n.now.Boot + restartBackoff[min(k, len(restartBackoff)-1)]
+	i.restarts = append(i.restarts, n.now.Boot)
+	n.cancel(i)
+	n.event(Event{Kind: EventCall, Subject: i.spec.Name, From: i.state, To: i.state, Reason: service.Restarting, Detail: string(reason) + ": " + text})
+	n.mark(i.unit)
+	return true
+}
+
+// restartWithdrawn restarts an anycast instance whose check fails, once it has no clients left. Its check never stops
+// it, since it may be needed again at any time.
+func (n *Node) restartWithdrawn(i *instance) {
+	a := &i.anycast
+	if !a.failing || a.withdrawnAt == 0 || i.restart.due || i.check.every != 0 || !hasProcesses(&i.spec) || n.maintenance() {
 		return
 	}
-	n.fail(i, code, service.Result{Text: text}, reason)
+	if at := a.withdrawnAt + anycastLinger; n.now.Boot < at {
+		n.wakeAt(i.unit, at)
+	} else if n.othersProven(i, a.yield) >= i.spec.Anycast {
+		n.expireRestarts(i)
+		n.restartInPlace(i, service.CheckDown, i.checked.text)
+	}
 }
 
 // lastHolder reports whether no other node could run the service now. Nodes that lack this member, would have to
@@ -191,8 +224,12 @@ var restartBackoff = []time.Duration{0, time.Second, 2 * time.Second, 4 * time.S
 // restarts count however long they took.
 func (n *Node) forgetRestarts(i *instance) {
 	if i.check.startupDeadline == 0 {
-		i.restarts = slices.DeleteFunc(i.restarts, func(t time.Duration) bool { return t+i.spec.RestartWindow < n.now.Boot })
+		n.expireRestarts(i)
 	}
+}
+
+func (n *Node) expireRestarts(i *instance) {
+	i.restarts = slices.DeleteFunc(i.restarts, func(t time.Duration) bool { return t+i.spec.RestartWindow < n.now.Boot })
 }
 
 // canRestart reports whether a restart in place is possible. An agent that starts processes needs `restart` for that.
@@ -237,6 +274,9 @@ func (n *Node) restarted(i *instance, r service.Result) {
 	}
 	i.restart.died, i.restart.fault = false, ""
 	n.awaitCheck(i, service.Restart)
+	if i.unit.Anycast && i.check.every != 0 {
+		i.serving.ready = false
+	}
 	i.check.health, i.check.unknownAt = service.Unknown, n.now.Boot
 	if wasRecovering {
 		n.event(Event{Kind: EventCall, Subject: i.spec.Name, From: i.state, To: i.state, Reason: service.Restarted})

@@ -19,12 +19,15 @@ const (
 func (n *Node) stop(i *instance, reason service.Reason, detail string) {
 	ran := i.state == service.Started || i.starting.called
 	announced := i.state == service.Started && i.address.Announced && !i.serving.inherited
+	linger := i.linger()
 	n.cancel(i)
 	n.set(i, service.EvStop, reason, detail)
 	i.stopping.retains = announced && n.neededByDependent(i)
 	i.stopping.stopped = !ran
 	i.stopping.verified = !ran
-	if reason == service.Outranked && i.spec.Release == service.ReleaseAddress && !i.spec.Resource() {
+	if linger > 0 {
+		i.stopping.at = n.now.Boot + linger
+	} else if reason == service.Outranked && i.spec.Release == service.ReleaseAddress && !i.spec.Resource() {
 		i.stopping.at = n.now.Boot + lingerFor
 		if i.unit.mayOverlap() && i.unit.view.betterServes() {
 			i.stopping.at = n.now.Boot + overlapLinger

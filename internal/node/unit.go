@@ -30,6 +30,8 @@ type unit struct {
 	aliases    aliases
 	weighted   bool // a member has weights
 
+	antiAffinity antiAffinity
+
 	view      view
 	overlap   overlap
 	rankMoved time.Duration          // when a local event last changed this node's rank, or differing changed
@@ -90,7 +92,7 @@ func (n *Node) answerRival(u *unit) {
 	for i := range v.facts {
 		f := &v.facts[i]
 		p := n.peers.Node(f.Node)
-		if p == nil || !f.Reachable || p.Record == nil || !startedIn(f.Members) {
+		if p == nil || !f.Reachable || p.Record == nil || !startedIn(f.Members) || u.sibling(f.Members) {
 			continue
 		}
 		if inc := p.Record.Version.Incarnation; u.answered[f.Node] < inc {

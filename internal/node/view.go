@@ -23,6 +23,7 @@ type view struct {
 	blockers []blocker             // holds that block a start, at most one per node
 	holder   routerid.ID           // another node that holds it, reachable; 0: none
 	unclear  routerid.ID           // a possible holder whose identity is ambiguous; 0: none
+	anycast  bool                  // the unit is; outranks, awaited and holder then name no anycast instance
 	maxClaim uint64
 	rival    uint64 // newest claim of the others that have started it
 	// otherExclusion is a node that disagrees with this one on whether a service is strict, or 0.
@@ -50,7 +51,15 @@ func (v *view) active(id routerid.ID) bool {
 
 // first reports whether this node ranks first and may run the unit.
 func (v *view) first() bool {
-	return v.self == 0 && v.order[0].Eligible()
+	return v.self >= 0 && !v.behind() && v.order[v.self].Eligible()
+}
+
+// behind reports whether a better node has precedence. For an anycast unit, only an active one has.
+func (v *view) behind() bool {
+	if v.anycast {
+		return v.outranks != 0
+	}
+	return v.self != 0
 }
 
 // usable reports whether a member of the unit is active on a node and has not failed there.

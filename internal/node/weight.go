@@ -27,9 +27,12 @@ func (n *Node) stepWeight(in Weight) {
 	n.mark(i.unit)
 }
 
-// preference returns the unit's preference including the weights of all members. A holder whose weights are not known
-// yet, as after a restart of srrd, gets the maximum so that it does not lose the service.
-func (i *instance) preference() int {
+// preference returns the unit's preference on this node, with weights and anti-affinity.
+func (i *instance) preference() int { return i.unit.antiAffinity.adjust(i.weightedPreference()) }
+
+// weightedPreference adds the weights of all members. A holder whose weights are not known yet, as after a restart of
+// srrd, gets the maximum so that it does not lose the service.
+func (i *instance) weightedPreference() int {
 	p := i.spec.Preference
 	if !i.unit.weighted {
 		return p

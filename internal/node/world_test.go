@@ -706,6 +706,9 @@ func (h *host) guard(name string) {
 		if spec.Release == service.ReleaseAddress && !o.routes[name].Announced {
 			continue
 		}
+		if spec.Anycast > 0 && h.w.specs[other][name].Anycast > 0 {
+			continue
+		}
 		if spec.Overlap && h.w.specs[other][name].Overlap {
 			continue // the simulator knows when that is right
 		}

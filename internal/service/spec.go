@@ -32,8 +32,8 @@ type Spec struct {
 	Checking
 	Recovery
 	Handover
-	DeadAfter    time.Duration // how long peers wait after the node goes silent; 0: indefinitely
-	OnMediumLoss time.Duration // 0: stop at once; else keep running for so long
+	Distribution
+	DeadAfter time.Duration // how long peers wait after the node goes silent; 0: indefinitely
 	// Strict: it runs only while its node holds the lease of its unit, which all members of a
 	// group need if one of them is strict.
 	Strict bool
@@ -74,7 +74,7 @@ type StandbyCheck struct {
 	Required bool
 }
 
-// Recovery configures the response to a failure of the service.
+// Recovery configures the response to a failure of the service or of the medium.
 type Recovery struct {
 	Restarts       int // recoveries in place within RestartWindow before the instance fails
 	RestartWindow  time.Duration
@@ -82,6 +82,16 @@ type Recovery struct {
 	FailureMax     time.Duration
 	// PublishEvery is the period at which `publish` repairs the external entry; 0: it is called only on events.
 	PublishEvery time.Duration
+	OnMediumLoss time.Duration // 0: stop at once; else keep running for so long
+}
+
+// Distribution configures how a service is spread over the nodes.
+type Distribution struct {
+	// Anycast, if positive, runs the service on every node. A failed check or a drain withdraws an instance only while
+	// this many others serve.
+	Anycast int
+	// Avoid are the services whose node ranks last for this service's unit.
+	Avoid []string
 }
 
 // Handover configures how a service moves away from a healthy node.

@@ -79,15 +79,17 @@ func Export(docs map[string]string) (files map[string]string) {
 	return files
 }
 
-// RenameService renames the service if the document defines it, and keeps its ID. It also updates depends-on, so it
-// must be applied to every document.
+// RenameService renames the service if the document defines it, and keeps its ID. It also updates depends-on and
+// avoid, so it must be applied to every document.
 func RenameService(text, old, next string) (string, error) {
 	d := open(text)
 	if !d.service || old == next {
 		return d.result()
 	}
-	if i := d.index("depends-on", old); i >= 0 {
-		d.replaceValue(d.subject.find("depends-on").entries[i], quote(next))
+	for _, key := range []string{"depends-on", "avoid"} {
+		if i := d.index(key, old); i >= 0 {
+			d.replaceValue(d.subject.find(key).entries[i], quote(next))
+		}
 	}
 	if d.subject.key == old {
 		if id := d.id(); id == next {

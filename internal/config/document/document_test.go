@@ -33,6 +33,7 @@ func TestEdits(t *testing.T) {
 		{"rename again", RenameService, s + "www: {id: web, unit: a}", "www", "site", s + "site: {id: web, unit: a}"},
 		{"rename back", RenameService, s + "www: {id: web, unit: a}", "www", "web", s + "web: {unit: a}"},
 		{"rename a dependency", RenameService, s + "app: {depends-on: [webs, web]} # web", "web", "www", s + "app: {depends-on: [webs, www]} # web"},
+		{"rename an avoided service", RenameService, s + "app: {avoid: [web]}", "web", "www", s + "app: {avoid: [www]}"},
 		{"a group is not a service", RenameService, "groups: {web: }", "web", "www", "groups: {web: }"},
 		{"settings are not a service", RenameService, "join: {}", "web", "www", "join: {}"},
 		{"rename a group", RenameGroup, "groups:\n  g: # c\n", "g", "h", "groups:\n  h: # c\n"},

@@ -61,6 +61,7 @@ func leaf(t reflect.Type) *jsonschema.Schema {
 // short is the schema of the short form of values that have two forms.
 var short = map[reflect.Type]*jsonschema.Schema{
 	reflect.TypeFor[config.MediumLoss]():   {Const: "stop"},
+	reflect.TypeFor[config.AnycastValue](): {Type: "boolean"},
 	reflect.TypeFor[config.ScopeValue]():   {Const: "as"},
 	reflect.TypeFor[config.HTTPCheck]():    {Type: "string", Format: "uri-reference"},
 	reflect.TypeFor[config.WebhookValue](): {Type: "string", Format: "uri"},

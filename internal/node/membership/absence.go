@@ -21,6 +21,8 @@ type absence struct {
 	held      bool          // its last record held the service, and the node has been reachable since
 	watched   bool          // the node was observed continuously until then
 	strict    bool          // the service is protected by a lease
+	anycast   bool          // the service ran beside those of other nodes
+	serving   bool          // its last record was that of a serving anycast instance
 	boot      discovery.BootID
 	version   discovery.Version // of the last record; zero: none was ever seen
 	addresses []netip.Addr      // the addresses that it announced
@@ -32,6 +34,7 @@ func (v *View) absenceOf(p *Node, r *discovery.Record) absence {
 	a := absence{
 		since: v.now, deadAfter: b.DeadAfter, announced: b.DeadAfter, boot: r.Boot, version: r.Version,
 		forever: p.Flags.Has(discovery.Maintenance), uncounted: b.Scope.Kind == service.ScopeLink, strict: b.Flags.Has(discovery.Strict),
+		anycast: b.Anycast.Min > 0,
 	}
 	if b.Flags.Has(discovery.Announced) {
 		a.addresses = b.Addresses
@@ -52,6 +55,7 @@ func (v *View) dropRecord(p *Node, name string) {
 		a.deadAfter = v.Silence(b.DeadAfter)
 	}
 	a.watched, a.held = fresh, b.Holds() && v.Up(p.ID) && p.Of(name).receivedAt >= p.UpSince
+	a.serving = a.held && b.Serving()
 	if fresh && !b.Holds() {
 		a.released, a.deadAfter, a.forever = true, lateBy, false
 	}
@@ -102,6 +106,14 @@ func (v *View) mayConcern(p *Node, b *discovery.Instance) bool {
 func (p *Node) FellSilent(name string) bool {
 	a := p.Of(name).gone
 	return a != nil && !a.returned && !a.released
+}
+
+// ServedUntil returns when the record of a serving anycast instance vanished, if the node has had none since.
+func (p *Node) ServedUntil(name string) (time.Duration, bool) {
+	if a := p.Of(name).gone; a != nil && a.serving {
+		return a.since, true
+	}
+	return 0, false
 }
 
 // clearAbsence records that the node does not hold a service for which it has no record.
@@ -172,7 +184,7 @@ func (v *View) expectMembers(p *Node) {
 			// nothing.
 			p.newest.Incarnation = max(p.newest.Incarnation, m.Version.Incarnation)
 			p.expect = max(p.expect, m.DeadAfter)
-			v.expectFrom(p, m.Service, absence{deadAfter: v.Silence(m.DeadAfter), announced: m.DeadAfter, boot: m.Boot, strict: m.Strict, held: m.Held})
+			v.expectFrom(p, m.Service, absence{deadAfter: v.Silence(m.DeadAfter), announced: m.DeadAfter, boot: m.Boot, strict: m.Strict, anycast: m.Anycast, held: m.Held})
 		}
 	}
 }
@@ -187,7 +199,7 @@ func (v *View) expectReturned(p *Node) {
 		}
 		p.expect = max(p.expect, m.DeadAfter)
 		v.expectFrom(p, m.Service, absence{
-			deadAfter: v.Silence(m.DeadAfter), announced: m.DeadAfter, returned: true, boot: p.identity.boot, version: s.oldest, strict: m.Strict,
+			deadAfter: v.Silence(m.DeadAfter), announced: m.DeadAfter, returned: true, boot: p.identity.boot, version: s.oldest, strict: m.Strict, anycast: m.Anycast,
 		})
 	}
 }
@@ -202,11 +214,15 @@ type Member struct {
 	Version   discovery.Version
 	Held      bool
 	Strict    bool
+	Anycast   bool
 }
 
 func memberOf(r *discovery.Record) Member {
 	b := r.Instance
-	return Member{Service: b.Service, Node: r.Author, DeadAfter: b.DeadAfter, Held: b.State.Held(), Version: r.Version, Boot: r.Boot, Strict: b.Flags.Has(discovery.Strict)}
+	return Member{
+		Service: b.Service, Node: r.Author, DeadAfter: b.DeadAfter, Held: b.State.Held(), Version: r.Version, Boot: r.Boot,
+		Strict: b.Flags.Has(discovery.Strict), Anycast: b.Anycast.Min > 0,
+	}
 }
 
 // forever reports whether the member held the service with a hold that never expires.
@@ -236,7 +252,8 @@ func (v *View) remember(p *Node, r *discovery.Record) {
 // can return from the database of a node that was cut off.
 func (v *View) keepMember(m Member) {
 	key := discovery.Key{Author: m.Node, Service: m.Service}
-	if old := v.members[key]; old.Held == m.Held && old.DeadAfter == m.DeadAfter && old.Strict == m.Strict && old.Version.Incarnation == m.Version.Incarnation {
+	if old := v.members[key]; old.Held == m.Held && old.DeadAfter == m.DeadAfter && old.Strict == m.Strict && old.Anycast == m.Anycast &&
+		old.Version.Incarnation == m.Version.Incarnation {
 		return
 	}
 	v.members[key] = m

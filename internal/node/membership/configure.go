@@ -40,7 +40,7 @@ func (v *View) rememberAll(name string) {
 	for _, p := range v.all {
 		s := p.Of(name)
 		if a := s.gone; a != nil && a.version != (discovery.Version{}) {
-			v.keepMember(Member{Service: name, Node: p.ID, DeadAfter: a.announced, Held: !a.released, Version: a.version, Boot: a.boot, Strict: a.strict})
+			v.keepMember(Member{Service: name, Node: p.ID, DeadAfter: a.announced, Held: !a.released, Version: a.version, Boot: a.boot, Strict: a.strict, Anycast: a.anycast})
 		}
 		if s.Record != nil {
 			v.keepMember(memberOf(s.Record))
@@ -61,7 +61,7 @@ func (v *View) ExpectAgain(name string) {
 					s.oldest = m.Version
 				}
 			})
-			v.expectFrom(p, name, absence{boot: m.Boot, strict: m.Strict})
+			v.expectFrom(p, name, absence{boot: m.Boot, strict: m.Strict, anycast: m.Anycast})
 		}
 		p.watches = false
 	}

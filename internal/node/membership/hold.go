@@ -89,6 +89,7 @@ func (h Hold) String() string {
 //	state of the service on the node                       held until
 //	----------------------------------------------------   ---------------------------------------------
 //	the node is unreachable                                free
+//	it is anycast on both nodes                            free
 //	its group is strict on both nodes, and no record       free: a start needs a lease, and the voters
 //	reports it held                                        know the leaseholder
 //	duplicate router ID or recent reboot, and no           the identity is resolved; holds of the other
@@ -116,7 +117,7 @@ func (v *View) Hold(p *Node, name string) Hold {
 		return Hold{} // unreachable: released, in convergent mode
 	}
 	s := p.Of(name)
-	if v.leaseProtected(name, s) {
+	if v.leaseProtected(name, s) || v.bothAnycast(name, s) {
 		return Hold{}
 	}
 	confirmed := p.identity.until != 0 && v.IsConfirmed(p.ID, name, p.identity.boot, p.newest.Incarnation)
@@ -156,6 +157,26 @@ func (v *View) leaseProtected(name string, s *Instance) bool {
 		return false
 	}
 	return s.gone == nil || s.gone.strict
+}
+
+// bothAnycast reports whether a service is anycast here, and on the other node according to all that is known of it.
+func (v *View) bothAnycast(name string, s *Instance) bool {
+	switch {
+	case s.early != nil && s.early.Instance.Anycast.Min == 0:
+		return false
+	case s.Record != nil:
+		if s.Record.Instance.Anycast.Min == 0 {
+			return false
+		}
+	case s.gone != nil:
+		if !s.gone.anycast {
+			return false
+		}
+	case s.early == nil:
+		return false
+	}
+	u := v.local[name]
+	return u != nil && u.Anycast
 }
 
 // holdReported returns the hold for a service of which the node has a record.

@@ -14,7 +14,9 @@ type Unit struct {
 	Key      service.Unit
 	Services []string // its members on any node, sorted
 	// Strict: it runs here only with a lease of the voters.
-	Strict  bool
+	Strict bool
+	// Anycast: it runs here beside the instances of other nodes that are anycast, too.
+	Anycast bool
 	members int // services that are configured here
 	touched bool
 }

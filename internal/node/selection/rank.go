@@ -18,6 +18,7 @@ type Candidate struct {
 	Maintained bool // in maintenance, and not holding a working unit
 	MoveTarget bool // of a move that is in force
 	SameConfig bool // as the reference, see Reference
+	Colocated  bool // its preference is lowered, because it runs a service that the unit avoids
 	Preference int
 	Hold       Hold
 	Claim      uint64 // newest of the unit on this node
@@ -83,6 +84,7 @@ const (
 	RuleMove
 	RuleConfig
 	RulePreference
+	RuleAvoid // in the place of RulePreference, where anti-affinity has made the difference
 	RuleHolds
 	RuleClaim
 	RuleLot
@@ -91,7 +93,7 @@ const (
 
 var ruleNames = [...]string{
 	"eligible", "runs it in maintenance", "holds it, or is not held off", "not drained, nor in maintenance",
-	"can announce its addresses", "passes its check", "target of a move", "same configuration", "preference", "holds it", "newest claim", "lot", "router ID",
+	"can announce its addresses", "passes its check", "target of a move", "same configuration", "preference", "anti-affinity", "holds it", "newest claim", "lot", "router ID",
 }
 
 func (r Rule) String() string { return ruleNames[r] }
@@ -118,6 +120,8 @@ func Compare(a, b *Candidate) (int, Rule) {
 		return first(a.MoveTarget), RuleMove
 	case a.SameConfig != b.SameConfig:
 		return first(a.SameConfig), RuleConfig
+	case a.Preference != b.Preference && (a.Colocated || b.Colocated):
+		return first(a.Preference > b.Preference), RuleAvoid
 	case a.Preference != b.Preference:
 		return first(a.Preference > b.Preference), RulePreference
 	case a.Hold != b.Hold:

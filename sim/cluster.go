@@ -51,8 +51,16 @@ func newCluster(seed uint64) *cluster {
 	c.floating(script.Stream(seed, "floating"))
 	c.overlap(script.Stream(seed, "overlap"))
 	c.strict(script.Stream(seed, "strict"))
+	c.reconcile(script.Stream(seed, "reconcile"))
 	c.say("boot")
 	return c
+}
+
+// reconcile makes `publish` periodic for one service, in half of the clusters.
+func (c *cluster) reconcile(r *rand.Rand) {
+	if r.IntN(2) == 0 {
+		c.lines[pick(r, c.services).line] += " publish-every=90s"
+	}
 }
 
 // floating gives half of the addresses without an agent a check that ranks their nodes.

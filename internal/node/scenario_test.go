@@ -245,6 +245,8 @@ func (w *world) command(line string) {
 		fmt.Fprintf(w.out, "partners: %v\n", w.hosts[f[1]].core.Partners(f[2]))
 	case "registry": // the external registry that `publish` writes
 		fmt.Fprintf(w.out, "registry: %v\n", w.registry)
+	case "pause": // pause HOST: its srrd notices that it was not scheduled
+		w.hosts[f[1]].step(node.Paused{For: 2 * time.Second})
 	case "overwrite": // overwrite SERVICE NAME: a third party writes the registry
 		w.registry[f[1]] = f[2]
 	case "stays": // stays HOST: why its units have not moved away

@@ -116,6 +116,10 @@ var mutants = []mutant{
 
 	bug("let others have the last word outside", "node/publish.go",
 		"if i.state == service.Started && i.spec.Primitives[service.Publish] {", "if false {"),
+	bug("publish only on events", "node/publish.go",
+		"case p.due || every == 0:", "case true:"),
+	bug("leave a delayed write for a whole period", "node/publish.go",
+		"min(publishConfirm, every)", "every"),
 
 	// Selection of the holder.
 	bug("start without waiting for others", "node/rules.go",

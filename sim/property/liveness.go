@@ -24,6 +24,7 @@ func (w *Watch) Calm(core []string) {
 	}
 	w.calm = c
 	w.properties = append(w.properties, named{"L6 nothing moves in the calm", &still{c}})
+	w.registry.overwrite(c)
 }
 
 // Finish checks every liveness property at the end of the calm. Afterwards services may move again.

@@ -57,7 +57,7 @@ func New(display Display) *Watch { return &Watch{display: display} }
 func (w *Watch) Begin(world *script.World) {
 	w.world = world
 	t := newTruth(world)
-	w.partners, w.registry = &partners{map[partner]bool{}}, &registry{map[string]entry{}}
+	w.partners, w.registry = &partners{map[partner]bool{}}, &registry{w, map[string]entry{}, map[string]*host.Host{}}
 	w.properties = []named{
 		{"truth", t}, // first, since the others query it
 		{"R1 adoption", &adoption{map[*host.Host]map[string]time.Duration{}}},

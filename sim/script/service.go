@@ -151,6 +151,8 @@ func (d *definition) option(o Option) (err error) {
 		s.Priority, err = number(o.Value)
 	case "failback-delay":
 		s.FailbackDelay, err = duration(o.Value)
+	case "publish-every":
+		s.PublishEvery, err = duration(o.Value)
 	case "keep":
 		s.OnMediumLoss, err = duration(o.Value)
 	case "unknown":

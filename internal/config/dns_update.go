@@ -49,8 +49,8 @@ func (v *validator) checkPublishing(name string, s *ServiceSection) {
 	case s.PublishEvery == 0:
 	case s.PublishEvery < time.Second:
 		v.failAt(at, "at least 1s, or 0 for no periodic calls", "publish-every %s is too short", s.PublishEvery)
-	case !v.publishes(s) && !v.partial[&s.Publish]:
-		v.warnAt(at, "add publish or dns-update, or remove the key", "publish-every has no effect on this node")
+	case !v.publishes(s) && !v.partial[&s.Publish] && len(s.PerNode) == 0:
+		v.warnAt(at, "add publish or dns-update, or remove the key", "publish-every has no effect")
 	}
 	for _, node := range slices.Sorted(maps.Keys(s.PerNode)) {
 		if node != v.node {

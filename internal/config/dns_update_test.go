@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"srr/internal/config/document"
 )
 
 const dnsKeys = "name: WWW.example.org., server: 192.0.2.53, key-file: /etc/srr/tsig.key"
@@ -123,4 +125,23 @@ func TestParametersPerNode(t *testing.T) {
 	if len(blocked) != 1 || strings.Contains(blocked[0].String(), "192.0.2.") {
 		t.Errorf("a change must wait until the service is inactive, and show no value: %v", blocked)
 	}
+}
+
+// TestDNSUpdateImport: the merged definition gives each node its own addresses, and a third node none.
+func TestDNSUpdateImport(t *testing.T) {
+	own := func(address string) string {
+		return "services:\n  web:\n    dns-update: {" + dnsKeys + ", addresses: [" + address + "]}\n"
+	}
+	addresses := map[string]string{"n1": "198.51.100.1", "n2": "203.0.113.1"}
+	merged, err := document.Merge(map[string]string{"n1": own(addresses["n1"]), "n2": own(addresses["n2"])}, []string{"n1", "n2"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for node, address := range addresses {
+		if got, want := mustLoadOn(t, node, merged).Services[0].dnsUpdateText(), mustLoadOn(t, node, own(address)).Services[0].dnsUpdateText(); got != want {
+			t.Errorf("%s has %s, want %s", node, got, want)
+		}
+	}
+	_, err = loadOn(t, "n3", merged)
+	wantError(t, err, "no address for this node")
 }

@@ -30,7 +30,8 @@ func Merge(versions map[string]string, servers []string) (string, error) {
 		if !slices.ContainsFunc(nodes, func(node string) bool { return byNode[node] != common }) {
 			continue
 		}
-		if len(byNode) < len(nodes) || strings.HasPrefix(common, "{") { // An override can replace a value, but not remove it.
+		// An override can replace a value, but not remove it. A node that joins later must not publish another's addresses.
+		if len(byNode) < len(nodes) || strings.HasPrefix(common, "{") || key == "dns-update.addresses" {
 			if common != "" {
 				d.remove(d.subject.find(path[:len(path)-1]...), d.subject.find(path...))
 			}
@@ -51,7 +52,7 @@ func Merge(versions map[string]string, servers []string) (string, error) {
 	return d.result()
 }
 
-// flatten adds the values of a document's subject. Those of mirror are separate, since only some may differ.
+// flatten adds the values of a document's subject. Those of mirror and dns-update are separate, since only some may differ.
 func flatten(text, node string, values map[string]map[string]string) error {
 	var file map[string]map[string]map[string]any
 	if err := yaml.Unmarshal([]byte(text), &file); err != nil {
@@ -63,10 +64,12 @@ func flatten(text, node string, values map[string]map[string]string) error {
 			maps.Copy(keys, subject)
 		}
 	}
-	if mirror, ok := keys["mirror"].(map[string]any); ok {
-		delete(keys, "mirror")
-		for key, value := range mirror {
-			keys["mirror."+key] = value
+	for _, name := range []string{"mirror", "dns-update"} {
+		if section, ok := keys[name].(map[string]any); ok {
+			delete(keys, name)
+			for key, value := range section {
+				keys[name+"."+key] = value
+			}
 		}
 	}
 	for key, value := range keys {

@@ -2,9 +2,11 @@ package services
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -45,5 +47,27 @@ func TestPublish(t *testing.T) {
 	}
 	if called["dns"] != (none.Agent{}) {
 		t.Errorf("dns has no publish, and another agent: %T", called["dns"])
+	}
+}
+
+// TestReconcilingPublishIsKilledAtOnce: a program that handles TERM gets no time to delay a stop.
+func TestReconcilingPublishIsKilledAtOnce(t *testing.T) {
+	dir := t.TempDir()
+	program, ready, handled := filepath.Join(dir, "publish"), filepath.Join(dir, "ready"), filepath.Join(dir, "handled")
+	script := "#!/bin/sh\ntrap 'touch " + handled + "' TERM\nsleep 60 &\necho >" + ready + "\nwait\n"
+	if err := errors.Join(os.WriteFile(program, []byte(script), 0o700), syscall.Mkfifo(ready, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	s := config.Service{Spec: service.Spec{Name: "web"}, Publish: []string{program}}
+	s.PublishEvery = time.Minute
+	called := map[string]agent.Agent{}
+	if err := addPublish(&process.Host{RunDir: dir}, []config.Service{s}, called); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	go func() { _, _ = os.ReadFile(ready); cancel() }()
+	r := called["web"].Call(ctx, agent.Request{Service: "web", Primitive: service.Publish, Timeout: time.Minute})
+	if _, err := os.Stat(handled); err == nil || r.Text != "cancelled" {
+		t.Errorf("%+v; the handler of TERM has run: %t", r, err == nil)
 	}
 }

@@ -28,10 +28,10 @@ var layers = map[string]string{
 		adopt snapshot explain command output node input confirm
 		last_resort move
 		activate starting started stopping configure restore
-		rules peer_link rollout failback overlap handover ranking position config_mismatch view
+		rules anycast avoid peer_link rollout failback overlap handover ranking position config_mismatch view
 		duplicate medium peer_events notify publish
 		records evidence intent gate watchdog lease alias orphan superseded replica announce
-		instance standby alarms probe weight unit avoid anycast calls check
+		instance standby alarms probe weight unit anycast_state calls check
 		saved flood members rejection schedule journal medium_texts`,
 }
 

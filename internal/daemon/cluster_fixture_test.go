@@ -24,6 +24,7 @@ import (
 	"srr/internal/enforcer"
 	"srr/internal/identity/identitytest"
 	"srr/internal/lease"
+	"srr/internal/routing"
 	"srr/internal/routing/address/addresstest"
 	"srr/internal/transport/porttest"
 	"srr/internal/watchdog"
@@ -43,8 +44,9 @@ type cluster struct {
 	ospf    bool // the medium is an ospfd that does not run
 
 	mu        sync.Mutex
-	forbidden netip.Addr             // must not be announced
-	holders   map[netip.Addr]*member // of each announced address
+	forbidden netip.Addr                    // must not be announced
+	holders   map[netip.Addr]*member        // of each announced address
+	onSet     func(*member, []routing.Want) // called with mu held when a node sets its addresses
 }
 
 // member is one node of a cluster.

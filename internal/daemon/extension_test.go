@@ -66,6 +66,9 @@ func (a cloudAnnouncer) Set(wants []routing.Want) map[netip.Addr]routing.State {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	maps.DeleteFunc(c.holders, func(_ netip.Addr, holder *member) bool { return holder == m })
+	if c.onSet != nil {
+		c.onSet(m, wants)
+	}
 	states := map[netip.Addr]routing.State{}
 	for _, w := range wants {
 		if states[w.Addr] = (routing.State{Owned: !w.Prepare, Announced: w.Announce}); !w.Announce {

@@ -22,7 +22,7 @@ type Yield uint8
 // The causes. The numbers are on the wire: append only.
 const (
 	NoYield        Yield = iota
-	YieldDrained         // its node is drained
+	YieldDrained         // its node is drained, or it makes way for a new definition
 	YieldUnhealthy       // its health check is down, or it died in maintenance
 )
 

@@ -1,9 +1,7 @@
 package node
 
 import (
-	"fmt"
-	"net/netip"
-	"slices"
+	"cmp"
 	"time"
 
 	"srr/internal/discovery"
@@ -20,17 +18,7 @@ const (
 	yieldQuiet = 250 * time.Millisecond
 	// anycastLinger is how long a withdrawn instance still responds, while the routers converge.
 	anycastLinger = time.Second
-	// silentServesFor is how long a peer whose srrd has exited is presumed to serve. Its addresses last longer.
-	silentServesFor = 3 * time.Second
 )
-
-// anycast is the state of a started anycast instance.
-type anycast struct {
-	failing     bool // its check has reported down, and not up since
-	yield       discovery.Yield
-	echoedAt    time.Duration // when the medium echoed yield; 0: it has not
-	withdrawnAt time.Duration // 0: it is not withdrawn
-}
 
 // isAnycast reports whether the service may run on all nodes at once. The configuration refuses the conflicting
 // settings, but a reload changes Anycast at once and those only when nothing runs.
@@ -44,7 +32,7 @@ func (n *Node) yield(i *instance) discovery.Yield {
 	switch {
 	case i.anycast.failing || i.restart.died:
 		return discovery.YieldUnhealthy
-	case n.baseFlags().Has(discovery.Drained) && !n.maintenance():
+	case (i.want.keep > 0 || n.baseFlags().Has(discovery.Drained)) && !n.maintenance():
 		return discovery.YieldDrained
 	}
 	return discovery.NoYield
@@ -53,6 +41,10 @@ func (n *Node) yield(i *instance) discovery.Yield {
 // stepAnycast applies the rule to an instance.
 func (n *Node) stepAnycast(i *instance) {
 	a := &i.anycast
+	if i.want.keep > 0 && (a.withdrawnAt != 0 || a.failing || i.state != service.Started || !i.unit.Anycast) {
+		i.want.keep = 0
+		i.deactivate(service.ByOperator)
+	}
 	if !i.unit.Anycast {
 		*a = anycast{} // a reload may have changed the mode
 		return
@@ -76,20 +68,23 @@ func (n *Node) stepAnycast(i *instance) {
 	case was && !withdraws:
 		n.emitAnycastEvent(i, service.Reannounced, tooFew(i, n.othersPresumed(i)))
 	}
+	if withdraws && i.want.keep > 0 {
+		n.mark(i.unit)
+	}
 	n.noteSince(&a.withdrawnAt, withdraws)
 }
 
 // mayWithdraw reports whether an instance that yields may be without its route now.
 func (n *Node) mayWithdraw(i *instance) bool {
-	a := &i.anycast
+	a, minimum := &i.anycast, cmp.Or(i.want.keep, i.spec.Anycast)
 	if !i.address.Announced || a.withdrawnAt != 0 {
-		return n.othersPresumed(i) >= i.spec.Anycast
+		return n.othersPresumed(i) >= minimum
 	}
 	if a.echoedAt == 0 || !n.gate.open {
 		return false
 	}
 	n.wakeAt(i.unit, a.echoedAt+yieldQuiet)
-	return n.now.Boot >= a.echoedAt+yieldQuiet && n.othersProven(i, a.yield) >= i.spec.Anycast
+	return n.now.Boot >= a.echoedAt+yieldQuiet && n.othersProven(i, a.yield) >= minimum
 }
 
 // watchSilent schedules an evaluation for when a peer is no longer presumed to serve.
@@ -101,55 +96,12 @@ func (n *Node) watchSilent(i *instance) {
 	}
 }
 
-// othersProven counts the peers on which an instance may rely when it withdraws. Their checks must be up. Among
-// instances that yield at the same time, the unhealthy ones go first, then the drained ones by router ID, so no two rely
-// on each other.
-func (n *Node) othersProven(i *instance, own discovery.Yield) (count int) {
-	for _, f := range i.unit.view.facts[1:] {
-		count += bit(f.Reachable && slices.ContainsFunc(f.Members, func(m *discovery.Instance) bool {
-			stays := m.Anycast.Yield == discovery.NoYield || own == discovery.YieldUnhealthy || own == discovery.YieldDrained && f.Node > n.opt.RouterID
-			return stays && i.servedBy(m) && (m.Health == service.Up || m.CheckInterval == 0)
-		}))
-	}
-	return count
-}
-
-// othersPresumed counts the peers that keep a withdrawn instance withdrawn. It includes those whose srrd is
-// restarting, so that an upgrade moves no traffic.
-func (n *Node) othersPresumed(i *instance) (count int) {
-	for _, f := range i.unit.view.facts[1:] {
-		at, served := n.peers.Node(f.Node).ServedUntil(i.spec.Name)
-		count += bit(f.Reachable && (slices.ContainsFunc(f.Members, i.servedBy) || served && n.now.Boot < at+silentServesFor))
-	}
-	return count
-}
-
-// servedBy reports whether a peer's instance serves all addresses of this one.
-func (i *instance) servedBy(m *discovery.Instance) bool {
-	return m.Serving() && !slices.ContainsFunc(i.spec.Addresses, func(a netip.Addr) bool { return !slices.Contains(m.Addresses, a) })
-}
-
-func tooFew(i *instance, others int) string {
-	return fmt.Sprintf("the number of other serving nodes is %d, and anycast.min is %d", others, i.spec.Anycast)
-}
-
-// withdrawnAnycast reports whether a started instance keeps its route withdrawn. During a restart in place the other
-// instances serve its clients.
-func (i *instance) withdrawnAnycast() bool {
-	return i.unit.Anycast && (i.anycast.withdrawnAt != 0 || i.restart.due)
-}
-
 // linger returns how long a started instance must keep responding before it is stopped or restarted.
 func (i *instance) linger() time.Duration {
 	if i.unit.Anycast && i.state == service.Started {
 		return anycastLinger
 	}
 	return 0
-}
-
-// sibling reports whether a node's instances run beside that of this node.
-func (u *unit) sibling(members []*discovery.Instance) bool {
-	return u.Anycast && len(members) == 1 && members[0].Anycast.Min > 0
 }
 
 func (n *Node) emitAnycastEvent(i *instance, reason service.Reason, detail string) {
@@ -173,12 +125,4 @@ func drainedAnycast(n *Node, i *instance) objection {
 		return objection{reason: service.Drained}
 	}
 	return objection{}
-}
-
-// floodedAnycast returns the anycast part of the instance's record.
-func (i *instance) floodedAnycast() discovery.Anycast {
-	if !i.unit.Anycast {
-		return discovery.Anycast{}
-	}
-	return discovery.Anycast{Min: i.spec.Anycast, Yield: i.anycast.yield}
 }

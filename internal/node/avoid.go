@@ -64,14 +64,3 @@ func (n *Node) noteColocation(u *unit) {
 func (i *instance) occupiesNode() bool {
 	return i.state.Held() || i.state == service.FailedReleased && i.unit.view.holder == 0 || i.state == service.Stopped && i.reason == service.LastResort && i.unit.view.first()
 }
-
-// adjust applies anti-affinity to a preference. The nodes without an avoided service must rank above 0.
-func (a *antiAffinity) adjust(preference int) int {
-	switch {
-	case a.colocated != "":
-		return 0
-	case a.configured:
-		return max(preference, 1)
-	}
-	return preference
-}

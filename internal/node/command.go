@@ -50,7 +50,9 @@ type Command struct {
 	Until   time.Time // of a move; zero: in eight hours
 	Author  string
 	Reason  string
-	Stop    bool // for drain and shutdown: stop the services that cannot move
+	// Keep makes deactivate wait until this many other instances of an anycast service serve.
+	Keep int
+	Stop bool // for drain and shutdown: stop the services that cannot move
 }
 
 // ErrRefused is wrapped by the error of a command that a rule forbids; its
@@ -96,6 +98,10 @@ func (n *Node) instanceVerb(i *instance, c Command) (string, error) {
 	case Activate:
 		return n.activateVerb(i)
 	case Deactivate, Disable:
+		if c.Keep > 0 && i.unit.Anycast && i.state == service.Started {
+			i.want.keep = c.Keep
+			return name + " is deactivated here as soon as enough other nodes serve it", nil
+		}
 		return n.deactivateVerb(i, c.Verb == Disable)
 	case Enable:
 		if i.state != service.Disabled {
@@ -135,6 +141,7 @@ func (n *Node) instanceVerb(i *instance, c Command) (string, error) {
 
 func (n *Node) activateVerb(i *instance) (string, error) {
 	defer n.saveInstance(i) // persists that a pending disable is cancelled
+	i.want.keep = 0
 	switch i.state {
 	case service.Disabled:
 		return "", refuse("%s is disabled; enable it first", i.spec.Name)

@@ -26,8 +26,8 @@ func (n *Node) add(s service.Spec) *instance {
 	if u == nil {
 		saved, _ := n.store.get(unitKey(key))
 		u = &unit{
-			waiting: waiting{addedAt: n.now.Boot}, answered: map[routerid.ID]uint64{},
-			claim: saved.Claim, intent: saved.Intent, spent: saved.Spent, uneven: saved.Uneven,
+			waiting: waiting{addedAt: n.now.Boot, answered: map[routerid.ID]uint64{}},
+			claim:   saved.Claim, intent: saved.Intent, spent: saved.Spent, uneven: saved.Uneven,
 		}
 		if u.claim == 0 {
 			u.claim = selection.Lot(key, n.opt.RouterID, 0)

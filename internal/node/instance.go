@@ -87,6 +87,7 @@ type activationRequests struct {
 	why      service.Reason
 	disabled bool // disable it afterwards
 	again    bool // reactivate it afterwards
+	keep     int  // deactivate it once this many other anycast instances serve; 0: no such request
 }
 
 // failure is the last failure of an instance. The zero value means none, or cleared.

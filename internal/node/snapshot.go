@@ -45,27 +45,32 @@ func (n *Node) Snapshot() Snapshot {
 
 // InstanceView is a local instance as operators see it.
 type InstanceView struct {
-	Spec       *service.Spec
-	State      service.State
-	Since      time.Time
-	Reason     service.Reason
-	Detail     string
-	Failure    discovery.Failure
-	Claim      uint64
-	Epoch      uint64 // of the lease under which it runs; 0: none
-	Health     service.Health
-	CheckText  string
-	CheckedAt  time.Time
-	Route      Route
-	Flags      discovery.InstanceFlags
-	Waits      string
-	Lacks      string // why its replica of a mirrored disk is out of date
-	Stays      string // why it has not left, if the node is drained
+	Spec      *service.Spec
+	State     service.State
+	Since     time.Time
+	Reason    service.Reason
+	Detail    string
+	Failure   discovery.Failure
+	Claim     uint64
+	Epoch     uint64 // of the lease under which it runs; 0: none
+	Health    service.Health
+	CheckText string
+	CheckedAt time.Time
+	Route     Route
+	Flags     discovery.InstanceFlags
+	Obstacles
 	Pending    string // the primitive that runs
 	Preference int    // with its weights
 	Restarts   int    // in place, within the window
 	Evidence   discovery.InstanceEvidence
 	Anycast    discovery.Anycast
+}
+
+// Obstacles say what keeps an instance from its next step.
+type Obstacles struct {
+	Waits string
+	Lacks string // why its replica of a mirrored disk is out of date
+	Stays string // why it has not left, if the node is drained
 }
 
 // instanceViews returns the local instances, dependencies first.
@@ -78,7 +83,7 @@ func (n *Node) instanceViews() []InstanceView {
 			Spec: &spec, State: i.state, Since: i.wall, Reason: i.reason, Detail: i.detail,
 			Failure: i.failure.Failure, Claim: i.unit.claim, Epoch: i.lease.epoch, Health: i.floodedHealth(),
 			CheckText: i.checked.text, CheckedAt: i.checked.at, Route: i.address.Route,
-			Flags: n.instanceFlags(i), Waits: n.waits(i), Lacks: i.staleReplica, Stays: n.whyNotDrained(i), Restarts: len(i.restarts), Preference: i.preference(),
+			Flags: n.instanceFlags(i), Obstacles: Obstacles{n.waits(i), i.staleReplica, n.whyNotDrained(i)}, Restarts: len(i.restarts), Preference: i.preference(),
 			Evidence: n.instanceEvidence(i), Anycast: i.floodedAnycast(),
 		}
 		if c, ok := n.calls.all[name]; ok {

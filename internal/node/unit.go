@@ -34,17 +34,17 @@ type unit struct {
 
 	view      view
 	overlap   overlap
-	rankMoved time.Duration          // when a local event last changed this node's rank, or differing changed
-	differing []routerid.ID          // nodes whose configuration differs from the reference
-	answered  map[routerid.ID]uint64 // rival → incarnation whose claim was answered
+	rankMoved time.Duration // when a local event last changed this node's rank, or differing changed
+	differing []routerid.ID // nodes whose configuration differs from the reference
 	waiting
 }
 
 // waiting holds the timers and retry state of a unit.
 type waiting struct {
-	addedAt    time.Duration // when the unit was configured on this node
-	onTrial    bool          // a member is in a trial, for which all members own their addresses
-	aheadSince time.Duration // since when this node has ranked above the holder; 0: it does not
+	addedAt    time.Duration          // when the unit was configured on this node
+	onTrial    bool                   // a member is in a trial, for which all members own their addresses
+	answered   map[routerid.ID]uint64 // rival → incarnation whose claim was answered
+	aheadSince time.Duration          // since when this node has ranked above the holder; 0: it does not
 
 	heldSinceLinkFailure bool // see peer_link.go
 	drain                drain

@@ -28,7 +28,15 @@ func (n *Node) stepWeight(in Weight) {
 }
 
 // preference returns the unit's preference on this node, with weights and anti-affinity.
-func (i *instance) preference() int { return i.unit.antiAffinity.adjust(i.weightedPreference()) }
+func (i *instance) preference() int {
+	switch a := &i.unit.antiAffinity; {
+	case a.colocated != "":
+		return 0
+	case a.configured: // the nodes without an avoided service must rank above 0
+		return max(i.weightedPreference(), 1)
+	}
+	return i.weightedPreference()
+}
 
 // weightedPreference adds the weights of all members. A holder whose weights are not known yet, as after a restart of
 // srrd, gets the maximum so that it does not lose the service.

@@ -44,6 +44,7 @@ type converger struct {
 	inactive map[string]bool // of the blocked services
 	loaded   time.Duration
 	blocked  []config.Change
+	keep     map[string]int // of the blocked anycast services: how many other nodes must serve during the change
 	failed   map[string]string
 	fault    string
 
@@ -185,6 +186,7 @@ func (c *converger) inactiveOf(ctx context.Context, blocked []config.Change) map
 // load applies as much of the head as is possible now.
 func (c *converger) load(ctx context.Context, v *cluster.View) {
 	c.head, c.loaded, c.blocked, c.failed, c.fault = v.Head().ID, clock.SinceBoot(), nil, map[string]string{}, ""
+	c.keep = map[string]int{}
 	if v.Documents == nil {
 		c.head = history.ID{} // so that their arrival is noticed
 	}
@@ -260,6 +262,7 @@ func (c *converger) feasible(ctx context.Context, v *cluster.View, current *conf
 			}
 			if reverted = true; !planned {
 				c.blocked = append(c.blocked, plan.Of(b.Service)...)
+				c.keep[b.Service] = rollingMinimum(v, current.Service(b.Service), next.Service(b.Service))
 			}
 			for _, s := range []*config.Service{current.Service(b.Service), next.Service(b.Service)} {
 				if s != nil && s.Group != "" {
@@ -303,11 +306,16 @@ func (c *converger) deactivate(ctx context.Context, v *cluster.View, others []cl
 		}) != nil {
 			return ""
 		}
+		if holds && c.keep[name] > 0 {
+			waitsFor = cmp.Or(waitsFor, fmt.Sprintf("%s serves here, and changes when %d other nodes serve it, or after `srrctl deactivate %[1]s` here", name, c.keep[name]))
+		}
 		waitsFor = cmp.Or(waitsFor, name+" is being deactivated")
 		switch slow := c.slowStandby(v, others, name); {
 		case leaving, fails && holds: // A failing definition leaves a running instance alone.
 		case maintenance:
 			waitsFor = "the change of " + name + " waits for the end of maintenance mode"
+		case holds && c.keep[name] > 0:
+			c.deactivateInTurn(ctx, name)
 		case holds && slow != "":
 			waitsFor = name + " runs here, and changes after " + slow
 		default:

@@ -24,6 +24,7 @@ func TestRules(t *testing.T) {
 		RuleMove:               func(c *Candidate) { c.MoveTarget = true },
 		RuleConfig:             func(c *Candidate) { c.SameConfig = true },
 		RulePreference:         func(c *Candidate) { c.Preference = 9 },
+		RuleAvoid:              func(c *Candidate) { c.Preference = 9 },
 		RuleHolds:              func(c *Candidate) { c.Hold = HoldsStarting },
 		RuleClaim:              func(c *Candidate) { c.Claim = FirstClaim },
 		RuleLot:                func(c *Candidate) { c.Claim = FirstClaim - 1 },
@@ -34,9 +35,9 @@ func TestRules(t *testing.T) {
 		a, b := worst, worst
 		a.Node, b.Node = 1, 2
 		better[rule](&a)
-		b.Unhealthy = Rule(rule) == RuleHealthy
+		b.Unhealthy, b.Colocated = Rule(rule) == RuleHealthy, Rule(rule) == RuleAvoid
 		for weaker := rule + 1; weaker < len(better); weaker++ {
-			if Rule(weaker) != RuleHealthy || Rule(rule) != RuleReached { // one criterion, with two names
+			if alias := Rule(weaker) == RuleHealthy || Rule(weaker) == RuleAvoid; !alias || weaker != rule+1 { // one criterion, with two names
 				better[weaker](&b)
 			}
 		}

@@ -1,0 +1,44 @@
+package shared
+
+import (
+	"context"
+	"slices"
+
+	"srr/internal/cluster"
+	"srr/internal/config"
+	"srr/internal/config/document"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/node"
+)
+
+// An anycast service has no standbys that could switch first. Its instances take turns as in concurrent drains, so a
+// definition that does not work stops spreading at the minimum.
+
+// rollingMinimum returns how many other nodes must serve while this one switches between two definitions of a service.
+// It is 0 if the new instances could not stand in for the old ones.
+func rollingMinimum(v *cluster.View, old, next *config.Service) int {
+	if old == nil || next == nil || old.Anycast == 0 || next.Anycast == 0 {
+		return 0
+	}
+	for _, a := range old.Addresses {
+		if !slices.Contains(next.Addresses, a) {
+			return 0
+		}
+	}
+	servers := v.Trust.Servers()
+	if info, err := document.Inspect(v.Documents[next.Document]); err == nil && info.Nodes != nil {
+		servers = slices.DeleteFunc(info.Nodes, func(name string) bool { return !slices.Contains(servers, name) })
+	}
+	return min(next.Anycast, len(servers)-1)
+}
+
+// deactivateInTurn asks the core to deactivate an anycast instance as soon as enough others serve.
+func (c *converger) deactivateInTurn(ctx context.Context, name string) {
+	var refusal error
+	err := c.host.InLoop(ctx, func() {
+		_, refusal = c.host.Core().Command(subsystem.Now(), node.Command{Verb: node.Deactivate, Subject: name, Author: author, Keep: c.keep[name]})
+	})
+	if err == nil && refusal == nil {
+		c.deactivated[name] = true
+	}
+}

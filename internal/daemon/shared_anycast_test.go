@@ -1,0 +1,45 @@
+package daemon_test
+
+import (
+	"maps"
+	"slices"
+	"testing"
+
+	"srr/internal/daemon"
+	"srr/internal/routing"
+)
+
+// TestSharedAnycastRolls: a change that restarts an anycast service reaches every server, and keeps the minimum.
+func TestSharedAnycastRolls(t *testing.T) {
+	t.Parallel()
+	c := newSharedCluster(t, 3)
+	announcing, fewest := map[*member]bool{}, 0
+	c.mu.Lock()
+	c.onSet = func(m *member, wants []routing.Want) {
+		announcing[m] = slices.ContainsFunc(wants, func(w routing.Want) bool { return w.Announce })
+		maps.DeleteFunc(announcing, func(_ *member, is bool) bool { return !is })
+		fewest = min(fewest, len(announcing))
+	}
+	c.mu.Unlock()
+	awaitAll := func() (fewestSinceLast int) {
+		daemon.Eventually(t, "three announcers", func() bool {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			if len(announcing) < 3 {
+				return false
+			}
+			fewestSinceLast, fewest = fewest, 3
+			return true
+		})
+		return fewestSinceLast
+	}
+	const dns = "  dns:\n    addresses: [" + convergentSubnet + "53]\n    anycast: {min: 2}\n"
+	c.members[0].change(applying(dns))
+	awaitAll()
+
+	c.members[1].change(applying(dns + "    scope: {area: 0}\n"))
+	c.awaitCurrent(c.members...)
+	if fewest, starts := awaitAll(), c.starts("dns"); fewest != 2 || starts != 6 {
+		t.Errorf("at least %d announcers and %d starts, want 2 and 6", fewest, starts)
+	}
+}

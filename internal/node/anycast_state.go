@@ -1,0 +1,79 @@
+package node
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"time"
+
+	"srr/internal/discovery"
+	"srr/internal/service"
+)
+
+// The state of an anycast instance, and the count of its serving peers. anycast.go has the rules.
+
+// silentServesFor is how long a peer whose srrd has exited is presumed to serve. Its addresses last longer.
+const silentServesFor = 3 * time.Second
+
+// anycast is the state of a started anycast instance.
+type anycast struct {
+	failing     bool // its check has reported down, and not up since
+	yield       discovery.Yield
+	echoedAt    time.Duration // when the medium echoed yield; 0: it has not
+	withdrawnAt time.Duration // 0: it is not withdrawn
+}
+
+// othersProven counts the peers on which an instance may rely when it withdraws. Their checks must be up. Among
+// instances that yield at the same time, the unhealthy ones go first, then the drained ones by router ID, so no two rely
+// on each other.
+func (n *Node) othersProven(i *instance, own discovery.Yield) (count int) {
+	for _, f := range i.unit.view.facts[1:] {
+		if f.Reachable && slices.ContainsFunc(f.Members, func(m *discovery.Instance) bool {
+			stays := m.Anycast.Yield == discovery.NoYield || own == discovery.YieldUnhealthy || own == discovery.YieldDrained && f.Node > n.opt.RouterID
+			return stays && i.servedBy(m) && (m.Health == service.Up || m.CheckInterval == 0)
+		}) {
+			count++
+		}
+	}
+	return count
+}
+
+// othersPresumed counts the peers that keep a withdrawn instance withdrawn. It includes those whose srrd is
+// restarting, so that an upgrade moves no traffic.
+func (n *Node) othersPresumed(i *instance) (count int) {
+	for _, f := range i.unit.view.facts[1:] {
+		at, served := n.peers.Node(f.Node).ServedUntil(i.spec.Name)
+		if f.Reachable && (slices.ContainsFunc(f.Members, i.servedBy) || served && n.now.Boot < at+silentServesFor) {
+			count++
+		}
+	}
+	return count
+}
+
+// servedBy reports whether a peer's instance serves all addresses of this one.
+func (i *instance) servedBy(m *discovery.Instance) bool {
+	return m.Serving() && !slices.ContainsFunc(i.spec.Addresses, func(a netip.Addr) bool { return !slices.Contains(m.Addresses, a) })
+}
+
+func tooFew(i *instance, others int) string {
+	return fmt.Sprintf("the number of other serving nodes is %d, and anycast.min is %d", others, i.spec.Anycast)
+}
+
+// withdrawnAnycast reports whether a started instance keeps its route withdrawn. During a restart in place the other
+// instances serve its clients.
+func (i *instance) withdrawnAnycast() bool {
+	return i.unit.Anycast && (i.anycast.withdrawnAt != 0 || i.restart.due)
+}
+
+// floodedAnycast returns the anycast part of the instance's record.
+func (i *instance) floodedAnycast() discovery.Anycast {
+	if !i.unit.Anycast {
+		return discovery.Anycast{}
+	}
+	return discovery.Anycast{Min: i.spec.Anycast, Yield: i.anycast.yield}
+}
+
+// sibling reports whether a node's instances run beside that of this node.
+func (u *unit) sibling(members []*discovery.Instance) bool {
+	return u.Anycast && len(members) == 1 && members[0].Anycast.Min > 0
+}

@@ -300,7 +300,7 @@ func ReloadRule(path string) string {
 		return "live"
 	case has(nodeIdentity(&Config{}), path), has(nodeFixed(&Config{}), path), first == "medium", first == "paths", path == "quorum.lease":
 		return "restart"
-	case !ofService, has(live(&zero), key), has(addresses(&zero), key), first == "check", first == "dns-update", first == "on-medium-loss", first == "per-node":
+	case !ofService, has(live(&zero), key), has(live(&zero), first), has(addresses(&zero), key), first == "anycast", first == "check", first == "dns-update", first == "on-medium-loss", first == "per-node":
 		return "live"
 	default:
 		return "inactive"

@@ -75,6 +75,9 @@ func (n *node) virtualAddress(s *Statement, device string) (a address, err error
 		case word == "label":
 			w++
 			a.label = s.word(w)
+		case word == "use_vmac":
+			_, why := reason(word)
+			n.add(LeftOut, s.Place, "%s: %s", word, why)
 		case valueOption.MatchString(word):
 			w++
 			fallthrough
@@ -106,7 +109,7 @@ const maxLabel = 15
 var (
 	labelSuffix = whole(`[A-Za-z0-9._:-]+`)
 	valueOption = whole(`brd|broadcast|scope|peer|preferred_lft|track_group`)
-	flagOption  = whole(`home|-nodad|mngtmpaddr|noprefixroute|autojoin|no_track|use_vmac`)
+	flagOption  = whole(`home|-nodad|mngtmpaddr|noprefixroute|autojoin|no_track`)
 )
 
 // prefix parses an address with an optional length. Without one it is a single address, as in keepalived.

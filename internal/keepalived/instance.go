@@ -2,6 +2,8 @@ package keepalived
 
 import (
 	"cmp"
+	"fmt"
+	"net"
 	"net/netip"
 	"slices"
 	"strings"
@@ -46,6 +48,7 @@ func (n *node) instance(block *Statement) error {
 	}
 	n.instances = append(n.instances, i)
 	var lists []*Statement
+	var vmac *Statement
 	for _, s := range block.Block {
 		var err error
 		switch s.keyword() {
@@ -53,6 +56,8 @@ func (n *node) instance(block *Statement) error {
 			lists = append(lists, s) // The interface may be set further down.
 		case "unicast_src_ip", "mcast_src_ip":
 			i.source, err = hostAddress(s, n.value(s))
+		case "use_vmac":
+			vmac = s
 		case "unicast_peer":
 			err = n.unicastPeers(i, s)
 		default:
@@ -74,7 +79,34 @@ func (n *node) instance(block *Statement) error {
 		return err
 	}
 	n.ownInterface(i)
+	if vmac != nil {
+		n.virtualMAC(i, vmac)
+	}
 	return nil
+}
+
+// virtualMAC adds the note for use_vmac, with the parameters that keep the MAC address. The import does not write them,
+// because a switch-over cannot adopt keepalived's interface.
+func (n *node) virtualMAC(i *instance, s *Statement) {
+	if i.id == 0 || len(i.addresses) == 0 || !deviceName.MatchString(i.device) {
+		n.leaveOut(s)
+		return
+	}
+	name, mac := fmt.Sprint("vrrp.", i.id), net.HardwareAddr{0, 0, 0x5e, 0, 1, byte(i.id)} // RFC 9568, section 7.3
+	if i.addresses[0].Addr().Is6() {
+		mac[4] = 2
+	}
+	for _, word := range s.Words[1:] {
+		if given, err := net.ParseMAC(word); err == nil {
+			mac = given
+		} else if given, err := net.ParseMAC(fmt.Sprintf("%s:%02x", word, i.id)); err == nil { // five octets
+			mac = given
+		} else if deviceName.MatchString(word) {
+			name = word
+		}
+	}
+	n.add(LeftOut, s.Place, "use_vmac: %s, or keep it with iface-macvlan and the parameters {device: %s, name: %s, mac: %q} (virtual-mac.md)",
+		ownMAC, i.device, name, mac)
 }
 
 // ownInterface: keepalived ignores a track_interface of the instance's own interface, and goes to FAULT without

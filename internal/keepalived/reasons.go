@@ -5,7 +5,10 @@ import (
 	"slices"
 )
 
-const noBalancing = "srrd has no load balancer: keep keepalived for that, without its vrrp_instance, or use a proxy"
+const (
+	noBalancing = "srrd only moves the address: after the switch-over, start keepalived with --check, so that it configures LVS and checks the real servers (lvs.md)"
+	ownMAC      = "the address moves to the interface itself, so its MAC address changes: update static ARP entries and firewall rules that name a vrrp interface"
+)
 
 // explanation says why keywords have no counterpart, and what follows from that.
 type explanation struct {
@@ -15,11 +18,13 @@ type explanation struct {
 
 // losses are the features that no longer work after the import. The first match counts.
 var losses = []explanation{
+	{whole(`lvs_sync_daemon`), "remove the instance's name from this line, so that keepalived --check synchronizes connections in both directions (lvs.md)"},
 	{whole(`virtual_server.*|real_server|lvs_.*|checker_.*|no_checker_emails|rs_init_notifies|SSL`), noBalancing},
 	{whole(`notification_email.*|smtp_.*|no_email_faults`), "no mail is sent until it is set up under notify in srr.yaml (notifications.md)"},
 	{whole(`virtual_rules`), "the rules are no longer set: put them into the network configuration of all nodes, or into hooks"},
 	{whole(`static_(ipaddress|routes?|rules)|track_group|default_interface`), "srrd does not set this, so it is gone after the next boot: put it into the network configuration of the host"},
-	{whole(`use_vmac.*|vmac_.*|use_ipvlan`), "the address is on the interface itself and uses its MAC address: update firewall rules that name a vrrp interface"},
+	{whole(`use_vmac.*|vmac_.*`), ownMAC + ", or keep the MAC address with iface-macvlan (virtual-mac.md)"},
+	{whole(`use_ipvlan`), "the address is on the interface itself and uses its MAC address: update firewall rules that name a vrrp interface"},
 	{whole(`(vrrp_)?garp_master_refresh.*`), "gratuitous ARPs end 35 s after a failover, and are not refreshed periodically"},
 	{whole(`init_file`), "srrd does not write the file, and a missing one counts as 0: create it at boot, as with tmpfiles.d"},
 	{whole(`track_bfd|bfd_.*`), "a lost BFD session causes no failover; a failed node is detected by node.heartbeat"},

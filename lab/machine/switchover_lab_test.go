@@ -118,7 +118,9 @@ func TestSwitchOverUnderSystemd(t *testing.T) {
 		out, _ := standby.m.Run(t.Context(), "/opt/srr/bin/srrctl", "status")
 		return strings.Contains(out, "00:00:5e:00:01:33 on lan answers") || strings.Contains(notified(standby), "MASTER")
 	})
-	master.run(srrd, "switch-over", "/root/import/n1")
+	if out := master.run(srrd, "switch-over", "/root/import/n1"); !strings.Contains(out, "its MAC address is no longer 00:00:5e:00:01:33") {
+		t.Errorf("the switch-over does not report the new MAC address: %s", out)
+	}
 	time.Sleep(time.Second) // for a hook that must not run
 	for n, want := range map[*node]string{master: "", standby: "BACKUP /root"} {
 		if got := notified(n); got != want {

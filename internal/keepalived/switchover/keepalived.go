@@ -75,8 +75,23 @@ func findKeepalived(pidFile string) (*keepalived, error) {
 // risks names the functions that would be lost with keepalived.
 func (k *keepalived) risks() (all []string) {
 	if len(k.processes) > 2 {
-		all = append(all, "keepalived has a second child process, for virtual_server or BFD: srrd replaces neither, "+
-			"so real servers are not checked, and BFD sessions are down, until you start keepalived again without its vrrp_instance")
+		all = append(all, "srrd does not replace keepalived's second child process, for virtual_server or BFD: BFD sessions end; "+
+			"until you enable keepalived with --check, real servers are not checked, and a boot leaves LVS unconfigured (lvs.md)")
+	}
+	return all
+}
+
+// changedMACs describes the addresses that srrd moves to another interface than keepalived's, as with use_vmac.
+func changedMACs(held []Holding) (all []string) {
+	for _, h := range held {
+		for _, a := range h.Addresses {
+			i, err := net.InterfaceByName(a.Interface)
+			if err != nil || cmp.Or(h.Service.LAN[a.Addr].Interface, i.Name) == i.Name && !isVirtualMAC(i.HardwareAddr) {
+				continue
+			}
+			all = append(all, fmt.Sprintf("%s leaves %s, so its MAC address is no longer %s: "+
+				"update static ARP entries, or configure a virtual MAC address (virtual-mac.md)", a.Addr, i.Name, i.HardwareAddr))
+		}
 	}
 	return all
 }

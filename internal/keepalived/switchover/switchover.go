@@ -57,6 +57,9 @@ func Run(ctx context.Context, o Options) error {
 	}
 	err = errors.Join(k.kill(), removeRoutes(held))
 	report(o.Out, c, held)
+	for _, change := range slices.Concat(changedMACs(held), k.risks()) {
+		fmt.Fprintln(o.Out, change)
+	}
 	if k.unit == "" {
 		fmt.Fprintln(o.Out, "keepalived had no systemd unit of its own: make sure that nothing starts it again, including at the next boot.")
 	}

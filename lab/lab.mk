@@ -61,9 +61,10 @@ lab-faults: lab-build
 	cd lab/faults && $(GO) test -tags lab -count 1 -timeout 90m -exec "$(LAB_SUDO)" -run 'TestFaults/$(FAULT)' -insider $(or $(INSIDER),0)
 
 # Debian's OCF resource agents with their real programs, through srrd and by ocf-tester; PostgreSQL
-# with replication, by its agent and by Patroni: seven minutes.
+# with replication, by its agent and by Patroni; a virtual MAC address: nine minutes.
 AGENT_PACKAGES := resource-agents libxml2-utils nginx-light apache2 postgresql mariadb-server redis-server bind9 bind9-host \
-	slapd ldap-utils rsync proftpd-core curl bridge-utils net-tools iproute2 kmod procps psmisc e2fsprogs patroni etcd-server python3-etcd
+	slapd ldap-utils rsync proftpd-core curl bridge-utils net-tools iproute2 kmod procps psmisc e2fsprogs patroni etcd-server python3-etcd \
+	busybox-static iputils-ping
 lab-agents: lab-build
 	@$(LAB_SUDO) lab/agents/install.sh $(MAKE) --no-print-directory deps PACKAGES="$(AGENT_PACKAGES)"
 	$(GO) test -tags lab -count 1 -timeout 30m -exec "$(LAB_SUDO)" -run '$(LAB_RUN)' ./lab/agents
@@ -118,8 +119,9 @@ bench-drbd: lab-build guests
 bench-takeover: lab-build guests
 	$(GO) test -tags lab -count 1 -timeout 45m -v -exec "$(LAB_SUDO)" -run TestTakeover ./lab/disk -times 5
 
-# Machines with a kernel of their own, on emulated processors, and their disks.
+# Machines with a kernel of their own, on emulated processors, and their disks; LVS.
 test-guests: lab-build guests
+	@$(MAKE) --no-print-directory deps PACKAGES="keepalived ipvsadm"
 	$(GO) test -tags lab -count 1 -p 1 -timeout 30m -exec "$(LAB_SUDO)" -run '$(LAB_RUN)' ./lab/guest ./lab/disk
 
 # docs/postgresql.md on two Debian guests and a witness, while a client writes (docs/lab.md).

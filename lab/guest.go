@@ -69,7 +69,10 @@ func (l *Lab) buildGuest(n *Node) error {
 	if err != nil {
 		return fmt.Errorf("attach %s to %s: %w", n.Name, link.LAN, err)
 	}
-	return errors.Join(l.makeGroup(n.Name), l.writeFRRConfig(n))
+	if err := l.makeGroup(n.Name); err != nil || l.topo.Plain {
+		return err
+	}
+	return l.writeFRRConfig(n)
 }
 
 // StartGuest starts the emulator of a guest in the namespace of its tap. PowerOff kills it.

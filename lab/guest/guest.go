@@ -60,7 +60,7 @@ const maxClockOffset = 5 * time.Second
 // off by a factor of five, which breaks all timers: such a guest is booted again.
 func (g *Guest) PowerOn(ctx context.Context) error {
 	for tries := 1; ; tries++ {
-		if err := g.boot(ctx); err != nil {
+		if err := g.boot(ctx); err != nil || g.virtualTime {
 			return err
 		}
 		ahead, err := g.ClockOffset(ctx)

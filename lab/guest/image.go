@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -40,8 +41,9 @@ var own = []string{"srrd", "srrctl", "agent"}
 //go:embed root
 var files embed.FS
 
-// writeImage writes the initramfs. dir has the files from fetch.sh and `make guests`.
-func writeImage(w io.Writer, dir string) error {
+// writeImage writes the initramfs.
+func writeImage(w io.Writer, o Options) error {
+	dir := o.Files
 	a, t := newArchive(w), tree(filepath.Join(dir, "root"))
 	if err := a.add("init", unix.S_IFLNK|0o777, []byte("bin/busybox")); err != nil {
 		return err
@@ -68,10 +70,10 @@ func writeImage(w io.Writer, dir string) error {
 			return fmt.Errorf("%w; make guests builds it", err)
 		}
 	}
-	if err := a.addPrograms(t, packaged...); err != nil {
+	if err := errors.Join(a.addPrograms(t, packaged...), a.addPrograms("/", o.Host...)); err != nil {
 		return err
 	}
-	modules, err := a.addModules(t, kernelModules...)
+	modules, err := a.addModules(t, slices.Concat(kernelModules, o.Modules)...)
 	if err != nil {
 		return err
 	}

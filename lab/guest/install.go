@@ -25,13 +25,19 @@ type Options struct {
 	Files string // the directory that `make guests` has filled
 	Data  int64  // size of /dev/vdb; 0: there is none
 	Seed  uint64 // selects the writes that disks lose
+	// Host are further programs, of this host, and Modules further kernel modules. They are in the initramfs, which is
+	// much faster than InstallExtra.
+	Host, Modules []string
+	// VirtualTime makes the clock of a busy guest advance by the instructions that it executes. On a loaded machine the
+	// clock then falls behind, and no timeout inside the guest expires for lack of CPU time.
+	VirtualTime bool
 }
 
 // Install creates the guests of a lab, powered off, with the current content of their directories etc/frr and etc/srr.
 // Until the context ends, the API of srrd is at run/srr/srrd.sock, as on other hosts of the lab.
 func Install(ctx context.Context, l *lab.Lab, o Options) (map[string]*Guest, error) {
 	image := filepath.Join(filepath.Dir(l.EchoProgram()), "guest.cpio")
-	if err := makeImage(image, func(w io.Writer) error { return writeImage(w, o.Files) }); err != nil {
+	if err := makeImage(image, func(w io.Writer) error { return writeImage(w, o) }); err != nil {
 		return nil, fmt.Errorf("make files of guests: %w", err)
 	}
 	guests := map[string]*Guest{}
@@ -43,7 +49,7 @@ func Install(ctx context.Context, l *lab.Lab, o Options) (map[string]*Guest, err
 		g := &Guest{
 			Name: nodes[i].Name, files: o.Files, lab: l, node: &nodes[i],
 			// Emulated also where KVM works, so that benchmarks compare across machines.
-			platform: platform{kernel: filepath.Join(o.Files, "vmlinux"), initramfs: image, memory: 512, processor: emulated},
+			platform: platform{kernel: filepath.Join(o.Files, "vmlinux"), initramfs: image, memory: 512, processor: emulated, virtualTime: o.VirtualTime},
 			rand:     rand.New(rand.NewPCG(o.Seed, uint64(i))),
 		}
 		if err := g.install(ctx, o.Data); err != nil {

@@ -26,10 +26,14 @@ type platform struct {
 	memory            int    // in MiB
 	processor         []string
 	watchdog          bool
+	virtualTime       bool // see Options
 }
 
 // bare is the emulator without devices. It exits when the guest reboots.
 func (p platform) bare() []string {
+	if p.virtualTime {
+		p.processor = append([]string{"-icount", "shift=1"}, p.processor...)
+	}
 	return append([]string{
 		"qemu-system-x86_64", "-nodefaults", "-no-user-config", "-no-reboot", "-display", "none", "-machine", "q35", "-smp", "1",
 		"-m", strconv.Itoa(p.memory), "-kernel", p.kernel, "-append", kernelLine + " " + p.parameters,

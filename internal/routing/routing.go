@@ -27,6 +27,8 @@ type Want struct {
 	// about to withdraw it, and packets should come here already.
 	Newest bool
 	Claim  uint64 // with Announce: the service's claim on this node; a newer one is higher
+	// Anycast: other nodes announce the address at the same time, and all announcements must have the same metric.
+	Anycast bool
 	// Successor: with Announce, the router that is about to announce the address, too, and to take it over.
 	Successor routerid.ID
 	// Succeeded: without Announce, another node is taking the service over from this one, which is healthy. Packets may

@@ -10,6 +10,7 @@ import (
 
 	"srr/internal/base/clock"
 	"srr/internal/frr/redistribution"
+	"srr/internal/routing"
 )
 
 // metrics tracks the metrics of our addresses that other routers announce too, or did.
@@ -50,7 +51,7 @@ func (m *metrics) recheck() {
 }
 
 // adjustMetrics keeps the announcement of the newest claim below all others of
-// the same address, so that clients go to it while the others withdraw.
+// the same address, so that clients go to it while the others withdraw. An anycast address has the base metric.
 func (a *Announcer) adjustMetrics(others *RemoteState) {
 	now := clock.SinceBoot()
 	if now < a.metrics.from || a.metrics.seen == others && len(a.metrics.byAddr) == 0 {
@@ -59,27 +60,7 @@ func (a *Announcer) adjustMetrics(others *RemoteState) {
 	a.metrics.seen = others
 	due, missed := map[netip.Addr]*announcement{}, true
 	for addr, w := range a.wants {
-		an := a.metrics.byAddr[addr]
-		if !w.Announce {
-			if an != nil && !w.Prepare {
-				an.claim = ClaimMetric{} // the metric in ospfd stays, and remains known
-			}
-			continue
-		}
-		seen := a.rivals(others, addr)
-		if an == nil {
-			if len(seen) == 0 {
-				continue
-			}
-			an = &announcement{sure: true}
-			a.metrics.byAddr[addr] = an
-		}
-		// A handover is over before the second check, unless the holder cannot withdraw its route.
-		if an.beside++; w.Newest || w.Successor != 0 || len(seen) == 0 || !others.handsOver(addr) {
-			an.beside = 0
-		}
-		want, _ := an.claim.Step(now, w.Newest || an.beside > 1, seen)
-		if an.due(want) {
+		if an, want := a.wantedMetric(w, others, now); an != nil && an.due(want) {
 			missed = missed && an.had && want == an.set
 			an.set, an.had, an.asking = want, false, true
 			due[addr] = an
@@ -88,6 +69,42 @@ func (a *Announcer) adjustMetrics(others *RemoteState) {
 	if len(due) > 0 {
 		a.setMetrics(due, missed)
 	}
+}
+
+// wantedMetric returns the metric state of an address and the metric that it should have; nil if ospfd is to keep the
+// current one.
+func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.Duration) (*announcement, uint32) {
+	an := a.metrics.byAddr[w.Addr]
+	if w.Anycast {
+		// ospfd may still have a lower metric from before the service became anycast, even one that the previous srrd
+		// set. It would attract all traffic, so it is reset whether or not the address is announced.
+		if an == nil {
+			an = &announcement{}
+			a.metrics.byAddr[w.Addr] = an
+		}
+		an.claim = ClaimMetric{}
+		return an, redistribution.BaseMetric
+	}
+	if !w.Announce {
+		if an != nil && !w.Prepare {
+			an.claim = ClaimMetric{} // the metric in ospfd stays, and remains known
+		}
+		return nil, 0
+	}
+	seen := a.rivals(others, w.Addr)
+	if an == nil {
+		if len(seen) == 0 {
+			return nil, 0
+		}
+		an = &announcement{sure: true}
+		a.metrics.byAddr[w.Addr] = an
+	}
+	// A handover is over before the second check, unless the holder cannot withdraw its route.
+	if an.beside++; w.Newest || w.Successor != 0 || len(seen) == 0 || !others.handsOver(w.Addr) {
+		an.beside = 0
+	}
+	want, _ := an.claim.Step(now, w.Newest || an.beside > 1, seen)
+	return an, want
 }
 
 // rivals are the metrics with which others announce an address.
@@ -113,6 +130,9 @@ func (an *announcement) due(want uint32) bool {
 // answered records the result of sending the metric, and reports whether it is a new failure. A stale result predates a
 // restart of ospfd and confirms nothing.
 func (an *announcement) answered(err error, stale bool) (news bool) {
+	if errors.Is(err, redistribution.ErrForeign) && an.set == redistribution.BaseMetric {
+		err = nil // the operator's redistribution has no lowered metric to reset
+	}
 	news = err != nil && !an.failed
 	an.asking, an.failed = false, err != nil
 	an.sure = !stale && (err == nil || errors.Is(err, redistribution.ErrForeign)) // the redistribution is the operator's

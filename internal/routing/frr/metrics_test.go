@@ -8,8 +8,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/frr/redistribution"
 	"srr/internal/frr/vty"
+	"srr/internal/routing"
 )
 
 func TestMetricIsToldUntilOSPFdHasIt(t *testing.T) {
@@ -48,6 +50,31 @@ func TestMetricIsToldUntilOSPFdHasIt(t *testing.T) {
 	an.answered(redistribution.ErrForeign, false)
 	due(low, false)
 	due(redistribution.BaseMetric, true)
+}
+
+// TestAnycastHasBaseMetric: a metric that was lowered before the service became anycast is reset at once.
+func TestAnycastHasBaseMetric(t *testing.T) {
+	a := &Announcer{metrics: metrics{byAddr: map[netip.Addr]*announcement{}}}
+	w := routing.Want{Addr: netip.MustParseAddr("10.0.0.1"), Announce: true, Newest: true}
+	others := &RemoteState{
+		Routes: map[netip.Addr][]HostRoute{w.Addr: {{Router: 2, Metric: redistribution.BaseMetric}}}, Up: map[routerid.ID]bool{2: true},
+	}
+	if _, metric := a.wantedMetric(w, others, time.Second); metric != redistribution.BaseMetric-1 {
+		t.Fatalf("the newest claim has metric %d", metric)
+	}
+	w.Anycast = true
+	if _, metric := a.wantedMetric(w, others, 2*time.Second); metric != redistribution.BaseMetric {
+		t.Errorf("the anycast address has metric %d", metric)
+	}
+	clear(a.metrics.byAddr) // srrd has restarted, and does not know ospfd's metric
+	w.Announce = false
+	an, metric := a.wantedMetric(w, others, 3*time.Second)
+	if an == nil || !an.due(metric) {
+		t.Fatalf("the metric is not sent: %+v", an)
+	}
+	if an.set = metric; an.answered(redistribution.ErrForeign, false) {
+		t.Error("the operator's redistribution is reported as a failure")
+	}
 }
 
 // counted is an ospfd that counts how often it is read and configured.

@@ -23,8 +23,12 @@ const mapPrefix = "SRR-BGP-"
 // without a withdrawal by the old one, which may be frozen or cut off from its peers.
 const highestMetric = 1_000_000
 
+// AnycastMED is the MULTI_EXIT_DISC of all anycast routes, whose claim is 0.
+const AnycastMED = highestMetric
+
 // mapsAtOnce is how many route-maps are made in one round: bgpd takes tens of milliseconds for each where it
-// has hundreds. A route whose map has to wait has the best metric meanwhile.
+// has hundreds. A route whose map has to wait has the best metric meanwhile. The map of claim 0 never waits:
+// anycast routes use it, and a better metric would attract all their traffic.
 const mapsAtOnce = 16
 
 // routeMap is the entry that gives a route its attributes.
@@ -74,7 +78,7 @@ func (bgpd) lines(is running, routes map[netip.Addr]route) (lines []string) {
 		}
 		name, entry := routes[a].routeMap()
 		if !used[entry.head] && !is.has(entry) {
-			if made++; made > mapsAtOnce && !routes[a].leaving {
+			if made++; made > mapsAtOnce && !routes[a].leaving && routes[a].claim != 0 {
 				name, entry = route{claim: highestMetric}.routeMap()
 			}
 		}

@@ -97,6 +97,19 @@ func TestManyClaims(t *testing.T) {
 	}
 }
 
+// TestAnycastMapDoesNotWait: an anycast route never gets the best metric in place of its own.
+func TestAnycastMapDoesNotWait(t *testing.T) {
+	all, a := routes{}, a4
+	for ; len(all) < 2*mapsAtOnce; a = a.Next() {
+		all[a] = route{announced: true, claim: uint64(1 + len(all))}
+	}
+	all[a] = route{announced: true}
+	want := "network " + a.String() + "/32 route-map SRR-BGP-1000000"
+	if typed := strings.Join(bgpd{}.lines(parseRunning(bgpEmpty), all), "\n"); !strings.Contains(typed, want) {
+		t.Errorf("no %q in:\n%s", want, typed)
+	}
+}
+
 // TestOperatorConfig: a refusal is forgotten when the operator changes something, and not when srrd does.
 func TestOperatorConfig(t *testing.T) {
 	without := "router bgp 65001\n address-family ipv4 unicast\n  network 10.0.0.1/32\n exit-address-family\nexit\n"

@@ -107,6 +107,7 @@ var allowed = map[string][]string{
 	"frr/frrtest":                    {"frr…"},
 	"frr/frrpair":                    {"frr…"},
 	"frr/doctor":                     {"frr/filter", "frr/vty", "frr/ospfapi", "routing/subnet"},
+	"frr/ecmp":                       {"frr/doctor", "routing"},
 	"frr/database":                   {"frr/vty", "ospf/packet"},
 	"discovery/signed/signedtest":    {},
 	"lease/leasetest":                {},

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
-	"os"
 	"slices"
 
 	"srr/internal/api"
@@ -35,7 +34,7 @@ func (n *Network) Diagnose(ctx context.Context, r *subsystem.Report) error {
 		}
 		r.Add(append(doctor.Check(r.Router, e).Findings, agreement)...)
 	}
-	r.Add(slices.Concat(missingFindings(s), onLAN, n.hostRoutes.Findings(ctx), bindFindings(c.Services))...)
+	r.Add(slices.Concat(missingFindings(s), onLAN, n.hostRoutes.Findings(ctx), bindFindings(c.Services), n.ecmpFindings(ctx, c, s))...)
 	return nil
 }
 
@@ -141,7 +140,7 @@ func bindFindings(services []config.Service) []doctor.Finding {
 	at := slices.IndexFunc(services, func(s config.Service) bool {
 		return s.Primitives[service.Start] && slices.ContainsFunc(s.Addresses, netip.Addr.Is6)
 	})
-	if set, _ := os.ReadFile("/proc/sys/net/ipv6/ip_nonlocal_bind"); at < 0 || string(set) != "0\n" {
+	if at < 0 || readSysctl("net/ipv6/ip_nonlocal_bind") != "0" {
 		return nil
 	}
 	const setting = "net.ipv6.ip_nonlocal_bind=1"

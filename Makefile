@@ -34,7 +34,7 @@ deps:
 test: deps lint unit sim-short lab-failover
 
 # Every suite but sim-long, roughly the shortest first: about twelve hours. A failure does not stop the rest.
-ALL_SUITES := test race sim sim-crash lab browser fuzz-short flood-short supply lab-containers versus-keepalived crowd lab-agents journey-postgres journey-certificates \
+ALL_SUITES := test race sim sim-crash lab browser fuzz-short flood-short supply lab-containers demo-anycast versus-keepalived crowd lab-agents journey-postgres journey-certificates \
 	journey-day-two journey-shared-disk sim-crowd lab-faults journey-faults test-guests test-packages lab-strict lab-soak sim-month mutants lab-busy fuzz flood lab-frr
 test-all:
 	@failed=""; for suite in $(ALL_SUITES); do $(MAKE) --no-print-directory $$suite || failed="$$failed $$suite"; done; \

@@ -87,6 +87,11 @@ func (l *Lab) buildNode(n *Node) error {
 		if err := disableIPv6(); err != nil {
 			return err
 		}
+		if l.topo.FlowHash && n.Kind == Router {
+			if err := hashFlows(); err != nil {
+				return err
+			}
+		}
 		// No reverse path filter, but strict ARP: n1 has two links to one LAN.
 		return sysctl(map[string]string{
 			"net.ipv4.conf.all.rp_filter": "0", "net.ipv4.conf.default.rp_filter": "0",

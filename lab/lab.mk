@@ -21,6 +21,11 @@ demo-lan: lab-build
 demo-strict: lab-build
 	@$(LAB_SUDO) build/srr-lab demo-strict
 
+# The queries that an anycast DNS server on four nodes loses, and the TCP flows that rehashing breaks: three minutes.
+.PHONY: demo-anycast
+demo-anycast: lab-build
+	@$(LAB_SUDO) build/srr-lab demo-anycast
+
 # Each scenario of lab/versus on keepalived and on the import of the same files: five minutes.
 # SCENARIO=power-loss plays one.
 versus-keepalived: lab-build lab-keepalived

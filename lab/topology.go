@@ -34,6 +34,8 @@ type Topology struct {
 	IPv6 bool
 	// BGP: all nodes speak BGP instead of OSPF.
 	BGP bool
+	// FlowHash: routers select among equal-cost next hops by addresses and ports, not by addresses alone.
+	FlowHash bool
 }
 
 // LAN is one link of the network. Without a delay it is a bridge in a namespace
@@ -83,6 +85,7 @@ func ServiceAddr(i int) netip.Addr {
 var Topologies = map[string]func() Topology{
 	"two": Two, "areas": Areas, "rough": Rough, "witness": Witness, "guests": Guests, "guest": OneGuest, "pair": TwoGuests,
 	"lan": Plain, "uplink": Uplink, "dual": DualStack, "bgp": Fabric,
+	"ecmp": ECMP, "ecmp-dual": ECMPDualStack, "ecmp-bgp": ECMPFabric,
 }
 
 // Two is two routers, each on LAN A, LAN B and the client network; n1 on LAN A

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
+	"srr/lab/anycast"
 	"srr/lab/demo"
 	"srr/lab/disk"
 	"srr/lab/strict"
@@ -79,6 +80,33 @@ fails if that is not never, or if nobody ran it for longer than a lease allows.`
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.SRRD, "srrd", "build/srrd", "path of srrd")
+	f.StringVar(&o.Logs, "logs", "build/demo-logs", "where the daemons' logs are kept if a step fails")
+	f.StringVar(&o.Prefix, "prefix", "", "name of the lab (default: chosen)")
+	return cmd
+}
+
+func demonstrateAnycast() *cobra.Command {
+	o := anycast.Options{Out: os.Stdout}
+	cmd := &cobra.Command{
+		Use:   "demo-anycast",
+		Short: "Show the DNS queries that an anycast service loses during faults",
+		Long: `demo-anycast runs unbound on four nodes behind a router with ECMP. A client queries it
+through a crash, a power cut, a rolling restart and a failure of all checks, and the lost
+queries are printed. It then measures the share of TCP flows that rehashing breaks. It takes
+three minutes and leaves nothing behind. It fails if a query is lost in the rolling restart or
+when all checks fail, or if a power cut costs more than that node's share for the time that
+OSPF needs to detect it.`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := absolute(&o.SRRD); err != nil {
+				return err
+			}
+			return anycast.Demo(cmd.Context(), o)
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&o.SRRD, "srrd", "build/srrd", "path of srrd; srrctl must be in the same directory")
+	f.StringVar(&o.Timers, "timers", "hello", "timers of all routers and hosts: hello, bfd50, bfd20")
 	f.StringVar(&o.Logs, "logs", "build/demo-logs", "where the daemons' logs are kept if a step fails")
 	f.StringVar(&o.Prefix, "prefix", "", "name of the lab (default: chosen)")
 	return cmd

@@ -132,7 +132,7 @@ func (k *Cluster) Holder(ctx context.Context, service string) string {
 }
 
 // Settled waits until all hosts with power see each other, may start services,
-// and every service runs on exactly one of them.
+// and every service runs on exactly one of them; an anycast service, on all that have it.
 func (k *Cluster) Settled(ctx context.Context) error {
 	return k.wait(ctx, "a settled cluster", k.unsettled)
 }
@@ -163,7 +163,7 @@ func (k *Cluster) unsettled(ctx context.Context) string {
 		}
 	}
 	for _, s := range k.config.Services {
-		if runs[s.Name] != 1 {
+		if runs[s.Name] != s.instances(live) {
 			return fmt.Sprintf("%s runs on %d nodes", s.Name, runs[s.Name])
 		}
 	}

@@ -59,6 +59,24 @@ type Service struct {
 	Settings []string
 }
 
+// has reports whether the settings contain a key.
+func (s *Service) has(key string) bool {
+	return slices.ContainsFunc(s.Settings, func(line string) bool { return strings.HasPrefix(line, key+":") })
+}
+
+// instances is the number of hosts that should run the service, given those that have power.
+func (s *Service) instances(live []string) (n int) {
+	if !s.has("anycast") {
+		return 1
+	}
+	for _, host := range live {
+		if _, here := s.On[host]; here {
+			n++
+		}
+	}
+	return n
+}
+
 // Preferences maps the hosts of a service or group to their preference, 0–65535.
 type Preferences map[string]int
 
@@ -124,7 +142,7 @@ func (c *Config) render(n *lab.Node, state string, timers lab.Timers, peers []*l
 		}
 		some = true
 		fmt.Fprintf(&b, "\n  %s:\n", s.Name)
-		if !slices.ContainsFunc(s.Settings, func(line string) bool { return strings.HasPrefix(line, "group:") }) {
+		if !s.has("group") && !s.has("anycast") {
 			fmt.Fprintf(&b, "    preference: %d\n", preference)
 		}
 		for _, line := range s.Settings {

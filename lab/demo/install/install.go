@@ -16,7 +16,7 @@ import (
 var file = map[string]string{
 	"frr": "/usr/lib/frr/ospfd", "nginx-light": "nginx", "iproute2": "ip", "nftables": "nft", "make": "make",
 	"keepalived": "keepalived", "corosync": "corosync", "pacemaker": "pacemakerd", "resource-agents": "/usr/lib/ocf/resource.d/heartbeat/IPaddr2",
-	"pacemaker-cli-utils": "crm_mon", "util-linux": "nsenter",
+	"pacemaker-cli-utils": "crm_mon", "util-linux": "nsenter", "unbound": "/usr/sbin/unbound",
 }
 
 // policy keeps packages from starting daemons while they are installed, see

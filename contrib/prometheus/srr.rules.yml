@@ -51,14 +51,17 @@ groups:
           summary: "no node can tell whether {{ $labels.service }} runs"
           description: "The nodes that offer it are unreachable or do not report its state. On any node: srrctl status"
       # Nodes that do not hear each other each count one instance, so their own states are added up too.
-      # The offset keeps a move between the scrapes of two nodes from counting.
+      # The offset keeps a move between the scrapes of two nodes from counting. Anycast instances count only
+      # beside an ordinary one.
       - alert: SRRServiceTwice
         expr: |
           max by (job, cluster, service) (srr_service_running) > 1
             or count by (job, cluster, service) (
               srr_instance_state{state="active/started"} and srr_instance_state{state="active/started"} offset 1m
                 unless on (job, instance, service) srr_instance_flag{flag=~"hands over|prepared"}
-            ) > 1
+            ) > 1 and on (job, cluster, service) (
+              srr_instance_state{state="active/started"} unless on (job, instance, service) srr_instance_flag{flag="anycast"}
+            )
         for: 5s
         labels: {severity: critical}
         annotations:
@@ -70,6 +73,15 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.service }} runs, but fails its health check or is not announced"
+          description: "On any node: srrctl show {{ $labels.service }}"
+      - alert: SRRAnycastBelowMinimum
+        expr: |
+          max by (job, cluster, service) (srr_anycast_serving) < max by (job, cluster, service) (srr_anycast_min > 1)
+            unless on (job, cluster, service) srr_service_served{answer="not applicable"}
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "only {{ $value }} nodes serve {{ $labels.service }}, fewer than anycast.min"
           description: "On any node: srrctl show {{ $labels.service }}"
       - alert: SRRServiceNotProtected
         expr: max by (job, cluster, service) (srr_service_protected{answer="no", cause!~"not-running|restarting"})
@@ -128,8 +140,13 @@ groups:
         annotations:
           summary: "{{ $labels.service }} failed on {{ $labels.instance }}"
           description: "On that node: srrctl output {{ $labels.service }}; when it is fixed: srrctl clear {{ $labels.service }}"
+      # An anycast service starts on every node, so its starts are counted per node.
       - alert: SRRServiceFlaps
-        expr: sum by (job, cluster, service) (increase(srr_transitions_total{state="active/starting"}[30m])) > 4
+        expr: |
+          sum by (job, cluster, service) (
+            increase(srr_transitions_total{state="active/starting"}[30m]) unless on (job, cluster, service) srr_anycast_min
+          ) > 4
+            or max by (job, cluster, service) (increase(srr_transitions_total{state="active/starting"}[30m])) > 4
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.service }} was started {{ $value | humanize }} times in half an hour"

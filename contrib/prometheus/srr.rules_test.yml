@@ -164,6 +164,39 @@ tests:
           - {labels: '{alertname="SRRServiceTwice", service="dns"}', value: 1}
           - {labels: '{alertname="SRRServiceTwice", service="web"}', value: 1}
 
+  - name: anycast instances are no split brain, and their starts no flapping
+    interval: 30s
+    input_series:
+      - *scraped
+      - {series: 'srr_instance_state{job="srr", instance="n1", service="dns", state="active/started"}', values: 1x14}
+      - {series: 'srr_instance_flag{job="srr", instance="n1", service="dns", flag="anycast"}', values: 1x14}
+      - {series: 'srr_transitions_total{job="srr", instance="n1", service="dns", state="active/starting"}', values: 0 1 2 3x11}
+      - {series: 'srr_instance_state{job="srr", instance="n2", service="dns", state="active/started"}', values: 1x14}
+      - {series: 'srr_instance_flag{job="srr", instance="n2", service="dns", flag="anycast"}', values: 1x14}
+      - {series: 'srr_transitions_total{job="srr", instance="n2", service="dns", state="active/starting"}', values: 0 1 2 3x11}
+      - {series: 'srr_anycast_serving{job="srr", instance="n1", service="dns"}', values: 2x14}
+      - {series: 'srr_anycast_min{job="srr", instance="n1", service="dns"}', values: 2x14}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS[3m])
+        eval_time: 3m
+        exp_samples: []
+
+  - name: anycast below its minimum, and beside an ordinary instance
+    interval: 30s
+    input_series:
+      - *scraped
+      - {series: 'srr_anycast_serving{job="srr", instance="n1", service="dns"}', values: 1x14}
+      - {series: 'srr_anycast_min{job="srr", instance="n1", service="dns"}', values: 2x14}
+      - {series: 'srr_instance_state{job="srr", instance="n1", service="ntp", state="active/started"}', values: 1x14}
+      - {series: 'srr_instance_flag{job="srr", instance="n1", service="ntp", flag="anycast"}', values: 1x14}
+      - {series: 'srr_instance_state{job="srr", instance="n2", service="ntp", state="active/started"}', values: 1x14}
+    promql_expr_test:
+      - expr: count without (alertstate, severity, job) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="SRRAnycastBelowMinimum", service="dns"}', value: 1}
+          - {labels: '{alertname="SRRServiceTwice", service="ntp"}', value: 1}
+
   - name: a move, a handover and two clusters are no split brain
     interval: 30s
     input_series:

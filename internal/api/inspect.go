@@ -48,11 +48,15 @@ type Explain struct {
 	// Objections are all rules against running the unit on Node now, one sentence each. For the group and for each
 	// service, the deciding rule comes first.
 	Objections []string `json:"objections,omitempty"`
+	// Avoids names each service that the unit avoids, and where it runs.
+	Avoids []string `json:"avoids,omitempty"`
+	// Anycast replaces Candidates for an anycast service, whose nodes are not ranked.
+	Anycast *Anycast `json:"anycast,omitempty"`
 }
 
 // BlockingTitle is the heading of Blocking. A unit that the node already holds may still be waiting there.
 func (e *Explain) BlockingTitle() string {
-	if slices.ContainsFunc(e.Candidates, func(c Candidate) bool { return c.Node == e.Node && c.Holds }) {
+	if e.Anycast != nil || slices.ContainsFunc(e.Candidates, func(c Candidate) bool { return c.Node == e.Node && c.Holds }) {
 		return "What it waits for on " + e.Node
 	}
 	return "What keeps it from running on " + e.Node

@@ -22,10 +22,13 @@ type Service struct {
 	// Served and Protected are missing in the responses of older versions.
 	Served    *Verdict `json:"served,omitempty"`
 	Protected *Verdict `json:"protected,omitempty"`
-	// Local: the service is configured on the responding node. Agent, check interval, primitives and file are known
-	// only then.
+	// Anycast is missing unless the service runs on every node that has it.
+	Anycast *Anycast `json:"anycast,omitempty"`
+	// Local: the service is configured on the responding node. Agent, avoided services, check interval, primitives and
+	// file are known only then.
 	Local                bool     `json:"local,omitempty"`
 	Agent                string   `json:"agent,omitempty"`
+	Avoid                []string `json:"avoid,omitempty"`
 	CheckIntervalSeconds float64  `json:"check_interval_seconds,omitempty"`
 	Primitives           []string `json:"primitives,omitempty"`
 	// File is the position of the definition: file, line and column. OwnFile: the file defines no other service, so the
@@ -72,6 +75,8 @@ type Instance struct {
 	Lacks string `json:"lacks,omitempty"`
 	// Attributes are for the agents of a promotable service.
 	Attributes string `json:"-"`
+	// AnycastMin is anycast.min on that node; 0: the instance is not anycast.
+	AnycastMin int `json:"-"`
 	// Preflight is missing if srrd on that node is an older version.
 	Preflight *Preflight `json:"preflight,omitempty"`
 	// Evidence is the input to the verdicts.

@@ -14,4 +14,6 @@ type Problem struct {
 	Protection bool `json:"protection,omitempty"`
 	// Subjects lists the subjects of the problems that diagnosis.Condense has merged into this one.
 	Subjects []string `json:"subjects,omitempty"`
+	// BelowMin: an anycast service has fewer serving instances than its minimum.
+	BelowMin bool `json:"below_min,omitempty"`
 }

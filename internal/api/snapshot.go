@@ -177,6 +177,7 @@ const (
 	FlagHandsOver   = "hands over"      // serves only until its successor, which is starting, takes over
 	FlagDraining    = "draining"        // hands over when its open connections have closed
 	FlagPrepared    = "prepared"        // runs beside the instance that hands over, and is not announced yet
+	FlagAnycast     = "anycast"         // runs beside the anycast instances of other nodes
 	FlagNoQuorum    = "no quorum"
 	FlagNoWatchdog  = "no watchdog" // the node requires a watchdog, and has none that works
 )
@@ -193,6 +194,8 @@ type Unit struct {
 	Eligible int `json:"eligible"`
 	// Missing lists former candidates that have been unreachable for so long that their instances were dropped.
 	Missing []routerid.ID `json:"missing,omitempty"`
+	// Colocated is set while the unit runs on the same node as a service that it avoids, and says why.
+	Colocated string `json:"colocated,omitempty"`
 }
 
 // Intent is an operator's standing instruction for a unit; without one, the unit runs.

@@ -8,6 +8,8 @@ import "time"
 //
 // Is it protected? If its node died now, the standby that is next in the ranking would take over: that
 // node is reachable, has the same definition, passes its preflight, and would keep its quorum.
+//
+// An anycast service is served if one instance is, and protected if it survives the loss of any one node.
 type Verdict struct {
 	// Answer is yes only with recent, positive evidence; else no, unknown or not applicable.
 	Answer Answer `json:"answer"`

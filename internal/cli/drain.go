@@ -175,6 +175,9 @@ func elsewhere(s *api.Snapshot, name string) string {
 	if err != nil {
 		return "is no longer configured on any node"
 	}
+	if a := svc.Anycast; a != nil && a.Serving > 0 {
+		return a.Summary()
+	}
 	switch w := diagnosis.Locate(s, svc); w.Runs {
 	case api.Running:
 		return "runs on " + w.Titles()

@@ -16,7 +16,8 @@ func (a *app) explain() *cobra.Command {
 		Long: `Ranks the nodes for a service or group, best first, with the rule that decides between
 each pair. It also shows why a node is not eligible, every rule that blocks or stops the
 service on this node (the deciding one first), what the service is waiting for, and what
-would change the placement.`,
+would change the placement. For an anycast service, it shows instead why each node
+serves or does not.`,
 		Example: `  srrctl explain web
   srrctl explain group/shop        where a service has the same name`,
 		Args:              args("SERVICE|GROUP"),
@@ -42,7 +43,13 @@ func (p *printer) printExplain(e *api.Explain) {
 	}
 	p.printIsolation(e.Node, e.Alone)
 	p.line(in(bold, name), text(" "+strings.TrimPrefix(e.Verdict, name+" ")))
-	p.heading("Candidates, best first, as " + e.Node + " ranks them")
+	p.list("It avoids the nodes of", e.Avoids)
+	if e.Anycast != nil {
+		p.heading("Nodes, as " + e.Node + " sees them")
+		p.printAnycast(e.Anycast)
+	} else {
+		p.heading("Candidates, best first, as " + e.Node + " ranks them")
+	}
 	for i := range e.Candidates {
 		p.printCandidate(i+1, &e.Candidates[i])
 	}

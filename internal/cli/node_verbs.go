@@ -40,8 +40,8 @@ var nodeVerbs = []verb{
 		short: "Move all services away from this node",
 		long: `Moves this node's services to other nodes. A drained node takes over no service that
 another node can run. If some services cannot run elsewhere, the command is refused and
-lists them, unless --stop is given. The node stays drained until undrain, even across
-restarts.
+lists them, unless --stop is given. The same applies if an anycast service would fall
+below its minimum. The node stays drained until undrain, even across restarts.
 
 The command waits until all services have left, and reports where each one went or why
 it cannot move; with -o json, only the response to the request is printed. When

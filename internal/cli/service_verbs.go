@@ -27,7 +27,7 @@ var serviceVerbs = []verb{
 	{
 		verb: api.Restart, use: "restart SERVICE", args: oneService,
 		short:   "Restart a service in place on this node",
-		long:    "Runs the restart action of a service that runs on this node. Its addresses stay\nannounced meanwhile. The command is refused if the agent has no restart action.",
+		long:    "Runs the restart action of a service that runs on this node. Its addresses stay\nannounced meanwhile, except those of an anycast service, which are withdrawn first.\nThe command is refused if the agent has no restart action.",
 		example: "  srrctl restart web",
 	},
 	{

@@ -15,7 +15,8 @@ func (a *app) services() *cobra.Command {
 		Use: "services", Short: "List the services and where they run",
 		Long: `Lists every service configured on any node: where and since when it runs, its health,
 its state on the other nodes, whether it is strict, whether it is served, and which node
-protects it.`,
+protects it. For an anycast service, it shows how many nodes serve, and why the others
+do not.`,
 		Example: `  srrctl services
   srrctl services -o json | jq -r '.[] | select(.kind == "resource") | .name'`,
 		Args: args(),
@@ -60,14 +61,42 @@ func (p *printer) printServices(s *api.Snapshot) {
 		if place.style == green && !svc.Served.Yes() {
 			place.style = yellow
 		}
+		protected := protectedCell(svc.Protected, s.At)
+		if a := svc.Anycast; a != nil && (w.Runs == api.Running || w.Outage()) {
+			place, protected = anycastCell(a), verdictCell(svc.Protected, s.At)
+			since, health, elsewhere = nil, slices.Compact(slices.Sorted(slices.Values(health))), []string{a.NotServing()}
+		}
 		if svc.Strict() {
 			strict = "strict"
 		}
 		rows = append(rows, []cell{
 			text(svc.Name), text(svc.Group), place, text(strings.Join(since, ", ")), healthCell(strings.Join(health, ", ")),
 			text(strings.Join(svc.Addresses, ", ")), text(strings.Join(elsewhere, ", ")),
-			text(strict), servedCell(svc.Served, s.At), protectedCell(svc.Protected, s.At),
+			text(strict), servedCell(svc.Served, s.At), protected,
 		})
+	}
+	p.table(rows...)
+}
+
+func anycastCell(a *api.Anycast) cell {
+	switch {
+	case a.Serving == 0:
+		return in(red, a.Summary())
+	case a.BelowMin():
+		return in(yellow, a.Summary())
+	}
+	return in(green, a.Summary())
+}
+
+// printAnycast says of each node why it serves or does not.
+func (p *printer) printAnycast(a *api.Anycast) {
+	rows := [][]cell{head("NODE", "STATE", "WHY")}
+	for _, n := range a.Nodes {
+		state := in(yellow, string(n.State))
+		if n.Serves() && n.Unverified == "" {
+			state.style = green
+		}
+		rows = append(rows, []cell{text(n.Node), state, text(n.Reason)})
 	}
 	p.table(rows...)
 }

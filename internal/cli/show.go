@@ -81,21 +81,36 @@ func (p *printer) printService(s *api.Snapshot, svc *api.Service) {
 	if svc.Strict() {
 		kind += ", strict"
 	}
-	p.printVerdict("served", "on ", svc.Served, s.At)
-	p.printVerdict("protected", "by ", svc.Protected, s.At)
+	served, protected := "", ""
+	if svc.Served.Yes() {
+		served = "on " + svc.Served.Node
+	}
+	if svc.Protected.Yes() {
+		protected = "by " + svc.Protected.Node
+	}
+	if a := svc.Anycast; a != nil {
+		kind += fmt.Sprintf(", anycast with a minimum of %d", a.Min)
+		served, protected = a.Summary(), "it survives the loss of any one node"
+	}
+	p.printVerdict("served", served, svc.Served, s.At)
+	p.printVerdict("protected", protected, svc.Protected, s.At)
 	interval := ""
 	if svc.CheckIntervalSeconds > 0 {
 		interval = "every " + short(time.Duration(svc.CheckIntervalSeconds*float64(time.Second)))
 	}
 	p.facts("kind", kind, "addresses", strings.Join(svc.Addresses, ", "), "group", svc.Group,
-		"depends on", strings.Join(svc.DependsOn, ", "), "scope", svc.Scope, "agent", svc.Agent,
+		"depends on", strings.Join(svc.DependsOn, ", "), "avoids", strings.Join(svc.Avoid, ", "), "scope", svc.Scope, "agent", svc.Agent,
 		"checked", interval, "actions", strings.Join(svc.Primitives, " "))
 	for i := range s.Units {
 		if u := &s.Units[i]; slices.Contains(u.Members, svc.Name) {
-			p.facts("wanted", describeIntent(s, u.Intent, p))
+			p.facts("wanted", describeIntent(s, u.Intent, p), "placement", u.Colocated)
 		}
 	}
 	p.printReplicas(s, svc)
+	if svc.Anycast != nil {
+		p.heading("Anycast")
+		p.printAnycast(svc.Anycast)
+	}
 	p.heading("Instances")
 	rows := [][]cell{head("NODE", "STATE", "FOR", "HOLD", "PREFERENCE", "CLAIM", "HEALTH", "FLAGS")}
 	for i := range svc.Instances {

@@ -20,8 +20,10 @@ and the services follow. Problems that several services share take one line; -o 
 lists each.
 
 A service is served if it runs, passes its health check and has its addresses announced.
-It is protected if a standby has shown that it would take over. Without recent evidence
-the answer is unknown. "Nothing is wrong" needs a positive answer for every service.
+It is protected if a standby has shown that it would take over. An anycast service is
+served if one instance is, and protected if it survives the loss of any one node.
+Without recent evidence the answer is unknown. "Nothing is wrong" needs a positive answer
+for every service.
 
 With --exit-code, the exit code is 5 if a problem is critical or degraded. A deliberate
 stop, drain or maintenance does not count as a problem, nor does evidence that is

@@ -41,7 +41,8 @@ var unitVerbs = []verb{
 unmove. If the nodes have equal preferences, the move ends once the service runs on
 NODE, and the service stays there. A move also cancels a stop.
 ` + unitWord + `
-A move to a node that is drained, in maintenance, held off or failed is refused.
+A move to a node that is drained, in maintenance, held off or failed is refused, and so
+is a move of an anycast service.
 
 The command returns immediately. With --wait or --timeout it waits until the service
 is announced on NODE and has stopped on the other nodes. The exit code is then 1 if

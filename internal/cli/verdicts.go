@@ -46,8 +46,8 @@ func verdictCell(v *api.Verdict, now time.Time) cell {
 	return c
 }
 
-// printVerdict prints the long form. by is the preposition before the node of a positive verdict.
-func (p *printer) printVerdict(name, by string, v *api.Verdict, now time.Time) {
+// printVerdict prints the long form. yes is the detail of a positive verdict.
+func (p *printer) printVerdict(name, yes string, v *api.Verdict, now time.Time) {
 	label := in(faint, fmt.Sprintf("%-12s", name))
 	if v == nil {
 		p.line(label, in(yellow, string(api.AnswerUnknown)), text(": this srrd is an older version, which does not verify it"))
@@ -55,7 +55,7 @@ func (p *printer) printVerdict(name, by string, v *api.Verdict, now time.Time) {
 	}
 	why := v.Reason
 	if v.Yes() {
-		why = by + v.Node
+		why = yes
 	}
 	if !v.ConfirmedAt.IsZero() {
 		why += "; confirmed at " + p.moment(v.ConfirmedAt, now)

@@ -23,6 +23,9 @@ func (w *Watcher) failovers(s *api.Snapshot) (out []Notice) {
 	w.holders = make(map[string]holder, len(s.Units))
 	for i := range s.Units {
 		u := &s.Units[i]
+		if m := members[u.Key()]; len(m) == 1 && m[0].Anycast != nil { // it has no holder
+			continue
+		}
 		was, known := before[u.Word()]
 		now, ok := holderOf(members[service.Unit{Name: u.Name, Group: u.Group}])
 		switch {

@@ -57,6 +57,9 @@ type Watcher struct {
 type key struct {
 	own  bool // known to this node alone
 	name string
+	// belowMin tracks the minimum of an anycast service separately, since an unhealthy instance usually has degraded
+	// the service before.
+	belowMin bool
 }
 
 type subject struct {
@@ -163,11 +166,11 @@ func (w *Watcher) follow(now time.Duration, s *api.Snapshot) {
 	unsettled := w.expose(now, s, cluster)
 	for _, p := range cluster {
 		if !p.Protection || now >= w.exposed[p.Subject] {
-			note(key{false, p.Subject}, p)
+			note(key{name: p.Subject, belowMin: p.BelowMin}, p)
 		}
 	}
 	for _, p := range own {
-		note(key{true, ownSubject(p.Subject, s)}, p)
+		note(key{own: true, name: ownSubject(p.Subject, s)}, p)
 	}
 	unknown := notKnown(s)
 	for k := range worst {
@@ -177,7 +180,7 @@ func (w *Watcher) follow(now time.Duration, s *api.Snapshot) {
 	}
 	for k, x := range w.subjects {
 		p, bad := worst[k]
-		if !bad && !k.own && (diagnosis.Blind(s) || unknown[k.name] || unsettled[k.name] && x.now == degraded) { // the problem may persist
+		if !bad && !k.own && (diagnosis.Blind(s) || unknown[k.name] || unsettled[k.name] && !k.belowMin && x.now == degraded) { // the problem may persist
 			if x.now != x.reported {
 				x.since = now
 			}
@@ -249,6 +252,9 @@ func (x *subject) notice() Notice {
 func compareKeys(a, b key) int {
 	if a.own != b.own {
 		return map[bool]int{true: -1, false: 1}[a.own]
+	}
+	if a.name == b.name && a.belowMin != b.belowMin {
+		return map[bool]int{true: 1, false: -1}[a.belowMin]
 	}
 	return cmp.Compare(a.name, b.name)
 }

@@ -46,6 +46,7 @@ func TestAlertsAskForMetricsThatExist(t *testing.T) {
 	disk.Mirror.Copies[2] = api.MirrorCopy{Node: "n3", State: api.CopyCatchingUp, ToCopyBytes: 100, LeftSeconds: 6}
 	disk.Mirror.Verification = &api.Verification{State: api.VerifyComplete}
 	snap.Quorum.Watchdog, snap.Quorum.Fencing = &api.Watchdog{}, []api.FenceDevice{{Node: "n2"}}
+	snap.Services[1].Anycast = &api.Anycast{Min: 1}
 	s.fake.SetSnapshot(snap)
 	s.server.latestEvents.add(api.Event{Service: "dns", From: "active/stopped", To: "active/starting"})
 	exported := map[string]string{} // the labels of a sample, by metric

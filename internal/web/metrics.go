@@ -32,6 +32,7 @@ func (s *Server) metrics(w http.ResponseWriter, r *http.Request) {
 	problemMetrics(&e, &snap)
 	serviceMetrics(&e, &snap)
 	verdictMetrics(&e, &snap)
+	anycastMetrics(&e, &snap)
 	instanceMetrics(&e, &snap)
 	s.latestEvents.write(&e)
 	e.one("srr_console_watchers", "gauge", "Streams of the console and the API that are open.", float64(s.watchers.InUse()))
@@ -206,7 +207,7 @@ func problemMetrics(e *exposition, s *api.Snapshot) {
 
 func serviceMetrics(e *exposition, s *api.Snapshot) {
 	e.family("srr_service_running", "gauge", "Nodes that run a service: 1 is normal, 0 is an outage unless an operator stopped it, more is a split brain; "+
-		"NaN if unknown on this node.")
+		"anycast instances count as one; NaN if unknown on this node.")
 	for i, w := range diagnosis.LocateAll(s) {
 		svc := &s.Services[i]
 		e.sample("srr_service_running", running(&w), "service", svc.Name, "group", svc.Group)
@@ -293,7 +294,7 @@ func running(w *diagnosis.Where) float64 {
 	if w.Runs == api.NotKnown {
 		return math.NaN()
 	}
-	return float64(len(w.On))
+	return float64(w.Copies())
 }
 
 func unknownHealth(h string) float64 {

@@ -1,6 +1,11 @@
 package web
 
-import "srr/internal/api"
+import (
+	"math"
+
+	"srr/internal/api"
+	"srr/internal/api/diagnosis"
+)
 
 // verdictMetrics have no samples if an older srrd has answered.
 func verdictMetrics(e *exposition, s *api.Snapshot) {
@@ -16,10 +21,29 @@ func verdictMetrics(e *exposition, s *api.Snapshot) {
 	verdict("srr_service_protected", "Whether a standby would take over a service", func(svc *api.Service) *api.Verdict { return svc.Protected })
 	e.family("srr_service_successor", "gauge", "The node that would take over a protected service; always 1.")
 	for i := range s.Services {
-		if svc := &s.Services[i]; svc.Protected.Yes() {
+		if svc := &s.Services[i]; svc.Protected.Yes() && svc.Anycast == nil {
 			e.sample("srr_service_successor", 1, "service", svc.Name, "peer", svc.Protected.Node)
 		}
 	}
+}
+
+func anycastMetrics(e *exposition, s *api.Snapshot) {
+	gauge := func(name, help string, value func(*api.Anycast) float64) {
+		e.family(name, "gauge", help)
+		for i := range s.Services {
+			if svc := &s.Services[i]; svc.Anycast != nil {
+				e.sample(name, value(svc.Anycast), "service", svc.Name)
+			}
+		}
+	}
+	gauge("srr_anycast_serving", "Instances of an anycast service that are announced and not unhealthy; NaN while this node does not see the others.", func(a *api.Anycast) float64 {
+		if diagnosis.Blind(s) {
+			return math.NaN()
+		}
+		return float64(a.Serving)
+	})
+	gauge("srr_anycast_instances", "Nodes on which an anycast service is activated, including those that are down.", func(a *api.Anycast) float64 { return float64(len(a.Nodes)) })
+	gauge("srr_anycast_min", "Configured minimum of serving instances.", func(a *api.Anycast) float64 { return float64(a.Min) })
 }
 
 func memberMetrics(e *exposition, s *api.Snapshot) {

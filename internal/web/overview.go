@@ -127,8 +127,10 @@ func serviceRowOf(svc *api.Service, w diagnosis.Where) serviceRow {
 		Running: svc.Running(), Moving: svc.InTransition(), Place: string(w.Why),
 	}
 	switch {
-	case w.Runs == api.Running && len(w.On) > 1:
+	case w.Runs == api.Running && w.Copies() > 1:
 		r.Class = "bad"
+	case w.Runs == api.Running && svc.Anycast != nil && svc.Anycast.Serving > 0 && svc.Anycast.BelowMin():
+		r.Class = "warn"
 	case w.Runs == api.NotKnown:
 		r.Class, r.Place = "warn", "not known"
 		if len(w.On) > 0 {
@@ -141,12 +143,29 @@ func serviceRowOf(svc *api.Service, w diagnosis.Where) serviceRow {
 	case w.Runs == api.NotRunning:
 		r.Class = "off"
 	}
-	for i := range svc.Instances {
-		if inst := &svc.Instances[i]; !inst.Runs() {
-			r.Elsewhere = append(r.Elsewhere, chipOf(svc, inst))
+	idle := func(i *api.Instance) bool {
+		n := svc.Anycast.On(i.RouterID)
+		return !i.Runs() || n != nil && !n.Serves()
+	}
+	r.Running = slices.DeleteFunc(r.Running, idle)
+	for _, inst := range svc.Select(idle) {
+		r.Elsewhere = append(r.Elsewhere, chipOf(svc, inst))
+	}
+	r.Elsewhere = append(r.Elsewhere, unreportedChips(svc)...)
+	return r
+}
+
+// unreportedChips are the nodes of an anycast service of whose instance no record is left.
+func unreportedChips(svc *api.Service) (out []chip) {
+	if svc.Anycast == nil {
+		return nil
+	}
+	for _, n := range svc.Anycast.Nodes {
+		if svc.On(n.RouterID) == nil {
+			out = append(out, chip{n.Node, string(n.State), "off", "/nodes/" + n.RouterID.String()})
 		}
 	}
-	return r
+	return out
 }
 
 func chipOf(svc *api.Service, i *api.Instance) chip {

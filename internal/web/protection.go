@@ -57,6 +57,11 @@ func (v instanceView) PreflightClass() string {
 // viewOf does not call a standby ready that could not take over.
 func viewOf(svc *api.Service, i *api.Instance) instanceView {
 	v := instanceView{Instance: i, Class: stateClass(i), Word: i.Word(), Path: instancePath(svc.Name, i), Stale: stale(svc, i)}
+	if n := svc.Anycast.On(i.RouterID); n != nil {
+		if v.Word = string(n.State); v.Class == "ok" && !n.Serves() {
+			v.Class = "warn"
+		}
+	}
 	switch p := i.Preflight; {
 	case v.Class != "ready":
 	case i.Has(api.FlagOutOfDate):

@@ -30,11 +30,12 @@ type unitView struct {
 
 // memberView is a service in its unit.
 type memberView struct {
-	Service   *api.Service
-	Class     string
-	Depth     int // depth in the dependency tree
-	Running   []*api.Instance
-	Instances []instanceView
+	Service    *api.Service
+	Class      string
+	Depth      int // depth in the dependency tree
+	Running    []*api.Instance
+	Instances  []instanceView
+	Unreported []chip
 }
 
 type instanceView struct {
@@ -105,7 +106,7 @@ func unitViewOf(v *visit, u *api.Unit, where map[string]diagnosis.Where) unitVie
 		if rowOrder[row.Class] < rowOrder[out.Class] || out.Class == "ok" && row.Class == "off" {
 			out.Class = row.Class
 		}
-		m := memberView{Service: svc, Class: row.Class, Depth: depthOf(svc, depths), Running: row.Running}
+		m := memberView{Service: svc, Class: row.Class, Depth: depthOf(svc, depths), Running: row.Running, Unreported: unreportedChips(svc)}
 		for i := range svc.Instances {
 			inst := &svc.Instances[i]
 			m.Instances = append(m.Instances, viewOf(svc, inst))

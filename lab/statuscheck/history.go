@@ -31,6 +31,8 @@ type Sample struct {
 type Claim struct {
 	Holder    string // serves it; "": it is not shown as served
 	Successor string // would take over; "": it is not shown as protected
+	// Anycast: Holder and Successor are only examples. Any node may serve a client, and the loss of any is survived.
+	Anycast bool
 }
 
 // Outage is a period in which a client had no response from a service.
@@ -61,7 +63,7 @@ func SampleOf(s *api.Snapshot, node string, during Span) Sample {
 	}
 	for i := range s.Services {
 		svc := &s.Services[i]
-		var claim Claim
+		claim := Claim{Anycast: svc.Anycast != nil}
 		if svc.Served.Yes() {
 			claim.Holder = svc.Served.Node
 		}

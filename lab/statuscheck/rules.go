@@ -91,7 +91,13 @@ func (h *History) checkReported(r *Result, o Outage, limit time.Duration) {
 			continue
 		}
 		holder := s.Services[o.Service].Holder
-		if holder == node || !slices.ContainsFunc(byNode[holder], func(s Sample) bool { return !s.green() }) {
+		complains := func(node string) bool {
+			return slices.ContainsFunc(byNode[node], func(s Sample) bool { return !s.green() })
+		}
+		if s.Services[o.Service].Anycast && slices.ContainsFunc(slices.Collect(maps.Keys(byNode)), complains) {
+			continue
+		}
+		if holder == node || !complains(holder) {
 			r.add(Reported, "%s did not answer from %s to %s, but at %s %s had been green for %v, and showed it as served by %s",
 				o.Service, clock(o.From), clock(o.To), clock(s.From), node, limit, holder)
 		}
@@ -125,7 +131,7 @@ func (h *History) checkSurvives(r *Result, i int, l Limits) {
 	for _, samples := range h.within(Span{rest, loss.From}) {
 		last := samples[len(samples)-1]
 		for service, c := range last.Services {
-			if c.Holder == loss.Lost && c.Successor != "" && loss.From.Sub(last.From) <= Grace {
+			if (c.Holder == loss.Lost || c.Anycast) && c.Successor != "" && loss.From.Sub(last.From) <= Grace {
 				promised[service] = max(promised[service], c.Successor)
 			}
 		}

@@ -18,7 +18,7 @@ func status(node, letters string) (all []Sample) {
 		s := Sample{Span: span(i, i), Node: node}
 		switch c {
 		case 'P':
-			s.Services = map[string]Claim{"web": {"n1", "n2"}}
+			s.Services = map[string]Claim{"web": {Holder: "n1", Successor: "n2"}}
 		case 'G':
 			s.Services = map[string]Claim{"web": {Holder: "n1"}}
 		case 'x':

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/discovery"
+	"srr/internal/node"
 	"srr/internal/service"
 	"srr/sim/host"
 	"srr/sim/network"
@@ -36,6 +38,8 @@ type Change struct {
 	Dark   bool          // the outage lasts until the end
 	Lacks  bool          // like Dark, but only for non-essential members
 	Why    string
+
+	anycast bool
 }
 
 // Lost reports whether a unit that ran runs nowhere any more.
@@ -114,7 +118,7 @@ func (w *world) differences() (out []string) {
 	return out
 }
 
-// holders are the machines that run each service.
+// holders are the machines that run each service. Anycast instances count only while they serve.
 func (w *world) holders() map[string][]*host.Host {
 	out := map[string][]*host.Host{}
 	for _, h := range w.sortedHosts() {
@@ -122,12 +126,19 @@ func (w *world) holders() map[string][]*host.Host {
 			continue
 		}
 		for _, s := range h.Services() {
-			if state, _ := h.Core().State(s.Name); state == service.Started {
+			if state, _ := h.Core().State(s.Name); state == service.Started && (s.Anycast == 0 || serves(h, s.Name)) {
 				out[s.Name] = append(out[s.Name], h)
 			}
 		}
 	}
 	return out
+}
+
+// serves reports whether a started instance is announced and not unhealthy.
+func serves(h *host.Host, name string) bool {
+	return slices.ContainsFunc(h.Core().Snapshot().Instances, func(v node.InstanceView) bool {
+		return v.Spec.Name == name && v.Flags.Has(discovery.Announced) && v.Health != service.Down
+	})
 }
 
 // conclude records the change of each unit.
@@ -171,6 +182,7 @@ func (w *world) compare(u service.Unit, before, after map[string][]*host.Host, v
 		for _, h := range before[s.Name] {
 			c.Before = append(c.Before, h.Name)
 		}
+		c.anycast = c.anycast || slices.ContainsFunc(w.Hosts, func(h *host.Host) bool { return h.Spec(s.Name) != nil && h.Spec(s.Name).Anycast > 0 })
 		for _, h := range after[s.Name] {
 			if view[h.Router] {
 				c.After = append(c.After, h.Name)

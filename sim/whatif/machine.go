@@ -34,7 +34,9 @@ type instance struct {
 	claim   uint64
 	intent  discovery.Intent
 	spent   bool
-	down    bool // its ranking check fails
+	down    bool // its check fails, and only ranks the node or withdraws an anycast route
+	// colocated: anti-affinity has lowered spec.Preference.
+	colocated bool
 }
 
 // self returns the local node, whose state is fully known.
@@ -44,8 +46,10 @@ func (p *Snapshot) self() *machine {
 		v := &p.Own[k]
 		i := instance{
 			spec: *v.Spec, state: v.State, failure: v.Failure, heldOff: yields(v.Flags), claim: v.Claim,
-			intent: p.Intents[v.Spec.Unit()], spent: v.Flags.Has(discovery.IntentSpent), down: v.Spec.Ranked && v.Health == service.Down,
+			intent: p.Intents[v.Spec.Unit()], spent: v.Flags.Has(discovery.IntentSpent), down: (v.Spec.Ranked || v.Anycast.Min > 0) && v.Health == service.Down,
 		}
+		i.colocated = v.Preference == 0 && p.avoids(v.Spec.Unit())
+		i.spec.Anycast = v.Anycast.Min
 		i.spec.Preference, i.spec.Weighted = v.Preference, false
 		i.heldOff = i.heldOff && !i.down
 		i.spec.Activation = activation(v.State)
@@ -55,6 +59,11 @@ func (p *Snapshot) self() *machine {
 	}
 	m.sort()
 	return m
+}
+
+// avoids reports whether a member of a local unit has anti-affinity.
+func (p *Snapshot) avoids(u service.Unit) bool {
+	return slices.ContainsFunc(p.Own, func(v node.InstanceView) bool { return v.Spec.Unit() == u && len(v.Spec.Avoid) > 0 })
 }
 
 // activation returns the activation that reproduces the state of an instance.
@@ -91,10 +100,10 @@ func (p *Snapshot) peer(v *membership.NodeView, own func(string) *service.Spec) 
 		b := v.Instances[k].Instance
 		spec := specOf(b, own(b.Service))
 		spec.Strict = b.Flags.Has(discovery.Strict) && p.Quorum != nil
-		down := spec.Ranked && b.Health == service.Down
+		down := (spec.Ranked || spec.Anycast > 0) && b.Health == service.Down
 		m.instances = append(m.instances, instance{
 			spec: spec, state: b.State, failure: b.Failure, heldOff: yields(b.Flags) && !down, down: down,
-			claim: b.Claim, intent: b.Intent, spent: b.Flags.Has(discovery.IntentSpent),
+			claim: b.Claim, intent: b.Intent, spent: b.Flags.Has(discovery.IntentSpent), colocated: b.Colocated,
 		})
 	}
 	for name := range v.Unknown {
@@ -116,7 +125,7 @@ func specOf(b *discovery.Instance, own *service.Spec) service.Spec {
 	s.Critical, s.Preference, s.Scope, s.Digest = b.Critical, b.Preference, b.Scope, b.Digest
 	s.DeadAfter, s.Activation = b.DeadAfter, service.ActivateAuto
 	s.Release, s.Overlap = service.ReleaseAddress, b.Flags.Has(discovery.Overlap)
-	if b.DeadAfter == 0 || len(b.Addresses) == 0 {
+	if s.Anycast = b.Anycast.Min; s.Anycast == 0 && (b.DeadAfter == 0 || len(b.Addresses) == 0) {
 		s.Release = service.ReleaseVerified
 	}
 	if s.HasCheck = b.CheckInterval > 0; s.HasCheck {

@@ -82,7 +82,7 @@ func (m *Model) try(f *failure, stop func() bool) (*Answer, error) {
 	if err != nil || len(f.units) == 0 {
 		return &Answer{}, err
 	}
-	return m.newWorld(f.units, f.small, stop).ask(commands, nil)
+	return m.newWorld(m.withAvoidance(f.units), f.small, stop).ask(commands, nil)
 }
 
 func (o *Outcome) count(a *Answer) {
@@ -90,6 +90,8 @@ func (o *Outcome) count(a *Answer) {
 		switch {
 		case c.Lost():
 			o.Lost = append(o.Lost, c)
+		case c.anycast && !slices.ContainsFunc(c.After, func(node string) bool { return !slices.Contains(c.Before, node) }):
+			o.Gap = max(o.Gap, c.Gap) // nothing has moved
 		case len(c.Before) > 0:
 			o.Gap = max(o.Gap, c.Gap)
 			o.Moved++

@@ -15,6 +15,11 @@ import (
 // why explains the final placement of a unit in one sentence: the holder's reason for the start, or else its ranking,
 // or the reason that blocks the other nodes.
 func (w *world) why(c *Change, view map[*network.Router]bool) string {
+	if c.anycast && len(c.After) > 0 {
+		if minimum := w.Host(c.After[0]).Spec(c.Unit.Name).Anycast; minimum > 0 {
+			return fmt.Sprintf("anycast: %d serving, and the minimum is %d; clients of a lost node wait until the routers remove its route", len(c.After), minimum)
+		}
+	}
 	if len(c.After) > 0 {
 		if why := w.whyStarted(c); why != "" {
 			return why
@@ -31,7 +36,9 @@ func (w *world) why(c *Change, view map[*network.Router]bool) string {
 			continue
 		}
 		e, ok := h.Core().Explain(h.Now(), c.Unit)
-		if reason := whyNot(&e); ok && reason != "" {
+		if c.anycast && h.Core().Health(c.Unit.Name) == service.Down {
+			reasons = append(reasons, h.Name+": it is unhealthy")
+		} else if reason := whyNot(&e); ok && reason != "" {
 			reasons = append(reasons, h.Name+": "+reason)
 		}
 	}

@@ -30,6 +30,19 @@ func (w *Where) Outage() bool {
 	return false
 }
 
+// Copies counts the running instances. All anycast instances count as one, so more than one is a split brain.
+func (w *Where) Copies() (n int) {
+	anycast := 0
+	for _, i := range w.On {
+		if i.Has(api.FlagAnycast) {
+			anycast = 1
+		} else {
+			n++
+		}
+	}
+	return n + anycast
+}
+
 // Titles names the nodes of On.
 func (w *Where) Titles() string { return titles(w.On, ", ") }
 

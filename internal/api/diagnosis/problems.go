@@ -119,6 +119,9 @@ func (v *view) unitProblems(u *api.Unit) []problem {
 		run := api.RequestAction("Run", 0, api.Request{Verb: api.Run, Unit: u.Word()})
 		return single(newProblem(api.Notice, name, join(text, u.Intent.Reason), time.Time{}, v.actionOnNodeFor(u.Key(), run)))
 	}
+	if u.Colocated != "" && !v.blind && !v.ineligible(u) {
+		return single(newProblem(api.Notice, name, u.Colocated, time.Time{}, advise(v.adviceOnNodeFor(u.Key(), "srrctl explain "+u.Word()))))
+	}
 	if v.blind || !v.local[u.Key()] {
 		return nil // the candidates are unknown
 	}
@@ -245,7 +248,7 @@ func (v *view) announceProblems(n *api.Node) []problem {
 	var names []string
 	for k := range v.Services {
 		if i := v.Services[k].On(n.RouterID); i != nil && i.Has(api.FlagUnreached) && v.reachable(i) {
-			if names = append(names, v.Services[k].Name); i.Runs() {
+			if names = append(names, v.Services[k].Name); dependsOnInstance(&v.Services[k], i) {
 				found.Severity = api.Critical
 			}
 		}

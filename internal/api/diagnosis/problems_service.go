@@ -35,7 +35,7 @@ func (v *view) serviceProblems(svc *api.Service) []problem {
 	case api.WhyNotHeard:
 		add(outage, "not known whether it runs: "+string(w.Why)+lastOn(&w), time.Time{}, remedy{})
 	}
-	if len(w.On) > 1 && w.Runs == api.Running {
+	if w.Copies() > 1 && w.Runs == api.Running {
 		add(api.Critical, "runs on "+titles(w.On, " and ")+" at once", newest(w.On), explain)
 	}
 	if why := v.exclusionDiffers(svc); why != "" {
@@ -46,7 +46,7 @@ func (v *view) serviceProblems(svc *api.Service) []problem {
 			p = append(p, v.instanceProblems(svc, inst, w.Runs == api.Running)...)
 		}
 	}
-	return mergeVerdictProblems(svc.Protected, p, v.verdictProblems(svc, p))
+	return append(mergeVerdictProblems(svc.Protected, p, v.verdictProblems(svc, p)), v.anycastProblems(svc, &w)...)
 }
 
 // mergeVerdictProblems appends the problems of the verdicts to found. If a standby's problem is the reason why the
@@ -127,20 +127,32 @@ func (v *view) instanceProblems(svc *api.Service, i *api.Instance, runs bool) []
 	if i.NeedsWord { // otherwise the state will be known shortly
 		word = confirm()
 	}
-	started := i.Runs()
+	started, anycast := i.Runs(), svc.Anycast != nil && i.Has(api.FlagAnycast)
 	switch {
+	case anycast && i.State == service.FailedHeld.String():
+		add(api.Warning, "failed", on+": "+FailureText(i.Failure)+"; may still run there", confirm())
 	case i.State == service.FailedHeld.String():
-		add(api.Warning, "failed", on+": "+failureText(i.Failure)+"; may still run there and blocks the others", confirm())
+		add(api.Warning, "failed", on+": "+FailureText(i.Failure)+"; may still run there and blocks the others", confirm())
 	case i.State == service.FailedReleased.String():
-		add(api.Warning, "failed", on+": "+failureText(i.Failure), actionRemedy(api.ClearAction(i.RouterID, svc.Name), "there: srrctl output "+svc.Name+"; "))
+		add(api.Warning, "failed", on+": "+FailureText(i.Failure), actionRemedy(api.ClearAction(i.RouterID, svc.Name), "there: srrctl output "+svc.Name+"; "))
 	case i.State == service.Refused.String():
-		add(api.Warning, "refused", on+": could not be activated: "+failureText(i.Failure), actionRemedy(activateAction(i.RouterID, svc.Name), "there: "))
+		add(api.Warning, "refused", on+": could not be activated: "+FailureText(i.Failure), actionRemedy(activateAction(i.RouterID, svc.Name), "there: "))
 	case i.Hold == api.Unknown && v.whyUnclear([]*api.Instance{i}) == api.WhyDetached:
 		text := "srrd is detached"
 		if i.State == service.Started.String() {
 			text = string(api.WhyDetached)
 		}
 		add(api.Notice, "", on+": "+text, remedy{})
+	case anycast && i.Hold == api.Unknown && runs: // it blocks no other instance, and its node has its own problem
+	case anycast && started && i.Health == "down":
+		text := on + ": " + string(api.AnycastWithdrawn)
+		if i.Has(api.FlagAnnounced) {
+			text = on + ": " + string(api.AnycastUnhealthy)
+		}
+		if i.Check != nil {
+			text = join(text, i.Check.Text)
+		}
+		add(api.Warning, "check", text, advise("there: srrctl output "+svc.Name+" check"))
 	case i.Hold == api.Unknown && runs:
 		add(api.Warning, "", on+": "+join("may run there, too", i.HoldReason), word)
 	case i.Hold == api.Unknown && i.NeedsWord:
@@ -163,7 +175,7 @@ func (v *view) instanceProblems(svc *api.Service, i *api.Instance, runs bool) []
 	if started && i.Has(api.FlagDraining) {
 		add(api.Notice, "", on+": moves away when the next node is ready, and its open connections have closed or drain-for has expired", remedy{})
 	}
-	if i.Has(api.FlagHeldOff) {
+	if i.Has(api.FlagHeldOff) && !anycast {
 		add(api.Notice, "", on+": failed recently, so it does not take the service from another node", actionRemedy(api.ClearAction(i.RouterID, svc.Name), "there: "))
 	}
 	switch {
@@ -191,7 +203,7 @@ func addressProblems(svc *api.Service) (p []problem) {
 				continue
 			}
 			severity := api.Warning
-			if i.Runs() {
+			if dependsOnInstance(svc, i) {
 				severity = api.Critical
 			}
 			p = append(p, problem{
@@ -203,8 +215,8 @@ func addressProblems(svc *api.Service) (p []problem) {
 	return p
 }
 
-// failureText formats a failure as one line.
-func failureText(f *api.Failure) string {
+// FailureText formats a failure as one line.
+func FailureText(f *api.Failure) string {
 	if f == nil {
 		return "failed"
 	}

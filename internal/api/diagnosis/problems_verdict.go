@@ -23,7 +23,7 @@ func (v *view) verdictProblems(svc *api.Service, found []problem) (p []problem) 
 	}
 	switch s := svc.Served; {
 	case s.Green(), s.Cause == api.CauseNotRunning, s.Cause == api.CauseNotSeen: // serviceProblems reports these
-	case s.Cause == api.CauseNotAnnounced:
+	case s.Cause == api.CauseNotAnnounced, s.Answer == api.AnswerNo && svc.Anycast != nil:
 		add(outageSeverity(svc), "not served: "+s.Reason)
 	case s.Answer == api.AnswerNo && !degrades(found):
 		add(s.Severity(), "not served: "+s.Reason)
@@ -32,7 +32,7 @@ func (v *view) verdictProblems(svc *api.Service, found []problem) (p []problem) 
 	}
 	served := len(p)
 	switch s := svc.Protected; {
-	case s.Green(), s.Cause == api.CauseNotRunning, s.Cause == api.CauseNotSeen:
+	case s.Green(), s.Cause == api.CauseNotRunning, s.Cause == api.CauseNotSeen, svc.Anycast != nil && svc.Anycast.Serving == 0:
 	case s.Answer == api.AnswerNo:
 		add(s.Severity(), "not protected: "+s.Reason)
 	default:

@@ -94,6 +94,9 @@ func placements(s *api.Snapshot) (all []placement) {
 			all = append(all, p)
 		case api.Running:
 			for _, on := range w.On {
+				if n := svc.Anycast.On(on.RouterID); n != nil && !n.Essential {
+					continue
+				}
 				if p.holder, p.strict = v.nodes[on.RouterID], on.Has(api.FlagStrict); p.holder != nil {
 					all = append(all, p)
 				}

@@ -12,7 +12,7 @@ func UnitVerbs(s *api.Snapshot, u *api.Unit) []api.Verb {
 	if u.Stopped() {
 		v = append(v, api.Run)
 	}
-	if len(u.Ranking) > 1 {
+	if len(u.Ranking) > 1 && s.AnycastOf(u) == nil {
 		v = append(v, api.Move)
 	}
 	if u.Moved() != nil {

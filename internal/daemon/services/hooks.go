@@ -78,6 +78,10 @@ func (sv *Services) hookFacts(s *hookedService, leaving bool) hooks.Facts {
 	f := hooks.Facts{Leaving: leaving}
 	f.State, _ = sv.host.Core().State(s.Name)
 	f.Serves = f.State == service.Started && sv.addressed(s)
+	if s.Anycast > 0 && f.State == service.Started { // a restart in place resets the health, but does not end the fault
+		health := sv.host.Core().Health(s.Name)
+		f.Unfit = health == service.Down || health == service.Unknown && s.Last == hooks.Fault
+	}
 	for _, m := range s.unit {
 		state, _ := sv.host.Core().State(m.Name)
 		failed := state == service.FailedReleased || state == service.FailedHeld || state == service.Refused

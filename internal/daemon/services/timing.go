@@ -37,7 +37,9 @@ func (l *startTiming) observeHolders(s *api.Snapshot) {
 	}
 	for i, w := range diagnosis.LocateAll(s) {
 		name := s.Services[i].Name
-		if w.Runs == api.Running {
+		if s.Services[i].Anycast != nil { // its starts are no takeovers
+			delete(l.holders, name)
+		} else if w.Runs == api.Running {
 			l.holders[name] = w.On[0].RouterID.String()
 		} else if _, gone := l.lost[l.holders[name]]; !gone && w.Runs == api.NotRunning {
 			delete(l.holders, name)

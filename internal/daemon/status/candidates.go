@@ -1,7 +1,10 @@
 package status
 
 import (
+	"slices"
+
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/node/membership"
 	"srr/internal/node/selection"
@@ -18,6 +21,15 @@ func (c *catalog) candidates(u service.Unit) []selection.Candidate {
 		c.evaluateForeign()
 	}
 	return c.foreign[u]
+}
+
+// candidateOn returns the ranking data of a node for a unit, or nil.
+func (c *catalog) candidateOn(u service.Unit, id routerid.ID) *selection.Candidate {
+	all := c.candidates(u)
+	if k := slices.IndexFunc(all, func(c selection.Candidate) bool { return c.Node == id }); k >= 0 {
+		return &all[k]
+	}
+	return nil
 }
 
 func (c *catalog) evaluateForeign() {

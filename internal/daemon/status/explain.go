@@ -16,8 +16,11 @@ import (
 // which commands would change that.
 func Explain(s api.Snapshot, e node.Explanation) api.Explain {
 	v := api.Explain{Unit: e.Unit.Name, Group: e.Unit.Group, Node: s.Node, Alone: diagnosis.Isolation(&s), Verdict: Named(&s, verdict(&s, &e))}
-	for k := range e.Candidates {
-		v.Candidates = append(v.Candidates, candidateView(&s, &e, k))
+	v.Anycast, v.Avoids = anycastOf(&s, &e), explainAvoids(&s, e.Avoids)
+	if v.Anycast == nil {
+		for k := range e.Candidates {
+			v.Candidates = append(v.Candidates, candidateView(&s, &e, k))
+		}
 	}
 	if e.Blocked != "" {
 		v.Blocking = append(v.Blocking, Named(&s, e.Blocked))
@@ -34,6 +37,10 @@ func Explain(s api.Snapshot, e node.Explanation) api.Explain {
 	return v
 }
 
+func anycastOf(s *api.Snapshot, e *node.Explanation) *api.Anycast {
+	return s.AnycastOf(&api.Unit{Name: e.Unit.Name, Group: e.Unit.Group})
+}
+
 // verdict describes where the unit runs, consistently with the other views, and why.
 func verdict(s *api.Snapshot, e *node.Explanation) string {
 	u, w := s.Unit(e.Unit), diagnosis.Where{Runs: api.NotRunning, Why: api.WhyNowhere}
@@ -41,7 +48,12 @@ func verdict(s *api.Snapshot, e *node.Explanation) string {
 		w = diagnosis.LocateUnit(s, u)
 	}
 	nowhere := e.Unit.String() + " runs nowhere"
+	anycast := anycastOf(s, e)
 	switch {
+	case w.Runs == api.Running && anycast != nil:
+		return fmt.Sprintf("%s is an anycast service: %s, and the minimum is %d", e.Unit, anycast.Summary(), anycast.Min)
+	case w.Runs == api.Running && len(w.On) == 1 && u.Colocated != "":
+		return e.Unit.String() + " " + u.Colocated
 	case w.Runs == api.Running && len(w.On) > 1:
 		return fmt.Sprintf("%s is on %s", e.Unit, w.Titles())
 	case w.Runs == api.Running:
@@ -60,7 +72,7 @@ func verdict(s *api.Snapshot, e *node.Explanation) string {
 		return nowhere + ": " + diagnosis.ExclusionDiffers(s, e.Unit)
 	case e.Blocked != "":
 		return nowhere + " yet: " + e.Blocked
-	case len(e.Candidates) == 0:
+	case len(e.Candidates) == 0, anycast != nil:
 		return nowhere
 	}
 	return fmt.Sprintf("%s yet; %s ranks first", nowhere, s.NodeTitle(e.Candidates[0].Node))
@@ -116,6 +128,8 @@ func comparison(rule selection.Rule, a, b *node.RankedCandidate) string {
 	switch rule {
 	case selection.RulePreference:
 		return fmt.Sprintf("%d > %d", a.Preference, b.Preference)
+	case selection.RuleAvoid:
+		return "the next runs an avoided service"
 	case selection.RuleClaim:
 		return fmt.Sprintf("claim %d > %d", a.Claim, b.Claim)
 	case selection.RuleLot:
@@ -140,6 +154,7 @@ func facts(c *node.RankedCandidate) []string {
 	add(c.HeldOff, "held off after a failure")
 	add(c.Unhealthy, "its check is down")
 	add(c.Unreached && !c.Unhealthy, "cannot announce its addresses")
+	add(c.Colocated, "runs an avoided service")
 	add(c.Drained, "drained")
 	add(c.Pinned || c.Maintained, "in maintenance")
 	add(c.MoveTarget, "target of a move")
@@ -168,10 +183,14 @@ func changes(s *api.Snapshot, e *node.Explanation) (out []string) {
 	if diagnosis.ExclusionDiffers(s, e.Unit) != "" {
 		return append(out, diagnosis.SameExclusion) // nothing else would move it
 	}
+	anycast := anycastOf(s, e)
 	for k := range e.Candidates {
 		c := &e.Candidates[k]
 		title := s.NodeTitle(c.Node)
-		switch {
+		switch n := anycast.On(c.Node); {
+		case n != nil && n.Serves():
+		case n != nil && (n.State == api.AnycastWithdrawn || n.State == api.AnycastUnhealthy):
+			out = append(out, "to see why it is unhealthy, on "+title+": srrctl output "+unit+" check")
 		case c.Bar == selection.BarFailed || c.HeldOff:
 			for _, name := range membersOn(s, e, c.Node, func(i *api.Instance) bool { return i.Failure != nil || i.Has(api.FlagHeldOff) }) {
 				out = append(out, "when the failure is fixed, on "+title+": srrctl clear "+name)
@@ -192,7 +211,7 @@ func changes(s *api.Snapshot, e *node.Explanation) (out []string) {
 			out = append(out, "on "+title+": srrctl undrain")
 		case c.Pinned || c.Maintained:
 			out = append(out, "on "+title+": srrctl maintenance off")
-		case c.Eligible() && c.Hold == selection.HoldsNothing:
+		case c.Eligible() && c.Hold == selection.HoldsNothing && anycast == nil:
 			out = append(out, "srrctl move "+unit+" "+title)
 		}
 	}

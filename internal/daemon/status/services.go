@@ -41,7 +41,7 @@ func newCatalog(src *Source, peers map[routerid.ID]*peer) *catalog {
 		i := &src.Core.Instances[k]
 		c.local[i.Spec.Name] = i
 		s := c.service(i.Spec.Name, i.Spec.Group, i.Spec.DependsOn, i.Spec.Addresses, i.Spec.Critical, i.Spec.Scope)
-		s.Local, s.CheckIntervalSeconds = true, i.Spec.CheckInterval.Seconds()
+		s.Local, s.CheckIntervalSeconds, s.Avoid = true, i.Spec.CheckInterval.Seconds(), i.Spec.Avoid
 		if src.Agent != nil {
 			s.Agent = src.Agent(i.Spec.Name)
 		}
@@ -101,7 +101,9 @@ func (c *catalog) addPeer(h *peer) {
 		s := c.service(b.Service, b.Group, b.DependsOn, b.Addresses, b.Critical, b.Scope)
 		c.learn(s.Unit(), b.Intent)
 		if doubted && !hasRecord(h.Instances, b.Service) {
-			s.Instances = append(s.Instances, h.unclear(unclear))
+			v := h.unclear(unclear)
+			markAnycast(&v, b.Anycast)
+			s.Instances = append(s.Instances, v)
 			continue
 		}
 		v := h.instance(r)
@@ -151,6 +153,7 @@ func (h *peer) instance(r *discovery.Record) api.Instance {
 		Digest: hexDigest(b.Digest), DeadAfterSeconds: b.DeadAfter.Seconds(), Attributes: b.Attributes,
 		Evidence: b.Evidence, Preflight: preflightView(&b.Evidence),
 	}
+	markAnycast(&v, b.Anycast)
 	switch {
 	case h.state.state == api.NodeDown, h.Node == nil:
 		v.LastKnown = h.state.at
@@ -180,6 +183,7 @@ func (c *catalog) localInstance(i *node.InstanceView) api.Instance {
 		Digest: hexDigest(i.Spec.Digest), DeadAfterSeconds: i.Spec.DeadAfter.Seconds(), Stays: i.Stays, Lacks: i.Lacks,
 		Evidence: i.Evidence, Preflight: preflightView(&i.Evidence),
 	}
+	markAnycast(&v, i.Anycast)
 	if i.State.Held() && !i.Flags.Has(discovery.Released) {
 		v.Hold = api.Held
 	}

@@ -45,6 +45,10 @@ func (a *assessor) assess() {
 		svc := &s.Services[i]
 		svc.Runs, svc.Why = w.Runs, w.Why
 		svc.Served, svc.Protected = &verdicts[2*i], &verdicts[2*i+1]
+		if svc.Anycast = a.anycast(svc); svc.Anycast != nil && w.Runs == api.Running {
+			*svc.Served, *svc.Protected = a.assessAnycast(svc, w.On)
+			continue
+		}
 		if w.Runs == api.Running {
 			*svc.Served, *svc.Protected = a.served(w.On[0]), a.protected(svc, w.On[0])
 			continue
@@ -52,6 +56,7 @@ func (a *assessor) assess() {
 		*svc.Served = notRunning(&w, a.intent(svc.Unit()))
 		*svc.Protected = *svc.Served
 	}
+	a.noteColocation()
 }
 
 func notRunning(w *diagnosis.Where, intent *api.Intent) api.Verdict {

@@ -8,10 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"srr/internal/alarm"
 	"srr/internal/api"
+	"srr/internal/base/clock"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/identity"
@@ -28,7 +30,8 @@ type PKI struct {
 	voters func() []lease.Member
 	syncer *certsync.Syncer
 	admit  enrol.Admit
-	alarms subsystem.AlarmSet // the loop owns it
+	alarms subsystem.AlarmSet     // the loop owns it
+	lost   atomic.Pointer[string] // the last result of lostFile; empty: none
 }
 
 // New reads this node's certificates. There may be none yet. Voters returns the current voters, if there are any.
@@ -40,6 +43,7 @@ func New(host subsystem.Host, voters func() []lease.Member) *PKI {
 	if err := p.store.Reload(); err != nil && !errors.Is(err, identity.ErrNoPKI) {
 		host.Log.Error("the certificates cannot be used; they are reloaded when the files change", "err", err)
 	}
+	p.findLostFile()
 	p.syncer = certsync.New(certsync.Options{
 		Identity: p.store, Dir: c.Paths.PKI, Node: c.Name, Directory: p.endpoints, Log: host.Log,
 		Alarm: func(subject, text string) {
@@ -64,6 +68,14 @@ func (p *PKI) Prepare(next *config.Config) (commit func(), err error) {
 // Run implements subsystem.Subsystem.
 func (p *PKI) Run(ctx context.Context) {
 	go p.store.Run(ctx)
+	go func() {
+		for range clock.Every(ctx, subsystem.TickInterval) {
+			if p.store.HasNodeCertificate() { // From now on the store reports a lost file.
+				return
+			}
+			p.findLostFile()
+		}
+	}()
 	p.syncer.Run(ctx)
 }
 
@@ -86,11 +98,16 @@ func (p *PKI) certificateAlarms(now time.Time) (out []api.Alarm) {
 		out = append(out, api.NewAlarm(alarm.Certificate, a))
 	}
 	if len(out) == 0 && !p.store.HasNodeCertificate() { // the store does not warn of a file that was missing at startup
-		if err := lostFile(p.host.Config().Paths.PKI); err != nil {
-			out = append(out, api.NewAlarm(alarm.Certificate, api.Alarm{Text: err.Error()}))
+		if text := *p.lost.Load(); text != "" {
+			out = append(out, api.NewAlarm(alarm.Certificate, api.Alarm{Text: text}))
 		}
 	}
 	return out
+}
+
+// findLostFile reads the disk, and so must not be called in the loop.
+func (p *PKI) findLostFile() {
+	p.lost.Store(new(subsystem.ErrorText(lostFile(p.host.Config().Paths.PKI))))
 }
 
 // Certificates lists this node's certificates, each with its warning, if any.

@@ -146,10 +146,17 @@ func (s *Shared) seeds() (members []history.Member) {
 }
 
 func (s *Shared) state() cluster.State {
+	state := s.stateInMemory()
+	state.HasCA = state.OptedIn && s.ca.HasKey()
+	return state
+}
+
+// stateInMemory lacks HasCA, which is read from the disk. The loop may call it.
+func (s *Shared) stateInMemory() cluster.State {
 	c, p := s.host.Config(), s.progress.Load()
 	return cluster.State{
 		OptedIn: c.OptedIn, Applied: p.applied, Seen: p.seen, Outdated: p.outdated, Fault: p.firstFault(),
-		Local: slices.Sorted(maps.Keys(c.Shadowed)), Editable: c.Console.Edit, HasCA: c.OptedIn && s.ca.HasKey(),
+		Local: slices.Sorted(maps.Keys(c.Shadowed)), Editable: c.Console.Edit,
 	}
 }
 

@@ -88,6 +88,11 @@ func (d *Daemon) loop(ctx context.Context) (err error) {
 	defer timer.Stop()
 	done := ctx.Done()
 	lastTick := bootTime()
+	onTick := func() {
+		tick = clock.Next(subsystem.TickInterval)
+		g.arm()
+		lastTick = d.tick(lastTick)
+	}
 	// No output is applied before rested. Deferred says that one is waiting for that.
 	rested, deferred := time.Duration(0), false
 	d.apply()
@@ -109,14 +114,17 @@ func (d *Daemon) loop(ctx context.Context) (err error) {
 		case <-timer.C:
 			d.host.Step(node.Tick{})
 		case <-tick:
-			tick = clock.Next(subsystem.TickInterval)
-			g.arm()
-			lastTick = d.tick(lastTick)
+			onTick()
 		case <-d.store.Notify():
 			d.checkDisk()
 		case <-done:
 			done = nil
 			d.beginStop()
+		}
+		select { // The select above picks at random, so a busy loop could pass over a due tick until the guard fires.
+		case <-tick:
+			onTick()
+		default:
 		}
 		began := bootTime()
 		if deferred = began < rested && !d.applier.Due(began); deferred {

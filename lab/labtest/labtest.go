@@ -112,15 +112,21 @@ func SaveLogsIfFailed(t *testing.T, l *lab.Lab) {
 // Machine is a host with its own systemd, see package machine.
 type Machine interface {
 	Journal() string
+	FullJournal() string
 	Close() error
 }
 
-// CleanupMachine closes a machine at the end of the test, and logs its journal first if the test has failed.
+// CleanupMachine closes a machine at the end of the test. If the test has failed, it first logs the end of the
+// machine's journal, and saves all of it in [LogDir].
 func (f *Fixture) CleanupMachine(name string, m Machine) {
 	t := f.T
 	t.Cleanup(func() {
 		if t.Failed() {
-			t.Logf("the journal of %s:\n%s", name, m.Journal())
+			file := filepath.Join(LogDir(t), name+".journal")
+			t.Logf("the journal of %s, in full in %s:\n%s", name, file, m.Journal())
+			if err := errors.Join(os.MkdirAll(LogDir(t), 0o755), os.WriteFile(file, []byte(m.FullJournal()), 0o644)); err != nil {
+				t.Log(err)
+			}
 		}
 		if err := m.Close(); err != nil {
 			t.Error(err)

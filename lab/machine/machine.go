@@ -151,8 +151,13 @@ func (m *Machine) Close() error {
 }
 
 // Journal returns the last lines of the machine's journal.
-func (m *Machine) Journal() string {
-	out, err := m.Run(context.Background(), "journalctl", "--no-pager", "-o", "short-monotonic", "-n", "100")
+func (m *Machine) Journal() string { return m.journal("100") }
+
+// FullJournal returns all lines of the machine's journal.
+func (m *Machine) FullJournal() string { return m.journal("all") }
+
+func (m *Machine) journal(lines string) string {
+	out, err := m.Run(context.Background(), "journalctl", "--no-pager", "-o", "short-monotonic", "--lines="+lines)
 	if err != nil {
 		return err.Error()
 	}

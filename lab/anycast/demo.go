@@ -79,9 +79,7 @@ func Demo(ctx context.Context, o Options) (err error) {
 
 func (s *show) start(ctx context.Context) (err error) {
 	s.printf("Starting the network (lab %s, timers %s) and srrd ... ", s.lab.Prefix(), s.Timers)
-	// WaitReady gives up after 20 s, which a busy machine may need.
-	ready := waiting.Wait(ctx, "the network", func() error { return s.lab.WaitReady(ctx) })
-	if err := errors.Join(ready, s.writeServerFiles()); err != nil {
+	if err := s.writeServerFiles(); err != nil {
 		return err
 	}
 	if err := s.startUpstream(); err != nil {
@@ -107,7 +105,10 @@ func (s *show) converged(ctx context.Context) error {
 	if err := s.cluster.Settled(ctx); err != nil {
 		return err
 	}
-	return errors.Join(awaitNextHops(ctx, s.lab, hosts, serviceAddr, staticAddr), s.lab.WaitRoute(ctx, "cl", serviceAddr))
+	if err := awaitNextHops(ctx, s.lab, hosts, serviceAddr, staticAddr); err != nil {
+		return err
+	}
+	return waiting.WaitTrue(ctx, "the client's routes", func() bool { return s.lab.HasRoute("cl", serviceAddr) && s.lab.HasRoute("cl", staticAddr) })
 }
 
 // playSteps runs all steps, also after one has failed, and prints the summary.

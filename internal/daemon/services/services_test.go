@@ -33,7 +33,8 @@ func TestRelease(t *testing.T) {
 			host, _ := subsystemtest.New(t, &config.Config{})
 			sv, b := New(host, Options{Processes: &process.Host{}}), &blocking{began: make(chan struct{})}
 			sv.agents.Store(&agentSet{called: map[string]agent.Agent{"web": b}})
-			sv.runner.Set(map[string]agent.Request{"web": {ID: 1, Service: "web", Primitive: service.Stop}})
+			sv.applied.calls = map[string]agent.Request{"web": {ID: 1, Service: "web", Primitive: service.Stop}}
+			sv.runner.Set(sv.applied.calls)
 			<-b.began
 			if sv.Release(detach); b.cancelled == detach {
 				t.Errorf("detach %t: cancelled %t", detach, b.cancelled)

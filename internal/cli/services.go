@@ -62,7 +62,7 @@ func (p *printer) printServices(s *api.Snapshot) {
 			place.style = yellow
 		}
 		protected := protectedCell(svc.Protected, s.At)
-		if a := svc.Anycast; a != nil && (w.Runs == api.Running || w.Outage()) {
+		if a := svc.Anycast; a != nil && w.Runs == api.Running {
 			place, protected = anycastCell(a), verdictCell(svc.Protected, s.At)
 			since, health, elsewhere = nil, slices.Compact(slices.Sorted(slices.Values(health))), []string{a.NotServing()}
 		}

@@ -147,7 +147,9 @@ func serviceRowOf(svc *api.Service, w diagnosis.Where) serviceRow {
 		n := svc.Anycast.On(i.RouterID)
 		return !i.Runs() || n != nil && !n.Serves()
 	}
-	r.Running = slices.DeleteFunc(r.Running, idle)
+	if r.Running = slices.DeleteFunc(r.Running, idle); w.Runs == api.Running && len(r.Running) == 0 {
+		r.Place = "no instance serves"
+	}
 	for _, inst := range svc.Select(idle) {
 		r.Elsewhere = append(r.Elsewhere, chipOf(svc, inst))
 	}

@@ -106,7 +106,9 @@ func (m *mirror) compare(state string, h *host.Host, view *status.View) {
 		for screen, says := range screens {
 			want := brief(&w)
 			if screen == "metrics" && w.Runs == api.Running {
-				want = fmt.Sprintf("on %d", len(w.On))
+				want = fmt.Sprintf("on %d", w.Copies())
+			} else if a := snap.Services[i].Anycast; a != nil && w.Runs == api.Running {
+				want = briefAnycast(screen, a)
 			}
 			if got, told := says[name]; told && got != want || !told && screen != "explain" && screen != "notices" {
 				m.Errorf("%s: %s says that %s is %q, and not %q (%s)", state, screen, name, got, want, w.Why)
@@ -124,6 +126,24 @@ func brief(w *diagnosis.Where) string {
 		return "?"
 	}
 	return "no"
+}
+
+// briefAnycast is the normal form for an anycast service that runs. The console names the serving nodes, and the other
+// screens count them.
+func briefAnycast(screen string, a *api.Anycast) string {
+	if screen != "console" {
+		return "on " + a.Summary()
+	}
+	var on []string
+	for _, n := range a.Nodes {
+		if n.Serves() {
+			on = append(on, n.Node)
+		}
+	}
+	if on == nil {
+		return "no"
+	}
+	return "on " + strings.Join(on, ", ")
 }
 
 func (m *mirror) srrctl(args ...string) string {
@@ -177,6 +197,11 @@ func explained(h *host.Host, snap *api.Snapshot) map[string]string {
 			out[svc.Name] = "no"
 		case strings.HasPrefix(verdict, "may run"):
 			out[svc.Name] = "?"
+		case strings.HasPrefix(verdict, "shares "):
+			out[svc.Name] = "on " + strings.Fields(verdict)[1]
+		case strings.HasPrefix(verdict, "is an anycast service: "):
+			count, _, _ := strings.Cut(strings.TrimPrefix(verdict, "is an anycast service: "), ",")
+			out[svc.Name] = "on " + count
 		default:
 			place, _, _ := strings.Cut(strings.TrimPrefix(verdict, "is on "), ":")
 			place, _, _ = strings.Cut(place, ", ahead of")

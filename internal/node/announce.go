@@ -81,7 +81,7 @@ func (n *Node) mayAnnounce(i *instance) bool {
 		return false
 	}
 	if !n.medium.up {
-		return n.inMediumGrace(i) || n.awaitsFirstMedium(i)
+		return n.inMediumGrace(i) || n.awaitsFirstMedium(i) && !i.allWithheld()
 	}
 	if n.keptWhileJoining(i) {
 		return !i.allWithheld()

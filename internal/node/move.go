@@ -95,6 +95,9 @@ func (n *Node) unitVerb(u *unit, c Command) (string, error) {
 		if u.Anycast {
 			return "", refuse("%s is an anycast service, which runs on every node; to take one node out, run `srrctl drain` or `srrctl deactivate %[1]s` there", u.Key)
 		}
+		if id := u.view.anycastHolder(); id != 0 {
+			return "", refuse("%s runs as an anycast service on %s, but is not one on this node; configure it alike on all nodes first", u.Key, id)
+		}
 		if c.Verb == Start {
 			c.Node = n.opt.RouterID
 		}

@@ -49,7 +49,8 @@ func (n *Node) startUp(i *instance) {
 	case sameBoot && saved.State == service.Started && i.state == service.Inactive && n.mayAdopt(i, found):
 		i.want.active = false
 		n.set(i, service.EvAdopt, service.Adopted, found.Text)
-		i.serving.ready, i.serving.inherited = true, !i.spec.Resource()
+		i.serving.ready, i.serving.inherited = true, !i.spec.Resource() && len(found.Announced) > 0
+		i.anycast.failing = i.unit.Anycast && i.spec.HasCheck && len(found.Announced) == 0 // until its check succeeds
 		i.address.withheld = without(i.spec.Addresses, found.Announced)
 		i.check.every, i.check.startupDeadline = 0, 0
 		i.unit.rankMoved = n.now.Boot
@@ -74,12 +75,13 @@ func (n *Node) startUp(i *instance) {
 }
 
 // mayAdopt reports whether the service still runs and has an address left. The last address renewal is then more
-// recent than the lifetime on which dead_after is based.
+// recent than the lifetime on which dead_after is based. An anycast instance needs none, since it runs on while its
+// route is withdrawn; it announces nothing before it has joined.
 func (n *Node) mayAdopt(i *instance, f Found) bool {
 	if hasProcesses(&i.spec) && !f.Running && !n.maintenance() { // in maintenance, a dead service is adopted and recovered later
 		return false
 	}
-	return i.spec.Resource() || len(f.Announced) > 0
+	return i.spec.Resource() || len(f.Announced) > 0 || i.unit.Anycast
 }
 
 // stopLeftover moves an instance that may be running directly to Stopping.

@@ -190,7 +190,7 @@ func (n *Node) restartInPlace(i *instance, reason service.Reason, text string) b
 // it, since it may be needed again at any time.
 func (n *Node) restartWithdrawn(i *instance) {
 	a := &i.anycast
-	if !a.failing || a.withdrawnAt == 0 || i.restart.due || i.check.every != 0 || !hasProcesses(&i.spec) || n.maintenance() {
+	if !a.failing || i.checked.at.IsZero() || a.withdrawnAt == 0 || i.restart.due || i.check.every != 0 || !hasProcesses(&i.spec) || n.maintenance() {
 		return
 	}
 	if at := a.withdrawnAt + anycastLinger; n.now.Boot < at {

@@ -33,6 +33,7 @@ type definition struct {
 	hosts    []string
 	resource bool
 	check    bool
+	anycast  int // the minimum; 0: a singleton
 	line     int // index of the script line that defines it
 }
 
@@ -52,6 +53,8 @@ func newCluster(seed uint64) *cluster {
 	c.overlap(script.Stream(seed, "overlap"))
 	c.strict(script.Stream(seed, "strict"))
 	c.reconcile(script.Stream(seed, "reconcile"))
+	c.anycast(script.Stream(seed, "anycast"))
+	c.avoid(script.Stream(seed, "avoid"))
 	c.say("boot")
 	return c
 }

@@ -42,6 +42,7 @@ func NewPlan(seed uint64) *Plan {
 	f := &faults{cluster: c, random: script.Stream(seed, "faults")}
 	p.Faults, p.drawn = f.schedule(), f.drawn
 	p.breakStandby(c, script.Stream(seed, "standby"))
+	p.breakAnycast(c, script.Stream(seed, "anycast faults"))
 	p.repair(c, script.Stream(seed, "repair"))
 	p.End = calmBefore + calmFor
 	return p

@@ -98,10 +98,10 @@ func execute(p *Plan, w *script.World, watch *property.Watch, stop func() bool) 
 	return acts(w, watch, p.Core, stop)
 }
 
-// acts runs the scenarios that must work in a cluster at rest: failing checks of addresses, planned moves, failover
-// from a dead node and its return, failover from a permanently silent srrd, the expiry of a failure's penalty, and a
-// move beside a hung service. An operator resolves the nodes' warnings before each further failure, because only an
-// operator can confirm that a rebooted host holds nothing.
+// acts runs the scenarios that must work in a cluster at rest: failing checks of addresses, anti-affinity, planned moves,
+// failover from a dead node and its return, failover from a permanently silent srrd, the expiry of a failure's penalty,
+// and a move beside a hung service. An operator resolves the nodes' warnings before each further failure, because only
+// an operator can confirm that a rebooted host holds nothing.
 func acts(w *script.World, watch *property.Watch, core []string, stop func() bool) error {
 	for _, act := range []struct {
 		begin func() (check func())
@@ -110,6 +110,8 @@ func acts(w *script.World, watch *property.Watch, core []string, stop func() boo
 		{watch.HealthyHolder, property.HealthyWithin},
 		{watch.HealthyHolder, property.HealthyWithin},
 		{watch.Recover, property.HealthyWithin},
+		{watch.Colocate, watch.ColocateWithin()},
+		{watch.Separate, watch.ColocateWithin()},
 		{watch.Moves, property.MoveWithin},
 		{watch.Takeover, watch.TakeoverWithin()},
 		{watch.UsableAgain, watch.UsableWithin()},

@@ -125,3 +125,13 @@ func (h *Host) plan(c *node.Call) outcome {
 	}
 	return a
 }
+
+// HasFaultyPrimitive reports whether a primitive of a service other than its check misbehaves.
+func (h *Host) HasFaultyPrimitive(name string) bool {
+	for of := range h.behave {
+		if of.service == name && of.primitive != service.Check {
+			return true
+		}
+	}
+	return false
+}

@@ -124,3 +124,21 @@ func (h *Host) FailsCheck(name string) bool {
 	}
 	return h.behaviour(name, service.Check) != Works
 }
+
+// Health returns the true health of a service; unknown if its check flaps or cannot run.
+func (h *Host) Health(name string) service.Health {
+	s := h.spec(name)
+	switch b := h.behaviour(name, service.Check); {
+	case s.Primitives[service.Start] && !h.Runs(name):
+		return service.Down
+	case !s.HasCheck:
+	case b == CannotRun || b == Flaps:
+		return service.Unknown
+	case b == Down || b == Fails || b == Hangs:
+		return service.Down
+	}
+	return service.Up
+}
+
+// CheckFlaps reports whether the check of a service is up and down in turn.
+func (h *Host) CheckFlaps(name string) bool { return h.behaviour(name, service.Check) == Flaps }

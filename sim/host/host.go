@@ -292,6 +292,9 @@ func (h *Host) SetDisk(mode string) error {
 	return nil
 }
 
+// DiskWorks reports whether the disk has no fault.
+func (h *Host) DiskWorks() bool { return h.disk.mode == DiskGood }
+
 // KillOSPF ends ospfd. Its client loses the connection at once.
 func (h *Host) KillOSPF() {
 	if !h.on || !h.Router.Running() {

@@ -112,7 +112,7 @@ var mutants = []mutant{
 	bug("forget what could not be stopped", "node/restore.go",
 		"case sameBoot && saved.State.Held():", "case false:"),
 	bug("adopt what has no address any more", "node/restore.go",
-		"return i.spec.Resource() || len(f.Announced) > 0", "return true"),
+		"return i.spec.Resource() || len(f.Announced) > 0 || i.unit.Anycast", "return true"),
 
 	bug("let others have the last word outside", "node/publish.go",
 		"if i.state == service.Started && i.spec.Primitives[service.Publish] {", "if false {"),
@@ -120,6 +120,24 @@ var mutants = []mutant{
 		"case p.due || every == 0:", "case true:"),
 	bug("leave a delayed write for a whole period", "node/publish.go",
 		"min(publishConfirm, every)", "every"),
+
+	// Anycast and anti-affinity.
+	bug("anycast: withdraw without a quiet time", "node/anycast.go",
+		"return n.now.Boot >= a.echoedAt+yieldQuiet && ", "return "),
+	bug("anycast: drain in no order", "node/anycast_state.go",
+		" && f.Node > n.opt.RouterID", ""),
+	bug("anycast: count unhealthy peers", "node/anycast_state.go",
+		"return m.Serving() && ", "return m.Flags.Has(discovery.Announced) && "),
+	bug("anycast: stay withdrawn below the minimum", "node/anycast.go",
+		"return n.othersPresumed(i) >= minimum\n", "return true\n"),
+	bug("anycast: stop without lingering", "node/anycast.go",
+		"return anycastLinger", "return 0"),
+	{"anycast: ignore a singleton", []edit{
+		{"node/anycast_state.go", " && members[0].Anycast.Min > 0", ""},
+		{"node/membership/hold.go", "if s.Record.Instance.Anycast.Min == 0 {", "if false {"},
+	}},
+	bug("anti-affinity: miss the arrival of the avoided service", "node/avoid.go",
+		"return i.state.Held() || ", "return "),
 
 	// Selection of the holder.
 	bug("start without waiting for others", "node/rules.go",
@@ -135,7 +153,7 @@ var mutants = []mutant{
 	bug("rank oneself before equals", "node/ranking.go",
 		"selection.Rank(v.order)", "selection.Rank(v.order[1:])"),
 	bug("let a check take the last holder away", "node/started.go",
-		"&& n.lastHolder(i) {", "&& false {"),
+		"&& n.lastHolder(i):", "&& false:"),
 	bug("touch what runs in maintenance", "node/rules.go",
 		"if n.maintenance() && !i.want.inactive && !n.admin.leaving &&", "if n == nil &&"),
 

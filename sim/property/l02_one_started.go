@@ -47,6 +47,9 @@ func (c *calm) notOne(s *service.Spec) string {
 	if len(reached) == 0 && c.leftAlone(s) {
 		return ""
 	}
+	if onlyAnycast(reached, s.Name) { // L15 checks their routes
+		return ""
+	}
 	if len(reached) != 1 {
 		return fmt.Sprintf("%s runs on %s (%s)", s.Name, names(reached), c.where(s.Name))
 	}

@@ -39,6 +39,8 @@ func (w *Watch) Finish() {
 		{"L2 one started", oneStarted},
 		{"L3 no duplicates", noDuplicates},
 		{"L13 last word", w.registry.lastWord},
+		{anycastAtRestName, w.anycast.check},
+		{separatedName, separated},
 		{"L9 reasons", reasons},
 		{"L10 equal views", equalViews},
 		{"L10 equal databases", equalDatabases},

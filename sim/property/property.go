@@ -43,6 +43,7 @@ type Watch struct {
 	victim     *host.Host // of the takeover
 	partners   *partners
 	registry   *registry
+	anycast    *anycastAtRest
 	display    Display
 	verdicts   *verdicts // nil: there is no display
 	Violations []Violation
@@ -58,6 +59,10 @@ func (w *Watch) Begin(world *script.World) {
 	w.world = world
 	t := newTruth(world)
 	w.partners, w.registry = &partners{map[partner]bool{}}, &registry{w, map[string]entry{}, map[string]*host.Host{}}
+	w.anycast = &anycastAtRest{t, w, map[string]time.Duration{}}
+	withdrawals := &withdrawal{truth: t, watch: w}
+	w.onStep(w.anycast.step)
+	w.onStep(withdrawals.step)
 	w.properties = []named{
 		{"truth", t}, // first, since the others query it
 		{"R1 adoption", &adoption{map[*host.Host]map[string]time.Duration{}}},
@@ -79,12 +84,27 @@ func (w *Watch) Begin(world *script.World) {
 		{"S21 no panic", &noPanic{}},
 		{"S22 maintenance", &maintenance{t, map[*host.Host]bool{}}},
 		{"S23 overlap", &overlap{t, w, map[unitOn]time.Duration{}}},
+		{"S25 anycast withdrawal", withdrawals},
+		{"S26 anycast linger", &linger{t, map[process]time.Duration{}}},
+		{"S27 steady routes", &steady{truth: t, announced: map[process]int{}}},
+		{anycastAtRestName, w.anycast},
 	}
 	if w.display != nil {
 		w.verdicts = newVerdicts(w, t)
 		w.properties = append(w.properties, named{verdictsName, w.verdicts})
 	}
 	w.choices()
+}
+
+// onStep calls do before each command.
+func (w *Watch) onStep(do func(script.Step)) {
+	before := w.world.Steps
+	w.world.Steps = func(s script.Step) {
+		if before != nil {
+			before(s)
+		}
+		do(s)
+	}
 }
 
 // See checks one effect.

@@ -10,7 +10,7 @@ import (
 )
 
 // adoption is R1 for a starting daemon: a running service is adopted only while its address is still present. Once that
-// has expired, other nodes may rely on the service being free.
+// has expired, other nodes may rely on the service being free. Anycast instances do not exclude each other.
 type adoption struct {
 	withdrawn map[*host.Host]map[string]time.Duration // when the kernel lost the address last
 }
@@ -32,7 +32,7 @@ func (p *adoption) see(e *host.Effect) string {
 const probed = 200 * time.Millisecond
 
 func (p *adoption) adopted(e *host.Effect, s *service.Spec) string {
-	if s.Resource() || e.Host.Announces(s.Name) {
+	if s.Resource() || s.Anycast > 0 || e.Host.Announces(s.Name) {
 		return ""
 	}
 	if at, ever := p.withdrawn[e.Host][s.Name]; ever && e.At < at+probed {

@@ -9,7 +9,7 @@ import (
 )
 
 // noDoubleStart is S6: no service is started while another reachable node holds it, unless that node hands it over in a
-// move that may overlap.
+// move that may overlap, or both are anycast.
 type noDoubleStart struct{ *truth }
 
 func (p *noDoubleStart) see(e *host.Effect) string {
@@ -23,7 +23,7 @@ func (p *noDoubleStart) see(e *host.Effect) string {
 			continue
 		}
 		since, held := p.holds(o, s)
-		if held && p.knows(e.Host, o, name, since) && !p.excused(e.Host, o) && !p.world.Lied(o, name) {
+		if held && !p.siblings(e.Host, o, name, since) && p.knows(e.Host, o, name, since) && !p.excused(e.Host, o) && !p.world.Lied(o, name) {
 			return fmt.Sprintf("%s starts %s while %s holds it since %.3f", e.Host.Name, name, o.Name, since.Seconds())
 		}
 	}

@@ -22,7 +22,7 @@ func (p *noStartWithoutRecord) see(e *host.Effect) string {
 		if o == e.Host || o.Spec(name) == nil || p.stoodStill(e.Host) || p.stoodStill(o) || p.world.Lied(o, name) {
 			continue
 		}
-		if since, held := p.holds(o, s); held && p.recordInFlight(e.Host, o, name, since) {
+		if since, held := p.holds(o, s); held && !p.siblings(e.Host, o, name, since) && p.recordInFlight(e.Host, o, name, since) {
 			return fmt.Sprintf("%s starts %s, which %s holds since %.3f, without its record", e.Host.Name, name, o.Name, since.Seconds())
 		}
 	}

@@ -17,7 +17,7 @@ type silence struct {
 }
 
 // promise is until when a silent node may hold a service; never: 0.
-type promise struct{ at, deadAfter time.Duration }
+type promise struct{ began, at, deadAfter time.Duration }
 
 // detachFor is the absence that a detaching daemon announces: the lifetime of its addresses, and 2 s.
 const detachFor = time.Minute + 2*time.Second
@@ -48,7 +48,7 @@ func (p *silence) end(e *host.Effect) {
 		if e.Text == "detached" && d > 0 {
 			d = max(d, detachFor)
 		}
-		m[s.Name] = promise{e.At, d}
+		m[s.Name] = promise{x.began, e.At, d}
 	}
 	p.ended[e.Host] = m
 }
@@ -59,7 +59,7 @@ func (p *silence) start(e *host.Effect, name string) string {
 		if !held || o == e.Host || p.world.Confirmed(o, name) >= x.at || x.deadAfter > 0 && e.At >= x.at+script.Shortest(x.deadAfter) || p.stoodStill(e.Host) || p.stoodStill(o) || p.world.LostPast(o) {
 			continue
 		}
-		if p.mutual(e.Host, o, x.at) && !p.stillHandsOver(e.Host, o, name) {
+		if p.mutual(e.Host, o, x.at) && !p.siblings(e.Host, o, name, x.began) && !p.stillHandsOver(e.Host, o, name) {
 			return fmt.Sprintf("%s starts %s, %.3f s after srrd on %s ended while it held it", e.Host.Name, name, (e.At - x.at).Seconds(), o.Name)
 		}
 	}

@@ -13,7 +13,6 @@ import (
 // tries to start a service only a few times, and then with the exponential backoff of the last resort.
 type carousel struct {
 	*truth
-	daemons time.Duration // when a srrd began or ended last, anywhere
 	cause   time.Duration // time of the last external cause
 	starts  map[attempt]tally
 	recalls map[attempt]bool // the start asked to be called again, which is not a new attempt
@@ -31,9 +30,6 @@ type tally struct {
 }
 
 func (p *carousel) see(e *host.Effect) string {
-	if e.Kind == host.DaemonBegan || e.Kind == host.DaemonEnded {
-		p.daemons = e.At
-	}
 	if e.Kind == host.CallEnded && e.Call.Primitive == service.Start {
 		p.recalls[attempt{e.Host, e.Service}] = e.Result.Outcome == service.NotFinished
 	}
@@ -41,7 +37,7 @@ func (p *carousel) see(e *host.Effect) string {
 	if name == "" || p.recalls[attempt{e.Host, name}] {
 		return ""
 	}
-	if cause := max(p.daemons, p.world.Stepped(), p.world.Disturbed()); cause != p.cause {
+	if cause := max(p.daemonChanged, p.world.Stepped(), p.world.Disturbed()); cause != p.cause {
 		p.cause = cause
 		clear(p.starts)
 	}

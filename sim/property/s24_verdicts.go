@@ -75,13 +75,7 @@ type outage struct {
 
 func newVerdicts(w *Watch, t *truth) *verdicts {
 	p := &verdicts{truth: t, watch: w, screens: map[*host.Host]*screen{}, down: map[string]outage{}}
-	before := t.world.Steps
-	t.world.Steps = func(s script.Step) {
-		if before != nil {
-			before(s)
-		}
-		p.step(s)
-	}
+	w.onStep(p.step)
 	return p
 }
 
@@ -119,7 +113,7 @@ func (p *verdicts) observer(qualifies func(*host.Host) bool) *host.Host {
 func (p *verdicts) see(e *host.Effect) string {
 	switch e.Kind {
 	case host.ProcessEnded, host.AddressWithdrawn:
-		if _, known := p.down[e.Service]; !known && !p.answered(e.Service) {
+		if _, known := p.down[e.Service]; !known && !p.answered(e.Service) && !p.world.Anycast(e.Service) {
 			p.down[e.Service] = outage{e.At, e.Host}
 			p.planOutages(p.world.Timers.Detect() + reportedWithin)
 		}
@@ -257,7 +251,7 @@ func (p *verdicts) checkHealthy() {
 	}
 	shown, flawless := p.status(h), !p.anyHost(offersNothing)
 	for _, u := range p.world.Units() {
-		if p.differs(u) {
+		if p.differs(u) || p.world.Anycast(u.Name) {
 			flawless = false
 			continue
 		}
@@ -360,7 +354,7 @@ func (p *verdicts) protected(h *host.Host, staleByNow bool) (covers []cover) {
 		for _, s := range p.world.Members(u) {
 			v := shown.Services[s.Name]
 			c := cover{s, p.world.Host(v.Served.Node), p.world.Host(v.Protected.Node)}
-			if !v.Served.Yes || !v.Protected.Yes || c.successor != nil && c.successor.ReportsStopped() && !staleByNow {
+			if p.world.Anycast(s.Name) || !v.Served.Yes || !v.Protected.Yes || c.successor != nil && c.successor.ReportsStopped() && !staleByNow {
 				continue
 			}
 			if why := p.cannotSucceed(c); why != "" {
@@ -407,7 +401,11 @@ func (p *verdicts) beforeLoss(victim *host.Host) {
 			return // a further fault, or the victim was the only path between other nodes
 		}
 		for _, c := range covers {
-			if name := c.spec.Name; p.successors[name] != c.successor {
+			name := c.spec.Name
+			if p.successors[name] != nil && len(p.avoided(c.spec.Unit())) > 0 {
+				continue // a service that it avoids may have failed over to the named successor
+			}
+			if p.successors[name] != c.successor {
 				p.fail("%s showed %s on %s as protected by %s, which has not taken it over (%s)", h.Name, name, victim.Name, c.successor.Name, (&calm{truth: p.truth}).where(name))
 			}
 		}

@@ -16,7 +16,8 @@ type truth struct {
 	ended map[*host.Host]time.Duration // when srrd ended last
 	began map[*host.Host]time.Duration // and began
 	// renewed is until when the last srrd that has ended may have renewed addresses.
-	renewed map[*host.Host]time.Duration
+	renewed       map[*host.Host]time.Duration
+	daemonChanged time.Duration // when any srrd began or ended last
 }
 
 // holding is how a machine holds a service.
@@ -54,6 +55,9 @@ func (t *truth) see(e *host.Effect) string {
 		}
 	case host.Said:
 		x := t.held[e.Host][e.Event.Subject]
+		if x != nil && e.Event.Reason == service.Adopted && isAnycast(e.Host, e.Event.Subject) && !e.Host.Announces(e.Event.Subject) {
+			x.began = e.At // it may have been free meanwhile
+		}
 		if x != nil && e.Event.Reason == service.HandsOver {
 			x.handsOver = true
 		}
@@ -61,12 +65,12 @@ func (t *truth) see(e *host.Effect) string {
 			x.released = e.Host.Spec(e.Event.Subject).Release == service.ReleaseAddress
 		}
 	case host.DaemonBegan:
-		t.began[e.Host] = e.At
+		t.began[e.Host], t.daemonChanged = e.At, e.At
 	case host.DaemonEnded:
 		if t.began[e.Host] >= t.ended[e.Host] { // a daemon that exits during start-up has renewed nothing
 			t.renewed[e.Host] = e.At
 		}
-		t.ended[e.Host] = e.At
+		t.ended[e.Host], t.daemonChanged = e.At, e.At
 	}
 	return ""
 }

@@ -46,19 +46,24 @@ func address(_ *World, h *host.Host, l Line) error {
 	return h.RefuseAddress(l.Words[2], l.Words[3] == "refused")
 }
 
-// configure changes the preference of a service on one machine, by reload.
+// configure changes the preference or the anycast minimum of a service on one machine, by reload.
 func (w *World) configure(l Line) error {
 	h := w.byName[l.Words[1]]
-	if h == nil || len(l.Options) != 1 || l.Options[0].Key != "pref" {
-		return fmt.Errorf("usage: configure HOST SERVICE pref=NUMBER")
+	if h == nil || len(l.Options) != 1 || l.Options[0].Key != "pref" && l.Options[0].Key != "anycast" {
+		return fmt.Errorf("usage: configure HOST SERVICE pref=NUMBER|anycast=MIN")
 	}
 	n, err := number(l.Options[0].Value)
 	if err != nil {
 		return err
 	}
 	for _, d := range w.services {
-		if d.spec.Name == l.Words[2] || d.spec.Group != "" && d.spec.Group == l.Words[2] {
+		switch {
+		case d.spec.Name != l.Words[2] && d.spec.Group != l.Words[2]:
+		case l.Options[0].Key == "pref":
 			d.preference[h.Name] = n
+		default:
+			d.anycast[h.Name] = n
+			w.anycast.services[d.spec.Name], w.anycast.switched[place{h, d.spec.Name}] = true, w.Queue.Now()
 		}
 	}
 	h.Reconfigure(w.specs(h.Name))

@@ -77,7 +77,7 @@ func init() { // avoids an initialization cycle: boot runs the pending commands
 		"check":     {"check HOST SERVICE HOW", 4, (*World).behaveCheck},
 		"address":   {"address HOST SERVICE refused|ok", 4, onHost(address)},
 		"die":       {"die HOST SERVICE", 3, onHost(func(_ *World, h *host.Host, l Line) error { h.Die(l.Words[2]); return nil })},
-		"configure": {"configure HOST SERVICE pref=NUMBER", 3, (*World).configure},
+		"configure": {"configure HOST SERVICE pref=NUMBER|anycast=MIN", 3, (*World).configure},
 		"stale":     {"stale HOST", 2, onHost(func(_ *World, h *host.Host, _ Line) error { h.StopReports(); return nil })},
 		"exhaust":   {"exhaust NODE", 2, onNode(func(_ *World, n node) { n.router.Exhaust() })},
 		"mend":      {"mend NODE", 2, onNode((*World).mend)},

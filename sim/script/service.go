@@ -17,7 +17,8 @@ type definition struct {
 	hosts      []string       // nil: all
 	preference map[string]int // where it is not the default
 	digest     map[string]byte
-	noOverlap  []string // hosts whose configuration does not allow overlap
+	anycast    map[string]int // where the minimum differs; 0: a singleton
+	noOverlap  []string       // hosts whose configuration does not allow overlap
 }
 
 // on returns the service as configured on a machine.
@@ -30,6 +31,12 @@ func (d *definition) on(name string) (service.Spec, bool) {
 		s.Preference = p
 	}
 	s.Digest[0] ^= d.digest[name]
+	if least, ok := d.anycast[name]; ok {
+		s.Anycast = least
+	}
+	if s.Anycast > 0 {
+		s.Digest[1]++
+	}
 	s.Overlap = s.Overlap && !slices.Contains(d.noOverlap, name)
 	return s, true
 }
@@ -41,7 +48,7 @@ func (w *World) define(l Line) error {
 		return fmt.Errorf("service: which?")
 	}
 	name := l.Words[1]
-	d := &definition{spec: defaults(name, len(w.services)), preference: map[string]int{}, digest: map[string]byte{}}
+	d := &definition{spec: defaults(name, len(w.services)), preference: map[string]int{}, digest: map[string]byte{}, anycast: map[string]int{}}
 	for _, flag := range l.Words[2:] {
 		if err := d.flag(flag); err != nil {
 			return err
@@ -54,6 +61,9 @@ func (w *World) define(l Line) error {
 	}
 	d.settle(w)
 	w.services = append(w.services, d)
+	if d.spec.Anycast > 0 {
+		w.anycast.services[name] = true
+	}
 	slices.SortFunc(w.services, func(a, b *definition) int { return strings.Compare(a.spec.Name, b.spec.Name) })
 	return nil
 }
@@ -145,6 +155,15 @@ func (d *definition) option(o Option) (err error) {
 		s.DrainFor, err = duration(o.Value)
 	case "no-overlap":
 		d.noOverlap = strings.Split(o.Value, ",")
+	case "anycast":
+		s.Anycast, err = number(o.Value)
+		s.Primitives[service.Publish] = false
+	case "singleton":
+		for _, h := range strings.Split(o.Value, ",") {
+			d.anycast[h] = 0
+		}
+	case "avoid":
+		s.Avoid = append(s.Avoid, strings.Split(o.Value, ",")...)
 	case "restarts":
 		s.Restarts, err = number(o.Value)
 	case "priority":

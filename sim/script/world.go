@@ -32,6 +32,7 @@ type World struct {
 	pending  map[string]*host.Config // hosts that are being defined
 	order    []string
 	services []*definition
+	anycast  anycastHistory
 
 	disturbed time.Duration
 	stepped   time.Duration
@@ -40,6 +41,20 @@ type World struct {
 	forgetful map[*host.Host]bool // its state file was taken away or damaged, or is on a disk that lies
 	lied      map[place]bool      // a stop may have falsely reported success
 	confirmed map[place]time.Duration
+}
+
+// anycastHistory records which services are anycast on some host or have been, and the reloads that set their mode.
+type anycastHistory struct {
+	services map[string]bool
+	switched map[place]time.Duration
+}
+
+// Anycast reports whether a service is anycast on some host, or has been.
+func (w *World) Anycast(name string) bool { return w.anycast.services[name] }
+
+// Switched returns when a reload last set the anycast minimum of a service on a machine; 0: never.
+func (w *World) Switched(h *host.Host, name string) time.Duration {
+	return w.anycast.switched[place{h, name}]
 }
 
 // place is a service on a machine.
@@ -53,7 +68,8 @@ func New(seed uint64, observe func(*host.Effect)) *World {
 	w := &World{
 		badDisk: map[*host.Host]bool{}, setBack: map[*host.Host]bool{}, lied: map[place]bool{}, forgetful: map[*host.Host]bool{}, confirmed: map[place]time.Duration{},
 		byName: map[string]*host.Host{}, pending: map[string]*host.Config{},
-		random: Stream(seed, "network"), Broken: Assumptions{},
+		anycast: anycastHistory{map[string]bool{}, map[place]time.Duration{}},
+		random:  Stream(seed, "network"), Broken: Assumptions{},
 		Timers: network.Timers{
 			Hello: time.Second, Dead: 4 * time.Second, Retransmit: 5 * time.Second,
 			BFD: 350 * time.Millisecond, LSInterval: 5 * time.Second,

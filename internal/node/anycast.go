@@ -18,6 +18,9 @@ const (
 	yieldQuiet = 250 * time.Millisecond
 	// anycastLinger is how long a withdrawn instance still responds, while the routers converge.
 	anycastLinger = time.Second
+	// recalledFor is how long an instance that a drained node had to start keeps running after its withdrawal. A peer
+	// whose check flaps would otherwise start and stop it each time.
+	recalledFor = time.Minute
 )
 
 // isAnycast reports whether the service may run on all nodes at once. The configuration refuses the conflicting
@@ -50,6 +53,7 @@ func (n *Node) stepAnycast(i *instance) {
 		return
 	}
 	n.watchSilent(i)
+	i.unit.recalled = n.baseFlags().Has(discovery.Drained) && (i.unit.recalled || !i.state.Held())
 	if y := n.yield(i); y != a.yield {
 		a.yield, a.echoedAt, i.changed = y, 0, true
 	}
@@ -121,7 +125,13 @@ func drainedAnycast(n *Node, i *instance) objection {
 	if !i.unit.Anycast || !n.baseFlags().Has(discovery.Drained) {
 		return objection{}
 	}
-	if n.admin.flags.Has(discovery.DrainHard) || i.anycast.withdrawnAt != 0 || i.state == service.Starting && n.othersPresumed(i) >= i.spec.Anycast {
+	switch at := i.anycast.withdrawnAt; {
+	case n.admin.flags.Has(discovery.DrainHard):
+		return objection{reason: service.Drained}
+	case i.unit.recalled && at == 0:
+	case i.unit.recalled && n.now.Boot < at+recalledFor:
+		return objection{until: at + recalledFor}
+	case at != 0, i.state == service.Starting && n.othersPresumed(i) >= i.spec.Anycast:
 		return objection{reason: service.Drained}
 	}
 	return objection{}

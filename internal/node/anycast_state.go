@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/service"
 )
@@ -77,14 +76,4 @@ func (i *instance) floodedAnycast() discovery.Anycast {
 // sibling reports whether a node's instances run beside that of this node.
 func (u *unit) sibling(members []*discovery.Instance) bool {
 	return u.Anycast && len(members) == 1 && members[0].Anycast.Min > 0
-}
-
-// anycastHolder returns another node on which the unit is active as an anycast service, or 0.
-func (v *view) anycastHolder() routerid.ID {
-	for _, f := range v.facts[1:] {
-		if v.active(f.Node) && f.Members[0].Anycast.Min > 0 {
-			return f.Node
-		}
-	}
-	return 0
 }

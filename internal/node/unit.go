@@ -50,6 +50,7 @@ type waiting struct {
 	drain                drain
 	lastTry              time.Duration // last resort
 	tries                int
+	recalled             bool // anycast: this node was already drained when it started the instance
 }
 
 func (u *unit) priority() int {

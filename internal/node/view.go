@@ -159,3 +159,13 @@ func (v *view) served() bool { return v.holder != 0 && !v.holderUnreached() }
 func (v *view) holderUnreached() bool {
 	return slices.ContainsFunc(v.order, func(c selection.Candidate) bool { return c.Node == v.holder && c.Unreached })
 }
+
+// anycastHolder returns another node on which the unit is active as an anycast service, or 0.
+func (v *view) anycastHolder() routerid.ID {
+	for _, f := range v.facts[1:] {
+		if v.active(f.Node) && f.Members[0].Anycast.Min > 0 {
+			return f.Node
+		}
+	}
+	return 0
+}

@@ -113,7 +113,7 @@ func (p *verdicts) observer(qualifies func(*host.Host) bool) *host.Host {
 func (p *verdicts) see(e *host.Effect) string {
 	switch e.Kind {
 	case host.ProcessEnded, host.AddressWithdrawn:
-		if _, known := p.down[e.Service]; !known && !p.answered(e.Service) && !p.world.Anycast(e.Service) {
+		if _, known := p.down[e.Service]; !known && !p.answered(e.Service) {
 			p.down[e.Service] = outage{e.At, e.Host}
 			p.planOutages(p.world.Timers.Detect() + reportedWithin)
 		}
@@ -251,7 +251,7 @@ func (p *verdicts) checkHealthy() {
 	}
 	shown, flawless := p.status(h), !p.anyHost(offersNothing)
 	for _, u := range p.world.Units() {
-		if p.differs(u) || p.world.Anycast(u.Name) {
+		if p.differs(u) {
 			flawless = false
 			continue
 		}
@@ -354,7 +354,11 @@ func (p *verdicts) protected(h *host.Host, staleByNow bool) (covers []cover) {
 		for _, s := range p.world.Members(u) {
 			v := shown.Services[s.Name]
 			c := cover{s, p.world.Host(v.Served.Node), p.world.Host(v.Protected.Node)}
-			if p.world.Anycast(s.Name) || !v.Served.Yes || !v.Protected.Yes || c.successor != nil && c.successor.ReportsStopped() && !staleByNow {
+			if p.world.Anycast(s.Name) {
+				p.checkAnycast(h, s.Name, v)
+				continue
+			}
+			if !v.Served.Yes || !v.Protected.Yes || c.successor != nil && c.successor.ReportsStopped() && !staleByNow {
 				continue
 			}
 			if why := p.cannotSucceed(c); why != "" {
@@ -364,6 +368,15 @@ func (p *verdicts) protected(h *host.Host, staleByNow bool) (covers []cover) {
 		}
 	}
 	return covers
+}
+
+// checkAnycast checks that an anycast service which a host shows as protected could lose any one node. L4 checks that
+// the others then serve it.
+func (p *verdicts) checkAnycast(h *host.Host, name string, v Verdicts) {
+	able := slices.DeleteFunc(slices.Clone(p.world.Hosts), func(o *host.Host) bool { return o.Spec(name) == nil || !o.Awake() })
+	if v.Served.Yes && v.Protected.Yes && len(able) < 2 {
+		p.fail("%s shows %s as protected, but only %s could serve it", h.Name, name, names(able))
+	}
 }
 
 // cannotSucceed names a fault of the successor that evidence can show; "" if there is none.

@@ -197,7 +197,9 @@ func (n *Node) restartWithdrawn(i *instance) {
 		n.wakeAt(i.unit, at)
 	} else if n.othersProven(i, a.yield) >= i.spec.Anycast {
 		n.expireRestarts(i)
-		n.restartInPlace(i, service.CheckDown, i.checked.text)
+		if n.restartInPlace(i, service.CheckDown, i.checked.text) {
+			i.restart.at = n.now.Boot // no backoff: a maintenance that began meanwhile would keep it withdrawn and unchecked
+		}
 	}
 }
 

@@ -52,11 +52,12 @@ sub NS ns.elsewhere.test.
 type bind struct {
 	*testing.T
 	dir, address string
+	client       Client
 }
 
 func startBIND(t *testing.T) *bind {
 	port := porttest.Reserve(t).Port()
-	b := &bind{t, t.TempDir(), fmt.Sprint("127.0.0.1:", port)}
+	b := &bind{T: t, dir: t.TempDir(), address: fmt.Sprint("127.0.0.1:", port)}
 	b.write("named.conf", fmt.Sprintf(namedConf, port))
 	b.write("zone", zoneFile)
 	b.write("srr.key", b.output("tsig-keygen", "srr"))
@@ -111,7 +112,7 @@ func (b *bind) updater(name, keyFile string, addresses ...string) *Updater {
 	for _, a := range addresses {
 		r.Addresses = append(r.Addresses, netip.MustParseAddr(a))
 	}
-	return New(r)
+	return b.client.Updater(r)
 }
 
 // lookup returns the TTL and data of the records, as an ordinary client gets them.
@@ -264,5 +265,26 @@ func TestCancel(t *testing.T) {
 	b.must(c.SetReadDeadline(time.Now().Add(responseTimeout / 2)))
 	if _, err := conn.ReadMsgHeader(nil); !strings.Contains(fmt.Sprint(err), "reset") {
 		t.Error(err)
+	}
+}
+
+// TestManyRecords: a node takes over hundreds of services at once, while their preflights run.
+func TestManyRecords(t *testing.T) {
+	b := startBIND(t)
+	const count = 300
+	errs := make(chan error)
+	for i := range count {
+		u := b.updater(fmt.Sprintf("s%d.shop.test", i), "srr.key", "192.0.2.1")
+		go func() { errs <- u.Preflight(t.Context()) }()
+		go func() { _, err := u.Reconcile(t.Context()); errs <- err }()
+	}
+	var failed []error
+	for range 2 * count {
+		if err := <-errs; err != nil {
+			failed = append(failed, err)
+		}
+	}
+	if len(failed) > 0 {
+		t.Errorf("%d calls have failed, such as: %v", len(failed), failed[0])
 	}
 }

@@ -29,21 +29,20 @@ type Record struct {
 type Updater struct {
 	record Record
 	now    func() time.Time
+	queues
+	reading semaphore // of the key file
 
 	mu       sync.Mutex
 	tested   key // the key of the last successful test update
 	testedAt time.Time
 }
 
-// New returns an updater. It performs no I/O.
-func New(r Record) *Updater { return &Updater{record: r, now: time.Now} }
-
 var addressTypes = []uint16{dns.TypeA, dns.TypeAAAA}
 
 // Reconcile reads the name's A and AAAA records, and replaces them in one update if they are wrong. It returns a
 // description of the change, or "" if none was needed. There can be both a change and an error.
 func (u *Updater) Reconcile(ctx context.Context) (change string, err error) {
-	s, err := u.open(ctx)
+	s, err := u.open(ctx, u.updates)
 	if err != nil {
 		return "", err
 	}
@@ -93,7 +92,7 @@ const retestAfter = time.Hour
 // Preflight reports what would make Reconcile fail, and changes nothing. It tests the key's permission by an update that
 // deletes the unspecified address, which no name has.
 func (u *Updater) Preflight(ctx context.Context) error {
-	s, err := u.open(ctx)
+	s, err := u.open(ctx, u.preflights)
 	if err != nil {
 		return err
 	}

@@ -1,12 +1,15 @@
 package dnsupdate
 
 import (
+	"context"
 	"encoding/base64"
 	"math/rand/v2"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 // secret has what looks like a comment in it.
@@ -19,6 +22,7 @@ var keyFiles = map[string]string{
 	"windows.key":  "\ufeff" + strings.ReplaceAll(statement, "\n", "\r\n"),
 	"unquoted.key": "key srr.example. { secret " + secret + "; algorithm HMAC-SHA256; };",
 	"comments.key": "# key \"old\" {\n/* key \"older\" { secret \"AAAA\"; }; */\n" + strings.Replace(statement, ";", "; // don't \"change", 1),
+	"inline.key":   strings.NewReplacer("key ", "key # a\n", "algorithm ", "algorithm /* b */ ", "secret ", "secret // c\n").Replace(statement),
 	"rndc.conf":    statement + "options { default-key \"srr.example\"; };\nserver 192.0.2.1 { key \"srr.example\"; };",
 	"knot.key":     "hmac-sha256:srr.example:" + secret + "\r\n",
 
@@ -56,6 +60,19 @@ func TestInvalidKeys(t *testing.T) {
 	if _, err := readKey(fifo); err == nil || !strings.Contains(err.Error(), "not a regular file") {
 		t.Error(err)
 	}
+}
+
+// TestHungKeyFile: while one read hangs, later calls time out without reading.
+func TestHungKeyFile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		u := new(Client).Updater(Record{KeyFile: "/nonexistent/tsig.key"})
+		u.reading.acquire(t.Context())
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		if _, err := u.Reconcile(ctx); err == nil || !strings.Contains(err.Error(), "takes too long") {
+			t.Error(err)
+		}
+	})
 }
 
 // TestErrorsOmitTheSecret deletes random parts of valid files.

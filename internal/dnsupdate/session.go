@@ -34,19 +34,23 @@ type session struct {
 }
 
 // open reads the key file anew, so that a rotated key needs no reload, and connects. The connection ends with ctx.
-func (u *Updater) open(ctx context.Context) (*session, error) {
+func (u *Updater) open(ctx context.Context, queue semaphore) (*session, error) {
 	r := &u.record
-	k, err := readKeyUntil(ctx, r.KeyFile)
+	k, err := u.readKey(ctx)
 	if err != nil {
 		return nil, err
 	}
 	s := &session{Record: r, key: k, now: u.now}
+	if !queue.acquire(ctx) {
+		return nil, s.unreachable(ctx.Err())
+	}
 	dialer := net.Dialer{Timeout: responseTimeout}
 	if s.conn, err = dialer.DialContext(ctx, "tcp", r.Server); err != nil {
+		queue.release()
 		return nil, s.unreachable(err)
 	}
 	stop := context.AfterFunc(ctx, s.abort)
-	s.close = func() { stop(); s.abort() }
+	s.close = func() { stop(); s.abort(); queue.release() }
 	return s, nil
 }
 
@@ -58,17 +62,21 @@ func (s *session) abort() {
 	s.conn.Close()
 }
 
-// readKeyUntil returns when ctx ends, even if the file is on a hung disk.
-func readKeyUntil(ctx context.Context, path string) (key, error) {
+// readKey returns when ctx ends, even if the file is on a hung disk. A hung read occupies a thread, so no other begins
+// meanwhile.
+func (u *Updater) readKey(ctx context.Context) (key, error) {
 	type result struct {
 		key
 		error
 	}
-	read := make(chan result, 1)
-	go func() {
-		k, err := readKey(path)
-		read <- result{k, err}
-	}()
+	path, read := u.record.KeyFile, make(chan result, 1)
+	if u.reading.acquire(ctx) {
+		go func() {
+			defer u.reading.release()
+			k, err := readKey(path)
+			read <- result{k, err}
+		}()
+	}
 	select {
 	case r := <-read:
 		return r.key, r.error

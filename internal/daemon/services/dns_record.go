@@ -31,7 +31,7 @@ func (sv *Services) addDNSRecords(services []config.Service, agents *agentSet) {
 		}
 		r := sv.agents.Load().records[s.Name]
 		if r == nil || !reflect.DeepEqual(r.record, s.DNSUpdate) {
-			r = &dnsRecord{record: s.DNSUpdate, updater: dnsupdate.New(*s.DNSUpdate), log: sv.host.Log}
+			r = &dnsRecord{record: s.DNSUpdate, updater: sv.dns.Updater(*s.DNSUpdate), log: sv.host.Log}
 		}
 		agents.records[s.Name], agents.called[s.Name] = r, &publishingAgent{agents.called[s.Name], r}
 	}

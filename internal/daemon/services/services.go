@@ -18,6 +18,7 @@ import (
 	"srr/internal/checking"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
+	"srr/internal/dnsupdate"
 	"srr/internal/mirror/server"
 	"srr/internal/node"
 	"srr/internal/notify/hooks"
@@ -64,6 +65,7 @@ type Services struct {
 	preflight *preflight.Runner
 	results   results
 	history   checkHistory
+	dns       dnsupdate.Client
 
 	// The loop owns these.
 	checkers   checkerSet

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"srr/internal/discovery"
-	"srr/internal/node"
 	"srr/internal/service"
 	"srr/sim/host"
 	"srr/sim/network"
@@ -125,8 +125,9 @@ func (w *world) holders() map[string][]*host.Host {
 		if h.Core() == nil || !h.On() {
 			continue
 		}
+		serving := sync.OnceValue(func() map[string]bool { return servingOn(h) })
 		for _, s := range h.Services() {
-			if state, _ := h.Core().State(s.Name); state == service.Started && (s.Anycast == 0 || serves(h, s.Name)) {
+			if state, _ := h.Core().State(s.Name); state == service.Started && (s.Anycast == 0 || serving()[s.Name]) {
 				out[s.Name] = append(out[s.Name], h)
 			}
 		}
@@ -134,11 +135,13 @@ func (w *world) holders() map[string][]*host.Host {
 	return out
 }
 
-// serves reports whether a started instance is announced and not unhealthy.
-func serves(h *host.Host, name string) bool {
-	return slices.ContainsFunc(h.Core().Snapshot().Instances, func(v node.InstanceView) bool {
-		return v.Spec.Name == name && v.Flags.Has(discovery.Announced) && v.Health != service.Down
-	})
+// servingOn returns the instances that are announced and not unhealthy. It takes a snapshot, which is expensive.
+func servingOn(h *host.Host) map[string]bool {
+	serving := map[string]bool{}
+	for _, v := range h.Core().Snapshot().Instances {
+		serving[v.Spec.Name] = v.Flags.Has(discovery.Announced) && v.Health != service.Down
+	}
+	return serving
 }
 
 // conclude records the change of each unit.

@@ -3,8 +3,10 @@ package daemon_test
 import (
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
+	"srr/internal/api"
 	"srr/internal/daemon"
 	"srr/internal/routing"
 )
@@ -42,4 +44,29 @@ func TestSharedAnycastRolls(t *testing.T) {
 	if fewest, starts := awaitAll(), c.starts("dns"); fewest != 2 || starts != 6 {
 		t.Errorf("at least %d announcers and %d starts, want 2 and 6", fewest, starts)
 	}
+}
+
+// TestSharedAnycastLowersMinimum: a change that waits for too many servers proceeds when a revision lowers the minimum.
+func TestSharedAnycastLowersMinimum(t *testing.T) {
+	t.Parallel()
+	c := newSharedCluster(t, 3)
+	c.mu.Lock()
+	c.onSet = func(*member, []routing.Want) {} // several nodes may announce the address
+	c.mu.Unlock()
+	const dns = "  dns:\n    addresses: [" + convergentSubnet + "53]\n    per-node: {n3: {activate: manual}}\n"
+	serving := c.members[:2]
+	c.members[0].change(applying(dns + "    anycast: {min: 2}\n"))
+	for _, m := range serving {
+		daemon.Eventually(t, "a start", func() bool { return m.starts("dns") == 1 })
+	}
+	c.members[0].change(applying(dns + "    anycast: {min: 2}\n    scope: {area: 0}\n"))
+	for _, m := range serving {
+		m.await("the wait for its turn", func(s *api.Snapshot) bool {
+			return slices.ContainsFunc(s.Shared.Members, func(x api.SharedMember) bool {
+				return x.Name == m.name && strings.Contains(x.Detail, "changes when 2 other nodes")
+			})
+		})
+	}
+	c.members[0].change(applying(dns + "    anycast: {min: 1}\n    scope: {area: 0}\n"))
+	c.awaitCurrent(c.members...)
 }

@@ -44,7 +44,7 @@ func (n *Node) yield(i *instance) discovery.Yield {
 // stepAnycast applies the rule to an instance.
 func (n *Node) stepAnycast(i *instance) {
 	a := &i.anycast
-	if i.want.keep > 0 && (a.withdrawnAt != 0 || a.failing || i.state != service.Started || !i.unit.Anycast) {
+	if n.turnHasCome(i) {
 		i.want.keep = 0
 		i.deactivate(service.ByOperator)
 	}
@@ -60,7 +60,7 @@ func (n *Node) stepAnycast(i *instance) {
 	if i.state != service.Started {
 		return
 	}
-	if r := &i.record; a.yield != discovery.NoYield && a.echoedAt == 0 && !i.changed && !r.echo.Less(r.rec.Version) {
+	if a.yield != discovery.NoYield && a.echoedAt == 0 && i.yieldEchoed() {
 		a.echoedAt = n.now.Boot
 	}
 	withdraws := a.yield != discovery.NoYield && n.mayWithdraw(i)
@@ -72,10 +72,22 @@ func (n *Node) stepAnycast(i *instance) {
 	case was && !withdraws:
 		n.emitAnycastEvent(i, service.Reannounced, tooFew(i, n.othersPresumed(i)))
 	}
-	if withdraws && i.want.keep > 0 {
+	if n.noteSince(&a.withdrawnAt, withdraws); n.turnHasCome(i) {
 		n.mark(i.unit)
 	}
-	n.noteSince(&a.withdrawnAt, withdraws)
+}
+
+// turnHasCome reports whether a deactivation with Command.Keep may proceed. The change that needs it may be the repair
+// of a failing instance, so failing peers may stand in for that one.
+func (n *Node) turnHasCome(i *instance) bool {
+	switch a := &i.anycast; {
+	case i.want.keep == 0 || n.maintenance():
+		return false
+	case !i.unit.Anycast || i.state != service.Started || a.withdrawnAt != 0:
+		return true
+	default:
+		return a.failing && (!i.address.Announced || n.othersProven(i, discovery.YieldUnhealthy)+n.othersFailingBehind(i) >= i.want.keep)
+	}
 }
 
 // mayWithdraw reports whether an instance that yields may be without its route now.
@@ -84,7 +96,7 @@ func (n *Node) mayWithdraw(i *instance) bool {
 	if !i.address.Announced || a.withdrawnAt != 0 {
 		return n.othersPresumed(i) >= minimum
 	}
-	if a.echoedAt == 0 || !n.gate.open {
+	if a.echoedAt == 0 || !n.gate.open || a.rising() {
 		return false
 	}
 	n.wakeAt(i.unit, a.echoedAt+yieldQuiet)

@@ -18,9 +18,20 @@ const silentServesFor = 3 * time.Second
 // anycast is the state of a started anycast instance.
 type anycast struct {
 	failing     bool // its check has reported down, and not up since
+	lastUp      bool // its latest check has succeeded, regardless of the rise threshold
 	yield       discovery.Yield
 	echoedAt    time.Duration // when the medium echoed yield; 0: it has not
 	withdrawnAt time.Duration // 0: it is not withdrawn
+}
+
+// rising reports whether a failing instance is on its way up. After a shared dependency has recovered, all are, and the
+// first to reach its threshold must not have the others withdrawn and restarted.
+func (a *anycast) rising() bool { return a.failing && a.lastUp }
+
+// yieldEchoed reports whether the medium has echoed the latest record, and that has the current cause of withdrawal.
+func (i *instance) yieldEchoed() bool {
+	r := &i.record
+	return r.rec.Instance != nil && r.rec.Instance.Anycast.Yield == i.anycast.yield && !r.echo.Less(r.rec.Version)
 }
 
 // othersProven counts the peers on which an instance may rely when it withdraws. Their checks must be up. Among
@@ -50,9 +61,24 @@ func (n *Node) othersPresumed(i *instance) (count int) {
 	return count
 }
 
-// servedBy reports whether a peer's instance serves all addresses of this one.
+// othersFailingBehind counts the announced but failing peers that have the same definition, and take their turn in a
+// rolling change after this node.
+func (n *Node) othersFailingBehind(i *instance) (count int) {
+	for _, f := range i.unit.view.facts[1:] {
+		if f.Reachable && n.opt.RouterID < f.Node && slices.ContainsFunc(f.Members, func(m *discovery.Instance) bool {
+			return m.Anycast.Yield == discovery.YieldUnhealthy && m.Flags.Has(discovery.Announced) && m.Digest == i.spec.Digest
+		}) {
+			count++
+		}
+	}
+	return count
+}
+
+// servedBy reports whether a peer's instance serves all addresses that this one could announce.
 func (i *instance) servedBy(m *discovery.Instance) bool {
-	return m.Serving() && !slices.ContainsFunc(i.spec.Addresses, func(a netip.Addr) bool { return !slices.Contains(m.Addresses, a) })
+	return m.Serving() && !slices.ContainsFunc(i.spec.Addresses, func(a netip.Addr) bool {
+		return !slices.Contains(m.Addresses, a) && !slices.Contains(i.address.withheld, a)
+	})
 }
 
 func tooFew(i *instance, others int) string {

@@ -164,7 +164,7 @@ func (n *Node) deactivateVerb(i *instance, disable bool) (string, error) {
 	if i.state == service.FailedHeld {
 		return "", n.notStopped(i)
 	}
-	i.want.active, i.want.again = false, false
+	i.want.active, i.want.again, i.want.keep = false, false, 0
 	i.want.disabled = i.want.disabled || disable // until it is activated
 	defer n.saveInstance(i)
 	switch i.state {

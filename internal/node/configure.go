@@ -135,6 +135,7 @@ func (n *Node) changeLive(i *instance, s service.Spec) {
 	i.spec.Primitives[service.Publish] = s.Primitives[service.Publish]
 	if is := i.isAnycast(); is != i.unit.Anycast {
 		i.unit.Anycast, i.spec.Digest, i.unit.rankMoved = is, s.Digest, n.now.Boot
+		i.check.overruled = false
 		n.output.Routes = nil // their metrics change
 	}
 	n.republish(i) // the addresses or the publish program may have changed

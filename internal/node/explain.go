@@ -178,7 +178,15 @@ func (n *Node) State(name string) (service.State, bool) {
 // Deactivating reports whether a local instance is on its way to being inactive, and will stay so.
 func (n *Node) Deactivating(name string) bool {
 	i := n.instances[name]
-	return i != nil && (i.want.inactive || i.want.keep > 0) && !i.want.again && !idle(i) && i.state != service.FailedHeld
+	return i != nil && i.want.inactive && !i.want.again && !idle(i) && i.state != service.FailedHeld
+}
+
+// PendingKeep returns the Command.Keep of a deactivation that still waits for its turn, or 0.
+func (n *Node) PendingKeep(name string) int {
+	if i := n.instances[name]; i != nil {
+		return i.want.keep
+	}
+	return 0
 }
 
 // Health returns the health check result of a local instance.

@@ -158,6 +158,7 @@ func (n *Node) instanceFlags(i *instance) (f discovery.InstanceFlags) {
 	set(i.staleReplica != "", discovery.OutOfDate)
 	set(i.standby.why != "" || !i.state.Held() && i.unfit() != "", discovery.Standby)
 	set(i.address.Unreached || i.unhealthy(), discovery.Unreached) // so versions without standby checks rank alike
+	set(i.unit.Anycast && n.gate.refused, discovery.Unreached)     // so no peer relies on it
 	set(i.spec.OnLAN, discovery.OnLAN)
 	set(i.state == service.Started && i.address.Announced, discovery.Announced)
 	set(i.unit.mayOverlap(), discovery.Overlap)

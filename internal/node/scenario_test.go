@@ -212,6 +212,8 @@ func (w *world) command(line string) {
 			break
 		}
 		w.hosts[f[1]].step(node.Checked{Service: f[2], Health: h, Text: "probe"})
+	case "rising": // rising HOST SERVICE: a check succeeds, but fewer than rise have
+		w.hosts[f[1]].step(node.Checked{Service: f[2], Health: service.Down, Last: service.Up, Text: "probe"})
 	case "weight": // weight HOST SERVICE OFFSET
 		offset, _ := strconv.Atoi(f[3])
 		w.hosts[f[1]].step(node.Weight{Service: f[2], Offset: offset})
@@ -459,6 +461,8 @@ func (w *world) do(on string, f []string) {
 		switch {
 		case a == "--stop":
 			c.Stop = true
+		case strings.HasPrefix(a, "keep="):
+			c.Keep, _ = strconv.Atoi(a[5:])
 		case a == "on" || a == "off":
 			c.Verb += node.Verb(" " + a)
 		case w.hosts[a] != nil:

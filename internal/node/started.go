@@ -73,7 +73,7 @@ func (n *Node) stepChecked(in Checked) {
 	if i == nil || n.roleChecked(i, in) || i.state != service.Started || i.restart.due {
 		return
 	}
-	i.checked.at, i.checked.text = n.now.Wall, in.Text
+	i.checked.at, i.checked.text, i.anycast.lastUp = n.now.Wall, in.Text, in.Last == service.Up
 	if in.Health == service.Unknown && in.Last == service.Up {
 		in.Health = service.Up // rise applies only to recovery from down, and the service has not been down yet
 	}
@@ -190,7 +190,7 @@ func (n *Node) restartInPlace(i *instance, reason service.Reason, text string) b
 // it, since it may be needed again at any time.
 func (n *Node) restartWithdrawn(i *instance) {
 	a := &i.anycast
-	if !a.failing || i.checked.at.IsZero() || a.withdrawnAt == 0 || i.restart.due || i.check.every != 0 || !hasProcesses(&i.spec) || n.maintenance() {
+	if !a.failing || a.rising() || i.checked.at.IsZero() || a.withdrawnAt == 0 || i.restart.due || i.check.every != 0 || !hasProcesses(&i.spec) || n.maintenance() {
 		return
 	}
 	if at := a.withdrawnAt + anycastLinger; n.now.Boot < at {

@@ -296,6 +296,9 @@ func (c *converger) deactivate(ctx context.Context, v *cluster.View, others []cl
 	for _, name := range outdated {
 		_, fails := c.failed[document.ServicePrefix+name]
 		i := slices.IndexFunc(c.blocked, func(b config.Change) bool { return b.Service == name && b.NeedsInactive() })
+		if i < 0 {
+			c.cancelTurn(ctx, name)
+		}
 		if i < 0 && !fails {
 			continue
 		}

@@ -32,13 +32,28 @@ func rollingMinimum(v *cluster.View, old, next *config.Service) int {
 	return min(next.Anycast, len(servers)-1)
 }
 
-// deactivateInTurn asks the core to deactivate an anycast instance as soon as enough others serve.
+// deactivateInTurn asks the core to deactivate an anycast instance as soon as enough others serve. A later revision
+// may change their number meanwhile.
 func (c *converger) deactivateInTurn(ctx context.Context, name string) {
 	var refusal error
 	err := c.host.InLoop(ctx, func() {
-		_, refusal = c.host.Core().Command(subsystem.Now(), node.Command{Verb: node.Deactivate, Subject: name, Author: author, Keep: c.keep[name]})
+		if core := c.host.Core(); core.PendingKeep(name) != c.keep[name] && !core.Deactivating(name) {
+			_, refusal = core.Command(subsystem.Now(), node.Command{Verb: node.Deactivate, Subject: name, Author: author, Keep: c.keep[name]})
+		}
 	})
 	if err == nil && refusal == nil {
 		c.deactivated[name] = true
 	}
+}
+
+// cancelTurn withdraws the request of deactivateInTurn, after a later revision has made the change impossible for now.
+func (c *converger) cancelTurn(ctx context.Context, name string) {
+	if !c.deactivated[name] {
+		return
+	}
+	_ = c.host.InLoop(ctx, func() {
+		if c.host.Core().PendingKeep(name) > 0 {
+			_, _ = c.host.Core().Command(subsystem.Now(), node.Command{Verb: node.Activate, Subject: name, Author: author})
+		}
+	})
 }

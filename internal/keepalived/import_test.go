@@ -268,6 +268,27 @@ func FuzzImport(f *testing.F) {
 	})
 }
 
+// TestVirtualMACNames: instances with one router ID get the distinct interface names that keepalived 2.2.7 gives them.
+func TestVirtualMACNames(t *testing.T) {
+	var text string
+	var want []string
+	for k, c := range [][3]string{
+		{"eth0", "192.0.2.80/24", "vrrp.44"},
+		{"eth0", "2001:db8::80/64", "vrrp6.44"},
+		{"eth1", "198.51.100.80/24", "vrrp1.44"},
+		{"eth1", "2001:db8:1::80/64", "vrrp2.44"},
+	} {
+		text += fmt.Sprintf("vrrp_instance i%d {\nuse_vmac\ninterface %s\nvirtual_router_id 44\nvirtual_ipaddress { %s }\n}\n", k, c[0], c[1])
+		want = append(want, "{device: "+c[0]+", name: "+c[2]+",")
+	}
+	got := everything(t, memory{"a.conf": text}, "a.conf --peers=a=192.0.2.1 --peers=b=192.0.2.2")
+	for _, parameters := range want {
+		if !strings.Contains(got, parameters) {
+			t.Errorf("%s is missing from:\n%s", parameters, got)
+		}
+	}
+}
+
 // TestVirtualMAC: the note has the parameters of the interface that keepalived would create.
 func TestVirtualMAC(t *testing.T) {
 	for _, c := range []struct{ words, address, want string }{

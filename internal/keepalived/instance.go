@@ -17,6 +17,7 @@ type instance struct {
 	name      string
 	id        int // virtual_router_id, or 0
 	device    string
+	vmac      string // name of the interface of use_vmac
 	priority  int
 	master    bool
 	nopreempt *Statement
@@ -92,7 +93,7 @@ func (n *node) virtualMAC(i *instance, s *Statement) {
 		n.leaveOut(s)
 		return
 	}
-	name, mac := fmt.Sprint("vrrp.", i.id), net.HardwareAddr{0, 0, 0x5e, 0, 1, byte(i.id)} // RFC 9568, section 7.3
+	mac := net.HardwareAddr{0, 0, 0x5e, 0, 1, byte(i.id)} // RFC 9568, section 7.3
 	if i.addresses[0].Addr().Is6() {
 		mac[4] = 2
 	}
@@ -102,11 +103,30 @@ func (n *node) virtualMAC(i *instance, s *Statement) {
 		} else if given, err := net.ParseMAC(fmt.Sprintf("%s:%02x", word, i.id)); err == nil { // five octets
 			mac = given
 		} else if deviceName.MatchString(word) {
-			name = word
+			i.vmac = word
 		}
 	}
+	if i.vmac == "" {
+		i.vmac = n.defaultVMACName(i)
+	}
 	n.add(LeftOut, s.Place, "use_vmac: %s, or keep it with iface-macvlan and the parameters {device: %s, name: %s, mac: %q} (virtual-mac.md)",
-		ownMAC, i.device, name, mac)
+		ownMAC, i.device, i.vmac, mac)
+}
+
+// defaultVMACName returns the first free name of vrrp.ID, vrrp6.ID for IPv6, vrrp1.ID, vrrp2.ID and so on, as keepalived does.
+func (n *node) defaultVMACName(i *instance) string {
+	taken := map[string]bool{}
+	for _, other := range n.instances {
+		taken[other.vmac] = true
+	}
+	name := fmt.Sprint("vrrp.", i.id)
+	if taken[name] && i.addresses[0].Addr().Is6() {
+		name = fmt.Sprint("vrrp6.", i.id)
+	}
+	for k := 1; taken[name]; k++ {
+		name = fmt.Sprintf("vrrp%d.%d", k, i.id)
+	}
+	return name
 }
 
 // ownInterface: keepalived ignores a track_interface of the instance's own interface, and goes to FAULT without

@@ -78,7 +78,9 @@ func routersFinding(addresses map[routing.Protocol][]netip.Addr) doctor.Finding 
 	}
 	f := doctor.Finding{
 		Name: "anycast-routers", Level: doctor.Unknown, Is: "this node cannot see the routers' " + hidden,
-		Want: "on each router, " + want + " (on Linux, fib_multipath_hash_policy=1)", Gain: "the router has one next hop per node, and spreads the flows of a single client",
+		Want: "on each router, " + want + " (on Linux, fib_multipath_hash_policy=1; with FRR also `no zebra nexthop kernel enable`, " +
+			"or the kernel may lack a next hop that vtysh shows after a link was down)",
+		Gain:  "the router has one next hop per node, and spreads the flows of a single client",
 		Lines: []string{"# in vtysh on each router:"},
 	}
 	for _, p := range slices.Sorted(maps.Keys(addresses)) {

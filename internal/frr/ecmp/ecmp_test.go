@@ -169,3 +169,11 @@ func TestNoAnycastAddress(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+// vtysh can list a next hop that zebra has not installed, so the commands alone would mislead.
+func TestRoutersFindingNamesNexthopGroups(t *testing.T) {
+	f := routersFinding(map[routing.Protocol][]netip.Addr{routing.BGP: {netip.MustParseAddr("10.71.100.53")}})
+	if !strings.Contains(f.Want, "no zebra nexthop kernel enable") {
+		t.Errorf("%+v", f)
+	}
+}

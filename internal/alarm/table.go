@@ -127,7 +127,7 @@ var Kinds = []Kind{
 		Code: Last, Severity: Warning, About: "SERVICE",
 		Advice: "srrctl show SERVICE",
 		Means:  "The health check fails, restarts did not help, and no other node is eligible to run the service. srrd therefore leaves it running on this node. An anycast instance stays announced, because fewer than `anycast.min` others serve.",
-		Do:     "Repair the service on this node, or make another node eligible (`srrctl explain SERVICE` shows why none is). Then run `srrctl clear SERVICE`.",
+		Do:     "Repair the service on this node, or make another node eligible (`srrctl explain SERVICE` shows why none is). Then run `srrctl clear SERVICE`. For an anycast service, look for a dependency that all nodes share; the alarm ends when the check passes.",
 	},
 	{
 		Code: Stray, Severity: Warning, About: "SERVICE",

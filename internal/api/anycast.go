@@ -45,6 +45,7 @@ const (
 	AnycastFailed       AnycastState = "failed"
 	AnycastDiffers      AnycastState = "not anycast"
 	AnycastDetached     AnycastState = "srrd restarting"
+	AnycastSilent       AnycastState = "srrd silent"
 	AnycastUnreachable  AnycastState = "unreachable"
 )
 

@@ -24,10 +24,11 @@ type Service struct {
 	Protected *Verdict `json:"protected,omitempty"`
 	// Anycast is missing unless the service runs on every node that has it.
 	Anycast *Anycast `json:"anycast,omitempty"`
-	// Local: the service is configured on the responding node. Agent, avoided services, check interval, primitives and
-	// file are known only then.
+	// Local: the service is configured on the responding node. Agent, DNS record, avoided services, check interval,
+	// primitives and file are known only then.
 	Local                bool     `json:"local,omitempty"`
 	Agent                string   `json:"agent,omitempty"`
+	DNSRecord            string   `json:"dns_record,omitempty"` // human-readable form of dns-update on the responding node
 	Avoid                []string `json:"avoid,omitempty"`
 	CheckIntervalSeconds float64  `json:"check_interval_seconds,omitempty"`
 	Primitives           []string `json:"primitives,omitempty"`

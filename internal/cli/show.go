@@ -98,7 +98,7 @@ func (p *printer) printService(s *api.Snapshot, svc *api.Service) {
 	if svc.CheckIntervalSeconds > 0 {
 		interval = "every " + short(time.Duration(svc.CheckIntervalSeconds*float64(time.Second)))
 	}
-	p.facts("kind", kind, "addresses", strings.Join(svc.Addresses, ", "), "group", svc.Group,
+	p.facts("kind", kind, "addresses", strings.Join(svc.Addresses, ", "), "DNS record", svc.DNSRecord, "group", svc.Group,
 		"depends on", strings.Join(svc.DependsOn, ", "), "avoids", strings.Join(svc.Avoid, ", "), "scope", svc.Scope, "agent", svc.Agent,
 		"checked", interval, "actions", strings.Join(svc.Primitives, " "))
 	for i := range s.Units {

@@ -207,3 +207,12 @@ func (d *Daemon) agentName(name string) string {
 	}
 	return s.Agent.Short()
 }
+
+// dnsRecord describes the record that a service's dns-update maintains.
+func (d *Daemon) dnsRecord(name string) string {
+	s := d.config.Load().Service(name)
+	if s == nil || s.DNSUpdate == nil {
+		return ""
+	}
+	return fmt.Sprintf("%s at %s; %v while this node is active", s.DNSUpdate.Name, s.DNSUpdate.Server, s.DNSUpdate.Addresses)
+}

@@ -141,7 +141,7 @@ func (d *Daemon) build() api.Snapshot {
 	v.core = v.builder.Snapshot(&status.Source{
 		Core: d.core.Snapshot(), Cluster: d.config.Load().Cluster, RouterID: d.config.Load().RouterID, Name: d.config.Load().Name,
 		Software: d.opt.Software, Console: d.config.Load().Console.Advertised, Now: time.Now(), Boot: v.coreAt,
-		Addresses: d.network.States(), Agent: d.agentName, File: d.fileOf, Disk: d.storage.Disk, Expected: d.expectedNodes(),
+		Addresses: d.network.States(), Agent: d.agentName, DNSRecord: d.dnsRecord, File: d.fileOf, Disk: d.storage.Disk, Expected: d.expectedNodes(),
 	})
 	d.saveRoster()
 	d.services.ObserveHolders(&v.core)

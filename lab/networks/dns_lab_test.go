@@ -72,6 +72,7 @@ func TestDNSFailover(t *testing.T) {
 		}
 	}
 	pointsTo("n1", web, "db")
+	b.AwaitNodeSrrctl("n2", "show web", "web.shop.test at "+nameServer+":53; ["+address["n2"]+"]")
 
 	// A standby without the key file runs, and is reported before it is needed.
 	b.AwaitNodeSrrctl("n1", "status", "cannot read the key file")

@@ -36,6 +36,7 @@ func ProblemsByOrigin(s *api.Snapshot) (own, cluster []api.Problem) {
 		for k := range found {
 			if f := &found[k]; f.alarm.code != "" {
 				said[f.alarm] = &f.Problem
+				f.dateFromAlarm(s.Alarms)
 			}
 		}
 		for k := range found {
@@ -81,6 +82,18 @@ type problem struct {
 }
 
 type alarmKey struct{ code, service string }
+
+// dateFromAlarm corrects the age of a problem that begins without a state change of its instance.
+func (p *problem) dateFromAlarm(alarms []api.Alarm) {
+	if p.alarm.code != "check" && p.alarm.code != "address" {
+		return
+	}
+	for k := range alarms {
+		if a := &alarms[k]; (alarmKey{a.Code, a.Service}) == p.alarm && a.Since.After(p.Since) {
+			p.Since = a.Since
+		}
+	}
+}
 
 // Degraded reports whether one of the problems is more than a notice.
 func Degraded(problems []api.Problem) bool {

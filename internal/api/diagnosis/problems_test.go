@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"srr/internal/api"
 )
@@ -31,6 +32,22 @@ func TestAlarmIsShownOnce(t *testing.T) {
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
+	}
+}
+
+// A check problem is as old as its alarm, not as the instance.
+func TestCheckProblemAge(t *testing.T) {
+	started := time.Unix(1000, 0)
+	failed := started.Add(time.Hour)
+	s := api.Snapshot{
+		RouterID: 1, Medium: api.Medium{State: api.MediumUp},
+		Services: []api.Service{{Name: "db", Local: true, Instances: []api.Instance{
+			{RouterID: 1, Node: "n1", State: "active/started", Since: started, Hold: api.Held, Health: "down", Check: &api.LastCheck{Text: "refused"}},
+		}}},
+		Alarms: []api.Alarm{{Code: "check", Service: "db", Since: failed}, {Code: "last", Service: "db", Since: failed.Add(time.Minute)}},
+	}
+	if got := Problems(&s); len(got) != 1 || !got[0].Since.Equal(failed) {
+		t.Errorf("want one problem since %v, got %+v", failed, got)
 	}
 }
 

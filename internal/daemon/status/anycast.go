@@ -63,6 +63,11 @@ func (a *assessor) anycast(svc *api.Service) *api.Anycast {
 		}
 		out.Nodes = append(out.Nodes, e)
 	}
+	for k := range out.Nodes {
+		if e := &out.Nodes[k]; e.State == api.AnycastWithdrawn && out.BelowMin() {
+			e.Reason += " although too few nodes serve: after a start, it is announced when its check passes or timeouts.start has expired"
+		}
+	}
 	return out
 }
 
@@ -89,7 +94,7 @@ func (a *assessor) anycastState(n *api.Node, svc *api.Service, i *api.Instance) 
 	case !heard && diagnosis.Restarting(a.snapshot, n.RouterID):
 		return api.AnycastDetached, "srrd is detached there; a running instance keeps its route meanwhile"
 	case !heard && n.State == api.NodeSilent:
-		return api.AnycastUnreachable, "srrd is silent there"
+		return api.AnycastSilent, "the node is reachable, but srrd is silent there"
 	case !heard && joins:
 		return api.AnycastStarting, "the node is joining"
 	case !heard:

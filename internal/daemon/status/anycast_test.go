@@ -51,7 +51,7 @@ func TestAnycastStatus(t *testing.T) {
 			troubles: []string{"warning dns: on n2: "},
 		},
 		"without srrd": {
-			min: 2, faults: "kill n2 srrd never", state: "3 of 4 serving (n2 unreachable)", verdicts: "yes yes",
+			min: 2, faults: "kill n2 srrd never", state: "3 of 4 serving (n2 srrd silent)", verdicts: "yes yes",
 			troubles: []string{"warning node n2: "},
 		},
 		"below the minimum": {
@@ -107,6 +107,20 @@ func TestAnycastStatus(t *testing.T) {
 				t.Errorf("explain: %+v", e)
 			}
 		})
+	}
+}
+
+// An instance that has failed its check since its start is not announced yet, whatever the other nodes do.
+func TestAnycastUnhealthySinceStart(t *testing.T) {
+	c := newAnycastCluster(t, 2)
+	c.do("do n1 stop dns")
+	c.after(5 * time.Second)
+	c.do("check n1 dns down", "check n2 dns down", "check n3 dns down", "check n4 dns down", "do n1 start dns")
+	c.after(3 * time.Second)
+	for _, n := range c.explain("n1", "dns").Anycast.Nodes {
+		if n.State != api.AnycastWithdrawn || !strings.Contains(n.Reason, "although too few") {
+			t.Errorf("%+v", n)
+		}
 	}
 }
 

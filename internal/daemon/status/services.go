@@ -45,6 +45,9 @@ func newCatalog(src *Source, peers map[routerid.ID]*peer) *catalog {
 		if src.Agent != nil {
 			s.Agent = src.Agent(i.Spec.Name)
 		}
+		if src.DNSRecord != nil {
+			s.DNSRecord = src.DNSRecord(i.Spec.Name)
+		}
 		if src.File != nil {
 			s.File, s.OwnFile, s.Shared = src.File(i.Spec.Name)
 		}

@@ -24,6 +24,8 @@ type Source struct {
 	Boot      time.Duration // the same moment on the core's clock
 	Addresses map[netip.Addr]routing.State
 	Agent     func(service string) string // the kind of a service's agent; nil: unknown
+	// DNSRecord describes the dns-update of a service, or returns ""; nil: unknown.
+	DNSRecord func(service string) string
 	// File is where a service is configured, whether it has the file for itself, and whether it is shared; nil: not known.
 	File func(service string) (place string, own, shared bool)
 	// Disk returns the state of a mirrored disk, or nil if the service is not one.

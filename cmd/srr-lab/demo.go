@@ -105,7 +105,7 @@ OSPF needs to detect it.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.SRRD, "srrd", "build/srrd", "path of srrd; srrctl must be in the same directory")
+	f.StringVar(&o.SRRD, "srrd", "build/srrd", "path of srrd; its directory must also contain srrctl")
 	f.StringVar(&o.Timers, "timers", "hello", "timers of all routers and hosts: hello, bfd50, bfd20")
 	f.StringVar(&o.Logs, "logs", "build/demo-logs", "where the daemons' logs are kept if a step fails")
 	f.StringVar(&o.Prefix, "prefix", "", "name of the lab (default: chosen)")

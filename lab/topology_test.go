@@ -26,8 +26,8 @@ func TestTopologies(t *testing.T) {
 				}
 			}
 		}
-		if len(topo.Hosts())+len(topo.kind(Voter))+len(topo.kind(Guest)) != 3 || len(topo.kind(Client)) != 1 {
-			t.Errorf("%s: want three hosts, voters or guests, and one client", name)
+		if len(topo.Hosts())+len(topo.kind(Voter))+len(topo.kind(Guest)) < 3 || len(topo.kind(Client)) != 1 {
+			t.Errorf("%s: want at least three hosts, voters or guests, and one client", name)
 		}
 	}
 	areas := Areas()

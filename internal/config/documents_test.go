@@ -10,7 +10,8 @@ import (
 
 // TestDocumentsAreValid: srrd accepts the examples in the README and in the documentation.
 func TestDocumentsAreValid(t *testing.T) {
-	const main = "cluster: shop\nnode: {router-id: 10.0.0.1}\n"
+	const main = "cluster: shop\nnode: {name: n1, router-id: 10.0.0.1}\n"
+	const quorum = "quorum: {voters: {n1: 10.0.0.1, n2: 10.0.0.2, n3: 10.0.0.3}}\n"
 	pages, err := filepath.Glob("../../docs/*.md")
 	if err != nil {
 		t.Fatal(err)
@@ -26,7 +27,9 @@ func TestDocumentsAreValid(t *testing.T) {
 			n++
 			file := strings.ReplaceAll("\n"+m[2], "\n"+m[1], "\n")[1:] // in a list it is indented
 			if !strings.HasPrefix(file, "cluster:") {
-				file = main + file
+				if file = main + file; strings.Contains(file, "mirror:") && !strings.Contains(file, "quorum:") {
+					file = quorum + file
+				}
 			}
 			loadText(t, filepath.Base(page), map[string]string{"srr.yaml": file})
 		}

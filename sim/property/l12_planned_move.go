@@ -2,6 +2,7 @@ package property
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"srr/internal/node"
@@ -55,6 +56,9 @@ func (m *moves) begin(u service.Unit) {
 }
 
 func (m *moves) see(e *host.Effect) string {
+	if e.Kind == host.Said && e.Event.Kind == node.EventState && e.Event.To == service.Started {
+		m.arrived(e.Host, e.Host.Spec(e.Event.Subject))
+	}
 	if e.Kind != host.AddressWithdrawn {
 		return ""
 	}
@@ -63,6 +67,13 @@ func (m *moves) see(e *host.Effect) string {
 		return fmt.Sprintf("%s withdraws %s before %s announces it", e.Host.Name, e.Service, to.Name)
 	}
 	return ""
+}
+
+// arrived ends the move of a unit with anti-affinity, which leaves its target again if an avoided service follows it.
+func (m *moves) arrived(h *host.Host, s *service.Spec) {
+	if s != nil && m.to[s.Unit()] == h && slices.ContainsFunc(m.world.Members(s.Unit()), func(s *service.Spec) bool { return len(s.Avoid) > 0 }) {
+		delete(m.to, s.Unit())
+	}
 }
 
 func (m *moves) check(w *Watch, u service.Unit, target *host.Host) {

@@ -96,6 +96,9 @@ func (l *loader) load(ctx context.Context, local *localFiles, shared func(pki st
 		l.validateHostAddresses(f)
 		l.validateLocalPeer(f, c)
 	}
+	for i := range c.Services { // also without a prober, or a comparison with the running configuration would find changes
+		l.applyAdvice(&c.Services[i], f.Services[c.Services[i].Name])
+	}
 	c.Warnings = l.sorted(l.warnings, files)
 	return c, l.result(files)
 }

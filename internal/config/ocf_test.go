@@ -110,6 +110,19 @@ func TestOCFTimes(t *testing.T) {
 	}
 }
 
+// TestOCFAdviceIsNoEdit: the daemon looks for unapplied edits without host checks, and must find none in the same file.
+func TestOCFAdviceIsNoEdit(t *testing.T) {
+	installOCF(t)
+	running := mustLoadOCF(t, webWith(thing, "parameters: {device: x}"))
+	again, err := Load("srr.yaml", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if live, blocked := Diff(running, again, Running{Inactive: func(string) bool { return false }}); len(live)+len(blocked) > 0 {
+		t.Errorf("changes: %v, %v", live, blocked)
+	}
+}
+
 // TestOCFDigest: the digest depends on the parameters, not on the agent's metadata.
 func TestOCFDigest(t *testing.T) {
 	installOCF(t)

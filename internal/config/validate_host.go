@@ -72,9 +72,6 @@ func (l *loader) validateHost(ctx context.Context, c *Config, f *File, prober Pr
 		l.report(&checks[i], err)
 	}
 	l.checkWatchdog(f, c)
-	for i := range c.Services {
-		l.applyAdvice(&c.Services[i], f.Services[c.Services[i].Name])
-	}
 }
 
 // runChecks returns the results in the order of the checks. It does not wait for checks that outlast ctx: a file may be

@@ -81,7 +81,9 @@ type InstanceEvidence struct {
 	// NeedsNeighbor: the author would not start the service while it has no neighbor.
 	NeedsNeighbor bool
 	// Unfit: the instance stands by because its check fails or cannot run, not because another node leads.
-	Unfit       bool
+	Unfit bool
+	// Unpublished: the last periodic publish or DNS update has failed.
+	Unpublished bool
 	CheckDigest uint32 // of the definition of the health check; 0: there is none
 }
 
@@ -119,6 +121,7 @@ const (
 	instanceEvidenceFixed = 8
 	bitNeedsNeighbor      = 1 << 0
 	bitUnfit              = 1 << 1
+	bitUnpublished        = 1 << 2
 )
 
 // room is the longest value that still fits into the record. Evidence is written last and is truncated or omitted, so
@@ -204,6 +207,9 @@ func (w *writer) instanceEvidence(e *InstanceEvidence) {
 	if e.Unfit {
 		b[2] |= bitUnfit
 	}
+	if e.Unpublished {
+		b[2] |= bitUnpublished
+	}
 	b = binary.BigEndian.AppendUint32(b, e.CheckDigest)
 	w.put(tagEvidence, append(b, tidyText(e.Fault, room)...))
 }
@@ -215,6 +221,6 @@ func parseInstanceEvidence(v []byte) (InstanceEvidence, error) {
 	}
 	return InstanceEvidence{
 		Preflight: Preflight(v[0]), Check: CheckAge(v[1]), NeedsNeighbor: v[2]&bitNeedsNeighbor != 0, Unfit: v[2]&bitUnfit != 0,
-		CheckDigest: binary.BigEndian.Uint32(v[4:]), Fault: string(v[instanceEvidenceFixed:]),
+		Unpublished: v[2]&bitUnpublished != 0, CheckDigest: binary.BigEndian.Uint32(v[4:]), Fault: string(v[instanceEvidenceFixed:]),
 	}, nil
 }

@@ -123,7 +123,8 @@ func (n *Node) instanceEvidence(i *instance) discovery.InstanceEvidence {
 	return discovery.InstanceEvidence{
 		Preflight: max(i.evidence.preflight, discovery.PreflightPending), Fault: i.evidence.fault, Check: i.checkAge(),
 		NeedsNeighbor: n.needsNeighbor(i.unit), CheckDigest: i.spec.CheckDigest,
-		Unfit: i.state == service.Stopped && i.checksRole() && i.standby.why != "" && i.evidence.failing,
+		Unpublished: i.spec.PublishEvery != 0 && i.serving.publish.fault != "",
+		Unfit:       i.state == service.Stopped && i.checksRole() && i.standby.why != "" && i.evidence.failing,
 	}
 }
 

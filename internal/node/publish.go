@@ -99,6 +99,7 @@ func (n *Node) markReconciled() {
 // published handles the result of `publish`.
 func (n *Node) published(i *instance, r service.Result) {
 	p, every := &i.serving.publish, i.spec.PublishEvery
+	i.changed = i.changed || every != 0 && (p.fault == "") != (r.Outcome == service.OK) // see InstanceEvidence.Unpublished
 	p.fault, p.returned = "", true
 	switch {
 	case r.Outcome != service.OK:

@@ -98,6 +98,8 @@ func (a *assessor) served(i *api.Instance) api.Verdict {
 		v = unknown(api.CauseStale, "its health check on "+on+" has no recent result")
 	case i.Health == "unknown":
 		v = unknown(api.CauseCheckError, "its health check on "+on+" has no result")
+	case i.Evidence.Unpublished:
+		v = unknown(api.CauseNotAnnounced, "its DNS update or publish command fails on "+on+", so clients may be sent to another node")
 	default:
 		v.Answer = api.AnswerYes
 	}

@@ -96,6 +96,8 @@ var verdictCases = []verdictCase{
 	{name: "activation fails", build: pair, faults: "do n2 deactivate web;later;behave n2 web activate fail;do n2 activate web", on: "n1 n2 n3", protect: "no no-standby n2"},
 	{name: "standby without node evidence", build: strict, edit: withoutReport, protect: "unknown stale n2"},
 	{name: "holder without node evidence", build: pair, edit: func(s *node.Snapshot) { s.Self.Evidence = discovery.NodeEvidence{} }, served: "unknown stale n1", protect: "yes n2"},
+	{name: "periodic publish fails", build: pair + " publish-every=30s", faults: "behave n1 web publish fail", wait: time.Minute, on: "n1 n2 n3", served: "unknown not-announced n1", protect: "yes n2"},
+	{name: "periodic publish recovers", build: pair + " publish-every=30s", faults: "behave n1 web publish fail;later;later;behave n1 web publish ok", wait: time.Minute, on: "n1 n2 n3", protect: "yes n2"},
 	{name: "stopped", build: pair, faults: "do n1 stop web", on: "n1 n3", served: "not applicable stopped", protect: "not applicable stopped"},
 	{name: "still stopping", build: pair, faults: "behave n1 web stop hang;do n1 stop web", wait: 15 * time.Second, on: "n1 n2 n3", served: "not applicable stopped", protect: "not applicable stopped"},
 	{name: "died in maintenance", build: pair, faults: "do n1 maintenance on;die n1 web", wait: 15 * time.Second, on: "n1 n2", served: "no unhealthy n1", protect: "yes n2"},

@@ -10,8 +10,8 @@ import (
 
 // AnycastValue is true, false, or a mapping.
 type AnycastValue struct {
-	// A failed health check or a drain withdraws a node's route only while at least this many other nodes serve. Default: 1.
-	Min int `yaml:"min" min:"1" max:"255"`
+	// A failed health check or a drain withdraws a node's route only while at least this many other nodes serve.
+	Min int `yaml:"min" need:"required" min:"1" max:"255"`
 }
 
 func (a *AnycastValue) decodeYAML(d *decoder, n ast.Node) {

@@ -108,7 +108,9 @@ func (s *Shared) describe(result *api.SharedResult, r *cluster.Result) {
 	for _, node := range slices.Sorted(maps.Keys(r.Verdicts)) {
 		for _, name := range r.Verdicts[node].Restarts {
 			effect := fmt.Sprintf("%s is stopped on %s", name, node)
-			if text, changed := r.Change.Documents[document.ServicePrefix+name]; !changed || text != "" {
+			if text, changed := r.Change.Documents[document.ServicePrefix+name]; text != "" && isAnycast(s.host.Snapshot(), name) {
+				effect += ", and starts again with the new definition; the anycast instances take turns if they can"
+			} else if !changed || text != "" {
 				effect += ", and starts again with the new definition, on another node if one is ready"
 			} else if next := renamedTo(v.Text(manifest[document.ServicePrefix+name]), r.Change.Documents); next != "" {
 				effect += ", and starts again as " + next + ", on another node if one is ready"

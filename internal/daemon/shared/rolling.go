@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"srr/internal/api"
 	"srr/internal/cluster"
 	"srr/internal/config"
 	"srr/internal/config/document"
@@ -56,4 +57,9 @@ func (c *converger) cancelTurn(ctx context.Context, name string) {
 			_, _ = c.host.Core().Command(subsystem.Now(), node.Command{Verb: node.Activate, Subject: name, Author: author})
 		}
 	})
+}
+
+func isAnycast(s *api.Snapshot, name string) bool {
+	svc, err := s.FindService(name)
+	return err == nil && svc.Anycast != nil
 }

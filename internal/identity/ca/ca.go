@@ -48,13 +48,14 @@ type CA struct {
 	Cluster     string
 	Certificate *x509.Certificate
 
-	dir    *os.Root
-	key    crypto.Signer
-	lock   *os.File
-	issued []Entry
-	pki    string         // the directory above, which has this host's certificates and CRLs
-	number *big.Int       // the highest of any known CRL of this CA
-	pins   *identity.Pins // nil: the cluster is not shared
+	dir      *os.Root
+	key      crypto.Signer
+	lock     *os.File
+	issued   []Entry
+	bySerial map[string]int // indexes of issued
+	pki      string         // the directory above, which has this host's certificates and CRLs
+	number   *big.Int       // the highest of any known CRL of this CA
+	pins     *identity.Pins // nil: the cluster is not shared
 }
 
 // Create makes the CA of a cluster in a directory, which must not hold one.
@@ -175,7 +176,7 @@ func (c *CA) read(dir string) (err error) {
 		return fmt.Errorf("%s names no cluster", fileCert)
 	}
 	c.Cluster = c.Certificate.URIs[0].Host
-	if c.issued, err = readIssued(c.dir); err != nil {
+	if err := c.readIssued(); err != nil {
 		return err
 	}
 	return c.recoverRegister()
@@ -187,7 +188,7 @@ func openDir(dir string) (*CA, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open the CA: %w", err)
 	}
-	c := &CA{dir: root, pki: filepath.Dir(filepath.Clean(dir)), number: new(big.Int)}
+	c := &CA{dir: root, pki: filepath.Dir(filepath.Clean(dir)), number: new(big.Int), bySerial: map[string]int{}}
 	if err := c.acquireLock(); err != nil {
 		c.Close()
 		return nil, fmt.Errorf("open the CA: %w", err)

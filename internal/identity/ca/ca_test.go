@@ -300,3 +300,19 @@ func TestTokens(t *testing.T) {
 		t.Errorf("those that have expired stand in the way: %v", err)
 	}
 }
+
+// srrd opens the CA whenever its stamp changes, and would never stop if that changed the stamp.
+func TestOpenKeepsStamp(t *testing.T) {
+	c, dir := create(t)
+	issueNode(t, c, "n1")
+	c.Close()
+	earlier := time.Now().Add(-time.Hour)
+	must(t, os.Chtimes(filepath.Join(dir, fileIssued), earlier, earlier))
+	before := Stamp(dir)
+	c, err := Open(dir)
+	must(t, err)
+	c.Close()
+	if after := Stamp(dir); after != before {
+		t.Errorf("the stamp has changed from %q to %q", before, after)
+	}
+}

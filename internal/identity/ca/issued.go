@@ -85,43 +85,46 @@ func (c *CA) register(entries ...Entry) error {
 
 // add applies a line of the register: a new certificate, or the revocation of an earlier one.
 func (c *CA) add(e Entry) {
-	for i := range c.issued {
-		if c.issued[i].Serial == e.Serial {
-			c.issued[i] = e
-			return
-		}
+	if i, known := c.bySerial[e.Serial]; known {
+		c.issued[i] = e
+		return
 	}
+	c.bySerial[e.Serial] = len(c.issued)
 	c.issued = append(c.issued, e)
 }
 
 // readIssued reads the register. It truncates a last line torn by a crash, which would corrupt the next append; that
 // certificate was never handed out.
-func readIssued(dir *os.Root) ([]Entry, error) {
-	f, err := dir.OpenFile(fileIssued, os.O_RDWR, 0)
+func (c *CA) readIssued() error {
+	f, err := c.dir.OpenFile(fileIssued, os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+		return nil
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer f.Close()
 	text, err := io.ReadAll(f)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	whole := bytes.LastIndexByte(text, '\n') + 1
-	if err := f.Truncate(int64(whole)); err != nil {
-		return nil, err
+	// An intact file is not touched: even a truncation to its present size would change the Stamp.
+	if whole := bytes.LastIndexByte(text, '\n') + 1; whole < len(text) {
+		if err := f.Truncate(int64(whole)); err != nil {
+			return err
+		}
+		text = text[:whole]
 	}
-	var c CA
-	for line := range bytes.Lines(text[:whole]) {
+	number := 0
+	for line := range bytes.Lines(text) {
+		number++
 		var e Entry
 		if err := json.Unmarshal(line, &e); err != nil {
-			return nil, fmt.Errorf("%s, line %d: %w", fileIssued, len(c.issued)+1, err)
+			return fmt.Errorf("%s, line %d: %w", fileIssued, number, err)
 		}
 		c.add(e)
 	}
-	return c.issued, nil
+	return nil
 }
 
 // ErrUnknown means that the register has no certificate of a name.

@@ -3,7 +3,6 @@ package ca
 import (
 	"crypto/x509"
 	"path/filepath"
-	"slices"
 
 	"srr/internal/identity"
 )
@@ -62,8 +61,7 @@ func (c *CA) adopt(certs ...*x509.Certificate) error {
 
 // entry returns the register's entry of a certificate, or a zero one.
 func (c *CA) entry(cert *x509.Certificate) Entry {
-	serial := cert.SerialNumber.Text(16)
-	if i := slices.IndexFunc(c.issued, func(e Entry) bool { return e.Serial == serial }); i >= 0 {
+	if i, known := c.bySerial[cert.SerialNumber.Text(16)]; known {
 		return c.issued[i]
 	}
 	return Entry{}

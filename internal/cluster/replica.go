@@ -26,8 +26,10 @@ type Options struct {
 	Identity *identity.Store
 	// Seeds returns the members to ask until this one has a history.
 	Seeds func() []history.Member
-	// State returns this member's state for the others. The Replica fills in Format, Key and Head.
+	// State returns this member's state for the others. The Replica fills in Format, Key, Head and HasCA.
 	State func() State
+	// HasCA reports whether this server has the key of the issuing CA. It may read the disk. It is nil on a witness.
+	HasCA func() bool
 	// Validate checks a proposal against this server. It is nil on a witness.
 	Validate func(context.Context, *View, *Proposal) Verdict
 	// Local returns the definitions in the files of this server, as documents. It is nil on a witness.

@@ -71,6 +71,7 @@ func serve[T any](w http.ResponseWriter, req *http.Request, limit int64, respond
 func (r *Replica) state() *State {
 	s := r.opt.State()
 	s.Format = history.Format
+	s.HasCA = s.OptedIn && r.opt.HasCA != nil && r.opt.HasCA()
 	s.Key, _ = r.opt.Identity.OwnPin()
 	if head := r.View().Head(); head != nil {
 		s.Head = head.ID

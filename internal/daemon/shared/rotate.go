@@ -48,6 +48,9 @@ func (s *Shared) finishRotation(v *cluster.View, result *api.SharedResult) (*clu
 	}
 	keepers := slices.DeleteFunc(s.statuses(), func(m cluster.Status) bool {
 		head := v.Entry(m.Head)
+		if m.Name == s.host.Config().Name {
+			m.HasCA = s.ca.HasKey()
+		}
 		return !m.Reachable || !m.HasCA || head == nil || !bytes.Equal(v.Log.Trust(head).Authority.Issuer, t.Authority.Issuer)
 	})
 	if needed := min(2, len(t.Servers())); len(keepers) < needed {

@@ -80,7 +80,7 @@ func New(host subsystem.Host, opt Options) *Shared {
 		},
 	})
 	s.replica = cluster.Open(cluster.Options{
-		PKI: c.Paths.PKI, Name: c.Name, Identity: opt.Identity, Seeds: s.seeds, State: s.state, Validate: s.validate,
+		PKI: c.Paths.PKI, Name: c.Name, Identity: opt.Identity, Seeds: s.seeds, State: s.state, HasCA: s.ca.HasKey, Validate: s.validate,
 		Local: func() (map[string]string, error) { return host.Config().LocalDocuments() }, Log: host.Log,
 		Changed: s.wakeConverger, Reserved: s.beginRollout,
 	})
@@ -145,14 +145,8 @@ func (s *Shared) seeds() (members []history.Member) {
 	return members
 }
 
+// state lacks HasCA, which is read from the disk, so the loop may call it.
 func (s *Shared) state() cluster.State {
-	state := s.stateInMemory()
-	state.HasCA = state.OptedIn && s.ca.HasKey()
-	return state
-}
-
-// stateInMemory lacks HasCA, which is read from the disk. The loop may call it.
-func (s *Shared) stateInMemory() cluster.State {
 	c, p := s.host.Config(), s.progress.Load()
 	return cluster.State{
 		OptedIn: c.OptedIn, Applied: p.applied, Seen: p.seen, Outdated: p.outdated, Fault: p.firstFault(),

@@ -15,10 +15,8 @@ import (
 )
 
 // statuses returns the state of all members that have joined, including this one, sorted by name.
-func (s *Shared) statuses() []cluster.Status { return s.statusesWith(s.state()) }
-
-func (s *Shared) statusesWith(state cluster.State) []cluster.Status {
-	own := cluster.Status{Name: s.host.Config().Name, Reachable: true, Tried: true, State: state}
+func (s *Shared) statuses() []cluster.Status {
+	own := cluster.Status{Name: s.host.Config().Name, Reachable: true, Tried: true, State: s.state()}
 	if head := s.replica.View().Head(); head != nil {
 		own.Head = head.ID
 	}
@@ -33,7 +31,7 @@ func (s *Shared) View() *api.Shared {
 	if v == nil {
 		return nil
 	}
-	out, statuses := &api.Shared{Revision: refOf(v.Head()), Rotating: len(v.Trust.Authority.Accepted) > 1}, s.statusesWith(s.stateInMemory())
+	out, statuses := &api.Shared{Revision: refOf(v.Head()), Rotating: len(v.Trust.Authority.Accepted) > 1}, s.statuses()
 	for _, step := range v.Trust.Steps {
 		out.Steps = append(out.Steps, describeStep(step))
 	}

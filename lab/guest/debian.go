@@ -53,8 +53,9 @@ func (d Debian) Install(ctx context.Context, l *lab.Lab) (map[string]*Guest, err
 	if err := makeImage(p.initramfs, d.writeInitramfs); err != nil {
 		return nil, fmt.Errorf("make initramfs: %w", err)
 	}
+	timers := coarseTimers
 	if kvmWorks(ctx, p.kernel) {
-		p.processor = accelerated
+		p.processor, timers = accelerated, ""
 	}
 	guests := map[string]*Guest{}
 	t := l.Topology()
@@ -64,8 +65,8 @@ func (d Debian) Install(ctx context.Context, l *lab.Lab) (map[string]*Guest, err
 			continue
 		}
 		// The journal goes to the console too, which survives a power cut and a hung guest.
-		p.parameters = fmt.Sprintf("net.ifnames=0 systemd.journald.forward_to_console=1 systemd.hostname=%s address=%s gateway=%s",
-			n.Name, n.Links[0].Addr, t.Routers()[0].RouterID)
+		p.parameters = fmt.Sprintf("net.ifnames=0 systemd.journald.forward_to_console=1 systemd.hostname=%s address=%s gateway=%s %s",
+			n.Name, n.Links[0].Addr, t.Routers()[0].RouterID, timers)
 		g := &Guest{Name: n.Name, platform: p, lab: l, node: n, rand: rand.New(rand.NewPCG(d.Seed, uint64(i)))}
 		system, err := mapDisk(filepath.Join(d.System, "system.img"))
 		if err == nil {

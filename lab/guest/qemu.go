@@ -13,6 +13,10 @@ import (
 const kernelLine = "quiet loglevel=3 console=ttyS0 nokaslr mitigations=off audit=0 apparmor=0 random.trust_cpu=on " +
 	"cryptomgr.notests tsc=reliable no_timer_check 8250.nr_uarts=1 i8042.noaux nowatchdog panic=-1 rcupdate.rcu_expedited=1"
 
+// coarseTimers rounds a guest's timers to the kernel's tick of 4 ms. The Go runtime's monitor thread sleeps for 20 µs at
+// a time while a program is busy. An emulated CPU needs longer than that to wake it, and would do little else.
+const coarseTimers = "highres=off"
+
 // The CPU of a guest, as arguments of the emulator.
 var (
 	emulated    = []string{"-cpu", "qemu64,+ssse3,+sse4.1,+sse4.2,+popcnt,+rdrand", "-accel", "tcg,thread=single,tb-size=256"}

@@ -19,6 +19,7 @@ import (
 
 	"srr/internal/agent/ocf/crm"
 	"srr/internal/base/asynclog"
+	"srr/internal/base/cgroup"
 	"srr/internal/base/sighup"
 	"srr/internal/cli/manual"
 	"srr/internal/config"
@@ -185,6 +186,13 @@ func resident(name string, run func(dir, software string, log *slog.Logger) erro
 
 func run(ctx context.Context, o daemon.Options) error {
 	debug.SetGCPercent(gcPercent)
+	// A goroutine that forks keeps its processor until the child has called exec. On a busy host that takes seconds.
+	if runtime.GOMAXPROCS(0) < 2 {
+		runtime.GOMAXPROCS(2)
+	}
+	if err := cgroup.PrioritizeSession(); err != nil {
+		o.Log.Warn("srrd has no CPU priority over other sessions", "err", err)
+	}
 	ballast := make([]byte, ballastSize)
 	hup, restart := sighup.Signals(), make(chan os.Signal, 1) // before New, which may take a second
 	signal.Notify(restart, syscall.SIGQUIT)

@@ -208,6 +208,7 @@ func TestSRRDUnderSystemd(t *testing.T) {
 		t.Errorf("processes in srrd's own cgroup: %q", in)
 	}
 	n.scores()
+	n.priorities()
 	n.inherited()
 	n.denied()
 	n.daemonDies()
@@ -283,6 +284,22 @@ func (n *node) scores() {
 	}
 	if len(pids) == 0 {
 		n.Error("no service has a process")
+	}
+}
+
+// priorities: all threads of srrd and its session have the unit's nice value, and services do not.
+func (n *node) priorities() {
+	n.Helper()
+	// A kernel without autogroup scheduling has no value for the session.
+	const values = `{ cut -d' ' -f19 /proc/$0/task/*/stat; cut -d' ' -f3 /proc/$0/autogroup 2>/dev/null; } | sort -u`
+	want := map[string]string{n.property("srrd", "MainPID"): "-15"}
+	for _, pid := range strings.Fields(n.run("cat", mailGroup)) {
+		want[pid] = "0"
+	}
+	for pid, nice := range want {
+		if got := n.run("sh", "-c", values, pid); got != nice {
+			n.Errorf("process %s and its session have the nice values %q, want %s", pid, got, nice)
+		}
 	}
 }
 

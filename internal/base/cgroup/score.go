@@ -17,9 +17,9 @@ const usualScore = 0
 // forking is held while this process has given up its OOM protection.
 var forking sync.Mutex
 
-// Start starts a command with the default OOM score. A lower score is meant for the daemon alone, but children inherit
-// it, and the kernel would then kill every other process before a service that exhausts memory. A child's score cannot
-// be set before it runs, so this process raises its own while it forks.
+// Start starts a command with the default CPU priority and OOM score. A lower score is meant for the daemon alone, but
+// children inherit it, and the kernel would then kill every other process before a service that exhausts memory. A
+// child's score cannot be set before it runs, so this process raises its own while it forks.
 func Start(cmd *exec.Cmd) error { return startWith(usualScore, cmd) }
 
 func startWith(score int, cmd *exec.Cmd) error {
@@ -31,5 +31,5 @@ func startWith(score int, cmd *exec.Cmd) error {
 			defer os.WriteFile(scoreFile, text, 0)
 		}
 	}
-	return cmd.Start()
+	return startUnprioritized(cmd)
 }

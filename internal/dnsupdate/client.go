@@ -1,9 +1,10 @@
 package dnsupdate
 
 import (
-	"context"
 	"sync"
 	"time"
+
+	"golang.org/x/sync/semaphore"
 )
 
 // maxSessions limits the concurrent updates to one server, and also the preflights. By default, BIND accepts 150 TCP
@@ -17,7 +18,7 @@ type Client struct {
 }
 
 // queues are those of one server. They are separate so that a failover waits for no preflight.
-type queues struct{ updates, preflights semaphore }
+type queues struct{ updates, preflights *semaphore.Weighted }
 
 // Updater returns the updater of a record. It performs no I/O.
 func (c *Client) Updater(r Record) *Updater {
@@ -27,21 +28,7 @@ func (c *Client) Updater(r Record) *Updater {
 		c.servers = map[string]queues{}
 	}
 	if _, known := c.servers[r.Server]; !known {
-		c.servers[r.Server] = queues{make(semaphore, maxSessions), make(semaphore, maxSessions)}
+		c.servers[r.Server] = queues{semaphore.NewWeighted(maxSessions), semaphore.NewWeighted(maxSessions)}
 	}
-	return &Updater{record: r, now: time.Now, queues: c.servers[r.Server], reading: make(semaphore, 1)}
+	return &Updater{record: r, now: time.Now, queues: c.servers[r.Server], reading: semaphore.NewWeighted(1)}
 }
-
-type semaphore chan struct{}
-
-// acquire returns false if ctx ends first.
-func (s semaphore) acquire(ctx context.Context) bool {
-	select {
-	case s <- struct{}{}:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
-func (s semaphore) release() { <-s }

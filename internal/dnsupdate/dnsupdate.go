@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/miekg/dns"
+	"golang.org/x/sync/semaphore"
 )
 
 // Record is a name and the addresses that it has while this node is active.
@@ -30,7 +31,7 @@ type Updater struct {
 	record Record
 	now    func() time.Time
 	queues
-	reading semaphore // of the key file
+	reading *semaphore.Weighted // of the key file
 
 	mu       sync.Mutex
 	tested   key // the key of the last successful test update

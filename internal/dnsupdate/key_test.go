@@ -66,7 +66,7 @@ func TestInvalidKeys(t *testing.T) {
 func TestHungKeyFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		u := new(Client).Updater(Record{KeyFile: "/nonexistent/tsig.key"})
-		u.reading.acquire(t.Context())
+		u.reading.TryAcquire(1)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		if _, err := u.Reconcile(ctx); err == nil || !strings.Contains(err.Error(), "takes too long") {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/miekg/dns"
+	"golang.org/x/sync/semaphore"
 )
 
 const (
@@ -34,23 +35,23 @@ type session struct {
 }
 
 // open reads the key file anew, so that a rotated key needs no reload, and connects. The connection ends with ctx.
-func (u *Updater) open(ctx context.Context, queue semaphore) (*session, error) {
+func (u *Updater) open(ctx context.Context, queue *semaphore.Weighted) (*session, error) {
 	r := &u.record
 	k, err := u.readKey(ctx)
 	if err != nil {
 		return nil, err
 	}
 	s := &session{Record: r, key: k, now: u.now}
-	if !queue.acquire(ctx) {
-		return nil, s.unreachable(ctx.Err())
+	if err := queue.Acquire(ctx, 1); err != nil {
+		return nil, s.unreachable(err)
 	}
 	dialer := net.Dialer{Timeout: responseTimeout}
 	if s.conn, err = dialer.DialContext(ctx, "tcp", r.Server); err != nil {
-		queue.release()
+		queue.Release(1)
 		return nil, s.unreachable(err)
 	}
 	stop := context.AfterFunc(ctx, s.abort)
-	s.close = func() { stop(); s.abort(); queue.release() }
+	s.close = func() { stop(); s.abort(); queue.Release(1) }
 	return s, nil
 }
 
@@ -70,9 +71,9 @@ func (u *Updater) readKey(ctx context.Context) (key, error) {
 		error
 	}
 	path, read := u.record.KeyFile, make(chan result, 1)
-	if u.reading.acquire(ctx) {
+	if u.reading.Acquire(ctx, 1) == nil {
 		go func() {
-			defer u.reading.release()
+			defer u.reading.Release(1)
 			k, err := readKey(path)
 			read <- result{k, err}
 		}()

@@ -202,3 +202,13 @@ func (l *loader) sharedNeedsPeers(f *File) {
 			"a shared configuration is replicated between peers, and there are none")
 	}
 }
+
+// SharedNodes returns the nodes that the shared definition of a service names; nil if it names none, or is local.
+func (c *Config) SharedNodes(service string) []string {
+	s := c.Service(service)
+	if s == nil || s.Document == "" {
+		return nil
+	}
+	info, _ := document.Inspect(c.Shared.Documents[s.Document]) // The configuration was loaded from this text.
+	return info.Nodes
+}

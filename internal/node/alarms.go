@@ -76,8 +76,10 @@ func (n *Node) alarmsOf(i *instance) []Alarm {
 	if i.check.overruled || i.unhealthy() && i.state == service.Started && !slices.ContainsFunc(i.unit.view.order, selection.Candidate.Serves) {
 		add(alarm.Last, "its health check fails, but no other node is eligible, so it keeps running here")
 	}
-	if a := &i.anycast; a.failing && a.echoedAt != 0 && a.withdrawnAt == 0 && n.othersProven(i, a.yield) < i.spec.Anycast {
-		add(alarm.Last, "its health check fails, but it stays announced here: "+tooFew(i, n.othersProven(i, a.yield)))
+	if a := &i.anycast; a.failing && a.echoedAt != 0 && a.withdrawnAt == 0 {
+		if others := n.othersVerified(i, a.yield); others < i.spec.Anycast {
+			add(alarm.Last, "its health check fails, but it stays announced here: "+tooFew(i, others))
+		}
 	}
 	add(alarm.Address, i.address.Err)
 	add(alarm.Publish, i.serving.publish.fault)

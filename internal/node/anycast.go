@@ -44,7 +44,7 @@ func (n *Node) yield(i *instance) discovery.Yield {
 // stepAnycast applies the rule to an instance.
 func (n *Node) stepAnycast(i *instance) {
 	a := &i.anycast
-	if n.turnHasCome(i) {
+	if n.rollingRestartDue(i) {
 		i.want.keep = 0
 		i.deactivate(service.ByOperator)
 	}
@@ -66,27 +66,27 @@ func (n *Node) stepAnycast(i *instance) {
 	withdraws := a.yield != discovery.NoYield && n.mayWithdraw(i)
 	switch was := a.withdrawnAt != 0; {
 	case withdraws && !was && a.yield == discovery.YieldUnhealthy:
-		n.emitAnycastEvent(i, service.Withdrawn, "it is unhealthy")
+		n.emitCall(i, service.Withdrawn, "it is unhealthy")
 	case was && a.yield == discovery.NoYield:
-		n.emitAnycastEvent(i, service.Reannounced, "it is healthy")
+		n.emitCall(i, service.Reannounced, "it is healthy")
 	case was && !withdraws:
-		n.emitAnycastEvent(i, service.Reannounced, tooFew(i, n.othersPresumed(i)))
+		n.emitCall(i, service.Reannounced, tooFew(i, n.othersAssumed(i)))
 	}
-	if n.noteSince(&a.withdrawnAt, withdraws); n.turnHasCome(i) {
+	if n.noteSince(&a.withdrawnAt, withdraws); n.rollingRestartDue(i) {
 		n.mark(i.unit)
 	}
 }
 
-// turnHasCome reports whether a deactivation with Command.Keep may proceed. The change that needs it may be the repair
+// rollingRestartDue reports whether a deactivation with Command.Keep may proceed. The change that needs it may be the repair
 // of a failing instance, so failing peers may stand in for that one.
-func (n *Node) turnHasCome(i *instance) bool {
+func (n *Node) rollingRestartDue(i *instance) bool {
 	switch a := &i.anycast; {
 	case i.want.keep == 0 || n.maintenance():
 		return false
 	case !i.unit.Anycast || i.state != service.Started || a.withdrawnAt != 0:
 		return true
 	default:
-		return a.failing && (!i.address.Announced || n.othersProven(i, discovery.YieldUnhealthy)+n.othersFailingBehind(i) >= i.want.keep)
+		return a.failing && (!i.address.Announced || n.othersVerified(i, discovery.YieldUnhealthy)+n.othersFailingBehind(i) >= i.want.keep)
 	}
 }
 
@@ -94,16 +94,16 @@ func (n *Node) turnHasCome(i *instance) bool {
 func (n *Node) mayWithdraw(i *instance) bool {
 	a, minimum := &i.anycast, cmp.Or(i.want.keep, i.spec.Anycast)
 	if !i.address.Announced || a.withdrawnAt != 0 {
-		return n.othersPresumed(i) >= minimum
+		return n.othersAssumed(i) >= minimum
 	}
 	if a.echoedAt == 0 || !n.gate.open || a.rising() {
 		return false
 	}
 	n.wakeAt(i.unit, a.echoedAt+yieldQuiet)
-	return n.now.Boot >= a.echoedAt+yieldQuiet && n.othersProven(i, a.yield) >= minimum
+	return n.now.Boot >= a.echoedAt+yieldQuiet && n.othersVerified(i, a.yield) >= minimum
 }
 
-// watchSilent schedules an evaluation for when a peer is no longer presumed to serve.
+// watchSilent schedules an evaluation for when a peer is no longer assumed to serve.
 func (n *Node) watchSilent(i *instance) {
 	for _, f := range i.unit.view.facts[1:] {
 		if at, served := n.peers.Node(f.Node).ServedUntil(i.spec.Name); served {
@@ -120,13 +120,9 @@ func (i *instance) linger() time.Duration {
 	return 0
 }
 
-func (n *Node) emitAnycastEvent(i *instance, reason service.Reason, detail string) {
-	n.event(Event{Kind: EventCall, Subject: i.spec.Name, From: i.state, To: i.state, Reason: reason, Detail: detail})
-}
-
 // notNeeded keeps an anycast service off a node that is drained or in maintenance.
 func notNeeded(n *Node, u *unit) objection {
-	if !u.Anycast || !n.baseFlags().Has(discovery.Drained) && !n.maintenance() || n.othersPresumed(u.members[0]) < u.members[0].spec.Anycast {
+	if !u.Anycast || !n.baseFlags().Has(discovery.Drained) && !n.maintenance() || n.othersAssumed(u.members[0]) < u.members[0].spec.Anycast {
 		return objection{}
 	}
 	return objection{detail: "this node is drained or in maintenance, and enough others serve it"}
@@ -143,7 +139,7 @@ func drainedAnycast(n *Node, i *instance) objection {
 	case i.unit.recalled && at == 0:
 	case i.unit.recalled && n.now.Boot < at+recalledFor:
 		return objection{until: at + recalledFor}
-	case at != 0, i.state == service.Starting && n.othersPresumed(i) >= i.spec.Anycast:
+	case at != 0, i.state == service.Starting && n.othersAssumed(i) >= i.spec.Anycast:
 		return objection{reason: service.Drained}
 	}
 	return objection{}

@@ -12,7 +12,7 @@ import (
 
 // The state of an anycast instance, and the count of its serving peers. anycast.go has the rules.
 
-// silentServesFor is how long a peer whose srrd has exited is presumed to serve. Its addresses last longer.
+// silentServesFor is how long a peer whose srrd has exited is assumed to serve. Its addresses last longer.
 const silentServesFor = 3 * time.Second
 
 // anycast is the state of a started anycast instance.
@@ -34,10 +34,10 @@ func (i *instance) yieldEchoed() bool {
 	return r.rec.Instance != nil && r.rec.Instance.Anycast.Yield == i.anycast.yield && !r.echo.Less(r.rec.Version)
 }
 
-// othersProven counts the peers on which an instance may rely when it withdraws. Their checks must be up. Among
+// othersVerified counts the peers on which an instance may rely when it withdraws. Their checks must be up. Among
 // instances that yield at the same time, the unhealthy ones go first, then the drained ones by router ID, so no two rely
 // on each other.
-func (n *Node) othersProven(i *instance, own discovery.Yield) (count int) {
+func (n *Node) othersVerified(i *instance, own discovery.Yield) (count int) {
 	for _, f := range i.unit.view.facts[1:] {
 		if f.Reachable && slices.ContainsFunc(f.Members, func(m *discovery.Instance) bool {
 			stays := m.Anycast.Yield == discovery.NoYield || own == discovery.YieldUnhealthy || own == discovery.YieldDrained && f.Node > n.opt.RouterID
@@ -49,9 +49,9 @@ func (n *Node) othersProven(i *instance, own discovery.Yield) (count int) {
 	return count
 }
 
-// othersPresumed counts the peers that keep a withdrawn instance withdrawn. It includes those whose srrd is
+// othersAssumed counts the peers that keep a withdrawn instance withdrawn. It includes those whose srrd is
 // restarting, so that an upgrade moves no traffic.
-func (n *Node) othersPresumed(i *instance) (count int) {
+func (n *Node) othersAssumed(i *instance) (count int) {
 	for _, f := range i.unit.view.facts[1:] {
 		at, served := n.peers.Node(f.Node).ServedUntil(i.spec.Name)
 		if f.Reachable && (slices.ContainsFunc(f.Members, i.servedBy) || served && n.now.Boot < at+silentServesFor) {
@@ -61,8 +61,8 @@ func (n *Node) othersPresumed(i *instance) (count int) {
 	return count
 }
 
-// othersFailingBehind counts the announced but failing peers that have the same definition, and take their turn in a
-// rolling change after this node.
+// othersFailingBehind counts the announced but failing peers that have the same definition, and follow this node in a
+// rolling restart.
 func (n *Node) othersFailingBehind(i *instance) (count int) {
 	for _, f := range i.unit.view.facts[1:] {
 		if f.Reachable && n.opt.RouterID < f.Node && slices.ContainsFunc(f.Members, func(m *discovery.Instance) bool {

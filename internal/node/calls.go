@@ -128,7 +128,7 @@ func (n *Node) recallUntil(i *instance, p service.Primitive) (r service.Result, 
 func (n *Node) noteResult(i *instance, p service.Primitive, r service.Result) {
 	declined := r.Outcome == service.Declined && (p == service.Start || p == service.Restart)
 	if r.Outcome != service.OK && !declined {
-		n.event(Event{Kind: EventCall, Subject: i.spec.Name, From: i.state, To: i.state, Reason: service.PrimitiveFailed, Detail: p.String() + " " + r.Outcome.String() + ": " + r.Text})
+		n.emitCall(i, service.PrimitiveFailed, p.String()+" "+r.Outcome.String()+": "+r.Text)
 	}
 }
 

@@ -129,7 +129,7 @@ func (n *Node) instanceVerb(i *instance, c Command) (string, error) {
 		n.forgetRestarts(i)
 		i.restart.due, i.changed, i.restart.at, i.restart.asked = true, true, n.now.Boot+i.linger(), service.Restart
 		n.cancel(i)
-		n.event(Event{Kind: EventCall, Subject: name, From: i.state, To: i.state, Reason: service.Restarting, Detail: c.Author})
+		n.emitCall(i, service.Restarting, c.Author)
 		return name + " is being restarted in place", nil
 	}
 	if !i.spec.Primitives[service.Reload] {

@@ -181,7 +181,7 @@ func (n *Node) Deactivating(name string) bool {
 	return i != nil && i.want.inactive && !i.want.again && !idle(i) && i.state != service.FailedHeld
 }
 
-// PendingKeep returns the Command.Keep of a deactivation that still waits for its turn, or 0.
+// PendingKeep returns the Command.Keep of a deactivation that still waits for other instances, or 0.
 func (n *Node) PendingKeep(name string) int {
 	if i := n.instances[name]; i != nil {
 		return i.want.keep

@@ -30,7 +30,7 @@ func (n *Node) couldLeave(u *unit) bool { return n.whyStays(u) == "" }
 // whyStays returns why the best other node cannot take the unit, or "" if any node can.
 func (n *Node) whyStays(u *unit) string {
 	if u.Anycast {
-		if others := n.othersProven(u.members[0], discovery.NoYield); others < u.members[0].spec.Anycast {
+		if others := n.othersVerified(u.members[0], discovery.NoYield); others < u.members[0].spec.Anycast {
 			return tooFew(u.members[0], others)
 		}
 		return ""

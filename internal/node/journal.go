@@ -43,6 +43,11 @@ func (n *Node) event(e Event) {
 	n.journal.events = append(n.journal.events, e)
 }
 
+// emitCall records an event of an instance whose state does not change.
+func (n *Node) emitCall(i *instance, reason service.Reason, detail string) {
+	n.event(Event{Kind: EventCall, Subject: i.spec.Name, From: i.state, To: i.state, Reason: reason, Detail: detail})
+}
+
 // TakeEvents returns the events since the last call.
 func (n *Node) TakeEvents() []Event {
 	e := n.journal.events

@@ -49,7 +49,7 @@ func (n *Node) lastResort(u *unit) {
 func (n *Node) isLastResort(u *unit) bool {
 	if u.Anycast {
 		i := u.members[0]
-		return i.state == service.FailedReleased && n.othersPresumed(i) < i.spec.Anycast
+		return i.state == service.FailedReleased && n.othersAssumed(i) < i.spec.Anycast
 	}
 	best, all := n.oldestFailure(u)
 	return all && best == n.opt.RouterID

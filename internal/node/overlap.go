@@ -233,7 +233,7 @@ func (u *unit) mayStartBeside(b *blocker) bool {
 func (n *Node) emitOverlapEvent(u *unit, reason service.Reason, detail string) {
 	for _, i := range u.members {
 		if i.state == service.Started {
-			n.event(Event{Kind: EventCall, Subject: i.spec.Name, From: i.state, To: i.state, Reason: reason, Detail: detail})
+			n.emitCall(i, reason, detail)
 		}
 	}
 }

@@ -181,7 +181,7 @@ func (n *Node) restartInPlace(i *instance, reason service.Reason, text string) b
 	i.restart.at = n.now.Boot + restartBackoff[min(k, len(restartBackoff)-1)]
 	i.restarts = append(i.restarts, n.now.Boot)
 	n.cancel(i)
-	n.event(Event{Kind: EventCall, Subject: i.spec.Name, From: i.state, To: i.state, Reason: service.Restarting, Detail: string(reason) + ": " + text})
+	n.emitCall(i, service.Restarting, string(reason)+": "+text)
 	n.mark(i.unit)
 	return true
 }
@@ -195,7 +195,7 @@ func (n *Node) restartWithdrawn(i *instance) {
 	}
 	if at := a.withdrawnAt + anycastLinger; n.now.Boot < at {
 		n.wakeAt(i.unit, at)
-	} else if n.othersProven(i, a.yield) >= i.spec.Anycast {
+	} else if n.othersVerified(i, a.yield) >= i.spec.Anycast {
 		n.expireRestarts(i)
 		if n.restartInPlace(i, service.CheckDown, i.checked.text) {
 			i.restart.at = n.now.Boot // no backoff: a maintenance that began meanwhile would keep it withdrawn and unchecked
@@ -281,6 +281,6 @@ func (n *Node) restarted(i *instance, r service.Result) {
 	}
 	i.check.health, i.check.unknownAt = service.Unknown, n.now.Boot
 	if wasRecovering {
-		n.event(Event{Kind: EventCall, Subject: i.spec.Name, From: i.state, To: i.state, Reason: service.Restarted})
+		n.emitCall(i, service.Restarted, "")
 	}
 }

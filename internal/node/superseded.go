@@ -79,7 +79,7 @@ func (n *Node) killIfLeaseLost(i *instance) {
 	}
 	n.cancel(i)
 	i.stopping.killed, i.stopping.called = true, false
-	n.event(Event{Kind: EventCall, Subject: i.spec.Name, From: i.state, To: i.state, Reason: service.KilledUnleased, Detail: string(service.LeaseEnds) + ": " + why})
+	n.emitCall(i, service.KilledUnleased, string(service.LeaseEnds)+": "+why)
 	n.issueCall(i, Call{Kill: true, Primitive: service.Stop, Timeout: i.spec.Timeout[service.Stop], Reason: service.LeaseEnds})
 }
 
@@ -100,7 +100,7 @@ func (n *Node) discardFailure(i *instance) {
 		n.set(i, service.EvClear, service.FailureExcused, "")
 		return
 	}
-	n.event(Event{Kind: EventCall, Subject: i.spec.Name, From: i.state, To: i.state, Reason: service.FailureExcused})
+	n.emitCall(i, service.FailureExcused, "")
 	n.saveInstance(i)
 	n.mark(i.unit)
 }

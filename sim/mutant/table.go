@@ -129,7 +129,7 @@ var mutants = []mutant{
 	bug("anycast: count unhealthy peers", "node/anycast_state.go",
 		"return m.Serving() && ", "return m.Flags.Has(discovery.Announced) && "),
 	bug("anycast: stay withdrawn below the minimum", "node/anycast.go",
-		"return n.othersPresumed(i) >= minimum\n", "return true\n"),
+		"return n.othersAssumed(i) >= minimum\n", "return true\n"),
 	bug("anycast: stop without lingering", "node/anycast.go",
 		"return anycastLinger", "return 0"),
 	{"anycast: ignore a singleton", []edit{

@@ -73,7 +73,7 @@ func (p *anycastAtRest) wrong(h *host.Host, name string) string {
 	}) {
 		return ""
 	}
-	var proven, possible []*host.Host // a check that is unknown or flaps leaves open whether an instance serves
+	var verified, possible []*host.Host // a check that is unknown or flaps leaves open whether an instance serves
 	mixed := false
 	for _, o := range others {
 		switch health := o.Health(name); {
@@ -82,7 +82,7 @@ func (p *anycastAtRest) wrong(h *host.Host, name string) string {
 		case isSingleton(o, name):
 			mixed = true
 		case o.Announces(name) && health == service.Up:
-			proven, possible = append(proven, o), append(possible, o)
+			verified, possible = append(verified, o), append(possible, o)
 		case o.Announces(name) && health == service.Unknown:
 			possible = append(possible, o)
 		}
@@ -91,8 +91,8 @@ func (p *anycastAtRest) wrong(h *host.Host, name string) string {
 	yields := health == service.Down || nodeFlag(h, discovery.Drained) && !maintained(h)
 	switch {
 	case mixed:
-	case announces && yields && len(proven) >= least:
-		return "is unhealthy or drained, and announced although it is served on " + names(proven)
+	case announces && yields && len(verified) >= least:
+		return "is unhealthy or drained, and announced although it is served on " + names(verified)
 	case announces || !p.couldAnnounce(h, name):
 	case len(possible) < least:
 		return fmt.Sprintf("is not announced, although it is served on %s and the minimum is %d", names(possible), least)

@@ -109,7 +109,7 @@ func (s *Shared) describe(result *api.SharedResult, r *cluster.Result) {
 		for _, name := range r.Verdicts[node].Restarts {
 			effect := fmt.Sprintf("%s is stopped on %s", name, node)
 			if text, changed := r.Change.Documents[document.ServicePrefix+name]; text != "" && isAnycast(s.host.Snapshot(), name) {
-				effect += ", and starts again with the new definition; the anycast instances take turns if they can"
+				effect += ", and starts again with the new definition, in a rolling restart if possible"
 			} else if !changed || text != "" {
 				effect += ", and starts again with the new definition, on another node if one is ready"
 			} else if next := renamedTo(v.Text(manifest[document.ServicePrefix+name]), r.Change.Documents); next != "" {

@@ -262,7 +262,7 @@ func (c *converger) feasible(ctx context.Context, v *cluster.View, current *conf
 			}
 			if reverted = true; !planned {
 				c.blocked = append(c.blocked, plan.Of(b.Service)...)
-				c.keep[b.Service] = rollingMinimum(v, current.Service(b.Service), next.Service(b.Service))
+				c.keep[b.Service] = rollingMinimum(v, current, next, b.Service)
 			}
 			for _, s := range []*config.Service{current.Service(b.Service), next.Service(b.Service)} {
 				if s != nil && s.Group != "" {
@@ -297,7 +297,7 @@ func (c *converger) deactivate(ctx context.Context, v *cluster.View, others []cl
 		_, fails := c.failed[document.ServicePrefix+name]
 		i := slices.IndexFunc(c.blocked, func(b config.Change) bool { return b.Service == name && b.NeedsInactive() })
 		if i < 0 {
-			c.cancelTurn(ctx, name)
+			c.cancelRollingRestart(ctx, name)
 		}
 		if i < 0 && !fails {
 			continue
@@ -318,7 +318,7 @@ func (c *converger) deactivate(ctx context.Context, v *cluster.View, others []cl
 		case maintenance:
 			waitsFor = "the change of " + name + " waits for the end of maintenance mode"
 		case holds && c.keep[name] > 0:
-			c.deactivateInTurn(ctx, name)
+			c.requestRollingRestart(ctx, name)
 		case holds && slow != "":
 			waitsFor = name + " runs here, and changes after " + slow
 		default:

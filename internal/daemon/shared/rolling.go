@@ -7,17 +7,17 @@ import (
 	"srr/internal/api"
 	"srr/internal/cluster"
 	"srr/internal/config"
-	"srr/internal/config/document"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/node"
 )
 
-// An anycast service has no standbys that could switch first. Its instances take turns as in concurrent drains, so a
-// definition that does not work stops spreading at the minimum.
+// An anycast service has no standbys that could switch first. It gets a rolling restart, in the order of concurrent
+// drains, so a definition that does not work stops spreading at the minimum.
 
 // rollingMinimum returns how many other nodes must serve while this one switches between two definitions of a service.
 // It is 0 if the new instances could not stand in for the old ones.
-func rollingMinimum(v *cluster.View, old, next *config.Service) int {
+func rollingMinimum(v *cluster.View, from, to *config.Config, service string) int {
+	old, next := from.Service(service), to.Service(service)
 	if old == nil || next == nil || old.Anycast == 0 || next.Anycast == 0 {
 		return 0
 	}
@@ -27,15 +27,15 @@ func rollingMinimum(v *cluster.View, old, next *config.Service) int {
 		}
 	}
 	servers := v.Trust.Servers()
-	if info, err := document.Inspect(v.Documents[next.Document]); err == nil && info.Nodes != nil {
-		servers = slices.DeleteFunc(info.Nodes, func(name string) bool { return !slices.Contains(servers, name) })
+	if nodes := to.SharedNodes(service); nodes != nil {
+		servers = slices.DeleteFunc(nodes, func(name string) bool { return !slices.Contains(servers, name) })
 	}
 	return min(next.Anycast, len(servers)-1)
 }
 
-// deactivateInTurn asks the core to deactivate an anycast instance as soon as enough others serve. A later revision
+// requestRollingRestart asks the core to deactivate an anycast instance as soon as enough others serve. A later revision
 // may change their number meanwhile.
-func (c *converger) deactivateInTurn(ctx context.Context, name string) {
+func (c *converger) requestRollingRestart(ctx context.Context, name string) {
 	var refusal error
 	err := c.host.InLoop(ctx, func() {
 		if core := c.host.Core(); core.PendingKeep(name) != c.keep[name] && !core.Deactivating(name) {
@@ -47,8 +47,8 @@ func (c *converger) deactivateInTurn(ctx context.Context, name string) {
 	}
 }
 
-// cancelTurn withdraws the request of deactivateInTurn, after a later revision has made the change impossible for now.
-func (c *converger) cancelTurn(ctx context.Context, name string) {
+// cancelRollingRestart withdraws the request of requestRollingRestart, after a later revision has made the change impossible for now.
+func (c *converger) cancelRollingRestart(ctx context.Context, name string) {
 	if !c.deactivated[name] {
 		return
 	}

@@ -67,7 +67,7 @@ func (st *Storage) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply 
 	if c.Node == "" {
 		c.Node = st.host.Config().Name
 	}
-	nodes := nodesWith(st.host.Snapshot(), c.Service, c.Node, sharedNodes(st.host.Config().Config, c.Service)...)
+	nodes := nodesWith(st.host.Snapshot(), c.Service, c.Node, st.host.Config().SharedNodes(c.Service)...)
 	job := &mirrorJob{MirrorChange: &c, spec: spec, nodes: nodes}
 	job.checkNodes = func(nodes []string, size int64) (err error) {
 		answers, failed := st.queryDevices(ctx, nodes, server.Request{Service: c.Service, Size: size, Overwrite: c.Overwrite})

@@ -4,8 +4,6 @@ import (
 	"slices"
 
 	"srr/internal/api"
-	"srr/internal/config"
-	"srr/internal/config/document"
 )
 
 // nodesWith returns the nodes that have a service, beginning with first. A configured node that is up counts before it
@@ -25,14 +23,4 @@ func nodesWith(s *api.Snapshot, service, first string, configured ...string) []s
 		}
 	}
 	return nodes
-}
-
-// sharedNodes returns the nodes that the shared definition of a service names; nil for a local service.
-func sharedNodes(c *config.Config, service string) []string {
-	s := c.Service(service)
-	if s == nil || s.Document == "" {
-		return nil
-	}
-	info, _ := document.Inspect(c.Shared.Documents[s.Document]) // The configuration was loaded from this text.
-	return info.Nodes
 }

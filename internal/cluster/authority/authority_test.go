@@ -40,6 +40,7 @@ type cluster struct {
 	pins           identity.Pins
 	endpoints      []certsync.Endpoint
 	partitioned    atomic.Bool // no member reaches another
+	requests       atomic.Int64
 }
 
 func (c *cluster) must(err error) {
@@ -90,7 +91,7 @@ func (c *cluster) listen(m *member) {
 	mux := enrol.ForVoters(m.Store, m.dir, slog.New(slog.DiscardHandler)).(*http.ServeMux)
 	m.Register(mux)
 	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if c.partitioned.Load() {
+		if c.requests.Add(1); c.partitioned.Load() {
 			panic(http.ErrAbortHandler)
 		}
 		mux.ServeHTTP(w, r)
@@ -207,6 +208,19 @@ func TestRevocationsOnBothSidesOfAPartition(t *testing.T) {
 		}
 		return len(m.CRLs()) == 1 && time.Since(since) > 4*time.Second
 	}, c.all()...)
+}
+
+func TestSilentAtRest(t *testing.T) {
+	c := newCluster(t, 0)
+	c.start(c.all()...)
+	c.await("the key", (*member).HasKey, c.n2, c.n3)
+	last, since := int64(0), time.Now()
+	c.await("three ticks without a request", func(*member) bool {
+		if now := c.requests.Load(); now != last {
+			last, since = now, time.Now()
+		}
+		return time.Since(since) > 3*tick
+	}, c.n1)
 }
 
 func TestRotationWhileMembersAreOff(t *testing.T) {

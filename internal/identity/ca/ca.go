@@ -113,15 +113,17 @@ var ErrNone = errors.New("no CA here")
 // ErrBusy means that another process has the CA open.
 var ErrBusy = errors.New("another command is using it, or a node is enrolling; try again")
 
-// Stamp changes whenever the CA in a directory is replaced or its register changes; "": there is no CA.
+// Stamp changes whenever the CA in a directory is replaced, or its certificate or register changes; "": there is no CA.
 func Stamp(dir string) string {
 	key, err := os.Lstat(filepath.Join(dir, fileKey))
 	if err != nil {
 		return ""
 	}
 	stamp := fmt.Sprint(key.ModTime().UnixNano(), key.Mode())
-	if register, err := os.Lstat(filepath.Join(dir, fileIssued)); err == nil {
-		stamp += fmt.Sprint(" ", register.ModTime().UnixNano(), register.Size())
+	for _, name := range []string{fileCert, fileIssued} {
+		if file, err := os.Lstat(filepath.Join(dir, name)); err == nil {
+			stamp += fmt.Sprint(" ", file.ModTime().UnixNano(), file.Size())
+		}
 	}
 	return stamp
 }

@@ -126,21 +126,12 @@ func (s *site) stepOn(ctx context.Context, name string, step manual.Step) (err e
 			err = errors.Join(err, failed)
 		}
 	case s.guests[name] != nil && s.guests[name].Emulated():
-		_, err = s.shell(ctx, name, strings.Replace(step.Text, firstStart, slowHeartbeat+firstStart, 1))
+		_, err = s.shell(ctx, name, s.withSlowTimers(step.Text))
 	default:
 		_, err = s.shell(ctx, name, step.Text)
 	}
 	return err
 }
-
-// An emulated CPU stalls for longer than three default heartbeats, for example while it runs mkfs, and its node would
-// consider itself isolated. So slowHeartbeat precedes the first start of srrd. Servers that join inherit the setting.
-const (
-	firstStart    = "systemctl enable --now srrd\n"
-	slowHeartbeat = `sed -i -e 's/^node: {/&heartbeat: 2s, /' -e 's/^node:$/&\n  heartbeat: 2s/' /etc/srr/srr.yaml
-grep -q 'heartbeat: 2s' /etc/srr/srr.yaml
-`
-)
 
 // shell runs a script as root, up to the first line that fails, and records it in the transcript.
 func (s *site) shell(ctx context.Context, name, script string) (string, error) {

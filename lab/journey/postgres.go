@@ -51,6 +51,7 @@ func Postgres(ctx context.Context, o Options) (err error) {
 	if p.site, err = newSite(ctx, o, topology("postgres", servers, witnesses)); err != nil {
 		return err
 	}
+	p.restartsPrimary = !o.Short
 	return p.conclude(ctx, func(ctx context.Context) error { return p.follow(ctx, sections, p.hooks()) })
 }
 

@@ -77,6 +77,8 @@ type site struct {
 	guests     map[string]*guest.Guest
 	containers map[string]container
 	transcript *os.File
+	// restartsPrimary is set if strict services must survive a restart of srrd, and the page sets no lease.
+	restartsPrimary bool
 	// responses are those that the client gets from its service.
 	responses statuscheck.Responses
 	// monitor is nil until the cluster is complete.
@@ -210,4 +212,18 @@ func (s *site) close() (err error) {
 		err = errors.Join(err, c.Close())
 	}
 	return errors.Join(err, s.lab.Close(), s.transcript.Close())
+}
+
+// withSlowTimers adapts a script of a page to an emulated CPU, by editing the configuration before the first start of
+// srrd. Members that join inherit the settings. Such a CPU stalls for longer than three default heartbeats, for
+// example during mkfs, and may need longer to restart srrd than the default lease allows.
+func (s *site) withSlowTimers(script string) string {
+	const firstStart = "systemctl enable --now srrd\n"
+	edit := `sed -i -e 's/^node: {/&heartbeat: 2s, /' -e 's/^node:$/&\n  heartbeat: 2s/' /etc/srr/srr.yaml
+grep -q 'heartbeat: 2s' /etc/srr/srr.yaml
+`
+	if s.restartsPrimary {
+		edit += "echo 'quorum: {lease: 30s}' >>/etc/srr/srr.yaml\n"
+	}
+	return strings.Replace(script, firstStart, edit+firstStart, 1)
 }

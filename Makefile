@@ -3,7 +3,8 @@
 GO ?= go
 SUDO := $(if $(filter 0,$(shell id -u)),,sudo -E)
 # The same flags for programs and tests, so that they share the build cache.
-export GOFLAGS += -trimpath
+# go test does not repeat the analysis of `make lint`.
+export GOFLAGS += -trimpath -vet=off
 export CGO_ENABLED = 0
 export DEBIAN_FRONTEND := noninteractive
 
@@ -14,7 +15,7 @@ PACKAGES := frr nginx-light haproxy postgresql iproute2 nftables make gcc libc6-
 # What the browser tests need besides.
 BROWSER_PACKAGES := chromium fonts-dejavu-core
 
-.PHONY: all build deps test test-all lint supply unit race lab lab-failover crowd flood flood-short browser sim sim-short sim-crash sim-long sim-month sim-crowd mutants fuzz fuzz-short generate clean
+.PHONY: all build deps test test-all lint supply unit race race-build lab lab-failover crowd flood flood-short browser sim sim-short sim-crash sim-long sim-month sim-crowd mutants fuzz fuzz-short generate clean
 
 all: build
 
@@ -60,8 +61,13 @@ unit:
 	$(GO) test -timeout 10m ./...
 
 # Tests start their own binary as a helper, which would sleep for a second before each exit.
+RACE_PACKAGES := ./internal/... ./lab/...
 race:
-	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -timeout 20m ./internal/... ./lab/...
+	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -timeout 20m $(RACE_PACKAGES)
+
+# Compiles those tests into the build cache, on one core.
+race-build:
+	CGO_ENABLED=1 GOMAXPROCS=1 $(GO) list -race -test -deps -export $(RACE_PACKAGES) >/dev/null
 
 # Real FRR, BIRD, services and control groups in network namespaces.
 # lab/faults takes twenty minutes: `make lab-faults`. lab/guest and lab/disk need an emulator:

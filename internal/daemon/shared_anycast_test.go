@@ -61,7 +61,7 @@ func TestSharedAnycastLowersMinimum(t *testing.T) {
 	}
 	c.members[0].change(applying(dns + "    anycast: {min: 2}\n    scope: {area: 0}\n"))
 	for _, m := range serving {
-		m.await("the wait for its turn", func(s *api.Snapshot) bool {
+		m.await("the wait for two other servers", func(s *api.Snapshot) bool {
 			return slices.ContainsFunc(s.Shared.Members, func(x api.SharedMember) bool {
 				return x.Name == m.name && strings.Contains(x.Detail, "changes when 2 other nodes")
 			})
@@ -69,4 +69,23 @@ func TestSharedAnycastLowersMinimum(t *testing.T) {
 	}
 	c.members[0].change(applying(dns + "    anycast: {min: 1}\n    scope: {area: 0}\n"))
 	c.awaitCurrent(c.members...)
+}
+
+func TestSharedAnycastEffects(t *testing.T) {
+	t.Parallel()
+	c := newSharedCluster(t, 2)
+	c.mu.Lock()
+	c.onSet = func(*member, []routing.Want) {} // several nodes may announce the address
+	c.mu.Unlock()
+	for _, step := range []struct{ key, effect string }{
+		{"", ""},
+		{"    anycast: true\n", "dns becomes an anycast service, and starts on all its nodes"},
+		{"    anycast: {min: 1}\n", ""},
+		{"    anycast: false\n", "dns is no longer an anycast service, and stops on all nodes but one"},
+	} {
+		result := c.members[0].change(applying("  dns:\n    addresses: [" + convergentSubnet + "53]\n" + step.key))
+		if got := strings.Join(result.Effects, "; "); got != step.effect {
+			t.Errorf("%q has the effects %q, want %q", step.key, got, step.effect)
+		}
+	}
 }

@@ -35,8 +35,9 @@ type Info struct {
 	Nodes   []string // nil: all nodes; empty: none
 	PerNode []string // the nodes that have an entry in per-node
 	// Strict refers to the service itself, which also needs a lease if another member of its group is strict.
-	Strict bool
-	Mirror bool
+	Strict  bool
+	Mirror  bool
+	Anycast bool
 }
 
 // Inspect describes a document.
@@ -57,6 +58,8 @@ func Inspect(text string) (Info, error) {
 	info.ID, info.Group = d.id(), d.subject.find("group").text()
 	info.Mirror = d.subject.find("mirror") != nil
 	info.Strict = info.Mirror || d.subject.find("exclusion").text() == "strict"
+	anycast := d.subject.find("anycast")
+	info.Anycast = anycast.find("min") != nil || strings.EqualFold(anycast.text(), "true")
 	if nodes := d.subject.find("nodes"); nodes != nil && nodes.kind == list {
 		info.Nodes = []string{}
 		for _, e := range nodes.entries {

@@ -103,12 +103,16 @@ func (s *Shared) describe(result *api.SharedResult, r *cluster.Result) {
 	})
 	v, manifest := s.replica.View(), r.Base.Manifest()
 	for _, name := range slices.Sorted(maps.Keys(r.Change.Documents)) {
-		result.Diff = append(result.Diff, api.DocumentDiff{Name: name, Old: v.Text(manifest[name]), New: r.Change.Documents[name]})
+		diff := api.DocumentDiff{Name: name, Old: v.Text(manifest[name]), New: r.Change.Documents[name]}
+		result.Diff = append(result.Diff, diff)
+		if effect := anycastEffect(diff); effect != "" {
+			result.Effects = append(result.Effects, effect)
+		}
 	}
 	for _, node := range slices.Sorted(maps.Keys(r.Verdicts)) {
 		for _, name := range r.Verdicts[node].Restarts {
 			effect := fmt.Sprintf("%s is stopped on %s", name, node)
-			if text, changed := r.Change.Documents[document.ServicePrefix+name]; text != "" && isAnycast(s.host.Snapshot(), name) {
+			if text, changed := r.Change.Documents[document.ServicePrefix+name]; rolls(v.Text(manifest[document.ServicePrefix+name]), text) {
 				effect += ", and starts again with the new definition, in a rolling restart if possible"
 			} else if !changed || text != "" {
 				effect += ", and starts again with the new definition, on another node if one is ready"

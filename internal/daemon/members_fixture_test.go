@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"net"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -80,11 +81,15 @@ func (m *member) setUp(args ...string) {
 	}
 }
 
-// join runs the line of a result, and starts the server.
+// join runs the line of a result, and starts the server. From then on, a change may need its confirmation.
 func (m *member) join(result api.SharedResult) *member {
 	m.cluster.t.Helper()
 	m.setUp("join", strings.TrimPrefix(result.Join, "srrctl join "))
 	m.startAsConfigured()
+	daemon.Eventually(m.cluster.t, "the peer port of "+m.name, func() bool {
+		conn, err := net.Dial("tcp", m.peer.String())
+		return err == nil && conn.Close() == nil
+	})
 	return m
 }
 

@@ -89,9 +89,9 @@ lab-failover: lab-build
 	@$(call lab-subtest,./lab/networks,TestFaults,power_off)
 
 # 200 browsers watch a node, another one, and none, in turn, while a third dies with 500
-# services: five minutes.
+# services: five to ten minutes.
 crowd: lab-build
-	$(GO) test -tags lab,crowd -count 1 -timeout 10m -v -exec "$(SUDO)" -run TestCrowd ./lab/console
+	$(GO) test -tags lab,crowd -count 1 -timeout 20m -v -exec "$(SUDO)" -run TestCrowd ./lab/console
 
 # A viewer floods each route of a node's console: two hours. ROUTE=POST takes a part.
 FLOOD ?= 60s

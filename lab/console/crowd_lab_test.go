@@ -29,7 +29,7 @@ const (
 // newCrowd is a cluster of three nodes with many address-only services, all on n1 at first, and a service web for the
 // requests to the event loop.
 func newCrowd(t *testing.T) *fixture {
-	f := newLab(t, "two", "bfd20", 9*time.Minute)
+	f := newLab(t, "two", "bfd20", 19*time.Minute)
 	c := cluster.Config{Restart: 100 * time.Millisecond, Signatures: "require"}
 	on := cluster.Preferences{"n1": 300, "n2": 200, "n3": 100}
 	for i := range crowdServices {

@@ -34,6 +34,9 @@ func (f *fixture) browse(host string, role identity.Role) *browsertest.Tab {
 	b := browsertest.Open(f, proxy.URL, screenshots)
 	go func() {
 		for m := range b.Heard {
+			if f.Context().Err() != nil {
+				return // The cleanup may stop srrd first, and an open page then reports that.
+			}
 			if m.IsException() || m.Type == "error" && !strings.Contains(m.Text, "ERR_") {
 				f.Errorf("the browser says %s", m)
 			}

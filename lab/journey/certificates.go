@@ -46,10 +46,10 @@ type certificates struct {
 func (c *certificates) expiry(age ...task) []stage {
 	return []stage{
 		{"Certificates and CRL expire while the CA is away", slices.Concat(age, []task{
-			c.dated(false), c.alarmed("certificate", servers...), c.alarmed("renewal", servers...),
-			c.restart(members...), c.reconnectMirror, c.alarmed("certificate", servers...), c.dated(false),
+			c.dated(allExpired), c.alarmed("certificate", servers...), c.alarmed("renewal", servers...),
+			c.restart(members...), c.reconnectMirror, c.alarmed("certificate", servers...), c.dated(allExpired),
 		})},
-		{"The CA returns", []task{c.on(primary, c.restore), c.dated(true), c.quiet}},
+		{"The CA returns", []task{c.on(primary, c.restore), c.dated(allValid), c.quiet}},
 	}
 }
 

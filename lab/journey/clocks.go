@@ -71,10 +71,11 @@ func (c *certificates) guestStages() []stage {
 	for _, off := range []int{10, -10} {
 		stages = append(stages, stage{fmt.Sprintf("The clock of the CA host is off by %+d years, the others by %+d", off, -off), []task{
 			c.setClocks(3+off, 3-off, 3-off), c.alarmed("certificate", servers...), c.restart(members...), c.reconnectMirror,
-		}}, stage{"The clocks are corrected", []task{correct, c.dated(true), c.quiet}})
+		}}, stage{"The clocks are corrected", []task{correct, c.dated(allValid), c.quiet}})
 	}
 	stages = append(stages, stage{"The CA itself expires", []task{
-		c.setClocks(21, 21, 21), c.dated(false), c.alarmed("certificate", servers...), c.restart(members...), c.reconnectMirror,
+		c.setClocks(21, 21, 21), c.dated(validity{crl: true}), // An expired CA issues no certificates, but can still revoke them.
+		c.alarmed("certificate", servers...), c.restart(members...), c.reconnectMirror,
 	}})
 	return append(stages, c.recovery()...)
 }

@@ -104,8 +104,16 @@ func (c *certificates) revoked(n int) task {
 	})
 }
 
-// dated waits until the certificate and the CRL of each member are all valid by its clock, or all expired.
-func (c *certificates) dated(valid bool) task {
+// validity says which of a member's files are valid by its clock. The others have expired.
+type validity struct{ certificate, crl bool }
+
+var (
+	allValid   = validity{certificate: true, crl: true}
+	allExpired = validity{}
+)
+
+// dated waits until each member's files have that validity.
+func (c *certificates) dated(valid validity) task {
 	return c.eachMember(func(ctx context.Context, name string) error {
 		own, err1 := c.certificates(ctx, name, pki+"/node.crt")
 		lists, err2 := readPEM(ctx, c.hosts[name], pki+"/crl.pem", x509.ParseRevocationList)
@@ -114,10 +122,10 @@ func (c *certificates) dated(valid bool) task {
 		if err := errors.Join(err1, err2, err3, err4); err != nil {
 			return err
 		}
-		if from, to := own[0].NotBefore, own[0].NotAfter; now.Before(from) || now.Before(to) != valid {
+		if from, to := own[0].NotBefore, own[0].NotAfter; now.Before(from) || now.Before(to) != valid.certificate {
 			return fmt.Errorf("at %s its certificate is valid from %s to %s", now, from, to)
 		}
-		if slices.ContainsFunc(lists, func(l *x509.RevocationList) bool { return now.Before(l.NextUpdate) }) != valid {
+		if slices.ContainsFunc(lists, func(l *x509.RevocationList) bool { return now.Before(l.NextUpdate) }) != valid.crl {
 			return fmt.Errorf("at %s its CRL is valid until %s", now, lists[0].NextUpdate)
 		}
 		return nil

@@ -167,7 +167,6 @@ func serialOf(typed string) string { return strings.ToLower(strings.ReplaceAll(t
 
 // OfMember reports whether a serial number is that of a certificate with which a member authenticates itself.
 func (c *CA) OfMember(serial string) bool {
-	return slices.ContainsFunc(c.issued, func(e Entry) bool {
-		return e.Serial == serialOf(serial) && (e.Kind == identity.KindNode || e.Kind == identity.KindWitness || e.Kind == identity.KindRecords)
-	})
+	e, known := c.entry(serialOf(serial))
+	return known && (e.Kind == identity.KindNode || e.Kind == identity.KindWitness || e.Kind == identity.KindRecords)
 }

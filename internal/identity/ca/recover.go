@@ -16,27 +16,27 @@ func (c *CA) recoverRegister() error {
 			return err
 		}
 	}
-	known := map[string]Entry{}
-	for _, e := range c.issued {
-		known[e.Serial] = e
-	}
-	var missing []Entry
 	for _, l := range c.storedCRLs() {
 		if l.Number != nil && l.Number.Cmp(c.number) > 0 {
 			c.number.Set(l.Number)
 		}
+		var missing []Entry
 		for _, r := range l.RevokedCertificateEntries {
-			e, ok := known[r.SerialNumber.Text(16)]
-			if !ok {
-				e = c.unregistered(r.SerialNumber.Text(16))
+			serial := r.SerialNumber.Text(16)
+			e, known := c.entry(serial)
+			if !known {
+				e = c.unregistered(serial)
 			}
 			if e.Revoked.IsZero() {
 				e.Revoked = r.RevocationTime
-				known[e.Serial], missing = e, append(missing, e)
+				missing = append(missing, e)
 			}
 		}
+		if err := c.register(missing...); err != nil {
+			return err
+		}
 	}
-	return c.register(missing...)
+	return nil
 }
 
 // adopt registers those certificates that this CA has signed and the register lacks.
@@ -46,7 +46,7 @@ func (c *CA) adopt(certs ...*x509.Certificate) error {
 		if cert == nil {
 			continue
 		}
-		known := c.entry(cert)
+		known, _ := c.entry(cert.SerialNumber.Text(16))
 		if known.DER != nil || cert.CheckSignatureFrom(c.Certificate) != nil {
 			continue
 		}
@@ -59,10 +59,11 @@ func (c *CA) adopt(certs ...*x509.Certificate) error {
 	return c.register(missing...)
 }
 
-// entry returns the register's entry of a certificate, or a zero one.
-func (c *CA) entry(cert *x509.Certificate) Entry {
-	if i, known := c.bySerial[cert.SerialNumber.Text(16)]; known {
-		return c.issued[i]
+// entry looks up a serial number in the register.
+func (c *CA) entry(serial string) (e Entry, known bool) {
+	i, known := c.bySerial[serial]
+	if known {
+		e = c.issued[i]
 	}
-	return Entry{}
+	return e, known
 }

@@ -69,7 +69,8 @@ func (c *CA) checkPresented(h identity.Holder, p *NodeCertificates, now time.Tim
 
 // revoked also consults the CRLs of a CA that is being replaced.
 func (c *CA) revoked(cert *x509.Certificate) bool {
-	return !c.entry(cert).Revoked.IsZero() || listed(identity.StoredCRLs(c.pki), cert)
+	e, _ := c.entry(cert.SerialNumber.Text(16))
+	return !e.Revoked.IsZero() || listed(identity.StoredCRLs(c.pki), cert)
 }
 
 // listed reports whether a CRL of a certificate's issuer has its serial number.

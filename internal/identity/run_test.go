@@ -62,7 +62,7 @@ func TestRun(t *testing.T) {
 			hours time.Duration
 			told  int
 			what  string
-		}{{79, 0, "before the last sixth of its life"}, {3, 1, "then"}, {16, 1, "at its end"}, {25, 1, "a day later"}} {
+		}{{8, 0, "before the last sixth of its life"}, {2, 1, "then"}, {2, 1, "at its end"}, {25, 1, "a day later"}} {
 			wait(c.hours * time.Hour)
 			text = log.take()
 			if n := strings.Count(text, identity.FileRecords); n != c.told {
@@ -94,14 +94,14 @@ func (l *lines) take() string {
 	return l.b.String()
 }
 
-// short replaces the certificates of n1 by some that end in ten days.
+// short replaces the certificates of n1 by some that end in eleven hours.
 func short(t *testing.T, p *identitytest.PKI, dir string) {
 	t.Helper()
 	keys, err := ca.NewPrivateKeys()
 	if err != nil {
 		t.Fatal(err)
 	}
-	certs, err := p.CA.IssueNode(ca.Node{Name: "n1", RouterID: 1}, keys.Public(), 4*24*time.Hour, time.Now())
+	certs, err := p.CA.IssueNode(ca.Node{Name: "n1", RouterID: 1}, keys.Public(), 11*time.Hour, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,11 +17,12 @@ const usualScore = 0
 // forking is held while this process has given up its OOM protection.
 var forking sync.Mutex
 
-// Start starts a command with the default CPU priority and OOM score. A lower score is meant for the daemon alone, but
-// children inherit it, and the kernel would then kill every other process before a service that exhausts memory. A
-// child's score cannot be set before it runs, so this process raises its own while it forks.
+// Start starts a command with the default CPU priority and OOM score. The daemon's own are meant for it alone.
 func Start(cmd *exec.Cmd) error { return startWith(usualScore, cmd) }
 
+// startWith starts a command with at least that OOM score. If children inherited a lower one, the kernel would kill
+// every other process before a service that exhausts memory. A child's score cannot be set before it runs, so this
+// process raises its own while it forks.
 func startWith(score int, cmd *exec.Cmd) error {
 	forking.Lock()
 	defer forking.Unlock()

@@ -74,7 +74,9 @@ func TestSharedServiceLifecycle(t *testing.T) {
 
 	n2.change(api.SharedChange{Do: api.SharedRollback, Revision: "3"})
 	c.awaitHolder(dnsAddr, n3)
-	n3.change(api.SharedChange{Do: api.SharedRemove, Names: []string{"dns"}})
+	if e := n3.change(api.SharedChange{Do: api.SharedRemove, Names: []string{"dns"}}).Effects; len(e) != 1 || !strings.HasSuffix(e[0], ", and is removed") {
+		t.Errorf("the effects of a removal: %q", e)
+	}
 	c.awaitHolder(dnsAddr, nil)
 	c.awaitCurrent(c.members...)
 	if starts := c.starts("web"); starts != 1 {

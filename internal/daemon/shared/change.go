@@ -96,34 +96,6 @@ func (s *Shared) commit(ctx context.Context, q cluster.Request, build builder) (
 	return result, nil
 }
 
-func (s *Shared) describe(result *api.SharedResult, r *cluster.Result) {
-	result.Changed, result.Text = true, r.Change.Summary
-	result.Absent = slices.DeleteFunc(slices.Clone(r.Absent), func(name string) bool { // A revoked host never gets the change.
-		return slices.ContainsFunc(r.Change.Revoked, func(m history.Member) bool { return m.Name == name })
-	})
-	v, manifest := s.replica.View(), r.Base.Manifest()
-	for _, name := range slices.Sorted(maps.Keys(r.Change.Documents)) {
-		diff := api.DocumentDiff{Name: name, Old: v.Text(manifest[name]), New: r.Change.Documents[name]}
-		result.Diff = append(result.Diff, diff)
-		if effect := anycastEffect(diff); effect != "" {
-			result.Effects = append(result.Effects, effect)
-		}
-	}
-	for _, node := range slices.Sorted(maps.Keys(r.Verdicts)) {
-		for _, name := range r.Verdicts[node].Restarts {
-			effect := fmt.Sprintf("%s is stopped on %s", name, node)
-			if text, changed := r.Change.Documents[document.ServicePrefix+name]; rolls(v.Text(manifest[document.ServicePrefix+name]), text) {
-				effect += ", and starts again with the new definition, in a rolling restart if possible"
-			} else if !changed || text != "" {
-				effect += ", and starts again with the new definition, on another node if one is ready"
-			} else if next := renamedTo(v.Text(manifest[document.ServicePrefix+name]), r.Change.Documents); next != "" {
-				effect += ", and starts again as " + next + ", on another node if one is ready"
-			}
-			result.Effects = append(result.Effects, effect)
-		}
-	}
-}
-
 // awaitApplied waits for the servers that took part in a commit.
 func (s *Shared) awaitApplied(ctx context.Context, r *cluster.Result, result *api.SharedResult) {
 	ctx, cancel := context.WithTimeout(ctx, applyWait)

@@ -3,12 +3,9 @@ package shared
 import (
 	"context"
 	"slices"
-	"strings"
 
-	"srr/internal/api"
 	"srr/internal/cluster"
 	"srr/internal/config"
-	"srr/internal/config/document"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/node"
 )
@@ -61,22 +58,3 @@ func (c *converger) cancelRollingRestart(ctx context.Context, name string) {
 	})
 }
 
-// rolls reports whether both definitions of a service are anycast.
-func rolls(old, next string) bool { return isAnycast(old) && isAnycast(next) }
-
-// anycastEffect describes a change that adds or removes anycast, which starts or stops instances without a restart.
-func anycastEffect(d api.DocumentDiff) string {
-	name := strings.TrimPrefix(d.Name, document.ServicePrefix)
-	switch {
-	case d.Old == "" || d.New == "" || isAnycast(d.Old) == isAnycast(d.New):
-		return ""
-	case isAnycast(d.New):
-		return name + " becomes an anycast service, and starts on all its nodes"
-	}
-	return name + " is no longer an anycast service, and stops on all nodes but one"
-}
-
-func isAnycast(definition string) bool {
-	info, _ := document.Inspect(definition) // it was validated
-	return info.Anycast
-}

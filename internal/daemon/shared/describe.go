@@ -1,0 +1,60 @@
+package shared
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"srr/internal/api"
+	"srr/internal/cluster"
+	"srr/internal/cluster/history"
+	"srr/internal/config/document"
+)
+
+// restartByFailover is what follows the stop of an ordinary service whose definition has changed.
+const restartByFailover = ", and starts again with the new definition, on another node if one is ready"
+
+// describe fills in the diff of a change, and its effects on running services.
+func (s *Shared) describe(result *api.SharedResult, r *cluster.Result) {
+	result.Changed, result.Text = true, r.Change.Summary
+	result.Absent = slices.DeleteFunc(slices.Clone(r.Absent), func(name string) bool { // A revoked host never gets the change.
+		return slices.ContainsFunc(r.Change.Revoked, func(m history.Member) bool { return m.Name == name })
+	})
+	v, manifest := s.replica.View(), r.Base.Manifest()
+	afterStop := map[string]string{} // by service
+	for _, name := range slices.Sorted(maps.Keys(r.Change.Documents)) {
+		diff := api.DocumentDiff{Name: name, Old: v.Text(manifest[name]), New: r.Change.Documents[name]}
+		result.Diff = append(result.Diff, diff)
+		service, isService := strings.CutPrefix(name, document.ServicePrefix)
+		if !isService || diff.Old == "" {
+			continue
+		}
+		if diff.New == "" {
+			afterStop[service] = ", and is removed"
+			if next := renamedTo(diff.Old, r.Change.Documents); next != "" {
+				afterStop[service] = ", and starts again as " + next + ", on another node if one is ready"
+			}
+			continue
+		}
+		switch was, is := isAnycast(diff.Old), isAnycast(diff.New); {
+		case was && is:
+			afterStop[service] = ", and starts again with the new definition, in a rolling restart if possible"
+		case is:
+			result.Effects = append(result.Effects, service+" becomes an anycast service, and starts on all its nodes")
+		case was:
+			result.Effects = append(result.Effects, service+" is no longer an anycast service, and stops on all nodes but one")
+		}
+	}
+	for _, node := range slices.Sorted(maps.Keys(r.Verdicts)) {
+		for _, service := range r.Verdicts[node].Restarts {
+			result.Effects = append(result.Effects, fmt.Sprintf("%s is stopped on %s%s", service, node, cmp.Or(afterStop[service], restartByFailover)))
+		}
+	}
+}
+
+func isAnycast(definition string) bool {
+	info, _ := document.Inspect(definition) // it was validated
+	return info.Anycast
+}

@@ -60,8 +60,11 @@ supply:
 unit:
 	$(GO) test -timeout 10m ./...
 
+# These packages and their slow tests run in one goroutine, so the race detector adds nothing to `make unit`.
+SEQUENTIAL := node|lease|lease/leasetest|cluster/history|discovery/opaque|discovery/peers|daemon/status
+RACE_PACKAGES = $(shell $(GO) list ./internal/... ./lab/... | grep -vxE 'srr/internal/($(SEQUENTIAL))')
+
 # Tests start their own binary as a helper, which would sleep for a second before each exit.
-RACE_PACKAGES := ./internal/... ./lab/...
 race:
 	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -timeout 20m $(RACE_PACKAGES)
 

@@ -257,7 +257,7 @@ var Kinds = []Kind{
 		Code: Unexamined, Severity: Warning,
 		Advice: "srrctl reload-config repeats the validation",
 		Means:  "At startup, srrd could not validate a program, Makefile or systemd unit within a second. The definition is used anyway; if it cannot run, only that service fails. Or a program, Makefile, unit, container image or secret was [missing](agents.md#missing-files-and-units), and srrd does not activate the service that needs it.",
-		Do:     "Restore what is missing; srrd notices that within seconds. Otherwise, `srrctl reload-config` repeats the validation and reports any error.",
+		Do:     "Restore what is missing, or wait until the host is less busy: srrd repeats the validation every 3 s. An OCF agent needs `srrctl reload-config`, which also applies the timeouts that it advises.",
 	},
 	{
 		Code: TooMany, Severity: Warning,

@@ -201,6 +201,7 @@ func (l *loader) agentChecks(c *Config, f *File, prober Prober) (out []hostCheck
 				missing:      missingHint(s.Agent.Run),
 				mayBeMissing: !section.mirrored(),
 				service:      s.Name,
+				advises:      s.Agent.Traits().Advice != nil,
 				parameters:   &section.Parameters,
 				warnOnly:     section.mirrored(), // A node with a dead disk still votes, and one without nbd keeps its replica.
 			})

@@ -256,8 +256,8 @@ func (l *loader) sorted(ps Problems, files []string) Problems {
 			p.Excerpt = excerpt(l.texts[p.File], p.Position, origin.Line)
 		}
 		p.Document, p.Position = l.documentOf(p.Position), origin
-		if p.Missing != nil {
-			p.Missing.document = p.Document
+		if p.Recheck != nil {
+			p.Recheck.document = p.Document
 		}
 	}
 	return ps

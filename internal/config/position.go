@@ -40,8 +40,10 @@ type Problem struct {
 	Unvalidated bool
 	// Awaits is the node or service address whose interface is missing; zero for other problems.
 	Awaits netip.Addr
-	// Missing is set if the problem is that a file, unit or image is not on this host.
-	Missing *Missing
+	// Missing means that a file, unit or image is not on this host.
+	Missing bool
+	// Recheck is set if the problem can end without a reload, as that of a missing item can.
+	Recheck *Recheck
 	// Document is the shared document that the problem lies in; "" for a local file.
 	Document string
 }

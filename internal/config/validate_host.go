@@ -24,7 +24,7 @@ const validationGrace = 100 * time.Millisecond
 
 // LoadAtStart is Load for daemon startup. A check that was impossible or timed out is not an error, but is listed in
 // Config.Unvalidated: if the service cannot run, it fails later without delaying other services. Files, units and
-// images that the host lacks are listed there too, see Missing.
+// images that the host lacks are listed there too. See Recheck.
 func LoadAtStart(path string, prober Prober) (*Config, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), startValidationTimeout)
 	defer cancel()
@@ -60,6 +60,8 @@ type hostCheck struct {
 	service string
 	// warnOnly makes a failure a warning, since srrd has always started despite it.
 	warnOnly bool
+	// advises marks an agent whose metadata supplies timeouts. If they came too late, only a reload applies them.
+	advises bool
 	// parameters are the agent's, if the check concerns an agent.
 	parameters *ocf.Parameters
 }
@@ -137,16 +139,20 @@ func (l *loader) report(q *hostCheck, err error) {
 		l.reportOCF(q, m)
 		return
 	}
+	p := Problem{Position: q.at, Message: fmt.Sprint(err), Missing: q.lacks(err)}
+	_, unexamined := errors.AsType[*agent.Unvalidated](err)
+	if p.Missing || unexamined && !q.advises {
+		p.Recheck = &Recheck{Service: q.service, check: *q}
+	}
 	if q.warnOnly {
-		l.warnings = append(l.warnings, Problem{Position: q.at, Message: fmt.Sprint(err), Missing: missingBy(q, err)})
+		l.warnings = append(l.warnings, p)
 		return
 	}
-	p := Problem{Position: q.at, Message: fmt.Sprint(err), Missing: missingBy(q, err)}
-	if _, p.Unvalidated = errors.AsType[*agent.Unvalidated](err); p.Unvalidated {
+	if unexamined {
 		p.Hint = "try again; if it persists, find out what is hanging"
 	} else if errors.Is(err, fs.ErrNotExist) {
 		p.Hint = q.missing
 	}
-	p.Unvalidated = p.Unvalidated || p.Missing != nil
+	p.Unvalidated = unexamined || p.Missing
 	l.problems = append(l.problems, p)
 }

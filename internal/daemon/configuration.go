@@ -38,7 +38,7 @@ func (d *Daemon) openConfig() error {
 		return &ConfigError{Path: d.opt.Config, Err: err}
 	}
 	for _, p := range c.Unvalidated {
-		if p.Missing != nil {
+		if p.Missing {
 			d.log.Warn("part of the configuration is missing on this host; srrd starts and waits for it", "err", p)
 			continue
 		}
@@ -56,13 +56,13 @@ func (d *Daemon) logWarnings() {
 	}
 }
 
-// configAlarms reports the parts that could not be validated at startup (until the next reload), probable mistakes, and
+// configAlarms reports the parts that could not be validated at startup or since, probable mistakes, and
 // changes in the files that are not in force.
 func (d *Daemon) configAlarms() (alarms []api.Alarm) {
 	if some := stillUnvalidated(d.revalidated(d.config.Load().Unvalidated), d.network.States()); len(some) > 0 {
 		a := api.Alarm{Text: firstOf(some)}
-		if m := some[0].Missing; m != nil && m.Service != "" {
-			a.Advice = "restore it; until then, " + m.Service + " cannot start on this node"
+		if p := some[0]; p.Missing && d.incomplete()[p.Recheck.Service] {
+			a.Advice = "restore it; until then, " + p.Recheck.Service + " cannot start on this node"
 		}
 		alarms = append(alarms, api.NewAlarm(alarm.Unexamined, a))
 	}

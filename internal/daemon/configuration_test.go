@@ -16,8 +16,8 @@ import (
 	"srr/internal/daemon/subsystem"
 )
 
-// TestOpenConfig starts with a real Makefile on which make hangs: the daemon starts, with an alarm until a reload has
-// validated it. A missing program blocks only its service; a program that is not executable is an error.
+// TestOpenConfig starts with a real Makefile on which make hangs: the daemon starts, with an alarm until it has been
+// validated. A missing program blocks only its service; a program that is not executable is an error.
 func TestOpenConfig(t *testing.T) {
 	dir := t.TempDir()
 	put := func(name, text string) string {

@@ -43,7 +43,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	d.publish()
 	go d.serveAPI(background)
 	go d.watchEdits(background, editWatch{parsed: d.files.stamp})
-	go d.watchMissing(background)
+	go d.watchRechecks(background)
 	if d.opt.Platform == nil {
 		go d.awaitHostShutdown(background)
 	}

@@ -20,7 +20,7 @@ type files struct {
 	pending  *pending        // changes that were read, but are not in force
 	errors   config.Problems // of the last reload, if it was refused
 	edits    edits
-	rechecks map[*config.Missing]*recheck
+	rechecks map[*config.Recheck]*recheck
 	// switching: the reload in progress takes over from keepalived.
 	switching bool
 }

@@ -235,7 +235,7 @@ func (c *converger) feasible(ctx context.Context, v *cluster.View, current *conf
 		problems, _ := errors.AsType[config.Problems](err)
 		if err == nil {
 			// A fence device has its own alarm, and must not keep the other settings, such as access, from this node.
-			problems = slices.DeleteFunc(next.Unvalidated.Missing(), func(p config.Problem) bool { return p.Missing.Fencing() })
+			problems = slices.DeleteFunc(next.Unvalidated.Missing(), func(p config.Problem) bool { return p.Recheck.Fencing() })
 		}
 		reverted := false
 		for _, p := range problems {

@@ -9,8 +9,8 @@ import (
 	"srr/internal/agent"
 )
 
-// Missing is a file, unit or image that the configuration names and this host lacks.
-type Missing struct {
+// Recheck repeats the validation of a file, unit or image that this host lacked, or that could not be examined in time.
+type Recheck struct {
 	// Service cannot start without it. Empty: only a hook, a weight, a notification or fencing needs it.
 	Service string
 
@@ -18,27 +18,25 @@ type Missing struct {
 	document string // see Problem.Document
 }
 
-// missingBy returns nil unless err means that the subject of the check is not on this host.
-func missingBy(q *hostCheck, err error) *Missing {
-	if _, absent := errors.AsType[*agent.Absent](err); absent || q.dispensable || q.mayBeMissing && errors.Is(err, fs.ErrNotExist) {
-		return &Missing{Service: q.service, check: *q}
-	}
-	return nil
+// lacks reports whether err means that the subject of the check is not on this host.
+func (q *hostCheck) lacks(err error) bool {
+	_, absent := errors.AsType[*agent.Absent](err)
+	return absent || q.dispensable || q.mayBeMissing && errors.Is(err, fs.ErrNotExist)
 }
 
 // Fencing reports whether a fence device needs it.
-func (m *Missing) Fencing() bool { return m.check.fencing }
+func (r *Recheck) Fencing() bool { return r.check.fencing }
 
 // Validate repeats the validation, and returns the problems that remain. It may block even after ctx has ended.
-func (m *Missing) Validate(ctx context.Context) Problems {
+func (r *Recheck) Validate(ctx context.Context) Problems {
 	l := newLoader()
-	l.report(&m.check, m.check.run(ctx))
+	l.report(&r.check, r.check.run(ctx))
 	remaining := l.problems
-	if m.check.warnOnly {
+	if r.check.warnOnly {
 		remaining = l.warnings
 	}
 	for i := range remaining {
-		remaining[i].Document = m.document
+		remaining[i].Document = r.document
 	}
 	return remaining
 }
@@ -50,5 +48,5 @@ func (ps Problems) PreventStart() bool {
 
 // Missing returns the problems about files, units and images that this host lacks.
 func (ps Problems) Missing() Problems {
-	return slices.DeleteFunc(slices.Clone(ps), func(p Problem) bool { return p.Missing == nil })
+	return slices.DeleteFunc(slices.Clone(ps), func(p Problem) bool { return !p.Missing })
 }

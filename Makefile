@@ -76,7 +76,8 @@ race-build:
 # lab/faults takes twenty minutes: `make lab-faults`. lab/guest and lab/disk need an emulator:
 # `make test-guests`. TestFlood belongs to `make flood`. Tests of a whole cluster run one
 # after the other, those of a part, which mostly wait for routers, two at a time.
-LAB_PACKAGES = $(shell grep -rl 'go:build lab' --include='*_test.go' internal lab | xargs -n1 dirname | sort -u | grep -vE '^lab/(agents|faults$$|guest|disk|packages|containers)' | sed 's|^|./|')
+# LAB_EXCEPT leaves out packages.
+LAB_PACKAGES = $(filter-out $(LAB_EXCEPT),$(shell grep -rl 'go:build lab' --include='*_test.go' internal lab | xargs -n1 dirname | sort -u | grep -vE '^lab/(agents|faults$$|guest|disk|packages|containers)' | sed 's|^|./|'))
 lab: lab-build lab-keepalived
 	$(GO) test -tags lab -count 1 -p 2 -timeout 15m -exec "$(SUDO)" -run '$(LAB_RUN)' $(filter ./internal/%,$(LAB_PACKAGES))
 	$(GO) test -tags lab -count 1 -p 1 -timeout 15m -exec "$(SUDO)" -run '$(LAB_RUN)' -skip '^TestFlood$$' $(filter ./lab ./lab/%,$(LAB_PACKAGES))

@@ -3,13 +3,11 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -63,24 +61,15 @@ func definitionPaths(arg string) (paths []string, err error) {
 }
 
 func (a *app) readDefinition(path string, limit int64) (api.SharedFile, error) {
-	name, in := "stdin.yaml", a.In
-	if path != "-" {
-		f, err := os.Open(path)
-		if err != nil {
-			return api.SharedFile{}, err
-		}
-		defer f.Close()
-		name, in = path, f
+	name := path
+	if path == "-" {
+		name = "stdin.yaml"
 	}
-	b, err := io.ReadAll(io.LimitReader(in, limit+1))
-	switch {
-	case err != nil:
-	case int64(len(b)) > limit:
+	text, err := a.readText(path, limit)
+	if errors.Is(err, errTooLarge) {
 		err = fmt.Errorf("%s: the files exceed %d MiB; apply them in several steps", name, maxDefinitions>>20)
-	case !utf8.Valid(b): // JSON would replace the invalid bytes.
-		err = fmt.Errorf("%s is not UTF-8; convert it", name)
 	}
-	return api.SharedFile{Name: name, Text: string(b)}, err
+	return api.SharedFile{Name: name, Text: text}, err
 }
 
 func (a *app) configExport() *cobra.Command {

@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -54,7 +52,9 @@ func (a *app) configure() *cobra.Command {
 			}
 			text, err := "", error(nil)
 			if !remove {
-				text, err = a.readText(file)
+				if text, err = a.readText(file, maxText); err == nil && text == "" {
+					err = errors.New("the definition is empty; use --delete to delete a service")
+				}
 			}
 			if err != nil {
 				return err
@@ -104,23 +104,6 @@ func (a *app) refuseShared(ctx context.Context, name string) error {
 
 // maxText exceeds the largest definition that a node accepts.
 const maxText = 512 << 10
-
-func (a *app) readText(file string) (string, error) {
-	in := a.In
-	if file != "-" {
-		f, err := os.Open(file)
-		if err != nil {
-			return "", err
-		}
-		defer f.Close()
-		in = f
-	}
-	b, err := io.ReadAll(io.LimitReader(in, maxText))
-	if err == nil && len(b) == 0 {
-		err = errors.New("the definition is empty; use --delete to delete a service")
-	}
-	return string(b), err
-}
 
 // consoles returns a client for each named node or, without names, for the responding node.
 func (a *app) consoles(ctx context.Context, names []string) ([]*configureResult, error) {

@@ -2,8 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"io"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -52,7 +50,7 @@ func (a *app) whatIf() *cobra.Command {
 		},
 		ValidArgsFunction: a.completeWhatIf,
 		RunE: func(cmd *cobra.Command, given []string) error {
-			q, err := whatIfQuery(given)
+			q, err := a.whatIfQuery(given)
 			if err != nil {
 				return err
 			}
@@ -70,36 +68,25 @@ func (a *app) whatIf() *cobra.Command {
 }
 
 // whatIfQuery converts the arguments to a query. The scenario may be one argument or several.
-func whatIfQuery(given []string) (q api.WhatIfQuery, err error) {
+func (a *app) whatIfQuery(given []string) (q api.WhatIfQuery, err error) {
 	if len(given) == 2 && given[0] == "config" {
 		q.ConfigFile = filepath.Base(given[1])
-		q.Config, err = readConfig(given[1])
-		return q, err
+		if q.Config, err = a.readText(given[1], maxConfig); err == nil && q.Config == "" {
+			err = fmt.Errorf("%s is empty", given[1])
+		}
+		if err != nil {
+			return q, fmt.Errorf("read the configuration: %w", err)
+		}
+		return q, nil
 	}
 	if q.Line = strings.Join(given, " "); strings.HasPrefix(q.Line, "config ") {
-		return whatIfQuery([]string{"config", strings.TrimSpace(strings.TrimPrefix(q.Line, "config"))})
+		return a.whatIfQuery([]string{"config", strings.TrimSpace(strings.TrimPrefix(q.Line, "config"))})
 	}
 	return q, nil
 }
 
 // maxConfig is the daemon's limit for a what-if request.
 const maxConfig = 1 << 20
-
-func readConfig(path string) (string, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return "", err
-	}
-	defer f.Close()
-	b, err := io.ReadAll(io.LimitReader(f, maxConfig))
-	if err != nil {
-		return "", fmt.Errorf("read the configuration: %w", err)
-	}
-	if len(b) == 0 || len(b) == maxConfig {
-		return "", fmt.Errorf("read the configuration: %s is empty, or has %d bytes or more", path, maxConfig)
-	}
-	return string(b), nil
-}
 
 func (p *printer) printWhatIf(w *api.WhatIf) {
 	for _, r := range w.Replies {

@@ -96,7 +96,7 @@ func TestInspect(t *testing.T) {
 			t.Errorf("%s: %v\n%s", text, err, diff)
 		}
 	}
-	for _, text := range []string{"services: {a: {}, b: {}}", "services: {a: ", "services: {a: *b}", "- a"} {
+	for _, text := range []string{"services: {a: {}, b: {}}", "services: {a: ", "services: {a: *b}", "- a", "services: {a: {id: \x8a}}"} {
 		if _, err := Inspect(text); err == nil {
 			t.Errorf("%s: no error", text)
 		}

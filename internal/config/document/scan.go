@@ -76,6 +76,13 @@ type scanner struct {
 // scan returns the top-level mapping. Its entry starts after the directives and the document marker.
 func scan(text string) (*entry, error) {
 	s := &scanner{text: text}
+	for i, r := range text {
+		if r == utf8.RuneError && !strings.HasPrefix(text[i:], "\ufffd") { // YAML has no notation for such a byte.
+			s.pos = i
+			s.fail()
+			break
+		}
+	}
 	root := &entry{}
 	for s.skip(); s.peek() == '%' || s.marker(); s.skip() {
 		if s.peek() == '%' {

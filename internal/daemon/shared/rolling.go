@@ -57,4 +57,3 @@ func (c *converger) cancelRollingRestart(ctx context.Context, name string) {
 		}
 	})
 }
-

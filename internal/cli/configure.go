@@ -52,9 +52,7 @@ func (a *app) configure() *cobra.Command {
 			}
 			text, err := "", error(nil)
 			if !remove {
-				if text, err = a.readText(file, maxText); err == nil && text == "" {
-					err = errors.New("the definition is empty; use --delete to delete a service")
-				}
+				text, err = a.readService(file)
 			}
 			if err != nil {
 				return err
@@ -104,6 +102,17 @@ func (a *app) refuseShared(ctx context.Context, name string) error {
 
 // maxText exceeds the largest definition that a node accepts.
 const maxText = 512 << 10
+
+func (a *app) readService(file string) (string, error) {
+	text, err := a.readText(file, maxText)
+	switch {
+	case errors.Is(err, errTooLarge):
+		return "", &api.Refusal{Rule: "configuration", Text: err.Error()} // as every node would refuse it
+	case err == nil && text == "":
+		return "", errors.New("the definition is empty; use --delete to delete a service")
+	}
+	return text, err
+}
 
 // consoles returns a client for each named node or, without names, for the responding node.
 func (a *app) consoles(ctx context.Context, names []string) ([]*configureResult, error) {

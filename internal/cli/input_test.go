@@ -11,5 +11,5 @@ func TestInputIsNeverAltered(t *testing.T) {
 	for _, command := range []string{"configure ftp --file ", "what-if config ", "config apply -y "} {
 		s.expect(t, command+"latin1.yaml", exitFailed, "latin1.yaml, line 2: the text is not UTF-8")
 	}
-	s.expect(t, "configure ftp --file large.yaml", exitFailed, "large.yaml is too large")
+	s.expect(t, "configure ftp --file large.yaml", exitRefused, "large.yaml is too large")
 }

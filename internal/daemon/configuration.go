@@ -56,8 +56,8 @@ func (d *Daemon) logWarnings() {
 	}
 }
 
-// configAlarms reports the parts that could not be validated at startup or since, probable mistakes, and
-// changes in the files that are not in force.
+// configAlarms reports the parts that have not passed validation since startup, probable mistakes, and changes
+// in the files that are not in force.
 func (d *Daemon) configAlarms() (alarms []api.Alarm) {
 	if some := stillUnvalidated(d.revalidated(d.config.Load().Unvalidated), d.network.States()); len(some) > 0 {
 		a := api.Alarm{Text: firstOf(some)}

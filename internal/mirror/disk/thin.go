@@ -42,17 +42,21 @@ func thinVolumeOf(device uint64) *thinVolume {
 	return &thinVolume{device: device, exposes: slices.Contains(pool, "skip_block_zeroing")}
 }
 
-// mappedEnd is the offset behind which the volume has no chunk.
-func (v *thinVolume) mappedEnd() (end int64, known bool) {
+// mappedPrefix returns the length of the prefix of a range that may be mapped: up to the volume's last chunk, or the
+// whole range if that is unknown.
+func (v *thinVolume) mappedPrefix(at, length int64) int64 {
 	_, status, err := target(v.device, 0)
 	if err != nil || len(status) != 2 {
-		return 0, false
+		return length
 	}
 	if status[0] == "0" {
-		return 0, true
+		return 0
 	}
 	last, err := strconv.ParseInt(status[1], 10, 64)
-	return (last + 1) * 512, err == nil
+	if err != nil {
+		return length
+	}
+	return min(max((last+1)*512-at, 0), length)
 }
 
 // target returns the type of the only target of a device, and its status or its table.
@@ -82,15 +86,16 @@ func target(device uint64, flags uint32) (kind string, words []string, err error
 
 // unmap discards a range of a thin volume, and returns the length of the prefix that may still be mapped.
 func (d *Disk) unmap(at, length int64) int64 {
+	// A discard takes time in proportion to its length, even where nothing is mapped.
+	if length = d.thin.mappedPrefix(at, length); length == 0 {
+		return 0
+	}
 	_ = d.control(func(fd int) error { // blocks that stay mapped are overwritten
 		bounds := [2]uint64{uint64(at), uint64(length)}
 		_, _, _ = unix.Syscall(unix.SYS_IOCTL, uintptr(fd), unix.BLKDISCARD, uintptr(unsafe.Pointer(&bounds)))
 		return nil
 	})
-	if end, known := d.thin.mappedEnd(); known {
-		return min(max(end-at, 0), length)
-	}
-	return length
+	return d.thin.mappedPrefix(at, length)
 }
 
 // Exposes reports whether the device is a thin volume on which unwritten blocks can change.

@@ -16,8 +16,8 @@ import (
 	"srr/lab/labtest"
 )
 
-// TestReturn: a replica was away for a minute while a database was busy. The resync copies little more than the data
-// written meanwhile.
+// TestReturn: a replica was without power for a minute while a database was busy. The resync compares its dirty
+// regions, but sends little more than the data written meanwhile.
 func TestReturn(t *testing.T) {
 	ctx, b := startOne(t, guest.Options{Data: 192 << 20})
 	b.writer.Stop()
@@ -34,8 +34,8 @@ func TestReturn(t *testing.T) {
 	svc, err := s.FindService(disk)
 	labtest.Must(t, err)
 	c := svc.Mirror.Of("n2")
-	t.Logf("%.1f MB were copied, of regions with %.1f MB that were written to", float64(c.CopiedBytes)/1e6, float64(c.MissedBytes)/1e6)
-	if c.MissedBytes == 0 || c.CopiedBytes > 2*c.MissedBytes {
+	t.Logf("%.1f MB were sent for %.1f MB of missed writes", float64(c.SentBytes)/1e6, float64(c.MissedBytes)/1e6)
+	if c.SentBytes == 0 || c.SentBytes > 2*c.MissedBytes {
 		t.Errorf("%+v", c)
 	}
 	done, err := b.guests["n1"].Run(ctx, "sh", "-c", "kill $(pidof pgbench); sleep 1; cat /tmp/pgbench; kill -INT $(head -n 1 /srv/web/pg/postmaster.pid)")

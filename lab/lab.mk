@@ -127,7 +127,7 @@ bench-takeover: lab-build guests
 # Machines with a kernel of their own, on emulated processors, and their disks; LVS.
 test-guests: lab-build guests
 	@$(MAKE) --no-print-directory deps PACKAGES="keepalived ipvsadm"
-	$(GO) test -tags lab -count 1 -p 1 -timeout 30m -exec "$(LAB_SUDO)" -run '$(LAB_RUN)' ./lab/guest ./lab/disk
+	$(GO) test -tags lab -count 1 -p 1 -timeout 60m -exec "$(LAB_SUDO)" -run '$(LAB_RUN)' ./lab/guest ./lab/disk
 
 # docs/postgresql.md on two Debian guests and a witness, while a client writes (docs/lab.md).
 # JOURNEY=short ends after the first power cut. JOURNEY=faults injects FAULTS random faults instead,

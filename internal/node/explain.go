@@ -215,13 +215,14 @@ func (n *Node) AllHeard() bool {
 	return !n.flood.node.echo.Less(n.flood.node.rec.Version)
 }
 
-// NewestClaim reports whether no node that runs the service has a newer claim than this node. It returns false while
-// a holder hands over. That holder withdraws before ospfd could be given a better metric, which would then remain for
-// a minute and keep the address from being announced again after a link loss. It is false for an anycast service, whose
-// routes need equal metrics.
+// NewestClaim reports whether no node that runs the service has a newer claim than this node. It is false for an anycast
+// service, whose routes need equal metrics, and on both sides of a handover:
+//   - The holder withdraws before ospfd could give the successor a better metric, which would then remain for a minute
+//     and keep the address from being announced again after a link loss.
+//   - The successor's route may arrive before the record which says that it runs the service.
 func (n *Node) NewestClaim(name string) bool {
 	i := n.instances[name]
-	return i != nil && !i.unit.Anycast && i.unit.claim >= i.unit.view.rival && i.unit.view.handsOver() == nil
+	return i != nil && !i.unit.Anycast && i.unit.claim >= i.unit.view.rival && i.unit.view.handsOver() == nil && i.unit.overlap.to == 0
 }
 
 // Claim returns this node's claim for a service; 0 for an anycast service.

@@ -94,3 +94,18 @@ func TestMoveOutlastsARestartOfTheHolder(t *testing.T) {
 		})
 	}
 }
+
+// A holder that hands over must not undercut the metric of its successor, whose route may arrive before its record.
+func TestHandoverHasNoNewestClaim(t *testing.T) {
+	w, out := play("hosts n1 n2; service web overlap pref=n1:200; boot; run 10s")
+	n1, n2 := w.hosts["n1"].core, w.hosts["n2"].core
+	if !n1.NewestClaim("web") {
+		t.Fatalf("the only holder does not have the newest claim:\n%s", out)
+	}
+	for _, line := range []string{"behave n2 web start slow", "do n1 move web n2", "run 1s"} {
+		w.command(line)
+	}
+	if n1.NewestClaim("web") || n2.NewestClaim("web") {
+		t.Errorf("newest claim: holder %v, successor %v\n%s", n1.NewestClaim("web"), n2.NewestClaim("web"), out)
+	}
+}

@@ -13,11 +13,21 @@ import (
 	"srr/internal/routing"
 )
 
+// Each metric change costs ospfd a pass over all its routes, during which it originates no records. Changes are
+// therefore sent in batches, one at a time, and each batch is followed by a pause as long as it took. Otherwise a slow
+// handover of many addresses causes metric changes, which delay the records that would end it.
+const (
+	maxMetricChanges = 64 // in one batch
+	metricTimeout    = 10 * time.Second
+)
+
 // metrics tracks the metrics of our addresses that other routers announce too, or did.
 type metrics struct {
 	byAddr map[netip.Addr]*announcement
 	from   time.Duration // ospfd may lose changes made before this time
 	seen   *RemoteState  // in the last check; nil: there was a Set since
+	busy   bool          // a batch is in flight
+	resume time.Duration // the end of the pause after the last batch
 }
 
 // announcement is the metric state of one of our addresses.
@@ -26,7 +36,6 @@ type announcement struct {
 	set    uint32 // the metric last sent to ospfd; 0: none, so it has the base
 	sure   bool   // ospfd has it
 	had    bool   // it is resent only in case it was removed externally
-	asking bool
 	failed bool // the last attempt failed
 	beside int  // consecutive checks in which the previous holder was still handing over
 }
@@ -34,7 +43,7 @@ type announcement struct {
 // invalidate has all metrics resent from the given time on: ospfd may have restarted, and they are in no configuration
 // file.
 func (m *metrics) invalidate(from time.Duration) {
-	m.from = from
+	m.from, m.resume = from, 0
 	for _, an := range m.byAddr {
 		an.sure, an.had = an.set == 0, false
 	}
@@ -53,21 +62,25 @@ func (m *metrics) recheck() {
 // adjustMetrics keeps the announcement of the newest claim below all others of
 // the same address, so that clients go to it while the others withdraw. An anycast address has the base metric.
 func (a *Announcer) adjustMetrics(others *RemoteState) {
-	now := clock.SinceBoot()
-	if now < a.metrics.from || a.metrics.seen == others && len(a.metrics.byAddr) == 0 {
+	m, now := &a.metrics, clock.SinceBoot()
+	if m.busy || now < max(m.from, m.resume) || m.seen == others && len(m.byAddr) == 0 {
 		return
 	}
-	a.metrics.seen = others
-	due, missed := map[netip.Addr]*announcement{}, true
+	m.seen = others
+	due, changes := map[netip.Addr]*announcement{}, 0
 	for addr, w := range a.wants {
+		if changes == maxMetricChanges {
+			break // the others may need no change by the next batch
+		}
 		if an, want := a.wantedMetric(w, others, now); an != nil && an.due(want) {
-			missed = missed && an.had && want == an.set
-			an.set, an.had, an.asking = want, false, true
-			due[addr] = an
+			if !an.had || want != an.set {
+				changes++
+			}
+			an.set, an.had, due[addr] = want, false, an
 		}
 	}
 	if len(due) > 0 {
-		a.setMetrics(due, missed)
+		a.setMetrics(due, changes == 0)
 	}
 }
 
@@ -124,7 +137,7 @@ func (o *RemoteState) handsOver(addr netip.Addr) bool {
 
 // due reports whether the metric must be sent to ospfd.
 func (an *announcement) due(want uint32) bool {
-	return !an.asking && (!an.sure || want != cmp.Or(an.set, redistribution.BaseMetric))
+	return !an.sure || want != cmp.Or(an.set, redistribution.BaseMetric)
 }
 
 // answered records the result of sending the metric, and reports whether it is a new failure. A stale result predates a
@@ -134,23 +147,30 @@ func (an *announcement) answered(err error, stale bool) (news bool) {
 		err = nil // the operator's redistribution has no lowered metric to reset
 	}
 	news = err != nil && !an.failed
-	an.asking, an.failed = false, err != nil
+	an.failed = err != nil
 	an.sure = !stale && (err == nil || errors.Is(err, redistribution.ErrForeign)) // the redistribution is the operator's
 	return news
 }
 
 // setMetrics sends the metrics to ospfd in the background, which may take a while. After a failure the whole batch is
-// retried at the next check. missed means that ospfd had all of them, so any line entered had been removed externally.
+// due again. missed means that ospfd had all of them, so any line entered had been removed externally.
 func (a *Announcer) setMetrics(due map[netip.Addr]*announcement, missed bool) {
 	metrics, from := map[netip.Prefix]uint32{}, a.metrics.from
 	for addr, an := range due {
 		metrics[netip.PrefixFrom(addr, addr.BitLen())] = an.set
 	}
+	a.metrics.busy = true
 	go func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), metricTimeout)
 		defer cancel()
+		began := time.Now()
 		typed, err := a.redist.SetMetrics(ctx, metrics)
+		resume := clock.SinceBoot() + time.Since(began)
 		a.jobs.add(func() {
+			a.metrics.busy, a.metrics.resume = false, resume
+			if err != nil && len(typed) > 0 {
+				a.sync.had = false // the next sync may complete an interrupted batch; nobody has removed those lines
+			}
 			news := false
 			for _, an := range due {
 				news = an.answered(err, from != a.metrics.from) || news

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/netip"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -23,12 +24,11 @@ func TestMetricIsToldUntilOSPFdHasIt(t *testing.T) {
 			t.Fatalf("metric %d: due %v, %+v", want, !is, an)
 		}
 	}
-	tell := func(metric uint32) { an.set, an.asking = metric, true }
+	tell := func(metric uint32) { an.set = metric }
 	due(redistribution.BaseMetric, false) // it has that
 	low := uint32(redistribution.BaseMetric - 1)
 	due(low, true)
 	tell(low)
-	due(low, false) // the request is in flight
 	if !an.answered(errors.New("refused"), false) {
 		t.Error("a failure is no news")
 	}
@@ -77,9 +77,12 @@ func TestAnycastHasBaseMetric(t *testing.T) {
 	}
 }
 
+const redistributes = "router ospf\n redistribute connected metric 1000 route-map SRR\nexit\nip prefix-list SRR seq 5 permit 10.0.0.0/24 ge 32\n"
+
 // counted is an ospfd that counts how often it is read and configured.
 type counted struct {
 	running    string
+	delay      time.Duration // of each configuration session
 	shows      int
 	configured [][]string
 }
@@ -90,6 +93,7 @@ func (o *counted) Show(context.Context, string, string) ([]byte, error) {
 }
 
 func (o *counted) Configure(_ context.Context, _ string, lines ...string) error {
+	time.Sleep(o.delay)
 	o.configured = append(o.configured, lines)
 	return nil
 }
@@ -102,11 +106,11 @@ func (*counted) Enter(context.Context, string, string) (*vty.Section, error) {
 // writes.
 func TestMetricsAreToldTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o := &counted{running: "router ospf\n redistribute connected metric 1000 route-map SRR\nexit\nip prefix-list SRR seq 5 permit 10.0.0.0/24 ge 32\n"}
+		o := &counted{running: redistributes}
 		a := &Announcer{redist: redistribution.New(o), jobs: newJobs()}
 		due := map[netip.Addr]*announcement{}
 		for _, a := range []string{"10.0.0.1", "10.0.0.2", "10.0.0.3"} {
-			due[netip.MustParseAddr(a)] = &announcement{set: redistribution.BaseMetric - 1, asking: true}
+			due[netip.MustParseAddr(a)] = &announcement{set: redistribution.BaseMetric - 1}
 		}
 		a.setMetrics(due, false)
 		<-a.jobs.some
@@ -116,9 +120,44 @@ func TestMetricsAreToldTogether(t *testing.T) {
 			t.Errorf("asked %d times, told %q", o.shows, o.configured)
 		}
 		for a, an := range due {
-			if !an.sure || an.asking {
+			if !an.sure {
 				t.Errorf("%s: %+v", a, an)
 			}
 		}
+	})
+}
+
+// With many contested addresses, a slow ospfd gets one batch at a time, and then a pause for its other work.
+func TestMetricChangesArePaced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := &counted{running: redistributes, delay: time.Hour}
+		a := &Announcer{
+			redist: redistribution.New(o), jobs: newJobs(), wants: map[netip.Addr]routing.Want{},
+			metrics: metrics{byAddr: map[netip.Addr]*announcement{}},
+		}
+		others := &RemoteState{Routes: map[netip.Addr][]HostRoute{}, Up: map[routerid.ID]bool{2: true}}
+		for i := range byte(maxMetricChanges + 10) {
+			addr := netip.AddrFrom4([4]byte{10, 0, 0, i})
+			a.wants[addr] = routing.Want{Addr: addr, Announce: true, Newest: true}
+			others.Routes[addr] = []HostRoute{{Router: 2, Metric: redistribution.BaseMetric}}
+		}
+		check := func(want ...int) {
+			t.Helper()
+			a.adjustMetrics(others)
+			a.adjustMetrics(others) // while the batch is in flight
+			time.Sleep(3 * o.delay)
+			a.jobs.do()
+			var got []int
+			for _, lines := range o.configured {
+				got = append(got, len(lines))
+			}
+			if !slices.Equal(got, want) {
+				t.Fatalf("batches of %v lines, want %v", got, want)
+			}
+		}
+		check(maxMetricChanges)
+		check(maxMetricChanges) // the boot clock has not advanced to the end of the pause
+		a.metrics.resume -= o.delay
+		check(maxMetricChanges, 10)
 	})
 }

@@ -14,12 +14,15 @@ import (
 // Timeouts of the suite. They are generous except where a guarantee is tested.
 const (
 	settle = 30 * time.Second // until a network has converged
-	// quick is the time for a small change to propagate. A flush that a router has ignored because it came within
-	// MinLSArrival is retransmitted after 5 s (RxmtInterval), on each of two links.
+	// quick is the time for a small change to propagate, including a retransmission after 5 s (RxmtInterval) on each of
+	// two links.
 	quick = 20 * time.Second
 	// minLSArrival is how long routers ignore a new instance of an LSA that they have just installed (RFC 2328). An
 	// update that is visible sooner was not delayed by it.
 	minLSArrival = time.Second
+	// flushable is the age from which every router accepts the flush of an LSA. An earlier one may be lost for good
+	// (docs/decisions/ospf.md).
+	flushable = minLSArrival + 100*time.Millisecond
 )
 
 // incarnations grow over all tests of a process, as a state file makes them.
@@ -234,7 +237,7 @@ func testClientEnds(t *testing.T, n Network) {
 	all[0].Set(r)
 	all[2].Wait("the record", quick, has(r))
 	marker := newWriter(1, all[1].Own).instance("marker")
-	<-time.After(1100 * time.Millisecond) // routers ignore the flush of a younger LSA
+	<-time.After(flushable)
 	at := time.Now()
 	all[0].Stop()
 	all[1].Set(marker)
@@ -249,7 +252,8 @@ func testIncarnation(t *testing.T, n Network) {
 	first := newWriter(0, all[0].Own)
 	old := first.instance("dns")
 	all[0].Set(old, first.instance("only-then"))
-	all[1].Wait("the first incarnation", quick, has(old))
+	all[2].Wait("the first incarnation", quick, has(old))
+	<-time.After(flushable)
 	all[0].Stop()
 	again := Observe(t, n, 0)
 	again.Wait("up", settle, func(v *View) bool { return v.Up })

@@ -116,7 +116,7 @@ func TestOneMetricTakenAway(t *testing.T) {
 	look := func() {
 		x.recheck()
 		x.work()
-		x.metrics.from = 0
+		x.metrics.from, x.metrics.resume = 0, 0
 		beat()
 	}
 	look()

@@ -99,5 +99,5 @@ func play(ctx context.Context, t *testing.T, b *bed, s *script) (reusable bool) 
 	}
 	row, _, _ := strings.Cut(filepath.Base(s.file), "_")
 	fmt.Printf("%s %-4s %-58s %5.1f s  dark: %s; %v\n", result, row, s.title, time.Since(began).Seconds(), gaps, status)
-	return !t.Failed() && endsGreen
+	return !t.Failed() && endsGreen && !s.killsOSPFd()
 }

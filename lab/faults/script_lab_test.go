@@ -27,6 +27,12 @@ type command struct {
 	want  string // the text after " : "
 }
 
+// killsOSPFd reports whether the script may leave zebra 10.3 with a stale route, which hides that address until FRR is
+// restarted (docs/frr.md).
+func (s *script) killsOSPFd() bool {
+	return slices.ContainsFunc(s.commands, func(c command) bool { return c.words[0] == "kill" && slices.Contains(c.words, "ospfd") })
+}
+
 func (s *script) limit() time.Duration {
 	if s.slow {
 		return 10 * time.Minute

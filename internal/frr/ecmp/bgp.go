@@ -24,14 +24,21 @@ type attributes struct {
 	MED             uint32  `json:"metric"`
 	LocalPreference *uint32 `json:"locPrf"`
 	Prepended       string  `json:"path"` // without the AS number that the session adds
-	Weight          int     `json:"weight"`
 }
 
-// Defaults of bgpd.
-const (
-	localWeight            = 32768 // of a route that this router originates
-	defaultLocalPreference = 100
-)
+// path is one of bgpd's paths to a prefix.
+type path struct {
+	Sourced bool `json:"sourced"` // this router originates it
+	Best    struct {
+		Overall bool `json:"overall"`
+	} `json:"bestpath"`
+	AS struct {
+		Path   string `json:"string"`
+		Length int    `json:"length"`
+	} `json:"aspath"`
+}
+
+const defaultLocalPreference = 100
 
 // deviations lists the attributes that differ from those that srrd gives an anycast route.
 func (r attributes) deviations(med uint32) (all []string) {
@@ -59,12 +66,17 @@ func (h *Host) bgpFindings(ctx context.Context, addresses []netip.Addr) (all []d
 		return nil, err
 	}
 	for _, a := range addresses {
-		all = append(all, h.attributesFinding(a, sent[a]))
-		foreign, err := h.foreignOrigins(ctx, sessions, a)
-		if err != nil {
+		var route struct {
+			Paths []path `json:"paths"`
+		}
+		if err := h.VTY.ShowJSON(ctx, string(routing.BGP), fmt.Sprintf("show bgp %s unicast %s json", family(a), hostRoute(a)), &route); err != nil {
 			return all, err
 		}
-		if len(foreign) > 0 {
+		if !slices.ContainsFunc(route.Paths, func(p path) bool { return p.Sourced && p.Best.Overall }) {
+			delete(sent, a) // bgpd passes on the route of another node
+		}
+		all = append(all, h.attributesFinding(a, sent[a]))
+		if foreign := foreignOrigins(route.Paths, sessions); len(foreign) > 0 {
 			all = append(all, doctor.Finding{
 				Name: "anycast-as", On: a.String(), Level: doctor.Unknown,
 				Is:    "the address is also announced from AS " + list(foreign) + ", and this node cannot see whether routers combine paths of different ASes",
@@ -77,7 +89,7 @@ func (h *Host) bgpFindings(ctx context.Context, addresses []netip.Addr) (all []d
 	return all, nil
 }
 
-// advertised returns the routes that this node originates, by address and neighbor.
+// advertised returns the routes that bgpd advertises, by address and neighbor.
 func (h *Host) advertised(ctx context.Context, sessions map[string]session, addresses []netip.Addr) (map[netip.Addr]map[string]attributes, error) {
 	all := map[netip.Addr]map[string]attributes{}
 	for _, a := range addresses {
@@ -96,7 +108,7 @@ func (h *Host) advertised(ctx context.Context, sessions map[string]session, addr
 				return nil, err
 			}
 			for _, a := range addresses {
-				if r := sent.Routes[hostRoute(a)]; r.Weight == localWeight {
+				if r, ok := sent.Routes[hostRoute(a)]; ok {
 					all[a][neighbor] = r
 				}
 			}
@@ -129,27 +141,16 @@ func (h *Host) attributesFinding(a netip.Addr, sent map[string]attributes) docto
 
 // foreignOrigins returns the other ASes from which bgpd has learned the address. A router passes on only its best path,
 // so the node that has that path learns none.
-func (h *Host) foreignOrigins(ctx context.Context, sessions map[string]session, a netip.Addr) (origins []string, err error) {
-	var route struct {
-		Paths []struct {
-			AS struct {
-				Path   string `json:"string"`
-				Length int    `json:"length"`
-			} `json:"aspath"`
-		} `json:"paths"`
-	}
-	if err := h.VTY.ShowJSON(ctx, string(routing.BGP), fmt.Sprintf("show bgp %s unicast %s json", family(a), hostRoute(a)), &route); err != nil {
-		return nil, err
-	}
+func foreignOrigins(paths []path, sessions map[string]session) (origins []string) {
 	own := map[string]bool{}
 	for _, s := range sessions {
 		own[fmt.Sprint(s.LocalAS)] = true
 	}
-	for _, p := range route.Paths {
+	for _, p := range paths {
 		if origin := p.AS.Path[strings.LastIndex(p.AS.Path, " ")+1:]; p.AS.Length > 0 && !own[origin] {
 			origins = append(origins, origin)
 		}
 	}
 	slices.Sort(origins)
-	return slices.Compact(origins), nil
+	return slices.Compact(origins)
 }

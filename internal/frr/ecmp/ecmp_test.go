@@ -124,20 +124,22 @@ func TestOSPF6IgnoresStaleLSAs(t *testing.T) {
 }
 
 func TestBGP(t *testing.T) {
-	bgpd := func(sent, path string) *Host {
+	const own = `{"sourced": true, "bestpath": {"overall": true}, "aspath": {"string": "Local", "length": 0}}`
+	learned := func(path string) string { return `{"aspath": {"string": "` + path + `", "length": 2}}` }
+	bgpd := func(sent, paths string) *Host {
 		return newHost(answers{
 			"show bgp neighbors json":                                   `{"r1": {"bgpState": "Established", "localAs": 65001, "addressFamilyInfo": {"ipv4Unicast": {}}}, "r2": {"bgpState": "Active"}}`,
 			"show bgp ipv4 unicast neighbors r1 advertised-routes json": `{"advertisedRoutes": {"192.0.2.53/32": {` + sent + `}}}`,
-			"show bgp ipv4 unicast 192.0.2.53/32 json":                  `{"paths": [{"aspath": {"string": "` + path + `", "length": 2}}]}`,
+			"show bgp ipv4 unicast 192.0.2.53/32 json":                  `{"paths": [` + paths + `]}`,
 		})
 	}
-	expect(t, bgpd(`"weight": 32768, "metric": 100, "locPrf": 200`, ""), routing.BGP, a4, "r1 receives local preference 200\n")
-	expect(t, bgpd(`"weight": 32768, "metric": 0`, ""), routing.BGP, a4, "r1 receives MED 0\n")
+	expect(t, bgpd(`"weight": 32768, "metric": 100, "locPrf": 200`, own), routing.BGP, a4, "r1 receives local preference 200\n")
+	expect(t, bgpd(`"weight": 0, "metric": 0`, own), routing.BGP, a4, "r1 receives MED 0\n") // FRR 10.7 shows no weight here
 	// A learned route that bgpd passes on is not this node's.
-	expect(t, bgpd(`"path": "65000 65002"`, "65000 65002"), routing.BGP, a4, "this node does not advertise the address now")
+	expect(t, bgpd(`"path": "65000 65002"`, learned("65000 65002")), routing.BGP, a4, "this node does not advertise the address now")
 	expect(t, newHost(nil), routing.BGP, a4, "unknown anycast-metric bgpd: the routes cannot be read")
 
-	found, _ := bgpd(`"weight": 32768, "metric": 100`, "65000 65001").bgpFindings(t.Context(), []netip.Addr{a4}) // with allowas-in
+	found, _ := bgpd(`"weight": 32768, "metric": 100`, own+","+learned("65000 65001")).bgpFindings(t.Context(), []netip.Addr{a4}) // with allowas-in
 	if len(found) != 1 || found[0].Level != doctor.OK {
 		t.Errorf("a path from the own AS: %+v", found)
 	}

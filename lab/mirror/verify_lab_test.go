@@ -139,14 +139,14 @@ func (b *bed) resumeResync() {
 			if c == nil || c.State != api.CopyCatchingUp {
 				return false
 			}
-			if c.CopiedBytes < seen.CopiedBytes/2 { // The figures of two nodes differ a little in age.
+			if c.CopiedBytes < seen.CopiedBytes/2 {
 				b.Fatalf("the resync has started over: %+v after %+v", c, seen)
 			}
 			seen = *c
 			return c.SentBytes > beyond && c.LeftSeconds > 0
 		})
 	}
-	progresses(second, 2<<20)
+	progresses(second, 8<<20) // half of that takes 2 s, and the primary's own figures may be 1 s older
 	b.ExpectSrrctl(second, 4, " left; until it is up to date", "move", service, third)
 	b.ExpectSrrctl(second, 4, "the replica of n3 is not up to date", "mirror", "verify", service)
 	b.ExpectSrrctl(second, 5, "resync n3  ", "mirror", "wait", service, "--timeout", "200ms")

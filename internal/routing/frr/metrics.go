@@ -36,8 +36,8 @@ type announcement struct {
 	set    uint32 // the metric last sent to ospfd; 0: none, so it has the base
 	sure   bool   // ospfd has it
 	had    bool   // it is resent only in case it was removed externally
-	failed bool // the last attempt failed
-	beside int  // consecutive checks in which the previous holder was still handing over
+	failed bool   // the last attempt failed
+	beside int    // consecutive checks in which the previous holder was still handing over
 }
 
 // invalidate has all metrics resent from the given time on: ospfd may have restarted, and they are in no configuration

@@ -27,18 +27,20 @@ func (q *hostCheck) lacks(err error) bool {
 // Fencing reports whether a fence device needs it.
 func (r *Recheck) Fencing() bool { return r.check.fencing }
 
-// Validate repeats the validation, and returns the problems that remain. It may block even after ctx has ended.
-func (r *Recheck) Validate(ctx context.Context) Problems {
+// Validate repeats the validation, and returns the problems that remain, and the warnings that the first attempt could
+// not give. It may block even after ctx has ended.
+func (r *Recheck) Validate(ctx context.Context) (remaining, warnings Problems) {
 	l := newLoader()
 	l.report(&r.check, r.check.run(ctx))
-	remaining := l.problems
+	for _, ps := range []Problems{l.problems, l.warnings} {
+		for i := range ps {
+			ps[i].Document = r.document
+		}
+	}
 	if r.check.warnOnly {
-		remaining = l.warnings
+		return l.warnings, nil
 	}
-	for i := range remaining {
-		remaining[i].Document = r.document
-	}
-	return remaining
+	return l.problems, l.warnings
 }
 
 // PreventStart reports whether LoadAtStart fails for any of the problems.

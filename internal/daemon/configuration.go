@@ -66,7 +66,7 @@ func (d *Daemon) configAlarms() (alarms []api.Alarm) {
 		}
 		alarms = append(alarms, api.NewAlarm(alarm.Unexamined, a))
 	}
-	if some := d.revalidated(d.config.Load().Warnings); len(some) > 0 {
+	if some := d.configWarnings(); len(some) > 0 {
 		alarms = append(alarms, api.NewAlarm(alarm.Doubtful, api.Alarm{Text: firstOf(some), Advice: config.HowToCheck(d.opt.Config)}))
 	}
 	problems := d.files.edits.errors

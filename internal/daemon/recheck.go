@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"srr/internal/base/clock"
@@ -17,6 +18,7 @@ const recheckEvery = 3 * time.Second
 // recheck tracks one such item. The loop owns it.
 type recheck struct {
 	problems config.Problems // of the latest validation; empty: it has passed
+	warnings config.Problems // of that validation
 	running  bool
 }
 
@@ -30,6 +32,18 @@ func (d *Daemon) revalidated(ps config.Problems) (now config.Problems) {
 		}
 	}
 	return now
+}
+
+// configWarnings returns the warnings about the configuration in force, including those that a recheck has found.
+func (d *Daemon) configWarnings() config.Problems {
+	c := d.config.Load()
+	all := d.revalidated(c.Warnings)
+	for _, p := range c.Unvalidated {
+		if r := d.files.rechecks[p.Recheck]; r != nil {
+			all = append(all, r.warnings...)
+		}
+	}
+	return all
 }
 
 // incomplete returns the services that have lacked a file, unit or image since srrd started. They are not activated: on
@@ -78,11 +92,13 @@ func (d *Daemon) startRechecks(ctx context.Context, turn chan struct{}) {
 		go func() {
 			if !p.Missing {
 				turn <- struct{}{}
-				defer func() { <-turn }()
+				release := sync.OnceFunc(func() { <-turn })
+				defer release()
+				time.AfterFunc(recheckEvery, release) // the validation may hang
 			}
-			problems := p.Recheck.Validate(ctx)
+			problems, warnings := p.Recheck.Validate(ctx)
 			_ = d.inLoop(ctx, func() {
-				if r.problems, r.running = problems, false; len(problems) == 0 {
+				if r.problems, r.warnings, r.running = problems, warnings, false; len(problems) == 0 {
 					d.recheckPassed(p)
 				}
 			})

@@ -24,7 +24,7 @@ type Want struct {
 	// renewed nor restored.
 	Inherited bool
 	// Newest: with Announce, no other node has claimed the service since. Any other node that announces the address is
-	// about to withdraw it, and packets should come here already.
+	// about to withdraw it, and packets should come here already. It is false on both sides of a handover.
 	Newest bool
 	Claim  uint64 // with Announce: the service's claim on this node; a newer one is higher
 	// Anycast: other nodes announce the address at the same time, and all announcements must have the same metric.

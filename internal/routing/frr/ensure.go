@@ -165,7 +165,7 @@ func (a *Announcer) handleSyncResult(is ospfd, typed int, err error, of map[neti
 		s.taken = 0
 		// Lines are removed one by one, and ospfd may need seconds to apply that.
 		s.retry = time.AfterFunc(recheckDelay, func() { a.jobs.add(a.recheck) })
-	case !wasDone:
+	case !wasDone || typed > 0:
 		a.metrics.invalidate(clock.SinceBoot() + redistribution.SettleTime)
 	default:
 		a.metrics.recheck()

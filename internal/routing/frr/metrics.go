@@ -67,20 +67,21 @@ func (a *Announcer) adjustMetrics(others *RemoteState) {
 		return
 	}
 	m.seen = others
-	due, changes := map[netip.Addr]*announcement{}, 0
+	due, changes, missed := map[netip.Addr]*announcement{}, 0, true
 	for addr, w := range a.wants {
 		if changes == maxMetricChanges {
 			break // the others may need no change by the next batch
 		}
 		if an, want := a.wantedMetric(w, others, now); an != nil && an.due(want) {
-			if !an.had || want != an.set {
+			if want != an.set || !an.had && want != redistribution.BaseMetric { // a resend normally enters no line
 				changes++
 			}
+			missed = missed && an.had && want == an.set
 			an.set, an.had, due[addr] = want, false, an
 		}
 	}
 	if len(due) > 0 {
-		a.setMetrics(due, changes == 0)
+		a.setMetrics(due, missed)
 	}
 }
 

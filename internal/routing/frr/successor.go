@@ -15,12 +15,17 @@ import (
 // its metric at most every metricInterval, and ospfd may hold that back for as long again.
 const undercutWithin = 2*metricInterval + 3*time.Second
 
+// undercutAllWithin adds the time of the further batches and their pauses, for a node with many addresses.
+func undercutAllWithin(addresses int) time.Duration {
+	return undercutWithin + time.Duration((addresses-1)/maxMetricChanges)*2*maxMetricChanges*perAddress
+}
+
 // successors notices that routes come or go while another node takes an address over from this one.
 // The database owns it, under its lock.
 type successors struct {
 	missing map[netip.Addr]bool // the last result of await; nil: no address has a successor
 	changed chan struct{}       // capacity 1
-	// stuck is since when a successor's route has existed without being better than ours, which cannot be withdrawn.
+	// stuck has the deadlines for successors whose route is not better than ours, which cannot be withdrawn.
 	stuck map[netip.Addr]time.Duration
 }
 
@@ -56,12 +61,13 @@ func (l *LSDB) await(want []routing.Want, noZebra bool) map[netip.Addr]bool {
 		case !arrived:
 			missing[w.Addr] = true
 		case noZebra && !own.Stub && !next.Stub && next.Metric >= own.Metric:
-			since, known := s.stuck[w.Addr]
+			deadline, known := s.stuck[w.Addr]
 			if !known {
-				since = now
-				time.AfterFunc(undercutWithin, func() { signal(s.changed) })
+				wait := undercutAllWithin(len(want))
+				deadline = now + wait
+				time.AfterFunc(wait, func() { signal(s.changed) })
 			}
-			stuck[w.Addr], missing[w.Addr] = since, now < since+undercutWithin
+			stuck[w.Addr], missing[w.Addr] = deadline, now < deadline
 		}
 	}
 	s.missing, s.stuck = missing, stuck

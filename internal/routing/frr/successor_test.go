@@ -106,6 +106,16 @@ func TestSuccessorMustUndercutARouteThatStays(t *testing.T) {
 		t.Error("it waits without end")
 	}
 	clear(x.LSDB.successors.stuck)
+	many := []routing.Want{want}
+	for i := range byte(maxMetricChanges) {
+		many = append(many, routing.Want{Addr: netip.AddrFrom4([4]byte{10, 0, 0, i}), Announce: true})
+	}
+	x.LSDB.await(many, true)
+	x.LSDB.successors.stuck[moving] -= undercutWithin
+	if !x.LSDB.await(many, true)[moving] {
+		t.Error("it does not wait for the second batch of metrics")
+	}
+	clear(x.LSDB.successors.stuck)
 	better := routeToMoving(2, 0)
 	better.Header.Seq++
 	better.Body.(*packet.External).Metric--

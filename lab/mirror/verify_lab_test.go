@@ -146,7 +146,7 @@ func (b *bed) resumeResync() {
 			return c.SentBytes > beyond && c.LeftSeconds > 0
 		})
 	}
-	progresses(second, 8<<20) // half of that takes 2 s, and the primary's own figures may be 1 s older
+	progresses(second, 8<<20) // the tolerance of 4 MiB is 2 s of resync; the primary's status lags by up to 1 s
 	b.ExpectSrrctl(second, 4, " left; until it is up to date", "move", service, third)
 	b.ExpectSrrctl(second, 4, "the replica of n3 is not up to date", "mirror", "verify", service)
 	b.ExpectSrrctl(second, 5, "resync n3  ", "mirror", "wait", service, "--timeout", "200ms")

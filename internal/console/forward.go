@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/api/apiserver"
 	"srr/internal/base/routerid"
 	"srr/internal/base/tlsalert"
 	"srr/internal/identity"
@@ -80,12 +79,11 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
 		s.opt.API.Respond(w, r, nil, err)
 		return
 	}
-	leave := s.forwarding.Acquire(CallerOf(requesterOf(r.Context()).User, ""))
-	if leave == nil {
-		s.opt.API.Respond(w, r, nil, apiserver.ErrBusy)
+	release := s.opt.API.Acquire(w, r, s.forwarding)
+	if release == nil {
 		return
 	}
-	defer leave()
+	defer release()
 	sent := false
 	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { sent = true }}
 	resp, err := tlsalert.On(&http.Transport{

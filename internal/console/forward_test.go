@@ -67,4 +67,13 @@ func TestOnlyUsersRequestsAreForwarded(t *testing.T) {
 			}
 		}
 	}
+
+	s.forwarding = apiserver.NewLimiter(0)
+	q, w := httptest.NewRequestWithContext(t.Context(), http.MethodGet, forwardPath+"10.0.0.2/snapshot", http.NoBody), httptest.NewRecorder()
+	q.Header.Set(peerHeader, "192.0.2.7:4711")
+	q.Header.Set(shownHeader, viewer)
+	s.handler().ServeHTTP(w, q)
+	if w.Code != http.StatusServiceUnavailable || !strings.Contains(w.Body.String(), "too many requests") {
+		t.Errorf("above the limit: %d %s", w.Code, w.Body)
+	}
 }

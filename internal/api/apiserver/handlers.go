@@ -199,7 +199,7 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if !q.Follow { // a follower is counted as a stream instead
-		release := s.acquire(w, r, s.journalReads)
+		release := s.Acquire(w, r, s.journalReads)
 		if release == nil {
 			return
 		}

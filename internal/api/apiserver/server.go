@@ -196,7 +196,7 @@ func (s *Server) inspect(answer func(*http.Request) (any, error)) http.HandlerFu
 // Limit returns a handler that holds a slot of the limiter while it computes the response, or responds with 503.
 func (s *Server) Limit(limiter *Limiter, answer func(*http.Request) (any, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		release := s.acquire(w, r, limiter)
+		release := s.Acquire(w, r, limiter)
 		if release == nil {
 			return
 		}
@@ -206,8 +206,8 @@ func (s *Server) Limit(limiter *Limiter, answer func(*http.Request) (any, error)
 	}
 }
 
-// acquire takes a slot, or responds with 503 and returns nil.
-func (s *Server) acquire(w http.ResponseWriter, r *http.Request, limiter *Limiter) (release func()) {
+// Acquire takes a slot of the limiter, or responds with 503 and returns nil.
+func (s *Server) Acquire(w http.ResponseWriter, r *http.Request, limiter *Limiter) (release func()) {
 	if release = limiter.Acquire(callerOf(r.Context())); release == nil {
 		w.Header().Set("Retry-After", "1")
 		s.respondError(w, http.StatusServiceUnavailable, api.Error{Kind: api.KindBusy, Text: "too many requests at once, try again"})

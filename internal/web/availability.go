@@ -29,7 +29,7 @@ func (s *Server) availability(v *visit) (page, error) {
 	for i := range v.snap.Services {
 		services[v.snap.Services[i].Name] = &v.snap.Services[i]
 	}
-	sums, err := s.srrd.Served(v.ctx)
+	sums, err := limited(s, v, s.srrd.Served)
 	if err != nil {
 		return page{}, err
 	}

@@ -158,8 +158,12 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
 	if !readBody(w, r) {
 		return
 	}
+	by := s.client(n)
+	if r.Method != http.MethodPost { // a command never waits for queries
+		by = s.forwarding.wrap(by, n.RouterID, console.CallerOf(v.user, "").Priority)
+	}
 	s.relay(w, r, relay{
-		to: &url.URL{Scheme: "https", Host: n.Console, Path: "/" + api.Version + "/" + path, RawQuery: r.URL.RawQuery}, by: s.client(n),
+		to: &url.URL{Scheme: "https", Host: n.Console, Path: "/" + api.Version + "/" + path, RawQuery: r.URL.RawQuery}, by: by,
 		mark: mark, check: dataOnly, failed: func(err error) string { return unanswered(n, r.Method == http.MethodPost, err).Error() },
 	})
 }

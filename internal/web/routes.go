@@ -167,24 +167,6 @@ func (s *Server) limitAnonymous(maxBody int64) http.HandlerFunc {
 	}
 }
 
-// queuedTransport queues requests for a slot, which they hold until their response begins. Refusing them would give all slots to
-// the most frequent client. The per-client quotas bound the queue.
-type queuedTransport struct {
-	next   http.RoundTripper
-	places chan struct{}
-}
-
-// RoundTrip implements http.RoundTripper.
-func (t queuedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	select {
-	case t.places <- struct{}{}:
-		defer func() { <-t.places }()
-		return t.next.RoundTrip(r)
-	case <-r.Context().Done():
-		return nil, r.Context().Err()
-	}
-}
-
 // forNodes refuses other clients before their body is read. srrd checks again.
 func (s *Server) forNodes(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {

@@ -65,6 +65,7 @@ type Server struct {
 	requests     *quota
 	anonymous    *quota
 	rates        rates
+	forwarding   forwardQueues
 	slowRequests map[apiserver.Priority]chan struct{} // semaphores for slow requests
 }
 

@@ -6,7 +6,6 @@ import (
 	"net"
 	"net/netip"
 	"regexp"
-	"strings"
 	"time"
 
 	"github.com/vishvananda/netlink"
@@ -26,26 +25,6 @@ func (l *Lab) WaitReady(ctx context.Context) error {
 		return fmt.Errorf("%w\n%s", err, l.routingState())
 	}
 	return nil
-}
-
-// routingState dumps the neighbors and routes of all routers, to diagnose a missing route.
-func (l *Lab) routingState() string {
-	var b strings.Builder
-	for i := range l.topo.Nodes {
-		n := &l.topo.Nodes[i]
-		if n.Kind == Voter || n.Kind == Guest || l.Off(n.Name) {
-			continue
-		}
-		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
-		commands := []string{"show ip ospf neighbor", "show ip route ospf"}
-		if l.topo.BGP {
-			commands = []string{"show bgp summary", "show ip route bgp"}
-		}
-		out, err := l.Vtysh(ctx, n.Name, commands...)
-		cancel()
-		fmt.Fprintf(&b, "%s: %v\n%s\n", n.Name, err, strings.TrimSpace(out))
-	}
-	return b.String()
 }
 
 func (l *Lab) waitReady(ctx context.Context) error {

@@ -58,7 +58,9 @@ func (l *Lab) ospfInterface(b *strings.Builder, link *Link) {
 	if l.topo.lan(link.LAN).PointToPoint() {
 		b.WriteString(" ip ospf network point-to-point\n")
 	} else {
-		fmt.Fprintf(b, " ip ospf priority %d\n", link.Priority)
+		// Without an explicit type, ospfd 8.4.4 gives an interface none if its carrier comes up just as ospfd connects
+		// to zebra. Its adjacencies then stay in Loading.
+		fmt.Fprintf(b, " ip ospf network broadcast\n ip ospf priority %d\n", link.Priority)
 	}
 	if link.Cost > 0 {
 		fmt.Fprintf(b, " ip ospf cost %d\n", link.Cost)

@@ -21,12 +21,12 @@ const bfdConf = "bfd\n profile b\n  detect-multiplier 3\n  receive-interval 50\n
 
 func conf(id string, tuned bool) frrpair.Conf {
 	if !tuned {
-		return frrpair.Conf{OSPFd: "interface eth0\n ip ospf area 0\nexit\nrouter ospf\n ospf router-id " + id + "\nexit\n"}
+		return frrpair.Conf{OSPFd: "interface eth0\n ip ospf network broadcast\n ip ospf area 0\nexit\nrouter ospf\n ospf router-id " + id + "\nexit\n"}
 	}
 	priority := map[bool]string{true: "0", false: "255"}[id == "10.0.0.1"]
 	return frrpair.Conf{
 		Zebra: "zebra work-queue 0\n", BFDd: bfdConf,
-		OSPFd: "interface eth0\n ip ospf area 0\n ip ospf priority " + priority + "\n ip ospf dead-interval minimal hello-multiplier 10\n" +
+		OSPFd: "interface eth0\n ip ospf network broadcast\n ip ospf area 0\n ip ospf priority " + priority + "\n ip ospf dead-interval minimal hello-multiplier 10\n" +
 			" ip ospf retransmit-interval 1\n ip ospf bfd\n ip ospf bfd profile b\nexit\nrouter ospf\n ospf router-id " + id +
 			"\n capability opaque\n timers throttle spf 0 50 1000\n timers throttle lsa all 0\n timers lsa min-arrival 0\nexit\n",
 	}

@@ -37,8 +37,8 @@ func ospfdConf(r string) string {
 			if cost := strings.TrimPrefix(i[2], "p2p "); strings.HasPrefix(cost, "cost") {
 				fmt.Fprintf(&b, " ip ospf %s\n", cost)
 			}
-		case i[2] != "":
-			fmt.Fprintf(&b, " %s\n", i[2])
+		case i[0] != "lo":
+			fmt.Fprintf(&b, " ip ospf network broadcast\n %s\n", i[2]) // the explicit type avoids a race, see docs/frr.md
 		}
 		b.WriteString("exit\n")
 	}

@@ -103,6 +103,7 @@ func TestOneThingWrong(t *testing.T) {
 		{name: "work-queue", edit: []string{"zebra work-queue 0", "!"}, want: "warn zebra-work-queue"},
 		{name: "retransmit", edit: []string{`"timerRetransmitSecs":1`, `"timerRetransmitSecs":5`}, want: "warn retransmit-interval eth0"},
 		{name: "priority", edit: []string{`"priority":0`, `"priority":1`}, want: "warn dr-priority eth0"},
+		{name: "no network type", edit: []string{`"networkType":"BROADCAST"`, `"networkType":"Null"`}, want: "fail network-type eth0"},
 		{name: "down", edit: []string{`"ifUp":true`, `"ifUp":false`}, want: "fail interface-up eth0"},
 		{name: "deaf", edit: []string{`"nbrCount":1`, `"nbrCount":0`}, want: "fail neighbors eth0"},
 		{name: "stuck", edit: []string{`"nbrState":"Full\/DR"`, `"nbrState":"ExStart\/DR"`}, want: "warn neighbor 10.0.0.2 on eth0"},

@@ -48,6 +48,12 @@ func interfaceChecks(f Facts, _ Expect) []Finding {
 				Gain: "node and service records are opaque LSAs, which cannot cross this link without it",
 			})
 		}
+		if i.Network == "Null" {
+			all = append(all, Finding{
+				Name: "network-type", On: name, Level: Fail, Is: "none", Want: "broadcast or point-to-point", Lines: []string{"# shell:", "systemctl restart frr"},
+				Gain: "ospfd omits this link from its router LSA; this happens if the link comes up just as ospfd starts",
+			})
+		}
 		if i.Network == "BROADCAST" {
 			all = append(all, grade(i.Priority == 0, Warn, Finding{
 				Name: "dr-priority", On: name, Is: fmt.Sprintf("priority %d, %s", i.Priority, i.State), Want: "0: routers, not service nodes, are the designated router",

@@ -97,12 +97,12 @@ lab-failover: lab-build
 crowd: lab-build
 	$(GO) test -tags lab,crowd -count 1 -timeout 20m -v -exec "$(SUDO)" -run TestCrowd ./lab/console
 
-# A viewer floods each route of a node's console: two hours. ROUTE=POST takes a part.
+# A viewer floods each route of a node's console: 2.5 hours. ROUTE=POST takes a part.
 FLOOD ?= 60s
 flood: lab-build
 	FLOOD=$(FLOOD) $(GO) test -tags lab -count 1 -timeout 4h -v -exec "$(SUDO)" -run 'TestFlood/$(ROUTE)' ./lab/console
 
-# The same for two seconds a route, without the limits on latency: four minutes.
+# The same for two seconds a route, without the limits on latency: seven minutes.
 flood-short: lab-build
 	$(GO) test -tags lab -count 1 -timeout 30m -exec "$(SUDO)" -run 'TestFlood/$(ROUTE)' ./lab/console
 

@@ -28,6 +28,7 @@ import (
 	"srr/internal/routing/address/addresstest"
 	"srr/internal/transport/porttest"
 	"srr/internal/watchdog"
+	"srr/lab/statuscheck"
 )
 
 // This file has the in-process cluster: real daemons with real votes, peers, certificates and state files on
@@ -86,6 +87,34 @@ func newCluster(t testing.TB, size int, services string) *cluster {
 func (c *cluster) start() {
 	for _, m := range c.members {
 		m.start()
+	}
+}
+
+// awaitSettled waits until all members have settled, with these services running.
+func (c *cluster) awaitSettled(services ...string) {
+	c.t.Helper()
+	expected := c.expected(c.members)
+	expected.Services = services
+	c.awaitCheck("a settled cluster", expected.Settled)
+}
+
+// expected describes a cluster of these servers.
+func (c *cluster) expected(members []*member) *statuscheck.Cluster {
+	expected := &statuscheck.Cluster{}
+	for _, m := range members {
+		expected.Servers = append(expected.Servers, m.name)
+	}
+	expected.Snapshot = func(ctx context.Context, name string) (api.Snapshot, error) {
+		return members[slices.Index(expected.Servers, name)].Snapshot(ctx)
+	}
+	return expected
+}
+
+func (c *cluster) awaitCheck(what string, check func(context.Context) error) {
+	c.t.Helper()
+	ctx := c.t.Context()
+	if err := daemon.Patience.Wait(ctx, what, func() error { return check(ctx) }); err != nil {
+		c.t.Fatal(err)
 	}
 }
 

@@ -24,8 +24,8 @@ func TestClusterReloadsPeers(t *testing.T) {
 	three, n4 := all[:3], all[3]
 	c.members = three
 	c.start()
+	c.awaitSettled("web")
 	holder := c.awaitHolder(webAddr, three...)
-	holder.await("an open gate", func(s *api.Snapshot) bool { return s.Gate.State == api.GateOpen })
 	reload := func(members ...*member) {
 		for _, m := range members {
 			m.writeConfig()

@@ -33,7 +33,7 @@ func TestClusterLifecycle(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3, webService)
 	c.start()
-	c.awaitHolder(webAddr, c.members...)
+	c.awaitSettled("web")
 
 	for _, m := range c.members {
 		m.services += dnsService
@@ -59,7 +59,7 @@ func TestClusterLifecycle(t *testing.T) {
 	second := c.awaitHolder(dnsAddr, c.except(first)...)
 
 	first.start()
-	first.await("three voters", func(s *api.Snapshot) bool { return s.Quorum.Responding() == 3 })
+	c.awaitSettled("web", "dns")
 	if _, err := second.Do(t.Context(), api.Request{Verb: api.Shutdown}); err != nil {
 		t.Fatal(err)
 	}
@@ -101,6 +101,7 @@ func TestClusterRevokesHolder(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3, webService)
 	c.start()
+	c.awaitSettled("web")
 	revoked := c.awaitHolder(webAddr, c.members...)
 	others := c.except(revoked)
 	c.pki.Revoke("node/"+revoked.name, others[0].pki)

@@ -80,6 +80,7 @@ func TestRenameWithID(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3, webService)
 	c.start()
+	c.awaitSettled("web")
 	holder := c.awaitHolder(webAddr, c.members...)
 	epoch := func(m *member, name string) (epoch uint64) {
 		m.await("the epoch of "+name, func(s *api.Snapshot) bool {

@@ -1,10 +1,12 @@
 package daemon
 
 import (
+	"context"
 	"testing"
 	"time"
 
 	"srr/internal/daemon/shared"
+	"srr/lab/poll"
 )
 
 // Shared returns the subsystem, for commands that bypass the API.
@@ -13,12 +15,12 @@ func (d *Daemon) Shared() *shared.Shared { return d.shared }
 // Eventually is eventually for the external tests.
 var Eventually = eventually
 
-// eventually polls a condition, with a limit that only a defect reaches.
+// Patience is how the tests poll, with a limit that only a defect reaches.
+var Patience = poll.Policy{Timeout: 90 * time.Second, Interval: 20 * time.Millisecond}
+
 func eventually(t testing.TB, what string, ok func() bool) {
 	t.Helper()
-	for end := time.Now().Add(90 * time.Second); !ok(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("timed out waiting for %s", what)
-		}
+	if err := Patience.WaitTrue(context.Background(), what, ok); err != nil {
+		t.Fatal(err)
 	}
 }

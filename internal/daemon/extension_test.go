@@ -101,6 +101,7 @@ func TestExtension(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3, webService)
 	c.start()
+	c.awaitSettled("web")
 	m := c.awaitHolder(webAddr, c.members...)
 	for _, outage := range []bool{true, false} {
 		m.announcer.outage.Store(outage)

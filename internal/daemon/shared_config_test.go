@@ -203,6 +203,7 @@ func TestSharedOptIn(t *testing.T) {
 	n2.services = "  web: {addresses: [198.51.100.1], exclusion: strict, preference: 200}\n"
 	c.giveCA(n1)
 	c.start()
+	c.awaitSettled("web")
 	c.awaitHolder(webAddr, n2)
 	starts := c.starts("web")
 	reload := func(members ...*member) {

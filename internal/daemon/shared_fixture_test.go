@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -34,12 +33,13 @@ func newSharedClusterWithLease(t testing.TB, size int, lease time.Duration) *clu
 	}
 	c.giveCA(c.members[0])
 	c.start()
+	c.awaitSettled()
 	c.enable()
 	for n := 4; n <= size; n++ { // They join, because the opt-in would give them the default vote port.
 		m := c.newHost(fmt.Sprint("n", n), byte(n))
 		c.members = append(c.members, m.join(c.members[0].change(api.SharedChange{Do: api.SharedAddNode, New: m.seat()})))
 		m.awaitCA()
-		c.awaitCurrent(c.members...)
+		c.awaitSettled()
 	}
 	return c
 }
@@ -67,13 +67,8 @@ func (c *cluster) enable() {
 // awaitCurrent waits until each of the members sees all of them at the same revision.
 func (c *cluster) awaitCurrent(members ...*member) {
 	c.t.Helper()
-	for _, m := range members {
-		m.await("the same revision everywhere", func(s *api.Snapshot) bool {
-			return s.Shared != nil && !slices.ContainsFunc(members, func(o *member) bool {
-				return !slices.ContainsFunc(s.Shared.Members, func(x api.SharedMember) bool { return x.Name == o.name && x.State == api.MemberCurrent })
-			})
-		})
-	}
+	expected := c.expected(members)
+	c.awaitCheck("the same revision everywhere", expected.RevisionApplied)
 }
 
 func (m *member) try(c api.SharedChange) (api.SharedResult, error) {

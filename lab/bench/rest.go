@@ -177,7 +177,8 @@ func measureRest(ctx context.Context, o RestOptions, of restKey) (r Rest, err er
 	if err != nil {
 		return r, err
 	}
-	if err := k.Settled(ctx); err != nil {
+	// The figure is the time until all services run, without the preflights that protection waits for.
+	if err := k.SettledWithFault(ctx); err != nil {
 		return r, err
 	}
 	r = Rest{Services: of.services, Check: of.check, Seconds: of.seconds, Strict: of.strict, LAN: of.lan, SettleSeconds: time.Since(began).Seconds()}

@@ -7,13 +7,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"srr/internal/api"
 	"srr/internal/api/client"
 	"srr/lab"
 	"srr/lab/poll"
+	"srr/lab/statuscheck"
 )
 
 const pollInterval = 25 * time.Millisecond
@@ -131,52 +131,50 @@ func (k *Cluster) Holder(ctx context.Context, service string) string {
 	return ""
 }
 
-// Settled waits until all hosts with power see each other, may start services,
-// and every service runs on exactly one of them; an anycast service, on all that have it.
+// Settled waits until the hosts with power have settled, see [statuscheck.Cluster.Settled].
 func (k *Cluster) Settled(ctx context.Context) error {
-	return k.wait(ctx, "a settled cluster", k.unsettled)
+	return k.settle(ctx, k.expected())
 }
 
-// unsettled returns why the cluster has not settled, or "".
-func (k *Cluster) unsettled(ctx context.Context) string {
-	runs := map[string]int{}
-	live := k.Live()
-	for _, host := range live {
-		s, err := k.Snapshot(ctx, host)
-		if err != nil {
-			return err.Error()
-		}
-		if s.Gate.State != api.GateOpen {
-			return fmt.Sprintf("%s: %s: %s", host, s.Gate.State, strings.Join(s.Gate.Reasons, "; "))
-		}
-		up := 0
-		for _, n := range s.Nodes {
-			if n.State == api.NodeUp {
-				up++
-			}
-		}
-		if up != len(live) {
-			return fmt.Sprintf("%s sees %d of %d nodes", host, up, len(live))
-		}
-		for name := range started(&s) {
-			runs[name]++
+// SettledWithFault is Settled while an injected fault persists. Every service runs, but need not be on its preferred
+// host, or protected.
+func (k *Cluster) SettledWithFault(ctx context.Context) error {
+	c := k.expected()
+	c.Faulty = true
+	return k.settle(ctx, c)
+}
+
+// Formed is Settled for services that cannot run yet, such as a mirror that has not been created.
+func (k *Cluster) Formed(ctx context.Context) error {
+	c := k.expected()
+	c.Services = nil
+	return k.settle(ctx, c)
+}
+
+func (k *Cluster) expected() *statuscheck.Cluster {
+	c := &statuscheck.Cluster{Servers: k.Live(), Snapshot: k.Snapshot}
+	for _, host := range k.config.daemons() {
+		if k.lab.Off(host) {
+			c.Down = append(c.Down, host)
 		}
 	}
 	for _, s := range k.config.Services {
-		if runs[s.Name] != s.instances(live) {
-			return fmt.Sprintf("%s runs on %d nodes", s.Name, runs[s.Name])
-		}
+		c.Services = append(c.Services, s.Name)
 	}
-	return ""
+	return c
+}
+
+func (k *Cluster) settle(ctx context.Context, c *statuscheck.Cluster) error {
+	return k.wait(ctx, "a settled cluster", c.Settled)
 }
 
 // WaitOn waits until a host runs a service.
 func (k *Cluster) WaitOn(ctx context.Context, service, host string) error {
-	return k.wait(ctx, service+" on "+host, func(ctx context.Context) string {
+	return k.wait(ctx, service+" on "+host, func(ctx context.Context) error {
 		if on := k.Holder(ctx, service); on != host {
-			return fmt.Sprintf("it is on %q", on)
+			return fmt.Errorf("it is on %q", on)
 		}
-		return ""
+		return nil
 	})
 }
 
@@ -196,11 +194,11 @@ func (k *Cluster) MoveAndWait(ctx context.Context, unit, service, host string) e
 	return k.WaitOn(ctx, service, host)
 }
 
-// wait polls until missing returns "". The error has its last result, and the path of the daemons' logs.
-func (k *Cluster) wait(ctx context.Context, what string, missing func(context.Context) string) error {
+// wait polls until check succeeds. The error has its last failure, and the path of the daemons' logs.
+func (k *Cluster) wait(ctx context.Context, what string, check func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, k.waitTimeout())
 	defer cancel()
-	if err := (poll.Policy{Interval: pollInterval}).WaitClear(ctx, what, func() string { return missing(ctx) }); err != nil {
+	if err := (poll.Policy{Interval: pollInterval}).Wait(ctx, what, func() error { return check(ctx) }); err != nil {
 		return fmt.Errorf("%w (see %s)", err, k.logs())
 	}
 	return nil
@@ -219,12 +217,12 @@ func (k *Cluster) logs() string {
 
 // WaitElsewhere waits until a host other than this one runs a service.
 func (k *Cluster) WaitElsewhere(ctx context.Context, service, host string) error {
-	return k.wait(ctx, service+" elsewhere than on "+host, func(ctx context.Context) string {
+	return k.wait(ctx, service+" elsewhere than on "+host, func(ctx context.Context) error {
 		for _, h := range k.Live() {
 			if s, err := k.Snapshot(ctx, h); err == nil && h != host && started(&s)[service] {
-				return ""
+				return nil
 			}
 		}
-		return "nobody else runs it"
+		return errors.New("no other host runs it")
 	})
 }

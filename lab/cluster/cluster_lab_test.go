@@ -64,7 +64,7 @@ func (f *fixture) start(c Config) {
 // newFixture starts three hosts with a group of a resource and a web server on
 // it, and an address without processes.
 func newFixture(t *testing.T) *fixture {
-	f := newLab(t, "two", "bfd20")
+	f := newLab(t, "two", "bfd200")
 	dir := filepath.Join(filepath.Dir(f.Lab.EchoProgram()), "test")
 	f.Must(errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, "Makefile"), []byte(makefile), 0o644)))
 	all := Equal("n1", "n2", "n3")
@@ -80,7 +80,6 @@ func newFixture(t *testing.T) *fixture {
 			{Name: "vip", On: Preferences{"n1": 100, "n2": 300, "n3": 200}, Settings: []string{fmt.Sprintf("addresses: [%s]", lab.ServiceAddr(1))}},
 		},
 	})
-	f.Must(f.k.WaitOn(f.Ctx, "vip", "n2")) // a node that joins earlier runs it until the failback
 	f.Must(f.k.Settled(f.Ctx))
 	return f
 }

@@ -64,19 +64,6 @@ func (s *Service) has(key string) bool {
 	return slices.ContainsFunc(s.Settings, func(line string) bool { return strings.HasPrefix(line, key+":") })
 }
 
-// instances is the number of hosts that should run the service, given those that have power.
-func (s *Service) instances(live []string) (n int) {
-	if !s.has("anycast") {
-		return 1
-	}
-	for _, host := range live {
-		if _, here := s.On[host]; here {
-			n++
-		}
-	}
-	return n
-}
-
 // Preferences maps the hosts of a service or group to their preference, 0–65535.
 type Preferences map[string]int
 

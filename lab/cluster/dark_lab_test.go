@@ -54,7 +54,6 @@ func newDark(t *testing.T, before func(f *fixture)) (f *fixture, vip string) {
 		{Name: "vip", On: Preferences{"n1": 300, "n3": 100}, Settings: []string{fmt.Sprintf("addresses: [%s]", vip)}},
 	}})
 	f.Must(f.k.Settled(f.Ctx))
-	f.Must(f.k.WaitOn(f.Ctx, "vip", "n1"))
 	return f, vip
 }
 

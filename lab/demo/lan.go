@@ -39,7 +39,7 @@ var lanSteps = []step{
 	{
 		title:  "the gateway off",
 		fault:  func(s *show, _ string) error { return s.lab.PowerOff("r1") },
-		done:   func(ctx context.Context, s *show, _ string) error { return s.cluster.Settled(ctx) },
+		done:   func(ctx context.Context, s *show, _ string) error { return s.cluster.SettledWithFault(ctx) },
 		window: 5 * time.Second,
 		mend:   func(s *show, _ string) error { return s.lab.PowerOn("r1") },
 		limit:  seconds(0.5),

@@ -77,39 +77,10 @@ func descriptors(p lab.Process) int {
 	return len(entries)
 }
 
-// settled: every service runs once, and all hosts have the same view.
+// settled: every service runs once, and all hosts have the same view. The status check demands the rest of a settled
+// cluster, unless the script declares an exception.
 func (r *run) settled(ctx context.Context, _ []string, _ string) error {
-	if err := r.b.k.Settled(ctx); err != nil {
-		return err
-	}
-	view := func(host string) (string, error) {
-		s, err := r.b.k.Snapshot(ctx, host)
-		if err != nil {
-			return "", err
-		}
-		var b strings.Builder
-		for i := range s.Services {
-			for _, inst := range s.Services[i].Instances {
-				fmt.Fprintf(&b, "%s %s %s %s\n", s.Services[i].Name, inst.RouterID, inst.State, inst.Hold)
-			}
-		}
-		for _, n := range s.Nodes {
-			fmt.Fprintf(&b, "%s %s %v\n", n.RouterID, n.State, n.Flags)
-		}
-		return b.String(), nil
-	}
-	return wait(ctx, 20*time.Second, "equal views", func() string {
-		first, err := view(hosts[0])
-		if err != nil {
-			return err.Error()
-		}
-		for _, host := range hosts[1:] {
-			if v, err := view(host); err != nil || v != first {
-				return fmt.Sprintf("%s sees\n%sand %s\n%s%v", hosts[0], first, host, v, err)
-			}
-		}
-		return ""
-	})
+	return r.b.k.SettledWithFault(ctx)
 }
 
 // auditService: one holder, its address there and nowhere else and reached by

@@ -135,7 +135,7 @@ func (b *bed) reset(ctx context.Context) error {
 	if err := b.clear(ctx); err != nil {
 		return err
 	}
-	if err := b.k.Settled(ctx); err != nil {
+	if err := b.k.SettledWithFault(ctx); err != nil {
 		return err
 	}
 	for _, p := range place {

@@ -127,7 +127,7 @@ func (r *run) crashSweep(ctx context.Context, args []string, _ string) error {
 // in a crash. A node that has just joined claims nothing for a moment, and
 // the cluster looks settled meanwhile.
 func (r *run) moveIsOver(ctx context.Context, unit, service string) error {
-	if err := r.b.k.Settled(ctx); err != nil {
+	if err := r.b.k.SettledWithFault(ctx); err != nil {
 		return err
 	}
 	err := wait(ctx, waitTimeout, "the move to be over", func() string {
@@ -151,5 +151,5 @@ func (r *run) moveIsOver(ctx context.Context, unit, service string) error {
 	if err != nil {
 		return err
 	}
-	return r.b.k.Settled(ctx)
+	return r.b.k.SettledWithFault(ctx)
 }

@@ -56,7 +56,7 @@ func newBedOfThree(t *testing.T) *bed {
 func startBed(t *testing.T, topology, more string, on cluster.Preferences, c cluster.Config) *bed {
 	t.Helper()
 	b := &bed{Fixture: labtest.Up(t, labtest.Options{
-		Topology: topology, Timers: "hello", Timeout: 10 * time.Minute, Poll: poll.Policy{Timeout: time.Minute, Interval: 20 * time.Millisecond},
+		Topology: topology, Timers: "hello", Timeout: 10 * time.Minute, Poll: poll.Policy{Timeout: time.Minute, Interval: 100 * time.Millisecond},
 	})}
 	b.Diagnose = diagnose
 	var err error
@@ -66,14 +66,15 @@ func startBed(t *testing.T, topology, more string, on cluster.Preferences, c clu
 		b.Must(os.MkdirAll(b.Lab.Path(host, "disk"), 0o755))
 		b.blank(host)
 	}
-	dir := b.Lab.Path("{host}", "disk")
+	device := b.Lab.Path("{host}", "disk", "copy")
 	c.Binary, c.Restart = labtest.Built("srrd"), 100*time.Millisecond
 	c.Services = []cluster.Service{{Name: service, On: on, Settings: []string{
-		fmt.Sprintf("mirror: {device: %s/copy, socket: %s/disk.sock%s}", dir, dir, more),
+		fmt.Sprintf("mirror: {device: %s, socket: /run/disk.sock%s}", device, more),
 	}}}
 	b.Cluster, err = cluster.Start(b.Lab, c)
 	b.Must(err)
 	b.Must(b.Lab.WaitReady(b.Ctx))
+	b.Must(b.Formed(b.Ctx))
 	return b
 }
 
@@ -88,6 +89,9 @@ func diagnose(f *labtest.Fixture) string {
 	}
 	return text.String()
 }
+
+// socket is where a host serves the disk. Inside the hosts it has the same path, or their definitions would differ.
+func (b *bed) socket(host string) string { return b.Lab.Path(host, "run", "disk.sock") }
 
 // blank puts an empty disk into a host.
 func (b *bed) blank(host string) {
@@ -144,7 +148,7 @@ func (p *program) connect() {
 	}
 	p.client = nil
 	for _, host := range []string{first, second} {
-		if c, err := nbdtest.Dial(p.bed.Lab.Path(host, "disk", "disk.sock"), service); err == nil {
+		if c, err := nbdtest.Dial(p.bed.socket(host), service); err == nil {
 			p.client, p.host = c, host
 			return
 		}
@@ -209,30 +213,27 @@ func (b *bed) start() *program {
 		out, _ := b.Srrctl(first, "explain", service)
 		return strings.Contains(out, "srrctl mirror create disk")
 	})
-	// The voters answer before OSPF has flooded the offer of a node that has just started.
-	var out string
-	var code int
-	b.Eventually("n1 knows that n2 offers the disk", func() bool {
-		out, code = b.Srrctl(first, "mirror", "create", service)
-		return !strings.Contains(out, "needs a second node")
-	})
-	if code != 0 {
-		b.Fatalf("exit %d: %s", code, out)
-	}
+	out := b.ExpectSrrctl(first, 0, "", "mirror", "create", service)
 	b.Logf("%sit runs after %v", out, b.Eventually("it runs", func() bool { return b.Holder(b.Ctx, service) == first }))
 	p := b.program()
 	p.write(200)
 	b.Logf("both copies are good after %v", b.awaitReplicas("[UU]"))
+	b.Must(b.Settled(b.Ctx))
 	return p
+}
+
+// stop stops the disk by a command on a host, and waits until no instance is stopping.
+func (b *bed) stop(host string) {
+	b.Helper()
+	b.command(host, "stop", service)
+	b.Eventually("it has stopped", func() bool { return b.Holder(b.Ctx, service) == "" })
+	b.Must(b.Formed(b.Ctx))
 }
 
 // compareReplicas stops the disk, and compares the replicas.
 func (b *bed) compareReplicas() {
 	b.Helper()
-	if out, code := b.Srrctl(first, "stop", service); code != 0 {
-		b.Fatalf("exit %d: %s", code, out)
-	}
-	b.Eventually("it has stopped", func() bool { return b.Holder(b.Ctx, service) == "" })
+	b.stop(first)
 	var copies [2][]byte
 	for i, host := range []string{first, second} {
 		text, err := os.ReadFile(b.Lab.Path(host, "disk", "copy"))

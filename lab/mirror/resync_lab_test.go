@@ -16,9 +16,8 @@ func TestFailedTakeover(t *testing.T) {
 	p := b.start()
 	b.Must(b.Lab.PowerOff(first))
 	p.write(50) // only the second host has these
-	b.command(second, "stop", service)
-	b.Eventually("it has stopped", func() bool { return b.Holder(b.Ctx, service) == "" })
-	socket := b.Lab.Path(second, "disk", "disk.sock")
+	b.stop(second)
+	socket := b.socket(second)
 	_ = os.Remove(socket)
 	b.Must(os.WriteFile(socket, nil, 0o600))
 	b.command(second, "start", service)

@@ -45,7 +45,7 @@ func (b *bed) install(host, program string) {
 func (b *bed) qemuWhile(options string, fault func()) {
 	b.Helper()
 	cmd := exec.CommandContext(b.Ctx, "qemu-io", "--image-opts",
-		"driver=raw,file.driver=nbd,file.server.type=unix,file.server.path="+b.Lab.Path(first, "disk", "disk.sock")+options)
+		"driver=raw,file.driver=nbd,file.server.type=unix,file.server.path="+b.socket(first)+options)
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
 	commands, err := cmd.StdinPipe()

@@ -73,10 +73,6 @@ func (b *bed) whileWriting(c *nbdtest.Client, do func()) {
 // TestVerifyAndResync goes from three replicas to two and back. Its parts share one cluster, to save time.
 func TestVerifyAndResync(t *testing.T) {
 	b := newBedOfThree(t)
-	b.Eventually("all nodes offer the disk, and the voters answer", func() bool {
-		s, err := b.Snapshot(b.Ctx, first)
-		return err == nil && len(s.Services) == 1 && len(s.Services[0].Instances) == 3 && !s.Services[0].Mirror.Unheard
-	})
 	b.ExpectSrrctl(first, 0, "all replicas of disk are up to date [UUU]", "mirror", "create", service, "--wait")
 	p, data := b.program(), bytes.Repeat([]byte{0xa5}, 1<<20)
 	for off := int64(0); off < filled; off += 1 << 20 {

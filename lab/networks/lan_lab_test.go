@@ -166,7 +166,8 @@ func TestStrangerFirst(t *testing.T) {
 // TestOwnedIsSilent: a node whose service still stops does not answer for its address.
 func TestOwnedIsSilent(t *testing.T) {
 	b := newBed(t, func(_ *bed, c *cluster.Config) {
-		c.Services[0].Settings = append(c.Services[0].Settings, `run: [/bin/sh, -c, "trap '' TERM; while sleep 1; do :; done"]`, "timeouts: {stop: 1h}")
+		// Only on n1: another node may run the service first, and must be able to stop it for the failback.
+		c.Services[0].Settings = append(c.Services[0].Settings, `run: [/bin/sh, -c, "[ $SRR_NODE != n1 ] || trap '' TERM; while sleep 1; do :; done"]`, "timeouts: {stop: 1h}")
 	})
 	b.awaitHealthy()
 	b.Must(b.Move(b.Ctx, web, "n2"))

@@ -85,7 +85,7 @@ func (b *bed) onlyWebLeaves(why string) {
 	b.served("n2")
 	b.AwaitNodeSrrctl("n1", "status", why)
 	b.AwaitNodeSrrctl("n3", "explain web", "cannot announce its addresses")
-	b.Must(b.Settled(b.Ctx), b.WaitOn(b.Ctx, "old", "n1")) // it has no address of IPv6
+	b.Must(b.SettledWithFault(b.Ctx), b.WaitOn(b.Ctx, "old", "n1")) // it has no address of IPv6
 }
 
 // staysAway: a service does not fail back to a node only because that node no longer sees its address fail.

@@ -4,11 +4,11 @@
 package shared
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -22,6 +22,7 @@ import (
 	"srr/lab/labtest"
 	"srr/lab/ledger"
 	"srr/lab/poll"
+	"srr/lab/statuscheck"
 )
 
 func TestMain(m *testing.M) { labtest.Main(m) }
@@ -67,7 +68,7 @@ func newSharedBed(t *testing.T, topology string) *bed {
 		b.start(host, labtest.Built("srrd"))
 	}
 	b.Must(b.Lab.WaitReady(b.Ctx))
-	b.awaitMembers()
+	b.awaitSettled()
 	b.awaitSuccess(n1, "cluster", "enable", "--yes")
 	b.awaitCurrent(servers...)
 	return b
@@ -137,11 +138,15 @@ func (b *bed) restart(signal syscall.Signal, hosts ...string) {
 	}
 }
 
-// snapshot is empty if srrd does not respond.
-func (b *bed) snapshot(host string) *api.Snapshot {
+func (b *bed) request(ctx context.Context, host string) (api.Snapshot, error) {
 	c := client.New(b.Lab.Path(host, "run/srr/srrd.sock"))
 	defer c.Close()
-	s, _ := c.Snapshot(b.Ctx)
+	return c.Snapshot(ctx)
+}
+
+// snapshot is empty if srrd does not respond.
+func (b *bed) snapshot(host string) *api.Snapshot {
+	s, _ := b.request(b.Ctx, host)
 	return &s
 }
 
@@ -159,37 +164,21 @@ func (b *bed) awaitRunning(host, service string) {
 	b.Eventually(service+" on "+host, func() bool { return b.instance(host, service).State == "active/started" })
 }
 
-// awaitMembers waits until each server may start services, and sees all servers and voters.
-func (b *bed) awaitMembers() {
+// awaitSettled waits until the three servers have settled, with these services running.
+func (b *bed) awaitSettled(services ...string) {
 	b.Helper()
-	for _, host := range servers {
-		b.Eventually(host+" to see all nodes and voters", func() bool {
-			s := b.snapshot(host)
-			up := slices.DeleteFunc(s.Nodes, func(n api.Node) bool { return n.State != api.NodeUp })
-			return s.Gate.State == api.GateOpen && len(up) == len(servers) && s.Quorum != nil && s.Quorum.Set > 0 && s.Quorum.Healthy() == len(servers)
-		})
-	}
+	c := statuscheck.Cluster{Servers: servers, Services: services, Snapshot: b.request}
+	b.Retry("a settled cluster", func() error { return c.Settled(b.Ctx) })
 }
 
 // awaitCurrent waits until the hosts have applied the same revision, know that of each other, and have no steps left.
 func (b *bed) awaitCurrent(hosts ...string) (head api.RevisionRef) {
 	b.Helper()
-	b.EventuallyClear("one revision on "+strings.Join(hosts, ", "), func() string {
-		for i, host := range hosts {
-			s := b.snapshot(host).Shared
-			if s == nil || len(s.Steps) > 0 || len(s.Branches) > 0 || i > 0 && s.Revision != head {
-				return fmt.Sprintf("%s has %+v", host, s)
-			}
-			head = s.Revision
-			for _, other := range hosts {
-				if m := s.Member(other); m == nil || m.State != api.MemberCurrent {
-					return fmt.Sprintf("%s reports %+v", host, m)
-				}
-			}
-		}
-		return ""
-	})
-	return head
+	c := statuscheck.Cluster{Servers: hosts, Snapshot: b.request}
+	b.Retry("one revision on "+strings.Join(hosts, ", "), func() error { return c.RevisionApplied(b.Ctx) })
+	s, err := b.request(b.Ctx, hosts[0])
+	b.Must(err)
+	return s.Shared.Revision
 }
 
 // cut silently disconnects a host that has one link, or reconnects it.
@@ -263,18 +252,13 @@ func (b *bed) runs(name string) (h ledger.History) {
 	return h
 }
 
-// settle waits until ledger services run only on their preferred host, and forgets their earlier runs: another host may
-// have been the first to offer them.
+// settle waits until ledger services have settled on their preferred host, and forgets their earlier runs: another host
+// may have been the first to offer them.
 func (b *bed) settle(host string, names ...string) {
 	b.Helper()
+	b.awaitSettled(names...)
 	for _, name := range names {
 		b.awaitRunning(host, name)
-		for _, other := range servers {
-			b.Eventually(name+" to leave "+other, func() bool {
-				i := b.instance(other, name)
-				return other == host || i.State == "" || !i.Occupies()
-			})
-		}
 		b.Must(os.Truncate(b.ledgerFile(name), 0))
 		b.runs(name)
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"srr/internal/api"
+	"srr/lab/statuscheck"
 )
 
 // TestSharedPartition: beside OSPF, both sides of a partition edit a service and revoke a user.
@@ -51,7 +52,8 @@ func TestSharedPartition(t *testing.T) {
 		b.awaitAccepted("carol", servers...)
 	}
 	revocationsHold()
-	b.awaitMembers()
+	diverged := statuscheck.Cluster{Servers: servers, Faulty: true, Snapshot: b.request}
+	b.Retry("the end of the partition", func() error { return diverged.Settled(b.Ctx) })
 	b.ExpectSrrctl(n1, refused, "config resolve", "config", "apply", definitions(130), "--yes")
 	if got := preferences(); got != [2]int{110, 120} {
 		t.Errorf("a server has left its branch: the preferences are %v", got)

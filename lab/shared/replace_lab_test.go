@@ -41,8 +41,7 @@ func TestSharedReplaceFounder(t *testing.T) {
 	b.configure(n1, "shared: true\n") // for the lab's paths
 	b.Exec(n1, labtest.Built("srrctl"), "join", token, "--dir", b.pki(n1), "--config", b.Lab.Path(n1, "srr.yaml"), "--no-start")
 	b.start(n1, labtest.Built("srrd"))
-	b.awaitCurrent(servers...)
-	b.awaitMembers()
+	b.awaitSettled()
 	b.AwaitSrrctl(n2, "[UU]", "show", "disk")
 	b.awaitRevoked("alice", n1)
 	b.awaitAccepted("bob", n1)

@@ -74,7 +74,7 @@ func TestSharedKill(t *testing.T) {
 		if committed && inForce != next || code == refused && inForce != old {
 			t.Errorf("round %d: exit %d, but the preference went from %d to %d", round, code, old, inForce)
 		}
-		b.awaitMembers()
+		b.awaitSettled()
 	}
 	b.run(n2, apply(inForce+1)...)
 	b.requireOneRun("at the end", names...)
@@ -104,8 +104,7 @@ func TestSharedCertificateDates(t *testing.T) {
 	}
 	restart := func(when string) {
 		b.restart(syscall.SIGQUIT, servers...)
-		b.awaitMembers()
-		b.awaitCurrent(servers...)
+		b.awaitSettled()
 		b.requireOneRun(when, "app", "web")
 		w.requireUninterrupted(when)
 	}

@@ -29,7 +29,7 @@ func TestSharedUpgrade(t *testing.T) {
 	for _, host := range servers {
 		b.start(host, released)
 	}
-	b.awaitMembers()
+	b.awaitSettled()
 	b.createMirror()
 	b.settle(n1, "app", "web")
 	w := b.startWriter()
@@ -41,7 +41,7 @@ func TestSharedUpgrade(t *testing.T) {
 	upgrade := func(host string) {
 		b.install(host, labtest.Built("srrd"))
 		b.restart(syscall.SIGQUIT, host)
-		b.awaitMembers()
+		b.awaitSettled()
 		undisturbed("after the upgrade of " + host)
 	}
 	reload := func(host, text string) {

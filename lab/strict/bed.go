@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"srr/internal/api"
 	"srr/lab"
 	"srr/lab/cluster"
 	"srr/lab/ledger"
@@ -46,6 +45,8 @@ type Bed struct {
 	*cluster.Cluster
 	lab *lab.Lab
 	dir string // of the services' ledgers, outside all nodes
+	// fencing: the fence device is unverified or faulty in most steps of its test, so the service is not protected.
+	fencing bool
 }
 
 // Options of a Bed.
@@ -59,7 +60,7 @@ type Options struct {
 
 // Start runs srrd on both servers and the witness, and waits until the services run on n1.
 func Start(ctx context.Context, l *lab.Lab, o Options) (*Bed, error) {
-	b := &Bed{lab: l, dir: filepath.Join(filepath.Dir(l.LedgerProgram()), "written")}
+	b := &Bed{lab: l, dir: filepath.Join(filepath.Dir(l.LedgerProgram()), "written"), fencing: o.Fencing != ""}
 	if err := os.MkdirAll(b.dir, 0o755); err != nil {
 		return nil, fmt.Errorf("start strict service: %w", err)
 	}
@@ -88,38 +89,24 @@ func Start(ctx context.Context, l *lab.Lab, o Options) (*Bed, error) {
 
 func (b *Bed) file(service string) string { return filepath.Join(b.dir, service) }
 
-// Gather waits until the cluster has converged, and moves both services to a host.
+// Gather waits until the cluster has settled, and moves both services to a host.
 func (b *Bed) Gather(ctx context.Context, host string) error {
-	if err := errors.Join(b.lab.WaitReady(ctx), b.Settled(ctx)); err != nil {
+	settled := b.Settled
+	if b.fencing {
+		settled = b.SettledWithFault
+	}
+	if err := errors.Join(b.lab.WaitReady(ctx), settled(ctx)); err != nil {
 		return err
 	}
 	for _, service := range []string{Strict, Convergent} {
-		for b.Holder(ctx, service) == "" { // before the voters have found each other a move is refused
-			select {
-			case <-ctx.Done():
-				return fmt.Errorf("wait for %s to run anywhere: %w", service, context.Cause(ctx))
-			case <-time.After(100 * time.Millisecond):
-			}
-		}
 		if b.Holder(ctx, service) == host {
 			continue
 		}
-		if err := b.retryMove(ctx, service, host); err != nil {
+		if err := b.MoveAndWait(ctx, service, service, host); err != nil {
 			return err
 		}
 	}
-	return b.Settled(ctx)
-}
-
-// retryMove moves a service to a host, and retries while that host has not reached a majority of the voters.
-func (b *Bed) retryMove(ctx context.Context, service, host string) error {
-	for {
-		err := b.MoveAndWait(ctx, service, service, host)
-		if _, refused := errors.AsType[*api.Refusal](err); !refused || ctx.Err() != nil {
-			return err
-		}
-		time.Sleep(100 * time.Millisecond)
-	}
+	return settled(ctx)
 }
 
 // History reads the ledger of a service.

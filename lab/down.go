@@ -12,7 +12,8 @@ import (
 	"time"
 )
 
-// Down takes down a lab by its prefix, whichever process built it. It is idempotent.
+// Down takes down a lab by its prefix, whichever process built it. It is idempotent. It leaves the empty parents of the
+// lab's directory and control group, in which another lab may be starting.
 func Down(prefix string) error {
 	if !prefixSyntax.MatchString(prefix) {
 		return fmt.Errorf("take down lab %q: malformed prefix", prefix)
@@ -72,7 +73,6 @@ func endProcesses(st State) error {
 			return err
 		}
 		errs = append(errs, removeGroup(st.Cgroup))
-		_ = os.Remove(filepath.Dir(st.Cgroup)) // if this was the last lab
 	}
 	return errors.Join(errs...)
 }
@@ -81,7 +81,6 @@ func removeDir(dir string) error {
 	if err := os.RemoveAll(dir); err != nil {
 		return fmt.Errorf("remove %s: %w", dir, err)
 	}
-	_ = os.Remove(StateRoot) // if this was the last lab
 	return nil
 }
 

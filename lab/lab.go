@@ -15,7 +15,7 @@ import (
 
 // Options of a new lab.
 type Options struct {
-	Prefix   string // ^[a-z][a-z0-9]{0,11}$; "": srl and four random digits
+	Prefix   string // ^[a-z][a-z0-9]{0,11}$; "": srl and eight random hexadecimal digits
 	Topology string // see Topologies
 	Timers   string // see AllTimers
 	// Announce lets FRR announce every address of [Service] on a host's
@@ -62,7 +62,7 @@ func Up(ctx context.Context, o Options) (*Lab, error) {
 
 func newLab(o Options) (*Lab, error) {
 	if o.Prefix == "" {
-		var b [2]byte
+		var b [4]byte
 		_, _ = rand.Read(b[:]) // never fails, see crypto/rand
 		o.Prefix = "srl" + hex.EncodeToString(b[:])
 	}

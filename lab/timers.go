@@ -31,12 +31,16 @@ var AllTimers = []Timers{
 // emulated is for machines with emulated CPUs, which may stall for a second or two.
 var emulated = Timers{Name: "emulated", Dead: 5 * time.Second, Detect: 5 * time.Second}
 
+// gentle is for tests that need BFD and share the machine with other labs. FRR spins before each timer, so bfd20 takes a
+// whole CPU at real-time priority.
+var gentle = Timers{Name: "bfd200", BFD: 200 * time.Millisecond, NoQueue: true, Detect: 600 * time.Millisecond}
+
 // FindTimers finds a set by name.
 func FindTimers(name string) (Timers, error) {
-	for _, t := range append(AllTimers[:len(AllTimers):len(AllTimers)], emulated) {
+	for _, t := range append([]Timers{emulated, gentle}, AllTimers...) {
 		if t.Name == name {
 			return t, nil
 		}
 	}
-	return Timers{}, fmt.Errorf("find timers %q: not one of default, hello, bfd50, bfd20, emulated", name)
+	return Timers{}, fmt.Errorf("find timers %q: not one of default, hello, bfd200, bfd50, bfd20, emulated", name)
 }

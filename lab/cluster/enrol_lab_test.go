@@ -19,7 +19,7 @@ import (
 
 // TestEnrol adds a third node to a cluster of two with a token, over the lab's network, using the operator's programs.
 func TestEnrol(t *testing.T) {
-	f := newLab(t, "two", "bfd20")
+	f := newLab(t, "two", "hello")
 	p := identitytest.New(t, "lab")
 	dirs := map[string]string{"n1": p.Node("n1", 0x0a000001), "n2": p.Node("n2", 0x0a000002)}
 	ca := filepath.Join(dirs["n1"], identity.DirCA)
@@ -70,7 +70,7 @@ func TestRenew(t *testing.T) {
 }
 
 func renew(t *testing.T, c Config) {
-	f := newLab(t, "two", "bfd20")
+	f := newLab(t, "two", "hello")
 	p := identitytest.New(t, "lab")
 	dirs := map[string]string{"n1": p.Node("n1", 0x0a000001), "n2": p.NodeFor("n2", 0x0a000002, 20*time.Minute), "n3": p.Node("n3", 0x0a000003)}
 	f.Must(os.Rename(p.Release(), filepath.Join(dirs["n1"], identity.DirCA)))

@@ -31,7 +31,7 @@ import (
 // TestNotices sends notifications to a real mail server (Debian's aiosmtpd, with STARTTLS) on the client. The notifying
 // node dies, with a service on it.
 func TestNotices(t *testing.T) {
-	f := newLab(t, "two", "bfd20")
+	f := newLab(t, "two", "hello")
 	office := f.startMailServer("cl", net.IPv4(10, 71, 9, 10))
 	told := filepath.Join(filepath.Dir(f.Lab.EchoProgram()), "told")
 	f.Must(os.WriteFile(told, []byte("#!/bin/sh\ncat >>\"$1/$SRR_NODE\"\n"), 0o755))

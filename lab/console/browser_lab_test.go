@@ -47,7 +47,7 @@ func (f *fixture) browse(host string, role identity.Role) *browsertest.Tab {
 
 // TestBrowserOnARealCluster moves a group with the mouse and watches a failover.
 func TestBrowserOnARealCluster(t *testing.T) {
-	f := newFixtureFor(t, 8*time.Minute, "bfd20")
+	f := newFixtureFor(t, 8*time.Minute, "bfd200")
 	f.browseOtherNodes()
 	b := f.browse("n2", identity.Operator)
 	b.Goto("/")

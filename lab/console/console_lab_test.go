@@ -70,7 +70,7 @@ func (f *fixture) start(c cluster.Config) {
 	f.Must(k.Settled(f.Ctx))
 }
 
-func newFixture(t *testing.T) *fixture { return newFixtureFor(t, 4*time.Minute, "bfd20") }
+func newFixture(t *testing.T) *fixture { return newFixtureFor(t, 4*time.Minute, "bfd200") }
 
 func newFixtureFor(t *testing.T, length time.Duration, timers string) *fixture {
 	f := newLab(t, "two", timers, length)

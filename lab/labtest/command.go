@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 
 	"srr/lab"
@@ -86,16 +85,12 @@ func (f *Fixture) awaitOutput(host, command, text string, run func() string) {
 	})
 }
 
-// Released returns the path of srrd of a released commit, which it builds once for all packages.
+// Released returns the path of srrd of a released commit. `make lab-released` builds it once for all packages.
 func (f *Fixture) Released(commit string) string {
 	f.Helper()
-	dir := Built("released-" + commit)
-	program := filepath.Join(dir, "build", "srrd")
+	program := Built("released-"+commit, "build", "srrd")
 	if _, err := os.Stat(program); err != nil {
-		const script = `mkdir -p "$0" && git -c safe.directory='*' -C ../.. archive "$1" | tar -x -C "$0" && cd "$0" && go build -buildvcs=false -trimpath -o build/ ./cmd/srrd`
-		if out, err := exec.CommandContext(f.Ctx, "sh", "-c", script, dir, commit).CombinedOutput(); err != nil {
-			f.Fatalf("build %s: %v: %s", commit, err, out)
-		}
+		f.Fatalf("%v; run: make lab-released", err)
 	}
 	return program
 }

@@ -12,10 +12,14 @@ import (
 	"time"
 
 	"srr/lab/labtest"
+	"srr/lab/shard"
 	"srr/lab/statuscheck"
 )
 
-var slow = flag.Bool("slow", true, "also run the scripts that take minutes")
+var (
+	slow = flag.Bool("slow", true, "also run the scripts that take minutes")
+	part = shard.Flag()
+)
 
 func TestMain(m *testing.M) { labtest.Main(m) }
 
@@ -29,7 +33,10 @@ func TestFaults(t *testing.T) {
 	}
 	var b *bed
 	defer func() { b.down() }()
-	for _, file := range files {
+	for i, file := range files {
+		if !part.Has(i) {
+			continue
+		}
 		name := strings.TrimSuffix(filepath.Base(file), ".txt")
 		t.Run(name, func(t *testing.T) {
 			s, err := parse(file)

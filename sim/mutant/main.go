@@ -13,11 +13,14 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+
+	"srr/lab/shard"
 )
 
 var (
 	seeds = flag.Int("seeds", 2000, "how many seeds may be needed to find a bug")
 	only  = flag.String("only", "", "only bugs whose name, or file, contains this")
+	part  = shard.Flag()
 )
 
 func main() {
@@ -36,8 +39,8 @@ func run(ctx context.Context) error {
 	defer os.RemoveAll(dir)
 	missed := 0
 	fmt.Printf("| planted bug | found with seed | by |\n|---|---|---|\n")
-	for _, m := range mutants {
-		if !strings.Contains(m.name+" "+m.edits[0].file, *only) {
+	for i, m := range mutants {
+		if !part.Has(i) || !strings.Contains(m.name+" "+m.edits[0].file, *only) {
 			continue
 		}
 		found, err := m.hunt(ctx, dir)

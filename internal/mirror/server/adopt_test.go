@@ -11,6 +11,7 @@ import (
 // TestAdoption: the voters lose their state under a running process. It points to accept, reports its
 // header, and serves the adopted replica under a lease with a lower epoch.
 func TestAdoption(t *testing.T) {
+	t.Parallel()
 	x := newServed(t)
 	w := &x.want
 	w.Socket, w.Serve, w.Attempt = filepath.Join(t.TempDir(), "disk.sock"), true, 1

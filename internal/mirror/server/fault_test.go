@@ -59,6 +59,7 @@ func (n *node) restore(image []byte) {
 // TestRestoredSnapshot: a replica that went back in time is no source, and is resynced in full, although no
 // dirty bitmap has what it lacks.
 func TestRestoredSnapshot(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t)
 	n1, n2 := c.nodes["n1"], c.nodes["n2"]
 	n1.hold(1)

@@ -88,6 +88,7 @@ func (x *served) recorded() *mirror.Record {
 
 // TestGrowUnderWrites: no request fails, no replica is outdated, and the next connection has the new size.
 func TestGrowUnderWrites(t *testing.T) {
+	t.Parallel()
 	x := newServed(t)
 	x.c.enlarge("n1", "n2", "n3")
 	x.want.Settings.Timeout = time.Minute
@@ -135,6 +136,7 @@ func TestGrowUnderWrites(t *testing.T) {
 
 // TestGrowWithoutReplica: one that is away grows when it returns, and gets what it has missed in both ranges.
 func TestGrowWithoutReplica(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t)
 	c.enlarge("n1", "n2", "n3")
 	want, random := make([]byte, grown-mirror.BlockSize), rand.New(rand.NewPCG(1, 5))
@@ -163,6 +165,7 @@ func (c *cluster) writeNewRange(f *Volume, want []byte) {
 
 // TestGrowFailover: the primary is lost after each step of a growth, and the next one completes it.
 func TestGrowFailover(t *testing.T) {
+	t.Parallel()
 	for steps, name := range []string{"recorded", "stopped", "primary grown", "one replica grown", "restarted"} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t)
@@ -203,6 +206,7 @@ func TestGrowFailover(t *testing.T) {
 
 // TestReplicaOfAnotherSize: the primary says why a replica is refused, and goes on without it.
 func TestReplicaOfAnotherSize(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t)
 	c.enlarge("n1", "n3")
 	if err := c.nodes["n3"].disk.Grow(grown); err != nil {

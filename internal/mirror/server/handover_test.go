@@ -13,6 +13,7 @@ import (
 // TestSuspensionIsWithdrawn: the successor receives the client and then fails. The old process has ended
 // cleanly, and serves the same connection again.
 func TestSuspensionIsWithdrawn(t *testing.T) {
+	t.Parallel()
 	x := newServed(t)
 	x.want.Serve, x.want.Attempt, x.want.Socket = true, 1, filepath.Join(t.TempDir(), "disk.sock")
 	x.until("it can be used", func(s *State) bool { return s.Serving != 0 })

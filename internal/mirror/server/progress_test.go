@@ -11,6 +11,7 @@ import (
 
 // TestPrimaryRequest: any node gets the progress, and only one with a replica changes a verification.
 func TestPrimaryRequest(t *testing.T) {
+	t.Parallel()
 	x := newServed(t)
 	x.c.record.Size = size
 	x.want.Data = x.c.record.String()

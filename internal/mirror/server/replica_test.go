@@ -35,6 +35,7 @@ func TestEpochIsDurable(t *testing.T) {
 // TestFailedFlushIsRemembered: the next flush succeeds, though writes are lost. The primary may have missed the first
 // error, so the replica reports the loss until it has been resynced.
 func TestFailedFlushIsRemembered(t *testing.T) {
+	t.Parallel()
 	for _, opening := range []bool{true, false} {
 		n := newCluster(t).nodes["n1"]
 		c, h := n.copy, mirror.Hello{Mirror: "m", ID: "n1", Epoch: 7}

@@ -76,6 +76,7 @@ func TestReadDuringSalvage(t *testing.T) {
 
 // TestNoSalvage: an error is better than a block that goes back in time.
 func TestNoSalvage(t *testing.T) {
+	t.Parallel()
 	nothing := func(*cluster, *Volume) {}
 	for name, x := range map[string]struct {
 		before func(*mirror.Replica)

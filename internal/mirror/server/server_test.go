@@ -190,6 +190,7 @@ func (c *cluster) eventually(what string, holds func() bool) {
 // TestFollows: three nodes write in turn, while replicas are lost and return. No acknowledged write is missing
 // afterwards, and in the end all replicas are identical.
 func TestFollows(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t)
 	want, random := make([]byte, size), rand.New(rand.NewPCG(1, 2))
 	for turn, name := range []string{"n1", "n2", "n3", "n1"} {
@@ -279,6 +280,7 @@ func TestRefused(t *testing.T) {
 
 // TestDiscarded: a replica that is set aside is not written to, and is resynced once it is discarded.
 func TestDiscarded(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t)
 	c.record.Of("n3").Good, c.record.Of("n3").Aside = false, true
 	f := c.nodes["n1"].hold(1)
@@ -297,6 +299,7 @@ func TestDiscarded(t *testing.T) {
 // TestRemoved: a replica is removed while the disk is in use, and created again later. Meanwhile it is neither waited
 // for nor written to, and its node may not start.
 func TestRemoved(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t)
 	f := c.nodes["n1"].hold(1)
 	defer f.Close()

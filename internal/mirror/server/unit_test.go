@@ -54,6 +54,7 @@ func (x *served) stop() {
 
 // TestAgain: a disk starts again under the same lease after a stop, and after a failed start.
 func TestAgain(t *testing.T) {
+	t.Parallel()
 	x := newServed(t)
 	w := &x.want
 	w.Socket = t.TempDir()
@@ -86,6 +87,7 @@ func TestBeforeTheVotersAnswer(t *testing.T) {
 // TestFileSystemIsMadeOnce: no application gets the disk while the record would tell the next primary to create a file
 // system on it.
 func TestFileSystemIsMadeOnce(t *testing.T) {
+	t.Parallel()
 	x := newServed(t)
 	r := x.c.record
 	r.Make = "ext4"
@@ -243,6 +245,7 @@ func TestStandbyCannotMount(t *testing.T) {
 // TestSocketDestroysNothing: neither a file at its path, even the replica itself, nor the socket of another program. A
 // socket without a listener is replaced, and a missing directory is created.
 func TestSocketDestroysNothing(t *testing.T) {
+	t.Parallel()
 	x := newServed(t)
 	x.want.Socket = x.path
 	x.until("it is told of", func(s *State) bool { return strings.Contains(s.Problem, "is not a socket") })

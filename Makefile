@@ -15,7 +15,7 @@ PACKAGES := frr nginx-light haproxy postgresql iproute2 nftables make gcc libc6-
 # What the browser tests need besides.
 BROWSER_PACKAGES := chromium fonts-dejavu-core
 
-.PHONY: all build deps test test-all lint supply unit race race-build lab lab-failover crowd flood flood-short browser sim sim-short sim-crash sim-long sim-month sim-crowd mutants fuzz fuzz-short generate clean
+.PHONY: all build deps test shard test-all lint supply unit race race-build lab lab-lanes lab-serial lab-compile lab-failover crowd flood flood-short browser sim sim-short sim-crash sim-long sim-month sim-crowd mutants fuzz fuzz-short generate clean
 
 all: build
 
@@ -30,12 +30,17 @@ deps:
 	if [ -n "$$missing" ]; then echo "installing:$$missing"; \
 		$(SUDO) apt-get update -qq && $(SUDO) lab/agents/install.sh apt-get install -y -qq --no-install-recommends $$missing >/dev/null; fi
 
-# The tests to run before each commit: about ten minutes on two cores. Needs root, for network
+# The tests to run before each commit: under ten minutes on two cores. Needs root, for network
 # namespaces, and uses sudo where you are not. .ci/run adds the suites that CI runs.
-test: deps lint unit sim-short lab-failover
+test:
+	@for stage in deps lint unit sim-short lab-failover; do .ci/stage $$stage || exit 1; done
+
+# One of the parts of the long suites that .ci/shards lists, chosen by the commit. LINE=3 runs the third.
+shard:
+	@.ci/shard $(LINE)
 
 # Every suite but sim-long, roughly the shortest first: about twelve hours. A failure does not stop the rest.
-ALL_SUITES := test race sim sim-crash lab browser fuzz-short flood-short supply lab-containers demo-anycast versus-keepalived crowd lab-agents journey-postgres journey-certificates \
+ALL_SUITES := test race sim sim-crash lab lab-test browser fuzz-short flood-short supply lab-containers demo-anycast versus-keepalived crowd lab-agents journey-postgres journey-certificates \
 	journey-day-two journey-shared-disk sim-crowd lab-faults journey-faults test-guests test-packages lab-strict lab-soak sim-month mutants lab-busy fuzz flood lab-frr
 test-all:
 	@failed=""; for suite in $(ALL_SUITES); do $(MAKE) --no-print-directory $$suite || failed="$$failed $$suite"; done; \
@@ -43,7 +48,6 @@ test-all:
 
 lint:
 	@fmt=$$($(GO) tool gofumpt -l $$(git ls-files '*.go')); [ -z "$$fmt" ] || { echo "not formatted:"; echo "$$fmt"; exit 1; }
-	$(GO) vet ./...
 	$(GO) vet -tags lab,browser,crowd ./...
 	$(GO) tool staticcheck -tags lab,browser,crowd ./...
 	$(GO) mod verify
@@ -57,8 +61,9 @@ supply:
 		(cd $$copy && GOCACHE=$$cache $(MAKE) --no-print-directory build >&2 && cd build && sha256sum srrd srrctl srr-lab) >>$$dir/sums || exit 1; \
 	done && sort $$dir/sums && [ $$(sort -u $$dir/sums | wc -l) = 3 ]
 
+# More packages than cores: the tests of several mostly wait for leases and timers.
 unit:
-	$(GO) test -timeout 10m ./...
+	$(GO) test -p 6 -timeout 10m ./...
 
 # These packages and their slow tests run in one goroutine, so the race detector adds nothing to `make unit`.
 SEQUENTIAL := node|lease|lease/leasetest|cluster/history|discovery/opaque|discovery/peers|daemon/status
@@ -66,21 +71,50 @@ RACE_PACKAGES = $(shell $(GO) list ./internal/... ./lab/... | grep -vxE 'srr/int
 
 # Tests start their own binary as a helper, which would sleep for a second before each exit.
 race:
-	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -timeout 20m $(RACE_PACKAGES)
+	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -p 4 -timeout 20m $(RACE_PACKAGES)
 
 # Compiles those tests into the build cache, on one core.
 race-build:
 	CGO_ENABLED=1 GOMAXPROCS=1 $(GO) list -race -test -deps -export $(RACE_PACKAGES) >/dev/null
 
-# Real FRR, BIRD, services and control groups in network namespaces.
-# lab/faults takes twenty minutes: `make lab-faults`. lab/guest and lab/disk need an emulator:
-# `make test-guests`. TestFlood belongs to `make flood`. Tests of a whole cluster run one
-# after the other, those of a part, which mostly wait for routers, two at a time.
-# LAB_EXCEPT leaves out packages.
-LAB_PACKAGES = $(filter-out $(LAB_EXCEPT),$(shell grep -rl 'go:build lab' --include='*_test.go' internal lab | xargs -n1 dirname | sort -u | grep -vE '^lab/(agents|faults$$|guest|disk|packages|containers)' | sed 's|^|./|'))
-lab: lab-build lab-keepalived
-	$(GO) test -tags lab -count 1 -p 2 -timeout 15m -exec "$(SUDO)" -run '$(LAB_RUN)' $(filter ./internal/%,$(LAB_PACKAGES))
-	$(GO) test -tags lab -count 1 -p 1 -timeout 15m -exec "$(SUDO)" -run '$(LAB_RUN)' -skip '^TestFlood$$' $(filter ./lab ./lab/%,$(LAB_PACKAGES))
+# Real FRR, BIRD, services and control groups in network namespaces. The tests mostly wait for protocol timers, so
+# LANES packages run at a time, the longest first. LAB_RUN=REGEXP selects tests.
+LANES ?= 3
+LAB_LONGEST := $(addprefix ./lab/,mirror cluster strict networks machine console journey shared)
+# These have targets of their own in lab/lab.mk and contrib/packages/packages.mk.
+LAB_TOOLS := ./lab ./lab/demo ./lab/play
+LAB_ELSEWHERE := $(LAB_TOOLS) $(addprefix ./lab/,agents containers disk disk/device faults guest packages)
+LAB_FILES = $(shell grep -rl '^//go:build lab' --include='*_test.go' ./internal ./lab)
+LAB_PACKAGES = $(LAB_LONGEST) $(filter-out $(LAB_LONGEST) $(LAB_ELSEWHERE),$(sort $(patsubst %/,%,$(dir $(LAB_FILES)))))
+# The tests in those files. The other tests of their packages belong to `make unit`.
+LAB_TESTS = ^($(shell grep -hoP '^func \KTest\w+' $(LAB_FILES) | sort -u | paste -sd '|'))$$
+# These tests run afterwards, alone: they load all CPUs, or assert elapsed time.
+LAB_SERIAL := TestBusy
+LAB_SERIAL_PACKAGES := ./lab/networks
+
+# $(call lab-run,LANES,PACKAGES,RUN,SKIP) fails if no test ran, which go test takes for a success.
+lab-run = { $(GO) test -tags lab -count 1 -p $(1) -timeout 15m -exec "$(SUDO)" -run '$(3)' -skip '$(4)' $(2) 2>&1; echo "exit $$?"; } | \
+	awk '/^exit [0-9]+$$/ { code = $$2; next } /no tests to run/ { next } { print; fflush() } /^ok / { ran = 1 } \
+		END { if (!ran && !code) print "no test matches"; exit code || !ran }'
+
+ifdef LAB_RUN
+lab: lab-compile
+	@$(call lab-run,1,$(LAB_PACKAGES),$(LAB_RUN),^TestFlood$$)
+else
+lab: lab-compile
+	@$(MAKE) --no-print-directory -k lab-lanes lab-serial
+endif
+
+# TestFlood belongs to `make flood`.
+lab-lanes:
+	@$(call lab-run,$(LANES),$(LAB_PACKAGES),$(LAB_TESTS),^(TestFlood|$(LAB_SERIAL))$$)
+
+lab-serial:
+	@$(call lab-run,1,$(LAB_SERIAL_PACKAGES),^($(LAB_SERIAL))$$,)
+
+# Compiles first, so that the compiler does not compete with the clusters for the CPUs.
+lab-compile: lab-build lab-released lab-keepalived
+	@$(GO) list -tags lab -test -deps -export $(LAB_PACKAGES) >/dev/null
 
 # $(call lab-subtest,PACKAGE,TEST,SUBTEST) runs one subtest. It also fails if there is none of that
 # name, which go test takes for a success.
@@ -117,8 +151,9 @@ browser: lab-build
 # the first seed is today's, so that each night runs others.
 SEEDS ?= 2000
 JOBS ?= $(shell nproc)
+sim: FROM ?= 0
 sim: lab-build
-	build/srrd sim --seeds $(SEEDS) --jobs $(JOBS)
+	build/srrd sim --from $(FROM) --seeds $(SEEDS) --jobs $(JOBS)
 	GOMAXPROCS=$(JOBS) $(GO) test ./internal/discovery/peers -run 'TestSchedules|TestHealthyHolder' -seeds $(SEEDS) -timeout 0
 	GOMAXPROCS=$(JOBS) $(GO) test ./internal/lease/leasetest -seeds $(SEEDS) -stride 7 -timeout 0
 
@@ -142,9 +177,10 @@ sim-month:
 sim-crowd:
 	GOMEMLIMIT=12GiB $(GO) test ./sim -run 'TestCrowd$$' -crowd-nodes 201 -crowd-services 10000 -timeout 0 -v
 
-# Plants bugs in the core; the simulator must find each.
+# Plants bugs in the core; the simulator must find each. SHARD=2/12 plants the second twelfth of them.
+SHARD ?= 1/1
 mutants:
-	$(GO) run ./sim/mutant
+	$(GO) run ./sim/mutant -shard $(SHARD)
 
 # Two minutes for each parser and state machine, eighty minutes in all; FUZZTIME=10m for the night.
 # FUZZ=keepalived takes those with that in their path or name. Go before 1.27 may take the end of the time

@@ -4,10 +4,17 @@
 GO ?= go
 LAB_SUDO := $(if $(filter 0,$(shell id -u)),,sudo)
 
-.PHONY: lab-build demo demo-lan demo-strict lab-strict lab-containers bench numbers lab-test lab-faults lab-agents lab-frr lab-soak lab-busy lab-down guests demo-disk bench-disk bench-drbd bench-takeover test-guests journey-postgres journey-faults journey-certificates journey-day-two journey-shared-disk journey-files journey-system journey-packages versus-keepalived lab-keepalived
+.PHONY: lab-build lab-released demo demo-lan demo-strict lab-strict lab-containers bench numbers lab-test lab-faults lab-agents lab-frr lab-soak lab-busy lab-down guests demo-disk bench-disk bench-drbd bench-takeover test-guests journey-postgres journey-faults journey-certificates journey-day-two journey-shared-disk journey-files journey-system journey-packages versus-keepalived lab-keepalived
 
 # The lab runs the programs of `make build`, so that they are compiled once.
 lab-build: build
+
+# srrd of a released commit, for the upgrade tests. It needs a clone with its history.
+lab-released: build/released-1593725/build/srrd
+build/released-%/build/srrd:
+	mkdir -p build/released-$*
+	git archive $* | tar -x -C build/released-$*
+	cd build/released-$* && $(GO) build -buildvcs=false -o build/ ./cmd/srrd ./cmd/srrctl
 
 # What a client sees while the parts below its service die: three minutes.
 demo: lab-build
@@ -55,15 +62,15 @@ bench: lab-build
 numbers: lab-build
 	build/srr-lab numbers
 
-# The tests of the lab itself.
-lab-test:
-	$(GO) test -tags lab -count 1 -p 1 -timeout 15m -exec "$(LAB_SUDO)" -skip '^TestFlood$$' $(filter ./lab%,$(LAB_PACKAGES))
+# The tests of the lab's own tools, one package at a time: they run BFD at 20 ms.
+lab-test: lab-build
+	@$(call lab-run,1,$(LAB_TOOLS),$(LAB_TESTS),)
 
 # Breaks a real cluster in every way that lab/faults/testdata describes, and
-# prints a line for each: twenty minutes. FAULT=a0 runs a part. FAULT='c33[jl]'
-# INSIDER=10m: routers that take records away do so for ten minutes.
+# prints a line for each: twenty minutes. FAULT=a0 or SHARD=2/8 runs a part.
+# FAULT='c33[jl]' INSIDER=10m: routers that take records away do so for ten minutes.
 lab-faults: lab-build
-	cd lab/faults && $(GO) test -tags lab -count 1 -timeout 90m -exec "$(LAB_SUDO)" -run 'TestFaults/$(FAULT)' -insider $(or $(INSIDER),0)
+	cd lab/faults && $(GO) test -tags lab -count 1 -timeout 90m -exec "$(LAB_SUDO)" -run 'TestScripts|TestOneVocabulary|TestFaults/$(FAULT)' -shard $(SHARD) -insider $(or $(INSIDER),0)
 
 # Debian's OCF resource agents with their real programs, through srrd and by ocf-tester; PostgreSQL
 # with replication, by its agent and by Patroni; a virtual MAC address: nine minutes.
@@ -84,7 +91,7 @@ on-each-frr = @$(MAKE) --no-print-directory deps PACKAGES="$(PACKAGES) patchelf"
 
 # The tests in the lab, the demonstration and each script of lab/faults, 45 minutes for each.
 lab-frr: lab-build
-	$(call on-each-frr,$(MAKE) --no-print-directory -k lab demo lab-faults SUDO="$$frr" LAB_SUDO="$$frr")
+	$(call on-each-frr,$(MAKE) --no-print-directory -k lab lab-test demo lab-faults SUDO="$$frr" LAB_SUDO="$$frr")
 
 # A node says something new, as fast as ospfd takes it, three times more often than there are
 # IDs for it: ten minutes for each.

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"srr/internal/base/safepath"
+	"srr/internal/platform/distro"
 )
 
 // agentDir is where distributions install fence agents.
@@ -33,7 +34,7 @@ func (d Device) Program() string {
 func (d Device) CheckAgent() error {
 	err := safepath.Program(d.Program())
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("the fence agent %s does not exist (install the package fence-agents, or correct the name)", d.Program())
+		return fmt.Errorf("the fence agent %s does not exist (%s, or correct the name)", d.Program(), distro.Local().Install("fence-agents"))
 	}
 	return err
 }

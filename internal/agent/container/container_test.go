@@ -294,7 +294,7 @@ func TestLook(t *testing.T) {
 			t.Errorf("%v, want %q", err, c.want)
 		}
 	}
-	if err := Validate(t.Context(), Options{}, t.TempDir()); !strings.Contains(fmt.Sprint(err), "podman, or docker.io") {
+	if err := Validate(t.Context(), Options{}, t.TempDir()); !strings.Contains(fmt.Sprint(err), "neither Podman nor Docker is installed; install the package podman") {
 		t.Errorf("without an engine: %v", err)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"srr/internal/agent/process"
 	"srr/internal/base/cgroup"
 	"srr/internal/base/safepath"
+	"srr/internal/platform/distro"
 )
 
 const (
@@ -41,13 +42,10 @@ func findEngine(name, path string) (engine, error) {
 			}
 		}
 	}
-	switch name {
-	case podman:
-		return engine{}, errors.New("podman is not installed; install the package podman")
-	case docker:
-		return engine{}, errors.New("docker is not installed; install the package docker.io")
+	if name != "" {
+		return engine{}, fmt.Errorf("%s is not installed; %s", name, distro.Local().Install(name))
 	}
-	return engine{}, errors.New("no container engine is installed; install the package podman, or docker.io")
+	return engine{}, errors.New("neither Podman nor Docker is installed; " + distro.Local().Install(podman))
 }
 
 // run returns the stdout of a command, or its error message as the error.

@@ -17,6 +17,7 @@ import (
 	"srr/internal/agent/process"
 	"srr/internal/base/cgroup"
 	"srr/internal/base/safepath"
+	"srr/internal/platform/distro"
 )
 
 const maxMetadata = 1 << 20
@@ -144,7 +145,7 @@ func notInstalled(n Name) error {
 	provider, kind := n.parts()
 	m := &ConfigError{What: fmt.Sprintf("%s is not installed: there is no %s", n, n.path()), Hint: "install the package that has it", Written: kind}
 	if p := packages[provider]; p != "" {
-		m.Hint = "install the package " + p
+		m.Hint = distro.Local().Install(p)
 	}
 	others, _ := os.ReadDir(filepath.Dir(n.path()))
 	for _, e := range others {

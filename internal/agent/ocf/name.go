@@ -61,7 +61,7 @@ func (n Name) Storage() bool {
 	return slices.Contains(storage, strings.ToLower(kind))
 }
 
-// packages maps providers to their Debian packages.
+// packages maps providers to the upstream names of their packages.
 var packages = map[string]string{
-	"heartbeat": "resource-agents", "pacemaker": "pacemaker-resource-agents", "linbit": "drbd-utils", "rabbitmq": "rabbitmq-server",
+	"heartbeat": "resource-agents", "pacemaker": "pacemaker-agents", "linbit": "drbd-utils", "rabbitmq": "rabbitmq-server",
 }

@@ -14,6 +14,8 @@ import (
 	"os/exec"
 	"strings"
 	"time"
+
+	"srr/internal/platform/distro"
 )
 
 // Table is the table in nftables, of the network namespace of the caller.
@@ -29,7 +31,7 @@ const (
 var programs = []string{"/usr/sbin/nft", "/sbin/nft", "/usr/bin/nft", "/usr/local/sbin/nft"}
 
 // ErrNoProgram: nftables is not installed.
-var ErrNoProgram = errors.New("the program nft is missing: apt-get install nftables")
+var ErrNoProgram = errors.New("the program nft is missing")
 
 // script replaces the table in one transaction, whatever a predecessor left. A verdict of drop is final: no later chain
 // lets the packet in again. Local traffic arrives through lo, whatever the address, and is filtered by the owner of the
@@ -94,7 +96,7 @@ func nft(ctx context.Context, in string, args ...string) (string, error) {
 		}
 	}
 	if program == "" {
-		return "", ErrNoProgram
+		return "", fmt.Errorf("%w: %s", ErrNoProgram, distro.Local().Install("nftables"))
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

@@ -14,6 +14,7 @@ import (
 
 	"srr/internal/base/subprocess"
 	"srr/internal/mirror/nbd"
+	"srr/internal/platform/distro"
 )
 
 // Resize gives an nbd device that is in use another size, as nbd.Resize does.
@@ -89,7 +90,7 @@ func (d Device) growFileSystem(dir string) error {
 	cmd.Stderr = &complaint
 	switch err := cmd.Run(); {
 	case errors.Is(err, exec.ErrNotFound):
-		return fmt.Errorf("%s is missing: install the package %s", grower.program, grower.from)
+		return fmt.Errorf("%s is missing: %s", grower.program, distro.Local().Install(grower.from))
 	case err != nil:
 		return fmt.Errorf("%s %s: %w: %s", grower.program, target, err, strings.Join(strings.Fields(complaint.String()), " "))
 	}

@@ -14,6 +14,8 @@ import (
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
+
+	"srr/internal/platform/distro"
 )
 
 // The kernel's generic netlink family "nbd" (linux/nbd-netlink.h).
@@ -113,8 +115,7 @@ func modprobe(ctx context.Context, args ...string) error {
 	if said := bytes.Join(bytes.Fields(out), []byte(" ")); len(said) > 0 {
 		err = fmt.Errorf("%w: %s", err, said)
 	}
-	return fmt.Errorf("load the kernel's module nbd, of the package linux-image-$(uname -r) on Debian "+
-		"and kernel-modules-$(uname -r) on RHEL: %w", err)
+	return fmt.Errorf("load the kernel's module nbd (%s): %w", distro.Local().Install("kernel-modules"), err)
 }
 
 // execute sends a netlink command to the kernel, and returns its response.

@@ -53,9 +53,6 @@ type scope struct {
 
 var sliceName = regexp.MustCompile(`^[A-Za-z0-9_]+$`)
 
-// unified is where systemd mounts cgroup2 when it uses nothing else.
-const unified = "/sys/fs/cgroup"
-
 // bootedMark exists while systemd runs (sd_booted(3)).
 const bootedMark = "/run/systemd/system"
 
@@ -67,7 +64,7 @@ func Booted() bool {
 		return false
 	}
 	mount, err := cgroup.Mount()
-	return err == nil && mount == unified
+	return err == nil && mount == cgroup.Unified
 }
 
 // OpenScopes returns the root of services' cgroups that is made of scopes in
@@ -83,7 +80,7 @@ func OpenScopes(bus *Bus, slice string) (*cgroup.Root, error) {
 		return nil, fmt.Errorf("open scopes: %w", err)
 	}
 	s := &scopes{
-		bus: bus, slice: slice, dir: filepath.Join(unified, top, slice+".slice"),
+		bus: bus, slice: slice, dir: filepath.Join(cgroup.Unified, top, slice+".slice"),
 		before: ownUnit(), byName: make(map[string]*scope),
 	}
 	if s.alive, err = newLifeline(); err != nil {

@@ -1,6 +1,6 @@
 // Package cgroup tracks the processes of services in cgroups of version 2 (kernel:
-// Documentation/admin-guide/cgroup-v2.rst). It uses only the core files and no controller, so the hybrid hierarchy
-// works as well.
+// Documentation/admin-guide/cgroup-v2.rst). It uses only the core files and no controller, so version 1
+// hierarchies may be mounted too; see outsideDevicePolicy.
 package cgroup
 
 import (
@@ -40,6 +40,12 @@ type Manager interface {
 	Close() error
 }
 
+// Unified is where systemd mounts cgroup2 when it uses nothing else.
+const Unified = "/sys/fs/cgroup"
+
+// ErrNotMounted is the error of Mount on a host without version 2.
+var ErrNotMounted = errors.New("control groups v2 are not mounted")
+
 // Mount returns where cgroup2 is mounted, from /proc/self/mountinfo.
 func Mount() (string, error) {
 	f, err := os.Open("/proc/self/mountinfo")
@@ -47,13 +53,17 @@ func Mount() (string, error) {
 		return "", fmt.Errorf("find cgroup2 mount: %w", err)
 	}
 	defer f.Close()
-	for s := bufio.NewScanner(f); s.Scan(); {
+	s := bufio.NewScanner(f)
+	for s.Scan() {
 		before, after, ok := strings.Cut(s.Text(), " - ")
 		if fields := strings.Fields(before); ok && strings.HasPrefix(after, "cgroup2 ") && len(fields) > 4 {
 			return unescape(fields[4]), nil
 		}
 	}
-	return "", errors.New("find cgroup2 mount: none in /proc/self/mountinfo (mount -t cgroup2 none /sys/fs/cgroup)")
+	if err := s.Err(); err != nil {
+		return "", fmt.Errorf("find cgroup2 mount: %w", err)
+	}
+	return "", ErrNotMounted
 }
 
 // unescape undoes the octal escapes of mountinfo (proc(5)).
@@ -139,7 +149,7 @@ func StartIn(dir *os.File, cmd *exec.Cmd) error {
 		cmd.SysProcAttr = &syscall.SysProcAttr{}
 	}
 	cmd.SysProcAttr.UseCgroupFD, cmd.SysProcAttr.CgroupFD = true, int(dir.Fd())
-	return Start(cmd)
+	return outsideDevicePolicy(func() error { return Start(cmd) })
 }
 
 // frozenBy returns the frozen cgroup at or above dir; "": none.

@@ -51,8 +51,12 @@ func (d *draft) askNew(q *prompter) error {
 // noKind is the kind of a service that is only an address.
 const noKind = "none"
 
-// likelyKind infers the kind from the command; empty: it must be given.
+// likelyKind infers the kind from the command; empty: it must be given. An address without a command is a service by
+// itself.
 func (d *draft) likelyKind() string {
+	if d.Command == "" && d.Address != "" && d.Address != nothing {
+		return noKind
+	}
 	for _, k := range kinds.All {
 		if !kinds.HasForm(k) || k.Form.Within != "" { // almost any word could be an image
 			continue

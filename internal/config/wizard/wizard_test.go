@@ -79,6 +79,14 @@ func TestInit(t *testing.T) {
 				Service: FirstService{Name: "web", Address: "10.71.100.1", Kind: "none"},
 			},
 		},
+		"address without kind and command": {
+			options: Options{Yes: true, RouterID: "10.0.0.9", Service: FirstService{Name: "web", Address: "10.71.100.1"}},
+		},
+		"proposes an address alone": {router: fakeRouter{}, answers: "\n\n\n\nweb\n10.71.100.1\n\n", want: []string{" or none [none]: "}},
+		"proposes a Makefile without an address": {
+			router: fakeRouter{}, answers: "\n\n\n\nweb\n-\n\n",
+			agent: kinds.Spec{Kind: "make", Keys: kinds.Keys{Make: "web/Makefile"}},
+		},
 		"unit of another kind": {
 			options: Options{
 				Yes: true, RouterID: "10.0.0.9",

@@ -23,6 +23,10 @@ remaining settings, and writes a commented configuration file. If the host runs 
 ospfd, init offers to set up a LAN cluster. With --yes it accepts all defaults. If the
 cluster has a CA (srrctl ca init, srrctl join), signed records are required.
 
+Before it changes anything, init refuses a host whose kernel, control groups, systemd or
+FRR do not meet the requirements. A service with --address, but without --command and
+--kind, is only that address.
+
 With --peers the nodes communicate directly and need no ospfd. On the first node, init
 also creates the CA and the certificates, and prints a command to run on each other
 node. An existing file with the same peers is kept, and so is an existing service. init
@@ -40,6 +44,9 @@ servers, the first three by name vote. To keep using ospfd, add --router-ids;
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			o.File = *path
+			if err := checkNewServer(cmd.Context(), frr.link != "", o.VTY); err != nil {
+				return err
+			}
 			if err := frr.runIfRequested(cmd.Context(), o, cmd.OutOrStdout()); err != nil || frr.only {
 				return err
 			}
@@ -48,6 +55,7 @@ servers, the first three by name vote. To keep using ospfd, add --router-ids;
 				return err
 			}
 			env := wizard.Env{In: cmd.InOrStdin(), Out: cmd.OutOrStdout(), Hostname: host, PKI: identity.DefaultDir, ClusterAt: enrol.ClusterAt}
+			env.CheckOSPF = func() error { return checkNewServer(cmd.Context(), true, o.VTY) }
 			if env.Subnets, err = subnet.Read(); err != nil {
 				return err
 			}

@@ -46,7 +46,8 @@ const (
 
 func main() { os.Exit(execute()) }
 
-// exitConfig is the exit code for an unusable configuration, which a restart cannot fix (EX_CONFIG in sysexits(3)).
+// exitConfig is the exit code for an unusable configuration or host, which a restart cannot fix (EX_CONFIG in
+// sysexits(3)).
 const exitConfig = 78
 
 // execute returns the exit code: 0 for success, 1 for a failure, 10 after a shutdown by an operator or with the host.
@@ -59,7 +60,6 @@ func execute() int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
 	err := command().ExecuteContext(ctx)
-	var bad *daemon.ConfigError
 	switch {
 	case err == nil:
 		return 0
@@ -69,7 +69,9 @@ func execute() int {
 	last := asynclog.New(os.Stderr, func(io.Writer, int) {})
 	fmt.Fprintln(last, "srrd:", err)
 	_ = last.Close(time.Second) // the error cannot be reported anywhere
-	if errors.As(err, &bad) {
+	_, badConfig := errors.AsType[*daemon.ConfigError](err)
+	_, badHost := errors.AsType[*daemon.PlatformError](err)
+	if badConfig || badHost {
 		return exitConfig
 	}
 	return 1
@@ -107,7 +109,9 @@ like "srrctl reload-config".`,
 			log, end := logger(json, debug)
 			defer end()
 			flags := []string{fmt.Sprintf("--log-json=%t", json), fmt.Sprintf("--debug=%t", debug)}
-			return run(cmd.Context(), daemon.Options{Config: path, Software: version.Version(), Log: log, HelperFlags: flags})
+			return run(cmd.Context(), daemon.Options{
+				Config: path, Software: version.Version(), Log: log, HelperFlags: flags, Inspect: inspect, InspectKernel: inspectKernel,
+			})
 		},
 	}
 	root.PersistentFlags().StringVarP(&path, "config", "c", config.DefaultPath, "configuration file; the conf.d directory next to it is also read")
@@ -237,7 +241,11 @@ func checkConfig(path *string) *cobra.Command {
 		Short: "Validate the configuration",
 		Long: `check-config validates a configuration and this host's certificates. It reports every
 error with file, line and a hint. If ospfd runs on this host, it also reports OSPF areas
-and timers that conflict with the configuration.`,
+and timers that conflict with the configuration.
+
+It also checks this host's kernel, control groups, systemd and FRR. A fault that keeps the
+configuration from working is an error for /etc/srr/srr.yaml on a host that runs systemd.
+Otherwise it is a warning, because the file may be meant for another host.`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			file := *path
@@ -245,11 +253,12 @@ and timers that conflict with the configuration.`,
 				file = args[0]
 			}
 			if startup {
-				return daemon.CheckStartup(file)
+				return daemon.CheckStartup(cmd.Context(), file, inspectKernel)
 			}
 			return config.Check(file, services.Prober{}, cmd.OutOrStdout(),
-				func() error { return pki.Check(file) },
-				func() error { return network.CheckRouter(cmd.Context(), file) })
+				func(c *config.Config) error { return checkPlatform(cmd.Context(), c) },
+				func(*config.Config) error { return pki.Check(file) },
+				func(c *config.Config) error { return network.CheckRouter(cmd.Context(), c) })
 		},
 	}
 	cmd.Flags().BoolVar(&startup, "startup", false, "report only errors that would prevent srrd from starting")

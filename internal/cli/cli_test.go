@@ -16,6 +16,8 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/apitest"
+	"srr/internal/platform"
+	"srr/internal/platform/platformtest"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")
@@ -27,6 +29,7 @@ type shell struct {
 	env    map[string]string
 	stdin  string
 	tty    bool
+	host   platform.Facts
 	now    func() time.Time // nil: apitest.Now
 	// printed, unless nil, is called with each write of a command.
 	printed func(text string)
@@ -62,6 +65,7 @@ func (s *shell) run(ctx context.Context, args ...string) (code int, out, errOut 
 		Getenv:     func(k string) string { return s.env[k] },
 		Now:        now,
 		InTerminal: s.tty, OutTerminal: s.tty,
+		Inspect: platformtest.Host(s.host),
 	})
 	return code, o.text.String(), e.text.String()
 }

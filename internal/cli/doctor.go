@@ -2,26 +2,31 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
+	"srr/internal/api/client"
 	"srr/internal/api/diagnosis"
+	"srr/internal/platform"
 )
 
 func (a *app) doctor() *cobra.Command {
 	return &cobra.Command{
 		Use: "doctor", Short: "Check FRR and the host for faults and slow settings",
-		Long: `Checks the daemon's environment, such as the routing daemons, their timers and
-interfaces, and systemd units that must not start at boot. Each finding shows the
-current state, the recommended one, the benefit of the change, and the commands to
-enter. The exit code is 5 if a finding is rated bad.`,
+		Long: `Checks the daemon's environment, such as the kernel, control groups, systemd, the routing
+daemons with their timers and interfaces, and systemd units that must not start at boot.
+Each finding shows the current state, the recommended one, the benefit of the change, and
+the commands to enter. The exit code is 5 if a finding is rated bad. If srrd does not run,
+doctor reports a fault of the host that prevents its start.`,
 		Example: `  srrctl doctor`,
 		Args:    args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			checks, err := a.client.Doctor(cmd.Context())
 			if err != nil {
+				a.explainUnreachable(cmd.Context(), err)
 				return err
 			}
 			if a.format == formatJSON {
@@ -37,6 +42,16 @@ enter. The exit code is 5 if a finding is rated bad.`,
 			}
 			return err
 		},
+	}
+}
+
+// explainUnreachable reports why no srrd can run on this host.
+func (a *app) explainUnreachable(ctx context.Context, err error) {
+	if _, local := errors.AsType[*client.Unreachable](err); !local {
+		return
+	}
+	for _, f := range a.Inspect.Check(ctx, platform.Needs{}).AtLeast(platform.Fatal) {
+		a.printError("%s", f.Error())
 	}
 }
 

@@ -82,6 +82,9 @@ be running; if it is, it reads the certificates within ten seconds.
 In a shared cluster it also writes srr.yaml unless that exists, and enables and starts
 srrd or srr-witness. The node then receives the services from the other servers.
 
+A host that does not meet the requirements of a server (kernel, control groups, systemd,
+and FRR in an OSPF cluster) is refused before the token is used. A witness has none.
+
 Without TOKEN, or with -, the token is read from standard input. Prefer that, because a
 command line is visible to all users of the host and is saved in the shell history.`,
 		Example: "  srrctl join\n  srrctl join <token.txt",
@@ -98,7 +101,7 @@ command line is visible to all users of the host and is saved in the shell histo
 			if err := checkMayJoin(a.pki); err != nil {
 				return err
 			}
-			e, err := enrol.Join(cmd.Context(), t)
+			e, err := a.enrolIfFit(cmd.Context(), t)
 			if err != nil {
 				return err
 			}

@@ -18,6 +18,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/client"
+	"srr/internal/platform"
 )
 
 // The exit codes.
@@ -43,13 +44,15 @@ type Env struct {
 	Rows func() int
 	// Zone is the time zone of printed times; nil: UTC.
 	Zone *time.Location
+	// Inspect gathers the facts of the platform check; nil: there is no check.
+	Inspect platform.Inspector
 }
 
 // System returns the environment of this process.
 func System() Env {
 	return Env{
 		Args: os.Args[1:], In: os.Stdin, Out: os.Stdout, Err: os.Stderr,
-		Getenv: os.Getenv, Now: time.Now, Zone: time.Local,
+		Getenv: os.Getenv, Now: time.Now, Zone: time.Local, Inspect: platform.Inspect,
 		InTerminal: isTerminal(os.Stdin), OutTerminal: isTerminal(os.Stdout),
 		Rows: func() int {
 			size, err := unix.IoctlGetWinsize(int(os.Stdout.Fd()), unix.TIOCGWINSZ)

@@ -15,8 +15,9 @@ import (
 var ErrInvalid = errors.New("the configuration is not valid")
 
 // Check implements check-config: it prints a summary of the configuration at path to out, or prints every problem and
-// returns ErrInvalid. Others are further checks of a valid configuration against the host; their errors are returned.
-func Check(path string, prober Prober, out io.Writer, others ...func() error) error {
+// returns ErrInvalid. Others are further checks of a valid configuration against the host; their errors are returned,
+// and they may add warnings.
+func Check(path string, prober Prober, out io.Writer, others ...func(*Config) error) error {
 	c, err := Load(path, prober)
 	if err != nil {
 		fmt.Fprintln(out, err)
@@ -26,12 +27,12 @@ func Check(path string, prober Prober, out io.Writer, others ...func() error) er
 		}
 		return fmt.Errorf("check %s: %w: %s", path, ErrInvalid, count(n, "problem"))
 	}
+	for _, check := range others {
+		err = errors.Join(err, check(c))
+	}
 	found := "no problem found"
 	if n := len(c.Warnings); n > 0 {
 		found = count(n, "warning")
-	}
-	for _, check := range others {
-		err = errors.Join(err, check())
 	}
 	if err != nil {
 		found = "but it conflicts with this host's setup"

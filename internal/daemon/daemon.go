@@ -26,6 +26,7 @@ import (
 	"srr/internal/journal"
 	"srr/internal/node"
 	"srr/internal/node/apply"
+	"srr/internal/platform"
 	"srr/internal/routing/address"
 )
 
@@ -35,6 +36,9 @@ type Options struct {
 	Software    string // version
 	Log         *slog.Logger
 	HelperFlags []string // make a subprocess log like Log
+	// Inspect gathers the facts of the platform check. InspectKernel gathers those that the start waits for. If they are
+	// nil, there is no check.
+	Inspect, InspectKernel platform.Inspector
 	// Platform replaces the host; nil: the real one.
 	Platform *Platform
 	// Extensions construct further subsystems.

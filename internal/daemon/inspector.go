@@ -8,6 +8,7 @@ import (
 	"srr/internal/api/diagnosis"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/frr/doctor"
+	"srr/internal/platform"
 )
 
 // LSDB implements apiserver.Inspector.
@@ -38,9 +39,17 @@ func (b *backend) Doctor(ctx context.Context) ([]api.Check, error) {
 			return nil, err
 		}
 	}
-	checks := make([]api.Check, len(report.Findings))
-	for i, f := range report.Findings {
-		checks[i] = findingView(f)
+	var checks []api.Check
+	host := b.d.opt.Inspect.Check(ctx, b.d.config.Load().PlatformNeeds())
+	for _, f := range host {
+		checks = append(checks, platformView(f))
+	}
+	noAPI := host.Named(platform.FRR).Err(platform.Broken) != nil
+	for _, f := range report.Findings {
+		if noAPI && f.Name == doctor.APIFinding {
+			f.Lines = nil // this ospfd would not start with -a
+		}
+		checks = append(checks, findingView(f))
 	}
 	return append(checks, diagnosis.PreflightChecks(b.d.snapshot.Load())...), nil
 }

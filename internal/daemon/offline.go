@@ -8,12 +8,13 @@ import (
 	"srr/internal/daemon/notices"
 	"srr/internal/daemon/pki"
 	"srr/internal/daemon/services"
+	"srr/internal/platform"
 )
 
 // This file has the commands of srrd that use the configuration without starting a daemon.
 
-// CheckStartup returns the configuration error with which New would fail. It changes nothing.
-func CheckStartup(path string) error {
+// CheckStartup returns the error in the configuration or the platform with which New would fail. It changes nothing.
+func CheckStartup(ctx context.Context, path string, inspectKernel platform.Inspector) error {
 	c, err := config.LoadAtStart(path, services.Prober{})
 	if err == nil && !c.Witness() {
 		err = pki.CheckStartup(c)
@@ -21,7 +22,10 @@ func CheckStartup(path string) error {
 	if err != nil {
 		return &ConfigError{Path: path, Err: err}
 	}
-	return nil
+	if !c.Witness() {
+		_, err = checkKernel(ctx, inspectKernel, c)
+	}
+	return err
 }
 
 // TestNotices sends a test notice through every sink, and prints the results.

@@ -30,6 +30,7 @@ import (
 	"srr/internal/lease"
 	"srr/internal/node"
 	"srr/internal/node/apply"
+	"srr/internal/platform"
 )
 
 // New reads the configuration and the saved state, opens the subsystems, and probes for running services.
@@ -53,6 +54,11 @@ func New(ctx context.Context, opt Options) (_ *Daemon, err error) {
 	if c.Witness() {
 		return nil, &WitnessConfig{c}
 	}
+	host, err := checkKernel(ctx, opt.InspectKernel, c)
+	if err != nil {
+		return nil, err
+	}
+	go d.logPlatform(ctx, c)
 	d.pki = pki.New(d.host, func() []lease.Member { return d.quorum.Voters() })
 	if err := pki.CanSign(c, d.pki.Store()); err != nil {
 		return nil, &ConfigError{Path: opt.Config, Err: err}
@@ -65,7 +71,7 @@ func New(ctx context.Context, opt Options) (_ *Daemon, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := d.openSubsystems(ctx, c, processes); err != nil {
+	if err := d.openSubsystems(ctx, c, processes, host); err != nil {
 		return nil, err
 	}
 	return d, d.openCore(ctx, c, saved)
@@ -112,19 +118,19 @@ func (d *Daemon) openState(c *config.Config) (_ map[string]node.Saved, err error
 }
 
 // openSubsystems is the wiring. A new subsystem is one more line in the list at its end.
-func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes *process.Host) (err error) {
-	platform, bus, peerPort, store := cmp.Or(d.opt.Platform, &Platform{}), &systemd.LazyBus{}, http.NewServeMux(), d.pki.Store()
+func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes *process.Host, host platform.Findings) (err error) {
+	replaced, bus, peerPort, store := cmp.Or(d.opt.Platform, &Platform{}), &systemd.LazyBus{}, http.NewServeMux(), d.pki.Store()
 	d.pki.Register(peerPort)
 
 	d.network, err = network.New(ctx, d.host, network.Options{
-		Identity: store, PeerHandler: peerPort, RouteAgain: func() { d.applier.RouteAgain() }, Kernel: platform.Kernel,
+		Identity: store, PeerHandler: peerPort, RouteAgain: func() { d.applier.RouteAgain() }, Kernel: replaced.Kernel, Inspect: d.opt.Inspect,
 	})
 	d.closers.addContext("network", func(ctx context.Context) error { return d.network.Close(ctx, d.exit.detach) })
 	if err != nil {
 		return err
 	}
 	d.closers.add("systemd", bus.Close)
-	if processes.Groups = platform.Groups; processes.Groups == nil {
+	if processes.Groups = replaced.Groups; processes.Groups == nil {
 		if processes.Groups, err = bus.Groups(c.Paths.Cgroup); err != nil {
 			return fmt.Errorf("open the control groups of services: %w", err)
 		}
@@ -132,12 +138,15 @@ func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes
 	processes.Groups.Log = d.log
 	d.closers.add("cgroup", processes.Groups.Close)
 
-	d.quorum = quorum.New(d.host, quorum.Options{Identity: store, Groups: processes.Groups, Bus: bus.Optional, Disk: d.store.Status, Enforcer: platform.Enforcer})
+	d.quorum = quorum.New(d.host, quorum.Options{Identity: store, Groups: processes.Groups, Bus: bus.Optional, Disk: d.store.Status, Enforcer: replaced.Enforcer})
 	d.closers.addContext("quorum", d.quorum.Close)
 	d.fencing = fencing.New(d.host, d.quorum)
 	d.storage = storage.New(d.host, storage.Options{Identity: store, Quorum: d.quorum, Bus: bus.Optional()})
 	d.closers.add("mirrors", d.storage.Close)
-	d.services = services.New(d.host, services.Options{Processes: processes, Systemd: bus, Mirrors: d.storage.Client(), Addresses: d.network, Leases: d.quorum})
+	d.services = services.New(d.host, services.Options{
+		Processes: processes, Systemd: bus, Mirrors: d.storage.Client(), Addresses: d.network, Leases: d.quorum,
+		KernelFault: host.Named(platform.Kernel).Err(platform.Unsupported),
+	})
 	d.closers.addContext("services", d.services.Close)
 	d.notices = notices.New(d.host)
 	d.shared = shared.New(d.host, shared.Options{Daemon: sharedDaemon{&backend{d}}, Admin: admin{d.quorum, d.storage, d.fencing}, Identity: store, Prober: services.Prober{}})

@@ -2,7 +2,14 @@
 # memory, and becomes systemd. Arguments: a directory with another system that is
 # taken instead, or nothing; and host directories that are to be seen at the same
 # place. Nothing here is written to the host: the mounts end with the namespace.
+#
+# SRR_LAB_CGROUP_LAYOUT is hybrid or legacy for control groups v1. SRR_LAB_CGROUPS_V1
+# then lists the machine's own groups in the host's hierarchies devices and systemd.
 set -eu
+layout=${SRR_LAB_CGROUP_LAYOUT:-unified}
+for group in ${SRR_LAB_CGROUPS_V1:-}; do
+	echo 0 >"$group/cgroup.procs"
+done
 mount --make-rprivate /
 root=/mnt
 mount -t tmpfs -o mode=755 machine $root
@@ -45,7 +52,20 @@ od -An -N16 -tx1 /dev/urandom | tr -d ' \n' >$root/etc/machine-id
 
 mount -t proc proc $root/proc
 mount -t sysfs -o ro sysfs $root/sys
-mount -t cgroup2 cgroup2 $root/sys/fs/cgroup
+cgroups=$root/sys/fs/cgroup
+if [ "$layout" = unified ]; then
+	mount -t cgroup2 cgroup2 $cgroups
+else
+	mount -t tmpfs -o mode=755 cgroups $cgroups
+	mkdir $cgroups/devices $cgroups/systemd
+	unshare --cgroup mount -t cgroup -o devices devices $cgroups/devices
+	unshare --cgroup mount -t cgroup -o none,name=systemd systemd $cgroups/systemd
+	if [ "$layout" = hybrid ]; then
+		mkdir $cgroups/unified
+		mount -t cgroup2 cgroup2 $cgroups/unified
+	fi
+	mount -o remount,ro $cgroups # or systemd mounts the host's other hierarchies
+fi
 mount -t tmpfs -o mode=755 run $root/run
 mount -t tmpfs -o mode=1777 tmp $root/tmp
 mount -t tmpfs -o mode=1777 shm $root/dev/shm
@@ -64,4 +84,5 @@ hostname machine
 cd $root
 pivot_root . .host
 umount -l /.host
-exec env -i container=srr PATH=/usr/sbin:/usr/bin /lib/systemd/systemd --system
+# The new namespace is rooted at the groups of version 1 that were joined above.
+exec unshare --cgroup env -i container=srr PATH=/usr/sbin:/usr/bin /lib/systemd/systemd --system

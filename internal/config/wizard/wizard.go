@@ -43,7 +43,7 @@ type Options struct {
 type FirstService struct {
 	Name    string
 	Address string // empty: a resource
-	Kind    string // a key of package kinds, or none; default: inferred from Command
+	Kind    string // a key of package kinds, or none; default: see likelyKind
 	Command string // the value of that key; for run with shell quoting
 }
 
@@ -58,6 +58,8 @@ type Env struct {
 	// ClusterAt returns the name of the cluster whose member responds at HOST:PORT, or "". If nil, no peer is
 	// contacted.
 	ClusterAt func(ctx context.Context, address string) string
+	// CheckOSPF refuses a host whose FRR cannot be the medium. It is called before anything is written; nil: no check.
+	CheckOSPF func() error
 }
 
 // Router queries the routing daemon of this host.
@@ -71,7 +73,7 @@ type Router interface {
 }
 
 // Run inspects the host, prompts for the remaining settings, and writes a main file that passes config.Check. For the
-// first service it writes conf.d/NAME.yaml, which the console can edit, and a skeleton Makefile. It replaces the first
+// first service it writes conf.d/NAME.yaml, which the console can edit, and for kind make a skeleton. It replaces the first
 // two only with Force, and never a Makefile.
 func Run(ctx context.Context, o Options, env Env) error {
 	var err error
@@ -80,6 +82,11 @@ func Run(ctx context.Context, o Options, env Env) error {
 	}
 	if err := askPeers(&o, &env); err != nil {
 		return err
+	}
+	if ospf := o.Peers == "" || o.RouterIDs != ""; ospf && env.CheckOSPF != nil {
+		if err := env.CheckOSPF(); err != nil {
+			return err
+		}
 	}
 	if o.Shared {
 		return initShared(ctx, o, env)

@@ -16,7 +16,7 @@ import (
 	"srr/internal/service"
 )
 
-// Diagnose implements subsystem.Subsystem. It examines the router or the peers, and the announcers.
+// Diagnose implements subsystem.Subsystem. It examines the router or the peers, the host, and the announcers.
 func (n *Network) Diagnose(ctx context.Context, r *subsystem.Report) error {
 	var onLAN []doctor.Finding
 	if err := n.host.InLoop(ctx, func() { onLAN = lanFindings(n.applied.states) }); err != nil {
@@ -25,6 +25,7 @@ func (n *Network) Diagnose(ctx context.Context, r *subsystem.Report) error {
 	c, s := n.host.Config().Config, n.host.Snapshot()
 	if c.Direct {
 		r.Add(peerFindings(s, c)...)
+		r.Add(doctor.CheckHost(ctx, expected(c))...)
 	} else {
 		e := expected(c)
 		r.Router = doctor.Read(ctx, n.vty, e)

@@ -124,7 +124,7 @@ func TestPolledDatabase(t *testing.T) {
 		{discovery.Reachable{}, 2},
 		{discovery.Polled{}, 2},
 	} {
-		d.handleMediumEvent(c.event)
+		d.handleMediumEvent(t.Context(), c.event)
 		if d.lsdb.poll(); read != c.want {
 			t.Errorf("after %#v it was read %d times, want %d", c.event, read, c.want)
 		}

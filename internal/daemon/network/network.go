@@ -23,6 +23,7 @@ import (
 	"srr/internal/frr/vty"
 	"srr/internal/identity"
 	"srr/internal/node"
+	"srr/internal/platform"
 	"srr/internal/routing"
 	"srr/internal/routing/address"
 	"srr/internal/routing/frr"
@@ -39,6 +40,8 @@ type Options struct {
 	RouteAgain func()
 	// Kernel replaces the host's addresses and routes; nil: netlink. The default gateway is then not probed.
 	Kernel address.Kernel
+	// Inspect finds out why ospfd is unreachable.
+	Inspect platform.Inspector
 }
 
 // Network is the subsystem.
@@ -57,6 +60,8 @@ type Network struct {
 	ospf       *frr.Announcer       // ospfd; nil if the peers are the medium
 	driver     *address.Driver      // the kernel, at the end of the chain
 	filtering  bool                 // srrd has installed the firewall rule for the OSPF API
+
+	outages outages
 
 	// The loop owns these.
 	applied     applied
@@ -167,7 +172,7 @@ func (n *Network) Run(ctx context.Context) {
 	}
 	go n.announcer.Run(ctx, func() { n.host.Do(n.opt.RouteAgain) })
 	go n.keepFilter(ctx, c.Medium)
-	if err := n.medium.Run(ctx, n.handleMediumEvent); err != nil && ctx.Err() == nil {
+	if err := n.medium.Run(ctx, func(e discovery.Event) { n.handleMediumEvent(ctx, e) }); err != nil && ctx.Err() == nil {
 		n.host.Log.Error("the medium failed permanently", "err", err)
 		n.host.Send(node.Medium{Event: discovery.Refused{Err: err}})
 	}
@@ -177,8 +182,8 @@ func (n *Network) Run(ctx context.Context) {
 func (n *Network) Flood(records []discovery.Record) { n.medium.Set(records) }
 
 // handleMediumEvent passes an event to the core and the announcers.
-func (n *Network) handleMediumEvent(e discovery.Event) {
-	n.host.Send(node.Medium{Event: e})
+func (n *Network) handleMediumEvent(ctx context.Context, e discovery.Event) {
+	n.sendMediumEvent(ctx, e)
 	switch e := e.(type) {
 	case discovery.Polled:
 		n.lsdb.polling.Store(e.Err != nil)

@@ -33,11 +33,7 @@ func scoped(c *config.Config) []doctor.Scoped {
 
 // CheckRouter reports conflicts between a valid configuration and this host's ospfd. It returns nil if ospfd cannot be
 // queried.
-func CheckRouter(ctx context.Context, path string) error {
-	c, err := config.Load(path, nil)
-	if err != nil {
-		return err
-	}
+func CheckRouter(ctx context.Context, c *config.Config) error {
 	if c.Witness() || c.Direct {
 		return nil // such a node does not use ospfd
 	}

@@ -23,7 +23,7 @@ type Handlers struct {
 func (p *PKI) Handlers() Handlers {
 	dir, log := filepath.Join(p.host.Config().Paths.PKI, identity.DirCA), p.host.Log
 	return Handlers{
-		Enrol:     &enrol.Handler{Dir: dir, Log: log, Admit: p.admitMember},
+		Enrol:     &enrol.Handler{Dir: dir, Log: log, Admit: p.admitMember, OSPF: !p.host.Config().Direct},
 		Renew:     &enrol.Renewer{Dir: dir, Node: p.store.Node, Log: log},
 		Certify:   &enrol.ConsoleIssuer{Dir: dir, Node: p.store.Node, Log: log},
 		ServeCRLs: p.store.ServeCRLs,

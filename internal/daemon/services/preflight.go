@@ -27,6 +27,9 @@ func (sv *Services) planPreflight() {
 	for i := range sv.host.Config().Services {
 		s := &sv.host.Config().Services[i]
 		var needs []agent.Need
+		if fault := sv.opt.KernelFault; fault != nil && s.StartsProcesses() {
+			needs = append(needs, agent.NeedOf("kernel", "", func(context.Context) error { return fault }))
+		}
 		if s.Check.Kind == config.CheckCommand {
 			needs = append(needs, agent.NeedFile("program", s.Check.Command[0], safepath.Program))
 		}

@@ -50,6 +50,8 @@ type Options struct {
 	Mirrors   *server.Client
 	Addresses Addresses
 	Leases    Leases
+	// KernelFault is why no process can be started in a control group; nil if one can.
+	KernelFault error
 }
 
 // Services is the subsystem.

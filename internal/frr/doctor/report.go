@@ -4,6 +4,7 @@ package doctor
 
 import (
 	"net/netip"
+	"slices"
 	"time"
 
 	"srr/internal/base/routerid"
@@ -68,7 +69,7 @@ func Check(f Facts, e Expect) Report {
 			Name: "ospf-process", Level: Fail, Is: "ospfd does not answer or has no `router ospf`", Want: "a running OSPF process",
 			Lines: []string{"# shell:", "systemctl status frr", "vtysh -c 'show ip ospf'"},
 		})
-		r.Findings = append(r.Findings, hostChecks(f, e)...)
+		r.Findings = slices.Concat(r.Findings, hostChecks(f, e), memoryChecks(f, e))
 		return r
 	}
 	for _, check := range []func(Facts, Expect) []Finding{

@@ -124,10 +124,13 @@ func zebraChecks(f Facts, _ Expect) []Finding {
 	return []Finding{w}
 }
 
+// APIFinding names the finding that advises starting ospfd with -a.
+const APIFinding = "ospf-api"
+
 // apiChecks check the OSPF API, which has no authentication (malformed requests crash ospfd).
 func apiChecks(f Facts, _ Expect) []Finding {
 	open := grade(len(f.Host.Listens) > 0, Fail, Finding{
-		Name: "ospf-api", Is: fmt.Sprintf("port %d: %d listening", apiPort, len(f.Host.Listens)), Want: "open",
+		Name: APIFinding, Is: fmt.Sprintf("port %d: %d listening", apiPort, len(f.Host.Listens)), Want: "open",
 		Lines: []string{"# shell: add -a to ospfd_options in /etc/frr/daemons, then", "systemctl restart frr"},
 		Gain:  "srrd connects to ospfd through this API",
 	})

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -8,6 +9,15 @@ import (
 
 	"srr/internal/routing/subnet"
 )
+
+// CheckHost runs the checks that do not concern FRR, for a node without ospfd.
+func CheckHost(ctx context.Context, e Expect) []Finding {
+	f := Facts{Unread: map[string]error{}, Host: Host{Units: map[string]string{}, Scores: map[string]int{}}}
+	readUnits(ctx, e.Units, f.Host.Units, f.Unread)
+	readScores(f.Host.Scores, f.Unread)
+	maps.DeleteFunc(f.Host.Scores, func(name string, _ int) bool { return slices.Contains(watched, name) })
+	return slices.Concat(hostChecks(f, e), memoryChecks(f, e), unreadChecks(f, e))
+}
 
 func hostChecks(f Facts, e Expect) []Finding {
 	all := rpFilter(f)

@@ -42,7 +42,10 @@ const timeout = 30 * time.Second
 const joinTimeout = timeout + AdmitTimeout
 
 // Join makes keys and has them certified. Nothing is written.
-func Join(ctx context.Context, t Token) (Enrolled, error) {
+func Join(ctx context.Context, t Token) (Enrolled, error) { return JoinUnless(ctx, t, UnfitForNothing) }
+
+// JoinUnless is Join for a host that may be unfit for a role. It returns ErrUnfit if the token grants that role.
+func JoinUnless(ctx context.Context, t Token, unfit Unfit) (Enrolled, error) {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	keys, err := ca.NewPrivateKeys()
@@ -58,7 +61,7 @@ func Join(ctx context.Context, t Token) (Enrolled, error) {
 		return Enrolled{}, fmt.Errorf("enrol at %s: %w", t.Server, err)
 	}
 	defer conn.Close()
-	e, err := enrolOver(ctx, conn.(*tls.Conn), t, keys)
+	e, err := enrolOver(ctx, conn.(*tls.Conn), t, keys, unfit)
 	if err != nil {
 		return Enrolled{}, fmt.Errorf("enrol at %s: %w", t.Server, err)
 	}
@@ -66,7 +69,7 @@ func Join(ctx context.Context, t Token) (Enrolled, error) {
 }
 
 // enrolOver enrols over one connection, to which the HMACs are bound.
-func enrolOver(ctx context.Context, conn *tls.Conn, t Token, keys ca.PrivateKeys) (Enrolled, error) {
+func enrolOver(ctx context.Context, conn *tls.Conn, t Token, keys ca.PrivateKeys, unfit Unfit) (Enrolled, error) {
 	state := conn.ConnectionState()
 	binding, err := Binding(&state)
 	if err != nil {
@@ -76,6 +79,7 @@ func enrolOver(ctx context.Context, conn *tls.Conn, t Token, keys ca.PrivateKeys
 	if err != nil {
 		return Enrolled{}, err
 	}
+	q.unfit = unfit
 	a, err := post(ctx, conn, t.Server, q)
 	if err != nil {
 		return Enrolled{}, err
@@ -111,6 +115,9 @@ func post(ctx context.Context, conn net.Conn, server string, q *request) (*enrol
 	if err != nil {
 		return nil, err
 	}
+	if q.unfit != UnfitForNothing {
+		r.URL.RawQuery = unfitParameter + "=" + string(q.unfit)
+	}
 	r.Header.Set("Content-Type", "application/json")
 	only := &http.Transport{
 		DialTLSContext:    func(context.Context, string, string) (net.Conn, error) { return conn, nil },
@@ -124,6 +131,9 @@ func post(ctx context.Context, conn net.Conn, server string, q *request) (*enrol
 	text, err := io.ReadAll(io.LimitReader(response.Body, maxResponse+2*MaxWelcome))
 	if err != nil {
 		return nil, err
+	}
+	if response.StatusCode == errUnfit.code {
+		return nil, ErrUnfit
 	}
 	if response.StatusCode != http.StatusOK {
 		var said struct{ Error string }

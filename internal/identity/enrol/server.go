@@ -30,6 +30,8 @@ type Handler struct {
 	Now func() time.Time // nil: time.Now
 	// Admit, if set, is called after the token was verified and before it is spent, without the CA's lock.
 	Admit Admit
+	// OSPF means that the servers of the cluster need ospfd; see Unfit.
+	OSPF bool
 
 	// refused rate-limits the log lines that unauthenticated clients can cause.
 	refused clock.Quota
@@ -115,7 +117,7 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request) (*enrolResponse,
 	select { // wait rather than refuse: an unauthenticated client may hold the slot
 	case h.turn <- struct{}{}:
 		defer func() { <-h.turn }()
-		return h.enrol(r.Context(), &q, binding)
+		return h.enrol(r.Context(), &q, binding, Unfit(r.URL.Query().Get(unfitParameter)))
 	case <-r.Context().Done():
 		return nil, none, &fault{http.StatusServiceUnavailable, busy}
 	}
@@ -123,7 +125,7 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request) (*enrolResponse,
 
 const busy = "another node is being enrolled"
 
-func (h *Handler) enrol(ctx context.Context, q *request, binding []byte) (*enrolResponse, ca.Node, error) {
+func (h *Handler) enrol(ctx context.Context, q *request, binding []byte, unfit Unfit) (*enrolResponse, ca.Node, error) {
 	now := time.Now()
 	if h.Now != nil {
 		now = h.Now()
@@ -133,6 +135,9 @@ func (h *Handler) enrol(ctx context.Context, q *request, binding []byte) (*enrol
 		return nil, ca.Node{}, err
 	}
 	c.Close()
+	if unfit.excludes(t.Node, h.OSPF) {
+		return nil, t.Node, errUnfit
+	}
 	keys, err := q.keys()
 	if err != nil {
 		return nil, t.Node, &fault{http.StatusBadRequest, err.Error()}

@@ -85,6 +85,8 @@ type request struct {
 	TLS     []byte     `json:"tls"`     // PKCS #10, DER
 	Records []byte     `json:"records"` // the same
 	MAC     []byte     `json:"mac"`
+
+	unfit Unfit // the client sends it in the URL
 }
 
 // enrolResponse is the body of an enrolment response, in PEM.

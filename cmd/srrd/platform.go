@@ -1,0 +1,53 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+
+	"srr/internal/config"
+	"srr/internal/platform"
+)
+
+// Tests replace these.
+var (
+	inspect       platform.Inspector = platform.Inspect
+	inspectKernel platform.Inspector = platform.InspectKernel
+	// installedConfig is the file that the systemd units read.
+	installedConfig = config.DefaultPath
+)
+
+// checkNewServer refuses a host on which no server should be set up.
+func checkNewServer(ctx context.Context, ospf bool, vty string) error {
+	found := inspect.Check(ctx, platform.Needs{Processes: true, OSPF: ospf, VTY: vty})
+	if err := found.Err(platform.Unsupported); err != nil {
+		return fmt.Errorf("this host does not meet the requirements, and nothing was changed:\n%w", err)
+	}
+	return nil
+}
+
+// checkPlatform adds the faults of the host to the warnings of a configuration. They are errors only if systemd would
+// start srrd with that file: elsewhere, as on a workstation or in a CI container, it may be meant for another host.
+func checkPlatform(ctx context.Context, c *config.Config) error {
+	if c.Witness() {
+		return nil
+	}
+	facts := inspect(ctx, c.PlatformNeeds())
+	installed := facts.Systemd == platform.Present && sameFile(c.Path, installedConfig)
+	found := platform.Judge(facts, c.PlatformNeeds())
+	for _, f := range found.AtLeast(platform.Limited) {
+		if !installed || f.Level < platform.Broken {
+			c.Warnings = append(c.Warnings, config.Problem{Message: f.Found, Hint: f.Remedy})
+		}
+	}
+	if !installed {
+		return nil
+	}
+	return found.Err(platform.Broken)
+}
+
+func sameFile(a, b string) bool {
+	first, errFirst := os.Stat(a)
+	second, errSecond := os.Stat(b)
+	return errFirst == nil && errSecond == nil && os.SameFile(first, second)
+}

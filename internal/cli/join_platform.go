@@ -1,0 +1,32 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"srr/internal/identity"
+	"srr/internal/identity/enrol"
+	"srr/internal/platform"
+)
+
+// enrolIfFit uses a token, unless this host does not meet the requirements of the role that the token grants.
+func (a *app) enrolIfFit(ctx context.Context, t enrol.Token) (enrol.Enrolled, error) {
+	unfit := enrol.UnfitForServer
+	faults := a.Inspect.Check(ctx, platform.Needs{Processes: true}).Err(platform.Unsupported)
+	if faults == nil {
+		unfit = enrol.UnfitForOSPF
+		faults = a.Inspect.Check(ctx, platform.Needs{OSPF: true}).Err(platform.Unsupported)
+	}
+	if faults == nil {
+		unfit = enrol.UnfitForNothing
+	}
+	e, err := enrol.JoinUnless(ctx, t, unfit)
+	if errors.Is(err, enrol.ErrUnfit) && faults != nil {
+		return e, fmt.Errorf("this host cannot be a server of the cluster, and the token is still valid: %w", faults)
+	}
+	if err == nil && unfit == enrol.UnfitForServer && e.Holder.Kind != identity.KindWitness { // a server of SRR 1.0.0
+		a.print.line(text("warning: this host does not meet the requirements of a server; run srrd check-config"))
+	}
+	return e, err
+}

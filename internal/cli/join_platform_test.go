@@ -1,0 +1,63 @@
+package cli
+
+import (
+	"log/slog"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"srr/internal/identity"
+	"srr/internal/identity/enrol"
+	"srr/internal/platform"
+	"srr/internal/platform/platformtest"
+)
+
+// TestJoinPlatform: a host is refused only for a role that it cannot fill, and the token remains valid.
+func TestJoinPlatform(t *testing.T) {
+	const server, witness = "n2 --router-id 10.0.0.2", "pi"
+	for name, c := range map[string]struct {
+		host          platform.Facts
+		ospf          bool
+		node, refusal string
+	}{
+		"server with control groups v1":  {platformtest.RHEL8, false, server, "grubby"},
+		"witness with control groups v1": {platformtest.RHEL8, true, witness, ""},
+		"OSPF without the API":           {platformtest.RHEL9, true, server, "without the OSPF API"},
+		"peers without the API":          {platformtest.RHEL9, false, server, ""},
+		"hybrid control groups":          {platformtest.SLES15SP5, true, server, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			here, there := newFiles(t), newFiles(t)
+			here.now, there.now = time.Now, time.Now // TLS uses the real clock
+			here.do("ca init --cluster shop", "")
+			here.do("ca issue node n1 --router-id 10.0.0.1 --here", "")
+			s := httptest.NewUnstartedServer(&enrol.Handler{Dir: filepath.Join(here.dir, identity.DirCA), Log: slog.New(slog.DiscardHandler), OSPF: c.ospf})
+			s.TLS = here.store(here.dir, "n1", 1).ServerTLS()
+			s.StartTLS()
+			defer s.Close()
+			there.stdin = here.do("token "+c.node+" --server "+s.Listener.Addr().String(), "")
+
+			there.host = c.host
+			there.do("join", c.refusal)
+			if c.refusal == "" {
+				return
+			}
+			if _, err := os.Stat(there.dir); err == nil {
+				t.Error("the refused join wrote files")
+			}
+			there.host = platformtest.Debian12
+			there.do("join", "")
+		})
+	}
+}
+
+// TestDoctorWithoutDaemon: doctor names the fault of the host that keeps srrd from running.
+func TestDoctorWithoutDaemon(t *testing.T) {
+	s := &shell{env: map[string]string{"SRR_SOCKET": "/nonexistent"}, host: platformtest.RHEL8}
+	if code, _, errOut := s.run(t.Context(), "doctor"); code != exitUnreachable || !strings.Contains(errOut, "only control groups v1") {
+		t.Errorf("code %d: %s", code, errOut)
+	}
+}

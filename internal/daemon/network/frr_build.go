@@ -1,0 +1,44 @@
+package network
+
+import (
+	"context"
+	"sync"
+
+	"srr/internal/discovery"
+	"srr/internal/node"
+	"srr/internal/platform"
+)
+
+// outages counts the changes of the medium's state, so that a late explanation of an outage is discarded.
+type outages struct {
+	mu      sync.Mutex
+	changes int
+}
+
+// sendMediumEvent passes an event to the core. If ospfd is unreachable, it looks for the cause in FRR's build.
+func (n *Network) sendMediumEvent(ctx context.Context, e discovery.Event) {
+	_, up := e.(discovery.Up)
+	_, down := e.(discovery.Down)
+	if !up && !down {
+		n.host.Send(node.Medium{Event: e})
+		return
+	}
+	n.outages.mu.Lock()
+	defer n.outages.mu.Unlock()
+	n.outages.changes++
+	n.host.Send(node.Medium{Event: e})
+	if down && n.ospf != nil {
+		go n.explainOutage(ctx, n.outages.changes)
+	}
+}
+
+// explainOutage replaces the cause in the alarm if FRR has no OSPF API. It queries ospfd, which may hang, so neither
+// the failover nor the reconnection waits for it.
+func (n *Network) explainOutage(ctx context.Context, change int) {
+	cause := n.opt.Inspect.Check(ctx, n.host.Config().PlatformNeeds()).Named(platform.FRR).Err(platform.Broken)
+	n.outages.mu.Lock()
+	defer n.outages.mu.Unlock()
+	if cause != nil && change == n.outages.changes {
+		n.host.Send(node.Medium{Event: discovery.Down{Err: cause}})
+	}
+}

@@ -1,0 +1,42 @@
+package daemon
+
+import (
+	"context"
+
+	"srr/internal/api"
+	"srr/internal/config"
+	"srr/internal/platform"
+)
+
+// PlatformError is a host on which srrd cannot run, which a retry cannot fix.
+type PlatformError struct{ Err error }
+
+func (e *PlatformError) Error() string { return e.Err.Error() }
+func (e *PlatformError) Unwrap() error { return e.Err }
+
+// checkKernel judges the facts that decide whether a server starts.
+func checkKernel(ctx context.Context, inspect platform.Inspector, c *config.Config) (platform.Findings, error) {
+	found := inspect.Check(ctx, c.PlatformNeeds())
+	if err := found.Err(platform.Fatal); err != nil {
+		return nil, &PlatformError{err}
+	}
+	return found, nil
+}
+
+// logPlatform logs the faults of the host. It runs in the background, because it queries other programs.
+func (d *Daemon) logPlatform(ctx context.Context, c *config.Config) {
+	for _, f := range d.opt.Inspect.Check(ctx, c.PlatformNeeds()).AtLeast(platform.Limited) {
+		d.log.Warn("this host does not meet a requirement", "what", f.Name, "why", f.Found, "do", f.Remedy)
+	}
+}
+
+func platformView(f platform.Finding) api.Check {
+	c := api.Check{Name: f.Name, Result: api.CheckOK, Found: f.Found, Want: f.Remedy}
+	switch {
+	case f.Level >= platform.Broken:
+		c.Result = api.CheckBad
+	case f.Level >= platform.Limited:
+		c.Result = api.CheckAdvice
+	}
+	return c
+}

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"srr/internal/base/redact"
@@ -135,7 +136,7 @@ func reloadedQuorum(old, next *Config) Quorum {
 
 func (d *diff) quorum(old, next *Config) {
 	properties := func(q Quorum) []property {
-		return []property{{"quorum.voters", formatVoters(q.Voters)}, {"quorum.lease", q.Lease.String()}}
+		return []property{{"quorum.voters", formatVoters(q.Voters)}, {"quorum.lease", DurationText(q.Lease)}}
 	}
 	reloaded := properties(reloadedQuorum(old, next))
 	d.properties(nil, properties(old.Quorum), reloaded, "")
@@ -187,15 +188,22 @@ func (d *diff) properties(s *Service, old, next []property, why string) {
 	}
 }
 
-// arguments matches the program and arguments of a command line as formatted by quoted.
-var arguments = regexp.MustCompile(`("(?:[^"\\]|\\.)*")((?: "(?:[^"\\]|\\.)*")+)`)
+// commandLine matches the program and the arguments, if any, of a command line as formatted by quoted.
+var commandLine = regexp.MustCompile(`("(?:[^"\\]|\\.)*")((?: "(?:[^"\\]|\\.)*")*)`)
 
 // withoutArguments replaces the command arguments in a property value by a checksum: they may contain a password, and
-// changes are shown to operators and logged.
+// changes are shown to operators and logged. The program loses its quotes, because Change.String quotes the whole value.
 func withoutArguments(value string) string {
-	return arguments.ReplaceAllStringFunc(value, func(line string) string {
-		m := arguments.FindStringSubmatch(line)
-		return m[1] + " with arguments " + redact.Sum(m[2][1:])
+	return commandLine.ReplaceAllStringFunc(value, func(line string) string {
+		m := commandLine.FindStringSubmatch(line)
+		program, err := strconv.Unquote(m[1])
+		if err != nil { // the quotes are part of a path
+			program = m[1]
+		}
+		if m[2] == "" {
+			return program
+		}
+		return program + " with arguments " + redact.Sum(m[2][1:])
 	})
 }
 
@@ -223,13 +231,13 @@ func peersBlocked(old, next *Config) string {
 func nodeFixed(c *Config) []property {
 	return []property{
 		{"medium", map[bool]string{true: "peers", false: "ospfd"}[c.Direct]},
-		{"node.heartbeat", c.Heartbeat.String()},
-		{"medium.ospf-api", c.Medium.OSPFAPI.String()},
+		{"node.heartbeat", DurationText(c.Heartbeat)},
+		{"medium.ospf-api", formatAddress(c.Medium.OSPFAPI)},
 		{"medium.opaque-type", fmt.Sprint(c.Medium.OpaqueType)},
 		{"medium.api-filter", map[bool]string{true: "nftables", false: "none"}[c.Medium.Filter]},
 		{"routing.frr.protocol", map[bool]string{true: "bgp", false: "ospf"}[c.Routing.BGP]},
 		{"routing.frr.vty", c.Routing.VTY},
-		{"console.listen", formatConsole(c.Console)},
+		{"console.listen", formatAddress(c.Console.Listen)},
 		{"console.edit", fmt.Sprint(c.Console.Edit)},
 		{"paths.state", c.Paths.State},
 		{"paths.run", c.Paths.Run},
@@ -238,11 +246,11 @@ func nodeFixed(c *Config) []property {
 	}
 }
 
-func formatConsole(c Console) string {
-	if !c.Listen.IsValid() {
+func formatAddress(a netip.AddrPort) string {
+	if !a.IsValid() {
 		return ""
 	}
-	return c.Listen.String()
+	return a.String()
 }
 
 func nodeLive(c *Config) []property {
@@ -255,11 +263,11 @@ func nodeLive(c *Config) []property {
 		{"watchdog-device", c.WatchdogDevice},
 		{"fencing", formatFencing(c.Fencing)},
 		{"node.parallel-starts", fmt.Sprint(c.ParallelStarts)},
-		{"node.leave-grace", c.LeaveGrace.String()},
-		{"node.detach-for", c.DetachFor.String()},
+		{"node.leave-grace", DurationText(c.LeaveGrace)},
+		{"node.detach-for", DurationText(c.DetachFor)},
 		{"node.resync-rate", c.ResyncRate.String()},
-		{"routing.frr.min-arrival", c.Routing.MinArrival.String()},
-		{"join.alone-after", c.Join.AloneAfter.String()},
+		{"routing.frr.min-arrival", DurationText(c.Routing.MinArrival)},
+		{"join.alone-after", DurationText(c.Join.AloneAfter)},
 		{"join.when-cut-off", map[bool]string{false: "stop", true: "start"}[c.Join.StartWhenCutOff]},
 	}
 }
@@ -290,12 +298,14 @@ func formatAccess(rules []identity.Rule) string {
 }
 
 // ReloadRule says when a reload may change the key of the main file at path, such as
-// "node.name" or "services.*.check.interval": live, inactive or restart, as
+// "node.name" or "services.*.hooks[].on": live, inactive or restart, as
 // docs/configuration.md explains them.
 func ReloadRule(path string) string {
 	zero := Service{}
 	key, ofService := strings.CutPrefix(path, "services.*.")
-	switch first, _, _ := strings.Cut(key, "."); {
+	first, _, _ := strings.Cut(key, ".")
+	first = strings.TrimSuffix(first, "[]") // the keys of a list's entries have the rule of the list
+	switch {
 	case has(nodeLive(&Config{}), path), first == "peers":
 		return "live"
 	case has(nodeIdentity(&Config{}), path), has(nodeFixed(&Config{}), path), first == "medium", first == "paths", path == "quorum.lease":

@@ -45,12 +45,12 @@ func TestDiff(t *testing.T) {
 		},
 		"check": {
 			replace: []string{`http: "http://{address}/"`, "tcp: 80"},
-			live:    `service web: check "http / of target status 200-399 tls false insecure false follow false at 10.1.0.1:80" → "tcp at 10.1.0.1:80"`,
+			live:    `service web: check "http / of target status 200-399 at 10.1.0.1:80" → "tcp at 10.1.0.1:80"`,
 		},
 		"times": {
 			replace: []string{"unit:", "timeouts: {start: 5m}, failure-timeout: 1m, dead-after: 9s, unit:"},
-			live: `service web: failure-timeout "10m0s" → "1m0s"|service web: dead-after "7s" → "9s"|` +
-				`service web: timeouts.start "1m0s" → "5m0s"`,
+			live: `service web: failure-timeout "10m" → "1m"|service web: dead-after "7s" → "9s"|` +
+				`service web: timeouts.start "1m" → "5m"`,
 		},
 		"who is told": {
 			replace: []string{"groups:", "notify: [{command: [/bin/tell], on: [failure, return]}, {webhook: \"https://h/secret\"}]\ngroups:"},

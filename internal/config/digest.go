@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"srr/internal/service"
 )
@@ -82,37 +83,37 @@ func live(s *Service) []property {
 		{"anycast.min", fmt.Sprint(s.Anycast)},
 		{"activate", [...]string{"auto", "manual", "disabled"}[s.Activation]},
 		{"check", checkText(c)},
-		{"check.interval", c.Interval.String()},
-		{"check.timeout", c.Timeout.String()},
+		{"check.interval", DurationText(c.Interval)},
+		{"check.timeout", DurationText(c.Timeout)},
 		{"check.fall", fmt.Sprint(c.Fall)},
 		{"check.rise", fmt.Sprint(c.Rise)},
 		{"check.leader", fmt.Sprint(c.Leader)},
 		{"check.standby", fmt.Sprint(s.Ranked)},
 		{"check.required", fmt.Sprint(s.Required)},
-		{"check.unknown-timeout", s.UnknownTimeout.String()},
+		{"check.unknown-timeout", DurationText(s.UnknownTimeout)},
 		{"restarts.max", fmt.Sprint(s.Restarts)},
-		{"restarts.within", s.RestartWindow.String()},
-		{"failure-timeout", s.FailureTimeout.String()},
-		{"failure-timeout-max", s.FailureMax.String()},
-		{"dead-after", s.DeadAfter.String()},
-		{"on-medium-loss", s.OnMediumLoss.String()},
+		{"restarts.within", DurationText(s.RestartWindow)},
+		{"failure-timeout", DurationText(s.FailureTimeout)},
+		{"failure-timeout-max", DurationText(s.FailureMax)},
+		{"dead-after", DurationText(s.DeadAfter)},
+		{"on-medium-loss", mediumLossText(s.OnMediumLoss)},
 		{"overlap", fmt.Sprint(s.Overlap)},
-		{"drain-for", s.DrainFor.String()},
+		{"drain-for", DurationText(s.DrainFor)},
 		{"publish", quoted(s.Publish)},
-		{"publish-every", s.PublishEvery.String()},
+		{"publish-every", DurationText(s.PublishEvery)},
 		{"dns-update", s.dnsUpdateText()},
 		{"interfaces", list(s.interfaces())},
 		{"creates-interface", list(s.createdInterfaces())},
-		{"failback-delay", s.FailbackDelay.String()},
-		{"hooks", s.hooksText()},
-		{"weights", s.weightsText()},
-		{"routes", s.routesText()},
-		{"mirror.timeout", s.Agent.Mirror.Timeout.String()},
-		{"mirror.verify-every", s.Agent.Mirror.VerifyEvery.String()},
+		{"failback-delay", DurationText(s.FailbackDelay)},
+		{"hooks", entries(s.Hooks)},
+		{"weights", entries(s.Weights)},
+		{"routes", entries(s.Routes)},
+		{"mirror.timeout", DurationText(s.Agent.Mirror.Timeout)},
+		{"mirror.verify-every", DurationText(s.Agent.Mirror.VerifyEvery)},
 	}
 	for p := range service.NumPrimitives {
 		if p != service.Check {
-			out = append(out, property{"timeouts." + p.String(), s.Timeout[p].String()})
+			out = append(out, property{"timeouts." + p.String(), DurationText(s.Timeout[p])})
 		}
 	}
 	return out
@@ -128,9 +129,12 @@ func checkText(c *CheckSpec) string {
 		if h.Body != "" {
 			text += fmt.Sprintf(" body %q", h.Body)
 		}
-		text += fmt.Sprintf(" tls %t insecure %t follow %t", h.TLS, h.SkipVerify, h.Follow)
+		text += optional(h.TLS, " tls") + optional(h.SkipVerify, " insecure") + optional(h.Follow, " follow")
 	case CheckDNS:
-		text += fmt.Sprintf(" %s %s %s", c.DNS.Name, c.DNS.Type, quoted(c.DNS.Expect))
+		text += fmt.Sprintf(" %s %s", c.DNS.Name, c.DNS.Type)
+		for _, answer := range c.DNS.Expect {
+			text += fmt.Sprintf(" expect %q", answer)
+		}
 	case CheckCommand:
 		text += " " + quoted(c.Command)
 	}
@@ -140,12 +144,24 @@ func checkText(c *CheckSpec) string {
 	return text
 }
 
-func list[T any](items []T) string {
+func list[T any](items []T) string { return joinItems(items, ", ") }
+
+// entries lists items that may contain commas.
+func entries[T fmt.Stringer](items []T) string { return joinItems(items, "; ") }
+
+func joinItems[T any](items []T, separator string) string {
 	texts := make([]string, len(items))
 	for i, x := range items {
 		texts[i] = fmt.Sprint(x)
 	}
-	return strings.Join(texts, ", ")
+	return strings.Join(texts, separator)
+}
+
+func mediumLossText(keep time.Duration) string {
+	if keep == 0 {
+		return "stop"
+	}
+	return "keep " + DurationText(keep)
 }
 
 // quoted quotes each argument, to preserve their boundaries.

@@ -18,16 +18,17 @@ import (
 	"srr/internal/dnsupdate"
 )
 
-// DNSUpdateSection is the section dns-update of a service.
+// DNSUpdateSection is the section dns-update of a service. Keys with need:"merged" are required once per-node has been
+// applied, so checkPublishing demands them, not the decoder.
 type DNSUpdateSection struct {
-	// The name whose A and AAAA records point to the active node, such as `www.example.org`. Required.
-	Name string `yaml:"name"`
-	// The zone's primary server: an address or a host name, with an optional port (`192.0.2.53`, `"[2001:db8::53]:5353"`). Required.
-	Server string `yaml:"server"`
-	// Absolute path of the file with the TSIG key, as `tsig-keygen` writes it. It is read for each update. Required.
-	KeyFile string `yaml:"key-file"`
-	// The IPv4 and IPv6 addresses at which clients reach this node, at most 16. They replace all A and AAAA records of the name. Required, here or in `per-node`.
-	Addresses []netip.Addr `yaml:"addresses"`
+	// The name whose A and AAAA records point to the active node, such as `www.example.org`.
+	Name string `yaml:"name" need:"merged"`
+	// The zone's primary server: an address or a host name, with an optional port (`192.0.2.53`, `"[2001:db8::53]:5353"`).
+	Server string `yaml:"server" need:"merged"`
+	// Absolute path of the file with the TSIG key, as `tsig-keygen` writes it. It is read for each update.
+	KeyFile string `yaml:"key-file" need:"merged"`
+	// The IPv4 and IPv6 addresses at which clients reach this node, at most 16. They replace all A and AAAA records of the name. Set them here or in `per-node`.
+	Addresses []netip.Addr `yaml:"addresses" need:"merged"`
 	// How long resolvers may cache the records, and thus use the previous node after a failover.
 	TTL time.Duration `yaml:"ttl" min:"0s" max:"24h"`
 	// The zone that contains the name. Default: the one that the server reports.
@@ -181,7 +182,7 @@ func (s *Service) dnsUpdateText() string {
 	if r == nil {
 		return ""
 	}
-	text := fmt.Sprintf("%s to %s at %s, ttl %s, key-file %s", r.Name, list(r.Addresses), r.Server, r.TTL, r.KeyFile)
+	text := fmt.Sprintf("%s to %s at %s, ttl %s, key-file %s", r.Name, list(r.Addresses), r.Server, DurationText(r.TTL), r.KeyFile)
 	if r.Zone != "" {
 		text += ", zone " + r.Zone
 	}

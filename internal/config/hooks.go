@@ -2,7 +2,6 @@ package config
 
 import (
 	"context"
-	"fmt"
 
 	"srr/internal/agent/kinds"
 )
@@ -30,7 +29,13 @@ func (v *validator) hooks(s *ServiceSection, out *Service) {
 	}
 }
 
-func (s *Service) hooksText() string { return fmt.Sprintf("%q", s.Hooks) }
+// String is the canonical text form.
+func (h Hook) String() string {
+	if len(h.On) == 0 {
+		return quoted(h.Command)
+	}
+	return quoted(h.Command) + " on " + list(h.On)
+}
 
 // hookChecks returns the host checks for the programs of hooks and weights. They only warn: a service runs without
 // them.

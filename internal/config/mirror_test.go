@@ -62,7 +62,7 @@ services:
 	next := mustLoad(t)
 	live, blocked := Diff(old, next, Running{Inactive: func(string) bool { return false }})
 	const want = `node: node.resync-rate "no limit" → "50MB/s"|service disk: mirror.timeout "2s" → "5s"|` +
-		`service disk: mirror.verify-every "720h0m0s" → "0s"`
+		`service disk: mirror.verify-every "30d" → "0s"`
 	if lines(live) != want || blocked != nil {
 		t.Errorf("live:\n%s\nblocked:\n%s", lines(live), lines(blocked))
 	}

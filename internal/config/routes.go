@@ -2,7 +2,6 @@ package config
 
 import (
 	"cmp"
-	"fmt"
 	"net/netip"
 	"slices"
 
@@ -105,5 +104,3 @@ func (v *validator) routeAddress(text *string) netip.Addr {
 	}
 	return a
 }
-
-func (s *Service) routesText() string { return fmt.Sprint(s.Routes) }

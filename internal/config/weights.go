@@ -47,4 +47,15 @@ func (v *validator) weights(s *ServiceSection, out *Service) {
 	}
 }
 
-func (s *Service) weightsText() string { return fmt.Sprintf("%+v", s.Weights) }
+// String is the canonical text form.
+func (w Weight) String() string {
+	text := quoted(w.Command)
+	if w.File != "" {
+		text = fmt.Sprintf("file %q", w.File)
+	}
+	text += fmt.Sprintf(", weight %d", w.Weight)
+	if w.Reverse {
+		text += ", reverse"
+	}
+	return text + fmt.Sprintf(", interval %s, timeout %s, fall %d, rise %d", DurationText(w.Interval), DurationText(w.Timeout), w.Fall, w.Rise)
+}

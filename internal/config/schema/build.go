@@ -18,6 +18,9 @@ import (
 const (
 	namePattern     = `^[a-z0-9][a-z0-9_-]{0,31}$`
 	durationPattern = `^(([0-9]+(\.[0-9]+)?(ns|us|ms|s|m|h))+|[0-9]+d)$`
+
+	// requiredWhenMerged is the comment on a key that the schema cannot require, because per-node may supply it.
+	requiredWhenMerged = "Required, unless per-node sets it."
 )
 
 // build makes the schema of the main file.
@@ -108,8 +111,11 @@ func fresh(t reflect.Type, value reflect.Value) reflect.Value {
 
 func annotateField(owner, s *jsonschema.Schema, f reflect.StructField, value reflect.Value) {
 	key := f.Tag.Get("yaml")
-	if f.Tag.Get("need") == "required" {
+	switch f.Tag.Get("need") {
+	case "required":
 		owner.Required = append(owner.Required, key)
+	case "merged":
+		s.Comments = requiredWhenMerged
 	}
 	annotate(s, f.Type, value)
 	if f.Type == reflect.TypeFor[config.NodeSection]() {
@@ -143,28 +149,13 @@ func annotateField(owner, s *jsonschema.Schema, f reflect.StructField, value ref
 func defaultOf(v reflect.Value) any {
 	switch x := v.Interface().(type) {
 	case time.Duration:
-		return durationText(x)
+		return config.DurationText(x)
 	case netip.AddrPort:
 		return x.String()
 	case string, bool, int:
 		return x
 	}
 	return nil
-}
-
-// durationText is shorter than Duration.String: 1m and not 1m0s.
-func durationText(d time.Duration) string {
-	if day := 24 * time.Hour; d > day && d%day == 0 {
-		return fmt.Sprintf("%dd", d/day)
-	}
-	s := d.String()
-	if strings.HasSuffix(s, "m0s") {
-		s = strings.TrimSuffix(s, "0s")
-	}
-	if strings.HasSuffix(s, "h0m") {
-		s = strings.TrimSuffix(s, "0m")
-	}
-	return s
 }
 
 // confD is the schema of the files in conf.d, from that of the main file.

@@ -44,7 +44,7 @@ func section(b *strings.Builder, s *jsonschema.Schema, path string) {
 			heading(b, path, s)
 		}
 		rows++
-		row(b, p.Key, at, p.Value, slices.Contains(s.Required, p.Key))
+		row(b, p.Key, at, p.Value, slices.Contains(s.Required, p.Key) || p.Value.Comments == requiredWhenMerged)
 	}
 	for _, c := range children {
 		section(b, c.s, c.path)

@@ -18,19 +18,21 @@ import (
 )
 
 const caLong = `The cluster's certificate authority (CA) issues certificates for members and users. It
-is a directory on one host, readable only by root. srrd on that host uses it to enroll
-members, renew their certificates and sign the certificate revocation list (CRL). Back
-it up: without it, no certificate can be issued, renewed or revoked.
+is a directory that only root can read. srrd uses it to enroll members, renew their
+certificates and sign the certificate revocation list (CRL).
+
+In a shared cluster, "srrd init --shared" creates the CA, and every server has it. Use
+these commands on any server to manage users' certificates, and "srrctl node" for members.
+
+In any other cluster, only one server has the CA: the CA host. Back it up, because without
+it no certificate can be issued, renewed or revoked. See docs/unshared.md.
 
 Except for rotate, these commands work on local files and need no daemon.`
 
 func (a *app) authority() *cobra.Command {
 	c := &cobra.Command{
 		Use: "ca COMMAND", Short: "Manage the CA and the certificates of nodes and users", Long: caLong,
-		Example: `  srrctl ca init --cluster shop
-  srrctl ca issue node n1 --router-id 10.0.0.1 --here
-  srrctl token n2 --router-id 10.0.0.2 --server n1.example.org:8443
-  srrctl ca issue user alice --role operator
+		Example: `  srrctl ca issue user alice --role operator
   srrctl ca list
   srrctl ca revoke user/alice`,
 		Args: subcommand,

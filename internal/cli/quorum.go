@@ -106,8 +106,8 @@ has expired. That takes 5 min 15 s. To shorten the wait, pass the longest quorum
 of all nodes with --longest-lease.
 
 A lost voter that returns is told of the recovery and grants no leases. Afterward,
-update quorum.voters in the configuration files. On a node where "srrctl quorum" still
-shows the old voters, run "srrctl detach" to make srrd read the new ones.`,
+unless the cluster is shared, update quorum.voters in the configuration files, and run
+"srrctl reload-config" on each server.`,
 		Example: `  srrctl quorum recover --longest-lease 10s
   srrctl quorum recover n1 n4=10.0.4.1 pi2=192.0.2.11
   srrctl quorum recover n1 n4 pi2 --confirm "n2, pi are lost for ever"`,

@@ -52,11 +52,11 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// TestIndex: the index links to every page.
+// TestIndex: the index links to every page, except for those that only keep an old URL working.
 func TestIndex(t *testing.T) {
 	index := read(t, "README.md")
 	for _, page := range pages(t) {
-		if page != "README.md" && !strings.Contains(index, "]("+page+")") {
+		if page != "README.md" && !strings.Contains(read(t, page), "\nThis page has moved") && !strings.Contains(index, "]("+page+")") {
 			t.Errorf("docs/README.md has no link to %s", page)
 		}
 	}

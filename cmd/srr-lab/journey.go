@@ -63,7 +63,7 @@ twice, or a row is lost. "make journey-certificates" first builds what the guest
 			return journey.Certificates(cmd.Context(), o, security)
 		},
 	}
-	cmd.Flags().StringVar(&security, "security", "docs/security.md", "the page with the procedures for the CA")
+	cmd.Flags().StringVar(&security, "security", "docs/unshared.md", "the page with the procedures for the CA")
 	return withJourneyFlags(cmd, &o, "docs/postgresql.md", "build/debian-postgres")
 }
 

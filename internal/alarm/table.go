@@ -61,7 +61,7 @@ var Kinds = []Kind{
 		Code: PeerLink, Severity: Warning,
 		Advice: "run srrctl doctor on both nodes",
 		Means:  "Another node has a different `peers` list in its configuration file, the two nodes reject each other's certificates, or their TLS handshake times out. After a TLS error, the peer is considered alive: only its strict services fail over, when their leases expire, and a node that is connected to no peer starts only the services that it already holds. A revoked peer is considered unreachable after 10 s. After a timeout, the peer is considered silent, and its services may be started a second time (split brain).",
-		Do:     "Use the same `peers` list on all nodes, and run `srrctl reload-config` where you changed it; no service moves. On a removed node, stop srrd. For certificate problems, see [peers](lan.md#adding-and-removing-a-node).",
+		Do:     "Use the same `peers` list on all nodes, and run `srrctl reload-config` where you changed it; no service moves. On a removed node, stop srrd. For certificate problems, see [damaged files](security.md#damaged-files) and [changing the peers](unshared.md#changing-the-peers).",
 	},
 	{
 		Code: Routing, Severity: Critical,
@@ -216,7 +216,7 @@ var Kinds = []Kind{
 		Code: Renewal, Severity: Warning,
 		Advice: "srrctl ca list on the CA host; docs/security.md, renewal",
 		Means:  "This node cannot renew its certificates, no member has the CA any more, the CA cannot sign its CRL, or the replacement of the CA is not complete. Services are not affected. srrd keeps trying.",
-		Do:     "Start the CA host, correct the clocks, [restore the CA](security.md#restoring-the-ca), or continue to [replace it](security.md#replacing-the-ca).",
+		Do:     "Start the CA host, correct the clocks, [restore the CA](unshared.md#restoring-the-ca), or continue to [replace it](unshared.md#replacing-the-ca).",
 	},
 	{
 		Code: ConfigConflict, Severity: Warning,

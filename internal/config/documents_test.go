@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestDocumentsAreValid: srrd accepts the examples in the README and in the documentation.
+// TestDocumentsAreValid: srrd accepts the examples in the documentation.
 func TestDocumentsAreValid(t *testing.T) {
 	const main = "cluster: shop\nnode: {name: n1, router-id: 10.0.0.1}\n"
 	const quorum = "quorum: {voters: {n1: 10.0.0.1, n2: 10.0.0.2, n3: 10.0.0.3}}\n"
@@ -17,6 +17,7 @@ func TestDocumentsAreValid(t *testing.T) {
 		t.Fatal(err)
 	}
 	example := regexp.MustCompile("(?ms)^( *)```yaml\n( *(?:services|notify|console|cluster):.*?)^ *```$")
+	leased := regexp.MustCompile(`mirror:|exclusion: strict`)
 	n := 0
 	for _, page := range pages {
 		text, err := os.ReadFile(page)
@@ -27,7 +28,7 @@ func TestDocumentsAreValid(t *testing.T) {
 			n++
 			file := strings.ReplaceAll("\n"+m[2], "\n"+m[1], "\n")[1:] // in a list it is indented
 			if !strings.HasPrefix(file, "cluster:") {
-				if file = main + file; strings.Contains(file, "mirror:") && !strings.Contains(file, "quorum:") {
+				if file = main + file; leased.MatchString(file) && !strings.Contains(file, "quorum:") {
 					file = quorum + file
 				}
 			}
@@ -38,16 +39,16 @@ func TestDocumentsAreValid(t *testing.T) {
 		t.Errorf("only %d examples were found", n)
 	}
 
-	readme, err := os.ReadFile("../../README.md")
+	unshared, err := os.ReadFile("../../docs/unshared.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	written := map[string]string{}
-	for _, m := range regexp.MustCompile(`(?s)cat >/etc/srr/(\S+) <<'END'\n(.*?)END\n`).FindAllStringSubmatch(string(readme), -1) {
+	for _, m := range regexp.MustCompile(`(?s)cat >/etc/srr/(\S+) <<'END'\n(.*?)END\n`).FindAllStringSubmatch(string(unshared), -1) {
 		written[m[1]] = m[2]
 	}
-	if c := loadText(t, "README.md", written); c != nil && len(c.Services) != 1 {
-		t.Errorf("the README configures %d services", len(c.Services))
+	if c := loadText(t, "unshared.md", written); c != nil && len(c.Services) != 1 {
+		t.Errorf("docs/unshared.md configures %d services", len(c.Services))
 	}
 }
 

@@ -75,7 +75,7 @@ func (s *Store) Warnings(now time.Time) []Warning {
 			ws = append(ws, Warning{subject, "expired on " + day(end), end, advice})
 		}
 	}
-	onCAHost, replaceCA := "on the CA host: ", "srrctl ca init in another directory; then see docs/security.md, replacing the CA"
+	onCAHost, replaceCA := "on the CA host: ", "srrctl ca init in another directory; then see docs/unshared.md, replacing the CA"
 	if m.pins != nil {
 		onCAHost, replaceCA = "on any server: ", "srrctl ca rotate"
 	}

@@ -3,6 +3,7 @@ package web
 import (
 	"cmp"
 	"net/http"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,17 +12,29 @@ import (
 	"srr/docs"
 )
 
-// TestReleasedDocumentURLs: bookmarks of what release 1593725 served keep working.
+// TestReleasedDocumentURLs: bookmarks, and the links in the messages of older nodes, keep working. A section that moves
+// leaves its heading behind, with a link to its new place.
 func TestReleasedDocumentURLs(t *testing.T) {
-	const released = `runbook.md alarms.md operating.md placement.md moves.md strict.md disk.md leader.md upgrading.md
-		addresses.md lan.md bgp.md keepalived.md agents.md containers.md ocf.md frr.md console.md routes.md
-		notifications.md security.md files.md limits.md configuration.md cli.md srrd.md benchmarks.md architecture.md
-		protocol.md openapi.json LICENSE NOTICE`
+	released, err := os.ReadFile("testdata/documents-1.0.0.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
 	s := newSite(t)
 	c := s.as("viewer")
-	for name := range strings.FieldsSeq(released) {
-		if got := s.get(c, "/docs/"+name); got.status != http.StatusOK || len(got.body) < 100 {
+	for line := range strings.Lines(string(released)) {
+		if strings.HasPrefix(line, "#") {
+			continue
+		}
+		fields := strings.Fields(line)
+		name, anchors := fields[0], fields[1:]
+		got := s.get(c, "/docs/"+name)
+		if got.status != http.StatusOK || len(got.body) < 100 {
 			t.Errorf("%s: status %d, %d bytes", name, got.status, len(got.body))
+		}
+		for _, anchor := range anchors {
+			if !strings.Contains(got.body, ` id="`+anchor+`"`) {
+				t.Errorf("%s has lost the anchor %s: keep the heading, with a link to the text", name, anchor)
+			}
 		}
 	}
 }

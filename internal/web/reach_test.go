@@ -12,65 +12,63 @@ import (
 	"srr/internal/identity"
 )
 
-var update = flag.Bool("update", false, "write docs/routes.md anew")
+var update = flag.Bool("update", false, "write the table of routes in docs/console.md anew")
 
 // reaches describes the access that each route gives, from least to most.
 var reaches = []struct {
 	what   string
 	routes []string
 }{
-	{"nothing of the cluster", []string{"GET /login", "GET /static/srr.css", "GET /static/srr.svg"}},
-	{"a session, for a token that is good once", []string{"POST /login"}},
-	{"certificates of a node, for a token that is good once and bound to the connection", []string{"POST /api/v1/enrol"}},
-	{"what was revoked, and that there is more of it; for certificates of nodes alone", []string{"GET /api/v1/crl", "POST /api/v1/crl"}},
-	{"who has logged in by a token on the node that tells it; for certificates of nodes alone", []string{"POST /api/v1/sessions"}},
-	{"new certificates for the keys that the node has already; for certificates of nodes alone", []string{"POST /api/v1/renew"}},
-	{"a certificate for the console of the node that has signed the request", []string{"POST /api/v1/console-certificate"}},
-	{"the states of nodes and services", []string{
+	{"The login page, which shows no cluster data", []string{"GET /login", "GET /static/srr.css", "GET /static/srr.svg"}},
+	{"A session, in exchange for a single-use login token", []string{"POST /login"}},
+	{"Enrollment of a node, with a single-use token that is bound to the connection", []string{"POST /api/v1/enrol"}},
+	{"Exchange of CRLs; requires a node's certificate", []string{"GET /api/v1/crl", "POST /api/v1/crl"}},
+	{"Replication of the sending node's token sessions; requires a node's certificate", []string{"POST /api/v1/sessions"}},
+	{"Renewal of a node's certificates for its existing keys; requires that node's certificate", []string{"POST /api/v1/renew"}},
+	{"A console certificate for the node that has signed the request", []string{"POST /api/v1/console-certificate"}},
+	{"The state of nodes and services", []string{
 		"GET /{$}", "GET /services", "GET /nodes", "GET /nodes/{node}", "GET /members", "GET /configuration", "GET /live", "GET /metrics", "GET /v1/snapshot", "GET /v1/watch", "GET /v1/quorum",
 	}},
-	{"documents and files that every SRR has", []string{"GET /information", "GET /docs/{file}", "GET /static/{file}"}},
-	{"the end of the own session", []string{"POST /logout"}},
-	{"the journal", []string{"GET /events", "GET /past", "GET /availability", "GET /v1/events", "GET /v1/past", "GET /v1/availability"}},
-	{"the network, and how the host is set up for it", []string{"GET /map", "GET /lsdb", "GET /nodes/{node}/about", "GET /v1/lsdb", "GET /v1/doctor", "GET /v1/about"}},
-	{"what primitives printed and checks said; `status` is called for it, as root", []string{
+	{"The manual and static files", []string{"GET /information", "GET /docs/{file}", "GET /static/{file}"}},
+	{"Logout", []string{"POST /logout"}},
+	{"The event journal and availability statistics", []string{"GET /events", "GET /past", "GET /availability", "GET /v1/events", "GET /v1/past", "GET /v1/availability"}},
+	{"The network topology, and the host's setup", []string{"GET /map", "GET /lsdb", "GET /nodes/{node}/about", "GET /v1/lsdb", "GET /v1/doctor", "GET /v1/about"}},
+	{"The output of actions and health checks; runs the agent's `status` action as root", []string{
 		"GET /services/{service}/{node}", "GET /v1/explain", "GET /v1/checks", "GET /v1/outputs", "GET /v1/status",
 	}},
-	{"the same path of another node, which judges the user itself, and as an operator at most", []string{"GET /v1/on/{node}/{path...}", "POST /v1/on/{node}/{path...}"}},
-	{"a processor, for up to 30 s", []string{"GET /what-if", "POST /what-if", "POST /v1/what-if", "GET /v1/survives"}},
-	{"every verb of srrctl, on every node", []string{"GET /act", "POST /act", "POST /v1/commands"}},
-	{"`show` of the routing daemons, for operators without passwords", []string{"GET /routing", "POST /routing"}},
-	{"the configuration of the routing daemons", []string{"POST /routing/set"}},
-	{"who has logged in by a token; new tokens, but not for who has done so", []string{"GET /v1/logins", "POST /v1/logins", "POST /v1/end-logins"}},
-	{"changes of the voters", []string{"POST /v1/quorum"}},
-	{"the power of the other nodes", []string{"POST /v1/fence"}},
-	{"the data on mirrored disks", []string{"POST /v1/mirrors"}},
-	{"changes of the voters and of mirrored disks, through forms", []string{"GET /admin", "POST /admin"}},
-	{"root on the node, if its `console` says `edit: true`", []string{"GET /configure", "POST /configure", "POST /v1/drafts", "POST /v1/services"}},
-	{"root on every server of a shared cluster, and its secrets, if this node's `console` says `edit: true`", []string{
+	{"The same path on another node, which authorizes the user itself, with at most an operator's rights", []string{"GET /v1/on/{node}/{path...}", "POST /v1/on/{node}/{path...}"}},
+	{"Simulations, which can occupy one CPU for up to 30 s", []string{"GET /what-if", "POST /what-if", "POST /v1/what-if", "GET /v1/survives"}},
+	{"Commands for services and nodes, such as move, stop and drain, on any node", []string{"GET /act", "POST /act", "POST /v1/commands"}},
+	{"The `show` commands of the routing daemons; operators see no passwords", []string{"GET /routing", "POST /routing"}},
+	{"Changes to the configuration of the routing daemons", []string{"POST /routing/set"}},
+	{"Listing and ending token sessions; creating login tokens, unless the user has logged in with one", []string{"GET /v1/logins", "POST /v1/logins", "POST /v1/end-logins"}},
+	{"Changes to the voters", []string{"POST /v1/quorum"}},
+	{"Powering other nodes off and on", []string{"POST /v1/fence"}},
+	{"Mirror commands, some of which overwrite replicas", []string{"POST /v1/mirrors"}},
+	{"The forms for quorum and mirror commands", []string{"GET /admin", "POST /admin"}},
+	{"With `console.edit`, changes to local services, which is equivalent to root on the node", []string{"GET /configure", "POST /configure", "POST /v1/drafts", "POST /v1/services"}},
+	{"With `console.edit` on this node, the shared configuration and its secrets, which is equivalent to root on every server", []string{
 		"GET /change", "POST /change", "GET /definitions", "GET /history", "GET /history/{id}",
 		"GET /v1/shared/history", "GET /v1/shared/documents", "GET /v1/shared/diff", "GET /v1/shared/backup", "POST /v1/shared/change",
 	}},
 }
 
-const routesIntroduction = `# Routes of the console
-
-Whoever reaches the console's port can ask for these paths and for nothing else. How users and programs work with them: [console](console.md).
-
-<!-- Generated by go generate ./internal/web from reach_test.go and the routes. -->
-
-| least role | reaches | routes |
-|---|---|---|
-`
+// routesMarker precedes the table, which ends the page.
+const routesMarker = "<!-- The table is generated by go generate ./internal/web from reach_test.go and the routes. -->\n\n"
 
 // TestRoutesAreDocumented: each route's access is described, and the table in the manual matches the code.
 //
 //go:generate go test . -run TestRoutesAreDocumented -update
 func TestRoutesAreDocumented(t *testing.T) {
-	const name = "../../docs/routes.md"
+	const name = "../../docs/console.md"
+	page, err := os.ReadFile(name)
+	text, _, found := strings.Cut(string(page), routesMarker)
+	if !found {
+		t.Fatalf("docs/console.md lacks the line %q (%v)", routesMarker, err)
+	}
 	roles := everyRoute()
 	var b strings.Builder
-	b.WriteString(routesIntroduction)
+	b.WriteString(text + routesMarker + "| Role | Access | Routes |\n|---|---|---|\n")
 	for _, r := range reaches {
 		of := map[identity.Role][]string{}
 		for _, p := range r.routes {
@@ -98,8 +96,8 @@ func TestRoutesAreDocumented(t *testing.T) {
 		}
 		return
 	}
-	if page, err := os.ReadFile(name); err != nil || string(page) != b.String() {
-		t.Errorf("docs/routes.md is not current: go generate ./internal/web (%v)", err)
+	if string(page) != b.String() {
+		t.Error("docs/console.md is not current: go generate ./internal/web")
 	}
 }
 

@@ -74,7 +74,7 @@ type bed struct {
 func newBed(t *testing.T) *bed {
 	b := &bed{Fixture: labtest.New(t, labtest.Options{}), stopWriting: func() {}}
 	var err error
-	b.procedures, err = readProcedures("../../docs/security.md")
+	b.procedures, err = readProcedures("../../docs/unshared.md")
 	b.Must(err)
 	network := topology("certificates", nil, members)
 	network.Nodes[slices.Index(members, witness)].Kind = lab.Client // hosts become peers

@@ -14,7 +14,7 @@ import (
 
 // Certificates builds the cluster of the PostgreSQL tutorial on three guests, with local files, and adds a
 // virtual IP. While a client writes, it lets all certificates expire, sets the clocks ten years off, and replaces and restores the CA
-// with the commands of the page security. It fails if a service stops, moves or runs twice, or a row is lost.
+// with the commands of the page at the path security. It fails if a service stops, moves or runs twice, or a row is lost.
 func Certificates(ctx context.Context, o Options, security string) (err error) {
 	p := new(postgres)
 	c := &certificates{

@@ -15,7 +15,7 @@ import (
 
 const pki = "/etc/srr/pki"
 
-// procedures are the commands of docs/security.md for the CA.
+// procedures are the commands of docs/unshared.md for the CA.
 type procedures struct {
 	backup, restore                  string
 	prepare, trust, activate, finish string

@@ -7,7 +7,7 @@ import (
 
 // TestProcedures fails at once if an edit of the page hides the journey's commands.
 func TestProcedures(t *testing.T) {
-	if _, err := readProcedures("../../docs/security.md"); err != nil {
+	if _, err := readProcedures("../../docs/unshared.md"); err != nil {
 		t.Error(err)
 	}
 	if _, err := readProcedures("../../docs/postgresql.md"); err == nil {

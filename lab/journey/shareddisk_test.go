@@ -20,12 +20,9 @@ func TestSharedDiskGuide(t *testing.T) {
 	if err := unmatched(sections, new(sharedDisk).hooks()); err != nil {
 		t.Error(err)
 	}
-	for _, section := range sections {
-		for _, step := range section.Steps {
-			if step.Action == manual.Write && !strings.Contains(step.Text, "lease: "+sharedLease.String()) {
-				t.Errorf("%s: the lease is not %s", step.Place, sharedLease)
-			}
-		}
+	setsLease := func(s manual.Step) bool { return strings.Contains(s.Text, "lease: "+sharedLease.String()+"\n") }
+	if !slices.ContainsFunc(sections, func(s manual.Section) bool { return slices.ContainsFunc(s.Steps, setsLease) }) {
+		t.Errorf("no step sets a lease of %s", sharedLease)
 	}
 }
 

@@ -97,7 +97,7 @@ func initPeers(ctx context.Context, o Options, env Env) (err error) {
 		fmt.Fprintf(env.Out, "\nNext:\n  %s\n  systemctl enable --now srrd\n", config.HowToCheck(o.File))
 	}
 	if o.Join == "" && tokens == nil {
-		fmt.Fprintf(env.Out, "\nThis host does not have the CA. To get the line for a new node, run this command on the CA host;\nif that is lost, see docs/runbook.md, \"Replace the first node\".\n")
+		fmt.Fprintf(env.Out, "\nThis host does not have the CA. To get the line for a new node, run this command on the CA host;\nif that is lost, see docs/unshared.md, \"The CA host is lost\".\n")
 	}
 	d.invite(c, tokens, env.Out)
 	return nil
@@ -184,7 +184,7 @@ func respondingPeer(ctx context.Context, c *config.Config, env Env) *config.Peer
 func checkNoExistingCA(ctx context.Context, c *config.Config, env Env) error {
 	if p := respondingPeer(ctx, c, env); p != nil {
 		return fmt.Errorf("cluster %s already has a CA: %s answers at %s, and would reject a second one. On the CA host, run srrctl ca revoke node/%s "+
-			"and this command, which prints the line to run here; if this was the CA host, see docs/runbook.md, \"Replace the first node\"",
+			"and this command, which prints the line to run here; if this was the CA host, see docs/unshared.md, \"The CA host is lost\"",
 			c.Cluster, p.Name, p.Address, c.Name)
 	}
 	return nil

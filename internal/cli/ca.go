@@ -22,7 +22,7 @@ is a directory that only root can read. srrd uses it to enroll members, renew th
 certificates and sign the certificate revocation list (CRL).
 
 In a shared cluster, "srrd init --shared" creates the CA, and every server has it. Use
-these commands on any server to manage users' certificates, and "srrctl node" for members.
+these commands on any server for users' certificates, and the node commands for members.
 
 In any other cluster, only one server has the CA: the CA host. Back it up, because without
 it no certificate can be issued, renewed or revoked. See docs/unshared.md.

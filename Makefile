@@ -19,9 +19,18 @@ BROWSER_PACKAGES := chromium fonts-dejavu-core
 
 all: build
 
+# Every other target needs Go.
+ifneq ($(filter-out deps install install-files uninstall clean,$(or $(MAKECMDGOALS),all)),)
+GO_PROBLEM := $(shell contrib/packages/go-problem.sh $(GO))
+$(if $(GO_PROBLEM),$(error $(GO_PROBLEM)))
+endif
+
+# The version names the commit, so Go need not ask git. The licenses are for `make install`, which may have no Go.
 build:
 	@mkdir -p build
-	$(GO) build -o build/ ./cmd/srrd ./cmd/srrctl ./cmd/srr-lab
+	@contrib/packages/licenses.sh build/third-party-licenses.gz
+	version=$$(contrib/packages/version.sh) && \
+		$(GO) build -buildvcs=false -ldflags "-X srr/internal/version.stamp=$$version" -o build/ ./cmd/srrd ./cmd/srrctl ./cmd/srr-lab
 
 # The daemons of these packages are neither started nor enabled.
 deps:

@@ -2,14 +2,15 @@
 # build.sh DIRECTORY ARCHITECTURE ...
 #
 # Builds a deb and an rpm of the version that version.sh prints for each architecture (amd64, arm64)
-# into DIRECTORY. Run it from the top of the checkout, after `make build`: the programs of this
+# into DIRECTORY. Run it from the top of the source tree, after `make build`: the programs of this
 # host write the manual pages. Tests save time with RPM=no, and with COMPRESSION, a type of dpkg-deb -Z.
 set -eu
 
 out=$1
 shift
 here=contrib/packages
-SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
+commit=$($here/commit.sh)
+SOURCE_DATE_EPOCH=${commit% *}
 export SOURCE_DATE_EPOCH TZ=UTC LC_ALL=C
 version=$($here/version.sh)
 umask 022
@@ -17,20 +18,20 @@ rm -rf "$out"
 mkdir -p "$out"
 out=$(cd "$out" && pwd)
 
-for arch in "$@"; do
-	bin=$out/work/bin-$arch root=$out/work/$arch
-	GOARCH=$arch CGO_ENABLED=0 go build -trimpath -ldflags "-s -w -X srr/internal/version.release=$version" -o "$bin/" ./cmd/srrd ./cmd/srrctl
-	make -s -f contrib/systemd/install.mk install-files DESTDIR="$root" BUILD="$bin" RUN=build UNITDIR=/usr/lib/systemd/system
-	mkdir -p "$root/usr/share/man/man1" "$root/usr/share/man/man8"
-	build/srrctl manual-page | gzip -9n >"$root/usr/share/man/man1/srrctl.1.gz"
-	build/srrd manual-page | gzip -9n >"$root/usr/share/man/man8/srrd.8.gz"
-	$here/manual.sh "$root/usr/share/doc/srr"
-	$here/licenses.sh | gzip -9n >"$root/usr/share/doc/srr/third-party-licenses.gz"
-	install -D -m 0644 $here/srr.yaml "$root/usr/share/doc/srr/examples/srr.yaml"
+# stage DIRECTORY [VARIABLE=VALUE...] installs the files. Directories that the caller has set for `make install` do not apply.
+stage() {
+	destination=$1
+	shift
+	env -i PATH="$PATH" DESTDIR="$destination" BUILD="$bin" RUN=build "$@" $here/files.sh install
+}
 
-	# The deb: what only Debian wants is added, and the scripts.
-	deb=$out/work/deb-$arch
-	cp -a "$root" "$deb"
+for arch in "$@"; do
+	bin=$out/work/bin-$arch deb=$out/work/deb-$arch root=$out/work/root-$arch
+	GOARCH=$arch CGO_ENABLED=0 "${GO:-go}" build -trimpath -buildvcs=false -ldflags "-s -w -X srr/internal/version.stamp=$version" \
+		-o "$bin/" ./cmd/srrd ./cmd/srrctl
+
+	# The deb: the files of `make install`, Debian's metadata, and the scripts.
+	stage "$deb"
 	install -m 0644 $here/copyright "$deb/usr/share/doc/srr/copyright"
 	printf 'srr (%s) unstable; urgency=medium\n\n  * See /usr/share/doc/srr/docs/changelog.md.\n\n -- SRR <srr@localhost>  %s\n' \
 		"$version" "$(date -R -d "@$SOURCE_DATE_EPOCH")" | gzip -9n >"$deb/usr/share/doc/srr/changelog.gz"
@@ -42,13 +43,16 @@ for arch in "$@"; do
 	for script in postinst prerm postrm; do
 		install -m 0755 "$here/$script" "$deb/DEBIAN/$script"
 	done
+	(cd "$deb" && find etc -type f -printf '/%p\n' | sort >DEBIAN/conffiles)
 	(cd "$deb" && find usr -type f -print0 | sort -z | xargs -0 md5sum >DEBIAN/md5sums)
 	find "$deb" -newermt "@$SOURCE_DATE_EPOCH" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
 	dpkg-deb --root-owner-group -Z"${COMPRESSION:-xz}" --build "$deb" "$out/srr_${version}_$arch.deb" >/dev/null
 
-	# The rpm.
+	# The rpm. RHEL and SUSE have another directory for zsh, and no ufw.
 	[ "${RPM:-yes}" != no ] || continue
 	case $arch in amd64) machine=x86_64 ;; arm64) machine=aarch64 ;; *) machine=$arch ;; esac
+	stage "$root" ZSHDIR=/usr/share/zsh/site-functions
+	rm -r "$root/etc/ufw"
 	install -D -m 0644 LICENSE "$root/usr/share/licenses/srr/LICENSE"
 	rpmbuild -bb --quiet --target "$machine" --define "_topdir $out/work/rpm-$arch" --define "_rpmdir $out" \
 		--define "_rpmfilename %%{NAME}-%%{VERSION}-%%{RELEASE}.%%{ARCH}.rpm" \

@@ -1,16 +1,29 @@
 # `make packages` builds a deb and an rpm for each architecture into build/packages, with
-# dpkg-deb and rpmbuild. The same commit gives the same bytes.
+# dpkg-deb and rpmbuild. The same commit gives the same bytes. A warning of lintian or rpmlint fails it;
+# lintian-overrides and rpmlint.toml have the exceptions.
 
 ARCHITECTURES ?= amd64 arm64
 
 .PHONY: packages
 
 packages: build
+	@command -v dpkg-deb >/dev/null || { echo "the packages are built on Debian or Ubuntu, the rpm too (docs/install.md)" >&2; exit 1; }
 	@$(MAKE) --no-print-directory deps PACKAGES="rpm lintian rpmlint"
 	contrib/packages/build.sh build/packages $(ARCHITECTURES)
-	lintian --fail-on error --tag-display-limit 0 build/packages/*.deb
-	rpmlint --config contrib/packages/rpmlint.toml build/packages/*.rpm
+	lintian --fail-on error,warning --tag-display-limit 0 build/packages/*.deb
+	rpmlint --strict --config contrib/packages/rpmlint.toml build/packages/*.rpm
 	@ls -l build/packages
+
+# The README's first service, with nginx and as a bare address, from the amd64 deb that `make packages` has
+# left, on fresh systems of Debian. A download the first time.
+SYSTEM ?= bookworm
+
+.PHONY: test-readme
+test-readme:
+	@ls build/packages/srr_*_amd64.deb >/dev/null || { echo "run 'make packages ARCHITECTURES=amd64' first" >&2; exit 1; }
+	@$(MAKE) --no-print-directory deps PACKAGES="mmdebstrap iproute2"
+	$(SUDO) lab/packages/rootfs.sh $(SYSTEM) $(CURDIR)/build/system-$(SYSTEM)
+	$(GO) test -tags lab -count 1 -parallel 3 -timeout 10m -exec "$(SUDO)" -run '^TestFirstService$$' ./lab/packages -suite $(SYSTEM) -packages packages
 
 # The packages on fresh systems of Debian, with systemd: installed, upgraded from a checkout and
 # from each other, and removed, while a client watches. Ten minutes, and a download the first time.
@@ -19,6 +32,7 @@ SYSTEMS ?= bookworm trixie
 
 .PHONY: test-packages
 test-packages: build
+	@command -v dpkg-deb >/dev/null || { echo "the packages are built on Debian or Ubuntu, the rpm too (docs/install.md)" >&2; exit 1; }
 	@$(MAKE) --no-print-directory deps PACKAGES="rpm mmdebstrap"
 	@for n in 1 2; do VERSION=$$n.0 contrib/packages/build.sh build/packages-$$n amd64 >/dev/null || exit 1; done
 	@umask 077 && TZ=Asia/Tokyo VERSION=1.0 contrib/packages/build.sh build/packages-again amd64 >/dev/null

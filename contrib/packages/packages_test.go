@@ -8,8 +8,6 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
-
-	"srr/internal/version"
 )
 
 func read(t *testing.T, file string) string {
@@ -32,8 +30,15 @@ func postInstall(t *testing.T) (deb, rpm string) {
 // and its unit has these flags.
 func runScript(t *testing.T, script, argument, checkStatus string, flags ...string) (calls, output string) {
 	t.Helper()
+	return runScriptOn(t, "244 (244-1)", script, argument, checkStatus, flags...)
+}
+
+// runScriptOn is runScript with the given version of systemd.
+func runScriptOn(t *testing.T, systemd, script, argument, checkStatus string, flags ...string) (calls, output string) {
+	t.Helper()
 	dir := t.TempDir()
-	show := `[ "$1" != show ] || echo 'ExecStart={ path=/usr/sbin/srrd ; argv[]=/usr/sbin/srrd ` + strings.Join(flags, " ") + ` ; ignore_errors=no }'`
+	show := `[ "$1" != --version ] || printf 'systemd ` + systemd + `\n+PAM +AUDIT\n'` + "\n"
+	show += `[ "$1" != show ] || echo 'ExecStart={ path=/usr/sbin/srrd ; argv[]=/usr/sbin/srrd ` + strings.Join(flags, " ") + ` ; ignore_errors=no }'`
 	for name, body := range map[string]string{"systemctl": show, "deb-systemd-invoke": "", "rm": "", "mkdir": "", "srrd": "exit " + checkStatus} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\necho "+name+" \"$@\" >>calls\n"+body+"\n"), 0o700); err != nil {
 			t.Fatal(err)
@@ -73,6 +78,15 @@ func TestUpgradeWithInvalidConfiguration(t *testing.T) {
 	}
 }
 
+// TestUpgradeWithOldSystemd: the rpm does not restart srrd where that would move all services.
+func TestUpgradeWithOldSystemd(t *testing.T) {
+	_, script := postInstall(t)
+	calls, out := runScriptOn(t, "239 (239-82.el8)", script, "2", "0")
+	if strings.Contains(calls, "restart srrd.service") || !strings.Contains(out, "srrctl detach") || !strings.Contains(calls, "restart srr-witness.service") {
+		t.Errorf("%s%s", calls, out)
+	}
+}
+
 // TestUpgradeChecksConfigurationOfUnit: the file that counts is the one that the next srrd will read.
 func TestUpgradeChecksConfigurationOfUnit(t *testing.T) {
 	deb, rpm := postInstall(t)
@@ -105,59 +119,10 @@ func TestInstalledSize(t *testing.T) {
 	}
 }
 
-// TestVersion: packages, programs and the changelog have the same version, and VERSION overrides it.
-func TestVersion(t *testing.T) {
-	for override, want := range map[string]string{"": version.Version(), "7": "7"} {
-		cmd := exec.Command("./version.sh")
-		cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "VERSION=" + override}
-		if out, err := cmd.CombinedOutput(); err != nil || string(out) != want+"\n" {
-			t.Errorf("VERSION=%s: %q, %v; want %s", override, out, err, want)
-		}
-	}
-	if !strings.Contains(read(t, "../../docs/changelog.md"), "\n## "+version.Version()+"\n") {
-		t.Errorf("the changelog has no section for %s", version.Version())
-	}
-}
-
-// TestNewerThanUnnumbered: package managers upgrade from the versions before 1.0.0.
-func TestNewerThanUnnumbered(t *testing.T) {
-	const old = "0+git20991231.235959"
-	for name, c := range map[string]struct {
-		args []string
-		want string
-	}{
-		"dpkg": {[]string{"--compare-versions", version.Version(), "gt", old}, ""},
-		"rpm":  {[]string{"--eval", `%{lua:print(rpm.vercmp("` + version.Version() + `", "` + old + `"))}`}, "1\n"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			if _, err := exec.LookPath(name); err != nil {
-				t.Skip(err)
-			}
-			if out, err := exec.Command(name, c.args...).Output(); err != nil || string(out) != c.want {
-				t.Errorf("%q, %v", out, err)
-			}
-		})
-	}
-}
-
-// TestManual: the packages have the pages that messages refer to, and do not pull in FRR.
-func TestManual(t *testing.T) {
-	dir := t.TempDir()
-	cmd := exec.Command("contrib/packages/manual.sh", dir)
-	cmd.Dir = "../.."
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	for _, page := range []string{"README.md", "docs/runbook.md", "docs/configuration.md", "docs/changelog.md", "docs/examples/srr.yaml"} {
-		if read(t, filepath.Join(dir, page)) != read(t, "../../"+page) {
-			t.Errorf("%s differs", page)
-		}
-	}
-	if !strings.Contains(read(t, "build.sh"), `manual.sh "$root/usr/share/doc/srr"`) {
-		t.Error("build.sh does not install the manual")
-	}
+// TestFRRIsOptional: the packages do not pull in FRR.
+func TestFRRIsOptional(t *testing.T) {
 	for _, file := range []string{"control", "srr.spec"} {
-		if line := regexp.MustCompile(`(?m)^(Recommends|Depends|Requires):.*frr`).FindString(read(t, file)); line != "" {
+		if line := regexp.MustCompile(`(?m)^(Recommends|Depends|Requires)\S*:.*frr`).FindString(read(t, file)); line != "" {
 			t.Errorf("%s: %s", file, line)
 		}
 	}

@@ -13,12 +13,19 @@ Summary: High-availability cluster manager for LANs and routed networks
 License: Apache-2.0
 Group: System Environment/Daemons
 Packager: SRR
-URL: https://www.rfc-editor.org/rfc/rfc5250
+# No minimum version: 1.0.0 could be installed on RHEL 8, which has systemd 239, and such a host must
+# still get upgrades. The script that runs after installation does not restart srrd there.
+Requires: systemd
+Requires(post): coreutils, sed, systemd
+Requires(preun): systemd
+Requires(postun): systemd
 Suggests: frr >= 8.4
 Recommends: nftables
 Suggests: e2fsprogs
 Suggests: xfsprogs
+# RHEL has the first name, SUSE the second.
 Suggests: fence-agents-all
+Suggests: fence-agents
 AutoReqProv: no
 
 %description
@@ -39,15 +46,20 @@ systemctl daemon-reload >/dev/null 2>&1 || :
 # A restart leaves the services running, and the new srrd takes them over. The first package may
 # find one that runs, too: that of a checkout.
 PATH=$PATH:/usr/sbin
+systemd=$(systemctl --version 2>/dev/null | sed -nE '1s/^systemd ([0-9]+).*/\1/p')
 for unit in srrd.service srr-witness.service; do
 	systemctl --quiet is-active $unit >/dev/null 2>&1 || continue
 	# A drop-in may name another configuration file.
 	config=$(systemctl show --property ExecStart $unit | sed -nE 's/.* (--config[= ]|-c[= ]?)([^ ]+).*/\2/p')
-	if problems=$(srrd check-config --startup ${config:+"$config"} 2>&1); then
-		systemctl try-restart $unit >/dev/null 2>&1 || :
-	else
+	if ! problems=$(srrd check-config --startup ${config:+"$config"} 2>&1); then
 		echo "$problems" >&2
 		echo "srr: the previous version keeps running. Fix the configuration, then run: systemctl restart $unit" >&2
+	elif [ $unit = srrd.service ] && [ "${systemd:-0}" -lt 244 ]; then
+		# It ignores RestartKillSignal=.
+		echo "srr: the previous version keeps running, because with systemd before 244 a restart moves all services." >&2
+		echo "srr: to start the new version and leave the services running, run: srrctl detach" >&2
+	else
+		systemctl try-restart $unit >/dev/null 2>&1 || :
 	fi
 done
 
@@ -67,13 +79,24 @@ systemctl daemon-reload >/dev/null 2>&1 || :
 /usr/lib/systemd/system/srrd.service
 /usr/lib/systemd/system/srr-witness.service
 /usr/lib/systemd/system/srr.slice
-/usr/share/bash-completion/completions/srrctl
-/usr/share/zsh/vendor-completions/_srrctl
-/usr/share/fish/vendor_completions.d/srrctl.fish
 /usr/share/srr
 /usr/share/man/man1/srrctl.1.gz
 /usr/share/man/man8/srrd.8.gz
 %doc /usr/share/doc/srr
+# These directories belong to optional packages. Owning them too lets rpm remove them with the last owner.
+%dir /usr/lib/firewalld
+%dir /usr/lib/firewalld/services
+/usr/lib/firewalld/services/srr.xml
+/usr/lib/firewalld/services/srr-console.xml
+%dir /usr/share/bash-completion
+%dir /usr/share/bash-completion/completions
+/usr/share/bash-completion/completions/srrctl
+%dir /usr/share/fish
+%dir /usr/share/fish/vendor_completions.d
+/usr/share/fish/vendor_completions.d/srrctl.fish
+%dir /usr/share/zsh
+%dir /usr/share/zsh/site-functions
+/usr/share/zsh/site-functions/_srrctl
 
 %changelog
 * %{date} SRR <srr@localhost> - %{version}-1

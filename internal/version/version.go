@@ -7,17 +7,18 @@ import (
 	"strings"
 )
 
-// file is the only place that has the version number. contrib/packages/version.sh reads it, too.
+// lastRelease is the number of the last release. contrib/packages/version.sh reads the file, too.
 //
 //go:embed VERSION
-var file string
+var lastRelease string
 
-// release overrides the file, and is set by the linker: -X srr/internal/version.release=1.2.3.
-var release string
+// stamp is the output of contrib/packages/version.sh. The linker sets it, so a new commit compiles no package again:
+// -X srr/internal/version.stamp=1.2.3.
+var stamp string
 
-// Version returns the version number, at most 32 bytes long. Different builds can have the same
-// version; subprocess.Build tells them apart.
+// Version returns the version of this build, at most 32 bytes long. A plain `go build` has no stamp, and reports the
+// last release with the suffix "+dev". Different builds can have the same version; subprocess.Build tells them apart.
 func Version() string {
-	v := cmp.Or(release, strings.TrimSpace(file))
+	v := cmp.Or(stamp, strings.TrimSpace(lastRelease)+"+dev")
 	return v[:min(32, len(v))]
 }

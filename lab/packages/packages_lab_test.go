@@ -28,7 +28,10 @@ import (
 	"srr/lab/probe"
 )
 
-var suite = flag.String("suite", "bookworm", "release of Debian whose system is in build/system-SUITE")
+var (
+	suite    = flag.String("suite", "bookworm", "release of Debian whose system is in build/system-SUITE")
+	packages = flag.String("packages", "packages-1", "directory in build with the deb for the commands of the manual")
+)
 
 // addresses is the number of services. The client probes each continuously.
 const addresses = 100

@@ -3,56 +3,99 @@
 package packages
 
 import (
-	"os"
+	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
 	"srr/lab/labtest"
+	"srr/lab/machine"
+	"srr/lab/manual"
 )
 
-// firstService returns the first block of commands for OSPF in the README.
-func firstService(t *testing.T) []string {
+// virtualIP is the address of the README's first service.
+const virtualIP = "192.0.2.80"
+
+// page returns the code blocks of a page by their headings.
+func page(t *testing.T, file string) map[string][]string {
 	t.Helper()
-	readme, err := os.ReadFile("../../README.md")
+	sections, err := manual.ReadBlocks("../../" + file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, section, _ := strings.Cut(string(readme), "\n### Across subnets\n")
-	_, block, _ := strings.Cut(section, "```\n")
-	block, _, found := strings.Cut(block, "\n```")
-	commands := strings.Split(block, "\n")
-	if !found || len(commands) > 6 || strings.ContainsAny(block, ";&|") {
-		t.Fatalf("the README is to have at most six plain commands:\n%s", block)
-	}
-	return commands
+	return sections
 }
 
-// TestFirstService types what the README says on a fresh system, beside a router with OSPF's default
-// timers. The machines reach no mirror, so apt-get finds FRR and nginx installed, as their packages leave them.
+// blocks returns the code blocks below a heading, which must be as many as expected.
+func blocks(t *testing.T, file, heading string, want int) []string {
+	t.Helper()
+	found := page(t, file)[heading]
+	if len(found) != want {
+		t.Fatalf("%s has %d code blocks below %q, want %d", file, len(found), heading, want)
+	}
+	return found
+}
+
+// bootLAN boots the README's two servers. The router is only their switch and their client.
+func bootLAN(t *testing.T) *network {
+	t.Helper()
+	n := boot(t, 2)
+	n.sh(n.router, "ip addr add 192.0.2.251/24 dev eth0")
+	for i, m := range n.nodes {
+		n.sh(m, "hostname n%d && ip addr flush dev eth0 && ip addr add 192.0.2.%[1]d/24 dev eth0", i+1)
+		n.write(m, "/var/www/html/index.html", fmt.Sprintf("served by n%d\n", i+1))
+	}
+	return n
+}
+
+// script runs a code block in the directory of the deb, and fails at its first failing command.
+func (n *network) script(m *machine.Machine, block string) string {
+	n.Helper()
+	out := n.run(m, "sh", "-ec", "cd \"$0\"\n"+block, labtest.Built(*packages))
+	n.Logf("%s\n%s", block, out)
+	return out
+}
+
+// found runs the blocks for n1 and n2, the second with the token that the first has printed.
+func (n *network) found(scripts []string) {
+	n.Helper()
+	join := regexp.MustCompile(`srrctl join \S{20,}`).FindString(n.script(n.nodes[0], scripts[0]))
+	if join == "" {
+		n.Fatal("n1 has printed no join command")
+	}
+	n.script(n.nodes[1], strings.Replace(scripts[1], "srrctl join TOKEN", join, 1))
+}
+
+// awaitPage waits until the router gets a web page with the text from an address.
+func (n *network) awaitPage(address, text string) {
+	n.Helper()
+	const get = `timeout 2 bash -c 'exec 3<>/dev/tcp/%s/80 && printf "GET / HTTP/1.0\r\n\r\n" >&3 && grep "%s" <&3'`
+	n.until(n.router, fmt.Sprintf("%q from %s", text, address), fmt.Sprintf(get, address, text))
+}
+
+// switchOver moves the service to each server in turn, and checks that the client follows.
+func (n *network) switchOver() {
+	n.Helper()
+	for _, m := range n.nodes {
+		n.until(m, "a healthy cluster", "srrctl status --exit-code")
+	}
+	n.awaitPage(virtualIP, "served by n1")
+	for _, to := range []string{"n2", "n1"} {
+		n.sh(n.nodes[0], "srrctl move web %s", to)
+		n.awaitPage(virtualIP, "served by "+to)
+	}
+}
+
+// TestFirstService runs the README's commands with the deb on two fresh systems. The machines reach no mirror, so nginx
+// is already installed and running, as its package leaves it.
 func TestFirstService(t *testing.T) {
-	commands := firstService(t)
-	n := boot(t, 1)
-	n.routing(n.router, "10.0.0.251")
-	m := n.nodes[0]
-	for _, command := range commands {
-		t.Logf("# %s\n%s", command, n.sh(m, "cd %s/packages-1 && %s", labtest.Built(), command))
-	}
-	n.until(m, "the service is announced", "ip -o addr show to 10.71.100.1 | grep .")
-	const ask = `bash -c 'exec 3<>/dev/tcp/10.71.100.1/80 && printf "GET / HTTP/1.0\r\n\r\n" >&3 && grep "Welcome to nginx" <&3'`
-	n.until(n.router, "nginx answers the router", ask)
-
-	// A second time there is nothing left to do to FRR.
-	const frr = "pidof ospfd; cat /etc/frr/daemons /etc/frr/frr.conf"
-	before := n.sh(m, frr)
-	said := n.sh(m, "srrd init --yes --force --cluster shop --ospf-interface eth0")
-	if !strings.Contains(said, "is complete") || n.sh(m, frr) != before || !strings.Contains(before, "capability opaque") {
-		t.Errorf("%s\nFRR had:\n%s", said, before)
-	}
-
-	// An invalid file with a secret stays out of the archive, and the remaining data is in it.
-	n.write(m, "/etc/srr/conf.d/bad.yaml", "services:\n  bad: {run: [web --password hunter2]}\n")
-	n.sh(m, "! srrctl reload-config && cd /tmp && srrctl support s.tar.gz && tar xf s.tar.gz")
-	if wrong := n.sh(m, "cd /tmp/srr-support && grep -r hunter2 .; ls checks.json frr/ospf.txt 2>&1 >/dev/null; true"); wrong != "" {
-		t.Errorf("in the archive for support:\n%s", wrong)
+	t.Parallel()
+	for name, heading := range map[string]string{"nginx": "First service", "bare": "A bare address"} {
+		t.Run(name, func(t *testing.T) {
+			scripts := blocks(t, "README.md", heading, 2)
+			n := bootLAN(t)
+			n.found(scripts)
+			n.switchOver()
+		})
 	}
 }
